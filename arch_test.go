@@ -38,7 +38,7 @@ internal/acl: jute proto
 internal/watch: proto
 internal/tree: jute proto internal/procs
 internal/storage: jute proto internal/vfs; github.com/klauspost/compress
-internal/pipeline: jute proto internal/acl internal/procs internal/session internal/tree internal/watch
+internal/pipeline: jute proto internal/acl internal/session internal/tree internal/watch
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/sock
 internal/conn: internal/acl internal/pipeline internal/procs internal/sock
@@ -102,13 +102,14 @@ var mayStart = map[string]string{
 
 	"internal/logs NewWriter": "writes the log, whose reader may be slow",
 
-	"internal/pipeline Pipeline.background": "expiry of sessions; the reaper of containers",
-	"internal/pipeline limits.drain":        "an end of the context ends the wait for the last requests",
-	"internal/pipeline Client.startDrain":   "reads that had to wait behind a write",
-	"internal/pipeline Client.finishSoon":   "a long read that the applier came to before a write",
-	"internal/pipeline outSum.take":         "a client that waits for memory looks around",
-	"internal/pipeline outSum.leave":        "the collector, for what large answers leave",
-	"internal/pipeline flushAll":            "the replies and events of very many clients",
+	"internal/pipeline repeat":            "expiry of sessions; the reaper of containers",
+	"internal/pipeline system.Go":         "for the others of this package",
+	"internal/pipeline limits.drain":      "an end of the context ends the wait for the last requests",
+	"internal/pipeline Client.startDrain": "reads that had to wait behind a write",
+	"internal/pipeline Client.finishSoon": "a long read that the applier came to before a write",
+	"internal/pipeline outSum.take":       "a client that waits for memory looks around",
+	"internal/pipeline outSum.leave":      "the collector, for what large answers leave",
+	"internal/pipeline system.AfterFunc":  "for the others of this package",
 
 	"internal/replica NewKeeper": "snapshots; purge",
 	"internal/replica NewSingle": "flush and commit",

@@ -70,8 +70,8 @@ func (a *applier) release(n int, last proto.Zxid) {
 	}
 	for _, c := range a.dirty {
 		c.dirty = false
+		c.link.Flush()
 	}
-	flushAll(a.dirty)
 	clear(a.dirty)
 	a.dirty = a.dirty[:0]
 }

@@ -25,13 +25,6 @@ type Link interface {
 	// Alive tells whether the peer is still there, as far as can be told without
 	// reading.
 	Alive() bool
-	// Waits is told by the reader that it is about to wait, and not for a lock: so
-	// that whatever else it reads does not wait with it. No lock is held, and the
-	// burst's view is closed.
-	Waits()
-	// Slow is told by whoever serves a request of the client that this may take
-	// longer than others are to wait for.
-	Slow()
 	// Last is Hangup for a caller that sees to it that the queue is flushed.
 	Last(why string)
 }
@@ -92,7 +85,7 @@ type Client struct {
 // NewClient starts the pipeline's part of a connection. peerIP is its address
 // in the form of the ip scheme.
 func (p *Pipeline) NewClient(link Link, peer, peerIP string) *Client {
-	c := &Client{p: p, link: link, slot: p.slots.Add(1), Peer: peer, PeerIP: peerIP, Since: time.Now(), ready: make(chan struct{})}
+	c := &Client{p: p, link: link, slot: p.slots.Add(1), Peer: peer, PeerIP: peerIP, Since: p.opt.Scheduler.Now(), ready: make(chan struct{})}
 	c.room.L = &c.mu
 	ids := []acl.ID{{Scheme: "ip", ID: peerIP}}
 	c.ids.Store(&ids)

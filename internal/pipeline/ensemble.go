@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -277,7 +278,7 @@ func (p *Pipeline) roll() []*Client {
 
 // listed is roll with clientsMu held.
 func (p *Pipeline) listed() []*Client {
-	return slices.AppendSeq(make([]*Client, 0, len(p.clients)), maps.Keys(p.clients))
+	return slices.SortedFunc(maps.Keys(p.clients), func(a, b *Client) int { return cmp.Compare(a.slot, b.slot) })
 }
 
 // drop hangs up on a client and forgets what it waits for; prep.mu is held, so

@@ -3,6 +3,8 @@
 package pipeline
 
 import (
+	"cmp"
+	"slices"
 	"sync"
 
 	"paddock/proto"
@@ -112,6 +114,7 @@ func (f *flight) listOpening() (list []*request) {
 	for _, r := range f.opening {
 		list = append(list, r)
 	}
+	slices.SortFunc(list, func(a, b *request) int { return cmp.Compare(a.session, b.session) })
 	return list
 }
 
@@ -126,6 +129,7 @@ func (f *flight) takeOpening(which func(*request) bool) (list []*request) {
 			list = append(list, r)
 		}
 	}
+	slices.SortFunc(list, func(a, b *request) int { return cmp.Compare(a.session, b.session) })
 	return list
 }
 

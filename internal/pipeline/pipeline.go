@@ -37,9 +37,10 @@ import (
 
 // Options of a Pipeline. Times are positive unless said otherwise.
 type Options struct {
-	Logger *slog.Logger
-	ACL    *acl.Authority
-	Tick   time.Duration
+	Logger    *slog.Logger
+	ACL       *acl.Authority
+	Tick      time.Duration
+	Scheduler Scheduler // nil is the system's
 
 	ServerID                             int64 // in session ids
 	MinSessionTimeout, MaxSessionTimeout time.Duration
@@ -120,8 +121,7 @@ type Pipeline struct {
 	parted    map[int64]int32 // sessions (timeout in ms) touched over connections that are gone
 	resuming  map[*resume]struct{}
 
-	stop chan struct{}
-	wg   sync.WaitGroup
+	stops []func()
 }
 
 // Counts are the pipeline's counters.
@@ -144,12 +144,15 @@ type Counts struct {
 
 // New returns a pipeline on t. Start begins its work.
 func New(t *tree.Tree, opt Options) *Pipeline {
+	if opt.Scheduler == nil {
+		opt.Scheduler = system{}
+	}
 	p := &Pipeline{opt: opt, tree: t, watches: watch.New(), sessions: session.NewTracker(opt.Tick.Milliseconds()),
-		started: time.Now(), clients: map[*Client]struct{}{}, stop: make(chan struct{})}
+		started: opt.Scheduler.Now(), clients: map[*Client]struct{}{}}
 	p.limits.init(opt)
 	p.outs.init(int64(opt.OutSum))
 	p.flight.opening, p.parted, p.resuming = map[int64]*request{}, map[int64]int32{}, map[*resume]struct{}{}
-	p.nextSID.Store(session.FirstID(opt.ServerID, time.Now().UnixMilli()))
+	p.nextSID.Store(session.FirstID(opt.ServerID, opt.Scheduler.Now().UnixMilli()))
 	p.app.init(p)
 	return p
 }
@@ -181,22 +184,21 @@ func (p *Pipeline) Start(repl Replicator) {
 
 // background starts what only a leader, or a single server, has to do.
 func (p *Pipeline) background() {
-	p.wg.Add(2)
-	go p.expireSessions()
-	go p.reap()
+	p.stops = []func(){p.expireSessions(), p.reap()}
 }
 
 // Stop ends expiry and reaper. Requests may still be served.
 func (p *Pipeline) Stop() {
-	close(p.stop)
-	p.wg.Wait()
+	for _, stop := range p.stops {
+		stop()
+	}
 }
 
 // nowNs is the pipeline's clock: monotonic nanoseconds since it was made.
-func (p *Pipeline) nowNs() int64 { return int64(time.Since(p.started)) }
+func (p *Pipeline) nowNs() int64 { return int64(p.opt.Scheduler.Since(p.started)) }
 
 // nowMs is the monotonic clock in milliseconds.
-func (p *Pipeline) nowMs() int64 { return time.Since(p.started).Milliseconds() }
+func (p *Pipeline) nowMs() int64 { return p.opt.Scheduler.Since(p.started).Milliseconds() }
 
 // Started is when the clock of the sessions' deadlines was at 0.
 func (p *Pipeline) Started() time.Time { return p.started }

@@ -5,7 +5,6 @@ package pipeline
 import (
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"paddock/internal/tree"
 	"paddock/proto"
@@ -97,7 +96,7 @@ func (p *Pipeline) prepare(batch []*request, fresh bool) {
 		slot = c.slot
 	}
 	x := &pr.x
-	*x = prep{p: p, v: p.tree.View(slot), f: &pr.future, digest: pr.digest, zxid: pr.zxid, now: time.Now().UnixMilli()}
+	*x = prep{p: p, v: p.tree.View(slot), f: &pr.future, digest: pr.digest, zxid: pr.zxid, now: p.opt.Scheduler.Now().UnixMilli()}
 	for _, r := range batch {
 		if r.sync {
 			p.launch(fresh) // what it stands behind

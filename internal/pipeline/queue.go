@@ -123,7 +123,7 @@ const subsKept = 32
 
 // push puts a request that needs no log at the end of the client's queue, and
 // waits while there are too many. Reader only.
-func (c *Client) push(r *request) {
+func (c *Client) push(b *Burst, r *request) {
 	most := readsQueued
 	if c.heavy(r) {
 		most = 0
@@ -133,7 +133,7 @@ func (c *Client) push(r *request) {
 	many := c.reads > most
 	c.mu.Unlock()
 	if many {
-		c.link.Waits()
+		c.waits(b)
 		c.mu.Lock()
 		for c.reads > most && !c.p.over.Load() {
 			c.room.Wait()
@@ -204,7 +204,7 @@ func (c *Client) awaitWrites(b *Burst) {
 	c.propose(b)
 	b.close()
 	c.link.Flush()
-	c.link.Waits()
+	c.waits(b)
 	c.mu.Lock()
 	for c.writing.Load() > most && !c.p.over.Load() {
 		c.room.Wait()
@@ -241,7 +241,7 @@ func (c *Client) pop() {
 func (c *Client) startDrain() {
 	if c.head != nil && !c.head.isWrite && !c.draining && !c.p.is(looking) {
 		c.draining = true
-		go c.drain()
+		c.p.opt.Scheduler.Go(c.drain)
 	}
 }
 
@@ -338,10 +338,10 @@ func (c *Client) runAhead(r *request, v tree.View) {
 // finishSoon is for the applier, which waits for nothing.
 func (c *Client) finishSoon(w *rest) {
 	if w != nil {
-		go func() {
+		c.p.opt.Scheduler.Go(func() {
 			w.finish()
 			c.link.Flush()
-		}()
+		})
 	}
 }
 

@@ -10,29 +10,20 @@ import (
 
 // reap removes containers that lost their last child and TTL znodes that
 // nobody wrote in time, a sweep every ContainerPeriod.
-func (p *Pipeline) reap() {
-	defer p.wg.Done()
-	tick := time.NewTicker(p.opt.ContainerPeriod)
-	defer tick.Stop()
-	for {
-		select {
-		case <-p.stop:
-			return
-		case <-tick.C:
+func (p *Pipeline) reap() (stop func()) {
+	var due []string
+	return repeat(p.opt.Scheduler, p.opt.ContainerPeriod, func() time.Duration {
+		if len(due) > 0 {
+			p.reapNode(due[0])
+			due = due[1:]
+		} else if p.is(leading) {
+			due = p.expendable(p.opt.Scheduler.Now().UnixMilli())
 		}
-		if !p.is(leading) {
-			continue
+		if len(due) == 0 {
+			return p.opt.ContainerPeriod
 		}
-		pause := time.Minute / time.Duration(max(1, p.opt.ContainerMax))
-		for _, path := range p.expendable(time.Now().UnixMilli()) {
-			select {
-			case <-p.stop:
-				return
-			case <-time.After(pause):
-			}
-			p.reapNode(path)
-		}
-	}
+		return time.Minute / time.Duration(max(1, p.opt.ContainerMax))
+	})
 }
 
 // expendable lists what a sweep at now (ms since 1970) would remove.

@@ -25,6 +25,7 @@ type Burst struct {
 	// Proposed, if there is one, is called when the writes gathered so far have
 	// been proposed.
 	Proposed func()
+	worker   Worker
 
 	arrived int64 // ns on the pipeline's clock
 	burst
@@ -125,7 +126,7 @@ func (c *Client) Serve(b *Burst, frame []byte) {
 	}
 	c.heard(b.arrived)
 	if row.slow || len(frame) > slowFrame {
-		c.link.Slow()
+		c.slow(b)
 	}
 	l := &c.p.limits
 	if !l.admit(c, b, r, len(frame)) {
@@ -243,7 +244,7 @@ func (c *Client) behind(b *Burst, r *request, frame []byte) {
 		c.runNow(b, r, frame)
 	} else {
 		b.close()
-		c.push(r.later(frame))
+		c.push(b, r.later(frame))
 	}
 	if r.row.kind == kindUnknown {
 		c.gone = true
@@ -258,7 +259,7 @@ func (c *Client) runNow(b *Burst, r *request, frame []byte) {
 		needs, rest := c.run(&b.burst, r, frame)
 		if rest != nil {
 			b.close()
-			c.link.Slow()
+			c.slow(b)
 			rest.finish()
 		}
 		c.p.outs.giveBack(r.promised)
@@ -268,7 +269,7 @@ func (c *Client) runNow(b *Burst, r *request, frame []byte) {
 		b.close()
 		if !c.p.outs.promise(needs) {
 			c.link.Flush()
-			c.link.Waits()
+			c.waits(b)
 			if !c.await(needs) {
 				c.quit(b, "")
 				return

@@ -164,18 +164,11 @@ func (p *Pipeline) endSession(s *session.Session) {
 }
 
 // expireSessions ends the sessions that were not heard of in time.
-func (p *Pipeline) expireSessions() {
-	defer p.wg.Done()
-	tick := time.NewTicker(max(p.opt.Tick/10, 5*time.Millisecond))
-	defer tick.Stop()
+func (p *Pipeline) expireSessions() (stop func()) {
+	period := max(p.opt.Tick/10, 5*time.Millisecond)
 	last := p.nowMs()
 	due := p.sessions.Next(last)
-	for {
-		select {
-		case <-p.stop:
-			return
-		case <-tick.C:
-		}
+	return repeat(p.opt.Scheduler, period, func() time.Duration {
 		now := p.nowMs()
 		if stood := max(now-last, p.deaf.Load()); stood > p.opt.Tick.Milliseconds() {
 			// The process was stopped, or the leader cut off. Nobody could be heard: what
@@ -184,7 +177,7 @@ func (p *Pipeline) expireSessions() {
 		}
 		last = now
 		if now < due {
-			continue
+			return period
 		}
 		due = p.sessions.Next(now)
 		reign := p.reign.Load()
@@ -207,5 +200,6 @@ func (p *Pipeline) expireSessions() {
 		if p.is(learning) {
 			p.dropSilent()
 		}
-	}
+		return period
+	})
 }

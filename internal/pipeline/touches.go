@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -32,6 +33,9 @@ func (p *Pipeline) Touches() []Touch {
 		list = append(list, Touch{id, ms})
 	}
 	clear(p.parted)
+	slices.SortFunc(list, func(a, b Touch) int {
+		return cmp.Or(cmp.Compare(a.Session, b.Session), cmp.Compare(a.TimeoutMs, b.TimeoutMs))
+	})
 	return list
 }
 
