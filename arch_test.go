@@ -57,6 +57,13 @@ internal/sim/cmd: internal/sim
 internal/crashtest: *
 `
 
+// fileOrder lists the non-test files of a package from the bottom up. A file may
+// use only what it and the files before it declare, so the package can be read
+// in this order. order_test.go has the check.
+var fileOrder = map[string]string{
+	"jute": `text.go jute.go`,
+}
+
 // noClock lists the packages that are told the time and never ask for it.
 var noClock = []string{"jute", "proto", "internal/acl", "internal/quorum", "internal/session", "internal/tree", "internal/watch",
 	"internal/zab", "internal/sim"}
