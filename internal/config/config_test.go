@@ -159,6 +159,9 @@ func TestWarned(t *testing.T) {
 		{"quoted text", `metricsProvider.host="x"`, `zoo.cfg:2: metricsProvider.host="x" is taken as it is (quotes are a part of the value; leave them out)`},
 		{"octal", "snapCount=010", "zoo.cfg:2: snapCount=010 is 10 here; Apache's server takes most numbers that begin with 0 for octal"},
 		{"version-2", "dataLogDir=/x/version-2", "zoo.cfg:2: dataLogDir=/x/version-2 is most likely meant to be /x: "},
+		{"version-2 and a slash", "dataLogDir=/x/version-2/", "is most likely meant to be /x: "},
+		{"comment behind a digest", "DigestAuthenticationProvider.superDigest=super:x= # admin", "superDigest=**** is taken as it is (a comment must"},
+		{"port 0", "clientPort=0", "clientPort is 0: the server listens for no client"},
 		{"capital server", "Server.1=a:1:2", "did you mean server.1?"},
 		{"server without a dot", "server1=a:1:2", "did you mean server.1?"},
 		{"empty address", "clientPort=1\nclientPortAddress=", "zoo.cfg:3: clientPortAddress is empty: only clients on this machine are served"},
@@ -609,12 +612,23 @@ func TestEmptyAddress(t *testing.T) {
 		{"clientPort=2181\nclientPortAddress=", nil, "127.0.0.1:2181"},
 		{"clientPort=2181", func(s *Source) { s.Flags = map[string]string{"clientPortAddress": ""} }, "127.0.0.1:2181"},
 		{"clientPort=2181\nclientPortAddress=0.0.0.0", nil, "0.0.0.0:2181"},
+		{"clientPort=2181\nclientPortAddress=[]", nil, "127.0.0.1:2181"},
 		{"clientPortAddress=", nil, ""},
 	} {
 		c, _, err := load(t, tc.lines, tc.edit)
 		if err != nil || c.ClientAddr != tc.want {
 			t.Errorf("%s: %v, %q", tc.lines, err, c.ClientAddr)
 		}
+	}
+}
+
+func TestEmptyAddressBesideAServerLine(t *testing.T) {
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "myid"), "1")
+	file := write(t, filepath.Join(dir, "zoo.cfg"), "dataDir="+dir+"\nclientPortAddress=\nserver.1=127.0.0.1:1:2;3\n")
+	c, err := Load(Source{File: file})
+	if err != nil || len(c.Warnings) != 1 || !strings.HasSuffix(c.Warnings[0], "by server.1 the server listens on every interface") {
+		t.Errorf("%v, %q", err, c.Warnings)
 	}
 }
 

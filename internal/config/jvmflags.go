@@ -105,6 +105,9 @@ func (f *jvmFlags) warn(format string, args ...any) {
 func (f *jvmFlags) javaOptions(from shellVar) {
 	var other jvmFlags
 	other.add(from)
+	if strings.Contains(from.value, unread) {
+		f.warnings = append(f.warnings, other.warnings...)
+	}
 	for _, p := range other.props {
 		if isSetting(p.name) {
 			f.props = append(f.props, p)
@@ -157,6 +160,8 @@ func (f *jvmFlags) add(from shellVar) {
 			f.warn("%s: %s is not replaced by its value here, so that flags in it have no effect", from.origin, w)
 		case strings.Contains(w, unread):
 			f.warn("%s: flags that only a shell can work out are not read", from.origin)
+		case strings.HasPrefix(w, "@") && !IsSecret(strings.TrimPrefix(last, "-D")):
+			f.warn("%s: a file of flags (@file) is not read: write its flags into the variable", from.origin)
 		case last == "":
 			f.warn("%s: does not begin with a flag; what stands before the first is ignored", from.origin)
 		default:

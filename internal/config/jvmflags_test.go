@@ -73,6 +73,19 @@ func TestSourcedFiles(t *testing.T) {
 		{"flags of a command", map[string]string{"java.env": "JVMFLAGS=`cat flags`"}, nil, 1048575, "java.env:1: flags that only a shell can work out"},
 		{"condition", map[string]string{"java.env": "if [ -e /x ]; then\n  JVMFLAGS=\"-Djute.maxbuffer=5 " + digest + "\"\nfi"}, nil, 1048575,
 			`java.env:1: is not read, because only plain assignments are, such as JVMFLAGS="-Dname=value"; it has -Djute.maxbuffer -Dzookeeper.DigestAuthenticationProvider.superDigest`},
+		{"condition on another variable", map[string]string{"java.env": `if true; then E=-Djute.maxbuffer=5; fi; JVMFLAGS="$E"`}, nil, 1048575, "flags that only a shell can work out"},
+		{"condition adds to another variable", map[string]string{"java.env": `E=-Djute.maxbuffer=5; true && E="$E -Dx=y"; JVMFLAGS="$E"`}, nil, 5, "flags that only a shell can work out"},
+		{"condition on a value", map[string]string{"java.env": `N=5; true && N=6; JVMFLAGS=-Djute.maxbuffer=$N`}, nil, 1048575, "-Djute.maxbuffer is not read"},
+		{"condition on the heap", map[string]string{"java.env": `H=5m; true && H=6m; JVMFLAGS="-Xmx$H -Djute.maxbuffer=5"`}, nil, 5, ""},
+		{"condition on Java's own variable", map[string]string{"java.env": `true && export JAVA_TOOL_OPTIONS=-Djute.maxbuffer=5`}, nil, 1048575, "; it has -Djute.maxbuffer"},
+		{"command in Java's own variable", map[string]string{"java.env": `JAVA_TOOL_OPTIONS=-Djute.maxbuffer=$(cat f)`}, nil, 1048575, "-Djute.maxbuffer is not read"},
+		{"assigned default", map[string]string{"java.env": `: ${JVMFLAGS:=-Djute.maxbuffer=5}`}, nil, 1048575, "; it has -Djute.maxbuffer"},
+		{"quotes around the assignment", map[string]string{"java.env": `export "JVMFLAGS=-Djute.maxbuffer=5"`}, nil, 1048575, "; it has -Djute.maxbuffer"},
+		{"export of a command", map[string]string{"java.env": `export $(cat f)`}, nil, 1048575, "java.env:1: is not read"},
+		{"array", map[string]string{"java.env": `A=(-Djute.maxbuffer=5); JVMFLAGS=$A`}, nil, 1048575, "flags that only a shell can work out"},
+		{"read", map[string]string{"java.env": `read -r JVMFLAGS <f`}, nil, 1048575, "java.env:1: is not read"},
+		{"unset", map[string]string{"java.env": `JVMFLAGS=-Djute.maxbuffer=5; unset JVMFLAGS`}, nil, 1048575, ""},
+		{"file of flags", map[string]string{"java.env": `JVMFLAGS="-Xmx5m @flags"`}, nil, 1048575, "a file of flags (@file) is not read"},
 		{"another file", map[string]string{"java.env": ". /etc/default/zookeeper"}, nil, 1048575, "java.env:1: is not read"},
 		{"nothing of ours", map[string]string{"java.env": "if [ -e /x ]; then JAVA_HOME=/x; fi\nulimit -n 9\numask 022"}, nil, 1048575, ""},
 		{"no quotes", map[string]string{"java.env": "A=1\nexport JVMFLAGS=-Xmx5m -Djute.maxbuffer=5"}, nil, 1048575, "java.env:2: is not read from here on"},
@@ -107,6 +120,17 @@ func TestUnreadableSourcedFile(t *testing.T) {
 	file := folder(t, map[string]string{"java.env": strings.Repeat("#\n", fileMax)})
 	c, err := Load(Source{File: file})
 	if err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "java.env: cannot be read") {
+		t.Errorf("%v, %q", err, c.Warnings)
+	}
+}
+
+func TestSourcedFileIsADanglingLink(t *testing.T) {
+	file := folder(t, nil)
+	if err := os.Symlink("gone", filepath.Join(filepath.Dir(file), "java.env")); err != nil {
+		t.Skip(err)
+	}
+	c, err := Load(Source{File: file})
+	if err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "java.env: is not read: it links to gone") {
 		t.Errorf("%v, %q", err, c.Warnings)
 	}
 }

@@ -60,7 +60,11 @@ func (l *loader) membership() {
 		l.checkReach()
 	}
 	if l.cfg.ClientAddr == "" && !l.failed("clientPort") && !l.unreadable() {
-		l.warn("%s: clientPort is not set: the server listens for no client", cmpName(l.src))
+		state := "not set"
+		if _, ok := l.given("clientPort"); ok {
+			state = "0"
+		}
+		l.warn("%s: clientPort is %s: the server listens for no client", cmpName(l.src), state)
 	}
 }
 

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -71,7 +72,7 @@ func (l *loader) resolveDirs() {
 		}
 		if ok && filepath.Base(dir) == "version-2" {
 			l.warn("%s: %s=%s is most likely meant to be %s: the server has its files in a version-2 below the directory",
-				l.cfg.Given[key].Origin, key, printable(dir), printable(filepath.Dir(dir)))
+				l.cfg.Given[key].Origin, key, printable(dir), printable(filepath.Dir(filepath.Clean(dir))))
 		}
 	}
 }
@@ -126,7 +127,12 @@ func plainLookup(err error) string {
 // template whose variable is not set must not open the port to everybody.
 func (l *loader) emptyAddress() {
 	c := l.cfg
-	if host, ok := l.given("clientPortAddress"); !ok || host != "" || c.ClientAddr == "" || l.ownLine != "" {
+	if host, ok := l.given("clientPortAddress"); !ok || host != "" && host != "[]" || c.ClientAddr == "" {
+		return
+	}
+	if l.ownLine != "" { // the other members and clients know the server by that line
+		l.warn("%s: clientPortAddress is empty and has no effect: by %s the server listens on %s",
+			c.Given["clientPortAddress"].Origin, l.ownLine, cmp.Or(c.ClientPortAddress, "every interface"))
 		return
 	}
 	c.ClientPortAddress = "127.0.0.1"

@@ -173,6 +173,8 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 		note = r.empty
 	case note == "" && isQuote(s[0]) && s[len(s)-1] == s[0]:
 		note = "is taken as it is" + hintQuotes
+	case note == "" && (strings.Contains(s, " #") || strings.Contains(s, "\t#")):
+		note = "is taken as it is" + hintComment
 	}
 	return "", note
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -41,10 +42,17 @@ func (v *shellVars) get(name string) shellVar {
 // flagVars are the variables whose flags reach Apache's server by way of its scripts.
 var flagVars = []string{"SERVER_JVMFLAGS", "JVMFLAGS"}
 
-// source reads a script if there is one, as a shell's "." does. Only statements that set one of flagVars in another
-// way than by a plain assignment are worth a warning.
+// optionVars are all variables that are searched for settings.
+var optionVars = append([]string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "JAVA_OPTS", "KAFKA_OPTS",
+	"ZOO_DATADIR_AUTOCREATE_DISABLE"}, flagVars...)
+
+// source reads a script if there is one, as a shell's "." does. It warns of a statement that is not a plain
+// assignment only if the statement may change one of optionVars.
 func (v *shellVars) source(file string) {
 	if !isFile(file) {
+		if target, err := os.Readlink(file); err == nil && target != os.DevNull {
+			v.warn("%s: is not read: it links to %s, which is not a readable file", file, printable(target))
+		}
 		return
 	}
 	data, err := readFile(file)
@@ -74,7 +82,7 @@ func (v *shellVars) source(file string) {
 			v.warn("%s: is not read from here on: %s%s", at, printable(why), namesOfProperties(text(uint(at.Line), math.MaxUint)))
 			return
 		}
-		if !v.assign(file, stmt) && setsFlags(stmt) {
+		if !v.assign(file, stmt) && v.skip(stmt) {
 			v.warn(`%s: is not read, because only plain assignments are, such as JVMFLAGS="-Dname=value"%s`,
 				Origin{file, int(stmt.Pos().Line())}, namesOfProperties(text(stmt.Pos().Line(), stmt.End().Line())))
 		}
@@ -94,7 +102,7 @@ func (v *shellVars) assign(file string, stmt *syntax.Stmt) bool {
 	switch c := stmt.Cmd.(type) {
 	case *syntax.CallExpr:
 		if len(c.Args) > 0 {
-			return false
+			return v.unset(Origin{file, int(stmt.Pos().Line())}, c.Args)
 		}
 		assigns = c.Assigns
 	case *syntax.DeclClause:
@@ -103,7 +111,10 @@ func (v *shellVars) assign(file string, stmt *syntax.Stmt) bool {
 		return false
 	}
 	for _, a := range assigns {
-		if a.Naked { // an option, or a name alone
+		if a.Naked { // an option, a name alone, or a word such as "NAME=value"
+			if a.Value != nil && !strings.HasPrefix(a.Value.Lit(), "-") {
+				return false
+			}
 			continue
 		}
 		if a.Array != nil || a.Index != nil {
@@ -117,6 +128,17 @@ func (v *shellVars) assign(file string, stmt *syntax.Stmt) bool {
 			value = v.get(a.Name.Value).value + value
 		}
 		v.set[a.Name.Value] = shellVar{value, Origin{file, int(a.Pos().Line())}}
+	}
+	return true
+}
+
+// unset runs the command "unset NAME..." and reports whether args are that command.
+func (v *shellVars) unset(at Origin, args []*syntax.Word) bool {
+	if args[0].Lit() != "unset" || slices.ContainsFunc(args, func(w *syntax.Word) bool { return !syntax.ValidName(w.Lit()) }) {
+		return false
+	}
+	for _, name := range args[1:] {
+		v.set[name.Lit()] = shellVar{origin: at}
 	}
 	return true
 }
@@ -166,21 +188,50 @@ func (v *shellVars) param(p *syntax.ParamExp, quoted bool) string {
 	return value
 }
 
-// setsFlags reports whether running the statement could change one of flagVars.
-func setsFlags(stmt *syntax.Stmt) bool {
-	found := false
+// skip passes over a statement that only a shell can run, and reports whether it may change one of optionVars. Other
+// variables that it may change are marked as unread, so that a flag made from one of them gets a warning.
+func (v *shellVars) skip(stmt *syntax.Stmt) (setsOptions bool) {
+	changes := func(name string) {
+		if slices.Contains(optionVars, name) || strings.Contains(name, unread) {
+			setsOptions = true
+			return
+		}
+		s := v.get(name)
+		if strings.HasPrefix(strings.TrimSpace(s.value), "-") {
+			s.value += " " // the flags that it has so far still count
+		}
+		s.value += unread
+		v.set[name] = s
+	}
 	syntax.Walk(stmt, func(node syntax.Node) bool {
 		switch n := node.(type) {
 		case *syntax.Assign:
-			found = found || n.Name != nil && slices.Contains(flagVars, n.Name.Value)
+			if n.Name != nil {
+				changes(n.Name.Value)
+			} else if n.Value != nil {
+				name, _, _ := strings.Cut(v.expand(n.Value.Parts, false), "=")
+				changes(name)
+			}
+		case *syntax.ParamExp:
+			if n.Param != nil && n.Exp != nil && (n.Exp.Op == syntax.AssignUnset || n.Exp.Op == syntax.AssignUnsetOrNull) {
+				changes(n.Param.Value)
+			}
 		case *syntax.CallExpr:
-			if len(n.Args) > 0 {
-				found = found || slices.Contains([]string{".", "source", "eval"}, n.Args[0].Lit())
+			if len(n.Args) == 0 {
+				break
+			}
+			switch n.Args[0].Lit() {
+			case ".", "source", "eval":
+				setsOptions = true
+			case "read", "unset", "printf", "mapfile", "readarray":
+				for _, arg := range n.Args[1:] {
+					changes(arg.Lit())
+				}
 			}
 		}
-		return !found
+		return true
 	})
-	return found
+	return setsOptions
 }
 
 var propertyName = regexp.MustCompile(`-D[\w.-]+`)
