@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -202,7 +203,7 @@ func (s *shell) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, a := range s.auth {
+	for _, a := range slices.Concat(s.auth, s.added) {
 		if err := c.AddAuth(ctx, a.scheme, []byte(a.data)); err != nil {
 			c.Close()
 			return fmt.Errorf("-auth %s: %w", a.scheme, err)

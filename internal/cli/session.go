@@ -20,6 +20,7 @@ type session struct {
 	several bool
 	closed  bool              // by the command close
 	ended   bool              // by the command quit
+	added   []credential      // by addauth; they end with the session
 	watches []<-chan zk.Event // whose events are to be printed
 	muted   bool              // they are not: printwatches off
 }
@@ -158,7 +159,7 @@ func runAddAuth(ctx context.Context, s *shell, a *arguments) error {
 	if err := s.c.AddAuth(ctx, a.word(0), []byte(a.word(1))); err != nil {
 		return err
 	}
-	s.auth = append(s.auth, credential{a.word(0), a.word(1)})
+	s.added = append(s.added, credential{a.word(0), a.word(1)})
 	return nil
 }
 
@@ -177,7 +178,7 @@ func runConnect(ctx context.Context, s *shell, a *arguments) error {
 		s.servers = a.word(0)
 	}
 	s.close()
-	s.closed = false
+	s.closed, s.added = false, nil
 	return s.connect(ctx)
 }
 

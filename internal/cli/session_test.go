@@ -46,6 +46,7 @@ func TestLines(t *testing.T) {
 		{"create -e /eph\ngetEphemerals\n", "[/eph]\n", "Created /eph\n", 0},
 		{"get /eph\n", "", "Node does not exist: /eph\n", 1},
 		{"addauth digest joe:secret\nwhoami\n", "Auth scheme: User\ndigest: joe\nip: 127.0.0.1\n", "", 0},
+		{"addauth digest joe:secret\nconnect\nwhoami\n", "Auth scheme: User\nip: 127.0.0.1\n", "", 0},
 		{"get /in\nclose\nget /in\nconnect\nget /in\n", "x\nx\n", "Not connected\n", 0},
 		{"create /in/a y\nconnect " + addr + "/in\nget /a\n", "y\n", "Created /in/a\n", 0},
 		// No command waits for its event, which comes before the next answer.
