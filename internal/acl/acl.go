@@ -120,7 +120,15 @@ func (a *Authority) Allowed(list []proto.ACL, perm int32, ids []ID) bool {
 	if a.opt.SkipACL || len(list) == 0 {
 		return true
 	}
-	// Most lists are one entry for the world: look before the ids are.
+	if len(list) > shortList {
+		return a.verdicts.of(list, perm, ids, a.entitled)
+	}
+	return a.entitled(list, perm, ids)
+}
+
+// entitled searches the list for an entry that grants perm to one of ids.
+func (a *Authority) entitled(list []proto.ACL, perm int32, ids []ID) bool {
+	// Most lists are one entry for the world, which needs no id.
 	for i := range list {
 		if e := &list[i]; e.Perms&perm != 0 && e.Scheme == World && e.ID == anyone {
 			return true
@@ -131,14 +139,6 @@ func (a *Authority) Allowed(list []proto.ACL, perm int32, ids []ID) bool {
 			return true
 		}
 	}
-	if len(list) > shortList {
-		return a.verdicts.of(list, perm, ids, a.entitled)
-	}
-	return a.entitled(list, perm, ids)
-}
-
-// entitled tells whether an entry of the list other than the world's allows it.
-func (a *Authority) entitled(list []proto.ACL, perm int32, ids []ID) bool {
 	for i := range list {
 		e := &list[i]
 		if e.Perms&perm == 0 {

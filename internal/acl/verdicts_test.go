@@ -54,3 +54,18 @@ func TestLongLists(t *testing.T) {
 		t.Errorf("looked %d times for one question", looked)
 	}
 }
+
+// A long list is searched once, also if it is the world's entry at its end that grants access.
+func TestLongListOpenToTheWorld(t *testing.T) {
+	a, err := New(Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	list := append(slices.Repeat([]proto.ACL{{Perms: 1, Scheme: IP, ID: "10.0.0.1"}}, shortList), proto.ACL{Perms: 1, Scheme: World, ID: anyone})
+	if !a.Allowed(list, 1, nil) || a.Allowed(list, 2, nil) {
+		t.Error("the world's entry grants other permissions than it has")
+	}
+	if !a.verdicts.of(list, 1, nil, func([]proto.ACL, int32, []ID) bool { return false }) {
+		t.Error("the result was not cached")
+	}
+}
