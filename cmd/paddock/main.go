@@ -74,8 +74,8 @@ func root() *cobra.Command {
 
 func cliCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:                "cli [-server HOST:PORT[,HOST:PORT...][/chroot]] COMMAND [ARG...]",
-		Short:              "run one shell command against a server",
+		Use:                "cli [-server HOST:PORT[,HOST:PORT...][/chroot]] [COMMAND [ARG...]]",
+		Short:              "run a shell command, or those of standard input",
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if code := cli.Run(cmd.Context(), args, os.Stdin, os.Stdout, os.Stderr); code != 0 {

@@ -136,6 +136,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
 	if err != nil {
 		return &exitError{2, err}
 	}
+	abortOnCrash()
 	tuneCollector()
 	go memlimit.Follow(ctx)
 	s, err := server.New(cfg, server.Options{Logger: log})

@@ -37,8 +37,12 @@ func serverSignals(ctx context.Context, log *slog.Logger, stderr io.Writer) cont
 	return ctx
 }
 
-// stacks are those of all goroutines, or as many as fit into 16 MiB.
+// stacks returns the stacks of all goroutines, truncated at 64 MiB.
 func stacks() []byte {
-	b := make([]byte, min(64<<10+runtime.NumGoroutine()*2<<10, 16<<20))
-	return b[:runtime.Stack(b, true)]
+	for size := 1 << 20; ; size *= 8 {
+		b := make([]byte, size)
+		if n := runtime.Stack(b, true); n < size || size >= 64<<20 {
+			return b[:n]
+		}
+	}
 }

@@ -6,8 +6,10 @@ package main
 
 import (
 	"bufio"
+	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -88,4 +90,53 @@ func TestNohup(t *testing.T) {
 	}
 	l.signal(syscall.SIGTERM)
 	l.ends()
+}
+
+// With PADDOCK_TEST_PANIC the program panics when its standard input ends.
+func init() {
+	if os.Getenv("PADDOCK_TEST_PANIC") != "" {
+		go func() {
+			os.Stdin.Read(make([]byte, 1))
+			panic("a defect")
+		}()
+	}
+}
+
+// A panic does not end with the status of a wrong configuration.
+func TestPanicAborts(t *testing.T) {
+	server := paddock("server", "--data-dir", t.TempDir(), "--port", "0")
+	server.Env = append(server.Env, "PADDOCK_TEST_PANIC=1", "GOTRACEBACK=")
+	stdin, err := server.StdinPipe()
+	must(t, err)
+	l, _ := startLogged(t, server)
+	stdin.Close()
+	l.until("panic: a defect")
+	for l.lines.Scan() {
+	}
+	err = server.Wait()
+	if server.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGABRT {
+		t.Errorf("the server ended with %v, want SIGABRT", err)
+	}
+}
+
+func TestDeepStacksAreComplete(t *testing.T) {
+	const goroutines = 300
+	var parked sync.WaitGroup
+	var descend func(int)
+	descend = func(depth int) {
+		if depth > 0 {
+			descend(depth - 1)
+			return
+		}
+		parked.Done()
+		<-t.Context().Done()
+	}
+	parked.Add(goroutines)
+	for range goroutines {
+		go descend(60)
+	}
+	parked.Wait()
+	if n := strings.Count(string(stacks()), t.Name()+" in goroutine"); n < goroutines {
+		t.Errorf("%d stacks, want %d", n, goroutines)
+	}
 }
