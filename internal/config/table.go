@@ -147,7 +147,7 @@ func standaloneTable() []section {
 			{key: "txnLogSizeLimitInKb", kind: size, unit: kib, def: "-1", lo: any32, hi: largestK, floor: true, bind: func(c *Config) any { return &c.TxnLogSizeLimit },
 				doc: "KiB after which a log file is rolled; 0 or less is off."},
 			{key: "preAllocSize", kind: size, unit: kib, def: "65536", lo: 0, hi: largestK, bind: func(c *Config) any { return &c.PreAllocSize },
-				doc: "KiB that a log file is longer than its contents at most, and never more than 2 MiB; 0 is off."},
+				doc: "KiB that a log file is longer than its contents at most, and never more than 2 MiB. 0 is off: use it on copy-on-write file systems (btrfs, ZFS), where zeros ahead only double the writes."},
 			{key: "forceSync", kind: yesNo, def: "yes", bind: func(c *Config) any { return &c.ForceSync },
 				doc: "`no` acknowledges writes before they are on the disk: a power cut loses them."},
 			{key: "fsync.warningthresholdms", kind: span, unit: ms, spell: bareAlso, def: "1000", bind: func(c *Config) any { return &c.FsyncWarning },

@@ -3,11 +3,11 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,27 +18,27 @@ import (
 
 // Log appends transactions. One goroutine uses it.
 //
-// A file is created at the first Append after a start or a Roll and named by
-// that batch's first zxid; an old file is never appended to. Where a batch does
-// not follow the last one a new file is begun too: at a new epoch, and where a
-// leader's tree was taken over in between. So entries that are missing are
-// missing between two files. A write that finds no room is tried again if some can be
-// made (room.go). After any other failed write, and after every failed sync, the Log is
-// dead: each later call returns that first error, because what the disk then holds is
-// not known.
+// The first Append after a start or a Roll creates a file, named by the batch's first
+// zxid. An old file is never appended to. A batch that does not follow the last one (a
+// new epoch, or a leader's snapshot in between) starts a new file too, so gaps lie only
+// between files.
+//
+// A write that finds the disk full is retried if space can be freed (room.go). After any
+// other failed write, and after every failed sync, the contents of the disk are unknown.
+// The Log is then dead: every later call returns that first error.
 type Log struct {
-	resumed bool // last is known: there was a recovery
 	store   *Store
+	resumed bool       // a recovery has set last
 	last    proto.Zxid // of the last entry appended or recovered
 	err     error      // the first failure; final
 
-	file     *logFile // nil before the first Append and after a Roll
-	dirty    bool     // bytes were appended since the last sync
-	unlisted bool     // the file's name is not yet durable
+	file       *logFile  // nil before the first Append and after a Roll
+	dirtySince time.Time // of the first write since the last sync; zero if there is none
+	unlisted   bool      // the file's name is not yet durable
 
 	txns, limitTxns   int64 // since the last snapshot, and when to take one; 0 = never
 	bytes, limitBytes int64
-	files             int // begun since the last snapshot
+	files             int // created since the last snapshot
 	syncs             SyncStats
 
 	closing sync.WaitGroup // rolled files that are being closed
@@ -47,7 +47,7 @@ type Log struct {
 	full func() bool // see OnFull; may be nil
 
 	mu      sync.Mutex
-	flushed flushed // for those who read the log beside its goroutine
+	flushed flushed // for readers in other goroutines
 }
 
 // flushed is how far the log is durable.
@@ -61,14 +61,6 @@ type flushed struct {
 type SyncStats struct {
 	Count, Slow atomic.Int64 // slow: longer than FsyncWarning
 	Total, Last atomic.Int64 // nanoseconds
-}
-
-// logFile is one open log.
-type logFile struct {
-	vfs.File
-	path string
-	end  int64 // of the last entry
-	pad  *padder
 }
 
 func newLog(s *Store) *Log {
@@ -95,187 +87,103 @@ func (l *Log) makeRoom(err error) bool {
 	return l.room.made(err) || noRoom(err) && l.full != nil && l.full()
 }
 
-// Append writes b at the end of the log in one write. It is durable only after
-// Sync. Zxids must rise.
+// AppendSync appends b and makes it durable.
+func (l *Log) AppendSync(b *Batch) error {
+	if err := l.Append(b); err != nil {
+		return err
+	}
+	return l.Sync()
+}
+
+// Append writes b at the end of the log. It is durable only after Sync. Zxids must rise.
 func (l *Log) Append(b *Batch) error {
 	if l.err != nil || b.Count == 0 {
 		return l.err
 	}
-	return l.append(b, vfs.File.WriteAt)
-}
-
-// AppendSync is Append and Sync, in one request to the system for each MiB where it can be.
-func (l *Log) AppendSync(b *Batch) error {
-	if l.err != nil || b.Count == 0 || !l.store.opt.ForceSync {
-		l.Append(b)
-		return l.Sync()
-	}
-	begin := time.Now()
-	if l.append(b, writeDatasync); l.err != nil {
-		return l.err
-	}
-	return l.synced(begin, nil)
-}
-
-// writeDatasync is vfs.WriteDatasync in pieces: a power cut leaves no more of them than
-// recovery takes for a torn tail. They end with a page, so no sector is of two of them.
-// As there, n is less than len(b) only if what failed is a write.
-func writeDatasync(f vfs.File, b []byte, off int64) (n int, err error) {
-	for n < len(b) {
-		at := off + int64(n)
-		piece := b[n:min((at+flushBytes)/padPage*padPage-off, int64(len(b)))]
-		k, err := vfs.WriteDatasync(f, piece, at)
-		switch {
-		case err != nil && k == len(piece):
-			return len(b), err
-		case err != nil:
-			return n + k, err
-		}
-		n += k
-	}
-	return n, nil
-}
-
-// append places b, which is written by write.
-func (l *Log) append(b *Batch, write func(f vfs.File, b []byte, off int64) (int, error)) error {
 	if b.First <= l.last {
 		return l.fail(fmt.Errorf("storage: transaction %s after %s", b.First, l.last))
 	}
-	if l.file != nil && b.First != l.last+1 {
-		if l.rollFile(); l.err != nil {
-			return l.err
+	if l.file == nil || b.First != l.last+1 {
+		if err := l.nextFile(b.First); err != nil {
+			return err
 		}
 	}
-	for l.file == nil {
-		if err := l.create(b.First); err != nil && !l.makeRoom(err) {
-			return l.fail(err)
-		}
+	if l.dirtySince.IsZero() {
+		l.dirtySince = time.Now()
 	}
+
+	// A large batch is flushed in pieces, so that a power failure damages no more than
+	// recovery accepts as a torn tail. Pieces end at page boundaries and share no sector.
 	f := l.file
-	l.dirty = true
-	for {
-		if err := f.pad.failure(); err != nil {
-			return l.fail(l.explain("write", err))
+	end := f.end + int64(len(b.Buf))
+	for at := f.end; at < end; {
+		piece := b.Buf[at-f.end : min((at+flushBytes)/pageSize*pageSize, end)-f.end]
+		f.pad.reserve(end)
+		if n, err := f.WriteAt(piece, at); err != nil || n < len(piece) {
+			if err := l.prepareRetry(cmp.Or(err, io.ErrShortWrite)); err != nil {
+				return l.fail(err)
+			}
+			at = f.end
+			continue
 		}
-		f.pad.enter(f.end + int64(len(b.Buf)))
-		n, err := write(f.File, b.Buf, f.end)
-		f.pad.leave()
-		if err == nil && n == len(b.Buf) {
-			break
-		}
-		switch {
-		case err == nil:
-			return l.fail(l.explain("write", io.ErrShortWrite))
-		case n == len(b.Buf):
-			return l.fail(l.explain("sync", err))
-		case !l.makeRoom(err):
-			return l.fail(l.explain("write", err))
-		}
-		if err := l.retreat(); err != nil {
-			return l.fail(l.explain("sync", err))
+		at += int64(len(piece))
+		if at < end && l.store.opt.ForceSync {
+			if err := f.Datasync(); err != nil {
+				return l.fail(l.explain("sync", err))
+			}
 		}
 	}
-	f.end += int64(len(b.Buf))
-	l.last = b.Last
+	f.end, l.last = end, b.Last
 	l.txns += int64(b.Count)
 	l.bytes += int64(len(b.Buf))
 	return nil
 }
 
-// retreat cuts the file back to its last entry, durably, after a write that found no
-// room: whenever the next try ends, nothing of this one is behind it. If the cut cannot
-// be flushed that is a failed flush like any other.
-func (l *Log) retreat() error {
-	f := l.file
-	f.pad.stop()
-	if err := f.pad.failure(); err != nil {
-		return err
-	}
-	if err := f.Truncate(f.end); err != nil {
-		return err
-	}
-	if l.store.opt.ForceSync {
-		if err := f.Sync(); err != nil {
-			return err
-		}
-	}
-	f.pad = startPadder(l.store, f.path, f.end, l.store.opt.PreAlloc)
-	return nil
-}
-
-// create starts the file of first.
-func (l *Log) create(first proto.Zxid) error {
-	s := l.store
-	path := filepath.Join(s.logDir, hexName(logPrefix, first))
-	if err := s.refuseOverwrite(path); err != nil {
-		return err
-	}
-	h, err := vfs.Create(s.fs, path)
-	if err != nil {
-		return fmt.Errorf("storage: %w", withFree(s.fs, s.logDir, err))
-	}
-	if _, err := h.WriteAt(logHeader, 0); err != nil {
-		h.Close()
-		s.fs.Remove(path)
-		return l.explainAt("write", path, 0, err)
-	}
-	l.file = &logFile{File: h, path: path, end: logHeaderSize, pad: startPadder(s, path, logHeaderSize, s.opt.PreAlloc)}
-	l.files++
-	l.dirty, l.unlisted = true, true
-	return nil
-}
-
-// refuseOverwrite returns an error if path is a log with transactions in it,
-// which no recovery leaves where the next one must go.
-func (s *Store) refuseOverwrite(path string) error {
-	if ok, err := vfs.Exists(s.fs, path); !ok {
-		return err
-	}
-	stop := errors.New("one is enough")
-	_, err := ReadLog(s.fs, path, s.opt.MaxBuffer, func(Entry) error { return stop })
-	if errors.Is(err, stop) {
-		return fmt.Errorf("storage: %s exists and holds transactions; it is not overwritten", path)
-	}
-	return err
-}
-
-// Sync makes all that was appended durable, unless ForceSync is off.
+// Sync makes all appended entries durable, unless ForceSync is off.
 func (l *Log) Sync() error {
-	if l.err != nil || !l.dirty {
+	if l.err != nil || l.dirtySince.IsZero() {
 		return l.err
 	}
-	if !l.store.opt.ForceSync {
-		return l.settle()
+	f, s := l.file, l.store
+	if s.opt.ForceSync {
+		err := cmp.Or(f.Datasync(), f.pad.failure())
+		if err == nil && l.unlisted {
+			err = s.fs.SyncDir(s.logDir)
+		}
+		if err != nil {
+			return l.fail(l.explain("sync", err))
+		}
+		l.countSync(time.Since(l.dirtySince))
 	}
-	begin := time.Now()
-	return l.synced(begin, l.file.Datasync())
-}
-
-// synced ends a flush of the file that began at begin and gave err: zeros ahead of
-// the entries may have failed, and the first time the file's name is to be synced.
-func (l *Log) synced(begin time.Time, err error) error {
-	if err == nil {
-		err = l.file.pad.failure()
-	}
-	if err == nil && l.unlisted {
-		err = l.store.fs.SyncDir(l.store.logDir)
-		l.unlisted = err != nil
-	}
-	if err != nil {
-		return l.fail(l.explain("sync", err))
-	}
-	l.took(time.Since(begin))
-	return l.settle()
-}
-
-// settle counts all that was appended as durable.
-func (l *Log) settle() error {
-	l.dirty = false
-	l.publish(flushed{l.last, l.file.path, l.file.end})
-	if limit := l.store.opt.TxnLogSizeLimit; limit > 0 && l.file.end > limit {
+	l.dirtySince, l.unlisted = time.Time{}, false
+	l.publish(flushed{l.last, f.path, f.end})
+	if limit := s.opt.TxnLogSizeLimit; limit > 0 && f.end > limit {
 		l.rollFile()
 	}
-	return l.err
+	return nil
+}
+
+// prepareRetry returns nil if a batch whose write failed with cause may be written
+// again. It has then freed space and durably truncated the file to its last entry, so a
+// crash during the retry leaves nothing of the first attempt.
+func (l *Log) prepareRetry(cause error) error {
+	if !l.makeRoom(cause) {
+		return l.explain("write", cause)
+	}
+	f := l.file
+	f.pad.stop()
+	err := f.pad.failure()
+	if err == nil {
+		err = f.Truncate(f.end)
+	}
+	if err == nil && l.store.opt.ForceSync {
+		err = f.Sync()
+	}
+	if err != nil {
+		return l.explain("sync", err)
+	}
+	f.pad = startPadder(l.store, f.path, f.end)
+	return nil
 }
 
 func (l *Log) publish(f flushed) {
@@ -293,7 +201,7 @@ func (l *Log) durable() flushed {
 	return l.flushed
 }
 
-func (l *Log) took(d time.Duration) {
+func (l *Log) countSync(d time.Duration) {
 	l.syncs.Count.Add(1)
 	l.syncs.Total.Add(int64(d))
 	l.syncs.Last.Store(int64(d))
@@ -301,44 +209,6 @@ func (l *Log) took(d time.Duration) {
 		l.syncs.Slow.Add(1)
 		l.store.log.Warn("syncing the transaction log is slow; clients wait for it",
 			"took", d, "file", l.file.path, "bytes", l.file.end)
-	}
-}
-
-// Roll ends the current file, synced, and begins to count anew for
-// WantsSnapshot; the next Append starts a new file and tells if this failed.
-func (l *Log) Roll() {
-	l.drawLimits()
-	l.rollFile()
-}
-
-// rollFile is Roll without a snapshot.
-func (l *Log) rollFile() {
-	if l.file == nil || l.err != nil {
-		return
-	}
-	if l.dirty {
-		if l.Sync(); l.err != nil || l.file == nil {
-			return
-		}
-	}
-	f := l.file
-	l.file = nil
-	l.closing.Go(func() { l.store.endFile(f) })
-}
-
-// endFile cuts a file's padding and closes it. Entries are durable already, and
-// readers don't mind padding, so a failure is only told.
-func (s *Store) endFile(f *logFile) {
-	f.pad.stop()
-	size, err := f.Size()
-	if err == nil && size > f.end {
-		err = f.Truncate(f.end)
-	}
-	if e := f.Close(); err == nil {
-		err = e
-	}
-	if err != nil {
-		s.log.Warn("could not cut the padding of a finished log", "file", f.path, "error", err)
 	}
 }
 
@@ -372,57 +242,6 @@ func (l *Log) drawLimits() {
 	}
 	l.limitTxns = draw(int64(l.store.opt.SnapCount))
 	l.limitBytes = draw(l.store.opt.SnapSizeLimit)
-}
-
-// rest ends the current file, if there is one, and waits until nobody writes to
-// any.
-func (l *Log) rest() error {
-	l.rollFile()
-	l.closing.Wait()
-	return l.err
-}
-
-// resume continues after a recovery, or a truncation, in a new file.
-func (l *Log) resume(last proto.Zxid, txns int, bytes int64, files int) {
-	l.last, l.resumed = max(last, 0), true
-	l.txns, l.bytes, l.files = int64(txns), bytes, files
-	l.publish(flushed{last: l.last})
-}
-
-// Close syncs, cuts the padding and closes. A dead Log's file is cut to what is
-// durable. Closing twice does nothing.
-func (l *Log) Close() error {
-	if l.err == errLogClosed {
-		return nil
-	}
-	err := l.Sync()
-	if f := l.file; f != nil {
-		l.file = nil
-		if err == nil {
-			l.store.endFile(f)
-		} else {
-			f.pad.stop()
-			l.disown(f)
-			f.Close()
-		}
-	}
-	l.closing.Wait()
-	if l.err == nil {
-		l.err = errLogClosed
-	}
-	return err
-}
-
-// disown takes out of a dead Log's file what was never acknowledged. The system
-// may keep in memory what it could not write and count it as written: the next
-// server would read it, sync it in vain and build on it. If this fails too there
-// is nothing left to do.
-func (l *Log) disown(f *logFile) {
-	end := int64(0)
-	if d := l.durable(); d.path == f.path {
-		end = d.end
-	}
-	f.Truncate(end)
 }
 
 var errLogClosed = errors.New("storage: the log is closed")

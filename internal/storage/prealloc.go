@@ -5,56 +5,44 @@ package storage
 import (
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"paddock/internal/vfs"
 )
 
-// padder writes zeros ahead of the entries of one log, from a goroutine of its
-// own. A sync of bytes that lie on such blocks has only data to write: no new
-// blocks, no new size, so nothing for the file system's journal. Apache asks for
-// the size alone (a sparse file), which saves the size and not the blocks.
-//
-// The appender tells where its next write ends and waits only if that write
-// meets the piece being zeroed at this moment, which takes a copy in memory
-// of one piece. If zeros are not ready, it writes without them. All syncing of
-// zeros is done here, on a second descriptor: an error that it reports is
-// reported to the appender's descriptor as well.
-type padder struct {
-	store *Store
-	path  string
-	file  vfs.File // the second descriptor
-	ahead int64    // zeros wanted in front of the entries
-
-	mu      sync.Mutex
-	changed sync.Cond // of what follows
-	end     int64     // the entries end here, those of a write in progress included
-	zeroed  int64     // the file has its blocks up to here
-	write   int64     // bytes of a write of the appender's, of late
-	piece   [2]int64  // from and to, of what is being zeroed now; empty if equal
-	stopped bool
-	done    bool  // the goroutine has ended
-	err     error // a failed sync: the log can't be trusted any more
-}
-
 const (
-	padAhead = 2 << 20   // zeros in front of the entries after a refill; half of it starts the next
-	padPiece = 128 << 10 // zeroed in one write
-	padPage  = 4096
-
-	// The appender's next flush waits for the zeros that are on their way to the disk,
-	// so they go in steps that take little longer than a flush of its own does: of as
-	// many bytes as that many of its writes, between a piece and padStep.
-	padWrites = 16
-	padStep   = 1 << 20
+	padAhead = 1 << 20   // the padder keeps at least this many zeros ahead
+	padStep  = 256 << 10 // zeros per sync; few, since the log's next flush waits for them
+	pageSize = 4096
 )
 
-var zeroPiece [padPiece]byte
+var zeroStep [padStep]byte
 
-// startPadder begins to zero what follows the first end bytes of the log at path, never
-// more than limit bytes ahead. It returns nil, which is a padder that does
-// nothing, if limit is 0 or the file can't be opened twice.
-func startPadder(s *Store, path string, end, limit int64) *padder {
-	if limit <= 0 {
+// padder writes and syncs zeros ahead of the entries of one log file, in a goroutine
+// of its own. A flush of entries then allocates no blocks and changes no size, so the
+// file system need not write its journal
+// (docs/decisions/0007-zeros-ahead-of-the-log.md).
+//
+// If the zeros fall behind, the Log writes without them. A nil padder does nothing.
+type padder struct {
+	store *Store
+	file  vfs.File // a second descriptor, so that its syncs consume no error of the Log's
+
+	wake    chan struct{}
+	done    chan struct{} // closed when the goroutine has ended
+	syncErr atomic.Pointer[error]
+
+	// mu is held while zeros are written, so they never land on reserved bytes.
+	mu      sync.Mutex
+	end     int64 // of the bytes reserved for entries
+	zeroed  int64 // where the next zeros go: a page boundary at or after end
+	stopped bool
+}
+
+// startPadder starts to pad the log at path, whose entries end at end. It returns nil
+// if preallocation is off or the file cannot be opened again.
+func startPadder(s *Store, path string, end int64) *padder {
+	if s.opt.PreAlloc <= 0 {
 		return nil
 	}
 	h, err := s.fs.OpenFile(path, os.O_WRONLY, 0)
@@ -62,51 +50,43 @@ func startPadder(s *Store, path string, end, limit int64) *padder {
 		s.log.Warn("the log is not preallocated", "file", path, "error", err)
 		return nil
 	}
-	p := &padder{store: s, path: path, file: h, ahead: min(limit, padAhead), end: end, zeroed: roundUp(end)}
-	p.changed.L = &p.mu
+	p := &padder{store: s, file: h, wake: make(chan struct{}, 1), done: make(chan struct{}), end: end, zeroed: roundUp(end)}
 	go p.run()
 	return p
 }
 
-// enter begins a write that ends at offset end; leave ends it.
-func (p *padder) enter(end int64) {
+func roundUp(n int64) int64 { return (n + pageSize - 1) / pageSize * pageSize }
+
+// reserve claims the file up to end for entries. The Log calls it before it writes.
+func (p *padder) reserve(end int64) {
 	if p == nil {
 		return
-	}
-	p.mu.Lock()
-	p.write += (end - p.end - p.write) / 8
-	p.end = end // no further piece begins before it
-	for p.piece[0] < p.piece[1] && p.piece[0] < end {
-		p.changed.Wait()
-	}
-	p.mu.Unlock()
-}
-
-func (p *padder) leave() {
-	if p == nil {
-		return
-	}
-	p.mu.Lock()
-	p.zeroed = max(p.zeroed, roundUp(p.end))
-	low := p.low()
-	p.mu.Unlock()
-	if low {
-		p.changed.Broadcast()
-	}
-}
-
-func (p *padder) low() bool { return p.zeroed-p.end < (p.ahead+1)/2 }
-
-func roundUp(n int64) int64 { return (n + padPage - 1) / padPage * padPage }
-
-// failure is a failed sync of zeros.
-func (p *padder) failure() error {
-	if p == nil {
-		return nil
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.err
+	p.end, p.zeroed = end, max(p.zeroed, roundUp(end))
+	if p.low() {
+		p.signal()
+	}
+}
+
+// low reports whether more zeros are needed. The caller holds mu.
+func (p *padder) low() bool { return p.zeroed-p.end < min(padAhead, (p.store.opt.PreAlloc+1)/2) }
+
+func (p *padder) signal() {
+	select {
+	case p.wake <- struct{}{}:
+	default:
+	}
+}
+
+// failure returns the error of a failed sync of zeros. That sync covered entries too,
+// and some systems report an error only once.
+func (p *padder) failure() error {
+	if p == nil || p.syncErr.Load() == nil {
+		return nil
+	}
+	return *p.syncErr.Load()
 }
 
 // stop ends the goroutine and waits for it.
@@ -116,72 +96,52 @@ func (p *padder) stop() {
 	}
 	p.mu.Lock()
 	p.stopped = true
-	p.changed.Broadcast()
-	for !p.done {
-		p.changed.Wait()
-	}
 	p.mu.Unlock()
+	p.signal()
+	<-p.done
 }
 
 func (p *padder) run() {
-	p.mu.Lock()
-	for {
-		for !p.stopped && !p.low() {
-			p.changed.Wait()
+	defer close(p.done)
+	defer p.file.Close()
+	for p.awaitLow() {
+		if err := p.writeStep(); err != nil {
+			// Most likely the disk is full. The Log finds that out by itself.
+			p.store.log.Warn("the log is no longer preallocated", "file", p.file.Name(), "error", err)
+			return
 		}
-		if p.stopped || !p.refill() {
-			break
+		if !p.store.opt.ForceSync {
+			continue
+		}
+		if err := p.file.Datasync(); err != nil {
+			p.syncErr.Store(&err)
+			return
 		}
 	}
-	p.mu.Unlock()
-	p.file.Close()
-	p.mu.Lock()
-	p.done = true
-	p.changed.Broadcast()
-	p.mu.Unlock()
 }
 
-// step is how many bytes are zeroed between two syncs; mu is held.
-func (p *padder) step() int64 { return min(max(padWrites*p.write, padPiece), padStep) }
-
-// refill zeroes and syncs one step. The caller holds mu, which is given up
-// meanwhile. False means that there is no use in going on.
-func (p *padder) refill() bool {
-	p.mu.Unlock()
-	err := p.store.keepRoom()
-	p.mu.Lock()
-	if err != nil { // what is left is for entries and snapshots
-		p.store.log.Warn("the log is no longer preallocated", "file", p.path, "error", err)
-		return false
-	}
-	for n, step := int64(0), p.step(); n < step && p.zeroed-p.end < p.ahead && !p.stopped; {
-		from := max(p.zeroed, roundUp(p.end))
-		to := min(roundUp(p.end+p.ahead), from+padPiece)
-		if to <= from {
-			break
-		}
-		p.piece = [2]int64{from, to}
-		p.mu.Unlock()
-		_, err := p.file.WriteAt(zeroPiece[:to-from], from)
+// awaitLow waits until more zeros are needed. It returns false after stop.
+func (p *padder) awaitLow() bool {
+	for {
 		p.mu.Lock()
-		p.piece = [2]int64{}
-		p.changed.Broadcast()
-		if err != nil {
-			// A full disk, most likely. The appender meets it in its own time.
-			p.store.log.Warn("the log is no longer preallocated", "file", p.path, "error", err)
-			return false
+		low, stopped := p.low(), p.stopped
+		p.mu.Unlock()
+		if low || stopped {
+			return !stopped
 		}
-		p.zeroed = max(p.zeroed, to)
-		n += to - from
+		<-p.wake
 	}
-	if !p.store.opt.ForceSync {
-		return true
+}
+
+// writeStep writes one step of zeros, unless entries and snapshots need the space.
+func (p *padder) writeStep() error {
+	if err := p.store.keepRoom(); err != nil {
+		return err
 	}
-	p.mu.Unlock()
-	err = p.file.Datasync()
 	p.mu.Lock()
-	if err != nil {
-		p.err = err
-	}
-	return err == nil
+	defer p.mu.Unlock()
+	size := min(padStep, roundUp(p.end+p.store.opt.PreAlloc)-p.zeroed)
+	_, err := p.file.WriteAt(zeroStep[:size], p.zeroed)
+	p.zeroed += size
+	return err
 }

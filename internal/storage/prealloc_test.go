@@ -38,7 +38,7 @@ func TestPadding(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if st.Size >= entries+padAhead/2 {
+		if st.Size >= entries+padAhead {
 			break
 		}
 		if time.Now().After(deadline) {
@@ -65,31 +65,11 @@ func TestPreAllocIsABound(t *testing.T) {
 	s := started(t, o)
 	for z := proto.Zxid(1); z <= 500; z++ {
 		appendTxns(t, s, z, 1)
-		if st, _ := m.Stat("/d/version-2/log.1"); st.Size > s.Log().file.end+8192+padPage {
+		if st, _ := m.Stat("/d/version-2/log.1"); st.Size > s.Log().file.end+8192+pageSize {
 			t.Fatalf("size %d, entries end at %d", st.Size, s.Log().file.end)
 		}
 	}
 	s.Close()
-}
-
-// Zeros go to the disk in steps that are small beside small writes: whoever waits
-// for a flush waits for them too.
-func TestPadStep(t *testing.T) {
-	for _, c := range []struct{ write, want int64 }{
-		{200, padPiece},
-		{20 << 10, padWrites * 20 << 10},
-		{1 << 20, padStep},
-	} {
-		p := new(padder)
-		p.changed.L = &p.mu
-		for range 100 {
-			p.enter(p.end + c.write)
-			p.leave()
-		}
-		if got := p.step(); got < c.want*9/10 || got > c.want {
-			t.Errorf("beside writes of %d bytes steps have %d, want about %d", c.write, got, c.want)
-		}
-	}
 }
 
 // TestPaddingOfTheKilled: the next start cuts the zeros that a killed server left,

@@ -3,6 +3,7 @@
 package vfs
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,7 +13,7 @@ import (
 )
 
 // TestFrozen: nothing else waits for a write to a file system that is frozen, as one
-// is for a backup, not even on the only processor; with io_uring and without.
+// is for a backup, not even on the only processor.
 func TestFrozen(t *testing.T) {
 	dir := t.TempDir()
 	image, at := filepath.Join(dir, "image"), filepath.Join(dir, "mounted")
@@ -38,34 +39,32 @@ func TestFrozen(t *testing.T) {
 	defer f.Close()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 
-	for name, write := range map[string]func(File, []byte, int64) (int, error){"in one": WriteDatasync, "one by one": writeThenDatasync} {
-		const frozen = time.Second
-		thaw := exec.Command("sh", "-c", `sleep 1; fsfreeze -u "$0"`, at)
-		run("fsfreeze", "-f", at)
-		if err := thaw.Start(); err != nil {
-			exec.Command("fsfreeze", "-u", at).Run()
-			t.Fatal(err)
-		}
-		begun, done := time.Now(), make(chan error)
-		go func() {
-			_, err := write(osFile{f}, []byte("x"), 0)
-			done <- err
-		}()
-		longest, last, waits := time.Duration(0), begun, true
-		for waits {
-			select {
-			case err := <-done:
-				if took := time.Since(begun); err != nil || took < frozen/2 {
-					t.Errorf("%s: written after %v, %v: it did not wait", name, took, err)
-				}
-				waits = false
-			case <-time.After(time.Millisecond):
-			}
-			longest, last = max(longest, time.Since(last)), time.Now()
-		}
-		if longest > frozen/2 {
-			t.Errorf("%s: nothing else ran for %v", name, longest)
-		}
-		thaw.Wait()
+	const frozen = time.Second
+	thaw := exec.Command("sh", "-c", `sleep 1; fsfreeze -u "$0"`, at)
+	run("fsfreeze", "-f", at)
+	if err := thaw.Start(); err != nil {
+		exec.Command("fsfreeze", "-u", at).Run()
+		t.Fatal(err)
 	}
+	begun, done := time.Now(), make(chan error)
+	go func() {
+		_, err := osFile{f}.WriteAt([]byte("x"), 0)
+		done <- errors.Join(err, osFile{f}.Datasync())
+	}()
+	longest, last, waits := time.Duration(0), begun, true
+	for waits {
+		select {
+		case err := <-done:
+			if took := time.Since(begun); err != nil || took < frozen/2 {
+				t.Errorf("written after %v, %v: it did not wait", took, err)
+			}
+			waits = false
+		case <-time.After(time.Millisecond):
+		}
+		longest, last = max(longest, time.Since(last)), time.Now()
+	}
+	if longest > frozen/2 {
+		t.Errorf("nothing else ran for %v", longest)
+	}
+	thaw.Wait()
 }

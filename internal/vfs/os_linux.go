@@ -10,28 +10,23 @@ import (
 	"syscall"
 )
 
-// Datasync is fdatasync.
+// Datasync calls fdatasync(2). The call goes through Go's scheduler, so other
+// goroutines keep running while the file system is stalled.
 func (f osFile) Datasync() error {
-	return f.control("fdatasync", func(fd uintptr) error {
-		for {
-			if err := syscall.Fdatasync(int(fd)); err != syscall.EINTR {
-				return err
-			}
-		}
-	})
-}
-
-// control calls do with the descriptor, which stays open meanwhile.
-func (f osFile) control(op string, do func(fd uintptr) error) error {
 	rc, err := f.SyscallConn()
 	if err != nil {
 		return err
 	}
-	if rc.Control(func(fd uintptr) { err = do(fd) }) != nil {
+	flush := func(fd uintptr) {
+		for err = syscall.EINTR; err == syscall.EINTR; {
+			err = syscall.Fdatasync(int(fd))
+		}
+	}
+	if rc.Control(flush) != nil {
 		err = os.ErrClosed
 	}
 	if err != nil {
-		return &os.PathError{Op: op, Path: f.Name(), Err: err}
+		return &os.PathError{Op: "fdatasync", Path: f.Name(), Err: err}
 	}
 	return nil
 }

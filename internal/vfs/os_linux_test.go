@@ -3,7 +3,11 @@
 package vfs
 
 import (
+	"errors"
+	"io/fs"
 	"math"
+	"os"
+	"syscall"
 	"testing"
 )
 
@@ -24,5 +28,19 @@ func TestRoom(t *testing.T) {
 		if got, known := room(c.blocks, c.free, c.fragment, c.block); got != c.want || known != c.known {
 			t.Errorf("%s: %d, %v, want %d, %v", c.name, got, known, c.want, c.known)
 		}
+	}
+}
+
+func TestDatasyncErrors(t *testing.T) {
+	f, err := OS.OpenFile(os.DevNull, os.O_WRONLY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []error{syscall.EINVAL, fs.ErrClosed} {
+		var at *fs.PathError
+		if err := f.Datasync(); !errors.Is(err, want) || !errors.As(err, &at) || at.Op != "fdatasync" || at.Path != os.DevNull {
+			t.Errorf("got %v, want %v with operation and path", err, want)
+		}
+		f.Close()
 	}
 }

@@ -67,28 +67,6 @@ func Create(f FS, name string) (File, error) {
 	return f.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
 }
 
-// WriteDatasync writes all of b at off and makes it durable, in one request where the
-// system knows that. If n is less than len(b) the write has failed, else what failed
-// is the flush, and what the disk has is not known.
-func WriteDatasync(f File, b []byte, off int64) (n int, err error) {
-	if f, ok := f.(interface {
-		writeDatasync([]byte, int64) (int, error)
-	}); ok {
-		return f.writeDatasync(b, off)
-	}
-	return writeThenDatasync(f, b, off)
-}
-
-func writeThenDatasync(f File, b []byte, off int64) (n int, err error) {
-	if n, err = f.WriteAt(b, off); err == nil && n < len(b) {
-		err = io.ErrShortWrite
-	}
-	if err != nil {
-		return n, err
-	}
-	return n, f.Datasync()
-}
-
 // Exists tells whether name exists.
 func Exists(f FS, name string) (bool, error) {
 	_, err := f.Stat(name)
