@@ -36,12 +36,12 @@ internal/config: internal/vfs internal/quorum; mvdan.cc/sh/v3
 internal/session:
 internal/acl: jute proto
 internal/watch: proto
-internal/tree: jute proto internal/procs
+internal/tree: jute proto
 internal/storage: jute proto internal/vfs; github.com/klauspost/compress
 internal/pipeline: jute proto internal/acl internal/session internal/tree internal/watch
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/sock
-internal/conn: internal/acl internal/pipeline internal/procs internal/sock
+internal/conn: internal/acl internal/pipeline internal/sock
 internal/admin: proto internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/pipeline internal/quorum internal/replica internal/storage internal/tree internal/vfs internal/zab
 zk: jute proto

@@ -14,6 +14,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -21,7 +22,6 @@ import (
 
 	"paddock/internal/acl"
 	"paddock/internal/pipeline"
-	"paddock/internal/procs"
 	"paddock/internal/sock"
 )
 
@@ -61,7 +61,7 @@ type Server struct {
 // New returns a server on ln. It accepts once Serve is called.
 func New(ln net.Listener, opt Options) *Server {
 	s := &Server{opt: opt, ln: ln, stopping: make(chan struct{}), conns: map[*conn]struct{}{}, perIP: map[string]map[*conn]struct{}{}, spares: spares{next: make(chan *conn)}}
-	for range max(1, procs.Most()/2) {
+	for range max(1, runtime.GOMAXPROCS(0)/2) {
 		s.rounds = append(s.rounds, newRounds(s))
 	}
 	return s

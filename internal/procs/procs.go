@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package procs gives the process as many processors (GOMAXPROCS) as its load
-// asks for.
+// Package procs runs the process on one processor (GOMAXPROCS) while one is enough.
 //
-// A server that coordinates mostly waits, and what wakes it is little work: with
-// many processors each of these wakes threads that look for more and find none. On
-// one processor the same goroutines simply follow each other. So a process starts
-// with all that it may use, gives up half of them where the rest may do, and takes
-// twice as many as soon as those it has are busy
+// A server mostly waits, and each message brings little work. With several processors
+// a message wakes threads that look for more work and find none. A small machine misses
+// that CPU time; a large one does not, and keeps Go's default
 // (docs/decisions/0012-processors-follow-the-load.md).
 package procs
 
@@ -19,115 +16,66 @@ import (
 	"time"
 )
 
-// window is how often the load is looked at.
-const window = 100 * time.Millisecond
+const (
+	window       = 100 * time.Millisecond // between two samples of the load
+	smallMachine = 4                      // with more processors, GOMAXPROCS is left alone
+)
 
-// state is of the process: so is GOMAXPROCS.
+// state is global because GOMAXPROCS is.
 var state struct {
 	sync.Mutex
-	following bool
-	rule      rule
-	most      int // 0 before Follow
-	busy      int // calls of Busy that have not ended
+	rule    rule
+	busy    int  // calls of Busy that have not ended
+	lowered bool // this package has set GOMAXPROCS to 1
 }
 
-// Follow keeps GOMAXPROCS to what the load asks for until ctx ends. It does
-// nothing where the environment sets GOMAXPROCS, where there is one processor, or
-// where the system does not tell what the process has used.
+// Follow switches GOMAXPROCS between 1 and Go's default until ctx ends. It does nothing
+// if the environment sets GOMAXPROCS or the system does not report CPU time.
+//
+// Code that sizes something by GOMAXPROCS must read it before Follow starts.
 func Follow(ctx context.Context) {
-	used, ok := cpuTime()
-	if !ok || os.Getenv("GOMAXPROCS") != "" || runtime.GOMAXPROCS(0) == 1 {
+	before, ok := cpuTime()
+	if !ok || os.Getenv("GOMAXPROCS") != "" {
 		return
 	}
-	begin()
-	defer end()
-	tick := time.NewTicker(window)
-	defer tick.Stop()
-	last := time.Now()
+	defer update(func() { state.rule = rule{} })
 	for {
+		began := time.Now()
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-time.After(window):
 		}
-		now := time.Now()
-		u, _ := cpuTime()
-		look((u - used).Seconds() / now.Sub(last).Seconds())
-		used, last = u, now
+		after, _ := cpuTime()
+		update(func() {
+			if state.busy == 0 { // else the sample is not the clients' load
+				state.rule.observe((after - before).Seconds() / time.Since(began).Seconds())
+			}
+		})
+		before = after
 	}
 }
 
-// Busy asks for all processors until done is called: for work of many
-// milliseconds that requests are not to wait behind.
+// Busy keeps all processors until done is called. It is for long computations that
+// requests must not wait behind.
 func Busy() (done func()) {
+	update(func() { state.busy++ })
+	return sync.OnceFunc(func() { update(func() { state.busy-- }) })
+}
+
+// update calls change with state locked, then sets GOMAXPROCS to match. It stores no
+// count of processors: Go's default follows a container's CPU limit, which may change.
+func update(change func()) {
 	state.Lock()
 	defer state.Unlock()
-	state.busy++
-	apply()
-	return sync.OnceFunc(func() {
-		state.Lock()
-		defer state.Unlock()
-		state.busy--
-		apply()
-	})
-}
-
-// Most is how many processors the process may come to use.
-func Most() int {
-	state.Lock()
-	defer state.Unlock()
-	if state.following {
-		return state.most
-	}
-	return runtime.GOMAXPROCS(0)
-}
-
-func begin() {
-	state.Lock()
-	defer state.Unlock()
-	state.following, state.most = true, runtime.GOMAXPROCS(0)
-	state.rule = rule{now: state.most}
-}
-
-func end() {
-	state.Lock()
-	defer state.Unlock()
-	state.following = false
-	all()
-}
-
-// look takes in what was used in the last window, in processors.
-func look(used float64) {
-	state.Lock()
-	defer state.Unlock()
-	if state.busy > 0 {
-		return // that is not the load
-	}
-	state.rule.next(used, state.most)
-	apply()
-}
-
-// apply sets what is asked for; state is locked. Setting it stops the world, so
-// that is done only to change it.
-func apply() {
-	if !state.following {
-		return
-	}
-	want := state.rule.now
-	if state.busy > 0 || want >= state.most {
-		all()
-		return
-	}
-	if want != runtime.GOMAXPROCS(0) {
-		runtime.GOMAXPROCS(want)
-	}
-}
-
-// all sets what Go would: as many as there are, or as a container's limit allows,
-// which may have changed.
-func all() {
-	if runtime.GOMAXPROCS(0) < state.most {
+	change()
+	single := state.rule.single && state.busy == 0
+	switch n := runtime.GOMAXPROCS(0); {
+	case single && 1 < n && n <= smallMachine:
+		runtime.GOMAXPROCS(1)
+		state.lowered = true
+	case !single && state.lowered:
 		runtime.SetDefaultGOMAXPROCS()
-		state.most = runtime.GOMAXPROCS(0)
+		state.lowered = false
 	}
 }

@@ -11,37 +11,59 @@ import (
 	"time"
 )
 
-// What is used, window after window, and how many processors follow from it.
 func TestRule(t *testing.T) {
 	for _, c := range []struct {
-		name       string
-		from, most int
-		used       []float64
-		windows    int // of each used
-		want       int
+		name    string
+		from    rule
+		used    []float64
+		windows int // of each used
+		single  bool
 	}{
-		{"idle for not long enough", 8, 8, []float64{0}, quiet - 1, 8},
-		{"idle", 8, 8, []float64{0}, quiet, 4},
-		{"idle for long", 8, 8, []float64{0}, 10 * quiet, 1},
-		{"work now and then keeps all", 2, 2, []float64{0, 1, 0, 1}, quiet - 1, 2},
-		{"half of them would not do", 2, 2, []float64{1.05}, 5 * quiet, 2},
-		{"half of them might do", 2, 2, []float64{0.95}, quiet, 1},
-		{"one that is busy becomes two at once", 1, 8, []float64{0.95}, 1, 2},
-		{"one that often waits does not", 1, 8, []float64{0.9}, quiet, 1},
-		{"and eight when they all are", 1, 8, []float64{0.95, 1.9, 3.8}, 1, 8},
-		{"no more than there are", 8, 8, []float64{8}, 3, 8},
-		{"an odd number", 1, 6, []float64{0.95, 1.9, 3.8}, 1, 6},
-		{"the most has shrunk", 8, 4, []float64{3}, 1, 4},
+		{"idle for not long enough", rule{}, []float64{0}, minCalm - 1, false},
+		{"idle", rule{}, []float64{0}, minCalm, true},
+		{"work now and then keeps all", rule{}, []float64{0, 1, 0}, minCalm - 1, false},
+		{"one would not do", rule{}, []float64{1.05}, 5 * minCalm, false},
+		{"one might do", rule{}, []float64{0.95}, minCalm, true},
+		{"one that is busy becomes all at once", rule{single: true}, []float64{0.95}, 1, false},
+		{"one that often waits does not", rule{single: true}, []float64{0.9}, 5 * minCalm, true},
+		{"a success forgets failed trials", rule{single: true, backoff: maxCalm}, []float64{0, 2, 0}, 2 * minCalm, true},
 	} {
-		r := rule{now: c.from}
+		r := c.from
 		for _, u := range c.used {
 			for range c.windows {
-				r.next(u, c.most)
+				r.observe(u)
 			}
 		}
-		if r.now != c.want {
-			t.Errorf("%s: %d, want %d", c.name, r.now, c.want)
+		if r.single != c.single {
+			t.Errorf("%s: single is %v", c.name, r.single)
 		}
+	}
+}
+
+// Only a small machine drops to one processor. It returns to Go's current default,
+// whatever it had before: a container's limit may have changed.
+func TestMachineSizes(t *testing.T) {
+	runtime.SetDefaultGOMAXPROCS()
+	defer runtime.SetDefaultGOMAXPROCS()
+	limit := runtime.GOMAXPROCS(0)
+	for _, c := range []struct{ had, idle, loaded int }{{2, 1, limit}, {4, 1, limit}, {5, 5, 5}, {64, 64, 64}} {
+		runtime.GOMAXPROCS(c.had)
+		update(func() { state.rule.single = true })
+		idle := runtime.GOMAXPROCS(0)
+		update(func() { state.rule.single = false })
+		if loaded := runtime.GOMAXPROCS(0); idle != c.idle || loaded != c.loaded {
+			t.Errorf("%d idle and %d loaded, want %+v", idle, loaded, c)
+		}
+	}
+}
+
+// The procs stage of .ci/run relies on this.
+func TestEnvironmentWins(t *testing.T) {
+	t.Setenv("GOMAXPROCS", "2")
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	if Follow(ctx); ctx.Err() != nil {
+		t.Error("Follow ran although GOMAXPROCS is set")
 	}
 }
 
@@ -54,18 +76,18 @@ func TestTrials(t *testing.T) {
 		alone       float64 // what is used of one processor
 		least, most int     // of 10,000 windows with one
 	}{
-		{"enough", 0.8, 10000 - quiet, 10000 - quiet},
+		{"enough", 0.8, 10000 - minCalm, 10000 - minCalm},
 		{"not enough", 0.97, 5, 20},
 	} {
-		r := rule{now: 2}
+		var r rule
 		one := 0
 		for range 10000 {
 			used := 0.98
-			if r.now == 1 {
+			if r.single {
 				used = c.alone
 				one++
 			}
-			r.next(used, 2)
+			r.observe(used)
 		}
 		if one < c.least || one > c.most {
 			t.Errorf("%s: one processor for %d windows, want %d to %d", c.name, one, c.least, c.most)
@@ -77,9 +99,10 @@ func TestTrials(t *testing.T) {
 // Busy, two as soon as there is work for two, all of them in the end.
 func TestFollow(t *testing.T) {
 	t.Setenv("GOMAXPROCS", "")
+	runtime.SetDefaultGOMAXPROCS()
 	most := runtime.GOMAXPROCS(0)
-	if most < 2 {
-		t.Skip("one processor")
+	if most < 2 || most > smallMachine {
+		t.Skipf("%d processors", most)
 	}
 	if _, ok := cpuTime(); !ok {
 		t.Skip("the system does not tell")
@@ -96,9 +119,6 @@ func TestFollow(t *testing.T) {
 		}
 	}
 	until("idle", func(n int) bool { return n == 1 })
-	if Most() != most {
-		t.Errorf("Most is %d, want %d", Most(), most)
-	}
 	done, other := Busy(), Busy()
 	until("busy", func(n int) bool { return n == most })
 	done()

@@ -3,52 +3,34 @@
 package procs
 
 const (
-	// raise is the share of the processors in use above which there are too few. What
-	// waits for a disk in between seldom comes near it, however much there is to do.
-	raise = 0.93
-	// quiet is for how many windows in a row half of them must have been enough for all
-	// that was used.
-	quiet = 10
-	// patience is for how many windows fewer are not tried again after they were too
-	// few, the first time; it doubles each time, up to patienceMost.
-	patience     = 5 * quiet
-	patienceMost = 60 * quiet
+	// saturated is the CPU use, in processors, above which one is too few.
+	saturated = 0.93
+
+	// The load must fit one processor for this many windows before one is tried.
+	minCalm = 10
+	maxCalm = 600
 )
 
-// rule says how many processors are to be used. The same load takes up to a fifth
-// less on half as many, so whether they would do is found out by trying.
+// rule decides between one processor and all. The same load takes less CPU on one than
+// on several, so only a trial shows whether one is enough. The zero rule uses all.
 type rule struct {
-	now   int
-	bored int // windows in a row in which half would have done
-	tried int // windows since there are fewer, while that is a trial
-	wait  int // windows until fewer are tried again
-	last  int // what wait began with
+	single  bool
+	calm    int // consecutive windows in this state whose load fit one processor
+	backoff int // calm windows needed beyond minCalm, after failed trials
 }
 
-// next takes in what was used in one window, in processors, and changes now,
-// which stays within 1 and most.
-func (r *rule) next(used float64, most int) {
-	r.now = min(r.now, most)
-	r.wait = max(0, r.wait-1)
-	if r.tried > 0 {
-		if r.tried++; r.tried > quiet {
-			r.tried, r.last = 0, 0 // they are enough
-		}
-	}
+// observe takes the CPU use of one window, in processors.
+func (r *rule) observe(used float64) {
+	r.calm++
 	switch {
-	case used > raise*float64(r.now):
-		if r.tried > 0 {
-			r.last = min(max(patience, 2*r.last), patienceMost)
-			r.wait = r.last
-		}
-		r.now = min(2*r.now, most)
-		r.bored, r.tried = 0, 0
-	case r.now > 1 && r.wait == 0 && used < float64(r.now/2):
-		if r.bored++; r.bored >= quiet {
-			r.now /= 2
-			r.bored, r.tried = 0, 1
-		}
-	default:
-		r.bored = 0
+	case r.single && used > saturated:
+		r.single, r.calm = false, 0
+		r.backoff = min(4*r.backoff+minCalm, maxCalm-minCalm)
+	case r.single && r.calm >= minCalm:
+		r.backoff = 0 // the trial has succeeded
+	case used >= 1:
+		r.calm = 0
+	case r.calm >= minCalm+r.backoff:
+		r.single, r.calm = true, 0
 	}
 }

@@ -3,9 +3,8 @@
 package tree
 
 import (
+	"runtime"
 	"sync"
-
-	"paddock/internal/procs"
 )
 
 // shardedLock is a read-write lock whose readers share no cache line with
@@ -21,9 +20,12 @@ type lockSlot struct {
 	_ [128 - 24]byte
 }
 
+// processors is read at start-up, since an idle server lowers GOMAXPROCS later.
+var processors = runtime.GOMAXPROCS(0)
+
 func newShardedLock() shardedLock {
-	n, most := 1, procs.Most()
-	for n < most && n < 64 {
+	n := 1
+	for n < processors && n < 64 {
 		n *= 2
 	}
 	return shardedLock{slots: make([]lockSlot, n), mask: uint32(n - 1)}
