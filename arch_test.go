@@ -48,8 +48,9 @@ zk: jute proto
 internal/cli: proto zk internal/config internal/quorum
 cmd/paddock: zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
-internal/servertest: internal/config internal/server
 internal/testport:
+internal/servertest/process:
+internal/servertest: internal/config internal/server internal/servertest/process internal/testport
 internal/golden: *
 internal/check: *; github.com/anishathalye/porcupine
 internal/sim: proto internal/quorum internal/zab internal/check; github.com/anishathalye/porcupine
@@ -139,7 +140,7 @@ var mayStart = map[string]string{
 }
 
 // testTools are packages that only tests import; they may start goroutines.
-var testTools = []string{"internal/check", "internal/crashtest", "internal/golden", "internal/servertest", "internal/sim", "internal/testport"}
+var testTools = []string{"internal/check", "internal/crashtest", "internal/golden", "internal/servertest", "internal/servertest/process", "internal/sim", "internal/testport"}
 
 const module = "paddock"
 

@@ -12,8 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/config"
-	"paddock/internal/server"
+	"paddock/internal/servertest"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -42,14 +41,7 @@ func handshake(t *testing.T, addr string, q proto.ConnectRequest) (net.Conn, pro
 // TestHandshakesCount: what Apache's server says of connections that have sent nothing but
 // a handshake or a word, as seen with 3.9.5.
 func TestHandshakesCount(t *testing.T) {
-	src := config.Embedded(t.TempDir())
-	src.Flags = map[string]string{"clientPort": "0", "4lw.commands.whitelist": "*"}
-	cfg, err := config.Load(src)
-	must(t, err)
-	srv, err := server.New(cfg, server.Options{})
-	must(t, err)
-	defer srv.Close()
-	addr := srv.ClientAddr().String()
+	addr := servertest.Start(t, servertest.Options{}).Addr()
 
 	cons := func(when, want string) {
 		t.Helper()

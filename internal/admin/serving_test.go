@@ -15,8 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/config"
-	"paddock/internal/server"
+	"paddock/internal/servertest"
 	"paddock/zk"
 )
 
@@ -45,14 +44,7 @@ func ask(t testing.TB, addr, word string) string {
 // two sessions, an ephemeral each, five watches, one of them on children.
 func loaded(t testing.TB) (addr string) {
 	t.Helper()
-	src := config.Embedded(t.TempDir())
-	src.Flags = map[string]string{"clientPort": "0"}
-	cfg, err := config.Load(src)
-	must(t, err)
-	srv, err := server.New(cfg, server.Options{})
-	must(t, err)
-	t.Cleanup(func() { srv.Close() })
-	addr = srv.ClientAddr().String()
+	addr = servertest.Start(t, servertest.Options{}).Addr()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	t.Cleanup(cancel)
 	connect := func(timeout time.Duration) *zk.Client {
@@ -76,7 +68,7 @@ func loaded(t testing.TB) (addr string) {
 		_, _, _, err := w.c.ExistsWatch(ctx, w.path)
 		must(t, err)
 	}
-	_, _, _, err = one.ChildrenWatch(ctx, "/app")
+	_, _, _, err := one.ChildrenWatch(ctx, "/app")
 	must(t, err)
 	return addr
 }

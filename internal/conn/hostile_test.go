@@ -134,8 +134,8 @@ func TestHostileConnections(t *testing.T) {
 			}
 			tc.do(nc)
 			ended(t, nc)
-			eventually(t, "a line in the log", func() bool { return len(log.with(whom)) > 0 })
-			lines := log.with(whom)
+			eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
+			lines := log.Lines(whom)
 			if len(lines) != 1 || !strings.Contains(lines[0], tc.msg) || !strings.Contains(lines[0], tc.why) {
 				t.Errorf("want one line about %q, %q; have %q", tc.msg, tc.why, lines)
 			}
@@ -173,7 +173,7 @@ func TestSlowWriter(t *testing.T) {
 	if f, err := c.Next(); err != nil || f.Err != proto.OK || f.Xid != 1 {
 		t.Errorf("%+v, %v", f, err)
 	}
-	if lines := log.with("connection closed"); len(lines) > 0 {
+	if lines := log.Lines("connection closed"); len(lines) > 0 {
 		t.Errorf("%q", lines)
 	}
 }
@@ -225,12 +225,12 @@ func TestSlowReader(t *testing.T) {
 				most = max(most, heap()-before)
 			}
 		}
-		eventually(t, "a line in the log", func() bool { return len(log.with(whom)) > 0 })
+		eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
 		t.Logf("the heap grew by %d MiB at most", most>>20)
 		if most > 5*outLimit/2 {
 			t.Errorf("the heap grew by %d MiB", most>>20)
 		}
-		if lines := log.with(whom); len(lines) != 1 || !strings.Contains(lines[0], "does not read what it asked for") {
+		if lines := log.Lines(whom); len(lines) != 1 || !strings.Contains(lines[0], "does not read what it asked for") {
 			t.Errorf("%q", lines)
 		}
 		ended(t, c.Raw())
@@ -249,9 +249,9 @@ func TestSlowReader(t *testing.T) {
 		whom, most := "session="+c.Session.String(), int64(0)
 		eventually(t, "a line in the log", func() bool {
 			most = max(most, heap()-before)
-			return len(log.with(whom)) > 0
+			return len(log.Lines(whom)) > 0
 		})
-		t.Logf("the heap grew by %d MiB at most; %q", most>>20, log.with(whom))
+		t.Logf("the heap grew by %d MiB at most; %q", most>>20, log.Lines(whom))
 		if most > 5*outLimit/2 {
 			t.Errorf("the heap grew by %d MiB", most>>20)
 		}
@@ -278,7 +278,7 @@ func TestSlowReader(t *testing.T) {
 			for i := range asked {
 				f, err := c.Next()
 				if err != nil || f.Err != proto.OK || len(f.Body) < len(large) {
-					t.Fatalf("reply %d: %v %v, %d bytes; log: %q", i+1, err, f.Err, len(f.Body), log.with(c.Session.String()))
+					t.Fatalf("reply %d: %v %v, %d bytes; log: %q", i+1, err, f.Err, len(f.Body), log.Lines(c.Session.String()))
 				}
 			}
 		})

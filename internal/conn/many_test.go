@@ -32,8 +32,8 @@ func TestTenThousandConnections(t *testing.T) {
 		}
 	}
 	srv := startChild(t)
-	n := moveIn(t, srv.addr)
-	rss0, go0 := srv.use(t)
+	n := moveIn(t, srv.Addr())
+	rss0, go0 := srv.Usage()
 	conns := make([]*check.Conn, want)
 	var (
 		next atomic.Int64
@@ -42,7 +42,7 @@ func TestTenThousandConnections(t *testing.T) {
 	for range 32 {
 		wg.Go(func() {
 			for i := next.Add(1) - 1; i < int64(want); i = next.Add(1) - 1 {
-				c, err := check.Dial(srv.addr, proto.ConnectRequest{TimeOut: 60000})
+				c, err := check.Dial(srv.Addr(), proto.ConnectRequest{TimeOut: 60000})
 				if err != nil {
 					t.Errorf("connection %d: %v", i, err)
 					return
@@ -62,7 +62,7 @@ func TestTenThousandConnections(t *testing.T) {
 	if t.Failed() {
 		return
 	}
-	rss, gos := srv.use(t)
+	rss, gos := srv.Usage()
 	t.Logf("%d idle connections with sessions: %d KiB resident, %d before: %.1f KiB each; %d goroutines, %d before",
 		want, rss, rss0, float64(rss-rss0)/float64(want), gos, go0)
 	if each := float64(rss-rss0) / float64(want); each > 16 && !raceDetector {
@@ -73,7 +73,7 @@ func TestTenThousandConnections(t *testing.T) {
 		call(t, conns[i], proto.OpExists, &proto.PathWatch{Path: "/"})
 	}
 	n.leave()
-	if lines := srv.log.with("connection"); len(lines) > 0 {
+	if lines := srv.Log.Lines("connection"); len(lines) > 0 {
 		t.Errorf("%d lines about connections, the first: %s", len(lines), lines[0])
 	}
 }

@@ -67,7 +67,7 @@ func TestPlaces(t *testing.T) {
 			}
 			c, err := check.Dial(addr, proto.ConnectRequest{TimeOut: 60000})
 			if err != nil {
-				t.Fatalf("%v; %q", err, log.with("refused"))
+				t.Fatalf("%v; %q", err, log.Lines("refused"))
 			}
 			c.Close()
 		})

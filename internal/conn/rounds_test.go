@@ -196,7 +196,7 @@ func TestManyAtOnce(t *testing.T) {
 			}
 		}
 	}
-	if lines := log.with("connection"); len(lines) > 0 {
+	if lines := log.Lines("connection"); len(lines) > 0 {
 		t.Error(strings.Join(lines, "\n"))
 	}
 }

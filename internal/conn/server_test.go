@@ -3,161 +3,42 @@
 package conn_test
 
 import (
-	"bufio"
-	"bytes"
 	"fmt"
-	"io"
-	"log/slog"
 	"maps"
-	"os"
-	"os/exec"
 	"runtime"
-	"runtime/debug"
-	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"paddock/internal/check"
-	"paddock/internal/config"
-	"paddock/internal/server"
+	"paddock/internal/servertest"
 	"paddock/jute"
 	"paddock/proto"
 )
 
 // settings make time pass fast: a session lives 1 s at least.
 var settings = map[string]string{
-	"clientPort": "0", "tickTime": "500", "maxSessionTimeout": "60000", "maxClientCnxns": "0",
+	"tickTime": "500", "maxSessionTimeout": "60000", "maxClientCnxns": "0",
 	"nio.sessionlessCnxnTimeout": "500", "forceSync": "no", "preAllocSize": "1024", "autopurge.purgeInterval": "0",
 }
 
-// logLines keeps what a server logs.
-type logLines struct {
-	mu  sync.Mutex
-	buf bytes.Buffer
-}
+func TestMain(m *testing.M) { servertest.Main(m) }
 
-func (l *logLines) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.buf.Write(b)
-}
-
-// with returns the lines that contain all of the words.
-func (l *logLines) with(words ...string) []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var found []string
-next:
-	for line := range strings.Lines(l.buf.String()) {
-		for _, w := range words {
-			if !strings.Contains(line, w) {
-				continue next
-			}
-		}
-		found = append(found, line)
-	}
-	return found
-}
-
-func newServer(dir string, flags map[string]string, log io.Writer) (*server.Server, error) {
-	src := config.Embedded(dir)
-	src.Flags = maps.Clone(settings)
-	maps.Copy(src.Flags, flags)
-	cfg, err := config.Load(src)
-	if err != nil {
-		return nil, err
-	}
-	return server.New(cfg, server.Options{Logger: slog.New(slog.NewTextHandler(log, nil))})
-}
-
-func start(t testing.TB, flags map[string]string) (addr string, log *logLines) {
+func start(t testing.TB, flags map[string]string) (addr string, log *servertest.Log) {
 	t.Helper()
-	log = new(logLines)
-	srv, err := newServer(t.TempDir(), flags, log)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { srv.Close() })
-	return srv.ClientAddr().String(), log
+	opt := servertest.Options{Settings: maps.Clone(settings)}
+	maps.Copy(opt.Settings, flags)
+	s := servertest.Start(t, opt)
+	return s.Addr(), &s.Log
+}
+
+// startChild starts a server in a process of its own, to be measured or stopped.
+func startChild(t *testing.T) *servertest.Server {
+	t.Helper()
+	return servertest.Start(t, servertest.Options{Settings: settings, Command: servertest.Self()})
 }
 
 // raceDetector tells that memory is not what it will be.
 var raceDetector bool
-
-// childEnv names the directory for which this binary is a server: for tests
-// that measure the memory of a server alone.
-const childEnv = "PADDOCK_CONN_CHILD"
-
-func TestMain(m *testing.M) {
-	dir := os.Getenv(childEnv)
-	if dir == "" {
-		os.Exit(m.Run())
-	}
-	srv, err := newServer(dir, nil, os.Stderr)
-	if err != nil {
-		fmt.Println("failed:", err)
-		os.Exit(1)
-	}
-	fmt.Println(srv.ClientAddr())
-	// Each line asks for the resident memory and the number of goroutines.
-	for in := bufio.NewScanner(os.Stdin); in.Scan(); {
-		debug.FreeOSMemory()
-		status, _ := os.ReadFile("/proc/self/status")
-		_, rss, _ := bytes.Cut(status, []byte("VmRSS:"))
-		rss, _, _ = bytes.Cut(rss, []byte("kB"))
-		fmt.Println(strings.TrimSpace(string(rss)), runtime.NumGoroutine())
-	}
-	os.Exit(0)
-}
-
-// child is a server in a process of its own.
-type child struct {
-	addr    string
-	log     *logLines
-	in      io.Writer
-	out     io.Reader
-	process *os.Process
-}
-
-func startChild(t *testing.T) *child {
-	t.Helper()
-	c := &child{log: new(logLines)}
-	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), childEnv+"="+t.TempDir())
-	cmd.Stderr = c.log
-	in, err := cmd.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.in, c.out = in, out
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	c.process = cmd.Process
-	t.Cleanup(func() {
-		in.Close()
-		cmd.Wait()
-	})
-	if _, err := fmt.Fscan(out, &c.addr); err != nil || c.addr == "failed:" {
-		t.Fatalf("the server did not start: %v", err)
-	}
-	return c
-}
-
-// use returns the resident KiB and the goroutines of the server.
-func (c *child) use(t *testing.T) (rss, goroutines int) {
-	t.Helper()
-	fmt.Fprintln(c.in)
-	if _, err := fmt.Fscan(c.out, &rss, &goroutines); err != nil {
-		t.Fatal(err)
-	}
-	return rss, goroutines
-}
 
 func dial(t testing.TB, addr string, timeoutMs int32) *check.Conn {
 	t.Helper()

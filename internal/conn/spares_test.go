@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paddock/internal/check"
+	"paddock/internal/servertest"
 	"paddock/proto"
 )
 
@@ -16,21 +17,12 @@ import (
 // more than a few, and none when the server has ended.
 func TestSpares(t *testing.T) {
 	idle := runtime.NumGoroutine()
-	srv, err := newServer(t.TempDir(), nil, new(logLines))
-	if err != nil {
-		t.Fatal(err)
-	}
-	ended := false
-	defer func() {
-		if !ended {
-			srv.Close()
-		}
-	}()
+	srv := servertest.Start(t, servertest.Options{Settings: settings})
 	connect := func(n int) {
 		t.Helper()
 		var all []*check.Conn
 		for range n {
-			c, err := check.Dial(srv.ClientAddr().String(), proto.ConnectRequest{TimeOut: 60000})
+			c, err := check.Dial(srv.Addr(), proto.ConnectRequest{TimeOut: 60000})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -70,8 +62,7 @@ func TestSpares(t *testing.T) {
 		t.Errorf("%d connections, one after the other, took %d new goroutines", 2*most, n)
 	}
 	await("after some more", serving+most/2, serving+most+others)
-	ended = true
-	if err := srv.Close(); err != nil {
+	if err := srv.Stop(); err != nil {
 		t.Error(err)
 	}
 	await("after the end", 0, idle)

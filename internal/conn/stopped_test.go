@@ -20,7 +20,7 @@ func TestSessionsOutliveAStop(t *testing.T) {
 	srv := startChild(t)
 	var all []*check.Conn
 	for range clients {
-		all = append(all, dial(t, srv.addr, int32(timeout.Milliseconds())))
+		all = append(all, dial(t, srv.Addr(), int32(timeout.Milliseconds())))
 	}
 	pings := 0
 	ping := func() {
@@ -33,24 +33,19 @@ func TestSessionsOutliveAStop(t *testing.T) {
 		pings++
 	}
 	ping()
-	if err := srv.process.Signal(syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
-	defer srv.process.Signal(syscall.SIGCONT) // or it would never end
+	srv.Process().Signal(syscall.SIGSTOP)
 	for range 8 {
 		time.Sleep(timeout / 4)
 		ping()
 	}
-	if err := srv.process.Signal(syscall.SIGCONT); err != nil {
-		t.Fatal(err)
-	}
+	srv.Process().Signal(syscall.SIGCONT)
 	for ; pings < 12; ping() {
 		time.Sleep(timeout / 4)
 	}
 	for i, c := range all {
 		for range pings {
 			if _, err := c.Next(); err != nil {
-				t.Fatalf("client %d has lost its session: %v; %q", i, err, srv.log.with(c.Session.String()))
+				t.Fatalf("client %d has lost its session: %v; %q", i, err, srv.Log.Lines(c.Session.String()))
 			}
 		}
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"fmt"
@@ -22,8 +22,8 @@ func TestDataOfAServerAloneStay(t *testing.T) {
 			c := newCluster(t, "ppp", "")
 			paths := c.servedAlone()
 
-			c.start(2, 3)
-			c.leader()
+			c.Start(2, 3)
+			c.Leader()
 			c.fill(c.connect(2), "others", tc.writes)
 			c.refuses("served alone", paths)
 		})
@@ -38,11 +38,11 @@ func TestCopiesOfAServerAlone(t *testing.T) {
 	for _, sid := range []int{2, 3} {
 		c.must(os.CopyFS(filepath.Join(c.data(sid), "version-2"), os.DirFS(filepath.Join(c.data(1), "version-2"))))
 	}
-	c.start(2, 3)
-	c.leader()
+	c.Start(2, 3)
+	c.Leader()
 	paths = append(paths, c.fill(c.connect(2), "later", 3)...)
-	c.start(1)
-	c.leader()
+	c.Start(1)
+	c.Leader()
 	c.has(1, paths...)
 }
 
@@ -52,18 +52,18 @@ func TestDataOfTheLastServerStay(t *testing.T) {
 	c := newCluster(t, "ppp", "")
 	var paths []string
 	for i := range 3 { // elections
-		c.start()
-		c.leader()
+		c.Start()
+		c.Leader()
 		paths = append(paths, c.fill(c.connect(1), fmt.Sprint("before-", i), 2)...)
 		c.agree()
 		for sid := 1; sid <= 3; sid++ {
-			c.kill(sid)
+			c.Kill(sid)
 		}
 	}
 	c.wipe(2)
 	c.wipe(3)
-	c.start(2, 3)
-	c.leader()
+	c.Start(2, 3)
+	c.Leader()
 	c.refuses("has from epoch 3", paths)
 }
 
@@ -73,26 +73,26 @@ func TestMemberServesAlone(t *testing.T) {
 	const warning = "was a member of an ensemble"
 	c := newCluster(t, "ppp", "")
 	c.servedAlone()
-	if text := c.nodes[0].log.all(); strings.Contains(text, warning) {
+	if text := c.Server(1).Log.String(); strings.Contains(text, warning) {
 		t.Error(text)
 	}
-	c.start()
-	c.leader()
-	c.stop(1)
-	c.must(os.Remove(filepath.Join(c.dir, "zoo1.cfg")))
+	c.Start()
+	c.Leader()
+	c.Stop(1)
+	c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
 	c.servedAlone()
 	c.said(1, warning)
 }
 
 // servedAlone returns what server 1 has from before it was one of three.
 func (c *cluster) servedAlone() []string {
-	lines := c.lines
-	c.lines = nil
-	c.start(1)
+	lines := c.Members
+	c.Members = nil
+	c.Start(1)
 	paths := c.fill(c.connect(1), "alone", 3)
-	c.stop(1)
-	c.must(os.Remove(filepath.Join(c.dir, "zoo1.cfg")))
-	c.lines = lines
+	c.Stop(1)
+	c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
+	c.Members = lines
 	return paths
 }
 
@@ -101,24 +101,23 @@ func (c *cluster) servedAlone() []string {
 func (c *cluster) refuses(why string, paths []string) {
 	c.t.Helper()
 	for range 2 { // a supervisor starts it again
-		c.start(1)
+		c.Start(1)
 		select {
-		case err := <-c.nodes[0].Fatal():
+		case err := <-c.Server(1).Local().Fatal():
 			if !strings.Contains(err.Error(), why) {
 				c.t.Error(err)
 			}
 		case <-time.After(patience):
 			c.t.Fatal("it goes on")
 		}
-		c.nodes[0].Close()
-		c.nodes[0].Server = nil
+		c.Kill(1)
 	}
 	for _, sid := range []int{2, 3} {
-		c.stop(sid)
+		c.Stop(sid)
 		c.wipe(sid)
 	}
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	for sid := 1; sid <= 3; sid++ {
 		c.has(sid, paths...)
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"bytes"
@@ -9,7 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"paddock/internal/config"
+	"paddock/internal/server"
+	"paddock/internal/servertest"
 	"paddock/internal/vfs"
 )
 
@@ -17,14 +18,9 @@ import (
 // fails ends the start.
 func TestNoDirectorySync(t *testing.T) {
 	for err, starts := range map[error]bool{syscall.EINVAL: true, syscall.ENOTSUP: true, syscall.EIO: false} {
-		src := config.Embedded("/data")
-		src.Flags = map[string]string{"dataDir": "/data", "clientPort": "0"}
-		cfg, e := config.Load(src)
-		if e != nil {
-			t.Fatal(e)
-		}
 		var log bytes.Buffer
-		s, got := New(cfg, Options{FS: noDirSyncs{vfs.NewMem(), err}, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		hooks := server.Options{FS: noDirSyncs{vfs.NewMem(), err}, Logger: slog.New(slog.NewTextHandler(&log, nil))}
+		s, got := servertest.Open(servertest.Options{DataDir: "/data", Hooks: hooks})
 		if got == nil {
 			s.Close()
 		}

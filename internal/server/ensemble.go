@@ -43,7 +43,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 			MinNotify: ms("fastleader.minNotificationInterval", 200), MaxNotify: ms("fastleader.maxNotificationInterval", 2000),
 			Window: cfg.CommitLogCount, ForceSnap: given(cfg, "forceSnapshotSync", "false") == "true", DiskSync: sizeFactor(cfg) >= 0,
 			Reconfig: e.ReconfigEnabled, Rand: rand.New(rand.NewSource(rand.Int63())),
-			MasterPort: e.ObserverMasterPort, NoLog: !e.SyncEnabled, CounterMax: opts.counterMax,
+			MasterPort: e.ObserverMasterPort, NoLog: !e.SyncEnabled, CounterMax: opts.CounterMax,
 			SnapSyncs: cfg.Number("leader.maxConcurrentSnapSyncs", 10), DiffSyncs: cfg.Number("leader.maxConcurrentDiffSyncs", 100),
 			EpochWait: epochWait(cfg),
 			LookDelay: ms("observer.election.DelayMs", 200), DialDelay: ms("observer.reconnectDelayMs", 0),

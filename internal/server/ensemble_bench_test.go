@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
 	"fmt"
-	"io"
-	"log/slog"
 	"sync"
 	"testing"
 
@@ -19,9 +17,8 @@ func BenchmarkEnsembleWrites(b *testing.B) {
 	for _, clients := range []int{1, 64} {
 		b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) {
 			c := newCluster(b, "ppp", "")
-			c.quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
-			c.start()
-			c.leader()
+			c.Start()
+			c.Leader()
 			all := make([]*zk.Client, clients)
 			for i := range all {
 				all[i] = c.connect(i%3 + 1)

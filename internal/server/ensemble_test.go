@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
@@ -15,8 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/config"
 	"paddock/internal/replica"
+	"paddock/internal/server"
+	"paddock/internal/servertest"
 	"paddock/internal/storage"
 	"paddock/internal/tree"
 	"paddock/proto"
@@ -41,8 +42,8 @@ func (c *cluster) fill(cl *zk.Client, name string, n int) (paths []string) {
 // others go on; it comes back and gets what it missed, as a DIFF.
 func TestEnsembleOutlivesItsLeader(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	var paths []string
 	for sid := 1; sid <= 3; sid++ {
 		cl := c.connect(sid)
@@ -54,15 +55,15 @@ func TestEnsembleOutlivesItsLeader(t *testing.T) {
 	}
 	c.agree()
 
-	c.kill(lead)
-	if next := c.leader(); next == lead {
+	c.Kill(lead)
+	if next := c.Leader(); next == lead {
 		t.Fatalf("server %d leads and is dead", lead)
 	}
 	cl := c.connect(others(lead)...)
 	paths = append(paths, c.fill(cl, "without", 5)...)
 	cl.Close()
-	c.start(lead)
-	c.leader()
+	c.Start(lead)
+	c.Leader()
 	c.has(lead, paths...)
 	c.agree()
 	c.said(lead, "following - synchronization - diff")
@@ -71,25 +72,25 @@ func TestEnsembleOutlivesItsLeader(t *testing.T) {
 // A server that lost its disk is sent the tree.
 func TestEnsembleServesAWipedServer(t *testing.T) {
 	c := newCluster(t, "ppp", "snapshotSizeFactor=-1")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	cl := c.connect(lead)
 	paths := c.fill(cl, "before", 20)
 	lost := others(lead)[0]
-	c.stop(lost)
+	c.Stop(lost)
 	c.wipe(lost)
 	paths = append(paths, c.fill(cl, "meanwhile", 20)...)
-	c.start(lost)
-	c.leader()
+	c.Start(lost)
+	c.Leader()
 	c.said(lost, "following - synchronization - snap")
 	paths = append(paths, c.fill(cl, "after", 20)...)
 	c.has(lost, paths...)
 	c.agree()
 
 	// What it was sent is on its disk.
-	c.stop(lost)
-	c.start(lost)
-	c.leader()
+	c.Stop(lost)
+	c.Start(lost)
+	c.Leader()
 	c.has(lost, paths...)
 	c.agree()
 }
@@ -97,17 +98,17 @@ func TestEnsembleServesAWipedServer(t *testing.T) {
 // A server whose log has a transaction that was never decided is cut back.
 func TestEnsembleCutsBack(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	cl := c.connect(others(lead)...)
 	paths := c.fill(cl, "before", 5)
 	c.agree()
-	c.kill(lead)
+	c.Kill(lead)
 	c.proposeAlone(lead, "/never")
-	c.leader()
+	c.Leader()
 	paths = append(paths, c.fill(cl, "after", 5)...)
-	c.start(lead)
-	c.leader()
+	c.Start(lead)
+	c.Leader()
 	c.said(lead, "following - synchronization - trunc")
 	c.has(lead, paths...)
 	c.agree()
@@ -118,9 +119,9 @@ func TestEnsembleCutsBack(t *testing.T) {
 	}
 
 	// And it does not come back with a restart.
-	c.stop(lead)
-	c.start(lead)
-	c.leader()
+	c.Stop(lead)
+	c.Start(lead)
+	c.Leader()
 	c.has(lead, paths...)
 	c.agree()
 }
@@ -131,28 +132,28 @@ func TestEnsembleReplacesATree(t *testing.T) {
 	for name, writes := range map[string]int{"a later history": 5, "nothing new": 0} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, "pppo", "")
-			c.start()
-			lead := c.leader()
+			c.Start()
+			lead := c.Leader()
 			cl := c.connect(1, 2, 3)
 			paths := c.fill(cl, "before", 5)
 			c.agree()
-			c.stop(4)
+			c.Stop(4)
 			c.proposeAlone(4, "/never")
 			c.keepTree(4)
-			c.stop(lead)
-			c.start(lead)
-			c.leader()
+			c.Stop(lead)
+			c.Start(lead)
+			c.Leader()
 			paths = append(paths, c.fill(cl, "after", writes)...)
-			c.start(4)
-			c.leader()
+			c.Start(4)
+			c.Leader()
 			c.said(4, "observing - synchronization - trunc")
 			c.said(4, "observing - synchronization - snap")
 			for range 2 {
 				c.has(4, paths...)
 				c.agree()
-				c.stop(4)
-				c.start(4)
-				c.leader()
+				c.Stop(4)
+				c.Start(4)
+				c.Leader()
 			}
 		})
 	}
@@ -163,7 +164,7 @@ func TestEnsembleReplacesATree(t *testing.T) {
 func (c *cluster) keepTree(sid int) {
 	c.t.Helper()
 	log := slog.New(slog.DiscardHandler)
-	store, err := storage.Open(storageOptions(c.load(sid), log, nil))
+	store, err := storage.Open(server.StorageOptions(c.load(sid), log, nil))
 	c.must(err)
 	tr := tree.New()
 	defer tr.Close()
@@ -182,7 +183,7 @@ func (c *cluster) keepTree(sid int) {
 // whose followers are gone.
 func (c *cluster) proposeAlone(sid int, path string) {
 	c.t.Helper()
-	store, err := storage.Open(storageOptions(c.load(sid), slog.New(slog.DiscardHandler), nil))
+	store, err := storage.Open(server.StorageOptions(c.load(sid), slog.New(slog.DiscardHandler), nil))
 	c.must(err)
 	var none discard
 	rec, err := store.Recover(&none)
@@ -209,8 +210,8 @@ func (discard) Replay(*proto.Txn) error                                     { re
 // An observer takes writes and shows them, and does not count.
 func TestEnsembleWithAnObserver(t *testing.T) {
 	c := newCluster(t, "ppo", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	if lead == 3 {
 		t.Fatal("the observer leads")
 	}
@@ -222,16 +223,16 @@ func TestEnsembleWithAnObserver(t *testing.T) {
 	}
 	c.agree()
 	c.await("the leader counting its observer", func() bool {
-		h := c.nodes[lead-1].driver.Health()
+		h := c.Server(lead).Local().Health()
 		return h.SyncedObservers == 1 && h.SyncedFollowers == 1 && h.Learners == 2 && h.Voters == 2
 	})
-	if mode := c.nodes[2].driver.Health().Mode; mode != "observer" {
+	if mode := c.Server(3).Local().Health().Mode; mode != "observer" {
 		t.Errorf("server 3 is a %s", mode)
 	}
-	c.kill(3)
+	c.Kill(3)
 	late := c.fill(c.connect(1, 2), "without-observer", 5)
-	c.start(3)
-	c.leader()
+	c.Start(3)
+	c.Leader()
 	c.has(3, late...)
 	c.agree()
 }
@@ -240,8 +241,8 @@ func TestEnsembleWithAnObserver(t *testing.T) {
 // ephemeral znode.
 func TestSessionMovesBetweenServers(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	cl := c.connect()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -250,13 +251,13 @@ func TestSessionMovesBetweenServers(t *testing.T) {
 	}
 	id, at := cl.SessionID(), cl.Server()
 	dead := 0
-	for _, n := range c.nodes {
-		if strings.HasSuffix(at, fmt.Sprintf(":%d", n.client)) {
-			dead = n.sid
+	for _, n := range c.Servers {
+		if strings.HasSuffix(at, fmt.Sprintf(":%d", n.Port())) {
+			dead = n.ID
 		}
 	}
-	c.kill(dead)
-	c.leader()
+	c.Kill(dead)
+	c.Leader()
 	c.create(cl, "/after-the-move")
 	if cl.SessionID() != id || cl.Server() == at {
 		t.Errorf("session %v at %s, was %v at %s", cl.SessionID(), cl.Server(), id, at)
@@ -283,8 +284,8 @@ func TestSessionMovesBetweenServers(t *testing.T) {
 // Nothing that was acknowledged is lost, whoever dies.
 func TestEnsembleKeepsWhatItAcknowledged(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	var (
 		mu    sync.Mutex
 		acked []string
@@ -312,16 +313,16 @@ func TestEnsembleKeepsWhatItAcknowledged(t *testing.T) {
 	for round := range 3 {
 		had := count()
 		c.await("some writes", func() bool { return count() > had+50 })
-		dead := c.leader()
+		dead := c.Leader()
 		if round == 1 {
 			dead = others(dead)[0]
 		}
-		c.kill(dead)
-		c.leader()
+		c.Kill(dead)
+		c.Leader()
 		had = count()
 		c.await("writes without one server", func() bool { return count() > had+50 })
-		c.start(dead)
-		c.leader()
+		c.Start(dead)
+		c.Leader()
 	}
 	stop()
 	wg.Wait()
@@ -336,18 +337,18 @@ func TestEnsembleKeepsWhatItAcknowledged(t *testing.T) {
 // meanwhile.
 func TestEnsembleHandsOver(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	keep := others(lead)[0]
 	cl := c.connect(keep)
 	defer cl.Close()
 	paths := c.fill(cl, "before", 5)
-	connections := c.nodes[keep-1].pipe.Counts().Connections.Load()
-	c.stop(lead)
+	connections := c.Server(keep).Local().Pipe().Counts().Connections.Load()
+	c.Stop(lead)
 	c.said(lead, "handing over")
-	c.leader()
+	c.Leader()
 	paths = append(paths, c.fill(cl, "after", 5)...)
-	if now := c.nodes[keep-1].pipe.Counts().Connections.Load(); now != connections {
+	if now := c.Server(keep).Local().Pipe().Counts().Connections.Load(); now != connections {
 		t.Errorf("the client of a follower has connected %d times more", now-connections)
 	}
 	for _, sid := range others(lead) {
@@ -359,18 +360,18 @@ func TestEnsembleHandsOver(t *testing.T) {
 // All servers stop and start again with what they had.
 func TestEnsembleComesBack(t *testing.T) {
 	c := newCluster(t, "ppp", "snapCount=20")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	cl := c.connect(lead)
 	paths := c.fill(cl, "before", 60)
-	epoch := c.nodes[lead-1].driver.Health().Epoch
+	epoch := c.Server(lead).Local().Health().Epoch
 	cl.Detach()
 	for sid := 1; sid <= 3; sid++ {
-		c.kill(sid)
+		c.Kill(sid)
 	}
-	c.start()
-	lead = c.leader()
-	if now := c.nodes[lead-1].driver.Health().Epoch; now <= epoch {
+	c.Start()
+	lead = c.Leader()
+	if now := c.Server(lead).Local().Health().Epoch; now <= epoch {
 		t.Errorf("epoch %d follows %d", now, epoch)
 	}
 	for sid := 1; sid <= 3; sid++ {
@@ -391,12 +392,12 @@ func TestEnsembleComesBack(t *testing.T) {
 
 // ask is what a server answers to a four-letter word.
 func (c *cluster) ask(sid int, word string) string {
-	return string(c.nodes[sid-1].words().FourLetter(word))
+	return string(c.Server(sid).Local().Words().FourLetter(word))
 }
 
 func TestWordsWithoutALeader(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start(1)
+	c.Start(1)
 	const not = "This ZooKeeper instance is not currently serving requests\n"
 	for word, want := range map[string]string{"srvr": not, "mntr": not, "conf": not, "cons": not, "dump": not, "wchs": not, "ruok": "imok", "isro": "null"} {
 		if got := c.ask(1, word); got != want {
@@ -406,8 +407,8 @@ func TestWordsWithoutALeader(t *testing.T) {
 	if got := c.ask(1, "envi"); !strings.HasPrefix(got, "Environment:\n") {
 		t.Errorf("envi: %q", got)
 	}
-	c.start(2, 3)
-	lead := c.leader()
+	c.Start(2, 3)
+	lead := c.Leader()
 	for sid := 1; sid <= 3; sid++ {
 		mode, state := "follower", "following - broadcast"
 		if sid == lead {
@@ -432,32 +433,32 @@ func TestWordsWithoutALeader(t *testing.T) {
 // Clients that cannot be served in time are let go.
 func TestClientsAreDismissed(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	keep := others(lead)[0]
 	cl := c.connect(keep)
 	c.create(cl, "/before")
-	c.kill(lead)
-	c.kill(others(lead)[1])
-	c.await("the client let go", func() bool { return c.nodes[keep-1].port.Open() == 0 || cl.State() != zk.Connected })
+	c.Kill(lead)
+	c.Kill(others(lead)[1])
+	c.await("the client let go", func() bool { return c.Server(keep).Local().Port().Open() == 0 || cl.State() != zk.Connected })
 }
 
 func TestReadOnlyWithoutALeader(t *testing.T) {
 	c := newCluster(t, "ppp", "readonlymode.enabled=true")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	cl := c.connect(lead)
 	paths := c.fill(cl, "before", 3)
 	cl.Close()
 	keep := others(lead)[0]
-	c.kill(lead)
-	c.kill(others(lead)[1])
+	c.Kill(lead)
+	c.Kill(others(lead)[1])
 	c.await("a read-only server", func() bool { return c.ask(keep, "isro") == "ro" })
 	if got := c.ask(keep, "srvr"); !strings.Contains(got, "\nREAD-ONLY mode; serving only read-only clients\n") || !strings.Contains(got, "\nMode: read-only\n") {
 		t.Errorf("srvr: %q", got)
 	}
-	c.start(lead)
-	c.leader()
+	c.Start(lead)
+	c.Leader()
 	c.has(keep, paths...)
 	if got := c.ask(keep, "isro"); got != "rw" {
 		t.Errorf("isro with a leader: %q", got)
@@ -468,26 +469,14 @@ func TestSettingsThatAreRefused(t *testing.T) {
 	for _, line := range []string{"sslQuorum=true", "portUnification=true", "quorum.auth.enableSasl=true"} {
 		key, _, _ := strings.Cut(line, "=")
 		c := newCluster(t, "ppp", line)
-		s, err := New(c.load(1), Options{})
-		if err == nil {
-			s.Close()
+		if err := c.Server(1).Start(); err == nil {
 			t.Errorf("%s starts", line)
 		} else if !strings.Contains(err.Error(), key+"=") || !strings.Contains(err.Error(), "zoo1.cfg:") {
 			t.Errorf("%s: %v", line, err)
 		}
 	}
 	// And what only an ensemble needs does not keep a server alone from starting.
-	src := config.Embedded(t.TempDir())
-	src.Flags = map[string]string{"clientPort": "0"}
-	cfg, err := config.Load(src)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := New(cfg, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.Close()
+	servertest.Start(t, servertest.Options{})
 }
 
 // Ensembles of other shapes serve as well.
@@ -502,16 +491,16 @@ func TestEnsemblesOfOtherShapes(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := newCluster(t, tc.roles, tc.extra)
-			c.start()
-			c.leader()
+			c.Start()
+			c.Leader()
 			var paths []string
-			for _, n := range c.nodes {
-				cl := c.connect(n.sid)
-				paths = append(paths, c.fill(cl, fmt.Sprintf("by-%d", n.sid), 5)...)
+			for _, n := range c.Servers {
+				cl := c.connect(n.ID)
+				paths = append(paths, c.fill(cl, fmt.Sprintf("by-%d", n.ID), 5)...)
 				cl.Close()
 			}
-			for _, n := range c.nodes {
-				c.has(n.sid, paths...)
+			for _, n := range c.Servers {
+				c.has(n.ID, paths...)
 			}
 			c.agree()
 		})
@@ -525,23 +514,23 @@ func TestEnsembleWithAServerThatForgot(t *testing.T) {
 	for sid := 1; sid <= 3; sid++ {
 		c.must(os.WriteFile(filepath.Join(c.data(sid), "initialize"), nil, 0o644))
 	}
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	cl := c.connect(lead)
 	paths := c.fill(cl, "before", 5)
 	lost := others(lead)[0]
 	c.agree()
-	c.stop(lost)
+	c.Stop(lost)
 	c.wipe(lost)
-	c.start(lost)
-	c.leader()
+	c.Start(lost)
+	c.Leader()
 	c.said(lost, "following - synchronization - snap")
 	c.has(lost, paths...)
 	c.agree()
 
 	// What it was sent it does not forget: it votes again.
-	c.kill(lead)
-	c.leader()
+	c.Kill(lead)
+	c.Leader()
 	c.has(lost, append(paths, c.fill(c.connect(lost), "after", 5)...)...)
 }
 
@@ -550,23 +539,23 @@ func TestEnsembleWithAServerThatForgot(t *testing.T) {
 func TestEnsembleWithAStranger(t *testing.T) {
 	other := newCluster(t, "p", "standaloneEnabled=false")
 	for i := range 3 { // epochs
-		other.start()
-		other.leader()
+		other.Start()
+		other.Leader()
 		other.fill(other.connect(1), fmt.Sprint("theirs", i), 1)
-		other.stop(1)
+		other.Stop(1)
 	}
 	c := newCluster(t, "ppp", "")
-	c.start(1, 2)
-	c.leader()
+	c.Start(1, 2)
+	c.Leader()
 	c.fill(c.connect(1, 2), "ours", 5)
 	for range 2 { // as many epochs: else it would not follow
-		c.kill(1)
-		c.kill(2)
-		c.start(1, 2)
-		c.leader()
+		c.Kill(1)
+		c.Kill(2)
+		c.Start(1, 2)
+		c.Leader()
 	}
 	c.must(os.CopyFS(filepath.Join(c.data(3), "version-2"), os.DirFS(filepath.Join(other.data(1), "version-2"))))
-	c.start(3)
+	c.Start(3)
 	c.said(3, "following - synchronization - trunc")
 	c.said(3, "the tree differs from the leader's")
 }
@@ -575,16 +564,16 @@ func TestEnsembleWithAStranger(t *testing.T) {
 func TestNoGoroutineIsLeft(t *testing.T) {
 	before := runtime.NumGoroutine()
 	c := newCluster(t, "ppo", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	cl := c.connect()
 	c.fill(cl, "some", 5)
-	c.kill(3 - lead) // the other voter
-	c.start(3 - lead)
-	c.leader()
+	c.Kill(3 - lead) // the other voter
+	c.Start(3 - lead)
+	c.Leader()
 	cl.Close()
 	for sid := 1; sid <= 3; sid++ {
-		c.stop(sid)
+		c.Stop(sid)
 	}
 	deadline := time.Now().Add(patience)
 	for runtime.NumGoroutine() > before {
@@ -599,8 +588,8 @@ func TestNoGoroutineIsLeft(t *testing.T) {
 // With enableEagerACLCheck a write that its client may not do costs no transaction.
 func TestEagerACLCheck(t *testing.T) {
 	c := newCluster(t, "ppp", "enableEagerACLCheck=true")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	for sid := 1; sid <= 3; sid++ {
 		cl := c.connect(sid)
 		path := fmt.Sprint("/closed-", sid)
@@ -609,7 +598,7 @@ func TestEagerACLCheck(t *testing.T) {
 		}
 		c.agree()
 		last := func() proto.Zxid {
-			v := c.nodes[lead-1].tree.View(0)
+			v := c.Server(lead).Local().Tree().View(0)
 			defer v.Close()
 			return v.Zxid()
 		}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
@@ -35,12 +35,12 @@ func (c *cluster) change(r zk.Reconfiguration, done func(text string) bool) {
 // write: no write is lost, and no session ends.
 func TestGrowsAndShrinksUnderLoad(t *testing.T) {
 	c := newCluster(t, "p", "standaloneEnabled=false\nreconfigEnabled=true\nskipACL=yes")
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	for range 4 {
-		c.lines = append(c.lines, c.join('p'))
+		c.Members = append(c.Members, c.Add('p'))
 	}
-	lines := c.lines
+	lines := c.Members
 
 	const writers = 4
 	ctx, stop := context.WithCancel(context.Background())
@@ -75,21 +75,21 @@ func TestGrowsAndShrinksUnderLoad(t *testing.T) {
 	for _, to := range []int{3, 5} {
 		var joining []string
 		for sid := to - 1; sid <= to; sid++ {
-			joining = append(joining, fmt.Sprintf("%s;127.0.0.1:%d", lines[sid-1], c.nodes[sid-1].client))
-			c.lines = lines[:sid]
-			c.start(sid)
+			joining = append(joining, fmt.Sprintf("%s;127.0.0.1:%d", lines[sid-1], c.Server(sid).Port()))
+			c.Members = lines[:sid]
+			c.Start(sid)
 		}
-		c.leader() // the new ones learn already
+		c.Leader() // the new ones learn already
 		c.change(zk.Reconfiguration{Joining: joining}, func(text string) bool { return strings.Count(text, ":participant") == to })
-		c.leader()
+		c.Leader()
 		more()
 	}
 	for _, to := range []int{3, 1} {
 		c.change(zk.Reconfiguration{Leaving: []string{fmt.Sprint(to + 1), fmt.Sprint(to + 2)}},
 			func(text string) bool { return strings.Count(text, ":participant") == to })
-		c.stop(to + 1)
-		c.stop(to + 2)
-		c.leader()
+		c.Stop(to + 1)
+		c.Stop(to + 2)
+		c.Leader()
 		more()
 	}
 	stop()
@@ -109,16 +109,16 @@ func TestGrowsAndShrinksUnderLoad(t *testing.T) {
 // can come back.
 func TestObserverBecomesAMember(t *testing.T) {
 	c := newCluster(t, "p", "standaloneEnabled=false\nreconfigEnabled=true\nskipACL=yes")
-	c.start()
-	c.leader()
-	line := c.join('o')
-	c.lines = append(c.lines, line)
-	c.start(2)
-	line = fmt.Sprintf("%s;127.0.0.1:%d", strings.TrimSuffix(line, ":observer"), c.nodes[1].client)
+	c.Start()
+	c.Leader()
+	line := c.Add('o')
+	c.Members = append(c.Members, line)
+	c.Start(2)
+	line = fmt.Sprintf("%s;127.0.0.1:%d", strings.TrimSuffix(line, ":observer"), c.Server(2).Port())
 	for _, when := range []string{"new", "removed"} {
-		c.await("the leader with a follower that has no vote: "+when, func() bool { return c.nodes[0].driver.Health().SyncedNonVoting == 1 })
+		c.await("the leader with a follower that has no vote: "+when, func() bool { return c.Server(1).Local().Health().SyncedNonVoting == 1 })
 		c.change(zk.Reconfiguration{Joining: []string{line}}, func(text string) bool { return strings.Count(text, ":participant") == 2 })
-		c.leader()
+		c.Leader()
 		c.change(zk.Reconfiguration{Leaving: []string{"2"}}, func(text string) bool { return strings.Count(text, ":participant") == 1 })
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"fmt"
@@ -17,15 +17,15 @@ func TestALockedTreeCostsNoLink(t *testing.T) {
 		t.Run(role, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, "ppp", "")
-			c.start()
-			at := c.leader()
+			c.Start()
+			at := c.Leader()
 			if role == "follower" {
 				at = at%3 + 1
 			}
-			epoch := c.nodes[at-1].driver.Health().Epoch
+			epoch := c.Server(at).Local().Health().Epoch
 			changes := func() (n int) {
-				for _, node := range c.nodes {
-					n += strings.Count(node.log.all(), "Peer state changed")
+				for _, node := range c.Servers {
+					n += strings.Count(node.Log.String(), "Peer state changed")
 				}
 				return n
 			}
@@ -41,12 +41,12 @@ func TestALockedTreeCostsNoLink(t *testing.T) {
 					}
 				})
 			}
-			tree := c.nodes[at-1].tree.Write(nil)
+			tree := c.Server(at).Local().Tree().Write(nil)
 			time.Sleep(10 * 250 * time.Millisecond) // ticks; after 8 a silent server is given up
 			tree.Close()
 			writers.Wait()
 
-			if now := c.nodes[c.leader()-1].driver.Health().Epoch; now != epoch {
+			if now := c.Server(c.Leader()).Local().Health().Epoch; now != epoch {
 				t.Errorf("the tree of the %s was locked: epoch %d became %d", role, epoch, now)
 			}
 			if n := changes() - before; n != 0 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
@@ -15,8 +15,8 @@ import (
 // on, and all servers start again.
 func TestManyEphemeralsEndTogether(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	cl := c.connect(1)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -35,9 +35,9 @@ func TestManyEphemeralsEndTogether(t *testing.T) {
 	c.create(other, "/after")
 	c.agree()
 	for sid := range 3 {
-		c.kill(sid + 1)
+		c.Kill(sid + 1)
 	}
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	c.has(1, "/after")
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
@@ -22,14 +22,14 @@ import (
 // has when it becomes the leader.
 func TestLeaderServesNobody(t *testing.T) {
 	c := newCluster(t, "ppp", "leaderServes=no")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	if _, err := zk.Connect(ctx, fmt.Sprintf("127.0.0.1:%d", c.nodes[lead-1].client), zk.WithConnectRounds(2)); err == nil {
+	if _, err := zk.Connect(ctx, c.Addr(lead), zk.WithConnectRounds(2)); err == nil {
 		t.Error("a client was let in by the leader")
 	}
-	nc, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", c.nodes[lead-1].client))
+	nc, err := net.Dial("tcp", c.Addr(lead))
 	c.must(err)
 	defer nc.Close()
 	nc.SetDeadline(time.Now().Add(patience))
@@ -44,17 +44,17 @@ func TestLeaderServesNobody(t *testing.T) {
 
 	cl := c.connect()
 	paths := c.fill(cl, "before", 5)
-	c.kill(lead)
-	next := c.leader()
+	c.Kill(lead)
+	next := c.Leader()
 	// One who was with the new leader all the while.
 	c.await("no client with the new leader", func() bool {
 		n := 0
-		c.nodes[next-1].port.Each(func(*pipeline.Client) { n++ })
+		c.Server(next).Local().Port().Each(func(*pipeline.Client) { n++ })
 		return n == 0
 	})
 	paths = append(paths, c.fill(cl, "after", 5)...)
-	c.start(lead)
-	c.leader()
+	c.Start(lead)
+	c.Leader()
 	for sid := 1; sid <= 3; sid++ {
 		if sid != next {
 			c.has(sid, paths...)
@@ -66,51 +66,51 @@ func TestLeaderServesNobody(t *testing.T) {
 // A participant that no membership has takes part in everything but decisions.
 func TestNonVotingFollower(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	paths := c.fill(c.connect(lead), "before", 5)
-	c.lines = append(c.lines, c.join('p'))
-	c.start(4)
-	if l := c.leader(); l != lead {
+	c.Members = append(c.Members, c.Add('p'))
+	c.Start(4)
+	if l := c.Leader(); l != lead {
 		t.Fatalf("server %d leads, it was %d", l, lead)
 	}
 	c.await("the leader with a follower that has no vote", func() bool {
-		h := c.nodes[lead-1].driver.Health()
+		h := c.Server(lead).Local().Health()
 		return h.SyncedNonVoting == 1 && h.SyncedFollowers == 2 && h.Voters == 3
 	})
 	paths = append(paths, c.fill(c.connect(4), "through-it", 5)...)
 	c.has(4, paths...)
 	c.agree()
 	for _, sid := range others(lead) {
-		c.kill(sid)
+		c.Kill(sid)
 	}
 	c.await("no quorum, though half of the servers are there", func() bool {
-		return !c.nodes[lead-1].driver.Health().Serving && !c.nodes[3].driver.Health().Serving
+		return !c.Server(lead).Local().Health().Serving && !c.Server(4).Local().Health().Serving
 	})
 }
 
 // Votes have weights: one heavy server decides alone, two light ones do not.
 func TestWeightsDecide(t *testing.T) {
 	c := newCluster(t, "ppp", "group.1=1:2:3\nweight.1=3\nweight.2=1\nweight.3=1")
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	paths := c.fill(c.connect(1), "three", 5)
-	c.kill(2)
-	c.kill(3)
-	if lead := c.leader(); lead != 1 {
+	c.Kill(2)
+	c.Kill(3)
+	if lead := c.Leader(); lead != 1 {
 		t.Fatalf("server %d leads", lead)
 	}
 	paths = append(paths, c.fill(c.connect(1), "alone", 5)...)
-	c.start(2, 3)
-	c.leader()
+	c.Start(2, 3)
+	c.Leader()
 	c.has(3, paths...)
 	c.agree()
-	c.kill(1)
+	c.Kill(1)
 	c.await("no quorum of two light servers", func() bool {
-		return !c.nodes[1].driver.Health().Serving && !c.nodes[2].driver.Health().Serving
+		return !c.Server(2).Local().Health().Serving && !c.Server(3).Local().Health().Serving
 	})
-	c.start(1)
-	c.leader()
+	c.Start(1)
+	c.Leader()
 	c.has(2, paths...)
 }
 
@@ -119,12 +119,14 @@ func TestWeightsDecide(t *testing.T) {
 func TestEpochsEndUnnoticed(t *testing.T) {
 	const last, each = 150, 250
 	c := newCluster(t, "ppp", "")
-	c.counterMax = last
-	c.start()
-	first := c.nodes[c.leader()-1].driver.Health().Epoch
+	for _, s := range c.Servers {
+		s.Hooks.CounterMax = last
+	}
+	c.Start()
+	first := c.Server(c.Leader()).Local().Health().Epoch
 	connections := func() (n int64) {
-		for _, n1 := range c.nodes {
-			n += n1.pipe.Counts().Connections.Load()
+		for _, n1 := range c.Servers {
+			n += n1.Local().Pipe().Counts().Connections.Load()
 		}
 		return n
 	}
@@ -160,8 +162,8 @@ func TestEpochsEndUnnoticed(t *testing.T) {
 	if now := connections(); now != before {
 		t.Errorf("%d clients have connected again", now-before)
 	}
-	lead := c.leader()
-	h := c.nodes[lead-1].driver.Health()
+	lead := c.Leader()
+	h := c.Server(lead).Local().Health()
 	if h.Epoch-first < int64(len(clients)*each/last) {
 		t.Errorf("epoch %d, it was %d: the epochs did not end", h.Epoch, first)
 	}

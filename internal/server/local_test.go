@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
@@ -20,7 +20,7 @@ func (c *cluster) brief(sid int, opts ...zk.Option) *zk.Client {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	cl, err := zk.Connect(ctx, fmt.Sprintf("127.0.0.1:%d", c.nodes[sid-1].client), append(opts, zk.WithSessionTimeout(time.Second))...)
+	cl, err := zk.Connect(ctx, c.Addr(sid), append(opts, zk.WithSessionTimeout(time.Second))...)
 	c.must(err)
 	c.t.Cleanup(func() { cl.Detach() })
 	return cl
@@ -30,13 +30,13 @@ func (c *cluster) brief(sid int, opts ...zk.Option) *zk.Client {
 func (c *cluster) sessions(want int) {
 	c.t.Helper()
 	c.agree()
-	for _, n := range c.nodes {
-		if n.Server == nil {
+	for _, n := range c.Servers {
+		if !n.Running() {
 			continue
 		}
-		v := n.tree.View(0)
+		v := n.Local().Tree().View(0)
 		if got := len(v.Sessions()); got != want {
-			c.t.Errorf("server %d: %d global sessions, not %d", n.sid, got, want)
+			c.t.Errorf("server %d: %d global sessions, not %d", n.ID, got, want)
 		}
 		v.Close()
 	}
@@ -47,8 +47,8 @@ func (c *cluster) sessions(want int) {
 // the znode everywhere.
 func TestLocalSessions(t *testing.T) {
 	c := newCluster(t, "pppo", localSessions)
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	for i, sid := range []int{lead, others(lead)[0], 4} {
@@ -74,8 +74,8 @@ func TestLocalSessions(t *testing.T) {
 		c.sessions(1)
 		cl.Detach()
 		c.await("the ephemeral znodes gone from every server", func() bool {
-			for _, n := range c.nodes {
-				v := n.tree.View(0)
+			for _, n := range c.Servers {
+				v := n.Local().Tree().View(0)
 				there := v.Find(path) != 0 || v.Find(path+"too") != 0
 				v.Close()
 				if there {
@@ -87,7 +87,7 @@ func TestLocalSessions(t *testing.T) {
 		c.sessions(0)
 
 		other := c.brief(sid)
-		zxid := c.nodes[sid-1].tree
+		zxid := c.Server(sid).Local().Tree()
 		v := zxid.View(0)
 		before := v.Zxid()
 		v.Close()
@@ -99,7 +99,7 @@ func TestLocalSessions(t *testing.T) {
 		v.Close()
 		gone := c.brief(sid)
 		gone.Detach()
-		c.await("the local session expired", func() bool { return c.nodes[sid-1].pipe.Sessions().Len() == 0 })
+		c.await("the local session expired", func() bool { return c.Server(sid).Local().Pipe().Sessions().Len() == 0 })
 	}
 	c.agree()
 }
@@ -107,13 +107,13 @@ func TestLocalSessions(t *testing.T) {
 // TestLocalSessionsStay through an election, on servers that stay.
 func TestLocalSessionsStay(t *testing.T) {
 	c := newCluster(t, "ppp", localSessions)
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	cl := c.brief(others(lead)[0])
 	c.create(cl, "/before")
 	id := cl.SessionID()
-	c.kill(lead)
-	c.leader()
+	c.Kill(lead)
+	c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	c.await("an ephemeral znode of it", func() bool {
@@ -129,8 +129,8 @@ func TestLocalSessionsStay(t *testing.T) {
 // TestLocalSessionsRefuse ephemeral znodes where sessions do not become global.
 func TestLocalSessionsRefuse(t *testing.T) {
 	c := newCluster(t, "ppp", "localSessionsEnabled=true")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	for _, sid := range []int{lead, others(lead)[0]} {
 		_, err := c.brief(sid).Create(context.Background(), "/mine", nil, zk.OpenACL, zk.Ephemeral)
 		if !errors.Is(err, zk.ErrEphemeralOnLocal) {
@@ -146,8 +146,8 @@ func TestLocalSessionsRefuse(t *testing.T) {
 func TestReadOnlyClients(t *testing.T) {
 	for _, extra := range []string{"", localSessions} {
 		c := newCluster(t, "ppp", "readonlymode.enabled=true\n"+extra)
-		c.start()
-		lead := c.leader()
+		c.Start()
+		lead := c.Leader()
 		keep := others(lead)[0]
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
@@ -158,8 +158,8 @@ func TestReadOnlyClients(t *testing.T) {
 			c.must(err)
 		}
 		id := real.SessionID()
-		c.kill(lead)
-		c.kill(others(lead)[1])
+		c.Kill(lead)
+		c.Kill(others(lead)[1])
 		c.await("a read-only server", func() bool { return c.ask(keep, "isro") == "ro" })
 
 		reader := c.brief(keep, zk.WithReadOnly())
@@ -177,15 +177,15 @@ func TestReadOnlyClients(t *testing.T) {
 			t.Errorf("a sync: %v", err)
 		}
 		plain, stop := context.WithTimeout(ctx, 300*time.Millisecond)
-		if x, err := zk.Connect(plain, fmt.Sprintf("127.0.0.1:%d", c.nodes[keep-1].client)); err == nil {
+		if x, err := zk.Connect(plain, c.Addr(keep)); err == nil {
 			x.Detach()
 			t.Error("a client that wants a quorum is served")
 		}
 		stop()
 		_ = events
 
-		c.start(lead)
-		c.leader()
+		c.Start(lead)
+		c.Leader()
 		c.await("the reader with a quorum", func() bool { return reader.State() == zk.Connected })
 		c.create(reader, "/after")
 		c.create(real, "/resumed")

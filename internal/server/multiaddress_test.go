@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"fmt"
@@ -123,8 +123,8 @@ func TestTwoAddressesEach(t *testing.T) {
 	for sid := 1; sid <= 3; sid++ {
 		lines := append([]string{"multiAddress.enabled=true"}, forwarded[1:]...)
 		lines[sid] = direct[sid]
-		c.lines = lines
-		if err := os.Remove(filepath.Join(c.dir, fmt.Sprintf("zoo%d.cfg", sid))); err != nil && !os.IsNotExist(err) {
+		c.Members = lines
+		if err := os.Remove(filepath.Join(c.Dir, fmt.Sprintf("zoo%d.cfg", sid))); err != nil && !os.IsNotExist(err) {
 			t.Fatal(err)
 		}
 		c.load(sid)
@@ -132,22 +132,22 @@ func TestTwoAddressesEach(t *testing.T) {
 	for _, w := range ways {
 		w.up(t)
 	}
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	cl := c.connect()
 	paths := c.fill(cl, "both", 5)
 	cut := 0
 	for i, w := range []*way{ways[0], ways[1], ways[0]} {
 		cut += w.down()
-		c.leader()
+		c.Leader()
 		paths = append(paths, c.fill(cl, fmt.Sprintf("one-%d", i), 5)...)
 		c.agree()
 		// A whole election, and a join, by one network.
-		lead := c.leader()
-		c.kill(lead)
-		c.leader()
-		c.start(lead)
-		c.leader()
+		lead := c.Leader()
+		c.Kill(lead)
+		c.Leader()
+		c.Start(lead)
+		c.Leader()
 		paths = append(paths, c.fill(cl, fmt.Sprintf("election-%d", i), 5)...)
 		c.agree()
 		w.up(t)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
@@ -27,21 +27,21 @@ func newSpread(t *testing.T, roles, extra string) *cluster {
 	}
 	ln.Close()
 	c := newCluster(t, roles, fmt.Sprintf("observerMasterPort=%d\n%s", testport.Free(t), extra))
-	for i := range c.lines {
-		c.lines[i] = strings.Replace(c.lines[i], "127.0.0.1", fmt.Sprintf("127.0.0.%d", i+1), 1)
+	for i := range c.Members {
+		c.Members[i] = strings.Replace(c.Members[i], "127.0.0.1", fmt.Sprintf("127.0.0.%d", i+1), 1)
 	}
 	return c
 }
 
 // master is the server that another one learns from.
-func (c *cluster) master(sid int) int { return int(c.nodes[sid-1].driver.Health().Master) }
+func (c *cluster) master(sid int) int { return int(c.Server(sid).Local().Health().Master) }
 
 // Observers learn from followers, and nobody notices: not those who write or
 // wait for a sync through them, nor when their follower or the leader goes.
 func TestObserversBehindFollowers(t *testing.T) {
 	c := newSpread(t, "pppoo", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	for sid := 4; sid <= 5; sid++ {
 		if m := c.master(sid); m == lead || m < 1 || m > 3 {
 			t.Errorf("observer %d learns from %d, and %d leads", sid, m, lead)
@@ -50,7 +50,7 @@ func TestObserversBehindFollowers(t *testing.T) {
 	c.await("the followers counting the observers, and the leader none", func() bool {
 		n := 0
 		for sid := 1; sid <= 3; sid++ {
-			if h := c.nodes[sid-1].driver.Health(); sid != lead {
+			if h := c.Server(sid).Local().Health(); sid != lead {
 				n += h.SyncedObservers
 			} else if h.SyncedObservers != 0 || h.SyncedFollowers != 2 || h.Learners != 2 {
 				return false
@@ -71,9 +71,9 @@ func TestObserversBehindFollowers(t *testing.T) {
 			paths = append(paths, c.fill(cl, fmt.Sprintf("%s-%d", what, sid), 5)...)
 			cl.Close()
 		}
-		for _, n := range c.nodes {
-			if n.Server != nil {
-				c.has(n.sid, paths...)
+		for _, n := range c.Servers {
+			if n.Running() {
+				c.has(n.ID, paths...)
 			}
 		}
 		c.agree()
@@ -95,22 +95,22 @@ func TestObserversBehindFollowers(t *testing.T) {
 	}
 
 	gone := c.master(4)
-	c.kill(gone)
-	c.leader()
+	c.Kill(gone)
+	c.Leader()
 	write("without-master", 4, 5)
-	c.start(gone)
-	c.leader()
-	lead = c.leader()
-	c.kill(lead)
-	c.leader()
+	c.Start(gone)
+	c.Leader()
+	lead = c.Leader()
+	c.Kill(lead)
+	c.Leader()
 	write("without-leader", 4, 5)
-	c.start(lead)
-	c.leader()
+	c.Start(lead)
+	c.Leader()
 
-	c.kill(5)
+	c.Kill(5)
 	late := c.fill(c.connect(4), "late", 5)
-	c.start(5)
-	c.leader()
+	c.Start(5)
+	c.Leader()
 	c.said(5, "observing - synchronization - diff")
 	c.wipeAndReturn(4)
 	paths = append(paths, late...)
@@ -120,22 +120,22 @@ func TestObserversBehindFollowers(t *testing.T) {
 // wipeAndReturn takes a server's data away.
 func (c *cluster) wipeAndReturn(sid int) {
 	c.t.Helper()
-	c.stop(sid)
+	c.Stop(sid)
 	c.wipe(sid)
-	c.start(sid)
-	c.leader()
+	c.Start(sid)
+	c.Leader()
 }
 
 // A session lives for as long as its client pings an observer behind a follower,
 // and moves between servers like any other.
 func TestSessionsBehindAFollower(t *testing.T) {
 	c := newSpread(t, "ppoo", "")
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	const timeout = 600 * time.Millisecond
-	addr := func(sid int) string { return fmt.Sprintf("127.0.0.1:%d", c.nodes[sid-1].client) }
+	addr := func(sid int) string { return c.Addr(sid) }
 	idle, err := zk.Connect(ctx, addr(3), zk.WithSessionTimeout(timeout))
 	c.must(err)
 	defer idle.Detach()
@@ -184,8 +184,8 @@ func TestSessionsBehindAFollower(t *testing.T) {
 // then gets it again.
 func TestObserverWithoutALog(t *testing.T) {
 	c := newCluster(t, "ppo", "syncEnabled=false")
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	cl := c.connect(3)
 	paths := c.fill(cl, "first", 10)
 	c.has(3, paths...)
@@ -196,16 +196,16 @@ func TestObserverWithoutALog(t *testing.T) {
 		t.Errorf("logs of a voter: %v, of the observer: %v", voters, own)
 	}
 	cl.Detach()
-	c.kill(3)
+	c.Kill(3)
 	paths = append(paths, c.fill(c.connect(1), "second", 10)...)
-	c.start(3)
-	c.leader()
+	c.Start(3)
+	c.Leader()
 	c.has(3, paths...)
 	c.agree()
-	lead := c.leader()
-	c.kill(lead)
-	c.start(lead)
-	c.leader()
+	lead := c.Leader()
+	c.Kill(lead)
+	c.Start(lead)
+	c.Leader()
 	paths = append(paths, c.fill(c.connect(3), "third", 10)...)
 	c.has(3, paths...)
 	c.agree()
@@ -216,13 +216,13 @@ func TestObserverWithoutALog(t *testing.T) {
 // leader, so it may have to connect again, but not to wait until it gives up.
 func TestObserverComesWhereItsClientWas(t *testing.T) {
 	c := newSpread(t, "pppo", "maxSessionTimeout=120000")
-	c.start()
-	lead, first := c.leader(), c.master(4)
+	c.Start()
+	lead, first := c.Leader(), c.master(4)
 	next := 1 + 2 + 3 - lead - first
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	connect := func(sid int, opts ...zk.Option) *zk.Client {
-		cl, err := zk.Connect(ctx, fmt.Sprintf("127.0.0.1:%d", c.nodes[sid-1].client), append(opts, zk.WithSessionTimeout(2*time.Minute))...)
+		cl, err := zk.Connect(ctx, c.Addr(sid), append(opts, zk.WithSessionTimeout(2*time.Minute))...)
 		c.must(err)
 		return cl
 	}
@@ -232,7 +232,7 @@ func TestObserverComesWhereItsClientWas(t *testing.T) {
 	before.Detach()
 	cl := connect(4, zk.WithSession(before.SessionID(), before.Passwd()))
 	defer cl.Close()
-	c.kill(first)
+	c.Kill(first)
 	c.await("the observer behind the other follower", func() bool { return c.master(4) == next })
 	if _, err = cl.Set(ctx, "/a", nil, -1); err != nil {
 		t.Log(err)
@@ -244,18 +244,18 @@ func TestObserverComesWhereItsClientWas(t *testing.T) {
 // A follower whose address changes serves observers where they look for it.
 func TestObserverMasterMoves(t *testing.T) {
 	c := newSpread(t, "ppo", "reconfigEnabled=true\nskipACL=yes")
-	c.start()
-	lead, follower := c.leader(), c.master(3)
-	line := strings.Replace(c.lines[follower-1], fmt.Sprintf("127.0.0.%d", follower), "127.0.0.9", 1)
-	line = fmt.Sprintf("%s;127.0.0.1:%d", line, c.nodes[follower-1].client)
+	c.Start()
+	lead, follower := c.Leader(), c.master(3)
+	line := strings.Replace(c.Members[follower-1], fmt.Sprintf("127.0.0.%d", follower), "127.0.0.9", 1)
+	line = fmt.Sprintf("%s;127.0.0.1:%d", line, c.Server(follower).Port())
 	null := jute.Null()
 	if _, code := c.reconfig(lead, proto.Reconfig{Joining: line, Leaving: null, NewMembers: null, CurConfigID: -1}); code != proto.OK {
 		t.Fatal(code)
 	}
 	c.with("the new address", func(text string) bool { return strings.Contains(text, "127.0.0.9") })
-	c.kill(3)
-	c.start(3)
-	if now := c.leader(); now != lead || c.master(3) != follower {
+	c.Kill(3)
+	c.Start(3)
+	if now := c.Leader(); now != lead || c.master(3) != follower {
 		t.Errorf("%d leads and the observer learns from %d", now, c.master(3))
 	}
 }
@@ -264,17 +264,17 @@ func TestObserverMasterMoves(t *testing.T) {
 // served: none looks for it. Once it is a member, they do.
 func TestObserverMasterJoins(t *testing.T) {
 	c := newSpread(t, "pp", "reconfigEnabled=true\nskipACL=yes")
-	c.start()
-	c.leader()
-	line := strings.Replace(c.join('p'), "127.0.0.1", "127.0.0.3", 1)
-	c.lines = append(c.lines, line)
-	c.start(3)
-	lead := c.leader()
-	if got := c.nodes[2].log.all(); strings.Contains(got, "level=ERROR") {
+	c.Start()
+	c.Leader()
+	line := strings.Replace(c.Add('p'), "127.0.0.1", "127.0.0.3", 1)
+	c.Members = append(c.Members, line)
+	c.Start(3)
+	lead := c.Leader()
+	if got := c.Server(3).Log.String(); strings.Contains(got, "level=ERROR") {
 		t.Errorf("it said %s", got)
 	}
 	null := jute.Null()
-	if _, code := c.reconfig(lead, proto.Reconfig{Joining: fmt.Sprintf("%s;127.0.0.1:%d", line, c.nodes[2].client), Leaving: null, NewMembers: null, CurConfigID: -1}); code != proto.OK {
+	if _, code := c.reconfig(lead, proto.Reconfig{Joining: fmt.Sprintf("%s;127.0.0.1:%d", line, c.Server(3).Port()), Leaving: null, NewMembers: null, CurConfigID: -1}); code != proto.OK {
 		t.Fatal(code)
 	}
 	port := c.load(lead).Ensemble.ObserverMasterPort // the new member's own file may not have it as a member yet

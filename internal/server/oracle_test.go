@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"fmt"
@@ -13,13 +13,13 @@ import (
 // newPair is two voters, each with an oracle's file that begins with what says has for it.
 func newPair(t *testing.T, says ...string) (c *cluster, oracle func(sid int, says string)) {
 	c = newCluster(t, "pp", "")
-	file := func(sid int) string { return filepath.Join(c.dir, fmt.Sprint("oracle", sid)) }
+	file := func(sid int) string { return filepath.Join(c.Dir, fmt.Sprint("oracle", sid)) }
 	oracle = func(sid int, says string) { c.must(os.WriteFile(file(sid), []byte(says), 0o644)) }
 	for i, s := range says {
 		sid := i + 1
 		oracle(sid, s)
 		c.load(sid)
-		zoo := filepath.Join(c.dir, fmt.Sprintf("zoo%d.cfg", sid))
+		zoo := filepath.Join(c.Dir, fmt.Sprintf("zoo%d.cfg", sid))
 		text, err := os.ReadFile(zoo)
 		c.must(err)
 		c.must(os.WriteFile(zoo, fmt.Appendf(text, "oraclePath=%s\n", file(sid)), 0o644))
@@ -33,28 +33,28 @@ func TestOracleLetsOneOfTwoGoOn(t *testing.T) {
 	for _, killed := range []string{"leader", "follower"} {
 		t.Run(killed+" killed", func(t *testing.T) {
 			c, oracle := newPair(t, "0", "0")
-			c.start()
-			gone := c.leader()
+			c.Start()
+			gone := c.Leader()
 			stays := 3 - gone
 			if killed == "follower" {
 				gone, stays = stays, gone
 			}
 			cl := c.connect()
 			paths := c.fill(cl, "both", 5)
-			c.kill(gone)
-			c.await("the other serving nobody", func() bool { return !c.nodes[stays-1].driver.Health().Serving })
+			c.Kill(gone)
+			c.await("the other serving nobody", func() bool { return !c.Server(stays).Local().Health().Serving })
 			oracle(stays, "1\n")
-			c.leader()
+			c.Leader()
 			paths = append(paths, c.fill(cl, "alone", 5)...)
 			c.has(stays, paths...)
 			c.said(stays, "leading alone")
 			oracle(stays, "0\n")
-			c.await("the other serving nobody once more", func() bool { return !c.nodes[stays-1].driver.Health().Serving })
+			c.await("the other serving nobody once more", func() bool { return !c.Server(stays).Local().Health().Serving })
 			oracle(stays, "1\n")
-			c.leader()
+			c.Leader()
 
-			c.start(gone)
-			if lead := c.leader(); lead != stays {
+			c.Start(gone)
+			if lead := c.Leader(); lead != stays {
 				t.Errorf("server %d leads, and not the one that was there", lead)
 			}
 			paths = append(paths, c.fill(cl, "again", 5)...)
@@ -68,21 +68,21 @@ func TestOracleLetsOneOfTwoGoOn(t *testing.T) {
 // on without an election when it is left alone.
 func TestOracleThatSaidYesBefore(t *testing.T) {
 	c, _ := newPair(t, "1", "1")
-	c.start(1)
-	c.leader()
-	c.start(2)
-	if lead := c.leader(); lead != 1 {
+	c.Start(1)
+	c.Leader()
+	c.Start(2)
+	if lead := c.Leader(); lead != 1 {
 		t.Errorf("server %d leads, and not the one that did", lead)
 	}
 	cl := c.connect(1)
 	paths := c.fill(cl, "both", 5)
-	elections := strings.Count(c.nodes[0].log.all(), "looking for a leader")
-	c.kill(2)
+	elections := strings.Count(c.Server(1).Log.String(), "looking for a leader")
+	c.Kill(2)
 	paths = append(paths, c.fill(cl, "alone", 5)...)
-	c.start(2)
-	c.leader()
+	c.Start(2)
+	c.Leader()
 	c.has(2, append(paths, c.fill(cl, "again", 5)...)...)
-	if n := strings.Count(c.nodes[0].log.all(), "looking for a leader"); n != elections {
+	if n := strings.Count(c.Server(1).Log.String(), "looking for a leader"); n != elections {
 		t.Errorf("%d elections, %d when there were two servers", n, elections)
 	}
 }

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"strings"
 	"sync"
@@ -46,7 +45,7 @@ type wire struct {
 func (c *cluster) partitionable() *network {
 	n := &network{healed: make(chan struct{}), conns: map[*wire]bool{}, owner: map[int]int{}}
 	close(n.healed)
-	for _, line := range c.lines {
+	for _, line := range c.Members {
 		var sid, quorumPort, electionPort int
 		fmt.Sscanf(line, "server.%d=127.0.0.1:%d:%d", &sid, &quorumPort, &electionPort)
 		n.owner[quorumPort], n.owner[electionPort] = sid, sid
@@ -58,15 +57,13 @@ func (c *cluster) partitionable() *network {
 func (c *cluster) startOn(n *network, sids ...int) {
 	c.t.Helper()
 	for _, sid := range sids {
-		node := c.nodes[sid-1]
-		s, err := New(c.load(sid), Options{Logger: slog.New(slog.NewTextHandler(node.log, nil)), Wrap: func(nc net.Conn, dialed bool) (net.Conn, error) {
+		c.Server(sid).Hooks.Wrap = func(nc net.Conn, dialed bool) (net.Conn, error) {
 			if !dialed {
 				return nc, nil
 			}
 			return n.wire(nc, sid)
-		}})
-		c.must(err)
-		node.Server = s
+		}
+		c.Start(sid)
 	}
 }
 
@@ -172,8 +169,8 @@ func (w *wire) Close() error {
 func (c *cluster) at(sid int, timeout time.Duration, more ...zk.Option) *zk.Client {
 	c.t.Helper()
 	var addrs []string
-	for _, n := range c.nodes {
-		addrs = append(addrs, fmt.Sprintf("127.0.0.1:%d", n.client))
+	for _, n := range c.Servers {
+		addrs = append(addrs, fmt.Sprintf("127.0.0.1:%d", n.Port()))
 	}
 	home, first := addrs[sid-1], true
 	dial := func(ctx context.Context, addr string) (net.Conn, error) {
@@ -192,7 +189,7 @@ func (c *cluster) at(sid int, timeout time.Duration, more ...zk.Option) *zk.Clie
 
 // clients is how many connections a server has.
 func (c *cluster) clients(sid int) (n int) {
-	c.nodes[sid-1].port.Each(func(*pipelineClient) { n++ })
+	c.Server(sid).Local().Port().Each(func(*pipelineClient) { n++ })
 	return n
 }
 
@@ -203,7 +200,7 @@ func TestFollowerWithoutALeaderLetsGoInTime(t *testing.T) {
 	c := newCluster(t, "ppp", "maxSessionTimeout=60000")
 	net := c.partitionable()
 	c.startOn(net, 1, 2, 3)
-	lead := c.leader()
+	lead := c.Leader()
 	cut := others(lead)[0]
 	cl := c.at(cut, timeout)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -245,13 +242,13 @@ func TestFollowerWithoutALeaderLetsGoInTime(t *testing.T) {
 		done <- err
 	}()
 	net.heal()
-	c.leader()
+	c.Leader()
 	c.must(<-done)
 	if n := c.clients(cut); n != 1 {
 		t.Errorf("%d clients are left", n)
 	}
 	for sid := 1; sid <= 3; sid++ {
-		if n := c.nodes[sid-1].pipe.Counts().Expired.Load(); n != 0 {
+		if n := c.Server(sid).Local().Pipe().Counts().Expired.Load(); n != 0 {
 			t.Errorf("server %d expired %d sessions", sid, n)
 		}
 	}
@@ -262,17 +259,17 @@ func TestFollowerWithoutALeaderLetsGoInTime(t *testing.T) {
 func TestSyncIsABarrier(t *testing.T) {
 	c := newCluster(t, "ppppp", "maxSessionTimeout=60000")
 	// Servers 4 and 5 are slow to find out.
-	c.extra = "maxSessionTimeout=60000\nsyncLimit=400"
+	c.Extra = "maxSessionTimeout=60000\nsyncLimit=400"
 	c.load(4)
 	c.load(5)
-	c.extra = "maxSessionTimeout=60000"
+	c.Extra = "maxSessionTimeout=60000"
 	net := c.partitionable()
 	c.startOn(net, 5, 1, 2)
-	if c.leader() != 5 {
+	if c.Leader() != 5 {
 		t.Fatal("the server with the highest id does not lead")
 	}
 	c.startOn(net, 3, 4)
-	c.leader()
+	c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	writer := c.connect(1)
@@ -289,7 +286,7 @@ func TestSyncIsABarrier(t *testing.T) {
 	net.cut(4, 5)
 	c.await("another leader", func() bool {
 		for sid := 1; sid <= 3; sid++ {
-			if h := c.nodes[sid-1].driver.Health(); h.Serving && h.Mode == "leader" {
+			if h := c.Server(sid).Local().Health(); h.Serving && h.Mode == "leader" {
 				return true
 			}
 		}
@@ -303,7 +300,7 @@ func TestSyncIsABarrier(t *testing.T) {
 		}
 	}
 
-	if h := c.nodes[4].driver.Health(); !h.Serving || h.Mode != "leader" {
+	if h := c.Server(5).Local().Health(); !h.Serving || h.Mode != "leader" {
 		t.Fatalf("the old leader knows: %+v", h)
 	}
 	type answer struct {
@@ -328,7 +325,7 @@ func TestSyncIsABarrier(t *testing.T) {
 	select {
 	case a := <-answers:
 		t.Errorf("server %d, cut off, answers %q, %v", a.sid, a.data, a.err)
-	case <-time.After(5 * c.nodes[4].cfg.TickTime): // ten pings
+	case <-time.After(5 * c.Server(5).Local().Config().TickTime): // ten pings
 	}
 	net.heal()
 	for range old {
@@ -343,17 +340,17 @@ func TestSyncIsABarrier(t *testing.T) {
 // and everything else when there is a leader again.
 func TestFollowerKeepsItsClients(t *testing.T) {
 	c := newCluster(t, "ppp", "maxSessionTimeout=60000")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	keep, third := others(lead)[0], others(lead)[1]
 	cl := c.at(keep, 60*time.Second)
 	raw := c.dial(keep)
 	c.create(cl, "/before")
-	handshakes := c.nodes[keep-1].pipe.Counts().Connections.Load()
+	handshakes := c.Server(keep).Local().Pipe().Counts().Connections.Load()
 
-	c.kill(lead)
-	c.kill(third)
-	c.await("the end of its service", func() bool { return !c.nodes[keep-1].driver.Health().Serving })
+	c.Kill(lead)
+	c.Kill(third)
+	c.await("the end of its service", func() bool { return !c.Server(keep).Local().Health().Serving })
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	answers := make(chan error, 20)
@@ -379,11 +376,11 @@ func TestFollowerKeepsItsClients(t *testing.T) {
 	default:
 	}
 
-	c.start(third)
+	c.Start(third)
 	for range cap(answers) {
 		c.must(<-answers)
 	}
-	if now := c.nodes[keep-1].pipe.Counts().Connections.Load(); now != handshakes {
+	if now := c.Server(keep).Local().Pipe().Counts().Connections.Load(); now != handshakes {
 		t.Errorf("its clients connected %d times more", now-handshakes)
 	}
 	raw.request(proto.XidPing, proto.OpPing)

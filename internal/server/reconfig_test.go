@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
@@ -25,7 +25,7 @@ import (
 // new one's text.
 func (c *cluster) reconfig(sid int, q proto.Reconfig) (string, proto.Code) {
 	c.t.Helper()
-	nc, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", c.nodes[sid-1].client))
+	nc, err := net.Dial("tcp", c.Addr(sid))
 	c.must(err)
 	defer nc.Close()
 	nc.SetDeadline(time.Now().Add(patience))
@@ -58,8 +58,8 @@ func (c *cluster) reconfig(sid int, q proto.Reconfig) (string, proto.Code) {
 func (c *cluster) with(what string, ok func(text string) bool) {
 	c.t.Helper()
 	c.await("every server knowing "+what, func() bool {
-		for _, n := range c.nodes {
-			if n.Server != nil && !ok(n.driver.Health().Membership.String()) {
+		for _, n := range c.Servers {
+			if n.Running() && !ok(n.Local().Health().Membership.String()) {
 				return false
 			}
 		}
@@ -71,8 +71,8 @@ func (c *cluster) with(what string, ok func(text string) bool) {
 // leader goes.
 func TestMembershipChanges(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	cl := c.connect()
 	paths := c.fill(cl, "of-three", 5)
 	c.with("its first version", func(text string) bool { return strings.HasSuffix(text, "\nversion=100000000") })
@@ -85,22 +85,22 @@ func TestMembershipChanges(t *testing.T) {
 		t.Errorf("from another version: %v", code)
 	}
 
-	line := c.join('p')
-	c.lines = append(c.lines, line)
-	c.start(4)
-	c.leader()
-	text, code := c.reconfig(others(lead)[0], proto.Reconfig{Joining: fmt.Sprintf("%s;127.0.0.1:%d", line, c.nodes[3].client),
+	line := c.Add('p')
+	c.Members = append(c.Members, line)
+	c.Start(4)
+	c.Leader()
+	text, code := c.reconfig(others(lead)[0], proto.Reconfig{Joining: fmt.Sprintf("%s;127.0.0.1:%d", line, c.Server(4).Port()),
 		Leaving: null, NewMembers: null, CurConfigID: 0x100000000})
 	if code != proto.OK || !strings.Contains(text, "server.4=") {
 		t.Fatalf("joining: %v, %q", code, text)
 	}
 	c.with("four members", func(text string) bool { return strings.Contains(text, "server.4=") })
-	c.leader()
+	c.Leader()
 	paths = append(paths, c.fill(cl, "of-four", 5)...)
 	c.agree()
 
 	// An address for listening is not given to others.
-	text, code = c.reconfig(lead, proto.Reconfig{Joining: fmt.Sprintf("%s;127.0.0.1:%d", strings.Replace(line, "127.0.0.1", "0.0.0.0", 1), c.nodes[3].client),
+	text, code = c.reconfig(lead, proto.Reconfig{Joining: fmt.Sprintf("%s;127.0.0.1:%d", strings.Replace(line, "127.0.0.1", "0.0.0.0", 1), c.Server(4).Port()),
 		Leaving: null, NewMembers: null, CurConfigID: -1})
 	if code != proto.OK || !strings.Contains(text, "server.4=127.0.0.1:") {
 		t.Errorf("named 0.0.0.0: %v, %q", code, text)
@@ -112,7 +112,7 @@ func TestMembershipChanges(t *testing.T) {
 	if _, _, err := stays.Exists(context.Background(), "/"); err != nil {
 		t.Fatal(err)
 	}
-	old, moved := c.nodes[3].client, testport.Free(t)
+	old, moved := c.Server(4).Port(), testport.Free(t)
 	move := func() {
 		if _, code := c.reconfig(lead, proto.Reconfig{Joining: fmt.Sprintf("%s;127.0.0.1:%d", line, moved), Leaving: null, NewMembers: null, CurConfigID: -1}); code != proto.OK {
 			t.Fatalf("another client port: %v", code)
@@ -136,7 +136,6 @@ func TestMembershipChanges(t *testing.T) {
 		}
 		return false
 	})
-	c.nodes[3].client = moved
 
 	// Likewise where only the address is another, and the two overlap.
 	for _, host := range []string{"0.0.0.0", "127.0.0.1"} {
@@ -144,7 +143,7 @@ func TestMembershipChanges(t *testing.T) {
 			t.Fatalf("clients on %s: %v", host, code)
 		}
 		c.await("clients being served on "+host, func() bool {
-			at := c.nodes[3].ClientAddr().(*net.TCPAddr)
+			at := c.Server(4).Local().ClientAddr().(*net.TCPAddr)
 			return at.Port == moved && at.IP.IsUnspecified() == (host == "0.0.0.0")
 		})
 	}
@@ -152,33 +151,33 @@ func TestMembershipChanges(t *testing.T) {
 		t.Errorf("a connection to the port that was: %v", err)
 	}
 
-	lead = c.leader()
+	lead = c.Leader()
 	text, code = c.reconfig(lead%4+1, proto.Reconfig{Joining: null, Leaving: fmt.Sprint(lead), NewMembers: null, CurConfigID: -1})
 	if code != proto.OK || strings.Contains(text, fmt.Sprintf("server.%d=", lead)) {
 		t.Fatalf("leaving: %v, %q", code, text)
 	}
-	c.kill(lead)
+	c.Kill(lead)
 	c.with("three members", func(text string) bool { return !strings.Contains(text, fmt.Sprintf("server.%d=", lead)) })
-	c.leader()
+	c.Leader()
 	paths = append(paths, c.fill(cl, "of-others", 5)...)
 	c.agree()
 
 	// What is on disk is what they start with.
-	for _, n := range c.nodes {
-		if n.Server == nil {
+	for _, n := range c.Servers {
+		if !n.Running() {
 			continue
 		}
-		main, err := os.ReadFile(filepath.Join(c.dir, fmt.Sprintf("zoo%d.cfg", n.sid)))
+		main, err := os.ReadFile(filepath.Join(c.Dir, fmt.Sprintf("zoo%d.cfg", n.ID)))
 		if err != nil || !strings.Contains(string(main), "dynamicConfigFile=") || strings.Contains(string(main), "server.") {
-			t.Errorf("server %d: zoo.cfg is %q, %v", n.sid, main, err)
+			t.Errorf("server %d: zoo.cfg is %q, %v", n.ID, main, err)
 		}
 	}
-	for _, n := range c.nodes {
-		if n.Server != nil {
-			sid := n.sid
-			c.stop(sid)
-			c.start(sid)
-			c.leader()
+	for _, n := range c.Servers {
+		if n.Running() {
+			sid := n.ID
+			c.Stop(sid)
+			c.Start(sid)
+			c.Leader()
 			c.has(sid, paths...)
 		}
 	}
@@ -205,11 +204,11 @@ func (f lockedFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, e
 // takes on members that it would forget.
 func TestConfigurationIsReadOnly(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
-	for _, n := range c.nodes {
-		n.fs = lockedFS{vfs.OS}
+	for _, n := range c.Servers {
+		n.Hooks.FS = lockedFS{vfs.OS}
 	}
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	c.create(c.connect(), "/served")
 	if _, code := c.reconfig(lead, proto.Reconfig{Joining: jute.Null(), Leaving: "3", NewMembers: jute.Null(), CurConfigID: -1}); code != proto.ErrReconfigDisabled {
 		t.Errorf("a reconfig: %v", code)

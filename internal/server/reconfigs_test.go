@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
@@ -28,12 +28,12 @@ func absent(sid int) string {
 // are refused: each was asked for from a membership that the first replaces.
 func TestReconfigsOfOneBurst(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	null := jute.Null()
 	for i, sid := range []int{lead, others(lead)[0]} {
 		own := absent(10 + i)
-		all := strings.Join(append([]string{absent(20 + i)}, c.lines...), ",")
+		all := strings.Join(append([]string{absent(20 + i)}, c.Members...), ",")
 		raw := c.dial(sid)
 		var burst []byte
 		for xid, q := range []proto.Reconfig{
@@ -52,7 +52,7 @@ func TestReconfigsOfOneBurst(t *testing.T) {
 				t.Errorf("at server %d, of which %d leads: request %d is answered %v, want %v", sid, lead, xid, code, want)
 			}
 		}
-		if text := c.nodes[lead-1].driver.Health().Membership.String(); !strings.Contains(text, own[:len("server.10")]) {
+		if text := c.Server(lead).Local().Health().Membership.String(); !strings.Contains(text, own[:len("server.10")]) {
 			t.Errorf("what was acknowledged is not in the membership:\n%s", text)
 		}
 	}
@@ -61,8 +61,8 @@ func TestReconfigsOfOneBurst(t *testing.T) {
 // Whoever was told that its reconfig is done may ask for the next at once.
 func TestNextReconfigAtOnce(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	for _, sid := range []int{lead, others(lead)[0]} {
@@ -82,8 +82,8 @@ func TestNextReconfigAtOnce(t *testing.T) {
 // What several ask for at the same time undoes nothing that was acknowledged.
 func TestReconfigsOfSeveralClients(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	const clients, each = 6, 3
@@ -104,7 +104,7 @@ func TestReconfigsOfSeveralClients(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if text := c.nodes[lead-1].driver.Health().Membership.String(); strings.Count(text, ":observer") != clients*each {
+	if text := c.Server(lead).Local().Health().Membership.String(); strings.Count(text, ":observer") != clients*each {
 		t.Errorf("of %d servers that were acknowledged there are\n%s", clients*each, text)
 	}
 }
@@ -113,18 +113,18 @@ func TestReconfigsOfSeveralClients(t *testing.T) {
 // reconfig as any others do: its version has to be later than theirs.
 func TestReconfigAfterTheDataIsGone(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
-	file := filepath.Join(c.dir, "members.500000007")
-	c.must(os.WriteFile(file, []byte(strings.Join(c.lines, "\n")), 0o644))
-	c.lines = []string{"dynamicConfigFile=" + file}
-	c.start()
-	lead := c.leader()
+	file := filepath.Join(c.Dir, "members.500000007")
+	c.must(os.WriteFile(file, []byte(strings.Join(c.Members, "\n")), 0o644))
+	c.Members = []string{"dynamicConfigFile=" + file}
+	c.Start()
+	lead := c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	text, _, err := c.connect(lead).Reconfig(ctx, zk.Reconfiguration{Joining: []string{absent(10)}, Version: -1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := c.nodes[lead-1].driver.Health().Membership.String(); got != string(text) {
+	if got := c.Server(lead).Local().Health().Membership.String(); got != string(text) {
 		t.Errorf("the answer is\n%s\nand the members are\n%s", text, got)
 	}
 }
@@ -133,8 +133,8 @@ func TestReconfigAfterTheDataIsGone(t *testing.T) {
 // present one: the server says so.
 func TestConfigurationOfEarlierMembers(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	null := jute.Null()
 	if _, code := c.reconfig(lead, proto.Reconfig{Joining: null, Leaving: fmt.Sprint(others(lead)[0]), NewMembers: null, CurConfigID: -1}); code != proto.OK {
 		t.Fatal(code)
@@ -142,30 +142,30 @@ func TestConfigurationOfEarlierMembers(t *testing.T) {
 	const warning = "the configuration file names earlier members than the data"
 	sid := others(lead)[1]
 	c.with("two members", func(text string) bool { return strings.Count(text, "server.") == 2 })
-	c.stop(sid)
-	c.start(sid)
-	c.leader()
-	if strings.Contains(c.nodes[sid-1].log.all(), warning) {
+	c.Stop(sid)
+	c.Start(sid)
+	c.Leader()
+	if strings.Contains(c.Server(sid).Log.String(), warning) {
 		t.Error("it warns of a file that is up to date")
 	}
-	c.stop(sid)
-	c.must(os.Remove(filepath.Join(c.dir, fmt.Sprintf("zoo%d.cfg", sid))))
-	c.start(sid)
+	c.Stop(sid)
+	c.must(os.Remove(filepath.Join(c.Dir, fmt.Sprintf("zoo%d.cfg", sid))))
+	c.Start(sid)
 	c.said(sid, warning)
 }
 
 // What the servers would refuse to start with is no membership.
 func TestReconfigThatNobodyCouldStartWith(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes\nextendedTypesEnabled=true")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	cl := c.connect(lead)
 	for name, line := range map[string]string{
 		"several addresses": "server.9=10.0.0.1:1:2|10.0.0.2:1:2:observer;3", "an id that session ids have no room for": "server.255=10.0.0.1:1:2:observer;3",
 	} {
-		for _, r := range []zk.Reconfiguration{{Joining: []string{line}}, {Members: append([]string{line}, c.lines...)}} {
+		for _, r := range []zk.Reconfiguration{{Joining: []string{line}}, {Members: append([]string{line}, c.Members...)}} {
 			r.Version = -1
 			if _, _, err := cl.Reconfig(ctx, r); !errors.Is(err, zk.ErrBadArguments) {
 				t.Errorf("%s: %v", name, err)
@@ -178,14 +178,14 @@ func TestReconfigThatNobodyCouldStartWith(t *testing.T) {
 // the second is to be a member. Neither has a quorum without the other.
 func TestPowerFailsWhileGrowing(t *testing.T) {
 	c := newCluster(t, "pp", "reconfigEnabled=true\nstandaloneEnabled=false")
-	file := filepath.Join(c.dir, "members.100000000")
-	c.must(os.WriteFile(file, []byte(c.lines[0]), 0o644))
+	file := filepath.Join(c.Dir, "members.100000000")
+	c.must(os.WriteFile(file, []byte(c.Members[0]), 0o644))
 	for sid := 1; sid <= 2; sid++ {
-		next := strings.Join(append(c.lines, "version=100000005"), "\n")
-		c.must(os.WriteFile(filepath.Join(c.dir, fmt.Sprintf("zoo%d.cfg.dynamic.next", sid)), []byte(next), 0o644))
+		next := strings.Join(append(c.Members, "version=100000005"), "\n")
+		c.must(os.WriteFile(filepath.Join(c.Dir, fmt.Sprintf("zoo%d.cfg.dynamic.next", sid)), []byte(next), 0o644))
 	}
-	c.lines = []string{"dynamicConfigFile=" + file}
-	c.start()
-	c.leader()
+	c.Members = []string{"dynamicConfigFile=" + file}
+	c.Start()
+	c.Leader()
 	c.with("two members", func(text string) bool { return strings.Contains(text, "server.2=") })
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"context"
@@ -47,7 +47,7 @@ func (c *cluster) dial(sid int) *rawClient {
 // attach connects to a server, with the session that the client has if it has
 // one.
 func (r *rawClient) attach(sid int) error {
-	nc, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", r.c.nodes[sid-1].client))
+	nc, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", r.c.Server(sid).Port()))
 	if err != nil {
 		return err
 	}
@@ -151,8 +151,8 @@ func TestRollingRestart(t *testing.T) {
 		sessions = 150
 	}
 	c := newCluster(t, "ppp", "maxSessionTimeout=60000\nglobalOutstandingLimit=10000")
-	c.start()
-	c.leader()
+	c.Start()
+	c.Leader()
 	raw := make([]*rawClient, sessions)
 	for i := range raw {
 		raw[i] = c.dial(i%3 + 1)
@@ -184,18 +184,18 @@ func TestRollingRestart(t *testing.T) {
 	}
 	handshakes := func(sids ...int) (n int64) {
 		for _, sid := range sids {
-			n += c.nodes[sid-1].pipe.Counts().Connections.Load()
+			n += c.Server(sid).Local().Pipe().Counts().Connections.Load()
 		}
 		return n
 	}
 
-	lead := c.leader()
+	lead := c.Leader()
 	for _, down := range []int{others(lead)[0], others(lead)[1], lead} {
 		stay := others(down)
 		more("before")
 		before := handshakes(stay...)
 		moved := int64(c.clients(down))
-		c.stop(down)
+		c.Stop(down)
 		// Whoever was connected there finds out, and moves.
 		for i, r := range raw {
 			if r.sid != down {
@@ -212,8 +212,8 @@ func TestRollingRestart(t *testing.T) {
 		if n := handshakes(stay...) - before; n != moved {
 			t.Errorf("server %d stopped with %d clients, and %d connected to the others", down, moved, n)
 		}
-		c.start(down)
-		c.leader()
+		c.Start(down)
+		c.Leader()
 	}
 	more("at the end")
 	stop()
@@ -244,7 +244,7 @@ func TestRollingRestart(t *testing.T) {
 		}
 	}
 	for sid := 1; sid <= 3; sid++ {
-		if n := c.nodes[sid-1].pipe.Counts().Expired.Load(); n != 0 {
+		if n := c.Server(sid).Local().Pipe().Counts().Expired.Load(); n != 0 {
 			t.Errorf("server %d expired %d sessions", sid, n)
 		}
 	}
@@ -254,33 +254,33 @@ func TestRollingRestart(t *testing.T) {
 // A lead that nobody could take over is not handed over, and nothing happens.
 func TestNothingToHandOverTo(t *testing.T) {
 	c := newCluster(t, "ppo", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	h, err := c.nodes[2].driver.HandOver(ctx)
+	h, err := c.Server(3).Local().Driver().HandOver(ctx)
 	if !errors.Is(err, ensemble.ErrNotLeader) || h.Leader != int64(lead) || h.Host != "127.0.0.1" {
 		t.Errorf("an observer: %+v, %v", h, err)
 	}
-	if _, err = c.nodes[lead-1].driver.Retire(ctx); !errors.Is(err, ensemble.ErrNoQuorum) || c.leader() != lead {
+	if _, err = c.Server(lead).Local().Driver().Retire(ctx); !errors.Is(err, ensemble.ErrNoQuorum) || c.Leader() != lead {
 		t.Errorf("one of two that ends: %v", err)
 	}
-	h, err = c.nodes[lead-1].driver.HandOver(ctx)
+	h, err = c.Server(lead).Local().Driver().HandOver(ctx)
 	if err != nil || h.Leader != int64(3-lead) {
 		t.Fatalf("with a follower: %+v, %v", h, err)
 	}
-	lead = c.leader()
-	c.kill(3 - lead)
+	lead = c.Leader()
+	c.Kill(3 - lead)
 	c.await("the leader without followers", func() bool {
-		h := c.nodes[lead-1].driver.Health()
+		h := c.Server(lead).Local().Health()
 		return !h.Serving || h.SyncedFollowers == 0
 	})
-	if _, err := c.nodes[lead-1].driver.HandOver(ctx); !errors.Is(err, ensemble.ErrNoHeir) && !errors.Is(err, ensemble.ErrNoLeader) {
+	if _, err := c.Server(lead).Local().Driver().HandOver(ctx); !errors.Is(err, ensemble.ErrNoHeir) && !errors.Is(err, ensemble.ErrNoLeader) {
 		t.Errorf("without a follower: %v", err)
 	}
-	c.start(3 - lead)
-	c.leader()
-	if h, err := c.nodes[2].driver.HandOver(ctx); !errors.Is(err, ensemble.ErrNotLeader) {
+	c.Start(3 - lead)
+	c.Leader()
+	if h, err := c.Server(3).Local().Driver().HandOver(ctx); !errors.Is(err, ensemble.ErrNotLeader) {
 		t.Errorf("an observer: %+v, %v", h, err)
 	}
 }
@@ -289,15 +289,15 @@ func TestNothingToHandOverTo(t *testing.T) {
 // them takes the tree's lock and the driver's.
 func TestHealthUnderLoad(t *testing.T) {
 	c := newCluster(t, "ppp", "")
-	c.start()
-	lead := c.leader()
+	c.Start()
+	lead := c.Leader()
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	var wg sync.WaitGroup
 	for range 4 {
 		wg.Go(func() {
 			for ctx.Err() == nil {
-				c.nodes[lead-1].driver.Health()
+				c.Server(lead).Local().Health()
 			}
 		})
 	}

@@ -34,9 +34,9 @@ type Options struct {
 	Logger *slog.Logger // nil: silent
 	FS     vfs.FS       // nil: the operating system's
 
-	// counterMax is the last counter of an epoch, which tests make small; 0: as the
+	// CounterMax is the last counter of an epoch, which tests make small; 0: as the
 	// protocol has it.
-	counterMax uint32
+	CounterMax uint32
 
 	// Wrap, if not nil, is given every new connection to another server of the
 	// ensemble before its first byte: for tests that cut them.
@@ -203,6 +203,14 @@ func (s *Server) ClientAddr() net.Addr {
 	return s.port.Addr()
 }
 
+// Health returns the server's state in its ensemble. A single server has only a mode.
+func (s *Server) Health() ensemble.Health {
+	if s.driver == nil {
+		return ensemble.Health{Serving: true, Mode: "standalone"}
+	}
+	return s.driver.Health()
+}
+
 // Tree is the server's tree.
 func (s *Server) Tree() *tree.Tree { return s.tree }
 
@@ -274,4 +282,13 @@ func (s *Server) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()
 	return s.Shutdown(ctx)
+}
+
+// Abort is Close without a hand-over: the other servers see only that the connections
+// end, as after a crash.
+func (s *Server) Abort() error {
+	if s.driver != nil {
+		s.driver.Close()
+	}
+	return s.Close()
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package server_test
 
 import (
 	"fmt"
@@ -38,12 +38,12 @@ func (h gatedFile) Datasync() error {
 func TestOneDiskStandsStill(t *testing.T) {
 	c := newCluster(t, "ppp", "")
 	var gates [3]sync.RWMutex
-	for i, n := range c.nodes {
-		n.fs = gatedFS{vfs.OS, &gates[i]}
+	for i, n := range c.Servers {
+		n.Hooks.FS = gatedFS{vfs.OS, &gates[i]}
 	}
-	c.start()
-	c.leader()
-	for i := range c.nodes {
+	c.Start()
+	c.Leader()
+	for i := range c.Servers {
 		cl := c.connect(i + 1)
 		c.create(cl, fmt.Sprintf("/before%d", i))
 		func() {

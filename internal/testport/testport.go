@@ -12,29 +12,39 @@ import (
 	"testing"
 )
 
-// The range is one that systems do not give to outgoing connections. Each process
-// has a part of it, since tests of several packages run at once.
+// Systems do not give these ports to outgoing connections. Each process claims a part
+// of the range, since the tests of several packages run at once.
 const (
 	first = 10_000
-	parts = 40
+	parts = 30
 	each  = 500
 )
 
 var (
-	mu   sync.Mutex
-	next int // of this process's part
+	mu    sync.Mutex
+	claim net.Listener // holds the first port of this process's part until it exits
+	next  int
 )
 
-// Free returns a port of loopback that nobody listens on, and none that it has
-// returned lately.
+func listen(port int) (net.Listener, error) {
+	return net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+}
+
+// Free returns a loopback port that is not in use and was not returned lately.
 func Free(t testing.TB) int {
 	t.Helper()
 	mu.Lock()
 	defer mu.Unlock()
+	for i := 0; claim == nil; i++ {
+		if i == parts {
+			t.Fatal("no free range of ports")
+		}
+		claim, _ = listen(first + (os.Getpid()+i)%parts*each)
+	}
 	for range each {
-		port := first + os.Getpid()%parts*each + next
-		next = (next + 1) % each
-		if ln, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
+		next = next%(each-1) + 1
+		port := claim.Addr().(*net.TCPAddr).Port + next
+		if ln, err := listen(port); err == nil {
 			ln.Close()
 			return port
 		}
