@@ -138,7 +138,7 @@ func TestBadLengths(t *testing.T) {
 }
 
 // TestNegativeCounts: -1 is null, any other negative count reads as empty
-// (client-protocol.md section 1.1).
+// (docs/protocol/client.md#encoding).
 func TestNegativeCounts(t *testing.T) {
 	for text, null := range map[string]bool{"ffffffff": true, "fffffffe": false, "80000000": false, "00000000": false} {
 		d := Decoder(unhex(t, text))
@@ -185,7 +185,7 @@ func TestAliasAndRaw(t *testing.T) {
 	}
 }
 
-// TestNormalize: the table of client-protocol.md section 1.2, and neighbours.
+// TestNormalize: the table of docs/protocol/client.md#strings, and neighbours.
 func TestNormalize(t *testing.T) {
 	for _, c := range []struct{ name, sent, back string }{
 		{"U+1F600", "f09f9880", "eda0bdedb880"},

@@ -24,7 +24,7 @@ const replacement = "\xef\xbf\xbd" // U+FFFD
 // Normalize returns the text of b as the reference would send it back: bytes
 // that are not UTF-8 become U+FFFD, one for each longest broken piece, and a
 // character above U+FFFF becomes its two surrogates of three bytes each
-// (client-protocol.md section 1.2).
+// (docs/protocol/client.md#strings).
 func Normalize(b []byte) string {
 	out := make([]byte, 0, len(b)+len(b)/2)
 	for i := 0; i < len(b); {

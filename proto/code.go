@@ -9,7 +9,7 @@ import "strconv"
 // never used as an error value.
 type Code int32
 
-// Error codes (client-protocol.md section 6).
+// Error codes (docs/protocol/client.md#error-codes).
 const (
 	OK                        Code = 0
 	ErrSystem                 Code = -1

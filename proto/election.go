@@ -9,13 +9,13 @@ import (
 )
 
 // NotificationMax bounds the body of an election message, in bytes
-// (quorum-protocol.md section 2.3).
+// (docs/protocol/election.md#frames).
 const NotificationMax = 512 << 10
 
 // notifyVersion is the first version whose messages end with a membership.
 const notifyVersion int32 = 2
 
-// Lengths of the body of an election message (section 3.1).
+// Lengths of the body of an election message (docs/protocol/election.md#notifications).
 const (
 	notify28  = 28 // without peerEpoch and all after it
 	notify40  = 40 // with a version that is not looked at
@@ -49,7 +49,8 @@ func (n *Notification) Fields(c *jute.Coder) {
 func AppendNotification(b []byte, n Notification) []byte { return jute.Append(b, &n) }
 
 // DecodeNotification reads the body of an election message of any release. One
-// that cannot be read is to be ignored; the connection goes on (section 3.1).
+// that cannot be read is to be ignored; the connection goes on
+// (docs/protocol/election.md#notifications).
 func DecodeNotification(b []byte) (Notification, error) {
 	var n Notification
 	size := len(b)

@@ -58,8 +58,8 @@ func TestRecordedNotifications(t *testing.T) {
 	}
 }
 
-// TestNotificationsOfEveryLength is section 3.1 and the vectors that a server
-// of Apache's was sent.
+// TestNotificationsOfEveryLength is docs/protocol/election.md#notifications and
+// the vectors that a server of Apache's was sent.
 func TestNotificationsOfEveryLength(t *testing.T) {
 	whole := "00000001" + "0000000000000003" + "fffffff100000002" + "0000000000000004" + "0000000000000005"
 	short := Notification{State: Following, Leader: 3, Zxid: -0xefffffffe, ElectionEpoch: 4, PeerEpoch: 5}

@@ -69,7 +69,7 @@ const (
 )
 
 // Kinds of ephemeralOwner as stored. A plain znode has 0, an ephemeral one its
-// session (storage-format.md section 4).
+// session (docs/protocol/storage.md#stored-stat).
 const (
 	ContainerOwner int64 = -1 << 63 // 0x8000000000000000
 	ttlOwnerMask   int64 = -1 << 56 // top byte 0xff

@@ -7,7 +7,7 @@ import "strconv"
 // OpCode is the type of a request and of a transaction.
 type OpCode int32
 
-// Operation codes (client-protocol.md section 4.1). No others exist.
+// Operation codes (docs/protocol/requests.md#opcodes). No others exist.
 const (
 	OpCloseSession         OpCode = -11
 	OpCreateSession        OpCode = -10

@@ -4,7 +4,7 @@ package proto
 
 import "paddock/jute"
 
-// PacketType says what a Packet is (quorum-protocol.md section 4.2).
+// PacketType says what a Packet is (docs/protocol/quorum.md#packet-types).
 type PacketType int32
 
 // The packets of the quorum port.
@@ -34,7 +34,7 @@ const (
 const QuorumProtocol int32 = 0x10000
 
 // Packet is what travels on the quorum port, without any frame around it
-// (section 4.1).
+// (docs/protocol/quorum.md#packets).
 type Packet struct {
 	Type PacketType
 	Zxid Zxid
@@ -68,7 +68,8 @@ func (l *LearnerInfo) Fields(c *jute.Coder) {
 	c.Long(&l.ConfigVersion)
 }
 
-// PeerState is a server's state in a notification (section 3.1).
+// PeerState is a server's state in a notification
+// (docs/protocol/election.md#notifications).
 type PeerState int32
 
 // The states of a server.
@@ -79,8 +80,9 @@ const (
 	Observing
 )
 
-// Notification is the body of an election message (section 3.1): see
-// DecodeNotification and AppendNotification.
+// Notification is the body of an election message
+// (docs/protocol/election.md#notifications): see DecodeNotification and
+// AppendNotification.
 type Notification struct {
 	State         PeerState
 	Leader        int64  // proposed

@@ -11,7 +11,7 @@ import (
 
 // Txn is one transaction: a change whose effect is settled, as it is logged,
 // proposed and applied. Its bytes are a 32-byte header, the body, and a digest
-// of 12 bytes where one was computed (storage-format.md sections 2.2 and 3).
+// of 12 bytes where one was computed (docs/protocol/storage.md#transactions).
 type Txn struct {
 	Session int64
 	Cxid    int32 // the client's xid

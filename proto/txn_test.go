@@ -82,7 +82,7 @@ func TestDecodeTxnGolden(t *testing.T) {
 }
 
 // TestDecodeTxnShapes: what old servers and unusual settings wrote, and what
-// nobody did (storage-format.md section 3).
+// nobody did (docs/protocol/storage.md#transactions).
 func TestDecodeTxnShapes(t *testing.T) {
 	header := func(op OpCode) []byte {
 		x := Txn{Session: 1, Cxid: 2, Zxid: 3, Time: 4, Type: op}

@@ -152,7 +152,7 @@ func (c *Client) received(h *proto.ReplyHeader, body []byte) error {
 			return &errProtocol{"watch event: " + d.Err().Error()}
 		}
 		// The zxid of an event does not count as seen: other events of the
-		// same transaction may still be on their way (section 11.5).
+		// same transaction may still be on their way (docs/protocol/libraries.md#watchers).
 		c.watches.fire(&ev, h.Zxid)
 		return nil
 	case proto.XidAuth:

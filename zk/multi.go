@@ -194,7 +194,7 @@ func (r *multiRequest) Fields(c *jute.Coder) {
 	end.Fields(c)
 }
 
-// multiResponse is the reply to them (client-protocol.md section 5). It is
+// multiResponse is the reply to them (docs/protocol/requests.md#multi). It is
 // decoded only.
 type multiResponse struct {
 	results []OpResult

@@ -19,7 +19,7 @@ type PathError struct {
 
 func (e *PathError) Error() string { return e.Reason }
 
-// CheckPath tells whether p can name a znode (client-protocol.md section 7.1).
+// CheckPath tells whether p can name a znode (docs/protocol/znodes.md#paths).
 // The error is a *PathError.
 func CheckPath(p string) error {
 	whole := func(reason string) error { return &PathError{p, reason} }

@@ -169,7 +169,7 @@ func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 	return conn, resp, nil
 }
 
-// handshake is the exchange before any header (client-protocol.md section 2).
+// handshake is the exchange before any header (docs/protocol/sessions.md#handshake).
 func handshake(conn net.Conn, req *proto.ConnectRequest) (*proto.ConnectResponse, error) {
 	frame := jute.Append(make([]byte, 4), req)
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))

@@ -78,7 +78,8 @@ func tell(table map[string][]chan Event, path string, ev Event) {
 	delete(table, path)
 }
 
-// fire hands an event of the server to those it concerns (section 11.5).
+// fire hands an event of the server to those it concerns
+// (docs/protocol/libraries.md#watchers).
 func (w *watches) fire(e *proto.WatcherEvent, zxid proto.Zxid) {
 	ev := Event{Type: e.Type, State: Connected, Path: w.rel(e.Path), Zxid: zxid}
 	switch e.Type {

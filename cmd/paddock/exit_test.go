@@ -40,7 +40,7 @@ func TestVersion(t *testing.T) {
 }
 
 // Scripts tell why a server did not start by its exit status: each is that of
-// Apache's (operations.md section 1.9), and the last line says what was wrong.
+// Apache's, and the last line says what was wrong.
 func TestExitStatus(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)

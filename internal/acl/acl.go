@@ -114,7 +114,7 @@ func (a *Authority) provider(scheme string) provider {
 }
 
 // Allowed tells whether a connection with ids may do what needs any one bit of
-// perm on a znode with this list (client-protocol.md section 9.2). The list must
+// perm on a znode with this list (docs/protocol/auth.md#permissions). The list must
 // never change. It does not allocate, but for long lists.
 func (a *Authority) Allowed(list []proto.ACL, perm int32, ids []ID) bool {
 	if a.opt.SkipACL || len(list) == 0 {
@@ -173,7 +173,7 @@ func (a *Authority) matches(p provider, id, entry string) bool {
 }
 
 // Enforced tells whether a connection with ids may be served at all: false
-// means error -124 and a close (client-protocol.md section 9.5).
+// means error -124 and a close (docs/protocol/auth.md#authenticating).
 func (a *Authority) Enforced(ids []ID) bool {
 	if len(a.opt.EnforceSchemes) == 0 {
 		return true

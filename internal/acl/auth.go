@@ -19,9 +19,9 @@ const (
 	CloseSilently                // close without a reply
 )
 
-// Authenticate handles one auth packet (opcode 100; client-protocol.md
-// sections 9.3 to 9.6). data is nil for a null buffer. It returns the
-// connection's ids from now on; has is not written to.
+// Authenticate handles one auth packet (opcode 100;
+// docs/protocol/auth.md#authenticating). data is nil for a null buffer. It returns
+// the connection's ids from now on; has is not written to.
 func (a *Authority) Authenticate(scheme string, data []byte, peerIP string, has []ID) ([]ID, Outcome) {
 	switch a.provider(scheme) {
 	case ipProvider:

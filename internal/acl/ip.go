@@ -146,7 +146,7 @@ func parseNumber(s string, base int) (int, bool) {
 
 // PeerIP is the id of the ip scheme for a peer: an IPv4 address as dotted quad,
 // an IPv6 address as eight groups in hex without leading zeros and without
-// "::", with its scope after a % (client-protocol.md section 9.1). It is ""
+// "::", with its scope after a % (docs/protocol/auth.md#identities). It is ""
 // for an address that has no IP.
 func PeerIP(addr net.Addr) string {
 	ap, ok := addr.(interface{ AddrPort() netip.AddrPort })

@@ -11,7 +11,7 @@ import (
 )
 
 // Fix returns the list to store for one that a client with ids sent
-// (client-protocol.md section 9.3): duplicates go, the order stays, and auth
+// (docs/protocol/auth.md#new-acls): duplicates go, the order stays, and auth
 // becomes an entry for each id of the client that its scheme vouches for. The
 // code is ErrInvalidACL for a list that is empty or has a bad entry, and
 // ErrMarshalling for the null texts on which the reference stumbles. The list

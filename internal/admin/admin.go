@@ -9,7 +9,7 @@
 //	FourLetter("srvr") ── whitelist ── commands["srvr"] ── serverStatus ── text
 //
 // The texts have the shape of Apache's 3.9, line by line, because scripts and
-// exporters read them (operations.md section 2); the values are this server's.
+// exporters read them; the values are this server's.
 package admin
 
 import (
@@ -80,7 +80,7 @@ type command struct {
 }
 
 // commands are the four-letter words, all that a server may be asked
-// (client-protocol.md section 1.4), and one of our own, hand.
+// (docs/protocol/client.md#four-letter-words), and one of our own, hand.
 var commands = map[string]command{
 	"conf": {run: (*Admin).settings},
 	"cons": {run: (*Admin).connectionList},

@@ -137,7 +137,7 @@ func (l connectionList) appendText(b []byte) []byte {
 	return append(b, '\n')
 }
 
-// shortNames are the operations as cons shows them (operations.md section 2.2).
+// shortNames are the operations as cons shows them.
 var shortNames = map[proto.OpCode]string{
 	proto.OpPing: "PING", proto.OpCreateSession: "SESS", proto.OpCloseSession: "CLOS", proto.OpMulti: "MULT", proto.OpMultiRead: "MLTR",
 	proto.OpCreate: "CREA", proto.OpCreate2: "CREA", proto.OpCreateTTL: "CREA", proto.OpCreateContainer: "CREA",

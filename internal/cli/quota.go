@@ -14,7 +14,7 @@ import (
 )
 
 // quota is the text of a zookeeper_limits or zookeeper_stats znode
-// (client-protocol.md section 7.8). -1 is no limit.
+// (docs/protocol/znodes.md#quotas). -1 is no limit.
 type quota struct{ count, bytes, countHard, bytesHard int64 }
 
 func parseQuota(text string) quota {

@@ -19,7 +19,7 @@ import (
 )
 
 // Dynamic keeps the files that hold the membership of an ensemble whose members
-// may change (quorum-protocol.md section 13.3). For a main file zoo.cfg:
+// may change (docs/protocol/membership.md#files). For a main file zoo.cfg:
 //
 //	zoo.cfg                  rewritten to name the newest of the next
 //	zoo.cfg.dynamic.<hex>    the members of that version; older ones stay

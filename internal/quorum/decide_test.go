@@ -177,7 +177,7 @@ func randomSet(r *rand.Rand, c *Config) map[int64]bool {
 	return set
 }
 
-// naive follows section 3.6 word for word.
+// naive follows docs/protocol/membership.md#quorums word for word.
 func naive(c *Config, in func(int64) bool) bool {
 	acked := map[int64]bool{}
 	for _, id := range c.Voters() {

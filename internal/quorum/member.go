@@ -74,9 +74,9 @@ func writtenHost(host string) string {
 
 var errServerForm = errors.New("must have the form host:port:port[:role][|...][;[host:]port], where role is participant or observer")
 
-// ParseServer reads the value of a server.N line (section 13.1). Several
-// addresses are refused unless multiAddress. A role that stands behind one
-// address counts for all.
+// ParseServer reads the value of a server.N line
+// (docs/protocol/membership.md#server-lines). Several addresses are refused unless
+// multiAddress. A role that stands behind one address counts for all.
 func ParseServer(id int64, value string, multiAddress bool) (Member, error) {
 	m := Member{ID: id}
 	parts := splitFields(value, ";")

@@ -4,12 +4,12 @@
 // them decide. It is pure: values in, values out.
 //
 //	quorum.go   the membership and what is asked of it
-//	decide.go   which sets of members are a quorum (quorum-protocol.md section 3.6)
+//	decide.go   which sets of members are a quorum (docs/protocol/membership.md#quorums)
 //	compare.go  how the lists of two servers differ
-//	member.go   one server line (section 13.1)
+//	member.go   one server line (docs/protocol/membership.md#server-lines)
 //	reach.go    from where a member can be dialled
-//	text.go     the text of a whole membership (section 13.2)
-//	reconfig.go the membership that a reconfig asks for (section 13.4)
+//	text.go     the text of a whole membership (docs/protocol/membership.md#text-form)
+//	reconfig.go the membership that a reconfig asks for (docs/protocol/membership.md#reconfig)
 package quorum
 
 import (
@@ -97,7 +97,8 @@ func (c *Config) WithVersion(version int64) *Config {
 
 // SameMembers says whether an election among one membership is also one among
 // the other: the same ids, roles, quorum and election addresses, groups and
-// weights (section 3.9). Versions and client addresses may differ.
+// weights (docs/protocol/election.md#membership-changes). Versions and client
+// addresses may differ.
 func (c *Config) SameMembers(o *Config) bool {
 	if c == o {
 		return true

@@ -22,7 +22,7 @@ var (
 	ErrNoQuorum        = errors.New("no quorum of the new membership is synchronised") // NEWCONFIGNOQUORUM
 )
 
-// Ask is what a client's reconfig asks for (client-protocol.md, opcode 16).
+// Ask is what a client's reconfig asks for (docs/protocol/membership.md#reconfig).
 type Ask struct {
 	From    int64  // version it starts from; -1: any
 	Full    bool   // Members is the whole new membership; Joining and Leaving are not looked at
@@ -32,10 +32,10 @@ type Ask struct {
 }
 
 // Next is the membership that a reconfig leads to, checked in the order of
-// section 13.4; its Version is for the caller to set (WithVersion). seen is the
-// last proposed membership. minVoters is 2, or 1 with standaloneEnabled=false.
-// synced says which servers are connected and in step with the leader, the
-// leader among them.
+// docs/protocol/membership.md#reconfig; its Version is for the caller to set
+// (WithVersion). seen is the last proposed membership. minVoters is 2, or 1 with
+// standaloneEnabled=false. synced says which servers are connected and in step
+// with the leader, the leader among them.
 func Next(committed, seen *Config, ask Ask, minVoters int, synced func(id int64) bool) (*Config, error) {
 	if seen == nil {
 		seen = committed

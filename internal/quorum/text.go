@@ -16,7 +16,8 @@ import (
 const TextMax = 512 << 10
 
 // String is the text of the membership, as notifications, NEWLEADER packets and
-// the znode /zookeeper/config carry it (section 13.2): no newline at the end.
+// the znode /zookeeper/config carry it (docs/protocol/membership.md#text-form): no
+// newline at the end.
 func (c *Config) String() string {
 	var b strings.Builder
 	for _, line := range c.Lines() {

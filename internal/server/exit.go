@@ -21,7 +21,7 @@ func StopStatus(err error) int {
 }
 
 // ExitStatus is the status of a process whose server could not start because of
-// err: that of Apache's (operations.md section 1.9).
+// err: that of Apache's.
 func ExitStatus(err error) int {
 	var network *net.OpError
 	switch {

@@ -15,7 +15,7 @@ import (
 
 // FirstID is the first session id of a server's run: the server's number in
 // the top byte, 40 bits of the wall clock's milliseconds, and two bytes of 0;
-// each further session adds 1 (client-protocol.md section 2.3).
+// each further session adds 1 (docs/protocol/sessions.md#session-ids).
 func FirstID(serverID int64, wallMillis int64) int64 {
 	id := int64(uint64(wallMillis)<<24>>8) | serverID<<56
 	if id == math.MinInt64 { // the owner of containers
@@ -33,8 +33,9 @@ const (
 	mask48       = 1<<48 - 1
 )
 
-// Password is what a client must know to take up the session again (section
-// 2.4). It is derived from the id alone and keeps nothing secret.
+// Password is what a client must know to take up the session again
+// (docs/protocol/sessions.md#passwords). It is derived from the id alone and keeps
+// nothing secret.
 func Password(id int64) (passwd [16]byte) {
 	state := (uint64(id) ^ passwordSeed ^ multiplier) & mask48
 	for i := 0; i < 16; i += 4 {

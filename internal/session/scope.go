@@ -4,7 +4,7 @@ package session
 
 // A session of an ensemble is global: its beginning and its end are
 // transactions, and the leader says when it expires. Or it is local
-// (client-protocol.md section 2.8): one server knows it, and says so itself. A
+// (docs/protocol/sessions.md#local-sessions): one server knows it, and says so itself. A
 // local session may become global, once.
 const (
 	global int32 = iota

@@ -10,7 +10,7 @@ import (
 
 // Tracker knows the sessions of a server and when each expires: at the end of
 // the tick in which its timeout passes after its last touch, so between timeout
-// and timeout + tick after it (client-protocol.md section 10.1).
+// and timeout + tick after it (docs/protocol/sessions.md#expiry).
 //
 // Sessions wait in buckets, one for each tick's end. A touch only notes the new
 // deadline; the session moves when its bucket comes up. So a touch takes no

@@ -8,7 +8,7 @@ import (
 
 // Announcer hears of changes while the applier makes them, before any reader
 // can see them. Lists are those a receiver must be allowed to READ
-// (client-protocol.md section 8.4).
+// (docs/protocol/watches.md#permissions).
 type Announcer interface {
 	Created(path string, acl, parentACL []proto.ACL)
 	Deleted(path string, acl, parentACL []proto.ACL)
@@ -118,7 +118,7 @@ func (w Writer) create(txn *proto.Txn, path string, data []byte, acl []proto.ACL
 		return 0
 	}
 	if r != 0 {
-		// Replay over a snapshot that has the znode already (section 7).
+		// Replay over a snapshot that has the znode already (docs/protocol/recovery.md#replay).
 		t.keep(r)
 		n := t.nodes.node(r)
 		id := t.acls.take(acl)

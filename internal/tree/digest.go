@@ -10,7 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// A Digester computes digests (storage-format.md section 8): a znode's is the
+// A Digester computes digests (docs/protocol/storage.md#tree-digest): a znode's is the
 // CRC-32 of path, data and the 60 stored bytes of its numbers, and the tree's
 // is their sum. The part over path and data is kept with the znode, so that a
 // change of numbers alone costs 60 bytes of CRC. The zero value is ready; one

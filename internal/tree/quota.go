@@ -12,7 +12,7 @@ import (
 	"paddock/proto"
 )
 
-// Quotas live in the tree (client-protocol.md section 7.8): clients create
+// Quotas live in the tree (docs/protocol/znodes.md#quotas): clients create
 //
 //	/zookeeper/quota<path>/zookeeper_limits   what is allowed
 //	/zookeeper/quota<path>/zookeeper_stats    what is used, kept by the server

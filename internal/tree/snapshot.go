@@ -11,7 +11,7 @@ import (
 // Snapshot reads the tree for a snapshot file while the applier goes on. It
 // holds the znodes that existed at its zxid and still do when their turn
 // comes, some of them as they are later than that: replay of the log from its
-// zxid on brings all to the same end (storage-format.md section 7). A znode
+// zxid on brings all to the same end (docs/protocol/recovery.md#replay). A znode
 // created after its zxid is left out, since the log will make it; so no path
 // comes twice and no child without its parent.
 type Snapshot struct {

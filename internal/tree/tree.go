@@ -7,7 +7,7 @@
 // once; Write lets one goroutine, the applier, move it on by settled
 // transactions. A transaction cannot fail: what it finds different from what it
 // expects (replay over a fuzzy snapshot) has a defined outcome, the same on
-// every server (storage-format.md section 7).
+// every server (docs/protocol/recovery.md#replay).
 //
 //	    View ──┐            ┌── Write
 //	           ▼            ▼

@@ -8,7 +8,7 @@ import (
 	"paddock/proto"
 )
 
-// The announcements (client-protocol.md section 8.3). Each is called by the one
+// The announcements (docs/protocol/watches.md#what-fires). Each is called by the one
 // goroutine that applies transactions and calls visit once per connection and
 // step, the steps in order. One-shot watches are gone before visit is called.
 // No lock is held meanwhile, so visit may use the table, other announcements

@@ -12,7 +12,8 @@ import (
 	"paddock/proto"
 )
 
-// model is the rules of section 8, written down as two tables of plain maps.
+// model is the rules of docs/protocol/watches.md, written down as two tables of
+// plain maps.
 type model struct {
 	data, child map[string]map[*conn]Kind // path, connection, modes
 	gone        map[*conn]bool

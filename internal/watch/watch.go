@@ -44,7 +44,7 @@ const (
 
 // ofType are the kinds that a watcher type of checkWatches and removeWatches
 // means; none for a type that is not 1 to 5. Types 1 and 2 mean one-shot
-// watches only (client-protocol.md section 8.6).
+// watches only (docs/protocol/watches.md#removing-watches).
 func ofType(watcherType int32) Kind {
 	switch watcherType {
 	case proto.WatcherChildren:
@@ -116,8 +116,8 @@ func (t *Table) Add(path string, w Watcher, k Kind) {
 	t.count(sh, old, old|k)
 }
 
-// Has tells whether the watcher has a watch of this type (1 to 5, section 8.6)
-// at the path.
+// Has tells whether the watcher has a watch of this type (1 to 5,
+// docs/protocol/watches.md#removing-watches) at the path.
 func (t *Table) Has(path string, w Watcher, watcherType int32) bool {
 	hash := t.hash(path)
 	sh := t.shard(hash)

@@ -54,7 +54,7 @@ func do(t *Table, change string) []string {
 
 func eventOf(visit string) string { return strings.Fields(visit)[1] }
 
-// The rows are "effects by watch kind" of client-protocol.md section 8.3: what
+// The rows are those of docs/protocol/watches.md#what-fires: what
 // a watch at /n hears, and whether it is there afterwards.
 func TestEffects(t *testing.T) {
 	const (

@@ -127,7 +127,7 @@ func (c *cluster) sameTrees() tree {
 // fuzzy notes which of Apache's servers got a whole tree since it was last asked,
 // perhaps while others wrote. Such a tree is as of several moments at once, and so
 // are the digests that are recorded of it until it has come to the last of them
-// (quorum-protocol.md section 6.2); no later than what anybody shows now.
+// (docs/protocol/quorum.md#snap-stream); no later than what anybody shows now.
 func (c *cluster) fuzzy() {
 	for _, s := range c.servers {
 		if s.kind != apache {
