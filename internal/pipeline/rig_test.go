@@ -243,3 +243,17 @@ func check(path string, version int32) step {
 }
 
 func all(s ...step) step { return step{proto.OpMulti, steps(s)} }
+
+func get(path string, watched bool) step {
+	return step{proto.OpGetData, &proto.PathWatch{Path: path, Watch: watched}}
+}
+
+// data returns the data in the reply to a getData.
+func (a answer) data(t testing.TB) string {
+	t.Helper()
+	if a.code != proto.OK {
+		t.Fatalf("a read is answered %v", a.code)
+	}
+	n := binary.BigEndian.Uint32(a.body)
+	return string(a.body[4 : 4+n])
+}

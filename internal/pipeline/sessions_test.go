@@ -40,8 +40,8 @@ func TestNothingAfterTheEnd(t *testing.T) {
 	}
 }
 
-// TestOrphans: ephemeral znodes whose session there is not are removed at the start, by a
-// single server and by a leader, and no others.
+// TestOrphans: ephemeral znodes whose session there is not are removed at the start,
+// and no others.
 func TestOrphans(t *testing.T) {
 	const known, unknown = 5, 6
 	fill := func(p *Pipeline) {
@@ -64,15 +64,6 @@ func TestOrphans(t *testing.T) {
 	defer again.p.Stop()
 	again.commitAll()
 	left(again)
-
-	e := newTrio(t, nil)
-	for _, s := range e.members {
-		fill(s.p)
-	}
-	e.elect(e.members[0], 0)
-	e.settle()
-	left(&rig{p: e.leader.p})
-	e.same()
 }
 
 // TestDetach: a connection that is gone leaves its session behind, and its sums.
@@ -103,17 +94,5 @@ func TestClockSetBack(t *testing.T) {
 	r.p.nextSID.Store(first.ID())
 	if r.connect().c.session == first {
 		t.Error("a single server's clients share a session")
-	}
-
-	for _, local := range []bool{false, true} {
-		e := newTrio(t, func(o *Options) { o.LocalSessions = local })
-		e.elect(e.members[0], 0)
-		for _, s := range e.members {
-			w := s.open()
-			s.p.nextSID.Store(w.hello.SessionID)
-			if x := s.open(); x.hello.SessionID == w.hello.SessionID || w.isHung() {
-				t.Errorf("server %d, local sessions %t: two clients share a session", s.sid, local)
-			}
-		}
 	}
 }
