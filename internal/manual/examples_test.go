@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package manual
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// forContributors lists the pages whose commands are tests and benchmarks. The
+// examples of every other page are run.
+var forContributors = []string{"architecture.md", "consensus.md", "performance.md", "testing.md"}
+
+func TestExamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the program")
+	}
+	needBash(t)
+	literals(t) // go test caches a result until a file changes that the test itself has read
+	bin := t.TempDir()
+	build := exec.Command("go", "build", "-C", root, "-o", bin, "./cmd/paddock")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+
+	pages := []string{"README.md"}
+	entries, err := os.ReadDir(filepath.Join(root, "docs"))
+	must(t, err)
+	for _, e := range entries {
+		if strings.HasSuffix(e.Name(), ".md") && !slices.Contains(forContributors, e.Name()) {
+			pages = append(pages, "docs/"+e.Name())
+		}
+	}
+	for _, page := range pages {
+		t.Run(filepath.Base(page), func(t *testing.T) {
+			t.Parallel()
+			s := newShell(t, bin)
+			if err := s.follow(read(t, page)); err != nil {
+				s.run("tail -n 30 log? demo/log? 2>/dev/null")
+				t.Fatalf("%s, %v\n%s", page, err, s.output())
+			}
+		})
+	}
+	t.Run("metrics", func(t *testing.T) { checkMetrics(t, newShell(t, bin)) })
+}
+
+func needBash(t *testing.T) {
+	if _, err := exec.LookPath("bash"); err != nil {
+		t.Skip(err)
+	}
+}
+
+// follow does what a reader of the page does, up to the first surprise.
+func (s *shell) follow(page string) error {
+	steps, err := parse(page)
+	if err != nil {
+		return err
+	}
+	for i, st := range steps {
+		if st.file != "" {
+			name := filepath.Join(s.dir, st.file)
+			must(s.t, os.MkdirAll(filepath.Dir(name), 0o755))
+			must(s.t, os.WriteFile(name, []byte(s.withFreePorts(st.text)+"\n"), 0o644))
+			continue
+		}
+		if _, err := exec.LookPath(st.needs); st.needs != "" && err != nil {
+			s.t.Logf("line %d is not run: %v", st.line, err)
+			continue
+		}
+		want := s.withFreePorts(st.output)
+		got := s.await(st.text, want)
+		showsStatus := i+1 < len(steps) && steps[i+1].text == "echo $?"
+		if !matches(want, got) || s.status != 0 && !showsStatus {
+			return fmt.Errorf("line %d:\n$ %s\n%s(exit status %d); the page shows:\n%s", st.line, st.text, got, s.status, want)
+		}
+	}
+	return nil
+}
+
+var (
+	query      = regexp.MustCompile(`^(ask|grep) `)
+	background = regexp.MustCompile(`&( +#.*)?$`)
+)
+
+// await runs a command and returns its output. As a reader would, it waits for a
+// command in the background to print want, and repeats a query until it does.
+func (s *shell) await(command, want string) string {
+	repeat := query.MatchString(command)
+	wait := repeat || background.MatchString(command)
+	s.run(command)
+	deadline, poll := time.Now().Add(time.Minute), time.Tick(20*time.Millisecond)
+	for {
+		got := s.output()
+		if !wait || s.status == 0 && matches(want, got) || (<-poll).After(deadline) {
+			return got
+		}
+		if repeat {
+			s.run(command)
+		}
+	}
+}
+
+func TestWrongExamplesFail(t *testing.T) {
+	needBash(t)
+	for _, tt := range []struct {
+		name, transcript string
+		right            bool
+	}{
+		{"right output", "$ a=1\n$ echo $a\n1", true},
+		{"wrong output", "$ echo 1\n2", false},
+		{"output left out", "$ echo 1 >&2", false},
+		{"failure", "$ false", false},
+		{"failure in a function", "$ f() { false; true; }; f", false},
+		{"right status", "$ false\n$ echo $?\n1", true},
+		{"wrong status", "$ true\n$ echo $?\n1", false},
+	} {
+		err := newShell(t, t.TempDir()).follow("```console\n" + tt.transcript + "\n```")
+		if (err == nil) != tt.right {
+			t.Errorf("%s: %v", tt.name, err)
+		}
+	}
+}
+
+// checkMetrics compares the keys in docs/monitoring.md with those of a leader, which
+// has them all.
+func checkMetrics(t *testing.T, s *shell) {
+	must(t, s.follow("```console"+`
+$ echo 1 > myid; cat > zoo.cfg <<END
+dataDir=$PWD
+initLimit=10
+syncLimit=5
+standaloneEnabled=false
+4lw.commands.whitelist=mntr
+server.1=127.0.0.1:22991:23991;127.0.0.1:21991
+END
+$ paddock server zoo.cfg 2> log &
+$ ask() { (echo $1 >&0; cat) <> /dev/tcp/127.0.0.1/21991; }
+$ ask mntr
+…
+zk_leader_uptime…
+…
+`+"```"))
+	key := regexp.MustCompile(`\bzk_\w+[a-z]\b`)
+	served, listed := key.FindAllString(s.output(), -1), key.FindAllString(read(t, "docs/monitoring.md"), -1)
+	for _, k := range slices.Concat(served, listed) {
+		if inMntr, onPage := slices.Contains(served, k), slices.Contains(listed, k); inMntr != onPage {
+			t.Errorf("%s: in mntr %t, in docs/monitoring.md %t", k, inMntr, onPage)
+		}
+	}
+}
