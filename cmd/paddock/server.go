@@ -154,7 +154,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
 	// A second signal kills, unless it comes with the first: supervisors, and timeout(1),
 	// send one to the process and one to its group.
 	time.AfterFunc(time.Second, func() { signal.Reset(syscall.SIGTERM, os.Interrupt) })
-	log.Info("shutting down: no more connections, requests on their way are finished")
+	log.Info("shutting down: accepting no more connections, finishing the requests in flight")
 	drain, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
 	if err := s.Shutdown(drain); err != nil {

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -33,6 +34,24 @@ func TestDocumentIsUpToDate(t *testing.T) {
 	}
 }
 
+// commonKeys come first on the page, and not again in their sections.
+var commonKeys = strings.Fields(`dataDir dataLogDir clientPort clientPortAddress maxClientCnxns 4lw.commands.whitelist
+	tickTime minSessionTimeout maxSessionTimeout server.N initLimit syncLimit reconfigEnabled quorumListenOnAllIPs
+	snapCount autopurge.snapRetainCount autopurge.purgeInterval jute.maxbuffer extendedTypesEnabled
+	DigestAuthenticationProvider.superDigest`)
+
+// chapters group the sections by what the server does with their keys.
+var chapters = []struct {
+	title, text string
+	fates       []fate
+}{
+	{"More keys for every server", "These keys work on a standalone server and in an ensemble.", []fate{honoured}},
+	{"More keys for ensembles", "A standalone server ignores the keys for ensembles and lists those that you set in one warning.\n" +
+		"A *learner* is a follower or an observer.", []fate{ensemble}},
+	{"Keys without effect", "The server names those that you set in a warning. The tables say what they mean on Apache's server.",
+		[]fate{ensembleLater, notYet, noEffect}},
+}
+
 // document renders the introduction and the table.
 func document(t *testing.T) string {
 	intro, err := os.ReadFile("testdata/configuration-intro.md")
@@ -41,33 +60,56 @@ func document(t *testing.T) string {
 	}
 	var b strings.Builder
 	b.Write(intro)
-	for _, s := range table() {
-		fmt.Fprintf(&b, "\n## %s\n\n", s.title)
-		switch s.fate {
-		case honoured:
-		case ensemble:
-			b.WriteString("Checked and kept. A standalone server names the ones that are set in one warning.\n\n")
-		case notYet, ensembleLater:
-			fmt.Fprintf(&b, "Checked, kept, and named in a warning: %s.\n\n", s.why)
-		case noEffect:
-			b.WriteString("Accepted, and named in a warning.")
-			if s.why != "" {
-				b.WriteString(" The reason: " + s.why + ".")
+	b.WriteString("\n## Common keys\n\n" + tableHead)
+	for _, key := range commonKeys {
+		writeRow(&b, *rowsByKey()[key])
+	}
+	for _, c := range chapters {
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n", c.title, c.text)
+		for _, s := range table() {
+			if slices.Contains(c.fates, s.fate) {
+				writeSection(&b, s)
 			}
-			b.WriteString("\n\n")
 		}
-		if s.rows[0].doc == "" {
-			for _, r := range s.rows {
-				fmt.Fprintf(&b, "- `%s`\n", r.key)
-			}
-			continue
+	}
+	b.WriteString("\n### Names from Apache's guide\n\n" +
+		"Apache's administrator's guide lists some keys under names that have no effect on either server.\n\n" +
+		"| name in the guide | real name |\n|---|---|\n")
+	for _, r := range allRows() {
+		if !strings.Contains(b.String(), code(r.key)) {
+			t.Errorf("%s is in no chapter", r.key)
 		}
-		b.WriteString("| Key | Values | Default | Meaning |\n|---|---|---|---|\n")
-		for _, r := range s.rows {
-			fmt.Fprintf(&b, "| `%s`%s | %s | %s | %s |\n", r.key, spellingNote(r), valueNote(r), code(r.def), meaning(r))
+		if r.guide != "" {
+			fmt.Fprintf(&b, "| `%s` | `%s` |\n", r.guide, r.key)
 		}
 	}
 	return b.String()
+}
+
+const tableHead = "| key | values | default | meaning |\n|---|---|---|---|\n"
+
+func writeSection(b *strings.Builder, s section) {
+	fmt.Fprintf(b, "\n### %s\n\n", s.title)
+	if s.why != "" {
+		fmt.Fprintf(b, "%s%s.\n\n", strings.ToUpper(s.why[:1]), s.why[1:])
+	}
+	if s.rows[0].doc == "" {
+		for _, r := range s.rows {
+			fmt.Fprintf(b, "- `%s`\n", r.key)
+		}
+		return
+	}
+	b.WriteString(tableHead)
+	for _, r := range s.rows {
+		if !slices.Contains(commonKeys, r.key) {
+			writeRow(b, r)
+		}
+	}
+}
+
+func writeRow(b *strings.Builder, r row) {
+	meaning := strings.ReplaceAll(r.doc, "|", `\|`)
+	fmt.Fprintf(b, "| `%s`%s | %s | %s | %s |\n", r.key, spellingNote(r), valueNote(r), code(r.def), meaning)
 }
 
 func spellingNote(r row) string {
@@ -121,14 +163,6 @@ func valueNote(r row) string {
 		return "path"
 	}
 	return "text"
-}
-
-func meaning(r row) string {
-	doc := strings.ReplaceAll(r.doc, "|", `\|`)
-	if r.guide != "" {
-		doc += fmt.Sprintf(" The administrator's guide calls it `%s`, a name that has no effect.", r.guide)
-	}
-	return doc
 }
 
 func code(s string) string {

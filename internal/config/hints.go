@@ -58,7 +58,7 @@ func noteWords(s string) string {
 		case strings.ContainsAny(word, `"'`):
 			return "names " + quoted + ", which is no four-letter word" + hintQuotes
 		case len(word) != 4:
-			return "names " + quoted + ", which is no four-letter word; they are parted by commas"
+			return "names " + quoted + ", which is no four-letter word; separate them with commas"
 		case word != strings.ToLower(word):
 			return "names " + quoted + ", which is no four-letter word; they are in small letters"
 		}

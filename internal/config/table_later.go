@@ -36,12 +36,12 @@ func laterTable() []section {
 			{key: "admin.serverAddress", kind: text, def: "0.0.0.0", doc: "Its address."},
 			{key: "admin.serverPort", kind: port, def: "8080", hi: 65535, doc: "Its port."},
 			{key: "admin.commandURL", kind: text, def: "/commands", doc: "Prefix of its commands."},
-			{key: "admin.idleTimeout", kind: number, def: "30000", lo: any32, doc: "ms."},
+			{key: "admin.idleTimeout", kind: number, def: "30000", lo: any32, doc: "Idle timeout, in ms."},
 			{key: "admin.httpVersion", kind: number, def: "11", doc: "HTTP version of clear-text upgrades."},
 			{key: "admin.portUnification", kind: truth, def: "false", doc: "Accept TLS and plain."},
 			{key: "admin.forceHttps", kind: truth, def: "false", doc: "Accept only TLS."},
 			{key: "admin.needClientAuth", kind: truth, def: "false", doc: "Ask for a client certificate."},
-			{key: "admin.rateLimiterIntervalInMS", kind: number, def: "300000", doc: "ms between snapshot or restore commands."},
+			{key: "admin.rateLimiterIntervalInMS", kind: number, def: "300000", doc: "Time between snapshot or restore commands."},
 			{key: "admin.snapshot.enabled", kind: truth, def: "true", doc: "The snapshot command."},
 			{key: "admin.restore.enabled", kind: truth, def: "true", doc: "The restore command."},
 			{key: "IPAuthenticationProvider.usexforwardedfor", kind: truth, def: "false", doc: "Believe X-Forwarded-For in the ip scheme over HTTP."},
@@ -52,9 +52,9 @@ func laterTable() []section {
 			{key: "audit.enable", kind: truth, def: "false", doc: "The audit log."},
 			{key: "audit.impl.class", kind: text, doc: "A Java class; it cannot be loaded."},
 			{key: "jvm.pause.monitor", kind: truth, spell: fileOnly, def: "false", doc: "Report pauses of the process."},
-			{key: "jvm.pause.info-threshold.ms", kind: number, spell: fileOnly, def: "1000", doc: "ms of a pause worth a line."},
-			{key: "jvm.pause.warn-threshold.ms", kind: number, spell: fileOnly, def: "10000", doc: "ms of a pause worth a warning."},
-			{key: "jvm.pause.sleep.time.ms", kind: number, spell: fileOnly, def: "500", doc: "ms between looks."},
+			{key: "jvm.pause.info-threshold.ms", kind: number, spell: fileOnly, def: "1000", doc: "Shortest pause to log."},
+			{key: "jvm.pause.warn-threshold.ms", kind: number, spell: fileOnly, def: "10000", doc: "Shortest pause to warn about."},
+			{key: "jvm.pause.sleep.time.ms", kind: number, spell: fileOnly, def: "500", doc: "Time between checks."},
 			{key: "pathStats.enabled", kind: truth, def: "false", doc: "Report the busiest paths."},
 			{key: "pathStats.slotCapacity", kind: number, doc: "Tuning of pathStats."},
 			{key: "pathStats.slotDuration", kind: number, doc: "Tuning of pathStats."},
@@ -64,7 +64,7 @@ func laterTable() []section {
 			{key: "pathStats.delay", kind: number, doc: "Tuning of pathStats."},
 			{key: "pathStats.topPathMax", kind: number, doc: "Tuning of pathStats."},
 		}},
-		{title: "Without effect: threads, buffers and caches of the Java server", fate: noEffect, why: "there are no such threads, buffers or caches here", rows: silent(
+		{title: "Threads, buffers and caches of the Java server", fate: noEffect, why: "there are no such threads, buffers or caches here", rows: silent(
 			"quorum.cnxn.threads.size", "nio.numSelectorThreads", "nio.numWorkerThreads", "nio.directBufferBytes",
 			"nio.shutdownTimeout", "commitProcessor.numWorkerThreads", "commitProcessor.maxReadBatchSize",
 			"commitProcessor.maxCommitBatchSize", "commitProcessor.shutdownTimeout", "request_throttler.shutdownTimeout",
@@ -77,16 +77,16 @@ func laterTable() []section {
 		{title: "Old forms on disk", fate: notYet, why: "that form is neither written nor understood here", rows: []row{
 			{key: "emulate353TTLNodes", kind: truth, def: "false", off: "false", doc: "TTLs in the encoding of 3.5.3."},
 			{key: "closeSessionTxn.enabled", kind: truth, def: "true", off: "true",
-				doc: "Name the ephemeral znodes in the transaction that closes their session. They always are: Apache's server misreads the other form."},
+				doc: "Name the ephemeral znodes in the transaction that closes their session. paddock always does, because Apache's server misreads the other form."},
 		}},
-		{title: "Without effect: waits", fate: noEffect, why: "whoever waits is woken when there is room", rows: []row{
-			{key: "request_throttle_stall_time", guide: "requestThrottleStallTime", kind: number, def: "100", doc: "Milliseconds between looks whether a throttled request may go on."},
+		{title: "Waits", fate: noEffect, why: "a throttled request is woken when there is room", rows: []row{
+			{key: "request_throttle_stall_time", guide: "requestThrottleStallTime", kind: number, def: "100", doc: "Time between checks of a throttled request, in ms."},
 		}},
-		{title: "Without effect: probes of addresses", fate: noEffect, why: "all addresses of a member are dialled at once, and the first that answers is used", rows: []row{
+		{title: "Probes of addresses", fate: noEffect, why: "all addresses of a member are dialled at once, and the first that answers is used", rows: []row{
 			{key: "multiAddress.reachabilityCheckEnabled", kind: truth, def: "true", doc: "Probe the addresses of a member before they are dialled."},
 			{key: "multiAddress.reachabilityCheckTimeoutMs", kind: number, def: "1000", doc: "ms per probe."},
 		}},
-		{title: "Without effect: Java classes and logging", fate: noEffect, rows: []row{
+		{title: "Java classes and logging", fate: noEffect, rows: []row{
 			{key: "serverCnxnFactory", why: "there is one network layer here", doc: "NIO or Netty; either name is accepted."},
 			{key: "jmx.log4j.disable", why: "there is no JMX here", doc: "JMX beans of the log."},
 			{key: "log.dir", why: "the log goes to standard error", doc: "Set by the scripts."},

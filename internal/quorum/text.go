@@ -161,13 +161,13 @@ func (p *parser) config() (*Config, error) {
 	return c, nil
 }
 
-// ParseGroup reads the value of a group line, ids parted by colons.
+// ParseGroup reads the value of a group line, ids separated by colons.
 func ParseGroup(text string) ([]int64, error) {
 	var ids []int64
 	for _, part := range splitFields(text, ":") {
 		id, err := strconv.ParseInt(part, 10, 64)
 		if err != nil {
-			return nil, fmt.Errorf("%q is not the id of a server; want ids parted by colons", brief(part))
+			return nil, fmt.Errorf("%q is not the id of a server; want ids separated by colons", brief(part))
 		}
 		ids = append(ids, id)
 	}

@@ -95,7 +95,7 @@ func (s *Store) endFile(f *logFile) {
 		err = e
 	}
 	if err != nil {
-		s.log.Warn("could not cut the padding of a finished log", "file", f.path, "error", err)
+		s.log.Warn("could not truncate the padding of a finished log", "file", f.path, "error", err)
 	}
 }
 

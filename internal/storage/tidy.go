@@ -31,10 +31,10 @@ func (r *recovery) tidy() error {
 	}
 	t := r.torn
 	if err := s.cut(t.path, t.end.Offset); err != nil {
-		return fmt.Errorf("storage: cutting the torn tail of %s: %w", t.path, err)
+		return fmt.Errorf("storage: truncating the torn tail of %s: %w", t.path, err)
 	}
 	r.out.TornFile, r.out.TornOffset, r.out.TornBytes = t.path, t.end.Offset, t.end.TornBytes
-	s.log.Warn("cut the torn tail of the log: the server died in mid-write, and nobody was told that this was saved",
+	s.log.Warn("truncated the torn tail of the log: the server died during this write and never acknowledged it",
 		"file", t.path, "offset", t.end.Offset, "bytes", t.end.TornBytes, "what", t.end.Torn, "last", r.out.LastZxid)
 	return nil
 }
@@ -43,7 +43,7 @@ func (r *recovery) tidy() error {
 func (s *Store) trim(path string, end int64) {
 	h, err := s.fs.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		s.log.Warn("could not cut the padding of an old log", "file", path, "error", err)
+		s.log.Warn("could not truncate the padding of an old log", "file", path, "error", err)
 		return
 	}
 	s.endFile(&logFile{File: h, path: path, end: end})

@@ -42,12 +42,12 @@ func (s *Store) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
 	}
 	t, err := s.planTruncation(z)
 	if err != nil {
-		return 0, fmt.Errorf("storage: the log can't be cut after %s: %w", z, err)
+		return 0, fmt.Errorf("storage: the log can't be truncated after %s: %w", z, err)
 	}
 	if err := t.run(s); err != nil {
-		return 0, s.txns.fail(fmt.Errorf("storage: cutting the log after %s failed, nothing more is acknowledged: %w", z, err))
+		return 0, s.txns.fail(fmt.Errorf("storage: truncating the log after %s failed, nothing more is acknowledged: %w", z, err))
 	}
-	s.log.Info("cut the log", "after", z, "last", t.last, "logs", len(t.logs), "snapshots", len(t.snapshots))
+	s.log.Info("truncated the log", "after", z, "last", t.last, "logs", len(t.logs), "snapshots", len(t.snapshots))
 	s.txns.resume(t.last, t.txns, t.bytes, s.txns.files)
 	return t.last, nil
 }

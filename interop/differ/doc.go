@@ -10,5 +10,5 @@
 //	differ     the two servers, the comparison, and the search for the shortest          differ_test.go
 //	           sequence that shows a difference
 //
-// It is run by `interop/run differ`; what differs on purpose is not asked (docs/decisions/0003-deviations.md).
+// It is run by `interop/run differ`; what differs on purpose is not asked (docs/differences.md).
 package differ
