@@ -8,169 +8,35 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
+	"paddock/internal/servertest"
 	"paddock/internal/testport"
 	"paddock/zk"
 )
 
-// patience is how long a condition may take to come true on a busy machine.
-const patience = 40 * time.Second
-
-// TestMain makes the test binary the program itself where a test asks for that.
-func TestMain(m *testing.M) {
-	if os.Getenv("PADDOCK_TEST_MAIN") != "" {
-		main()
-		os.Exit(0)
-	}
-	if os.Getenv("PADDOCK_TEST_NEIGHBOUR") != "" {
-		if err := beBadNeighbour(); err != nil {
-			fmt.Println(":", err)
-			os.Exit(1)
-		}
-		os.Exit(0)
-	}
-	os.Exit(m.Run())
-}
-
-// paddock is a command line of the program.
-func paddock(args ...string) *exec.Cmd {
-	exe, err := os.Executable()
-	if err != nil {
-		panic(err)
-	}
-	cmd := exec.Command(exe, args...)
-	cmd.Env = append(os.Environ(), "PADDOCK_TEST_MAIN=1")
-	return cmd
-}
-
-// processes are three servers of one ensemble, each a process of its own.
+// processes are three servers of one ensemble, each in a process of its own.
 type processes struct {
-	t      *testing.T
-	dir    string
-	client [4]int // ports, by sid
-	cmd    [4]*exec.Cmd
+	*servertest.Ensemble
+	t *testing.T
 }
 
-// startThree starts an ensemble with the settings that a zoo.cfg has by default.
+// startThree starts an ensemble with the usual ticks and limits.
 func startThree(t *testing.T) *processes {
 	t.Helper()
-	p := &processes{t: t, dir: t.TempDir()}
-	var members strings.Builder
-	for sid := 1; sid <= 3; sid++ {
-		p.client[sid] = testport.Free(t)
-		fmt.Fprintf(&members, "server.%d=127.0.0.1:%d:%d\n", sid, testport.Free(t), testport.Free(t))
-	}
-	for sid := 1; sid <= 3; sid++ {
-		data := filepath.Join(p.dir, fmt.Sprint(sid))
-		text := fmt.Sprintf("dataDir=%s\nclientPort=%d\nclientPortAddress=127.0.0.1\ntickTime=2000\ninitLimit=10\nsyncLimit=5\n"+
-			"4lw.commands.whitelist=srvr,hand\n%s", data, p.client[sid], members.String())
-		must(t, os.MkdirAll(data, 0o755))
-		must(t, os.WriteFile(filepath.Join(data, "myid"), fmt.Append(nil, sid), 0o644))
-		must(t, os.WriteFile(p.config(sid), []byte(text), 0o644))
-	}
-	t.Cleanup(func() {
-		for sid := range p.cmd {
-			if p.cmd[sid] != nil {
-				p.cmd[sid].Process.Kill()
-				p.cmd[sid].Wait()
-			}
-		}
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{
+		Command:  paddock("server").Args,
+		Settings: map[string]string{"4lw.commands.whitelist": "srvr,hand"},
 	})
-	for sid := 1; sid <= 3; sid++ {
-		p.start(sid)
-	}
-	p.leader()
-	return p
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func (p *processes) config(sid int) string {
-	return filepath.Join(p.dir, fmt.Sprintf("zoo%d.cfg", sid))
-}
-
-func (p *processes) addr(sid int) string { return fmt.Sprintf("127.0.0.1:%d", p.client[sid]) }
-
-func (p *processes) start(sid int) {
-	p.t.Helper()
-	log, err := os.OpenFile(filepath.Join(p.dir, fmt.Sprintf("log%d", sid)), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	must(p.t, err)
-	defer log.Close()
-	p.cmd[sid] = paddock("server", p.config(sid))
-	p.cmd[sid].Stderr = log
-	must(p.t, p.cmd[sid].Start())
-}
-
-// end sends a signal and waits for the end of the process.
-func (p *processes) end(sid int, sig syscall.Signal) (status int) {
-	p.t.Helper()
-	cmd := p.cmd[sid]
-	p.cmd[sid] = nil
-	must(p.t, cmd.Process.Signal(sig))
-	cmd.Wait()
-	return cmd.ProcessState.ExitCode()
-}
-
-func (p *processes) log(sid int) string {
-	b, _ := os.ReadFile(filepath.Join(p.dir, fmt.Sprintf("log%d", sid)))
-	return string(b)
-}
-
-// mode is what a server says it is, "" while it serves nobody.
-func (p *processes) mode(sid int) string {
-	answer, err := askWord(context.Background(), p.addr(sid), "srvr")
-	if err != nil {
-		return ""
-	}
-	_, rest, _ := strings.Cut(answer, "Mode: ")
-	mode, _, _ := strings.Cut(rest, "\n")
-	return mode
-}
-
-// leader waits until all servers that run serve, and returns the one that leads.
-func (p *processes) leader() (sid int) {
-	p.t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		sid, serving, running := 0, 0, 0
-		for i := 1; i <= 3; i++ {
-			if p.cmd[i] == nil {
-				continue
-			}
-			running++
-			switch p.mode(i) {
-			case "leader":
-				sid = i
-				serving++
-			case "follower":
-				serving++
-			}
-		}
-		if sid != 0 && serving == running {
-			return sid
-		}
-		if time.Now().After(deadline) {
-			for i := 1; i <= 3; i++ {
-				p.t.Logf("server %d:\n%s", i, p.log(i))
-			}
-			p.t.Fatalf("no leader of all servers within %v", patience)
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
+	e.Start()
+	e.Leader()
+	return &processes{e, t}
 }
 
 // pen is a client of one server that sets one znode again and again.
@@ -231,7 +97,7 @@ func (p *processes) connect(sid int) *zk.Client {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	c, err := zk.Connect(ctx, p.addr(sid), zk.WithSessionTimeout(20*time.Second))
+	c, err := zk.Connect(ctx, p.Addr(sid), zk.WithSessionTimeout(20*time.Second))
 	must(p.t, err)
 	p.t.Cleanup(func() { c.Detach() })
 	return c
@@ -242,7 +108,7 @@ func (p *processes) more(all []*pen, n int64) {
 	p.t.Helper()
 	deadline := time.Now().Add(patience)
 	for _, w := range all {
-		for goal := w.acks.Load() + n; p.cmd[w.sid] != nil && w.acks.Load() < goal; time.Sleep(time.Millisecond) {
+		for goal := w.acks.Load() + n; p.Server(w.sid).Running() && w.acks.Load() < goal; time.Sleep(time.Millisecond) {
 			w.mu.Lock()
 			failed := w.failed
 			w.mu.Unlock()
@@ -316,11 +182,11 @@ func TestGapAfterKill(t *testing.T) {
 	}
 	var gaps, later []time.Duration
 	for range rounds() {
-		lead := p.leader()
+		lead := p.Leader()
 		all, stop := p.pens()
 		p.more(all, 100)
 		killed := time.Now()
-		p.end(lead, syscall.SIGKILL)
+		p.Kill(lead)
 		p.more(all, 20)
 		settled := time.Now()
 		p.more(all, after)
@@ -340,7 +206,7 @@ func TestGapAfterKill(t *testing.T) {
 			longest = max(longest, w.longest(settled))
 		}
 		gaps, later = append(gaps, first.Sub(killed)), append(later, longest)
-		p.start(lead)
+		p.Start(lead)
 	}
 	figures(t, "kill -9 of the leader to the first write", gaps, 300*time.Millisecond)
 	figures(t, "longest gap of any client while two of three serve", later, 100*time.Millisecond)
@@ -353,10 +219,10 @@ func TestGapOfHandOver(t *testing.T) {
 	all, stop := p.pens()
 	var gaps []time.Duration
 	for range rounds() {
-		lead := p.leader()
+		lead := p.Leader()
 		p.more(all, 100)
 		began := time.Now()
-		cmd := paddock("handover", p.addr(lead%3+1), p.addr(lead), p.addr((lead+1)%3+1))
+		cmd := paddock("handover", p.Addr(lead%3+1), p.Addr(lead), p.Addr((lead+1)%3+1))
 		said, err := cmd.CombinedOutput()
 		if err != nil || !strings.HasPrefix(string(said), "handed over: server ") {
 			t.Fatalf("handover: %v, %s", err, said)
@@ -368,7 +234,7 @@ func TestGapOfHandOver(t *testing.T) {
 			longest = max(longest, w.longest(began))
 		}
 		gaps = append(gaps, longest)
-		if now := p.leader(); now == lead || !strings.HasPrefix(string(said), fmt.Sprintf("handed over: server %d (127.0.0.1) leads epoch ", now)) {
+		if now := p.Leader(); now == lead || !strings.HasPrefix(string(said), fmt.Sprintf("handed over: server %d (127.0.0.1) leads epoch ", now)) {
 			t.Errorf("server %d leads, it was %d; handover said %s", now, lead, said)
 		}
 	}
@@ -384,7 +250,7 @@ func TestGapOfHandOver(t *testing.T) {
 // What cannot be handed over is refused, with the reason, and nothing changes.
 func TestHandOverIsRefused(t *testing.T) {
 	p := startThree(t)
-	lead := p.leader()
+	lead := p.Leader()
 	refused := func(reason string, addrs ...string) {
 		t.Helper()
 		said, err := paddock(append([]string{"handover"}, addrs...)...).CombinedOutput()
@@ -394,17 +260,17 @@ func TestHandOverIsRefused(t *testing.T) {
 		}
 	}
 	other := lead%3 + 1
-	refused(fmt.Sprintf("%s: refused: this server does not lead, server %d (127.0.0.1) does", p.addr(other), lead), p.addr(other))
+	refused(fmt.Sprintf("%s: refused: this server does not lead, server %d (127.0.0.1) does", p.Addr(other), lead), p.Addr(other))
 	refused("connection refused", fmt.Sprintf("127.0.0.1:%d", testport.Free(t)))
-	if now := p.leader(); now != lead {
+	if now := p.Leader(); now != lead {
 		t.Errorf("server %d leads, it was %d", now, lead)
 	}
-	p.end(other, syscall.SIGKILL)
-	p.end(other%3+1, syscall.SIGKILL)
-	for deadline := time.Now().Add(patience); p.mode(lead) != "" && time.Now().Before(deadline); {
+	p.Kill(other)
+	p.Kill(other%3 + 1)
+	for deadline := time.Now().Add(patience); p.Server(lead).Mode() != "" && time.Now().Before(deadline); {
 		time.Sleep(5 * time.Millisecond)
 	}
-	refused("refused: there is no leader now", p.addr(lead))
+	refused("refused: there is no leader now", p.Addr(lead))
 }
 
 // SIGTERM of the leader: it hands over, ends with status 0, and no request of a
@@ -413,13 +279,11 @@ func TestGapAtSIGTERM(t *testing.T) {
 	p := startThree(t)
 	var gaps []time.Duration
 	for range rounds() {
-		lead := p.leader()
+		lead := p.Leader()
 		all, stop := p.pens()
 		p.more(all, 100)
 		began := time.Now()
-		if status := p.end(lead, syscall.SIGTERM); status != 0 {
-			t.Errorf("exit status %d", status)
-		}
+		p.Stop(lead)
 		p.more(all, 20)
 		stop()
 		longest := time.Duration(0)
@@ -433,10 +297,10 @@ func TestGapAtSIGTERM(t *testing.T) {
 			longest = max(longest, w.longest(began))
 		}
 		gaps = append(gaps, longest)
-		if !strings.Contains(p.log(lead), "handing over") {
-			t.Errorf("the leader has not handed over:\n%s", p.log(lead))
+		if !strings.Contains(p.Server(lead).Log.String(), "handing over") {
+			t.Errorf("the leader has not handed over:\n%s", p.Server(lead).Log.String())
 		}
-		p.start(lead)
+		p.Start(lead)
 	}
 	figures(t, "SIGTERM of the leader, longest gap of any client of the others", gaps, 100*time.Millisecond)
 }

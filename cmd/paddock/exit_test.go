@@ -3,8 +3,6 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -15,10 +13,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"paddock/internal/server"
-	"paddock/internal/testport"
+	"paddock/internal/servertest"
 )
 
 // A command line that cannot be understood has a status of its own.
@@ -123,50 +120,24 @@ func TestWarningsBesideAnError(t *testing.T) {
 // What sends two signals at once, as a supervisor to the process and to its group, is
 // not impatient.
 func TestTwoSignalsAtOnce(t *testing.T) {
-	server := paddock("server", "--data-dir", t.TempDir(), "--port", "0")
-	log, err := server.StderrPipe()
+	s := startServer(t, paddock("server"))
+	slow, err := net.Dial("tcp", s.Addr()) // stays open, which delays the shutdown
 	must(t, err)
-	must(t, server.Start())
-	late := time.AfterFunc(patience, func() { server.Process.Kill() })
-	defer late.Stop()
-	var last string
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		last = lines.Text()
-		if _, addr, ok := strings.Cut(last, "msg=serving address="); ok {
-			addr, _, _ = strings.Cut(addr, " ")
-			slow, err := net.Dial("tcp", addr) // is heard out, which takes a while
-			must(t, err)
-			defer slow.Close()
-			fmt.Fprint(slow, "ruok")
-			io.ReadAll(slow)
-		} else if !strings.Contains(last, "shutting down") {
-			continue
-		}
-		must(t, server.Process.Signal(syscall.SIGTERM))
-	}
-	if err := server.Wait(); err != nil || !strings.HasSuffix(last, "msg=stopped") {
-		t.Errorf("%v after %s", err, last)
-	}
+	defer slow.Close()
+	fmt.Fprint(slow, "ruok")
+	io.ReadAll(slow)
+	s.Process().Signal(syscall.SIGTERM)
+	s.Log.Await(t, "shutting down")
+	s.Process().Signal(syscall.SIGTERM)
+	awaitShutdown(t, s)
 }
 
 // A whitelist of "*" does not do for a hand-over: who asks is told what does.
 func TestHandOverIsNotNamed(t *testing.T) {
-	server := paddock("server", "--data-dir", t.TempDir(), "--port", "0", "--set", "4lw.commands.whitelist=*")
-	log, err := server.StderrPipe()
-	must(t, err)
-	must(t, server.Start())
-	defer server.Wait()
-	defer server.Process.Kill()
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		if _, addr, ok := strings.Cut(lines.Text(), "msg=serving address="); ok {
-			addr, _, _ = strings.Cut(addr, " ")
-			if _, err := handOver(t.Context(), []string{addr}); err == nil || !strings.Contains(err.Error(), "4lw.commands.whitelist=*,hand") {
-				t.Error(err)
-			}
-			return
-		}
+	s := startServer(t, paddock("server", "--set", "4lw.commands.whitelist=*"))
+	if _, err := handOver(t.Context(), []string{s.Addr()}); err == nil || !strings.Contains(err.Error(), "4lw.commands.whitelist=*,hand") {
+		t.Error(err)
 	}
-	t.Error("the server does not serve")
 }
 
 // The servers of a hand-over may be written as in the connect string of a client.
@@ -205,28 +176,17 @@ func TestHandOverTakesConnectStrings(t *testing.T) {
 // A server whose members change opens its election port anew. Where it cannot, it
 // stops as it would have at the start, and its log blames nothing else.
 func TestExitStatusWhenTheElectionPortIsLost(t *testing.T) {
-	dir, client, quorum := t.TempDir(), testport.Free(t), testport.Free(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer taken.Close()
-	file := filepath.Join(dir, "zoo.cfg")
-	must(t, os.WriteFile(filepath.Join(dir, "myid"), []byte("1"), 0o644))
-	must(t, os.WriteFile(file, fmt.Appendf(nil, "dataDir=%s\nclientPortAddress=127.0.0.1\nclientPort=%d\ninitLimit=5\nsyncLimit=5\nskipACL=yes\nreconfigEnabled=true\n"+
-		"standaloneEnabled=false\nelectionPortBindRetry=1\nserver.1=127.0.0.1:%d:%d\n", dir, client, quorum, testport.Free(t)), 0o644))
-	var log bytes.Buffer
-	server := paddock("server", file)
-	server.Stderr = &log
-	must(t, server.Start())
-	late := time.AfterFunc(patience, func() { server.Process.Kill() })
-	defer late.Stop()
-	line := fmt.Sprintf("server.1=127.0.0.1:%d:%d;127.0.0.1:%d", quorum, taken.Addr().(*net.TCPAddr).Port, client)
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		if said, _ := paddock("cli", "-server", fmt.Sprintf("127.0.0.1:%d", client), "-timeout", "5s", "reconfig", "-add", line).CombinedOutput(); !strings.Contains(string(said), "connection refused") {
-			break // done, or lost with the server
-		}
-	}
-	server.Wait()
-	if status := server.ProcessState.ExitCode(); status != 14 || strings.Contains(log.String(), "transaction log") {
-		t.Errorf("status %d, want 14, and the log says\n%s", status, log.String())
+	e := servertest.NewEnsemble(t, "p", servertest.Options{Command: paddock("server").Args})
+	e.Extra = "skipACL=yes\nreconfigEnabled=true\nstandaloneEnabled=false\nelectionPortBindRetry=1"
+	e.Start()
+	s := e.Server(e.Leader())
+	line := e.Members[0]
+	line = fmt.Sprintf("%s:%d;%s", line[:strings.LastIndex(line, ":")], taken.Addr().(*net.TCPAddr).Port, s.Addr())
+	paddock("cli", "-server", s.Addr(), "-timeout", "5s", "reconfig", "-add", line).Run() // the reply may be lost with the server
+	if status := s.Process().Wait(t); status != 14 || len(s.Log.Lines("transaction log")) > 0 {
+		t.Errorf("status %d, want 14 and no word of the transaction log", status)
 	}
 }

@@ -5,15 +5,12 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net"
-	"os/exec"
 	"testing"
 	"time"
 
-	"paddock/internal/testport"
 	"paddock/zk"
 )
 
@@ -21,24 +18,8 @@ import (
 // snapshots, and serves those who are there.
 func TestMoreClientsThanFiles(t *testing.T) {
 	const files, writes = 100, 500
-	port := testport.Free(t)
-	server := paddock("server", "--data-dir", t.TempDir(), "--port", fmt.Sprint(port), "--set", "snapCount=100", "--set", "maxClientCnxns=0")
-	server.Args = append([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d; exec "$0" "$@"`, files)}, server.Args...)
-	sh, err := exec.LookPath("sh")
-	must(t, err)
-	server.Path = sh
-	var log bytes.Buffer
-	server.Stderr = &log
-	must(t, server.Start())
-	defer func() {
-		server.Process.Kill()
-		server.Wait()
-		if t.Failed() {
-			t.Logf("%s", log.Bytes())
-		}
-	}()
-
-	addr := fmt.Sprintf("127.0.0.1:%d", port)
+	server := paddock("server", "--set", "snapCount=100", "--set", "maxClientCnxns=0")
+	addr := startServer(t, afterShell(fmt.Sprint("ulimit -n ", files), server)).Addr()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	c, err := zk.Connect(ctx, addr, zk.WithSessionTimeout(20*time.Second))

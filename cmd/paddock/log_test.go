@@ -8,11 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"paddock/internal/servertest/process"
 	"paddock/internal/testport"
 )
 
@@ -36,23 +36,13 @@ func TestNobodyReadsTheLog(t *testing.T) {
 			port := testport.Free(t)
 			server := paddock("server", "--data-dir", t.TempDir(), "--port", fmt.Sprint(port))
 			server.Stderr = log
-			must(t, server.Start())
+			p, err := process.Start(server)
+			must(t, err)
+			defer p.Kill()
 			log.Close()
-			late := time.AfterFunc(patience, func() { server.Process.Kill() })
-			defer late.Stop()
-
-			for deadline := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) {
-				answer, err := askWord(t.Context(), fmt.Sprintf("127.0.0.1:%d", port), "srvr")
-				if err == nil && strings.Contains(answer, "Mode: standalone") {
-					break
-				}
-				if time.Now().After(deadline) {
-					t.Fatalf("it does not serve: %v", err)
-				}
-			}
-			must(t, server.Process.Signal(syscall.SIGTERM))
-			if err := server.Wait(); err != nil {
-				t.Errorf("it ended with %v", err)
+			must(t, p.AwaitServing(fmt.Sprintf("127.0.0.1:%d", port)))
+			if status := p.Stop(t, syscall.SIGTERM); status != 0 {
+				t.Errorf("exit status %d", status)
 			}
 		})
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,7 +15,6 @@ import (
 	"time"
 
 	"paddock/internal/check"
-	"paddock/internal/testport"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"
@@ -40,20 +38,13 @@ func TestNeighbour(t *testing.T) {
 		t.Skip("takes half a minute")
 	}
 	t.Run("one server", func(t *testing.T) {
-		dir, port := t.TempDir(), testport.Free(t)
-		config := filepath.Join(dir, "zoo.cfg")
-		must(t, os.WriteFile(config, fmt.Appendf(nil, "dataDir=%s\nclientPort=%d\nclientPortAddress=127.0.0.1\n", dir, port), 0o644))
-		cmd := paddock("server", config)
-		must(t, cmd.Start())
-		defer cmd.Wait()
-		defer cmd.Process.Kill()
-		neighbours(t, fmt.Sprintf("127.0.0.1:%d", port), znodes, alone)
+		neighbours(t, startServer(t, paddock("server")).Addr(), znodes, alone)
 	})
 	t.Run("a leader", func(t *testing.T) {
 		p := startThree(t)
-		lead := p.leader()
-		neighbours(t, p.addr(lead), znodes, ensemble)
-		if now := p.leader(); now != lead {
+		lead := p.Leader()
+		neighbours(t, p.Addr(lead), znodes, ensemble)
+		if now := p.Leader(); now != lead {
 			t.Errorf("server %d leads, it was %d", now, lead)
 		}
 	})

@@ -5,91 +5,40 @@
 package main
 
 import (
-	"bufio"
 	"os"
-	"os/exec"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
-	"time"
+
+	"paddock/internal/servertest"
+	"paddock/internal/servertest/process"
 )
-
-// logged is a server whose log is read line by line.
-type logged struct {
-	t     *testing.T
-	cmd   *exec.Cmd
-	lines *bufio.Scanner
-}
-
-// startLogged runs a server and waits until it serves at address.
-func startLogged(t *testing.T, server *exec.Cmd) (l *logged, address string) {
-	t.Helper()
-	stderr, err := server.StderrPipe()
-	must(t, err)
-	must(t, server.Start())
-	late := time.AfterFunc(patience, func() { server.Process.Kill() })
-	t.Cleanup(func() { late.Stop(); server.Process.Kill(); server.Wait() })
-	l = &logged{t, server, bufio.NewScanner(stderr)}
-	_, address, _ = strings.Cut(l.until("msg=serving address="), "address=")
-	address, _, _ = strings.Cut(address, " ")
-	return l, address
-}
-
-// until reads the log up to a line with text, and returns that line.
-func (l *logged) until(text string) string {
-	l.t.Helper()
-	for l.lines.Scan() {
-		if strings.Contains(l.lines.Text(), text) {
-			return l.lines.Text()
-		}
-	}
-	l.t.Fatalf("the log ended without %q", text)
-	return ""
-}
-
-func (l *logged) signal(s syscall.Signal) {
-	l.t.Helper()
-	must(l.t, l.cmd.Process.Signal(s))
-}
-
-// ends waits for an orderly shutdown.
-func (l *logged) ends() {
-	l.t.Helper()
-	l.until("msg=stopped")
-	if err := l.cmd.Wait(); err != nil {
-		l.t.Error(err)
-	}
-}
 
 // SIGQUIT asks for the stacks, and SIGHUP ends a server as SIGTERM does.
 func TestQuitAndHangup(t *testing.T) {
-	l, _ := startLogged(t, paddock("server", "--data-dir", t.TempDir(), "--port", "0"))
-	for range 2 {
-		l.signal(syscall.SIGQUIT)
-		l.until("msg=\"the stacks of all goroutines")
-		l.until(".runServer(")
+	s := startServer(t, paddock("server"))
+	for i := range 2 {
+		s.Process().Signal(syscall.SIGQUIT)
+		servertest.Await(t, "the stacks", func() bool {
+			return len(s.Log.Lines(`msg="the stacks of all goroutines`)) > i && len(s.Log.Lines(".runServer(")) > i
+		})
 	}
-	l.signal(syscall.SIGHUP)
-	l.ends()
+	s.Process().Signal(syscall.SIGHUP)
+	awaitShutdown(t, s)
 }
 
 // Under nohup a server ignores SIGHUP.
 func TestNohup(t *testing.T) {
-	server := paddock("server", "--data-dir", t.TempDir(), "--port", "0")
-	server.Args = append([]string{"sh", "-c", `trap "" HUP; exec "$0" "$@"`}, server.Args...)
-	sh, err := exec.LookPath("sh")
-	must(t, err)
-	server.Path = sh
-	l, addr := startLogged(t, server)
-	l.signal(syscall.SIGHUP)
-	l.signal(syscall.SIGQUIT) // comes after the other
-	l.until(".runServer(")
-	if _, err := askWord(t.Context(), addr, "ruok"); err != nil {
-		t.Errorf("it does not serve any more: %v", err)
+	s := startServer(t, afterShell(`trap "" HUP`, paddock("server")))
+	s.Process().Signal(syscall.SIGHUP)
+	s.Process().Signal(syscall.SIGQUIT) // arrives after the other
+	s.Log.Await(t, ".runServer(")
+	if s.Mode() == "" {
+		t.Error("the server no longer serves")
 	}
-	l.signal(syscall.SIGTERM)
-	l.ends()
+	s.Process().Signal(syscall.SIGTERM)
+	awaitShutdown(t, s)
 }
 
 // With PADDOCK_TEST_PANIC the program panics when its standard input ends.
@@ -105,17 +54,20 @@ func init() {
 // A panic does not end with the status of a wrong configuration.
 func TestPanicAborts(t *testing.T) {
 	server := paddock("server", "--data-dir", t.TempDir(), "--port", "0")
-	server.Env = append(server.Env, "PADDOCK_TEST_PANIC=1", "GOTRACEBACK=")
+	server.Env = append(os.Environ(), "PADDOCK_TEST_PANIC=1", "GOTRACEBACK=")
 	stdin, err := server.StdinPipe()
 	must(t, err)
-	l, _ := startLogged(t, server)
+	var log servertest.Log
+	server.Stderr = &log
+	p, err := process.Start(server)
+	must(t, err)
+	defer p.Kill()
+	log.Await(t, "msg=serving address=")
 	stdin.Close()
-	l.until("panic: a defect")
-	for l.lines.Scan() {
-	}
-	err = server.Wait()
+	log.Await(t, "panic: a defect")
+	p.Wait(t)
 	if server.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGABRT {
-		t.Errorf("the server ended with %v, want SIGABRT", err)
+		t.Errorf("the server ended with %v, want SIGABRT", server.ProcessState)
 	}
 }
 

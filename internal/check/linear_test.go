@@ -16,6 +16,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"paddock/internal/servertest"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -38,18 +39,17 @@ func seedOf(t *testing.T) uint64 {
 }
 
 func TestHistoriesOverShutdowns(t *testing.T) {
-	histories(t, func(t *testing.T) target { return startLocal(t) })
+	histories(t, startLocal(t))
 }
 
 func TestHistoriesOverKills(t *testing.T) {
-	histories(t, func(t *testing.T) target { return startChild(t) })
+	histories(t, servertest.Start(t, servertest.Options{Settings: settings, Command: servertest.Self()}))
 }
 
 // histories runs round after round of concurrent clients against one server
 // that is restarted in between, and judges each round by itself.
-func histories(t *testing.T, start func(*testing.T) target) {
+func histories(t *testing.T, srv *servertest.Server) {
 	seed := seedOf(t)
-	srv := start(t)
 	unknown, total := 0, 0
 	for round, begun := uint64(0), time.Now(); round < 3 || time.Since(begun) < checkTime(); round++ {
 		r := &rounds{t: t, srv: srv, rng: rand.New(rand.NewPCG(seed, round)), parent: fmt.Sprintf("/round%d", round), h: NewHistory()}
@@ -63,10 +63,10 @@ func histories(t *testing.T, start func(*testing.T) target) {
 				unknown++
 			}
 		}
-		if err := srv.Stop(); err != nil {
+		if err := interrupt(srv); err != nil {
 			t.Fatal(err)
 		}
-		h, err := Resolve(h, readLogs(t, srv.Dir()))
+		h, err := Resolve(h, readLogs(t, srv.DataDir))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -87,7 +87,7 @@ func histories(t *testing.T, start func(*testing.T) target) {
 // rounds is one round: clients on znodes of their own below parent.
 type rounds struct {
 	t      *testing.T
-	srv    target
+	srv    *servertest.Server
 	rng    *rand.Rand
 	parent string
 	h      *History
@@ -115,7 +115,7 @@ func (r *rounds) run() []Entry {
 		for r.h.Len() < opsRound*(i+1)/(restarts+1) && !r.t.Failed() {
 			time.Sleep(time.Millisecond)
 		}
-		err := r.srv.Stop()
+		err := interrupt(r.srv)
 		if err == nil {
 			err = r.srv.Start()
 		}

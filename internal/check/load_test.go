@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/servertest"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -32,7 +33,7 @@ func TestWatchesUnderLoad(t *testing.T) {
 
 type load struct {
 	t     *testing.T
-	srv   target
+	srv   *servertest.Server
 	seed  uint64
 	value atomic.Int32
 	stop  atomic.Bool

@@ -3,19 +3,11 @@
 package check
 
 import (
-	"bufio"
-	"context"
 	"fmt"
-	"io"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"sync"
 	"testing"
-	"time"
 
-	"paddock/internal/config"
-	"paddock/internal/server"
+	"paddock/internal/servertest"
 	"paddock/internal/storage"
 	"paddock/internal/vfs"
 	"paddock/proto"
@@ -24,159 +16,25 @@ import (
 // settings are those of every server under test: ticks short enough for
 // sessions to expire while one looks, snapshots often enough for several.
 var settings = map[string]string{
-	"clientPort": "0", "tickTime": "100", "maxSessionTimeout": "30000", "snapCount": "500", "preAllocSize": "256",
+	"tickTime": "100", "maxSessionTimeout": "30000", "snapCount": "500", "preAllocSize": "256",
 	"maxClientCnxns": "0", "autopurge.purgeInterval": "0",
 }
 
-func newServer(dir string) (*server.Server, error) {
-	src := config.Embedded(dir)
-	src.Flags = settings
-	cfg, err := config.Load(src)
-	if err != nil {
-		return nil, err
-	}
-	return server.New(cfg, server.Options{})
-}
+func TestMain(m *testing.M) { servertest.Main(m) }
 
-// target is a server under test that can be stopped and started again on its
-// directory.
-type target interface {
-	Addr() string
-	Stop() error
-	Start() error
-	Dir() string
-	Close()
-}
-
-// local is a server in this process; Stop lets it finish first.
-type local struct {
-	dir string
-	mu  sync.Mutex
-	srv *server.Server
-}
-
-func startLocal(t *testing.T) *local {
+func startLocal(t *testing.T) *servertest.Server {
 	t.Helper()
-	l := &local{dir: t.TempDir()}
-	if err := l.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(l.Close)
-	return l
+	return servertest.Start(t, servertest.Options{Settings: settings})
 }
 
-func (l *local) Start() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	srv, err := newServer(l.dir)
-	if err == nil {
-		l.srv = srv
+// interrupt kills a server in a child process, and shuts down one in this process.
+func interrupt(s *servertest.Server) error {
+	if s.Process() == nil {
+		return s.Stop()
 	}
-	return err
-}
-
-func (l *local) Addr() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.srv.ClientAddr().String()
-}
-
-func (l *local) Stop() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	return l.srv.Shutdown(ctx)
-}
-
-func (l *local) Dir() string { return l.dir }
-
-func (l *local) Close() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.srv.Close()
-}
-
-// child is a server in a process of its own; Stop kills it.
-type child struct {
-	dir  string
-	mu   sync.Mutex
-	addr string
-	cmd  *exec.Cmd
-	in   io.Closer // the process ends when this does
-}
-
-const childEnv = "PADDOCK_CHECK_CHILD"
-
-// TestMain turns this binary into the server of a child.
-func TestMain(m *testing.M) {
-	if dir := os.Getenv(childEnv); dir != "" {
-		srv, err := newServer(dir)
-		if err != nil {
-			fmt.Println("failed:", err)
-			os.Exit(1)
-		}
-		fmt.Println(srv.ClientAddr())
-		io.Copy(io.Discard, os.Stdin)
-		os.Exit(0)
-	}
-	os.Exit(m.Run())
-}
-
-func startChild(t *testing.T) *child {
-	t.Helper()
-	c := &child{dir: t.TempDir()}
-	if err := c.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	return c
-}
-
-func (c *child) Start() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.cmd = exec.Command(os.Args[0])
-	c.cmd.Env = append(os.Environ(), childEnv+"="+c.dir)
-	c.cmd.Stderr = os.Stderr
-	in, err := c.cmd.StdinPipe()
-	if err != nil {
-		return err
-	}
-	c.in = in
-	out, err := c.cmd.StdoutPipe()
-	if err != nil {
-		return err
-	}
-	if err := c.cmd.Start(); err != nil {
-		return err
-	}
-	r := bufio.NewReader(out)
-	if _, err := fmt.Fscanln(r, &c.addr); err != nil || c.addr == "failed:" {
-		rest, _ := r.ReadString('\n')
-		return fmt.Errorf("the server did not start: %s %v", rest, err)
-	}
+	s.Kill()
 	return nil
 }
-
-func (c *child) Addr() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.addr
-}
-
-func (c *child) Stop() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.cmd.Process.Kill()
-	c.in.Close()
-	c.cmd.Wait()
-	return nil
-}
-
-func (c *child) Dir() string { return c.dir }
-
-func (c *child) Close() { c.Stop() }
 
 // readLogs reads all transaction logs of a server that is stopped.
 func readLogs(t *testing.T, dir string) Logged {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"paddock/internal/servertest"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -130,7 +131,7 @@ func (c *Conn) flushInPieces(rng *rand.Rand) error {
 	return nil
 }
 
-func dial(t *testing.T, srv target) *Conn {
+func dial(t *testing.T, srv *servertest.Server) *Conn {
 	t.Helper()
 	c, err := Dial(srv.Addr(), proto.ConnectRequest{TimeOut: 30000})
 	if err != nil {

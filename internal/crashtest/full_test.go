@@ -209,43 +209,24 @@ func TestFullTmpfs(t *testing.T) {
 		t.Skipf("a tmpfs cannot be mounted here (%v): TestFullDisk has it with injected errors", err)
 	}
 	defer unmount(small)
-	k := &killer{T: t, rng: seeded(t), dataDir: filepath.Join(small, "data"), config: filepath.Join(dir, "zoo.cfg"),
-		log: filepath.Join(dir, "server.log"), ended: map[string]int{}}
+	k := newKiller(t, filepath.Join(small, "data"))
+	defer k.srv.Kill() // before the unmount
 	k.w = NewWorkload(6, k.rng)
 	k.w.Filler = 20_000
 	set := settings(k.rng)
 	set["snapCount"] = "1000000"
-	if err := os.WriteFile(k.config, configText(k.dataDir, set), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	k.srv.Settings = set
 	k.copied()
 	for _, when := range []string{"when the disk is full", "when it is still full"} {
 		addr := k.start()
-		if t.Failed() {
-			return
-		}
 		ended := k.w.begin(addr)
-		exited := make(chan int, 1)
-		go func() {
-			code, _ := k.p.Wait()
-			exited <- code
-		}()
-		select {
-		case code := <-exited:
-			if code != 1 {
-				t.Errorf("%s the exit status is %d", when, code)
-			}
-		case <-time.After(opTimeout):
-			t.Fatalf("%s the server does not stop", when)
+		if code := k.srv.Process().Wait(t); code != 1 {
+			t.Errorf("%s the exit status is %d", when, code)
 		}
+		k.srv.Kill()
 		awaitWriters(t, k.w, ended)
-		text, err := os.ReadFile(k.log)
-		if err != nil {
-			t.Fatal(err)
-		}
-		lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-		last := lines[len(lines)-1]
-		for _, want := range []string{k.dataDir + "/version-2/log.", "no space left on device", "KiB are free", "start it again"} {
+		last := k.srv.Log.Tail(1)
+		for _, want := range []string{k.srv.DataDir + "/version-2/log.", "no space left on device", "KiB are free", "start it again"} {
 			if !strings.Contains(last, want) {
 				t.Errorf("%s the last words are %q, without %q", when, last, want)
 			}
@@ -260,15 +241,15 @@ func TestFullTmpfs(t *testing.T) {
 		t.Fatal(err)
 	}
 	found := k.copied()
-	addr := k.start()
 	if t.Failed() {
 		return
 	}
+	addr := k.start()
 	k.inspect(addr, found)
 	reached := k.w.Ledger.After(300)
 	ended := k.w.begin(addr)
 	<-reached
-	k.stop(os.Kill)
+	k.srv.Kill()
 	awaitWriters(t, k.w, ended)
 	k.copied()
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/servertest"
 	"paddock/zk"
 )
 
@@ -19,13 +20,15 @@ import (
 // on the same data directory.
 type killer struct {
 	*testing.T
-	rng     *rand.Rand
-	w       *Workload
-	dataDir string
-	config  string // zoo.cfg of the round
-	log     string // what the processes say
-	p       *Process
-	ended   map[string]int // how the lives ended
+	rng   *rand.Rand
+	w     *Workload
+	srv   *servertest.Server
+	ended map[string]int // how the lives ended
+}
+
+func newKiller(t *testing.T, dataDir string) *killer {
+	srv := servertest.New(t, servertest.Options{DataDir: dataDir, Command: servertest.Self()})
+	return &killer{T: t, rng: seeded(t), srv: srv, ended: map[string]int{}}
 }
 
 // TestKill kills the server's process at random moments: while it starts, while
@@ -36,25 +39,20 @@ type killer struct {
 // sees it.
 func TestKill(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	k := &killer{T: t, rng: seeded(t), dataDir: filepath.Join(dir, "data"), config: filepath.Join(dir, "zoo.cfg"),
-		log: filepath.Join(dir, "server.log"), ended: map[string]int{}}
+	k := newKiller(t, "")
 	k.w = NewWorkload(8, k.rng)
 	k.w.Filler = 1000
 	n := rounds(t, 30, 10, 1)
 	for round := range n {
 		if k.life(); t.Failed() {
-			text, _ := os.ReadFile(k.log)
-			lines := strings.SplitAfter(string(text), "\n")
-			t.Fatalf("in round %d; the servers' last words:\n%s", round, strings.Join(lines[max(0, len(lines)-30):], ""))
+			t.Fatalf("in round %d", round)
 		}
 	}
 	found := k.copied()
-	addr := k.start()
 	if t.Failed() {
 		return
 	}
-	defer k.stop(os.Kill)
+	addr := k.start()
 	k.inspect(addr, found)
 	c := k.connect(addr)
 	defer c.Close()
@@ -74,28 +72,20 @@ func (k *killer) life() {
 	if k.Failed() {
 		return
 	}
-	set := settings(k.rng)
-	if err := os.WriteFile(k.config, configText(k.dataDir, set), 0o644); err != nil {
-		k.Fatal(err)
-	}
-	p, err := StartProcess(k.config, k.log)
-	if err != nil {
-		k.Fatal(err)
-	}
-	k.p = p
+	k.srv.Settings = settings(k.rng)
 	if k.rng.IntN(8) == 0 { // anywhere between exec and serving
 		k.ended["while starting"]++
+		if err := k.srv.Launch(); err != nil {
+			k.Fatal(err)
+		}
 		time.Sleep(time.Duration(k.rng.IntN(15_000)) * time.Microsecond)
-		k.stop(os.Kill)
+		k.srv.Kill()
 		return
 	}
-	addr := k.ready()
-	if k.Failed() {
-		return
-	}
+	addr := k.start()
 	k.inspect(addr, before)
 	if k.Failed() {
-		k.stop(os.Kill)
+		k.srv.Kill()
 		return
 	}
 	acks := 1 + k.rng.IntN(700)
@@ -114,58 +104,36 @@ func (k *killer) life() {
 	switch k.rng.IntN(8) {
 	case 0:
 		k.ended["while shutting down"]++
-		k.p.Signal(syscall.SIGTERM)
+		k.srv.Process().Signal(syscall.SIGTERM)
 		time.Sleep(time.Duration(k.rng.IntN(5000)) * time.Microsecond)
-		k.stop(os.Kill)
+		k.srv.Kill()
 	case 1:
 		k.ended["not, but shut down"]++
-		k.stop(syscall.SIGTERM)
+		if err := k.srv.Stop(); err != nil {
+			k.Error(err)
+		}
 	default:
 		k.ended["under load"]++
 		time.Sleep(time.Duration(k.rng.IntN(2000)) * time.Microsecond)
-		k.stop(os.Kill)
+		k.srv.Kill()
 	}
 	awaitWriters(k, k.w, ended)
 }
 
 // start runs a server without writers and returns its address.
 func (k *killer) start() string {
-	p, err := StartProcess(k.config, k.log)
-	if err != nil {
-		k.Fatal(err)
+	if err := k.srv.Start(); err != nil {
+		k.Fatalf("the server refuses its own directory: %v", err)
 	}
-	k.p = p
-	return k.ready()
-}
-
-func (k *killer) ready() string {
-	select {
-	case addr, ok := <-k.p.Ready:
-		if ok {
-			return addr
-		}
-		code, err := k.p.Wait()
-		k.Errorf("the server refuses its own directory: exit status %d, %v", code, err)
-	case <-time.After(opTimeout):
-		k.Error("the server does not start")
-		k.stop(os.Kill)
-	}
-	return ""
-}
-
-func (k *killer) stop(sig os.Signal) {
-	k.p.Signal(sig)
-	if code, err := k.p.Wait(); err != nil || sig == syscall.SIGTERM && code != 0 {
-		k.Errorf("ended by %v: exit status %d, %v", sig, code, err)
-	}
+	return k.srv.Addr()
 }
 
 // copied recovers a copy of the directory in this process and holds it against
 // the ledger.
 func (k *killer) copied() *Dump {
 	dir := filepath.Join(k.TempDir(), "copy")
-	if _, err := os.Stat(k.dataDir); err == nil {
-		if err := os.CopyFS(dir, os.DirFS(k.dataDir)); err != nil {
+	if _, err := os.Stat(k.srv.DataDir); err == nil {
+		if err := os.CopyFS(dir, os.DirFS(k.srv.DataDir)); err != nil {
 			k.Fatal(err)
 		}
 	}

@@ -4,25 +4,19 @@ package crashtest
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
-	"paddock/internal/config"
 	"paddock/internal/server"
+	"paddock/internal/servertest"
 	"paddock/internal/vfs"
 )
 
-func TestMain(m *testing.M) {
-	Main()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // rounds is how often a test crashes its server: PADDOCK_CRASH_ROUNDS if that
 // is set (times scale), else usual, or fewer with -short.
@@ -73,28 +67,15 @@ func settings(rng *rand.Rand) map[string]string {
 	}
 }
 
-func configText(dataDir string, set map[string]string) []byte {
-	var b strings.Builder
-	fmt.Fprintf(&b, "dataDir=%s\nclientPortAddress=127.0.0.1\nclientPort=2181\n", dataDir)
-	for _, key := range slices.Sorted(maps.Keys(set)) {
-		fmt.Fprintf(&b, "%s=%s\n", key, set[key])
-	}
-	return []byte(b.String())
-}
-
 // start runs a server in this process on fsys, with a client port if port is
 // set.
 func start(fsys vfs.FS, dataDir string, set map[string]string, port bool) (*server.Server, error) {
-	src := config.Source{Base: map[string]string{"dataDir": dataDir}, BaseName: "test", Flags: maps.Clone(set)}
-	if port {
-		src.Base["clientPort"], src.Base["clientPortAddress"] = "2181", "127.0.0.1"
-		src.Flags["clientPort"] = "0"
+	opt := servertest.Options{DataDir: dataDir, Settings: map[string]string{}, Hooks: server.Options{FS: fsys}}
+	maps.Copy(opt.Settings, set)
+	if !port {
+		opt.Settings["clientPort"] = "0"
 	}
-	cfg, err := config.Load(src)
-	if err != nil {
-		return nil, err
-	}
-	return server.New(cfg, server.Options{FS: fsys})
+	return servertest.Open(opt)
 }
 
 func report(t testing.TB, faults []string) {

@@ -22,12 +22,12 @@ func TestRecordings(t *testing.T) {
 		played = append(played, rec.File)
 		t.Run(strings.TrimSuffix(rec.File, ".jsonl"), func(t *testing.T) {
 			t.Parallel()
-			if !reference() {
+			if !againstApache() {
 				deviate(t, rec)
 			}
 			readOn(rec)
 			s := start(t, rec.Meta)
-			for _, d := range Play(rec, s.addr, Options{LooseEnd: reference()}) {
+			for _, d := range Play(rec, s.Addr(), Options{LooseEnd: againstApache()}) {
 				t.Errorf("%v", d)
 			}
 		})

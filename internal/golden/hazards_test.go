@@ -22,7 +22,7 @@ type hazard struct {
 // TestHazards runs each hazard against a server of its own, with a second session that must not notice: it keeps its
 // connection, its watches and its ephemeral node. Then the server restarts on the data directory the hazard left.
 func TestHazards(t *testing.T) {
-	if reference() {
+	if againstApache() {
 		t.Skip("the recorded server does not survive these")
 	}
 	for _, h := range append(recordedHazards(t), hazards...) {
@@ -36,7 +36,7 @@ func TestHazards(t *testing.T) {
 
 			h.do(t, s, s.connect(t, 0, nil))
 
-			if text, err := FourLetterWord(s.addr, []byte("ruok")); text != "imok" || err != nil {
+			if text, err := FourLetterWord(s.Addr(), []byte("ruok")); text != "imok" || err != nil {
 				t.Fatalf("ruok: %q, %v", text, err)
 			}
 			other := s.connect(t, 0, nil)

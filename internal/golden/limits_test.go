@@ -18,7 +18,7 @@ func TestConnectionLimits(t *testing.T) {
 			t.Parallel()
 			s := start(t, load(t, file).Meta)
 			for i := range 5 {
-				c, err := Dial(s.addr)
+				c, err := Dial(s.Addr())
 				if err != nil && i >= answered {
 					continue // closed before connect returned
 				}

@@ -29,7 +29,7 @@ const Patience = 40 * time.Second
 // Options describe a server. The zero value is a server in this process with a fresh
 // data directory, a tick of two seconds and all four-letter words.
 type Options struct {
-	Settings map[string]string // keys and values of zoo.cfg
+	Settings map[string]string // keys and values of zoo.cfg; "" leaves a key out
 	JVMFlags string            // -D properties, as in SERVER_JVMFLAGS
 	DataDir  string            // "" is a temporary directory
 
@@ -44,6 +44,7 @@ type Options struct {
 func (o Options) settings() map[string]string {
 	all := config.Embedded(o.DataDir).Base
 	maps.Copy(all, o.Settings)
+	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	return all
 }
 

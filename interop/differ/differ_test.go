@@ -6,11 +6,8 @@ package differ
 
 import (
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -18,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/servertest/process"
 	"paddock/proto"
 )
 
@@ -99,7 +97,7 @@ func (p *pair) ready() {
 func (p *pair) end() {
 	for i, s := range p.servers {
 		p.players[i].hangUp()
-		s.kill()
+		s.proc.Kill()
 		if !s.t.Failed() {
 			os.RemoveAll(s.dir)
 		}
@@ -111,7 +109,7 @@ func (p *pair) play(s step) string {
 	if s.restart {
 		for i := range p.servers {
 			p.players[i].hangUp()
-			p.servers[i].kill()
+			p.servers[i].proc.Kill()
 			p.servers[i].start()
 		}
 		p.ready()
@@ -192,10 +190,10 @@ func shrink(t *testing.T, props string, steps []step, what string) ([]step, stri
 type server struct {
 	t       *testing.T
 	command []string
-	env     string
+	flags   string
 	dir     string
 	addr    string
-	cmd     *exec.Cmd
+	proc    *process.Process
 }
 
 // newServer starts what the variable name tells, on an empty directory.
@@ -212,8 +210,8 @@ func newServer(t *testing.T, name string, port int, props string) *server {
 		t.Fatal(err)
 	}
 	s := &server{t: t, dir: dir, addr: fmt.Sprintf("127.0.0.1:%d", port),
-		command: append(strings.Fields(os.Getenv(name)), filepath.Join(dir, "zoo.cfg")),
-		env: "SERVER_JVMFLAGS=-Dznode.container.checkIntervalMs=3600000 " +
+		command: strings.Fields(os.Getenv(name)),
+		flags: "-Dznode.container.checkIntervalMs=3600000 " +
 			"-Dzookeeper.DigestAuthenticationProvider.superDigest=" + superDigest + " " + props}
 	s.start()
 	return s
@@ -221,39 +219,17 @@ func newServer(t *testing.T, name string, port int, props string) *server {
 
 func (s *server) start() {
 	s.t.Helper()
-	log, err := os.OpenFile(filepath.Join(s.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
+	cmd := process.Command(s.command, filepath.Join(s.dir, "zoo.cfg"), s.flags)
+	var err error
+	if s.proc, err = process.StartLogged(cmd, filepath.Join(s.dir, "log")); err != nil {
 		s.t.Fatal(err)
 	}
-	defer log.Close()
-	s.cmd = exec.Command(s.command[0], s.command[1:]...)
-	s.cmd.Stdout, s.cmd.Stderr = log, log
-	s.cmd.Env = append(os.Environ(), s.env)
-	if err := s.cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-}
-
-func (s *server) kill() {
-	s.cmd.Process.Kill()
-	s.cmd.Wait()
 }
 
 // ready waits until the server serves.
 func (s *server) ready() {
 	s.t.Helper()
-	for end := time.Now().Add(60 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		if c, err := net.DialTimeout("tcp", s.addr, time.Second); err == nil {
-			c.SetDeadline(time.Now().Add(5 * time.Second))
-			fmt.Fprint(c, "srvr")
-			text, _ := io.ReadAll(c)
-			c.Close()
-			if strings.Contains(string(text), "Mode: standalone") {
-				return
-			}
-		}
-		if time.Now().After(end) {
-			s.t.Fatalf("%s does not serve: see %s", s.command[0], s.dir)
-		}
+	if err := s.proc.AwaitServing(s.addr); err != nil {
+		s.t.Fatalf("%v; see %s", err, s.dir)
 	}
 }

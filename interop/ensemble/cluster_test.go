@@ -75,7 +75,7 @@ func newCluster(t *testing.T, kinds string, more string) *cluster {
 			}
 		}
 		for _, s := range c.servers {
-			if s.cmd == nil {
+			if s.proc == nil {
 				continue
 			}
 			if t.Failed() { // what each goroutine or thread is at goes to the log
@@ -126,7 +126,7 @@ func (c *cluster) startAll() {
 		c.t.Fatalf("%v leads, not %v, which has the highest id", l, first[0])
 	}
 	for _, s := range c.servers {
-		if s.cmd == nil {
+		if s.proc == nil {
 			s.start(s.kind)
 		}
 	}
@@ -148,7 +148,7 @@ func (c *cluster) until(what string, is func() bool) {
 				switch {
 				case s.broken:
 					s.rob()
-				case s.cmd != nil && !s.frozen && s.mode() == "":
+				case s.proc != nil && !s.frozen && s.mode() == "":
 					s.mend()
 				}
 			}
@@ -168,21 +168,15 @@ func (c *cluster) alive() {
 		if s.broken {
 			s.renew()
 		}
-		if s.cmd == nil {
+		if s.proc == nil || !s.proc.Exited() {
 			continue
 		}
-		select {
-		case err := <-s.ends:
-			s.cmd = nil
-			if s.collided() {
-				s.reload()
-				continue
-			}
-			if s.mend() {
-				continue
-			}
-			c.t.Fatalf("%v ended by itself: %v\n%s", s, err, s.tail())
-		default:
+		status := s.proc.Wait(c.t)
+		s.proc = nil
+		if s.collided() {
+			s.reload()
+		} else if !s.mend() {
+			c.t.Fatalf("%v ended by itself with status %d\n%s", s, status, s.tail())
 		}
 	}
 }
@@ -192,7 +186,7 @@ func (c *cluster) await(which ...*server) {
 	c.t.Helper()
 	if len(which) == 0 {
 		for _, s := range c.servers {
-			if s.cmd != nil && !s.frozen {
+			if s.proc != nil && !s.frozen {
 				which = append(which, s)
 			}
 		}
@@ -247,7 +241,7 @@ func (c *cluster) awaitLeader() (l *server) {
 func (c *cluster) followers() []*server {
 	var out []*server
 	for _, s := range c.voters() {
-		if s.cmd != nil && s.mode() == "follower" {
+		if s.proc != nil && s.mode() == "follower" {
 			out = append(out, s)
 		}
 	}
@@ -291,7 +285,7 @@ func (c *cluster) addrs() []string {
 func (c *cluster) state() string {
 	var b strings.Builder
 	for _, s := range c.servers {
-		fmt.Fprintf(&b, "%v: running %v, frozen %v, mode %q\n", s, s.cmd != nil, s.frozen, s.mode())
+		fmt.Fprintf(&b, "%v: running %v, frozen %v, mode %q\n", s, s.proc != nil, s.frozen, s.mode())
 	}
 	return b.String()
 }

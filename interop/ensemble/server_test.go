@@ -7,12 +7,9 @@ package ensemble
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -20,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paddock/internal/servertest/process"
 )
 
 // superAuth is the password behind the superDigest of every server here.
@@ -71,8 +70,7 @@ type server struct {
 	observer  bool
 	kind      kind // of the process that runs, or of the last one
 	dir       string
-	cmd       *exec.Cmd  // nil: no process
-	ends      chan error // receives once when cmd has ended
+	proc      *process.Process // nil: no process
 	frozen    bool
 	starts    int
 	from      int    // where its log begins of the process that runs, or ran last
@@ -137,28 +135,22 @@ const (
 func (s *server) start(k kind) {
 	t := s.c.t
 	t.Helper()
-	if s.cmd != nil {
+	if s.proc != nil {
 		t.Fatalf("%v runs already", s)
 	}
 	s.kind = k
 	s.starts++
-	log, err := os.OpenFile(s.log(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	must(t, err)
-	defer log.Close()
-	end, err := log.Seek(0, io.SeekEnd)
-	must(t, err)
-	s.from = int(end)
-	command := s.c.lab.within(s.id, append(k.command(t), filepath.Join(s.dir, "zoo.cfg")))
-	s.cmd = exec.Command(command[0], command[1:]...)
-	s.cmd.Stdout, s.cmd.Stderr = log, log
-	s.cmd.Dir = s.dir
+	s.from = 0
+	if info, err := os.Stat(s.log()); err == nil {
+		s.from = int(info.Size())
+	}
 	// Nothing may leave the tree by itself while trees are compared, unless a test says so.
-	s.cmd.Env = append(os.Environ(), "SERVER_JVMFLAGS=-Xmx192m -Dinterop.level=INFO "+s.c.flags+
-		" -Dzookeeper.DigestAuthenticationProvider.superDigest="+superDigest)
-	must(t, s.cmd.Start())
-	s.c.note("start %v, pid %d", s, s.cmd.Process.Pid)
-	s.ends = make(chan error, 1)
-	go func(cmd *exec.Cmd, ends chan<- error) { ends <- cmd.Wait() }(s.cmd, s.ends)
+	flags := "-Xmx192m -Dinterop.level=INFO " + s.c.flags + " -Dzookeeper.DigestAuthenticationProvider.superDigest=" + superDigest
+	cmd := process.Command(s.c.lab.within(s.id, k.command(t)), filepath.Join(s.dir, "zoo.cfg"), flags)
+	var err error
+	s.proc, err = process.StartLogged(cmd, s.log())
+	must(t, err)
+	s.c.note("start %v, pid %d", s, s.proc.Pid())
 }
 
 func (s *server) log() string { return filepath.Join(s.dir, s.kind.String()+".log") }
@@ -166,27 +158,19 @@ func (s *server) log() string { return filepath.Join(s.dir, s.kind.String()+".lo
 // signal sends a signal to the process.
 func (s *server) signal(sig syscall.Signal) {
 	s.c.t.Helper()
-	if s.cmd == nil {
+	if s.proc == nil {
 		s.c.t.Fatalf("%v does not run", s)
 	}
 	s.c.note("%v to %v", sig, s)
-	if err := s.cmd.Process.Signal(sig); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		s.c.t.Fatal(err)
-	}
+	s.proc.Signal(sig)
 }
 
 // end sends a signal and waits for the end of the process.
 func (s *server) end(sig syscall.Signal) {
 	s.c.t.Helper()
 	s.signal(sig)
-	cmd := s.cmd
-	s.cmd, s.frozen = nil, false
-	select {
-	case <-s.ends:
-	case <-time.After(30 * time.Second):
-		cmd.Process.Kill()
-		s.c.t.Fatalf("%v did not end within 30 s of %v", s, sig)
-	}
+	s.proc.Wait(s.c.t)
+	s.proc, s.frozen = nil, false
 }
 
 func (s *server) kill() { s.c.t.Helper(); s.end(syscall.SIGKILL) }
@@ -215,7 +199,7 @@ func (s *server) mend() bool {
 	if !hole && !bytes.Contains(news, []byte("java.lang.RuntimeException: Failed to fetch acls for")) {
 		return false
 	}
-	if s.cmd != nil {
+	if s.proc != nil {
 		s.kill()
 	}
 	s.c.t.Logf("%v ended by ZOOKEEPER-4846", s)
@@ -285,20 +269,10 @@ func suffix(name string) uint64 {
 
 // word asks a four-letter word; no answer is "".
 func (s *server) word(w string) string {
-	if s.cmd == nil || s.frozen {
+	if s.proc == nil || s.frozen {
 		return ""
 	}
-	c, err := net.DialTimeout("tcp", s.addr(), 5*time.Second)
-	if err != nil {
-		return ""
-	}
-	defer c.Close()
-	c.SetDeadline(time.Now().Add(20 * time.Second))
-	if _, err := io.WriteString(c, w); err != nil {
-		return ""
-	}
-	b, _ := io.ReadAll(c)
-	return string(b)
+	return process.Word(s.addr(), w)
 }
 
 // mode is "leader", "follower", "observer", or "" for a server that does not serve.

@@ -50,7 +50,7 @@ func (s *server) collided() bool {
 func (s *server) reload() {
 	s.c.t.Helper()
 	s.c.t.Logf("%v still applied a write when it read its log, and starts again", s)
-	if s.cmd != nil {
+	if s.proc != nil {
 		s.kill()
 	}
 	s.c.reloads++
@@ -62,7 +62,7 @@ func (c *cluster) reload() bool {
 	c.t.Helper()
 	before := c.reloads
 	for _, s := range c.servers {
-		if s.cmd != nil && !s.frozen && s.collided() {
+		if s.proc != nil && !s.frozen && s.collided() {
 			s.reload()
 		}
 	}

@@ -106,7 +106,7 @@ func (c *cluster) sameTrees() tree {
 	var first *server
 	var want tree
 	for _, s := range c.servers {
-		if s.cmd == nil {
+		if s.proc == nil {
 			continue
 		}
 		var got tree
@@ -140,7 +140,7 @@ func (c *cluster) fuzzy() {
 		}
 		s.trees = n
 		for _, o := range c.servers {
-			if o.cmd != nil {
+			if o.proc != nil {
 				s.fuzzyUpTo = max(s.fuzzyUpTo, o.zxid())
 			}
 		}
@@ -186,7 +186,7 @@ func (c *cluster) sameDigests() int {
 	by := map[string]*server{}
 	compared := 0
 	for _, s := range c.servers {
-		if s.cmd == nil {
+		if s.proc == nil {
 			continue
 		}
 		for zxid, digest := range s.digests() {
@@ -209,7 +209,7 @@ func (c *cluster) sameDigests() int {
 func (c *cluster) noMismatch() {
 	c.t.Helper()
 	for _, s := range c.servers {
-		if s.cmd == nil {
+		if s.proc == nil {
 			continue
 		}
 		if b, _ := os.ReadFile(s.log()); strings.Contains(string(b), "the tree differs from the leader's") {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"paddock/internal/servertest/process"
 )
 
 // The other tests rest on the reference comparing the digest of each transaction that it replays.
@@ -43,7 +45,7 @@ func TestReferenceSeesAWrongDigest(t *testing.T) {
 
 // mismatches is the count that a server tells in mntr, or -1 when it tells none.
 func mismatches(p *place) int {
-	_, rest, _ := strings.Cut(p.word("mntr"), "zk_digest_mismatches_count\t")
+	_, rest, _ := strings.Cut(process.Word(p.addr, "mntr"), "zk_digest_mismatches_count\t")
 	text, _, _ := strings.Cut(rest, "\n")
 	n, err := strconv.Atoi(text)
 	if err != nil {

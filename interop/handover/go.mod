@@ -1,5 +1,9 @@
 module paddock/interop/handover
 
-go 1.26
+go 1.26.0
 
 require github.com/go-zookeeper/zk v1.0.4
+
+require paddock v0.0.0
+
+replace paddock => ../..

@@ -5,16 +5,16 @@ package handover
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
+
+	"paddock/internal/servertest/process"
 )
 
 // superAuth is the password behind the superDigest of every server here.
@@ -28,8 +28,7 @@ type place struct {
 	t    *testing.T
 	dir  string
 	addr string
-	cmd  *exec.Cmd
-	ends chan error // receives once when cmd has ended
+	proc *process.Process // the latest server
 }
 
 func newPlace(t *testing.T) *place {
@@ -59,8 +58,8 @@ preAllocSize=1024
 	}
 	p := &place{t: t, dir: dir, addr: "127.0.0.1:" + port}
 	t.Cleanup(func() {
-		if p.cmd != nil {
-			p.end(syscall.SIGKILL)
+		if p.proc != nil {
+			p.proc.Kill()
 		}
 	})
 	return p
@@ -89,64 +88,26 @@ func (p *place) start(kind string) {
 	starting.Store(true)
 	defer starting.Store(false)
 	command := strings.Fields(os.Getenv(strings.ToUpper(kind)))
-	log, err := os.OpenFile(filepath.Join(p.dir, kind+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	defer log.Close()
-	p.cmd = exec.Command(command[0], append(command[1:], filepath.Join(p.dir, "zoo.cfg"))...)
-	p.cmd.Stdout, p.cmd.Stderr = log, log
 	// Nothing may leave the tree by itself while two trees are compared.
-	p.cmd.Env = append(os.Environ(), "SERVER_JVMFLAGS=-Dznode.container.checkIntervalMs=3600000 "+
+	cmd := process.Command(command, filepath.Join(p.dir, "zoo.cfg"), "-Dznode.container.checkIntervalMs=3600000 "+
 		"-Dzookeeper.DigestAuthenticationProvider.superDigest="+superDigest)
-	if err := p.cmd.Start(); err != nil {
-		p.t.Fatal(err)
+	log := filepath.Join(p.dir, kind+".log")
+	var err error
+	if p.proc, err = process.StartLogged(cmd, log); err == nil {
+		err = p.proc.AwaitServing(p.addr)
 	}
-	p.ends = make(chan error, 1)
-	go func(cmd *exec.Cmd, ends chan<- error) { ends <- cmd.Wait() }(p.cmd, p.ends)
-	deadline := time.Now().Add(60 * time.Second)
-	for !strings.Contains(p.word("srvr"), "Mode: standalone") {
-		select {
-		case err := <-p.ends:
-			p.cmd = nil
-			p.t.Fatalf("%s ended (%v); see %s", kind, err, log.Name())
-		case <-time.After(10 * time.Millisecond):
-		}
-		if time.Now().After(deadline) {
-			p.t.Fatalf("%s does not serve; see %s", kind, log.Name())
-		}
+	if err != nil {
+		p.t.Fatalf("%v; see %s", err, log)
 	}
 }
 
 // end sends the signal and waits for the end of the server.
 func (p *place) end(sig syscall.Signal) {
 	p.t.Helper()
-	if err := p.cmd.Process.Signal(sig); err != nil {
-		p.t.Fatal(err)
+	if p.proc.Exited() {
+		p.t.Fatalf("the server ended by itself; see %s", p.dir)
 	}
-	cmd := p.cmd
-	p.cmd = nil
-	select {
-	case <-p.ends:
-	case <-time.After(30 * time.Second):
-		cmd.Process.Kill()
-		p.t.Fatalf("the server did not end within 30 s of %v", sig)
-	}
-}
-
-// word asks a four-letter word; no answer is "".
-func (p *place) word(w string) string {
-	c, err := net.DialTimeout("tcp", p.addr, time.Second)
-	if err != nil {
-		return ""
-	}
-	defer c.Close()
-	c.SetDeadline(time.Now().Add(5 * time.Second))
-	if _, err := io.WriteString(c, w); err != nil {
-		return ""
-	}
-	b, _ := io.ReadAll(c)
-	return string(b)
+	p.proc.Stop(p.t, sig)
 }
 
 // checkDigest fails when the server has found its tree and the digest in the log at odds: the

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"paddock/internal/servertest"
+)
+
+const patience = servertest.Patience
+
+// mainFlag, as the first argument, turns the test binary into the program.
+const mainFlag = "-paddock.main"
+
+// TestMain makes the test binary the program itself where a test asks for that.
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == mainFlag {
+		os.Args = slices.Delete(os.Args, 1, 2)
+		main()
+		os.Exit(0)
+	}
+	if os.Getenv("PADDOCK_TEST_NEIGHBOUR") != "" {
+		if err := beBadNeighbour(); err != nil {
+			fmt.Println(":", err)
+			os.Exit(1)
+		}
+		os.Exit(0)
+	}
+	os.Exit(m.Run())
+}
+
+// paddock returns a command line of the program.
+func paddock(args ...string) *exec.Cmd {
+	exe, err := os.Executable()
+	if err != nil {
+		panic(err)
+	}
+	return exec.Command(exe, append([]string{mainFlag}, args...)...)
+}
+
+// afterShell returns a command that runs a line of shell and then becomes cmd.
+func afterShell(line string, cmd *exec.Cmd) *exec.Cmd {
+	return exec.Command("sh", append([]string{"-c", line + `; exec "$0" "$@"`}, cmd.Args...)...)
+}
+
+// startServer runs a server's command line, with a zoo.cfg as its last argument.
+func startServer(t *testing.T, cmd *exec.Cmd) *servertest.Server {
+	t.Helper()
+	s := servertest.Start(t, servertest.Options{Command: cmd.Args})
+	s.Log.Await(t, "msg=serving address=")
+	return s
+}
+
+// awaitShutdown waits until s has shut down in order.
+func awaitShutdown(t *testing.T, s *servertest.Server) {
+	t.Helper()
+	if status, last := s.Process().Wait(t), s.Log.Tail(1); status != 0 || !strings.HasSuffix(last, "msg=stopped\n") {
+		t.Errorf("exit status %d after %s", status, last)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
