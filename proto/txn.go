@@ -3,6 +3,7 @@
 package proto
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 
@@ -278,7 +279,7 @@ func decodeTxn(b []byte, decoder func([]byte) jute.Coder) (Txn, error) {
 		return t, fmt.Errorf("%w %d", ErrTxnType, int32(t.Type))
 	}
 	rest := c.Rest()
-	if t.Type == OpCloseSession && (len(rest) == 0 || len(rest) == digestSize) {
+	if t.Type == OpCloseSession && (len(rest) == 0 || isDigest(rest)) {
 		// Written without a path list: by 3.5, or with closeSessionTxn.enabled=false.
 		t.digest(rest)
 		return t, nil
@@ -295,6 +296,12 @@ func decodeTxn(b []byte, decoder func([]byte) jute.Coder) (Txn, error) {
 	t.Body = body
 	t.digest(d.Rest())
 	return t, nil
+}
+
+// isDigest reports whether b is a digest and nothing else. A list of one path
+// of four bytes has the same length, but begins with the count 1.
+func isDigest(b []byte) bool {
+	return len(b) == digestSize && int32(binary.BigEndian.Uint32(b)) == DigestVersion
 }
 
 // digest reads the digest, if b holds one.

@@ -98,6 +98,7 @@ func TestDecodeTxnShapes(t *testing.T) {
 		{"closeSession without a list", header(OpCloseSession), Txn{1, 2, 3, 4, OpCloseSession, nil, TxnDigest{}}, false},
 		{"closeSession without a list, with a digest", append(header(OpCloseSession), digest...), Txn{1, 2, 3, 4, OpCloseSession, nil, TxnDigest{2, 9}}, false},
 		{"closeSession with an empty list", append(header(OpCloseSession), 0, 0, 0, 0), Txn{1, 2, 3, 4, OpCloseSession, &CloseSessionTxn{[]string{}}, TxnDigest{}}, false},
+		{"closeSession with a list as long as a digest", append(header(OpCloseSession), 0, 0, 0, 1, 0, 0, 0, 4, '/', 'a', 'b', 'c'), Txn{1, 2, 3, 4, OpCloseSession, &CloseSessionTxn{[]string{"/abc"}}, TxnDigest{}}, false},
 		{"too few bytes for a digest are none", append(append(header(OpDelete), 0, 0, 0, 1, '/'), digest[:11]...), Txn{1, 2, 3, 4, OpDelete, &DeleteTxn{"/"}, TxnDigest{}}, false},
 		{"unknown type", header(99), Txn{}, true},
 		{"check outside a multi", append(header(OpCheck), 0, 0, 0, 1, '/', 0, 0, 0, 0), Txn{}, true},
