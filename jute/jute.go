@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package jute is the codec of ZooKeeper's records: big-endian integers,
-// length-prefixed strings and buffers, counted vectors, no tags and no padding.
+// Package jute encodes and decodes ZooKeeper's records. The format has big-endian
+// integers, length-prefixed strings and buffers, and counted vectors, without
+// tags or padding. See docs/protocol/client.md#encoding.
 //
-// A record declares its fields once, in a method
+// A record lists its fields in one method, which serves to encode it, decode it
+// and compute its size:
 //
 //	func (r *SetData) Fields(c *jute.Coder) {
 //		c.String(&r.Path)
@@ -11,12 +13,11 @@
 //		c.Int(&r.Version)
 //	}
 //
-// and that one declaration encodes, decodes and sizes it. A Coder keeps its
-// first error and does nothing after it. A decoder never allocates more than
-// the bytes that are left could justify, and never reads past them.
+// A decoder keeps its first error and reads nothing after it. It checks each
+// length against the remaining input before it allocates.
 //
-// Null and empty are different on the wire (length -1 and 0) and stay so here:
-// a nil slice is null, and a null string is told by IsNull.
+// Null (length -1) and empty (length 0) are different values. A nil slice is
+// null. For strings, see [Null] and [IsNull].
 package jute
 
 import (
@@ -31,11 +32,11 @@ type Record interface {
 	Fields(*Coder)
 }
 
-// ErrShort says that a record ended before its last field.
+// ErrShort means that the input ended before the last field of a record.
 var ErrShort = errors.New("jute: record ends early")
 
-// LengthError says that a length or count in a record is negative where that
-// means nothing, or larger than the limit or than the bytes that are left.
+// A LengthError describes an invalid length or count: one that is below -1, above
+// the limit, or too large for the remaining input.
 type LengthError struct {
 	What   string // "buffer", "string" or "vector"
 	Length int
@@ -46,15 +47,16 @@ func (e *LengthError) Error() string {
 	return fmt.Sprintf("jute: unreasonable %s length %d at offset %d", e.What, e.Length, e.Offset)
 }
 
-// nullString stands for a null string. It is recognised by the address of its
-// bytes, so that no text a client sends can be mistaken for it. It is built at
-// run time: the linker may merge equal literals.
+// nullString represents a null string. IsNull compares the address of its bytes,
+// so no text from a client can be mistaken for it. It is built at run time
+// because the linker may merge equal literals.
 var nullString = string([]byte("\x00null"))
 
-// Null is the null string (length -1 on the wire).
+// Null returns the null string, which is encoded as length -1.
 func Null() string { return nullString }
 
-// IsNull tells a null string from every other, an equal text included.
+// IsNull reports whether s is the null string. Use it instead of ==, since an
+// ordinary string can have the same bytes.
 func IsNull(s string) bool {
 	return len(s) == len(nullString) && unsafe.StringData(s) == unsafe.StringData(nullString)
 }
@@ -67,50 +69,50 @@ const (
 	sizing
 )
 
-// Coder walks the fields of a record in one of three directions: from bytes,
-// to bytes, or counting bytes. The zero value decodes an empty input.
+// A Coder decodes, encodes or measures the fields of a record. The zero value is
+// a decoder with empty input.
 type Coder struct {
 	buf   []byte // decoding: the whole input; encoding: the output so far
 	pos   int    // decoding: next byte to read; sizing: bytes counted
-	max   int    // decoding: largest buffer or string accepted, 0 = what is left
+	max   int    // decoding: longest buffer or string accepted; 0 means no limit
 	err   error
 	dir   direction
 	alias bool // decoded strings share the input's memory
 	raw   bool // decoded strings are kept byte for byte
 }
 
-// Decoder reads from b. Buffers in decoded records share b's memory; strings
-// are copies, with text normalised as described at Normalize.
+// Decoder returns a Coder that reads from b. Decoded buffers share b's memory.
+// Decoded strings are copies, converted by [Normalize].
 func Decoder(b []byte) Coder { return Coder{buf: b} }
 
-// AliasDecoder is Decoder, but strings share b's memory too: for records that
-// do not outlive b.
+// AliasDecoder is like [Decoder], but strings may share b's memory too. The
+// caller must not modify b while they are in use.
 func AliasDecoder(b []byte) Coder { return Coder{buf: b, alias: true} }
 
-// RawDecoder is Decoder without text normalisation: for files, whose text was
-// normalised when it was written.
+// RawDecoder is like [Decoder], but does not normalise strings. Use it for text
+// that a server has already normalised, such as the text in its files.
 func RawDecoder(b []byte) Coder { return Coder{buf: b, raw: true} }
 
-// RawAliasDecoder is RawDecoder, but strings share b's memory too: for records
-// that do not outlive b.
+// RawAliasDecoder is like [RawDecoder], but strings share b's memory too. The
+// caller must not modify b while they are in use.
 func RawAliasDecoder(b []byte) Coder { return Coder{buf: b, alias: true, raw: true} }
 
-// Encoder appends to b.
+// Encoder returns a Coder that appends to b.
 func Encoder(b []byte) Coder { return Coder{buf: b, dir: encoding} }
 
 // Limit sets the largest length of a buffer or string that a decoder accepts.
 func (c *Coder) Limit(bytes int) { c.max = bytes }
 
-// Decoding tells whether fields are being filled in.
+// Decoding reports whether c is a decoder.
 func (c *Coder) Decoding() bool { return c.dir == decoding }
 
-// Bytes returns what an encoder wrote (with what it was given to append to).
+// Bytes returns an encoder's output, appended to the slice given to [Encoder].
 func (c *Coder) Bytes() []byte { return c.buf }
 
 // Rest returns what a decoder has not read yet.
 func (c *Coder) Rest() []byte { return c.buf[c.pos:] }
 
-// Pos is the number of bytes a decoder has read.
+// Pos returns the number of bytes that a decoder has read.
 func (c *Coder) Pos() int { return c.pos }
 
 // Err returns the first error.
@@ -123,25 +125,25 @@ func (c *Coder) Fail(err error) {
 	}
 }
 
-// Marshal returns the bytes of r.
+// Marshal returns the encoding of r.
 func Marshal(r Record) []byte { return Append(nil, r) }
 
-// Append appends the bytes of r to b.
+// Append appends the encoding of r to b and returns the extended slice.
 func Append(b []byte, r Record) []byte {
 	c := Encoder(b)
 	r.Fields(&c)
 	return c.buf
 }
 
-// Size returns the number of bytes of r.
+// Size returns the length of the encoding of r.
 func Size(r Record) int {
 	c := Coder{dir: sizing}
 	r.Fields(&c)
 	return c.pos
 }
 
-// Unmarshal fills r from b and ignores bytes that follow the record, as the
-// reference does.
+// Unmarshal decodes b into r. Like Apache's server, it ignores any bytes after
+// the record.
 func Unmarshal(b []byte, r Record) error {
 	c := Decoder(b)
 	r.Fields(&c)
@@ -162,7 +164,7 @@ func (c *Coder) take(n int) []byte {
 	return b
 }
 
-// Int is a 4-byte integer.
+// Int encodes or decodes a 4-byte integer.
 func (c *Coder) Int(v *int32) {
 	switch c.dir {
 	case encoding:
@@ -176,7 +178,7 @@ func (c *Coder) Int(v *int32) {
 	}
 }
 
-// Long is an 8-byte integer.
+// Long encodes or decodes an 8-byte integer.
 func (c *Coder) Long(v *int64) {
 	switch c.dir {
 	case encoding:
@@ -190,7 +192,7 @@ func (c *Coder) Long(v *int64) {
 	}
 }
 
-// Bool is one byte; every value but 0 reads as true.
+// Bool encodes or decodes one byte. Any value but 0 decodes as true.
 func (c *Coder) Bool(v *bool) {
 	switch c.dir {
 	case encoding:
@@ -227,8 +229,8 @@ func (c *Coder) length(what string) int {
 	return n
 }
 
-// Buffer is a length and as many bytes. A decoded buffer shares the input's
-// memory; nil is null.
+// Buffer encodes or decodes a length and that many bytes. A nil slice is null. A
+// decoded buffer shares the input's memory.
 func (c *Coder) Buffer(v *[]byte) {
 	switch c.dir {
 	case encoding:
@@ -253,8 +255,8 @@ func (c *Coder) Buffer(v *[]byte) {
 	}
 }
 
-// Nested is a buffer that holds the bytes of r. It encodes and sizes; to decode,
-// read the Buffer and choose the record.
+// Nested encodes r inside a buffer. It cannot decode: call [Coder.Buffer] and
+// decode the result instead.
 func (c *Coder) Nested(r Record) {
 	switch c.dir {
 	case encoding:
@@ -270,8 +272,8 @@ func (c *Coder) Nested(r Record) {
 	}
 }
 
-// String is a length and as many bytes of text. A null string decodes to
-// Null().
+// String encodes or decodes a length and that many bytes of text. A null string
+// decodes to the value of [Null].
 func (c *Coder) String(v *string) {
 	switch c.dir {
 	case encoding:
@@ -308,9 +310,9 @@ func (c *Coder) String(v *string) {
 	}
 }
 
-// Count is the count of a vector of items of at least minItem bytes each. It
-// returns the number of items to walk and whether the vector is null. Encoding,
-// n and null are what the caller has.
+// Count encodes or decodes the count of a vector whose items take at least
+// minItem bytes each. It returns the number of items and whether the vector is
+// null. An encoder writes n and null; a decoder ignores them.
 func (c *Coder) Count(n int, null bool, minItem int) (int, bool) {
 	switch c.dir {
 	case encoding:
@@ -340,9 +342,9 @@ func (c *Coder) Count(n int, null bool, minItem int) (int, bool) {
 	return k, false
 }
 
-// Vector is a count and as many items; minItem is the least number of bytes
-// an item takes, which bounds what a hostile count can allocate. A nil slice
-// is null.
+// Vector encodes or decodes a count and that many items. A nil slice is null.
+// minItem is the smallest size of an item in bytes, and limits how much memory a
+// false count can allocate.
 func Vector[T any](c *Coder, v *[]T, minItem int, item func(*Coder, *T)) {
 	n, null := c.Count(len(*v), *v == nil, minItem)
 	if c.dir == decoding {
@@ -360,5 +362,5 @@ func Vector[T any](c *Coder, v *[]T, minItem int, item func(*Coder, *T)) {
 	}
 }
 
-// Strings is a vector of strings.
+// Strings encodes or decodes a vector of strings.
 func (c *Coder) Strings(v *[]string) { Vector(c, v, 4, (*Coder).String) }

@@ -185,7 +185,8 @@ func TestAliasAndRaw(t *testing.T) {
 	}
 }
 
-// TestNormalize: the table of docs/protocol/client.md#strings, and neighbours.
+// TestNormalize checks the cases of docs/protocol/client.md#strings and similar
+// ones.
 func TestNormalize(t *testing.T) {
 	for _, c := range []struct{ name, sent, back string }{
 		{"U+1F600", "f09f9880", "eda0bdedb880"},
@@ -216,10 +217,10 @@ type Raw struct{ B []byte }
 
 func (r *Raw) Fields(c *Coder) { c.Buffer(&r.B) }
 
-// TestNormalizeLikeJava runs through every sequence of up to four of the bytes
-// at which UTF-8 decoders differ. The checksums are those of what
-// `new String(b, UTF_8)` of Java 17 makes of them, each UTF-16 unit encoded on
-// its own, with one byte of length before each.
+// TestNormalizeLikeJava tries all sequences of up to four of the bytes on which
+// UTF-8 decoders differ. The expected checksums come from `new String(b, UTF_8)`
+// in Java 17. Each UTF-16 unit was encoded separately, and each result was
+// prefixed with a one-byte length.
 func TestNormalizeLikeJava(t *testing.T) {
 	alphabet := unhex(t, "41 7f 80 8f 90 9f a0 bf c0 c1 c2 df e0 e1 ec ed ee ef f0 f1 f3 f4 f5 ff")
 	total := 1
@@ -261,8 +262,8 @@ func FuzzNormalize(f *testing.F) {
 	})
 }
 
-// FuzzDecode: no panic, no memory beyond the input, and what is read is written
-// and read alike.
+// FuzzDecode checks that decoding does not panic, that the input bounds its
+// memory, and that the result survives a round trip.
 func FuzzDecode(f *testing.F) {
 	f.Add(Marshal(&all{}))
 	f.Add(Marshal(&all{I: 1, L: 2, B: true, Buf: []byte{3}, S: "four", List: []item{{5, "six"}}, Strs: []string{"seven", ""}}))

@@ -21,10 +21,9 @@ func isASCII(b []byte) bool {
 
 const replacement = "\xef\xbf\xbd" // U+FFFD
 
-// Normalize returns the text of b as the reference would send it back: bytes
-// that are not UTF-8 become U+FFFD, one for each longest broken piece, and a
-// character above U+FFFF becomes its two surrogates of three bytes each
-// (docs/protocol/client.md#strings).
+// Normalize returns b as Apache's server would send it back. Each maximal invalid
+// UTF-8 sequence becomes U+FFFD. A character above U+FFFF becomes two surrogates
+// of three bytes each. See docs/protocol/client.md#strings.
 func Normalize(b []byte) string {
 	out := make([]byte, 0, len(b)+len(b)/2)
 	for i := 0; i < len(b); {
@@ -51,13 +50,13 @@ func Normalize(b []byte) string {
 	return string(out)
 }
 
-// unit is one UTF-16 code unit above 0x7ff as three bytes.
+// unit encodes a UTF-16 code unit above 0x7ff in three bytes.
 func unit(r rune) []byte {
 	return []byte{0xe0 | byte(r>>12), 0x80 | byte(r>>6)&0x3f, 0x80 | byte(r)&0x3f}
 }
 
-// brokenLen is how many bytes at the start of b one U+FFFD stands for: the
-// longest start of a well-formed sequence, a whole encoded surrogate, or one.
+// brokenLen returns how many bytes at the start of b one U+FFFD replaces. That is
+// the longest prefix of a valid sequence, an encoded surrogate, or one byte.
 func brokenLen(b []byte) int {
 	cont := func(i int) bool { return i < len(b) && b[i]&0xc0 == 0x80 }
 	switch lead := b[0]; {

@@ -4,9 +4,8 @@ package proto
 
 import "strconv"
 
-// Code is an error code of the protocol: what a server answers when it
-// declines a request. It is an error, so errors.Is works on it. OK is 0 and
-// never used as an error value.
+// A Code is an error code of the protocol. It implements error, so it works with
+// errors.Is. [OK] is never used as an error value.
 type Code int32
 
 // Error codes (docs/protocol/client.md#error-codes).

@@ -24,8 +24,8 @@ func (r *ConnectRequest) Fields(c *jute.Coder) {
 	readOnlyField(c, &r.ReadOnly, &r.OldClient)
 }
 
-// ConnectResponse is the first frame of a server. TimeOut 0 says that the
-// session is gone.
+// ConnectResponse is the first frame of a server. A TimeOut of 0 means that the
+// session has expired.
 type ConnectResponse struct {
 	ProtocolVersion int32
 	TimeOut         int32 // ms
@@ -43,7 +43,7 @@ func (r *ConnectResponse) Fields(c *jute.Coder) {
 	readOnlyField(c, &r.ReadOnly, &r.OldClient)
 }
 
-// readOnlyField is the trailing byte that old peers leave out.
+// readOnlyField encodes or decodes the last byte, which old peers omit.
 func readOnlyField(c *jute.Coder, readOnly, missing *bool) {
 	if c.Decoding() {
 		*missing = c.Err() == nil && len(c.Rest()) == 0
@@ -90,7 +90,7 @@ func (r *WatcherEvent) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 }
 
-// Auth is opcode 100. Type is ignored by servers.
+// Auth is the request of auth. Servers ignore Type.
 type Auth struct {
 	Type   int32
 	Scheme string
@@ -103,7 +103,7 @@ func (r *Auth) Fields(c *jute.Coder) {
 	c.Buffer(&r.Auth)
 }
 
-// SASLToken is opcode 102, request and response.
+// SASLToken is the request and the response of sasl.
 type SASLToken struct{ Token []byte }
 
 func (r *SASLToken) Fields(c *jute.Coder) { c.Buffer(&r.Token) }

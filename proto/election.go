@@ -17,9 +17,9 @@ const notifyVersion int32 = 2
 
 // Lengths of the body of an election message (docs/protocol/election.md#notifications).
 const (
-	notify28  = 28 // without peerEpoch and all after it
-	notify40  = 40 // with a version that is not looked at
-	notifyMin = 44 // of servers since 3.5
+	notify28  = 28 // ends before peerEpoch
+	notify40  = 40 // has a version, which is ignored
+	notifyMin = 44 // sent by servers since 3.5
 )
 
 // Fields declares the form that servers since 3.5 send.
@@ -44,13 +44,13 @@ func (n *Notification) Fields(c *jute.Coder) {
 	n.Config = string(config)
 }
 
-// AppendNotification appends the body of an election message, without the
-// length that goes before it on the wire, in the form of its Version.
+// AppendNotification appends n to b in the format of n.Version. It does not write
+// the frame's length.
 func AppendNotification(b []byte, n Notification) []byte { return jute.Append(b, &n) }
 
-// DecodeNotification reads the body of an election message of any release. One
-// that cannot be read is to be ignored; the connection goes on
-// (docs/protocol/election.md#notifications).
+// DecodeNotification decodes the body of an election message from any release. On
+// an error the caller should ignore the message and keep the connection. See
+// docs/protocol/election.md#notifications.
 func DecodeNotification(b []byte) (Notification, error) {
 	var n Notification
 	size := len(b)
@@ -58,7 +58,7 @@ func DecodeNotification(b []byte) (Notification, error) {
 		return n, fmt.Errorf("proto: election message of %d bytes", size)
 	}
 	if size < notifyMin {
-		// The missing fields are zero: of 40 bytes the last 4 are not the version.
+		// Set the missing fields to zero, and also the version of the 40-byte form.
 		b = append(make([]byte, 0, notifyMin), b[:min(size, notify40-4)]...)[:notifyMin]
 	}
 	if err := jute.Unmarshal(b, &n); err != nil {
@@ -75,7 +75,7 @@ func DecodeNotification(b []byte) (Notification, error) {
 
 var stateNames = [...]string{"LOOKING", "FOLLOWING", "LEADING", "OBSERVING"}
 
-// String is the state as the reference names it.
+// String returns Apache's name for the state, such as "LOOKING".
 func (s PeerState) String() string {
 	if s < 0 || int(s) >= len(stateNames) {
 		return fmt.Sprintf("PeerState(%d)", int32(s))

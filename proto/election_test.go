@@ -44,7 +44,7 @@ func recordedMessages(t testing.TB, kind string) []recordedMessage {
 
 func TestRecordedNotifications(t *testing.T) {
 	for _, m := range recordedMessages(t, "notification") {
-		body := m.bytes[4:] // behind the frame's length
+		body := m.bytes[4:] // skip the frame's length
 		n, err := DecodeNotification(body)
 		if err != nil {
 			t.Fatalf("%s: %v\n%x", m.from, err, body)
@@ -58,8 +58,9 @@ func TestRecordedNotifications(t *testing.T) {
 	}
 }
 
-// TestNotificationsOfEveryLength is docs/protocol/election.md#notifications and
-// the vectors that a server of Apache's was sent.
+// TestNotificationsOfEveryLength checks the lengths in
+// docs/protocol/election.md#notifications, with messages that were tried on
+// Apache's server.
 func TestNotificationsOfEveryLength(t *testing.T) {
 	whole := "00000001" + "0000000000000003" + "fffffff100000002" + "0000000000000004" + "0000000000000005"
 	short := Notification{State: Following, Leader: 3, Zxid: -0xefffffffe, ElectionEpoch: 4, PeerEpoch: 5}
@@ -110,7 +111,7 @@ func TestNotificationsOfEveryLength(t *testing.T) {
 	}
 }
 
-// FuzzDecodeNotification: no panic, and what is read is written and read alike.
+// FuzzDecodeNotification checks that a decoded message survives a round trip.
 func FuzzDecodeNotification(f *testing.F) {
 	for _, m := range recordedMessages(f, "notification") {
 		f.Add(m.bytes[4:])
@@ -128,7 +129,7 @@ func FuzzDecodeNotification(f *testing.F) {
 			t.Fatalf("%d bytes became %d", len(b), len(out))
 		}
 		again, err := DecodeNotification(out)
-		// Of a message without a membership the version is not read again.
+		// A message without a membership loses its version in the round trip.
 		if again.Version = n.Version; err != nil || again != n {
 			t.Fatalf("%+v comes back as %+v, %v", n, again, err)
 		}
@@ -180,7 +181,7 @@ func TestRecordedPackets(t *testing.T) {
 	}
 }
 
-// FuzzPacket: no panic, and what is read is written and read alike.
+// FuzzPacket checks that a decoded packet survives a round trip.
 func FuzzPacket(f *testing.F) {
 	for _, m := range recordedMessages(f, "packet") {
 		f.Add(m.bytes)

@@ -9,7 +9,7 @@ import (
 	"paddock/jute"
 )
 
-// FuzzDecodeTxn: no panic, and what is read is written and read alike.
+// FuzzDecodeTxn checks that a decoded transaction survives a round trip.
 func FuzzDecodeTxn(f *testing.F) {
 	for _, g := range goldenTxns(f) {
 		f.Add(g.payload)

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package proto declares every record, operation code, error code and id type
-// of the ZooKeeper client protocol and of its transaction log, each once.
+// Package proto defines the records and constants of ZooKeeper's client protocol,
+// quorum protocol and transaction log, as of Apache ZooKeeper 3.9.5. It does no
+// I/O.
 //
-// The facts are those of Apache ZooKeeper 3.9.5. The package does no I/O and
-// decides nothing: what a server does with a record is the business of others.
+// The records implement [paddock/jute.Record]. For their meaning, see
+// docs/protocol/README.md.
 package proto
 
 import (
@@ -16,34 +17,34 @@ import (
 // in the low 32. A standalone server stays in epoch 0.
 type Zxid int64
 
-// NewZxid puts an epoch and a counter together.
+// NewZxid returns the zxid with the given epoch and counter.
 func NewZxid(epoch, counter uint32) Zxid { return Zxid(uint64(epoch)<<32 | uint64(counter)) }
 
-// Epoch is the reign in which the transaction was proposed.
+// Epoch returns the epoch of the leader that proposed the transaction.
 func (z Zxid) Epoch() uint32 { return uint32(uint64(z) >> 32) }
 
-// Counter is the transaction's place in its epoch.
+// Counter returns the transaction's number within its epoch.
 func (z Zxid) Counter() uint32 { return uint32(uint64(z)) }
 
-// String prints the zxid as operators and file names have it: 0x and hex.
+// String returns z in hexadecimal, with the prefix 0x.
 func (z Zxid) String() string { return "0x" + strconv.FormatUint(uint64(z), 16) }
 
-// SessionID names a client's session.
+// A SessionID identifies a client's session.
 type SessionID int64
 
-// String prints the session as logs have it: 0x and hex.
+// String returns s in hexadecimal, with the prefix 0x.
 func (s SessionID) String() string { return fmt.Sprintf("0x%x", uint64(s)) }
 
-// DefaultMaxBuffer is the largest frame a server accepts unless told otherwise
-// (jute.maxbuffer), in bytes.
+// DefaultMaxBuffer is the default of jute.maxbuffer: the largest frame that a
+// server accepts, in bytes.
 const DefaultMaxBuffer = 0xfffff
 
-// Xids with a meaning of their own.
+// Special xids (docs/protocol/client.md#xids).
 const (
 	XidEvent       int32 = -1 // a watch event, server to client
 	XidPing        int32 = -2
 	XidAuth        int32 = -4
-	XidSetWatches  int32 = -8 // as the C client numbers it
+	XidSetWatches  int32 = -8 // used by the C client
 	FirstClientXid int32 = 1
 )
 
@@ -68,18 +69,18 @@ const (
 	FlagPersistentSeqWithTTL int32 = 6
 )
 
-// Kinds of ephemeralOwner as stored. A plain znode has 0, an ephemeral one its
-// session (docs/protocol/storage.md#stored-stat).
+// Special values of the stored ephemeralOwner. A persistent znode has 0, and an
+// ephemeral znode has its session (docs/protocol/storage.md#stored-stat).
 const (
 	ContainerOwner int64 = -1 << 63 // 0x8000000000000000
 	ttlOwnerMask   int64 = -1 << 56 // top byte 0xff
 	MaxTTL         int64 = 1<<40 - 1
 )
 
-// TTLOwner is the ephemeralOwner of a znode that lives ttl milliseconds.
+// TTLOwner returns the stored ephemeralOwner for a TTL of ttl milliseconds.
 func TTLOwner(ttl int64) int64 { return ttlOwnerMask | ttl }
 
-// OwnerTTL returns the time to live in milliseconds that owner stands for.
+// OwnerTTL returns the TTL in milliseconds that owner encodes, if it encodes one.
 func OwnerTTL(owner int64) (ttl int64, ok bool) {
 	if owner&ttlOwnerMask != ttlOwnerMask || owner&^ttlOwnerMask > MaxTTL {
 		return 0, false
@@ -87,7 +88,7 @@ func OwnerTTL(owner int64) (ttl int64, ok bool) {
 	return owner &^ ttlOwnerMask, true
 }
 
-// IsEphemeral tells whether owner is a session rather than a kind of znode.
+// IsEphemeral reports whether owner is a session id.
 func IsEphemeral(owner int64) bool {
 	if owner == 0 || owner == ContainerOwner {
 		return false
@@ -96,7 +97,7 @@ func IsEphemeral(owner int64) bool {
 	return !ttl
 }
 
-// Watcher kinds, as removeWatches and checkWatches name them.
+// Watch types of removeWatches and checkWatches.
 const (
 	WatcherChildren            int32 = 1
 	WatcherData                int32 = 2
@@ -114,8 +115,7 @@ const (
 // EventType is what happened to a watched znode.
 type EventType int32
 
-// Event types; those from EventDataWatchRemoved on, and EventNone, are made by
-// clients.
+// Event types. Only clients generate EventNone and the three removal events.
 const (
 	EventNone                   EventType = -1
 	EventCreated                EventType = 1
@@ -144,7 +144,7 @@ func (e EventType) String() string {
 // StateSyncConnected is the only state a server puts into an event.
 const StateSyncConnected int32 = 3
 
-// Paths with a meaning of their own.
+// Special paths and znode names.
 const (
 	ZookeeperPath = "/zookeeper"
 	QuotaPath     = "/zookeeper/quota"

@@ -4,36 +4,36 @@ package proto
 
 import "paddock/jute"
 
-// PacketType says what a Packet is (docs/protocol/quorum.md#packet-types).
+// PacketType is the type of a [Packet] (docs/protocol/quorum.md#packet-types).
 type PacketType int32
 
 // The packets of the quorum port.
 const (
 	PacketRequest           PacketType = 1  // learner to leader: a client's request
 	PacketProposal          PacketType = 2  // leader to follower: a transaction to log
-	PacketAck               PacketType = 3  // follower to leader: it is logged
-	PacketCommit            PacketType = 4  // leader to follower: it is decided
+	PacketAck               PacketType = 3  // follower to leader: the transaction is logged
+	PacketCommit            PacketType = 4  // leader to follower: the transaction is committed
 	PacketPing              PacketType = 5  // both ways
-	PacketRevalidate        PacketType = 6  // both ways: is this session alive
-	PacketSync              PacketType = 7  // leader to learner: a sync is answered
-	PacketInform            PacketType = 8  // leader to observer: a decided transaction
-	PacketCommitAndActivate PacketType = 9  // leader to follower: a decided reconfig
+	PacketRevalidate        PacketType = 6  // both ways: checks that a session is alive
+	PacketSync              PacketType = 7  // leader to learner: the reply to a sync
+	PacketInform            PacketType = 8  // leader to observer: a committed transaction
+	PacketCommitAndActivate PacketType = 9  // leader to follower: a committed reconfig
 	PacketNewLeader         PacketType = 10 // leader to learner: the end of the history
 	PacketFollowerInfo      PacketType = 11 // learner to leader: a follower's first packet
-	PacketUpToDate          PacketType = 12 // leader to learner: serve
+	PacketUpToDate          PacketType = 12 // leader to learner: start serving clients
 	PacketDiff              PacketType = 13 // leader to learner: missing transactions follow
-	PacketTrunc             PacketType = 14 // leader to learner: cut the log back
+	PacketTrunc             PacketType = 14 // leader to learner: truncate the log
 	PacketSnap              PacketType = 15 // leader to learner: a whole tree follows
 	PacketObserverInfo      PacketType = 16 // learner to leader: an observer's first packet
 	PacketLeaderInfo        PacketType = 17 // leader to learner: the new epoch
-	PacketAckEpoch          PacketType = 18 // learner to leader: it is accepted
-	PacketInformAndActivate PacketType = 19 // leader to observer: a decided reconfig
+	PacketAckEpoch          PacketType = 18 // learner to leader: the epoch is accepted
+	PacketInformAndActivate PacketType = 19 // leader to observer: a committed reconfig
 )
 
 // QuorumProtocol is the version both sides of a quorum connection speak.
 const QuorumProtocol int32 = 0x10000
 
-// Packet is what travels on the quorum port, without any frame around it
+// A Packet is a message on the quorum port. No length precedes it
 // (docs/protocol/quorum.md#packets).
 type Packet struct {
 	Type PacketType
@@ -85,10 +85,10 @@ const (
 // AppendNotification.
 type Notification struct {
 	State         PeerState
-	Leader        int64  // proposed
-	Zxid          Zxid   // last logged of the proposed leader
+	Leader        int64  // the candidate's server id
+	Zxid          Zxid   // the candidate's last logged zxid
 	ElectionEpoch int64  // the sender's round
-	PeerEpoch     int64  // currentEpoch of the proposed leader
-	Version       int32  // 2; 0 and 1 are of servers before 3.5
-	Config        string // membership text; "" where there is none
+	PeerEpoch     int64  // the candidate's currentEpoch
+	Version       int32  // 2; servers before 3.5 send 0 or 1
+	Config        string // the membership as text, or ""
 }

@@ -17,12 +17,13 @@ func (a *ACL) Fields(c *jute.Coder) {
 	c.String(&a.ID)
 }
 
-// ACLs is a vector of ACL entries; nil is null.
+// ACLs encodes or decodes a vector of ACL entries. A nil slice is null.
 func ACLs(c *jute.Coder, v *[]ACL) {
 	jute.Vector(c, v, 12, func(c *jute.Coder, a *ACL) { a.Fields(c) })
 }
 
-// Stat is what a client sees of a znode's numbers: 68 bytes.
+// Stat is a znode's metadata as clients see it, in 68 bytes
+// (docs/protocol/znodes.md#stat).
 type Stat struct {
 	Czxid          Zxid
 	Mzxid          Zxid
@@ -51,8 +52,8 @@ func (s *Stat) Fields(c *jute.Coder) {
 	c.Long((*int64)(&s.Pzxid))
 }
 
-// StatPersisted is a znode's numbers as stored: 60 bytes. Cversion counts the
-// creates of children only.
+// StatPersisted is a znode's metadata as snapshots store it, in 60 bytes. Its
+// Cversion counts only the creation of children.
 type StatPersisted struct {
 	Czxid          Zxid
 	Mzxid          Zxid
@@ -77,7 +78,7 @@ func (s *StatPersisted) Fields(c *jute.Coder) {
 	c.Long((*int64)(&s.Pzxid))
 }
 
-// Create is the request of opcodes 1, 15 and 19.
+// Create is the request of create, create2 and createContainer.
 type Create struct {
 	Path  string
 	Data  []byte
@@ -92,7 +93,7 @@ func (r *Create) Fields(c *jute.Coder) {
 	c.Int(&r.Flags)
 }
 
-// CreateTTL is the request of opcode 21.
+// CreateTTL is the request of createTTL.
 type CreateTTL struct {
 	Path  string
 	Data  []byte
@@ -109,7 +110,7 @@ func (r *CreateTTL) Fields(c *jute.Coder) {
 	c.Long(&r.TTL)
 }
 
-// PathVersion is the request of delete (2) and check (13).
+// PathVersion is the request of delete and check.
 type PathVersion struct {
 	Path    string
 	Version int32 // -1 accepts any
@@ -137,7 +138,7 @@ type Path struct{ Path string }
 
 func (r *Path) Fields(c *jute.Coder) { c.String(&r.Path) }
 
-// SetData is the request of opcode 5.
+// SetData is the request of setData.
 type SetData struct {
 	Path    string
 	Data    []byte
@@ -150,7 +151,7 @@ func (r *SetData) Fields(c *jute.Coder) {
 	c.Int(&r.Version)
 }
 
-// SetACL is the request of opcode 7.
+// SetACL is the request of setACL.
 type SetACL struct {
 	Path    string
 	ACL     []ACL
@@ -163,7 +164,7 @@ func (r *SetACL) Fields(c *jute.Coder) {
 	c.Int(&r.Version)
 }
 
-// Reconfig is the request of opcode 16. Texts are null where not given.
+// Reconfig is the request of reconfig. Unused strings must be [jute.Null].
 type Reconfig struct {
 	Joining, Leaving, NewMembers string
 	CurConfigID                  int64 // -1 accepts any
@@ -188,7 +189,7 @@ func (r *PathType) Fields(c *jute.Coder) {
 	c.Int(&r.Type)
 }
 
-// SetWatches is the request of opcode 101 and, with WithPersistent, of 105.
+// SetWatches is the request of setWatches and setWatches2.
 type SetWatches struct {
 	RelativeZxid   int64
 	Data           []string
@@ -196,7 +197,7 @@ type SetWatches struct {
 	Child          []string
 	Persistent     []string
 	Recursive      []string
-	WithPersistent bool // opcode 105: the last two lists are there
+	WithPersistent bool // setWatches2: the record includes the last two lists
 }
 
 func (r *SetWatches) Fields(c *jute.Coder) {
@@ -265,7 +266,7 @@ type Number struct{ N int32 }
 
 func (r *Number) Fields(c *jute.Coder) { c.Int(&r.N) }
 
-// ClientInfo is one id of a connection as whoAmI tells it.
+// ClientInfo is one identity of a connection.
 type ClientInfo struct{ Scheme, User string }
 
 func (r *ClientInfo) Fields(c *jute.Coder) {
@@ -273,7 +274,7 @@ func (r *ClientInfo) Fields(c *jute.Coder) {
 	c.String(&r.User)
 }
 
-// WhoAmI is the response of opcode 107.
+// WhoAmI is the response of whoAmI.
 type WhoAmI struct{ IDs []ClientInfo }
 
 func (r *WhoAmI) Fields(c *jute.Coder) {

@@ -10,9 +10,9 @@ import (
 	"paddock/jute"
 )
 
-// Txn is one transaction: a change whose effect is settled, as it is logged,
-// proposed and applied. Its bytes are a 32-byte header, the body, and a digest
-// of 12 bytes where one was computed (docs/protocol/storage.md#transactions).
+// A Txn is a transaction: the outcome of a write, which servers propose, log and
+// apply. It is encoded as a 32-byte header, the body and an optional 12-byte
+// digest (docs/protocol/storage.md#transactions).
 type Txn struct {
 	Session int64
 	Cxid    int32 // the client's xid
@@ -33,8 +33,8 @@ type TxnDigest struct {
 // DigestVersion is the only digest algorithm of 3.9.
 const DigestVersion int32 = 2
 
-// CreateTxn is the body of types 1 and 15. ParentCversion is the parent's
-// stored cversion after the create; -1 (old logs) means one more than it has.
+// CreateTxn is the body of create and create2. ParentCversion is the parent's
+// stored cversion after the create. In old logs it is -1, which means to add 1.
 type CreateTxn struct {
 	Path           string
 	Data           []byte
@@ -62,7 +62,7 @@ func (t createTxnV0) Fields(c *jute.Coder) {
 	t.ParentCversion = -1
 }
 
-// CreateContainerTxn is the body of type 19.
+// CreateContainerTxn is the body of createContainer.
 type CreateContainerTxn struct {
 	Path           string
 	Data           []byte
@@ -77,7 +77,7 @@ func (t *CreateContainerTxn) Fields(c *jute.Coder) {
 	c.Int(&t.ParentCversion)
 }
 
-// CreateTTLTxn is the body of type 21.
+// CreateTTLTxn is the body of createTTL.
 type CreateTTLTxn struct {
 	Path           string
 	Data           []byte
@@ -94,12 +94,12 @@ func (t *CreateTTLTxn) Fields(c *jute.Coder) {
 	c.Long(&t.TTL)
 }
 
-// DeleteTxn is the body of types 2 and 20.
+// DeleteTxn is the body of delete and deleteContainer.
 type DeleteTxn struct{ Path string }
 
 func (t *DeleteTxn) Fields(c *jute.Coder) { c.String(&t.Path) }
 
-// SetDataTxn is the body of types 5 and 16; Version is the new one.
+// SetDataTxn is the body of setData and reconfig. Version is the new version.
 type SetDataTxn struct {
 	Path    string
 	Data    []byte
@@ -112,7 +112,7 @@ func (t *SetDataTxn) Fields(c *jute.Coder) {
 	c.Int(&t.Version)
 }
 
-// SetACLTxn is the body of type 7; Version is the new aversion.
+// SetACLTxn is the body of setACL. Version is the new aversion.
 type SetACLTxn struct {
 	Path    string
 	ACL     []ACL
@@ -125,8 +125,7 @@ func (t *SetACLTxn) Fields(c *jute.Coder) {
 	c.Int(&t.Version)
 }
 
-// CheckTxn is the body of type 13, found only inside a multi. It changes
-// nothing.
+// CheckTxn is the body of a check inside a multi. It changes nothing.
 type CheckTxn struct {
 	Path    string
 	Version int32
@@ -137,33 +136,33 @@ func (t *CheckTxn) Fields(c *jute.Coder) {
 	c.Int(&t.Version)
 }
 
-// ErrorTxn is the body of type -1: a request that failed.
+// ErrorTxn is the body of the transaction for a failed write.
 type ErrorTxn struct{ Err Code }
 
 func (t *ErrorTxn) Fields(c *jute.Coder) { c.Int((*int32)(&t.Err)) }
 
-// CreateSessionTxn is the body of type -10.
+// CreateSessionTxn is the body of createSession.
 type CreateSessionTxn struct{ TimeOut int32 }
 
 func (t *CreateSessionTxn) Fields(c *jute.Coder) { c.Int(&t.TimeOut) }
 
-// CloseSessionTxn is the body of type -11: the ephemerals that end with the
-// session.
+// CloseSessionTxn is the body of closeSession. It lists the ephemeral znodes to
+// delete.
 type CloseSessionTxn struct{ Paths []string }
 
 func (t *CloseSessionTxn) Fields(c *jute.Coder) { c.Strings(&t.Paths) }
 
-// SubTxn is one step of a multi.
+// SubTxn is one operation of a multi.
 type SubTxn struct {
 	Type OpCode
 	Body jute.Record
 }
 
-// MultiTxn is the body of type 14. All steps share the header of the whole. A
-// multi that failed has an error step in it and changes nothing.
+// MultiTxn is the body of multi. Its operations share one header. A failed multi
+// contains an operation of type OpError and changes nothing.
 type MultiTxn struct{ Ops []SubTxn }
 
-// Failed tells whether the multi is the record of a failure.
+// Failed reports whether the multi failed.
 func (t *MultiTxn) Failed() bool {
 	for i := range t.Ops {
 		if t.Ops[i].Type == OpError {
@@ -225,15 +224,14 @@ func newTxnBody(op OpCode) jute.Record {
 	return nil
 }
 
-// Append appends the bytes of t to b.
+// Append appends the encoding of t to b and returns the extended slice.
 func (t *Txn) Append(b []byte) []byte {
 	c := jute.Encoder(b)
 	t.Encode(&c)
 	return c.Bytes()
 }
 
-// Encode writes t to an encoder, which a caller may keep to save its
-// allocation.
+// Encode writes t to the encoder c. Reusing c avoids an allocation.
 func (t *Txn) Encode(c *jute.Coder) {
 	t.header(c)
 	if t.Body != nil {
@@ -254,17 +252,17 @@ func (t *Txn) header(c *jute.Coder) {
 	c.Int((*int32)(&t.Type))
 }
 
-// ErrTxnType says that a transaction is of a type that does not exist.
+// ErrTxnType means that a transaction has an unknown type.
 var ErrTxnType = errors.New("unknown transaction type")
 
 const digestSize = 12
 
-// DecodeTxn reads one transaction in any shape that servers from 3.4 to 3.9
-// wrote. Data in the result shares b's memory.
+// DecodeTxn decodes a transaction in any format of releases 3.4 to 3.9. Byte
+// slices in the result share b's memory.
 func DecodeTxn(b []byte) (Txn, error) { return decodeTxn(b, jute.RawDecoder) }
 
-// AliasTxn is DecodeTxn, but strings share b's memory too: for a transaction
-// that does not outlive b.
+// AliasTxn is like [DecodeTxn], but strings share b's memory too. The caller must
+// not modify b while the result is in use.
 func AliasTxn(b []byte) (Txn, error) { return decodeTxn(b, jute.RawAliasDecoder) }
 
 func decodeTxn(b []byte, decoder func([]byte) jute.Coder) (Txn, error) {

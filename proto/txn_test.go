@@ -61,7 +61,7 @@ func TestDecodeTxnGolden(t *testing.T) {
 			t.Errorf("%s %s: type %d, zxid %s", g.name, g.zxid, x.Type, x.Zxid)
 		}
 		again := x.Append(nil)
-		if g.name == "v0-create-no-digest" { // is written with the field it lacks
+		if g.name == "v0-create-no-digest" { // encoding adds the missing field
 			if c := x.Body.(*CreateTxn); c.ParentCversion != -1 || c.Path == "" || !bytes.Equal(again, append(g.payload, 0xff, 0xff, 0xff, 0xff)) {
 				t.Errorf("%s: %+v", g.name, c)
 			}
@@ -81,8 +81,8 @@ func TestDecodeTxnGolden(t *testing.T) {
 	}
 }
 
-// TestDecodeTxnShapes: what old servers and unusual settings wrote, and what
-// nobody did (docs/protocol/storage.md#transactions).
+// TestDecodeTxnShapes checks old, unusual and invalid formats
+// (docs/protocol/storage.md#transactions).
 func TestDecodeTxnShapes(t *testing.T) {
 	header := func(op OpCode) []byte {
 		x := Txn{Session: 1, Cxid: 2, Zxid: 3, Time: 4, Type: op}

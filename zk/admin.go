@@ -14,33 +14,34 @@ import (
 // a user.
 type ClientInfo = proto.ClientInfo
 
-// WhoAmI returns the identities that the server knows this connection by.
+// WhoAmI returns the identities of the current connection.
 func (c *Client) WhoAmI(ctx context.Context) ([]ClientInfo, error) {
 	var resp proto.WhoAmI
 	err := c.call(ctx, proto.OpWhoAmI, "", nil, &resp, nil)
 	return resp.IDs, err
 }
 
-// GetConfig returns the ensemble's configuration: a line for each server and a
-// last one "version=…" in hex. It is empty for a standalone server. The chroot
-// has no bearing on it.
+// GetConfig returns the ensemble's configuration: one line for each server, then
+// "version=" and a hexadecimal number. The result is empty for a standalone
+// server. GetConfig ignores the chroot.
 func (c *Client) GetConfig(ctx context.Context) ([]byte, Stat, error) {
 	data, stat, _, err := c.getAbs(ctx, proto.ConfigPath, proto.ConfigPath, false)
 	return data, stat, err
 }
 
-// GetConfigWatch is GetConfig with a watch for its next change.
+// GetConfigWatch is like [Client.GetConfig], but also watches for the next
+// change.
 func (c *Client) GetConfigWatch(ctx context.Context) ([]byte, Stat, <-chan Event, error) {
 	return c.getAbs(ctx, proto.ConfigPath, proto.ConfigPath, true)
 }
 
-// Reconfiguration is a change of the ensemble: either Joining and Leaving, or
-// all of Members.
+// A Reconfiguration describes a change of the ensemble. Set either Joining and
+// Leaving, or Members.
 type Reconfiguration struct {
 	Joining []string // "server.N=host:port:port[:role];[host:]port"
-	Leaving []string // server numbers
-	Members []string // as Joining
-	Version int64    // of the configuration to be changed; -1 accepts any
+	Leaving []string // server ids
+	Members []string // all servers, in the format of Joining
+	Version int64    // the expected current version, or -1 for any
 }
 
 // Reconfig changes the ensemble and returns its new configuration.

@@ -10,7 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// auth is one credential, shown on every connection.
+// auth is a credential. The client sends it on every connection.
 type auth struct {
 	scheme string
 	data   []byte
@@ -24,7 +24,7 @@ func (a *auth) request() *request {
 	return r
 }
 
-// settle ends the wait of AddAuth. Client.mu is held.
+// settle wakes AddAuth with the result err. The caller must hold Client.mu.
 func (a *auth) settle(err error) {
 	select {
 	case <-a.done:
@@ -34,12 +34,12 @@ func (a *auth) settle(err error) {
 	}
 }
 
-// AddAuth shows a credential to the server, for "digest" the bytes of
-// "user:password". It holds for the whole session, on every connection. A
-// server that refuses one ends the session with ErrAuthFailed; a wrong digest
-// password is not refused, it only opens nothing.
+// AddAuth sends a credential to the server, and again after each reconnect. For
+// the scheme "digest", data is "user:password". If a server refuses the
+// credential, the client stops with [ErrAuthFailed]. A wrong digest password is
+// not refused; it just grants no access.
 //
-// A credential whose context ends first is shown all the same.
+// The client sends the credential even if ctx is done first.
 func (c *Client) AddAuth(ctx context.Context, scheme string, data []byte) error {
 	if data == nil {
 		data = []byte{}
@@ -72,8 +72,8 @@ func (c *Client) AddAuth(ctx context.Context, scheme string, data []byte) error 
 	return nil
 }
 
-// authAnswered takes the answer to the oldest credential on this connection:
-// they come in order among themselves. c.mu is held.
+// authAnswered handles the reply to the oldest unanswered credential. The caller
+// must hold c.mu.
 func (c *Client) authAnswered(code proto.Code) error {
 	if len(c.authSent) == 0 {
 		return &errProtocol{"reply to a credential, and none was shown"}
@@ -84,7 +84,7 @@ func (c *Client) authAnswered(code proto.Code) error {
 		return fmt.Errorf("%w: scheme %q (%v)", ErrAuthFailed, a.scheme, code)
 	}
 	a.settle(nil)
-	for i, other := range c.auths { // shown twice is kept once
+	for i, other := range c.auths { // remove an earlier duplicate
 		if other == a {
 			break
 		}

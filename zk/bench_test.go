@@ -10,7 +10,7 @@ import (
 	"paddock/zk"
 )
 
-// Reads over one connection, by few and by many callers.
+// BenchmarkGet measures reads by few and by many callers on one connection.
 func BenchmarkGet(b *testing.B) {
 	c := connect(b, servertest.Addr(b))
 	path := home(b, c)

@@ -11,8 +11,8 @@ import (
 	"paddock/proto"
 )
 
-// Create makes a znode and returns its path, which for a Sequential one is
-// longer than the path given.
+// Create creates a znode and returns its path. With [Sequential], that path ends
+// in the sequence number.
 func (c *Client) Create(ctx context.Context, path string, data []byte, acl []ACL, flags CreateFlags) (string, error) {
 	abs, err := c.prepareCreate(proto.OpCreate, path, acl, flags)
 	if err != nil {
@@ -26,7 +26,7 @@ func (c *Client) Create(ctx context.Context, path string, data []byte, acl []ACL
 	return c.rel(resp.Path), nil
 }
 
-// CreateWithStat is Create, and returns the new znode's numbers.
+// CreateWithStat is like [Client.Create], but also returns the new znode's Stat.
 func (c *Client) CreateWithStat(ctx context.Context, path string, data []byte, acl []ACL, flags CreateFlags) (string, Stat, error) {
 	abs, err := c.prepareCreate(proto.OpCreate2, path, acl, flags)
 	if err != nil {
@@ -40,8 +40,8 @@ func (c *Client) CreateWithStat(ctx context.Context, path string, data []byte, a
 	return c.rel(resp.Path), resp.Stat, nil
 }
 
-// CreateContainer makes a znode that the server removes some time after its
-// last child is gone.
+// CreateContainer creates a znode that the server deletes some time after its
+// last child is deleted.
 func (c *Client) CreateContainer(ctx context.Context, path string, data []byte, acl []ACL) (string, Stat, error) {
 	abs, err := c.prepareCreate(proto.OpCreateContainer, path, acl, 0)
 	if err != nil {
@@ -55,9 +55,10 @@ func (c *Client) CreateContainer(ctx context.Context, path string, data []byte, 
 	return c.rel(resp.Path), resp.Stat, nil
 }
 
-// CreateTTL makes a znode that the server removes when it has no children and
-// its data was not set for ttl, which is 1 ms to 2^40-1 ms. flags may be
-// Sequential. A server that has this switched off answers ErrUnimplemented.
+// CreateTTL creates a znode that the server deletes once it has no children and
+// its data has not been set for ttl. The ttl must be from 1 ms to 2^40-1 ms, and
+// flags must be 0 or [Sequential]. The error is [ErrUnimplemented] if the server
+// has TTL znodes disabled.
 func (c *Client) CreateTTL(ctx context.Context, path string, data []byte, acl []ACL, flags CreateFlags, ttl time.Duration) (string, Stat, error) {
 	abs, err := c.prepareCreate(proto.OpCreateTTL, path, acl, flags)
 	if err != nil {
@@ -75,7 +76,7 @@ func (c *Client) CreateTTL(ctx context.Context, path string, data []byte, acl []
 	return c.rel(resp.Path), resp.Stat, nil
 }
 
-// ttlFlags are the flags on the wire of a znode with a time to live.
+// ttlFlags validates its arguments and returns the flags for a createTTL request.
 func ttlFlags(flags CreateFlags, ttl time.Duration) (int32, error) {
 	if ms := ttl.Milliseconds(); ms < 1 || ms > proto.MaxTTL {
 		return 0, fmt.Errorf("ttl %v is not in 1ms..%dms", ttl, proto.MaxTTL)
@@ -89,7 +90,7 @@ func ttlFlags(flags CreateFlags, ttl time.Duration) (int32, error) {
 	return 0, errors.New("a znode with a ttl may be sequential and nothing else")
 }
 
-// prepareCreate does the checks that need no server.
+// prepareCreate validates the arguments of a create and returns the server path.
 func (c *Client) prepareCreate(op proto.OpCode, path string, acl []ACL, flags CreateFlags) (string, error) {
 	if flags&^(Ephemeral|Sequential) != 0 {
 		return "", &Error{Op: op.String(), Path: path, Code: ErrBadArguments, Cause: fmt.Errorf("flags %d", flags)}
@@ -107,7 +108,7 @@ func checkACL(op proto.OpCode, path string, acl []ACL) error {
 	return nil
 }
 
-// GetACL returns a znode's access control list and numbers.
+// GetACL returns a znode's access control list and Stat.
 func (c *Client) GetACL(ctx context.Context, path string) ([]ACL, Stat, error) {
 	abs, err := c.abs(proto.OpGetACL, path)
 	if err != nil {
@@ -118,8 +119,8 @@ func (c *Client) GetACL(ctx context.Context, path string) ([]ACL, Stat, error) {
 	return resp.ACL, resp.Stat, err
 }
 
-// SetACL replaces a znode's access control list, if the list's version (Stat's
-// Aversion) is version.
+// SetACL replaces a znode's access control list. The version must be the znode's
+// Aversion or [AnyVersion].
 func (c *Client) SetACL(ctx context.Context, path string, acl []ACL, version int32) (Stat, error) {
 	var stat Stat
 	abs, err := c.abs(proto.OpSetACL, path)

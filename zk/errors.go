@@ -9,8 +9,8 @@ import (
 	"paddock/proto"
 )
 
-// The error codes of the protocol that a caller may want to tell apart:
-// errors.Is(err, zk.ErrNoNode). The full list is in package proto.
+// Common error codes, for use as in errors.Is(err, zk.ErrNoNode). Package proto
+// has the full list.
 const (
 	ErrConnectionLoss         = proto.ErrConnectionLoss
 	ErrMarshalling            = proto.ErrMarshalling
@@ -18,7 +18,7 @@ const (
 	ErrBadArguments           = proto.ErrBadArguments
 	ErrNewConfigNoQuorum      = proto.ErrNewConfigNoQuorum
 	ErrReconfigInProgress     = proto.ErrReconfigInProgress
-	ErrNotTried               = proto.ErrRuntimeInconsistency // in a multi, behind the operation that failed
+	ErrNotTried               = proto.ErrRuntimeInconsistency // an earlier operation of the multi failed
 	ErrNoNode                 = proto.ErrNoNode
 	ErrNoAuth                 = proto.ErrNoAuth
 	ErrBadVersion             = proto.ErrBadVersion
@@ -40,16 +40,16 @@ const (
 // ErrClosed is the error of every call on a client after Close or Detach.
 var ErrClosed = errors.New("client is closed")
 
-// Error says which call failed, on what, and why. errors.Is finds Code and
-// whatever Cause wraps (a context's error, ErrClosed, an error of the network).
+// An Error records a failed call, its path and the reason. errors.Is matches both
+// Code and Cause, which may be a context error, [ErrClosed] or a network error.
 //
-// Two kinds leave the outcome of a write unknown, because the request may have
-// been sent and carried out: ErrConnectionLoss, and a context that ended.
+// After [ErrConnectionLoss] or a context error the outcome of a write is unknown:
+// the server may have applied it.
 type Error struct {
 	Op    string     // the operation's name in the protocol: "create", "getData"; "multi[2] delete"
-	Path  string     // as the caller gave it; "" where there is none
-	Code  proto.Code // OK if the call ended without an answer of that kind
-	Cause error      // more about it, or nil
+	Path  string     // the caller's path, or ""
+	Code  proto.Code // OK if the failure has no protocol code
+	Cause error      // the underlying error, or nil
 }
 
 func (e *Error) Error() string {
@@ -66,7 +66,7 @@ func (e *Error) Error() string {
 	return s
 }
 
-// Unwrap gives errors.Is and errors.As the code and the cause.
+// Unwrap returns the code and the cause.
 func (e *Error) Unwrap() []error {
 	var all []error
 	if e.Code != proto.OK {
@@ -78,7 +78,7 @@ func (e *Error) Unwrap() []error {
 	return all
 }
 
-// fail makes the Error of a call from whatever ended it.
+// fail returns the Error for a call that failed with err.
 func fail(op proto.OpCode, path string, err error) error {
 	e := &Error{Op: op.String(), Path: path}
 	var code proto.Code
@@ -94,14 +94,13 @@ func fail(op proto.OpCode, path string, err error) error {
 	return e
 }
 
-// lossError is the end of a request whose connection broke before the reply.
+// lossError means that the connection broke before the reply arrived.
 type lossError struct{ why error }
 
 func (e *lossError) Error() string { return ErrConnectionLoss.Error() + ": " + e.why.Error() }
 
-// ReplyTooLargeError is the Cause of an ErrConnectionLoss that is no matter of the
-// network: the reply is larger than the client accepts, and would be again. See
-// WithMaxReply.
+// ReplyTooLargeError is the Cause of an [ErrConnectionLoss] when a reply exceeds
+// the limit of [WithMaxReply]. Repeating that request will not help.
 type ReplyTooLargeError struct {
 	Size, Max int // bytes
 }
@@ -110,8 +109,8 @@ func (e *ReplyTooLargeError) Error() string {
 	return fmt.Sprintf("the reply has %d bytes, and at most %d are accepted", e.Size, e.Max)
 }
 
-// errProtocol is a server that does not speak the protocol: the connection is
-// dropped, the session goes on elsewhere.
+// errProtocol means that the server violated the protocol. The client reconnects
+// and keeps its session.
 type errProtocol struct{ what string }
 
 func (e *errProtocol) Error() string { return "protocol error: " + e.what }

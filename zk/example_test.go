@@ -54,7 +54,7 @@ func ExampleClient_GetWatch() {
 	}
 }
 
-// Keep up with a whole tree.
+// Watch a whole subtree.
 func ExampleClient_AddWatch() {
 	ctx := context.Background()
 	c, err := zk.Connect(ctx, "127.0.0.1:2181")
@@ -77,7 +77,7 @@ func ExampleClient_AddWatch() {
 	}
 }
 
-// Change two znodes at once, or none.
+// Change two znodes atomically.
 func ExampleClient_Multi() {
 	ctx := context.Background()
 	c, err := zk.Connect(ctx, "127.0.0.1:2181")

@@ -16,8 +16,8 @@ import (
 	"paddock/proto"
 )
 
-// fake is a server whose every byte the test decides. Tests run it inside
-// synctest, so that its clock is the test's.
+// fake is a server that the test scripts byte by byte. It runs inside synctest,
+// on the test's clock.
 type fake struct {
 	t     *testing.T
 	dials chan *fakeConn
@@ -62,8 +62,7 @@ func (fc *fakeConn) welcome() *fakeConn {
 	return fc
 }
 
-// open connects a client, whose options opts change, and detaches it when the
-// test ends.
+// open connects a client with opts and detaches it when the test ends.
 func (f *fake) open(servers string, opts ...Option) (*Client, *fakeConn) {
 	f.t.Helper()
 	type result struct {
@@ -149,7 +148,7 @@ func (fc *fakeConn) ended() {
 	}
 }
 
-// later runs a call and returns where its error will be.
+// later starts a call and returns a channel for its error.
 func later(call func() error) <-chan error {
 	ch := make(chan error, 1)
 	go func() { ch <- call() }()

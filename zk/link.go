@@ -15,8 +15,8 @@ import (
 	"paddock/proto"
 )
 
-// serve runs one connection, reading on this goroutine and writing on another,
-// and returns what ended it.
+// serve runs one connection and returns the error that ended it. It reads on this
+// goroutine and writes on another.
 func (c *Client) serve(conn net.Conn, server string, resp *proto.ConnectResponse) error {
 	c.established(server, resp)
 	timeout := time.Duration(resp.TimeOut) * time.Millisecond
@@ -40,7 +40,7 @@ func (c *Client) serve(conn net.Conn, server string, resp *proto.ConnectResponse
 	return why
 }
 
-// maxPing bounds the time without a request.
+// maxPing is the longest idle time before a ping.
 const maxPing = 10 * time.Second
 
 var pingFrame = func() []byte {
@@ -49,15 +49,15 @@ var pingFrame = func() []byte {
 	return r.frame
 }()
 
-// write sends what is queued, all that there is in one write, and a ping when
-// nothing was sent for the time ping.
+// write sends queued requests in batches. It sends a ping after it has been idle
+// for the duration ping.
 func (c *Client) write(ctx context.Context, conn net.Conn, ping time.Duration) error {
 	timer := time.NewTimer(ping)
 	defer timer.Stop()
 	var buf []byte
 	for {
 		if ctx.Err() != nil {
-			return ctx.Err() // what is queued is for the next connection
+			return ctx.Err() // leave the queue for the next connection
 		}
 		buf = c.take(buf[:0])
 		if len(buf) == 0 {
@@ -80,8 +80,8 @@ func (c *Client) write(ctx context.Context, conn net.Conn, ping time.Duration) e
 	}
 }
 
-// heardConn notes that the server lives whenever bytes come, and gives up when
-// none come for the time silence.
+// heardConn records when bytes last arrived. A read fails if none arrive within
+// the duration silence.
 type heardConn struct {
 	c       *Client
 	conn    net.Conn
@@ -102,7 +102,7 @@ func (h *heardConn) Read(b []byte) (int, error) {
 
 const replyHeader = 16
 
-// read takes frames apart until the connection ends.
+// read reads and handles frames until the connection ends.
 func (c *Client) read(conn io.Reader) error {
 	br := bufio.NewReaderSize(conn, 32<<10)
 	for {
@@ -151,8 +151,8 @@ func (c *Client) received(h *proto.ReplyHeader, body []byte) error {
 		if d.Err() != nil {
 			return &errProtocol{"watch event: " + d.Err().Error()}
 		}
-		// The zxid of an event does not count as seen: other events of the
-		// same transaction may still be on their way (docs/protocol/libraries.md#watchers).
+		// Do not record an event's zxid as seen: more events of the same transaction may
+		// be in flight (docs/protocol/libraries.md#watchers).
 		c.watches.fire(&ev, h.Zxid)
 		return nil
 	case proto.XidAuth:
@@ -161,7 +161,7 @@ func (c *Client) received(h *proto.ReplyHeader, body []byte) error {
 	return c.reply(h, body)
 }
 
-// reply gives the reply to the request that is first in line.
+// reply completes the oldest request in flight.
 func (c *Client) reply(h *proto.ReplyHeader, body []byte) error {
 	r := c.inFlight.front()
 	if r == nil {
@@ -180,7 +180,7 @@ func (c *Client) reply(h *proto.ReplyHeader, body []byte) error {
 		err = r.arm(h.Err)
 	}
 	if c.unset == 0 {
-		c.toldZxid = c.lastZxid
+		c.watchZxid = c.lastZxid
 	}
 	r.finish()
 	return err

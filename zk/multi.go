@@ -12,8 +12,8 @@ import (
 	"paddock/proto"
 )
 
-// Op is one operation of a Multi or a MultiRead. The functions that end in Op
-// make them.
+// An Op is one operation of [Client.Multi] or [Client.MultiRead]. Make one with
+// [CreateOp], [GetOp] or a similar function.
 type Op struct {
 	code    proto.OpCode
 	path    string
@@ -24,65 +24,67 @@ type Op struct {
 	version int32
 }
 
-// CreateOp is Create. Its result has the path.
+// CreateOp returns the Op for [Client.Create]. Its result has a Path.
 func CreateOp(path string, data []byte, acl []ACL, flags CreateFlags) Op {
 	return Op{code: proto.OpCreate, path: path, data: data, acl: acl, flags: flags}
 }
 
-// CreateWithStatOp is CreateWithStat. Its result has the path and the numbers.
+// CreateWithStatOp returns the Op for [Client.CreateWithStat]. Its result has a
+// Path and a Stat.
 func CreateWithStatOp(path string, data []byte, acl []ACL, flags CreateFlags) Op {
 	return Op{code: proto.OpCreate2, path: path, data: data, acl: acl, flags: flags}
 }
 
-// CreateContainerOp is CreateContainer.
+// CreateContainerOp returns the Op for [Client.CreateContainer].
 func CreateContainerOp(path string, data []byte, acl []ACL) Op {
 	return Op{code: proto.OpCreateContainer, path: path, data: data, acl: acl}
 }
 
-// CreateTTLOp is CreateTTL.
+// CreateTTLOp returns the Op for [Client.CreateTTL].
 func CreateTTLOp(path string, data []byte, acl []ACL, flags CreateFlags, ttl time.Duration) Op {
 	return Op{code: proto.OpCreateTTL, path: path, data: data, acl: acl, flags: flags, ttl: ttl}
 }
 
-// DeleteOp is Delete.
+// DeleteOp returns the Op for [Client.Delete].
 func DeleteOp(path string, version int32) Op {
 	return Op{code: proto.OpDelete, path: path, version: version}
 }
 
-// SetOp is Set. Its result has the numbers.
+// SetOp returns the Op for [Client.Set]. Its result has a Stat.
 func SetOp(path string, data []byte, version int32) Op {
 	return Op{code: proto.OpSetData, path: path, data: data, version: version}
 }
 
-// CheckOp lets a Multi go through only if a znode is there and its version is
+// CheckOp returns an Op that fails unless the znode exists with the given
 // version.
 func CheckOp(path string, version int32) Op {
 	return Op{code: proto.OpCheck, path: path, version: version}
 }
 
-// GetOp is Get, for a MultiRead.
+// GetOp returns the Op for [Client.Get]. It is valid only in a MultiRead.
 func GetOp(path string) Op { return Op{code: proto.OpGetData, path: path} }
 
-// ChildrenOp is Children, for a MultiRead.
+// ChildrenOp returns the Op for [Client.Children]. It is valid only in a
+// MultiRead.
 func ChildrenOp(path string) Op { return Op{code: proto.OpGetChildren, path: path} }
 
 func (o *Op) reads() bool { return o.code == proto.OpGetData || o.code == proto.OpGetChildren }
 
-// OpResult is what one operation came to.
+// An OpResult is the result of one [Op].
 type OpResult struct {
-	Path  string   // of what a create made
-	Stat  Stat     // of CreateWithStatOp, CreateContainerOp, CreateTTLOp, SetOp, GetOp
-	Data  []byte   // of GetOp
-	Names []string // of ChildrenOp
-	// Err is nil or a proto.Code. Of a Multi that failed only the operation to
-	// blame has a telling one: those before it have nil though they were undone,
-	// those behind it ErrNotTried.
+	Path  string   // the path of a created znode
+	Stat  Stat     // set by CreateWithStatOp, CreateContainerOp, CreateTTLOp, SetOp and GetOp
+	Data  []byte   // set by GetOp
+	Names []string // set by ChildrenOp
+	// Err is nil or a proto.Code. In a failed Multi, the operations before the
+	// failure have nil, although they were not applied. Those after it have
+	// ErrNotTried.
 	Err error
 }
 
-// Multi does all of ops in order and at once, or none. If the server declines,
-// the error names the first operation to blame, and the results are there too.
-// Without operations nothing is sent.
+// Multi applies ops atomically and in order. If the server refuses one, it
+// applies none, and Multi returns the results with an error that names that
+// operation. If ops is empty, Multi sends nothing.
 func (c *Client) Multi(ctx context.Context, ops ...Op) ([]OpResult, error) {
 	results, err := c.multi(ctx, proto.OpMulti, ops)
 	if err != nil {
@@ -96,8 +98,8 @@ func (c *Client) Multi(ctx context.Context, ops ...Op) ([]OpResult, error) {
 	return results, nil
 }
 
-// MultiRead does all reads at one moment of the tree. Each result has its own
-// error.
+// MultiRead runs all reads against the same state of the tree. Each result has
+// its own error.
 func (c *Client) MultiRead(ctx context.Context, ops ...Op) ([]OpResult, error) {
 	return c.multi(ctx, proto.OpMultiRead, ops)
 }
@@ -140,7 +142,7 @@ func (c *Client) multi(ctx context.Context, code proto.OpCode, ops []Op) ([]OpRe
 	return resp.results, nil
 }
 
-// subRecord is the request of one operation, checked.
+// subRecord validates an operation and returns its request record.
 func (c *Client) subRecord(o *Op) (jute.Record, error) {
 	switch o.code {
 	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL:
@@ -181,7 +183,7 @@ type subRequest struct {
 	rec  jute.Record
 }
 
-// multiRequest is the body of opcodes 14 and 22.
+// multiRequest is the request of multi and multiRead.
 type multiRequest struct{ ops []subRequest }
 
 func (r *multiRequest) Fields(c *jute.Coder) {
@@ -194,11 +196,11 @@ func (r *multiRequest) Fields(c *jute.Coder) {
 	end.Fields(c)
 }
 
-// multiResponse is the reply to them (docs/protocol/requests.md#multi). It is
-// decoded only.
+// multiResponse is the response of multi and multiRead
+// (docs/protocol/requests.md#multi). It supports only decoding.
 type multiResponse struct {
 	results []OpResult
-	max     int // results to expect at most
+	max     int // maximum number of results
 }
 
 func (r *multiResponse) Fields(c *jute.Coder) {

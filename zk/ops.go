@@ -9,7 +9,7 @@ import (
 	"paddock/proto"
 )
 
-// Stat is a znode's numbers. ACL is one entry of its access control list.
+// Stat is a znode's metadata. ACL is one entry of its access control list.
 type (
 	Stat = proto.Stat
 	ACL  = proto.ACL
@@ -28,44 +28,44 @@ const (
 	PermAll    = proto.PermAll
 )
 
-// Usual access control lists. Do not change them.
+// Common access control lists. Callers must not modify them.
 var (
 	OpenACL       = []ACL{{Perms: PermAll, Scheme: "world", ID: "anyone"}}
 	ReadACL       = []ACL{{Perms: PermRead, Scheme: "world", ID: "anyone"}}
-	CreatorAllACL = []ACL{{Perms: PermAll, Scheme: "auth", ID: ""}} // whoever AddAuth made the session
+	CreatorAllACL = []ACL{{Perms: PermAll, Scheme: "auth", ID: ""}} // the identities added by AddAuth
 )
 
-// CreateFlags say what kind of znode Create makes; 0 is a plain one.
+// CreateFlags select the kind of znode to create. Zero means persistent.
 type CreateFlags int32
 
 const (
-	// Ephemeral znodes end with the session and have no children.
+	// Ephemeral znodes are deleted when the session ends, and cannot have children.
 	Ephemeral = CreateFlags(proto.FlagEphemeral)
 	// Sequential znodes get a counter of ten digits appended to their name.
 	Sequential = CreateFlags(proto.FlagSequential)
 )
 
-// Delete removes a znode that has no children, if its version is version. "/"
-// is not removed, under a chroot neither.
+// Delete deletes a znode that has no children. The version must be the znode's or
+// [AnyVersion]. The path "/" cannot be deleted, even under a chroot.
 func (c *Client) Delete(ctx context.Context, path string, version int32) error {
 	abs, err := c.abs(proto.OpDelete, path)
 	if err != nil {
 		return err
 	}
 	if path == "/" {
-		abs = path // for the server to refuse
+		abs = path // the server refuses it
 	}
 	return c.call(ctx, proto.OpDelete, path, &proto.PathVersion{Path: abs, Version: version}, nil, nil)
 }
 
-// Exists tells whether a znode is there, and its numbers if so.
+// Exists reports whether a znode exists, and returns its Stat if it does.
 func (c *Client) Exists(ctx context.Context, path string) (Stat, bool, error) {
 	stat, ok, _, err := c.exists(ctx, path, false)
 	return stat, ok, err
 }
 
-// ExistsWatch is Exists with a watch for the znode's next creation, change of
-// data or deletion. The watch is armed also if the znode is missing.
+// ExistsWatch is like [Client.Exists], but also watches for the znode to be
+// created, set or deleted. It sets the watch even if the znode does not exist.
 func (c *Client) ExistsWatch(ctx context.Context, path string) (Stat, bool, <-chan Event, error) {
 	return c.exists(ctx, path, true)
 }
@@ -103,13 +103,14 @@ type statRecord struct{ *Stat }
 
 func (r statRecord) Fields(c *jute.Coder) { r.Stat.Fields(c) }
 
-// Get returns a znode's data and numbers. Null data is nil, empty data is not.
+// Get returns a znode's data and Stat. Null data is nil; empty data is not.
 func (c *Client) Get(ctx context.Context, path string) ([]byte, Stat, error) {
 	data, stat, _, err := c.get(ctx, path, false)
 	return data, stat, err
 }
 
-// GetWatch is Get with a watch for the znode's next change of data or deletion.
+// GetWatch is like [Client.Get], but also watches for the znode to be set or
+// deleted.
 func (c *Client) GetWatch(ctx context.Context, path string) ([]byte, Stat, <-chan Event, error) {
 	return c.get(ctx, path, true)
 }
@@ -122,7 +123,7 @@ func (c *Client) get(ctx context.Context, path string, watch bool) ([]byte, Stat
 	return c.getAbs(ctx, abs, path, watch)
 }
 
-// getAbs is get of a path on the server.
+// getAbs is like get, but takes a server path.
 func (c *Client) getAbs(ctx context.Context, abs, path string, watch bool) ([]byte, Stat, chan Event, error) {
 	ch, arm := c.oneShot(watch, c.watches.data, abs)
 	var resp proto.DataStat
@@ -132,7 +133,7 @@ func (c *Client) getAbs(ctx context.Context, abs, path string, watch bool) ([]by
 	return resp.Data, resp.Stat, ch, nil
 }
 
-// oneShot makes a watch that enters table when the read succeeds.
+// oneShot returns a watch that is added to table when the read succeeds.
 func (c *Client) oneShot(watch bool, table map[string][]chan Event, abs string) (chan Event, func(proto.Code) error) {
 	if !watch {
 		return nil, nil
@@ -146,7 +147,7 @@ func (c *Client) oneShot(watch bool, table map[string][]chan Event, abs string) 
 	}
 }
 
-// Set replaces a znode's data, if its version is version.
+// Set replaces a znode's data. The version must be the znode's or [AnyVersion].
 func (c *Client) Set(ctx context.Context, path string, data []byte, version int32) (Stat, error) {
 	var stat Stat
 	abs, err := c.abs(proto.OpSetData, path)
@@ -168,14 +169,14 @@ func (c *Client) Children(ctx context.Context, path string) ([]string, error) {
 	return resp.Names, err
 }
 
-// ChildrenWithStat is Children with the znode's own numbers.
+// ChildrenWithStat is like [Client.Children], but also returns the znode's Stat.
 func (c *Client) ChildrenWithStat(ctx context.Context, path string) ([]string, Stat, error) {
 	names, stat, _, err := c.children(ctx, path, false)
 	return names, stat, err
 }
 
-// ChildrenWatch is ChildrenWithStat with a watch for the next creation or
-// deletion of a child, or the deletion of the znode itself.
+// ChildrenWatch is like [Client.ChildrenWithStat], but also watches for a child
+// to be created or deleted, or for the znode to be deleted.
 func (c *Client) ChildrenWatch(ctx context.Context, path string) ([]string, Stat, <-chan Event, error) {
 	return c.children(ctx, path, true)
 }
@@ -193,7 +194,7 @@ func (c *Client) children(ctx context.Context, path string, watch bool) ([]strin
 	return resp.Names, resp.Stat, ch, nil
 }
 
-// AllChildrenNumber counts all znodes below path.
+// AllChildrenNumber returns the number of descendants of a znode.
 func (c *Client) AllChildrenNumber(ctx context.Context, path string) (int, error) {
 	abs, err := c.abs(proto.OpGetAllChildrenNumber, path)
 	if err != nil {
@@ -205,8 +206,8 @@ func (c *Client) AllChildrenNumber(ctx context.Context, path string) (int, error
 }
 
 // GetEphemerals returns the paths of this session's ephemeral znodes that begin
-// with prefix, which is text and not a path: "/a" takes in "/ab", and "" all.
-// Under a chroot only those below it are seen.
+// with prefix. The prefix is plain text: "/a" matches "/ab", and "" matches all.
+// Znodes outside the chroot are omitted.
 func (c *Client) GetEphemerals(ctx context.Context, prefix string) ([]string, error) {
 	send := prefix
 	if c.chroot != "" {
@@ -235,9 +236,9 @@ func (c *Client) Sync(ctx context.Context, path string) error {
 	return c.call(ctx, proto.OpSync, path, &proto.Path{Path: abs}, &proto.Path{}, nil)
 }
 
-// RemoveWatches ends all of this client's watches of a path that are of a kind,
-// here and on the server. Each channel gets an event that says so. The error is
-// ErrNoWatcher if there are none.
+// RemoveWatches removes all of this client's watches of the given kind from path,
+// in the client and on the server. Each channel receives a removal event. The
+// error is [ErrNoWatcher] if there are no such watches.
 func (c *Client) RemoveWatches(ctx context.Context, path string, kind WatchKind) error {
 	abs, err := c.abs(proto.OpRemoveWatches, path)
 	if err != nil {
@@ -251,8 +252,8 @@ func (c *Client) RemoveWatches(ctx context.Context, path string, kind WatchKind)
 	})
 }
 
-// CheckWatches asks the server whether this client has a watch of a path and a
-// kind; the error is ErrNoWatcher if not.
+// CheckWatches asks the server whether this client has a watch of the given kind
+// on path. If not, the error is [ErrNoWatcher].
 func (c *Client) CheckWatches(ctx context.Context, path string, kind WatchKind) error {
 	abs, err := c.abs(proto.OpCheckWatches, path)
 	if err != nil {

@@ -21,7 +21,7 @@ const (
 type Option func(*options)
 
 type options struct {
-	timeout  time.Duration // of the session, as asked for
+	timeout  time.Duration // the requested session timeout
 	dial     Dialer
 	log      *slog.Logger
 	readOnly bool
@@ -31,8 +31,8 @@ type options struct {
 	rounds   int
 }
 
-// Dialer opens a connection to server, "host:port". It must give up when ctx
-// ends.
+// A Dialer opens a connection to server, which has the form "host:port". It must
+// return when ctx is done.
 type Dialer func(ctx context.Context, server string) (net.Conn, error)
 
 func defaults() options {
@@ -44,34 +44,34 @@ func defaults() options {
 	}
 }
 
-// WithSessionTimeout asks for a session that outlives d without contact. The
-// server may settle for another: see Client.SessionTimeout.
+// WithSessionTimeout requests the session timeout d. The server may grant a
+// different one; see [Client.SessionTimeout].
 func WithSessionTimeout(d time.Duration) Option { return func(o *options) { o.timeout = d } }
 
-// WithDialer opens connections with dial: for TLS, a proxy, or a test.
+// WithDialer makes the client connect with dial, for example to use TLS or a
+// proxy.
 func WithDialer(dial Dialer) Option { return func(o *options) { o.dial = dial } }
 
 // WithLogger logs each change of the connection's state. Without it the client
 // is silent.
 func WithLogger(log *slog.Logger) Option { return func(o *options) { o.log = log } }
 
-// WithReadOnly accepts a server that has lost its quorum and serves reads only.
-// The client keeps looking for one that takes writes and moves to it.
+// WithReadOnly lets the client use a server that has lost its quorum and serves
+// only reads. The client moves to a read-write server when it finds one.
 func WithReadOnly() Option { return func(o *options) { o.readOnly = true } }
 
-// WithSession takes up an existing session: one of a client that was Detached,
-// or of a process that is gone. Watches are not taken up, they belong to the
-// client that set them.
+// WithSession resumes an existing session, after [Client.Detach] or after its
+// process has exited. The earlier client's watches are not restored.
 func WithSession(id proto.SessionID, passwd []byte) Option {
 	return func(o *options) { o.session, o.passwd = id, append([]byte(nil), passwd...) }
 }
 
-// WithMaxReply is the largest frame accepted from a server, in bytes
-// (jute.maxbuffer of other clients). A larger one drops the connection, and
-// fails what was waiting for replies with ErrConnectionLoss, whose cause is a
-// ReplyTooLargeError.
+// WithMaxReply sets the largest reply that the client accepts, in bytes. Other
+// clients call this jute.maxbuffer. A larger reply closes the connection. Calls
+// in flight then fail with [ErrConnectionLoss], caused by a [ReplyTooLargeError].
 func WithMaxReply(bytes int) Option { return func(o *options) { o.maxReply = bytes } }
 
-// WithConnectRounds makes Connect give up when every server has failed n times.
-// Without it, and for every later connection, only a context ends the trying.
+// WithConnectRounds makes [Connect] fail after n failed attempts on every server.
+// By default Connect tries until its context is done. The option does not affect
+// reconnects.
 func WithConnectRounds(n int) Option { return func(o *options) { o.rounds = n } }

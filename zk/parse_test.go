@@ -116,9 +116,9 @@ func TestCheckPath(t *testing.T) {
 	}
 }
 
-// Nothing that a caller got wrong reaches the server.
+// Invalid arguments never reach the server.
 func TestClientSideChecks(t *testing.T) {
-	c := &Client{dead: io.ErrUnexpectedEOF} // whatever is sent fails with this
+	c := &Client{dead: io.ErrUnexpectedEOF} // any attempt to send fails with this error
 	c.watches = newWatches()
 	ctx := t.Context()
 	calls := map[string]struct {
@@ -155,7 +155,7 @@ func TestClientSideChecks(t *testing.T) {
 	}
 }
 
-// read takes whatever a server sends, and allocates no more than the limit.
+// FuzzReplies checks that read survives any input and allocates within its limit.
 func FuzzReplies(f *testing.F) {
 	frame := func(rec jute.Record) []byte {
 		b := jute.Append(make([]byte, 4), rec)
@@ -173,7 +173,7 @@ func FuzzReplies(f *testing.F) {
 		w := &Watcher{c: c, events: newQueue[Event]()}
 		c.watches.recursive["/"] = []*Watcher{w}
 		r := newRequest(proto.OpMulti, nil)
-		c.setOnItsWay(r)
+		c.markSent(r)
 		c.authSent = []*auth{{done: make(chan struct{})}}
 		if err := c.read(bytes.NewReader(b)); err == nil {
 			t.Error("read returned without a reason")

@@ -10,8 +10,9 @@ import (
 	"paddock/proto"
 )
 
-// PathError says what is wrong with a path. It is the Cause of an Error with
-// code ErrBadArguments; nothing was sent. The texts are the reference client's.
+// A PathError describes an invalid path, in the words of Apache's Java client. It
+// is the Cause of an [Error] with the code [ErrBadArguments]. The request was not
+// sent.
 type PathError struct {
 	Path   string
 	Reason string
@@ -19,8 +20,8 @@ type PathError struct {
 
 func (e *PathError) Error() string { return e.Reason }
 
-// CheckPath tells whether p can name a znode (docs/protocol/znodes.md#paths).
-// The error is a *PathError.
+// CheckPath returns a [*PathError] if p is not a valid znode path
+// (docs/protocol/znodes.md#paths).
 func CheckPath(p string) error {
 	whole := func(reason string) error { return &PathError{p, reason} }
 	at := func(reason string, i int) error {
@@ -36,8 +37,8 @@ func CheckPath(p string) error {
 	case p[len(p)-1] == '/':
 		return whole("Path must not end with / character")
 	}
-	begin := 0 // of the component, in bytes, its slash included
-	unit := 0  // index in UTF-16 units, as the reference counts
+	begin := 0 // byte offset of the slash before the current name
+	unit := 0  // index in UTF-16 units, as in the Java client's messages
 	for i, r := range p {
 		switch {
 		case r == 0:
@@ -51,8 +52,8 @@ func CheckPath(p string) error {
 			}
 			begin = i
 		case r < 0x20 || r >= 0x7f && r <= 0x9f || r >= 0xd800 && r <= 0xf8ff || r >= 0xfff0:
-			// Broken UTF-8 comes as U+FFFD, a character above U+FFFF would be
-			// two surrogates: both are refused here.
+			// This includes invalid UTF-8, which decodes as U+FFFD, and characters above
+			// U+FFFF, which the server sees as surrogates.
 			return at("invalid character", unit)
 		}
 		unit += utf16.RuneLen(r)
@@ -65,7 +66,7 @@ func CheckPath(p string) error {
 
 func isRelative(name string) bool { return name == "." || name == ".." }
 
-// abs is the path on the server of a path that the caller gave.
+// abs validates the caller's path and adds the chroot.
 func (c *Client) abs(op proto.OpCode, path string) (string, error) {
 	if err := CheckPath(path); err != nil {
 		return "", &Error{Op: op.String(), Path: path, Code: ErrBadArguments, Cause: err}
@@ -73,7 +74,7 @@ func (c *Client) abs(op proto.OpCode, path string) (string, error) {
 	return joinChroot(c.chroot, path), nil
 }
 
-// absNew is abs for a znode that is to be created.
+// absNew is like abs, for the path of a create.
 func (c *Client) absNew(op proto.OpCode, path string, flags CreateFlags) (string, error) {
 	if flags&Sequential == 0 {
 		return c.abs(op, path)
@@ -92,8 +93,8 @@ func joinChroot(chroot, path string) string {
 	return chroot + path
 }
 
-// rel is the path as the caller knows it of a path on the server. One outside
-// the chroot (the ensemble's configuration) is left alone.
+// rel removes the chroot from a server path. A path outside the chroot, such as
+// that of the ensemble's configuration, is returned unchanged.
 func (c *Client) rel(path string) string {
 	rest, ok := strings.CutPrefix(path, c.chroot)
 	switch {

@@ -4,21 +4,21 @@ package zk
 
 import "sync"
 
-// queueBuffer is how many values wait in the channel itself, where a reader
-// finds them without waiting for anybody.
+// queueBuffer is the capacity of a queue's channel. Further values go to the
+// backlog.
 const queueBuffer = 64
 
-// queue hands values to one channel in order and never makes the sender wait:
-// what the channel can't hold goes to a backlog, which a goroutine that lives
-// only as long as the backlog moves along.
+// A queue delivers values to a channel in order, without blocking the sender.
+// Values that do not fit go to a backlog. A goroutine runs while there is a
+// backlog and moves it to the channel.
 type queue[T any] struct {
 	ch   chan T
-	gone chan struct{} // closed: nobody reads any more
+	gone chan struct{} // closed when the reader has left
 
 	mu      sync.Mutex
 	backlog []T
 	pumping bool
-	ended   bool // no more puts; ch is closed behind the last value
+	ended   bool // no more puts; ch is closed after the last value
 	dropped bool
 }
 
@@ -44,7 +44,7 @@ func (q *queue[T]) put(v T) {
 	q.backlog = append(q.backlog, v)
 }
 
-// end closes the channel behind what was put.
+// end closes the channel after all queued values.
 func (q *queue[T]) end() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -57,7 +57,7 @@ func (q *queue[T]) end() {
 	}
 }
 
-// drop is end for a queue whose backlog nobody will read.
+// drop is like end, but discards the backlog.
 func (q *queue[T]) drop() {
 	q.end()
 	q.mu.Lock()

@@ -8,19 +8,20 @@ import (
 	"time"
 )
 
-// readWriteServer ends a read-only connection: a better server was found.
+// readWriteServer is the error that ends a read-only connection when the client
+// finds a read-write server.
 type readWriteServer struct{ server string }
 
 func (e *readWriteServer) Error() string { return "moving to " + e.server + ", which takes writes" }
 
-// How often a read-only client asks the next server whether it takes writes.
+// Intervals at which a read-only client probes for a read-write server.
 const (
 	firstSeek = 100 * time.Millisecond
 	lastSeek  = time.Minute
 )
 
-// seekReadWrite asks one server after the other, ever less often, until the
-// connection ends or is to be left for a server that takes writes.
+// seekReadWrite probes the servers in turn, with growing pauses, until it finds a
+// read-write server or the connection ends.
 func (c *Client) seekReadWrite(ctx context.Context, leave context.CancelCauseFunc) {
 	for i, d := 0, firstSeek; ; i, d = i+1, min(2*d, lastSeek) {
 		timer := time.NewTimer(d)

@@ -12,26 +12,26 @@ import (
 	"paddock/proto"
 )
 
-// request is one frame to the server and the wait for its reply. Its fields
-// belong to Client.mu until done has a value, then to the one who waits.
+// A request holds one outgoing frame and its reply. Client.mu guards its fields
+// until done receives a value. After that the waiting caller owns them.
 type request struct {
 	frame []byte // length, xid (filled in when sent), opcode, record
 	xid   int32
-	auth  *auth // an auth packet: answered under its own xid
-	// arm runs when the reply is in, before the next frame is read, under
-	// Client.mu, and only if somebody still waits. An error drops the connection.
+	auth  *auth // set for an auth packet, whose reply has a special xid
+	// arm runs under Client.mu after the reply arrives and before the next frame is
+	// read, unless the request was abandoned. An error closes the connection.
 	arm func(proto.Code) error
 
 	sent, abandoned, finished bool
 
-	done chan struct{} // room for one
+	done chan struct{} // capacity 1
 	code proto.Code
 	zxid proto.Zxid
 	body []byte
-	err  error // no reply will come
+	err  error // set if no reply will come
 }
 
-// frameHeader is the length and the RequestHeader.
+// frameHeader is the size of the length and the RequestHeader.
 const frameHeader = 12
 
 func newRequest(op proto.OpCode, rec jute.Record) *request {
@@ -53,7 +53,7 @@ func (r *request) setXid(xid int32) {
 	binary.BigEndian.PutUint32(r.frame[4:], uint32(xid))
 }
 
-// finish ends the wait. Client.mu is held.
+// finish wakes the goroutine that waits for r. The caller must hold Client.mu.
 func (r *request) finish() {
 	r.finished = true
 	r.done <- struct{}{}
@@ -66,8 +66,8 @@ func (c *Client) call(ctx context.Context, op proto.OpCode, path string, req, re
 	return err
 }
 
-// callCode is call for those who take some codes for an answer: the code comes
-// back beside the error.
+// callCode is like call, but also returns the reply's code, for callers to which
+// some codes are not failures.
 func (c *Client) callCode(ctx context.Context, op proto.OpCode, path string, req, resp jute.Record, arm func(proto.Code) error) (proto.Code, error) {
 	if err := ctx.Err(); err != nil {
 		return 0, fail(op, path, err)
@@ -123,7 +123,7 @@ func (c *Client) wake() {
 	}
 }
 
-// wait returns when r is answered, when it never will be, or when ctx ends.
+// wait blocks until r is answered, r fails or ctx is done.
 func (c *Client) wait(ctx context.Context, r *request) error {
 	select {
 	case <-r.done:
@@ -137,7 +137,8 @@ func (c *Client) wait(ctx context.Context, r *request) error {
 	return r.err
 }
 
-// abandon tells that nobody waits for r any more; false if it is finished.
+// abandon marks r as no longer awaited. It returns false if r has already
+// finished.
 func (c *Client) abandon(r *request) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -148,7 +149,7 @@ func (c *Client) abandon(r *request) bool {
 	if r.sent {
 		return true
 	}
-	// Callers that give up during a long outage must not pile up.
+	// Abandoned requests must not pile up during a long outage.
 	if c.dropped++; c.dropped > 16 && c.dropped > len(c.pending)/2 {
 		kept := c.pending[:0]
 		for _, r := range c.pending {
@@ -162,7 +163,7 @@ func (c *Client) abandon(r *request) bool {
 	return true
 }
 
-// sendBatch bounds one write, so that what is not sent yet stays queued.
+// sendBatch limits the size of one write. Requests beyond it stay queued.
 const sendBatch = 256 << 10
 
 // take appends to b the frames to send now and counts them as in flight.
@@ -176,7 +177,7 @@ func (c *Client) take(b []byte) []byte {
 			r.setXid(proto.XidAuth)
 			c.authSent = append(c.authSent, r.auth)
 		} else {
-			c.setOnItsWay(r)
+			c.markSent(r)
 		}
 		b = append(b, r.frame...)
 	}
@@ -188,7 +189,7 @@ func (c *Client) take(b []byte) []byte {
 			c.dropped--
 			continue
 		}
-		c.setOnItsWay(r)
+		c.markSent(r)
 		b = append(b, r.frame...)
 		r.frame = nil
 	}
@@ -198,7 +199,7 @@ func (c *Client) take(b []byte) []byte {
 	return b
 }
 
-func (c *Client) setOnItsWay(r *request) {
+func (c *Client) markSent(r *request) {
 	if c.lastXid == math.MaxInt32 {
 		c.lastXid = 0
 	}

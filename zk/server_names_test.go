@@ -14,9 +14,9 @@ import (
 	"paddock/zk"
 )
 
-// A name may stand for several servers. One that accepts connections and then
-// drops them, as a server without a quorum does, keeps nobody from the others,
-// though the resolver always names it first.
+// A name may resolve to several servers. A server without a quorum accepts
+// connections and closes them. The client must reach the others even if the
+// resolver always lists that server first.
 func TestNameOfSeveralServers(t *testing.T) {
 	addr := servertest.Addr(t)
 	_, port, _ := net.SplitHostPort(addr)

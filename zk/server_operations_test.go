@@ -140,7 +140,7 @@ func TestACLAndAuth(t *testing.T) {
 	_, _, err = other.Get(ctx, h+"/mine")
 	want(t, "get by another", err, zk.ErrNoAuth)
 
-	k.cut() // the credential is shown again on the next connection
+	k.cut() // the client sends the credential again on the next connection
 	deadline := time.Now().Add(10 * time.Second)
 	for {
 		if _, _, err = c.Get(ctx, h+"/mine"); err == nil {

@@ -47,7 +47,7 @@ func TestSessionEnds(t *testing.T) {
 		t.Errorf("the ephemeral is there after close: %v, %v", ok, err)
 	}
 
-	// A detached session is taken up by another client, and ended by it.
+	// Another client resumes the detached session and closes it.
 	c = connect(t, addr)
 	must(c.Create(ctx, h+"/e", nil, zk.OpenACL, zk.Ephemeral))(t)
 	c.Detach()
@@ -67,8 +67,8 @@ func TestSessionEnds(t *testing.T) {
 	want(t, "session of another", err, zk.ErrSessionExpired)
 }
 
-// Many goroutines on one connection, which is cut again and again: a write that
-// returned nil is there, one that failed as lost may be.
+// Many goroutines share a connection that breaks repeatedly. A write that
+// succeeded must be applied. One that lost its connection may be.
 func TestManyCallers(t *testing.T) {
 	ctx := testContext(t)
 	k := &cutter{}

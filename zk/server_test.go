@@ -20,7 +20,7 @@ func testContext(t testing.TB) context.Context {
 	return ctx
 }
 
-// cutter is a Dialer whose connections can be cut off.
+// cutter is a Dialer whose connections the test can break.
 type cutter struct {
 	mu    sync.Mutex
 	conns []net.Conn
@@ -57,7 +57,7 @@ func connect(t testing.TB, servers string, opts ...zk.Option) *zk.Client {
 	return c
 }
 
-// home makes an empty znode of the test's own and returns its path.
+// home creates an empty znode for the test and returns its path.
 func home(t testing.TB, c *zk.Client) string {
 	t.Helper()
 	path, err := c.Create(testContext(t), "/"+strings.ReplaceAll(t.Name(), "/", "-")+"-", nil, zk.OpenACL, zk.Sequential)

@@ -50,7 +50,7 @@ func TestOneShotWatches(t *testing.T) {
 	if _, err := c.Set(ctx, a, nil, -1); err != nil {
 		t.Fatal(err)
 	}
-	select { // our own write returned, so the event is there
+	select { // the write has returned, so its event has arrived
 	case ev := <-changed:
 		if ev.Type != zk.EventDataChanged {
 			t.Errorf("event %v", ev.Type)
@@ -125,11 +125,12 @@ func TestPersistentWatches(t *testing.T) {
 	}
 }
 
-// What happens while a client is cut off reaches its watches afterwards.
+// Changes made while a client is disconnected fire its watches after it
+// reconnects.
 func TestWatchesAcrossReconnect(t *testing.T) {
 	ctx := testContext(t)
 	addr := servertest.Addr(t)
-	gate := make(chan struct{}, 1) // a connection needs a pass
+	gate := make(chan struct{}, 1) // each dial takes one token
 	gate <- struct{}{}
 	k := &cutter{}
 	c := connect(t, addr, zk.WithDialer(func(ctx context.Context, server string) (net.Conn, error) {

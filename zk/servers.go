@@ -15,11 +15,12 @@ import (
 
 const defaultPort = "2181"
 
-// ParseServers takes a connect string apart: "host[:port],host[:port]/chroot".
-// The port is 2181 unless given, an IPv6 address stands in brackets, the first
-// slash starts the chroot and "/" alone is none. Blanks around a server and
-// empty items, which templates leave behind, are dropped. Servers come back as
-// "host:port" in the order given.
+// ParseServers parses a connect string, "host[:port],host[:port]/chroot". It
+// returns the servers as "host:port", in their original order.
+//
+// The default port is 2181, and an IPv6 address must be in brackets. The first
+// slash begins the chroot; "/" alone means no chroot. Spaces around a server and
+// empty items are ignored.
 func ParseServers(s string) (servers []string, chroot string, err error) {
 	hosts, path, _ := strings.Cut(s, "/")
 	if scheme := strings.TrimSpace(hosts); strings.HasSuffix(scheme, ":") && strings.HasPrefix(path, "/") {
@@ -50,8 +51,8 @@ func ParseServers(s string) (servers []string, chroot string, err error) {
 	return servers, "/" + path, nil
 }
 
-// repeatsChroot finds further servers behind the first slash, as in
-// "a:1/app,b:1/app". A comma alone proves nothing: a znode's name may have one.
+// repeatsChroot reports whether more servers follow the first slash, as in
+// "a:1/app,b:1/app". A comma is not enough, since a znode's name may contain one.
 func repeatsChroot(path string) bool {
 	first, rest, _ := strings.Cut(path, ",")
 	for item := range strings.SplitSeq(rest, ",") {
@@ -64,8 +65,8 @@ func repeatsChroot(path string) bool {
 	return false
 }
 
-// parseServer makes "host:port" of one item. Other clients take some mistakes for
-// a strange host name, which they then cannot find: here the error names them.
+// parseServer converts one item to "host:port". It reports common mistakes, which
+// would otherwise appear as an unknown host.
 func parseServer(h string) (string, error) {
 	notInName := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`;"'`, r) }
 	if i := strings.IndexFunc(h, notInName); i >= 0 {
@@ -113,12 +114,12 @@ func checkPort(port string) error {
 	return nil
 }
 
-// firstDial is what one address of several gets before all are tried.
+// firstDial is the time limit for the random address that dialAny tries first.
 const firstDial = 300 * time.Millisecond
 
-// dialAny connects to server. Where its name has several addresses, one drawn
-// anew each time comes first: they may be several servers, and the one that the
-// resolver names first may take connections and serve nobody.
+// dialAny connects to server. If the name has several addresses, it tries a
+// random one first. They may be different servers, and the resolver's first may
+// accept connections without serving them.
 func dialAny(ctx context.Context, server string) (net.Conn, error) {
 	var d net.Dialer
 	if host, port, err := net.SplitHostPort(server); err == nil {
@@ -134,8 +135,8 @@ func dialAny(ctx context.Context, server string) (net.Conn, error) {
 	return d.DialContext(ctx, "tcp", server)
 }
 
-// serverList goes round the servers in an order drawn once. It belongs to the
-// session's goroutine.
+// serverList cycles through the servers in an order that is shuffled once. The
+// session's goroutine owns it.
 type serverList struct {
 	all       []string
 	at        int

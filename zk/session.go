@@ -16,11 +16,11 @@ import (
 	"paddock/proto"
 )
 
-// run keeps the session connected until it is over. It is the session's
-// goroutine: one connection at a time, from handshake to loss.
+// run is the session's goroutine. It makes one connection after another until the
+// session ends.
 func (c *Client) run() {
 	defer close(c.done)
-	failures := 0 // in a row
+	failures := 0 // consecutive
 	for first := true; ; first = false {
 		err := c.pause(first, failures)
 		if err == nil {
@@ -37,8 +37,8 @@ func (c *Client) run() {
 	}
 }
 
-// connection goes through the life of one connection. failures is set to the
-// number of attempts in a row that did not last.
+// connection opens one connection and serves it until it ends. It updates
+// failures, the number of consecutive attempts that failed or ended early.
 func (c *Client) connection(failures *int) error {
 	server := c.servers.next()
 	c.mu.Lock()
@@ -60,20 +60,20 @@ func (c *Client) connection(failures *int) error {
 	err = c.serve(conn, server, resp)
 	c.log.Info("zk: connection lost", "server", server, "session", c.SessionID(), "err", err)
 	if *failures++; time.Since(begun) > time.Second {
-		*failures = 0 // a server that keeps dropping us is to be left in peace
+		*failures = 0 // only now, so that the client backs off from a server that keeps closing
 	}
 	return err
 }
 
-// Waits between attempts: the first is short, so that the loss of one server
-// of several is hardly felt, but not nothing, so that its clients do not all
-// arrive at the next one in the same moment.
+// Bounds of the pause between attempts. The first pause is short, for a quick
+// failover. It is not zero, so that the clients of a failed server do not all
+// reach the next server at once.
 const (
 	minPause = 20 * time.Millisecond
 	maxPause = time.Second
 )
 
-// pause waits before an attempt, and tells if the session is over.
+// pause waits before an attempt. It returns an error if the session has ended.
 func (c *Client) pause(first bool, failures int) error {
 	if first {
 		return nil
@@ -97,8 +97,8 @@ func (c *Client) pause(first bool, failures int) error {
 	return nil
 }
 
-// untilExpiry is how long the session lasts if no server is heard; false if
-// there is no session yet.
+// untilExpiry returns how long the session lasts without contact with a server.
+// It returns false if there is no session yet.
 func (c *Client) untilExpiry() (time.Duration, bool) {
 	c.mu.Lock()
 	timeout, has := c.timeout, c.session != 0
@@ -124,7 +124,7 @@ func (c *Client) wasUp() bool {
 	}
 }
 
-// open connects to server and takes up, or begins, the session.
+// open connects to server and resumes or creates the session.
 func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 	c.mu.Lock()
 	limit := c.timeout / time.Duration(len(c.servers.all))
@@ -140,7 +140,7 @@ func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(c.life, limit)
 	defer cancel()
-	reach := ctx // a server that is reached has been heard, and puts off the expiry
+	reach := ctx // expiry limits only the dial, since a successful dial counts as contact
 	if left, expires := c.untilExpiry(); expires && left < limit {
 		var cancel context.CancelFunc
 		reach, cancel = context.WithTimeout(ctx, left)
@@ -169,7 +169,8 @@ func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 	return conn, resp, nil
 }
 
-// handshake is the exchange before any header (docs/protocol/sessions.md#handshake).
+// handshake sends req and reads the response
+// (docs/protocol/sessions.md#handshake).
 func handshake(conn net.Conn, req *proto.ConnectRequest) (*proto.ConnectResponse, error) {
 	frame := jute.Append(make([]byte, 4), req)
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
@@ -201,8 +202,8 @@ func handshake(conn net.Conn, req *proto.ConnectRequest) (*proto.ConnectResponse
 	return &resp, nil
 }
 
-// established is the begin of a connection: credentials and watches go ahead
-// of what waits to be sent.
+// established records a new connection. It queues credentials and watches ahead
+// of the pending requests.
 func (c *Client) established(server string, resp *proto.ConnectResponse) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -219,7 +220,7 @@ func (c *Client) established(server string, resp *proto.ConnectResponse) {
 	for _, a := range c.auths {
 		c.control = append(c.control, a.request())
 	}
-	again := c.watches.batches(c.toldZxid)
+	again := c.watches.batches(c.watchZxid)
 	for _, rec := range again {
 		c.control = append(c.control, c.setWatchesRequest(rec))
 	}
@@ -231,7 +232,7 @@ func (c *Client) established(server string, resp *proto.ConnectResponse) {
 	}
 }
 
-// lost ends what was in flight with the connection.
+// lost records the loss of the connection and fails the requests in flight.
 func (c *Client) lost(server string, why error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -250,7 +251,7 @@ func (c *Client) failInFlight(why error) {
 	}
 }
 
-// die is the end of the session.
+// die moves the client to a final state and fails all remaining calls.
 func (c *Client) die(why error) {
 	state := Closed
 	switch {

@@ -133,7 +133,7 @@ func TestReconnect(t *testing.T) {
 			t.Errorf("then xid %d (setWatches %d) of %q", xid, setXid, del.Path)
 		}
 		fc2.reply(setXid, 47, 0, nil)
-		fc2.reply(proto.XidAuth, 0, 0, nil) // auth replies keep no place in the order
+		fc2.reply(proto.XidAuth, 0, 0, nil) // auth replies may come out of order
 		fc2.reply(xid, 48, 0, nil)
 		if err := <-unsent; err != nil {
 			t.Errorf("request that waited: %v", err)
@@ -146,7 +146,8 @@ func TestReconnect(t *testing.T) {
 	})
 }
 
-// Without persistent watches the older setWatches does, in bounded pieces.
+// Without persistent watches the client uses the older setWatches, in batches of
+// limited size.
 func TestSetWatchesBatches(t *testing.T) {
 	w := newWatches()
 	const n = 3000
@@ -193,7 +194,8 @@ func TestTimers(t *testing.T) {
 		if d := time.Since(heard); d != fakeTimeout*2/3 {
 			t.Errorf("a silent server was left after %v", d)
 		}
-		// A server that accepts and says nothing gets the whole of T: it is the only one.
+		// The only server accepts and stays silent. The client waits the whole session
+		// timeout for it.
 		begin = time.Now()
 		fc = f.accept()
 		fc.ended()
@@ -290,7 +292,7 @@ func TestCancel(t *testing.T) {
 		}
 		c.mu.Unlock()
 
-		// Calls given up during an outage are not sent afterwards and do not pile up.
+		// Calls abandoned during an outage are never sent and do not pile up.
 		fc.Close()
 		synctest.Wait()
 		for range 1000 {
@@ -466,8 +468,8 @@ func TestClose(t *testing.T) {
 	})
 }
 
-// A read-only client moves to a server that takes writes, and begins its
-// session there: the read-only one was never known to the ensemble.
+// A read-only client moves to a read-write server and opens a new session there,
+// because the ensemble does not know the read-only session.
 func TestReadOnlySeeksReadWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(t)
@@ -510,9 +512,8 @@ func TestReadOnlySeeksReadWrite(t *testing.T) {
 	})
 }
 
-// The watches are set again in pieces. A connection that breaks between two of
-// them costs the watches of the second no event: what changed is asked for as
-// of the time before both.
+// The client restores watches in batches. If the connection breaks between two
+// batches, no event is lost: the next attempt uses the zxid from before both.
 func TestWatchesSetAgainInPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(t)
@@ -533,7 +534,7 @@ func TestWatchesSetAgainInPart(t *testing.T) {
 		fc = f.accept().welcome()
 		var set proto.SetWatches
 		fc.reply(fc.request(proto.OpSetWatches, &set), 50, 0, nil)
-		fc.request(proto.OpSetWatches, nil) // and no answer: an event would have come before it
+		fc.request(proto.OpSetWatches, nil) // no reply, since an event would have preceded it
 		synctest.Wait()
 		fc.Close()
 

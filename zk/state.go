@@ -8,7 +8,7 @@ import (
 	"paddock/proto"
 )
 
-// State is where a session stands.
+// State is the state of a session.
 type State int
 
 // The states of a session. The last three are final.
@@ -16,12 +16,12 @@ const (
 	Disconnected      State = iota // between two connections, or before the first
 	Connected                      //
 	ConnectedReadOnly              // to a server that refuses writes
-	Expired                        // the servers, or the clock, gave the session up
+	Expired                        // a server reported the expiry, or none was reached in time
 	AuthFailed                     // a server refused a credential
 	Closed                         // by Close or Detach
 )
 
-// stateNames are the words of other ZooKeeper clients.
+// stateNames are the names that other ZooKeeper clients use.
 var stateNames = []string{"Disconnected", "SyncConnected", "ConnectedReadOnly", "Expired", "AuthFailed", "Closed"}
 
 func (s State) String() string {
@@ -31,7 +31,7 @@ func (s State) String() string {
 	return stateNames[s]
 }
 
-// Final tells whether a session in this state is over.
+// Final reports whether a session in this state has ended.
 func (s State) Final() bool { return s >= Expired }
 
 func (s State) connected() bool { return s == Connected || s == ConnectedReadOnly }
@@ -40,13 +40,13 @@ func (s State) connected() bool { return s == Connected || s == ConnectedReadOnl
 type SessionEvent struct {
 	State     State
 	SessionID proto.SessionID
-	Server    string // "host:port" of the connection that came or went; "" if none did
+	Server    string // "host:port" of the connection that was made or lost, or ""
 	Err       error  // why a connection was lost or the session ended, or nil
 }
 
-// SessionEvents returns a new stream of the session's changes, from the state
-// as it is now. It is closed behind a final state. A reader may be as slow as
-// it likes; the client never waits for it.
+// SessionEvents returns a new channel that receives the current state and every
+// later change. The channel is closed after a final state. A slow reader never
+// blocks the client.
 func (c *Client) SessionEvents() <-chan SessionEvent {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,7 +60,7 @@ func (c *Client) SessionEvents() <-chan SessionEvent {
 	return q.ch
 }
 
-// setState moves the session on and tells those who listen. c.mu is held.
+// setState changes the state and notifies listeners. The caller must hold c.mu.
 func (c *Client) setState(s State, server string, why error) {
 	c.state, c.server, c.lastErr = s, server, why
 	ev := SessionEvent{State: s, SessionID: c.session, Server: server, Err: why}

@@ -24,18 +24,18 @@ const (
 	EventPersistentWatchRemoved = proto.EventPersistentWatchRemoved
 )
 
-// Event is what a watch tells.
+// An Event is a notification from a watch.
 type Event struct {
 	Type EventType
-	// State is the session's state: Connected, but for an EventSession.
+	// State is the session's new state for an EventSession, and otherwise Connected.
 	State State
 	// Path is relative to the chroot; "" for an EventSession.
 	Path string
-	// Zxid is the transaction that changed the znode. -1 if that is unknown: the
-	// change was found out after a reconnect, the event was made by the client,
-	// or the server is older than 3.9.
+	// Zxid is the transaction that changed the znode. It is -1 if the change was
+	// detected after a reconnect, the client generated the event, or the server is
+	// older than 3.9.
 	Zxid proto.Zxid
-	// Err is why the session is over, when State is final.
+	// Err is the reason that the session ended, if State is final.
 	Err error
 }
 
@@ -51,10 +51,10 @@ const (
 	WatchPersistentRecursive = WatchKind(proto.WatcherPersistentRecursive)
 )
 
-// watches are the client's side of the watches on the server: who is to hear
-// of what. Paths are those of the server. Client.mu guards them.
+// watches maps server paths to the receivers of their events. Client.mu guards
+// it.
 type watches struct {
-	data       map[string][]chan Event // znodes that were there
+	data       map[string][]chan Event // znodes that existed
 	exist      map[string][]chan Event // znodes that were missing
 	child      map[string][]chan Event
 	persistent map[string][]*Watcher
@@ -69,8 +69,8 @@ func newWatches() watches {
 	}
 }
 
-// tell sends the one event of each one-shot watch of a path and forgets them.
-func tell(table map[string][]chan Event, path string, ev Event) {
+// fireOnce sends ev to the one-shot watches on path and removes them.
+func fireOnce(table map[string][]chan Event, path string, ev Event) {
 	for _, ch := range table[path] {
 		ch <- ev
 		close(ch)
@@ -78,25 +78,25 @@ func tell(table map[string][]chan Event, path string, ev Event) {
 	delete(table, path)
 }
 
-// fire hands an event of the server to those it concerns
+// fire delivers an event from the server to the matching watches
 // (docs/protocol/libraries.md#watchers).
 func (w *watches) fire(e *proto.WatcherEvent, zxid proto.Zxid) {
 	ev := Event{Type: e.Type, State: Connected, Path: w.rel(e.Path), Zxid: zxid}
 	switch e.Type {
 	case EventCreated, EventDataChanged:
-		tell(w.data, e.Path, ev)
-		tell(w.exist, e.Path, ev)
+		fireOnce(w.data, e.Path, ev)
+		fireOnce(w.exist, e.Path, ev)
 	case EventChildrenChanged:
-		tell(w.child, e.Path, ev)
+		fireOnce(w.child, e.Path, ev)
 	case EventDeleted:
-		tell(w.data, e.Path, ev)
-		tell(w.exist, e.Path, ev)
-		tell(w.child, e.Path, ev)
+		fireOnce(w.data, e.Path, ev)
+		fireOnce(w.exist, e.Path, ev)
+		fireOnce(w.child, e.Path, ev)
 	}
 	for _, p := range w.persistent[e.Path] {
 		p.events.put(ev)
 	}
-	// The event of another's child watch says nothing to a recursive one.
+	// Recursive watches never receive child events, which other watches cause.
 	if e.Type == EventChildrenChanged || len(w.recursive) == 0 {
 		return
 	}
@@ -117,15 +117,15 @@ func parent(path string) string {
 	return "/"
 }
 
-// stateChanged tells watchers what became of the session. A one-shot watch
-// hears of its end only, since until then it is set again on each connection.
+// stateChanged sends the session's new state to the Watchers. One-shot watches
+// receive only a final state, since the client restores them until then.
 func (w *watches) stateChanged(s State, why error) {
 	ev := Event{Type: EventSession, State: s, Zxid: -1}
 	if s.Final() {
 		ev.Err = why
 		for _, table := range []map[string][]chan Event{w.data, w.exist, w.child} {
 			for path := range table {
-				tell(table, path, ev)
+				fireOnce(table, path, ev)
 			}
 		}
 	}
@@ -144,17 +144,17 @@ func (w *watches) stateChanged(s State, why error) {
 	}
 }
 
-// remove ends the watches of a path and a kind, with an event each.
+// remove removes the watches of the given kind from path and sends each an event.
 func (w *watches) remove(path string, kind WatchKind) {
 	gone := func(t EventType) Event {
 		return Event{Type: t, State: Connected, Path: w.rel(path), Zxid: -1}
 	}
 	if kind == WatchData || kind == WatchAny {
-		tell(w.data, path, gone(EventDataWatchRemoved))
-		tell(w.exist, path, gone(EventDataWatchRemoved))
+		fireOnce(w.data, path, gone(EventDataWatchRemoved))
+		fireOnce(w.exist, path, gone(EventDataWatchRemoved))
 	}
 	if kind == WatchChildren || kind == WatchAny {
-		tell(w.child, path, gone(EventChildWatchRemoved))
+		fireOnce(w.child, path, gone(EventChildWatchRemoved))
 	}
 	end := func(table map[string][]*Watcher) {
 		for _, p := range table[path] {
@@ -174,15 +174,15 @@ func (w *watches) remove(path string, kind WatchKind) {
 // setWatchesBatch bounds the path text of one setWatches request, in bytes.
 const setWatchesBatch = 128 << 10
 
-// batches are the requests that set all watches again on a new connection. The
-// server answers what has happened since the state seen with events.
+// batches returns the requests that restore all watches on a new connection. The
+// server sends events for the changes after the zxid seen.
 func (w *watches) batches(seen proto.Zxid) []*proto.SetWatches {
 	var all []*proto.SetWatches
 	var cur *proto.SetWatches
 	size := 0
 	add := func(path string, list func(*proto.SetWatches) *[]string) {
 		if cur == nil || size+len(path) > setWatchesBatch && size > 0 {
-			// A null list is an error for the server, an empty one is not.
+			// The server refuses null lists, so use empty ones.
 			cur = &proto.SetWatches{
 				RelativeZxid: int64(seen),
 				Data:         []string{}, Exist: []string{}, Child: []string{}, Persistent: []string{}, Recursive: []string{},
@@ -214,7 +214,7 @@ func (w *watches) batches(seen proto.Zxid) []*proto.SetWatches {
 	return all
 }
 
-// setWatchesRequest uses the older opcode where it will do, for old servers.
+// setWatchesRequest uses the older opcode if it can, to support old servers.
 func (c *Client) setWatchesRequest(rec *proto.SetWatches) *request {
 	op := proto.OpSetWatches
 	if rec.WithPersistent {
@@ -223,7 +223,7 @@ func (c *Client) setWatchesRequest(rec *proto.SetWatches) *request {
 	r := newRequest(op, jute.Record(rec))
 	r.arm = func(code proto.Code) error {
 		if code != proto.OK {
-			return &errProtocol{op.String() + ": " + code.Error()} // without its watches the session is not itself
+			return &errProtocol{op.String() + ": " + code.Error()} // reconnect rather than lose the watches
 		}
 		c.unset--
 		return nil

@@ -11,7 +11,7 @@ import (
 	"paddock/proto"
 )
 
-// Which watches an event of the server reaches, and which are used up by it.
+// TestEventReach checks which watches an event reaches and which it removes.
 func TestEventReach(t *testing.T) {
 	cases := []struct {
 		typ  EventType
@@ -80,8 +80,8 @@ func TestEventReach(t *testing.T) {
 	}
 }
 
-// A watcher that nobody reads holds up neither replies nor other watchers, and
-// loses nothing.
+// An unread Watcher blocks neither replies nor other Watchers, and loses no
+// events.
 func TestSlowWatcher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(t)
@@ -107,7 +107,7 @@ func TestSlowWatcher(t *testing.T) {
 				t.Fatalf("event %d is of %v", i, ev.Zxid)
 			}
 		}
-		for range n { // closed with a backlog: nothing is left behind
+		for range n { // closing it with a backlog must leak nothing
 			fc.event(EventDataChanged, "/a", 9999)
 		}
 		synctest.Wait()
@@ -125,8 +125,8 @@ func TestSlowWatcher(t *testing.T) {
 	})
 }
 
-// A Watcher that is closed while the same watch is being added for another
-// leaves the server's watch alone.
+// Closing a Watcher must keep the server's watch while another AddWatch for it is
+// in flight.
 func TestWatcherCloseDuringAdd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(t)
@@ -151,12 +151,12 @@ func TestWatcherCloseDuringAdd(t *testing.T) {
 			t.Errorf("event %+v", ev)
 		}
 		second.Close()
-		fc.request(proto.OpRemoveWatches, nil) // the first request since
+		fc.request(proto.OpRemoveWatches, nil) // no other request came before it
 	})
 }
 
-// Who gives up on AddWatch gets no Watcher to close: the server's watch, which
-// would send every change for as long as the connection lasts, is removed.
+// An abandoned AddWatch returns no Watcher to close. The client must remove the
+// server's watch, or it would send events until the connection ends.
 func TestAddWatchGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(t)

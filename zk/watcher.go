@@ -8,21 +8,22 @@ import (
 	"paddock/proto"
 )
 
-// Mode is what a Watcher hears of.
+// Mode selects the events that a [Watcher] receives.
 type Mode int32
 
 const (
-	// Persistent watches a znode: created, deleted, data changed, children changed.
+	// Persistent reports when the znode is created, set or deleted, and when its list
+	// of children changes.
 	Persistent = Mode(proto.AddWatchPersistent)
-	// Recursive watches a znode and all below it: created, deleted, data changed.
+	// Recursive reports when the znode or any descendant is created, set or deleted.
 	Recursive = Mode(proto.AddWatchPersistentRecursive)
 )
 
-// Watcher is a watch that stays until it is closed or removed.
+// A Watcher is a watch that lasts until it is closed or removed.
 //
-// Beside the changes it hears of the session: an EventSession with state
-// Disconnected and one with Connected when it is set again. Changes in between
-// are lost to it, so a reader that keeps a picture of the tree reads it again.
+// It also receives an [EventSession] when the client disconnects and when it
+// reconnects. Changes between the two are not reported, so a caller that caches
+// znodes must read them again.
 type Watcher struct {
 	c      *Client
 	path   string // on the server
@@ -30,7 +31,7 @@ type Watcher struct {
 	events *queue[Event]
 }
 
-// watchKey names the server's side of a Watcher, which several may share.
+// watchKey identifies a watch on the server. Several Watchers may share one.
 type watchKey struct {
 	path string
 	mode Mode
@@ -50,7 +51,7 @@ func (w *watches) table(m Mode) map[string][]*Watcher {
 	return w.persistent
 }
 
-// AddWatch sets a watch that stays. The znode need not exist.
+// AddWatch sets a persistent watch. The znode need not exist.
 func (c *Client) AddWatch(ctx context.Context, path string, mode Mode) (*Watcher, error) {
 	abs, err := c.abs(proto.OpAddWatch, path)
 	if err != nil {
@@ -79,7 +80,7 @@ func (c *Client) AddWatch(ctx context.Context, path string, mode Mode) (*Watcher
 	if c.adding[key]--; c.adding[key] == 0 {
 		delete(c.adding, key)
 	}
-	if err != nil { // the server may have set it all the same, for good
+	if err != nil { // the server may have set the watch anyway
 		c.unwatch(key)
 	}
 	c.mu.Unlock()
@@ -92,15 +93,15 @@ func (c *Client) AddWatch(ctx context.Context, path string, mode Mode) (*Watcher
 	return w, nil
 }
 
-// Events is where the watch speaks. It is closed when the watch is closed, was
-// removed, or the session is over; the last event says which.
+// Events returns the channel of events. It is closed by [Watcher.Close], or after
+// an event that reports the removal of the watch or the end of the session.
 func (w *Watcher) Events() <-chan Event { return w.events.ch }
 
-// Path is the watched path, relative to the chroot.
+// Path returns the watched path, relative to the chroot.
 func (w *Watcher) Path() string { return w.c.rel(w.path) }
 
-// Close ends the watch at once and frees what it holds, events not read yet
-// included. The server is told when no other Watcher needs the same watch.
+// Close stops the Watcher and discards its backlog of events. It removes the
+// watch from the server unless another Watcher shares it.
 func (w *Watcher) Close() {
 	c := w.c
 	c.mu.Lock()
@@ -122,7 +123,8 @@ func (w *Watcher) Close() {
 	w.events.drop()
 }
 
-// unwatch has the server forget a watch that no Watcher needs. c.mu is held.
+// unwatch removes a watch from the server if no Watcher needs it. The caller must
+// hold c.mu.
 func (c *Client) unwatch(key watchKey) {
 	// A new connection will not have the watch anyway.
 	if len(c.watches.table(key.mode)[key.path]) > 0 || c.adding[key] > 0 || !c.state.connected() {

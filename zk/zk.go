@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package zk is a client of ZooKeeper: of paddock and of Apache ZooKeeper.
+// Package zk is a client for paddock and Apache ZooKeeper.
 //
 //	c, err := zk.Connect(ctx, "10.0.0.1:2181,10.0.0.2:2181/app")
 //	if err != nil {
@@ -9,39 +9,44 @@
 //	defer c.Close()
 //	path, err := c.Create(ctx, "/lock-", nil, zk.OpenACL, zk.Ephemeral|zk.Sequential)
 //
-// A Client is one session. It keeps one connection to one of the servers and,
-// when that breaks, goes to another with the same session: ephemeral znodes
-// stay, watches are set again, credentials are shown again. The session ends
-// with Close, when a server says that it expired, when nothing was heard of any
-// server for 4/3 of its timeout, or when a credential is refused. Then every
-// call fails with ErrClosed, ErrSessionExpired or ErrAuthFailed, for good: make
-// a new Client.
+// A [Client] represents one session and is connected to one server at a time. If
+// the connection breaks, it resumes the session on another server and restores
+// its watches and credentials. Its ephemeral znodes remain.
+//
+// A Client stops when it is closed, when its session expires, or when a server
+// refuses a credential. Every later call fails with [ErrClosed],
+// [ErrSessionExpired] or [ErrAuthFailed], and the caller must create a new
+// Client. The session also counts as expired after 4/3 of its timeout without
+// contact with any server.
 //
 // # Calls
 //
-// A Client may be used by many goroutines at once. Their requests share the
-// connection without waiting for each other's replies, many to one write;
-// requests of one goroutine are carried out in order.
+// A Client is safe for concurrent use by multiple goroutines. Their requests are
+// pipelined on the connection. The requests of one goroutine run in order.
 //
-// A call made while there is no connection waits for one. A call whose request
-// was sent on a connection that broke fails with ErrConnectionLoss: whether a
-// write was carried out is unknown, and a caller who repeats it must find out.
-// A call returns as soon as its context ends; if the request was sent by then
-// its outcome is unknown too, else it never will be sent.
+// While the client is disconnected, a call waits for a connection. If the
+// connection breaks after the request was sent, the call fails with
+// [ErrConnectionLoss]. The server may have applied such a write, so check before
+// you repeat it.
 //
-// Errors are of type *Error; errors.Is(err, zk.ErrNoNode) and so on tell codes.
+// A call returns as soon as its context is done. If its request was already sent,
+// the outcome is unknown. Otherwise the request is never sent.
+//
+// Errors have the type [*Error]. Test for a code with errors.Is, as in
+// errors.Is(err, zk.ErrNoNode).
 //
 // # Watches
 //
-// GetWatch, ExistsWatch, ChildrenWatch and GetConfigWatch arm a watch and return
-// a channel that receives exactly one Event, the change or the end of the
-// session, and is then closed. AddWatch returns a Watcher, which stays. The
-// channels never hold up the client: a one-shot channel has room for its event,
-// a Watcher keeps a backlog as long as its reader needs.
+// [Client.GetWatch], [Client.ExistsWatch], [Client.ChildrenWatch] and
+// [Client.GetConfigWatch] return a channel that receives exactly one [Event] and
+// is then closed. The event reports the change, the removal of the watch or the
+// end of the session. [Client.AddWatch] returns a [Watcher], which receives
+// events until it is closed. A slow reader never blocks the client; a Watcher
+// buffers events without limit.
 //
-// Each channel has its events in the order of the session. An event is in its
-// channel before any call of the same client returns that can have seen the
-// change. Between channels, Event.Zxid tells the order.
+// Each channel receives its events in order. An event is queued on its channel
+// before any call of the same client that can see the change returns. Use
+// Event.Zxid to order events from different channels.
 package zk
 
 import (
@@ -56,52 +61,52 @@ import (
 	"paddock/proto"
 )
 
-// Client is a session with an ensemble. Make one with Connect.
+// A Client is a session with an ensemble. Create one with [Connect].
 type Client struct {
 	opts   options
 	log    *slog.Logger
 	chroot string
-	born   time.Time // origin of heard
+	born   time.Time // the zero point of heard
 
-	life context.Context // ends when the client is to stop at once
+	life context.Context // cancelled to stop the client at once
 	kill context.CancelCauseFunc
-	up   chan struct{} // closed with the first connection
-	done chan struct{} // closed when the session is over
-	kick chan struct{} // tells the writer that there is something to send
+	up   chan struct{} // closed when the first connection is established
+	done chan struct{} // closed when the session ends
+	kick chan struct{} // wakes the writer
 
-	servers serverList   // of the session's goroutine
-	heard   atomic.Int64 // when a server was last heard of, since born
+	servers serverList   // owned by the session's goroutine
+	heard   atomic.Int64 // last contact with a server, as a duration since born
 
 	mu        sync.Mutex
 	state     State
-	server    string        // connected to
+	server    string        // the connected server
 	trying    string        // the server of the last attempt
 	lastErr   error         // what ended the last connection, or attempt
-	dead      error         // why the session is over
+	dead      error         // why the session ended
 	closing   bool          // Close has begun: no new calls
-	timeout   time.Duration // as negotiated; as asked for before that
+	timeout   time.Duration // the negotiated timeout; at first, the requested one
 	session   proto.SessionID
 	passwd    []byte
-	readWrite bool // the session was seen by a server that takes writes
+	readWrite bool // a read-write server knows the session
 	lastZxid  proto.Zxid
-	toldZxid  proto.Zxid // the state up to which no watch has anything to hear
-	unset     int        // setWatches requests not answered yet; until then toldZxid stays
+	watchZxid proto.Zxid // watches have received all events up to this zxid
+	unset     int        // unanswered setWatches requests; watchZxid advances only at 0
 	lastXid   int32
 	pending   []*request // not sent yet
-	dropped   int        // of those, how many nobody waits for
-	control   []*request // to be sent before those
+	dropped   int        // number of abandoned requests in pending
+	control   []*request // sent before pending
 	inFlight  fifo       // sent, in the order of their replies
-	authSent  []*auth    // sent, answered out of turn
-	auths     []*auth    // shown on every connection
+	authSent  []*auth    // sent; their replies may overtake those of inFlight
+	auths     []*auth    // sent on every connection
 	watches   watches
-	adding    map[watchKey]int // addWatch requests under way
+	adding    map[watchKey]int // addWatch requests in progress
 	listeners []*queue[SessionEvent]
 }
 
-// Connect opens a session with the servers of a connect string,
-// "host[:port],host[:port]/chroot", and returns when it is established. It
-// tries one server after the other until ctx ends or WithConnectRounds says
-// stop. Once Connect has returned, ctx has no bearing on the client.
+// Connect opens a session and waits until it is established. The format of
+// servers is "host[:port],host[:port]/chroot"; see [ParseServers]. Connect tries
+// the servers in turn until ctx is done or the limit of [WithConnectRounds] is
+// reached. After it returns, ctx does not affect the client.
 func Connect(ctx context.Context, servers string, opts ...Option) (*Client, error) {
 	list, chroot, err := ParseServers(servers)
 	if err != nil {
@@ -140,7 +145,7 @@ func Connect(ctx context.Context, servers string, opts ...Option) (*Client, erro
 	}
 }
 
-// because adds to err what keeps the client from a connection.
+// because adds to err the reason that the client is not connected, if it is not.
 func (c *Client) because(err error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -156,10 +161,10 @@ func (c *Client) because(err error) error {
 // closeWait bounds how long Close waits for the server.
 const closeWait = 5 * time.Second
 
-// Close ends the session on the server, with its ephemeral znodes, behind the
-// calls made before it, and stops the client. If there is no connection, or it
-// breaks, or nothing comes back in five seconds, the error says so and the
-// session ends when it expires. A second Close waits for the first.
+// Close ends the session after all earlier calls, which deletes its ephemeral
+// znodes, and stops the client. It returns an error if there is no connection,
+// the connection breaks, or the server does not reply within five seconds. The
+// session may then last until it expires. A second Close waits for the first.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	if c.dead != nil || c.closing {
@@ -188,7 +193,7 @@ func (c *Client) Close() error {
 	}
 	c.kill(ErrClosed)
 	<-c.done
-	if err == ErrClosed { // that is why it was not sent on another connection
+	if err == ErrClosed { // the connection broke, and a closing client does not reconnect
 		err = &lossError{errors.New("not sent")}
 	}
 	if err != nil {
@@ -197,57 +202,57 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Detach stops the client and leaves the session to its timeout, so that
-// another can take it up WithSession.
+// Detach stops the client without ending the session. Another client can resume
+// the session with [WithSession] until it expires.
 func (c *Client) Detach() {
 	c.kill(ErrClosed)
 	<-c.done
 }
 
-// Done is closed when the session is over.
+// Done returns a channel that is closed when the client has stopped.
 func (c *Client) Done() <-chan struct{} { return c.done }
 
-// State is where the session stands now.
+// State returns the current state of the session.
 func (c *Client) State() State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.state
 }
 
-// SessionID names the session.
+// SessionID returns the session's id.
 func (c *Client) SessionID() proto.SessionID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.session
 }
 
-// Passwd proves that the session is ours: see WithSession.
+// Passwd returns the session's password, for use with [WithSession].
 func (c *Client) Passwd() []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return append([]byte(nil), c.passwd...)
 }
 
-// SessionTimeout is what the server granted.
+// SessionTimeout returns the timeout that the server granted.
 func (c *Client) SessionTimeout() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.timeout
 }
 
-// Server is the "host:port" of the connection, or "".
+// Server returns the "host:port" of the connected server, or "".
 func (c *Client) Server() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.server
 }
 
-// LastZxid is the newest state of the tree that a reply has shown.
+// LastZxid returns the zxid of the latest reply.
 func (c *Client) LastZxid() proto.Zxid {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.lastZxid
 }
 
-// Chroot is the prefix of every path, or "".
+// Chroot returns the prefix that the client adds to every path, or "".
 func (c *Client) Chroot() string { return c.chroot }
