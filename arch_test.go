@@ -27,6 +27,7 @@ jute:
 proto: jute
 internal/vfs:
 internal/sock:
+internal/rounds: internal/sock
 internal/procs:
 internal/logs:
 internal/memlimit:
@@ -41,7 +42,7 @@ internal/storage: jute proto internal/vfs; github.com/klauspost/compress
 internal/pipeline: jute proto internal/acl internal/session internal/tree internal/watch
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/sock
-internal/conn: internal/acl internal/pipeline internal/sock
+internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: proto internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/pipeline internal/quorum internal/replica internal/storage internal/tree internal/vfs internal/zab
 zk: jute proto
@@ -62,7 +63,8 @@ internal/crashtest: *
 // use only what it and the files before it declare, so the package can be read
 // in this order. order_test.go has the check.
 var fileOrder = map[string]string{
-	"jute": `text.go jute.go`,
+	"internal/conn": `options.go listen.go foreign.go log.go input.go transport.go conn.go handshake.go reader.go serve.go table.go server.go`,
+	"jute":          `text.go jute.go`,
 }
 
 // noClock lists the packages that are told the time and never ask for it.
@@ -80,14 +82,15 @@ var mayStart = map[string]string{
 	"cmd/paddock runServer":     "processors follow the load, the collector follows the limits",
 	"cmd/paddock serverSignals": "SIGQUIT and SIGHUP",
 
-	"internal/conn spares.serve":   "the beginning and the end of one connection after another",
-	"internal/conn newRounds":      "a worker that reads for all connections",
-	"internal/conn openRounds":     "one more where a round has taken very long",
-	"internal/conn rounds.relieve": "one more where a round takes long, or its reader waits",
-	"internal/conn rounds.again":   "one while the leader sleeps",
-	"internal/conn conn.Flush":     "the rest of a write that the socket did not take at once",
-	"internal/conn conn.Hangup":    "the last bytes of a connection that is let go",
-	"internal/conn Server.Close":   "waits for all connections with a deadline",
+	"internal/conn Server.accept":      "the plain loop of a connection",
+	"internal/conn Server.Close":       "resets the remaining connections when the context ends",
+	"internal/conn conn.Flush":         "the rest of a write that the transport did not accept at once",
+	"internal/conn conn.Hangup":        "the last replies of a closing connection",
+	"internal/conn layered.CloseWrite": "the last record of TLS, which may block",
+	"internal/conn layered.Close":      "bounds the wait for that record",
+
+	"internal/rounds group.addWorker": "a worker",
+	"internal/rounds newGroup":        "the watchdog, which adds a worker to a stalled round",
 
 	"internal/ensemble Ballots.serve":   "accepts on an election port",
 	"internal/ensemble Ballots.accept":  "the reader of an election connection",

@@ -40,6 +40,11 @@ func Dial(addr string, q proto.ConnectRequest) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	return Open(nc, q)
+}
+
+// Open is Dial over an existing connection, which it closes on failure.
+func Open(nc net.Conn, q proto.ConnectRequest) (_ *Conn, err error) {
 	if q.Passwd == nil {
 		q.Passwd = make([]byte, 16)
 	}

@@ -44,6 +44,7 @@ type Config struct {
 	MaxSessionTimeout  time.Duration // resolved: 20 ticks unless set
 	SessionlessTimeout time.Duration // nio.sessionlessCnxnTimeout: a connection without a session is closed after it
 	TCPKeepAlive       bool          // clientTcpKeepAlive
+	ReadInRounds       bool          // clientReadInRounds
 
 	// Sizes of packets, bytes.
 	JuteMaxBuffer         int64 // largest packet and largest record

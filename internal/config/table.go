@@ -126,6 +126,8 @@ func standaloneTable() []section {
 				doc: "Connections from all clients together; 0 is unlimited."},
 			{key: "clientTcpKeepAlive", kind: truth, def: "false", bind: func(c *Config) any { return &c.TCPKeepAlive },
 				doc: "TCP keep-alive on client connections."},
+			{key: "clientReadInRounds", kind: truth, def: "true", bind: func(c *Config) any { return &c.ReadInRounds },
+				doc: "paddock only. On Linux a few goroutines read all client connections, which takes less CPU. With `false` each connection is read by its own goroutine, as on other systems."},
 			{key: "nio.sessionlessCnxnTimeout", kind: span, unit: ms, def: "10000", lo: 1, bind: func(c *Config) any { return &c.SessionlessTimeout },
 				doc: "Time after which a connection without a session is closed, in ms."},
 			{key: "4lw.commands.whitelist", kind: words, def: "srvr", bind: func(c *Config) any { return &c.FourLetterWords },

@@ -4,8 +4,8 @@ package conn
 
 import "bytes"
 
-// foreign tells what a peer that does not speak our protocol seems to speak,
-// from its first bytes; "" if they may be ours.
+// foreign names the other protocol that a peer's first bytes belong to. It
+// returns "" if they may be ZooKeeper's.
 func foreign(b []byte) string {
 	for _, m := range []string{"GET ", "POST", "HEAD", "PUT ", "OPTI", "DELE", "PRI "} {
 		if bytes.HasPrefix(b, []byte(m)) {
@@ -21,8 +21,7 @@ func foreign(b []byte) string {
 	return ""
 }
 
-// fourLetter are the words a server knows, which are told from frame lengths
-// by being here (client-protocol.md section 1.4).
+// fourLetter holds the known words. Any other four bytes are a frame's length.
 var fourLetter = map[string]bool{
 	"conf": true, "cons": true, "crst": true, "dirs": true, "dump": true, "envi": true, "gtmk": true, "ruok": true, "stmk": true,
 	"srst": true, "srvr": true, "stat": true, "wchc": true, "wchp": true, "wchs": true, "mntr": true, "isro": true, "hash": true,
@@ -30,6 +29,6 @@ var fourLetter = map[string]bool{
 	"\xff\xf4\xff\xfd": true, // telnet's interrupt
 }
 
-// IsFourLetter tells whether the first four bytes of a connection are a word
+// IsFourLetter reports whether the first four bytes of a connection are a word
 // rather than a length.
 func IsFourLetter(word string) bool { return fourLetter[word] }

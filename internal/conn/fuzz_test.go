@@ -43,7 +43,7 @@ func FuzzConnection(f *testing.F) {
 	f.Add(true, all)
 	f.Add(true, bytes.Repeat(request(proto.OpPing, &proto.Path{}), 50))
 
-	addr, _ := start(f, map[string]string{"tickTime": "50", "maxSessionTimeout": "500", "jute.maxbuffer": "65536"})
+	addr, _ := inRounds.start(f, map[string]string{"tickTime": "50", "maxSessionTimeout": "500", "jute.maxbuffer": "65536"})
 	var good *check.Conn
 	runs, before, routines := 0, heap(), runtime.NumGoroutine()
 	f.Fuzz(func(t *testing.T, shakeHands bool, b []byte) {

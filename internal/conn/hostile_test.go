@@ -35,10 +35,12 @@ func request(op proto.OpCode, r jute.Record) []byte {
 
 func send(b []byte) func(net.Conn) { return func(nc net.Conn) { nc.Write(b) } }
 
-// TestHostileConnections: each of these peers is let go, and one line in the
+// TestHostileConnections: each of these peers is disconnected, and one line in the
 // log says what it was.
-func TestHostileConnections(t *testing.T) {
-	addr, log := start(t, nil)
+func TestHostileConnections(t *testing.T) { inEachMode(t, testHostileConnections) }
+
+func testHostileConnections(t *testing.T, m mode) {
+	addr, log := m.start(t, nil)
 	n := moveIn(t, addr)
 	before := heap()
 	garbage := make([]byte, 1000)
@@ -64,7 +66,7 @@ func TestHostileConnections(t *testing.T) {
 		}, "connection closed", "no session after 500ms"},
 		{"leaves in the handshake", 0, func(nc net.Conn) {
 			nc.Write(append(length(45), 0, 0, 0))
-			nc.(*net.TCPConn).CloseWrite()
+			closeWrite(nc)
 		}, "connection closed", "ended in the middle of its first frame"},
 		{"garbage", 0, send(garbage), "connection closed", "frame length"},
 		{"zeros", 0, send(make([]byte, 100)), "connection closed", "empty first frame"},
@@ -101,7 +103,7 @@ func TestHostileConnections(t *testing.T) {
 			"connection closed", "authentication with scheme"},
 		{"leaves in a frame", 60000, func(nc net.Conn) {
 			nc.Write(exists[:len(exists)-1])
-			nc.(*net.TCPConn).CloseWrite()
+			closeWrite(nc)
 		}, "connection closed", "ended in the middle of a frame"},
 		{"half-open after the handshake", 1000, func(net.Conn) {}, "session expired", ""},
 		{"stops in a frame", 1000, send(exists[:len(exists)-1]), "session expired", ""},
@@ -125,11 +127,7 @@ func TestHostileConnections(t *testing.T) {
 				nc, whom = c.Raw(), "session="+c.Session.String()
 				nc.SetReadDeadline(time.Time{})
 			} else {
-				var err error
-				if nc, err = net.Dial("tcp", addr); err != nil {
-					t.Fatal(err)
-				}
-				defer nc.Close()
+				nc = connect(t, addr)
 				whom = "peer=" + nc.LocalAddr().String()
 			}
 			tc.do(nc)
@@ -161,8 +159,10 @@ func ended(t *testing.T, nc net.Conn) {
 
 // TestSlowWriter: a peer that needs long for a frame is served all the same, as
 // long as its session lives.
-func TestSlowWriter(t *testing.T) {
-	addr, log := start(t, nil)
+func TestSlowWriter(t *testing.T) { inEachMode(t, testSlowWriter) }
+
+func testSlowWriter(t *testing.T, m mode) {
+	addr, log := m.start(t, nil)
 	c := dial(t, addr, 60000)
 	for _, b := range request(proto.OpExists, &proto.PathWatch{Path: "/"}) {
 		if _, err := c.Raw().Write([]byte{b}); err != nil {
@@ -180,9 +180,11 @@ func TestSlowWriter(t *testing.T) {
 
 // TestLengthsCostNothing has many peers announce the largest frame there is
 // and send little of it.
-func TestLengthsCostNothing(t *testing.T) {
+func TestLengthsCostNothing(t *testing.T) { inEachMode(t, testLengthsCostNothing) }
+
+func testLengthsCostNothing(t *testing.T, m mode) {
 	const peers = 300
-	addr, _ := start(t, nil)
+	addr, _ := m.start(t, nil)
 	n := moveIn(t, addr)
 	conns := make([]*check.Conn, peers)
 	for i := range conns {
@@ -204,11 +206,13 @@ func TestLengthsCostNothing(t *testing.T) {
 }
 
 // TestSlowReader: a peer that asks for large replies or many events and reads
-// none of them is let go before it costs much, and one that reads late still
+// none of them is disconnected before it costs much, and one that reads late still
 // gets them.
-func TestSlowReader(t *testing.T) {
+func TestSlowReader(t *testing.T) { inEachMode(t, testSlowReader) }
+
+func testSlowReader(t *testing.T, m mode) {
 	const outLimit = 64 << 20 // as the server sets it
-	addr, log := start(t, map[string]string{"snapCount": "1000000"})
+	addr, log := m.start(t, map[string]string{"snapCount": "1000000"})
 	n := moveIn(t, addr)
 	before := heap()
 	writer := dial(t, addr, 60000)
@@ -288,9 +292,12 @@ func TestSlowReader(t *testing.T) {
 }
 
 // TestLeavesWithoutReading: a peer that ends its session, and does not read what it
-// asked for before, is cut when its session expires: the end is not heard behind that.
-func TestLeavesWithoutReading(t *testing.T) {
-	addr, _ := start(t, nil)
+// asked for before, is disconnected when its session expires: the end is not heard behind that.
+func TestLeavesWithoutReading(t *testing.T) { inEachMode(t, testLeavesWithoutReading) }
+
+func testLeavesWithoutReading(t *testing.T, m mode) {
+	t.Parallel()
+	addr, _ := m.start(t, nil)
 	call(t, dial(t, addr, 60000), proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 1000<<10), ACL: check.OpenACL})
 	const peers = 5
 	for range peers {
@@ -303,20 +310,19 @@ func TestLeavesWithoutReading(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "only who stays is connected", func() bool {
+	eventually(t, "only one client is connected", func() bool {
 		return strings.Contains(fourLetter(t, addr, "mntr"), "zk_num_alive_connections\t2\n")
 	})
 }
 
 // TestAbandonedConnections opens and breaks connections in all ways at once.
-func TestAbandonedConnections(t *testing.T) {
-	addr, _ := start(t, nil)
+func TestAbandonedConnections(t *testing.T) { inEachMode(t, testAbandonedConnections) }
+
+func testAbandonedConnections(t *testing.T, m mode) {
+	addr, _ := m.start(t, nil)
 	n := moveIn(t, addr)
 	for i := range 500 {
-		nc, err := net.Dial("tcp", addr)
-		if err != nil {
-			t.Fatal(err)
-		}
+		nc := connect(t, addr)
 		switch i % 4 {
 		case 1:
 			fmt.Fprint(nc, "ruok")
@@ -325,7 +331,7 @@ func TestAbandonedConnections(t *testing.T) {
 		case 3:
 			nc.Write(frame(jute.Marshal(&proto.ConnectRequest{TimeOut: 1000, Passwd: make([]byte, 16)})))
 			nc.Write(request(proto.OpSetData, &proto.SetData{Path: "/zookeeper", Version: -1}))
-			nc.(*net.TCPConn).SetLinger(0)
+			socketOf(nc).SetLinger(0)
 		}
 		nc.Close()
 	}
@@ -340,10 +346,7 @@ func TestAbandonedConnections(t *testing.T) {
 
 func fourLetter(t *testing.T, addr, word string) string {
 	t.Helper()
-	nc, err := net.Dial("tcp", addr)
-	if err != nil {
-		t.Fatal(err)
-	}
+	nc := connect(t, addr)
 	defer nc.Close()
 	fmt.Fprint(nc, word)
 	nc.SetReadDeadline(time.Now().Add(20 * time.Second))

@@ -6,6 +6,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+
+	"paddock/internal/sock"
 )
 
 // Listen opens a client port. A backlog above 0 is how many connections may
@@ -18,7 +20,7 @@ func Listen(addr string, backlog int) (net.Listener, error) {
 	if err != nil || backlog <= 0 {
 		return ln, err
 	}
-	if err := setBacklog(ln.(*net.TCPListener), backlog); err != nil {
+	if err := sock.SetBacklog(ln.(*net.TCPListener), backlog); err != nil {
 		ln.Close()
 		return nil, fmt.Errorf("clientPortListenBacklog=%d: %w", backlog, err)
 	}

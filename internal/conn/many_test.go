@@ -17,6 +17,12 @@ import (
 // TestTenThousandConnections has idle clients with a session each on a server
 // in a process of its own, whose memory is measured.
 func TestTenThousandConnections(t *testing.T) {
+	for _, m := range []mode{inRounds, plainLoop} {
+		t.Run(string(m), func(t *testing.T) { testTenThousandConnections(t, m) })
+	}
+}
+
+func testTenThousandConnections(t *testing.T, m mode) {
 	if testing.Short() {
 		t.Skip("10,000 connections")
 	}
@@ -31,7 +37,7 @@ func TestTenThousandConnections(t *testing.T) {
 			want = room
 		}
 	}
-	srv := startChild(t)
+	srv := m.startChild(t)
 	n := moveIn(t, srv.Addr())
 	rss0, go0 := srv.Usage()
 	conns := make([]*check.Conn, want)

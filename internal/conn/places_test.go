@@ -16,13 +16,12 @@ import (
 
 // TestPlaces: a connection that has ended, in whatever way, has no place under
 // maxClientCnxns any more, also while its peer keeps the socket.
-func TestPlaces(t *testing.T) {
-	addr, log := start(t, map[string]string{"maxClientCnxns": "1", "tickTime": "50"})
+func TestPlaces(t *testing.T) { inEachMode(t, testPlaces) }
+
+func testPlaces(t *testing.T, m mode) {
+	addr, log := m.start(t, map[string]string{"maxClientCnxns": "1", "tickTime": "50"})
 	raw := func(t *testing.T, b []byte) net.Conn {
-		nc, err := net.Dial("tcp", addr)
-		if err != nil {
-			t.Fatal(err)
-		}
+		nc := connect(t, addr)
 		t.Cleanup(func() { nc.Close() })
 		if _, err := nc.Write(b); err != nil {
 			t.Fatal(err)
@@ -65,7 +64,7 @@ func TestPlaces(t *testing.T) {
 			for range 5 {
 				tc.do(t)
 			}
-			c, err := check.Dial(addr, proto.ConnectRequest{TimeOut: 60000})
+			c, err := check.Open(connect(t, addr), proto.ConnectRequest{TimeOut: 60000})
 			if err != nil {
 				t.Fatalf("%v; %q", err, log.Lines("refused"))
 			}

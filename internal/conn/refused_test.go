@@ -34,7 +34,7 @@ func leaderless(t *testing.T, maxPerAddress int) (*conn.Server, *pipeline.Pipeli
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := conn.New(ln, conn.Options{Logger: slog.New(slog.DiscardHandler), Pipeline: p, MaxFrame: 1 << 20, HandshakeTimeout: time.Minute, MaxPerAddress: maxPerAddress})
+	srv := conn.New(ln, conn.Options{Logger: slog.New(slog.DiscardHandler), Pipeline: p, MaxFrame: 1 << 20, HandshakeTimeout: time.Minute, Rounds: true, MaxPerAddress: maxPerAddress})
 	go srv.Serve()
 	t.Cleanup(func() { srv.Close(t.Context()) })
 	return srv, p

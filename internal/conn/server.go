@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package conn is the client port: it accepts connections, cuts their bytes
+// Package conn is the client port. It accepts connections, splits their bytes
 // into frames for the pipeline, writes what the pipeline queues, and answers
-// four-letter words. It owns every goroutine of a connection.
+// four-letter words.
 //
-// An idle connection costs one goroutine and no buffer. A peer that does not
-// read costs only itself: what waits for it is bounded, and past the bound it
-// is let go. A peer that speaks something else is told apart in the log.
+// Each connection has a goroutine that runs one plain loop (serve.go) over a
+// transport: a bare socket, or a layer such as TLS. The loop lends a bare socket
+// to package rounds, which does the same work at less cost.
+//
+// An idle connection costs one goroutine and no buffer. A peer that does not read
+// delays only itself, and is disconnected when too much is queued for it.
 package conn
 
 import (
@@ -14,60 +17,70 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"runtime"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"paddock/internal/acl"
 	"paddock/internal/pipeline"
-	"paddock/internal/sock"
 )
 
-// Options of a Server.
-type Options struct {
-	Logger           *slog.Logger
-	Pipeline         *pipeline.Pipeline
-	MaxFrame         int           // bytes of a request
-	MaxPerAddress    int           // connections of one peer address; 0 is unlimited
-	MaxTotal         int           // 0 is unlimited
-	HandshakeTimeout time.Duration // for the first frame
-	KeepAlive        bool
-	FourLetter       func(word string) []byte // answers a four-letter word; nil: they are not known
-}
-
-// Server is one client port. Use Listen.
+// Server is one client port.
 type Server struct {
-	opt      Options
-	stopping chan struct{}
+	*service
+	conns    table
+	rejected atomic.Int64
+	running  sync.WaitGroup // the goroutines of conns
+	stopOnce sync.Once
 
-	mu       sync.Mutex
-	ln       net.Listener
-	ended    bool // the port is closed for good
-	conns    map[*conn]struct{}
-	perIP    map[string]map[*conn]struct{} // the same by the peer's address
-	rejected int64
-	accepted int
-	wg       sync.WaitGroup
-	leaving  atomic.Int64 // of conns, those that are let go
-
-	spares spares
-	rounds []*rounds // each for its share of the connections; nil in place of one that there is no room for
-
-	quiet quietly
+	mu    sync.Mutex
+	ln    net.Listener
+	ended bool // no connection is accepted any more
 }
 
-// New returns a server on ln. It accepts once Serve is called.
+// New returns a server on ln, a TCP listener. It accepts once Serve is called.
 func New(ln net.Listener, opt Options) *Server {
-	s := &Server{opt: opt, ln: ln, stopping: make(chan struct{}), conns: map[*conn]struct{}{}, perIP: map[string]map[*conn]struct{}{}, spares: spares{next: make(chan *conn)}}
-	for range max(1, runtime.GOMAXPROCS(0)/2) {
-		s.rounds = append(s.rounds, newRounds(s))
-	}
-	return s
+	return &Server{service: newService(opt), ln: ln, conns: table{byAddress: map[string]map[*conn]struct{}{}}}
 }
 
-// Addr is where clients connect.
+// Serve accepts connections until StopAccepting or Close is called.
+func (s *Server) Serve() {
+	for wait := time.Millisecond; ; {
+		ln := s.listener()
+		switch nc, err := ln.Accept(); {
+		case err == nil:
+			wait = time.Millisecond
+			s.accept(nc.(*net.TCPConn))
+		case !errors.Is(err, net.ErrClosed): // most likely out of descriptors
+			s.log.limited(slog.LevelError, "a connection could not be accepted", "err", err)
+			time.Sleep(wait)
+			wait = min(2*wait, time.Second)
+		case s.listener() == ln: // closed, and not replaced
+			return
+		}
+	}
+}
+
+func (s *Server) accept(tcp *net.TCPConn) {
+	c := newConn(tcp, &s.opt, &s.conns.nClosing)
+	s.mu.Lock() // so that Close finds every connection that is served
+	defer s.mu.Unlock()
+	if s.ended {
+		tcp.Close()
+		return
+	}
+	if limit := s.conns.add(c, &s.opt); limit != "" {
+		s.rejected.Add(1)
+		tcp.Close()
+		s.log.limited(slog.LevelWarn, "connection refused: too many", "peer", c.client.PeerIP, "limit", limit)
+		return
+	}
+	s.running.Go(func() {
+		s.serve(c)
+		s.conns.remove(c)
+	})
+}
+
+// Addr returns the address that clients connect to.
 func (s *Server) Addr() net.Addr { return s.listener().Addr() }
 
 func (s *Server) listener() net.Listener {
@@ -76,24 +89,21 @@ func (s *Server) listener() net.Listener {
 	return s.ln
 }
 
-// Move has clients connect to ln from now on. Connections that there are stay.
+// Move replaces the listener with ln. Existing connections stay.
 func (s *Server) Move(ln net.Listener) {
 	s.mu.Lock()
-	old := s.ln
-	if s.ended {
-		old = ln
-	} else {
-		s.ln = ln
+	defer s.mu.Unlock()
+	if !s.ended {
+		s.ln, ln = ln, s.ln
 	}
-	s.mu.Unlock()
-	old.Close()
+	ln.Close()
 }
 
-// Reopen is Move to what open returns, with the port closed before: for an address
-// that the present one is in the way of. If open fails, the present one is opened
-// again.
+// Reopen is like Move for an address that conflicts with the current one: it
+// closes the listener before it calls open. If open fails, Reopen listens on the
+// old address again.
 func (s *Server) Reopen(open func(addr string) (net.Listener, error), addr string) error {
-	s.mu.Lock() // Serve asks for the next listener meanwhile, and waits
+	s.mu.Lock() // Serve waits here for the next listener
 	defer s.mu.Unlock()
 	if s.ended {
 		return net.ErrClosed
@@ -111,250 +121,45 @@ func (s *Server) Reopen(open func(addr string) (net.Listener, error), addr strin
 	return err
 }
 
-// Open is the number of connections, those without a session included.
-func (s *Server) Open() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.conns)
-}
+// Open returns the number of connections, including those without a session.
+func (s *Server) Open() int { return s.conns.len() }
 
-// Each calls visit with the client of every connection, but of those that only wait for
-// the other side's end.
+// Rejected returns the number of connections that a limit has refused.
+func (s *Server) Rejected() int64 { return s.rejected.Load() }
+
+// Each calls visit with the client of every connection, except those that only
+// wait for the peer to close.
 func (s *Server) Each(visit func(*pipeline.Client)) {
-	s.mu.Lock()
-	list := make([]*pipeline.Client, 0, len(s.conns))
-	for c := range s.conns {
-		if !c.shut.Load() {
-			list = append(list, c.client)
+	for _, c := range s.conns.all() {
+		if !c.isShut() {
+			visit(c.client)
 		}
 	}
-	s.mu.Unlock()
-	for _, c := range list {
-		visit(c)
-	}
 }
 
-// Rejected is the number of connections turned away by a limit.
-func (s *Server) Rejected() int64 {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.rejected
-}
-
-// Serve accepts connections until Close.
-func (s *Server) Serve() {
-	ln := s.listener()
-	for wait := time.Millisecond; ; {
-		nc, err := ln.Accept()
-		if err != nil {
-			if errors.Is(err, net.ErrClosed) {
-				next := s.listener()
-				if next == ln {
-					return
-				}
-				ln = next
-				continue
-			}
-			// Out of descriptors, most likely: those who are here come first.
-			s.quiet.say(s.opt.Logger, slog.LevelError, "a connection could not be accepted", "err", err)
-			time.Sleep(wait)
-			wait = min(2*wait, time.Second)
-			continue
-		}
-		wait = time.Millisecond
-		s.accept(nc.(*net.TCPConn))
-	}
-}
-
-func (s *Server) accept(nc *net.TCPConn) {
-	peer := nc.RemoteAddr()
-	ip := acl.PeerIP(peer)
-	files, last := crowdsOut(nc)
-	s.mu.Lock()
-	limit := ""
-	switch {
-	case last:
-		limit = "open files=" + strconv.FormatUint(files, 10)
-	case s.opt.MaxPerAddress > 0 && full(s.perIP[ip], s.opt.MaxPerAddress):
-		limit = "maxClientCnxns=" + strconv.Itoa(s.opt.MaxPerAddress)
-	case s.opt.MaxTotal > 0 && len(s.conns)-min(int(s.leaving.Load()), endingMost) >= s.opt.MaxTotal:
-		limit = "maxCnxns=" + strconv.Itoa(s.opt.MaxTotal)
-	}
-	if limit != "" {
-		s.rejected++
-		s.mu.Unlock()
-		nc.Close()
-		s.quiet.say(s.opt.Logger, slog.LevelWarn, "connection refused: too many", "peer", ip, "limit", limit)
-		return
-	}
-	select {
-	case <-s.stopping:
-		s.mu.Unlock()
-		nc.Close()
-		return
-	default:
-	}
-	s.accepted++
-	c := &conn{srv: s, nc: nc, now: sock.NewWriter(nc)}
-	c.startTurns(s.rounds[s.accepted%len(s.rounds)])
-	c.client = s.opt.Pipeline.NewClient(c, peer.String(), ip)
-	s.conns[c] = struct{}{}
-	if s.perIP[ip] == nil {
-		s.perIP[ip] = map[*conn]struct{}{}
-	}
-	s.perIP[ip][c] = struct{}{}
-	s.wg.Add(1)
-	s.mu.Unlock()
-	if s.opt.KeepAlive {
-		nc.SetKeepAlive(true)
-	}
-	if err := c.bind(); err != nil {
-		nc.Close()
-		s.closed(c)
-		return
-	}
-	s.spares.serve(c)
-}
-
-// endingMost is how many connections that have ended may stand beside those that a
-// limit allows: some peers take their time to close.
-const endingMost = 128
-
-// full tells whether max of an address's connections are open. One that is let go, or
-// whose peer has left, has no place any more, however long its end takes.
-func full(conns map[*conn]struct{}, max int) bool {
-	open, looks := len(conns), 0
-	for c := range conns {
-		if looks++; open < max || open >= max+endingMost || looks > looksMost {
-			break
-		}
-		if c.hanging.Load() || !c.Alive() {
-			open--
-		}
-	}
-	return open >= max
-}
-
-// looksMost bounds the time that a connection costs which is refused. Of an address
-// with more of them, it is others each time.
-const looksMost = 512
-
-func (s *Server) closed(c *conn) {
-	c.hang("")
-	s.mu.Lock()
-	delete(s.conns, c)
-	s.leaving.Add(-1)
-	ip := c.client.PeerIP
-	if delete(s.perIP[ip], c); len(s.perIP[ip]) == 0 {
-		delete(s.perIP, ip)
-	}
-	s.mu.Unlock()
-	s.wg.Done()
-}
-
-// complain logs why a connection was closed, each kind a few times a second at
-// most.
-func (s *Server) complain(c *conn, why string) {
-	args := []any{"peer", c.client.Peer, "why", why}
-	if ses := c.client.Session(); ses != nil {
-		args = append(args, "session", "0x"+strconv.FormatUint(uint64(ses.ID()), 16))
-	}
-	s.quiet.say(s.opt.Logger, slog.LevelWarn, "connection closed", args...)
-}
-
-// tell logs what an operator who asked for more wants to know of a connection.
-func (s *Server) tell(c *conn, what string) {
-	log, ses := s.opt.Logger, c.client.Session()
-	if ses == nil || !log.Enabled(context.Background(), slog.LevelDebug) {
-		return
-	}
-	log.Debug(what, "peer", c.client.Peer, "session", "0x"+strconv.FormatUint(uint64(ses.ID()), 16),
-		"timeout", time.Duration(c.client.TimeoutMs())*time.Millisecond, "requests", c.client.Stats().Received-1)
-}
-
-// StopAccepting closes the port; connections go on.
+// StopAccepting closes the listener. Existing connections stay.
 func (s *Server) StopAccepting() {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.ended = true
-	ln := s.ln
-	s.mu.Unlock()
-	ln.Close()
+	s.ln.Close()
 }
 
-// Close closes the port and every connection, once what is queued for it is
-// written or ctx ends.
+// Close closes the listener, and every connection after its queued replies are
+// written. When ctx ends, Close resets the connections that remain.
 func (s *Server) Close(ctx context.Context) {
 	s.StopAccepting()
-	s.mu.Lock()
-	select {
-	case <-s.stopping:
-	default:
-		close(s.stopping)
-	}
-	for c := range s.conns {
+	s.stopOnce.Do(func() { close(s.stop) })
+	for _, c := range s.conns.all() {
 		c.Hangup("")
 	}
-	s.mu.Unlock()
-	done := make(chan struct{})
-	go func() {
-		s.wg.Wait()
-		for _, p := range s.rounds {
-			p.close()
+	defer context.AfterFunc(ctx, func() {
+		for _, c := range s.conns.all() {
+			c.abort()
 		}
-		close(done)
-	}()
-	select {
-	case <-done:
-		return
-	case <-ctx.Done():
-	}
-	s.mu.Lock()
-	for c := range s.conns {
-		c.nc.SetLinger(0)
-		c.nc.Close()
-		c.recall()
-	}
-	s.mu.Unlock()
-	<-done
-}
-
-// quietly keeps a flood of like events from flooding the log.
-type quietly struct {
-	mu      sync.Mutex
-	window  time.Time
-	count   int
-	skipped int
-}
-
-const linesPerSecond = 20
-
-func (q *quietly) say(l *slog.Logger, level slog.Level, msg string, args ...any) {
-	q.mu.Lock()
-	now := time.Now()
-	if now.Sub(q.window) > time.Second {
-		if q.skipped > 0 {
-			args = append(args, "similar_lines_left_out", q.skipped)
-		}
-		q.window, q.count, q.skipped = now, 0, 0
-	}
-	q.count++
-	if q.count > linesPerSecond {
-		q.skipped++
-		q.mu.Unlock()
-		return
-	}
-	q.mu.Unlock()
-	l.Log(context.Background(), level, msg, args...)
-}
-
-const bufferBytes = 16 << 10
-
-var buffers = sync.Pool{New: func() any { b := make([]byte, bufferBytes); return &b }}
-
-func getBuffer() []byte { return *buffers.Get().(*[]byte) }
-
-func putBuffer(b []byte) {
-	if len(b) == bufferBytes {
-		buffers.Put(&b)
+	})()
+	s.running.Wait()
+	if s.rounds != nil {
+		s.rounds.Close()
 	}
 }

@@ -4,7 +4,6 @@ package conn_test
 
 import (
 	"fmt"
-	"maps"
 	"runtime"
 	"testing"
 	"time"
@@ -23,18 +22,10 @@ var settings = map[string]string{
 
 func TestMain(m *testing.M) { servertest.Main(m) }
 
-func start(t testing.TB, flags map[string]string) (addr string, log *servertest.Log) {
-	t.Helper()
-	opt := servertest.Options{Settings: maps.Clone(settings)}
-	maps.Copy(opt.Settings, flags)
-	s := servertest.Start(t, opt)
-	return s.Addr(), &s.Log
-}
-
 // startChild starts a server in a process of its own, to be measured or stopped.
-func startChild(t *testing.T) *servertest.Server {
+func (m mode) startChild(t *testing.T) *servertest.Server {
 	t.Helper()
-	return servertest.Start(t, servertest.Options{Settings: settings, Command: servertest.Self()})
+	return servertest.Start(t, servertest.Options{Settings: m.options().Settings, Command: servertest.Self()})
 }
 
 // raceDetector tells that memory is not what it will be.
@@ -42,7 +33,7 @@ var raceDetector bool
 
 func dial(t testing.TB, addr string, timeoutMs int32) *check.Conn {
 	t.Helper()
-	c, err := check.Dial(addr, proto.ConnectRequest{TimeOut: timeoutMs})
+	c, err := check.Open(connect(t, addr), proto.ConnectRequest{TimeOut: timeoutMs})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ package conn_test
 
 import (
 	"io"
-	"net"
 	"strings"
 	"testing"
 	"time"
@@ -15,11 +14,14 @@ import (
 
 // TestReadsSlowly: a client is there while it takes what it asked for, though nobody
 // reads its pings meanwhile, which may be for longer than its session's timeout.
-func TestReadsSlowly(t *testing.T) {
-	addr, _ := start(t, nil)
+func TestReadsSlowly(t *testing.T) { inEachMode(t, testReadsSlowly) }
+
+func testReadsSlowly(t *testing.T, m mode) {
+	t.Parallel()
+	addr, _ := m.start(t, nil)
 	c := dial(t, addr, 60000)
 	call(t, c, proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 1000<<10), ACL: check.OpenACL})
-	if err := c.Raw().(*net.TCPConn).SetReadBuffer(64 << 10); err != nil {
+	if err := socketOf(c.Raw()).SetReadBuffer(64 << 10); err != nil {
 		t.Fatal(err)
 	}
 	const asked = 7 // and all fit into one burst

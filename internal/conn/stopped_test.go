@@ -17,7 +17,7 @@ import (
 // as a virtual machine is when it moves, hears its clients before it ends any.
 func TestSessionsOutliveAStop(t *testing.T) {
 	const clients, timeout = 10, 2 * time.Second
-	srv := startChild(t)
+	srv := inRounds.startChild(t)
 	var all []*check.Conn
 	for range clients {
 		all = append(all, dial(t, srv.Addr(), int32(timeout.Milliseconds())))

@@ -26,7 +26,7 @@ type link struct {
 	master bool               // it has come on the port of the observer master
 	stop   context.CancelFunc // of a dial; nil where there was none
 	in     inbox              // the reader's
-	src    *sock.Reader       // the reader's
+	src    io.Reader          // the reader's
 	out    outbox
 	load   chan func(*bufio.Reader) error
 	dead   chan struct{} // closed by end
@@ -95,7 +95,7 @@ func (k *link) run(first []zab.Packet) {
 	l := k.links
 	peer := k.conn.RemoteAddr()
 	k.out.direct(k.conn)
-	k.src = sock.NewReader(k.conn)
+	k.src = sock.Stream(k.conn)
 	l.opt.Up(k.id, peer, k.dialed)
 	written := make(chan struct{})
 	go func() {

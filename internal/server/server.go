@@ -41,6 +41,10 @@ type Options struct {
 	// Wrap, if not nil, is given every new connection to another server of the
 	// ensemble before its first byte: for tests that cut them.
 	Wrap func(c net.Conn, dialed bool) (net.Conn, error)
+
+	// WrapClient, if not nil, puts a layer such as tls.Server over every client
+	// connection. It must not block.
+	WrapClient func(net.Conn) net.Conn
 }
 
 // Server is a server that serves. Use New.
@@ -149,6 +153,7 @@ func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (
 	s.port = conn.New(ln, conn.Options{
 		Logger: log, Pipeline: s.pipe, MaxFrame: int(cfg.JuteMaxBuffer), MaxPerAddress: cfg.MaxClientCnxns, MaxTotal: cfg.MaxCnxns,
 		HandshakeTimeout: cfg.SessionlessTimeout, KeepAlive: cfg.TCPKeepAlive, FourLetter: words.FourLetter,
+		Rounds: cfg.ReadInRounds, Wrap: opt.WrapClient,
 	})
 	go s.port.Serve()
 	return nil

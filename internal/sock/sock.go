@@ -1,50 +1,106 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package sock reads from and writes to sockets that never block, at the least
-// cost: without telling the scheduler of a call that is over at once. It knows
-// TCP connections of the system; all others work as they do without it.
+// Package sock has the operations on TCP sockets that package net lacks: reads
+// and writes that do not block, and a read that waits without a buffer. They
+// need a Unix system. Elsewhere NewReader and NewWriter return nil.
 package sock
 
-import "net"
+import (
+	"io"
+	"net"
+	"syscall"
+)
 
-// Most is how many bytes one call reads or writes, where the scheduler is not told
-// of it: nothing else runs on its processor meanwhile, and a garbage collection
-// waits for it.
-const Most = 64 << 10
+// maxRaw bounds the bytes of a system call that bypasses the scheduler, because a
+// garbage collection has to wait for its end.
+const maxRaw = 64 << 10
 
-// Reader reads from a connection.
+// Buffer supplies the memory for Reader.Fill.
+type Buffer interface {
+	// Acquire returns the memory to read into.
+	Acquire() []byte
+	// Release is called before Fill waits. The memory holds no data.
+	Release()
+}
+
+// Reader reads from a socket, for one goroutine at a time.
 type Reader struct {
-	conn net.Conn
-	raw  rawReader
+	raw syscall.RawConn
+	// The callbacks for raw are made once, so that a read does not allocate.
+	// The fields below them are their arguments and results.
+	try  func(fd uintptr)
+	wait func(fd uintptr) bool
+	buf  Buffer
+	b    []byte
+	n    int
+	err  error
 }
 
-// NewReader returns a Reader for one goroutine.
-func NewReader(c net.Conn) *Reader {
-	r := &Reader{conn: c}
-	r.raw.bind(c)
-	return r
-}
-
-// Read is that of the connection, deadlines included.
-func (r *Reader) Read(p []byte) (int, error) {
-	if r.raw.rc == nil || len(p) == 0 {
-		return r.conn.Read(p)
+// Try reads what has arrived into b, which must not be empty. It returns 0, nil
+// if nothing has arrived. It does not block, and it ignores the read deadline.
+func (r *Reader) Try(b []byte) (int, error) {
+	r.b = b
+	if err := r.raw.Control(r.try); err != nil {
+		return 0, err
 	}
-	return r.raw.read(p)
+	return r.n, r.err
 }
 
-// Writer writes to a connection what its socket takes at once.
-type Writer struct{ raw rawWriter }
-
-// NewWriter returns a Writer for one goroutine at a time, or nil where the
-// connection cannot be asked what it takes.
-func NewWriter(c net.Conn) *Writer {
-	w := new(Writer)
-	if w.raw.bind(c); w.raw.rc == nil {
-		return nil
+// Fill reads at least one byte into buf. It waits until the read deadline.
+func (r *Reader) Fill(buf Buffer) (int, error) {
+	r.buf = buf
+	if err := r.raw.Read(r.wait); err != nil {
+		return 0, err
 	}
-	return w
+	return r.n, r.err
 }
 
-// Try returns how much of b was written. It never waits.
-func (w *Writer) Try(b []byte) (int, error) { return w.raw.write(b) }
+// Control calls f with the socket's descriptor, which stays open during the
+// call. Any goroutine may call it.
+func (r *Reader) Control(f func(fd uintptr)) error { return r.raw.Control(f) }
+
+// Stream returns a reader that behaves like c, with cheaper system calls if c is a
+// *net.TCPConn.
+func Stream(c net.Conn) io.Reader {
+	if r := NewReader(c); r != nil {
+		return &stream{r: r}
+	}
+	return c
+}
+
+// stream is the Buffer of its own reads.
+type stream struct {
+	r *Reader
+	b []byte
+}
+
+func (s *stream) Acquire() []byte { return s.b }
+func (s *stream) Release()        {}
+
+func (s *stream) Read(b []byte) (n int, err error) {
+	if s.b = b[:min(len(b), maxRaw)]; len(b) > 0 {
+		n, err = s.r.Fill(s)
+	}
+	s.b = nil
+	return n, err
+}
+
+// Writer writes to a socket, for one goroutine at a time.
+type Writer struct {
+	raw syscall.RawConn
+	try func(fd uintptr) bool // as in Reader
+	b   []byte
+	n   int
+	err error
+}
+
+// Try writes as much of b as the socket has room for. It does not block.
+func (w *Writer) Try(b []byte) (int, error) {
+	w.b = b
+	err := w.raw.Write(w.try)
+	w.b = nil
+	if err != nil {
+		return 0, err
+	}
+	return w.n, w.err
+}

@@ -30,11 +30,11 @@ func pair(t *testing.T) (a, b net.Conn) {
 	return a, b
 }
 
-// A Reader is the connection's Read: it waits, heeds deadlines also while it
+// A Stream behaves like the connection: it waits, obeys deadlines also while it
 // waits, and ends with io.EOF.
-func TestReader(t *testing.T) {
+func TestStream(t *testing.T) {
 	a, b := pair(t)
-	r := NewReader(b)
+	r := Stream(b)
 	go a.Write([]byte("abc"))
 	got := make([]byte, 3)
 	if _, err := io.ReadFull(r, got); err != nil || string(got) != "abc" {
@@ -95,7 +95,7 @@ func TestWriter(t *testing.T) {
 		n += more
 	}
 	got := make([]byte, n)
-	if _, err := io.ReadFull(NewReader(b), got); err != nil || !bytes.Equal(got, want[:n]) {
+	if _, err := io.ReadFull(Stream(b), got); err != nil || !bytes.Equal(got, want[:n]) {
 		t.Fatalf("other bytes came, or %v", err)
 	}
 	a.Close()
@@ -104,7 +104,7 @@ func TestWriter(t *testing.T) {
 	}
 }
 
-// Of a connection that is not the system's a Reader reads all the same.
+// A Stream also reads a connection that is not TCP.
 func TestOtherConnections(t *testing.T) {
 	a, b := net.Pipe()
 	defer a.Close()
@@ -114,7 +114,53 @@ func TestOtherConnections(t *testing.T) {
 	}
 	go a.Write([]byte("x"))
 	got := make([]byte, 1)
-	if n, err := NewReader(b).Read(got); n != 1 || err != nil || got[0] != 'x' {
+	if n, err := Stream(b).Read(got); n != 1 || err != nil || got[0] != 'x' {
 		t.Fatalf("%d, %v", n, err)
+	}
+}
+
+// lender is a Buffer that reports each Release.
+type lender struct {
+	b        [8]byte
+	released chan struct{}
+}
+
+func (l *lender) Acquire() []byte { return l.b[:] }
+
+func (l *lender) Release() {
+	select {
+	case l.released <- struct{}{}:
+	default:
+	}
+}
+
+// Try does not wait, and Fill waits without its buffer.
+func TestReader(t *testing.T) {
+	a, b := pair(t)
+	r := NewReader(b)
+	if r == nil {
+		t.Skip("no such reader on this system")
+	}
+	buf := &lender{released: make(chan struct{}, 1)}
+	if n, err := r.Try(buf.b[:]); n != 0 || err != nil {
+		t.Fatalf("an empty socket: %d, %v", n, err)
+	}
+	if !Alive(b.(*net.TCPConn)) {
+		t.Error("an open connection is not alive")
+	}
+	go func() {
+		<-buf.released
+		a.Write([]byte("x"))
+		a.Close()
+	}()
+	b.SetReadDeadline(time.Now().Add(20 * time.Second))
+	if n, err := r.Fill(buf); err != nil || string(buf.b[:n]) != "x" {
+		t.Fatalf("%q, %v", buf.b[:n], err)
+	}
+	if n, err := r.Fill(buf); n != 0 || err != io.EOF {
+		t.Fatalf("the end: %d, %v", n, err)
+	}
+	if Alive(b.(*net.TCPConn)) {
+		t.Error("alive after the peer has closed")
 	}
 }

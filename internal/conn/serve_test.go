@@ -5,7 +5,6 @@ package conn_test
 import (
 	"fmt"
 	"io"
-	"net"
 	"runtime"
 	"strings"
 	"sync"
@@ -42,7 +41,7 @@ func TestASlowRequestHoldsUpItsOwnOnly(t *testing.T) {
 	if runtime.GOMAXPROCS(0) == 1 {
 		t.Skip("one processor serves one request at a time")
 	}
-	addr, _ := start(t, map[string]string{"snapCount": "1000000"})
+	addr, _ := inRounds.start(t, map[string]string{"snapCount": "1000000"})
 	slow, other := dial(t, addr, 60000), dial(t, addr, 60000)
 	fill(t, slow, "/slow", 10_000, proto.FlagEphemeral)
 
@@ -80,8 +79,10 @@ func TestASlowRequestHoldsUpItsOwnOnly(t *testing.T) {
 
 // TestOrderAmongOthers: each client's writes are applied in the order that it sent
 // them in, however many goroutines read for the clients.
-func TestOrderAmongOthers(t *testing.T) {
-	addr, _ := start(t, map[string]string{"snapCount": "1000000"})
+func TestOrderAmongOthers(t *testing.T) { inEachMode(t, testOrderAmongOthers) }
+
+func testOrderAmongOthers(t *testing.T, m mode) {
+	addr, _ := m.start(t, map[string]string{"snapCount": "1000000"})
 	const parent = "/order"
 	fill(t, dial(t, addr, 60000), parent, 2000, 0)
 	clients, bursts := 40, 60
@@ -113,7 +114,7 @@ func TestOrderAmongOthers(t *testing.T) {
 		writers.Go(func() {
 			version, sent, answered := int32(0), int32(0), int32(0)
 			for range bursts {
-				// Some follow while others are on their way.
+				// Some follow while others are in flight.
 				for range 8 {
 					c.Send(proto.OpSetData, &proto.SetData{Path: path, Version: version})
 					version++
@@ -144,9 +145,11 @@ func TestOrderAmongOthers(t *testing.T) {
 }
 
 // TestTheEndBehindTheLastRequest: a peer whose last request comes with the end of
-// all it has to say is answered and let go at once.
-func TestTheEndBehindTheLastRequest(t *testing.T) {
-	addr, _ := start(t, nil)
+// all it has to say is answered and disconnected at once.
+func TestTheEndBehindTheLastRequest(t *testing.T) { inEachMode(t, testTheEndBehindTheLastRequest) }
+
+func testTheEndBehindTheLastRequest(t *testing.T, m mode) {
+	addr, _ := m.start(t, nil)
 	const peers = 100
 	answered := 0
 	for range peers {
@@ -156,7 +159,7 @@ func TestTheEndBehindTheLastRequest(t *testing.T) {
 		if err := c.Flush(); err != nil {
 			t.Fatal(err)
 		}
-		c.Raw().(*net.TCPConn).CloseWrite()
+		closeWrite(c.Raw())
 		f, err := c.Next()
 		if err == nil && f.Err == proto.OK {
 			answered++
@@ -166,16 +169,17 @@ func TestTheEndBehindTheLastRequest(t *testing.T) {
 			t.Fatalf("after the answer: %+v, %v", f, err)
 		}
 	}
-	// Who has flushed something else at that moment may be too late with this.
-	if answered < peers*9/10 {
+	if answered < peers {
 		t.Errorf("%d of %d were answered", answered, peers)
 	}
 }
 
 // TestManyAtOnce: more clients than one round holds, all at once, each with a
 // frame that comes in two pieces.
-func TestManyAtOnce(t *testing.T) {
-	addr, log := start(t, nil)
+func TestManyAtOnce(t *testing.T) { inEachMode(t, testManyAtOnce) }
+
+func testManyAtOnce(t *testing.T, m mode) {
+	addr, log := m.start(t, nil)
 	const clients = 600
 	conns := make([]*check.Conn, clients)
 	for i := range conns {

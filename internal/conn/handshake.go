@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package conn
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"syscall"
+	"time"
+)
+
+// handshake handles the first frame or a four-letter word. It reports whether the
+// pipeline has answered, and returns the bytes that followed the frame. The
+// pipeline may hold its answer during an election; closing stop ends that wait.
+func (c *conn) handshake(opt *Options, stop <-chan struct{}) (rest []byte, ok bool) {
+	c.setDeadline(time.Now().Add(opt.HandshakeTimeout))
+	if !c.readFirst(4, opt) {
+		return nil, false
+	}
+	if word := string(c.in.partial[:4]); opt.FourLetter != nil && IsFourLetter(word) {
+		c.client.Word()
+		text := opt.FourLetter(word)
+		c.beginClose("") // first, so that a peer with the answer finds its place free
+		c.write(text)
+		c.linger()
+		return nil, false
+	}
+	size, err := c.in.firstFrameSize()
+	if err != nil {
+		c.beginClose(err.Error())
+		return nil, false
+	}
+	if !c.readFirst(size, opt) {
+		return nil, false
+	}
+	frame, rest := c.in.partial[4:size], c.in.partial[size:]
+	c.in.partial = nil
+	c.setDeadline(time.Time{})
+	if ok, why := opt.Pipeline.Connect(c.client, frame); !ok {
+		c.beginClose(why)
+		c.linger()
+		return nil, false
+	}
+	select {
+	case <-c.client.Ready():
+		return rest, true
+	case <-stop:
+		return nil, false
+	}
+}
+
+// readFirst collects at least n bytes in c.in.partial, and reports whether they came.
+func (c *conn) readFirst(n int, opt *Options) bool {
+	defer c.in.Release()
+	var err error
+	for len(c.in.partial) < n && err == nil {
+		var data []byte
+		data, err = c.transport.Receive(&c.in)
+		c.in.partial = append(c.in.partial, data...)
+	}
+	switch {
+	case len(c.in.partial) >= n:
+		return true
+	case c.closing.Load(): // the server is stopping
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		c.beginClose(fmt.Sprintf("no session after %v", opt.HandshakeTimeout))
+	case len(c.in.partial) > 0:
+		c.beginClose("ended in the middle of its first frame")
+	case !disconnected(err):
+		c.beginClose(err.Error())
+	}
+	return false
+}
+
+// disconnected reports whether a read failed because the connection has ended,
+// and not because a layer such as TLS rejected its bytes.
+func disconnected(err error) bool {
+	_, system := errors.AsType[syscall.Errno](err)
+	return system || errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed)
+}
+
+// firstFrameSize is frameSize with the checks for a connection's first frame.
+func (in *input) firstFrameSize() (int, error) {
+	if guess := foreign(in.partial); guess != "" {
+		return 0, errors.New(guess)
+	}
+	size, err := in.frameSize(in.partial)
+	if size == 4 {
+		return 0, errors.New("empty first frame")
+	}
+	return size, err
+}
+
+// linger writes a closing connection's replies, and drops its input until it ends.
+func (c *conn) linger() {
+	c.writeAll()
+	c.shutdown()
+	for {
+		if _, err := c.transport.Receive(&c.in); err != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package conn
+
+import (
+	"encoding/binary"
+	"fmt"
+	"sync"
+)
+
+// input splits a connection's bytes into frames. A frame is a four-byte length
+// and that many bytes. An idle connection's input holds no memory.
+type input struct {
+	limit   int     // of a frame's length
+	partial []byte  // the start of a frame that has not fully arrived
+	buf     *buffer // for the plain loop to read into
+}
+
+// buffer has the size of the largest TLS record.
+type buffer [16 << 10]byte
+
+var buffers = sync.Pool{New: func() any { return new(buffer) }}
+
+// Acquire returns the read buffer.
+func (in *input) Acquire() []byte {
+	if in.buf == nil {
+		in.buf = buffers.Get().(*buffer)
+	}
+	return in.buf[:]
+}
+
+// Release returns the read buffer to the pool.
+func (in *input) Release() {
+	if in.buf != nil {
+		buffers.Put(in.buf)
+		in.buf = nil
+	}
+}
+
+// split consumes a part of data, the connection's next bytes. It returns the
+// frames that are now whole, and the rest of data for the next call. An error
+// concerns the frame after those returned.
+func (in *input) split(data []byte) (frames, rest []byte, err error) {
+	if len(in.partial) > 0 {
+		return in.complete(data)
+	}
+	for rest = data; len(rest) > 0; {
+		var size int
+		if size, err = in.frameSize(rest); err != nil {
+			break
+		}
+		if size > len(rest) {
+			in.partial = append(in.partial, rest...)
+			break
+		}
+		rest = rest[size:]
+	}
+	return data[:len(data)-len(rest)], nil, err
+}
+
+// complete adds data to the partial frame, and returns the frame if it is whole.
+func (in *input) complete(data []byte) (frame, rest []byte, err error) {
+	for {
+		size, err := in.frameSize(in.partial)
+		switch {
+		case err == nil && len(in.partial) == size:
+			frame, in.partial = in.partial, nil
+			return frame, data, nil
+		case err != nil || len(data) == 0:
+			return nil, nil, err
+		}
+		n := min(size-len(in.partial), len(data))
+		if need := len(in.partial) + n; need > cap(in.partial) {
+			// Memory follows what has arrived, so a length alone costs nothing.
+			in.partial = append(make([]byte, 0, min(2*need, size)), in.partial...)
+		}
+		in.partial, data = append(in.partial, data[:n]...), data[n:]
+	}
+}
+
+// frameSize returns the size, length included, of the frame that starts b. It
+// returns 4 if the length itself is incomplete.
+func (in *input) frameSize(b []byte) (int, error) {
+	if len(b) < 4 {
+		return 4, nil
+	}
+	n := int(int32(binary.BigEndian.Uint32(b)))
+	if n < 0 || n > in.limit {
+		return 0, fmt.Errorf("frame length %d is outside 0..%d (jute.maxbuffer)", n, in.limit)
+	}
+	return 4 + n, nil
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package conn_test
+
+import (
+	"bytes"
+	"crypto/tls"
+	"io"
+	"math/rand/v2"
+	"net"
+	"strings"
+	"testing"
+
+	"paddock/internal/check"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// TestSession sends values that fill several buffers or records, and closes.
+func TestSession(t *testing.T) { inEachMode(t, testSession) }
+
+func testSession(t *testing.T, m mode) {
+	addr, log := m.start(t, nil)
+	c := dial(t, addr, 60000)
+	for _, size := range []int{1, 16<<10 - 25, 16 << 10, 1000 << 10} {
+		value := make([]byte, size)
+		rand.NewChaCha8([32]byte{}).Read(value)
+		call(t, c, proto.OpSetData, &proto.SetData{Path: "/", Data: value, Version: -1})
+		if f := call(t, c, proto.OpGetData, &proto.PathWatch{Path: "/"}); !bytes.HasPrefix(f.Body, frame(value)) {
+			t.Errorf("a value of %d bytes came back changed", size)
+		}
+	}
+	call(t, c, proto.OpCloseSession, nil)
+	if f, err := c.Next(); err != io.EOF {
+		t.Errorf("after the end of the session: %+v, %v", f, err)
+	}
+	if lines := log.Lines("connection closed"); len(lines) > 0 {
+		t.Errorf("%q", lines)
+	}
+}
+
+// TestRequestsWithTheHandshake: bytes that arrive with the first frame are served.
+func TestRequestsWithTheHandshake(t *testing.T) { inEachMode(t, testRequestsWithTheHandshake) }
+
+func testRequestsWithTheHandshake(t *testing.T, m mode) {
+	addr, _ := m.start(t, nil)
+	nc := connect(t, addr)
+	hello := frame(jute.Marshal(&proto.ConnectRequest{TimeOut: 10000, Passwd: make([]byte, 16)}))
+	q := request(proto.OpExists, &proto.PathWatch{Path: "/none"})
+	const welcome, reply = 4 + 37, 4 + 16
+	nc.Write(bytes.Join([][]byte{hello, q, q[:2]}, nil))
+	if _, err := io.CopyN(io.Discard, nc, welcome+reply); err != nil {
+		t.Fatal(err)
+	}
+	nc.Write(q[2:])
+	if _, err := io.CopyN(io.Discard, nc, reply); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestHalfClose: a peer that has ended its stream still gets more replies than
+// the sockets hold.
+func TestHalfClose(t *testing.T) { inEachMode(t, testHalfClose) }
+
+func testHalfClose(t *testing.T, m mode) {
+	addr, _ := m.start(t, nil)
+	c := dial(t, addr, 60000)
+	socketOf(c.Raw()).SetReadBuffer(64 << 10)
+	call(t, c, proto.OpSetData, &proto.SetData{Path: "/", Data: make([]byte, 1000<<10), Version: -1})
+	const asked = 10
+	c.Raw().Write(bytes.Repeat(request(proto.OpGetData, &proto.PathWatch{Path: "/"}), asked))
+	closeWrite(c.Raw())
+	for i := range asked {
+		if f, err := c.Next(); err != nil || f.Err != proto.OK {
+			t.Fatalf("reply %d: %v, %v", i+1, f.Err, err)
+		}
+	}
+}
+
+// TestEventsKeepNoSessionAlive: a write that the socket accepts at once is no sign
+// of life, also when a goroutine makes it.
+func TestEventsKeepNoSessionAlive(t *testing.T) { inEachMode(t, testEventsKeepNoSessionAlive) }
+
+func testEventsKeepNoSessionAlive(t *testing.T, m mode) {
+	t.Parallel()
+	addr, log := m.start(t, nil)
+	writer, silent := dial(t, addr, 60000), dial(t, addr, 1000)
+	call(t, silent, proto.OpAddWatch, &proto.PathType{Path: "/", Type: proto.AddWatchPersistent})
+	eventually(t, "the silent session expires", func() bool {
+		call(t, writer, proto.OpSetData, &proto.SetData{Path: "/", Version: -1})
+		return len(log.Lines("session expired", silent.Session.String())) > 0
+	})
+}
+
+// TestFaultsOfTLS: a peer that fails beneath the frames is disconnected, with one
+// line in the log.
+func TestFaultsOfTLS(t *testing.T) {
+	addr, log := overTLS.start(t, nil)
+	for _, tc := range []struct {
+		name string
+		do   func(net.Conn)
+		why  string
+	}{
+		{"silence", func(net.Conn) {}, "no session after 500ms"},
+		{"half a record", send([]byte{0x16, 3, 1, 2, 0, 1}), "no session after 500ms"},
+		{"no TLS", send(frame(make([]byte, 45))), "does not look like a TLS handshake"},
+		{"no certificate", func(nc net.Conn) {
+			anonymous := tlsConfig.Clone()
+			anonymous.Certificates = nil
+			tls.Client(nc, anonymous).Handshake()
+		}, "provide a certificate"},
+		{"a damaged record", func(nc net.Conn) {
+			if _, err := check.Open(tls.Client(nc, tlsConfig), proto.ConnectRequest{TimeOut: 60000}); err != nil {
+				t.Error(err)
+			}
+			nc.Write(append([]byte{0x17, 3, 3, 0, 32}, make([]byte, 32)...))
+		}, "bad record MAC"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			nc := socketOf(connect(t, addr))
+			tc.do(nc)
+			ended(t, nc)
+			if lines := log.Lines("peer=" + nc.LocalAddr().String()); len(lines) != 1 || !strings.Contains(lines[0], tc.why) {
+				t.Errorf("want one line about %q, have %q", tc.why, lines)
+			}
+		})
+	}
+}
