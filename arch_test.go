@@ -41,10 +41,11 @@ internal/tree: jute proto
 internal/storage: jute proto internal/vfs; github.com/klauspost/compress
 internal/pipeline: jute proto internal/acl internal/session internal/tree internal/watch
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
-internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/sock
+internal/peernet: jute proto internal/quorum internal/zab internal/sock
+internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: proto internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
-internal/server: proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/pipeline internal/quorum internal/replica internal/storage internal/tree internal/vfs internal/zab
+internal/server: proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/peernet internal/pipeline internal/quorum internal/replica internal/storage internal/tree internal/vfs internal/zab
 zk: jute proto
 internal/cli: proto zk internal/config internal/quorum
 cmd/paddock: zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
@@ -65,6 +66,12 @@ internal/crashtest: *
 var fileOrder = map[string]string{
 	"internal/conn": `options.go listen.go foreign.go log.go input.go transport.go conn.go handshake.go reader.go serve.go table.go server.go`,
 	"jute":          `text.go jute.go`,
+
+	"internal/ensemble": `queue.go budget.go packets.go options.go view.go applier.go disk.go upstream.go batch.go alarm_linux.go alarm_other.go
+		node.go oracle.go locate.go sync.go receive.go leadership.go
+		send.go listen.go role.go requests.go loop.go
+		driver.go health.go handover.go`,
+	"internal/replica": `flush.go keeper.go recover.go single.go`,
 }
 
 // noClock lists the packages that are told the time and never ask for it.
@@ -92,24 +99,25 @@ var mayStart = map[string]string{
 	"internal/rounds group.addWorker": "a worker",
 	"internal/rounds newGroup":        "the watchdog, which adds a worker to a stalled round",
 
-	"internal/ensemble Ballots.serve":   "accepts on an election port",
-	"internal/ensemble Ballots.accept":  "the reader of an election connection",
-	"internal/ensemble Ballots.keep":    "the writer of one",
-	"internal/ensemble Ballots.dial":    "a dial, then the reader of what it made",
-	"internal/ensemble Ballots.Reset":   "listens anew",
-	"internal/ensemble Links.listen":    "accepts on a quorum port",
-	"internal/ensemble Links.accept":    "a stranger, then the reader of a link",
-	"internal/ensemble Links.register":  "a dial, then the reader of a link",
-	"internal/ensemble link.run":        "the writer of a link",
-	"internal/ensemble start":           "the loop; a look at the oracle's file",
+	"internal/peernet port.serve":     "accepts on a port between servers",
+	"internal/peernet port.accept":    "the handshake of a connection, then its reader",
+	"internal/peernet port.handshake": "closes the connection when the context ends",
+	"internal/peernet Ballots.dial":   "a dial, then the reader of an election connection",
+	"internal/peernet Ballots.keep":   "the writer of an election connection",
+	"internal/peernet Ballots.Reset":  "opens the election port again",
+	"internal/peernet Links.register": "a dial, then the reader of a link",
+	"internal/peernet link.run":       "the writer of a link",
+	"internal/peernet dialAny":        "dials one of several addresses; cancels the silent ones",
+
+	"internal/ensemble start":           "the loop; reads the oracle's file",
+	"internal/ensemble runLoop":         "the timer, which queues a Tick",
 	"internal/ensemble disk.start":      "the disk",
 	"internal/ensemble applier.start":   "the applier",
-	"internal/ensemble Driver.probe":    "a look into the log for a learner",
-	"internal/ensemble Driver.adopt":    "another client port",
-	"internal/ensemble Driver.locate":   "names of a new membership",
-	"internal/ensemble Driver.lost":     "an election connection that does not come back",
-	"internal/ensemble Driver.handOver": "the driver's end ends the wait",
-	"internal/ensemble dialAny":         "one of several addresses; the end of those that are silent",
+	"internal/ensemble node.probe":      "searches the log for a learner",
+	"internal/ensemble node.locate":     "resolves the names of a new membership",
+	"internal/ensemble node.lost":       "reports a lost election connection after a delay",
+	"internal/ensemble role.adopt":      "moves the client port",
+	"internal/ensemble Driver.handOver": "ends the wait when the driver stops",
 
 	"internal/logs NewWriter": "writes the log, whose reader may be slow",
 

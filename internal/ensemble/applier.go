@@ -3,172 +3,104 @@
 package ensemble
 
 import (
+	"slices"
 	"sync"
 
 	"paddock/internal/pipeline"
 	"paddock/internal/zab"
 )
 
-// applier applies decided transactions and makes the other calls of the pipeline
-// that must come in order with them, in a goroutine of its own. They wait for the
-// locks of the tree and of the preparer, which one large request can hold for
-// long; the peer answers pings, votes and acks meanwhile.
+// applier is the goroutine that applies decided transactions, and makes the other
+// calls to the pipeline that must keep their order with them. These calls wait for
+// the locks of the tree and the preparer, which one large request can hold for a
+// long time. The loop goes on with pings, votes and ACKs meanwhile.
 //
-// It may post to the mailbox and send on links, neither of which blocks. It never
-// waits for a step, the disk or a link, so all of these may wait for it; a step
-// does not.
+// The applier never waits for the loop, the disk or a link. So the disk and the
+// links may wait for it. The loop must not.
 type applier struct {
-	apply  func([]pipeline.Entry) // decided transactions, in order
-	dead   func() bool            // nothing is to be done any more
+	apply  func([]pipeline.Entry)
+	failed func() bool // reports whether the server has failed; all work is skipped then
 	budget *budget
 
-	mu      sync.Mutex
-	more    sync.Cond        // something is queued, or closed
-	idle    sync.Cond        // done has risen
-	entries []pipeline.Entry // decided and not applied
-	calls   []call
-	bytes   int    // of what is queued, to be given back to the budget
-	asked   uint64 // rounds that were begun or have something queued
-	done    uint64 // rounds that have ended
-	closed  bool
-
-	spareEntries []pipeline.Entry
-	spareCalls   []call
-
+	tasks *queue[applierTask]
 	ended sync.WaitGroup
 }
 
-// call is a function that runs when as many of the entries queued with it are
-// applied.
-type call struct {
-	after int
-	run   func()
+// applierTask is either transactions or a function.
+type applierTask struct {
+	entries []zab.Entry
+	run     func()
+	bytes   int // charged to the budget until the task is done
 }
 
-// applyMost bounds how many transactions are applied at a time: readers wait
+// maxApply bounds the transactions applied under one lock of the tree: readers wait
 // meanwhile.
-const applyMost = 1000
+const maxApply = 1000
 
 func (a *applier) start() {
-	a.more.L, a.idle.L = &a.mu, &a.mu
-	a.ended.Add(1)
-	go a.work()
+	a.tasks = newQueue[applierTask]()
+	a.ended.Go(a.work)
 }
 
-// commit queues decided transactions. They count as bytes that were received until
-// they are applied if held is set.
-func (a *applier) commit(list []zab.Entry, held bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, e := range list {
-		a.entries = append(a.entries, pipeline.Entry{Zxid: e.Zxid, Data: e.Data})
-	}
-	if held {
-		a.hold(size(list))
-	}
+// commit queues decided transactions and charges bytes to the budget.
+func (a *applier) commit(bytes int, entries []zab.Entry) {
+	a.budget.add(bytes)
+	a.tasks.put(applierTask{entries: slices.Clone(entries), bytes: bytes})
 }
 
-// then queues a function behind all that was queued before. It keeps that many bytes
-// of what was received.
+// then queues a function and charges bytes to the budget.
 func (a *applier) then(bytes int, run func()) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.calls = append(a.calls, call{len(a.entries), run})
-	a.hold(bytes)
+	a.budget.add(bytes)
+	a.tasks.put(applierTask{bytes: bytes, run: func() {
+		if !a.failed() {
+			run()
+		}
+	}})
 }
 
-// hold counts bytes until the end of this round; mu is held.
-func (a *applier) hold(bytes int) {
-	if bytes > 0 {
-		a.bytes += bytes
-		a.budget.add(bytes)
-	}
-}
-
-// flush has done what was queued: once for all of a turn, so that its messages leave
-// first.
-func (a *applier) flush() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.queued() {
-		a.more.Signal()
-	}
-}
-
-func (a *applier) queued() bool { return len(a.entries) > 0 || len(a.calls) > 0 }
-
-// wait returns when all that was queued before is done. No step may call it.
+// wait returns when everything queued so far is done.
 func (a *applier) wait() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	round := a.asked
-	if a.queued() {
-		round++
-		a.more.Signal()
-	}
-	for a.done < round {
-		a.idle.Wait()
+	done := make(chan struct{})
+	if a.tasks.put(applierTask{run: func() { close(done) }}) {
+		<-done
 	}
 }
 
 func (a *applier) work() {
-	defer a.ended.Done()
-	for {
-		entries, calls, bytes := a.take()
-		if entries == nil && calls == nil {
-			return
-		}
-		at := 0
-		for i := range calls {
-			a.applyAll(entries[at:calls[i].after])
-			at = calls[i].after
-			if !a.dead() {
-				calls[i].run()
+	var tasks []applierTask
+	var entries []pipeline.Entry // of adjacent tasks, applied together
+	for range a.tasks.ready {
+		tasks = a.tasks.take(tasks[:0])
+		bytes := 0
+		for _, t := range tasks {
+			for _, e := range t.entries {
+				entries = append(entries, pipeline.Entry{Zxid: e.Zxid, Data: e.Data})
 			}
+			if t.run != nil {
+				entries = a.applyAll(entries)
+				t.run()
+			}
+			bytes += t.bytes
 		}
-		a.applyAll(entries[at:])
-		clear(entries)
-		clear(calls)
-		if bytes > 0 {
-			a.budget.add(-bytes)
-		}
-		a.mu.Lock()
-		a.spareEntries, a.spareCalls = entries[:0], calls[:0]
-		a.done++
-		a.idle.Broadcast()
-		a.mu.Unlock()
+		entries = a.applyAll(entries)
+		clear(tasks)
+		a.budget.add(-bytes)
 	}
 }
 
-// take waits for something to do. It returns nothing at the end.
-func (a *applier) take() (entries []pipeline.Entry, calls []call, bytes int) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for !a.queued() {
-		if a.closed {
-			return nil, nil, 0
+// applyAll applies entries and returns the emptied slice.
+func (a *applier) applyAll(entries []pipeline.Entry) []pipeline.Entry {
+	for part := range slices.Chunk(entries, maxApply) {
+		if !a.failed() {
+			a.apply(part)
 		}
-		a.more.Wait()
 	}
-	entries, calls, bytes = a.entries, a.calls, a.bytes
-	a.entries, a.calls, a.bytes = a.spareEntries, a.spareCalls, 0
-	a.asked++
-	return entries, calls, bytes
+	clear(entries)
+	return entries[:0]
 }
 
-func (a *applier) applyAll(list []pipeline.Entry) {
-	for len(list) > 0 && !a.dead() {
-		n := min(len(list), applyMost)
-		a.apply(list[:n])
-		list = list[n:]
-	}
-}
-
-// close does what was queued and ends. Nothing may be queued any more.
+// close finishes the queued tasks and ends the goroutine.
 func (a *applier) close() {
-	a.mu.Lock()
-	a.closed = true
-	a.more.Signal()
-	a.mu.Unlock()
+	a.tasks.close()
 	a.ended.Wait()
 }

@@ -25,7 +25,7 @@ type applierRig struct {
 func newApplierRig(t *testing.T) *applierRig {
 	r := &applierRig{}
 	r.budget = newBudget(100)
-	r.applier.dead = r.dead.Load
+	r.failed = r.dead.Load
 	r.apply = func(list []pipeline.Entry) {
 		r.seen = append(r.seen, fmt.Sprintf("%d-%d", list[0].Zxid, list[len(list)-1].Zxid))
 	}
@@ -39,7 +39,7 @@ func (r *applierRig) commits(from, to int) {
 	for z := from; z <= to; z++ {
 		list = append(list, zab.Entry{Zxid: proto.Zxid(z)})
 	}
-	r.commit(list, false)
+	r.commit(0, list)
 }
 
 func (r *applierRig) says(what string) {
@@ -50,17 +50,17 @@ func (r *applierRig) says(what string) {
 // together, but not too many at a time.
 func TestApplierKeepsTheOrder(t *testing.T) {
 	r := newApplierRig(t)
-	release := make(chan struct{})
-	r.then(0, func() { <-release })
-	r.flush()
+	busy, release := make(chan struct{}), make(chan struct{})
+	r.then(0, func() { close(busy); <-release })
+	<-busy
 	r.commits(1, 2)
 	r.commits(3, 3)
 	r.says("a")
 	r.says("b")
-	r.commits(4, 4+applyMost)
+	r.commits(4, 4+maxApply)
 	close(release)
 	r.wait()
-	want := []string{"1-3", "a", "b", fmt.Sprintf("4-%d", 3+applyMost), fmt.Sprintf("%d-%d", 4+applyMost, 4+applyMost)}
+	want := []string{"1-3", "a", "b", fmt.Sprintf("4-%d", 3+maxApply), fmt.Sprintf("%d-%d", 4+maxApply, 4+maxApply)}
 	if !slices.Equal(r.seen, want) {
 		t.Errorf("it did %v, want %v", r.seen, want)
 	}
@@ -92,8 +92,7 @@ func TestApplierHoldsItsBudget(t *testing.T) {
 	r := newApplierRig(t)
 	release := make(chan struct{})
 	r.then(0, func() { <-release })
-	r.commit([]zab.Entry{{Zxid: 1, Data: make([]byte, 1000)}}, true)
-	r.flush()
+	r.commit(1000, []zab.Entry{{Zxid: 1, Data: make([]byte, 1000)}})
 	passed := make(chan struct{})
 	go func() { r.budget.wait(); close(passed) }()
 	select {

@@ -12,118 +12,72 @@ import (
 	"paddock/proto"
 )
 
-// disk does the peer's disk operations, in order, in a goroutine of its own.
-// While it waits for a flush the next operations gather: appends that follow
-// each other share writes and flushes.
+// disk is the goroutine that runs the peer's disk operations, in order. The next operations
+// queue up during a flush, and adjacent appends share the next one.
 type disk struct {
-	store  *storage.Store
-	keeper *replica.Keeper
-	flush  replica.Flush
-	budget *budget
-	// That many operations are durable; idle says that nothing more is waiting.
-	saved func(ops uint64, idle bool)
-	// applied waits until the tree has all that was decided.
-	applied func()
-	fail    func(error) // called at most once; nothing is done after it
+	store   *storage.Store
+	keeper  *replica.Keeper
+	flush   replica.Flush
+	budget  *budget
+	saved   func(ops uint64) // reports that the first ops operations are durable
+	applied func()           // waits until the tree has every decided transaction
+	fail    func(error)      // called at most once; the disk does nothing afterwards
 
-	wake chan struct{} // capacity 1: there is something, or a full batch
-	stop chan struct{}
-	done sync.WaitGroup
+	tasks *queue[diskTask]
+	ended sync.WaitGroup
 
-	mu      sync.Mutex
-	queue   []diskTask
-	spare   []diskTask
-	entries int // to be appended, in queue
-
-	ops   uint64 // done; work only
+	// Owned by the goroutine.
+	ops   uint64 // operations done
 	batch storage.Batch
 }
 
-// diskTask is an operation of the peer, or a function that is to run after
-// those before it and does not count.
+// diskTask is either an operation of the peer or a function. Only operations count for saved.
 type diskTask struct {
 	op  zab.DiskOp
 	run func()
 }
 
-// writeBytes bounds what is gathered for one write: a longer run of appends is written
-// in pieces.
+// writeBytes bounds the buffer for one write. A longer run of appends is written in pieces.
 const writeBytes = 8 << 20
 
 func (d *disk) start() {
-	d.wake, d.stop = make(chan struct{}, 1), make(chan struct{})
-	d.done.Add(1)
-	go d.work()
+	d.tasks = newQueue[diskTask]()
+	d.ended.Go(d.work)
 }
 
 // put queues an operation.
 func (d *disk) put(op zab.DiskOp) {
-	d.budget.add(size(op.Append))
-	d.add(diskTask{op: op})
+	d.budget.add(entryBytes(op.Append))
+	d.tasks.put(diskTask{op: op})
 }
 
 // then queues a function behind all operations so far.
-func (d *disk) then(run func()) { d.add(diskTask{run: run}) }
-
-func (d *disk) add(t diskTask) {
-	d.mu.Lock()
-	before := d.entries
-	d.queue = append(d.queue, t)
-	d.entries += len(t.op.Append)
-	ring := len(d.queue) == 1 || before < d.flush.MaxBatch && d.entries >= d.flush.MaxBatch
-	d.mu.Unlock()
-	if ring {
-		select {
-		case d.wake <- struct{}{}:
-		default:
-		}
-	}
-}
-
-func (d *disk) take() []diskTask {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	q := d.queue
-	d.queue, d.spare, d.entries = d.spare[:0], q, 0
-	clear(d.queue[:cap(d.queue)])
-	return q
-}
-
-func (d *disk) gathered() int {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.entries
-}
-
-func (d *disk) idle() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return len(d.queue) == 0
-}
+func (d *disk) then(run func()) { d.tasks.put(diskTask{run: run}) }
 
 func (d *disk) work() {
-	defer d.done.Done()
-	var company replica.Company
-	for last := false; !last; {
-		select {
-		case <-d.wake:
-		case <-d.stop:
-			last = true // what was asked for before the end is still done
+	var tasks []diskTask
+	var entries int // to append, in tasks
+	gather := func() int {
+		before := len(tasks)
+		tasks = d.tasks.take(tasks)
+		for _, t := range tasks[before:] {
+			entries += len(t.op.Append)
 		}
-		if d.gathered() > 0 {
-			d.flush.Gather(d.gathered, d.wake, d.stop)
-		}
-		company.Await()
-		company.Had(d.gathered())
-		tasks := d.take()
-		for len(tasks) > 0 {
-			n, err := d.do(tasks)
+		return entries
+	}
+	for range d.tasks.ready {
+		d.flush.Gather(gather, d.tasks.ready)
+		gather()
+		for rest := tasks; len(rest) > 0; {
+			n, err := d.do(rest)
 			if err != nil {
 				d.fail(err)
 				return
 			}
-			tasks = tasks[n:]
+			rest = rest[n:]
 		}
+		clear(tasks)
+		tasks, entries = tasks[:0], 0
 	}
 }
 
@@ -149,7 +103,7 @@ func (d *disk) do(tasks []diskTask) (n int, err error) {
 	}
 	if err == nil {
 		d.ops += uint64(n)
-		d.saved(d.ops, n == len(tasks) && d.idle())
+		d.saved(d.ops)
 	}
 	return n, err
 }
@@ -169,7 +123,7 @@ func (d *disk) append(tasks []diskTask) (n int, err error) {
 			d.batch.AddPayload(e.Zxid, e.Data)
 		}
 		total += len(tasks[n].op.Append)
-		bytes += size(tasks[n].op.Append)
+		bytes += entryBytes(tasks[n].op.Append)
 		n++
 	}
 	if err := log.AppendSync(&d.batch); err != nil {
@@ -181,44 +135,36 @@ func (d *disk) append(tasks []diskTask) (n int, err error) {
 	return n, nil
 }
 
-// replace writes a snapshot of z in the place of all that is on disk after z. Where
-// the log can be cut there, what is left is as good as before; else only the
-// snapshot is, so that comes first. Work only.
+// replace writes a snapshot of z and removes everything after z from the disk. If the log can
+// be truncated at z, the rest is a valid history, so that comes first. Otherwise only the
+// snapshot is valid, so the snapshot comes first.
 func (d *disk) replace(z proto.Zxid) error {
 	d.applied()
-	_, cut := d.truncate(z)
-	if cut != nil && !storage.Refused(cut) {
-		return cut
+	_, refusal := d.truncate(z)
+	if refusal != nil && !storage.Refused(refusal) {
+		return refusal
 	}
-	if err := d.keeper.Snapshot(); err != nil || cut == nil {
+	if err := d.keeper.Snapshot(); err != nil || refusal == nil {
 		return err
 	}
 	defer d.keeper.Hold()()
 	return d.store.Supersede(z)
 }
 
-// truncate cuts the log after z and returns the last zxid that is left. Work
-// only.
+// truncate removes the log after z and returns the last remaining zxid. Only the disk's
+// goroutine may call it.
 func (d *disk) truncate(z proto.Zxid) (proto.Zxid, error) {
 	release := d.keeper.Hold()
 	defer release()
 	last, err := d.store.Truncate(z)
 	if err != nil {
-		return 0, fmt.Errorf("cutting the log after %s: %w", z, err)
+		return 0, fmt.Errorf("truncating the log after %s: %w", z, err)
 	}
 	return last, nil
 }
 
-// close does what was asked for and ends. The log is closed by the owner.
+// close finishes the queued tasks and ends the goroutine. It does not close the log.
 func (d *disk) close() {
-	close(d.stop)
-	d.done.Wait()
-}
-
-// size is what entries take in memory, about.
-func size(entries []zab.Entry) (bytes int) {
-	for i := range entries {
-		bytes += len(entries[i].Data) + 64
-	}
-	return bytes
+	d.tasks.close()
+	d.ended.Wait()
 }

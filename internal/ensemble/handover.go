@@ -12,7 +12,7 @@ import (
 	"paddock/proto"
 )
 
-// Why a lead is not handed over.
+// Reasons why a hand-over does not take place.
 var (
 	ErrNoLeader  = errors.New("there is no leader now")
 	ErrNotLeader = errors.New("this server does not lead")
@@ -22,27 +22,26 @@ var (
 
 // Handed is the outcome of a hand-over.
 type Handed struct {
-	Leader int64 // who leads now
+	Leader int64 // sid of the current leader
 	Host   string
 	Epoch  int64
-	Took   time.Duration // no write was decided for so long
+	Took   time.Duration // how long writes were paused
 }
 
-// HandOver asks a leader to make its most advanced follower the next one, and
-// returns when this server follows that one, or ctx ends: then requests that it
-// had not proposed are on their way to the next leader. With ErrNoLeader,
-// ErrNotLeader or ErrNoHeir nobody else leads.
+// HandOver makes this leader's most advanced follower the next leader. It returns when this
+// server follows the new leader and has forwarded its waiting requests, or when ctx ends.
+// After ErrNoLeader, ErrNotLeader or ErrNoHeir nothing has changed.
 func (d *Driver) HandOver(ctx context.Context) (Handed, error) {
 	return d.handOver(ctx, zab.HandOver{}, ErrNoHeir)
 }
 
-// Retire is HandOver for a server that is about to end. It returns ErrNoQuorum at
-// once if the others could not serve without it: they are better off to notice that.
+// Retire is HandOver for a server that is about to stop. It returns ErrNoQuorum at once if the
+// others could not serve without this server.
 func (d *Driver) Retire(ctx context.Context) (Handed, error) {
 	return d.handOver(ctx, zab.HandOver{Ends: true}, ErrNoQuorum)
 }
 
-func (d *Driver) handOver(ctx context.Context, ask zab.HandOver, nobody error) (Handed, error) {
+func (d *Driver) handOver(ctx context.Context, ask zab.HandOver, noHeir error) (Handed, error) {
 	h := d.Health()
 	switch {
 	case !h.Serving:
@@ -50,26 +49,26 @@ func (d *Driver) handOver(ctx context.Context, ask zab.HandOver, nobody error) (
 	case h.Mode != modes[proto.Leading]:
 		return Handed{Leader: h.Leader, Host: d.host(h.Leader), Epoch: h.Epoch}, ErrNotLeader
 	}
-	began, kept := time.Now(), d.kept.Load()
-	d.mail.post(ask)
+	began, kept := time.Now(), d.view.kept.Load()
+	d.events.put(ask)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(d.stop, cancel)()
 	err := d.view.await(ctx, func(s zab.Status) bool {
-		return d.kept.Load() != kept || s.Stage == zab.Broadcast && (s.Role != proto.Leading || s.Epoch != h.Epoch)
+		return d.view.kept.Load() != kept || s.Stage == zab.Broadcast && (s.Role != proto.Leading || s.Epoch != h.Epoch)
 	})
 	took := time.Since(began)
 	switch {
 	case err != nil:
 		return Handed{}, fmt.Errorf("no other server has taken the lead after %v: %w", took.Round(time.Millisecond), err)
-	case d.kept.Load() != kept:
-		return Handed{}, nobody
+	case d.view.kept.Load() != kept:
+		return Handed{}, noHeir
 	}
 	h = d.Health()
 	return Handed{Leader: h.Leader, Host: d.host(h.Leader), Epoch: h.Epoch, Took: took}, nil
 }
 
-// host is where a member listens for the others, "" if it is unknown.
+// host returns a member's first host, or "" if it is unknown.
 func (d *Driver) host(sid int64) string {
 	for _, m := range d.view.lookup(sid) {
 		for _, a := range m.Addrs {

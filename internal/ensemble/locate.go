@@ -13,22 +13,23 @@ import (
 	"paddock/internal/zab"
 )
 
-// locateWithin bounds the time to resolve names in. Writes behind a reconfig that
-// names another host for the leader wait for it.
+// locateWithin bounds name resolution. Writes wait for it after a reconfig that changes the
+// leader's host.
 const locateWithin = time.Second
 
-// locate finds out whether a new membership has this leader where it is. What cannot
-// be resolved in time is taken for another place: another server leads then.
-func (d *Driver) locate(ask zab.Locate) {
-	d.helpers.Go(func() {
-		ctx, cancel := context.WithTimeout(d.stop, locateWithin)
+// locate finds out whether this leader's addresses in a new membership lead to where it
+// listens. A name that does not resolve in time counts as a move, and another server takes
+// over.
+func (n *node) locate(ask zab.Locate) {
+	n.helpers.Go(func() {
+		ctx, cancel := context.WithTimeout(n.stop, locateWithin)
 		defer cancel()
-		d.mail.post(zab.Located{Zxid: ask.Zxid, Same: samePlaces(ctx, ask.Was, ask.Now, d.opt.Ballots.ListenOnAllIPs)})
+		n.events.put(zab.Located{Zxid: ask.Zxid, Same: samePlaces(ctx, ask.Was, ask.Now, n.opt.Ballots.ListenOnAllIPs)})
 	})
 }
 
-// samePlaces tells whether a server that listens at was, or on every address, is found
-// at each address of now.
+// samePlaces reports whether every address in now reaches a server that listens at was, or
+// everywhere.
 func samePlaces(ctx context.Context, was, now []quorum.Addr, everywhere bool) bool {
 	return !slices.ContainsFunc(now, func(a quorum.Addr) bool {
 		ips := resolve(ctx, a.Host)
@@ -39,8 +40,7 @@ func samePlaces(ctx context.Context, was, now []quorum.Addr, everywhere bool) bo
 	})
 }
 
-// isHere tells whether one of ips leads to this machine's address at, which may stand
-// for all that it has.
+// isHere reports whether one of ips reaches the local address at, which may be a wildcard.
 func isHere(at netip.Addr, ips []netip.Addr) bool {
 	if !at.IsUnspecified() {
 		return slices.Contains(ips, at)
@@ -49,7 +49,7 @@ func isHere(at netip.Addr, ips []netip.Addr) bool {
 	return slices.ContainsFunc(ips, func(ip netip.Addr) bool { return ip.IsLoopback() || slices.Contains(own, ip) })
 }
 
-// resolve returns the IP addresses of a host, none if they cannot be found out.
+// resolve returns the IP addresses of a host, or none on an error.
 func resolve(ctx context.Context, host string) []netip.Addr {
 	ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
@@ -63,7 +63,7 @@ func resolve(ctx context.Context, host string) []netip.Addr {
 
 // ownAddrs are the IP addresses of this machine.
 func ownAddrs() (out []netip.Addr) {
-	nets, _ := net.InterfaceAddrs() // without them nothing is known to be here
+	nets, _ := net.InterfaceAddrs() // on an error no address counts as local
 	for _, n := range nets {
 		if p, err := netip.ParsePrefix(n.String()); err == nil {
 			out = append(out, p.Addr().Unmap())
@@ -72,24 +72,23 @@ func ownAddrs() (out []netip.Addr) {
 	return out
 }
 
-// reachable gives members that a reconfig names by an address for listening, such as
-// 0.0.0.0, the one that they have so far, or that they have connected from: all servers
-// are told of it.
-func (d *Driver) reachable(next *quorum.Config) *quorum.Config {
+// reachable replaces wildcard addresses such as 0.0.0.0 in a new membership, since all servers
+// will dial them. It uses the member's previous address, or the one it has connected from.
+func (n *node) reachable(next *quorum.Config) *quorum.Config {
 	for _, m := range next.Members {
 		if m.Reach() != quorum.Nowhere {
 			continue
 		}
-		before, _ := d.view.membership().Member(m.ID)
+		before, _ := n.view.membership().Member(m.ID)
 		named := m.Known(before.Addrs)
-		if host := d.view.hostOf(m.ID); host != "" && named.Reach() == quorum.Nowhere {
+		if host := n.view.hostOf(m.ID); host != "" && named.Reach() == quorum.Nowhere {
 			named = m.Known([]quorum.Addr{{Host: host, QuorumPort: m.Addrs[0].QuorumPort, ElectionPort: m.Addrs[0].ElectionPort}})
 		}
 		if named.Reach() == quorum.Nowhere {
-			d.log.Warn("a reconfig names a server by an address that nobody can connect to: name it again, by its host", "sid", m.ID, "address", m.Addrs[0].Host)
+			n.log.Warn("a reconfig names a server by an address that nobody can connect to: name it again, by its host", "sid", m.ID, "address", m.Addrs[0].Host)
 			continue
 		}
-		d.log.Info("a reconfig names a server by an address for listening: its members are told another", "sid", m.ID, "address", named.Addrs[0].Host)
+		n.log.Info("a reconfig names a server by an address for listening: its members are told another", "sid", m.ID, "address", named.Addrs[0].Host)
 		next = next.With(named)
 	}
 	return next

@@ -5,12 +5,12 @@ package ensemble
 import (
 	"bufio"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math"
 	"net"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"paddock/internal/acl"
+	"paddock/internal/peernet"
 	"paddock/internal/pipeline"
 	"paddock/internal/quorum"
 	"paddock/internal/replica"
@@ -120,7 +121,7 @@ func newDriverRigOn(t *testing.T, files storage.Options, log *slog.Logger) *driv
 		{ID: 2, Addrs: []quorum.Addr{{Host: "127.0.0.1", QuorumPort: ln.Addr().(*net.TCPAddr).Port}}}}}
 	r.Driver, err = start(context.Background(), Options{Logger: log, Sid: 1, State: zab.State{Sid: 1, Committed: members},
 		Zab: zab.Options{Tick: time.Second}, Store: store, Tree: tr, Pipeline: pipe, Keeper: keeper,
-		Ballots: BallotOptions{BindRetry: 1}, Links: LinkOptions{FirstPacket: 10 * time.Second, NoDelay: true},
+		Ballots: peernet.BallotOptions{BindRetry: 1}, Links: peernet.LinkOptions{FirstPacket: 10 * time.Second},
 		OnFatal: func(err error) { r.fatal <- err }}, r.peer)
 	if err != nil {
 		t.Fatal(err)
@@ -136,16 +137,8 @@ func newDriverRigOn(t *testing.T, files storage.Options, log *slog.Logger) *driv
 	return r
 }
 
-// between runs f while nobody steps the peer.
-func (r *driverRig) between(f func()) {
-	for done := false; !done; runtime.Gosched() {
-		r.mail.mu.Lock()
-		if done = !r.mail.turn; done {
-			f()
-		}
-		r.mail.mu.Unlock()
-	}
-}
+// patience is how long a test waits for what must happen.
+const patience = 20 * time.Second
 
 // await waits until the peer has seen an event of type E for which ok holds.
 func await[E zab.Event](t *testing.T, r *driverRig, ok func(E) bool) (found E) {
@@ -173,45 +166,71 @@ func await[E zab.Event](t *testing.T, r *driverRig, ok func(E) bool) (found E) {
 func TestAnEventDuringATick(t *testing.T) {
 	r := newDriverRig(t)
 	r.peer.mu.Lock()
-	r.peer.ticking = func() {
-		brought := make(chan struct{})
-		go func() {
-			defer close(brought)
-			r.mail.put(zab.Barrier{Token: 7})
-			r.turn()
-		}()
-		<-brought
-	}
+	r.peer.ticking = func() { r.events.put(zab.Barrier{Token: 7}) }
 	r.peer.mu.Unlock()
 	await(t, r, func(b zab.Barrier) bool { return b.Token == 7 })
 }
 
-// However events meet, each is stepped at once: nothing else would come to
-// bring it up.
+// become gives the driver a status, and returns when the loop has taken it on.
+func (r *driverRig) become(t *testing.T, s zab.Status) {
+	t.Helper()
+	then[zab.Oracle](r.peer, nil, zab.Out{Became: &s})
+	r.events.put(zab.Oracle{})
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	if err := r.view.await(ctx, func(now zab.Status) bool { return now == s }); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func leading(epoch int64) zab.Status {
+	return zab.Status{Role: proto.Leading, Stage: zab.Broadcast, Leader: 1, Epoch: epoch}
+}
+
+func (r *driverRig) propose(epoch int64, z proto.Zxid) {
+	r.events.put(proposals{zab.Propose{Entries: []zab.Entry{entry(z)}}, epoch})
+}
+
+func (r *driverRig) awaitProposal(t *testing.T, z proto.Zxid) zab.Propose {
+	t.Helper()
+	return await(t, r, func(p zab.Propose) bool { return p.Entries[len(p.Entries)-1].Zxid == z })
+}
+
+// However events meet, each is stepped without a later event or tick to bring it up.
 func TestEveryEventIsStepped(t *testing.T) {
 	r := newDriverRig(t)
+	r.become(t, leading(1))
+	r.opt.Store.Log().Stats().Last.Store(int64(20 * time.Microsecond))
 	r.peer.mu.Lock()
-	r.peer.ticking = func() {}
+	r.peer.asleep = true
 	r.peer.mu.Unlock()
-	rounds := 60000
-	if testing.Short() {
-		rounds = 6000
+	for i := range uint64(500) {
+		go r.events.put(zab.Barrier{Token: i})
+		go r.propose(1, proto.Zxid(i+1))
+		go r.events.put(zab.Saved{Ops: i})
+		await(t, r, func(b zab.Barrier) bool { return b.Token == i })
+		await(t, r, func(s zab.Saved) bool { return s.Ops == i })
+		r.awaitProposal(t, proto.Zxid(i+1))
 	}
-	for range rounds {
-		var wg sync.WaitGroup
-		wg.Go(func() { r.mail.post(zab.Barrier{Token: 1}) })
-		wg.Go(func() { r.mail.propose(0, []zab.Entry{{Zxid: 1}}) })
-		wg.Go(func() { r.mail.put(zab.Saved{Ops: 1}); r.turn() })
-		wg.Go(func() { r.mail.put(zab.Barrier{Token: 2}); r.turn() })
-		wg.Wait()
-		await(t, r, func(b zab.Barrier) bool { return b.Token == 1 })
-		await(t, r, func(b zab.Barrier) bool { return b.Token == 2 })
-		await[zab.Saved](t, r, nil)
-		await[zab.Propose](t, r, nil)
-		r.peer.mu.Lock()
-		r.peer.seen = nil
-		r.peer.mu.Unlock()
+}
+
+// A report that a server is unreachable is stale if its connection is back.
+func TestAServerThatCameBackIsNotLost(t *testing.T) {
+	r := newDriverRig(t)
+	c, err := net.Dial("tcp", r.ballots.Addrs()[0].String())
+	if err != nil {
+		t.Fatal(err)
 	}
+	defer c.Close()
+	c.Write(binary.BigEndian.AppendUint64(nil, 2))
+	await(t, r, func(e zab.Reachable) bool { return e.Up })
+	r.events.put(zab.Reachable{Sid: 2})
+	r.events.put(zab.Reachable{Sid: 3})
+	if lost := await(t, r, func(e zab.Reachable) bool { return !e.Up }); lost.Sid != 3 {
+		t.Errorf("server %d is connected and reported as lost", lost.Sid)
+	}
+	c.Close()
+	await(t, r, func(e zab.Reachable) bool { return !e.Up && e.Sid == 2 })
 }
 
 // learner connects to the quorum port of a rig that leads.
@@ -231,7 +250,7 @@ func (r *driverRig) learner(t *testing.T) net.Conn {
 	}
 	t.Cleanup(func() { nc.Close() })
 	info := jute.Marshal(&proto.LearnerInfo{ServerID: 2, Protocol: proto.QuorumProtocol})
-	if _, err := nc.Write(Encode(&proto.Packet{Type: proto.PacketFollowerInfo, Data: info})); err != nil {
+	if _, err := nc.Write(peernet.Encode(&proto.Packet{Type: proto.PacketFollowerInfo, Data: info})); err != nil {
 		t.Fatal(err)
 	}
 	return nc
@@ -255,7 +274,7 @@ func TestDriverStopsForGood(t *testing.T) {
 		t.Errorf("fatal: %v", err)
 	}
 	r.loop.Wait()
-	r.mail.post(zab.Barrier{Token: 1})
+	r.events.put(zab.Barrier{Token: 1})
 	if err := r.Close(); !errors.Is(err, broken) {
 		t.Errorf("Close returns %v", err)
 	}
@@ -389,14 +408,12 @@ func TestDriverGoesOnWhileTheClientPortMoves(t *testing.T) {
 	began, resolved, at := make(chan struct{}, 2), make(chan struct{}), make(chan quorum.HostPort, 2)
 	resolve := sync.OnceFunc(func() { close(resolved) })
 	defer resolve()
-	r.between(func() {
-		r.opt.ClientPort = func(to quorum.HostPort) bool {
-			began <- struct{}{}
-			<-resolved
-			at <- to
-			return to.Port != 2183
-		}
-	})
+	r.opt.ClientPort = func(to quorum.HostPort) bool {
+		began <- struct{}{}
+		<-resolved
+		at <- to
+		return to.Port != 2183
+	}
 	moves := func(port int) zab.Out {
 		c := &quorum.Config{Version: int64(port), Members: slices.Clone(r.view.membership().Members)}
 		c.Members[0].Client = &quorum.HostPort{Port: port}
@@ -406,7 +423,7 @@ func TestDriverGoesOnWhileTheClientPortMoves(t *testing.T) {
 	<-began
 	then[zab.Barrier](r.peer, nil, moves(2183))
 	for token := range uint64(2) { // with the second one the first has been executed
-		r.mail.post(zab.Barrier{Token: token})
+		r.events.put(zab.Barrier{Token: token})
 		await(t, r, func(b zab.Barrier) bool { return b.Token == token })
 	}
 	resolve()
@@ -418,14 +435,13 @@ func TestDriverGoesOnWhileTheClientPortMoves(t *testing.T) {
 	again := moves(2183)
 	again.Membership.Version++
 	then[zab.HandOver](r.peer, nil, again)
-	r.mail.post(zab.HandOver{})
+	r.events.put(zab.HandOver{})
 	if last := <-at; last.Port != 2183 {
 		t.Errorf("the client port is tried at %d", last.Port)
 	}
 }
 
-// The disk's goroutine may be in a step when all else has ended. What that begins ends
-// before Close does.
+// A step may be in progress when Close begins. Close waits for the work that it starts.
 func TestCloseWaitsForWhatTheLastStepBegins(t *testing.T) {
 	r := newDriverRig(t)
 	closed, done := make(chan struct{}), make(chan struct{})
@@ -438,12 +454,11 @@ func TestCloseWaitsForWhatTheLastStepBegins(t *testing.T) {
 		}
 		return true
 	}
-	r.disk.then(func() {
-		<-r.disk.stop
-		c := &quorum.Config{Version: 1, Members: slices.Clone(r.view.membership().Members)}
-		c.Members[0].Client = &quorum.HostPort{Port: 2182}
-		r.execute(&zab.Out{Membership: c})
-	})
+	c := &quorum.Config{Version: 1, Members: slices.Clone(r.view.membership().Members)}
+	c.Members[0].Client = &quorum.HostPort{Port: 2182}
+	stepping := make(chan struct{})
+	then(r.peer, func(zab.Tick) bool { close(stepping); <-r.stop.Done(); return true }, zab.Out{Membership: c})
+	<-stepping
 	r.Close()
 	close(closed)
 	<-done
@@ -534,73 +549,4 @@ func TestPendingSyncs(t *testing.T) {
 	until(2)
 	then[zab.Tick](r.peer, nil, zab.Out{Close: []zab.Closing{{Link: up.Link, Why: "it is silent"}}})
 	until(0)
-}
-
-func TestTouchesRoundTrip(t *testing.T) {
-	for _, list := range [][]pipeline.Touch{{}, {{Session: 1, TimeoutMs: 2}}, {{Session: -1, TimeoutMs: 40000}, {Session: 1 << 60, TimeoutMs: 0}}} {
-		b := appendTouches(list)
-		if b == nil {
-			t.Error("an empty table is null")
-		}
-		got, err := parseTouches(b)
-		if err != nil || !slices.Equal(got, list) {
-			t.Errorf("%v became %v, %v", list, got, err)
-		}
-	}
-}
-
-func FuzzTouches(f *testing.F) {
-	f.Add([]byte{})
-	f.Add(make([]byte, 12))
-	f.Add(make([]byte, 25))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		list, err := parseTouches(b)
-		if (err == nil) != (len(b)%touchBytes == 0) {
-			t.Fatalf("%d bytes: %v", len(b), err)
-		}
-		if err == nil && !slices.Equal(appendTouches(list), b) {
-			t.Fatal("written differently than read")
-		}
-	})
-}
-
-// Whatever a packet's data are, looking for a membership in them ends well.
-func FuzzMembershipOf(f *testing.F) {
-	text := "server.1=a:1:2:participant\nversion=100000000"
-	txn := proto.Txn{Zxid: 1<<32 | 1, Type: proto.OpReconfig, Body: &proto.SetDataTxn{Path: proto.ConfigPath, Data: []byte(text), Version: -1}}
-	enc := jute.Encoder(nil)
-	txn.Encode(&enc)
-	f.Add(int32(proto.PacketProposal), enc.Bytes())
-	f.Add(int32(proto.PacketInformAndActivate), append(make([]byte, 8), enc.Bytes()...))
-	f.Add(int32(proto.PacketNewLeader), []byte(text))
-	f.Fuzz(func(t *testing.T, typ int32, b []byte) {
-		p := proto.Packet{Type: proto.PacketType(typ), Data: b}
-		if c := membershipOf(&p); c != nil && len(c.Members) > len(b) {
-			t.Fatalf("%d members in %d bytes", len(c.Members), len(b))
-		}
-	})
-}
-
-func TestMembershipOf(t *testing.T) {
-	text := "server.1=a:1:2:participant\nversion=100000001"
-	reconfig := proto.Txn{Zxid: 1<<32 | 1, Type: proto.OpReconfig, Body: &proto.SetDataTxn{Path: proto.ConfigPath, Data: []byte(text), Version: -1}}
-	enc := jute.Encoder(nil)
-	reconfig.Encode(&enc)
-	for _, tc := range []struct {
-		name string
-		p    proto.Packet
-		want bool
-	}{
-		{"proposal of a reconfig", proto.Packet{Type: proto.PacketProposal, Data: enc.Bytes()}, true},
-		{"inform of a reconfig", proto.Packet{Type: proto.PacketInform, Data: enc.Bytes()}, true},
-		{"its activation", proto.Packet{Type: proto.PacketInformAndActivate, Data: append(make([]byte, 8), enc.Bytes()...)}, true},
-		{"a new leader", proto.Packet{Type: proto.PacketNewLeader, Data: []byte(text)}, true},
-		{"a new leader without", proto.Packet{Type: proto.PacketNewLeader}, false},
-		{"another transaction", proto.Packet{Type: proto.PacketProposal, Data: entry(1).Data}, false},
-		{"a packet without data", proto.Packet{Type: proto.PacketCommit}, false},
-	} {
-		if got := membershipOf(&tc.p); (got != nil) != tc.want || got != nil && got.Version != 1<<32|1 {
-			t.Errorf("%s: %v", tc.name, got)
-		}
-	}
 }

@@ -10,30 +10,30 @@ import (
 	"paddock/internal/zab"
 )
 
-// askOracle reads the oracle's file twice a tick and tells the peer what it says,
-// until Close. It is no helper that Close waits for: a file on a device that is gone
-// may never be read to its end. The peer then takes that for a no.
-func (d *Driver) askOracle() {
-	every := time.NewTicker(d.opt.Zab.Tick / 2)
+// askOracle reads the oracle's file twice a tick and queues the answer, until Close. Close
+// does not wait for it, since a read from a lost device may hang. The peer takes a missing
+// answer as no.
+func (n *node) askOracle() {
+	every := time.NewTicker(n.opt.Zab.Tick / 2)
 	defer every.Stop()
-	said := error(nil)
+	logged := error(nil)
 	for {
-		yes, err := readOracle(d.opt.Oracle)
-		if err != nil && (said == nil || said.Error() != err.Error()) {
-			d.log.Warn("the oracle cannot be read: this server does not go on alone", "err", err)
+		yes, err := readOracle(n.opt.Oracle)
+		if err != nil && (logged == nil || logged.Error() != err.Error()) {
+			n.log.Warn("the oracle cannot be read: this server does not go on alone", "err", err)
 		}
-		said = err
-		d.mail.post(zab.Oracle{Yes: yes})
+		logged = err
+		n.events.put(zab.Oracle{Yes: yes})
 		select {
 		case <-every.C:
-		case <-d.stop.Done():
+		case <-n.stop.Done():
 			return
 		}
 	}
 }
 
-// readOracle tells whether the file begins with "1". Anything else is a no, as for
-// the reference; so is a file that is not there.
+// readOracle reports whether the file begins with "1". As in Apache's server anything else
+// means no, and so does a missing file.
 func readOracle(path string) (bool, error) {
 	f, err := os.Open(path)
 	if err != nil {

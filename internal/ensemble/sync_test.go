@@ -21,12 +21,6 @@ func TestALearnerThatTakesATreeIsNotSilent(t *testing.T) {
 	up := await[zab.LinkUp](t, r, nil)
 	then[zab.Tick](r.peer, nil, zab.Out{Send: []zab.Sending{{Link: up.Link, Packets: []zab.Packet{{Packet: proto.Packet{Type: proto.PacketSnap}}}}}})
 	await(t, r, func(e zab.Takes) bool { return e.Link == up.Link })
-
-	leader, learner := newLinkRig(t, func(o *LinkOptions) { o.ReadTimeout = time.Hour }), newLinkRig(t, nil)
-	to, _ := pair(t, leader, learner, leader.listen())
-	if d := leader.link(to).timeout; d != 0 {
-		t.Errorf("the connection ends by itself when nothing is heard for %v", d)
-	}
 }
 
 // A learner on a thin line keeps no other from getting the tree, nor this server from

@@ -4,8 +4,11 @@ package ensemble
 
 import (
 	"encoding/binary"
+	"net"
 	"testing"
+	"time"
 
+	"paddock/internal/peernet"
 	"paddock/internal/zab"
 	"paddock/jute"
 	"paddock/proto"
@@ -16,9 +19,21 @@ import (
 func TestWhatAnObserverAsksTooLateIsAnswered(t *testing.T) {
 	r := newDriverRig(t)
 	member, _ := r.view.membership().Member(2)
+	packets := make(chan []zab.Packet, 4)
+	leader := peernet.NewLinks(peernet.LinkOptions{
+		Options:  peernet.Options{Logger: r.log, Listen: func(string) (net.Listener, error) { return r.other, nil }},
+		Up:       func(zab.LinkUp, net.Addr) {},
+		Received: func(_ zab.LinkID, p []zab.Packet) { packets <- p },
+		Down:     func(zab.LinkID, error) {},
+	})
+	defer leader.Shutdown("the test is over")
+	if err := leader.Listen(member.Addrs); err != nil {
+		t.Fatal(err)
+	}
 	then[zab.Tick](r.peer, nil, zab.Out{Dial: &zab.Dial{Leader: 2, Member: member, Timeout: patience}})
 	up := await(t, r, func(u zab.LinkUp) bool { return u.Dialed })
-	leader := rawAccept(t, r.other)
+	r.links.Send(up.Link, peernet.Item{Frame: peernet.Encode(&proto.Packet{Type: proto.PacketFollowerInfo})})
+	<-packets
 
 	const session, before, after = 1, 8, 9 // the session was the one observer's and is the other's
 	request := func(op proto.OpCode, cxid uint32, body []byte) zab.Forwarded {
@@ -33,18 +48,14 @@ func TestWhatAnObserverAsksTooLateIsAnswered(t *testing.T) {
 	then[zab.Tick](r.peer, nil, zab.Out{Commit: []zab.Entry{entry(session)}})
 	then[zab.Tick](r.peer, nil, zab.Out{Requests: []zab.Forwarded{taken, request(proto.OpSetData, 5, write), request(proto.OpSync, 6, nil)}})
 
-	var in inbox
-	in.cut.max = 1 << 20
 	var got []zab.Packet
 	for len(got) < 3 {
-		if err := in.fill(leader); err != nil {
-			t.Fatalf("%v after %v", err, got)
+		select {
+		case some := <-packets:
+			got = append(got, some...)
+		case <-time.After(patience):
+			t.Fatalf("the leader got only %v", got)
 		}
-		some, _, err := in.batch(func(proto.PacketType) bool { return false })
-		if err != nil {
-			t.Fatal(err)
-		}
-		got = append(got, some...)
 	}
 	if op, cxid := opOf(&got[1].Packet), binary.BigEndian.Uint32(got[1].Data[8:]); op != proto.OpDelete || cxid != 5 {
 		t.Errorf("in the place of the write the leader is asked for operation %d, cxid %d", op, cxid)

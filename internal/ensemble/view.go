@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paddock/internal/quorum"
@@ -16,12 +17,14 @@ import (
 	"paddock/proto"
 )
 
-// view is what other goroutines may see of the loop's state.
+// view is the part of the driver's state that any goroutine may read.
 type view struct {
+	kept atomic.Uint64 // calls of keptLead
+
 	mu              sync.Mutex
 	status          zab.Status
 	readOnly        bool
-	changed         chan struct{} // closed by tell
+	changed         chan struct{} // closed by notify
 	since           time.Duration // when this role was taken
 	committed, seen *quorum.Config
 	pending         *quorum.Config // proposed by this leader; the peer may not know yet
@@ -29,13 +32,13 @@ type view struct {
 	last, low, high int // bytes of proposals
 }
 
-// learnerView is a learner as its leader shows it.
+// learnerView is what a leader reports about a learner.
 type learnerView struct {
 	sid      int64
 	peer     net.Addr
 	observer bool
 	synced   bool // it was sent UPTODATE
-	syncs    int  // that it has asked for and are not answered
+	syncs    int  // unanswered
 }
 
 func (v *view) init(committed, seen *quorum.Config) {
@@ -54,23 +57,24 @@ func (v *view) store(s zab.Status, now time.Duration) {
 		v.pending = nil
 	}
 	v.status = s
-	v.tell()
+	v.notify()
 }
 
-// tell has await look again. mu is held.
-func (v *view) tell() {
+// notify wakes the callers of await. mu is held.
+func (v *view) notify() {
 	close(v.changed)
 	v.changed = make(chan struct{})
 }
 
-// wake is tell for what ok of await looks at beside the status.
-func (v *view) wake() {
+// keptLead records a hand-over that did not take place.
+func (v *view) keptLead() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.tell()
+	v.kept.Add(1)
+	v.notify()
 }
 
-// await returns when ok holds of the status, or with ctx's error.
+// await waits until ok accepts the status or ctx ends.
 func (v *view) await(ctx context.Context, ok func(zab.Status) bool) error {
 	for {
 		v.mu.Lock()
@@ -99,8 +103,7 @@ func (v *view) membership() *quorum.Config {
 	return v.committed
 }
 
-// adopt takes over memberships, if there are any, and returns the one that was
-// committed before.
+// adopt records the memberships that are not nil, and returns the previous committed one.
 func (v *view) adopt(committed, seen *quorum.Config) (before *quorum.Config) {
 	if committed == nil && seen == nil {
 		return nil
@@ -127,8 +130,8 @@ func (v *view) proposed(c *quorum.Config) {
 	v.pending = c
 }
 
-// memberships are the committed one and the last that was proposed; the same if
-// there is no newer one.
+// memberships returns the committed membership and the newest proposed one. They are the same
+// if none is pending.
 func (v *view) memberships() (committed, last *quorum.Config) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -141,7 +144,7 @@ func (v *view) memberships() (committed, last *quorum.Config) {
 	return v.committed, last
 }
 
-// synced tells which servers follow this one and are up to date.
+// synced returns a test for this server and its followers that are up to date.
 func (v *view) synced(self int64) func(sid int64) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -154,8 +157,8 @@ func (v *view) synced(self int64) func(sid int64) bool {
 	return func(sid int64) bool { return in[sid] }
 }
 
-// lookup is what the memberships say of a server: the committed one, then the
-// proposed one if it differs (section 2.2).
+// lookup returns a server's entry in the committed membership, and then in the proposed one if
+// that differs (section 2.2).
 func (v *view) lookup(sid int64) (out []quorum.Member) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -170,16 +173,13 @@ func (v *view) lookup(sid int64) (out []quorum.Member) {
 	return out
 }
 
-func (v *view) joined(link zab.LinkID, peer net.Addr, dialed bool) {
-	if dialed {
-		return
-	}
+func (v *view) joined(link zab.LinkID, peer net.Addr) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.learners[link] = &learnerView{peer: peer, sid: -1}
 }
 
-// introduced notes who a learner says it is: its first packet does.
+// introduced records a learner's sid and kind from its first packet.
 func (v *view) introduced(link zab.LinkID, packets []zab.Packet) {
 	p := &packets[0]
 	if p.Type != proto.PacketFollowerInfo && p.Type != proto.PacketObserverInfo {
@@ -197,7 +197,7 @@ func (v *view) introduced(link zab.LinkID, packets []zab.Packet) {
 	}
 }
 
-// hostOf is the address that a learner has connected from, "" if it has not.
+// hostOf returns the address that a learner has connected from, or "".
 func (v *view) hostOf(sid int64) string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -241,8 +241,8 @@ func (v *view) proposal(bytes int) {
 	v.last = bytes
 }
 
-// syncs counts what a leader is asked (1) and answers (-1); an observer master only
-// passes on both.
+// syncs adds n to a learner's unanswered syncs. An observer master counts only the answers, so
+// it stays at 0.
 func (v *view) syncs(link zab.LinkID, n int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -251,95 +251,11 @@ func (v *view) syncs(link zab.LinkID, n int) {
 	}
 }
 
-// Health is what an operator may want to know of a server's part in its
-// ensemble.
-type Health struct {
-	Serving   bool   // there is a leader, and this server is up to date
-	Mode      string // leader, follower, observer, or looking
-	PeerState string // with the stage, as mntr has it
-	Sid       int64
-	Leader    int64
-	Master    int64 // of a learner: the leader, or the observer master that it learns from
-	Epoch     int64
-	Voters    int // of the committed membership
-	Observer  bool
-	ReadOnly  bool  // there is no leader, and clients that accept it are served reads
-	ZxidsLeft int64 // transactions until this epoch ends
-
-	Membership *quorum.Config // the committed one
-	Own        quorum.Member  // this server in it
-
-	// Of a leader; of an observer master, what is about learners.
-	Uptime                                                time.Duration // of its reign
-	Learners                                              int
-	SyncedFollowers, SyncedNonVoting, SyncedObservers     int
-	PendingSyncs                                          int
-	LastProposalBytes, MinProposalBytes, MaxProposalBytes int // 0 before the first
-}
-
-// Health may be called by any goroutine.
-func (d *Driver) Health() Health {
-	h, s := d.health()
-	if h.Serving {
-		h.ZxidsLeft = d.zxidsLeft(s) // takes a view of the tree, which comes before the view's lock
-	}
-	return h
-}
-
-func (d *Driver) health() (Health, zab.Status) {
-	v := &d.view
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	s := v.status
-	h := Health{Serving: s.Stage == zab.Broadcast && d.stop.Err() == nil, Mode: modes[s.Role], PeerState: stateText(s),
-		Sid: d.opt.Sid, Leader: s.Leader, Master: s.Master, Epoch: s.Epoch, Voters: len(v.committed.Voters()), Membership: v.committed, ReadOnly: v.readOnly}
-	if m, ok := v.committed.Member(d.opt.Sid); ok {
-		h.Own, h.Observer = m, m.Observer
-	}
-	if d.wanted(s) == noPort {
-		return h, s
-	}
-	h.Uptime = d.now() - v.since
-	h.LastProposalBytes, h.MinProposalBytes, h.MaxProposalBytes = v.last, v.low, v.high
-	h.Learners = len(v.learners)
-	for _, l := range v.learners {
-		h.PendingSyncs += l.syncs
-		switch {
-		case !l.synced:
-		case l.observer:
-			h.SyncedObservers++
-		case v.committed.IsVoter(l.sid):
-			h.SyncedFollowers++
-		default:
-			h.SyncedNonVoting++
-		}
-	}
-	return h, s
-}
-
-// zxidsLeft is how many transactions this epoch has room for: at the end of it
-// the leader steps down, and a new one begins to count anew.
-func (d *Driver) zxidsLeft(s zab.Status) int64 {
-	limit := int64(d.opt.Zab.CounterMax)
-	if limit == 0 {
-		limit = 0xfffffffe
-	}
-	v := d.opt.Tree.View(0)
-	last := v.Zxid()
-	v.Close()
-	if int64(last.Epoch()) != s.Epoch {
-		return limit
-	}
-	return limit - int64(last.Counter())
-}
-
-var modes = map[proto.PeerState]string{proto.Looking: "looking", proto.Following: "follower", proto.Leading: "leader", proto.Observing: "observer"}
-
 var roles = map[proto.PeerState]string{proto.Looking: "looking", proto.Following: "following", proto.Leading: "leading", proto.Observing: "observing"}
 
 var stages = map[zab.Stage]string{zab.Election: "election", zab.Discovery: "discovery", zab.Synchronization: "synchronization", zab.Broadcast: "broadcast"}
 
-// stateText is a status as the reference's log and mntr have it.
+// stateText formats a status as Apache's server does in its log and in mntr.
 func stateText(s zab.Status) string {
 	if s.Role == proto.Looking {
 		return "looking"

@@ -19,12 +19,11 @@ import (
 // KeeperOptions of a Keeper.
 type KeeperOptions struct {
 	Logger *slog.Logger
-	// SnapExact takes a snapshot whenever the log asks for one. Otherwise a large
-	// tree waits for half as many transactions as it has znodes, or for as many bytes
-	// of them as it takes: to write all of it costs about as much as they do, and so
-	// does to replay them.
+	// SnapExact takes a snapshot whenever the log asks for one. Otherwise a large tree waits
+	// until the log holds half as many transactions as the tree has znodes, or as many bytes
+	// as the tree. A snapshot then costs about as much as replaying them.
 	SnapExact     bool
-	SinceSnapshot int           // transactions that recovery has found after the last one
+	SinceSnapshot int           // transactions that recovery replayed
 	PurgeInterval time.Duration // 0 is never
 }
 
@@ -36,7 +35,7 @@ type Keeper struct {
 
 	since int           // transactions since the last snapshot; the log's goroutine only
 	due   chan struct{} // capacity 1: a snapshot is due
-	owed  atomic.Int32  // snapshots that are due or being written, of those
+	owed  atomic.Int32  // snapshots that Logged has asked for and that are not finished
 	stop  chan struct{}
 	wg    sync.WaitGroup
 	count atomic.Int64
@@ -44,12 +43,13 @@ type Keeper struct {
 	// busy is held while a snapshot is written or old files are removed, and by
 	// Hold.
 	busy sync.Mutex
-	// foreign: see Foreign; under busy.
+	// foreign is guarded by busy: see Foreign.
 	foreign bool
-	// hurry counts who waits for busy: a snapshot that is being written gives way
-	// to the log no more.
+	// hurry counts the goroutines that wait for the current snapshot, which then stops
+	// yielding to the log.
 	hurry atomic.Int32
-	// reading is held by those who send the tree to others, and by Replace.
+	// reading is shared while the tree is sent to learners, and exclusive while it is
+	// replaced.
 	reading sync.RWMutex
 }
 
@@ -63,8 +63,8 @@ func NewKeeper(store *storage.Store, t *tree.Tree, opt KeeperOptions) *Keeper {
 	return k
 }
 
-// Logged says that n more transactions are in the log; when they are enough, the
-// log is rolled and a snapshot taken. The log's goroutine calls it.
+// Logged records n more transactions in the log. When there are enough, it rolls the log and
+// starts a snapshot. Only the log's goroutine may call it.
 func (k *Keeper) Logged(n int) {
 	k.since += n
 	log := k.store.Log()
@@ -81,9 +81,9 @@ func (k *Keeper) Logged(n int) {
 	}
 }
 
-// awaitOwed waits for the end of a snapshot that is due or being written, and tells
-// whether there was one. The log's goroutine calls it when the disk is full: after that
-// snapshot older files may go, or it had no room itself and is gone.
+// awaitOwed waits for a snapshot that is due or in progress, and reports whether there was
+// one. The log's goroutine calls it when the disk is full. Either way that frees space: a
+// finished snapshot makes older files obsolete, and a failed one is removed.
 func (k *Keeper) awaitOwed() bool {
 	if k.owed.Load() == 0 {
 		return false
@@ -100,8 +100,8 @@ func (k *Keeper) awaitOwed() bool {
 	return true
 }
 
-// worthIt tells whether a snapshot is due that the log asks for. While the tree is
-// locked it is not: the log does not wait, and asks again.
+// worthIt reports whether to take the snapshot that the log asks for. It returns false while
+// the tree is locked, since the log must not wait and will ask again.
 func (k *Keeper) worthIt() bool {
 	if k.opt.SnapExact {
 		return true
@@ -118,12 +118,12 @@ func (k *Keeper) worthIt() bool {
 // Snapshots is the number of snapshots written so far.
 func (k *Keeper) Snapshots() int64 { return k.count.Load() }
 
-// Foreign says whether the tree is another server's, whole or not, which the log has
-// nothing to do with. There is no snapshot of it beside the log until Snapshot is
-// called. The caller has Hold.
+// Foreign records whether the tree, or a part of it, came from another server and does not
+// match the log. Automatic snapshots then stop until Snapshot is called. The caller must have
+// called Hold.
 func (k *Keeper) Foreign(is bool) { k.foreign = is }
 
-// Snapshot writes a snapshot now, of whatever the tree has, and says so in the log.
+// Snapshot writes a snapshot of the current tree and logs that.
 func (k *Keeper) Snapshot() error { return k.snapshot(nil) }
 
 func (k *Keeper) snapshot(covered func(proto.Zxid) error) error {
@@ -142,8 +142,7 @@ func (k *Keeper) snapshot(covered func(proto.Zxid) error) error {
 	return nil
 }
 
-// Hold keeps the directory to the caller until release is called: no snapshot is
-// written, no old file removed.
+// Hold stops snapshots and purging until release is called.
 func (k *Keeper) Hold() (release func()) {
 	k.hurry.Add(1)
 	k.busy.Lock()
@@ -151,8 +150,8 @@ func (k *Keeper) Hold() (release func()) {
 	return k.busy.Unlock
 }
 
-// Replace is Hold for who replaces the tree: nobody reads it for a snapshot.
-func (k *Keeper) Replace() (release func()) {
+// LockForReplace is like Hold, and also keeps the tree from being sent to learners.
+func (k *Keeper) LockForReplace() (release func()) {
 	free := k.Hold()
 	k.reading.Lock()
 	return func() {
@@ -167,11 +166,11 @@ func (k *Keeper) Read() (release func()) {
 	return k.reading.RUnlock
 }
 
-// giveWay leaves the disk to the log for a while, of which d would be enough.
+// giveWay pauses a snapshot for up to d, to leave the disk to the log.
 func (k *Keeper) giveWay(d time.Duration) { time.Sleep(k.patience(d)) }
 
-// patience is not for long where a disk is slow, and none while somebody waits for
-// the snapshot to end.
+// patience bounds a pause, so that a snapshot ends on a slow disk too. There is no pause while
+// a goroutine waits for the snapshot.
 func (k *Keeper) patience(d time.Duration) time.Duration {
 	if k.hurry.Load() > 0 {
 		return 0
@@ -179,7 +178,7 @@ func (k *Keeper) patience(d time.Duration) time.Duration {
 	return min(d, 20*time.Millisecond)
 }
 
-// Close ends the keeping, after the snapshot that is being written.
+// Close stops the keeper after the snapshot in progress.
 func (k *Keeper) Close() {
 	k.hurry.Add(1)
 	close(k.stop)
@@ -199,7 +198,7 @@ func (k *Keeper) snapshots() {
 		case errors.Is(err, errAhead), errors.Is(err, errForeign):
 			k.opt.Logger.Info("snapshot given up, the log is kept", "why", err)
 		case err != nil:
-			// The log has it all: the next one may do better.
+			// Nothing is lost, and the next snapshot may succeed.
 			k.opt.Logger.Error("snapshot failed, the log is kept", "err", err)
 		}
 		k.owed.Add(-1)
@@ -211,9 +210,9 @@ var (
 	errForeign = errors.New("the tree is the leader's, and the log is not")
 )
 
-// covered waits until the log has all up to z on disk, for as long as nobody waits
-// for the keeper. In an ensemble the tree may be ahead of this server's log; the
-// snapshots beside it are not, so that any of them can be followed by its rest.
+// covered waits until the log is durable up to z, unless a goroutine waits for the keeper. In
+// an ensemble the tree may be ahead of this server's log. A snapshot must not be, or the log
+// could not continue it.
 func (k *Keeper) covered(z proto.Zxid) error {
 	for k.store.Log().Durable() < z {
 		if k.hurry.Load() > 0 {
@@ -251,15 +250,15 @@ func (k *Keeper) purge() {
 	}
 }
 
-// Snapshot writes a snapshot of whatever the tree has.
+// Snapshot writes a snapshot of the current tree.
 func Snapshot(store *storage.Store, t *tree.Tree) error {
 	_, _, err := write(store, t, nil, nil)
 	return err
 }
 
-// write makes a snapshot of the tree, and begins anew if old files had to be removed for
-// it. Unless they are nil, pause is called where it should give way to the log, and
-// covered with the last transaction that it shows, before it can be read by anybody.
+// write writes a snapshot, and starts again if old files had to be removed to make space. It
+// calls pause to yield to the log. It calls covered with the snapshot's last transaction
+// before the file gets its name. Both may be nil.
 func write(store *storage.Store, t *tree.Tree, pause func(time.Duration), covered func(proto.Zxid) error) (path string, zxid proto.Zxid, err error) {
 	err = store.WithRoom(func() error {
 		path, zxid, err = writeOnce(store, t, pause, covered)
@@ -298,8 +297,8 @@ type TreeWriter interface {
 	Node(path, data []byte, aclKey int64, st *proto.StatPersisted) error
 }
 
-// largeTree is from how many znodes on a tree takes longer to write than a request
-// should wait for a processor.
+// largeTree is the number of znodes above which a snapshot would keep requests waiting for a
+// single processor.
 const largeTree = 20_000
 
 // WriteTree writes what a snapshot holds.

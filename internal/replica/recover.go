@@ -24,7 +24,7 @@ func Recover(store *storage.Store, t *tree.Tree, log *slog.Logger) (storage.Reco
 	return rec, err
 }
 
-// RecoverAlone is Recover for a server without an ensemble, which has nobody to ask.
+// RecoverAlone is Recover for a standalone server, which cannot get its data from a leader.
 func RecoverAlone(store *storage.Store, t *tree.Tree, log *slog.Logger) (storage.Recovered, error) {
 	rec, err := Recover(store, t, log)
 	switch {
@@ -33,8 +33,8 @@ func RecoverAlone(store *storage.Store, t *tree.Tree, log *slog.Logger) (storage
 		err = fmt.Errorf("%s is empty and db.autocreate=false: create an empty file %s if this is meant to be a new database",
 			store.LogDir(), filepath.Join(filepath.Dir(store.LogDir()), "initialize"))
 	case rec.LastZxid < rec.ContentZxid:
-		// The log lacks what the snapshot shows, and will go on behind that. The next
-		// start refuses such a hole unless a snapshot covers it.
+		// The snapshot is ahead of the log, so the log will have a gap. The next start refuses
+		// a gap unless a snapshot covers it.
 		err = Snapshot(store, t)
 	}
 	return rec, err
@@ -57,14 +57,13 @@ func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Re
 	return rec, nil
 }
 
-// sink lets a storage recovery fill a tree, and compares digests on the way: a
-// snapshot's once the log has come to where it was taken, and from then on
-// every transaction's. Until then the tree may be ahead of the log; one that a leader
-// sent is ahead of its own zxid too, for as long as it took to send it.
+// sink fills a tree during recovery and checks digests. It begins at the zxid where the
+// snapshot ended, since until then the tree may be ahead of the log. A tree from a leader may
+// be ahead of its own zxid too, so only a difference that lasts counts.
 type sink struct {
 	*tree.Loader
 	from    proto.Zxid // digests are compared from here on
-	differs []any      // the first digest since which all differ; nil if the last did not
+	differs []any      // log attributes of the first mismatch since the last match
 }
 
 func (s *sink) Reset() {
@@ -74,7 +73,7 @@ func (s *sink) Reset() {
 
 func (s *sink) LoadDone(zxid proto.Zxid, digest *storage.SnapDigest) error {
 	s.from = zxid
-	if digest != nil && digest.Zxid != 0 { // with 0 Apache's server says that it had none
+	if digest != nil && digest.Zxid != 0 { // Apache's server writes 0 for no digest
 		s.from = max(zxid, digest.Zxid)
 		if digest.Version == proto.DigestVersion && digest.Zxid == zxid {
 			s.compare(zxid, digest.Tree)

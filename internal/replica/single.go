@@ -8,17 +8,14 @@
 //	Propose ──▶ batch ──▶ writer: one write, one fdatasync, Pipeline.Commit
 //	                         └─ now and then ─▶ snapshotter
 //
-// One goroutine writes and commits. While it waits for the disk, and while it
-// applies and answers, the next batch gathers: the busier the server, the more
-// transactions share a flush. A goroutine of its own for committing would start
-// the next flush sooner, with fewer transactions in it; measured, that costs a
-// fifth more CPU for each write and buys no throughput (docs/decisions/0002).
+// One goroutine writes and commits, and the next batch gathers meanwhile. The busier the
+// server, the more transactions share a flush (docs/decisions/0002).
 package replica
 
 import (
 	"fmt"
+	"runtime"
 	"sync"
-	"sync/atomic"
 
 	"paddock/internal/pipeline"
 	"paddock/internal/storage"
@@ -28,8 +25,7 @@ import (
 type Options struct {
 	Flush  Flush
 	Keeper *Keeper // of the same store; the caller closes it, after Close
-	// OnFatal is told once that the log has failed: nothing is acknowledged
-	// from then on.
+	// OnFatal is called once if the log fails. Nothing is acknowledged afterwards.
 	OnFatal func(error)
 }
 
@@ -39,15 +35,15 @@ type Single struct {
 	log  *storage.Log
 	pipe *pipeline.Pipeline
 
-	mu     sync.Mutex
-	cur    *batch
-	spare  []*batch
-	closed bool
-	wake   chan struct{} // capacity 1: cur has become worth writing
+	// ready gets a token after every Propose. stop closes it.
+	ready chan struct{}
 
-	stop   chan struct{}
-	done   sync.WaitGroup // writer
-	failed atomic.Pointer[error]
+	mu     sync.Mutex
+	next   batch // gathers while the writer is busy
+	closed bool
+
+	writer  sync.WaitGroup
+	failure error // set by the writer before it ends
 }
 
 type batch struct {
@@ -55,87 +51,62 @@ type batch struct {
 	proposals []pipeline.Proposal
 }
 
-// NewSingle returns the Replicator of pipe on store, whose log nobody else
-// uses. It works until Close.
+// NewSingle returns the Replicator of pipe. It owns the log of store until Close.
 func NewSingle(store *storage.Store, pipe *pipeline.Pipeline, opt Options) *Single {
-	s := &Single{opt: opt, log: store.Log(), pipe: pipe, cur: new(batch), wake: make(chan struct{}, 1), stop: make(chan struct{})}
-	s.done.Add(1)
-	go s.write()
+	s := &Single{opt: opt, log: store.Log(), pipe: pipe, ready: make(chan struct{}, 1)}
+	s.writer.Go(s.write)
 	return s
 }
 
-// Propose puts transactions into the batch that gathers.
+// Propose encodes transactions into the next batch.
 func (s *Single) Propose(list []pipeline.Proposal) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.closed {
-		s.mu.Unlock()
 		return
 	}
-	before := len(s.cur.proposals)
 	for _, p := range list {
-		s.cur.entries.Add(p.Txn)
+		s.next.entries.Add(p.Txn)
 	}
-	s.cur.proposals = append(s.cur.proposals, list...)
-	n := len(s.cur.proposals)
-	s.mu.Unlock()
-	if most := s.opt.Flush.MaxBatch; before == 0 || before < most && n >= most {
-		select {
-		case s.wake <- struct{}{}:
-		default:
-		}
+	s.next.proposals = append(s.next.proposals, list...)
+	select {
+	case s.ready <- struct{}{}:
+	default:
 	}
 }
 
-// take returns the gathered batch, or nil.
-func (s *Single) take() *batch {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.cur.proposals) == 0 {
-		return nil
-	}
-	b := s.cur
-	if k := len(s.spare); k > 0 {
-		s.cur, s.spare = s.spare[k-1], s.spare[:k-1]
-	} else {
-		s.cur = new(batch)
-	}
-	return b
-}
+// maxKeptBytes bounds the buffer that a batch keeps for its next use.
+const maxKeptBytes = 4 << 20
 
-func (s *Single) recycle(b *batch) {
-	clear(b.proposals)
-	b.proposals = b.proposals[:0]
-	b.entries.Reset()
-	if cap(b.entries.Buf) > 4<<20 {
-		b.entries.Buf = nil
-	}
-	s.mu.Lock()
-	s.spare = append(s.spare, b)
-	s.mu.Unlock()
-}
-
+// write makes batch after batch durable and applies it, until Close or an error.
 func (s *Single) write() {
-	defer s.done.Done()
-	var company Company
-	for {
-		select {
-		case <-s.wake:
-		case <-s.stop:
-			// What was proposed before the end is still written.
-			if b := s.take(); b != nil {
-				s.commit(b)
-			}
-			return
+	var b batch
+	size := 0
+	for range s.ready {
+		s.opt.Flush.Gather(s.gathered, s.ready)
+		if size > 1 {
+			// Several clients are writing. Those that are runnable now can share this flush.
+			runtime.Gosched()
 		}
-		s.opt.Flush.Gather(s.gathered, s.wake, s.stop)
-		company.Await()
-		b := s.take()
-		if b == nil {
+		s.mu.Lock()
+		b, s.next = s.next, b
+		s.mu.Unlock()
+		if len(b.proposals) == 0 {
 			continue
 		}
-		company.Had(len(b.proposals))
-		if !s.commit(b) {
+		size = len(b.proposals)
+		if s.failure = s.log.AppendSync(&b.entries); s.failure != nil {
+			s.stop()
+			s.opt.OnFatal(s.failure)
 			return
+		}
+		s.pipe.Commit(b.proposals)
+		s.opt.Keeper.Logged(size)
+
+		clear(b.proposals)
+		b.proposals = b.proposals[:0]
+		if b.entries.Reset(); cap(b.entries.Buf) > maxKeptBytes {
+			b.entries.Buf = nil
 		}
 	}
 }
@@ -143,30 +114,16 @@ func (s *Single) write() {
 func (s *Single) gathered() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.cur.proposals)
+	return len(s.next.proposals)
 }
 
-// commit makes a batch durable and applies it. It returns false when the log
-// has failed.
-func (s *Single) commit(b *batch) bool {
-	if err := s.log.AppendSync(&b.entries); err != nil {
-		s.fail(err)
-		return false
-	}
-	s.pipe.Commit(b.proposals)
-	n := len(b.proposals)
-	s.recycle(b)
-	s.opt.Keeper.Logged(n)
-	return true
-}
-
-// fail stops everything: a server that cannot write its log must not answer.
-func (s *Single) fail(err error) {
+// stop drops all later proposals. The writer ends after the earlier ones.
+func (s *Single) stop() {
 	s.mu.Lock()
-	s.closed = true
-	s.mu.Unlock()
-	if s.failed.CompareAndSwap(nil, &err) {
-		s.opt.OnFatal(err)
+	defer s.mu.Unlock()
+	if !s.closed {
+		s.closed = true
+		close(s.ready)
 	}
 }
 
@@ -175,16 +132,10 @@ func (s *Single) Fsyncs() int64 { return s.log.Stats().Count.Load() }
 
 // Close writes and applies what was proposed, then closes the log.
 func (s *Single) Close() error {
-	close(s.stop)
-	s.done.Wait()
-	s.mu.Lock()
-	s.closed = true
-	s.mu.Unlock()
+	s.stop()
+	s.writer.Wait()
 	if err := s.log.Close(); err != nil {
 		return fmt.Errorf("closing the log: %w", err)
 	}
-	if e := s.failed.Load(); e != nil {
-		return *e
-	}
-	return nil
+	return s.failure
 }

@@ -18,6 +18,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/conn"
 	"paddock/internal/ensemble"
+	"paddock/internal/peernet"
 	"paddock/internal/quorum"
 	"paddock/internal/zab"
 	"paddock/proto"
@@ -48,15 +49,14 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 			EpochWait: epochWait(cfg),
 			LookDelay: ms("observer.election.DelayMs", 200), DialDelay: ms("observer.reconnectDelayMs", 0),
 		},
-		Ballots: ensemble.BallotOptions{
-			ListenOnAllIPs: e.ListenOnAllIPs, BindRetry: cfg.Number("electionPortBindRetry", 3),
+		Ballots: peernet.BallotOptions{
+			BindRetry:      cfg.Number("electionPortBindRetry", 3),
 			ConnectTimeout: ms("cnxTimeout", 5000), HandshakeTimeout: handshakeTimeout(cfg),
-			KeepAlive: given(cfg, "tcpKeepAlive", "false") == "true", MultiAddress: e.MultiAddress,
+			MultiAddress: e.MultiAddress,
 		},
-		Links: ensemble.LinkOptions{
+		Links: peernet.LinkOptions{
 			MaxBuffer:   int(cfg.JuteMaxBuffer + cfg.JuteMaxBufferExtra),
-			FirstPacket: cfg.InitLimit(), ReadTimeout: cfg.InitLimit(), NoDelay: true,
-			KeepAlive:        given(cfg, "tcpKeepAlive", "false") == "true",
+			FirstPacket: cfg.InitLimit(), ReadTimeout: cfg.InitLimit(),
 			RetryDelay:       max(time.Nanosecond, ms("leaderConnectDelayDuringRetryMs", 100)),
 			MasterQueueBytes: max(64<<10, cfg.Number("observerMaster.sizeLimit", 32<<20)),
 		},
@@ -76,7 +76,8 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	if cfg.ReadOnlyMode {
 		opt.ReadOnlyAfter = max(2*time.Second, cfg.TickTime)
 	}
-	opt.Links.Wrap, opt.Ballots.Wrap = opts.Wrap, opts.Wrap
+	ports := peernet.Options{ListenOnAllIPs: e.ListenOnAllIPs, KeepAlive: given(cfg, "tcpKeepAlive", "false") == "true", Wrap: opts.Wrap}
+	opt.Links.Options, opt.Ballots.Options = ports, ports
 	s.driver, err = ensemble.Start(context.Background(), opt)
 	return err
 }

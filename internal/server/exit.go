@@ -8,13 +8,13 @@ import (
 	"net"
 	"syscall"
 
-	"paddock/internal/ensemble"
+	"paddock/internal/peernet"
 	"paddock/internal/storage"
 )
 
 // StopStatus is the status of a process whose server had to stop because of err.
 func StopStatus(err error) int {
-	if errors.Is(err, ensemble.ErrElectionPort) {
+	if errors.Is(err, peernet.ErrElectionPort) {
 		return 14 // it is opened anew when the members change
 	}
 	return 1
@@ -25,7 +25,7 @@ func StopStatus(err error) int {
 func ExitStatus(err error) int {
 	var network *net.OpError
 	switch {
-	case errors.Is(err, ensemble.ErrElectionPort):
+	case errors.Is(err, peernet.ErrElectionPort):
 		return 14
 	case errors.As(err, &network):
 		return 1 // a port that may not be opened is no directory that may not be written

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paddock/internal/ensemble"
+	"paddock/internal/peernet"
 	"paddock/internal/storage"
 )
 
@@ -36,7 +36,7 @@ func TestExitStatusOfMissingRights(t *testing.T) {
 		status int
 	}{
 		{port, 1},
-		{fmt.Errorf("%w: %w", ensemble.ErrElectionPort, port), 14},
+		{fmt.Errorf("%w: %w", peernet.ErrElectionPort, port), 14},
 		{&os.PathError{Op: "mkdir", Path: "/none", Err: syscall.EACCES}, 3},
 		{&os.PathError{Op: "mkdir", Path: "/none", Err: syscall.EROFS}, 3},
 	} {

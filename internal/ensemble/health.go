@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"time"
+
+	"paddock/internal/quorum"
+	"paddock/internal/zab"
+	"paddock/proto"
+)
+
+// Health describes a server's state in its ensemble, for operators.
+type Health struct {
+	Serving   bool   // there is a leader, and this server is up to date
+	Mode      string // leader, follower, observer, or looking
+	PeerState string // with the stage, as mntr has it
+	Sid       int64
+	Leader    int64
+	Master    int64 // of a learner: the leader, or the observer master that it learns from
+	Epoch     int64
+	Voters    int // of the committed membership
+	Observer  bool
+	ReadOnly  bool  // there is no leader, and clients that accept it are served reads
+	ZxidsLeft int64 // transactions until this epoch ends
+
+	Membership *quorum.Config // the committed one
+	Own        quorum.Member  // this server in it
+
+	// Set on a leader. An observer master sets the fields about learners.
+	Uptime                                                time.Duration // in this role
+	Learners                                              int
+	SyncedFollowers, SyncedNonVoting, SyncedObservers     int
+	PendingSyncs                                          int
+	LastProposalBytes, MinProposalBytes, MaxProposalBytes int // 0 before the first
+}
+
+// Health returns the current state.
+func (d *Driver) Health() Health {
+	h, s := d.health()
+	if h.Serving {
+		h.ZxidsLeft = d.zxidsLeft(s) // waits for the tree, so view.mu must not be held
+	}
+	return h
+}
+
+func (d *Driver) health() (Health, zab.Status) {
+	v := &d.view
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	s := v.status
+	h := Health{Serving: s.Stage == zab.Broadcast && d.stop.Err() == nil, Mode: modes[s.Role], PeerState: stateText(s),
+		Sid: d.opt.Sid, Leader: s.Leader, Master: s.Master, Epoch: s.Epoch, Voters: len(v.committed.Voters()), Membership: v.committed, ReadOnly: v.readOnly}
+	if m, ok := v.committed.Member(d.opt.Sid); ok {
+		h.Own, h.Observer = m, m.Observer
+	}
+	if d.portFor(s) == noPort {
+		return h, s
+	}
+	h.Uptime = d.now() - v.since
+	h.LastProposalBytes, h.MinProposalBytes, h.MaxProposalBytes = v.last, v.low, v.high
+	h.Learners = len(v.learners)
+	for _, l := range v.learners {
+		h.PendingSyncs += l.syncs
+		switch {
+		case !l.synced:
+		case l.observer:
+			h.SyncedObservers++
+		case v.committed.IsVoter(l.sid):
+			h.SyncedFollowers++
+		default:
+			h.SyncedNonVoting++
+		}
+	}
+	return h, s
+}
+
+// zxidsLeft returns how many more transactions fit into this epoch. After them the leader
+// steps down and a new epoch begins.
+func (d *Driver) zxidsLeft(s zab.Status) int64 {
+	limit := int64(d.opt.Zab.CounterMax)
+	if limit == 0 {
+		limit = 0xfffffffe
+	}
+	v := d.opt.Tree.View(0)
+	last := v.Zxid()
+	v.Close()
+	if int64(last.Epoch()) != s.Epoch {
+		return limit
+	}
+	return limit - int64(last.Counter())
+}
+
+var modes = map[proto.PeerState]string{proto.Looking: "looking", proto.Following: "follower", proto.Leading: "leader", proto.Observing: "observer"}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/quorum"
+	"paddock/internal/zab"
+	"paddock/proto"
+)
+
+// role makes the pipeline and the ports follow the peer's status and membership. The
+// loop owns it. The applier makes the calls to the pipeline, so the pipeline may lag
+// behind: what it proposes or forwards in an earlier role is dropped, and it sends
+// that again in the next one.
+type role struct {
+	*node
+	status     zab.Status
+	upstream   *upstream // set while this server serves as a learner
+	listener   listener
+	clientPort clientPort
+	restoring  bool // between Out.Restore and Restored
+
+	readOnly   bool          // reads are served without a leader
+	readOnlyAt time.Duration // when that begins
+	silenceAt  time.Duration // when to call checkSilence
+
+	disconnecting atomic.Bool // the applier has a call of LetGo queued
+}
+
+// leads reports whether this server is the serving leader of epoch.
+func (r *role) leads(epoch int64) bool {
+	return r.status.Role == proto.Leading && r.status.Stage == zab.Broadcast && r.status.Epoch == epoch
+}
+
+// become takes on a new status.
+func (r *role) become(s zab.Status) {
+	was, n := r.status, r.node
+	r.status = s
+	served, serves := was.Stage == zab.Broadcast, s.Stage == zab.Broadcast
+	continues := served && serves && was.Role == s.Role && was.Epoch == s.Epoch && was.Link == s.Link
+	if served && !continues || r.readOnly && s.Role != proto.Looking {
+		r.upstream, r.readOnly = nil, false
+		n.applier.then(0, func() {
+			n.view.setReadOnly(false)
+			n.opt.Pipeline.Pause()
+		})
+	}
+	r.listener.open(r.portFor(s))
+	r.scheduleReadOnly()
+	if serves && !continues {
+		r.serve(s)
+	}
+	now := r.now()
+	n.applier.then(0, func() { n.view.store(s, now) })
+	r.log.Info("Peer state changed: "+stateText(s), "leader", s.Leader, "epoch", s.Epoch, "zxid", s.Zxid)
+}
+
+// serve starts the pipeline as leader or learner of a new epoch.
+func (r *role) serve(s zab.Status) {
+	n, members, zxid := r.node, r.view.membership(), proto.Zxid(s.Epoch<<32)
+	n.applier.then(0, func() { n.showMembership(members) })
+	if s.Role == proto.Leading {
+		n.applier.then(0, func() { n.opt.Pipeline.Lead(&leadership{node: n, epoch: s.Epoch}, zxid) })
+		return
+	}
+	up := &upstream{links: n.links, link: s.Link}
+	r.upstream = up
+	n.applier.then(0, func() { n.opt.Pipeline.Learn(up, zxid) })
+}
+
+// showMembership writes a committed membership into /zookeeper/config of this
+// server's tree, without a transaction (section 13.4). The tree's digest does
+// not count that znode.
+func (n *node) showMembership(c *quorum.Config) {
+	w := n.opt.Tree.Write(nil)
+	defer w.Close()
+	set := proto.SetDataTxn{Path: proto.ConfigPath, Data: []byte(c.String()), Version: -1}
+	w.ApplyOp(&proto.Txn{Zxid: proto.Zxid(c.Version), Time: time.Now().UnixMilli()}, proto.SubTxn{Type: proto.OpSetData, Body: &set})
+}
+
+func (r *role) scheduleReadOnly() {
+	r.readOnlyAt = never
+	if r.status.Role == proto.Looking && !r.readOnly && r.opt.ReadOnlyAfter > 0 {
+		r.readOnlyAt = r.now() + r.opt.ReadOnlyAfter
+	}
+}
+
+// runTimers does the work that is due, and returns when more will be. heard is
+// zab.Peer.Heard.
+func (r *role) runTimers(now time.Duration, heard func() time.Duration) time.Duration {
+	if now >= r.listener.retryAt {
+		r.listener.reopen()
+	}
+	if r.restoring { // the pipeline has no tree; Restored brings the loop back here
+		return r.listener.retryAt
+	}
+	if now >= r.silenceAt {
+		r.silenceAt = now + r.checkSilence(now-heard())
+	}
+	if now >= r.readOnlyAt {
+		r.readOnlyAt, r.readOnly = never, true
+		r.applier.then(0, func() {
+			r.view.setReadOnly(true)
+			r.opt.Pipeline.ReadOnly()
+		})
+		r.log.Warn("no leader is in sight: clients that accept it are served reads")
+	}
+	return min(r.listener.retryAt, r.silenceAt, r.readOnlyAt)
+}
+
+// checkSilence disconnects the clients whose sessions may soon expire elsewhere, since
+// this server has not heard from its leader or quorum. It returns the time until the
+// next check.
+func (r *role) checkSilence(silence time.Duration) time.Duration {
+	if again := r.opt.Pipeline.Unheard(silence); again > 0 {
+		return again
+	}
+	if r.disconnecting.CompareAndSwap(false, true) {
+		r.applier.then(0, func() {
+			r.opt.Pipeline.LetGo(silence)
+			r.disconnecting.Store(false)
+		})
+	}
+	return r.opt.Zab.Tick / 10
+}
+
+// adopt saves new memberships, either of which may be nil, and moves the ports to
+// match. before is the previous committed membership.
+func (r *role) adopt(before, committed, seen *quorum.Config) error {
+	if seen != nil && r.opt.Seen != nil {
+		if err := r.opt.Seen(seen); err != nil {
+			return fmt.Errorf("the proposed membership cannot be kept: %w", err)
+		}
+	}
+	if committed == nil {
+		return nil
+	}
+	if r.opt.Membership != nil {
+		if err := r.opt.Membership(committed); err != nil {
+			return fmt.Errorf("the membership cannot be kept: %w", err)
+		}
+	}
+	if !before.SameMembers(committed) {
+		if own, err := r.own(); err == nil {
+			r.ballots.Reset(own.Addrs)
+		} else {
+			r.log.Warn("this server is not a member: its election port stays as it is", "err", err)
+		}
+	}
+	was, _ := before.Member(r.opt.Sid)
+	is, ok := committed.Member(r.opt.Sid)
+	if ok && r.listener.port == masterPort && !slices.Equal(was.Addrs, is.Addrs) {
+		r.listener.reopen()
+	}
+	if ok && is.Client != nil && r.opt.ClientPort != nil && (was.Client == nil || *is.Client != *was.Client || r.clientPort.pending.Load()) {
+		r.helpers.Go(func() { r.clientPort.move(r.node) })
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"slices"
+
+	"paddock/internal/peernet"
+	"paddock/internal/zab"
+	"paddock/proto"
+)
+
+// sender encodes the peer's packets and queues them on their links. The loop owns it.
+type sender struct {
+	*node
+	batch  peernet.Batch
+	unsent []zab.LinkID // links that need a flush
+}
+
+// send queues the packets of one step. upstream is the link to this learner's leader
+// or observer master, or 0.
+func (s *sender) send(list []zab.Sending, upstream zab.LinkID) {
+	for _, to := range list {
+		if slices.ContainsFunc(to.Packets, needsDriver) {
+			// One call, so that the outbox takes a learner's whole backlog as one burst.
+			items := make([]peernet.Item, len(to.Packets))
+			for i, p := range to.Packets {
+				items[i] = s.item(to.Link, p, to.Link == upstream)
+			}
+			s.links.Queue(to.Link, items...)
+		} else {
+			s.links.Queue(to.Link, peernet.Item{Frame: s.batch.Encode(to.Packets)})
+		}
+		if !slices.Contains(s.unsent, to.Link) {
+			s.unsent = append(s.unsent, to.Link)
+		}
+	}
+	s.batch.Reset()
+}
+
+// flush writes the queued packets.
+func (s *sender) flush() {
+	for _, link := range s.unsent {
+		s.links.Flush(link)
+	}
+	s.unsent = s.unsent[:0]
+}
+
+// needsDriver reports whether sending p may take more than encoding it.
+func needsDriver(p zab.Packet) bool {
+	switch p.Type {
+	case proto.PacketProposal, proto.PacketAck, proto.PacketCommit, proto.PacketInform:
+		return p.Body.Log
+	}
+	return true
+}
+
+// item adds to a packet what only the driver has, and records what the packet means
+// for its link.
+func (s *sender) item(link zab.LinkID, p zab.Packet, upstream bool) peernet.Item {
+	switch {
+	case p.Body.Log:
+		return s.logRange(link, p.Body)
+	case p.Type == proto.PacketSnap:
+		return s.snap(link, p.Packet)
+	case p.Type == proto.PacketPing && upstream:
+		p.Data = appendTouches(s.opt.Pipeline.Touches())
+	case p.Type == proto.PacketUpToDate:
+		s.view.upToDate(link)
+		s.applier.then(0, s.opt.Pipeline.RelayBegins)
+		s.links.Served(link)
+	case p.Type == proto.PacketSync:
+		s.view.syncs(link, -1)
+	}
+	return peernet.Item{Frame: peernet.Encode(&p.Packet)}
+}

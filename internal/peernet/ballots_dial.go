@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peernet
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"time"
+)
+
+// dial connects to p, at the addresses back that p sent or at those of the memberships. Only
+// one dial runs at a time. If it fails, it tries the addresses that p sent meanwhile. mu is
+// held.
+func (b *Ballots) dial(p *peer, back []string) {
+	if b.era.Err() != nil || b.peers[p.sid] != p {
+		return
+	}
+	if p.dialing {
+		if len(back) > 0 {
+			p.redial = back
+		}
+		return
+	}
+	p.dialing = true
+	era, hello := b.era, b.hello
+	b.wg.Go(func() {
+		c, known := b.connect(era, p, hello, back)
+		if c == nil {
+			return
+		}
+		if err := b.keep(era, p.sid, known, c); err != nil {
+			b.limited.warn(b.opt.Logger, "an election connection is given up", "sid", p.sid, "why", err)
+		}
+	})
+}
+
+// connect dials until it succeeds or runs out of addresses. It returns nil on failure, and
+// also if the peer has the higher sid and will dial back. known reports whether the peer is in
+// a membership.
+func (b *Ballots) connect(era context.Context, p *peer, hello []byte, back []string) (c *ballot, known bool) {
+	for {
+		members := b.opt.Lookup(p.sid)
+		var groups [][]string
+		if len(back) > 0 {
+			groups = append(groups, back)
+		}
+		for _, m := range members {
+			if addrs := hostPorts(m.Addrs, electionPort); !slices.Equal(addrs, back) {
+				groups = append(groups, addrs)
+			}
+		}
+		c, err := b.open(era, p.sid, hello, groups)
+		if c != nil {
+			return c, len(members) > 0 // keep ends the dial
+		}
+		if err != nil && era.Err() == nil {
+			b.limited.warn(b.opt.Logger, "no election connection", "sid", p.sid, "why", err)
+		}
+		if err == nil {
+			b.warnNoDialBack(p)
+		}
+		var again bool
+		if back, again = b.dialed(p, err == nil, len(members) > 0); !again {
+			return nil, false
+		}
+	}
+}
+
+// warnNoDialBack warns once about a higher sid that accepts connections but does not dial
+// back. The election would otherwise stall with no visible reason.
+func (b *Ballots) warnNoDialBack(p *peer) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case p.conn != nil || p.warned:
+	case p.askedAt.IsZero():
+		p.askedAt = time.Now()
+	case time.Since(p.askedAt) >= b.opt.BackWithin:
+		p.warned = true
+		b.opt.Logger.Warn("no election connection: the server can be reached, but does not connect back. Either it cannot reach this server at its address, "+
+			"or another server has the same myid", "sid", p.sid, "own_sid", b.opt.Sid, "own_address", hostPorts(b.own, electionPort))
+	}
+}
+
+// dialed ends a dial that left no connection, or asks for another attempt. That is needed if
+// the peer has sent new addresses, or if it has dialled back, that connection is already lost
+// and a message is waiting.
+func (b *Ballots) dialed(p *peer, asked, known bool) (back []string, again bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	back, p.redial = p.redial, nil
+	lost := p.lost && p.queued != nil && p.conn == nil
+	p.lost = false
+	if b.peers[p.sid] == p && (lost || back != nil && !asked) {
+		return back, true
+	}
+	p.dialing = false
+	if !known && !p.unknown && b.peers[p.sid] == p {
+		p.unknown = true
+		b.unknown++
+	}
+	b.prune(p)
+	return nil, false
+}
+
+// open connects to the first group of addresses that answers, and sends the opening message.
+// It returns no connection if the peer must dial back.
+func (b *Ballots) open(era context.Context, sid int64, hello []byte, groups [][]string) (*ballot, error) {
+	err := errors.New("no membership knows it")
+	for _, addrs := range groups {
+		var c net.Conn
+		if c, err = b.openOne(era, addrs, hello); err != nil {
+			continue
+		}
+		if sid > b.opt.Sid {
+			c.Close() // the peer now has the address to dial
+			return nil, nil
+		}
+		return newBallot(c, 0), nil
+	}
+	return nil, err
+}
+
+func (b *Ballots) openOne(era context.Context, addrs []string, hello []byte) (net.Conn, error) {
+	raw, err := dialAny(era, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
+		return dial(ctx, addr, b.opt.ConnectTimeout, b.opt.KeepAlive)
+	})
+	if err != nil {
+		return nil, err
+	}
+	giveUpAfter(raw, unacknowledged)
+	return b.handshake(era, raw, true, b.opt.HandshakeTimeout, func(c net.Conn) error {
+		_, err := c.Write(hello)
+		return err
+	})
+}
