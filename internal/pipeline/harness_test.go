@@ -222,6 +222,9 @@ func (e *ensemble) expire(c *client) bool {
 func (e *ensemble) checkConsistent() {
 	e.t.Helper()
 	e.settle()
+	if n, got := len(e.log), e.leader.p.LastProposed(); n > 0 && got != max(e.epoch, e.log[n-1].Zxid) {
+		e.t.Errorf("LastProposed is %s in epoch %s, the log ends at %s", got, e.epoch, e.log[n-1].Zxid)
+	}
 	for _, s := range e.servers {
 		if got, want := s.state(), e.leader.state(); got != want {
 			e.t.Errorf("server %d has %+v, the leader has %+v", s.id, got, want)

@@ -112,7 +112,7 @@ func parsePathRequest(name, path string, w *words) jute.Record {
 	version := func() int32 { return int32(w.number("version", -1)) }
 	data := func() []byte {
 		if len(*w) == 0 || !strings.HasPrefix((*w)[0], `"`) {
-			return []byte{}
+			return nil
 		}
 		return []byte(strings.Trim(w.next(), `"`))
 	}
@@ -219,9 +219,10 @@ func describeResult(q request, in *jute.Coder) string {
 			return "ok " + text
 		}
 	case proto.OpGetData, proto.OpReconfig:
-		in.String(&text)
+		var data []byte
+		in.Buffer(&data)
 		stat.Fields(in)
-		return strconv.Quote(text)
+		return strconv.Quote(string(data))
 	case proto.OpSetData:
 		stat.Fields(in)
 		return fmt.Sprint("ok version=", stat.Version)
