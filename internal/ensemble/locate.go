@@ -88,7 +88,7 @@ func (n *node) reachable(next *quorum.Config) *quorum.Config {
 			n.log.Warn("a reconfig names a server by an address that nobody can connect to: name it again, by its host", "sid", m.ID, "address", m.Addrs[0].Host)
 			continue
 		}
-		n.log.Info("a reconfig names a server by an address for listening: its members are told another", "sid", m.ID, "address", named.Addrs[0].Host)
+		n.log.Info("a reconfig names a server by an address for listening: the membership gets another one", "sid", m.ID, "address", named.Addrs[0].Host)
 		next = next.With(named)
 	}
 	return next

@@ -22,10 +22,10 @@ type ballotEvent struct {
 	body string
 }
 
-// ballotRig is Ballots and what they have told.
+// ballotRig is Ballots and what their callbacks reported.
 type ballotRig struct {
 	*Ballots
-	*told[ballotEvent]
+	*recorder[ballotEvent]
 	t testing.TB
 }
 
@@ -71,7 +71,7 @@ func freeAddr(t testing.TB) (quorum.Addr, func(string) (net.Listener, error)) {
 
 func newBallotRig(t testing.TB, dir *directory, sid int64, change func(*BallotOptions)) *ballotRig {
 	t.Helper()
-	r := &ballotRig{told: newTold[ballotEvent](), t: t}
+	r := &ballotRig{recorder: newRecorder[ballotEvent](), t: t}
 	addr, listen := freeAddr(t)
 	opt := BallotOptions{
 		Sid: sid, Options: Options{Logger: quietLog(), Listen: listen}, Own: []quorum.Addr{addr}, BindRetry: 3, BindDelay: time.Millisecond,

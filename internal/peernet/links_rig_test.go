@@ -20,20 +20,20 @@ import (
 // patience is how long a test waits for what must happen.
 const patience = 20 * time.Second
 
-// told collects what callbacks say, in order, and lets a test wait for it.
-type told[T any] struct {
+// recorder collects what callbacks say, in order, and lets a test wait for it.
+type recorder[T any] struct {
 	mu     sync.Mutex
 	change sync.Cond
 	all    []T
 }
 
-func newTold[T any]() *told[T] {
-	x := &told[T]{}
+func newRecorder[T any]() *recorder[T] {
+	x := &recorder[T]{}
 	x.change.L = &x.mu
 	return x
 }
 
-func (x *told[T]) add(v T) {
+func (x *recorder[T]) add(v T) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.all = append(x.all, v)
@@ -41,7 +41,7 @@ func (x *told[T]) add(v T) {
 }
 
 // wait returns the first value that ok accepts, from the i-th on, and its place.
-func (x *told[T]) wait(t testing.TB, what string, i int, ok func(T) bool) (T, int) {
+func (x *recorder[T]) wait(t testing.TB, what string, i int, ok func(T) bool) (T, int) {
 	t.Helper()
 	timer := time.AfterFunc(patience, x.change.Broadcast)
 	defer timer.Stop()
@@ -61,7 +61,7 @@ func (x *told[T]) wait(t testing.TB, what string, i int, ok func(T) bool) (T, in
 	}
 }
 
-func (x *told[T]) snapshot() []T {
+func (x *recorder[T]) snapshot() []T {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return append([]T(nil), x.all...)
@@ -76,10 +76,10 @@ type linkEvent struct {
 	err     error
 }
 
-// linkRig is Links and what they have told.
+// linkRig is Links and what their callbacks reported.
 type linkRig struct {
 	*Links
-	*told[linkEvent]
+	*recorder[linkEvent]
 	t testing.TB
 }
 
@@ -87,7 +87,7 @@ func quietLog() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, n
 
 func newLinkRig(t testing.TB, change func(*LinkOptions)) *linkRig {
 	t.Helper()
-	r := &linkRig{told: newTold[linkEvent](), t: t}
+	r := &linkRig{recorder: newRecorder[linkEvent](), t: t}
 	opt := LinkOptions{
 		Options:  Options{Logger: quietLog()},
 		Up:       func(up zab.LinkUp, _ net.Addr) { r.add(linkEvent{what: "up", link: up.Link, dialed: up.Dialed}) },

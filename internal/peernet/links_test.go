@@ -518,7 +518,7 @@ func TestShutdownEndsEverything(t *testing.T) {
 }
 
 func TestWrapSeesEveryConnection(t *testing.T) {
-	var sides told[bool]
+	var sides recorder[bool]
 	sides.change.L = &sides.mu
 	wrap := func(o *LinkOptions) {
 		o.Wrap = func(c net.Conn, dialed bool) (net.Conn, error) { sides.add(dialed); return c, nil }

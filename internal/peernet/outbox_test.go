@@ -53,7 +53,7 @@ func TestWriteSegments(t *testing.T) {
 }
 
 // What is proposed while a peer is sent a tree waits until it has that. A peer that
-// was let go for it would be sent the tree again, and fall behind again.
+// was disconnected for it would be sent the tree again, and fall behind again.
 func TestAsMuchMayWaitAsAPeerWasSentBefore(t *testing.T) {
 	leader := newLinkRig(t, func(o *LinkOptions) { o.QueueBytes = 1000 })
 	raw := rawDial(t, leader.listen())
@@ -74,7 +74,7 @@ func TestAsMuchMayWaitAsAPeerWasSentBefore(t *testing.T) {
 	}
 	close(queued)
 	if k := leader.link(to); k == nil || k.why() != nil {
-		t.Fatal("let go with less in its queue than it has taken")
+		t.Fatal("disconnected with less in its queue than it has taken")
 	}
 	f := Encode(proposal(1, tree/10))
 	for end := time.Now().Add(patience); leader.link(to) != nil && time.Now().Before(end); {
@@ -108,7 +108,7 @@ func TestAPeerThatIsServedHasTheUsualRoom(t *testing.T) {
 }
 
 // What a peer has missed comes to it in one go, and may be more than the limit. What is
-// proposed while that is on its way is no reason to let it go: it would be sent the same
+// proposed while that is in flight is no reason to disconnect it: it would be sent the same
 // again.
 func TestWhatComesInOneGoLeavesTheUsualRoom(t *testing.T) {
 	leader := newLinkRig(t, func(o *LinkOptions) { o.QueueBytes = 1000 })
@@ -119,7 +119,7 @@ func TestWhatComesInOneGoLeavesTheUsualRoom(t *testing.T) {
 	leader.Queue(to, Item{Frame: Encode(proposal(1, missed))})
 	leader.Queue(to, Item{Frame: Encode(proposal(2, 100))})
 	if k := leader.link(to); k == nil || k.why() != nil {
-		t.Fatal("let go with 100 bytes behind what it had missed")
+		t.Fatal("disconnected with 100 bytes behind what it had missed")
 	}
 	leader.Queue(to, Item{Frame: Encode(proposal(3, 1000))})
 	leader.down(to, "the peer reads too slowly: ")

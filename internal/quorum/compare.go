@@ -8,9 +8,8 @@ import (
 	"slices"
 )
 
-// Against says in what the voters of another list are not those of c, so that a vote
-// may count for one server and not for the other. Each server may know the others by
-// names and ports of its own, and nobody needs to know all observers.
+// Against lists the differences in voters that could make a vote count for one server and not
+// for the other. It ignores names, ports and missing observers, which may legitimately differ.
 func (c *Config) Against(other *Config) []string {
 	var out []string
 	for _, id := range c.Voters() {
@@ -38,9 +37,8 @@ func (c *Config) Against(other *Config) []string {
 	return out
 }
 
-// swapped returns the member of c that other has in the place of m, -1 if there is
-// none. Both lists have both addresses then: one that only one of them has, such as
-// localhost, may be its own name for a server.
+// swapped returns the member of c whose address other gives to m, or -1. Both lists must have
+// both addresses: one such as localhost may be a server's private name.
 func (c *Config) swapped(other *Config, m Member) int64 {
 	at := func(list *Config, addrs []Addr) int64 {
 		i := slices.IndexFunc(list.Members, func(m Member) bool { return slices.EqualFunc(m.Addrs, addrs, sameAddr) })

@@ -22,7 +22,7 @@ func (c *Config) Weight(id int64) int64 {
 	return 0
 }
 
-// Quorum says whether the voters for which in is true decide: more than half of
+// Quorum reports whether the voters for which in is true decide: more than half of
 // them, or, with groups, more than half of the weight in more than half of the
 // groups that have any. Only voters are asked.
 func (c *Config) Quorum(in func(id int64) bool) bool {
@@ -42,9 +42,8 @@ func (c *Config) Quorum(in func(id int64) bool) bool {
 	return have > voters/2
 }
 
-// quorumOfGroups: a group counts its members' weights whether they may vote or
-// not, as the reference does, so that in a mixed ensemble all servers agree on
-// what a quorum is.
+// quorumOfGroups counts the weights of non-voters in a group's total. Apache's server does so,
+// and a mixed ensemble must agree on its quorums.
 func (c *Config) quorumOfGroups(in func(id int64) bool) bool {
 	groups, won := 0, 0
 	for _, ids := range c.Groups {
@@ -67,7 +66,7 @@ func (c *Config) quorumOfGroups(in func(id int64) bool) bool {
 	return won > groups/2
 }
 
-// IsPair says whether two servers vote, and no more: each can stop the other.
+// IsPair reports whether two servers vote, and no more: each can stop the other.
 func (c *Config) IsPair() bool { return c.Groups == nil && len(c.Voters()) == 2 }
 
 // Partner is the other voter of a pair that id belongs to.
@@ -79,8 +78,7 @@ func (c *Config) Partner(id int64) (partner int64, ok bool) {
 	return v[0] + v[1] - id, true
 }
 
-// Reached says whether the servers are a quorum of each membership. A nil one
-// asks for nothing.
+// Reached reports whether the servers are a quorum of each membership that is not nil.
 func Reached(in func(id int64) bool, cs ...*Config) bool {
 	for _, c := range cs {
 		if c != nil && !c.Quorum(in) {
@@ -90,11 +88,10 @@ func Reached(in func(id int64) bool, cs ...*Config) bool {
 	return true
 }
 
-// CommittedUpTo is the highest value that a quorum has reached: the voters with
-// at(id) >= that value are one. Where nobody votes it is the lowest int64.
-// at must give the same answer for an id throughout the call.
+// CommittedUpTo returns the highest value v for which the voters with at(id) >= v are a
+// quorum, or the lowest int64 if there are no voters. at must not change during the call.
 func (c *Config) CommittedUpTo(at func(id int64) int64) int64 {
-	var few [7]int64 // no ensemble of more votes in practice, and none such allocates
+	var few [7]int64 // no allocation for ensembles of the usual sizes
 	votes := few[:0]
 	for i := range c.Members {
 		if !c.Members[i].Observer {
@@ -116,8 +113,8 @@ func (c *Config) CommittedUpTo(at func(id int64) int64) int64 {
 	return math.MinInt64
 }
 
-// CommittedUpTo is the highest value that quorums of all memberships have
-// reached. A nil one asks for nothing.
+// CommittedUpTo returns the highest value that a quorum has reached in each membership that is
+// not nil.
 func CommittedUpTo(at func(id int64) int64, cs ...*Config) int64 {
 	low := int64(math.MaxInt64)
 	for _, c := range cs {

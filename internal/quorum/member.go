@@ -14,8 +14,8 @@ import (
 // String is the address as Apache writes it: IPv6 in full and in brackets.
 func (h HostPort) String() string { return writtenHost(h.Host) + ":" + strconv.Itoa(h.Port) }
 
-// String is the value of the member's server line in the form Apache normalises
-// it to. The role stands once, behind the last address.
+// String returns the member's server line as Apache's server normalises it, with the role
+// once, after the last address.
 func (m Member) String() string {
 	var b strings.Builder
 	for i, a := range m.Addrs {
@@ -114,8 +114,8 @@ func ParseServer(id int64, value string, multiAddress bool) (Member, error) {
 	return m, err
 }
 
-// splitFields cuts text at a separator. Empty fields at the end do not count, as
-// in Apache's server: templates leave them where a variable is not set.
+// splitFields splits text at a separator. Like Apache's server it drops empty fields at the
+// end, which templates leave for unset variables.
 func splitFields(text, separator string) []string {
 	return strings.Split(strings.TrimRight(text, separator), separator)
 }
@@ -173,7 +173,7 @@ func parseClientPart(text string) (*HostPort, error) {
 	return &HostPort{fields[0], port}, nil
 }
 
-// checkHost refuses what would not come back from the text of a membership.
+// checkHost refuses a host that would not survive String and Parse.
 func checkHost(host string) error {
 	if host == "" {
 		return errServerForm
@@ -184,7 +184,7 @@ func checkHost(host string) error {
 	return nil
 }
 
-// splitHost cuts at colons; a host in brackets is one field, without them.
+// splitHost splits at colons. A host in brackets is one field, without the brackets.
 func splitHost(text string) ([]string, error) {
 	text = strings.TrimSpace(text)
 	if !strings.HasPrefix(text, "[") {
@@ -208,7 +208,7 @@ func parsePort(text string) (int, error) {
 	return int(n), nil
 }
 
-// brief keeps what others wrote within reason in a message.
+// brief shortens untrusted text for a message.
 func brief(s string) string {
 	const most = 100
 	if len(s) > most {

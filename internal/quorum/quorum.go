@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package quorum knows who the members of an ensemble are and which sets of
-// them decide. It is pure: values in, values out.
+// Package quorum describes the members of an ensemble and which sets of them are a quorum. It
+// is pure: values in, values out.
 //
 //	quorum.go   the membership and what is asked of it
 //	decide.go   which sets of members are a quorum (docs/protocol/membership.md#quorums)
@@ -44,7 +44,7 @@ type Member struct {
 // Config is a membership. It is not changed once it is made.
 type Config struct {
 	Version int64             // zxid of the reconfig that made it; 0: never reconfigured
-	Members []Member          // by rising ID
+	Members []Member          // sorted by ID
 	Groups  map[int64][]int64 // group id to members; nil is a plain majority
 	Weights map[int64]int64   // by member; an absent one counts 1; used with Groups only
 }
@@ -66,16 +66,16 @@ func (c *Config) find(id int64) int {
 	return i
 }
 
-// IsVoter says whether a server is a member that votes.
+// IsVoter reports whether a server is a member that votes.
 func (c *Config) IsVoter(id int64) bool {
 	i := c.find(id)
 	return i >= 0 && !c.Members[i].Observer
 }
 
-// Voters are the ids of the members that vote, rising.
+// Voters returns the sorted ids of the voting members.
 func (c *Config) Voters() []int64 { return c.ids(false) }
 
-// Observers are the ids of the members that do not vote, rising.
+// Observers returns the sorted ids of the other members.
 func (c *Config) Observers() []int64 { return c.ids(true) }
 
 func (c *Config) ids(observers bool) []int64 {
@@ -95,7 +95,7 @@ func (c *Config) WithVersion(version int64) *Config {
 	return &out
 }
 
-// SameMembers says whether an election among one membership is also one among
+// SameMembers reports whether an election among one membership is also one among
 // the other: the same ids, roles, quorum and election addresses, groups and
 // weights (docs/protocol/election.md#membership-changes). Versions and client
 // addresses may differ.

@@ -12,7 +12,7 @@ import (
 type Reach uint8
 
 const (
-	Nowhere Reach = iota // it stands for every address of a machine, and is for listening only
+	Nowhere Reach = iota // a wildcard, for listening only
 	Machine              // loopback
 	Network
 )
@@ -28,7 +28,7 @@ func reachOf(host string) Reach {
 	return Network
 }
 
-// Reach is that of the address which leads least far.
+// Reach returns the smallest reach of m's addresses.
 func (m Member) Reach() Reach {
 	least := Network
 	for _, a := range m.Addrs {
@@ -37,8 +37,8 @@ func (m Member) Reach() Reach {
 	return least
 }
 
-// Known is m with the addresses by which another server knows it, if these lead
-// further and have the same ports.
+// Known returns m with the addresses by which another server knows it, if they have a larger
+// reach and the same ports.
 func (m Member) Known(by []Addr) Member {
 	other := Member{Addrs: by}
 	samePorts := func(a Addr) bool {
@@ -51,7 +51,7 @@ func (m Member) Known(by []Addr) Member {
 	return m
 }
 
-// With is the membership with m in the place of the member that has its id.
+// With returns a copy of c in which m replaces the member with its id.
 func (c *Config) With(m Member) *Config {
 	out := *c
 	out.Members = slices.Clone(c.Members)

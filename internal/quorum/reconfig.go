@@ -12,8 +12,7 @@ import (
 	"strings"
 )
 
-// Why a reconfig is refused: what the client is answered is chosen by these,
-// with errors.Is.
+// Reasons to refuse a reconfig. Each maps to an error code for the client.
 var (
 	ErrReconfigPending = errors.New("another reconfig is not committed yet")           // RECONFIGINPROGRESS
 	ErrOtherVersion    = errors.New("the membership has another version")              // BADVERSION
@@ -26,9 +25,9 @@ var (
 type Ask struct {
 	From    int64  // version it starts from; -1: any
 	Full    bool   // Members is the whole new membership; Joining and Leaving are not looked at
-	Members string // server, group and weight lines, parted by commas or newlines
-	Joining string // server lines, parted by commas
-	Leaving string // server ids, parted by commas
+	Members string // server, group and weight lines, separated by commas or newlines
+	Joining string // server lines, separated by commas
+	Leaving string // server ids, separated by commas
 }
 
 // Next is the membership that a reconfig leads to, checked in the order of
@@ -76,9 +75,9 @@ func ParseMembers(list string) (*Config, error) {
 	return c, nil
 }
 
-// Incremental is the membership without the servers that leave and with those
-// that join; one that joins under an id that is there already replaces it. An
-// unknown id that leaves is nothing. Errors are ErrBadMembers and ErrBadID.
+// Incremental returns c without the leaving servers and with the joining ones. A joining
+// server replaces a member with its id. An unknown leaving id is ignored. Errors wrap
+// ErrBadMembers or ErrBadID.
 func (c *Config) Incremental(joining, leaving []string) (*Config, error) {
 	if c.Groups != nil {
 		return nil, fmt.Errorf("%w: with groups a reconfig must list all members", ErrBadMembers)
@@ -146,7 +145,7 @@ func parseID(text string) (int64, error) {
 	return id, nil
 }
 
-// splitList cuts at commas; blanks around a part go, and so do empty parts.
+// splitList splits at commas, trims blanks and drops empty parts.
 func splitList(text string) []string {
 	var out []string
 	for part := range strings.SplitSeq(text, ",") {
@@ -157,9 +156,8 @@ func splitList(text string) []string {
 	return out
 }
 
-// sharedAddress is a host and port that two servers both claim, "" if there is
-// none. An address that stands for every interface, or for one's own machine, is
-// no one's.
+// sharedAddress returns a host and port that both servers claim, or "". Wildcard and loopback
+// addresses do not count.
 func sharedAddress(a, b Member) string {
 	theirs := b.ports()
 	for _, p := range a.ports() {

@@ -28,8 +28,8 @@ func (c *Config) String() string {
 	return b.String()
 }
 
-// Lines are the lines of the text but for the version: servers, groups, weights,
-// each by rising id. With groups the weight of every voter is written.
+// Lines returns the text without the version: servers, groups and weights, each sorted by id.
+// With groups every voter has a weight line.
 func (c *Config) Lines() []string {
 	out := make([]string, 0, len(c.Members))
 	for _, m := range c.Members {
@@ -83,7 +83,7 @@ func Parse(text string) (*Config, error) {
 	return p.config()
 }
 
-// splitLine cuts at the first '=', ':' or blank.
+// splitLine splits at the first '=', ':' or blank.
 func splitLine(line string) (key, value string) {
 	i := strings.IndexAny(line, "=: \t\f")
 	if i < 0 {
@@ -195,9 +195,9 @@ type GroupError struct {
 
 func (e *GroupError) Error() string { return fmt.Sprintf("server %d %s", e.Server, e.Reason) }
 
-// CheckGroups wants each voter in one group once there are groups or weights,
-// and a weight for whoever else is in a group. It returns all faults; without
-// members nothing is at fault.
+// CheckGroups returns all faults in the groups. If there are groups or weights, each voter
+// must be in exactly one group, and any other server in a group needs a weight. An empty
+// membership has no faults.
 func (c *Config) CheckGroups() []*GroupError {
 	if c.Groups == nil && c.Weights == nil || len(c.Members) == 0 {
 		return nil

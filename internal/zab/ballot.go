@@ -8,16 +8,16 @@ import "paddock/proto"
 // it votes for nobody and nobody votes for it (quorum-protocol.md section 3.5).
 const untrusted proto.Zxid = -1
 
-// vote is what a server stands for (section 3.1).
+// vote is a server's choice of leader (section 3.1).
 type vote struct {
-	leader    int64      // proposed; -2^63 of a server that is no candidate
+	leader    int64      // proposed; -2^63 from a server that is no candidate
 	zxid      proto.Zxid // last logged of the proposed leader
 	round     int64      // electionEpoch: which election of the sender it belongs to
 	peerEpoch int64      // currentEpoch of the proposed leader
 }
 
-// after says whether v comes after o in the order of votes, all signed
-// (section 3.3). It does not know of weights.
+// after reports whether v is the better vote, comparing signed numbers (section 3.3). It
+// ignores weights.
 func (v vote) after(o vote) bool {
 	if v.peerEpoch != o.peerEpoch {
 		return v.peerEpoch > o.peerEpoch
@@ -35,9 +35,8 @@ type ballot struct {
 	version int32 // of the notification; 0 where section 3.5 says so
 }
 
-// matches says whether two ballots are for the same outcome (section 3.5). Of
-// servers that have settled, the round and the zxid may differ: those that
-// joined later know neither as the first did.
+// matches reports whether two ballots are for the same outcome (section 3.5). Settled servers
+// may differ in round and zxid, since a late joiner knows other values.
 func (b ballot) matches(o ballot) bool {
 	switch {
 	case b.state == proto.Looking || o.state == proto.Looking:
@@ -48,15 +47,13 @@ func (b ballot) matches(o ballot) bool {
 	return b.leader == o.leader && b.peerEpoch == o.peerEpoch
 }
 
-// ballots are the last of each server, by its sid.
+// ballots holds each server's last ballot, by sid.
 type ballots map[int64]ballot
 
-// confirmed says whether the leader itself stands behind b: a quorum that
-// follows a server which does not know that it leads, or no longer does, leads
-// nowhere. own is what this server stands for alone in its round: if it is the
-// leader, that must be what it was elected with. The reference compares only the
-// round; so a leader that comes back in the round of its past election leads
-// learners that are about to notice that it was gone.
+// confirmed reports whether b's leader itself says that it leads. A quorum is no use without
+// that. If this server is the leader, b must equal own, its initial vote in this round.
+// Apache's server compares only the round, so a restarted leader may lead learners that are
+// about to notice its restart.
 func (bs ballots) confirmed(b ballot, self int64, own vote) bool {
 	if b.leader == self {
 		return b.vote == own

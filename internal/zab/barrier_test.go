@@ -124,7 +124,7 @@ func TestSyncAloneWaitsForAQuorum(t *testing.T) {
 }
 
 // A barrier is passed when a quorum has answered a ping that began after it, not one
-// that was on its way, and what was proposed before it is committed.
+// that was in flight, and what was proposed before it is committed.
 func TestBarrierNeedsAPingOfItsOwn(t *testing.T) {
 	b := reigning(t, voters(1<<32, 1, 2, 3, 4, 5), nil)
 	b.joins(4, false)
@@ -178,7 +178,7 @@ func TestBarrierNeedsAPingOfItsOwn(t *testing.T) {
 	want("nobody is told of the sync of who has left", 1, 2, 3, 4, 5)
 }
 
-// Who asked for a barrier is told when it will never be passed.
+// A server that asked for a barrier is told when it will never be passed.
 func TestBarrierFailsWithTheReign(t *testing.T) {
 	b := reigning(t, threeMembers(1<<32), nil)
 	b.step(Barrier{Token: 1})

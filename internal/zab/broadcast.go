@@ -15,7 +15,7 @@ import (
 func (l *leader) propose(entries []Entry) {
 	p := l.p
 	if !l.serving || l.mute || l.leaving || len(entries) == 0 || entries[0].Zxid != l.proposed+1 {
-		return // of an earlier reign, or one that is over: proposed again by the next
+		return // the pipeline proposes them again in the next epoch
 	}
 	for i := range entries {
 		if entries[i].Zxid.Counter() > p.opt.CounterMax || entries[i].Zxid != l.proposed+proto.Zxid(i+1) {
@@ -69,7 +69,7 @@ func proposal(t proto.PacketType, e Entry) Packet {
 	return Packet{Packet: proto.Packet{Type: t, Zxid: e.Zxid, Data: e.Data}, Config: e.Config}
 }
 
-// ack is a follower's word that it has all up to z on disk.
+// ack records that a follower has everything up to z on disk.
 func (l *leader) ack(f *learnerLink, z proto.Zxid) {
 	if f.stage == inSync {
 		if z != epochZxid(l.p.epoch) {
@@ -90,7 +90,7 @@ func (l *leader) ack(f *learnerLink, z proto.Zxid) {
 	switch {
 	case f.stage < inSync:
 		l.drop(f, "it acknowledged what was not sent")
-	case z.Counter() == 0 || z <= f.acked: // the second one of the epoch
+	case z.Counter() == 0 || z <= f.acked: // the second ACK of the epoch, or a repeated one
 	case z > f.sentUpTo:
 		l.drop(f, fmt.Sprintf("it acknowledged %s, which was not sent", z))
 	default:
@@ -103,11 +103,11 @@ func (l *leader) ack(f *learnerLink, z proto.Zxid) {
 	}
 }
 
-// saved is called when this server's own disk has more.
+// saved is called when this server's own log has advanced.
 func (l *leader) saved() { l.advance() }
 
-// advance commits what quorums have (section 10.2). Acks rise in order, so that
-// one stands for all before it.
+// advance commits what a quorum has logged (section 10.2). ACKs come in order, so each one
+// covers all earlier proposals.
 func (l *leader) advance() {
 	p := l.p
 	if !l.serving {
@@ -116,7 +116,7 @@ func (l *leader) advance() {
 	for !l.mute && p.decided < p.last {
 		z := l.quorumZxid()
 		if z <= max(p.decided, epochZxid(p.epoch)) {
-			break // all that is before a pending reconfig, which may be the first of the epoch
+			break // z is epoch:0 if the epoch's first transaction is a pending reconfig
 		}
 		if l.reconfig != 0 && p.decided < l.reconfig && z >= l.reconfig {
 			z = l.reconfig
@@ -127,10 +127,9 @@ func (l *leader) advance() {
 	l.tryLeave()
 }
 
-// quorumZxid is the last zxid that has the quorums it needs. A reconfig needs one of
-// each membership, and what is behind it waits for that. Then nobody can lead who
-// does not know of it, and so not without a quorum of the new one: of the old one,
-// which may be gone, nothing more is asked.
+// quorumZxid returns the last zxid that has its quorums. A reconfig needs a quorum of each
+// membership, and later transactions wait for it. After that every possible leader knows the
+// reconfig, so only the new membership counts; the old one may be gone.
 func (l *leader) quorumZxid() proto.Zxid {
 	p := l.p
 	at := func(sid int64) int64 {
@@ -164,7 +163,7 @@ func (l *leader) quorumZxid() proto.Zxid {
 	return min(z, p.last)
 }
 
-// commit decides all up to z, and tells.
+// commit decides everything up to z and announces it to the learners.
 func (l *leader) commit(z proto.Zxid) {
 	p := l.p
 	var commits, informs []Packet
@@ -196,10 +195,10 @@ func (l *leader) commit(z proto.Zxid) {
 		switch {
 		case !f.forward:
 		case f.observer:
-			l.tell(f, informs)
+			l.announce(f, informs)
 			f.sentUpTo = z
 		default:
-			l.tell(f, commits)
+			l.announce(f, commits)
 		}
 	}
 	if activated {
@@ -210,13 +209,11 @@ func (l *leader) commit(z proto.Zxid) {
 	}
 }
 
-// tell sends what was decided to a learner. A learner of Apache's takes the
-// answers to what it forwarded in the order in which it did that, and is lost in
-// it for ever when a write overtakes a sync. So a sync is answered before the
-// first transaction that was proposed after it. That may be sooner than a
-// quorum has answered a ping, and needs none: a quorum has followed this leader
-// after the sync came, when it took that transaction.
-func (l *leader) tell(f *learnerLink, decided []Packet) {
+// announce sends decided transactions to a learner. An Apache learner expects answers in the
+// order of its requests, and hangs for good if a write overtakes a sync. So a sync is answered
+// before the first transaction proposed after it. That needs no round of pings: a quorum
+// logged that transaction, so it still followed this leader after the sync arrived.
+func (l *leader) announce(f *learnerLink, decided []Packet) {
 	kept := l.barriers[:0]
 	for _, b := range l.barriers {
 		at := slices.IndexFunc(decided, func(k Packet) bool { return k.Zxid > b.zxid })
@@ -232,8 +229,8 @@ func (l *leader) tell(f *learnerLink, decided []Packet) {
 	l.p.send(f.link, decided...)
 }
 
-// heirOf chooses who leads under a new membership: this server if it can, else the
-// voter that has acknowledged most.
+// heirOf chooses the leader of a new membership: this server if possible, or else the most
+// advanced voter.
 func (l *leader) heirOf(e Entry) int64 {
 	if l.keeps(e.Config) {
 		return l.p.sid

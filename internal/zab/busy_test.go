@@ -26,7 +26,7 @@ func (b *bench) comes(sid int64, observer bool, last proto.Zxid) {
 	}
 }
 
-// An observer is let go while as many learners as may are being brought up to date in
+// An observer is disconnected while as many learners as may are being brought up to date in
 // the same way. Voters never are.
 func TestSyncsAtOnce(t *testing.T) {
 	members := voters(1<<32, 1, 2, 3)
@@ -39,7 +39,7 @@ func TestSyncsAtOnce(t *testing.T) {
 	for _, tt := range []struct {
 		sid  int64
 		last proto.Zxid
-		let  bool // it is let go
+		let  bool // it is disconnected
 	}{
 		{5, needsTree, false},
 		{6, needsTree, false},
@@ -50,7 +50,7 @@ func TestSyncsAtOnce(t *testing.T) {
 	} {
 		b.comes(tt.sid, tt.sid > 4, tt.last)
 		if got := slices.Contains(b.closed, LinkID(tt.sid)); got != tt.let {
-			t.Errorf("server %d: let go is %v", tt.sid, got)
+			t.Errorf("server %d: disconnected is %v", tt.sid, got)
 		}
 	}
 	for _, sid := range []LinkID{4, 5} {
@@ -59,7 +59,7 @@ func TestSyncsAtOnce(t *testing.T) {
 	b.closed = nil
 	b.comes(7, true, needsTree)
 	if len(b.closed) > 0 {
-		t.Error("one is let go though another is done")
+		t.Error("one is disconnected though another is done")
 	}
 }
 

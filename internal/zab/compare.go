@@ -9,31 +9,32 @@ import (
 	"paddock/proto"
 )
 
-// compare names a server whose votes mean something else here than there. Nothing
-// else does: each of the two waits for a quorum of its own, and may do so for ever.
+// compare warns about a server with a different list of members. Each of the two may wait for
+// its own quorum for ever, with no other sign of the cause.
 func (p *Peer) compare(ev Notified) {
 	if c := ev.Config; c != nil && ev.Note.Config != p.election.config && (c.Version == p.committed.Version || !p.opt.Reconfig) {
-		// Of two versions the older is about to be replaced, where they may change.
+		// With reconfig enabled different versions are normal: the older one is about to be
+		// replaced.
 		if diff := p.committed.Against(c); len(diff) > 0 {
-			p.once(fmt.Sprintf("server %d has other members in its configuration than this one: their votes may not count for each other, and one of the two may stay out. "+
+			p.warnOnce(fmt.Sprintf("server %d has other members in its configuration than this one: their votes may not count for each other, and one of the two may stay out. "+
 				"Give both the same server lines", ev.From), "difference", strings.Join(diff, "; "))
 		}
 	}
 	// A reconfig may name another leader while this one still leads.
 	if leader := ev.Note.Leader; ev.Note.State == proto.Leading && leader != ev.From && p.committed.Version == 0 {
-		p.once(fmt.Sprintf("at the address of server %d there is server %d: the myid of that one is wrong, or the server lines here", ev.From, leader))
+		p.warnOnce(fmt.Sprintf("at the address of server %d there is server %d: the myid of that one is wrong, or the server lines here", ev.From, leader))
 	}
 }
 
-// saidMax bounds how many warnings are remembered; strangers may cause them.
-const saidMax = 100
+// maxWarnings bounds the remembered warnings, since any peer can cause new ones.
+const maxWarnings = 100
 
-// once warns, but not again of the same.
-func (p *Peer) once(text string, args ...any) {
+// warnOnce logs a warning unless it has logged the same one before.
+func (p *Peer) warnOnce(text string, args ...any) {
 	key := fmt.Sprint(text, args)
-	if p.said[key] || len(p.said) >= saidMax {
+	if p.warned[key] || len(p.warned) >= maxWarnings {
 		return
 	}
-	p.said[key] = true
+	p.warned[key] = true
 	p.line(true, text, args...)
 }

@@ -126,7 +126,7 @@ func TestNewLeaderIsAcknowledgedFirst(t *testing.T) {
 }
 
 // A learner gets all that is proposed from the moment it is sent its history, and
-// all that is committed before UPTODATE: the reference's specification in TLA+ shows
+// all that is committed before UPTODATE: Apache's server's specification in TLA+ shows
 // what is lost otherwise.
 func TestNothingIsMissedOnTheWayUp(t *testing.T) {
 	b := reigning(t, voters(1<<32, 1, 2, 3, 4, 5), nil)

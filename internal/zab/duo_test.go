@@ -12,7 +12,7 @@ import (
 	"paddock/proto"
 )
 
-// duo is two peers that have only each other. Their logs cannot be cut back.
+// duo is two peers that have only each other. Their logs cannot be truncated.
 type duo struct {
 	t      *testing.T
 	now    time.Duration
@@ -127,7 +127,7 @@ func (c *duo) step(sid int64, ev Event) {
 }
 
 // TestUncutLogIsNeeded: a server has a transaction that was never decided, which
-// cannot be cut off, and without it there is no quorum. It has to get the tree of a
+// cannot be truncated, and without it there is no quorum. It has to get the tree of a
 // leader that does not serve yet.
 func TestUncutLogIsNeeded(t *testing.T) {
 	c := newDuo(t,

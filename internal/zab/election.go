@@ -14,9 +14,8 @@ import (
 // never is a wake time that does not come.
 const never = time.Duration(math.MaxInt64)
 
-// askEvery bounds the wait between two questions of a server that does not
-// vote. Nobody tells it of an election unasked, so with the reference's minute
-// it would join up to a minute after the ensemble is back.
+// askEvery bounds the time between two queries of a non-voter, which learns of an election
+// only by asking. With Apache's bound it would join up to a minute late.
 const askEvery = 5 * time.Second
 
 // electionOptions are the settings of an election; none may be negative.
@@ -27,53 +26,48 @@ type electionOptions struct {
 	finalize  time.Duration // how long a quorum waits for a better vote: 200 ms
 }
 
-// election is fast leader election (quorum-protocol.md section 3) of one
-// server. It looks from begin on until decided, and otherwise answers those
-// that look. Memberships come first.
+// election is one server's fast leader election (quorum-protocol.md section 3). Call
+// membership first. The server looks for a leader from begin until decided, and otherwise
+// answers the servers that do.
 //
-// An election is for speed, not for safety: a server that leads without having
-// the newest history of a quorum is found out in discovery (section 5.2), which
-// costs time. So what is done here faster than in the reference is measured by
-// whether servers still agree at the first try:
+// Safety does not depend on the election. Discovery stops a leader that lacks a quorum's
+// newest history (section 5.2), which only costs time. So the election may wait less than
+// Apache's, as long as servers still agree at the first attempt. It differs in four ways.
 //
-//   - A quorum waits (finalize) because a better vote may be on its way to some
-//     of its servers, and they would turn away from the leader that the others
-//     follow. Within a round a server's vote only ever gets better, and any vote
-//     starts with the server it is for. So when all candidates stand behind one
-//     vote there is no better one in this round, and nothing to wait for
-//     (final). A candidate whose connection is known to be lost is not waited
-//     for; if it is alive after all and better, it is a late joiner, as after the
-//     wait.
-//   - The wait is over at a fixed time. The reference begins it again with each
-//     message; but a message that is no better vote says nothing new about who
-//     might still come with one.
-//   - The reference loses what arrives in the wait; here it is counted as at any
-//     other time. So a server of a later round, or one that has settled, is not
-//     overheard, and the count is taken back when a server changed its mind.
-//   - The first vote of a server in a round is answered with ours, unless we just
-//     sent it to all: the server may not have been looking when we did, and would
-//     have to wait until one of us sends again. It is answered once, so two
-//     servers do not answer each other for ever.
+// A quorum waits (finalize) because a better vote may be in flight. Within a round a server's
+// vote only improves, and every vote originates at its candidate. So when all candidates back
+// one vote, no better one exists and the wait is skipped (final). A candidate whose connection
+// is lost is not waited for. If it is alive after all, it joins late.
+//
+// The wait ends at a fixed time. Apache's server restarts it with each message, but a message
+// without a better vote says nothing about votes still to come.
+//
+// Messages that arrive during the wait count; Apache's server drops them. So a later round, a
+// settled server or a changed vote is not missed.
+//
+// A server's first vote in a round is answered, unless this server has just sent its own to
+// all. The sender may not have been looking then, and would have to wait for the next resend.
+// There is only one answer, so two servers cannot answer each other for ever.
 type election struct {
 	electionOptions
 
 	committed, seen *quorum.Config // seen is nil unless newer
-	voters          []int64        // of both, rising
+	voters          []int64        // of both, sorted
 	config          string         // text of committed
 
 	looking bool
-	state   proto.PeerState // Looking but not looking: has not begun
-	current vote            // what the server has settled with, or the end of the last election
-	found   bool            // current is to be taken from decided
-	epoch   int64           // that the leader of the last election had by its own word; 0: unknown
+	state   proto.PeerState // Looking while looking is false: not begun
+	current vote            // the settled vote, or the result of the last election
+	found   bool            // decided has not returned current yet
+	epoch   int64           // reported by the last elected leader; 0: unknown
 	round   int64           // "logicalclock": of this election, or the last
 
-	own      vote    // what this server would stand for alone
-	proposal vote    // what it stands for
+	own      vote    // this server's initial vote
+	proposal vote    // its current vote
 	cast     ballots // of this round
 	settled  ballots // of servers that follow or lead, of any round
 
-	finalizing bool // a quorum stands behind the proposal
+	finalizing bool // a quorum backs the proposal
 	awaited    vote // what finalizing waits for
 	finalizeAt time.Duration
 	resendAt   time.Duration
@@ -82,14 +76,14 @@ type election struct {
 	oracle oracle
 	solo   bool // the last election was decided without the other of two voters
 
-	lost map[int64]bool    // voters whose connection was lost and that have not been heard of since
-	told map[int64]telling // what servers that do not vote were told in this search
-	out  []Vote
+	lost     map[int64]bool           // voters that have been silent since their connection was lost
+	answered map[int64]strangerAnswer // the last answer to each non-voter in this election
+	out      []Vote
 }
 
 func newElection(o electionOptions) *election {
 	return &election{electionOptions: o, cast: ballots{}, settled: ballots{}, lost: map[int64]bool{},
-		told: map[int64]telling{}}
+		answered: map[int64]strangerAnswer{}}
 }
 
 // membership sets the committed configuration and, if a newer one was proposed,
@@ -108,15 +102,14 @@ func (e *election) membership(committed, seen *quorum.Config) {
 	}
 }
 
-// begin starts to look for a leader, or starts over: a new round, in which this
-// server first stands for own (section 3.2; its round is not used).
+// begin starts a new round with own as the initial vote (section 3.2). It ignores own.round.
 func (e *election) begin(now time.Duration, own vote) {
 	e.looking, e.state, e.found = true, proto.Looking, false
 	e.round++
 	e.own, e.interval, e.finalizing = own, e.minNotify, false
 	clear(e.cast)
 	clear(e.settled)
-	clear(e.told)
+	clear(e.answered)
 	e.propose(now, own)
 	e.count(now)
 }
@@ -157,10 +150,9 @@ func (e *election) wake() time.Duration {
 	return e.resendAt
 }
 
-// reachable says that the election connection to a server has come up, or was
-// lost. A server that was never connected counts as about to come, and is
-// waited for: at the start of an ensemble the best may be the last. The owner
-// also reports the loss of the leader's quorum connection here, before begin.
+// reachable records that the election connection to a server has come up or was lost. A server
+// that never connected is waited for, since the best one may start last. The caller also
+// reports the loss of the leader's quorum connection here, before begin.
 func (e *election) reachable(sid int64, up bool) {
 	if up || !e.isVoter(sid) {
 		delete(e.lost, sid)
@@ -181,28 +173,25 @@ func (e *election) decided() (vote, bool) {
 	return e.current, true
 }
 
-// settle says that the server is in a role, standing for v: after decided, or
-// without an election after a reconfig (section 13.4). It looks no longer.
+// settle ends the search: the server has taken a role with vote v, after decided or after a
+// reconfig without an election (section 13.4).
 func (e *election) settle(state proto.PeerState, v vote) {
 	e.stop()
 	e.found, e.state, e.current = false, state, v
 }
 
-// setPeerEpoch changes the vote that others are answered with to the epoch
-// agreed on with the leader, at the end of synchronisation. Round and zxid stay
-// as elected (section 3.5).
+// setPeerEpoch puts the agreed epoch into the settled vote, at the end of synchronisation.
+// Round and zxid stay as elected (section 3.5).
 func (e *election) setPeerEpoch(epoch int64) { e.current.peerEpoch = epoch }
 
-// take returns the messages to be sent since the last call. The slice is used
-// again by whatever is called next.
+// take returns the messages to send. The next call of any method reuses the slice.
 func (e *election) take() []Vote {
 	out := e.out
 	e.out = e.out[:0]
 	return out
 }
 
-// decide ends the search. The queue of the reference is thrown away here; ours
-// holds nothing.
+// decide ends the search with v as the winner.
 func (e *election) decide(v vote) {
 	e.epoch = e.settled[v.leader].peerEpoch
 	e.solo = v.leader == e.sid && !quorum.Reached(e.backs, e.committed, e.seen)
@@ -224,8 +213,7 @@ func (e *election) stop() {
 	clear(e.settled)
 }
 
-// propose makes v this server's vote in the round and tells all voters, itself
-// too.
+// propose makes v this server's vote in the round, counts it and sends it to all voters.
 func (e *election) propose(now time.Duration, v vote) {
 	v.round = e.round
 	e.proposal = v

@@ -82,7 +82,7 @@ func goldenNote(t *testing.T, b []byte) proto.Notification {
 // each recording: it hears what that server heard, at the recorded times, and
 // has to tell each other server what that one told. Two things are not
 // compared. A message that is sent again: resends depend on the timing of a
-// busy machine, and ours answers once more than the reference. And a message
+// busy machine, and ours answers once more than Apache's server. And a message
 // that a later one replaced in the queue of one before there was a connection:
 // of ours that may be missing in the recording, but the last may not.
 func TestElectionGoldenTranscripts(t *testing.T) {

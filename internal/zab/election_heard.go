@@ -9,9 +9,8 @@ import (
 	"paddock/proto"
 )
 
-// notified handles one notification, in any state (quorum-protocol.md sections
-// 3.4 and 3.5). A configuration newer than ours that it brings is the owner's
-// to adopt, before this.
+// notified handles one notification, in any state (quorum-protocol.md sections 3.4 and 3.5).
+// If it carries a newer membership, the caller must adopt that first.
 func (e *election) notified(now time.Duration, from int64, n proto.Notification) {
 	if from == e.sid || n.State < proto.Looking || n.State > proto.Observing {
 		return
@@ -37,25 +36,21 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 	}
 }
 
-// telling is what a server that does not vote was told, and when.
-type telling struct {
+// strangerAnswer is the last vote sent to a non-voter.
+type strangerAnswer struct {
 	vote vote
 	at   time.Duration
 }
 
-// toldMax bounds how many strangers are remembered; their ids are their own
-// choice.
-const toldMax = 1000
+// maxAnswered bounds the remembered non-voters, which choose their own ids.
+const maxAnswered = 1000
 
-// answerStranger tells a server that does not vote how things stand, under the
-// round of the last election. While looking, the reference tells what it stood
-// for before this election, which may be for a leader that is gone.
+// answerStranger sends the current vote to a non-voter, with the round of the last election.
+// While looking, Apache's server sends its previous vote, whose leader may be gone.
 //
-// The reference answers whatever a stranger says, at once. Where the stranger
-// takes the answer for a question, or for a vote of a round long past, and
-// answers too, neither ever stops: this may be when one of two servers that look
-// has a newer membership. So only questions are answered, and while looking the
-// same is not said again at once.
+// Apache's server answers every message of a non-voter at once. Two looking servers with
+// different memberships can then answer each other for ever. So this server answers only
+// looking servers, and while it is looking itself it does not repeat an answer at once.
 func (e *election) answerStranger(now time.Duration, to int64) {
 	v := e.current
 	if e.looking {
@@ -63,25 +58,25 @@ func (e *election) answerStranger(now time.Duration, to int64) {
 	}
 	v.round = e.round
 	if e.looking {
-		if t, ok := e.told[to]; ok && t.vote == v && now < t.at+e.minNotify/2 {
+		if t, ok := e.answered[to]; ok && t.vote == v && now < t.at+e.minNotify/2 {
 			return
 		}
-		if len(e.told) >= toldMax {
-			clear(e.told)
+		if len(e.answered) >= maxAnswered {
+			clear(e.answered)
 		}
-		e.told[to] = telling{v, now}
+		e.answered[to] = strangerAnswer{v, now}
 	}
 	e.send(to, v)
 }
 
-// heardLooking: another voter looks too.
+// heardLooking handles the vote of a voter that is looking too.
 func (e *election) heardLooking(now time.Duration, from int64, b ballot) {
-	// What it followed before, it follows no more.
+	// It has left its previous leader.
 	delete(e.settled, from)
 	if b.round < e.round {
 		delete(e.cast, from) // it has started again
-		// Who stands for nobody, and is alone in its round, joins any other: its vote may
-		// be needed, and no voter would join it.
+		// A server that is no candidate and is alone in its round joins even an earlier one.
+		// Its vote may be needed, and no voter would join its round.
 		if len(e.cast) > 0 || e.isVoter(e.own.leader) {
 			e.send(from, e.proposal)
 			return
@@ -109,10 +104,10 @@ func (e *election) heardLooking(now time.Duration, from int64, b ballot) {
 	e.count(now)
 }
 
-// heardSettled: a voter follows or leads.
+// heardSettled handles the vote of a voter that follows or leads.
 func (e *election) heardSettled(now time.Duration, from int64, b ballot) {
 	if b.round == e.round {
-		// Version 0 here is the reference's way too: among these only the leader is compared.
+		// Version 0, as in Apache's server: only the leader is compared.
 		e.cast[from] = ballot{vote: b.vote, state: b.state}
 		if e.elected(e.cast, b) {
 			e.decide(b.vote)
@@ -122,8 +117,8 @@ func (e *election) heardSettled(now time.Duration, from int64, b ballot) {
 		delete(e.cast, from) // it has left this round
 	}
 	if e.settled[from] != b {
-		// The ensemble has a leader or is about to: ask it, which may have been
-		// looking when we asked all, and all again soon.
+		// The ensemble has a leader or is about to. Ask it now, since it may have been looking
+		// at the last broadcast, and ask all again soon.
 		e.interval = e.minNotify
 		e.resendAt = min(e.resendAt, now+e.interval)
 		if l := b.leader; b.state == proto.Following && l != e.sid && l != from && !e.lost[l] && e.settled[l].state != proto.Leading {
@@ -139,15 +134,14 @@ func (e *election) heardSettled(now time.Duration, from int64, b ballot) {
 	e.count(now)
 }
 
-// elected says whether a quorum of the ballots is for what b is for, and the
-// leader confirms it.
+// elected reports whether a quorum of the ballots matches b and the leader confirms it.
 func (e *election) elected(bs ballots, b ballot) bool {
 	own := e.own
 	own.round = e.round
 	return e.quorum(bs, b) && bs.confirmed(b, e.sid, own)
 }
 
-// count looks whether the proposal has won, or begins to wait for that.
+// count checks whether the proposal has a quorum, and then decides or starts the final wait.
 func (e *election) count(now time.Duration) {
 	switch {
 	case !quorum.Reached(e.backs, e.committed, e.seen) && !e.alone(now):
@@ -159,10 +153,9 @@ func (e *election) count(now time.Duration) {
 	}
 }
 
-// quorum says whether the ballots that match b are a quorum: to lead, in each
-// membership; to follow, in the committed one. Whoever leads sees to its quorums
-// itself. A proposed membership that only this server has seen may have come to
-// nothing, and then there may never be a quorum of it.
+// quorum reports whether the ballots that match b are a quorum. Leading needs one in each
+// membership. Following needs only the committed one: the leader checks its own quorums, and
+// an abandoned proposal may never have one.
 func (e *election) quorum(bs ballots, b ballot) bool {
 	seen := e.seen
 	if b.leader != e.sid {
@@ -174,25 +167,23 @@ func (e *election) quorum(bs ballots, b ballot) bool {
 	}, e.committed, seen)
 }
 
-// backs says whether a server stands behind the proposal: it votes for it, or
-// has settled with that leader in this round, and the leader leads. Of those
-// that have settled the reference compares the epoch too; that is a new one as
-// soon as they are synchronised.
+// backs reports whether a server votes for the proposal, or has settled in this round on the
+// same leader and that leader leads. Apache's server also compares the epoch of a settled
+// server, but that changes as soon as it is synchronised.
 func (e *election) backs(id int64) bool {
 	c, ok := e.cast[id]
 	return ok && (c.vote == e.proposal || c.state != proto.Looking && c.leader == e.proposal.leader && e.leads())
 }
 
-// leads says whether the proposed leader says that it leads.
+// leads reports whether the proposed leader says that it leads.
 func (e *election) leads() bool {
 	c := e.cast[e.proposal.leader]
 	return c.state == proto.Leading && c.leader == e.proposal.leader
 }
 
-// final says, of a proposal that has a quorum, that there is nothing to wait
-// for: it leads already, or all voters that may be elected stand behind it or
-// follow it (in an epoch that we do not know yet), but for those whose connection
-// is lost. The leader itself must: it would be dialled in vain.
+// final reports whether a proposal with a quorum needs no wait. That is so if its leader
+// already leads, or if every reachable candidate backs or follows it. The leader itself must
+// do so even if its connection is lost, or it would be dialled in vain.
 func (e *election) final() bool {
 	if e.leads() {
 		return true
@@ -208,12 +199,12 @@ func (e *election) final() bool {
 	return true
 }
 
-// beats says whether new is better than old (section 3.3).
+// beats reports whether new is better than old (section 3.3).
 func (e *election) beats(new, old vote) bool {
 	return e.committed.Weight(new.leader) != 0 && new.after(old)
 }
 
-// candidate says whether a voter may be elected, in this membership or the next.
+// candidate reports whether a voter may be elected, in this membership or the next.
 func (e *election) candidate(id int64) bool {
 	return e.committed.Weight(id) != 0 || e.seen != nil && e.seen.Weight(id) != 0
 }

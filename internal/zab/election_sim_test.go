@@ -30,7 +30,7 @@ type ballotNet struct {
 	servers  map[int64]*ballotServer
 	ids      []int64 // rising
 	cut      map[[2]int64]bool
-	arrives  map[[2]int64]time.Duration // of the last message on its way
+	arrives  map[[2]int64]time.Duration // of the last message in flight
 	lastSent map[[2]int64]proto.Notification
 	delayMax time.Duration
 	loss     float64
@@ -332,7 +332,7 @@ func (n *ballotNet) lead(s *ballotServer) {
 // history is what a server has on disk, in the order of votes.
 func (s *ballotServer) history() vote { return vote{zxid: s.zxid, peerEpoch: s.epoch} }
 
-// settledOn says whether all that are up follow one leader with a quorum.
+// settledOn reports whether all that are up follow one leader with a quorum.
 func (n *ballotNet) settledOn() bool {
 	leader := int64(0)
 	for _, id := range n.ids {

@@ -23,8 +23,8 @@ type Entry struct {
 	Config *quorum.Config // of a reconfig: the membership it brings; nil for all others
 }
 
-// LinkID names one connection of the quorum port, from its making to its end.
-// Numbers are the driver's and never used twice.
+// LinkID names one connection of the quorum port. The driver assigns ids and never reuses
+// them.
 type LinkID int64
 
 // Event is what happened to a peer. The driver steps one at a time.
@@ -77,16 +77,14 @@ type Packet struct {
 	// Config is the membership that a PROPOSAL or INFORM of a reconfig, an
 	// INFORMANDACTIVATE or a NEWLEADER carries.
 	Config *quorum.Config
-	// For, of a SYNC or REVALIDATE that was received, is the observer whose question
-	// it answers; 0 if that was this server's own. The driver knows: the leader
-	// answers in the order in which it was asked.
+	// For is the observer that a received SYNC or REVALIDATE answers, or 0 for this server.
+	// The driver sets it from the order of the questions.
 	For LinkID
-	// Body, of a packet to be sent, is what the driver adds on its own:
-	// a SNAP's tree, a range of the log.
+	// Body is what the driver adds to an outgoing packet.
 	Body Body
 }
 
-// Body is what stands for bytes that only the driver has.
+// Body describes bytes that only the driver has.
 type Body struct {
 	// Log asks for a PROPOSAL and COMMIT (INFORM to an observer) of each logged
 	// transaction After < zxid <= UpTo in place of this packet.
@@ -94,25 +92,25 @@ type Body struct {
 	After, UpTo proto.Zxid
 }
 
-// Takes says that a learner takes the tree or the part of the log that it is being
-// sent: that may be longer than it could be silent for. It comes every half tick.
+// Takes reports, every half tick, that a learner is still receiving a tree or a range of the
+// log. A transfer may last longer than the learner's timeout.
 type Takes struct{ Link LinkID }
 
 // Saved says that the first Ops of all Out.Disk operations since the start are
 // durable. It comes in order, now and then skipping some.
 type Saved struct{ Ops uint64 }
 
-// Restored answers Out.Restore: the tree and the log are now at Zxid (of a
-// truncation: the last zxid that is left). With Err the peer stops, unless it is
-// Kept, or a leader's tree broke off: then it goes back to what is on disk.
+// Restored answers Out.Restore. Tree and log are now at Zxid; after a truncation that is the
+// last remaining zxid. Err stops the peer, unless Kept is set or a SNAP broke off: then the
+// peer goes back to what is on disk.
 type Restored struct {
 	Zxid  proto.Zxid
-	Shows proto.Zxid // of a tree that was loaded: it has some of what was committed up to here
+	Shows proto.Zxid // a loaded tree includes parts of the transactions up to here
 	Err   error
-	// Kept, of a truncation that failed: log and tree are as they were. Only a
-	// leader's tree stands for what was to be left.
+	// Kept means that a truncation was refused and changed nothing. The learner needs a SNAP
+	// instead.
 	Kept bool
-	// Alone, of a leader's tree: it too has znodes of a server that served alone.
+	// Alone means that the leader's tree also has znodes of a standalone server.
 	Alone bool
 }
 
@@ -127,7 +125,7 @@ type Probed struct {
 // Located answers Out.Locate.
 type Located struct {
 	Zxid proto.Zxid
-	Same bool // who dials the new addresses finds this server where it listens
+	Same bool // the new addresses lead to where this server listens
 }
 
 // Propose is transactions of a leader, numbered without a gap.
@@ -140,14 +138,14 @@ type Barrier struct {
 	Link  LinkID // of the learner that forwarded a sync: it is sent SYNC instead; 0 for a token
 }
 
-// Oracle is what an oracle says of this server, where there is one: whether it may go
-// on without the other of two voters. It comes every half tick at least.
+// Oracle reports whether this server may go on without the other of two voters. If there is an
+// oracle, it comes at least every half tick.
 type Oracle struct{ Yes bool }
 
 // HandOver asks a leader to make its most advanced follower the next leader.
 // Out.Kept answers if it does not.
 type HandOver struct {
-	Ends bool // this server ends then: the others have to be a quorum without it
+	Ends bool // this server stops afterwards, so the others must be a quorum without it
 }
 
 func (Tick) event()      {}
@@ -166,9 +164,9 @@ func (Barrier) event()   {}
 func (Oracle) event()    {}
 func (HandOver) event()  {}
 
-// Out is what the driver is to do. It executes the fields in the order they
-// are declared in, and steps no other event in between; what Commit says of
-// waiting is in that order too. It is valid until the next Step.
+// Out is the driver's work. The driver executes the fields in the order of their declaration
+// and steps no other event in between. Work that waits for Commit keeps that order too. Out is
+// valid until the next Step.
 type Out struct {
 	// Stop is set when the peer cannot go on: a broken invariant of another
 	// server, or a restore that failed. Nothing else counts then.
@@ -177,23 +175,23 @@ type Out struct {
 	// Close ends connections.
 	Close []Closing
 
-	// Commit is decided transactions, to be applied to the tree in order. That may take
-	// long, and only what shows the tree or answers a client waits for it: below, these
-	// are Restore, Became for the pipeline, a snapshot in Disk, the body of a SNAP in Send,
-	// Requests but for touch tables, Replies, Passed and Failed. A quorum has them; the
-	// log of this server may yet have to: they are among Disk, here or earlier.
+	// Commit holds decided transactions, to apply to the tree in order. A quorum has logged
+	// them. This server may not have yet, but they are in Disk, now or earlier.
+	//
+	// Applying may take long, and only work that exposes the tree or answers a client waits
+	// for it: Restore, the pipeline's part of Became, a snapshot in Disk, a SNAP's body in
+	// Send, Requests other than touch tables, Replies, Passed and Failed.
 	Commit []Entry
 
-	// Restore asks to bring tree and log to another state; answered by Restored. The
-	// log is cut after all disk operations so far, a SNAP is loaded beside them. Until
-	// then nothing is appended or committed.
+	// Restore brings tree and log to another state. A truncation follows all earlier disk
+	// operations; a SNAP loads concurrently with them. Nothing is appended or committed until
+	// Restored.
 	Restore *Restore
 
 	// Membership is the committed configuration from here on, nil if it has not
 	// changed. The driver writes its file and opens links to its members.
 	Membership *quorum.Config
-	// Seen is a configuration that is proposed and not yet committed; the committed
-	// one, if what was proposed has come to nothing.
+	// Seen is a proposed membership, or the committed one if a proposal was abandoned.
 	Seen *quorum.Config
 
 	// Became is set when the role or its stage changes.
@@ -217,7 +215,7 @@ type Out struct {
 	// Probe asks what the log on disk has.
 	Probe []Probe
 
-	// Locate asks whether a membership that is proposed has this leader where it is.
+	// Locate asks whether a proposed membership moves this leader.
 	Locate *Locate
 
 	// Requests are a learner's REQUEST, REVALIDATE and touch tables (PING), for
@@ -231,8 +229,7 @@ type Out struct {
 	// will be.
 	Passed, Failed []uint64
 
-	// Kept is set when a lead is not handed over, though HandOver has asked for it:
-	// there is nobody who could take it.
+	// Kept answers a HandOver that found no heir.
 	Kept bool
 
 	// Wake is the time by which a Tick must be stepped.
@@ -250,15 +247,14 @@ type Closing struct {
 
 // Restore is what to bring tree and log to.
 type Restore struct {
-	// Link, if not 0, is the link whose SNAP body is to be loaded. The log keeps
-	// what it has; a snapshot is asked for (DiskSnapshot) before anything is
-	// appended.
+	// Link, if not 0, is the link whose SNAP body to load. The log stays as it is. The peer
+	// asks for a snapshot before the next append.
 	Link LinkID
-	// Zxid is the SNAP's, or, with Link 0, where the log is to be cut: all after it
-	// goes, snapshots that hold more too.
+	// Zxid is the SNAP's zxid. With Link 0 the log is truncated after it, and later snapshots
+	// are removed.
 	Zxid proto.Zxid
-	// Reload, with Link 0: the tree holds what the log is not to have, and is
-	// loaded again from disk after the cut. Without it the tree stays.
+	// Reload, with Link 0, loads the tree from disk after the truncation, because it holds
+	// transactions that the log no longer has.
 	Reload bool
 }
 
@@ -269,7 +265,7 @@ type DiskOp struct {
 	AcceptedEpoch *int64
 	CurrentEpoch  *int64
 	Snapshot      bool        // of the tree, as of all commits so far, durable
-	Truncate      *proto.Zxid // with Snapshot, which is of this zxid: what is on disk after it goes
+	Truncate      *proto.Zxid // with Snapshot, which is of this zxid: remove everything later from the disk
 }
 
 // Vote is an election message to a member.
@@ -280,7 +276,7 @@ type Vote struct {
 
 // Dial is where a learner finds its leader, or an observer its master.
 type Dial struct {
-	Leader  int64 // whom to dial
+	Leader  int64 // the sid to dial
 	Member  quorum.Member
 	Port    int // of its observer master; 0: its quorum ports
 	Timeout time.Duration
@@ -298,9 +294,8 @@ type Probe struct {
 	Zxid proto.Zxid
 }
 
-// Locate asks whether two lists of addresses, with the same quorum ports, are of
-// the same places: the hosts are written otherwise, and only who resolves names can
-// tell. Nothing from Zxid on is committed until Located has come.
+// Locate asks whether two lists of addresses with the same quorum ports resolve to the same
+// hosts. Nothing from Zxid on is committed until Located answers.
 type Locate struct {
 	Zxid     proto.Zxid
 	Was, Now []quorum.Addr
@@ -323,7 +318,7 @@ type Line struct {
 // Stage is how far a role has come.
 type Stage uint8
 
-// The stages of a role, those of the reference's peer state.
+// The stages of a role, as in Apache's peer state.
 const (
 	Election Stage = iota
 	Discovery
@@ -339,7 +334,7 @@ type Status struct {
 	Epoch   int64      // agreed on; from Synchronization on
 	Zxid    proto.Zxid // last committed
 	Link    LinkID     // a learner's, to its leader or observer master
-	Master  int64      // who is at its other end
+	Master  int64      // the sid at its other end
 	Voting  bool       // it counts in the committed membership
 	SyncVia string     // DIFF, TRUNC or SNAP: how a learner was brought up to date
 }

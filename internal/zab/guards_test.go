@@ -141,7 +141,7 @@ func TestLeaderRefuses(t *testing.T) {
 				}
 				b.step(Received{Link: 9, Packets: slices.Repeat([]Packet{tt.then}, burst)})
 				refused := len(b.closed)
-				b.step(Received{Link: 9, Packets: []Packet{tt.then}}) // was on its way
+				b.step(Received{Link: 9, Packets: []Packet{tt.then}}) // was in flight
 				b.step(Probed{Link: 9})
 				if refused != 1 || !slices.Equal(b.closed, []LinkID{9}) || b.looks() {
 					t.Errorf("%d at once: closed %v, %+v", burst, b.closed, b.status)
@@ -314,7 +314,7 @@ func TestVotesHaveTheNewEpoch(t *testing.T) {
 	}
 }
 
-// Packets that come while the tree is loaded or the log is cut wait for that.
+// Packets that come while the tree is loaded or the log is truncated wait for that.
 func TestPacketsWaitForARestore(t *testing.T) {
 	b := following(t)
 	b.take(7)
@@ -429,7 +429,7 @@ func TestNewEpochIsLaterThanTheMembers(t *testing.T) {
 	}
 }
 
-// What was on its way to a part that this server has no more does nothing.
+// What was headed to a part that this server has no more does nothing.
 func TestLateEventsAreBorne(t *testing.T) {
 	looking, learner, leader := newBench(t, Options{}, State{Sid: 1, Committed: threeMembers(0)}), joined(t), served(t)
 	for _, b := range []*bench{looking, learner, leader} {

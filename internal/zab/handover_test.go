@@ -42,7 +42,7 @@ func TestHandOverWaitsForAnHeir(t *testing.T) {
 	b.votes = nil
 	b.step(HandOver{})
 	if !b.looks() || len(b.votes) == 0 || b.votes[0].Note.Leader != 3 {
-		t.Errorf("with nothing on its way: votes %+v, %+v", b.votes, b.status)
+		t.Errorf("with nothing in flight: votes %+v, %+v", b.votes, b.status)
 	}
 }
 

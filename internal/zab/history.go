@@ -38,7 +38,7 @@ func (p *Peer) disk(op DiskOp, z proto.Zxid, then func()) {
 	}
 }
 
-// save goes on with what waited for the disk.
+// save runs the work that waited for the first ops disk operations.
 func (p *Peer) save(ops uint64) {
 	if ops < p.saved || ops > p.ops {
 		panic(fmt.Sprintf("zab: %d disk operations are said to be done, of %d, after %d", ops, p.ops, p.saved))
@@ -49,7 +49,7 @@ func (p *Peer) save(ops uint64) {
 		m := p.marks[n]
 		switch {
 		case m.snap:
-			// Whether or not the role goes on: this is what the disk has now.
+			// The disk has this state now, even if the role has ended.
 			p.last, p.durable, p.decided, p.pending = m.zxid, m.zxid, m.zxid, nil
 			p.logged, p.treeDirty, p.volatile = m.zxid, false, false
 		case m.zxid != 0:
@@ -69,11 +69,11 @@ func (p *Peer) save(ops uint64) {
 	p.trim()
 }
 
-// trim keeps of the history what the log on disk may not have yet: a learner that
-// lacks more is sent the rest from there.
+// trim shrinks the window, but keeps what the log on disk may still lack. A learner gets older
+// transactions from the log.
 func (p *Peer) trim() { p.window.trim(min(p.decided, p.durable)) }
 
-// decide hands all up to z to the tree: a quorum has it.
+// decide passes everything up to z to the tree. A quorum has logged it.
 func (p *Peer) decide(z proto.Zxid) {
 	n := p.pendingAfter(z)
 	for _, e := range p.pending[:n] {
@@ -92,14 +92,14 @@ func (p *Peer) pendingAfter(z proto.Zxid) int {
 	return sort.Search(len(p.pending), func(i int) bool { return p.pending[i].Zxid > z })
 }
 
-// cut forgets the history after z: the log is to be cut there.
-func (p *Peer) cut(z proto.Zxid) {
+// truncate forgets the history after z. The caller truncates the log.
+func (p *Peer) truncate(z proto.Zxid) {
 	n := len(p.pending)
 	for n > 0 && p.pending[n-1].Zxid > z {
 		n--
 	}
 	p.pending = slices.Clip(p.pending[:n])
-	p.window.cut(z)
+	p.window.truncate(z)
 	p.last = min(p.last, z)
 	p.durable, p.decided = min(p.durable, z), min(p.decided, z)
 }

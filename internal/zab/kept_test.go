@@ -37,7 +37,7 @@ func TestBurstIsLoggedWhole(t *testing.T) {
 	}
 }
 
-// What was cut off is neither committed later nor handed on to others.
+// What was truncated is neither committed later nor handed on to others.
 func TestWhatWasCutOffIsGone(t *testing.T) {
 	for decided, commits := range map[bool]string{false: "1:3 2:1 3:1", true: "2:1 3:1"} { // all, by a restart that could not tell
 		b := joined(t)
@@ -78,7 +78,7 @@ func TestBurstEndsWithTheRole(t *testing.T) {
 	}
 }
 
-// Whoever has logged a reconfig, or has acknowledged a history that ends with one,
+// A server that has logged a reconfig, or has acknowledged a history that ends with one,
 // does not lead without a quorum of the members that it brings.
 func TestProposedMembershipIsRemembered(t *testing.T) {
 	z := proto.NewZxid(1, 1)
@@ -202,7 +202,7 @@ func TestLateDiskTakesNoPart(t *testing.T) {
 	b.votes, b.did = nil, nil
 	b.step(LinkDown{Link: 7})
 	if len(b.votes) != 0 {
-		t.Errorf("votes %+v before the log is cut", b.votes)
+		t.Errorf("votes %+v before the log is truncated", b.votes)
 	}
 	b.step(Restored{Zxid: proto.NewZxid(1, 1)})
 	if len(b.votes) == 0 || b.votes[0].Note.Zxid != proto.NewZxid(1, 1) || len(b.did) != 0 {

@@ -11,7 +11,7 @@ import (
 	"paddock/proto"
 )
 
-// leader is a peer's part while it leads, or tries to (sections 5.2, 6, 8, 10.2).
+// leader is a peer's state while it leads or tries to (sections 5.2, 6, 8, 10.2).
 //
 //	discovery        FOLLOWERINFO of a quorum   the new epoch is theirs + 1, and saved
 //	                 ACKEPOCH of a quorum       nobody in it knows more than this leader
@@ -22,28 +22,28 @@ import (
 type leader struct {
 	roster
 	began    time.Duration
-	phaseEnd time.Duration // of discovery and synchronisation together with each step
+	phaseEnd time.Duration // deadline of the current step of discovery or synchronisation
 
 	candidate   int64 // the new epoch so far
-	frozen      bool  // a quorum has said what it has accepted: candidate is the new epoch
+	frozen      bool  // a quorum has reported its accepted epochs, so candidate is the new epoch
 	epochSaved  bool  // acceptedEpoch is durable
 	ackFrozen   bool  // a quorum has accepted the new epoch
 	synchronise bool  // currentEpoch is durable: learners may be brought up to date
 	serving     bool
 	alone       bool       // without the other of two voters, as an oracle allows
-	mute        bool       // the membership lets it lead no further: nothing more is committed
-	heir        int64      // who is to lead then; 0: an election says
+	mute        bool       // the new membership ends this leadership: nothing more is committed
+	heir        int64      // the next leader then; 0: an election decides
 	leaving     bool       // handing over: nothing more is proposed
-	rolling     bool       // because the epoch ends: to nobody, if need be
-	ending      bool       // because this server ends
-	lastRound   proto.Zxid // proposed by the last round of pings
+	rolling     bool       // leaving because the epoch ends, even without an heir
+	ending      bool       // leaving because this server stops
+	lastRound   proto.Zxid // proposed, as of the last round of pings
 
-	history  proto.Zxid // the last transaction when this reign began
-	proposed proto.Zxid // last of this reign, epoch:0 before the first
+	history  proto.Zxid // the last transaction before this epoch
+	proposed proto.Zxid // the last of this epoch; epoch:0 before the first
 
 	reconfig proto.Zxid // the pending reconfig; 0: none
-	locating bool       // whether that has this server where it is, is being looked up
-	located  int64      // version of a membership that is known to have it there
+	locating bool       // Out.Locate for the reconfig is unanswered
+	located  int64      // version of a membership that is known not to move this server
 
 	halfTicks uint64
 	nextPing  time.Duration
@@ -51,7 +51,7 @@ type leader struct {
 	round    uint64 // of pings
 	barriers []barrier
 
-	follows map[int64]int64 // whom others say they follow, while nobody follows this server
+	follows map[int64]int64 // each server's reported leader, until a quorum follows this one
 }
 
 // barrier waits until zxid is committed and a quorum has answered a ping of
@@ -62,8 +62,8 @@ type barrier struct {
 	round uint64
 }
 
-// newLeader begins with an epoch in which a reconfig has a later version than the
-// members there are: these may be of a history that was removed.
+// newLeader picks an epoch in which a reconfig gets a higher version than the current
+// membership, which may stem from a history that was deleted.
 func newLeader(p *Peer) *leader {
 	last := max(p.accepted, p.promised, (p.committed.Version-1)>>32)
 	return &leader{roster: newRoster(p), candidate: last + 1, history: p.last}
@@ -73,15 +73,15 @@ func newLeader(p *Peer) *leader {
 func (l *leader) start() {
 	l.began = l.p.now
 	l.phaseEnd = l.p.now + l.p.opt.init()
-	// All that is logged here is the history of the new epoch, and is sent as
-	// committed to those who lack it; so it counts as the window from here on.
+	// The whole log is the history of the new epoch. Learners get it as committed, so it
+	// belongs in the window.
 	for _, e := range l.p.pending {
 		l.p.window.add(e)
 	}
 	l.checkInfos()
 }
 
-// lastHeard is the latest time at which a quorum had been heard of.
+// lastHeard returns the latest time since which a whole quorum has been heard.
 func (l *leader) lastHeard() (at time.Duration) {
 	for _, f := range l.learners {
 		if t := f.heard; t > at && l.quorums(func(g *learnerLink) bool { return g.stage >= hasAcked && g.heard >= t }) {
@@ -89,7 +89,7 @@ func (l *leader) lastHeard() (at time.Duration) {
 		}
 	}
 	if at == 0 && l.quorums(func(*learnerLink) bool { return false }) {
-		return l.p.now // it needs nobody else
+		return l.p.now // this server is a quorum by itself
 	}
 	return at
 }
@@ -106,10 +106,9 @@ func (l *leader) leave() {
 	}
 }
 
-// quorums tells whether the voters for which in is true, and this server,
-// decide: in the committed membership, and in one that is proposed. That may give an
-// observer a vote, who learns of it when the reign begins: until then it counts, if
-// what it acknowledges is on its disk.
+// quorums reports whether this server and the voters that in accepts are a quorum of the
+// committed and of the proposed membership. The latter may promote an observer, which learns
+// that only when the epoch begins. Until then it counts if it logs what it acknowledges.
 func (l *leader) quorums(in func(f *learnerLink) bool) bool {
 	has := func(sid int64) bool {
 		if sid == l.p.sid {
@@ -133,8 +132,8 @@ func (l *leader) linkDown(ev LinkDown) {
 	}
 }
 
-// takes notes that a learner is alive, though it cannot say so. A quorum that lacks
-// just this one waits for it.
+// takes records that a learner is alive though it cannot send anything yet. A quorum that
+// needs this learner waits for it.
 func (l *leader) takes(ev Takes) {
 	if f := l.heard(ev.Link); f != nil && !f.observer {
 		l.phaseEnd = max(l.phaseEnd, l.p.now+l.p.opt.init())
@@ -148,7 +147,7 @@ func (l *leader) received(ev Received) {
 	}
 	for i := range ev.Packets {
 		if l.p.lead != l || l.byLink[ev.Link] != f {
-			return // by what came before
+			return // an earlier packet ended the role or the link
 		}
 		l.packet(f, &ev.Packets[i])
 	}
@@ -187,10 +186,9 @@ func (l *leader) info(f *learnerLink, k *Packet) {
 		l.candidate = max(l.candidate, accepted+1)
 		l.checkInfos()
 	case (accepted > l.candidate || accepted == l.candidate && !l.ackFrozen) && l.p.committed.IsVoter(f.sid):
-		// It promised itself to a reign that never came about, and may not follow
-		// this one: a voter less for as long as it lasts. Nor does its word count
-		// twice for one epoch: it may be missing until this reign is given up. The
-		// reference leaves it at that; one election more is the lesser evil.
+		// The voter accepted an epoch that never began, so it cannot follow this leader. Nor
+		// can it count twice for the same epoch. Apache's leader goes on without that voter;
+		// one more election is the smaller harm.
 		l.p.promised = accepted
 		l.p.look("a voter has accepted a later epoch", "sid", f.sid)
 	case l.epochSaved:
@@ -198,7 +196,7 @@ func (l *leader) info(f *learnerLink, k *Packet) {
 	}
 }
 
-// checkInfos fixes the new epoch once a quorum has said what it has accepted.
+// checkInfos fixes the new epoch once a quorum has reported its accepted epochs.
 func (l *leader) checkInfos() {
 	if l.frozen || !l.quorums(func(f *learnerLink) bool { return f.stage >= hasInfo }) {
 		return
@@ -221,7 +219,7 @@ func (l *leader) checkInfos() {
 
 func (l *leader) sendEpoch(f *learnerLink) { l.offer(f, l.candidate) }
 
-// ackEpoch reads where a learner stands.
+// ackEpoch handles a learner's ACKEPOCH.
 func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
 	current, why := f.position(k)
 	if why != "" {
@@ -256,7 +254,7 @@ func (l *leader) checkEpochs() {
 		l.proposed = epochZxid(epoch)
 		p.epoch, p.stage = epoch, Synchronization
 		if p.opt.Reconfig && p.committed.Version == 0 && p.seen == nil {
-			l.located = int64(epochZxid(epoch)) // by a name that was not its own, maybe
+			l.located = int64(epochZxid(epoch)) // p.self may have another name, but is the same place
 			p.proposed(p.committed.With(p.self).WithVersion(l.located))
 		}
 		p.became()
@@ -269,7 +267,7 @@ func (l *leader) checkEpochs() {
 	})
 }
 
-// checkNewLeader begins the reign once a quorum has this leader's history.
+// checkNewLeader starts serving once a quorum has this leader's history.
 func (l *leader) checkNewLeader() {
 	if !l.synchronise || l.serving || !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked }) {
 		return
@@ -307,7 +305,7 @@ func (l *leader) tick() {
 		return
 	}
 	l.dropOverdue()
-	l.goOn()
+	l.continueAlone()
 	if !l.synchronise {
 		return
 	}
@@ -335,8 +333,8 @@ func (l *leader) tick() {
 	case lost:
 		p.look("a quorum of servers follows no more")
 	case l.mute && l.heir == 0:
-		// It came with the history, or there is no other voter: nobody else is
-		// appointed, and its members have it by now.
+		// The membership came with the history, or has no other voter. No heir was named, and
+		// the members have it by now.
 		p.look("the membership gives this leader another part")
 	}
 }
@@ -359,7 +357,7 @@ func (l *leader) ping() {
 		if f.stage < inSync {
 			continue
 		}
-		if f.stage == isServed { // before UPTODATE the reference does not answer
+		if f.stage == isServed { // an Apache learner does not answer before UPTODATE
 			f.rounds = append(f.rounds, l.round)
 		}
 		l.p.send(f.link, packet(proto.PacketPing, l.proposed))
@@ -367,7 +365,7 @@ func (l *leader) ping() {
 	l.passBarriers()
 }
 
-// pong is the answer to the oldest ping that has none.
+// pong handles the answer to the oldest unanswered ping.
 func (l *leader) pong(f *learnerLink, k *Packet) {
 	if len(f.rounds) == 0 {
 		l.drop(f, "it answered a ping that was not sent")
@@ -380,8 +378,8 @@ func (l *leader) pong(f *learnerLink, k *Packet) {
 	l.passBarriers()
 }
 
-// barrier waits for a round of pings that begins after it came: whoever answers
-// one has not followed another leader by then, so no other had a quorum.
+// barrier waits for a round of pings that begins after the request. A follower that answers
+// has no other leader yet, so no other leader can have had a quorum.
 func (l *leader) barrier(ev Barrier) {
 	b := barrier{ev, l.proposed, l.round + 1}
 	l.barriers = append(l.barriers, b)
@@ -428,9 +426,8 @@ func (l *leader) passBarriers() {
 	}
 }
 
-// handOver ends the reign in favour of the most advanced follower: this server
-// votes for it, so that all that are left agree at once. Without one there is
-// nobody to make room for, and the reign goes on.
+// handOver steps down in favour of the most advanced follower. This server votes for it, so
+// the others agree at once. Without such a follower this server stays the leader.
 func (l *leader) handOver(ev HandOver) {
 	before := l.ending
 	l.ending = before || ev.Ends
@@ -442,7 +439,7 @@ func (l *leader) handOver(ev HandOver) {
 	l.tryLeave()
 }
 
-// mayLead tells whether a follower could be elected as things stand.
+// mayLead reports whether a follower could be elected as things stand.
 func (l *leader) mayLead(f *learnerLink) bool {
 	c := l.p.committed
 	return f.stage == isServed && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0
@@ -452,9 +449,8 @@ func (l *leader) hasHeir() bool {
 	return slices.ContainsFunc(l.learners, l.mayLead) && (!l.ending || l.dispensable())
 }
 
-// dispensable tells whether the followers that are up to date decide without this
-// server. If they do not, one that took the lead could serve nobody, and would be
-// late to notice.
+// dispensable reports whether the up-to-date followers are a quorum without this server. If
+// not, an heir could not serve and would be slow to notice that.
 func (l *leader) dispensable() bool {
 	return quorum.Reached(func(sid int64) bool {
 		return sid != l.p.sid && slices.ContainsFunc(l.learners, func(f *learnerLink) bool {
@@ -463,7 +459,7 @@ func (l *leader) dispensable() bool {
 	}, l.p.committed, l.p.seen)
 }
 
-// tryLeave goes once everything proposed is committed, and a follower has it.
+// tryLeave steps down once every proposal is committed and a follower has them all.
 func (l *leader) tryLeave() {
 	if !l.leaving || !l.serving || l.p.decided < l.p.last {
 		return
@@ -486,10 +482,10 @@ func (l *leader) tryLeave() {
 	case l.rolling:
 		l.p.look("the epoch has no zxids left")
 	case !left:
-		// The last has gone meanwhile. What came since was not proposed, so this
-		// reign cannot go on; the next may be this server's too.
+		// The last heir has left. Proposals were dropped meanwhile, so this epoch cannot go
+		// on. This server may lead the next one.
 		l.p.out.Kept = true
 		l.p.look("no server is left to hand over to")
 	}
-	// Otherwise the tick comes again.
+	// Otherwise the next tick tries again.
 }

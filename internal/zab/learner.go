@@ -11,19 +11,17 @@ import (
 	"paddock/proto"
 )
 
-// learner is a peer's part while it follows or observes (sections 5.3, 6.3).
+// learner is a peer's state while it follows or observes (sections 5.3, 6.3).
 //
-// What a leader sends before NEWLEADER is its history. It is logged, and
-// flushed, and then currentEpoch is saved, and only then NEWLEADER is
-// acknowledged; the acknowledgement says all of that. What the leader proposes
-// meanwhile waits until UPTODATE. None of it reaches the tree before UPTODATE,
-// except after a SNAP: there the tree is the history, and goes to disk as a
-// snapshot.
+// A leader sends its history before NEWLEADER. The learner logs and flushes that, saves
+// currentEpoch, and only then acknowledges NEWLEADER. New proposals wait until UPTODATE.
+// Nothing reaches the tree before UPTODATE, except after a SNAP: then the tree is the history,
+// and is saved as a snapshot.
 type learner struct {
 	p      *Peer
 	leader int64
-	server int64         // whose learner it is: the leader, or an observer master
-	dialAt time.Duration // when to dial; 0: it has
+	server int64         // the leader or observer master to connect to
+	dialAt time.Duration // when to dial; 0: already dialled
 	began  time.Duration
 	link   LinkID
 	heard  time.Duration
@@ -38,20 +36,20 @@ type learner struct {
 	previous proto.Zxid // of the proposals during synchronisation, for their order
 
 	// Received during synchronisation and not logged; the first few are decided.
-	early   []Entry
-	decided int
+	buffered []Entry
+	decided  int
 
 	membership *quorum.Config // NEWLEADER's
-	unacked    []proto.Zxid   // logged, on the way to the disk, to be acknowledged
-	held       []Packet       // behind a restore
+	unacked    []proto.Zxid   // queued for the log and not acknowledged yet
+	held       []Packet       // waiting for a restore
 	shown      bool
 
-	// Of an observer behind a master: what voters say of the leader.
-	said      map[int64]said
+	// For an observer behind a master: the leader that each voter reports.
+	reports   map[int64]report
 	confirmed bool
 	askAt     time.Duration
 
-	sayAt time.Duration // while saving: when to say next that the disk is still at it
+	signalAt time.Duration // while saving: when to send the next sign of life
 }
 
 type learnerState uint8
@@ -59,7 +57,7 @@ type learnerState uint8
 const (
 	dialing   learnerState = iota
 	sentInfo               // FOLLOWERINFO
-	sentEpoch              // ACKEPOCH, or on its way when the epoch is saved
+	sentEpoch              // ACKEPOCH is sent, or waits for the epoch to be saved
 	history                // DIFF, TRUNC or SNAP has come
 	saving                 // NEWLEADER has come, and is acknowledged when all is saved
 	ackedHistory
@@ -80,7 +78,7 @@ func (f *learner) start() {
 			f.server, again = p.masters.next(p)
 		}
 		if again {
-			wait = p.part(p.opt.DialDelay)
+			wait = p.jitter(p.opt.DialDelay)
 		}
 	}
 	if wait == 0 {
@@ -91,10 +89,10 @@ func (f *learner) start() {
 	f.heard = f.dialAt
 }
 
-// behind is told that the leader's epoch is before that of the last transaction here.
-// A quorum has begun that later epoch, so what the others said may be old: they are
-// asked again. If they stay with it, they have lost their data, or those here are
-// of another ensemble; the leader would have them removed.
+// behind handles a leader whose epoch is older than this server's last transaction. A quorum
+// began that later epoch, so the votes may be stale, and the server asks again. If the answer
+// stays the same, the others have lost their data or this server has another ensemble's. It
+// stops then, since the leader would erase its data.
 func (f *learner) behind(epoch int64) {
 	p := f.p
 	if p.backward++; p.backward > 2 {
@@ -141,10 +139,9 @@ func (f *learner) linkUp(id LinkID) {
 	p.send(id, k)
 }
 
-// A connection that ends before the leader has said a word is as good as one
-// that was refused, and the leader may just not be there yet: a forwarder between
-// them takes it in any case. A leader that had to be elected anew each time would
-// be dialled too early each time.
+// A connection that ends before the leader's first packet counts as refused: a proxy accepts
+// even if the leader does not listen yet. The learner dials again, since after a new election
+// it would be too early once more.
 const (
 	redialFor   = 500 * time.Millisecond
 	redialPause = 20 * time.Millisecond
@@ -161,7 +158,7 @@ func (f *learner) linkDown(ev LinkDown) {
 		f.heard = f.dialAt
 		return
 	}
-	if up && f.server == f.leader { // one that is gone is not waited for
+	if up && f.server == f.leader { // the election need not wait for it
 		f.p.election.reachable(f.leader, false)
 	}
 	f.p.look("the connection to the leader has ended", "leader", f.leader, "by way of", f.server, "err", ev.Err)
@@ -175,7 +172,7 @@ func (f *learner) limit() time.Duration {
 	case f.state < saving:
 		return f.p.opt.init()
 	case f.state == saving:
-		return 2 * f.p.opt.init() // a snapshot may be on its way to the disk
+		return 2 * f.p.opt.init() // a snapshot may be in progress
 	}
 	return f.p.opt.sync()
 }
@@ -192,8 +189,8 @@ func (f *learner) tick() {
 		return
 	}
 	f.ask()
-	if f.state == saving && f.p.now >= f.sayAt {
-		f.sayAt = f.p.now + f.p.opt.init()/4
+	if f.state == saving && f.p.now >= f.signalAt {
+		f.signalAt = f.p.now + f.p.opt.init()/4
 		f.p.election.send(f.server, f.p.election.current)
 	}
 }
@@ -206,7 +203,7 @@ func (f *learner) wake() time.Duration {
 		return f.dialAt
 	}
 	if f.state == saving {
-		return min(f.sayAt, f.heard+f.limit())
+		return min(f.signalAt, f.heard+f.limit())
 	}
 	if f.state == serving && f.doubts() {
 		return min(f.askAt, f.heard+f.limit())
@@ -248,7 +245,7 @@ func (f *learner) packet(k *Packet) error {
 	switch {
 	case k.Type == proto.PacketPing:
 		if f.state == serving {
-			// The driver adds whom it heard of.
+			// The driver adds the active sessions.
 			f.p.send(f.link, Packet{Packet: proto.Packet{Type: proto.PacketPing, Zxid: k.Zxid, Data: k.Data, Auth: k.Auth}})
 		}
 		if f.p.master != nil {

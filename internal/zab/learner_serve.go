@@ -10,10 +10,10 @@ import (
 	"paddock/proto"
 )
 
-// show begins to serve clients. A SNAP has some of what was decided while it was sent,
-// and may be followed by less than that, if the connection broke behind it and another
-// observer master goes on: then the rest is waited for. Of earlier epochs there is none:
-// NEWLEADER came behind it.
+// show starts serving clients once the tree is consistent. A SNAP includes parts of the
+// transactions decided during its transfer. If the link then broke, another observer master
+// may not have sent them all yet. Only this epoch matters: NEWLEADER follows everything from
+// earlier ones.
 func (f *learner) show() {
 	p := f.p
 	if f.shown || f.state != serving || p.decided < p.shows && int64(p.shows.Epoch()) == f.epoch {
@@ -72,8 +72,7 @@ func (f *learner) broadcast(k *Packet) error {
 func (f *learner) logProposal(e Entry) error {
 	p := f.p
 	if e.Zxid <= p.last {
-		// Part of the tree that came, or sent twice: the leader waits for the ack
-		// all the same.
+		// It was in the SNAP or was sent twice. The leader still waits for the ACK.
 		if !f.observer {
 			f.unacked = append(f.unacked, e.Zxid)
 		}
@@ -152,9 +151,9 @@ func (f *learner) inform(e Entry) error {
 	return nil
 }
 
-// configOf is the membership of a reconfig on its way.
+// configOf returns the membership of the pending reconfig z.
 func (f *learner) configOf(z proto.Zxid) *quorum.Config {
-	for _, list := range [][]Entry{f.early, f.p.pending} {
+	for _, list := range [][]Entry{f.buffered, f.p.pending} {
 		for i := range list {
 			if list[i].Zxid == z {
 				return list[i].Config
@@ -164,9 +163,8 @@ func (f *learner) configOf(z proto.Zxid) *quorum.Config {
 	return nil
 }
 
-// activate takes on a membership that was decided. When it gives this server or
-// its leader another part, the new part is taken at once, without an election
-// (section 13.4).
+// activate adopts a committed membership. If that changes this server's role or leader, the
+// change happens at once, without an election (section 13.4).
 func (f *learner) activate(z proto.Zxid, c *quorum.Config, data []byte) error {
 	p := f.p
 	if c == nil || len(data) < 8 {
@@ -185,7 +183,7 @@ func (f *learner) activate(z proto.Zxid, c *quorum.Config, data []byte) error {
 	return nil
 }
 
-// major tells whether c or the leader it comes with changes this server's part.
+// major reports whether c and heir change this server's role or leader.
 func (f *learner) major(c *quorum.Config, heir int64) bool {
 	m, _ := c.Member(f.p.sid)
 	return heir != f.leader || m.Observer != f.observer

@@ -22,9 +22,9 @@ func (f *learner) leaderInfo(k *Packet) error {
 	f.confirm()
 	ack := func(current int64) {
 		last := p.last
-		if u := p.uncut; u.epoch != 0 && (u.epoch == epoch || u.server == f.server) {
-			// Whoever seems to be in a later epoch is sent the tree. So is who has nothing,
-			// but that one does not count where a leader needs it to begin.
+		if u := p.refusedTruncation; u.epoch != 0 && (u.epoch == epoch || u.server == f.server) {
+			// A learner that claims a later epoch gets a SNAP. So does an empty one, but that
+			// would not count for a new leader's quorum.
 			last = epochZxid(epoch + 1)
 		}
 		a := packet(proto.PacketAckEpoch, last)
@@ -37,7 +37,7 @@ func (f *learner) leaderInfo(k *Packet) error {
 	}
 	p.accepted = epoch
 	p.disk(DiskOp{AcceptedEpoch: &epoch}, 0, func() {
-		if !p.logs() { // it can't help a leader to begin
+		if !p.logs() { // without a log it must not count for the leader's quorum
 			ack(-1)
 			return
 		}
@@ -46,14 +46,14 @@ func (f *learner) leaderInfo(k *Packet) error {
 	return nil
 }
 
-// keepOrGiveUp ends what a server says that does not let a leader replace its znodes.
+// keepOrGiveUp ends the error of a server that refuses to let a leader replace its znodes.
 const keepOrGiveUp = "and would replace them (nothing was changed: to keep them, remove the version-2 of the other servers and " +
 	"start this one first; to give them up, remove its own)"
 
 // first begins the synchronisation.
 func (f *learner) first(k *Packet) error {
 	p := f.p
-	// A quorum that began without this server knows nothing of what it acknowledged.
+	// A quorum that formed without this server lacks the writes that it served standalone.
 	alone := p.alone && p.current == 0
 	refuse := func() {
 		p.out.Stop = fmt.Errorf("server %d leads without the znodes that this one has from when it served alone, "+keepOrGiveUp, f.leader)
@@ -75,24 +75,24 @@ func (f *learner) first(k *Packet) error {
 			reload = false
 		}
 		if p.volatile && !reload && z >= p.logged {
-			p.cut(z) // which the disk never had
+			p.truncate(z) // the rest was never on disk
 			break
 		}
 		volatile := p.volatile && reload
 		p.restore(Restore{Zxid: z, Reload: reload}, func(ev Restored) {
 			if ev.Kept {
-				p.uncut = uncut{f.server, f.epoch}
-				p.look("the log cannot be cut back so far: the leader is asked for its tree", "cut to", z, "err", ev.Err)
+				p.refusedTruncation = refusedTruncation{f.server, f.epoch}
+				p.look("the log cannot be truncated so far: the leader is asked for its tree", "target", z, "err", ev.Err)
 				return
 			}
 			if volatile || p.last != z {
 				// The disk has less than the leader thinks, which sends what comes after z.
-				p.look("the log has less than it was to be cut to", "zxid", p.last, "cut to", z)
+				p.look("the log has less than it was to be truncated to", "zxid", p.last, "target", z)
 				return
 			}
 			f.resume()
 		})
-		p.restoring.cut = true
+		p.restoring.truncate = true
 	case proto.PacketSnap:
 		f.via = "SNAP"
 		z := k.Zxid
@@ -121,15 +121,15 @@ func (f *learner) synchronise(k *Packet) error {
 	e := Entry{Zxid: k.Zxid, Data: k.Data, Config: k.Config}
 	switch k.Type {
 	case proto.PacketProposal:
-		return f.hear(e, false)
+		return f.buffer(e, false)
 	case proto.PacketInform:
-		return f.hear(e, true)
+		return f.buffer(e, true)
 	case proto.PacketInformAndActivate:
 		if len(k.Data) < 8 {
 			return fmt.Errorf("INFORMANDACTIVATE %s without a leader", k.Zxid)
 		}
 		e.Data = k.Data[8:]
-		if err := f.hear(e, true); err != nil {
+		if err := f.buffer(e, true); err != nil {
 			return err
 		}
 		return f.activate(k.Zxid, k.Config, k.Data)
@@ -149,22 +149,20 @@ func (f *learner) synchronise(k *Packet) error {
 	case proto.PacketUpToDate:
 		return f.upToDate()
 	case proto.PacketRevalidate, proto.PacketSync:
-		return nil // of requests that another role asked
+		return nil // answers to an earlier role
 	}
 	return fmt.Errorf("the leader sent a packet of type %d during synchronisation", k.Type)
 }
 
-// hear keeps a transaction of the leader's history, or one it proposes
-// meanwhile.
-func (f *learner) hear(e Entry, decided bool) error {
-	// The first is taken as it is; a hole after that would stay for ever
-	// (ZOOKEEPER-4925).
+// buffer keeps a transaction that arrives during synchronisation.
+func (f *learner) buffer(e Entry, decided bool) error {
+	// The first zxid is not checked. A later gap would stay for ever (ZOOKEEPER-4925).
 	if f.previous != 0 && !follows(f.previous, e.Zxid) {
 		return fmt.Errorf("the leader sent %s after %s", e.Zxid, f.previous)
 	}
 	f.previous = e.Zxid
 	f.p.proposed(e.Config)
-	f.early = append(f.early, e)
+	f.buffered = append(f.buffered, e)
 	if decided {
 		return f.decide(e.Zxid)
 	}
@@ -174,17 +172,18 @@ func (f *learner) hear(e Entry, decided bool) error {
 // decide notes that the next transaction is committed.
 func (f *learner) decide(z proto.Zxid) error {
 	p := f.p
-	if f.decided >= len(f.early) || f.early[f.decided].Zxid != z {
+	if f.decided >= len(f.buffered) || f.buffered[f.decided].Zxid != z {
 		return fmt.Errorf("the leader committed %s, which is not the next of its proposals", z)
 	}
 	if !f.snap {
 		f.decided++
 		return nil
 	}
-	// After a SNAP the history goes into the tree, which was read later than the rest
-	// was queued: what it has would take back in part what came after that.
-	e := f.early[f.decided]
-	f.early = f.early[1:]
+	// After a SNAP the history goes straight into the tree. The leader read the tree after it
+	// queued these transactions. Applying one that the tree already has would partly undo
+	// later ones.
+	e := f.buffered[f.decided]
+	f.buffered = f.buffered[1:]
 	if z > f.tree {
 		p.out.Commit = append(p.out.Commit, e)
 		p.window.add(e)
@@ -202,7 +201,7 @@ func (f *learner) newLeader(k *Packet) error {
 	if k.Zxid != epochZxid(f.epoch) {
 		return fmt.Errorf("the leader sent NEWLEADER %s in epoch %d", k.Zxid, f.epoch)
 	}
-	f.state, f.sayAt = saving, p.now+p.opt.init()/4
+	f.state, f.signalAt = saving, p.now+p.opt.init()/4
 	if k.Config != nil {
 		f.membership = k.Config
 		p.proposed(k.Config)
@@ -210,7 +209,7 @@ func (f *learner) newLeader(k *Packet) error {
 	epoch := f.epoch
 	ack := func() {
 		f.state = ackedHistory
-		p.uncut = uncut{}
+		p.refusedTruncation = refusedTruncation{}
 		f.heard = p.now
 		p.send(f.link, packet(proto.PacketAck, epochZxid(epoch)))
 	}
@@ -262,12 +261,12 @@ func (f *learner) newLeader(k *Packet) error {
 	return nil
 }
 
-// log appends the first n of what was received early. What the log has already
-// was sent twice, which must be borne.
+// log appends the first n buffered transactions. It skips those that the log already has: a
+// leader may send them again.
 func (f *learner) log(n int) error {
 	p := f.p
-	entries := f.early[:n:n]
-	f.early, f.decided = f.early[n:], 0
+	entries := f.buffered[:n:n]
+	f.buffered, f.decided = f.buffered[n:], 0
 	for len(entries) > 0 && entries[0].Zxid <= p.last {
 		entries = entries[1:]
 	}
@@ -278,7 +277,7 @@ func (f *learner) log(n int) error {
 	return nil
 }
 
-// follows tells whether z can be the transaction after last: the next, or the
+// follows reports whether z can be the transaction after last: the next, or the
 // first of a later epoch.
 func follows(last, z proto.Zxid) bool {
 	return z == last+1 || z.Epoch() > last.Epoch() && z.Counter() == 1
@@ -306,9 +305,9 @@ func (f *learner) upToDate() error {
 	p.forgetSeen(p.committed.Version, f.epoch)
 	p.send(f.link, packet(proto.PacketAck, epochZxid(f.epoch)))
 	p.election.setPeerEpoch(f.epoch)
-	early, decided := f.early, f.decided
-	f.early, f.decided = nil, 0
-	for i, e := range early {
+	buffered, decided := f.buffered, f.decided
+	f.buffered, f.decided = nil, 0
+	for i, e := range buffered {
 		if err := f.logProposal(e); err != nil {
 			return err
 		}

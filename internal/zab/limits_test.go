@@ -175,7 +175,7 @@ func TestLeaderGivesLearnersUp(t *testing.T) {
 		b.step(Received{Link: 4, Packets: b.take(4)})
 	}
 	if got := b.pass(func() bool { return slices.Contains(b.closed, 4) }, 1, 3); got != 5*time.Second {
-		t.Errorf("a silent observer is let go after %s", got)
+		t.Errorf("a silent observer is disconnected after %s", got)
 	}
 	b.propose(1)
 	b.acked(1, 1)
@@ -183,7 +183,7 @@ func TestLeaderGivesLearnersUp(t *testing.T) {
 	b.propose(2)
 	b.acked(1, 2)
 	if got := b.pass(func() bool { return slices.Contains(b.closed, 3) }, 1, 3); got != 3*time.Second {
-		t.Errorf("a follower whose disk hangs is let go after %s", got)
+		t.Errorf("a follower whose disk hangs is disconnected after %s", got)
 	}
 	if b.looks() || slices.Contains(b.closed, 1) || len(b.take(5)) != 0 {
 		t.Errorf("%+v, closed %v", b.status, b.closed)
@@ -300,7 +300,7 @@ func TestDiskThatFallsBehindIsGivenUp(t *testing.T) {
 		b.now += 3 * time.Second
 		b.acked(3, 1)
 		if got := b.pass(func() bool { return slices.Contains(b.closed, 3) }, 1, 3, 4); got != tt.after || len(b.closed) != 1 {
-			t.Errorf("who %s is let go after %s, want %s; closed %v", tt.name, got, tt.after, b.closed)
+			t.Errorf("who %s is disconnected after %s, want %s; closed %v", tt.name, got, tt.after, b.closed)
 		}
 	}
 }

@@ -8,22 +8,22 @@ import (
 	"paddock/internal/quorum"
 )
 
-// keeps tells whether this server can lead on under a new membership: it has a vote,
-// and learners find it where it listens.
+// keeps reports whether this server can stay the leader under c: it is a voter, and its
+// address still leads to where it listens.
 func (l *leader) keeps(c *quorum.Config) bool {
 	was, now := l.addrs(c)
 	return c.IsVoter(l.p.sid) && (l.located != 0 && l.located == c.Version || sameQuorumPorts(was, now, quorum.SameHost))
 }
 
-// addrs are where this server is to be found by the committed membership, and by c.
+// addrs returns this server's addresses in the committed membership and in c.
 func (l *leader) addrs(c *quorum.Config) (was, now []quorum.Addr) {
 	a, _ := l.p.committed.Member(l.p.sid)
 	b, _ := c.Member(l.p.sid)
 	return a.Addrs, b.Addrs
 }
 
-// locate has the driver find out about a reconfig that names another host for this
-// server. It may be another name of the same one, and then no other leader is needed.
+// locate asks the driver about a reconfig that changes this server's host. If that is only
+// another name for the same host, the leader can stay.
 func (l *leader) locate(e Entry) {
 	was, now := l.addrs(e.Config)
 	anywhere := func(string, string) bool { return true }
@@ -33,7 +33,7 @@ func (l *leader) locate(e Entry) {
 	}
 }
 
-// found takes the answer.
+// found handles the driver's answer.
 func (l *leader) found(ev Located) {
 	if !l.locating || ev.Zxid != l.reconfig {
 		return
@@ -45,8 +45,8 @@ func (l *leader) found(ev Located) {
 	l.advance()
 }
 
-// sameQuorumPorts tells whether each address of now is one of was. Their order is
-// that of their names.
+// sameQuorumPorts reports whether each address in now is in was. The lists are sorted by name,
+// so their order may differ.
 func sameQuorumPorts(was, now []quorum.Addr, sameHost func(a, b string) bool) bool {
 	return len(was) == len(now) && !slices.ContainsFunc(now, func(n quorum.Addr) bool {
 		return !slices.ContainsFunc(was, func(w quorum.Addr) bool { return w.QuorumPort == n.QuorumPort && sameHost(w.Host, n.Host) })

@@ -9,17 +9,15 @@ import (
 	"paddock/proto"
 )
 
-// master is a follower's service to observers (section 9): it brings them to
-// its own history and tells them what its leader commits, so that the leader
-// has fewer to tell. It exists while this server follows and is up to date.
+// master is a follower's service to observers (section 9). It synchronises them and forwards
+// the leader's commits, which takes load off the leader. It exists while this server is an
+// up-to-date follower.
 //
-// The reference keeps transactions that were told for a while, for observers
-// between their synchronisation and the first transaction told. Here there is
-// nothing between: a learner is brought up to date, and told from then on, in
-// one step.
+// Apache's server keeps recent commits to bridge the gap between an observer's synchronisation
+// and the start of forwarding. Here both happen in one step, so there is no gap.
 type master struct {
 	roster
-	queue []Packet // decided, to be told to observers
+	queue []Packet // decided and not yet sent to the observers
 }
 
 func newMaster(p *Peer) *master { return &master{roster: newRoster(p)} }
@@ -34,7 +32,7 @@ func (m *master) received(ev Received) {
 	f := m.heard(ev.Link)
 	for i := range ev.Packets {
 		if m.byLink[ev.Link] != f || f == nil {
-			return // dropped by what came before
+			return // an earlier packet ended the link
 		}
 		m.packet(f, &ev.Packets[i])
 	}
@@ -72,14 +70,14 @@ func (m *master) packet(f *learnerLink, k *Packet) {
 	}
 }
 
-// pass hands to the driver what goes on to the leader.
+// pass gives the driver a packet to relay to the leader.
 func (m *master) pass(f *learnerLink, k *Packet) {
 	m.p.out.Requests = append(m.p.out.Requests, Forwarded{f.link, f.sid, k.Packet})
 }
 
-// bringReady brings observers up to date that wait for it. One that is ahead of
-// this server in the epoch that both are in was told more by another server: it
-// waits until this one has caught up, where the reference cuts it back.
+// bringReady synchronises the waiting observers. One that is ahead of this server in the
+// current epoch got more from another master. It waits until this server has caught up;
+// Apache's server truncates it.
 func (m *master) bringReady() {
 	p := m.p
 	for _, f := range m.learners {
@@ -99,8 +97,7 @@ func (m *master) probed(ev Probed) {
 	m.bringTo(f, m.p.historyTo(m.p.decided), &ev)
 }
 
-// ack is an observer's word that it has the history; it gives none for what it
-// is told after that.
+// ack handles an observer's ACK of NEWLEADER. Observers acknowledge nothing else.
 func (m *master) ack(f *learnerLink, z proto.Zxid) {
 	switch {
 	case z != epochZxid(m.p.epoch):
@@ -111,8 +108,8 @@ func (m *master) ack(f *learnerLink, z proto.Zxid) {
 	}
 }
 
-// decides tells the observers that the leader has committed z, which is pending
-// here; heir is what a COMMITANDACTIVATE carries, nil of a COMMIT.
+// decides queues the pending transaction z, now committed, for the observers. heir is the data
+// of a COMMITANDACTIVATE, or nil for a COMMIT.
 func (m *master) decides(z proto.Zxid, heir []byte) {
 	if len(m.learners) == 0 {
 		return
@@ -140,8 +137,8 @@ func (m *master) flush() {
 	m.queue = nil
 }
 
-// answer passes on the leader's SYNC or REVALIDATE to the observer that asked,
-// behind what was committed before.
+// answer relays the leader's SYNC or REVALIDATE to the observer that asked, after all earlier
+// commits.
 func (m *master) answer(k *Packet) {
 	if m.byLink[k.For] != nil {
 		m.flush()
@@ -149,16 +146,14 @@ func (m *master) answer(k *Packet) {
 	}
 }
 
-// settle tells what was decided to those who are up to date, and brings up to
-// date those whom that lets go on.
+// settle sends the queued commits, and synchronises the observers that waited for them.
 func (m *master) settle() {
 	m.flush()
 	m.bringReady()
 }
 
-// ping is called at each PING of the leader, every half tick. Without one the
-// observers are not pinged either: an observer takes what it hears for a sign
-// that its leader hears of its clients (Heard).
+// ping relays the leader's PING. Observers are not pinged otherwise, since they take any
+// packet as a sign that the leader hears of their sessions (Heard).
 func (m *master) ping() {
 	m.flush()
 	for _, f := range m.learners {
@@ -171,12 +166,12 @@ func (m *master) ping() {
 // masters is the list of servers that an observer asks to be its master, one
 // after the other.
 type masters struct {
-	voters []int64 // of whom the list is made
+	voters []int64 // the voters that order was made from
 	order  []int64
 	at     int
 }
 
-// next is the server to ask now; round says that all had their turn.
+// next returns the next server to ask. round reports that all have been tried.
 func (l *masters) next(p *Peer) (sid int64, round bool) {
 	if v := p.committed.Voters(); !slices.Equal(v, l.voters) {
 		l.voters, l.order, l.at = v, slices.Clone(v), 0

@@ -184,7 +184,7 @@ func TestMasterKeepsTheOrderOfAnswers(t *testing.T) {
 	}
 }
 
-// An observer that is ahead waits for this follower to catch up; the reference
+// An observer that is ahead waits for this follower to catch up; Apache's server
 // would have it forget what was committed.
 func TestMasterWaitsToCatchUp(t *testing.T) {
 	_, members := mastered(t)
@@ -233,7 +233,7 @@ func TestMasterBringsUpToDate(t *testing.T) {
 	}
 }
 
-// Whoever does not belong here, or breaks the rules, is let go; so are all when
+// A server that does not belong here, or breaks the rules, is disconnected; so are all when
 // the leader is gone.
 func TestMasterLetsGo(t *testing.T) {
 	_, members := mastered(t)

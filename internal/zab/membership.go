@@ -26,8 +26,7 @@ func (p *Peer) adopt(c *quorum.Config) {
 	switch {
 	case p.role != proto.Looking || p.settling || same:
 	case p.volatile && !p.observer():
-		// It has begun as an observer, and is to stand for a history that is nowhere on
-		// disk.
+		// It was an observer, and must not vote with a history that is not on disk.
 		p.settling = true
 		p.election.settle(proto.Looking, vote{})
 	default:
@@ -35,7 +34,7 @@ func (p *Peer) adopt(c *quorum.Config) {
 	}
 }
 
-// propose notes a membership that is proposed and not decided.
+// proposed records a membership that is proposed and not yet committed.
 func (p *Peer) proposed(c *quorum.Config) {
 	if c == nil || c.Version <= p.committed.Version || !p.opt.Reconfig {
 		return
@@ -45,10 +44,9 @@ func (p *Peer) proposed(c *quorum.Config) {
 	p.election.membership(p.committed, p.seen)
 }
 
-// forgetSeen drops a membership that was proposed in an epoch before that of the
-// reign this server is part of, whose membership is the older version: the reconfig
-// was no part of its history, and never will be decided. To wait for a quorum of it
-// would be to wait for ever.
+// forgetSeen drops a membership that was proposed before epoch, if that epoch runs with an
+// older version. The reconfig is not in its history and will never be committed, so it may
+// never have a quorum.
 func (p *Peer) forgetSeen(version, epoch int64) {
 	if p.seen == nil || version >= p.seen.Version || epoch <= p.seen.Version>>32 {
 		return
@@ -58,9 +56,9 @@ func (p *Peer) forgetSeen(version, epoch int64) {
 	p.election.membership(p.committed, nil)
 }
 
-// learnName notes by which address another member knows this server. Its own line may
-// have one that is good for listening only, such as 0.0.0.0; as a leader it gives its
-// list to all, once the members may change.
+// learnName records the address by which another member knows this server. Its own line may
+// have a wildcard such as 0.0.0.0, and with reconfig enabled a leader's list becomes
+// everybody's.
 func (p *Peer) learnName(c *quorum.Config) {
 	if c == nil || p.committed.Version != 0 {
 		return

@@ -8,22 +8,21 @@ import (
 	"paddock/proto"
 )
 
-// logs tells whether this server logs what it is told. An observer need not: it
-// promises nothing to anybody, and gets what it lacks from others. Then all that
-// it is told counts as durable, for as long as it lives.
+// logs reports whether this server logs transactions. An observer need not, since it promises
+// nothing and can get them again. They then count as durable until the process ends.
 func (p *Peer) logs() bool { return !p.opt.NoLog || p.role != proto.Observing }
 
-// saveVolatile is called before a volatile server looks for a leader. One that is
-// still an observer goes on with what it has; one that is not any more is to
-// stand for a history, which it puts on disk first: then it returns false.
+// saveVolatile runs before a server with unlogged transactions looks for a leader. An observer
+// keeps them in memory. A server that has become a voter must save them first; then it returns
+// false.
 func (p *Peer) saveVolatile() bool {
 	if p.decided <= p.logged {
 		// It was a voter until lately, and has acknowledged what the disk has.
-		p.cut(p.logged)
+		p.truncate(p.logged)
 		p.volatile, p.durable = false, p.last
 		return true
 	}
-	p.cut(p.decided)
+	p.truncate(p.decided)
 	if p.observer() {
 		return true
 	}
@@ -33,8 +32,8 @@ func (p *Peer) saveVolatile() bool {
 	return false
 }
 
-// part is a random part of d.
-func (p *Peer) part(d time.Duration) time.Duration {
+// jitter returns a random duration below d.
+func (p *Peer) jitter(d time.Duration) time.Duration {
 	if d <= 0 {
 		return 0
 	}

@@ -14,7 +14,7 @@ import (
 type Options struct {
 	Tick         time.Duration
 	InitLimit    int           // ticks for discovery and synchronisation
-	SyncLimit    int           // ticks without a word after which a server is gone
+	SyncLimit    int           // ticks of silence after which a server counts as gone
 	ConnectLimit int           // ticks for dialling the leader; 0 is InitLimit
 	MinNotify    time.Duration // first wait before votes are sent again: 200 ms
 	MaxNotify    time.Duration // longest: 60 s
@@ -25,12 +25,11 @@ type Options struct {
 	ForceSnap   bool  // learners always get the whole tree
 	DiskSync    bool  // learners that missed more get it from the log
 
-	// SnapSyncs and DiffSyncs are how many learners may be getting a tree, or what they
-	// lack of the log, when an observer comes for the same; past that it is let go, and
-	// tries again. 0 is any number.
+	// SnapSyncs and DiffSyncs limit the concurrent synchronisations by SNAP and by DIFF. An
+	// observer over the limit is disconnected and tries again. 0: no limit.
 	SnapSyncs, DiffSyncs int
-	// EpochWait is how long a leader whose voters have not all come waits before it gives
-	// up because one of them looks for a leader again; 0: it waits for InitLimit.
+	// EpochWait is the time after which a leader without a quorum gives up as soon as a voter
+	// looks for a leader again. 0: it waits for InitLimit.
 	EpochWait time.Duration
 
 	Reconfig   bool   // the membership may change
@@ -41,20 +40,18 @@ type Options struct {
 	// MasterPort is where followers serve observers, and where an observer finds
 	// them; 0: observers learn from the leader.
 	MasterPort int
-	// NoLog: while it observes, this server logs nothing, and begins after a restart
-	// with what it had when it last did.
+	// NoLog stops an observer from logging. After a restart it begins with what it last
+	// logged.
 	NoLog bool
-	// An observer waits for a random part of LookDelay before it looks for a leader
-	// again, and of DialDelay before it dials the leader, or its masters once more.
+	// An observer waits a random time below LookDelay before it looks for a leader again. It
+	// waits below DialDelay before it dials the leader, or starts over with its masters.
 	LookDelay, DialDelay time.Duration
 
-	// Unsafe removes guards one by one, so that the simulator can show that it
-	// would see them missing. Never set in a server.
+	// Unsafe removes guards, to show that the simulator notices. A server never sets it.
 	Unsafe Unsafe
 }
 
-// Unsafe names guards that are left out, each by the defect of the reference
-// that it stands against where that has a number.
+// Unsafe lists guards to remove, with the Apache issue that each one prevents.
 type Unsafe struct {
 	AckBeforeFlush        bool // a proposal is acknowledged when it is received
 	EpochBeforeLog        bool // ZOOKEEPER-4643: currentEpoch is durable before the history it stands for
@@ -63,8 +60,8 @@ type Unsafe struct {
 	DropEarlyCommit       bool // ZOOKEEPER-4394: a COMMIT between NEWLEADER and UPTODATE is lost
 	HolesInWindow         bool // ZOOKEEPER-4925: what came by DIFF is missing from the window
 	StaleVote             bool // ZOOKEEPER-4712: an election begins before the log has settled
-	KeepTruncated         bool // ZOOKEEPER-2845: the tree keeps what the log was cut of
-	KeepHalfTree          bool // a leader's tree that broke off stays in the place of one's own
+	KeepTruncated         bool // ZOOKEEPER-2845: the tree keeps transactions that were truncated from the log
+	KeepHalfTree          bool // a partly received tree is not replaced by the one on disk
 }
 
 // State is what a peer begins with: what recovery found on disk.
@@ -73,9 +70,9 @@ type State struct {
 	AcceptedEpoch int64
 	CurrentEpoch  int64
 	LastZxid      proto.Zxid // last logged; the tree is there. -1: the data may have been wiped, it does not vote
-	Shows         proto.Zxid // the tree has some of what was committed up to here
+	Shows         proto.Zxid // the tree includes parts of the transactions up to here
 	Tail          []Entry    // the last logged transactions, oldest first, up to LastZxid
-	Alone         bool       // the tree is of a server that served alone: it may be the only one
+	Alone         bool       // the tree is a standalone server's, and may be the only copy
 	Committed     *quorum.Config
 	Seen          *quorum.Config // proposed and not known to be committed; nil if there is none
 }

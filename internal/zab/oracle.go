@@ -9,23 +9,20 @@ import (
 	"paddock/proto"
 )
 
-// Two voters decide only together. An oracle, something outside the ensemble that
-// knows which of them is alive, may let one of them go on alone:
+// Two voters can only decide together. An oracle is something outside the ensemble that knows
+// which of them is alive. It may let one go on alone: in an election, if the other has not
+// answered, and as leader, until the other has its history again.
 //
-//   - in an election, when the other has not answered;
-//   - as a leader, for as long as the other does not follow. Once that one has the
-//     history its word is needed again.
-//
-// The other follows as soon as it hears that there is a leader. Quorums overlap no
-// longer by themselves: that is up to the oracle, which must never say yes to both,
-// nor to one that lacks what the other has decided alone.
+// The other voter follows as soon as it hears of a leader. Quorums no longer overlap by
+// themselves. The oracle must never say yes to both servers, nor to one that lacks what the
+// other decided alone.
 
 // oracle is Oracle's last answer.
 type oracle struct {
 	until time.Duration // it says yes until then; 0: no
 }
 
-// answer takes one. Like the word of a server, it is good for syncLimit.
+// answer records an answer. Like a server's heartbeat, it is valid for syncLimit.
 func (o *oracle) answer(now, limit time.Duration, yes bool) {
 	o.until = 0
 	if yes {
@@ -35,7 +32,7 @@ func (o *oracle) answer(now, limit time.Duration, yes bool) {
 
 func (o *oracle) agrees(now time.Duration) bool { return now < o.until }
 
-// alone says whether this server may be elected without the other voter.
+// alone reports whether this server may be elected without the other voter.
 func (e *election) alone(now time.Duration) bool {
 	if !e.oracle.agrees(now) || e.proposal.leader != e.sid || !e.backs(e.sid) {
 		return false
@@ -51,13 +48,13 @@ func (e *election) alone(now time.Duration) bool {
 	return true
 }
 
-// leadsPair says whether b is the word of one of two voters that it leads. It may
-// do so alone, and who else there is makes the quorum.
+// leadsPair reports whether b comes from one of two voters and says that it leads. That is
+// enough: it may lead alone, or this server completes the quorum.
 func (e *election) leadsPair(from int64, b ballot) bool {
 	return b.state == proto.Leading && b.leader == from && e.committed.IsPair()
 }
 
-// without tells whether this leader may do without the other voter of a membership.
+// without reports whether this leader may do without the other voter of a membership.
 // Before it serves it waits for one that is about to come.
 func (l *leader) without(c *quorum.Config) bool {
 	if !l.p.election.oracle.agrees(l.p.now) {
@@ -75,8 +72,8 @@ func (l *leader) without(c *quorum.Config) bool {
 	return true
 }
 
-// goOn does what has waited for the other voter.
-func (l *leader) goOn() {
+// continueAlone does the work that waited for the other voter, if the oracle allows it.
+func (l *leader) continueAlone() {
 	if !l.without(l.p.committed) {
 		l.alone = false
 		return
@@ -91,9 +88,9 @@ func (l *leader) goOn() {
 	}
 }
 
-// aloneEpoch is the first epoch from least on for a reign that may begin without the
-// other voter. That one may have begun one of its own that is not known here: the
-// epochs of the two are odd and even, so that no zxid means two transactions.
+// aloneEpoch returns the first epoch >= least that this leader may begin without the other
+// voter, which may have begun one of its own. One server uses odd epochs and the other even
+// ones, so no zxid is used twice.
 func (l *leader) aloneEpoch(least int64) int64 {
 	other, two := l.p.committed.Partner(l.p.sid)
 	if !two || !l.without(l.p.committed) {

@@ -14,11 +14,10 @@ import (
 
 // Peer is one server's part in an ensemble. Use New, then Step.
 //
-// Its history is what it has logged: committed transactions, of which the newest
-// are kept in window, and behind them pending ones, not known to be committed.
-// Pending transactions outlive an election: the next leader either commits them
-// or has them cut off. A transaction is handed to the tree when it is decided,
-// whether or not this server's own disk has it by then: a quorum has.
+// Its history is what it has logged: committed transactions, the newest of them in window,
+// followed by pending ones. Pending transactions outlive an election, and the next leader
+// commits or truncates them. A transaction goes to the tree as soon as a quorum has logged it,
+// even if this server's own disk is behind.
 type Peer struct {
 	opt Options
 	sid int64
@@ -29,18 +28,18 @@ type Peer struct {
 
 	accepted, current int64
 	promised          int64 // the latest epoch that another voter is known to have accepted
-	uncut             uncut
-	vain              map[int64]vain  // by sid
-	said              map[string]bool // warnings: see once
-	self              quorum.Member   // this server, as others know it: see learnName
-	alone             bool            // see State; until the first epoch
+	refusedTruncation refusedTruncation
+	failedSync        map[int64]failedSync // by sid
+	warned            map[string]bool      // see warnOnce
+	self              quorum.Member        // this server, as others know it: see learnName
+	alone             bool                 // see State; until the first epoch
 
-	last    proto.Zxid // last logged, or on its way to the log
-	logged  proto.Zxid // the same, but for what is volatile
+	last    proto.Zxid // last logged or queued for the log
+	logged  proto.Zxid // the same without volatile transactions
 	durable proto.Zxid // of those, what survives a crash
 	decided proto.Zxid // committed by a quorum, and handed to the tree
 	pending []Entry    // decided < zxid <= last
-	shows   proto.Zxid // the tree has some of what was committed up to here: see learner.show
+	shows   proto.Zxid // the tree includes parts of the transactions up to here: see learner.show
 	window  window
 
 	// The tree holds what the log does not: a SNAP was loaded that is not yet on
@@ -53,27 +52,27 @@ type Peer struct {
 
 	role     proto.PeerState
 	stage    Stage
-	settling bool // looking, and not yet voting: the log has to come to rest
+	settling bool // looking, but not voting until the disk operations are done
 	election *election
 	lead     *leader
 	learn    *learner
 	master   *master // beside learn, of a follower that serves observers
 	masters  masters
 	lookAt   time.Duration // no election begins before
-	futile   int           // how often in a row this server has followed without coming to serve
+	futile   int           // consecutive attempts to follow that never reached serving
 	backward int           // how often in a row the elected leader was behind this server: see learner.behind
 	volatile bool          // tree and history are past what the disk has: NoLog
-	heir     int64         // a leader that hands over votes for this server; 0: nobody
+	heir     int64         // the sid that a leader votes for when it hands over; 0: none
 	next     *vote         // the leader that a reconfig has named: there is no election
 	epoch    int64         // agreed with the current leader
 	heard    time.Duration // see Heard: in the last role that served
 }
 
-// uncut is who would have the log cut where it cannot be, and in which epoch; 0 is
-// nobody. The tree is to take its place.
-type uncut struct{ server, epoch int64 }
+// refusedTruncation names the server and epoch that asked for a truncation which this server
+// could not do. It asks for a SNAP next time. The zero value means none.
+type refusedTruncation struct{ server, epoch int64 }
 
-// mark is what follows when a disk operation is durable.
+// mark is work that waits for a disk operation.
 type mark struct {
 	op   uint64
 	zxid proto.Zxid // of an append: its last; of a snapshot: what it holds
@@ -86,7 +85,7 @@ func New(opt Options, st State) *Peer {
 	opt.defaults()
 	p := &Peer{opt: opt, sid: st.Sid, accepted: st.AcceptedEpoch, current: st.CurrentEpoch, alone: st.Alone,
 		last: st.LastZxid, logged: st.LastZxid, durable: st.LastZxid, decided: st.LastZxid, shows: st.Shows,
-		vain: map[int64]vain{}, said: map[string]bool{}, committed: st.Committed, window: window{max: opt.Window, maxBytes: opt.WindowBytes}, settling: true}
+		failedSync: map[int64]failedSync{}, warned: map[string]bool{}, committed: st.Committed, window: window{max: opt.Window, maxBytes: opt.WindowBytes}, settling: true}
 	if st.Seen != nil && st.Seen.Version > st.Committed.Version {
 		p.seen = st.Seen
 	}
@@ -103,9 +102,8 @@ func New(opt Options, st State) *Peer {
 	return p
 }
 
-// Step feeds one event at a time now, which never goes back, and returns what
-// the driver is to do. Whatever must follow a disk write is returned only by
-// the Step that is told of that write.
+// Step handles one event and returns the driver's work. now never goes back. Anything that
+// must follow a disk write is returned only by the Step that reports that write.
 func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	p.now = max(p.now, now)
 	p.begin()
@@ -160,9 +158,8 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	return &p.out
 }
 
-// Heard is when this server last knew what its leader knows: a learner heard of
-// its leader then, a leader of a quorum. While it serves nobody it is the end
-// of the time when it did; 0 is its start.
+// Heard returns when a learner last heard from its leader, or a leader from a quorum. It
+// advances only while the server serves, and starts at 0.
 func (p *Peer) Heard() time.Duration {
 	switch {
 	case p.stage != Broadcast:
@@ -174,8 +171,8 @@ func (p *Peer) Heard() time.Duration {
 	return p.heard
 }
 
-// begin clears the output of the step before. What was handed out in it is the
-// driver's: only the outermost slices are used again.
+// begin clears the previous output. It reuses only the outermost slices; the driver may keep
+// the inner ones.
 func (p *Peer) begin() {
 	o := &p.out
 	clear(o.Commit)
@@ -185,7 +182,7 @@ func (p *Peer) begin() {
 		Probe: o.Probe[:0], Requests: o.Requests[:0], Replies: o.Replies[:0], Passed: o.Passed[:0], Failed: o.Failed[:0], Log: o.Log[:0]}
 }
 
-// time does what is due and says when to come again.
+// time does the work that is due and sets Out.Wake.
 func (p *Peer) time() {
 	if p.out.Stop != nil {
 		return
@@ -224,16 +221,15 @@ func (p *Peer) time() {
 	p.out.Wake = wake
 }
 
-// A leader that a quorum follows may be of no use to this server for as long as it
-// leads, and the answers that elect it come at once. After the first few times it is
-// followed once in a while only.
+// This server may be unable to follow an established leader, and each election returns that
+// leader at once. After a few attempts it pauses between them.
 const (
 	futileAtOnce = 10
 	futilePause  = time.Second
 )
 
-// look leaves the current role and starts to look for a leader, once what was
-// to be logged is on disk: the vote stands for it.
+// look leaves the current role. The election begins when the log is durable, since the vote
+// vouches for it.
 func (p *Peer) look(why string, args ...any) {
 	if p.role == proto.Looking {
 		return
@@ -254,7 +250,7 @@ func (p *Peer) look(why string, args ...any) {
 	}
 	switch {
 	case p.role == proto.Observing && p.next == nil:
-		p.lookAt = p.now + p.part(p.opt.LookDelay)
+		p.lookAt = p.now + p.jitter(p.opt.LookDelay)
 	case p.futile > futileAtOnce:
 		p.lookAt = p.learn.began + futilePause
 	}
@@ -264,24 +260,24 @@ func (p *Peer) look(why string, args ...any) {
 	}
 	p.dropMarks()
 	p.role, p.stage, p.settling = proto.Looking, Election, true
-	p.election.settle(proto.Looking, vote{}) // nobody is to be told of the leader that was
+	p.election.settle(proto.Looking, vote{}) // stop reporting the previous leader
 	p.became()
 }
 
-// dropMarks keeps of what waits for the disk only what the history needs.
+// dropMarks cancels the role's work that waits for the disk, and keeps the history's.
 func (p *Peer) dropMarks() {
 	for i := range p.marks {
 		p.marks[i].then = nil
 	}
 }
 
-// settle begins the election when the log is at rest.
+// settle begins the election once all disk operations are done.
 func (p *Peer) settle() {
 	if p.restoring != nil || p.saved != p.ops && !p.opt.Unsafe.StaleVote {
 		return
 	}
 	if p.opt.Unsafe.StaleVote {
-		p.cut(p.durable) // though more is on its way to the log
+		p.truncate(p.durable) // though more is queued for the log
 	}
 	if p.treeDirty {
 		// What was loaded from the old leader is nowhere on disk.
@@ -326,8 +322,9 @@ func (p *Peer) ownVote() vote {
 	return v
 }
 
-// observer tells whether this server is one by its own line. One that no membership
-// has is a follower without a vote: only as such it counts when it is to be a voter.
+// observer reports whether this server's own line makes it an observer. A server in no
+// membership is a non-voting follower, since only a follower counts when a reconfig makes it a
+// voter.
 func (p *Peer) observer() bool {
 	for _, c := range []*quorum.Config{p.committed, p.seen} {
 		if c == nil {
@@ -401,7 +398,7 @@ func (p *Peer) take(v vote) {
 	p.learn.start()
 }
 
-// status tells the driver.
+// became reports the status to the driver.
 func (p *Peer) became() {
 	s := &Status{Role: p.role, Stage: p.stage, Epoch: p.epoch, Zxid: p.decided, Voting: p.committed.IsVoter(p.sid)}
 	switch {
@@ -471,7 +468,7 @@ func (p *Peer) line(warn bool, text string, args ...any) {
 	p.out.Log = append(p.out.Log, Line{warn, text, args})
 }
 
-// packet is one without data.
+// packet returns a packet without data.
 func packet(t proto.PacketType, z proto.Zxid) Packet {
 	return Packet{Packet: proto.Packet{Type: t, Zxid: z}}
 }

@@ -12,8 +12,7 @@ import (
 type History struct {
 	Last     proto.Zxid // where the leader's own tree will be when it serves
 	Min, Max proto.Zxid // ends of the window; both Last if it is empty
-	// Around returns the neighbours of z in the window: the last entry <= z, 0 if
-	// there is none.
+	// Around returns the window's last zxid <= z, or 0.
 	Around func(z proto.Zxid) (prev proto.Zxid)
 }
 
@@ -52,14 +51,12 @@ func (s SyncPlan) String() string {
 // short prints a zxid as epoch:counter.
 func short(z proto.Zxid) string { return fmt.Sprintf("%d:%x", z.Epoch(), z.Counter()) }
 
-// PlanSync decides how a learner whose last logged zxid is p is brought up to
-// date. log is what the disk has around p, nil before it was asked; diskSync
-// says whether it may be.
+// PlanSync decides how to synchronise a learner whose last logged zxid is p. log is the result
+// of probing the disk around p, or nil before that. diskSync allows the probe.
 //
-// It is the reference's table with one difference: where the learner has
-// transactions past the last one that both have in an epoch, and the leader
-// goes on in a later epoch, it is cut back rather than sent everything. A
-// TRUNC never crosses an epoch either way.
+// It follows Apache's table, with one difference. If the learner has extra transactions in an
+// epoch that the leader has left, it gets a TRUNC instead of a SNAP. In neither does a TRUNC
+// cross an epoch.
 func PlanSync(p proto.Zxid, h History, force, diskSync bool, log *Probed) SyncPlan {
 	snap := SyncPlan{Type: proto.PacketSnap}
 	newEpoch := p.Counter() == 0
@@ -69,8 +66,8 @@ func PlanSync(p proto.Zxid, h History, force, diskSync bool, log *Probed) SyncPl
 	case p == h.Last:
 		return SyncPlan{Type: proto.PacketDiff, Zxid: p, From: p}
 	case p > h.Max && !newEpoch:
-		// The learner may have gone on in its own epoch, or come from one that the
-		// leader never saw; only the first can be cut.
+		// The learner went on in this epoch, or comes from one that the leader never saw. Only
+		// the first can be truncated.
 		return SyncPlan{Type: proto.PacketTrunc, Zxid: h.Max, From: h.Max}
 	case p > h.Max:
 		return snap

@@ -48,7 +48,7 @@ func TestPlanSync(t *testing.T) {
 		// Ahead in the last epoch: cut.
 		{"1:8", "1:1..1:6", "1:4..1:6", "2:0", "TRUNC 1:6, window after 1:6"},
 		{"2:5", "1:1..1:6", "1:4..1:6", "3:0", "TRUNC 1:6, window after 1:6"},
-		// Ahead in an older epoch: cut to where both were the same, then the rest.
+		// Ahead in an older epoch: truncated to where both were the same, then the rest.
 		{"1:7", "1:1..1:6 2:1..2:5", "1:3..1:6 2:1..2:5", "", "TRUNC 1:6, window after 1:6"},
 		{"1:7", "1:1..1:6 2:1..2:5", "2:1..2:5", "", "TRUNC 1:6, log after 1:6, window after 1:6"},
 		// Never across an epoch.
@@ -116,7 +116,7 @@ func TestWindow(t *testing.T) {
 		t.Errorf("after a trim to 3: %s, %d bytes", got, w.bytes)
 	}
 	w.add(Entry{Zxid: zxids("1:5")[0]})
-	w.cut(zxids("1:4")[0])
+	w.truncate(zxids("1:4")[0])
 	w.add(Entry{Zxid: zxids("2:1")[0], Data: make([]byte, 10)})
 	if got := show(); got != "1:3 1:4 2:1" || w.bytes != 30 {
 		t.Errorf("after a cut and a new epoch: %s, %d bytes", got, w.bytes)

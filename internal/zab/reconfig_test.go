@@ -191,7 +191,7 @@ func TestReconfigBeginsAnEpoch(t *testing.T) {
 	}
 }
 
-// Who is removed may be gone at once, with writes on their way that were proposed
+// A server that is removed may be gone at once, with writes in flight that were proposed
 // before the reconfig was committed.
 func TestRemovedMembersAreNotWaitedFor(t *testing.T) {
 	b := reigning(t, voters(1<<32, 1, 2, 3), nil)
@@ -298,7 +298,7 @@ func TestMembershipNeverGoesBack(t *testing.T) {
 	}
 }
 
-// Who hears of new members before its log is at rest does not vote yet.
+// A server that hears of new members before its log is at rest does not vote yet.
 func TestNewMembersDoNotHurryAnElection(t *testing.T) {
 	b := joined(t)
 	b.p.opt.Reconfig, b.manual = true, true

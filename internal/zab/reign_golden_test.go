@@ -231,7 +231,7 @@ func (r *reign) play(i int, k *row) {
 
 // hear takes a packet, which is handed on if it is for the pipeline, and asks for
 // the barrier that the driver asks for where a learner wants to be in sync. That
-// begins a round of pings, which the reference does not need.
+// begins a round of pings, which Apache's server does not need.
 func (r *reign) hear(link LinkID, k Packet) {
 	r.t.Helper()
 	r.requests, r.replies = nil, nil

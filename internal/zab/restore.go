@@ -5,7 +5,7 @@ package zab
 // restoring is a Restore that is not answered yet.
 type restoring struct {
 	snap, reload bool
-	cut          bool           // by a leader's TRUNC
+	truncate     bool           // by a leader's TRUNC
 	then         func(Restored) // nil once the role that asked is gone
 }
 
@@ -16,7 +16,7 @@ func (p *Peer) restore(r Restore, then func(Restored)) {
 	p.restoring = &restoring{snap: r.Link != 0, reload: r.Reload, then: then}
 }
 
-// wasRestored goes on where a Restore was asked for.
+// wasRestored handles the answer to a Restore.
 func (p *Peer) wasRestored(ev Restored) {
 	r := p.restoring
 	p.restoring = nil
@@ -33,12 +33,12 @@ func (p *Peer) wasRestored(ev Restored) {
 			p.look("the leader's tree could not be loaded", "err", ev.Err)
 			return
 		}
-	case ev.Kept && r.cut:
+	case ev.Kept && r.truncate:
 	case ev.Err != nil:
 		p.out.Stop = ev.Err
 		return
 	default:
-		p.cut(ev.Zxid)
+		p.truncate(ev.Zxid)
 		p.logged = min(p.logged, ev.Zxid)
 		if r.reload {
 			p.treeDirty, p.volatile = false, false

@@ -8,11 +8,9 @@ import (
 	"paddock/proto"
 )
 
-// rival looks at what others say while this server waits for a quorum to follow
-// it. A server that joins a running ensemble may have been elected by stale votes
-// (section 2.3) before the answers of those that have a leader arrive: where a
-// quorum has another one, who says so itself, nobody will come, and waiting for
-// them until initLimit serves no one.
+// rival watches the votes while this leader waits for a quorum. A server that joins a running
+// ensemble may be elected by stale votes (section 2.3). If a quorum follows another leader,
+// and that leader confirms it, there is no point in waiting for initLimit.
 func (l *leader) rival(ev Notified) {
 	if wait := l.p.opt.EpochWait; wait > 0 && !l.frozen && ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committed.IsVoter(ev.From) {
 		l.p.look("a voter that was waited for looks for a leader again", "sid", ev.From)
@@ -34,35 +32,35 @@ func (l *leader) rival(ev Notified) {
 	}
 }
 
-// said is whom a voter follows, and since which epoch.
-type said struct{ leader, peerEpoch int64 }
+// report is the leader and epoch that a voter follows.
+type report struct{ leader, peerEpoch int64 }
 
-// rival looks at what voters say while this server observes behind a master. It
-// may have been told of a leader by stale votes; behind the port of that one it
-// would have noticed, but a master serves observers of the leader that it has.
+// rival watches the votes while this server observes behind a master. Stale votes may have
+// named the wrong leader. A direct connection would reveal that, but a master serves observers
+// whatever leader they expect.
 func (f *learner) rival(ev Notified) {
 	if !f.doubts() || ev.Note.State != proto.Leading && ev.Note.State != proto.Following {
 		return
 	}
-	if f.said == nil {
-		f.said = map[int64]said{}
+	if f.reports == nil {
+		f.reports = map[int64]report{}
 	}
-	f.said[ev.From] = said{ev.Note.Leader, ev.Note.PeerEpoch}
+	f.reports[ev.From] = report{ev.Note.Leader, ev.Note.PeerEpoch}
 	f.confirm()
 }
 
-// doubts tells whether this server knows its leader by hearsay.
+// doubts reports whether this server's leader is still unconfirmed.
 func (f *learner) doubts() bool { return f.p.opt.MasterPort != 0 && f.observer && !f.confirmed }
 
-// confirm takes for the leader whom a quorum, and that server, say to lead the
-// epoch that is served.
+// confirm adopts the leader that a quorum reports for the current epoch, if that leader
+// reports the same.
 func (f *learner) confirm() {
 	if f.state < sentEpoch {
 		return
 	}
-	for _, s := range f.said {
-		if s.peerEpoch != f.epoch || f.said[s.leader] != s ||
-			!f.p.committed.Quorum(func(id int64) bool { return f.said[id] == s }) {
+	for _, s := range f.reports {
+		if s.peerEpoch != f.epoch || f.reports[s.leader] != s ||
+			!f.p.committed.Quorum(func(id int64) bool { return f.reports[id] == s }) {
 			continue
 		}
 		f.confirmed = true
@@ -76,7 +74,7 @@ func (f *learner) confirm() {
 	}
 }
 
-// ask asks all voters whom they follow, now and then, while that is in doubt.
+// ask periodically asks all voters for their leader, until that is confirmed.
 func (f *learner) ask() {
 	if f.state != serving || !f.doubts() || f.p.now < f.askAt {
 		return

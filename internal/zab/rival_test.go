@@ -91,7 +91,7 @@ func TestTruncToWhatWasNeverLogged(t *testing.T) {
 	}
 }
 
-// TestTruncBehindATree: the log cannot be cut back to where the leader's begins to
+// TestTruncBehindATree: the log cannot be truncated to where the leader's begins to
 // differ, so that leader is asked for its tree, in later epochs too. To another one
 // the server says where it stands.
 func TestTruncBehindATree(t *testing.T) {

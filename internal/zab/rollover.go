@@ -2,21 +2,19 @@
 
 package zab
 
-// An epoch has 2^32-2 zxids. When they are used up the leader makes room for a
-// new epoch (section 8.5): it proposes no more, has what it proposed committed,
-// and hands over to a follower, or stands again where there is none. The
-// reference steps down in the middle of its proposals, and their clients lose
-// their connections; here whatever was not proposed waits in the pipelines for
-// the next epoch.
+// An epoch has 2^32-2 zxids. When they run out the leader ends the epoch (section 8.5). It
+// stops proposing, commits its proposals, and hands over to a follower or stands for election
+// again. Waiting requests stay in the pipelines for the next epoch. Apache's leader steps down
+// at once, and clients lose their connections.
 
-// roll ends the reign as soon as nothing is on its way.
+// roll ends the epoch as soon as no proposal is in flight.
 func (l *leader) roll() {
 	l.leaving, l.rolling = true, true
 	l.tryLeave()
 }
 
-// rollEarly is called at each round of pings. In the last part of the epoch the
-// first quiet moment is taken: nobody notices it then.
+// rollEarly runs at each round of pings. Near the end of the epoch it rolls at the first idle
+// moment, when no client notices.
 func (l *leader) rollEarly() {
 	const parts = 64
 	left := l.p.opt.CounterMax - l.proposed.Counter()

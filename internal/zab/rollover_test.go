@@ -75,7 +75,7 @@ func TestEpochEndsAtAQuietMoment(t *testing.T) {
 		ping()
 	}
 	if b.status.Role != proto.Leading {
-		t.Fatalf("gave up with a proposal on its way: %+v", b.status)
+		t.Fatalf("gave up with a proposal in flight: %+v", b.status)
 	}
 	b.acks(6310)
 	ping()

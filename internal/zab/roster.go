@@ -80,9 +80,9 @@ func (r *roster) left(ev LinkDown) {
 
 func (r *roster) forget(f *learnerLink) {
 	if f.stage == inSync && f.sid >= 0 {
-		r.p.inVain(f)
+		r.p.syncFailed(f)
 	}
-	r.p.heard = r.p.Heard() // of a quorum that it was part of
+	r.p.heard = r.p.Heard() // before the quorum loses this learner
 	delete(r.byLink, f.link)
 	for i := range r.learners {
 		if r.learners[i] == f {
@@ -92,9 +92,9 @@ func (r *roster) forget(f *learnerLink) {
 	}
 }
 
-// drop closes the link of a learner that is of no use.
+// drop disconnects a learner.
 func (r *roster) drop(f *learnerLink, why string) {
-	r.p.line(true, "a learner is let go", "sid", f.sid, "because", why)
+	r.p.line(true, "a learner is disconnected", "sid", f.sid, "because", why)
 	r.p.close(f.link, why)
 	r.forget(f)
 }
@@ -114,8 +114,8 @@ func (r *roster) heard(id LinkID) *learnerLink {
 	return f
 }
 
-// saves finds the learner who says that its disk is still at what it was sent. On its
-// link nothing may come before the ACK of NEWLEADER; so it says as a voter that it follows.
+// saves returns the link of a learner that signals that it is still saving the history. It may
+// send nothing on its link before the ACK of NEWLEADER, so it sends a vote instead.
 func (r *roster) saves(ev Notified) LinkID {
 	for _, f := range r.learners {
 		if f.sid == ev.From && f.stage == inSync && ev.Note.State != proto.Looking {
@@ -125,7 +125,7 @@ func (r *roster) saves(ev Notified) LinkID {
 	return 0
 }
 
-// introduce reads a learner's first packet, or says why it cannot be one.
+// introduce reads a learner's first packet, or returns why it is refused.
 func (r *roster) introduce(f *learnerLink, k *Packet) (why string) {
 	switch k.Type {
 	case proto.PacketFollowerInfo:
@@ -166,7 +166,7 @@ func (r *roster) introduce(f *learnerLink, k *Packet) (why string) {
 	return ""
 }
 
-// busy says why an observer is not brought up to date now. Voters always are.
+// busy returns why an observer cannot be synchronised now, or "". Voters always can.
 func (r *roster) busy(f *learnerLink, byTree bool) (why string) {
 	most, what := r.p.opt.DiffSyncs, "what they lack of the log"
 	if byTree {
@@ -194,8 +194,7 @@ func (r *roster) offer(f *learnerLink, epoch int64) {
 	r.p.send(f.link, k)
 }
 
-// position reads ACKEPOCH: where a learner stands. current is -1 of one that
-// had accepted the epoch before.
+// position reads a learner's ACKEPOCH. current is -1 if it had accepted the epoch before.
 func (f *learnerLink) position(k *Packet) (current int64, why string) {
 	if k.Type != proto.PacketAckEpoch || len(k.Data) < 4 {
 		return 0, fmt.Sprintf("it sent a packet of type %d for ACKEPOCH", k.Type)
@@ -207,7 +206,7 @@ func (f *learnerLink) position(k *Packet) (current int64, why string) {
 func (r *roster) upToDate(f *learnerLink) {
 	f.stage = isServed
 	f.since, f.deadline = r.p.now, r.p.now+r.p.opt.sync()
-	delete(r.p.vain, f.sid)
+	delete(r.p.failedSync, f.sid)
 	r.p.send(f.link, packet(proto.PacketUpToDate, -1))
 	r.p.line(false, "a learner is up to date", "sid", f.sid, "observer", f.observer)
 }
@@ -223,8 +222,8 @@ func (r *roster) dropOverdue() {
 	}
 }
 
-// speaksBy is when a learner must have said something. One that waits for UPTODATE has
-// nothing to say.
+// speaksBy returns the deadline for a learner's next packet. One that waits for UPTODATE has
+// none.
 func (r *roster) speaksBy(f *learnerLink) time.Duration {
 	switch f.stage {
 	case hasAcked:
@@ -235,7 +234,7 @@ func (r *roster) speaksBy(f *learnerLink) time.Duration {
 	return f.heard + r.p.opt.init()
 }
 
-// overdue says why a learner is given up, if it is.
+// overdue returns why a learner has timed out, or "".
 func (r *roster) overdue(f *learnerLink) string {
 	limit := r.p.opt.sync()
 	if r.p.now >= r.speaksBy(f) {
@@ -247,7 +246,7 @@ func (r *roster) overdue(f *learnerLink) string {
 	return ""
 }
 
-// nextOverdue is when the first learner will be, if nothing comes.
+// nextOverdue returns when the first learner will time out.
 func (r *roster) nextOverdue() time.Duration {
 	at := never
 	for _, f := range r.learners {

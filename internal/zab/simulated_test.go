@@ -175,7 +175,7 @@ func info(sid int64, accepted uint32) Packet {
 }
 
 // A follower that has what a quorum has decided, and the leader's own disk has
-// not, may have been one of that quorum: it is not cut back.
+// not, may have been one of that quorum: it is not truncated.
 func TestDecidedIsNotCutBack(t *testing.T) {
 	b := leading(t)
 	b.manual = true

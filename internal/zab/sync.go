@@ -22,7 +22,7 @@ func (p *Peer) historyTo(last proto.Zxid) History {
 	switch {
 	case !p.window.empty():
 		h.Min, h.Max = p.window.first(), p.window.last()
-	case p.decided.Counter() != 0: // last may stand for a reign without transactions
+	case p.decided.Counter() != 0: // last may be epoch:0
 		h.Min, h.Max = p.decided, p.decided
 	}
 	h.Around = func(z proto.Zxid) (prev proto.Zxid) {
@@ -37,7 +37,7 @@ func (p *Peer) historyTo(last proto.Zxid) History {
 	return h
 }
 
-// proposedBefore is the zxid that stands for a reign without transactions.
+// proposedBefore returns the zxid of an epoch without transactions.
 func (l *leader) proposedBefore() proto.Zxid { return epochZxid(l.p.epoch) }
 
 func (l *leader) bring(f *learnerLink) { l.bringTo(f, l.available(), nil) }
@@ -51,32 +51,30 @@ func (l *leader) probed(ev Probed) {
 	l.bringTo(f, l.available(), &ev) // the window may have moved on, but never past what the log has
 }
 
-// bringTo brings a learner up to date, or asks the log what it takes; log is the
-// answer to that.
+// bringTo synchronises a learner, or first probes the log. log is the result of that probe.
 func (r *roster) bringTo(f *learnerLink, h History, log *Probed) {
 	o := &r.p.opt
-	r.execute(f, h, PlanSync(f.last, h, o.ForceSnap || r.p.vain[f.sid].again(f.last), o.DiskSync, log))
+	r.execute(f, h, PlanSync(f.last, h, o.ForceSnap || r.p.failedSync[f.sid].again(f.last), o.DiskSync, log))
 }
 
-// vain is a learner that left several times before it had what it was to get, and
-// where it was each time.
-type vain struct {
+// failedSync counts how often a learner left during synchronisation from the same zxid.
+type failedSync struct {
 	last  proto.Zxid
 	times int
 }
 
-// again tells whether to send the tree instead: the log may be unreadable here, or
-// what is on the learner's disk not what it says.
-func (v vain) again(last proto.Zxid) bool { return v.last == last && v.times >= 2 }
+// again reports whether to send a SNAP instead. This server's log may be unreadable, or the
+// learner's disk may not hold what it claims.
+func (v failedSync) again(last proto.Zxid) bool { return v.last == last && v.times >= 2 }
 
-// inVain notes that a learner has left without having acknowledged what it was sent.
-func (p *Peer) inVain(f *learnerLink) {
-	v := p.vain[f.sid]
+// syncFailed records that a learner left before it acknowledged NEWLEADER.
+func (p *Peer) syncFailed(f *learnerLink) {
+	v := p.failedSync[f.sid]
 	if v.last != f.last || v.again(f.last) {
-		v = vain{last: f.last}
+		v = failedSync{last: f.last}
 	}
 	v.times++
-	p.vain[f.sid] = v
+	p.failedSync[f.sid] = v
 }
 
 // execute sends what the plan says, and from then on all that is proposed and
@@ -100,7 +98,7 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan) {
 		// The tree may be ahead of this by the time it is sent; it is never behind.
 		from = p.decided
 	case plan.Log:
-		switch { // the log ends there, if the disk stands still
+		switch { // the log may end there if the disk has stalled
 		case p.window.empty():
 			from = p.decided
 		case p.window.before != 0:
@@ -115,17 +113,17 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan) {
 		packets = append(packets, proposal(proto.PacketProposal, e), packet(proto.PacketCommit, e.Zxid))
 		sent = e.Zxid
 	}
-	// What is only proposed goes to those who will acknowledge it. Before a leader
-	// serves its window has that too.
+	// Only followers get the pending proposals. Before a leader serves, they are in its window
+	// too.
 	if !f.observer {
 		for _, e := range p.pending[p.pendingAfter(sent):] {
 			packets = append(packets, proposal(proto.PacketProposal, e))
 			sent, open = e.Zxid, true
 		}
 	}
-	// A learner takes what NEWLEADER carries for committed when it is told
-	// UPTODATE. Before this leader serves that is what a quorum acknowledges; a
-	// reconfig of its own reign is a proposal like others, and may come to nothing.
+	// At UPTODATE a learner takes NEWLEADER's membership as committed. That is right for a
+	// proposed one only before this leader serves, when a quorum acknowledges it. A reconfig
+	// of this epoch may still fail.
 	c := p.committed
 	if p.seen != nil && p.stage != Broadcast {
 		c = p.seen
@@ -136,7 +134,7 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan) {
 	p.send(f.link, append(packets, k)...)
 	f.stage, f.forward, f.sentUpTo = inSync, true, sent
 	f.acked = 0
-	if open { // what came with its commit is acknowledged by the ack of NEWLEADER alone
+	if open { // the ACK of NEWLEADER covers only the committed transactions
 		r.track(f, sent)
 	}
 	p.line(false, "bringing a learner up to date", "sid", f.sid, "by", plan.String(), "its zxid", f.last)

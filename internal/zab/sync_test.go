@@ -204,7 +204,7 @@ func TestLogIsSentAsFarAsItReaches(t *testing.T) {
 	}
 }
 
-// Who has acknowledged the history has nothing to say until a quorum has. That may take
+// A server that has acknowledged the history has nothing to say until a quorum has. That may take
 // longer than a server may be silent later.
 func TestFollowerThatWaitsForOthersIsNotSilent(t *testing.T) {
 	c := &quorum.Config{}

@@ -17,8 +17,8 @@ type window struct {
 	max      int
 	maxBytes int64
 
-	// unseen is 0 but for Unsafe.HolesInWindow: what synchronisation brought, up to
-	// here, is left out, and nobody minds the hole.
+	// unseen is 0 except with Unsafe.HolesInWindow, which leaves out the transactions up to
+	// here and ignores the gap.
 	unseen proto.Zxid
 }
 
@@ -73,8 +73,8 @@ func (w *window) trim(keep proto.Zxid) {
 	w.entries = w.entries[drop:]
 }
 
-// cut drops all entries after z.
-func (w *window) cut(z proto.Zxid) {
+// truncate drops all entries after z.
+func (w *window) truncate(z proto.Zxid) {
 	n := w.after(z)
 	for _, e := range w.entries[n:] {
 		w.bytes -= int64(len(e.Data))
