@@ -42,7 +42,10 @@ func serverCommand() *cobra.Command {
 
 Without a file it serves 127.0.0.1:2181 from a data directory in your home,
 which is printed when it starts. Flags win over the file; -D properties in
-SERVER_JVMFLAGS, JVMFLAGS and java.env are read as Apache's scripts pass them.`,
+SERVER_JVMFLAGS, JVMFLAGS and java.env are read as Apache's scripts pass them.
+
+With the arguments PORT DIR [tickTime [maxClientCnxns]] in place of a file, it
+listens on every interface, as Apache's server does.`,
 		Example: `  paddock server
   paddock server /etc/zookeeper/zoo.cfg
   paddock server zoo.cfg --set maxClientCnxns=0 --set snapCount=50000`,
