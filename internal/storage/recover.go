@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"paddock/internal/vfs"
@@ -31,7 +30,7 @@ func (s *Store) Recover(sink Sink) (Recovered, error) {
 	if err != nil {
 		return r.out, err
 	}
-	s.txns.resume(r.out.LastZxid, r.out.TxnsSinceSnapshot, r.out.BytesSinceSnapshot, len(r.plan.From(r.from)))
+	s.txns.resume(r.out.LastZxid, r.out.TxnsSinceSnapshot, r.out.BytesSinceSnapshot, len(r.check.files()))
 	return r.out, nil
 }
 
@@ -42,16 +41,11 @@ type recovery struct {
 	plan  Plan
 	out   Recovered
 
-	from   proto.Zxid          // replay begins after it
-	first  proto.Zxid          // the highest zxid that the first txn replayed may have
-	strict bool                // a snapshot was skipped: the log must cover it without a hole
-	met    map[proto.Zxid]bool // skipped snapshots whose transaction was replayed
+	check  *replayCheck
 	torn   *tornLog
 	padded []tornLog // whole, with zeros behind
 	tail   *tail
 	txn    proto.Txn
-
-	heads map[proto.Zxid]string // of what is logged more than once; see again
 }
 
 // tornLog is the file to cut, unless entries are found in a later one.
@@ -112,12 +106,9 @@ func (r *recovery) makePlan() error {
 			return fmt.Errorf("storage: %w", err)
 		}
 	}
-	var names snapshotZxids
-	for _, f := range snapshots {
-		names = append(names, f.Zxid)
-	}
-	r.tail = s.newTail(names)
 	r.plan, err = PlanRecovery(Directory{Logs: logs, Snapshots: snapshots, TrustEmpty: s.opt.TrustEmpty, MayCreate: may})
+	r.check = newReplayCheck(s, r.plan.Logs, snapshots)
+	r.tail = s.newTail(r.check.snapshots)
 	for _, f := range r.plan.Skip {
 		r.skip(f, errIncomplete)
 	}
@@ -149,8 +140,8 @@ func (r *recovery) startEmpty() error {
 }
 
 func (r *recovery) skip(f File, err error) {
-	r.strict = true
-	r.out.Skipped = append(r.out.Skipped, SkippedSnapshot{f.Path, f.Zxid, err})
+	r.check.skip(f, err)
+	r.out.Skipped = r.check.skipped
 	r.store.log.Warn("a snapshot can't be read: trying an older one and more of the log", "file", f.Path, "error", err)
 }
 
@@ -162,7 +153,6 @@ const expectLog = 64 << 20
 func (r *recovery) load() error {
 	if r.plan.Nothing {
 		r.out.NeedsSnapshot = true
-		r.first = 1<<63 - 1
 		return nil
 	}
 	for _, f := range r.plan.Load {
@@ -191,7 +181,7 @@ func (r *recovery) load() error {
 			r.out.ContentZxid = max(r.out.ContentZxid, info.Digest.Zxid)
 		}
 		r.out.LastZxid = f.Zxid
-		r.from, r.first = f.Zxid, r.out.ContentZxid+1
+		r.check.setBase(f.Zxid, r.out.ContentZxid)
 		return nil
 	}
 	err := r.out.Skipped[0].Err
@@ -202,7 +192,7 @@ func (r *recovery) load() error {
 // replay reads the logs after the snapshot.
 func (r *recovery) replay() error {
 	s := r.store
-	files := r.plan.From(r.from)
+	files := r.check.files()
 	for i, f := range files {
 		newest := i == len(files)-1
 		end, err := ReadLog(s.fs, f.Path, s.opt.MaxBuffer, func(e Entry) error { return r.entry(f.Path, e) })
@@ -221,7 +211,7 @@ func (r *recovery) replay() error {
 			continue
 		}
 		if r.torn != nil && (end.Entries > 0 || end.Torn != "") {
-			if err := r.damage(r.torn.end); err != nil {
+			if err := r.check.damage(r.torn.end); err != nil {
 				return fmt.Errorf("storage: %w", err)
 			}
 		}
@@ -234,7 +224,7 @@ func (r *recovery) replay() error {
 			r.padded = append(r.padded, tornLog{f.Path, end})
 		}
 	}
-	if err := r.covered(); err != nil {
+	if err := r.check.covered(); err != nil {
 		return err
 	}
 	if r.out.LastZxid < r.out.ContentZxid {
@@ -256,138 +246,26 @@ func (r *recovery) longest(long *TooLongError, after []File) error {
 	return long
 }
 
-// damage is what ends a log that another one follows: it was durable when that was
-// begun. Only Apache leaves a torn tail where it is and goes on behind it, in a log that
-// begins there or with a snapshot of what it has then.
-func (r *recovery) damage(end LogEnd) error {
-	goesOn := func(l File) bool { return l.Zxid == end.Last+1 }
-	if end.Entries > 0 && (slices.Contains(r.tail.holes, end.Last) || slices.ContainsFunc(r.plan.Logs, goesOn)) {
-		return nil
-	}
-	return end.damage
-}
-
-// covered makes sure that the log has what snapshots that can't be read would
-// have brought. That it reaches further is not enough: such a snapshot may be a
-// leader's tree that was taken over, after which the log goes on without what
-// came before. A snapshot that begins an epoch has no transaction of its own in
-// the log; if its writing was cut short it was not such a tree, for those are
-// renamed when they are whole.
-func (r *recovery) covered() error {
-	for _, f := range r.out.Skipped {
-		switch {
-		case r.out.LastZxid < f.Zxid && filepath.Ext(f.Path) == ".tmp": // a leader's tree that Apache never had whole
-		case r.out.LastZxid < f.Zxid:
-			return fmt.Errorf("storage: %w", &GapError{
-				What: fmt.Sprintf("%s can't be read (%v), and the older snapshot and the logs reach only to zxid %s", f.Path, f.Err, r.out.LastZxid),
-				Hint: hintGap,
-			})
-		case f.Zxid > r.from && !r.met[f.Zxid] && (f.Zxid.Counter() != 0 || !errors.Is(f.Err, io.ErrUnexpectedEOF)):
-			return fmt.Errorf("storage: %w", &GapError{
-				What: fmt.Sprintf("%s can't be read (%v), and the logs go on after it without transaction %s", f.Path, f.Err, f.Zxid),
-				Hint: hintGap,
-			})
-		}
-	}
-	return nil
-}
-
 var errIncomplete = fmt.Errorf("the file is incomplete: %w", io.ErrUnexpectedEOF)
 
 // entry replays one entry unless the snapshot has it.
 func (r *recovery) entry(path string, e Entry) error {
-	if r.out.Txns > 0 && e.Zxid <= r.out.LastZxid {
-		if again, err := r.again(path, e); again || err != nil {
-			return err
-		}
-	}
-	r.tail.add(e)
-	if e.Zxid <= r.from && r.out.Txns == 0 {
-		return nil
-	}
-	if err := r.order(path, e); err != nil {
+	c := r.check
+	if duplicate, err := c.duplicate(path, e); duplicate || err != nil {
 		return err
 	}
-	t, err := e.Txn()
-	if err != nil {
-		return &CorruptError{File: path, Offset: e.Offset, What: "transaction " + e.Zxid.String(), Hint: hintDamage, Err: err}
+	r.tail.add(e)
+	if c.inBase(e) {
+		return nil
 	}
-	r.txn = t
+	var err error
+	if r.txn, err = c.accept(path, e); err != nil {
+		return err
+	}
 	if err := r.sink.Replay(&r.txn); err != nil {
 		return fmt.Errorf("%s: replaying transaction %s at offset %d: %w", path, e.Zxid, e.Offset, err)
 	}
-	r.out.LastZxid = e.Zxid
-	if r.strict {
-		r.meet(e.Zxid)
-	}
-	r.out.Txns++
-	r.out.TxnsSinceSnapshot++
-	r.out.BytesSinceSnapshot += int64(entryHead + len(e.Payload) + entryTail)
+	r.out.LastZxid, r.out.Txns = c.last, c.txns
+	r.out.TxnsSinceSnapshot, r.out.BytesSinceSnapshot = c.txns, c.bytes
 	return nil
-}
-
-// again tells whether the log had a transaction before. A follower of Apache's 3.8
-// forgets what it has logged when it loses its leader while that brings it up to date,
-// and logs it again. A header says which transaction it is; the rest of one that failed
-// may differ.
-func (r *recovery) again(path string, e Entry) (bool, error) {
-	head := func(e Entry) string { return string(e.Payload[:txnHeaderSize]) }
-	if r.heads[e.Zxid] == "" {
-		logs, _, err := r.store.logs()
-		if err != nil {
-			return false, err
-		}
-		here := errors.New("as far as this")
-		r.heads = map[proto.Zxid]string{}
-		for _, f := range (Plan{Logs: logs}).From(r.from) {
-			_, err := ReadLog(r.store.fs, f.Path, r.store.opt.MaxBuffer, func(old Entry) error {
-				if f.Path == path && old.Offset == e.Offset {
-					return here
-				}
-				if old.Zxid >= e.Zxid {
-					r.heads[old.Zxid] = head(old)
-				}
-				return nil
-			})
-			if err == here {
-				break
-			}
-			if err != nil {
-				return false, err
-			}
-		}
-	}
-	return r.heads[e.Zxid] == head(e), nil
-}
-
-// meet notes a transaction that a skipped snapshot is named after.
-func (r *recovery) meet(z proto.Zxid) {
-	for _, f := range r.out.Skipped {
-		if f.Zxid == z {
-			if r.met == nil {
-				r.met = map[proto.Zxid]bool{}
-			}
-			r.met[z] = true
-		}
-	}
-}
-
-// order refuses a transaction that is not the next one. A new epoch may begin
-// anywhere, as its predecessor may end anywhere; but where an unreadable
-// snapshot hides what was, it must begin with its first transaction.
-func (r *recovery) order(path string, e Entry) error {
-	last := r.out.LastZxid
-	switch {
-	case e.Zxid == last+1:
-		return nil
-	case r.out.Txns == 0 && e.Zxid > last && e.Zxid <= r.first:
-		return nil
-	case e.Zxid.Epoch() > last.Epoch() && (!r.strict || e.Zxid.Counter() <= 1):
-		return nil
-	}
-	what := fmt.Sprintf("transaction %s follows %s: those between are missing", e.Zxid, last)
-	if e.Zxid <= last {
-		what = fmt.Sprintf("transaction %s follows %s: zxids must rise", e.Zxid, last)
-	}
-	return &GapError{File: path, Offset: e.Offset, What: what, Hint: hintGap}
 }

@@ -98,7 +98,7 @@ func (r *recovery) keepTail() {
 	if t.max <= 0 {
 		return
 	}
-	older := r.plan.Logs[:len(r.plan.Logs)-len(r.plan.From(r.from))]
+	older := r.plan.Logs[:len(r.plan.Logs)-len(r.check.files())]
 	reach := tailReach * t.maxBytes
 	for i := len(older) - 1; i >= 0 && !t.cut && len(t.entries) < t.max && t.bytes < t.maxBytes; i-- {
 		f := older[i]

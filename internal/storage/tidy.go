@@ -78,7 +78,7 @@ func (r *recovery) harden() error {
 	if r.out.Snapshot != "" {
 		paths = append(paths, r.out.Snapshot)
 	}
-	for _, f := range r.plan.From(r.from) {
+	for _, f := range r.check.files() {
 		if !slices.Contains(r.out.Removed, f.Path) {
 			paths = append(paths, f.Path)
 		}
