@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package check judges what clients saw of a server: each judge is a pure
-// function of recorded requests, replies and events, so that it can be shown
-// to reject what is wrong before it is believed about what is right.
+// Package check judges what clients saw of a server. Each judge is a pure function of
+// recorded requests, replies and events, so tests can show that it rejects wrong
+// histories.
 //
 //	Linearizable   a concurrent history of znodes with versions, sessions and     znodes.go, history.go
 //	               multi, restarts in between: is there one order that explains

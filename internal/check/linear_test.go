@@ -177,7 +177,7 @@ func (c *client) run() {
 			c.forget()
 		default:
 			ops := make([]Op, 1)
-			if c.id%2 == 1 { // every other client has several on their way
+			if c.id%2 == 1 { // every other client has several in flight
 				ops = make([]Op, 1+c.rng.IntN(8))
 			}
 			for i := range ops {
@@ -222,7 +222,7 @@ func (c *client) forget() {
 }
 
 // abandon leaves the session to expire: its end is an operation that begins
-// when its timeout is made short. The log tells whether the server came to it
+// when its timeout is made short. The log reports whether the server came to it
 // before the round was over.
 func (c *client) abandon() {
 	c.c.Close()

@@ -302,7 +302,7 @@ func (a *actor) random() ask {
 		{proto.OpGetData, &proto.PathWatch{Path: child}}}, show: []string{first, second, child}}
 }
 
-// reconnect drops the connection with all that is on its way and arms its
+// reconnect drops the connection with all that is in flight and arms its
 // watches again on a new one.
 func (a *actor) reconnect() {
 	a.c.Close()

@@ -24,7 +24,7 @@ func (o *Order) Sent(xid int32) { o.pending = append(o.pending, xid) }
 // Pending is the number of requests without a reply.
 func (o *Order) Pending() int { return len(o.pending) - o.at }
 
-// Drop forgets the requests that nobody will answer, with their connection.
+// Drop forgets the unanswered requests of a lost connection.
 func (o *Order) Drop() { o.pending, o.at = o.pending[:0], 0 }
 
 // Received judges one frame.

@@ -20,7 +20,7 @@ type Change struct {
 	Value int32 // of created and data changed
 }
 
-// Shown is what a reply told of a znode.
+// Shown is the state of a znode in a reply.
 type Shown struct {
 	Path     string
 	Exists   bool
@@ -143,8 +143,8 @@ func (w *watcher) event(s *Seen) error {
 	if len(w.due) > 0 && w.due[0].zxid < e.zxid {
 		return fmt.Errorf("event %+v overtook %+v", e, w.due[0])
 	}
-	// Within one zxid the order follows the steps of the transaction; which of
-	// two events of one step comes first is nobody's business.
+	// Within one zxid, events follow the steps of the transaction. The order within a step is
+	// unspecified.
 	i := slices.Index(w.due, e)
 	if i < 0 {
 		return fmt.Errorf("event %+v, which no watch waits for (due: %v)", e, w.due)
@@ -199,7 +199,7 @@ func (w *watcher) change(c *Change) {
 	delete(w.child, up)
 }
 
-// above tells whether a recursive watch covers path.
+// above reports whether a recursive watch covers path.
 func (w *watcher) above(path string) bool {
 	for p := path; p != "" && p != "/"; p, _ = tree.Split(p) {
 		if w.recursive[p] {
@@ -222,8 +222,8 @@ func (w *watcher) arm(a Arm) {
 	}
 }
 
-// rearmed judges the reply to setWatches: what was missed since the connection
-// before has been told, each watch once, and the rest is armed.
+// rearmed judges the reply to setWatches. Each watch that missed a change must have fired
+// once, and the others are armed.
 func (w *watcher) rearmed(s *Seen) error {
 	got := w.due
 	w.due = nil
@@ -255,7 +255,7 @@ func (w *watcher) rearmed(s *Seen) error {
 	return nil
 }
 
-// shown compares what a reply told with the tree at its zxid.
+// shown compares a reply with the tree at its zxid.
 func (w *watcher) shown(s *Shown) error {
 	n := w.node(s.Path)
 	switch {

@@ -21,7 +21,7 @@ type Conn struct {
 	Session   proto.SessionID
 	Passwd    []byte
 	TimeoutMs int32 // as negotiated
-	Xid       int32 // of the last request; carry it over for a session that goes on
+	Xid       int32 // of the last request; carry it over when resuming a session
 
 	nc  net.Conn
 	r   *bufio.Reader
@@ -173,7 +173,7 @@ func (c *Conn) Call(op proto.OpCode, body jute.Record) (Frame, error) {
 // Raw is the connection itself.
 func (c *Conn) Raw() net.Conn { return c.nc }
 
-// Close drops the connection. The session goes on.
+// Close drops the connection without closing the session.
 func (c *Conn) Close() error { return c.nc.Close() }
 
 // OpenACL lets everyone do everything.

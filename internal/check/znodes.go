@@ -24,12 +24,12 @@ type Op struct {
 	Node    int
 	Value   int32 // written; no two writes of a history write the same
 	Version int32 // demanded; -1 is any
-	// Session owns what is created (0: nobody does), or is the one that ends.
+	// Session is the owner of a created znode (0: none), or the session that ends.
 	Session proto.SessionID
 	Steps   []Op // of a multi or multiRead
 }
 
-// Result is what the client was told. The zero Zxid stands for none known.
+// Result is the reply that the client got. A zero Zxid means unknown.
 type Result struct {
 	// Unknown: the connection broke. The operation may happen at any time from
 	// its call on, or never; with a Zxid, it did happen as that.
@@ -146,7 +146,7 @@ type input struct {
 	after   proto.Zxid
 }
 
-// accepts does op and tells whether the server may have answered r.
+// accepts does op and reports whether the server may have answered r.
 func (s *znodes) accepts(op input, r Result) bool {
 	want := s.step(op.Op)
 	switch {

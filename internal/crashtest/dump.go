@@ -7,11 +7,10 @@
 //	Workload ── writes ──▶ server ── crash ──▶ server' ── Dump ──┐
 //	   └── what it asked for, what was acknowledged ──▶ Ledger ◀─┘ Check
 //
-// A Workload keeps several sessions writing and enters each request into a
-// Ledger before it is sent and again when it is answered. After the crash the
-// Ledger is held against the whole tree: what was acknowledged must be there as
-// it was acknowledged, what was not must be there once or not at all, and
-// nothing else may be there. Then the next life of the same data begins.
+// A Workload keeps several sessions writing. It records each request in a Ledger before
+// sending it, and again when it is answered. After the crash the Ledger is compared with
+// the whole tree. Acknowledged writes must be there unchanged, others at most once, and
+// nothing else. Then the next life of the same data begins.
 //
 // The package is imported by tests only.
 package crashtest
@@ -64,8 +63,8 @@ func DumpTree(t *tree.Tree) *Dump {
 	return d
 }
 
-// DumpClient reads the tree as a client sees it. It takes several requests; if
-// sessions expired between them it begins anew, so nothing may go on writing.
+// DumpClient reads the tree as a client sees it. That takes several requests, and it
+// starts over if sessions expire between them. No client may write meanwhile.
 func DumpClient(ctx context.Context, c *zk.Client) (*Dump, error) {
 	for {
 		d, first, err := dumpClient(ctx, c)
@@ -123,9 +122,9 @@ func (d *Dump) Children(path string) []string {
 	return names
 }
 
-// Faults lists what no tree may look like, whatever was written: znodes
-// without parent, wrong counts of children, ephemerals of nobody, numbers
-// beyond the last zxid, a digest that is not the sum over the znodes.
+// Faults lists violated invariants: znodes without a parent, wrong counts of children,
+// ephemerals without a session, numbers beyond the last zxid, and a digest that is not the
+// sum over the znodes.
 func (d *Dump) Faults() []string {
 	var faults []string
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }

@@ -263,10 +263,9 @@ func (w *writer) end(c *zk.Client, s *lease) {
 	s.state = leaseClosed
 }
 
-// connect opens a session, or takes one up. When its connection breaks the
-// writer's life is over: that is known from the client's wish to connect anew,
-// by when it has read all replies that there are. A short session may as well have
-// expired, so it ends nothing.
+// connect opens or resumes a session. The writer's life ends when the client tries to
+// reconnect, because it has read all replies by then. A short session may simply have
+// expired, so its reconnect ends nothing.
 func (w *writer) connect(timeout time.Duration, s *lease) (*zk.Client, error) {
 	ctx, cancel := context.WithTimeout(w.ctx, opTimeout)
 	defer cancel()

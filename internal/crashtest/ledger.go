@@ -11,8 +11,7 @@ import (
 	"paddock/proto"
 )
 
-// Ledger knows what was asked of a server and what it acknowledged, over all
-// its lives.
+// Ledger records the requests to a server and its acknowledgements, over all its lives.
 type Ledger struct {
 	mu       sync.Mutex
 	subjects []subject
@@ -77,8 +76,8 @@ func (l *Ledger) After(n int) <-chan struct{} {
 	return l.reached
 }
 
-// acked counts an acknowledgement. zxid is that of the write, 0 if the reply
-// does not tell. The caller holds the lock.
+// acked counts an acknowledgement. zxid is that of the write, or 0 if the reply has none.
+// The caller holds the lock.
 func (l *Ledger) acked(zxid proto.Zxid, format string, args ...any) {
 	l.total++
 	if l.acks++; l.acks == l.target {
@@ -98,7 +97,7 @@ func (l *Ledger) acked(zxid proto.Zxid, format string, args ...any) {
 	l.top = max(l.top, zxid)
 }
 
-// nextID names a request; data made of it tells later whose it was.
+// nextID returns an id for a request. The request's data is derived from it.
 func (l *Ledger) nextID() int64 {
 	l.ids++
 	return l.ids

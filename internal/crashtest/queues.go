@@ -69,7 +69,7 @@ func (q *queue) settle(l *Ledger, d *Dump, rest map[string]bool) {
 			q.current = append(q.current, name)
 		}
 	}
-	slices.Sort(q.current) // maps have no order, and a seed is to be repeatable
+	slices.Sort(q.current) // maps have no order, and a seed must be repeatable
 }
 
 // queueLength is how many znodes a queue holds before writers rather delete.
@@ -127,7 +127,7 @@ func (w *writer) dequeue(q *queue, name string) {
 type pair struct {
 	path  string
 	count int32 // acknowledged; -1 is not there yet
-	asked bool  // count+1 is on its way
+	asked bool  // count+1 is in flight
 }
 
 func (p *pair) entry(n int32) string { return fmt.Sprintf("%s/%06d", p.path, n) }

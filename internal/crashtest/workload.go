@@ -16,8 +16,7 @@ import (
 )
 
 const (
-	// HeldTimeout is that of the sessions which must survive: the server is to
-	// grant it.
+	// HeldTimeout is the timeout of the sessions that must survive. The server must grant it.
 	HeldTimeout = 10 * time.Minute
 	// opTimeout is when a server counts as stuck.
 	opTimeout = 30 * time.Second
@@ -145,9 +144,8 @@ func (w *writer) prepare() {
 
 func (w *writer) filler() string { return strings.Repeat("·", w.rng.IntN(1+w.w.Filler/2)) }
 
-// done tells whether a request was carried out. If not, this writer's life is
-// over; and if the server refused it there is something wrong, since no
-// request of the workload is to be refused.
+// done reports whether a request succeeded. If not, this writer's life is over. A refusal
+// is a fault, since all requests of the workload are valid.
 func (w *writer) done(err error, format string, args ...any) bool {
 	if err == nil {
 		return true
@@ -159,7 +157,7 @@ func (w *writer) done(err error, format string, args ...any) bool {
 	return false
 }
 
-// isUnknown tells that a request may have been carried out, or not.
+// isUnknown reports whether err leaves the outcome of a request unknown.
 func isUnknown(err error) bool {
 	return errors.Is(err, zk.ErrConnectionLoss) || errors.Is(err, zk.ErrClosed) || errors.Is(err, context.Canceled)
 }

@@ -64,7 +64,8 @@ func (p *player) masked(s Step, m Mask, got []byte) string {
 			return fmt.Sprintf("%x, want %x for that session id", is, want)
 		}
 	case "time":
-		// A time long ago stems from a data file of the recording and is to be as it was; the others are of today.
+		// An old time comes from a data file of the recording and must match exactly. Other times
+		// are current.
 		ms := int64(binary.BigEndian.Uint64(is))
 		const y2001 = 1_000_000_000_000
 		if then := int64(binary.BigEndian.Uint64(was)); then < y2001 {

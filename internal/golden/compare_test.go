@@ -79,7 +79,7 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// TestPasswd checks the derivation against a pair of the reference.
+// TestPasswd checks the derivation against a pair of Apache's server.
 func TestPasswd(t *testing.T) {
 	want := []byte{0x83, 0x2e, 0x53, 0x3d, 0x54, 0xb1, 0x8d, 0x1f, 0x99, 0xc4, 0x16, 0xb6, 0xbd, 0x73, 0x01, 0x7d}
 	if got := passwdOf(0x1000026f54f0000); string(got) != string(want) {

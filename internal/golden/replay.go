@@ -17,7 +17,7 @@ const (
 	closeWait = 30 * time.Second
 	pingEvery = 500 * time.Millisecond
 	silence   = 100 * time.Millisecond
-	lastLook  = 20 * time.Millisecond // for frames nobody expected, at the end of a file
+	lastLook  = 20 * time.Millisecond // for unexpected frames, at the end of a file
 )
 
 // Options of a Play.
@@ -227,7 +227,7 @@ func (p *player) ended(s Step, c *Conn) {
 	}
 }
 
-// look finds frames that nobody expected and connections that the server closed unseen.
+// look finds unexpected frames and connections that the server closed unnoticed.
 func (p *player) look() {
 	for name, c := range p.conns {
 		if c.Ended() != stillOpen {

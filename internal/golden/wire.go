@@ -39,7 +39,8 @@ func Dial(addr string) (*Conn, error) {
 	return &Conn{c: c}, nil
 }
 
-// Send writes b as it is. A connection that the server has closed swallows it; Ended tells.
+// Send writes b unchanged. If the server has closed the connection, b is dropped; see
+// Ended.
 func (c *Conn) Send(b []byte) {
 	c.c.SetWriteDeadline(time.Now().Add(10 * time.Second))
 	if _, err := c.c.Write(b); err != nil && c.end == stillOpen {
@@ -74,7 +75,8 @@ func (c *Conn) AwaitEnd(deadline time.Time) []byte {
 	return rest
 }
 
-// Ended says how the server closed the connection ("fin", "rst"), or "" while nobody has seen it close.
+// Ended returns how the server closed the connection ("fin", "rst"), or "" if no close was
+// seen yet.
 func (c *Conn) Ended() string { return c.end }
 
 // Close closes the client's side. What was learnt from the connection stays.
@@ -131,7 +133,7 @@ func FourLetterWord(addr string, word []byte) (string, error) {
 	return string(text), nil
 }
 
-// splitFrames cuts b at its length prefixes. What is not a whole frame comes last.
+// splitFrames splits b at its length prefixes. An incomplete frame comes last.
 func splitFrames(b []byte) [][]byte {
 	var out [][]byte
 	for len(b) >= 4 {

@@ -173,7 +173,7 @@ func given(cfg *config.Config, key, otherwise string) string {
 	return otherwise
 }
 
-// sizeFactor is snapshotSizeFactor; above 1 the reference takes its default.
+// sizeFactor returns snapshotSizeFactor. Above 1, Apache's server uses its default.
 func sizeFactor(cfg *config.Config) float64 {
 	const usual = 0.33
 	f, err := strconv.ParseFloat(given(cfg, "snapshotSizeFactor", ""), 64)

@@ -15,7 +15,7 @@ import (
 // StopStatus is the status of a process whose server had to stop because of err.
 func StopStatus(err error) int {
 	if errors.Is(err, peernet.ErrElectionPort) {
-		return 14 // it is opened anew when the members change
+		return 14 // the port is reopened when the members change
 	}
 	return 1
 }

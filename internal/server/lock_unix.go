@@ -26,9 +26,9 @@ const (
 // function is called or the process ends, however it ends. The error wraps
 // errNoLocks if the file system has none.
 //
-// The lock is the file beside version-2. A server that may not write there takes the
-// one in version-2, and shares the other if there is one: whichever of the two a server
-// with more rights meets is taken.
+// The lock is the file next to version-2. A server that may not write there locks the file
+// in version-2, and takes a shared lock on the outer one if it exists. A server with more
+// rights then finds one of the two locked.
 func lockDir(dir string) (unlock func(), err error) {
 	outer, inner := filepath.Join(dir, lockName), filepath.Join(dir, "version-2", innerLockName)
 	var l fileLocks
@@ -62,14 +62,14 @@ func (l *fileLocks) take(path string, flag int) error {
 	if err != nil {
 		return err
 	}
-	// The number only helps whoever reads it; a full disk must not matter here.
+	// The number is only a hint for operators, so a full disk must not matter here.
 	if err := f.Truncate(0); err == nil {
 		fmt.Fprintln(f, os.Getpid())
 	}
 	return nil
 }
 
-// share locks a file, if it exists, against those who take it.
+// share takes a shared lock on a file, if it exists.
 func (l *fileLocks) share(path string) error {
 	_, err := l.lock(path, os.O_RDONLY, syscall.LOCK_SH)
 	if errors.Is(err, fs.ErrNotExist) {

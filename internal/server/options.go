@@ -16,7 +16,7 @@ import (
 	"paddock/proto"
 )
 
-// What each part is told of the configuration.
+// This file derives each part's options from the configuration.
 
 func newAuthority(cfg *config.Config) (*acl.Authority, error) {
 	opt := acl.Options{
@@ -57,7 +57,7 @@ func keeperOptions(cfg *config.Config, log *slog.Logger, found storage.Recovered
 		PurgeInterval: cfg.PurgeInterval}
 }
 
-// exactSnapshots: whoever sets the distance between snapshots gets it.
+// exactSnapshots reports whether the operator has set the distance between snapshots.
 func exactSnapshots(cfg *config.Config) bool {
 	for _, key := range []string{"snapCount", "snapSizeLimitInKb"} {
 		if _, ok := cfg.Given[key]; ok {

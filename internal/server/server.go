@@ -38,8 +38,8 @@ type Options struct {
 	// protocol has it.
 	CounterMax uint32
 
-	// Wrap, if not nil, is given every new connection to another server of the
-	// ensemble before its first byte: for tests that cut them.
+	// Wrap, if not nil, wraps every new connection to another server of the ensemble before
+	// its first byte. Tests use it to break connections.
 	Wrap func(c net.Conn, dialed bool) (net.Conn, error)
 
 	// WrapClient, if not nil, puts a layer such as tls.Server over every client
@@ -159,8 +159,8 @@ func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (
 	return nil
 }
 
-// warnOfOthers warns of a directory that is a member's of an ensemble. What is written
-// alone has zxids that the others give to transactions of their own.
+// warnOfOthers warns if a single server runs on the directory of an ensemble's member. It
+// would use zxids that the other members give to different transactions.
 func (s *Server) warnOfOthers() {
 	if epoch, err := s.store.ReadEpoch(storage.CurrentEpoch); err == nil && epoch > 0 {
 		s.log.Warn("this server was a member of an ensemble and serves alone now: what it writes does not fit to what the others write. "+
@@ -196,8 +196,7 @@ func (s *Server) fail(err error) {
 	}
 }
 
-// Fatal receives the error that keeps the server from going on. The owner is
-// to call Close and leave.
+// Fatal receives the error that has stopped the server. The owner must then call Close.
 func (s *Server) Fatal() <-chan error { return s.fatal }
 
 // ClientAddr is where clients connect; nil if the configuration names no port.
@@ -219,9 +218,9 @@ func (s *Server) Health() ensemble.Health {
 // Tree is the server's tree.
 func (s *Server) Tree() *tree.Tree { return s.tree }
 
-// Shutdown ends the server: no more connections, requests on their way are
-// finished and answered, the log is closed. Sessions live on in the data
-// directory. When ctx ends first, connections are cut.
+// Shutdown stops accepting connections, answers the requests in flight and closes the log.
+// Sessions survive in the data directory. If ctx ends first, Shutdown closes the
+// connections at once.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.closed.Do(func() {
 		if s.port != nil {
@@ -241,8 +240,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return s.err
 }
 
-// drain waits for the requests on their way, unless there is no leader that could
-// answer them.
+// drain waits for the requests in flight, unless there is no leader to answer them.
 func (s *Server) drain(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -14,7 +14,7 @@ import (
 	"paddock/proto"
 )
 
-// apacheLib is the folder of the reference's jars: $ZK_LIB, or where the
+// apacheLib is the folder of Apache's jars: $ZK_LIB, or where the
 // benchmarks and the interoperability tests put them.
 func apacheLib(t *testing.T) string {
 	t.Helper()

@@ -66,13 +66,3 @@ func (b *Batch) Reset() {
 	}
 	*b = Batch{Buf: b.Buf[:0]}
 }
-
-// Payloads calls each with the bytes of every transaction, which are those of
-// a proposal too.
-func (b *Batch) Payloads(each func(payload []byte)) {
-	for buf := b.Buf; len(buf) >= entryHead+entryTail; {
-		n := int(binary.BigEndian.Uint32(buf[8:]))
-		each(buf[entryHead : entryHead+n])
-		buf = buf[entryHead+n+entryTail:]
-	}
-}

@@ -111,9 +111,8 @@ func (s *Store) checkLogDir() error {
 		"(nothing was changed; to go on without what was written after the last snapshot, make that directory)", missing, s.snapDir)
 }
 
-// warnOfOuter names a log or snapshot that lies beside a version-2 and not in it. No
-// server reads those, and one whose dataDir names version-2 itself begins with an empty
-// database.
+// warnOfOuter warns of a log or snapshot that lies next to version-2 instead of in it. No
+// server reads those files, so one whose dataDir names version-2 itself starts empty.
 func (s *Store) warnOfOuter() {
 	for _, f := range []struct{ dir, prefix string }{{s.snapDir, snapPrefix}, {s.logDir, logPrefix}} {
 		outer := filepath.Dir(f.dir)
@@ -150,7 +149,7 @@ func (s *Store) prepareDir(dir string) error {
 		if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
 			return fmt.Errorf("storage: %s: %w: %w", dir, ErrUnwritable, err)
 		}
-		if noRoom(err) { // told at the first write, if nothing can be removed
+		if noRoom(err) { // the first write reports it, if nothing can be removed
 			return nil
 		}
 		return fmt.Errorf("storage: %w", err)
@@ -159,7 +158,7 @@ func (s *Store) prepareDir(dir string) error {
 	return s.fs.Remove(probe)
 }
 
-// makeDir creates dir and what is missing above it, durably.
+// makeDir durably creates dir and its missing parents.
 func (s *Store) makeDir(dir string) error {
 	top := filepath.Dir(dir) // will be the lowest directory that exists
 	for {

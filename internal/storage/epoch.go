@@ -53,14 +53,12 @@ func (s *Store) WriteEpoch(name string, epoch int64) error {
 // (storage-format.md section 9.1). A missing file is made from the epoch of
 // lastZxid.
 //
-// A history may end in a later epoch than currentEpoch says if the server died
-// after it had saved that history and before it had saved the epoch. An
-// unfinished currentEpoch.tmp says which epoch that was; the reference refuses to
-// start without one, although it may have died just before. A transaction of
-// epoch e is only logged behind all that the leader of e began with, which is
-// what currentEpoch e claims, so here currentEpoch becomes e, provided that
-// acceptedEpoch, which was saved before, is no less. What no such death explains
-// is refused.
+// The history ends in a later epoch than currentEpoch if the server died between saving
+// the two. Apache's server then starts only if currentEpoch.tmp names that epoch, although
+// it may have died before writing that file. A transaction of epoch e is logged only after
+// the whole initial history of e's leader, and that is all that currentEpoch = e claims.
+// So LoadEpochs sets currentEpoch to e, provided that acceptedEpoch is at least e. It
+// refuses any state that such a crash does not explain.
 func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err error) {
 	logged := int64(max(lastZxid, 0).Epoch())
 	accepted, err = s.ReadEpoch(AcceptedEpoch)
@@ -109,9 +107,9 @@ func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err er
 	return accepted, current, nil
 }
 
-// unfinishedEpoch is the number in currentEpoch.tmp if it was accepted. Its
-// writing began when the history of that epoch was saved; if it was cut short
-// the number is less, and as true.
+// unfinishedEpoch returns the number in currentEpoch.tmp, if that epoch was accepted. The
+// file is written after the epoch's history is saved. An incomplete file holds a smaller
+// number, which is safe too.
 func (s *Store) unfinishedEpoch(accepted int64) int64 {
 	epoch, err := s.ReadEpoch(CurrentEpoch + ".tmp")
 	if err != nil || epoch > accepted {

@@ -64,7 +64,7 @@ func FuzzReadLog(f *testing.F) {
 		if err != nil && !errors.As(err, &damage) {
 			t.Fatal(err)
 		}
-		if err == nil && !end.emptyFile && !end.cutHeader && (end.Offset != at || end.Size != int64(len(b)) ||
+		if err == nil && !end.emptyFile && !end.shortHeader && (end.Offset != at || end.Size != int64(len(b)) ||
 			(end.Torn == "") != allZero(b[at:]) || end.Torn != "" && !allZero(b[at+end.TornBytes:])) {
 			t.Fatalf("%+v; entries end at %d of %d", end, at, len(b))
 		}

@@ -53,7 +53,7 @@ type Log struct {
 // flushed is how far the log is durable.
 type flushed struct {
 	last proto.Zxid
-	path string // of the newest file; "" if none was begun since the start or the last Truncate
+	path string // of the newest file; "" if none was created since the start or the last Truncate
 	end  int64  // of its durable entries
 }
 
@@ -78,11 +78,11 @@ func (l *Log) Stats() *SyncStats { return &l.syncs }
 // LastZxid is the zxid of the last entry appended, or recovered before.
 func (l *Log) LastZxid() proto.Zxid { return l.last }
 
-// OnFull has more called by the Log's goroutine when a write finds no room and there is
-// nothing to remove. It may wait until there is more, and says whether to look again.
+// OnFull sets a function that the Log's goroutine calls when the disk is full and no file
+// can be removed. It may wait for space, and reports whether to retry.
 func (l *Log) OnFull(more func() bool) { l.full = more }
 
-// makeRoom tells whether a write that failed with err is to be tried again.
+// makeRoom reports whether to retry a write that failed with err.
 func (l *Log) makeRoom(err error) bool {
 	return l.room.made(err) || noRoom(err) && l.full != nil && l.full()
 }
@@ -212,10 +212,10 @@ func (l *Log) countSync(d time.Duration) {
 	}
 }
 
-// WantsSnapshot tells that enough was logged since the last Roll. The caller
-// then Rolls and starts a snapshot. The limit is drawn anew between half and
-// the whole of SnapCount and SnapSizeLimit each time, so that the servers of an
-// ensemble don't all write snapshots at once.
+// WantsSnapshot reports whether enough was logged since the last Roll. The caller then
+// calls Roll and starts a snapshot. Each limit is random, between half and all of
+// SnapCount or SnapSizeLimit, so that an ensemble's servers do not write snapshots at the
+// same time.
 func (l *Log) WantsSnapshot() bool {
 	return l.limitTxns > 0 && l.txns > l.limitTxns || l.limitBytes > 0 && l.bytes > l.limitBytes
 }
@@ -224,9 +224,8 @@ func (l *Log) WantsSnapshot() bool {
 // the last snapshot.
 func (l *Log) SinceSnapshot() int64 { return l.bytes }
 
-// Scattered tells that what was logged since the last snapshot lies in so many files
-// that a start would take long to read them: the log of a server that is restarted, or
-// sees elections, more often than it gets enough to log.
+// Scattered reports whether the log since the last snapshot has so many files that a start
+// would be slow. That happens with many restarts or elections and few writes.
 func (l *Log) Scattered() bool { return l.files > manyFiles }
 
 const manyFiles = 100

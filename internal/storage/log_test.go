@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -255,14 +256,16 @@ func TestBatch(t *testing.T) {
 	}
 	var again Batch
 	z := proto.Zxid(3)
-	b.Payloads(func(p []byte) {
+	for rest := b.Buf; len(rest) > 0; {
+		p := rest[entryHead:][:binary.BigEndian.Uint32(rest[8:])]
+		rest = rest[entryHead+len(p)+entryTail:]
 		x, err := proto.DecodeTxn(p)
 		if err != nil || x.Zxid != z {
 			t.Errorf("%s: %v", x.Zxid, err)
 		}
 		again.AddPayload(z, p)
 		z++
-	})
+	}
 	if b.First != 3 || b.Last != 5 || b.Count != 3 || z != 6 || string(again.Buf) != string(b.Buf) {
 		t.Errorf("%s..%s, %d", b.First, b.Last, b.Count)
 	}

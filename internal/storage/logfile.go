@@ -66,8 +66,8 @@ func (s *Store) refuseOverwrite(path string) error {
 	return err
 }
 
-// Roll ends the current file, synced, and begins to count anew for
-// WantsSnapshot; the next Append starts a new file and tells if this failed.
+// Roll syncs and ends the current file and resets the counts of WantsSnapshot. The next
+// Append starts a new file, or returns the error if Roll failed.
 func (l *Log) Roll() {
 	l.drawLimits()
 	l.rollFile()
@@ -83,8 +83,8 @@ func (l *Log) rollFile() {
 	l.closing.Go(func() { l.store.endFile(f) })
 }
 
-// endFile cuts a file's padding and closes it. Entries are durable already, and
-// readers don't mind padding, so a failure is only told.
+// endFile removes a file's padding and closes it. The entries are already durable and
+// readers accept padding, so a failure is only logged.
 func (s *Store) endFile(f *logFile) {
 	f.pad.stop()
 	size, err := f.Size()
@@ -99,9 +99,8 @@ func (s *Store) endFile(f *logFile) {
 	}
 }
 
-// rest ends the current file, if there is one, and waits until nobody writes to
-// any.
-func (l *Log) rest() error {
+// closeFiles ends the current file, if any, and waits until all files are closed.
+func (l *Log) closeFiles() error {
 	l.rollFile()
 	l.closing.Wait()
 	return l.err
@@ -114,8 +113,8 @@ func (l *Log) resume(last proto.Zxid, txns int, bytes int64, files int) {
 	l.publish(flushed{last: l.last})
 }
 
-// Close syncs, cuts the padding and closes. A dead Log's file is cut to what is
-// durable. Closing twice does nothing.
+// Close syncs the file, removes its padding and closes it. A dead Log's file is truncated
+// to its durable entries. A second Close does nothing.
 func (l *Log) Close() error {
 	if l.err == errLogClosed {
 		return nil
@@ -127,7 +126,7 @@ func (l *Log) Close() error {
 			l.store.endFile(f)
 		} else {
 			f.pad.stop()
-			l.disown(f)
+			l.dropUnsynced(f)
 			f.Close()
 		}
 	}
@@ -138,11 +137,10 @@ func (l *Log) Close() error {
 	return err
 }
 
-// disown takes out of a dead Log's file what was never acknowledged. The system
-// may keep in memory what it could not write and count it as written: the next
-// server would read it, sync it in vain and build on it. If this fails too there
-// is nothing left to do.
-func (l *Log) disown(f *logFile) {
+// dropUnsynced removes the unacknowledged entries from a dead Log's file. The kernel may keep
+// pages that it failed to write and mark them clean. The next server would read them, sync
+// them to no effect, and build on them. If the truncation fails too, nothing can be done.
+func (l *Log) dropUnsynced(f *logFile) {
 	end := int64(0)
 	if d := l.durable(); d.path == f.path {
 		end = d.end

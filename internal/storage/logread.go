@@ -33,7 +33,7 @@ type Entry struct {
 // Txn decodes the entry. Data in the result shares the payload's memory.
 func (e Entry) Txn() (proto.Txn, error) { return proto.DecodeTxn(e.Payload) }
 
-// LogEnd tells how a log file ends.
+// LogEnd describes how a log file ends.
 type LogEnd struct {
 	Entries     int
 	First, Last proto.Zxid // 0 without entries
@@ -42,21 +42,21 @@ type LogEnd struct {
 	Torn        string     // what lies after Offset besides padding; "" = nothing
 	TornBytes   int64      // up to the last byte that is not zero
 
-	damage    error // what Torn is unless a power cut left it: in a log that was synced
-	emptyFile bool  // not even a header: nothing was written
-	cutHeader bool  // the first bytes of a header: creating it was torn
+	damage      error // Torn as an error, for a log that is known to have been synced
+	emptyFile   bool  // not even a header: nothing was written
+	shortHeader bool  // the first bytes of a header: creating it was torn
 }
 
-// ReadLog calls each with every whole entry of a log file, in order, and tells
-// how the file ends. What a crash in mid-append leaves, which is also what
-// Apache takes for the end of a file, is described in LogEnd; other damage is a
-// *CorruptError. maxEntry bounds a payload's length (0 = DefaultMaxBuffer).
+// ReadLog calls each for every whole entry of a log file, in order, and returns how the
+// file ends. LogEnd describes a tail torn by a crash, which Apache's server also takes for
+// the end. Other damage is a *CorruptError. maxEntry bounds a payload's length (0 =
+// DefaultMaxBuffer).
 func ReadLog(fsys vfs.FS, path string, maxEntry int, each func(Entry) error) (LogEnd, error) {
 	return readLog(fsys, path, maxEntry, 1<<63-1, each)
 }
 
-// readSynced is ReadLog of no more than the first limit bytes of a file, all of
-// which was durable once: no crash explains what is missing there.
+// readSynced is ReadLog for the first limit bytes of a file. They were durable, so no
+// crash explains damage in them.
 func readSynced(fsys vfs.FS, path string, maxEntry int, limit int64, each func(Entry) error) (LogEnd, error) {
 	end, err := readLog(fsys, path, maxEntry, limit, each)
 	if err == nil {
@@ -143,12 +143,12 @@ func (r *logReader) header() (bool, error) {
 		if !bytes.HasPrefix(logHeader, head) {
 			return false, r.corrupt(0, nil, "this is not the start of a log's header")
 		}
-		r.end.cutHeader = true
+		r.end.shortHeader = true
 		r.end.Torn, r.end.TornBytes = "the file ends inside its header", int64(len(head))
 		return false, nil
 	case allZero(head):
-		// The size of the file reached the disk and its bytes did not: a power cut
-		// before the first sync. With anything behind it, it is damage.
+		// A power failure before the first sync can persist the file's size without its bytes. If
+		// any data follows, this is damage.
 		n, err := lastNonZero(r.file, 0)
 		if err != nil {
 			return false, err
@@ -156,7 +156,7 @@ func (r *logReader) header() (bool, error) {
 		if n > 0 {
 			return false, r.corrupt(0, nil, "the header is zeros, and other bytes follow")
 		}
-		r.end.cutHeader = true
+		r.end.shortHeader = true
 		r.end.Torn = "the file is nothing but zeros"
 		return false, nil
 	case string(head[:4]) != logMagic:
@@ -258,10 +258,10 @@ const tailWindow = 4 << 20
 // flushBytes is what the log writes at most before it flushes.
 const flushBytes = 1 << 20
 
-// unflushed is how much a power cut is taken to leave behind what it left in part, where
-// entries have up to size bytes. It is more than almost any flush of Apache's server has
-// to write, which is more where entries are large; with more behind it, a sector of zeros
-// in the middle of a log is damage, or the zeros of a client.
+// unflushed returns how many bytes may follow an unwritten sector after a power failure,
+// given entries of up to size bytes. It exceeds almost any flush of Apache's server, whose
+// flushes grow with the entries. If more follows, a sector of zeros is damage or a
+// client's data.
 func unflushed(size int) int64 { return max(flushBytes, 16*int64(size)) }
 
 // window returns what lies behind offset at, up to tailWindow of the torn bytes.
@@ -273,14 +273,13 @@ func (r *logReader) window(at, tornBytes int64) ([]byte, error) {
 	return b, nil
 }
 
-// stop ends the file at an entry that starts at offset at and is not whole;
-// bad is the offset of the field that says so. Apache ends the file here
-// whatever follows. So does stop, if what follows can be what a crash left of
-// writes that nobody was promised. If whole transactions follow it is damage,
-// and to go on would lose them: unless the disk sector of the field, or of the
-// entry's head, was never written, as happens when a power cut lets a batch's
-// sectors reach the disk out of order, and no more than a batch is at stake. In a
-// log that is not the last even that is damage (LogEnd.damage).
+// stop ends the file at the incomplete entry at offset at; bad is the offset of the
+// invalid field. Apache's server ends the file here whatever follows. stop does so only if
+// a crash can have left the rest from unacknowledged writes. If whole transactions follow,
+// the file is damaged, and continuing would lose them. There is one exception: the sector
+// of the field or of the entry's head was never written, and at most one batch follows. A
+// power failure leaves that when sectors reach the disk out of order. In any log but the
+// last, even that is damage (LogEnd.damage).
 func (r *logReader) stop(at, bad int64, reason string) (Entry, bool, error) {
 	tornBytes, err := lastNonZero(r.file, at)
 	if err != nil {
@@ -304,7 +303,7 @@ func (r *logReader) stop(at, bad int64, reason string) (Entry, bool, error) {
 	return Entry{}, false, nil
 }
 
-// unwrittenSector tells whether one of the sectors around the offsets from up to
+// unwrittenSector reports whether one of the sectors around the offsets from up to
 // to is all zeros, as far as it belongs to the bytes b of an entry at offset at.
 func unwrittenSector(b []byte, at, from, to int64) bool {
 	const sector, always0 = 512, 4 // a checksum has 32 bits in 64
@@ -345,7 +344,7 @@ func (r *logReader) findEntry(b []byte) (next found, ok bool) {
 	return found{}, false
 }
 
-// follows tells whether z can be of a transaction that was logged soon after last.
+// follows reports whether z can be of a transaction that was logged soon after last.
 func follows(last, z proto.Zxid) bool {
 	const soon = 1 << 20
 	return z > last && (z.Epoch() > last.Epoch() || z-last < soon)

@@ -23,7 +23,7 @@ type Plan struct {
 	Load    []File // snapshots to try, in this order, until one can be read
 	Skip    []File // snapshots that can't be whole; the log must make up for them
 	Logs    []File // all logs, ascending; From chooses
-	Remove  []File // empty newest logs: begun by a crashed server and never written
+	Remove  []File // empty newest logs, which a crashed server created and never wrote
 	Nothing bool   // there is no snapshot: begin with nothing
 	Empty   bool   // nor a log: an empty database
 	Trusted bool   // the empty database may be taken for the truth
@@ -61,7 +61,7 @@ func PlanRecovery(d Directory) (Plan, error) {
 		return p, fmt.Errorf("storage: %w, but %s holds transactions (restore a snapshot; if these logs are of a 3.4 server that never wrote one, start once with zookeeper.snapshot.trust.empty=true)",
 			ErrNoSnapshot, p.Logs[len(p.Logs)-1].Path)
 	case !logged && len(p.Skip) > 0:
-		// Apache starts with an empty database here and loses what was.
+		// Apache's server starts with an empty database here and loses the data.
 		return p, fmt.Errorf("storage: %w: %s is incomplete and there is no log (restore it, or remove it to start with an empty database)",
 			ErrNoSnapshot, p.Skip[0].Path)
 	case !logged:

@@ -62,10 +62,10 @@ func PlanPurge(logs, snapshots []File, retain int) PurgePlan {
 	return plan
 }
 
-// Purge deletes old snapshots and the logs that only they need, and keeps the
-// newest Options.SnapRetain snapshots (at least MinRetain). Files with foreign names are
-// left alone, which Apache would delete. It may run beside everything but Recover,
-// Truncate and Supersede.
+// Purge deletes old snapshots and the logs that only they need. It keeps the newest
+// Options.SnapRetain snapshots (at least MinRetain). Unlike Apache's server, it leaves
+// files with foreign names alone. It must not run concurrently with Recover, Truncate or
+// Supersede.
 func (s *Store) Purge() (removed []string, err error) {
 	s.purging.Lock()
 	defer s.purging.Unlock()

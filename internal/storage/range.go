@@ -10,8 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// LogProbe is what the log has around a zxid, for a leader that is to bring a
-// learner from there to its own history.
+// LogProbe describes the log around a zxid. A leader uses it to synchronise a learner.
 type LogProbe struct {
 	// Usable: the log has all transactions after Prev, and is not too long to be
 	// sent. Otherwise the learner needs the tree.
@@ -25,14 +24,14 @@ type LogProbe struct {
 // snapshot, without padding; 0 is no bound, and with less the log is never
 // usable (quorum-protocol.md section 7).
 //
-// It reads what is durable, from that file on, and may run beside the Log's
+// It reads durable entries from that file on, and may run concurrently with the Log's
 // goroutine and Purge.
 func (s *Store) ProbeLog(z proto.Zxid, sizeFactor float64) (LogProbe, error) {
 	var p LogProbe
 	if sizeFactor < 0 {
 		return p, nil
 	}
-	holes, newest, err := s.holes() // before what is durable: no snapshot in it is newer than that
+	holes, newest, err := s.holes() // read first, so that no snapshot is newer than the durable end
 	if err != nil {
 		return p, err
 	}
@@ -71,11 +70,10 @@ func (s *Store) ProbeLog(z proto.Zxid, sizeFactor float64) (LogProbe, error) {
 	return p, nil
 }
 
-// ReadRange calls fn with every logged transaction after < zxid <= upTo, in
-// order; the payload is valid during the call. The transactions asked for were
-// synced before, and none of them may be missing: a hole is a *GapError, and a
-// file that is purged meanwhile is an error that wraps fs.ErrNotExist. It may run
-// beside the Log's goroutine and Purge.
+// ReadRange calls fn for every logged transaction with after < zxid <= upTo, in order. The
+// payload is valid during the call. The transactions must have been synced. A gap is a
+// *GapError, and a file purged meanwhile gives an error that wraps fs.ErrNotExist.
+// ReadRange may run concurrently with the Log's goroutine and Purge.
 func (s *Store) ReadRange(after, upTo proto.Zxid, fn func(zxid proto.Zxid, payload []byte) error) error {
 	if upTo <= after {
 		return nil
@@ -129,7 +127,7 @@ func (s *Store) readDurable(z proto.Zxid, each func(Entry) error, done func(LogE
 	}
 	for _, f := range (Plan{Logs: logs}).From(z) {
 		if f.Zxid > d.last {
-			break // begun since
+			break // created since
 		}
 		limit := int64(1<<63 - 1)
 		if f.Path == d.path {
@@ -149,9 +147,8 @@ func (s *Store) readDurable(z proto.Zxid, each func(Entry) error, done func(LogE
 	return true, nil
 }
 
-// snapshotZxids are the names of the snapshots, ascending. Where a leader's tree
-// was taken over, the log lacks what led to it, and the snapshot of that tree
-// tells.
+// snapshotZxids are the zxids of the snapshot files, ascending. They mark where the log
+// may have gaps: it lacks the transactions that led to a snapshot received from a leader.
 type snapshotZxids []proto.Zxid
 
 // holes returns the names of all snapshots, and the size of the newest that is
@@ -170,10 +167,9 @@ func (s *Store) holes() (names snapshotZxids, newest int64, err error) {
 	return names, newest, nil
 }
 
-// follows tells whether z is the transaction after last in the history of this
-// server: the next, or the first of a later epoch, unless there was a tree in
-// between that the log does not have. Before the oldest snapshot nothing would
-// tell of such a tree.
+// follows reports whether z directly follows last in this server's history. It does if it
+// is the next zxid, or the first of a later epoch with no snapshot in between. Before the
+// oldest snapshot the latter cannot be known.
 func (h snapshotZxids) follows(last, z proto.Zxid) bool {
 	return z == last+1 || len(h) > 0 && h[0] <= last && h.mayFollow(last, z)
 }
@@ -183,7 +179,7 @@ func (h snapshotZxids) mayFollow(last, z proto.Zxid) bool {
 	return z == last+1 || z.Epoch() > last.Epoch() && z.Counter() == 1 && !h.between(last, z)
 }
 
-// between tells whether a snapshot is of a zxid after last and before z.
+// between reports whether a snapshot is of a zxid after last and before z.
 func (h snapshotZxids) between(last, z proto.Zxid) bool {
 	for _, n := range h {
 		if last < n && n < z {

@@ -14,14 +14,13 @@ import (
 	"paddock/proto"
 )
 
-// Recover loads the newest readable snapshot and replays the log after it. On
-// an error nothing on disk was changed. It is called before the Log is used, and
-// may be called again by the Log's goroutine, while nobody writes a snapshot or
-// purges: the Log then goes on after what was recovered, in a new file. A Log
-// that has failed stays so, and its directory is not recovered by this Store.
+// Recover loads the newest readable snapshot and replays the log after it. On an error
+// nothing on disk has changed. Call it before using the Log. The Log's goroutine may call
+// it again while no snapshot or purge runs; the Log then continues in a new file. After
+// the Log has failed, Recover returns that error.
 func (s *Store) Recover(sink Sink) (Recovered, error) {
 	begin := time.Now()
-	if err := s.txns.rest(); err != nil {
+	if err := s.txns.closeFiles(); err != nil {
 		return Recovered{}, err
 	}
 	r := recovery{store: s, sink: sink}
@@ -48,7 +47,7 @@ type recovery struct {
 	txn    proto.Txn
 }
 
-// tornLog is the file to cut, unless entries are found in a later one.
+// tornLog is a file to truncate, unless a later one has entries.
 type tornLog struct {
 	path string
 	end  LogEnd
@@ -72,7 +71,7 @@ func (r *recovery) run() error {
 	if err := r.tidy(); err != nil {
 		return err
 	}
-	return r.harden()
+	return r.syncRecovered()
 }
 
 func (r *recovery) makePlan() error {
@@ -123,7 +122,7 @@ func (s *Store) markUsableLogs(logs []File) error {
 	stop := errors.New("one is enough")
 	for i := range logs {
 		end, err := ReadLog(s.fs, logs[i].Path, s.opt.MaxBuffer, func(Entry) error { return stop })
-		logs[i].Usable = err != nil || end.Torn != "" && !end.cutHeader
+		logs[i].Usable = err != nil || end.Torn != "" && !end.shortHeader
 	}
 	return nil
 }
@@ -203,9 +202,9 @@ func (r *recovery) replay() error {
 			return fmt.Errorf("storage: %w", err)
 		}
 		switch {
-		case (end.emptyFile || end.cutHeader) && !newest:
+		case (end.emptyFile || end.shortHeader) && !newest:
 			return fmt.Errorf("storage: %w", &CorruptError{File: f.Path, What: "the header of the log is missing, and there are later logs", Hint: hintDamage})
-		case end.cutHeader:
+		case end.shortHeader:
 			// Its creation was torn; nothing can have been promised of it.
 			r.plan.Remove = append(r.plan.Remove, f)
 			continue

@@ -14,19 +14,19 @@ import (
 // that Purge removes, whether it runs by the clock or not. Only a write that failed is
 // tried again, never a flush: what that has left on the disk is not known.
 
-// noRoom tells whether a write failed because the disk, or this user's share of it, is
+// noRoom reports whether a write failed because the disk, or this user's share of it, is
 // full.
 func noRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
 // room says to one writer whether to try again.
 type room struct {
 	store *Store
-	seen  int64 // of Store.removals, when it was told last
+	seen  int64 // Store.removals at the last call of made
 }
 
 func (s *Store) room() room { return room{s, s.removals.Load()} }
 
-// made tells whether old files were removed since the last try, which ended with err.
+// made reports whether old files were removed since the last try, which ended with err.
 // If that was for lack of room it removes what there is.
 func (r *room) made(err error) bool {
 	if !noRoom(err) {
@@ -39,8 +39,8 @@ func (r *room) made(err error) bool {
 	return made
 }
 
-// WithRoom calls write, which begins anew each time, until it does not fail for lack of
-// room or there is nothing more to remove.
+// WithRoom calls write again while it fails for lack of space and old files can be
+// removed. write must start over each time.
 func (s *Store) WithRoom(write func() error) error {
 	r := s.room()
 	for {
@@ -79,14 +79,14 @@ func names(paths []string) string {
 // has been given up. One that is smaller than a step may have it.
 const logRoom = 8 << 20
 
-// scarce tells that there is little room where dir is.
+// scarce reports whether dir's file system is nearly full.
 func (s *Store) scarce(dir string) bool {
 	free, err := s.fs.Free(dir)
 	return err == nil && free < logRoom
 }
 
-// crowded tells that there is little room both for snapshots and for logs, which then
-// most likely is the same.
+// crowded reports whether space is scarce for both snapshots and logs, which then most
+// likely share a disk.
 func (s *Store) crowded() bool { return s.scarce(s.snapDir) && s.scarce(s.logDir) }
 
 // keepRoom removes old files before there is no room: some file systems say only when

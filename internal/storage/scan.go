@@ -30,7 +30,7 @@ const scanBuffer = 256 << 10
 
 func newScanner(r io.Reader) *scanner { return &scanner{r: r, buf: make([]byte, scanBuffer)} }
 
-// newSummingScanner also keeps the Adler-32 of what was given out.
+// newSummingScanner also keeps the Adler-32 of the bytes consumed.
 func newSummingScanner(r io.Reader) *scanner {
 	s := newScanner(r)
 	s.sum = adler32.New()
@@ -53,7 +53,7 @@ func (s *scanner) peek(n int) []byte {
 // skip moves on by n bytes that peek has returned.
 func (s *scanner) skip(n int) { s.pos += n }
 
-// pass moves on by n bytes that nobody wants to see. False: there are fewer.
+// pass skips n bytes. It returns false if there are fewer.
 func (s *scanner) pass(n int) bool {
 	for n > 0 {
 		k := len(s.peek(min(n, scanBuffer)))

@@ -49,7 +49,7 @@ func TestSectorsOutOfOrder(t *testing.T) {
 	}
 }
 
-// TestPowerCutInALargeFlush: however much is written at once, what a power cut leaves
+// TestPowerCutInALargeFlush: however much is written at once, what a power failure leaves
 // of it is a torn tail, not damage.
 func TestPowerCutInALargeFlush(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -85,7 +85,7 @@ func TestPowerCutInALargeFlush(t *testing.T) {
 }
 
 // TestZerosOfAClient: data may be a sector of zeros that was written. A wrong checksum
-// there is taken for what a power cut leaves only where one can have left it: with more
+// there is taken for what a power failure leaves only where one can have left it: with more
 // behind it than a flush has, it is damage, and nothing is cut off.
 func TestZerosOfAClient(t *testing.T) {
 	m := vfs.NewMem()

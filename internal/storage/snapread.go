@@ -82,9 +82,9 @@ func (r *snapReader) seal() error {
 	return nil
 }
 
-// rest reads the sections after the first seal. Which of them are there is not
-// written anywhere: Apache goes by its own settings and misreads what another
-// server wrote with others. The seals tell.
+// rest reads the sections after the first seal. The file does not list them, so rest finds
+// them by their seals. Apache's server goes by its own settings instead, and misreads a
+// file written with other settings.
 func (r *snapReader) rest() error {
 	const most = 256
 	b := r.scan.peek(most)
@@ -138,7 +138,7 @@ func digestSection(b []byte) (d SnapDigest, n int, ok bool) {
 	return d, c.Pos(), err == nil
 }
 
-// sealed tells whether the n bytes at the start of b are followed by the right
+// sealed reports whether the n bytes at the start of b are followed by the right
 // seal, where sum is the checksum of all before b, and returns the checksum
 // after that seal.
 func sealed(sum uint32, b []byte, n int) (uint32, bool) {

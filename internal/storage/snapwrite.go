@@ -34,12 +34,11 @@ type SnapshotWriter struct {
 	pause   func(time.Duration) // see GiveWay; may be nil
 }
 
-// snapSyncStep is how much of a snapshot may wait in memory for the disk: the log's
-// sync may have to wait for all of it. After each step the log has the disk to
-// itself for snapPause times as long as that took. Beside the snapshots of a million
-// znodes one in a hundred of 500 writes a second took more than 1.7 ms then; with
-// steps of 1 MiB 3.0 ms, with those and no pause 4.1 ms. Without steps the log's
-// longest sync was 100 ms.
+// snapSyncStep is how much of a snapshot may be unsynced, since a sync of the log may have
+// to wait for all of it. After each step the log has the disk to itself for snapPause
+// times as long as the step took. During snapshots of a million znodes, p99 of 500 writes
+// a second is 1.7 ms. Steps of 1 MiB make it 3.0 ms, or 4.1 ms without the pause. Without
+// steps a sync of the log takes up to 100 ms.
 const (
 	snapSyncStep = 256 << 10
 	snapPause    = 3

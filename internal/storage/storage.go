@@ -7,16 +7,15 @@
 //	<DataDir>/version-2/snapshot.<hex zxid>[.gz|.snappy]   Store.CreateSnapshot
 //	<LogDir>/version-2/log.<hex zxid of its first entry>   Store.Log
 //
-// A server calls Open, then Recover, which loads the newest readable snapshot
-// and replays the log after it into a Sink; from then on one goroutine owns the
-// Log and another, now and then, a SnapshotWriter. A member of an ensemble may
-// have to take back what it logged (Store.Truncate) or to take over another's
-// tree (ReadStream), and then may Recover again.
+// A server calls Open, then Recover, which loads the newest readable snapshot and replays
+// the log after it into a Sink. From then on one goroutine owns the Log, and another may
+// own a SnapshotWriter. A member of an ensemble may have to truncate its log
+// (Store.Truncate) or receive a leader's snapshot (ReadStream), and may then call Recover
+// again.
 //
-// Promises: what Log.Sync returned for survives a crash. A torn tail of the
-// last log is cut and reported. Any other damage is refused with file and
-// offset, and nothing is changed on disk. A snapshot is either whole under its
-// name or not there.
+// Entries survive a crash once Log.Sync has returned. A torn tail of the last log is
+// truncated and reported. Any other damage is refused with file and offset, and nothing on
+// disk changes. A snapshot gets its name only when it is complete.
 //
 // The package does not decide what a transaction does; that is the Sink.
 package storage
@@ -99,7 +98,7 @@ type SkippedSnapshot struct {
 	Err  error
 }
 
-// Recovered tells what a recovery found and did.
+// Recovered describes what a recovery found and did.
 type Recovered struct {
 	// Empty: there was neither snapshot nor log. The owner must write its initial
 	// tree with CreateSnapshot(0) before the first Append: Apache refuses logs
@@ -122,9 +121,9 @@ type Recovered struct {
 	LastZxid    proto.Zxid // of the last txn replayed, or the snapshot's
 	Txns        int        // replayed
 
-	TornFile   string // log whose torn tail was cut; "" = none
+	TornFile   string // log whose torn tail was removed; "" = none
 	TornOffset int64  // its size now
-	TornBytes  int64  // cut, up to the last byte that was not zero
+	TornBytes  int64  // removed, up to the last byte that was not zero
 
 	Skipped []SkippedSnapshot
 	Ignored []string // files with foreign names, and why they were left alone

@@ -90,8 +90,7 @@ func (t *tail) prepend(older *tail) bool {
 	return !t.cut
 }
 
-// keepTail completes what was gathered in the replay from the logs before it,
-// newest first.
+// keepTail extends the tail from the replay with entries of older logs, newest first.
 func (r *recovery) keepTail() {
 	s, t := r.store, r.tail
 	s.tail = nil

@@ -115,7 +115,7 @@ func TestTailAfterRecoveringAgain(t *testing.T) {
 	}
 }
 
-// TestTailGolden: of Apache's directories; the reference keeps the same range.
+// TestTailGolden: of Apache's directories; Apache's server keeps the same range.
 func TestTailGolden(t *testing.T) {
 	for _, dir := range goldenDirs(t) {
 		var want struct {
@@ -132,9 +132,9 @@ func TestTailGolden(t *testing.T) {
 		}
 		tail := s.Tail()
 		if want.CommittedLogSize == 0 {
-			continue // the snapshot is the end; the reference looks no further back
+			continue // the snapshot is the end; Apache's server looks no further back
 		}
-		// The reference keeps what it replayed, here what lies before it as well.
+		// Apache's server keeps what it replayed, here what lies before it as well.
 		if n := len(tail); n < want.CommittedLogSize || tail[n-1].Zxid != proto.Zxid(want.MaxCommittedLog) || tail[n-1].Zxid != r.LastZxid ||
 			tail[n-want.CommittedLogSize].Zxid != proto.Zxid(want.MinCommittedLog) {
 			t.Errorf("%s: %d entries, %s; the reference has %+v", dir, n, tailRuns(t, tail), want)

@@ -22,7 +22,7 @@ func (r *recovery) tidy() error {
 		r.out.Removed = append(r.out.Removed, f.Path)
 		s.log.Info("removed a log that was begun and never written", "file", f.Path)
 	}
-	s.keepRoom() // some file systems need it even to cut a file, or to write one over
+	s.keepRoom() // some file systems need space even to truncate or overwrite a file
 	for _, f := range r.padded {
 		s.trim(f.path, f.end.Offset)
 	}
@@ -30,7 +30,7 @@ func (r *recovery) tidy() error {
 		return nil
 	}
 	t := r.torn
-	if err := s.cut(t.path, t.end.Offset); err != nil {
+	if err := s.truncateFile(t.path, t.end.Offset); err != nil {
 		return fmt.Errorf("storage: truncating the torn tail of %s: %w", t.path, err)
 	}
 	r.out.TornFile, r.out.TornOffset, r.out.TornBytes = t.path, t.end.Offset, t.end.TornBytes
@@ -39,7 +39,7 @@ func (r *recovery) tidy() error {
 	return nil
 }
 
-// trim cuts the zeros behind the entries, which are left of a server that was killed.
+// trim removes the padding that a killed server left after the entries.
 func (s *Store) trim(path string, end int64) {
 	h, err := s.fs.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -49,8 +49,8 @@ func (s *Store) trim(path string, end int64) {
 	s.endFile(&logFile{File: h, path: path, end: end})
 }
 
-// cut ends a file at size, durably.
-func (s *Store) cut(path string, size int64) error {
+// truncateFile durably truncates a file to size.
+func (s *Store) truncateFile(path string, size int64) error {
 	h, err := s.fs.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
@@ -65,11 +65,10 @@ func (s *Store) cut(path string, size int64) error {
 	return err
 }
 
-// harden makes durable what was read. A server that was killed leaves writes
-// that are in the system's memory only, names too. They are served from here
-// on, and what is acknowledged next is built on them; if the power failed then,
-// a log without its beginning would be left.
-func (r *recovery) harden() error {
+// syncRecovered makes the recovered files durable. A killed server leaves writes and file names
+// that exist only in the kernel's memory. This server builds on them, so a later power
+// failure would leave a log without its beginning.
+func (r *recovery) syncRecovered() error {
 	s := r.store
 	if !s.opt.ForceSync {
 		return nil
@@ -84,12 +83,12 @@ func (r *recovery) harden() error {
 		}
 	}
 	if n := len(paths); n > 0 && paths[n-1] != r.out.Snapshot {
-		if err := s.WithRoom(func() error { return s.renew(paths[n-1]) }); err != nil {
+		if err := s.WithRoom(func() error { return s.rewriteEnd(paths[n-1]) }); err != nil {
 			return fmt.Errorf("storage: writing the end of the log anew: %w", withFree(s.fs, s.logDir, err))
 		}
 	}
 	for _, path := range paths {
-		if err := s.harden(path); err != nil {
+		if err := s.syncFile(path); err != nil {
 			return fmt.Errorf("storage: syncing what was recovered: %w", err)
 		}
 	}
@@ -101,13 +100,12 @@ func (r *recovery) harden() error {
 	return nil
 }
 
-// renew writes the end of a log once more, with all that a flush of the log may have
-// left unsynced. Of writes that the disk refused the system tells once, and then counts
-// them as written: a sync would do nothing for them.
-func (s *Store) renew(path string) error {
+// rewriteEnd rewrites the end of a log, as much as one flush can cover. The kernel reports a
+// failed write once and then marks the pages clean, so a sync alone would not write them.
+func (s *Store) rewriteEnd(path string) error {
 	h, err := s.fs.OpenFile(path, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrPermission) {
-		return nil // another's, who wrote it
+		return nil // another user wrote and owns it
 	}
 	if err != nil {
 		return err
@@ -125,7 +123,7 @@ func (s *Store) renew(path string) error {
 	return err
 }
 
-func (s *Store) harden(path string) error {
+func (s *Store) syncFile(path string) error {
 	h, err := vfs.Open(s.fs, path)
 	if err != nil {
 		return err

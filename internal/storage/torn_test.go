@@ -194,7 +194,7 @@ func checkRefusal(t *testing.T, err error) {
 	}
 }
 
-// A newest log of which only the size reached the disk before a power cut is
+// A newest log of which only the size reached the disk before a power failure is
 // removed, as one that ends inside its header is; not so where something stands
 // behind the zeros, or where later logs follow.
 func TestZeroedLog(t *testing.T) {

@@ -15,26 +15,24 @@ import (
 // snapshots hold later transactions.
 var ErrTooFarBack = errors.New("every snapshot holds later transactions")
 
-// Truncate takes back all transactions after z, and the snapshots that hold one
+// Truncate removes all transactions after z, and the snapshots that hold one
 // of them, and returns the last zxid that is left: z, or the last before it if z
 // was never logged. Apache keeps the first transaction after z then, and the
 // snapshots always (quorum-protocol.md section 14).
 //
-// Nothing up to z is lost: this server may have acknowledged it. Where a leader's
-// tree was taken over, the log before it may be of another history and lacks what
-// the tree brought; it can be cut back past that tree only to a transaction that
-// it has, which stands for all before it.
+// Nothing up to z is lost: this server may have acknowledged it. The log before a snapshot
+// received from a leader may belong to another history, and lacks what the snapshot
+// brought. Truncate goes back past such a snapshot only to a transaction that the log has,
+// which vouches for all before it.
 //
-// The Log's goroutine calls it, while nobody writes a snapshot or purges. The
-// Log goes on after the cut in a new file. What ErrTooFarBack, a *GapError or a
-// *CorruptError refuses has changed nothing on disk; after any other failure the
-// Log is dead.
+// The Log's goroutine calls Truncate while no snapshot or purge runs. The Log continues in
+// a new file. After ErrTooFarBack, a *GapError or a *CorruptError, nothing on disk has
+// changed. After any other error the Log is dead.
 //
-// A crash in the middle leaves a directory that recovers to a history which was
-// on disk before, or to a beginning of it that reaches at least to the cut; see
-// truncation.
+// After a crash in the middle, the directory recovers to a history that was on disk
+// before, or to a prefix of it that includes everything up to z; see truncation.
 func (s *Store) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
-	if err := s.txns.rest(); err != nil {
+	if err := s.txns.closeFiles(); err != nil {
 		return 0, err
 	}
 	if last, err := s.end(); err != nil || last <= z {
@@ -65,22 +63,20 @@ func (s *Store) end() (proto.Zxid, error) {
 	return last, err
 }
 
-// Refused tells of an error of Truncate that nothing was changed, since what is left
-// would lack transactions: a history can't be cut back past a tree that was taken
-// over, unless the log before that has the place.
+// Refused reports whether err means that Truncate changed nothing, because the remaining
+// history would lack transactions.
 func Refused(err error) bool {
 	var gap *GapError
 	return errors.Is(err, ErrTooFarBack) || errors.As(err, &gap)
 }
 
-// Supersede removes all logs, and the snapshots after z: that of z, which was
-// written last, is what this server has from now on. It is for a log that Truncate
-// refuses to cut there, under the same conditions.
+// Supersede removes all logs and the snapshots after z. The snapshot of z, just written,
+// becomes the server's state. Use it when Truncate refuses z; the same conditions apply.
 //
 // The logs go first, and a later snapshot is what a crash leaves until the last
 // of them is gone: none of the old log is ever replayed over the new snapshot.
 func (s *Store) Supersede(z proto.Zxid) error {
-	if err := s.txns.rest(); err != nil {
+	if err := s.txns.closeFiles(); err != nil {
 		return err
 	}
 	if err := s.supersede(z); err != nil {
@@ -109,8 +105,8 @@ func (s *Store) supersede(z proto.Zxid) error {
 	return s.removeEach(s.snapDir, snapshots)
 }
 
-// truncation is the steps of a Truncate. base is the newest snapshot that holds
-// nothing to be taken back; all that is left is loaded from it.
+// truncation holds the steps of a Truncate. base is the newest snapshot without a
+// transaction to remove; the remaining state is loaded from it.
 //
 // Files go from the newest to the oldest, each durably before the next. While a
 // snapshot later than base is there, recovery begins with the newest of them,
@@ -136,7 +132,7 @@ type truncation struct {
 	logsFirst bool
 	snapshots []File // to be removed, in this order
 	logs      []File // likewise
-	cut       string // the log to be cut; "" = none
+	cut       string // the log to truncate; "" = none
 	size      int64  // to which
 }
 
@@ -164,7 +160,7 @@ func (t *truncation) dropLogs(s *Store) error {
 	if t.cut == "" {
 		return nil
 	}
-	return s.cut(t.cut, t.size)
+	return s.truncateFile(t.cut, t.size)
 }
 
 // removeEach removes files of a directory one after the other, durably.

@@ -10,8 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// planTruncation reads what is to be left, as a recovery will, and changes
-// nothing.
+// planTruncation reads what would remain, as a recovery will. It changes nothing.
 func (s *Store) planTruncation(z proto.Zxid) (*truncation, error) {
 	logs, _, err := s.logs()
 	if err != nil {
@@ -37,7 +36,7 @@ type truncationPlan struct {
 	store *Store
 	z     proto.Zxid
 
-	check *replayCheck  // of what is to be left
+	check *replayCheck  // of the entries that remain
 	gone  snapshotZxids // snapshots to be removed
 	found bool          // there is a base
 
@@ -45,7 +44,7 @@ type truncationPlan struct {
 	prev   proto.Zxid // the last entry read, base before that
 	before bool       // there are entries up to base
 	at     bool       // and base's own is one of them
-	past   bool       // the first entry to be taken back was met
+	past   bool       // the first entry to remove has been read
 }
 
 // chooseBase finds the newest snapshot that can be read and holds nothing after
@@ -101,7 +100,7 @@ func (s *Store) content(f File) (proto.Zxid, error) {
 	return last, err
 }
 
-// readLogs finds where the log is to be cut.
+// readLogs finds where to truncate the log.
 func (p *truncationPlan) readLogs() error {
 	s := p.store
 	files := p.check.files()
@@ -120,7 +119,7 @@ func (p *truncationPlan) readLogs() error {
 		case p.past:
 			p.cut = f.Path
 		}
-		if err != nil { // what lies behind the cut need not be understood
+		if err != nil { // the part to remove may be unreadable
 			p.logsFirst = true
 			p.logs = append(p.logs, files[i+1:]...)
 			break
@@ -134,8 +133,7 @@ func (p *truncationPlan) readLogs() error {
 	if err := p.check.covered(); err != nil {
 		return err
 	}
-	// That z was never logged can only be told from a log that lacks nothing up to
-	// where this server was.
+	// Only a log without gaps up to this server's last zxid proves that z was never logged.
 	if p.last != p.z && (p.logsFirst || p.gone.after(p.prev)) {
 		return &GapError{What: fmt.Sprintf("the log has no transaction %s, only those up to %s, and it may lack some after that", p.z, p.last), Hint: hintGap}
 	}
@@ -143,8 +141,8 @@ func (p *truncationPlan) readLogs() error {
 	return nil
 }
 
-// complete tells whether the log surely begins where base ends. That it goes on
-// in a later epoch does not say so.
+// complete reports whether the log certainly begins where base ends. An entry of a later
+// epoch does not prove that.
 func (p *truncationPlan) complete() bool {
 	base := p.check.from
 	return p.first == 0 || p.at || p.first == base+1 || base == 0 && !p.before && p.gone.mayFollow(base, p.first)

@@ -18,7 +18,7 @@ type Faulty struct {
 	mu       sync.Mutex
 	limited  bool
 	room     int64  // bytes by which files may still grow
-	reused   bool   // what is removed or cut is room again
+	reused   bool   // removing or truncating a file frees its space
 	syncErr  error  // of every sync
 	writeErr error  // of every write
 	match    string // only files with this in their name; "" = all
@@ -35,7 +35,7 @@ func (f *Faulty) SetRoom(n int64) {
 	f.limited, f.room, f.reused = n >= 0, n, false
 }
 
-// SetDisk is SetRoom for files that give their room back when they are removed or cut.
+// SetDisk is like SetRoom, but removing or truncating a file frees its space.
 func (f *Faulty) SetDisk(n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -89,11 +89,10 @@ func pathErr(op, name string, err error) error { return &fs.PathError{Op: op, Pa
 
 func (m *Mem) dir(name string) *memDir { return m.dirs[filepath.Clean(name)] }
 
-// CrashClone returns the file system as a crash at this moment could leave it.
-// With rng nil all that was not synced is lost. Otherwise each file and each
-// directory keeps a random number of its unsynced changes, the last write cut
-// at a random byte: a file system that writes in order, but for what is written
-// over (scatter). Crashing does not disturb m.
+// CrashClone returns the file system as a crash at this moment could leave it. If rng is
+// nil, all unsynced changes are lost. Otherwise each file and directory keeps a random
+// prefix of them, and the last write ends at a random byte. Only overwrites are reordered
+// (scatter). m does not change.
 func (m *Mem) CrashClone(rng *rand.Rand) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -141,9 +140,8 @@ func (f *memFile) crash(rng *rand.Rand) *memFile {
 	return &memFile{data: b, durable: slices.Clone(b), mtime: f.mtime}
 }
 
-// Launder counts the content of all files as durable, but what was not synced is
-// only in memory: so Linux leaves what it could not write. A crash loses it, even
-// if it is synced before.
+// Launder marks all unsynced data as clean without making it durable, as Linux does after
+// a failed write. A crash loses that data even after a later sync.
 func (m *Mem) Launder() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

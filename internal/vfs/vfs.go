@@ -67,7 +67,7 @@ func Create(f FS, name string) (File, error) {
 	return f.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
 }
 
-// Exists tells whether name exists.
+// Exists reports whether name exists.
 func Exists(f FS, name string) (bool, error) {
 	_, err := f.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) {

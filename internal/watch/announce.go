@@ -14,8 +14,8 @@ import (
 // No lock is held meanwhile, so visit may use the table, other announcements
 // excepted. The path visited shares memory with the path given.
 //
-// With nothing to tell they do not allocate, and cost a look-up per step, and
-// one per ancestor while there is any recursive watch.
+// When no watch fires they do not allocate. They cost one lookup per step, and one per
+// ancestor while any recursive watch exists.
 
 // heardMax is the number of watchers for which room is kept between steps.
 const heardMax = 1 << 14
@@ -24,7 +24,7 @@ const heardMax = 1 << 14
 // then NodeChildrenChanged to the child watches at its parent.
 func (t *Table) Created(path string, visit func(w Watcher, e proto.EventType, path string)) {
 	t.changed(path, dataTable, Data)
-	t.tell(proto.EventCreated, path, visit)
+	t.notify(proto.EventCreated, path, visit)
 	t.parent(path, visit)
 }
 
@@ -32,10 +32,10 @@ func (t *Table) Created(path string, visit func(w Watcher, e proto.EventType, pa
 // child watches at the path, once where a connection has both, then
 // NodeChildrenChanged to the child watches at its parent.
 func (t *Table) Deleted(path string, visit func(w Watcher, e proto.EventType, path string)) {
-	// The steps "data" and "child, but not who was told" are one: same event,
-	// same path, each connection once.
+	// Data and child watches fire in one step: the event and path are the same, and each
+	// connection gets it once.
 	t.changed(path, anyKind, Data|Child)
-	t.tell(proto.EventDeleted, path, visit)
+	t.notify(proto.EventDeleted, path, visit)
 	t.parent(path, visit)
 }
 
@@ -43,11 +43,10 @@ func (t *Table) Deleted(path string, visit func(w Watcher, e proto.EventType, pa
 // path.
 func (t *Table) DataChanged(path string, visit func(w Watcher, e proto.EventType, path string)) {
 	t.changed(path, dataTable, Data)
-	t.tell(proto.EventDataChanged, path, visit)
+	t.notify(proto.EventDataChanged, path, visit)
 }
 
-// changed gathers who watches the node at path, recursive watches of its
-// ancestors included.
+// changed gathers the watchers of path, including recursive watchers of its ancestors.
 func (t *Table) changed(path string, match, consume Kind) {
 	t.step++
 	if path == "" {
@@ -69,10 +68,10 @@ func (t *Table) parent(path string, visit func(w Watcher, e proto.EventType, pat
 	}
 	t.step++
 	t.gather(p, childTable, Child)
-	t.tell(proto.EventChildrenChanged, p, visit)
+	t.notify(proto.EventChildrenChanged, p, visit)
 }
 
-// parentOf is "" for the root and for what is no path.
+// parentOf returns "" for the root and for an invalid path.
 func parentOf(path string) string {
 	switch i := strings.LastIndexByte(path, '/'); {
 	case i > 0:
@@ -83,8 +82,8 @@ func parentOf(path string) string {
 	return ""
 }
 
-// gather adds to heard those whose watches at path match, each once a step,
-// and disarms what is to be consumed.
+// gather adds the matching watchers of path to recipients, each once per step, and disarms
+// the watches that the event consumes.
 func (t *Table) gather(path string, match, consume Kind) {
 	hash := t.hash(path)
 	sh := t.shard(hash)
@@ -99,7 +98,7 @@ func (t *Table) gather(path string, match, consume Kind) {
 		s, old := n.set(i), n.kind(i)
 		if old&match != 0 && s.step != t.step {
 			s.step = t.step
-			t.heard = append(t.heard, s)
+			t.recipients = append(t.recipients, s)
 		}
 		left := old &^ consume
 		if left != old {
@@ -121,17 +120,17 @@ func (t *Table) gather(path string, match, consume Kind) {
 	}
 }
 
-// tell visits those who were gathered.
-func (t *Table) tell(e proto.EventType, path string, visit func(w Watcher, e proto.EventType, path string)) {
-	if len(t.heard) == 0 {
+// notify visits the gathered recipients.
+func (t *Table) notify(e proto.EventType, path string, visit func(w Watcher, e proto.EventType, path string)) {
+	if len(t.recipients) == 0 {
 		return
 	}
-	for _, s := range t.heard {
+	for _, s := range t.recipients {
 		visit(s.owner, e, path)
 	}
-	clear(t.heard)
-	t.heard = t.heard[:0]
-	if cap(t.heard) > heardMax {
-		t.heard = nil
+	clear(t.recipients)
+	t.recipients = t.recipients[:0]
+	if cap(t.recipients) > heardMax {
+		t.recipients = nil
 	}
 }

@@ -67,7 +67,7 @@ func (sh *shard) insert(path string, hash uint32) *node {
 	return n
 }
 
-// tidy takes the node out if nobody watches it any more.
+// tidy removes the node if it has no watchers left.
 func (sh *shard) tidy(n *node) {
 	if n.len() != 0 {
 		return

@@ -10,7 +10,7 @@ import (
 // Set is the reverse index of one connection: the paths it watches. Embed one
 // in each connection; the zero value is ready. It belongs to one Table.
 type Set struct {
-	step uint64 // the last step that its owner was told of; of the announcing goroutine
+	step uint64 // the last step that notified the owner; used by the announcing goroutine only
 
 	mu    sync.Mutex
 	gone  bool             // the owner is closed and may get no more watches
@@ -27,7 +27,7 @@ type link struct {
 
 const fewMax = 8
 
-// Armed tells whether the owner has a watch, of any kind.
+// Armed reports whether the owner has a watch, of any kind.
 func (s *Set) Armed() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

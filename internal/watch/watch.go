@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package watch keeps who wants to hear of which path, and says who is to hear
-// of a change.
+// Package watch stores the watches on paths and finds the watchers that a change notifies.
 //
 // A Table is the watches of one server. Each path with a watch is one node,
 // found by its hash in one of many shards; a node knows the connections that
@@ -36,7 +35,7 @@ const (
 	Persistent                  // addWatch mode 0: data and children, stays
 	Recursive                   // addWatch mode 1: the node and all below it, stays
 
-	// The two tables of the reference, and what its removals mean.
+	// The two tables of Apache's server, and what its removals mean.
 	dataTable  = Data | Persistent | Recursive
 	childTable = Child | Persistent
 	anyKind    = dataTable | childTable
@@ -72,8 +71,8 @@ type Table struct {
 	watchers  atomic.Int64 // Sets that are not empty
 
 	// Of the goroutine that announces:
-	step  uint64 // number of the step at work, from 1
-	heard []*Set // who is to hear of it
+	step       uint64 // number of the step at work, from 1
+	recipients []*Set // the watchers to notify
 }
 
 // New returns an empty table.
@@ -116,7 +115,7 @@ func (t *Table) Add(path string, w Watcher, k Kind) {
 	t.count(sh, old, old|k)
 }
 
-// Has tells whether the watcher has a watch of this type (1 to 5,
+// Has reports whether the watcher has a watch of this type (1 to 5,
 // docs/protocol/watches.md#removing-watches) at the path.
 func (t *Table) Has(path string, w Watcher, watcherType int32) bool {
 	hash := t.hash(path)
