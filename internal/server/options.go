@@ -53,7 +53,7 @@ func flushOptions(cfg *config.Config) replica.Flush {
 }
 
 func keeperOptions(cfg *config.Config, log *slog.Logger, found storage.Recovered) replica.KeeperOptions {
-	return replica.KeeperOptions{Logger: log, SnapExact: exactSnapshots(cfg), SinceSnapshot: found.TxnsSinceSnapshot,
+	return replica.KeeperOptions{Logger: log, SnapExact: exactSnapshots(cfg), SinceSnapshot: found.Txns,
 		PurgeInterval: cfg.PurgeInterval}
 }
 

@@ -29,7 +29,7 @@ func (s *Store) Recover(sink Sink) (Recovered, error) {
 	if err != nil {
 		return r.out, err
 	}
-	s.txns.resume(r.out.LastZxid, r.out.TxnsSinceSnapshot, r.out.BytesSinceSnapshot, len(r.check.files()))
+	s.txns.resume(r.out.LastZxid, r.out.Txns, r.out.BytesSinceSnapshot, len(r.check.files()))
 	return r.out, nil
 }
 
@@ -265,6 +265,6 @@ func (r *recovery) entry(path string, e Entry) error {
 		return fmt.Errorf("%s: replaying transaction %s at offset %d: %w", path, e.Zxid, e.Offset, err)
 	}
 	r.out.LastZxid, r.out.Txns = c.last, c.txns
-	r.out.TxnsSinceSnapshot, r.out.BytesSinceSnapshot = c.txns, c.bytes
+	r.out.BytesSinceSnapshot = c.bytes
 	return nil
 }

@@ -129,7 +129,6 @@ type Recovered struct {
 	Ignored []string // files with foreign names, and why they were left alone
 	Removed []string // empty newest log
 
-	TxnsSinceSnapshot  int
 	BytesSinceSnapshot int64
 	Took               time.Duration
 }

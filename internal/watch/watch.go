@@ -130,7 +130,7 @@ func (t *Table) Has(path string, w Watcher, watcherType int32) bool {
 	return ok && n.kind(pos)&ofType(watcherType) != 0
 }
 
-// Remove disarms the watcher's watches of this type at the path and tells
+// Remove disarms the watcher's watches of this type at the path and reports
 // whether there were any.
 func (t *Table) Remove(path string, w Watcher, watcherType int32) bool {
 	hash := t.hash(path)
