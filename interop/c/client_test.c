@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The C client of the distribution (multi-threaded library) against a server process:
-// calls that wait, calls with completions, watchers, multi, auth, sessions.
+// Tests the distribution's multi-threaded C client against a server process: synchronous and
+// asynchronous calls, watchers, multi, auth and sessions.
 #include "harness.h"
 
 #include <signal.h>
@@ -176,7 +176,7 @@ static void test_watchers(void)
 	EQ(zoo_remove_watches(zh, "/watch", ZWATCHTYPE_DATA, count_event, &removed, 0), ZOK);
 	EQ(zoo_remove_watches(zh, "/watch", ZWATCHTYPE_DATA, count_event, &removed, 0), ZNOWATCHER);
 	EQ(zoo_set(w, "/watch", "3", 1, -1), ZOK);
-	EQ(zoo_exists(zh, "/watch", 0, NULL), ZOK); // behind an event, if there were one
+	EQ(zoo_exists(zh, "/watch", 0, NULL), ZOK); // any event arrives before this reply
 	EQ(removed.n, 0);
 	zookeeper_close(zh);
 	zookeeper_close(w);
@@ -318,7 +318,7 @@ static void test_pipelined(void)
 	}
 	UNTIL(completions == n);
 	EQ(zoo_exists(zh, "/pipe", 0, &st), ZOK);
-	EQ(st.version, n); // each found the version that the one before it left
+	EQ(st.version, n); // each write saw the version of the previous one
 	zookeeper_close(zh);
 }
 
@@ -338,8 +338,8 @@ static void test_big_node(void)
 	zookeeper_close(zh);
 }
 
-// The id of a session with an ephemeral znode, whose client is gone without a word: another
-// process had it. A client that lives would take its session back.
+// Returns the id of a session that owns an ephemeral znode and whose client has vanished. The client
+// runs in another process, because a live client would resume its session.
 static clientid_t abandoned(const char *path)
 {
 	clientid_t id = {0};
@@ -446,7 +446,7 @@ int main(void)
 	int n = sizeof tests / sizeof tests[0], failed = 0;
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	zoo_set_debug_level((ZooLogLevel)0); // the library tells each lost connection
+	zoo_set_debug_level((ZooLogLevel)0); // the library logs each lost connection
 	open_acl = ZOO_OPEN_ACL_UNSAFE;
 	server_start();
 	for (int i = 0; i < n; i++) {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// A server process, clients that wait, and a count of what passed.
+// The test harness: a server process, connected clients and a count of passed tests.
 #ifndef HARNESS_H
 #define HARNESS_H
 
 #include <stdbool.h>
 #include <zookeeper/zookeeper.h>
 
-// The first failure of a test is told with its place, and ends the test.
+// A test's first failure prints its location and ends the test.
 extern bool test_failed;
 void fail(const char *file, int line, const char *what, long got, long want);
 #define CHECK(cond)                                                          \
@@ -52,7 +52,7 @@ zhandle_t *client_with(int timeout_ms, const clientid_t *id);
 // A watcher that counts; its context is a struct events.
 struct events {
 	volatile int n;         // node events so far
-	volatile int type[64];  // of each
+	volatile int type[64];  // the type of each event
 	char path[64][128];
 };
 void count_event(zhandle_t *zh, int type, int state, const char *path, void *ctx);

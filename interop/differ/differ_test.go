@@ -22,10 +22,11 @@ import (
 // superDigest is that of super:test.
 const superDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
 
-// TestDiffer plays sequences, each on two empty servers, and reports the shortest beginning of a difference.
+// TestDiffer plays each sequence on two empty servers. If they differ, it shrinks the sequence and
+// reports it.
 //
-//	DIFFER_SEED   the first sequence, default 1
-//	DIFFER_COUNT  how many, default 4: what passes once passes again
+//	DIFFER_SEED   the first seed, default 1
+//	DIFFER_COUNT  the number of sequences, default 4; they are deterministic
 //	DIFFER_STEPS  the length of each, default 2000
 func TestDiffer(t *testing.T) {
 	if os.Getenv("REFERENCE") == "" {
@@ -58,7 +59,7 @@ func number(name string, otherwise int) int {
 	return otherwise
 }
 
-// compare plays the steps at two new servers, up to the first that they answer differently.
+// compare plays the steps on two new servers until their replies differ.
 func compare(t *testing.T, props string, steps []step) (at int, what string) {
 	t.Helper()
 	p := newPair(t, props)
@@ -104,7 +105,7 @@ func (p *pair) end() {
 	}
 }
 
-// play makes a step at both and tells how the answers differ, if they do.
+// play runs a step on both servers and describes any difference.
 func (p *pair) play(s step) string {
 	if s.restart {
 		for i := range p.servers {
@@ -124,7 +125,7 @@ func (p *pair) play(s step) string {
 	return ""
 }
 
-// tidy sorts the events of the end of a session, whose ephemeral znodes go in any order.
+// tidy sorts the events of a session's end, since its ephemeral znodes are deleted in any order.
 func tidy(s step, lines []string) []string {
 	if len(s.reqs) > 0 && s.reqs[len(s.reqs)-1].op == proto.OpCloseSession {
 		slices.Sort(lines)
@@ -151,7 +152,8 @@ func difference(want, got []string) string {
 	return b.String()
 }
 
-// shrink leaves out what the difference does not need: runs of steps, ever shorter ones, then single requests.
+// shrink removes what is not needed to reproduce the difference: first runs of steps of decreasing
+// length, then single requests.
 func shrink(t *testing.T, props string, steps []step, what string) ([]step, string) {
 	end := time.Now().Add(4 * time.Minute)
 	try := func(less []step) bool {
@@ -196,7 +198,7 @@ type server struct {
 	proc    *process.Process
 }
 
-// newServer starts what the variable name tells, on an empty directory.
+// newServer starts the command in the environment variable name on an empty directory.
 func newServer(t *testing.T, name string, port int, props string) *server {
 	t.Helper()
 	dir, err := os.MkdirTemp(os.Getenv("INTEROP_OUT"), strings.ToLower(name)+"-")

@@ -14,19 +14,19 @@ import (
 	"paddock/proto"
 )
 
-// A generator makes steps. What Apache's server does not survive, and what differs on purpose, it leaves out.
+// A generator makes steps. It avoids requests that crash Apache's server, and intended differences.
 type generator struct {
 	*rand.Rand
 	xid    int32
-	quotas bool // or restarts: what these make of a quota's usage differs on purpose
+	quotas bool // quotas instead of restarts: usage after a restart differs on purpose
 }
 
 func pick[T any](g *generator, of ...T) T { return of[g.IntN(len(of))] }
 
-// one is true once in n times.
+// one returns true with probability 1/n.
 func (g *generator) one(n int) bool { return g.IntN(n) == 0 }
 
-// sequence is n steps, either with quotas or with two restarts, after each of which all is read.
+// sequence returns n steps, with either quotas or two restarts. It reads all znodes after a restart.
 func (g *generator) sequence(n int) []step {
 	g.quotas = g.one(2)
 	var all []step
@@ -39,7 +39,7 @@ func (g *generator) sequence(n int) []step {
 	return all
 }
 
-// sweep reads all that may be there.
+// sweep reads every znode that may exist.
 func (g *generator) sweep() step {
 	s := step{reqs: []request{{1, proto.OpAuth, jute.Marshal(&proto.Auth{Scheme: "digest", Auth: []byte("super:test")})}}}
 	all := slices.Concat(paths, system, odd)
@@ -78,7 +78,7 @@ func (g *generator) step() step {
 	return s
 }
 
-// last is a request that may end the connection: nothing may follow it.
+// last returns a request that may close the connection, so no request may follow it.
 func (g *generator) last() request {
 	r := request{xid: g.nextXid(), op: proto.OpAuth}
 	switch g.IntN(14) {
@@ -148,7 +148,7 @@ func (g *generator) data() []byte {
 	return pick(g, nil, []byte{}, []byte("x"), []byte("x"), []byte("hello"), []byte(strings.Repeat("long", 30)), []byte("count=1,bytes=2"), []byte{0, 0xff})
 }
 
-// limits are the data of a znode that says what a quota is.
+// limits returns data for a quota's limits znode.
 func (g *generator) limits() []byte {
 	return []byte(pick(g, "count=3,bytes=10", "count=1,bytes=-1", "count=-1,bytes=5", "count=-1,bytes=-1=;byteHardLimit=20;countHardLimit=4",
 		"count=-1,bytes=-1=;countHardLimit=2", "count=5,bytes=100=;byteHardLimit=6", "", "count=2", "bytes=7;count=3", "countHardLimit=3"))
@@ -191,13 +191,13 @@ func (g *generator) version() int32 {
 	return pick[int32](g, -1, -1, -1, -1, 0, 0, 1, 2, 3, -2, math.MaxInt32, math.MinInt32)
 }
 
-// create makes the request of one of the four operations that create.
+// create returns a request for one of the four create operations.
 func (g *generator) create() (proto.OpCode, jute.Record) {
 	r := proto.Create{Path: g.path(), Data: g.data(), ACL: g.acl(), Flags: pick[int32](g, 0, 0, 0, 0, 0, 1, 1, 2, 2, 3, 4)}
 	if g.one(60) {
 		r.Flags = pick[int32](g, 5, 6, 7, -1, 100)
 	}
-	if g.quotas && g.one(12) { // a quota, in the order in which it is made
+	if g.quotas && g.one(12) { // the znodes of a quota, in order
 		of := pick(g, "a", "a", "b", "a/b")
 		r = proto.Create{Path: "/zookeeper/quota/" + of + pick(g, "", "/zookeeper_limits", "/zookeeper_limits", "/zookeeper_stats", "/zookeeper_stats"), Data: g.limits(), ACL: g.acl()}
 	}
@@ -209,7 +209,7 @@ func (g *generator) create() (proto.OpCode, jute.Record) {
 		return op, &r
 	}
 	t := proto.CreateTTL{Path: r.Path, Data: r.Data, ACL: r.ACL, Flags: pick[int32](g, 5, 5, 5, 6, 6), TTL: pick[int64](g, 1<<40-1, 1<<39, 1<<38, 1<<40, 0, -1, math.MaxInt64, math.MinInt64)}
-	if g.one(8) { // with a ttl below 0 Apache's server does not survive it
+	if g.one(8) { // a negative ttl would crash Apache's server
 		t.Flags, t.TTL = pick[int32](g, 0, 1, 2, 3, 4, 7, -1), pick[int64](g, 0, 5, 1<<40)
 	}
 	return op, &t
@@ -285,7 +285,7 @@ func (g *generator) operation() (proto.OpCode, jute.Record) {
 type multi struct {
 	ops   []proto.OpCode
 	recs  []jute.Record
-	open  bool // without its end
+	open  bool // omit the end mark
 	error int32
 }
 

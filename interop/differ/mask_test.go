@@ -13,7 +13,7 @@ import (
 	"paddock/proto"
 )
 
-// isEvent tells an event from a reply, also where that has the xid -1.
+// isEvent reports whether a frame is an event. A reply can have the xid -1 too.
 func isEvent(f []byte) bool {
 	var h proto.ReplyHeader
 	var e proto.WatcherEvent
@@ -32,7 +32,7 @@ func (p *player) event(f []byte) string {
 	return fmt.Sprintf("event at %d: %d %q", h.Zxid, e.Type, e.Path)
 }
 
-// reply is the reply to r in hex, without what differs from run to run.
+// reply returns the masked reply to r, in hex.
 func (p *player) reply(r request, f []byte) string {
 	var h proto.ReplyHeader
 	c := jute.RawDecoder(f)
@@ -42,7 +42,7 @@ func (p *player) reply(r request, f []byte) string {
 	}
 	body := c.Rest()
 	switch {
-	case r.op == proto.OpMulti || r.op == proto.OpMultiRead: // the latter has results besides an error
+	case r.op == proto.OpMulti || r.op == proto.OpMultiRead: // a multiRead can have results despite an error
 		body = p.results(body)
 	case h.Err == proto.OK:
 		body, _ = p.masked(r.op, body)
@@ -72,7 +72,7 @@ func (p *player) results(b []byte) []byte {
 	return append(out, b...)
 }
 
-// masked returns the body of a successful reply to op with its masks, and what follows the record.
+// masked returns the masked body of a successful reply to op, and the bytes after the record.
 func (p *player) masked(op proto.OpCode, b []byte) (all, rest []byte) {
 	var r jute.Record
 	var st *proto.Stat
@@ -95,7 +95,7 @@ func (p *player) masked(op proto.OpCode, b []byte) (all, rest []byte) {
 		x := new(proto.ACLStat)
 		r, st = x, &x.Stat
 		order = func() {
-			if p.manyIDs { // the ids that the scheme auth stands for come in the order of a hash set
+			if p.manyIDs { // Apache's server expands the scheme auth in hash order
 				slices.SortFunc(x.ACL, func(a, b proto.ACL) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 			}
 		}

@@ -16,21 +16,21 @@ import (
 	"paddock/proto"
 )
 
-// slots is how many connections there are at most at a time.
+// slots is the maximum number of open connections.
 const slots = 3
 
-// A step is made at both servers, and all that their clients get because of it is awaited before the next.
+// A step runs on both servers. The next step waits for all of its replies and events.
 type step struct {
 	slot    int
-	open    *opening  // connect, in place of the connection that the slot had
-	hangUp  bool      // close the socket, without a word
+	open    *opening  // connect, replacing the slot's connection
+	hangUp  bool      // close the socket without closeSession
 	restart bool      // kill the server and start it again
 	reqs    []request // sent in one write
 }
 
 // An opening is a ConnectRequest.
 type opening struct {
-	session   int // the slot whose last session is taken up; -1: a new one
+	session   int // the slot whose last session to resume, or -1 for a new session
 	wrong     bool
 	timeout   int32
 	lastZxid  int64
@@ -48,7 +48,7 @@ type player struct {
 	addr     string
 	conns    [slots]*conn
 	last     [slots]session // of each slot
-	sessions map[int64]int  // session id: its number in the order of their making
+	sessions map[int64]int  // numbers the session ids in order of creation
 	manyIDs  bool           // a connection has authenticated more than once
 }
 
@@ -88,7 +88,7 @@ func (c *conn) frame() ([]byte, error) {
 	}
 }
 
-// play makes a step and returns, line by line, what came of it.
+// play runs a step and returns its results as lines of text.
 func (p *player) play(s step) []string {
 	var out []string
 	say := func(slot int, format string, args ...any) {
@@ -135,7 +135,7 @@ func (p *player) connect(slot int, o opening, say sayer) {
 		for _, other := range p.conns {
 			live = live || other != nil && other.id == r.SessionID
 		}
-		if o.wrong && !live && len(r.Passwd) > 0 { // a live session's connection is cut by Apache's server
+		if o.wrong && !live && len(r.Passwd) > 0 { // Apache's server would disconnect a live session
 			r.Passwd[3] ^= 1
 		}
 	}
@@ -197,7 +197,7 @@ func send(c *conn, payloads ...[]byte) {
 		b = append(b, p...)
 	}
 	c.SetWriteDeadline(time.Now().Add(patience))
-	c.Write(b) // who does not take it shows when it is read
+	c.Write(b) // the next read reports any failure
 }
 
 func (r request) payload() []byte {
@@ -230,7 +230,7 @@ func (p *player) exchange(slot int, c *conn, reqs []request, say sayer) {
 
 var ping = request{xid: -2, op: proto.OpPing}
 
-// settle reads from every connection what came because of others, up to the answer to a ping.
+// settle pings every connection and collects the events that arrive before the reply.
 func (p *player) settle(say sayer) {
 	for _, c := range p.conns {
 		if c != nil {
@@ -260,7 +260,7 @@ func (p *player) hangUp() {
 	}
 }
 
-// String is a step for people, and for a test that repeats it.
+// String describes the step in enough detail to repeat it in a test.
 func (s step) String() string {
 	switch {
 	case s.open != nil:

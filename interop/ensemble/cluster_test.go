@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// patience is how long a test waits for anything that must come about. A JVM beside many busy
-// programs takes half a minute to start.
+// patience is the time limit for any awaited condition. On a busy machine a JVM takes half a minute to
+// start.
 const patience = 2 * time.Minute
 
 // A cluster is the servers of one ensemble, by id from 1.
@@ -26,22 +26,21 @@ type cluster struct {
 	lab     *lab
 	dir     string
 	servers []*server
-	flags   string // for every server: what the JVM takes by -D
+	flags   string // -D properties for every server
 	begun   time.Time
-	stands  string // which file system stands still where a disk does: see ownDisks
-	reloads int    // of servers that have collided
+	stands  string // the file system to freeze for a disk stall; see ownDisks
+	reloads int    // number of restarts by reload
 
 	mu     sync.Mutex
 	events *os.File // what the test did and when; guarded by mu
 }
 
-// stillTree keeps containers and TTL znodes where they are.
+// stillTree keeps servers from deleting containers and TTL znodes.
 const stillTree = "-Dznode.container.checkIntervalMs=3600000"
 
-// newCluster makes the servers' directories; nothing runs yet. kinds has a
-// letter for each server, in the order of their ids: "AAP" are two of Apache's
-// and one paddock. Behind a plus sign are observers: "AAP+P". more are lines
-// for every zoo.cfg.
+// newCluster creates the servers' directories but starts nothing. kinds has a letter for each server,
+// in the order of their ids: "AAP" means two Apache servers and one paddock. Observers follow a plus
+// sign, as in "AAP+P". more has extra lines for every zoo.cfg.
 func newCluster(t *testing.T, kinds string, more string) *cluster {
 	t.Helper()
 	if os.Getenv("INTEROP_OUT") == "" {
@@ -78,7 +77,7 @@ func newCluster(t *testing.T, kinds string, more string) *cluster {
 			if s.proc == nil {
 				continue
 			}
-			if t.Failed() { // what each goroutine or thread is at goes to the log
+			if t.Failed() { // dump all stacks to the log
 				s.signal(syscall.SIGCONT)
 				s.signal(syscall.SIGQUIT)
 				time.Sleep(time.Second)
@@ -90,17 +89,17 @@ func newCluster(t *testing.T, kinds string, more string) *cluster {
 	return c
 }
 
-// note writes a line into the test's own log, with the time as the servers' logs have it.
+// note writes a line to the test's own log, in the time format of the servers' logs.
 func (c *cluster) note(format string, args ...any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	fmt.Fprintf(c.events, "%s %s\n", time.Now().Format("2006-01-02 15:04:05.000"), fmt.Sprintf(format, args...))
 }
 
-// at is the server of an id.
+// at returns the server with the given id.
 func (c *cluster) at(id int) *server { return c.servers[id-1] }
 
-// voters are the servers that are no observers.
+// voters returns the servers that are not observers.
 func (c *cluster) voters() []*server {
 	var out []*server
 	for _, s := range c.servers {
@@ -133,7 +132,7 @@ func (c *cluster) startAll() {
 	c.await()
 }
 
-// until waits for a condition, and fails with what was waited for.
+// until waits for a condition, and fails the test with its description on a timeout.
 func (c *cluster) until(what string, is func() bool) {
 	c.t.Helper()
 	begun, cured := time.Now(), false
@@ -156,12 +155,12 @@ func (c *cluster) until(what string, is func() bool) {
 	}
 }
 
-// broken tells whether a server is down because it cannot load what it has.
+// broken reports whether a server is down because it cannot load its data.
 func (c *cluster) broken() bool {
 	return slices.ContainsFunc(c.servers, func(s *server) bool { return s.broken })
 }
 
-// alive fails when a process ended by itself.
+// alive fails the test if a process has exited unexpectedly.
 func (c *cluster) alive() {
 	c.t.Helper()
 	for _, s := range c.servers {
@@ -181,7 +180,7 @@ func (c *cluster) alive() {
 	}
 }
 
-// await waits until the servers given, or all that run, serve in a role.
+// await waits until the given servers, or by default all running servers, are serving.
 func (c *cluster) await(which ...*server) {
 	c.t.Helper()
 	if len(which) == 0 {
@@ -210,8 +209,8 @@ func (c *cluster) await(which ...*server) {
 	c.fuzzy()
 }
 
-// leader is the server that leads, nil if none does. With more than one, as
-// while a partition lasts, it is the one with the highest epoch.
+// leader returns the leader, or nil. If a partition has left several, it returns the one with the
+// highest epoch.
 func (c *cluster) leader() *server {
 	var best *server
 	for _, s := range c.servers {
@@ -222,7 +221,7 @@ func (c *cluster) leader() *server {
 	return best
 }
 
-// epoch is that of the server's newest transaction.
+// epoch returns the epoch of the server's newest transaction.
 func (s *server) epoch() (e int64) {
 	_, rest, _ := strings.Cut(s.word("srvr"), "Zxid: 0x")
 	var zxid int64
@@ -237,7 +236,7 @@ func (c *cluster) awaitLeader() (l *server) {
 	return l
 }
 
-// followers are the voters that run and do not lead.
+// followers returns the running voters except the leader.
 func (c *cluster) followers() []*server {
 	var out []*server
 	for _, s := range c.voters() {
@@ -248,7 +247,7 @@ func (c *cluster) followers() []*server {
 	return out
 }
 
-// others are all servers but one, by id.
+// others returns the ids of all servers but one.
 func (c *cluster) others(s *server) []int {
 	var out []int
 	for _, o := range c.servers {
@@ -259,7 +258,7 @@ func (c *cluster) others(s *server) []int {
 	return out
 }
 
-// isolate cuts a server off from all others. Its clients still reach it.
+// isolate partitions a server from all others. Its clients can still reach it.
 func (c *cluster) isolate(s *server) {
 	c.t.Helper()
 	c.note("isolate %v", s)
@@ -272,7 +271,7 @@ func (c *cluster) heal() {
 	c.lab.heal()
 }
 
-// addrs are the client addresses of all servers.
+// addrs returns the client addresses of all servers.
 func (c *cluster) addrs() []string {
 	var out []string
 	for _, s := range c.servers {
@@ -281,7 +280,7 @@ func (c *cluster) addrs() []string {
 	return out
 }
 
-// state is a line for each server, for a message.
+// state describes each server in one line, for a failure message.
 func (c *cluster) state() string {
 	var b strings.Builder
 	for _, s := range c.servers {

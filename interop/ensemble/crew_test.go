@@ -21,8 +21,8 @@ import (
 type crew struct {
 	c       *cluster
 	workers []*worker
-	// fresh is off while servers are frozen or cut off: a leader that does not
-	// know yet that it was replaced answers a sync, and its reads are old.
+	// fresh is false while servers are frozen or partitioned. A leader that has been replaced may then
+	// still answer a sync and serve stale reads.
 	fresh atomic.Bool
 	gap   gaps
 
@@ -31,12 +31,10 @@ type crew struct {
 	running bool
 }
 
-// sessionTimeout is longer than any fault that the tests make, and than busy JVMs take to agree
-// on a leader.
+// sessionTimeout is longer than any fault in these tests, and than an election among busy JVMs.
 const sessionTimeout = 40 * time.Second
 
-// newCrew connects n workers, the first ones each to another server, and lets them make
-// their subtrees.
+// newCrew connects n workers, spread over the servers, and creates their subtrees.
 func newCrew(c *cluster, n int) *crew {
 	c.t.Helper()
 	cr := &crew{c: c}
@@ -54,7 +52,7 @@ func newCrew(c *cluster, n int) *crew {
 	return cr
 }
 
-// connect opens a session that may go to every server and begins at one.
+// connect opens a session on one server. The session may move to any other.
 func (c *cluster) connect(home string, timeout time.Duration) *zk.Client {
 	c.t.Helper()
 	var dials atomic.Int32
@@ -85,7 +83,7 @@ func (c *cluster) open(servers string, timeout time.Duration, opts ...zk.Option)
 	return cl
 }
 
-// start lets all workers work until halt.
+// start runs all workers until halt.
 func (cr *crew) start() {
 	cr.stop, cr.running = make(chan struct{}), true
 	cr.gap.begin()
@@ -107,7 +105,7 @@ func (cr *crew) start() {
 	}
 }
 
-// halt ends the work; requests without an answer have been looked into by then.
+// halt stops the workers. They first find out the outcome of unanswered requests.
 func (cr *crew) halt() {
 	if cr.running {
 		close(cr.stop)
@@ -117,11 +115,11 @@ func (cr *crew) halt() {
 	}
 }
 
-// acked is how many writes were acknowledged so far.
+// acked returns the number of acknowledged writes.
 func (cr *crew) acked() int { return cr.gap.count() }
 
-// more waits until n more writes were acknowledged, or for a while where a server
-// is broken: the others may be too few without it.
+// more waits for n more acknowledged writes. If a server is broken it gives up after a while, since
+// the others may have no quorum.
 func (cr *crew) more(n int) {
 	cr.c.t.Helper()
 	from, begun := cr.acked(), time.Now()
@@ -170,7 +168,7 @@ func (g *gaps) end() {
 
 func (g *gaps) count() int { g.mu.Lock(); defer g.mu.Unlock(); return g.n }
 
-// lap returns the longest gap since the last lap, one that still lasts included.
+// lap returns the longest gap since the last call, including the current gap.
 func (g *gaps) lap() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -14,8 +14,7 @@ import (
 	"time"
 )
 
-// ownDisks puts the data of each server on a file system of its own, which can be made
-// to stand still.
+// ownDisks gives each server its own file system, which the test can stall.
 func (c *cluster) ownDisks() {
 	c.t.Helper()
 	if !c.lab.real || os.Getuid() != 0 {
@@ -28,7 +27,7 @@ func (c *cluster) ownDisks() {
 		}
 	}
 	for _, s := range c.servers {
-		// A file system in a file of another: when that one stands still, the disk does.
+		// The data's file system is an image inside another. Freezing the outer one stalls the disk.
 		outer, data := filepath.Join(s.dir, "outer"), filepath.Join(s.dir, "data")
 		must(c.t, os.MkdirAll(outer, 0o700))
 		for _, d := range []struct {
@@ -60,9 +59,9 @@ func (s *server) disk(still bool) {
 	}
 }
 
-// A disk stands still for a while, under load: of the leader, a follower, an observer.
-// Then the same, and the server is killed with what its disk never got; and the same,
-// and another server goes. Once it is the disk itself, once the file system is frozen.
+// TestDisksStandStill stalls the disk of a leader, a follower and an observer under load. It repeats
+// the stall and kills that server, and repeats it again and stops another server. It stalls both the
+// disk itself and the file system.
 func TestDisksStandStill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes minutes")
@@ -97,7 +96,7 @@ func TestDisksStandStill(t *testing.T) {
 					still("disk", s, func() {
 						c.pass(givenUp)
 						cr.more(500)
-						// A follower that acknowledges nothing is let go after a while, as with the reference.
+						// Like Apache's, the leader eventually disconnects a follower that acknowledges nothing.
 						if m := s.mode(); c.strict() && role == "leader" && m != role {
 							t.Errorf("%v, whose disk stands still, is %q, and led", s, m)
 						}

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package ensemble runs whole ensembles of real processes, of the server under
-// test, of Apache's server and of both mixed, and holds what clients saw
-// against what the servers have in the end.
+// Package ensemble runs ensembles of real processes: the server under test, Apache's server, or a
+// mixture. It compares what clients saw with the servers' final state.
 //
-//	lab       the network: each server in a network namespace of its own, so that   lab_test.go
-//	          any two can be cut off from each other without a word to either
-//	cluster   the servers: processes that are started, killed, frozen and asked     cluster_test.go, server_test.go
-//	crew      sessions on every server; each changes a subtree of its own and       crew_test.go, worker_test.go
-//	          remembers what was acknowledged
-//	registers sessions that contend for a few znodes; their history must be         registers_test.go
-//	          linearizable
-//	verdict   every acknowledged write once on every server, trees and digests      verdict_test.go
-//	          equal, no session lost
+//	lab_test.go        gives each server a network namespace, for partitions
+//	cluster_test.go    manages the servers of one ensemble
+//	server_test.go     starts, kills, freezes and queries one server
+//	crew_test.go       runs sessions on every server
+//	worker_test.go     is one session: it writes a subtree and records what was acknowledged
+//	registers_test.go  checks that the history of contending sessions is linearizable
+//	verdict_test.go    checks that every server has each acknowledged write once, that
+//	                   trees and digests are equal, and that no session was lost
 //
-// The tests are scenarios on top of these. They run by `interop/run ensemble`,
-// which says what they need; by `go test` alone only the judges are tested.
+// The other files are scenarios. Run them with `interop/run ensemble`, which lists their requirements.
+// Plain `go test` tests only the checks.
 package ensemble

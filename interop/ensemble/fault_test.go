@@ -13,14 +13,13 @@ import (
 	"time"
 )
 
-// A fault is something that happens to servers under load. It ends with all of
-// them running and reachable.
+// A fault disturbs servers under load. Afterwards all of them are running and reachable.
 type fault struct {
 	name string
 	do   func(c *cluster, cr *crew, s *server)
 }
 
-// given up: longer than a silent server is waited for.
+// givenUp is longer than servers wait for a silent peer.
 const givenUp = (syncLimit + 2) * tick
 
 var faults = []fault{
@@ -46,7 +45,7 @@ var faults = []fault{
 		cr.more(20)
 		c.heal()
 	}},
-	{"deaf", func(c *cluster, cr *crew, s *server) { // it speaks and does not hear
+	{"deaf", func(c *cluster, cr *crew, s *server) { // it can send but not receive
 		c.note("deaf %v", s)
 		for _, id := range c.others(s) {
 			c.lab.drop(id, s.id)
@@ -54,7 +53,7 @@ var faults = []fault{
 		c.pass(givenUp)
 		c.heal()
 	}},
-	{"split", func(c *cluster, cr *crew, s *server) { // it hears only some
+	{"split", func(c *cluster, cr *crew, s *server) { // it reaches only some servers
 		all := c.others(s)
 		c.note("split %v from %v", s, all[:len(all)/2])
 		c.lab.cut([]int{s.id}, all[:len(all)/2])
@@ -63,17 +62,17 @@ var faults = []fault{
 	}},
 }
 
-// pass lets time go by: the fault itself, which is a duration.
+// pass sleeps for the duration of a fault.
 func (c *cluster) pass(d time.Duration) {
 	c.note("for %v", d)
 	time.Sleep(d)
 }
 
-// cutting tells which faults need namespaces.
+// cutting reports whether the fault needs network namespaces.
 func (f fault) cutting() bool { return f.name == "isolate" || f.name == "deaf" || f.name == "split" }
 
-// Each fault hits the leader, a follower and an observer, under load; in short
-// what only slows a learner down is left out.
+// TestFaults applies each fault to the leader, a follower and an observer under load. The short run
+// omits faults that only slow a learner down.
 func TestFaults(t *testing.T) {
 	for _, kinds := range []string{"APP+P", "PPP+P", "PAA+A"} {
 		if testing.Short() && kinds != "APP+P" {
@@ -105,9 +104,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// strict tells whether a sync followed by a read shows all that was acknowledged
-// before, whatever happens to the servers. In the reference a leader that was
-// replaced and does not know it yet answers by itself.
+// strict reports whether a read after a sync sees all earlier acknowledged writes under any fault.
+// That does not hold for Apache's server, whose replaced leader may still answer a sync.
 func (c *cluster) strict() bool {
 	for _, s := range c.servers {
 		if s.kind == apache || sutIsApache() {
@@ -117,7 +115,7 @@ func (c *cluster) strict() bool {
 	return true
 }
 
-// sutIsApache tells whether the server under test is the reference itself.
+// sutIsApache reports whether the server under test is Apache's.
 func sutIsApache() bool { return os.Getenv("SUT") == os.Getenv("REFERENCE") }
 
 // is waits for a server in a role.
@@ -134,7 +132,7 @@ func (c *cluster) is(role string) (s *server) {
 	return s
 }
 
-// hit applies a fault to a server under load, and waits until all is well.
+// hit applies a fault to a server under load and waits for the ensemble to recover.
 func (c *cluster) hit(cr *crew, reg *registers, f fault, s *server) {
 	c.t.Helper()
 	role := s.mode()
@@ -148,8 +146,8 @@ func (c *cluster) hit(cr *crew, reg *registers, f fault, s *server) {
 	c.t.Logf("%s of the %s (%v): no write for %v", f.name, role, s.kind, cr.gap.lap().Round(time.Millisecond))
 }
 
-// Random faults for as long as ENSEMBLE_MINUTES says, on ensembles drawn at
-// random, each looked at after some faults.
+// TestLong applies random faults to random ensembles for ENSEMBLE_MINUTES. It verifies each ensemble
+// after a few faults.
 func TestLong(t *testing.T) {
 	minutes, err := strconv.ParseFloat(os.Getenv("ENSEMBLE_MINUTES"), 64)
 	if err != nil {

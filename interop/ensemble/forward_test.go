@@ -16,8 +16,8 @@ import (
 	"paddock/zk"
 )
 
-// Each server takes every kind of request, as leader, follower and observer,
-// and all others show what came of it.
+// TestForward sends every kind of request to a leader, a follower and an observer, and checks the
+// result on all other servers.
 func TestForward(t *testing.T) {
 	for _, kinds := range []string{"PAP+A", "PAA+P", "PPP+P"} {
 		if testing.Short() && kinds == "PPP+P" {
@@ -95,7 +95,7 @@ func (f *forward) make(path string, flags zk.CreateFlags) string {
 	return p
 }
 
-// everywhere reads a znode by every server: all must show the same.
+// everywhere reads a znode from every server and checks that they agree.
 func (f *forward) everywhere(path string) (data string, st zk.Stat, exists bool) {
 	f.c.t.Helper()
 	must(f.c.t, f.cl.Sync(f.ctx, "/"))
@@ -232,7 +232,7 @@ func (f *forward) multis() {
 	}
 }
 
-// access is identities, which travel with a request to the leader.
+// access checks that a request carries its identities to the leader.
 func (f *forward) access() {
 	r := f.root + "/access"
 	f.want("addAuth", f.cl.AddAuth(f.ctx, "digest", []byte("joe:secret")), nil)
@@ -247,8 +247,8 @@ func (f *forward) access() {
 	}
 	_, err = f.cl.SetACL(f.ctx, r, zk.ReadACL, 0)
 	f.want("setACL", err, nil)
-	// Apache's leader holds what follows a setACL against the list before it, until it has applied
-	// the setACL itself. So all have it before the next request.
+	// Apache's leader checks requests against the old ACL until it has applied the setACL. Wait until all
+	// servers have applied it.
 	f.shows(r, "joe's")
 	_, err = f.cl.Set(f.ctx, r, nil, -1)
 	f.want("set of what was made read-only", err, zk.ErrNoAuth)
@@ -256,12 +256,12 @@ func (f *forward) access() {
 	if st, _, err := f.cl.Exists(f.ctx, r); err != nil || st.Aversion != 1 {
 		f.c.t.Errorf("%+v, %v: want ACL version 1", st, err)
 	}
-	// Where reconfiguration is off this is what everyone hears, from every server.
+	// With reconfiguration disabled, every server returns the same error.
 	_, _, err = f.cl.Reconfig(f.ctx, zk.Reconfiguration{Leaving: []string{"9"}, Version: -1})
 	f.want("reconfig", err, zk.ErrReconfigDisabled)
 }
 
-// reaped is what the leader removes by itself.
+// reaped checks the znodes that the leader deletes by itself.
 func (f *forward) reaped() {
 	r := f.root + "/reap"
 	f.make(r, 0)
@@ -279,7 +279,7 @@ func (f *forward) reaped() {
 	f.gone(r + "/t")
 }
 
-// watches are armed on every other server and fire for writes by this one.
+// watches checks that writes through this server fire watches on all others.
 func (f *forward) watches() {
 	r := f.root + "/watch"
 	f.make(r, 0)
@@ -314,8 +314,8 @@ func (f *forward) fires(ch <-chan zk.Event, typ zk.EventType, zxid proto.Zxid) {
 	}
 }
 
-// silent leaves a session behind without a word; what it returns waits for its end. Its timeout is
-// long enough for a busy machine, and passes while others are at work.
+// silent abandons a session and returns a function that waits for its expiry. The timeout is long
+// enough for a busy machine, so other checks run meanwhile.
 func (f *forward) silent() (expired func()) {
 	path := f.root + "/silent"
 	cl := f.c.connectTo(f.s, 4*tick)
@@ -333,7 +333,7 @@ func (f *forward) silent() (expired func()) {
 	}
 }
 
-// sessions end by a close, and move to other servers.
+// sessions checks that sessions can close and can move to other servers.
 func (f *forward) sessions() {
 	t := f.c.t
 	r := f.root + "/session"
@@ -346,7 +346,7 @@ func (f *forward) sessions() {
 	must(t, closed.Close())
 	f.gone(r + "/closed")
 
-	// A session that goes on, on every server in turn, the leader too.
+	// Resume one session on each server in turn, including the leader.
 	moving := f.c.connectTo(f.s, sessionTimeout)
 	id, passwd := moving.SessionID(), moving.Passwd()
 	_, err = moving.Create(f.ctx, r+"/moving", nil, zk.OpenACL, zk.Ephemeral)

@@ -13,9 +13,8 @@ import (
 	"time"
 )
 
-// A leader of ours is stopped while clients write. It hands over to the most advanced follower,
-// of either kind, while servers of both kinds follow: no write is lost, no session ends, and
-// writes go on soon.
+// TestHandOver stops a paddock leader under load, with followers of both kinds. It must hand over to
+// the most advanced follower. No write is lost, no session ends, and writes resume quickly.
 func TestHandOver(t *testing.T) {
 	if sutIsApache() {
 		t.Skip("the reference does not hand over")
@@ -58,7 +57,7 @@ func TestHandOver(t *testing.T) {
 	}
 }
 
-// said tells whether some text is in the log of the process that runs, or ran last.
+// said reports whether the log of the latest process contains a text.
 func (s *server) said(text string) bool {
 	b, _ := os.ReadFile(s.log())
 	return strings.Contains(string(b[s.from:]), text)

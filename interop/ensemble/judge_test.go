@@ -13,7 +13,7 @@ import (
 	"paddock/zk"
 )
 
-// What the scenarios rest on must itself say no to each thing that may be wrong.
+// TestJudge checks that the scenarios' checks detect each kind of error.
 func TestJudge(t *testing.T) {
 	client := new(zk.Client) // session 0 owns nothing
 	node := func(data string, version int32) znode {
@@ -55,7 +55,7 @@ func TestDifferences(t *testing.T) {
 func TestGaps(t *testing.T) {
 	var g gaps
 	g.begin()
-	g.last = g.last.Add(-time.Second) // since when nothing was acknowledged
+	g.last = g.last.Add(-time.Second) // a second without an acknowledged write
 	g.ack()
 	if d := g.lap(); d < time.Second || g.count() != 1 {
 		t.Errorf("gap %v after %d writes, want a second after one", d, g.count())

@@ -15,15 +15,12 @@ import (
 
 // A lab is the network of one ensemble.
 //
-// With namespaces (ENSEMBLE_NETNS=1: this process is already in a private one,
-// see run) server n lives in a namespace of its own behind a bridge, at
-// 10.0.k.n; clients sit on the bridge. A cut is an entry in the neighbour table
-// that sends what is meant for the other side to a link address that nobody
-// has: packets vanish, connections stay, exactly as with a broken switch. It
-// needs no packet filter in the kernel.
+// With ENSEMBLE_NETNS=1, the run script has put this process in a private network namespace. Server n
+// gets its own namespace at 10.0.k.n, behind a bridge that also has the clients. A partition is an
+// entry in the neighbour table that points to an unused link address. Packets vanish and connections
+// stay open, as with a broken switch. This needs no packet filter in the kernel.
 //
-// Without them the servers share the loopback interface at 127.77.k.n, and
-// nothing can be cut.
+// Without namespaces the servers share the loopback interface at 127.77.k.n and cannot be partitioned.
 type lab struct {
 	t    *testing.T
 	k    int
@@ -62,7 +59,7 @@ func newLab(t *testing.T, ids []int) *lab {
 func (l *lab) bridge() string      { return fmt.Sprintf("br%d", l.k) }
 func (l *lab) space(id int) string { return fmt.Sprintf("s%d-%d", l.k, id) }
 
-// addr is the address of server n; 254 is where the clients are.
+// addr returns the address of server n. The clients have number 254.
 func (l *lab) addr(n int) string {
 	if l.real {
 		return fmt.Sprintf("10.0.%d.%d", l.k, n)
@@ -77,7 +74,7 @@ func (l *lab) ip(args ...string) {
 	}
 }
 
-// within turns a command into one in the namespace of server id.
+// within wraps a command so that it runs in the namespace of server id.
 func (l *lab) within(id int, command []string) []string {
 	if !l.real {
 		return command
@@ -85,17 +82,17 @@ func (l *lab) within(id int, command []string) []string {
 	return append([]string{"ip", "netns", "exec", l.space(id)}, command...)
 }
 
-// canCut tells whether servers can be cut off from each other here.
+// canCut reports whether the lab supports partitions.
 func (l *lab) canCut() bool { return l.real }
 
-// drop lets nothing pass any more from one server to another.
+// drop discards all packets from one server to another.
 func (l *lab) drop(from, to int) {
 	l.t.Helper()
 	l.cuts[[2]int{from, to}] = true
 	l.ip("-n", l.space(from), "neigh", "replace", l.addr(to), "lladdr", nowhere, "dev", "eth0", "nud", "permanent")
 }
 
-// cut separates two groups of servers, both ways.
+// cut partitions two groups of servers in both directions.
 func (l *lab) cut(a, b []int) {
 	l.t.Helper()
 	for _, x := range a {
@@ -108,7 +105,7 @@ func (l *lab) cut(a, b []int) {
 	}
 }
 
-// heal ends all cuts.
+// heal ends all partitions.
 func (l *lab) heal() {
 	l.t.Helper()
 	for c := range l.cuts {

@@ -12,10 +12,9 @@ import (
 	"paddock/zk"
 )
 
-// Znodes as large as a request may be go through every server, and a session ends with
-// more ephemerals than its transaction can name. All have the same then, also who was
-// sent the whole tree, and after a restart of all. The leader is ours: Apache's names
-// them all, and nobody follows it any more.
+// TestLarge writes znodes of the maximum size through every server, and closes a session with more
+// ephemerals than one transaction can list. All servers must then agree, also after a SNAP and after a
+// restart. The leader is paddock, because Apache's lists them all and loses its followers.
 func TestLarge(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes a minute")

@@ -22,8 +22,8 @@ import (
 
 const localSessions = "localSessionsEnabled=true\n"
 
-// Sessions of every server are local until they make an ephemeral znode, which
-// goes with its session, whoever leads; and no other server takes them before.
+// A session is local until it creates an ephemeral znode, and until then no other server accepts it.
+// The znode is deleted with its session, whichever server leads.
 func TestLocalSessions(t *testing.T) {
 	for _, kinds := range []string{"PPA", "AAP+P"} {
 		t.Run(kinds, func(t *testing.T) {
@@ -69,7 +69,7 @@ func TestLocalSessions(t *testing.T) {
 	}
 }
 
-// stay takes a local session of s to the other servers, and back.
+// stay tries to resume a local session of s on the other servers, and then on s.
 func stay(c *cluster, s *server) {
 	c.t.Helper()
 	hello := proto.ConnectRequest{TimeOut: 20000}
@@ -92,8 +92,7 @@ func stay(c *cluster, s *server) {
 	}
 }
 
-// Where sessions stay local, each server refuses them ephemeral znodes as the
-// reference does.
+// Without upgrades, each server refuses ephemeral znodes to local sessions as Apache's does.
 func TestLocalSessionsRefuse(t *testing.T) {
 	for _, kinds := range []string{"PAA", "APP"} {
 		t.Run(kinds, func(t *testing.T) {
@@ -127,8 +126,7 @@ func TestLocalSessionsRefuse(t *testing.T) {
 	}
 }
 
-// A server without a quorum answers the same bytes as the reference, but for
-// the id and password of its sessions.
+// A read-only server sends the same bytes as Apache's, except for session ids and passwords.
 func TestReadOnly(t *testing.T) {
 	transcripts := map[kind][]string{}
 	for _, k := range []kind{apache, paddock} {
@@ -158,7 +156,7 @@ func TestReadOnly(t *testing.T) {
 	}
 }
 
-// readOnlyTalk is what a read-only server says to this and that.
+// readOnlyTalk returns a read-only server's replies to a fixed list of requests.
 func readOnlyTalk(t *testing.T, s *server) (lines []string) {
 	t.Helper()
 	say := func(what string, b []byte) {
@@ -219,7 +217,7 @@ func readOnlyTalk(t *testing.T, s *server) (lines []string) {
 	return lines
 }
 
-// raw is a connection whose bytes are looked at.
+// raw is a connection on which the test reads and writes bytes.
 type raw struct {
 	t *testing.T
 	c net.Conn
@@ -240,7 +238,7 @@ func (r *raw) send(frame []byte) {
 	must(r.t, err)
 }
 
-// frame is the next frame, or nil at the end.
+// frame returns the next frame, or nil at the end of the connection.
 func (r *raw) frame() []byte {
 	r.t.Helper()
 	var n [4]byte
@@ -253,7 +251,7 @@ func (r *raw) frame() []byte {
 	return b
 }
 
-// rest is all that comes until the other side closes.
+// rest reads until the server closes the connection.
 func (r *raw) rest() []byte {
 	r.t.Helper()
 	b, err := io.ReadAll(r.c)
@@ -263,7 +261,8 @@ func (r *raw) rest() []byte {
 	return b
 }
 
-// hello is the answer to a handshake; refused says that it is to be none.
+// hello sends a handshake and returns the response. If refused is set, it reads until the server
+// closes the connection.
 func (r *raw) hello(q *proto.ConnectRequest, refused bool) []byte {
 	r.t.Helper()
 	if r.send(jute.Marshal(q)); refused {

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// Three of Apache's servers under load become three of paddock and then Apache's
-// again, one at a time, each on the data directory of the one before. No write
-// is lost, no session ends, and trees and digests agree after each step.
+// TestMigration replaces three Apache servers with paddock and back, one at a time, under load and on
+// the same data directories. No write is lost, no session ends, and trees and digests agree after each
+// step.
 func TestMigration(t *testing.T) {
 	c := newCluster(t, "AAA", "")
 	c.flags += " -Dzookeeper.commitLogCount=50000"
@@ -26,7 +26,7 @@ func TestMigration(t *testing.T) {
 		for _, s := range c.leaderLast() {
 			was := s.mode()
 			cr.gap.lap()
-			// An orderly stop first; on the way back what a crash leaves.
+			// Stop cleanly on the way there, and crash on the way back.
 			s.end([]syscall.Signal{syscall.SIGTERM, syscall.SIGKILL}[round])
 			cr.more(20)
 			s.start(k)
@@ -46,7 +46,7 @@ func TestMigration(t *testing.T) {
 	fmt.Printf("migration: longest gap between acknowledged writes %d ms\n", worst.Milliseconds())
 }
 
-// leaderLast are all servers in the order in which one replaces them.
+// leaderLast returns all servers, with the leader last.
 func (c *cluster) leaderLast() []*server {
 	c.t.Helper()
 	l := c.awaitLeader()

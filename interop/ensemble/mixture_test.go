@@ -18,19 +18,18 @@ import (
 	"paddock/zk"
 )
 
-// mixtures have the leader that is there first as last voter. Every mixture of
-// three is among them, with each kind as leader and as follower.
+// mixtures includes every mixture of three, with each kind as leader and as follower. The last voter
+// is the first leader.
 var mixtures = []string{"AAP", "APA", "APP", "PPA", "AAPPA+P"}
 
-// moreMixtures are the rest of five, and more observers.
+// moreMixtures has the remaining mixtures of five, and more observers.
 var moreMixtures = []string{
 	"AAAAP", "AAAPA", "AAAPP", "AAPPP", "APPPA", "APPPP", "PPPPA",
 	"AAA+P", "PPP+A", "PAP+AP", "APA+PP",
 }
 
-// Every member leaves and comes back: by DIFF when it was away for a while, by
-// SNAP when it lost all it had, by TRUNC when it has what nobody else has; each
-// with the other kind on the other side.
+// TestMixture has every member rejoin a leader of the other kind: by DIFF after an absence, by SNAP
+// after losing its data, and by TRUNC after logging writes that no other server has.
 func TestMixture(t *testing.T) {
 	kinds := mixtures
 	if !testing.Short() {
@@ -43,14 +42,14 @@ func TestMixture(t *testing.T) {
 
 func mixture(t *testing.T, kinds string) {
 	c := newCluster(t, kinds, "")
-	// Far enough back for a member that was away while a JVM starts.
+	// Keep enough transactions for a DIFF after the time that a JVM takes to start.
 	c.flags += " -Dzookeeper.commitLogCount=50000"
 	c.startAll()
 	cr := newCrew(c, 2*len(c.servers))
 	cr.start()
 	cr.more(300)
 
-	// Away for a while: one of each kind and role.
+	// DIFF, for one server of each kind and role.
 	for _, s := range c.learners() {
 		s.kill()
 		cr.more(50)
@@ -61,7 +60,7 @@ func mixture(t *testing.T, kinds string) {
 	cr.verify()
 	c.noMismatch() // every join was by DIFF so far
 
-	// What only the leader has: once for each of two leaders in a row.
+	// TRUNC, for two successive leaders.
 	if c.lab.canCut() {
 		for range 2 {
 			c.strand()
@@ -69,7 +68,7 @@ func mixture(t *testing.T, kinds string) {
 		}
 	}
 
-	// Nothing is left of it.
+	// SNAP, after the loss of all data.
 	cr.start()
 	for _, s := range c.learners() {
 		s.kill()
@@ -83,8 +82,7 @@ func mixture(t *testing.T, kinds string) {
 	cr.close()
 }
 
-// learners are some servers that do not lead: one of each kind as follower and
-// one of each kind as observer, as far as there are such.
+// learners returns one follower and one observer of each kind, where they exist.
 func (c *cluster) learners() []*server {
 	var out []*server
 	type sort struct {
@@ -101,13 +99,13 @@ func (c *cluster) learners() []*server {
 	return out
 }
 
-// strand has the leader log writes that reach nobody else, kills it, and brings
-// it back when another leads and has not written anything yet: that is when a
-// leader answers with TRUNC. The writes must be gone from everywhere.
+// strand makes the leader log writes that reach no other server, and kills it. It restarts the server
+// before the new leader has written anything, so that the leader sends TRUNC. No server may have the
+// writes afterwards.
 func (c *cluster) strand() {
 	c.t.Helper()
 	l := c.awaitLeader()
-	cl := c.connectTo(l, time.Minute) // its end is a write too, and comes later than all this
+	cl := c.connectTo(l, time.Minute) // its expiry is a write, and must come later
 	mark := fmt.Sprintf("/stranded-%d-%d", l.id, time.Now().UnixNano())
 	c.isolate(l)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -141,7 +139,7 @@ func (c *cluster) strand() {
 	}
 }
 
-// logged tells whether some text is in the server's transaction log.
+// logged reports whether the server's transaction log contains a text.
 func (s *server) logged(text string) bool {
 	files, _ := filepath.Glob(filepath.Join(s.data(), "log.*"))
 	for _, f := range files {

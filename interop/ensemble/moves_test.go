@@ -22,9 +22,8 @@ import (
 	"paddock/zk"
 )
 
-// A mover is a session that sends writes to a server, leaves without waiting for the
-// answers, and goes on with another server. What it finds there, behind a sync, is
-// what it had sent, up to some point, and stays so: nothing comes late.
+// A mover is a session that sends writes and moves to another server without waiting for the replies.
+// After a sync it must find a prefix of those writes, and no others may be applied later.
 type mover struct {
 	c       *cluster
 	rng     *rand.Rand
@@ -33,9 +32,9 @@ type mover struct {
 	sent    int   // the last number written
 	found   int   // the number last read
 	version int32 // and its version
-	from    int   // the first number sent since
+	from    int   // the first number sent after that read
 	moves   int
-	trace   []string // where it was lately
+	trace   []string // its recent moves
 }
 
 func (m *mover) dial() (net.Conn, string, error) {
@@ -89,7 +88,7 @@ func ask(xid int32, op proto.OpCode, rec jute.Record) []byte {
 	return jute.Append(binary.BigEndian.AppendUint32(b, uint32(op)), rec)
 }
 
-// move takes the session to a server, looks, writes, and goes.
+// move resumes the session on a server, reads, writes and disconnects.
 func (m *mover) move() error {
 	c, at, err := m.dial()
 	if err != nil {
@@ -97,7 +96,7 @@ func (m *mover) move() error {
 	}
 	defer c.Close()
 	if b, err := talk(c, ask(1, proto.OpSync, &proto.Path{Path: m.path})); err != nil || binary.BigEndian.Uint32(b[12:]) != 0 {
-		return nil // it lost its leader meanwhile
+		return nil // the server has lost its leader
 	}
 	b, err := talk(c, ask(2, proto.OpGetData, &proto.PathWatch{Path: m.path}))
 	if err != nil {
@@ -109,7 +108,7 @@ func (m *mover) move() error {
 	n := binary.BigEndian.Uint32(b[16:])
 	number, _ := strconv.Atoi(string(b[20 : 20+n]))
 	version := int32(binary.BigEndian.Uint32(b[20+n+32:]))
-	done := 0 // of what was sent since the last look
+	done := 0 // writes applied since the last read
 	if number != m.found {
 		done = number - m.from + 1
 	}
@@ -134,10 +133,9 @@ func (m *mover) move() error {
 	return nil
 }
 
-// Sessions move from server to server with writes on their way, while leaders come
-// and go. Not where a server of Apache's follows: when a session comes back to one, its
-// leader may hear of that before it is sent what the session wrote there last time, and
-// takes it then.
+// TestMoves moves sessions between servers with writes in flight, while leaders change. It avoids
+// Apache followers. When a session returns to one, the leader may learn of that before it receives the
+// session's earlier writes, and then accepts them.
 func TestMoves(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes a minute")

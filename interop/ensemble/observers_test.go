@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// Observers learn from followers, each kind from the other; their followers and
-// the leader leave and come back, and they lose everything, under load.
+// TestObserverMaster connects observers to followers of the other kind. Under load, it restarts those
+// followers and the leader, and wipes the observers.
 func TestObserverMaster(t *testing.T) {
 	mixtures := []string{"AAA+P", "PPP+A"}
 	if os.Getenv("ENSEMBLE_FULL") != "" {
@@ -71,7 +71,7 @@ func observerMaster(t *testing.T, kinds string) {
 
 	for _, o := range observers {
 		o.kill()
-		cr.more(50) // what it gets by DIFF
+		cr.more(50) // writes for the DIFF
 		o.start(o.kind)
 		c.await(o)
 		o.kill()

@@ -13,8 +13,8 @@ import (
 	"paddock/zk"
 )
 
-// Members leave and join under load, asked for through a leader, a follower and
-// an observer of both kinds; the leader itself leaves as well.
+// TestReconfig removes and adds members under load, including the leader. It sends the requests
+// through a leader, a follower and an observer of both kinds.
 func TestReconfig(t *testing.T) {
 	for _, kinds := range []string{"PAAP+A", "APPA+P", "PPPP+P"} {
 		if testing.Short() && kinds != "PAAP+A" {
@@ -30,7 +30,7 @@ func reconfig(t *testing.T, kinds string) {
 	cr := newCrew(c, len(c.servers))
 	cr.start()
 
-	// Through each server, the leader last, one of the others leaves and comes back.
+	// Remove and add another server through each server, the leader last.
 	through := append(c.learners(), c.awaitLeader())
 	for i, s := range through {
 		out := c.at(1)
@@ -55,7 +55,7 @@ func reconfig(t *testing.T, kinds string) {
 		cr.more(30)
 	}
 
-	// The leader goes: another takes over at once, and it may come back.
+	// Remove the leader. Another takes over at once, and the old one can rejoin.
 	l := c.awaitLeader()
 	by := c.followers()[0]
 	c.note("through %v, the leader %v leaves", by, l)
@@ -84,14 +84,14 @@ func reconfig(t *testing.T, kinds string) {
 	cr.close()
 }
 
-// as is the server's line for a reconfiguration.
+// as returns the server's line for a reconfig.
 func (s *server) as(role string) string {
 	line := strings.Replace(s.line(), ":participant", ":"+role, 1)
 	return fmt.Sprintf("server.%d=%s", s.id, strings.Replace(line, ":observer", ":"+role, 1))
 }
 
-// reconfigure asks a server for a change of members, again after a lost
-// connection: asking for what is so already does no harm.
+// reconfigure sends a reconfig to a server. It retries after a lost connection, since the change is
+// idempotent.
 func (c *cluster) reconfigure(s *server, r zk.Reconfiguration) {
 	c.t.Helper()
 	cl := c.connectTo(s, sessionTimeout)
@@ -133,7 +133,7 @@ func (c *cluster) agree(but *server) {
 	}
 }
 
-// config is the configuration that a server shows its clients.
+// config returns the configuration that a server shows its clients.
 func (s *server) config() string {
 	if s.mode() == "" {
 		return ""

@@ -21,9 +21,8 @@ import (
 	"paddock/zk"
 )
 
-// Registers are a few znodes that some sessions fight for, with versions, as
-// ephemerals and in multis, while something happens to the servers. There must
-// be one order of all that explains every answer.
+// registers are a few znodes for which sessions contend during faults, with versions, ephemerals and
+// multis. The history must be linearizable.
 type registers struct {
 	c       *cluster
 	clients []*zk.Client
@@ -44,9 +43,8 @@ func newRegisters(c *cluster) *registers {
 	return r
 }
 
-// during records what the contenders do while f runs, and judges it. Reads
-// behind a sync take part where a sync promises more than the reference's does:
-// there a leader that was replaced unawares answers one by itself.
+// during records the sessions' operations while f runs, and checks the history. It includes reads
+// after a sync only if the cluster is strict.
 func (r *registers) during(reads bool, f func()) {
 	r.c.t.Helper()
 	r.rounds++
@@ -57,7 +55,7 @@ func (r *registers) during(reads bool, f func()) {
 	if err := answered(func() error { _, err := r.clients[0].Create(ctx, r.parent, nil, zk.OpenACL, 0); return err }); err != nil && !errors.Is(err, zk.ErrNodeExists) {
 		r.c.t.Fatalf("create %s: %v", r.parent, err)
 	}
-	for _, cl := range r.clients { // all have it before the first operation
+	for _, cl := range r.clients { // every server must have it before the first operation
 		must(r.c.t, answered(func() error { return cl.Sync(ctx, "/") }))
 	}
 	stop := make(chan struct{})
@@ -65,7 +63,7 @@ func (r *registers) during(reads bool, f func()) {
 	for i, cl := range r.clients {
 		rng := rand.New(rand.NewPCG(uint64(r.rounds), uint64(i)))
 		wg.Go(func() {
-			// A pace that keeps the search for an order short.
+			// A slow pace keeps the linearizability check short.
 			for pace := time.NewTicker(25 * time.Millisecond); ; {
 				select {
 				case <-stop:
@@ -81,7 +79,7 @@ func (r *registers) during(reads bool, f func()) {
 		})
 	}
 	end := sync.OnceFunc(func() { close(stop); wg.Wait() })
-	defer end() // also when f gives up
+	defer end() // even if f fails the test
 	f()
 	end()
 	all := h.Entries()
@@ -123,8 +121,8 @@ func (r *registers) random(rng *rand.Rand, cl *zk.Client, reads bool) check.Op {
 	return check.Op{Type: proto.OpMulti, Steps: steps}
 }
 
-// one does an operation and records it. One without an answer stays open in the
-// history: the model takes what has ended for done.
+// one runs and records an operation. An unanswered operation stays open in the history, because the
+// model treats a completed one as applied.
 func (r *registers) one(h *check.History, client int, cl *zk.Client, op check.Op) error {
 	ctx, cancel := within()
 	defer cancel()
@@ -197,7 +195,7 @@ func (r *registers) send(ctx context.Context, cl *zk.Client, op check.Op) (res c
 		return res, nil
 	}
 	if code := proto.OK; err != nil && !unknown(err) && errors.As(err, &code) && code != proto.OK {
-		return check.Result{Code: code}, nil // an answer as good as any
+		return check.Result{Code: code}, nil // an error code is a valid result
 	}
 	return res, err
 }

@@ -21,7 +21,7 @@ import (
 	"paddock/internal/servertest/process"
 )
 
-// superAuth is the password behind the superDigest of every server here.
+// superAuth is the credential that matches every server's superDigest.
 const (
 	superAuth   = "super:test"
 	superDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
@@ -34,7 +34,7 @@ const (
 	electionPort = 38880
 )
 
-// A kind of server: the reference, or the one under test.
+// A kind is either Apache's server or the server under test.
 type kind byte
 
 const (
@@ -62,22 +62,21 @@ func (k kind) command(t *testing.T) []string {
 	return c
 }
 
-// A server is one member: a place with an address and a directory, in which
-// processes of either kind take turns.
+// A server is one member: an address and a directory that processes of either kind use in turn.
 type server struct {
 	c         *cluster
 	id        int
 	observer  bool
-	kind      kind // of the process that runs, or of the last one
+	kind      kind // of the latest process
 	dir       string
 	proc      *process.Process // nil: no process
 	frozen    bool
 	starts    int
-	from      int    // where its log begins of the process that runs, or ran last
-	broken    bool   // it is down because it cannot load what it has: see mend
-	robbed    bool   // it lost a snapshot for that reason
-	trees     int    // that it got from leaders, by Apache's log
-	fuzzyUpTo uint64 // a tree that came under load may have been ahead of itself until here
+	from      int    // log offset at which the latest process began
+	broken    bool   // down because it cannot load its data; see mend
+	robbed    bool   // rob has removed a snapshot
+	trees     int    // number of SNAPs received, according to Apache's log
+	fuzzyUpTo uint64 // the tree from a SNAP may be fuzzy up to this zxid
 }
 
 func (s *server) String() string { return fmt.Sprintf("server %d (%v)", s.id, s.kind) }
@@ -86,7 +85,7 @@ func (s *server) addr() string {
 	return net.JoinHostPort(s.c.lab.addr(s.id), strconv.Itoa(clientPort))
 }
 
-// line is the value of this server's line in a configuration.
+// line returns the value of this server's line in a configuration.
 func (s *server) line() string {
 	host, role := s.c.lab.addr(s.id), "participant"
 	if s.observer {
@@ -95,7 +94,7 @@ func (s *server) line() string {
 	return fmt.Sprintf("%s:%d:%d:%s;%s:%d", host, quorumPort, electionPort, role, host, clientPort)
 }
 
-// data is the directory of snapshots and logs.
+// data returns the directory of snapshots and logs.
 func (s *server) data() string { return filepath.Join(s.dir, "data", "version-2") }
 
 // write makes the server's directory with its zoo.cfg.
@@ -104,7 +103,7 @@ func (s *server) write(members []*server, more string) {
 	must(s.c.t, os.MkdirAll(filepath.Join(s.dir, "data"), 0o700))
 	must(s.c.t, os.WriteFile(filepath.Join(s.dir, "data", "myid"), fmt.Appendln(nil, s.id), 0o600))
 	var b strings.Builder
-	// Small snapshots and logs, so that a test meets several of each.
+	// Keep snapshots and logs small, so that a test produces several of each.
 	fmt.Fprintf(&b, `tickTime=%d
 initLimit=40
 syncLimit=%d
@@ -128,7 +127,7 @@ preAllocSize=1024
 
 const (
 	tick      = 500 * time.Millisecond
-	syncLimit = 6 // ticks: after 3 s of silence a server is given up
+	syncLimit = 6 // ticks: a server is dropped after 3 s of silence
 )
 
 // start runs a process of the kind; it does not wait.
@@ -144,7 +143,7 @@ func (s *server) start(k kind) {
 	if info, err := os.Stat(s.log()); err == nil {
 		s.from = int(info.Size())
 	}
-	// Nothing may leave the tree by itself while trees are compared, unless a test says so.
+	// By default, servers must not delete znodes by themselves while trees are compared.
 	flags := "-Xmx192m -Dinterop.level=INFO " + s.c.flags + " -Dzookeeper.DigestAuthenticationProvider.superDigest=" + superDigest
 	cmd := process.Command(s.c.lab.within(s.id, k.command(t)), filepath.Join(s.dir, "zoo.cfg"), flags)
 	var err error
@@ -178,17 +177,16 @@ func (s *server) kill() { s.c.t.Helper(); s.end(syscall.SIGKILL) }
 func (s *server) freeze() { s.c.t.Helper(); s.signal(syscall.SIGSTOP); s.frozen = true }
 func (s *server) thaw()   { s.c.t.Helper(); s.signal(syscall.SIGCONT); s.frozen = false }
 
-// wipe takes away all that the server remembers but its id.
+// wipe removes all of the server's data except its id.
 func (s *server) wipe() {
 	s.c.t.Helper()
 	s.c.note("wipe %v", s)
 	must(s.c.t, os.RemoveAll(s.data()))
 }
 
-// mend starts a server of Apache's again that ended, or goes in circles, because a
-// tree which was taken under load has a znode whose ACL it does not have
-// (ZOOKEEPER-4846, and 4689 of what is left of it). One that cannot load what it
-// has for that reason is broken, and stays down until it can be renewed.
+// mend restarts an Apache server that has exited or is looping because a fuzzy snapshot lacks a
+// znode's ACL (ZOOKEEPER-4846 and -4689). If the server cannot load its data, mend marks it as broken,
+// and it stays down until renew.
 func (s *server) mend() bool {
 	if s.kind != apache {
 		return false
@@ -212,8 +210,8 @@ func (s *server) mend() bool {
 	return true
 }
 
-// renew gives a broken server a new beginning, as an operator would, once the
-// others have all that was ever acknowledged.
+// renew restarts a broken server without its data, as an operator would, once the others have every
+// acknowledged write.
 func (s *server) renew() {
 	if s.unneeded() {
 		s.c.t.Logf("%v starts with nothing", s)
@@ -223,8 +221,7 @@ func (s *server) renew() {
 	}
 }
 
-// unneeded tells whether all other voters follow one leader, so that what this
-// server has they have.
+// unneeded reports whether all other voters follow one leader, and so do not need this server's data.
 func (s *server) unneeded() bool {
 	var leader *server
 	others := 0
@@ -246,9 +243,9 @@ func (s *server) unneeded() bool {
 	return leader != nil && leader.metric("synced_followers") >= others-1
 }
 
-// rob has a broken server that may be needed for what it has begin without its
-// newest snapshot: it has an older one and the logs since. If the snapshot was of
-// a tree that it had been sent, these logs have a hole where the tree had been.
+// rob starts a broken server without its newest snapshot, for when the ensemble may need its data. The
+// server uses an older snapshot and the logs. If the removed snapshot came from a SNAP, those logs
+// have a gap.
 func (s *server) rob() {
 	snapshots, _ := filepath.Glob(filepath.Join(s.data(), "snapshot.*"))
 	if s.robbed || len(snapshots) < 2 {
@@ -261,13 +258,13 @@ func (s *server) rob() {
 	s.start(s.kind)
 }
 
-// suffix is the zxid in the name of a snapshot.
+// suffix returns the zxid in the name of a snapshot.
 func suffix(name string) uint64 {
 	z, _ := strconv.ParseUint(strings.TrimPrefix(filepath.Ext(name), "."), 16, 64)
 	return z
 }
 
-// word asks a four-letter word; no answer is "".
+// word sends a four-letter word and returns the reply, or "".
 func (s *server) word(w string) string {
 	if s.proc == nil || s.frozen {
 		return ""
@@ -275,14 +272,14 @@ func (s *server) word(w string) string {
 	return process.Word(s.addr(), w)
 }
 
-// mode is "leader", "follower", "observer", or "" for a server that does not serve.
+// mode returns "leader", "follower", "observer", or "" if the server is not serving.
 func (s *server) mode() string {
 	_, rest, _ := strings.Cut(s.word("srvr"), "Mode: ")
 	m, _, _ := strings.Cut(rest, "\n")
 	return m
 }
 
-// metric is a number of mntr, or -1 when it is not told.
+// metric returns a value from mntr, or -1 if it is missing.
 func (s *server) metric(name string) int {
 	_, rest, found := strings.Cut("\n"+s.word("mntr"), "\nzk_"+name+"\t")
 	text, _, _ := strings.Cut(rest, "\n")
@@ -293,7 +290,7 @@ func (s *server) metric(name string) int {
 	return int(n)
 }
 
-// zxid is the last transaction that the server shows, or 0 when it does not say.
+// zxid returns the server's last zxid, or 0 if it reports none.
 func (s *server) zxid() (z uint64) {
 	_, rest, _ := strings.Cut(s.word("srvr"), "Zxid: 0x")
 	text, _, _ := strings.Cut(rest, "\n")
@@ -301,7 +298,7 @@ func (s *server) zxid() (z uint64) {
 	return z
 }
 
-// digests are the recorded digests of the tree by zxid, both as the word hash writes them.
+// digests returns the tree digests by zxid, as the word hash prints them.
 func (s *server) digests() map[string]string {
 	out := map[string]string{}
 	for line := range strings.Lines(s.word("hash")) {
@@ -312,7 +309,7 @@ func (s *server) digests() map[string]string {
 	return out
 }
 
-// tail is the end of the server's log, for a message.
+// tail returns the end of the server's log, for a failure message.
 func (s *server) tail() string {
 	b, _ := os.ReadFile(s.log())
 	lines := strings.Split(strings.TrimSpace(string(b)), "\n")

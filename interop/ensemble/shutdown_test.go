@@ -9,16 +9,15 @@ import (
 	"strings"
 )
 
-// collided tells from the log of one of Apache's servers whether two threads have changed its
-// tree at once.
+// collided reports whether an Apache server's log shows that two threads changed its tree at once.
 //
-// When such a server stops following or leading it reads the end of its log into its tree
-// (ZooKeeperServer.shutdown, fastForwardDataBase). Before that it tells its CommitProcessor to
-// end, but waits only for the pool behind it, and writes are applied outside of that pool. So
-// one may still be on its way. Then a transaction is held against the digest of another moment,
-// or the one after it is noted first, which ends the process. What is on disk is right.
+// When that server stops following or leading, it replays the end of its log into its tree
+// (ZooKeeperServer.shutdown, fastForwardDataBase). It stops its CommitProcessor first, but waits only
+// for the worker pool, which does not apply writes. So a write may still be in progress. The server
+// then compares a transaction with the wrong digest, or records two out of order and exits. Its files
+// are correct.
 //
-// Until it has another role it gets nothing from anybody: what it finds before that is its own doing.
+// The server receives nothing until its next role, so no peer can cause an error before then.
 func collided(log string) bool {
 	applies, over := false, false
 	for line := range strings.Lines(log) {
@@ -39,14 +38,13 @@ func collided(log string) bool {
 	return false
 }
 
-// collided looks at the process that runs, or ran last.
+// collided checks the log of the latest process.
 func (s *server) collided() bool {
 	b, _ := os.ReadFile(s.log())
 	return collided(string(b[s.from:]))
 }
 
-// reload starts a server again that has collided: it reads what it has from its disk, and
-// compares each digest with its tree.
+// reload restarts a server that has collided. The server loads its files and checks each digest.
 func (s *server) reload() {
 	s.c.t.Helper()
 	s.c.t.Logf("%v still applied a write when it read its log, and starts again", s)
@@ -57,7 +55,7 @@ func (s *server) reload() {
 	s.start(s.kind)
 }
 
-// reload does so for all that run, and tells whether there were any.
+// reload reloads all running servers that have collided, and reports whether there were any.
 func (c *cluster) reload() bool {
 	c.t.Helper()
 	before := c.reloads

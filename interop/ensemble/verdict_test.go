@@ -19,7 +19,7 @@ import (
 	"paddock/zk"
 )
 
-// A znode is all that a client can see of one.
+// A znode holds everything that a client can read of one znode.
 type znode struct {
 	data string // with a mark for null
 	acl  string
@@ -28,13 +28,13 @@ type znode struct {
 
 type tree map[string]znode
 
-// configNode is written by each server for itself, with the time of its own clock.
+// configNode differs between servers, since each writes it with its own clock.
 const configNode = "/zookeeper/config"
 
-// readTree reads all of a server's tree, behind a sync.
+// readTree reads a server's whole tree after a sync.
 func (s *server) readTree() (tree, error) {
 	cl := s.c.connectTo(s, sessionTimeout)
-	defer cl.Close() // a session left to expire would write at a moment of its own
+	defer cl.Close() // an expiry would be a write at an unknown time
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	if err := cl.AddAuth(ctx, "digest", []byte(superAuth)); err != nil {
@@ -79,7 +79,7 @@ func (s *server) readTree() (tree, error) {
 	return out, walk("/")
 }
 
-// differences names the znodes, at most ten, in which two trees are not the same.
+// differences lists up to ten znodes that differ between two trees.
 func differences(a, b tree) []string {
 	var out []string
 	paths := map[string]bool{}
@@ -124,10 +124,9 @@ func (c *cluster) sameTrees() tree {
 	return want
 }
 
-// fuzzy notes which of Apache's servers got a whole tree since it was last asked,
-// perhaps while others wrote. Such a tree is as of several moments at once, and so
-// are the digests that are recorded of it until it has come to the last of them
-// (docs/protocol/quorum.md#snap-stream); no later than what anybody shows now.
+// fuzzy finds the Apache servers that have received a SNAP since the last call. Such a tree is fuzzy
+// (docs/protocol/quorum.md#snap-stream), so its digests may be wrong up to the highest zxid that any
+// server has now.
 func (c *cluster) fuzzy() {
 	for _, s := range c.servers {
 		if s.kind != apache {
@@ -147,9 +146,8 @@ func (c *cluster) fuzzy() {
 	}
 }
 
-// wholeTrees holds the trees that servers of ours have sent to it that each znode
-// in them has its ACL. Apache's own do not always (see mend), so this looks only
-// where no voter is one of Apache's.
+// wholeTrees checks that every znode in a SNAP from paddock had its ACL. Apache's server does not
+// ensure that (see mend), so the check runs only if all voters are paddock.
 func (c *cluster) wholeTrees() {
 	c.t.Helper()
 	for _, s := range c.voters() {
@@ -168,7 +166,7 @@ func (c *cluster) wholeTrees() {
 			case strings.Contains(line, "Getting a snapshot from leader"):
 				sent = true
 			case strings.Contains(line, "Reading snapshot"):
-				sent = false // one of its own
+				sent = false // loaded from its own disk
 			case sent && strings.Contains(line, "Ignoring acl"):
 				c.t.Errorf("a tree that %v was sent lacks an ACL: %s", s, line)
 			}
@@ -176,8 +174,7 @@ func (c *cluster) wholeTrees() {
 	}
 }
 
-// sameDigests compares what the servers recorded of their trees at the same
-// zxids, and returns how many records were compared.
+// sameDigests compares the servers' digests at equal zxids, and returns the number of comparisons.
 func (c *cluster) sameDigests() int {
 	c.t.Helper()
 	c.fuzzy() // a connection that healed late
@@ -203,9 +200,8 @@ func (c *cluster) sameDigests() int {
 	return compared
 }
 
-// noMismatch holds the servers to it that each transaction brought their trees
-// to the digest that came with it. A tree received while it changed is ahead of
-// the transactions that follow it: then Apache's server counts what is none.
+// noMismatch checks that no server has counted a digest mismatch. Apache's server counts false
+// mismatches after a fuzzy SNAP.
 func (c *cluster) noMismatch() {
 	c.t.Helper()
 	for _, s := range c.servers {
@@ -221,7 +217,7 @@ func (c *cluster) noMismatch() {
 	}
 }
 
-// verify ends the load and holds every server's tree against what the workers know.
+// verify stops the load and compares every server's tree with the workers' records.
 func (cr *crew) verify() {
 	cr.c.t.Helper()
 	t := cr.c.t
@@ -265,7 +261,7 @@ func (cr *crew) exists(w *worker, path string) (st zk.Stat, ok bool, err error) 
 	return st, ok, err
 }
 
-// judge names where a tree is not what a worker knows its subtree to be.
+// judge lists the differences between a tree and a worker's record of its subtree.
 func (w *worker) judge(t tree) []string {
 	var out []string
 	for _, p := range w.paths() {
@@ -293,7 +289,7 @@ func (w *worker) judge(t tree) []string {
 	return out[:min(10, len(out))]
 }
 
-// close ends all sessions; then no ephemeral is left of them, on any server.
+// close closes all sessions and checks that no server keeps their ephemerals.
 func (cr *crew) close() {
 	t := cr.c.t
 	t.Helper()

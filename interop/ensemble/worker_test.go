@@ -29,11 +29,10 @@ type value struct {
 	owned    bool // ephemeral, of this session
 }
 
-// A worker is one session that changes a subtree of its own, a request at a
-// time, and knows at every moment what must be there: nobody else writes, and a
-// request that got no answer is looked into before the next one. What it asked
-// for on a connection that broke has either happened when the session is at
-// home on the next one, or never will.
+// A worker is a session that changes its own subtree, one request at a time. It always knows the
+// subtree's contents: it is the only writer, and it finds out the outcome of an unanswered request
+// before it sends the next. Once the session has reconnected, that request has been applied or never
+// will be.
 type worker struct {
 	crew   *crew
 	client *zk.Client
@@ -68,7 +67,7 @@ func (w *worker) create(path string, flags zk.CreateFlags, data string) error {
 	})
 }
 
-// step sends one request and holds the answer against what is known.
+// step sends one request and checks the reply against the worker's record.
 func (w *worker) step() error {
 	w.next++
 	data := fmt.Sprintf("%d-%s", w.next, strings.Repeat("x", w.rng.IntN(200)))
@@ -124,7 +123,7 @@ func (w *worker) remove(path string, was value) error {
 	})
 }
 
-// multi changes root, whose number goes up by one, together with another znode.
+// multi increments the number in root and changes another znode in one multi.
 func (w *worker) multi(path, data string) error {
 	root := w.known[w.root]
 	count := w.count + 1
@@ -200,7 +199,7 @@ func (w *worker) sequential(data string) error {
 	return nil
 }
 
-// refused sends writes that must fail: they take a zxid all the same.
+// refused sends writes that must fail. Each still takes a zxid.
 func (w *worker) refused(path string, was value) error {
 	var err error
 	var want error
@@ -227,7 +226,7 @@ func (w *worker) refused(path string, was value) error {
 	return nil
 }
 
-// readOwn reads a znode of its own: it must be as the last write left it.
+// readOwn checks that one of the worker's znodes is as its last write left it.
 func (w *worker) readOwn(path string) error {
 	ctx, cancel := within()
 	defer cancel()
@@ -241,8 +240,8 @@ func (w *worker) readOwn(path string) error {
 	return err
 }
 
-// readOther reads the number of another worker: it never falls, and behind a
-// sync it is at least what that worker was told when the sync began.
+// readOther reads another worker's number, which must never decrease. After a sync it must include all
+// writes that were acknowledged before the sync.
 func (w *worker) readOther() error {
 	o := w.crew.workers[w.rng.IntN(len(w.crew.workers))]
 	ctx, cancel := within()
@@ -277,7 +276,7 @@ func onlyIf(err error, is bool) error {
 	return nil
 }
 
-// ask sends a write; will is what it makes when it succeeds.
+// ask sends a write. will describes its effect if it succeeds.
 func (w *worker) ask(will map[string]value, request func(context.Context) (zk.Stat, error)) error {
 	ctx, cancel := within()
 	defer cancel()
@@ -295,10 +294,10 @@ func (w *worker) ask(will map[string]value, request func(context.Context) (zk.St
 	return w.wrote(st)
 }
 
-// wrote notes an acknowledged write.
+// wrote records an acknowledged write.
 func (w *worker) wrote(st zk.Stat) error {
 	w.crew.gap.ack()
-	if st.Mzxid == 0 { // a delete tells no zxid
+	if st.Mzxid == 0 { // a delete returns no zxid
 		return nil
 	}
 	if st.Pzxid != 0 && st.Mzxid < st.Czxid {
@@ -315,8 +314,7 @@ func (w *worker) before(will map[string]value) map[string]value {
 	return out
 }
 
-// settle finds out what became of a request that had no answer: all of it is
-// there, or nothing.
+// settle finds out the outcome of an unanswered request, which must be applied fully or not at all.
 func (w *worker) settle(will map[string]value) error {
 	did, didNot := true, true
 	found := map[string]value{}
@@ -340,7 +338,7 @@ func (w *worker) settle(will map[string]value) error {
 	return nil
 }
 
-// look reads a znode by and by, behind a sync.
+// look reads a znode after a sync, and retries until it gets a reply.
 func (w *worker) look(path string) (value, error) {
 	return again(w, func(ctx context.Context) (value, error) { return w.read(ctx, path) })
 }
@@ -380,18 +378,17 @@ func valueOf(data []byte, st zk.Stat, session proto.SessionID) value {
 	return value{true, string(data), st.Version, st.Aversion, st.EphemeralOwner == int64(session) && session != 0}
 }
 
-// unknown tells whether the outcome of a request is open.
+// unknown reports whether the outcome of a request is unknown.
 func unknown(err error) bool {
 	return errors.Is(err, zk.ErrConnectionLoss) || errors.Is(err, proto.ErrSessionMoved)
 }
 
-// within bounds one call. A client waits for a connection as long as it takes;
-// what is not answered by then hangs.
+// within sets the time limit of one call, since a client would wait for a connection forever.
 func within() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), patience)
 }
 
-// paths are those that must exist, in order.
+// paths returns the sorted paths that must exist.
 func (w *worker) paths() []string {
 	var out []string
 	for p, v := range w.known {

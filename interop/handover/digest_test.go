@@ -16,9 +16,8 @@ import (
 	"paddock/internal/servertest/process"
 )
 
-// The other tests rest on the reference comparing the digest of each transaction that it replays.
-// Here one digest in a log of the server under test is wrong, and the reference must say so: the
-// log has digests, and they are looked at.
+// The other tests rely on Apache's server checking the digest of each transaction that it replays.
+// This test corrupts one digest in a log of the server under test. Apache's server must report it.
 func TestReferenceSeesAWrongDigest(t *testing.T) {
 	p := newPlace(t)
 	p.start("sut")
@@ -43,7 +42,7 @@ func TestReferenceSeesAWrongDigest(t *testing.T) {
 	}
 }
 
-// mismatches is the count that a server tells in mntr, or -1 when it tells none.
+// mismatches returns the number of digest mismatches in mntr, or -1 if it is missing.
 func mismatches(p *place) int {
 	_, rest, _ := strings.Cut(process.Word(p.addr, "mntr"), "zk_digest_mismatches_count\t")
 	text, _, _ := strings.Cut(rest, "\n")
@@ -54,11 +53,8 @@ func mismatches(p *place) int {
 	return n
 }
 
-// spoilLastDigest changes the digest of the last transaction of the newest log in dir, and makes
-// its checksum right again.
-//
-// A log is a header of 16 bytes and records: Adler-32 of the payload as a long, length of the
-// payload, payload, 0x42. A payload ends with the version of the digest, 2, and the digest.
+// spoilLastDigest changes the digest of the last transaction in the newest log in dir, and repairs the
+// checksum (docs/protocol/storage.md#log-files).
 func spoilLastDigest(t *testing.T, dir string) {
 	t.Helper()
 	logs, err := filepath.Glob(filepath.Join(dir, "log.*"))

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package handover proves that a data directory passes between Apache's server and the server
-// under test: writers load one of them, it is killed, the other starts on its directory and port,
-// and every acknowledged write is there, every session goes on, and the trees are the same.
+// Package handover checks that Apache's server and the server under test can exchange a data
+// directory. It kills one under load and starts the other on the same directory and port. Every
+// acknowledged write and every session must survive, and the trees must be equal.
 //
-// It is a module of its own, since it drives the servers with an independent client.
+// It is a separate module because it uses an independent client.
 package handover

@@ -33,8 +33,8 @@ func newCrew(t *testing.T, addr string) crew {
 	return c
 }
 
-// load lets all write until at least n requests were acknowledged, then calls then while they go
-// on, and returns when all have stopped. It reports how many were acknowledged.
+// load runs all writers until n requests are acknowledged, and calls then while they are still
+// writing. It waits for them to stop and returns the number of acknowledged requests.
 func (c crew) load(t *testing.T, n int, then func()) int {
 	t.Helper()
 	stop := make(chan struct{})
@@ -79,7 +79,7 @@ func (c crew) verify(t *testing.T) {
 	}
 }
 
-// killed is the plain hand-over: one server is killed under load, the other takes its place.
+// killed kills one server under load and starts the other in its place.
 func killed(t *testing.T, from, to string) {
 	p := newPlace(t)
 	p.start(from)
@@ -112,7 +112,7 @@ func killed(t *testing.T, from, to string) {
 			t.Fatal("the ephemeral of a client that vanished is still there")
 		}
 	}
-	// What was taken over can be written on, and goes back.
+	// Write more, then hand the directory back.
 	c.load(t, 500, func() {})
 	before := readTree(t, p.addr)
 	p.end(syscall.SIGKILL)
@@ -189,7 +189,7 @@ func setQuota(t *testing.T, addr, path string) {
 	}
 }
 
-// A ghost holds an ephemeral by a session of three seconds, and can vanish without a word.
+// A ghost is a three-second session that owns an ephemeral znode and can vanish without closing.
 type ghost struct {
 	conn *zk.Conn
 	mu   sync.Mutex

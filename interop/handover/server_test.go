@@ -17,7 +17,7 @@ import (
 	"paddock/internal/servertest/process"
 )
 
-// superAuth is the password behind the superDigest of every server here.
+// superAuth is the credential that matches every server's superDigest.
 const (
 	superAuth   = "super:test"
 	superDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
@@ -41,7 +41,7 @@ func newPlace(t *testing.T) *place {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Small snapshots and logs, so that a hand-over meets several of each.
+	// Keep snapshots and logs small, so that a hand-over includes several of each.
 	cfg := fmt.Sprintf(`tickTime=500
 dataDir=%s
 clientPort=%s
@@ -65,16 +65,15 @@ preAllocSize=1024
 	return p
 }
 
-// kinds are the two servers: the reference and the one under test.
+// kinds are the two servers: Apache's and the one under test.
 var kinds = [2]string{"reference", "sut"}
 
-// starting is set while a server starts. The reference opens its port before it
-// has loaded its tree; of who connects then it says that it is not running, fails
-// (a NullPointerException in ZooKeeperServer.removeCnxn), and leaves the connection
-// open. This client waits for its answer until its session has expired.
+// starting is set while a server starts. Apache's server opens its port before it has loaded its tree.
+// A connection in that time causes a NullPointerException in ZooKeeperServer.removeCnxn and stays
+// open. This client would wait on it until its session expired.
 var starting atomic.Bool
 
-// dialReady is a dialer that waits with that until a server serves.
+// dialReady waits until the server is serving, then dials.
 func dialReady(network, addr string, timeout time.Duration) (net.Conn, error) {
 	if starting.Load() {
 		return nil, errors.New("the server is starting")
@@ -88,7 +87,7 @@ func (p *place) start(kind string) {
 	starting.Store(true)
 	defer starting.Store(false)
 	command := strings.Fields(os.Getenv(strings.ToUpper(kind)))
-	// Nothing may leave the tree by itself while two trees are compared.
+	// Servers must not delete znodes by themselves while two trees are compared.
 	cmd := process.Command(command, filepath.Join(p.dir, "zoo.cfg"), "-Dznode.container.checkIntervalMs=3600000 "+
 		"-Dzookeeper.DigestAuthenticationProvider.superDigest="+superDigest)
 	log := filepath.Join(p.dir, kind+".log")
@@ -110,8 +109,8 @@ func (p *place) end(sig syscall.Signal) {
 	p.proc.Stop(p.t, sig)
 }
 
-// checkDigest fails when the server has found its tree and the digest in the log at odds: the
-// reference compares them for each transaction that it replays.
+// checkDigest fails the test if the server has found a digest mismatch. Apache's server checks each
+// transaction that it replays.
 func (p *place) checkDigest(kind string) {
 	p.t.Helper()
 	if n := mismatches(p); n > 0 || n < 0 && kind == "reference" {

@@ -16,7 +16,7 @@ type quiet struct{}
 
 func (quiet) Printf(string, ...any) {}
 
-// connect opens a session that may read and write all.
+// connect opens a session with all permissions.
 func connect(t *testing.T, addr string) *zk.Conn {
 	t.Helper()
 	c, _, err := zk.Connect([]string{addr}, 10*time.Second, zk.WithLogger(quiet{}), zk.WithDialer(dialReady))
@@ -29,7 +29,7 @@ func connect(t *testing.T, addr string) *zk.Conn {
 	return c
 }
 
-// A tree is the whole of what a client can see: for each path its data, Stat and ACL as one line.
+// A tree maps each path to one line with its data, Stat and ACL.
 type tree map[string]string
 
 func readTree(t *testing.T, addr string) tree {

@@ -21,8 +21,8 @@ type value struct {
 	version int32
 }
 
-// A writer changes its own subtree, one request at a time, and remembers what was acknowledged.
-// At a kill at most one of its requests has an unknown outcome: pending, all of it or none.
+// A writer changes its own subtree, one request at a time, and records what was acknowledged. After a
+// kill at most one request is pending, and it must be applied fully or not at all.
 type writer struct {
 	conn    *zk.Conn
 	session int64
@@ -30,7 +30,7 @@ type writer struct {
 	rng     *rand.Rand
 	next    int              // for values and names that do not repeat
 	known   map[string]value // by path, as acknowledged
-	pending map[string]value // what the request without an answer would have made
+	pending map[string]value // the effect of the unanswered request
 	acked   int
 	seq     []string // sequential znodes, in the order of their creation
 }
@@ -65,7 +65,7 @@ func (w *writer) step(t *testing.T) bool {
 	was := w.known[path]
 	open := zk.WorldACL(zk.PermAll)
 	switch k := w.rng.IntN(10); {
-	case k == 0: // several at once
+	case k == 0: // a multi
 		other := path + "x"
 		ops := []any{&zk.SetDataRequest{Path: w.root, Data: []byte(data), Version: w.known[w.root].version}}
 		will := map[string]value{w.root: {true, data, w.known[w.root].version + 1}}
@@ -121,7 +121,7 @@ func (w *writer) step(t *testing.T) bool {
 	}
 }
 
-// ask runs one request; will is what it makes when it succeeds.
+// ask runs one request. will describes its effect if it succeeds.
 func (w *writer) ask(t *testing.T, will map[string]value, request func() error) bool {
 	w.pending = will
 	err := request()
@@ -140,13 +140,13 @@ func (w *writer) ask(t *testing.T, will map[string]value, request func() error) 
 	return true
 }
 
-// lost tells whether the outcome of a request is unknown.
+// lost reports whether the outcome of a request is unknown.
 func lost(err error) bool {
 	return errors.Is(err, zk.ErrConnectionClosed) || errors.Is(err, zk.ErrNoServer) || errors.Is(err, zk.ErrSessionMoved)
 }
 
-// verify checks the writer's subtree through its own session, which must have lived on, and takes
-// over the outcome of the pending request.
+// verify checks the writer's subtree through its session, which must have survived. It records the
+// outcome of the pending request.
 func (w *writer) verify(t *testing.T) {
 	t.Helper()
 	_, stat, err := w.conn.Exists(w.root + "/e")

@@ -22,7 +22,7 @@ final class Client extends ZooKeeper {
     static final int TIMEOUT_MS = 6000;
     private final States states;
 
-    /** Counts the ways into a state. */
+    /** Counts how often each state was entered. */
     static final class States implements Watcher {
         final CountDownLatch connected = new CountDownLatch(1);
         final BlockingQueue<KeeperState> seen = new LinkedBlockingQueue<>();
@@ -58,12 +58,12 @@ final class Client extends ZooKeeper {
         return c;
     }
 
-    /** Takes up an existing session; returns without waiting for the answer. */
+    /** Resumes an existing session; returns without waiting for the answer. */
     static Client resume(String address, int timeoutMs, long id, byte[] password) throws Exception {
         return new Client(address, timeoutMs, new States(), id, password);
     }
 
-    /** Ends the connection without a word and for good: the server sees a client that vanished. */
+    /** Drops the connection and never reconnects: the server sees a client that vanished. */
     void cutOff() throws Exception {
         cnxn.disconnect();
     }
@@ -76,7 +76,7 @@ final class Client extends ZooKeeper {
         states.seen.clear();
     }
 
-    /** Whether the path exists; asked again while the connection is lost. */
+    /** Whether the path exists; retries after a lost connection. */
     boolean existsAtLast(String path) throws Exception {
         Stat[] found = new Stat[1];
         Wait.until("an answer about " + path, () -> {

@@ -8,7 +8,7 @@ import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
 import org.junit.jupiter.api.Assertions;
 
-/** A watcher that keeps the node events it was told, in order. */
+/** A watcher that records its node events, in order. */
 final class Events implements Watcher {
     private final BlockingQueue<WatchedEvent> queue = new LinkedBlockingQueue<>();
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import paddock.interop.Server;
 import paddock.interop.Wait;
 
-/** Containers and TTL nodes: made, and taken away by the server. */
+/** Containers and TTL nodes: their creation, and their deletion by the server. */
 class LifetimeTest {
     private static Server server;
 
@@ -54,7 +54,7 @@ class LifetimeTest {
                     CreateMode.PERSISTENT_SEQUENTIAL_WITH_TTL, stat, 2500);
             assertEquals(10, parent.length() - "/parent-".length());
             c.create(parent + "/child", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-            // Made later and to live as long: when it is gone, the parent is old enough too.
+            // This znode is younger and has the same TTL. Once it is gone, the parent's TTL has passed too.
             c.create("/short", bytes("x"), Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL, stat, 2500);
             Wait.until("removal of /short", () -> c.exists("/short", false) == null);
             assertNotNull(c.exists("/long", false));

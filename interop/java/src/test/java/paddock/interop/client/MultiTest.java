@@ -79,7 +79,7 @@ class MultiTest {
         assertInstanceOf(OpResult.CreateResult.class, r.get(5));
         assertInstanceOf(OpResult.DeleteResult.class, r.get(6));
         assertEquals("new", zk.text(root + "/a"));
-        // One step has one zxid.
+        // A multi has one zxid.
         assertEquals(zk.exists(root + "/a", false).getCzxid(), zk.exists(root + "/c", false).getCzxid());
     }
 

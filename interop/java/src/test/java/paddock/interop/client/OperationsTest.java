@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import paddock.interop.Server;
 
-/** Every operation of the client, called to be waited for and called back. */
+/** Every operation of the client, synchronous and asynchronous. */
 class OperationsTest {
     private static Server server;
     private Client zk;
@@ -141,7 +141,7 @@ class OperationsTest {
         assertEquals(20, new HashSet<>(made).size());
         assertEquals(root + "/s-0000000000", made.get(0));
         assertEquals(root + "/s-0000000019", made.get(19));
-        // The number is the parent's count of changes: a deletion does not give it back.
+        // A delete does not free a sequence number.
         zk.delete(made.get(19), -1);
         String next = zk.create(root + "/", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_SEQUENTIAL);
         assertEquals(root + "/0000000020", next);

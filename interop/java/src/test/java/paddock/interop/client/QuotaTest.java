@@ -44,7 +44,7 @@ class QuotaTest {
             assertEquals(2, usage(c, "/q").getCount());
             assertEquals(15, usage(c, "/q").getBytes());
             make(c, "/q/a", 100); // past the soft limit of bytes: only a warning
-            make(c, "/q/b", 0); // past that of nodes
+            make(c, "/q/b", 0); // past the soft limit of znodes
             c.setData("/q/a", bytes("1234567"), -1);
             assertEquals(4, usage(c, "/q").getCount());
             assertEquals(22, usage(c, "/q").getBytes());

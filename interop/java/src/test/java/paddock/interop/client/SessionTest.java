@@ -20,7 +20,7 @@ import paddock.interop.Wait;
 
 /** The life of a session: negotiated, kept, resumed, closed, expired, kept over a restart. */
 class SessionTest {
-    /** A session that expires soon, and not because a busy machine has kept its client waiting. */
+    /** A short session timeout that is still long enough for a busy machine. */
     private static final int SHORT_MS = 3000;
 
     private static Server server;
@@ -103,7 +103,7 @@ class SessionTest {
         ephemeral(first, "/moved");
         Client second = Client.resume(server.address(), 10_000, first.getSessionId(), first.getSessionPasswd());
         second.awaitState(KeeperState.SyncConnected);
-        first.cutOff(); // until then it takes the session back whenever it connects again
+        first.cutOff(); // otherwise it would reconnect and take the session back
         assertTrue(second.existsAtLast("/moved"));
         assertEquals(first.getSessionId(), second.getSessionId());
         assertEquals(second.getSessionId(), second.exists("/moved", false).getEphemeralOwner());
@@ -121,7 +121,7 @@ class SessionTest {
             Client thief = Client.resume(server.address(), 5000, owner.getSessionId(), new byte[16]);
             thief.awaitState(KeeperState.Expired);
             thief.close();
-            // The attempt may cost the owner its connection, as on the reference, but not its session.
+            // The owner may lose its connection, as on Apache's server, but not its session.
             assertTrue(owner.existsAtLast("/mine"));
         }
     }

@@ -57,7 +57,7 @@ class WatchTest {
         writer.create(path, bytes("0"), Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     }
 
-    /** Has everything the server has sent so far delivered: an event of a later change comes last. */
+    /** Waits for all events sent so far, by causing one more and waiting for it. */
     private void fence() throws Exception {
         Events last = new Events();
         String path = root + "-fence";
@@ -245,7 +245,7 @@ class WatchTest {
             c.awaitState(KeeperState.SyncConnected);
             w.awaitState(KeeperState.SyncConnected);
             assertEquals(id, c.getSessionId());
-            c.exists("/", false); // behind the setWatches of the reconnect
+            c.exists("/", false); // answered after the reconnect's setWatches
             w.setData("/data", bytes("1"), -1);
             data.expect(EventType.NodeDataChanged, "/data");
             w.create("/later", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
