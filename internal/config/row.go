@@ -45,7 +45,7 @@ type spelling int
 
 const (
 	prefixed spelling = iota // -Dzookeeper.<key>, over which the file wins
-	fileOnly                 // none (operations.md 1.3)
+	fileOnly                 // none
 	bare                     // -D<key>, which wins over the file because there the original does not see it (1.6)
 	bareAlso                 // -D<key> as a legacy spelling, after everything else
 )

@@ -17,7 +17,7 @@ func (t *Table) Counts() (watches, paths, watchers int) {
 }
 
 // Summary returns the numbers of the command wchs, which like wchc and wchp
-// sees the data table only (operations.md). It walks the table.
+// sees the data table only. It walks the table.
 func (t *Table) Summary() (watchers, paths, watches int) {
 	seen := make(map[Watcher]struct{})
 	last := ""
