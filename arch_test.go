@@ -199,10 +199,10 @@ func sources(t *testing.T) []source {
 	return out
 }
 
-// shipped leaves out tests and the modules of interop and compat.
+// shipped leaves out tests and the modules of interop, compat and bench.
 func shipped(all []source) []source {
 	return slices.DeleteFunc(slices.Clone(all), func(s source) bool {
-		return s.test || strings.HasPrefix(s.pkg, "interop") || strings.HasPrefix(s.pkg, "compat")
+		return s.test || strings.HasPrefix(s.pkg, "interop") || strings.HasPrefix(s.pkg, "compat") || strings.HasPrefix(s.pkg, "bench")
 	})
 }
 

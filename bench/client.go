@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+)
+
+const (
+	sessionTimeout = 30 * time.Second
+	patience       = time.Minute // for anything that a working server does at once
+)
+
+var errRefused = errors.New("the server refused the session")
+
+// A client is a blocking connection with one request in flight, so all its requests can
+// have the same xid. It prepares loads and probes servers.
+type client struct {
+	conn    net.Conn
+	session session
+	timeout time.Duration // of one request
+}
+
+// dial opens or resumes a session.
+func dial(addr string, s session, timeout time.Duration) (*client, error) {
+	conn, err := net.DialTimeout("tcp4", addr, timeout)
+	if err != nil {
+		return nil, err
+	}
+	c := &client{conn: conn, timeout: timeout}
+	frame, err := c.exchange(buffer{}.handshake(sessionTimeout, s))
+	if c.session = parseSession(frame); err == nil && c.session.id == 0 {
+		err = errRefused
+	}
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *client) exchange(request buffer) ([]byte, error) {
+	c.conn.SetDeadline(time.Now().Add(c.timeout))
+	if _, err := c.conn.Write(request); err != nil {
+		return nil, err
+	}
+	var length [4]byte
+	if _, err := io.ReadFull(c.conn, length[:]); err != nil {
+		return nil, err
+	}
+	n := getInt(length[:])
+	if n < replyHeaderSize || n > maxFrame {
+		return nil, fmt.Errorf("a reply of %d bytes", n)
+	}
+	frame := make([]byte, n)
+	_, err := io.ReadFull(c.conn, frame)
+	return frame, err
+}
+
+func (c *client) call(request buffer) error {
+	frame, err := c.exchange(request)
+	if err == nil && getInt(frame[12:]) != 0 {
+		return code(getInt(frame[12:]))
+	}
+	return err
+}
+
+// ensure creates those of paths that do not exist.
+func (c *client) ensure(paths ...string) error {
+	for _, path := range paths {
+		if err := c.call(buffer{}.create(1, []byte(path), nil, persistent)); err != nil && err != errNodeExists {
+			return fmt.Errorf("create %s: %w", path, err)
+		}
+	}
+	return nil
+}
+
+func (c *client) get(path string) error {
+	return c.call(buffer{}.read(1, opGetData, []byte(path), false))
+}
+
+func (c *client) close() {
+	c.call(buffer{}.bare(1, opClose))
+	c.conn.Close()
+}
+
+// ask sends text to addr and returns the whole answer, or "" if there is none.
+func ask(addr, text string) string {
+	conn, err := net.DialTimeout("tcp4", addr, time.Second)
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	conn.SetDeadline(time.Now().Add(5 * time.Second))
+	io.WriteString(conn, text)
+	answer, _ := io.ReadAll(conn)
+	return string(answer)
+}

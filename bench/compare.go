@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"zkbench/internal/load"
+)
+
+// A comparison runs scenarios on several systems alternately.
+type comparison struct {
+	rounds   int
+	duration time.Duration
+	only     string
+
+	systems  []*system
+	results  results
+	failures []error
+}
+
+func (c *comparison) flags(command string) *flag.FlagSet {
+	fs := flag.NewFlagSet(command, flag.ExitOnError)
+	fs.IntVar(&c.rounds, "rounds", 0, "rounds of each scenario (default: 3 for most)")
+	fs.DurationVar(&c.duration, "d", 1500*time.Millisecond, "measured time of one load; twice that at a fixed rate")
+	fs.StringVar(&c.only, "only", "", "run only the scenarios that match this `regexp`")
+	return fs
+}
+
+func compareMain(args []string) error {
+	var c comparison
+	fs := c.flags("compare")
+	set := fs.String("set", "quick", "sets of scenarios, with commas between them: "+names(sets))
+	fs.Parse(args)
+	if fs.NArg() == 0 {
+		return fmt.Errorf("compare: name the servers: %s, or NAME=COMMAND", names(known))
+	}
+	err := c.run(*set, fs.Args())
+	c.results.writeComparison(os.Stdout)
+	return err
+}
+
+func tableMain(args []string) error {
+	var c comparison
+	fs := c.flags("table")
+	fs.Parse(args)
+	if fs.NArg() > 0 {
+		return errors.New("table takes no servers; compare does")
+	}
+	err := c.run("table", []string{"paddock", "apache", "echo"})
+	c.results.writeTable(os.Stdout)
+	return err
+}
+
+// plan returns the phases of the sets, with the scenarios that are selected.
+func (c *comparison) plan(setNames string) (phases []phase, err error) {
+	only, err := regexp.Compile(c.only)
+	if err != nil {
+		return nil, err
+	}
+	for name := range strings.SplitSeq(setNames, ",") {
+		if sets[name] == nil {
+			return nil, fmt.Errorf("unknown set %q; there are %s", name, names(sets))
+		}
+		for _, p := range sets[name] {
+			p.scenarios = slices.DeleteFunc(slices.Clone(p.scenarios), func(s scenario) bool { return !only.MatchString(s.name) })
+			if len(p.scenarios) > 0 {
+				phases = append(phases, p)
+			}
+		}
+	}
+	if phases == nil {
+		return nil, fmt.Errorf("no scenario matches %q", c.only)
+	}
+	return phases, nil
+}
+
+// run goes on after a failure and ends early at a signal. In both cases it returns an
+// error, and c.results has what was measured.
+func (c *comparison) run(setNames string, systems []string) error {
+	if c.duration <= 0 || c.rounds < 0 {
+		return errors.New("-d and -rounds must be positive")
+	}
+	phases, err := c.plan(setNames)
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "zkbench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	for i, arg := range systems {
+		s, err := newSystem(ctx, arg, filepath.Join(dir, strconv.Itoa(i)))
+		if err != nil {
+			return err
+		}
+		if slices.Contains(c.results.systems, s.name) {
+			return fmt.Errorf("two servers are named %s", s.name)
+		}
+		c.systems, c.results.systems = append(c.systems, s), append(c.results.systems, s.name)
+	}
+	for _, p := range phases {
+		if c.runPhase(ctx, p); ctx.Err() != nil {
+			return errors.New("interrupted")
+		}
+	}
+	return errors.Join(c.failures...)
+}
+
+func (c *comparison) runPhase(ctx context.Context, p phase) {
+	var kinds kind
+	for _, sc := range p.scenarios {
+		kinds |= sc.kinds
+	}
+	if p.servers > 1 {
+		kinds &= zooKeeper | echo
+	}
+	var running []*system
+	for _, s := range c.systems {
+		defer s.stop()
+		if s.kind&kinds != 0 && c.check(s, "start", s.start(p.servers)) && c.check(s, "warm-up", c.warmUp(s)) {
+			running = append(running, s)
+		}
+	}
+	for _, sc := range p.scenarios {
+		for range cmp.Or(c.rounds, p.rounds) {
+			for _, s := range running {
+				if s.kind&sc.kinds == 0 || ctx.Err() != nil {
+					continue
+				}
+				if metrics, err := sc.run(s, c.duration); c.check(s, sc.name, err) {
+					c.results.add(max(1, p.servers), sc.name, s.name, metrics)
+					fmt.Fprintf(os.Stderr, "%4.0f s  %-10s %-38s %s %s\n", clock().Seconds(), s.name, sc.name, number(metrics[0].value), metrics[0].unit)
+				}
+			}
+			slices.Reverse(running)
+		}
+	}
+}
+
+// check records a failure, and reports whether there was none.
+func (c *comparison) check(s *system, what string, err error) bool {
+	if err != nil {
+		c.failures = append(c.failures, fmt.Errorf("%s: %s: %w", s.name, what, err))
+	}
+	return err == nil
+}
+
+// warmUp gives a JIT compiler its time. Each of three workloads runs for 100,000
+// operations, or for as long as four measured loads.
+func (c *comparison) warmUp(s *system) error {
+	if s.kind != zooKeeper || len(s.servers) == 0 {
+		return nil
+	}
+	for _, workload := range []string{"read", "write", "createdelete"} {
+		for ops, end := 0, clock()+4*c.duration; ops < 100_000 && clock() < end; {
+			r, err := s.load(s.addrs(), load.Spec{Workload: workload, InFlight: 8, Ops: 25_000})
+			if err != nil {
+				return err
+			}
+			ops += r.Ops
+		}
+	}
+	return nil
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"zkbench/internal/load"
+)
+
+// echoMain runs the echo server, which is the bound of the measurements. It keeps no
+// znodes and answers every request with a reply of the right size. It does only the I/O
+// that a real server cannot avoid: it answers a write when a majority of the servers has
+// flushed it, and keeps the replies of a connection in order.
+func echoMain(args []string) error {
+	if len(args) != 1 {
+		return errors.New("usage: zkbench echo zoo.cfg")
+	}
+	text, err := os.ReadFile(args[0])
+	if err != nil {
+		return err
+	}
+	config := map[string]string{}
+	for line := range strings.Lines(string(text)) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		config[key] = value
+	}
+	log, err := startEchoLog(config)
+	if err != nil {
+		return err
+	}
+	listener, err := net.Listen("tcp4", "127.0.0.1:"+config["clientPort"])
+	if err != nil {
+		return err
+	}
+	for {
+		conn, err := listener.Accept()
+		if err != nil {
+			return err
+		}
+		go (&echoConn{Conn: conn}).serve(log)
+	}
+}
+
+type echoConn struct {
+	net.Conn
+	waiting atomic.Int32 // its entries in echoLog.replies
+}
+
+func (c *echoConn) serve(log *echoLog) {
+	const txnHeader = 44 // bytes that a log adds to a request
+	defer c.Close()
+	in, out, greeted := make([]byte, 0, 512), buffer{}, false
+	for len(in) < maxFrame {
+		n, err := c.Read(in[len(in):cap(in)])
+		if err != nil {
+			return
+		}
+		if in = in[:len(in)+n]; len(in) == cap(in) {
+			in = slices.Grow(in, len(in))
+		}
+		if !greeted && string(in) == "srvr" {
+			fmt.Fprintln(c, "Mode:", log.mode())
+			return
+		}
+		logged := 0
+		frame, rest, ok := nextFrame(in)
+		for out = out[:0]; ok; frame, rest, ok = nextFrame(rest) {
+			write := true
+			if greeted {
+				out, write = echoReply(out, frame)
+			} else {
+				out, greeted = out.begin().int(0).int(getInt(frame[12:])).long(1).int(16).zeros(16).bool(false).end(0), true
+			}
+			if write {
+				logged += txnHeader + len(frame)
+			}
+		}
+		in = append(in[:0], rest...)
+		if logged > 0 || c.waiting.Load() > 0 {
+			log.submit(c, slices.Clone(out), logged)
+		} else if len(out) > 0 {
+			c.Write(out) // the next read reports a failure
+		}
+	}
+}
+
+// echoReply appends the reply to a request, and reports whether the request is a write.
+func echoReply(out buffer, request []byte) (_ buffer, write bool) {
+	b, body := out.begin().int(getInt(request)).long(1).int(0), request[8:]
+	switch getInt(request[4:]) {
+	case opGetData:
+		digits, _, _ := bytes.Cut(bytes.TrimPrefix(getBytes(body), []byte(load.KeyPrefix)), []byte("/"))
+		size, _ := strconv.Atoi(string(digits))
+		b = b.int(int32(size)).zeros(size + statSize)
+	case opExists:
+		b = b.zeros(statSize)
+	case opGetChildren2:
+		b = b.int(listChildren)
+		for i := range byte(listChildren) {
+			b = b.bytes([]byte{'0' + i})
+		}
+		b = b.zeros(statSize)
+	case opSetData:
+		b, write = b.zeros(statSize), true
+	case opCreate:
+		b, write = b.bytes(getBytes(body)), true
+	case opMulti:
+		for range multiSets {
+			b = b.multiPart(opSetData).zeros(statSize)
+		}
+		b, write = b.multiEnd(), true
+	case opDelete, opClose:
+		write = true
+	}
+	return b.end(len(out)), write
+}

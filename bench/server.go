@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// A server is one member of a system. It runs in a process group of its own.
+type server struct {
+	system *system
+	port   int
+	dir    string
+
+	pid     int
+	cancel  context.CancelFunc
+	exited  chan struct{}
+	started time.Duration // by clock
+	startup time.Duration // from then until it answered a read
+}
+
+func (s *server) file(name string) string { return filepath.Join(s.dir, name) }
+
+func (s *server) start() error {
+	log, err := os.Create(s.file("log"))
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	ctx, cancel := context.WithCancel(s.system.ctx)
+	cmd := exec.CommandContext(ctx, s.system.command[0], s.system.command[1:]...)
+	cmd.Args = append(cmd.Args, s.file("zoo.cfg"))
+	cmd.Stdout, cmd.Stderr = log, log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	s.started = clock()
+	if err := cmd.Start(); err != nil {
+		cancel()
+		return err
+	}
+	s.pid, s.cancel, s.exited = cmd.Process.Pid, cancel, make(chan struct{})
+	go func() {
+		cmd.Wait()
+		close(s.exited)
+	}()
+	return nil
+}
+
+// kill sends SIGKILL and waits for the end of the process.
+func (s *server) kill() {
+	if s.cancel != nil {
+		s.cancel()
+		<-s.exited
+	}
+}
+
+// restart starts a killed server on its data and waits until it serves path.
+func (s *server) restart(path string) error {
+	if err := s.start(); err != nil {
+		return err
+	}
+	return s.awaitRead(path)
+}
+
+// awaitRead waits until the server answers a read of path, and sets s.startup. The
+// attempts overlap, because a server that is starting may leave one unanswered.
+func (s *server) awaitRead(path string) error {
+	answered, attempts := make(chan time.Duration, 1), make(chan struct{}, 30)
+	for timeout := time.After(2 * patience); ; {
+		select {
+		case at := <-answered:
+			s.startup = at - s.started
+			return nil
+		case <-s.exited:
+			return fmt.Errorf("the server has exited: %s", s.logTail())
+		case <-timeout:
+			return fmt.Errorf("the server does not serve: %s", s.logTail())
+		case <-time.After(max(time.Millisecond, (clock()-s.started)/100)):
+		}
+		if len(attempts) < cap(attempts) {
+			attempts <- struct{}{}
+			go func() {
+				if at, ok := s.probe(path); ok {
+					select {
+					case answered <- at:
+					default:
+					}
+				}
+				<-attempts
+			}()
+		}
+	}
+}
+
+func (s *server) probe(path string) (at time.Duration, ok bool) {
+	if s.system.kind == etcd {
+		ok = strings.Contains(ask(loopback(s.port), "GET /health HTTP/1.0\r\n\r\n"), `"true"`)
+		return clock(), ok
+	}
+	c, err := dial(loopback(s.port), session{}, time.Second)
+	if err != nil {
+		return 0, false
+	}
+	defer c.close()
+	ok = c.get(path) == nil
+	return clock(), ok
+}
+
+func (s *server) logTail() []byte {
+	log, _ := os.ReadFile(s.file("log"))
+	return log[max(0, len(log)-600):]
+}
+
+// diskUsage returns the bytes that the data directory occupies.
+func (s *server) diskUsage() (bytes float64, err error) {
+	err = filepath.Walk(s.file("data"), func(_ string, info fs.FileInfo, err error) error {
+		if err == nil {
+			bytes += float64(info.Sys().(*syscall.Stat_t).Blocks * 512)
+		}
+		return err
+	})
+	return bytes, err
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import "zkbench/internal/load"
+
+// A phase is a list of scenarios that share running servers.
+type phase struct {
+	servers   int // of each system; at 0 each scenario starts its own
+	rounds    int
+	scenarios []scenario
+}
+
+// In a name, N×M is N connections with M requests in flight on each.
+var (
+	read         = onAll("read 50×1", load.Spec{Workload: "read"})
+	readDeep     = onAll("read 50×16", load.Spec{Workload: "read", InFlight: 16})
+	writeAlone   = onAll("write 1×1", load.Spec{Workload: "write", Conns: 1})
+	write        = onAll("write 50×1", load.Spec{Workload: "write"})
+	writeDeep    = onAll("write 50×16", load.Spec{Workload: "write", InFlight: 16})
+	mixed        = onAll("70 % reads 50×4", load.Spec{Workload: "mixed", InFlight: 4})
+	createDelete = onAll("create+delete 50×4", load.Spec{Workload: "createdelete", InFlight: 4})
+	multi        = onAll("multi of 4 writes 50×4", load.Spec{Workload: "multi", InFlight: 4})
+
+	ensembleLoads = []scenario{
+		onAll("read 50×4", load.Spec{Workload: "read", InFlight: 4}),
+		writeDeep,
+		onSome("write at the leader 50×1", theLeader, load.Spec{Workload: "write"}),
+		onSome("write at the followers 50×1", followers, load.Spec{Workload: "write"}),
+		mixed,
+		atRate("write", 500),
+	}
+)
+
+func atRate(workload string, rate int) scenario {
+	return onAll(workload+" at "+grouped(rate)+"/s", load.Spec{Workload: workload, Rate: float64(rate)})
+}
+
+func withConns(workload string, n int) scenario {
+	return onAll(workload+" "+grouped(n)+"×1", load.Spec{Workload: workload, Conns: n})
+}
+
+func amongKeys(workload string, n int) scenario {
+	return onAll(workload+" among "+grouped(n)+" znodes", load.Spec{Workload: workload, InFlight: 4, Keys: n})
+}
+
+// series returns a read and a write scenario for each size.
+func series(of func(workload string, n int) scenario, sizes ...int) (all []scenario) {
+	for _, n := range sizes {
+		all = append(all, of("read", n), of("write", n))
+	}
+	return all
+}
+
+var sets = map[string][]phase{
+	"table": {
+		{1, 3, []scenario{read, readDeep, writeAlone, write, writeDeep, mixed, createDelete, multi, atRate("write", 2000), churn, fanOut(1000)}},
+		{0, 3, []scenario{startup}},
+		{0, 1, []scenario{recovery(1_000_000)}},
+		{3, 3, ensembleLoads},
+		{3, 3, []scenario{failover(10_000)}},
+	},
+	"quick": {
+		{0, 3, []scenario{startup}},
+		{1, 3, []scenario{
+			read, readDeep, onAll("list 10 children 50×1", load.Spec{Workload: "children"}),
+			write, writeDeep, mixed, createDelete,
+			onAll("sequential ephemeral 50×4", load.Spec{Workload: "sequential", InFlight: 4}),
+			multi, churn, fanOut(1000),
+		}},
+	},
+	"sizes": {{1, 3, []scenario{
+		withConns("read", 1), writeAlone,
+		onAll("exists 50×1", load.Spec{Workload: "exists"}),
+		onAll("read 1 KiB 50×1", load.Spec{Workload: "read", Size: 1024}),
+		onAll("write 1 KiB 50×1", load.Spec{Workload: "write", Size: 1024}),
+		onAll("write 1 KiB 50×16", load.Spec{Workload: "write", Size: 1024, InFlight: 16}),
+		onAll("90 % reads 50×4", load.Spec{Workload: "mixed", ReadPercent: 90, InFlight: 4}),
+	}}},
+	"latency": {{1, 3, []scenario{
+		atRate("read", 2000), atRate("read", 8000), atRate("write", 500), atRate("write", 2000), atRate("mixed", 4000),
+	}}},
+	"growth": {
+		// Memory grows only in the first round.
+		{1, 1, []scenario{idleSessions(5000)}},
+		{1, 1, []scenario{besideWatches(1000), besideWatches(100_000), besideWatches(1_000_000)}},
+		{1, 2, append(series(withConns, 10, 100, 1000, 5000), fanOut(100), fanOut(5000))},
+		{1, 2, []scenario{amongSiblings(10), amongSiblings(10_000), amongSiblings(100_000)}},
+		{1, 2, series(amongKeys, 1000, 100_000, 1_000_000)},
+	},
+	"ensemble": {
+		{3, 3, ensembleLoads},
+		{3, 3, []scenario{failover(10_000), failover(200_000)}},
+	},
+	"recovery": {{0, 1, []scenario{recovery(100_000), recovery(1_000_000)}}},
+}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"zkbench/internal/load"
+)
+
+// TestMain builds the servers and puts them on the PATH, as the script run does.
+func TestMain(m *testing.M) {
+	bin, err := os.MkdirTemp("", "zkbench-bin-")
+	exitOn(err)
+	defer os.RemoveAll(bin)
+	for _, dir := range []string{".", "../cmd/paddock"} {
+		if out, err := exec.Command("go", "build", "-C", dir, "-o", bin).CombinedOutput(); err != nil {
+			log.Panicf("%v: %s", err, out)
+		}
+	}
+	os.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	m.Run()
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func started(t *testing.T, name string, servers int) *system {
+	t.Helper()
+	s, err := newSystem(t.Context(), name, t.TempDir())
+	must(t, err)
+	t.Cleanup(s.stop)
+	must(t, s.start(servers))
+	return s
+}
+
+func TestWorkloads(t *testing.T) {
+	for _, name := range []string{"paddock", "echo"} {
+		for _, servers := range []int{1, 3} {
+			t.Run(fmt.Sprint(name, servers), func(t *testing.T) {
+				s := started(t, name, servers)
+				for workload := range workloads {
+					r, err := s.load(s.addrs(), load.Spec{Workload: workload, Conns: 5, InFlight: 9, Keys: 1500, Ops: 500})
+					if err != nil || r.Ops < 500 || r.Latency.P50 <= 0 {
+						t.Errorf("%s: %v, %+v", workload, err, r)
+					}
+				}
+				// Frames that no socket takes at once.
+				r, err := s.load(s.addrs(), load.Spec{Workload: "mixed", ReadPercent: 50, Conns: 1, InFlight: 30, Keys: 2, Size: 500_000, Ops: 60})
+				if err != nil || r.CPU <= 0 {
+					t.Errorf("large values: %v, %+v", err, r)
+				}
+			})
+		}
+	}
+}
+
+// The generator sends as many writes as the rate asks for, by the server's own count.
+func TestFixedRate(t *testing.T) {
+	s := started(t, "paddock", 1)
+	spec := load.Spec{Workload: "write", Conns: 2, Keys: 1, Rate: 200, Duration: time.Second}.WithDefaults()
+	_, err := s.load(s.addrs(), spec)
+	must(t, err)
+	stat, err := exec.Command("paddock", "cli", "-server", s.addrs()[0], "stat", spec.Key(0)).Output()
+	must(t, err)
+	if !strings.Contains(string(stat), "dataVersion = 200\n") {
+		t.Errorf("want 200 writes:\n%s", stat)
+	}
+}
+
+func TestFailedRequestsFailTheLoad(t *testing.T) {
+	s := started(t, "paddock", 1)
+	for workload := range workloads {
+		if _, err := runLoad(s.addrs(), nil, load.Spec{Workload: workload, Conns: 1, Ops: 1}.WithDefaults()); err == nil {
+			t.Errorf("%s succeeds without its znodes", workload)
+		}
+	}
+}
+
+func TestScenarios(t *testing.T) {
+	for _, p := range []phase{
+		{servers: 0, scenarios: []scenario{startup, recovery(2000)}},
+		{servers: 1, scenarios: []scenario{churn, fanOut(50), idleSessions(50), amongSiblings(10), besideWatches(1000)}},
+		{servers: 3, scenarios: []scenario{onSome("followers", followers, load.Spec{Workload: "read"}), failover(10)}},
+	} {
+		s := started(t, "paddock", p.servers)
+		for _, sc := range p.scenarios {
+			metrics, err := sc.run(s, time.Second/2)
+			if err != nil {
+				t.Errorf("%s: %v", sc.name, err)
+			}
+			for _, m := range metrics {
+				if !(m.value > 0) && m.name != otherCores && m.name != "memory growth" {
+					t.Errorf("%s: %+v", sc.name, m)
+				}
+			}
+		}
+	}
+}
+
+func TestEchoNeedsAMajority(t *testing.T) {
+	s := started(t, "echo", 3)
+	c, err := dial(s.addrs()[0], session{}, patience)
+	must(t, err)
+	defer c.conn.Close()
+	freeze := func(srv *server) {
+		must(t, syscall.Kill(srv.pid, syscall.SIGSTOP))
+		_, err := syscall.Wait4(srv.pid, nil, syscall.WUNTRACED, nil)
+		must(t, err)
+	}
+	freeze(s.servers[1])
+	must(t, c.ensure("/a"))
+	freeze(s.servers[2])
+	c.timeout = 200 * time.Millisecond
+	if err := c.ensure("/b"); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("a write without a majority: %v", err)
+	}
+}
+
+// A server that does not start fails the command, and the others are still measured.
+func TestCompare(t *testing.T) {
+	out, err := exec.Command("zkbench", "compare", "-only", "^empty", "paddock", "broken=false").Output()
+	if err == nil || !regexp.MustCompile(`\| memory, MiB \| [\d.]+ \[.*\] \| – \| – \|`).Match(out) {
+		t.Errorf("%v:\n%s", err, out)
+	}
+}
+
+func TestTable(t *testing.T) {
+	var r results
+	for system, rounds := range map[string][]float64{"paddock": {900_000, 123_456, 1}, "apache": {60_000, 63_456}, "echo": {493_824}} {
+		for _, v := range rounds {
+			r.add(3, "read", system, []metric{{throughput, "ops/s", v, true}, {serverCPU, "µs/op", 1e6 / v, false}})
+		}
+	}
+	var out strings.Builder
+	r.writeTable(&out)
+	const want = "| **Three servers** | | | | | | | | | |\n| read | 123,000 ops/s | 2.00 | 0.25 | 8.10 | 0.50 | 4.00 | – | – | – |\n"
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+}
