@@ -39,7 +39,10 @@ internal/acl: jute proto
 internal/watch: proto
 internal/tree: jute proto
 internal/storage: jute proto internal/vfs; github.com/klauspost/compress
-internal/pipeline: jute proto internal/acl internal/session internal/tree internal/watch
+internal/prepare: jute proto internal/acl internal/tree
+internal/reply: jute proto
+internal/query: jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
+internal/pipeline: jute proto internal/acl internal/prepare internal/query internal/reply internal/session internal/tree internal/watch
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
 internal/peernet: jute proto internal/quorum internal/zab internal/sock
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
@@ -64,6 +67,14 @@ internal/crashtest: *
 // use only what it and the files before it declare, so the package can be read
 // in this order. order_test.go has the check.
 var fileOrder = map[string]string{
+	"internal/prepare": "path.go state.go inflight.go step.go request.go prepare.go limits.go znodes.go multi.go sessions.go",
+	"internal/reply":   "encode.go stats.go budget.go queue.go",
+	"internal/query":   "query.go znodes.go multi.go watches.go",
+	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go ops.go
+		client.go request.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
+		pipeline.go stats.go submit.go handshake.go resume.go sessions.go
+		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go
+		apply.go reader.go lifecycle.go`,
 	"internal/conn": `options.go listen.go foreign.go log.go input.go transport.go conn.go handshake.go reader.go serve.go table.go server.go`,
 	"jute":          `text.go jute.go`,
 
@@ -75,7 +86,7 @@ var fileOrder = map[string]string{
 }
 
 // noClock lists the packages that are told the time and never ask for it.
-var noClock = []string{"jute", "proto", "internal/acl", "internal/quorum", "internal/session", "internal/tree", "internal/watch",
+var noClock = []string{"jute", "proto", "internal/acl", "internal/prepare", "internal/query", "internal/quorum", "internal/session", "internal/tree", "internal/watch",
 	"internal/zab", "internal/sim"}
 
 // pure lists the packages that are functions of what they are given: the same
@@ -121,14 +132,13 @@ var mayStart = map[string]string{
 
 	"internal/logs NewWriter": "writes the log, whose reader may be slow",
 
-	"internal/pipeline repeat":            "expiry of sessions; the reaper of containers",
-	"internal/pipeline system.Go":         "for the others of this package",
-	"internal/pipeline limits.drain":      "an end of the context ends the wait for the last requests",
-	"internal/pipeline Client.startDrain": "reads that had to wait behind a write",
-	"internal/pipeline Client.finishSoon": "a long read that the applier came to before a write",
-	"internal/pipeline outSum.take":       "a client that waits for memory looks around",
-	"internal/pipeline outSum.leave":      "the collector, for what large answers leave",
-	"internal/pipeline system.AfterFunc":  "for the others of this package",
+	"internal/pipeline repeat":                  "expiry of sessions; the reaper of containers",
+	"internal/pipeline system.Go":               "for the others of this package",
+	"internal/pipeline Pipeline.Drain":          "an end of the context ends the wait for the last requests",
+	"internal/pipeline Client.startDrain":       "reads that had to wait behind a write",
+	"internal/pipeline Client.answerForApplier": "a long read that the applier came to before a write",
+	"internal/reply Budget.discard":             "the collector, for what large answers leave",
+	"internal/pipeline system.AfterFunc":        "for the others of this package",
 
 	"internal/replica NewKeeper": "snapshots; purge",
 	"internal/replica NewSingle": "flush and commit",

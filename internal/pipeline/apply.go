@@ -3,273 +3,192 @@
 package pipeline
 
 import (
-	"encoding/binary"
+	"fmt"
+	"time"
 
+	"paddock/internal/prepare"
+	"paddock/internal/reply"
 	"paddock/internal/session"
 	"paddock/internal/tree"
-	"paddock/internal/watch"
-	"paddock/jute"
 	"paddock/proto"
 )
 
-// applier moves the tree on by committed transactions, queues their events and
-// the replies of the clients that asked for them. One goroutine calls Apply.
-type applier struct {
-	p     *Pipeline
-	body  []byte    // scratch for one reply
-	dirty []*Client // to be flushed when the readers are let in
-
-	zxid  proto.Zxid // of the transaction being applied
-	event []byte     // the frame of the event being told, encoded once for all who hear it
-	eType proto.EventType
-	ePath string
-
-	acl, parentACL []proto.ACL // who may hear of it
-	visit          func(watch.Watcher, proto.EventType, string)
-
-	ended []*session.Session // closed in this batch
-
-	decided // of a member of an ensemble
+// Entry is a committed transaction. Data is its encoding in the log, and may be nil if
+// this pipeline has proposed it.
+type Entry struct {
+	Zxid proto.Zxid
+	Data []byte
 }
 
-func (a *applier) init(p *Pipeline) {
-	a.p = p
-	a.visit = a.tell
-}
+// CommitEntries applies committed transactions in order, and answers the requests that they
+// came from. One goroutine, the applier, calls it. An error names a transaction that cannot
+// be read. Only those before it are applied, and the server cannot go on.
+func (p *Pipeline) CommitEntries(batch []Entry) (err error) {
+	a := &p.applying
+	for _, e := range batch {
+		it := item{own: p.flight.take(e.Zxid)}
+		if it.own == nil {
+			if it.txn, err = proto.AliasTxn(e.Data); err == nil && it.txn.Zxid != e.Zxid {
+				err = fmt.Errorf("its header says %s", it.txn.Zxid)
+			}
+			if err != nil {
+				err = fmt.Errorf("committed transaction %s: %w", e.Zxid, err)
+				break
+			}
+		}
+		a.items = append(a.items, it)
+	}
+	if len(a.items) == 0 {
+		return err
+	}
 
-// Commit applies durable transactions in the order of their zxids. One
-// goroutine calls it.
-func (p *Pipeline) Commit(batch []Proposal) {
-	a := &p.app
-	now := p.nowNs()
-	w := p.tree.Write(a)
-	for i := range batch {
-		a.one(w, batch[i].req, now)
+	now, last := p.now(), batch[len(a.items)-1].Zxid
+	w := p.tree.Write(&p.notifier)
+	a.viewer.View, a.viewer.open, a.viewer.pinned = w.View(), true, true
+	for i := range a.items {
+		p.apply(w, &a.items[i], now)
 	}
 	w.Close()
-	a.release(len(batch), batch[len(batch)-1].Txn.Zxid)
-	p.limits.done(batch)
-	for i := range batch {
-		batch[i].req.free()
-	}
-}
 
-// release tells the world of n transactions that were applied, last the last of
-// them: the readers have been let in.
-func (a *applier) release(n int, last proto.Zxid) {
-	p := a.p
-	p.prep.applied.Store(int64(last))
-	p.counts.Commits.Add(int64(n))
-	for _, s := range a.ended {
+	p.applied.Store(int64(last))
+	p.counts.Commits.Add(int64(len(a.items)))
+	for _, s := range a.closedSessions {
 		p.endSession(s)
 	}
-	clear(a.ended)
-	a.ended = a.ended[:0]
-	if p.prep.awaited.Load() {
-		p.caughtUp()
+	if l, ok := p.role().(*leader); ok {
+		l.applied(last)
 	}
-	for _, c := range a.dirty {
-		c.dirty = false
-		c.link.Flush()
+	p.notifier.flush()
+	p.uncount(a.answered...)
+	for _, r := range a.answered {
+		r.free()
 	}
-	clear(a.dirty)
-	a.dirty = a.dirty[:0]
+	clear(a.items)
+	clear(a.closedSessions)
+	a.items, a.answered, a.closedSessions = a.items[:0], a.answered[:0], a.closedSessions[:0]
+	return err
 }
 
-func (a *applier) one(w tree.Writer, r *request, now int64) {
-	a.apply(w, &r.txn, r, r.code, now)
+// Commit is CommitEntries for this pipeline's own proposals.
+func (p *Pipeline) Commit(list []Proposal) {
+	batch := make([]Entry, len(list))
+	for i := range list {
+		batch[i].Zxid = list[i].Txn.Zxid
+	}
+	p.CommitEntries(batch)
 }
 
-// apply moves the tree on by t and answers r, which asked for it; r is nil if
-// nobody here did. code is what t says of its success. It reports whether r is
-// done with, and not dropped before.
-func (a *applier) apply(w tree.Writer, t *proto.Txn, r *request, code proto.Code, now int64) bool {
-	a.zxid = t.Zxid
+var preparedElsewhere prepare.Step
+
+// apply applies one transaction under the tree's write lock.
+func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
+	a, r, t, prepared := &p.applying, it.own, &it.txn, &preparedElsewhere
+	if r == nil {
+		r = p.findForwarded(t)
+	} else {
+		t, prepared = &r.write.Txn, &r.write.Step
+		if r.op == proto.OpCreateSession && r.sent {
+			r = p.flight.takeOpening(t.Session, t.Type) // nil if it was refused meanwhile
+		}
+	}
 	var c *Client
 	if r != nil {
 		c = r.client
 	}
-	if c != nil {
-		c.runAhead(r, w.View())
+	queued := c != nil && r.op != proto.OpCreateSession
+	if queued {
+		c.answerBefore(r, &a.viewer)
 	}
-	a.body = a.body[:0]
-	var (
-		found tree.Found
-		steps []subOp
-	)
-	if r != nil && t == &r.txn { // prepared here: what was found then holds
-		found, steps = r.found, r.subs
-	}
-	switch {
-	case t.Type == proto.OpMulti:
-		code = a.multi(w, t, steps)
-	case code == proto.OK:
-		n := w.ApplyFound(t, proto.SubTxn{Type: t.Type, Body: t.Body}, found)
-		if c != nil {
-			a.body = result(w.View(), a.body, t.Type, t.Body, n)
-		}
-	}
-	w.Done(t.Zxid)
+
+	var code proto.Code
+	p.notifier.zxid = t.Zxid
+	a.record, code = execute(w, t, prepared, a.record[:0])
+	p.digests.compare(&p.shared, w.View().Digest(), t)
+	var created *session.Session
 	switch t.Type {
 	case proto.OpCreateSession:
-		a.opened(t, c)
-		return true
+		created = p.sessions.Add(t.Session, t.Body.(*proto.CreateSessionTxn).TimeOut, p.now().Milliseconds())
+		p.counts.SessionsOpened.Add(1)
 	case proto.OpCloseSession:
-		if s := a.p.sessions.Get(t.Session); s != nil {
-			a.ended = append(a.ended, s)
+		if s := p.sessions.Get(t.Session); s != nil {
+			a.closedSessions = append(a.closedSessions, s)
 		}
 	}
-	if c == nil {
-		return true
+
+	switch {
+	case r == nil:
+		return
+	case queued:
+		if !c.complete(r, &a.viewer, t.Zxid, code, a.record, now) {
+			return
+		}
+		p.notifier.flushLater(c)
+	case c == nil || c.detached.Load(): // a new session without a client expires by itself
+	case created == nil:
+		c.refuse("the leader declined a session: " + code.Error())
+	default:
+		p.accept(c, created, &reply.Header{Op: r.op, Zxid: t.Zxid, Received: r.received, Sent: now})
+		p.notifier.flushLater(c)
 	}
-	done := c.complete(r, w.View(), t.Zxid, code, a.body, now)
-	a.touch(c)
-	return done
+	a.answered = append(a.answered, r)
 }
 
-func (a *applier) touch(c *Client) {
-	if !c.dirty {
-		c.dirty = true
-		a.dirty = append(a.dirty, c)
+// findForwarded returns the request that this server has forwarded and that became t, or nil.
+//
+// A transaction names its request by session and cxid. Clients number their requests as
+// they like, some from 1 on each connection. Three rules keep a transaction of an earlier
+// connection from answering a request of a later one:
+//
+//   - A learner answers a resume only after the leader has moved the session here, and
+//     has answered a sync behind that. All that the leader took earlier is applied here by
+//     then. What it gets later through another server fails with ErrSessionMoved, which
+//     disconnects and never answers.
+//   - An earlier connection to this server is dropped first, under the lock that orders
+//     forwarding.
+//   - Only the client's oldest write can match, and only if it was forwarded.
+//
+// The closeSession of an expiry has cxid 0, and differs from other writes by its type.
+func (p *Pipeline) findForwarded(t *proto.Txn) *request {
+	if t.Cxid == 0 && (t.Type == proto.OpCreateSession || t.Type == proto.OpError) {
+		if r := p.flight.takeOpening(t.Session, t.Type); r != nil {
+			return r
+		}
 	}
-}
-
-// result appends the response record of one write, or of one step of a multi,
-// that created or changed znode n.
-func result(v tree.View, b []byte, op proto.OpCode, body jute.Record, n tree.Ref) []byte {
-	switch op {
-	case proto.OpCreate:
-		return appendString(b, body.(*proto.CreateTxn).Path)
+	s := p.sessions.Get(t.Session)
+	if s == nil {
+		return nil
 	}
-	if n == 0 { // a delete; or the tree is not what the leader's is
-		return b
+	c, ok := s.Owner().(*Client)
+	if !ok {
+		return nil
 	}
-	switch op {
-	case proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL:
-		st := v.Stat(n)
-		st.DataLength = int32(len(createdData(body))) // of a quota's stats other data may stand there already
-		return appendStat(appendString(b, v.Path(n)), st)
-	case proto.OpSetData, proto.OpSetACL:
-		return appendStat(b, v.Stat(n))
-	case proto.OpReconfig:
-		return appendStat(appendBuffer(b, v.Data(n)), v.Stat(n))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if r := c.firstWrite(); r != nil && r.sent && r.xid == t.Cxid && becomes(r, t) {
+		return r
 	}
-	return b
-}
-
-// createdData is the data that a create brought.
-func createdData(body jute.Record) []byte {
-	switch t := body.(type) {
-	case *proto.CreateTxn:
-		return t.Data
-	case *proto.CreateContainerTxn:
-		return t.Data
-	case *proto.CreateTTLTxn:
-		return t.Data
+	if succeeded(t) {
+		// The session writes through another server, so its client has left this connection
+		// silently. Its requests may still wait here, and the next leader would not know
+		// that they are late.
+		c.abort(whyMoved)
 	}
 	return nil
 }
 
-// multi applies all steps, or reports why there are none. It returns
-// ErrSessionMoved if that is why: such a multi is not answered. steps are those
-// it was prepared from, if that was here.
-func (a *applier) multi(w tree.Writer, t *proto.Txn, steps []subOp) (code proto.Code) {
-	body := t.Body.(*proto.MultiTxn)
-	if body.Failed() {
-		why := proto.OK
-		for i := range body.Ops {
-			if e, ok := body.Ops[i].Body.(*proto.ErrorTxn); ok {
-				why = e.Err
-			}
-			if why == proto.ErrSessionMoved {
-				code = why
-			}
-			a.body = appendMultiError(a.body, why)
-		}
-	} else {
-		for i := range body.Ops {
-			var found tree.Found
-			if steps != nil {
-				found = steps[i].found
-			}
-			n := w.ApplyFound(t, body.Ops[i], found)
-			op := body.Ops[i].Type
-			typ := op
-			if op == proto.OpCreateContainer || op == proto.OpCreateTTL {
-				typ = proto.OpCreate2
-			}
-			a.body = appendMultiHeader(a.body, proto.MultiHeader{Type: typ})
-			a.body = result(w.View(), a.body, op, body.Ops[i].Body, n)
-		}
+// becomes reports whether the leader can have made t from r.
+func becomes(r *request, t *proto.Txn) bool {
+	if t.Type != r.op {
+		return t.Type == proto.OpError
 	}
-	a.body = appendMultiHeader(a.body, proto.MultiEnd)
-	return code
+	m, ok := t.Body.(*proto.MultiTxn)
+	return !ok || len(m.Ops) == len(r.write.Steps)
 }
 
-// Created, Deleted and DataChanged are the tree's announcements.
-
-func (a *applier) Created(path string, list, parent []proto.ACL) {
-	a.acl, a.parentACL, a.event = list, parent, a.event[:0]
-	a.p.watches.Created(path, a.visit)
-}
-
-func (a *applier) Deleted(path string, list, parent []proto.ACL) {
-	a.acl, a.parentACL, a.event = list, parent, a.event[:0]
-	a.p.watches.Deleted(path, a.visit)
-}
-
-func (a *applier) DataChanged(path string, list []proto.ACL) {
-	a.acl, a.event = list, a.event[:0]
-	a.p.watches.DataChanged(path, a.visit)
-}
-
-// tell queues one event to one client, if it may read what the event is about.
-func (a *applier) tell(w watch.Watcher, e proto.EventType, path string) {
-	c := w.(*Client)
-	list := a.acl
-	if e == proto.EventChildrenChanged {
-		list = a.parentACL
+// succeeded reports whether t is a successful write to znodes.
+func succeeded(t *proto.Txn) bool {
+	if m, ok := t.Body.(*proto.MultiTxn); ok {
+		return !m.Failed()
 	}
-	if !a.p.opt.ACL.Allowed(list, proto.PermRead, c.IDs()) {
-		return
-	}
-	if len(a.event) == 0 || a.eType != e || a.ePath != path {
-		a.event = appendEvent(a.event[:0], e, a.zxid, path)
-		a.eType, a.ePath = e, path
-	}
-	a.p.counts.Events.Add(1)
-	c.sendRaw(a.event)
-	a.touch(c)
-}
-
-// opened answers a handshake that asked for a new session; c is nil if it came
-// to another server.
-func (a *applier) opened(t *proto.Txn, c *Client) {
-	p := a.p
-	s := p.sessions.Add(t.Session, t.Body.(*proto.CreateSessionTxn).TimeOut, p.nowMs())
-	p.counts.SessionsOpened.Add(1)
-	if c == nil || c.dead.Load() {
-		return // a session without a client will expire by itself
-	}
-	c.welcome(s)
-	a.touch(c)
-}
-
-// appendConnectResponse appends the frame that answers a handshake.
-func appendConnectResponse(b []byte, r *proto.ConnectResponse) []byte {
-	start := len(b)
-	b = append(b, 0, 0, 0, 0)
-	b = binary.BigEndian.AppendUint32(b, 0)
-	b = binary.BigEndian.AppendUint32(b, uint32(r.TimeOut))
-	b = binary.BigEndian.AppendUint64(b, uint64(r.SessionID))
-	b = appendBuffer(b, r.Passwd)
-	if !r.OldClient {
-		ro := byte(0)
-		if r.ReadOnly {
-			ro = 1
-		}
-		b = append(b, ro)
-	}
-	binary.BigEndian.PutUint32(b[start:], uint32(len(b)-start-4))
-	return b
+	return t.Type != proto.OpError && t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
 }

@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"encoding/binary"
 	"fmt"
 	"log/slog"
 	"testing"
@@ -35,13 +36,12 @@ func (l *idleLink) Flush() {
 func (l *idleLink) Hangup(string) {}
 func (l *idleLink) Last(string)   {}
 func (l *idleLink) Alive() bool   { return true }
-func (l *idleLink) Waits()        {}
-func (l *idleLink) Slow()         {}
 
 // memoryLog commits when it is told to.
 type memoryLog struct {
 	entries   storage.Batch
 	proposals []Proposal
+	frame     []byte
 }
 
 func (m *memoryLog) Propose(list []Proposal) {
@@ -62,10 +62,10 @@ func (m *memoryLog) commit(p *Pipeline) {
 
 // serve takes a burst of one frame; the last of a batch is committed with all
 // before it.
-func (m *memoryLog) serve(p *Pipeline, c *Client, b *Burst, frame []byte, last bool) {
-	c.Begin(b)
-	c.Serve(b, frame)
-	c.End(b)
+func (m *memoryLog) serve(p *Pipeline, c *Client, r *Reader, frame []byte, last bool) {
+	m.frame = append(binary.BigEndian.AppendUint32(m.frame[:0], uint32(len(frame))), frame...)
+	r.Serve(c, m.frame)
+	r.Propose()
 	if last {
 		m.commit(p)
 	}
@@ -93,14 +93,14 @@ func benchPipeline(b testing.TB, znodes int) (*Pipeline, *memoryLog, *Client, []
 	<-c.Ready()
 	open := []proto.ACL{{Perms: proto.PermAll, Scheme: "world", ID: "anyone"}}
 	paths := make([]string, znodes)
-	var burst Burst
+	reader := p.NewReader(nil)
 	for i := range paths {
 		if i%1000 == 0 {
-			c.Serve(&burst, frameOf(1, proto.OpCreate, &proto.Create{Path: fmt.Sprintf("/d%03d", i/1000), ACL: open}))
+			reader.Serve(c, withLengths(frameOf(1, proto.OpCreate, &proto.Create{Path: fmt.Sprintf("/d%03d", i/1000), ACL: open})))
 		}
 		paths[i] = fmt.Sprintf("/d%03d/n%06d", i/1000, i)
-		c.Serve(&burst, frameOf(1, proto.OpCreate, &proto.Create{Path: paths[i], Data: make([]byte, 100), ACL: open}))
-		c.End(&burst)
+		reader.Serve(c, withLengths(frameOf(1, proto.OpCreate, &proto.Create{Path: paths[i], Data: make([]byte, 100), ACL: open})))
+		reader.Propose()
 		log.commit(p)
 	}
 	return p, log, c, paths
@@ -120,10 +120,10 @@ func BenchmarkWrite(b *testing.B) {
 			for i, path := range paths {
 				frames[i] = frameOf(1, proto.OpSetData, &proto.SetData{Path: path, Data: make([]byte, 100), Version: -1})
 			}
-			var burst Burst
+			reader := p.NewReader(nil)
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
-				log.serve(p, c, &burst, frames[i*7919%len(frames)], i%batch == batch-1)
+				log.serve(p, c, reader, frames[i*7919%len(frames)], i%batch == batch-1)
 			}
 		})
 	}
@@ -140,10 +140,10 @@ func BenchmarkMulti(b *testing.B) {
 		}
 		frames[i] = frameOf(1, proto.OpMulti, list)
 	}
-	var burst Burst
+	reader := p.NewReader(nil)
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		log.serve(p, c, &burst, frames[i*7919%len(frames)], i%50 == 49)
+		log.serve(p, c, reader, frames[i*7919%len(frames)], i%50 == 49)
 	}
 }
 
@@ -156,13 +156,13 @@ func BenchmarkMixed(b *testing.B) {
 		writes[i] = frameOf(1, proto.OpSetData, &proto.SetData{Path: path, Data: make([]byte, 100), Version: -1})
 		reads[i] = frameOf(1, proto.OpGetData, &proto.PathWatch{Path: path})
 	}
-	var burst Burst
+	reader := p.NewReader(nil)
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		at := i * 7919 % len(paths)
-		log.serve(p, c, &burst, writes[at], false)
+		log.serve(p, c, reader, writes[at], false)
 		for k := range 3 {
-			log.serve(p, c, &burst, reads[(at+k*1237)%len(paths)], k == 2)
+			log.serve(p, c, reader, reads[(at+k*1237)%len(paths)], k == 2)
 		}
 		c.link.Flush()
 	}
@@ -193,11 +193,11 @@ func benchChildren(b *testing.B, flags int32) {
 	for i := range b.N {
 		frames = append(frames, create(i), remove(i))
 	}
-	var burst Burst
+	reader := p.NewReader(nil)
 	b.ReportAllocs()
 	b.ResetTimer()
 	for i, frame := range frames {
-		log.serve(p, c, &burst, frame, i%50 == 49)
+		log.serve(p, c, reader, frame, i%50 == 49)
 	}
 	b.StopTimer()
 	log.commit(p)
@@ -209,25 +209,23 @@ func benchChildren(b *testing.B, flags int32) {
 // BenchmarkRead is a getData from its frame to its queued reply. It must not
 // allocate.
 func BenchmarkRead(b *testing.B) {
-	_, _, c, paths := benchPipeline(b, 10000)
+	p, _, c, paths := benchPipeline(b, 10000)
 	frames := make([][]byte, len(paths))
 	for i, path := range paths {
-		frames[i] = frameOf(1, proto.OpGetData, &proto.PathWatch{Path: path})
+		frames[i] = withLengths(frameOf(1, proto.OpGetData, &proto.PathWatch{Path: path}))
 	}
-	var burst Burst
+	reader := p.NewReader(nil)
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		c.Begin(&burst)
-		c.Serve(&burst, frames[i*7919%len(frames)])
-		c.End(&burst)
+		reader.Serve(c, frames[i*7919%len(frames)])
+		reader.Propose()
 		c.link.Flush()
 	}
 }
 
-// BenchmarkLargeTree is a getData among a million znodes, in bursts, with and
-// without looking ahead.
+// BenchmarkLargeTree is a getData among a million znodes, in bursts.
 func BenchmarkLargeTree(b *testing.B) {
-	_, _, c, paths := benchPipeline(b, 1_000_000)
+	p, _, c, paths := benchPipeline(b, 1_000_000)
 	for _, size := range []int{1, 4, 16} {
 		bursts := make([][]byte, len(paths)/size)
 		for i := range bursts {
@@ -237,24 +235,12 @@ func BenchmarkLargeTree(b *testing.B) {
 			}
 			bursts[i] = withLengths(frames...)
 		}
-		for _, ahead := range []bool{false, true} {
-			b.Run(fmt.Sprintf("burst=%d,ahead=%v", size, ahead), func(b *testing.B) {
-				var burst Burst
-				for i := 0; i < b.N; i += size {
-					buf := bursts[i/size%len(bursts)]
-					c.Begin(&burst)
-					if ahead {
-						c.Warm(&burst, buf)
-					}
-					for len(buf) > 0 {
-						var frame []byte
-						frame, buf, _ = cutFrame(buf)
-						c.Serve(&burst, frame)
-					}
-					c.End(&burst)
-					c.link.Flush()
-				}
-			})
-		}
+		b.Run(fmt.Sprintf("burst=%d", size), func(b *testing.B) {
+			reader := p.NewReader(nil)
+			for i := 0; i < b.N; i += size {
+				reader.Serve(c, bursts[i/size%len(bursts)])
+				c.link.Flush()
+			}
+		})
 	}
 }

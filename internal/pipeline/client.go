@@ -3,104 +3,154 @@
 package pipeline
 
 import (
-	"encoding/binary"
+	"cmp"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"paddock/internal/acl"
+	"paddock/internal/prepare"
+	"paddock/internal/query"
+	"paddock/internal/reply"
 	"paddock/internal/session"
+	"paddock/internal/tree"
 	"paddock/internal/watch"
 	"paddock/proto"
 )
 
-// Link is the connection under a Client.
-type Link interface {
-	// Flush writes out what is queued without ever blocking: what the socket
-	// does not take at once is written by a goroutine of the connection's own.
-	Flush()
-	// Hangup closes the connection once everything queued so far is written.
-	// Why is for the log; "" for the ordinary end of a session.
-	Hangup(why string)
-	// Alive tells whether the peer is still there, as far as can be told without
-	// reading.
-	Alive() bool
-	// Last is Hangup for a caller that sees to it that the queue is flushed.
-	Last(why string)
+// shared is the part of a Pipeline that its clients use. None of it needs Pipeline.mu.
+type shared struct {
+	opt      Options
+	tree     *tree.Tree
+	sessions *session.Tracker
+	reads    query.Server
+	budget   *reply.Budget
+	started  time.Time
+	counts   Counts
+
+	outstanding gauge
+	largeBytes  atomic.Int64 // of the large writes in flight
+
+	paused  atomic.Bool // an election runs, and reads wait
+	loading atomic.Bool // the tree is being replaced, so a view may take long
+	closed  atomic.Bool // no more writes are taken; set under Pipeline.mu
+	failed  atomic.Bool // the log has failed
+
+	clientsMu sync.Mutex           // taken last, so the answer to a leader's ping never waits for a request
+	clients   map[*Client]struct{} // those past their handshake
 }
 
-// Client is one connection as the pipeline sees it: whose it is, what it has
-// asked and not been answered, and what is to be sent to it.
-//
-// Its reader calls Serve for each frame. Replies and events are appended to
-// the out-buffer by the reader (reads), the applier (writes, events) and, for
-// reads that had to wait behind a write, by a goroutine that lives as long as
-// they wait.
+// Counts are the counters of a Pipeline.
+type Counts struct {
+	Connections      atomic.Int64 // accepted handshakes
+	SessionsOpened   atomic.Int64
+	SessionsClosed   atomic.Int64
+	Expired          atomic.Int64
+	SlowReaders      atomic.Int64
+	Throttled        atomic.Int64
+	LargeRejected    atomic.Int64
+	AuthFailed       atomic.Int64
+	Commits          atomic.Int64
+	Events           atomic.Int64
+	Reaped           atomic.Int64
+	DigestMismatches atomic.Int64 // transactions whose digest was not the tree's
+}
+
+// now is the pipeline's monotonic clock.
+func (s *shared) now() time.Duration { return s.opt.Scheduler.Since(s.started) }
+
+// allClients returns the clients past their handshake, oldest first.
+func (s *shared) allClients() []*Client {
+	s.clientsMu.Lock()
+	list := slices.Collect(maps.Keys(s.clients))
+	s.clientsMu.Unlock()
+	slices.SortFunc(list, func(a, b *Client) int { return cmp.Compare(a.number, b.number) })
+	return list
+}
+
+// Client is one connection: its identities, its unanswered requests and its replies.
+// One goroutine at a time, its reader, serves its frames.
 type Client struct {
-	p       *Pipeline
+	Peer   string // address for logs and cons
+	PeerIP string
+	Since  time.Time
+
+	srv     *shared
 	link    Link
-	slot    uint32 // of the tree's lock
-	Peer    string // address for logs and cons
-	PeerIP  string
-	Since   time.Time
+	number  uint32 // in the order of connecting; selects a slot of the tree's lock
 	watches watch.Set
-	ids     atomic.Pointer[[]acl.ID] // replaced, never changed
+	ids     atomic.Pointer[[]acl.ID] // the slice is replaced, never changed
+	out     reply.Queue
 
-	// Set by the handshake, before the first request is served.
-	session   *session.Session
+	// The handshake sets these before it closes ready.
+	hello     proto.ConnectRequest
 	timeoutMs int32
-	oldClient bool
-	readOnly  bool          // was let in by a server without a quorum
-	ready     chan struct{} // closed when the handshake is answered
+	session   *session.Session
+	readOnly  bool // a server without a quorum accepted it
+	ready     chan struct{}
 
-	asked  int64       // when its handshake asked for a new session, on the pipeline's clock; 0: it did not
-	word   atomic.Bool // it sent a four-letter word
-	summed bool        // its sums are in Pipeline.retired; guarded by clientsMu
+	// A connection ends in up to three steps.
+	gone     bool        // no more frames are served; the reader's
+	revoked  atomic.Bool // its session has ended or moved, so no more writes are taken
+	detached atomic.Bool // it is closed, so no more replies are built
 
-	received atomic.Int64 // frames, the handshake among them
-	touched  atomic.Bool  // heard of since the last Touches
-	reported atomic.Int64 // when the leader was last told of it, on the pipeline's clock; 0: as long as this server led
-	revoked  atomic.Bool  // the session has ended or moved to another connection
-	dead     atomic.Bool  // no reply is wanted any more
-	waiting  atomic.Int32 // requests in the queue below
-	writing  atomic.Int64 // bytes of the writes among them
-	gone     bool         // the reader saw a closeSession or a request that ends the connection; reader only
+	word     atomic.Bool  // it sent a four-letter word
+	received atomic.Int64 // frames, including the handshake
+	touched  atomic.Bool  // it was active since the last Touches
+	reported atomic.Int64 // when the leader last heard of it from this learner, or 0
+	retired  bool         // it is part of Pipeline.retired; guarded by clientsMu
+	dirty    bool         // the applier has to flush it; the applier's
 
-	mu       sync.Mutex // guards the queue; taken before out.mu
-	head     *request
-	tail     *request
-	draining bool // a goroutine runs the reads at the head
-	reads    int  // requests in the queue that need no log
-	room     sync.Cond
+	wireIDs   []proto.ClientInfo // ids as a REQUEST has them; guarded by Pipeline.mu
+	wireIDsOf *acl.ID
 
-	wire struct { // ids as a REQUEST has them; guarded by prep.mu
-		of   *acl.ID
-		info []proto.ClientInfo
-	}
-
-	out   Out
-	dirty bool // in the applier's list of clients to flush; applier only
+	mu         sync.Mutex // guards the queue
+	head, tail *request
+	queued     atomic.Int32 // requests in the queue
+	writeBytes atomic.Int64 // of the writes among them
+	reads      int          // those that are not pending
+	draining   bool         // a goroutine answers the reads at the head
+	shrunk     sync.Cond
 }
 
-// NewClient starts the pipeline's part of a connection. peerIP is its address
-// in the form of the ip scheme.
-func (p *Pipeline) NewClient(link Link, peer, peerIP string) *Client {
-	c := &Client{p: p, link: link, slot: p.slots.Add(1), Peer: peer, PeerIP: peerIP, Since: p.opt.Scheduler.Now(), ready: make(chan struct{})}
-	c.room.L = &c.mu
-	ids := []acl.ID{{Scheme: "ip", ID: peerIP}}
-	c.ids.Store(&ids)
-	c.out.limit, c.out.all = p.opt.OutLimit, &p.outs
-	c.out.room.L = &c.out.mu
-	return c
+// call is a request as it was received.
+type call struct {
+	xid      int32
+	op       proto.OpCode
+	row      *operation
+	body     []byte   // what follows the header
+	ids      []acl.ID // of its client when it was received
+	received time.Duration
+	refusal  proto.Code // if not OK, this is the answer
 }
 
-// Watches is the index of the client's watches.
+// request is a call that has to wait: a write, a sync, or a read behind one of these.
+// While it is in a queue, its client's mu guards the fields that change.
+type request struct {
+	call
+	client *Client          // nil for a learner's request and for the server's own
+	write  *prepare.Request // nil for a read or a sync
+	next   *request
+
+	pending bool // it waits for its transaction, or for the leader's answer to a sync
+	dropped bool // it was taken out of its queue without an answer
+	sent    bool // a write was forwarded, or a createSession was forwarded or proposed
+	counted bool // it is part of shared.outstanding
+	large   int  // its part of shared.largeBytes
+}
+
+// Watches returns the client's watches.
 func (c *Client) Watches() *watch.Set { return &c.watches }
 
-// Out is the client's out-buffer.
-func (c *Client) Out() *Out { return &c.out }
+// Out returns the queue of the client's replies and events.
+func (c *Client) Out() *reply.Queue { return &c.out }
 
-// Session is the client's session, nil before the handshake is answered.
+// Ready returns a channel that is closed when the handshake has been answered or refused.
+func (c *Client) Ready() <-chan struct{} { return c.ready }
+
+// Session returns the client's session, or nil before the handshake is answered.
 func (c *Client) Session() *session.Session {
 	select {
 	case <-c.ready:
@@ -110,100 +160,52 @@ func (c *Client) Session() *session.Session {
 	}
 }
 
-// Ready is closed when the handshake has been answered.
-func (c *Client) Ready() <-chan struct{} { return c.ready }
-
-// TimeoutMs is the session's negotiated timeout on this connection.
+// TimeoutMs returns the session timeout that was negotiated on this connection.
 func (c *Client) TimeoutMs() int32 { return c.timeoutMs }
 
-// IDs are the client's identities.
+// IDs returns the client's identities.
 func (c *Client) IDs() []acl.ID { return *c.ids.Load() }
 
-// Waiting is the number of requests that wait for a reply.
-func (c *Client) Waiting() int { return int(c.waiting.Load()) }
+// Waiting returns the number of requests that wait for their reply.
+func (c *Client) Waiting() int { return int(c.queued.Load()) }
 
-// Gone tells that the client has ended its session or its connection by what
-// it sent: the reader is to read no further.
+// Gone reports whether the reader must stop serving the client.
 func (c *Client) Gone() bool { return c.gone }
 
-// Stats are the statistics of the connection.
-func (c *Client) Stats() ConnStats {
-	s := c.out.snapshot()
-	return ConnStats{
-		Received: c.received.Load(), Sent: s.Sent, LastOp: s.LastOp, LastXid: s.LastXid, LastZxid: s.LastZxid,
-		LastResponse: c.p.started.Add(time.Duration(s.LastResponse)), LastLatency: time.Duration(s.LastLatency),
-		MinLatency: time.Duration(s.MinLatency), MaxLatency: time.Duration(s.MaxLatency),
-		TotalLatency: time.Duration(s.TotalLatency), Replies: s.Replies,
+// Took records that the client has read a part of a long reply. That keeps its session
+// alive, since its pings may not be read meanwhile.
+func (c *Client) Took() {
+	c.out.Progress()
+	if c.Session() != nil && !c.revoked.Load() {
+		c.touch(c.srv.now())
 	}
 }
 
-// resetStats sets the counters of cons back.
-func (c *Client) resetStats() {
-	c.received.Store(0)
-	c.out.mu.Lock()
-	defer c.out.mu.Unlock()
-	c.out.stats = connStats{LastXid: -1, LastZxid: -1}
-}
-
-// Word notes that the connection has sent a four-letter word in the place of a handshake.
-func (c *Client) Word() {
-	c.word.Store(true)
-	c.received.Add(1)
-}
-
-// SentWord tells whether it did.
-func (c *Client) SentWord() bool { return c.word.Load() }
-
-// Detach ends the client: its watches go, its session stays.
-func (c *Client) Detach() {
-	c.dead.Store(true)
-	c.p.watches.RemoveAll(c)
-	if s := c.Session(); s != nil {
-		c.p.leave(s, c)
-	}
-	c.out.Discard()
-	c.p.retire(c)
-	if c.p.ensemble {
-		c.p.forgetQueue(c)
+// touch keeps the session alive.
+func (c *Client) touch(at time.Duration) {
+	c.session.Touch(at.Milliseconds(), c.timeoutMs)
+	if !c.touched.Load() {
+		c.touched.Store(true)
 	}
 }
 
-const frameHeader = 4 + 16 // length, ReplyHeader
-
-var zeroHeader [frameHeader]byte
-
-// putHeader fills in the length and the ReplyHeader of the frame that begins
-// at start of b.
-func putHeader(b []byte, start int, xid int32, z proto.Zxid, code proto.Code) {
-	h := b[start:]
-	binary.BigEndian.PutUint32(h[0:], uint32(len(h)-4))
-	binary.BigEndian.PutUint32(h[4:], uint32(xid))
-	binary.BigEndian.PutUint64(h[8:], uint64(z))
-	binary.BigEndian.PutUint32(h[16:], uint32(code))
+// send queues the reply to a call.
+func (c *Client) send(q *call, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
+	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: q.xid, Op: q.op, Zxid: z, Code: code, Received: q.received, Sent: now})
 }
 
-// send queues one whole reply frame.
-func (c *Client) send(r *request, z proto.Zxid, code proto.Code, body []byte, now int64) {
-	b := c.out.begin()
-	start := len(b)
-	b = append(b, zeroHeader[:]...)
-	b = append(b, body...)
-	putHeader(b, start, r.xid, z, code)
-	c.out.count(r, z, now)
-	c.overflow(c.out.end(b))
+// revoke disconnects a client whose session has ended or has another connection now.
+func (c *Client) revoke() {
+	c.revoked.Store(true)
+	c.link.Hangup("")
 }
 
-// sendRaw queues bytes that are framed already.
-func (c *Client) sendRaw(frame []byte) {
-	b := c.out.begin()
-	b = append(b, frame...)
-	c.out.stats.Sent++
-	c.overflow(c.out.end(b))
+// abort disconnects a client and leaves a request of it unanswered. No later reply may
+// reach it then.
+func (c *Client) abort(why string) {
+	c.revoked.Store(true)
+	c.out.Close()
+	c.link.Hangup(why)
 }
 
-func (c *Client) overflow(yes bool) {
-	if yes {
-		c.p.counts.SlowReaders.Add(1)
-		c.link.Hangup("does not read what it asked for: more than the limit waits to be sent")
-	}
-}
+const whyMoved = "its session has moved to another server"

@@ -2,12 +2,19 @@
 
 package pipeline
 
-import "paddock/internal/session"
+import (
+	"paddock/internal/session"
+	"paddock/proto"
+)
 
 // This file has what the ensemble tests cannot do or see from outside.
 
 // ProposeExpiry proposes the end of a global session, as its timeout does.
-func (p *Pipeline) ProposeExpiry(id int64) { p.closeSession(id) }
+func (p *Pipeline) ProposeExpiry(id int64) {
+	if l, ok := p.role().(*leader); ok {
+		l.submitOwn(proto.OpCloseSession, id, "")
+	}
+}
 
 // RemoveEnded removes a local session that has ended, as its timeout does.
 func (p *Pipeline) RemoveEnded(s *session.Session) { p.endSession(s) }
@@ -15,17 +22,32 @@ func (p *Pipeline) RemoveEnded(s *session.Session) { p.endSession(s) }
 // DisconnectAll disconnects every client and refuses every waiting handshake, as
 // a server does after too long without a leader.
 func (p *Pipeline) DisconnectAll() {
-	p.prep.mu.Lock()
-	defer p.prep.mu.Unlock()
-	p.prep.shut = p.is(looking)
-	p.dismiss("test")
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.dropAll("test")
+	p.refuseOpening("test", anyRequest)
+	for _, c := range p.endResumes() {
+		c.refuse("test")
+	}
+	if e, ok := p.role().(*electing); ok {
+		e.overdue = true
+		e.refuseHandshakes("test")
+	}
 }
 
 // Unanswered counts the syncs, handshakes and reads that the pipeline holds.
 func (p *Pipeline) Unanswered() int {
-	p.prep.mu.Lock()
-	defer p.prep.mu.Unlock()
-	n := len(p.prep.tokens) + len(p.prep.syncs) + len(p.prep.resumes) + len(p.prep.held)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	n := len(p.resumes)
+	switch r := p.role().(type) {
+	case *leader:
+		n += len(r.syncs)
+	case *learner:
+		n += len(r.syncs)
+	case *electing:
+		n += len(r.handshakes)
+	}
 	p.EachClient(func(c *Client) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -36,9 +58,16 @@ func (p *Pipeline) Unanswered() int {
 
 // WithRequestLocks calls f with the locks that a request of c may hold for long.
 func (p *Pipeline) WithRequestLocks(c *Client, f func()) {
-	p.prep.mu.Lock()
-	defer p.prep.mu.Unlock()
-	c.out.mu.Lock()
-	defer c.out.mu.Unlock()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c.out.Begin()
+	defer c.out.Cancel()
 	f()
+}
+
+// LastProposed returns the zxid of a leader's last proposal.
+func (p *Pipeline) LastProposed() proto.Zxid {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.role().(*leader).preparer.Last()
 }

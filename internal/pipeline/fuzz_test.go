@@ -108,8 +108,6 @@ func (k *link) Flush() {
 func (k *link) Hangup(string) { k.Flush() }
 func (k *link) Last(string)   {}
 func (k *link) Alive() bool   { return true }
-func (k *link) Waits()        {}
-func (k *link) Slow()         {}
 
 // FuzzServe has one session send arbitrary frames, as fast as they can be
 // served. Whatever they are: every reply is a whole frame, every transaction
@@ -140,10 +138,10 @@ func FuzzServe(f *testing.F) {
 			t.Fatal(why)
 		}
 		<-k.c.Ready()
-		asked := serve(k.c, b)
+		asked := serve(p, k.c, b)
 		settled(t, p, k.c)
 		k.Flush()
-		k.c.Detach()
+		p.Detach(k.c)
 		p.Stop()
 		l.close()
 		if replies := replies(t, k.out); replies > asked {
@@ -155,19 +153,17 @@ func FuzzServe(f *testing.F) {
 
 // serve cuts b into frames, each behind a length of 16 bits, and serves them
 // in bursts. It returns how many it served.
-func serve(c *pipeline.Client, b []byte) (asked int) {
-	var burst pipeline.Burst
-	c.Begin(&burst)
+func serve(p *pipeline.Pipeline, c *pipeline.Client, b []byte) (asked int) {
+	reader := p.NewReader(nil)
 	for len(b) >= 2 && !c.Gone() {
 		n := min(int(binary.BigEndian.Uint16(b)), len(b)-2)
-		c.Serve(&burst, b[2:2+n])
+		reader.Serve(c, append(binary.BigEndian.AppendUint32(nil, uint32(n)), b[2:2+n]...))
 		b = b[2+n:]
 		if asked++; asked%7 == 0 {
-			c.End(&burst)
-			c.Begin(&burst)
+			reader.Propose()
 		}
 	}
-	c.End(&burst)
+	reader.Propose()
 	return asked
 }
 

@@ -64,7 +64,7 @@ func playHistory(t *testing.T, seed uint64, bursts int) {
 			} else {
 				for _, one := range []*peer{w.slow, w.fast} {
 					one.c.Session().SetClosing()
-					one.p.closeSession(one.c.Session().ID())
+					one.p.ProposeExpiry(one.c.Session().ID())
 				}
 			}
 			slow.commitAll()
@@ -73,8 +73,8 @@ func playHistory(t *testing.T, seed uint64, bursts int) {
 			connect()
 		case k < 100:
 			if p := h.path(); has(slow, p) && has(fast, p) {
-				slow.p.reapNode(p)
-				fast.p.reapNode(p)
+				slow.leader().reap(p)
+				fast.leader().reap(p)
 				slow.commitAll()
 			}
 		default:

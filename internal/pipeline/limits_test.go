@@ -115,7 +115,7 @@ func TestLargeRequests(t *testing.T) {
 			if a := r.connect().ask(proto.OpCloseSession, new(proto.Path)); a.code != proto.OK {
 				t.Errorf("the end of a session: %v", a.code)
 			}
-			r.p.limits.throttledWait = 0
+			r.p.opt.ThrottledOpWait = 0
 			w.send(large("/").op, large("/").rec)
 			w.end()
 			if w.hung {
@@ -169,15 +169,14 @@ func TestTooManyRequests(t *testing.T) {
 				}
 				done := false
 				go func() {
-					w.c.Begin(&w.burst)
-					w.burst.open(w.c) // by a read that came with it
-					w.c.Serve(&w.burst, frameOf(tc.xid, proto.OpPing, new(proto.Names)))
+					w.reader.viewer.enter(w.c) // by a read that came with it
+					w.reader.Serve(w.c, withLengths(frameOf(tc.xid, proto.OpPing, new(proto.Names))))
 					w.end()
 					done = true
 				}()
 				synctest.Wait()
-				if done == tc.waits || w.waits > 0 != tc.waits {
-					t.Errorf("its request waits: %t, others were told %d times", !done, w.waits)
+				if done == tc.waits || w.yields.Load() > 0 != tc.waits {
+					t.Errorf("its request waits: %t, others were told %d times", !done, w.yields.Load())
 				}
 				time.Sleep(time.Second)
 				r.commitAll()
@@ -259,13 +258,5 @@ func TestTokenBucket(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// TestTokenBucketByTheClock: the public door uses the time as it is.
-func TestTokenBucketByTheClock(t *testing.T) {
-	b := &TokenBucket{Capacity: 1, FillCount: 1, FillTime: time.Hour, NewCost: 1, RenewCost: 1}
-	if !b.Take(false) || b.Take(true) {
-		t.Error("one token is not good for one connection")
 	}
 }

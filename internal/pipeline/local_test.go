@@ -6,11 +6,11 @@ import "testing"
 
 // A leader remembers the sessions that ended last, and no more than a bounded number.
 func TestEndedSessionsAreBounded(t *testing.T) {
-	var few lately
-	for id := range int64(5 * endedMost / 2) {
+	var few recentSet
+	for id := range int64(5 * recentIDs / 2) {
 		few.add(id)
 	}
-	if n := len(few.late) + len(few.early); n != 3*endedMost/2 || !few.early[endedMost] {
+	if n := len(few.newer) + len(few.older); n != 3*recentIDs/2 || !few.older[recentIDs] {
 		t.Errorf("%d sessions are remembered", n)
 	}
 }

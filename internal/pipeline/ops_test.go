@@ -11,7 +11,7 @@ import (
 // TestLookup: no number but its own leads to an operation.
 func TestLookup(t *testing.T) {
 	for op := proto.OpCode(-1000); op < 1000; op++ {
-		if _, known := ops[op]; known != (lookup(op) != &unknownOp) {
+		if _, known := operations[op]; known != (lookup(op) != unknown) {
 			t.Errorf("%d is known: %t", op, !known)
 		}
 	}

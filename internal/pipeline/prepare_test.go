@@ -4,7 +4,6 @@ package pipeline
 
 import (
 	"fmt"
-	"math"
 	"reflect"
 	"slices"
 	"testing"
@@ -148,13 +147,11 @@ func (r *rig) paths() []string {
 // nothingInFlight checks that what is applied is forgotten.
 func (r *rig) nothingInFlight() {
 	r.Helper()
-	f := &r.p.prep.future
-	f.forget(proto.Zxid(r.p.prep.applied.Load()))
-	if f.states.n != 0 || len(f.owned) != 0 || len(f.queue) != 0 {
-		r.Errorf("in flight are %d states, %d sessions, %d touches", f.states.n, len(f.owned), len(f.queue))
-	}
-	if f.grown != 0 {
-		r.Errorf("%d bytes more are to come, with nothing in flight", f.grown)
+	v, preparer := r.p.tree.View(0), r.leader().preparer
+	defer v.Close()
+	preparer.Begin(v, 0)
+	if records, bytes := preparer.InFlight(); records != 0 || bytes != 0 {
+		r.Errorf("the preparer keeps %d records, and expects %d more bytes", records, bytes)
 	}
 	if n := r.p.Outstanding(); n != 0 {
 		r.Errorf("%d requests outstanding", n)
@@ -195,7 +192,7 @@ func TestCloseInFlight(t *testing.T) {
 				do(b, mk("/other", proto.FlagEphemeral))
 				if expired {
 					a.c.Session().SetClosing()
-					r.p.closeSession(a.c.Session().ID())
+					r.p.ProposeExpiry(a.c.Session().ID())
 					do(a, mk("/late", 0)) // declined: its session is on its way out
 				} else {
 					do(a, step{proto.OpCloseSession, &proto.CloseSessionTxn{}})
@@ -282,18 +279,18 @@ func TestReap(t *testing.T) {
 		{"after the time of the unused", 2*hour + 60_000, []string{"/emptied", "/full/inner", "/ttl", "/ttl-full/k", "/unused"}},
 		{"after all", 3*hour + 60_000, []string{"/emptied", "/full/inner", "/ttl", "/ttl-full/k", "/ttl-long", "/unused"}},
 	} {
-		got := r.p.expendable(now + tc.later)
+		got := r.p.sweep(now + tc.later)
 		if slices.Sort(got); !slices.Equal(got, tc.want) {
 			t.Errorf("%s: %q, want %q", tc.name, got, tc.want)
 		}
 	}
-	r.p.reapNode("/unused") // as if a sweep had found it before it was written
+	r.leader().reap("/unused") // as if a sweep had found it before it was written
 	if got := r.flight[len(r.flight)-1].Txn.Type; got != proto.OpError {
 		t.Errorf("a container in its time is removed: %v", got)
 	}
 	r.commitAll()
 	r.p.opt.ContainerUnused = 0
-	if got := r.p.expendable(now + 100*hour); slices.Contains(got, "/unused") || slices.Contains(got, "/full/inner") {
+	if got := r.p.sweep(now + 100*hour); slices.Contains(got, "/unused") || slices.Contains(got, "/full/inner") {
 		t.Errorf("containers that never had a child are removed: %q", got)
 	}
 }
@@ -342,7 +339,7 @@ func TestReapInFlight(t *testing.T) {
 				}
 			}
 			flight := len(r.flight)
-			r.p.reapNode("/x")
+			r.leader().reap("/x")
 			if tc.want == 0 {
 				if len(r.flight) != flight {
 					t.Error("a removal of what is not there is proposed")
@@ -386,14 +383,6 @@ func TestHardQuota(t *testing.T) {
 		r.commitAll() // a quota holds for what is proposed later
 		if a := w.ask(tc.ask.op, tc.ask.rec); a.code != tc.want {
 			t.Errorf("%s: %v, want %v", tc.name, a.code, tc.want)
-		}
-	}
-}
-
-func TestSequentialNames(t *testing.T) {
-	for _, n := range []int32{0, 1, 9, 10, 1234567890, math.MaxInt32, -1, math.MinInt32} {
-		if got, want := sequential("/a-", n), fmt.Sprintf("/a-%010d", n); got != want {
-			t.Errorf("%d: %s, want %s", n, got, want)
 		}
 	}
 }

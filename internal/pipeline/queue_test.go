@@ -22,13 +22,12 @@ func TestQueuedReadsAreBounded(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		var b Burst
-		c.Begin(&b)
-		c.Serve(&b, frameOf(1, proto.OpSetData, &proto.SetData{Path: paths[0], Data: []byte("x"), Version: -1}))
+		reader := p.NewReader(nil)
+		reader.Serve(c, withLengths(frameOf(1, proto.OpSetData, &proto.SetData{Path: paths[0], Data: []byte("x"), Version: -1})))
 		for range reads {
-			c.Serve(&b, frameOf(2, proto.OpGetData, &proto.PathWatch{Path: paths[0]}))
+			reader.Serve(c, withLengths(frameOf(2, proto.OpGetData, &proto.PathWatch{Path: paths[0]})))
 		}
-		c.End(&b)
+		reader.Propose()
 	}()
 	await(t, "the queue to fill", func() bool { return c.Waiting() == 1+readsQueued+1 })
 	select {
@@ -71,15 +70,14 @@ func TestReadsBehindAWrite(t *testing.T) {
 		p, log, c, paths := benchPipeline(t, 1)
 		var got []byte
 		c.link.(*idleLink).keep = &got
-		var b Burst
-		c.Begin(&b)
+		reader := p.NewReader(nil)
 		for i, data := range []string{"first", "second"} {
-			c.Serve(&b, frameOf(int32(100*i), proto.OpSetData, &proto.SetData{Path: paths[0], Data: []byte(data), Version: -1}))
+			reader.Serve(c, withLengths(frameOf(int32(100*i), proto.OpSetData, &proto.SetData{Path: paths[0], Data: []byte(data), Version: -1})))
 			for k, op := range tc.reads {
-				c.Serve(&b, frameOf(int32(100*i+1+k), op, &proto.PathWatch{Path: paths[0]}))
+				reader.Serve(c, withLengths(frameOf(int32(100*i+1+k), op, &proto.PathWatch{Path: paths[0]})))
 			}
 		}
-		c.End(&b)
+		reader.Propose()
 		c.link.Flush()
 		got = got[:0]
 		log.commit(p)
@@ -90,7 +88,7 @@ func TestReadsBehindAWrite(t *testing.T) {
 		want := int32(0)
 		for rest := got; len(rest) > 0; {
 			var frame []byte
-			frame, rest, _ = cutFrame(rest)
+			frame, rest = cutFrame(rest)
 			if xid := int32(binary.BigEndian.Uint32(frame)); xid != want {
 				t.Fatalf("%s: the answer to %d comes where that to %d is due", tc.name, xid, want)
 			}

@@ -4,67 +4,47 @@ package pipeline
 
 import "paddock/proto"
 
-// A follower may stand between observers and the leader: then what they ask goes
-// to the leader as if the follower had asked (quorum-protocol.md section 9), and
-// the leader takes the sessions of their clients for the follower's. So it is
-// the follower that keeps a session from being used by way of two servers at
-// once, its own clients included, as the leader does between its learners
-// (ensemble.go). It notes the observer as the session's owner.
+// A follower may stand between observers and the leader (quorum-protocol.md section 9).
+// The leader then takes the observers' sessions for the follower's own. So the follower
+// must keep a session from being used through two servers at once, as the leader does
+// among its learners. It records the observer as the session's owner.
 
-// Relay calls pass, which sends an observer's request on, unless that is late: its
-// session has moved to a client of this follower or to another observer meanwhile.
-// from is the observer's sid. A sync does no harm, and the observer counts the answers.
+// Relay calls pass to forward a request of the observer from. It does not if the request
+// is late, because its session has moved. A sync always passes: it does no harm, and the
+// observer counts the answers.
 func (p *Pipeline) Relay(from, session int64, op proto.OpCode, pass func()) (late bool) {
-	p.prep.mu.Lock()
-	defer p.prep.mu.Unlock()
-	if !p.is(learning) {
-		return false
-	}
-	if s := p.sessions.Get(session); s != nil && op != proto.OpCreateSession && op != proto.OpSync && !s.Claim(member(from)) {
-		p.opt.Logger.Warn("a request of an observer is late: its session has moved", "from", from, "session", proto.SessionID(session), "op", op)
-		return true
-	}
-	pass()
-	return false
-}
-
-// RelayRevalidate passes on an observer's question whether a session is alive. It
-// is that observer's from now on.
-func (p *Pipeline) RelayRevalidate(from, session int64, pass func()) {
-	p.prep.mu.Lock()
-	defer p.prep.mu.Unlock()
-	if !p.is(learning) {
-		return
-	}
-	if s := p.sessions.Get(session); s != nil {
-		if c, ok := s.Owner().(*Client); ok {
-			p.drop(c, "")
+	p.asLearner(func(*learner) {
+		s := p.sessions.Get(session)
+		if late = s != nil && op != proto.OpCreateSession && op != proto.OpSync && !s.Claim(member(from)); late {
+			p.opt.Logger.Warn("a request of an observer is late: its session has moved", "from", from, "session", proto.SessionID(session), "op", op)
+		} else {
+			pass()
 		}
-		s.SetOwner(member(from))
-	}
-	pass()
+	})
+	return late
 }
 
-// RelayBegins is called when an observer begins to learn from this follower. Its
-// clients may have been here, or behind another observer, and gone to it while it
-// learned from somebody else. So what is noted of sessions without a client here
-// does not hold any more.
-func (p *Pipeline) RelayBegins() {
-	p.prep.mu.Lock()
-	defer p.prep.mu.Unlock()
-	if p.is(learning) {
-		p.forgetMembers()
-	}
+// RelayRevalidate moves a session to the observer from, and calls pass to forward the
+// observer's REVALIDATE.
+func (p *Pipeline) RelayRevalidate(from, session int64, pass func()) {
+	p.asLearner(func(*learner) {
+		if s := p.sessions.Get(session); s != nil {
+			if c, ok := s.Owner().(*Client); ok {
+				c.drop("")
+			}
+			s.SetOwner(member(from))
+		}
+		pass()
+	})
 }
 
-// RelayTouches keeps what an observer has heard of for the next Touches.
+// RelayBegins is called when an observer connects to this follower. Sessions may have
+// moved to it while it used another server, so the recorded owners no longer hold.
+func (p *Pipeline) RelayBegins() { p.asLearner(func(*learner) { p.forgetMembers() }) }
+
+// RelayTouches keeps an observer's touches for the next call of Touches.
 func (p *Pipeline) RelayTouches(touches []Touch) {
-	p.clientsMu.Lock()
-	defer p.clientsMu.Unlock()
-	if !p.is(learning) {
-		return
-	}
-	for _, t := range touches {
-		p.parted[t.Session] = max(0, t.TimeoutMs)
+	if _, ok := p.role().(*learner); ok {
+		p.keepTouches(touches...)
 	}
 }

@@ -6,19 +6,21 @@ import (
 	"fmt"
 
 	"paddock/internal/tree"
+	"paddock/proto"
 )
 
-// Restore replaces the tree by what load makes of it, which gets an empty
-// Loader and need not close it. It is called while no leader is served. With an
-// error the tree is not to be served. A fuzzy tree was read while it changed: the
-// transactions that make it whole are still to come.
+// Restore replaces the tree. load gets an empty Loader and need not close it. fuzzy says
+// that the new tree was copied while it changed, and that transactions will complete it.
+// Any goroutine may call Restore during an election, but not at the same time as Commit.
+// After an error the tree must not be served.
 //
-// The changes between the two trees are not known one by one. So three kinds of
-// clients are hung up on: those with an unanswered write, which may have happened
-// if it was sent, and may come after later ones of its session if it was held;
-// those with a watch, which may have missed its event and will learn of it when
-// they set it again, and those that have seen more than the new tree has.
+// The changes between the two trees are unknown, so three kinds of clients are
+// disconnected. One with an unanswered write: it may have happened, or it may come after
+// later writes of its session. One with a watch: it learns of missed events when it sets
+// the watch again. And one that has seen more than the new tree has.
 func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
+	p.loading.Store(true)
+	defer p.loading.Store(false)
 	l := p.tree.Load()
 	l.Reset()
 	if err := load(l); err != nil {
@@ -26,43 +28,39 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 		return fmt.Errorf("loading a new tree: %w", err)
 	}
 	l.Close()
-	v := p.tree.View(0)
-	known, last := v.Sessions(), v.Zxid()
-	v.Close()
-	p.app.loaded(fuzzy || p.tree.Shows() > last)
+	last := p.adoptTree(fuzzy)
 
-	pr := &p.prep
-	pr.mu.Lock()
-	defer pr.mu.Unlock()
-	pr.applied.Store(int64(last))
-	for _, c := range p.roll() {
-		switch {
-		case c.writes():
-			p.drop(c, "it has a write that may have happened, or be late: the server's data was replaced")
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	const why = "the server's data was replaced"
+	for _, c := range p.allClients() {
+		switch writes, _ := c.unansweredWrite(); {
+		case writes:
+			c.drop("it has a write that may have happened, or be late: " + why)
 		case c.watches.Armed():
-			p.drop(c, "it has watches that may have missed events: the server's data was replaced")
-		case c.out.snapshot().LastZxid > last:
-			p.drop(c, "it has seen zxids after "+last.String()+": the server's data was replaced")
+			c.drop("it has watches that may have missed events: " + why)
+		case c.out.Stats().LastZxid > last:
+			c.drop("it has seen zxids after " + last.String() + ": " + why)
 		}
 	}
-	for _, r := range p.flight.takeOpening(func(r *request) bool { return r.via != viaNothing }) {
-		r.client.refuse("the server's data was replaced")
-		p.settle(r)
+	p.refuseOpening(why, wasSent)
+	p.forgetProposals()
+	p.resetSessions()
+	// An upgrade that was sent has made its session global by now, or the session may have
+	// ended since.
+	for _, r := range p.flight.openings(true, wasSent) {
+		if s := p.sessions.Get(r.write.Session); s != nil && s.Fail() {
+			p.endSession(s)
+		}
 	}
-	p.settleFlight()
-	p.settleUpgrades(known)
-	p.resetSessions(known)
 	return nil
 }
 
-// writes tells whether a write of the client is not answered.
-func (c *Client) writes() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for r := c.head; r != nil; r = r.next {
-		if r.isWrite && !r.sync {
-			return true
-		}
-	}
-	return false
+// adoptTree prepares for applying to a tree that was just loaded, and returns its zxid.
+func (p *Pipeline) adoptTree(fuzzy bool) proto.Zxid {
+	v := p.tree.View(0)
+	defer v.Close()
+	p.applied.Store(int64(v.Zxid()))
+	p.digests.reset(fuzzy || p.tree.Shows() > v.Zxid())
+	return v.Zxid()
 }

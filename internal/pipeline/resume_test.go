@@ -16,6 +16,7 @@ func (w *peer) again() *peer {
 	w.Helper()
 	next := &peer{rig: w.rig, replies: map[int32]answer{}}
 	next.c = w.p.NewClient(next, "127.0.0.1:2", "127.0.0.1")
+	next.reader = w.p.NewReader(next)
 	id := w.c.Session().ID()
 	passwd := session.Password(id)
 	if ok, why := w.p.Connect(next.c, jute.Marshal(&proto.ConnectRequest{TimeOut: 30000, SessionID: id, Passwd: passwd[:]})); !ok {
@@ -81,7 +82,7 @@ func TestLateOnASingleServer(t *testing.T) {
 	if got := next.read()[next.xid].data(t); got != "second" {
 		t.Errorf("the session's last write is the %s", got)
 	}
-	if n, large := r.p.Outstanding(), r.p.limits.large.Load(); n != 0 || large != 0 {
+	if n, large := r.p.Outstanding(), r.p.largeBytes.Load(); n != 0 || large != 0 {
 		t.Errorf("%d requests are on their way, large ones of %d bytes", n, large)
 	}
 }
@@ -94,8 +95,8 @@ func TestWaitsForALongTime(t *testing.T) {
 	old.end()
 	old.again()
 	s := old.c.session
-	s.Touch(r.p.nowMs(), 0)
-	await(t, "its time to pass", func() bool { return s.Closing() || s.Deadline() > r.p.nowMs()+20_000 })
+	s.Touch(r.p.now().Milliseconds(), 0)
+	await(t, "its time to pass", func() bool { return s.Closing() || s.Deadline() > r.p.now().Milliseconds()+20_000 })
 	if s.Closing() {
 		t.Error("it has expired")
 	}

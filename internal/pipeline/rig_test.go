@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -59,10 +60,10 @@ func (r *rig) commit(n int) {
 	if n == 0 {
 		return
 	}
-	r.p.prep.mu.Lock() // others may propose
+	r.p.mu.Lock() // others may propose
 	batch := r.flight[:n:n]
 	r.flight = r.flight[n:]
-	r.p.prep.mu.Unlock()
+	r.p.mu.Unlock()
 	for _, p := range batch {
 		txn, err := proto.DecodeTxn(p.Txn.Append(nil)) // what it holds is not its own once it is applied
 		if err != nil {
@@ -84,9 +85,9 @@ func (r *rig) commit(n int) {
 
 func (r *rig) commitAll() {
 	r.Helper()
-	r.p.prep.mu.Lock()
+	r.p.mu.Lock()
 	n := len(r.flight)
-	r.p.prep.mu.Unlock()
+	r.p.mu.Unlock()
 	r.commit(n)
 }
 
@@ -108,14 +109,13 @@ func (r *rig) commitUntil(done <-chan struct{}) {
 type peer struct {
 	*rig
 	c       *Client
-	burst   Burst
+	reader  *Reader
 	xid     int32
 	mu      sync.Mutex // guards in
 	in      []byte
 	replies map[int32]answer
 	hung    bool
-	slow    int // requests that were said to take long
-	waits   int // times that its reader was about to wait
+	yields  atomic.Int32
 }
 
 type answer struct {
@@ -129,6 +129,7 @@ func (r *rig) connect() *peer {
 	r.Helper()
 	w := &peer{rig: r, replies: map[int32]answer{}}
 	w.c = r.p.NewClient(w, "127.0.0.1:1", "127.0.0.1")
+	w.reader = r.p.NewReader(w)
 	if ok, why := r.p.Connect(w.c, jute.Marshal(&proto.ConnectRequest{TimeOut: 30000})); !ok {
 		r.Fatal(why)
 	}
@@ -156,19 +157,18 @@ func (w *peer) Flush() {
 func (w *peer) Hangup(string) { w.hung = true }
 func (w *peer) Last(string)   { w.hung = true }
 func (w *peer) Alive() bool   { return true }
-func (w *peer) Waits()        { w.waits++ }
-func (w *peer) Slow()         { w.slow++ }
+func (w *peer) Proposed()     {}
+func (w *peer) Yield()        { w.yields.Add(1) }
 
 // send serves one request and returns its xid. It is proposed when the burst
 // ends.
 func (w *peer) send(op proto.OpCode, rec jute.Record) int32 {
 	w.xid++
-	w.c.Begin(&w.burst)
-	w.c.Serve(&w.burst, frameOf(w.xid, op, rec))
+	w.reader.Serve(w.c, withLengths(frameOf(w.xid, op, rec)))
 	return w.xid
 }
 
-func (w *peer) end() { w.c.End(&w.burst) }
+func (w *peer) end() { w.reader.Propose() }
 
 // ask sends one write and returns its answer, with everything before it
 // committed.
@@ -256,4 +256,12 @@ func (a answer) data(t testing.TB) string {
 	}
 	n := binary.BigEndian.Uint32(a.body)
 	return string(a.body[4 : 4+n])
+}
+
+func (r *rig) leader() *leader { return r.p.role().(*leader) }
+
+// growth returns how many bytes the preparer expects its transactions to add to the tree.
+func (r *rig) growth() int64 {
+	_, n := r.leader().preparer.InFlight()
+	return n
 }

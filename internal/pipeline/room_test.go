@@ -46,7 +46,10 @@ func (w *peer) fill(waits bool) int {
 func (w *peer) flightCode(xid int32) proto.Code {
 	for _, p := range w.flight {
 		if p.Txn.Cxid == xid && p.Txn.Session == w.c.session.ID() {
-			return outcome(p.Txn)
+			if e, ok := p.Txn.Body.(*proto.ErrorTxn); ok {
+				return e.Err
+			}
+			return proto.OK
 		}
 	}
 	return w.read()[xid].code
@@ -143,14 +146,14 @@ func TestRoomIsForeseen(t *testing.T) {
 		w.send(s.op, s.rec)
 	}
 	w.end()
-	want := room() + r.p.prep.future.grown
+	want := room() + r.growth()
 	r.commitAll()
 	if got := room(); got != want {
 		t.Errorf("%d bytes are in use, foreseen were %d", got, want)
 	}
 	w.send(proto.OpCloseSession, &proto.CloseSessionTxn{})
 	w.end()
-	want = room() + r.p.prep.future.grown
+	want = room() + r.growth()
 	r.commitAll()
 	if got := room(); got != want {
 		t.Errorf("after the session's end %d bytes are in use, foreseen were %d", got, want)

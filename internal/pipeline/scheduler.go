@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Scheduler is the pipeline's only source of time and of goroutines, so that a
+// Scheduler gives the pipeline its time and its goroutines, so that a
 // simulator can run it on virtual time. Go and AfterFunc return before f runs.
 type Scheduler interface {
 	Now() time.Time

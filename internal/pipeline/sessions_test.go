@@ -13,11 +13,11 @@ import (
 func TestEndsWhileTakenUp(t *testing.T) {
 	r := newRig(t, nil)
 	s := r.connect().c.session
-	r.p.closeSession(s.ID())
+	r.p.ProposeExpiry(s.ID())
 	r.commitAll()
 	late := &peer{rig: r, replies: map[int32]answer{}}
 	late.c = r.p.NewClient(late, "127.0.0.1:1", "127.0.0.1")
-	late.c.welcome(s)
+	r.p.accept(late.c, s, nil)
 	if !late.hung {
 		t.Error("it stays connected")
 	}
@@ -73,7 +73,7 @@ func TestDetach(t *testing.T) {
 	w.send(proto.OpGetData, get("/", true).rec)
 	w.end()
 	before := r.p.Totals()
-	w.c.Detach()
+	w.p.Detach(w.c)
 	r.p.EachClient(func(*Client) { t.Error("it is still listed") })
 	if w.c.watches.Armed() || !w.c.out.Idle() || w.c.session.Owner() != nil {
 		t.Errorf("it has watches: %t, nothing to be sent: %t, a session: %v", w.c.watches.Armed(), w.c.out.Idle(), w.c.session.Owner())
@@ -91,7 +91,7 @@ func TestDetach(t *testing.T) {
 func TestClockSetBack(t *testing.T) {
 	r := newRig(t, nil)
 	first := r.connect().c.session
-	r.p.nextSID.Store(first.ID())
+	r.p.nextSession.Store(first.ID())
 	if r.connect().c.session == first {
 		t.Error("a single server's clients share a session")
 	}

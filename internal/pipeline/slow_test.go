@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"paddock/internal/query"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -17,9 +18,9 @@ func TestSlowRequestsSaySo(t *testing.T) {
 	for _, p := range []string{"/few", "/many"} {
 		w.ask(proto.OpCreate, &proto.Create{Path: p, ACL: everyone})
 	}
-	for i := range longList + 1 {
+	for i := range query.LongList + 1 {
 		w.ask(proto.OpCreate, &proto.Create{Path: "/many/" + strconv.Itoa(i), ACL: everyone})
-		if i < longList {
+		if i < query.LongList {
 			w.ask(proto.OpCreate, &proto.Create{Path: "/few/" + strconv.Itoa(i), ACL: everyone})
 		}
 	}
@@ -30,20 +31,20 @@ func TestSlowRequestsSaySo(t *testing.T) {
 		slow bool
 	}{
 		{"a read", proto.OpGetData, &proto.PathWatch{Path: "/many"}, false},
-		{"a write", proto.OpSetData, &proto.SetData{Path: "/many", Data: make([]byte, slowFrame/2), Version: -1}, false},
-		{"a large write", proto.OpSetData, &proto.SetData{Path: "/many", Data: make([]byte, slowFrame), Version: -1}, true},
+		{"a write", proto.OpSetData, &proto.SetData{Path: "/many", Data: make([]byte, slowBytes/2), Version: -1}, false},
+		{"a large write", proto.OpSetData, &proto.SetData{Path: "/many", Data: make([]byte, slowBytes), Version: -1}, true},
 		{"some children", proto.OpGetChildren, &proto.PathWatch{Path: "/few"}, false},
 		{"many children", proto.OpGetChildren, &proto.PathWatch{Path: "/many"}, true},
 		{"many children with their parent's stat", proto.OpGetChildren2, &proto.PathWatch{Path: "/many"}, true},
 		{"all ephemerals", proto.OpGetEphemerals, &proto.Path{Path: "/"}, true},
 		{"a count of all", proto.OpGetAllChildrenNumber, &proto.Path{Path: "/"}, true},
 	} {
-		w.slow = 0
+		w.yields.Store(0)
 		w.send(tc.op, tc.rec)
 		w.end()
 		r.commitAll()
-		if (w.slow > 0) != tc.slow {
-			t.Errorf("%s: said %d times to take long, want it: %v", tc.name, w.slow, tc.slow)
+		if (w.yields.Load() > 0) != tc.slow {
+			t.Errorf("%s: said %d times to take long, want it: %v", tc.name, w.yields.Load(), tc.slow)
 		}
 	}
 }

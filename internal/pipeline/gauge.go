@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"sync"
+	"sync/atomic"
+)
+
+// gauge counts the requests in flight, and lets goroutines wait for fewer.
+type gauge struct {
+	n       atomic.Int64
+	waiters atomic.Int32
+	mu      sync.Mutex
+	fallen  sync.Cond
+}
+
+// sub subtracts n. It changes the count before it looks for waiters, and waitBelow does
+// the reverse, so one of the two sees the other.
+func (g *gauge) sub(n int64) {
+	if g.n.Add(-n); g.waiters.Load() > 0 {
+		g.wake()
+	}
+}
+
+func (g *gauge) wake() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.fallen.Broadcast()
+}
+
+// reached reports whether the count has reached limit. 0 means no limit.
+func (g *gauge) reached(limit int) bool { return limit > 0 && g.n.Load() >= int64(limit) }
+
+// waitBelow blocks until the count is below limit, or until stop reports true after a
+// call of wake.
+func (g *gauge) waitBelow(limit int, stop func() bool) {
+	g.waiters.Add(1)
+	defer g.waiters.Add(-1)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for g.reached(limit) && !stop() {
+		g.fallen.Wait()
+	}
+}

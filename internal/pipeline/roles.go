@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"math"
+	"time"
+
+	"paddock/proto"
+)
+
+// The driver of an ensemble changes the role. One of its goroutines calls Pause, Lead,
+// Learn, ReadOnly, Commit, LetGo and the methods that take requests and answers of other
+// servers. It holds no lock that a Leadership or an Uplink takes. Any goroutine may call
+// Touches, TouchRemote, RelayTouches and Unheard. These wait for no lock that a request
+// holds, so heartbeats may depend on them.
+//
+// # A request is executed at most once
+//
+// A client that stays connected through an election may have unanswered writes in its
+// queue. What happens to each depends on where it was sent last:
+//
+//   - Nowhere, because there was no leader. It is sent now.
+//   - To the leader of an earlier epoch, which may be this server. Before a new epoch is
+//     served, Commit gets all that the new leader has from earlier epochs, and a quorum
+//     has promised to commit nothing else from them. If the write is in that history, it
+//     has been answered. If not, it never happens, and it is sent again.
+//   - To the leader of the same epoch, over a connection that broke. The leader may have
+//     it in flight, or may still read it. It cannot be sent again, and no answer may come.
+//     Its client is disconnected and finds out for itself, as when a server dies.
+//
+// After Restore, Commit has not seen the history, so the fate of every sent write is unknown.
+
+// Pause begins an election: see electing. Transactions may be committed meanwhile.
+func (p *Pipeline) Pause() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.pause()
+}
+
+// pause ends the term of any other role than electing. Resumes start over in the next role.
+func (p *Pipeline) pause() *electing {
+	e, ok := p.role().(*electing)
+	if !ok {
+		p.role().end()
+		e = &electing{leaderless: leaderless{p}, handshakes: p.endResumes()}
+		p.paused.Store(true)
+		p.current.Store(new(role(e)))
+	}
+	return e
+}
+
+// Lead makes the server the leader of a new epoch, given as its zxid with counter 0. The
+// history of earlier epochs must be committed.
+func (p *Pipeline) Lead(ship Leadership, epoch proto.Zxid) {
+	l := newLeader(p, ship, epoch)
+	l.barrier, l.lastZxid = ship.Barrier, epoch|math.MaxUint32
+	p.become(l, func() {
+		if p.opt.LeaderAlone {
+			p.dropAll(whyLeaderAlone)
+			p.refuseOpening(whyLeaderAlone, anyRequest)
+		}
+		for _, c := range p.allClients() {
+			c.reported.Store(0) // the leader hears it directly
+		}
+		p.epoch = epoch
+	})
+	l.closeOrphans()
+}
+
+// Learn makes the server a learner of the leader of epoch. That leader's history of
+// earlier epochs must be committed.
+func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid) {
+	p.become(&learner{p: p, up: up}, func() {
+		if p.epoch == epoch {
+			const why = "the connection to the leader broke while it had a request in flight"
+			for _, c := range p.allClients() {
+				if _, forwarded := c.unansweredWrite(); forwarded {
+					c.drop(why)
+				}
+			}
+			p.refuseOpening(why, wasSent)
+		}
+		p.epoch = epoch
+	})
+}
+
+// ReadOnly disconnects all clients and makes the server read-only.
+func (p *Pipeline) ReadOnly() {
+	p.become(readOnly{leaderless{p}}, func() {
+		const why = "the server has no quorum and is read-only now"
+		p.dropAll(why)
+		p.refuseOpening(why, anyRequest)
+	})
+}
+
+// become changes the role, and hands all that has waited to the new one. It calls between
+// under p.mu when the old role has ended.
+func (p *Pipeline) become(next role, between func()) {
+	defer next.flush()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	handshakes := p.pause().handshakes
+	between()
+	p.forgetProposals()
+	p.resetSessions()
+	p.current.Store(&next)
+	p.paused.Store(false)
+
+	again := p.flight.openings(false, anyRequest) // an upgrade goes before the write that needs it
+	for _, c := range p.allClients() {
+		if c.detached.Load() || c.revoked.Load() {
+			c.drop("")
+		}
+		c.mu.Lock()
+		for r := c.head; r != nil; r = r.next {
+			if r.pending {
+				r.sent, again = false, append(again, r)
+			}
+		}
+		c.startDrain()
+		c.mu.Unlock()
+	}
+	if !p.closed.Load() {
+		next.send(again)
+	}
+	for _, c := range handshakes { // in order: the last one for a session gets it
+		if c.detached.Load() {
+			continue
+		}
+		if ok, why := next.connect(c); !ok {
+			c.refuse(why)
+		}
+	}
+}
+
+// forgetProposals forgets this server's proposals that were not committed. Those that a
+// client waits for are still in its queue, or in flight.opening. p.mu is held.
+func (p *Pipeline) forgetProposals() {
+	for _, r := range p.flight.takeAll() {
+		if r.client == nil {
+			p.uncount(r)
+		} else if r.client.detached.Load() {
+			r.client.clearQueue()
+		}
+	}
+	p.refuseOpening("", func(r *request) bool { return r.client.detached.Load() })
+}
+
+// Unheard records how long the server has had no word from its leader, or a leader from a
+// quorum. Up to a tick is normal, and then Unheard returns when to call it again.
+// Otherwise it returns 0, and the driver calls LetGo.
+func (p *Pipeline) Unheard(unheard time.Duration) (again time.Duration) {
+	if l, ok := p.role().(*leader); ok {
+		l.unheard.Store(int64(unheard))
+	}
+	return max(0, p.opt.Tick-unheard)
+}
+
+// LetGo disconnects the clients that should look for another server, while their
+// sessions have time left. It returns when to call it again.
+func (p *Pipeline) LetGo(unheard time.Duration) (again time.Duration) {
+	if again = p.Unheard(unheard); again > 0 {
+		return again
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.role().isolated(unheard)
+}

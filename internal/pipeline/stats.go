@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"paddock/internal/reply"
+	"paddock/internal/session"
+	"paddock/internal/tree"
+	"paddock/internal/watch"
+	"paddock/proto"
+)
+
+// ConnStats is what cons shows of a connection.
+type ConnStats struct {
+	Received     int64 // frames
+	Sent         int64
+	LastOp       proto.OpCode
+	LastXid      int32      // -1 after a reset
+	LastZxid     proto.Zxid // likewise
+	LastResponse time.Time
+	LastLatency  time.Duration
+	MinLatency   time.Duration
+	MaxLatency   time.Duration
+	TotalLatency time.Duration
+	Replies      int64
+}
+
+func (s *shared) connStats(received int64, o reply.Stats) ConnStats {
+	return ConnStats{Received: received, Sent: o.Sent, LastOp: o.LastOp, LastXid: o.LastXid, LastZxid: o.LastZxid,
+		LastResponse: s.started.Add(o.LastSent), LastLatency: o.LastLatency,
+		MinLatency: o.MinLatency, MaxLatency: o.MaxLatency, TotalLatency: o.TotalLatency, Replies: o.Replies}
+}
+
+// Stats returns the statistics of the connection.
+func (c *Client) Stats() ConnStats { return c.srv.connStats(c.received.Load(), c.out.Stats()) }
+
+// Word records that the connection has sent a four-letter word instead of a handshake.
+func (c *Client) Word() {
+	c.word.Store(true)
+	c.received.Add(1)
+}
+
+// SentWord reports whether Word was called.
+func (c *Client) SentWord() bool { return c.word.Load() }
+
+// retire takes a client off the list and keeps its sums. Package admin counts the words.
+func (p *Pipeline) retire(c *Client) {
+	last := c.out.Stats()
+	p.clientsMu.Lock()
+	defer p.clientsMu.Unlock()
+	delete(p.clients, c)
+	if !c.retired && !c.SentWord() {
+		c.retired = true
+		p.retired.Add(&last)
+		p.received += c.received.Load()
+	}
+}
+
+// Totals returns the sums over all connections since the start.
+func (p *Pipeline) Totals() ConnStats {
+	p.clientsMu.Lock()
+	received, sum, clients := p.received, p.retired, slices.Collect(maps.Keys(p.clients))
+	p.clientsMu.Unlock()
+	for _, c := range clients {
+		s := c.out.Stats()
+		sum.Add(&s)
+		received += c.received.Load()
+	}
+	return p.connStats(received, sum)
+}
+
+// EachClient calls yield for each client past its handshake.
+func (p *Pipeline) EachClient(yield func(*Client)) {
+	for _, c := range p.allClients() {
+		yield(c)
+	}
+}
+
+// Started returns the time from which the deadlines of sessions count.
+func (p *Pipeline) Started() time.Time { return p.started }
+
+// Tree returns the tree that p serves.
+func (p *Pipeline) Tree() *tree.Tree { return p.tree }
+
+// Watches returns the table of watches.
+func (p *Pipeline) Watches() *watch.Table { return p.reads.Watches }
+
+// Sessions returns the table of sessions.
+func (p *Pipeline) Sessions() *session.Tracker { return p.sessions }
+
+// Counts returns the counters.
+func (p *Pipeline) Counts() *Counts { return &p.counts }
+
+// Outstanding returns the number of writes and syncs in flight.
+func (p *Pipeline) Outstanding() int { return int(p.outstanding.n.Load()) }

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package prepare
+
+import (
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// quota refuses a change that would pass a hard limit, measured by committed usage.
+func (p *Preparer) quota(path string, count, bytes int64) proto.Code {
+	if !p.opt.EnforceQuota {
+		return proto.OK
+	}
+	q, ok, err := p.view.Quota(path)
+	switch {
+	case err != nil:
+		return proto.ErrMarshalling
+	case ok && count > 0 && q.Limits.CountHard > -1 && q.Used.Count+count > q.Limits.CountHard,
+		ok && bytes != 0 && q.Limits.BytesHard > -1 && q.Used.Bytes+bytes > q.Limits.BytesHard:
+		return proto.ErrQuotaExceeded
+	}
+	return proto.OK
+}
+
+// hasRoom reports whether the tree can hold that many bytes of data at path, whose state
+// is s. Transactions in flight count as applied.
+//
+// The check comes before the log, because every server must apply what is committed, at
+// each of its starts. The answer without room is QUOTAEXCEEDED, which clients do not retry.
+func (p *Preparer) hasRoom(path string, s *state, data int) bool {
+	if s.exists && data <= int(s.dataLen) {
+		return true
+	}
+	room := p.view.Room()
+	used := room.Used + p.inflight.grown
+	size := footprint(path, &state{exists: true, dataLen: int32(data)})
+	if more := size - footprint(path, s); more > 0 && used+more > room.Limit || room.Short && size == 0 {
+		if !p.full {
+			p.full = true
+			p.opt.Logger.Warn("there is no room for more znodes or data: requests that add some are declined, deletes and reads are served",
+				"bytes", used, "limit", room.Limit, "systemHasMemory", !room.Short)
+		}
+		return false
+	}
+	if p.full && used < room.Limit-room.Limit/64 { // not after each single delete
+		p.full = false
+		p.opt.Logger.Info("there is room for znodes and data again", "bytes", used, "limit", room.Limit)
+	}
+	return true
+}
+
+// maxBody returns the size of the largest body of a transaction. Neither a learner nor
+// recovery could read a larger one. A request is smaller, but its transaction may grow.
+func (p *Preparer) maxBody() int {
+	const headerAndDigest = 32 + 12
+	return p.opt.MaxRecord - headerAndDigest
+}
+
+// fits reports whether body is small enough after its ACL was fixed: "auth" expands to
+// all identities of the client. A multi thus ends at the step that makes it too large.
+func (p *Preparer) fits(asked, fixed []proto.ACL, body jute.Record) bool {
+	if &asked[0] == &fixed[0] {
+		return true
+	}
+	p.expanded += jute.Size(body)
+	return p.expanded <= p.maxBody()
+}

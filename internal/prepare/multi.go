@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package prepare
+
+import (
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// Multi prepares each step against what the steps before it leave. If one fails, the
+// transaction changes nothing and holds the result of each step.
+func Multi(p *Preparer, multi *Step) (jute.Record, proto.Code) {
+	steps := multi.Steps
+	if len(steps) == 0 && p.req.SessionErr != proto.OK {
+		return nil, p.req.SessionErr
+	}
+	for i := range steps {
+		if jute.IsNull(steps[i].Path) {
+			return nil, proto.ErrMarshalling
+		}
+	}
+	body := &proto.MultiTxn{Ops: make([]proto.SubTxn, len(steps))}
+	digest, failed := p.digest, proto.OK
+	p.inflight.begin()
+	for i := range steps {
+		t, code := &body.Ops[i], proto.ErrRuntimeInconsistency
+		if failed == proto.OK {
+			t.Type = steps[i].Op
+			t.Body, code = p.step(&steps[i])
+			failed = code
+		}
+		if code != proto.OK {
+			t.Type, t.Body = proto.OpError, &proto.ErrorTxn{Err: code}
+		}
+	}
+	if p.expanded > 0 && jute.Size(body) > p.maxBody() {
+		failed = proto.ErrMarshalling
+	}
+	if failed == proto.OK {
+		p.inflight.commit()
+		return body, proto.OK
+	}
+	p.inflight.rollback()
+	p.digest = digest
+	if failed == proto.ErrMarshalling { // fails the whole request, not one step
+		return nil, failed
+	}
+	return body, proto.OK
+}
+
+func (p *Preparer) step(s *Step) (jute.Record, proto.Code) {
+	switch s.Op {
+	case proto.OpDelete:
+		return Delete(p, s)
+	case proto.OpSetData:
+		return SetData(p, s)
+	case proto.OpCheck:
+		return p.check(s)
+	}
+	return Create(p, s)
+}
+
+func (p *Preparer) check(s *Step) (jute.Record, proto.Code) {
+	if code := p.checkPath(s); code != proto.OK {
+		return nil, code
+	}
+	node := p.get(s.Path)
+	switch code := p.allows(&node, proto.PermRead); {
+	case code != proto.OK:
+		return nil, code
+	case s.version != -1 && s.version != node.st.Version:
+		return nil, proto.ErrBadVersion
+	}
+	return &proto.CheckTxn{Path: s.Path, Version: node.st.Version + 1}, proto.OK
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package reply
+
+import (
+	"cmp"
+	"math"
+	"runtime"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+)
+
+// Small is how many bytes each connection may have queued without asking the Budget.
+const Small = 64 << 10
+
+// Budget bounds what is queued for all connections together. A reply larger than Small
+// is built only after its memory is reserved. So clients that do not read cost the
+// others time, and not memory.
+type Budget struct {
+	limit   int64
+	used    atomic.Int64 // bytes queued or reserved
+	queues  atomic.Int64 // that are part of used
+	garbage atomic.Int64 // bytes written since the last collection
+
+	freed atomic.Pointer[chan struct{}] // closed when used falls; nil while no goroutine waits
+}
+
+// NewBudget returns a Budget of limit bytes. 0 means no limit.
+func NewBudget(limit int64) *Budget { return &Budget{limit: cmp.Or(limit, math.MaxInt64)} }
+
+// Used returns the bytes that count against the budget.
+func (b *Budget) Used() int64 { return b.used.Load() }
+
+// capacity is the limit, or a quarter of the collector's if that is less.
+func (b *Budget) capacity() int64 { return min(b.limit, debug.SetMemoryLimit(-1)/4) }
+
+// share is what n bytes for one client count, so that no client takes the whole budget.
+func (b *Budget) share(n int64) int64 { return min(n, b.limit/2) }
+
+// overdrawnBy reports whether the budget is exceeded, and n is more than an equal share of it.
+func (b *Budget) overdrawnBy(n int) bool {
+	capacity := b.capacity()
+	return b.used.Load() > capacity && int64(n) > capacity/max(1, b.queues.Load())
+}
+
+func (b *Budget) add(n int64) {
+	if b.used.Add(n); n < 0 {
+		if freed := b.freed.Swap(nil); freed != nil {
+			close(*freed)
+		}
+	}
+}
+
+// TryReserve reserves n bytes if they fit, or if nothing else is counted.
+func (b *Budget) TryReserve(n int64) bool {
+	n = b.share(n)
+	for {
+		used := b.used.Load()
+		if used > 0 && used+n > b.capacity() {
+			return false
+		}
+		if b.used.CompareAndSwap(used, used+n) {
+			return true
+		}
+	}
+}
+
+// Reserve waits until it can reserve n bytes. It calls wanted at least once a second,
+// and gives up when that returns false.
+func (b *Budget) Reserve(n int64, wanted func() bool) bool {
+	for {
+		fresh := make(chan struct{})
+		b.freed.CompareAndSwap(nil, &fresh)
+		freed := b.freed.Load() // before the try, so that no release is missed
+		if b.TryReserve(n) {
+			return true
+		}
+		if freed != nil {
+			select {
+			case <-*freed:
+			case <-time.After(time.Second):
+			}
+		}
+		if !wanted() {
+			return false
+		}
+	}
+}
+
+// Release ends a reservation. The reply counts by itself once it is queued.
+func (b *Budget) Release(n int64) {
+	if n > 0 {
+		b.add(-b.share(n))
+	}
+}
+
+// discard counts a large buffer as garbage, and starts a collection when there is much.
+// The collector itself waits for several times the live heap, which suits a small heap.
+func (b *Budget) discard(n int64) {
+	const worthCollecting = 64 << 20
+	if g := b.garbage.Add(n); g > max(worthCollecting, b.used.Load()) && b.garbage.CompareAndSwap(g, 0) {
+		go runtime.GC()
+	}
+}
