@@ -81,7 +81,7 @@ func (l *leadership) Reconfigure(q *proto.Reconfig, z proto.Zxid) (config []byte
 	return nil, proto.ErrBadArguments
 }
 
-// reconfigCodes are the answers of client-protocol.md section 4.2.
+// reconfigCodes are the answers of docs/protocol/membership.md#reconfig.
 var reconfigCodes = map[error]proto.Code{
 	quorum.ErrReconfigPending: proto.ErrReconfigInProgress, quorum.ErrOtherVersion: proto.ErrBadVersion,
 	quorum.ErrBadMembers: proto.ErrBadArguments, quorum.ErrBadID: proto.ErrMarshalling, quorum.ErrNoQuorum: proto.ErrNewConfigNoQuorum,

@@ -57,8 +57,8 @@ func timeoutOf(p *proto.Packet) int32   { return int32(binary.BigEndian.Uint32(p
 func cxidOf(p *proto.Packet) int32      { return int32(binary.BigEndian.Uint32(p.Data[8:])) }
 func opOf(p *proto.Packet) proto.OpCode { return proto.OpCode(binary.BigEndian.Uint32(p.Data[12:])) }
 
-// touchBytes is one entry of a PING's table (section 4.2): a session and its
-// timeout in ms.
+// touchBytes is one entry of a PING's table
+// (docs/protocol/quorum.md#packet-types): a session and its timeout in ms.
 const touchBytes = 8 + 4
 
 func parseTouches(b []byte) ([]pipeline.Touch, error) {

@@ -74,8 +74,8 @@ func (r *role) serve(s zab.Status) {
 }
 
 // showMembership writes a committed membership into /zookeeper/config of this
-// server's tree, without a transaction (section 13.4). The tree's digest does
-// not count that znode.
+// server's tree, without a transaction (docs/protocol/membership.md#text-form).
+// The tree's digest does not count that znode.
 func (n *node) showMembership(c *quorum.Config) {
 	w := n.opt.Tree.Write(nil)
 	defer w.Close()

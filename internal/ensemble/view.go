@@ -158,7 +158,7 @@ func (v *view) synced(self int64) func(sid int64) bool {
 }
 
 // lookup returns a server's entry in the committed membership, and then in the proposed one if
-// that differs (section 2.2).
+// that differs (docs/protocol/election.md#connections).
 func (v *view) lookup(sid int64) (out []quorum.Member) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

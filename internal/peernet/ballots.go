@@ -174,9 +174,9 @@ func (b *Ballots) Connected(sid int64) bool {
 	return p != nil && p.conn != nil
 }
 
-// Reset drops all connections and messages, as a change of members requires (section 3.9). If
-// own is a new address, the port moves there, and Failed reports an error. The next Send dials
-// again. Reset does not block.
+// Reset drops all connections and messages, as a change of members requires
+// (docs/protocol/election.md#membership-changes). If own is a new address, the port moves
+// there, and Failed reports an error. The next Send dials again. Reset does not block.
 func (b *Ballots) Reset(own []quorum.Addr) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

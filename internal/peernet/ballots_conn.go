@@ -52,7 +52,7 @@ func (c *ballot) close() {
 const unacknowledged = 3 * time.Second
 
 // greet reads a connection's opening message and decides whether to keep the connection
-// (section 2.2).
+// (docs/protocol/election.md#connections).
 func (b *Ballots) greet(raw net.Conn, arrival uint64) error {
 	b.mu.Lock()
 	era := b.era

@@ -14,7 +14,7 @@ import (
 	"paddock/internal/quorum"
 )
 
-// The opening message (section 2.1).
+// The opening message (docs/protocol/election.md#opening-message).
 const (
 	helloOne  int64 = -65536 // one address
 	helloMany int64 = -65535 // several, joined by |

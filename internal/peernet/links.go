@@ -190,7 +190,7 @@ func (l *Links) greet(raw net.Conn, master bool) (err error) {
 	return nil
 }
 
-// firstPacket reads FOLLOWERINFO or OBSERVERINFO (section 5.2).
+// firstPacket reads FOLLOWERINFO or OBSERVERINFO (docs/protocol/quorum.md#discovery).
 func (l *Links) firstPacket(in *inbox, c net.Conn) ([]zab.Packet, error) {
 	in.split.max = strangerData
 	for {

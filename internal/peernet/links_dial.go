@@ -23,9 +23,9 @@ const (
 	triesPerDelay  = 5
 )
 
-// Dial connects to a leader within timeout, trying all its addresses repeatedly (section 8.2).
-// It does not block: Up or Down follows for the returned link. Close cancels it. After
-// Shutdown it returns 0.
+// Dial connects to a leader within timeout, trying all its addresses repeatedly
+// (docs/protocol/quorum.md#timeouts). It does not block: Up or Down follows for the returned
+// link. Close cancels it. After Shutdown it returns 0.
 func (l *Links) Dial(leader quorum.Member, timeout time.Duration) zab.LinkID {
 	return l.dial(fmt.Sprintf("leader %d", leader.ID), hostPorts(leader.Addrs, quorumPort), cmp.Or(l.opt.RetryDelay, retryDelay), timeout)
 }

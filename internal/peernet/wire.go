@@ -73,8 +73,9 @@ func (b *Batch) Encode(packets []zab.Packet) Frame {
 // Reset forgets the last packets.
 func (b *Batch) Reset() { *b = Batch{} }
 
-// splitter finds the ends of packets, which have no length prefix (section 4.1). It resumes
-// where it stopped, so a packet that arrives byte by byte is scanned once.
+// splitter finds the ends of packets, which have no length prefix
+// (docs/protocol/quorum.md#packets). It resumes where it stopped, so a packet that arrives
+// byte by byte is scanned once.
 type splitter struct {
 	max   int // bytes of a packet's data, and of its identities together
 	off   int // bytes of the current packet scanned so far

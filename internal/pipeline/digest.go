@@ -9,7 +9,7 @@ import (
 )
 
 // digestCheck compares the tree with the digests that the leader has predicted
-// (quorum-protocol.md section 10.6).
+// (docs/protocol/storage.md#tree-digest).
 type digestCheck struct {
 	excused int  // transactions that may still differ, because the tree was fuzzy
 	differs bool // at the last comparison

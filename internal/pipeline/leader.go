@@ -97,7 +97,7 @@ func (l *leader) propose() {
 func (l *leader) flush() {}
 
 // checkSession records whether owner, a client or a learner, may write for the session s
-// (quorum-protocol.md section 10.4).
+// (docs/protocol/sessions.md#ownership).
 func (l *leader) checkSession(w *prepare.Request, s *session.Session, owner any) {
 	w.SessionErr, w.EphemeralErr = proto.OK, proto.OK
 	switch {

@@ -71,8 +71,8 @@ func (p *Pipeline) dropAll(why string) {
 }
 
 // readOnly is the role of a server without a quorum that serves reads to the clients that
-// accept this (client-protocol.md section 2.7). Their sessions are local. Apache's server
-// needs local sessions enabled for that; this one does not.
+// accept this (docs/protocol/sessions.md#read-only-mode). Their sessions are local.
+// Apache's server needs local sessions enabled for that; this one does not.
 type readOnly struct{ leaderless }
 
 func (r readOnly) connect(c *Client) (ok bool, why string) {

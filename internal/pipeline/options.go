@@ -98,7 +98,7 @@ type Leadership interface {
 
 // Reconfigurer is a Leadership that can change the membership.
 type Reconfigurer interface {
-	// Reconfigure checks a reconfig (client-protocol.md section 4.2) and returns the
+	// Reconfigure checks a reconfig (docs/protocol/requests.md#writes) and returns the
 	// membership that it makes as transaction z. It changes nothing. It is called under
 	// the pipeline's lock.
 	Reconfigure(q *proto.Reconfig, z proto.Zxid) (config []byte, code proto.Code)
@@ -107,7 +107,7 @@ type Reconfigurer interface {
 // Uplink is a learner's connection to its leader. No method blocks. Forward and
 // Revalidate are called one at a time, in the order that the leader must see.
 type Uplink interface {
-	// Forward sends a REQUEST (quorum-protocol.md section 4.2). body and ids do not change
+	// Forward sends a REQUEST (docs/protocol/quorum.md#packet-types). body and ids do not change
 	// afterwards. Synced answers a sync, and its transaction answers any other request.
 	Forward(session int64, cxid int32, op proto.OpCode, body []byte, ids []proto.ClientInfo)
 	// Revalidate sends a REVALIDATE, which Revalidated answers.

@@ -156,7 +156,7 @@ func (r *Reader) authenticate(c *Client, q *call) {
 }
 
 // admit touches the session and waits until the limits let a request pass
-// (client-protocol.md section 10.5). It reports false if it has disconnected the client.
+// (docs/protocol/client.md#limits). It reports false if it has disconnected the client.
 func (r *Reader) admit(c *Client, q *call) bool {
 	p, o := r.p, &r.p.opt
 	if o.EnforceAuth != 0 && !o.ACL.Enforced(q.ids) {

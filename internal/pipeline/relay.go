@@ -4,10 +4,11 @@ package pipeline
 
 import "paddock/proto"
 
-// A follower may stand between observers and the leader (quorum-protocol.md section 9).
-// The leader then takes the observers' sessions for the follower's own. So the follower
-// must keep a session from being used through two servers at once, as the leader does
-// among its learners. It records the observer as the session's owner.
+// A follower may stand between observers and the leader
+// (docs/protocol/quorum.md#observer-masters). The leader then takes the observers'
+// sessions for the follower's own. So the follower must keep a session from being used
+// through two servers at once, as the leader does among its learners. It records the
+// observer as the session's owner.
 
 // Relay calls pass to forward a request of the observer from. It does not if the request
 // is late, because its session has moved. A sync always passes: it does no harm, and the

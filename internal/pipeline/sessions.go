@@ -75,7 +75,7 @@ type Touch struct {
 }
 
 // Touches returns the sessions that were active since the last call. It is a learner's
-// answer to a PING (quorum-protocol.md section 4.2).
+// answer to a PING (docs/protocol/quorum.md#packet-types).
 func (p *Pipeline) Touches() (list []Touch) {
 	p.eachResuming(func(s *session.Session, timeoutMs int32) {
 		if s.Global() {

@@ -47,10 +47,10 @@ func (p *Pipeline) submit(list []*request) bool {
 
 // upgrade returns the createSession that makes a local session global.
 //
-// A local session (client-protocol.md section 2.8) begins and ends without a transaction,
-// and only its own server knows it. It may not own an ephemeral znode, which would stay
-// for ever if that server failed. So the upgrade goes before the first such create. Each
-// new leader gets it first, until it is committed.
+// A local session (docs/protocol/sessions.md#local-sessions) begins and ends without a
+// transaction, and only its own server knows it. It may not own an ephemeral znode, which
+// would stay for ever if that server failed. So the upgrade goes before the first such
+// create. Each new leader gets it first, until it is committed.
 func (p *Pipeline) upgrade(s *session.Session) *request {
 	r := newSession(s.ID(), s.Timeout(), p.now())
 	p.flight.addOpening(r)

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TokenBucket limits the rate of new connections (client-protocol.md section
-// 10.6).
+// TokenBucket limits the rate of new connections
+// (docs/protocol/client.md#connection-throttle).
 type TokenBucket struct {
 	Capacity, FillCount        int
 	FillTime                   time.Duration

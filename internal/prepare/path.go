@@ -11,8 +11,7 @@ import (
 	"paddock/proto"
 )
 
-// validPath reports whether a znode may have this path (client-protocol.md
-// section 7.1).
+// validPath reports whether a znode may have this path (docs/protocol/znodes.md#paths).
 func validPath(path string) bool {
 	if jute.IsNull(path) || path == "" || path[0] != '/' {
 		return false

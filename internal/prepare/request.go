@@ -59,7 +59,7 @@ func (r *Request) Reset() {
 }
 
 // Unforwardable returns the error of a write that a learner must not forward, or OK.
-// Apache's leader would log such a write and then stop (client-protocol.md section 14).
+// Apache's leader would log such a write and then stop (docs/protocol/requests.md#hazards).
 func (r *Request) Unforwardable() proto.Code {
 	fatal := func(s *Step) bool { return s.perm == proto.PermCreate && s.Path == rootLimits }
 	if r.refusal == proto.ErrMarshalling {

@@ -129,7 +129,7 @@ func EachStep(d *jute.Coder, reads bool, yield func(Step)) proto.Code {
 }
 
 // decodeStep reads one step of a multi. There the flags of a create decide its kind
-// (client-protocol.md section 5.1).
+// (docs/protocol/requests.md#multi).
 func decodeStep(s *Step, d *jute.Coder) proto.Code {
 	switch s.Op {
 	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer:

@@ -13,7 +13,7 @@ import (
 )
 
 // The order of the checks decides which error a client sees. It is that of Apache's
-// server (client-protocol.md section 4.2).
+// server (docs/protocol/requests.md#writes).
 
 // Create prepares a create of any kind.
 func Create(p *Preparer, s *Step) (jute.Record, proto.Code) {

@@ -50,9 +50,10 @@ func (r *Read) findWatch(found func(string, watch.Watcher, int32) bool) proto.Co
 	return proto.OK
 }
 
-// SetWatches sets the watches of a client that has reconnected (client-protocol.md
-// section 8.5). It calls missed for each watch that would have fired meanwhile. After
-// every LongList watches it calls pause, which may replace r.View.
+// SetWatches sets the watches of a client that has reconnected
+// (docs/protocol/watches.md#restoring-watches). It calls missed for each watch that
+// would have fired meanwhile. After every LongList watches it calls pause, which may
+// replace r.View.
 //
 // A null list, or a null path of a znode, ends it with an error. The watches before that
 // stay set.

@@ -66,7 +66,7 @@ func (nopCloser) Close() error { return nil }
 
 // The container of snappy-java: 8 bytes of magic, version 1, compatible
 // version 1, then blocks, each behind its compressed length
-// (storage-format.md section 6.2). It is not the official framing format.
+// (docs/protocol/storage.md#compression). It is not the official framing format.
 const (
 	snappyHeaderSize = 16
 	snappyBlock      = 32 << 10 // plain bytes of a block, as snappy-java writes them

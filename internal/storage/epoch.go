@@ -50,7 +50,7 @@ func (s *Store) WriteEpoch(name string, epoch int64) error {
 
 // LoadEpochs returns what the epoch files of a member of an ensemble say, whose
 // log and snapshots end with lastZxid, and writes what is missing
-// (storage-format.md section 9.1). A missing file is made from the epoch of
+// (docs/protocol/storage.md#epoch-files). A missing file is made from the epoch of
 // lastZxid.
 //
 // The history ends in a later epoch than currentEpoch if the server died between saving

@@ -14,7 +14,7 @@ import (
 	"paddock/proto"
 )
 
-// TestLoadEpochs: the rules of storage-format.md section 9.1. A file is "-" where
+// TestLoadEpochs: the rules of docs/protocol/storage.md#epoch-files. A file is "-" where
 // it is missing.
 func TestLoadEpochs(t *testing.T) {
 	for _, c := range []struct {

@@ -13,7 +13,7 @@ import (
 	"paddock/proto"
 )
 
-// The header of a log: magic, version 2, dbid 0 (storage-format.md section 2.1).
+// The header of a log: magic, version 2, dbid 0 (docs/protocol/storage.md#log-files).
 const (
 	logHeaderSize = 16
 	logMagic      = "ZKLG"

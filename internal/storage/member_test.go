@@ -290,7 +290,8 @@ func TestMember(t *testing.T) {
 }
 
 // TestWrittenByApache: the sequences of files that members of ensembles of
-// Apache's server leave (quorum-protocol.md sections 6.2 and 6.3).
+// Apache's server leave (docs/protocol/quorum.md#snap-stream and
+// docs/protocol/quorum.md#synchronisation).
 func TestWrittenByApache(t *testing.T) {
 	for _, c := range []struct {
 		name string

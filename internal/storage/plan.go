@@ -32,8 +32,8 @@ type Plan struct {
 // maxCandidates is how many snapshots are tried, as in Apache.
 const maxCandidates = 100
 
-// PlanRecovery decides what to load and to replay (storage-format.md section
-// 5), or says why this directory can't be served.
+// PlanRecovery decides what to load and to replay
+// (docs/protocol/recovery.md#loading), or says why this directory can't be served.
 func PlanRecovery(d Directory) (Plan, error) {
 	p := Plan{Logs: d.Logs, Trusted: true}
 	for n := len(p.Logs); n > 0 && p.Logs[n-1].Size == 0; n-- {

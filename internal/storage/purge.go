@@ -25,7 +25,7 @@ type PurgePlan struct {
 	logs   int // at the end of Remove
 }
 
-// PlanPurge applies the rules of storage-format.md section 10 to a directory
+// PlanPurge applies the rules of docs/protocol/recovery.md#purge to a directory
 // whose logs and snapshots are listed in ascending order.
 func PlanPurge(logs, snapshots []File, retain int) PurgePlan {
 	var plan PurgePlan

@@ -22,7 +22,7 @@ type LogProbe struct {
 // ProbeLog looks into the log for transactions after z. The log files from the
 // one that holds z on may have sizeFactor times the bytes of the newest
 // snapshot, without padding; 0 is no bound, and with less the log is never
-// usable (quorum-protocol.md section 7).
+// usable (docs/protocol/quorum.md#diff-trunc-or-snap).
 //
 // It reads durable entries from that file on, and may run concurrently with the Log's
 // goroutine and Purge.

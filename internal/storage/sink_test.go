@@ -14,7 +14,8 @@ import (
 )
 
 // mapTree is the plainest tree there can be: a Sink that applies the rules of
-// storage-format.md sections 7 and 8 as they are written there.
+// docs/protocol/recovery.md#replay and docs/protocol/storage.md#tree-digest as
+// they are written there.
 type mapTree struct {
 	nodes    map[string]*mapNode
 	sessions map[int64]int32

@@ -165,7 +165,7 @@ func adlerUpdate(sum uint32, b []byte) uint32 {
 }
 
 // plausible is Apache's quick check of a snapshot, which decides whether it is
-// a candidate at all (storage-format.md section 6.7).
+// a candidate at all (docs/protocol/recovery.md#quick-check).
 func plausible(fsys vfs.FS, f File) (bool, error) {
 	h, err := vfs.Open(fsys, f.Path)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 // A leader sends its tree behind a SNAP packet as the middle of a snapshot file
 // (snapformat.go), from the sessions to the path "/" that ends the znodes, and
-// then this string (quorum-protocol.md section 6.2). There is no header and no
+// then this string (docs/protocol/quorum.md#snap-stream). There is no header and no
 // checksum; the next packet follows at once.
 const streamSignature = "BenWasHere"
 

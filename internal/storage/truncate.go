@@ -18,7 +18,7 @@ var ErrTooFarBack = errors.New("every snapshot holds later transactions")
 // Truncate removes all transactions after z, and the snapshots that hold one
 // of them, and returns the last zxid that is left: z, or the last before it if z
 // was never logged. Apache keeps the first transaction after z then, and the
-// snapshots always (quorum-protocol.md section 14).
+// snapshots always (docs/protocol/recovery.md#truncation).
 //
 // Nothing up to z is lost: this server may have acknowledged it. The log before a snapshot
 // received from a leader may belong to another history, and lacks what the snapshot

@@ -75,7 +75,7 @@ func TestTruncateGolden(t *testing.T) {
 }
 
 // TestTruncateSnapshotGolden: Apache leaves newer snapshots, which bring back all
-// that was cut (storage-format.md section 2.6).
+// that was cut (docs/protocol/recovery.md#truncation).
 func TestTruncateSnapshotGolden(t *testing.T) {
 	for z := proto.Zxid(0); z <= 0x5d; z++ {
 		m := memDirOf(t, "testdata/rolled-standalone/data")

@@ -5,10 +5,10 @@ package zab
 import "paddock/proto"
 
 // untrusted is the zxid of a server whose data directory may have been wiped:
-// it votes for nobody and nobody votes for it (quorum-protocol.md section 3.5).
+// it votes for nobody and nobody votes for it (docs/protocol/election.md#rounds).
 const untrusted proto.Zxid = -1
 
-// vote is a server's choice of leader (section 3.1).
+// vote is a server's choice of leader (docs/protocol/election.md#notifications).
 type vote struct {
 	leader    int64      // proposed; -2^63 from a server that is no candidate
 	zxid      proto.Zxid // last logged of the proposed leader
@@ -16,8 +16,8 @@ type vote struct {
 	peerEpoch int64      // currentEpoch of the proposed leader
 }
 
-// after reports whether v is the better vote, comparing signed numbers (section 3.3). It
-// ignores weights.
+// after reports whether v is the better vote, comparing signed numbers
+// (docs/protocol/election.md#order-of-votes). It ignores weights.
 func (v vote) after(o vote) bool {
 	if v.peerEpoch != o.peerEpoch {
 		return v.peerEpoch > o.peerEpoch
@@ -32,11 +32,12 @@ func (v vote) after(o vote) bool {
 type ballot struct {
 	vote
 	state   proto.PeerState
-	version int32 // of the notification; 0 where section 3.5 says so
+	version int32 // of the notification; 0 where docs/protocol/election.md#rounds says so
 }
 
-// matches reports whether two ballots are for the same outcome (section 3.5). Settled servers
-// may differ in round and zxid, since a late joiner knows other values.
+// matches reports whether two ballots are for the same outcome
+// (docs/protocol/election.md#rounds). Settled servers may differ in round and zxid, since a
+// late joiner knows other values.
 func (b ballot) matches(o ballot) bool {
 	switch {
 	case b.state == proto.Looking || o.state == proto.Looking:

@@ -106,8 +106,8 @@ func (l *leader) ack(f *learnerLink, z proto.Zxid) {
 // saved is called when this server's own log has advanced.
 func (l *leader) saved() { l.advance() }
 
-// advance commits what a quorum has logged (section 10.2). ACKs come in order, so each one
-// covers all earlier proposals.
+// advance commits what a quorum has logged (docs/protocol/quorum.md#broadcast). ACKs come
+// in order, so each one covers all earlier proposals.
 func (l *leader) advance() {
 	p := l.p
 	if !l.serving {

@@ -11,9 +11,10 @@ import (
 	"paddock/proto"
 )
 
-// TestDefectsOfTheReference shows each known defect (quorum-protocol.md section 14)
-// in the fewest steps: what happens is right with its guard in place, and is not
-// without. What comes of it in an ensemble is the simulator's to see.
+// TestDefectsOfTheReference shows each known defect
+// (docs/protocol/quorum.md#known-defects) in the fewest steps: what happens is
+// right with its guard in place, and is not without. What comes of it in an
+// ensemble is the simulator's to see.
 func TestDefectsOfTheReference(t *testing.T) {
 	// joined is a learner whose disk waits for save.
 	joined := func(t *testing.T, u Unsafe, last proto.Zxid) *bench {

@@ -26,13 +26,14 @@ type electionOptions struct {
 	finalize  time.Duration // how long a quorum waits for a better vote: 200 ms
 }
 
-// election is one server's fast leader election (quorum-protocol.md section 3). Call
+// election is one server's fast leader election (docs/protocol/election.md). Call
 // membership first. The server looks for a leader from begin until decided, and otherwise
 // answers the servers that do.
 //
 // Safety does not depend on the election. Discovery stops a leader that lacks a quorum's
-// newest history (section 5.2), which only costs time. So the election may wait less than
-// Apache's, as long as servers still agree at the first attempt. It differs in four ways.
+// newest history (docs/protocol/quorum.md#discovery), which only costs time. So the
+// election may wait less than Apache's, as long as servers still agree at the first
+// attempt. It differs in four ways.
 //
 // A quorum waits (finalize) because a better vote may be in flight. Within a round a server's
 // vote only improves, and every vote originates at its candidate. So when all candidates back
@@ -102,7 +103,8 @@ func (e *election) membership(committed, seen *quorum.Config) {
 	}
 }
 
-// begin starts a new round with own as the initial vote (section 3.2). It ignores own.round.
+// begin starts a new round with own as the initial vote
+// (docs/protocol/election.md#first-vote). It ignores own.round.
 func (e *election) begin(now time.Duration, own vote) {
 	e.looking, e.state, e.found = true, proto.Looking, false
 	e.round++
@@ -174,14 +176,14 @@ func (e *election) decided() (vote, bool) {
 }
 
 // settle ends the search: the server has taken a role with vote v, after decided or after a
-// reconfig without an election (section 13.4).
+// reconfig without an election (docs/protocol/membership.md#reconfig).
 func (e *election) settle(state proto.PeerState, v vote) {
 	e.stop()
 	e.found, e.state, e.current = false, state, v
 }
 
 // setPeerEpoch puts the agreed epoch into the settled vote, at the end of synchronisation.
-// Round and zxid stay as elected (section 3.5).
+// Round and zxid stay as elected (docs/protocol/election.md#rounds).
 func (e *election) setPeerEpoch(epoch int64) { e.current.peerEpoch = epoch }
 
 // take returns the messages to send. The next call of any method reuses the slice.
@@ -223,7 +225,7 @@ func (e *election) propose(now time.Duration, v vote) {
 	e.broadcast(now)
 }
 
-// broadcast sends the proposal to all voters (section 3.4, end).
+// broadcast sends the proposal to all voters (docs/protocol/election.md#replies).
 func (e *election) broadcast(now time.Duration) {
 	for _, id := range e.voters {
 		if id != e.sid {

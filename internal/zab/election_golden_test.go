@@ -60,8 +60,9 @@ func goldenRows(t *testing.T, file string) (rows []goldenRow) {
 	return rows
 }
 
-// goldenNote reads a body of 28, 40 or more bytes (quorum-protocol.md section
-// 3.1). What has to be refused is the election port's affair.
+// goldenNote reads a body of 28, 40 or more bytes
+// (docs/protocol/election.md#notifications). What has to be refused is the
+// election port's affair.
 func goldenNote(t *testing.T, b []byte) proto.Notification {
 	t.Helper()
 	long := func(at int) int64 { return int64(binary.BigEndian.Uint64(b[at:])) }

@@ -9,8 +9,9 @@ import (
 	"paddock/proto"
 )
 
-// notified handles one notification, in any state (quorum-protocol.md sections 3.4 and 3.5).
-// If it carries a newer membership, the caller must adopt that first.
+// notified handles one notification, in any state (docs/protocol/election.md#replies and
+// docs/protocol/election.md#rounds). If it carries a newer membership, the caller must adopt
+// that first.
 func (e *election) notified(now time.Duration, from int64, n proto.Notification) {
 	if from == e.sid || n.State < proto.Looking || n.State > proto.Observing {
 		return
@@ -199,7 +200,8 @@ func (e *election) final() bool {
 	return true
 }
 
-// beats reports whether new is better than old (section 3.3).
+// beats reports whether new is better than old
+// (docs/protocol/election.md#order-of-votes).
 func (e *election) beats(new, old vote) bool {
 	return e.committed.Weight(new.leader) != 0 && new.after(old)
 }

@@ -22,7 +22,7 @@ var rewriteElection = flag.Bool("rewrite-election", false, "write what elections
 
 // TestElectionScripts plays testdata/election/*.txt: what happens to one
 // server, and below each line, indented, what it does. Each file is a rule of
-// quorum-protocol.md; its name begins with the section.
+// docs/protocol/election.md; its name begins with the topic.
 //
 //	members 1 2 3 4:observer     committed; "seen v=5 1 2" is the proposed one
 //	group 1 2 3 / weight 1=2     of the line before

@@ -2,7 +2,7 @@
 
 // Package zab is one server's part in an ensemble: election, discovery,
 // synchronisation and broadcast, as a pure state machine that speaks the
-// protocol of Apache ZooKeeper 3.9 (quorum-protocol.md).
+// protocol of Apache ZooKeeper 3.9 (docs/protocol/quorum.md).
 //
 // Step takes one event and returns what is to be done. There is no goroutine,
 // clock, file or socket inside; a driver (internal/ensemble) has them, and the

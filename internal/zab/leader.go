@@ -11,7 +11,7 @@ import (
 	"paddock/proto"
 )
 
-// leader is a peer's state while it leads or tries to (sections 5.2, 6, 8, 10.2).
+// leader is a peer's state while it leads or tries to (docs/protocol/quorum.md).
 //
 //	discovery        FOLLOWERINFO of a quorum   the new epoch is theirs + 1, and saved
 //	                 ACKEPOCH of a quorum       nobody in it knows more than this leader

@@ -11,7 +11,8 @@ import (
 	"paddock/proto"
 )
 
-// learner is a peer's state while it follows or observes (sections 5.3, 6.3).
+// learner is a peer's state while it follows or observes
+// (docs/protocol/quorum.md#joining).
 //
 // A leader sends its history before NEWLEADER. The learner logs and flushes that, saves
 // currentEpoch, and only then acknowledges NEWLEADER. New proposals wait until UPTODATE.

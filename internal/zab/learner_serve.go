@@ -164,7 +164,7 @@ func (f *learner) configOf(z proto.Zxid) *quorum.Config {
 }
 
 // activate adopts a committed membership. If that changes this server's role or leader, the
-// change happens at once, without an election (section 13.4).
+// change happens at once, without an election (docs/protocol/membership.md#reconfig).
 func (f *learner) activate(z proto.Zxid, c *quorum.Config, data []byte) error {
 	p := f.p
 	if c == nil || len(data) < 8 {

@@ -11,7 +11,7 @@ import (
 	"paddock/proto"
 )
 
-// The limits are those of quorum-protocol.md section 8.1. A tick of a bench is a
+// The limits are those of docs/protocol/quorum.md#timeouts. A tick of a bench is a
 // second, initLimit 10 and syncLimit 5. Peers are stepped when they asked for it,
 // and at no other time.
 

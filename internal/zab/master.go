@@ -9,9 +9,9 @@ import (
 	"paddock/proto"
 )
 
-// master is a follower's service to observers (section 9). It synchronises them and forwards
-// the leader's commits, which takes load off the leader. It exists while this server is an
-// up-to-date follower.
+// master is a follower's service to observers (docs/protocol/quorum.md#observer-masters). It
+// synchronises them and forwards the leader's commits, which takes load off the leader. It
+// exists while this server is an up-to-date follower.
 //
 // Apache's server keeps recent commits to bridge the gap between an observer's synchronisation
 // and the start of forwarding. Here both happen in one step, so there is no gap.

@@ -301,13 +301,14 @@ func (p *Peer) settle() {
 }
 
 // appoint leaves the current role for one under the leader that a reconfig has
-// named, without an election (section 13.4).
+// named, without an election (docs/protocol/membership.md#reconfig).
 func (p *Peer) appoint(leader int64) {
 	p.next = &vote{leader: leader, zxid: p.last, round: p.election.round, peerEpoch: p.current}
 	p.look("the membership has given this server or its leader another part", "leader", leader)
 }
 
-// ownVote is what this server proposes at the start of an election (section 3.2).
+// ownVote is what this server proposes at the start of an election
+// (docs/protocol/election.md#first-vote).
 func (p *Peer) ownVote() vote {
 	v := vote{leader: p.sid, zxid: p.last, peerEpoch: p.current}
 	switch {

@@ -17,7 +17,7 @@ type History struct {
 }
 
 // SyncPlan is how a learner gets from its last zxid to the leader's history
-// (section 7).
+// (docs/protocol/quorum.md#diff-trunc-or-snap).
 type SyncPlan struct {
 	Type proto.PacketType // DIFF, TRUNC or SNAP; 0: ask the log on disk first
 	Zxid proto.Zxid       // of that packet; a SNAP's is the driver's

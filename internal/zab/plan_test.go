@@ -31,8 +31,8 @@ func zxids(text string) (out []proto.Zxid) {
 	return out
 }
 
-// TestPlanSync is section 7 as a table. The log is what the disk holds, the
-// window the newest part of it.
+// TestPlanSync is docs/protocol/quorum.md#diff-trunc-or-snap as a table. The log
+// is what the disk holds, the window the newest part of it.
 func TestPlanSync(t *testing.T) {
 	for _, tt := range []struct {
 		learner, log, window, last string // last: of the leader's tree, if not the window's

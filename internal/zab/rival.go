@@ -9,8 +9,9 @@ import (
 )
 
 // rival watches the votes while this leader waits for a quorum. A server that joins a running
-// ensemble may be elected by stale votes (section 2.3). If a quorum follows another leader,
-// and that leader confirms it, there is no point in waiting for initLimit.
+// ensemble may be elected by stale votes (docs/protocol/election.md#frames). If a quorum
+// follows another leader, and that leader confirms it, there is no point in waiting for
+// initLimit.
 func (l *leader) rival(ev Notified) {
 	if wait := l.p.opt.EpochWait; wait > 0 && !l.frozen && ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committed.IsVoter(ev.From) {
 		l.p.look("a voter that was waited for looks for a leader again", "sid", ev.From)

@@ -2,10 +2,11 @@
 
 package zab
 
-// An epoch has 2^32-2 zxids. When they run out the leader ends the epoch (section 8.5). It
-// stops proposing, commits its proposals, and hands over to a follower or stands for election
-// again. Waiting requests stay in the pipelines for the next epoch. Apache's leader steps down
-// at once, and clients lose their connections.
+// An epoch has 2^32-2 zxids. When they run out the leader ends the epoch
+// (docs/protocol/quorum.md#zxid-rollover). It stops proposing, commits its proposals, and
+// hands over to a follower or stands for election again. Waiting requests stay in the
+// pipelines for the next epoch. Apache's leader steps down at once, and clients lose their
+// connections.
 
 // roll ends the epoch as soon as no proposal is in flight.
 func (l *leader) roll() {

@@ -9,7 +9,7 @@ import (
 )
 
 // window is the newest part of the history that a leader may send: committed,
-// gapless within an epoch (section 7, "committed log").
+// gapless within an epoch (docs/protocol/quorum.md#diff-trunc-or-snap).
 type window struct {
 	entries  []Entry
 	before   proto.Zxid // the transaction before the first of them; 0 if that is not known
