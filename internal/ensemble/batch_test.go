@@ -16,19 +16,24 @@ func TestBatchWait(t *testing.T) {
 	const us = time.Microsecond
 	for _, tc := range []struct {
 		name            string
-		previous, size  int
+		previous        []int
+		size            int
 		lastFlush, want time.Duration
 	}{
-		{"a single client", 1, 1, 300 * us, 0},
-		{"as many as before", 20, 20, 300 * us, 0},
-		{"fewer than before", 20, 19, 300 * us, 300 * us},
-		{"a fast disk", 20, 2, 30 * us, 30 * us},
-		{"no flushes", 20, 2, 0, 0},
-		{"after a stall", 20, 2, time.Minute, time.Millisecond},
+		{"a single client", []int{1}, 1, 300 * us, 0},
+		{"as many as before", []int{20}, 20, 300 * us, 0},
+		{"fewer than before", []int{20}, 19, 300 * us, 300 * us},
+		{"after a straggler", []int{20, 1}, 2, 300 * us, 300 * us},
+		{"the others have left", []int{20, 1, 1}, 1, 300 * us, 0},
+		{"a fast disk", []int{20}, 2, 30 * us, 30 * us},
+		{"no flushes", []int{20}, 2, 0, 0},
+		{"after a stall", []int{20}, 2, time.Minute, time.Millisecond},
 	} {
 		var b batcher
-		b.add(make([]zab.Entry, tc.previous), 0, 0)
-		b.take()
+		for _, n := range tc.previous {
+			b.add(make([]zab.Entry, n), 0, 0)
+			b.take()
+		}
 		b.take()                 // an empty batch does not count
 		for i := range tc.size { // later entries do not extend the wait
 			b.add(make([]zab.Entry, 1), time.Duration(i)*us, tc.lastFlush)

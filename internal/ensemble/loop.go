@@ -5,6 +5,7 @@ package ensemble
 import (
 	"fmt"
 	"log/slog"
+	"runtime"
 	"time"
 
 	"paddock/internal/zab"
@@ -42,6 +43,9 @@ func runLoop(n *node, peer stepper) {
 	defer alarm.close()
 	var events []zab.Event
 	for range n.events.ready {
+		if l.batch.expected() > 1 {
+			runtime.Gosched() // several clients are writing: let the runnable ones join this batch
+		}
 		events = n.events.take(events[:0])
 		for _, ev := range events {
 			l.handle(ev)
