@@ -33,7 +33,7 @@ them leads. A server does this only if its zoo.cfg allows the word by name:
 			if len(servers) == 0 {
 				servers = []string{"127.0.0.1:2181"}
 			}
-			// A connect string's path has no bearing on who leads.
+			// The chroot of a connect string does not matter here.
 			addrs, _, err := zk.ParseServers(strings.Join(servers, ","))
 			if err != nil {
 				return err

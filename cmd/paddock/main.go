@@ -30,14 +30,14 @@ type exitError struct {
 func (e *exitError) Error() string { return e.err.Error() }
 func (e *exitError) Unwrap() error { return e.err }
 
-// lastWords is how long the end of the process waits for whoever reads its log.
-const lastWords = time.Second
+// flushTime is how long the process waits for the log's reader before it exits.
+const flushTime = time.Second
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	stderr := logs.NewWriter(os.Stderr)
-	defer stderr.Flush(lastWords)
+	defer stderr.Flush(flushTime)
 	cmd, begun := root(), false
 	cmd.SetErr(stderr)
 	cmd.PersistentPreRun = func(*cobra.Command, []string) { begun = true }
@@ -55,7 +55,7 @@ func main() {
 	if err.Error() != "" {
 		fmt.Fprintln(stderr, "paddock:", err)
 	}
-	stderr.Flush(lastWords)
+	stderr.Flush(flushTime)
 	os.Exit(code)
 }
 

@@ -24,7 +24,7 @@ import (
 	"paddock/internal/server"
 )
 
-// drainTime is how long SIGTERM waits for what is on its way.
+// drainTime is how long SIGTERM waits for what is in flight.
 const drainTime = 10 * time.Second
 
 type serverFlags struct {

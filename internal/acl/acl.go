@@ -113,9 +113,9 @@ func (a *Authority) provider(scheme string) provider {
 	return p
 }
 
-// Allowed tells whether a connection with ids may do what needs any one bit of
-// perm on a znode with this list (docs/protocol/auth.md#permissions). The list must
-// never change. It does not allocate, but for long lists.
+// Allowed reports whether a connection with ids may do what needs any one bit of perm on a
+// znode with this list (docs/protocol/auth.md#permissions). The list must never change.
+// Allowed allocates only for long lists.
 func (a *Authority) Allowed(list []proto.ACL, perm int32, ids []ID) bool {
 	if a.opt.SkipACL || len(list) == 0 {
 		return true
@@ -157,7 +157,7 @@ func (a *Authority) entitled(list []proto.ACL, perm int32, ids []ID) bool {
 	return false
 }
 
-// matches tells whether a connection's id is meant by the id text of an entry
+// matches reports whether a connection's id is meant by the id text of an entry
 // of the same scheme.
 func (a *Authority) matches(p provider, id, entry string) bool {
 	switch p {
@@ -172,7 +172,7 @@ func (a *Authority) matches(p provider, id, entry string) bool {
 	return false
 }
 
-// Enforced tells whether a connection with ids may be served at all: false
+// Enforced reports whether a connection with ids may be served at all: false
 // means error -124 and a close (docs/protocol/auth.md#authenticating).
 func (a *Authority) Enforced(ids []ID) bool {
 	if len(a.opt.EnforceSchemes) == 0 {

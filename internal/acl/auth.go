@@ -75,8 +75,8 @@ func with(has []ID, id ID) []ID {
 	return append(has[:len(has):len(has)], id)
 }
 
-// WhoAmI tells each id of a connection by the name of its user. The user of a
-// digest id is what is before the colon, that of a super id is empty.
+// WhoAmI returns the user name of each id of a connection. The user of a digest id is what
+// is before the colon, that of a super id is empty.
 func (a *Authority) WhoAmI(ids []ID) []proto.ClientInfo {
 	infos := make([]proto.ClientInfo, len(ids))
 	for i, id := range ids {

@@ -60,7 +60,7 @@ func isASCII(s string) bool {
 }
 
 // plainUTF8 puts the pairs of three-byte surrogates, the wire's form of a
-// character above U+FFFF, back into the four bytes over which the reference
+// character above U+FFFF, back into the four bytes over which Apache's server
 // computes its hashes. s is text in the wire's form: surrogates come in pairs.
 func plainUTF8(s string) string {
 	if strings.IndexByte(s, 0xed) < 0 {

@@ -11,7 +11,7 @@ import (
 
 // An entry of the ip scheme is an address, or an address and the number of
 // leading bits that count: "10.0.0.0/8", "2001:db8::/32". The texts accepted
-// are those of the reference: an IPv4 part may have leading zeros, an IPv6 text
+// are those of Apache's server: an IPv4 part may have leading zeros, an IPv6 text
 // has no embedded IPv4 and no scope.
 
 // address is a parsed address: 4 or 16 bytes of it count.
@@ -25,7 +25,7 @@ func validIP(entry string) bool {
 	return ok
 }
 
-// matchIP tells whether the address of a connection is in what an entry means.
+// matchIP reports whether the address of a connection is in what an entry means.
 func matchIP(id, entry string) bool {
 	want, bits, ok := parseIPEntry(entry)
 	if !ok {
@@ -113,7 +113,7 @@ func segments(s string, a *address, mayBeEmpty bool) (n int, ok bool) {
 	return n, true
 }
 
-// parseNumber is an optional sign and digits, as the reference reads numbers,
+// parseNumber is an optional sign and digits, as Apache's server reads numbers,
 // within 32 bits.
 func parseNumber(s string, base int) (int, bool) {
 	sign, digits := 1, s

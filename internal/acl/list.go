@@ -11,11 +11,11 @@ import (
 )
 
 // Fix returns the list to store for one that a client with ids sent
-// (docs/protocol/auth.md#new-acls): duplicates go, the order stays, and auth
-// becomes an entry for each id of the client that its scheme vouches for. The
-// code is ErrInvalidACL for a list that is empty or has a bad entry, and
-// ErrMarshalling for the null texts on which the reference stumbles. The list
-// given is not written to; what is returned may share its memory.
+// (docs/protocol/auth.md#new-acls): duplicates go, the order stays, and auth becomes an
+// entry for each id of the client that its scheme vouches for. The code is ErrInvalidACL
+// for a list that is empty or has a bad entry, and ErrMarshalling for the null strings on
+// which Apache's server fails. The list given is not written to; what is returned may share
+// its memory.
 func (a *Authority) Fix(list []proto.ACL, ids []ID) ([]proto.ACL, proto.Code) {
 	if len(list) == 0 {
 		return nil, proto.ErrInvalidACL
@@ -23,7 +23,7 @@ func (a *Authority) Fix(list []proto.ACL, ids []ID) ([]proto.ACL, proto.Code) {
 	if len(list) == 1 && list[0].Scheme == World && list[0].ID == anyone {
 		return list, proto.OK
 	}
-	if stumbles(list) {
+	if comparesNull(list) {
 		return nil, proto.ErrMarshalling
 	}
 	fixed := make([]proto.ACL, 0, len(list))
@@ -54,10 +54,10 @@ func (a *Authority) Fix(list []proto.ACL, ids []ID) ([]proto.ACL, proto.Code) {
 	return fixed, proto.OK
 }
 
-// stumbles tells whether the reference, which compares each entry with those
-// before it in perms, scheme and id, comes to a null text on the way. It does so
-// before it looks at what any entry says.
-func stumbles(list []proto.ACL) bool {
+// comparesNull reports whether Apache's server would meet a null string while it looks for
+// duplicates. It compares each entry with the earlier ones by perms, scheme and id, before
+// it validates any entry.
+func comparesNull(list []proto.ACL) bool {
 	if !slices.ContainsFunc(list, func(e proto.ACL) bool { return jute.IsNull(e.Scheme) || jute.IsNull(e.ID) }) {
 		return false
 	}
@@ -76,13 +76,13 @@ func stumbles(list []proto.ACL) bool {
 	return false
 }
 
-// entryKey tells entries apart, null from every text too.
+// entryKey identifies an entry. A null string differs from every other string.
 type entryKey struct {
 	proto.ACL
 	nullScheme, nullID bool
 }
 
-// vouches tells whether ids of the scheme are proofs rather than observations:
+// vouches reports whether ids of the scheme are proofs rather than observations:
 // an address is not.
 func (a *Authority) vouches(scheme string) bool {
 	switch a.provider(scheme) {

@@ -4,7 +4,7 @@ package acl
 
 import "strings"
 
-// x500Keywords are the attribute names that the reference's parser of X.500
+// x500Keywords are the attribute names that Apache's parser of X.500
 // names knows, besides object ids.
 var x500Keywords = map[string]bool{
 	"CN": true, "C": true, "L": true, "S": true, "ST": true, "O": true, "OU": true, "T": true, "IP": true,
@@ -12,7 +12,7 @@ var x500Keywords = map[string]bool{
 	"INITIALS": true, "GENERATION": true, "EMAIL": true, "EMAILADDRESS": true, "UID": true, "SERIALNUMBER": true,
 }
 
-// validX500Name tells whether the x509 scheme accepts the text of an entry:
+// validX500Name reports whether the x509 scheme accepts the text of an entry:
 // attributes "NAME=value" between commas, semicolons and pluses, or nothing.
 func validX500Name(s string) bool {
 	if s == "" {

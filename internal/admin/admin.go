@@ -101,8 +101,8 @@ var commands = map[string]command{
 // does nothing.
 const telnetInterrupt = "\xff\xf4\xff\xfd"
 
-// FourLetter answers a four-letter word. The connection is to be closed after
-// it. The answer is nil for what is not a word.
+// FourLetter answers a four-letter word, and returns nil for anything else. The caller must
+// close the connection afterwards.
 func (a *Admin) FourLetter(name string) []byte {
 	cmd, ok := commands[name]
 	if !ok && name != telnetInterrupt {

@@ -92,7 +92,7 @@ func javaAddress(peer string) string {
 	return "/" + peer
 }
 
-// appendShort leaves the parenthesis open. The number in brackets is what the reference
+// appendShort leaves the parenthesis open. The number in brackets is what Apache's server
 // shows of its selector: 1, the connection is being read.
 func (c connection) appendShort(b []byte) []byte {
 	interest := 1

@@ -48,7 +48,7 @@ func (a *Admin) mode() string {
 	return ""
 }
 
-// learns tells whether another server leads.
+// learns reports whether another server leads.
 func (a *Admin) learns() bool {
 	m := a.mode()
 	return m == "follower" || m == "observer" || m == readOnly

@@ -11,11 +11,11 @@ import (
 	"paddock/internal/ensemble"
 )
 
-// handOverTime bounds a hand-over that somebody waits for.
+// handOverTime is how long the word hand waits for the hand-over.
 const handOverTime = 10 * time.Second
 
-// handedOver is the answer to hand. Programs read its first word: "handed" is
-// success, "refused" says that nothing was done, "failed" that nobody knows yet.
+// handedOver is the answer to hand. Programs read its first word: "handed" is success,
+// "refused" says that nothing was done, "failed" that the outcome is unknown.
 type handedOver struct {
 	ensemble.Handed
 	err error

@@ -15,9 +15,8 @@ import (
 	"paddock/internal/memlimit"
 )
 
-// memoryUse is what envi tells of the memory, in bytes: of the total that the
-// program has of the system some is free for objects; max is what the total may
-// grow to.
+// memoryUse is the memory that envi reports, in bytes. The program has total from the
+// system, of which free is unused. The total may grow to max.
 type memoryUse struct{ free, max, total uint64 }
 
 func memory() memoryUse {
@@ -38,7 +37,7 @@ func memory() memoryUse {
 	return m
 }
 
-// machineMemory is 0 where the system does not tell.
+// machineMemory returns 0 if the size is unknown.
 func machineMemory() uint64 {
 	text, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
@@ -66,7 +65,7 @@ func osName() string {
 	return runtime.GOOS
 }
 
-// osVersion is the kernel's; "" where the system does not tell.
+// osVersion returns the kernel's version, or "" if it is unknown.
 func osVersion() string {
 	text, err := os.ReadFile("/proc/sys/kernel/osrelease")
 	if err != nil {
@@ -75,8 +74,7 @@ func osVersion() string {
 	return strings.TrimSpace(string(text))
 }
 
-// openDescriptors counts the program's open files; -1 where the system does not
-// tell.
+// openDescriptors returns the number of open files, or -1 if it is unknown.
 func openDescriptors() int64 {
 	for _, dir := range []string{"/proc/self/fd", "/dev/fd"} {
 		f, err := os.Open(dir)

@@ -22,7 +22,7 @@ func (m metrics) appendText(b []byte) []byte {
 }
 
 // monitor gathers mntr. The classic keys are first: an old check script reads
-// no more than 2,048 bytes. A key of the reference
+// no more than 2,048 bytes. A key of Apache's server
 // is there if it means something here, with its meaning there; keys that begin
 // with paddock_ are ours alone. Times are in milliseconds.
 func (a *Admin) monitor() answer {

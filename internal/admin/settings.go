@@ -87,7 +87,7 @@ func sizeOf(dir string) (bytes int64) {
 	return bytes
 }
 
-// environment is the answer to envi: the reference's keys, with what there is
+// environment is the answer to envi: Apache's keys, with what there is
 // in a Go program to say to them.
 func (a *Admin) environment() answer {
 	const none = "<NA>"

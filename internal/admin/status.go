@@ -55,7 +55,7 @@ type serverStatus struct {
 	Zxid        proto.Zxid
 	Mode        string
 	Nodes       int
-	Proposals   *proposalSizes // nil but for a leader
+	Proposals   *proposalSizes // nil except on a leader
 }
 
 func (a *Admin) currentStatus() serverStatus {

@@ -37,7 +37,7 @@ const (
 // connectRounds is how often each server is tried before giving up.
 const connectRounds = 3
 
-// DefaultServer is who is asked unless -server says otherwise.
+// DefaultServer is the server that is used without -server.
 const DefaultServer = "localhost:2181"
 
 // Run does what args say, "[options] CMD [arguments]", and returns the exit
@@ -171,7 +171,7 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 		return cmd.run(ctx, s, a)
 	}
 	if cmd.wholeTree {
-		// What is outside a chroot has to be reached, and told with it.
+		// The command needs znodes outside the chroot, and prints full paths.
 		if servers, chroot, found := strings.Cut(s.servers, "/"); found && chroot != "" {
 			whole := *s
 			whole.servers, whole.base, whole.c = servers, "/"+chroot, nil
@@ -228,7 +228,7 @@ func (s *shell) close() {
 	}
 }
 
-// status tells of err, if there is one.
+// status prints err, if there is one, and returns the exit status.
 func (s *shell) status(cmd *command, err error) int {
 	var bad *badArgument
 	switch {
@@ -241,12 +241,12 @@ func (s *shell) status(cmd *command, err error) int {
 		fmt.Fprintln(s.err, bad.text)
 		return exitFailed
 	}
-	s.tell(err)
+	s.printError(err)
 	return exitFailed
 }
 
-// tell prints what zkCli prints for an error.
-func (s *shell) tell(err error) {
+// printError prints what zkCli prints for an error.
+func (s *shell) printError(err error) {
 	for _, line := range errorText(err) {
 		fmt.Fprintln(s.err, line)
 	}

@@ -64,9 +64,9 @@ func printACL(w io.Writer, acl []zk.ACL) {
 	}
 }
 
-// parseACL reads "scheme:id:perms,…", where an id may hold colons. An entry of
-// another form, or an unknown letter, is told to warn, and makes all of it an error:
-// zkCli leaves those out, and what is left may let nobody in.
+// parseACL reads "scheme:id:perms,…", where an id may hold colons. An entry of another
+// form, or an unknown letter, is passed to warn and fails the whole list. zkCli skips
+// those, and the remainder may lock every client out.
 func parseACL(text string, warn io.Writer) ([]zk.ACL, error) {
 	var acl []zk.ACL
 	ok := true

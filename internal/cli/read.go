@@ -74,10 +74,9 @@ func runLs(ctx context.Context, s *shell, a *arguments) error {
 // errUnlisted is that of a walk that had to leave something out.
 var errUnlisted = badf("Some of the subtree could not be listed!")
 
-// walk calls visit for path and all below it, in zkCli's order: the children of a
-// znode, sorted, and then what is below each of them. What is deleted meanwhile is
-// passed over. Znodes whose children may not be listed are told of, and the others
-// visited all the same.
+// walk calls visit for path and all below it, in zkCli's order: the children of a znode,
+// sorted, and then what is below each of them. It skips znodes that are deleted meanwhile.
+// It reports znodes whose children may not be listed, and continues.
 func (s *shell) walk(ctx context.Context, path string, visit func(string) error) error {
 	names, err := s.c.Children(ctx, path)
 	if err != nil {
@@ -105,7 +104,7 @@ func (s *shell) walkBelow(ctx context.Context, parent string, names []string, vi
 		switch {
 		case err == nil || errors.Is(err, zk.ErrNoNode):
 		case errors.Is(err, zk.ErrNoAuth):
-			s.tell(err)
+			s.printError(err)
 			unlisted = errUnlisted
 		case err == errUnlisted:
 			unlisted = err

@@ -85,7 +85,7 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 	}
 	text, stat, err := s.c.Reconfig(ctx, r)
 	if errors.Is(err, zk.ErrBadArguments) {
-		return because(err, r)
+		return withCause(err, r)
 	}
 	if err != nil {
 		return err
@@ -97,9 +97,9 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 	return nil
 }
 
-// because adds what is wrong with the lists to a refusal, as far as they show it: the
+// withCause adds what is wrong with the lists to a refusal, as far as they show it: the
 // server does not say.
-func because(refusal error, r zk.Reconfiguration) error {
+func withCause(refusal error, r zk.Reconfiguration) error {
 	var e *zk.Error
 	_, err := quorum.ParseMembers(strings.Join(append(r.Members, r.Joining...), ","))
 	if err != nil && errors.As(refusal, &e) && e.Cause == nil {

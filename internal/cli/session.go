@@ -21,7 +21,7 @@ type session struct {
 	closed  bool              // by the command close
 	ended   bool              // by the command quit
 	added   []credential      // by addauth; they end with the session
-	watches []<-chan zk.Event // whose events are to be printed
+	watches []<-chan zk.Event // their events are printed
 	muted   bool              // they are not: printwatches off
 }
 
@@ -37,7 +37,7 @@ func (s *shell) runLines(ctx context.Context, stdin io.Reader) int {
 	s.several = true
 	if s.wait {
 		if err := s.connect(ctx); err != nil {
-			s.tell(err)
+			s.printError(err)
 			return exitFailed
 		}
 	}
@@ -69,7 +69,7 @@ func (s *shell) runLines(ctx context.Context, stdin io.Reader) int {
 			}
 			return status
 		case l.err != nil:
-			s.tell(l.err)
+			s.printError(l.err)
 			return exitFailed
 		}
 	}
@@ -119,7 +119,7 @@ func (s *shell) next(ctx context.Context, lines <-chan line) line {
 	}
 }
 
-// isTerminal tells whether somebody types the commands.
+// isTerminal reports whether r is a terminal.
 func isTerminal(r io.Reader) bool {
 	f, ok := r.(*os.File)
 	if !ok {

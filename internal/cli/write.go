@@ -147,7 +147,7 @@ func runDeleteAll(ctx context.Context, s *shell, a *arguments) error {
 		}
 		if _, err := s.c.Multi(ctx, ops...); err != nil {
 			failed = true
-			s.tell(err)
+			s.printError(err)
 			var e *zk.Error
 			if !errors.As(err, &e) || !strings.Contains(e.Op, "[") {
 				break // not one znode to blame, so the next batch won't do better
@@ -197,7 +197,7 @@ func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version 
 	for _, p := range paths {
 		if _, err := s.c.SetACL(ctx, p, acl, version); err != nil {
 			failed++
-			s.tell(err)
+			s.printError(err)
 		}
 	}
 	if failed > 0 {

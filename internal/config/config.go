@@ -10,9 +10,9 @@
 // and reason; a key that is unknown, has no effect on a single server or has no meaning outside a JVM is named in
 // Config.Warnings and never stops the server.
 //
-// Load opens no socket and creates no file. internal/server hands each part of the server its own options; besides
-// it only internal/admin reads a Config. Dynamic keeps, where the operator has allowed it, the files that say who the
-// members of the ensemble are.
+// Load opens no socket and creates no file. internal/server hands each part of the server its own options; besides it
+// only internal/admin reads a Config. Dynamic maintains the files that list the ensemble's members, if the operator
+// has allowed that.
 package config
 
 import (
@@ -100,7 +100,7 @@ type Config struct {
 
 	// Given holds every key that was set, by its name in the file, with the text that won.
 	Given map[string]Given
-	// Properties is Given under the names and with the texts the original's system_properties command shows:
+	// Properties is Given under the names and with the texts Apache's system_properties command shows:
 	// zookeeper.<key> for keys that it passes through, and each -D as it came. Secrets included: see IsSecret.
 	Properties map[string]string
 	// Warnings are complete lines for the log, in a stable order.
@@ -168,7 +168,7 @@ type Whitelist struct {
 	Words map[string]bool
 }
 
-// Allows says whether the word is answered; srvr always is.
+// Allows reports whether the word is answered; srvr always is.
 func (w Whitelist) Allows(word string) bool {
 	return w.All || word == "srvr" || w.Words[word]
 }
@@ -193,7 +193,7 @@ type Ensemble struct {
 	MultiAddress                bool
 }
 
-// Distributed says whether the settings ask for the ensemble code: more than one voter, or one voter with
+// Distributed reports whether the settings ask for the ensemble code: more than one voter, or one voter with
 // standaloneEnabled=false.
 func (c *Config) Distributed() bool {
 	voters := c.Voters()

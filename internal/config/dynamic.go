@@ -26,9 +26,8 @@ import (
 //	zoo.cfg.dynamic.next     the members that are proposed, with their version
 //	zoo.cfg.bak              zoo.cfg as it was when it still had the members
 //
-// A crash leaves each of them old or new, and whatever was told last is told
-// again or found. With reconfigEnabled=false, or without a main file, nothing is
-// written. One goroutine uses it.
+// A crash leaves each of them old or new, and the last configuration is either found on disk or reported again. With
+// reconfigEnabled=false, or without a main file, nothing is written. One goroutine uses it.
 type Dynamic struct {
 	fs        vfs.FS
 	file      string // zoo.cfg as given; "" where nothing is written
@@ -87,7 +86,7 @@ func (d *Dynamic) try() error {
 	return vfs.ReplaceFile(d.fs, d.file, data, perm)
 }
 
-// keeps tells whether c is to be written.
+// keeps reports whether c must be written.
 func (d *Dynamic) keeps(c *quorum.Config) (bool, error) {
 	switch {
 	case d.file == "" || d.fixed != nil && c.SameMembers(d.members):
@@ -232,7 +231,7 @@ func giveBack(data []byte, client quorum.HostPort) []byte {
 
 // pointTo drops the lines of a main file that the dynamic file stands for, and
 // names that file in a last line. All other lines stay as they are, comments and
-// order too: the original loses both.
+// order too: Apache's server loses both.
 func pointTo(dynamicFile string, data []byte, self quorum.Member) []byte {
 	data = bytes.TrimPrefix(data, []byte(bom))
 	s := lineScanner{data: data}
@@ -262,7 +261,7 @@ func pointTo(dynamicFile string, data []byte, self quorum.Member) []byte {
 	return append(out, "dynamicConfigFile="+escapeValue(filepath.ToSlash(dynamicFile))+"\n"...)
 }
 
-// moves says whether a key of the main file is no longer for it to say.
+// moves reports whether a key of the main file is no longer for it to say.
 func moves(key string, self quorum.Member) bool {
 	for _, prefix := range []string{"server.", "group", "weight", "dynamicConfigFile", "peerType"} {
 		if strings.HasPrefix(key, prefix) {

@@ -190,9 +190,9 @@ var (
 	anotherProperty = regexp.MustCompile(`\s-[DX]`)
 )
 
-// splitFlags cuts at white space. To Apache's scripts a quote is a character like any other. Here it holds a word
-// together where it begins a word or a value and ends before the next flag, which Java would refuse; quotes around all
-// flags, as env files leave them, go. A backslash is an ordinary character.
+// splitFlags splits s at white space. Apache's scripts treat a quote as an ordinary character. Here a quote groups a
+// word if it begins a word or a value and closes before the next flag; Java would refuse such a word. Quotes around
+// all flags, which env files leave, are removed. A backslash is an ordinary character.
 func splitFlags(s string) []jvmWord {
 	s = strings.TrimSpace(s)
 	if n := len(s) - 1; n > 0 && isQuote(s[0]) && s[n] == s[0] && strings.Count(s, s[:1]) == 2 && anotherFlag.MatchString(s) {

@@ -53,7 +53,7 @@ func DefaultDataDir(env func(string) string) string {
 }
 
 // FromPositional is the source of the old form `port datadir [ticktime] [maxcnxns]`. Connections per client
-// address are unlimited unless given, as in the original.
+// address are unlimited unless given, as in Apache's server.
 func FromPositional(args []string) (Source, error) {
 	if len(args) < 2 || len(args) > 4 {
 		return Source{}, Problems{{Origin: Origin{File: "command line"},
@@ -274,7 +274,7 @@ func (l *loader) applyChosen() {
 	}
 }
 
-// exportProperty shows a setting as the original does: what it parses itself has no system property, everything
+// exportProperty shows a setting as Apache's server does: what it parses itself has no system property, everything
 // else is copied under a prefix, and so are the server lines.
 func (l *loader) exportProperty(s setting) {
 	r := find(s.key)
@@ -284,7 +284,7 @@ func (l *loader) exportProperty(s setting) {
 	l.cfg.Properties["zookeeper."+s.key] = s.value
 }
 
-// unknown names a key that nothing reads. It never stops the server: the original accepts any key.
+// unknown names a key that nothing reads. It never stops the server: Apache's server accepts any key.
 func (l *loader) unknown(s setting) {
 	name := s.key
 	if s.property != "" {
@@ -350,13 +350,13 @@ func workingPath(p string) string {
 	return p
 }
 
-// isFile says whether path is a regular file.
+// isFile reports whether path is a regular file.
 func isFile(path string) bool {
 	st, err := os.Stat(path)
 	return err == nil && st.Mode().IsRegular()
 }
 
-// isDir says whether path is a directory.
+// isDir reports whether path is a directory.
 func isDir(path string) bool {
 	st, err := os.Stat(path)
 	return err == nil && st.IsDir()

@@ -16,7 +16,7 @@ import (
 	"paddock/internal/quorum"
 )
 
-// isMember says whether a key belongs into a dynamic file.
+// isMember reports whether a key belongs into a dynamic file.
 func isMember(key string) bool {
 	return strings.HasPrefix(key, "server.") || strings.HasPrefix(key, "group.") || strings.HasPrefix(key, "weight.")
 }
@@ -64,7 +64,7 @@ func (l *loader) membership() {
 		if _, ok := l.given("clientPort"); ok {
 			state = "0"
 		}
-		l.warn("%s: clientPort is %s: the server listens for no client", cmpName(l.src), state)
+		l.warn("%s: clientPort is %s: the server listens for no client", sourceName(l.src), state)
 	}
 }
 
@@ -89,7 +89,7 @@ func readDynamic(file string) (lines []setting, warnings []string, problems Prob
 
 // seen reads the membership that was proposed and not committed when the server
 // stopped: it counts in elections until a leader has settled it. It is looked for
-// only where the members stand in a dynamic file, as in the original.
+// only where the members stand in a dynamic file, as in Apache's server.
 func (l *loader) seen(committed int64) {
 	e := &l.cfg.Ensemble
 	if e.DynamicConfigFile == "" || !e.ReconfigEnabled || l.src.File == "" {
@@ -217,7 +217,7 @@ func (l *loader) memberOrigin() Origin {
 	if f := l.cfg.Ensemble.DynamicConfigFile; f != "" {
 		return Origin{File: f}
 	}
-	return Origin{File: cmpName(l.src)}
+	return Origin{File: sourceName(l.src)}
 }
 
 func (l *loader) checkRoles() {
@@ -370,9 +370,8 @@ func (l *loader) checkDistributed() {
 	}
 }
 
-// checkReach warns of addresses that no other machine can connect to. This server's own
-// may be such a one, for listening, as long as the members do not change: then all
-// servers are told of it.
+// checkReach warns of addresses that no other machine can connect to. This server may listen on such an address as
+// long as the members do not change. A reconfig publishes it to all servers.
 func (l *loader) checkReach() {
 	e := &l.cfg.Ensemble
 	if self, _ := e.Members.Member(e.ServerID); e.ReconfigEnabled && self.Reach() == quorum.Nowhere {

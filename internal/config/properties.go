@@ -13,7 +13,7 @@ import (
 // fileMax bounds a configuration file: far above any real one, and small enough to read whole.
 const fileMax = 1 << 20
 
-// A property is one key of a file, trimmed at both ends as the original does.
+// A property is one key of a file, trimmed at both ends as Apache's server does.
 type property struct {
 	key, value string
 	line       int // of the first character of the key, counted from 1
@@ -30,7 +30,7 @@ func readProperties(file string) ([]property, []string, Problems) {
 
 // parseProperties reads the format of java.util.Properties: ISO-8859-1; comment lines that start with # or !;
 // key and value parted by the first unescaped '=', ':' or white space; backslash escapes; a backslash at the end
-// of a line continues it. What the original swallows and an operator would want to know comes back as warnings.
+// of a line continues it. What Apache's server swallows and an operator would want to know comes back as warnings.
 // All keys are returned, in order; of a key given twice, only the last.
 func parseProperties(file string, data []byte) ([]property, []string, Problems) {
 	var (
@@ -140,7 +140,7 @@ func (s *lineScanner) natural() []byte {
 	return rest
 }
 
-// continues says whether the line ends in an odd number of backslashes.
+// continues reports whether the line ends in an odd number of backslashes.
 func continues(line []byte) bool {
 	n := 0
 	for n < len(line) && line[len(line)-1-n] == '\\' {
@@ -149,7 +149,7 @@ func continues(line []byte) bool {
 	return n%2 == 1
 }
 
-// splitProperty cuts a logical line into its raw key and raw value.
+// splitProperty splits a logical line into its raw key and raw value.
 func splitProperty(line []byte) (key, value []byte) {
 	i := 0
 	for i < len(line) && line[i] != '=' && line[i] != ':' && !isBlank(line[i]) {
@@ -204,7 +204,7 @@ func unescape(raw []byte) (string, error) {
 }
 
 // dropsBackslash reports whether a backslash stands before a letter or digit that it does not change, as in C:\zk.
-// Nobody needs to escape those.
+// Those need no escape.
 func dropsBackslash(raw []byte) bool {
 	for i := 0; i+1 < len(raw); i++ {
 		if raw[i] != '\\' {

@@ -38,19 +38,19 @@ func (l *loader) given(key string) (string, bool) {
 func (l *loader) refuseGiven(key, reason string) {
 	g, ok := l.cfg.Given[key]
 	if !ok {
-		g.Origin = Origin{File: cmpName(l.src)}
+		g.Origin = Origin{File: sourceName(l.src)}
 	}
 	l.refuse(g.Origin, key, g.Value, reason)
 }
 
-func cmpName(src Source) string {
+func sourceName(src Source) string {
 	if src.File != "" {
 		return src.File
 	}
 	return src.BaseName
 }
 
-// failed says whether the value of a key was refused already, so that what depends on it is not checked.
+// failed reports whether the value of a key was refused already, so that what depends on it is not checked.
 func (l *loader) failed(key string) bool {
 	return slices.ContainsFunc(l.problems, func(p *Problem) bool { return p.Key == key })
 }
@@ -77,7 +77,7 @@ func (l *loader) resolveDirs() {
 	}
 }
 
-// unreadable says whether the file as a whole failed; a key that is missing from it is then no news.
+// unreadable reports whether the file as a whole failed; a key that is missing from it is then no news.
 func (l *loader) unreadable() bool {
 	return slices.ContainsFunc(l.problems, func(p *Problem) bool { return p.Key == "" && p.Line == 0 })
 }

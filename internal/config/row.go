@@ -46,7 +46,7 @@ type spelling int
 const (
 	prefixed spelling = iota // -Dzookeeper.<key>, over which the file wins
 	fileOnly                 // none
-	bare                     // -D<key>, which wins over the file because there the original does not see it (1.6)
+	bare                     // -D<key>, which wins over the file because there Apache's server does not see it
 	bareAlso                 // -D<key> as a legacy spelling, after everything else
 )
 

@@ -80,7 +80,7 @@ func guideName(name string) *row {
 	return nil
 }
 
-// IsSecret says whether the value of a key, with or without the zookeeper. prefix, is not for display.
+// IsSecret reports whether the value of a key, with or without the zookeeper. prefix, is not for display.
 func IsSecret(name string) bool {
 	key := strings.TrimPrefix(name, "zookeeper.")
 	if r := find(key); r != nil && (r.secret || !r.pattern()) {
@@ -111,7 +111,7 @@ func standaloneTable() []section {
 			{key: "datadir.autocreate", kind: truth, def: "true", bind: func(c *Config) any { return &c.DatadirAutocreate },
 				doc: "Create a missing data directory. With `false` the server refuses to start without it. The variable ZOO_DATADIR_AUTOCREATE_DISABLE sets `false`."},
 			{key: "db.autocreate", kind: truth, def: "true", bind: func(c *Config) any { return &c.DBAutocreate },
-				doc: "An empty data directory is a new database. With `false` that needs a file named `initialize` in dataDir."},
+				doc: "An empty data directory is a new database. With `false` that needs a file named `initialize` in dataLogDir."},
 		}},
 		{title: "Client port and connections", rows: []row{
 			{key: "clientPort", kind: port, spell: fileOnly, hi: 65535, bind: func(c *Config) any { return &c.ClientPort },

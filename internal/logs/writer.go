@@ -3,9 +3,9 @@
 // Package logs writes a server's log to a file that may be slow or gone: a pipe
 // that nobody reads, a terminal that was closed, a full disk.
 //
-// A line is taken at once and written by a goroutine, so nobody who logs, maybe
-// with a lock held, waits for the log's reader. What this costs: when the reader is
-// slower than the server for long, lines are lost, and the log says how many.
+// Lines are queued and written by a goroutine, so a caller, which may hold a lock, never
+// waits for the log's reader. If the reader stays slower than the server, lines are
+// dropped, and the log says how many.
 package logs
 
 import (
@@ -53,7 +53,7 @@ func (w *Writer) Write(p []byte) (int, error) {
 		w.dropped += lines(p)
 	}
 	w.mu.Unlock()
-	w.again()
+	w.notify()
 	return len(p), nil
 }
 
@@ -73,7 +73,7 @@ func (w *Writer) Flush(patience time.Duration) {
 	}
 }
 
-func (w *Writer) again() {
+func (w *Writer) notify() {
 	select {
 	case w.wake <- struct{}{}:
 	default:

@@ -25,7 +25,7 @@ func limits() []limit {
 	if err := syscall.Getrlimit(syscall.RLIMIT_AS, &r); err == nil && r.Cur < math.MaxInt64 {
 		space = int64(r.Cur)
 	}
-	mapped, resident := taken()
+	mapped, resident := usage()
 	heap := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(heap)
 	total, released := int64(heap[0].Value.Uint64()), int64(heap[1].Value.Uint64())
@@ -35,8 +35,8 @@ func limits() []limit {
 	}
 }
 
-// taken is what the process has of the address space, and of the memory.
-func taken() (mapped, resident int64) {
+// usage returns the mapped and the resident bytes of the process.
+func usage() (mapped, resident int64) {
 	text, err := os.ReadFile("/proc/self/statm")
 	if err != nil {
 		return 0, 0
@@ -54,9 +54,9 @@ var limitFiles = sync.OnceValue(func() []string {
 	return findLimits(string(groups), string(mounts))
 })
 
-// findLimits names the files for the groups that /proc/self/cgroup tells, and for all
-// groups around them that can be seen, given the mounts of /proc/self/mountinfo
-// (cgroups(7), proc_pid_mountinfo(5)).
+// findLimits returns the limit files of the groups in /proc/self/cgroup and of their
+// visible ancestors, given the mounts of /proc/self/mountinfo (cgroups(7),
+// proc_pid_mountinfo(5)).
 func findLimits(groups, mounts string) (files []string) {
 	v1, v2 := "", ""
 	for line := range strings.Lines(groups) {

@@ -90,7 +90,7 @@ func TestFollow(t *testing.T) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_AS, &was); err != nil {
 		t.Fatal(err)
 	}
-	mapped, _ := taken()
+	mapped, _ := usage()
 	space := mapped + 4<<30
 	if err := syscall.Setrlimit(syscall.RLIMIT_AS, &syscall.Rlimit{Cur: uint64(space), Max: was.Max}); err != nil {
 		t.Skip(err)

@@ -26,10 +26,9 @@ type limit struct {
 	outside int64
 }
 
-// Bytes is how much memory the process may take, math.MaxInt64 where nobody has set
-// a limit.
+// Bytes returns how much memory the process may use, or math.MaxInt64 without a limit.
 func Bytes() int64 {
-	if own() {
+	if setByEnv() {
 		return debug.SetMemoryLimit(-1)
 	}
 	least := int64(math.MaxInt64)
@@ -42,7 +41,7 @@ func Bytes() int64 {
 // Follow keeps the collector's limit to what the limits around the process leave it,
 // until ctx ends.
 func Follow(ctx context.Context) {
-	if own() {
+	if setByEnv() {
 		return
 	}
 	tick := time.NewTicker(window)
@@ -57,8 +56,8 @@ func Follow(ctx context.Context) {
 	}
 }
 
-// own says whether the collector's limit was set by the process's environment.
-func own() bool { return os.Getenv("GOMEMLIMIT") != "" }
+// setByEnv reports whether the collector's limit was set by the process's environment.
+func setByEnv() bool { return os.Getenv("GOMEMLIMIT") != "" }
 
 // heap is what the heap may take. A tenth of a limit stays free, for what is taken
 // until the next look and for what the system needs for the process, such as the

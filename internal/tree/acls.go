@@ -18,8 +18,8 @@ const openACL aclID = 0
 
 var openList = []proto.ACL{{Perms: proto.PermAll, Scheme: "world", ID: "anyone"}}
 
-// deniedList stands in for a list that a snapshot lacks: it allows nobody
-// anything until a later transaction names the real one.
+// deniedList stands in for a list that a snapshot lacks: it denies everything until a later
+// transaction names the real one.
 var deniedList = []proto.ACL{{Perms: 0, Scheme: "world", ID: "anyone"}}
 
 // acls keeps each distinct list once.

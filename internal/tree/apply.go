@@ -6,8 +6,8 @@ import (
 	"paddock/proto"
 )
 
-// Announcer hears of changes while the applier makes them, before any reader
-// can see them. Lists are those a receiver must be allowed to READ
+// An Announcer is notified of changes while the applier makes them, before any reader can
+// see them. Lists are those a receiver must be allowed to READ
 // (docs/protocol/watches.md#permissions).
 type Announcer interface {
 	Created(path string, acl, parentACL []proto.ACL)
@@ -110,7 +110,7 @@ func (t *Tree) bumpParent(p Ref, cversion int32, z proto.Zxid) {
 func (w Writer) create(txn *proto.Txn, path string, data []byte, acl []proto.ACL, owner int64, cversion int32, plainType bool, f Found) Ref {
 	t := w.t
 	up, name := Split(path)
-	parent, r := f.ref, Ref(0) // whoever found it saw that the znode is not there
+	parent, r := f.ref, Ref(0) // the lookup showed that the znode does not exist
 	if !t.holds(f) {
 		parent, r = t.find(up), t.find(path)
 	}

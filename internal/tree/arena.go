@@ -236,7 +236,7 @@ func (a *arena) bytes(r ref, n int) []byte {
 	return a.at(r)[:n:n]
 }
 
-// sameBlock tells whether a block of size old can hold size n as it stands.
+// sameBlock reports whether a block of size old can hold size n as it stands.
 func sameBlock(old, n int) bool {
 	return old > 0 && n > 0 && old <= maxBlock && n <= maxBlock && class(old) == class(n)
 }

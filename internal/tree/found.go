@@ -5,8 +5,7 @@ package tree
 // Found is what is known already of the znode that a transaction is about, so
 // that the applier need not find it out again. The zero value is nothing.
 type Found struct {
-	// The znode itself; its parent, of one that is to be made, which then is known not
-	// to be there.
+	// The znode itself. For a create it is the parent, and the znode is known not to exist.
 	ref  Ref
 	hash uint32 // of its path
 	age  uint32 // of the tree
@@ -15,7 +14,7 @@ type Found struct {
 	crc    uint32 // of the path and the data to come: what Digester.Path says
 }
 
-// Found is what a later Writer is told of r. It holds until r is removed.
+// Found returns the lookup of r for a later Writer. It is valid until r is removed.
 func (v View) Found(r Ref) Found {
 	return Found{ref: r, hash: v.t.nodes.node(r).hash, age: v.t.age}
 }
@@ -26,7 +25,7 @@ func (f Found) Summed(crc uint32) Found {
 	return f
 }
 
-// holds tells whether f is still so: a tree that was loaded anew since has other
+// holds reports whether f is still so: a tree that was loaded anew since has other
 // znodes.
 func (t *Tree) holds(f Found) bool {
 	if f.ref == 0 || f.age != t.age {

@@ -66,7 +66,7 @@ func (l *Loader) LoadNode(path, data []byte, aclKey int64, st *proto.StatPersist
 	t := l.t
 	id, ok := l.keys[aclKey]
 	if !ok {
-		// A list added while the reference wrote the snapshot. The log names it.
+		// A list added while Apache's server wrote the snapshot. The log names it.
 		if l.lost == 0 {
 			l.lost = t.acls.take(deniedList)
 		}
@@ -139,9 +139,9 @@ func (l *Loader) LoadDone(zxid proto.Zxid) error {
 	return nil
 }
 
-// Shows is the newest transaction of which the znodes that were loaded last tell. A
-// snapshot has some of what was committed while it was written, so this may be past
-// the zxid that it is known by.
+// Shows returns the newest zxid in the znodes that were loaded last. A snapshot includes
+// some transactions that were committed while it was written, so this may be later than the
+// zxid in its name.
 func (t *Tree) Shows() proto.Zxid { return proto.Zxid(t.shows.Load()) }
 
 // Close ends the loading and lets readers in.

@@ -74,7 +74,7 @@ func (m *memory) reserve(n int) []byte {
 	return b
 }
 
-// short tells whether the system has refused the next extent.
+// short reports whether the system has refused the next extent.
 func (m *memory) short() bool { return m.taken > smallTree && m.next == nil }
 
 func (m *memory) close() {

@@ -146,7 +146,7 @@ func (t *Tree) usage(path string) Track {
 	return u
 }
 
-// quotaOf tells which path a limits or stats znode below parent speaks of.
+// quotaOf returns the path to which a limits or stats znode below parent applies.
 func quotaOf(parent string) (string, bool) {
 	p, ok := strings.CutPrefix(parent, proto.QuotaPath)
 	return p, ok && p != "" && p[0] == '/'
@@ -186,7 +186,7 @@ func (t *Tree) quotaChanged(path string, count, bytes int64) {
 	n := t.nodes.node(r)
 	u, err := ParseTrack(t.data(n))
 	if err != nil || n.dataLen <= 0 {
-		// A client wrote over it. The reference stops here; the truth is at hand.
+		// A client wrote over it. Apache's server stops here; this one recounts.
 		u = t.usage(q)
 	} else {
 		u.Count += count
@@ -215,9 +215,8 @@ func (t *Tree) quotaProblem(path, problem string) {
 	}
 }
 
-// OnQuota sets who hears of soft limits that are exceeded and of quotas that
-// are broken. The call is made under the write lock and must not block. It is
-// set before the tree is shared.
+// OnQuota sets the function that is called for exceeded soft limits and broken quotas. It
+// runs under the write lock and must not block. Call OnQuota before the tree is shared.
 func (t *Tree) OnQuota(f func(path, problem string)) { t.onQuot = f }
 
 // RebuildQuotas finds the quotas after a load and recounts their usage.

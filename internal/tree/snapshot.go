@@ -140,7 +140,7 @@ func (s *Snapshot) Nodes(yield func(path, data []byte, aclKey int64, st *proto.S
 	return nil
 }
 
-// wanted tells whether the znode at r is to be written and is not yet.
+// wanted reports whether the znode at r still has to be written.
 func (s *Snapshot) wanted(r Ref) bool {
 	n := s.t.nodes.node(r)
 	return n.flags&flagLive != 0 && n.czxid <= int64(s.Zxid) && r < s.limit && s.done[r/64]&(1<<(r%64)) == 0

@@ -57,7 +57,7 @@ type Tree struct {
 	seed   maphash.Seed
 	onQuot func(path, problem string)
 
-	size  atomic.Int64 // of nodes, for who has no lock
+	size  atomic.Int64 // number of nodes; readable without the lock
 	shows atomic.Int64 // see Shows
 }
 
@@ -160,7 +160,7 @@ func (v View) Data(r Ref) []byte { return v.t.data(v.t.nodes.node(r)) }
 // ACL is a znode's access control list.
 func (v View) ACL(r Ref) []proto.ACL { return v.t.aclOf(r) }
 
-// OpenACL tells whether everyone may do everything with the znode.
+// OpenACL reports whether everyone may do everything with the znode.
 func (v View) OpenACL(r Ref) bool { return v.t.nodes.node(r).acl == openACL }
 
 // Path builds a znode's path.
@@ -260,7 +260,7 @@ func (v View) Sessions() map[int64]int32 {
 	return m
 }
 
-// HasSession tells whether the session exists, and its timeout.
+// HasSession reports whether the session exists, and its timeout.
 func (v View) HasSession(id int64) (timeoutMs int32, ok bool) {
 	timeoutMs, ok = v.t.sessions[id]
 	return
@@ -374,7 +374,7 @@ func (t *Tree) walk(r Ref, visit func(Ref)) {
 	}
 }
 
-// Split cuts a path into its parent's path ("" for the root) and its name.
+// Split splits a path into its parent's path ("" for the root) and its name.
 func Split(path string) (parent, name string) {
 	i := strings.LastIndexByte(path, '/')
 	if i < 0 {
