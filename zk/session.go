@@ -161,7 +161,7 @@ func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 		if cause := context.Cause(c.life); cause != nil {
 			err = cause
 		} else if ctx.Err() != nil {
-			err = fmt.Errorf("no answer in %v", limit)
+			err = fmt.Errorf("the server has not answered in %v", limit)
 		}
 		return nil, nil, err
 	}
