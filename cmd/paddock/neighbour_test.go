@@ -149,6 +149,7 @@ func badNeighbours(znodes int) []badNeighbour {
 		{"counts of all", count, 64, false},
 		{"a set and lists behind it", behindSet(list), 64, false},
 		{"a set and counts behind it", behindSet(count), 64, false},
+		{"a sync and counts behind it", append(one(proto.OpSync, &proto.Path{Path: "/"}), slices.Repeat(count, 31)...), 64, false},
 		{"multiReads of many znodes", one(proto.OpMultiRead, gets), 16, false},
 		{"multiReads of a znode with a long ACL", one(proto.OpMultiRead, slices.Repeat(check.Multi{get("/acl")}, 1000)), 16, false},
 		{"a long ACL", one(proto.OpGetACL, &proto.Path{Path: "/acl"}), 64, false},
