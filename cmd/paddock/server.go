@@ -75,7 +75,7 @@ listens on every interface, as Apache's server does.`,
 		f.keys[key] = value
 		return nil
 	})
-	fl.BoolVarP(&f.verbose, "verbose", "v", false, "log each client's coming and going")
+	fl.BoolVarP(&f.verbose, "verbose", "v", false, "log when clients connect and disconnect")
 	return cmd
 }
 

@@ -63,9 +63,9 @@ func TestRefused(t *testing.T) {
 		{"quotes", `clientPort="2181"`, `zoo.cfg:2: clientPort="2181": is not a whole number (quotes are a part of the value; leave them out)`},
 		{"comment behind a server", "server.1=a:1:2 # x", `zoo.cfg:2: server.1=a:1:2 # x: "2 # x" is not a port (a comment must stand on a line of its own)`},
 		{"bool", "digest.enabled=yes", "zoo.cfg:2: digest.enabled=yes: must be true or false"},
-		{"forceSync", "forceSync=No", "zoo.cfg:2: forceSync=No: must be yes or no, in small letters; Apache's server reads all but no as yes"},
-		{"skipACL", "skipACL=true", "zoo.cfg:2: skipACL=true: must be yes or no, in small letters; Apache's server reads all but yes as no"},
-		{"true for Apache", "enforce.auth.enabled=1", "must be true or false; Apache's server reads all but true as false"},
+		{"forceSync", "forceSync=No", "zoo.cfg:2: forceSync=No: must be yes or no, in lower case; Apache's server reads anything but no as yes"},
+		{"skipACL", "skipACL=true", "zoo.cfg:2: skipACL=true: must be yes or no, in lower case; Apache's server reads anything but yes as no"},
+		{"true for Apache", "enforce.auth.enabled=1", "must be true or false; Apache's server reads anything but true as false"},
 		{"empty number", "snapCount=", "zoo.cfg:2: snapCount: is empty"},
 		{"empty yes/no", "skipACL=", "zoo.cfg:2: skipACL: is empty"},
 		{"variable", "clientPort=$PORT", "zoo.cfg:2: clientPort=$PORT: is not a whole number (nothing replaces a variable here)"},
@@ -152,7 +152,7 @@ func TestWarned(t *testing.T) {
 		{"guide name", "requestThrottleLimit=1", "zoo.cfg:2: requestThrottleLimit has no effect: the key's real name is request_throttle_max_requests"},
 		{"prefix", "zookeeper.skipACL=yes", "zoo.cfg:2: zookeeper.skipACL has no effect, as in Apache ZooKeeper: write skipACL"},
 		{"quoted words", "clientPort=1\n4lw.commands.whitelist=\"stat,ruok\"", `names "\"stat", which is no four-letter word (quotes are a part of the value; leave them out)`},
-		{"capital words", "4lw.commands.whitelist=ruok,STAT", `names "STAT", which is no four-letter word; they are in small letters`},
+		{"capital words", "4lw.commands.whitelist=ruok,STAT", `names "STAT", which is no four-letter word; they are in lower case`},
 		{"banner", "=== ZooKeeper ===", "zoo.cfg:2: a line without a key is ignored"},
 		{"end of a DOS file", "snapCount=5\n\x1a", "zoo.cfg:3: a line without a key is ignored"},
 		{"backslash", `metricsProvider.dir=C:\zk`, "zoo.cfg:2: metricsProvider.dir loses a backslash"},
@@ -522,7 +522,7 @@ func TestAddressesForListening(t *testing.T) {
 		want                    string // of the only warning
 		everywhere              bool
 	}{
-		{"own address", "server.1=0.0.0.0:1:2\nserver.2=b:1:2\nserver.3=c:1:2", "true", "server.1=0.0.0.0:1:2:participant: with reconfigEnabled=true all servers are told", true},
+		{"own address", "server.1=0.0.0.0:1:2\nserver.2=b:1:2\nserver.3=c:1:2", "true", "server.1=0.0.0.0:1:2:participant: with reconfigEnabled=true all servers receive", true},
 		{"of IPv6", "server.1=[::]:1:2\nserver.2=b:1:2\nserver.3=c:1:2", "true", "server.1=[0:0:0:0:0:0:0:0]:1:2:participant: with", true},
 		{"localhost", "server.1=localhost:1:2\nserver.2=b:1:2\nserver.3=c:1:2", "true", "server.1=localhost:1:2:participant: with", false},
 		{"the members stay", "server.1=0.0.0.0:1:2\nserver.2=b:1:2\nserver.3=c:1:2", "false", "", false},

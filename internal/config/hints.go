@@ -60,7 +60,7 @@ func noteWords(s string) string {
 		case len(word) != 4:
 			return "names " + quoted + ", which is no four-letter word; separate them with commas"
 		case word != strings.ToLower(word):
-			return "names " + quoted + ", which is no four-letter word; they are in small letters"
+			return "names " + quoted + ", which is no four-letter word; they are in lower case"
 		}
 	}
 	return ""

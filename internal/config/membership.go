@@ -383,7 +383,7 @@ func (l *loader) checkReach() {
 	for _, m := range e.Members.Members {
 		why, hint := "no other machine can connect to this address", "write the name or address that it has for the others"
 		if m.ID == e.ServerID {
-			why = "with reconfigEnabled=true all servers are told this address, and no other machine can connect to it"
+			why = "with reconfigEnabled=true all servers receive this address, and no other machine can connect to it"
 			hint += ", and quorumListenOnAllIPs=true if it is to listen on every address"
 		}
 		if m.Reach() != quorum.Network && (m.ID != e.ServerID || e.ReconfigEnabled) {

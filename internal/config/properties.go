@@ -29,7 +29,7 @@ func readProperties(file string) ([]property, []string, Problems) {
 }
 
 // parseProperties reads the format of java.util.Properties: ISO-8859-1; comment lines that start with # or !;
-// key and value parted by the first unescaped '=', ':' or white space; backslash escapes; a backslash at the end
+// key and value separated by the first unescaped '=', ':' or white space; backslash escapes; a backslash at the end
 // of a line continues it. What Apache's server swallows and an operator would want to know comes back as warnings.
 // All keys are returned, in order; of a key given twice, only the last.
 func parseProperties(file string, data []byte) ([]property, []string, Problems) {

@@ -136,12 +136,12 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 	case truth:
 		forms := "true or false"
 		if r.spell != fileOnly { // the file's own keys Apache's server checks, too
-			forms += "; Apache's server reads all but true as false"
+			forms += "; Apache's server reads anything but true as false"
 		}
 		return setBool(field, s, strings.EqualFold(s, "true"), strings.EqualFold(s, "false"), forms), ""
 	case yesNo:
 		other := map[string]string{"yes": "no", "no": "yes"}[r.def]
-		forms := fmt.Sprintf("yes or no, in small letters; Apache's server reads all but %s as %s", other, r.def)
+		forms := fmt.Sprintf("yes or no, in lower case; Apache's server reads anything but %s as %s", other, r.def)
 		return setBool(field, s, s == "yes", s == "no", forms), ""
 	case list:
 		if field != nil {
