@@ -49,7 +49,11 @@ func (p *Pipeline) tryResume(u *resume) {
 		p.resumeExpired(u)
 		return
 	}
-	if p.endResume(u); s.Owner() != nil {
+	// A learner may not have known the session when a later handshake for it arrived.
+	superseded := slices.ContainsFunc(p.resumes[slices.Index(p.resumes, u)+1:], func(later *resume) bool {
+		return later.c.hello.SessionID == s.ID()
+	})
+	if p.endResume(u); superseded || s.Owner() != nil {
 		u.c.refuse("another connection has resumed its session meanwhile")
 		return
 	}
