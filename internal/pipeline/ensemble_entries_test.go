@@ -79,6 +79,34 @@ func TestFuzzyTreeOnDisk(t *testing.T) {
 	}
 }
 
+// A read-only server does not serve a fuzzy tree until transactions have completed it.
+func TestFuzzyTreeIsNotServedReadOnly(t *testing.T) {
+	e := newEnsemble(t)
+	c := e.leader.openSession()
+	c.send(parse("create /a"))
+	e.settle()
+	snap, before := e.leader.p.Tree().Snapshot(), e.committed
+	defer snap.Close()
+	c.send(parse(`setData /a "1"`))
+	e.settle()
+
+	s := e.servers[1]
+	serves := func() bool {
+		s.p.ReadOnly()
+		defer s.p.Pause()
+		return s.connect(proto.ConnectRequest{ReadOnly: true}).conn.Session() != nil
+	}
+	s.p.Pause()
+	e.must(s.p.Restore(e.save(snap), true))
+	if serves() {
+		t.Error("the fuzzy tree is served")
+	}
+	e.must(s.p.CommitEntries(e.log[before:]))
+	if !serves() {
+		t.Error("the complete tree is not served")
+	}
+}
+
 // A client is disconnected if the leader turns its createSession into an error.
 func TestSessionDeclined(t *testing.T) {
 	e := newEnsemble(t)

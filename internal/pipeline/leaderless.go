@@ -83,6 +83,8 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 		return false, why
 	case !c.hello.ReadOnly:
 		return false, "the server is read-only, the client does not accept that"
+	case p.tree.Shows() > proto.Zxid(p.applied.Load()):
+		return false, "the server is read-only, and its last synchronisation is incomplete"
 	case id != 0 && s == nil && !p.createdHere(id):
 		// The answer must not be "expired", because this server may be behind.
 		return false, "the server is read-only and does not know its client's session"
