@@ -14,10 +14,14 @@ import (
 // Any goroutine may call Restore during an election, but not at the same time as Commit.
 // After an error the tree must not be served.
 //
-// The changes between the two trees are unknown, so three kinds of clients are
-// disconnected. One with an unanswered write: it may have happened, or it may come after
-// later writes of its session. One with a watch: it learns of missed events when it sets
-// the watch again. And one that has seen more than the new tree has.
+// The changes between the two trees are unknown, so these clients are disconnected:
+//
+//   - Those with an unanswered write, which may have happened.
+//   - Those with a global session, if the new tree is ahead. The session may have written
+//     through another server. An earlier write may still arrive on this connection, and the
+//     next leader would not know that it is late.
+//   - Those with a watch. They learn of missed events when they set it again.
+//   - Those that have seen more than the new tree has.
 func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 	p.loading.Store(true)
 	defer p.loading.Store(false)
@@ -28,6 +32,7 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 		return fmt.Errorf("loading a new tree: %w", err)
 	}
 	l.Close()
+	before := proto.Zxid(p.applied.Load())
 	last := p.adoptTree(fuzzy)
 
 	p.mu.Lock()
@@ -37,6 +42,8 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 		switch writes, _ := c.unansweredWrite(); {
 		case writes:
 			c.drop("it has a write that may have happened, or be late: " + why)
+		case last > before && !c.session.Local():
+			c.drop("its session may have moved: " + why)
 		case c.watches.Armed():
 			c.drop("it has watches that may have missed events: " + why)
 		case c.out.Stats().LastZxid > last:
