@@ -3,9 +3,8 @@
 // Package session numbers sessions, derives their passwords and says when they
 // expire.
 //
-// It reads no clock: the time is handed in, in milliseconds of a clock that
-// never steps, such as the time since the process began. What an expiry leads
-// to, and which server may decide it, is the caller's business.
+// It reads no clock. The caller passes the time in milliseconds of a monotonic clock.
+// The caller also decides which server expires a session, and what follows.
 package session
 
 import (
@@ -24,8 +23,8 @@ func FirstID(serverID int64, wallMillis int64) int64 {
 	return id
 }
 
-// passwordSeed and the constants of the generator are the protocol's: every
-// server of an ensemble, of either make, derives the same password.
+// The protocol fixes these constants: paddock and Apache's server must derive the same
+// password.
 const (
 	passwordSeed = 0xb3415c00
 	multiplier   = 0x5deece66d
@@ -33,7 +32,7 @@ const (
 	mask48       = 1<<48 - 1
 )
 
-// Password is what a client must know to take up the session again
+// Password is what a client must know to resume the session
 // (docs/protocol/sessions.md#passwords). It is derived from the id alone and keeps
 // nothing secret.
 func Password(id int64) (passwd [16]byte) {
@@ -46,7 +45,7 @@ func Password(id int64) (passwd [16]byte) {
 	return passwd
 }
 
-// Verify tells whether passwd is the password of the session; session 0 has
+// Verify reports whether passwd is the password of the session; session 0 has
 // none.
 func Verify(id int64, passwd []byte) bool {
 	want := Password(id)

@@ -9,7 +9,7 @@ package session
 const (
 	global int32 = iota
 	local
-	rising // was local, and is to be global: that is not decided yet
+	rising // its upgrade to global is in flight
 	over   // was local, and has ended
 )
 
@@ -20,8 +20,8 @@ func (t *Tracker) AddLocal(id int64, timeoutMs int32, now int64) *Session {
 	return s
 }
 
-// Count is the number of sessions, closing ones included; those that are to be
-// global count as local until they are.
+// Count returns the number of sessions, closing ones included. A session counts as local
+// until its upgrade is committed.
 func (t *Tracker) Count() (globals, locals int) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -35,24 +35,24 @@ func (t *Tracker) Count() (globals, locals int) {
 	return globals, locals
 }
 
-// Global tells whether all servers know the session.
+// Global reports whether all servers know the session.
 func (s *Session) Global() bool { return s.scope.Load() == global }
 
-// Local tells whether the session is local and may stay so.
+// Local reports whether the session is local and no upgrade has begun.
 func (s *Session) Local() bool { return s.scope.Load() == local }
 
-// Ended tells whether the session was local and has ended.
+// Ended reports whether the session was local and has ended.
 func (s *Session) Ended() bool { return s.scope.Load() == over }
 
-// Raise begins to make a local session global, which Add or Reset completes; it
-// reports false if the session is not local (any more).
+// Raise begins the upgrade of a local session, which Add or Reset completes. It reports
+// whether the session was local.
 func (s *Session) Raise() bool { return s.scope.CompareAndSwap(local, rising) }
 
 // End ends a local session, and reports whether it did. It stays known until
 // Remove.
 func (s *Session) End() bool { return s.end(local) }
 
-// Fail ends a session that was to be global; it reports whether it did.
+// Fail ends a session whose upgrade is in flight, and reports whether it did.
 func (s *Session) Fail() bool { return s.end(rising) }
 
 func (s *Session) end(from int32) bool {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestScopes leads sessions through being local, on their way and global.
+// TestScopes leads sessions through being local, in flight and global.
 func TestScopes(t *testing.T) {
 	tr := NewTracker(10)
 	l, up, g := tr.AddLocal(1, 100, 0), tr.AddLocal(2, 100, 0), tr.Add(3, 100, 0)

@@ -3,7 +3,9 @@
 package session
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -12,10 +14,9 @@ import (
 // the tick in which its timeout passes after its last touch, so between timeout
 // and timeout + tick after it (docs/protocol/sessions.md#expiry).
 //
-// Sessions wait in buckets, one for each tick's end. A touch only notes the new
-// deadline; the session moves when its bucket comes up. So a touch takes no
-// lock, and Expire looks only at sessions of buckets that came up: at each
-// session about once in its timeout.
+// Sessions wait in buckets, one for each tick. A touch only stores the new deadline, and
+// the session moves when its bucket is due. So a touch takes no lock, and Expire visits
+// each session about once per timeout.
 type Tracker struct {
 	tick int64 // ms
 
@@ -29,20 +30,20 @@ type Session struct {
 	id       int64
 	tracker  *Tracker
 	deadline atomic.Int64 // ms, the end of a tick
-	bucket   atomic.Int64 // where it waits, never after deadline for long, or nowhere; changed under tracker.mu
+	bucket   atomic.Int64 // its key in buckets, or nowhere; changed under tracker.mu
 	owner    atomic.Pointer[any]
 	timeout  int32 // ms
 	closing  atomic.Bool
 	scope    atomic.Int32 // scope.go
 
-	// Wrote is the zxid of its last write, for whoever prepares its writes; guarded by
-	// what orders them.
+	// Wrote is the zxid of the session's last write. The lock that orders its writes guards
+	// it.
 	Wrote int64
 
 	prev, next *Session // in the bucket's ring; guarded by tracker.mu
 }
 
-// nowhere is the bucket of a session that waits no more.
+// nowhere marks a session that is in no bucket.
 const nowhere = math.MinInt64
 
 // NewTracker returns a Tracker without sessions. tickMs is the server's
@@ -87,7 +88,7 @@ func (t *Tracker) Get(id int64) *Session {
 	return t.byID[id]
 }
 
-// Remove forgets the session: it is closed.
+// Remove forgets a closed session.
 func (t *Tracker) Remove(id int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -97,10 +98,9 @@ func (t *Tracker) Remove(id int64) {
 	}
 }
 
-// Reset begins anew with the sessions of known (timeouts in ms): none of them is
-// closing or has written, each has its full timeout from now on, and owners are
-// kept. All others are forgotten and returned, but those that are not global: they
-// stay, and have their full timeout as well.
+// Reset makes known (timeouts in ms) the set of global sessions, and returns those that
+// it removes. Local sessions stay. Every session that stays keeps its owner, gets its
+// full timeout, and is no longer closing. Its Wrote is cleared.
 func (t *Tracker) Reset(known map[int64]int32, now int64) (gone []*Session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -115,7 +115,7 @@ func (t *Tracker) Reset(known map[int64]int32, now int64) (gone []*Session) {
 			gone = append(gone, s)
 		case local, rising:
 			s.Wrote = 0
-			s.closing.Store(false) // a leader may have ended one that was to be global
+			s.closing.Store(false) // a leader may have expired it during its upgrade
 			s.deadline.Store(t.end(now + int64(s.timeout)))
 			t.place(s)
 		}
@@ -134,7 +134,7 @@ func (t *Tracker) Reset(known map[int64]int32, now int64) (gone []*Session) {
 		s.deadline.Store(t.end(now + int64(ms)))
 		t.place(s)
 	}
-	return gone
+	return sorted(gone)
 }
 
 // Len is the number of sessions, closing ones included.
@@ -144,8 +144,8 @@ func (t *Tracker) Len() int {
 	return len(t.byID)
 }
 
-// Each visits every session, closing ones included. No lock is held while
-// visit runs.
+// Each visits every session in the order of the ids, closing ones included. No lock is
+// held while visit runs.
 func (t *Tracker) Each(visit func(*Session)) {
 	t.mu.RLock()
 	all := make([]*Session, 0, len(t.byID))
@@ -153,13 +153,13 @@ func (t *Tracker) Each(visit func(*Session)) {
 		all = append(all, s)
 	}
 	t.mu.RUnlock()
-	for _, s := range all {
+	for _, s := range sorted(all) {
 		visit(s)
 	}
 }
 
-// Expire marks each session whose deadline has come as closing and yields it;
-// sessions that were closing before are passed over. A session stays known
+// Expire marks the sessions whose deadline has passed as closing, and yields them in the
+// order of their ids. It skips those that were already closing. A session stays known
 // until Remove. No lock is held while yield runs.
 func (t *Tracker) Expire(now int64, yield func(*Session)) {
 	for _, s := range t.due(now, func(s *Session) bool { return s.End() || s.SetClosing() }) {
@@ -175,9 +175,9 @@ func (t *Tracker) ExpireLocal(now int64, yield func(*Session)) {
 	}
 }
 
-// due takes out the sessions whose deadline has come and returns those that end
-// ends. It does so for all before a Reset or after it: one that was ended after a
-// Reset, for a deadline from before, would stay closing for ever.
+// due calls end for each session whose deadline has passed, and returns those for which
+// it reports true. It holds the lock throughout: a session that was marked after a
+// Reset, for a deadline before it, would stay closing for ever.
 func (t *Tracker) due(now int64, end func(*Session) bool) (due []*Session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -196,7 +196,13 @@ func (t *Tracker) due(now int64, end func(*Session) bool) (due []*Session) {
 			}
 		}
 	}
-	return due
+	return sorted(due)
+}
+
+// sorted sorts sessions by id, so that the order of a map never reaches the caller.
+func sorted(list []*Session) []*Session {
+	slices.SortFunc(list, func(a, b *Session) int { return cmp.Compare(a.id, b.id) })
+	return list
 }
 
 // Next is when Expire must be called next, after a call at now: at the end of
@@ -255,9 +261,8 @@ func (t *Tracker) hasten(s *Session) {
 	}
 }
 
-// Touch says that the client was heard of, on a connection with this timeout,
-// which may differ from the one the session began with. It takes no lock unless
-// the deadline comes nearer, as a shorter timeout makes it.
+// Touch records activity on a connection with this timeout, which may differ from the
+// session's first. It takes a lock only if a shorter timeout moves the deadline forward.
 func (s *Session) Touch(now int64, timeoutMs int32) {
 	end := s.tracker.end(now + int64(timeoutMs))
 	if s.deadline.Load() != end { // most touches are in the tick of the one before
@@ -268,7 +273,7 @@ func (s *Session) Touch(now int64, timeoutMs int32) {
 	}
 }
 
-// Prolong is a Touch that brings the deadline no nearer.
+// Prolong is like Touch, but never makes the deadline earlier.
 func (s *Session) Prolong(now int64, timeoutMs int32) {
 	end := s.tracker.end(now + int64(timeoutMs))
 	for at := s.deadline.Load(); at < end && !s.deadline.CompareAndSwap(at, end); {
@@ -285,7 +290,7 @@ func (s *Session) Timeout() int32 { return s.timeout }
 // Deadline is when the session expires unless it is touched before.
 func (s *Session) Deadline() (at int64) { return s.deadline.Load() }
 
-// Closing tells whether the end of the session is decided.
+// Closing reports whether the end of the session is decided.
 func (s *Session) Closing() bool { return s.closing.Load() }
 
 // SetClosing decides the end of the session; it reports whether that is new.
@@ -308,8 +313,8 @@ func (s *Session) SetOwner(owner any) {
 	s.owner.Store(&owner)
 }
 
-// Claim attaches the session to owner if it is attached to nobody; it reports
-// whether it is attached to owner now.
+// Claim attaches the session to owner if it has none. It reports whether the session now
+// belongs to owner.
 func (s *Session) Claim(owner any) bool {
 	for {
 		p := s.owner.Load()

@@ -22,7 +22,9 @@ package tree
 import (
 	"encoding/binary"
 	"hash/maphash"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -224,7 +226,7 @@ func (v View) Ephemerals(session int64) []string {
 		return nil
 	}
 	paths := make([]string, 0, len(set))
-	for r := range set {
+	for _, r := range slices.Sorted(maps.Keys(set)) { // the same history gives the same closeSession
 		paths = append(paths, v.t.path(r))
 	}
 	return paths
