@@ -58,7 +58,7 @@ internal/servertest/process:
 internal/servertest: internal/config internal/server internal/servertest/process internal/testport
 internal/golden: *
 internal/check: *; github.com/anishathalye/porcupine
-internal/sim: proto internal/quorum internal/zab internal/check; github.com/anishathalye/porcupine
+internal/sim: jute proto internal/acl internal/pipeline internal/session internal/tree internal/quorum internal/zab internal/check; github.com/anishathalye/porcupine
 internal/sim/cmd: internal/sim
 internal/crashtest: *
 `

@@ -17,11 +17,11 @@ type ballots struct {
 	from, to *server
 	last     *proto.Notification
 	up       bool          // as from sees it
-	arrives  time.Duration // of the last one on its way: none overtakes another
-	epoch    int           // of the connection: what was on its way is lost with it
+	arrives  time.Duration // of the last message; messages arrive in order
+	epoch    int           // counts connections; a new one loses the messages in flight
 }
 
-// vote sends note.
+// vote sends an election message, which may be lost or repeated.
 func (r *run) vote(from *server, v zab.Vote) {
 	to := r.server(v.To)
 	if to == nil || to == from {
@@ -58,14 +58,14 @@ func (r *run) post(b *ballots, note proto.Notification) {
 	})
 }
 
-// resend is what a connection does first that has come back.
+// resend sends the last message again, as a new connection does.
 func (r *run) resend(b *ballots) {
 	if b.last != nil && b.from.alive {
 		r.post(b, *b.last)
 	}
 }
 
-// reachable notes that the connection to another server is there or gone.
+// reachable records that the connection to another server is up or down.
 func (s *server) reachable(to *server, up bool) {
 	b := s.ballots[to.index]
 	if b.up == up {
@@ -79,7 +79,7 @@ func (s *server) reachable(to *server, up bool) {
 	}
 }
 
-// parse reads a membership, nil if there is none or it cannot be read.
+// parse returns the membership in text, or nil if there is no valid one.
 func (r *run) parse(text string) *quorum.Config {
 	if c, ok := r.parsed[text]; ok {
 		return c

@@ -9,131 +9,189 @@ import (
 	"paddock/proto"
 )
 
-// client is one client: a session on some server until it is lost, then
-// another. What was on its way when it is lost has no known outcome.
+// client behaves like an application with a client library. It keeps its session
+// alive, and resumes it on some server when the connection is lost. The requests in
+// flight then have no known outcome.
 type client struct {
-	r       *run
-	number  int
-	session proto.SessionID // 0: none
-	server  *server
-	term    int // of that server
-	cxid    int32
-	open    []*request
-	most    int           // requests on their way at once
-	sent    time.Duration // arrival of the last request: none overtakes another
-	back    time.Duration // likewise for replies
+	r      *run
+	number int
+	most   int           // operations in flight
+	frozen time.Duration // it does nothing until then
+	last   *server       // of the previous connection
+
+	sessionState
+	connState
 }
 
-// live asks for things, again and again.
+type sessionState struct {
+	session int64 // 0: none
+	passwd  []byte
+	home    *server    // where the session last was
+	seen    proto.Zxid // the newest zxid from a server with a quorum
+}
+
+type connState struct {
+	conn              *conn // nil: none
+	welcomed          bool
+	readOnly, closing bool
+	giveUp            time.Duration // when to stop waiting for the handshake
+	spoke             time.Duration // when the last frame was sent
+	open              []*request
+	order             check.Order
+	watches           state // the watched znodes, as they were read
+}
+
+// live is one turn of the client. It schedules the next.
 func (c *client) live() {
 	r := c.r
-	if r.quiet {
+	if r.quiet && len(c.open) == 0 {
+		c.disconnect() // and the session has to expire
 		return
 	}
 	r.after(r.between(r.set.think/4, r.set.think), c.live)
-	if r.idle {
-		return
-	}
-	if c.session == 0 {
-		c.connect()
-		return
-	}
-	if len(c.open) >= c.most {
-		if r.now-r.history[c.open[0].index].Call > r.set.patience {
+	switch {
+	case r.now < c.frozen && !r.healed:
+	case c.conn == nil:
+		if !r.idle {
+			c.connect()
+		}
+	case !c.welcomed:
+		if r.now >= c.giveUp {
 			c.leave()
 		}
-		return
-	}
-	if r.chance(0.01) { // some move on for no reason
+	case r.quiet:
+		c.checkAnswered()
+		c.ping()
+	case len(c.open) > 0 && r.now-c.open[0].call > r.set.patience, c.readOnly && r.chance(0.1):
 		c.leave()
-		return
-	}
-	c.ask(c.random())
-}
-
-// connect begins a session on some server that serves.
-func (c *client) connect() {
-	s := c.r.servers[c.r.rng.Intn(len(c.r.servers))]
-	if !s.alive || !s.serving || s.paused {
-		return
-	}
-	c.r.sessions++
-	c.session, c.cxid = c.r.sessions, 0
-	c.server, c.term = s, s.term
-	c.open, c.sent, c.back = nil, 0, 0
-}
-
-func (c *client) leave() { c.session, c.server, c.open = 0, nil, nil }
-
-// lost is the end of a connection, unless it is over already.
-func (c *client) lost(session proto.SessionID) {
-	if c.session == session {
-		c.leave()
-	}
-}
-
-func (c *client) random() check.Op {
-	r := c.r
-	op := check.Op{Node: r.rng.Intn(check.Nodes), Version: -1}
-	if r.chance(0.3) {
-		op.Version = int32(r.rng.Intn(4))
-	}
-	switch r.rng.Intn(10) {
-	case 0, 1:
-		op.Type, op.Version = proto.OpCreate, 0
-	case 2:
-		op.Type = proto.OpDelete
-	case 3, 4:
-		op.Type, op.Version = proto.OpGetData, 0
+	case c.closing:
+	case r.idle:
+		c.ping()
+	case r.chance(r.set.restless):
+		c.misbehave()
+	case c.inFlight() >= c.most:
+		c.ping()
 	default:
-		op.Type = proto.OpSetData
+		c.askSomething()
 	}
-	if op.Type == proto.OpCreate || op.Type == proto.OpSetData {
-		r.values++
-		op.Value = r.values
-	}
-	return op
 }
 
-// ask sends one request.
-func (c *client) ask(op check.Op) {
-	r := c.r
-	c.cxid++
-	q := &request{client: c, session: c.session, cxid: c.cxid, op: op, index: len(r.history)}
-	r.history = append(r.history, check.Entry{Client: c.number, Session: q.session, Xid: q.cxid, Op: op,
-		Result: check.Result{Unknown: true}, Call: r.now})
-	c.open = append(c.open, q)
-	s, term := c.server, c.term
-	c.sent = max(c.sent+1, r.now+r.delay())
-	r.at(c.sent, func() {
-		s.when(s.gen, func() {
-			if !s.serving || s.term != term {
-				c.lost(q.session)
-				return
-			}
-			s.submit(q)
-		})
-	})
+func (c *client) inFlight() (n int) {
+	for _, q := range c.open {
+		if q.op.Type != proto.OpSync {
+			n++
+		}
+	}
+	return n
 }
 
-// answered sends a reply on its way.
-func (c *client) answered(q *request, res check.Result) {
+// connect sends a handshake. It prefers servers that serve, to keep the load up.
+func (c *client) connect() {
 	r := c.r
-	if c.session != q.session {
+	s := r.some()
+	if c.last != nil && r.chance(0.3) {
+		s = c.last
+	}
+	if !s.alive || (!s.serving || s.paused) && r.chance(0.7) {
 		return
 	}
-	c.back = max(c.back+1, r.now+r.delay())
-	r.at(c.back, func() {
-		if c.session != q.session {
-			return
+	r.conns++
+	c.last = s
+	c.conn = &conn{id: r.conns, client: c, v: s.service, known: s.service.applied, hello: proto.ConnectRequest{
+		LastZxidSeen: int64(c.seen), TimeOut: int32(r.set.timeout.Milliseconds()), SessionID: c.session, Passwd: c.passwd, ReadOnly: c.number%2 == 0}}
+	c.giveUp, c.order.Last = r.now+r.outage(), c.seen
+	if r.healed {
+		c.giveUp = r.now + r.set.patience
+	}
+	s.service.conns = append(s.service.conns, c.conn)
+	c.send(frame(&c.conn.hello))
+}
+
+func (c *client) send(frame []byte) {
+	c.spoke = c.r.now
+	c.conn.toServer(frame)
+}
+
+func (c *client) ping() {
+	if c.r.now-c.spoke >= c.r.set.timeout/3 && !c.closing {
+		c.send(frame(&proto.RequestHeader{Xid: proto.XidPing, Type: proto.OpPing}))
+	}
+}
+
+// disconnect closes the connection and keeps the session, unless that was being closed.
+func (c *client) disconnect() {
+	if c.conn == nil {
+		return
+	}
+	c.r.trace("disconnects", c.conn.id)
+	c.conn.toServer(nil)
+	if c.closing {
+		c.sessionState = sessionState{}
+	}
+	c.connState = connState{}
+}
+
+// leave disconnects, but the server may not notice for a long time.
+func (c *client) leave() {
+	if c.r.chance(0.5) {
+		c.delay()
+	}
+	c.disconnect()
+}
+
+// delay holds up what the client sends next on this connection.
+func (c *client) delay() {
+	if r := c.r; !r.healed {
+		c.conn.up = max(c.conn.up, r.now) + r.outage()
+	}
+}
+
+// misbehave does one of the things that make sessions hard for a server.
+func (c *client) misbehave() {
+	r := c.r
+	switch r.rng.Intn(10) {
+	case 0: // the application crashes
+		c.leave()
+		c.sessionState = sessionState{}
+	case 1:
+		if !r.set.clockless {
+			c.ask(check.Op{Type: proto.OpCloseSession})
+			c.closing = true
 		}
-		r.history[q.index].Result, r.history[q.index].Return = res, r.now
-		r.traceAnswer(q, res)
-		for i := range c.open {
-			if c.open[i] == q {
-				c.open = append(c.open[:i:i], c.open[i+1:]...)
-				break
-			}
+	case 2: // it wakes up about when its session expires
+		if !r.set.lasting() {
+			c.frozen = c.spoke + r.set.timeout + r.between(0, 3*r.set.tick/2)
 		}
-	})
+	case 3, 4, 5: // a request arrives after the session has moved
+		c.delay()
+		c.askSomething()
+		c.leave()
+	default:
+		c.leave()
+	}
+}
+
+// welcome takes the answer to the handshake.
+func (c *client) welcome(a *proto.ConnectResponse, history *moment) {
+	r, s := c.r, c.conn.v.s
+	c.checkSession(a)
+	what := "session-moved"
+	switch {
+	case a.TimeOut <= 0:
+		r.trace("told-expired", s.id, c.conn.id, c.session)
+		c.disconnect()
+		c.sessionState = sessionState{}
+		return
+	case a.ReadOnly:
+		what = "session-read-only"
+	case !history.has(a.SessionID):
+		what = "session-local"
+	case c.session == 0:
+		what = "session-opened"
+	case c.home == s:
+		what = "session-resumed"
+	}
+	r.trace(what, s.id, c.conn.id, a.SessionID)
+	c.session, c.passwd, c.home = a.SessionID, a.Passwd, s
+	c.welcomed, c.readOnly = true, a.ReadOnly
 }

@@ -15,16 +15,15 @@ import (
 	"paddock/proto"
 )
 
-// disk is the stable storage of one server. What stands in the first block
-// survives a crash; what waits in the queue does not, and of the job that is
-// being done any part may.
+// disk is the stable storage of one server. The first group of fields survives a crash.
+// Queued jobs do not, and a job in progress may survive in part.
 type disk struct {
 	log               []zab.Entry
 	floor             proto.Zxid // the log has every transaction after it
-	snaps             []snap     // by age; never none
+	snaps             []snap     // oldest first; never empty
 	accepted, current int64
 	committed, seen   *quorum.Config
-	wiped             bool // and nothing was saved since: it may have forgotten what it promised
+	wiped             bool // the disk was lost, and has no snapshot from a leader yet
 
 	jobs  []job
 	busy  int    // jobs at the head that are being done in one flush
@@ -40,8 +39,7 @@ type job struct {
 	restore *zab.Restore // of the log
 }
 
-// last is the last zxid that was logged, which a snapshot of a leader may be
-// ahead of.
+// last returns the newest zxid in the log or in a snapshot.
 func (d *disk) last() proto.Zxid {
 	if d.wiped {
 		return -1
@@ -55,22 +53,22 @@ func (d *disk) last() proto.Zxid {
 
 func (d *disk) newest() snap { return d.snaps[len(d.snaps)-1] }
 
-// load replays snapshot and log, as a server does that starts.
-func (d *disk) load() (machine, error) {
-	s := d.newest()
-	m := s.machine()
+// load returns the history that recovery would find.
+func (d *disk) load() (m *moment, err error) {
+	m = d.newest().at
+	from := m.zxid
 	for _, e := range d.log {
-		if e.Zxid <= s.at.zxid {
+		if e.Zxid <= from {
 			continue
 		}
-		if err := m.apply(e); err != nil {
+		if m, err = m.then(e); err != nil {
 			return m, fmt.Errorf("replaying: %w", err)
 		}
 	}
 	return m, nil
 }
 
-// tail is the last logged entries without a hole, at most n of them.
+// tail returns up to n of the last entries, without a hole.
 func (d *disk) tail(n int) []zab.Entry {
 	if len(d.log) == 0 || d.log[len(d.log)-1].Zxid < d.last() {
 		return nil
@@ -82,8 +80,8 @@ func (d *disk) tail(n int) []zab.Entry {
 	return slices.Clone(d.log[from:])
 }
 
-// after returns the entries after < zxid <= upTo; ok is false if some are
-// missing, or may be: the log has to reach as far.
+// after returns the entries with z < zxid <= upTo. ok is false if the log does not cover
+// that range.
 func (d *disk) after(z, upTo proto.Zxid) (_ []zab.Entry, ok bool) {
 	if z < d.floor {
 		return nil, false
@@ -97,8 +95,8 @@ func (d *disk) after(z, upTo proto.Zxid) (_ []zab.Entry, ok bool) {
 	return out, upTo <= z || len(d.log) > 0 && d.log[len(d.log)-1].Zxid >= upTo
 }
 
-// probe is what the log has around a zxid. A log that begins after it, or has a
-// hole there because a leader's snapshot was loaded, is of no use.
+// probe returns the logged zxids around p.Zxid. The log is unusable if it begins after
+// that zxid, or if a leader's snapshot has left a hole there.
 func (d *disk) probe(p zab.Probe, usable bool) zab.Probed {
 	r := zab.Probed{Link: p.Link, Usable: usable && p.Zxid >= d.floor}
 	for _, e := range d.log {
@@ -113,7 +111,7 @@ func (d *disk) probe(p zab.Probe, usable bool) zab.Probed {
 	return r
 }
 
-// has tells whether a transaction is durable.
+// has reports whether a transaction is durable.
 func (d *disk) has(z proto.Zxid) bool {
 	if z <= d.newest().at.zxid {
 		return true
@@ -126,7 +124,7 @@ func (d *disk) has(z proto.Zxid) bool {
 	return ok
 }
 
-// holds tells whether the history m is durable.
+// holds reports whether the history m is durable.
 func (d *disk) holds(m *moment) bool {
 	if s := d.newest(); s.at.zxid >= m.zxid {
 		return s.at.depth >= m.depth && s.at.ancestor(m.depth) == m
@@ -144,8 +142,7 @@ func (d *disk) append(e zab.Entry) error {
 	return nil
 }
 
-// begin tells how many jobs at the head are done in one flush: appends that
-// follow each other.
+// begin chooses the jobs of the next flush. Consecutive appends share one.
 func (d *disk) begin(most int) {
 	d.busy = 1
 	if d.jobs[0].Append == nil {
@@ -171,7 +168,7 @@ func (d *disk) do(j job) error {
 		d.current = *j.CurrentEpoch
 	case j.snap != nil:
 		if j.Truncate != nil {
-			if _, err := d.cut(*j.Truncate); err != nil { // the snapshot takes its place
+			if _, err := d.truncate(*j.Truncate); err != nil { // the snapshot takes its place
 				d.log = nil
 				d.snaps = slices.DeleteFunc(d.snaps, func(s snap) bool { return s.at.zxid > *j.Truncate })
 			}
@@ -202,28 +199,26 @@ func (d *disk) keep(s snap) error {
 	return nil
 }
 
-// cut forgets all after z: first the snapshots that hold more, then the end of
-// the log, so that a crash in between leaves what was there before. It returns
-// the last zxid that is left. With errCut it has changed nothing: a leader's tree
-// stands for some of what was to be left.
-func (d *disk) cut(z proto.Zxid) (proto.Zxid, error) {
+// truncate removes the snapshots and log entries after z, and returns the last zxid that
+// is left. It returns errTruncate and changes nothing if a part of the history up to z
+// exists only in a later snapshot.
+func (d *disk) truncate(z proto.Zxid) (proto.Zxid, error) {
 	if d.wiped {
 		return -1, nil
 	}
 	left := disk{snaps: slices.DeleteFunc(slices.Clone(d.snaps), func(s snap) bool { return s.at.zxid > z }),
 		log: slices.DeleteFunc(slices.Clone(d.log), func(e zab.Entry) bool { return e.Zxid > z })}
 	if len(left.snaps) == 0 || left.last() < d.floor {
-		return 0, fmt.Errorf("%w to %s", errCut, short(z))
+		return 0, fmt.Errorf("%w to %s", errTruncate, short(z))
 	}
 	d.snaps, d.log = left.snaps, left.log
 	return d.last(), nil
 }
 
-var errCut = errors.New("the log cannot be cut back")
+var errTruncate = errors.New("the log cannot be truncated")
 
-// crash keeps what was durable and of the jobs being done what chance gives:
-// some entries of a flush (the record after them is torn, which recovery cuts),
-// a file renamed or not.
+// crash keeps what was durable and a random part of the jobs in progress: the first
+// entries of a flush, or a file that was already renamed.
 func (d *disk) crash(chance func(n int) int) error {
 	var err error
 	for i := 0; i < d.busy && err == nil; i++ {
@@ -232,9 +227,9 @@ func (d *disk) crash(chance func(n int) int) error {
 			if chance(2) == 0 {
 				switch {
 				case j.restore != nil:
-					d.cut(j.restore.Zxid)
+					d.truncate(j.restore.Zxid)
 				case j.Truncate != nil && chance(2) == 0: // and the snapshot is not there
-					d.cut(*j.Truncate)
+					d.truncate(*j.Truncate)
 				default:
 					err = d.do(j)
 				}

@@ -10,7 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// fault is one kind of misfortune.
+// fault is one kind of fault.
 type fault struct {
 	name   string
 	happen func(*run)
@@ -30,7 +30,7 @@ var faults = []fault{
 	{"hand-over", (*run).handOver},
 }
 
-// trouble goes on until it is calm.
+// trouble causes faults until setup.calm.
 func (r *run) trouble() {
 	if r.now >= r.set.calm {
 		r.heal()
@@ -44,11 +44,11 @@ func (r *run) trouble() {
 	r.after(r.between(r.set.every/4, r.set.every), r.trouble)
 }
 
-// heal ends all misfortunes for good.
+// heal ends all faults for good.
 func (r *run) heal() {
 	r.traceText("heal")
 	r.healed, r.idle = true, r.set.idle
-	r.set.ambush = 0
+	r.set.ambush, r.set.restless = 0, min(r.set.restless, 0.01)
 	r.mend()
 	if r.set.loses {
 		r.lose()
@@ -64,9 +64,9 @@ func (r *run) heal() {
 	r.settle()
 }
 
-// lose takes a server away for good, the leader if there is one, where the others are
-// a quorum of each membership that any of them may go by. Of one that is only proposed
-// a server that is in none yet may be ahead of all, and can't be elected.
+// lose removes a server for good, preferably the leader. The others must be a quorum of
+// every membership that any server may use. A server that is only a proposed member does
+// not count: it may be ahead of all others and cannot be elected.
 func (r *run) lose() {
 	gone := r.leader()
 	if gone == nil {
@@ -79,7 +79,7 @@ func (r *run) lose() {
 		return s != gone && in && !s.disk.wiped && (!m.Observer || !o.NoLog && o.MasterPort == 0)
 	}
 	for _, s := range r.servers {
-		if !r.decide(stays, r.members, s.disk.committed, s.disk.seen) {
+		if !r.decide(stays, r.members, s.disk.committed, s.disk.seen, s.proposed()) {
 			return
 		}
 	}
@@ -90,7 +90,7 @@ func (r *run) lose() {
 
 func (r *run) some() *server { return r.servers[r.rng.Intn(len(r.servers))] }
 
-// leader is one that thinks it leads, or nobody.
+// leader returns a server that believes it leads, or nil.
 func (r *run) leader() *server {
 	for _, s := range r.servers {
 		if s.alive && s.status.Role == proto.Leading && s.status.Stage >= zab.Synchronization {
@@ -114,7 +114,7 @@ func (r *run) downFor(s *server, d time.Duration) {
 	})
 }
 
-// outage is how long something lasts: mostly short, at times past all limits.
+// outage returns the length of a fault: usually short, sometimes past all timeouts.
 func (r *run) outage() time.Duration {
 	if r.chance(0.2) {
 		return r.between(5*r.set.tick, 40*r.set.tick)
@@ -122,7 +122,7 @@ func (r *run) outage() time.Duration {
 	return r.between(r.set.tick/10, 5*r.set.tick)
 }
 
-// ambush crashes a server in the middle of what it does.
+// ambush crashes a server while its last step takes effect.
 func (r *run) ambush(s *server) {
 	gen := s.gen
 	r.after(r.between(0, r.set.flush+r.set.delay), func() {
@@ -154,8 +154,8 @@ func (r *run) crashAll() {
 	}
 }
 
-// wipeOne takes a server its disk, if the others have all that it may have
-// promised to keep, and no other has lost its own.
+// wipeOne erases a server's disk, if a quorum of the others has all its data and no
+// other disk is erased.
 func (r *run) wipeOne() {
 	s := r.some()
 	m, err := s.disk.load()
@@ -168,18 +168,18 @@ func (r *run) wipeOne() {
 			return
 		}
 	}
-	in := func(id int64) bool { // one that is brought up to date may be cut back, and sent it again
+	in := func(id int64) bool { // a server that still synchronises may be truncated
 		o := r.server(id)
-		return o != s && o.serving && o.disk.holds(m.at)
+		return o != s && o.serving && o.disk.holds(m)
 	}
-	if m.at.depth == 0 || !r.members.Quorum(in) || len(s.disk.jobs) > 0 {
+	if m.depth == 0 || !r.members.Quorum(in) || len(s.disk.jobs) > 0 {
 		return
 	}
 	if s.alive {
 		s.crash()
 	}
-	r.trace("wiped", s.id, int64(m.at.zxid), 0)
-	s.disk = disk{snaps: []snap{{at: r.chain[0]}}, committed: s.disk.committed, wiped: true}
+	r.trace("wiped", s.id, int64(m.zxid), 0)
+	s.disk = disk{snaps: []snap{r.empty}, committed: s.disk.committed, wiped: true}
 	gen := s.gen
 	r.after(r.outage(), func() {
 		if !s.alive && s.gen == gen {
@@ -220,7 +220,7 @@ func (r *run) oneWay() {
 	r.cutWhere(func(from, to int) bool { return cut[from*n+to] })
 }
 
-// isolateLeader cuts the leader off, at times with one follower.
+// isolateLeader isolates the leader, sometimes with one follower.
 func (r *run) isolateLeader() {
 	s := r.leader()
 	if s == nil {
@@ -231,7 +231,7 @@ func (r *run) isolateLeader() {
 		with = s.index
 	}
 	in := func(i int) bool { return i == s.index || i == with }
-	deaf := r.chance(0.3) // it still speaks
+	deaf := r.chance(0.3) // it can still send
 	r.cutWhere(func(from, to int) bool { return in(from) != in(to) && (!deaf || in(to)) })
 }
 
@@ -251,7 +251,7 @@ func (r *run) cutWhere(cut func(from, to int) bool) {
 	})
 }
 
-// mend ends a partition. Of the connections over it some have broken.
+// mend ends a partition. Some of the connections across it break.
 func (r *run) mend() {
 	for i := range r.cut {
 		clear(r.cut[i])
@@ -302,7 +302,7 @@ func (r *run) slowDisk() {
 	r.after(r.outage(), func() { s.disk.slow = 0 })
 }
 
-// stopDisk has a disk stand still. Its server goes on.
+// stopDisk stalls a disk while its server keeps running.
 func (r *run) stopDisk() {
 	s := r.some()
 	s.disk.still = true

@@ -6,22 +6,20 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
-	"github.com/anishathalye/porcupine"
-
-	"paddock/internal/check"
 	"paddock/internal/quorum"
 	"paddock/internal/zab"
 	"paddock/proto"
 )
 
-// judge knows what was committed, by whom first, and who led.
+// judge records the committed history and the leader of each epoch.
 type judge struct {
 	chain   []*moment      // the committed history; the first is the empty one
-	by      []int64        // who committed it first
+	by      []int64        // the server that committed each first
 	members *quorum.Config // the newest that is in force
 	reign   map[int64]reign
+
+	sessionJudge
 }
 
 type reign struct {
@@ -31,9 +29,10 @@ type reign struct {
 
 func (j *judge) begin(root *moment, members *quorum.Config) {
 	j.chain, j.by, j.members, j.reign = []*moment{root}, []int64{0}, members, map[int64]reign{}
+	j.sessionJudge = newSessionJudge()
 }
 
-// committed: committed prefixes agree. What is in the tree of s is committed.
+// committed checks that the history of s agrees with the committed one.
 func (r *run) committed(s *server) {
 	if s.foreign || !s.serving && s.status.Stage != zab.Broadcast {
 		return // a leader's history that no quorum may have yet
@@ -42,7 +41,7 @@ func (r *run) committed(s *server) {
 }
 
 func (r *run) holds(s *server) {
-	m := s.machine.at
+	m := s.decided
 	last := len(r.chain) - 1
 	if m.depth <= last {
 		if r.chain[m.depth] != m {
@@ -61,14 +60,15 @@ func (r *run) holds(s *server) {
 	for _, m := range slices.Backward(more) {
 		r.chain, r.by = append(r.chain, m), append(r.by, s.id)
 		r.changes(r.membershipOf(m.data))
-		r.trace("committed", s.id, int64(m.zxid))
+		r.trace("committed", s.id, int64(m.zxid), m.txn.Session, int64(m.txn.Cxid), int64(m.txn.Type), int64(m.code()))
+		r.checkLifetime(m)
 	}
 	r.kept()
 }
 
-// changes the membership, if there is a newer one: by a transaction, or by a leader
-// that begins with one that was only proposed. What is committed by then is on the
-// disks of a quorum of the old members and of the new ones.
+// changes records a newer membership. It comes from a transaction, or from a leader that
+// starts with a proposed one. A quorum of the old members and one of the new members
+// must have the committed history on disk.
 func (r *run) changes(c *quorum.Config) {
 	if c != nil && c.Version > r.members.Version {
 		r.kept()
@@ -80,8 +80,8 @@ func (r *run) changes(c *quorum.Config) {
 	}
 }
 
-// kept: what is committed is on the disks of a quorum, from then on for ever. It is
-// asked whenever more is committed, and when a disk may have less.
+// kept checks that a quorum has the committed history on disk. It is called after each
+// commit and whenever a disk may have lost something.
 func (r *run) kept() {
 	last := r.chain[len(r.chain)-1]
 	if !r.set.asserts || last.depth == 0 {
@@ -98,13 +98,13 @@ func (r *run) kept() {
 	}
 }
 
-// decide tells whether servers are a quorum of the memberships: one that may go on
-// alone is, and the other voter is none without it.
+// decide reports whether the servers are a quorum of all the memberships. The server
+// that an oracle favours is a quorum alone.
 func (r *run) decide(in func(id int64) bool, cs ...*quorum.Config) bool {
 	return quorum.Reached(in, cs...) || r.set.oracle != 0 && in(r.set.oracle)
 }
 
-// differ finds where.
+// differ fails the run at the first transaction where m leaves the committed history.
 func (r *run) differ(s *server, m *moment) {
 	for m.depth > 1 && r.chain[m.depth-1] != m.prev {
 		m = m.prev
@@ -113,9 +113,9 @@ func (r *run) differ(s *server, m *moment) {
 	r.fail("servers %d and %d differ at %s: %s there", r.by[m.depth], s.id, short(was.zxid), short(m.zxid))
 }
 
-// joins: whoever says that it has the history of an epoch's leader has on disk all
-// that was committed in earlier ones, so that a quorum of them has. A leader that
-// has a successor may have begun without some of it, and never serves.
+// joins checks that a server which acknowledges a new leader has on disk all commits of
+// earlier epochs. A leader that already has a successor is exempt: it may lack some, and
+// it never serves.
 func (r *run) joins(s *server, epoch int64) {
 	for later := range r.reign {
 		if later > epoch {
@@ -131,14 +131,13 @@ func (r *run) joins(s *server, epoch int64) {
 	for last > 0 && int64(r.chain[last].zxid.Epoch()) >= epoch {
 		last--
 	}
-	if m.at.depth < last || m.at.ancestor(last) != r.chain[last] {
+	if m.depth < last || m.ancestor(last) != r.chain[last] {
 		r.fail("server %d joins epoch %x without %s, which server %d has committed", s.id, epoch, short(r.chain[last].zxid), r.by[last])
 	}
 }
 
-// sendsBack: nobody is told to cut a log back behind what is committed; it may be
-// one of the quorum without which that is lost. What is committed later, without
-// it, is no matter, nor what a leader says who has a successor.
+// sendsBack checks that a TRUNC removes no committed transaction, since the quorum may
+// depend on this copy. A leader that already has a successor is exempt.
 func (r *run) sendsBack(from, s *server, z proto.Zxid) {
 	for epoch := range r.reign {
 		if epoch > from.status.Epoch {
@@ -157,7 +156,7 @@ func (r *run) sendsBack(from, s *server, z proto.Zxid) {
 	}
 }
 
-// leads: no two leaders in an epoch.
+// leads checks that an epoch has only one leader.
 func (r *run) leads(s *server, epoch int64) {
 	was, ok := r.reign[epoch]
 	if ok && was != (reign{s.id, s.gen}) {
@@ -167,14 +166,14 @@ func (r *run) leads(s *server, epoch int64) {
 	r.reign[epoch] = reign{s.id, s.gen}
 }
 
-// reigns: whoever begins to lead has all that was committed in earlier epochs.
-// A leader that has lost its followers to the next one may come late.
+// reigns checks that a new leader has all commits of earlier epochs. Later epochs do not
+// count, because it may already have a successor.
 func (r *run) reigns(s *server) {
 	last := len(r.chain) - 1
 	for last > 0 && int64(r.chain[last].zxid.Epoch()) >= s.status.Epoch {
 		last--
 	}
-	m := s.machine.at
+	m := s.decided
 	if m.depth >= last && m.ancestor(last) == r.chain[last] {
 		return
 	}
@@ -185,8 +184,8 @@ func (r *run) reigns(s *server) {
 	r.fail("server %d leads epoch %x without %s, which server %d has committed", s.id, s.status.Epoch, short(r.chain[n+1].zxid), r.by[n+1])
 }
 
-// unsettled says why the ensemble is not of one mind; "" if it is. While
-// clients still write only the roles count.
+// unsettled returns why the servers do not agree, or "" if they do. While clients still
+// write, only the roles count.
 func (r *run) unsettled() string {
 	var l *server
 	for _, s := range r.servers {
@@ -198,79 +197,23 @@ func (r *run) unsettled() string {
 		return "nobody leads"
 	}
 	for _, s := range r.servers {
-		if _, ok := l.disk.committed.Member(s.id); !ok || s == l || s.lost {
+		if _, ok := l.disk.committed.Member(s.id); !ok || s.lost {
 			continue
 		}
 		switch {
-		case !s.serving || s.status.Leader != l.id || s.status.Epoch != l.status.Epoch:
+		case !s.serving || s != l && s.status.Leader != l.id || s.status.Epoch != l.status.Epoch:
 			return fmt.Sprintf("server %d does not follow %d in epoch %x", s.id, l.id, l.status.Epoch)
 		case !r.quiet:
-		case s.machine.at != l.machine.at:
-			return fmt.Sprintf("server %d is at %s, its leader %d at %s", s.id, short(s.machine.at.zxid), l.id, short(l.machine.at.zxid))
-		case s.machine.state != l.machine.state:
-			return fmt.Sprintf("servers %d and %d differ at %s in their trees", s.id, l.id, short(l.machine.at.zxid))
+		case s.decided != l.decided:
+			return fmt.Sprintf("server %d is at %s, its leader %d at %s", s.id, short(s.decided.zxid), l.id, short(l.decided.zxid))
 		case s.disk.committed.Version != l.disk.committed.Version:
 			return fmt.Sprintf("servers %d and %d have another membership: %x, %x", s.id, l.id, s.disk.committed.Version, l.disk.committed.Version)
+		case s.service.leftover() != "":
+			return fmt.Sprintf("server %d still has %s", s.id, s.service.leftover())
 		}
 	}
-	if r.quiet && l.machine.at != r.chain[len(r.chain)-1] {
-		return fmt.Sprintf("server %d leads at %s, %s is committed", l.id, short(l.machine.at.zxid), short(r.chain[len(r.chain)-1].zxid))
+	if r.quiet && l.decided != r.chain[len(r.chain)-1] {
+		return fmt.Sprintf("server %d leads at %s, %s is committed", l.id, short(l.decided.zxid), short(r.chain[len(r.chain)-1].zxid))
 	}
 	return ""
-}
-
-// verdict judges the whole history, once all servers have the same.
-func (r *run) verdict() {
-	type asked struct {
-		session proto.SessionID
-		cxid    int32
-	}
-	logged := map[asked]*moment{}
-	last := map[proto.SessionID]int32{}
-	for _, m := range r.chain[1:] {
-		if m.txn.Session == 0 {
-			continue // a reconfig
-		}
-		q := asked{proto.SessionID(m.txn.Session), m.txn.Cxid}
-		if was, ok := logged[q]; ok {
-			r.fail("request %d of session %v was committed twice, as %s and %s", q.cxid, q.session, short(was.zxid), short(m.zxid))
-			return
-		}
-		logged[q] = m
-		if q.cxid <= last[q.session] {
-			r.fail("session %v: request %d was committed after %d, as %s", q.session, q.cxid, last[q.session], short(m.zxid))
-			return
-		}
-		last[q.session] = q.cxid
-	}
-	h, err := check.Resolve(r.history, func(session proto.SessionID, xid int32, _ proto.OpCode) (proto.Zxid, bool) {
-		m, ok := logged[asked{session, xid}]
-		if !ok {
-			return 0, false
-		}
-		return m.zxid, true
-	})
-	if err != nil {
-		r.fail("an acknowledged write is lost: %v", err)
-		return
-	}
-	h = slices.DeleteFunc(h, func(e check.Entry) bool { return e.Op.Type == proto.OpGetData && e.Result.Unknown })
-	if err := check.Explain(h); err != nil {
-		r.fail("no order explains what clients saw: %v", err)
-		return
-	}
-	// The znodes one by one: what is linearizable for each is so for all, and
-	// Explain has compared the order between them with real time.
-	for node := range check.Nodes {
-		var one []check.Entry
-		for _, e := range h {
-			if e.Op.Node == node {
-				one = append(one, e)
-			}
-		}
-		if v := check.Linearizable(one, time.Minute); v.CheckResult != porcupine.Ok {
-			r.fail("no order explains what clients saw of %s: %v", pathOf(node), v.CheckResult)
-			return
-		}
-	}
 }

@@ -16,14 +16,17 @@ import (
 	"paddock/proto"
 )
 
-// bench is a run of two servers that nothing happens in by itself.
+// bench returns a run of two servers without any events.
 func bench() (*run, *server, *server) {
 	r := &run{rng: rand.New(rand.NewSource(1)), parsed: map[string]*quorum.Config{}}
 	r.tracer = tracer{hash: fnv.New64a()}
+	for xid := range int32(2) {
+		r.requests = append(r.requests, &request{session: 7, xid: xid + 1, result: check.Result{Unknown: true}})
+	}
 	root := &moment{}
 	r.judge.begin(root, &quorum.Config{Members: []quorum.Member{member(1, false), member(2, false)}})
 	for i := range 2 {
-		s := &server{r: r, id: int64(i + 1), index: i, alive: true, machine: machine{at: root}}
+		s := &server{r: r, id: int64(i + 1), index: i, alive: true, decided: root}
 		s.disk.snaps = []snap{{at: root}}
 		s.serving, s.status.Stage = true, zab.Broadcast
 		r.servers = append(r.servers, s)
@@ -39,14 +42,15 @@ func entry(z proto.Zxid, session int64, cxid int32, value string) zab.Entry {
 func (s *server) applies(t *testing.T, entries ...zab.Entry) {
 	t.Helper()
 	for _, e := range entries {
-		if err := s.machine.apply(e); err != nil {
+		var err error
+		if s.decided, err = s.decided.then(e); err != nil {
 			t.Fatal(err)
 		}
 		s.r.committed(s)
 	}
 }
 
-// TestJudgeRejects: each judge says no to what is wrong, and nothing before.
+// Each check rejects what is wrong and accepts what is right.
 func TestJudgeRejects(t *testing.T) {
 	z := func(n uint32) proto.Zxid { return proto.NewZxid(1, n) }
 	for _, c := range []struct {
@@ -105,13 +109,13 @@ func TestJudgeRejects(t *testing.T) {
 			b.disk.log = slices.Clone(a.disk.log)
 			a.applies(t, a.disk.log...)
 			b.applies(t, b.disk.log...)
-			b.disk.snaps = append(b.disk.snaps, b.machine.snapshot(b.machine.at))
+			b.disk.snaps = append(b.disk.snaps, snap{at: b.decided})
 			b.disk.purge(1)
 			r.kept() // the snapshot has it
 			if r.failed != nil {
 				t.Fatal(r.failed)
 			}
-			a.disk.cut(z(1))
+			a.disk.truncate(z(1))
 			r.kept()
 		}, "1:2, which server 1 has committed, is on the disks of [2], no quorum"},
 		{"a quorum of the new members", func(t *testing.T, r *run, a, b *server) {
@@ -156,22 +160,22 @@ func TestJudgeRejects(t *testing.T) {
 			r.verdict()
 		}, "request 1 was committed after 2"},
 		{"an acknowledged write lost", func(t *testing.T, r *run, a, b *server) {
-			r.history = []check.Entry{{Session: 7, Xid: 1, Op: check.Op{Type: proto.OpCreate, Value: 1}, Result: check.Result{Zxid: z(1)}, Call: 1, Return: 2}}
+			r.requests = []*request{{session: 7, xid: 1, op: check.Op{Type: proto.OpCreate, Value: 1}, result: check.Result{Zxid: z(1)}, call: 1, back: 2}}
 			r.verdict()
 		}, "an acknowledged write is lost"},
 		{"a stale read", func(t *testing.T, r *run, a, b *server) {
 			a.applies(t, entry(z(1), 7, 1, "1"))
-			r.history = []check.Entry{
-				{Session: 7, Xid: 1, Op: check.Op{Type: proto.OpCreate, Value: 1}, Result: check.Result{Zxid: z(1)}, Call: 1, Return: 2},
-				{Session: 8, Xid: 1, Op: check.Op{Type: proto.OpGetData}, Result: check.Result{Code: proto.ErrNoNode, Zxid: proto.NewZxid(0, 1)}, Call: 3, Return: 4},
+			r.requests = []*request{
+				{session: 7, xid: 1, op: check.Op{Type: proto.OpCreate, Value: 1}, result: check.Result{Zxid: z(1)}, call: 1, back: 2},
+				{session: 8, xid: 2, synced: true, op: check.Op{Type: proto.OpGetData}, result: check.Result{Code: proto.ErrNoNode, Zxid: proto.NewZxid(0, 1)}, call: 3, back: 4},
 			}
 			r.verdict()
 		}, "no order explains"},
 		{"a read in time", func(t *testing.T, r *run, a, b *server) {
 			a.applies(t, entry(z(1), 7, 1, "1"))
-			r.history = []check.Entry{
-				{Session: 7, Xid: 1, Op: check.Op{Type: proto.OpCreate, Value: 1}, Result: check.Result{Zxid: z(1)}, Call: 1, Return: 2},
-				{Session: 8, Xid: 1, Op: check.Op{Type: proto.OpGetData}, Result: check.Result{Value: 1, Zxid: z(1)}, Call: 3, Return: 4},
+			r.requests = []*request{
+				{session: 7, xid: 1, op: check.Op{Type: proto.OpCreate, Value: 1}, result: check.Result{Zxid: z(1)}, call: 1, back: 2},
+				{session: 8, xid: 2, synced: true, op: check.Op{Type: proto.OpGetData}, result: check.Result{Value: 1, Zxid: z(1)}, call: 3, back: 4},
 			}
 			r.verdict()
 		}, ""},
@@ -229,7 +233,7 @@ func TestDiskRefusesHoles(t *testing.T) {
 			t.Errorf("%s: %v", short(c.z), err)
 		}
 	}
-	if z, err := d.cut(proto.NewZxid(1, 9)); err != nil || z != proto.NewZxid(1, 2) {
+	if z, err := d.truncate(proto.NewZxid(1, 9)); err != nil || z != proto.NewZxid(1, 2) {
 		t.Errorf("cut to 1:9 leaves %s, %v", short(z), err)
 	}
 }

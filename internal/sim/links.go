@@ -13,35 +13,39 @@ import (
 	"paddock/proto"
 )
 
-// end is one server's end of a connection of the quorum port: a stream of
-// packets in order, which may break at any moment and then has lost a suffix.
+// end is one server's end of a connection to the quorum port. Packets arrive in order.
+// The connection may break at any time and lose the last ones.
 type end struct {
 	id   zab.LinkID
 	s    *server
 	gen  int // of the server
 	peer *end
 	open bool // as this server sees it
-	told bool // its server has heard of it
+	told bool // its peer has had the LinkUp
 
 	// The sending half.
 	out      []zab.Packet
-	writing  bool // a turn of the writer is asked for
+	writing  bool // a turn of the writer is scheduled
 	observer bool // INFORM takes the place of PROPOSAL and COMMIT
 	arrives  time.Duration
-	stalled  [][]parcel // sent into a partition
+	finish   func() snap // ends the snapshot that is being sent
+	stalled  [][]parcel  // sent into a partition
 
 	// The receiving half.
-	broken  bool // what is on its way to here is lost
+	broken  bool // what is in flight to here is lost
 	in      []parcel
-	reading bool // a turn of the reader is asked for
+	reading bool // a turn of the reader is scheduled
 	loading bool // a SNAP was read, its body was not
 	body    *snap
-	asked   []zab.LinkID // whose syncs have gone this way, 0: this server's own
+
+	// The askers of the open questions on a dialed link: see uplink.ask.
+	dialed               bool
+	syncs, revalidations []zab.LinkID
 
 	wire wire // what the protocol demands of this end
 }
 
-// parcel is a packet on the wire; end of stream has none.
+// parcel is a packet on the wire, or the end of the stream.
 type parcel struct {
 	packet zab.Packet
 	body   *snap
@@ -57,7 +61,7 @@ var (
 	errRefused = errors.New("connection refused")
 )
 
-// dial answers Out.Dial: several tries, then none.
+// dial executes Out.Dial. It gives up after several tries.
 func (r *run) dial(s *server, d zab.Dial) {
 	s.dialing++
 	n, gen, deadline := s.dialing, s.gen, r.now+d.Timeout
@@ -90,7 +94,7 @@ func (r *run) dial(s *server, d zab.Dial) {
 func (r *run) connect(s, to *server, master bool) {
 	mine, theirs := r.newEnd(s), r.newEnd(to)
 	mine.peer, theirs.peer = theirs, mine
-	theirs.told = true
+	mine.dialed, theirs.told = true, true
 	r.trace("connected", s.id, to.id, int64(mine.id))
 	to.ends = append(to.ends, theirs)
 	s.ends = append(s.ends, mine)
@@ -134,8 +138,8 @@ func (s *server) send(id zab.LinkID, packets ...zab.Packet) {
 	}
 }
 
-// write is a turn of the writer: everything queued goes out, with bodies as
-// they are at this moment.
+// write is a turn of the writer. It sends all queued packets, and reads their bodies
+// only now.
 func (e *end) write() {
 	e.writing = false
 	if !e.open {
@@ -167,23 +171,28 @@ func (e *end) write() {
 	e.transmit(out)
 }
 
-// serialize writes a SNAP, after a while: its zxid is that of the tree then, and by the
-// end it shows later transactions too.
+// serialize sends a SNAP after a delay. It has the tree's zxid at that time, and its
+// body may show later transactions.
 func (e *end) serialize(p zab.Packet) {
 	s := e.s
 	s.later(s.r.lateness(), func() {
 		if !e.open {
 			return
 		}
-		p.Zxid = s.machine.at.zxid
-		body := &snap{at: s.machine.at}
+		if s.half {
+			s.fail("sends half a tree")
+			return
+		}
+		s.service.catchUp()
+		p.Zxid = s.decided.zxid
+		body := &snap{}
+		e.finish = s.service.beginSnapshot()
 		e.transmit([]parcel{{packet: p, body: body}})
 		s.later(s.r.between(0, s.r.set.snapTime), func() { e.serialized(body, s.r.set.length) })
 	})
 }
 
-// serialized is the end of a SNAP, unless there is more, or the other side takes
-// nothing now.
+// serialized ends a SNAP once its time is over and the path is open.
 func (e *end) serialized(body *snap, left time.Duration) {
 	s := e.s
 	half := s.r.set.tick / 2
@@ -197,17 +206,16 @@ func (e *end) serialized(body *snap, left time.Duration) {
 		s.step(zab.Takes{Link: e.id})
 		s.later(min(left, half), func() { e.serialized(body, left-half) })
 		return
-	case s.machine.half:
+	case s.half:
 		s.fail("sends half a tree")
 		return
 	}
-	*body = s.machine.snapshot(body.at)
+	*body = e.finish()
 	body.foreign, body.whole = true, true
 	e.write()
 }
 
-// expand puts the transactions of a range of the log in place of the packet
-// that stands for them.
+// expand returns the packets for a range of the log.
 func (e *end) expand(b zab.Body) (out []parcel, ok bool) {
 	entries, ok := e.s.disk.after(b.After, b.UpTo)
 	if !ok || e.s.id == e.s.r.set.broken {
@@ -267,7 +275,7 @@ func (e *end) wake() {
 	}
 }
 
-// read is a turn of the reader: all that has arrived, up to a SNAP.
+// read is a turn of the reader. It takes all packets up to a SNAP.
 func (e *end) read() {
 	e.reading = false
 	if !e.open || e.loading {
@@ -284,9 +292,7 @@ func (e *end) read() {
 			e.observer = true
 		}
 		got = append(got, e.s.r.withConfig(p.packet))
-		if p.packet.Type == proto.PacketSync && len(e.asked) > 0 {
-			got[len(got)-1].For, e.asked = e.asked[0], e.asked[1:]
-		}
+		got[len(got)-1].For = e.asker(p.packet.Type)
 	}
 	if len(got) > 0 {
 		e.s.step(zab.Received{Link: e.id, Packets: got})
@@ -296,14 +302,14 @@ func (e *end) read() {
 	}
 }
 
-// loaded goes on after the body of a SNAP.
+// loaded resumes reading after the body of a SNAP.
 func (e *end) loaded() {
 	e.loading, e.body = false, nil
 	e.wake()
 }
 
-// down ends the link as its server sees it. One that ends before its server has
-// heard of it never was one: the dial has failed, then.
+// down reports the end of the link to the peer. Before the LinkUp, it reports a failed
+// dial.
 func (e *end) down(err error) {
 	if !e.open || e.gen != e.s.gen {
 		return
@@ -321,8 +327,8 @@ func (e *end) drop() {
 	e.s.ends = slices.DeleteFunc(e.s.ends, func(x *end) bool { return x == e })
 }
 
-// close is Out.Close: the other side reads what is on its way and then the end
-// of the stream, or learns of a reset sooner than that.
+// close executes Out.Close. The other side reads the packets in flight and then the end
+// of the stream, or it gets a reset first.
 func (e *end) close() {
 	if !e.open {
 		return
@@ -336,12 +342,11 @@ func (e *end) close() {
 	}
 }
 
-// reset breaks the stream to this end: what is on its way is lost, and unless
-// the path is cut the server hears of it.
+// reset breaks the stream to this end. Packets in flight are lost.
 func (e *end) reset() {
 	r := e.s.r
 	r.after(r.delay(), func() {
-		if r.cut[e.peer.s.index][e.s.index] { // it is heard of when the path is whole again
+		if r.cut[e.peer.s.index][e.s.index] { // the server notices when the partition ends
 			e.peer.stalled = [][]parcel{{{eof: true}}}
 			return
 		}
@@ -350,14 +355,13 @@ func (e *end) reset() {
 	})
 }
 
-// breakLink cuts a connection for both.
+// breakLink resets both ends.
 func (e *end) breakLink() {
 	e.reset()
 	e.peer.reset()
 }
 
-// withConfig adds the membership that a packet brings, as a driver does that
-// has read it.
+// withConfig parses the membership in a packet, as the real driver does.
 func (r *run) withConfig(p zab.Packet) zab.Packet {
 	p.Config, p.Body = nil, zab.Body{}
 	switch p.Type {
@@ -373,8 +377,7 @@ func (r *run) withConfig(p zab.Packet) zab.Packet {
 	return p
 }
 
-// membershipOf is what a transaction makes the membership; nil for all but a
-// reconfig.
+// membershipOf returns the membership of a reconfig, and nil for other transactions.
 func (r *run) membershipOf(txn []byte) *quorum.Config {
 	const typeAt = 8 + 4 + 8 + 8
 	if len(txn) < typeAt+4 || proto.OpCode(binary.BigEndian.Uint32(txn[typeAt:])) != proto.OpReconfig {

@@ -4,12 +4,16 @@ package sim
 
 import (
 	"slices"
+	"strings"
 
+	"paddock/internal/check"
 	"paddock/internal/quorum"
+	"paddock/jute"
+	"paddock/proto"
 )
 
-// changeMembers asks the leader for another membership: servers in, out, or in
-// another part.
+// changeMembers has a client send a reconfig that adds or removes servers, or changes
+// their roles.
 func (r *run) changeMembers() {
 	s := r.leader()
 	if s == nil || !s.serving || s.paused {
@@ -26,7 +30,41 @@ func (r *run) changeMembers() {
 	if len(next.Voters()) < 2 {
 		return
 	}
-	s.reconfig(next)
+	ask := proto.Reconfig{Joining: jute.Null(), Leaving: jute.Null(), NewMembers: strings.Join(next.Lines(), ","), CurConfigID: s.disk.committed.Version}
+	for _, c := range r.clients {
+		if c.welcomed && !c.closing && c.conn.v.serves() {
+			c.ask(check.Op{Type: proto.OpReconfig}, &ask)
+			return
+		}
+	}
+}
+
+// Reconfigure makes leadership a pipeline.Reconfigurer. A reconfig counts as a fault,
+// so none is accepted after healing.
+func (l leadership) Reconfigure(q *proto.Reconfig, z proto.Zxid) ([]byte, proto.Code) {
+	s := l.v.s
+	next, err := quorum.Next(s.disk.committed, s.proposed(), quorum.Ask{From: q.CurConfigID, Full: true, Members: q.NewMembers}, 2, s.synced)
+	if err != nil || s.r.healed {
+		s.r.trace("no reconfig", s.id)
+		return nil, proto.ErrBadArguments
+	}
+	s.r.trace("reconfig", s.id, int64(len(next.Members)), int64(len(next.Voters())))
+	return []byte(next.WithVersion(int64(z)).String()), proto.OK
+}
+
+// proposed returns the server's newest uncommitted membership, or nil.
+func (s *server) proposed() *quorum.Config {
+	if s.alive && s.service.proposed != nil {
+		return s.service.proposed
+	}
+	return s.disk.seen
+}
+
+// synced reports whether a server is in step with this leader. An observer is not: it
+// acknowledges nothing.
+func (s *server) synced(id int64) bool {
+	o := s.r.server(id)
+	return o == s || o != nil && o.serving && o.status.Role == proto.Following && o.status.Leader == s.id && o.status.Epoch == s.status.Epoch
 }
 
 func (r *run) changeMember(c *quorum.Config) {
@@ -44,9 +82,8 @@ func (r *run) changeMember(c *quorum.Config) {
 	}
 }
 
-// retire switches off who is no member any more, as an administrator may once a
-// reconfig is answered, and for good: the others must do without. One of them knows
-// that it is committed, else nobody could.
+// retire switches removed servers off for good, as an administrator may after a
+// reconfig. At least one remaining member must know that the reconfig is committed.
 func (r *run) retire() {
 	knows := func(s *server) bool {
 		_, in := r.members.Member(s.id)
@@ -63,24 +100,24 @@ func (r *run) retire() {
 	}
 }
 
-// wanted tells whether a server is a member, or is to become one.
+// wanted reports whether a server is a member, or is to become one.
 func (r *run) wanted(s *server) bool {
 	if _, in := r.members.Member(s.id); in {
 		return true
 	}
 	return slices.ContainsFunc(r.servers, func(o *server) bool {
-		if o.disk.seen == nil {
+		if o.proposed() == nil {
 			return false
 		}
-		_, in := o.disk.seen.Member(s.id)
+		_, in := o.proposed().Member(s.id)
 		return in
 	})
 }
 
-// retired tells whether a server is off for good.
+// retired reports whether a server is off for good.
 func (r *run) retired(s *server) bool { return s.retired && !r.wanted(s) }
 
-// back switches a server on that is to be a member again.
+// back restarts a retired server that is to be a member again.
 func (r *run) back(id int64) {
 	if s := r.server(id); s.retired {
 		s.retired = false

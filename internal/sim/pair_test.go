@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// TestPairs: two voters decide together, or, where an oracle always lets the same
-// one go on alone, whoever that is with. Then nothing is lost either: that one has
-// all that was ever committed.
+// Two voters lose nothing. That also holds if an oracle always lets the same one
+// continue alone, because that one has every commit.
 func TestPairs(t *testing.T) {
+	t.Parallel()
 	n := uint64(60)
 	if testing.Short() {
 		n = 10
@@ -22,7 +22,7 @@ func TestPairs(t *testing.T) {
 			r := Run(seed, Options{Aim: func(s *setup) {
 				s.voters, s.weighted, s.broken, s.oracle = 2, false, 0, oracle
 				s.options.Reconfig, s.spare = false, 0
-				s.options.MasterPort = 0 // who leads alone serves no observers there
+				s.options.MasterPort = 0 // a leader without a follower has no observer master
 				s.faults = pickFaults("crash", "crash-leader", "power", "pause", "partition", "break", "slow-disk", "hand-over")
 			}})
 			writes += r.Writes

@@ -4,8 +4,8 @@ package sim
 
 import "time"
 
-// queue is what is still to happen, by time and then in the order it was asked
-// for, so that one seed has one order.
+// queue holds the future events, ordered by time and then by insertion, so that a seed
+// has only one order.
 type queue struct {
 	heap []happening
 	seq  uint64
@@ -37,7 +37,7 @@ func (q *queue) add(at time.Duration, do func()) {
 	q.heap[i] = h
 }
 
-// next takes the earliest; ok is false when there is none.
+// next removes the earliest event. ok is false if the queue is empty.
 func (q *queue) next() (h happening, ok bool) {
 	if len(q.heap) == 0 {
 		return h, false

@@ -6,20 +6,20 @@ import (
 	"fmt"
 	"hash/fnv"
 	"math/rand"
+	"runtime/debug"
 	"time"
 
-	"paddock/internal/check"
 	"paddock/internal/quorum"
+	"paddock/internal/tree"
 	"paddock/internal/zab"
-	"paddock/proto"
 )
 
-// Options say what is simulated besides what the seed picks.
+// Options adjust a run beyond what its seed picks.
 type Options struct {
 	Unsafe  zab.Unsafe   // guards of the core that are left out
-	Trace   func(string) // every event, for the reader; nil is none
-	Aim     func(*setup) // bends what the seed picked; nil leaves it
-	Outcome bool         // only what comes of it counts, not how each step was done
+	Trace   func(string) // receives a line for each event; may be nil
+	Aim     func(*setup) // changes what the seed picked; may be nil
+	Outcome bool         // judge only outcomes, and not each step
 }
 
 // Result is how a run ended.
@@ -49,10 +49,16 @@ type run struct {
 	links   zab.LinkID
 	parsed  map[string]*quorum.Config
 
-	clients  []*client
-	sessions proto.SessionID
-	values   int32
-	history  []check.Entry
+	clients      []*client
+	conns        int64
+	requests     []*request // by xid, from 1
+	shown        []*moment  // the histories that replies came from
+	acknowledged int        // writes
+	reports      []report
+
+	empty   snap         // what a new disk has
+	trees   []*tree.Tree // to be closed at the end
+	stalled bool         // see scheduler.stall
 
 	healed   bool
 	idle     bool          // clients ask for nothing until all agree
@@ -95,26 +101,43 @@ func Run(seed uint64, o Options) Result {
 	if o.Aim != nil {
 		o.Aim(&r.set)
 	}
-	r.begin()
-	for r.failed == nil && !r.done {
-		h, ok := r.queue.next()
-		if !ok {
-			break
-		}
-		r.now = h.at
-		h.do()
-		if r.steps > stepsMax {
-			r.fail("has not ended")
-		}
-	}
-	if r.failed == nil {
-		r.verdict()
-	}
+	r.play()
 	res := Result{Seed: seed, Steps: r.steps, Writes: len(r.chain) - 1, Hash: r.hash.Sum64(), Setup: r.set.String()}
 	if r.failed != nil {
 		res.Failure, res.Stack = r.failed, r.failed.stack
 	}
 	return res
+}
+
+// play runs the ensemble to its end and judges it.
+func (r *run) play() {
+	defer func() {
+		if x := recover(); x != nil {
+			r.fail("panic: %v", x)
+			r.failed.stack = string(debug.Stack())
+		}
+	}()
+	r.begin()
+	r.loop(func() bool { return r.done })
+	if r.failed == nil {
+		r.verdict()
+	}
+	for _, t := range r.trees { // not after a panic, which may leave a tree locked
+		t.Close()
+	}
+}
+
+// loop lets things happen until stop returns true or the run fails.
+func (r *run) loop(stop func() bool) {
+	for r.failed == nil && !stop() {
+		h, ok := r.queue.next()
+		if !ok || r.steps > stepsMax {
+			r.fail("has not ended")
+			return
+		}
+		r.now = h.at
+		h.do()
+	}
 }
 
 // stepsMax bounds a run that does not come to an end.
@@ -124,10 +147,11 @@ func (r *run) begin() {
 	first := r.set.members()
 	root := &moment{}
 	r.judge.begin(root, first)
+	r.empty = emptySnap(root)
 	n := len(first.Members) + r.set.spare
 	for i := range n {
 		s := &server{r: r, id: int64(i + 1), index: i, rate: 1 + r.set.drift*(2*r.rng.Float64()-1), base: r.between(0, time.Hour)}
-		s.disk = disk{snaps: []snap{{at: root}}, committed: first}
+		s.disk = disk{snaps: []snap{r.empty}, committed: first}
 		r.servers = append(r.servers, s)
 		r.cut = append(r.cut, make([]bool, n))
 	}
@@ -157,9 +181,9 @@ func (r *run) between(low, high time.Duration) time.Duration {
 	return low + time.Duration(r.rng.Int63n(int64(high-low)))
 }
 
-// delay is that of one message: short as a rule. A message that is late by more
-// than a leader is patient is a misfortune, and there are none after healing:
-// where a link breaks every second or so, seldom do all follow at one time.
+// delay returns the delay of one message, which is usually short. After healing it stays
+// well below syncLimit: links that keep breaking would never let all servers follow at
+// once.
 func (r *run) delay() time.Duration {
 	if r.chance(0.02) {
 		late := 20 * r.set.delay
@@ -178,24 +202,24 @@ func (r *run) server(id int64) *server {
 	return r.servers[id-1]
 }
 
-// bound is how long an ensemble without misfortunes may take to agree.
+// bound is how long an ensemble without faults may take to agree.
 func (s *setup) bound() time.Duration {
 	o := &s.options
 	return 3*time.Duration(4*o.InitLimit+4*o.SyncLimit)*s.tick + 4*o.MaxNotify + 10*time.Second
 }
 
-// settle waits until all agree, lets clients go on for a while, then waits
-// again until nothing is on its way.
+// settle waits until all servers agree and lets the clients work for a while. It then
+// waits until the clients have left and their sessions have expired.
 func (r *run) settle() {
 	why := r.unsettled()
 	switch {
 	case why != "" && r.now >= r.settleBy:
-		r.fail("%v after the last misfortune: %s", r.set.bound(), why)
+		r.fail("%v after the last fault: %s", r.set.bound(), why)
 	case why != "":
 		r.after(r.set.tick/2, r.settle)
 	case !r.quiet:
 		r.idle = false
-		r.quietAfter(r.settledWrites(), r.now+10*r.set.tick)
+		r.quietAfter(r.acknowledged, r.now+10*r.set.tick)
 	default:
 		r.done = true
 	}
@@ -204,15 +228,13 @@ func (r *run) settle() {
 // quietAfter stops the clients once some more writes have gone through.
 func (r *run) quietAfter(writes int, from time.Duration) {
 	switch {
-	case r.now >= from && r.settledWrites() > writes:
+	case r.now >= from && r.acknowledged > writes:
 		r.quiet = true
 		r.settleBy = r.now + r.set.bound()
 		r.after(r.set.patience+20*r.set.delay, r.settle)
 	case r.now >= r.settleBy:
-		r.fail("no write goes through %v after the last misfortune", r.set.bound())
+		r.fail("no write goes through %v after the last fault", r.set.bound())
 	default:
 		r.after(r.set.tick/2, func() { r.quietAfter(writes, from) })
 	}
 }
-
-func (r *run) settledWrites() int { return len(r.chain) }

@@ -41,11 +41,12 @@ func (s *server) flush() {
 	s.disk.begin(1 + s.r.rng.Intn(s.r.set.batch))
 	took := s.diskTime()
 	if j := &s.disk.jobs[0]; j.Snapshot { // of the tree as it is now, whenever it was asked for
-		if s.machine.half {
+		if s.half {
 			s.fail("writes half a tree to its disk")
 			return
 		}
-		sn := s.machine.snapshot(s.machine.at)
+		s.service.catchUp()
+		sn := s.service.beginSnapshot()()
 		sn.foreign, s.foreign = s.foreign, false
 		j.snap = &sn
 		took += s.r.set.length
@@ -89,8 +90,8 @@ func (s *server) flushed() {
 	}
 }
 
-// restoreNow cuts the log, and loads the tree again if that had more. It is a
-// matter of the process, and waits while that is paused.
+// restoreNow truncates the log, and reloads the tree if it is ahead. It waits while the
+// process is paused.
 func (s *server) restoreNow(j job) {
 	d := &s.disk
 	x := *j.restore
@@ -99,13 +100,15 @@ func (s *server) restoreNow(j job) {
 	d.jobs, d.busy = hold, 1
 	s.when(s.gen, func() {
 		d.jobs, d.busy = d.jobs[1:], 0
-		z, err := d.cut(x.Zxid)
+		z, err := d.truncate(x.Zxid)
 		s.r.kept()
 		answer := zab.Restored{Zxid: z}
-		if errors.Is(err, errCut) {
+		if errors.Is(err, errTruncate) {
 			answer.Err, answer.Kept, err = err, true, nil
 		} else if x.Reload {
-			s.machine, err = d.load()
+			var m *moment
+			m, err = d.load()
+			s.service.replaceTree(d.newest(), m, false)
 			s.foreign = false
 		}
 		if err != nil {
@@ -119,7 +122,7 @@ func (s *server) restoreNow(j job) {
 	})
 }
 
-// load takes over a leader's tree. The disk goes on with what it has to do.
+// load loads a leader's tree. The disk keeps working meanwhile.
 func (s *server) load(x zab.Restore) {
 	e := s.end(x.Link)
 	if e != nil && !e.body.whole && e.peer.open {
@@ -127,14 +130,16 @@ func (s *server) load(x zab.Restore) {
 		return
 	}
 	if e != nil && e.body.whole && !s.breaksOff() {
-		s.machine, s.foreign = e.body.machine(), true
+		s.service.replaceTree(*e.body, e.body.at, true)
+		s.foreign = true
 		e.loaded()
 		s.restored(x, zab.Restored{})
 		return
 	}
 	s.r.trace("breaks-off", s.id, int64(x.Zxid), int64(x.Link))
 	if s.r.tears.Intn(2) == 0 { // or the connection was gone before the first byte
-		s.machine, s.foreign = machine{at: s.machine.at, half: true}, true
+		s.service.breakTree()
+		s.foreign = true
 	}
 	if e != nil {
 		e.peer.reset()
@@ -144,14 +149,14 @@ func (s *server) load(x zab.Restore) {
 }
 
 func (s *server) restored(x zab.Restore, answer zab.Restored) {
-	answer.Shows = s.machine.fuzzy
+	answer.Shows = s.service.tree.Shows()
 	s.trees++
 	s.loading = false
 	s.r.trace("restored", s.id, int64(answer.Zxid), int64(x.Link))
 	s.step(answer)
 }
 
-// breaksOff tells whether a tree that a leader sends does not come whole.
+// breaksOff reports whether the transfer of a tree fails halfway.
 func (s *server) breaksOff() bool {
 	r := s.r
 	return r.set.tears > 0 && r.now < r.set.calm && r.tears.Float64() < r.set.tears

@@ -5,15 +5,14 @@ package sim
 import (
 	"fmt"
 	"math/rand"
-	"runtime/debug"
 	"time"
 
 	"paddock/internal/zab"
 	"paddock/proto"
 )
 
-// server is one server of the ensemble: the peer under test, and a driver for
-// it that has a modelled disk, tree, network and clock.
+// server is one server of the ensemble: a real peer, and a driver for it with a
+// simulated disk, network and clock.
 type server struct {
 	r     *run
 	id    int64
@@ -22,14 +21,16 @@ type server struct {
 	alive   bool
 	retired bool // it was switched off for good, since it is no member
 	lost    bool // it has died for good
-	gen     int  // of the process: what was asked for by an earlier one is void
+	gen     int  // counts processes; the events of an earlier one are dropped
 	peer    *zab.Peer
 	disk    disk
-	machine machine
-	trees   int  // times the tree was replaced
-	foreign bool // the tree came from a leader and is not on disk
-	loading bool // it is being replaced
-	saving  bool // a snapshot of its own is being written
+	service *service
+	decided *moment // what the peer has committed; the tree may lag behind
+	half    bool    // a leader's tree broke off, and the tree is unusable
+	trees   int     // times the tree was replaced
+	foreign bool    // the tree came from a leader and is not on disk
+	loading bool    // it is being replaced
+	saving  bool    // a snapshot of its own is being written
 
 	// The clock: reads base at boot and goes at its own rate.
 	boot, base time.Duration
@@ -42,11 +43,10 @@ type server struct {
 	busy    bool
 
 	status  zab.Status
+	serving bool       // the peer is in broadcast
 	ballots []*ballots // by index of the other
 	ends    []*end
 	dialing int // number of the last dial
-
-	pipeline
 }
 
 // later runs do unless the process has ended by then; while it is paused, do
@@ -90,16 +90,16 @@ func (s *server) start() {
 	}
 	s.gen++
 	s.alive, s.paused, s.backlog, s.inbox = true, false, nil, nil
-	s.machine, s.foreign, s.loading, s.status, s.ends = m, false, false, zab.Status{}, nil
+	s.foreign, s.loading, s.status, s.ends = false, false, zab.Status{}, nil
 	s.trees++
 	s.saving = false
-	s.pipeline.reset()
 	s.boot = r.now
-	r.trace("start", s.id, int64(m.at.zxid), s.disk.current)
+	s.startService(m)
+	r.trace("start", s.id, int64(m.zxid), s.disk.current)
 	opt := r.set.options
 	opt.Rand = rand.New(rand.NewSource(r.rng.Int63()))
 	s.peer = zab.New(opt, zab.State{
-		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: m.fuzzy,
+		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
 		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen,
 	})
 	s.step(zab.Tick{})
@@ -108,7 +108,7 @@ func (s *server) start() {
 	}
 }
 
-// askOracle tells the peer, time and again, that it may go on alone.
+// askOracle tells the peer twice a tick that it may continue alone.
 func (s *server) askOracle() {
 	s.step(zab.Oracle{Yes: true})
 	s.later(s.r.set.tick/2, s.askOracle)
@@ -142,7 +142,10 @@ func (s *server) crash() {
 func (s *server) stop() {
 	s.alive = false
 	s.gen++
-	s.pipeline.lose()
+	s.serving = false
+	for _, c := range s.service.conns {
+		c.close()
+	}
 	for _, e := range s.ends {
 		e.open = false
 		e.peer.reset()
@@ -181,7 +184,7 @@ func (s *server) arm(at time.Duration) {
 	})
 }
 
-// step feeds an event to the peer and does what comes out.
+// step feeds an event to the peer and executes its output.
 func (s *server) step(ev zab.Event) {
 	if !s.alive {
 		return
@@ -206,12 +209,6 @@ func (s *server) step(ev zab.Event) {
 func (s *server) one(ev zab.Event) {
 	s.r.steps++
 	s.r.traceEvent(s, ev)
-	defer func() {
-		if x := recover(); x != nil {
-			s.fail("panics at %T: %v", ev, x)
-			s.r.failed.stack = string(debug.Stack())
-		}
-	}()
 	out := s.peer.Step(s.local(), ev)
 	s.execute(out)
 	if s.alive && s.r.failed == nil {
@@ -263,7 +260,7 @@ func (s *server) execute(o *zab.Out) {
 	for _, op := range o.Disk {
 		s.enqueue(op)
 	}
-	if ask := o.Locate; ask != nil { // each name is of a server of its own here
+	if ask := o.Locate; ask != nil { // no two host names mean the same server here
 		s.later(r.set.turn, func() { s.step(zab.Located{Zxid: ask.Zxid}) })
 	}
 	for _, v := range o.Votes {
@@ -276,46 +273,39 @@ func (s *server) execute(o *zab.Out) {
 		if len(x.Packets) == 0 {
 			panic("there is nothing in what is to be sent")
 		}
-		s.send(x.Link, x.Packets...)
+		s.send(x.Link, s.service.outgoing(x)...)
 	}
 	for _, p := range o.Probe {
 		usable := r.chance(0.9)
 		s.later(s.diskTime(), func() { s.step(s.disk.probe(p, usable)) })
 	}
-	for _, f := range o.Requests {
-		s.forwarded(f)
-	}
-	s.propose()
-	for _, p := range o.Replies {
-		s.reply(p)
-	}
-	for _, t := range o.Passed {
-		s.passed(t)
-	}
-	for _, t := range o.Failed {
-		s.failedBarrier(t)
-	}
+	s.service.requests(o.Requests)
+	s.service.replies(o)
 	if r.chance(r.set.ambush) && (o.Became != nil || len(o.Disk) > 0 || len(o.Send) > 0) {
 		r.ambush(s)
 	}
 }
 
-// commit applies a decided transaction. The tree does not look whether it has it.
+// commit hands a decided transaction to the applier.
 func (s *server) commit(e zab.Entry) {
 	if s.loading {
 		s.fail("commits %s while its tree is replaced", short(e.Zxid))
 		return
 	}
-	if err := s.machine.apply(e); err != nil {
+	if s.half {
+		s.fail("applies %s to half a tree", short(e.Zxid))
+		return
+	}
+	var err error
+	if s.decided, err = s.decided.then(e); err != nil {
 		s.fail("%v", err)
 		return
 	}
 	s.r.committed(s)
-	s.answer(e)
-	s.maybeSnapshot()
+	s.service.queue(task{commit: s.decided})
 }
 
-// forgetful tells whether this is an observer that logs nothing.
+// forgetful reports whether this is an observer that logs nothing.
 func (s *server) forgetful() bool {
 	return s.r.set.options.NoLog && s.status.Role == proto.Observing
 }
@@ -329,15 +319,22 @@ func (s *server) became(st zab.Status) {
 		r.leads(s, st.Epoch)
 	}
 	serving := st.Stage == zab.Broadcast
-	if s.serving && (!serving || was.Epoch != st.Epoch || was.Role != st.Role) {
-		s.pipeline.lose()
-	}
-	if serving && !s.serving && r.failed == nil {
-		s.serve()
+	same := serving && s.serving && was.Role == st.Role && was.Epoch == st.Epoch && was.Link == st.Link
+	s.service.became(st, s.serving && !same, serving && !same)
+	s.serving = serving
+	switch {
+	case !serving || same:
+	case s.half || s.loading:
+		s.fail("serves half a tree")
+	default:
+		r.holds(s)
+		if st.Role == proto.Leading {
+			r.reigns(s)
+		}
 	}
 }
 
-// listening tells whether the quorum port is open, or that of an observer master.
+// listening reports whether the quorum port is open, or that of an observer master.
 func (s *server) listening(master bool) bool {
 	if master {
 		return s.alive && s.status.Role == proto.Following && s.status.Stage == zab.Broadcast

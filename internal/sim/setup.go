@@ -11,49 +11,59 @@ import (
 	"paddock/internal/zab"
 )
 
-// setup is what a seed makes of an ensemble and its misfortunes.
+// setup is the ensemble, the load and the faults that a seed picks.
 type setup struct {
 	voters, observers, spare int // spare servers run, and are members only by a reconfig
 	weighted                 bool
-	oracle                   int64 // of two voters, who may go on alone; 0: nobody
-	changes                  int   // servers that one reconfig may change; where it is more than one, who is removed is switched off
+	oracle                   int64 // the one of two voters that may continue alone; 0 is none
+	changes                  int   // servers that one reconfig may change; above 1, removed servers are switched off
 
 	options zab.Options
 	tick    time.Duration
 
 	// The network.
 	delay       time.Duration // usual longest
-	tears       float64       // of the trees that are sent: they break off
+	tears       float64       // chance that the transfer of a tree breaks off
 	loss, again float64       // of election messages: never sent, sent again later
-	turn        time.Duration // a reader or writer may take this long to come to its turn
+	turn        time.Duration // longest wait of a goroutine for its turn
 
 	// The disks.
 	flush    time.Duration // longest, usually
 	batch    int           // appends that may share a flush
-	snapshot float64       // by transaction
+	snapshot float64       // chance per transaction
 	snapTime time.Duration
 	late     time.Duration // longest that a tree to be sent waits for its turn
 	length   time.Duration // a tree takes at least as long to be sent, and then to be written
-	broken   int64         // server whose log can be looked into and not be sent; 0: none
-	purge    float64       // by snapshot
+	broken   int64         // the server whose log can be probed but not sent; 0 is none
+	purge    float64       // chance per snapshot
 
 	// The clients.
 	clients, pipelined int
 	think, patience    time.Duration
 	idle               bool // they wait until all agree: servers must do so without a write
 
-	// Misfortunes, until calm.
+	// The sessions.
+	timeout         time.Duration
+	restless        float64       // chance that a client misbehaves in a turn
+	watches         float64       // share of the reads that set a watch
+	local, upgrades bool          // new sessions are local; they may become global
+	readOnlyAfter   time.Duration // without a leader; 0 is never
+	lag             time.Duration // longest delay of an applier
+	stalls          float64       // chance that expiry is suspended at a session
+	clockless       bool          // the wall clock shows the same time at every start
+
+	// Faults, until calm.
 	calm    time.Duration
 	loses   bool    // one server never comes back
 	faults  []fault // those that happen
 	every   time.Duration
 	ambush  float64 // crash of a server in the middle of something
-	asserts bool    // judge each step, not only what comes of it
+	asserts bool    // judge each step, and not only outcomes
 	drift   float64 // of the clocks
 }
 
-// newSetup draws one. A run has a few kinds of misfortune, often: all at once
-// hide each other.
+// newSetup draws a setup. A run has only a few kinds of fault, because many kinds at
+// once hide each other.
 func (r *run) newSetup() setup {
 	pick := func(v ...int) int { return v[r.rng.Intn(len(v))] }
 	ms := func(v ...int) time.Duration { return time.Duration(pick(v...)) * time.Millisecond }
@@ -81,8 +91,8 @@ func (r *run) newSetup() setup {
 		Tick: s.tick, InitLimit: pick(5, 10, 20), SyncLimit: pick(2, 5), MinNotify: s.tick / 2, MaxNotify: 20 * s.tick, Finalize: ms(10, 50, 100),
 		Window: pick(1, 2, 5, 500), ForceSnap: r.chance(0.1), DiskSync: r.chance(0.6),
 	}
-	// A disk takes what all clients ask for at once before its server is given up: where
-	// no other can make a quorum, nobody would lead for long.
+	// A disk must flush the requests of all clients within syncLimit. Otherwise no leader
+	// that needs this disk would last.
 	queue, limit := time.Duration(s.clients*s.pipelined)*s.flush, time.Duration(s.options.SyncLimit)*s.tick
 	s.batch = max(s.batch, int(queue/limit))
 	if r.chance(0.3) {
@@ -95,12 +105,11 @@ func (r *run) newSetup() setup {
 		s.spare = pick(0, 1, 2)
 		s.faults = append(s.faults, fault{"reconfig", (*run).changeMembers})
 	}
-	// Drawn apart: seeds without observers stay what they were.
+	// The rest uses separate generators, so that a new choice changes no other.
 	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x6d6173746572)); s.observers > 0 && own.Intn(2) == 0 {
 		s.options.MasterPort = 2191
 		s.options.LookDelay, s.options.DialDelay = s.tick/10, s.tick/10
 	}
-	// So are these: seeds without them stay what they were.
 	r.tears = rand.New(rand.NewSource(int64(r.seed) ^ 0x68616c66))
 	if r.tears.Intn(3) == 0 {
 		s.tears = 0.3
@@ -121,7 +130,7 @@ func (r *run) newSetup() setup {
 	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x6e6f6c6f67)); s.observers > 0 {
 		s.options.NoLog = own.Intn(3) == 0
 	}
-	// A membership may differ in several servers, and who is removed is switched off.
+	// A reconfig may change several servers at once.
 	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x6d656d62)); s.options.Reconfig && own.Intn(2) == 0 {
 		s.changes = 2 + own.Intn(3)
 	}
@@ -133,8 +142,29 @@ func (r *run) newSetup() setup {
 	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x62757379)); own.Intn(4) == 0 {
 		s.options.SnapSyncs, s.options.DiffSyncs, s.options.EpochWait = 1, 1, s.tick
 	}
+	s.drawSessions(rand.New(rand.NewSource(int64(r.seed) ^ 0x73657373)))
 	return s
 }
+
+func (s *setup) drawSessions(rng *rand.Rand) {
+	pick := func(v ...int) int { return v[rng.Intn(len(v))] }
+	ticks := func(v ...int) time.Duration { return time.Duration(pick(v...)) * s.tick }
+	s.timeout, s.readOnlyAfter, s.lag = ticks(4, 10, 20), ticks(0, 0, 1, 4), ticks(0, 1, 4)
+	s.restless, s.watches, s.stalls = float64(pick(1, 1, 3, 10))/100, float64(pick(0, 50))/100, float64(pick(0, 30))/100
+	s.local, s.upgrades = rng.Intn(3) == 0, rng.Intn(4) > 0
+	if rng.Intn(4) == 0 {
+		s.timeout = forever
+		// A server can avoid only the ids of sessions that it knows. It does not know those
+		// that have ended or were local, nor those that its observer master still lacks.
+		s.clockless = !s.local && s.readOnlyAfter == 0 && s.options.MasterPort == 0
+	}
+}
+
+// forever is a session timeout that outlasts the run. An expiry is a write, and idle
+// servers must also come to agree without one.
+const forever = time.Hour
+
+func (s *setup) lasting() bool { return s.timeout == forever }
 
 func (s setup) String() string {
 	names := ""
@@ -144,7 +174,9 @@ func (s setup) String() string {
 	return fmt.Sprintf("%d voters, %d observers (master port %d, no log %v), %d spare, %d changes, weighted %v, tick %v, limits %d %d, window %d, syncs at once %d, force %v, disk sync %v, counter max %d; "+
 		"delay %v, tears %v, loss %v, again %v, turn %v, flush %v, batch %d, snapshots %v, purge %v, trees late by %v and sent in %v, broken log %d; %d clients, %d at once, every %v, idle %v; until %v (one lost: %v):%s, every %v, ambush %v, drift %v",
 		s.voters, s.observers, s.options.MasterPort, s.options.NoLog, s.spare, s.changes, s.weighted, s.tick, s.options.InitLimit, s.options.SyncLimit, s.options.Window, s.options.SnapSyncs, s.options.ForceSnap, s.options.DiskSync, s.options.CounterMax,
-		s.delay, s.tears, s.loss, s.again, s.turn, s.flush, s.batch, s.snapshot, s.purge, s.late, s.length, s.broken, s.clients, s.pipelined, s.think, s.idle, s.calm, s.loses, names, s.every, s.ambush, s.drift)
+		s.delay, s.tears, s.loss, s.again, s.turn, s.flush, s.batch, s.snapshot, s.purge, s.late, s.length, s.broken, s.clients, s.pipelined, s.think, s.idle, s.calm, s.loses, names, s.every, s.ambush, s.drift) +
+		fmt.Sprintf("; session timeout %v, restless %v, watches %v, local %v, upgrades %v, read-only after %v, applier lag %v, stalls %v, clockless %v",
+			s.timeout, s.restless, s.watches, s.local, s.upgrades, s.readOnlyAfter, s.lag, s.stalls, s.clockless)
 }
 
 // members is the first membership.
@@ -153,7 +185,7 @@ func (s setup) members() *quorum.Config {
 	for id := 1; id <= s.voters+s.observers; id++ {
 		c.Members = append(c.Members, member(int64(id), id > s.voters))
 	}
-	if s.weighted { // one server heavier, one without a say
+	if s.weighted { // two groups, and one heavier server
 		c.Groups = map[int64][]int64{1: {1, 2, 3}, 2: {4, 5}}
 		c.Weights = map[int64]int64{1: 2, 2: 1, 3: 1, 4: 1, 5: 1}
 	}

@@ -1,31 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package sim runs whole ensembles in one goroutine on virtual time, all chance
-// out of one seed: the consensus core as it is (internal/zab), with everything
-// around it modelled.
+// Package sim runs whole ensembles in one goroutine on virtual time. The consensus
+// core (internal/zab), the pipeline, the tree, sessions and watches are the real ones.
+// Disks, networks, clocks, clients and the driver (internal/ensemble) are simulated.
 //
-//	setup.go     what a seed makes of it: servers, timers, limits, misfortunes
-//	run.go       the loop: what is to happen next (queue.go), until all is judged
-//	server.go    a driver of zab.Peer: events in, Out executed in order
-//	saving.go    what a server has its disk do, and trees that replace its own
-//	disk.go      log, epochs and snapshots; what a crash leaves of them
-//	snapshot.go  who reads the tree when; snapshots beside all else
-//	machine.go   the tree of a server, and the history it came from
-//	pipeline.go  settling and numbering writes, forwarding, sync
-//	links.go     the quorum port: streams that stall and break
-//	ballots.go   the election port: messages lost, late, and sent again
-//	client.go    sessions that write, and read after a sync
-//	faults.go    what goes wrong
-//	members.go   other memberships, and servers that are switched off for them
-//	judge.go     what must hold all the same
-//	wire.go      what the protocol demands of each packet
-//	variants.go  the core with one guard removed, which must be found out
-//	try.go       many seeds at once; trace.go prints what happens in one
+// A run suffers faults and is then healed. Its servers must agree within a bounded
+// time, and must expire all sessions once the clients have left. All chance comes from
+// the seed, so the same seed gives the same run, event by event.
 //
-// A run goes through trouble, is then left in peace, and must come to agree
-// within a bounded time. It is judged as it goes (leaders, committed prefixes and
-// whose disks have them, digests, packets) and at its end (acknowledged writes,
-// order of sessions, linearizability). The same seed is the same run, event by event.
+// The run:
 //
-// Only tests use this package, and the command in cmd.
+//	setup.go           what a seed picks: servers, timers, limits, load, faults
+//	run.go             the loop over future events (queue.go)
+//	faults.go          crashes, pauses, partitions, slow and lost disks
+//	members.go         changes of the membership
+//	try.go, trace.go   many seeds at once; the events of one
+//
+// A server:
+//
+//	server.go          drives a zab.Peer
+//	service.go         drives a pipeline, through an applier that may lag
+//	forward.go         proposals, forwarded requests and touches
+//	scheduler.go       the pipeline's clock and goroutines
+//	tree.go            snapshots and restores of the tree; snapshot.go times them
+//	disk.go            log, epochs and snapshots across crashes; saving.go times them
+//	links.go           the quorum port
+//	ballots.go         the election port
+//	conn.go            the client port
+//
+// Clients and judges:
+//
+//	client.go          sessions that move, fall silent, close and expire
+//	requests.go        requests, and the checks of each reply and event
+//	history.go         the state that a history must give
+//	judge.go           leaders, committed prefixes, durability, agreement
+//	judge_sessions.go  handshakes, expiry, ephemeral znodes
+//	wire.go            what the quorum protocol demands of each packet
+//	verdict.go         at the end: lost writes, session order, linearizability
+//	variants.go        the core without a guard, which the judges must catch
+//
+// mutants_list_test.go puts defects of earlier versions back, and lists those that no
+// run can reach.
+//
+// Only tests and the command in cmd use this package.
 package sim

@@ -9,10 +9,9 @@ import (
 	"testing"
 )
 
-// TestFreshSeeds tries seeds that nobody has: PADDOCK_SIM_SEEDS of them, or a
-// few. PADDOCK_SIM_FROM sets the first.
-func TestFreshSeeds(t *testing.T) {
-	n := 150
+// freshSeeds returns a range of n random seeds. PADDOCK_SIM_SEEDS overrides their number,
+// and PADDOCK_SIM_FROM the first.
+func freshSeeds(t *testing.T, n int) (uint64, int) {
 	if testing.Short() {
 		n = 20
 	}
@@ -24,6 +23,11 @@ func TestFreshSeeds(t *testing.T) {
 		from = rand.Uint64() >> 16
 	}
 	t.Logf("%d seeds from PADDOCK_SIM_FROM=%#x on", n, from)
+	return from, n
+}
+
+func TestFreshSeeds(t *testing.T) {
+	from, n := freshSeeds(t, 150)
 	steps, writes := 0, 0
 	Try(from, n, func(r Result) {
 		steps, writes = steps+r.Steps, writes+r.Writes
@@ -37,9 +41,10 @@ func TestFreshSeeds(t *testing.T) {
 	}
 }
 
-// TestSeedsThatFoundSomething: each has failed once, of a defect of the core or
-// of the model around it.
+// Each of these seeds has failed once. A seed keeps its setup when the code changes, but
+// not its exact events, so each defect also has a test in its own package.
 func TestSeedsThatFoundSomething(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("what they found has tests of its own in internal/zab")
 	}
@@ -56,6 +61,7 @@ func TestSeedsThatFoundSomething(t *testing.T) {
 
 // TestSameSeedSameRun: a failure can be replayed.
 func TestSameSeedSameRun(t *testing.T) {
+	t.Parallel()
 	last := uint64(12)
 	if testing.Short() {
 		last = 3
@@ -75,10 +81,15 @@ func TestSameSeedSameRun(t *testing.T) {
 	}
 }
 
-// TestRunsReachWhatTheyAreFor: all that can go wrong or be done does come up.
+// Ordinary seeds reach every fault, every kind of synchronisation and every path of a
+// session.
 func TestRunsReachWhatTheyAreFor(t *testing.T) {
+	t.Parallel()
 	want := map[string]bool{}
-	for _, what := range []string{"TRUNC", "DIFF", "SNAP", "INFORM", "COMMITANDACTIVATE", "INFORMANDACTIVATE", "UPTODATE", "SYNC", "breaks-off"} {
+	for _, what := range []string{"TRUNC", "DIFF", "SNAP", "INFORM", "COMMITANDACTIVATE", "INFORMANDACTIVATE", "UPTODATE", "SYNC", "breaks-off",
+		"REQUEST", "REVALIDATE", "relays", "stale-proposal", "late-write", "requests-held", "handshake-held", "timer-stalls",
+		"session-opened", "session-resumed", "session-moved", "session-closed", "told-expired", "ephemerals-expired",
+		"session-local", "session-upgraded", "session-read-only", "write-refused", "watch-fired"} {
 		want[what] = false
 	}
 	for _, f := range faults {

@@ -16,15 +16,16 @@ func (r *run) lateness() time.Duration {
 	return time.Duration(r.tears.Int63n(int64(late)))
 }
 
-// maybeSnapshot begins a snapshot now and then; it is done beside all else, shows
-// the tree as late as when it ends, and counts when the log has all of that.
+// maybeSnapshot sometimes begins a fuzzy snapshot in the background. The disk keeps it
+// once the log has every transaction that it may show.
 func (s *server) maybeSnapshot() {
 	r := s.r
-	if !s.serving || !r.chance(r.set.snapshot) || s.saving {
+	if !s.serving || !s.service.serves() || !r.chance(r.set.snapshot) || s.saving {
 		return
 	}
 	s.saving = true
-	begun, trees, gen := s.machine.at, s.trees, s.gen
+	v := s.service
+	finish, trees, gen := v.beginSnapshot(), s.trees, s.gen
 	void := func() bool { return s.gen != gen || s.trees != trees || !s.alive || s.forgetful() }
 	release := func() {
 		if s.gen == gen {
@@ -32,11 +33,11 @@ func (s *server) maybeSnapshot() {
 		}
 	}
 	r.after(r.between(0, r.set.snapTime)+s.diskTime(), func() {
-		if void() || s.machine.at.zxid < s.machine.fuzzy {
+		if void() || v.applied.zxid < v.fuzzy {
 			release()
 			return
 		}
-		sn, end := s.machine.snapshot(begun), s.machine.at.zxid
+		sn, end := finish(), v.applied.zxid
 		var keep func()
 		keep = func() {
 			switch {
@@ -50,7 +51,7 @@ func (s *server) maybeSnapshot() {
 			if err := s.disk.keep(sn); err != nil {
 				s.fail("%v", err)
 			}
-			r.trace("snapshot", s.id, int64(begun.zxid), 0)
+			r.trace("snapshot", s.id, int64(sn.at.zxid), 0)
 			if r.chance(r.set.purge) {
 				s.disk.purge(1 + r.rng.Intn(3))
 			}

@@ -6,15 +6,14 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash"
+	"slices"
 	"strings"
 
-	"paddock/internal/check"
 	"paddock/internal/zab"
 	"paddock/proto"
 )
 
-// tracer keeps a hash of all that happens, and prints it for those who want to
-// read it.
+// tracer hashes all events, and prints them if out is set.
 type tracer struct {
 	hash hash.Hash64
 	out  func(string)
@@ -30,7 +29,7 @@ func (r *run) trace(what string, args ...int64) {
 	r.hash.Write(b)
 	r.buf = b
 	if r.out != nil {
-		r.print("%s %x", what, args)
+		r.print("%s %x", what, slices.Clone(args)) // the copy keeps args off the heap
 	}
 }
 
@@ -48,11 +47,7 @@ func (r *run) traceLine(s *server, l zab.Line) {
 	}
 }
 
-func (r *run) traceAnswer(q *request, res check.Result) {
-	r.trace("answer", int64(q.session), int64(q.cxid), int64(res.Zxid), int64(res.Code))
-}
-
-// traceEvent notes what a server is fed.
+// traceEvent traces an event of a peer.
 func (r *run) traceEvent(s *server, ev zab.Event) {
 	switch ev := ev.(type) {
 	case zab.Tick:

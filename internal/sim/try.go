@@ -7,8 +7,7 @@ import (
 	"sync"
 )
 
-// Try runs n seeds from one on, as many at once as there are processors, and
-// reports each, in order.
+// Try runs n consecutive seeds on all processors, and reports the results in order.
 func Try(from uint64, n int, report func(Result)) {
 	results := make([]Result, n)
 	ready := make([]chan struct{}, n)

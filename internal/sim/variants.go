@@ -8,16 +8,16 @@ import (
 	"paddock/internal/zab"
 )
 
-// Variant is the core with one guard removed: a defect, most of them once the
-// reference's, which the simulator must see by what comes of it.
+// Variant is the consensus core with one guard removed. Most are defects that Apache's
+// server once had. The simulator must catch each by its outcome.
 type Variant struct {
 	Name   string
 	Unsafe zab.Unsafe
-	aim    func(*setup) // at where the guard stands
+	aim    func(*setup) // makes runs reach the guard often
 }
 
-// Options runs the variant; without the defect it is the same run up to where
-// the guard first matters.
+// Options returns the options for a run with or without the defect. The two runs are the
+// same until the guard first matters.
 func (v Variant) Options(broken bool) Options {
 	o := Options{Aim: v.aim, Outcome: true}
 	if broken {
@@ -26,7 +26,7 @@ func (v Variant) Options(broken bool) Options {
 	return o
 }
 
-// Variants are all of them.
+// Variants lists all variants.
 var Variants = []Variant{
 	{"ack-before-flush", zab.Unsafe{AckBeforeFlush: true}, aimAtLogs},
 	{"half-a-tree", zab.Unsafe{KeepHalfTree: true}, aimAtTrees},

@@ -4,9 +4,8 @@ package sim
 
 import "testing"
 
-// TestBrokenVariantsAreCaught: the simulator sees each guard missing, by what
-// comes of it and not by a look at the step itself; and the very seeds that
-// show the defect pass with the guard in its place.
+// Each missing guard is caught by its outcome, and the seeds that catch it pass with the
+// guard in place.
 func TestBrokenVariantsAreCaught(t *testing.T) {
 	const most = 400
 	enough := 2

@@ -15,7 +15,7 @@ type wire struct {
 	pending  []proto.Zxid // proposals that no COMMIT followed
 }
 
-// sends looks at a packet when the peer gives it out.
+// sends checks a packet when the peer emits it.
 func (r *run) sends(e *end, p *zab.Packet) {
 	if !r.set.asserts || p.Body.Log {
 		return
@@ -47,7 +47,7 @@ func (r *run) sends(e *end, p *zab.Packet) {
 	e.wire.acked = p.Zxid
 }
 
-// writes looks at a packet when it goes out.
+// writes checks a packet when it is written to the link.
 func (r *run) writes(e *end, p *zab.Packet) {
 	if !r.set.asserts {
 		return

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package sim
+
+import (
+	"time"
+
+	"paddock/internal/zab"
+	"paddock/proto"
+)
+
+// mutants are defects that paddock has had. The name ends with the commit that fixed it.
+//
+// These defects of sessions and elections are out of the simulator's reach:
+//
+//   - A majority that has lost its disks replaces the last copy (4de7a71). No run loses
+//     so many. zab.TestLeaderOfAnEarlierEpoch and server.TestDataOfTheLastServerStay hold it.
+//   - Copies of a standalone server's data form no ensemble (c8e246d). Every run starts
+//     empty. server.TestCopiesOfAServerAlone holds it.
+//   - Those of internal/ensemble, which the simulator replaces. Its own tests hold them.
+var mutants = []mutant{
+	{"write-after-end-b87bcaf", "pipeline", []string{
+		"!p.ended.has(w.Session)", "(BUG || !p.ended.has(w.Session))",
+	}, aimAtLocalExpiry, "after its end"},
+
+	{"abandoned-in-pause-d9348e2", "pipeline", []string{
+		"if !c.link.Alive() {", "if !(BUG && !c.held) && !c.link.Alive() {",
+		"type Client struct {", "type Client struct {\nheld bool",
+		"if ok, why := next.connect(c)", "c.held = true\nif ok, why := next.connect(c)",
+	}, aimAtMoves("pause"), "that its client had closed"},
+
+	// This one builds on the replacements of the previous one.
+	{"abandoned-in-election-65844d3", "pipeline", []string{
+		"!c.held) &&", "!c.held) && !(BUG && c.held) &&",
+	}, aimAtMoves("crash-leader", "hand-over"), "that its client had closed"},
+
+	{"expired-in-handshake-ed0e198", "pipeline", []string{
+		"list = append(list, Touch{s.ID(), timeoutMs})", "if !BUG { list = append(list, Touch{s.ID(), timeoutMs}) }",
+	}, aimAtSlowResumes, "before its timeout"},
+
+	{"handshakes-reordered-7207a20", "pipeline", []string{
+		"type electing struct {", "type electing struct {\narrived int",
+		"e.handshakes = append(e.handshakes, c)", `e.handshakes = append(e.handshakes, c)
+			if BUG { copy(e.handshakes[e.arrived+1:], e.handshakes[e.arrived:]); e.handshakes[e.arrived] = c; e.arrived++ }`,
+	}, aimAtHandshakes, "the older of two handshakes"},
+
+	{"session-id-reused-f7668cb", "pipeline", []string{
+		"- 1; p.sessions.Get(id) == nil", "- 1; BUG || p.sessions.Get(id) == nil",
+	}, aimAtClock, "the session of another client"},
+
+	{"late-write-after-disconnect-ae80d0b", "pipeline", []string{
+		"c.session.Claim(member(p.opt.ServerID))", "if _, leads := p.role().(*leader); !(BUG && leads) { c.session.Claim(member(p.opt.ServerID)) }",
+	}, aimAtMoves(), "was committed after"},
+
+	{"late-write-after-election-96c515f", "pipeline", []string{
+		"if succeeded(t) {", "if succeeded(t) && !BUG {",
+	}, aimAtMoves("hand-over", "break"), "was committed after"},
+
+	{"late-write-after-snapshot-e6a2e0b", "pipeline", []string{
+		"type request struct {", "type request struct {\nproposed bool",
+		"l.prepared = append(l.prepared, r)", "l.prepared = append(l.prepared, r)\nr.proposed = true",
+		"case last > before &&", "case !BUG && last > before &&",
+		"case writes:", `case writes && (!BUG || func() (sent bool) {
+			for r := c.head; r != nil; r = r.next { sent = sent || r.write != nil && (r.sent || r.proposed) }
+			return sent }()):`,
+	}, aimAtRestores, "was committed after"},
+
+	{"closing-for-ever-0454770", "session", []string{
+		"return s.End() || s.SetClosing() }) {", "return BUG || s.End() || s.SetClosing() }) {\nif BUG && !s.End() && !s.SetClosing() { continue }",
+	}, aimAtExpiry, "do not expire"},
+
+	{"slow-disk-dropped-aae7e79", "zab", []string{
+		"f.p.election.send(f.server, f.p.election.current)", "if !BUG { f.p.election.send(f.server, f.p.election.current) }",
+	}, aimAtSlowTrees, "after the last fault"},
+
+	{"epoch-from-followers-dd8b6e0", "zab", []string{
+		"e.epoch = e.settled[v.leader].peerEpoch", "if !BUG { e.epoch = e.settled[v.leader].peerEpoch }",
+		"p.backward > 2 {", "!BUG && p.backward > 2 || BUG && p.futile >= futileAtOnce+2 {",
+		`p.look("the leader's epoch is before`, "if BUG { p.futile = max(p.futile, futileAtOnce) }\n" + `p.look("the leader's epoch is before`,
+	}, aimAtLateFollowers, "without the znodes"},
+}
+
+// aimAtMoves has three voters, the given faults, and clients that move all the time.
+func aimAtMoves(faults ...string) func(*setup) {
+	return func(s *setup) {
+		s.voters, s.observers, s.spare, s.weighted, s.loses = 3, 0, 0, false, false
+		s.options.CounterMax, s.options.Reconfig, s.options.MasterPort, s.options.ForceSnap = 0, false, 0, false
+		s.options.Window, s.options.SyncLimit = 500, 5
+		s.length, s.late, s.tears, s.ambush, s.snapshot, s.batch = 0, 0, 0, 0, 0, 100
+		s.faults, s.every, s.calm = pickFaults(faults...), 4*s.tick, 60*s.tick
+		s.clients, s.think, s.restless, s.watches = 5, s.tick/4, 0.2, 0
+		s.timeout, s.readOnlyAfter, s.local, s.clockless = 20*s.tick, 0, false, false
+	}
+}
+
+func aimAtExpiry(s *setup) {
+	aimAtMoves("break")(s)
+	s.timeout, s.stalls, s.clients, s.restless, s.every = 4*s.tick, 1, 10, 0.5, 8*s.tick
+}
+
+func aimAtLocalExpiry(s *setup) {
+	aimAtMoves()(s)
+	s.timeout, s.local, s.upgrades, s.lag, s.stalls = 4*s.tick, true, true, 4*s.tick, 0
+}
+
+func aimAtSlowResumes(s *setup) {
+	aimAtMoves("slow-disk")(s)
+	s.timeout, s.every, s.stalls = 2*s.tick, s.tick, 0
+}
+
+func aimAtHandshakes(s *setup) {
+	aimAtMoves("crash-leader", "hand-over", "break", "slow-disk")(s)
+	s.clients, s.restless, s.every = 10, 0.8, 2*s.tick
+}
+
+func aimAtClock(s *setup) {
+	aimAtMoves("crash")(s)
+	s.timeout, s.clockless = forever, true
+}
+
+func aimAtRestores(s *setup) {
+	aimAtMoves("isolate-leader", "partition", "hand-over")(s)
+	s.options.ForceSnap, s.options.SyncLimit = true, 2
+}
+
+func aimAtSlowTrees(s *setup) {
+	aimAtMoves("crash")(s)
+	s.options.ForceSnap, s.length = true, time.Duration(2*s.options.InitLimit-1)*s.tick
+}
+
+// aimAtLateFollowers delays UPTODATE for three of five voters. Meanwhile the fourth
+// follower logs a proposal of the new epoch and loses its link.
+func aimAtLateFollowers(s *setup) {
+	aimAtMoves()(s)
+	s.voters, s.clients, s.restless, s.options.InitLimit, s.options.SyncLimit = 5, 3, 0.01, 200, 200
+	s.flush, s.every, s.calm = 20*time.Millisecond, 5*time.Millisecond, 10*time.Second
+	s.faults = []fault{{"late-followers", func(r *run) {
+		late := 0
+		for _, o := range r.servers[:3] {
+			if o.status.Role == proto.Following && o.status.Stage == zab.Synchronization && len(o.ends) > 0 {
+				o.ends[0].peer.arrives = max(o.ends[0].peer.arrives, r.set.calm)
+			}
+			if !o.serving {
+				late++
+			}
+		}
+		for _, o := range r.servers[3:] {
+			switch {
+			case !o.serving || o.status.Role != proto.Following || int64(o.disk.last().Epoch()) != o.status.Epoch:
+			case late == 0:
+				r.crashAll()
+			case len(o.ends) > 0:
+				o.ends[0].breakLink()
+			}
+		}
+	}}}
+}
