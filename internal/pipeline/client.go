@@ -36,7 +36,7 @@ type shared struct {
 	paused  atomic.Bool // an election runs, and reads wait
 	loading atomic.Bool // the tree is being replaced, so a view may take long
 	closed  atomic.Bool // no more writes are taken; set under Pipeline.mu
-	failed  atomic.Bool // the log has failed
+	stopped atomic.Bool // closed, and nothing waits for the requests in flight any more
 
 	clientsMu sync.Mutex           // taken last, so the answer to a leader's ping never waits for a request
 	clients   map[*Client]struct{} // those past their handshake

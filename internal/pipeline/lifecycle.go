@@ -56,7 +56,8 @@ func (p *Pipeline) Stop() {
 }
 
 // Drain takes no more writes, and waits until those in flight are answered or ctx ends.
-// During an election it disconnects all clients instead.
+// During an election it disconnects all clients instead. Afterwards no reader waits for
+// a request, so the connections can close.
 func (p *Pipeline) Drain(ctx context.Context) {
 	p.mu.Lock()
 	p.closed.Store(true)
@@ -66,7 +67,8 @@ func (p *Pipeline) Drain(ctx context.Context) {
 	}
 	p.mu.Unlock()
 	defer context.AfterFunc(ctx, p.outstanding.wake)()
-	p.outstanding.waitBelow(1, func() bool { return ctx.Err() != nil || p.failed.Load() })
+	p.outstanding.waitBelow(1, func() bool { return ctx.Err() != nil || p.stopped.Load() })
+	p.stopWaiting()
 }
 
 // Abandon is called when the log has failed. It takes no more writes, wakes all readers
@@ -75,12 +77,8 @@ func (p *Pipeline) Abandon() {
 	p.mu.Lock()
 	p.closed.Store(true)
 	p.mu.Unlock()
-	p.failed.Store(true)
-	p.outstanding.wake()
+	p.stopWaiting()
 	for _, c := range p.allClients() {
 		c.link.Hangup("")
-		c.mu.Lock()
-		c.shrunk.Signal()
-		c.mu.Unlock()
 	}
 }

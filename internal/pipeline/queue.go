@@ -67,8 +67,23 @@ func (c *Client) pop() {
 func (c *Client) waitWhile(full func() bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for full() && !c.srv.failed.Load() {
+	for full() {
+		if c.srv.stopped.Load() {
+			c.gone = true
+			return
+		}
 		c.shrunk.Wait()
+	}
+}
+
+// stopWaiting ends all waits for requests in flight, now and later. The pipeline is closed.
+func (s *shared) stopWaiting() {
+	s.stopped.Store(true)
+	s.outstanding.wake()
+	for _, c := range s.allClients() {
+		c.mu.Lock()
+		c.shrunk.Signal()
+		c.mu.Unlock()
 	}
 }
 

@@ -175,14 +175,14 @@ func (r *Reader) admit(c *Client, q *call) bool {
 	}
 	if q.xid > 0 && c.queued.Load() > 0 && p.outstanding.reached(o.OutstandingMax) {
 		r.beforeBlocking(c)
-		p.outstanding.waitBelow(o.OutstandingMax, p.failed.Load)
+		p.outstanding.waitBelow(o.OutstandingMax, p.stopped.Load)
 	}
 	if o.ThrottleMax > 0 {
 		r.Propose() // so that the gathered writes count
 	}
 	if p.outstanding.reached(o.ThrottleMax) {
 		r.beforeBlocking(c)
-		p.outstanding.waitBelow(o.ThrottleMax, p.failed.Load)
+		p.outstanding.waitBelow(o.ThrottleMax, p.stopped.Load)
 		if o.ThrottleLate && (p.now()-q.received).Milliseconds() > int64(c.timeoutMs) || o.ThrottleStale && !c.link.Alive() {
 			r.disconnect(c, "a request waited too long to be worth an answer")
 			return false

@@ -46,6 +46,9 @@ func (p *Pipeline) pause() *electing {
 		e = &electing{leaderless: leaderless{p}, handshakes: p.endResumes()}
 		p.paused.Store(true)
 		p.current.Store(new(role(e)))
+		if p.closed.Load() {
+			p.stopWaiting() // the next role sends nothing again
+		}
 	}
 	return e
 }

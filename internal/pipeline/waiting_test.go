@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"paddock/proto"
+)
+
+// sendInBackground serves requests on another goroutine. done reports whether all are served.
+func (w *peer) sendInBackground(requests ...step) (done func() bool) {
+	var served atomic.Bool
+	go func() {
+		for _, q := range requests {
+			w.send(q.op, q.rec)
+			w.end()
+		}
+		served.Store(true)
+	}()
+	return served.Load
+}
+
+// The client port cannot close while a reader waits for a write that is never committed.
+func TestDrainReleasesReaders(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		limit  func(*Options)
+		behind step
+	}{
+		{"queued reads", nil, get("/", false)},
+		{"bytes of writes", func(o *Options) { o.WritingMax = 1 }, mk("/b", 0)},
+		{"outstanding requests", func(o *Options) { o.OutstandingMax = 1 }, mk("/b", 0)},
+		{"throttle", func(o *Options) { o.ThrottleMax = 1 }, get("/", false)},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			w := newRig(t, tc.limit).connect()
+			w.send(proto.OpCreate, mk("/a", 0).rec)
+			w.end()
+			done := w.sendInBackground(slices.Repeat([]step{tc.behind}, 3*readsQueued)...)
+			await(t, "the reader to wait", func() bool { return w.yields.Load() > 0 })
+			ctx, cancel := context.WithCancel(t.Context())
+			cancel()
+			w.p.Drain(ctx)
+			await(t, "the reader to return", done)
+			if n := w.c.Waiting(); n > readsQueued+2 {
+				t.Errorf("%d requests are queued", n)
+			}
+		})
+	}
+}
+
+// No later role sends the writes of a pipeline that drains, so Drain does not wait for one.
+func TestElectionEndsDrain(t *testing.T) {
+	t.Parallel()
+	w := newRig(t, nil).connect()
+	w.send(proto.OpCreate, mk("/a", 0).rec)
+	w.end()
+	var drained atomic.Bool
+	go func() {
+		w.p.Drain(t.Context())
+		drained.Store(true)
+	}()
+	await(t, "Drain to begin", w.p.closed.Load)
+	w.p.Pause()
+	await(t, "Drain to return", drained.Load)
+}
