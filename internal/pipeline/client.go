@@ -109,8 +109,8 @@ type Client struct {
 	mu         sync.Mutex // guards the queue
 	head, tail *request
 	queued     atomic.Int32 // requests in the queue
-	writeBytes atomic.Int64 // of the writes among them
-	reads      int          // those that are not pending
+	writeBytes atomic.Int64 // of the writes and syncs among them, including refused ones
+	reads      atomic.Int32 // those that are not pending
 	draining   bool         // a goroutine answers the reads at the head
 	shrunk     sync.Cond
 }
@@ -130,7 +130,7 @@ type call struct {
 // While it is in a queue, its client's mu guards the fields that change.
 type request struct {
 	call
-	client *Client          // nil for a learner's request and for the server's own
+	client *Client          // nil for a read, a learner's request and the server's own
 	write  *prepare.Request // nil for a read or a sync
 	next   *request
 

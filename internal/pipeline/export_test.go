@@ -51,7 +51,7 @@ func (p *Pipeline) Unanswered() int {
 	p.EachClient(func(c *Client) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		n += c.reads
+		n += int(c.reads.Load())
 	})
 	return n
 }

@@ -39,22 +39,24 @@ func (c *Client) enqueue(r *request) (reads int) {
 	}
 	c.tail = r
 	c.queued.Add(1)
-	if r.isWrite() {
+	if r.client != nil {
 		c.writeBytes.Add(int64(len(r.body)))
-	} else if !r.pending {
-		c.reads++
+	}
+	if !r.pending {
+		c.reads.Add(1)
 		c.startDrain()
 	}
-	return c.reads
+	return int(c.reads.Load())
 }
 
 // pop removes the head. Its reply must be queued already, because a reader that finds the
 // queue empty answers at once. c.mu is held.
 func (c *Client) pop() {
-	if c.head.pending {
+	if c.head.client != nil {
 		c.writeBytes.Add(-int64(len(c.head.body)))
-	} else {
-		c.reads--
+	}
+	if !c.head.pending {
+		c.reads.Add(-1)
 	}
 	if c.head = c.head.next; c.head == nil {
 		c.tail = nil
@@ -113,7 +115,8 @@ func (c *Client) clearQueue() {
 		r.dropped = true
 		c.srv.uncount(r)
 	}
-	c.head, c.tail, c.reads = nil, nil, 0
+	c.head, c.tail = nil, nil
+	c.reads.Store(0)
 	c.queued.Store(0)
 	c.writeBytes.Store(0)
 	c.shrunk.Signal()
@@ -139,7 +142,7 @@ func (c *Client) synced(r *request) {
 // syncToRead makes a pending sync an ordinary read. c.mu is held.
 func (c *Client) syncToRead(r *request) {
 	r.pending = false
-	c.reads++
+	c.reads.Add(1)
 	c.srv.uncount(r)
 }
 

@@ -217,17 +217,25 @@ func (r *Reader) gather(c *Client, q *call) proto.Code {
 	if w.client, w.large = c, p.largeSize(q); w.large > 0 {
 		p.largeBytes.Add(int64(w.large))
 	}
-	// The next write of any other client is behind these bytes in the log.
-	if most := int64(p.opt.WritingMax); most > 0 && c.writeBytes.Load() > most {
-		r.beforeBlocking(c)
-		c.waitWhile(func() bool { return c.writeBytes.Load() > most })
-	}
+	r.waitForQueue(c)
 	r.writes, r.bytes = append(r.writes, w), r.bytes+len(q.body)
 	c.gone = c.gone || q.op == proto.OpCloseSession
 	if c.gone || len(r.writes) >= batchWrites || r.bytes > batchBytes {
 		r.Propose()
 	}
 	return proto.OK
+}
+
+// waitForQueue waits until the client's queue has room for a write or a sync. The next
+// write of any other client is behind its bytes in the log. Its reads count too, because
+// a write that the role refuses becomes one.
+func (r *Reader) waitForQueue(c *Client) {
+	most := int64(r.p.opt.WritingMax)
+	full := func() bool { return most > 0 && c.writeBytes.Load() > most || c.reads.Load() > readsQueued }
+	if full() {
+		r.beforeBlocking(c)
+		c.waitWhile(full)
+	}
 }
 
 // sync submits a sync, which is pending like a write until the leader has answered. It
@@ -238,6 +246,7 @@ func (r *Reader) sync(c *Client, q *call) proto.Code {
 	if new(proto.Path).Fields(&d); d.Err() != nil {
 		return proto.ErrMarshalling
 	}
+	r.waitForQueue(c)
 	s := newRead(q)
 	s.client, s.pending = c, true
 	r.writes = append(r.writes, s)
@@ -265,7 +274,7 @@ func (r *Reader) read(c *Client, q *call) {
 		r.viewer.close()
 		if c.enqueue(newRead(q)) > most {
 			r.beforeBlocking(c)
-			c.waitWhile(func() bool { return c.reads > most })
+			c.waitWhile(func() bool { return int(c.reads.Load()) > most })
 		}
 	}
 }

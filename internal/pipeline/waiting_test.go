@@ -69,3 +69,32 @@ func TestElectionEndsDrain(t *testing.T) {
 	w.p.Pause()
 	await(t, "Drain to return", drained.Load)
 }
+
+// A write that is refused without a transaction still waits in the queue for its turn.
+func TestRefusedWritesAreBounded(t *testing.T) {
+	for _, tc := range []struct {
+		name       string
+		data, most int
+	}{
+		{"by number", 0, readsQueued + 1},
+		{"by bytes", 4000, 3},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			r := newRig(t, func(o *Options) { o.WritingMax = 10_000 })
+			w := r.connect()
+			r.p.Pause()
+			refused := step{proto.OpCreateTTL, &proto.CreateTTL{Path: "/a", Data: make([]byte, tc.data), ACL: everyone, TTL: -1}}
+			const sent = 3 * readsQueued
+			done := w.sendInBackground(slices.Repeat([]step{refused}, sent)...)
+			await(t, "the reader to wait", func() bool { return w.yields.Load() > 0 || done() })
+			if n := w.c.Waiting(); n != tc.most {
+				t.Errorf("%d requests are queued, want %d", n, tc.most)
+			}
+			r.p.become(newLeader(r.p, r, r.p.adoptTree(false)), func() {})
+			await(t, "all replies", func() bool { r.commitAll(); return done() && len(w.read()) == sent && w.c.Waiting() == 0 })
+			if n := w.c.writeBytes.Load(); n != 0 {
+				t.Errorf("%d bytes are still counted", n)
+			}
+		})
+	}
+}
