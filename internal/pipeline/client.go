@@ -181,9 +181,10 @@ func (c *Client) Took() {
 	}
 }
 
-// touch keeps the session alive.
+// touch keeps the session alive. It never shortens the deadline: a request may have been
+// received before a long wait, during which the session was touched.
 func (c *Client) touch(at time.Duration) {
-	c.session.Touch(at.Milliseconds(), c.timeoutMs)
+	c.session.Prolong(at.Milliseconds(), c.timeoutMs)
 	if !c.touched.Load() {
 		c.touched.Store(true)
 	}

@@ -64,7 +64,8 @@ func (p *Pipeline) resetSessions() {
 	}
 	p.forgetMembers()
 	for _, c := range p.allClients() {
-		c.touch(now) // the timeout of its connection may differ from that in the tree
+		c.session.Touch(now.Milliseconds(), c.timeoutMs) // may be shorter than the timeout in the tree
+		c.touched.Store(true)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"paddock/proto"
 )
@@ -96,5 +97,18 @@ func TestRefusedWritesAreBounded(t *testing.T) {
 				t.Errorf("%d bytes are still counted", n)
 			}
 		})
+	}
+}
+
+// A session is kept alive while its reader waits. The requests that were received
+// before the wait must not take that time back.
+func TestOldRequestKeepsDeadline(t *testing.T) {
+	r := newRig(t, nil)
+	w := r.connect()
+	w.c.touch(r.p.now() + time.Minute)
+	want := w.c.session.Deadline()
+	w.send(proto.OpGetData, get("/", false).rec) // received a minute before that touch
+	if got := w.c.session.Deadline(); got != want {
+		t.Errorf("the deadline has moved from %d to %d ms", want, got)
 	}
 }
