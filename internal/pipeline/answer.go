@@ -59,12 +59,14 @@ func (c *Client) answer(v *viewer, q *call, reserved int64) (needs int64, finish
 	}
 	start := c.out.Begin()
 	out, code := q.row.query(&v.Read, start)
-	switch h.Code = code; code {
-	case query.ErrMemory:
-		c.out.Cancel()
-		return v.Size, nil
-	case query.ErrLong:
-		c.out.Cancel()
+	if h.Code = code; code == query.ErrMemory || code == query.ErrLong {
+		switch c.out.Cancel(); {
+		case c.out.Closed(): // the reply would be dropped
+			v.Build = nil
+			return 0, nil
+		case code == query.ErrMemory:
+			return v.Size, nil
+		}
 		return 0, c.answerLater(v, h)
 	}
 	v.cost += (len(out) - len(start)) / slowBytes

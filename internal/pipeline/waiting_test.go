@@ -5,10 +5,12 @@ package pipeline
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"paddock/internal/query"
 	"paddock/proto"
 )
 
@@ -110,5 +112,20 @@ func TestOldRequestKeepsDeadline(t *testing.T) {
 	w.send(proto.OpGetData, get("/", false).rec) // received a minute before that touch
 	if got := w.c.session.Deadline(); got != want {
 		t.Errorf("the deadline has moved from %d to %d ms", want, got)
+	}
+}
+
+// A client may leave hundreds of requests behind when its connection breaks.
+func TestNoLargeRepliesForBrokenConnection(t *testing.T) {
+	w := newRig(t, nil).connect()
+	w.populate("/a", 2*query.LongList)
+	w.ask(proto.OpSetData, set("/a", strings.Repeat("x", 500_000), -1).rec)
+	w.c.out.Discard()
+	for _, op := range []proto.OpCode{proto.OpGetData, proto.OpGetChildren} {
+		var v viewer
+		needs, finish := w.c.answer(&v, &call{op: op, row: lookup(op), body: frameOf(1, op, get("/a", false).rec)[headerLen:]}, 0)
+		if v.close(); needs > 0 || finish != nil {
+			t.Errorf("the reply to %v is built", op)
+		}
 	}
 }

@@ -247,6 +247,13 @@ func (q *Queue) Close() {
 	q.closed = true
 }
 
+// Closed reports whether new frames are dropped.
+func (q *Queue) Closed() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.closed
+}
+
 // Discard drops the queued frames and all later ones.
 func (q *Queue) Discard() {
 	q.mu.Lock()
