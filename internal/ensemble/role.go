@@ -13,6 +13,7 @@ import (
 	"paddock/proto"
 )
 
+
 // role makes the pipeline and the ports follow the peer's status and membership. The
 // loop owns it. The applier makes the calls to the pipeline, so the pipeline may lag
 // behind: what it proposes or forwards in an earlier role is dropped, and it sends
@@ -39,6 +40,7 @@ func (r *role) leads(epoch int64) bool {
 
 // become takes on a new status.
 func (r *role) become(s zab.Status) {
+	r.log.Info("Peer state changed: "+stateText(s), "leader", s.Leader, "epoch", s.Epoch, "zxid", s.Zxid)
 	was, n := r.status, r.node
 	r.status = s
 	served, serves := was.Stage == zab.Broadcast, s.Stage == zab.Broadcast
@@ -57,7 +59,6 @@ func (r *role) become(s zab.Status) {
 	}
 	now := r.now()
 	n.applier.then(0, func() { n.view.store(s, now) })
-	r.log.Info("Peer state changed: "+stateText(s), "leader", s.Leader, "epoch", s.Epoch, "zxid", s.Zxid)
 }
 
 // serve starts the pipeline as leader or learner of a new epoch.
