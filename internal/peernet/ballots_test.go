@@ -17,6 +17,7 @@ import (
 	"paddock/internal/quorum"
 )
 
+
 func TestTheHigherDials(t *testing.T) {
 	noLeak(t)
 	dir := newDirectory()
@@ -353,7 +354,6 @@ func TestMembershipsAreTriedInOrder(t *testing.T) {
 func TestAllElectionAddressesAreTriedAndTold(t *testing.T) {
 	dir := newDirectory()
 	dead, _ := rawListen(t)
-	dead.Close()
 	five := newBallotRig(t, dir, 5, func(o *BallotOptions) {
 		o.Own = append(o.Own, quorum.Addr{Host: "zoo5.example", ElectionPort: 3888})
 		o.MultiAddress = true
@@ -366,6 +366,7 @@ func TestAllElectionAddressesAreTriedAndTold(t *testing.T) {
 		}
 	})
 	ln, _ := rawListen(t)
+	dead.Close() // only now, or one of the other listeners could get its port
 	dir.set(3, memberAt(dead.Addr(), ln.Addr()))
 	five.Send(3, []byte("vote"))
 	three, _, addrs := receive(t, ln)

@@ -20,6 +20,7 @@ import (
 	"paddock/proto"
 )
 
+
 func proposal(i int, size int) *proto.Packet {
 	return &proto.Packet{Type: proto.PacketProposal, Zxid: proto.Zxid(i), Data: bytes.Repeat([]byte{byte(i)}, size)}
 }
@@ -428,8 +429,8 @@ func TestDialIsGivenUp(t *testing.T) {
 
 func TestAllAddressesAreTried(t *testing.T) {
 	dead, _ := rawListen(t)
-	dead.Close()
 	ln, _ := rawListen(t)
+	dead.Close()
 	learner := newLinkRig(t, nil)
 	id := learner.Dial(memberAt(dead.Addr(), ln.Addr(), dead.Addr()), patience)
 	rawAccept(t, ln)
