@@ -146,6 +146,7 @@ func badNeighbours(znodes int) []badNeighbour {
 	return []badNeighbour{
 		{"pings", one(proto.OpPing, check.Multi{}), 1, false},
 		{"lists of all names", list, 16, false},
+		{"lists of its ephemerals", one(proto.OpGetEphemerals, &proto.Path{Path: "/"}), 16, false},
 		{"counts of all", count, 64, false},
 		{"a set and lists behind it", behindSet(list), 64, false},
 		{"a set and counts behind it", behindSet(count), 64, false},
@@ -187,6 +188,12 @@ func beBadNeighbour() error {
 	}
 	for _, tc := range badNeighbours(znodes) {
 		if tc.name == os.Getenv("PADDOCK_NEIGHBOUR") {
+			if tc.list[0].Type == proto.OpGetEphemerals {
+				defer c.Call(proto.OpCloseSession, check.Multi{})
+				if err := create(c, "/mine", min(znodes, 30000), proto.FlagEphemeral); err != nil {
+					return err
+				}
+			}
 			n, err := press(c, tc.list, tc.inFlight, d)
 			fmt.Print(n)
 			return err
@@ -216,25 +223,33 @@ func call(t *testing.T, c *check.Conn, op proto.OpCode, r jute.Record) {
 	}
 }
 
-// fill makes n znodes below dir, or beside it where they are ephemeral.
 func fill(t *testing.T, c *check.Conn, dir string, n int, flags int32) {
 	t.Helper()
+	if err := create(c, dir, n, flags); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// create creates n znodes below dir.
+func create(c *check.Conn, dir string, n int, flags int32) error {
 	if f, err := c.Call(proto.OpCreate, &proto.Create{Path: dir, ACL: zk.OpenACL}); err != nil || f.Err != proto.OK && f.Err != proto.ErrNodeExists {
-		t.Fatal(err, f.Err)
+		return fmt.Errorf("create %s: %v, %v", dir, err, f.Err)
 	}
 	for i := 0; i < n; {
 		var all check.Multi
 		for ; i < n && len(all) < 500; i++ {
 			all = append(all, check.MultiOp{Type: proto.OpCreate, Body: &proto.Create{Path: fmt.Sprintf("%s/n%07d", dir, i), ACL: zk.OpenACL, Flags: flags}})
 		}
-		call(t, c, proto.OpMulti, all)
+		if f, err := c.Call(proto.OpMulti, all); err != nil || f.Err != proto.OK {
+			return fmt.Errorf("fill %s: %v, %v", dir, err, f.Err)
+		}
 	}
+	return nil
 }
 
 // press sends the requests over and over for a while, with some in flight, and
 // returns how many were answered.
 func press(c *check.Conn, list check.Multi, inFlight int, d time.Duration) (answered int, err error) {
-	defer c.Close()
 	flying := make(chan struct{}, inFlight)
 	go func() {
 		defer close(flying)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"paddock/internal/query"
@@ -191,4 +192,29 @@ func TestWritesOnTheirWayAreBounded(t *testing.T) {
 	}
 	r.commitUntil(done)
 	r.nothingInFlight()
+}
+
+// A read knows the size of a large reply before it builds it, also where a few long names
+// make it large.
+func TestLargeRepliesAskForTheirSize(t *testing.T) {
+	r := newRig(t, nil)
+	w := r.connect()
+	dir := "/" + strings.Repeat("d", 1000)
+	name := func(i int) string { return dir + "/" + strings.Repeat("n", 300_000+i) }
+	w.ask(proto.OpCreate, mk(dir, 0).rec)
+	for i := range 6 {
+		w.ask(proto.OpCreate, mk(name(i), proto.FlagEphemeral).rec)
+	}
+	w.ask(proto.OpDelete, rm(name(0), -1).rec)
+	for _, op := range []proto.OpCode{proto.OpGetEphemerals, proto.OpGetChildren} {
+		rec := &proto.PathWatch{Path: dir}
+		var v viewer
+		needs, _ := w.c.answer(&v, &call{op: op, row: lookup(op), body: jute.Marshal(rec)}, 0)
+		v.close()
+		w.yields.Store(0)
+		a := w.ask(op, rec)
+		if size := int64(len(a.body)); len(names(t, a)) != 5 || needs < size || needs > size+128 || w.yields.Load() == 0 {
+			t.Errorf("%v: asked for %d bytes, built %d, yielded %d times", op, needs, size, w.yields.Load())
+		}
+	}
 }

@@ -164,11 +164,10 @@ func Ephemerals(r *Read, out []byte) ([]byte, proto.Code) {
 	if !jute.IsNull(q.Path) && strings.TrimSpace(q.Path) != "" {
 		prefix = strings.Clone(q.Path)
 	}
-	const usualPath = 64 // bytes
-	refs := r.View.EphemeralRefs(r.Session)
-	if !r.fits(int64(len(refs)) * usualPath) {
+	if !r.fits(r.View.EphemeralBytes(r.Session)) {
 		return out, ErrMemory
 	}
+	refs := r.View.EphemeralRefs(r.Session)
 	r.Build = func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
 		paths, ok := m.Paths(refs)
 		paths = slices.DeleteFunc(paths, func(p string) bool { return !strings.HasPrefix(p, prefix) })

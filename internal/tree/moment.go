@@ -31,6 +31,9 @@ type Moment struct {
 // That takes some 100 µs in a large tree.
 const pieceNodes = 512
 
+// pieceBytes is the same bound for the bytes of names that it copies.
+const pieceBytes = 256 << 10
+
 // Moment opens a moment of what v shows. It outlives v.
 func (v View) Moment() *Moment {
 	m := &Moment{Zxid: v.t.zxid, t: v.t, slot: v.slot, age: v.t.age, piece: pieceNodes}
@@ -120,9 +123,9 @@ func (m *Moment) AppendChildren(b []byte, r Ref) ([]byte, bool) {
 	n := m.node(r)
 	b = binary.BigEndian.AppendUint32(b, uint32(n.children))
 	c := n.firstChild
-	for i := 1; c != 0; i++ {
-		if i%m.piece == 0 {
-			if !m.pause() {
+	for i, from := 1, len(b); c != 0; i++ {
+		if i%m.piece == 0 || len(b)-from > pieceBytes {
+			if from = len(b); !m.pause() {
 				return b, false
 			}
 		}
@@ -165,13 +168,12 @@ func (m *Moment) Descendants(r Ref) (count int, ok bool) {
 func (m *Moment) Paths(refs []Ref) ([]string, bool) {
 	paths := make([]string, 0, len(refs))
 	for len(refs) > 0 {
-		piece := refs[:min(m.piece, len(refs))]
-		refs = refs[len(piece):]
 		if !m.lock() {
 			return nil, false
 		}
-		for _, r := range piece {
-			paths = append(paths, m.path(r))
+		for n, size := 0, 0; len(refs) > 0 && n < m.piece && size < pieceBytes; n++ {
+			path := m.path(refs[0])
+			paths, refs, size = append(paths, path), refs[1:], size+len(path)
 		}
 		m.unlock()
 	}

@@ -48,6 +48,7 @@ type Tree struct {
 	acls       acls
 	sessions   map[int64]int32 // timeout in ms
 	ephemerals map[int64]map[Ref]struct{}
+	ephBytes   map[int64]int64 // of the paths of each session's ephemeral znodes
 	ephCount   int
 	containers int // containers and TTL znodes
 	quotas     map[string]struct{}
@@ -88,7 +89,7 @@ func (t *Tree) clear(count int) {
 	t.past.forget()
 	t.index, t.acls = newIndex(&t.mem, count), newACLs()
 	t.sessions = map[int64]int32{}
-	t.ephemerals = map[int64]map[Ref]struct{}{}
+	t.ephemerals, t.ephBytes = map[int64]map[Ref]struct{}{}, map[int64]int64{}
 	t.quotas = map[string]struct{}{}
 }
 
@@ -230,6 +231,11 @@ func (v View) Ephemerals(session int64) []string {
 		paths = append(paths, v.t.path(r))
 	}
 	return paths
+}
+
+// EphemeralBytes returns the size of a session's ephemeral paths as a jute vector.
+func (v View) EphemeralBytes(session int64) int64 {
+	return 4 + 4*int64(len(v.t.ephemerals[session])) + v.t.ephBytes[session]
 }
 
 // EphemeralRefs returns a session's ephemeral znodes.
@@ -442,6 +448,7 @@ func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, 
 			t.ephemerals[n.owner] = set
 		}
 		set[r] = struct{}{}
+		t.ephBytes[n.owner] += int64(len(path))
 		t.ephCount++
 	default:
 		t.containers++
@@ -473,7 +480,9 @@ func (t *Tree) remove(r Ref, pathLen int) {
 	case n.owner == 0:
 	case proto.IsEphemeral(n.owner):
 		set := t.ephemerals[n.owner]
+		t.ephBytes[n.owner] -= int64(pathLen)
 		if delete(set, r); len(set) == 0 {
+			delete(t.ephBytes, n.owner)
 			delete(t.ephemerals, n.owner)
 		}
 		t.ephCount--
