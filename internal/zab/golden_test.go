@@ -33,7 +33,7 @@ type row struct {
 	Packet
 }
 
-// recording reads testdata/golden/name.jsonl. The packets are as on the wire.
+// recording reads testdata/golden/NAME.jsonl. The packets are as on the wire.
 func recording(t *testing.T, name string) (rows []row) {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join("testdata", "golden", name+".jsonl"))
