@@ -60,7 +60,7 @@ func (n *node) fail(err error) {
 
 // apply applies decided transactions.
 func (n *node) apply(list []pipeline.Entry) {
-	if err := n.opt.Pipeline.CommitEntries(list); err != nil {
+	if err := n.opt.Pipeline.Commit(list); err != nil {
 		n.fail(fmt.Errorf("a committed transaction cannot be applied: %w", err))
 	}
 }

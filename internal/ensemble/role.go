@@ -30,7 +30,7 @@ type role struct {
 	readOnlyAt time.Duration // when that begins
 	silenceAt  time.Duration // when to call checkSilence
 
-	disconnecting atomic.Bool // the applier has a call of LetGo queued
+	disconnecting atomic.Bool // the applier has a call of Isolated queued
 }
 
 // leads reports whether this server is the serving leader of epoch.
@@ -123,7 +123,7 @@ func (r *role) checkSilence(silence time.Duration) time.Duration {
 	}
 	if r.disconnecting.CompareAndSwap(false, true) {
 		r.applier.then(0, func() {
-			r.opt.Pipeline.LetGo(silence)
+			r.opt.Pipeline.Isolated(silence)
 			r.disconnecting.Store(false)
 		})
 	}

@@ -20,10 +20,10 @@ type Entry struct {
 	Data []byte
 }
 
-// CommitEntries applies committed transactions in order, and answers the requests that they
+// Commit applies committed transactions in order, and answers the requests that they
 // came from. One goroutine, the applier, calls it. An error names a transaction that cannot
 // be read. Only those before it are applied, and the server cannot go on.
-func (p *Pipeline) CommitEntries(batch []Entry) (err error) {
+func (p *Pipeline) Commit(batch []Entry) (err error) {
 	a := &p.applying
 	for _, e := range batch {
 		it := item{own: p.flight.take(e.Zxid)}
@@ -67,15 +67,6 @@ func (p *Pipeline) CommitEntries(batch []Entry) (err error) {
 	clear(a.closedSessions)
 	a.items, a.answered, a.closedSessions = a.items[:0], a.answered[:0], a.closedSessions[:0]
 	return err
-}
-
-// Commit is CommitEntries for this pipeline's own proposals.
-func (p *Pipeline) Commit(list []Proposal) {
-	batch := make([]Entry, len(list))
-	for i := range list {
-		batch[i].Zxid = list[i].Txn.Zxid
-	}
-	p.CommitEntries(batch)
 }
 
 var preparedElsewhere prepare.Step

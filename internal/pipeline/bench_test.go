@@ -55,7 +55,7 @@ func (m *memoryLog) commit(p *Pipeline) {
 	if len(m.proposals) == 0 {
 		return
 	}
-	p.Commit(m.proposals)
+	p.CommitOwn(m.proposals)
 	m.proposals = m.proposals[:0]
 	m.entries.Reset()
 }

@@ -15,7 +15,7 @@ import (
 // The tests of this file make up transactions, trees and messages byte by byte,
 // which scripts cannot.
 
-// CommitEntries applies the entries before a malformed one, and returns an error.
+// Commit applies the entries before a malformed one, and returns an error.
 func TestMalformedEntry(t *testing.T) {
 	e := newEnsemble(t)
 	e.leader.openSession().send(parse("create /a"))
@@ -27,7 +27,7 @@ func TestMalformedEntry(t *testing.T) {
 		"another zxid":     good.Data,
 		"unknown type":     append(slices.Clone(good.Data[:28]), 0, 0, 0, 99),
 	} {
-		if err := follower.p.CommitEntries([]pipeline.Entry{good, {Zxid: good.Zxid + 1, Data: data}}); err == nil {
+		if err := follower.p.Commit([]pipeline.Entry{good, {Zxid: good.Zxid + 1, Data: data}}); err == nil {
 			t.Errorf("%s: no error", name)
 		}
 		if !slices.Contains(follower.znodes(), "/a") {
@@ -41,7 +41,7 @@ func TestDigestMismatchIsCounted(t *testing.T) {
 	e.leader.openSession().send(parse("create /a"))
 	txn, follower := e.txns(e.committed)[0], e.servers[1]
 	txn.Digest.Tree++
-	e.must(follower.p.CommitEntries([]pipeline.Entry{entryOf(txn)}))
+	e.must(follower.p.Commit([]pipeline.Entry{entryOf(txn)}))
 	if n := follower.p.Counts().DigestMismatches.Load(); n != 1 {
 		t.Errorf("%d mismatches, want 1", n)
 	}
@@ -72,7 +72,7 @@ func TestFuzzyTreeOnDisk(t *testing.T) {
 	restarted.p.StartEnsemble()
 
 	for name, s := range map[string]*server{"reloaded": reloaded, "restarted": restarted} {
-		e.must(s.p.CommitEntries(e.log[before:]))
+		e.must(s.p.Commit(e.log[before:]))
 		if n := s.p.Counts().DigestMismatches.Load(); n != 0 {
 			t.Errorf("%s: %d digests differ", name, n)
 		}
@@ -101,7 +101,7 @@ func TestFuzzyTreeIsNotServedReadOnly(t *testing.T) {
 	if serves() {
 		t.Error("the fuzzy tree is served")
 	}
-	e.must(s.p.CommitEntries(e.log[before:]))
+	e.must(s.p.Commit(e.log[before:]))
 	if !serves() {
 		t.Error("the complete tree is not served")
 	}
@@ -115,7 +115,7 @@ func TestSessionDeclined(t *testing.T) {
 	follower.deliverToLeader(all)
 	asked := e.txns(0)[0]
 	declined := &proto.Txn{Session: asked.Session, Zxid: asked.Zxid, Type: proto.OpError, Body: &proto.ErrorTxn{Err: proto.ErrMarshalling}}
-	e.must(follower.p.CommitEntries([]pipeline.Entry{entryOf(declined)}))
+	e.must(follower.p.Commit([]pipeline.Entry{entryOf(declined)}))
 	if n := follower.p.Outstanding(); n != 0 || !c.disconnected.Load() {
 		t.Errorf("%d requests are outstanding; disconnected: %t", n, c.disconnected.Load())
 	}

@@ -71,3 +71,14 @@ func (p *Pipeline) LastProposed() proto.Zxid {
 	defer p.mu.Unlock()
 	return p.role().(*leader).preparer.Last()
 }
+
+// CommitOwn commits proposals of p, as a single server's log does.
+func (p *Pipeline) CommitOwn(list []Proposal) {
+	batch := make([]Entry, len(list))
+	for i := range list {
+		batch[i].Zxid = list[i].Txn.Zxid
+	}
+	if err := p.Commit(batch); err != nil {
+		panic(err)
+	}
+}

@@ -63,7 +63,7 @@ func (l *log) commit() {
 			return
 		}
 		last := *batch[len(batch)-1].Txn
-		l.p.Commit(batch)
+		l.p.CommitOwn(batch)
 		v := l.p.Tree().View(0)
 		if v.Zxid() != last.Zxid {
 			l.t.Errorf("the tree is at %v after %v", v.Zxid(), last.Zxid)

@@ -172,7 +172,7 @@ func (s *server) applyUpTo(n int) {
 	batch := slices.Clone(s.e.log[s.applied:n])
 	s.e.mu.Unlock()
 	s.applied = n
-	s.e.must(s.p.CommitEntries(batch))
+	s.e.must(s.p.Commit(batch))
 	if got, want := s.state().zxid, batch[len(batch)-1].Zxid; got != want {
 		s.e.t.Fatalf("server %d is at %s after it applied %s", s.id, got, want)
 	}
@@ -252,6 +252,6 @@ func (s *standalone) Propose(list []pipeline.Proposal) { s.proposals = append(s.
 
 func (s *standalone) commit() {
 	if len(s.proposals) > 0 {
-		s.p.Commit(take(&s.proposals, all))
+		s.p.CommitOwn(take(&s.proposals, all))
 	}
 }

@@ -79,7 +79,7 @@ type role interface {
 
 	// expire ends the sessions that this role may end. It is called each tick, without mu.
 	expire(nowMs int64)
-	// isolated is the role's part of LetGo.
+	// isolated is the role's part of Isolated.
 	isolated(unheard time.Duration) (again time.Duration)
 	// end ends the term.
 	end()

@@ -75,7 +75,7 @@ func (r *rig) commit(n int) {
 		}
 	}
 	last := r.txns[len(r.txns)-1]
-	r.p.Commit(batch)
+	r.p.CommitOwn(batch)
 	v := r.p.tree.View(0)
 	defer v.Close()
 	if v.Zxid() != last.Zxid || v.Digest() != r.digest {

@@ -10,7 +10,7 @@ import (
 )
 
 // The driver of an ensemble changes the role. One of its goroutines calls Pause, Lead,
-// Learn, ReadOnly, Commit, LetGo and the methods that take requests and answers of other
+// Learn, ReadOnly, Commit, Isolated and the methods that take requests and answers of other
 // servers. It holds no lock that a Leadership or an Uplink takes. Any goroutine may call
 // Touches, TouchRemote, RelayTouches and Unheard. These wait for no lock that a request
 // holds, so heartbeats may depend on them.
@@ -152,7 +152,7 @@ func (p *Pipeline) forgetProposals() {
 
 // Unheard records how long the server has had no word from its leader, or a leader from a
 // quorum. Up to a tick is normal, and then Unheard returns when to call it again.
-// Otherwise it returns 0, and the driver calls LetGo.
+// Otherwise it returns 0, and the driver calls Isolated.
 func (p *Pipeline) Unheard(unheard time.Duration) (again time.Duration) {
 	if l, ok := p.role().(*leader); ok {
 		l.unheard.Store(int64(unheard))
@@ -160,9 +160,9 @@ func (p *Pipeline) Unheard(unheard time.Duration) (again time.Duration) {
 	return max(0, p.opt.Tick-unheard)
 }
 
-// LetGo disconnects the clients that should look for another server, while their
+// Isolated disconnects the clients that should look for another server, while their
 // sessions have time left. It returns when to call it again.
-func (p *Pipeline) LetGo(unheard time.Duration) (again time.Duration) {
+func (p *Pipeline) Isolated(unheard time.Duration) (again time.Duration) {
 	if again = p.Unheard(unheard); again > 0 {
 		return again
 	}

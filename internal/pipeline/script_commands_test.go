@@ -181,7 +181,7 @@ func (s *scenario) runServer(c *command) bool {
 	case c.is("_ becomes read-only"):
 		subject().p.ReadOnly()
 	case c.is("_ last heard a quorum _ ago"):
-		if again := subject().p.LetGo(duration(c.arg[1])); again <= 0 || again > tick {
+		if again := subject().p.Isolated(duration(c.arg[1])); again <= 0 || again > tick {
 			s.t.Errorf("the next check is due in %v, want within a tick", again)
 		}
 	case c.is("_ cannot confirm its quorum"):
@@ -237,7 +237,7 @@ func (s *scenario) applyForeign(to *server, op string, c *namedClient) {
 	}
 	s.diverged = true
 	txn := &proto.Txn{Session: c.session(), Cxid: c.xid, Zxid: s.epoch + 1<<32, Type: opcodes[op], Body: body}
-	s.must(to.p.CommitEntries([]pipeline.Entry{entryOf(txn)}))
+	s.must(to.p.Commit([]pipeline.Entry{entryOf(txn)}))
 }
 
 func (s *scenario) runShow(c *command) bool {

@@ -48,7 +48,7 @@ type Single struct {
 
 type batch struct {
 	entries   storage.Batch
-	proposals []pipeline.Proposal
+	proposals []pipeline.Entry // only their zxids: the pipeline has the transactions
 }
 
 // NewSingle returns the Replicator of pipe. It owns the log of store until Close.
@@ -67,8 +67,8 @@ func (s *Single) Propose(list []pipeline.Proposal) {
 	}
 	for _, p := range list {
 		s.next.entries.Add(p.Txn)
+		s.next.proposals = append(s.next.proposals, pipeline.Entry{Zxid: p.Txn.Zxid})
 	}
-	s.next.proposals = append(s.next.proposals, list...)
 	select {
 	case s.ready <- struct{}{}:
 	default:
@@ -95,15 +95,16 @@ func (s *Single) write() {
 			continue
 		}
 		size = len(b.proposals)
-		if s.failure = s.log.AppendSync(&b.entries); s.failure != nil {
+		if s.failure = s.log.AppendSync(&b.entries); s.failure == nil {
+			s.failure = s.pipe.Commit(b.proposals)
+		}
+		if s.failure != nil {
 			s.stop()
 			s.opt.OnFatal(s.failure)
 			return
 		}
-		s.pipe.Commit(b.proposals)
 		s.opt.Keeper.Logged(size)
 
-		clear(b.proposals)
 		b.proposals = b.proposals[:0]
 		if b.entries.Reset(); cap(b.entries.Buf) > maxKeptBytes {
 			b.entries.Buf = nil

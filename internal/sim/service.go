@@ -33,7 +33,7 @@ type service struct {
 
 	readOnly   bool // ReadOnly is queued or in force
 	readOnlyAt time.Duration
-	letting    bool // LetGo is queued
+	letting    bool // Isolated is queued
 
 	mail     []letter
 	barriers map[uint64]bool // tokens without an answer
@@ -153,7 +153,7 @@ func (v *service) work(n int) {
 
 func (v *service) apply(batch []pipeline.Entry, last *moment) {
 	v.s.r.trace("applies", v.s.id, int64(last.zxid))
-	if err := v.pipe.CommitEntries(batch); err != nil {
+	if err := v.pipe.Commit(batch); err != nil {
 		v.s.fail("%v", err)
 	}
 	v.applied = last
@@ -218,7 +218,7 @@ func (v *service) chores() {
 	if again == 0 && !v.letting {
 		v.letting = true
 		v.then(func() {
-			v.pipe.LetGo(unheard)
+			v.pipe.Isolated(unheard)
 			v.letting = false
 		})
 	}
