@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paddock/internal/zab"
+	"paddock/proto"
 )
 
 // proposals is the event that a leadership queues. The pipeline may still propose in
@@ -18,21 +19,25 @@ type proposals struct {
 // batcher collects a leader's proposals for one step. A batch of any size costs every
 // server a flush and several messages. Clients that were answered together tend to
 // write again together, so a batch waits until it is as large as recent ones.
-// Waiting can save one flush, so it never lasts longer than the last flush did.
+// Waiting can save one flush on a quorum, so it never lasts longer than the last one did.
 type batcher struct {
 	entries []zab.Entry
 	due     time.Duration // when the wait ends
 	sizes   [2]int        // of the last two batches
+
+	// One batch at a time is timed, from its proposal until a quorum has flushed it.
+	timed      proto.Zxid // its first entry; 0: none
+	timedSince time.Duration
+	lastFlush  time.Duration
 }
 
-// maxBatchWait keeps a leader whose own disk is slow, or has just stalled, from
-// delaying writes that its followers could commit without it.
+// maxBatchWait keeps one stalled flush from delaying the next batch just as long.
 const maxBatchWait = time.Millisecond
 
 // add takes over entries.
-func (b *batcher) add(entries []zab.Entry, now, lastFlush time.Duration) {
+func (b *batcher) add(entries []zab.Entry, now time.Duration) {
 	if len(b.entries) == 0 {
-		b.entries, b.due = entries, now+min(lastFlush, maxBatchWait)
+		b.entries, b.due = entries, now+min(b.lastFlush, maxBatchWait)
 	} else {
 		b.entries = append(b.entries, entries...)
 	}
@@ -48,10 +53,20 @@ func (b *batcher) waits(now time.Duration) bool {
 }
 
 // take removes and returns the entries.
-func (b *batcher) take() []zab.Entry {
+func (b *batcher) take(now time.Duration) []zab.Entry {
 	entries := b.entries
 	if len(entries) > 0 {
 		b.entries, b.sizes = nil, [2]int{len(entries), b.sizes[0]}
+		if b.timed == 0 {
+			b.timed, b.timedSince = entries[0].Zxid, now
+		}
 	}
 	return entries
+}
+
+// committed records that a quorum has flushed everything up to z.
+func (b *batcher) committed(z proto.Zxid, now time.Duration) {
+	if b.timed != 0 && z >= b.timed {
+		b.timed, b.lastFlush = 0, now-b.timedSince
+	}
 }

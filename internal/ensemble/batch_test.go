@@ -26,23 +26,24 @@ func TestBatchWait(t *testing.T) {
 		{"after a straggler", []int{20, 1}, 2, 300 * us, 300 * us},
 		{"the others have left", []int{20, 1, 1}, 1, 300 * us, 0},
 		{"a fast disk", []int{20}, 2, 30 * us, 30 * us},
-		{"no flushes", []int{20}, 2, 0, 0},
 		{"after a stall", []int{20}, 2, time.Minute, time.Millisecond},
 	} {
 		var b batcher
 		for _, n := range tc.previous {
-			b.add(make([]zab.Entry, n), 0, 0)
-			b.take()
+			b.add(slices.Repeat([]zab.Entry{{Zxid: 2}}, n), -time.Hour)
+			b.take(-tc.lastFlush)
+			b.committed(1, -us) // of an earlier batch
+			b.committed(2, 0)
 		}
-		b.take()                 // an empty batch does not count
+		b.take(0)                // an empty batch does not count
 		for i := range tc.size { // later entries do not extend the wait
-			b.add(make([]zab.Entry, 1), time.Duration(i)*us, tc.lastFlush)
+			b.add(make([]zab.Entry, 1), time.Duration(i)*us)
 		}
 		var got time.Duration
 		for b.waits(got) {
 			got += us
 		}
-		if n := len(b.take()); got != tc.want || n != tc.size {
+		if n := len(b.take(0)); got != tc.want || n != tc.size {
 			t.Errorf("%s: %d entries after %v, want %d after %v", tc.name, n, got, tc.size, tc.want)
 		}
 	}
@@ -62,11 +63,13 @@ func TestProposalsAreNotLeftBehind(t *testing.T) {
 	r.peer.mu.Unlock()
 	r.become(t, leading(1))
 	for i := range 200 {
-		r.opt.Store.Log().Stats().Last.Store(int64(i * i * 10))
-		r.events.put(proposals{zab.Propose{Entries: slices.Repeat([]zab.Entry{entry(proto.Zxid(2 * i))}, 20)}, 1})
-		r.awaitProposal(t, proto.Zxid(2*i))
-		r.propose(1, proto.Zxid(2*i+1))
-		r.awaitProposal(t, proto.Zxid(2*i+1))
+		z := 1<<32 + proto.Zxid(2*i+1)
+		then[zab.Propose](r.peer, nil, zab.Out{Commit: []zab.Entry{entry(z)}})
+		r.events.put(proposals{zab.Propose{Entries: slices.Repeat([]zab.Entry{entry(z)}, 20)}, 1})
+		r.awaitProposal(t, z)
+		then[zab.Propose](r.peer, nil, zab.Out{Commit: []zab.Entry{entry(z + 1)}})
+		r.propose(1, z+1)
+		r.awaitProposal(t, z+1)
 	}
 }
 

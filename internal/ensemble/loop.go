@@ -5,7 +5,6 @@ package ensemble
 import (
 	"fmt"
 	"log/slog"
-	"runtime"
 	"time"
 
 	"paddock/internal/zab"
@@ -43,9 +42,6 @@ func runLoop(n *node, peer stepper) {
 	defer alarm.close()
 	var events []zab.Event
 	for range n.events.ready {
-		if l.batch.expected() > 1 {
-			runtime.Gosched() // several clients are writing: let the runnable ones join this batch
-		}
 		events = n.events.take(events[:0])
 		for _, ev := range events {
 			l.handle(ev)
@@ -74,8 +70,7 @@ func (l *loop) handle(event zab.Event) {
 	switch ev := event.(type) {
 	case proposals:
 		if l.role.leads(ev.epoch) {
-			lastFlush := time.Duration(l.opt.Store.Log().Stats().Last.Load())
-			l.batch.add(ev.Entries, l.now(), lastFlush)
+			l.batch.add(ev.Entries, l.now())
 		}
 		return
 	case zab.Barrier, zab.HandOver:
@@ -109,7 +104,7 @@ func (l *loop) handle(event zab.Event) {
 
 // propose steps the collected proposals.
 func (l *loop) propose() {
-	if entries := l.batch.take(); len(entries) > 0 {
+	if entries := l.batch.take(l.now()); len(entries) > 0 {
 		l.step(zab.Propose{Entries: entries})
 	}
 }
@@ -189,6 +184,7 @@ func (l *loop) commit(entries []zab.Entry) {
 		bytes = entryBytes(entries)
 	}
 	l.applier.commit(bytes, entries)
+	l.batch.committed(entries[len(entries)-1].Zxid, l.now())
 }
 
 // dial connects to the leader or an observer master, and gives up an earlier dial.

@@ -200,7 +200,6 @@ func (r *driverRig) awaitProposal(t *testing.T, z proto.Zxid) zab.Propose {
 func TestEveryEventIsStepped(t *testing.T) {
 	r := newDriverRig(t)
 	r.become(t, leading(1))
-	r.opt.Store.Log().Stats().Last.Store(int64(20 * time.Microsecond))
 	r.peer.mu.Lock()
 	r.peer.asleep = true
 	r.peer.mu.Unlock()

@@ -13,7 +13,6 @@ import (
 	"paddock/proto"
 )
 
-
 // role makes the pipeline and the ports follow the peer's status and membership. The
 // loop owns it. The applier makes the calls to the pipeline, so the pipeline may lag
 // behind: what it proposes or forwards in an earlier role is dropped, and it sends
