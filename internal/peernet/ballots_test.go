@@ -17,7 +17,6 @@ import (
 	"paddock/internal/quorum"
 )
 
-
 func TestTheHigherDials(t *testing.T) {
 	noLeak(t)
 	dir := newDirectory()

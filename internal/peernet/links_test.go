@@ -20,7 +20,6 @@ import (
 	"paddock/proto"
 )
 
-
 func proposal(i int, size int) *proto.Packet {
 	return &proto.Packet{Type: proto.PacketProposal, Zxid: proto.Zxid(i), Data: bytes.Repeat([]byte{byte(i)}, size)}
 }
