@@ -178,7 +178,14 @@ func (v *service) relay(up uplink, list []zab.Forwarded) {
 		pass := func() { up.ask(f.Link, f.Packet) }
 		if f.Packet.Type == proto.PacketRevalidate {
 			v.pipe.RelayRevalidate(f.Sid, sessionOf(f.Packet), pass)
-		} else if q := parseRequest(f.Packet); v.pipe.Relay(f.Sid, q.Session, q.Op, pass) {
+			continue
+		}
+		q := parseRequest(f.Packet)
+		if q.Cxid > 0 {
+			asked := v.s.r.requests[q.Cxid-1]
+			asked.master, asked.forgotten = v.s.id, v.attached >= asked.call
+		}
+		if v.pipe.Relay(f.Sid, q.Session, q.Op, pass) {
 			q.Op, q.Body = proto.OpDelete, frame(&proto.PathVersion{Path: "/", Version: -1})[4:]
 			up.ask(f.Link, requestPacket(q))
 		}
@@ -220,13 +227,19 @@ func (v *service) outgoing(x zab.Sending) []zab.Packet {
 	for i := range packets {
 		switch t := packets[i].Type; {
 		case t == proto.PacketUpToDate:
-			v.then(v.pipe.RelayBegins)
+			v.then(func() {
+				v.attached = r.now
+				v.pipe.RelayBegins()
+			})
 		case t == proto.PacketPing && x.Link == st.Link && st.Role != proto.Leading:
 			packets = slices.Clone(packets)
 			packets[i].Data = be.AppendUint32(nil, uint32(len(r.reports)))
 			v.hearWaiting()
-			r.reports = append(r.reports, report{v.pipe.Touches(), v.heard})
-			v.heard = witness{}
+			next := report{touches: v.pipe.Touches()}
+			if v.mode == learning { // a pipeline that still leads owes no report
+				next.heard, v.heard = v.heard, witness{}
+			}
+			r.reports = append(r.reports, next)
 		}
 	}
 	return packets

@@ -9,7 +9,7 @@ import (
 	"paddock/proto"
 )
 
-// mutants are defects that paddock has had. The name ends with the commit that fixed it.
+// mutants are defects that paddock has had. A hash names the commit that fixed one.
 //
 // These defects of sessions and elections are out of the simulator's reach:
 //
@@ -69,6 +69,10 @@ var mutants = []mutant{
 		"return s.End() || s.SetClosing() }) {", "return BUG || s.End() || s.SetClosing() }) {\nif BUG && !s.End() && !s.SetClosing() { continue }",
 	}, aimAtExpiry, "do not expire"},
 
+	{"older-handshake-at-lagging-learner", "pipeline", []string{
+		"superseded || s.Owner()", "superseded && !BUG || s.Owner()",
+	}, aimAtLaggards, "the older of two handshakes"},
+
 	{"slow-disk-dropped-aae7e79", "zab", []string{
 		"f.p.election.send(f.server, f.p.election.current)", "if !BUG { f.p.election.send(f.server, f.p.election.current) }",
 	}, aimAtSlowTrees, "after the last fault"},
@@ -111,6 +115,14 @@ func aimAtSlowResumes(s *setup) {
 func aimAtHandshakes(s *setup) {
 	aimAtMoves("crash-leader", "hand-over", "break", "slow-disk")(s)
 	s.clients, s.restless, s.every = 10, 0.8, 2*s.tick
+}
+
+// aimAtLaggards has slow appliers, and observers that change their masters.
+func aimAtLaggards(s *setup) {
+	local := s.local
+	aimAtMoves("pause", "break")(s)
+	s.observers, s.options.MasterPort = 2, 2191
+	s.local, s.lag, s.restless = local, 4*s.tick, 0.4
 }
 
 func aimAtClock(s *setup) {

@@ -35,6 +35,7 @@ type service struct {
 	readOnlyAt time.Duration
 	letting    bool // Isolated is queued
 
+	attached time.Duration // the last call of RelayBegins
 	mail     []letter
 	barriers map[uint64]bool // tokens without an answer
 	proposed *quorum.Config  // a reconfig that the peer has not seen yet
