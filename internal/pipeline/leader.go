@@ -30,6 +30,7 @@ type leader struct {
 	prepared  []*request          // not proposed yet
 	proposals []Proposal          // scratch space of propose
 	syncs     map[uint64]*request // by the token of their Barrier
+	closed    recentSet           // like p.ended, but of this term only
 }
 
 // newLeader returns a leader whose first transaction follows after.
@@ -118,6 +119,8 @@ func (l *leader) checkForwarded(r *request, from member) {
 	p, w := l.p, r.write
 	switch s := p.sessions.Get(w.Session); {
 	case r.refusal != proto.OK:
+	case r.op == proto.OpCreateSession && l.closed.has(w.Session):
+		w.Refuse(proto.ErrSessionExpired) // a repeated upgrade must not revive the session
 	case r.op == proto.OpCreateSession:
 		// The learner may apply it, and forward writes, before it is applied here. If the
 		// session is known, this is a repeated upgrade and the session may have moved.
@@ -140,6 +143,7 @@ func (l *leader) closing(id int64) {
 	}
 	if l.p.opt.LocalSessions {
 		l.p.ended.add(id)
+		l.closed.add(id)
 	}
 }
 
