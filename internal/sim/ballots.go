@@ -11,7 +11,7 @@ import (
 )
 
 // ballots is the election connection from one server to another
-// (quorum-protocol.md section 2.3): one message waits at most, an older one is
+// (docs/protocol/election.md#frames): one message waits at most, an older one is
 // dropped for it, and the last one is sent again when the connection comes back.
 type ballots struct {
 	from, to *server

@@ -49,6 +49,7 @@ func (r *run) heal() {
 	r.traceText("heal")
 	r.healed, r.idle = true, r.set.idle
 	r.set.ambush, r.set.restless = 0, min(r.set.restless, 0.01)
+	r.set.keepUp() // an aim may have overloaded the disks
 	r.mend()
 	if r.set.loses {
 		r.lose()

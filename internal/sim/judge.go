@@ -203,9 +203,10 @@ func (r *run) unsettled() string {
 		switch {
 		case !s.serving || s != l && s.status.Leader != l.id || s.status.Epoch != l.status.Epoch:
 			return fmt.Sprintf("server %d does not follow %d in epoch %x", s.id, l.id, l.status.Epoch)
-		case !r.quiet:
+		case !r.quiet && !r.idle:
 		case s.decided != l.decided:
 			return fmt.Sprintf("server %d is at %s, its leader %d at %s", s.id, short(s.decided.zxid), l.id, short(l.decided.zxid))
+		case !r.quiet:
 		case s.disk.committed.Version != l.disk.committed.Version:
 			return fmt.Sprintf("servers %d and %d have another membership: %x, %x", s.id, l.id, s.disk.committed.Version, l.disk.committed.Version)
 		case s.service.leftover() != "":

@@ -91,10 +91,7 @@ func (r *run) newSetup() setup {
 		Tick: s.tick, InitLimit: pick(5, 10, 20), SyncLimit: pick(2, 5), MinNotify: s.tick / 2, MaxNotify: 20 * s.tick, Finalize: ms(10, 50, 100),
 		Window: pick(1, 2, 5, 500), ForceSnap: r.chance(0.1), DiskSync: r.chance(0.6),
 	}
-	// A disk must flush the requests of all clients within syncLimit. Otherwise no leader
-	// that needs this disk would last.
-	queue, limit := time.Duration(s.clients*s.pipelined)*s.flush, time.Duration(s.options.SyncLimit)*s.tick
-	s.batch = max(s.batch, int(queue/limit))
+	s.keepUp()
 	if r.chance(0.3) {
 		// An epoch must outlast the election of its leader many times over.
 		perTick := s.clients * int(s.tick/(s.think/2))
@@ -144,6 +141,13 @@ func (r *run) newSetup() setup {
 	}
 	s.drawSessions(rand.New(rand.NewSource(int64(r.seed) ^ 0x73657373)))
 	return s
+}
+
+// keepUp lets a disk flush the requests of all clients within syncLimit. Otherwise no
+// leader that needs this disk would last.
+func (s *setup) keepUp() {
+	queue, limit := time.Duration(s.clients*s.pipelined)*s.flush, time.Duration(s.options.SyncLimit)*s.tick
+	s.batch = max(s.batch, int(queue/limit))
 }
 
 func (s *setup) drawSessions(rng *rand.Rand) {

@@ -32,7 +32,7 @@ var Variants = []Variant{
 	{"half-a-tree", zab.Unsafe{KeepHalfTree: true}, aimAtTrees},
 	{"ZOOKEEPER-2845", zab.Unsafe{KeepTruncated: true}, aimAtCrashes},
 	{"ZOOKEEPER-3911", zab.Unsafe{AckNewLeaderBeforeLog: true}, aimAtCrashes},
-	{"ZOOKEEPER-4394", zab.Unsafe{DropEarlyCommit: true}, aimAtLateness},
+	{"ZOOKEEPER-4394", zab.Unsafe{DropEarlyCommit: true}, aimAtLastCommits},
 	{"ZOOKEEPER-4643", zab.Unsafe{EpochBeforeLog: true}, aimAtCrashes},
 	{"ZOOKEEPER-4646", zab.Unsafe{AckBeforeSync: true}, aimAtCrashes},
 	{"ZOOKEEPER-4712", zab.Unsafe{StaleVote: true}, aimAtLateness},
@@ -50,6 +50,8 @@ func aimAtCrashes(s *setup) {
 	s.options.CounterMax, s.options.Reconfig, s.spare = 0, false, 0
 	s.options.Window, s.options.DiskSync, s.options.ForceSnap = 500, true, false
 	s.think, s.pipelined, s.clients = 5*time.Millisecond, 16, 5
+	s.timeout, s.restless, s.lag = forever, 0.002, 0 // sessions would only thin out the writes
+	s.local, s.clockless = true, false
 }
 
 // aimAtLogs has no snapshot that would hold what the log has lost.
@@ -63,6 +65,14 @@ func aimAtLateness(s *setup) {
 	aimAtCrashes(s)
 	s.faults = pickFaults("break", "partition", "isolate-leader", "pause", "crash", "slow-disk")
 	s.every, s.ambush = 100*time.Millisecond, 0.002
+}
+
+// aimAtLastCommits has learners that join during the last writes. A later write would
+// make a learner notice a lost COMMIT.
+func aimAtLastCommits(s *setup) {
+	aimAtLateness(s)
+	s.faults, s.ambush, s.loses, s.length = pickFaults("break"), 0, false, 0
+	s.every, s.calm, s.idle, s.batch, s.clients = 40*time.Millisecond, 20*s.tick, true, 100, 1
 }
 
 // aimAtTrees has trees sent that break off.

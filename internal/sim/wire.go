@@ -8,7 +8,7 @@ import (
 )
 
 // wire is what one end of a connection has sent, as far as the protocol demands
-// something of it (quorum-protocol.md section 14, "TLA+ system spec").
+// something of it (docs/protocol/quorum.md#known-defects).
 type wire struct {
 	acked    proto.Zxid
 	proposed proto.Zxid
