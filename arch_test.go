@@ -85,7 +85,7 @@ var fileOrder = map[string]string{
 	"internal/replica": `flush.go keeper.go recover.go single.go`,
 }
 
-// noClock lists the packages that are told the time and never ask for it.
+// noClock lists the packages that get the time from their callers and never read a clock.
 var noClock = []string{"jute", "proto", "internal/acl", "internal/prepare", "internal/query", "internal/quorum", "internal/session", "internal/tree", "internal/watch",
 	"internal/zab", "internal/sim"}
 
@@ -94,7 +94,7 @@ var noClock = []string{"jute", "proto", "internal/acl", "internal/prepare", "int
 var pure = []string{"internal/quorum", "internal/zab"}
 
 // mayStart lists every function that starts a goroutine, with what it is for.
-// docs/architecture.md says who ends each.
+// docs/architecture.md describes their owners.
 var mayStart = map[string]string{
 	"cmd/paddock askWord":       "an end of the context ends the wait for an answer",
 	"cmd/paddock runServer":     "processors follow the load, the collector follows the limits",
@@ -147,7 +147,7 @@ var mayStart = map[string]string{
 	"internal/server quotaLog":     "a log line out of the tree's lock",
 
 	"internal/storage startPadder":  "zeros ahead of the log's end",
-	"internal/storage Log.rollFile": "cuts and closes a finished log",
+	"internal/storage Log.rollFile": "truncates and closes a finished log",
 
 	"internal/tree arena.release": "the collector, for what large values leave",
 
@@ -155,9 +155,9 @@ var mayStart = map[string]string{
 
 	"zk Connect":            "the client's session",
 	"zk Client.serve":       "the writer of a connection; a search for a server that takes writes",
-	"zk Client.open":        "a handshake is cut when its context ends",
+	"zk Client.open":        "aborts a handshake when its context ends",
 	"zk Client.takesWrites": "likewise a question to another server",
-	"zk queue.put":          "events that nobody has taken yet",
+	"zk queue.put":          "events that the caller has not received yet",
 }
 
 // testTools are packages that only tests import; they may start goroutines.
@@ -353,7 +353,7 @@ func TestPureCodeReadsNoClock(t *testing.T) {
 		ast.Inspect(s.ast, func(n ast.Node) bool {
 			if sel, ok := n.(*ast.SelectorExpr); ok && slices.Contains(clock, sel.Sel.Name) {
 				if x, ok := sel.X.(*ast.Ident); ok && x.Name == "time" {
-					t.Errorf("%s: time.%s in package %s, which is told the time", s.fset.Position(n.Pos()), sel.Sel.Name, s.pkg)
+					t.Errorf("%s: time.%s in package %s, which may not read a clock", s.fset.Position(n.Pos()), sel.Sel.Name, s.pkg)
 				}
 			}
 			return true

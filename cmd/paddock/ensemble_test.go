@@ -154,7 +154,7 @@ func rounds() int {
 
 // figures prints gaps and holds their median to what is promised, where there are
 // enough of them to have one: a single gap on a machine that does other things
-// tells nothing but that there was an end to it.
+// shows only that the gap ended.
 func figures(t *testing.T, what string, gaps []time.Duration, promised time.Duration) {
 	t.Helper()
 	slices.Sort(gaps)

@@ -92,10 +92,10 @@ func TestArgumentsOfServer(t *testing.T) {
 		args []string
 		says string
 	}{
-		{[]string{""}, `"" is no configuration file`},
-		{[]string{"start"}, `"start" is no configuration file`},
+		{[]string{""}, `"" is not a configuration file`},
+		{[]string{"start"}, `"start" is not a configuration file`},
 		{[]string{"start-foreground", "zoo.cfg"}, "paddock server zoo.cfg runs a server"},
-		{[]string{"2181", ""}, `"" is no configuration file`},
+		{[]string{"2181", ""}, `"" is not a configuration file`},
 		{[]string{"--set", "ssl.keyStore.password:open-sesame"}, "--set: want key=value"},
 	} {
 		said, err := paddock(append([]string{"server"}, tc.args...)...).CombinedOutput()
@@ -132,7 +132,7 @@ func TestTwoSignalsAtOnce(t *testing.T) {
 	awaitShutdown(t, s)
 }
 
-// A whitelist of "*" does not do for a hand-over: who asks is told what does.
+// A whitelist of "*" does not allow a hand-over, and the error names the setting that does.
 func TestHandOverIsNotNamed(t *testing.T) {
 	s := startServer(t, paddock("server", "--set", "4lw.commands.whitelist=*"))
 	if _, err := handOver(t.Context(), []string{s.Addr()}); err == nil || !strings.Contains(err.Error(), "4lw.commands.whitelist=*,hand") {

@@ -14,8 +14,8 @@ import (
 	"paddock/zk"
 )
 
-// TestMoreClientsThanFiles: however many connect, the server can begin new logs and
-// snapshots, and serves those who are there.
+// However many clients connect, the server can create logs and snapshots, and serves its
+// existing clients.
 func TestMoreClientsThanFiles(t *testing.T) {
 	const files, writes = 100, 500
 	server := paddock("server", "--set", "snapCount=100", "--set", "maxClientCnxns=0")

@@ -19,7 +19,7 @@ import (
 func handOverCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "handover [HOST:PORT...]",
-		Short: "have a leader make another server of its ensemble the leader",
+		Short: "transfer leadership to another server of the ensemble",
 		Long: `Have the leader of an ensemble make its most advanced follower the leader, as
 it does by itself when it is stopped by SIGTERM. No request is lost and no client
 is disconnected; writes wait for some tens of milliseconds.
@@ -38,37 +38,37 @@ them leads. A server does this only if its zoo.cfg allows the word by name:
 			if err != nil {
 				return err
 			}
-			said, err := handOver(cmd.Context(), addrs)
+			answer, err := handOver(cmd.Context(), addrs)
 			if err != nil {
 				return err
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), said)
+			fmt.Fprintln(cmd.OutOrStdout(), answer)
 			return nil
 		},
 	}
 }
 
-// handOver asks servers in turn until one has handed over; it returns what that
-// one said, or why none did.
-func handOver(ctx context.Context, servers []string) (said string, err error) {
+// handOver asks the servers in turn until one has handed over. It returns that server's
+// answer, or the errors of all that it asked.
+func handOver(ctx context.Context, servers []string) (answer string, err error) {
 	var errs []error
 	for _, addr := range servers {
-		said, err := askWord(ctx, addr, "hand")
-		said = strings.TrimSpace(said)
-		switch first, _, _ := strings.Cut(said, " "); {
+		answer, err := askWord(ctx, addr, "hand")
+		answer = strings.TrimSpace(answer)
+		switch first, _, _ := strings.Cut(answer, " "); {
 		case err != nil:
 		case first == "handed":
-			return said, nil
-		case said == "":
-			err = fmt.Errorf("%s: no answer: this is no paddock, or one that does not know the word", addr)
-		case strings.HasSuffix(said, "not in the whitelist."):
-			err = fmt.Errorf("%s: %s Its zoo.cfg has to name it, as in 4lw.commands.whitelist=*,hand", addr, said)
+			return answer, nil
+		case answer == "":
+			err = fmt.Errorf("%s: no answer: this is not paddock, or a version without the word hand", addr)
+		case strings.HasSuffix(answer, "not in the whitelist."):
+			err = fmt.Errorf("%s: %s Its zoo.cfg has to name it, as in 4lw.commands.whitelist=*,hand", addr, answer)
 		default:
-			err = fmt.Errorf("%s: %s", addr, said)
+			err = fmt.Errorf("%s: %s", addr, answer)
 		}
 		errs = append(errs, err)
-		if strings.HasPrefix(said, "failed:") {
-			break // and asking another might hand over twice
+		if strings.HasPrefix(answer, "failed:") {
+			break // asking another server might hand over twice
 		}
 	}
 	return "", errors.Join(errs...)
@@ -77,7 +77,7 @@ func handOver(ctx context.Context, servers []string) (said string, err error) {
 // answerTime bounds the wait for a server's answer to a four-letter word.
 const answerTime = 15 * time.Second
 
-// askWord asks a server a four-letter word and returns all it says.
+// askWord sends a four-letter word to a server and returns the answer.
 func askWord(ctx context.Context, addr, word string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 	"paddock/internal/testport"
 )
 
-// A server starts, serves and stops though nobody reads its log.
+// A server starts, serves and stops even if its log is never read.
 func TestNobodyReadsTheLog(t *testing.T) {
 	for _, tc := range []struct {
 		name string

@@ -21,7 +21,7 @@ import (
 	"paddock/internal/server"
 )
 
-// exitError carries an exit status up to main, which alone exits.
+// exitError carries an exit status to main, the only function that exits.
 type exitError struct {
 	code int
 	err  error
@@ -95,7 +95,7 @@ func versionCommand() *cobra.Command {
 	}
 }
 
-// version is the line that names the program.
+// version returns the program's version line.
 func version() string {
 	revision := "unknown"
 	if info, ok := debug.ReadBuildInfo(); ok {

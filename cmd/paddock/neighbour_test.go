@@ -257,7 +257,7 @@ func press(c *check.Conn, list check.Multi, inFlight int, d time.Duration) (answ
 			flying <- struct{}{}
 			c.Send(list[i%len(list)].Type, list[i%len(list)].Body)
 			if c.Flush() != nil {
-				return // whoever reads sees it, too
+				return // the reader sees the error too
 			}
 		}
 	}()

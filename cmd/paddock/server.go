@@ -24,11 +24,11 @@ import (
 	"paddock/internal/server"
 )
 
-// drainTime is how long SIGTERM waits for what is in flight.
+// drainTime is how long a shutdown waits for the requests in flight.
 const drainTime = 10 * time.Second
 
 type serverFlags struct {
-	keys    map[string]string // of zoo.cfg; the last value given counts
+	keys    map[string]string // zoo.cfg keys; the last value given wins
 	noValue bool              // --set without a =
 	verbose bool
 }
@@ -59,7 +59,7 @@ listens on every interface, as Apache's server does.`,
 		{"port", "clientPort", "`port` to listen on, 0 for a free one (clientPort)"},
 	} {
 		fl.Func(one[0], one[2], func(value string) error {
-			if value == "" { // of a variable that is not set, most likely
+			if value == "" { // probably an unset shell variable
 				return errors.New("it is empty")
 			}
 			f.keys[one[1]] = value
@@ -69,7 +69,7 @@ listens on every interface, as Apache's server does.`,
 	fl.Func("set", "set a zoo.cfg `key=value`: --set tickTime=2000 (repeatable)", func(kv string) error {
 		key, value, ok := strings.Cut(kv, "=")
 		if !ok {
-			f.noValue = true // an error here would come with the text, which may have a password
+			f.noValue = true // an error here would print the argument, which may contain a password
 			return nil
 		}
 		f.keys[key] = value
@@ -79,7 +79,7 @@ listens on every interface, as Apache's server does.`,
 	return cmd
 }
 
-// source says where the settings come from.
+// source returns the configuration source that the flags and args select.
 func (f serverFlags) source(args []string) (config.Source, error) {
 	var src config.Source
 	if f.noValue {
@@ -108,13 +108,13 @@ func (f serverFlags) source(args []string) (config.Source, error) {
 	return src, nil
 }
 
-// checkArguments says what is wanted where an argument is empty, as of a variable that is not set, or a command of
-// zkServer.sh.
+// checkArguments rejects an empty argument, which an unset variable leaves, and the commands
+// of zkServer.sh.
 func checkArguments(args []string) error {
 	for i, arg := range args {
 		_, err := os.Stat(arg)
 		if arg == "" || i == 0 && err != nil && slices.Contains([]string{"start", "start-foreground", "restart", "stop", "status"}, arg) {
-			return fmt.Errorf("%q is no configuration file: paddock server zoo.cfg runs a server until it gets SIGTERM", arg)
+			return fmt.Errorf("%q is not a configuration file: paddock server zoo.cfg runs a server until it gets SIGTERM", arg)
 		}
 	}
 	return nil
@@ -172,7 +172,7 @@ func announce(log *slog.Logger, cfg *config.Config, s *server.Server, took time.
 	log.Info("data loaded", "dataDir", cfg.DataDir, "dataLogDir", cfg.DataLogDir, "zxid", r.LastZxid, "transactions", r.Txns, "took", r.Took.Round(time.Microsecond))
 	addr := s.ClientAddr()
 	if addr == nil {
-		log.Warn("no clientPort is configured: the server runs and listens on nothing")
+		log.Warn("no clientPort is configured: the server accepts no clients")
 		return
 	}
 	if cfg.Distributed() {
@@ -183,7 +183,7 @@ func announce(log *slog.Logger, cfg *config.Config, s *server.Server, took time.
 	log.Info("serving", "address", addr, "connect", "paddock cli -server "+reachable(addr)+" ls /", "ready_in", took.Round(time.Millisecond))
 }
 
-// reachable is addr as a client on this machine would have it.
+// reachable returns the address that a local client dials to reach addr.
 func reachable(addr net.Addr) string {
 	if t, ok := addr.(*net.TCPAddr); ok && t.IP.IsUnspecified() {
 		return net.JoinHostPort("127.0.0.1", strconv.Itoa(t.Port))

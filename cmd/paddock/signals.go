@@ -13,11 +13,10 @@ import (
 	"syscall"
 )
 
-// serverSignals does what a server does at signals besides SIGTERM and Ctrl-C. The
-// context that it returns ends with SIGHUP too, unless the process was started to
-// ignore that, as by nohup.
+// serverSignals handles the signals other than SIGTERM and Ctrl-C. SIGHUP cancels the
+// returned context, unless the process was started with SIGHUP ignored, as by nohup.
 func serverSignals(ctx context.Context, log *slog.Logger, stderr io.Writer) context.Context {
-	signal.Ignore(syscall.SIGPIPE) // the end of the log's reader is not the server's
+	signal.Ignore(syscall.SIGPIPE) // the server outlives the log's reader
 	ctx, stop := context.WithCancel(ctx)
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGQUIT)

@@ -24,10 +24,10 @@ var superUser = func() string {
 	return "DigestAuthenticationProvider.superDigest=super:" + base64.StdEncoding.EncodeToString(sum[:])
 }()
 
-// api compiles a release's programs against the checkout, and runs the one that uses it.
+// api compiles a release's programs against the checkout, and runs its user program.
 func (k *kit) api(release string) {
 	name := "api " + release
-	dir := k.room("api")
+	dir := k.tempDir("api")
 	if err := k.module(filepath.Join(k.dir, "api", release), dir); err != nil {
 		k.check(name, err.Error())
 		return
@@ -43,19 +43,19 @@ func (k *kit) api(release string) {
 		return
 	}
 	program := filepath.Join(dir, "program")
-	if said, err := goBuild(dir, "-o", program, "./user"); err != nil {
-		k.check(name+" user program", "it does not compile: "+said)
+	if output, err := goBuild(dir, "-o", program, "./user"); err != nil {
+		k.check(name+" user program", "it does not compile: "+output)
 		return
 	}
-	defer endAll()
+	defer killAll()
 	args, err := k.fixtures(dir)
 	if err != nil {
 		k.check(name+" user program", err.Error())
 		return
 	}
 	cmd := exec.Command(program, args...)
-	var said, failed bytes.Buffer
-	cmd.Env, cmd.Stdout, cmd.Stderr = k.surroundings(), &said, &failed
+	var output, failed bytes.Buffer
+	cmd.Env, cmd.Stdout, cmd.Stderr = k.environ(), &output, &failed
 	if err := start(cmd); err != nil {
 		k.check(name+" user program", err.Error())
 		return
@@ -63,7 +63,7 @@ func (k *kit) api(release string) {
 	late := time.AfterFunc(scriptTime, func() { cmd.Process.Kill() })
 	err = wait(cmd)
 	late.Stop()
-	for line := range strings.Lines(said.String()) {
+	for line := range strings.Lines(output.String()) {
 		result, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		why := ""
 		if result != "ok" {
@@ -71,7 +71,7 @@ func (k *kit) api(release string) {
 		}
 		k.check(name+" user: "+rest, why)
 	}
-	k.check(name+" user program ends well", errText(err)+failed.String())
+	k.check(name+" user program exits cleanly", errText(err)+failed.String())
 }
 
 // module copies a release's module and points it at the checkout.
@@ -88,13 +88,13 @@ func (k *kit) module(from, to string) error {
 	}
 	cmd := exec.Command("go", "mod", "edit", "-replace=paddock="+k.checkout)
 	cmd.Dir = to
-	if said, err := run(cmd); err != nil {
-		return errors.New(said)
+	if output, err := run(cmd); err != nil {
+		return errors.New(output)
 	}
 	return nil
 }
 
-func goBuild(dir string, args ...string) (said string, err error) {
+func goBuild(dir string, args ...string) (output string, err error) {
 	cmd := exec.Command("go", append([]string{"build", "-mod=mod"}, args...)...)
 	cmd.Dir = dir
 	return run(cmd)
@@ -102,18 +102,18 @@ func goBuild(dir string, args ...string) (said string, err error) {
 
 var compileError = regexp.MustCompile(`^(?:\./)?surface/surface\.go:(\d+):\d+: (.*)$`)
 
-// surface has a check for each exported identifier: the lines below the comment that names it compile.
+// surface runs one check for each exported identifier: the lines below the comment that names it must compile.
 func (k *kit) surface(name, dir string) {
-	said, err := goBuild(dir, "-gcflags=-e", "./surface")
+	output, err := goBuild(dir, "-gcflags=-e", "./surface")
 	wrong := map[int]string{}
-	for line := range strings.Lines(said) {
+	for line := range strings.Lines(output) {
 		if m := compileError.FindStringSubmatch(strings.TrimSpace(line)); m != nil {
 			n, _ := strconv.Atoi(m[1])
 			wrong[n] = m[2]
 		}
 	}
 	if err != nil && len(wrong) == 0 {
-		k.check(name+" surface", said)
+		k.check(name+" surface", output)
 		return
 	}
 	file, err := os.Open(filepath.Join(dir, "surface", "surface.go"))

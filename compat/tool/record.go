@@ -17,20 +17,20 @@ import (
 	"strings"
 )
 
-// A record is what a data directory held, in the words of those who wrote to it. It lies beside the directory's
-// archive, as text: the tree as dump has it, and before it
+// A record describes the contents of a data directory as its clients saw them. It is a text file next to the
+// directory's archive. The tree, in the format of dump, follows these lines:
 //
 //	session ID PASSWORD PATH   a session that is alive, and its ephemeral znode
-//	next PREFIX PATH           what the next sequential znode is called
-//	sweep PATH                 a znode whose time has passed, and that goes when the server looks for such
+//	next PREFIX PATH           the name of the next sequential znode
+//	sweep PATH                 an expired znode, which the next sweep deletes
 type record struct {
 	tree     map[string]string
-	sessions []living
+	sessions []liveSession
 	next     [][2]string
 	sweep    []string
 }
 
-type living struct {
+type liveSession struct {
 	session
 	path string
 }
@@ -91,7 +91,7 @@ func readRecord(file string) (*record, error) {
 		case "session":
 			id, _ := strconv.ParseInt(w[1], 10, 64)
 			passwd, _ := hex.DecodeString(w[2])
-			r.sessions = append(r.sessions, living{session{id, passwd}, w[3]})
+			r.sessions = append(r.sessions, liveSession{session{id, passwd}, w[3]})
 		case "next":
 			r.next = append(r.next, [2]string{w[1], w[2]})
 		case "sweep":
@@ -101,7 +101,7 @@ func readRecord(file string) (*record, error) {
 	return r, lines.Err()
 }
 
-// pack writes what is in dir, but for logs of servers and locks, into an archive.
+// pack archives dir, without the servers' message logs and lock files.
 func pack(dir, file string) error {
 	f, err := os.Create(file)
 	if err != nil {

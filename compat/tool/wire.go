@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// The client protocol, as far as this kit needs it and spoken by hand: what judges a version of
-// paddock must not be built from it.
+// This file implements the part of the client protocol that the kit needs. It imports nothing from paddock, because
+// a check must not share code with the version that it checks.
 
 const (
 	opCreate       = 1
@@ -59,7 +59,7 @@ func (p packer) acl(list []acl) packer {
 	return p
 }
 
-// unpacker takes fields off a record; one that ends early gives zeros, and says so in short.
+// unpacker decodes the fields of a record. Past the end it returns zeros and sets short.
 type unpacker struct {
 	b     []byte
 	short bool
@@ -99,7 +99,7 @@ type acl struct {
 
 var open = []acl{{31, "world", "anyone"}}
 
-// stat is a znode's numbers.
+// stat is a znode's metadata.
 type stat struct {
 	czxid, mzxid, ctime, mtime  int64
 	version, cversion, aversion int32
@@ -112,7 +112,7 @@ func (u *unpacker) stat() stat {
 	return stat{u.long(), u.long(), u.long(), u.long(), u.int(), u.int(), u.int(), u.long(), u.int(), u.int(), u.long()}
 }
 
-// code is what a server answers when it declines.
+// code is the error code of a reply.
 type code int32
 
 func (c code) Error() string { return fmt.Sprintf("error %d", int32(c)) }
@@ -123,7 +123,7 @@ const (
 	quotaOver  code = -125
 )
 
-// session is what it takes to come back to one.
+// session holds what a client needs to resume a session.
 type session struct {
 	id     int64
 	passwd []byte
@@ -138,7 +138,7 @@ type client struct {
 	xid     int32
 }
 
-// connect opens a session, or takes up an old one.
+// connect opens a session, or resumes old.
 func connect(addr string, old session, timeout int32) (*client, error) {
 	conn, err := net.DialTimeout("tcp", addr, callTime)
 	if err != nil {
@@ -195,7 +195,7 @@ type reply struct {
 	unpacker
 }
 
-// calls sends all requests at once and waits for all replies. An error is one of the connection.
+// calls sends all requests at once and waits for all replies. An error means that the connection failed.
 func (c *client) calls(all []request) ([]reply, error) {
 	c.conn.SetDeadline(time.Now().Add(callTime))
 	first := c.xid + 1
@@ -208,7 +208,7 @@ func (c *client) calls(all []request) ([]reply, error) {
 		}
 		b = b.data(append(packer(nil).int(xid).int(r.op), r.body...))
 	}
-	go c.conn.Write(b) // an error of it is one of reading, too
+	go c.conn.Write(b) // if the write fails, so does the read
 	replies := make([]reply, 0, len(all))
 	for len(replies) < len(all) {
 		f, err := c.frame()
@@ -248,8 +248,8 @@ func (c *client) close() {
 	c.conn.Close()
 }
 
-// leave goes without a word: the session stays until it expires.
-func (c *client) leave() { c.conn.Close() }
+// disconnect closes the connection but not the session, which stays until it expires.
+func (c *client) disconnect() { c.conn.Close() }
 
 func (c *client) auth(scheme, data string) error {
 	_, err := c.call(opAuth, packer(nil).int(0).text(scheme).data([]byte(data)))
@@ -267,7 +267,7 @@ func createBody(path string, data []byte, list []acl, flags int32) packer {
 	return packer(nil).text(path).data(data).acl(list).int(flags)
 }
 
-// create returns the path of what was made.
+// create creates a znode and returns its path.
 func (c *client) create(path string, data []byte, list []acl, flags int32) (string, error) {
 	u, err := c.call(opCreate, createBody(path, data, list, flags))
 	if err != nil {
@@ -298,7 +298,7 @@ func (c *client) delete(path string) error {
 	return nil
 }
 
-// word asks a four-letter word.
+// word sends a four-letter word and returns the answer.
 func word(addr, w string) (string, error) {
 	conn, err := net.DialTimeout("tcp", addr, time.Second)
 	if err != nil {

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package acl decides who may do what: it knows the ids that a connection has
-// gathered, the schemes that relate them to the entries of a znode's list, and
-// the checks that a new list must pass.
+// Package acl checks permissions. It tracks the identities of a connection, matches them
+// against a znode's ACL by scheme, and validates new ACLs.
 //
-// An Authority is made once from the configuration and never changes, so that
-// any goroutine may ask it. A connection's ids are a slice that is never
-// written again after it was handed out: each function that adds to it returns
-// a new one, and a request keeps the one it was read with.
+// An Authority is built once from the configuration and is safe for concurrent use. A
+// connection's ids are an immutable slice: a function that adds an id returns a new slice,
+// and a request keeps the one that was current when it was read.
 //
-// The package does no I/O and keeps no lists: storing them is the tree's
-// business, the SASL and TLS exchanges are the connection's.
+// The package does no I/O and stores no ACLs. The tree stores them, and the SASL and TLS
+// exchanges belong to the connection.
 package acl
 
 import (
@@ -20,11 +18,10 @@ import (
 	"paddock/proto"
 )
 
-// ID is one identity of a connection: a scheme and what it calls the client.
+// ID is one identity of a connection: a scheme and the client's name in it.
 type ID struct{ Scheme, ID string }
 
-// The schemes that have a meaning here. World and auth appear in lists only,
-// super on connections only.
+// The known schemes. World and auth appear only in ACLs, super only on connections.
 const (
 	World    = "world"
 	Auth     = "auth"
@@ -41,29 +38,29 @@ const (
 // them; ip exists always, digest unless Options switches it off.
 type Providers struct{ SASL, X509, Ensemble bool }
 
-// Options is what the configuration says of authentication.
+// Options holds the authentication settings.
 type Options struct {
-	SkipACL           bool     // everything is allowed; new lists are checked all the same
+	SkipACL           bool     // allow everything, but still validate new ACLs
 	DigestEnabled     bool     // the digest scheme exists
 	DigestAlg         string   // Java's name of the hash; "" is SHA1
-	SuperDigest       string   // "user:base64": the digest id that is super besides; "" is none
-	X509SuperUser     string   // the subject that is super besides; "" is none
-	EnsembleNames     []string // what the ensemble scheme accepts; none accepts all
+	SuperDigest       string   // "user:base64": the digest id of the super user; "" is none
+	X509SuperUser     string   // the subject of the super user; "" is none
+	EnsembleNames     []string // names that the ensemble scheme accepts; empty accepts all
 	Providers         Providers
 	LetAnySaslUserDoX string   // the list entry that every sasl id matches; "" is none
-	SuperUsers        []string // the sasl ids that are super besides
-	EnforceSchemes    []string // a connection needs an id of one of these to be served; none: no need
+	SuperUsers        []string // the sasl ids of super users
+	EnforceSchemes    []string // if not empty, a connection needs an id of one of these schemes
 }
 
-// Authority answers for one configuration.
+// Authority authenticates clients and checks permissions under one configuration.
 type Authority struct {
 	opt      Options
 	hash     digestFunc
 	verdicts verdicts
 }
 
-// New checks the options: the hash must be known, and every scheme that is
-// enforced must exist.
+// New returns an Authority. It fails if the hash is unknown or an enforced scheme does not
+// exist.
 func New(opt Options) (*Authority, error) {
 	a := &Authority{opt: opt}
 	alg := opt.DigestAlg
@@ -81,7 +78,7 @@ func New(opt Options) (*Authority, error) {
 	return a, nil
 }
 
-// provider is what stands behind a scheme name.
+// provider identifies the implementation of a scheme.
 type provider uint8
 
 const (
@@ -113,9 +110,9 @@ func (a *Authority) provider(scheme string) provider {
 	return p
 }
 
-// Allowed reports whether a connection with ids may do what needs any one bit of perm on a
-// znode with this list (docs/protocol/auth.md#permissions). The list must never change.
-// Allowed allocates only for long lists.
+// Allowed reports whether list grants any bit of perm to a connection with ids
+// (docs/protocol/auth.md#permissions). The list must never change. Allowed allocates only for
+// long lists.
 func (a *Authority) Allowed(list []proto.ACL, perm int32, ids []ID) bool {
 	if a.opt.SkipACL || len(list) == 0 {
 		return true
@@ -157,8 +154,7 @@ func (a *Authority) entitled(list []proto.ACL, perm int32, ids []ID) bool {
 	return false
 }
 
-// matches reports whether a connection's id is meant by the id text of an entry
-// of the same scheme.
+// matches reports whether a connection's id matches the id of an entry of the same scheme.
 func (a *Authority) matches(p provider, id, entry string) bool {
 	switch p {
 	case ipProvider:

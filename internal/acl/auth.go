@@ -10,18 +10,18 @@ import (
 	"paddock/proto"
 )
 
-// Outcome is what an auth packet leads to.
+// Outcome is the result of an auth packet.
 type Outcome int
 
 const (
-	Granted       Outcome = iota // reply 0, go on
+	Granted       Outcome = iota // reply 0 and continue
 	Refused                      // reply -115, then close
 	CloseSilently                // close without a reply
 )
 
 // Authenticate handles one auth packet (opcode 100;
 // docs/protocol/auth.md#authenticating). data is nil for a null buffer. It returns
-// the connection's ids from now on; has is not written to.
+// the connection's new ids and does not modify has.
 func (a *Authority) Authenticate(scheme string, data []byte, peerIP string, has []ID) ([]ID, Outcome) {
 	switch a.provider(scheme) {
 	case ipProvider:
@@ -67,7 +67,7 @@ func (a *Authority) WithX509(subject string, has []ID) []ID {
 	return with(has, ID{X509, subject})
 }
 
-// with returns has and id, in memory of its own unless id is there already.
+// with returns a copy of has with id added, or has itself if it contains id.
 func with(has []ID, id ID) []ID {
 	if slices.Contains(has, id) {
 		return has
@@ -93,7 +93,7 @@ func (a *Authority) WhoAmI(ids []ID) []proto.ClientInfo {
 	return infos
 }
 
-// digestID turns "user:password" into "user:base64(hash of it all)".
+// digestID turns "user:password" into "user:base64(hash(user:password))".
 func (a *Authority) digestID(data []byte) string {
 	text := string(data)
 	if !isASCII(text) {

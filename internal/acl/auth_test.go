@@ -74,7 +74,7 @@ func sameIDs(a, b []ID) bool {
 	return slices.Equal(slices.SortedFunc(slices.Values(a), byText), slices.SortedFunc(slices.Values(b), byText))
 }
 
-// The values are the reference's, for bob:pw.
+// The values are from Apache's server, for bob:pw.
 func TestDigestAlgorithms(t *testing.T) {
 	for alg, want := range map[string]string{
 		"":         bob,
@@ -91,8 +91,8 @@ func TestDigestAlgorithms(t *testing.T) {
 	}
 }
 
-// The values are the reference's. The user is in the wire's form of text, the
-// hash is over real UTF-8.
+// The values are from Apache's server. The user is in the wire encoding, and the hash is over
+// standard UTF-8.
 func TestDigestText(t *testing.T) {
 	a := plain(t)
 	for in, want := range map[string]string{
@@ -143,7 +143,7 @@ func TestWhoAmI(t *testing.T) {
 		t.Errorf("WhoAmI = %v", got)
 	}
 	if got := full(t, nil).WhoAmI(nil); got == nil || len(got) != 0 {
-		t.Errorf("WhoAmI of nobody = %#v, want empty and not null", got)
+		t.Errorf("WhoAmI(nil) = %#v, want empty and not null", got)
 	}
 }
 

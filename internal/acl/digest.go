@@ -13,11 +13,10 @@ import (
 	"unicode/utf8"
 )
 
-// digestFunc is base64 of a hash.
+// digestFunc returns a hash in base64.
 type digestFunc func([]byte) string
 
-// digestByName finds a hash by the name that Java has for it, in any case, or
-// returns nil.
+// digestByName returns the hash with the given Java name, ignoring case, or nil.
 func digestByName(name string) digestFunc {
 	switch strings.ToUpper(name) {
 	case "MD5":
@@ -59,9 +58,9 @@ func isASCII(s string) bool {
 	return true
 }
 
-// plainUTF8 puts the pairs of three-byte surrogates, the wire's form of a
-// character above U+FFFF, back into the four bytes over which Apache's server
-// computes its hashes. s is text in the wire's form: surrogates come in pairs.
+// plainUTF8 converts wire text to standard UTF-8, which is what Apache's server hashes. On
+// the wire a character above U+FFFF is two three-byte surrogates. The surrogates in s must be
+// paired.
 func plainUTF8(s string) string {
 	if strings.IndexByte(s, 0xed) < 0 {
 		return s

@@ -14,7 +14,7 @@ import (
 // are those of Apache's server: an IPv4 part may have leading zeros, an IPv6 text
 // has no embedded IPv4 and no scope.
 
-// address is a parsed address: 4 or 16 bytes of it count.
+// address is a parsed IP address of 4 or 16 bytes.
 type address struct {
 	bytes [16]byte
 	size  int // bytes; 0 is no address
@@ -25,7 +25,7 @@ func validIP(entry string) bool {
 	return ok
 }
 
-// matchIP reports whether the address of a connection is in what an entry means.
+// matchIP reports whether the address id is in the range of entry.
 func matchIP(id, entry string) bool {
 	want, bits, ok := parseIPEntry(entry)
 	if !ok {
@@ -95,8 +95,8 @@ func parseIPv6(s string) address {
 	return a
 }
 
-// segments parses groups of up to four hex digits into the front of a and
-// returns their number. No text at all is no group where that may be.
+// segments parses groups of up to four hex digits into the front of a and returns their
+// number. An empty s is valid only if mayBeEmpty is set.
 func segments(s string, a *address, mayBeEmpty bool) (n int, ok bool) {
 	if s == "" {
 		return 0, mayBeEmpty
@@ -113,8 +113,7 @@ func segments(s string, a *address, mayBeEmpty bool) (n int, ok bool) {
 	return n, true
 }
 
-// parseNumber is an optional sign and digits, as Apache's server reads numbers,
-// within 32 bits.
+// parseNumber parses an optional sign and digits within 32 bits, as Apache's server does.
 func parseNumber(s string, base int) (int, bool) {
 	sign, digits := 1, s
 	if s != "" && (s[0] == '+' || s[0] == '-') {

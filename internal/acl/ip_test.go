@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The verdicts are those of the reference's provider.
+// The expected results are from Apache's provider.
 func TestValidIP(t *testing.T) {
 	for s, want := range map[string]bool{
 		"1.2.3.4": true, "01.2.3.4": true, "+1.2.3.4": true, "-0.2.3.4": true, "1.2.3.4/0": true, "1.2.3.4/32": true,

@@ -10,12 +10,11 @@ import (
 	"paddock/proto"
 )
 
-// Fix returns the list to store for one that a client with ids sent
-// (docs/protocol/auth.md#new-acls): duplicates go, the order stays, and auth becomes an
-// entry for each id of the client that its scheme vouches for. The code is ErrInvalidACL
-// for a list that is empty or has a bad entry, and ErrMarshalling for the null strings on
-// which Apache's server fails. The list given is not written to; what is returned may share
-// its memory.
+// Fix returns the ACL to store when a client with ids sends list
+// (docs/protocol/auth.md#new-acls). It removes duplicates, keeps the order, and expands auth
+// to an entry for each authenticated id. The code is ErrInvalidACL for an empty list or a bad
+// entry, and ErrMarshalling for the null strings on which Apache's server fails. Fix does not
+// modify list, but the result may alias it.
 func (a *Authority) Fix(list []proto.ACL, ids []ID) ([]proto.ACL, proto.Code) {
 	if len(list) == 0 {
 		return nil, proto.ErrInvalidACL
@@ -37,7 +36,7 @@ func (a *Authority) Fix(list []proto.ACL, ids []ID) ([]proto.ACL, proto.Code) {
 		if e.Scheme == Auth {
 			n := len(fixed)
 			for _, id := range ids {
-				if a.vouches(id.Scheme) {
+				if a.authenticates(id.Scheme) {
 					fixed = append(fixed, proto.ACL{Perms: e.Perms, Scheme: id.Scheme, ID: id.ID})
 				}
 			}
@@ -82,9 +81,9 @@ type entryKey struct {
 	nullScheme, nullID bool
 }
 
-// vouches reports whether ids of the scheme are proofs rather than observations:
-// an address is not.
-func (a *Authority) vouches(scheme string) bool {
+// authenticates reports whether a client must prove its ids of the scheme. An IP address is only
+// observed.
+func (a *Authority) authenticates(scheme string) bool {
 	switch a.provider(scheme) {
 	case digestProvider, saslProvider, x509Provider:
 		return true
@@ -92,7 +91,7 @@ func (a *Authority) vouches(scheme string) bool {
 	return false
 }
 
-// checkEntry is the check of one entry other than auth.
+// checkEntry validates an entry of any scheme but auth.
 func (a *Authority) checkEntry(e proto.ACL) proto.Code {
 	if jute.IsNull(e.Scheme) {
 		return proto.ErrInvalidACL
@@ -119,20 +118,20 @@ func (a *Authority) checkEntry(e proto.ACL) proto.Code {
 	return proto.OK
 }
 
-// validDigestID wants two parts around a colon; empty parts at the end do not
-// count.
+// validDigestID reports whether s has two parts separated by a colon. It ignores trailing
+// colons.
 func validDigestID(s string) bool {
 	return strings.Count(strings.TrimRight(s, ":"), ":") == 1
 }
 
-// validSASLName wants service[/host]@realm, or no @ at all.
+// validSASLName reports whether s is service[/host]@realm or contains no @.
 func validSASLName(s string) bool {
 	name, realm, ok := strings.Cut(s, "@")
 	return !ok || !strings.ContainsAny(realm, "/@") && strings.Count(name, "/") <= 1
 }
 
-// Redact returns the list as getACL shows it to a client without ADMIN: of a
-// digest id only the user is left. The list given is not written to.
+// Redact returns list as getACL shows it to a client without ADMIN: digest ids lose their
+// hash. Redact does not modify list.
 func Redact(list []proto.ACL) []proto.ACL {
 	hidden := func(e proto.ACL) bool { return e.Scheme == Digest && strings.IndexByte(e.ID, ':') >= 0 }
 	if !slices.ContainsFunc(list, hidden) {

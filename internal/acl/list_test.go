@@ -12,8 +12,8 @@ import (
 	"paddock/proto"
 )
 
-// The rows are the recorded answers of the reference to setACL and create, and
-// what its providers say of the same texts.
+// The rows are the recorded answers of Apache's server to setACL and create, and the results
+// of its providers for the same texts.
 func TestFix(t *testing.T) {
 	null := jute.Null()
 	all, few := full(t, nil), plain(t)

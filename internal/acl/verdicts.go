@@ -10,13 +10,13 @@ import (
 	"paddock/proto"
 )
 
-// verdicts remembers what was found of long lists. A list may have tens of thousands
-// of entries, which take a millisecond to go through, and it is asked under locks that
-// others wait for: with each change of its znode, once for each client that watches.
+// verdicts caches permission checks against long ACLs. Searching tens of thousands of entries
+// takes a millisecond. The check runs under contended locks, once for each watching client at
+// each change of the znode.
 type verdicts [64]atomic.Pointer[verdict]
 
-// verdict is the answer to one question. It keeps the list, so that no other list can
-// come to lie where this one does.
+// verdict is the result of one check. It keeps the list alive, so that no other list can get
+// the same address.
 type verdict struct {
 	list    []proto.ACL
 	perm    int32
@@ -24,10 +24,10 @@ type verdict struct {
 	allowed bool
 }
 
-// shortList is how many entries are looked at each time.
+// shortList is the length up to which an ACL is searched without the cache.
 const shortList = 32
 
-// of returns the remembered answer, or that of find.
+// of returns the cached result, or calls find and caches its result.
 func (v *verdicts) of(list []proto.ACL, perm int32, ids []ID, find func([]proto.ACL, int32, []ID) bool) bool {
 	first := unsafe.SliceData(list)
 	h := uintptr(unsafe.Pointer(first))>>6 + uintptr(perm)

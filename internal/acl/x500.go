@@ -40,7 +40,7 @@ func validX500Type(s string) bool {
 	} else if strings.HasPrefix(up, "OID.") {
 		s = s[4:]
 	}
-	// An object id: 0 to 2, then, below 0 and 1, at most 39, then anything.
+	// In an object id the first arc is 0 to 2. After 0 or 1 the second is at most 39.
 	parts := strings.Split(s, ".")
 	for i, p := range parts {
 		n, ok := 0, p != ""
@@ -83,7 +83,7 @@ func x500Value(s string) (n int, ok bool) {
 	return i, true
 }
 
-// x500Hex is a value of hex digits, two a byte, with nothing but spaces behind.
+// x500Hex scans a value of hex digits, two for each byte. Only spaces may follow it.
 func x500Hex(s string, i int) (n int, ok bool) {
 	start := i
 	for ; i < len(s); i++ {
@@ -104,7 +104,7 @@ func x500End(s string, i int) (n int, ok bool) {
 	return i, i == len(s) || s[i] == ',' || s[i] == ';' || s[i] == '+'
 }
 
-// x500Quoted is a value in quotes, with nothing but spaces behind.
+// x500Quoted scans a quoted value. Only spaces may follow it.
 func x500Quoted(s string, i int) (n int, ok bool) {
 	for ; i < len(s) && s[i] != '"'; i++ {
 		if s[i] == '\\' {

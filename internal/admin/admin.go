@@ -2,9 +2,8 @@
 
 // Package admin answers questions about a running server.
 //
-// Each command is one row of a table: its name, and a function that finds out
-// what there is to say. The outcome is a value that prints itself; the
-// four-letter words of the client port are one printer over the table.
+// Each command is one row of a table: its name, and a function that collects the answer. An
+// answer is a value that formats itself. FourLetter serves the table on the client port.
 //
 //	FourLetter("srvr") ── whitelist ── commands["srvr"] ── serverStatus ── text
 //
@@ -23,8 +22,7 @@ import (
 	"paddock/internal/pipeline"
 )
 
-// Source is where the answers come from: functions where values change. All
-// functions may be called from many goroutines.
+// Source supplies the data for the answers. Its functions must be safe for concurrent use.
 type Source struct {
 	Pipeline *pipeline.Pipeline
 	Config   *config.Config
@@ -36,20 +34,19 @@ type Source struct {
 	Fsyncs          func() int64 // of the transaction log
 	Snapshots       func() int64 // written since start
 
-	// What follows may be nil.
+	// The remaining fields may be nil.
 
 	// Connections visits every connection, those without a session included;
 	// without it only clients past their handshake are listed.
 	Connections func(visit func(*pipeline.Client))
 	// FsyncTime is the sum over all fsyncs of the log.
 	FsyncTime func() time.Duration
-	// Ensemble is this server's part in its ensemble; nil for a server alone.
+	// Ensemble returns the server's state in its ensemble. It is nil on a single server.
 	Ensemble func() ensemble.Health
-	// HandOver has this server, as leader, make room for another; nil for a server
-	// alone.
+	// HandOver transfers leadership to another server. It is nil on a single server.
 	HandOver func(ctx context.Context) (ensemble.Handed, error)
-	// ClientAddr is where the client port listens, for a port that the system
-	// chose; nil before it does.
+	// ClientAddr returns the address of the client port, which the system may have chosen. It
+	// returns nil until the port is open.
 	ClientAddr func() net.Addr
 }
 
@@ -63,24 +60,23 @@ type Admin struct {
 // New returns an Admin on src.
 func New(src Source) *Admin { return &Admin{src: src, built: buildTime(), words: new(atomic.Int64)} }
 
-// answer is what a command found out.
+// answer is the result of a command.
 type answer interface {
-	// appendText appends the answer as the four-letter word has it.
+	// appendText appends the answer in the format of the four-letter word.
 	appendText(b []byte) []byte
 }
 
 // command is one row of the table.
 type command struct {
 	run func(*Admin) answer // nil: a word of the protocol that is not served yet
-	// always: it is answered while there is no leader, too
+	// always is set if the word is answered even without a leader.
 	always bool
-	// named: it changes something, so the whitelist has to name it; a star does
-	// not count
+	// named is set if the word changes state. The whitelist must then name it; * is not enough.
 	named bool
 }
 
-// commands are the four-letter words, all that a server may be asked
-// (docs/protocol/client.md#four-letter-words), and one of our own, hand.
+// commands holds the four-letter words of the protocol
+// (docs/protocol/client.md#four-letter-words) and hand, which only paddock has.
 var commands = map[string]command{
 	"conf": {run: (*Admin).settings},
 	"cons": {run: (*Admin).connectionList},
@@ -109,7 +105,7 @@ func (a *Admin) FourLetter(name string) []byte {
 		return nil
 	}
 	a.words.Add(1)
-	a = a.still()
+	a = a.frozen()
 	switch {
 	case !ok:
 		return nil
@@ -130,7 +126,7 @@ func (a *Admin) allows(name string, named bool) bool {
 	return a.src.Config.FourLetterWords.Allows(name) || name == "isro" && a.src.Config.ReadOnlyMode
 }
 
-// word is an answer without a line's end.
+// word is an answer without a trailing newline.
 type word string
 
 func (w word) appendText(b []byte) []byte { return append(b, w...) }

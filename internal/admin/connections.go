@@ -29,20 +29,20 @@ func latencyOf(s pipeline.ConnStats) latency {
 		Avg: float64(s.TotalLatency) / float64(s.Replies) / float64(time.Millisecond)}
 }
 
-// connection is one line of cons, and the first half of it one of stat.
+// connection is one line of cons. stat shows the first half of the line.
 type connection struct {
 	Peer      string // as Java writes an address, /127.0.0.1:4242
 	Since     time.Time
 	Queued    int
-	Word      bool // it is the one that asks, or another with a four-letter word
+	Word      bool // it sent a four-letter word
 	Stats     pipeline.ConnStats
 	Session   int64 // 0: none
 	TimeoutMs int32
-	Expires   time.Time     // the session, or the wait for one; the end of a tick
+	Expires   time.Time     // when the session or the wait for one expires, rounded up to a tick
 	Answered  time.Duration // the last reply, since the server's start
 }
 
-// connections lists the connections, eldest first.
+// connections lists the connections, oldest first.
 func (a *Admin) connections() []connection {
 	each := a.src.Connections
 	if each == nil {
@@ -70,21 +70,21 @@ func (a *Admin) connection(c *pipeline.Client) connection {
 	}
 	if s := c.Session(); s != nil {
 		line.Session, line.TimeoutMs = s.ID(), c.TimeoutMs()
-		line.Expires = a.moment(s.Deadline())
+		line.Expires = a.deadlineTime(s.Deadline())
 	} else {
 		tick := max(a.src.Config.TickTime.Milliseconds(), 1)
 		ends := c.Since.Add(a.src.Config.SessionlessTimeout).Sub(a.src.Pipeline.Started()).Milliseconds()
-		line.Expires = a.moment((ends/tick + 1) * tick)
+		line.Expires = a.deadlineTime((ends/tick + 1) * tick)
 	}
 	return line
 }
 
-// moment is the time of a session's deadline. Equal deadlines make equal values.
-func (a *Admin) moment(ms int64) time.Time {
+// deadlineTime converts a session's deadline to a time. Equal deadlines give equal values.
+func (a *Admin) deadlineTime(ms int64) time.Time {
 	return a.src.Pipeline.Started().Add(time.Duration(ms) * time.Millisecond)
 }
 
-// javaAddress writes an address as Java does: behind a slash, IPv6 in full.
+// javaAddress formats an address as Java does: with a leading slash, and IPv6 in full.
 func javaAddress(peer string) string {
 	if a, err := netip.ParseAddrPort(peer); err == nil {
 		peer = quorum.HostPort{Host: a.Addr().String(), Port: int(a.Port())}.String()
@@ -92,8 +92,8 @@ func javaAddress(peer string) string {
 	return "/" + peer
 }
 
-// appendShort leaves the parenthesis open. The number in brackets is what Apache's server
-// shows of its selector: 1, the connection is being read.
+// appendShort leaves the parenthesis open. The number in brackets is the selector's interest
+// set in Apache's server: 1 means that the connection is being read.
 func (c connection) appendShort(b []byte) []byte {
 	interest := 1
 	if c.Word {

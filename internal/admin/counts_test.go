@@ -58,7 +58,7 @@ func TestHandshakesCount(t *testing.T) {
 		}
 	}
 	const word = ` /127\.0\.0\.1:\d+\[0\]\(queued=0,recved=1,sent=0\)\n`
-	cons("nobody else", word)
+	cons("no other connection", word)
 
 	nc, opened := handshake(t, addr, proto.ConnectRequest{TimeOut: 30000})
 	cons("a new session", ` /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=1,sent=1,sid=0x[0-9a-f]+,lop=SESS,est=\d+,to=30000,lcxid=0x0,lzxid=0x1,lresp=\d+,llat=\d+,minlat=\d+,avglat=\d+,maxlat=\d+\)\n`+word)
@@ -74,7 +74,7 @@ func TestHandshakesCount(t *testing.T) {
 
 	cons("that has ended too", word)
 
-	// Every handshake counts, also one that is refused, and so does each answer but the one that tells.
+	// Every handshake counts, even a refused one. So does every answer except the current one.
 	received, sent := packets(t, addr)
 	if received != sent+1 {
 		t.Errorf("%d are received and %d sent, though all was answered but the last", received, sent)

@@ -23,23 +23,23 @@ type sessionDump struct {
 	Connections expiry[connection]
 }
 
-// expiry are things by when they end; the times are ends of ticks.
+// expiry groups items by their expiry time, which is the end of a tick.
 type expiry[T any] map[time.Time][]T
 
-// owned are the ephemeral znodes of one session.
+// owned lists the ephemeral znodes of one session.
 type owned struct {
 	Session int64
 	Paths   []string
 }
 
 func (a *Admin) dump() answer {
-	d := sessionDump{Sessions: expiry[int64]{}, Connections: expiry[connection]{}, Learner: a.learns()}
+	d := sessionDump{Sessions: expiry[int64]{}, Connections: expiry[connection]{}, Learner: a.isLearner()}
 	if a.src.Config.Distributed() && a.src.Config.LocalSessions {
 		d.Local = expiry[int64]{}
 	}
 	var ids []int64
 	a.src.Pipeline.Sessions().Each(func(s *session.Session) {
-		at := a.moment(s.Deadline())
+		at := a.deadlineTime(s.Deadline())
 		if d.Local != nil && !s.Global() {
 			d.Local[at] = append(d.Local[at], s.ID())
 			return
@@ -93,7 +93,7 @@ func (d sessionDump) appendText(b []byte) []byte {
 	})
 }
 
-// globalSession is one that the leader keeps.
+// globalSession is a session that the leader tracks.
 type globalSession struct {
 	ID        int64
 	TimeoutMs int32
@@ -122,11 +122,11 @@ func appendSets(b []byte, e expiry[int64]) []byte {
 // javaDate is how Java prints a Date.
 const javaDate = "Mon Jan 02 15:04:05 MST 2006"
 
-// appendText writes (sets)/(things) and then set by set.
+// appendText appends "(sets)/(items):" and then each set.
 func (e expiry[T]) appendText(b []byte, list func([]byte, []T) []byte) []byte {
 	n := 0
-	for _, things := range e {
-		n += len(things)
+	for _, items := range e {
+		n += len(items)
 	}
 	b = fmt.Appendf(b, "(%d)/(%d):\n", len(e), n)
 	for _, at := range slices.SortedFunc(maps.Keys(e), time.Time.Compare) {

@@ -21,9 +21,9 @@ func (a *Admin) health() ensemble.Health {
 	return a.src.Ensemble()
 }
 
-// still is an Admin for one answer: what it says of the ensemble is of one moment,
-// however often it looks.
-func (a *Admin) still() *Admin {
+// frozen returns an Admin that sees a fixed state of the ensemble, so that one answer is
+// consistent.
+func (a *Admin) frozen() *Admin {
 	if a.src.Ensemble == nil {
 		return a
 	}
@@ -32,7 +32,7 @@ func (a *Admin) still() *Admin {
 	return &now
 }
 
-// mode is what this server is to its clients, "" while it serves none.
+// mode returns the mode that clients see, or "" while the server is not serving.
 func (a *Admin) mode() string {
 	if a.src.Ensemble == nil {
 		return "standalone"
@@ -48,8 +48,8 @@ func (a *Admin) mode() string {
 	return ""
 }
 
-// learns reports whether another server leads.
-func (a *Admin) learns() bool {
+// isLearner reports whether another server leads.
+func (a *Admin) isLearner() bool {
 	m := a.mode()
 	return m == "follower" || m == "observer" || m == readOnly
 }
@@ -81,7 +81,7 @@ func (a *Admin) proposals() *proposalSizes {
 
 func (a *Admin) serverID() int64 { return a.health().Sid }
 
-// peerState is the lines of mntr that are no numbers.
+// peerState returns the lines of mntr that describe the peer's role.
 func (a *Admin) peerState() metrics {
 	h := a.health()
 	if !h.Serving {
@@ -94,8 +94,8 @@ func (a *Admin) peerState() metrics {
 	return m
 }
 
-// ensembleMetrics are those of a server among several, while there is a leader: a
-// read-only server has no epoch that could end, and knows of no other server.
+// ensembleMetrics returns a member's metrics, or nil without a leader: a read-only server has
+// no epoch that could run out, and knows of no other server.
 func (a *Admin) ensembleMetrics() metrics {
 	h := a.health()
 	if !h.Serving {
@@ -124,7 +124,7 @@ func (a *Admin) ensembleMetrics() metrics {
 	return append(m, pair{"paddock_epoch", h.Epoch}, pair{"paddock_epoch_zxids_left", h.ZxidsLeft})
 }
 
-// ensembleSettings is the answer to conf of a server among several.
+// ensembleSettings is an ensemble member's answer to conf.
 type ensembleSettings struct {
 	pairs
 	Membership string // no newline at its end
@@ -159,7 +159,7 @@ func (a *Admin) ensembleSettings() []pair {
 	}
 }
 
-// membership is the text of the committed one; a read-only server shows none.
+// membership returns the text of the committed membership, or "" on a read-only server.
 func (a *Admin) membership() string {
 	if h := a.health(); h.Serving {
 		return h.Membership.String()

@@ -54,7 +54,7 @@ func TestEnsembleTextsAsRecorded(t *testing.T) {
 	}
 	session := func(id int64) globalSession { return globalSession{id, 30000} }
 	dumped := sessionDump{
-		Learner: asked(t, ensemble.Health{Serving: true, Mode: "follower", Sid: 1}).learns(),
+		Learner: asked(t, ensemble.Health{Serving: true, Mode: "follower", Sid: 1}).isLearner(),
 		Global:  []globalSession{session(0x400001c79ce0000), session(0x100001c60db0000), session(0x200001c61720000)},
 		Ephemerals: []owned{{0x400001c79ce0000, []string{"/app/eph2"}}, {0x100001c60db0000, []string{"/app/eph1"}},
 			{0x200001c61720000, []string{"/app/eph0"}}},
@@ -130,8 +130,8 @@ func TestEnsembleMetrics(t *testing.T) {
 	}
 }
 
-// A read-only server says nothing of an ensemble that it has no part in, as the
-// reference: a zero there would raise an alarm.
+// Like Apache's, a read-only server omits the ensemble's metrics: a zero would raise an
+// alarm.
 func TestMetricsWithoutALeader(t *testing.T) {
 	a := idle(t, map[string]string{"4lw.commands.whitelist": "*"})
 	a.src.Ensemble = func() ensemble.Health {

@@ -27,7 +27,7 @@ func memory() memoryUse {
 		{Name: "/memory/classes/heap/released:bytes"},
 	}
 	runmetrics.Read(s)
-	released := s[3].Value.Uint64() // mapped still, but the system's again
+	released := s[3].Value.Uint64() // still mapped, but returned to the system
 	m := memoryUse{free: s[1].Value.Uint64() + s[2].Value.Uint64(), total: s[0].Value.Uint64() - released}
 	if limit := memlimit.Bytes(); limit < math.MaxInt64 {
 		m.max = uint64(limit)
@@ -52,7 +52,7 @@ func machineMemory() uint64 {
 	return 0
 }
 
-// osName is the system as Java names it.
+// osName returns Java's name for the operating system.
 func osName() string {
 	switch runtime.GOOS {
 	case "linux":

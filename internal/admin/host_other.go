@@ -4,6 +4,5 @@
 
 package admin
 
-// descriptors are the number of open files and the most there may be; -1 is
-// unknown.
+// descriptors returns the number of open files and its limit; -1 is unknown.
 func descriptors() (open, limit int64) { return openDescriptors(), -1 }

@@ -9,8 +9,7 @@ import (
 	"syscall"
 )
 
-// descriptors are the number of open files and the most there may be; -1 is
-// unknown.
+// descriptors returns the number of open files and its limit; -1 is unknown.
 func descriptors() (open, limit int64) {
 	var r syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &r); err != nil {

@@ -21,10 +21,9 @@ func (m metrics) appendText(b []byte) []byte {
 	return b
 }
 
-// monitor gathers mntr. The classic keys are first: an old check script reads
-// no more than 2,048 bytes. A key of Apache's server
-// is there if it means something here, with its meaning there; keys that begin
-// with paddock_ are ours alone. Times are in milliseconds.
+// monitor returns the answer to mntr. The classic keys come first, because an old check
+// script reads only 2,048 bytes. A key of Apache's server appears, with the same meaning, if
+// it applies here. Keys that begin with paddock_ are additions. Times are in milliseconds.
 func (a *Admin) monitor() answer {
 	p := a.src.Pipeline
 	s := a.currentStatus()

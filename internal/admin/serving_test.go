@@ -169,7 +169,7 @@ func TestMonitor(t *testing.T) {
 		}
 		values[key] = value
 		if !known[key] && !strings.HasPrefix(key, "zk_paddock_") {
-			t.Errorf("%s is not a key of the reference", key)
+			t.Errorf("%s is not a key of Apache's server", key)
 		}
 		if _, err := strconv.ParseFloat(value, 64); err != nil && key != "zk_version" && key != "zk_server_state" {
 			t.Errorf("%s is not a number: %q", key, value)

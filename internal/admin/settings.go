@@ -64,7 +64,7 @@ func (a *Admin) settings() answer {
 	return ensembleSettings{pairs{Lines: append(lines, a.ensembleSettings()...)}, a.membership()}
 }
 
-// filesDir is where the files of a configured directory lie.
+// filesDir returns the absolute path of version-2 in dir.
 func filesDir(dir string) string {
 	dir = filepath.Join(dir, "version-2")
 	if abs, err := filepath.Abs(dir); err == nil {
@@ -73,7 +73,7 @@ func filesDir(dir string) string {
 	return dir
 }
 
-// sizeOf sums the sizes of the files below dir, as far as they can be read.
+// sizeOf sums the sizes of the files below dir, skipping those that it cannot stat.
 func sizeOf(dir string) (bytes int64) {
 	filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
 		if err != nil {
@@ -87,8 +87,7 @@ func sizeOf(dir string) (bytes int64) {
 	return bytes
 }
 
-// environment is the answer to envi: Apache's keys, with what there is
-// in a Go program to say to them.
+// environment returns the answer to envi: Apache's keys, with their nearest Go equivalents.
 func (a *Admin) environment() answer {
 	const none = "<NA>"
 	host, _ := os.Hostname()

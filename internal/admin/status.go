@@ -72,10 +72,9 @@ func (a *Admin) currentStatus() serverStatus {
 	}
 }
 
-// rootTwice is by how much Apache's count of znodes exceeds what there is: it
-// holds the root under two names, "" and "/", and counts both (and the one byte
-// of "/" in the data size). An empty server shows 5 znodes and 44 bytes; the
-// same data shows the same figures here.
+// rootTwice is added to the znode count and the data size so that they match Apache's. Its
+// server holds the root under two names, "" and "/", and counts both, including the one byte
+// of "/". An empty server shows 5 znodes and 44 bytes.
 const rootTwice = 1
 
 func (a *Admin) status() answer { return a.currentStatus() }

@@ -15,7 +15,7 @@ import (
 	"paddock/internal/tree"
 )
 
-// idle is an Admin of a server that nobody uses.
+// idle returns an Admin for a server without clients.
 func idle(t testing.TB, flags map[string]string) *Admin {
 	t.Helper()
 	src := config.Embedded(t.TempDir())
@@ -76,7 +76,7 @@ func TestIdleServer(t *testing.T) {
 			t.Errorf("%s answers\n%s\nrecorded\n%s", word, got, want)
 		}
 	}
-	// An empty server has the same figures as the reference's.
+	// An empty server has the same figures as Apache's.
 	text := string(a.FourLetter("mntr"))
 	for _, line := range []string{"zk_znode_count\t5\n", "zk_approximate_data_size\t44\n", "zk_server_state\tstandalone\n", "zk_avg_latency\t0.0\n", "zk_packets_received\t3\n"} {
 		if !strings.Contains(text, line) {
@@ -97,7 +97,7 @@ func TestConfShowsThePortInUse(t *testing.T) {
 	}
 }
 
-// What the reference's log of fsyncs adds up to, an optional source.
+// mntr shows the count, sum and average of fsync times under Apache's keys.
 func TestFsyncTime(t *testing.T) {
 	a := idle(t, nil)
 	a.src.Fsyncs = func() int64 { return 4 }

@@ -9,26 +9,26 @@ import (
 	"strings"
 )
 
-// errUsage is a command with missing or superfluous arguments.
+// errUsage reports missing or extra arguments.
 var errUsage = errors.New("wrong arguments")
 
-// badArgument is an argument that means nothing; its text says which.
+// badArgument reports an invalid argument. Its text is printed as it is.
 type badArgument struct{ text string }
 
 func (e *badArgument) Error() string { return e.text }
 
 func badf(format string, args ...any) error { return &badArgument{fmt.Sprintf(format, args...)} }
 
-// arguments are a command's words, options taken out.
+// arguments holds a command's positional words and its options.
 type arguments struct {
 	words  []string
 	values map[byte]string // options given; "" for those without a value
 }
 
-// parseArgs takes options from anywhere among args. spec has a letter for each
-// option, followed by ':' if it takes a value. As in zkCli options may stand
-// together, and a number behind its letter: "-sR", "-v0". "--" ends the options;
-// "-" and negative numbers are plain words.
+// parseArgs extracts options from anywhere in args. spec has a letter for each option,
+// followed by ':' if it takes a value. As in zkCli, options may be combined and a number may
+// follow its letter: "-sR", "-v0". "--" ends the options; "-" and negative numbers are plain
+// words.
 func parseArgs(spec string, args []string) (*arguments, error) {
 	a := &arguments{values: map[byte]string{}}
 	for i := 0; i < len(args); i++ {
@@ -72,7 +72,7 @@ func (a *arguments) has(option byte) bool {
 	return ok
 }
 
-// word is the i-th word, or "".
+// word returns the i-th word, or "".
 func (a *arguments) word(i int) string {
 	if i < len(a.words) {
 		return a.words[i]
@@ -80,7 +80,7 @@ func (a *arguments) word(i int) string {
 	return ""
 }
 
-// number is an option's 32-bit value, or missing.
+// number returns an option's 32-bit value, or missing if the option is absent.
 func (a *arguments) number(option byte, missing int32) (int32, error) {
 	v, ok := a.values[option]
 	if !ok {

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cli is the shell: one command, its answer, an exit status; or the
-// commands of standard input, a line each, in one session. Commands and what they
-// print are those of ZooKeeper's zkCli, so that scripts can read either. Where
-// zkCli would crash or guess, this says what is wrong and fails.
+// Package cli is the shell. It runs one command, or the lines of standard input in one
+// session. The commands and their output match ZooKeeper's zkCli, so that scripts can read
+// either. Where zkCli would crash or guess, the shell reports an error.
 //
-// Data and lists go to stdout; "Created", errors and warnings to stderr. The
-// status is 0, 1 when the command failed, 2 when it was not understood, 127
-// when there is no such command; of several commands, that of the last.
+// Data and lists go to stdout; "Created", errors and warnings to stderr. The exit status is 0
+// on success, 1 if the command failed, 2 if it was not understood and 127 if it does not
+// exist. With several commands the last one sets the status.
 package cli
 
 import (
@@ -40,8 +39,8 @@ const connectRounds = 3
 // DefaultServer is the server that is used without -server.
 const DefaultServer = "localhost:2181"
 
-// Run does what args say, "[options] CMD [arguments]", and returns the exit
-// status. Without CMD it does what stdin says. It ends early when ctx does.
+// Run runs the command line "[options] CMD [arguments]" and returns the exit status. Without
+// CMD it reads commands from stdin. It returns early if ctx is done.
 func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	s := &shell{out: &output{w: stdout}, err: stderr, timeout: zk.DefaultSessionTimeout}
 	words, err := s.options(args)
@@ -74,8 +73,7 @@ func (s *shell) do(ctx context.Context, words []string) int {
 	return s.status(cmd, err)
 }
 
-// output remembers that something could not be written: an answer of which part
-// is missing is a failure.
+// output records the first write error, so that incomplete output fails the command.
 type output struct {
 	w   io.Writer
 	err error
@@ -95,19 +93,19 @@ type shell struct {
 	timeout  time.Duration
 	auth     []credential
 	readOnly bool
-	wait     bool // for a connection, before the first of several commands
+	wait     bool // connect before reading commands from stdin
 	out      *output
 	err      io.Writer
 
 	c    *zk.Client // nil before the first command that needs it
-	base string     // what a command for the whole tree puts before its paths
+	base string     // the chroot, which a wholeTree command prepends to its paths
 
-	session // of several commands
+	session // state shared by the commands from stdin
 }
 
 type credential struct{ scheme, data string }
 
-// options reads what stands before the command.
+// options parses the options before the command and returns the remaining words.
 func (s *shell) options(args []string) ([]string, error) {
 	fs := flag.NewFlagSet("cli", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
@@ -145,7 +143,7 @@ func parseTimeout(v string) (time.Duration, error) {
 	return d, nil
 }
 
-// run does one command.
+// run parses the arguments of cmd, connects if necessary and runs it.
 func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 	for i, w := range words {
 		if short, ok := cmd.long[w]; ok {
@@ -213,8 +211,8 @@ func (s *shell) connect(ctx context.Context) error {
 	return nil
 }
 
-// maxReply is the largest answer that is accepted, in bytes. jute.maxbuffer raises it
-// where it is set as for zkCli, which accepts much less by itself.
+// maxReply returns the size limit of a reply, in bytes. jute.maxbuffer, set as for zkCli, can
+// only raise it. zkCli's own default is much lower.
 func maxReply() int {
 	n, _ := strconv.ParseInt(config.ClientProperty(os.Getenv, "jute.maxbuffer"), 0, 32)
 	return max(int(n), zk.DefaultMaxReply)

@@ -149,7 +149,7 @@ type full struct{}
 
 func (full) Write([]byte) (int, error) { return 0, errors.New("no space left") }
 
-// Who redirects an answer learns that it was not written.
+// A command fails if its output cannot be written.
 func TestOutputNotWritten(t *testing.T) {
 	addr := servertest.Addr(t)
 	for _, command := range []string{"get /zookeeper", "ls /", "ls -R /", "stat /", "version", "help"} {
@@ -253,18 +253,18 @@ func TestWatching(t *testing.T) {
 	}
 }
 
-// signal is a buffer that tells when the first line is in it.
+// signal is a buffer that signals once it contains text.
 type signal struct {
 	bytes.Buffer
-	text  string
-	ready chan struct{}
-	told  bool
+	text      string
+	ready     chan struct{}
+	signalled bool
 }
 
 func (s *signal) Write(b []byte) (int, error) {
 	n, err := s.Buffer.Write(b)
-	if !s.told && strings.Contains(s.String(), s.text) {
-		s.told = true
+	if !s.signalled && strings.Contains(s.String(), s.text) {
+		s.signalled = true
 		close(s.ready)
 	}
 	return n, err

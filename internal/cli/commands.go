@@ -10,17 +10,17 @@ import (
 	"strings"
 )
 
-// command is one row: how it is written, and what it does.
+// command describes the syntax and the implementation of one command.
 type command struct {
 	name      string
 	form      string            // what follows the name
 	options   string            // see parseArgs
 	long      map[string]string // options by their long names
 	min, max  int               // words
-	watchWord bool              // takes a word behind the path for -w: see shell.oldWatch
+	watchWord bool              // a word after the path means -w: see shell.oldWatch
 	offline   bool              // needs no server
 	wholeTree bool              // works outside the chroot: see shell.base
-	// check looks at the arguments before a connection is made; may be nil.
+	// check, if not nil, validates the arguments before the shell connects.
 	check func(a *arguments) error
 	run   func(ctx context.Context, s *shell, a *arguments) error
 }
@@ -90,7 +90,7 @@ func runVersion(_ context.Context, s *shell, _ *arguments) error {
 	return nil
 }
 
-// version is what the build says of itself.
+// version returns the version in the build information.
 func version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -11,7 +11,7 @@ import (
 	"paddock/zk"
 )
 
-// errorText is what zkCli prints for an error.
+// errorText returns the lines that zkCli prints for an error.
 func errorText(err error) []string {
 	var bad *zk.PathError
 	if errors.As(err, &bad) {

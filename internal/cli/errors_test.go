@@ -11,7 +11,8 @@ import (
 	"paddock/zk"
 )
 
-// An answer that is too large would be so again: its size and the remedy are told.
+// A retry does not help with a reply that is too large, so the error gives its size and the
+// remedy.
 func TestAnswerTooLarge(t *testing.T) {
 	err := &zk.Error{Op: "getChildren", Path: "/big", Code: zk.ErrConnectionLoss, Cause: &zk.ReplyTooLargeError{Size: 17 << 20, Max: 16 << 20}}
 	if text := errorText(err); len(text) != 1 || strings.Contains(text[0], "ConnectionLoss") ||

@@ -23,7 +23,7 @@ func printStat(w io.Writer, s *zk.Stat) {
 		s.Cversion, s.Version, s.Aversion, uint64(s.EphemeralOwner), s.DataLength, s.NumChildren)
 }
 
-// listOf is a sorted list as Java prints one: [a, b].
+// listOf sorts names and formats them as Java does: [a, b].
 func listOf(names []string) string {
 	names = slices.Clone(names)
 	slices.Sort(names)

@@ -44,7 +44,7 @@ func (q quota) limits() string {
 	return fmt.Sprintf("count=%d,bytes=%d=;byteHardLimit=%d;countHardLimit=%d", q.count, q.bytes, q.bytesHard, q.countHard)
 }
 
-// field is the limit that an option names.
+// field returns the limit that an option names.
 func (q *quota) field(option byte) *int64 {
 	switch option {
 	case 'n':
@@ -59,7 +59,7 @@ func (q *quota) field(option byte) *int64 {
 
 const quotaOptions = "nbNB"
 
-// quotaOption is the one option given, or 0.
+// quotaOption returns the only option given, or 0 if there is none.
 func quotaOption(a *arguments) (byte, error) {
 	switch {
 	case len(a.values) > 1:
@@ -74,7 +74,7 @@ func quotaOption(a *arguments) (byte, error) {
 	return 0, nil
 }
 
-// quotaTarget is the path on the server that a quota command is about.
+// quotaTarget returns the path argument of a quota command, including the chroot.
 func (s *shell) quotaTarget(a *arguments) (string, error) {
 	path := a.word(0)
 	if err := zk.CheckPath(path); err != nil {
@@ -154,7 +154,7 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 	return s.warnOfUsage(ctx, path, what, value)
 }
 
-// noQuotaAbove: only one quota may hold for a znode.
+// noQuotaAbove fails if an ancestor of path has a quota. Only one may apply to a znode.
 func (s *shell) noQuotaAbove(ctx context.Context, path string) error {
 	for i := 1; i < len(path); i++ {
 		if path[i] != '/' {
@@ -262,7 +262,7 @@ func runDelQuota(ctx context.Context, s *shell, a *arguments) error {
 			return err
 		}
 	}
-	// Parents that served this quota only.
+	// Delete the parents that no other quota needs.
 	for p := proto.QuotaPath + path; p != proto.QuotaPath; p = p[:strings.LastIndexByte(p, '/')] {
 		if err := s.c.Delete(ctx, p, zk.AnyVersion); err != nil {
 			if errors.Is(err, zk.ErrNotEmpty) {

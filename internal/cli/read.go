@@ -13,27 +13,27 @@ import (
 	"paddock/zk"
 )
 
-// oldWatch takes "get path watch", where any second word asked for a watch, as
-// zkCli does. Alone such a command does not stay for the event, nor did it ever. A
-// second path is none: it would be left out in silence.
+// oldWatch accepts the deprecated form "get path watch", in which any second word asks for a
+// watch, as zkCli does. A single command in this form does not wait for the event. A second
+// path is not accepted, because it would be silently ignored.
 func (s *shell) oldWatch(cmd *command, a *arguments) {
 	if len(a.words) != 2 || strings.HasPrefix(a.words[1], "/") {
 		return
 	}
 	fmt.Fprintf(s.err, "'%s path [watch]' has been deprecated. Please use '%s' instead.\n", cmd.name, cmd.synopsis())
 	a.words = a.words[:1]
-	if s.several {
+	if s.fromStdin {
 		a.values['w'] = ""
 	}
 }
 
-// waitFor prints the event of a watch, which a command with -w stays for. One of
-// several commands does not: the event is printed when it comes.
+// waitFor waits for the event of a watch and prints it. If commands come from stdin, it
+// returns at once, and the event is printed when it arrives.
 func (s *shell) waitFor(ctx context.Context, watch <-chan zk.Event) error {
 	if watch == nil {
 		return nil
 	}
-	if s.several {
+	if s.fromStdin {
 		s.watches = append(s.watches, watch)
 		return nil
 	}
@@ -71,7 +71,7 @@ func runLs(ctx context.Context, s *shell, a *arguments) error {
 	return s.waitFor(ctx, watch)
 }
 
-// errUnlisted is that of a walk that had to leave something out.
+// errUnlisted reports that a walk skipped part of the subtree.
 var errUnlisted = badf("Some of the subtree could not be listed!")
 
 // walk calls visit for path and all below it, in zkCli's order: the children of a znode,
@@ -238,8 +238,7 @@ func runConfig(ctx context.Context, s *shell, a *arguments) error {
 	return s.waitFor(ctx, watch)
 }
 
-// clientConfig is what a client needs of a configuration: its version and the
-// addresses to connect to.
+// clientConfig returns the version and the client addresses of a configuration.
 func clientConfig(text string) string {
 	version, addresses := "", []string{}
 	for line := range strings.Lines(text) {

@@ -18,7 +18,7 @@ func checkReconfig(a *arguments) error {
 	whole := a.has('f') || a.has('m')
 	switch {
 	case a.has('f') && a.has('m'):
-		return badf("-f and -m both name all members: only one of them")
+		return badf("-f and -m both name all members: use only one of them")
 	case whole == (a.has('a') || a.has('r')):
 		return badf("Either all members (-f or -m), or some to add (-a) or to remove (-r)")
 	}
@@ -26,8 +26,8 @@ func checkReconfig(a *arguments) error {
 	return err
 }
 
-// configVersion is that of the configuration to be changed, which is hexadecimal
-// in its text; -1 is any.
+// configVersion returns the hexadecimal value of -v, the version to change. The default, -1,
+// matches any version.
 func configVersion(a *arguments) (int64, error) {
 	v, ok := a.values['v']
 	if !ok {
@@ -54,7 +54,7 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 		}
 		return out
 	}
-	// zkCli lets the prefix go here, too.
+	// As in zkCli, the prefix "server." is optional.
 	named := func(members []string) []string {
 		for i, m := range members {
 			if c := m[0]; c >= '0' && c <= '9' {
@@ -97,8 +97,8 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 	return nil
 }
 
-// withCause adds what is wrong with the lists to a refusal, as far as they show it: the
-// server does not say.
+// withCause adds a syntax error in the member lists, if there is one, to a refusal. The
+// server gives no reason.
 func withCause(refusal error, r zk.Reconfiguration) error {
 	var e *zk.Error
 	_, err := quorum.ParseMembers(strings.Join(append(r.Members, r.Joining...), ","))

@@ -15,26 +15,26 @@ import (
 	"paddock/zk"
 )
 
-// session is what several commands of standard input have in common.
+// session is the state shared by the commands from standard input.
 type session struct {
-	several bool
-	closed  bool              // by the command close
-	ended   bool              // by the command quit
-	added   []credential      // by addauth; they end with the session
-	watches []<-chan zk.Event // their events are printed
-	muted   bool              // they are not: printwatches off
+	fromStdin bool
+	closed    bool              // by the command close
+	ended     bool              // by the command quit
+	added     []credential      // by addauth; they end with the session
+	watches   []<-chan zk.Event // their events are printed
+	muted     bool              // by printwatches off
 }
 
-// line is one of standard input. The last has an error, io.EOF where all was read.
+// line is a line of standard input. The last one has an error, normally io.EOF.
 type line struct {
 	text string
 	err  error
 }
 
-// runLines runs the commands of stdin one after the other. As with zkCli one that
-// fails does not keep the next from running, and the status is that of the last.
+// runLines runs the commands from stdin in order. Like zkCli it continues after a failure,
+// and returns the status of the last command.
 func (s *shell) runLines(ctx context.Context, stdin io.Reader) int {
-	s.several = true
+	s.fromStdin = true
 	if s.wait {
 		if err := s.connect(ctx); err != nil {
 			s.printError(err)
@@ -45,9 +45,9 @@ func (s *shell) runLines(ctx context.Context, stdin io.Reader) int {
 	defer cancel()
 	lines := make(chan line)
 	go readLines(ctx, stdin, lines)
-	typed, status, commands := isTerminal(stdin), exitOK, 0
+	interactive, status, commands := isTerminal(stdin), exitOK, 0
 	for {
-		if typed {
+		if interactive {
 			fmt.Fprintf(s.err, "[zk: %s] ", s.servers)
 		}
 		l := s.next(ctx, lines)
@@ -60,11 +60,11 @@ func (s *shell) runLines(ctx context.Context, stdin io.Reader) int {
 			status = now
 		}
 		switch {
-		case l.err == io.EOF && commands == 0 && !typed:
+		case l.err == io.EOF && commands == 0 && !interactive:
 			usage(s.err) // neither arguments nor lines
 			return exitUsage
 		case l.err == io.EOF:
-			if typed {
+			if interactive {
 				fmt.Fprintln(s.err)
 			}
 			return status
@@ -75,8 +75,8 @@ func (s *shell) runLines(ctx context.Context, stdin io.Reader) int {
 	}
 }
 
-// readLines sends the lines of r. A read cannot be interrupted: this goroutine may
-// stay in one until the process ends.
+// readLines sends the lines of r. A read cannot be interrupted, so this goroutine may block
+// until the process exits.
 func readLines(ctx context.Context, r io.Reader, lines chan<- line) {
 	in := bufio.NewReader(r)
 	for err := error(nil); err == nil; {
@@ -138,10 +138,10 @@ var (
 	word    = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']\S*`)
 )
 
-// splitLine takes a line apart as zkCli does, whose users put JSON into single
-// quotes: first every backslash goes, and what follows it stays. Then a word may be
-// in quotes as a whole; within a word, or without their end, they mean nothing.
-// A line that begins with '#' is a comment.
+// splitLine splits a line into words as zkCli does, whose users put JSON in single quotes.
+// First it removes each backslash and keeps the next character. Quotes then group a whole
+// word; inside a word, or unmatched, they have no special meaning. A line that begins with
+// '#' is a comment.
 func splitLine(text string) []string {
 	words := word.FindAllString(escaped.ReplaceAllString(text, "$1"), -1)
 	if len(words) > 0 && words[0][0] == '#' {
@@ -169,7 +169,7 @@ func runClose(_ context.Context, s *shell, _ *arguments) error {
 	return nil
 }
 
-// runConnect begins another session, with other servers if there are any.
+// runConnect starts a new session, with other servers if the argument names any.
 func runConnect(ctx context.Context, s *shell, a *arguments) error {
 	if len(a.words) > 0 {
 		if _, _, err := zk.ParseServers(a.word(0)); err != nil {

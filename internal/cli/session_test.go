@@ -96,8 +96,8 @@ func TestSplitLine(t *testing.T) {
 	}
 }
 
-// Who asks for it has no line run without a connection; else each command says that
-// there is none.
+// With -waitforconnection no line runs without a connection. Otherwise each command reports
+// the missing connection.
 func TestLinesWithoutServer(t *testing.T) {
 	const none = "127.0.0.1:1"
 	for _, tc := range []struct {
@@ -117,7 +117,7 @@ func TestLinesWithoutServer(t *testing.T) {
 	}
 }
 
-// A line that does not come keeps nobody from an interrupt.
+// An interrupt ends the wait for the next line.
 func TestInterruptedLines(t *testing.T) {
 	in, typing := io.Pipe()
 	defer typing.Close()

@@ -10,8 +10,8 @@ import (
 	"paddock/zk"
 )
 
-// runAddWatch sets a watch that stays. Alone the command prints its events until it
-// is interrupted.
+// runAddWatch sets a persistent watch. As a single command it prints events until it is
+// interrupted.
 func runAddWatch(ctx context.Context, s *shell, a *arguments) error {
 	mode := zk.Recursive
 	switch strings.ToUpper(a.values['m']) {
@@ -25,7 +25,7 @@ func runAddWatch(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	if s.several {
+	if s.fromStdin {
 		s.watches = append(s.watches, w.Events())
 		return nil
 	}

@@ -44,7 +44,7 @@ func ttlOf(a *arguments) (time.Duration, error) {
 
 func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	path, acl := a.word(0), zk.OpenACL
-	var data []byte // none is not the same as empty
+	var data []byte // nil differs from empty
 	if len(a.words) > 1 {
 		data = []byte(a.words[1])
 	}
@@ -75,7 +75,7 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 		return err
 	}
 	fmt.Fprintf(s.err, "Created %s\n", path)
-	if a.has('e') && !s.several {
+	if a.has('e') && !s.fromStdin {
 		fmt.Fprintf(s.err, "warning: %s is ephemeral and ends with this command's session, now\n", path)
 	}
 	return nil
@@ -150,7 +150,7 @@ func runDeleteAll(ctx context.Context, s *shell, a *arguments) error {
 			s.printError(err)
 			var e *zk.Error
 			if !errors.As(err, &e) || !strings.Contains(e.Op, "[") {
-				break // not one znode to blame, so the next batch won't do better
+				break // the error is not about one znode, so the next batch would fail too
 			}
 		}
 	}
@@ -182,8 +182,8 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	return nil
 }
 
-// setACLs goes through a subtree and does what it can. The tree is listed
-// first, since the new list may forbid to.
+// setACLs sets the ACL of every znode in a subtree, and continues after errors. It lists the
+// subtree first, because the new ACL may forbid listing.
 func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version int32) error {
 	var paths []string
 	unlisted := s.walk(ctx, path, func(p string) error {

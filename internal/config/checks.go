@@ -10,8 +10,8 @@ import (
 
 // The checks of single values that need more than a kind and bounds. Each returns a reason to refuse, or "".
 
-// checkDir refuses to begin a database under a name that is hardly the one that was meant. A directory that is there
-// is taken.
+// checkDir rejects a path that looks like a mistake, so that no database is created there. It accepts any directory
+// that exists.
 func checkDir(s string) string {
 	if s == "" {
 		return ""
@@ -55,7 +55,7 @@ func checkFloat(s string) string {
 	return ""
 }
 
-// checkMetricsClass goes by the class's own name, whatever its package.
+// checkMetricsClass checks the class name and ignores its package.
 func checkMetricsClass(s string) string {
 	switch s[strings.LastIndexByte(s, '.')+1:] {
 	case "DefaultMetricsProvider", "NullMetricsProvider", "PrometheusMetricsProvider":

@@ -8,9 +8,8 @@ import (
 	"paddock/internal/quorum"
 )
 
-// ReadMembers reads the list of members that a reconfig is given. It has the lines of
-// a dynamic file, and may have the version of the configuration that it was made
-// from. An error is Problems.
+// ReadMembers reads the list of members for a reconfig. The file has the format of a dynamic file, and may also
+// have a version line. Any error is of type Problems.
 func ReadMembers(file string) (members *quorum.Config, warnings []string, err error) {
 	lines, warnings, problems := readDynamic(file)
 	problems = slices.DeleteFunc(problems, func(p *Problem) bool { return p.Key == "version" })
@@ -25,8 +24,7 @@ func ReadMembers(file string) (members *quorum.Config, warnings []string, err er
 	return l.cfg.Ensemble.Members, warnings, nil
 }
 
-// ClientProperty is the value of a system property of Apache's client, as the
-// variables of its script set it, or "".
+// ClientProperty returns a system property from the variables that Apache's client script reads, or "".
 func ClientProperty(env func(string) string, name string) string {
 	var f jvmFlags
 	for _, v := range []string{"CLIENT_JVMFLAGS", "JVMFLAGS"} {

@@ -59,7 +59,7 @@ type Config struct {
 	PreAllocSize          int64         // bytes a log file grows by
 	ForceSync             bool          // fsync before a write is acknowledged
 	FsyncWarning          time.Duration // a slower fsync is logged
-	FlushDelay            time.Duration // how long a write may wait for company before the fsync; 0 is not at all
+	FlushDelay            time.Duration // how long a write may wait for others to share its fsync; 0 is not at all
 	MaxWriteQueuePollTime time.Duration // longest wait for the next write while a batch is open; FlushDelay/3 unless set
 	MaxBatchSize          int           // transactions per fsync; 0 is no limit
 	SnapshotCompression   string        // "", "gz" or "snappy"
@@ -90,7 +90,7 @@ type Config struct {
 	// Authentication.
 	Digest                       DigestAuth
 	EnsembleAuthNames            []string        // secrets of the ensemble scheme; empty switches it off
-	AuthProviders                map[string]bool // schemes there are: ip, digest unless disabled, and those of authProvider.N (ensemble, sasl, x509)
+	AuthProviders                map[string]bool // available schemes: ip, digest unless disabled, and those of authProvider.N (ensemble, sasl, x509)
 	EnforceAuth                  EnforceAuth
 	SessionRequireClientSASLAuth bool // answer every request before SASL with SESSIONCLOSEDREQUIRESASLAUTH
 
@@ -98,10 +98,10 @@ type Config struct {
 
 	Ensemble Ensemble // parsed and validated, but without effect on a standalone server
 
-	// Given holds every key that was set, by its name in the file, with the text that won.
+	// Given maps each key that was set, by its name in the file, to the value that took precedence.
 	Given map[string]Given
-	// Properties is Given under the names and with the texts Apache's system_properties command shows:
-	// zookeeper.<key> for keys that it passes through, and each -D as it came. Secrets included: see IsSecret.
+	// Properties holds the settings as Apache's system_properties command shows them: zookeeper.<key> for keys that it
+	// passes through, and each -D unchanged. It includes secrets; see IsSecret.
 	Properties map[string]string
 	// Warnings are complete lines for the log, in a stable order.
 	Warnings []string
@@ -173,7 +173,7 @@ func (w Whitelist) Allows(word string) bool {
 	return w.All || word == "srvr" || w.Words[word]
 }
 
-// Ensemble is what only a server among several uses.
+// Ensemble holds the settings that only a member of an ensemble uses.
 type Ensemble struct {
 	ServerID                    int64          // from the myid file; -1 when there is none
 	Members                     *quorum.Config // never nil; Version is the dynamic file's, 0 for a static list
@@ -203,14 +203,13 @@ func (c *Config) Distributed() bool {
 // Voters counts the servers that vote.
 func (c *Config) Voters() int { return len(c.Ensemble.Members.Voters()) }
 
-// InitLimit is initLimit in time.
+// InitLimit returns initLimit as a duration.
 func (c *Config) InitLimit() time.Duration { return time.Duration(c.Ensemble.InitLimit) * c.TickTime }
 
-// SyncLimit is syncLimit in time.
+// SyncLimit returns syncLimit as a duration.
 func (c *Config) SyncLimit() time.Duration { return time.Duration(c.Ensemble.SyncLimit) * c.TickTime }
 
-// Number is the value of a key that has no field of its own, as it was checked; otherwise
-// is for one that is not set.
+// Number returns the validated value of a key that has no field, or otherwise if the key is not set.
 func (c *Config) Number(key string, otherwise int) int {
 	if g, ok := c.Given[key]; ok {
 		if n, reason, _ := find(key).integer(g.Value); reason == "" {

@@ -151,13 +151,13 @@ func TestWarned(t *testing.T) {
 		{"dots", "autopurgePurgeInterval=1", "did you mean autopurge.purgeInterval?"},
 		{"guide name", "requestThrottleLimit=1", "zoo.cfg:2: requestThrottleLimit has no effect: the key's real name is request_throttle_max_requests"},
 		{"prefix", "zookeeper.skipACL=yes", "zoo.cfg:2: zookeeper.skipACL has no effect, as in Apache ZooKeeper: write skipACL"},
-		{"quoted words", "clientPort=1\n4lw.commands.whitelist=\"stat,ruok\"", `names "\"stat", which is no four-letter word (quotes are a part of the value; leave them out)`},
-		{"capital words", "4lw.commands.whitelist=ruok,STAT", `names "STAT", which is no four-letter word; they are in lower case`},
+		{"quoted words", "clientPort=1\n4lw.commands.whitelist=\"stat,ruok\"", `names "\"stat", which is not a four-letter word (quotes are a part of the value; leave them out)`},
+		{"capital words", "4lw.commands.whitelist=ruok,STAT", `names "STAT", which is not a four-letter word; they are in lower case`},
 		{"banner", "=== ZooKeeper ===", "zoo.cfg:2: a line without a key is ignored"},
 		{"end of a DOS file", "snapCount=5\n\x1a", "zoo.cfg:3: a line without a key is ignored"},
 		{"backslash", `metricsProvider.dir=C:\zk`, "zoo.cfg:2: metricsProvider.dir loses a backslash"},
 		{"quoted text", `metricsProvider.host="x"`, `zoo.cfg:2: metricsProvider.host="x" is taken as it is (quotes are a part of the value; leave them out)`},
-		{"octal", "snapCount=010", "zoo.cfg:2: snapCount=010 is 10 here; Apache's server takes most numbers that begin with 0 for octal"},
+		{"octal", "snapCount=010", "zoo.cfg:2: snapCount=010 is 10 here; Apache's server reads most numbers that begin with 0 as octal"},
 		{"version-2", "dataLogDir=/x/version-2", "zoo.cfg:2: dataLogDir=/x/version-2 is most likely meant to be /x: "},
 		{"version-2 and a slash", "dataLogDir=/x/version-2/", "is most likely meant to be /x: "},
 		{"comment behind a digest", "DigestAuthenticationProvider.superDigest=super:x= # admin", "superDigest=**** is taken as it is (a comment must"},
@@ -176,7 +176,7 @@ func TestWarned(t *testing.T) {
 		{"latin", "foo=\xe9", "zoo.cfg:2: foo: bytes above 0x7f are read as ISO-8859-1"},
 		{"no port", "", "zoo.cfg: clientPort is not set: the server listens for no client"},
 		{"java auth class", "authProvider.1=com.example.Foo", "zoo.cfg:2: authProvider.1=com.example.Foo: this Java class cannot be loaded"},
-		{"words without commas", "4lw.commands.whitelist=ruok, mntr stat", `names "mntr stat", which is no four-letter word`},
+		{"words without commas", "4lw.commands.whitelist=ruok, mntr stat", `names "mntr stat", which is not a four-letter word`},
 		{"failed SASL", "allowSaslFailedClients=true", "not supported yet (SASL is not built yet): allowSaslFailedClients (zoo.cfg:2)"},
 		{"large request", "largeRequestThreshold=9\nlargeRequestMaxBytes=8", "largeRequestThreshold=9 is above largeRequestMaxBytes=8"},
 	} {
@@ -241,7 +241,7 @@ func TestEveryKeyIsHandled(t *testing.T) {
 }
 
 var samples = map[kind]string{text: "x", path: "./x", number: "1000", port: "2000", size: "2000", span: "2000",
-	ratio: "0.5", truth: "true", yesNo: "no", list: "a,b", words: "stat", hours: "2"}
+	ratio: "0.5", boolean: "true", yesNo: "no", list: "a,b", words: "stat", hours: "2"}
 
 var sampleOf = map[string]string{
 	"dataDir":                                  "./data",
@@ -514,8 +514,8 @@ func TestMembership(t *testing.T) {
 	}
 }
 
-// TestAddressesForListening: what others cannot connect to is warned of where they are told it, and this server goes
-// on listening on every address when its line has a name.
+// An unreachable address gets a warning if other servers receive it. The server keeps listening on every address
+// after its line gets a host name.
 func TestAddressesForListening(t *testing.T) {
 	for _, tc := range []struct {
 		name, members, reconfig string
@@ -691,7 +691,7 @@ func TestDynamicFile(t *testing.T) {
 	bad := write(t, filepath.Join(dir, "d.dynamic.1f"), "server.1=a:1:2\n\ntickTime=4\nversion=3\n")
 	file := write(t, filepath.Join(dir, "zoo.cfg"), "dataDir="+dir+"\nclientPort=1\ndynamicConfigFile="+bad+"\n")
 	_, err := Load(Source{File: file})
-	if err == nil || !strings.Contains(err.Error(), bad+":3: tickTime=4: does not belong into a dynamic file") ||
+	if err == nil || !strings.Contains(err.Error(), bad+":3: tickTime=4: does not belong in a dynamic file") ||
 		!strings.Contains(err.Error(), bad+":4: version=3: does not belong") {
 		t.Errorf("got %v", err)
 	}

@@ -42,8 +42,8 @@ var commonKeys = strings.Fields(`dataDir dataLogDir clientPort clientPortAddress
 
 // chapters group the sections by what the server does with their keys.
 var chapters = []struct {
-	title, text string
-	fates       []fate
+	title, text    string
+	warnUnhonoured []fate
 }{
 	{"More keys for every server", "These keys work on a standalone server and in an ensemble.", []fate{honoured}},
 	{"More keys for ensembles", "A standalone server ignores the keys for ensembles and lists those that you set in one warning.\n" +
@@ -67,7 +67,7 @@ func document(t *testing.T) string {
 	for _, c := range chapters {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n", c.title, c.text)
 		for _, s := range table() {
-			if slices.Contains(c.fates, s.fate) {
+			if slices.Contains(c.warnUnhonoured, s.fate) {
 				writeSection(&b, s)
 			}
 		}
@@ -151,7 +151,7 @@ func valueNote(r row) string {
 		return least
 	case ratio:
 		return "0 to 1"
-	case truth:
+	case boolean:
 		return "true, false"
 	case yesNo:
 		return "yes, no"

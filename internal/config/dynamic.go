@@ -21,30 +21,30 @@ import (
 // Dynamic keeps the files that hold the membership of an ensemble whose members
 // may change (docs/protocol/membership.md#files). For a main file zoo.cfg:
 //
-//	zoo.cfg                  rewritten to name the newest of the next
+//	zoo.cfg                  rewritten to name the newest dynamic file
 //	zoo.cfg.dynamic.<hex>    the members of that version; older ones stay
 //	zoo.cfg.dynamic.next     the members that are proposed, with their version
 //	zoo.cfg.bak              zoo.cfg as it was when it still had the members
 //
-// A crash leaves each of them old or new, and the last configuration is either found on disk or reported again. With
-// reconfigEnabled=false, or without a main file, nothing is written. One goroutine uses it.
+// Each file is replaced atomically. After a crash the last configuration is either on disk or reported again. With
+// reconfigEnabled=false, or without a main file, nothing is written. A Dynamic is not safe for concurrent use.
 type Dynamic struct {
 	fs        vfs.FS
 	file      string // zoo.cfg as given; "" where nothing is written
 	sid       int64
 	backup    bool  // the main file has the members
 	committed int64 // version on disk
-	seen      int64 // likewise, of the proposed membership; committed where there is none
+	seen      int64 // proposed version on disk; equals committed if there is none
 
-	client *quorum.HostPort // of the own line on disk; nil where that has none
+	client *quorum.HostPort // client address in this server's line on disk, or nil
 
-	everywhere bool // it listens on every address, whatever its own line says
+	everywhere bool // the server listens on every address, regardless of its line
 
-	members *quorum.Config // as the files have them
-	fixed   error          // why no others can be kept
+	members    *quorum.Config // as the files have them
+	unwritable error          // why the files cannot be written, or nil
 }
 
-// NewDynamic keeps the files of a server that was started with c.
+// NewDynamic returns the Dynamic of a server that was started with c.
 func NewDynamic(c *Config, files vfs.FS) *Dynamic {
 	d := &Dynamic{fs: files, sid: c.Ensemble.ServerID, committed: c.Ensemble.Members.Version}
 	d.seen, d.members = d.committed, c.Ensemble.Members
@@ -63,20 +63,20 @@ func NewDynamic(c *Config, files vfs.FS) *Dynamic {
 // nextFile is the name of the file of the proposed membership.
 func nextFile(main string) string { return main + ".dynamic.next" }
 
-// Begin copies a main file that has the members, before it is ever rewritten. An
-// error says why nothing can be written there. Then the members may not change: the
-// same ones under another version need not be written, others are refused.
+// Begin backs up a main file that lists the members, before its first rewrite. It returns an error if the files
+// cannot be written. In that case Seen and Committed skip a new version of the same members, and reject different
+// members.
 func (d *Dynamic) Begin() error {
 	if d.file != "" {
-		d.fixed = d.try()
+		d.unwritable = d.checkWritable()
 	}
-	return d.fixed
+	return d.unwritable
 }
 
-// try replaces the main file by itself: one that is a mount of its own cannot be,
-// though all around it can be written.
-func (d *Dynamic) try() error {
-	data, perm, err := d.main()
+// checkWritable writes the backup and replaces the main file with its own contents. That fails if the file is a mount point,
+// even in a writable directory.
+func (d *Dynamic) checkWritable() error {
+	data, perm, err := d.readMain()
 	if err == nil && d.backup {
 		err = vfs.ReplaceFile(d.fs, d.file+".bak", data, perm)
 	}
@@ -86,25 +86,24 @@ func (d *Dynamic) try() error {
 	return vfs.ReplaceFile(d.fs, d.file, data, perm)
 }
 
-// keeps reports whether c must be written.
-func (d *Dynamic) keeps(c *quorum.Config) (bool, error) {
+// mustWrite reports whether c must be written.
+func (d *Dynamic) mustWrite(c *quorum.Config) (bool, error) {
 	switch {
-	case d.file == "" || d.fixed != nil && c.SameMembers(d.members):
+	case d.file == "" || d.unwritable != nil && c.SameMembers(d.members):
 		return false, nil
-	case d.fixed != nil:
-		return false, fmt.Errorf("the members are others now, and cannot be written beside %s: %w", d.file, d.fixed)
+	case d.unwritable != nil:
+		return false, fmt.Errorf("the members have changed and cannot be written beside %s: %w", d.file, d.unwritable)
 	}
 	return true, nil
 }
 
-// Seen keeps a proposed membership. That of the committed version takes an
-// earlier proposal back.
+// Seen stores a proposed membership. One with the committed version withdraws an earlier proposal.
 func (d *Dynamic) Seen(c *quorum.Config) error {
-	if ok, err := d.keeps(c); !ok || c.Version == d.seen {
+	if ok, err := d.mustWrite(c); !ok || c.Version == d.seen {
 		return err
 	}
 	if c.Version <= d.committed {
-		return d.settle(d.committed)
+		return d.removeProposed(d.committed)
 	}
 	lines := append(c.Lines(), "version="+strconv.FormatInt(c.Version, 16))
 	if err := vfs.WriteFileAtomic(d.fs, nextFile(d.file), joinSorted(lines)); err != nil {
@@ -114,10 +113,9 @@ func (d *Dynamic) Seen(c *quorum.Config) error {
 	return nil
 }
 
-// Committed keeps a committed membership. One that is not newer is on disk
-// already.
+// Committed stores a committed membership, if it is newer than the one on disk.
 func (d *Dynamic) Committed(c *quorum.Config) error {
-	if ok, err := d.keeps(c); !ok || c.Version <= d.committed {
+	if ok, err := d.mustWrite(c); !ok || c.Version <= d.committed {
 		return err
 	}
 	file := fmt.Sprintf("%s.dynamic.%x", d.file, c.Version)
@@ -128,7 +126,7 @@ func (d *Dynamic) Committed(c *quorum.Config) error {
 		return err
 	}
 	if d.seen <= c.Version {
-		if err := d.settle(c.Version); err != nil {
+		if err := d.removeProposed(c.Version); err != nil {
 			return err
 		}
 	}
@@ -136,9 +134,9 @@ func (d *Dynamic) Committed(c *quorum.Config) error {
 	return nil
 }
 
-// settle removes the proposed membership, which is that of a version or has been
-// taken back in its favour.
-func (d *Dynamic) settle(version int64) error {
+// removeProposed removes the file of the proposed membership, which was either committed as version or withdrawn in its
+// favour.
+func (d *Dynamic) removeProposed(version int64) error {
 	err := d.fs.Remove(nextFile(d.file))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -147,7 +145,7 @@ func (d *Dynamic) settle(version int64) error {
 	return d.fs.SyncDir(filepath.Dir(d.file))
 }
 
-// joinSorted is lines in the order of their text, without an end of the last.
+// joinSorted sorts, escapes and joins lines, without a trailing newline.
 func joinSorted(lines []string) []byte {
 	slices.Sort(lines)
 	for i := range lines {
@@ -156,8 +154,8 @@ func joinSorted(lines []string) []byte {
 	return []byte(strings.Join(lines, "\n"))
 }
 
-// main reads the main file. A copy of it must not be read by more people.
-func (d *Dynamic) main() ([]byte, fs.FileMode, error) {
+// readMain returns the main file and its permissions, which a copy must not widen.
+func (d *Dynamic) readMain() ([]byte, fs.FileMode, error) {
 	info, err := d.fs.Stat(d.file)
 	if err != nil {
 		return nil, 0, err
@@ -183,14 +181,14 @@ func (d *Dynamic) point(file string, c *quorum.Config) error {
 	if !utf8.ValidString(abs) {
 		return fmt.Errorf("%s: the name is not UTF-8, and %s could not hold it", abs, d.file)
 	}
-	data, perm, err := d.main()
+	data, perm, err := d.readMain()
 	if err != nil {
 		return err
 	}
 	self, member := c.Member(d.sid)
 	data = pointTo(abs, data, self)
 	if member && self.Client == nil && d.client != nil {
-		data = giveBack(data, *d.client)
+		data = restoreClientAddr(data, *d.client)
 	}
 	if d.everywhere {
 		data = listenEverywhere(data)
@@ -204,8 +202,8 @@ func (d *Dynamic) point(file string, c *quorum.Config) error {
 	return nil
 }
 
-// listenEverywhere puts into the main file what the server's own line said with 0.0.0.0
-// in the place of a name: the new one has a name.
+// listenEverywhere adds quorumListenOnAllIPs to the main file. It preserves the effect of 0.0.0.0 in the server's
+// own line, which now has a host name.
 func listenEverywhere(data []byte) []byte {
 	const key = "quorumListenOnAllIPs"
 	props, _, _ := parseProperties("", data)
@@ -215,9 +213,8 @@ func listenEverywhere(data []byte) []byte {
 	return append(data, key+"=true\n"...)
 }
 
-// giveBack puts the client address of a member's line, which has none any more, into
-// the main file: from there it had been taken.
-func giveBack(data []byte, client quorum.HostPort) []byte {
+// restoreClientAddr moves the client address back into the main file when the server's line no longer has one.
+func restoreClientAddr(data []byte, client quorum.HostPort) []byte {
 	props, _, _ := parseProperties("", data)
 	if slices.ContainsFunc(props, func(p property) bool { return p.key == "clientPort" }) {
 		return data
@@ -229,9 +226,8 @@ func giveBack(data []byte, client quorum.HostPort) []byte {
 	return append(data, "clientPortAddress="+escapeValue(client.Host)+"\n"...)
 }
 
-// pointTo drops the lines of a main file that the dynamic file stands for, and
-// names that file in a last line. All other lines stay as they are, comments and
-// order too: Apache's server loses both.
+// pointTo removes the lines of a main file that the dynamic file replaces, and appends dynamicConfigFile. It
+// preserves the other lines, with their comments and order. Apache's server loses both.
 func pointTo(dynamicFile string, data []byte, self quorum.Member) []byte {
 	data = bytes.TrimPrefix(data, []byte(bom))
 	s := lineScanner{data: data}
@@ -240,7 +236,7 @@ func pointTo(dynamicFile string, data []byte, self quorum.Member) []byte {
 	for s.next() {
 		raw, _ := splitProperty(s.text)
 		key, err := unescape(raw)
-		if err != nil || !moves(trimJava(key), self) {
+		if err != nil || !replacedByDynamic(trimJava(key), self) {
 			continue
 		}
 		out = append(out, data[done:s.from]...)
@@ -252,17 +248,17 @@ func pointTo(dynamicFile string, data []byte, self quorum.Member) []byte {
 	}
 	body := bytes.TrimSuffix(bytes.TrimSuffix(out, []byte("\n")), []byte("\r"))
 	if continues(body[bytes.LastIndexAny(body, "\r\n")+1:]) {
-		// A backslash at the end of the last line would join the next: an empty one.
+		// The last line ends in a backslash. Add an empty line for it to join.
 		if out[len(out)-1] == '\r' {
-			out = append(out, '\n') // which is still the end of that line
+			out = append(out, '\n') // this only completes \r\n
 		}
 		out = append(out, '\n')
 	}
 	return append(out, "dynamicConfigFile="+escapeValue(filepath.ToSlash(dynamicFile))+"\n"...)
 }
 
-// moves reports whether a key of the main file is no longer for it to say.
-func moves(key string, self quorum.Member) bool {
+// replacedByDynamic reports whether the dynamic file replaces a key of the main file.
+func replacedByDynamic(key string, self quorum.Member) bool {
 	for _, prefix := range []string{"server.", "group", "weight", "dynamicConfigFile", "peerType"} {
 		if strings.HasPrefix(key, prefix) {
 			return true

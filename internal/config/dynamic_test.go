@@ -260,7 +260,7 @@ func FuzzPointTo(f *testing.F) {
 		after, _, _ := parseProperties("f", out)
 		var want, got []string
 		for _, p := range before {
-			if !moves(p.key, self) {
+			if !replacedByDynamic(p.key, self) {
 				want = append(want, p.key+"="+p.value)
 			}
 		}
@@ -296,8 +296,7 @@ func TestNothingIsWrittenUnlessAsked(t *testing.T) {
 	}
 }
 
-// TestEachFailureIsReported lets every call to the file system fail once; told
-// again, the same membership is then kept.
+// TestEachFailureIsReported makes each file system call fail once. A retry must then store the same membership.
 func TestEachFailureIsReported(t *testing.T) {
 	members, err := quorum.Parse("server.1=a:1:2;3\nserver.2=b:1:2;3")
 	if err != nil {

@@ -60,17 +60,17 @@ func (o Origin) String() string {
 	return o.File
 }
 
-// printable keeps a value on one line of a log and within reason.
+// printable truncates s and replaces control characters, so that it fits on one line of the log.
 func printable(s string) string {
 	const most = 200
-	cut := ""
+	ellipsis := ""
 	if len(s) > most {
-		s, cut = s[:most], "..."
+		s, ellipsis = s[:most], "..."
 	}
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return '?'
 		}
 		return r
-	}, strings.ToValidUTF8(s, "?")) + cut
+	}, strings.ToValidUTF8(s, "?")) + ellipsis
 }

@@ -43,7 +43,7 @@ const (
 	bom     = "\xef\xbb\xbf" // UTF-8's byte order mark, which Windows puts first
 )
 
-// isUTF16 goes by the mark at the beginning, or by the zeros that ASCII characters have there.
+// isUTF16 reports whether data begins with a UTF-16 byte order mark or an ASCII character in UTF-16.
 func isUTF16(data []byte) bool {
 	if len(data) < 2 {
 		return false
@@ -52,7 +52,7 @@ func isUTF16(data []byte) bool {
 	return mark == "\xff\xfe" || mark == "\xfe\xff" || data[0] == 0 && data[1] != 0 || data[0] != 0 && data[1] == 0
 }
 
-// latin1 takes each byte for a character.
+// latin1 decodes ISO-8859-1.
 func latin1(data []byte) string {
 	runes := make([]rune, len(data))
 	for i, c := range data {

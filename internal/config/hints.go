@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Ends of messages that name what a value was most likely meant to be.
+// Suffixes for messages. Each explains a likely mistake in a value.
 const (
 	hintComment   = " (a comment must stand on a line of its own)"
 	hintQuotes    = " (quotes are a part of the value; leave them out)"
@@ -21,7 +21,7 @@ var (
 	noSlash    = regexp.MustCompile(`^[A-Za-z]:[^/\\]`) // C:\zk as the format reads it
 )
 
-// hintInline names the mistakes of syntax that the format invites.
+// hintInline returns a hint if s has a common syntax mistake, or "".
 func hintInline(s string) string {
 	switch {
 	case strings.ContainsAny(s, "#!"):
@@ -34,7 +34,7 @@ func hintInline(s string) string {
 	return ""
 }
 
-// hintPath says why a path is hardly the one that was meant.
+// hintPath returns a hint if the path looks like a mistake, or "".
 func hintPath(s string) string {
 	switch {
 	case strings.Contains(s, " #"):
@@ -49,18 +49,18 @@ func hintPath(s string) string {
 	return ""
 }
 
-// noteWords names what is no four-letter word.
+// noteWords returns a warning about the first entry that is not a four-letter word, or "".
 func noteWords(s string) string {
 	for _, word := range splitList(s) {
 		quoted := strconv.Quote(printable(word))
 		switch {
 		case word == "*":
 		case strings.ContainsAny(word, `"'`):
-			return "names " + quoted + ", which is no four-letter word" + hintQuotes
+			return "names " + quoted + ", which is not a four-letter word" + hintQuotes
 		case len(word) != 4:
-			return "names " + quoted + ", which is no four-letter word; separate them with commas"
+			return "names " + quoted + ", which is not a four-letter word; separate them with commas"
 		case word != strings.ToLower(word):
-			return "names " + quoted + ", which is no four-letter word; they are in lower case"
+			return "names " + quoted + ", which is not a four-letter word; they are in lower case"
 		}
 	}
 	return ""

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// jvmFlags is what the options of a Java server say.
+// jvmFlags holds the parsed options of a Java server.
 type jvmFlags struct {
 	props    []jvmProperty // in order; of a name given twice, the last counts, as in a JVM
 	ignored  []string      // names of flags that mean nothing outside a JVM, without repetition
@@ -24,10 +24,10 @@ type jvmProperty struct {
 	origin      Origin
 }
 
-// readJVMFlags finds the options that Apache's server would have been started with beside a configuration file in
-// dir; "" is no file. Its scripts first run zookeeper-env.sh and java.env there. Of two -D of one name the later
-// variable wins: first those that Java itself reads, then the scripts' own. ZOO_DATADIR_AUTOCREATE_DISABLE is the
-// scripts' spelling of -Dzookeeper.datadir.autocreate=false.
+// readJVMFlags returns the options that Apache's server would get with a configuration file in dir, or with none if
+// dir is "". Its scripts first source zookeeper-env.sh and java.env there. If two variables set a property, the one
+// read later below wins. ZOO_DATADIR_AUTOCREATE_DISABLE is the scripts' spelling of
+// -Dzookeeper.datadir.autocreate=false.
 func readJVMFlags(env func(string) string, dir string) jvmFlags {
 	if env == nil {
 		env = func(string) string { return "" }
@@ -49,11 +49,11 @@ func readJVMFlags(env func(string) string, dir string) jvmFlags {
 	f.javaOptions(v.get("_JAVA_OPTIONS"))
 
 	for _, name := range flagVars {
-		f.leftOut(shellVar{env(name), Origin{File: name}}, fmt.Sprintf("%s sets the variable anew", v.get(name).origin))
+		f.warnUnused(shellVar{env(name), Origin{File: name}}, fmt.Sprintf("%s overwrites the variable", v.get(name).origin))
 	}
 	// Other packages of the server pass these.
 	for _, name := range []string{"JAVA_OPTS", "KAFKA_OPTS"} {
-		f.leftOut(v.get(name), "write it into SERVER_JVMFLAGS")
+		f.warnUnused(v.get(name), "write it into SERVER_JVMFLAGS")
 	}
 	if dir != "" {
 		f.environmentFile(filepath.Join(dir, "environment"), env)
@@ -61,20 +61,20 @@ func readJVMFlags(env func(string) string, dir string) jvmFlags {
 	return f
 }
 
-// environmentFile looks for settings that have not arrived in a file that systemd reads, or the scripts of a
-// distribution.
+// environmentFile warns of settings in file that did not reach the environment. The file is meant for systemd or a
+// distribution's scripts.
 func (f *jvmFlags) environmentFile(file string, env func(string) string) {
 	v := &shellVars{env: func(string) string { return "" }, set: map[string]shellVar{}}
 	v.source(file)
 	for _, name := range append([]string{"JAVA_OPTS"}, flagVars...) {
 		if env(name) == "" {
-			f.leftOut(v.get(name), "the server's environment has no "+name+": systemd leaves out lines that begin with export")
+			f.warnUnused(v.get(name), "the server's environment has no "+name+": systemd leaves out lines that begin with export")
 		}
 	}
 }
 
-// leftOut names the settings of a variable that do not count.
-func (f *jvmFlags) leftOut(from shellVar, why string) {
+// warnUnused warns of the settings in a variable that have no effect.
+func (f *jvmFlags) warnUnused(from shellVar, why string) {
 	var other jvmFlags
 	other.add(from)
 	var names []string
@@ -89,7 +89,7 @@ func (f *jvmFlags) leftOut(from shellVar, why string) {
 	}
 }
 
-// isSetting reports whether a system property is one of a ZooKeeper server.
+// isSetting reports whether a system property configures a ZooKeeper server.
 func isSetting(property string) bool {
 	key, prefixed := strings.CutPrefix(property, "zookeeper.")
 	r := find(key)
@@ -100,8 +100,8 @@ func (f *jvmFlags) warn(format string, args ...any) {
 	f.warnings = append(f.warnings, fmt.Sprintf(format, args...))
 }
 
-// javaOptions reads a variable of Java itself. It is often there for all programs of a machine, so that only the
-// settings in it are of interest.
+// javaOptions reads a variable that the JVM itself reads. Such a variable often applies to all programs on a
+// machine, so only its ZooKeeper settings are kept.
 func (f *jvmFlags) javaOptions(from shellVar) {
 	var other jvmFlags
 	other.add(from)
@@ -120,12 +120,12 @@ var withArgument = []string{"-cp", "-classpath", "--class-path", "-p", "--module
 	"--add-modules", "--add-opens", "--add-exports", "--add-reads", "--patch-module", "--enable-native-access",
 	"--source", "-jar", "-m", "--module"}
 
-// variable is a reference to one, alone in a word.
+// variable matches a word that is just $NAME or ${NAME}.
 var variable = regexp.MustCompile(`^\$(?:(\w+)|\{(\w+)\})$`)
 
 // add reads the flags of a variable. No message repeats a value: it may be a password, or the rest of one.
 func (f *jvmFlags) add(from shellVar) {
-	last := "" // the flag before a word that is none
+	last := "" // the previous flag
 	flags := splitFlags(from.value)
 	for i := 0; i < len(flags); i++ {
 		w := flags[i].text
@@ -140,7 +140,7 @@ func (f *jvmFlags) add(from shellVar) {
 			name, value, _ := strings.Cut(def, "=")
 			last = "-D" + nameOnly(name)
 			if strings.Contains(def, unread) {
-				f.warn("%s: %s is not read: only a shell can work its value out", from.origin, last)
+				f.warn("%s: %s is not read: only a shell can evaluate it", from.origin, last)
 				continue
 			}
 			if flags[i].quotes && isSetting(name) {
@@ -159,18 +159,18 @@ func (f *jvmFlags) add(from shellVar) {
 		case ref != nil:
 			f.warn("%s: %s is not replaced by its value here, so that flags in it have no effect", from.origin, w)
 		case strings.Contains(w, unread):
-			f.warn("%s: flags that only a shell can work out are not read", from.origin)
+			f.warn("%s: flags that only a shell can evaluate are not read", from.origin)
 		case strings.HasPrefix(w, "@") && !IsSecret(strings.TrimPrefix(last, "-D")):
 			f.warn("%s: a file of flags (@file) is not read: write its flags into the variable", from.origin)
 		case last == "":
-			f.warn("%s: does not begin with a flag; what stands before the first is ignored", from.origin)
+			f.warn("%s: does not begin with a flag; the text before the first flag is ignored", from.origin)
 		default:
 			f.warn("%s: %s ends at the first blank; what follows is ignored", from.origin, last)
 		}
 	}
 }
 
-// nameOnly is a flag or property up to its value, for messages.
+// nameOnly returns a flag or property without its value, for messages.
 func nameOnly(flag string) string {
 	name, _, _ := strings.Cut(flag, "=")
 	if i := strings.IndexFunc(name, func(r rune) bool { return r == ':' || r <= ' ' }); i > 0 && !strings.HasPrefix(name, "-XX:") {

@@ -18,8 +18,8 @@ import (
 // Source is where the settings of one server come from.
 type Source struct {
 	File     string                  // zoo.cfg; "" for none
-	Base     map[string]string       // defaults of this way to start, below everything else
-	BaseName string                  // how messages call them
+	Base     map[string]string       // defaults, with the lowest precedence
+	BaseName string                  // name of Base in messages
 	Flags    map[string]string       // overrides from paddock's own command line, by key
 	Env      func(string) string     // os.Getenv; nil for an empty environment
 	Resolve  func(host string) error // looks up clientPortAddress; nil asks the system
@@ -95,8 +95,8 @@ type loader struct {
 	ownLine  string // the server line that the client address is from
 }
 
-// Load reads all sources. The error, if any, is Problems: every setting that is refused. The Config has
-// nothing but Warnings then, which often name the cause, such as a key that is misspelt.
+// Load reads all sources. Any error is of type Problems and lists every rejected setting. The Config then has only
+// Warnings, which often name the cause, such as a misspelt key.
 func Load(src Source) (*Config, error) {
 	l := &loader{src: src, chosen: map[string]setting{}, cfg: &Config{
 		ConfigFile: src.File,
@@ -116,7 +116,7 @@ func Load(src Source) (*Config, error) {
 	if len(l.problems) > 0 {
 		return &Config{Warnings: l.warnings}, l.problems
 	}
-	l.fates()
+	l.warnUnhonoured()
 	if len(l.ignored) > 0 {
 		l.warnings = append(l.warnings, "ignored JVM flags: "+strings.Join(l.ignored, " "))
 	}
@@ -242,7 +242,7 @@ func (l *loader) applyDefaults() {
 	l.cfg.Ensemble.ServerID = -1
 }
 
-// inOrder is all chosen settings by file and line, so that messages come in the order of the lines.
+// inOrder returns the chosen settings sorted by source and line, which is the order of the messages.
 func (l *loader) inOrder() []setting {
 	all := slices.Collect(maps.Values(l.chosen))
 	slices.SortFunc(all, func(a, b setting) int {
@@ -258,7 +258,7 @@ func (l *loader) applyChosen() {
 		}
 		r := find(s.key)
 		if r == nil {
-			if s.key != "" { // named as a line without a key
+			if s.key != "" { // parseProperties has warned of an empty key
 				l.unknown(s)
 			}
 			continue
@@ -274,8 +274,8 @@ func (l *loader) applyChosen() {
 	}
 }
 
-// exportProperty shows a setting as Apache's server does: what it parses itself has no system property, everything
-// else is copied under a prefix, and so are the server lines.
+// exportProperty adds a setting to Properties as Apache's server does. It skips the keys that it parses itself,
+// except the membership lines, and adds a prefix to the rest.
 func (l *loader) exportProperty(s setting) {
 	r := find(s.key)
 	if r != nil && r.spell == fileOnly && !isMember(s.key) {
@@ -284,7 +284,7 @@ func (l *loader) exportProperty(s setting) {
 	l.cfg.Properties["zookeeper."+s.key] = s.value
 }
 
-// unknown names a key that nothing reads. It never stops the server: Apache's server accepts any key.
+// unknown warns of an unknown key. That is not an error, because Apache's server accepts any key.
 func (l *loader) unknown(s setting) {
 	name := s.key
 	if s.property != "" {
@@ -302,8 +302,8 @@ func (l *loader) unknown(s setting) {
 	l.warn("%s: %s is not a known key and has no effect%s", s.origin, name, didYouMean(s.key))
 }
 
-// fates names, in one line per reason, the settings that are not honoured.
-func (l *loader) fates() {
+// warnUnhonoured warns of the settings that are not honoured, in one line for each reason.
+func (l *loader) warnUnhonoured() {
 	lines := map[string][]string{}
 	var order []string
 	for _, s := range l.inOrder() {
@@ -330,7 +330,7 @@ func (l *loader) fates() {
 	}
 }
 
-// lookUp resolves a host name; addresses need none.
+// lookUp checks that host is an IP address or a name that resolves.
 func (l *loader) lookUp(host string) error {
 	if net.ParseIP(host) != nil || strings.Contains(host, "%") {
 		return nil

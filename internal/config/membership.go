@@ -16,7 +16,7 @@ import (
 	"paddock/internal/quorum"
 )
 
-// isMember reports whether a key belongs into a dynamic file.
+// isMember reports whether a key belongs in a dynamic file.
 func isMember(key string) bool {
 	return strings.HasPrefix(key, "server.") || strings.HasPrefix(key, "group.") || strings.HasPrefix(key, "weight.")
 }
@@ -49,7 +49,7 @@ func (l *loader) membership() {
 	e.Members.Version = version
 	l.readMyID()
 	if len(l.problems) > before {
-		return // what follows would only repeat it
+		return // further checks would only repeat the problem
 	}
 	l.checkGroups()
 	l.checkRoles()
@@ -76,10 +76,10 @@ func readDynamic(file string) (lines []setting, warnings []string, problems Prob
 		switch {
 		case p.key == "version":
 			problems = append(problems, &Problem{origin, p.key, p.value,
-				"does not belong into a dynamic file: the version is the end of the file's name"})
+				"does not belong in a dynamic file: the version is the end of the file's name"})
 		case !isMember(p.key):
 			problems = append(problems, &Problem{origin, nameOnly(p.key), mask(p.key, p.value),
-				"does not belong into a dynamic file, which holds server, group and weight lines only"})
+				"does not belong in a dynamic file, which holds server, group and weight lines only"})
 		default:
 			lines = append(lines, setting{key: p.key, value: p.value, origin: origin})
 		}
@@ -87,9 +87,8 @@ func readDynamic(file string) (lines []setting, warnings []string, problems Prob
 	return lines, warnings, problems
 }
 
-// seen reads the membership that was proposed and not committed when the server
-// stopped: it counts in elections until a leader has settled it. It is looked for
-// only where the members stand in a dynamic file, as in Apache's server.
+// seen reads the membership that was proposed but not committed when the server stopped. It counts in elections
+// until a leader commits or drops it. As in Apache's server, it is read only if the members are in a dynamic file.
 func (l *loader) seen(committed int64) {
 	e := &l.cfg.Ensemble
 	if e.DynamicConfigFile == "" || !e.ReconfigEnabled || l.src.File == "" {
@@ -115,7 +114,7 @@ func (l *loader) seen(committed int64) {
 	}
 }
 
-// dynamicVersion is the hexadecimal end of a dynamic file's name, 0 when it has none.
+// dynamicVersion returns the hexadecimal suffix of a dynamic file's name, or 0.
 func dynamicVersion(file string) int64 {
 	v, err := strconv.ParseInt(file[strings.LastIndexByte(file, '.')+1:], 16, 64)
 	if err != nil {
@@ -179,19 +178,18 @@ func (l *loader) serverLine(s setting, id int64) {
 	members.Members = append(members.Members, server)
 }
 
-// member reads the value of a server line, and says why no server with this
-// configuration would start with it.
+// member parses the value of a server line. It fails if a server with this configuration could not start with it.
 func (c *Config) member(id int64, value string) (quorum.Member, error) {
 	m, err := quorum.ParseServer(id, value, c.Ensemble.MultiAddress)
 	if err == nil && c.ExtendedTypes && id > 254 {
-		// The id is a byte of each session id, and TTL znodes need its values above.
+		// The id is a byte of each session id, and TTL znodes reserve the value 255.
 		err = errors.New("with extendedTypesEnabled a server's id is at most 254")
 	}
 	return m, err
 }
 
-// CheckMembers says why no server with this configuration would start with a
-// membership that a reconfig asks for.
+// CheckMembers returns an error if a server with this configuration could not start with the members that a
+// reconfig asks for.
 func (c *Config) CheckMembers(members *quorum.Config) error {
 	for _, m := range members.Members {
 		if _, err := c.member(m.ID, m.String()); err != nil {
@@ -201,7 +199,7 @@ func (c *Config) CheckMembers(members *quorum.Config) error {
 	return nil
 }
 
-// checkGroups wants each server in one group, once there are groups or weights.
+// checkGroups checks that each voter is in one group, if there are groups or weights.
 func (l *loader) checkGroups() {
 	for _, e := range l.cfg.Ensemble.Members.CheckGroups() {
 		if e.Group >= 0 {
@@ -212,7 +210,7 @@ func (l *loader) checkGroups() {
 	}
 }
 
-// memberOrigin is the file the server lines stand in.
+// memberOrigin returns the file that holds the server lines.
 func (l *loader) memberOrigin() Origin {
 	if f := l.cfg.Ensemble.DynamicConfigFile; f != "" {
 		return Origin{File: f}
@@ -270,7 +268,7 @@ func ReadMyID(file string) (int64, error) {
 	}
 	id, err := strconv.ParseInt(line, 10, 64)
 	if _, marked := strings.CutPrefix(line, bom); marked {
-		return 0, errors.New("begins with a UTF-8 byte order mark: save it without")
+		return 0, errors.New("begins with a UTF-8 byte order mark: save it without one")
 	}
 	if err != nil {
 		return 0, fmt.Errorf("%q is not a server id, a decimal number without blanks", printable(line))
@@ -283,9 +281,9 @@ func ReadMyID(file string) (int64, error) {
 func (l *loader) checkSelf() {
 	c := l.cfg
 	self, ok := c.Ensemble.Members.Member(c.Ensemble.ServerID)
-	if !ok && c.Ensemble.Seen != nil { // it stopped while it was to become a member
+	if !ok && c.Ensemble.Seen != nil { // the server stopped while it was joining
 		if self, ok = c.Ensemble.Seen.Member(c.Ensemble.ServerID); c.ClientAddr != "" {
-			self.Client = nil // until it is one
+			self.Client = nil // keep the configured address until it has joined
 		}
 	}
 	peerType, typed := l.given("peerType")
@@ -317,7 +315,7 @@ func (l *loader) checkSelf() {
 	c.ClientAddr = net.JoinHostPort(host, strconv.Itoa(self.Client.Port))
 }
 
-// sameClient: a client port without an address agrees with any address of that port.
+// sameClient reports whether c's client address matches line. A port without a host matches any host.
 func sameClient(c *Config, line quorum.HostPort) bool {
 	if c.ClientPort != line.Port {
 		return false
@@ -343,7 +341,7 @@ func (l *loader) checkQuorumAuth() {
 	}
 }
 
-// checkDistributed wants what an ensemble cannot do without.
+// checkDistributed checks the settings that an ensemble requires.
 func (l *loader) checkDistributed() {
 	c := l.cfg
 	if c.Ensemble.InitLimit == 0 && !l.failed("initLimit") {
@@ -375,7 +373,7 @@ func (l *loader) checkDistributed() {
 func (l *loader) checkReach() {
 	e := &l.cfg.Ensemble
 	if self, _ := e.Members.Member(e.ServerID); e.ReconfigEnabled && self.Reach() == quorum.Nowhere {
-		e.ListenOnAllIPs = true // also when the line has a name by then
+		e.ListenOnAllIPs = true // even after a reconfig puts a host name in the line
 	}
 	if !slices.ContainsFunc(e.Members.Members, func(m quorum.Member) bool { return m.Reach() == quorum.Network }) {
 		return // all on one machine

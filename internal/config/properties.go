@@ -30,8 +30,8 @@ func readProperties(file string) ([]property, []string, Problems) {
 
 // parseProperties reads the format of java.util.Properties: ISO-8859-1; comment lines that start with # or !;
 // key and value separated by the first unescaped '=', ':' or white space; backslash escapes; a backslash at the end
-// of a line continues it. What Apache's server swallows and an operator would want to know comes back as warnings.
-// All keys are returned, in order; of a key given twice, only the last.
+// of a line continues it. Likely mistakes that Apache's server accepts silently are returned as warnings. Keys are
+// returned in order. If a key is repeated, only the last occurrence is kept.
 func parseProperties(file string, data []byte) ([]property, []string, Problems) {
 	var (
 		props    []property
@@ -203,8 +203,7 @@ func unescape(raw []byte) (string, error) {
 	return string(utf16.Decode(units)), nil
 }
 
-// dropsBackslash reports whether a backslash stands before a letter or digit that it does not change, as in C:\zk.
-// Those need no escape.
+// dropsBackslash reports whether a backslash precedes a letter or digit without forming an escape, as in C:\zk.
 func dropsBackslash(raw []byte) bool {
 	for i := 0; i+1 < len(raw); i++ {
 		if raw[i] != '\\' {
@@ -218,8 +217,7 @@ func dropsBackslash(raw []byte) bool {
 	return false
 }
 
-// escapeValue writes a value so that it is read again as it is:
-// ISO-8859-1 is all that a file may hold.
+// escapeValue escapes s so that unescape restores it. A file can hold only ISO-8859-1.
 func escapeValue(s string) string {
 	var b strings.Builder
 	for _, u := range utf16.Encode([]rune(s)) {
@@ -244,7 +242,7 @@ func trimLeft(b []byte) []byte {
 	return b
 }
 
-// trimJava is String.trim: every character up to the space goes, at both ends.
+// trimJava trims characters up to U+0020 from both ends, like Java's String.trim.
 func trimJava(s string) string {
 	return strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
 }

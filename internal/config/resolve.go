@@ -34,7 +34,7 @@ func (l *loader) given(key string) (string, bool) {
 	return g.Value, ok
 }
 
-// refuseGiven refuses a key, or its absence, at the line it stands on.
+// refuseGiven records a problem with a key, at its line if the key is set.
 func (l *loader) refuseGiven(key, reason string) {
 	g, ok := l.cfg.Given[key]
 	if !ok {
@@ -77,7 +77,7 @@ func (l *loader) resolveDirs() {
 	}
 }
 
-// unreadable reports whether the file as a whole failed; a key that is missing from it is then no news.
+// unreadable reports whether a whole file was rejected. Missing keys are then not reported.
 func (l *loader) unreadable() bool {
 	return slices.ContainsFunc(l.problems, func(p *Problem) bool { return p.Key == "" && p.Line == 0 })
 }
@@ -123,8 +123,8 @@ func plainLookup(err error) string {
 	return err.Error()
 }
 
-// emptyAddress takes a clientPortAddress without a value for the loopback interface, as Apache's server does: a
-// template whose variable is not set must not open the port to everybody.
+// emptyAddress treats an empty clientPortAddress as loopback, as Apache's server does. An unset variable in a
+// template must not open the port on every interface.
 func (l *loader) emptyAddress() {
 	c := l.cfg
 	if host, ok := l.given("clientPortAddress"); !ok || host != "" && host != "[]" || c.ClientAddr == "" {
@@ -169,7 +169,7 @@ func (l *loader) resolveSizes() {
 	if _, ok := l.given("jute.maxbuffer.extrasize"); !ok {
 		c.JuteMaxBufferExtra = c.JuteMaxBuffer
 	}
-	c.JuteMaxBufferExtra = max(c.JuteMaxBufferExtra, 1024) // of which the header of a transaction takes some
+	c.JuteMaxBufferExtra = max(c.JuteMaxBufferExtra, 1024) // leave room for the transaction header
 	if c.LargeRequestThreshold > c.LargeRequestMaxBytes {
 		l.warn("%s: largeRequestThreshold=%d is above largeRequestMaxBytes=%d and switched off",
 			c.Given["largeRequestThreshold"].Origin, c.LargeRequestThreshold, c.LargeRequestMaxBytes)
@@ -208,11 +208,11 @@ func (l *loader) resolveAuth() {
 		return
 	}
 	if len(c.EnforceAuth.Schemes) == 0 {
-		l.refuseGiven("enforce.auth.enabled", "enforce.auth.schemes is not set, so that no client could get in")
+		l.refuseGiven("enforce.auth.enabled", "enforce.auth.schemes is not set, so every client would be refused")
 	}
 	for _, scheme := range c.EnforceAuth.Schemes {
 		if !c.AuthProviders[scheme] {
-			l.refuseGiven(enforcer, "there is no scheme "+printable(scheme)+"; authProvider.N names further ones")
+			l.refuseGiven(enforcer, "there is no scheme "+printable(scheme)+"; authProvider.N adds schemes")
 		}
 	}
 }

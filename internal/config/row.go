@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// A fate is what becomes of a key.
+// A fate describes how far a key is supported.
 type fate int
 
 const (
@@ -26,31 +26,31 @@ const (
 type kind int
 
 const (
-	text   kind = iota // into *string
-	path               // into *string; not empty
-	number             // into *int
-	port               // into *int; 0 is none
-	size               // into *int64, times the row's unit
-	span               // into *time.Duration, times the row's unit
-	ratio              // into *float64, 0 to 1
-	truth              // into *bool: true or false in any case
-	yesNo              // into *bool: yes or no
-	list               // into *[]string: comma separated, blanks around the names dropped
-	words              // into *Whitelist
-	hours              // into *time.Duration: hours, or a number with ms, s, m, h or d
+	text    kind = iota // into *string
+	path                // into *string; not empty
+	number              // into *int
+	port                // into *int; 0 is none
+	size                // into *int64, times the row's unit
+	span                // into *time.Duration, times the row's unit
+	ratio               // into *float64, 0 to 1
+	boolean             // into *bool: true or false in any case
+	yesNo               // into *bool: yes or no
+	list                // into *[]string: comma separated, blanks around the names dropped
+	words               // into *Whitelist
+	hours               // into *time.Duration: hours, or a number with ms, s, m, h or d
 )
 
-// spelling says which system properties reach a key, besides its line in the file.
+// spelling says which system properties can set a key.
 type spelling int
 
 const (
 	prefixed spelling = iota // -Dzookeeper.<key>, over which the file wins
 	fileOnly                 // none
-	bare                     // -D<key>, which wins over the file because there Apache's server does not see it
+	bare                     // -D<key>, which wins over the file, where Apache's server ignores the key
 	bareAlso                 // -D<key> as a legacy spelling, after everything else
 )
 
-// A row is all that is known of one key. The zero bounds mean 0 to the largest 32-bit number.
+// A row describes one key. The zero bounds mean 0 to the largest 32-bit number.
 type row struct {
 	key   string // in the file; a key that ends in .N or .* stands for a family
 	kind  kind
@@ -62,15 +62,15 @@ type row struct {
 	floor bool // a number below 0 is 0, which is "off"
 	oneOf []string
 	spell spelling
-	guide string // the name under which the administrator's guide lists it, to no effect
+	guide string // the wrong name under which Apache's administrator's guide lists the key
 	fate  fate
-	why   string // of a fate other than honoured, where the section's reason does not say it all
-	empty string // what an empty text does, for a warning: templates leave one where a variable is not set
-	off   string // the value that asks for nothing, so that it needs no warning; of a truth that is false by default, false
+	why   string // why the key is not honoured; defaults to the section's reason
+	empty string // warning for an empty value, which an unset variable in a template leaves
+	off   string // the value that disables the feature and needs no warning; "false" if that is the default
 	doc   string
 	// secret values are masked in messages.
 	secret bool
-	bind   func(*Config) any   // the field; nil where the text is all there is
+	bind   func(*Config) any   // returns a pointer to the field; nil if the key has none
 	check  func(string) string // a reason to refuse a text, or ""
 }
 
@@ -95,7 +95,7 @@ func (r *row) upper() int64 {
 // store parses s into the row's field of c. It returns a reason to refuse s, or a note for the warnings.
 func (r *row) store(c *Config, s string) (reason, note string) {
 	switch r.kind {
-	case number, port, size, span, ratio, truth, yesNo, hours:
+	case number, port, size, span, ratio, boolean, yesNo, hours:
 		if s == "" {
 			return "is empty", ""
 		}
@@ -133,9 +133,9 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 		if field != nil {
 			*field.(*float64) = f
 		}
-	case truth:
+	case boolean:
 		forms := "true or false"
-		if r.spell != fileOnly { // the file's own keys Apache's server checks, too
+		if r.spell != fileOnly { // Apache's server validates the fileOnly keys too
 			forms += "; Apache's server reads anything but true as false"
 		}
 		return setBool(field, s, strings.EqualFold(s, "true"), strings.EqualFold(s, "false"), forms), ""
@@ -222,7 +222,7 @@ func (r *row) integer(s string) (n int64, reason, note string) {
 		return 0, r.rangeText(), ""
 	}
 	if digits := strings.TrimLeft(s, "+-"); r.spell != fileOnly && base == 10 && len(digits) > 1 && digits[0] == '0' {
-		note = fmt.Sprintf("is %d here; Apache's server takes most numbers that begin with 0 for octal", n)
+		note = fmt.Sprintf("is %d here; Apache's server reads most numbers that begin with 0 as octal", n)
 	}
 	return n, "", note
 }

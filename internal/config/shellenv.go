@@ -16,8 +16,8 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// shellVars is the environment as plain assignments of shell scripts change it. The scripts are parsed and never
-// run: what only a shell could work out stays unread.
+// shellVars is the environment after the plain assignments of shell scripts. The scripts are parsed, never run.
+// Values that need a shell are marked as unread.
 type shellVars struct {
 	env      func(string) string
 	set      map[string]shellVar // by the scripts
@@ -29,7 +29,7 @@ type shellVar struct {
 	origin Origin
 }
 
-// unread stands in a value for a part that only a shell could work out. No environment can hold it.
+// unread replaces a part of a value that only a shell could evaluate. No environment variable can contain it.
 const unread = "\x00"
 
 func (v *shellVars) get(name string) shellVar {
@@ -65,7 +65,7 @@ func (v *shellVars) source(file string) {
 		return
 	}
 	data = bytes.TrimPrefix(data, []byte(bom))
-	if !utf8.Valid(data) { // the parser wants it, if only for an umlaut in a comment
+	if !utf8.Valid(data) { // the parser requires UTF-8, even in comments
 		data = []byte(latin1(data))
 	}
 	lines := bytes.SplitAfter(data, []byte("\n"))
@@ -93,7 +93,7 @@ func (v *shellVars) warn(format string, args ...any) {
 	v.warnings = append(v.warnings, fmt.Sprintf(format, args...))
 }
 
-// assign does what a statement of plain assignments says, and reports whether it is one.
+// assign applies stmt if it consists of plain assignments, and reports whether it does.
 func (v *shellVars) assign(file string, stmt *syntax.Stmt) bool {
 	if stmt.Negated || stmt.Background || len(stmt.Redirs) > 0 {
 		return false
@@ -148,7 +148,7 @@ var (
 	escapedQuoted = regexp.MustCompile("\\\\([$`\"\\\\])")
 )
 
-// expand puts a word together.
+// expand evaluates and joins the parts of a word.
 func (v *shellVars) expand(parts []syntax.WordPart, quoted bool) string {
 	var b strings.Builder
 	for _, part := range parts {
@@ -236,8 +236,7 @@ func (v *shellVars) skip(stmt *syntax.Stmt) (setsOptions bool) {
 
 var propertyName = regexp.MustCompile(`-D[\w.-]+`)
 
-// namesOfProperties is the end of a message about a text that is not read: the names, and never the values, of the
-// properties in it.
+// namesOfProperties returns a message suffix with the names, never the values, of the properties in text.
 func namesOfProperties(text []byte) string {
 	var names []string
 	for _, name := range propertyName.FindAllString(string(text), -1) {

@@ -13,7 +13,7 @@ func suggest(key string) string {
 	if len(key) > 100 {
 		return "" // no key is so long, and the distance below is quadratic
 	}
-	best, bestDist := "", 3 // up to two slips
+	best, bestDist := "", 3 // up to two typos
 	word := strings.TrimRight(key, "0123456789")
 	for _, r := range allRows() {
 		if family, ok := strings.CutSuffix(r.key, "N"); ok && r.pattern() && word != key && sameLetters(family, word) {
@@ -33,7 +33,7 @@ func suggest(key string) string {
 	return best
 }
 
-// option is how a Java server is given a key of this row.
+// option returns the JVM flag that sets a key of this row.
 func (r *row) option(key string) string {
 	if r.spell == prefixed {
 		return "-Dzookeeper." + key

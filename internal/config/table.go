@@ -26,7 +26,7 @@ var table = sync.OnceValue(func() []section {
 			if r.why == "" {
 				r.why = s.why
 			}
-			if r.kind == truth && r.def == "false" {
+			if r.kind == boolean && r.def == "false" {
 				r.off = "false"
 			}
 		}
@@ -55,7 +55,7 @@ var rowsByKey = sync.OnceValue(func() map[string]*row {
 	return m
 })
 
-// find returns the row of a key, be it a family's, or nil.
+// find returns the row of a key or of its family, or nil.
 func find(key string) *row {
 	if r := rowsByKey()[key]; r != nil && !r.pattern() {
 		return r
@@ -89,10 +89,10 @@ func IsSecret(name string) bool {
 	return secretName.MatchString(key)
 }
 
-// secretName is the names of secrets that have no row, be they misspelt.
+// secretName matches secret keys that have no row, such as misspelt ones.
 var secretName = regexp.MustCompile(`(?i)passw|pwd|secret|digest|credential|token|authname`)
 
-// mask is a value as messages may repeat it.
+// mask returns value, or asterisks if the key is a secret.
 func mask(key, value string) string {
 	if value != "" && IsSecret(key) {
 		return "****"
@@ -100,7 +100,7 @@ func mask(key, value string) string {
 	return value
 }
 
-// standaloneTable is what one server honours.
+// standaloneTable returns the keys that a single server honours.
 func standaloneTable() []section {
 	return []section{
 		{title: "Data directories", rows: []row{
@@ -108,9 +108,9 @@ func standaloneTable() []section {
 				doc: "Directory for snapshots and `myid`, and for the logs unless `dataLogDir` is set. Required in a file."},
 			{key: "dataLogDir", kind: path, spell: fileOnly, check: checkDir, bind: func(c *Config) any { return &c.DataLogDir },
 				doc: "Directory for the transaction logs. Default: `dataDir`. The server does not create it if `dataDir` has snapshots, because its disk may not be mounted."},
-			{key: "datadir.autocreate", kind: truth, def: "true", bind: func(c *Config) any { return &c.DatadirAutocreate },
+			{key: "datadir.autocreate", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DatadirAutocreate },
 				doc: "Create a missing data directory. With `false` the server refuses to start without it. The variable ZOO_DATADIR_AUTOCREATE_DISABLE sets `false`."},
-			{key: "db.autocreate", kind: truth, def: "true", bind: func(c *Config) any { return &c.DBAutocreate },
+			{key: "db.autocreate", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DBAutocreate },
 				doc: "An empty data directory is a new database. With `false` that needs a file named `initialize` in dataLogDir."},
 		}},
 		{title: "Client port and connections", rows: []row{
@@ -124,9 +124,9 @@ func standaloneTable() []section {
 				doc: "Connections from one client address; 0 is unlimited."},
 			{key: "maxCnxns", kind: number, def: "0", lo: any32, floor: true, bind: func(c *Config) any { return &c.MaxCnxns },
 				doc: "Connections from all clients together; 0 is unlimited."},
-			{key: "clientTcpKeepAlive", kind: truth, def: "false", bind: func(c *Config) any { return &c.TCPKeepAlive },
+			{key: "clientTcpKeepAlive", kind: boolean, def: "false", bind: func(c *Config) any { return &c.TCPKeepAlive },
 				doc: "TCP keep-alive on client connections."},
-			{key: "clientReadInRounds", kind: truth, def: "true", bind: func(c *Config) any { return &c.ReadInRounds },
+			{key: "clientReadInRounds", kind: boolean, def: "true", bind: func(c *Config) any { return &c.ReadInRounds },
 				doc: "paddock only. On Linux a few goroutines read all client connections, which takes less CPU. With `false` each connection is read by its own goroutine, as on other systems."},
 			{key: "nio.sessionlessCnxnTimeout", kind: span, unit: ms, def: "10000", lo: 1, bind: func(c *Config) any { return &c.SessionlessTimeout },
 				doc: "Time after which a connection without a session is closed, in ms."},
@@ -162,11 +162,11 @@ func standaloneTable() []section {
 				doc: "Transactions per fsync; 0 is no limit."},
 			{key: "snapshot.compression.method", kind: text, oneOf: []string{"", "gz", "snappy"}, bind: func(c *Config) any { return &c.SnapshotCompression },
 				doc: "`gz`, `snappy`, or empty for none."},
-			{key: "snapshot.trust.empty", kind: truth, def: "false", bind: func(c *Config) any { return &c.SnapshotTrustEmpty },
+			{key: "snapshot.trust.empty", kind: boolean, def: "false", bind: func(c *Config) any { return &c.SnapshotTrustEmpty },
 				doc: "Start on transaction logs that have no snapshot, as after an upgrade from 3.4."},
-			{key: "serializeLastProcessedZxid.enabled", kind: truth, def: "true", bind: func(c *Config) any { return &c.SerializeLastZxid },
+			{key: "serializeLastProcessedZxid.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.SerializeLastZxid },
 				doc: "Write the last zxid into snapshots."},
-			{key: "digest.enabled", kind: truth, def: "true", bind: func(c *Config) any { return &c.DigestEnabled },
+			{key: "digest.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DigestEnabled },
 				doc: "Keep a digest of the tree, write it with transactions and snapshots, and compare on recovery."},
 			{key: "autopurge.snapRetainCount", kind: number, spell: fileOnly, def: "3", lo: 3, raise: true, bind: func(c *Config) any { return &c.SnapRetainCount },
 				doc: "Snapshots to keep, with the logs they need."},
@@ -186,11 +186,11 @@ func standaloneTable() []section {
 				doc: "Queued requests above which the server stops reading from clients."},
 			{key: "request_throttle_max_requests", guide: "requestThrottleLimit", kind: number, def: "0", lo: any32, floor: true, bind: func(c *Config) any { return &c.RequestThrottle.MaxRequests },
 				doc: "Requests in the pipeline at once; 0 is unlimited."},
-			{key: "request_throttle_drop_stale", guide: "requestThrottleDropStale", kind: truth, def: "true", bind: func(c *Config) any { return &c.RequestThrottle.DropStale },
+			{key: "request_throttle_drop_stale", guide: "requestThrottleDropStale", kind: boolean, def: "true", bind: func(c *Config) any { return &c.RequestThrottle.DropStale },
 				doc: "Drop a stale request instead of processing it."},
-			{key: "request_stale_connection_check", guide: "requestStaleConnectionCheck", kind: truth, def: "true", bind: func(c *Config) any { return &c.RequestThrottle.StaleConnectionCheck },
+			{key: "request_stale_connection_check", guide: "requestStaleConnectionCheck", kind: boolean, def: "true", bind: func(c *Config) any { return &c.RequestThrottle.StaleConnectionCheck },
 				doc: "A request is stale when its connection is closed."},
-			{key: "request_stale_latency_check", guide: "requestStaleLatencyCheck", kind: truth, def: "false", bind: func(c *Config) any { return &c.RequestThrottle.StaleLatencyCheck },
+			{key: "request_stale_latency_check", guide: "requestStaleLatencyCheck", kind: boolean, def: "false", bind: func(c *Config) any { return &c.RequestThrottle.StaleLatencyCheck },
 				doc: "A request is stale when it has waited longer than its session's timeout."},
 			{key: "throttled_op_wait_time", guide: "throttledOpWaitTime", kind: span, unit: ms, def: "0", lo: any32, floor: true, bind: func(c *Config) any { return &c.ThrottledOpWaitTime },
 				doc: "Time in the queue after which a request fails with THROTTLEDOP, in ms; 0 is off."},
@@ -208,7 +208,7 @@ func standaloneTable() []section {
 				doc: "Taken from it when the bucket is fuller than the ratio below."},
 			{key: "connection_throttle_decrease_ratio", guide: "connectionDecreaseRatio", kind: ratio, def: "0", bind: func(c *Config) any { return &c.ConnectionThrottle.DecreaseRatio },
 				doc: "Share of the bucket that counts as recovered."},
-			{key: "connection_throttle_weight_enabled", kind: truth, def: "false", bind: func(c *Config) any { return &c.ConnectionThrottle.WeightEnabled },
+			{key: "connection_throttle_weight_enabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.ConnectionThrottle.WeightEnabled },
 				doc: "Connections cost the weights below instead of one token."},
 			{key: "connection_throttle_global_session_weight", kind: number, def: "3", lo: 1, bind: func(c *Config) any { return &c.ConnectionThrottle.GlobalWeight },
 				doc: "Tokens of a new session."},
@@ -218,9 +218,9 @@ func standaloneTable() []section {
 				doc: "Tokens of a resumed session."},
 		}},
 		{title: "Znodes", rows: []row{
-			{key: "extendedTypesEnabled", kind: truth, def: "false", bind: func(c *Config) any { return &c.ExtendedTypes },
+			{key: "extendedTypesEnabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.ExtendedTypes },
 				doc: "Allow TTL znodes."},
-			{key: "enforceQuota", kind: truth, def: "false", bind: func(c *Config) any { return &c.EnforceQuota },
+			{key: "enforceQuota", kind: boolean, def: "false", bind: func(c *Config) any { return &c.EnforceQuota },
 				doc: "Hard quotas refuse writes; otherwise every quota only warns."},
 			{key: "znode.container.checkIntervalMs", kind: span, unit: ms, spell: bare, def: "60000", lo: 1, bind: func(c *Config) any { return &c.Container.CheckInterval },
 				doc: "Time between sweeps for empty containers and expired TTL znodes."},
@@ -232,7 +232,7 @@ func standaloneTable() []section {
 		{title: "Authentication and permissions", rows: []row{
 			{key: "skipACL", kind: yesNo, def: "no", bind: func(c *Config) any { return &c.SkipACL },
 				doc: "`yes` turns all permission checks off."},
-			{key: "DigestAuthenticationProvider.enabled", kind: truth, def: "true", bind: func(c *Config) any { return &c.Digest.Enabled },
+			{key: "DigestAuthenticationProvider.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Digest.Enabled },
 				doc: "The digest scheme."},
 			{key: "DigestAuthenticationProvider.superDigest", kind: text, secret: true, check: checkSuperDigest, bind: func(c *Config) any { return &c.Digest.SuperDigest },
 				doc: "`user:digest` of the super user, who passes every permission check."},
@@ -242,11 +242,11 @@ func standaloneTable() []section {
 				doc: "Names that the scheme `ensemble` accepts. A client that gives another is disconnected."},
 			{key: "authProvider.N", kind: text,
 				doc: "Apache's class names of the digest, ip, ensemble, SASL and X509 providers are recognised. Other Java classes cannot be loaded and are named in a warning."},
-			{key: "enforce.auth.enabled", kind: truth, def: "false", bind: func(c *Config) any { return &c.EnforceAuth.Enabled },
+			{key: "enforce.auth.enabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.EnforceAuth.Enabled },
 				doc: "Refuse the requests of clients that did not authenticate with one of the schemes below."},
 			{key: "enforce.auth.schemes", kind: list, bind: func(c *Config) any { return &c.EnforceAuth.Schemes },
 				doc: "The schemes that count."},
-			{key: "sessionRequireClientSASLAuth", kind: truth, def: "false", bind: func(c *Config) any { return &c.SessionRequireClientSASLAuth },
+			{key: "sessionRequireClientSASLAuth", kind: boolean, def: "false", bind: func(c *Config) any { return &c.SessionRequireClientSASLAuth },
 				doc: "Enforce the scheme sasl, which is not built yet. The server refuses to start unless an `authProvider.N` names the SASL provider, and then it serves no client."},
 		}},
 	}

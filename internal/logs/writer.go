@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package logs writes a server's log to a file that may be slow or gone: a pipe
-// that nobody reads, a terminal that was closed, a full disk.
+// Package logs writes a server's log to a file that may block or fail: an unread pipe, a
+// closed terminal, a full disk.
 //
 // Lines are queued and written by a goroutine, so a caller, which may hold a lock, never
 // waits for the log's reader. If the reader stays slower than the server, lines are
@@ -16,24 +16,24 @@ import (
 	"time"
 )
 
-// waitingMax is how many bytes may wait for the log's reader before further lines
-// are dropped: some thousand lines.
+// waitingMax is the number of queued bytes at which further lines are dropped. It is room for
+// a few thousand lines.
 const waitingMax = 256 << 10
 
-// Writer is an io.Writer that never blocks. Each call of Write brings one or more
-// whole lines; they are written in the order in which they came.
+// Writer is an io.Writer that never blocks. Each call of Write must pass whole lines. They
+// are written in order.
 type Writer struct {
 	wake  chan struct{}      // holds one token when there may be something to write
-	flush chan chan struct{} // each is closed when what waited then is written
+	flush chan chan struct{} // each is closed once the lines queued before it are written
 
-	// The goroutine's own.
+	// Owned by the goroutine in run.
 	out  io.Writer
-	lost int  // lines that are missing from the log, which does not say so yet
+	lost int  // lines lost and not yet reported
 	torn bool // the log ends in the middle of a line
 
 	mu      sync.Mutex
 	waiting []byte // lines that are not written yet
-	dropped int    // lines that came after those and found no room
+	dropped int    // lines dropped after those in waiting
 }
 
 // NewWriter returns a Writer to out. Its goroutine ends with the process.
@@ -43,11 +43,11 @@ func NewWriter(out io.Writer) *Writer {
 	return w
 }
 
-// Write takes lines, or drops them where too much waits. It keeps nothing of p and
-// returns no error.
+// Write queues the lines in p, or drops them if the queue is full. It does not retain p and
+// never returns an error.
 func (w *Writer) Write(p []byte) (int, error) {
 	w.mu.Lock()
-	if len(w.waiting) < waitingMax { // however long p is: it is taken whole
+	if len(w.waiting) < waitingMax { // p is queued whole, whatever its length
 		w.waiting = append(w.waiting, p...)
 	} else {
 		w.dropped += lines(p)
@@ -57,19 +57,18 @@ func (w *Writer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Flush waits until everything that was taken before is written, for as long as
-// patience.
-func (w *Writer) Flush(patience time.Duration) {
-	late := time.After(patience)
+// Flush waits until all queued lines are written, or until timeout has passed.
+func (w *Writer) Flush(timeout time.Duration) {
+	expired := time.After(timeout)
 	done := make(chan struct{})
 	select {
 	case w.flush <- done:
-	case <-late:
+	case <-expired:
 		return
 	}
 	select {
 	case <-done:
-	case <-late:
+	case <-expired:
 	}
 }
 
@@ -92,7 +91,7 @@ func (w *Writer) run() {
 	}
 }
 
-// write writes what waits, until nothing does.
+// write drains the queue.
 func (w *Writer) write() {
 	for {
 		w.mu.Lock()
@@ -104,12 +103,12 @@ func (w *Writer) write() {
 		}
 		w.report()
 		w.put(text)
-		w.lost += dropped // they came behind text
+		w.lost += dropped // they came after text
 		w.report()
 	}
 }
 
-// report says in the log how many lines are missing from it, if there are any.
+// report logs the number of lost lines, if there are any.
 func (w *Writer) report() {
 	if w.lost == 0 {
 		return

@@ -45,7 +45,7 @@ func TestSlowReader(t *testing.T) {
 	r := &reader{next: make(chan error)}
 	w := NewWriter(r)
 	const sent = 4 * waitingMax / 100
-	for i := range sent { // nobody reads: this ends all the same
+	for i := range sent { // must finish although the log is not read
 		fmt.Fprintf(w, "%99d\n", i)
 	}
 	close(r.next)

@@ -14,7 +14,7 @@ import (
 	"syscall"
 )
 
-// limits are those of the cgroups around the process, and of its address space.
+// limits returns the cgroup limit and the address space limit of the process.
 func limits() []limit {
 	groups := int64(math.MaxInt64)
 	for _, file := range limitFiles() {
@@ -46,8 +46,8 @@ func usage() (mapped, resident int64) {
 	return mapped * page, resident * page
 }
 
-// limitFiles are the files with the limits of the process's cgroups. Where they are
-// does not change; what is in them may.
+// limitFiles returns the files with the limits of the process's cgroups. Their paths are
+// fixed, but their contents may change.
 var limitFiles = sync.OnceValue(func() []string {
 	groups, _ := os.ReadFile("/proc/self/cgroup")
 	mounts, _ := os.ReadFile("/proc/self/mountinfo")
@@ -85,8 +85,8 @@ func findLimits(groups, mounts string) (files []string) {
 	return files
 }
 
-// upwards names files of a group and of those around it, up to root, which is mounted
-// at a directory. A container that sees only its own group has that as root.
+// upwards returns the paths of the named files in group and in its ancestors up to root,
+// whose mount point is at. In a container that sees only its own group, that group is root.
 func upwards(group, root, at string, names ...string) (files []string) {
 	below := ""
 	if rest, ok := strings.CutPrefix(group, strings.TrimSuffix(root, "/")+"/"); ok {
@@ -104,8 +104,8 @@ func upwards(group, root, at string, names ...string) (files []string) {
 
 func has(list, word string) bool { return strings.Contains(","+list+",", ","+word+",") }
 
-// readLimit is math.MaxInt64 where a file sets none: there is no such file in the
-// outermost group.
+// readLimit returns the limit in file, or math.MaxInt64 if there is none. The root group has
+// no such file.
 func readLimit(file string) int64 {
 	text, err := os.ReadFile(file)
 	if err != nil {

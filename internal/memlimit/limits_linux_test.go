@@ -82,7 +82,7 @@ func TestOutside(t *testing.T) {
 	}
 }
 
-// The collector is told what an address space limit leaves it.
+// Follow derives the collector's limit from an address space limit.
 func TestFollow(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package memlimit keeps the process within the memory that it is given: by a
-// container, by any cgroup around it, or by an address space limit (ulimit -v).
+// Package memlimit keeps the process within the memory limits of its container, its cgroups
+// and its address space (ulimit -v).
 //
-// Go's collector knows its own heap only. The znodes lie outside of it
-// (internal/tree), so what the heap may take is the limit less what is taken
-// outside, and follows that. GOMEMLIMIT in the environment wins.
+// Go's collector knows only its own heap, and the znodes are outside it (internal/tree). So
+// the package keeps the heap's limit at the process's limit minus the memory used outside the
+// heap. GOMEMLIMIT in the environment wins.
 package memlimit
 
 import (
@@ -16,13 +16,13 @@ import (
 	"time"
 )
 
-// window is how often the limits and what is taken outside of the heap are looked at.
+// window is the time between two readings of the limits and the memory in use.
 const window = time.Second
 
-// limit is one that is set from outside.
+// limit is a memory limit that the system imposes.
 type limit struct {
 	bytes int64 // math.MaxInt64: none
-	// outside is how much of it the process takes outside of Go's heap.
+	// outside is how much of it the process uses outside Go's heap.
 	outside int64
 }
 
@@ -38,8 +38,7 @@ func Bytes() int64 {
 	return least
 }
 
-// Follow keeps the collector's limit to what the limits around the process leave it,
-// until ctx ends.
+// Follow adjusts the collector's memory limit periodically, until ctx is done.
 func Follow(ctx context.Context) {
 	if setByEnv() {
 		return
@@ -59,10 +58,9 @@ func Follow(ctx context.Context) {
 // setByEnv reports whether the collector's limit was set by the process's environment.
 func setByEnv() bool { return os.Getenv("GOMEMLIMIT") != "" }
 
-// heap is what the heap may take. A tenth of a limit stays free, for what is taken
-// until the next look and for what the system needs for the process, such as the
-// buffers of sockets. An eighth is the heap's in any case: with less the collector
-// would run all the time and could not help either.
+// heap returns the limit for Go's heap. A tenth of each limit stays free, for growth until
+// the next reading and for kernel memory such as socket buffers. The heap always gets an
+// eighth: with less the collector would run constantly and gain nothing.
 func heap(limits []limit) int64 {
 	least := int64(math.MaxInt64)
 	for _, l := range limits {

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Weight is what a member's vote counts: 1 where there are no groups; with
-// groups, a server that is neither a voter nor named in a weight line counts 0.
+// Weight returns the weight of a member's vote, which is 1 without groups. With groups, a
+// non-voter without a weight line has weight 0.
 func (c *Config) Weight(id int64) int64 {
 	if c.Groups == nil {
 		return 1
@@ -22,9 +22,9 @@ func (c *Config) Weight(id int64) int64 {
 	return 0
 }
 
-// Quorum reports whether the voters for which in is true decide: more than half of
-// them, or, with groups, more than half of the weight in more than half of the
-// groups that have any. Only voters are asked.
+// Quorum reports whether the voters for which in returns true are a quorum: more than half of
+// all voters or, with groups, more than half of the weight in more than half of the groups
+// that have weight. It calls in only for voters.
 func (c *Config) Quorum(in func(id int64) bool) bool {
 	if c.Groups != nil {
 		return c.quorumOfGroups(in)
@@ -66,10 +66,11 @@ func (c *Config) quorumOfGroups(in func(id int64) bool) bool {
 	return won > groups/2
 }
 
-// IsPair reports whether two servers vote, and no more: each can stop the other.
+// IsPair reports whether there are exactly two voters and no groups, so that each voter needs
+// the other.
 func (c *Config) IsPair() bool { return c.Groups == nil && len(c.Voters()) == 2 }
 
-// Partner is the other voter of a pair that id belongs to.
+// Partner returns the other voter of a pair that includes id.
 func (c *Config) Partner(id int64) (partner int64, ok bool) {
 	if !c.IsPair() || !c.IsVoter(id) {
 		return 0, false

@@ -58,7 +58,7 @@ func TestQuorum(t *testing.T) {
 		in   []int64
 		want bool
 	}{
-		{"nobody votes", voters(0, 2), []int64{1, 2}, false},
+		{"no voters", voters(0, 2), []int64{1, 2}, false},
 		{"alone", voters(1, 0), []int64{1}, true},
 		{"one of two", voters(2, 0), []int64{1}, false},
 		{"two of two", voters(2, 0), []int64{1, 2}, true},
@@ -100,7 +100,7 @@ func TestJointQuorums(t *testing.T) {
 		t.Errorf("committed up to %d, want 30", got)
 	}
 	if got := voters(0, 3).CommittedUpTo(at); got != math.MinInt64 {
-		t.Errorf("committed up to %d where nobody votes", got)
+		t.Errorf("committed up to %d without voters", got)
 	}
 }
 

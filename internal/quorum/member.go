@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// String is the address as Apache writes it: IPv6 in full and in brackets.
+// String formats the address as Apache's server does: IPv6 in full and in brackets.
 func (h HostPort) String() string { return writtenHost(h.Host) + ":" + strconv.Itoa(h.Port) }
 
 // String returns the member's server line as Apache's server normalises it, with the role
@@ -41,8 +41,8 @@ func (m Member) String() string {
 	return b.String()
 }
 
-// hostText writes an IPv6 address as eight groups without leading zeroes, and
-// one that stands for an IPv4 address as that.
+// hostText formats an IPv6 address as eight groups without leading zeros, and an IPv4-mapped
+// address as IPv4.
 func hostText(host string) string {
 	a, err := netip.ParseAddr(host)
 	if err != nil || !a.Is6() {
@@ -76,7 +76,7 @@ var errServerForm = errors.New("must have the form host:port:port[:role][|...][;
 
 // ParseServer reads the value of a server.N line
 // (docs/protocol/membership.md#server-lines). Several addresses are refused unless
-// multiAddress. A role that stands behind one address counts for all.
+// multiAddress is set. A role after one address applies to all.
 func ParseServer(id int64, value string, multiAddress bool) (Member, error) {
 	m := Member{ID: id}
 	parts := splitFields(value, ";")

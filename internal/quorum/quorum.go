@@ -41,7 +41,7 @@ type Member struct {
 	Secure   *HostPort // TLS client address; nil where the line names none
 }
 
-// Config is a membership. It is not changed once it is made.
+// Config is a membership. It is immutable.
 type Config struct {
 	Version int64             // zxid of the reconfig that made it; 0: never reconfigured
 	Members []Member          // sorted by ID
@@ -57,7 +57,7 @@ func (c *Config) Member(id int64) (Member, bool) {
 	return Member{}, false
 }
 
-// find is the index of a member, -1 if there is none.
+// find returns the index of a member, or -1.
 func (c *Config) find(id int64) int {
 	i, ok := slices.BinarySearchFunc(c.Members, id, func(m Member, id int64) int { return cmp.Compare(m.ID, id) })
 	if !ok {
@@ -88,17 +88,16 @@ func (c *Config) ids(observers bool) []int64 {
 	return out
 }
 
-// WithVersion is the same membership under another version.
+// WithVersion returns a copy of c with the given version.
 func (c *Config) WithVersion(version int64) *Config {
 	out := *c
 	out.Version = version
 	return &out
 }
 
-// SameMembers reports whether an election among one membership is also one among
-// the other: the same ids, roles, quorum and election addresses, groups and
-// weights (docs/protocol/election.md#membership-changes). Versions and client
-// addresses may differ.
+// SameMembers reports whether c and o are equivalent in an election: they have the same ids,
+// roles, quorum and election addresses, groups and weights
+// (docs/protocol/election.md#membership-changes). Versions and client addresses may differ.
 func (c *Config) SameMembers(o *Config) bool {
 	if c == o {
 		return true

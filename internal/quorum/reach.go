@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Reach is from where a server can be dialled at its address.
+// Reach is the scope from which an address can be dialled.
 type Reach uint8
 
 const (

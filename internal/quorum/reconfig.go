@@ -21,20 +21,19 @@ var (
 	ErrNoQuorum        = errors.New("no quorum of the new membership is synchronised") // NEWCONFIGNOQUORUM
 )
 
-// Ask is what a client's reconfig asks for (docs/protocol/membership.md#reconfig).
+// Ask is a client's reconfig request (docs/protocol/membership.md#reconfig).
 type Ask struct {
 	From    int64  // version it starts from; -1: any
-	Full    bool   // Members is the whole new membership; Joining and Leaving are not looked at
+	Full    bool   // Members is the whole new membership; Joining and Leaving are ignored
 	Members string // server, group and weight lines, separated by commas or newlines
 	Joining string // server lines, separated by commas
 	Leaving string // server ids, separated by commas
 }
 
-// Next is the membership that a reconfig leads to, checked in the order of
-// docs/protocol/membership.md#reconfig; its Version is for the caller to set
-// (WithVersion). seen is the last proposed membership. minVoters is 2, or 1 with
-// standaloneEnabled=false. synced says which servers are connected and in step
-// with the leader, the leader among them.
+// Next returns the membership that results from a reconfig, checked in the order of
+// docs/protocol/membership.md#reconfig. The caller sets its version with WithVersion. seen is
+// the last proposed membership. minVoters is 2, or 1 with standaloneEnabled=false. synced
+// reports whether a server is the leader, or connected to it and synchronised.
 func Next(committed, seen *Config, ask Ask, minVoters int, synced func(id int64) bool) (*Config, error) {
 	if seen == nil {
 		seen = committed
@@ -64,8 +63,8 @@ func Next(committed, seen *Config, ask Ask, minVoters int, synced func(id int64)
 	return next, nil
 }
 
-// ParseMembers reads the whole membership that a reconfig brings, lines parted
-// by commas or newlines. Errors are ErrBadMembers.
+// ParseMembers parses the full membership of a reconfig, whose lines are separated by commas
+// or newlines. Errors wrap ErrBadMembers.
 func ParseMembers(list string) (*Config, error) {
 	c, err := Parse(strings.ReplaceAll(list, ",", "\n"))
 	if err != nil {
@@ -113,8 +112,8 @@ func (c *Config) Incremental(joining, leaving []string) (*Config, error) {
 	return next, nil
 }
 
-// parseJoiner reads server.N=value, where the word before the dot is not looked
-// at; the value needs a client port.
+// parseJoiner parses server.N=value, ignoring the word before the dot. The value must have a
+// client port.
 func parseJoiner(text string) (Member, error) {
 	key, value, ok := strings.Cut(text, "=")
 	if !ok || strings.Contains(value, "=") {
@@ -168,7 +167,7 @@ func sharedAddress(a, b Member) string {
 	return ""
 }
 
-// ports are all addresses the server listens on, hosts in one form.
+// ports returns the server's network addresses, with normalised hosts.
 func (m Member) ports() []HostPort {
 	var out []HostPort
 	add := func(host string, port int) {

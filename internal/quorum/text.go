@@ -15,9 +15,9 @@ import (
 // TextMax bounds the text of a membership, in bytes: a whole election message.
 const TextMax = 512 << 10
 
-// String is the text of the membership, as notifications, NEWLEADER packets and
-// the znode /zookeeper/config carry it (docs/protocol/membership.md#text-form): no
-// newline at the end.
+// String returns the membership as notifications, NEWLEADER packets and the znode
+// /zookeeper/config carry it (docs/protocol/membership.md#text-form), without a trailing
+// newline.
 func (c *Config) String() string {
 	var b strings.Builder
 	for _, line := range c.Lines() {
@@ -59,9 +59,8 @@ func (c *Config) Lines() []string {
 	return out
 }
 
-// Parse reads the text of a membership, in the form of Java properties but
-// without escapes, which no host name needs. Of a key given twice the last
-// counts. An empty text is a membership without members.
+// Parse parses a membership in the format of Java properties, but without escapes, which no
+// host name needs. If a key is repeated, the last value wins. An empty text has no members.
 func Parse(text string) (*Config, error) {
 	if len(text) > TextMax {
 		return nil, fmt.Errorf("membership of %d bytes, at most %d", len(text), TextMax)
@@ -186,7 +185,7 @@ func ParseWeight(text string) (int64, error) {
 	return w, nil
 }
 
-// GroupError is a server whose group is not clear.
+// GroupError reports a server whose group assignment is invalid.
 type GroupError struct {
 	Server int64
 	Group  int64 // the second group that names it; -1 where none does
@@ -212,7 +211,7 @@ func (c *Config) CheckGroups() []*GroupError {
 			}
 			groupOf[id] = g
 			if _, weighs := c.Weights[id]; !weighs && !c.IsVoter(id) {
-				faults = append(faults, &GroupError{id, g, "is no participant and has no weight line"})
+				faults = append(faults, &GroupError{id, g, "is not a participant and has no weight line"})
 			}
 		}
 	}

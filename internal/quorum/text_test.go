@@ -67,7 +67,7 @@ func TestText(t *testing.T) {
 		{"twice in a group", "server.1=h:1:2\ngroup.1=1:1", "!server 1 is in group 1 already"},
 		{"no group", "server.1=h:1:2\nserver.2=i:1:2\ngroup.1=1", "!server 2 is in no group"},
 		{"weights alone", "server.1=h:1:2\nweight.1=1", "!server 1 is in no group"},
-		{"stranger in a group", "server.1=h:1:2\ngroup.1=1:7", "!server 7 is no participant"},
+		{"stranger in a group", "server.1=h:1:2\ngroup.1=1:7", "!server 7 is not a participant"},
 		{"too long", strings.Repeat("#", TextMax+1), "!at most"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -105,7 +105,7 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 		if c.Quorum(func(int64) bool { return false }) {
-			t.Fatalf("%q: nobody is a quorum", text)
+			t.Fatalf("%q: the empty set is a quorum", text)
 		}
 	})
 }

@@ -24,8 +24,7 @@ import (
 	"paddock/proto"
 )
 
-// startEnsemble begins to take part in the ensemble. The server serves when
-// there is a leader.
+// startEnsemble joins the ensemble. The server serves clients once there is a leader.
 func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	cfg := s.cfg
 	st, err := s.peerState()
@@ -82,8 +81,8 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	return err
 }
 
-// moveClientPort opens another port for clients, in place of the one there is. It
-// returns false if that stays.
+// moveClientPort moves the client port to a new address. It returns false if that fails, and
+// the old port stays open.
 func (s *Server) moveClientPort(to quorum.HostPort) bool {
 	<-s.wired
 	if s.port == nil {
@@ -98,7 +97,7 @@ func (s *Server) moveClientPort(to quorum.HostPort) bool {
 	now, _ := from.(*net.TCPAddr)
 	want, err := net.ResolveTCPAddr("tcp", addr)
 	if err == nil && now != nil && now.Port == want.Port && (now.IP.Equal(want.IP) || now.IP.IsUnspecified() && want.IP == nil) {
-		return true // it is served already
+		return true // already listening there
 	}
 	listen := func(addr string) (net.Listener, error) { return conn.Listen(addr, s.cfg.ListenBacklog) }
 	ln, err := listen(addr)
@@ -106,7 +105,7 @@ func (s *Server) moveClientPort(to quorum.HostPort) bool {
 	case err == nil:
 		s.port.Move(ln)
 	case now != nil && now.Port == to.Port && errors.Is(err, syscall.EADDRINUSE):
-		err = s.port.Reopen(listen, addr) // one of the two is every address
+		err = s.port.Reopen(listen, addr) // the old or the new address is a wildcard
 	}
 	if err != nil {
 		s.log.Error("the membership gives this server another client port, which cannot be opened: the old one stays until the next reconfig", "from", from, "err", err)
@@ -116,7 +115,7 @@ func (s *Server) moveClientPort(to quorum.HostPort) bool {
 	return true
 }
 
-// peerState is what the peer begins with.
+// peerState returns the peer's initial state.
 func (s *Server) peerState() (zab.State, error) {
 	e := &s.cfg.Ensemble
 	st := zab.State{Sid: e.ServerID, LastZxid: s.Recovered.LastZxid, Shows: s.tree.Shows(), Committed: e.Members, Seen: e.Seen}
@@ -137,8 +136,8 @@ func (s *Server) peerState() (zab.State, error) {
 	return st, nil
 }
 
-// unsupported are settings of an ensemble that would be dangerous to leave out:
-// each with the values that ask for nothing.
+// unsupported lists the ensemble settings that would be dangerous to ignore, each with the
+// value that disables it.
 var unsupported = []struct{ key, off, what string }{
 	{"sslQuorum", "false", "TLS between servers"},
 	{"portUnification", "false", "TLS between servers"},
@@ -147,7 +146,7 @@ var unsupported = []struct{ key, off, what string }{
 	{"quorum.auth.serverRequireSasl", "false", "SASL between servers"},
 }
 
-// refuseUnsupported names all settings that keep this server from an ensemble.
+// refuseUnsupported returns an error that lists the unsupported settings that are enabled.
 func refuseUnsupported(cfg *config.Config) error {
 	var errs []error
 	for _, u := range unsupported {
@@ -165,7 +164,7 @@ func origin(o config.Origin) string {
 	return o.File + ":" + strconv.Itoa(o.Line)
 }
 
-// given is the text of a setting, which config has checked.
+// given returns a validated setting in lower case, or otherwise if it is not set.
 func given(cfg *config.Config, key, otherwise string) string {
 	if g, ok := cfg.Given[key]; ok {
 		return strings.ToLower(strings.TrimSpace(g.Value))
@@ -183,7 +182,7 @@ func sizeFactor(cfg *config.Config) float64 {
 	return f
 }
 
-// handshakeTimeout bounds the beginning of an election connection.
+// handshakeTimeout returns the time limit for the handshake of an election connection.
 func handshakeTimeout(cfg *config.Config) time.Duration {
 	if n := cfg.Number("quorumCnxnTimeoutMs", -1); n > 0 {
 		return time.Duration(n) * time.Millisecond
@@ -191,7 +190,7 @@ func handshakeTimeout(cfg *config.Config) time.Duration {
 	return cfg.SyncLimit()
 }
 
-// epochWait is leader.maxTimeToWaitForEpoch; below 0 it is off.
+// epochWait returns leader.maxTimeToWaitForEpoch, or 0 (off) if that is negative.
 func epochWait(cfg *config.Config) time.Duration {
 	n := cfg.Number("leader.maxTimeToWaitForEpoch", -1)
 	if n < 0 {

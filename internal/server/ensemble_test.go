@@ -95,8 +95,8 @@ func TestEnsembleServesAWipedServer(t *testing.T) {
 	c.agree()
 }
 
-// A server whose log has a transaction that was never decided is cut back.
-func TestEnsembleCutsBack(t *testing.T) {
+// A server truncates a transaction that was never committed from its log.
+func TestEnsembleTruncates(t *testing.T) {
 	c := newCluster(t, "ppp", "")
 	c.Start()
 	lead := c.Leader()
@@ -115,7 +115,7 @@ func TestEnsembleCutsBack(t *testing.T) {
 	own := c.connect(lead)
 	defer own.Close()
 	if _, there, err := own.Exists(context.Background(), "/never"); there || err != nil {
-		t.Errorf("the transaction that was cut off shows: %t, %v", there, err)
+		t.Errorf("the transaction that was truncated is visible: %t, %v", there, err)
 	}
 
 	// And it does not come back with a restart.
@@ -126,8 +126,8 @@ func TestEnsembleCutsBack(t *testing.T) {
 	c.agree()
 }
 
-// A server may have been sent a tree with a transaction that was never decided, by a
-// leader that was gone before it served, and has no older history to be cut back to.
+// A leader may send a tree with an uncommitted transaction and fail before it serves. The
+// learner then has no older history to truncate to.
 func TestEnsembleReplacesATree(t *testing.T) {
 	for name, writes := range map[string]int{"a later history": 5, "nothing new": 0} {
 		t.Run(name, func(t *testing.T) {
@@ -281,7 +281,7 @@ func TestSessionMovesBetweenServers(t *testing.T) {
 	})
 }
 
-// Nothing that was acknowledged is lost, whoever dies.
+// No acknowledged write is lost, whichever server dies.
 func TestEnsembleKeepsWhatItAcknowledged(t *testing.T) {
 	c := newCluster(t, "ppp", "")
 	c.Start()
@@ -430,7 +430,7 @@ func TestWordsWithoutALeader(t *testing.T) {
 	})
 }
 
-// Clients that cannot be served in time are let go.
+// Clients that cannot be served in time are disconnected.
 func TestClientsAreDismissed(t *testing.T) {
 	c := newCluster(t, "ppp", "")
 	c.Start()
@@ -440,7 +440,7 @@ func TestClientsAreDismissed(t *testing.T) {
 	c.create(cl, "/before")
 	c.Kill(lead)
 	c.Kill(others(lead)[1])
-	c.await("the client let go", func() bool { return c.Server(keep).Local().Port().Open() == 0 || cl.State() != zk.Connected })
+	c.await("the client disconnected", func() bool { return c.Server(keep).Local().Port().Open() == 0 || cl.State() != zk.Connected })
 }
 
 func TestReadOnlyWithoutALeader(t *testing.T) {
@@ -534,8 +534,8 @@ func TestEnsembleWithAServerThatForgot(t *testing.T) {
 	c.has(lost, append(paths, c.fill(c.connect(lost), "after", 5)...)...)
 }
 
-// A server with the data of another ensemble is cut back to where the two histories
-// seem to part, and then differs from its leader. It says so at once.
+// A server with another ensemble's data truncates its log to where the histories seem to
+// diverge. It then differs from its leader, and reports that at once.
 func TestEnsembleWithAStranger(t *testing.T) {
 	other := newCluster(t, "p", "standaloneEnabled=false")
 	for i := range 3 { // epochs

@@ -12,7 +12,7 @@ import (
 	"paddock/internal/storage"
 )
 
-// StopStatus is the status of a process whose server had to stop because of err.
+// StopStatus returns the exit status for a running server that stopped with err.
 func StopStatus(err error) int {
 	if errors.Is(err, peernet.ErrElectionPort) {
 		return 14 // the port is reopened when the members change
@@ -20,15 +20,15 @@ func StopStatus(err error) int {
 	return 1
 }
 
-// ExitStatus is the status of a process whose server could not start because of
-// err: that of Apache's.
+// ExitStatus returns the exit status for a server that failed to start with err. It matches
+// that of Apache's server.
 func ExitStatus(err error) int {
 	var network *net.OpError
 	switch {
 	case errors.Is(err, peernet.ErrElectionPort):
 		return 14
 	case errors.As(err, &network):
-		return 1 // a port that may not be opened is no directory that may not be written
+		return 1 // even for a permission error: 3 is for directories
 	}
 	for _, e := range []error{fs.ErrPermission, fs.ErrNotExist, syscall.ENOTDIR, syscall.EROFS, storage.ErrNoDir, storage.ErrNotMade, storage.ErrMixedDirs, storage.ErrUnwritable} {
 		if errors.Is(err, e) {

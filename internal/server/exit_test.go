@@ -28,7 +28,7 @@ func TestExitStatusOfADanglingLink(t *testing.T) {
 	}
 }
 
-// A port that needs more rights is told from a directory that does.
+// Permission errors for a port and for a directory have different exit statuses.
 func TestExitStatusOfMissingRights(t *testing.T) {
 	port := fmt.Errorf("client port: %w", &net.OpError{Op: "listen", Err: os.NewSyscallError("bind", syscall.EACCES)})
 	for _, tc := range []struct {

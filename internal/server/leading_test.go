@@ -46,7 +46,7 @@ func TestLeaderServesNobody(t *testing.T) {
 	paths := c.fill(cl, "before", 5)
 	c.Kill(lead)
 	next := c.Leader()
-	// One who was with the new leader all the while.
+	// A client that was connected to the new leader throughout.
 	c.await("no client with the new leader", func() bool {
 		n := 0
 		c.Server(next).Local().Port().Each(func(*pipeline.Client) { n++ })

@@ -60,7 +60,7 @@ func TestLocalSessions(t *testing.T) {
 		c.must(cl.Sync(ctx, "/"))
 		c.sessions(0)
 		if got := c.ask(sid, "mntr"); !strings.Contains(got, "zk_global_sessions\t0\n") || !strings.Contains(got, "zk_local_sessions\t1\n") {
-			t.Errorf("server %d: mntr does not tell of one local session:\n%s", sid, got)
+			t.Errorf("server %d: mntr does not show one local session:\n%s", sid, got)
 		}
 		if got := c.ask(sid, "dump"); !strings.Contains(got, "SessionTracker dump:\nLocal Session Sets (1)/(1):\n") || !strings.Contains(got, "\nGlobal Session") {
 			t.Errorf("server %d: dump: %s", sid, got)
@@ -140,9 +140,8 @@ func TestLocalSessionsRefuse(t *testing.T) {
 	c.sessions(0)
 }
 
-// TestReadOnlyClients: a client that accepts it reads from a server without a
-// quorum, is told of what it may not do, and finds its way back; one with a
-// session of the ensemble keeps that.
+// A client that allows read-only mode reads from a server without a quorum, gets errors for
+// writes, and later returns to the ensemble. A client with a global session keeps it.
 func TestReadOnlyClients(t *testing.T) {
 	for _, extra := range []string{"", localSessions} {
 		c := newCluster(t, "ppp", "readonlymode.enabled=true\n"+extra)

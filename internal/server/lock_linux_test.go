@@ -32,7 +32,7 @@ func asNobody(t *testing.T, do func()) {
 
 // A data directory that only its owner may write to, with a version-2 that the server
 // may write to, is one that Apache's server takes. Two servers refuse each other there
-// too, whoever of them may do more.
+// too, whichever has more permissions.
 func TestLockWhereOnlyVersion2IsWritable(t *testing.T) {
 	lock := func(t *testing.T, dir string, nobody bool) (unlock func(), err error) {
 		t.Helper()
@@ -46,7 +46,7 @@ func TestLockWhereOnlyVersion2IsWritable(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		used          bool // by the owner, before
-		first, second bool // nobody
+		first, second bool // runs as the user nobody
 	}{
 		{"two without rights", false, true, true},
 		{"two without rights, after the owner", true, true, true},

@@ -4,5 +4,5 @@
 
 package server
 
-// lockDir has no lock here that ends with the process.
+// lockDir returns errNoLocks on this system.
 func lockDir(string) (unlock func(), err error) { return nil, errNoLocks }

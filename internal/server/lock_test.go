@@ -28,7 +28,7 @@ func TestNoLocks(t *testing.T) {
 	for err, starts := range map[error]bool{syscall.ENOLCK: true, syscall.ENOSYS: true, syscall.EOPNOTSUPP: true, syscall.EIO: false, syscall.EWOULDBLOCK: false} {
 		var log bytes.Buffer
 		s := &Server{cfg: &config.Config{DataDir: dir, DataLogDir: dir}, log: slog.New(slog.NewTextHandler(&log, nil)), unlock: func() {}}
-		got := s.lockDirs(func(string) (func(), error) { return nil, refusal(f, err) })
+		got := s.lockDirs(func(string) (func(), error) { return nil, lockError(f, err) })
 		if starts != (got == nil) || starts != strings.Contains(log.String(), "no locks") || starts != strings.Contains(log.String(), dir) || !starts && errors.Is(got, errNoLocks) {
 			t.Errorf("%v: %v, and the log says %q", err, got, &log)
 		}

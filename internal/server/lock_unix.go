@@ -15,8 +15,8 @@ import (
 	"syscall"
 )
 
-// Files of our own, of which Apache's server takes no notice: lockName beside
-// version-2, innerLockName in it.
+// The lock files, which Apache's server ignores. lockName is next to version-2, and
+// innerLockName is inside it.
 const (
 	lockName      = "paddock.lock"
 	innerLockName = "paddock.inner.lock"
@@ -56,7 +56,7 @@ func (l fileLocks) release() {
 	}
 }
 
-// take locks a file for this process alone, and says in it which one that is.
+// take locks a file exclusively and writes the process id into it.
 func (l *fileLocks) take(path string, flag int) error {
 	f, err := l.lock(path, flag, syscall.LOCK_EX)
 	if err != nil {
@@ -84,11 +84,11 @@ func (l *fileLocks) lock(path string, flag, how int) (*os.File, error) {
 		return nil, fmt.Errorf("data directory cannot be locked: %w", err)
 	}
 	*l = append(*l, f)
-	return f, refusal(f, syscall.Flock(int(f.Fd()), how|syscall.LOCK_NB))
+	return f, lockError(f, syscall.Flock(int(f.Fd()), how|syscall.LOCK_NB))
 }
 
-// refusal says what err of locking f means.
-func refusal(f *os.File, err error) error {
+// lockError explains an error from locking f. It returns nil if err is nil.
+func lockError(f *os.File, err error) error {
 	switch {
 	case err == nil:
 		return nil

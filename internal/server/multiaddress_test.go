@@ -136,9 +136,9 @@ func TestTwoAddressesEach(t *testing.T) {
 	c.Leader()
 	cl := c.connect()
 	paths := c.fill(cl, "both", 5)
-	cut := 0
+	broken := 0
 	for i, w := range []*way{ways[0], ways[1], ways[0]} {
-		cut += w.down()
+		broken += w.down()
 		c.Leader()
 		paths = append(paths, c.fill(cl, fmt.Sprintf("one-%d", i), 5)...)
 		c.agree()
@@ -152,7 +152,7 @@ func TestTwoAddressesEach(t *testing.T) {
 		c.agree()
 		w.up(t)
 	}
-	if cut == 0 {
+	if broken == 0 {
 		t.Error("no connection was on a network that failed: nothing was tested")
 	}
 	for sid := 1; sid <= 3; sid++ {

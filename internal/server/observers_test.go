@@ -36,8 +36,8 @@ func newSpread(t *testing.T, roles, extra string) *cluster {
 // master is the server that another one learns from.
 func (c *cluster) master(sid int) int { return int(c.Server(sid).Local().Health().Master) }
 
-// Observers learn from followers, and nobody notices: not those who write or
-// wait for a sync through them, nor when their follower or the leader goes.
+// Observers can learn from followers. Clients that write or sync through them see no
+// difference, even when that follower or the leader stops.
 func TestObserversBehindFollowers(t *testing.T) {
 	c := newSpread(t, "pppoo", "")
 	c.Start()

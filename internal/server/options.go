@@ -67,18 +67,18 @@ func exactSnapshots(cfg *config.Config) bool {
 	return false
 }
 
-// outLimit bounds what waits for a client that does not read. It leaves room
-// for the replies to one burst of the largest reads.
+// outLimit bounds the bytes queued for a client that does not read. It leaves room for the
+// replies to one burst of the largest reads.
 func outLimit(cfg *config.Config) int { return max(64<<20, 8*int(cfg.JuteMaxBuffer)) }
 
-// writingMax is how much a client may write ahead of its answers: the next write of any
-// other client is behind that in the log. A request of this size may have thousands of steps.
+// writingMax bounds the bytes of one client's unanswered writes, because other clients'
+// writes wait behind them in the log. A multi of this size may have thousands of operations.
 const writingMax = 256 << 10
 
-// outShares is how many clients may each have as much as one may.
+// outShares bounds the bytes queued for all clients, as a multiple of outLimit.
 const outShares = 8
 
-// sessionServer is the server in the ids of sessions: a server alone is 1.
+// sessionServer returns the server id to use in session ids. A single server uses 1.
 func sessionServer(cfg *config.Config) int64 {
 	if cfg.Distributed() {
 		return cfg.Ensemble.ServerID
@@ -121,23 +121,23 @@ func pipelineOptions(cfg *config.Config, log *slog.Logger, authority *acl.Author
 	return opt
 }
 
-// quotaLog says of each path once a minute at most that its quota is exceeded
-// or broken. It is called under the tree's lock, so the line is written later.
+// quotaLog returns a function that logs an exceeded or malformed quota, at most once a minute
+// for each path. The function runs under the tree's lock, so it logs from a new goroutine.
 func quotaLog(log *slog.Logger) func(path, problem string) {
 	var (
-		mu   sync.Mutex
-		said = map[string]time.Time{}
+		mu     sync.Mutex
+		logged = map[string]time.Time{}
 	)
 	return func(path, problem string) {
 		mu.Lock()
 		defer mu.Unlock()
-		if len(said) > 10000 {
-			clear(said)
+		if len(logged) > 10000 {
+			clear(logged)
 		}
-		if time.Since(said[path]) < time.Minute && !said[path].IsZero() {
+		if time.Since(logged[path]) < time.Minute && !logged[path].IsZero() {
 			return
 		}
-		said[path] = time.Now()
+		logged[path] = time.Now()
 		go log.Warn("quota", "path", path, "problem", problem)
 	}
 }

@@ -42,14 +42,14 @@ func TestOracleLetsOneOfTwoGoOn(t *testing.T) {
 			cl := c.connect()
 			paths := c.fill(cl, "both", 5)
 			c.Kill(gone)
-			c.await("the other serving nobody", func() bool { return !c.Server(stays).Local().Health().Serving })
+			c.await("the other not serving", func() bool { return !c.Server(stays).Local().Health().Serving })
 			oracle(stays, "1\n")
 			c.Leader()
 			paths = append(paths, c.fill(cl, "alone", 5)...)
 			c.has(stays, paths...)
 			c.said(stays, "leading alone")
 			oracle(stays, "0\n")
-			c.await("the other serving nobody once more", func() bool { return !c.Server(stays).Local().Health().Serving })
+			c.await("the other not serving once more", func() bool { return !c.Server(stays).Local().Health().Serving })
 			oracle(stays, "1\n")
 			c.Leader()
 
@@ -64,8 +64,8 @@ func TestOracleLetsOneOfTwoGoOn(t *testing.T) {
 	}
 }
 
-// An oracle that has always said yes, to both even: who leads is followed, and goes
-// on without an election when it is left alone.
+// If the oracle says yes to both servers from the start, one still follows the other. The
+// leader continues without an election when it is left alone.
 func TestOracleThatSaidYesBefore(t *testing.T) {
 	c, _ := newPair(t, "1", "1")
 	c.Start(1)

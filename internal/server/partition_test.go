@@ -17,12 +17,12 @@ import (
 	"paddock/zk"
 )
 
-// network cuts the servers of a cluster off from each other, as a broken switch
-// does: what is sent arrives when the cut is healed, and nobody is told.
+// network partitions a cluster as a broken switch does: neither side gets an error, and data
+// arrives when the partition heals.
 type network struct {
 	mu     sync.Mutex
-	healed chan struct{} // closed while nothing is cut
-	sides  map[int]bool  // of a cut: true for one of the two
+	healed chan struct{} // closed while there is no partition
+	sides  map[int]bool  // true for the servers on one side of the partition
 	conns  map[*wire]bool
 	owner  map[int]int // port between servers to sid
 }
@@ -37,7 +37,7 @@ type wire struct {
 	once     sync.Once
 
 	mu      sync.Mutex
-	pending []byte // written during a cut
+	pending []byte // written during a partition
 }
 
 // partitionable gives the cluster a network; its servers are to be started by
@@ -82,8 +82,8 @@ func (n *network) cutsLocked(w *wire) bool {
 	return len(n.sides) > 0 && n.sides[w.from] != n.sides[w.to]
 }
 
-// cut parts these servers from all others.
-func (n *network) cut(sids ...int) {
+// isolate separates these servers from all others.
+func (n *network) isolate(sids ...int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.healed, n.sides = make(chan struct{}), map[int]bool{}
@@ -137,7 +137,7 @@ func (w *wire) Read(b []byte) (int, error) {
 		}
 		k, err := w.Conn.Read(b)
 		if _, is := w.held(); is && k == 0 && err != nil && !errors.Is(err, io.EOF) {
-			continue // the cut ended it
+			continue // the partition ended it
 		}
 		return k, err
 	}
@@ -153,7 +153,7 @@ func (w *wire) Write(b []byte) (int, error) {
 	return w.Conn.Write(b)
 }
 
-// Close tells the other end when the cut is healed.
+// Close reaches the other end only when the partition heals.
 func (w *wire) Close() error {
 	w.once.Do(func() { close(w.gone) })
 	w.n.mu.Lock()
@@ -193,32 +193,32 @@ func (c *cluster) clients(sid int) (n int) {
 	return n
 }
 
-// A follower that is cut off lets a client go while there is time to find
-// another server, and not at once; the session goes on there.
-func TestFollowerWithoutALeaderLetsGoInTime(t *testing.T) {
+// An isolated follower disconnects a client, not at once, but in time for it to resume its
+// session on another server.
+func TestIsolatedFollowerDisconnectsInTime(t *testing.T) {
 	const timeout = 8 * time.Second
 	c := newCluster(t, "ppp", "maxSessionTimeout=60000")
 	net := c.partitionable()
 	c.startOn(net, 1, 2, 3)
 	lead := c.Leader()
-	cut := others(lead)[0]
-	cl := c.at(cut, timeout)
+	isolated := others(lead)[0]
+	cl := c.at(isolated, timeout)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	_, err := cl.Create(ctx, "/mine", nil, zk.OpenACL, zk.Ephemeral)
 	c.must(err)
 	id := cl.SessionID()
 	// One with a longer timeout stays for longer.
-	patient := c.at(cut, 60*time.Second)
-	c.await("two clients there", func() bool { return c.clients(cut) == 2 })
+	patient := c.at(isolated, 60*time.Second)
+	c.await("two clients there", func() bool { return c.clients(isolated) == 2 })
 
 	began := time.Now()
-	net.cut(cut)
-	c.await("the client let go", func() bool { return c.clients(cut) == 1 })
+	net.isolate(isolated)
+	c.await("the client disconnected", func() bool { return c.clients(isolated) == 1 })
 	kept := time.Since(began)
 	// Its last ping may have been a third of the timeout ago.
 	if kept < timeout/3-500*time.Millisecond || kept > timeout {
-		t.Errorf("let go after %v, with a timeout of %v", kept, timeout)
+		t.Errorf("disconnected after %v, with a timeout of %v", kept, timeout)
 	}
 	c.create(cl, "/elsewhere")
 	if took := time.Since(began); took > timeout {
@@ -230,21 +230,21 @@ func TestFollowerWithoutALeaderLetsGoInTime(t *testing.T) {
 	if stat, there, err := cl.Exists(ctx, "/mine"); err != nil || !there || stat.EphemeralOwner != int64(id) {
 		t.Errorf("the ephemeral znode: %t, %v", there, err)
 	}
-	t.Logf("let go after %v, served elsewhere after %v", kept.Round(time.Millisecond), time.Since(began).Round(time.Millisecond))
+	t.Logf("disconnected after %v, served elsewhere after %v", kept.Round(time.Millisecond), time.Since(began).Round(time.Millisecond))
 
 	// The other one is kept until the server is back, and sees what it missed.
 	done := make(chan error, 1)
 	go func() {
 		_, there, err := patient.Exists(ctx, "/elsewhere")
 		if err == nil && !there {
-			err = errors.New("a read from before the cut")
+			err = errors.New("a read from before the partition")
 		}
 		done <- err
 	}()
 	net.heal()
 	c.Leader()
 	c.must(<-done)
-	if n := c.clients(cut); n != 1 {
+	if n := c.clients(isolated); n != 1 {
 		t.Errorf("%d clients are left", n)
 	}
 	for sid := 1; sid <= 3; sid++ {
@@ -283,7 +283,7 @@ func TestSyncIsABarrier(t *testing.T) {
 		}
 	}
 
-	net.cut(4, 5)
+	net.isolate(4, 5)
 	c.await("another leader", func() bool {
 		for sid := 1; sid <= 3; sid++ {
 			if h := c.Server(sid).Local().Health(); h.Serving && h.Mode == "leader" {
@@ -324,7 +324,7 @@ func TestSyncIsABarrier(t *testing.T) {
 	}
 	select {
 	case a := <-answers:
-		t.Errorf("server %d, cut off, answers %q, %v", a.sid, a.data, a.err)
+		t.Errorf("server %d, isolated, answers %q, %v", a.sid, a.data, a.err)
 	case <-time.After(5 * c.Server(5).Local().Config().TickTime): // ten pings
 	}
 	net.heal()

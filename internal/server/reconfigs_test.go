@@ -58,7 +58,7 @@ func TestReconfigsOfOneBurst(t *testing.T) {
 	}
 }
 
-// Whoever was told that its reconfig is done may ask for the next at once.
+// A client may send the next reconfig as soon as the previous one is acknowledged.
 func TestNextReconfigAtOnce(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
 	c.Start()

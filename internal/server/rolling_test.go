@@ -196,7 +196,7 @@ func TestRollingRestart(t *testing.T) {
 		before := handshakes(stay...)
 		moved := int64(c.clients(down))
 		c.Stop(down)
-		// Whoever was connected there finds out, and moves.
+		// That server's clients notice and reconnect elsewhere.
 		for i, r := range raw {
 			if r.sid != down {
 				continue
@@ -251,7 +251,7 @@ func TestRollingRestart(t *testing.T) {
 	t.Logf("%d sessions, %d writes, %d answers lost with a connection", sessions, total, lost)
 }
 
-// A lead that nobody could take over is not handed over, and nothing happens.
+// A hand-over changes nothing if no server can take over.
 func TestNothingToHandOverTo(t *testing.T) {
 	c := newCluster(t, "ppo", "")
 	c.Start()
@@ -285,8 +285,8 @@ func TestNothingToHandOverTo(t *testing.T) {
 	}
 }
 
-// Whoever asks how a leader is does not stand in the way of its writes: each of
-// them takes the tree's lock and the driver's.
+// Health queries do not block a leader's writes, although both take the tree's lock and the
+// driver's.
 func TestHealthUnderLoad(t *testing.T) {
 	c := newCluster(t, "ppp", "")
 	c.Start()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package server is one running paddock server, built from a Config: New wires
-// the parts, top to bottom, and Shutdown is the same list backwards.
+// Package server builds a running paddock server from a Config. New starts the parts, and
+// Shutdown stops them in reverse order.
 package server
 
 import (
@@ -26,16 +26,16 @@ import (
 	"paddock/internal/vfs"
 )
 
-// Version is what the server calls itself.
+// Version is paddock's version.
 const Version = "0.1.0"
 
-// Options are what a Config does not say.
+// Options holds the settings that are not part of a Config.
 type Options struct {
 	Logger *slog.Logger // nil: silent
 	FS     vfs.FS       // nil: the operating system's
 
-	// CounterMax is the last counter of an epoch, which tests make small; 0: as the
-	// protocol has it.
+	// CounterMax is the largest zxid counter in an epoch. Tests lower it; 0 means the protocol's
+	// limit.
 	CounterMax uint32
 
 	// Wrap, if not nil, wraps every new connection to another server of the ensemble before
@@ -47,7 +47,7 @@ type Options struct {
 	WrapClient func(net.Conn) net.Conn
 }
 
-// Server is a server that serves. Use New.
+// Server is a running server. Use New.
 type Server struct {
 	Recovered storage.Recovered // what was found in the data directory
 
@@ -58,7 +58,7 @@ type Server struct {
 	pipe   *pipeline.Pipeline
 	keeper *replica.Keeper
 	single *replica.Single  // nil in an ensemble
-	driver *ensemble.Driver // nil for a server alone
+	driver *ensemble.Driver // nil on a single server
 	port   *conn.Server     // nil when the configuration names no client port
 	wired  chan struct{}    // closed when all of the above are set
 	fatal  chan error
@@ -67,8 +67,8 @@ type Server struct {
 	err    error
 }
 
-// New starts a server: when it returns, clients are served, or, by a server of
-// an ensemble, will be as soon as there is a leader.
+// New starts a server. A single server is serving clients when New returns. A member of an
+// ensemble serves them once there is a leader.
 func New(cfg *config.Config, opt Options) (*Server, error) {
 	log := opt.Logger
 	if log == nil {
@@ -102,12 +102,12 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (err error) {
 	cfg, log := s.cfg, s.log
 	defer close(s.wired)
-	own := opt.FS == nil // else it is a test's, and needs no lock
+	own := opt.FS == nil // a test's file system needs no lock
 	if own {
 		opt.FS = vfs.OS
 	}
 	opt.FS = vfs.WithoutDirSync(opt.FS, func(dir string, err error) {
-		log.Warn("the file system cannot sync a directory: if the power fails, a file that was begun just before may be missing, with the writes in it", "dir", dir, "err", err)
+		log.Warn("the file system cannot sync a directory: if the power fails, a file that was created just before may be missing, with the writes in it", "dir", dir, "err", err)
 	})
 	if s.store, err = storage.Open(storageOptions(cfg, log, opt.FS)); err != nil {
 		return err
@@ -137,7 +137,7 @@ func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (
 	if cfg.Distributed() {
 		err = s.startEnsemble(log, opt)
 	} else {
-		s.warnOfOthers()
+		s.warnIfFormerMember()
 		s.single = replica.NewSingle(s.store, s.pipe, replica.Options{Flush: flushOptions(cfg), Keeper: s.keeper, OnFatal: s.fail})
 		s.pipe.Start(s.single)
 	}
@@ -159,11 +159,11 @@ func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (
 	return nil
 }
 
-// warnOfOthers warns if a single server runs on the directory of an ensemble's member. It
+// warnIfFormerMember warns if a single server runs on the directory of an ensemble's member. It
 // would use zxids that the other members give to different transactions.
-func (s *Server) warnOfOthers() {
+func (s *Server) warnIfFormerMember() {
 	if epoch, err := s.store.ReadEpoch(storage.CurrentEpoch); err == nil && epoch > 0 {
-		s.log.Warn("this server was a member of an ensemble and serves alone now: what it writes does not fit to what the others write. "+
+		s.log.Warn("this server was a member of an ensemble and serves alone now: its history diverges from that of the others. "+
 			"Before it is a member again, remove its version-2 or, to keep what it has, that of the others, and start it first. If it stays alone, remove its epoch files",
 			"dir", filepath.Join(s.cfg.DataDir, "version-2"), "files", storage.CurrentEpoch+" "+storage.AcceptedEpoch)
 	}
@@ -186,7 +186,7 @@ func (s *Server) words() *admin.Admin {
 	return admin.New(src)
 }
 
-// fail ends the service at once: what cannot be logged must not be answered.
+// fail stops serving at once: a write that cannot be logged must not be acknowledged.
 func (s *Server) fail(err error) {
 	s.log.Error("this server cannot go on: nothing more is acknowledged", "err", err)
 	s.pipe.Abandon()
@@ -199,7 +199,7 @@ func (s *Server) fail(err error) {
 // Fatal receives the error that has stopped the server. The owner must then call Close.
 func (s *Server) Fatal() <-chan error { return s.fatal }
 
-// ClientAddr is where clients connect; nil if the configuration names no port.
+// ClientAddr returns the address of the client port, or nil if none is configured.
 func (s *Server) ClientAddr() net.Addr {
 	if s.port == nil {
 		return nil
@@ -215,7 +215,7 @@ func (s *Server) Health() ensemble.Health {
 	return s.driver.Health()
 }
 
-// Tree is the server's tree.
+// Tree returns the server's tree.
 func (s *Server) Tree() *tree.Tree { return s.tree }
 
 // Shutdown stops accepting connections, answers the requests in flight and closes the log.
@@ -250,21 +250,20 @@ func (s *Server) drain(ctx context.Context) {
 	s.pipe.Drain(ctx)
 }
 
-// handOver has a leader make room for the next one while it can still answer its
-// clients.
+// handOver transfers leadership, if this server leads, while it can still answer its clients.
 func (s *Server) handOver(ctx context.Context) {
 	if s.driver == nil {
 		return
 	}
-	const enough = 3 * time.Second // an election takes a tenth of it
-	ctx, cancel := context.WithTimeout(ctx, enough)
+	const timeout = 3 * time.Second // an election takes a tenth of it
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	switch h, err := s.driver.Retire(ctx); {
 	case err == nil:
 		s.log.Info("handed over", "leader", h.Leader, "epoch", h.Epoch, "took", h.Took.Round(100*time.Microsecond))
 	case errors.Is(err, ensemble.ErrNotLeader) || errors.Is(err, ensemble.ErrNoLeader):
 	default:
-		s.log.Warn("the lead is not handed over: another server has to find out that it is gone", "err", err)
+		s.log.Warn("the lead is not handed over: the other servers must detect that the leader is gone", "err", err)
 	}
 }
 
@@ -280,7 +279,7 @@ func (s *Server) endReplication() error {
 	return err
 }
 
-// Close is Shutdown without patience.
+// Close is Shutdown with a timeout of 100 ms.
 func (s *Server) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()

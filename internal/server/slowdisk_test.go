@@ -33,8 +33,8 @@ func (h gatedFile) Datasync() error {
 	return h.File.Datasync()
 }
 
-// A disk that stands still holds up nobody, be it the leader's or a follower's: two
-// of three have what is written, and the clients of the third are answered too.
+// One stalled disk, the leader's or a follower's, delays no client. Two of three servers log
+// each write, and the third still answers its clients.
 func TestOneDiskStandsStill(t *testing.T) {
 	c := newCluster(t, "ppp", "")
 	var gates [3]sync.RWMutex
