@@ -12,6 +12,7 @@
 package acl
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -63,10 +64,7 @@ type Authority struct {
 // exist.
 func New(opt Options) (*Authority, error) {
 	a := &Authority{opt: opt}
-	alg := opt.DigestAlg
-	if alg == "" {
-		alg = "SHA1"
-	}
+	alg := cmp.Or(opt.DigestAlg, "SHA1")
 	if a.hash = digestByName(alg); a.hash == nil {
 		return nil, fmt.Errorf("acl: digest algorithm %q is not known", alg)
 	}

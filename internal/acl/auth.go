@@ -95,10 +95,7 @@ func (a *Authority) WhoAmI(ids []ID) []proto.ClientInfo {
 
 // digestID turns "user:password" into "user:base64(hash(user:password))".
 func (a *Authority) digestID(data []byte) string {
-	text := string(data)
-	if !isASCII(text) {
-		text = jute.Normalize(data)
-	}
+	text := jute.Normalize(data)
 	user, _, _ := strings.Cut(text, ":")
 	return user + ":" + a.hash([]byte(plainUTF8(text)))
 }

@@ -10,7 +10,6 @@ import (
 	"crypto/sha512"
 	"encoding/base64"
 	"strings"
-	"unicode/utf8"
 )
 
 // digestFunc returns a hash in base64.
@@ -48,15 +47,6 @@ func digestByName(name string) digestFunc {
 }
 
 func b64(h []byte) string { return base64.StdEncoding.EncodeToString(h) }
-
-func isASCII(s string) bool {
-	for i := range len(s) {
-		if s[i] >= utf8.RuneSelf {
-			return false
-		}
-	}
-	return true
-}
 
 // plainUTF8 converts wire text to standard UTF-8, which is what Apache's server hashes. On
 // the wire a character above U+FFFF is two three-byte surrogates. The surrogates in s must be

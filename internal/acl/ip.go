@@ -3,6 +3,7 @@
 package acl
 
 import (
+	"bytes"
 	"net"
 	"net/netip"
 	"strconv"
@@ -36,10 +37,8 @@ func matchIP(id, entry string) bool {
 		return false
 	}
 	whole := bits / 8
-	for i := range whole {
-		if is.bytes[i] != want.bytes[i] {
-			return false
-		}
+	if !bytes.Equal(is.bytes[:whole], want.bytes[:whole]) {
+		return false
 	}
 	rest := bits % 8
 	return rest == 0 || (is.bytes[whole]^want.bytes[whole])>>(8-rest) == 0

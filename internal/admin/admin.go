@@ -34,13 +34,13 @@ type Source struct {
 	Fsyncs          func() int64 // of the transaction log
 	Snapshots       func() int64 // written since start
 
+	// Connections visits every connection, including those without a session.
+	Connections func(visit func(*pipeline.Client))
+	// FsyncTime returns the total duration of the log's fsyncs.
+	FsyncTime func() time.Duration
+
 	// The remaining fields may be nil.
 
-	// Connections visits every connection, those without a session included;
-	// without it only clients past their handshake are listed.
-	Connections func(visit func(*pipeline.Client))
-	// FsyncTime is the sum over all fsyncs of the log.
-	FsyncTime func() time.Duration
 	// Ensemble returns the server's state in its ensemble. It is nil on a single server.
 	Ensemble func() ensemble.Health
 	// HandOver transfers leadership to another server. It is nil on a single server.

@@ -3,6 +3,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -44,17 +45,10 @@ type connection struct {
 
 // connections lists the connections, oldest first.
 func (a *Admin) connections() []connection {
-	each := a.src.Connections
-	if each == nil {
-		each = a.src.Pipeline.EachClient
-	}
 	var clients []*pipeline.Client
-	each(func(c *pipeline.Client) { clients = append(clients, c) })
+	a.src.Connections(func(c *pipeline.Client) { clients = append(clients, c) })
 	slices.SortFunc(clients, func(x, y *pipeline.Client) int {
-		if o := x.Since.Compare(y.Since); o != 0 {
-			return o
-		}
-		return strings.Compare(x.Peer, y.Peer)
+		return cmp.Or(x.Since.Compare(y.Since), strings.Compare(x.Peer, y.Peer))
 	})
 	list := make([]connection, len(clients))
 	for i, c := range clients {
@@ -114,7 +108,7 @@ func (c connection) appendSession(b []byte) []byte {
 	s := &c.Stats
 	lop := "NA"
 	if s.Replies > 0 {
-		lop = shortName(s.LastOp)
+		lop = cmp.Or(shortNames[s.LastOp], lop)
 	}
 	b = fmt.Appendf(b, ",sid=%s,lop=%s,est=%d,to=%d", proto.SessionID(c.Session), lop, c.Since.UnixMilli(), c.TimeoutMs)
 	if s.LastXid >= 0 {
@@ -146,11 +140,4 @@ var shortNames = map[proto.OpCode]string{
 	proto.OpSetWatches: "SETW", proto.OpSetWatches2: "STW2", proto.OpAddWatch: "ADDW", proto.OpGetACL: "GETA",
 	proto.OpGetChildren: "GETC", proto.OpGetChildren2: "GETC", proto.OpGetAllChildrenNumber: "GETACN",
 	proto.OpCheckWatches: "CHKW", proto.OpRemoveWatches: "REMW", proto.OpWhoAmI: "HOMI", proto.OpGetEphemerals: "GETE",
-}
-
-func shortName(op proto.OpCode) string {
-	if n, ok := shortNames[op]; ok {
-		return n
-	}
-	return "NA"
 }

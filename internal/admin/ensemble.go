@@ -105,11 +105,7 @@ func (a *Admin) ensembleMetrics() metrics {
 	if h.Mode != "observer" {
 		m = append(m, pair{"synced_observers", h.SyncedObservers})
 	}
-	if h.Mode == "leader" {
-		p := a.proposals()
-		if p == nil {
-			p = &proposalSizes{-1, -1, -1}
-		}
+	if p := a.proposals(); p != nil {
 		m = append(m, metrics{
 			{"learners", h.Learners},
 			{"synced_followers", h.SyncedFollowers},

@@ -66,11 +66,9 @@ func (a *Admin) monitor() answer {
 		{"cnt_fsynctime", fsyncs},
 	}...)
 	m = append(m, a.ensembleMetrics()...)
-	if a.src.FsyncTime != nil {
-		sum := a.src.FsyncTime()
-		m = append(m, pair{"sum_fsynctime", sum.Milliseconds()},
-			pair{"avg_fsynctime", float64(sum) / float64(time.Millisecond) / float64(max(fsyncs, 1))})
-	}
+	sum := a.src.FsyncTime()
+	m = append(m, pair{"sum_fsynctime", sum.Milliseconds()},
+		pair{"avg_fsynctime", float64(sum) / float64(time.Millisecond) / float64(max(fsyncs, 1))})
 	mem := memory()
 	return append(m, metrics{
 		{"cnt_snapshottime", a.src.Snapshots()},

@@ -28,7 +28,8 @@ func idle(t testing.TB, flags map[string]string) *Admin {
 	t.Cleanup(tr.Close)
 	zero := func() int64 { return 0 }
 	return New(Source{Pipeline: pipeline.New(tr, pipeline.Options{Tick: cfg.TickTime}), Config: cfg, Started: time.Now(), Version: "1.2.3",
-		OpenConnections: func() int { return 1 }, Rejected: zero, Fsyncs: zero, Snapshots: zero})
+		OpenConnections: func() int { return 1 }, Rejected: zero, Fsyncs: zero, Snapshots: zero,
+		Connections: func(func(*pipeline.Client)) {}, FsyncTime: func() time.Duration { return 0 }})
 }
 
 func TestWhitelist(t *testing.T) {

@@ -25,9 +25,7 @@ func printStat(w io.Writer, s *zk.Stat) {
 
 // listOf sorts names and formats them as Java does: [a, b].
 func listOf(names []string) string {
-	names = slices.Clone(names)
-	slices.Sort(names)
-	return "[" + strings.Join(names, ", ") + "]"
+	return "[" + strings.Join(slices.Sorted(slices.Values(names)), ", ") + "]"
 }
 
 func printEvent(w io.Writer, ev zk.Event) {

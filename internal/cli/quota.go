@@ -57,19 +57,13 @@ func (q *quota) field(option byte) *int64 {
 	return &q.bytesHard
 }
 
-const quotaOptions = "nbNB"
-
 // quotaOption returns the only option given, or 0 if there is none.
 func quotaOption(a *arguments) (byte, error) {
-	switch {
-	case len(a.values) > 1:
+	if len(a.values) > 1 {
 		return 0, badf("only one of -n (num soft quota), -b (bytes soft quota), -N (num hard quota), -B (bytes hard quota) at a time")
-	case len(a.values) == 1:
-		for i := range len(quotaOptions) {
-			if a.has(quotaOptions[i]) {
-				return quotaOptions[i], nil
-			}
-		}
+	}
+	for option := range a.values {
+		return option, nil
 	}
 	return 0, nil
 }

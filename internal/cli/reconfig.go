@@ -45,14 +45,8 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 	r := zk.Reconfiguration{}
 	r.Version, _ = configVersion(a)
 	list := func(option byte) []string {
-		var out []string
 		value := strings.Trim(a.values[option], `"`) // zkCli drops them, too
-		for part := range strings.FieldsFuncSeq(value, func(c rune) bool { return c == ',' || c == '\n' || c == '\r' }) {
-			if part = strings.TrimSpace(part); part != "" {
-				out = append(out, part)
-			}
-		}
-		return out
+		return quorum.SplitList(strings.NewReplacer("\n", ",", "\r", ",").Replace(value))
 	}
 	// As in zkCli, the prefix "server." is optional.
 	named := func(members []string) []string {

@@ -372,7 +372,7 @@ func TestRoomForTheServer(t *testing.T) {
 }
 
 func TestEmbedded(t *testing.T) {
-	c, err := Default("/tmp/x")
+	c, err := Load(Embedded("/tmp/x"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"paddock/internal/quorum"
 )
 
 // Suffixes for messages. Each explains a likely mistake in a value.
@@ -51,7 +53,7 @@ func hintPath(s string) string {
 
 // noteWords returns a warning about the first entry that is not a four-letter word, or "".
 func noteWords(s string) string {
-	for _, word := range splitList(s) {
+	for _, word := range quorum.SplitList(s) {
 		quoted := strconv.Quote(printable(word))
 		switch {
 		case word == "*":

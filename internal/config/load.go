@@ -37,9 +37,6 @@ func Embedded(dataDir string) Source {
 	}}
 }
 
-// Default is the Config of Embedded(dataDir), without flags and environment.
-func Default(dataDir string) (*Config, error) { return Load(Embedded(dataDir)) }
-
 // DefaultDataDir is where the embedded default keeps its data: below the user's data directory, or below the
 // working directory for a user without a home.
 func DefaultDataDir(env func(string) string) string {

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strconv"
@@ -61,7 +62,7 @@ func parseProperties(file string, data []byte) ([]property, []string, Problems) 
 			continue
 		}
 		p := property{key: trimJava(key), value: trimJava(value), line: s.line}
-		if hasHighByte(s.text) {
+		if slices.ContainsFunc(s.text, func(c byte) bool { return c >= 0x80 }) {
 			warnings = append(warnings, fmt.Sprintf("%s:%d: %s: bytes above 0x7f are read as ISO-8859-1, "+
 				`as Apache ZooKeeper does; write \uXXXX for other characters`, file, s.line, nameOnly(p.key)))
 		}
@@ -142,10 +143,7 @@ func (s *lineScanner) natural() []byte {
 
 // continues reports whether the line ends in an odd number of backslashes.
 func continues(line []byte) bool {
-	n := 0
-	for n < len(line) && line[len(line)-1-n] == '\\' {
-		n++
-	}
+	n := len(line) - len(bytes.TrimRight(line, `\`))
 	return n%2 == 1
 }
 
@@ -235,23 +233,9 @@ func escapeValue(s string) string {
 
 func isBlank(c byte) bool { return c == ' ' || c == '\t' || c == '\f' }
 
-func trimLeft(b []byte) []byte {
-	for len(b) > 0 && isBlank(b[0]) {
-		b = b[1:]
-	}
-	return b
-}
+func trimLeft(b []byte) []byte { return bytes.TrimLeft(b, " \t\f") }
 
 // trimJava trims characters up to U+0020 from both ends, like Java's String.trim.
 func trimJava(s string) string {
 	return strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
-}
-
-func hasHighByte(b []byte) bool {
-	for _, c := range b {
-		if c >= 0x80 {
-			return true
-		}
-	}
-	return false
 }

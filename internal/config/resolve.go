@@ -43,12 +43,7 @@ func (l *loader) refuseGiven(key, reason string) {
 	l.refuse(g.Origin, key, g.Value, reason)
 }
 
-func sourceName(src Source) string {
-	if src.File != "" {
-		return src.File
-	}
-	return src.BaseName
-}
+func sourceName(src Source) string { return cmp.Or(src.File, src.BaseName) }
 
 // failed reports whether the value of a key was refused already, so that what depends on it is not checked.
 func (l *loader) failed(key string) bool {

@@ -3,12 +3,15 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"paddock/internal/quorum"
 )
 
 // A fate describes how far a key is supported.
@@ -145,7 +148,7 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 		return setBool(field, s, s == "yes", s == "no", forms), ""
 	case list:
 		if field != nil {
-			*field.(*[]string) = splitList(s)
+			*field.(*[]string) = quorum.SplitList(s)
 		}
 	case words:
 		*field.(*Whitelist) = parseWhitelist(s)
@@ -210,7 +213,7 @@ func (r *row) integer(s string) (n int64, reason, note string) {
 	}
 	n, err := strconv.ParseInt(digits, base, 64)
 	switch {
-	case isRange(err):
+	case errors.Is(err, strconv.ErrRange):
 		return 0, r.rangeText(), ""
 	case err != nil:
 		return 0, "is not a whole number" + hintInline(s), ""
@@ -240,11 +243,6 @@ func (r *row) rangeText() string {
 	return fmt.Sprintf("must be between %d and %d", r.lo, r.upper())
 }
 
-func isRange(err error) bool {
-	ne, ok := err.(*strconv.NumError)
-	return ok && ne.Err == strconv.ErrRange
-}
-
 func cutHex(s string) (digits string, ok bool) {
 	sign := ""
 	if strings.HasPrefix(s, "-") {
@@ -271,7 +269,7 @@ func parseHours(s string) (time.Duration, string) {
 	}
 	n, err := strconv.ParseInt(strings.TrimSpace(digits), 10, 64)
 	switch {
-	case isRange(err) || n > int64(math.MaxInt64/unit):
+	case errors.Is(err, strconv.ErrRange) || n > int64(math.MaxInt64/unit):
 		return 0, "is too long"
 	case err != nil:
 		return 0, "is not a number of hours, nor a number followed by ms, s, m, h or d" + hintInline(s)
@@ -281,19 +279,9 @@ func parseHours(s string) (time.Duration, string) {
 	return time.Duration(n) * unit, ""
 }
 
-func splitList(s string) []string {
-	var names []string
-	for name := range strings.SplitSeq(s, ",") {
-		if name = strings.TrimSpace(name); name != "" {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
 func parseWhitelist(s string) Whitelist {
 	w := Whitelist{Words: map[string]bool{}}
-	for _, name := range splitList(s) {
+	for _, name := range quorum.SplitList(s) {
 		if name == "*" {
 			w.All = true
 		} else {

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 	"sync"
@@ -23,9 +24,7 @@ var table = sync.OnceValue(func() []section {
 		for i := range s.rows {
 			r := &s.rows[i]
 			r.fate = s.fate
-			if r.why == "" {
-				r.why = s.why
-			}
+			r.why = cmp.Or(r.why, s.why)
 			if r.kind == boolean && r.def == "false" {
 				r.off = "false"
 			}

@@ -14,7 +14,6 @@ package quorum
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -102,17 +101,9 @@ func (c *Config) SameMembers(o *Config) bool {
 	if c == o {
 		return true
 	}
-	if c == nil || o == nil || len(c.Members) != len(o.Members) || (c.Groups == nil) != (o.Groups == nil) {
-		return false
-	}
-	for i := range c.Members {
-		a, b := &c.Members[i], &o.Members[i]
-		if a.ID != b.ID || a.Observer != b.Observer || !slices.EqualFunc(a.Addrs, b.Addrs, sameAddr) ||
-			c.Weight(a.ID) != o.Weight(a.ID) {
-			return false
-		}
-	}
-	return maps.EqualFunc(c.Groups, o.Groups, sameSet)
+	return c != nil && o != nil && slices.EqualFunc(c.Members, o.Members, func(a, b Member) bool {
+		return a.ID == b.ID && a.Observer == b.Observer && slices.EqualFunc(a.Addrs, b.Addrs, sameAddr)
+	}) && c.sameWeights(o)
 }
 
 func sameAddr(a, b Addr) bool {
@@ -125,8 +116,5 @@ func SameHost(a, b string) bool {
 }
 
 func sameSet(a, b []int64) bool {
-	a, b = slices.Clone(a), slices.Clone(b)
-	slices.Sort(a)
-	slices.Sort(b)
-	return slices.Equal(a, b)
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }

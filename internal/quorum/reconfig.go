@@ -49,7 +49,7 @@ func Next(committed, seen *Config, ask Ask, minVoters int, synced func(id int64)
 	if ask.Full {
 		next, err = ParseMembers(ask.Members)
 	} else {
-		next, err = seen.Incremental(splitList(ask.Joining), splitList(ask.Leaving))
+		next, err = seen.Incremental(SplitList(ask.Joining), SplitList(ask.Leaving))
 	}
 	if err != nil {
 		return nil, err
@@ -144,8 +144,8 @@ func parseID(text string) (int64, error) {
 	return id, nil
 }
 
-// splitList splits at commas, trims blanks and drops empty parts.
-func splitList(text string) []string {
+// SplitList splits at commas, trims blanks and drops empty parts.
+func SplitList(text string) []string {
 	var out []string
 	for part := range strings.SplitSeq(text, ",") {
 		if part = strings.TrimSpace(part); part != "" {

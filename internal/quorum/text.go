@@ -19,13 +19,7 @@ const TextMax = 512 << 10
 // /zookeeper/config carry it (docs/protocol/membership.md#text-form), without a trailing
 // newline.
 func (c *Config) String() string {
-	var b strings.Builder
-	for _, line := range c.Lines() {
-		b.WriteString(line)
-		b.WriteByte('\n')
-	}
-	b.WriteString("version=" + strconv.FormatUint(uint64(c.Version), 16))
-	return b.String()
+	return strings.Join(append(c.Lines(), "version="+strconv.FormatUint(uint64(c.Version), 16)), "\n")
 }
 
 // Lines returns the text without the version: servers, groups and weights, each sorted by id.

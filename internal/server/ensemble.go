@@ -151,17 +151,10 @@ func refuseUnsupported(cfg *config.Config) error {
 	var errs []error
 	for _, u := range unsupported {
 		if g, ok := cfg.Given[u.key]; ok && !strings.EqualFold(g.Value, u.off) {
-			errs = append(errs, fmt.Errorf("%s: %s=%s: %s is not there yet", origin(g.Origin), u.key, g.Value, u.what))
+			errs = append(errs, fmt.Errorf("%s: %s=%s: %s is not there yet", g.Origin, u.key, g.Value, u.what))
 		}
 	}
 	return errors.Join(errs...)
-}
-
-func origin(o config.Origin) string {
-	if o.Line == 0 {
-		return o.File
-	}
-	return o.File + ":" + strconv.Itoa(o.Line)
 }
 
 // given returns a validated setting in lower case, or otherwise if it is not set.
