@@ -13,6 +13,6 @@
 //	               every read shows the tree at its zxid, every watch fires for
 //	               the change it waited for, once, before anything newer is shown
 //
-// Conn (wire.go) is the client under the tests: it shows frames as they come,
-// which a client library hides. Only tests use this package.
+// Conn (wire.go) is the tests' client. Unlike a client library, it exposes frames in the
+// order of arrival. Only tests use this package.
 package check

@@ -21,9 +21,8 @@ type History struct {
 // NewHistory begins a history now.
 func NewHistory() *History { return &History{start: time.Now()} }
 
-// Call records that op is about to be sent as request xid of a session. Until
-// Return is called with the index it gives, the outcome is unknown and may come
-// about at any time.
+// Call records that op is about to be sent as request xid of a session, and returns an
+// index for Return. Until then the outcome is unknown, and op may take effect at any time.
 func (h *History) Call(client int, session proto.SessionID, xid int32, op Op) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -31,9 +30,8 @@ func (h *History) Call(client int, session proto.SessionID, xid int32, op Op) in
 	return len(h.entries) - 1
 }
 
-// Return records the answer to the operation of index i. An answer that is
-// Unknown says that the operation has happened by now, if ever, but not how it
-// went: the end of a session that has expired.
+// Return records the result of operation i. An Unknown result means that the operation has
+// taken effect by now or never will, as with the end of an expired session.
 func (h *History) Return(i int, r Result) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -54,14 +52,13 @@ func (h *History) Len() int {
 	return len(h.entries)
 }
 
-// Logged finds out what became of a request: the zxid of its transaction in
-// the server's log. A closeSession that no request asked for has xid 0.
+// Logged looks up the zxid of a request's transaction in the server's log. A closeSession
+// without a request has xid 0.
 type Logged func(session proto.SessionID, xid int32, typ proto.OpCode) (proto.Zxid, bool)
 
-// Resolve puts what the log says into a history. Without it, each operation of
-// unknown outcome doubles the orders there are to try. An operation that is not
-// in the log did not happen and is left out. It is an error when a write that
-// was acknowledged is not there, or under another zxid.
+// Resolve fills in a history's zxids from the log. Without them, each operation of unknown
+// outcome doubles the orders to try. It drops unacknowledged writes that the log lacks. It
+// returns an error if an acknowledged write is missing or has another zxid.
 func Resolve(h []Entry, log Logged) ([]Entry, error) {
 	out := make([]Entry, 0, len(h))
 	for _, e := range h {

@@ -354,7 +354,7 @@ func valueOf(b []byte) (int32, error) {
 	return int32(v), err
 }
 
-// result reads a reply as the model tells it.
+// result converts a reply to the model's form.
 func result(op Op, f Frame) (Result, error) {
 	res := Result{Zxid: f.Zxid, Code: f.Err}
 	if f.Err != proto.OK {

@@ -295,7 +295,7 @@ func (a *actor) random() ask {
 		return ask{op: proto.OpGetChildren2, r: &proto.PathWatch{Path: first, Watch: watch}, kids: first, arm: arm(proto.WatcherChildren, first)}
 	case 4:
 		return ask{op: proto.OpGetChildren2, r: &proto.PathWatch{Path: child, Watch: watch}, kids: child, arm: arm(proto.WatcherChildren, child)}
-	case 5: // a write of its own, which it may be told of
+	case 5: // its own write, which may fire its watches
 		return a.l.setPair(i)
 	}
 	return ask{op: proto.OpMultiRead, r: Multi{{proto.OpGetData, &proto.PathWatch{Path: first}}, {proto.OpGetData, &proto.PathWatch{Path: second}},

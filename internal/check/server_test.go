@@ -54,7 +54,7 @@ func readLogs(t *testing.T, dir string) Logged {
 			txn, err := e.Txn()
 			k := key{txn.Session, txn.Cxid, txn.Type == proto.OpCloseSession}
 			if k.closes {
-				k.xid = 0 // nobody ends a session twice
+				k.xid = 0 // a session ends only once
 			}
 			if z, twice := found[k]; twice && err == nil {
 				return fmt.Errorf("session %v xid %d is logged as %v and as %v", proto.SessionID(k.session), k.xid, z, txn.Zxid)

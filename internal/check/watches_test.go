@@ -76,8 +76,8 @@ func TestWatches(t *testing.T) {
 		{"child watch lost", []Seen{arming(reply(20, kids(0, 10)), childWatch("/a")), reply(30, kids(1, 30)), reply(60)}, "overtook"},
 		{"children and their number apart", []Seen{reply(30, kids(0, 10))}, "children"},
 		{"exists watch", []Seen{arming(reply(20, Shown{Path: "/a/x"}), dataWatch("/a/x")), event(30, created, "/a/x"), reply(60)}, ""},
-		{"data and child watch told once of the end", []Seen{arming(reply(30), dataWatch("/a/x"), childWatch("/a/x")), event(50, deleted, "/a/x"), reply(60)}, ""},
-		{"and told twice", []Seen{arming(reply(30), dataWatch("/a/x"), childWatch("/a/x")), event(50, deleted, "/a/x"), event(50, deleted, "/a/x"), reply(60)}, "no watch waits"},
+		{"data and child watch fire once for a delete", []Seen{arming(reply(30), dataWatch("/a/x"), childWatch("/a/x")), event(50, deleted, "/a/x"), reply(60)}, ""},
+		{"and fire twice", []Seen{arming(reply(30), dataWatch("/a/x"), childWatch("/a/x")), event(50, deleted, "/a/x"), event(50, deleted, "/a/x"), reply(60)}, "no watch waits"},
 		{"persistent", []Seen{arming(reply(10), Arm{Kind: proto.WatcherPersistent, Path: "/a"}), event(20, changed, "/a"), event(30, children, "/a"),
 			event(40, changed, "/a"), event(50, children, "/a"), reply(60)}, ""},
 		{"persistent that stops", []Seen{arming(reply(10), Arm{Kind: proto.WatcherPersistent, Path: "/a"}), event(20, changed, "/a"), reply(60)}, "overtook"},
@@ -88,8 +88,8 @@ func TestWatches(t *testing.T) {
 		{"reconnect: missed one, armed the other", []Seen{arming(reply(10), dataWatch("/a"), dataWatch("/a/x")), {Zxid: 20, Fresh: true},
 			event(-1, changed, "/a"), {Zxid: 20, Rearm: []Arm{dataWatch("/a"), {Kind: proto.WatcherData, Path: "/a/x", Missing: true}}, Since: 10},
 			event(30, created, "/a/x"), reply(60)}, ""},
-		{"reconnect: missed and not told", []Seen{{Zxid: 20, Fresh: true}, {Zxid: 20, Rearm: []Arm{dataWatch("/a")}, Since: 10}, reply(60)}, "setWatches"},
-		{"reconnect: told after the reply", []Seen{{Zxid: 20, Fresh: true}, {Zxid: 20, Rearm: []Arm{dataWatch("/a")}, Since: 20}, event(-1, changed, "/a"), reply(60)}, "overtook"},
+		{"reconnect: missed and not fired", []Seen{{Zxid: 20, Fresh: true}, {Zxid: 20, Rearm: []Arm{dataWatch("/a")}, Since: 10}, reply(60)}, "setWatches"},
+		{"reconnect: fired after the reply", []Seen{{Zxid: 20, Fresh: true}, {Zxid: 20, Rearm: []Arm{dataWatch("/a")}, Since: 20}, event(-1, changed, "/a"), reply(60)}, "overtook"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			err := Watches(changes, tc.seen)

@@ -28,13 +28,13 @@ type Conn struct {
 	out []byte
 }
 
-// ErrExpired says that the server does not know the session any more.
+// ErrExpired means that the server no longer knows the session.
 var ErrExpired = errors.New("session expired")
 
 // ioTimeout bounds each wait for a server that should answer.
 const ioTimeout = 20 * time.Second
 
-// Dial connects and shakes hands: q.SessionID 0 asks for a new session.
+// Dial connects and performs the handshake. A zero q.SessionID requests a new session.
 func Dial(addr string, q proto.ConnectRequest) (*Conn, error) {
 	nc, err := net.DialTimeout("tcp", addr, ioTimeout)
 	if err != nil {
@@ -43,7 +43,7 @@ func Dial(addr string, q proto.ConnectRequest) (*Conn, error) {
 	return Open(nc, q)
 }
 
-// Open is Dial over an existing connection, which it closes on failure.
+// Open is like Dial over an existing connection, which it closes on failure.
 func Open(nc net.Conn, q proto.ConnectRequest) (_ *Conn, err error) {
 	if q.Passwd == nil {
 		q.Passwd = make([]byte, 16)
@@ -51,7 +51,7 @@ func Open(nc net.Conn, q proto.ConnectRequest) (_ *Conn, err error) {
 	c := &Conn{nc: nc, r: bufio.NewReader(nc)}
 	c.frame(&q)
 	if err = c.Flush(); err == nil {
-		err = c.welcome()
+		err = c.readHandshake()
 	}
 	if err != nil {
 		nc.Close()
@@ -60,7 +60,7 @@ func Open(nc net.Conn, q proto.ConnectRequest) (_ *Conn, err error) {
 	return c, nil
 }
 
-func (c *Conn) welcome() error {
+func (c *Conn) readHandshake() error {
 	b, err := c.read()
 	if err != nil {
 		return err
@@ -170,7 +170,7 @@ func (c *Conn) Call(op proto.OpCode, body jute.Record) (Frame, error) {
 	}
 }
 
-// Raw is the connection itself.
+// Raw returns the underlying connection.
 func (c *Conn) Raw() net.Conn { return c.nc }
 
 // Close drops the connection without closing the session.
@@ -199,8 +199,8 @@ func (m Multi) Fields(c *jute.Coder) {
 	end.Fields(c)
 }
 
-// MultiResult is one result of a multi or a multiRead: Err where Type is
-// OpError, else what the type brings.
+// MultiResult is one result of a multi or a multiRead. Type determines which fields are
+// set; OpError sets Err.
 type MultiResult struct {
 	Type proto.OpCode
 	Err  proto.Code

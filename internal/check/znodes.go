@@ -14,16 +14,16 @@ import (
 	"paddock/proto"
 )
 
-// Nodes is the number of znodes of the model: siblings, so that one List shows
-// which of them are there.
+// Nodes is the number of znodes in the model. They are siblings, so one getChildren shows
+// which exist.
 const Nodes = 6
 
 // Op is what a client asks of the model.
 type Op struct {
 	Type    proto.OpCode // create, delete, setData, check, getData, exists, getChildren, multi, multiRead, closeSession
 	Node    int
-	Value   int32 // written; no two writes of a history write the same
-	Version int32 // demanded; -1 is any
+	Value   int32 // the value to write, unique within a history
+	Version int32 // the expected version; -1 matches any
 	// Session is the owner of a created znode (0: none), or the session that ends.
 	Session proto.SessionID
 	Steps   []Op // of a multi or multiRead
@@ -31,8 +31,8 @@ type Op struct {
 
 // Result is the reply that the client got. A zero Zxid means unknown.
 type Result struct {
-	// Unknown: the connection broke. The operation may happen at any time from
-	// its call on, or never; with a Zxid, it did happen as that.
+	// Unknown means that the connection broke. The operation may take effect at any time after
+	// its call, or never. If Zxid is set, it took effect at that zxid.
 	Unknown bool
 	Zxid    proto.Zxid
 	Code    proto.Code
@@ -50,7 +50,7 @@ type znode struct {
 	owner   proto.SessionID
 }
 
-// znodes is the state of the model. It is comparable: porcupine asks for that.
+// znodes is the state of the model. Porcupine requires it to be comparable.
 type znodes struct {
 	zxid  proto.Zxid // of the last operation whose zxid is known
 	nodes [Nodes]znode
@@ -137,11 +137,11 @@ func writes(t proto.OpCode) bool {
 	return true
 }
 
-// input is an operation as porcupine has it.
+// input is an operation as passed to porcupine.
 type input struct {
 	Op
-	// Where the zxids of all writes are known there is one order of them to try:
-	// after is the write before this operation.
+	// chained is set if the zxids of all writes are known, which leaves one order to try.
+	// after is then the zxid of the preceding write.
 	chained bool
 	after   proto.Zxid
 }
@@ -158,8 +158,8 @@ func (s *znodes) accepts(op input, r Result) bool {
 			s.zxid = r.Zxid
 		}
 	case r.Zxid != 0:
-		// Every write takes a zxid of its own, also one that fails; a read shows
-		// the state after the zxid it names.
+		// Every write takes its own zxid, even if it fails. A read shows the state at the zxid in
+		// its reply.
 		if r.Zxid < s.zxid || writes(op.Type) && r.Zxid == s.zxid {
 			return false
 		}
@@ -195,7 +195,7 @@ var model = porcupine.Model{
 // Entry is one operation of a history with its times.
 type Entry struct {
 	Client       int
-	Session      proto.SessionID // that asked, and its xid: what a log knows the operation by
+	Session      proto.SessionID // with Xid, identifies the operation in the log
 	Xid          int32
 	Op           Op
 	Result       Result
@@ -249,9 +249,9 @@ type Verdict struct {
 // Picture writes a page that shows the history and where it goes wrong.
 func (v Verdict) Picture(file string) error { return porcupine.VisualizePath(model, v.info, file) }
 
-// Linearizable looks for one order of all operations of a history that agrees
-// with real time, with the zxids and with every result. It gives up after
-// limit (0 is never): porcupine.Unknown. The znodes are absent at first.
+// Linearizable searches for an order of the operations that agrees with real time, the
+// zxids and every result. After limit it returns porcupine.Unknown; 0 means no limit. No
+// znode exists initially.
 func Linearizable(h []Entry, limit time.Duration) Verdict {
 	end := time.Duration(0)
 	for _, e := range h {
@@ -279,8 +279,8 @@ func Linearizable(h []Entry, limit time.Duration) Verdict {
 	return Verdict{res, info}
 }
 
-// chain returns the zxid of the write before an operation, if those of all
-// writes are known: see Resolve.
+// chain returns a function that gives the zxid of the write before an operation. It
+// returns nil unless all writes have zxids (see Resolve).
 func chain(h []Entry) func(Entry) proto.Zxid {
 	var zxids []proto.Zxid
 	for _, e := range h {
@@ -305,9 +305,9 @@ func chain(h []Entry) func(Entry) proto.Zxid {
 	}
 }
 
-// Explain names the first operation, in the order of the zxids, whose answer is
-// not what the model says, or that runs against real time; nil if there is none
-// or where zxids are missing. It is for the message when Linearizable says no.
+// Explain describes why Linearizable rejected a history: the first operation, in zxid
+// order, that contradicts the model or real time. It returns nil if there is none or if
+// zxids are missing.
 func Explain(h []Entry) error {
 	if chain(h) == nil {
 		return nil
@@ -327,7 +327,7 @@ func Explain(h []Entry) error {
 	})
 	var (
 		s      znodes
-		latest Entry // by its call
+		latest Entry // the entry with the latest Call
 	)
 	for _, e := range h {
 		if want := s.step(e.Op); !e.Result.Unknown && !same(want, e.Result) {

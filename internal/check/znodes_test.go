@@ -61,7 +61,7 @@ func TestLinearizable(t *testing.T) {
 			at(0, 1, 2, create(0, 1), done), at(0, 3, 4, set(0, 0, 2), Result{Version: 1}), at(1, 5, 6, get(0), Result{Value: 1})}},
 		{"doubled create", porcupine.Illegal, []Entry{
 			at(0, 1, 4, create(0, 1), done), at(1, 2, 5, create(0, 2), done)}},
-		{"a create that nobody made", porcupine.Illegal, []Entry{
+		{"a create that no client sent", porcupine.Illegal, []Entry{
 			at(0, 1, 2, get(0), Result{Value: 9})}},
 		{"torn multi", porcupine.Illegal, []Entry{
 			at(0, 1, 2, create(0, 1), done), at(0, 3, 4, create(1, 2), done),

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package crashtest is evidence that nothing acknowledged is lost: not when
-// the server is killed, not when the power fails, not when the disk is full or
-// broken.
+// Package crashtest checks that no acknowledged write is lost when the server is killed,
+// the power fails, or the disk is full or broken.
 //
 //	Workload ── writes ──▶ server ── crash ──▶ server' ── Dump ──┐
 //	   └── what it asked for, what was acknowledged ──▶ Ledger ◀─┘ Check
@@ -10,7 +9,7 @@
 // A Workload keeps several sessions writing. It records each request in a Ledger before
 // sending it, and again when it is answered. After the crash the Ledger is compared with
 // the whole tree. Acknowledged writes must be there unchanged, others at most once, and
-// nothing else. Then the next life of the same data begins.
+// nothing else. Then the server runs again on the same data. Each such run is called a life.
 //
 // The package is imported by tests only.
 package crashtest
@@ -29,20 +28,20 @@ import (
 
 // Dump is everything that a server holds, at one moment.
 type Dump struct {
-	Zxid     proto.Zxid // of the last transaction; 0 of a dump by a client
-	Digest   uint64     // the tree's own; 0 of a dump by a client
+	Zxid     proto.Zxid // of the last transaction; 0 from DumpClient
+	Digest   uint64     // as the tree reports it; 0 from DumpClient
 	Nodes    map[string]Node
-	Sessions map[int64]int32 // timeouts in ms; nil of a dump by a client
+	Sessions map[int64]int32 // timeouts in ms; nil from DumpClient
 }
 
 // Node is one znode.
 type Node struct {
 	Data string
-	Null bool   // Data is not empty but null
-	ACL  string // "" in a dump by a client
+	Null bool   // Data is null rather than empty
+	ACL  string // "" from DumpClient
 	Stat proto.Stat
-	// Owner is the stored one, which for containers and TTL znodes the Stat does
-	// not show; a dump by a client has the Stat's.
+	// Owner is the stored owner, which Stat hides for containers and TTL znodes. DumpClient
+	// copies it from Stat.
 	Owner int64
 }
 
@@ -94,7 +93,7 @@ func dumpClient(ctx context.Context, c *zk.Client) (d *Dump, first proto.Zxid, e
 			for i, p := range batch {
 				get, children := results[2*i], results[2*i+1]
 				if get.Err == proto.ErrNoNode {
-					continue // of a session that expired meanwhile
+					continue // its session expired meanwhile
 				}
 				if get.Err != nil || children.Err != nil {
 					return nil, 0, fmt.Errorf("%s: %v, %v", p, get.Err, children.Err)
@@ -148,14 +147,14 @@ func (d *Dump) Faults() []string {
 		}
 		if d.Sessions != nil {
 			if z := max(n.Stat.Czxid, n.Stat.Mzxid, n.Stat.Pzxid); z > d.Zxid {
-				fault("%s is of zxid %s, the tree only of %s", p, z, d.Zxid)
+				fault("%s has zxid %s, but the tree is at %s", p, z, d.Zxid)
 			}
 			if _, ok := d.Sessions[n.Owner]; !ok && n.Stat.EphemeralOwner != 0 {
 				fault("%s belongs to session %s, which is not there", p, proto.SessionID(n.Owner))
 			}
 		}
 		if !strings.HasPrefix(p, proto.ZookeeperPath+"/") {
-			// Clients are shown twice the stored cversion less the children.
+			// Clients see twice the stored cversion minus the number of children.
 			st := proto.StatPersisted{Czxid: n.Stat.Czxid, Mzxid: n.Stat.Mzxid, Ctime: n.Stat.Ctime, Mtime: n.Stat.Mtime, Version: n.Stat.Version,
 				Cversion: (n.Stat.Cversion + n.Stat.NumChildren) / 2, Aversion: n.Stat.Aversion, EphemeralOwner: n.Owner, Pzxid: n.Stat.Pzxid}
 			if root {
@@ -176,8 +175,8 @@ func (d *Dump) Faults() []string {
 	return faults
 }
 
-// Difference lists how d differs from want: in every znode, and in what else
-// both dumps know.
+// Difference lists how d differs from want. It compares all znodes, and the other fields
+// that both dumps have.
 func (d *Dump) Difference(want *Dump) []string {
 	var diff []string
 	paths := maps.Clone(want.Nodes)

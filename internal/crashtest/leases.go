@@ -20,18 +20,18 @@ type lease struct {
 	id     int64
 	passwd []byte
 	state  leaseState
-	held   map[string]proto.Zxid // ephemerals acknowledged
-	asked  map[string]bool       // and not; a name, or the prefix of a sequential one
+	held   map[string]proto.Zxid // acknowledged ephemerals
+	asked  map[string]bool       // unacknowledged ones: the name, or the prefix if sequential
 	gone   bool                  // seen without znodes after its end
 }
 
 type leaseState int
 
 const (
-	leaseHeld    leaseState = iota // must be there
-	leaseClosing                   // close was asked for, without answer
-	leaseClosed                    // must not be there
-	leaseDoomed                    // left to its short timeout: once gone, gone
+	leaseHeld    leaseState = iota // must exist
+	leaseClosing                   // close was sent but not answered
+	leaseClosed                    // must not exist
+	leaseDoomed                    // left to expire; must not reappear
 )
 
 var leaseStates = []string{"is held", "may be closed", "is closed", "is to expire"}
@@ -109,7 +109,7 @@ func (l *Ledger) settleLease(s *lease, there bool, owned []string, d *Dump) {
 	clear(s.asked)
 }
 
-// Doomed is the number of sessions left to expire that were not yet seen gone.
+// Doomed returns the number of sessions that should expire but were not yet seen to.
 func (l *Ledger) Doomed() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -122,8 +122,7 @@ func (l *Ledger) Doomed() int {
 	return n
 }
 
-// guests are the sessions that must be there, in the order of their ids. The
-// caller holds the lock.
+// guests returns the sessions that must exist, sorted by id. The caller holds the lock.
 func (l *Ledger) guests() (held []*lease) {
 	for _, s := range l.leases {
 		if s.state == leaseHeld {
@@ -134,7 +133,7 @@ func (l *Ledger) guests() (held []*lease) {
 	return held
 }
 
-// enter records a session that the server opened, also in mine.
+// enter records a new session in the ledger and in mine.
 func (w *writer) enter(c *zk.Client, mine map[int64]bool) *lease {
 	l := w.l
 	l.mu.Lock()
@@ -171,14 +170,14 @@ func (w *writer) hold(c *zk.Client, s *lease) bool {
 	return true
 }
 
-// shortTimeout is the least that a server with a tickTime of 20 ms grants. The
-// client gives up to connect after as long.
+// shortTimeout is the minimum session timeout at a tickTime of 20 ms. It is also the
+// client's connect timeout.
 const shortTimeout = 40 * time.Millisecond
 
-// maxGuests is how many sessions live on beside those of the writers.
+// maxGuests is how many sessions stay open besides the writers' own.
 const maxGuests = 12
 
-// guest lives a session's life, or ends one that an earlier guest left.
+// guest opens and uses an extra session, or closes one that an earlier call left open.
 func (w *writer) guest() {
 	w.l.mu.Lock()
 	held := slices.DeleteFunc(w.l.guests(), func(s *lease) bool { return w.w.own[s.id] || w.w.busy[s.id] })
@@ -223,8 +222,8 @@ func (w *writer) guest() {
 	}
 }
 
-// doom makes a session that will expire. Its first ephemerals may be gone
-// before the last is asked for, so nothing is known of them but that all go.
+// doom leaves a session to expire. It may expire while its ephemerals are created, so the
+// ledger knows only that they must all disappear.
 func (w *writer) doom(c *zk.Client) {
 	s := w.enter(c, w.w.busy)
 	w.l.mu.Lock()
@@ -242,7 +241,7 @@ func (w *writer) endGuest(s *lease) {
 	c, err := w.connect(HeldTimeout, s)
 	if err != nil {
 		if isCode(err, zk.ErrSessionExpired) {
-			w.l.Fault("lost: session %s cannot be taken up: %v", proto.SessionID(s.id), err)
+			w.l.Fault("lost: session %s cannot be resumed: %v", proto.SessionID(s.id), err)
 		}
 		return
 	}

@@ -15,7 +15,7 @@ import (
 type Ledger struct {
 	mu       sync.Mutex
 	subjects []subject
-	used     map[string]bool // parents of subjects: the only other znodes there may be
+	used     map[string]bool // parents of subjects; no other znodes may exist
 	leases   map[int64]*lease
 	ids      int64 // the last id given to a request
 
@@ -23,7 +23,7 @@ type Ledger struct {
 	target  int // reached is closed at this many acks
 	reached chan struct{}
 
-	floor  proto.Zxid            // of everything that the last life left
+	floor  proto.Zxid            // the last zxid of the previous life
 	top    proto.Zxid            // the highest acknowledged
 	zxids  map[proto.Zxid]string // acknowledged in this life, and for what
 	faults []string
@@ -33,8 +33,8 @@ type Ledger struct {
 // subject is a part of the tree that one kind of request changes. Its methods
 // are called under the ledger's lock.
 type subject interface {
-	// settle checks the subject against what a crash left, takes that for the
-	// truth, and strikes each of its znodes from rest.
+	// settle checks the subject against the tree after a crash, adopts that state, and deletes
+	// its znodes from rest.
 	settle(l *Ledger, d *Dump, rest map[string]bool)
 }
 
@@ -47,14 +47,14 @@ func (l *Ledger) fault(format string, args ...any) {
 	l.faults = append(l.faults, fmt.Sprintf(format, args...))
 }
 
-// Fault enters an observation that must not be.
+// Fault records a violation.
 func (l *Ledger) Fault(format string, args ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.fault(format, args...)
 }
 
-// Faults are all that were found so far.
+// Faults returns the violations found so far.
 func (l *Ledger) Faults() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -103,15 +103,15 @@ func (l *Ledger) nextID() int64 {
 	return l.ids
 }
 
-// Settle holds the ledger against the tree that a crash left, which begins the
-// next life. All writers have ended. It returns the faults found now.
+// Settle checks the ledger against the tree after a crash, begins the next life, and
+// returns the new faults. All writers must have stopped.
 func (l *Ledger) Settle(d *Dump) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	before := len(l.faults)
 	l.faults = append(l.faults, d.Faults()...)
 	if d.Zxid < l.top {
-		l.fault("the tree is of zxid %s, and %s was acknowledged", d.Zxid, l.top)
+		l.fault("the tree is at zxid %s, but %s was acknowledged", d.Zxid, l.top)
 	}
 	rest := map[string]bool{}
 	for p := range d.Nodes {
@@ -124,14 +124,14 @@ func (l *Ledger) Settle(d *Dump) []string {
 	}
 	l.settleLeases(d, rest)
 	for p := range rest {
-		l.fault("%s is there, and nobody asked for it: %+v", p, d.Nodes[p])
+		l.fault("%s exists, but no request created it: %+v", p, d.Nodes[p])
 	}
 	l.floor, l.top = max(l.floor, d.Zxid), 0
 	clear(l.zxids)
 	return l.faults[before:]
 }
 
-// use makes p a parent that the workload sets up before all else.
+// use registers p as a parent that the workload creates first.
 func (l *Ledger) use(p string) string {
 	l.used[p] = true
 	return p

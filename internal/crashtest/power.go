@@ -14,35 +14,35 @@ import (
 // ErrPower is the error of every change after the crash.
 var ErrPower = errors.New("the power is off")
 
-// PowerFS is a file system in memory whose machine crashes at a given change:
-// a write, truncation, sync, creation, renaming or removal. At that moment
-// nothing else is under way, and no change succeeds after it, so what a server
-// acknowledges later it had made durable before, or it lies.
+// PowerFS is an in-memory file system that loses power at a given change: a write,
+// truncation, sync, creation, rename or removal. No other change is in progress then, and
+// none succeeds afterwards. Anything that a server acknowledges later must already be
+// durable.
 type PowerFS struct {
 	*vfs.Mem
 
-	mu    sync.RWMutex // held to read by a change under way
+	mu    sync.RWMutex // read-locked during a change
 	count struct {
 		sync.Mutex
 		left int // changes until the crash; negative is never
 	}
-	late    bool // the last change is carried out first
+	late    bool // crash after the last change instead of before it
 	dead    bool
 	crashed chan struct{}
 }
 
-// NewPowerFS crashes m before its n-th change from now, or with late set just
-// after it. Negative n: never, but by Crash.
+// NewPowerFS returns a PowerFS that crashes before its nth change, or just after it if
+// late is set. If n is negative, only Crash crashes it.
 func NewPowerFS(m *vfs.Mem, n int, late bool) *PowerFS {
 	p := &PowerFS{Mem: m, late: late, crashed: make(chan struct{})}
 	p.count.left = n
 	return p
 }
 
-// Crashed is closed when the crash has happened.
+// Crashed returns a channel that is closed by the crash.
 func (p *PowerFS) Crashed() <-chan struct{} { return p.crashed }
 
-// Crash is the crash, now.
+// Crash crashes the file system immediately.
 func (p *PowerFS) Crash() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

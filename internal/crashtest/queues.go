@@ -15,7 +15,7 @@ import (
 // delete some. No name may ever be given twice.
 type queue struct {
 	path    string
-	asked   map[string]bool // data of creates without answer
+	asked   map[string]bool // data of unanswered creates
 	items   map[string]*item
 	newest  string // the highest name that the last life left
 	current []string
@@ -26,7 +26,7 @@ type queue struct {
 type item struct {
 	data     string
 	czxid    proto.Zxid
-	deleting bool // asked for, without answer
+	deleting bool // delete was sent but not answered
 	deleted  bool
 }
 
@@ -72,7 +72,7 @@ func (q *queue) settle(l *Ledger, d *Dump, rest map[string]bool) {
 	slices.Sort(q.current) // maps have no order, and a seed must be repeatable
 }
 
-// queueLength is how many znodes a queue holds before writers rather delete.
+// queueLength is the length above which writers only delete.
 const queueLength = 24
 
 func (w *writer) queue() {
@@ -122,11 +122,11 @@ func (w *writer) dequeue(q *queue, name string) {
 	q.items[name].deleted, q.items[name].deleting = true, false
 }
 
-// pair is two znodes and a third, of a changing name, that one writer changes
-// by multis only: all have the same count.
+// A pair is two znodes that hold a counter, and a third named after it. One writer updates
+// them with multis, so all three must agree.
 type pair struct {
 	path  string
-	count int32 // acknowledged; -1 is not there yet
+	count int32 // acknowledged; -1 before creation
 	asked bool  // count+1 is in flight
 }
 
@@ -176,12 +176,12 @@ func (w *writer) pair() {
 			zk.CreateWithStatOp(p.entry(0), nil, zk.OpenACL, 0),
 		}
 	}
-	spoilt := w.rng.IntN(5) == 0
-	if spoilt { // refused at its very end, so that all of it is undone
+	mustFail := w.rng.IntN(5) == 0
+	if mustFail { // the last operation fails, so the whole multi is rolled back
 		ops = append(ops, zk.CheckOp(p.path+"/a", count+17))
 	}
 	results, err := w.c.Multi(w.ctx, ops...)
-	if spoilt && isCode(err, zk.ErrBadVersion) {
+	if mustFail && isCode(err, zk.ErrBadVersion) {
 		w.l.mu.Lock()
 		p.asked = false
 		w.l.mu.Unlock()
@@ -192,7 +192,7 @@ func (w *writer) pair() {
 	}
 	w.l.mu.Lock()
 	defer w.l.mu.Unlock()
-	if spoilt {
+	if mustFail {
 		w.l.fault("a multi with a wrong version was carried out below %s", p.path)
 	}
 	w.l.acked(results[0].Stat.Mzxid, "multi %d of %s", count+1, p.path)

@@ -9,14 +9,13 @@ import (
 	"paddock/zk"
 )
 
-// register is a znode that one writer creates and then sets, each time under
-// the version that it knows.
+// A register is a znode that one writer creates and then sets, always with the expected version.
 type register struct {
 	path    string
-	version int32 // acknowledged; -1 is not there yet
+	version int32 // acknowledged; -1 before creation
 	zxid    proto.Zxid
 	data    string
-	asked   string // data of the request under way, "" is none
+	asked   string // data of the request in flight, or ""
 
 	aversion int32
 	acl      string
@@ -94,9 +93,9 @@ func (w *writer) register() {
 // shared is a znode that all writers set, whatever its version.
 type shared struct {
 	path  string
-	base  int32 // the version that the last life left; -1 is not there yet
+	base  int32 // the version after the previous life; -1 before creation
 	data  string
-	asked map[string]bool // requests of this life without answer
+	asked map[string]bool // unanswered requests of this life
 	acked map[int32]string
 }
 

@@ -100,7 +100,7 @@ var cutSettings = map[string]string{"preAllocSize": "0", "extendedTypesEnabled":
 
 const cutHome = "/data/version-2"
 
-// cutDir is a directory of which the last log is to be cut.
+// cutDir is a directory whose last log will be truncated.
 type cutDir struct {
 	files map[string][]byte // by name
 	name  string            // of the last log
@@ -170,7 +170,7 @@ func (d *cutDir) disk(t *testing.T, log []byte) *vfs.Mem {
 	return m
 }
 
-// want is the tree that a cut at offset leaves.
+// want is the tree that truncating at offset leaves.
 func (d *cutDir) want(offset int64) *Dump {
 	n, found := slices.BinarySearch(d.ends, offset)
 	if !found {
@@ -179,10 +179,9 @@ func (d *cutDir) want(offset int64) *Dump {
 	return d.trees[max(n, 0)]
 }
 
-// TestTruncatedLog cuts the last log at every byte of its last transactions, and puts behind the cut
-// nothing, the zeros of a preallocated file, or garbage. The server has the
-// tree that it had after the last whole transaction, or (with garbage) says
-// what is wrong with which file, and where.
+// TestTruncatedLog truncates the last log at every byte of its last transactions, and
+// appends nothing, padding or garbage. The server must recover the tree as of the last
+// complete transaction. With garbage it may instead report the damage, file and offset.
 func TestTruncatedLog(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
@@ -216,22 +215,22 @@ func TestTruncatedLog(t *testing.T) {
 				switch {
 				case err == nil:
 				case c.exact:
-					t.Fatalf("cut at %d: %v", cut, err)
+					t.Fatalf("truncated at %d: %v", cut, err)
 				case !strings.Contains(err.Error(), path.Join(cutHome, d.name)) || !strings.Contains(err.Error(), "offset"):
-					t.Fatalf("cut at %d: the error names neither file nor offset: %v", cut, err)
+					t.Fatalf("truncated at %d: the error names neither file nor offset: %v", cut, err)
 				default:
 					refused++
 				}
 				if t.Failed() {
-					t.Fatalf("cut at %d with %d bytes behind it", cut, len(tail))
+					t.Fatalf("truncated at %d with %d bytes behind it", cut, len(tail))
 				}
 			}
-			t.Logf("cut at %d to %d, %d times refused", from, len(d.log), refused)
+			t.Logf("truncated at %d to %d, %d times refused", from, len(d.log), refused)
 		})
 	}
 }
 
-// garbage is n bytes that are neither padding nor what was cut off: two bytes may
+// garbage is n bytes that are neither padding nor the removed bytes: two bytes may
 // be all that an entry lacks.
 func garbage(rng *rand.Rand, n int, off []byte) []byte {
 	b := make([]byte, n)
@@ -249,7 +248,7 @@ func TestGarbageCompletesNothing(t *testing.T) {
 	rng := seeded(t)
 	for range 1 << 20 {
 		if off := []byte{7, 'B'}; bytes.Equal(garbage(rng, 2, off), off) {
-			t.Fatal("garbage is what was cut off")
+			t.Fatal("garbage is the removed bytes")
 		}
 	}
 }
@@ -269,7 +268,7 @@ func (d *cutDir) check(t *testing.T, disk *vfs.Mem, cut int64) error {
 	return nil
 }
 
-// TestGoOnAfterTruncation writes to a server whose log was cut, and looks for
+// TestGoOnAfterTruncation writes to a server whose log was truncated, and looks for
 // old and new after another restart.
 func TestGoOnAfterTruncation(t *testing.T) {
 	t.Parallel()
@@ -289,7 +288,7 @@ func TestGoOnAfterTruncation(t *testing.T) {
 		disk := d.disk(t, append(slices.Clone(d.log[:cut]), tail...))
 		s, err := start(disk, "/data", cutSettings, true)
 		if err != nil {
-			t.Fatalf("cut at %d: %v", cut, err)
+			t.Fatalf("truncated at %d: %v", cut, err)
 		}
 		a := &author{ctx: t.Context(), addr: s.ClientAddr().String()}
 		if a.c, err = a.open(); err == nil {
@@ -297,14 +296,14 @@ func TestGoOnAfterTruncation(t *testing.T) {
 			a.c.Detach()
 		}
 		if err != nil {
-			t.Fatalf("cut at %d: %v", cut, err)
+			t.Fatalf("truncated at %d: %v", cut, err)
 		}
 		want := DumpTree(s.Tree())
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
 		if s, err = start(disk.CrashClone(nil), "/data", cutSettings, false); err != nil {
-			t.Fatalf("cut at %d, and gone on: %v", cut, err)
+			t.Fatalf("truncated at %d, then appended: %v", cut, err)
 		}
 		got := DumpTree(s.Tree())
 		s.Close()
@@ -318,7 +317,7 @@ func TestGoOnAfterTruncation(t *testing.T) {
 			}
 		}
 		if t.Failed() {
-			t.Fatalf("cut at %d", cut)
+			t.Fatalf("truncated at %d", cut)
 		}
 	}
 }

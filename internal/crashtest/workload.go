@@ -18,23 +18,23 @@ import (
 const (
 	// HeldTimeout is the timeout of the sessions that must survive. The server must grant it.
 	HeldTimeout = 10 * time.Minute
-	// opTimeout is when a server counts as stuck.
+	// opTimeout is how long a server may take before it counts as stuck.
 	opTimeout = 30 * time.Second
 )
 
-// Workload is several clients that write to one server after the other.
+// A Workload is a set of clients that keep writing across restarts of a server.
 type Workload struct {
 	Ledger *Ledger
-	Filler int // znodes' data are this many bytes longer at most
+	Filler int // maximum bytes of padding in a znode's data
 
 	writers []*writer
 	shared  []*shared
 	queues  []*queue
 	addr    string
 
-	// What follows is guarded by the ledger's lock.
+	// The ledger's lock guards these fields.
 	own  map[int64]bool // sessions of the writers
-	busy map[int64]bool // sessions that a writer is at, or has been in this life
+	busy map[int64]bool // sessions that a writer uses or has used in this life
 }
 
 // writer is one of the clients: one session, one request at a time.
@@ -83,8 +83,7 @@ func NewWorkload(n int, rng *rand.Rand) *Workload {
 	return w
 }
 
-// Run lets all writers write to the server at addr until they have lost it or
-// ctx ends.
+// Run runs all writers against the server at addr until they are disconnected or ctx is done.
 func (w *Workload) Run(ctx context.Context, addr string) {
 	w.addr = addr
 	clear(w.busy)
@@ -102,7 +101,7 @@ func (w *writer) run(ctx context.Context) {
 	c, err := w.connect(HeldTimeout, w.lease)
 	if err != nil {
 		if w.lease != nil && isCode(err, zk.ErrSessionExpired) {
-			w.l.Fault("lost: session %s cannot be taken up: %v", proto.SessionID(w.lease.id), err)
+			w.l.Fault("lost: session %s cannot be resumed: %v", proto.SessionID(w.lease.id), err)
 		}
 		return
 	}

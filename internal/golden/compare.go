@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// compare reports the first difference between got and the recorded response, outside the masks and, inside them, in
-// what a mask still demands.
+// compare reports the first unmasked difference between got and the recorded response. It
+// checks masked ranges by their own rules.
 func (p *player) compare(s Step, got []byte) {
 	want := []byte(s.Response)
 	if s.AnyOrder {
@@ -22,7 +22,7 @@ func (p *player) compare(s Step, got []byte) {
 	a, b := bytes.Clone(want), bytes.Clone(got)
 	for _, m := range s.Masks {
 		if m.Offset+m.Length > len(got) {
-			break // too short: the comparison below says so
+			break // too short, which the comparison below reports
 		}
 		if m.Field == "zxid" && !p.opt.LooseZxid {
 			continue
@@ -43,7 +43,7 @@ func (p *player) compare(s Step, got []byte) {
 	p.differ("%d bytes, want %d; first difference at byte %d\n%s", len(got), len(want), i, sideBySide(want, got, i))
 }
 
-// masked checks what a mask leaves to check; empty when got may differ from the recording in that way.
+// masked checks one masked range. It returns the problem, or "" if there is none.
 func (p *player) masked(s Step, m Mask, got []byte) string {
 	was, is := s.Response[m.Offset:m.Offset+m.Length], got[m.Offset:m.Offset+m.Length]
 	switch m.Field {
@@ -109,8 +109,8 @@ func (p *player) compareSets(s Step, got []byte) {
 	}
 }
 
-// stringSet reads length-prefixed strings, joins each run of them and sorts. In front of a run stand fixed bytes that
-// belong to it.
+// stringSet decodes groups of run length-prefixed strings, each group preceded by fixed
+// bytes. It returns the groups joined and sorted.
 func stringSet(b []byte, fixed, run int) []string {
 	var all []string
 	if fixed > 0 {
@@ -138,7 +138,7 @@ func stringSet(b []byte, fixed, run int) []string {
 }
 
 // passwdOf derives the 16 bytes that go with a session id: four outputs of the linear congruential generator of
-// java.util.Random seeded with the id, low byte first. Written here once more than in the server, on purpose.
+// java.util.Random seeded with the id, low byte first. It deliberately shares no code with the server.
 func passwdOf(sessionID int64) []byte {
 	const mult, mask = 0x5DEECE66D, 1<<48 - 1
 	s := (uint64(sessionID) ^ 0xB3415C00 ^ mult) & mask
@@ -176,7 +176,7 @@ func sideBySide(want, got []byte, at int) string {
 func describe(f []byte) string { return "    " + strings.TrimSuffix(describeAt(f, -1), "\n") }
 
 // describeAt prints a frame: the fields of a reply header, and its bytes, with a mark in front of byte at. Long frames
-// are cut to the bytes around at.
+// are shortened to the bytes around at.
 func describeAt(f []byte, at int) string {
 	const around = 60
 	var head string

@@ -21,8 +21,8 @@ type deviation struct {
 // The steps that follow a deviation are compared as they were recorded, zxids included: a refusal spends the zxid that
 // the recorded server spent on the request.
 var deviations = []deviation{
-	{"01_handshake.jsonl", 25, "a wrong password does not cut the live connection of the session: anyone who knows an id could",
-		func(s *Step) { // the connection answers a ping where it was cut
+	{"01_handshake.jsonl", 25, "a wrong password does not close the live connection of the session: any client that knows an id could",
+		func(s *Step) { // the connection answers a ping where Apache's server closed it
 			s.Action, s.Op, s.Closed, s.Close = "exchange", "ping", false, ""
 			s.Request = unhex("00000008fffffffe0000000b")
 			s.Response = unhex("00000010fffffffe000000000000000e00000000")
@@ -39,7 +39,7 @@ var deviations = []deviation{
 	{"02_ops_and_stat.jsonl", 65, refusedBefore, keepsChild, nil},
 	{"02_ops_and_stat.jsonl", 66, refusedBefore, keepsChild, nil},
 	{"02_ops_and_stat.jsonl", 67, refusedBefore, keepsChild, nil},
-	{"07_acl_auth.jsonl", 34, "the auth scheme stands for all ids of the connection; the reference lists them in the order of a hash set, here they come in the order of their auth packets",
+	{"07_acl_auth.jsonl", 34, "the auth scheme stands for all ids of the connection; Apache's server lists them in the order of a hash set, here they come in the order of their auth packets",
 		func(s *Step) {
 			const at, stat = 4 + 16 + 4, 68 // after length, reply header and the number of entries
 			s.Masks = append(slices.Clone(s.Masks), Mask{Offset: at, Length: len(s.Response) - stat - at, Field: "unordered"})

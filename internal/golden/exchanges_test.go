@@ -12,7 +12,7 @@ import (
 )
 
 // TestExchanges holds single exchanges that interop/differ found to differ. Each takes place in a session of its own; all of them
-// run against the reference too (see targetEnv).
+// run against Apache's server too (see targetEnv).
 func TestExchanges(t *testing.T) {
 	for _, x := range []struct {
 		name   string

@@ -43,7 +43,7 @@ func TestRecordings(t *testing.T) {
 }
 
 // unread are frames that the recorded server sent after the recording had stopped reading a connection. Play fails on
-// frames that nobody expects, so they are read after the last step.
+// unexpected frames, so they are read after the last step.
 var unread = []struct {
 	file, conn string
 	anyOrder   bool

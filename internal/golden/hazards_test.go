@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// hazard is a way to ask for trouble: requests that stop, wedge or let a client abuse the recorded server. Here each
-// is answered, and everybody else goes on.
+// A hazard is a series of requests that stops, hangs or abuses Apache's server. Here each
+// request is answered, and other clients are unaffected.
 type hazard struct {
 	name  string
 	props map[string]string
@@ -200,7 +200,7 @@ var hazards = []hazard{
 				t.Errorf("the session is 0x%x afterwards, want 0x%x", back.SessionID, c.SessionID)
 			}
 		}},
-	{name: "a wrong password does not cut the live connection",
+	{name: "a wrong password does not close the live connection",
 		do: func(t *testing.T, s *target, c *client) {
 			c.must(opCreate, create("/mine", nil, 1))
 			if r := c.call(opExists, read("/soon", 1)); r.err != errNoNode {

@@ -8,8 +8,8 @@
 // named by masks: session ids, passwords, times. Zxids are not masked unless asked: on a fresh data directory they
 // follow from the order of the requests, so a server that spends one zxid too many is caught.
 //
-// The package knows no server and no record of the protocol: bytes in, bytes out. It does not start servers either;
-// its tests do.
+// The package compares raw bytes and imports neither the server nor the protocol's
+// records. Its tests start the servers.
 package golden
 
 import (
@@ -32,8 +32,8 @@ type Recording struct {
 // Meta is the first line of a recording.
 type Meta struct {
 	Server     ServerMeta       `json:"server"`
-	Replayable bool             `json:"replayable"` // false: notes for people (and for tests written by hand), not bytes to compare
-	DataFiles  map[string]Bytes `json:"data_files"` // path under dataDir -> content, to be there before the server starts
+	Replayable bool             `json:"replayable"` // false if the file only has notes for readers and handwritten tests
+	DataFiles  map[string]Bytes `json:"data_files"` // contents by path under dataDir, written before the server starts
 }
 
 // ServerMeta says how the recorded server was set up.

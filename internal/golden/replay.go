@@ -9,24 +9,24 @@ import (
 	"time"
 )
 
-// How long a step waits before its silence counts. Only failing steps, and steps that expect nothing, wait this long:
-// those shorter than they were recorded, so that a slow machine does not expire the sessions that are idle meanwhile. A
-// frame that comes later still meets the next step of its connection, or the look at the end.
+// Timeouts of a step. Only steps that fail or expect nothing wait this long. The latter
+// wait less than in the recording, so that idle sessions do not expire on a slow machine.
+// A late frame still fails the connection's next step, or checkIdle.
 const (
 	replyWait = 30 * time.Second
 	closeWait = 30 * time.Second
 	pingEvery = 500 * time.Millisecond
 	silence   = 100 * time.Millisecond
-	lastLook  = 20 * time.Millisecond // for unexpected frames, at the end of a file
+	idleWait  = 20 * time.Millisecond // for unexpected frames, at the end of a file
 )
 
-// Options of a Play.
+// Options configures Play.
 type Options struct {
 	// LooseZxid ignores the values of zxids. For a server whose data directory is not fresh.
 	LooseZxid bool
 
-	// LooseEnd ignores frames between the last recorded one and a close. For the recorded server itself, which now
-	// and then answers -112 to a request behind a closeSession and mostly does not.
+	// LooseEnd ignores frames between the last recorded one and a close. Apache's server needs
+	// it: it occasionally answers -112 to a request after a closeSession.
 	LooseEnd bool
 }
 
@@ -41,18 +41,19 @@ func (d Diff) String() string {
 	return fmt.Sprintf("%s seq %d %q (%s %s, conn %s): %s", d.File, d.Step.Seq, d.Step.Name, d.Step.Action, d.Step.Op, d.Step.Conn, d.What)
 }
 
-// Play makes every step of rec against the server at addr, which was started with the settings of rec.Meta on an empty
-// data directory (but for rec.Meta.DataFiles), and returns what differs. It closes its connections.
+// Play runs the steps of rec against the server at addr and returns the differences. The
+// server must have started with the settings of rec.Meta and no data except
+// rec.Meta.DataFiles. Play closes its connections.
 func Play(rec *Recording, addr string, opt Options) []Diff {
 	p := &player{rec: rec, addr: addr, opt: opt, conns: map[string]*Conn{}}
-	defer p.hangUp()
+	defer p.closeAll()
 	for _, s := range rec.Steps {
 		p.step = s
 		if err := p.play(s); err != nil {
 			p.differ("%v", err)
 		}
 	}
-	p.look()
+	p.checkIdle()
 	return p.diffs
 }
 
@@ -96,11 +97,11 @@ func (p *player) play(s Step) error {
 			return err
 		}
 		c.Send(req)
-		p.expect(s, c, p.take(s, c))
+		p.expect(s, c, p.receive(s, c))
 	case "recv":
-		p.expect(s, c, p.take(s, c))
+		p.expect(s, c, p.receive(s, c))
 	case "recv_slow":
-		p.expect(s, c, p.takePinging(s, c))
+		p.expect(s, c, p.receivePinging(s, c))
 	case "expect_nothing":
 		if f := c.Frame(time.Now().Add(silence)); f != nil {
 			p.differ("a frame came, want none\n%s", describe(f))
@@ -139,7 +140,7 @@ func (p *player) open(s Step) error {
 	}
 	p.conns[s.Conn] = c
 	c.Send(req)
-	got := p.take(s, c)
+	got := p.receive(s, c)
 	c.learn(got)
 	p.expect(s, c, got)
 	return nil
@@ -166,8 +167,9 @@ func (p *player) request(s Step) ([]byte, error) {
 	return b, nil
 }
 
-// take reads as many frames as the recording holds bytes; where it ends in a close, everything up to the close.
-func (p *player) take(s Step, c *Conn) []byte {
+// receive reads frames until it has the recorded number of bytes. If the step ends in a
+// close, it reads up to the close.
+func (p *player) receive(s Step, c *Conn) []byte {
 	deadline := time.Now().Add(replyWait)
 	var got []byte
 	for len(got) < len(s.Response) {
@@ -186,9 +188,9 @@ func (p *player) take(s Step, c *Conn) []byte {
 	return got
 }
 
-// takePinging is take for frames that come late: it keeps the session alive meanwhile, and leaves no ping unanswered
-// for the next step to stumble over.
-func (p *player) takePinging(s Step, c *Conn) []byte {
+// receivePinging is like receive but keeps the session alive while it waits. It consumes
+// all ping replies, so the next step does not see them.
+func (p *player) receivePinging(s Step, c *Conn) []byte {
 	const pingXid = -2
 	ping := []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11}
 	var got []byte
@@ -227,13 +229,13 @@ func (p *player) ended(s Step, c *Conn) {
 	}
 }
 
-// look finds unexpected frames and connections that the server closed unnoticed.
-func (p *player) look() {
+// checkIdle finds unexpected frames and connections that the server closed unnoticed.
+func (p *player) checkIdle() {
 	for name, c := range p.conns {
 		if c.Ended() != stillOpen {
 			continue
 		}
-		for f := c.Frame(time.Now().Add(lastLook)); f != nil; f = c.Frame(time.Now().Add(lastLook)) {
+		for f := c.Frame(time.Now().Add(idleWait)); f != nil; f = c.Frame(time.Now().Add(idleWait)) {
 			p.differ("conn %s: one more frame after the last step\n%s", name, describe(f))
 		}
 		if end := c.Ended(); end != stillOpen {
@@ -242,7 +244,7 @@ func (p *player) look() {
 	}
 }
 
-func (p *player) hangUp() {
+func (p *player) closeAll() {
 	for _, c := range p.conns {
 		c.Close()
 	}

@@ -79,7 +79,7 @@ func (c *Conn) AwaitEnd(deadline time.Time) []byte {
 // seen yet.
 func (c *Conn) Ended() string { return c.end }
 
-// Close closes the client's side. What was learnt from the connection stays.
+// Close closes the client's side. SessionID and Passwd stay valid.
 func (c *Conn) Close() {
 	c.c.Close()
 	if c.end == stillOpen {
@@ -87,7 +87,7 @@ func (c *Conn) Close() {
 	}
 }
 
-// fill waits for more bytes; false at the deadline or the end.
+// fill waits for more bytes. It returns false at the deadline or the end of the stream.
 func (c *Conn) fill(deadline time.Time) bool {
 	if c.end != stillOpen {
 		return false

@@ -124,7 +124,7 @@ func TestApacheOpens(t *testing.T) {
 			return tree
 		})
 	}
-	// A torn tail that was cut, and a log that still has its padding.
+	// A torn tail that was truncated, and a log that still has its padding.
 	build("cut", base, func(s *Store) *mapTree {
 		path := filepath.Join(s.LogDir(), "log.1")
 		writeSnapshot(t, s, 0)

@@ -25,7 +25,7 @@ type Batch struct {
 	First, Last proto.Zxid
 	Count       int
 
-	enc jute.Coder // here, so that encoding does not allocate one
+	enc jute.Coder // reused, to avoid an allocation
 }
 
 // Add appends t.

@@ -24,7 +24,7 @@ var (
 	snappyMagic = []byte("\x82SNAPPY\x00")
 )
 
-// extension is the end of a snapshot's name for a compression method.
+// extension returns the file name extension for a compression method.
 func extension(method string) string {
 	if method == "" {
 		return ""
@@ -32,8 +32,8 @@ func extension(method string) string {
 	return "." + method
 }
 
-// decompress returns the plain bytes of r, which are compressed as the end of
-// name says. The stream is read through no buffer of its own.
+// decompress returns a reader that decompresses r according to the extension of name. It
+// does not buffer the output.
 func decompress(r io.Reader, name string) (io.Reader, error) {
 	switch filepath.Ext(name) {
 	case extGzip:
@@ -65,12 +65,12 @@ type nopCloser struct{ io.Writer }
 func (nopCloser) Close() error { return nil }
 
 // The container of snappy-java: 8 bytes of magic, version 1, compatible
-// version 1, then blocks, each behind its compressed length
+// version 1, then blocks, each preceded by its compressed length
 // (docs/protocol/storage.md#compression). It is not the official framing format.
 const (
 	snappyHeaderSize = 16
 	snappyBlock      = 32 << 10 // plain bytes of a block, as snappy-java writes them
-	snappyBlockMax   = 64 << 20 // accepted of others
+	snappyBlockMax   = 64 << 20 // largest block accepted when reading
 )
 
 type snappyReader struct {
@@ -119,7 +119,7 @@ func (s *snappyReader) next() error {
 	if err != nil {
 		return err
 	}
-	// A block of n bytes can't stand for more than some 22 times as many.
+	// Snappy expands a block by a factor of about 22 at most.
 	if size > snappyBlockMax || size > 64*n+64 {
 		return fmt.Errorf("snappy block claims %d bytes", size)
 	}
@@ -130,7 +130,7 @@ func (s *snappyReader) next() error {
 	return err
 }
 
-// readGrowing appends n bytes of r to buf and allocates only as they come.
+// readGrowing appends n bytes from r to buf. It allocates only as data arrives.
 func readGrowing(r io.Reader, buf []byte, n int) ([]byte, error) {
 	for n > 0 {
 		k := min(n, snappyBlock)

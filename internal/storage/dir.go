@@ -29,12 +29,11 @@ const (
 	writeProbe     = ".writable"
 )
 
-// DefaultMaxBuffer bounds entries, paths and data when Options say nothing:
-// jute.maxbuffer and as much again, as Apache does.
+// DefaultMaxBuffer is the default limit on entries, paths and data. It is twice
+// jute.maxbuffer, as in Apache's server.
 const DefaultMaxBuffer = 2 * proto.DefaultMaxBuffer
 
-// Store is one server's directory. Its methods may be called by several
-// goroutines; the Log it gives out belongs to one.
+// A Store is one server's data directory. It is safe for concurrent use, but its Log is not.
 type Store struct {
 	opt     Options
 	fs      vfs.FS
@@ -84,7 +83,7 @@ func Open(o Options) (*Store, error) {
 			return nil, err
 		}
 	}
-	s.warnOfOuter()
+	s.warnMisplaced()
 	if err := s.checkMixed(); err != nil {
 		return nil, err
 	}
@@ -92,35 +91,35 @@ func Open(o Options) (*Store, error) {
 	return s, nil
 }
 
-// SnapshotDir is where snapshots and epoch files are, version-2 included.
+// SnapshotDir returns the version-2 directory that holds snapshots and epoch files.
 func (s *Store) SnapshotDir() string { return s.snapDir }
 
-// LogDir is where logs are, version-2 included.
+// LogDir returns the version-2 directory that holds logs.
 func (s *Store) LogDir() string { return s.logDir }
 
-// checkLogDir refuses to make a log directory where there are snapshots: its disk is
-// not mounted, most likely, and all that was written after the last snapshot is on it.
+// checkLogDir returns an error if snapshots exist but the log directory does not. Its disk
+// is probably not mounted, and holds everything written since the last snapshot.
 func (s *Store) checkLogDir() error {
 	_, missing := s.fs.Stat(s.logDir)
 	snapshots, _, _ := s.list(s.snapDir, snapPrefix)
-	logs, _, _ := s.list(s.snapDir, logPrefix) // these are to be moved: see checkMixed
+	logs, _, _ := s.list(s.snapDir, logPrefix) // checkMixed reports these
 	if !errors.Is(missing, fs.ErrNotExist) || len(snapshots) == 0 || len(logs) > 0 {
 		return nil
 	}
 	return fmt.Errorf("storage: %w, though there are snapshots in %s: is the disk of dataLogDir mounted? "+
-		"(nothing was changed; to go on without what was written after the last snapshot, make that directory)", missing, s.snapDir)
+		"(nothing was changed; to start without the writes since the last snapshot, create that directory)", missing, s.snapDir)
 }
 
-// warnOfOuter warns of a log or snapshot that lies next to version-2 instead of in it. No
-// server reads those files, so one whose dataDir names version-2 itself starts empty.
-func (s *Store) warnOfOuter() {
+// warnMisplaced warns about a log or snapshot next to version-2 instead of in it. Such
+// files are not read, so a server whose dataDir names version-2 itself starts empty.
+func (s *Store) warnMisplaced() {
 	for _, f := range []struct{ dir, prefix string }{{s.snapDir, snapPrefix}, {s.logDir, logPrefix}} {
 		outer := filepath.Dir(f.dir)
 		if outer == s.snapDir || outer == s.logDir {
 			continue
 		}
 		if files, _, err := s.list(outer, f.prefix); err == nil && len(files) > 0 {
-			s.log.Warn("this file of a database is not read: dataDir and dataLogDir name the directory that version-2 is in", "file", files[0].Path, "read", f.dir)
+			s.log.Warn("this data file is not read: dataDir and dataLogDir name the directory that contains version-2", "file", files[0].Path, "read", f.dir)
 		}
 	}
 }
@@ -179,7 +178,7 @@ func (s *Store) makeDir(dir string) error {
 	return nil
 }
 
-// checkMixed refuses two directories with the files of one in the other: the
+// checkMixed returns an error if logs are in the snapshot directory or the reverse. The
 // server would start without them.
 func (s *Store) checkMixed() error {
 	if s.snapDir == s.logDir {
@@ -203,8 +202,7 @@ func (s *Store) checkMixed() error {
 	return nil
 }
 
-// zxidOf takes the zxid from a name such as snapshot.1f.gz; rest is what
-// follows it, with its dot.
+// zxidOf parses the zxid in a name such as snapshot.1f.gz. rest is the extension, with its dot.
 func zxidOf(name, prefix string) (z proto.Zxid, rest string, ok bool) {
 	tail, ok := strings.CutPrefix(name, prefix+".")
 	if !ok {
@@ -231,14 +229,14 @@ func hexName(prefix string, z proto.Zxid) string {
 type File struct {
 	Name   string
 	Path   string
-	Zxid   proto.Zxid // of the name
+	Zxid   proto.Zxid // from the name
 	Size   int64
 	Ext    string // what follows the zxid in the name, with its dot
 	Usable bool   // a snapshot passes the quick check; a log holds a transaction
 }
 
-// list returns the files of one kind in ascending order, and what has such a
-// prefix without being such a file.
+// list returns the files with a prefix, in zxid order. foreign holds the paths that have
+// the prefix but no valid zxid.
 func (s *Store) list(dir, prefix string) (files []File, foreign []string, err error) {
 	infos, err := s.fs.ReadDir(dir)
 	if err != nil {
@@ -285,7 +283,7 @@ func (s *Store) logs() (files []File, foreign []string, err error) {
 	return files, foreign, nil
 }
 
-// snapshots returns the snapshot files in ascending order, checked quickly.
+// snapshots returns the snapshot files in zxid order, with Usable set by the quick check.
 func (s *Store) snapshots() (files []File, foreign []string, err error) {
 	files, foreign, err = s.list(s.snapDir, snapPrefix)
 	if err != nil {
@@ -313,5 +311,5 @@ func (s *Store) removeTemporaries() {
 	}
 }
 
-// Close ends the Log. What was synced stays; the rest may or may not.
+// Close closes the Log. Only synced entries are certain to be durable.
 func (s *Store) Close() error { return s.txns.Close() }

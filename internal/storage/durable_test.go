@@ -151,9 +151,9 @@ func TestFailedSyncIsNotBuiltOn(t *testing.T) {
 	}
 }
 
-// TestFailedSyncAtTheStart: a killed server left writes in the system's memory, and the
-// disk refuses them when the next one starts. The system tells of that once, and counts
-// them as written: the one after that must not build on them, unless it writes them anew.
+// TestFailedSyncAtTheStart: a killed server left writes in the page cache, and they fail
+// when the next server starts. The kernel reports that once and marks the pages clean. A
+// third server must rewrite them before it builds on them.
 func TestFailedSyncAtTheStart(t *testing.T) {
 	m := vfs.NewMem()
 	f := vfs.NewFaulty(m)
@@ -198,7 +198,7 @@ func TestFailedSyncOfName(t *testing.T) {
 	}
 }
 
-// TestFailedSyncOfZeros: an error that preallocation is told of may be the only
+// TestFailedSyncOfZeros: an error that preallocation receives may be the only
 // report of a lost write.
 func TestFailedSyncOfZeros(t *testing.T) {
 	f := vfs.NewFaulty(vfs.NewMem())
@@ -208,7 +208,7 @@ func TestFailedSyncOfZeros(t *testing.T) {
 	f.FailSyncs("log.", syscall.EIO)
 	var b Batch
 	b.Add(testTxn(1))
-	err := s.Log().Append(&b) // it may be told already
+	err := s.Log().Append(&b) // may already return the error
 	pad := s.Log().file.pad
 	deadline := time.Now().Add(10 * time.Second)
 	for pad.failure() == nil {
@@ -222,7 +222,7 @@ func TestFailedSyncOfZeros(t *testing.T) {
 		err = s.Log().Sync()
 	}
 	if !errors.Is(err, syscall.EIO) {
-		t.Errorf("nobody told the appender: %v", err)
+		t.Errorf("the appender did not get the error: %v", err)
 	}
 }
 
@@ -327,7 +327,7 @@ func TestCrashAfterKill(t *testing.T) {
 
 			tree = newMapTree()
 			if r := mustRecover(t, m.CrashClone(nil), tree); r.LastZxid != first+1 {
-				t.Errorf("after the power cut: %+v, want zxid %s", r, first+1)
+				t.Errorf("after the power failure: %+v, want zxid %s", r, first+1)
 			}
 		})
 	}

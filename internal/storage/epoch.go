@@ -48,9 +48,8 @@ func (s *Store) WriteEpoch(name string, epoch int64) error {
 	return nil
 }
 
-// LoadEpochs returns what the epoch files of a member of an ensemble say, whose
-// log and snapshots end with lastZxid, and writes what is missing
-// (docs/protocol/storage.md#epoch-files). A missing file is made from the epoch of
+// LoadEpochs reads the epoch files of an ensemble member whose history ends at lastZxid
+// (docs/protocol/storage.md#epoch-files). It creates a missing file from the epoch of
 // lastZxid.
 //
 // The history ends in a later epoch than currentEpoch if the server died between saving
@@ -97,7 +96,7 @@ func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err er
 	}
 	if noCurrent || current != before {
 		if !noCurrent {
-			s.log.Warn("the history is of a later epoch than currentEpoch: the server died before it had saved the epoch",
+			s.log.Warn("the history ends in a later epoch than currentEpoch: the server died before it had saved the epoch",
 				"file", path(CurrentEpoch), "was", before, "is", current)
 		}
 		if err := s.WriteEpoch(CurrentEpoch, current); err != nil {

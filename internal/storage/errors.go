@@ -7,8 +7,7 @@ import (
 	"fmt"
 )
 
-// CorruptError says that a file is damaged in a way that no crash of a server
-// explains, so that what follows the damage can't be trusted to be nothing.
+// A CorruptError reports damage that no crash explains. Acknowledged data may follow it.
 type CorruptError struct {
 	File   string
 	Offset int64 // of the damaged entry or field
@@ -30,9 +29,9 @@ func (e *CorruptError) Error() string {
 
 func (e *CorruptError) Unwrap() error { return e.Err }
 
-// GapError says that transactions are missing between two that are there.
+// A GapError reports that transactions are missing from the history.
 type GapError struct {
-	File   string // where the hole ends
+	File   string // where the gap ends
 	Offset int64
 	What   string
 	Hint   string
@@ -46,8 +45,8 @@ func (e *GapError) Error() string {
 	return s + " (" + e.Hint + ")"
 }
 
-// TooLongError says that a file, or what a leader sent, is whole, but was written with a
-// larger jute.maxbuffer than it is read with.
+// A TooLongError reports that a file or a leader's stream is intact, but was written with
+// a larger jute.maxbuffer than the reader's.
 type TooLongError struct {
 	File string
 	Size int // bytes of the longest transaction, path or data in it
@@ -57,7 +56,7 @@ func (e *TooLongError) Error() string {
 	return fmt.Sprintf("%s was written with a larger jute.maxbuffer: set it to %d or more", e.File, e.Size)
 }
 
-// Refusals of a directory.
+// Errors for a directory that cannot be used.
 var (
 	// ErrNoSnapshot: logs hold transactions, but there is no readable snapshot.
 	ErrNoSnapshot = errors.New("no readable snapshot")

@@ -35,7 +35,7 @@ func seeds(f *testing.F, patterns ...string) {
 }
 
 // FuzzReadLog: whatever is in the file, entries come in order, their bytes are
-// those of the file, and the end is told or the damage.
+// those of the file, and the end or the damage is reported.
 func FuzzReadLog(f *testing.F) {
 	seeds(f, "testdata/*/data/version-2/log.*")
 	f.Add(logOf(1, 3))

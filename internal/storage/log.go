@@ -43,14 +43,14 @@ type Log struct {
 
 	closing sync.WaitGroup // rolled files that are being closed
 
-	room room        // for its writes
-	full func() bool // see OnFull; may be nil
+	retry spaceRetry  // for writes that find the disk full
+	full  func() bool // see OnFull; may be nil
 
 	mu      sync.Mutex
 	flushed flushed // for readers in other goroutines
 }
 
-// flushed is how far the log is durable.
+// flushed describes the durable end of the log.
 type flushed struct {
 	last proto.Zxid
 	path string // of the newest file; "" if none was created since the start or the last Truncate
@@ -64,7 +64,7 @@ type SyncStats struct {
 }
 
 func newLog(s *Store) *Log {
-	l := &Log{store: s, room: s.room()}
+	l := &Log{store: s, retry: s.newSpaceRetry()}
 	l.drawLimits()
 	return l
 }
@@ -75,7 +75,7 @@ func (s *Store) Log() *Log { return s.txns }
 // Stats returns the counters of syncs.
 func (l *Log) Stats() *SyncStats { return &l.syncs }
 
-// LastZxid is the zxid of the last entry appended, or recovered before.
+// LastZxid returns the zxid of the last entry appended, or recovered before.
 func (l *Log) LastZxid() proto.Zxid { return l.last }
 
 // OnFull sets a function that the Log's goroutine calls when the disk is full and no file
@@ -84,7 +84,7 @@ func (l *Log) OnFull(more func() bool) { l.full = more }
 
 // makeRoom reports whether to retry a write that failed with err.
 func (l *Log) makeRoom(err error) bool {
-	return l.room.made(err) || noRoom(err) && l.full != nil && l.full()
+	return l.retry.freed(err) || noRoom(err) && l.full != nil && l.full()
 }
 
 // AppendSync appends b and makes it durable.
@@ -192,7 +192,7 @@ func (l *Log) publish(f flushed) {
 	l.mu.Unlock()
 }
 
-// Durable is the zxid of the last entry that is on disk. Any goroutine may ask.
+// Durable returns the zxid of the last synced entry. Any goroutine may call it.
 func (l *Log) Durable() proto.Zxid { return l.durable().last }
 
 func (l *Log) durable() flushed {
@@ -220,8 +220,8 @@ func (l *Log) WantsSnapshot() bool {
 	return l.limitTxns > 0 && l.txns > l.limitTxns || l.limitBytes > 0 && l.bytes > l.limitBytes
 }
 
-// SinceSnapshot is how many bytes were logged since the last Roll, or were found after
-// the last snapshot.
+// SinceSnapshot returns the bytes logged since the last Roll, including those that
+// recovery found after the last snapshot.
 func (l *Log) SinceSnapshot() int64 { return l.bytes }
 
 // Scattered reports whether the log since the last snapshot has so many files that a start
@@ -245,7 +245,7 @@ func (l *Log) drawLimits() {
 
 var errLogClosed = errors.New("storage: the log is closed")
 
-// fail makes err the Log's end.
+// fail records err as the Log's final error, unless it has one already.
 func (l *Log) fail(err error) error {
 	if l.err == nil {
 		l.err = err
@@ -262,7 +262,7 @@ func (l *Log) explainAt(op, path string, end int64, err error) error {
 		op, path, end, withFree(l.store.fs, l.store.logDir, err))
 }
 
-// withFree adds to the error of a full disk how much room there is, if that is known.
+// withFree adds the free space, if known, to a disk-full error.
 func withFree(fsys vfs.FS, dir string, err error) error {
 	if !noRoom(err) {
 		return err

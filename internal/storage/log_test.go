@@ -187,7 +187,7 @@ func TestForceSyncOff(t *testing.T) {
 	o := testOptions(f)
 	o.ForceSync, o.PreAlloc = false, 1<<20
 	s := started(t, o)
-	f.FailSyncs("", errors.New("nobody may sync"))
+	f.FailSyncs("", errors.New("unexpected sync"))
 	appendTxns(t, s, 1, 3)
 	if n := s.Log().Stats().Count.Load(); n != 0 {
 		t.Errorf("%d syncs", n)
@@ -195,13 +195,13 @@ func TestForceSyncOff(t *testing.T) {
 }
 
 func TestSlowSyncIsTold(t *testing.T) {
-	var told lines
+	var logged lines
 	o := testOptions(vfs.NewMem())
-	o.FsyncWarning, o.Logger = 1, slog.New(slog.NewTextHandler(&told, nil))
+	o.FsyncWarning, o.Logger = 1, slog.New(slog.NewTextHandler(&logged, nil))
 	s := started(t, o)
 	appendTxns(t, s, 1, 1)
-	if !strings.Contains(told.String(), "syncing the transaction log is slow") || s.Log().Stats().Slow.Load() != 1 {
-		t.Errorf("told: %s", told.String())
+	if !strings.Contains(logged.String(), "syncing the transaction log is slow") || s.Log().Stats().Slow.Load() != 1 {
+		t.Errorf("logged: %s", logged.String())
 	}
 }
 

@@ -30,7 +30,7 @@ func (l *Log) nextFile(first proto.Zxid) error {
 	return l.err
 }
 
-// create starts the file of first.
+// create creates the file whose first entry will be first.
 func (l *Log) create(first proto.Zxid) error {
 	s := l.store
 	path := filepath.Join(s.logDir, hexName(logPrefix, first))
@@ -52,8 +52,8 @@ func (l *Log) create(first proto.Zxid) error {
 	return nil
 }
 
-// refuseOverwrite returns an error if path is a log with transactions in it,
-// which no recovery leaves where the next one must go.
+// refuseOverwrite returns an error if path is a log that holds transactions. Recovery
+// never leaves one under the next log's name.
 func (s *Store) refuseOverwrite(path string) error {
 	if ok, err := vfs.Exists(s.fs, path); !ok {
 		return err
@@ -73,7 +73,7 @@ func (l *Log) Roll() {
 	l.rollFile()
 }
 
-// rollFile is Roll without a snapshot.
+// rollFile is like Roll but keeps the counts.
 func (l *Log) rollFile() {
 	if l.Sync() != nil || l.file == nil {
 		return

@@ -44,7 +44,7 @@ type LogEnd struct {
 
 	damage      error // Torn as an error, for a log that is known to have been synced
 	emptyFile   bool  // not even a header: nothing was written
-	shortHeader bool  // the first bytes of a header: creating it was torn
+	shortHeader bool  // a crash interrupted the write of the header
 }
 
 // ReadLog calls each for every whole entry of a log file, in order, and returns how the
@@ -55,7 +55,7 @@ func ReadLog(fsys vfs.FS, path string, maxEntry int, each func(Entry) error) (Lo
 	return readLog(fsys, path, maxEntry, 1<<63-1, each)
 }
 
-// readSynced is ReadLog for the first limit bytes of a file. They were durable, so no
+// readSynced is like ReadLog for the first limit bytes of a file. They were durable, so no
 // crash explains damage in them.
 func readSynced(fsys vfs.FS, path string, maxEntry int, limit int64, each func(Entry) error) (LogEnd, error) {
 	end, err := readLog(fsys, path, maxEntry, limit, each)
@@ -65,7 +65,7 @@ func readSynced(fsys vfs.FS, path string, maxEntry int, limit int64, each func(E
 	return end, err
 }
 
-// readLog is ReadLog of no more than the first limit bytes of a file.
+// readLog is like ReadLog but reads at most limit bytes.
 func readLog(fsys vfs.FS, path string, maxEntry int, limit int64, each func(Entry) error) (LogEnd, error) {
 	if maxEntry <= 0 {
 		maxEntry = DefaultMaxBuffer
@@ -92,7 +92,7 @@ type logReader struct {
 	file io.ReaderAt
 	scan *scanner
 	max  int
-	long int // the longest payload that is whole and above max; 0 = none
+	long int // size of the longest intact payload above max; 0 = none
 	end  LogEnd
 }
 
@@ -118,7 +118,7 @@ func (r *logReader) run(each func(Entry) error) error {
 		if r.end.Entries == 0 {
 			r.end.First = e.Zxid
 		}
-		if r.long == 0 { // else the rest is only looked through for longer ones
+		if r.long == 0 { // otherwise only scan the rest for longer entries
 			if err := each(e); err != nil {
 				return err
 			}
@@ -129,7 +129,7 @@ func (r *logReader) run(each func(Entry) error) error {
 	}
 }
 
-// header reads the file's header; false ends the file there.
+// header reads the file's header and reports whether entries may follow.
 func (r *logReader) header() (bool, error) {
 	head := r.scan.peek(logHeaderSize)
 	if err := r.scan.failure(); err != nil {
@@ -167,8 +167,7 @@ func (r *logReader) header() (bool, error) {
 	return true, nil
 }
 
-// next reads one entry; false means that there is none, for a reason that is
-// in r.end.
+// next reads one entry. At the end it returns false, and r.end has the reason.
 func (r *logReader) next() (Entry, bool, error) {
 	at := r.scan.offset()
 	head := r.scan.peek(entryHead)
@@ -184,7 +183,7 @@ func (r *logReader) next() (Entry, bool, error) {
 	}
 	sum := binary.BigEndian.Uint64(head)
 	if n < 0 || n > r.max {
-		return r.passLong(at, n, sum)
+		return r.skipLong(at, n, sum)
 	}
 	all := r.scan.peek(entryHead + n + entryTail)
 	if len(all) < entryHead+n+entryTail {
@@ -224,9 +223,9 @@ func (r *logReader) next() (Entry, bool, error) {
 	return Entry{at, zxid, payload}, true, nil
 }
 
-// passLong goes past an entry that is longer than is allowed, if its checksum shows that
-// it is one. Nothing of it is kept in memory.
-func (r *logReader) passLong(at int64, n int, sum uint64) (Entry, bool, error) {
+// skipLong skips an oversized entry without buffering it. It returns an error unless the
+// entry is intact.
+func (r *logReader) skipLong(at int64, n int, sum uint64) (Entry, bool, error) {
 	damage := &CorruptError{File: r.path, Offset: at, What: fmt.Sprintf("unreasonable entry length %d", n), Hint: hintLength}
 	if n < 0 {
 		damage.Hint = hintDamage
@@ -252,10 +251,10 @@ func (r *logReader) passLong(at int64, n int, sum uint64) (Entry, bool, error) {
 	return Entry{Offset: at, Zxid: zxid}, true, nil
 }
 
-// tailWindow is how far behind the end of the entries a lost entry is searched.
+// tailWindow is how many bytes after a damaged entry are searched for an intact one.
 const tailWindow = 4 << 20
 
-// flushBytes is what the log writes at most before it flushes.
+// flushBytes is the most that Append writes between flushes.
 const flushBytes = 1 << 20
 
 // unflushed returns how many bytes may follow an unwritten sector after a power failure,
@@ -264,7 +263,7 @@ const flushBytes = 1 << 20
 // client's data.
 func unflushed(size int) int64 { return max(flushBytes, 16*int64(size)) }
 
-// window returns what lies behind offset at, up to tailWindow of the torn bytes.
+// window returns up to tailWindow of the torn bytes at offset at.
 func (r *logReader) window(at, tornBytes int64) ([]byte, error) {
 	b := make([]byte, min(tornBytes, tailWindow))
 	if _, err := r.file.ReadAt(b, at); err != nil && err != io.EOF {
@@ -303,10 +302,10 @@ func (r *logReader) stop(at, bad int64, reason string) (Entry, bool, error) {
 	return Entry{}, false, nil
 }
 
-// unwrittenSector reports whether one of the sectors around the offsets from up to
-// to is all zeros, as far as it belongs to the bytes b of an entry at offset at.
+// unwrittenSector reports whether a sector that overlaps the file range [from, to) is all
+// zeros within b. b holds an entry that starts at offset at.
 func unwrittenSector(b []byte, at, from, to int64) bool {
-	const sector, always0 = 512, 4 // a checksum has 32 bits in 64
+	const sector, always0 = 512, 4 // the upper half of the checksum field is zero
 	for s := from / sector * sector; s < to; s += sector {
 		first, end := max(s-at, always0), min(s+sector-at, int64(len(b)))
 		if first < end && allZero(b[first:end]) {
@@ -316,7 +315,7 @@ func unwrittenSector(b []byte, at, from, to int64) bool {
 	return false
 }
 
-// found is a whole entry behind one that is not.
+// found is an intact entry after a damaged one.
 type found struct {
 	off  int64
 	size int // of its payload
@@ -328,7 +327,7 @@ func (r *logReader) findEntry(b []byte) (next found, ok bool) {
 	least := entryHead + txnHeaderSize + entryTail
 	for i := 1; i+least <= len(b); i++ {
 		h := b[i:]
-		if binary.BigEndian.Uint32(h) != 0 { // a checksum has 32 bits in 64
+		if binary.BigEndian.Uint32(h) != 0 { // the upper half of the checksum field is zero
 			continue
 		}
 		n := int(int32(binary.BigEndian.Uint32(h[8:])))
@@ -344,7 +343,7 @@ func (r *logReader) findEntry(b []byte) (next found, ok bool) {
 	return found{}, false
 }
 
-// follows reports whether z can be of a transaction that was logged soon after last.
+// follows reports whether z could have been logged soon after last.
 func follows(last, z proto.Zxid) bool {
 	const soon = 1 << 20
 	return z > last && (z.Epoch() > last.Epoch() || z-last < soon)

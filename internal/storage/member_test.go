@@ -27,7 +27,7 @@ type member struct {
 
 	history []proto.Zxid
 	zxid    proto.Zxid          // the last, or that of a tree taken over
-	epoch   int                 // the last used by anybody
+	epoch   int                 // the last used by any server
 	used    map[proto.Zxid]bool // zxids that were in any history
 	cuts    int
 
@@ -102,7 +102,7 @@ func (m *member) truncate() {
 	m.check(err, fmt.Sprintf("truncation to %s of %s", z, m.zxid))
 	n, _ := slices.BinarySearch(m.history, z+1)
 	if last > z || n > 0 && last < m.history[n-1] {
-		m.t.Fatalf("%s: cut after %s, left %s of %v", m.where, z, last, m.history)
+		m.t.Fatalf("%s: truncated after %s, left %s of %v", m.where, z, last, m.history)
 	}
 	m.history, m.zxid = slices.Clone(m.history[:n]), last
 	if m.rng.IntN(2) == 0 {
@@ -283,7 +283,7 @@ func TestMember(t *testing.T) {
 		cuts, superseded = cuts+m.cuts, superseded+m.superseded
 		m.s.Close()
 	}
-	t.Logf("%d cuts, %d logs superseded, %d of %d probes usable, %d of %d damaged snapshots made up for", cuts, superseded, usable, probes, healed, damaged)
+	t.Logf("%d truncations, %d logs superseded, %d of %d probes usable, %d of %d damaged snapshots made up for", cuts, superseded, usable, probes, healed, damaged)
 	if cuts < 100 || superseded < 10 || usable < probes/4 || healed < damaged/8 {
 		t.Error("too few")
 	}
@@ -326,7 +326,7 @@ func TestWrittenByApache(t *testing.T) {
 }
 
 // TestLoggedAgain: what a member of Apache's 3.8 logs several times counts once, and can
-// be cut back; other transactions with the same zxids are of another history.
+// be truncated; other transactions with the same zxids are of another history.
 func TestLoggedAgain(t *testing.T) {
 	m := past{snapshots: []proto.Zxid{at(1, 2)}}.build(t)
 	log := filepath.Join("/d", versionDir, hexName(logPrefix, at(1, 1)))
@@ -342,10 +342,10 @@ func TestLoggedAgain(t *testing.T) {
 			t.Fatalf("%+v, %v", r, err)
 		}
 		if last, err := s.Truncate(z); err != nil || last != z {
-			t.Fatalf("cut after %s: %s, %v", z, last, err)
+			t.Fatalf("truncated after %s: %s, %v", z, last, err)
 		}
 		if r, err := s.Recover(newMapTree()); err != nil || r.LastZxid != z {
-			t.Errorf("after the cut at %s: %+v, %v", z, r, err)
+			t.Errorf("after truncating at %s: %+v, %v", z, r, err)
 		}
 		s.Close()
 	}
@@ -359,8 +359,8 @@ func TestLoggedAgain(t *testing.T) {
 	}
 }
 
-// TestMemberGolden: directories of Apache's ensembles can be cut back to any of
-// their transactions and gone on with.
+// TestMemberGolden: directories of Apache's ensembles can be truncated to any of
+// their transactions and then appended to.
 func TestMemberGolden(t *testing.T) {
 	cuts := 0
 	for _, dir := range []string{"alltypes-ensemble", "trunc-before", "trunc-after", "ensemble-5/server1", "ensemble-5/server3", "ensemble-5/server5"} {
@@ -385,23 +385,23 @@ func TestMemberGolden(t *testing.T) {
 			last, err := s.Truncate(z)
 			if err != nil || last != z {
 				if _, noBase := errors.AsType[*GapError](err); noBase && oldest == 0 && all[0].Counter() != 1 {
-					continue // a server that joined by SNAP, cut back to before it
+					continue // a server that joined by SNAP, truncated to before it
 				}
-				t.Fatalf("%s, cut after %s: %s, %v", dir, z, last, err)
+				t.Fatalf("%s, truncated after %s: %s, %v", dir, z, last, err)
 			}
 			tree := newMapTree()
 			if r, err := s.Recover(tree); err != nil || r.LastZxid != z || r.Txns > i+1 || len(tree.mismatches) > 0 {
-				t.Fatalf("%s, cut after %s: %+v, %v, %v", dir, z, r, err, tree.mismatches)
+				t.Fatalf("%s, truncated after %s: %+v, %v, %v", dir, z, r, err, tree.mismatches)
 			}
 			appendTxns(t, s, at(9, 1), 2)
 			s.Close()
 			if r := mustRecover(t, m, newMapTree()); r.LastZxid != at(9, 2) {
-				t.Fatalf("%s, cut after %s, gone on: %+v", dir, z, r)
+				t.Fatalf("%s, truncated after %s, then appended: %+v", dir, z, r)
 			}
 			cuts++
 		}
 	}
 	if cuts < 60 {
-		t.Errorf("%d cuts", cuts)
+		t.Errorf("%d truncations", cuts)
 	}
 }

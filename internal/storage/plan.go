@@ -9,9 +9,9 @@ import (
 	"paddock/proto"
 )
 
-// Directory is what a recovery is planned from.
+// Directory is the input of PlanRecovery.
 type Directory struct {
-	Logs      []File // ascending; Usable is looked at only if no snapshot is usable
+	Logs      []File // ascending; Usable matters only if no snapshot is usable
 	Snapshots []File // ascending
 
 	TrustEmpty bool // logs without a snapshot are replayed from nothing
@@ -21,19 +21,19 @@ type Directory struct {
 // Plan is what a recovery will do, before anything is read in full or changed.
 type Plan struct {
 	Load    []File // snapshots to try, in this order, until one can be read
-	Skip    []File // snapshots that can't be whole; the log must make up for them
+	Skip    []File // incomplete snapshots; the log must cover them
 	Logs    []File // all logs, ascending; From chooses
 	Remove  []File // empty newest logs, which a crashed server created and never wrote
-	Nothing bool   // there is no snapshot: begin with nothing
-	Empty   bool   // nor a log: an empty database
-	Trusted bool   // the empty database may be taken for the truth
+	Nothing bool   // there is no snapshot
+	Empty   bool   // there is no log either
+	Trusted bool   // an empty database counts as valid state
 }
 
 // maxCandidates is how many snapshots are tried, as in Apache.
 const maxCandidates = 100
 
 // PlanRecovery decides what to load and to replay
-// (docs/protocol/recovery.md#loading), or says why this directory can't be served.
+// (docs/protocol/recovery.md#loading), or returns why the directory cannot be used.
 func PlanRecovery(d Directory) (Plan, error) {
 	p := Plan{Logs: d.Logs, Trusted: true}
 	for n := len(p.Logs); n > 0 && p.Logs[n-1].Size == 0; n-- {
@@ -70,8 +70,8 @@ func PlanRecovery(d Directory) (Plan, error) {
 	return p, nil
 }
 
-// From returns the logs to read for what follows zxid: the newest that begins
-// at or below it, since it may hold more, and all after that one.
+// From returns the logs that may hold transactions after z: the newest that begins at or
+// before z, and all later ones.
 func (p Plan) From(z proto.Zxid) []File {
 	first := 0
 	for i, l := range p.Logs {

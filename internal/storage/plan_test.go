@@ -155,8 +155,8 @@ func TestPurge(t *testing.T) {
 	}
 }
 
-// TestPurgeKeepsWhatWasLoaded: compressed snapshots that were cut short look usable, and
-// are none of those to be kept.
+// TestPurgeKeepsWhatWasLoaded: truncated compressed snapshots pass the quick check, but do
+// not count as retained.
 func TestPurgeKeepsWhatWasLoaded(t *testing.T) {
 	m := vfs.NewMem()
 	started(t, testOptions(m)).Close()

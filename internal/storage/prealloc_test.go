@@ -72,7 +72,7 @@ func TestPreAllocIsABound(t *testing.T) {
 	s.Close()
 }
 
-// TestPaddingOfTheKilled: the next start cuts the zeros that a killed server left,
+// TestPaddingOfTheKilled: the next start removes the zeros that a killed server left,
 // and nothing but zeros.
 func TestPaddingOfTheKilled(t *testing.T) {
 	whole := logOf(1, 5)

@@ -14,15 +14,13 @@ import (
 // MinRetain is the least number of snapshots that Purge keeps, as in Apache.
 const MinRetain = 3
 
-// PurgePlan is what a purge would delete. Nothing of it is needed to recover
-// from any of the snapshots that are kept.
+// A PurgePlan lists files to delete. Recovery from a retained snapshot needs none of them.
 type PurgePlan struct {
-	Oldest proto.Zxid // of the snapshots that count as kept
-	// Remove is paths, oldest first, snapshots before logs: a snapshot whose log
-	// is gone would be loaded if the newer ones were damaged, and what it lacks
-	// need not show.
+	Oldest proto.Zxid // of the oldest retained snapshot
+	// Remove lists paths, oldest first. Snapshots come before logs: if the newer snapshots
+	// were damaged, recovery could load one whose log is gone and not notice the loss.
 	Remove []string
-	logs   int // at the end of Remove
+	logs   int // number of logs at the end of Remove
 }
 
 // PlanPurge applies the rules of docs/protocol/recovery.md#purge to a directory
@@ -80,7 +78,7 @@ func (s *Store) Purge() (removed []string, err error) {
 	}
 	for i, f := range snapshots {
 		if slices.ContainsFunc(s.skipped, func(k SkippedSnapshot) bool { return k.Path == f.Path }) {
-			snapshots[i].Usable = false // whatever it looks like
+			snapshots[i].Usable = false // even if it passes the quick check
 		}
 	}
 	plan := PlanPurge(logs, snapshots, s.opt.SnapRetain)

@@ -15,14 +15,14 @@ type LogProbe struct {
 	// Usable: the log has all transactions after Prev, and is not too long to be
 	// sent. Otherwise the learner needs the tree.
 	Usable bool
-	Prev   proto.Zxid // the last logged zxid <= that asked for; 0 if there is none
-	Next   proto.Zxid // the first > that asked for; 0 if there is none
+	Prev   proto.Zxid // the last logged zxid at or before the probed one, or 0
+	Next   proto.Zxid // the first logged zxid after it, or 0
 }
 
-// ProbeLog looks into the log for transactions after z. The log files from the
-// one that holds z on may have sizeFactor times the bytes of the newest
-// snapshot, without padding; 0 is no bound, and with less the log is never
-// usable (docs/protocol/quorum.md#diff-trunc-or-snap).
+// ProbeLog checks whether the log can supply the transactions after z. The files from the
+// one that holds z onward, without padding, may be at most sizeFactor times as large as
+// the newest snapshot. Zero means no limit, and a negative factor disables the log
+// (docs/protocol/quorum.md#diff-trunc-or-snap).
 //
 // It reads durable entries from that file on, and may run concurrently with the Log's
 // goroutine and Purge.
@@ -36,7 +36,7 @@ func (s *Store) ProbeLog(z proto.Zxid, sizeFactor float64) (LogProbe, error) {
 		return p, err
 	}
 	limit := int64(sizeFactor * float64(newest))
-	var before int64 // bytes of the files that were read wholly
+	var before int64 // bytes in the files already read
 	last := proto.Zxid(0)
 	errUnusable := errors.New("unusable")
 	found, err := s.readDurable(z, func(e Entry) error {
@@ -65,7 +65,7 @@ func (s *Store) ProbeLog(z proto.Zxid, sizeFactor float64) (LogProbe, error) {
 	case err != nil:
 		return p, err
 	}
-	// A snapshot after the last entry is of a history that the log lacks.
+	// A snapshot after the last entry holds transactions that the log lacks.
 	p.Usable = found && p.Prev != 0 && !holes.after(last)
 	return p, nil
 }
@@ -113,9 +113,9 @@ func (s *Store) ReadRange(after, upTo proto.Zxid, fn func(zxid proto.Zxid, paylo
 
 const hintRange = "the learner needs the tree"
 
-// readDurable calls each with the durable entries of the log that holds z and of
-// all later ones, and done, if not nil, after each file. False: no log begins at
-// or below z.
+// readDurable calls each for the durable entries of the log that holds z and of all later
+// logs. It calls done, if not nil, after each file. It returns false if no log begins at
+// or before z.
 func (s *Store) readDurable(z proto.Zxid, each func(Entry) error, done func(LogEnd)) (found bool, err error) {
 	d := s.txns.durable()
 	logs, _, err := s.logs()
@@ -127,7 +127,7 @@ func (s *Store) readDurable(z proto.Zxid, each func(Entry) error, done func(LogE
 	}
 	for _, f := range (Plan{Logs: logs}).From(z) {
 		if f.Zxid > d.last {
-			break // created since
+			break // created after d was read
 		}
 		limit := int64(1<<63 - 1)
 		if f.Path == d.path {
@@ -151,8 +151,7 @@ func (s *Store) readDurable(z proto.Zxid, each func(Entry) error, done func(LogE
 // may have gaps: it lacks the transactions that led to a snapshot received from a leader.
 type snapshotZxids []proto.Zxid
 
-// holes returns the names of all snapshots, and the size of the newest that is
-// usable.
+// holes returns the zxids of all snapshots, and the size of the newest usable one.
 func (s *Store) holes() (names snapshotZxids, newest int64, err error) {
 	files, _, err := s.snapshots()
 	if err != nil {
@@ -174,12 +173,12 @@ func (h snapshotZxids) follows(last, z proto.Zxid) bool {
 	return z == last+1 || len(h) > 0 && h[0] <= last && h.mayFollow(last, z)
 }
 
-// mayFollow is follows in a log after a snapshot.
+// mayFollow is like follows but assumes a snapshot at or before last.
 func (h snapshotZxids) mayFollow(last, z proto.Zxid) bool {
 	return z == last+1 || z.Epoch() > last.Epoch() && z.Counter() == 1 && !h.between(last, z)
 }
 
-// between reports whether a snapshot is of a zxid after last and before z.
+// between reports whether a snapshot lies strictly between last and z.
 func (h snapshotZxids) between(last, z proto.Zxid) bool {
 	for _, n := range h {
 		if last < n && n < z {

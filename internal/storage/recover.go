@@ -42,7 +42,7 @@ type recovery struct {
 
 	check  *replayCheck
 	torn   *tornLog
-	padded []tornLog // whole, with zeros behind
+	padded []tornLog // intact logs that end in padding
 	tail   *tail
 	txn    proto.Txn
 }
@@ -116,8 +116,8 @@ func (r *recovery) makePlan() error {
 
 func (s *Store) initializePath() string { return filepath.Join(filepath.Dir(s.logDir), initializeFile) }
 
-// markUsableLogs finds out which logs hold a transaction. One that can't be
-// read that far counts as holding some.
+// markUsableLogs marks the logs that hold a transaction. A log whose first entry is
+// unreadable counts as holding one.
 func (s *Store) markUsableLogs(logs []File) error {
 	stop := errors.New("one is enough")
 	for i := range logs {
@@ -144,8 +144,8 @@ func (r *recovery) skip(f File, err error) {
 	r.store.log.Warn("a snapshot can't be read: trying an older one and more of the log", "file", f.Path, "error", err)
 }
 
-// expectLog is how much of the log is taken for new znodes where the snapshot is
-// smaller. More of it most likely is the same ones, written again and again.
+// expectLog is how many bytes of log are assumed to create znodes, unless the snapshot is
+// larger. The rest probably rewrites the same znodes.
 const expectLog = 64 << 20
 
 // load reads the newest snapshot that can be read.
@@ -166,7 +166,7 @@ func (r *recovery) load() error {
 		if err == nil {
 			err = r.sink.LoadDone(f.Zxid, info.Digest)
 		}
-		if long := new(TooLongError); errors.As(err, &long) { // an older one, or the log, has the same
+		if long := new(TooLongError); errors.As(err, &long) { // an older snapshot or the log would have the same record
 			return fmt.Errorf("storage: %w", r.longest(long, r.plan.From(f.Zxid)))
 		}
 		if err != nil {
@@ -205,7 +205,7 @@ func (r *recovery) replay() error {
 		case (end.emptyFile || end.shortHeader) && !newest:
 			return fmt.Errorf("storage: %w", &CorruptError{File: f.Path, What: "the header of the log is missing, and there are later logs", Hint: hintDamage})
 		case end.shortHeader:
-			// Its creation was torn; nothing can have been promised of it.
+			// A crash interrupted its creation, so nothing in it was acknowledged.
 			r.plan.Remove = append(r.plan.Remove, f)
 			continue
 		}
@@ -233,8 +233,8 @@ func (r *recovery) replay() error {
 	return nil
 }
 
-// longest is the error of a directory where long was met: that of the longest record in
-// the logs after it, so that a setting that is raised once is high enough.
+// longest returns long, or the error for a longer record in the logs after it. The
+// operator then has to raise the setting only once.
 func (r *recovery) longest(long *TooLongError, after []File) error {
 	for _, f := range after {
 		_, err := ReadLog(r.store.fs, f.Path, r.store.opt.MaxBuffer, func(Entry) error { return nil })

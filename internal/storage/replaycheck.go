@@ -110,7 +110,7 @@ func (c *replayCheck) duplicate(path string, e Entry) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		here := errors.New("as far as this")
+		here := errors.New("reached the entry")
 		c.heads = map[proto.Zxid]string{}
 		for _, f := range (Plan{Logs: logs}).From(c.from) {
 			_, err := ReadLog(c.store.fs, f.Path, c.store.opt.MaxBuffer, func(old Entry) error {
@@ -137,8 +137,8 @@ func (c *replayCheck) duplicate(path string, e Entry) (bool, error) {
 // durable when the next began. The exception is Apache's server, which leaves a torn tail
 // in place and continues with a log or a snapshot at that zxid.
 func (c *replayCheck) damage(end LogEnd) error {
-	goesOn := func(l File) bool { return l.Zxid == end.Last+1 }
-	if end.Entries > 0 && (slices.Contains(c.snapshots, end.Last) || slices.ContainsFunc(c.logs, goesOn)) {
+	continues := func(l File) bool { return l.Zxid == end.Last+1 }
+	if end.Entries > 0 && (slices.Contains(c.snapshots, end.Last) || slices.ContainsFunc(c.logs, continues)) {
 		return nil
 	}
 	return end.damage
@@ -152,7 +152,7 @@ func (c *replayCheck) damage(end LogEnd) error {
 func (c *replayCheck) covered() error {
 	for _, f := range c.skipped {
 		switch {
-		case c.last < f.Zxid && filepath.Ext(f.Path) == ".tmp": // a leader's tree that Apache never had whole
+		case c.last < f.Zxid && filepath.Ext(f.Path) == ".tmp": // a leader's snapshot that Apache's server never finished
 		case c.last < f.Zxid:
 			return fmt.Errorf("storage: %w", &GapError{
 				What: fmt.Sprintf("%s can't be read (%v), and the older snapshot and the logs reach only to zxid %s", f.Path, f.Err, c.last),
@@ -160,7 +160,7 @@ func (c *replayCheck) covered() error {
 			})
 		case f.Zxid > c.from && !c.met[f.Zxid] && (f.Zxid.Counter() != 0 || !errors.Is(f.Err, io.ErrUnexpectedEOF)):
 			return fmt.Errorf("storage: %w", &GapError{
-				What: fmt.Sprintf("%s can't be read (%v), and the logs go on after it without transaction %s", f.Path, f.Err, f.Zxid),
+				What: fmt.Sprintf("%s can't be read (%v), and the logs continue after it without transaction %s", f.Path, f.Err, f.Zxid),
 				Hint: hintGap,
 			})
 		}

@@ -10,41 +10,40 @@ import (
 	"syscall"
 )
 
-// On a full disk a write is tried again when old files could be removed for it: those
-// that Purge removes, whether it runs by the clock or not. Only a write that failed is
-// tried again, never a flush: what that has left on the disk is not known.
+// A write that finds the disk full is retried if Purge can remove old files, even with
+// autopurge off. A failed sync is never retried, because its effect on the disk is
+// unknown.
 
-// noRoom reports whether a write failed because the disk, or this user's share of it, is
-// full.
+// noRoom reports whether err means a full disk or an exceeded disk quota.
 func noRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
-// room says to one writer whether to try again.
-type room struct {
+// spaceRetry decides whether one writer should retry on a full disk.
+type spaceRetry struct {
 	store *Store
-	seen  int64 // Store.removals at the last call of made
+	seen  int64 // Store.removals at the last call of freed
 }
 
-func (s *Store) room() room { return room{s, s.removals.Load()} }
+func (s *Store) newSpaceRetry() spaceRetry { return spaceRetry{s, s.removals.Load()} }
 
-// made reports whether old files were removed since the last try, which ended with err.
-// If that was for lack of room it removes what there is.
-func (r *room) made(err error) bool {
+// freed purges old files if err means a full disk. It then reports whether any goroutine
+// has removed files since the last attempt.
+func (r *spaceRetry) freed(err error) bool {
 	if !noRoom(err) {
 		return false
 	}
 	r.store.makeRoom(err)
 	now := r.store.removals.Load()
-	made := now != r.seen
+	freed := now != r.seen
 	r.seen = now
-	return made
+	return freed
 }
 
 // WithRoom calls write again while it fails for lack of space and old files can be
 // removed. write must start over each time.
 func (s *Store) WithRoom(write func() error) error {
-	r := s.room()
+	r := s.newSpaceRetry()
 	for {
-		if err := write(); err == nil || !r.made(err) {
+		if err := write(); err == nil || !r.freed(err) {
 			return err
 		}
 	}
@@ -60,7 +59,7 @@ func (s *Store) makeRoom(why error) {
 	}
 }
 
-// names lists files, or the first and the last of many.
+// names joins the base names of paths. It elides the middle of a long list.
 func names(paths []string) string {
 	const most = 10
 	var b strings.Builder
@@ -75,8 +74,8 @@ func names(paths []string) string {
 	return b.String()[1:]
 }
 
-// logRoom is what a snapshot leaves of the disk: the log needs it until the snapshot
-// has been given up. One that is smaller than a step may have it.
+// logRoom is the disk space that a snapshot leaves free, so that the log can continue
+// until the snapshot is aborted. A snapshot smaller than snapSyncStep may use it.
 const logRoom = 8 << 20
 
 // scarce reports whether dir's file system is nearly full.
@@ -89,9 +88,8 @@ func (s *Store) scarce(dir string) bool {
 // likely share a disk.
 func (s *Store) crowded() bool { return s.scarce(s.snapDir) && s.scarce(s.logDir) }
 
-// keepRoom removes old files before there is no room: some file systems say only when
-// they flush that they have none, and that is the end of the log. The error says that
-// little is left even so.
+// keepRoom purges old files before the disk is full. Some file systems report a full disk
+// only on sync, which is fatal to the log. It returns an error if space is still scarce.
 func (s *Store) keepRoom() error {
 	for _, dir := range []string{s.logDir, s.snapDir} {
 		if s.scarce(dir) {

@@ -9,20 +9,19 @@ import (
 	"io"
 )
 
-// scanner reads a file front to back through one buffer and gives out pieces
-// of it without copying. Its memory grows with what the file holds, never with
-// what a length field in it claims.
+// A scanner reads a stream through one buffer and returns slices of it. The buffer grows
+// only as data arrives, so a corrupt length cannot cause a large allocation.
 type scanner struct {
 	r    io.Reader
 	buf  []byte
-	pos  int   // next byte to give out
+	pos  int   // next unread byte
 	end  int   // bytes of buf that are filled
 	base int64 // offset of buf[0] in the stream
 	err  error // of the last read; io.EOF at the end
 
-	exact bool // no byte is read before it is asked for
+	exact bool // do not read ahead
 
-	sum    hash.Hash32 // nil, or a running checksum of all bytes given out
+	sum    hash.Hash32 // running checksum of the bytes consumed; may be nil
 	hashed int         // bytes of buf that sum has seen
 }
 
@@ -37,11 +36,11 @@ func newSummingScanner(r io.Reader) *scanner {
 	return s
 }
 
-// offset is the position in the stream of the next byte to give out.
+// offset returns the stream position of the next unread byte.
 func (s *scanner) offset() int64 { return s.base + int64(s.pos) }
 
-// peek returns the next n bytes without moving on, valid until the next call,
-// or fewer where the stream ends.
+// peek returns the next n bytes without consuming them, or fewer at the end of the stream.
+// They are valid until the next call.
 func (s *scanner) peek(n int) []byte {
 	if s.end-s.pos < n {
 		s.fill(n)
@@ -50,7 +49,7 @@ func (s *scanner) peek(n int) []byte {
 	return s.buf[s.pos : s.pos+n]
 }
 
-// skip moves on by n bytes that peek has returned.
+// skip consumes n bytes that peek has returned.
 func (s *scanner) skip(n int) { s.pos += n }
 
 // pass skips n bytes. It returns false if there are fewer.
@@ -66,7 +65,7 @@ func (s *scanner) pass(n int) bool {
 	return true
 }
 
-// failure is the read error that is not the end of the stream.
+// failure returns the read error, if any, other than the end of the stream.
 func (s *scanner) failure() error {
 	if errors.Is(s.err, io.EOF) || errors.Is(s.err, io.ErrUnexpectedEOF) {
 		return nil
@@ -74,7 +73,7 @@ func (s *scanner) failure() error {
 	return s.err
 }
 
-// checksum is the Adler-32 of all bytes given out so far.
+// checksum returns the Adler-32 of the bytes consumed.
 func (s *scanner) checksum() uint32 {
 	s.hash()
 	return s.sum.Sum32()

@@ -84,9 +84,9 @@ func TestPowerCutInALargeFlush(t *testing.T) {
 	}
 }
 
-// TestZerosOfAClient: data may be a sector of zeros that was written. A wrong checksum
-// there is taken for what a power failure leaves only where one can have left it: with more
-// behind it than a flush has, it is damage, and nothing is cut off.
+// TestZerosOfAClient: a client's data may fill a sector with zeros. A wrong checksum there
+// counts as a torn write only where a power failure can cause one. If more than one flush
+// follows, it is damage, and nothing is truncated.
 func TestZerosOfAClient(t *testing.T) {
 	m := vfs.NewMem()
 	m.MkdirAll("/d", 0o755)
@@ -125,9 +125,9 @@ func TestHoleInTheLog(t *testing.T) {
 	}
 }
 
-// TestSectorLostLater: a log that a later one follows was durable when that was begun.
-// A sector of zeros in it is damage: to go on in the next epoch would lose what was
-// acknowledged, here and at those who are sent the log.
+// TestSectorLostLater: a log was durable when the next one began, so a sector of zeros in
+// it is damage. Continuing in the next epoch would lose acknowledged writes, here and on
+// the learners that receive the log.
 func TestSectorLostLater(t *testing.T) {
 	for _, size := range []int{10, 1500} {
 		m := vfs.NewMem()
@@ -162,7 +162,7 @@ func TestSectorLostLater(t *testing.T) {
 			t.Errorf("%d bytes each: %d transactions of 200 were sent: %v", size, sent, err)
 		}
 		if last, err := s.Truncate(at(2, 2)); !errors.As(err, &damage) {
-			t.Errorf("%d bytes each: cut to %s: %v", size, last, err)
+			t.Errorf("%d bytes each: truncated to %s: %v", size, last, err)
 		}
 		if r, err := mustOpen(t, testOptions(m)).Recover(newMapTree()); !errors.As(err, &damage) {
 			t.Errorf("%d bytes each: %d transactions of 203 were recovered: %v", size, r.Txns, err)
@@ -237,6 +237,6 @@ func TestApacheGoesOnBehindALostSector(t *testing.T) {
 		t.Errorf("%+v, %v", r, err)
 	}
 	if last, err := s.Truncate(end.Last + 9); err != nil || last != end.Last+9 {
-		t.Errorf("cut to %s, %v", last, err)
+		t.Errorf("truncated to %s, %v", last, err)
 	}
 }

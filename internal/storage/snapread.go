@@ -15,7 +15,7 @@ import (
 	"paddock/proto"
 )
 
-// SnapshotInfo is what a snapshot holds besides what goes to the Sink.
+// SnapshotInfo holds a snapshot's counts and trailing sections.
 type SnapshotInfo struct {
 	Sessions, ACLs, Nodes int
 	Digest                *SnapDigest // nil if there is no digest section
@@ -24,7 +24,7 @@ type SnapshotInfo struct {
 }
 
 // ReadSnapshot streams a snapshot file into sink.
-// How it is compressed goes by the end of its name. maxBuffer bounds the length
+// The file's extension selects the compression. maxBuffer bounds the length
 // of a path and of data (0 = DefaultMaxBuffer).
 func ReadSnapshot(fsys vfs.FS, path string, maxBuffer int, sink TreeSink) (SnapshotInfo, error) {
 	h, err := vfs.Open(fsys, path)
@@ -77,7 +77,7 @@ func (r *snapReader) seal() error {
 		return r.corrupt(nil, "the seal says %x, the content gives %x", got, want)
 	}
 	if !bytes.Equal(b[8:], slashPath) {
-		return r.corrupt(nil, "the seal does not end as it should")
+		return r.corrupt(nil, "the seal's end marker is invalid")
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func (r *snapReader) rest() error {
 		b = b[8+sealSize:]
 	}
 	if len(b) != 0 {
-		return r.corrupt(nil, "what follows the znodes is neither a digest nor a last zxid under a right seal")
+		return r.corrupt(nil, "what follows the znodes is neither a digest nor a last zxid with a valid seal")
 	}
 	return nil
 }
@@ -138,9 +138,8 @@ func digestSection(b []byte) (d SnapDigest, n int, ok bool) {
 	return d, c.Pos(), err == nil
 }
 
-// sealed reports whether the n bytes at the start of b are followed by the right
-// seal, where sum is the checksum of all before b, and returns the checksum
-// after that seal.
+// sealed reports whether a valid seal follows b[:n], and returns the checksum including
+// that seal. sum is the checksum of everything before b.
 func sealed(sum uint32, b []byte, n int) (uint32, bool) {
 	if len(b) < n+sealSize {
 		return 0, false
@@ -152,7 +151,7 @@ func sealed(sum uint32, b []byte, n int) (uint32, bool) {
 	return adlerUpdate(sum, b[n:n+sealSize]), true
 }
 
-// adlerUpdate is the checksum of b appended to bytes whose checksum is sum.
+// adlerUpdate returns the result of adding b to the checksum sum.
 func adlerUpdate(sum uint32, b []byte) uint32 {
 	const mod = 65521
 	next := adler32.Checksum(b)
@@ -172,7 +171,7 @@ func plausible(fsys vfs.FS, f File) (bool, error) {
 		return false, err
 	}
 	defer h.Close()
-	size, err := h.Size() // f has that of a link
+	size, err := h.Size() // f.Size does not follow symbolic links
 	if err != nil {
 		return false, err
 	}

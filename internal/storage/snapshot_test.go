@@ -86,7 +86,7 @@ func TestSnapshotOfManyBuffers(t *testing.T) {
 	}
 }
 
-// TestSnapshotDamage flips every byte of a snapshot, and cuts it everywhere.
+// TestSnapshotDamage flips every byte of a snapshot, and truncates it at every byte.
 func TestSnapshotDamage(t *testing.T) {
 	whole, err := vfs.ReadFile(vfs.OS, "testdata/rolled-standalone/data/version-2/snapshot.d")
 	if err != nil {
@@ -104,7 +104,7 @@ func TestSnapshotDamage(t *testing.T) {
 		b[i] ^= 0x41
 		err := read(b)
 		if err == nil {
-			t.Errorf("byte %d flipped and nobody noticed", i)
+			t.Errorf("byte %d flipped: no error", i)
 		}
 		var damage *CorruptError
 		if err != nil && !errors.As(err, &damage) {
@@ -116,15 +116,15 @@ func TestSnapshotDamage(t *testing.T) {
 		if read(whole[:n]) == nil {
 			accepted++
 			if !bytes.HasSuffix(whole[:n], slashPath) {
-				t.Errorf("cut after %d bytes and nobody noticed", n)
+				t.Errorf("truncated after %d bytes: no error", n)
 			}
 		}
 	}
 	if accepted != 2 { // after the first and after the second seal, as older servers ended it
-		t.Errorf("%d cuts are accepted, want 2", accepted)
+		t.Errorf("%d truncations are accepted, want 2", accepted)
 	}
 	if read(append(bytes.Clone(whole), 0)) == nil {
-		t.Error("a byte too many and nobody noticed")
+		t.Error("a byte too many: no error")
 	}
 }
 

@@ -25,12 +25,12 @@ type SnapshotWriter struct {
 	zxid  proto.Zxid
 	tmp   string
 	file  vfs.File
-	plain io.WriteCloser // the compressor around the file; out of treeWriter
+	plain io.WriteCloser // compresses treeWriter's output into file
 	treeWriter
 
 	written int64 // to the file
 	synced  int64
-	flushes int64               // of the log, when that was
+	flushes int64               // the log's sync count at the last step
 	pause   func(time.Duration) // see GiveWay; may be nil
 }
 
@@ -44,10 +44,9 @@ const (
 	snapPause    = 3
 )
 
-var errSnapshotDone = errors.New("storage: this snapshot is finished already")
+var errSnapshotDone = errors.New("storage: this snapshot is already finished")
 
-// CreateSnapshot begins the snapshot of zxid: the last transaction that is
-// surely contained in it.
+// CreateSnapshot begins a snapshot that contains at least the transactions up to zxid.
 func (s *Store) CreateSnapshot(zxid proto.Zxid) (*SnapshotWriter, error) {
 	tmp := filepath.Join(s.snapDir, tmpSnapPrefix+hexName("", zxid)[1:])
 	h, err := vfs.Create(s.fs, tmp)
@@ -77,7 +76,7 @@ func (p *pacedWriter) Write(b []byte) (int, error) {
 	}
 	p.synced = p.written
 	if p.store.crowded() {
-		return n, fmt.Errorf("what room is left is for the log: %w", syscall.ENOSPC)
+		return n, fmt.Errorf("the remaining space is reserved for the log: %w", syscall.ENOSPC)
 	}
 	start := time.Now()
 	if err = p.file.Datasync(); err != nil || p.pause == nil {
@@ -90,8 +89,8 @@ func (p *pacedWriter) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// GiveWay has pause called after each step of the way to disk during which the
-// log was synced too, with the time for which to leave the disk to it.
+// GiveWay sets a function to call after each step during which the log was also synced.
+// Its argument is how long the snapshot should leave the disk to the log.
 func (w *SnapshotWriter) GiveWay(pause func(time.Duration)) {
 	w.pause, w.flushes = pause, w.store.txns.syncs.Count.Load()
 }
@@ -105,7 +104,7 @@ func (w *SnapshotWriter) seal() {
 
 // Finish makes the snapshot durable and gives it its name. last is the last
 // transaction contained in it, which is the snapshot's zxid or a later one;
-// digest is the tree's after it, or nil.
+// digest is the tree's digest after last, or nil.
 func (w *SnapshotWriter) Finish(last proto.Zxid, digest *SnapDigest) (path string, size int64, err error) {
 	if w.file == nil {
 		return "", 0, errSnapshotDone
@@ -117,8 +116,8 @@ func (w *SnapshotWriter) Finish(last proto.Zxid, digest *SnapDigest) (path strin
 		w.buf = binary.BigEndian.AppendUint32(w.buf, uint32(digest.Version))
 		w.buf = binary.BigEndian.AppendUint64(w.buf, digest.Tree)
 		w.seal()
-		// Apache takes the section after the first seal for a digest unless its own
-		// digests are off, and then refuses the snapshot. So no digest, no last zxid.
+		// With digests enabled, Apache's server reads the section after the first seal as a
+		// digest. It would refuse a snapshot with a last zxid but no digest.
 		if w.store.opt.WriteLastZxid {
 			w.buf = binary.BigEndian.AppendUint64(w.buf, uint64(last))
 			w.seal()
@@ -132,7 +131,7 @@ func (w *SnapshotWriter) Finish(last proto.Zxid, digest *SnapDigest) (path strin
 	return path, w.written, nil
 }
 
-// publish syncs and renames, in the order that leaves no half snapshot.
+// publish syncs the file and then renames it, so a crash leaves no partial snapshot.
 func (w *SnapshotWriter) publish() (string, error) {
 	if w.err == nil {
 		w.err = w.plain.Close()

@@ -46,8 +46,8 @@ type Options struct {
 	Compression string // of new snapshots: "", "gz" or "snappy"
 	MaxBuffer   int    // longest log entry, path or data accepted when reading; 0 = 2097150 (jute.maxbuffer twice)
 
-	KeepTail      int   // transactions that Store.Tail gives out at most; 0 = none
-	KeepTailBytes int64 // and bytes of them; 0 = 64 MiB
+	KeepTail      int   // maximum transactions in Store.Tail; 0 = none
+	KeepTailBytes int64 // maximum bytes in Store.Tail; 0 = 64 MiB
 
 	TrustEmpty    bool // logs without a snapshot are replayed from nothing
 	AutocreateDir bool // version-2 is created where missing
@@ -60,13 +60,13 @@ type Options struct {
 // order, LoadDone, then every transaction after it. Paths, data and bodies are
 // valid only during the call. An error ends the recovery.
 type Sink interface {
-	// Reset says that a snapshot could not be read to its end: forget all.
+	// Reset discards everything loaded. It is called when a snapshot proves unreadable.
 	Reset()
 	TreeSink
 	// LoadDone ends the snapshot. zxid is that of the file's name; digest is nil
 	// if none is stored. It is not called for an empty database.
 	LoadDone(zxid proto.Zxid, digest *SnapDigest) error
-	// Replay brings a logged transaction. The snapshot may contain its effect.
+	// Replay applies a logged transaction. The snapshot may contain its effect.
 	Replay(t *proto.Txn) error
 }
 
@@ -75,13 +75,13 @@ type Sink interface {
 type TreeSink interface {
 	LoadSession(id int64, timeoutMs int32)
 	LoadACL(key int64, acl []proto.ACL)
-	// LoadNode brings a znode, parents first. The root's path is "". Nil data is
-	// null. A znode without parent is the snapshot's fault and must be an error.
+	// LoadNode receives a znode, parents first. The root's path is "". Nil data is null.
+	// LoadNode must return an error if the parent is missing.
 	LoadNode(path, data []byte, aclKey int64, st *proto.StatPersisted) error
 }
 
-// Expecter is a Sink that wants to know before a snapshot comes how many bytes of
-// znodes there may be in it and in the logs after it.
+// Expecter is an optional interface of a Sink. Before a snapshot is loaded, Expect
+// receives an estimate of the bytes of znodes in it and in the later logs.
 type Expecter interface{ Expect(bytes int64) }
 
 // SnapDigest is the digest section of a snapshot: the tree's digest after Zxid.
@@ -112,11 +112,11 @@ type Recovered struct {
 	NeedsSnapshot bool
 
 	Snapshot     string     // path of the snapshot loaded; "" = none
-	SnapshotZxid proto.Zxid // of its name
-	// ContentZxid is the last txn of which the snapshot may hold effects. If
-	// LastZxid is less, the log has lost acknowledged txns (unsynced logs, or a
-	// snapshot restored without its log); a standalone server should go on after
-	// ContentZxid, so that no zxid is given twice, with a snapshot of that.
+	SnapshotZxid proto.Zxid // from its name
+	// ContentZxid is the last txn whose effects the snapshot may contain. If LastZxid is less,
+	// the log has lost acknowledged txns (unsynced logs, or a snapshot restored without its
+	// log). A standalone server should then write a snapshot at ContentZxid and continue from
+	// there, so that no zxid is used twice.
 	ContentZxid proto.Zxid
 	LastZxid    proto.Zxid // of the last txn replayed, or the snapshot's
 	Txns        int        // replayed
@@ -126,7 +126,7 @@ type Recovered struct {
 	TornBytes  int64  // removed, up to the last byte that was not zero
 
 	Skipped []SkippedSnapshot
-	Ignored []string // files with foreign names, and why they were left alone
+	Ignored []string // paths of files with foreign names
 	Removed []string // empty newest log
 
 	BytesSinceSnapshot int64

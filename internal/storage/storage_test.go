@@ -117,8 +117,8 @@ func TestEpochFiles(t *testing.T) {
 	}
 }
 
-// TestInnerDirectoryIsNamed: whose dataDir names the version-2 of a database gets an
-// empty one, and is told why.
+// TestInnerDirectoryIsNamed: a dataDir that names version-2 itself gives an empty database
+// and a warning.
 func TestInnerDirectoryIsNamed(t *testing.T) {
 	m := vfs.NewMem()
 	appendTxns(t, started(t, testOptions(m)), 1, 1)

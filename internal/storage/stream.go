@@ -8,23 +8,23 @@ import (
 	"io"
 )
 
-// A leader sends its tree behind a SNAP packet as the middle of a snapshot file
+// A leader sends its tree after a SNAP packet as the middle of a snapshot file
 // (snapformat.go), from the sessions to the path "/" that ends the znodes, and
 // then this string (docs/protocol/quorum.md#snap-stream). There is no header and no
 // checksum; the next packet follows at once.
 const streamSignature = "BenWasHere"
 
-const hintStream = "the connection is given up and the tree asked for again"
+const hintStream = "the connection is closed and the tree requested again"
 
 // StreamWriter sends one tree, in the order of a SnapshotWriter: Sessions, ACLs,
 // Node for the root and then parents before children, Finish. It keeps its
 // first error, which Node and Finish return.
 type StreamWriter struct{ treeWriter }
 
-// NewStreamWriter begins a tree on w, which is written to in large pieces.
+// NewStreamWriter returns a StreamWriter that buffers its output to w.
 func NewStreamWriter(w io.Writer) *StreamWriter { return &StreamWriter{newTreeWriter(w)} }
 
-// Finish ends the tree; all of it was handed to w.
+// Finish ends the tree and flushes the buffer.
 func (w *StreamWriter) Finish() error {
 	w.end()
 	w.buf = binary.BigEndian.AppendUint32(w.buf, uint32(len(streamSignature)))
@@ -37,10 +37,9 @@ func (w *StreamWriter) Finish() error {
 	return w.err
 }
 
-// ReadStream brings the tree that a leader sends to sink, and takes no byte of r
-// behind it. maxBuffer bounds the length of a path and of data (0 =
-// DefaultMaxBuffer). After an error, which wraps that of r if there was one, what
-// sink was given is worth nothing, and so is r.
+// ReadStream reads a leader's tree into sink, and consumes nothing after it. maxBuffer
+// bounds the length of a path and of data (0 = DefaultMaxBuffer). An error wraps that of
+// r, if any. After an error the caller must discard both r and the contents of sink.
 func ReadStream(r *bufio.Reader, maxBuffer int, sink TreeSink) (SnapshotInfo, error) {
 	if maxBuffer <= 0 {
 		maxBuffer = DefaultMaxBuffer

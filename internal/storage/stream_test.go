@@ -168,7 +168,7 @@ func TestStreamCutShort(t *testing.T) {
 			_, err := ReadStream(bufio.NewReaderSize(slow, 16), 0, newMapTree())
 			var damage *CorruptError
 			if !errors.As(err, &damage) || !strings.Contains(err.Error(), "read past the end") {
-				t.Fatalf("%s cut at %d: %v", g.Name, n, err)
+				t.Fatalf("%s truncated at %d: %v", g.Name, n, err)
 			}
 			if _, err := ReadStream(bufio.NewReader(bytes.NewReader(body[:n])), 0, newMapTree()); !errors.As(err, &damage) {
 				t.Fatalf("%s ended at %d: %v", g.Name, n, err)

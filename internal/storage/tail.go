@@ -8,17 +8,17 @@ import (
 	"paddock/proto"
 )
 
-// TailEntry is a transaction of the log's end.
+// TailEntry is one of the last transactions in the log.
 type TailEntry struct {
 	Zxid    proto.Zxid
 	Payload []byte // header, record and digest
 }
 
-// defaultTailBytes bounds the tail when Options say nothing.
+// defaultTailBytes is the default for Options.KeepTailBytes.
 const defaultTailBytes = 64 << 20
 
-// tailReach is how many bytes of logs before the snapshot are read for the tail
-// at most, in multiples of its own bound.
+// tailReach limits how much of the logs before the snapshot is read for the tail, as a
+// multiple of the tail's byte limit.
 const tailReach = 4
 
 // Tail returns the last transactions of the log as the last Recover found it, at
@@ -38,7 +38,7 @@ type tail struct {
 	holes    snapshotZxids
 	entries  []TailEntry
 	bytes    int64
-	cut      bool // what came before the first is known to be missing, or to be too much
+	bounded  bool // a gap or a limit rules out older entries
 }
 
 func (s *Store) newTail(holes snapshotZxids) *tail {
@@ -49,45 +49,45 @@ func (s *Store) newTail(holes snapshotZxids) *tail {
 	return t
 }
 
-// add appends an entry, and forgets those that it does not follow.
+// add appends e. It drops the entries before a gap or over the limits.
 func (t *tail) add(e Entry) {
 	if t.max <= 0 {
 		return
 	}
 	if n := len(t.entries); n > 0 && !t.holes.follows(t.entries[n-1].Zxid, e.Zxid) {
 		clear(t.entries)
-		t.entries, t.bytes, t.cut = t.entries[:0], 0, true
+		t.entries, t.bytes, t.bounded = t.entries[:0], 0, true
 	}
-	var room []byte
+	var buf []byte
 	for len(t.entries) > 0 && (len(t.entries) >= t.max || t.bytes+int64(len(e.Payload)) > t.maxBytes) {
-		room = t.entries[0].Payload[:0]
+		buf = t.entries[0].Payload[:0]
 		t.bytes -= int64(len(t.entries[0].Payload))
 		t.entries[0] = TailEntry{}
-		t.entries, t.cut = t.entries[1:], true
+		t.entries, t.bounded = t.entries[1:], true
 	}
 	if int64(len(e.Payload)) > t.maxBytes {
-		t.cut = true
+		t.bounded = true
 		return
 	}
-	if cap(room) > 2*len(e.Payload)+256 {
-		room = nil
+	if cap(buf) > 2*len(e.Payload)+256 {
+		buf = nil
 	}
-	t.entries = append(t.entries, TailEntry{e.Zxid, append(room, e.Payload...)})
+	t.entries = append(t.entries, TailEntry{e.Zxid, append(buf, e.Payload...)})
 	t.bytes += int64(len(e.Payload))
 }
 
-// prepend puts older before t. False: no more is wanted, or something is missing.
+// prepend puts older before t, and reports whether still older entries may be added.
 func (t *tail) prepend(older *tail) bool {
 	if len(older.entries) == 0 {
-		return !older.cut
+		return !older.bounded
 	}
 	if len(t.entries) > 0 && !t.holes.follows(older.entries[len(older.entries)-1].Zxid, t.entries[0].Zxid) {
 		return false
 	}
 	t.entries = append(older.entries, t.entries...)
 	t.bytes += older.bytes
-	t.cut = older.cut
-	return !t.cut
+	t.bounded = older.bounded
+	return !t.bounded
 }
 
 // keepTail extends the tail from the replay with entries of older logs, newest first.
@@ -99,7 +99,7 @@ func (r *recovery) keepTail() {
 	}
 	older := r.plan.Logs[:len(r.plan.Logs)-len(r.check.files())]
 	reach := tailReach * t.maxBytes
-	for i := len(older) - 1; i >= 0 && !t.cut && len(t.entries) < t.max && t.bytes < t.maxBytes; i-- {
+	for i := len(older) - 1; i >= 0 && !t.bounded && len(t.entries) < t.max && t.bytes < t.maxBytes; i-- {
 		f := older[i]
 		if reach -= f.Size; reach < 0 {
 			break
@@ -107,7 +107,7 @@ func (r *recovery) keepTail() {
 		part := &tail{max: t.max - len(t.entries), maxBytes: t.maxBytes - t.bytes, holes: t.holes}
 		_, err := readSynced(s.fs, f.Path, s.opt.MaxBuffer, 1<<63-1, func(e Entry) error { part.add(e); return nil })
 		if err != nil {
-			// Nothing that recovery needs: the snapshot has it.
+			// Recovery does not need this log: the snapshot covers it.
 			s.log.Warn("an old log can't be read: learners that lack it are sent the tree", "file", f.Path, "error", err)
 			break
 		}

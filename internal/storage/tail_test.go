@@ -137,7 +137,7 @@ func TestTailGolden(t *testing.T) {
 		// Apache's server keeps what it replayed, here what lies before it as well.
 		if n := len(tail); n < want.CommittedLogSize || tail[n-1].Zxid != proto.Zxid(want.MaxCommittedLog) || tail[n-1].Zxid != r.LastZxid ||
 			tail[n-want.CommittedLogSize].Zxid != proto.Zxid(want.MinCommittedLog) {
-			t.Errorf("%s: %d entries, %s; the reference has %+v", dir, n, tailRuns(t, tail), want)
+			t.Errorf("%s: %d entries, %s; Apache's server has %+v", dir, n, tailRuns(t, tail), want)
 		}
 	}
 }

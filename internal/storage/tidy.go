@@ -12,7 +12,7 @@ import (
 	"paddock/internal/vfs"
 )
 
-// tidy changes the directory, now that all of it was understood.
+// tidy removes empty logs, padding and a torn tail. It runs only after all checks have passed.
 func (r *recovery) tidy() error {
 	s := r.store
 	for _, f := range r.plan.Remove {
@@ -20,7 +20,7 @@ func (r *recovery) tidy() error {
 			return fmt.Errorf("storage: %w", err)
 		}
 		r.out.Removed = append(r.out.Removed, f.Path)
-		s.log.Info("removed a log that was begun and never written", "file", f.Path)
+		s.log.Info("removed a log that was created but never written", "file", f.Path)
 	}
 	s.keepRoom() // some file systems need space even to truncate or overwrite a file
 	for _, f := range r.padded {
@@ -89,12 +89,12 @@ func (r *recovery) syncRecovered() error {
 	}
 	for _, path := range paths {
 		if err := s.syncFile(path); err != nil {
-			return fmt.Errorf("storage: syncing what was recovered: %w", err)
+			return fmt.Errorf("storage: syncing the recovered files: %w", err)
 		}
 	}
 	for _, dir := range []string{s.logDir, s.snapDir} {
 		if err := s.fs.SyncDir(dir); err != nil {
-			return fmt.Errorf("storage: syncing what was recovered: %w", err)
+			return fmt.Errorf("storage: syncing the recovered files: %w", err)
 		}
 	}
 	return nil

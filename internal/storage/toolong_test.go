@@ -147,7 +147,7 @@ func TestDamagedLength(t *testing.T) {
 	for name, edit := range map[string]func(b []byte) []byte{
 		"a byte of its data": func(b []byte) []byte { b[len(b)-1000]++; return b },
 		"its length":         func(b []byte) []byte { b[bytes.Index(b, []byte("xxxx"))-44] ^= 0xff; return b },
-		"cut short":          func(b []byte) []byte { return b[:len(b)-2000] },
+		"truncated":          func(b []byte) []byte { return b[:len(b)-2000] },
 	} {
 		m := vfs.NewMem()
 		if err := m.MkdirAll("/d", 0o755); err != nil {

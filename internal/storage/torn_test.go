@@ -38,12 +38,12 @@ var deviations = map[string]struct {
 	why    string
 }{
 	"partial-header-newer-log": {0x36, 0xb4d2e1200,
-		"Apache refuses. A newest log that ends inside its header is a creation cut short, as an empty one is; it holds no transaction, so it is removed and told."},
+		"Apache refuses. A newest log that ends inside its header is an interrupted creation, as an empty one is; it holds no transaction, so it is removed and reported."},
 	"junk-name-log.1.bak-empty": {0x36, 0xb4d2e1200,
-		"Apache takes a copy beside log.1 for a second log of zxid 1. Here log.1 is that log and the copy is left alone and told."},
+		"Apache takes a copy beside log.1 for a second log of zxid 1. Here log.1 is that log and the copy is left alone and reported."},
 }
 
-// tornTails are the cases in which there is something to cut.
+// tornTails are the cases in which there is something to truncate.
 var tornTails = map[string]int64{
 	"cut-mid-payload-of-last":           5346,
 	"cut-just-before-EOR-of-last":       5346,
@@ -174,7 +174,7 @@ func TestTornCases(t *testing.T) {
 	}
 }
 
-// checkRefusal: an operator is told which file, and where.
+// checkRefusal checks that the error names the file and the position.
 func checkRefusal(t *testing.T, err error) {
 	t.Helper()
 	var damage *CorruptError
@@ -232,8 +232,8 @@ func TestZeroedLog(t *testing.T) {
 	}
 }
 
-// TestCutAtEveryByte cuts a log at every byte of its last entries: what was
-// whole is there, what was not is gone, and the server can go on.
+// TestCutAtEveryByte truncates a log at every byte of its last entries. Complete entries
+// survive, incomplete ones are removed, and the server can continue.
 func TestCutAtEveryByte(t *testing.T) {
 	const dir, name = "testdata/alltypes-standalone/data", "/d/version-2/log.1"
 	var ends []int64 // of entries
@@ -262,16 +262,16 @@ func TestCutAtEveryByte(t *testing.T) {
 			s := mustOpen(t, testOptions(m))
 			r, err := s.Recover(tree)
 			if err != nil {
-				t.Fatalf("cut at %d, %s start: %v", cut, start, err)
+				t.Fatalf("truncated at %d, %s start: %v", cut, start, err)
 			}
 			if r.LastZxid != proto.Zxid(whole) || r.Txns != whole || len(tree.mismatches) > 0 {
-				t.Fatalf("cut at %d, %s start: %+v, want %d entries; %v", cut, start, r, whole, tree.mismatches)
+				t.Fatalf("truncated at %d, %s start: %+v, want %d entries; %v", cut, start, r, whole, tree.mismatches)
 			}
 			if torn := start == "first" && !allZero(content[wantEnd:]); (r.TornFile != "") != torn || torn && (r.TornOffset != wantEnd || r.TornBytes > cut-wantEnd) {
-				t.Fatalf("cut at %d, %s start: torn %+v, want end %d", cut, start, r, wantEnd)
+				t.Fatalf("truncated at %d, %s start: torn %+v, want end %d", cut, start, r, wantEnd)
 			}
 			if st, _ := m.Stat(name); st.Size > cut || st.Size < wantEnd {
-				t.Fatalf("cut at %d, %s start: size %d", cut, start, st.Size)
+				t.Fatalf("truncated at %d, %s start: size %d", cut, start, st.Size)
 			}
 		}
 		// The next transaction takes the zxid of the lost one, in a new file.
@@ -285,7 +285,7 @@ func TestCutAtEveryByte(t *testing.T) {
 		}
 		tree := newMapTree()
 		if r := mustRecover(t, m, tree); r.LastZxid != proto.Zxid(whole+1) {
-			t.Fatalf("cut at %d: after going on %+v", cut, r)
+			t.Fatalf("truncated at %d: after going on %+v", cut, r)
 		}
 	}
 }
@@ -319,7 +319,7 @@ func logOf(z proto.Zxid, n int) []byte {
 	return append(append([]byte{}, logHeader...), b.Buf...)
 }
 
-// TestEndOfLog: what ends a file quietly, what is cut, what is refused, beyond
+// TestEndOfLog: what ends a file quietly, what is truncated, what is refused, beyond
 // the golden cases.
 func TestEndOfLog(t *testing.T) {
 	whole := logOf(1, 60)
@@ -395,7 +395,7 @@ func TestRefusedOrRecovered(t *testing.T) {
 		{"an incomplete snapshot alone", []proto.Zxid{5}, nil, `[["truncate","snapshot.5",50]]`, 0, "snapshot.5 is incomplete and there is no log", 1},
 		{"an empty snapshot alone", nil, nil, `[["create","snapshot.5",""]]`, 0, "", 0},
 		{"half a leader's tree that Apache was writing", []proto.Zxid{0}, logs{"log.1": {1, 3}}, `[["create","snapshot.7.tmp","5a4b534e00000002ffffffff"]]`, 3, "", 1},
-		{"a snapshot of an epoch's begin that was cut short", []proto.Zxid{0}, logs{"log.100000001": {0x100000001, 3}, "log.300000001": {0x300000001, 2}}, `[["create","snapshot.200000000","5a4b534e00000002ffffffff"]]`, 0x300000002, "", 1},
+		{"a truncated snapshot at the start of an epoch", []proto.Zxid{0}, logs{"log.100000001": {0x100000001, 3}, "log.300000001": {0x300000001, 2}}, `[["create","snapshot.200000000","5a4b534e00000002ffffffff"]]`, 0x300000002, "", 1},
 		{"the same, compressed", []proto.Zxid{0}, logs{"log.100000001": {0x100000001, 3}, "log.300000001": {0x300000001, 2}}, `[["create","snapshot.200000000.gz","1f8b08000000000000ff"]]`, 0x300000002, "", 1},
 		{"hole between snapshot and log", []proto.Zxid{5}, logs{"log.7": {7, 3}}, `[]`, 0, "those between are missing", 0},
 		{"hole in a log", []proto.Zxid{0}, logs{"log.1": {1, 3}, "log.5": {5, 3}}, `[]`, 0, "transaction 0x5 follows 0x3", 0},

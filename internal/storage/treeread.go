@@ -14,11 +14,11 @@ import (
 // treeReader reads what a snapshot file and a SNAP stream have in common:
 // sessions, ACLs, znodes, and the path "/" that ends them.
 type treeReader struct {
-	name string // of the file, or what the stream is
+	name string // the file's path, or a description of the stream
 	hint string // what the operator can do about damage
 	scan *scanner
 	max  int // length of a path or of data
-	long int // the longest that is above max; 0 = none
+	long int // the greatest length above max; 0 = none
 	sink TreeSink
 	info SnapshotInfo
 }
@@ -38,7 +38,7 @@ func (r *treeReader) corrupt(cause error, format string, args ...any) error {
 
 func (r *treeReader) short() error {
 	err := r.scan.err
-	if err == io.EOF { // a compressed file that was cut short has io.ErrUnexpectedEOF
+	if err == io.EOF { // a truncated compressed file gives io.ErrUnexpectedEOF
 		err = nil
 	}
 	return r.corrupt(err, "the snapshot ends early")
@@ -99,9 +99,8 @@ func (r *treeReader) acls() error {
 // maxACLEntry bounds one entry of the ACL map.
 const maxACLEntry = 64 << 20
 
-// acl reads one entry of the ACL map: key, count, then permissions, scheme and
-// id of each. No byte behind it is asked for: on a connection it might never
-// come.
+// acl reads one entry of the ACL map: key, count, then the permissions, scheme and id of
+// each element. It does not read ahead, which could block on a connection.
 func (r *treeReader) acl() error {
 	b := r.scan.peek(12)
 	if len(b) < 12 {
@@ -120,7 +119,7 @@ func (r *treeReader) acl() error {
 			if size += 4 + max(text, 0); size > maxACLEntry {
 				return r.corrupt(nil, "entry of the ACL map is unreasonably long")
 			}
-			r.allow(text)
+			r.noteLength(text)
 		}
 	}
 	if b = r.scan.peek(size); len(b) < size {
@@ -140,15 +139,15 @@ func (r *treeReader) acl() error {
 	return nil
 }
 
-// allow notes a length above the limit. The tree is read to its end then, which shows
-// whether it is whole and what the limit would have to be, and goes nowhere.
-func (r *treeReader) allow(n int) {
+// noteLength records a length above the limit. The rest of the tree is then read and
+// discarded, to find out whether it is intact and which limit it needs.
+func (r *treeReader) noteLength(n int) {
 	if n > r.max {
 		r.long, r.sink = max(r.long, n), discard{}
 	}
 }
 
-// tooLong is the error of a tree that is whole.
+// tooLong returns a *TooLongError if any length exceeded the limit.
 func (r *treeReader) tooLong() error {
 	if r.long == 0 {
 		return nil
@@ -156,10 +155,9 @@ func (r *treeReader) tooLong() error {
 	return &TooLongError{File: r.name, Size: r.long}
 }
 
-// passNode goes past a znode of which something is too long. Nothing of it is kept in
-// memory.
-func (r *treeReader) passNode(pathLen int) error {
-	r.allow(pathLen)
+// skipNode skips a znode with an oversized path or data, without buffering it.
+func (r *treeReader) skipNode(pathLen int) error {
+	r.noteLength(pathLen)
 	if !r.scan.pass(4 + pathLen) {
 		return r.short()
 	}
@@ -171,7 +169,7 @@ func (r *treeReader) passNode(pathLen int) error {
 	if dataLen < -1 {
 		return r.corrupt(nil, "unreasonable data length %d", dataLen)
 	}
-	r.allow(dataLen)
+	r.noteLength(dataLen)
 	if !r.scan.pass(max(dataLen, 0) + 8 + statSize) {
 		return r.short()
 	}
@@ -192,7 +190,7 @@ func (r *treeReader) nodes() error {
 			return r.corrupt(nil, "unreasonable path length %d", pathLen)
 		}
 		if pathLen > r.max {
-			if err := r.passNode(pathLen); err != nil {
+			if err := r.skipNode(pathLen); err != nil {
 				return err
 			}
 			continue
@@ -212,7 +210,7 @@ func (r *treeReader) nodes() error {
 			return r.corrupt(nil, "unreasonable data length %d of %q", dataLen, b[4:4+pathLen])
 		}
 		if dataLen > r.max {
-			if err := r.passNode(pathLen); err != nil {
+			if err := r.skipNode(pathLen); err != nil {
 				return err
 			}
 			continue
@@ -244,8 +242,7 @@ func (r *treeReader) nodes() error {
 	}
 }
 
-// decodeStat is (*proto.StatPersisted).Fields by hand: a million times at every
-// start.
+// decodeStat is a faster (*proto.StatPersisted).Fields. It runs for every znode at start-up.
 func decodeStat(b []byte, st *proto.StatPersisted) {
 	_ = b[statSize-1]
 	st.Czxid = proto.Zxid(binary.BigEndian.Uint64(b))

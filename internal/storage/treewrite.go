@@ -17,8 +17,8 @@ import (
 // children, end. It keeps its first error.
 type treeWriter struct {
 	out io.Writer
-	buf []byte      // bytes not yet handed to out
-	sum hash.Hash32 // nil, or of the bytes handed to out
+	buf []byte      // bytes not yet written to out
+	sum hash.Hash32 // of the bytes written to out; may be nil
 	enc jute.Coder
 	err error
 }
@@ -29,7 +29,7 @@ func newTreeWriter(out io.Writer) treeWriter {
 	return treeWriter{out: out, buf: make([]byte, 0, snapBuffer+4096)}
 }
 
-// flush hands the buffer on.
+// flush writes the buffer to out.
 func (w *treeWriter) flush() {
 	if w.err == nil {
 		if w.sum != nil {
@@ -79,8 +79,8 @@ func (w *treeWriter) counted(what string, n int, each func(count func())) {
 	}
 }
 
-// Node writes one znode; the root has path "", nil data is null. Nothing is
-// kept of the arguments.
+// Node writes one znode. The root's path is "", and nil data is null. Node does not retain
+// its arguments.
 func (w *treeWriter) Node(path, data []byte, aclKey int64, st *proto.StatPersisted) error {
 	b := binary.BigEndian.AppendUint32(w.buf, uint32(len(path)))
 	b = append(b, path...)
@@ -106,5 +106,5 @@ func (w *treeWriter) Node(path, data []byte, aclKey int64, st *proto.StatPersist
 	return w.err
 }
 
-// end ends the znodes.
+// end writes the marker that ends the znodes.
 func (w *treeWriter) end() { w.buf = append(w.buf, slashPath...) }

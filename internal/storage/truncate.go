@@ -11,14 +11,14 @@ import (
 	"paddock/proto"
 )
 
-// ErrTooFarBack says that a truncation would leave nothing to load: all
+// ErrTooFarBack means that a truncation would leave nothing to load: all
 // snapshots hold later transactions.
 var ErrTooFarBack = errors.New("every snapshot holds later transactions")
 
-// Truncate removes all transactions after z, and the snapshots that hold one
-// of them, and returns the last zxid that is left: z, or the last before it if z
-// was never logged. Apache keeps the first transaction after z then, and the
-// snapshots always (docs/protocol/recovery.md#truncation).
+// Truncate removes all transactions after z, and the snapshots that contain any of them.
+// It returns the last remaining zxid, which is less than z if z was never logged. In that
+// case Apache's server keeps the first transaction after z, and it never removes snapshots
+// (docs/protocol/recovery.md#truncation).
 //
 // Nothing up to z is lost: this server may have acknowledged it. The log before a snapshot
 // received from a leader may belong to another history, and lacks what the snapshot
@@ -50,7 +50,7 @@ func (s *Store) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
 	return t.last, nil
 }
 
-// end is the last zxid that this directory has, or more if that is not known yet.
+// end returns the directory's last zxid, or the largest possible one before a recovery.
 func (s *Store) end() (proto.Zxid, error) {
 	if !s.txns.resumed {
 		return 1<<63 - 1, nil
@@ -73,16 +73,16 @@ func Refused(err error) bool {
 // Supersede removes all logs and the snapshots after z. The snapshot of z, just written,
 // becomes the server's state. Use it when Truncate refuses z; the same conditions apply.
 //
-// The logs go first, and a later snapshot is what a crash leaves until the last
-// of them is gone: none of the old log is ever replayed over the new snapshot.
+// The logs are removed first. Until they are all gone, a crash leaves a later snapshot in
+// place, so the old log is never replayed over the new snapshot.
 func (s *Store) Supersede(z proto.Zxid) error {
 	if err := s.txns.closeFiles(); err != nil {
 		return err
 	}
 	if err := s.supersede(z); err != nil {
-		return s.txns.fail(fmt.Errorf("storage: removing what was after %s failed, nothing more is acknowledged: %w", z, err))
+		return s.txns.fail(fmt.Errorf("storage: removing the history after %s failed, nothing more is acknowledged: %w", z, err))
 	}
-	s.log.Info("a snapshot has taken the place of the log", "zxid", z)
+	s.log.Info("a snapshot has replaced the log", "zxid", z)
 	s.txns.resume(z, 0, 0, 0)
 	return nil
 }
@@ -108,32 +108,31 @@ func (s *Store) supersede(z proto.Zxid) error {
 // truncation holds the steps of a Truncate. base is the newest snapshot without a
 // transaction to remove; the remaining state is loaded from it.
 //
-// Files go from the newest to the oldest, each durably before the next. While a
-// snapshot later than base is there, recovery begins with the newest of them,
-// and:
+// Files are removed from newest to oldest, each durably before the next. After a crash,
+// recovery loads the newest snapshot that remains. There are two cases:
 //
-//   - If the log lacks nothing from base to its end, the snapshots go first.
-//     Whichever of them is the newest that is left, the log leads from it to the
-//     old end. Then the logs go, and what is left ends earlier and earlier, never
-//     before the cut.
-//   - If the log lacks something (a leader's tree was taken over there, or it is
-//     damaged behind the cut), it can't replace a snapshot, so the logs go first.
+//   - If the log has no gap from base to its end, the snapshots go first.
+//     The log leads from any snapshot that remains to the
+//     old end. Then the logs go, and the history shrinks, but never ends
+//     before the truncation point.
+//   - If the log has a gap (a leader's snapshot was installed there, or it is
+//     damaged after that point), it can't replace a snapshot, so the logs go first.
 //     Recovery then gives the newest snapshot and whatever log follows it, and,
 //     snapshot by snapshot, an earlier state. A snapshot that was written while
 //     transactions were applied has then lost the log that it needs; recovery
-//     tells by a ContentZxid past LastZxid, and the owner must not serve such a
-//     tree before it was brought up to date. No server has a reason to take back
-//     what such a snapshot holds: it was written of committed transactions.
+//     reports a ContentZxid past LastZxid, and the owner must not serve such a
+//     tree before it was brought up to date. No server has a reason to truncate
+//     what such a snapshot holds: its transactions were committed.
 type truncation struct {
-	last  proto.Zxid // after it
-	txns  int        // that are left, after base
-	bytes int64      // of them
+	last  proto.Zxid // the last zxid that remains
+	txns  int        // transactions that remain after base
+	bytes int64      // their size
 
 	logsFirst bool
 	snapshots []File // to be removed, in this order
 	logs      []File // likewise
-	cut       string // the log to truncate; "" = none
-	size      int64  // to which
+	path      string // the log to truncate; "" = none
+	size      int64  // its new size
 }
 
 func (t *truncation) run(s *Store) error {
@@ -157,10 +156,10 @@ func (t *truncation) dropLogs(s *Store) error {
 	if err := s.removeEach(s.logDir, t.logs); err != nil {
 		return err
 	}
-	if t.cut == "" {
+	if t.path == "" {
 		return nil
 	}
-	return s.truncateFile(t.cut, t.size)
+	return s.truncateFile(t.path, t.size)
 }
 
 // removeEach removes files of a directory one after the other, durably.

@@ -13,7 +13,7 @@ import (
 	"paddock/proto"
 )
 
-// stepFS tells of every change of names or content, before and after.
+// stepFS reports every change of names or content, before and after.
 type stepFS struct {
 	vfs.FS
 	step func()
@@ -64,9 +64,9 @@ func (h *stepFile) WriteAt(p []byte, off int64) (n int, err error) {
 	return n, err
 }
 
-// TestTruncateCrash crashes at every step of a truncation. What is left recovers,
-// to a history that was on disk and that reaches at least to the cut; and the
-// truncation can be done again.
+// TestTruncateCrash crashes at every step of a truncation. The directory must recover to a
+// history that was on disk and reaches at least the truncation point. The truncation must
+// be repeatable.
 func TestTruncateCrash(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	crashes := 0
@@ -104,20 +104,20 @@ func TestTruncateCrash(t *testing.T) {
 				continue
 			}
 			if err != nil {
-				t.Fatalf("%s, cut after %s: %v", name, z, err)
+				t.Fatalf("%s, truncated after %s: %v", name, z, err)
 			}
 			for i, c := range left {
-				where := fmt.Sprintf("%s, cut after %s, crash %d of %d, with %s", name, z, i, len(left), filesOf(t, c))
+				where := fmt.Sprintf("%s, truncated after %s, crash %d of %d, with %s", name, z, i, len(left), filesOf(t, c))
 				got := checkPast(t, where, p, c)
 				if got < last || got > r.LastZxid {
 					t.Fatalf("%s: recovered to %s, want %s to %s", where, got, last, r.LastZxid)
 				}
 				again := mustOpen(t, testOptions(c))
 				if l, err := again.Truncate(z); err != nil || l != last {
-					t.Fatalf("%s: cut again: %s, %v", where, l, err)
+					t.Fatalf("%s: truncated again: %s, %v", where, l, err)
 				}
 				if got := checkPast(t, where, p, c); got != last {
-					t.Fatalf("%s: cut again, recovered to %s, want %s", where, got, last)
+					t.Fatalf("%s: truncated again, recovered to %s, want %s", where, got, last)
 				}
 			}
 			crashes += len(left)

@@ -75,7 +75,7 @@ func TestTruncateGolden(t *testing.T) {
 }
 
 // TestTruncateSnapshotGolden: Apache leaves newer snapshots, which bring back all
-// that was cut (docs/protocol/recovery.md#truncation).
+// that was truncated (docs/protocol/recovery.md#truncation).
 func TestTruncateSnapshotGolden(t *testing.T) {
 	for z := proto.Zxid(0); z <= 0x5d; z++ {
 		m := memDirOf(t, "testdata/rolled-standalone/data")
@@ -175,8 +175,8 @@ func TestTruncate(t *testing.T) {
 		{"to the end before such a hole", bareJump, at(1, 5), at(1, 5), "log.100000001 snapshot.0", ""},
 		{"between epochs, a tree was taken over there", jumpPast, at(2, 9), 0, "", "only those up to 0x200000003, and it may lack some"},
 		{"after a hole", past{snapshots: []proto.Zxid{0, at(1, 20)}, logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(1, 21), 5}}}, at(1, 22), at(1, 22), "log.100000001 log.100000015 snapshot.0 snapshot.100000014", ""},
-		{"a hole that only the snapshot to be removed covers", past{snapshots: []proto.Zxid{0, at(1, 20)}, fuzzy: map[proto.Zxid]proto.Zxid{at(1, 20): at(1, 24)}, logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(1, 21), 5}}}, at(1, 22), 0, "", "of a history between them"},
-		{"the same across epochs", past{snapshots: []proto.Zxid{0, at(1, 20)}, fuzzy: map[proto.Zxid]proto.Zxid{at(1, 20): at(2, 4)}, logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(2, 1), 5}}}, at(2, 2), 0, "", "of a history between them"},
+		{"a hole that only the snapshot to be removed covers", past{snapshots: []proto.Zxid{0, at(1, 20)}, fuzzy: map[proto.Zxid]proto.Zxid{at(1, 20): at(1, 24)}, logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(1, 21), 5}}}, at(1, 22), 0, "", "from the history between them"},
+		{"the same across epochs", past{snapshots: []proto.Zxid{0, at(1, 20)}, fuzzy: map[proto.Zxid]proto.Zxid{at(1, 20): at(2, 4)}, logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(2, 1), 5}}}, at(2, 2), 0, "", "from the history between them"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := c.past.build(t)
@@ -271,7 +271,7 @@ func TestTruncateUnreadableSnapshots(t *testing.T) {
 	}
 }
 
-// TestTruncateWithoutSnapshot: logs that are replayed from nothing can be cut if
+// TestTruncateWithoutSnapshot: logs that are replayed from nothing can be truncated if
 // they begin at the beginning.
 func TestTruncateWithoutSnapshot(t *testing.T) {
 	for _, c := range []struct {
@@ -295,7 +295,7 @@ func TestTruncateWithoutSnapshot(t *testing.T) {
 	}
 }
 
-// TestTruncateLive cuts a log that is being written, with zeros ahead.
+// TestTruncateLive truncates a log that is being written, with zeros ahead.
 func TestTruncateLive(t *testing.T) {
 	m := vfs.NewMem()
 	o := testOptions(m)
@@ -347,7 +347,7 @@ func TestTruncateClosed(t *testing.T) {
 	s := started(t, testOptions(vfs.NewMem()))
 	s.Close()
 	if _, err := s.Truncate(0); err == nil {
-		t.Error("a closed log was cut")
+		t.Error("a closed log was truncated")
 	}
 }
 
@@ -390,6 +390,6 @@ func TestTruncateNothing(t *testing.T) {
 	}
 	appendTxns(t, s, 4, 3)
 	if last, err := s.Truncate(3); !Refused(err) {
-		t.Errorf("cut off what the tree shows: %s, %v", last, err)
+		t.Errorf("truncated what the tree shows: %s, %v", last, err)
 	}
 }

@@ -30,7 +30,7 @@ func (s *Store) planTruncation(z proto.Zxid) (*truncation, error) {
 	return &p.truncation, nil
 }
 
-// truncationPlan finds the steps.
+// truncationPlan computes a truncation.
 type truncationPlan struct {
 	truncation
 	store *Store
@@ -41,14 +41,14 @@ type truncationPlan struct {
 	found bool          // there is a base
 
 	first  proto.Zxid // the first entry after base; 0 = none
-	prev   proto.Zxid // the last entry read, base before that
+	prev   proto.Zxid // the last entry read; initially base
 	before bool       // there are entries up to base
-	at     bool       // and base's own is one of them
+	at     bool       // one of them has base's zxid
 	past   bool       // the first entry to remove has been read
 }
 
-// chooseBase finds the newest snapshot that can be read and holds nothing after
-// z, and those that must go.
+// chooseBase finds the newest readable snapshot that holds nothing after z, and the
+// snapshots to remove.
 func (p *truncationPlan) chooseBase(snapshots []File) error {
 	var usable []File
 	drop := func(f File) {
@@ -88,8 +88,8 @@ func (p *truncationPlan) chooseBase(snapshots []File) error {
 	return nil
 }
 
-// content is the last zxid of which a snapshot may hold effects: as it says
-// itself, and as its znodes show, since old ones say nothing.
+// content returns the last zxid whose effects a snapshot may contain. It checks the znodes
+// too, since older formats do not record that zxid.
 func (s *Store) content(f File) (proto.Zxid, error) {
 	var seen newest
 	info, err := ReadSnapshot(s.fs, f.Path, s.opt.MaxBuffer, &seen)
@@ -105,7 +105,7 @@ func (p *truncationPlan) readLogs() error {
 	s := p.store
 	files := p.check.files()
 	for i, f := range files {
-		whole := p.past // all of this file goes
+		whole := p.past // the whole file is removed
 		end, err := ReadLog(s.fs, f.Path, s.opt.MaxBuffer, func(e Entry) error { return p.entry(f.Path, e) })
 		if err == nil {
 			err = p.check.damage(end)
@@ -117,7 +117,7 @@ func (p *truncationPlan) readLogs() error {
 		case whole, p.past && p.size == logHeaderSize, end.Entries == 0 && f.Zxid > p.z:
 			p.logs = append(p.logs, f)
 		case p.past:
-			p.cut = f.Path
+			p.path = f.Path
 		}
 		if err != nil { // the part to remove may be unreadable
 			p.logsFirst = true
@@ -169,7 +169,7 @@ func (p *truncationPlan) entry(path string, e Entry) error {
 		return nil
 	case p.gone.between(prev, e.Zxid):
 		return &GapError{File: path, Offset: e.Offset, Hint: hintGap,
-			What: fmt.Sprintf("transaction %s follows %s, and a snapshot that is of a history between them holds later ones", e.Zxid, prev)}
+			What: fmt.Sprintf("transaction %s follows %s, and a snapshot from the history between them holds later ones", e.Zxid, prev)}
 	}
 	if duplicate, err := p.check.duplicate(path, e); duplicate || err != nil {
 		return err
@@ -178,7 +178,7 @@ func (p *truncationPlan) entry(path string, e Entry) error {
 	return err
 }
 
-var errPast = errors.New("enough of what is taken back")
+var errPast = errors.New("gap after the truncation point")
 
 // discard is a Sink that keeps nothing.
 type discard struct{}
@@ -190,8 +190,8 @@ func (discard) LoadNode([]byte, []byte, int64, *proto.StatPersisted) error { ret
 func (discard) LoadDone(proto.Zxid, *SnapDigest) error                     { return nil }
 func (discard) Replay(*proto.Txn) error                                    { return nil }
 
-// newest is a TreeSink that keeps the newest zxid of all znodes. The node of the
-// membership is set without a transaction, to a zxid of its own.
+// newest is a TreeSink that records the highest zxid of any znode. It ignores the config
+// znode, whose zxid is set without a transaction.
 type newest struct {
 	discard
 	zxid proto.Zxid

@@ -9,11 +9,11 @@ import (
 	"paddock/proto"
 )
 
-// aclID is a znode's access control list in the table of lists.
+// aclID is the index of an access control list in acls.
 type aclID uint32
 
-// openACL is the list of the znodes a server makes itself; on disk its key is
-// -1, and it allows everyone everything.
+// openACL allows everything. The server uses it for the znodes that it creates itself. Its
+// key on disk is -1.
 const openACL aclID = 0
 
 var openList = []proto.ACL{{Perms: proto.PermAll, Scheme: "world", ID: "anyone"}}
@@ -25,11 +25,11 @@ var deniedList = []proto.ACL{{Perms: 0, Scheme: "world", ID: "anyone"}}
 // acls keeps each distinct list once.
 type acls struct {
 	lists []aclEntry
-	byKey map[string]aclID // the list's bytes
+	byKey map[string]aclID // by the encoded list
 	free  []aclID
-	last  aclID   // the one taken last: most creates in a row use the same
-	held  int     // snapshots being written: do not hand out an id a second time
-	later []aclID // ids to free when there are none
+	last  aclID   // the latest result of take; consecutive creates mostly share a list
+	held  int     // number of open snapshots; ids are not reused while it is positive
+	later []aclID // ids to free when held drops to 0
 }
 
 type aclEntry struct {
@@ -42,7 +42,7 @@ func newACLs() acls {
 	return acls{lists: []aclEntry{{list: openList}}, byKey: map[string]aclID{}}
 }
 
-// take returns the id of list and counts a use of it.
+// take returns the id of list and adds a reference to it.
 func (a *acls) take(list []proto.ACL) aclID {
 	if a.last != 0 && a.lists[a.last].refs > 0 && slices.Equal(a.lists[a.last].list, list) {
 		a.lists[a.last].refs++
@@ -54,8 +54,8 @@ func (a *acls) take(list []proto.ACL) aclID {
 }
 
 func (a *acls) intern(list []proto.ACL) aclID {
-	var room [128]byte
-	c := jute.Encoder(room[:0])
+	var buf [128]byte
+	c := jute.Encoder(buf[:0])
 	proto.ACLs(&c, &list)
 	if id, ok := a.byKey[string(c.Bytes())]; ok {
 		a.lists[id].refs++
@@ -78,7 +78,7 @@ func (a *acls) intern(list []proto.ACL) aclID {
 	return id
 }
 
-// drop ends a use of id.
+// drop releases a reference to id.
 func (a *acls) drop(id aclID) {
 	if id == openACL {
 		return
@@ -109,7 +109,7 @@ func (a *acls) unhold() {
 	a.later = nil
 }
 
-// diskKey is id as a snapshot names it.
+// diskKey returns the key of id in a snapshot.
 func (id aclID) diskKey() int64 {
 	if id == openACL {
 		return -1

@@ -7,7 +7,7 @@ import (
 )
 
 // An Announcer is notified of changes while the applier makes them, before any reader can
-// see them. Lists are those a receiver must be allowed to READ
+// see them. A watcher needs READ permission in the given ACLs
 // (docs/protocol/watches.md#permissions).
 type Announcer interface {
 	Created(path string, acl, parentACL []proto.ACL)
@@ -15,31 +15,31 @@ type Announcer interface {
 	DataChanged(path string, acl []proto.ACL)
 }
 
-// Writer changes the tree; readers are shut out while it is open. One
-// goroutine at a time may have it.
+// A Writer changes the tree. It holds the write lock until Close, and is not safe for
+// concurrent use.
 type Writer struct {
 	t  *Tree
 	to Announcer
 }
 
-// Write opens the tree for change; to may be nil.
+// Write locks the tree for writing. The Announcer may be nil.
 func (t *Tree) Write(to Announcer) Writer {
 	t.lock.lock()
 	return Writer{t, to}
 }
 
-// Close lets readers in again.
+// Close unlocks the tree.
 func (w Writer) Close() {
-	w.t.measure()
+	w.t.checkMemory()
 	w.t.size.Store(int64(w.t.nodes.live))
 	w.t.sweep()
 	w.t.lock.unlock()
 }
 
-// View looks at the tree between two changes. It must not be closed.
+// View returns a view for use between two changes. The caller must not close it.
 func (w Writer) View() View { return View{t: w.t} }
 
-// Apply moves the tree on by one transaction.
+// Apply applies one transaction.
 func (w Writer) Apply(t *proto.Txn) {
 	switch b := t.Body.(type) {
 	case *proto.MultiTxn:
@@ -57,12 +57,11 @@ func (w Writer) Apply(t *proto.Txn) {
 // Done records that all of transaction z is applied.
 func (w Writer) Done(z proto.Zxid) { w.t.zxid = max(w.t.zxid, z) }
 
-// ApplyOp applies one step of a transaction (the whole of any but a multi).
-// The caller ends the transaction with Done. It returns the znode that was
-// created or changed, 0 if there is none.
+// ApplyOp applies one operation of a multi, or the only operation of another transaction.
+// The caller then calls Done. ApplyOp returns the znode that it created or changed, or 0.
 func (w Writer) ApplyOp(t *proto.Txn, op proto.SubTxn) Ref { return w.ApplyFound(t, op, Found{}) }
 
-// ApplyFound is ApplyOp where something is known of the znode.
+// ApplyFound is like ApplyOp but reuses an earlier lookup.
 func (w Writer) ApplyFound(t *proto.Txn, op proto.SubTxn, f Found) Ref {
 	switch b := op.Body.(type) {
 	case *proto.CreateTxn:
@@ -93,7 +92,7 @@ func (w Writer) ApplyFound(t *proto.Txn, op proto.SubTxn, f Found) Ref {
 	return 0
 }
 
-// bumpParent moves a parent's numbers on for the create of a child.
+// bumpParent updates a parent's cversion and pzxid for a new child.
 func (t *Tree) bumpParent(p Ref, cversion int32, z proto.Zxid) {
 	t.keep(p)
 	n := t.nodes.node(p)
@@ -104,14 +103,14 @@ func (t *Tree) bumpParent(p Ref, cversion int32, z proto.Zxid) {
 		return
 	}
 	n.cversion, n.pzxid = cversion, int64(z)
-	t.count(n)
+	t.updateDigest(n)
 }
 
 func (w Writer) create(txn *proto.Txn, path string, data []byte, acl []proto.ACL, owner int64, cversion int32, plainType bool, f Found) Ref {
 	t := w.t
 	up, name := Split(path)
 	parent, r := f.ref, Ref(0) // the lookup showed that the znode does not exist
-	if !t.holds(f) {
+	if !t.valid(f) {
 		parent, r = t.find(up), t.find(path)
 	}
 	if parent == 0 || path == "" || path == "/" {
@@ -143,7 +142,7 @@ func (w Writer) create(txn *proto.Txn, path string, data []byte, acl []proto.ACL
 func (w Writer) remove(z proto.Zxid, path string, f Found) {
 	t := w.t
 	up, name := Split(path)
-	r := t.at(f, path)
+	r := t.resolve(f, path)
 	parent := rootRef
 	if r > rootRef {
 		parent = t.nodes.node(r).parent
@@ -154,14 +153,14 @@ func (w Writer) remove(z proto.Zxid, path string, f Found) {
 	if p.pzxid < int64(z) {
 		t.keep(parent)
 		p.pzxid = int64(z)
-		t.count(p)
+		t.updateDigest(p)
 	}
 	if r == 0 || r == rootRef {
 		return
 	}
 	if t.nodes.node(r).children > 0 {
-		// Replay over a fuzzy snapshot: these children were created after the
-		// znode was deleted and made anew. The log makes all of them again.
+		// Replay over a fuzzy snapshot: these children were created after the znode was deleted
+		// and recreated. The log will create them again.
 		t.removeBelow(r)
 	}
 	acl := t.aclOf(r)
@@ -173,7 +172,7 @@ func (w Writer) remove(z proto.Zxid, path string, f Found) {
 	}
 }
 
-// removeBelow takes out everything below r.
+// removeBelow removes all descendants of r.
 func (t *Tree) removeBelow(r Ref) {
 	for c := t.nodes.node(r).firstChild; c != 0; c = t.nodes.node(r).firstChild {
 		t.removeBelow(c)
@@ -183,7 +182,7 @@ func (t *Tree) removeBelow(r Ref) {
 
 func (w Writer) setData(txn *proto.Txn, b *proto.SetDataTxn, f Found) Ref {
 	t := w.t
-	r := t.at(f, b.Path)
+	r := t.resolve(f, b.Path)
 	if r == 0 {
 		return 0
 	}
@@ -191,7 +190,7 @@ func (w Writer) setData(txn *proto.Txn, b *proto.SetDataTxn, f Found) Ref {
 	grown := int64(len(b.Data)) - int64(max(0, n.dataLen))
 	t.setSummed(r, b.Data, t.sum(f, rootless(b.Path), b.Data))
 	n.version, n.mzxid, n.mtime = b.Version, int64(txn.Zxid), txn.Time
-	t.count(n)
+	t.updateDigest(n)
 	t.quotaChanged(b.Path, 0, grown)
 	if w.to != nil {
 		w.to.DataChanged(b.Path, t.aclOf(r))
@@ -199,7 +198,7 @@ func (w Writer) setData(txn *proto.Txn, b *proto.SetDataTxn, f Found) Ref {
 	return r
 }
 
-// rootless is path as digests have it: the root's is "".
+// rootless returns path in the form that digests use, where the root is "".
 func rootless(path string) string {
 	if path == "/" {
 		return ""
@@ -209,7 +208,7 @@ func rootless(path string) string {
 
 func (w Writer) setACL(b *proto.SetACLTxn, f Found) Ref {
 	t := w.t
-	r := t.at(f, b.Path)
+	r := t.resolve(f, b.Path)
 	if r == 0 {
 		return 0
 	}
@@ -222,7 +221,7 @@ func (w Writer) setACL(b *proto.SetACLTxn, f Found) Ref {
 	t.acls.drop(n.acl)
 	n.acl = id
 	n.aversion = b.Version
-	t.count(n)
+	t.updateDigest(n)
 	return r
 }
 

@@ -8,50 +8,47 @@ import (
 	"runtime"
 )
 
-// An arena holds the names and data of znodes in memory that the garbage
-// collector neither scans nor counts. It is a set of regions of 1 MiB; a block
-// is named by a ref: the region in the high bits, the offset in units of 16
-// bytes in the low 16. Blocks come in size classes at most 12.5 % apart above
-// 256 bytes and 16 bytes apart below. A region is eight spans, each with blocks of
-// one class; a span without a block in use serves any class again, so that sizes may
-// drift. Larger blocks are the heap's, and so are all that come once there are as
-// many regions as there may be: see Room.
+// An arena holds the names and data of znodes in memory that the garbage collector neither
+// scans nor counts. It consists of 1 MiB regions of eight spans each. A span holds blocks
+// of one size class, and can change its class when it is empty. Classes are 16 bytes apart
+// up to 256 bytes, and at most 12.5% apart above. Blocks larger than maxBlock are on the
+// heap, as are all new blocks once the regions run out (see Room).
 //
-// All methods belong to the tree's writer, but bytes, which readers may call
-// under the read lock.
+// The bytes method needs the tree's read lock. All others need the write lock.
 type arena struct {
-	mem     *memory
-	most    int // regions that there may be
-	regions [][]byte
-	spans   []span             // eight a region; the first is never used, so that 0 is none
-	room    [classCount]uint32 // head of each class's list of spans with room
-	empty   uint32             // head of the list of spans that have no class
-	large   [][]byte           // blocks above maxBlock, by slot
-	slots   []uint32           // free slots of large
-	used    int64              // bytes in live blocks, rounded to their class
-	heap    int64              // of these in large
-	small   int64              // of used, in blocks up to maxBlock, wherever they are
-	garbage int64              // given back out of large since the collector was last called
+	mem        *memory
+	maxRegions int // limit on len(regions)
+	regions    [][]byte
+	spans      []span             // eight per region; span 0 is unused, so that 0 means none
+	partial    [classCount]uint32 // head of each class's list of spans with a free block
+	empty      uint32             // head of the list of spans that have no class
+	large      [][]byte           // blocks above maxBlock, by slot
+	slots      []uint32           // free slots of large
+	used       int64              // bytes in live blocks, rounded to their class
+	heap       int64              // the part of used that is in large
+	small      int64              // the part of used in blocks up to maxBlock, on the heap or not
+	garbage    int64              // bytes released from large since the last forced collection
 }
 
 // span is the state of 128 KiB. All sizes are in units.
 type span struct {
 	size       uint32 // of a block
-	fresh      uint32 // handed out since it got its class; what lies behind was never used
+	fresh      uint32 // offset of the first block never allocated in this class
 	live       uint32 // blocks in use
-	free       ref    // head of its list of free blocks: the first 4 bytes of each name the next
-	prev, next uint32 // in the list it is in
+	free       ref    // head of the free list, linked through each block's first 4 bytes
+	prev, next uint32 // links in arena.partial or arena.empty
 }
 
 func (s *span) full() bool { return s.free == 0 && s.fresh+s.size > 1<<spanShift }
 
-// ref names a block. Zero is none.
+// A ref identifies a block: the region in the high bits, and the offset in units in the
+// low 16. Zero means none.
 type ref uint32
 
-// leastGarbage of large blocks is worth a collection. The collector comes by itself
-// when there is several times as much garbage as is in use (GOGC), which is meant for a
-// small heap.
-const leastGarbage = 64 << 20
+// minGarbage is how many bytes of released large blocks justify a forced collection. GOGC
+// is set for a small heap: on its own, the collector would wait until the garbage is
+// several times the live data.
+const minGarbage = 64 << 20
 
 const (
 	regionBytes = 1 << 20
@@ -64,9 +61,9 @@ const (
 	classCount  = 16 + 8*8 // 16..256 by 16, then 8 steps in each doubling up to 64 KiB
 )
 
-// newArena returns an arena with regions for limit bytes, or for as many as a ref can name.
+// newArena returns an arena of at most limit bytes, or as many as a ref can address.
 func newArena(mem *memory, limit int64) arena {
-	return arena{mem: mem, most: int(min(limit/regionBytes, 1<<15))}
+	return arena{mem: mem, maxRegions: int(min(limit/regionBytes, 1<<15))}
 }
 
 // class returns the size class of n bytes, 0 < n <= maxBlock.
@@ -88,7 +85,7 @@ func classBytes(c int) int {
 	return 1<<p + ((c-16)%8+1)<<(p-3)
 }
 
-// blockBytes is what a block for n bytes takes.
+// blockBytes returns the size of the block that holds n bytes.
 func blockBytes(n int) int {
 	if n == 0 || n > maxBlock {
 		return n
@@ -106,7 +103,7 @@ func (a *arena) alloc(n int) ref {
 	}
 	c := class(n)
 	a.small += int64(classBytes(c))
-	i := a.room[c]
+	i := a.partial[c]
 	if i == 0 {
 		if i = a.newSpan(c); i == 0 {
 			return a.allocLarge(classBytes(c))
@@ -122,7 +119,7 @@ func (a *arena) alloc(n int) ref {
 	}
 	s.live++
 	if s.full() {
-		a.unlink(&a.room[c], i)
+		a.unlink(&a.partial[c], i)
 	}
 	a.used += int64(s.size) * unit
 	return r
@@ -131,7 +128,7 @@ func (a *arena) alloc(n int) ref {
 // newSpan gives class c a span, or returns 0 when all are in use.
 func (a *arena) newSpan(c int) uint32 {
 	if a.empty == 0 {
-		if len(a.regions) >= a.most {
+		if len(a.regions) >= a.maxRegions {
 			return 0
 		}
 		a.regions = append(a.regions, a.mem.get(regionBytes))
@@ -144,7 +141,7 @@ func (a *arena) newSpan(c int) uint32 {
 	i := a.empty
 	a.unlink(&a.empty, i)
 	a.spans[i] = span{size: uint32(classBytes(c) / unit)}
-	a.link(&a.room[c], i)
+	a.link(&a.partial[c], i)
 	return i
 }
 
@@ -183,7 +180,7 @@ func (a *arena) allocLarge(n int) ref {
 	return largeBit | ref(len(a.large)-1)
 }
 
-// release gives back a block of n bytes.
+// release frees a block of n bytes.
 func (a *arena) release(r ref, n int) {
 	if r == 0 {
 		return
@@ -198,24 +195,24 @@ func (a *arena) release(r ref, n int) {
 		a.large[s] = nil
 		a.slots = append(a.slots, s)
 		a.heap -= int64(n)
-		if a.garbage += int64(n); a.garbage > max(a.heap, leastGarbage) {
+		if a.garbage += int64(n); a.garbage > max(a.heap, minGarbage) {
 			a.garbage = 0
 			go runtime.GC()
 		}
 		return
 	}
 	i := uint32(r >> spanShift)
-	s, room := &a.spans[i], &a.room[class(n)]
+	s, partial := &a.spans[i], &a.partial[class(n)]
 	if s.full() {
-		a.link(room, i)
+		a.link(partial, i)
 	}
 	binary.LittleEndian.PutUint32(a.at(r), uint32(s.free))
 	s.free = r
 	s.live--
 	a.used -= int64(s.size) * unit
-	// A class keeps its last one: it may be about to need it again.
-	if s.live == 0 && (*room != i || s.next != 0) {
-		a.unlink(room, i)
+	// A class keeps its last span, since it may need it again soon.
+	if s.live == 0 && (*partial != i || s.next != 0) {
+		a.unlink(partial, i)
 		a.link(&a.empty, i)
 	}
 }
@@ -236,7 +233,7 @@ func (a *arena) bytes(r ref, n int) []byte {
 	return a.at(r)[:n:n]
 }
 
-// sameBlock reports whether a block of size old can hold size n as it stands.
+// sameBlock reports whether the block for old bytes can be reused for n bytes.
 func sameBlock(old, n int) bool {
 	return old > 0 && n > 0 && old <= maxBlock && n <= maxBlock && class(old) == class(n)
 }

@@ -95,7 +95,7 @@ func BenchmarkTree(b *testing.B) {
 	}
 }
 
-// BenchmarkApply is the cost of transactions without anybody else about.
+// BenchmarkApply measures transactions without contention.
 func BenchmarkApply(b *testing.B) {
 	t := New()
 	defer t.Close()

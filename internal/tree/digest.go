@@ -10,58 +10,56 @@ import (
 	"paddock/proto"
 )
 
-// A Digester computes digests (docs/protocol/storage.md#tree-digest): a znode's is the
-// CRC-32 of path, data and the 60 stored bytes of its numbers, and the tree's
-// is their sum. The part over path and data is kept with the znode, so that a
-// change of numbers alone costs 60 bytes of CRC. The zero value is ready; one
-// goroutine at a time may use it.
+// A Digester computes digests (docs/protocol/storage.md#tree-digest). A znode's digest is
+// the CRC-32 of its path, data and 60-byte stored stat. The tree's digest is the sum of
+// these. Each znode caches the CRC of its path and data, so a change to the stat alone
+// checksums only 60 bytes. The zero value is ready to use. A Digester is not safe for
+// concurrent use.
 //
-// The checksum is fast from 64 bytes on, in steps of 16. Zeros that come before
-// everything else, while the register is zero, leave it zero: so the input is
-// filled up with them in front.
+// Package crc32 is fast for inputs of at least 64 bytes, in multiples of 16. Leading zeros
+// leave a zero register unchanged, so the input is padded with them.
 type Digester struct {
 	buf [crcAtOnce]byte
 }
 
 const (
-	crcAtOnce  = 512 // longest path and data that are put together to be summed in one go
-	crcStep    = 16
-	crcLeast   = 64
-	crcZero    = ^uint32(0) // what crc32.Update calls a register of zero
-	numberSize = 8*6 + 4*3
+	crcAtOnce = 512 // path and data up to this size are joined and summed in one call
+	crcStep   = 16
+	crcMin    = 64
+	crcZero   = ^uint32(0) // the crc32.Update value for a zero register
+	statSize  = 8*6 + 4*3
 )
 
-// fill returns a part of d's buffer for n bytes, filled up in front, and how
-// much is filled up there.
-func (d *Digester) fill(n int) ([]byte, int) {
-	size := max(crcLeast, (n+crcStep-1)&^(crcStep-1))
+// pad returns a buffer for n bytes after leading zeros, and the number of zeros.
+func (d *Digester) pad(n int) ([]byte, int) {
+	size := max(crcMin, (n+crcStep-1)&^(crcStep-1))
 	b := d.buf[:size]
 	clear(b[:size-n])
 	return b, size - n
 }
 
-// restart makes sum(b) from a zero register what it would be from crc on: b
-// starts with at least four bytes that are not filled up.
+// restart changes b so that its CRC from a zero register equals its original CRC continued
+// from crc. b excludes the padding and has at least four bytes.
 func restart(b []byte, crc uint32) {
 	binary.LittleEndian.PutUint32(b, binary.LittleEndian.Uint32(b)^^crc)
 }
 
-// Path starts a znode's digest from its path and data; the root's path is "".
+// Path returns the CRC of a znode's path and data. The root's path is "".
 func (d *Digester) Path(path string, data []byte) uint32 {
 	n := len(path) + len(data)
 	if n > crcAtOnce || n < 4 {
 		return crc32.Update(crc32.ChecksumIEEE(unsafe.Slice(unsafe.StringData(path), len(path))), crc32.IEEETable, data)
 	}
-	b, at := d.fill(n)
+	b, at := d.pad(n)
 	copy(b[at:], path)
 	copy(b[at+len(path):], data)
 	restart(b[at:], 0)
 	return crc32.Update(crcZero, crc32.IEEETable, b)
 }
 
-// Node ends a znode's digest, begun with crc, with its stored numbers.
+// Node returns a znode's digest, given the result of Path and the stored stat.
 func (d *Digester) Node(crc uint32, st *proto.StatPersisted) uint32 {
-	all, at := d.fill(numberSize)
+	all, at := d.pad(statSize)
 	b := all[at:]
 	binary.BigEndian.PutUint64(b[0:], uint64(st.Czxid))
 	binary.BigEndian.PutUint64(b[8:], uint64(st.Mzxid))
@@ -76,8 +74,8 @@ func (d *Digester) Node(crc uint32, st *proto.StatPersisted) uint32 {
 	return crc32.Update(crcZero, crc32.IEEETable, all)
 }
 
-// count takes the znode's new digest into the tree's, and the old one out.
-func (t *Tree) count(n *node) {
+// updateDigest recomputes n's digest and adjusts the tree's.
+func (t *Tree) updateDigest(n *node) {
 	if n.flags&flagNoDigest != 0 {
 		return
 	}

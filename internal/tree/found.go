@@ -2,8 +2,8 @@
 
 package tree
 
-// Found is what is known already of the znode that a transaction is about, so
-// that the applier need not find it out again. The zero value is nothing.
+// Found caches what the preparer computed about a transaction's znode, so that the applier
+// need not repeat the work. The zero value caches nothing.
 type Found struct {
 	// The znode itself. For a create it is the parent, and the znode is known not to exist.
 	ref  Ref
@@ -11,7 +11,7 @@ type Found struct {
 	age  uint32 // of the tree
 
 	summed bool
-	crc    uint32 // of the path and the data to come: what Digester.Path says
+	crc    uint32 // Digester.Path of the path and the new data
 }
 
 // Found returns the lookup of r for a later Writer. It is valid until r is removed.
@@ -19,15 +19,14 @@ func (v View) Found(r Ref) Found {
 	return Found{ref: r, hash: v.t.nodes.node(r).hash, age: v.t.age}
 }
 
-// Summed is f with the sum of the path and the data that the znode will have.
+// Summed returns f with the CRC of the znode's path and new data.
 func (f Found) Summed(crc uint32) Found {
 	f.crc, f.summed = crc, true
 	return f
 }
 
-// holds reports whether f is still so: a tree that was loaded anew since has other
-// znodes.
-func (t *Tree) holds(f Found) bool {
+// valid reports whether f still refers to its znode. Reloading the tree invalidates it.
+func (t *Tree) valid(f Found) bool {
 	if f.ref == 0 || f.age != t.age {
 		return false
 	}
@@ -35,15 +34,15 @@ func (t *Tree) holds(f Found) bool {
 	return n.flags&flagLive != 0 && n.hash == f.hash
 }
 
-// at is find for a path that f may know.
-func (t *Tree) at(f Found, path string) Ref {
-	if t.holds(f) {
+// resolve is like find but uses f if it is valid.
+func (t *Tree) resolve(f Found, path string) Ref {
+	if t.valid(f) {
 		return f.ref
 	}
 	return t.find(path)
 }
 
-// sum is the digest's part over path and data, the root's path being "".
+// sum is like Digester.Path but uses the CRC in f if there is one.
 func (t *Tree) sum(f Found, path string, data []byte) uint32 {
 	if f.summed {
 		return f.crc

@@ -4,5 +4,5 @@ package tree
 
 import "syscall"
 
-// huge asks for large pages under b.
+// huge asks the kernel to back b with huge pages.
 func huge(b []byte) { _ = syscall.Madvise(b, syscall.MADV_HUGEPAGE) }

@@ -50,7 +50,7 @@ func (x *index) insert(s *slabs, r Ref) {
 	n := s.node(r)
 	b := x.bucket(n.hash)
 	n.hnext, *b = *b, r
-	// Half full: a chain that a lookup has to follow costs a cache miss a znode.
+	// Stay at most half full: each znode in a chain costs a lookup one cache miss.
 	if x.count++; x.count > (x.mask+1+x.split)/2 {
 		x.grow(s)
 	}

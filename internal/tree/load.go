@@ -14,12 +14,12 @@ type Loader struct {
 	Writer
 	keys    map[int64]aclID // the snapshot's keys
 	lost    aclID           // stands in for lists that the snapshot lacks; 0 until needed
-	fresh   bool            // nothing loaded yet: the tree's own first znodes are there
+	fresh   bool            // nothing is loaded yet, and the tree has not been cleared
 	parent  Ref             // of the znode loaded last
 	prefix  string          // its path, with the slash
 	expect  int             // znodes that the next snapshot may hold
 	Dangled int             // znodes whose list the snapshot lacks
-	shows   proto.Zxid      // the newest in the znodes' stats
+	shows   proto.Zxid      // the highest zxid in the loaded stats
 }
 
 // Load opens the tree for loading.
@@ -27,15 +27,14 @@ func (t *Tree) Load() *Loader {
 	return &Loader{Writer: t.Write(nil), fresh: true, keys: map[int64]aclID{-1: openACL}}
 }
 
-// Reset forgets everything loaded, down to an empty tree without a root: the
-// next snapshot brings its own.
+// Reset empties the tree. It removes the root too, since the next snapshot contains one.
 func (l *Loader) Reset() {
 	l.t.clear(l.expect)
 	*l = Loader{Writer: l.Writer, keys: map[int64]aclID{-1: openACL}}
 }
 
-// Expect says how many bytes of znodes are to come, so that the index need not
-// grow under them.
+// Expect announces how many bytes of znodes will be loaded, so that the index can be sized
+// in advance.
 func (l *Loader) Expect(bytes int64) {
 	const bytesPerZnode = 160 // few are much smaller in a file
 	l.expect = int(min(bytes/bytesPerZnode, 16<<20))
@@ -76,12 +75,12 @@ func (l *Loader) LoadNode(path, data []byte, aclKey int64, st *proto.StatPersist
 	if id != openACL {
 		t.acls.lists[id].refs++
 	}
-	if string(path) != proto.ConfigPath { // that one is written without a transaction
+	if string(path) != proto.ConfigPath { // the config znode changes without a transaction
 		l.shows = max(l.shows, st.Mzxid, st.Pzxid)
 	}
 	if len(path) == 0 {
 		if t.nodes.live > 0 {
-			return fmt.Errorf("the root comes twice")
+			return fmt.Errorf("the root appears twice")
 		}
 		t.putChild(0, "", "", data, t.sums.Path("", data), id, st)
 		return nil
@@ -101,8 +100,7 @@ func (l *Loader) LoadNode(path, data []byte, aclKey int64, st *proto.StatPersist
 		l.prefix = p[:len(up)+1]
 	}
 	if r := t.find(p); r != 0 {
-		// A fuzzy snapshot of a znode deleted and made again while it was
-		// written: the later copy counts.
+		// The znode was deleted and recreated while a fuzzy snapshot was written. The later copy wins.
 		n := t.nodes.node(r)
 		if n.children > 0 {
 			t.removeBelow(r)
@@ -113,7 +111,7 @@ func (l *Loader) LoadNode(path, data []byte, aclKey int64, st *proto.StatPersist
 	return nil
 }
 
-// LoadDone ends a snapshot: zxid is that of its file's name.
+// LoadDone ends a snapshot. zxid is the one in the file's name.
 func (l *Loader) LoadDone(zxid proto.Zxid) error {
 	l.begin()
 	t := l.t
@@ -131,7 +129,7 @@ func (l *Loader) LoadDone(zxid proto.Zxid) error {
 	}
 	for _, id := range l.keys {
 		if id != openACL {
-			t.acls.drop(id) // the use that LoadACL counted
+			t.acls.drop(id) // the reference that LoadACL added
 		}
 	}
 	l.keys, l.parent = nil, 0
@@ -144,7 +142,7 @@ func (l *Loader) LoadDone(zxid proto.Zxid) error {
 // zxid in its name.
 func (t *Tree) Shows() proto.Zxid { return proto.Zxid(t.shows.Load()) }
 
-// Close ends the loading and lets readers in.
+// Close finishes loading and unlocks the tree.
 func (l *Loader) Close() {
 	l.t.shows.Store(int64(l.shows))
 	l.RebuildQuotas()

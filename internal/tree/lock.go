@@ -9,7 +9,7 @@ import (
 
 // shardedLock is a read-write lock whose readers share no cache line with
 // readers on other slots, so that reads scale over cores. The writer takes
-// every slot; it comes once a batch.
+// every slot, once per batch.
 type shardedLock struct {
 	slots []lockSlot
 	mask  uint32

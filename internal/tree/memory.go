@@ -4,28 +4,26 @@ package tree
 
 import "unsafe"
 
-// memory hands out the chunks that nodes, names, data and index are kept in. A
-// small tree gets them one by one. A larger one gets them out of extents on
-// large pages: to look up one znode among a million touches half a dozen places
-// that are far apart, and with small pages the search for each page's address
-// costs more than the lookup.
+// memory allocates the chunks that hold nodes, names, data and the index. A small tree
+// maps each chunk separately. A larger one takes them from extents on huge pages: a lookup
+// among a million znodes touches half a dozen distant addresses, and with small pages the
+// TLB misses cost more than the lookup.
 //
-// The system may refuse memory: by ulimit -v, or where it promises no more than it
-// has. A committed transaction has to find some all the same, so one extent is had in
-// advance. While there is none the tree is not to grow any more: see Room. What is
-// proposed by then finds room in the extent that was the next until now, which is
-// 32 MiB, and past that in the collector's heap.
+// The system may refuse memory, because of ulimit -v or strict overcommit. A committed
+// transaction must still succeed, so one extent is reserved in advance. While that
+// reservation fails, the tree must not grow (see Room). Transactions already proposed use
+// the current extent of 32 MiB, and then the heap.
 type memory struct {
 	extents [][]byte
-	rest    []byte // of the last extent
-	next    []byte // the extent after it
+	rest    []byte // unused part of the current extent
+	next    []byte // the spare extent
 	taken   int
-	refused bool // the system gives no more; set by tests alone
+	refused bool // simulates a system without memory, for tests
 }
 
 const (
-	smallTree   = 8 << 20  // bytes up to which chunks come one by one
-	extentBytes = 32 << 20 // room for chunks, a multiple of the large page
+	smallTree   = 8 << 20  // chunks are mapped separately up to this many bytes
+	extentBytes = 32 << 20 // a multiple of largePage
 	largePage   = 2 << 20
 )
 
@@ -51,7 +49,7 @@ func (m *memory) get(n int) []byte {
 	return b
 }
 
-// prepare sees to it that there is a next extent, if the system has memory.
+// prepare tries to reserve a spare extent if there is none.
 func (m *memory) prepare() {
 	if m.next != nil {
 		return

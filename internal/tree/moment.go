@@ -10,13 +10,12 @@ import (
 	"paddock/proto"
 )
 
-// Moment is the tree as of one zxid, for reads that take too long to keep the
-// writer out: it takes the read lock for a piece of the work at a time. Opening
-// one costs nothing; while it is open the writer keeps the old state of each
-// znode that it changes (past). Close must be called.
+// A Moment shows the tree as of one zxid, for reads that would block the writer too long.
+// It holds the read lock for one piece of the work at a time. Opening one copies nothing.
+// While it is open, the writer saves the old state of each znode that it changes (see
+// past). The caller must call Close.
 //
-// Its methods report false when the tree was loaded anew, or closed, since the
-// moment was opened.
+// Its methods return false if the tree has been reloaded or closed since.
 type Moment struct {
 	Zxid proto.Zxid
 
@@ -27,14 +26,14 @@ type Moment struct {
 	piece  int // pieceNodes
 }
 
-// pieceNodes is how many znodes a moment looks at before it lets the writer in.
-// That takes some 100 µs in a large tree.
+// pieceNodes is how many znodes a moment reads before it releases the lock. That takes
+// about 100 µs in a large tree.
 const pieceNodes = 512
 
 // pieceBytes is the same bound for the bytes of names that it copies.
 const pieceBytes = 256 << 10
 
-// Moment opens a moment of what v shows. It outlives v.
+// Moment opens a moment at v's zxid. It stays valid after v is closed.
 func (v View) Moment() *Moment {
 	m := &Moment{Zxid: v.t.zxid, t: v.t, slot: v.slot, age: v.t.age, piece: pieceNodes}
 	p := &v.t.past
@@ -74,14 +73,14 @@ func (m *Moment) lock() bool {
 
 func (m *Moment) unlock() { m.t.lock.runlock(m.slot) }
 
-// pause lets the writer in, and other goroutines run.
+// pause releases the lock briefly, so that the writer and other goroutines can run.
 func (m *Moment) pause() bool {
 	m.unlock()
 	runtime.Gosched()
 	return m.lock()
 }
 
-// node is r as it was. It is valid while the lock is held.
+// node returns r as of the moment. The result is valid while the lock is held.
 func (m *Moment) node(r Ref) *node {
 	n := m.t.nodes.node(r)
 	p := &m.t.past
@@ -95,7 +94,7 @@ func (m *Moment) node(r Ref) *node {
 	return n
 }
 
-// Stat is what clients see of a znode's numbers.
+// Stat is like View.Stat.
 func (m *Moment) Stat(r Ref) (proto.Stat, bool) {
 	if !m.lock() {
 		return proto.Stat{}, false
@@ -115,7 +114,7 @@ func (m *Moment) AppendData(b []byte, r Ref) ([]byte, bool) {
 	return append(b, m.t.data(n)...), true
 }
 
-// AppendChildren is View.AppendChildren.
+// AppendChildren is like View.AppendChildren.
 func (m *Moment) AppendChildren(b []byte, r Ref) ([]byte, bool) {
 	if !m.lock() {
 		return b, false
@@ -138,7 +137,7 @@ func (m *Moment) AppendChildren(b []byte, r Ref) ([]byte, bool) {
 	return b, true
 }
 
-// Descendants is View.Descendants.
+// Descendants is like View.Descendants.
 func (m *Moment) Descendants(r Ref) (count int, ok bool) {
 	if !m.lock() {
 		return 0, false
@@ -199,26 +198,24 @@ func (m *Moment) path(r Ref) string {
 	return string(b)
 }
 
-// past is what the open moments need of what has changed since: znodes as they
-// were, and blocks of the arena that these name. The writer adds to it, and takes
-// out what no moment needs any more; it has the tree's lock then, so readers look
-// at it under theirs.
+// past holds the old znodes and arena blocks that open moments still need. The writer adds
+// and removes them under the tree's write lock. Readers use them under the read lock.
 type past struct {
-	mu     sync.Mutex // for those that open and close moments under the read lock
+	mu     sync.Mutex // serializes readers that open and close moments
 	open   []uint64   // numbers of the open moments, oldest first
 	opened uint64     // the number of the newest
 
 	changes []change // oldest first
-	gone    uint64   // how many stood before changes[0]
+	gone    uint64   // number of changes dropped before changes[0]
 	latest  map[Ref]uint64
 	blocks  []oldBlock // oldest first
 }
 
-// change is a znode before a change. Changes are numbered from 1 on.
+// A change records the state of a znode before it was modified. Changes are numbered from 1.
 type change struct {
-	needed uint64 // the newest moment that shows the znode so; all between the change before and this one do
+	needed uint64 // the newest moment that sees was; so do all opened since the previous change
 	ref    Ref
-	before uint64 // the number of the same znode's change before
+	before uint64 // the number of this znode's previous change
 	was    node
 }
 
@@ -228,7 +225,7 @@ type oldBlock struct {
 	size   int
 }
 
-// keep is called before znode r changes.
+// keep saves r for the open moments. Call it before changing r.
 func (t *Tree) keep(r Ref) {
 	p := &t.past
 	if len(p.open) == 0 {
@@ -245,7 +242,7 @@ func (t *Tree) keep(r Ref) {
 	p.latest[r] = p.gone + uint64(len(p.changes))
 }
 
-// release gives a znode's block back once no moment shows it.
+// release frees a znode's block as soon as no moment needs it.
 func (t *Tree) release(block ref, size int) {
 	if p := &t.past; len(p.open) > 0 && block != 0 {
 		p.blocks = append(p.blocks, oldBlock{p.opened, block, size})
@@ -254,15 +251,16 @@ func (t *Tree) release(block ref, size int) {
 	t.arena.release(block, size)
 }
 
-// sweepLeast is how much of the past a writer takes out at least when it closes.
-const sweepLeast = 1 << 10
+// minSweep is the lowest limit on the entries that one sweep drops.
+const minSweep = 1 << 10
 
-// forget ends all moments: what they show is gone.
+// forget discards all moments and their saved state.
 func (p *past) forget() {
 	p.open, p.changes, p.latest, p.blocks = nil, nil, nil, nil
 }
 
-// sweep takes out what no open moment needs, of much only a part: readers wait.
+// sweep drops the state that no open moment needs. It drops only part of a large backlog,
+// because readers are blocked meanwhile.
 func (t *Tree) sweep() {
 	p := &t.past
 	if len(p.changes)+len(p.blocks) == 0 {
@@ -273,7 +271,7 @@ func (t *Tree) sweep() {
 		oldest = p.open[0]
 	}
 	n := 0
-	for most := max(sweepLeast, len(p.changes)/8); n < len(p.changes) && n < most && p.changes[n].needed < oldest; n++ {
+	for limit := max(minSweep, len(p.changes)/8); n < len(p.changes) && n < limit && p.changes[n].needed < oldest; n++ {
 		if r := p.changes[n].ref; p.latest[r] == p.gone+uint64(n)+1 {
 			delete(p.latest, r)
 		}
@@ -281,7 +279,7 @@ func (t *Tree) sweep() {
 	p.gone += uint64(n)
 	p.changes = drop(p.changes, n)
 	n = 0
-	for most := max(sweepLeast, len(p.blocks)/8); n < len(p.blocks) && n < most && p.blocks[n].needed < oldest; n++ {
+	for limit := max(minSweep, len(p.blocks)/8); n < len(p.blocks) && n < limit && p.blocks[n].needed < oldest; n++ {
 		t.arena.release(p.blocks[n].block, p.blocks[n].size)
 	}
 	p.blocks = drop(p.blocks, n)
@@ -290,7 +288,7 @@ func (t *Tree) sweep() {
 	}
 }
 
-// drop takes the first n out of a list, whose memory goes when it is empty.
+// drop removes the first n elements. It returns nil for an empty list, to free the array.
 func drop[T any](list []T, n int) []T {
 	if n == len(list) {
 		return nil

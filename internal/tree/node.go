@@ -8,14 +8,14 @@ import (
 	"paddock/proto"
 )
 
-// Ref names a znode inside one View. Zero is none.
+// A Ref identifies a znode within one View. Zero means none.
 type Ref uint32
 
 const rootRef Ref = 1
 
-// node is a znode without its bytes, and without a pointer. Name and data lie
-// together in one block of the arena. It fills two cache lines, the first with
-// what a lookup needs: a smaller node would straddle three.
+// node is the fixed-size, pointer-free part of a znode. The name and data share one arena
+// block. A node fills exactly two cache lines, and a lookup needs only the first. A
+// smaller node could straddle three.
 type node struct {
 	hash             uint32 // of the path
 	hnext            Ref    // next in the index's chain; next free node
@@ -25,13 +25,13 @@ type node struct {
 	block            ref
 	acl              aclID
 	flags            uint32
-	crc              uint32 // CRC-32 of path and data: what its digest starts from
+	crc              uint32 // Digester.Path of the path and data
 	sum              uint32 // its digest
 	firstChild       Ref
 	prevSib, nextSib Ref
 	children         int32
 	version          int32
-	cversion         int32 // creates of children
+	cversion         int32 // number of children ever created
 
 	aversion            int32
 	_                   uint32
@@ -58,7 +58,7 @@ type slabs struct {
 	chunks [][]node
 	mem    *memory
 	next   Ref // first node never used
-	free   Ref // chain of nodes to use again
+	free   Ref // head of the free list
 	live   int
 }
 

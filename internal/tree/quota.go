@@ -17,8 +17,8 @@ import (
 //	/zookeeper/quota<path>/zookeeper_limits   what is allowed
 //	/zookeeper/quota<path>/zookeeper_stats    what is used, kept by the server
 //
-// The usage text is rewritten in place by every change below <path>, without a
-// transaction and without moving the znode's numbers, on each server alike.
+// Every change below <path> rewrites the usage text in place. Each server does that
+// itself, without a transaction and without updating the znode's stat.
 
 // Track is the text of a limits or a stats znode, such as
 // count=5,bytes=100=;byteHardLimit=200;countHardLimit=10. A key that is
@@ -29,7 +29,7 @@ type Track struct {
 	more                 map[string]int64 // every key but count and bytes, the hard limits too
 }
 
-// ErrTrack says that a quota text cannot be read.
+// ErrTrack means that a quota text cannot be parsed.
 var ErrTrack = errors.New("not a quota text")
 
 // ParseTrack reads a quota text. Empty text has no limit.
@@ -68,7 +68,7 @@ func ParseTrack(text []byte) (Track, error) {
 	return t, nil
 }
 
-// String is the text that servers write.
+// String returns the text in the form that servers write.
 func (t Track) String() string {
 	b := fmt.Appendf(nil, "count=%d,bytes=%d", t.Count, t.Bytes)
 	keys := make([]string, 0, len(t.more))
@@ -90,7 +90,7 @@ const (
 	statsSuffix  = "/" + proto.StatsNode
 )
 
-// quotaFor returns the deepest path with a quota that path lies in.
+// quotaFor returns the nearest path at or above path that has a quota.
 func (t *Tree) quotaFor(path string) (string, bool) {
 	if len(t.quotas) == 0 {
 		return "", false
@@ -103,15 +103,15 @@ func (t *Tree) quotaFor(path string) (string, bool) {
 	return "", false
 }
 
-// Quota is what holds for changes at one path.
+// Quota holds the limits and usage of a subtree.
 type Quota struct {
-	Path   string // that carries the quota
+	Path   string // root of the subtree
 	Limits Track
 	Used   Track
 }
 
-// Quota returns the quota that path falls under. The error says that its
-// limits cannot be read.
+// Quota returns the quota that applies to path. It returns an error if the limits cannot
+// be parsed.
 func (v View) Quota(path string) (q Quota, ok bool, err error) {
 	t := v.t
 	if q.Path, ok = t.quotaFor(path); !ok {
@@ -134,7 +134,7 @@ func (v View) Quota(path string) (q Quota, ok bool, err error) {
 	return q, true, nil
 }
 
-// usage counts what is really there at and below path.
+// usage counts the znodes and bytes at and below path.
 func (t *Tree) usage(path string) Track {
 	u := Track{CountHard: -1, BytesHard: -1}
 	if r := t.find(path); r != 0 {
@@ -153,12 +153,12 @@ func quotaOf(parent string) (string, bool) {
 }
 
 func (t *Tree) quotaCreated(r Ref, path, parent, name string, data []byte) {
-	if q, ok := quotaOf(parent); ok || parent == proto.QuotaPath { // stats there count the whole tree, once
+	if q, ok := quotaOf(parent); ok || parent == proto.QuotaPath { // a stats znode there counts the whole tree, once
 		switch {
 		case name == proto.StatsNode:
 			t.setData(r, path, []byte(t.usage(q).String()))
 		case name == proto.LimitsNode && ok:
-			t.quotas[cloneString(q)] = struct{}{} // what is applied does not outlive that
+			t.quotas[cloneString(q)] = struct{}{} // q is valid only while the transaction is applied
 		}
 	}
 	t.quotaChanged(path, 1, int64(len(data)))
@@ -171,7 +171,7 @@ func (t *Tree) quotaRemoved(path, parent, name string, dataLen int64) {
 	t.quotaChanged(path, -1, -dataLen)
 }
 
-// quotaChanged carries the usage text of the deepest quota along.
+// quotaChanged updates the usage text of the nearest quota.
 func (t *Tree) quotaChanged(path string, count, bytes int64) {
 	q, ok := t.quotaFor(path)
 	if !ok || count == 0 && bytes == 0 {
@@ -186,7 +186,7 @@ func (t *Tree) quotaChanged(path string, count, bytes int64) {
 	n := t.nodes.node(r)
 	u, err := ParseTrack(t.data(n))
 	if err != nil || n.dataLen <= 0 {
-		// A client wrote over it. Apache's server stops here; this one recounts.
+		// A client overwrote the text. Apache's server stops here; this one recounts.
 		u = t.usage(q)
 	} else {
 		u.Count += count
@@ -210,14 +210,14 @@ func (t *Tree) quotaChanged(path string, count, bytes int64) {
 }
 
 func (t *Tree) quotaProblem(path, problem string) {
-	if t.onQuot != nil {
-		t.onQuot(path, problem)
+	if t.onQuota != nil {
+		t.onQuota(path, problem)
 	}
 }
 
 // OnQuota sets the function that is called for exceeded soft limits and broken quotas. It
 // runs under the write lock and must not block. Call OnQuota before the tree is shared.
-func (t *Tree) OnQuota(f func(path, problem string)) { t.onQuot = f }
+func (t *Tree) OnQuota(f func(path, problem string)) { t.onQuota = f }
 
 // RebuildQuotas finds the quotas after a load and recounts their usage.
 func (w Writer) RebuildQuotas() {

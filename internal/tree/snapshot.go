@@ -8,24 +8,23 @@ import (
 	"paddock/proto"
 )
 
-// Snapshot reads the tree for a snapshot file while the applier goes on. It
-// holds the znodes that existed at its zxid and still do when their turn
-// comes, some of them as they are later than that: replay of the log from its
-// zxid on brings all to the same end (docs/protocol/recovery.md#replay). A znode
-// created after its zxid is left out, since the log will make it; so no path
-// comes twice and no child without its parent.
+// A Snapshot reads the tree for a snapshot file while the applier keeps running. It yields
+// the znodes that existed at Zxid and still exist when it reaches them. Some may show
+// later changes; replaying the log from Zxid gives the same result either way
+// (docs/protocol/recovery.md#replay). Znodes created after Zxid are left to the log, so no
+// path appears twice and no child lacks its parent.
 type Snapshot struct {
 	Zxid     proto.Zxid
-	Znodes   int // how many there were, the root included
+	Znodes   int // at Zxid, including the root
 	t        *Tree
 	sessions map[int64]int32
 	lists    []SnapshotACL
 	limit    Ref
-	done     []uint64      // bit by Ref: written
-	oldACL   map[Ref]aclID // lists replaced since, of znodes that may not be written yet
+	done     []uint64      // bitmap of the Refs already written
+	oldACL   map[Ref]aclID // ACLs as of Zxid, for znodes whose ACL has changed since
 }
 
-// SnapshotACL is one list and the key znodes name it by.
+// SnapshotACL is an ACL and the key by which znodes refer to it.
 type SnapshotACL struct {
 	Key  int64
 	List []proto.ACL
@@ -34,8 +33,8 @@ type SnapshotACL struct {
 // snapshotBatch is how many znodes are copied under one read lock.
 const snapshotBatch = 256
 
-// Snapshot begins a snapshot of the tree as it stands. There may be several at a
-// time. Close must be called.
+// Snapshot begins a snapshot at the current zxid. Several may be open at once. The caller
+// must call Close.
 func (t *Tree) Snapshot() *Snapshot {
 	t.lock.lock()
 	defer t.lock.unlock()
@@ -59,10 +58,10 @@ func (s *Snapshot) Close() {
 	s.t.acls.unhold()
 }
 
-// Sessions at the snapshot's beginning, with their timeouts in milliseconds.
+// Sessions returns the sessions at Zxid, with their timeouts in milliseconds.
 func (s *Snapshot) Sessions() map[int64]int32 { return s.sessions }
 
-// ACLs at the snapshot's beginning.
+// ACLs returns the ACLs in use at Zxid.
 func (s *Snapshot) ACLs() []SnapshotACL { return s.lists }
 
 // End returns the zxid of the last transaction applied and the digest of the
@@ -73,8 +72,7 @@ func (s *Snapshot) End() (proto.Zxid, uint64) {
 	return v.Zxid(), v.Digest()
 }
 
-// keepACL remembers the list of a znode whose list is about to change: the
-// file's table of lists may lack the new one.
+// keepACL saves a znode's ACL before it changes, since the file's ACL table may lack the new one.
 func (s *Snapshot) keepACL(r Ref, n *node) {
 	if _, ok := s.oldACL[r]; !ok && n.czxid <= int64(s.Zxid) {
 		s.oldACL[r] = n.acl

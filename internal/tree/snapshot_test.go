@@ -64,7 +64,7 @@ func write(t *testing.T, tr *Tree, between func()) *file {
 }
 
 // load fills tr from the file, then applies the log from the file's zxid on,
-// as often as told.
+// the given number of times.
 func (f *file) load(t *testing.T, tr *Tree, log []*proto.Txn, times int) {
 	t.Helper()
 	l := tr.Load()

@@ -4,8 +4,8 @@ package tree
 
 import "paddock/proto"
 
-// Ephemerals returns the paths of a session's ephemeral znodes, however many, and lets
-// the writer in meanwhile.
+// Ephemerals returns the paths of a session's ephemeral znodes. Unlike View.Ephemerals, it
+// releases the lock periodically.
 func (t *Tree) Ephemerals(session int64) []string {
 	v := t.View(0)
 	refs, m := v.EphemeralRefs(session), v.Moment()
@@ -15,9 +15,9 @@ func (t *Tree) Ephemerals(session int64) []string {
 	return paths
 }
 
-// Expendable calls yield with the path of each container and TTL znode that has no
-// children. It looks at all znodes, some at a time, and lets the writer in between: some
-// of what it finds may be gone when it returns.
+// Expendable calls yield for each container and TTL znode that has no children. It scans
+// all znodes and releases the lock periodically, so some results may be stale when it
+// returns.
 func (t *Tree) Expendable(yield func(path string, st proto.StatPersisted)) {
 	for at, more := rootRef, true; more; at += pieceNodes {
 		v := t.View(0)

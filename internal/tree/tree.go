@@ -3,11 +3,10 @@
 // Package tree holds the znodes of one server, its sessions' timeouts and the
 // digest of both.
 //
-// It has two doors. View shows the tree as of one zxid to many goroutines at
-// once; Write lets one goroutine, the applier, move it on by settled
-// transactions. A transaction cannot fail: what it finds different from what it
-// expects (replay over a fuzzy snapshot) has a defined outcome, the same on
-// every server (docs/protocol/recovery.md#replay).
+// A View shows the tree as of one zxid, and many goroutines may hold views at once. One
+// goroutine, the applier, applies committed transactions through a Writer. A transaction
+// cannot fail. Unexpected state, as in a replay over a fuzzy snapshot, has a defined
+// outcome that is the same on every server (docs/protocol/recovery.md#replay).
 //
 //	    View ──┐            ┌── Write
 //	           ▼            ▼
@@ -35,13 +34,13 @@ import (
 type Tree struct {
 	lock shardedLock
 
-	// What follows is guarded by lock.
+	// lock guards these fields.
 	zxid       proto.Zxid
 	digest     uint64 // sum over the znodes
 	dataBytes  int64  // paths and data, as the approximate data size
 	mem        memory
-	limit      int64 // bytes of regions that the arena may have
-	enough     int64 // what names and data took when the system had no more memory; 0: it has
+	limit      int64 // maximum size of the arena, in bytes
+	shortLimit int64 // Room.Used when the system refused more memory; 0 while it has some
 	nodes      slabs
 	index      index
 	arena      arena
@@ -55,10 +54,10 @@ type Tree struct {
 	snaps      []*Snapshot // being written
 	past       past
 	sums       Digester
-	age        uint32 // how often it was cleared
+	age        uint32 // incremented when the tree is cleared or closed
 
-	seed   maphash.Seed
-	onQuot func(path, problem string)
+	seed    maphash.Seed
+	onQuota func(path, problem string)
 
 	size  atomic.Int64 // number of nodes; readable without the lock
 	shows atomic.Int64 // see Shows
@@ -67,8 +66,7 @@ type Tree struct {
 // New returns a tree with the four znodes that every server starts with.
 func New() *Tree { return NewLimited(math.MaxInt64) }
 
-// NewLimited is New with room for so many bytes of names and data, if that is less than
-// there is for any tree: see Room.
+// NewLimited is like New but lowers the limit on names and data to limit bytes. See Room.
 func NewLimited(limit int64) *Tree {
 	t := &Tree{limit: limit, lock: newShardedLock(), seed: maphash.MakeSeed()}
 	t.clear(0)
@@ -80,7 +78,7 @@ func NewLimited(limit int64) *Tree {
 	return t
 }
 
-// clear forgets everything and makes room for an index of count znodes.
+// clear empties the tree and sizes the index for count znodes.
 func (t *Tree) clear(count int) {
 	t.mem.close()
 	t.nodes, t.arena = slabs{mem: &t.mem}, newArena(&t.mem, t.limit)
@@ -93,7 +91,7 @@ func (t *Tree) clear(count int) {
 	t.quotas = map[string]struct{}{}
 }
 
-// Close gives the memory back. Nothing may use the tree afterwards.
+// Close frees the tree's memory. The tree must not be used afterwards.
 func (t *Tree) Close() {
 	t.lock.lock()
 	defer t.lock.unlock()
@@ -108,14 +106,13 @@ type View struct {
 	slot uint32
 }
 
-// View opens a view. Goroutines that pass different slots do not touch the
-// same memory to get in.
+// View opens a view. Goroutines that pass different slots do not contend for the lock.
 func (t *Tree) View(slot uint32) View {
 	t.lock.rlock(slot)
 	return View{t, slot}
 }
 
-// TryView is View for a caller that does not wait: ok is false if it would have to.
+// TryView is like View but returns false instead of blocking.
 func (t *Tree) TryView(slot uint32) (v View, ok bool) {
 	return View{t, slot}, t.lock.tryRLock(slot)
 }
@@ -123,44 +120,44 @@ func (t *Tree) TryView(slot uint32) (v View, ok bool) {
 // Close ends the view.
 func (v View) Close() { v.t.lock.runlock(v.slot) }
 
-// Zxid is that of the last transaction applied.
+// Zxid returns the zxid of the last transaction applied.
 func (v View) Zxid() proto.Zxid { return v.t.zxid }
 
-// Digest is the tree's.
+// Digest returns the tree's digest.
 func (v View) Digest() uint64 { return v.t.digest }
 
 // Find returns the znode at path, or 0. "" and "/" are the root.
 func (v View) Find(path string) Ref { return v.t.find(path) }
 
-// Hash is that of a path, the same for as long as there is the tree.
+// Hash returns the hash of path. It is stable for the life of the tree.
 func (v View) Hash(path string) uint32 { return v.t.hash(path) }
 
-// FindHashed is Find where the path's Hash is known.
+// FindHashed is like Find but takes the result of Hash.
 func (v View) FindHashed(path string, hash uint32) Ref { return v.t.findHashed(path, hash) }
 
-// Stat is what clients see of a znode's numbers.
+// Stat returns a znode's stat as clients see it.
 func (v View) Stat(r Ref) proto.Stat { return v.t.nodes.node(r).stat() }
 
-// Persisted is a znode's numbers as stored.
+// Persisted returns a znode's stat as snapshots store it.
 func (v View) Persisted(r Ref) proto.StatPersisted { return v.t.nodes.node(r).persisted() }
 
-// NumChildren is the number of a znode's children.
+// NumChildren returns the number of a znode's children.
 func (v View) NumChildren(r Ref) int32 { return v.t.nodes.node(r).children }
 
-// Digests are the part of the znode's digest over path and data, and the
-// whole; inDigest is false for a znode that the tree's digest leaves out.
+// Digests returns the CRC of a znode's path and data, the znode's digest, and whether the
+// tree's digest includes it.
 func (v View) Digests(r Ref) (crc, sum uint32, inDigest bool) {
 	n := v.t.nodes.node(r)
 	return n.crc, n.sum, n.flags&flagNoDigest == 0
 }
 
-// DataLen is the number of bytes in a znode's data.
+// DataLen returns the number of bytes in a znode's data.
 func (v View) DataLen(r Ref) int { return max(0, int(v.t.nodes.node(r).dataLen)) }
 
-// Data is a znode's data; nil is null.
+// Data returns a znode's data, or nil if it is null.
 func (v View) Data(r Ref) []byte { return v.t.data(v.t.nodes.node(r)) }
 
-// ACL is a znode's access control list.
+// ACL returns a znode's access control list.
 func (v View) ACL(r Ref) []proto.ACL { return v.t.aclOf(r) }
 
 // OpenACL reports whether everyone may do everything with the znode.
@@ -169,7 +166,7 @@ func (v View) OpenACL(r Ref) bool { return v.t.nodes.node(r).acl == openACL }
 // Path builds a znode's path.
 func (v View) Path(r Ref) string { return v.t.path(r) }
 
-// ChildrenBytes is how many bytes AppendChildren appends.
+// ChildrenBytes returns how many bytes AppendChildren appends.
 func (v View) ChildrenBytes(r Ref) int64 {
 	n := v.t.nodes.node(r)
 	return 4 + 4*int64(n.children) + int64(n.childNames)
@@ -196,9 +193,9 @@ func (v View) Children(r Ref, yield func(Ref)) {
 	}
 }
 
-// Descendants counts the znodes below r, up to most.
-func (v View) Descendants(r Ref, most int) (count int) {
-	for at := r; count < most; count++ {
+// Descendants counts the znodes below r, up to limit.
+func (v View) Descendants(r Ref, limit int) (count int) {
+	for at := r; count < limit; count++ {
 		next := v.t.nodes.node(at).firstChild
 		for next == 0 && at != r {
 			n := v.t.nodes.node(at)
@@ -214,10 +211,10 @@ func (v View) Descendants(r Ref, most int) (count int) {
 	return count
 }
 
-// Nodes is the number of znodes, the root included.
+// Nodes returns the number of znodes, the root included.
 func (v View) Nodes() int { return v.t.nodes.live }
 
-// DataSize is the number of bytes in paths and data.
+// DataSize returns the number of bytes in paths and data.
 func (v View) DataSize() int64 { return v.t.dataBytes }
 
 // Ephemerals returns the paths of a session's ephemeral znodes.
@@ -247,10 +244,10 @@ func (v View) EphemeralRefs(session int64) []Ref {
 	return refs
 }
 
-// EphemeralCount is the number of ephemeral znodes of all sessions.
+// EphemeralCount returns the number of ephemeral znodes of all sessions.
 func (v View) EphemeralCount() int { return v.t.ephCount }
 
-// EphemeralOwners are the sessions that have ephemeral znodes.
+// EphemeralOwners returns the sessions that have ephemeral znodes.
 func (v View) EphemeralOwners() []int64 {
 	all := make([]int64, 0, len(v.t.ephemerals))
 	for s := range v.t.ephemerals {
@@ -284,8 +281,7 @@ func fold(h uint64) uint32 { return uint32(h) ^ uint32(h>>32) }
 
 func (t *Tree) find(path string) Ref { return t.findHashed(path, t.hash(path)) }
 
-// findHashed looks a path up by its hash and makes sure by comparing names
-// upwards.
+// findHashed looks up path by its hash, and confirms the match by comparing names up to the root.
 func (t *Tree) findHashed(path string, h uint32) Ref {
 	if path == "" || path == "/" {
 		return rootRef
@@ -391,7 +387,7 @@ func Split(path string) (parent, name string) {
 	return path[:i], path[i+1:]
 }
 
-// put adds a znode that is not there. Its parent is, unless path is the root's.
+// put adds a new znode. Its parent must exist, unless it is the root.
 func (t *Tree) put(path string, data []byte, acl aclID, st *proto.StatPersisted) Ref {
 	var parent Ref
 	name := ""
@@ -403,7 +399,7 @@ func (t *Tree) put(path string, data []byte, acl aclID, st *proto.StatPersisted)
 	return t.putChild(parent, path, name, data, t.sums.Path(path, data), acl, st)
 }
 
-// putChild is put where the parent is known, and crc, what the digest starts from.
+// putChild is like put but takes the parent and the result of Digester.Path.
 func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, acl aclID, st *proto.StatPersisted) Ref {
 	r := t.nodes.alloc()
 	n := t.nodes.node(r)
@@ -437,7 +433,7 @@ func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, 
 		n.hash = t.hash(path)
 		t.index.insert(&t.nodes, r)
 	}
-	t.count(n)
+	t.updateDigest(n)
 	t.dataBytes += int64(len(path) + len(data))
 	switch {
 	case n.owner == 0:
@@ -456,7 +452,7 @@ func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, 
 	return r
 }
 
-// remove takes out a znode that has no children.
+// remove removes a znode that has no children.
 func (t *Tree) remove(r Ref, pathLen int) {
 	n := t.nodes.node(r)
 	t.keep(r)
@@ -494,18 +490,18 @@ func (t *Tree) remove(r Ref, pathLen int) {
 	t.nodes.release(r)
 }
 
-// setData replaces a znode's data and leaves its numbers alone.
+// setData replaces a znode's data without updating its stat.
 func (t *Tree) setData(r Ref, path string, data []byte) {
 	t.setSummed(r, data, t.sums.Path(path, data))
 }
 
-// setSummed is setData where it is known what the digest then starts from.
+// setSummed is like setData but takes the result of Digester.Path.
 func (t *Tree) setSummed(r Ref, data []byte, crc uint32) {
 	t.keep(r)
 	n := t.nodes.node(r)
 	t.dataBytes += int64(len(data)) - int64(max(0, n.dataLen))
 	old, size := n.bytes(), int(n.nameLen)+len(data)
-	if !sameBlock(old, size) || len(t.past.open) > 0 { // a moment may show what is there
+	if !sameBlock(old, size) || len(t.past.open) > 0 { // a moment may need the old data
 		block := t.arena.alloc(size)
 		copy(t.arena.bytes(block, size), t.name(n))
 		t.release(n.block, old)

@@ -4,16 +4,16 @@ package tree
 
 import "hash/maphash"
 
-// Len is the number of znodes as of the last change, the root included. It needs
+// Len returns the number of znodes as of the last change, the root included. It needs
 // no View.
 func (t *Tree) Len() int { return int(t.size.Load()) }
 
-// WarmMost is how many paths one call of Warm takes.
+// WarmMost is the maximum number of paths that one call of Warm handles.
 const WarmMost = 16
 
-// Warm touches what looking up these paths will touch: in a large tree each
-// lookup waits for memory four times, one after the other, and here those of all
-// paths are waited for together. What it returns means nothing.
+// Warm prefetches the memory that lookups of these paths will read. In a large tree each
+// lookup has four dependent cache misses; Warm overlaps those of all paths. The result
+// only keeps the compiler from removing the loads.
 func (v View) Warm(paths [][]byte) (sum uint32) {
 	var (
 		t      = v.t
@@ -28,7 +28,7 @@ func (v View) Warm(paths [][]byte) (sum uint32) {
 	for i := range paths {
 		if r := refs[i]; r != 0 {
 			if n := t.nodes.node(r); n.hash != hashes[i] {
-				refs[i] = n.hnext // seldom; and then seldom that one neither
+				refs[i] = n.hnext // collisions are rare, so one step is enough
 			}
 		}
 	}

@@ -25,20 +25,20 @@ func TestWithoutDirSync(t *testing.T) {
 	} {
 		broken := NewFaulty(m)
 		broken.FailSyncs("", c.err)
-		var told []string
+		var warned []string
 		f := WithoutDirSync(broken, func(dir string, err error) {
 			if !errors.Is(err, c.err) {
-				t.Errorf("%v is told as %v", c.err, err)
+				t.Errorf("%v is returned as %v", c.err, err)
 			}
-			told = append(told, dir)
+			warned = append(warned, dir)
 		})
 		for _, dir := range []string{"/a", "/", "/b", "/a/b", "/a"} {
 			if err := f.SyncDir(dir); (err != nil) != c.fails || c.fails && !errors.Is(err, c.err) {
 				t.Errorf("%v becomes %v", c.err, err)
 			}
 		}
-		if want := []string{"/a", "/b"}; c.err != nil && !c.fails && !slices.Equal(told, want) || (c.err == nil || c.fails) && told != nil {
-			t.Errorf("%v: told of %q", c.err, told)
+		if want := []string{"/a", "/b"}; c.err != nil && !c.fails && !slices.Equal(warned, want) || (c.err == nil || c.fails) && warned != nil {
+			t.Errorf("%v: warned about %q", c.err, warned)
 		}
 	}
 	if !noDirSync(syscall.EACCES, "windows") {

@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// Faulty is another FS with a disk that fills up or fails. The zero limits do
-// nothing.
+// Faulty wraps an FS to simulate a full or failing disk. It injects no faults until a
+// method sets one.
 type Faulty struct {
 	FS
 
@@ -27,8 +27,8 @@ type Faulty struct {
 // NewFaulty wraps f.
 func NewFaulty(f FS) *Faulty { return &Faulty{FS: f} }
 
-// SetRoom lets files grow by another n bytes; what goes beyond fails with
-// ENOSPC, after the part of the write that fits. Negative: no limit.
+// SetRoom lets files grow by n more bytes. A write beyond that stores what fits and fails
+// with ENOSPC. A negative n removes the limit.
 func (f *Faulty) SetRoom(n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -42,7 +42,7 @@ func (f *Faulty) SetDisk(n int64) {
 	f.limited, f.room, f.reused = true, n, true
 }
 
-// freeing calls do, which may make the file name smaller or remove it.
+// freeing calls do, and credits any space that it frees in the named file.
 func (f *Faulty) freeing(name string, do func() error) error {
 	before, _ := f.FS.Stat(name)
 	err := do()
@@ -67,7 +67,7 @@ func (f *Faulty) FailSyncs(match string, err error) {
 	f.match, f.syncErr = match, err
 }
 
-// FailWrites is FailSyncs for writes.
+// FailWrites is like FailSyncs for writes.
 func (f *Faulty) FailWrites(match string, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -93,7 +93,7 @@ func (f *Faulty) SyncDir(name string) error {
 	return f.FS.SyncDir(name)
 }
 
-// Free is the room left.
+// Free returns the remaining space.
 func (f *Faulty) Free(name string) (int64, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -112,7 +112,7 @@ func (f *Faulty) failure(name string, err *error) error {
 	return nil
 }
 
-// take reserves room for growth by n bytes and returns how many may be had.
+// take reserves up to n bytes and returns how many it reserved.
 func (f *Faulty) take(n int64) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// Mem is a file system in memory that knows what a crash would leave: content
+// Mem is an in-memory file system that simulates crashes: content
 // is durable after Sync or Datasync of the file, a name after SyncDir of its
 // directory. Directories themselves are durable at once. A Rename stays within
 // its directory.
@@ -99,7 +99,7 @@ func (m *Mem) CrashClone(rng *rand.Rand) *Mem {
 	c := NewMem()
 	c.clock = m.clock
 	crashed := map[*memFile]*memFile{}
-	for _, name := range slices.Sorted(maps.Keys(m.dirs)) { // sorted, for the rng's sake
+	for _, name := range slices.Sorted(maps.Keys(m.dirs)) { // sorted, so that a seed is repeatable
 		d := m.dirs[name]
 		files := maps.Clone(d.durable)
 		if rng != nil {
@@ -152,9 +152,8 @@ func (m *Mem) Launder() {
 	}
 }
 
-// scatter has each sector of b that was durable and was written over since be of a
-// moment of its own: where neither blocks nor size change, they reach the disk in
-// any order.
+// scatter gives each overwritten sector of b its old, intermediate or new contents at
+// random. Writes that change neither blocks nor size can reach the disk in any order.
 func (f *memFile) scatter(rng *rand.Rand, b []byte) {
 	const sector = 512
 	if len(f.pending) == 0 || slices.ContainsFunc(f.pending, func(o fileOp) bool { return o.data == nil }) {
@@ -294,7 +293,7 @@ func (m *Mem) SyncDir(name string) error {
 	return nil
 }
 
-// Free is without limit; Faulty sets one.
+// Free reports unlimited space. Use Faulty for a limit.
 func (m *Mem) Free(string) (int64, error) { return math.MaxInt64, nil }
 
 // memHandle is one descriptor. Its position is used by one goroutine.

@@ -36,17 +36,17 @@ func (osFS) Free(name string) (int64, error) {
 	if err := syscall.Statfs(name, &st); err != nil {
 		return 0, &os.PathError{Op: "statfs", Path: name, Err: err}
 	}
-	free, ok := room(uint64(st.Blocks), uint64(st.Bavail), uint64(st.Frsize), uint64(st.Bsize))
+	free, ok := freeBytes(uint64(st.Blocks), uint64(st.Bavail), uint64(st.Frsize), uint64(st.Bsize))
 	if !ok {
 		return 0, &os.PathError{Op: "statfs", Path: name, Err: errors.ErrUnsupported}
 	}
 	return free, nil
 }
 
-// room is how many bytes a file system has left, by its count of blocks in all and of
-// free ones. These are units of Frsize, as in statvfs(3); old kernels leave that
-// out. False: it has no blocks at all, so it does not say how much room there is.
-func room(blocks, free, fragment, block uint64) (n int64, ok bool) {
+// freeBytes converts block counts to free bytes. The counts are in units of Frsize, as in
+// statvfs(3), or of Bsize on old kernels that omit it. ok is false if the file system
+// reports no blocks at all.
+func freeBytes(blocks, free, fragment, block uint64) (n int64, ok bool) {
 	if fragment == 0 {
 		fragment = block
 	}

@@ -25,7 +25,7 @@ func TestRoom(t *testing.T) {
 		{"does not say", 0, 0, 4096, 4096, 0, false},
 		{"more than can be counted", math.MaxUint64, math.MaxUint64 / 2, 4096, 4096, math.MaxInt64, true},
 	} {
-		if got, known := room(c.blocks, c.free, c.fragment, c.block); got != c.want || known != c.known {
+		if got, known := freeBytes(c.blocks, c.free, c.fragment, c.block); got != c.want || known != c.known {
 			t.Errorf("%s: %d, %v, want %d, %v", c.name, got, known, c.want, c.known)
 		}
 	}

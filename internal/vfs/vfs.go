@@ -29,12 +29,11 @@ type FS interface {
 	MkdirAll(name string, perm fs.FileMode) error
 	// SyncDir makes the creations, renames and removals in a directory durable.
 	SyncDir(name string) error
-	// Free is the number of bytes that can still be written where name lies. It is an
-	// error if that is not known.
+	// Free returns the bytes available on the file system of name, or an error if that is unknown.
 	Free(name string) (int64, error)
 }
 
-// Info is what storage wants to know of a file.
+// Info describes a file.
 type Info struct {
 	Name  string // last element of the path
 	Size  int64  // bytes
@@ -55,7 +54,7 @@ type File interface {
 	Truncate(size int64) error
 	// Sync makes data and all metadata durable.
 	Sync() error
-	// Datasync makes data durable, and of the metadata what reading it back needs.
+	// Datasync makes data durable, along with the metadata needed to read it.
 	Datasync() error
 }
 
@@ -92,7 +91,7 @@ func WriteFileAtomic(f FS, name string, data []byte) error {
 	return ReplaceFile(f, name, data, 0o644)
 }
 
-// ReplaceFile is WriteFileAtomic for a file that not everybody may read.
+// ReplaceFile is like WriteFileAtomic but takes the file's permissions.
 func ReplaceFile(f FS, name string, data []byte, perm fs.FileMode) error {
 	tmp := name + ".tmp"
 	h, err := f.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, perm)

@@ -8,49 +8,49 @@ import (
 	"paddock/proto"
 )
 
-// The announcements (docs/protocol/watches.md#what-fires). Each is called by the one
-// goroutine that applies transactions and calls visit once per connection and
-// step, the steps in order. One-shot watches are gone before visit is called.
-// No lock is held meanwhile, so visit may use the table, other announcements
-// excepted. The path visited shares memory with the path given.
+// Created, Deleted and DataChanged announce changes (docs/protocol/watches.md#what-fires).
+// Only the goroutine that applies transactions may call them. Each event is one step,
+// which calls send once per connection; the steps run in order. One-shot watches are
+// removed first. No lock is held during send, so it may use the table, but must not
+// announce. The path that send receives shares memory with the argument.
 //
 // When no watch fires they do not allocate. They cost one lookup per step, and one per
 // ancestor while any recursive watch exists.
 
-// heardMax is the number of watchers for which room is kept between steps.
-const heardMax = 1 << 14
+// maxRecipients is the largest capacity of Table.recipients that is kept between steps.
+const maxRecipients = 1 << 14
 
 // Created announces a new node: NodeCreated to the data watches at the path,
 // then NodeChildrenChanged to the child watches at its parent.
-func (t *Table) Created(path string, visit func(w Watcher, e proto.EventType, path string)) {
+func (t *Table) Created(path string, send func(w Watcher, e proto.EventType, path string)) {
 	t.changed(path, dataTable, Data)
-	t.notify(proto.EventCreated, path, visit)
-	t.parent(path, visit)
+	t.notify(proto.EventCreated, path, send)
+	t.parent(path, send)
 }
 
-// Deleted announces a node that is no more: NodeDeleted to the data and the
+// Deleted announces a deleted node: NodeDeleted to the data and the
 // child watches at the path, once where a connection has both, then
 // NodeChildrenChanged to the child watches at its parent.
-func (t *Table) Deleted(path string, visit func(w Watcher, e proto.EventType, path string)) {
+func (t *Table) Deleted(path string, send func(w Watcher, e proto.EventType, path string)) {
 	// Data and child watches fire in one step: the event and path are the same, and each
 	// connection gets it once.
 	t.changed(path, anyKind, Data|Child)
-	t.notify(proto.EventDeleted, path, visit)
-	t.parent(path, visit)
+	t.notify(proto.EventDeleted, path, send)
+	t.parent(path, send)
 }
 
 // DataChanged announces new data: NodeDataChanged to the data watches at the
 // path.
-func (t *Table) DataChanged(path string, visit func(w Watcher, e proto.EventType, path string)) {
+func (t *Table) DataChanged(path string, send func(w Watcher, e proto.EventType, path string)) {
 	t.changed(path, dataTable, Data)
-	t.notify(proto.EventDataChanged, path, visit)
+	t.notify(proto.EventDataChanged, path, send)
 }
 
 // changed gathers the watchers of path, including recursive watchers of its ancestors.
 func (t *Table) changed(path string, match, consume Kind) {
 	t.step++
 	if path == "" {
-		return // an alias of the root for reads, and a key that nothing fires
+		return // reads accept "" for the root, but a watch on it never fires
 	}
 	t.gather(path, match, consume)
 	if t.recursive.Load() == 0 {
@@ -61,14 +61,14 @@ func (t *Table) changed(path string, match, consume Kind) {
 	}
 }
 
-func (t *Table) parent(path string, visit func(w Watcher, e proto.EventType, path string)) {
+func (t *Table) parent(path string, send func(w Watcher, e proto.EventType, path string)) {
 	p := parentOf(path)
 	if p == "" {
 		return
 	}
 	t.step++
 	t.gather(p, childTable, Child)
-	t.notify(proto.EventChildrenChanged, p, visit)
+	t.notify(proto.EventChildrenChanged, p, send)
 }
 
 // parentOf returns "" for the root and for an invalid path.
@@ -116,21 +116,21 @@ func (t *Table) gather(path string, match, consume Kind) {
 	}
 	if stay != n.len() {
 		n.truncate(stay)
-		sh.tidy(n)
+		sh.removeIfEmpty(n)
 	}
 }
 
-// notify visits the gathered recipients.
-func (t *Table) notify(e proto.EventType, path string, visit func(w Watcher, e proto.EventType, path string)) {
+// notify calls send for each gathered recipient.
+func (t *Table) notify(e proto.EventType, path string, send func(w Watcher, e proto.EventType, path string)) {
 	if len(t.recipients) == 0 {
 		return
 	}
 	for _, s := range t.recipients {
-		visit(s.owner, e, path)
+		send(s.owner, e, path)
 	}
 	clear(t.recipients)
 	t.recipients = t.recipients[:0]
-	if cap(t.recipients) > heardMax {
+	if cap(t.recipients) > maxRecipients {
 		t.recipients = nil
 	}
 }

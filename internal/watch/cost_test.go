@@ -84,7 +84,7 @@ func TestAnnouncingDoesNotAllocate(t *testing.T) {
 		}
 	}
 	if told == 0 {
-		t.Error("nobody was told")
+		t.Error("no watcher was notified")
 	}
 }
 

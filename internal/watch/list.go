@@ -2,9 +2,9 @@
 
 package watch
 
-// Counts returns the number of watches as mntr's watch_count has it (a path
-// and a connection count once in the data and once in the child table), of
-// paths with a watch, and of connections with a watch.
+// Counts returns the number of watches, watched paths and watching connections. As in
+// mntr's watch_count, a pair of path and connection counts once in the data table and once
+// in the child table.
 func (t *Table) Counts() (watches, paths, watchers int) {
 	for i := range t.shards {
 		sh := &t.shards[i]
@@ -16,8 +16,8 @@ func (t *Table) Counts() (watches, paths, watchers int) {
 	return watches, paths, int(t.watchers.Load())
 }
 
-// Summary returns the numbers of the command wchs, which like wchc and wchp
-// sees the data table only. It walks the table.
+// Summary returns the counts for the wchs command. Like wchc and wchp, it covers only the
+// data table. It walks the whole table.
 func (t *Table) Summary() (watchers, paths, watches int) {
 	seen := make(map[Watcher]struct{})
 	last := ""
@@ -32,10 +32,10 @@ func (t *Table) Summary() (watchers, paths, watches int) {
 	return len(seen), paths, watches
 }
 
-// ByPath visits each path of the data table with each of its watchers, all of
-// one path in a row. It is no one moment's picture: a shard is copied at a
-// time, and no lock is held while visit runs.
-func (t *Table) ByPath(visit func(path string, w Watcher)) {
+// ByPath calls yield for each path and watcher in the data table, grouped by path. It
+// copies one shard at a time, so the result is not a consistent snapshot. No lock is held
+// during yield.
+func (t *Table) ByPath(yield func(path string, w Watcher)) {
 	type pair struct {
 		path string
 		set  *Set
@@ -56,7 +56,7 @@ func (t *Table) ByPath(visit func(path string, w Watcher)) {
 		}
 		sh.mu.Unlock()
 		for _, p := range pairs {
-			visit(p.path, p.set.owner)
+			yield(p.path, p.set.owner)
 		}
 	}
 }

@@ -13,8 +13,8 @@ const (
 	shardCount = 1 << shardBits
 )
 
-// shard is the paths of one part of the hash space, chained by hash.
-// Locks are taken in the order shard, Set, and never two of a kind.
+// A shard is a chained hash table for one part of the hash space. Lock a shard before a
+// Set, and never hold two locks of the same type.
 type shard struct {
 	mu      sync.Mutex
 	buckets []*node // length 0 or a power of two
@@ -28,14 +28,14 @@ type node struct {
 	next *node
 	path string
 	hash uint32
-	only Kind   // of one
-	one  *Set   // the only watcher, or
-	all  *crowd // several
+	only Kind         // the watch kinds of the only watcher
+	one  *Set         // the only watcher, or
+	all  *watcherList // several
 }
 
-// crowd is the watchers of a path that has had several; the index of one is
-// its position, and its Set knows it.
-type crowd struct {
+// watcherList holds the watchers of a path that has several. Each Set records its own
+// position in the list.
+type watcherList struct {
 	sets  []*Set
 	kinds []Kind
 }
@@ -67,8 +67,8 @@ func (sh *shard) insert(path string, hash uint32) *node {
 	return n
 }
 
-// tidy removes the node if it has no watchers left.
-func (sh *shard) tidy(n *node) {
+// removeIfEmpty removes the node if it has no watchers left.
+func (sh *shard) removeIfEmpty(n *node) {
 	if n.len() != 0 {
 		return
 	}
@@ -135,7 +135,7 @@ func (n *node) push(s *Set) (pos int) {
 		return 0
 	}
 	if n.all == nil {
-		n.all = &crowd{sets: []*Set{n.one, nil}[:1], kinds: append(make([]Kind, 0, 8), n.only)}
+		n.all = &watcherList{sets: []*Set{n.one, nil}[:1], kinds: append(make([]Kind, 0, 8), n.only)}
 		n.one, n.only = nil, 0
 	}
 	n.all.sets = append(n.all.sets, s)
@@ -143,8 +143,7 @@ func (n *node) push(s *Set) (pos int) {
 	return len(n.all.sets) - 1
 }
 
-// place puts a watcher of the node into another position, and lets its Set
-// know. The caller holds no Set's lock.
+// place moves a watcher to pos and records that in its Set. The caller holds no Set's lock.
 func (n *node) place(pos int, s *Set) {
 	n.all.sets[pos] = s
 	s.mu.Lock()
@@ -152,7 +151,7 @@ func (n *node) place(pos int, s *Set) {
 	s.mu.Unlock()
 }
 
-// remove takes out the watcher at pos, whose Set has dropped the node already.
+// remove removes the watcher at pos, whose Set has dropped the node already.
 // The last one takes its place. The caller holds no Set's lock.
 func (n *node) remove(pos int) {
 	last := n.len() - 1

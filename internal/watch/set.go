@@ -34,7 +34,7 @@ func (s *Set) Armed() bool {
 	return !s.empty()
 }
 
-// The methods below, but for lookup, want the lock held.
+// The methods below, except lookup, require s.mu.
 
 func (s *Set) empty() bool { return len(s.few) == 0 && len(s.many) == 0 }
 
@@ -51,15 +51,14 @@ func (s *Set) find(n *node) (pos int, ok bool) {
 	return 0, false
 }
 
-// lookup is find with the lock taken. The position stays right while the
-// node's shard is locked.
+// lookup is like find but takes the lock. The position is valid while the node's shard is locked.
 func (s *Set) lookup(n *node) (pos int, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.find(n)
 }
 
-// put notes the position in a node, new or not.
+// put records or updates the Set's position in n.
 func (s *Set) put(n *node, pos int) {
 	if s.many != nil {
 		s.many[n] = uint32(pos)

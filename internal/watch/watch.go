@@ -2,21 +2,19 @@
 
 // Package watch stores the watches on paths and finds the watchers that a change notifies.
 //
-// A Table is the watches of one server. Each path with a watch is one node,
-// found by its hash in one of many shards; a node knows the connections that
-// watch it, and what each asked for:
+// A Table holds the watches of one server. Each watched path has one node in a sharded
+// hash table. The node lists the connections that watch it, and their kinds of watch:
 //
 //	shard ── node "/a" ── Set of conn 1: Data|Child
 //	                   └─ Set of conn 2: Persistent
 //	         node "/b" ── Set of conn 1: Recursive
 //
-// Each connection embeds a Set, the same in the other direction, so that it can
-// leave. The path is kept once. A path that one connection watches costs some
-// 120 bytes with a path of 30, a further watcher of a path some 40.
+// Each connection embeds a Set, the reverse index, so that its watches can be removed when
+// it closes. A path is stored once. A 30-byte path with one watcher costs about 120 bytes,
+// and each further watcher about 40.
 //
-// Many goroutines may add, remove and ask at once. The announcements Created,
-// Deleted and DataChanged are for the one goroutine that applies transactions.
-// The package queues nothing and knows no ACLs: that is the visitor's business.
+// A Table is safe for concurrent use, but only the goroutine that applies transactions may
+// call Created, Deleted and DataChanged. Their callback queues the events and checks ACLs.
 package watch
 
 import (
@@ -26,24 +24,24 @@ import (
 	"paddock/proto"
 )
 
-// Kind is what a watcher asked for; the bits combine.
+// Kind is a bit set of watch kinds.
 type Kind uint8
 
 const (
 	Data       Kind = 1 << iota // one-shot, by getData and exists
 	Child                       // one-shot, by getChildren
-	Persistent                  // addWatch mode 0: data and children, stays
-	Recursive                   // addWatch mode 1: the node and all below it, stays
+	Persistent                  // addWatch mode 0: data and children
+	Recursive                   // addWatch mode 1: the node and all below it
 
-	// The two tables of Apache's server, and what its removals mean.
+	// The kinds in each of the two watch tables of Apache's server.
 	dataTable  = Data | Persistent | Recursive
 	childTable = Child | Persistent
 	anyKind    = dataTable | childTable
 )
 
-// ofType are the kinds that a watcher type of checkWatches and removeWatches
-// means; none for a type that is not 1 to 5. Types 1 and 2 mean one-shot
-// watches only (docs/protocol/watches.md#removing-watches).
+// ofType returns the kinds that a watcher type of checkWatches or removeWatches selects,
+// or 0 for a type outside 1 to 5. Types 1 and 2 select only one-shot watches
+// (docs/protocol/watches.md#removing-watches).
 func ofType(watcherType int32) Kind {
 	switch watcherType {
 	case proto.WatcherChildren:
@@ -70,8 +68,8 @@ type Table struct {
 	recursive atomic.Int64 // pairs with a Recursive watch
 	watchers  atomic.Int64 // Sets that are not empty
 
-	// Of the goroutine that announces:
-	step       uint64 // number of the step at work, from 1
+	// Owned by the announcing goroutine.
+	step       uint64 // number of the current step, from 1
 	recipients []*Set // the watchers to notify
 }
 
@@ -158,12 +156,12 @@ func (t *Table) Remove(path string, w Watcher, watcherType int32) bool {
 	}
 	t.forget(s, n)
 	n.remove(pos)
-	sh.tidy(n)
+	sh.removeIfEmpty(n)
 	return true
 }
 
-// RemoveAll disarms every watch of a connection that is gone; a later Add for
-// it does nothing. An announcement under way may still visit it.
+// RemoveAll disarms every watch of a closed connection. A later Add for it does nothing. A
+// concurrent announcement may still notify it.
 func (t *Table) RemoveAll(w Watcher) {
 	s := w.Watches()
 	s.mu.Lock()
@@ -173,11 +171,11 @@ func (t *Table) RemoveAll(w Watcher) {
 	for _, n := range nodes {
 		sh := t.shard(n.hash)
 		sh.mu.Lock()
-		if pos, ok := s.lookup(n); ok { // else an announcement came first
+		if pos, ok := s.lookup(n); ok { // otherwise the watch fired meanwhile
 			t.count(sh, n.kind(pos), 0)
 			t.forget(s, n)
 			n.remove(pos)
-			sh.tidy(n)
+			sh.removeIfEmpty(n)
 		}
 		sh.mu.Unlock()
 	}
@@ -193,8 +191,8 @@ func (t *Table) forget(s *Set, n *node) {
 	s.mu.Unlock()
 }
 
-// count keeps the numbers of watches while those of one pair go from old to
-// now. The caller holds the shard's lock.
+// count updates the counters when a watcher's kinds at a path change from old to now. The
+// caller holds the shard's lock.
 func (t *Table) count(sh *shard, old, now Kind) {
 	sh.watches += tables(now) - tables(old)
 	switch was, is := old&Recursive != 0, now&Recursive != 0; {
@@ -205,7 +203,7 @@ func (t *Table) count(sh *shard, old, now Kind) {
 	}
 }
 
-// tables is in how many of the two tables a pair stands.
+// tables returns how many of the two tables hold a watch of kinds k.
 func tables(k Kind) (n int) {
 	if k&dataTable != 0 {
 		n++

@@ -302,7 +302,7 @@ func TestConcurrent(t *testing.T) {
 					t.Error("a watcher without a name")
 				}
 				if i%97 == 0 {
-					table.RemoveAll(w) // as a connection too slow to be told
+					table.RemoveAll(w) // as for a connection that is too slow for its events
 				}
 			}
 			switch i % 3 {
