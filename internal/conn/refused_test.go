@@ -41,7 +41,7 @@ func leaderless(t *testing.T, maxPerAddress int) (*conn.Server, *pipeline.Pipeli
 }
 
 // TestRefusedHandshake: clients whose handshake was held and then refused, and
-// that do not close, are cut.
+// that do not close, are disconnected.
 func TestRefusedHandshake(t *testing.T) {
 	srv, p := leaderless(t, 0)
 	hello := jute.Marshal(&proto.ConnectRequest{TimeOut: 10000})

@@ -28,7 +28,7 @@ func (m mode) startChild(t *testing.T) *servertest.Server {
 	return servertest.Start(t, servertest.Options{Settings: m.options().Settings, Command: servertest.Self()})
 }
 
-// raceDetector tells that memory is not what it will be.
+// raceDetector is set under the race detector, which distorts memory use.
 var raceDetector bool
 
 func dial(t testing.TB, addr string, timeoutMs int32) *check.Conn {
@@ -53,7 +53,7 @@ func call(t testing.TB, c *check.Conn, op proto.OpCode, r jute.Record) check.Fra
 	return f
 }
 
-// neighbour is a client that behaves, and that nobody is to harm.
+// neighbour is a well-behaved client that other clients must not affect.
 type neighbour struct {
 	t       testing.TB
 	stop    chan struct{}

@@ -12,8 +12,8 @@ import (
 	"paddock/proto"
 )
 
-// TestReadsSlowly: a client is there while it takes what it asked for, though nobody
-// reads its pings meanwhile, which may be for longer than its session's timeout.
+// TestReadsSlowly: a client stays alive while it reads its replies. The server reads no
+// pings meanwhile, possibly for longer than the session timeout.
 func TestReadsSlowly(t *testing.T) { inEachMode(t, testReadsSlowly) }
 
 func testReadsSlowly(t *testing.T, m mode) {

@@ -13,7 +13,7 @@ import (
 	"paddock/zk"
 )
 
-// TestVerbose: an operator who asks for more is told of each client.
+// TestVerbose: verbose logging reports each client.
 func TestVerbose(t *testing.T) {
 	for _, level := range []slog.Level{slog.LevelInfo, slog.LevelDebug} {
 		log := new(servertest.Log)

@@ -66,8 +66,8 @@ func TestApplierKeepsTheOrder(t *testing.T) {
 	}
 }
 
-// What is queued when it is closed is done; after a failure nothing is, and nobody
-// waits for it.
+// Closing the applier finishes the queued work. After a failure no work runs, and no
+// caller waits for it.
 func TestApplierEnds(t *testing.T) {
 	r := newApplierRig(t)
 	r.commits(1, 1)
@@ -86,8 +86,8 @@ func TestApplierEnds(t *testing.T) {
 	}
 }
 
-// What a learner was told counts as received until it is applied: a server whose tree
-// is slow holds back its leader and not its memory.
+// A learner's input counts against its budget until it is applied. A slow tree therefore
+// slows the leader instead of using more memory.
 func TestApplierHoldsItsBudget(t *testing.T) {
 	r := newApplierRig(t)
 	release := make(chan struct{})

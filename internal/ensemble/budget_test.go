@@ -23,5 +23,5 @@ func TestBudgetHoldsBack(t *testing.T) {
 	<-passed
 	b.add(50)
 	b.close()
-	b.wait() // nobody is held back at the end
+	b.wait() // must not block at the end
 }

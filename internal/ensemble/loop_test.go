@@ -85,7 +85,7 @@ type driverRig struct {
 	*Driver
 	peer  *scripted
 	fatal chan error
-	other *net.TCPListener // the quorum port of server 2, where nobody accepts
+	other *net.TCPListener // the quorum port of server 2, which never accepts
 }
 
 func newDriverRig(t *testing.T) *driverRig {
@@ -288,7 +288,7 @@ func TestDriverTellsOfAFailedDial(t *testing.T) {
 	r.other.Close()
 	then[zab.Tick](r.peer, nil, zab.Out{Dial: &zab.Dial{Leader: 2, Member: member, Timeout: 5 * time.Second}})
 	if down := await[zab.LinkDown](t, r, nil); down.Link != 0 || down.Err == nil {
-		t.Errorf("a failed dial is told as %+v", down)
+		t.Errorf("a failed dial is reported as %+v", down)
 	}
 }
 
@@ -331,7 +331,7 @@ func TestDriverCutsAndReloads(t *testing.T) {
 	v := r.opt.Tree.View(0)
 	defer v.Close()
 	if _, there := v.HasSession(3); there || v.Zxid() != 2 {
-		t.Errorf("the tree is at %s and has what was cut: %t", v.Zxid(), there)
+		t.Errorf("the tree is at %s and has what was truncated: %t", v.Zxid(), there)
 	}
 	if _, there := v.HasSession(2); !there {
 		t.Error("the tree lacks what was left")
@@ -379,8 +379,8 @@ func TestNoSnapshotOfALeadersTree(t *testing.T) {
 	}
 }
 
-// What a leader's tree was told of in the step in which it is given up does not come
-// after the reload.
+// Work queued for a leader's tree in the step that discards the tree does not run after
+// the reload.
 func TestDriverCommitsBeforeItReloads(t *testing.T) {
 	r := newDriverRig(t)
 	then[zab.Tick](r.peer, nil, zab.Out{Disk: []zab.DiskOp{{Append: []zab.Entry{entry(1), entry(2)}}}})
@@ -526,7 +526,7 @@ func TestLeaderPutsASyncBehindRequests(t *testing.T) {
 	}
 }
 
-// Syncs are pending until they are answered or nobody waits for them any more.
+// Syncs are pending until they are answered or no client waits for them any more.
 func TestPendingSyncs(t *testing.T) {
 	r := newDriverRig(t)
 	r.learner(t)

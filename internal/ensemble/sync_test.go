@@ -13,8 +13,8 @@ import (
 	"paddock/proto"
 )
 
-// A learner says nothing from ACKEPOCH until it has a whole tree on its disk. What it
-// takes of that tells that it is there, however long it may be about it.
+// A learner sends nothing from ACKEPOCH until the whole tree is on its disk. Its progress
+// in reading shows that it is alive, however long that takes.
 func TestALearnerThatTakesATreeIsNotSilent(t *testing.T) {
 	r := newDriverRig(t)
 	go io.Copy(io.Discard, r.learner(t))

@@ -112,7 +112,7 @@ func (r *ballotRig) got(from int64, body string) {
 	r.wait(r.t, fmt.Sprintf("%q of %d", body, from), 0, func(e ballotEvent) bool { return e == ballotEvent{"got", from, body} })
 }
 
-// about is what was told of sid, but for messages.
+// about returns the events for sid, except messages.
 func (r *ballotRig) about(sid int64) string {
 	var out []string
 	for _, e := range r.snapshot() {

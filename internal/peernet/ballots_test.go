@@ -81,7 +81,7 @@ func TestDialBackGoesToTheAddressOfTheMessage(t *testing.T) {
 		three, sid, addrs := receive(t, ln)
 		want := own(five.Ballots).Addrs[0]
 		if sid != 5 || !slices.Equal(addrs, []string{hostPort(want.Host, want.ElectionPort)}) {
-			t.Errorf("dialled back by %d, who is at %v", sid, addrs)
+			t.Errorf("dialled back by %d at %v", sid, addrs)
 		}
 		n := len(five.snapshot())
 		three.send("here I am")
@@ -114,7 +114,7 @@ func TestALowerOneWithoutAddress(t *testing.T) {
 	unknown.Write(unhex(t, "0000000000000002"))
 	closed(t, unknown)
 	if five.Connected(2) {
-		t.Error("connected to nobody")
+		t.Error("connected to an absent server")
 	}
 }
 
@@ -166,7 +166,7 @@ func TestALowerOneEndsItsOldConnection(t *testing.T) {
 func TestOnlyTheNewestMessageWaits(t *testing.T) {
 	dir := newDirectory()
 	five := newBallotRig(t, dir, 5, nil)
-	dir.set(7, quorum.Member{ID: 7, Addrs: []quorum.Addr{elsewhere}}) // nobody is there
+	dir.set(7, quorum.Member{ID: 7, Addrs: []quorum.Addr{elsewhere}}) // nothing listens there
 	for _, m := range []string{"one", "two", "three"} {
 		five.Send(7, []byte(m))
 	}
@@ -370,7 +370,7 @@ func TestAllElectionAddressesAreTriedAndTold(t *testing.T) {
 	five.Send(3, []byte("vote"))
 	three, _, addrs := receive(t, ln)
 	if len(addrs) != 2 || addrs[1] != "zoo5.example:3888" {
-		t.Errorf("told %v", addrs)
+		t.Errorf("reported %v", addrs)
 	}
 	three.next("vote")
 }
@@ -427,7 +427,7 @@ func TestResetThatCannotListen(t *testing.T) {
 	}
 }
 
-// An operator is told what is wrong with a server's own line.
+// The log explains what is wrong with a server's own line.
 func TestOwnAddressIsWrong(t *testing.T) {
 	opt := BallotOptions{Sid: 5, Options: Options{Logger: quietLog()}, Own: []quorum.Addr{{Host: "192.0.2.1", QuorumPort: 1, ElectionPort: 2}}, BindRetry: 1}
 	if _, err := OpenBallots(context.Background(), opt); err == nil || !strings.Contains(err.Error(), "this machine has no such address") {
@@ -507,7 +507,7 @@ func TestCloseEndsEverything(t *testing.T) {
 }
 
 // TestBallotsUnderStress sends, resets and breaks connections all at once: in the
-// end everybody hears everybody.
+// end all servers hear each other.
 func TestBallotsUnderStress(t *testing.T) {
 	noLeak(t)
 	dir := newDirectory()
@@ -535,7 +535,7 @@ func TestBallotsUnderStress(t *testing.T) {
 	for range all {
 		<-done
 	}
-	until(t, "everybody hears everybody", func() bool {
+	until(t, "all servers hear each other", func() bool {
 		missing := 0
 		for from, r := range all {
 			for to, other := range all {

@@ -53,7 +53,7 @@ func TestFlushKeepsTheOrder(t *testing.T) {
 	}
 }
 
-// TestFlushOfAClosedLink says that the end comes as Down, whoever notices.
+// TestFlushOfAClosedLink says that the end comes as Down, whichever goroutine notices.
 func TestFlushOfAClosedLink(t *testing.T) {
 	noLeak(t)
 	leader, learner := newLinkRig(t, nil), newLinkRig(t, nil)

@@ -215,7 +215,7 @@ func closed(t testing.TB, c net.Conn) {
 	}
 }
 
-// until waits for a condition that nothing tells of.
+// until polls a condition that no event signals.
 func until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	for end := time.Now().Add(patience); !ok(); runtime.Gosched() {

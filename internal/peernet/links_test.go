@@ -344,7 +344,7 @@ func TestCloseWhileWriting(t *testing.T) {
 	leader.Close(to, "a second reason")
 	leader.down(to, "it is no learner of mine")
 	if err := <-failed; err == nil {
-		t.Error("the body was not told")
+		t.Error("the body was not notified")
 	}
 }
 
@@ -395,7 +395,7 @@ func TestDialFindsALeaderThatIsLate(t *testing.T) {
 	learner.event("up", id)
 }
 
-// One network is cut, and on the other the leader is late, or does not lead.
+// One network is down, and on the other the leader is late, or does not lead.
 func TestDialDoesNotWaitForASilentAddress(t *testing.T) {
 	nameServer(t, 2*patience)
 	ln, at := rawListen(t)
@@ -598,7 +598,7 @@ func TestRetryDelay(t *testing.T) {
 	usual.down(usual.Dial(at, patience), "refused")
 	ln, err := net.Listen("tcp", ln.Addr().String())
 	if err != nil {
-		t.Skip("somebody else has the port by now:", err)
+		t.Skip("another process has the port by now:", err)
 	}
 	defer ln.Close()
 	patient.event("up", tries)

@@ -210,9 +210,9 @@ func TestMalformedPackets(t *testing.T) {
 		{"scheme length -2", head + "ffffffff 00000001 fffffffe", "a packet of type 2 with an identity of -2 bytes; at most 100 are accepted in all"},
 		{"scheme too long", head + "ffffffff 00000001 00000061", "a packet of type 2 with an identity of 97 bytes; at most 100 are accepted in all"},
 		{"second too long", head + "ffffffff 00000001 00000001 61 0000005c", "a packet of type 2 with an identity of 92 bytes; at most 100 are accepted in all"},
-		{"cut in its head", "00000002 00000000", "unexpected EOF"},
-		{"cut in its data", head + "00000005 0102", "unexpected EOF"},
-		{"cut in an identity", head + "ffffffff 00000001 00000005 61", "unexpected EOF"},
+		{"truncated in its head", "00000002 00000000", "unexpected EOF"},
+		{"truncated in its data", head + "00000005 0102", "unexpected EOF"},
+		{"truncated in an identity", head + "ffffffff 00000001 00000005 61", "unexpected EOF"},
 	} {
 		for name, way := range reads {
 			in := &inbox{split: splitter{max: max}}
@@ -285,7 +285,7 @@ func TestABatchIsEncodedOnce(t *testing.T) {
 	}
 }
 
-// FuzzInbox cuts arbitrary bytes in two ways, which must agree, and encodes
+// FuzzInbox splits arbitrary bytes in two ways, which must agree, and encodes
 // what came out again.
 func FuzzInbox(f *testing.F) {
 	for _, m := range recording(f, "broadcast.quorum.jsonl") {
@@ -350,8 +350,8 @@ func ballotFrame(body []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
 }
 
-// A packet that is too long for this server names the setting; one of a stranger, who has
-// not said yet what it is, does not.
+// The error for an oversized packet names the setting, unless the sender has not yet
+// identified itself.
 func TestTooLongPacketNamesTheSetting(t *testing.T) {
 	head := Encode(&proto.Packet{Type: proto.PacketProposal, Zxid: 1, Data: make([]byte, 5000)})[:packetHead]
 	for most, want := range map[int]bool{4000: true, strangerData: false} {

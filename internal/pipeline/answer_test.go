@@ -113,7 +113,7 @@ func TestEventsComeBehindTheLongRead(t *testing.T) {
 	if needs != 0 || finish == nil {
 		t.Fatal("a long read is answered at once")
 	}
-	other.ask(proto.OpCreate, mk("/many/more", 0).rec) // nobody keeps the writer out
+	other.ask(proto.OpCreate, mk("/many/more", 0).rec) // no reader blocks the writer
 	w.Flush()
 	if len(w.in) != 0 {
 		t.Fatalf("%d bytes are written before the answer", len(w.in))
@@ -171,7 +171,7 @@ func TestLargeAnswersWait(t *testing.T) {
 	}
 }
 
-// TestWritesOnTheirWayAreBounded: a client with many bytes of writes on their way is
+// TestWritesOnTheirWayAreBounded: a client with many bytes of writes in flight is
 // read no further, so that another's next write is not far behind.
 func TestWritesOnTheirWayAreBounded(t *testing.T) {
 	const most = 100_000
@@ -188,7 +188,7 @@ func TestWritesOnTheirWayAreBounded(t *testing.T) {
 	}()
 	await(t, "its reader to wait", func() bool { return w.c.writeBytes.Load() > most })
 	if n := w.c.writeBytes.Load(); n > most*3/2 {
-		t.Errorf("%d bytes are on their way", n)
+		t.Errorf("%d bytes are in flight", n)
 	}
 	r.commitUntil(done)
 	r.nothingInFlight()

@@ -37,7 +37,7 @@ func (l *idleLink) Hangup(string) {}
 func (l *idleLink) Last(string)   {}
 func (l *idleLink) Alive() bool   { return true }
 
-// memoryLog commits when it is told to.
+// memoryLog commits on demand.
 type memoryLog struct {
 	entries   storage.Batch
 	proposals []Proposal

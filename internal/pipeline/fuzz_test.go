@@ -151,7 +151,7 @@ func FuzzServe(f *testing.F) {
 	})
 }
 
-// serve cuts b into frames, each behind a length of 16 bits, and serves them
+// serve splits b into frames, each after a length of 16 bits, and serves them
 // in bursts. It returns how many it served.
 func serve(p *pipeline.Pipeline, c *pipeline.Client, b []byte) (asked int) {
 	reader := p.NewReader(nil)
@@ -175,7 +175,7 @@ func settled(t *testing.T, p *pipeline.Pipeline, c *pipeline.Client) {
 	}
 }
 
-// replies cuts what was sent into frames and counts the replies.
+// replies splits what was sent into frames and counts the replies.
 func replies(t *testing.T, out []byte) (n int) {
 	for first := true; len(out) > 0; first = false {
 		size := math.MaxInt

@@ -189,7 +189,7 @@ func (e *ensemble) lead(l *server, used proto.Zxid) {
 	l.p.Lead(l, e.epoch+used)
 }
 
-// follow joins the servers that are not cut off to a new leader.
+// follow joins the servers that are not partitioned to a new leader.
 func (e *ensemble) follow() {
 	for _, s := range e.servers {
 		if s != e.leader && !s.cutOff {

@@ -253,7 +253,7 @@ func TestPredictedDigests(t *testing.T) {
 	}
 }
 
-// TestUnreadableWrites spend a zxid or not, as the reference's do.
+// TestUnreadableWrites: a malformed write uses a zxid only if it does in Apache's server.
 func TestUnreadableWrites(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
@@ -262,14 +262,14 @@ func TestUnreadableWrites(t *testing.T) {
 		want   proto.Code
 		spends int
 	}{
-		{"a create cut short", proto.OpCreate, &proto.Path{Path: "/a"}, proto.ErrMarshalling, 0},
-		{"a setData cut short", proto.OpSetData, &proto.Path{Path: "/a"}, proto.ErrMarshalling, 0},
-		{"a multi cut short", proto.OpMulti, &proto.Path{Path: "/a"}, proto.ErrMarshalling, 1},
+		{"a truncated create", proto.OpCreate, &proto.Path{Path: "/a"}, proto.ErrMarshalling, 0},
+		{"a truncated setData", proto.OpSetData, &proto.Path{Path: "/a"}, proto.ErrMarshalling, 0},
+		{"a truncated multi", proto.OpMulti, &proto.Path{Path: "/a"}, proto.ErrMarshalling, 1},
 		{"a multi with a read", proto.OpMulti, steps{{proto.OpGetData, &proto.PathWatch{Path: "/"}}}, proto.ErrMarshalling, 1},
 		{"a multi with a null path", proto.OpMulti, steps{{proto.OpDelete, &proto.PathVersion{Path: jute.Null()}}}, proto.ErrMarshalling, 1},
 		{"a multi with a check of a null path", proto.OpMulti, steps{{proto.OpCheck, &proto.PathVersion{Path: jute.Null()}}}, proto.ErrMarshalling, 1},
 		{"a multi with flags that there are not", proto.OpMulti, steps{mk("/a", -1)}, proto.ErrMarshalling, 1},
-		{"a multi with a create cut short", proto.OpMulti, steps{{proto.OpCreate, &proto.Path{Path: "/a"}}}, proto.ErrMarshalling, 1},
+		{"a multi with a truncated create", proto.OpMulti, steps{{proto.OpCreate, &proto.Path{Path: "/a"}}}, proto.ErrMarshalling, 1},
 		{"a multi with a null list", proto.OpMulti, steps{{proto.OpCreate, &proto.Create{Path: "/a"}}}, proto.ErrMarshalling, 0},
 		{"a delete of a null path", proto.OpDelete, &proto.PathVersion{Path: jute.Null()}, proto.ErrMarshalling, 1},
 		{"an empty multi", proto.OpMulti, steps{}, proto.OK, 1},

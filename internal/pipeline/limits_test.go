@@ -13,8 +13,8 @@ import (
 	"paddock/proto"
 )
 
-// TestDrain: it waits for all that is on its way, takes nothing more, and no
-// longer than its context or the log lives.
+// TestDrain: Drain accepts no new requests and waits for those in flight, unless its
+// context ends or the log fails.
 func TestDrain(t *testing.T) {
 	for _, tc := range []struct {
 		name string
@@ -41,7 +41,7 @@ func TestDrain(t *testing.T) {
 				r.commit(1)
 				synctest.Wait()
 				if done {
-					t.Fatal("it ended with a request on its way")
+					t.Fatal("it ended with a request in flight")
 				}
 				s := mk("/c", 0)
 				w.send(s.op, s.rec)
@@ -57,13 +57,13 @@ func TestDrain(t *testing.T) {
 			})
 		})
 	}
-	t.Run("nothing is on its way", func(t *testing.T) {
+	t.Run("nothing is in flight", func(t *testing.T) {
 		newRig(t, nil).p.Drain(t.Context())
 	})
 }
 
-// TestAbandon: after the log has failed nothing is proposed any more, everybody is hung up
-// on, and no reader is left waiting.
+// TestAbandon: after the log fails, nothing is proposed, all clients are disconnected, and
+// no reader stays blocked.
 func TestAbandon(t *testing.T) {
 	r := newRig(t, nil)
 	w := r.connect()
@@ -130,8 +130,8 @@ func TestLargeRequests(t *testing.T) {
 	}
 }
 
-// TestTooManyRequests: who waits while two requests are on their way, and who is let go
-// when they are not any more.
+// TestTooManyRequests checks which clients wait while two requests are in flight, and
+// which are disconnected afterwards.
 func TestTooManyRequests(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
@@ -176,13 +176,13 @@ func TestTooManyRequests(t *testing.T) {
 				}()
 				synctest.Wait()
 				if done == tc.waits || w.yields.Load() > 0 != tc.waits {
-					t.Errorf("its request waits: %t, others were told %d times", !done, w.yields.Load())
+					t.Errorf("its request waits: %t, it yielded %d times", !done, w.yields.Load())
 				}
 				time.Sleep(time.Second)
 				r.commitAll()
 				synctest.Wait()
 				if !done || w.hung != tc.quits {
-					t.Errorf("served %t, let go %t", done, w.hung)
+					t.Errorf("served %t, disconnected %t", done, w.hung)
 				}
 			})
 		})

@@ -158,8 +158,8 @@ func (r *rig) nothingInFlight() {
 	}
 }
 
-// TestCloseInFlight: a session takes its ephemerals with it, those included
-// that nobody can see yet, and no others.
+// TestCloseInFlight: closing a session deletes exactly its own ephemerals, including those
+// still in flight.
 func TestCloseInFlight(t *testing.T) {
 	for _, expired := range []bool{false, true} {
 		for _, early := range []bool{false, true} {
@@ -193,7 +193,7 @@ func TestCloseInFlight(t *testing.T) {
 				if expired {
 					a.c.Session().SetClosing()
 					r.p.ProposeExpiry(a.c.Session().ID())
-					do(a, mk("/late", 0)) // declined: its session is on its way out
+					do(a, mk("/late", 0)) // rejected: its session is closing
 				} else {
 					do(a, step{proto.OpCloseSession, &proto.CloseSessionTxn{}})
 					do(a, mk("/late", 0)) // not read any more
@@ -312,8 +312,8 @@ func TestReapInFlight(t *testing.T) {
 	}{
 		{"a container that is empty again", used, nil, proto.OpDeleteContainer},
 		{"another in its place, that never had a child", used, []step{rm("/x", -1), box("/x")}, proto.OpError},
-		{"a child is on its way", box("/x"), []step{mk("/x/k", 0)}, proto.OpError},
-		{"a child is on its way, and gone", box("/x"), []step{mk("/x/k", 0), rm("/x/k", -1)}, proto.OpDeleteContainer},
+		{"a child is in flight", box("/x"), []step{mk("/x/k", 0)}, proto.OpError},
+		{"a child is in flight, and gone", box("/x"), []step{mk("/x/k", 0), rm("/x/k", -1)}, proto.OpDeleteContainer},
 		{"it is being deleted", box("/x"), []step{rm("/x", -1)}, proto.OpError},
 		{"it becomes a plain znode", box("/x"), []step{rm("/x", -1), mk("/x", 0)}, proto.OpError},
 		{"it becomes an ephemeral znode", box("/x"), []step{rm("/x", -1), mk("/x", proto.FlagEphemeral)}, proto.OpError},

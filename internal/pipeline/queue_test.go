@@ -53,7 +53,7 @@ func TestQueuedReadsAreBounded(t *testing.T) {
 // A few light reads behind a write are answered with it, the others soon after;
 // all see that write and none after it.
 func TestReadsBehindAWrite(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // nobody else runs before this goroutine looks
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // no other goroutine runs before this one checks
 	get, children := proto.OpGetData, proto.OpGetChildren
 	for _, tc := range []struct {
 		name  string

@@ -25,7 +25,7 @@ func (w *peer) again() *peer {
 	return next
 }
 
-// welcomed tells whether the handshake is answered.
+// welcomed reports whether the handshake is answered.
 func (w *peer) welcomed() bool {
 	w.Flush()
 	ok := w.c.Session() != nil && len(w.in) > 0
@@ -33,8 +33,8 @@ func (w *peer) welcomed() bool {
 	return ok
 }
 
-// TestTakenUpBehindItsWrites: who comes back after a write without an answer finds
-// what became of it, and not that it happens later.
+// TestTakenUpBehindItsWrites: a client that reconnects after an unanswered write sees its
+// outcome. The write cannot take effect later.
 func TestTakenUpBehindItsWrites(t *testing.T) {
 	r := newRig(t, nil)
 	w, other := r.connect(), r.connect()
@@ -59,7 +59,7 @@ func TestTakenUpBehindItsWrites(t *testing.T) {
 		t.Errorf("the write is not seen: %v", a.code)
 	}
 	if !next.again().welcomed() {
-		t.Error("the handshake of a session without writes on their way waits")
+		t.Error("the handshake of a session without writes in flight waits")
 	}
 }
 
@@ -83,7 +83,7 @@ func TestLateOnASingleServer(t *testing.T) {
 		t.Errorf("the session's last write is the %s", got)
 	}
 	if n, large := r.p.Outstanding(), r.p.largeBytes.Load(); n != 0 || large != 0 {
-		t.Errorf("%d requests are on their way, large ones of %d bytes", n, large)
+		t.Errorf("%d requests are in flight, large ones of %d bytes", n, large)
 	}
 }
 

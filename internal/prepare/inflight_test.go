@@ -29,7 +29,7 @@ func (f *inflight) old(path string) *state {
 	return &state{hash: hashed(path)}
 }
 
-// put sets a state that zxid z leaves at path, told apart by its version.
+// put sets a state that zxid z leaves at path, identified by its version.
 func (f *inflight) put(z proto.Zxid, path string, version int32, owner int64) {
 	f.set(path, f.old(path), &state{exists: true, zxid: z, st: proto.StatPersisted{Version: version, EphemeralOwner: owner}})
 }

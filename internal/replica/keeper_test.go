@@ -19,7 +19,7 @@ import (
 	"paddock/proto"
 )
 
-// TestSnapshotHurries: it gives way to the log, but not while somebody waits for
+// TestSnapshotHurries: it gives way to the log, but not while a caller waits for
 // the snapshot to end.
 func TestSnapshotHurries(t *testing.T) {
 	k := new(Keeper)
@@ -46,7 +46,7 @@ func TestSnapshotHurries(t *testing.T) {
 }
 
 // TestSnapshotWaitsForTheLog: what a snapshot shows is in the log before it counts;
-// while somebody waits for the keeper it is given up instead.
+// while a caller waits for the keeper it is given up instead.
 func TestSnapshotWaitsForTheLog(t *testing.T) {
 	store, err := storage.Open(storage.Options{DataDir: t.TempDir(), AutocreateDir: true})
 	if err != nil {
@@ -294,7 +294,7 @@ func TestLogWaitsForRoom(t *testing.T) {
 	k.owed.Add(1)
 	k.due <- struct{}{}
 	if err := write(); err != nil {
-		t.Errorf("a snapshot was on its way: %v", err)
+		t.Errorf("a snapshot was in progress: %v", err)
 	}
 	if err := write(); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("nothing can be removed any more: %v", err)
@@ -325,7 +325,7 @@ func TestTheLogDoesNotWaitForTheTree(t *testing.T) {
 		logged(z + 1)
 	}
 	if len(k.due) > 0 {
-		t.Error("a snapshot of a tree that nobody can look at is due")
+		t.Error("a snapshot of a locked tree is due")
 	}
 	w.Close()
 	if logged(11); len(k.due) == 0 {

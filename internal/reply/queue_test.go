@@ -82,7 +82,7 @@ func TestOutSum(t *testing.T) {
 		t.Error("a client has to wait while there is room")
 	}
 	queue(&outs[2], 9*crowded)
-	count("much for one, who takes half of the room", Small+1+crowded+crowded)
+	count("one client with much queued counts for half of the budget", Small+1+crowded+crowded)
 	if !outs[1].Crowded() || !outs[0].Crowded() {
 		t.Error("clients may have more than a little where there is no room")
 	}

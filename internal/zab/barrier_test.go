@@ -175,10 +175,10 @@ func TestBarrierNeedsAPingOfItsOwn(t *testing.T) {
 			}
 		}
 	}
-	want("nobody is told of the sync of who has left", 1, 2, 3, 4, 5)
+	want("the sync of a server that has left is not answered", 1, 2, 3, 4, 5)
 }
 
-// A server that asked for a barrier is told when it will never be passed.
+// A server that asked for a barrier is notified when it will never be passed.
 func TestBarrierFailsWithTheReign(t *testing.T) {
 	b := reigning(t, threeMembers(1<<32), nil)
 	b.step(Barrier{Token: 1})

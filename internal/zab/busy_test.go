@@ -10,7 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// comes is a learner that says who it is and where it stands, and has acknowledged
+// comes is a learner that has sent its id and last zxid, and has acknowledged
 // nothing yet.
 func (b *bench) comes(sid int64, observer bool, last proto.Zxid) {
 	b.t.Helper()

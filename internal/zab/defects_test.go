@@ -88,7 +88,7 @@ func TestDefectsOfTheReference(t *testing.T) {
 			b.step(Saved{b.ops})
 			return fmt.Sprint(early, " ", b.votes[0].Note.Zxid)
 		}, "0 0x100000002"},
-		{"2845: the tree keeps what the log was cut of", Unsafe{KeepTruncated: true}, func(t *testing.T, u Unsafe) string {
+		{"2845: the tree keeps what was truncated from the log", Unsafe{KeepTruncated: true}, func(t *testing.T, u Unsafe) string {
 			b := joined(t, u, proto.NewZxid(1, 5))
 			out := b.p.Step(b.now, Received{Link: 7, Packets: []Packet{packet(proto.PacketTrunc, proto.NewZxid(1, 3))}})
 			return fmt.Sprint(out.Restore.Reload)
@@ -151,7 +151,7 @@ func TestNothingIsMissedOnTheWayUp(t *testing.T) {
 		t.Errorf("sent %s\nwant %s", got, want)
 	}
 	if got := b.types(5); got != "" {
-		t.Errorf("sent %s to who has not said what it is", got)
+		t.Errorf("sent %s to an unidentified learner", got)
 	}
 }
 

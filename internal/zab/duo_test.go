@@ -22,7 +22,7 @@ type duo struct {
 	status map[int64]Status
 	events []duoEvent
 	links  LinkID // the newest connection
-	dials  int64  // who waits for the other to lead
+	dials  int64  // the server that waits for the other to lead
 }
 
 type duoEvent struct {
@@ -134,7 +134,7 @@ func TestUncutLogIsNeeded(t *testing.T) {
 		State{Sid: 1, AcceptedEpoch: 6, CurrentEpoch: 6, LastZxid: proto.NewZxid(5, 12), Committed: threeVoters()},
 		State{Sid: 2, AcceptedEpoch: 7, CurrentEpoch: 7, LastZxid: proto.NewZxid(5, 11), Committed: threeVoters()})
 	if !c.run(5 * time.Minute) {
-		t.Errorf("after %s nobody serves", c.now)
+		t.Errorf("after %s no server serves", c.now)
 	}
 	if z := c.peers[1].last; z != proto.NewZxid(5, 11) {
 		t.Errorf("the one that was ahead is at %s", short(z))

@@ -81,7 +81,7 @@ func goldenNote(t *testing.T, b []byte) proto.Notification {
 
 // TestElectionGoldenTranscripts puts our election in the place of one server of
 // each recording: it hears what that server heard, at the recorded times, and
-// has to tell each other server what that one told. Two things are not
+// has to send each other server what that one sent. Two things are not
 // compared. A message that is sent again: resends depend on the timing of a
 // busy machine, and ours answers once more than Apache's server. And a message
 // that a later one replaced in the queue of one before there was a connection:

@@ -40,7 +40,7 @@ type ballotNet struct {
 	stoodFor map[vote]map[int64]bool    // voters that proposed this vote
 	stood    map[int64]map[int64][]vote // round, sid: what it stood for alone
 	led      map[int64]bool             // servers that ever decided to lead
-	reigns   map[int64]int64            // epoch: who made it
+	reigns   map[int64]int64            // the leader of each epoch
 	kept     vote                       // the newest history that a quorum has
 	misled   int                        // roles that came to nothing
 }
@@ -85,7 +85,7 @@ func newBallotNet(t *testing.T, seed int64) *ballotNet {
 		for id := int64(1); id <= voters; id++ {
 			n.config.Weights[id] = int64(rng.Intn(3))
 		}
-		n.config.Weights[1], n.config.Weights[3] = 1, 1 // somebody may win
+		n.config.Weights[1], n.config.Weights[3] = 1, 1 // so that some server can win
 		for id, w := range n.config.Weights {
 			if w == 0 { // it cannot lead: nothing that it alone has can be kept
 				n.servers[id].epoch, n.servers[id].zxid = 0, 0
@@ -206,7 +206,7 @@ func (n *ballotNet) linked(a, b int64) {
 	}
 }
 
-// unlinked tells a, soon, or at times never, that it lost b.
+// unlinked notifies a, soon, or at times never, that it lost b.
 func (n *ballotNet) unlinked(a, b int64) {
 	if n.loss > 0 && n.rng.Intn(4) == 0 {
 		return

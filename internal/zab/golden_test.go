@@ -113,7 +113,7 @@ type bench struct {
 	failed   []uint64
 	wake     time.Duration
 	restored *proto.Zxid // where a restore ends, if not where it was asked to
-	kept     bool        // a restore that would cut the log changes nothing
+	kept     bool        // a restore that would truncate the log changes nothing
 }
 
 func newBench(t *testing.T, opt Options, st State) *bench {
@@ -389,7 +389,7 @@ func TestLeaderAsRecorded(t *testing.T) {
 	}
 	b := newBench(t, Options{}, State{Sid: 2, Committed: members})
 	b.step(Notified{From: 1, Note: proto.Notification{State: proto.Looking, Leader: 2, ElectionEpoch: 1, Version: 2}})
-	b.now += 300 * time.Millisecond // nobody better came
+	b.now += 300 * time.Millisecond // no better vote arrived
 	b.step(Tick{})
 	if b.status.Role != proto.Leading {
 		t.Fatalf("does not lead: %+v", b.status)

@@ -152,7 +152,7 @@ func TestLeaderRefuses(t *testing.T) {
 }
 
 // discovering is a leader, sid 2, that was elected in epoch 4 with 4:2 as its last
-// transaction, and that nobody has reached yet.
+// transaction, and that no learner has reached yet.
 func discovering(t *testing.T, st State) *bench {
 	t.Helper()
 	st.Sid, st.AcceptedEpoch, st.CurrentEpoch, st.LastZxid = 2, 4, 4, proto.NewZxid(4, 2)
@@ -179,8 +179,8 @@ func ackEpoch(current int32, last proto.Zxid) Packet {
 	return k
 }
 
-// The new epoch is later than any that one of its quorum has accepted, whoever
-// else comes later; and it is on this server's disk before anybody hears of it.
+// The new epoch is later than any that a member of its quorum has accepted, regardless of
+// later learners. The leader saves it to disk before announcing it.
 func TestNewEpochIsLaterThanAnyAccepted(t *testing.T) {
 	b := discovering(t, State{Committed: threeMembers(1 << 32)})
 	b.step(LinkUp{Link: 4})
@@ -299,8 +299,8 @@ func TestOnlyWhatFollowsIsProposed(t *testing.T) {
 	}
 }
 
-// What a server tells of its vote has the epoch that was agreed on, once it serves:
-// who joins must find a quorum that says the same.
+// Once a server serves, its vote carries the agreed epoch: a joining server must find a
+// quorum of matching votes.
 func TestVotesHaveTheNewEpoch(t *testing.T) {
 	follower := following(t)
 	follower.hear(packet(proto.PacketDiff, 0), withZxid(proto.PacketNewLeader, 1, 0))
@@ -309,7 +309,7 @@ func TestVotesHaveTheNewEpoch(t *testing.T) {
 		b.votes = nil
 		b.step(Notified{From: 3, Note: proto.Notification{State: proto.Looking, Leader: 3, ElectionEpoch: 1, Version: 2}})
 		if len(b.votes) != 1 || b.votes[0].Note.PeerEpoch != 1 || b.votes[0].Note.Leader != 2 {
-			t.Errorf("told %+v", b.votes)
+			t.Errorf("sent %+v", b.votes)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func soloist(t *testing.T) *bench {
 	return reigning(t, c, nil)
 }
 
-// Without a follower that could be elected there is nobody to make room for.
+// Without a follower that could be elected there is no handover.
 func TestNobodyToHandOverTo(t *testing.T) {
 	b := soloist(t)
 	b.joins(4, true)
@@ -80,7 +80,7 @@ func TestNobodyToHandOverTo(t *testing.T) {
 	}
 }
 
-// Whom a leader has handed over to it votes for once.
+// A leader that has handed over votes once for its successor.
 func TestHeirIsVotedForOnce(t *testing.T) {
 	b := served(t)
 	b.step(HandOver{})
@@ -92,8 +92,8 @@ func TestHeirIsVotedForOnce(t *testing.T) {
 	}
 }
 
-// A leader that ends hands over to nobody who would have no quorum without it, and
-// says so at once. One that stays is part of the next quorum.
+// A leader that shuts down does not hand over if the others would have no quorum, and
+// reports that at once. A leader that keeps running is part of the next quorum.
 func TestHeirNeedsAQuorum(t *testing.T) {
 	heavy := voters(1<<32, 1, 2, 3, 4)
 	heavy.Groups, heavy.Weights = map[int64][]int64{1: {1, 2, 3, 4}}, map[int64]int64{1: 1, 2: 3, 3: 1, 4: 1}

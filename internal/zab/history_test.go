@@ -24,7 +24,7 @@ func TestHistoryIsAcknowledgedWithTheEpoch(t *testing.T) {
 		}
 		b.step(Received{Link: link, Packets: []Packet{k}})
 	}
-	// It follows 3, which goes away before it has told that 1:2 and 1:3 are committed.
+	// It follows 3, which goes away before it has announced that 1:2 and 1:3 are committed.
 	b.elect(3, 0)
 	b.step(LinkUp{Link: 7, Dialed: true})
 	from(7, proto.PacketLeaderInfo, proto.NewZxid(1, 0), []byte{0, 1, 0, 0})

@@ -11,7 +11,7 @@ import (
 	"paddock/proto"
 )
 
-// What a learner keeps of what it is told, and what it forgets.
+// What a learner keeps of what it receives, and what it forgets.
 
 // joined is the learner of following, up to date with an empty history.
 func joined(t *testing.T) *bench {

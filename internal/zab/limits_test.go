@@ -102,7 +102,7 @@ func TestDiallingLimits(t *testing.T) {
 }
 
 // A leader gives up when a phase of its beginning takes longer than initLimit:
-// until a quorum has said who it is, has accepted the epoch, and has the history.
+// until a quorum has identified itself, has accepted the epoch, and has the history.
 func TestLeaderPhaseLimits(t *testing.T) {
 	says := []Packet{info(1, 0), withZxid(proto.PacketAckEpoch, 0, 0, 0, 0, 0, 0)}
 	for phase := range 3 {
@@ -151,7 +151,7 @@ func TestLeaderWithoutAQuorum(t *testing.T) {
 		alive []LinkID
 		limit time.Duration
 	}{
-		{"nobody answers", nil, 5 * time.Second},
+		{"no server answers", nil, 5 * time.Second},
 		{"an observer answers", []LinkID{4}, 5 * time.Second},
 		{"a follower answers", []LinkID{1}, time.Minute},
 	} {
@@ -300,7 +300,7 @@ func TestDiskThatFallsBehindIsGivenUp(t *testing.T) {
 		b.now += 3 * time.Second
 		b.acked(3, 1)
 		if got := b.pass(func() bool { return slices.Contains(b.closed, 3) }, 1, 3, 4); got != tt.after || len(b.closed) != 1 {
-			t.Errorf("who %s is disconnected after %s, want %s; closed %v", tt.name, got, tt.after, b.closed)
+			t.Errorf("a server that %s is disconnected after %s, want %s; closed %v", tt.name, got, tt.after, b.closed)
 		}
 	}
 }

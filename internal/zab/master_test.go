@@ -110,7 +110,7 @@ func TestMasterAsRecorded(t *testing.T) {
 			k.Type = proto.PacketProposal
 			b.step(Received{Link: 1, Packets: []Packet{k}})
 			if n := len(b.sent[2]); n != 0 {
-				t.Fatalf("packet %d: a proposal was told before its commit", i)
+				t.Fatalf("packet %d: a proposal was sent before its commit", i)
 			}
 			b.step(Received{Link: 1, Packets: []Packet{packet(proto.PacketCommit, r.Zxid)}})
 		}
@@ -177,7 +177,7 @@ func TestMasterKeepsTheOrderOfAnswers(t *testing.T) {
 	list = append(list, decidedPackets(3, 3)...)
 	b.step(Received{Link: 1, Packets: list})
 	if got, want := b.types(2), "8@1:1 8@1:2 7@0:0 6@4294967295:ffffffff 8@1:3"; got != want {
-		t.Errorf("told %s, want %s", got, want)
+		t.Errorf("sent %s, want %s", got, want)
 	}
 	if len(b.commit) != 3 || len(b.replies) != 1 {
 		t.Errorf("committed %v and answered %v", b.commit, b.replies)
@@ -204,12 +204,12 @@ func TestMasterWaitsToCatchUp(t *testing.T) {
 	}
 	b.step(Received{Link: 1, Packets: decidedPackets(5, 5)})
 	if got := b.types(2); got != "8@1:5" {
-		t.Errorf("told %s", got)
+		t.Errorf("sent %s", got)
 	}
 }
 
 // Observers that missed something get it from the window, and from the log; what
-// was only proposed is not told.
+// was only proposed is not sent.
 func TestMasterBringsUpToDate(t *testing.T) {
 	_, members := mastered(t)
 	b := masterBench(t, Options{}, members)
@@ -221,7 +221,7 @@ func TestMasterBringsUpToDate(t *testing.T) {
 	}
 	b.step(Received{Link: 1, Packets: decidedPackets(4, 4)[1:]})
 	if got := b.types(2); got != "8@1:4" {
-		t.Errorf("told %s", got)
+		t.Errorf("sent %s", got)
 	}
 	// One that comes again takes the place of its first connection.
 	b.observes(3, 4, proto.NewZxid(1, 4))
@@ -304,7 +304,7 @@ func TestMasterTellsOfReconfig(t *testing.T) {
 	b.step(Received{Link: 1, Packets: []Packet{{Packet: proto.Packet{Type: proto.PacketProposal, Zxid: z, Data: []byte("txn")}, Config: &next}, c}})
 	sent := b.take(2)
 	if len(sent) != 1 || sent[0].Type != proto.PacketInformAndActivate || string(sent[0].Data) != "\x00\x00\x00\x00\x00\x00\x00\x03txn" {
-		t.Errorf("told %+v", sent)
+		t.Errorf("sent %+v", sent)
 	}
 }
 
@@ -346,7 +346,7 @@ func TestObserverTriesEveryMaster(t *testing.T) {
 	}
 }
 
-// An observer that does not log has all that it was told, until it restarts; and
+// An observer that does not log has all that it received, until it restarts; and
 // puts it on disk before it is more than an observer.
 func TestObserverWithoutALog(t *testing.T) {
 	_, members := mastered(t)
@@ -387,8 +387,8 @@ func TestObserverWithoutALog(t *testing.T) {
 		t.Errorf("sent %s", got)
 	}
 
-	// A leader that has less than it was told: the tree is that of the disk again,
-	// and the next leader is told so.
+	// If a leader has less than the observer received, the observer reloads its tree from disk
+	// and reports that state to the next leader.
 	b.did = nil
 	b.step(LinkDown{Link: 8, Err: fmt.Errorf("gone")})
 	b.elect(3, 1)
@@ -476,8 +476,8 @@ func TestObserverWithoutALogKeepsWhatItAcknowledged(t *testing.T) {
 	}
 }
 
-// What observers say of their clients reaches the leader; one that lacks more than is
-// kept gets there too; and what comes late, of one that is gone, harms nobody.
+// Observers' reports of their clients reach the leader. An observer that lacks more than
+// the master keeps gets a SNAP. Late messages from a departed one are harmless.
 func TestMasterServesToTheEnd(t *testing.T) {
 	_, members := mastered(t)
 	b := masterBench(t, Options{}, members)
@@ -499,7 +499,7 @@ func TestMasterServesToTheEnd(t *testing.T) {
 	b.types(2)
 	b.hearFrom(1, decidedPackets(6, 6)...)
 	if got := b.types(2); got != "" {
-		t.Errorf("told %s when it was gone", got)
+		t.Errorf("sent %s when it was gone", got)
 	}
 }
 

@@ -45,7 +45,7 @@ func TestPlanSync(t *testing.T) {
 		{"1:3", "1:1..1:6", "1:4..1:6", "", "DIFF 1:6, log after 1:3, window after 1:3"},
 		{"0:0", "1:1..1:6", "1:4..1:6", "", "SNAP"},
 		{"1:6", "1:1..1:6 2:1..2:3", "2:1..2:3", "", "DIFF 2:3, log after 1:6, window after 1:6"},
-		// Ahead in the last epoch: cut.
+		// Ahead in the last epoch: truncate.
 		{"1:8", "1:1..1:6", "1:4..1:6", "2:0", "TRUNC 1:6, window after 1:6"},
 		{"2:5", "1:1..1:6", "1:4..1:6", "3:0", "TRUNC 1:6, window after 1:6"},
 		// Ahead in an older epoch: truncated to where both were the same, then the rest.
@@ -119,7 +119,7 @@ func TestWindow(t *testing.T) {
 	w.truncate(zxids("1:4")[0])
 	w.add(Entry{Zxid: zxids("2:1")[0], Data: make([]byte, 10)})
 	if got := show(); got != "1:3 1:4 2:1" || w.bytes != 30 {
-		t.Errorf("after a cut and a new epoch: %s, %d bytes", got, w.bytes)
+		t.Errorf("after a truncation and a new epoch: %s, %d bytes", got, w.bytes)
 	}
 	w.add(Entry{Zxid: zxids("2:3")[0]})
 	if got := show(); got != "2:3" {

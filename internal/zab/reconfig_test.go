@@ -107,7 +107,7 @@ func TestReconfigNamesAnHeir(t *testing.T) {
 			}
 			sent := slices.DeleteFunc(b.take(1), func(k Packet) bool { return k.Type == proto.PacketCommit })
 			if len(sent) != 1 || sent[0].Type != proto.PacketCommitAndActivate || int64(binary.BigEndian.Uint64(sent[0].Data)) != tt.heir {
-				t.Fatalf("told %+v, want an heir %d", sent, tt.heir)
+				t.Fatalf("sent %+v, want an heir %d", sent, tt.heir)
 			}
 			b.propose(3)
 			if leads := len(b.take(1)) != 0; leads != (tt.heir == 2) {
@@ -150,8 +150,7 @@ func TestReconfigWaitsForNames(t *testing.T) {
 	}
 }
 
-// The only voter has nobody to hand over to when its port changes: it begins anew, on
-// the new one.
+// The only voter has no successor when its port changes. It starts over on the new port.
 func TestReconfigMovesTheOnlyVoter(t *testing.T) {
 	b := reigning(t, voters(1<<32, 1, 2, 3), nil)
 	reign, z := b.p.lead, proto.NewZxid(1, 1)
@@ -164,12 +163,12 @@ func TestReconfigMovesTheOnlyVoter(t *testing.T) {
 		b.step(Tick{})
 	}
 	if b.p.committed != alone || b.p.lead == reign {
-		t.Errorf("leads on where nobody finds it: %+v", b.status)
+		t.Errorf("still leads on the old port: %+v", b.status)
 	}
 }
 
 // A reconfig that begins an epoch waits for a quorum of the new members; until then
-// there is nothing to commit, and nothing to tell.
+// there is nothing to commit, and nothing to send.
 func TestReconfigBeginsAnEpoch(t *testing.T) {
 	b := leading(t)
 	b.p.opt.Reconfig = true
@@ -211,7 +210,7 @@ func TestRemovedMembersAreNotWaitedFor(t *testing.T) {
 	}
 }
 
-// A proposed membership gives an observer a vote, and one who has a vote in both has
+// A proposed membership gives an observer a vote, and a voter in both has
 // died: with the observer there is a quorum of each, without it there never would be.
 func TestProposedVoterHelpsToBegin(t *testing.T) {
 	members := voters(1<<32, 1, 2, 3)
@@ -236,7 +235,7 @@ func TestProposedVoterHelpsToBegin(t *testing.T) {
 	}
 }
 
-// A server that votes with the next membership only stands for nobody. Where it is
+// A server that votes with the next membership only proposes no candidate. Where it is
 // needed, it joins the round of the others, which may be earlier if they have started
 // again.
 func TestVoterOfTheNextMembershipIsHeard(t *testing.T) {
@@ -271,7 +270,7 @@ func TestVoterOfTheNextMembershipIsHeard(t *testing.T) {
 	}
 }
 
-// A membership that is committed is kept on disk, takes nobody to an election, and
+// A membership that is committed is kept on disk, causes no election, and
 // gives way to no older one; one that is proposed outlives it.
 func TestMembershipNeverGoesBack(t *testing.T) {
 	for version, want := range map[int64]int64{5: int64(proto.NewZxid(1, 1)), 9 << 32: 9 << 32} {

@@ -26,7 +26,7 @@ func TestReignsAsRecorded(t *testing.T) {
 	five, static := configOf(t, "reconfig-add", proto.PacketProposal), configOf(t, "zxid-rollover", proto.PacketNewLeader)
 	first := *four
 	first.Version = 0
-	// Nobody says that it has what is not on its disk.
+	// No server acknowledges what is not on its disk.
 	const join = "acceptedEpoch 2, send 18, currentEpoch 2, send 3, send 3"
 	logs := func(from, to uint32, then string) string {
 		var did []string
@@ -115,7 +115,7 @@ func (r *row) ends(t *testing.T) (learner, leader int64) {
 type reign struct {
 	*bench
 	links map[string]LinkID
-	heir  int64 // whom our leader named as the next
+	heir  int64 // the successor that our leader named
 }
 
 // newReign is that server as the recording begins: leader or learner of epoch 1,

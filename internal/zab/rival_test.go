@@ -42,13 +42,13 @@ func TestStaleVotesElectNobodyForLong(t *testing.T) {
 }
 
 // TestRivalWithoutAQuorumIsNone: a server may say that it leads for a while when
-// nobody follows it any more.
+// no server follows it any more.
 func TestRivalWithoutAQuorumIsNone(t *testing.T) {
 	b := discovering(t, State{Committed: threeMembers(1 << 32)})
 	b.step(Notified{From: 3, Note: proto.Notification{State: proto.Leading, Leader: 3, ElectionEpoch: 1, PeerEpoch: 4, Version: 2}})
 	b.step(Notified{From: 1, Note: proto.Notification{State: proto.Following, Leader: 2, ElectionEpoch: 1, PeerEpoch: 4, Version: 2}})
 	if b.looks() {
-		t.Errorf("gave way to a leader that nobody follows: %+v", b.status)
+		t.Errorf("gave way to a leader without followers: %+v", b.status)
 	}
 }
 
@@ -158,8 +158,8 @@ func TestDiffThatEndsEarly(t *testing.T) {
 	}
 }
 
-// TestObserverLearnsWhoLeads: stale votes named another leader than the one whose
-// epoch the observer is served by a master. It asks until a quorum has told it.
+// TestObserverLearnsWhoLeads: a master serves the observer in one leader's epoch, but
+// stale votes named another leader. The observer asks until a quorum has answered.
 func TestObserverLearnsWhoLeads(t *testing.T) {
 	members := threeVoters()
 	members.Members = append(members.Members, quorum.Member{ID: 4, Addrs: []quorum.Addr{{Host: "127.0.0.1", QuorumPort: 1004, ElectionPort: 2004}}, Observer: true})
@@ -209,6 +209,6 @@ func TestEpochThatWasAcceptedBefore(t *testing.T) {
 	b.step(LinkUp{Link: 9})
 	b.says(9, info(1, 5))
 	if !b.looks() {
-		t.Fatalf("waits for nobody: %+v, sent %s", b.status, b.types(9))
+		t.Fatalf("waits for no server: %+v, sent %s", b.status, b.types(9))
 	}
 }

@@ -73,6 +73,6 @@ func TestADiskTakesLongerThanTheInitLimit(t *testing.T) {
 		t.Errorf("closed: %v, %+v", b.closed, b.status)
 	}
 	if b.pass(b.looks) > b.p.opt.init() {
-		t.Error("waits for who says nothing any more")
+		t.Error("waits for a silent server")
 	}
 }

@@ -65,7 +65,7 @@ func TestSyncIsHandedOnBehindWhatItFollows(t *testing.T) {
 	}
 }
 
-// A SNAP may show some of what is decided while it is sent. Nobody may see that
+// A SNAP may show some of what is decided while it is sent. No client may see that
 // tree before the rest has come.
 func TestFuzzyTreeIsNotShown(t *testing.T) {
 	b := following(t)
@@ -82,10 +82,10 @@ func TestFuzzyTreeIsNotShown(t *testing.T) {
 	}
 }
 
-// The connection may break behind a SNAP, and who brings the rest may be behind who
-// sent the tree: it is not shown before it has all that it has some of. That is to come
-// if it is of the reign that goes on, though nothing of that was heard yet; of earlier
-// epochs there is no more, say where the snapshot was copied here without the log.
+// The connection may break after a SNAP, and the next source may lag behind the first. The
+// tree is not served until every transaction that it partly shows has arrived. Those of
+// the current epoch will arrive, even if none has yet. Those of earlier epochs will not,
+// for example if the snapshot was copied here without its log.
 func TestTreeAheadOfItsHistoryIsNotShown(t *testing.T) {
 	for _, c := range []struct {
 		epoch  uint32
@@ -131,7 +131,7 @@ func TestLeaderWithASlowDisk(t *testing.T) {
 	}
 }
 
-// A follower answers its clients when a quorum has a write, and tells the leader
+// A follower answers its clients when a quorum has a write, and acknowledges to the leader
 // when its own disk has.
 func TestFollowerWithASlowDisk(t *testing.T) {
 	b := following(t)
@@ -238,7 +238,7 @@ func reigning(t *testing.T, committed, seen *quorum.Config) *bench {
 	return b
 }
 
-// A membership that is part of the history may have no vote for the leader who
+// A membership that is part of the history may have no vote for the leader that
 // brings it, or another port than the one on which it waits for learners.
 func TestLeaderWithAnotherPartGivesUp(t *testing.T) {
 	moved := threeMembers(1<<32 | 9)
@@ -255,12 +255,11 @@ func TestLeaderWithAnotherPartGivesUp(t *testing.T) {
 	}
 }
 
-// A membership that was proposed is not needed to follow a leader: if it was cut
-// off, there may never be a quorum of it, and here it would take this server's own
-// vote. But what others say of theirs does not tell that it was: they may follow,
-// have the epoch of their last vote and not know yet what they are about to be
-// told. A server that forgot it on their word would lead without it, though it is
-// part of the history, and its quorums would be the old ones.
+// A server does not need a proposed membership to follow a leader. If the proposal was
+// truncated, it may never have a quorum, and here that would take this server's own vote.
+// But the others' memberships do not prove a truncation: they may be followers with the
+// epoch of their last vote that have yet to receive it. A server that dropped it on that
+// evidence would lead with the old quorums, though the membership is in the history.
 func TestProposedMembershipIsNeitherNeededToFollowNorForgotten(t *testing.T) {
 	for _, version := range []int64{1<<32 | 9, 2<<32 | 9} {
 		now := threeMembers(1 << 32)
@@ -279,7 +278,7 @@ func TestProposedMembershipIsNeitherNeededToFollowNorForgotten(t *testing.T) {
 }
 
 // A membership that was proposed in an earlier epoch, and is no part of the history
-// of the leader that a quorum follows, is forgotten for good: the driver is told, so
+// of the leader that a quorum follows, is forgotten for good: the driver is notified, so
 // that a server that starts again does not lead with it.
 func TestProposedMembershipThatCameToNothingIsTakenBack(t *testing.T) {
 	for _, c := range []struct {
