@@ -169,16 +169,8 @@ func (s *znodes) accepts(op input, r Result) bool {
 }
 
 func same(want, got Result) bool {
-	if want.Code != got.Code || want.Value != got.Value || want.Version != got.Version || want.Owner != got.Owner ||
-		want.Present != got.Present || len(want.Steps) != len(got.Steps) {
-		return false
-	}
-	for i := range want.Steps {
-		if !same(want.Steps[i], got.Steps[i]) {
-			return false
-		}
-	}
-	return true
+	return want.Code == got.Code && want.Value == got.Value && want.Version == got.Version && want.Owner == got.Owner &&
+		want.Present == got.Present && slices.EqualFunc(want.Steps, got.Steps, same)
 }
 
 var model = porcupine.Model{

@@ -3,7 +3,9 @@
 package crashtest
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -129,7 +131,7 @@ func (l *Ledger) guests() (held []*lease) {
 			held = append(held, s)
 		}
 	}
-	slices.SortFunc(held, func(a, b *lease) int { return int(min(1, max(-1, a.id-b.id))) })
+	slices.SortFunc(held, func(a, b *lease) int { return cmp.Compare(a.id, b.id) })
 	return held
 }
 
@@ -232,7 +234,7 @@ func (w *writer) doom(c *zk.Client) {
 	s.asked[path+"a"], s.asked[path+"b"] = true, true
 	w.l.mu.Unlock()
 	_, err := c.Multi(w.ctx, zk.CreateOp(path+"a", nil, zk.OpenACL, zk.Ephemeral), zk.CreateOp(path+"b", nil, zk.OpenACL, zk.Ephemeral))
-	if err != nil && !isUnknown(err) && !isCode(err, zk.ErrSessionExpired) {
+	if err != nil && !isUnknown(err) && !errors.Is(err, zk.ErrSessionExpired) {
 		w.l.Fault("creating ephemerals of a short session: %v", err)
 	}
 }
@@ -240,7 +242,7 @@ func (w *writer) doom(c *zk.Client) {
 func (w *writer) endGuest(s *lease) {
 	c, err := w.connect(HeldTimeout, s)
 	if err != nil {
-		if isCode(err, zk.ErrSessionExpired) {
+		if errors.Is(err, zk.ErrSessionExpired) {
 			w.l.Fault("lost: session %s cannot be resumed: %v", proto.SessionID(s.id), err)
 		}
 		return

@@ -3,6 +3,7 @@
 package crashtest
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -181,7 +182,7 @@ func (w *writer) pair() {
 		ops = append(ops, zk.CheckOp(p.path+"/a", count+17))
 	}
 	results, err := w.c.Multi(w.ctx, ops...)
-	if mustFail && isCode(err, zk.ErrBadVersion) {
+	if mustFail && errors.Is(err, zk.ErrBadVersion) {
 		w.l.mu.Lock()
 		p.asked = false
 		w.l.mu.Unlock()

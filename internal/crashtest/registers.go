@@ -3,6 +3,7 @@
 package crashtest
 
 import (
+	"errors"
 	"fmt"
 
 	"paddock/proto"
@@ -144,7 +145,7 @@ func (w *writer) shared() {
 	} else {
 		st, err = w.c.Set(w.ctx, s.path, []byte(data), zk.AnyVersion)
 	}
-	if absent && isCode(err, zk.ErrNodeExists) { // another writer was quicker
+	if absent && errors.Is(err, zk.ErrNodeExists) { // another writer was quicker
 		w.l.mu.Lock()
 		delete(s.asked, data)
 		w.l.mu.Unlock()

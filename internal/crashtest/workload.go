@@ -100,7 +100,7 @@ func (w *writer) run(ctx context.Context) {
 	w.over = false
 	c, err := w.connect(HeldTimeout, w.lease)
 	if err != nil {
-		if w.lease != nil && isCode(err, zk.ErrSessionExpired) {
+		if w.lease != nil && errors.Is(err, zk.ErrSessionExpired) {
 			w.l.Fault("lost: session %s cannot be resumed: %v", proto.SessionID(w.lease.id), err)
 		}
 		return
@@ -135,7 +135,7 @@ func (w *writer) run(ctx context.Context) {
 func (w *writer) prepare() {
 	for _, p := range []string{"/registers", "/shared", "/queues", "/queues/0", "/queues/1", "/pairs", leaseHome, fmt.Sprintf("/pairs/%d", w.id)} {
 		_, err := w.c.Create(w.ctx, p, nil, zk.OpenACL, 0)
-		if !isCode(err, zk.ErrNodeExists) && !w.done(err, "creating %s", p) {
+		if !errors.Is(err, zk.ErrNodeExists) && !w.done(err, "creating %s", p) {
 			return
 		}
 	}
@@ -160,5 +160,3 @@ func (w *writer) done(err error, format string, args ...any) bool {
 func isUnknown(err error) bool {
 	return errors.Is(err, zk.ErrConnectionLoss) || errors.Is(err, zk.ErrClosed) || errors.Is(err, context.Canceled)
 }
-
-func isCode(err error, code proto.Code) bool { return errors.Is(err, code) }

@@ -87,13 +87,9 @@ type Mask struct {
 type Bytes []byte
 
 // UnmarshalText decodes hex.
-func (b *Bytes) UnmarshalText(text []byte) error {
-	out := make([]byte, hex.DecodedLen(len(text)))
-	if _, err := hex.Decode(out, text); err != nil {
-		return err
-	}
-	*b = out
-	return nil
+func (b *Bytes) UnmarshalText(text []byte) (err error) {
+	*b, err = hex.DecodeString(string(text))
+	return err
 }
 
 // Scalar is a value of a zoo.cfg key, written in JSON as a string or a number.

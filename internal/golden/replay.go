@@ -75,7 +75,7 @@ func (p *player) play(s Step) error {
 	case "note":
 		return nil
 	case "sleep":
-		time.Sleep(s.wait(0))
+		time.Sleep(s.wait())
 		return nil
 	case "4lw":
 		text, err := FourLetterWord(p.addr, s.Request)
@@ -108,7 +108,7 @@ func (p *player) play(s Step) error {
 		}
 		p.ended(s, c)
 	case "wait_close":
-		got := c.AwaitEnd(time.Now().Add(max(s.wait(0), closeWait)))
+		got := c.AwaitEnd(time.Now().Add(max(s.wait(), closeWait)))
 		p.compare(s, got)
 		p.ended(s, c)
 	case "close":
@@ -119,12 +119,7 @@ func (p *player) play(s Step) error {
 	return nil
 }
 
-func (s Step) wait(otherwise time.Duration) time.Duration {
-	if s.WaitMs == 0 {
-		return otherwise
-	}
-	return time.Duration(s.WaitMs) * time.Millisecond
-}
+func (s Step) wait() time.Duration { return time.Duration(s.WaitMs) * time.Millisecond }
 
 func (p *player) open(s Step) error {
 	req, err := p.request(s)
@@ -194,7 +189,7 @@ func (p *player) receivePinging(s Step, c *Conn) []byte {
 	const pingXid = -2
 	ping := []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11}
 	var got []byte
-	end := time.Now().Add(max(s.wait(0), replyWait))
+	end := time.Now().Add(max(s.wait(), replyWait))
 	for pings := 0; len(got) < len(s.Response) || pings > 0; {
 		next := time.Now().Add(pingEvery)
 		f := c.Frame(next)

@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -235,6 +236,8 @@ type File struct {
 	Usable bool   // a snapshot passes the quick check; a log holds a transaction
 }
 
+func isUsable(f File) bool { return f.Usable }
+
 // list returns the files with a prefix, in zxid order. foreign holds the paths that have
 // the prefix but no valid zxid.
 func (s *Store) list(dir, prefix string) (files []File, foreign []string, err error) {
@@ -254,13 +257,7 @@ func (s *Store) list(dir, prefix string) (files []File, foreign []string, err er
 		files = append(files, File{Name: i.Name, Path: filepath.Join(dir, i.Name), Zxid: z, Size: i.Size, Ext: ext})
 	}
 	slices.SortFunc(files, func(a, b File) int {
-		if a.Zxid != b.Zxid {
-			if a.Zxid < b.Zxid {
-				return -1
-			}
-			return 1
-		}
-		return strings.Compare(a.Name, b.Name)
+		return cmp.Or(cmp.Compare(a.Zxid, b.Zxid), strings.Compare(a.Name, b.Name))
 	})
 	return files, foreign, nil
 }

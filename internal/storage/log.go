@@ -60,7 +60,7 @@ type flushed struct {
 // SyncStats counts syncs of the log. It may be read by any goroutine.
 type SyncStats struct {
 	Count, Slow atomic.Int64 // slow: longer than FsyncWarning
-	Total, Last atomic.Int64 // nanoseconds
+	Total       atomic.Int64 // nanoseconds
 }
 
 func newLog(s *Store) *Log {
@@ -204,7 +204,6 @@ func (l *Log) durable() flushed {
 func (l *Log) countSync(d time.Duration) {
 	l.syncs.Count.Add(1)
 	l.syncs.Total.Add(int64(d))
-	l.syncs.Last.Store(int64(d))
 	if limit := l.store.opt.FsyncWarning; limit > 0 && d > limit {
 		l.syncs.Slow.Add(1)
 		l.store.log.Warn("syncing the transaction log is slow; clients wait for it",

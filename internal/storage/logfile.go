@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -91,10 +92,7 @@ func (s *Store) endFile(f *logFile) {
 	if err == nil && size > f.end {
 		err = f.Truncate(f.end)
 	}
-	if e := f.Close(); err == nil {
-		err = e
-	}
-	if err != nil {
+	if err = cmp.Or(err, f.Close()); err != nil {
 		s.log.Warn("could not truncate the padding of a finished log", "file", f.path, "error", err)
 	}
 }

@@ -4,7 +4,7 @@ package storage
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 
 	"paddock/proto"
 )
@@ -52,10 +52,7 @@ func PlanRecovery(d Directory) (Plan, error) {
 		return p, nil
 	}
 	p.Nothing = true
-	logged := false
-	for _, l := range p.Logs {
-		logged = logged || l.Usable
-	}
+	logged := slices.ContainsFunc(p.Logs, isUsable)
 	switch {
 	case logged && !d.TrustEmpty:
 		return p, fmt.Errorf("storage: %w, but %s holds transactions (restore a snapshot; if these logs are of a 3.4 server that never wrote one, start once with zookeeper.snapshot.trust.empty=true)",
@@ -80,36 +77,4 @@ func (p Plan) From(z proto.Zxid) []File {
 		}
 	}
 	return p.Logs[first:]
-}
-
-// String lists the steps, one on a line.
-func (p Plan) String() string {
-	var b strings.Builder
-	line := func(verb string, f File, note string) { fmt.Fprintf(&b, "%s %s%s\n", verb, f.Name, note) }
-	for _, f := range p.Remove {
-		line("remove", f, " (empty)")
-	}
-	for _, f := range p.Skip {
-		line("skip", f, " (incomplete)")
-	}
-	switch {
-	case p.Empty && p.Trusted:
-		b.WriteString("start with an empty database\n")
-	case p.Empty:
-		b.WriteString("start with nothing, not to be trusted\n")
-	case p.Nothing:
-		b.WriteString("start from nothing\n")
-		for _, f := range p.Logs {
-			line("replay", f, "")
-		}
-	default:
-		line("load", p.Load[0], "")
-		for _, f := range p.From(p.Load[0].Zxid) {
-			line("replay", f, "")
-		}
-		for _, f := range p.Load[1:] {
-			line("or load", f, "")
-		}
-	}
-	return b.String()
 }

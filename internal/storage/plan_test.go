@@ -175,3 +175,35 @@ func TestPurgeKeepsWhatWasLoaded(t *testing.T) {
 		}
 	}
 }
+
+// String lists the steps, one on a line.
+func (p Plan) String() string {
+	var b strings.Builder
+	line := func(verb string, f File, note string) { fmt.Fprintf(&b, "%s %s%s\n", verb, f.Name, note) }
+	for _, f := range p.Remove {
+		line("remove", f, " (empty)")
+	}
+	for _, f := range p.Skip {
+		line("skip", f, " (incomplete)")
+	}
+	switch {
+	case p.Empty && p.Trusted:
+		b.WriteString("start with an empty database\n")
+	case p.Empty:
+		b.WriteString("start with nothing, not to be trusted\n")
+	case p.Nothing:
+		b.WriteString("start from nothing\n")
+		for _, f := range p.Logs {
+			line("replay", f, "")
+		}
+	default:
+		line("load", p.Load[0], "")
+		for _, f := range p.From(p.Load[0].Zxid) {
+			line("replay", f, "")
+		}
+		for _, f := range p.Load[1:] {
+			line("or load", f, "")
+		}
+	}
+	return b.String()
+}

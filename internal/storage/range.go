@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"paddock/proto"
 )
@@ -180,12 +181,7 @@ func (h snapshotZxids) mayFollow(last, z proto.Zxid) bool {
 
 // between reports whether a snapshot lies strictly between last and z.
 func (h snapshotZxids) between(last, z proto.Zxid) bool {
-	for _, n := range h {
-		if last < n && n < z {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(h, func(n proto.Zxid) bool { return last < n && n < z })
 }
 
 func (h snapshotZxids) after(last proto.Zxid) bool { return len(h) > 0 && h[len(h)-1] > last }

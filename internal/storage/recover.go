@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"paddock/internal/vfs"
@@ -90,14 +91,8 @@ func (r *recovery) makePlan() error {
 	for _, path := range r.out.Ignored {
 		s.log.Warn("not a log or snapshot of this server: ignored", "file", path)
 	}
-	usable := false
-	for _, f := range snapshots {
-		usable = usable || f.Usable
-	}
-	if !usable {
-		if err := s.markUsableLogs(logs); err != nil {
-			return err
-		}
+	if !slices.ContainsFunc(snapshots, isUsable) {
+		s.markUsableLogs(logs)
 	}
 	may := s.opt.AutocreateDB
 	if !may {
@@ -118,13 +113,12 @@ func (s *Store) initializePath() string { return filepath.Join(filepath.Dir(s.lo
 
 // markUsableLogs marks the logs that hold a transaction. A log whose first entry is
 // unreadable counts as holding one.
-func (s *Store) markUsableLogs(logs []File) error {
+func (s *Store) markUsableLogs(logs []File) {
 	stop := errors.New("one is enough")
 	for i := range logs {
 		end, err := ReadLog(s.fs, logs[i].Path, s.opt.MaxBuffer, func(Entry) error { return stop })
 		logs[i].Usable = err != nil || end.Torn != "" && !end.shortHeader
 	}
-	return nil
 }
 
 func (r *recovery) startEmpty() error {

@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -59,10 +60,7 @@ func (s *Store) truncateFile(path string, size int64) error {
 	if err == nil {
 		err = h.Sync()
 	}
-	if e := h.Close(); err == nil {
-		err = e
-	}
-	return err
+	return cmp.Or(err, h.Close())
 }
 
 // syncRecovered makes the recovered files durable. A killed server leaves writes and file names

@@ -180,15 +180,12 @@ func (p *truncationPlan) entry(path string, e Entry) error {
 
 var errPast = errors.New("gap after the truncation point")
 
-// discard is a Sink that keeps nothing.
+// discard is a TreeSink that keeps nothing.
 type discard struct{}
 
-func (discard) Reset()                                                     {}
 func (discard) LoadSession(int64, int32)                                   {}
 func (discard) LoadACL(int64, []proto.ACL)                                 {}
 func (discard) LoadNode([]byte, []byte, int64, *proto.StatPersisted) error { return nil }
-func (discard) LoadDone(proto.Zxid, *SnapDigest) error                     { return nil }
-func (discard) Replay(*proto.Txn) error                                    { return nil }
 
 // newest is a TreeSink that records the highest zxid of any znode. It ignores the config
 // znode, whose zxid is set without a transaction.

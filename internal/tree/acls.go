@@ -4,6 +4,7 @@ package tree
 
 import (
 	"slices"
+	"strings"
 
 	"paddock/jute"
 	"paddock/proto"
@@ -63,7 +64,7 @@ func (a *acls) intern(list []proto.ACL) aclID {
 	}
 	own := make([]proto.ACL, len(list))
 	for i, e := range list {
-		own[i] = proto.ACL{Perms: e.Perms, Scheme: cloneString(e.Scheme), ID: cloneString(e.ID)}
+		own[i] = proto.ACL{Perms: e.Perms, Scheme: strings.Clone(e.Scheme), ID: strings.Clone(e.ID)}
 	}
 	e := aclEntry{list: own, key: string(c.Bytes()), refs: 1}
 	var id aclID

@@ -101,10 +101,7 @@ func (l *Loader) LoadNode(path, data []byte, aclKey int64, st *proto.StatPersist
 	}
 	if r := t.find(p); r != 0 {
 		// The znode was deleted and recreated while a fuzzy snapshot was written. The later copy wins.
-		n := t.nodes.node(r)
-		if n.children > 0 {
-			t.removeBelow(r)
-		}
+		t.removeBelow(r)
 		t.remove(r, len(p))
 	}
 	t.putChild(l.parent, p, name, data, t.sums.Path(p, data), id, st)
@@ -118,19 +115,9 @@ func (l *Loader) LoadDone(zxid proto.Zxid) error {
 	if t.nodes.live == 0 {
 		return fmt.Errorf("the snapshot holds no root")
 	}
-	for _, p := range []string{proto.ZookeeperPath, proto.QuotaPath} {
-		if t.find(p) == 0 {
-			t.put(p, []byte{}, openACL, &proto.StatPersisted{})
-		}
-	}
-	if t.find(proto.ConfigPath) == 0 {
-		acl := t.acls.take([]proto.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}})
-		t.put(proto.ConfigPath, []byte{}, acl, &proto.StatPersisted{Aversion: -1})
-	}
+	t.addSystemNodes()
 	for _, id := range l.keys {
-		if id != openACL {
-			t.acls.drop(id) // the reference that LoadACL added
-		}
+		t.acls.drop(id) // the reference that LoadACL added
 	}
 	l.keys, l.parent = nil, 0
 	t.zxid = zxid

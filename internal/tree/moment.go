@@ -5,6 +5,7 @@ package tree
 import (
 	"encoding/binary"
 	"runtime"
+	"slices"
 	"sync"
 
 	"paddock/proto"
@@ -54,11 +55,8 @@ func (m *Moment) Close() {
 	p := &m.t.past
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i, n := range p.open {
-		if n == m.number {
-			p.open = append(p.open[:i], p.open[i+1:]...)
-			return
-		}
+	if i := slices.Index(p.open, m.number); i >= 0 {
+		p.open = slices.Delete(p.open, i, i+1)
 	}
 }
 

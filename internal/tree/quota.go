@@ -5,7 +5,8 @@ package tree
 import (
 	"errors"
 	"fmt"
-	"sort"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -71,12 +72,7 @@ func ParseTrack(text []byte) (Track, error) {
 // String returns the text in the form that servers write.
 func (t Track) String() string {
 	b := fmt.Appendf(nil, "count=%d,bytes=%d", t.Count, t.Bytes)
-	keys := make([]string, 0, len(t.more))
-	for k := range t.more {
-		keys = append(keys, k)
-	}
-	sort.Strings(keys)
-	for i, k := range keys {
+	for i, k := range slices.Sorted(maps.Keys(t.more)) {
 		if i == 0 {
 			b = append(b, '=')
 		}
@@ -158,7 +154,7 @@ func (t *Tree) quotaCreated(r Ref, path, parent, name string, data []byte) {
 		case name == proto.StatsNode:
 			t.setData(r, path, []byte(t.usage(q).String()))
 		case name == proto.LimitsNode && ok:
-			t.quotas[cloneString(q)] = struct{}{} // q is valid only while the transaction is applied
+			t.quotas[strings.Clone(q)] = struct{}{} // q is valid only while the transaction is applied
 		}
 	}
 	t.quotaChanged(path, 1, int64(len(data)))

@@ -70,12 +70,22 @@ func New() *Tree { return NewLimited(math.MaxInt64) }
 func NewLimited(limit int64) *Tree {
 	t := &Tree{limit: limit, lock: newShardedLock(), seed: maphash.MakeSeed()}
 	t.clear(0)
-	for _, p := range []string{"", proto.ZookeeperPath, proto.QuotaPath} {
-		t.put(p, []byte{}, openACL, &proto.StatPersisted{})
-	}
-	config := t.acls.take([]proto.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}})
-	t.put(proto.ConfigPath, []byte{}, config, &proto.StatPersisted{Aversion: -1})
+	t.put("", []byte{}, openACL, &proto.StatPersisted{})
+	t.addSystemNodes()
 	return t
+}
+
+// addSystemNodes creates /zookeeper and its two children where they are missing.
+func (t *Tree) addSystemNodes() {
+	for _, p := range []string{proto.ZookeeperPath, proto.QuotaPath} {
+		if t.find(p) == 0 {
+			t.put(p, []byte{}, openACL, &proto.StatPersisted{})
+		}
+	}
+	if t.find(proto.ConfigPath) == 0 {
+		acl := t.acls.take([]proto.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}})
+		t.put(proto.ConfigPath, []byte{}, acl, &proto.StatPersisted{Aversion: -1})
+	}
 }
 
 // clear empties the tree and sizes the index for count znodes.
@@ -237,11 +247,8 @@ func (v View) EphemeralBytes(session int64) int64 {
 
 // EphemeralRefs returns a session's ephemeral znodes.
 func (v View) EphemeralRefs(session int64) []Ref {
-	refs := make([]Ref, 0, len(v.t.ephemerals[session]))
-	for r := range v.t.ephemerals[session] {
-		refs = append(refs, r)
-	}
-	return refs
+	set := v.t.ephemerals[session]
+	return slices.AppendSeq(make([]Ref, 0, len(set)), maps.Keys(set))
 }
 
 // EphemeralCount returns the number of ephemeral znodes of all sessions.
@@ -249,21 +256,11 @@ func (v View) EphemeralCount() int { return v.t.ephCount }
 
 // EphemeralOwners returns the sessions that have ephemeral znodes.
 func (v View) EphemeralOwners() []int64 {
-	all := make([]int64, 0, len(v.t.ephemerals))
-	for s := range v.t.ephemerals {
-		all = append(all, s)
-	}
-	return all
+	return slices.AppendSeq(make([]int64, 0, len(v.t.ephemerals)), maps.Keys(v.t.ephemerals))
 }
 
 // Sessions returns every session's timeout in milliseconds.
-func (v View) Sessions() map[int64]int32 {
-	m := make(map[int64]int32, len(v.t.sessions))
-	for id, ms := range v.t.sessions {
-		m[id] = ms
-	}
-	return m
-}
+func (v View) Sessions() map[int64]int32 { return maps.Clone(v.t.sessions) }
 
 // HasSession reports whether the session exists, and its timeout.
 func (v View) HasSession(id int64) (timeoutMs int32, ok bool) {
@@ -514,5 +511,3 @@ func (t *Tree) setSummed(r Ref, data []byte, crc uint32) {
 	copy(t.arena.bytes(n.block, size)[n.nameLen:], data)
 	n.crc = crc
 }
-
-func cloneString(s string) string { return strings.Clone(s) }

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 )
 
 // Mem is an in-memory file system that simulates crashes: content
@@ -21,9 +20,8 @@ import (
 // directory. Directories themselves are durable at once. A Rename stays within
 // its directory.
 type Mem struct {
-	mu    sync.Mutex
-	dirs  map[string]*memDir
-	clock int64 // seconds, one for each change, for Mtime
+	mu   sync.Mutex
+	dirs map[string]*memDir
 }
 
 type memDir struct {
@@ -52,7 +50,6 @@ type memFile struct {
 	data    []byte
 	durable []byte
 	pending []fileOp
-	mtime   int64
 }
 
 // fileOp is a change of content: a write at off, or a new size if data is nil.
@@ -97,7 +94,6 @@ func (m *Mem) CrashClone(rng *rand.Rand) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := NewMem()
-	c.clock = m.clock
 	crashed := map[*memFile]*memFile{}
 	for _, name := range slices.Sorted(maps.Keys(m.dirs)) { // sorted, so that a seed is repeatable
 		d := m.dirs[name]
@@ -133,11 +129,9 @@ func (f *memFile) crash(rng *rand.Rand) *memFile {
 				b = op.apply(b)
 			}
 		}
-	}
-	if rng != nil {
 		f.scatter(rng, b)
 	}
-	return &memFile{data: b, durable: slices.Clone(b), mtime: f.mtime}
+	return &memFile{data: b, durable: slices.Clone(b)}
 }
 
 // Launder marks all unsynced data as clean without making it durable, as Linux does after
@@ -188,7 +182,7 @@ func (m *Mem) OpenFile(name string, flag int, _ fs.FileMode) (File, error) {
 	case flag&(os.O_CREATE|os.O_EXCL) == os.O_CREATE|os.O_EXCL:
 		return nil, pathErr("open", name, fs.ErrExist)
 	case flag&os.O_TRUNC != 0:
-		m.change(f, fileOp{})
+		f.change(fileOp{})
 	}
 	return &memHandle{fs: m, file: f, name: name}, nil
 }
@@ -198,11 +192,9 @@ func (d *memDir) change(op dirOp) {
 	d.pending = append(d.pending, op)
 }
 
-func (m *Mem) change(f *memFile, op fileOp) {
+func (f *memFile) change(op fileOp) {
 	f.data = op.apply(f.data)
 	f.pending = append(f.pending, op)
-	m.clock++
-	f.mtime = m.clock
 }
 
 func (m *Mem) Rename(oldName, newName string) error {
@@ -251,7 +243,7 @@ func (m *Mem) ReadDir(name string) ([]Info, error) {
 }
 
 func (f *memFile) info(base string) Info {
-	return Info{Name: base, Size: int64(len(f.data)), Mtime: time.Unix(f.mtime, 0), Perm: 0o644}
+	return Info{Name: base, Size: int64(len(f.data)), Perm: 0o644}
 }
 
 func (m *Mem) Stat(name string) (Info, error) {
@@ -347,14 +339,14 @@ func (h *memHandle) WriteAt(p []byte, off int64) (int, error) {
 	}
 	h.fs.mu.Lock()
 	defer h.fs.mu.Unlock()
-	h.fs.change(h.file, fileOp{off, slices.Clone(p)})
+	h.file.change(fileOp{off, slices.Clone(p)})
 	return len(p), nil
 }
 
 func (h *memHandle) Truncate(size int64) error {
 	h.fs.mu.Lock()
 	defer h.fs.mu.Unlock()
-	h.fs.change(h.file, fileOp{off: size})
+	h.file.change(fileOp{off: size})
 	return nil
 }
 

@@ -3,6 +3,7 @@
 package vfs
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 )
@@ -33,7 +34,7 @@ func (osFS) Stat(name string) (Info, error) {
 }
 
 func info(st fs.FileInfo) Info {
-	return Info{Name: st.Name(), Size: st.Size(), Mtime: st.ModTime(), Perm: st.Mode().Perm(), Dir: st.IsDir()}
+	return Info{Name: st.Name(), Size: st.Size(), Perm: st.Mode().Perm(), Dir: st.IsDir()}
 }
 
 func (osFS) ReadDir(name string) ([]Info, error) {
@@ -60,11 +61,7 @@ func (osFS) SyncDir(name string) error {
 	if err != nil {
 		return err
 	}
-	err = d.Sync()
-	if e := d.Close(); err == nil {
-		err = e
-	}
-	return err
+	return cmp.Or(d.Sync(), d.Close())
 }
 
 type osFile struct{ *os.File }

@@ -7,12 +7,12 @@
 package vfs
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 )
 
 // FS is a file system. Errors are those of package os, so errors.Is works with
@@ -35,11 +35,10 @@ type FS interface {
 
 // Info describes a file.
 type Info struct {
-	Name  string // last element of the path
-	Size  int64  // bytes
-	Mtime time.Time
-	Perm  fs.FileMode // permission bits
-	Dir   bool
+	Name string      // last element of the path
+	Size int64       // bytes
+	Perm fs.FileMode // permission bits
+	Dir  bool
 }
 
 // File is an open file.
@@ -102,9 +101,7 @@ func ReplaceFile(f FS, name string, data []byte, perm fs.FileMode) error {
 	if err == nil {
 		err = h.Sync()
 	}
-	if e := h.Close(); err == nil {
-		err = e
-	}
+	err = cmp.Or(err, h.Close())
 	if err == nil {
 		err = f.Rename(tmp, name)
 	}

@@ -3,6 +3,7 @@
 package watch
 
 import (
+	"maps"
 	"slices"
 	"sync"
 )
@@ -105,8 +106,5 @@ func (s *Set) nodes() []*node {
 	for _, l := range s.few {
 		nodes = append(nodes, l.node)
 	}
-	for n := range s.many {
-		nodes = append(nodes, n)
-	}
-	return slices.Clip(nodes)
+	return slices.AppendSeq(nodes, maps.Keys(s.many))
 }
