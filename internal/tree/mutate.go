@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tree
+
+import "paddock/proto"
+
+// put adds a new znode. Its parent must exist, unless it is the root.
+func (t *Tree) put(path string, data []byte, acl aclID, st *proto.StatPersisted) Ref {
+	var parent Ref
+	name := ""
+	if path != "" {
+		var up string
+		up, name = Split(path)
+		parent = t.find(up)
+	}
+	return t.putChild(parent, path, name, data, t.sums.Path(path, data), acl, st)
+}
+
+// putChild is like put but takes the parent and the result of Digester.Path.
+func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, acl aclID, st *proto.StatPersisted) Ref {
+	r := t.nodes.alloc()
+	n := t.nodes.node(r)
+	n.setPersisted(st)
+	n.flags = flagLive
+	n.acl = acl
+	n.nameLen = uint32(len(name))
+	n.dataLen = int32(len(data))
+	if data == nil {
+		n.dataLen = -1
+	}
+	if size := n.bytes(); size > 0 {
+		n.block = t.arena.alloc(size)
+		b := t.arena.bytes(n.block, size)
+		copy(b, name)
+		copy(b[len(name):], data)
+	}
+	n.crc = crc
+	if parent != 0 {
+		t.keep(parent)
+		p := t.nodes.node(parent)
+		if n.parent = parent; p.flags&flagNoDigest != 0 || path[:len(path)-len(name)] == proto.ZookeeperPath+"/" {
+			n.flags |= flagNoDigest
+		}
+		if n.nextSib = p.firstChild; n.nextSib != 0 {
+			t.nodes.node(n.nextSib).prevSib = r
+		}
+		p.firstChild = r
+		p.children++
+		p.childNames += uint64(len(name))
+		n.hash = t.hash(path)
+		t.index.insert(&t.nodes, r)
+	}
+	t.updateDigest(n)
+	t.dataBytes += int64(len(path) + len(data))
+	switch {
+	case n.owner == 0:
+	case proto.IsEphemeral(n.owner):
+		set := t.ephemerals[n.owner]
+		if set == nil {
+			set = map[Ref]struct{}{}
+			t.ephemerals[n.owner] = set
+		}
+		set[r] = struct{}{}
+		t.ephBytes[n.owner] += int64(len(path))
+		t.ephCount++
+	default:
+		t.containers++
+	}
+	return r
+}
+
+// remove removes a znode that has no children.
+func (t *Tree) remove(r Ref, pathLen int) {
+	n := t.nodes.node(r)
+	t.keep(r)
+	t.keep(n.parent)
+	t.digest -= uint64(n.sum)
+	t.dataBytes -= int64(pathLen) + int64(max(0, n.dataLen))
+	p := t.nodes.node(n.parent)
+	if n.prevSib != 0 {
+		t.keep(n.prevSib)
+		t.nodes.node(n.prevSib).nextSib = n.nextSib
+	} else {
+		p.firstChild = n.nextSib
+	}
+	if n.nextSib != 0 {
+		t.nodes.node(n.nextSib).prevSib = n.prevSib
+	}
+	p.children--
+	p.childNames -= uint64(n.nameLen)
+	t.index.remove(&t.nodes, r)
+	switch {
+	case n.owner == 0:
+	case proto.IsEphemeral(n.owner):
+		set := t.ephemerals[n.owner]
+		t.ephBytes[n.owner] -= int64(pathLen)
+		if delete(set, r); len(set) == 0 {
+			delete(t.ephBytes, n.owner)
+			delete(t.ephemerals, n.owner)
+		}
+		t.ephCount--
+	default:
+		t.containers--
+	}
+	t.acls.drop(n.acl)
+	t.release(n.block, n.bytes())
+	t.nodes.release(r)
+}
+
+// setData replaces a znode's data without updating its stat.
+func (t *Tree) setData(r Ref, path string, data []byte) {
+	t.setSummed(r, data, t.sums.Path(path, data))
+}
+
+// setSummed is like setData but takes the result of Digester.Path.
+func (t *Tree) setSummed(r Ref, data []byte, crc uint32) {
+	t.keep(r)
+	n := t.nodes.node(r)
+	t.dataBytes += int64(len(data)) - int64(max(0, n.dataLen))
+	old, size := n.bytes(), int(n.nameLen)+len(data)
+	if !sameBlock(old, size) || len(t.past.open) > 0 { // a moment may need the old data
+		block := t.arena.alloc(size)
+		copy(t.arena.bytes(block, size), t.name(n))
+		t.release(n.block, old)
+		n.block = block
+	}
+	n.dataLen = int32(len(data))
+	if data == nil {
+		n.dataLen = -1
+	}
+	copy(t.arena.bytes(n.block, size)[n.nameLen:], data)
+	n.crc = crc
+}
