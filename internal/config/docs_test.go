@@ -89,6 +89,9 @@ func document(t *testing.T) string {
 const tableHead = "| key | values | default | meaning |\n|---|---|---|---|\n"
 
 func writeSection(b *strings.Builder, s section) {
+	if !slices.ContainsFunc(s.rows, func(r row) bool { return !slices.Contains(commonKeys, r.key) }) {
+		return // its table would be empty
+	}
 	fmt.Fprintf(b, "\n### %s\n\n", s.title)
 	if s.why != "" {
 		fmt.Fprintf(b, "%s%s.\n\n", strings.ToUpper(s.why[:1]), s.why[1:])

@@ -158,7 +158,7 @@ func standaloneTable() []section {
 			{key: "maxWriteQueuePollTime", kind: span, unit: ms, lo: 0, bind: func(c *Config) any { return &c.MaxWriteQueuePollTime },
 				doc: "How long an open batch waits for the next write, in ms. Default: a third of `flushDelay`."},
 			{key: "maxBatchSize", kind: number, def: "1000", lo: any32, floor: true, bind: func(c *Config) any { return &c.MaxBatchSize },
-				doc: "Transactions per fsync; 0 is no limit."},
+				doc: "Transactions that end the wait of `flushDelay`; 0 is no limit. A sync takes all that are waiting."},
 			{key: "snapshot.compression.method", kind: text, oneOf: []string{"", "gz", "snappy"}, bind: func(c *Config) any { return &c.SnapshotCompression },
 				doc: "`gz`, `snappy`, or empty for none."},
 			{key: "snapshot.trust.empty", kind: boolean, def: "false", bind: func(c *Config) any { return &c.SnapshotTrustEmpty },

@@ -83,7 +83,7 @@ func laterTable() []section {
 		}},
 		{title: "Probes of addresses", fate: noEffect, why: "all addresses of a member are dialled at once, and the first that answers is used", rows: []row{
 			{key: "multiAddress.reachabilityCheckEnabled", kind: boolean, def: "true", doc: "Probe the addresses of a member before they are dialled."},
-			{key: "multiAddress.reachabilityCheckTimeoutMs", kind: number, def: "1000", doc: "ms per probe."},
+			{key: "multiAddress.reachabilityCheckTimeoutMs", kind: number, def: "1000", doc: "Timeout of a probe, in ms."},
 		}},
 		{title: "Java classes and logging", fate: noEffect, rows: []row{
 			{key: "serverCnxnFactory", why: "there is one network layer here", doc: "NIO or Netty; either name is accepted."},

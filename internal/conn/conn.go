@@ -17,7 +17,7 @@ import (
 //
 // A connection is open, then closing (input is dropped, queued replies are still
 // written), then shut (the outgoing stream has ended). Any goroutine may write:
-// the client's out-buffer hands its bytes to one at a time.
+// the client's reply queue hands its bytes to one at a time.
 type conn struct {
 	tcp       *net.TCPConn // for deadlines and state; bytes go through transport
 	transport transport

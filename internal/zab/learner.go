@@ -162,7 +162,7 @@ func (f *learner) linkDown(ev LinkDown) {
 	if up && f.server == f.leader { // the election need not wait for it
 		f.p.election.reachable(f.leader, false)
 	}
-	f.p.look("the connection to the leader has ended", "leader", f.leader, "by way of", f.server, "err", ev.Err)
+	f.p.look("the connection to the leader has ended", "leader", f.leader, "via", f.server, "err", ev.Err)
 }
 
 func (f *learner) limit() time.Duration {
