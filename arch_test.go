@@ -96,9 +96,10 @@ var pure = []string{"internal/quorum", "internal/zab"}
 // mayStart lists every function that starts a goroutine, with what it is for.
 // docs/architecture.md describes their owners.
 var mayStart = map[string]string{
-	"cmd/paddock askWord":       "an end of the context ends the wait for an answer",
-	"cmd/paddock runServer":     "processors follow the load, the collector follows the limits",
-	"cmd/paddock serverSignals": "SIGQUIT and SIGHUP",
+	"cmd/paddock askWord":            "an end of the context ends the wait for an answer",
+	"cmd/paddock startUnlessStopped": "the start, so that a signal can end it",
+	"cmd/paddock runServer":          "processors follow the load, the collector follows the limits",
+	"cmd/paddock serverSignals":      "SIGQUIT and SIGHUP",
 
 	"internal/conn Server.accept":      "the plain loop of a connection",
 	"internal/conn Server.Close":       "resets the remaining connections when the context ends",

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/spf13/cobra"
 	"log/slog"
 	"net"
 	"os"
@@ -15,8 +16,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"paddock/internal/config"
 	"paddock/internal/memlimit"
@@ -142,7 +141,11 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
 	abortOnCrash()
 	tuneCollector()
 	go memlimit.Follow(ctx)
-	s, err := server.New(cfg, server.Options{Logger: log})
+	s, err := startUnlessStopped(ctx, cfg, log)
+	if errors.Is(err, errStopped) {
+		log.Info(err.Error())
+		return nil
+	}
 	if err != nil {
 		return &exitError{server.ExitStatus(err), err}
 	}
@@ -189,4 +192,29 @@ func reachable(addr net.Addr) string {
 		return net.JoinHostPort("127.0.0.1", strconv.Itoa(t.Port))
 	}
 	return addr.String()
+}
+
+var errStopped = errors.New("stopped before the start was complete")
+
+// startUnlessStopped starts the server, but gives up a second after ctx has ended. A start
+// may wait for its election port for ever. The data is safe at any point of it, as in a crash.
+func startUnlessStopped(ctx context.Context, cfg *config.Config, log *slog.Logger) (*server.Server, error) {
+	var s *server.Server
+	started := make(chan error, 1)
+	go func() {
+		var err error
+		s, err = server.New(cfg, server.Options{Logger: log})
+		started <- err
+	}()
+	select {
+	case err := <-started:
+		return s, err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-started:
+		return s, err
+	case <-time.After(time.Second):
+		return nil, errStopped
+	}
 }

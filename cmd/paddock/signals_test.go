@@ -5,7 +5,10 @@
 package main
 
 import (
+	"fmt"
+	"net"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -13,6 +16,7 @@ import (
 
 	"paddock/internal/servertest"
 	"paddock/internal/servertest/process"
+	"paddock/internal/testport"
 )
 
 // SIGQUIT asks for the stacks, and SIGHUP ends a server as SIGTERM does.
@@ -26,6 +30,29 @@ func TestQuitAndHangup(t *testing.T) {
 	}
 	s.Process().Signal(syscall.SIGHUP)
 	awaitShutdown(t, s)
+}
+
+// SIGTERM also ends a server that waits for its election port without a limit.
+func TestStopDuringTheStart(t *testing.T) {
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer taken.Close()
+	dir := t.TempDir()
+	file, log := filepath.Join(dir, "zoo.cfg"), filepath.Join(dir, "log")
+	must(t, os.WriteFile(filepath.Join(dir, "myid"), []byte("1"), 0o644))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, "dataDir=%s\ninitLimit=5\nsyncLimit=5\nstandaloneEnabled=false\nelectionPortBindRetry=0\n"+
+		"server.1=127.0.0.1:%d:%d;127.0.0.1:%d\n", dir, testport.Free(t), taken.Addr().(*net.TCPAddr).Port, testport.Free(t)), 0o644))
+	p, err := process.StartLogged(paddock("server", file), log)
+	must(t, err)
+	defer p.Kill()
+	logged := func(text string) bool {
+		all, _ := os.ReadFile(log)
+		return strings.Contains(string(all), text)
+	}
+	servertest.Await(t, "a failed attempt", func() bool { return logged("the election port could not be opened") })
+	if status := p.Stop(t, syscall.SIGTERM); status != 0 || !logged(errStopped.Error()) {
+		t.Errorf("exit status %d, reason logged: %t", status, logged(errStopped.Error()))
+	}
 }
 
 // Under nohup a server ignores SIGHUP.
