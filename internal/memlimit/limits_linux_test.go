@@ -60,6 +60,9 @@ func TestReadLimit(t *testing.T) {
 
 // Memory that is mapped counts as taken outside of the heap, and the heap's does not.
 func TestOutside(t *testing.T) {
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("the race detector maps memory of its own for the heap")
+	}
 	const size, some = 64 << 20, 24 << 20
 	before := limits()
 	mapped, err := syscall.Mmap(-1, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
