@@ -82,3 +82,10 @@ func (p *Pipeline) CommitOwn(list []Proposal) {
 		panic(err)
 	}
 }
+
+// EachClient calls yield for each client past its handshake.
+func (p *Pipeline) EachClient(yield func(*Client)) {
+	for _, c := range p.allClients() {
+		yield(c)
+	}
+}

@@ -73,13 +73,6 @@ func (p *Pipeline) Totals() ConnStats {
 	return p.connStats(received, sum)
 }
 
-// EachClient calls yield for each client past its handshake.
-func (p *Pipeline) EachClient(yield func(*Client)) {
-	for _, c := range p.allClients() {
-		yield(c)
-	}
-}
-
 // Started returns the time from which the deadlines of sessions count.
 func (p *Pipeline) Started() time.Time { return p.started }
 
