@@ -256,6 +256,9 @@ func FuzzPointTo(f *testing.F) {
 			self.Client = &quorum.HostPort{Host: "h", Port: 1}
 		}
 		out := pointTo("/d/zoo.cfg.dynamic.1", data, self)
+		if isUTF16(data) || isUTF16(out) {
+			return // a server refuses such a file as a whole
+		}
 		before, _, _ := parseProperties("f", data)
 		after, _, _ := parseProperties("f", out)
 		var want, got []string
