@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -216,5 +217,21 @@ func TestLargeRepliesAskForTheirSize(t *testing.T) {
 		if size := int64(len(a.body)); len(names(t, a)) != 5 || needs < size || needs > size+128 || w.yields.Load() == 0 {
 			t.Errorf("%v: asked for %d bytes, built %d, yielded %d times", op, needs, size, w.yields.Load())
 		}
+	}
+}
+
+// Unread replies take their own size, which is what the budget counts, and leave no garbage.
+func TestUnreadRepliesLeaveNoGarbage(t *testing.T) {
+	const size, count = 100_000, 10
+	w := newRig(t, nil).connect()
+	w.ask(proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, size), ACL: everyone})
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range count {
+		w.send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
+	}
+	runtime.ReadMemStats(&after)
+	if got := after.TotalAlloc - before.TotalAlloc; got < size*count || got > size*count*3/2 {
+		t.Errorf("%d bytes were allocated for %d bytes of replies", got, size*count)
 	}
 }

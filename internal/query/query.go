@@ -10,6 +10,7 @@ package query
 
 import (
 	"paddock/internal/acl"
+	"paddock/internal/reply"
 	"paddock/internal/tree"
 	"paddock/internal/watch"
 	"paddock/jute"
@@ -22,10 +23,11 @@ const (
 	ErrLong   proto.Code = -1008 // Read.Size and Read.Build are set
 )
 
-// A read looks at no more than this inside a view.
+// A read looks at no more than this inside a view. A larger reply also gets a buffer of
+// its own, since growing a shared one would leave as much garbage again.
 const (
-	LongList = 500     // children, permissions or watches
-	longData = 1 << 20 // bytes
+	LongList = 500         // children, permissions or watches
+	longData = reply.Small // bytes
 )
 
 // Server is what all reads of a server share.

@@ -99,7 +99,7 @@ func (b *Budget) Release(n int64) {
 // The collector itself waits for several times the live heap, which suits a small heap.
 func (b *Budget) discard(n int64) {
 	const worthCollecting = 64 << 20
-	if g := b.garbage.Add(n); g > max(worthCollecting, b.used.Load()) && b.garbage.CompareAndSwap(g, 0) {
+	if g := b.garbage.Add(n); g > max(worthCollecting, b.used.Load()/8) && b.garbage.CompareAndSwap(g, 0) {
 		go runtime.GC()
 	}
 }
