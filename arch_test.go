@@ -25,6 +25,7 @@ import (
 const mayImport = `
 jute:
 proto: jute
+internal/secret:
 internal/vfs:
 internal/sock:
 internal/rounds: internal/sock
