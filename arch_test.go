@@ -25,6 +25,7 @@ import (
 const mayImport = `
 jute:
 proto: jute
+internal/sasl:
 internal/secret:
 internal/vfs:
 internal/sock:
@@ -36,6 +37,7 @@ internal/quorum:
 internal/zab: jute proto internal/quorum
 internal/config: internal/vfs internal/quorum; mvdan.cc/sh/v3
 internal/session:
+internal/jaas:
 internal/acl: jute proto
 internal/watch: proto
 internal/tree: jute proto
