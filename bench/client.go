@@ -3,10 +3,12 @@
 package main
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"time"
 )
 
@@ -27,9 +29,13 @@ type client struct {
 
 // dial opens or resumes a session.
 func dial(addr string, s session, timeout time.Duration) (*client, error) {
+	addr, secure := strings.CutPrefix(addr, tlsPrefix)
 	conn, err := net.DialTimeout("tcp4", addr, timeout)
 	if err != nil {
 		return nil, err
+	}
+	if secure {
+		conn = tls.Client(conn, credentials().client)
 	}
 	c := &client{conn: conn, timeout: timeout}
 	frame, err := c.exchange(buffer{}.handshake(sessionTimeout, s))

@@ -134,6 +134,7 @@ func (c *comparison) runPhase(ctx context.Context, p phase) {
 	var running []*system
 	for _, s := range c.systems {
 		defer s.stop()
+		s.hasTLS = kinds&needsTLS != 0 && s.kind == zooKeeper
 		if s.kind&kinds != 0 && c.check(s, "start", s.start(p.servers)) && c.check(s, "warm-up", c.warmUp(s)) {
 			running = append(running, s)
 		}
@@ -163,10 +164,17 @@ func (c *comparison) check(s *system, what string, err error) bool {
 }
 
 // warmUp gives a JIT compiler its time. Each of three workloads runs for 100,000
-// operations, or for as long as four measured loads.
+// operations, or for as long as four measured loads. A server with TLS gets them on
+// that port, after many handshakes.
 func (c *comparison) warmUp(s *system) error {
 	if s.kind != zooKeeper || len(s.servers) == 0 {
 		return nil
+	}
+	if s.hasTLS {
+		s = s.secure()
+		if _, err := churn.run(s, 2*c.duration); err != nil {
+			return err
+		}
 	}
 	for _, workload := range []string{"read", "write", "createdelete"} {
 		for ops, end := 0, clock()+4*c.duration; ops < 100_000 && clock() < end; {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"syscall"
 	"time"
 	"unsafe"
@@ -18,6 +19,9 @@ type conn struct {
 	addr  syscall.SockaddrInet4
 	fd    int  // -1 when closed
 	ready bool // the handshake is complete
+
+	secure bool
+	tls    *tlsLayer // of a secure connection that is open
 
 	partial []byte // the beginning of a frame
 	out     buffer
@@ -37,12 +41,14 @@ type request struct {
 
 // add opens one more connection. It does not wait for the handshake.
 func (l *loop) add(addr string) {
+	addr, secure := strings.CutPrefix(addr, tlsPrefix)
 	a, err := net.ResolveTCPAddr("tcp4", addr)
 	if err != nil {
 		l.fail(err)
 		return
 	}
 	c := &conn{loop: l, index: len(l.conns), addr: syscall.SockaddrInet4{Port: a.Port}, inFlight: make([]request, 4)}
+	c.secure = secure
 	copy(c.addr.Addr[:], a.IP.To4())
 	l.conns = append(l.conns, c)
 	c.dial()
@@ -62,6 +68,9 @@ func (c *conn) dial() {
 	if err != nil {
 		c.fail(err)
 		return
+	}
+	if c.secure {
+		c.tls = newTLSLayer()
 	}
 	c.out = c.out.handshake(c.loop.timeout, session{})
 	c.flush()
@@ -86,6 +95,10 @@ func (c *conn) close() {
 		syscall.SetsockoptLinger(c.fd, syscall.SOL_SOCKET, syscall.SO_LINGER, &syscall.Linger{Onoff: 1})
 		syscall.Close(c.fd)
 	}
+	if c.tls != nil {
+		c.tls.stop()
+		c.tls = nil
+	}
 	if c.ready {
 		c.loop.open--
 	}
@@ -109,18 +122,24 @@ func (c *conn) slot(xid int32) *request { return &c.inFlight[int(xid)&(len(c.inF
 
 // flush writes as much of c.out as the socket takes.
 func (c *conn) flush() {
-	if len(c.out) == 0 {
+	out := &c.out
+	if c.tls != nil {
+		c.loop.fail(c.tls.seal(out))
+		out = &c.tls.records.out
+	}
+	if len(*out) == 0 {
 		return
 	}
-	n, _, errno := syscall.RawSyscall(syscall.SYS_WRITE, uintptr(c.fd), uintptr(unsafe.Pointer(&c.out[0])), uintptr(len(c.out)))
+	n, _, errno := syscall.RawSyscall(syscall.SYS_WRITE, uintptr(c.fd), uintptr(unsafe.Pointer(&(*out)[0])), uintptr(len(*out)))
 	switch errno {
 	case 0:
-		c.out, c.lastSent = append(c.out[:0], c.out[n:]...), c.loop.now
+		*out, c.lastSent = append((*out)[:0], (*out)[n:]...), c.loop.now
 	case syscall.EAGAIN, syscall.EINTR:
 	default:
 		c.fail(errno)
+		return
 	}
-	if blocked := len(c.out) > 0; blocked != c.blocked {
+	if blocked := len(*out) > 0; blocked != c.blocked {
 		c.blocked = blocked
 		c.loop.fail(c.poll(syscall.EPOLL_CTL_MOD))
 	}
@@ -142,11 +161,27 @@ func (c *conn) read() {
 		c.fail(errors.New("closed by the server"))
 	default:
 		c.loop.now = clock()
-		frame, rest, ok := nextFrame(in[:have+int(n)])
-		for ; ok && c.fd >= 0; frame, rest, ok = nextFrame(rest) {
-			c.receive(frame)
+		c.split(have, int(n))
+	}
+}
+
+// split handles the frames in the loop's buffer: have bytes of c.partial, then n from the socket.
+func (c *conn) split(have, n int) {
+	in := c.loop.in
+	if c.tls != nil {
+		var err error
+		if n, err = c.tls.open(in[have:], n); err != nil {
+			c.fail(err)
+			return
 		}
-		c.partial = append(c.partial[:0], rest...)
+	}
+	frame, rest, ok := nextFrame(in[:have+n])
+	for ; ok && c.fd >= 0; frame, rest, ok = nextFrame(rest) {
+		c.receive(frame)
+	}
+	c.partial = append(c.partial[:0], rest...)
+	if c.tls != nil && n > 0 && have+n == len(in) { // the layer may hold more, and epoll does not know
+		c.split(copy(in, c.partial), 0)
 	}
 }
 

@@ -29,6 +29,16 @@ type server struct {
 
 func (s *server) file(name string) string { return filepath.Join(s.dir, name) }
 
+// tlsPort returns the port that a member of an ensemble uses for its quorum.
+func (s *server) tlsPort() int { return s.port + 1 }
+
+func (s *server) addr(secure bool) string {
+	if secure {
+		return tlsPrefix + loopback(s.tlsPort())
+	}
+	return loopback(s.port)
+}
+
 func (s *server) start() error {
 	log, err := os.Create(s.file("log"))
 	if err != nil {
@@ -105,7 +115,7 @@ func (s *server) probe(path string) (at time.Duration, ok bool) {
 		ok = strings.Contains(ask(loopback(s.port), "GET /health HTTP/1.0\r\n\r\n"), `"true"`)
 		return clock(), ok
 	}
-	c, err := dial(loopback(s.port), session{}, time.Second)
+	c, err := dial(s.addr(s.system.hasTLS), session{}, time.Second)
 	if err != nil {
 		return 0, false
 	}

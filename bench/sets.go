@@ -92,5 +92,9 @@ var sets = map[string][]phase{
 		{3, 3, ensembleLoads},
 		{3, 3, []scenario{failover(10_000), failover(200_000)}},
 	},
+	"tls": {
+		{1, 3, []scenario{overTLS(read), read, overTLS(readDeep), overTLS(write), write, overTLS(writeDeep), overTLS(churn)}},
+		{1, 1, []scenario{overTLS(idleSessions(2000))}},
+	},
 	"recovery": {{0, 1, []scenario{recovery(100_000), recovery(1_000_000)}}},
 }

@@ -111,6 +111,23 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
+func TestTLS(t *testing.T) {
+	s, err := newSystem(t.Context(), "paddock", t.TempDir())
+	must(t, err)
+	t.Cleanup(s.stop)
+	s.hasTLS = true
+	must(t, s.start(1))
+	if _, err := dial(loopback(s.servers[0].tlsPort()), session{}, patience); err == nil {
+		t.Error("the TLS port serves a plain client")
+	}
+	large := onAll("large", load.Spec{Workload: "mixed", Conns: 1, InFlight: 30, Keys: 2, Size: 500_000, Ops: 60})
+	for _, sc := range []scenario{readDeep, large, churn} {
+		if metrics, err := overTLS(sc).run(s, time.Second/2); err != nil || metrics[0].value <= 0 {
+			t.Errorf("%s: %v, %+v", sc.name, err, metrics)
+		}
+	}
+}
+
 func TestEchoNeedsAMajority(t *testing.T) {
 	s := started(t, "echo", 3)
 	c, err := dial(s.addrs()[0], session{}, patience)

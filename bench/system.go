@@ -28,6 +28,8 @@ const (
 	echo           // the protocol without znodes
 	echoC          // the same without a log, and only alone
 	etcd
+
+	needsTLS // only of a scenario: its server must have a TLS port
 )
 
 // A system is a program under test, with the servers of it that are running.
@@ -38,6 +40,9 @@ type system struct {
 	dir     string
 	ctx     context.Context // its end kills the servers
 	servers []*server
+
+	hasTLS bool // a single server starts with a TLS port too
+	useTLS bool // addrs returns that port
 }
 
 // known are the systems that the script run builds and puts on the PATH.
@@ -108,6 +113,13 @@ func (s *system) start(n int) error {
 			config += fmt.Sprintf("server.%d=%s:%d\n", id, loopback(port+1), port+2)
 		}
 	}
+	if s.hasTLS {
+		lines, err := writeStores(s.dir, s.servers[0].tlsPort())
+		if err != nil {
+			return err
+		}
+		config += lines
+	}
 	for i, srv := range s.servers {
 		err := errors.Join(
 			os.MkdirAll(srv.file("data"), 0o755),
@@ -148,9 +160,16 @@ func (s *system) pids() []int {
 func (s *system) addrs() []string {
 	var addrs []string
 	for _, srv := range s.servers {
-		addrs = append(addrs, loopback(srv.port))
+		addrs = append(addrs, srv.addr(s.useTLS))
 	}
 	return addrs
+}
+
+// secure returns a view of s whose clients use TLS.
+func (s *system) secure() *system {
+	view := *s
+	view.useTLS = true
+	return &view
 }
 
 // leader returns the index of the server that leads.
