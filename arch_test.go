@@ -52,7 +52,7 @@ internal/ensemble: jute proto internal/quorum internal/zab internal/tree interna
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: proto internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/peernet internal/pipeline internal/quorum internal/replica internal/storage internal/tree internal/vfs internal/zab
-zk: jute proto
+zk: jute proto internal/sasl
 internal/cli: proto zk internal/config internal/quorum
 cmd/paddock: zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 

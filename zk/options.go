@@ -4,6 +4,7 @@ package zk
 
 import (
 	"context"
+	"crypto/tls"
 	"log/slog"
 	"net"
 	"time"
@@ -23,6 +24,8 @@ type Option func(*options)
 type options struct {
 	timeout  time.Duration // the requested session timeout
 	dial     Dialer
+	tls      func(host string) *tls.Config // nil for plain text
+	sasl     Mechanism                     // or nil
 	log      *slog.Logger
 	readOnly bool
 	session  proto.SessionID
@@ -48,8 +51,8 @@ func defaults() options {
 // different one; see [Client.SessionTimeout].
 func WithSessionTimeout(d time.Duration) Option { return func(o *options) { o.timeout = d } }
 
-// WithDialer makes the client connect with dial, for example to use TLS or a
-// proxy.
+// WithDialer makes the client connect with dial, for example through a proxy.
+// [WithTLS] applies to the connections that dial returns.
 func WithDialer(dial Dialer) Option { return func(o *options) { o.dial = dial } }
 
 // WithLogger logs each change of the connection's state. Without it the client

@@ -41,7 +41,7 @@ func (c *Client) seekReadWrite(ctx context.Context, leave context.CancelCauseFun
 func (c *Client) takesWrites(ctx context.Context, server string) bool {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	conn, err := c.opts.dial(ctx, server)
+	conn, err := c.opts.connect(ctx, server)
 	if err != nil {
 		return false
 	}

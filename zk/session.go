@@ -4,15 +4,12 @@ package zk
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
 	"time"
 
-	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -124,7 +121,7 @@ func (c *Client) wasUp() bool {
 	}
 }
 
-// open connects to server and resumes or creates the session.
+// open connects to server, resumes or creates the session, and authenticates.
 func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 	c.mu.Lock()
 	limit := c.timeout / time.Duration(len(c.servers.all))
@@ -146,13 +143,20 @@ func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 		reach, cancel = context.WithTimeout(ctx, left)
 		defer cancel()
 	}
-	conn, err := c.opts.dial(reach, server)
+	login, err := c.opts.startLogin(reach, server) // first, so that no server waits for a KDC
+	if err != nil {
+		return nil, nil, err
+	}
+	conn, err := c.opts.connect(reach, server)
 	if err != nil {
 		return nil, nil, err
 	}
 	c.hear()
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	resp, err := handshake(conn, &req)
+	if err == nil && login != nil {
+		err = login.finish(conn)
+	}
 	if !stop() && err == nil {
 		err = ctx.Err()
 	}
@@ -167,39 +171,6 @@ func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 	}
 	c.hear()
 	return conn, resp, nil
-}
-
-// handshake sends req and reads the response
-// (docs/protocol/sessions.md#handshake).
-func handshake(conn net.Conn, req *proto.ConnectRequest) (*proto.ConnectResponse, error) {
-	frame := jute.Append(make([]byte, 4), req)
-	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
-	if _, err := conn.Write(frame); err != nil {
-		return nil, err
-	}
-	var head [4]byte
-	if _, err := io.ReadFull(conn, head[:]); err != nil {
-		if err == io.EOF {
-			return nil, errors.New("the server closed the connection instead of opening a session")
-		}
-		return nil, err
-	}
-	n := int(int32(binary.BigEndian.Uint32(head[:])))
-	if n < 0 || n > 1024 {
-		return nil, &errProtocol{fmt.Sprintf("no ZooKeeper server answers with %q", head)}
-	}
-	body := make([]byte, n)
-	if _, err := io.ReadFull(conn, body); err != nil {
-		return nil, err
-	}
-	var resp proto.ConnectResponse
-	if err := jute.Unmarshal(body, &resp); err != nil {
-		return nil, &errProtocol{"handshake: " + err.Error()}
-	}
-	if resp.TimeOut <= 0 {
-		return nil, fmt.Errorf("%w, says the server", ErrSessionExpired)
-	}
-	return &resp, nil
 }
 
 // established records a new connection. It queues credentials and watches ahead

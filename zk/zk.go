@@ -35,6 +35,12 @@
 // Errors have the type [*Error]. Test for a code with errors.Is, as in
 // errors.Is(err, zk.ErrNoNode).
 //
+// # Security
+//
+// [WithTLS] encrypts the connections and can present a certificate. [WithSASL]
+// authenticates with a password or with Kerberos. [Client.AddAuth] adds other
+// credentials. The client repeats all three on every connection.
+//
 // # Watches
 //
 // [Client.GetWatch], [Client.ExistsWatch], [Client.ChildrenWatch] and

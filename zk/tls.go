@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zk
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"syscall"
+)
+
+// WithTLS makes the client use TLS on every connection. A nil config means the
+// defaults of package tls. If config.ServerName is empty, a server's certificate
+// must be valid for its host in the connect string.
+//
+// A failed TLS handshake counts as a failed attempt: the client tries the next
+// server. It never falls back to plain text.
+func WithTLS(config *tls.Config) Option {
+	return WithTLSFunc(func(string) *tls.Config { return config })
+}
+
+// WithTLSFunc is like [WithTLS], but calls config with the server's host before
+// each handshake. Use it if the trusted authorities change during a session, or
+// differ between servers. The function must be safe for concurrent use.
+func WithTLSFunc(config func(host string) *tls.Config) Option {
+	return func(o *options) { o.tls = config }
+}
+
+// connect dials server and completes the TLS handshake, if there is one.
+func (o *options) connect(ctx context.Context, server string) (net.Conn, error) {
+	conn, err := o.dial(ctx, server)
+	if err != nil || o.tls == nil {
+		return conn, err
+	}
+	host, _, _ := net.SplitHostPort(server) // ParseServers has checked it
+	config := o.tls(host).Clone()
+	if config == nil {
+		config = new(tls.Config)
+	}
+	if config.ServerName == "" {
+		config.ServerName = host
+	}
+	secure := tls.Client(conn, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		conn.Close()
+		if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+			err = fmt.Errorf("the server closed the connection, and may have no TLS on this port: %w", err)
+		}
+		return nil, fmt.Errorf("TLS handshake: %w", err)
+	}
+	return secure, nil
+}
