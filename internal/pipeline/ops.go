@@ -52,7 +52,7 @@ var operations = map[proto.OpCode]*operation{
 	proto.OpGetChildren:          {kind: kindRead, query: query.Children, path: true},
 	proto.OpGetChildren2:         {kind: kindRead, query: query.Children2, path: true},
 	proto.OpGetEphemerals:        {kind: kindRead, query: query.Ephemerals, cost: slow},
-	proto.OpGetAllChildrenNumber: {kind: kindRead, query: query.AllChildrenNumber, cost: slow},
+	proto.OpGetAllChildrenNumber: {kind: kindRead, query: query.AllChildrenNumber, cost: light},
 	proto.OpMultiRead:            {kind: kindRead, query: query.Multi, cost: slow},
 	proto.OpWhoAmI:               {kind: kindRead, query: query.WhoAmI},
 	proto.OpAddWatch:             {kind: kindRead, query: query.AddWatch},

@@ -37,7 +37,7 @@ func TestSlowRequestsSaySo(t *testing.T) {
 		{"many children", proto.OpGetChildren, &proto.PathWatch{Path: "/many"}, true},
 		{"many children with their parent's stat", proto.OpGetChildren2, &proto.PathWatch{Path: "/many"}, true},
 		{"all ephemerals", proto.OpGetEphemerals, &proto.Path{Path: "/"}, true},
-		{"a count of all", proto.OpGetAllChildrenNumber, &proto.Path{Path: "/"}, true},
+		{"a count of all", proto.OpGetAllChildrenNumber, &proto.Path{Path: "/"}, false},
 	} {
 		w.yields.Store(0)
 		w.send(tc.op, tc.rec)

@@ -144,14 +144,7 @@ func AllChildrenNumber(r *Read, out []byte) ([]byte, proto.Code) {
 	if q.Path == "" {
 		itself = 1 // Apache's server counts the root under its other name
 	}
-	if count := r.View.Descendants(n, LongList); count < LongList {
-		return binary.BigEndian.AppendUint32(out, uint32(count+itself)), proto.OK
-	}
-	r.Size, r.Build = 4, func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
-		count, ok := m.Descendants(n)
-		return binary.BigEndian.AppendUint32(out, uint32(count+itself)), proto.OK, ok
-	}
-	return out, ErrLong
+	return binary.BigEndian.AppendUint32(out, uint32(r.View.Descendants(n)+itself)), proto.OK
 }
 
 // Ephemerals answers a getEphemerals.

@@ -135,32 +135,6 @@ func (m *Moment) AppendChildren(b []byte, r Ref) ([]byte, bool) {
 	return b, true
 }
 
-// Descendants is like View.Descendants.
-func (m *Moment) Descendants(r Ref) (count int, ok bool) {
-	if !m.lock() {
-		return 0, false
-	}
-	for at := r; ; {
-		next := m.node(at).firstChild
-		for next == 0 && at != r {
-			n := m.node(at)
-			if next = n.nextSib; next == 0 {
-				at = n.parent
-			}
-		}
-		if next == 0 {
-			m.unlock()
-			return count, true
-		}
-		at = next
-		if count++; count%m.piece == 0 {
-			if !m.pause() {
-				return 0, false
-			}
-		}
-	}
-}
-
 // Paths returns the paths of znodes.
 func (m *Moment) Paths(refs []Ref) ([]string, bool) {
 	paths := make([]string, 0, len(refs))

@@ -19,7 +19,6 @@ type shown struct {
 	stat     proto.Stat
 	data     []byte // as AppendData has it
 	children []byte // as AppendChildren has it
-	below    int
 }
 
 func look(v View) (all []shown) {
@@ -27,7 +26,7 @@ func look(v View) (all []shown) {
 		c := jute.Encoder(nil)
 		data := slices.Clone(v.Data(r))
 		c.Buffer(&data)
-		all = append(all, shown{r, v.Path(r), v.Stat(r), c.Bytes(), v.AppendChildren(nil, r), v.Descendants(r, 1<<30)})
+		all = append(all, shown{r, v.Path(r), v.Stat(r), c.Bytes(), v.AppendChildren(nil, r)})
 	})
 	return all
 }
@@ -43,9 +42,6 @@ func (s *shown) check(m *Moment) error {
 	}
 	if names, ok := m.AppendChildren(nil, s.ref); !ok || !bytes.Equal(names, s.children) {
 		return fmt.Errorf("%s: children %q, %t, want %q", s.path, names, ok, s.children)
-	}
-	if n, ok := m.Descendants(s.ref); !ok || n != s.below {
-		return fmt.Errorf("%s: %d descendants, %t, want %d", s.path, n, ok, s.below)
 	}
 	if p, ok := m.Paths([]Ref{s.ref}); !ok || p[0] != s.path {
 		return fmt.Errorf("%s: path %q, %t", s.path, p, ok)
@@ -130,9 +126,6 @@ func TestMomentOfAnotherTree(t *testing.T) {
 			end(tr)
 			if _, ok := m.AppendChildren(nil, rootRef); ok {
 				t.Error("its children can be read")
-			}
-			if _, ok := m.Descendants(rootRef); ok {
-				t.Error("its descendants can be counted")
 			}
 			if _, ok := m.Stat(rootRef); ok {
 				t.Error("its numbers can be read")

@@ -35,6 +35,7 @@ func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, 
 		copy(b[len(name):], data)
 	}
 	n.crc = crc
+	n.totalData.add(int64(len(data)))
 	if parent != 0 {
 		t.keep(parent)
 		p := t.nodes.node(parent)
@@ -46,7 +47,8 @@ func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, 
 		}
 		p.firstChild = r
 		p.children++
-		p.childNames += uint64(len(name))
+		p.childNames.add(int64(len(name)))
+		t.addTotals(parent, 1, int64(len(data)))
 		n.hash = t.hash(path)
 		t.index.insert(&t.nodes, r)
 	}
@@ -87,7 +89,8 @@ func (t *Tree) remove(r Ref, pathLen int) {
 		t.nodes.node(n.nextSib).prevSib = n.prevSib
 	}
 	p.children--
-	p.childNames -= uint64(n.nameLen)
+	p.childNames.add(-int64(n.nameLen))
+	t.addTotals(n.parent, -1, -n.totalData.get())
 	t.index.remove(&t.nodes, r)
 	switch {
 	case n.owner == 0:
@@ -116,7 +119,10 @@ func (t *Tree) setData(r Ref, path string, data []byte) {
 func (t *Tree) setSummed(r Ref, data []byte, crc uint32) {
 	t.keep(r)
 	n := t.nodes.node(r)
-	t.dataBytes += int64(len(data)) - int64(max(0, n.dataLen))
+	if grown := int64(len(data)) - int64(max(0, n.dataLen)); grown != 0 {
+		t.dataBytes += grown
+		t.addTotals(r, 0, grown)
+	}
 	old, size := n.bytes(), int(n.nameLen)+len(data)
 	if !sameBlock(old, size) || len(t.past.open) > 0 { // a moment may need the old data
 		block := t.arena.alloc(size)
@@ -130,4 +136,15 @@ func (t *Tree) setSummed(r Ref, data []byte, crc uint32) {
 	}
 	copy(t.arena.bytes(n.block, size)[n.nameLen:], data)
 	n.crc = crc
+}
+
+// addTotals adds to the totals of r and its ancestors. With them, neither a quota nor a
+// count of descendants walks a subtree under the lock. Moments do not show them.
+func (t *Tree) addTotals(r Ref, descendants int32, data int64) {
+	for r != 0 {
+		n := t.nodes.node(r)
+		n.descendants += uint32(descendants)
+		n.totalData.add(data)
+		r = n.parent
+	}
 }

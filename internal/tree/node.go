@@ -3,6 +3,7 @@
 package tree
 
 import (
+	"encoding/binary"
 	"unsafe"
 
 	"paddock/proto"
@@ -24,7 +25,6 @@ type node struct {
 	dataLen          int32 // -1: null
 	block            ref
 	acl              aclID
-	flags            uint32
 	crc              uint32 // Digester.Path of the path and data
 	sum              uint32 // its digest
 	firstChild       Ref
@@ -32,17 +32,30 @@ type node struct {
 	children         int32
 	version          int32
 	cversion         int32 // number of children ever created
+	aversion         int32
 
-	aversion            int32
-	_                   uint32
-	childNames          uint64 // bytes in the names of the children
+	descendants         uint32
+	totalData           uint40 // bytes of data in the znode and its descendants
+	childNames          uint40 // bytes in the names of the children
+	flags               uint16
 	czxid, mzxid, pzxid int64
 	ctime, mtime        int64
 	owner               int64 // ephemeralOwner as stored
 }
 
+// A uint40 counts up to 1 TiB. Two uint64 would not fit into a node.
+type uint40 [5]byte
+
+func (u *uint40) get() int64 { return int64(binary.LittleEndian.Uint32(u[:])) | int64(u[4])<<32 }
+
+func (u *uint40) add(n int64) {
+	n += u.get()
+	binary.LittleEndian.PutUint32(u[:], uint32(n))
+	u[4] = byte(n >> 32)
+}
+
 const (
-	flagLive     uint32 = 1 << iota
+	flagLive     uint16 = 1 << iota
 	flagNoDigest        // below /zookeeper: not part of the tree's digest
 )
 

@@ -5,6 +5,7 @@ package tree
 import (
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"strconv"
@@ -33,9 +34,16 @@ type Track struct {
 // ErrTrack means that a quota text cannot be parsed.
 var ErrTrack = errors.New("not a quota text")
 
+// maxTrack bounds a quota text, which every write below the quota parses under the lock.
+// The four known keys need 123 bytes at most.
+const maxTrack = 256
+
 // ParseTrack reads a quota text. Empty text has no limit.
 func ParseTrack(text []byte) (Track, error) {
 	t := Track{Count: -1, Bytes: -1, CountHard: -1, BytesHard: -1}
+	if len(text) > maxTrack {
+		return t, fmt.Errorf("%w: longer than %d bytes", ErrTrack, maxTrack)
+	}
 	for _, part := range strings.FieldsFunc(string(text), func(r rune) bool { return r == ',' || r == ';' }) {
 		key, value, ok := strings.Cut(part, "=")
 		if !ok || key == "" {
@@ -86,17 +94,28 @@ const (
 	statsSuffix  = "/" + proto.StatsNode
 )
 
-// quotaFor returns the nearest path at or above path that has a quota.
-func (t *Tree) quotaFor(path string) (string, bool) {
+// quotaKey returns the key of path in Tree.quotas.
+func (t *Tree) quotaKey(path string) uint64 { return maphash.String(t.seed, path) }
+
+// quotaFor returns the nearest path at or above path that has a quota. It hashes each byte
+// once, because a path may have thousands of ancestors.
+func (t *Tree) quotaFor(path string) (nearest string, ok bool) {
 	if len(t.quotas) == 0 {
 		return "", false
 	}
-	for p := path; p != ""; p, _ = Split(p) {
-		if _, ok := t.quotas[p]; ok {
-			return p, true
+	var h maphash.Hash
+	h.SetSeed(t.seed)
+	for from, end := 0, 1; end <= len(path); end++ {
+		if end < len(path) && path[end] != '/' {
+			continue
+		}
+		h.WriteString(path[from:end])
+		from = end
+		if _, found := t.quotas[h.Sum64()]; found {
+			nearest, ok = path[:end], true
 		}
 	}
-	return "", false
+	return nearest, ok
 }
 
 // Quota holds the limits and usage of a subtree.
@@ -130,14 +149,12 @@ func (v View) Quota(path string) (q Quota, ok bool, err error) {
 	return q, true, nil
 }
 
-// usage counts the znodes and bytes at and below path.
+// usage returns the znodes and bytes at and below path.
 func (t *Tree) usage(path string) Track {
 	u := Track{CountHard: -1, BytesHard: -1}
 	if r := t.find(path); r != 0 {
-		t.walk(r, func(k Ref) {
-			u.Count++
-			u.Bytes += int64(max(0, t.nodes.node(k).dataLen))
-		})
+		n := t.nodes.node(r)
+		u.Count, u.Bytes = 1+int64(n.descendants), n.totalData.get()
 	}
 	return u
 }
@@ -154,7 +171,7 @@ func (t *Tree) quotaCreated(r Ref, path, parent, name string, data []byte) {
 		case name == proto.StatsNode:
 			t.setData(r, path, []byte(t.usage(q).String()))
 		case name == proto.LimitsNode && ok:
-			t.quotas[strings.Clone(q)] = struct{}{} // q is valid only while the transaction is applied
+			t.quotas[t.quotaKey(q)] = struct{}{}
 		}
 	}
 	t.quotaChanged(path, 1, int64(len(data)))
@@ -162,7 +179,7 @@ func (t *Tree) quotaCreated(r Ref, path, parent, name string, data []byte) {
 
 func (t *Tree) quotaRemoved(path, parent, name string, dataLen int64) {
 	if q, ok := quotaOf(parent); ok && name == proto.LimitsNode {
-		delete(t.quotas, q)
+		delete(t.quotas, t.quotaKey(q))
 	}
 	t.quotaChanged(path, -1, -dataLen)
 }
@@ -218,7 +235,7 @@ func (t *Tree) OnQuota(f func(path, problem string)) { t.onQuota = f }
 // RebuildQuotas finds the quotas after a load and recounts their usage.
 func (w Writer) RebuildQuotas() {
 	t := w.t
-	t.quotas = map[string]struct{}{}
+	t.quotas = map[uint64]struct{}{}
 	root := t.find(proto.QuotaPath)
 	if root == 0 {
 		return
@@ -234,7 +251,7 @@ func (w Writer) RebuildQuotas() {
 				return
 			}
 			if name == proto.LimitsNode {
-				t.quotas[q] = struct{}{}
+				t.quotas[t.quotaKey(q)] = struct{}{}
 			} else {
 				stats = append(stats, q)
 			}

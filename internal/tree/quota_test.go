@@ -31,6 +31,7 @@ func TestParseTrack(t *testing.T) {
 		{"count=1,count=2", limits{2, -1, -1, -1}, "count=2,bytes=-1"},
 		{"count=9223372036854775807", limits{1<<63 - 1, -1, -1, -1}, "count=9223372036854775807,bytes=-1"},
 		{"count=9223372036854775808", limits{}, ""},
+		{strings.Repeat("count=1,", 33), limits{}, ""},
 		{"garbage", limits{}, ""},
 		{"count=x,bytes=y", limits{}, ""},
 		{"count 5", limits{}, ""},
@@ -60,7 +61,7 @@ func FuzzParseTrack(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		first, err := ParseTrack(text)
-		if err != nil {
+		if err != nil || len(first.String()) > maxTrack {
 			return
 		}
 		second, err := ParseTrack([]byte(first.String()))

@@ -45,9 +45,9 @@ type Tree struct {
 	ephemerals map[int64]map[Ref]struct{}
 	ephBytes   map[int64]int64 // of the paths of each session's ephemeral znodes
 	ephCount   int
-	containers int // containers and TTL znodes
-	quotas     map[string]struct{}
-	snaps      []*Snapshot // being written
+	containers int                 // containers and TTL znodes
+	quotas     map[uint64]struct{} // by quotaKey
+	snaps      []*Snapshot         // being written
 	past       past
 	sums       Digester
 	age        uint32 // incremented when the tree is cleared or closed
@@ -94,7 +94,7 @@ func (t *Tree) clear(count int) {
 	t.index, t.acls = newIndex(&t.mem, count), newACLs()
 	t.sessions = map[int64]int32{}
 	t.ephemerals, t.ephBytes = map[int64]map[Ref]struct{}{}, map[int64]int64{}
-	t.quotas = map[string]struct{}{}
+	t.quotas = map[uint64]struct{}{}
 }
 
 // Close frees the tree's memory. The tree must not be used afterwards.

@@ -79,7 +79,7 @@ func (v View) Path(r Ref) string { return v.t.path(r) }
 // ChildrenBytes returns how many bytes AppendChildren appends.
 func (v View) ChildrenBytes(r Ref) int64 {
 	n := v.t.nodes.node(r)
-	return 4 + 4*int64(n.children) + int64(n.childNames)
+	return 4 + 4*int64(n.children) + n.childNames.get()
 }
 
 // AppendChildren appends the names of a znode's children as a jute vector of
@@ -103,23 +103,8 @@ func (v View) Children(r Ref, yield func(Ref)) {
 	}
 }
 
-// Descendants counts the znodes below r, up to limit.
-func (v View) Descendants(r Ref, limit int) (count int) {
-	for at := r; count < limit; count++ {
-		next := v.t.nodes.node(at).firstChild
-		for next == 0 && at != r {
-			n := v.t.nodes.node(at)
-			if next = n.nextSib; next == 0 {
-				at = n.parent
-			}
-		}
-		if next == 0 {
-			break
-		}
-		at = next
-	}
-	return count
-}
+// Descendants returns the number of znodes below r.
+func (v View) Descendants(r Ref) int { return int(v.t.nodes.node(r).descendants) }
 
 // Nodes returns the number of znodes, the root included.
 func (v View) Nodes() int { return v.t.nodes.live }
@@ -139,6 +124,9 @@ func (v View) Ephemerals(session int64) []string {
 	}
 	return paths
 }
+
+// NumEphemerals returns the number of a session's ephemeral znodes.
+func (v View) NumEphemerals(session int64) int { return len(v.t.ephemerals[session]) }
 
 // EphemeralBytes returns the size of a session's ephemeral paths as a jute vector.
 func (v View) EphemeralBytes(session int64) int64 {
