@@ -3,6 +3,7 @@
 package watch
 
 import (
+	"hash/maphash"
 	"strings"
 
 	"paddock/proto"
@@ -52,12 +53,19 @@ func (t *Table) changed(path string, match, consume Kind) {
 	if path == "" {
 		return // reads accept "" for the root, but a watch on it never fires
 	}
-	t.gather(path, match, consume)
+	t.gather(path, t.hash(path), match, consume)
 	if t.recursive.Load() == 0 {
 		return
 	}
-	for p := parentOf(path); p != ""; p = parentOf(p) {
-		t.gather(p, Recursive, 0)
+	// Each byte is hashed once, because a path may have thousands of ancestors.
+	var h maphash.Hash
+	h.SetSeed(t.seed)
+	for from, end := 0, 1; end < len(path); end++ {
+		if end == 1 || path[end] == '/' {
+			h.WriteString(path[from:end])
+			from = end
+			t.gather(path[:end], uint32(h.Sum64()), Recursive, 0)
+		}
 	}
 }
 
@@ -67,7 +75,7 @@ func (t *Table) parent(path string, send func(w Watcher, e proto.EventType, path
 		return
 	}
 	t.step++
-	t.gather(p, childTable, Child)
+	t.gather(p, t.hash(p), childTable, Child)
 	t.notify(proto.EventChildrenChanged, p, send)
 }
 
@@ -84,8 +92,7 @@ func parentOf(path string) string {
 
 // gather adds the matching watchers of path to recipients, each once per step, and disarms
 // the watches that the event consumes.
-func (t *Table) gather(path string, match, consume Kind) {
-	hash := t.hash(path)
+func (t *Table) gather(path string, hash uint32, match, consume Kind) {
 	sh := t.shard(hash)
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
