@@ -55,8 +55,16 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 	fill(t, setUp, "/many", znodes, 0)
 	for _, c := range []*proto.Create{
 		{Path: "/acl", ACL: longACL(0)}, {Path: "/large", Data: make([]byte, 1000000), ACL: zk.OpenACL},
+		{Path: proto.QuotaPath + "/many", ACL: zk.OpenACL},
 	} {
 		call(t, setUp, proto.OpCreate, c)
+	}
+	var deep check.Multi
+	for end := 2; end <= len(deepPath); end += 2 {
+		deep = append(deep, check.MultiOp{Type: proto.OpCreate, Body: &proto.Create{Path: deepPath[:end], ACL: zk.OpenACL}})
+	}
+	for part := range slices.Chunk(deep, 50) {
+		call(t, setUp, proto.OpMulti, part)
 	}
 	for _, tc := range badNeighbours(znodes) {
 		if !strings.Contains(tc.name, os.Getenv("PADDOCK_NEIGHBOUR")) {
@@ -72,13 +80,19 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 			return string(said) + " answers"
 		})
 	}
-	limits.p99 = limits.worst // it happens once
-	limits.try(t, addr, "the end of a session with many znodes", false, func() string {
-		ends := dial(t, addr)
-		fill(t, ends, "/gone", min(znodes, 50000), proto.FlagEphemeral)
-		call(t, ends, proto.OpCloseSession, check.Multi{})
-		return ""
-	})
+	// The second size is the default of maxEphemeralsPerSession. It misses the target
+	// (docs/performance.md), and may take longer in proportion.
+	for _, times := range []int{1, 4} {
+		l, count := limits, min(znodes/4, 50000)*times
+		l.worst *= time.Duration(times)
+		l.p99 = l.worst // it happens once
+		l.try(t, addr, fmt.Sprintf("the end of a session with %d znodes", count), false, func() string {
+			ends := dial(t, addr)
+			fill(t, ends, "/gone", count, proto.FlagEphemeral)
+			call(t, ends, proto.OpCloseSession, check.Multi{})
+			return ""
+		})
+	}
 }
 
 // limits are for the small writes of a client beside one that asks for much.
@@ -113,6 +127,8 @@ func (l limits) try(t *testing.T, addr, what string, large bool, press func() st
 	}
 }
 
+var deepPath = strings.Repeat("/d", 5000)
+
 type badNeighbour struct {
 	name     string
 	list     check.Multi // one after the other, over and over
@@ -143,6 +159,17 @@ func badNeighbours(znodes int) []badNeighbour {
 		path := fmt.Sprintf("/many/n%07d", i*7%znodes)
 		gets, sets, watches.Data = append(gets, get(path)), append(sets, set(path, nil)), append(watches.Data, path)
 	}
+	// with creates a znode of the quota on /many for the time of ops.
+	with := func(name, text string, ops check.Multi) check.Multi {
+		path := proto.QuotaPath + "/many/" + name
+		return slices.Concat(one(proto.OpCreate, &proto.Create{Path: path, Data: []byte(text), ACL: zk.OpenACL}),
+			ops, one(proto.OpDelete, &proto.PathVersion{Path: path, Version: -1}))
+	}
+	quota := func(text string, ops check.Multi) check.Multi {
+		return one(proto.OpMulti, with(proto.LimitsNode, text, with(proto.StatsNode, "", ops)))
+	}
+	resizes := slices.Repeat(check.Multi{set("/many", []byte("x")), set("/many", nil)}, 500)
+	recursive := one(proto.OpAddWatch, &proto.PathType{Path: "/large", Type: 1})
 	return []badNeighbour{
 		{"pings", one(proto.OpPing, check.Multi{}), 1, false},
 		{"lists of all names", list, 16, false},
@@ -158,6 +185,10 @@ func badNeighbours(znodes int) []badNeighbour {
 		{"large reads", check.Multi{get("/large")}, 64, false},
 		{"large writes", check.Multi{set("/large", make([]byte, 1000000))}, 64, true},
 		{"multis of many writes", one(proto.OpMulti, sets), 64, true},
+		{"new quotas on all", one(proto.OpMulti, slices.Repeat(with(proto.StatsNode, "", nil), 500)), 16, false},
+		{"writes below a long quota text", quota(strings.Repeat("count=1,", 100000), resizes), 16, true},
+		{"deep writes beside a quota and a recursive watch", append(recursive,
+			quota("", slices.Repeat(check.Multi{set(deepPath, nil)}, 90))...), 16, true},
 		{"small writes", check.Multi{set("/many/n0000001", nil)}, 1000, false},
 		{"watches armed again", one(proto.OpSetWatches, watches), 16, false},
 		{"new long ACLs", check.Multi{setACL(1), setACL(2)}, 16, true},

@@ -79,6 +79,7 @@ type Config struct {
 	// The tree.
 	ExtendedTypes          bool // TTL znodes
 	EnforceQuota           bool // hard quotas refuse
+	MaxEphemerals          int  // maxEphemeralsPerSession
 	SkipACL                bool // no permission is checked
 	EagerACLCheck          bool // ensembles only
 	Container              Container

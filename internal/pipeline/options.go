@@ -37,6 +37,7 @@ type Options struct {
 
 	ExtendedTypes bool // TTL znodes may be created
 	EnforceQuota  bool
+	MaxEphemerals int  // of one session; 0 means no limit
 	Digest        bool // transactions carry the tree's digest
 	EagerACL      bool // forbidden writes are refused before they are proposed
 	LeaderAlone   bool // a leader serves no clients

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -382,6 +383,35 @@ func TestHardQuota(t *testing.T) {
 		w.end()
 		r.commitAll() // a quota holds for what is proposed later
 		if a := w.ask(tc.ask.op, tc.ask.rec); a.code != tc.want {
+			t.Errorf("%s: %v, want %v", tc.name, a.code, tc.want)
+		}
+	}
+}
+
+func TestEphemeralLimit(t *testing.T) {
+	r := newRig(t, func(o *Options) { o.MaxEphemerals = 2 })
+	one, other := r.connect(), r.connect()
+	for _, tc := range []struct {
+		name  string
+		other bool
+		op    proto.OpCode
+		rec   jute.Record
+		want  proto.Code
+	}{
+		{"the first", false, proto.OpCreate, mk("/a", proto.FlagEphemeral).rec, proto.OK},
+		{"the last", false, proto.OpCreate, mk("/b", proto.FlagEphemeral).rec, proto.OK},
+		{"one too many", false, proto.OpCreate, mk("/c", proto.FlagEphemeral).rec, proto.ErrQuotaExceeded},
+		{"a persistent znode", false, proto.OpCreate, mk("/p", 0).rec, proto.OK},
+		{"a long path of another session", true, proto.OpCreate, mk("/"+strings.Repeat("x", 512), proto.FlagEphemeral).rec, proto.OK},
+		{"too many bytes", true, proto.OpCreate, mk("/d", proto.FlagEphemeral).rec, proto.ErrQuotaExceeded},
+		{"a delete", false, proto.OpDelete, &proto.PathVersion{Path: "/a", Version: -1}, proto.OK},
+		{"room again", false, proto.OpCreate, mk("/c", proto.FlagEphemeral).rec, proto.OK},
+	} {
+		w := one
+		if tc.other {
+			w = other
+		}
+		if a := w.ask(tc.op, tc.rec); a.code != tc.want {
 			t.Errorf("%s: %v, want %v", tc.name, a.code, tc.want)
 		}
 	}

@@ -3,6 +3,9 @@
 package prepare
 
 import (
+	"fmt"
+	"time"
+
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -21,6 +24,29 @@ func (p *Preparer) quota(path string, count, bytes int64) proto.Code {
 		return proto.ErrQuotaExceeded
 	}
 	return proto.OK
+}
+
+// pathBytesPerEphemeral turns Options.MaxEphemerals into a bound on the bytes of their paths.
+const pathBytesPerEphemeral = 256
+
+// mayOwnMore reports whether the request's session may create another ephemeral znode. Like
+// a quota, it measures committed usage.
+//
+// The limit bounds the transaction that closes the session, during which all clients wait.
+// Several smaller transactions would be unsafe: an election between them would leave a live
+// session without some of its locks.
+func (p *Preparer) mayOwnMore() bool {
+	id, limit := p.req.Session, p.opt.MaxEphemerals
+	count, bytes := p.view.NumEphemerals(id), p.view.EphemeralBytes(id)
+	if limit == 0 || count < limit && bytes < int64(limit)*pathBytesPerEphemeral {
+		return true
+	}
+	if p.now-p.warnedAt >= time.Minute.Milliseconds() {
+		p.warnedAt = p.now
+		p.opt.Logger.Warn("a session has too many ephemeral znodes: its requests for more are declined",
+			"session", fmt.Sprintf("%#x", uint64(id)), "znodes", count, "pathBytes", bytes, "maxEphemeralsPerSession", limit)
+	}
+	return false
 }
 
 // hasRoom reports whether the tree can hold that many bytes of data at path, whose state

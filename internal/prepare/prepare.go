@@ -30,6 +30,7 @@ type Options struct {
 	EnforceQuota    bool
 	Digest          bool          // transactions carry the tree's digest
 	MaxRecord       int           // bytes of the largest transaction
+	MaxEphemerals   int           // of one session; 0 means no limit
 	ContainerUnused time.Duration // see Expired
 
 	Reconfig bool // reconfig is enabled
@@ -44,7 +45,8 @@ type Preparer struct {
 	zxid     proto.Zxid // of the last transaction
 	digest   uint64     // of the tree after it
 	inflight inflight
-	full     bool // the last message about the tree's room said that it is full
+	full     bool  // the last message about the tree's room said that it is full
+	warnedAt int64 // time of the last message about too many ephemeral znodes
 
 	view     tree.View
 	now      int64 // ms since 1970

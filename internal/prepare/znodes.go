@@ -44,7 +44,7 @@ func Create(p *Preparer, s *Step) (jute.Record, proto.Code) {
 		return nil, proto.ErrNoChildrenForEphemeral
 	case code != proto.OK:
 		return nil, code
-	case !p.hasRoom(path, &node, len(s.data)):
+	case !p.hasRoom(path, &node, len(s.data)), s.Ephemeral() && !p.mayOwnMore():
 		return nil, proto.ErrQuotaExceeded
 	}
 

@@ -90,7 +90,7 @@ func pipelineOptions(cfg *config.Config, log *slog.Logger, authority *acl.Author
 	opt := pipeline.Options{
 		Logger: log, ACL: authority, Tick: cfg.TickTime, ServerID: sessionServer(cfg),
 		MinSessionTimeout: cfg.MinSessionTimeout, MaxSessionTimeout: cfg.MaxSessionTimeout,
-		ExtendedTypes: cfg.ExtendedTypes, EnforceQuota: cfg.EnforceQuota, Digest: cfg.DigestEnabled,
+		ExtendedTypes: cfg.ExtendedTypes, EnforceQuota: cfg.EnforceQuota, MaxEphemerals: cfg.MaxEphemerals, Digest: cfg.DigestEnabled,
 		Reconfig: cfg.Ensemble.ReconfigEnabled, LeaderAlone: cfg.Distributed() && !cfg.LeaderServes, MaxRecord: int(cfg.JuteMaxBuffer + cfg.JuteMaxBufferExtra),
 		OutstandingMax: cfg.GlobalOutstandingLimit, OutLimit: outLimit(cfg), OutSum: outShares * outLimit(cfg), WritingMax: writingMax,
 		ThrottleMax:     cfg.RequestThrottle.MaxRequests,
