@@ -45,7 +45,7 @@ internal/storage: jute proto internal/vfs; github.com/klauspost/compress
 internal/prepare: jute proto internal/acl internal/tree
 internal/reply: jute proto
 internal/query: jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
-internal/pipeline: jute proto internal/acl internal/prepare internal/query internal/reply internal/session internal/tree internal/watch
+internal/pipeline: jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
 internal/peernet: jute proto internal/quorum internal/zab internal/sock
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
@@ -73,7 +73,7 @@ var fileOrder = map[string]string{
 	"internal/prepare": "path.go state.go inflight.go step.go request.go prepare.go limits.go znodes.go multi.go sessions.go",
 	"internal/reply":   "encode.go stats.go budget.go queue.go",
 	"internal/query":   "query.go znodes.go multi.go watches.go",
-	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go ops.go
+	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go failures.go ops.go
 		client.go request.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
 		pipeline.go stats.go submit.go handshake.go resume.go sessions.go
 		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go
@@ -139,6 +139,7 @@ var mayStart = map[string]string{
 	"internal/pipeline repeat":                  "expiry of sessions; the reaper of containers",
 	"internal/pipeline system.Go":               "for the others of this package",
 	"internal/pipeline Pipeline.Drain":          "an end of the context ends the wait for the last requests",
+	"internal/pipeline Client.sleep":            "ends the wait after failed authentications",
 	"internal/pipeline Client.startDrain":       "reads that had to wait behind a write",
 	"internal/pipeline Client.answerForApplier": "a long read that the applier came to before a write",
 	"internal/reply Budget.discard":             "the collector, for what large answers leave",

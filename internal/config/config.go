@@ -94,6 +94,8 @@ type Config struct {
 	AuthProviders                map[string]bool // available schemes: ip, digest unless disabled, and those of authProvider.N (ensemble, sasl, x509)
 	EnforceAuth                  EnforceAuth
 	SessionRequireClientSASLAuth bool // answer every request before SASL with SESSIONCLOSEDREQUIRESASLAUTH
+	AuthFailureMaxDelay          time.Duration
+	SASL                         SASL
 
 	FourLetterWords Whitelist // 4lw.commands.whitelist
 

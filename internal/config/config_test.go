@@ -91,6 +91,7 @@ func TestRefused(t *testing.T) {
 		{"digest algorithm", "DigestAuthenticationProvider.digestAlg=ROT13", "is not a known hash"},
 		{"enforce without schemes", "enforce.auth.enabled=true", "zoo.cfg:2: enforce.auth.enabled=true: enforce.auth.schemes is not set"},
 		{"enforce unknown scheme", "enforce.auth.enabled=true\nenforce.auth.schemes=digest, foo", "zoo.cfg:3: enforce.auth.schemes=digest, foo: there is no scheme foo"},
+		{"SASL user without a password", "saslUser.bob=", "is empty"},
 		{"sasl required but absent", "sessionRequireClientSASLAuth=true", "zoo.cfg:2: sessionRequireClientSASLAuth=true: there is no scheme sasl"},
 		{"same ports", "server.1=a:5:5", "zoo.cfg:2: server.1=a:5:5: quorum port and election port must differ, both are 5"},
 		{"same server twice", "server.1=a:1:2\nserver.01=a:3:4", "this id is given twice"},
@@ -177,7 +178,6 @@ func TestWarned(t *testing.T) {
 		{"no port", "", "zoo.cfg: clientPort is not set: the server listens for no client"},
 		{"java auth class", "authProvider.1=com.example.Foo", "zoo.cfg:2: authProvider.1=com.example.Foo: this Java class cannot be loaded"},
 		{"words without commas", "4lw.commands.whitelist=ruok, mntr stat", `names "mntr stat", which is not a four-letter word`},
-		{"failed SASL", "allowSaslFailedClients=true", "not supported yet (SASL is not built yet): allowSaslFailedClients (zoo.cfg:2)"},
 		{"large request", "largeRequestThreshold=9\nlargeRequestMaxBytes=8", "largeRequestThreshold=9 is above largeRequestMaxBytes=8"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -233,7 +233,7 @@ func TestEveryKeyIsHandled(t *testing.T) {
 			switch {
 			case r.fate != honoured && r.off != line && !warned:
 				t.Errorf("not honoured, and no warning: %q", c.Warnings)
-			case r.fate == honoured && r.bind == nil && r.key != "authProvider.N":
+			case r.fate == honoured && r.bind == nil && r.key != "authProvider.N" && len(c.SASL.Users)+len(c.SASL.SuperUsers) == 0:
 				t.Error("honoured, but kept nowhere")
 			}
 		})

@@ -185,7 +185,7 @@ func (l *loader) resolveAuth() {
 		switch scheme := authScheme(s.value); scheme {
 		case "":
 			l.warn("%s: %s=%s: this Java class cannot be loaded; the scheme does not exist here", s.origin, s.key, printable(s.value))
-		case "sasl", "x509":
+		case "x509":
 			c.AuthProviders[scheme] = true
 			l.warn("%s: %s: the scheme %s is not supported yet", s.origin, s.key, scheme)
 		case "digest":
@@ -194,6 +194,7 @@ func (l *loader) resolveAuth() {
 			c.AuthProviders[scheme] = true
 		}
 	}
+	l.resolveSASL()
 	enforcer := "enforce.auth.schemes"
 	if c.SessionRequireClientSASLAuth {
 		enforcer = "sessionRequireClientSASLAuth"

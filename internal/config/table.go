@@ -89,7 +89,7 @@ func IsSecret(name string) bool {
 }
 
 // secretName matches secret keys that have no row, such as misspelt ones.
-var secretName = regexp.MustCompile(`(?i)passw|pwd|secret|digest|credential|token|authname`)
+var secretName = regexp.MustCompile(`(?i)passw|pwd|secret|digest|credential|token|authname|sasl.?user`)
 
 // mask returns value, or asterisks if the key is a secret.
 func mask(key, value string) string {
@@ -248,7 +248,10 @@ func standaloneTable() []section {
 			{key: "enforce.auth.schemes", kind: list, bind: func(c *Config) any { return &c.EnforceAuth.Schemes },
 				doc: "The schemes that count."},
 			{key: "sessionRequireClientSASLAuth", kind: boolean, def: "false", bind: func(c *Config) any { return &c.SessionRequireClientSASLAuth },
-				doc: "Enforce the scheme sasl, which is not built yet. The server refuses to start unless an `authProvider.N` names the SASL provider, and then it serves no client."},
+				doc: "Enforce the scheme sasl. It overrides the two keys above."},
+			{key: "authFailureMaxDelay", kind: span, unit: ms, def: "1000", bind: func(c *Config) any { return &c.AuthFailureMaxDelay },
+				doc: "paddock's own. The longest wait before a client may authenticate, after repeated failures from its address; 0 is off."},
 		}},
+		saslSection(),
 	}
 }

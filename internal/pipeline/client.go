@@ -14,6 +14,7 @@ import (
 	"paddock/internal/prepare"
 	"paddock/internal/query"
 	"paddock/internal/reply"
+	"paddock/internal/sasl"
 	"paddock/internal/session"
 	"paddock/internal/tree"
 	"paddock/internal/watch"
@@ -29,6 +30,7 @@ type shared struct {
 	budget   *reply.Budget
 	started  time.Time
 	counts   Counts
+	failures failures
 
 	outstanding gauge
 	largeBytes  atomic.Int64 // of the large writes in flight
@@ -83,6 +85,7 @@ type Client struct {
 	watches watch.Set
 	ids     atomic.Pointer[[]acl.ID] // the slice is replaced, never changed
 	out     reply.Queue
+	login   login // the reader's
 
 	// The handshake sets these before it closes ready.
 	hello     proto.ConnectRequest
@@ -113,6 +116,14 @@ type Client struct {
 	reads      atomic.Int32 // those that are not pending
 	draining   bool         // a goroutine answers the reads at the head
 	shrunk     sync.Cond
+}
+
+// login is the state of a connection's authentication.
+type login struct {
+	exchange sasl.Server // while SASL runs
+	ended    bool        // SASL has succeeded or failed
+	failed   bool        // a failure in any scheme has been counted
+	delayed  bool        // it has waited because of failures from its address
 }
 
 // call is a request as it was received.

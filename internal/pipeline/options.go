@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"paddock/internal/acl"
+	"paddock/internal/sasl"
 	"paddock/proto"
 )
 
@@ -63,6 +64,16 @@ type Options struct {
 
 	// EnforceAuth is the answer to clients without one of the required schemes; 0 is off.
 	EnforceAuth proto.Code
+	// AuthDelayMax bounds the wait of a client whose address has often failed to authenticate; 0 is off.
+	AuthDelayMax time.Duration
+	SASL         SASL
+}
+
+// SASL says how clients authenticate with SASL. The zero value is a server without it.
+type SASL struct {
+	NewServer func() sasl.Server                // begins an exchange
+	Identity  func(name string) (string, error) // turns an authenticated name into the one for ACLs
+	Failure   proto.Code                        // the answer to a failed exchange; with OK the client stays connected
 }
 
 // Link is the connection of a Client. No method blocks.

@@ -144,13 +144,18 @@ func (r *Reader) dispatch(c *Client, q *call) {
 
 func (r *Reader) authenticate(c *Client, q *call) {
 	r.viewer.close()
-	var why string
-	if q.row.kind == kindAuth {
-		why = c.auth(q)
-	} else {
-		why = c.sasl(q)
+	if d := c.authDelay(); d > 0 {
+		r.beforeBlocking(c)
+		if c.sleep(d); c.gone {
+			return
+		}
 	}
-	if why != "" {
+	serve := c.auth
+	if q.row.kind == kindSASL {
+		r.beforeBlocking(c) // Kerberos may read its key tab
+		serve = c.sasl
+	}
+	if ok, why := serve(q); !ok {
 		r.disconnect(c, why)
 	}
 }

@@ -21,6 +21,7 @@ import (
 func newAuthority(cfg *config.Config) (*acl.Authority, error) {
 	opt := acl.Options{
 		SkipACL: cfg.SkipACL, DigestEnabled: cfg.Digest.Enabled, DigestAlg: cfg.Digest.Alg, SuperDigest: cfg.Digest.SuperDigest,
+		SuperUsers: cfg.SASL.SuperUsers, LetAnySaslUserDoX: cfg.SASL.AnyUser,
 		EnsembleNames: cfg.EnsembleAuthNames,
 		Providers:     acl.Providers{SASL: cfg.AuthProviders["sasl"], X509: cfg.AuthProviders["x509"], Ensemble: cfg.AuthProviders["ensemble"]},
 	}
@@ -97,6 +98,7 @@ func pipelineOptions(cfg *config.Config, log *slog.Logger, authority *acl.Author
 		ThrottleStale:   cfg.RequestThrottle.DropStale && cfg.RequestThrottle.StaleConnectionCheck,
 		ThrottleLate:    cfg.RequestThrottle.DropStale && cfg.RequestThrottle.StaleLatencyCheck,
 		ThrottledOpWait: cfg.ThrottledOpWaitTime, LargeThreshold: int(cfg.LargeRequestThreshold), LargeMax: cfg.LargeRequestMaxBytes,
+		AuthDelayMax:    cfg.AuthFailureMaxDelay,
 		ContainerPeriod: cfg.Container.CheckInterval, ContainerMax: cfg.Container.MaxPerMinute, ContainerUnused: cfg.Container.MaxNeverUsed,
 	}
 	if cfg.Distributed() {

@@ -207,7 +207,7 @@ func newServer(t *testing.T, name string, port int, props string) *server {
 	}
 	// Ticks so long that no session expires by itself.
 	cfg := fmt.Sprintf("tickTime=300000\ndataDir=%s\nclientPort=%d\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\nadmin.enableServer=false\n"+
-		"4lw.commands.whitelist=*\nextendedTypesEnabled=true\npreAllocSize=64\nforceSync=no\n", filepath.Join(dir, "data"), port)
+		"4lw.commands.whitelist=*\nextendedTypesEnabled=true\npreAllocSize=64\nforceSync=no\nauthFailureMaxDelay=0\n", filepath.Join(dir, "data"), port)
 	if err := os.WriteFile(filepath.Join(dir, "zoo.cfg"), []byte(cfg), 0o600); err != nil {
 		t.Fatal(err)
 	}
