@@ -38,6 +38,7 @@ internal/zab: jute proto internal/quorum
 internal/config: internal/vfs internal/quorum; mvdan.cc/sh/v3
 internal/session:
 internal/jaas:
+internal/kerberos: internal/jaas internal/secret; github.com/jcmturner/gokrb5/v8
 internal/acl: jute proto
 internal/watch: proto
 internal/tree: jute proto
@@ -59,6 +60,7 @@ cmd/paddock: zk internal/cli internal/config internal/logs internal/memlimit int
 internal/testport:
 internal/servertest/process:
 internal/servertest: internal/config internal/server internal/servertest/process internal/testport
+internal/kerberos/kdctest: internal/servertest/process internal/testport
 internal/golden: *
 internal/check: *; github.com/anishathalye/porcupine
 internal/sim: jute proto internal/acl internal/pipeline internal/session internal/tree internal/quorum internal/zab internal/check; github.com/anishathalye/porcupine
@@ -134,6 +136,8 @@ var mayStart = map[string]string{
 	"internal/ensemble role.adopt":      "moves the client port",
 	"internal/ensemble Driver.handOver": "ends the wait when the driver stops",
 
+	"internal/kerberos NewLogin": "asks the KDC for tickets, and renews them",
+
 	"internal/logs NewWriter": "writes the log, whose reader may be slow",
 
 	"internal/pipeline repeat":                  "expiry of sessions; the reaper of containers",
@@ -166,7 +170,7 @@ var mayStart = map[string]string{
 }
 
 // testTools are packages that only tests import; they may start goroutines.
-var testTools = []string{"internal/check", "internal/crashtest", "internal/golden", "internal/servertest", "internal/servertest/process", "internal/sim", "internal/testport"}
+var testTools = []string{"internal/check", "internal/crashtest", "internal/golden", "internal/kerberos/kdctest", "internal/servertest", "internal/servertest/process", "internal/sim", "internal/testport"}
 
 const module = "paddock"
 

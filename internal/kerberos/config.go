@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kerberos
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/jcmturner/gokrb5/v8/config"
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+)
+
+// Config says where the realms are described.
+type Config struct {
+	File  string // java.security.krb5.conf; by default $KRB5_CONFIG, or /etc/krb5.conf if it exists
+	Realm string // java.security.krb5.realm: the default realm, instead of the file's
+	KDC   string // java.security.krb5.kdc: the KDCs of Realm, with colons between them
+	Host  string // replaces _HOST in an entry's principal; by default the machine's name
+}
+
+const (
+	systemConfig    = "/etc/krb5.conf"
+	maxIncludeDepth = 8
+)
+
+// usedDefaults are the keys of [libdefaults] that gokrb5 gets to see.
+var usedDefaults = []string{
+	"default_realm", "default_keytab_name", "clockskew", "ticket_lifetime", "renew_lifetime",
+	"dns_lookup_kdc", "udp_preference_limit",
+}
+
+func (c Config) load() (*config.Config, error) {
+	if (c.Realm == "") != (c.KDC == "") {
+		return nil, errors.New("java.security.krb5.realm and java.security.krb5.kdc must be set together")
+	}
+	p, files := newProfile(), c.files()
+	for _, file := range files {
+		if err := p.read(file, 0); err != nil {
+			return nil, fmt.Errorf("reading the Kerberos configuration: %w", err)
+		}
+	}
+	if c.Realm != "" {
+		p.defaults["default_realm"] = c.Realm
+		p.kdcs[c.Realm] = hostWithPort.FindAllString(c.KDC, -1)
+	}
+	conf, err := p.config()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", strings.Join(files, ", "), err)
+	}
+	return conf, nil
+}
+
+func (c Config) files() []string {
+	if c.File != "" {
+		return []string{c.File}
+	}
+	return slices.DeleteFunc(filepath.SplitList(cmp.Or(os.Getenv("KRB5_CONFIG"), systemConfig)), func(file string) bool {
+		_, err := os.Stat(file)
+		return errors.Is(err, os.ErrNotExist)
+	})
+}
+
+var (
+	hostWithPort = regexp.MustCompile(`[^:\s]+(:\d+(:|$))?`)
+	endsInPort   = regexp.MustCompile(`:\d+$`)
+	includedName = regexp.MustCompile(`^([\w-]+|[^.].*\.conf)$`)
+	comment      = regexp.MustCompile(`(^|\s)[#;].*`)
+)
+
+// A profile is what we use of krb5.conf. gokrb5's own reader fails on the files of common
+// distributions: it knows no includes, repeated sections, nested blocks or newer values.
+type profile struct {
+	defaults map[string]string   // [libdefaults]
+	domains  map[string]string   // [domain_realm]
+	kdcs     map[string][]string // by realm
+}
+
+func newProfile() *profile {
+	return &profile{map[string]string{}, map[string]string{}, map[string][]string{}}
+}
+
+func (p *profile) read(file string, depth int) error {
+	if depth > maxIncludeDepth {
+		return fmt.Errorf("%s: includes are nested too deeply", file)
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	return p.parse(string(text), func(directive, path string) error {
+		if directive == "include" {
+			return p.read(path, depth+1)
+		}
+		entries, err := os.ReadDir(path)
+		for _, e := range entries {
+			if err == nil && !e.IsDir() && includedName.MatchString(e.Name()) {
+				err = p.read(filepath.Join(path, e.Name()), depth+1)
+			}
+		}
+		return err
+	})
+}
+
+func (p *profile) parse(text string, include func(directive, path string) error) error {
+	var section, lastKey string
+	var blocks []string
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(comment.ReplaceAllString(line, ""))
+		if line == "" {
+			continue
+		}
+		key, value, _ := strings.Cut(line, "=")
+		key, value = strings.TrimSpace(key), strings.Trim(value, " \t\"")
+		switch first := strings.Fields(line)[0]; {
+		case first == "include" || first == "includedir":
+			if err := include(first, strings.TrimSpace(line[len(first):])); err != nil {
+				return err
+			}
+		case line[0] == '[':
+			section, blocks = strings.ToLower(strings.Trim(line, "[]* ")), nil
+		case line[0] == '}':
+			blocks = blocks[:max(len(blocks)-1, 0)]
+		case line == "{":
+			blocks = append(blocks, lastKey)
+		case value == "{":
+			blocks = append(blocks, key)
+		case value != "":
+			p.set(section, blocks, strings.ToLower(key), value)
+		}
+		lastKey = key
+	}
+	return nil
+}
+
+// set records a value. The first value of a key wins, as in MIT Kerberos.
+func (p *profile) set(section string, blocks []string, key, value string) {
+	switch {
+	case section == "libdefaults" && len(blocks) == 0:
+		p.defaults[key] = cmp.Or(p.defaults[key], value)
+	case section == "domain_realm":
+		p.domains[key] = cmp.Or(p.domains[key], value)
+	case section == "realms" && len(blocks) == 1 && key == "kdc":
+		p.kdcs[blocks[0]] = append(p.kdcs[blocks[0]], strings.Fields(value)...)
+	}
+}
+
+func (p *profile) config() (*config.Config, error) {
+	text := "[libdefaults]\ndns_lookup_kdc = true\n"
+	for _, key := range usedDefaults {
+		if value, ok := p.defaults[key]; ok {
+			text += key + " = " + value + "\n"
+		}
+	}
+	conf, err := config.NewFromString(text)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(conf.DomainRealm, p.domains)
+	for name, kdcs := range p.kdcs {
+		realm := config.Realm{Realm: name}
+		for _, kdc := range kdcs {
+			if kdc = strings.TrimSuffix(kdc, ":"); !endsInPort.MatchString(kdc) {
+				kdc += ":88"
+			}
+			realm.KDC = append(realm.KDC, kdc)
+		}
+		conf.Realms = append(conf.Realms, realm)
+	}
+	permitted := cmp.Or(p.defaults["permitted_enctypes"], "default")
+	conf.LibDefaults.PermittedEnctypeIDs = encryptionTypes(permitted)
+	conf.LibDefaults.DefaultTktEnctypeIDs = encryptionTypes(cmp.Or(p.defaults["default_tkt_enctypes"], permitted))
+	conf.LibDefaults.DefaultTGSEnctypeIDs = encryptionTypes(cmp.Or(p.defaults["default_tgs_enctypes"], permitted))
+	return conf, nil
+}
+
+// aes lists the supported encryption types. RFC 8429 deprecates RC4 and triple DES.
+var aes = []int32{
+	etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA1_96,
+	etypeID.AES256_CTS_HMAC_SHA384_192, etypeID.AES128_CTS_HMAC_SHA256_128,
+}
+
+// encryptionTypes returns the supported types of a list such as "DEFAULT -aes128-cts".
+func encryptionTypes(list string) []int32 {
+	var ids []int32
+	for word := range strings.FieldsSeq(strings.ToLower(strings.ReplaceAll(list, ",", " "))) {
+		name := strings.TrimLeft(word, "+-")
+		for _, id := range aes {
+			switch {
+			case name != "default" && name != "aes" && etypeID.ETypesByName[name] != id:
+			case word[0] == '-':
+				ids = slices.DeleteFunc(ids, func(other int32) bool { return other == id })
+			case !slices.Contains(ids, id):
+				ids = append(ids, id)
+			}
+		}
+	}
+	return ids
+}
