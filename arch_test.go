@@ -35,7 +35,8 @@ internal/logs:
 internal/memlimit:
 internal/quorum:
 internal/zab: jute proto internal/quorum
-internal/config: internal/vfs internal/quorum; mvdan.cc/sh/v3
+internal/certs: internal/secret; github.com/pavlo-v-chernykh/keystore-go/v4 github.com/youmark/pkcs8 golang.org/x/crypto software.sslmate.com/src/go-pkcs12
+internal/config: internal/certs internal/vfs internal/quorum; mvdan.cc/sh/v3
 internal/session:
 internal/jaas:
 internal/kerberos: internal/jaas internal/secret; github.com/jcmturner/gokrb5/v8
@@ -61,6 +62,8 @@ internal/testport:
 internal/servertest/process:
 internal/servertest: internal/config internal/server internal/servertest/process internal/testport
 internal/kerberos/kdctest: internal/servertest/process internal/testport
+
+internal/certs/certtest: ; github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
 internal/golden: *
 internal/check: *; github.com/anishathalye/porcupine
 internal/sim: jute proto internal/acl internal/pipeline internal/session internal/tree internal/quorum internal/zab internal/check; github.com/anishathalye/porcupine
@@ -137,6 +140,8 @@ var mayStart = map[string]string{
 	"internal/ensemble Driver.handOver": "ends the wait when the driver stops",
 
 	"internal/kerberos NewLogin": "asks the KDC for tickets, and renews them",
+
+	"internal/certs Load": "reloads the stores; warns of their end",
 
 	"internal/logs NewWriter": "writes the log, whose reader may be slow",
 

@@ -18,6 +18,7 @@ package config
 import (
 	"time"
 
+	"paddock/internal/certs"
 	"paddock/internal/quorum"
 )
 
@@ -98,6 +99,9 @@ type Config struct {
 	SASL                         SASL
 
 	FourLetterWords Whitelist // 4lw.commands.whitelist
+
+	TLS       certs.Settings // ssl.*, fips-mode and client.certReload
+	QuorumTLS certs.Settings // ssl.quorum.* and sslQuorumReloadCertFiles
 
 	Ensemble Ensemble // parsed and validated, but without effect on a standalone server
 

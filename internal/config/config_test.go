@@ -655,7 +655,7 @@ func TestEnsembleNamesWhatItLeavesOut(t *testing.T) {
 			continue
 		case r.off != "":
 			value = "true"
-		case value == "" && r.oneOf == nil:
+		case value == "" && r.check == nil:
 			value = "x"
 		}
 		text += r.key + "=" + value + "\n"
@@ -667,7 +667,7 @@ func TestEnsembleNamesWhatItLeavesOut(t *testing.T) {
 	}
 	said := strings.Join(c.Warnings, "\n")
 	for _, key := range keys {
-		if !strings.Contains(said, key+" (") {
+		if find(key).bind == nil && !strings.Contains(said, key+" (") {
 			t.Errorf("%s is not named in\n%s", key, said)
 		}
 	}

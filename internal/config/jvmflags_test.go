@@ -176,7 +176,7 @@ func TestNoSecretIsShown(t *testing.T) {
 		"agent":             {flags: "-javaagent:x.jar=password=" + secret},
 		"unknown property":  {flags: "-Dmy.password=" + secret},
 		"misspelt property": {flags: "-Dzookeeper.ssl.keystore.password=" + secret},
-		"variable in it":    {flags: "-Dzookeeper.ssl.keyStore.password=$" + secret},
+		"variable in it":    {flags: "-Dzookeeper.ssl.quorum.keyStore.password=$" + secret},
 		"digest":            {file: "DigestAuthenticationProvider.superDigest=" + secret},
 		"quoted digest":     {file: `DigestAuthenticationProvider.superDigest="super:` + secret + `"`},
 		"escape":            {file: `ssl.keyStore.password=\u` + secret},

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/certs"
 	"paddock/internal/quorum"
 )
 
@@ -100,6 +101,8 @@ func Load(src Source) (*Config, error) {
 		Given:      map[string]Given{},
 		Properties: map[string]string{},
 		Ensemble:   Ensemble{Members: &quorum.Config{}},
+		TLS:        certs.Settings{Role: certs.ClientPort},
+		QuorumTLS:  certs.Settings{Role: certs.Quorum},
 	}}
 	l.collectBase()
 	l.collectProperties()

@@ -5,6 +5,7 @@ package config
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -19,7 +20,7 @@ type section struct {
 
 // table has every key. docs/configuration.md is generated from it.
 var table = sync.OnceValue(func() []section {
-	all := append(append(standaloneTable(), ensembleTable()...), laterTable()...)
+	all := slices.Concat(standaloneTable(), ensembleTable(), storesTable(), laterTable())
 	for _, s := range all {
 		for i := range s.rows {
 			r := &s.rows[i]

@@ -65,7 +65,6 @@ func ensembleTable() []section {
 		{title: "Security between servers", fate: ensembleLater, why: "TLS and SASL between servers are not built yet", rows: []row{
 			{key: "sslQuorum", kind: boolean, spell: fileOnly, def: "false", doc: "TLS between servers. **With `true` a member refuses to start.**"},
 			{key: "portUnification", kind: boolean, spell: fileOnly, def: "false", doc: "Quorum ports accept TLS and plain text. **With `true` a member refuses to start.**"},
-			{key: "sslQuorumReloadCertFiles", kind: boolean, spell: fileOnly, def: "false", doc: "Watch the key and trust stores."},
 			{key: "quorum.auth.enableSasl", kind: boolean, spell: fileOnly, def: "false", doc: "SASL between servers. **With `true` a member refuses to start.**"},
 			{key: "quorum.auth.learnerRequireSasl", kind: boolean, spell: fileOnly, def: "false", doc: "Learners require it. **With `true` a member refuses to start.**"},
 			{key: "quorum.auth.serverRequireSasl", kind: boolean, spell: fileOnly, def: "false", doc: "Leaders require it. **With `true` a member refuses to start.**"},
@@ -73,35 +72,5 @@ func ensembleTable() []section {
 			{key: "quorum.auth.server.saslLoginContext", kind: text, spell: fileOnly, def: "QuorumServer", doc: "Section of the JAAS file."},
 			{key: "quorum.auth.kerberos.servicePrincipal", kind: text, spell: fileOnly, def: "zkquorum/localhost", doc: "Kerberos principal of the servers."},
 		}},
-		{title: "TLS stores between servers", fate: ensembleLater, why: "TLS between servers is not built yet", rows: tlsRows("ssl.quorum.", "true")},
 	}
-}
-
-// tlsRows returns the TLS keys that the client port and the quorum ports have in common.
-func tlsRows(prefix, hostChecks string) []row {
-	rows := []row{
-		{key: "protocol", doc: "TLS version to offer."},
-		{key: "enabledProtocols", doc: "Comma list of TLS versions."},
-		{key: "ciphersuites", doc: "Comma list of cipher suites."},
-		{key: "hostnameVerification", kind: boolean, def: "true", doc: "Check the peer's name against its certificate."},
-		{key: "clientHostnameVerification", kind: boolean, def: hostChecks, doc: "The same for the side that connects."},
-		{key: "allowReverseDnsLookup", kind: boolean, def: hostChecks, doc: "Look names up for that check."},
-		{key: "crl", kind: boolean, def: "false", doc: "Certificate revocation lists."},
-		{key: "ocsp", kind: boolean, def: "false", doc: "OCSP."},
-		{key: "clientAuth", def: "need", oneOf: []string{"need", "want", "none", "NEED", "WANT", "NONE"}, doc: "Ask for a client certificate: need, want or none."},
-		{key: "handshakeDetectionTimeoutMillis", kind: number, def: "5000", doc: "Timeout to detect TLS."},
-		{key: "context.supplier.class", doc: "A Java class; it cannot be loaded."},
-	}
-	for _, store := range []string{"keyStore", "trustStore"} {
-		rows = append(rows,
-			row{key: store + ".location", doc: "File."},
-			row{key: store + ".password", secret: true, doc: "Password of the file."},
-			row{key: store + ".passwordPath", doc: "File that holds the password; wins over the password given inline."},
-			row{key: store + ".type", oneOf: []string{"", "JKS", "PEM", "PKCS12", "BCFKS"}, doc: "JKS, PEM or PKCS12; by default from the file's ending."},
-		)
-	}
-	for i := range rows {
-		rows[i].key = prefix + rows[i].key
-	}
-	return rows
 }

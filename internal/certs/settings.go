@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package certs turns Apache's TLS settings and the stores that they name into
+// configurations for crypto/tls.
+//
+// Load reports each mistake in a store with the file and the reason. A handshake
+// uses the stores as they were last loaded without a mistake, and a reload does
+// not touch open connections. No error and no log line contains a password.
+package certs
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// A Role says which connections the settings are for.
+type Role int
+
+const (
+	Client     Role = iota // a client, which may do without stores
+	ClientPort             // a server's port for clients
+	Quorum                 // both ends of the connections between servers
+)
+
+// Settings holds the keys below ssl. or ssl.quorum.; package config has their defaults.
+type Settings struct {
+	Role       Role
+	KeyStore   Store
+	TrustStore Store // a Client without one trusts the system's authorities
+	Reload     bool  // load the stores again when their files change
+
+	Protocol         string   // the only version, unless EnabledProtocols is set
+	EnabledProtocols []string // empty is TLS 1.2 and 1.3
+	CipherSuites     []string // empty is Go's default
+
+	ClientAuth                 string // need, want or none, in any case; "" is need
+	HostnameVerification       bool   // check the name of a server; false also turns the next one off
+	ClientHostnameVerification bool   // check the address of a client
+	AllowReverseDNSLookup      bool   // the names of an address count in these checks
+	FIPSMode                   bool   // the addresses of a name do not count in them
+	CRL, OCSP                  bool   // check for revocation; OCSP falls back to the lists
+
+	DetectionTimeout time.Duration // for the owner of the port: the wait for the bytes that tell TLS from plain
+}
+
+// A Store names a file with keys or certificates.
+type Store struct {
+	Location     string
+	Type         string // PEM, PKCS12 or JKS, in any case; "" is found from the content
+	Password     string
+	PasswordPath string // a file with the password; wins over Password
+}
+
+// key returns the full name of a configuration key, for messages.
+func (s *Settings) key(name string) string {
+	if s.Role == Quorum {
+		return "ssl.quorum." + name
+	}
+	return "ssl." + name
+}
+
+func (s *Settings) clientAuth() (tls.ClientAuthType, error) {
+	switch strings.ToLower(s.ClientAuth) {
+	case "", "need":
+		return tls.RequireAndVerifyClientCert, nil
+	case "want":
+		return tls.VerifyClientCertIfGiven, nil
+	case "none":
+		return tls.NoClientCert, nil
+	}
+	return 0, fmt.Errorf("%s is %q: want need, want or none", s.key("clientAuth"), s.ClientAuth)
+}
+
+// requireStores reports a store that the role needs and lacks. A server never falls back to the system's
+// authorities, because anybody can get a certificate from them.
+func (s *Settings) requireStores(auth tls.ClientAuthType) error {
+	switch {
+	case s.Role == Client:
+	case s.KeyStore.Location == "":
+		return errors.New(s.key("keyStore.location") + " is not set: TLS needs a key and a certificate")
+	case s.TrustStore.Location == "" && (s.Role == Quorum || auth == tls.RequireAndVerifyClientCert):
+		return errors.New(s.key("trustStore.location") + " is not set: the server could verify no peer")
+	}
+	return nil
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package certs
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// maxFile bounds a store or a revocation list, in bytes. The authorities of a system take about 200 KiB.
+const maxFile = 32 << 20
+
+// stores is the immutable result of one load of both stores.
+type stores struct {
+	own   []tls.Certificate
+	roots *x509.CertPool    // nil is the system's
+	first *x509.Certificate // of those that own depends on, the first to expire; nil without a key store
+}
+
+func (s *Settings) loadStores(now time.Time) (*stores, error) {
+	st := &stores{}
+	if s.Role != Client || s.TrustStore.Location != "" {
+		st.roots = x509.NewCertPool()
+	}
+	if s.KeyStore.Location != "" {
+		if err := st.loadKeys(s.KeyStore, now); err != nil {
+			return nil, fmt.Errorf("%s %s: %w", s.key("keyStore"), s.KeyStore.Location, err)
+		}
+	}
+	if s.TrustStore.Location != "" {
+		if err := st.loadTrust(s.TrustStore, now); err != nil {
+			return nil, fmt.Errorf("%s %s: %w", s.key("trustStore"), s.TrustStore.Location, err)
+		}
+	}
+	return st, nil
+}
+
+// loadKeys takes the keys that have a valid certificate. A store may keep an expired entry beside its successor.
+func (st *stores) loadKeys(store Store, now time.Time) error {
+	c, err := store.read(true)
+	if err != nil {
+		return err
+	}
+	err = errors.New("the file has no private key")
+	for _, key := range c.keys {
+		err = st.addKey(key, c.certs, now)
+	}
+	if len(st.own) == 0 {
+		return err
+	}
+	return nil
+}
+
+func (st *stores) addKey(key crypto.PrivateKey, certs []*x509.Certificate, now time.Time) error {
+	signer, signs := key.(crypto.Signer)
+	i := slices.IndexFunc(certs, func(cert *x509.Certificate) bool {
+		public, ok := cert.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
+		return signs && ok && public.Equal(signer.Public())
+	})
+	if i < 0 {
+		return errors.New("the file has no certificate for its private key")
+	}
+	if err := checkDates(certs[i], now); err != nil {
+		return err
+	}
+	own := tls.Certificate{PrivateKey: key, Leaf: certs[i]}
+	for _, cert := range chainOf(own.Leaf, certs) {
+		own.Certificate = append(own.Certificate, cert.Raw)
+		st.dependOn(cert)
+	}
+	st.own = append(st.own, own)
+	return nil
+}
+
+func (st *stores) dependOn(cert *x509.Certificate) {
+	if st.first == nil || cert.NotAfter.Before(st.first.NotAfter) {
+		st.first = cert
+	}
+}
+
+func (st *stores) loadTrust(store Store, now time.Time) error {
+	c, err := store.read(false)
+	if err != nil {
+		return err
+	}
+	if len(c.trusted) == 0 {
+		return errors.New("the file has no trusted certificate")
+	}
+	if !slices.ContainsFunc(c.trusted, func(cert *x509.Certificate) bool { return checkDates(cert, now) == nil }) {
+		return checkDates(c.trusted[0], now)
+	}
+	for _, cert := range c.trusted {
+		st.roots.AddCert(cert)
+	}
+	return nil
+}
+
+// chainOf returns leaf and then its issuers among certs, each once.
+func chainOf(leaf *x509.Certificate, certs []*x509.Certificate) []*x509.Certificate {
+	chain := []*x509.Certificate{leaf}
+	for i := 0; i < len(chain); i++ {
+		for _, cert := range certs {
+			if issued(cert, chain[i]) && !slices.ContainsFunc(chain, cert.Equal) {
+				chain = append(chain, cert)
+			}
+		}
+	}
+	return chain
+}
+
+func issued(issuer, cert *x509.Certificate) bool {
+	return bytes.Equal(issuer.RawSubject, cert.RawIssuer) &&
+		issuer.CheckSignature(cert.SignatureAlgorithm, cert.RawTBSCertificate, cert.Signature) == nil
+}
+
+func checkDates(cert *x509.Certificate, now time.Time) error {
+	switch {
+	case now.After(cert.NotAfter):
+		return fmt.Errorf("the certificate %q expired at %s", cert.Subject, cert.NotAfter.Format(time.RFC3339))
+	case now.Before(cert.NotBefore):
+		return fmt.Errorf("the certificate %q is not valid before %s", cert.Subject, cert.NotBefore.Format(time.RFC3339))
+	}
+	return nil
+}
+
+func (s Store) read(withKeys bool) (contents, error) {
+	password := s.Password
+	if s.PasswordPath != "" {
+		text, err := readFile(s.PasswordPath)
+		if err != nil {
+			return contents{}, fmt.Errorf("password file %s: %w", s.PasswordPath, err)
+		}
+		password = strings.TrimSuffix(strings.TrimSuffix(string(text), "\n"), "\r")
+	}
+	data, err := readFile(s.Location)
+	if err != nil {
+		return contents{}, err
+	}
+	c, err := decode(data, s.Type, password, withKeys)
+	if errors.Is(err, errPassword) && password == "" {
+		err = errors.New("the file needs a password, and none is set")
+	}
+	return c, err
+}
+
+// readFile leaves it to the caller to name a file that cannot be opened.
+func readFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err.(*fs.PathError).Err
+	}
+	defer f.Close()
+	return readBounded(f)
+}
+
+func readBounded(r io.Reader) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, maxFile+1))
+	if len(data) > maxFile {
+		return nil, fmt.Errorf("the file is larger than %d MiB", maxFile>>20)
+	}
+	return data, err
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"slices"
+	"strings"
+
+	"paddock/internal/certs"
+)
+
+// storesTable returns the keys that make up Config.TLS and Config.QuorumTLS.
+func storesTable() []section {
+	return []section{
+		{title: "TLS stores for clients", rows: append(clientStoreRows(),
+			row{key: "client.certReload", kind: boolean, def: "false", bind: func(c *Config) any { return &c.TLS.Reload },
+				doc: "Load the stores again when their files change."})},
+		{title: "TLS stores between servers", fate: ensemble, rows: append(
+			tlsRows("ssl.quorum.", "true", func(c *Config) *certs.Settings { return &c.QuorumTLS }),
+			row{key: "sslQuorumReloadCertFiles", kind: boolean, spell: fileOnly, def: "false",
+				bind: func(c *Config) any { return &c.QuorumTLS.Reload }, doc: "Load the stores again when their files change."})},
+		{title: "Java's TLS classes", fate: noEffect, why: "TLS comes from Go's library and the stores", rows: silent(
+			"ssl.sslProvider", "ssl.context.supplier.class", "ssl.quorum.sslProvider", "ssl.quorum.context.supplier.class")},
+	}
+}
+
+// clientStoreRows returns the keys that a client and the server's port for clients have in common.
+func clientStoreRows() []row {
+	return append(tlsRows("ssl.", "false", func(c *Config) *certs.Settings { return &c.TLS }),
+		row{key: "fips-mode", kind: boolean, def: "true", bind: func(c *Config) any { return &c.TLS.FIPSMode },
+			doc: "With `false` a client also accepts a certificate for an address of the name that it dialled. The key restricts no algorithm."})
+}
+
+// tlsRows returns the keys that the client port and the quorum ports have in common.
+func tlsRows(prefix, hostChecks string, of func(*Config) *certs.Settings) []row {
+	rows := slices.Concat(
+		storeRows("keyStore", "the private key and its certificates", func(c *Config) *certs.Store { return &of(c).KeyStore }),
+		storeRows("trustStore", "the trusted certificates", func(c *Config) *certs.Store { return &of(c).TrustStore }),
+		[]row{
+			{key: "protocol", bind: func(c *Config) any { return &of(c).Protocol },
+				doc: "The only version of TLS, unless `enabledProtocols` is set."},
+			{key: "enabledProtocols", kind: list, bind: func(c *Config) any { return &of(c).EnabledProtocols },
+				doc: "Versions of TLS. Default: `TLSv1.2,TLSv1.3`."},
+			{key: "ciphersuites", kind: list, bind: func(c *Config) any { return &of(c).CipherSuites },
+				doc: "Cipher suites. Default: those of Go."},
+			{key: "clientAuth", def: "need", check: anyCase("need", "want", "none"), bind: func(c *Config) any { return &of(c).ClientAuth },
+				empty: "is empty, which means need", doc: "Whether the side that connects shows a certificate: `need`, `want` or `none`."},
+			{key: "hostnameVerification", kind: boolean, def: "true", bind: func(c *Config) any { return &of(c).HostnameVerification },
+				doc: "A server's certificate must name its host. `false` also turns the next check off."},
+			{key: "clientHostnameVerification", kind: boolean, def: hostChecks,
+				bind: func(c *Config) any { return &of(c).ClientHostnameVerification },
+				doc:  "The certificate of the side that connects must name its address."},
+			{key: "allowReverseDnsLookup", kind: boolean, def: hostChecks, bind: func(c *Config) any { return &of(c).AllowReverseDNSLookup },
+				doc: "In both checks a name of the address counts too, if it resolves to the address."},
+			{key: "crl", kind: boolean, def: "false", bind: func(c *Config) any { return &of(c).CRL },
+				doc: "Check a peer's certificates against their revocation lists."},
+			{key: "ocsp", kind: boolean, def: "false", bind: func(c *Config) any { return &of(c).OCSP },
+				doc: "Ask their OCSP responders, and use the lists if none answers."},
+			{key: "handshakeDetectionTimeoutMillis", kind: span, unit: ms, def: "5000",
+				bind: func(c *Config) any { return &of(c).DetectionTimeout },
+				doc:  "Time to wait for the bytes that tell TLS from plain text, in ms."},
+		})
+	for i := range rows {
+		rows[i].key = prefix + rows[i].key
+	}
+	return rows
+}
+
+func storeRows(name, content string, of func(*Config) *certs.Store) []row {
+	return []row{
+		{key: name + ".location", bind: func(c *Config) any { return &of(c).Location }, doc: "File with " + content + "."},
+		{key: name + ".password", secret: true, bind: func(c *Config) any { return &of(c).Password }, doc: "Its password."},
+		{key: name + ".passwordPath", bind: func(c *Config) any { return &of(c).PasswordPath },
+			doc: "File that holds the password. It wins over the key above."},
+		{key: name + ".type", check: anyCase("PEM", "PKCS12", "JKS", "BCFKS"), bind: func(c *Config) any { return &of(c).Type },
+			doc: "`PEM`, `PKCS12` or `JKS`. Default: found from the content."},
+	}
+}
+
+// anyCase returns a check that accepts one of the names in any case, or an empty value.
+func anyCase(names ...string) func(string) string {
+	return func(s string) string {
+		if s == "" || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, s) }) {
+			return ""
+		}
+		return "must be one of " + quoteAll(names)
+	}
+}
+
+// ClientTLS returns the TLS settings of a client. The function property returns the value of a property
+// such as zookeeper.ssl.keyStore.location, or "". Any error is of type Problems.
+func ClientTLS(property func(name string) string) (certs.Settings, error) {
+	l := &loader{cfg: &Config{}}
+	l.applyDefaults()
+	for _, r := range clientStoreRows() {
+		name := "zookeeper." + r.key
+		if value := trimJava(property(name)); value != "" {
+			if reason, _ := r.store(l.cfg, value); reason != "" {
+				l.refuse(Origin{File: "client properties"}, name, value, reason)
+			}
+		}
+	}
+	if len(l.problems) > 0 {
+		return certs.Settings{}, l.problems
+	}
+	return l.cfg.TLS, nil
+}
