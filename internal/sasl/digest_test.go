@@ -39,6 +39,24 @@ func TestExampleOfRFC2831(t *testing.T) {
 	}
 }
 
+// These responses are from Java's client. The last asks to act as another user, which must
+// not change its identity (CVE-2026-100252).
+func TestResponsesOfJava(t *testing.T) {
+	const common = `,realm="zk-sasl-md5",nonce="n",nc=00000001,digest-uri="zookeeper/zk-sasl-md5",maxbuf=65536,qop=auth`
+	for _, row := range []struct{ identity, names, cnonce, response string }{
+		{"jürgen", `charset=utf-8,username="jürgen"`, "gwAkuhCrwoRlgBuWT2TZXL8S/hBHKJBBfsYNM4gZ", "f41f109c025ee66fa4e7d2b4380c9fd3"},
+		{"jürgen", "username=\"j\xfcrgen\"", "tiugZqJuA2B5HWpGreRcQnI0+eMPLNVDx28HDv6f", "6d9baf581bf54750d61575781a9a4007"},
+		{"иван", `charset=utf-8,username="иван"`, "eFJpvoZyFUYaZMPXzFea/zqsOXG/jFNurwclbuh5", "9f14d4e3d67875e43d72b6696d9f6f99"},
+		{"bob", `username="bob",authzid="super"`, "2L2PS7z9tBOj1vALX6kwNZWHj/Ukrj/DqXIx49Q/", "68785dc77f4a086f41bfa592e051902d"},
+	} {
+		s := &digestServer{service: ClientService, users: users, nonce: "n", step: second}
+		_, err := s.Next([]byte(row.names + common + ",cnonce=" + quote(row.cnonce) + ",response=" + row.response))
+		if err != nil || s.Identity() != row.identity {
+			t.Errorf("%q: identity %q, %v", row.names, s.Identity(), err)
+		}
+	}
+}
+
 func TestExchange(t *testing.T) {
 	for user, password := range users {
 		c, s := NewDigestClient(ClientService, user, password), NewDigestServer(ClientService, users)
