@@ -53,7 +53,7 @@ internal/peernet: jute proto internal/quorum internal/zab internal/sock
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: proto internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
-internal/server: proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/peernet internal/pipeline internal/quorum internal/replica internal/storage internal/tree internal/vfs internal/zab
+internal/server: proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab
 zk: jute proto internal/sasl
 internal/cli: proto zk internal/config internal/quorum
 cmd/paddock: zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra

@@ -102,6 +102,10 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (err error) {
 	cfg, log := s.cfg, s.log
 	defer close(s.wired)
+	pipeOptions := pipelineOptions(cfg, log, authority)
+	if pipeOptions.SASL, err = clientSASL(cfg, log); err != nil {
+		return err
+	}
 	own := opt.FS == nil // a test's file system needs no lock
 	if own {
 		opt.FS = vfs.OS
@@ -132,7 +136,7 @@ func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (
 		s.tree.Close()
 		return err
 	}
-	s.pipe = pipeline.New(s.tree, pipelineOptions(cfg, log, authority))
+	s.pipe = pipeline.New(s.tree, pipeOptions)
 	s.keeper = replica.NewKeeper(s.store, s.tree, keeperOptions(cfg, log, s.Recovered))
 	if cfg.Distributed() {
 		err = s.startEnsemble(log, opt)

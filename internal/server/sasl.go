@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"slices"
+
+	"paddock/internal/acl"
+	"paddock/internal/config"
+	"paddock/internal/jaas"
+	"paddock/internal/kerberos"
+	"paddock/internal/pipeline"
+	"paddock/internal/sasl"
+	"paddock/internal/secret"
+	"paddock/proto"
+)
+
+// loadJAAS reads the JAAS file. It returns no sections if none is configured.
+func loadJAAS(cfg *config.Config, log *slog.Logger) (jaas.File, error) {
+	if cfg.SASL.JAASFile == "" {
+		return nil, nil
+	}
+	secret.Warn(log, jaas.Path(cfg.SASL.JAASFile))
+	return jaas.LoadWith(cfg.SASL.JAASFile, cfg.Properties)
+}
+
+func kerberosConfig(cfg *config.Config) kerberos.Config {
+	return kerberos.Config{File: cfg.SASL.Krb5Conf, Realm: cfg.SASL.Krb5Realm, KDC: cfg.SASL.Krb5KDC}
+}
+
+// clientSASL returns how clients authenticate with SASL.
+func clientSASL(cfg *config.Config, log *slog.Logger) (pipeline.SASL, error) {
+	file, err := loadJAAS(cfg, log)
+	if errors.Is(err, fs.ErrNotExist) && !cfg.AuthProviders[acl.SASL] {
+		// Without the scheme no ACL depends on the file, and such configurations have always started.
+		log.Warn("SASL for clients is off", "err", err)
+	} else if err != nil {
+		return pipeline.SASL{}, err
+	}
+	newServer, err := saslMechanism(cfg, file, log)
+	if newServer == nil {
+		return pipeline.SASL{}, err
+	}
+	if !cfg.AuthProviders[acl.SASL] {
+		log.Warn("clients can authenticate with SASL, but ACLs cannot name them: " +
+			"set authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
+	}
+	names, err := kerberos.NewNames(cfg.SASL.NameRules, cfg.SASL.RemoveHost, cfg.SASL.RemoveRealm, kerberosConfig(cfg))
+	if err != nil {
+		return pipeline.SASL{}, err
+	}
+	return pipeline.SASL{NewServer: newServer, Identity: names.Identity, Failure: saslFailure(cfg)}, nil
+}
+
+// saslMechanism returns the server's mechanism, or nil. There is only one, because the protocol cannot negotiate it.
+func saslMechanism(cfg *config.Config, file jaas.File, log *slog.Logger) (func() sasl.Server, error) {
+	section := cfg.SASL.ServerSection
+	if entry, ok := file.Kerberos(section); ok {
+		if len(cfg.SASL.Users) > 0 {
+			return nil, fmt.Errorf("saslUser.* needs DIGEST-MD5, but section %s of the JAAS file selects Kerberos", section)
+		}
+		acceptor, err := kerberos.NewAcceptor(entry, kerberosConfig(cfg), log)
+		if err != nil {
+			return nil, fmt.Errorf("section %s of the JAAS file: %w", section, err)
+		}
+		log.Info("SASL for clients", "mechanism", "GSSAPI")
+		return func() sasl.Server { return acceptor.Server() }, nil
+	}
+	if len(file[section]) == 0 && len(cfg.SASL.Users) == 0 {
+		if cfg.AuthProviders[acl.SASL] {
+			log.Warn("no client can authenticate with SASL: set saslUser.NAME, or name a JAAS file with this section", "section", section)
+		}
+		return nil, nil
+	}
+	users := file.Users(section)
+	maps.Copy(users, cfg.SASL.Users)
+	if cfg.SASL.SuperPassword != "" {
+		users["super"] = cfg.SASL.SuperPassword
+	}
+	log.Info("SASL for clients", "mechanism", "DIGEST-MD5", "users", len(users))
+	return func() sasl.Server { return sasl.NewDigestServer(sasl.ClientService, users) }, nil
+}
+
+func saslFailure(cfg *config.Config) proto.Code {
+	switch {
+	case cfg.EnforceAuth.Enabled && slices.Contains(cfg.EnforceAuth.Schemes, acl.SASL):
+		return proto.ErrSessionClosedSASL
+	case cfg.SASL.AllowFailed:
+		return proto.OK
+	}
+	return proto.ErrAuthFailed
+}
