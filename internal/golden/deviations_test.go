@@ -44,6 +44,8 @@ var deviations = []deviation{
 			const at, stat = 4 + 16 + 4, 68 // after length, reply header and the number of entries
 			s.Masks = append(slices.Clone(s.Masks), Mask{Offset: at, Length: len(s.Response) - stat - at, Field: "unordered"})
 		}, nil},
+	{"07_acl_auth.jsonl", 142, "a restored watch tells nothing about a znode that the client may not read (CVE-2026-59739)",
+		func(s *Step) { s.Response, s.Masks = splitFrames(s.Response)[1], nil }, nil},
 	{"09_containers.jsonl", 7, refused,
 		func(s *Step) { copy(s.Response[16:], unhex("fffffffa")) }, nil},
 }

@@ -52,8 +52,8 @@ func (r *Read) findWatch(found func(string, watch.Watcher, int32) bool) proto.Co
 
 // SetWatches sets the watches of a client that has reconnected
 // (docs/protocol/watches.md#restoring-watches). It calls missed for each watch that
-// would have fired meanwhile. After every LongList watches it calls pause, which may
-// replace r.View.
+// would have fired meanwhile, unless the client may not read the znode. After every
+// LongList watches it calls pause, which may replace r.View.
 //
 // A null list, or a null path of a znode, ends it with an error. The watches before that
 // stay set.
@@ -72,10 +72,10 @@ func SetWatches(r *Read, q *proto.SetWatches, missed func(proto.EventType, strin
 			if count++; count%LongList == 0 {
 				pause()
 			}
-			if e := happened(r.View, path, event, since); e != 0 {
-				missed(e, path)
-			} else {
+			if e := happened(r.View, path, event, since); e == 0 {
 				r.Watches.Add(path, r.Watcher, kind)
+			} else if n := r.View.Find(path); n == 0 || r.ACL.Allowed(r.View.ACL(n), proto.PermRead, r.IDs) {
+				missed(e, path)
 			}
 		}
 	}

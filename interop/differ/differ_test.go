@@ -83,7 +83,8 @@ func newPair(t *testing.T, props string) *pair {
 	p := &pair{}
 	for i, name := range []string{"REFERENCE", "SUT"} {
 		p.servers[i] = newServer(t, name, number("INTEROP_PORT", 0)+i, props)
-		p.players[i] = &player{addr: p.servers[i].addr, sessions: map[int64]int{}}
+		apache := strings.HasSuffix(os.Getenv(name), "apache/server")
+		p.players[i] = &player{addr: p.servers[i].addr, apache: apache, sessions: map[int64]int{}}
 	}
 	p.ready()
 	return p

@@ -46,6 +46,7 @@ type request struct {
 // A player is one server as the clients of a sequence see it.
 type player struct {
 	addr     string
+	apache   bool
 	conns    [slots]*conn
 	last     [slots]session // of each slot
 	sessions map[int64]int  // numbers the session ids in order of creation
@@ -212,20 +213,48 @@ func (p *player) exchange(slot int, c *conn, reqs []request, say sayer) {
 		p.manyIDs = p.manyIDs || r.op == proto.OpAuth
 	}
 	send(c, frames...)
-	for i := 0; i < len(reqs); {
-		f, err := c.frame()
-		switch {
-		case err != nil:
-			say(slot, "no reply: %v", err)
-			p.drop(slot)
-			return
-		case isEvent(f):
+	got, err := c.replies(len(reqs))
+	for _, f := range got {
+		if !isEvent(f) {
+			say(slot, "%s", p.reply(reqs[0], f))
+			reqs = reqs[1:]
+		} else if !p.leaks(c, f) {
 			say(slot, "%s", p.event(f))
-		default:
-			say(slot, "%s", p.reply(reqs[i], f))
-			i++
 		}
 	}
+	if err != nil {
+		say(slot, "no reply: %v", err)
+		p.drop(slot)
+	}
+}
+
+// replies returns the next n replies and the events before the last.
+func (c *conn) replies(n int) (frames [][]byte, err error) {
+	for n > 0 {
+		f, err := c.frame()
+		if err != nil {
+			return frames, err
+		}
+		if frames = append(frames, f); !isEvent(f) {
+			n--
+		}
+	}
+	return frames, nil
+}
+
+// leaks reports whether 3.9.5 has sent the event of a restored watch to a client that may not read
+// the znode (CVE-2026-59739). paddock must not send it.
+func (p *player) leaks(c *conn, event []byte) bool {
+	var h proto.ReplyHeader
+	var e proto.WatcherEvent
+	d := jute.RawDecoder(event)
+	h.Fields(&d)
+	if e.Fields(&d); !p.apache || h.Zxid != -1 {
+		return false
+	}
+	send(c, request{1, proto.OpGetData, jute.Marshal(&proto.PathWatch{Path: e.Path})}.payload())
+	f, err := c.frame()
+	return err == nil && jute.Unmarshal(f, &h) == nil && h.Err == proto.ErrNoAuth
 }
 
 var ping = request{xid: -2, op: proto.OpPing}
