@@ -25,6 +25,8 @@ import (
 const mayImport = `
 jute:
 proto: jute
+auth:
+auth/token: auth
 internal/sasl:
 internal/secret:
 internal/vfs:
@@ -36,11 +38,11 @@ internal/memlimit:
 internal/quorum:
 internal/zab: jute proto internal/quorum
 internal/certs: internal/secret; github.com/pavlo-v-chernykh/keystore-go/v4 github.com/youmark/pkcs8 golang.org/x/crypto software.sslmate.com/src/go-pkcs12
-internal/config: internal/certs internal/vfs internal/quorum; mvdan.cc/sh/v3
+internal/config: auth internal/certs internal/vfs internal/quorum; mvdan.cc/sh/v3
 internal/session:
 internal/jaas:
 internal/kerberos: internal/jaas internal/secret; github.com/jcmturner/gokrb5/v8
-internal/acl: jute proto
+internal/acl: auth internal/secret jute proto
 internal/watch: proto
 internal/tree: jute proto
 internal/storage: jute proto internal/vfs; github.com/klauspost/compress
@@ -53,10 +55,10 @@ internal/peernet: jute proto internal/quorum internal/zab internal/sock
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: proto internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
-internal/server: proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab
+internal/server: auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab
 zk: jute proto internal/sasl
 internal/cli: proto zk internal/config internal/quorum
-cmd/paddock: zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: auth/token internal/secret zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/servertest/process:

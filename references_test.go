@@ -124,7 +124,7 @@ func (x *repoIndex) hasDecisions(_ passage, ref string) bool {
 }
 
 // sourceFolders are the first elements that mark a text as a path of the repository.
-var sourceFolders = []string{".ci", "bench", "cmd", "compat", "docs", "internal", "interop", "jute", "proto", "testdata", "zk"}
+var sourceFolders = []string{".ci", "auth", "bench", "cmd", "compat", "docs", "internal", "interop", "jute", "proto", "testdata", "zk"}
 
 // hasPath accepts patterns, a package's path followed by a name, and a decision
 // by its number alone.

@@ -20,6 +20,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/memlimit"
 	"paddock/internal/procs"
+	"paddock/internal/secret"
 	"paddock/internal/server"
 )
 
@@ -137,6 +138,9 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
 	}
 	if err != nil {
 		return &exitError{2, err}
+	}
+	for _, file := range cfg.SecretFiles {
+		secret.Warn(log, file)
 	}
 	abortOnCrash()
 	tuneCollector()

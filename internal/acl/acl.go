@@ -13,9 +13,11 @@ package acl
 
 import (
 	"cmp"
+	"crypto/subtle"
 	"fmt"
 	"slices"
 
+	"paddock/auth"
 	"paddock/proto"
 )
 
@@ -51,12 +53,15 @@ type Options struct {
 	LetAnySaslUserDoX string   // the list entry that every sasl id matches; "" is none
 	SuperUsers        []string // the sasl ids of super users
 	EnforceSchemes    []string // if not empty, a connection needs an id of one of these schemes
+
+	Custom []auth.Scheme // schemes that the program has added
 }
 
 // Authority authenticates clients and checks permissions under one configuration.
 type Authority struct {
 	opt      Options
 	hash     digestFunc
+	custom   map[string]auth.Scheme
 	verdicts verdicts
 }
 
@@ -67,6 +72,9 @@ func New(opt Options) (*Authority, error) {
 	alg := cmp.Or(opt.DigestAlg, "SHA1")
 	if a.hash = digestByName(alg); a.hash == nil {
 		return nil, fmt.Errorf("acl: digest algorithm %q is not known", alg)
+	}
+	if err := a.addCustom(opt.Custom); err != nil {
+		return nil, err
 	}
 	for _, s := range opt.EnforceSchemes {
 		if a.provider(s) == noProvider {
@@ -86,6 +94,7 @@ const (
 	saslProvider
 	x509Provider
 	ensembleProvider
+	customProvider
 )
 
 func (a *Authority) provider(scheme string) provider {
@@ -101,6 +110,8 @@ func (a *Authority) provider(scheme string) provider {
 		p, on = x509Provider, a.opt.Providers.X509
 	case Ensemble:
 		p, on = ensembleProvider, a.opt.Providers.Ensemble
+	default:
+		p, on = customProvider, a.custom[scheme] != nil
 	}
 	if !on {
 		return noProvider
@@ -144,7 +155,7 @@ func (a *Authority) entitled(list []proto.ACL, perm int32, ids []ID) bool {
 			continue
 		}
 		for j := range ids {
-			if ids[j].Scheme == e.Scheme && a.matches(p, ids[j].ID, e.ID) {
+			if ids[j].Scheme == e.Scheme && a.matches(p, e.Scheme, ids[j].ID, e.ID) {
 				return true
 			}
 		}
@@ -153,11 +164,15 @@ func (a *Authority) entitled(list []proto.ACL, perm int32, ids []ID) bool {
 }
 
 // matches reports whether a connection's id matches the id of an entry of the same scheme.
-func (a *Authority) matches(p provider, id, entry string) bool {
+func (a *Authority) matches(p provider, scheme, id, entry string) bool {
 	switch p {
 	case ipProvider:
 		return matchIP(id, entry)
-	case digestProvider, x509Provider:
+	case customProvider:
+		return a.custom[scheme].Matches(id, entry)
+	case digestProvider: // the entry holds the hash of a password; its length is no secret
+		return subtle.ConstantTimeCompare([]byte(id), []byte(entry)) == 1
+	case x509Provider:
 		return id == entry
 	case saslProvider:
 		any := a.opt.LetAnySaslUserDoX

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/auth"
+	"paddock/internal/secret"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -31,7 +33,7 @@ func (a *Authority) Authenticate(scheme string, data []byte, peerIP string, has 
 			return has, Refused
 		}
 		id := a.digestID(data)
-		if a.opt.SuperDigest != "" && id == a.opt.SuperDigest {
+		if a.opt.SuperDigest != "" && secret.Equal(id, a.opt.SuperDigest) {
 			has = with(has, ID{Super, ""})
 		}
 		return with(has, ID{Digest, id}), Granted
@@ -40,8 +42,11 @@ func (a *Authority) Authenticate(scheme string, data []byte, peerIP string, has 
 		if slices.ContainsFunc(has, func(id ID) bool { return id.Scheme == X509 }) {
 			return has, Granted
 		}
+	case customProvider:
+		return a.authenticateCustom(scheme, auth.Request{Credentials: data, IP: peerIP}, has)
 	case ensembleProvider:
-		if len(data) == 0 || len(a.opt.EnsembleNames) == 0 || slices.Contains(a.opt.EnsembleNames, string(data)) {
+		sent := func(name string) bool { return secret.Equal(name, string(data)) }
+		if len(data) == 0 || len(a.opt.EnsembleNames) == 0 || slices.ContainsFunc(a.opt.EnsembleNames, sent) {
 			return has, Granted
 		}
 		return has, CloseSilently

@@ -85,7 +85,7 @@ type entryKey struct {
 // observed.
 func (a *Authority) authenticates(scheme string) bool {
 	switch a.provider(scheme) {
-	case digestProvider, saslProvider, x509Provider:
+	case digestProvider, saslProvider, x509Provider, customProvider:
 		return true
 	}
 	return false
@@ -103,6 +103,8 @@ func (a *Authority) checkEntry(e proto.ACL) proto.Code {
 		return proto.ErrMarshalling
 	case e.Scheme == World:
 		ok = e.ID == anyone
+	case p == customProvider:
+		ok = a.custom[e.Scheme].Valid(e.ID)
 	case p == ipProvider:
 		ok = validIP(e.ID)
 	case p == digestProvider:

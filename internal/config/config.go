@@ -93,6 +93,7 @@ type Config struct {
 	Digest                       DigestAuth
 	EnsembleAuthNames            []string        // secrets of the ensemble scheme; empty switches it off
 	AuthProviders                map[string]bool // available schemes: ip, digest unless disabled, and those of authProvider.N (ensemble, sasl, x509)
+	AddedProviders               []Provider      // those of authProvider.N that are not built in
 	EnforceAuth                  EnforceAuth
 	SessionRequireClientSASLAuth bool // answer every request before SASL with SESSIONCLOSEDREQUIRESASLAUTH
 	AuthFailureMaxDelay          time.Duration
@@ -110,6 +111,8 @@ type Config struct {
 	// Properties holds the settings as Apache's system_properties command shows them: zookeeper.<key> for keys that it
 	// passes through, and each -D unchanged. It includes secrets; see IsSecret.
 	Properties map[string]string
+	// SecretFiles are the files of the configuration that hold a secret.
+	SecretFiles []string
 	// Warnings are complete lines for the log, in a stable order.
 	Warnings []string
 }

@@ -159,6 +159,7 @@ func (l *loader) collectProperties() {
 	last := map[string]int{}
 	for i, p := range flags.props {
 		last[p.name] = i
+		l.noteSecret(strings.TrimPrefix(p.name, "zookeeper."), p.value, p.origin)
 	}
 	for i, p := range flags.props {
 		if last[p.name] != i {
@@ -203,6 +204,7 @@ func (l *loader) collectFile() {
 	l.problems = append(l.problems, problems...)
 	for _, p := range props {
 		s := setting{key: p.key, value: p.value, origin: Origin{l.src.File, p.line}, rank: rankFile}
+		l.noteSecret(s.key, s.value, s.origin)
 		if old, ok := l.chosen[p.key]; ok && old.rank == rankBareProperty && old.value != s.value {
 			l.warn("%s: %s=%s is overridden by -D%s=%s of %s", s.origin, p.key, printable(mask(p.key, s.value)),
 				old.property, printable(mask(p.key, old.value)), old.origin)
@@ -214,7 +216,7 @@ func (l *loader) collectFile() {
 func (l *loader) collectFlags() {
 	for _, key := range slices.Sorted(maps.Keys(l.src.Flags)) {
 		origin := Origin{File: "command line"}
-		if find(key) == nil {
+		if find(key) == nil && !isProviderKey(key) {
 			l.refuse(origin, nameOnly(key), "", "unknown key"+didYouMean(key))
 			continue
 		}
@@ -258,7 +260,7 @@ func (l *loader) applyChosen() {
 		}
 		r := find(s.key)
 		if r == nil {
-			if s.key != "" { // parseProperties has warned of an empty key
+			if s.key != "" && !isProviderKey(s.key) { // parseProperties has warned of an empty key
 				l.unknown(s)
 			}
 			continue

@@ -179,7 +179,7 @@ func (l *loader) resolveAuth() {
 		c.AuthProviders["digest"] = true
 	}
 	for _, s := range l.inOrder() {
-		if !strings.HasPrefix(s.key, "authProvider.") {
+		if !strings.HasPrefix(s.key, "authProvider.") || l.addProvider(s.value) {
 			continue
 		}
 		switch scheme := authScheme(s.value); scheme {
@@ -207,7 +207,7 @@ func (l *loader) resolveAuth() {
 		l.refuseGiven("enforce.auth.enabled", "enforce.auth.schemes is not set, so every client would be refused")
 	}
 	for _, scheme := range c.EnforceAuth.Schemes {
-		if !c.AuthProviders[scheme] {
+		if !c.AuthProviders[scheme] && c.AddedProviders == nil { // only the start knows the names of added schemes
 			l.refuseGiven(enforcer, "there is no scheme "+printable(scheme)+"; authProvider.N adds schemes")
 		}
 	}

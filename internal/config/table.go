@@ -243,7 +243,7 @@ func standaloneTable() []section {
 			{key: "ensembleAuthName", kind: list, secret: true, empty: "is empty: every name is accepted", bind: func(c *Config) any { return &c.EnsembleAuthNames },
 				doc: "Names that the scheme `ensemble` accepts. A client that gives another is disconnected."},
 			{key: "authProvider.N", kind: text,
-				doc: "Apache's class names of the digest, ip, ensemble, SASL and X509 providers are recognised. Other Java classes cannot be loaded and are named in a warning."},
+				doc: "Apache's class names of the digest, ip, ensemble, SASL and X509 providers are recognised, and so are [providers written in Go](schemes.md). Other Java classes cannot be loaded and are named in a warning."},
 			{key: "enforce.auth.enabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.EnforceAuth.Enabled },
 				doc: "Refuse the requests of clients that did not authenticate with one of the schemes below."},
 			{key: "enforce.auth.schemes", kind: list, bind: func(c *Config) any { return &c.EnforceAuth.Schemes },

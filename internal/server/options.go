@@ -18,7 +18,7 @@ import (
 
 // This file derives each part's options from the configuration.
 
-func newAuthority(cfg *config.Config) (*acl.Authority, error) {
+func newAuthority(cfg *config.Config, log *slog.Logger) (*acl.Authority, error) {
 	opt := acl.Options{
 		SkipACL: cfg.SkipACL, DigestEnabled: cfg.Digest.Enabled, DigestAlg: cfg.Digest.Alg, SuperDigest: cfg.Digest.SuperDigest,
 		SuperUsers: cfg.SASL.SuperUsers, LetAnySaslUserDoX: cfg.SASL.AnyUser,
@@ -29,6 +29,10 @@ func newAuthority(cfg *config.Config) (*acl.Authority, error) {
 		opt.EnforceSchemes = []string{acl.SASL}
 	} else if cfg.EnforceAuth.Enabled {
 		opt.EnforceSchemes = cfg.EnforceAuth.Schemes
+	}
+	var err error
+	if opt.Custom, err = addedSchemes(cfg, log); err != nil {
+		return nil, err
 	}
 	return acl.New(opt)
 }

@@ -79,7 +79,7 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 			return nil, err
 		}
 	}
-	authority, err := newAuthority(cfg)
+	authority, err := newAuthority(cfg, log)
 	if err != nil {
 		return nil, err
 	}

@@ -21,6 +21,7 @@ func main() {
 		flag.String(name, "", "a server that no check here needs")
 	}
 	flag.Parse()
+	report("an added scheme", addedScheme())
 	report("empty items of a connect string", emptyItems())
 	report("ReplyTooLargeError", replyTooLarge(*plain))
 }
