@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kdctest runs MIT's KDC on loopback for a test. Such a test is named
-// TestKerberos..., and runs only with PADDOCK_KERBEROS=1, as in the stage kerberos of .ci/run.
+// Package kdctest runs MIT's KDC on loopback for a test. Such a test has Kerberos as the first word
+// of its name, and runs only with PADDOCK_KERBEROS=1, as in the stage kerberos of .ci/run.
 package kdctest
 
 import (
