@@ -51,11 +51,11 @@ internal/reply: jute proto
 internal/query: jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
 internal/pipeline: jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
-internal/peernet: jute proto internal/quorum internal/zab internal/sock
+internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: proto internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
-internal/server: auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab
+internal/server: auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
 zk: jute proto internal/sasl
 internal/cli: proto zk internal/config internal/quorum
 cmd/paddock: auth/token internal/secret zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra

@@ -201,6 +201,7 @@ type Ensemble struct {
 	ObserverMasterPort          int
 	OraclePath                  string
 	MultiAddress                bool
+	Security                    QuorumSecurity
 }
 
 // Distributed reports whether the settings ask for the ensemble code: more than one voter, or one voter with

@@ -49,7 +49,7 @@ var chapters = []struct {
 	{"More keys for ensembles", "A standalone server ignores the keys for ensembles and lists those that you set in one warning.\n" +
 		"A *learner* is a follower or an observer.", []fate{ensemble}},
 	{"Keys without effect", "The server names those that you set in a warning. The tables say what they mean on Apache's server.",
-		[]fate{ensembleLater, notYet, noEffect}},
+		[]fate{notYet, noEffect}},
 }
 
 // document renders the introduction and the table.
@@ -181,7 +181,7 @@ func TestTable(t *testing.T) {
 		if r.fate == noEffect && r.why == "" {
 			t.Errorf("%s: no reason", r.key)
 		}
-		if (r.fate == notYet || r.fate == ensembleLater) && r.why == "" {
+		if r.fate == notYet && r.why == "" {
 			t.Errorf("%s: no reason", r.key)
 		}
 		if r.def != "" {

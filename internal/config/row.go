@@ -18,11 +18,10 @@ import (
 type fate int
 
 const (
-	honoured      fate = iota
-	ensemble           // checked and kept; only an ensemble uses it
-	ensembleLater      // likewise, and what it asks for is not built yet
-	notYet             // checked and kept; what it asks for is not built yet
-	noEffect           // accepted: there is nothing here that it could tune
+	honoured fate = iota
+	ensemble      // checked and kept; only an ensemble uses it
+	notYet        // checked and kept; what it asks for is not built yet
+	noEffect      // accepted: there is nothing here that it could tune
 )
 
 // A kind is the form of a value.

@@ -62,15 +62,6 @@ func ensembleTable() []section {
 			{key: "observerMaster.sizeLimit", kind: number, def: "33554432", lo: any32, doc: "Bytes that a follower queues for an observer before it disconnects the observer; at least 65536."},
 			{key: "leaderConnectDelayDuringRetryMs", kind: number, def: "100", doc: "A learner tries to reach a new leader five times within this time, and gives up after five times as long."},
 		}},
-		{title: "Security between servers", fate: ensembleLater, why: "TLS and SASL between servers are not built yet", rows: []row{
-			{key: "sslQuorum", kind: boolean, spell: fileOnly, def: "false", doc: "TLS between servers. **With `true` a member refuses to start.**"},
-			{key: "portUnification", kind: boolean, spell: fileOnly, def: "false", doc: "Quorum ports accept TLS and plain text. **With `true` a member refuses to start.**"},
-			{key: "quorum.auth.enableSasl", kind: boolean, spell: fileOnly, def: "false", doc: "SASL between servers. **With `true` a member refuses to start.**"},
-			{key: "quorum.auth.learnerRequireSasl", kind: boolean, spell: fileOnly, def: "false", doc: "Learners require it. **With `true` a member refuses to start.**"},
-			{key: "quorum.auth.serverRequireSasl", kind: boolean, spell: fileOnly, def: "false", doc: "Leaders require it. **With `true` a member refuses to start.**"},
-			{key: "quorum.auth.learner.saslLoginContext", kind: text, spell: fileOnly, def: "QuorumLearner", doc: "Section of the JAAS file."},
-			{key: "quorum.auth.server.saslLoginContext", kind: text, spell: fileOnly, def: "QuorumServer", doc: "Section of the JAAS file."},
-			{key: "quorum.auth.kerberos.servicePrincipal", kind: text, spell: fileOnly, def: "zkquorum/localhost", doc: "Kerberos principal of the servers."},
-		}},
+		quorumSecuritySection(),
 	}
 }

@@ -30,7 +30,7 @@ type Options struct {
 	Keeper   *replica.Keeper
 	Flush    replica.Flush
 
-	// The driver fills in the loggers and callbacks, and Sid, Own and Lookup.
+	// The driver fills in the loggers and callbacks, and Sid, Own, Lookup and Hosts.
 	Ballots peernet.BallotOptions
 	Links   peernet.LinkOptions
 

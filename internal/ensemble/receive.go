@@ -5,6 +5,7 @@ package ensemble
 import (
 	"context"
 	"net"
+	"slices"
 	"time"
 
 	"paddock/internal/peernet"
@@ -22,14 +23,30 @@ func (n *node) openPorts(ctx context.Context) error {
 	}
 	l := n.opt.Links
 	l.Logger, l.Up, l.Received, l.Loaded, l.Down = n.log, n.linkUp, n.received, n.loaded, n.linkDown
+	l.Hosts = n.hosts
 	n.links = peernet.NewLinks(l)
 
 	b := n.opt.Ballots
 	b.Logger, b.Sid, b.Own, b.Lookup = n.log, n.opt.Sid, own.Addrs, n.view.lookup
-	b.Received, b.Down, b.Failed = n.notified, n.lost, n.fail
+	b.Received, b.Down, b.Failed, b.Hosts = n.notified, n.lost, n.fail, n.hosts
 	b.Up = func(sid int64) { n.events.put(zab.Reachable{Sid: sid, Up: true}) }
 	n.ballots, err = peernet.OpenBallots(ctx, b)
 	return err
+}
+
+// hosts returns the hosts of the committed and the proposed membership, and of the one at the
+// start. Apache's server uses only that one, so a removed server can go on following.
+func (n *node) hosts() (hosts []string) {
+	committed, last := n.view.memberships()
+	for _, c := range []*quorum.Config{committed, last, n.opt.State.Committed} {
+		for _, m := range c.Members {
+			for _, a := range m.Addrs {
+				hosts = append(hosts, a.Host)
+			}
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
 }
 
 func (n *node) linkUp(up zab.LinkUp, peer net.Addr) {

@@ -30,7 +30,7 @@ type BallotOptions struct {
 	BindDelay time.Duration // between them; 0: 1 s
 
 	ConnectTimeout   time.Duration // per address, after its name is resolved; 0: the system's
-	HandshakeTimeout time.Duration // for the opening message and for each write; 0: none
+	HandshakeTimeout time.Duration // for the whole handshake and for each write; 0: none
 	BackWithin       time.Duration // warn if a higher sid takes longer to dial back; 0: 5 s
 	MultiAddress     bool          // send all of Own, not only the first
 

@@ -3,6 +3,7 @@
 package peernet
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -60,9 +61,11 @@ func (b *Ballots) greet(raw net.Conn, arrival uint64) error {
 	giveUpAfter(raw, unacknowledged)
 	var sid int64
 	var back []string
-	c, err := b.handshake(era, raw, false, b.opt.HandshakeTimeout, func(c net.Conn) (err error) {
-		sid, back, err = readHello(c)
-		return err
+	c, err := b.handshake(era, raw, accepted, b.opt.HandshakeTimeout, func(o *opening) (err error) {
+		if sid, back, err = readHello(o); err != nil {
+			return err
+		}
+		return b.authenticate(o, b.quiet())
 	})
 	if err == nil {
 		err = b.challenge(era, sid, back, newBallot(c, arrival))
@@ -71,6 +74,14 @@ func (b *Ballots) greet(raw net.Conn, arrival uint64) error {
 		return nil // logged once: that peer dials every few seconds
 	}
 	return err
+}
+
+// quiet returns how long to wait for optional SASL after the opening message. A server that
+// dials back without SASL may have no vote to send, and the election stalls meanwhile. A peer
+// that needs longer for its first Kerberos ticket has the ticket at its next dial.
+func (b *Ballots) quiet() time.Duration {
+	const longest = 2 * time.Second
+	return min(longest, cmp.Or(b.opt.HandshakeTimeout/2, longest))
 }
 
 var errOwnID = errors.New("the peer has this server's own id")

@@ -111,28 +111,33 @@ func (b *Ballots) open(era context.Context, sid int64, hello []byte, groups [][]
 	err := errors.New("no membership knows it")
 	for _, addrs := range groups {
 		var c net.Conn
-		if c, err = b.openOne(era, addrs, hello); err != nil {
+		if c, err = b.openOne(era, sid, addrs, hello); err != nil {
 			continue
 		}
 		if sid > b.opt.Sid {
-			c.Close() // the peer now has the address to dial
-			return nil, nil
+			return nil, hangUp(c) // the peer now has the address to dial
 		}
 		return newBallot(c, 0), nil
 	}
 	return nil, err
 }
 
-func (b *Ballots) openOne(era context.Context, addrs []string, hello []byte) (net.Conn, error) {
-	raw, err := dialAny(era, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
+func (b *Ballots) openOne(era context.Context, sid int64, addrs []string, hello []byte) (net.Conn, error) {
+	raw, host, err := dialAny(era, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
 		return dial(ctx, addr, b.opt.ConnectTimeout, b.opt.KeepAlive)
 	})
 	if err != nil {
 		return nil, err
 	}
 	giveUpAfter(raw, unacknowledged)
-	return b.handshake(era, raw, true, b.opt.HandshakeTimeout, func(c net.Conn) error {
-		_, err := c.Write(hello)
-		return err
+	service := host
+	if members := b.opt.Lookup(sid); len(members) > 0 {
+		service = ServiceHost(members[0]) // host may be what the peer has sent
+	}
+	return b.handshake(era, raw, host, b.opt.HandshakeTimeout, func(o *opening) error {
+		if _, err := o.Write(hello); err != nil {
+			return err
+		}
+		return b.login(o, service)
 	})
 }

@@ -3,6 +3,7 @@
 package peernet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,12 @@ import (
 )
 
 func hostPort(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
+
+// hostOf returns the host of an address that hostPort has made. An empty one is this machine.
+func hostOf(addr string) string {
+	host, _, _ := net.SplitHostPort(addr)
+	return cmp.Or(host, "localhost")
+}
 
 // hostPorts returns host:port for each of a server's addresses.
 func hostPorts(addrs []quorum.Addr, port func(quorum.Addr) int) (out []string) {
@@ -47,47 +54,49 @@ func unknownName(err error) error {
 
 const dialGrace = 500 * time.Millisecond
 
-// dialAny dials all addrs at once and returns the first connection. After one dial has failed
-// the others have dialGrace left, since an address in a partitioned network would use up the
-// whole timeout.
-func dialAny(ctx context.Context, addrs []string, dial func(ctx context.Context, addr string) (net.Conn, error)) (net.Conn, error) {
+// dialAny dials all addrs at once and returns the first connection and its host. After one dial
+// has failed the others have dialGrace left, since an address in a partitioned network would
+// use up the whole timeout.
+func dialAny(ctx context.Context, addrs []string, dial func(context.Context, string) (net.Conn, error)) (net.Conn, string, error) {
 	switch len(addrs) {
 	case 0:
-		return nil, errors.New("no address is known")
+		return nil, "", errors.New("no address is known")
 	case 1:
-		return dial(ctx, addrs[0])
+		c, err := dial(ctx, addrs[0])
+		return c, hostOf(addrs[0]), err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type result struct {
-		c   net.Conn
-		err error
+		c    net.Conn
+		addr string
+		err  error
 	}
 	results := make(chan result)
 	for _, addr := range addrs {
 		go func() {
 			c, err := dial(ctx, addr)
-			results <- result{c, err}
+			results <- result{c, addr, err}
 		}()
 	}
-	var won net.Conn
+	var won result
 	var errs []error
 	for range addrs {
 		switch r := <-results; {
 		case r.err != nil:
 			errs = append(errs, r.err)
 			time.AfterFunc(dialGrace, cancel)
-		case won == nil:
-			won = r.c
+		case won.c == nil:
+			won = r
 			cancel()
 		default:
 			r.c.Close()
 		}
 	}
-	if won == nil {
-		return nil, errors.Join(errs...)
+	if won.c == nil {
+		return nil, "", errors.Join(errs...)
 	}
-	return won, nil
+	return won.c, hostOf(won.addr), nil
 }
 
 // dial resolves addr and then connects within timeout; 0 leaves the limit to ctx. Resolving

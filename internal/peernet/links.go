@@ -176,8 +176,10 @@ func (l *Links) greet(raw net.Conn, master bool) (err error) {
 		k.master, k.out.limit = true, l.opt.MasterQueueBytes
 	}
 	var first []zab.Packet
-	k.conn, err = l.handshake(l.ctx, raw, false, l.opt.FirstPacket, func(c net.Conn) (err error) {
-		first, err = l.firstPacket(&k.in, c)
+	k.conn, err = l.handshake(l.ctx, raw, accepted, l.opt.FirstPacket, func(o *opening) (err error) {
+		if err = l.authenticate(o, 0); err == nil {
+			first, err = l.firstPacket(&k.in, o)
+		}
 		return err
 	})
 	if err != nil {

@@ -27,28 +27,37 @@ const (
 // (docs/protocol/quorum.md#timeouts). It does not block: Up or Down follows for the returned
 // link. Close cancels it. After Shutdown it returns 0.
 func (l *Links) Dial(leader quorum.Member, timeout time.Duration) zab.LinkID {
-	return l.dial(fmt.Sprintf("leader %d", leader.ID), hostPorts(leader.Addrs, quorumPort), cmp.Or(l.opt.RetryDelay, retryDelay), timeout)
+	return l.dial(target{"leader", leader, quorumPort}, cmp.Or(l.opt.RetryDelay, retryDelay), timeout)
 }
 
 // DialMaster connects an observer to an observer master. It tries only once, since there are
 // other masters.
 func (l *Links) DialMaster(master quorum.Member, port int, timeout time.Duration) zab.LinkID {
-	return l.dial(fmt.Sprintf("observer master %d", master.ID), hostPorts(master.Addrs, func(quorum.Addr) int { return port }), 0, timeout)
+	return l.dial(target{"observer master", master, func(quorum.Addr) int { return port }}, 0, timeout)
+}
+
+// target is the server that a learner dials.
+type target struct {
+	role string
+	quorum.Member
+	port func(quorum.Addr) int
 }
 
 // dial keeps trying for delaysInAll times delay, or tries once if delay is 0.
-func (l *Links) dial(name string, addrs []string, delay, timeout time.Duration) zab.LinkID {
+func (l *Links) dial(to target, delay, timeout time.Duration) zab.LinkID {
 	k := l.newLink(true)
-	l.register(k, func() { l.connect(k, name, addrs, delay, timeout) })
+	l.register(k, func() { l.connect(k, to, delay, timeout) })
 	return k.id
 }
 
 // connect makes the connection and becomes its reader.
-func (l *Links) connect(k *link, name string, addrs []string, delay, timeout time.Duration) {
+func (l *Links) connect(k *link, to target, delay, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(k.ctx, timeout)
-	c, err := dialAny(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) { return l.dialOne(ctx, addr, delay) })
+	c, host, err := dialAny(ctx, hostPorts(to.Addrs, to.port), func(ctx context.Context, addr string) (net.Conn, error) {
+		return l.dialOne(ctx, addr, delay)
+	})
 	if err == nil {
-		c, err = l.handshake(ctx, c, true, timeout, nil)
+		c, err = l.handshake(ctx, c, host, timeout, func(o *opening) error { return l.login(o, ServiceHost(to.Member)) })
 	}
 	cancel()
 	if err == nil {
@@ -60,7 +69,7 @@ func (l *Links) connect(k *link, name string, addrs []string, delay, timeout tim
 	}
 	k.end(err)
 	l.forget(k)
-	l.opt.Down(k.id, fmt.Errorf("%s: %w", name, k.why()))
+	l.opt.Down(k.id, fmt.Errorf("%s %d: %w", to.role, to.ID, k.why()))
 }
 
 func (l *Links) dialOne(ctx context.Context, addr string, delay time.Duration) (c net.Conn, err error) {

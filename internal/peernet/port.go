@@ -29,6 +29,11 @@ type Options struct {
 	Logger         *slog.Logger
 	ListenOnAllIPs bool // listen on every address of the machine, not only on the configured ones
 	KeepAlive      bool
+	TLS            TLS
+	SASL           SASL
+
+	// Hosts returns the hosts of the server lines, for SASL.Server.
+	Hosts func() []string
 
 	// Listen, if not nil, replaces net.Listen.
 	Listen func(addr string) (net.Listener, error)
@@ -39,9 +44,9 @@ type Options struct {
 
 // port accepts connections and takes them through their handshake.
 //
-// An accepted connection is a stranger until its peer has identified itself. One
-// stranger too many closes the oldest, so a flood cannot keep out a server that
-// speaks at once.
+// An accepted connection is a stranger until its peer has identified itself, with TLS
+// and SASL if they are configured. One stranger too many closes the oldest, so idle
+// connections cannot keep out a server that speaks at once.
 type port struct {
 	shared       Options
 	maxStrangers int
@@ -139,45 +144,6 @@ func (p *port) accept(name string, ln net.Listener, greet greeter) {
 			c.Close()
 		})
 	}
-}
-
-// handshake wraps a new connection and calls exchange, if not nil, for its first
-// message. It gives up after timeout, unless that is 0, and when ctx ends. On an
-// error it closes the connection.
-func (p *port) handshake(ctx context.Context, raw net.Conn, dialed bool, timeout time.Duration, exchange func(net.Conn) error) (c net.Conn, err error) {
-	if t, ok := raw.(*net.TCPConn); ok {
-		t.SetKeepAlive(p.shared.KeepAlive)
-	}
-	raw.SetDeadline(deadline(timeout))
-	stop := context.AfterFunc(ctx, func() { raw.Close() })
-	if c = raw; p.shared.Wrap != nil {
-		c, err = p.shared.Wrap(raw, dialed)
-	}
-	if err == nil && exchange != nil {
-		err = exchange(c)
-	}
-	if !stop() {
-		err = context.Cause(ctx)
-	}
-	if !dialed && !p.removeStranger(raw) && err == nil {
-		err = errors.New("too many connections have not identified themselves, or the port has been closed")
-	}
-	if err == nil {
-		err = c.SetDeadline(time.Time{})
-	}
-	if err != nil {
-		raw.Close()
-		return nil, err
-	}
-	return c, nil
-}
-
-// deadline returns the time d from now, or no deadline for 0.
-func deadline(d time.Duration) time.Time {
-	if d <= 0 {
-		return time.Time{}
-	}
-	return time.Now().Add(d)
 }
 
 // addStranger records a connection, unless its listener has been closed meanwhile.

@@ -76,6 +76,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 		opt.ReadOnlyAfter = max(2*time.Second, cfg.TickTime)
 	}
 	ports := peernet.Options{ListenOnAllIPs: e.ListenOnAllIPs, KeepAlive: given(cfg, "tcpKeepAlive", "false") == "true", Wrap: opts.Wrap}
+	ports.TLS, ports.SASL = s.peers.tls, s.peers.sasl
 	opt.Links.Options, opt.Ballots.Options = ports, ports
 	s.driver, err = ensemble.Start(context.Background(), opt)
 	return err
@@ -134,27 +135,6 @@ func (s *Server) peerState() (zab.State, error) {
 		st.Tail = append(st.Tail, zab.Entry{Zxid: e.Zxid, Data: e.Payload})
 	}
 	return st, nil
-}
-
-// unsupported lists the ensemble settings that would be dangerous to ignore, each with the
-// value that disables it.
-var unsupported = []struct{ key, off, what string }{
-	{"sslQuorum", "false", "TLS between servers"},
-	{"portUnification", "false", "TLS between servers"},
-	{"quorum.auth.enableSasl", "false", "SASL between servers"},
-	{"quorum.auth.learnerRequireSasl", "false", "SASL between servers"},
-	{"quorum.auth.serverRequireSasl", "false", "SASL between servers"},
-}
-
-// refuseUnsupported returns an error that lists the unsupported settings that are enabled.
-func refuseUnsupported(cfg *config.Config) error {
-	var errs []error
-	for _, u := range unsupported {
-		if g, ok := cfg.Given[u.key]; ok && !strings.EqualFold(g.Value, u.off) {
-			errs = append(errs, fmt.Errorf("%s: %s=%s: %s is not there yet", g.Origin, u.key, g.Value, u.what))
-		}
-	}
-	return errors.Join(errs...)
 }
 
 // given returns a validated setting in lower case, or otherwise if it is not set.

@@ -17,7 +17,6 @@ import (
 
 	"paddock/internal/replica"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
 	"paddock/internal/storage"
 	"paddock/internal/tree"
 	"paddock/proto"
@@ -463,20 +462,6 @@ func TestReadOnlyWithoutALeader(t *testing.T) {
 	if got := c.ask(keep, "isro"); got != "rw" {
 		t.Errorf("isro with a leader: %q", got)
 	}
-}
-
-func TestSettingsThatAreRefused(t *testing.T) {
-	for _, line := range []string{"sslQuorum=true", "portUnification=true", "quorum.auth.enableSasl=true"} {
-		key, _, _ := strings.Cut(line, "=")
-		c := newCluster(t, "ppp", line)
-		if err := c.Server(1).Start(); err == nil {
-			t.Errorf("%s starts", line)
-		} else if !strings.Contains(err.Error(), key+"=") || !strings.Contains(err.Error(), "zoo1.cfg:") {
-			t.Errorf("%s: %v", line, err)
-		}
-	}
-	// And what only an ensemble needs does not keep a server alone from starting.
-	servertest.Start(t, servertest.Options{})
 }
 
 // Ensembles of other shapes serve as well.

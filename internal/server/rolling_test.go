@@ -141,6 +141,62 @@ func (w *counter) run(ctx context.Context) {
 	}
 }
 
+// writeLoad is counters that write through three servers.
+type writeLoad struct {
+	c       *cluster
+	writers []*counter
+	stop    func()
+	wg      sync.WaitGroup
+}
+
+func (c *cluster) startWriters(n int) *writeLoad {
+	ctx, stop := context.WithCancel(c.t.Context())
+	l := &writeLoad{c: c, stop: stop}
+	for i := range n {
+		w := &counter{cl: c.at(i%3+1, 60*time.Second), path: fmt.Sprintf("/w%d", i)}
+		c.create(w.cl, w.path)
+		l.writers = append(l.writers, w)
+		l.wg.Go(func() { w.run(ctx) })
+	}
+	return l
+}
+
+// more waits for further writes of every counter.
+func (l *writeLoad) more(what string) {
+	l.c.t.Helper()
+	goals := make([]int64, len(l.writers))
+	for i, w := range l.writers {
+		goals[i] = w.acked.Load() + 20
+	}
+	for i, w := range l.writers {
+		l.c.await("writes "+what, func() bool { return w.acked.Load() >= goals[i] })
+	}
+}
+
+// finish stops the counters, and checks that each acknowledged write has happened once.
+func (l *writeLoad) finish() {
+	t := l.c.t
+	t.Helper()
+	l.stop()
+	l.wg.Wait()
+	l.c.agree()
+	own := l.c.connect()
+	total, lost := int32(0), 0
+	for _, w := range l.writers {
+		if w.err != nil {
+			t.Error(w.err)
+		}
+		total += w.applied
+		lost += w.lost
+		data, stat, err := own.Get(context.Background(), w.path)
+		// One more may have happened when the writers were stopped.
+		if n, _ := strconv.Atoi(string(data)); err != nil || int32(n) != stat.Version || stat.Version < w.applied || stat.Version > w.applied+1 {
+			t.Errorf("%s is %q, version %d, %v; %d were acknowledged", w.path, data, stat.Version, err, w.applied)
+		}
+	}
+	t.Logf("%d writes, %d answers lost with a connection", total, lost)
+}
+
 // Three servers restart one after the other, the leader last, under a thousand
 // sessions and writes through every server. No session ends; those of the server
 // that restarts, and no others, connect again elsewhere; every write happens
@@ -157,31 +213,7 @@ func TestRollingRestart(t *testing.T) {
 	for i := range raw {
 		raw[i] = c.dial(i%3 + 1)
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	defer stop()
-	var wg sync.WaitGroup
-	var writers []*counter
-	for i := range 9 {
-		w := &counter{cl: c.at(i%3+1, 60*time.Second), path: fmt.Sprintf("/w%d", i)}
-		c.create(w.cl, w.path)
-		writers = append(writers, w)
-		wg.Go(func() { w.run(ctx) })
-	}
-	more := func(what string) {
-		t.Helper()
-		goals := make([]int64, len(writers))
-		for i, w := range writers {
-			goals[i] = w.acked.Load() + 20
-		}
-		c.await("writes "+what, func() bool {
-			for i, w := range writers {
-				if w.acked.Load() < goals[i] {
-					return false
-				}
-			}
-			return true
-		})
-	}
+	load := c.startWriters(9)
 	handshakes := func(sids ...int) (n int64) {
 		for _, sid := range sids {
 			n += c.Server(sid).Local().Pipe().Counts().Connections.Load()
@@ -192,7 +224,7 @@ func TestRollingRestart(t *testing.T) {
 	lead := c.Leader()
 	for _, down := range []int{others(lead)[0], others(lead)[1], lead} {
 		stay := others(down)
-		more("before")
+		load.more("before")
 		before := handshakes(stay...)
 		moved := int64(c.clients(down))
 		c.Stop(down)
@@ -207,7 +239,7 @@ func TestRollingRestart(t *testing.T) {
 			r.nc.Close()
 			c.must(r.attach(stay[i%2]))
 		}
-		more(fmt.Sprintf("without server %d", down))
+		load.more(fmt.Sprintf("without server %d", down))
 		c.await("its clients elsewhere", func() bool { return handshakes(stay...)-before >= moved })
 		if n := handshakes(stay...) - before; n != moved {
 			t.Errorf("server %d stopped with %d clients, and %d connected to the others", down, moved, n)
@@ -215,9 +247,8 @@ func TestRollingRestart(t *testing.T) {
 		c.Start(down)
 		c.Leader()
 	}
-	more("at the end")
-	stop()
-	wg.Wait()
+	load.more("at the end")
+	load.finish()
 
 	// Each raw session answers where it is, on the connection it has.
 	for _, r := range raw {
@@ -226,29 +257,11 @@ func TestRollingRestart(t *testing.T) {
 			t.Fatalf("session %#x: %v", r.id, code)
 		}
 	}
-	total, lost := int32(0), 0
-	for _, w := range writers {
-		if w.err != nil {
-			t.Error(w.err)
-		}
-		total += w.applied
-		lost += w.lost
-	}
-	c.agree()
-	own := c.connect()
-	for _, w := range writers {
-		data, stat, err := own.Get(context.Background(), w.path)
-		// One more may have happened when the writers were stopped.
-		if n, _ := strconv.Atoi(string(data)); err != nil || int32(n) != stat.Version || stat.Version < w.applied || stat.Version > w.applied+1 {
-			t.Errorf("%s is %q, version %d, %v; %d were acknowledged", w.path, data, stat.Version, err, w.applied)
-		}
-	}
 	for sid := 1; sid <= 3; sid++ {
 		if n := c.Server(sid).Local().Pipe().Counts().Expired.Load(); n != 0 {
 			t.Errorf("server %d expired %d sessions", sid, n)
 		}
 	}
-	t.Logf("%d sessions, %d writes, %d answers lost with a connection", sessions, total, lost)
 }
 
 // A hand-over changes nothing if no server can take over.

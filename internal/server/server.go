@@ -61,6 +61,7 @@ type Server struct {
 	driver *ensemble.Driver // nil on a single server
 	port   *conn.Server     // nil when the configuration names no client port
 	wired  chan struct{}    // closed when all of the above are set
+	peers  quorumSecurity
 	fatal  chan error
 	unlock func()
 	closed sync.Once
@@ -73,11 +74,6 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 	log := opt.Logger
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
-	}
-	if cfg.Distributed() {
-		if err := refuseUnsupported(cfg); err != nil {
-			return nil, err
-		}
 	}
 	authority, err := newAuthority(cfg, log)
 	if err != nil {
@@ -102,6 +98,14 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (err error) {
 	cfg, log := s.cfg, s.log
 	defer close(s.wired)
+	defer func() {
+		if err != nil {
+			s.peers.close()
+		}
+	}()
+	if err := s.peers.load(cfg, log); err != nil {
+		return err
+	}
 	pipeOptions := pipelineOptions(cfg, log, authority)
 	if pipeOptions.SASL, err = clientSASL(cfg, log); err != nil {
 		return err
@@ -234,6 +238,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.pipe.Stop()
 		s.drain(ctx)
 		s.err = s.endReplication()
+		s.peers.close()
 		s.keeper.Close()
 		if s.port != nil {
 			s.port.Close(ctx)
