@@ -85,8 +85,9 @@ var fileOrder = map[string]string{
 		pipeline.go stats.go submit.go handshake.go resume.go sessions.go
 		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go
 		apply.go reader.go lifecycle.go`,
-	"internal/conn": `options.go listen.go foreign.go log.go input.go transport.go conn.go handshake.go reader.go serve.go table.go server.go`,
-	"jute":          `text.go jute.go`,
+	"internal/conn": `options.go listen.go foreign.go log.go input.go transport.go records.go secured.go
+		conn.go tls.go handshake.go reader.go serve.go table.go server.go`,
+	"jute": `text.go jute.go`,
 
 	"internal/ensemble": `queue.go budget.go packets.go options.go view.go applier.go disk.go upstream.go batch.go alarm_linux.go alarm_other.go
 		node.go oracle.go locate.go sync.go receive.go leadership.go
@@ -115,8 +116,8 @@ var mayStart = map[string]string{
 	"internal/conn Server.Close":       "resets the remaining connections when the context ends",
 	"internal/conn conn.Flush":         "the rest of a write that the transport did not accept at once",
 	"internal/conn conn.Hangup":        "the last replies of a closing connection",
-	"internal/conn layered.CloseWrite": "the last record of TLS, which may block",
-	"internal/conn layered.Close":      "bounds the wait for that record",
+	"internal/conn secured.CloseWrite": "the last record of TLS, which may block",
+	"internal/conn newSecured":         "a TLS handshake, whose large stack ends with it",
 
 	"internal/rounds group.addWorker": "a worker",
 	"internal/rounds newGroup":        "the watchdog, which adds a worker to a stalled round",
@@ -159,8 +160,8 @@ var mayStart = map[string]string{
 	"internal/replica NewKeeper": "snapshots; purge",
 	"internal/replica NewSingle": "flush and commit",
 
-	"internal/server Server.start": "the client port",
-	"internal/server quotaLog":     "a log line out of the tree's lock",
+	"internal/server Server.serveClients": "the client port",
+	"internal/server quotaLog":            "a log line out of the tree's lock",
 
 	"internal/storage startPadder":  "zeros ahead of the log's end",
 	"internal/storage Log.rollFile": "truncates and closes a finished log",

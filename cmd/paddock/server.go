@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -177,7 +178,10 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
 func announce(log *slog.Logger, cfg *config.Config, s *server.Server, took time.Duration) {
 	r := s.Recovered
 	log.Info("data loaded", "dataDir", cfg.DataDir, "dataLogDir", cfg.DataLogDir, "zxid", r.LastZxid, "transactions", r.Txns, "took", r.Took.Round(time.Microsecond))
-	addr := s.ClientAddr()
+	if secure := s.SecureClientAddr(); secure != nil {
+		log.Info("listening for TLS", "address", secure)
+	}
+	addr := cmp.Or(s.ClientAddr(), s.SecureClientAddr())
 	if addr == nil {
 		log.Warn("no clientPort is configured: the server accepts no clients")
 		return
@@ -185,6 +189,10 @@ func announce(log *slog.Logger, cfg *config.Config, s *server.Server, took time.
 	if cfg.Distributed() {
 		log.Info("listening; clients are served when there is a leader", "address", addr, "myid", cfg.Ensemble.ServerID,
 			"members", len(cfg.Ensemble.Members.Members), "ready_in", took.Round(time.Millisecond))
+		return
+	}
+	if s.ClientAddr() == nil { // the shell would need certificates
+		log.Info("serving", "address", addr, "ready_in", took.Round(time.Millisecond))
 		return
 	}
 	log.Info("serving", "address", addr, "connect", "paddock cli -server "+reachable(addr)+" ls /", "ready_in", took.Round(time.Millisecond))

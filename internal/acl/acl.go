@@ -48,6 +48,7 @@ type Options struct {
 	DigestAlg         string   // Java's name of the hash; "" is SHA1
 	SuperDigest       string   // "user:base64": the digest id of the super user; "" is none
 	X509SuperUser     string   // the subject of the super user; "" is none
+	X509SAN           *SANRule // nil: the subject is a certificate's identity
 	EnsembleNames     []string // names that the ensemble scheme accepts; empty accepts all
 	Providers         Providers
 	LetAnySaslUserDoX string   // the list entry that every sasl id matches; "" is none

@@ -112,7 +112,7 @@ func (a *Authority) checkEntry(e proto.ACL) proto.Code {
 	case p == saslProvider:
 		ok = validSASLName(e.ID)
 	case p == x509Provider:
-		ok = validX500Name(e.ID)
+		ok = a.opt.X509SAN != nil || validX500Name(e.ID)
 	}
 	if !ok {
 		return proto.ErrInvalidACL

@@ -29,7 +29,7 @@ type Source struct {
 	Started  time.Time
 	Version  string // of paddock, such as 0.1.0
 
-	OpenConnections func() int   // of the client port, those without a session included
+	OpenConnections func() int   // of the client ports, those without a session included
 	Rejected        func() int64 // connections refused for maxClientCnxns or maxCnxns
 	Fsyncs          func() int64 // of the transaction log
 	Snapshots       func() int64 // written since start
@@ -48,6 +48,8 @@ type Source struct {
 	// ClientAddr returns the address of the client port, which the system may have chosen. It
 	// returns nil until the port is open.
 	ClientAddr func() net.Addr
+	// TLS returns the state of TLS.
+	TLS func() TLS
 }
 
 // Admin answers commands. Use New.
@@ -59,6 +61,14 @@ type Admin struct {
 
 // New returns an Admin on src.
 func New(src Source) *Admin { return &Admin{src: src, built: buildTime(), words: new(atomic.Int64)} }
+
+// OnPort returns an Admin that lists only the connections of one port, as Apache's server
+// does. So the plain port does not show the addresses of TLS clients.
+func (a *Admin) OnPort(connections func(visit func(*pipeline.Client))) *Admin {
+	b := *a
+	b.src.Connections = connections
+	return &b
+}
 
 // answer is the result of a command.
 type answer interface {

@@ -69,6 +69,7 @@ func (a *Admin) monitor() answer {
 	sum := a.src.FsyncTime()
 	m = append(m, pair{"sum_fsynctime", sum.Milliseconds()},
 		pair{"avg_fsynctime", float64(sum) / float64(time.Millisecond) / float64(max(fsyncs, 1))})
+	m = append(m, a.tls().metrics()...)
 	mem := memory()
 	return append(m, metrics{
 		{"cnt_snapshottime", a.src.Snapshots()},

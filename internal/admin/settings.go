@@ -43,10 +43,13 @@ func (a *Admin) settings() answer {
 			port = addr.Port
 		}
 	}
+	if port == 0 && a.tls().Addr != nil {
+		port = -1 // the TLS port is the only one
+	}
 	data, logs := filesDir(c.DataDir), filesDir(c.DataLogDir)
 	lines := []pair{
 		{"clientPort", port},
-		{"secureClientPort", -1},
+		{"secureClientPort", a.tls().port()},
 		{"dataDir", data},
 		{"dataDirSize", sizeOf(data)},
 		{"dataLogDir", logs},

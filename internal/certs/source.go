@@ -79,7 +79,12 @@ func (s *Source) Server() *tls.Config {
 		ctx, peer := hello.Context(), hello.Conn.RemoteAddr()
 		c.Certificates, c.ClientCAs = st.own, st.roots
 		// Unlike VerifyPeerCertificate, this also runs for a resumed session.
-		c.VerifyConnection = func(cs tls.ConnectionState) error { return s.verifyClient(ctx, cs, peer) }
+		c.VerifyConnection = func(cs tls.ConnectionState) error {
+			if err := s.verifyClient(ctx, cs, peer); err != nil {
+				return &tls.CertificateVerificationError{UnverifiedCertificates: cs.PeerCertificates, Err: err}
+			}
+			return nil
+		}
 		return c, nil
 	}
 	return shared

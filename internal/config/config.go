@@ -46,6 +46,8 @@ type Config struct {
 	SessionlessTimeout time.Duration // nio.sessionlessCnxnTimeout: a connection without a session is closed after it
 	TCPKeepAlive       bool          // clientTcpKeepAlive
 	ReadInRounds       bool          // clientReadInRounds
+	Secure             SecurePort
+	X509               X509
 
 	// Sizes of packets, bytes.
 	JuteMaxBuffer         int64 // largest packet and largest record

@@ -170,7 +170,7 @@ func TestWarned(t *testing.T) {
 		{"duplicate", "snapCount=5\nsnapCount=6", "zoo.cfg:3: snapCount is given twice; this line wins over line 2"},
 		{"ensemble", "initLimit=10\nsyncLimit=5", "no effect on a standalone server: initLimit (zoo.cfg:2), syncLimit (zoo.cfg:3)"},
 		{"eager", "enableEagerACLCheck=true", "no effect on a standalone server: enableEagerACLCheck (zoo.cfg:2)"},
-		{"not yet", "secureClientPort=2281", "not supported yet (TLS is not built yet): secureClientPort (zoo.cfg:2)"},
+		{"no key store", "secureClientPort=2281", "ssl.keyStore.location is not set: secureClientPort"},
 		{"tuning", "nio.numWorkerThreads=8", "accepted without effect (there are no such threads, buffers or caches here): nio.numWorkerThreads (zoo.cfg:2)"},
 		{"raised", "snapCount=1", "zoo.cfg:2: snapCount=1 is raised to 2, the least allowed"},
 		{"relative", "dataLogDir=logs", "zoo.cfg:2: dataLogDir=logs is relative to the working directory: /"},
@@ -265,6 +265,8 @@ var sampleOf = map[string]string{
 	"quorum.auth.learnerRequireSasl":           "false",
 	"quorum.auth.serverRequireSasl":            "false",
 	"metricsProvider.className":                "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
+	"ssl.x509.clientCertIdType":                "SDN",
+	"ssl.x509.clientCertIdSanMatchType":        "6",
 	"ssl.clientAuth":                           "want",
 	"ssl.quorum.clientAuth":                    "want",
 	"ssl.keyStore.type":                        "PEM",
@@ -655,6 +657,8 @@ func TestEnsembleNamesWhatItLeavesOut(t *testing.T) {
 			continue
 		case r.off != "":
 			value = "true"
+		case len(r.oneOf) > 0:
+			value = r.oneOf[0]
 		case value == "" && r.check == nil:
 			value = "x"
 		}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/netip"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -37,6 +36,7 @@ type Dynamic struct {
 	seen      int64 // proposed version on disk; equals committed if there is none
 
 	client *quorum.HostPort // client address in this server's line on disk, or nil
+	secure *quorum.HostPort // likewise, for TLS
 
 	everywhere bool // the server listens on every address, regardless of its line
 
@@ -49,7 +49,7 @@ func NewDynamic(c *Config, files vfs.FS) *Dynamic {
 	d := &Dynamic{fs: files, sid: c.Ensemble.ServerID, committed: c.Ensemble.Members.Version}
 	d.seen, d.members = d.committed, c.Ensemble.Members
 	self, _ := d.members.Member(d.sid)
-	d.client, d.everywhere = self.Client, c.Ensemble.ListenOnAllIPs
+	d.client, d.secure, d.everywhere = self.Client, self.Secure, c.Ensemble.ListenOnAllIPs
 	if c.Ensemble.Seen != nil {
 		d.seen = c.Ensemble.Seen.Version
 	}
@@ -188,7 +188,10 @@ func (d *Dynamic) point(file string, c *quorum.Config) error {
 	self, member := c.Member(d.sid)
 	data = pointTo(abs, data, self)
 	if member && self.Client == nil && d.client != nil {
-		data = restoreClientAddr(data, *d.client)
+		data = restoreClientAddr(data, "clientPort", *d.client)
+	}
+	if member && self.Secure == nil && d.secure != nil {
+		data = restoreClientAddr(data, "secureClientPort", *d.secure)
 	}
 	if d.everywhere {
 		data = listenEverywhere(data)
@@ -197,7 +200,7 @@ func (d *Dynamic) point(file string, c *quorum.Config) error {
 		return err
 	}
 	if member {
-		d.client = self.Client
+		d.client, d.secure = self.Client, self.Secure
 	}
 	return nil
 }
@@ -214,16 +217,16 @@ func listenEverywhere(data []byte) []byte {
 }
 
 // restoreClientAddr moves the client address back into the main file when the server's line no longer has one.
-func restoreClientAddr(data []byte, client quorum.HostPort) []byte {
+func restoreClientAddr(data []byte, key string, client quorum.HostPort) []byte {
 	props, _, _ := parseProperties("", data)
-	if slices.ContainsFunc(props, func(p property) bool { return p.key == "clientPort" }) {
+	if slices.ContainsFunc(props, func(p property) bool { return p.key == key }) {
 		return data
 	}
-	data = fmt.Appendf(data, "clientPort=%d\n", client.Port)
-	if a, err := netip.ParseAddr(client.Host); err == nil && a.IsUnspecified() {
+	data = fmt.Appendf(data, "%s=%d\n", key, client.Port)
+	if listenHost(client) == "" {
 		return data
 	}
-	return append(data, "clientPortAddress="+escapeValue(client.Host)+"\n"...)
+	return append(data, key+"Address="+escapeValue(client.Host)+"\n"...)
 }
 
 // pointTo removes the lines of a main file that the dynamic file replaces, and appends dynamicConfigFile. It

@@ -59,7 +59,8 @@ func (l *loader) membership() {
 		l.checkDistributed()
 		l.checkReach()
 	}
-	if l.cfg.ClientAddr == "" && !l.failed("clientPort") && !l.unreadable() {
+	l.checkSecurePort()
+	if l.cfg.ClientAddr == "" && l.cfg.Secure.Addr == "" && !l.failed("clientPort") && !l.unreadable() {
 		state := "not set"
 		if _, ok := l.given("clientPort"); ok {
 			state = "0"
@@ -285,6 +286,9 @@ func (l *loader) checkSelf() {
 		if self, ok = c.Ensemble.Seen.Member(c.Ensemble.ServerID); c.ClientAddr != "" {
 			self.Client = nil // keep the configured address until it has joined
 		}
+		if c.Secure.Addr != "" {
+			self.Secure = nil
+		}
 	}
 	peerType, typed := l.given("peerType")
 	c.Ensemble.Observer = strings.EqualFold(peerType, "observer") && len(c.Ensemble.Members.Members) > 0
@@ -295,10 +299,11 @@ func (l *loader) checkSelf() {
 		l.warn("%s: peerType=%s differs from the line of server.%d, which wins", c.Given["peerType"].Origin, peerType, self.ID)
 	}
 	c.Ensemble.Observer = self.Observer
+	l.ownSecurePort(self)
 	if self.Client == nil {
 		return
 	}
-	if c.ClientAddr != "" && l.chosen["clientPort"].rank != rankFlag && !sameClient(c, *self.Client) {
+	if c.ClientAddr != "" && l.chosen["clientPort"].rank != rankFlag && !sameClient(c.ClientPortAddress, c.ClientPort, *self.Client) {
 		l.refuseGiven("clientPort", fmt.Sprintf("the client address %s differs from that of server.%d, %s",
 			c.ClientAddr, self.ID, self.Client))
 		return
@@ -306,27 +311,32 @@ func (l *loader) checkSelf() {
 	if l.chosen["clientPort"].rank == rankFlag {
 		return
 	}
-	host := self.Client.Host
-	if a, err := netip.ParseAddr(host); err == nil && a.IsUnspecified() {
-		host = ""
-	}
+	host := listenHost(*self.Client)
 	l.ownLine = fmt.Sprintf("server.%d", self.ID)
 	c.ClientPort, c.ClientPortAddress = self.Client.Port, host
 	c.ClientAddr = net.JoinHostPort(host, strconv.Itoa(self.Client.Port))
 }
 
-// sameClient reports whether c's client address matches line. A port without a host matches any host.
-func sameClient(c *Config, line quorum.HostPort) bool {
-	if c.ClientPort != line.Port {
+// listenHost returns the host of a client address, or "" for every interface.
+func listenHost(addr quorum.HostPort) string {
+	if a, err := netip.ParseAddr(addr.Host); err == nil && a.IsUnspecified() {
+		return ""
+	}
+	return addr.Host
+}
+
+// sameClient reports whether a configured client address matches line. A port without a host matches any host.
+func sameClient(host string, port int, line quorum.HostPort) bool {
+	if port != line.Port {
 		return false
 	}
-	own, err := netip.ParseAddr(c.ClientPortAddress)
-	if c.ClientPortAddress == "" || err == nil && own.IsUnspecified() {
+	own, err := netip.ParseAddr(host)
+	if host == "" || err == nil && own.IsUnspecified() {
 		return true
 	}
 	other, err2 := netip.ParseAddr(line.Host)
 	if err != nil || err2 != nil {
-		return c.ClientPortAddress == line.Host
+		return host == line.Host
 	}
 	return own == other
 }

@@ -17,9 +17,10 @@ import (
 func (l *loader) resolve() {
 	l.resolveDirs()
 	l.resolveClientPort()
+	l.resolveSecurePort()
+	l.checkSAN()
 	l.resolveTimeouts()
 	l.resolveSizes()
-	l.resolveAuth()
 	if l.cfg.ReadOnlyMode {
 		l.cfg.FourLetterWords.Words["isro"] = true
 	}
@@ -97,15 +98,6 @@ func (l *loader) resolveClientPort() {
 		}
 		l.refuseGiven("clientPortAddress", reason)
 	}
-	secure, _ := l.given("secureClientPort")
-	if a, ok := l.given("secureClientPortAddress"); ok && a != "" && (secure == "" || secure == "0") {
-		l.refuseGiven("secureClientPortAddress", "is set but secureClientPort is not")
-	}
-	if p, ok := l.given("ssl.authProvider"); ok && p != "x509" && secure != "" {
-		if _, named := l.given("authProvider." + p); !named {
-			l.refuseGiven("ssl.authProvider", "no auth provider is configured for this scheme")
-		}
-	}
 }
 
 func plainLookup(err error) string {
@@ -175,6 +167,9 @@ func (l *loader) resolveSizes() {
 func (l *loader) resolveAuth() {
 	c := l.cfg
 	c.AuthProviders = map[string]bool{"ip": true}
+	if c.Secure.Port > 0 || c.Secure.Enabled() {
+		c.AuthProviders["x509"] = true
+	}
 	if c.Digest.Enabled {
 		c.AuthProviders["digest"] = true
 	}
@@ -185,9 +180,6 @@ func (l *loader) resolveAuth() {
 		switch scheme := authScheme(s.value); scheme {
 		case "":
 			l.warn("%s: %s=%s: this Java class cannot be loaded; the scheme does not exist here", s.origin, s.key, printable(s.value))
-		case "x509":
-			c.AuthProviders[scheme] = true
-			l.warn("%s: %s: the scheme %s is not supported yet", s.origin, s.key, scheme)
 		case "digest":
 			c.AuthProviders[scheme] = c.Digest.Enabled
 		default:

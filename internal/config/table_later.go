@@ -5,15 +5,6 @@ package config
 // laterTable returns the keys that are accepted with a warning: their feature is not built yet, or does not apply.
 func laterTable() []section {
 	return []section{
-		{title: "TLS for clients", fate: notYet, why: "TLS is not built yet", rows: []row{
-			{key: "secureClientPort", kind: port, spell: fileOnly, hi: 65535, doc: "TLS port for clients. It is not opened."},
-			{key: "secureClientPortAddress", kind: text, spell: fileOnly, doc: "Address of the TLS port."},
-			{key: "ssl.authProvider", kind: text, def: "x509", doc: "Scheme of client certificates."},
-			{key: "client.portUnification", kind: boolean, def: "false", doc: "The client port accepts TLS and plain."},
-			{key: "X509AuthenticationProvider.superUser", kind: text, doc: "Certificate name of the super user."},
-			{key: "netty.server.outstandingHandshake.limit", kind: number, def: "-1", lo: any32, doc: "TLS handshakes at once."},
-			{key: "netty.server.earlyDropSecureConnectionHandshakes", kind: boolean, def: "false", doc: "Drop connections above the limit before the handshake."},
-		}},
 		{title: "HTTP admin server", fate: notYet, why: "the HTTP admin server is not built yet", rows: []row{
 			{key: "admin.enableServer", kind: boolean, def: "true", off: "false", doc: "The HTTP admin server. Nothing is listening yet, whatever the value."},
 			{key: "admin.serverAddress", kind: text, def: "0.0.0.0", doc: "Its address."},

@@ -58,7 +58,7 @@ func tlsRows(prefix, hostChecks string, of func(*Config) *certs.Settings) []row 
 				doc: "Ask their OCSP responders, and use the lists if none answers."},
 			{key: "handshakeDetectionTimeoutMillis", kind: span, unit: ms, def: "5000",
 				bind: func(c *Config) any { return &of(c).DetectionTimeout },
-				doc:  "Time to wait for the bytes that tell TLS from plain text, in ms."},
+				doc:  "Time to wait for the bytes that tell TLS from plain text, in ms. For clients it applies only if set, and limits the whole TLS handshake."},
 		})
 	for i := range rows {
 		rows[i].key = prefix + rows[i].key

@@ -20,7 +20,8 @@ import (
 // the client's reply queue hands its bytes to one at a time.
 type conn struct {
 	tcp       *net.TCPConn // for deadlines and state; bytes go through transport
-	transport transport
+	transport transport    // replaced under mu by the TLS handshake, before any reply
+	secured   *secured     // the transport if it is TLS, or nil
 	client    *pipeline.Client
 	in        input // owned by the reader
 
@@ -39,7 +40,7 @@ func newConn(tcp *net.TCPConn, opt *Options, nClosing *atomic.Int64) *conn {
 	peer := tcp.RemoteAddr()
 	c.client = opt.Pipeline.NewClient(c, peer.String(), acl.PeerIP(peer))
 	// A client that reads its replies is alive, though its pings may go unread.
-	c.transport = newTransport(tcp, opt.Wrap, c.client.Took)
+	c.transport = newTransport(tcp, c.client.Took)
 	if opt.KeepAlive {
 		tcp.SetKeepAlive(true)
 	}
@@ -56,9 +57,9 @@ func (c *conn) Flush() {
 			break
 		}
 		n, err := c.transport.Try(b.Bytes)
-		if err != nil {
+		if err != nil && err != errUnsent {
 			out.Discard()
-		} else if n < len(b.Bytes) {
+		} else if err != nil || n < len(b.Bytes) {
 			go func() {
 				c.write(b.Bytes[n:])
 				out.Put(b)
@@ -90,6 +91,15 @@ func (c *conn) write(b []byte) {
 	if _, err := c.transport.Write(b); err != nil {
 		c.client.Out().Discard()
 	}
+}
+
+// decode calls use with the protocol's bytes in data, which came from the socket.
+func (c *conn) decode(data []byte, use func([]byte)) error {
+	if c.secured != nil {
+		return c.secured.decrypt(data, use)
+	}
+	use(data)
+	return nil
 }
 
 // Alive reports whether the peer is still connected.
@@ -138,6 +148,17 @@ func (c *conn) isShut() bool {
 		return true
 	default:
 		return false
+	}
+}
+
+// linger writes a closing connection's replies, and drops its input until it ends.
+func (c *conn) linger() {
+	c.writeAll()
+	c.shutdown()
+	for {
+		if _, err := c.transport.Receive(&c.in); err != nil {
+			return
+		}
 	}
 }
 

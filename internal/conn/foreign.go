@@ -13,13 +13,17 @@ func foreign(b []byte) string {
 		}
 	}
 	switch {
-	case len(b) >= 3 && b[0] == 0x16 && b[1] == 3 && b[2] <= 4:
+	case isTLS(b):
 		return "speaks TLS: this port is not encrypted"
 	case bytes.HasPrefix(b, []byte("SSH-")):
 		return "speaks SSH: this is the client port of a ZooKeeper server"
 	}
 	return ""
 }
+
+// isTLS reports whether b begins a TLS handshake. As a frame's length, these
+// bytes would be more than 350 MiB.
+func isTLS(b []byte) bool { return len(b) >= 3 && b[0] == 0x16 && b[1] == 3 && b[2] <= 4 }
 
 // fourLetter holds the known words. Any other four bytes are a frame's length.
 var fourLetter = map[string]bool{

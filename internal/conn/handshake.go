@@ -3,6 +3,7 @@
 package conn
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -16,8 +17,10 @@ import (
 // pipeline has answered, and returns the bytes that followed the frame. The
 // pipeline may hold its answer during an election; closing stop ends that wait.
 func (c *conn) handshake(opt *Options, stop <-chan struct{}) (rest []byte, ok bool) {
-	c.setDeadline(time.Now().Add(opt.HandshakeTimeout))
-	if !c.readFirst(4, opt) {
+	deadline := time.Now().Add(opt.HandshakeTimeout)
+	c.setDeadline(deadline)
+	// TLS consumes the first four bytes, and the protocol's own follow.
+	if !c.readFirst(4, opt) || !c.negotiate(opt, deadline) || !c.readFirst(4, opt) {
 		return nil, false
 	}
 	if word := string(c.in.partial[:4]); opt.FourLetter != nil && IsFourLetter(word) {
@@ -55,11 +58,12 @@ func (c *conn) handshake(opt *Options, stop <-chan struct{}) (rest []byte, ok bo
 // readFirst collects at least n bytes in c.in.partial, and reports whether they came.
 func (c *conn) readFirst(n int, opt *Options) bool {
 	defer c.in.Release()
-	var err error
+	collect := func(data []byte) { c.in.partial = append(c.in.partial, data...) }
+	err := c.decode(nil, collect)
 	for len(c.in.partial) < n && err == nil {
 		var data []byte
 		data, err = c.transport.Receive(&c.in)
-		c.in.partial = append(c.in.partial, data...)
+		err = cmp.Or(c.decode(data, collect), err)
 	}
 	switch {
 	case len(c.in.partial) >= n:
@@ -67,16 +71,16 @@ func (c *conn) readFirst(n int, opt *Options) bool {
 	case c.closing.Load(): // the server is stopping
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		c.beginClose(fmt.Sprintf("no session after %v", opt.HandshakeTimeout))
-	case len(c.in.partial) > 0:
-		c.beginClose("ended in the middle of its first frame")
 	case !disconnected(err):
 		c.beginClose(err.Error())
+	case len(c.in.partial) > 0:
+		c.beginClose("ended in the middle of its first frame")
 	}
 	return false
 }
 
 // disconnected reports whether a read failed because the connection has ended,
-// and not because a layer such as TLS rejected its bytes.
+// and not because TLS rejected its bytes.
 func disconnected(err error) bool {
 	_, system := errors.AsType[syscall.Errno](err)
 	return system || errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed)
@@ -92,15 +96,4 @@ func (in *input) firstFrameSize() (int, error) {
 		return 0, errors.New("empty first frame")
 	}
 	return size, err
-}
-
-// linger writes a closing connection's replies, and drops its input until it ends.
-func (c *conn) linger() {
-	c.writeAll()
-	c.shutdown()
-	for {
-		if _, err := c.transport.Receive(&c.in); err != nil {
-			return
-		}
-	}
 }

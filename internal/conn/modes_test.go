@@ -7,15 +7,20 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"maps"
 	"net"
+	"os"
+	"path/filepath"
 	"runtime"
 	"runtime/pprof"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"paddock/internal/servertest"
+	"paddock/internal/testport"
 	"paddock/proto"
 )
 
@@ -26,6 +31,7 @@ const (
 	inRounds  mode = "rounds"
 	plainLoop mode = "loop"
 	overTLS   mode = "TLS"
+	loopTLS   mode = "loop and TLS"
 )
 
 func inEachMode(t *testing.T, test func(*testing.T, mode)) {
@@ -40,27 +46,45 @@ const tlsScheme = "tls://"
 // start starts a server and returns its address for connect and dial.
 func (m mode) start(t testing.TB, flags map[string]string) (addr string, log *servertest.Log) {
 	t.Helper()
-	opt := m.options()
+	opt := m.options(t)
 	maps.Copy(opt.Settings, flags)
 	s := servertest.Start(t, opt)
-	if m == overTLS {
-		addr = tlsScheme
+	if m.secure() {
+		return tlsScheme + s.SecureAddr(), &s.Log
 	}
-	return addr + s.Addr(), &s.Log
+	return s.Addr(), &s.Log
 }
 
-func (m mode) options() servertest.Options {
-	opt := servertest.Options{Settings: maps.Clone(settings)}
-	switch m {
-	case plainLoop:
-		opt.Settings["clientReadInRounds"] = "false"
-	case overTLS:
-		opt.Hooks.WrapClient = func(nc net.Conn) net.Conn { return tls.Server(nc, tlsConfig) }
+func (m mode) secure() bool { return m == overTLS || m == loopTLS }
+
+func (m mode) options(t testing.TB) servertest.Options {
+	set := maps.Clone(settings)
+	if m == plainLoop || m == loopTLS {
+		set["clientReadInRounds"] = "false"
 	}
-	return opt
+	if m.secure() {
+		store := writeStore(t)
+		set["secureClientPort"], set["secureClientPortAddress"] = strconv.Itoa(testport.Free(t)), "127.0.0.1"
+		set["ssl.keyStore.location"], set["ssl.trustStore.location"] = store, store
+	}
+	return servertest.Options{Settings: set}
 }
 
-// tlsConfig serves both ends, which verify the same self-signed certificate.
+// writeStore writes the key and the certificate of tlsConfig, and returns the path.
+func writeStore(t testing.TB) string {
+	own, file := tlsConfig.Certificates[0], filepath.Join(t.TempDir(), "store.pem")
+	key, err := x509.MarshalPKCS8PrivateKey(own.PrivateKey)
+	if err == nil {
+		err = os.WriteFile(file, append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
+			pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Certificate[0]})...), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// tlsConfig is for clients. Both ends have the same self-signed certificate.
 var tlsConfig = func() *tls.Config {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	cert := &x509.Certificate{DNSNames: []string{"localhost"}, NotAfter: time.Now().AddDate(1, 0, 0)}
@@ -74,7 +98,7 @@ var tlsConfig = func() *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AddCert(cert)
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}},
-		ServerName: "localhost", RootCAs: roots, ClientCAs: roots, ClientAuth: tls.RequireAndVerifyClientCert}
+		ServerName: "localhost", RootCAs: roots}
 }()
 
 // connect opens a connection without a session.
@@ -115,7 +139,7 @@ func TestModes(t *testing.T) {
 	inEachMode(t, func(t *testing.T, m mode) {
 		addr, _ := m.start(t, nil)
 		call(t, dial(t, addr, 60000), proto.OpPing, nil)
-		waitsIn := map[mode]string{inRounds: "readInRounds", plainLoop: "(*direct).Receive", overTLS: "(*layered).Receive"}[m]
+		waitsIn := map[mode]string{inRounds: "readInRounds", plainLoop: "(*direct).Receive", overTLS: "readInRounds"}[m]
 		eventually(t, "the connection waits in "+waitsIn, func() bool { return running(waitsIn) })
 	})
 	eventually(t, "all goroutines end", func() bool { return !running("internal/conn.") && !running("internal/rounds.") })

@@ -3,6 +3,7 @@
 package conn
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"log/slog"
@@ -24,6 +25,7 @@ type service struct {
 }
 
 func newService(opt Options) *service {
+	opt.Counts = cmp.Or(opt.Counts, new(Counts))
 	s := &service{opt: opt, log: logger{to: opt.Logger}, stop: make(chan struct{})}
 	s.readers.New = func() any { return opt.Pipeline.NewReader(nil) }
 	if !opt.Rounds {
@@ -58,22 +60,24 @@ func (s *service) serve(c *conn) {
 	c.transport.Close()
 }
 
-// readRequests is the plain loop. It serves data and all that follows, and
-// returns the error that ended the input.
-func (s *service) readRequests(c *conn, data []byte) error {
-	s.answer(c, data)
+// readRequests is the plain loop. It serves rest, which came with the first frame,
+// and all that follows. It returns the error that ended the input.
+func (s *service) readRequests(c *conn, rest []byte) error {
+	s.answer(c, rest, nil)
 	err := s.readInRounds(c)
 	for err == nil {
+		var data []byte
 		data, err = c.transport.Receive(&c.in)
-		s.answer(c, data)
+		s.answer(c, nil, data)
 	}
 	return err
 }
 
-// answer serves data on the connection's own goroutine.
-func (s *service) answer(c *conn, data []byte) {
+// answer serves decoded bytes and then new ones, on the connection's own goroutine.
+func (s *service) answer(c *conn, decoded, data []byte) {
 	r := s.readers.Get().(*pipeline.Reader)
-	c.serveData(r, data)
+	c.serveData(r, decoded)
+	c.serveInput(r, data)
 	r.Propose()
 	s.readers.Put(r)
 	c.writeAll()
@@ -82,7 +86,11 @@ func (s *service) answer(c *conn, data []byte) {
 // readInRounds lends c to the rounds until it is shut or a read fails. It returns
 // nil at once if they cannot read c.
 func (s *service) readInRounds(c *conn) error {
-	d, ok := c.transport.(*direct)
+	plain := c.transport
+	if c.secured != nil {
+		plain = c.secured.transport
+	}
+	d, ok := plain.(*direct)
 	if !ok || s.rounds == nil {
 		return nil
 	}
@@ -96,17 +104,9 @@ func (s *service) readInRounds(c *conn) error {
 
 // inputEnded begins to close a connection whose input has ended with err.
 func (c *conn) inputEnded(err error) {
-	eof, why := errors.Is(err, io.EOF), ""
-	switch {
-	case c.closing.Load() || c.client.Gone():
-	case eof && len(c.in.partial) > 0:
-		why = "ended in the middle of a frame"
-	case !disconnected(err):
-		why = err.Error()
-	}
-	c.beginClose(why)
+	c.beginClose(c.whyEnded(err))
 	// A peer that has only ended its own stream still reads the queued replies.
-	if eof && !c.client.Out().Idle() {
+	if errors.Is(err, io.EOF) && !c.client.Out().Idle() {
 		c.Flush()
 		select {
 		case <-c.shut:

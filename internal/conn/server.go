@@ -5,8 +5,8 @@
 // four-letter words.
 //
 // Each connection has a goroutine that runs one plain loop (serve.go) over a
-// transport: a bare socket, or a layer such as TLS. The loop lends a bare socket
-// to package rounds, which does the same work at less cost.
+// transport: a socket, with or without TLS. The loop lends the socket to package
+// rounds, which does the same work at less cost.
 //
 // An idle connection costs one goroutine and no buffer. A peer that does not read
 // delays only itself, and is disconnected when too much is queued for it.

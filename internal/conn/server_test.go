@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { servertest.Main(m) }
 // startChild starts a server in a process of its own, to be measured or stopped.
 func (m mode) startChild(t *testing.T) *servertest.Server {
 	t.Helper()
-	return servertest.Start(t, servertest.Options{Settings: m.options().Settings, Command: servertest.Self()})
+	return servertest.Start(t, servertest.Options{Settings: m.options(t).Settings, Command: servertest.Self()})
 }
 
 // raceDetector is set under the race detector, which distorts memory use.

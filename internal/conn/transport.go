@@ -3,6 +3,7 @@
 package conn
 
 import (
+	"errors"
 	"net"
 	"time"
 
@@ -12,10 +13,11 @@ import (
 // transport carries a connection's bytes, for one reader and one writer at a
 // time. The deadlines of the socket beneath it apply.
 type transport interface {
-	// Receive waits for bytes and returns them in the buffer of in. Between
-	// frames it waits without a buffer. It may return bytes and an error.
+	// Receive waits for the socket's bytes and returns them in the buffer of in. An
+	// idle connection waits without a buffer. It may return bytes and an error.
 	Receive(in *input) ([]byte, error)
 	// Try writes as much of b as it can without blocking, which may be nothing.
+	// After errUnsent the caller must call Write, even if nothing of b is left.
 	Try(b []byte) (int, error)
 	// Write writes all of b.
 	Write(b []byte) (int, error)
@@ -25,22 +27,22 @@ type transport interface {
 	Close() error
 }
 
+// errUnsent means that the transport has accepted bytes which the socket has not.
+var errUnsent = errors.New("bytes wait in the transport")
+
 // lingerTime is how long the server reads on after it has ended its stream.
 // Closing with unread data resets the connection, and the peer may then lose the
 // last reply.
 const lingerTime = 500 * time.Millisecond
 
-// newTransport returns the transport over tcp, with the layer of wrap if that is
-// not nil. It calls progress whenever a blocked write advances.
-func newTransport(tcp *net.TCPConn, wrap func(net.Conn) net.Conn, progress func()) transport {
+// newTransport returns the plain transport over tcp. It calls progress whenever a
+// blocked write advances.
+func newTransport(tcp *net.TCPConn, progress func()) transport {
 	s := socket{tcp, sock.NewWriter(tcp), progress}
-	if wrap != nil {
-		return &layered{Conn: wrap(s), tcp: tcp}
-	}
 	if r := sock.NewReader(tcp); r != nil {
 		return &direct{s, r}
 	}
-	return &layered{Conn: s, tcp: tcp}
+	return &portable{socket: s}
 }
 
 // socket is a TCP connection that reports the progress of blocked writes. Only
@@ -71,7 +73,7 @@ func (s socket) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// direct is the transport of a bare socket. Only it can be read in rounds.
+// direct is the transport on Unix systems. Only it can be read in rounds.
 type direct struct {
 	socket
 	reader *sock.Reader
@@ -82,43 +84,23 @@ func (d *direct) Receive(in *input) ([]byte, error) {
 	return in.Acquire()[:n], err
 }
 
-// layered is the transport of any net.Conn over a socket, such as a *tls.Conn.
-// Every call of that net.Conn may block.
-type layered struct {
-	net.Conn
-	tcp   *net.TCPConn
+// portable is the transport on other systems, where every read and write may block.
+type portable struct {
+	socket
 	first [1]byte
+	more  bool // the last read has filled its buffer
 }
 
-func (l *layered) Receive(in *input) ([]byte, error) {
-	have := 0
-	if len(in.partial) == 0 {
-		// Wait for a frame's first byte without a buffer. More bytes must follow it.
+func (p *portable) Receive(in *input) ([]byte, error) {
+	buf := p.first[:]
+	if p.more {
+		buf = in.Acquire()
+	} else {
 		in.Release()
-		if n, err := l.Read(l.first[:]); n == 0 || err != nil {
-			return l.first[:n], err
-		}
-		have = copy(in.Acquire(), l.first[:])
 	}
-	buf := in.Acquire()
-	n, err := l.Read(buf[have:])
-	return buf[:have+n], err
+	n, err := p.Read(buf)
+	p.more = n == len(buf)
+	return buf[:n], err
 }
 
-func (l *layered) Try([]byte) (int, error) { return 0, nil }
-
-func (l *layered) CloseWrite() error {
-	go func() { // ends with Close at the latest
-		if layer, ok := l.Conn.(interface{ CloseWrite() error }); ok {
-			layer.CloseWrite()
-		}
-		l.tcp.CloseWrite()
-	}()
-	return nil
-}
-
-func (l *layered) Close() error {
-	// TLS sends a last record, under a deadline that it sets itself.
-	defer time.AfterFunc(lingerTime, func() { l.tcp.Close() }).Stop()
-	return l.Conn.Close()
-}
+func (p *portable) Try([]byte) (int, error) { return 0, nil }

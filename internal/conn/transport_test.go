@@ -4,14 +4,10 @@ package conn_test
 
 import (
 	"bytes"
-	"crypto/tls"
 	"io"
 	"math/rand/v2"
-	"net"
-	"strings"
 	"testing"
 
-	"paddock/internal/check"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -90,39 +86,4 @@ func testEventsKeepNoSessionAlive(t *testing.T, m mode) {
 		call(t, writer, proto.OpSetData, &proto.SetData{Path: "/", Version: -1})
 		return len(log.Lines("session expired", silent.Session.String())) > 0
 	})
-}
-
-// TestFaultsOfTLS: a peer that fails beneath the frames is disconnected, with one
-// line in the log.
-func TestFaultsOfTLS(t *testing.T) {
-	addr, log := overTLS.start(t, nil)
-	for _, tc := range []struct {
-		name string
-		do   func(net.Conn)
-		why  string
-	}{
-		{"silence", func(net.Conn) {}, "no session after 500ms"},
-		{"half a record", send([]byte{0x16, 3, 1, 2, 0, 1}), "no session after 500ms"},
-		{"no TLS", send(frame(make([]byte, 45))), "does not look like a TLS handshake"},
-		{"no certificate", func(nc net.Conn) {
-			anonymous := tlsConfig.Clone()
-			anonymous.Certificates = nil
-			tls.Client(nc, anonymous).Handshake()
-		}, "provide a certificate"},
-		{"a damaged record", func(nc net.Conn) {
-			if _, err := check.Open(tls.Client(nc, tlsConfig), proto.ConnectRequest{TimeOut: 60000}); err != nil {
-				t.Error(err)
-			}
-			nc.Write(append([]byte{0x17, 3, 3, 0, 32}, make([]byte, 32)...))
-		}, "bad record MAC"},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			nc := socketOf(connect(t, addr))
-			tc.do(nc)
-			ended(t, nc)
-			if lines := log.Lines("peer=" + nc.LocalAddr().String()); len(lines) != 1 || !strings.Contains(lines[0], tc.why) {
-				t.Errorf("want one line about %q, have %q", tc.why, lines)
-			}
-		})
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/quorum"
 	"paddock/internal/zab"
 	"paddock/proto"
 )
@@ -81,12 +82,15 @@ type clientPort struct {
 	pending atomic.Bool // a move is in progress or has failed; the next membership tries again
 }
 
+// changed reports whether a member's line gives a port a new address.
+func changed(was, is *quorum.HostPort) bool { return is != nil && (was == nil || *is != *was) }
+
 // move goes to the address of the newest membership. It may wait for a name server.
 func (c *clientPort) move(n *node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if own, err := n.own(); err == nil && own.Client != nil {
+	if own, err := n.own(); err == nil {
 		c.pending.Store(true)
-		c.pending.Store(!n.opt.ClientPort(*own.Client))
+		c.pending.Store(!n.opt.ClientPort(own))
 	}
 }

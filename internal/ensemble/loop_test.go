@@ -407,7 +407,8 @@ func TestDriverGoesOnWhileTheClientPortMoves(t *testing.T) {
 	began, resolved, at := make(chan struct{}, 2), make(chan struct{}), make(chan quorum.HostPort, 2)
 	resolve := sync.OnceFunc(func() { close(resolved) })
 	defer resolve()
-	r.opt.ClientPort = func(to quorum.HostPort) bool {
+	r.opt.ClientPort = func(own quorum.Member) bool {
+		to := *own.Client
 		began <- struct{}{}
 		<-resolved
 		at <- to
@@ -444,7 +445,7 @@ func TestDriverGoesOnWhileTheClientPortMoves(t *testing.T) {
 func TestCloseWaitsForWhatTheLastStepBegins(t *testing.T) {
 	r := newDriverRig(t)
 	closed, done := make(chan struct{}), make(chan struct{})
-	r.opt.ClientPort = func(quorum.HostPort) bool {
+	r.opt.ClientPort = func(quorum.Member) bool {
 		defer close(done)
 		select {
 		case <-closed:

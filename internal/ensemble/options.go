@@ -58,9 +58,9 @@ type Options struct {
 	// membership withdraws the proposal. The loop calls them. Both may be nil.
 	Membership, Seen func(*quorum.Config) error
 
-	// ClientPort, if not nil, moves the client port to the address in a new membership. Calls
+	// ClientPort, if not nil, moves the client ports to the addresses in a new membership. Calls
 	// do not overlap. If it returns false, the next membership calls it again.
-	ClientPort func(to quorum.HostPort) (served bool)
+	ClientPort func(to quorum.Member) (served bool)
 
 	// OnFatal is called once if the server cannot go on. Nothing is acknowledged afterwards.
 	OnFatal func(error)

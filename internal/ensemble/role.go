@@ -157,7 +157,7 @@ func (r *role) adopt(before, committed, seen *quorum.Config) error {
 	if ok && r.listener.port == masterPort && !slices.Equal(was.Addrs, is.Addrs) {
 		r.listener.reopen()
 	}
-	if ok && is.Client != nil && r.opt.ClientPort != nil && (was.Client == nil || *is.Client != *was.Client || r.clientPort.pending.Load()) {
+	if ok && r.opt.ClientPort != nil && (changed(was.Client, is.Client) || changed(was.Secure, is.Secure) || r.clientPort.pending.Load()) {
 		r.helpers.Go(func() { r.clientPort.move(r.node) })
 	}
 	return nil

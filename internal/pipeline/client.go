@@ -4,6 +4,7 @@ package pipeline
 
 import (
 	"cmp"
+	"crypto/x509"
 	"maps"
 	"slices"
 	"sync"
@@ -176,6 +177,12 @@ func (c *Client) TimeoutMs() int32 { return c.timeoutMs }
 
 // IDs returns the client's identities.
 func (c *Client) IDs() []acl.ID { return *c.ids.Load() }
+
+// Certified adds the identity of a verified certificate. It must precede Connect.
+func (c *Client) Certified(cert *x509.Certificate) {
+	ids := c.srv.opt.ACL.WithCertificate(cert, c.IDs())
+	c.ids.Store(&ids)
+}
 
 // Waiting returns the number of requests that wait for their reply.
 func (c *Client) Waiting() int { return int(c.queued.Load()) }

@@ -4,19 +4,14 @@ package server
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand"
-	"net"
-	"net/netip"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/conn"
 	"paddock/internal/ensemble"
 	"paddock/internal/peernet"
 	"paddock/internal/quorum"
@@ -68,7 +63,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 		opt.Fixed = true
 	}
 	opt.Membership, opt.Seen, opt.CheckMembers = dynamic.Committed, dynamic.Seen, cfg.CheckMembers
-	opt.ClientPort, opt.Oracle = s.moveClientPort, e.OraclePath
+	opt.ClientPort, opt.Oracle = s.moveClientPorts, e.OraclePath
 	if opt.MinVoters = 2; !e.StandaloneEnabled {
 		opt.MinVoters = 1
 	}
@@ -80,40 +75,6 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	opt.Links.Options, opt.Ballots.Options = ports, ports
 	s.driver, err = ensemble.Start(context.Background(), opt)
 	return err
-}
-
-// moveClientPort moves the client port to a new address. It returns false if that fails, and
-// the old port stays open.
-func (s *Server) moveClientPort(to quorum.HostPort) bool {
-	<-s.wired
-	if s.port == nil {
-		return true
-	}
-	from := s.port.Addr()
-	host := to.Host
-	if a, err := netip.ParseAddr(host); err == nil && a.IsUnspecified() {
-		host = ""
-	}
-	addr := net.JoinHostPort(host, strconv.Itoa(to.Port))
-	now, _ := from.(*net.TCPAddr)
-	want, err := net.ResolveTCPAddr("tcp", addr)
-	if err == nil && now != nil && now.Port == want.Port && (now.IP.Equal(want.IP) || now.IP.IsUnspecified() && want.IP == nil) {
-		return true // already listening there
-	}
-	listen := func(addr string) (net.Listener, error) { return conn.Listen(addr, s.cfg.ListenBacklog) }
-	ln, err := listen(addr)
-	switch {
-	case err == nil:
-		s.port.Move(ln)
-	case now != nil && now.Port == to.Port && errors.Is(err, syscall.EADDRINUSE):
-		err = s.port.Reopen(listen, addr) // the old or the new address is a wildcard
-	}
-	if err != nil {
-		s.log.Error("the membership gives this server another client port, which cannot be opened: the old one stays until the next reconfig", "from", from, "err", err)
-		return false
-	}
-	s.log.Info("the client port has moved", "from", from, "to", s.port.Addr())
-	return true
 }
 
 // peerState returns the peer's initial state.

@@ -22,6 +22,7 @@ func newAuthority(cfg *config.Config, log *slog.Logger) (*acl.Authority, error) 
 	opt := acl.Options{
 		SkipACL: cfg.SkipACL, DigestEnabled: cfg.Digest.Enabled, DigestAlg: cfg.Digest.Alg, SuperDigest: cfg.Digest.SuperDigest,
 		SuperUsers: cfg.SASL.SuperUsers, LetAnySaslUserDoX: cfg.SASL.AnyUser,
+		X509SuperUser: cfg.X509.SuperUser, X509SAN: sanRule(cfg.X509),
 		EnsembleNames: cfg.EnsembleAuthNames,
 		Providers:     acl.Providers{SASL: cfg.AuthProviders["sasl"], X509: cfg.AuthProviders["x509"], Ensemble: cfg.AuthProviders["ensemble"]},
 	}

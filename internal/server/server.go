@@ -17,7 +17,6 @@ import (
 	"paddock/internal/acl"
 	"paddock/internal/admin"
 	"paddock/internal/config"
-	"paddock/internal/conn"
 	"paddock/internal/ensemble"
 	"paddock/internal/pipeline"
 	"paddock/internal/replica"
@@ -41,10 +40,6 @@ type Options struct {
 	// Wrap, if not nil, wraps every new connection to another server of the ensemble before
 	// its first byte. Tests use it to break connections.
 	Wrap func(c net.Conn, dialed bool) (net.Conn, error)
-
-	// WrapClient, if not nil, puts a layer such as tls.Server over every client
-	// connection. It must not block.
-	WrapClient func(net.Conn) net.Conn
 }
 
 // Server is a running server. Use New.
@@ -59,8 +54,8 @@ type Server struct {
 	keeper *replica.Keeper
 	single *replica.Single  // nil in an ensemble
 	driver *ensemble.Driver // nil on a single server
-	port   *conn.Server     // nil when the configuration names no client port
-	wired  chan struct{}    // closed when all of the above are set
+	ports  clientPorts
+	wired  chan struct{} // closed when all of the above are set
 	peers  quorumSecurity
 	fatal  chan error
 	unlock func()
@@ -79,23 +74,18 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	var ln net.Listener
-	if cfg.ClientAddr != "" {
-		if ln, err = conn.Listen(cfg.ClientAddr, cfg.ListenBacklog); err != nil {
-			return nil, fmt.Errorf("client port: %w", err)
-		}
-	}
 	s := &Server{cfg: cfg, log: log, fatal: make(chan error, 1), wired: make(chan struct{})}
-	if err := s.start(ln, authority, opt); err != nil {
-		if ln != nil {
-			ln.Close()
-		}
+	if err = s.listen(); err == nil {
+		err = s.start(authority, opt)
+	}
+	if err != nil {
+		s.ports.release()
 		return nil, err
 	}
 	return s, nil
 }
 
-func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (err error) {
+func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 	cfg, log := s.cfg, s.log
 	defer close(s.wired)
 	defer func() {
@@ -154,16 +144,7 @@ func (s *Server) start(ln net.Listener, authority *acl.Authority, opt Options) (
 		s.tree.Close()
 		return err
 	}
-	if ln == nil {
-		return nil
-	}
-	words := s.words()
-	s.port = conn.New(ln, conn.Options{
-		Logger: log, Pipeline: s.pipe, MaxFrame: int(cfg.JuteMaxBuffer), MaxPerAddress: cfg.MaxClientCnxns, MaxTotal: cfg.MaxCnxns,
-		HandshakeTimeout: cfg.SessionlessTimeout, KeepAlive: cfg.TCPKeepAlive, FourLetter: words.FourLetter,
-		Rounds: cfg.ReadInRounds, Wrap: opt.WrapClient,
-	})
-	go s.port.Serve()
+	s.serveClients()
 	return nil
 }
 
@@ -180,11 +161,9 @@ func (s *Server) warnIfFormerMember() {
 func (s *Server) words() *admin.Admin {
 	src := admin.Source{
 		Pipeline: s.pipe, Config: s.cfg, Started: time.Now(), Version: Version,
-		OpenConnections: func() int { return s.port.Open() },
-		Rejected:        func() int64 { return s.port.Rejected() },
-		Connections:     func(visit func(*pipeline.Client)) { s.port.Each(visit) },
-		ClientAddr:      func() net.Addr { return s.ClientAddr() },
-		Fsyncs:          s.store.Log().Stats().Count.Load, Snapshots: s.keeper.Snapshots,
+		OpenConnections: s.ports.open, Rejected: s.ports.rejected, Connections: s.ports.each,
+		ClientAddr: s.ClientAddr, TLS: s.tlsStatus,
+		Fsyncs: s.store.Log().Stats().Count.Load, Snapshots: s.keeper.Snapshots,
 		FsyncTime: func() time.Duration { return time.Duration(s.store.Log().Stats().Total.Load()) },
 	}
 	if s.driver != nil {
@@ -207,14 +186,6 @@ func (s *Server) fail(err error) {
 // Fatal receives the error that has stopped the server. The owner must then call Close.
 func (s *Server) Fatal() <-chan error { return s.fatal }
 
-// ClientAddr returns the address of the client port, or nil if none is configured.
-func (s *Server) ClientAddr() net.Addr {
-	if s.port == nil {
-		return nil
-	}
-	return s.port.Addr()
-}
-
 // Health returns the server's state in its ensemble. A single server has only a mode.
 func (s *Server) Health() ensemble.Health {
 	if s.driver == nil {
@@ -231,8 +202,8 @@ func (s *Server) Tree() *tree.Tree { return s.tree }
 // connections at once.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.closed.Do(func() {
-		if s.port != nil {
-			s.port.StopAccepting()
+		for _, p := range s.ports.all() {
+			p.StopAccepting()
 		}
 		s.handOver(ctx)
 		s.pipe.Stop()
@@ -240,9 +211,10 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.err = s.endReplication()
 		s.peers.close()
 		s.keeper.Close()
-		if s.port != nil {
-			s.port.Close(ctx)
+		for _, p := range s.ports.all() {
+			p.Close(ctx)
 		}
+		s.ports.release()
 		s.tree.Close()
 		s.unlock()
 	})

@@ -179,6 +179,9 @@ func (s *Server) Port() int {
 // Addr returns the address for clients, as host:port.
 func (s *Server) Addr() string { return loopback(s.Port()) }
 
+// SecureAddr returns the address of the setting secureClientPort.
+func (s *Server) SecureAddr() string { return "127.0.0.1:" + s.Settings["secureClientPort"] }
+
 func loopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 
 // Mode returns the mode that srvr reports, or "" if the server does not serve.

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"paddock/internal/quorum"
+)
+
+// SecurePort says where clients speak TLS. Config.TLS has the certificates.
+type SecurePort struct {
+	Addr          string // host:port to listen on; "" is none
+	Port          int    // secureClientPort
+	Host          string // secureClientPortAddress, as written
+	Unified       bool   // the plain port accepts TLS too
+	MaxHandshakes int    // at once; 0 is unlimited
+	EarlyDrop     bool   // no handshake on the secure port without a leader
+}
+
+// Enabled reports whether a client port speaks TLS.
+func (s SecurePort) Enabled() bool { return s.Addr != "" || s.Unified }
+
+// X509 says which identity a client's certificate gives.
+type X509 struct {
+	Provider   string // ssl.authProvider
+	SuperUser  string
+	IDType     string // SDN or SAN, in any case
+	SANType    int
+	SANMatch   string // a valid regular expression
+	SANExtract string // likewise
+	SANGroup   int
+}
+
+// FromSAN reports whether the identity comes from a subject alternative name.
+func (x X509) FromSAN() bool { return strings.EqualFold(x.IDType, "SAN") }
+
+const certID = "ssl.x509.clientCertId"
+
+func securePortTable() []section {
+	return []section{{title: "TLS port for clients", rows: []row{
+		{key: "secureClientPort", kind: port, spell: fileOnly, hi: 65535, bind: func(c *Config) any { return &c.Secure.Port },
+			doc: "TLS port for clients. It needs `ssl.keyStore.location`. `maxClientCnxns` and `maxCnxns` apply to each port."},
+		{key: "secureClientPortAddress", spell: fileOnly, bind: func(c *Config) any { return &c.Secure.Host },
+			doc: "Address of the TLS port. The default is every interface; an empty value is loopback."},
+		{key: "client.portUnification", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Secure.Unified },
+			doc: "`clientPort` accepts both TLS and plain connections."},
+		{key: "netty.server.outstandingHandshake.limit", kind: number, def: "-1", lo: any32, floor: true,
+			bind: func(c *Config) any { return &c.Secure.MaxHandshakes },
+			doc:  "TLS handshakes at once. Further connections are closed. 0 or less is no limit."},
+		{key: "netty.server.earlyDropSecureConnectionHandshakes", kind: boolean, def: "false",
+			bind: func(c *Config) any { return &c.Secure.EarlyDrop },
+			doc:  "A member that does not serve closes connections to the TLS port before their handshake."},
+		{key: "ssl.authProvider", def: "x509", empty: "it names no scheme", bind: func(c *Config) any { return &c.X509.Provider },
+			doc: "Scheme of client certificates. Any other is a Java class, and a server with TLS for clients then refuses to start."},
+		{key: "X509AuthenticationProvider.superUser", bind: func(c *Config) any { return &c.X509.SuperUser },
+			doc: "The `x509` identity that passes every ACL."},
+		{key: certID + "Type", def: "SDN", check: anyCase("SDN", "SAN"), empty: "the subject is the identity",
+			bind: func(c *Config) any { return &c.X509.IDType },
+			doc:  "The `x509` identity is the subject (`SDN`), or comes from a subject alternative name (`SAN`)."},
+		{key: certID + "SanMatchType", kind: number, oneOf: []string{"1", "2", "6", "7"},
+			bind: func(c *Config) any { return &c.X509.SANType },
+			doc:  "Type of that name: 1 is email, 2 DNS, 6 URI, 7 IP."},
+		{key: certID + "SanMatchRegex", def: ".*", check: checkRegexp, bind: func(c *Config) any { return &c.X509.SANMatch },
+			doc: "Chooses the name, in Go's syntax. Unless exactly one matches, the subject is the identity."},
+		{key: certID + "SanExtractRegex", def: ".*", check: checkRegexp, bind: func(c *Config) any { return &c.X509.SANExtract },
+			doc: "Finds the identity in the name. If it finds nothing, the subject is the identity."},
+		{key: certID + "SanExtractMatcherGroupIndex", kind: number, def: "0", bind: func(c *Config) any { return &c.X509.SANGroup },
+			doc: "The group of that expression which is the identity; 0 is the whole match."},
+	}}}
+}
+
+func checkRegexp(s string) string {
+	if s == "" {
+		return "is empty"
+	}
+	if _, err := regexp.Compile(s); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+func (l *loader) resolveSecurePort() {
+	s := &l.cfg.Secure
+	if s.Port == 0 && l.chosen["secureClientPort"].rank != rankFlag { // as a flag, 0 is any free port
+		if s.Host != "" && !l.failed("secureClientPort") {
+			l.refuseGiven("secureClientPortAddress", "is set but secureClientPort is not")
+		}
+		return
+	}
+	host := strings.TrimSuffix(strings.TrimPrefix(s.Host, "["), "]")
+	if host != "" {
+		if err := l.lookUp(host); err != nil {
+			l.refuseGiven("secureClientPortAddress", "cannot be resolved: "+plainLookup(err))
+		}
+	}
+	if _, ok := l.given("secureClientPortAddress"); ok {
+		host = cmp.Or(host, "127.0.0.1") // see emptyAddress
+	}
+	s.Addr = net.JoinHostPort(host, strconv.Itoa(s.Port))
+	if p := l.cfg.X509.Provider; p != "x509" {
+		if _, named := l.given("authProvider." + p); !named {
+			l.refuseGiven("ssl.authProvider", "no auth provider is configured for this scheme")
+		}
+	}
+}
+
+// ownSecurePort takes the TLS address from this server's own line.
+func (l *loader) ownSecurePort(self quorum.Member) {
+	switch s := &l.cfg.Secure; {
+	case self.Secure == nil || l.chosen["secureClientPort"].rank == rankFlag:
+	case s.Addr != "" && !sameClient(s.Host, s.Port, *self.Secure):
+		l.refuseGiven("secureClientPort", fmt.Sprintf("the TLS address %s differs from that of server.%d, %s",
+			s.Addr, self.ID, self.Secure))
+	default:
+		s.Host, s.Port = listenHost(*self.Secure), self.Secure.Port
+		s.Addr = net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
+	}
+}
+
+// checkSecurePort switches TLS off if there is no key. Apache's server also starts then,
+// and fails every handshake.
+func (l *loader) checkSecurePort() {
+	s := &l.cfg.Secure
+	if s.Enabled() && l.cfg.TLS.KeyStore.Location == "" {
+		l.warn("%s: ssl.keyStore.location is not set: secureClientPort and client.portUnification have no effect", sourceName(l.src))
+		s.Addr, s.Unified = "", false
+	}
+}
+
+func (l *loader) checkSAN() {
+	x := l.cfg.X509
+	if !x.FromSAN() {
+		return
+	}
+	if _, ok := l.given(certID + "SanMatchType"); !ok {
+		l.refuseGiven(certID+"Type", certID+"SanMatchType is not set")
+	}
+	if extract, err := regexp.Compile(x.SANExtract); err == nil && x.SANGroup > extract.NumSubexp() {
+		l.refuseGiven(certID+"SanExtractMatcherGroupIndex", certID+"SanExtractRegex has no such group")
+	}
+}

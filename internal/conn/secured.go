@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package conn
+
+import (
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"net"
+	"strings"
+	"sync"
+	"time"
+)
+
+// secured is a transport that encrypts what it writes. Its Receive is that of the
+// plain transport: the reader, which may be a worker of the rounds, passes the
+// bytes to decrypt.
+type secured struct {
+	transport
+	tls     *tls.Conn
+	records records
+	readErr error // ended the input; owned by the reader
+
+	writing sync.Mutex    // keeps the last record apart from a late reply
+	unsent  *bytes.Buffer // records that the socket has not accepted; or nil
+}
+
+// newSecured performs the server's handshake, of which first has arrived.
+func newSecured(plain transport, tcp net.Conn, first []byte, config *tls.Config) (*secured, error) {
+	s := &secured{transport: plain, records: records{Conn: tcp, in: first, received: len(first)}}
+	s.tls = tls.Server(&s.records, config)
+	// The handshake needs a large stack, which an idle connection should not keep.
+	done := make(chan error)
+	go func() { done <- s.tls.Handshake() }()
+	err := <-done
+	s.records.established = true
+	return s, err
+}
+
+// decrypt calls use with the content of the records that data completes. It does
+// not block or retain data. The first call must have no data: it yields what arrived
+// with the handshake. The error is io.EOF if the peer has ended its stream.
+func (s *secured) decrypt(data []byte, use func([]byte)) error {
+	if len(data) > 0 {
+		s.records.in = data
+	}
+	buf := buffers.Get().(*buffer)
+	defer buffers.Put(buf)
+	err := s.readErr
+	for err == nil {
+		have := 0
+		for n := 0; err == nil && have < len(buf); have += n { // small records are served together
+			n, err = s.tls.Read(buf[have:])
+		}
+		use(buf[:have])
+	}
+	s.records.in = nil
+	switch {
+	case err != errDrained:
+		s.readErr = explain(err)
+	case s.records.flooded():
+		s.readErr = errors.New("asks for too many TLS key updates")
+	}
+	return s.readErr
+}
+
+// explain rewords the error for a second handshake, which crypto/tls describes
+// only by its own type names.
+func explain(err error) error {
+	if strings.Contains(err.Error(), "clientHelloMsg") {
+		return errors.New("asks for TLS renegotiation, which is not allowed")
+	}
+	return err
+}
+
+func (s *secured) Try(b []byte) (int, error) {
+	if !s.writing.TryLock() {
+		return 0, nil
+	}
+	defer s.writing.Unlock()
+	n, err := s.tls.Write(b[:min(len(b), sealStep)])
+	if err == nil {
+		err = s.send(s.transport.Try)
+	}
+	return n, err
+}
+
+func (s *secured) Write(b []byte) (n int, err error) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	err = s.send(s.transport.Write)
+	for step := 0; err == nil && n < len(b); n += step {
+		if step, err = s.tls.Write(b[n:min(len(b), n+sealStep)]); err == nil {
+			err = s.send(s.transport.Write)
+		}
+	}
+	return n, err
+}
+
+// send passes the waiting records to write, oldest first.
+func (s *secured) send(write func([]byte) (int, error)) error {
+	for {
+		if s.unsent == nil {
+			if s.unsent = s.records.take(); s.unsent == nil {
+				return nil
+			}
+		}
+		n, err := write(s.unsent.Bytes())
+		if s.unsent.Next(n); err != nil {
+			return err
+		}
+		if s.unsent.Len() > 0 {
+			return errUnsent
+		}
+		s.unsent.Reset()
+		recordBuffers.Put(s.unsent)
+		s.unsent = nil
+	}
+}
+
+func (s *secured) CloseWrite() error {
+	go func() { // ends with Close at the latest
+		s.sendLast()
+		s.transport.CloseWrite()
+	}()
+	return nil
+}
+
+func (s *secured) Close() error {
+	s.records.Conn.SetWriteDeadline(time.Now().Add(lingerTime))
+	s.sendLast()
+	return s.transport.Close()
+}
+
+// sendLast sends the record that ends the stream, once.
+func (s *secured) sendLast() {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	s.tls.CloseWrite()
+	s.send(s.transport.Write)
+}

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package server
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strconv"
+	"syscall"
+
+	"paddock/internal/certs"
+	"paddock/internal/conn"
+	"paddock/internal/pipeline"
+	"paddock/internal/quorum"
+)
+
+// clientPorts are the ports for clients. The configuration may leave out either.
+type clientPorts struct {
+	plain, secure clientPort
+	certs         *certs.Source // nil if neither speaks TLS
+	counts        conn.Counts
+}
+
+type clientPort struct {
+	*conn.Server              // nil until the data is loaded
+	ln           net.Listener // as opened at the start
+}
+
+func (p *clientPort) addr() net.Addr {
+	if p.Server == nil {
+		return nil
+	}
+	return p.Addr()
+}
+
+// all returns the ports that are configured.
+func (c *clientPorts) all() (ports []*clientPort) {
+	for _, p := range []*clientPort{&c.plain, &c.secure} {
+		if p.ln != nil {
+			ports = append(ports, p)
+		}
+	}
+	return ports
+}
+
+func (c *clientPorts) open() (n int) {
+	for _, p := range c.all() {
+		n += p.Open()
+	}
+	return n
+}
+
+func (c *clientPorts) rejected() (n int64) {
+	for _, p := range c.all() {
+		n += p.Rejected()
+	}
+	return n
+}
+
+func (c *clientPorts) each(visit func(*pipeline.Client)) {
+	for _, p := range c.all() {
+		p.Each(visit)
+	}
+}
+
+// release undoes Server.listen.
+func (c *clientPorts) release() {
+	for _, p := range c.all() {
+		p.ln.Close()
+	}
+	if c.certs != nil {
+		c.certs.Close()
+	}
+}
+
+// listen loads the certificates and opens the ports. It precedes the loading of the data,
+// so that a mistake shows at once.
+func (s *Server) listen() (err error) {
+	cfg, c := s.cfg, &s.ports
+	if c.certs, err = loadClientCerts(cfg, s.log); err != nil {
+		return fmt.Errorf("TLS for clients: %w", err)
+	}
+	if cfg.ClientAddr != "" {
+		if c.plain.ln, err = conn.Listen(cfg.ClientAddr, cfg.ListenBacklog); err != nil {
+			return fmt.Errorf("client port: %w", err)
+		}
+	}
+	if cfg.Secure.Addr != "" {
+		if c.secure.ln, err = conn.Listen(cfg.Secure.Addr, cfg.ListenBacklog); err != nil {
+			return fmt.Errorf("secure client port: %w", err)
+		}
+	}
+	return nil
+}
+
+// serveClients begins to accept connections.
+func (s *Server) serveClients() {
+	cfg, words := s.cfg, s.words()
+	for _, p := range s.ports.all() {
+		p.Server = conn.New(p.ln, conn.Options{
+			Logger: s.log, Pipeline: s.pipe, MaxFrame: int(cfg.JuteMaxBuffer), MaxPerAddress: cfg.MaxClientCnxns, MaxTotal: cfg.MaxCnxns,
+			HandshakeTimeout: cfg.SessionlessTimeout, KeepAlive: cfg.TCPKeepAlive, Rounds: cfg.ReadInRounds,
+			FourLetter: words.OnPort(func(visit func(*pipeline.Client)) { p.Each(visit) }).FourLetter,
+			TLS:        s.portTLS(p == &s.ports.secure), Counts: &s.ports.counts,
+		})
+	}
+	for _, p := range s.ports.all() { // only now, because a word on one port reads the other
+		go p.Serve()
+	}
+}
+
+// ClientAddr returns the address of the client port, or nil if none is configured.
+func (s *Server) ClientAddr() net.Addr { return s.ports.plain.addr() }
+
+// SecureClientAddr returns the address of the TLS port, or nil if none is configured.
+func (s *Server) SecureClientAddr() net.Addr { return s.ports.secure.addr() }
+
+// moveClientPorts moves the ports to the addresses in the server's new line. It returns false
+// if a move fails, and that port stays where it was.
+func (s *Server) moveClientPorts(to quorum.Member) bool {
+	<-s.wired
+	plain, secure := s.movePort(s.ports.plain.Server, to.Client), s.movePort(s.ports.secure.Server, to.Secure)
+	return plain && secure
+}
+
+func (s *Server) movePort(port *conn.Server, to *quorum.HostPort) bool {
+	if to == nil {
+		return true
+	}
+	if port == nil {
+		s.log.Warn("the membership gives this server a further client port, which opens at the next start", "address", to)
+		return true
+	}
+	from := port.Addr()
+	host := to.Host
+	if a, err := netip.ParseAddr(host); err == nil && a.IsUnspecified() {
+		host = ""
+	}
+	addr := net.JoinHostPort(host, strconv.Itoa(to.Port))
+	now, _ := from.(*net.TCPAddr)
+	want, err := net.ResolveTCPAddr("tcp", addr)
+	if err == nil && now != nil && now.Port == want.Port && (now.IP.Equal(want.IP) || now.IP.IsUnspecified() && want.IP == nil) {
+		return true // already listening there
+	}
+	listen := func(addr string) (net.Listener, error) { return conn.Listen(addr, s.cfg.ListenBacklog) }
+	ln, err := listen(addr)
+	switch {
+	case err == nil:
+		port.Move(ln)
+	case now != nil && now.Port == to.Port && errors.Is(err, syscall.EADDRINUSE):
+		err = port.Reopen(listen, addr) // the old or the new address is a wildcard
+	}
+	if err != nil {
+		s.log.Error("the membership gives this server another client port, which cannot be opened: the old one stays until the next reconfig", "from", from, "err", err)
+		return false
+	}
+	s.log.Info("the client port has moved", "from", from, "to", port.Addr())
+	return true
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package server
+
+import (
+	"fmt"
+	"log/slog"
+	"regexp"
+	"time"
+
+	"paddock/internal/acl"
+	"paddock/internal/admin"
+	"paddock/internal/certs"
+	"paddock/internal/config"
+	"paddock/internal/conn"
+)
+
+// loadClientCerts returns the certificates of the client ports, or nil if none speaks TLS.
+func loadClientCerts(cfg *config.Config, log *slog.Logger) (*certs.Source, error) {
+	if !cfg.Secure.Enabled() {
+		return nil, nil
+	}
+	if p := cfg.X509.Provider; p != acl.X509 { // such a class may refuse clients that the trust store accepts
+		return nil, fmt.Errorf("%s: ssl.authProvider=%s: a Java class cannot be loaded; only x509 exists here",
+			cfg.Given["ssl.authProvider"].Origin, p)
+	}
+	return certs.Load(cfg.TLS, log)
+}
+
+// portTLS returns the TLS options of the secure port or the other one, or nil.
+func (s *Server) portTLS(secure bool) *conn.TLS {
+	cfg := s.cfg
+	if !secure && !cfg.Secure.Unified {
+		return nil
+	}
+	opt := &conn.TLS{Config: s.ports.certs.Server(), Optional: !secure, MaxHandshakes: cfg.Secure.MaxHandshakes,
+		Timeout: time.Duration(cfg.Number("ssl.handshakeDetectionTimeoutMillis", 0)) * time.Millisecond}
+	if secure && cfg.Secure.EarlyDrop {
+		opt.Serving = func() bool { return s.Health().Serving }
+	}
+	return opt
+}
+
+func sanRule(x config.X509) *acl.SANRule {
+	if !x.FromSAN() {
+		return nil
+	}
+	return &acl.SANRule{Type: x.SANType, Match: regexp.MustCompile(x.SANMatch),
+		Extract: regexp.MustCompile(x.SANExtract), Group: x.SANGroup}
+}
+
+func (s *Server) tlsStatus() admin.TLS {
+	n := &s.ports.counts
+	status := admin.TLS{Addr: s.SecureClientAddr(),
+		Handshakes: n.Handshakes.Load(), Failed: n.Failed.Load(), Exceeded: n.Exceeded.Load(), NotServing: n.NotServing.Load(),
+		PlainLocal: n.PlainLocal.Load(), PlainRemote: n.PlainRemote.Load()}
+	if s.ports.certs != nil {
+		status.ClientNotAfter = s.ports.certs.NotAfter()
+	}
+	if s.peers.certs != nil {
+		status.QuorumNotAfter = s.peers.certs.NotAfter()
+	}
+	return status
+}
