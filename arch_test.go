@@ -49,9 +49,9 @@ internal/storage: jute proto internal/vfs; github.com/klauspost/compress
 internal/prepare: jute proto internal/acl internal/tree
 internal/reply: jute proto
 internal/query: jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
-internal/pipeline: jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch
+internal/pipeline: jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
-internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl
+internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: proto internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
@@ -80,7 +80,7 @@ var fileOrder = map[string]string{
 	"internal/prepare": "path.go state.go inflight.go step.go request.go prepare.go limits.go znodes.go multi.go sessions.go",
 	"internal/reply":   "encode.go stats.go budget.go queue.go",
 	"internal/query":   "query.go znodes.go multi.go watches.go",
-	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go failures.go ops.go
+	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go ops.go
 		client.go request.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
 		pipeline.go stats.go submit.go handshake.go resume.go sessions.go
 		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go

@@ -16,7 +16,7 @@ import (
 
 func hostPort(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
 
-// hostOf returns the host of an address that hostPort has made. An empty one is this machine.
+// hostOf returns the host of host:port. An empty one is this machine.
 func hostOf(addr string) string {
 	host, _, _ := net.SplitHostPort(addr)
 	return cmp.Or(host, "localhost")

@@ -55,7 +55,7 @@ func (p *port) addLayers(o *opening, host string) (err error) {
 		}
 	}
 	if host == accepted {
-		return p.shared.TLS.accept(o)
+		return asAuthError(p.shared.TLS.accept(o))
 	}
 	return p.shared.TLS.dial(o, host)
 }

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"paddock/internal/quorum"
+	"paddock/internal/secret"
 )
 
 // Options are the settings that both ports share.
@@ -34,6 +35,8 @@ type Options struct {
 
 	// Hosts returns the hosts of the server lines, for SASL.Server.
 	Hosts func() []string
+	// AuthFailed, if not nil, is called for each accepted connection that fails TLS or SASL.
+	AuthFailed func()
 
 	// Listen, if not nil, replaces net.Listen.
 	Listen func(addr string) (net.Listener, error)
@@ -51,6 +54,7 @@ type port struct {
 	shared       Options
 	maxStrangers int
 	limited      logLimiter
+	failures     secret.Failures
 	wg           sync.WaitGroup // every goroutine of the port and its connections
 
 	portMu    sync.Mutex // taken last
@@ -139,7 +143,7 @@ func (p *port) accept(name string, ln net.Listener, greet greeter) {
 		}
 		p.wg.Go(func() {
 			if err := greet(c, arrival); err != nil {
-				p.limited.warn(p.shared.Logger, "a connection to the "+name+" is refused", "peer", c.RemoteAddr(), "why", err)
+				p.report("a connection to the "+name+" is refused", c, err)
 			}
 			c.Close()
 		})

@@ -24,6 +24,8 @@ type SASL struct {
 	Server func(ctx context.Context, hosts func() []string) sasl.Server
 	// Required refuses peers that do not authenticate. It needs Server.
 	Required bool
+	// MaxDelay bounds the wait of a peer whose address has failed repeatedly; 0: no wait.
+	MaxDelay time.Duration
 }
 
 const (
@@ -62,24 +64,28 @@ func (p *port) authenticate(o *opening, quiet time.Duration) error {
 	if s.Required {
 		quiet = 0
 	}
-	if first, err := o.peek(quiet); err != nil || first != saslMagic>>56 {
-		if s.Required {
-			return errors.New("the peer does not begin SASL, which quorum.auth.serverRequireSasl requires")
-		}
+	switch first, err := o.peek(quiet); {
+	case first == saslMagic>>56:
+	case !s.Required:
 		return nil
+	case err != nil:
+		return fmt.Errorf("%w: %w", errNoSASL, err)
+	default:
+		return authError{errNoSASL}
 	}
-	err := runServer(o, s.Server(o.ctx, p.shared.Hosts))
+	err := runServer(o, p.slowed(o, s.Server(o.ctx, p.shared.Hosts)))
 	if err == nil {
 		return nil
 	}
 	writeToken(o, saslFailure, []byte{})
-	if s.Required {
-		return fmt.Errorf("SASL: %w", err)
+	if err = asAuthError(fmt.Errorf("SASL: %w", err)); s.Required {
+		return err
 	}
-	p.limited.warn(p.shared.Logger, "a server has failed SASL, and is accepted because quorum.auth.serverRequireSasl is false",
-		"peer", o.RemoteAddr(), "why", err)
+	p.report("a server has failed SASL, and is accepted because quorum.auth.serverRequireSasl is false", o, err)
 	return nil
 }
+
+var errNoSASL = errors.New("the peer does not begin SASL, which quorum.auth.serverRequireSasl requires")
 
 var errTooManyTokens = fmt.Errorf("the exchange has not ended after %d messages", maxTokens)
 

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -158,6 +159,31 @@ func TestOptionalSASL(t *testing.T) {
 	one.event("up", 3, 1)
 	silent.send("late")
 	one.got(3, "late")
+}
+
+func TestFailuresAreCountedLoggedOnceAndSlowed(t *testing.T) {
+	said, log := newLogged()
+	var failed atomic.Int64
+	leader := newLinkRig(t, func(o *LinkOptions) {
+		o.Logger, o.SASL, o.AuthFailed = log, digest("", true), func() { failed.Add(1) }
+		o.SASL.MaxDelay = time.Second
+	})
+	at := leader.listen()
+	for i := range int64(9) {
+		runClient(rawDial(t, at), digest("wrong", true).Client(t.Context(), ""))
+		until(t, "the count", func() bool { return failed.Load() == i+1 })
+	}
+	began := time.Now()
+	pair(t, leader, newLinkRig(t, func(o *LinkOptions) { o.SASL = digest("right", true) }), at)
+	if took := time.Since(began); took < 160*time.Millisecond {
+		t.Errorf("the attempt after 9 failures took %v", took)
+	}
+	said.has(t, "SASL")
+	if lines := said.snapshot(); len(lines) != 1 {
+		t.Errorf("logged %q", lines)
+	}
+	rawDial(t, at).Write(bytes.Repeat(token(saslContinue, ""), 2))
+	said.has(t, "does not wait")
 }
 
 func FuzzReadToken(f *testing.F) {

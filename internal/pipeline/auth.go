@@ -112,7 +112,7 @@ func (c *Client) authFailed(why string) string {
 	}
 	c.login.failed = true
 	c.srv.counts.AuthFailed.Add(1)
-	if c.srv.failures.add(c.PeerIP, why, c.srv.now()) {
+	if c.srv.failures.Add(c.PeerIP, why, c.srv.now()) {
 		return ""
 	}
 	return why
@@ -126,7 +126,7 @@ func (c *Client) authDelay() time.Duration {
 		return 0
 	}
 	timeout := time.Duration(c.timeoutMs) * time.Millisecond
-	d := min(c.srv.failures.delay(c.PeerIP, c.srv.now()), c.srv.opt.AuthDelayMax, timeout/4)
+	d := min(c.srv.failures.Delay(c.PeerIP, c.srv.now()), c.srv.opt.AuthDelayMax, timeout/4)
 	c.login.delayed = d > 0
 	return d
 }

@@ -16,6 +16,7 @@ import (
 	"paddock/internal/query"
 	"paddock/internal/reply"
 	"paddock/internal/sasl"
+	"paddock/internal/secret"
 	"paddock/internal/session"
 	"paddock/internal/tree"
 	"paddock/internal/watch"
@@ -31,7 +32,7 @@ type shared struct {
 	budget   *reply.Budget
 	started  time.Time
 	counts   Counts
-	failures failures
+	failures secret.Failures
 
 	outstanding gauge
 	largeBytes  atomic.Int64 // of the large writes in flight

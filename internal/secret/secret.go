@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package secret has the two rules for passwords and keys that every package
-// shares: a comparison reveals nothing by its duration, and a file that holds
-// them belongs to its owner alone.
+// Package secret has the rules for passwords and keys that every package shares:
+// a comparison reveals nothing by its duration, a file that holds them belongs to
+// its owner alone, and repeated guesses are slowed down.
 package secret
 
 import (

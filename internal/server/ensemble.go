@@ -72,6 +72,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	}
 	ports := peernet.Options{ListenOnAllIPs: e.ListenOnAllIPs, KeepAlive: given(cfg, "tcpKeepAlive", "false") == "true", Wrap: opts.Wrap}
 	ports.TLS, ports.SASL = s.peers.tls, s.peers.sasl
+	ports.AuthFailed = func() { s.pipe.Counts().AuthFailed.Add(1) }
 	opt.Links.Options, opt.Ballots.Options = ports, ports
 	s.driver, err = ensemble.Start(context.Background(), opt)
 	return err

@@ -94,7 +94,7 @@ func (q *quorumSecurity) loadSASL(cfg *config.Config, log *slog.Logger) error {
 	if err := q.loadLearner(cfg, file, log); err != nil {
 		return fmt.Errorf("%s: section %s: %w", cfg.SASL.JAASFile, set.LearnerSection, err)
 	}
-	q.sasl.Required = set.ServerRequiresSASL
+	q.sasl.Required, q.sasl.MaxDelay = set.ServerRequiresSASL, cfg.AuthFailureMaxDelay
 	if !set.LearnerRequiresSASL {
 		q.sasl.Client = nil // loaded all the same, so that a mistake shows in the first step of a switch
 	}

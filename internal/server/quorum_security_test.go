@@ -99,6 +99,7 @@ func TestRollingSwitch(t *testing.T) {
 }
 
 // CVE-2018-8012: any endpoint could join a quorum.
+// CVE-2026-59969: with the default fips-mode, a certificate for another host was accepted.
 func TestAServerMustProveItself(t *testing.T) {
 	t.Parallel()
 	ca := certtest.NewCA(t)
@@ -119,6 +120,9 @@ func TestAServerMustProveItself(t *testing.T) {
 	}
 	c.restartWith(3, goodTLS+goodSASL)
 	c.Leader()
+	if n := c.Server(1).Local().Pipe().Counts().AuthFailed.Load(); n < 5 {
+		t.Errorf("%d failures are counted, want at least 5", n)
+	}
 	for _, s := range c.Servers {
 		if lines := s.Log.Lines("-password"); lines != nil {
 			t.Errorf("server %d logs a password: %s", s.ID, lines)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package pipeline
+package secret
 
 import (
 	"sync"
@@ -14,9 +14,9 @@ const (
 	maxAddresses  = 10000
 )
 
-// failures records failed authentications by the client's address. Each guess at a
+// Failures records failed authentications by the client's address. Each guess at a
 // password takes a new connection, so a record for each connection would slow nobody.
-type failures struct {
+type Failures struct {
 	mu        sync.Mutex
 	byAddress map[string]streak
 }
@@ -24,12 +24,12 @@ type failures struct {
 // streak is the recent failures of one address.
 type streak struct {
 	count int
-	last  time.Duration // on the pipeline's clock
+	last  time.Duration // on the caller's clock
 	why   string        // of the last
 }
 
-// add records a failure, and reports whether the address's previous one had the same reason.
-func (f *failures) add(address, why string, now time.Duration) (repeated bool) {
+// Add records a failure, and reports whether the address's previous one had the same reason.
+func (f *Failures) Add(address, why string, now time.Duration) (repeated bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.byAddress == nil {
@@ -46,8 +46,8 @@ func (f *failures) add(address, why string, now time.Duration) (repeated bool) {
 	return s.why == why
 }
 
-// delay returns how long a client of the address waits before it authenticates. The caller caps it.
-func (f *failures) delay(address string, now time.Duration) time.Duration {
+// Delay returns how long a client of the address waits before it authenticates. The caller caps it.
+func (f *Failures) Delay(address string, now time.Duration) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	const maxDoublings = 30 // more could overflow
@@ -57,7 +57,7 @@ func (f *failures) delay(address string, now time.Duration) time.Duration {
 	return 0
 }
 
-func (f *failures) recent(address string, now time.Duration) streak {
+func (f *Failures) recent(address string, now time.Duration) streak {
 	if s := f.byAddress[address]; now-s.last < failureMemory {
 		return s
 	}
