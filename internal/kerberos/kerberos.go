@@ -6,7 +6,7 @@
 // identities of ACLs.
 //
 // Messages, cryptography and the exchanges with the KDC are gokrb5's. No error or log line
-// of this package contains a key, and no token or file makes it panic.
+// of this package contains a key, and no token makes it panic.
 package kerberos
 
 import (

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/asn1"
 	"encoding/binary"
+	"fmt"
 
 	"github.com/jcmturner/gokrb5/v8/asn1tools"
 	"github.com/jcmturner/gokrb5/v8/crypto"
@@ -17,6 +18,10 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 )
+
+// maxToken bounds what a client can have decoded and decrypted, in bytes. The tickets of
+// Active Directory list their owner's groups and can come close.
+const maxToken = 64 << 10
 
 // A Server is the server's side of one exchange. The first error ends it.
 type Server struct {
@@ -44,6 +49,9 @@ func (s *Server) Next(response []byte) (challenge []byte, err error) {
 		return nil, errFinished
 	}
 	s.step = nil
+	if len(response) > maxToken {
+		return nil, fmt.Errorf("the GSSAPI token has %d bytes; the limit is %d", len(response), maxToken)
+	}
 	err = guarded(func() (err error) {
 		challenge, err = step(response)
 		return err
