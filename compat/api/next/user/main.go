@@ -22,6 +22,7 @@ func main() {
 	}
 	flag.Parse()
 	report("an added scheme", addedScheme())
+	report("Kerberos login without its key tab", missingKeytab())
 	report("empty items of a connect string", emptyItems())
 	report("ReplyTooLargeError", replyTooLarge(*plain))
 }
