@@ -26,9 +26,6 @@ import (
 // Module is the name of the JAAS login module for Kerberos.
 const Module = "com.sun.security.auth.module.Krb5LoginModule"
 
-// Is reports whether e is a Kerberos login.
-func Is(e jaas.Entry) bool { return strings.HasSuffix(e.Module, ".Krb5LoginModule") }
-
 func enabled(e jaas.Entry, option string) bool { return strings.EqualFold(e.Options[option], "true") }
 
 // Split returns the parts of "name/host@REALM". Missing parts are empty.
