@@ -21,7 +21,7 @@ const (
 // A question is a request for a revocation list or, with a serial number, to an OCSP responder.
 type question struct {
 	url, issuer, serial string
-	authority           bool // a list may be for authorities only, or for none
+	scope               string // what a list must cover
 }
 
 type answer struct {

@@ -8,7 +8,6 @@ import (
 	"crypto/sha1"
 	"crypto/subtle"
 	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/pem"
 	"errors"
@@ -18,11 +17,13 @@ import (
 	"unicode"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
-	"github.com/youmark/pkcs8"
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-var errPassword = errors.New("the password is wrong, or the file is damaged")
+var (
+	errPassword = errors.New("the password is wrong, or the file is damaged")
+	errDamaged  = errors.New("the file is damaged")
+)
 
 // contents is what a store holds.
 type contents struct {
@@ -37,7 +38,7 @@ func decode(data []byte, declared, password string, withKeys bool) (c contents, 
 	// The libraries index and decrypt by lengths from the file. A damaged file must not end a server that reloads it.
 	defer func() {
 		if recover() != nil {
-			c, err = contents{}, errors.New("the file is damaged")
+			c, err = contents{}, errDamaged
 		}
 	}()
 	declared, found := strings.ToUpper(declared), formatOf(data)
@@ -48,7 +49,7 @@ func decode(data []byte, declared, password string, withKeys bool) (c contents, 
 	case found == "BCFKS" || found == "JCEKS":
 		return c, fmt.Errorf("the format %s is not supported: convert it with keytool -importkeystore -deststoretype PKCS12", found)
 	case found == "":
-		return c, errors.New("the file is not in the format PEM, PKCS12 or JKS")
+		return c, errors.New("the file is incomplete, or not in the format PEM, PKCS12 or JKS")
 	case declared != "" && (declared == "PEM") != (found == "PEM"):
 		return c, fmt.Errorf("its type is set to %s, but the file is in the format %s", declared, found)
 	case found == "JKS":
@@ -67,12 +68,7 @@ func formatOf(data []byte) string {
 		Version  int
 		AuthSafe struct{ ContentType asn1.ObjectIdentifier }
 	}
-	var bcfks struct {
-		Encrypted struct {
-			Algorithm pkix.AlgorithmIdentifier
-			Content   []byte
-		}
-	}
+	var bcfks struct{ Store encrypted }
 	parses := func(v any) bool { _, err := asn1.Unmarshal(data, v); return err == nil }
 	switch {
 	case bytes.HasPrefix(data, []byte("\xfe\xed\xfe\xed")):
@@ -118,15 +114,6 @@ func (c *contents) addBlock(block *pem.Block, password string, withKeys bool) er
 		return c.addEncryptedKey(block.Bytes, password)
 	}
 	return c.addKey(block.Bytes)
-}
-
-func (c *contents) addEncryptedKey(der []byte, password string) error {
-	key, err := pkcs8.ParsePKCS8PrivateKey(der, []byte(password))
-	if err != nil {
-		return errPassword
-	}
-	c.keys = append(c.keys, key)
-	return nil
 }
 
 // addKey adds a key in PKCS#8, PKCS#1 or SEC 1.

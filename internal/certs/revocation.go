@@ -72,7 +72,7 @@ func (r *revocation) ask(ctx context.Context, cert, issuer *x509.Certificate) (s
 		}
 	}
 	for _, url := range cert.CRLDistributionPoints {
-		q := question{url: url, issuer: string(issuer.Raw), authority: cert.IsCA}
+		q := question{url: url, issuer: string(issuer.Raw), scope: fmt.Sprint(cert.IsCA, cert.CRLDistributionPoints)}
 		revoked, err := r.answers.get(ctx, q, func() (serials, error) { return fetchList(url, cert, issuer) })
 		if err == nil {
 			return revoked, nil

@@ -23,8 +23,9 @@ const maxFile = 32 << 20
 // stores is the immutable result of one load of both stores.
 type stores struct {
 	own   []tls.Certificate
-	roots *x509.CertPool    // nil is the system's
-	first *x509.Certificate // of those that own depends on, the first to expire; nil without a key store
+	roots *x509.CertPool      // nil is the system's
+	all   []*x509.Certificate // of both stores
+	first *x509.Certificate   // of those that own depends on, the first to expire; nil without a key store
 }
 
 func (s *Settings) loadStores(now time.Time) (*stores, error) {
@@ -42,6 +43,7 @@ func (s *Settings) loadStores(now time.Time) (*stores, error) {
 			return nil, fmt.Errorf("%s %s: %w", s.key("trustStore"), s.TrustStore.Location, err)
 		}
 	}
+	st.findFirst()
 	return st, nil
 }
 
@@ -51,6 +53,7 @@ func (st *stores) loadKeys(store Store, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	st.all = append(st.all, c.certs...)
 	err = errors.New("the file has no private key")
 	for _, key := range c.keys {
 		err = st.addKey(key, c.certs, now)
@@ -76,15 +79,24 @@ func (st *stores) addKey(key crypto.PrivateKey, certs []*x509.Certificate, now t
 	own := tls.Certificate{PrivateKey: key, Leaf: certs[i]}
 	for _, cert := range chainOf(own.Leaf, certs) {
 		own.Certificate = append(own.Certificate, cert.Raw)
-		st.dependOn(cert)
 	}
 	st.own = append(st.own, own)
 	return nil
 }
 
-func (st *stores) dependOn(cert *x509.Certificate) {
-	if st.first == nil || cert.NotAfter.Before(st.first.NotAfter) {
-		st.first = cert
+// findFirst follows each key's certificate up to its root. Of an issuer that was renewed it takes the latest certificate.
+func (st *stores) findFirst() {
+	slices.SortFunc(st.all, func(a, b *x509.Certificate) int { return b.NotAfter.Compare(a.NotAfter) })
+	for _, own := range st.own {
+		for cert, seen := own.Leaf, map[*x509.Certificate]bool{}; !seen[cert]; {
+			seen[cert] = true
+			if st.first == nil || cert.NotAfter.Before(st.first.NotAfter) {
+				st.first = cert
+			}
+			if i := slices.IndexFunc(st.all, func(issuer *x509.Certificate) bool { return issued(issuer, cert) }); i >= 0 {
+				cert = st.all[i]
+			}
+		}
 	}
 }
 
@@ -99,6 +111,7 @@ func (st *stores) loadTrust(store Store, now time.Time) error {
 	if !slices.ContainsFunc(c.trusted, func(cert *x509.Certificate) bool { return checkDates(cert, now) == nil }) {
 		return checkDates(c.trusted[0], now)
 	}
+	st.all = append(st.all, c.trusted...)
 	for _, cert := range c.trusted {
 		st.roots.AddCert(cert)
 	}

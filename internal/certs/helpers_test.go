@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package certs
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"paddock/internal/certs/certtest"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// wantError checks that err contains want, or is nil if want is "".
+func wantError(t *testing.T, err error, want string) {
+	t.Helper()
+	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		t.Fatalf("got error %v, want %q", err, want)
+	}
+}
+
+func text(path string) string { return string(must(os.ReadFile(path))) }
+
+func write(t *testing.T, path, content string) string {
+	t.Helper()
+	wantError(t, os.WriteFile(path, []byte(content), 0o600), "")
+	return path
+}
+
+func tempFile(t *testing.T, content string) string {
+	return write(t, filepath.Join(t.TempDir(), "file"), content)
+}
+
+func settingsOf(ca *certtest.CA, own *certtest.Cert) Settings {
+	return Settings{
+		Role:                 ClientPort,
+		KeyStore:             Store{Location: own.KeyStore(certtest.PEM)},
+		TrustStore:           Store{Location: ca.TrustStore(certtest.PEM)},
+		HostnameVerification: true,
+	}
+}
+
+// zone answers for DNS, in both directions.
+type zone map[string][]string
+
+func (z zone) LookupHost(_ context.Context, host string) ([]string, error) { return z[host], nil }
+func (z zone) LookupAddr(_ context.Context, addr string) ([]string, error) { return z[addr], nil }
+
+// logged is a Source with its log.
+type logged struct {
+	*Source
+	mu    sync.Mutex
+	lines bytes.Buffer
+}
+
+func (l *logged) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.lines.Write(p)
+}
+
+func (l *logged) wantLines(t *testing.T, n int, part string) {
+	t.Helper()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if got := strings.Count(l.lines.String(), part); got != n {
+		t.Fatalf("the log has %q %d times, want %d:\n%s", part, got, n, &l.lines)
+	}
+}
+
+func open(t *testing.T, settings Settings) *logged {
+	t.Helper()
+	l := &logged{}
+	source, err := Load(settings, slog.New(slog.NewTextHandler(l, nil)))
+	wantError(t, err, "")
+	t.Cleanup(source.Close)
+	l.Source, source.resolver = source, zone{}
+	return l
+}
+
+// A pair is both ends of a connection over loopback.
+type pair struct{ server, client *tls.Conn }
+
+func connect(t *testing.T, server, client *tls.Config) (pair, error) {
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer listener.Close()
+	dialled := must(net.Dial("tcp", listener.Addr().String()))
+	p := pair{tls.Server(must(listener.Accept()), server), tls.Client(dialled, client)}
+	for _, c := range []*tls.Conn{p.server, p.client} {
+		c.SetDeadline(time.Now().Add(time.Minute))
+		t.Cleanup(func() { c.Close() })
+	}
+	return p, p.send()
+}
+
+// send passes a byte to the client, and returns the errors of both ends.
+func (p pair) send() error {
+	written := make(chan error)
+	go func() {
+		_, err := p.server.Write([]byte{1})
+		written <- err
+	}()
+	_, err := io.ReadFull(p.client, make([]byte, 1))
+	return errors.Join(<-written, err)
+}
+
+func handshake(t *testing.T, server, client *tls.Config, want string) pair {
+	t.Helper()
+	p, err := connect(t, server, client)
+	wantError(t, err, want)
+	return p
+}

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package certs
+
+import (
+	"crypto/x509"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/certs/certtest"
+)
+
+func fixture(name string) Store {
+	return Store{Location: filepath.Join("testdata", name), Password: certtest.Password}
+}
+
+func (s Store) withPassword(password string) Store { s.Password = password; return s }
+func (s Store) withPasswordIn(path string) Store   { s.PasswordPath = path; return s }
+func (s Store) withType(name string) Store         { s.Type = name; return s }
+
+func TestStoresOfKeytoolAndOpenSSL(t *testing.T) {
+	ca, key := fixture("ca.pem"), fixture("sec1.pem")
+	edited := func(old, new string) Store {
+		return Store{Location: tempFile(t, strings.ReplaceAll(text(key.Location), old, new))}
+	}
+	for name, tc := range map[string]struct{ keys, trust Store }{
+		"PKCS#8":                   {fixture("pkcs8.pem").withType("pem"), ca},
+		"PKCS#1, the root first":   {fixture("pkcs1.pem"), ca},
+		"SEC 1":                    {key, ca},
+		"Ed25519":                  {fixture("ed25519.pem"), ca},
+		"key in AES":               {fixture("aes.pem"), ca},
+		"key in 3DES":              {fixture("3des.pem"), ca},
+		"key in DES":               {fixture("des.pem"), ca},
+		"CRLF":                     {edited("\n", "\r\n"), ca},
+		"no newline after a block": {edited("\n-----BEGIN", "-----BEGIN"), ca},
+		"PKCS#12 of OpenSSL":       {fixture("openssl.p12"), fixture("trust.p12")},
+		"PKCS#12 with RC2":         {fixture("legacy.p12"), fixture("trust.jks")},
+		"no passwords":             {fixture("empty-password.p12").withPassword(""), fixture("unprotected.p12").withPassword("")},
+		"needless password":        {key, fixture("unprotected.p12")},
+		"one PKCS#12 for both":     {fixture("both.p12"), fixture("both.p12")},
+		"one JKS for both":         {fixture("both.jks"), fixture("both.jks").withType("PKCS12")},
+		"an expired second key":    {fixture("two-keys.p12"), ca},
+		"password in Latin-1":      {fixture("latin1.jks").withPassword("pässword"), ca},
+		"Apache's guide":           {fixture("guide.jks").withType("JKS"), fixture("guide-trust.jks")},
+		"password files win": {
+			fixture("both.jks").withPassword("wrong").withPasswordIn(tempFile(t, certtest.Password+"\n")),
+			fixture("trust.p12").withPassword("wrong").withPasswordIn(tempFile(t, certtest.Password+"\r\n"))},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := open(t, Settings{Role: Quorum, KeyStore: tc.keys, TrustStore: tc.trust, HostnameVerification: true})
+			handshake(t, s.Server(), s.Client("localhost"), "")
+			s.wantLines(t, 0, certtest.Password)
+			s.wantLines(t, 0, "expire")
+		})
+	}
+}
+
+func TestChainIsSent(t *testing.T) {
+	ca := certtest.NewCA(t)
+	own := ca.Intermediate("upper").Intermediate("lower").Issue("server")
+	for _, format := range []certtest.Format{certtest.PEM, certtest.PKCS12, certtest.JKS} {
+		s := open(t, Settings{
+			KeyStore:   Store{Location: own.KeyStore(format), Password: certtest.Password},
+			TrustStore: Store{Location: ca.TrustStore(format), Password: certtest.Password},
+		})
+		handshake(t, s.Server(), s.Client("localhost"), "")
+	}
+}
+
+func TestBadStoreEndsTheStart(t *testing.T) {
+	const wrong = "not-the-password"
+	ca := certtest.NewCA(t)
+	good, past := ca.Issue("good"), certtest.Expires(time.Now().Add(-time.Hour))
+	future := func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) }
+	onlyKey, _, _ := strings.Cut(text(good.KeyStore(certtest.PEM)), "-----BEGIN CERT")
+	cut := func(name string) Store {
+		whole := text(fixture(name).Location)
+		return Store{Location: tempFile(t, whole[:len(whole)-50]), Password: certtest.Password}
+	}
+	for name, tc := range map[string]struct {
+		store Store
+		trust bool
+		want  string
+	}{
+		"expired":             {store: Store{Location: ca.Issue("old", past).KeyStore(certtest.PEM)}, want: `"CN=old" expired at`},
+		"not yet valid":       {store: Store{Location: ca.Issue("new", future).KeyStore(certtest.PEM)}, want: "not valid before"},
+		"PEM without key":     {store: fixture("ca.pem"), want: "no private key"},
+		"JKS without key":     {store: fixture("trust.jks"), want: "no private key"},
+		"PKCS#12 without key": {store: fixture("trust.p12"), want: "no private key"},
+		"another's key":       {store: Store{Location: tempFile(t, onlyKey+text("testdata/ca.pem"))}, want: "no certificate for"},
+		"password of AES":     {store: fixture("aes.pem").withPassword(wrong), want: "password is wrong"},
+		"password of 3DES":    {store: fixture("3des.pem").withPassword(wrong), want: "password is wrong"},
+		"password of JKS":     {store: fixture("both.jks").withPassword(wrong), want: "password is wrong"},
+		"password of PKCS#12": {store: fixture("both.p12").withPassword(wrong), want: "password is wrong"},
+		"password of the key": {store: fixture("key-password.jks"), want: "key's password"},
+		"beyond Latin-1":      {store: fixture("both.jks").withPassword("€"), want: "Latin-1"},
+		"no password":         {store: fixture("aes.pem").withPassword(""), want: "needs a password"},
+		"no password file":    {store: fixture("aes.pem").withPasswordIn("absent"), want: "password file absent: "},
+		"no file":             {store: fixture("absent"), want: " file"},
+		"empty file":          {store: Store{Location: tempFile(t, "")}, want: "incomplete"},
+		"part of PEM":         {store: cut("pkcs8.pem"), want: "block 2 is damaged or incomplete"},
+		"part of JKS":         {store: cut("both.jks"), want: "damaged"},
+		"part of PKCS#12":     {store: cut("both.p12"), want: "incomplete"},
+		"BCFKS by content":    {store: fixture("keytool.bcfks"), want: "BCFKS is not supported"},
+		"BCFKS by type":       {store: fixture("both.p12").withType("bcfks"), want: "BCFKS is not supported"},
+		"wrong type":          {store: fixture("both.jks").withType("PEM"), want: "in the format JKS"},
+		"key in RC4":          {store: fixture("rc4.pem"), want: "openssl pkcs8"},
+		"traditional cipher":  {store: fixture("traditional.pem"), want: "openssl pkcs8"},
+
+		"JCEKS":                    {fixture("trust.jceks"), true, "JCEKS is not supported"},
+		"password of trust":        {fixture("trust.p12").withPassword(wrong), true, "password is wrong"},
+		"a key's chain in PKCS#12": {fixture("openssl.p12"), true, "no trusted certificate"},
+		"a key's chain in JKS":     {fixture("key-password.jks"), true, "no trusted certificate"},
+		"expired root":             {Store{Location: certtest.NewCA(t, past).TrustStore(certtest.PEM)}, true, "expired at"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			settings, key := settingsOf(ca, good), "ssl.keyStore "
+			if tc.trust {
+				settings.TrustStore, key = tc.store, "ssl.trustStore "
+			} else {
+				settings.KeyStore = tc.store
+			}
+			_, err := Load(settings, nil)
+			wantError(t, err, tc.want)
+			wantError(t, err, key+tc.store.Location)
+			if tc.store.Password != "" && strings.Contains(err.Error(), tc.store.Password) {
+				t.Errorf("the error shows the password: %v", err)
+			}
+		})
+	}
+}
+
+func TestStoresThatARoleNeeds(t *testing.T) {
+	key := fixture("sec1.pem")
+	for want, settings := range map[string]Settings{
+		"ssl.keyStore.location is not set":          {Role: ClientPort},
+		"ssl.trustStore.location is not set":        {Role: ClientPort, KeyStore: key},
+		"ssl.quorum.trustStore.location is not set": {Role: Quorum, KeyStore: key, ClientAuth: "none"},
+	} {
+		_, err := Load(settings, nil)
+		wantError(t, err, want)
+	}
+	if s := open(t, Settings{Role: ClientPort, KeyStore: key, ClientAuth: "want"}); s.stores.Load().roots == nil {
+		t.Error("a server trusts the system's authorities")
+	}
+	if s := open(t, Settings{}); s.stores.Load().roots != nil || !s.NotAfter().IsZero() {
+		t.Error("a client without stores has roots or a certificate of its own")
+	}
+}
+
+func TestOpenFilesAreWarnedAbout(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows has no file modes")
+	}
+	ca := certtest.NewCA(t)
+	settings := settingsOf(ca, ca.Issue("server"))
+	settings.KeyStore.PasswordPath, settings.TrustStore.PasswordPath = tempFile(t, ""), tempFile(t, "")
+	for path, lines := range map[string]int{
+		settings.KeyStore.Location: 1, settings.KeyStore.PasswordPath: 1,
+		settings.TrustStore.Location: 0, settings.TrustStore.PasswordPath: 1,
+	} {
+		open(t, settings).wantLines(t, 0, path)
+		wantError(t, os.Chmod(path, 0o644), "")
+		open(t, settings).wantLines(t, lines, path)
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	for _, name := range []string{"sec1.pem", "aes.pem", "3des.pem", "both.jks", "legacy.p12", "unprotected.p12"} {
+		f.Add([]byte(text(fixture(name).Location)))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		c, err := decode(data, "", certtest.Password, true)
+		if err != nil {
+			return
+		}
+		for _, key := range c.keys {
+			st := stores{all: c.certs}
+			err := st.addKey(key, c.certs, time.Now())
+			if st.findFirst(); (err == nil) != (st.first != nil) {
+				t.Errorf("error %v, but the first certificate to expire is %v", err, st.first)
+			}
+		}
+	})
+}
