@@ -58,7 +58,7 @@ internal/admin: proto internal/quorum internal/config internal/memlimit internal
 internal/server: auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
 zk: jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
-internal/cli: proto zk internal/config internal/quorum
+internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
 cmd/paddock: auth/token internal/secret zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:

@@ -3,11 +3,13 @@
 package zk
 
 import (
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"syscall"
 
 	"paddock/jute"
 	"paddock/proto"
@@ -20,12 +22,18 @@ const maxConnectResponse = 1024 // bytes
 func handshake(conn net.Conn, req *proto.ConnectRequest) (*proto.ConnectResponse, error) {
 	frame := jute.Append(make([]byte, 4), req)
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
-	if _, err := conn.Write(frame); err != nil {
+	// In TLS 1.3 a server refuses a certificate after the client's handshake has ended.
+	// The write may then fail, but only the read has the reason.
+	if _, err := conn.Write(frame); err != nil && !closedByServer(err) {
 		return nil, err
 	}
 	body, err := readFrame(conn, maxConnectResponse)
-	if err == io.EOF {
-		return nil, errors.New("the server closed the connection instead of opening a session")
+	if closedByServer(err) {
+		text := "the server closed the connection instead of opening a session"
+		if _, secure := conn.(*tls.Conn); !secure {
+			text += " (it may not be serving, or may require TLS)"
+		}
+		return nil, errors.New(text)
 	}
 	if err != nil {
 		return nil, err
@@ -40,15 +48,15 @@ func handshake(conn net.Conn, req *proto.ConnectRequest) (*proto.ConnectResponse
 	return &resp, nil
 }
 
+func closedByServer(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+}
+
 // readFrame reads one frame of at most limit bytes, and nothing after it.
 func readFrame(conn io.Reader, limit uint32) ([]byte, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(conn, head[:]); err != nil {
 		return nil, err
-	}
-	const tlsAlert = "\x15\x03"
-	if string(head[:2]) == tlsAlert {
-		return nil, errors.New("the server requires TLS on this port")
 	}
 	n := binary.BigEndian.Uint32(head[:])
 	if n > limit {

@@ -19,10 +19,11 @@ import (
 // [DigestMD5] returns a Mechanism, and package paddock/zk/kerberos has one for GSSAPI.
 type Mechanism func(ctx context.Context, server string) (Exchange, error)
 
-// An Exchange is the client's side of one SASL authentication. Its methods should
-// not block.
+// An Exchange is the client's side of one SASL authentication. A method that blocks
+// must return when the context of its [Mechanism] is done.
 type Exchange interface {
-	// Start returns the first token, which may be empty.
+	// Start returns the first token, which may be empty. Its error counts as one
+	// of the Mechanism.
 	Start() ([]byte, error)
 	// Next checks a token of the server and returns the answer.
 	Next(challenge []byte) (response []byte, err error)
@@ -35,7 +36,7 @@ type Exchange interface {
 // sends any request or restores any watch. The client stops with [ErrAuthFailed]
 // if a server refuses it, does not offer SASL, or fails to prove its own identity.
 //
-// SASL does not encrypt the connection; see [WithTLS].
+// SASL does not encrypt the connection; see [WithTLS]. A nil m turns SASL off.
 func WithSASL(m Mechanism) Option { return func(o *options) { o.sasl = m } }
 
 // DigestMD5 returns the mechanism DIGEST-MD5. In ACLs the client is then "sasl:user".

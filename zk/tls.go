@@ -5,11 +5,8 @@ package zk
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
-	"io"
 	"net"
-	"syscall"
 )
 
 // WithTLS makes the client use TLS on every connection. A nil config means the
@@ -24,7 +21,8 @@ func WithTLS(config *tls.Config) Option {
 
 // WithTLSFunc is like [WithTLS], but calls config with the server's host before
 // each handshake. Use it if the trusted authorities change during a session, or
-// differ between servers. The function must be safe for concurrent use.
+// differ between servers. The function must be safe for concurrent use. A nil
+// function turns TLS off.
 func WithTLSFunc(config func(host string) *tls.Config) Option {
 	return func(o *options) { o.tls = config }
 }
@@ -46,7 +44,7 @@ func (o *options) connect(ctx context.Context, server string) (net.Conn, error) 
 	secure := tls.Client(conn, config)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		conn.Close()
-		if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+		if closedByServer(err) {
 			err = fmt.Errorf("the server closed the connection, and may have no TLS on this port: %w", err)
 		}
 		return nil, fmt.Errorf("TLS handshake: %w", err)

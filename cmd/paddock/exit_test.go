@@ -135,7 +135,7 @@ func TestTwoSignalsAtOnce(t *testing.T) {
 // A whitelist of "*" does not allow a hand-over, and the error names the setting that does.
 func TestHandOverIsNotNamed(t *testing.T) {
 	s := startServer(t, paddock("server", "--set", "4lw.commands.whitelist=*"))
-	if _, err := handOver(t.Context(), []string{s.Addr()}); err == nil || !strings.Contains(err.Error(), "4lw.commands.whitelist=*,hand") {
+	if _, err := handOver(t.Context(), []string{s.Addr()}, nil); err == nil || !strings.Contains(err.Error(), "4lw.commands.whitelist=*,hand") {
 		t.Error(err)
 	}
 }

@@ -4,7 +4,9 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -13,11 +15,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/cli"
 	"paddock/zk"
 )
 
 func handOverCommand() *cobra.Command {
-	return &cobra.Command{
+	var flags flag.FlagSet
+	settings := cli.NewSettings(&flags)
+	cmd := &cobra.Command{
 		Use:   "handover [HOST:PORT...]",
 		Short: "transfer leadership to another server of the ensemble",
 		Long: `Have the leader of an ensemble make its most advanced follower the leader, as
@@ -27,7 +32,9 @@ is disconnected; writes wait for some tens of milliseconds.
 The servers named (127.0.0.1:2181 if there is none), by their client addresses or
 by the connect string of a client, are asked one after the other until one of
 them leads. A server does this only if its zoo.cfg allows the word by name:
-4lw.commands.whitelist=hand`,
+4lw.commands.whitelist=hand
+
+For TLS the command also reads CLIENT_JVMFLAGS, as paddock cli does.`,
 		Example: `  paddock handover zk1:2181 zk2:2181 zk3:2181`,
 		RunE: func(cmd *cobra.Command, servers []string) error {
 			if len(servers) == 0 {
@@ -38,7 +45,11 @@ them leads. A server does this only if its zoo.cfg allows the word by name:
 			if err != nil {
 				return err
 			}
-			answer, err := handOver(cmd.Context(), addrs)
+			defer settings.Close()
+			if err := settings.Load(cmd.ErrOrStderr()); err != nil {
+				return &exitError{2, err}
+			}
+			answer, err := handOver(cmd.Context(), addrs, settings.TLS())
 			if err != nil {
 				return err
 			}
@@ -46,21 +57,26 @@ them leads. A server does this only if its zoo.cfg allows the word by name:
 			return nil
 		},
 	}
+	cmd.Flags().AddGoFlagSet(&flags)
+	return cmd
 }
+
+// tlsFunc returns the TLS configuration for a host. A nil tlsFunc means plain text.
+type tlsFunc func(host string) *tls.Config
 
 // handOver asks the servers in turn until one has handed over. It returns that server's
 // answer, or the errors of all that it asked.
-func handOver(ctx context.Context, servers []string) (answer string, err error) {
+func handOver(ctx context.Context, servers []string, secure tlsFunc) (answer string, err error) {
 	var errs []error
 	for _, addr := range servers {
-		answer, err := askWord(ctx, addr, "hand")
+		answer, err := askWord(ctx, addr, "hand", secure)
 		answer = strings.TrimSpace(answer)
 		switch first, _, _ := strings.Cut(answer, " "); {
 		case err != nil:
 		case first == "handed":
 			return answer, nil
 		case answer == "":
-			err = fmt.Errorf("%s: no answer: this is not paddock, or a version without the word hand", addr)
+			err = fmt.Errorf("%s: no answer: this is not paddock, or a version without the word hand, or the port requires TLS", addr)
 		case strings.HasSuffix(answer, "not in the whitelist."):
 			err = fmt.Errorf("%s: %s Its zoo.cfg has to name it, as in 4lw.commands.whitelist=*,hand", addr, answer)
 		default:
@@ -78,10 +94,18 @@ func handOver(ctx context.Context, servers []string) (answer string, err error) 
 const answerTime = 15 * time.Second
 
 // askWord sends a four-letter word to a server and returns the answer.
-func askWord(ctx context.Context, addr, word string) (string, error) {
+func askWord(ctx context.Context, addr, word string, secure tlsFunc) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	c, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	dial := new(net.Dialer).DialContext
+	if secure != nil {
+		host, _, _ := net.SplitHostPort(addr)
+		dial = (&tls.Dialer{Config: secure(host)}).DialContext
+	}
+	c, err := dial(ctx, "tcp", addr)
+	if err != nil && secure != nil {
+		return "", fmt.Errorf("%s: TLS: %w", addr, err)
+	}
 	if err != nil {
 		return "", err
 	}

@@ -15,13 +15,11 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"paddock/internal/config"
 	"paddock/zk"
 )
 
@@ -44,6 +42,8 @@ const DefaultServer = "localhost:2181"
 func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	s := &shell{out: &output{w: stdout}, err: stderr, timeout: zk.DefaultSessionTimeout}
 	words, err := s.options(args)
+	defer s.settings.Close()
+	defer s.login.close()
 	defer s.close()
 	switch {
 	case errors.Is(err, flag.ErrHelp):
@@ -94,6 +94,8 @@ type shell struct {
 	auth     []credential
 	readOnly bool
 	wait     bool // connect before reading commands from stdin
+	settings *Settings
+	login    *login
 	out      *output
 	err      io.Writer
 
@@ -105,10 +107,13 @@ type shell struct {
 
 type credential struct{ scheme, data string }
 
-// options parses the options before the command and returns the remaining words.
+// options parses the options before the command, reads the files that they name, and
+// returns the remaining words.
 func (s *shell) options(args []string) ([]string, error) {
 	fs := flag.NewFlagSet("cli", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
+	s.settings = NewSettings(fs)
+	s.login = newLogin(fs, s.settings)
 	fs.StringVar(&s.servers, "server", DefaultServer, "")
 	fs.BoolVar(&s.readOnly, "r", false, "")
 	fs.BoolVar(&s.wait, "waitforconnection", false, "")
@@ -127,8 +132,13 @@ func (s *shell) options(args []string) ([]string, error) {
 	if err := fs.Parse(args); err != nil {
 		return nil, err
 	}
-	_, _, err := zk.ParseServers(s.servers)
-	return fs.Args(), err
+	if _, _, err := zk.ParseServers(s.servers); err != nil {
+		return nil, err
+	}
+	if err := s.settings.Load(s.err); err != nil {
+		return nil, err
+	}
+	return fs.Args(), s.login.load()
 }
 
 // parseTimeout takes a duration, or milliseconds as zkCli does.
@@ -191,7 +201,10 @@ func (s *shell) connect(ctx context.Context) error {
 	case s.c != nil:
 		return nil
 	}
-	opts := []zk.Option{zk.WithSessionTimeout(s.timeout), zk.WithConnectRounds(connectRounds), zk.WithMaxReply(maxReply())}
+	opts := []zk.Option{
+		zk.WithSessionTimeout(s.timeout), zk.WithConnectRounds(connectRounds), zk.WithMaxReply(s.maxReply()),
+		zk.WithTLSFunc(s.settings.TLS()), zk.WithSASL(s.login.mechanism),
+	}
 	if s.readOnly {
 		opts = append(opts, zk.WithReadOnly())
 	}
@@ -213,8 +226,8 @@ func (s *shell) connect(ctx context.Context) error {
 
 // maxReply returns the size limit of a reply, in bytes. jute.maxbuffer, set as for zkCli, can
 // only raise it. zkCli's own default is much lower.
-func maxReply() int {
-	n, _ := strconv.ParseInt(config.ClientProperty(os.Getenv, "jute.maxbuffer"), 0, 32)
+func (s *shell) maxReply() int {
+	n, _ := strconv.ParseInt(s.settings.props["jute.maxbuffer"], 0, 32)
 	return max(int(n), zk.DefaultMaxReply)
 }
 
@@ -260,6 +273,21 @@ options:
 	-auth scheme:data              a credential, e.g. digest:user:password; may be repeated
 	-r                             accept a read-only server
 	-waitforconnection             run no line of FILE without a connection
+	-client-configuration FILE     zkCli's properties, which CLIENT_JVMFLAGS can also set
+
+TLS (a store is PEM, PKCS#12 or JKS, and implies -tls):
+	-tls                                connect with TLS
+	-tls-truststore FILE                trusted certificates (default: the system's)
+	-tls-truststore-password-file FILE  the password of that store
+	-tls-keystore FILE                  the client's key and certificate
+	-tls-keystore-password-file FILE    the password of that store
+
+SASL:
+	-sasl-user NAME -sasl-password-file FILE  DIGEST-MD5
+	-kerberos                                 Kerberos, with the ticket of kinit
+	-keytab FILE -principal NAME              Kerberos, with a key tab
+	-server-principal NAME                    for Kerberos (default zookeeper/_HOST)
+	-jaas FILE                                either, by the section Client of a JAAS file
 
 commands:
 `)

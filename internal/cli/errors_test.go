@@ -31,7 +31,11 @@ func TestAnswerTooLarge(t *testing.T) {
 	} {
 		t.Setenv("CLIENT_JVMFLAGS", tc.client)
 		t.Setenv("JVMFLAGS", tc.both)
-		if got := maxReply(); got != tc.want {
+		var s shell
+		if _, err := s.options(nil); err != nil {
+			t.Fatal(err)
+		}
+		if got := s.maxReply(); got != tc.want {
 			t.Errorf("CLIENT_JVMFLAGS=%q JVMFLAGS=%q: %d, want %d", tc.client, tc.both, got, tc.want)
 		}
 	}

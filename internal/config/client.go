@@ -24,17 +24,26 @@ func ReadMembers(file string) (members *quorum.Config, warnings []string, err er
 	return l.cfg.Ensemble.Members, warnings, nil
 }
 
-// ClientProperty returns a system property from the variables that Apache's client script reads, or "".
-func ClientProperty(env func(string) string, name string) string {
+// ClientProperties returns the system properties in the variables that Apache's client script reads. Those of file,
+// unless it is "", replace them. Any error is of type Problems.
+func ClientProperties(env func(string) string, file string) (map[string]string, error) {
 	var f jvmFlags
 	for _, v := range []string{"CLIENT_JVMFLAGS", "JVMFLAGS"} {
 		f.add(shellVar{env(v), Origin{File: v}})
 	}
-	value := ""
+	props := map[string]string{}
 	for _, p := range f.props {
-		if p.name == name {
-			value = p.value
-		}
+		props[p.name] = p.value
 	}
-	return value
+	if file == "" {
+		return props, nil
+	}
+	lines, _, problems := readProperties(file)
+	if len(problems) > 0 {
+		return nil, problems
+	}
+	for _, p := range lines {
+		props[p.key] = p.value
+	}
+	return props, nil
 }

@@ -17,7 +17,8 @@ import (
 
 func main() {
 	plain := flag.String("plain", "", "a server with nothing set")
-	for _, name := range []string{"full", "ensemble", "alone"} {
+	full := flag.String("full", "", "a server with the SASL user bob")
+	for _, name := range []string{"ensemble", "alone"} {
 		flag.String(name, "", "a server that no check here needs")
 	}
 	flag.Parse()
@@ -25,6 +26,8 @@ func main() {
 	report("Kerberos login without its key tab", missingKeytab())
 	report("empty items of a connect string", emptyItems())
 	report("ReplyTooLargeError", replyTooLarge(*plain))
+	report("WithTLS", withTLS(*plain))
+	report("WithSASL", withSASL(*full))
 }
 
 func report(name string, err error) {
