@@ -111,6 +111,7 @@ func TestBadStoreEndsTheStart(t *testing.T) {
 		"key in RC4":          {store: fixture("rc4.pem"), want: "openssl pkcs8"},
 		"traditional cipher":  {store: fixture("traditional.pem"), want: "openssl pkcs8"},
 
+		// Apache's 3.9.5 also refuses the files with only a key's chain as trust stores.
 		"JCEKS":                    {fixture("trust.jceks"), true, "JCEKS is not supported"},
 		"password of trust":        {fixture("trust.p12").withPassword(wrong), true, "password is wrong"},
 		"a key's chain in PKCS#12": {fixture("openssl.p12"), true, "no trusted certificate"},

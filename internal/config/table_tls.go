@@ -28,7 +28,7 @@ func storesTable() []section {
 func clientStoreRows() []row {
 	return append(tlsRows("ssl.", "false", func(c *Config) *certs.Settings { return &c.TLS }),
 		row{key: "fips-mode", kind: boolean, def: "true", bind: func(c *Config) any { return &c.TLS.FIPSMode },
-			doc: "With `false` a client also accepts a certificate for an address of the name that it dialled. The key restricts no algorithm."})
+			doc: "Changes how [host names](certificates.md#host-names) match. It restricts no algorithm."})
 }
 
 // tlsRows returns the keys that the client port and the quorum ports have in common.
