@@ -5,6 +5,7 @@ package certs
 import (
 	"cmp"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -26,6 +27,9 @@ var shortVersion = strings.NewReplacer("VERSION", "", "V", "", " ", "", ".", "")
 // tls13Suites is the number of cipher suites that crypto/tls has for TLS 1.3. It cannot disable any of them.
 const tls13Suites = 3
 
+// ErrNoCipherSuite means that the settings allow no handshake.
+var ErrNoCipherSuite = errors.New("no supported cipher suite for the enabled versions of TLS")
+
 // template returns the part of a configuration that does not depend on the stores.
 func (s *Settings) template(log *slog.Logger) (*tls.Config, error) {
 	auth, err := s.clientAuth()
@@ -40,7 +44,7 @@ func (s *Settings) template(log *slog.Logger) (*tls.Config, error) {
 	if len(s.CipherSuites) > 0 {
 		versions = slices.DeleteFunc(versions, func(v uint16) bool { return len(suites[v]) == 0 })
 		if len(versions) == 0 {
-			return nil, fmt.Errorf("%s names no supported cipher suite for the enabled versions of TLS", s.key("ciphersuites"))
+			return nil, fmt.Errorf("%s names %w", s.key("ciphersuites"), ErrNoCipherSuite)
 		}
 		if slices.Contains(versions, tls.VersionTLS13) && len(suites[tls.VersionTLS13]) < tls13Suites {
 			log.Warn("all cipher suites of TLS 1.3 are enabled: they cannot be chosen one by one", "key", s.key("ciphersuites"))

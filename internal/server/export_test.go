@@ -18,5 +18,5 @@ var StorageOptions = storageOptions
 func (s *Server) Config() *config.Config   { return s.cfg }
 func (s *Server) Driver() *ensemble.Driver { return s.driver }
 func (s *Server) Pipe() *pipeline.Pipeline { return s.pipe }
-func (s *Server) Port() *conn.Server       { return s.port }
+func (s *Server) Port() *conn.Server       { return s.ports.plain.Server }
 func (s *Server) Words() *admin.Admin      { return s.words() }

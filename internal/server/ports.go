@@ -87,7 +87,7 @@ func (s *Server) listen() (err error) {
 			return fmt.Errorf("client port: %w", err)
 		}
 	}
-	if cfg.Secure.Addr != "" {
+	if cfg.Secure.Addr != "" && c.certs != nil {
 		if c.secure.ln, err = conn.Listen(cfg.Secure.Addr, cfg.ListenBacklog); err != nil {
 			return fmt.Errorf("secure client port: %w", err)
 		}

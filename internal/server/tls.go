@@ -3,6 +3,7 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"regexp"
@@ -24,13 +25,18 @@ func loadClientCerts(cfg *config.Config, log *slog.Logger) (*certs.Source, error
 		return nil, fmt.Errorf("%s: ssl.authProvider=%s: a Java class cannot be loaded; only x509 exists here",
 			cfg.Given["ssl.authProvider"].Origin, p)
 	}
-	return certs.Load(cfg.TLS, log)
+	source, err := certs.Load(cfg.TLS, log)
+	if errors.Is(err, certs.ErrNoCipherSuite) && cfg.ClientAddr != "" { // such a file works for plain clients
+		log.Warn("no client can use TLS: only plain connections to clientPort are served", "err", err)
+		return nil, nil
+	}
+	return source, err
 }
 
 // portTLS returns the TLS options of the secure port or the other one, or nil.
 func (s *Server) portTLS(secure bool) *conn.TLS {
 	cfg := s.cfg
-	if !secure && !cfg.Secure.Unified {
+	if s.ports.certs == nil || !secure && !cfg.Secure.Unified {
 		return nil
 	}
 	opt := &conn.TLS{Config: s.ports.certs.Server(), Optional: !secure, MaxHandshakes: cfg.Secure.MaxHandshakes,

@@ -196,6 +196,18 @@ func TestTLSEndsTheStart(t *testing.T) {
 	}
 }
 
+// A port that cannot speak TLS stays closed, and plain clients are still served.
+func TestUnusableTLSPort(t *testing.T) {
+	ca := certtest.NewCA(t)
+	for _, setting := range []string{"ssl.keyStore.location=", "ssl.ciphersuites=TLS_AES_128_GCM_SHA256"} {
+		s := servertest.Start(t, tlsOptions(t, ca, ca.Issue("server"), setting, "ssl.protocol=TLSv1.2", "client.portUnification=true"))
+		mustLogin(t, s.Addr())
+		if addr := s.Local().SecureClientAddr(); addr != nil {
+			t.Errorf("%s: the server listens on %v", setting, addr)
+		}
+	}
+}
+
 func TestOnlyTheTLSPort(t *testing.T) {
 	ca := certtest.NewCA(t)
 	opt := tlsOptions(t, ca, ca.Issue("server"), "clientPort=0")
