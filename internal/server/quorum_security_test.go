@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/certs/certtest"
 	"paddock/internal/kerberos/kdctest"
@@ -146,6 +147,30 @@ func TestSecuredObserverMaster(t *testing.T) {
 	c.create(c.connect(3), "/through")
 	c.has(3, append(paths, "/through")...)
 	c.agree()
+}
+
+func TestQuorumCertificateIsReloaded(t *testing.T) {
+	t.Parallel()
+	ca := certtest.NewCA(t)
+	c := newCluster(t, "pp", tlsRequired+"sslQuorumReloadCertFiles=true\n"+
+		peerStores(ca, ca.Issue("peer", certtest.Expires(time.Now().Add(time.Hour)))))
+	c.Start()
+	c.Leader()
+	secondsLeft := func() (n int) {
+		_, rest, _ := strings.Cut(c.ask(1, "mntr"), "paddock_quorum_certificate_seconds_left")
+		fmt.Sscan(rest, &n)
+		return n
+	}
+	if n := secondsLeft(); n <= 0 || n > 3600 {
+		t.Fatalf("%d seconds left of an hour", n)
+	}
+	epoch := c.Server(1).Local().Health().Epoch
+	c.must(os.Rename(ca.Issue("peer").KeyStore(certtest.PEM), c.load(1).QuorumTLS.KeyStore.Location))
+	c.await("the new certificate", func() bool { return secondsLeft() > 3600 })
+	c.create(c.connect(), "/a")
+	if now := c.Server(1).Local().Health().Epoch; now != epoch {
+		t.Errorf("the epoch went from %d to %d", epoch, now)
+	}
 }
 
 func TestQuorumSecurityMistakesEndTheStart(t *testing.T) {
