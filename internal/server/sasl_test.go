@@ -172,6 +172,19 @@ func TestSASLAtTheStart(t *testing.T) {
 	}
 }
 
+func TestJAASFileThatOthersMayRead(t *testing.T) {
+	opt := saslOptions(t, digestUsers, saslProvider)
+	_, path, _ := strings.Cut(opt.JVMFlags, "=")
+	for mode, want := range map[os.FileMode]int{0o600: 0, 0o644: 1} {
+		if err := os.Chmod(path, mode); err != nil {
+			t.Fatal(err)
+		}
+		if got := servertest.Start(t, opt).Log.Lines("open to other users", path); len(got) != want {
+			t.Errorf("mode %v: warnings %q, want %d", mode, got, want)
+		}
+	}
+}
+
 func TestKerberosClientIdentities(t *testing.T) {
 	k := kdctest.Start(t)
 	section, keytab := k.Section("Server", "zookeeper/localhost"), k.Keytab("app/host", "other/localhost")
