@@ -39,6 +39,9 @@ type Source struct {
 	// FsyncTime returns the total duration of the log's fsyncs.
 	FsyncTime func() time.Duration
 
+	// Failure returns the error that has stopped the server, or nil.
+	Failure func() error
+
 	// The remaining fields may be nil.
 
 	// Ensemble returns the server's state in its ensemble. It is nil on a single server.
@@ -69,74 +72,3 @@ func (a *Admin) OnPort(connections func(visit func(*pipeline.Client))) *Admin {
 	b.src.Connections = connections
 	return &b
 }
-
-// answer is the result of a command.
-type answer interface {
-	// appendText appends the answer in the format of the four-letter word.
-	appendText(b []byte) []byte
-}
-
-// command is one row of the table.
-type command struct {
-	run func(*Admin) answer // nil: a word of the protocol that is not served yet
-	// always is set if the word is answered even without a leader.
-	always bool
-	// named is set if the word changes state. The whitelist must then name it; * is not enough.
-	named bool
-}
-
-// commands holds the four-letter words of the protocol
-// (docs/protocol/client.md#four-letter-words) and hand, which only paddock has.
-var commands = map[string]command{
-	"conf": {run: (*Admin).settings},
-	"cons": {run: (*Admin).connectionList},
-	"dump": {run: (*Admin).dump},
-	"envi": {run: (*Admin).environment, always: true},
-	"hand": {run: (*Admin).handOver, always: true, named: true},
-	"isro": {run: (*Admin).writable, always: true},
-	"mntr": {run: (*Admin).monitor},
-	"ruok": {run: func(*Admin) answer { return word("imok") }, always: true},
-	"srvr": {run: (*Admin).status},
-	"stat": {run: (*Admin).statusWithClients},
-	"wchs": {run: (*Admin).watchSummary},
-
-	"crst": {}, "dirs": {}, "gtmk": {}, "hash": {}, "srst": {}, "stmk": {}, "wchc": {}, "wchp": {},
-}
-
-// telnetInterrupt is what a telnet client sends at Ctrl-C. It is a word that
-// does nothing.
-const telnetInterrupt = "\xff\xf4\xff\xfd"
-
-// FourLetter answers a four-letter word, and returns nil for anything else. The caller must
-// close the connection afterwards.
-func (a *Admin) FourLetter(name string) []byte {
-	cmd, ok := commands[name]
-	if !ok && name != telnetInterrupt {
-		return nil
-	}
-	a.words.Add(1)
-	a = a.frozen()
-	switch {
-	case !ok:
-		return nil
-	case !a.allows(name, cmd.named):
-		return []byte(name + " is not executed because it is not in the whitelist.\n")
-	case cmd.run == nil:
-		return []byte(name + " is not supported by this server yet.\n")
-	case !cmd.always && a.mode() == "":
-		return []byte(notServing)
-	}
-	return cmd.run(a).appendText(nil)
-}
-
-func (a *Admin) allows(name string, named bool) bool {
-	if named {
-		return a.src.Config.FourLetterWords.Words[name]
-	}
-	return a.src.Config.FourLetterWords.Allows(name) || name == "isro" && a.src.Config.ReadOnlyMode
-}
-
-// word is an answer without a trailing newline.
-type word string
-
-func (w word) appendText(b []byte) []byte { return append(b, w...) }

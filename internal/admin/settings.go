@@ -19,10 +19,9 @@ type pairs struct {
 	Lines []pair
 }
 
-type pair struct {
-	Key   string
-	Value any
-}
+type pair = Field
+
+func (p pairs) fields() Object { return p.Lines }
 
 func (p pairs) appendText(b []byte) []byte {
 	if p.Title != "" {

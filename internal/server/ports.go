@@ -97,7 +97,8 @@ func (s *Server) listen() (err error) {
 
 // serveClients begins to accept connections.
 func (s *Server) serveClients() {
-	cfg, words := s.cfg, s.words()
+	s.admin = s.words()
+	cfg, words := s.cfg, s.admin
 	for _, p := range s.ports.all() {
 		p.Server = conn.New(p.ln, conn.Options{
 			Logger: s.log, Pipeline: s.pipe, MaxFrame: int(cfg.JuteMaxBuffer), MaxPerAddress: cfg.MaxClientCnxns, MaxTotal: cfg.MaxCnxns,

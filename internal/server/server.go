@@ -12,6 +12,7 @@ import (
 	"net"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paddock/internal/acl"
@@ -58,6 +59,8 @@ type Server struct {
 	wired  chan struct{} // closed when all of the above are set
 	peers  quorumSecurity
 	fatal  chan error
+	failed atomic.Pointer[error] // the first error sent to fatal
+	admin  *admin.Admin
 	unlock func()
 	closed sync.Once
 	err    error
@@ -162,7 +165,7 @@ func (s *Server) words() *admin.Admin {
 	src := admin.Source{
 		Pipeline: s.pipe, Config: s.cfg, Started: time.Now(), Version: Version,
 		OpenConnections: s.ports.open, Rejected: s.ports.rejected, Connections: s.ports.each,
-		ClientAddr: s.ClientAddr, TLS: s.tlsStatus,
+		ClientAddr: s.ClientAddr, TLS: s.tlsStatus, Failure: s.failure,
 		Fsyncs: s.store.Log().Stats().Count.Load, Snapshots: s.keeper.Snapshots,
 		FsyncTime: func() time.Duration { return time.Duration(s.store.Log().Stats().Total.Load()) },
 	}
@@ -176,12 +179,23 @@ func (s *Server) words() *admin.Admin {
 // fail stops serving at once: a write that cannot be logged must not be acknowledged.
 func (s *Server) fail(err error) {
 	s.log.Error("this server cannot go on: nothing more is acknowledged", "err", err)
+	s.failed.CompareAndSwap(nil, &err)
 	s.pipe.Abandon()
 	select {
 	case s.fatal <- err:
 	default:
 	}
 }
+
+func (s *Server) failure() error {
+	if err := s.failed.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// Admin returns what answers the four-letter words and the admin server's commands.
+func (s *Server) Admin() *admin.Admin { return s.admin }
 
 // Fatal receives the error that has stopped the server. The owner must then call Close.
 func (s *Server) Fatal() <-chan error { return s.fatal }
