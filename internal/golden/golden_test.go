@@ -17,7 +17,7 @@ func TestRecordings(t *testing.T) {
 	for _, path := range files {
 		rec := load(t, filepath.Base(path))
 		if !rec.Meta.Replayable {
-			continue // limits_test.go and hazards_test.go hold what these say
+			continue // limits_test.go, secured_test.go and hazards_test.go hold what these say
 		}
 		played = append(played, rec.File)
 		t.Run(strings.TrimSuffix(rec.File, ".jsonl"), func(t *testing.T) {

@@ -33,6 +33,7 @@ type Recording struct {
 type Meta struct {
 	Server     ServerMeta       `json:"server"`
 	Replayable bool             `json:"replayable"` // false if the file only has notes for readers and handwritten tests
+	JAAS       string           `json:"jaas"`       // the text of the server's JAAS file
 	DataFiles  map[string]Bytes `json:"data_files"` // contents by path under dataDir, written before the server starts
 }
 
@@ -62,6 +63,8 @@ type Step struct {
 	Close    string `json:"close"`         // how: fin or rst
 	AnyOrder bool   `json:"unordered_frames"`
 	WaitMs   int    `json:"wait_ms"`
+	TLS      string `json:"tls"`  // not empty if the connection uses TLS
+	Port     int    `json:"port"` // not 0 if it is to the secure port
 
 	Requests    []Bytes `json:"requests_hex"` // of action "hazard"
 	Observed    string  `json:"observed"`
@@ -79,7 +82,7 @@ type Var struct {
 type Mask struct {
 	Offset int    `json:"offset"`
 	Length int    `json:"length"`
-	Field  string `json:"field"` // zxid, time, sessionId, passwd or unordered (a run of strings in free order)
+	Field  string `json:"field"` // zxid, time, sessionId, passwd, saslToken or unordered (a run of strings in free order)
 	Var    string `json:"var"`   // whose session id it is
 }
 
@@ -145,7 +148,7 @@ func (s *Step) check() error {
 			return fmt.Errorf("mask %+v outside a response of %d bytes", m, len(s.Response))
 		}
 		switch m.Field {
-		case "zxid", "time", "sessionId", "passwd", "unordered":
+		case "zxid", "time", "sessionId", "passwd", "saslToken", "unordered":
 		default:
 			return fmt.Errorf("unknown mask field %q", m.Field)
 		}

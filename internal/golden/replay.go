@@ -5,6 +5,7 @@ package golden
 import (
 	"encoding/binary"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 )
@@ -28,6 +29,12 @@ type Options struct {
 	// LooseEnd ignores frames between the last recorded one and a close. Apache's server needs
 	// it: it occasionally answers -112 to a request after a closeSession.
 	LooseEnd bool
+
+	// DialTLS opens the connection of a step that uses TLS.
+	DialTLS func(Step) (net.Conn, error)
+
+	// Adapt may change a step before it runs. It gets all replies of the step's connection so far.
+	Adapt func(s *Step, received []byte)
 }
 
 // Diff is one step whose outcome is not the recorded one.
@@ -48,6 +55,9 @@ func Play(rec *Recording, addr string, opt Options) []Diff {
 	p := &player{rec: rec, addr: addr, opt: opt, conns: map[string]*Conn{}}
 	defer p.closeAll()
 	for _, s := range rec.Steps {
+		if c := p.conns[s.Conn]; c != nil && opt.Adapt != nil {
+			opt.Adapt(&s, c.received)
+		}
 		p.step = s
 		if err := p.play(s); err != nil {
 			p.differ("%v", err)
@@ -126,7 +136,7 @@ func (p *player) open(s Step) error {
 	if err != nil {
 		return err
 	}
-	c, err := Dial(p.addr)
+	c, err := p.dial(s)
 	if err != nil {
 		return err
 	}
@@ -139,6 +149,14 @@ func (p *player) open(s Step) error {
 	c.learn(got)
 	p.expect(s, c, got)
 	return nil
+}
+
+func (p *player) dial(s Step) (*Conn, error) {
+	if s.TLS == "" {
+		return Dial(p.addr)
+	}
+	c, err := p.opt.DialTLS(s)
+	return &Conn{c: c}, err
 }
 
 // request fills the values of this run into the recorded bytes.
@@ -210,6 +228,7 @@ func (p *player) receivePinging(s Step, c *Conn) []byte {
 
 // expect compares bytes and the state of the connection with the recording.
 func (p *player) expect(s Step, c *Conn, got []byte) {
+	c.received = append(c.received, got...)
 	p.compare(s, got)
 	p.ended(s, c)
 }

@@ -28,6 +28,8 @@ type Conn struct {
 	c   net.Conn
 	buf []byte // received, not yet taken
 	end string // stillOpen, endFIN or endRST
+
+	received []byte // the replies that Play has compared
 }
 
 // Dial connects to the server at addr (host:port).

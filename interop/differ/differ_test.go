@@ -5,6 +5,7 @@
 package differ
 
 import (
+	"crypto/tls"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -23,33 +24,48 @@ import (
 const superDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
 
 // TestDiffer plays each sequence on two empty servers. If they differ, it shrinks the sequence and
-// reports it.
+// reports it. With -short it does not shrink.
 //
 //	DIFFER_SEED   the first seed, default 1
 //	DIFFER_COUNT  the number of sequences, default 4; they are deterministic
 //	DIFFER_STEPS  the length of each, default 2000
 func TestDiffer(t *testing.T) {
+	eachSeed(t, 4, func(t *testing.T, g *generator, _ int) {
+		steps := g.sequence(number("DIFFER_STEPS", 2000))
+		differ(t, setup{props: pick(g, "", "", "-Dzookeeper.enforceQuota=true")}, steps)
+	})
+}
+
+func eachSeed(t *testing.T, count int, run func(t *testing.T, g *generator, seed int)) {
 	if os.Getenv("REFERENCE") == "" {
 		t.Skip("this is run by interop/run differ")
 	}
 	first := number("DIFFER_SEED", 1)
-	for seed := first; seed < first+number("DIFFER_COUNT", 4); seed++ {
-		t.Run(strconv.Itoa(seed), func(t *testing.T) {
-			g := &generator{Rand: rand.New(rand.NewPCG(uint64(seed), 0))}
-			steps := g.sequence(number("DIFFER_STEPS", 2000))
-			props := pick(g, "", "", "-Dzookeeper.enforceQuota=true")
-			at, what := compare(t, props, steps)
-			if what == "" {
-				return
-			}
-			t.Logf("%q step %d: %s", props, at, what)
-			steps, what = shrink(t, props, steps[:at+1], what)
-			for _, s := range steps {
-				t.Log(s)
-			}
-			t.Errorf("%q: the answers differ in the last of these %d steps:\n%s", props, len(steps), what)
-		})
+	for seed := first; seed < first+number("DIFFER_COUNT", count); seed++ {
+		t.Run(strconv.Itoa(seed), func(t *testing.T) { run(t, &generator{Rand: rand.New(rand.NewPCG(uint64(seed), 0))}, seed) })
 	}
+}
+
+// A setup configures both servers and their clients.
+type setup struct {
+	props   string              // -D flags
+	clients map[int]*tls.Config // by step.transport
+}
+
+func differ(t *testing.T, set setup, steps []step) {
+	at, what := compare(t, set, steps)
+	if what == "" {
+		return
+	}
+	t.Logf("%q\nstep %d, %v:\n%s", set.props, at, steps[at], what)
+	if testing.Short() {
+		t.FailNow()
+	}
+	steps, what = shrink(t, set, steps[:at+1], what)
+	for _, s := range steps {
+		t.Log(s)
+	}
+	t.Errorf("the answers differ in the last of these %d steps:\n%s", len(steps), what)
 }
 
 func number(name string, otherwise int) int {
@@ -60,9 +76,9 @@ func number(name string, otherwise int) int {
 }
 
 // compare plays the steps on two new servers until their replies differ.
-func compare(t *testing.T, props string, steps []step) (at int, what string) {
+func compare(t *testing.T, set setup, steps []step) (at int, what string) {
 	t.Helper()
-	p := newPair(t, props)
+	p := newPair(t, set)
 	defer p.end()
 	for i, s := range steps {
 		if what := p.play(s); what != "" {
@@ -78,13 +94,13 @@ type pair struct {
 	players [2]*player
 }
 
-func newPair(t *testing.T, props string) *pair {
+func newPair(t *testing.T, set setup) *pair {
 	t.Helper()
 	p := &pair{}
 	for i, name := range []string{"REFERENCE", "SUT"} {
-		p.servers[i] = newServer(t, name, number("INTEROP_PORT", 0)+i, props)
+		p.servers[i] = newServer(t, name, number("INTEROP_PORT", 0)+i, set.props)
 		apache := strings.HasSuffix(os.Getenv(name), "apache/server")
-		p.players[i] = &player{addr: p.servers[i].addr, apache: apache, sessions: map[int64]int{}}
+		p.players[i] = &player{addr: p.servers[i].addr, apache: apache, clients: set.clients, sessions: map[int64]int{}}
 	}
 	p.ready()
 	return p
@@ -155,13 +171,13 @@ func difference(want, got []string) string {
 
 // shrink removes what is not needed to reproduce the difference: first runs of steps of decreasing
 // length, then single requests.
-func shrink(t *testing.T, props string, steps []step, what string) ([]step, string) {
+func shrink(t *testing.T, set setup, steps []step, what string) ([]step, string) {
 	end := time.Now().Add(4 * time.Minute)
 	try := func(less []step) bool {
 		if time.Now().After(end) {
 			return false
 		}
-		at, w := compare(t, props, less)
+		at, w := compare(t, set, less)
 		if w == "" {
 			return false
 		}

@@ -6,6 +6,7 @@
 //	generate_test.go  makes valid and invalid requests for a few sessions, from a seed
 //	play_test.go      runs them on one server and records what its clients receive
 //	mask_test.go      masks what varies between runs: times and session ids
+//	secured_test.go   adds TLS, SASL and their schemes
 //	differ_test.go    compares the two servers and shrinks a sequence that differs
 //
 // Run it with `interop/run differ`. It avoids the intended differences (docs/differences.md).

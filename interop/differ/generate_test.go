@@ -17,8 +17,9 @@ import (
 // A generator makes steps. It avoids requests that crash Apache's server, and intended differences.
 type generator struct {
 	*rand.Rand
-	xid    int32
-	quotas bool // quotas instead of restarts: usage after a restart differs on purpose
+	xid     int32
+	secured bool // logins and all schemes instead of restarts
+	quotas  bool // quotas instead of restarts: usage after a restart differs on purpose
 }
 
 func pick[T any](g *generator, of ...T) T { return of[g.IntN(len(of))] }
@@ -31,10 +32,17 @@ func (g *generator) sequence(n int) []step {
 	g.quotas = g.one(2)
 	var all []step
 	for i := range n {
-		if !g.quotas && (i == n/2 || i == n-1) {
+		if !g.quotas && !g.secured && (i == n/2 || i == n-1) {
 			all = append(all, step{restart: true}, g.sweep())
 		}
-		all = append(all, g.step())
+		s := g.step()
+		if g.secured {
+			if g.one(12) {
+				s = g.authentication()
+			}
+			s.transport = g.transport()
+		}
+		all = append(all, s)
 	}
 	return all
 }
@@ -158,7 +166,7 @@ func (g *generator) limits() []byte {
 }
 
 func (g *generator) acl() []proto.ACL {
-	if !g.one(4) {
+	if !g.one(4) && (!g.secured || g.one(2)) {
 		return []proto.ACL{{Perms: 31, Scheme: "world", ID: "anyone"}}
 	}
 	out := []proto.ACL{}
@@ -176,6 +184,9 @@ func (g *generator) acl() []proto.ACL {
 			a.Scheme = pick(g, "nope", "super", "", jute.Null(), "x509", "sasl")
 		case 7:
 			a.ID = pick(g, "x", "", jute.Null())
+		}
+		if g.secured && !g.one(4) {
+			a.Scheme, a.ID = g.securedEntry()
 		}
 		out = append(out, a)
 	}

@@ -6,6 +6,7 @@ package differ
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -72,6 +73,8 @@ func (p *player) results(b []byte) []byte {
 	return append(out, b...)
 }
 
+var random = regexp.MustCompile(`(nonce="|rspauth=)[^"]*`)
+
 // masked returns the masked body of a successful reply to op, and the bytes after the record.
 func (p *player) masked(op proto.OpCode, b []byte) (all, rest []byte) {
 	var r jute.Record
@@ -110,6 +113,8 @@ func (p *player) masked(op proto.OpCode, b []byte) (all, rest []byte) {
 		r, order = x, func() {
 			slices.SortFunc(x.IDs, func(a, b proto.ClientInfo) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 		}
+	case proto.OpSASL:
+		return random.ReplaceAll(b, []byte("$1")), nil
 	default:
 		return b, b
 	}

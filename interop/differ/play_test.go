@@ -5,6 +5,7 @@
 package differ
 
 import (
+	"crypto/tls"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -26,6 +27,9 @@ type step struct {
 	hangUp  bool      // close the socket without closeSession
 	restart bool      // kill the server and start it again
 	reqs    []request // sent in one write
+	login   *login
+
+	transport int // of a connection that the step opens
 }
 
 // An opening is a ConnectRequest.
@@ -47,6 +51,7 @@ type request struct {
 type player struct {
 	addr     string
 	apache   bool
+	clients  map[int]*tls.Config
 	conns    [slots]*conn
 	last     [slots]session // of each slot
 	sessions map[int64]int  // numbers the session ids in order of creation
@@ -98,14 +103,16 @@ func (p *player) play(s step) []string {
 	switch {
 	case s.open != nil:
 		p.drop(s.slot)
-		p.connect(s.slot, *s.open, say)
+		p.connect(s.slot, s.transport, *s.open, say)
 	case s.hangUp:
 		p.drop(s.slot)
 	default:
 		if p.conns[s.slot] == nil {
-			p.connect(s.slot, opening{session: -1, timeout: 1 << 30}, say)
+			p.connect(s.slot, s.transport, opening{session: -1, timeout: 1 << 30}, say)
 		}
-		if c := p.conns[s.slot]; c != nil {
+		if c := p.conns[s.slot]; c != nil && s.login != nil {
+			p.logIn(s.slot, c, *s.login, say)
+		} else if c != nil {
 			p.exchange(s.slot, c, s.reqs, say)
 		}
 	}
@@ -122,11 +129,15 @@ func (p *player) drop(slot int) {
 
 type sayer = func(slot int, format string, args ...any)
 
-func (p *player) connect(slot int, o opening, say sayer) {
+func (p *player) connect(slot, transport int, o opening, say sayer) {
 	nc, err := net.DialTimeout("tcp", p.addr, patience)
 	if err != nil {
 		say(slot, "does not connect")
 		return
+	}
+	if config := p.clients[transport]; config != nil {
+		nc.SetDeadline(time.Now().Add(patience))
+		nc = tls.Client(nc, config)
 	}
 	c := &conn{Conn: nc}
 	r := proto.ConnectRequest{LastZxidSeen: o.lastZxid, TimeOut: o.timeout, Passwd: make([]byte, 16), OldClient: o.oldClient}
@@ -291,7 +302,12 @@ func (p *player) hangUp() {
 
 // String describes the step in enough detail to repeat it in a test.
 func (s step) String() string {
-	switch {
+	switch transport := s.transport; {
+	case transport != 0:
+		s.transport = 0
+		return fmt.Sprintf("%s (transport %d)", s.String(), transport)
+	case s.login != nil:
+		return fmt.Sprintf("%d: log in %+v", s.slot, *s.login)
 	case s.open != nil:
 		return fmt.Sprintf("%d: connect %+v", s.slot, *s.open)
 	case s.hangUp:
