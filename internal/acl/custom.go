@@ -39,3 +39,6 @@ func (a *Authority) authenticateCustom(scheme string, r auth.Request, has []ID) 
 	}
 	return has, Granted
 }
+
+// MayBlock reports whether Authenticate may block, as that of an added scheme may.
+func (a *Authority) MayBlock() bool { return len(a.custom) > 0 }

@@ -154,6 +154,8 @@ func (r *Reader) authenticate(c *Client, q *call) {
 	if q.row.kind == kindSASL {
 		r.beforeBlocking(c) // Kerberos may read its key tab
 		serve = c.sasl
+	} else if c.srv.opt.ACL.MayBlock() {
+		r.beforeBlocking(c)
 	}
 	if ok, why := serve(q); !ok {
 		r.disconnect(c, why)

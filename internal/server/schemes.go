@@ -16,7 +16,7 @@ func addedSchemes(cfg *config.Config, log *slog.Logger) ([]auth.Scheme, error) {
 	for _, p := range cfg.AddedProviders {
 		s, err := p.New(p.Settings, log.With("authProvider", p.Name))
 		if err != nil {
-			return nil, fmt.Errorf("authProvider %s: %w", p.Name, err)
+			return nil, fmt.Errorf("authProvider %s: %v", p.Name, err) // ExitStatus would take a missing file for a data directory
 		}
 		schemes = append(schemes, s)
 	}
