@@ -80,6 +80,9 @@ func TestRecordingsWithTLS(t *testing.T) {
 			t.Parallel()
 			rec, ca := load(t, name+".jsonl"), certtest.NewCA(t)
 			secureAddr := renewStores(t, rec.Meta.Server, ca)
+			const superUser = "X509AuthenticationProvider.superUser" // has a blank, which SERVER_JVMFLAGS cannot carry
+			rec.Meta.Server.Cfg[superUser] = Scalar(rec.Meta.Server.Properties["zookeeper."+superUser])
+			delete(rec.Meta.Server.Properties, "zookeeper."+superUser)
 			plainAddr := start(t, rec.Meta).Addr()
 			dial := func(s Step) (net.Conn, error) {
 				addr, own := plainAddr, ca.Issue("client", recordedSubject)

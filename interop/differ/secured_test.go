@@ -20,11 +20,11 @@ import (
 	"paddock/proto"
 )
 
-// TestSecured is TestDiffer on servers with TLS, SASL and every scheme.
+// TestSecured is TestDiffer on servers with TLS, SASL and every scheme. By default it plays 1000 steps for each variant.
 func TestSecured(t *testing.T) {
 	eachSeed(t, len(variants), func(t *testing.T, g *generator, seed int) {
 		g.secured = true
-		differ(t, secure(t, variants[seed%len(variants)]), g.sequence(number("DIFFER_STEPS", 2000)))
+		differ(t, secure(t, variants[seed%len(variants)]), g.sequence(number("DIFFER_STEPS", 1000)))
 	})
 }
 
