@@ -79,7 +79,7 @@ func (q *quorumSecurity) loadSASL(cfg *config.Config, log *slog.Logger) error {
 	if cfg.SASL.JAASFile == "" {
 		return errors.New("quorum.auth.enableSasl=true needs a JAAS file: set java.security.auth.login.config")
 	}
-	file, err := loadJAAS(cfg, log)
+	file, err := loadJAAS(cfg)
 	if err != nil {
 		return err
 	}

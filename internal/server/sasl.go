@@ -21,11 +21,10 @@ import (
 )
 
 // loadJAAS reads the JAAS file. It returns no sections if none is configured.
-func loadJAAS(cfg *config.Config, log *slog.Logger) (jaas.File, error) {
+func loadJAAS(cfg *config.Config) (jaas.File, error) {
 	if cfg.SASL.JAASFile == "" {
 		return nil, nil
 	}
-	secret.Warn(log, jaas.Path(cfg.SASL.JAASFile))
 	return jaas.LoadWith(cfg.SASL.JAASFile, cfg.Properties)
 }
 
@@ -35,7 +34,8 @@ func kerberosConfig(cfg *config.Config) kerberos.Config {
 
 // clientSASL returns how clients authenticate with SASL.
 func clientSASL(cfg *config.Config, log *slog.Logger) (pipeline.SASL, error) {
-	file, err := loadJAAS(cfg, log)
+	secret.Warn(log, jaas.Path(cfg.SASL.JAASFile)) // also for SASL between servers
+	file, err := loadJAAS(cfg)
 	if errors.Is(err, fs.ErrNotExist) && !cfg.AuthProviders[acl.SASL] {
 		// Without the scheme no ACL depends on the file, and such configurations have always started.
 		log.Warn("SASL for clients is off", "err", err)
