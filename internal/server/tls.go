@@ -27,7 +27,7 @@ func loadClientCerts(cfg *config.Config, log *slog.Logger) (*certs.Source, error
 	}
 	source, err := certs.Load(cfg.TLS, log)
 	if errors.Is(err, certs.ErrNoCipherSuite) && cfg.ClientAddr != "" { // such a file works for plain clients
-		log.Warn("no client can use TLS: only plain connections to clientPort are served", "err", err)
+		log.Warn("no client can use TLS: only plain connections are served", "err", err)
 		return nil, nil
 	}
 	return source, err
