@@ -164,19 +164,20 @@ func (c *comparison) check(s *system, what string, err error) bool {
 }
 
 // warmUp gives a JIT compiler its time. Each of three workloads runs for 100,000
-// operations, or for as long as four measured loads. A server with TLS gets them on
-// that port, after many handshakes.
+// operations, or for as long as four measured loads. A server with TLS gets
+// handshakes, reads and writes on that port, since its scenarios create nothing.
 func (c *comparison) warmUp(s *system) error {
 	if s.kind != zooKeeper || len(s.servers) == 0 {
 		return nil
 	}
+	loads := []string{"read", "write", "createdelete"}
 	if s.hasTLS {
-		s = s.secure()
+		s, loads = s.secure(), loads[:2]
 		if _, err := churn.run(s, 2*c.duration); err != nil {
 			return err
 		}
 	}
-	for _, workload := range []string{"read", "write", "createdelete"} {
+	for _, workload := range loads {
 		for ops, end := 0, clock()+4*c.duration; ops < 100_000 && clock() < end; {
 			r, err := s.load(s.addrs(), load.Spec{Workload: workload, InFlight: 8, Ops: 25_000})
 			if err != nil {
