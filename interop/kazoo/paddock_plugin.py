@@ -4,8 +4,8 @@
 kazoo's harness composes a `java -cp ...` line. This pytest plugin replaces only
 the way a server is started and awaited: the same configuration goes into a
 zoo.cfg, the same -D properties into SERVER_JVMFLAGS, and the command in SUT is
-run on it. TLS and SASL are left out of the configuration; the tests that need
-them, or an ensemble, are listed with a reason in exclusions.txt and deselected.
+run on it. The tests that need an ensemble or a KDC are listed with a reason in
+exclusions.txt and deselected.
 """
 
 import os
@@ -26,6 +26,27 @@ maxClientCnxns=0
 admin.enableServer=false
 {more}
 """
+SECURITY = """\
+secureClientPort={port}
+serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory
+authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
+ssl.keyStore.location={home}/keystore.jks
+ssl.keyStore.password=apassword
+ssl.trustStore.location={home}/truststore.jks
+ssl.trustStore.password=apassword
+"""
+
+
+def _secure(server: common.ManagedZooKeeper, cfg: str) -> list[str]:
+    """Adds kazoo's stores to cfg, and returns the flags for its JAAS file."""
+    home = server.working_path
+    for store in ("keystore", "truststore"):
+        server.ssl_configuration[store].save(f"{home}/{store}.jks", "apassword")
+    with open(cfg, "a") as f:
+        f.write(SECURITY.format(port=server.secure_client_port, home=home))
+    with open(f"{home}/jaas.conf", "w") as f:
+        f.write(server.jaas_config or "")
+    return [f"-Djava.security.auth.login.config={home}/jaas.conf"]
 
 
 def _run(self):
@@ -43,6 +64,7 @@ def _run(self):
             )
         )
     flags = ["-Dfile.encoding=UTF-8", "-Dreadonlymode.enabled=true"]
+    flags += _secure(self, cfg)
     env = dict(os.environ)
     env["SERVER_JVMFLAGS"] = " ".join(flags + list(self.java_system_properties))
     log = os.path.join(os.environ["INTEROP_OUT"], f"server-{self.client_port}.log")
@@ -84,7 +106,6 @@ def _start(self):
 
 common.ManagedZooKeeper.run = _run
 common.ZookeeperCluster.start = _start
-common.ZookeeperCluster.perform_ssl_certs_generation = lambda self: None
 
 
 @pytest.fixture(autouse=True)
