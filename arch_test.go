@@ -54,7 +54,7 @@ internal/replica: proto internal/procs internal/storage internal/tree internal/p
 internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
 internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
-internal/admin: proto internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
+internal/admin: proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
 zk: jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
@@ -93,7 +93,7 @@ var fileOrder = map[string]string{
 	"internal/ensemble": `queue.go budget.go packets.go options.go view.go applier.go disk.go upstream.go batch.go alarm_linux.go alarm_other.go
 		node.go oracle.go locate.go sync.go receive.go leadership.go
 		send.go listen.go role.go requests.go loop.go
-		driver.go health.go handover.go`,
+		driver.go health.go observers.go handover.go`,
 	"internal/replica": `flush.go keeper.go recover.go single.go`,
 }
 

@@ -2,10 +2,12 @@
 
 // Package admin answers questions about a running server.
 //
-// Each command is one row of a table: its name, and a function that collects the answer. An
-// answer is a value that formats itself. FourLetter serves the table on the client port.
+// Each command is one row of a table: its names, and a function that collects the answer. An
+// answer is a value that formats itself. FourLetter serves the table on the client port, and
+// Command serves it to the admin server.
 //
-//	FourLetter("srvr") ── whitelist ── commands["srvr"] ── serverStatus ── text
+//	FourLetter("srvr") ── whitelist ──┬── commands["srvr"] ── serverStatus ──┬── text
+//	Command("server_stats") ──────────┘                                      └── JSON
 //
 // The texts have the shape of Apache's 3.9, line by line, because scripts and
 // exporters read them; the values are this server's.
@@ -20,6 +22,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/ensemble"
 	"paddock/internal/pipeline"
+	"paddock/proto"
 )
 
 // Source supplies the data for the answers. Its functions must be safe for concurrent use.
@@ -41,11 +44,23 @@ type Source struct {
 
 	// Failure returns the error that has stopped the server, or nil.
 	Failure func() error
+	// Stopping reports whether the server has begun to shut down.
+	Stopping func() bool
+	// LogBlocked returns how long the log's present write or fsync has taken.
+	LogBlocked func() time.Duration
+	// SlowFsyncs counts the fsyncs above fsync.warningthresholdms.
+	SlowFsyncs func() int64
+	// LastSnapshot returns the newest snapshot. Without one, zxid is -1.
+	LastSnapshot func() (zxid proto.Zxid, path string, err error)
 
 	// The remaining fields may be nil.
 
 	// Ensemble returns the server's state in its ensemble. It is nil on a single server.
 	Ensemble func() ensemble.Health
+	// SecureConnections visits the connections of secureClientPort.
+	SecureConnections func(visit func(*pipeline.Client))
+	// Peer is nil on a single server.
+	Peer *ensemble.Driver
 	// HandOver transfers leadership to another server. It is nil on a single server.
 	HandOver func(ctx context.Context) (ensemble.Handed, error)
 	// ClientAddr returns the address of the client port, which the system may have chosen. It
@@ -59,11 +74,21 @@ type Source struct {
 type Admin struct {
 	src   Source
 	built time.Time
-	words *atomic.Int64 // four-letter words received: each counts as one packet
+	*state
+}
+
+// state is what the copies of an Admin share.
+type state struct {
+	words, answers atomic.Int64 // four-letter words and their answers: each counts as one packet
+	traceMask      atomic.Int64
 }
 
 // New returns an Admin on src.
-func New(src Source) *Admin { return &Admin{src: src, built: buildTime(), words: new(atomic.Int64)} }
+func New(src Source) *Admin {
+	a := &Admin{src: src, built: buildTime(), state: new(state)}
+	a.traceMask.Store(defaultTraceMask)
+	return a
+}
 
 // OnPort returns an Admin that lists only the connections of one port, as Apache's server
 // does. So the plain port does not show the addresses of TLS clients.

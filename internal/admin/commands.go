@@ -13,35 +13,66 @@ import (
 type answer interface {
 	// appendText appends the answer in the format of the four-letter word.
 	appendText(b []byte) []byte
+	// fields returns the answer as the admin server gives it.
+	fields() Object
 }
 
 // command is one row of the table.
 type command struct {
 	// names are those of the admin server, the primary one first.
 	names string
-	run   func(*Admin) answer // nil: a word of the protocol that is not served yet
-	// always is set if the word is answered even without a leader.
-	always bool
-	// named is set if the word changes state. The whitelist must then name it; * is not enough.
+	// run collects the answer. It is nil if the command is not a four-letter word.
+	run func(*Admin) answer
+	// query, if not nil, answers the admin server in place of run.
+	query func(*Admin, url.Values) (Object, error)
+	// leaderless says where the command is answered even if the server is not serving.
+	leaderless where
+	// named is set if the word changes the ensemble. The whitelist must then name it; * is not enough.
 	named bool
 }
 
-// commands holds the four-letter words of the protocol
-// (docs/protocol/client.md#four-letter-words) and hand, which only paddock has.
-var commands = map[string]command{
-	"conf": {run: (*Admin).settings},
-	"cons": {run: (*Admin).connectionList},
-	"dump": {run: (*Admin).dump},
-	"envi": {names: "environment env envi", run: (*Admin).environment, always: true},
-	"hand": {run: (*Admin).handOver, always: true, named: true},
-	"isro": {run: (*Admin).writable, always: true},
-	"mntr": {names: "monitor mntr", run: (*Admin).monitor},
-	"ruok": {names: "ruok", run: func(*Admin) answer { return word("imok") }, always: true},
-	"srvr": {run: (*Admin).status},
-	"stat": {run: (*Admin).statusWithClients},
-	"wchs": {run: (*Admin).watchSummary},
+type where uint8
 
-	"crst": {}, "dirs": {}, "gtmk": {}, "hash": {}, "srst": {}, "stmk": {}, "wchc": {}, "wchp": {},
+const (
+	asWord where = 1 << iota
+	asJSON
+)
+
+// commands holds the four-letter words (docs/protocol/client.md#four-letter-words) and the
+// commands of the admin server.
+var commands = map[string]command{
+	"conf": {names: "configuration conf config", run: (*Admin).settings},
+	"cons": {names: "connections cons", run: (*Admin).connectionList},
+	"crst": {names: "connection_stat_reset crst", run: (*Admin).resetConnections},
+	"dirs": {names: "dirs", run: (*Admin).directories},
+	"dump": {names: "dump", run: (*Admin).dump},
+	"envi": {names: "environment env envi", run: (*Admin).environment, leaderless: asWord | asJSON},
+	"gtmk": {names: "get_trace_mask gtmk", run: (*Admin).getTraceMask, leaderless: asWord | asJSON},
+	"hash": {names: "hash", run: (*Admin).digests, leaderless: asWord},
+	"isro": {names: "is_read_only isro", run: (*Admin).writable, leaderless: asWord},
+	"mntr": {names: "monitor mntr", run: (*Admin).monitor},
+	"ruok": {names: "ruok", run: func(*Admin) answer { return word("imok") }, leaderless: asWord},
+	"srst": {names: "stat_reset srst", run: (*Admin).resetStats},
+	"srvr": {names: "server_stats srvr", run: (*Admin).status},
+	"stat": {names: "stats stat", run: (*Admin).statusWithClients},
+	"stmk": {names: "set_trace_mask stmk", run: (*Admin).getTraceMask, query: (*Admin).setTraceMask, leaderless: asWord | asJSON},
+	"wchc": {names: "watches wchc", run: (*Admin).watchesBySession},
+	"wchp": {names: "watches_by_path wchp", run: (*Admin).watchesByPath},
+	"wchs": {names: "watch_summary wchs", run: (*Admin).watchSummary},
+
+	// Only paddock has these words.
+	"hand": {run: (*Admin).handOver, leaderless: asWord, named: true},
+	"redy": {run: (*Admin).readiness, leaderless: asWord},
+
+	"icfg": {names: "initial_configuration icfg", query: (*Admin).initialConfiguration},
+	"lead": {names: "leader lead", query: (*Admin).leader},
+	"lsnp": {names: "last_snapshot lsnp", query: (*Admin).lastSnapshot},
+	"obsr": {names: "observers obsr", query: (*Admin).observers},
+	"orst": {names: "observer_connection_stat_reset orst", query: (*Admin).resetObservers},
+	"sysp": {names: "system_properties sysp", query: (*Admin).properties, leaderless: asJSON},
+
+	"voting_view": {names: "voting_view", query: (*Admin).votingView},
+	"zabstate":    {names: "zabstate", query: (*Admin).zabState, leaderless: asJSON},
 }
 
 // ErrNotServing is the error of most commands while the server serves no clients.
@@ -80,8 +111,14 @@ func (a *Admin) Command(name string, params url.Values) Object {
 	switch {
 	case primary == "":
 		return Object{{"command", name}, {"error", "Unknown command: " + name}}
-	case primary != "environment" && !a.Serving():
+	case cmd.leaderless&asJSON == 0 && !a.Serving():
 		return Result(primary, nil, ErrNotServing)
+	case cmd.query == nil:
+		return Result(primary, cmd.run(a).fields(), nil)
 	}
-	return Result(primary, cmd.run(a).(interface{ fields() Object }).fields(), nil)
+	fields, err := cmd.query(a, params)
+	if err != nil {
+		return Object{{"error", err.Error()}, {"command", primary}} // in Apache's order
+	}
+	return Result(primary, fields, nil)
 }

@@ -36,6 +36,7 @@ type connection struct {
 	Since     time.Time
 	Queued    int
 	Word      bool // it sent a four-letter word
+	Secure    bool // it is on secureClientPort
 	Stats     pipeline.ConnStats
 	Session   int64 // 0: none
 	TimeoutMs int32
@@ -47,12 +48,17 @@ type connection struct {
 func (a *Admin) connections() []connection {
 	var clients []*pipeline.Client
 	a.src.Connections(func(c *pipeline.Client) { clients = append(clients, c) })
+	secure := map[*pipeline.Client]bool{}
+	if a.src.SecureConnections != nil {
+		a.src.SecureConnections(func(c *pipeline.Client) { secure[c] = true })
+	}
 	slices.SortFunc(clients, func(x, y *pipeline.Client) int {
 		return cmp.Or(x.Since.Compare(y.Since), strings.Compare(x.Peer, y.Peer))
 	})
 	list := make([]connection, len(clients))
 	for i, c := range clients {
 		list[i] = a.connection(c)
+		list[i].Secure = secure[c]
 	}
 	return list
 }
@@ -86,14 +92,18 @@ func javaAddress(peer string) string {
 	return "/" + peer
 }
 
-// appendShort leaves the parenthesis open. The number in brackets is the selector's interest
-// set in Apache's server: 1 means that the connection is being read.
-func (c connection) appendShort(b []byte) []byte {
-	interest := 1
+// interest is the selector's interest set in Apache's server: 1 means that the connection is
+// being read.
+func (c connection) interest() int {
 	if c.Word {
-		interest = 0
+		return 0
 	}
-	return fmt.Appendf(b, " %s[%d](queued=%d,recved=%d,sent=%d", c.Peer, interest, c.Queued, c.Stats.Received, c.Stats.Sent)
+	return 1
+}
+
+// appendShort leaves the parenthesis open.
+func (c connection) appendShort(b []byte) []byte {
+	return fmt.Appendf(b, " %s[%d](queued=%d,recved=%d,sent=%d", c.Peer, c.interest(), c.Queued, c.Stats.Received, c.Stats.Sent)
 }
 
 func (c connection) appendLong(b []byte) []byte {
@@ -106,17 +116,55 @@ func (c connection) appendLong(b []byte) []byte {
 
 func (c connection) appendSession(b []byte) []byte {
 	s := &c.Stats
-	lop := "NA"
-	if s.Replies > 0 {
-		lop = cmp.Or(shortNames[s.LastOp], lop)
-	}
-	b = fmt.Appendf(b, ",sid=%s,lop=%s,est=%d,to=%d", proto.SessionID(c.Session), lop, c.Since.UnixMilli(), c.TimeoutMs)
+	b = fmt.Appendf(b, ",sid=%s,lop=%s,est=%d,to=%d", proto.SessionID(c.Session), c.lastOperation(), c.Since.UnixMilli(), c.TimeoutMs)
 	if s.LastXid >= 0 {
 		b = fmt.Appendf(b, ",lcxid=0x%x", s.LastXid)
 	}
 	l := latencyOf(*s)
 	return fmt.Appendf(b, ",lzxid=%s,lresp=%d,llat=%d,minlat=%d,avglat=%d,maxlat=%d",
 		s.LastZxid, c.Answered.Milliseconds(), s.LastLatency.Milliseconds(), l.Min, int64(l.Avg), l.Max)
+}
+
+func (c connection) lastOperation() string {
+	if name, ok := shortNames[c.Stats.LastOp]; ok && c.Stats.Replies > 0 {
+		return name
+	}
+	return "NA"
+}
+
+func (c connection) shortFields() Object {
+	return Object{
+		{"remote_socket_address", strings.TrimPrefix(c.Peer, "/")},
+		{"interest_ops", c.interest()},
+		{"outstanding_requests", c.Queued},
+		{"packets_received", c.Stats.Received},
+		{"packets_sent", c.Stats.Sent},
+	}
+}
+
+func (c connection) longFields() Object {
+	s, l := &c.Stats, latencyOf(c.Stats)
+	return append(c.shortFields(), Object{
+		{"session_id", c.Session},
+		{"last_operation", c.lastOperation()},
+		{"established", c.Since.UnixMilli()},
+		{"session_timeout", c.TimeoutMs},
+		{"last_cxid", s.LastXid},
+		{"last_zxid", s.LastZxid},
+		{"last_response_time", c.Answered.Milliseconds()},
+		{"last_latency", s.LastLatency.Milliseconds()},
+		{"min_latency", l.Min},
+		{"avg_latency", int64(l.Avg)},
+		{"max_latency", l.Max},
+	}...)
+}
+
+func byPort(list []connection, fields func(connection) Object) Object {
+	secure := map[bool][]Object{}
+	for _, c := range list {
+		secure[c.Secure] = append(secure[c.Secure], fields(c))
+	}
+	return Object{{"connections", secure[false]}, {"secure_connections", secure[true]}}
 }
 
 // connectionList is the answer to cons.
@@ -130,6 +178,8 @@ func (l connectionList) appendText(b []byte) []byte {
 	}
 	return append(b, '\n')
 }
+
+func (l connectionList) fields() Object { return byPort(l, connection.longFields) }
 
 // shortNames are the operations as cons shows them.
 var shortNames = map[proto.OpCode]string{

@@ -21,19 +21,21 @@ type sessionDump struct {
 	Learner     bool
 	Ephemerals  []owned
 	Connections expiry[connection]
+	Started     time.Time // the JSON gives times in ms since then
 }
 
 // expiry groups items by their expiry time, which is the end of a tick.
 type expiry[T any] map[time.Time][]T
 
-// owned lists the ephemeral znodes of one session.
+// owned lists the ephemeral znodes or the watches of one session.
 type owned struct {
 	Session int64
 	Paths   []string
 }
 
 func (a *Admin) dump() answer {
-	d := sessionDump{Sessions: expiry[int64]{}, Connections: expiry[connection]{}, Learner: a.isLearner()}
+	d := sessionDump{Sessions: expiry[int64]{}, Connections: expiry[connection]{}, Learner: a.isLearner(),
+		Started: a.src.Pipeline.Started()}
 	if a.src.Config.Distributed() && a.src.Config.LocalSessions {
 		d.Local = expiry[int64]{}
 	}
@@ -50,9 +52,11 @@ func (a *Admin) dump() answer {
 	})
 	slices.SortFunc(ids, bySessionID)
 	for _, id := range ids {
-		if paths := a.src.Pipeline.Tree().Ephemerals(id); len(paths) > 0 {
+		var paths []string
+		a.src.Pipeline.Tree().EachEphemeral(id, func(some []string) { paths = append(paths, some...) })
+		if len(paths) > 0 {
 			slices.Sort(paths)
-			d.Ephemerals = append(d.Ephemerals, owned{id, paths})
+			d.Ephemerals = append(d.Ephemerals, owned{id, slices.Compact(paths)})
 		}
 	}
 	for _, c := range a.connections() {
@@ -91,6 +95,31 @@ func (d sessionDump) appendText(b []byte) []byte {
 		}
 		return b
 	})
+}
+
+func (d sessionDump) fields() Object {
+	expiring := d.Sessions
+	if d.Learner {
+		expiring = nil
+	}
+	all := expiry[int64]{}
+	for _, e := range []expiry[int64]{d.Local, expiring} {
+		for at, ids := range e {
+			all[at] = append(all[at], ids...)
+		}
+	}
+	var times Object
+	for _, at := range slices.SortedFunc(maps.Keys(all), time.Time.Compare) {
+		times = append(times, Field{fmt.Sprint(at.Sub(d.Started).Milliseconds()), all[at]})
+	}
+	return Object{{"expiry_time_to_session_ids", times}, {"session_id_to_ephemeral_paths", pathsBySession(d.Ephemerals)}}
+}
+
+func pathsBySession(list []owned) (o Object) {
+	for _, s := range list {
+		o = append(o, Field{fmt.Sprint(s.Session), s.Paths})
+	}
+	return o
 }
 
 // globalSession is a session that the leader tracks.
@@ -134,16 +163,4 @@ func (e expiry[T]) appendText(b []byte, list func([]byte, []T) []byte) []byte {
 		b = list(b, e[at])
 	}
 	return b
-}
-
-// watchNumbers is the answer to wchs.
-type watchNumbers struct{ Watchers, Paths, Watches int }
-
-func (a *Admin) watchSummary() answer {
-	watchers, paths, watches := a.src.Pipeline.Watches().Summary()
-	return watchNumbers{watchers, paths, watches}
-}
-
-func (w watchNumbers) appendText(b []byte) []byte {
-	return fmt.Appendf(b, "%d connections watching %d paths\nTotal watches:%d\n", w.Watchers, w.Paths, w.Watches)
 }

@@ -5,6 +5,7 @@ package admin
 import (
 	"strconv"
 	"strings"
+	"sync"
 
 	"paddock/internal/ensemble"
 )
@@ -27,8 +28,8 @@ func (a *Admin) frozen() *Admin {
 	if a.src.Ensemble == nil {
 		return a
 	}
-	now, h := *a, a.src.Ensemble()
-	now.src.Ensemble = func() ensemble.Health { return h }
+	now := *a
+	now.src.Ensemble = sync.OnceValue(a.src.Ensemble) // on demand, because it waits for the tree
 	return &now
 }
 
@@ -54,29 +55,30 @@ func (a *Admin) isLearner() bool {
 	return m == "follower" || m == "observer" || m == readOnly
 }
 
-// writable is the answer to isro.
+// access is the answer to isro.
+type access struct{ word }
+
+func (s access) fields() Object { return Object{{"read_only", s.word == "ro"}} }
+
 func (a *Admin) writable() answer {
 	switch a.mode() {
 	case "":
-		return word("null")
+		return access{"null"}
 	case readOnly:
-		return word("ro")
+		return access{"ro"}
 	}
-	return word("rw")
+	return access{"rw"}
 }
 
-// proposalSizes are in bytes, -1 before the first.
-type proposalSizes struct{ Last, Min, Max int }
-
-func (a *Admin) proposals() *proposalSizes {
+func (a *Admin) proposals() *sizes {
 	h := a.health()
 	switch {
 	case !h.Serving || h.Mode != "leader":
 		return nil
 	case h.MaxProposalBytes == 0:
-		return &proposalSizes{-1, -1, -1}
+		return &sizes{-1, -1, -1}
 	}
-	return &proposalSizes{h.LastProposalBytes, h.MinProposalBytes, h.MaxProposalBytes}
+	return &sizes{h.LastProposalBytes, h.MinProposalBytes, h.MaxProposalBytes}
 }
 
 func (a *Admin) serverID() int64 { return a.health().Sid }
@@ -122,7 +124,7 @@ func (a *Admin) ensembleMetrics() metrics {
 
 // ensembleSettings is an ensemble member's answer to conf.
 type ensembleSettings struct {
-	pairs
+	settings
 	Membership string // no newline at its end
 }
 

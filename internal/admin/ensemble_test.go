@@ -50,7 +50,7 @@ func TestEnsembleTextsAsRecorded(t *testing.T) {
 	}
 	conf := func(h ensemble.Health) answer {
 		a := asked(t, h)
-		return ensembleSettings{pairs{Lines: append([]pair{{"serverId", a.serverID()}}, a.ensembleSettings()...)}, a.membership()}
+		return ensembleSettings{settings{pairs{Lines: append([]pair{{"serverId", a.serverID()}}, a.ensembleSettings()...)}}, a.membership()}
 	}
 	session := func(id int64) globalSession { return globalSession{id, 30000} }
 	dumped := sessionDump{

@@ -45,3 +45,5 @@ func (h handedOver) appendText(b []byte) []byte {
 	}
 	return fmt.Appendf(b, "failed: %v\n", h.err)
 }
+
+func (handedOver) fields() Object { return nil }

@@ -2,18 +2,57 @@
 
 package admin
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+	"time"
+)
 
 // Serving reports whether the server answers clients, if only their reads.
 func (a *Admin) Serving() bool { return a.mode() != "" }
 
-// Live returns the reason why the server must be restarted, or nil.
-func (a *Admin) Live() error { return a.src.Failure() }
+var errFailed = errors.New("the server has failed")
+
+// Live returns the reason why the server must be restarted, or nil. A missing leader or a slow
+// disk is no such reason, because a restart does not help.
+func (a *Admin) Live() error {
+	if err := a.src.Failure(); err != nil {
+		return fmt.Errorf("%w: %w", errFailed, err)
+	}
+	return nil
+}
 
 // Ready returns the reason why clients should not be sent to this server, or nil.
 func (a *Admin) Ready() error {
-	if m := a.mode(); m == "" || m == readOnly {
-		return errors.New("there is no leader")
+	// A leader pings twice in a tick. The floor keeps a short tick from making the answer flap.
+	limit := max(a.src.Config.TickTime, time.Second)
+	switch err := a.Live(); {
+	case err != nil:
+		return err
+	case a.src.Stopping():
+		return errors.New("the server is stopping")
+	case a.src.LogBlocked() > limit:
+		return fmt.Errorf("a write to the transaction log has waited more than %v for the disk", limit)
+	case a.src.Peer == nil:
+		return nil
 	}
-	return a.Live()
+	if err := a.src.Peer.Behind(limit); err != nil {
+		return err
+	}
+	if !a.src.Config.LeaderServes && a.health().Mode == "leader" {
+		return errors.New("it leads, and leaderServes is off")
+	}
+	return nil
+}
+
+// readiness answers redy.
+func (a *Admin) readiness() answer {
+	err := a.Ready()
+	if err == nil {
+		return word("ready\n")
+	}
+	if errors.Is(err, errFailed) {
+		err = errFailed // the cause names files, and any client may ask
+	}
+	return word("not ready: " + err.Error() + "\n")
 }

@@ -11,8 +11,8 @@ import (
 // Object is a JSON object whose fields keep their order.
 type Object []Field
 
-// Field is a member of an Object. Value is nil, a bool, a number, a string, an Object or a
-// slice of these.
+// Field is a member of an Object. Value is nil, a bool, a number, a string, a fmt.Stringer,
+// an Object or a slice of these.
 type Field struct {
 	Key   string
 	Value any

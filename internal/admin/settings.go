@@ -5,12 +5,14 @@ package admin
 import (
 	"cmp"
 	"fmt"
-	"io/fs"
+	"maps"
 	"net"
+	"net/url"
 	"os"
 	"os/user"
-	"path/filepath"
 	"runtime"
+	"slices"
+	"strings"
 )
 
 // pairs are lines of key=value, below a title if there is one.
@@ -34,6 +36,24 @@ func (p pairs) appendText(b []byte) []byte {
 }
 
 // settings is the answer to conf.
+type settings struct{ pairs }
+
+// settingNames are the admin server's names for the lines of conf that it shows.
+var settingNames = [][2]string{
+	{"client_port", "clientPort"}, {"data_dir", "dataDir"}, {"data_log_dir", "dataLogDir"}, {"tick_time", "tickTime"},
+	{"max_client_cnxns", "maxClientCnxns"}, {"min_session_timeout", "minSessionTimeout"},
+	{"max_session_timeout", "maxSessionTimeout"}, {"server_id", "serverId"},
+	{"client_port_listen_backlog", "clientPortListenBacklog"},
+}
+
+func (s settings) fields() (o Object) {
+	for _, names := range settingNames {
+		i := slices.IndexFunc(s.Lines, func(l pair) bool { return l.Key == names[1] })
+		o = append(o, Field{names[0], s.Lines[i].Value})
+	}
+	return o
+}
+
 func (a *Admin) settings() answer {
 	c := a.src.Config
 	port := c.ClientPort
@@ -61,32 +81,28 @@ func (a *Admin) settings() answer {
 		{"serverId", a.serverID()},
 	}
 	if a.src.Ensemble == nil {
-		return pairs{Lines: lines}
+		return settings{pairs{Lines: lines}}
 	}
-	return ensembleSettings{pairs{Lines: append(lines, a.ensembleSettings()...)}, a.membership()}
+	return ensembleSettings{settings{pairs{Lines: append(lines, a.ensembleSettings()...)}}, a.membership()}
 }
 
-// filesDir returns the absolute path of version-2 in dir.
-func filesDir(dir string) string {
-	dir = filepath.Join(dir, "version-2")
-	if abs, err := filepath.Abs(dir); err == nil {
-		return abs
-	}
-	return dir
+func (a *Admin) initialConfiguration(url.Values) (Object, error) {
+	return Object{{"initial_configuration", a.src.Config.Text}}, nil
 }
 
-// sizeOf sums the sizes of the files below dir, skipping those that it cannot stat.
-func sizeOf(dir string) (bytes int64) {
-	filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil {
-			return nil
+// properties returns the settings that are system properties in Apache's server, and the part
+// of the environment that a JVM keeps there.
+func (a *Admin) properties(url.Values) (o Object, _ error) {
+	all := a.src.Config.MaskedProperties()
+	for _, f := range a.environment().fields() {
+		if f.Key != "zookeeper.version" && f.Key != "host.name" && !strings.HasPrefix(f.Key, "os.memory.") {
+			all[f.Key] = cmp.Or(all[f.Key], f.Value.(string))
 		}
-		if info, err := e.Info(); err == nil && info.Mode().IsRegular() {
-			bytes += info.Size()
-		}
-		return nil
-	})
-	return bytes
+	}
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		o = append(o, Field{key, all[key]})
+	}
+	return o, nil
 }
 
 // environment returns the answer to envi: Apache's keys, with their nearest Go equivalents.

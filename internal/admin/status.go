@@ -55,7 +55,18 @@ type serverStatus struct {
 	Zxid        proto.Zxid
 	Mode        string
 	Nodes       int
-	Proposals   *proposalSizes // nil except on a leader
+	Proposals   *sizes // nil except on a leader
+	Responses   sizes
+
+	// details returns the part of server_stats that srvr lacks. It reads the directories.
+	details func() Object
+}
+
+// sizes are in bytes, -1 before the first.
+type sizes struct{ Last, Min, Max int }
+
+func (s sizes) fields() Object {
+	return Object{{"last_buffer_size", s.Last}, {"min_buffer_size", s.Min}, {"max_buffer_size", s.Max}}
 }
 
 func (a *Admin) currentStatus() serverStatus {
@@ -64,11 +75,16 @@ func (a *Admin) currentStatus() serverStatus {
 	v := p.Tree().View(0)
 	zxid, nodes := v.Zxid(), v.Nodes()
 	v.Close()
+	responses := sizes{-1, -1, -1}
+	if s := sums.Sizes; s.Max > 0 {
+		responses = sizes{int(s.Last), int(s.Min), int(s.Max)}
+	}
 	return serverStatus{
 		Version: a.version(), Latency: latencyOf(sums),
-		Received: sums.Received + words, Sent: sums.Sent + max(0, words-1),
+		Received: sums.Received + words, Sent: sums.Sent + a.answers.Load(),
 		Connections: a.src.OpenConnections(), Outstanding: p.Outstanding(),
 		Zxid: zxid, Mode: a.mode(), Proposals: a.proposals(), Nodes: nodes + rootTwice,
+		Responses: responses, details: a.statusDetails,
 	}
 }
 
@@ -98,6 +114,41 @@ func (s serverStatus) appendRest(b []byte) []byte {
 	return b
 }
 
+func (s serverStatus) fields() Object {
+	stats := append(Object{
+		{"packets_sent", s.Sent},
+		{"packets_received", s.Received},
+		{"client_response_stats", s.Responses.fields()},
+		{"provider_null", false},
+		{"last_processed_zxid", s.Zxid},
+		{"outstanding_requests", s.Outstanding},
+		{"server_state", s.Mode},
+		{"avg_latency", s.Latency.Avg},
+		{"max_latency", s.Latency.Max},
+		{"min_latency", s.Latency.Min},
+		{"num_alive_client_connections", s.Connections},
+	}, s.details()...)
+	o := Object{{"version", s.Version}, {"read_only", s.Mode == readOnly}, {"server_stats", stats},
+		{"client_response", s.Responses.fields()}}
+	if s.Proposals != nil {
+		o = append(o, Field{"proposal_stats", s.Proposals.fields()})
+	}
+	return append(o, Field{"node_count", s.Nodes})
+}
+
+func (a *Admin) statusDetails() Object {
+	dirs, tls := a.dirSizes(), a.tls()
+	return Object{
+		{"fsync_threshold_exceed_count", a.src.SlowFsyncs()},
+		{"data_dir_size", dirs.Data},
+		{"log_dir_size", dirs.Log},
+		{"uptime", time.Since(a.src.Started).Milliseconds()},
+		{"auth_failed_count", a.src.Pipeline.Counts().AuthFailed.Load()},
+		{"non_mtlsremote_conn_count", tls.PlainRemote},
+		{"non_mtlslocal_conn_count", tls.PlainLocal},
+	}
+}
+
 // statusAndClients is the answer to stat.
 type statusAndClients struct {
 	Server  serverStatus
@@ -114,6 +165,10 @@ func (s statusAndClients) appendText(b []byte) []byte {
 		b = append(c.appendShort(b), ")\n"...)
 	}
 	return s.Server.appendRest(append(b, '\n'))
+}
+
+func (s statusAndClients) fields() Object {
+	return append(s.Server.fields(), byPort(s.Clients, connection.shortFields)...)
 }
 
 // decimal writes a number with at most four places and at least one, as a Java

@@ -29,6 +29,7 @@ func idle(t testing.TB, flags map[string]string) *Admin {
 	zero := func() int64 { return 0 }
 	return New(Source{Pipeline: pipeline.New(tr, pipeline.Options{Tick: cfg.TickTime}), Config: cfg, Started: time.Now(), Version: "1.2.3",
 		OpenConnections: func() int { return 1 }, Rejected: zero, Fsyncs: zero, Snapshots: zero,
+		Failure: func() error { return nil }, Stopping: func() bool { return false }, LogBlocked: func() time.Duration { return 0 },
 		Connections: func(func(*pipeline.Client)) {}, FsyncTime: func() time.Duration { return 0 }})
 }
 
@@ -41,8 +42,8 @@ func TestWhitelist(t *testing.T) {
 		{"srvr is always there", "ruok", "false", "srvr", "Zookeeper version: 3.9.5-paddock-1.2.3, built on 2"},
 		{"listed", "stat, ruok", "false", "ruok", "imok"},
 		{"not listed", "ruok", "false", "mntr", refused("mntr")},
-		{"not listed and not served", "ruok", "false", "hash", refused("hash")},
-		{"not served", "*", "false", "hash", "hash is not supported by this server yet.\n"},
+		{"refused without its argument", "ruok", "false", "stmk", refused("stmk")},
+		{"redy is always there", "ruok", "false", "redy", "ready\n"},
 		{"isro", "ruok", "false", "isro", refused("isro")},
 		{"isro with read-only mode", "ruok", "true", "isro", "rw"},
 		{"all", "*", "false", "wchs", "0 connections watching 0 paths\nTotal watches:0\n"},
@@ -59,9 +60,9 @@ func TestWhitelist(t *testing.T) {
 
 // The words that the connections hand over are those of the table.
 func TestEveryWordIsKnown(t *testing.T) {
-	for word := range commands {
-		if !conn.IsFourLetter(word) {
-			t.Errorf("%s never gets here: it is taken for a frame's length", word)
+	for word, cmd := range commands {
+		if conn.IsFourLetter(word) != (cmd.run != nil) {
+			t.Errorf("the table and package conn disagree on whether %s is a word", word)
 		}
 	}
 	if !conn.IsFourLetter(telnetInterrupt) {
@@ -135,11 +136,12 @@ func FuzzFourLetter(f *testing.F) {
 	}
 	open, shut := idle(f, nil), idle(f, map[string]string{"4lw.commands.whitelist": "ruok"})
 	f.Fuzz(func(t *testing.T, word string) {
-		_, known := commands[word]
-		if got := open.FourLetter(word); known != (len(got) > 0) {
+		known := commands[word].run != nil
+		complete := known && word != "stmk" || len(word) == 12 && word[:4] == "stmk"
+		if got := open.FourLetter(word); complete != (got != nil) {
 			t.Errorf("%q, known: %v, answers %q", word, known, got)
 		}
-		if got := string(shut.FourLetter(word)); known && word != "ruok" && word != "srvr" && got != word+" is not executed because it is not in the whitelist.\n" {
+		if got := string(shut.FourLetter(word)); known && word != "ruok" && word != "srvr" && word != "redy" && got != word+" is not executed because it is not in the whitelist.\n" {
 			t.Errorf("%q answers %q though it is not listed", word, got)
 		}
 	})

@@ -113,6 +113,8 @@ type Config struct {
 	// Properties holds the settings as Apache's system_properties command shows them: zookeeper.<key> for keys that it
 	// passes through, and each -D unchanged. It includes secrets; see IsSecret.
 	Properties map[string]string
+	// Text is the configuration file as it was read, with its secrets masked.
+	Text string
 	// SecretFiles are the files of the configuration that hold a secret.
 	SecretFiles []string
 	// Warnings are complete lines for the log, in a stable order.

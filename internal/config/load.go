@@ -200,7 +200,13 @@ func (l *loader) collectFile() {
 	if l.src.File == "" {
 		return
 	}
-	props, warnings, problems := readProperties(l.src.File)
+	data, err := readFile(l.src.File)
+	if err != nil {
+		l.problems = append(l.problems, &Problem{Origin: Origin{File: l.src.File}, Reason: plainOS(err)})
+		return
+	}
+	l.cfg.Text = maskedText(data)
+	props, warnings, problems := parseProperties(l.src.File, data)
 	l.warnings = append(l.warnings, warnings...)
 	l.problems = append(l.problems, problems...)
 	for _, p := range props {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -24,11 +25,7 @@ func (c *conn) handshake(opt *Options, stop <-chan struct{}) (rest []byte, ok bo
 		return nil, false
 	}
 	if word := string(c.in.partial[:4]); opt.FourLetter != nil && IsFourLetter(word) {
-		c.client.Word()
-		text := opt.FourLetter(word)
-		c.beginClose("") // first, so that a peer with the answer finds its place free
-		c.write(text)
-		c.linger()
+		c.answerWord(word, opt)
 		return nil, false
 	}
 	size, err := c.in.firstFrameSize()
@@ -53,6 +50,28 @@ func (c *conn) handshake(opt *Options, stop <-chan struct{}) (rest []byte, ok bo
 	case <-stop:
 		return nil, false
 	}
+}
+
+// answerWord answers a four-letter word and ends the connection.
+func (c *conn) answerWord(word string, opt *Options) {
+	c.client.Word()
+	size := len(word)
+	if opt.WordArgument != nil {
+		size += opt.WordArgument(word)
+	}
+	if !c.readFirst(size, opt) {
+		return
+	}
+	text := opt.FourLetter(string(c.in.partial[:size]))
+	c.beginClose("") // first, so that a peer with the answer finds its place free
+	// The timeout is for each piece, because a list of watches may have hundreds of megabytes.
+	for piece := range slices.Chunk(text, 1<<20) {
+		c.tcp.SetWriteDeadline(time.Now().Add(closeTimeout))
+		if _, err := c.transport.Write(piece); err != nil {
+			break
+		}
+	}
+	c.linger()
 }
 
 // readFirst collects at least n bytes in c.in.partial, and reports whether they came.

@@ -5,6 +5,8 @@ package ensemble
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"paddock/internal/pipeline"
 	"paddock/internal/zab"
@@ -24,6 +26,9 @@ type applier struct {
 
 	tasks *queue[applierTask]
 	ended sync.WaitGroup
+
+	started   time.Time
+	busySince atomic.Int64 // ns from started to when it took its present tasks; 0 if it has none
 }
 
 // applierTask is either transactions or a function.
@@ -38,7 +43,7 @@ type applierTask struct {
 const maxApply = 1000
 
 func (a *applier) start() {
-	a.tasks = newQueue[applierTask]()
+	a.tasks, a.started = newQueue[applierTask](), time.Now()
 	a.ended.Go(a.work)
 }
 
@@ -71,6 +76,7 @@ func (a *applier) work() {
 	var entries []pipeline.Entry // of adjacent tasks, applied together
 	for range a.tasks.ready {
 		tasks = a.tasks.take(tasks[:0])
+		a.busySince.Store(max(1, int64(time.Since(a.started))))
 		bytes := 0
 		for _, t := range tasks {
 			for _, e := range t.entries {
@@ -83,9 +89,18 @@ func (a *applier) work() {
 			bytes += t.bytes
 		}
 		entries = a.applyAll(entries)
+		a.busySince.Store(0)
 		clear(tasks)
 		a.budget.add(-bytes)
 	}
+}
+
+// busy returns how long the applier has worked on its present tasks.
+func (a *applier) busy() time.Duration {
+	if since := a.busySince.Load(); since != 0 {
+		return time.Since(a.started) - time.Duration(since)
+	}
+	return 0
 }
 
 // applyAll applies entries and returns the emptied slice.

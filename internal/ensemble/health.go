@@ -3,6 +3,7 @@
 package ensemble
 
 import (
+	"fmt"
 	"time"
 
 	"paddock/internal/quorum"
@@ -73,6 +74,41 @@ func (d *Driver) health() (Health, zab.Status) {
 		}
 	}
 	return h, s
+}
+
+// Behind returns the reason why this server's tree may be more than limit behind the
+// ensemble's, or nil. Unlike Health, it does not wait for the tree.
+func (d *Driver) Behind(limit time.Duration) error {
+	v := &d.view
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	s, now := v.status, d.now()
+	heard := map[int64]bool{d.opt.Sid: true}
+	for _, l := range v.learners {
+		if now-l.heard <= limit {
+			heard[l.sid] = true
+		}
+	}
+	leads, byOracle := s.Role == proto.Leading, d.opt.Oracle != "" && v.committed.IsPair()
+	switch {
+	case s.Stage != zab.Broadcast:
+		return fmt.Errorf("it is not in sync with a leader (%s)", stateText(s))
+	case d.applier.busy() > limit:
+		return fmt.Errorf("committed transactions have waited more than %v to be applied", limit)
+	case !leads && now-v.heard > limit:
+		return fmt.Errorf("it has not heard from server %d for %v", s.Master, limit)
+	case leads && !byOracle && !v.committed.Quorum(func(sid int64) bool { return heard[sid] }):
+		return fmt.Errorf("it has not heard from a quorum for %v", limit)
+	}
+	return nil
+}
+
+// ResetProposalSizes resets the sizes of proposals in Health.
+func (d *Driver) ResetProposalSizes() {
+	v := &d.view
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.last, v.low, v.high = 0, 0, 0
 }
 
 // zxidsLeft returns how many more transactions fit into this epoch. After them the leader

@@ -66,6 +66,7 @@ func (n *node) received(link zab.LinkID, packets []zab.Packet) {
 		packets[i].Config = membershipOf(&packets[i].Packet)
 	}
 	n.view.introduced(link, packets)
+	n.view.heardFrom(link, packets, n.now())
 	n.budget.wait()
 	n.budget.add(packetBytes(packets))
 	n.events.put(zab.Received{Link: link, Packets: packets})

@@ -26,10 +26,11 @@ func (s *sender) send(list []zab.Sending, upstream zab.LinkID) {
 			items := make([]peernet.Item, len(to.Packets))
 			for i, p := range to.Packets {
 				items[i] = s.item(to.Link, p, to.Link == upstream)
+				items[i].Packets, items[i].Zxid = 1, p.Zxid
 			}
 			s.links.Queue(to.Link, items...)
-		} else {
-			s.links.Queue(to.Link, peernet.Item{Frame: s.batch.Encode(to.Packets)})
+		} else if n := len(to.Packets); n > 0 {
+			s.links.Queue(to.Link, peernet.Item{Frame: s.batch.Encode(to.Packets), Packets: n, Zxid: to.Packets[n-1].Zxid})
 		}
 		if !slices.Contains(s.unsent, to.Link) {
 			s.unsent = append(s.unsent, to.Link)

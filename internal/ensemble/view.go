@@ -26,6 +26,7 @@ type view struct {
 	readOnly        bool
 	changed         chan struct{} // closed by notify
 	since           time.Duration // when this role was taken
+	heard           time.Duration // the last packet on a learner's link
 	committed, seen *quorum.Config
 	pending         *quorum.Config // proposed by this leader; the peer may not know yet
 	learners        map[zab.LinkID]*learnerView
@@ -39,6 +40,10 @@ type learnerView struct {
 	observer bool
 	synced   bool // it was sent UPTODATE
 	syncs    int  // unanswered
+
+	since             time.Time
+	heard             time.Duration // its last packet
+	packets, requests int           // received
 }
 
 func (v *view) init(committed, seen *quorum.Config) {
@@ -56,7 +61,7 @@ func (v *view) store(s zab.Status, now time.Duration) {
 	if s.Role != proto.Leading {
 		v.pending = nil
 	}
-	v.status = s
+	v.status, v.heard = s, max(v.heard, now)
 	v.notify()
 }
 
@@ -176,7 +181,7 @@ func (v *view) lookup(sid int64) (out []quorum.Member) {
 func (v *view) joined(link zab.LinkID, peer net.Addr) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.learners[link] = &learnerView{peer: peer, sid: -1}
+	v.learners[link] = &learnerView{peer: peer, sid: -1, since: time.Now()}
 }
 
 // introduced records a learner's sid and kind from its first packet.
@@ -194,6 +199,23 @@ func (v *view) introduced(link zab.LinkID, packets []zab.Packet) {
 	l.observer = p.Type == proto.PacketObserverInfo
 	if len(p.Data) >= 8 {
 		l.sid = int64(binary.BigEndian.Uint64(p.Data))
+	}
+}
+
+// heardFrom counts the packets that a link has delivered.
+func (v *view) heardFrom(link zab.LinkID, packets []zab.Packet, now time.Duration) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if link == v.status.Link {
+		v.heard = now
+	}
+	if l := v.learners[link]; l != nil {
+		l.heard, l.packets = now, l.packets+len(packets)
+		for i := range packets {
+			if packets[i].Type == proto.PacketRequest {
+				l.requests++
+			}
+		}
 	}
 }
 

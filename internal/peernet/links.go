@@ -63,6 +63,10 @@ type Item struct {
 	// Body streams bytes. The link's writer calls it after the earlier items. An error ends
 	// the link, and w fails when the link has ended.
 	Body func(w io.Writer) error
+
+	// For Links.Output.
+	Packets int
+	Zxid    proto.Zxid // of the last packet
 }
 
 // Links is the quorum port: every connection between a leader and a learner.
@@ -126,6 +130,21 @@ func (l *Links) Queue(id zab.LinkID, items ...Item) {
 func (l *Links) Flush(id zab.LinkID) {
 	if k := l.link(id); k != nil {
 		k.out.flush()
+	}
+}
+
+// Output returns the statistics of a link's outbox.
+func (l *Links) Output(id zab.LinkID) Output {
+	if k := l.link(id); k != nil {
+		return k.out.output()
+	}
+	return Output{}
+}
+
+// ResetOutput resets Output.Sent and Output.LastZxid.
+func (l *Links) ResetOutput(id zab.LinkID) {
+	if k := l.link(id); k != nil {
+		k.out.resetOutput()
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"paddock/internal/sock"
+	"paddock/proto"
 )
 
 // outbox holds a link's unsent output. It copies small frames into one buffer and shares large
@@ -30,6 +31,28 @@ type outbox struct {
 	served     bool
 	idle       []segment // an empty slice for reuse
 	closed     bool
+	stats      Output // but for QueuedBytes
+}
+
+// Output describes what a link has sent and has yet to send.
+type Output struct {
+	Sent, Queued int // packets
+	QueuedBytes  int
+	LastZxid     proto.Zxid // the last positive one that was queued; -1 after a reset
+}
+
+func (o *outbox) output() Output {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	s := o.stats
+	s.QueuedBytes = o.bytes
+	return s
+}
+
+func (o *outbox) resetOutput() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.stats.Sent, o.stats.LastZxid = 0, -1
 }
 
 // segment is bytes or a body.
@@ -37,6 +60,8 @@ type segment struct {
 	bytes []byte
 	own   bool // bytes comes from the pool and may be appended to
 	body  func(io.Writer) error
+
+	packets int
 }
 
 const (
@@ -107,6 +132,11 @@ func (o *outbox) add(it *Item) {
 	default:
 		b := gathering.Get().(*[gatherBytes]byte)
 		o.queue = append(o.queue, segment{bytes: append(b[:0], it.Frame...), own: true})
+	}
+	o.queue[len(o.queue)-1].packets += it.Packets
+	o.stats.Queued += it.Packets
+	if it.Zxid > 0 {
+		o.stats.LastZxid = it.Zxid
 	}
 }
 
@@ -211,6 +241,8 @@ func (o *outbox) release(batch []segment) {
 	for i := range batch {
 		s := &batch[i]
 		o.bytes -= len(s.bytes)
+		o.stats.Queued -= s.packets
+		o.stats.Sent += s.packets
 		if s.own {
 			gathering.Put((*[gatherBytes]byte)(s.bytes[:gatherBytes]))
 		}

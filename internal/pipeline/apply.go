@@ -95,6 +95,9 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 	p.notifier.zxid = t.Zxid
 	a.record, code = execute(w, t, prepared, a.record[:0])
 	p.digests.compare(&p.shared, w.View().Digest(), t)
+	if t.Zxid%digestEvery == 0 && p.opt.Digest && p.digests.excused == 0 {
+		p.digestLog.add(Digest{t.Zxid, w.View().Digest()})
+	}
 	var created *session.Session
 	switch t.Type {
 	case proto.OpCreateSession:

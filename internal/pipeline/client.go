@@ -108,6 +108,8 @@ type Client struct {
 	retired  bool         // it is part of Pipeline.retired; guarded by clientsMu
 	dirty    bool         // the applier has to flush it; the applier's
 
+	receivedBefore atomic.Int64 // received at the last ResetStats
+
 	wireIDs   []proto.ClientInfo // ids as a REQUEST has them; guarded by Pipeline.mu
 	wireIDsOf *acl.ID
 

@@ -4,6 +4,8 @@ package pipeline
 
 import (
 	"fmt"
+	"slices"
+	"sync"
 
 	"paddock/proto"
 )
@@ -39,4 +41,39 @@ func (d *digestCheck) compare(srv *shared, got uint64, t *proto.Txn) {
 		}
 		d.differs = true
 	}
+}
+
+// Digest is the tree's digest after a transaction.
+type Digest struct {
+	Zxid proto.Zxid
+	Tree uint64
+}
+
+// Apache's server records at the same zxids, so an operator can compare all members.
+const digestEvery, digestsKept = 128, 1024
+
+// digestLog holds the digests for the word hash.
+type digestLog struct {
+	mu   sync.Mutex
+	list []Digest
+}
+
+func (l *digestLog) add(d Digest) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.list = append(l.list, d); len(l.list) > digestsKept {
+		l.list = l.list[1:]
+	}
+}
+
+func (l *digestLog) clear() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.list = nil
+}
+
+func (l *digestLog) all() []Digest {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.list)
 }

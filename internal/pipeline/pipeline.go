@@ -23,6 +23,8 @@ type Pipeline struct {
 	applied atomic.Int64 // zxid of the last batch that was applied
 	flight  flight
 
+	digestLog digestLog
+
 	// Only the applier uses these.
 	notifier notifier
 	digests  digestCheck

@@ -68,6 +68,7 @@ func (p *Pipeline) adoptTree(fuzzy bool) proto.Zxid {
 	v := p.tree.View(0)
 	defer v.Close()
 	p.applied.Store(int64(v.Zxid()))
+	p.digestLog.clear()
 	p.digests.reset(fuzzy || p.tree.Shows() > v.Zxid())
 	return v.Zxid()
 }

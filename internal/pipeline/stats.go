@@ -27,16 +27,30 @@ type ConnStats struct {
 	MaxLatency   time.Duration
 	TotalLatency time.Duration
 	Replies      int64
+	Sizes        reply.Sizes
 }
 
 func (s *shared) connStats(received int64, o reply.Stats) ConnStats {
 	return ConnStats{Received: received, Sent: o.Sent, LastOp: o.LastOp, LastXid: o.LastXid, LastZxid: o.LastZxid,
 		LastResponse: s.started.Add(o.LastSent), LastLatency: o.LastLatency,
-		MinLatency: o.MinLatency, MaxLatency: o.MaxLatency, TotalLatency: o.TotalLatency, Replies: o.Replies}
+		MinLatency: o.MinLatency, MaxLatency: o.MaxLatency, TotalLatency: o.TotalLatency, Replies: o.Replies, Sizes: o.Sizes}
 }
 
 // Stats returns the statistics of the connection.
-func (c *Client) Stats() ConnStats { return c.srv.connStats(c.received.Load(), c.out.Stats()) }
+func (c *Client) Stats() ConnStats {
+	before := c.receivedBefore.Load()
+	s := c.srv.connStats(c.received.Load()-before, c.out.Stats())
+	if s.LastXid < 0 && s.Replies == 0 {
+		s.LastZxid = -1
+	}
+	return s
+}
+
+// ResetStats resets what Stats returns. The server's totals stay.
+func (c *Client) ResetStats() {
+	c.receivedBefore.Store(c.received.Load())
+	c.out.ResetStats(reply.Connection)
+}
 
 // Word records that the connection has sent a four-letter word instead of a handshake.
 func (c *Client) Word() {
@@ -49,7 +63,7 @@ func (c *Client) SentWord() bool { return c.word.Load() }
 
 // retire takes a client off the list and keeps its sums. Package admin counts the words.
 func (p *Pipeline) retire(c *Client) {
-	last := c.out.Stats()
+	last := c.out.StatsOf(reply.Server)
 	p.clientsMu.Lock()
 	defer p.clientsMu.Unlock()
 	delete(p.clients, c)
@@ -60,18 +74,34 @@ func (p *Pipeline) retire(c *Client) {
 	}
 }
 
-// Totals returns the sums over all connections since the start.
+// Totals returns the sums over all connections since the start or ResetTotals.
 func (p *Pipeline) Totals() ConnStats {
 	p.clientsMu.Lock()
 	received, sum, clients := p.received, p.retired, slices.Collect(maps.Keys(p.clients))
 	p.clientsMu.Unlock()
 	for _, c := range clients {
-		s := c.out.Stats()
+		s := c.out.StatsOf(reply.Server)
 		sum.Add(&s)
 		received += c.received.Load()
 	}
 	return p.connStats(received, sum)
 }
+
+// ResetTotals resets what Totals returns. The statistics of each connection stay.
+func (p *Pipeline) ResetTotals() {
+	for _, c := range p.allClients() {
+		c.out.ResetStats(reply.Server)
+	}
+	p.clientsMu.Lock()
+	defer p.clientsMu.Unlock()
+	p.retired, p.received = reply.Stats{}, 0
+	for c := range p.clients {
+		p.received -= c.received.Load()
+	}
+}
+
+// Digests returns the latest recorded digests of the tree, oldest first.
+func (p *Pipeline) Digests() []Digest { return p.digestLog.all() }
 
 // Started returns the time from which the deadlines of sessions count.
 func (p *Pipeline) Started() time.Time { return p.started }

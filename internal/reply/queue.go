@@ -28,7 +28,8 @@ type Queue struct {
 	progress  time.Time // when the peer last took bytes that are counted
 	closed    bool      // nothing more is queued
 	discarded bool      // and nothing more is written
-	stats     Stats
+	stats     Stats     // its counts run from the last reset of either span
+	earlier   *[2]Stats // by Span: the counts before that; nil until the first reset
 }
 
 // Buffer holds whole frames.
@@ -83,6 +84,7 @@ func (q *Queue) End(b []byte, h *Header) {
 	tail := q.tail()
 	h.put(b[len(tail.Bytes):])
 	q.stats.count(h)
+	q.stats.Sizes.count(len(b) - len(tail.Bytes))
 	q.growAndUnlock(tail, b)
 }
 
@@ -141,6 +143,7 @@ func (q *Queue) Fill(s *Slot, frame []byte, h *Header) {
 	q.queued += len(frame)
 	q.filled += len(frame)
 	q.stats.count(h)
+	q.stats.Sizes.count(len(frame))
 	q.advance()
 	q.account()
 }
@@ -296,9 +299,33 @@ func (q *Queue) WaitRoom() {
 	}
 }
 
-// Stats returns the statistics of the queue.
-func (q *Queue) Stats() Stats {
+// Stats returns the statistics of the connection.
+func (q *Queue) Stats() Stats { return q.StatsOf(Connection) }
+
+// StatsOf returns the statistics since the last reset of span.
+func (q *Queue) StatsOf(span Span) Stats {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.stats
+	s := q.stats
+	if q.earlier != nil {
+		s.Add(&q.earlier[span])
+	}
+	return s
+}
+
+// ResetStats begins span anew. LastZxid stays, because it says what the client has seen.
+func (q *Queue) ResetStats(span Span) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.earlier == nil {
+		q.earlier = new([2]Stats)
+	}
+	s := &q.stats
+	q.earlier[Connection].Add(s)
+	q.earlier[Server].Add(s)
+	q.earlier[span] = Stats{}
+	*s = Stats{LastOp: s.LastOp, LastXid: s.LastXid, LastZxid: s.LastZxid, LastSent: s.LastSent, LastLatency: s.LastLatency}
+	if span == Connection {
+		s.LastXid, s.LastLatency = -1, 0
+	}
 }

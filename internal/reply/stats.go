@@ -3,6 +3,7 @@
 package reply
 
 import (
+	"cmp"
 	"time"
 
 	"paddock/proto"
@@ -19,6 +20,24 @@ type Stats struct {
 	LastSent time.Duration
 
 	LastLatency, MinLatency, MaxLatency, TotalLatency time.Duration
+
+	Sizes Sizes
+}
+
+// Span is a period that statistics cover. An operator resets each without the other.
+type Span int
+
+const (
+	Connection Span = iota // shown for the connection; reset by crst
+	Server                 // added to the server's totals; reset by srst
+)
+
+// Sizes are the bytes of replies, without the length of the frame. They are 0 before the first.
+type Sizes struct{ Last, Min, Max int32 }
+
+func (s *Sizes) count(frameBytes int) {
+	n := int32(frameBytes - 4)
+	s.Last, s.Min, s.Max = n, min(cmp.Or(s.Min, n), n), max(s.Max, n)
 }
 
 func (s *Stats) count(h *Header) {
@@ -33,7 +52,7 @@ func (s *Stats) count(h *Header) {
 	s.Add(&Stats{Sent: 1, Replies: 1, MinLatency: took, MaxLatency: took, TotalLatency: took})
 }
 
-// Add adds the counts and latencies of o to s.
+// Add adds the counts, latencies and sizes of o to s.
 func (s *Stats) Add(o *Stats) {
 	if s.Replies == 0 || o.Replies > 0 && o.MinLatency < s.MinLatency {
 		s.MinLatency = o.MinLatency
@@ -42,4 +61,10 @@ func (s *Stats) Add(o *Stats) {
 	s.TotalLatency += o.TotalLatency
 	s.Replies += o.Replies
 	s.Sent += o.Sent
+	if z := &s.Sizes; o.Sizes.Max > 0 {
+		if z.Max == 0 || o.LastSent > s.LastSent {
+			z.Last, s.LastSent = o.Sizes.Last, max(s.LastSent, o.LastSent)
+		}
+		z.Min, z.Max = min(cmp.Or(z.Min, o.Sizes.Min), o.Sizes.Min), max(z.Max, o.Sizes.Max)
+	}
 }

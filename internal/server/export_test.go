@@ -19,4 +19,4 @@ func (s *Server) Config() *config.Config   { return s.cfg }
 func (s *Server) Driver() *ensemble.Driver { return s.driver }
 func (s *Server) Pipe() *pipeline.Pipeline { return s.pipe }
 func (s *Server) Port() *conn.Server       { return s.ports.plain.Server }
-func (s *Server) Words() *admin.Admin      { return s.words() }
+func (s *Server) Words() *admin.Admin      { return s.admin }

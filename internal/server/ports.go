@@ -35,6 +35,12 @@ func (p *clientPort) addr() net.Addr {
 	return p.Addr()
 }
 
+func (p *clientPort) each(visit func(*pipeline.Client)) {
+	if p.Server != nil {
+		p.Each(visit)
+	}
+}
+
 // all returns the ports that are configured.
 func (c *clientPorts) all() (ports []*clientPort) {
 	for _, p := range []*clientPort{&c.plain, &c.secure} {
@@ -103,8 +109,9 @@ func (s *Server) serveClients() {
 		p.Server = conn.New(p.ln, conn.Options{
 			Logger: s.log, Pipeline: s.pipe, MaxFrame: int(cfg.JuteMaxBuffer), MaxPerAddress: cfg.MaxClientCnxns, MaxTotal: cfg.MaxCnxns,
 			HandshakeTimeout: cfg.SessionlessTimeout, KeepAlive: cfg.TCPKeepAlive, Rounds: cfg.ReadInRounds,
-			FourLetter: words.OnPort(func(visit func(*pipeline.Client)) { p.Each(visit) }).FourLetter,
-			TLS:        s.portTLS(p == &s.ports.secure), Counts: &s.ports.counts,
+			FourLetter:   words.OnPort(p.each).FourLetter,
+			WordArgument: words.WordArgument,
+			TLS:          s.portTLS(p == &s.ports.secure), Counts: &s.ports.counts,
 		})
 	}
 	for _, p := range s.ports.all() { // only now, because a word on one port reads the other

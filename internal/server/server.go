@@ -64,6 +64,8 @@ type Server struct {
 	unlock func()
 	closed sync.Once
 	err    error
+
+	stopping atomic.Bool // Shutdown has begun
 }
 
 // New starts a server. A single server is serving clients when New returns. A member of an
@@ -166,11 +168,14 @@ func (s *Server) words() *admin.Admin {
 		Pipeline: s.pipe, Config: s.cfg, Started: time.Now(), Version: Version,
 		OpenConnections: s.ports.open, Rejected: s.ports.rejected, Connections: s.ports.each,
 		ClientAddr: s.ClientAddr, TLS: s.tlsStatus, Failure: s.failure,
+		Stopping: s.stopping.Load, LogBlocked: s.store.Log().Blocked, LastSnapshot: s.store.LastSnapshot,
+		SecureConnections: s.ports.secure.each, SlowFsyncs: s.store.Log().Stats().Slow.Load,
 		Fsyncs: s.store.Log().Stats().Count.Load, Snapshots: s.keeper.Snapshots,
 		FsyncTime: func() time.Duration { return time.Duration(s.store.Log().Stats().Total.Load()) },
 	}
 	if s.driver != nil {
 		src.Ensemble = s.driver.Health
+		src.Peer = s.driver
 		src.HandOver = s.driver.HandOver
 	}
 	return admin.New(src)
@@ -216,6 +221,7 @@ func (s *Server) Tree() *tree.Tree { return s.tree }
 // connections at once.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.closed.Do(func() {
+		s.stopping.Store(true)
 		for _, p := range s.ports.all() {
 			p.StopAccepting()
 		}

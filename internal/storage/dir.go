@@ -280,6 +280,17 @@ func (s *Store) logs() (files []File, foreign []string, err error) {
 	return files, foreign, nil
 }
 
+// LastSnapshot returns the newest snapshot that passes the quick check. Without one, zxid is -1.
+func (s *Store) LastSnapshot() (zxid proto.Zxid, path string, err error) {
+	files, _, err := s.snapshots()
+	for _, f := range slices.Backward(files) {
+		if f.Usable {
+			return f.Zxid, f.Path, nil
+		}
+	}
+	return -1, "", err
+}
+
 // snapshots returns the snapshot files in zxid order, with Usable set by the quick check.
 func (s *Store) snapshots() (files []File, foreign []string, err error) {
 	files, foreign, err = s.list(s.snapDir, snapPrefix)

@@ -41,6 +41,9 @@ type Log struct {
 	files             int // created since the last snapshot
 	syncs             SyncStats
 
+	opened    time.Time
+	busySince atomic.Int64 // ns from opened to the Append or Sync in progress; 0 if there is none
+
 	closing sync.WaitGroup // rolled files that are being closed
 
 	retry spaceRetry  // for writes that find the disk full
@@ -64,7 +67,7 @@ type SyncStats struct {
 }
 
 func newLog(s *Store) *Log {
-	l := &Log{store: s, retry: s.newSpaceRetry()}
+	l := &Log{store: s, retry: s.newSpaceRetry(), opened: time.Now()}
 	l.drawLimits()
 	return l
 }
@@ -77,6 +80,17 @@ func (l *Log) Stats() *SyncStats { return &l.syncs }
 
 // LastZxid returns the zxid of the last entry appended, or recovered before.
 func (l *Log) LastZxid() proto.Zxid { return l.last }
+
+// Blocked returns how long the Append or Sync in progress has taken, or 0. Any goroutine may
+// call it.
+func (l *Log) Blocked() time.Duration {
+	if since := l.busySince.Load(); since != 0 {
+		return time.Since(l.opened) - time.Duration(since)
+	}
+	return 0
+}
+
+func (l *Log) beginIO() { l.busySince.Store(max(1, int64(time.Since(l.opened)))) }
 
 // OnFull sets a function that the Log's goroutine calls when the disk is full and no file
 // can be removed. It may wait for space, and reports whether to retry.
@@ -103,6 +117,8 @@ func (l *Log) Append(b *Batch) error {
 	if b.First <= l.last {
 		return l.fail(fmt.Errorf("storage: transaction %s after %s", b.First, l.last))
 	}
+	l.beginIO()
+	defer l.busySince.Store(0)
 	if l.file == nil || b.First != l.last+1 {
 		if err := l.nextFile(b.First); err != nil {
 			return err
@@ -144,6 +160,8 @@ func (l *Log) Sync() error {
 	if l.err != nil || l.dirtySince.IsZero() {
 		return l.err
 	}
+	l.beginIO()
+	defer l.busySince.Store(0)
 	f, s := l.file, l.store
 	if s.opt.ForceSync {
 		err := cmp.Or(f.Datasync(), f.pad.failure())

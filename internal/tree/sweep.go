@@ -15,6 +15,29 @@ func (t *Tree) Ephemerals(session int64) []string {
 	return paths
 }
 
+// EachEphemeral calls yield for the paths of a session's ephemeral znodes. It holds the lock
+// for a few at a time, and not during yield. So it may miss or repeat a znode that changes
+// meanwhile.
+func (t *Tree) EachEphemeral(session int64, yield func(paths []string)) {
+	var paths []string
+	v, size := t.View(0), 0
+	age := t.age
+	for r := range t.ephemerals[session] { // a map may change between the steps of a range
+		path := t.path(r)
+		if paths, size = append(paths, path), size+len(path); len(paths) < pieceNodes && size < pieceBytes {
+			continue
+		}
+		v.Close()
+		yield(paths)
+		paths, size = nil, 0
+		if v = t.View(0); t.age != age {
+			break
+		}
+	}
+	v.Close()
+	yield(paths)
+}
+
 // Expendable calls yield for each container and TTL znode that has no children. It scans
 // all znodes and releases the lock periodically, so some results may be stale when it
 // returns.
