@@ -5,6 +5,7 @@ package conn_test
 import (
 	"bytes"
 	"crypto/tls"
+	"fmt"
 	"io"
 	"net"
 	"runtime"
@@ -56,39 +57,44 @@ func showing(cert tls.Certificate) func(*testing.T, net.Conn) {
 // line in the log.
 func TestFaultsOfTLS(t *testing.T) {
 	addr, log := overTLS.start(t, patient)
-	defer moveIn(t, addr).leave()
+	neighbour := dial(t, addr, 60000)
 	long := tlsConfig.Certificates[0]
 	long.Certificate = slices.Repeat(long.Certificate, 70<<10/len(long.Certificate[0]))
+	failed, refused := 0, 0
 	for _, tc := range []struct {
-		name string
-		do   func(*testing.T, net.Conn)
-		why  string
+		name            string
+		do              func(*testing.T, net.Conn)
+		why             string
+		failed, refused int // what it adds to the counts of handshakes and of authentications
 	}{
-		{"half a handshake", func(_ *testing.T, nc net.Conn) { nc.Write(halfHello); closeWrite(nc) }, "in the middle of its TLS handshake"},
-		{"a plain client", func(_ *testing.T, nc net.Conn) { nc.Write(connectFrame) }, "does not speak TLS"},
-		{"a plain word", func(_ *testing.T, nc net.Conn) { nc.Write([]byte("ruok")) }, "does not speak TLS"},
-		{"no certificate", showing(tls.Certificate{}), "provide a certificate"},
-		{"another authority", showing(certtest.NewCA(t).Issue("stranger").TLS()), "unknown authority"},
-		{"a long chain", showing(long), "longer than 64 KiB"},
-		{"renegotiation", renegotiate, "asks for TLS renegotiation"},
+		{"half a handshake", func(_ *testing.T, nc net.Conn) { nc.Write(halfHello); closeWrite(nc) },
+			"in the middle of its TLS handshake", 1, 0},
+		{"a plain client", func(_ *testing.T, nc net.Conn) { nc.Write(connectFrame) }, "does not speak TLS", 1, 0},
+		{"a plain word", func(_ *testing.T, nc net.Conn) { nc.Write([]byte("ruok")) }, "does not speak TLS", 1, 0},
+		{"no certificate", showing(tls.Certificate{}), "provide a certificate", 1, 0},
+		{"another authority", showing(certtest.NewCA(t).Issue("stranger").TLS()), "unknown authority", 1, 1},
+		{"a long chain", showing(long), "longer than 64 KiB", 1, 0},
+		{"renegotiation", renegotiate, "asks for TLS renegotiation", 0, 0},
 		{"a flood of key updates", func(t *testing.T, nc net.Conn) {
 			withKeyUpdates(t, nc, append(length(1<<19), make([]byte, 6000)...))
-		}, "too many TLS key updates"},
+		}, "too many TLS key updates", 0, 0},
 		{"a damaged record", func(t *testing.T, nc net.Conn) {
 			if _, err := check.Open(tls.Client(nc, tlsConfig), proto.ConnectRequest{TimeOut: 60000}); err != nil {
 				t.Error(err)
 			}
 			nc.Write(append([]byte{0x17, 3, 3, 0, 32}, make([]byte, 32)...))
-		}, "bad record MAC"},
+		}, "bad record MAC", 0, 0},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			nc := socketOf(connect(t, addr))
 			tc.do(t, nc)
 			closedFor(t, log, nc, tc.why)
+			call(t, neighbour, proto.OpSync, &proto.Path{Path: "/"})
+			failed, refused = failed+tc.failed, refused+tc.refused
+			awaitMetric(t, addr, fmt.Sprint("unsuccessful_handshake\t", failed))
+			awaitMetric(t, addr, fmt.Sprint("auth_failed_count\t", refused))
 		})
 	}
-	awaitMetric(t, addr, "unsuccessful_handshake\t6")
-	awaitMetric(t, addr, "auth_failed_count\t1")
 }
 
 // trickling writes a byte at a time.
@@ -203,13 +209,14 @@ func TestLimitsOfHandshakes(t *testing.T) {
 func TestCostOfStalledHandshakes(t *testing.T) {
 	const peers = 100
 	addr, _ := overTLS.start(t, patient)
-	defer moveIn(t, addr).leave()
+	neighbour := dial(t, addr, 60000)
 	record := append([]byte{0x16, 3, 1, 0x3f, 0, 1, 0, 0xff, 0xff}, make([]byte, 0x3f00-4)...)
 	before, goroutines := heap(), runtime.NumGoroutine()
 	for range peers {
 		socketOf(connect(t, addr)).Write(bytes.Repeat(record, 4))
 	}
 	awaitMetric(t, addr, "outstanding_tls_handshake\t100")
+	call(t, neighbour, proto.OpSync, &proto.Path{Path: "/"})
 	if each := (heap() - before) / peers; each > 192<<10 {
 		t.Errorf("%d KiB for each peer", each>>10)
 	}
