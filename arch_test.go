@@ -30,6 +30,7 @@ auth/token: auth
 internal/sasl:
 internal/secret:
 internal/vfs:
+internal/meter:
 internal/sock:
 internal/rounds: internal/sock
 internal/procs:
@@ -45,17 +46,17 @@ internal/kerberos: internal/jaas internal/secret; github.com/jcmturner/gokrb5/v8
 internal/acl: auth internal/secret jute proto
 internal/watch: proto
 internal/tree: jute proto
-internal/storage: jute proto internal/vfs; github.com/klauspost/compress
+internal/storage: internal/meter jute proto internal/vfs; github.com/klauspost/compress
 internal/prepare: jute proto internal/acl internal/tree
 internal/reply: jute proto
-internal/query: jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
-internal/pipeline: jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
+internal/query: internal/meter jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
+internal/pipeline: internal/meter jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
 internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
-internal/ensemble: jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
+internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
-internal/server: auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
+internal/server: internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
 zk: jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
@@ -83,7 +84,7 @@ var fileOrder = map[string]string{
 	"internal/query":   "query.go znodes.go multi.go watches.go",
 	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go ops.go
 		client.go request.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
-		pipeline.go stats.go submit.go handshake.go resume.go sessions.go
+		pipeline.go stats.go measure.go submit.go handshake.go resume.go sessions.go
 		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go
 		apply.go reader.go lifecycle.go`,
 	"internal/conn": `options.go listen.go foreign.go log.go input.go transport.go records.go secured.go
@@ -92,13 +93,13 @@ var fileOrder = map[string]string{
 
 	"internal/ensemble": `queue.go budget.go packets.go options.go view.go applier.go disk.go upstream.go batch.go alarm_linux.go alarm_other.go
 		node.go oracle.go locate.go sync.go receive.go leadership.go
-		send.go listen.go role.go requests.go loop.go
+		measure.go send.go listen.go role.go requests.go loop.go
 		driver.go health.go observers.go handover.go`,
 	"internal/replica": `flush.go keeper.go recover.go single.go`,
 }
 
 // noClock lists the packages that get the time from their callers and never read a clock.
-var noClock = []string{"jute", "proto", "internal/acl", "internal/prepare", "internal/query", "internal/quorum", "internal/session", "internal/tree", "internal/watch",
+var noClock = []string{"internal/meter", "jute", "proto", "internal/acl", "internal/prepare", "internal/query", "internal/quorum", "internal/session", "internal/tree", "internal/watch",
 	"internal/zab", "internal/sim"}
 
 // pure lists the packages that are functions of what they are given: the same

@@ -104,3 +104,6 @@ func (a *Authority) digestID(data []byte) string {
 	user, _, _ := strings.Cut(text, ":")
 	return user + ":" + a.hash([]byte(plainUTF8(text)))
 }
+
+// HasEnsembleNames reports whether the scheme ensemble has names to compare with.
+func (a *Authority) HasEnsembleNames() bool { return len(a.opt.EnsembleNames) > 0 }

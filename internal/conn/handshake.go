@@ -89,6 +89,7 @@ func (c *conn) readFirst(n int, opt *Options) bool {
 		return true
 	case c.closing.Load(): // the server is stopping
 	case errors.Is(err, os.ErrDeadlineExceeded):
+		opt.Pipeline.Meters().Clients.Sessionless.Add(1)
 		c.beginClose(fmt.Sprintf("no session after %v", opt.HandshakeTimeout))
 	case !disconnected(err):
 		c.beginClose(err.Error())

@@ -48,7 +48,11 @@ func newService(opt Options) *service {
 func (s *service) serve(c *conn) {
 	if rest, ok := c.handshake(&s.opt, s.stop); ok {
 		s.log.session(c.client, "session attached")
-		c.inputEnded(s.readRequests(c, rest))
+		err := s.readRequests(c, rest)
+		if disconnected(err) && !c.closing.Load() && !c.client.Gone() {
+			s.opt.Pipeline.Meters().Clients.Dropped.Add(1)
+		}
+		c.inputEnded(err)
 		s.log.session(c.client, "connection ends")
 	}
 	c.beginClose("")

@@ -5,6 +5,7 @@ package ensemble
 import (
 	"fmt"
 	"sync"
+	"time"
 
 	"paddock/internal/replica"
 	"paddock/internal/storage"
@@ -33,8 +34,9 @@ type disk struct {
 
 // diskTask is either an operation of the peer or a function. Only operations count for saved.
 type diskTask struct {
-	op  zab.DiskOp
-	run func()
+	op     zab.DiskOp
+	run    func()
+	queued time.Time // of an operation
 }
 
 // writeBytes bounds the buffer for one write. A longer run of appends is written in pieces.
@@ -48,7 +50,7 @@ func (d *disk) start() {
 // put queues an operation.
 func (d *disk) put(op zab.DiskOp) {
 	d.budget.add(entryBytes(op.Append))
-	d.tasks.put(diskTask{op: op})
+	d.tasks.put(diskTask{op: op, queued: time.Now()})
 }
 
 // then queues a function behind all operations so far.
@@ -111,7 +113,7 @@ func (d *disk) do(tasks []diskTask) (n int, err error) {
 // append logs the appends that tasks begin with.
 func (d *disk) append(tasks []diskTask) (n int, err error) {
 	log := d.store.Log()
-	total, bytes := 0, 0
+	total, bytes, began := 0, 0, time.Now()
 	for n < len(tasks) && tasks[n].op.Append != nil {
 		for _, e := range tasks[n].op.Append {
 			if len(d.batch.Buf) > writeBytes {
@@ -131,6 +133,7 @@ func (d *disk) append(tasks []diskTask) (n int, err error) {
 	}
 	d.batch.Reset()
 	d.budget.add(-bytes)
+	d.store.Meters().Logged(total, tasks[0].queued, began, time.Now())
 	d.keeper.Logged(total)
 	return n, nil
 }

@@ -28,6 +28,7 @@ type loop struct {
 	role    role
 	sender  sender
 	batch   batcher
+	meters  *recorder
 	wake    time.Duration // when the peer needs its next step
 	dialing zab.LinkID    // the dial in progress, or 0
 }
@@ -35,6 +36,7 @@ type loop struct {
 // runLoop drives peer until the queue of events is closed.
 func runLoop(n *node, peer stepper) {
 	l := &loop{node: n, peer: peer, sender: sender{node: n}, role: role{node: n, listener: listener{node: n, retryAt: never}}}
+	l.meters = newRecorder(n)
 	l.role.scheduleReadOnly()
 	timer := time.AfterFunc(0, func() { n.events.put(zab.Tick{}) }) // the first step begins the election
 	defer timer.Stop()
@@ -43,6 +45,7 @@ func runLoop(n *node, peer stepper) {
 	var events []zab.Event
 	for range n.events.ready {
 		events = n.events.take(events[:0])
+		l.meters.Events.Add(len(events))
 		for _, ev := range events {
 			l.handle(ev)
 		}
@@ -52,6 +55,7 @@ func runLoop(n *node, peer stepper) {
 			l.propose()
 		}
 		l.sender.flush()
+		l.meters.flushed()
 
 		now := n.now()
 		next := min(l.wake, l.role.runTimers(now, peer.Heard))
@@ -113,7 +117,10 @@ func (l *loop) step(ev zab.Event) {
 	if l.stop.Err() != nil {
 		return
 	}
-	if err := l.execute(l.peer.Step(l.now(), ev)); err != nil {
+	began := l.now()
+	out := l.peer.Step(began, ev)
+	l.meters.stepped(ev, out, began)
+	if err := l.execute(out); err != nil {
 		l.fail(err)
 	}
 }

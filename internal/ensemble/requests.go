@@ -28,6 +28,7 @@ func (r *role) requests(list []zab.Forwarded) {
 			bytes += len(f.Packet.Data) + overheadBytes
 		}
 	}
+	r.countRequests(queued)
 	switch n, up := r.node, r.upstream; {
 	case len(queued) == 0:
 	case r.status.Role == proto.Leading:

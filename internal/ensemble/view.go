@@ -237,6 +237,16 @@ func (v *view) left(link zab.LinkID) {
 	delete(v.learners, link)
 }
 
+// sidOf returns the id of the learner on a link, or -1.
+func (v *view) sidOf(link zab.LinkID) int64 {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if l := v.learners[link]; l != nil {
+		return l.sid
+	}
+	return -1
+}
+
 func (v *view) isObserver(link zab.LinkID) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -148,6 +148,12 @@ func (l *Links) ResetOutput(id zab.LinkID) {
 	}
 }
 
+// Idle reports whether a link has written all that was queued.
+func (l *Links) Idle(id zab.LinkID) bool {
+	k := l.link(id)
+	return k == nil || k.out.empty()
+}
+
 // Served records that a learner is up to date, so it needs no larger backlog any more.
 func (l *Links) Served(id zab.LinkID) {
 	if k := l.link(id); k != nil {

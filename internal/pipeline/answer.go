@@ -5,6 +5,7 @@ package pipeline
 import (
 	"time"
 
+	"paddock/internal/meter"
 	"paddock/internal/query"
 	"paddock/internal/reply"
 	"paddock/internal/session"
@@ -16,9 +17,14 @@ import (
 // viewer lets a run of reads share one view of the tree, and so one use of its lock.
 type viewer struct {
 	query.Read
-	open   bool
-	pinned bool // the view stays open until its owner closes it
-	cost   int  // of the reads in this view
+	open     bool
+	pinned   bool // the view stays open until its owner closes it
+	cost     int  // of the reads in this view
+	dequeued int  // reads taken from request queues
+
+	// The answers since the last call of report.
+	received     time.Duration // of all their requests
+	reads, bytes int
 }
 
 // A view is closed after so many reads, to let the applier in. Each slowBytes of a reply
@@ -43,6 +49,39 @@ func (v *viewer) close() {
 	}
 }
 
+// count notes an answer for report.
+func (v *viewer) count(srv *shared, q *call, bytes int) {
+	if q.received != v.received {
+		v.reportLatency(srv)
+		v.received = q.received
+	}
+	v.reads, v.bytes = v.reads+1, v.bytes+bytes
+}
+
+// report passes the answers to the meters. Reads that arrived together share its cost.
+func (v *viewer) report(srv *shared) {
+	v.reportLatency(srv)
+	v.Traffic.Flush()
+	if v.bytes > 0 {
+		srv.opt.Meters.Clients.ReplyBytes.Add(int64(v.bytes))
+		v.bytes = 0
+	}
+}
+
+func (v *viewer) reportLatency(srv *shared) {
+	if v.reads > 0 {
+		v.latencies(srv).TookEach(srv.now()-v.received, v.reads)
+		v.reads = 0
+	}
+}
+
+func (v *viewer) latencies(srv *shared) *meter.Distribution {
+	if v.pinned {
+		return &srv.opt.Meters.Reads.Queued
+	}
+	return &srv.opt.Meters.Reads.Direct
+}
+
 // answer answers a call that needs no transaction. The reply has its place in the queue
 // before the view closes, so no event of a watch that the call sets can overtake it.
 //
@@ -55,6 +94,7 @@ func (c *Client) answer(v *viewer, q *call, reserved int64) (needs int64, finish
 	v.Server, v.Watcher, v.Session, v.IDs, v.Body, v.Memory = &srv.reads, c, c.session.ID(), q.ids, q.body, max(reserved, reply.Small)
 	if q.refusal != proto.OK || q.row.query == nil {
 		c.answerWithoutRecord(v, q)
+		v.count(srv, q, 0)
 		return 0, nil
 	}
 	start := c.out.Begin()
@@ -71,6 +111,7 @@ func (c *Client) answer(v *viewer, q *call, reserved int64) (needs int64, finish
 	}
 	v.cost += (len(out) - len(start)) / slowBytes
 	c.out.End(out, &h)
+	v.count(srv, q, reply.HeaderLen+len(out)-len(start))
 	return 0, nil
 }
 
@@ -79,6 +120,7 @@ func (c *Client) answer(v *viewer, q *call, reserved int64) (needs int64, finish
 func (c *Client) answerLater(v *viewer, h reply.Header) (finish func()) {
 	slot, moment, build, size := c.out.Hold(), v.View.Moment(), v.Build, v.Size
 	v.Build = nil
+	latencies := v.latencies(c.srv)
 	return func() {
 		defer moment.Close()
 		frame, code, ok := build(moment, make([]byte, reply.HeaderLen, reply.HeaderLen+size))
@@ -88,6 +130,8 @@ func (c *Client) answerLater(v *viewer, h reply.Header) (finish func()) {
 			return
 		}
 		h.Code, h.Sent = code, c.srv.now()
+		latencies.Took(h.Sent - h.Received)
+		c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(len(frame)))
 		c.out.Fill(slot, frame, &h)
 	}
 }
@@ -122,6 +166,7 @@ func (c *Client) setWatches(v *viewer, q *call) proto.Code {
 	var event []byte
 	return query.SetWatches(&v.Read, &list, func(e proto.EventType, path string) {
 		event = reply.AppendEvent(event[:0], e, -1, path)
+		c.srv.opt.Meters.Watches.Bytes.Add(int64(len(event)))
 		c.out.AddFrames(event, nil)
 	}, func() {
 		v.close()

@@ -44,11 +44,13 @@ func (p *Pipeline) Commit(batch []Entry) (err error) {
 
 	now, last := p.now(), batch[len(a.items)-1].Zxid
 	w := p.tree.Write(&p.notifier)
+	locked := p.now()
 	a.viewer.View, a.viewer.open, a.viewer.pinned = w.View(), true, true
 	for i := range a.items {
 		p.apply(w, &a.items[i], now)
 	}
 	w.Close()
+	applied := p.now()
 
 	p.applied.Store(int64(last))
 	p.counts.Commits.Add(int64(len(a.items)))
@@ -59,6 +61,7 @@ func (p *Pipeline) Commit(batch []Entry) (err error) {
 		l.applied(last)
 	}
 	p.notifier.flush()
+	p.measureCommit(now, locked, applied)
 	p.uncount(a.answered...)
 	for _, r := range a.answered {
 		r.free()
@@ -94,6 +97,7 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 	var code proto.Code
 	p.notifier.zxid = t.Zxid
 	a.record, code = execute(w, t, prepared, a.record[:0])
+	p.measureChange(t.Body)
 	p.digests.compare(&p.shared, w.View().Digest(), t)
 	if t.Zxid%digestEvery == 0 && p.opt.Digest && p.digests.excused == 0 {
 		p.digestLog.add(Digest{t.Zxid, w.View().Digest()})

@@ -22,7 +22,11 @@ func (c *Client) auth(q *call) (ok bool, why string) {
 	if err := jute.Unmarshal(q.body, &a); err != nil {
 		return false, "auth packet cannot be read: " + err.Error()
 	}
-	switch ids, outcome := c.srv.opt.ACL.Authenticate(a.Scheme, a.Auth, c.PeerIP, c.IDs()); outcome {
+	ids, outcome := c.srv.opt.ACL.Authenticate(a.Scheme, a.Auth, c.PeerIP, c.IDs())
+	if a.Scheme == acl.Ensemble && outcome != acl.Refused {
+		c.srv.countEnsembleName(a.Auth, outcome == acl.Granted)
+	}
+	switch outcome {
 	case acl.Granted:
 		if tooMany(ids) {
 			c.send(q, 0, proto.ErrAuthFailed, nil, c.srv.now())
@@ -38,6 +42,17 @@ func (c *Client) auth(q *call) (ok bool, why string) {
 		return false, c.authFailed("authentication with scheme (null) failed")
 	}
 	return false, c.authFailed(fmt.Sprintf("authentication with scheme %+.64q failed", a.Scheme))
+}
+
+func (s *shared) countEnsembleName(name []byte, granted bool) {
+	switch m := &s.opt.Meters.Clients; {
+	case !granted:
+		m.EnsembleWrong.Add(1)
+	case len(name) == 0 || !s.opt.ACL.HasEnsembleNames():
+		m.EnsembleSkipped.Add(1)
+	default:
+		m.EnsembleRight.Add(1)
+	}
 }
 
 // The scheme digest grants an identity for any credentials. These bounds on a connection's

@@ -148,6 +148,7 @@ type request struct {
 	client *Client          // nil for a read, a learner's request and the server's own
 	write  *prepare.Request // nil for a read or a sync
 	next   *request
+	handed time.Duration // when a write was proposed, or given to another role
 
 	pending bool // it waits for its transaction, or for the leader's answer to a sync
 	dropped bool // it was taken out of its queue without an answer
@@ -213,6 +214,7 @@ func (c *Client) touch(at time.Duration) {
 
 // send queues the reply to a call.
 func (c *Client) send(q *call, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
+	c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(reply.HeaderLen + len(record)))
 	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: q.xid, Op: q.op, Zxid: z, Code: code, Received: q.received, Sent: now})
 }
 

@@ -17,6 +17,9 @@ func (p *Pipeline) startExpiry() (stop func()) {
 	return repeat(p.opt.Scheduler, period, func() time.Duration {
 		role, now := p.role(), p.now()
 		deaf := now - last
+		if late := deaf - period; late > time.Second {
+			p.opt.Meters.Pauses.Took(late)
+		}
 		if l, ok := role.(*leader); ok {
 			deaf = max(deaf, time.Duration(l.unheard.Load()))
 		}

@@ -15,6 +15,7 @@ import (
 type flight struct {
 	mu       sync.Mutex
 	proposed []*request // by this server, in zxid order
+	added    int64      // proposals since the start
 	lost     []*request // proposed, and never to be committed
 	// opening holds the createSession requests of this server by session. That of a
 	// handshake has a client. That of a local session's upgrade has none.
@@ -26,6 +27,7 @@ type flight struct {
 func (f *flight) add(list []*request, last proto.Zxid) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.added += int64(len(list))
 	for _, r := range list {
 		if r.write.Txn.Zxid <= last {
 			f.proposed = append(f.proposed, r)

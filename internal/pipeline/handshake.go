@@ -35,6 +35,7 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 	if err := jute.Unmarshal(frame, &c.hello); err != nil {
 		return false, "connect request cannot be read: " + err.Error()
 	}
+	p.measureHandshake(c, frame)
 	if b := p.opt.ConnectionBucket; b != nil && !b.take(c.hello.SessionID != 0, p.opt.Scheduler.Now(), rand.Float64()) {
 		p.counts.Throttled.Add(1)
 		return false, "connection throttled"
@@ -53,7 +54,9 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 // session stays.
 func (p *Pipeline) Detach(c *Client) {
 	c.detached.Store(true)
-	p.reads.Watches.RemoveAll(c)
+	if began := p.now(); p.reads.Watches.RemoveAll(c) {
+		p.opt.Meters.Watches.Cleanup.Took(p.now() - began)
+	}
 	c.out.Discard()
 	if c.Session() != nil {
 		p.mu.Lock()

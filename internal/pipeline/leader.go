@@ -27,6 +27,7 @@ type leader struct {
 
 	// Guarded by p.mu.
 	preparer  *prepare.Preparer
+	began     time.Duration       // when the work on prepared began
 	prepared  []*request          // not proposed yet
 	proposals []Proposal          // scratch space of propose
 	syncs     map[uint64]*request // by the token of their Barrier
@@ -39,6 +40,7 @@ func newLeader(p *Pipeline, log Replicator, after proto.Zxid) *leader {
 	opt := prepare.Options{Logger: o.Logger, ACL: o.ACL, ExtendedTypes: o.ExtendedTypes, EnforceQuota: o.EnforceQuota,
 		MaxEphemerals: o.MaxEphemerals,
 		Digest:        o.Digest, MaxRecord: o.MaxRecord, ContainerUnused: o.ContainerUnused, Reconfig: o.Reconfig}
+	opt.OverQuota = p.overQuota
 	if r, ok := log.(Reconfigurer); ok {
 		opt.Reconfigure = r.Reconfigure
 	}
@@ -55,6 +57,7 @@ func (l *leader) send(batch []*request) { l.sendFor(batch, nil) }
 // learner of each request.
 func (l *leader) sendFor(batch []*request, from []member) {
 	p := l.p
+	l.began = p.now()
 	v := p.tree.View(0)
 	l.preparer.Begin(v, p.opt.Scheduler.Now().UnixMilli())
 	for i, r := range batch {
@@ -91,6 +94,7 @@ func (l *leader) propose() {
 	for _, r := range l.prepared {
 		l.proposals = append(l.proposals, Proposal{&r.write.Txn})
 	}
+	l.began = l.p.measurePrepared(l.prepared, l.began)
 	l.p.flight.add(l.prepared, l.lastZxid)
 	l.log.Propose(l.proposals)
 	l.prepared, l.proposals = l.prepared[:0], l.proposals[:0]

@@ -5,6 +5,7 @@ package pipeline
 import (
 	"context"
 
+	"paddock/internal/meter"
 	"paddock/internal/query"
 	"paddock/internal/reply"
 	"paddock/internal/session"
@@ -17,6 +18,9 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 	if opt.Scheduler == nil {
 		opt.Scheduler = system{}
 	}
+	if opt.Meters == nil {
+		opt.Meters = new(meter.Set)
+	}
 	p := &Pipeline{
 		shared: shared{opt: opt, tree: t, started: opt.Scheduler.Now(), clients: map[*Client]struct{}{},
 			sessions: session.NewTracker(opt.Tick.Milliseconds()), budget: reply.NewBudget(int64(opt.OutSum)),
@@ -24,6 +28,7 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 		flight:  flight{opening: map[int64]*request{}},
 		touches: map[int64]int32{},
 	}
+	p.reads.Bytes = &opt.Meters.Reads.Bytes
 	p.outstanding.fallen.L = &p.outstanding.mu
 	p.notifier.srv, p.notifier.visit = &p.shared, p.notifier.notify
 	p.nextSession.Store(session.FirstID(opt.ServerID, p.started.UnixMilli()))

@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"paddock/internal/meter"
 	"paddock/internal/reply"
 	"paddock/internal/watch"
 	"paddock/proto"
@@ -22,21 +23,26 @@ type notifier struct {
 	frame []byte
 	event proto.EventType
 	path  string
+
+	fired, firedParent, bytes int // of the current change, for report
 }
 
 func (n *notifier) Created(path string, list, parent []proto.ACL) {
 	n.acl, n.parentACL, n.frame = list, parent, n.frame[:0]
 	n.srv.reads.Watches.Created(path, n.visit)
+	n.report(&n.srv.opt.Meters.Watches.Created)
 }
 
 func (n *notifier) Deleted(path string, list, parent []proto.ACL) {
 	n.acl, n.parentACL, n.frame = list, parent, n.frame[:0]
 	n.srv.reads.Watches.Deleted(path, n.visit)
+	n.report(&n.srv.opt.Meters.Watches.Deleted)
 }
 
 func (n *notifier) DataChanged(path string, list []proto.ACL) {
 	n.acl, n.frame = list, n.frame[:0]
 	n.srv.reads.Watches.DataChanged(path, n.visit)
+	n.report(&n.srv.opt.Meters.Watches.Changed)
 }
 
 // notify queues an event for a client that may read its znode.
@@ -44,6 +50,9 @@ func (n *notifier) notify(w watch.Watcher, e proto.EventType, path string) {
 	c, list := w.(*Client), n.acl
 	if e == proto.EventChildrenChanged {
 		list = n.parentACL
+		n.firedParent++
+	} else {
+		n.fired++
 	}
 	if !n.srv.opt.ACL.Allowed(list, proto.PermRead, c.IDs()) {
 		return
@@ -52,8 +61,25 @@ func (n *notifier) notify(w watch.Watcher, e proto.EventType, path string) {
 		n.frame, n.event, n.path = reply.AppendEvent(n.frame[:0], e, n.zxid, path), e, path
 	}
 	n.srv.counts.Events.Add(1)
+	n.bytes += len(n.frame)
 	c.out.AddFrames(n.frame, nil)
 	n.flushLater(c)
+}
+
+// report records the watches that a change has triggered. own takes those of the znode itself.
+func (n *notifier) report(own *meter.Distribution) {
+	if n.fired+n.firedParent == 0 {
+		return
+	}
+	m := &n.srv.opt.Meters.Watches
+	if n.fired > 0 {
+		own.Add(n.fired)
+	}
+	if n.firedParent > 0 {
+		m.Children.Add(n.firedParent)
+	}
+	m.Bytes.Add(int64(n.bytes))
+	n.fired, n.firedParent, n.bytes = 0, 0, 0
 }
 
 func (n *notifier) flushLater(c *Client) {

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"paddock/internal/acl"
+	"paddock/internal/meter"
 	"paddock/internal/sasl"
 	"paddock/proto"
 )
@@ -28,7 +29,8 @@ type Options struct {
 	Logger    *slog.Logger
 	ACL       *acl.Authority
 	Tick      time.Duration
-	Scheduler Scheduler // nil is the system's
+	Scheduler Scheduler  // nil is the system's
+	Meters    *meter.Set // may be nil
 
 	ServerID                             int64 // part of session ids
 	MinSessionTimeout, MaxSessionTimeout time.Duration

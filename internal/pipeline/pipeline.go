@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/meter"
 	"paddock/internal/reply"
 	"paddock/internal/session"
 	"paddock/proto"
@@ -52,6 +53,7 @@ type batchState struct {
 	viewer         viewer // for the reads that it answers
 	record         []byte // of the reply being built
 	answered       []*request
+	written        meter.Traffic
 	closedSessions []*session.Session
 }
 

@@ -157,6 +157,7 @@ func (c *Client) answerHead(v *viewer, reserved int64) (needs int64, finish func
 		needs, finish = c.answer(v, &r.call, reserved)
 	}
 	if needs == 0 {
+		v.dequeued++
 		c.pop()
 		r.free()
 	}
@@ -191,6 +192,8 @@ func (c *Client) drain() {
 		c.draining = more
 		c.mu.Unlock()
 		v.View.Close()
+		v.report(c.srv)
+		c.srv.opt.Meters.Reads.ByDrain.Add(v.dequeued)
 
 		if finish != nil {
 			finish()
@@ -247,6 +250,7 @@ func (c *Client) complete(r *request, v *viewer, z proto.Zxid, code proto.Code, 
 	case c.head != r:
 		panic("pipeline: a write is applied out of its session's order")
 	case c.detached.Load():
+		c.srv.opt.Meters.Clients.StaleReplies.Add(1)
 	case code == proto.ErrSessionMoved:
 		c.abort(whyMoved)
 	default:

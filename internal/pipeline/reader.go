@@ -51,7 +51,9 @@ func (p *Pipeline) NewReader(w Worker) *Reader {
 // does not keep frames. The caller then flushes the client's replies, and calls Propose
 // before it waits for more.
 func (r *Reader) Serve(c *Client, frames []byte) {
+	defer r.viewer.report(&r.p.shared)
 	defer r.viewer.close()
+	r.p.opt.Meters.Clients.BytesReceived.Add(int64(len(frames)))
 	now := r.p.now()
 	for n := 0; len(frames) > 0 && !c.gone; n++ {
 		if n%tree.WarmMost == 0 && r.p.tree.Len() >= warmFrom {
@@ -96,6 +98,7 @@ func (r *Reader) Propose() {
 func (r *Reader) beforeBlocking(c *Client) {
 	r.Propose()
 	r.viewer.close()
+	r.viewer.report(&r.p.shared)
 	r.worker.Yield()
 	c.link.Flush()
 }
@@ -189,8 +192,11 @@ func (r *Reader) admit(c *Client, q *call) bool {
 	}
 	if p.outstanding.reached(o.ThrottleMax) {
 		r.beforeBlocking(c)
+		o.Meters.Clients.ThrottleWaits.Add(1)
 		p.outstanding.waitBelow(o.ThrottleMax, p.stopped.Load)
+		o.Meters.Clients.ThrottleTime.Took(p.now() - q.received)
 		if o.ThrottleLate && (p.now()-q.received).Milliseconds() > int64(c.timeoutMs) || o.ThrottleStale && !c.link.Alive() {
+			o.Meters.Clients.StaleRequests.Add(1)
 			r.disconnect(c, "a request waited too long to be worth an answer")
 			return false
 		}
@@ -279,6 +285,7 @@ func (r *Reader) read(c *Client, q *call) {
 			most = 0 // so that the applier never meets it before a write
 		}
 		r.viewer.close()
+		r.p.measureQueue(c)
 		if c.enqueue(newRead(q)) > most {
 			r.beforeBlocking(c)
 			c.waitWhile(func() bool { return int(c.reads.Load()) > most })

@@ -16,6 +16,7 @@ func (p *Pipeline) submit(list []*request) bool {
 		return false
 	}
 	role, batch, counted := p.role(), p.batch, 0
+	p.measureSubmitted(list)
 	for _, r := range list {
 		c := r.client
 		if c.revoked.Load() { // an earlier request of it may have been dropped

@@ -57,3 +57,16 @@ func (t *TokenBucket) take(renew bool, now time.Time, luck float64) bool {
 	t.tokens -= cost
 	return true
 }
+
+// state returns the missing tokens and the drop probability, as of the last connection. t may be nil.
+func (t *TokenBucket) state() (deficit int, drop float64) {
+	if t == nil {
+		return 0, 0
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.filled.IsZero() {
+		return 0, 0
+	}
+	return t.Capacity - t.tokens, t.drop
+}

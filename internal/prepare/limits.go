@@ -21,6 +21,9 @@ func (p *Preparer) quota(path string, count, bytes int64) proto.Code {
 		return proto.ErrMarshalling
 	case ok && count > 0 && q.Limits.CountHard > -1 && q.Used.Count+count > q.Limits.CountHard,
 		ok && bytes != 0 && q.Limits.BytesHard > -1 && q.Used.Bytes+bytes > q.Limits.BytesHard:
+		if p.opt.OverQuota != nil {
+			p.opt.OverQuota(q.Path)
+		}
 		return proto.ErrQuotaExceeded
 	}
 	return proto.OK

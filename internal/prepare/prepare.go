@@ -23,6 +23,8 @@ import (
 
 // Options configure a Preparer.
 type Options struct {
+	OverQuota func(path string) // is called when a quota refuses a write; may be nil
+
 	Logger *slog.Logger
 	ACL    *acl.Authority
 

@@ -13,6 +13,7 @@ import (
 // step is one step of a multiRead.
 type step struct {
 	op   proto.OpCode
+	path string   // valid only in Multi
 	null bool     // its path is null
 	node tree.Ref // 0 if the znode does not exist
 	acl  []proto.ACL
@@ -23,7 +24,7 @@ func Multi(r *Read, out []byte) ([]byte, proto.Code) {
 	var steps []step
 	v, size := r.View, int64(0)
 	code := prepare.EachStep(r.decoder(), true, func(q prepare.Step) {
-		s := step{op: q.Op, null: jute.IsNull(q.Path)}
+		s := step{op: q.Op, path: q.Path, null: jute.IsNull(q.Path)}
 		if !s.null {
 			s.node = v.Find(q.Path)
 		}
@@ -46,6 +47,7 @@ func Multi(r *Read, out []byte) ([]byte, proto.Code) {
 	case !r.fits(size):
 		return out, ErrMemory
 	}
+	r.countSteps(steps)
 	auth, ids := r.ACL, r.IDs
 	r.Build = func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
 		code, ok := proto.OK, true
@@ -66,4 +68,17 @@ func Multi(r *Read, out []byte) ([]byte, proto.Code) {
 		return reply.AppendMultiHeader(out, proto.MultiEnd), code, ok
 	}
 	return out, ErrLong
+}
+
+// countSteps records the steps that found their znode. Permissions are checked later, outside the view.
+func (r *Read) countSteps(steps []step) {
+	for _, s := range steps {
+		switch {
+		case s.node == 0:
+		case s.op == proto.OpGetChildren:
+			r.count(s.path, r.nameBytes(s.node))
+		default:
+			r.count(s.path, r.View.DataLen(s.node))
+		}
+	}
 }

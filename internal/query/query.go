@@ -10,6 +10,7 @@ package query
 
 import (
 	"paddock/internal/acl"
+	"paddock/internal/meter"
 	"paddock/internal/reply"
 	"paddock/internal/tree"
 	"paddock/internal/watch"
@@ -34,8 +35,9 @@ const (
 type Server struct {
 	ACL       *acl.Authority
 	Watches   *watch.Table
-	MaxRecord int   // bytes of a buffer or string in a request
-	MaxMulti  int64 // bytes of the reply to a multiRead; 0 means no limit
+	MaxRecord int          // bytes of a buffer or string in a request
+	MaxMulti  int64        // bytes of the reply to a multiRead; 0 means no limit
+	Bytes     *meter.Keyed // read, by top znode; may be nil
 }
 
 // Read is one read and its context.
@@ -50,6 +52,8 @@ type Read struct {
 
 	Size  int64 // of the reply's record, roughly
 	Build Builder
+
+	Traffic meter.Traffic // the caller flushes it
 
 	dec jute.Coder
 }
@@ -86,6 +90,17 @@ func (r *Read) find(path string) (tree.Ref, proto.Code) {
 		return 0, proto.ErrNoAuth
 	}
 	return n, proto.OK
+}
+
+// count records a successful read of so many bytes, besides the path and a Stat.
+func (r *Read) count(path string, bytes int) {
+	const statLen = 68
+	r.Traffic.Add(r.Bytes, path, bytes+statLen)
+}
+
+// nameBytes returns the length of the names of a znode's children.
+func (r *Read) nameBytes(n tree.Ref) int {
+	return int(r.View.ChildrenBytes(n)) - 4*(1+int(r.View.NumChildren(n)))
 }
 
 // Ping answers a ping, which has no record.

@@ -31,6 +31,7 @@ func Exists(r *Read, out []byte) ([]byte, proto.Code) {
 	if code != proto.OK {
 		return out, code
 	}
+	r.count(q.Path, 0)
 	return reply.AppendStat(out, r.View.Stat(n)), proto.OK
 }
 
@@ -48,6 +49,7 @@ func Data(r *Read, out []byte) ([]byte, proto.Code) {
 	if q.Watch {
 		r.Watches.Add(q.Path, r.Watcher, watch.Data)
 	}
+	r.count(q.Path, int(r.Size-statBytes))
 	if r.Size <= longData {
 		return reply.AppendStat(reply.AppendBuffer(out, r.View.Data(n)), r.View.Stat(n)), proto.OK
 	}
@@ -84,6 +86,7 @@ func (r *Read) children(out []byte, withStat bool) ([]byte, proto.Code) {
 	if q.Watch {
 		r.Watches.Add(q.Path, r.Watcher, watch.Child)
 	}
+	r.count(q.Path, r.nameBytes(n))
 	if r.View.NumChildren(n) <= LongList && r.Size <= longData {
 		if out = r.View.AppendChildren(out, n); withStat {
 			out = reply.AppendStat(out, r.View.Stat(n))

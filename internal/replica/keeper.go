@@ -138,6 +138,7 @@ func (k *Keeper) snapshot(covered func(proto.Zxid) error) error {
 	}
 	k.foreign = false
 	k.count.Add(1)
+	k.store.Meters().Snapshot.Took(time.Since(start))
 	k.opt.Logger.Info("snapshot written", "file", path, "zxid", zxid, "took", time.Since(start).Round(time.Millisecond))
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"time"
 
 	"paddock/internal/pipeline"
 	"paddock/internal/storage"
@@ -47,6 +48,7 @@ type Single struct {
 }
 
 type batch struct {
+	since     time.Time // of the first proposal
 	entries   storage.Batch
 	proposals []pipeline.Entry // only their zxids: the pipeline has the transactions
 }
@@ -64,6 +66,9 @@ func (s *Single) Propose(list []pipeline.Proposal) {
 	defer s.mu.Unlock()
 	if s.closed {
 		return
+	}
+	if len(s.next.proposals) == 0 {
+		s.next.since = time.Now()
 	}
 	for _, p := range list {
 		s.next.entries.Add(p.Txn)
@@ -95,7 +100,9 @@ func (s *Single) write() {
 			continue
 		}
 		size = len(b.proposals)
+		began := time.Now()
 		if s.failure = s.log.AppendSync(&b.entries); s.failure == nil {
+			s.pipe.Meters().Disk.Logged(size, b.since, began, time.Now())
 			s.failure = s.pipe.Commit(b.proposals)
 		}
 		if s.failure != nil {

@@ -19,6 +19,7 @@ import (
 	"paddock/internal/admin"
 	"paddock/internal/config"
 	"paddock/internal/ensemble"
+	"paddock/internal/meter"
 	"paddock/internal/pipeline"
 	"paddock/internal/replica"
 	"paddock/internal/storage"
@@ -61,6 +62,7 @@ type Server struct {
 	fatal  chan error
 	failed atomic.Pointer[error] // the first error sent to fatal
 	admin  *admin.Admin
+	meters meter.Set
 	unlock func()
 	closed sync.Once
 	err    error
@@ -112,7 +114,9 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 	opt.FS = vfs.WithoutDirSync(opt.FS, func(dir string, err error) {
 		log.Warn("the file system cannot sync a directory: if the power fails, a file that was created just before may be missing, with the writes in it", "dir", dir, "err", err)
 	})
-	if s.store, err = storage.Open(storageOptions(cfg, log, opt.FS)); err != nil {
+	storeOptions := storageOptions(cfg, log, opt.FS)
+	storeOptions.Meters, pipeOptions.Meters = &s.meters, &s.meters
+	if s.store, err = storage.Open(storeOptions); err != nil {
 		return err
 	}
 	if s.unlock = func() {}; own {
@@ -171,7 +175,7 @@ func (s *Server) words() *admin.Admin {
 		Stopping: s.stopping.Load, LogBlocked: s.store.Log().Blocked, LastSnapshot: s.store.LastSnapshot,
 		SecureConnections: s.ports.secure.each, SlowFsyncs: s.store.Log().Stats().Slow.Load,
 		Fsyncs: s.store.Log().Stats().Count.Load, Snapshots: s.keeper.Snapshots,
-		FsyncTime: func() time.Duration { return time.Duration(s.store.Log().Stats().Total.Load()) },
+		FsyncTime: func() time.Duration { return time.Duration(s.meters.Disk.Fsync.Read(0, time.Minute).Sum) },
 	}
 	if s.driver != nil {
 		src.Ensemble = s.driver.Health
@@ -212,6 +216,9 @@ func (s *Server) Health() ensemble.Health {
 	}
 	return s.driver.Health()
 }
+
+// Meters returns the server's instruments.
+func (s *Server) Meters() *meter.Set { return &s.meters }
 
 // Tree returns the server's tree.
 func (s *Server) Tree() *tree.Tree { return s.tree }

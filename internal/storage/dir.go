@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"paddock/internal/meter"
 	"paddock/internal/vfs"
 	"paddock/proto"
 )
@@ -52,6 +53,9 @@ type Store struct {
 // Open checks the directories and creates them where that is allowed. It reads
 // no log and no snapshot.
 func Open(o Options) (*Store, error) {
+	if o.Meters == nil {
+		o.Meters = new(meter.Set)
+	}
 	if o.FS == nil {
 		o.FS = vfs.OS
 	}
@@ -321,3 +325,6 @@ func (s *Store) removeTemporaries() {
 
 // Close closes the Log. Only synced entries are certain to be durable.
 func (s *Store) Close() error { return s.txns.Close() }
+
+// Meters returns the instruments of the log and the snapshots.
+func (s *Store) Meters() *meter.Disk { return &s.opt.Meters.Disk }

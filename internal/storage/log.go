@@ -63,7 +63,6 @@ type flushed struct {
 // SyncStats counts syncs of the log. It may be read by any goroutine.
 type SyncStats struct {
 	Count, Slow atomic.Int64 // slow: longer than FsyncWarning
-	Total       atomic.Int64 // nanoseconds
 }
 
 func newLog(s *Store) *Log {
@@ -221,7 +220,7 @@ func (l *Log) durable() flushed {
 
 func (l *Log) countSync(d time.Duration) {
 	l.syncs.Count.Add(1)
-	l.syncs.Total.Add(int64(d))
+	l.store.Meters().Fsync.Took(d)
 	if limit := l.store.opt.FsyncWarning; limit > 0 && d > limit {
 		l.syncs.Slow.Add(1)
 		l.store.log.Warn("syncing the transaction log is slow; clients wait for it",

@@ -30,6 +30,7 @@ func (s *Store) Recover(sink Sink) (Recovered, error) {
 	if err != nil {
 		return r.out, err
 	}
+	s.Meters().Recovery.Took(r.out.Took)
 	s.txns.resume(r.out.LastZxid, r.out.Txns, r.out.BytesSinceSnapshot, len(r.check.files()))
 	return r.out, nil
 }
@@ -61,12 +62,18 @@ func (r *recovery) run() error {
 	if r.plan.Empty {
 		return r.startEmpty()
 	}
+	began := time.Now()
 	if err := r.load(); err != nil {
 		return err
 	}
+	loaded := time.Now()
 	if err := r.replay(); err != nil {
 		return err
 	}
+	m := r.store.Meters()
+	m.Load.Took(loaded.Sub(began))
+	m.Replay.Took(time.Since(loaded))
+	m.Replayed.Add(r.out.Txns)
 	r.keepTail()
 	r.store.skipped = r.out.Skipped
 	if err := r.tidy(); err != nil {

@@ -24,12 +24,15 @@ import (
 	"log/slog"
 	"time"
 
+	"paddock/internal/meter"
 	"paddock/internal/vfs"
 	"paddock/proto"
 )
 
 // Options are the settings of one Store.
 type Options struct {
+	Meters *meter.Set // may be nil
+
 	DataDir, LogDir string // without version-2; LogDir "" = DataDir
 	FS              vfs.FS // nil = the operating system's
 	Logger          *slog.Logger

@@ -161,8 +161,8 @@ func (t *Table) Remove(path string, w Watcher, watcherType int32) bool {
 }
 
 // RemoveAll disarms every watch of a closed connection. A later Add for it does nothing. A
-// concurrent announcement may still notify it.
-func (t *Table) RemoveAll(w Watcher) {
+// concurrent announcement may still notify it. RemoveAll reports whether there was a watch.
+func (t *Table) RemoveAll(w Watcher) bool {
 	s := w.Watches()
 	s.mu.Lock()
 	s.gone = true
@@ -179,6 +179,7 @@ func (t *Table) RemoveAll(w Watcher) {
 		}
 		sh.mu.Unlock()
 	}
+	return len(nodes) > 0
 }
 
 // forget drops a node from a Set.

@@ -237,6 +237,8 @@ type Out struct {
 
 	// Log are lines for the operator.
 	Log []Line
+
+	Deserted bool // a new leader gave up because of Options.EpochWait
 }
 
 // Closing ends a connection.

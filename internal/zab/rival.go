@@ -15,6 +15,7 @@ import (
 func (l *leader) rival(ev Notified) {
 	if wait := l.p.opt.EpochWait; wait > 0 && !l.frozen && ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committed.IsVoter(ev.From) {
 		l.p.look("a voter that was waited for looks for a leader again", "sid", ev.From)
+		l.p.out.Deserted = true
 		return
 	}
 	if l.synchronise || ev.Note.State != proto.Leading && ev.Note.State != proto.Following || ev.Note.PeerEpoch < l.p.current {
