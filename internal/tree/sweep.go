@@ -4,17 +4,6 @@ package tree
 
 import "paddock/proto"
 
-// Ephemerals returns the paths of a session's ephemeral znodes. Unlike View.Ephemerals, it
-// releases the lock periodically.
-func (t *Tree) Ephemerals(session int64) []string {
-	v := t.View(0)
-	refs, m := v.EphemeralRefs(session), v.Moment()
-	v.Close()
-	defer m.Close()
-	paths, _ := m.Paths(refs)
-	return paths
-}
-
 // EachEphemeral calls yield for the paths of a session's ephemeral znodes. It holds the lock
 // for a few at a time, and not during yield. So it may miss or repeat a znode that changes
 // meanwhile.
