@@ -60,7 +60,8 @@ internal/server: internal/meter auth proto internal/acl internal/admin internal/
 zk: jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
-cmd/paddock: auth/token internal/secret zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+internal/status:
+cmd/paddock: internal/status auth/token internal/secret zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/servertest/process:
@@ -143,6 +144,8 @@ var mayStart = map[string]string{
 	"internal/ensemble node.lost":       "reports a lost election connection after a delay",
 	"internal/ensemble role.adopt":      "moves the client port",
 	"internal/ensemble Driver.handOver": "ends the wait when the driver stops",
+
+	"internal/status Report": "one for each server that it asks",
 
 	"internal/kerberos NewLogin": "asks the KDC for tickets, and renews them",
 

@@ -4,19 +4,15 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
-	"net"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli"
-	"paddock/zk"
 )
 
 func handOverCommand() *cobra.Command {
@@ -37,11 +33,7 @@ them leads. A server does this only if its zoo.cfg allows the word by name:
 For TLS the command also reads CLIENT_JVMFLAGS, as paddock cli does.`,
 		Example: `  paddock handover zk1:2181 zk2:2181 zk3:2181`,
 		RunE: func(cmd *cobra.Command, servers []string) error {
-			if len(servers) == 0 {
-				servers = []string{"127.0.0.1:2181"}
-			}
-			// The chroot of a connect string does not matter here.
-			addrs, _, err := zk.ParseServers(strings.Join(servers, ","))
+			addrs, err := serverAddrs(servers)
 			if err != nil {
 				return err
 			}
@@ -61,15 +53,12 @@ For TLS the command also reads CLIENT_JVMFLAGS, as paddock cli does.`,
 	return cmd
 }
 
-// tlsFunc returns the TLS configuration for a host. A nil tlsFunc means plain text.
-type tlsFunc func(host string) *tls.Config
-
 // handOver asks the servers in turn until one has handed over. It returns that server's
 // answer, or the errors of all that it asked.
 func handOver(ctx context.Context, servers []string, secure tlsFunc) (answer string, err error) {
 	var errs []error
 	for _, addr := range servers {
-		answer, err := askWord(ctx, addr, "hand", secure)
+		answer, err := askWord(ctx, addr, "hand", secure, answerTime)
 		answer = strings.TrimSpace(answer)
 		switch first, _, _ := strings.Cut(answer, " "); {
 		case err != nil:
@@ -90,33 +79,5 @@ func handOver(ctx context.Context, servers []string, secure tlsFunc) (answer str
 	return "", errors.Join(errs...)
 }
 
-// answerTime bounds the wait for a server's answer to a four-letter word.
+// answerTime bounds the wait for a server's answer to hand.
 const answerTime = 15 * time.Second
-
-// askWord sends a four-letter word to a server and returns the answer.
-func askWord(ctx context.Context, addr, word string, secure tlsFunc) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
-	defer cancel()
-	dial := new(net.Dialer).DialContext
-	if secure != nil {
-		host, _, _ := net.SplitHostPort(addr)
-		dial = (&tls.Dialer{Config: secure(host)}).DialContext
-	}
-	c, err := dial(ctx, "tcp", addr)
-	if err != nil && secure != nil {
-		return "", fmt.Errorf("%s: TLS: %w", addr, err)
-	}
-	if err != nil {
-		return "", err
-	}
-	defer c.Close()
-	defer context.AfterFunc(ctx, func() { c.Close() })()
-	if _, err := io.WriteString(c, word); err != nil {
-		return "", fmt.Errorf("%s: %w", addr, err)
-	}
-	b, err := io.ReadAll(c)
-	if err != nil && len(b) == 0 {
-		return "", fmt.Errorf("%s: %w", addr, err)
-	}
-	return string(b), nil
-}

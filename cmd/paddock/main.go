@@ -68,7 +68,7 @@ func root() *cobra.Command {
 		SilenceErrors: true,
 	}
 	cmd.SetVersionTemplate("{{.Version}}\n")
-	cmd.AddCommand(serverCommand(), cliCommand(), handOverCommand(), versionCommand())
+	cmd.AddCommand(serverCommand(), cliCommand(), handOverCommand(), readinessCommand(), versionCommand())
 	return cmd
 }
 

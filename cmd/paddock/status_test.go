@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"net"
+	"regexp"
+	"testing"
+
+	"paddock/internal/certs/certtest"
+	"paddock/internal/servertest"
+)
+
+func TestStatusOfServers(t *testing.T) {
+	ca := certtest.NewCA(t)
+	settings := ca.Keys("ssl.", ca.Issue("server"))
+	settings["client.portUnification"], settings["4lw.commands.whitelist"] = "true", ""
+	single := servertest.Start(t, servertest.Options{Settings: settings}).Addr()
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
+	e.Start(1)
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	keys := "--tls-keystore=" + ca.Issue("operator").KeyStore(certtest.PEM)
+	ready := single + ` +ready +standalone +0x0\n` // the zxid stays, so no run has opened a session
+	for _, tt := range []struct {
+		name string
+		args []string
+		code int
+		want string
+	}{
+		{"ready", []string{single}, 0, ready},
+		{"TLS", []string{keys, "--tls-truststore", ca.TrustStore(certtest.PEM), single}, 0, ready},
+		{"TLS without the authority", []string{keys, single}, 1, `.* down .*TLS: .*\n`},
+		{"several", []string{e.Addr(1, 2), single}, 1, e.Addr(1) + ` +not-ready .*\n` + e.Addr(2) + ` +down .*\n` + ready},
+		{"silent", []string{"--timeout=300ms", silent.Addr().String()}, 1, `.* down .*(no answer within 300ms|timeout)\n`},
+		{"bad address", []string{"127.0.0.1:port"}, 2, `paddock: .*\n`},
+		{"bad timeout", []string{"--timeout=0", single}, 2, `paddock: .*\n`},
+	} {
+		cmd := paddock(append([]string{"status"}, tt.args...)...)
+		out, _ := cmd.CombinedOutput()
+		if code := cmd.ProcessState.ExitCode(); code != tt.code || !regexp.MustCompile("^"+tt.want+"$").Match(out) {
+			t.Errorf("%s: status %d and %q, want %d and %q", tt.name, code, out, tt.code, tt.want)
+		}
+	}
+}
