@@ -127,7 +127,7 @@ func checkRole(t *testing.T, role string, s *servertest.Server) {
 }
 
 // use gives s a session with ephemeral znodes and a watch.
-func use(t *testing.T, s *servertest.Server, writes int) *zk.Client {
+func use(t testing.TB, s *servertest.Server, writes int) *zk.Client {
 	c, err := zk.Connect(t.Context(), s.Addr())
 	must(t, err)
 	t.Cleanup(func() { c.Close() })
