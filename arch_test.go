@@ -41,6 +41,7 @@ internal/zab: jute proto internal/quorum
 internal/certs: internal/secret; github.com/pavlo-v-chernykh/keystore-go/v4 github.com/youmark/pkcs8 golang.org/x/crypto software.sslmate.com/src/go-pkcs12
 internal/config: auth internal/certs internal/vfs internal/quorum; mvdan.cc/sh/v3
 internal/session:
+internal/container: internal/config internal/vfs
 internal/jaas:
 internal/kerberos: internal/jaas internal/secret; github.com/jcmturner/gokrb5/v8
 internal/acl: auth internal/secret jute proto
@@ -61,7 +62,7 @@ zk: jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
 internal/status:
-cmd/paddock: internal/status auth/token internal/secret zk internal/cli internal/config internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/servertest/process:

@@ -67,6 +67,7 @@ func root() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
+	cmd.AddCommand(containerCommand())
 	cmd.SetVersionTemplate("{{.Version}}\n")
 	cmd.AddCommand(serverCommand(), cliCommand(), handOverCommand(), readinessCommand(), versionCommand())
 	return cmd
