@@ -62,7 +62,8 @@ zk: jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
 internal/status:
-cmd/paddock: internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+internal/control: internal/config internal/server internal/storage internal/vfs
+cmd/paddock: internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/servertest/process:
@@ -149,6 +150,8 @@ var mayStart = map[string]string{
 	"internal/status Report": "one for each server that it asks",
 
 	"internal/kerberos NewLogin": "asks the KDC for tickets, and renews them",
+
+	"internal/control Instance.Start": "an end of the context ends the wait for the server",
 
 	"internal/certs Load": "reloads the stores; warns of their end",
 

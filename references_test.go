@@ -28,7 +28,7 @@ func TestNoDeadReferences(t *testing.T) {
 }
 
 // notOurText lists build output, and files whose text comes from other projects.
-var notOurText = []string{"bin", "paddock", "LICENSE", "interop/kazoo/exclusions.txt"}
+var notOurText = []string{"bin/paddock", "paddock", "LICENSE", "interop/kazoo/exclusions.txt"}
 
 // foreignTests begins the names of go-zookeeper/zk's tests, which interop runs.
 const foreignTests = "TestIntegration_"

@@ -93,8 +93,8 @@ func TestArgumentsOfServer(t *testing.T) {
 		says string
 	}{
 		{[]string{""}, `"" is not a configuration file`},
-		{[]string{"start"}, `"start" is not a configuration file`},
-		{[]string{"start-foreground", "zoo.cfg"}, "paddock server zoo.cfg runs a server"},
+		{[]string{"start"}, "usage: paddock server start zoo.cfg"},
+		{[]string{"start-foreground", "zoo.cfg"}, "Invalid config, exiting abnormally"},
 		{[]string{"2181", ""}, `"" is not a configuration file`},
 		{[]string{"--set", "ssl.keyStore.password:open-sesame"}, "--set: want key=value"},
 	} {

@@ -18,8 +18,15 @@ const patience = servertest.Patience
 // mainFlag, as the first argument, turns the test binary into the program.
 const mainFlag = "-paddock.main"
 
+// mainVariable does the same for the scripts, and for the processes that the program starts.
+const mainVariable = "PADDOCK_TEST_MAIN"
+
 // TestMain makes the test binary the program itself where a test asks for that.
 func TestMain(m *testing.M) {
+	if os.Getenv(mainVariable) != "" {
+		main()
+		os.Exit(0)
+	}
 	if len(os.Args) > 1 && os.Args[1] == mainFlag {
 		os.Args = slices.Delete(os.Args, 1, 2)
 		main()

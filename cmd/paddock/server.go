@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/control"
 	"paddock/internal/memlimit"
 	"paddock/internal/procs"
 	"paddock/internal/secret"
@@ -53,6 +54,7 @@ listens on every interface, as Apache's server does.`,
 		Args: cobra.MaximumNArgs(4),
 		RunE: func(cmd *cobra.Command, args []string) error { return runServer(cmd, args, f) },
 	}
+	cmd.AddCommand(controlCommands()...)
 	fl := cmd.Flags()
 	for _, one := range [][3]string{
 		{"data-dir", "dataDir", "data `directory` (dataDir)"},
@@ -86,8 +88,8 @@ func (f serverFlags) source(args []string) (config.Source, error) {
 	if f.noValue {
 		return src, errors.New("--set: want key=value")
 	}
-	if err := checkArguments(args); err != nil {
-		return src, err
+	if slices.Contains(args, "") { // probably an unset shell variable
+		return src, errors.New(`"" is not a configuration file: paddock server zoo.cfg runs a server until it gets SIGTERM`)
 	}
 	switch len(args) {
 	case 0:
@@ -107,18 +109,6 @@ func (f serverFlags) source(args []string) (config.Source, error) {
 	src.Env = os.Getenv
 	src.Flags = f.keys
 	return src, nil
-}
-
-// checkArguments rejects an empty argument, which an unset variable leaves, and the commands
-// of zkServer.sh.
-func checkArguments(args []string) error {
-	for i, arg := range args {
-		_, err := os.Stat(arg)
-		if arg == "" || i == 0 && err != nil && slices.Contains([]string{"start", "start-foreground", "restart", "stop", "status"}, arg) {
-			return fmt.Errorf("%q is not a configuration file: paddock server zoo.cfg runs a server until it gets SIGTERM", arg)
-		}
-	}
-	return nil
 }
 
 func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
@@ -156,12 +146,14 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
 	}
 	go procs.Follow(ctx)
 	announce(log, cfg, s, time.Since(began))
+	control.NotifyReady(log)
 	select {
 	case err = <-s.Fatal():
 		s.Close()
 		return &exitError{server.StopStatus(err), fmt.Errorf("stopped: %w", err)}
 	case <-ctx.Done():
 	}
+	control.NotifyStopping(log)
 	// A second signal kills, unless it comes with the first: supervisors, and timeout(1),
 	// send one to the process and one to its group.
 	time.AfterFunc(time.Second, func() { signal.Reset(syscall.SIGTERM, os.Interrupt) })

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"maps"
 	"slices"
 
 	"paddock/internal/quorum"
@@ -38,10 +39,21 @@ func ClientProperties(env func(string) string, file string) (map[string]string, 
 	if file == "" {
 		return props, nil
 	}
+	keys, err := ReadKeys(file)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(props, keys)
+	return props, nil
+}
+
+// ReadKeys returns the keys and values of a properties file without checking them. Any error is of type Problems.
+func ReadKeys(file string) (map[string]string, error) {
 	lines, _, problems := readProperties(file)
 	if len(problems) > 0 {
 		return nil, problems
 	}
+	props := map[string]string{}
 	for _, p := range lines {
 		props[p.key] = p.value
 	}

@@ -33,7 +33,7 @@ func readJVMFlags(env func(string) string, dir string) jvmFlags {
 		env = func(string) string { return "" }
 	}
 	v := &shellVars{env: env, set: map[string]shellVar{"ZOOCFGDIR": {value: dir}}}
-	if dir != "" {
+	if dir != "" && !SameFile(dir, env("PADDOCK_SOURCED_DIR")) { // bin/zkEnv.sh has run those of that directory
 		v.source(filepath.Join(dir, "zookeeper-env.sh"))
 		v.source(filepath.Join(dir, "java.env"))
 	}

@@ -29,3 +29,12 @@ func (s *Server) lockDirs(lock func(dir string) (unlock func(), err error)) erro
 	}
 	return nil
 }
+
+// LockDir keeps servers off a data directory until unlock is called. It fails if one is
+// using the directory. On a file system without locks it does nothing.
+func LockDir(dir string) (unlock func(), err error) {
+	if unlock, err = lockDir(dir); errors.Is(err, errNoLocks) {
+		return func() {}, nil
+	}
+	return unlock, err
+}

@@ -95,3 +95,21 @@ func (s *Store) Purge() (removed []string, err error) {
 	}
 	return removed, nil
 }
+
+// PurgeVerified is Purge for a Store that has not run Recover, and so does not know which
+// snapshots are damaged. It reads those that it keeps, and counts only the intact ones.
+func (s *Store) PurgeVerified() (removed []string, err error) {
+	snapshots, _, err := s.list(s.snapDir, snapPrefix)
+	if err != nil {
+		return nil, err
+	}
+	for i, intact := len(snapshots)-1, 0; i >= 0 && intact < max(s.opt.SnapRetain, MinRetain); i-- {
+		_, err := ReadSnapshot(s.fs, snapshots[i].Path, s.opt.MaxBuffer, discard{})
+		if _, long := errors.AsType[*TooLongError](err); err == nil || long {
+			intact++
+		} else {
+			s.skipped = append(s.skipped, SkippedSnapshot{Path: snapshots[i].Path, Err: err})
+		}
+	}
+	return s.Purge()
+}

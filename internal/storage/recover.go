@@ -118,6 +118,9 @@ func (r *recovery) makePlan() error {
 
 func (s *Store) initializePath() string { return filepath.Join(filepath.Dir(s.logDir), initializeFile) }
 
+// MarkNew lets the next Recover accept an empty directory even if AutocreateDB is off.
+func (s *Store) MarkNew() error { return vfs.WriteFileAtomic(s.fs, s.initializePath(), nil) }
+
 // markUsableLogs marks the logs that hold a transaction. A log whose first entry is
 // unreadable counts as holding one.
 func (s *Store) markUsableLogs(logs []File) {

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Removes old snapshots and logs: zkCleanup.sh [dataDir] -n COUNT.
+
+# shellcheck source=bin/zkEnv.sh
+. "$(dirname "$(readlink -f "$0")")/zkEnv.sh" || exit
+
+usage() {
+	(($# == 0)) || echo "$1" >&2
+	printf 'Usage:\nPurgeTxnLog dataLogDir [snapDir] -n count\n'
+	printf '\t%s -- %s\n' dataLogDir "path to the txn log directory" snapDir "path to the snapshot directory" \
+		count "the number of old snaps/logs you want to keep, value should be greater than or equal to 3"
+	exit 1
+}
+
+dir=()
+if (($# == 3)); then
+	dir=("$1")
+	shift
+fi
+[[ $# == 2 && $1 == -n ]] || usage
+[[ $2 =~ ^[-+]?[0-9]{1,9}$ ]] || usage "'$2' can not be parsed to integer."
+[ "$2" -ge 3 ] || usage "count should be greater than or equal to 3"
+exec "$PADDOCK" server cleanup -n "$((10#${2#+}))" "$ZOOCFG" "${dir[@]}"

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"net"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/admin"
+	"paddock/internal/cli"
+	"paddock/internal/control"
+	"paddock/internal/logs"
+	"paddock/internal/server"
+)
+
+// controlCommands returns the subcommands of paddock server, which the scripts in bin run.
+func controlCommands() []*cobra.Command {
+	return []*cobra.Command{
+		instanceCommand("start", "start a server in the background", startInstance),
+		instanceCommand("stop", "stop a server in the background, and wait for its end", stopInstance),
+		instanceCommand("restart", "stop a server in the background, and start it again", stopInstance, startInstance),
+		instanceCommand("print-cmd", "print the command line that start runs", printInstance),
+		foregroundCommand(), modeCommand(), initializeCommand(), cleanupCommand(),
+		{
+			Use:   "version",
+			Short: "print the version in the format of zkServer.sh",
+			Args:  cobra.NoArgs,
+			Run: func(cmd *cobra.Command, _ []string) {
+				fmt.Fprintln(cmd.OutOrStdout(), "Apache ZooKeeper, version", admin.Release(server.Version))
+			},
+		},
+	}
+}
+
+// instanceCommand returns a command that runs steps on the server of a configuration file.
+func instanceCommand(name, short string, steps ...func(*cobra.Command, *control.Instance) error) *cobra.Command {
+	return &cobra.Command{
+		Use:   name + " zoo.cfg",
+		Short: short,
+		Args:  configFileAnd(0),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			in, err := control.Open(args[0], cmd.OutOrStdout())
+			for _, step := range steps {
+				if err == nil {
+					err = step(cmd, in)
+				}
+			}
+			return err
+		},
+	}
+}
+
+// configFileAnd accepts a configuration file and at most n more arguments.
+func configFileAnd(n int) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 || args[0] == "" || len(args) > 1+n {
+			return fmt.Errorf("usage: %s", cmd.UseLine())
+		}
+		return nil
+	}
+}
+
+func startInstance(cmd *cobra.Command, in *control.Instance) error {
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	return in.Start(cmd.Context(), program)
+}
+
+func stopInstance(cmd *cobra.Command, in *control.Instance) error { return in.Stop(cmd.Context()) }
+
+func printInstance(_ *cobra.Command, in *control.Instance) error {
+	program, err := os.Executable()
+	if err == nil {
+		in.PrintCommand(program)
+	}
+	return err
+}
+
+// lastWords are what Apache's server prints on standard error, by exit status.
+var lastWords = map[int]string{2: "Invalid config, exiting abnormally", 3: "Unable to access datadir, exiting abnormally"}
+
+func foregroundCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "start-foreground zoo.cfg",
+		Short: "run a server with its log on standard output",
+		Args:  configFileAnd(0),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			// If Open fails, so does the server, with the right exit status.
+			if in, err := control.Open(args[0], cmd.OutOrStdout()); err == nil {
+				if err := in.CheckDirs(); err != nil {
+					return err
+				}
+			}
+			stderr, stdout := cmd.ErrOrStderr(), logs.NewWriter(os.Stdout)
+			defer stdout.Flush(flushTime)
+			cmd.SetErr(stdout)
+			err := cmd.Parent().RunE(cmd, args)
+			if e, ok := errors.AsType[*exitError](err); ok && lastWords[e.code] != "" {
+				fmt.Fprintln(stdout, "paddock:", err)
+				fmt.Fprintln(stderr, lastWords[e.code])
+				return &exitError{e.code, control.ErrReported}
+			}
+			return err
+		},
+	}
+}
+
+// modeTime bounds the wait for an answer, as in Apache's script.
+const modeTime = 5 * time.Second
+
+func modeCommand() *cobra.Command {
+	var flags flag.FlagSet
+	settings := cli.NewSettings(&flags)
+	cmd := instanceCommand("status", "print a server's client port and mode", func(cmd *cobra.Command, in *control.Instance) error {
+		defer settings.Close()
+		return in.Status(func(addr string, secure bool) string {
+			var answer string
+			var err error
+			if secure {
+				err = errors.Join(flags.Set("tls", "true"), settings.Load(cmd.ErrOrStderr()))
+			}
+			if err == nil {
+				answer, err = askWord(cmd.Context(), addr, "srvr", settings.TLS(), modeTime)
+			}
+			// Status covers a closed port. Another cause, such as a certificate, needs a line.
+			if op, ok := errors.AsType[*net.OpError](err); err != nil && (!ok || op.Op != "dial") {
+				cmd.PrintErrln("paddock:", err)
+			}
+			return answer
+		})
+	})
+	cmd.Flags().AddGoFlagSet(&flags)
+	return cmd
+}
+
+func initializeCommand() *cobra.Command {
+	var id string
+	var force bool
+	cmd := instanceCommand("initialize", "create the directories of a new server", func(_ *cobra.Command, in *control.Instance) error {
+		return in.Initialize(id, force)
+	})
+	cmd.Flags().StringVar(&id, "myid", "", "write this `id` to the file myid")
+	cmd.Flags().BoolVar(&force, "force", false, "first delete all snapshots and logs")
+	return cmd
+}
+
+func cleanupCommand() *cobra.Command {
+	var keep int
+	cmd := instanceCommand("cleanup", "remove old snapshots and logs", func(cmd *cobra.Command, in *control.Instance) error {
+		if dir := cmd.Flags().Arg(1); dir != "" {
+			if err := in.CheckDataDir(dir); err != nil {
+				return err
+			}
+		}
+		return in.Cleanup(keep)
+	})
+	cmd.Use, cmd.Args = cmd.Use+" [dataDir] -n COUNT", configFileAnd(1)
+	cmd.Flags().IntVarP(&keep, "keep", "n", 0, "the `number` of snapshots to keep, at least 3")
+	return cmd
+}
