@@ -77,7 +77,8 @@ type watched struct {
 }
 
 func (a *Admin) watchesByPath() answer {
-	var list pathWatches
+	_, paths, _ := a.src.Pipeline.Watches().Counts()
+	list := make(pathWatches, 0, paths) // copying a large slice to grow it cannot be preempted
 	a.eachWatch(func(path string, session int64) {
 		if len(list) == 0 || list[len(list)-1].Path != path {
 			list = append(list, watched{Path: path})
