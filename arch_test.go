@@ -235,10 +235,11 @@ func sources(t *testing.T) []source {
 	return out
 }
 
-// shipped leaves out tests and the modules of interop, compat and bench.
+// shipped leaves out tests and the modules of interop, compat, bench and release.
 func shipped(all []source) []source {
 	return slices.DeleteFunc(slices.Clone(all), func(s source) bool {
-		return s.test || strings.HasPrefix(s.pkg, "interop") || strings.HasPrefix(s.pkg, "compat") || strings.HasPrefix(s.pkg, "bench")
+		return s.test || strings.HasPrefix(s.pkg, "interop") || strings.HasPrefix(s.pkg, "compat") || strings.HasPrefix(s.pkg, "bench") ||
+			s.pkg == "release"
 	})
 }
 

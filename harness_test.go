@@ -16,6 +16,7 @@ var ownProcesses = map[string]string{
 	"bench/":                            "a module that shares no code with the server",
 	"compat/":                           "a module that sees the program as its users do",
 	"internal/control/":                 "starts the server in the background for its users",
+	"release/":                          "a module that runs the installed program in other roots",
 	"internal/manual/shell_test.go":     "a shell that runs the commands of the manual",
 	"internal/vfs/frozen_linux_test.go": "thaws a file system",
 }

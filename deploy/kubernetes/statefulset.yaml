@@ -1,0 +1,100 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: paddock
+spec:
+  serviceName: paddock-peers
+  replicas: 3 # must agree with ZOO_SERVERS
+  ordinals:
+    start: 1 # the pod paddock-N is server N
+  podManagementPolicy: Parallel # no server is ready before a quorum runs
+  minReadySeconds: 5
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: paddock
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: paddock
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: paddock
+      containers:
+        - name: paddock
+          image: paddock:0.1.0 # replace with its name in your registry
+          env:
+            - name: ZOO_MY_ID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            - name: ZOO_SERVERS
+              value: >-
+                server.1=paddock-1.paddock-peers:2888:3888;2181
+                server.2=paddock-2.paddock-peers:2888:3888;2181
+                server.3=paddock-3.paddock-peers:2888:3888;2181
+            - name: ZOO_DATA_LOG_DIR
+              value: /data
+            - name: ZOO_AUTOPURGE_PURGEINTERVAL
+              value: "1"
+            - name: ZOO_4LW_COMMANDS_WHITELIST
+              value: srvr,ruok,mntr
+            - name: ZOO_CFG_EXTRA
+              value: quorumListenOnAllIPs=true # DNS may still have the address of the previous pod
+          ports:
+            - {name: client, containerPort: 2181}
+            - {name: quorum, containerPort: 2888}
+            - {name: election, containerPort: 3888}
+            - {name: admin, containerPort: 8080}
+          startupProbe: # allows ten minutes to load the data
+            httpGet: {path: /livez, port: admin}
+            periodSeconds: 2
+            failureThreshold: 300
+          livenessProbe: # passes without a quorum, which a restart would not bring back
+            httpGet: {path: /livez, port: admin}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: admin}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          lifecycle:
+            # The Service drops the pod during this pause. On the SIGTERM that follows, a leader hands over and then stops.
+            preStop:
+              sleep: {seconds: 5}
+          resources:
+            requests: {cpu: 500m, memory: 1Gi}
+            limits: {memory: 1Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: conf, mountPath: /conf}
+      volumes:
+        - name: conf
+          emptyDir: {}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"crypto/sha256"
+	"debug/elf"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	cdx "github.com/CycloneDX/cyclonedx-go"
+)
+
+// unpack unpacks the archive of a target and returns its top directory.
+func unpack(t *testing.T, target string) string {
+	dir := t.TempDir()
+	if strings.HasPrefix(target, "windows") {
+		run(t, "unzip", "-q", built(t, target, "zip"), "-d", dir)
+	} else {
+		run(t, "tar", "-xf", built(t, target, "tar.gz"), "-C", dir)
+	}
+	return only(t, dir+"/*")
+}
+
+func TestArchives(t *testing.T) {
+	for _, target := range targets {
+		t.Run(target, func(t *testing.T) {
+			dir := unpack(t, target)
+			system, arch, _ := strings.Cut(target, "/")
+			program, script := dir+"/bin/paddock", dir+"/bin/zkServer.sh"
+			if system == "windows" {
+				program, script = program+".exe", dir+"/bin/zkServer.cmd"
+			}
+			only(t, script)
+			only(t, dir+"/conf/zoo_sample.cfg")
+			contains(t, run(t, "go", "version", "-m", program), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0")
+			if system == "linux" || system == "freebsd" {
+				f, err := elf.Open(program)
+				must(t, err)
+				defer f.Close()
+				if slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
+					t.Error("the binary needs a dynamic linker")
+				}
+			}
+			checkParts(t, program, read(t, built(t, target, "cdx.json")), read(t, dir+"/share/doc/paddock/copyright"))
+		})
+	}
+}
+
+// checkParts checks that the SBOM and the licences cover each module in the program.
+func checkParts(t *testing.T, program, sbom, licences string) {
+	var bom cdx.BOM
+	must(t, json.Unmarshal([]byte(sbom), &bom))
+	contains(t, sbom, fmt.Sprintf("%x", sha256.Sum256([]byte(read(t, program)))), "pkg:golang/stdlib@1.")
+	modules, linked := (*bom.Components)[1:], run(t, "go", "version", "-m", program)
+	if want := strings.Count(linked, "\tdep\t"); len(modules) != want {
+		t.Errorf("the SBOM has %d modules, want %d", len(modules), want)
+	}
+	for _, m := range modules {
+		contains(t, linked, "\t"+m.Name+"\t"+m.Version)
+		contains(t, licences, "==== "+m.Name+":")
+	}
+	contains(t, licences, "==== paddock: LICENSE", "The Go Authors")
+}
+
+func TestChecksums(t *testing.T) {
+	checked := run(t, "env", "-C", dist, "LC_ALL=C", "sha256sum", "--strict", "-c", "SHA256SUMS")
+	entries, err := os.ReadDir(dist)
+	must(t, err)
+	for _, e := range entries {
+		if e.Name() != "SHA256SUMS" {
+			contains(t, checked, e.Name()+": OK")
+		}
+	}
+}
+
+func TestBuildIsReproducible(t *testing.T) {
+	again := t.TempDir()
+	must(t, build(again, []string{native}))
+	contains(t, read(t, dist+"/SHA256SUMS"), strings.Split(read(t, again+"/SHA256SUMS"), "\n")...)
+}
+
+func TestManPages(t *testing.T) {
+	dir := unpack(t, native) + "/share/man"
+	contains(t, run(t, "man", "-M", dir, "paddock"), "COMMANDS", "paddock-server(1)", "paddock-cli(1)")
+	contains(t, run(t, "man", "-M", dir, "paddock-server"), "SYNOPSIS", "OPTIONS", "--data-dir directory", "EXAMPLES")
+	only(t, dir+"/man1/paddock-completion-bash.1.gz")
+	pages, _ := filepath.Glob(dir + "/man1/*")
+	for _, page := range pages {
+		if warnings := run(t, "sh", "-c", `zcat "$0" | groff -K utf8 -man -Tutf8 -ww -z`, page); warnings != "" {
+			t.Errorf("%s: %s", page, warnings)
+		}
+	}
+}

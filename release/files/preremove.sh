@@ -1,0 +1,16 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# Stops the server before a removal, but not before an upgrade. The data, zoo.cfg and the user stay.
+set -e
+
+case $1 in
+remove | 0) ;; # dpkg passes a word, and rpm the number of versions that remain
+*) exit 0 ;;
+esac
+if [ -d /run/systemd/system ]; then
+	systemctl stop paddock.service
+fi
+if command -v systemctl >/dev/null; then
+	systemctl disable paddock.service || true
+fi

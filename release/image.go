@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"github.com/opencontainers/go-digest"
+	"github.com/opencontainers/image-spec/specs-go"
+	oci "github.com/opencontainers/image-spec/specs-go/v1"
+)
+
+// imageUser is the user and the group that own the volumes of the official image.
+const imageUser = 1000
+
+// image writes an OCI image layout with one layer.
+func (r *release) image(w io.Writer, b *binary) error {
+	var root bytes.Buffer
+	if err := r.writeTar(&root, imageFiles(b)); err != nil {
+		return err
+	}
+	var l layout
+	platform, schema, tag := oci.Platform{OS: b.os, Architecture: b.arch}, specs.Versioned{SchemaVersion: 2}, "paddock:"+r.version
+	layer := l.blob(oci.MediaTypeImageLayerGzip, gzipped(root.Bytes()))
+	config := l.blob(oci.MediaTypeImageConfig, encode(oci.Image{
+		Created: &r.time, Platform: platform, Config: r.imageConfig(),
+		RootFS: oci.RootFS{Type: "layers", DiffIDs: []digest.Digest{digest.FromBytes(root.Bytes())}},
+	}))
+	manifest := l.blob(oci.MediaTypeImageManifest, encode(oci.Manifest{
+		Versioned: schema, MediaType: oci.MediaTypeImageManifest, Config: config, Layers: []oci.Descriptor{layer},
+	}))
+	manifest.Platform = &platform
+	manifest.Annotations = map[string]string{oci.AnnotationRefName: r.version, "io.containerd.image.name": "docker.io/library/" + tag}
+	l.add(oci.ImageIndexFile, encode(oci.Index{Versioned: schema, MediaType: oci.MediaTypeImageIndex, Manifests: []oci.Descriptor{manifest}}))
+	l.add(oci.ImageLayoutFile, encode(oci.ImageLayout{Version: oci.ImageLayoutVersion}))
+	// Docker's own image store reads this file in place of the index.
+	l.add("manifest.json", encode([]map[string]any{
+		{"Config": blobName(config), "RepoTags": []string{tag}, "Layers": []string{blobName(layer)}},
+	}))
+	return r.writeTar(w, l)
+}
+
+func imageFiles(b *binary) []file {
+	files := []file{{name: "tmp/", mode: 0o1777}}
+	for _, dir := range []string{"conf/", "data/", "datalog/", "logs/"} {
+		files = append(files, file{name: dir, mode: 0o775, owner: imageUser}) // group 0 is that of any --user without a group
+	}
+	for _, dir := range []string{"usr/", "usr/bin/", "usr/share/", "usr/share/doc/", "usr/share/doc/paddock/"} {
+		files = append(files, file{name: dir, mode: 0o755})
+	}
+	return append(files, below("usr/", []file{b.program(), b.copyright()})...)
+}
+
+func (r *release) imageConfig() oci.ImageConfig {
+	return oci.ImageConfig{
+		User:         fmt.Sprintf("%d:%[1]d", imageUser),
+		Entrypoint:   []string{"/usr/bin/paddock"},
+		Cmd:          []string{"container"},
+		Env:          []string{"PATH=/usr/bin", "ZOOCFGDIR=/conf", "ZOO_LOG_DIR=/logs"},
+		WorkingDir:   "/",
+		ExposedPorts: map[string]struct{}{"2181/tcp": {}, "2888/tcp": {}, "3888/tcp": {}, "8080/tcp": {}},
+		Volumes:      map[string]struct{}{"/data": {}, "/datalog": {}, "/logs": {}},
+		Labels: map[string]string{
+			oci.AnnotationTitle: "paddock", oci.AnnotationDescription: summary,
+			oci.AnnotationVersion: r.version, oci.AnnotationLicenses: license,
+		},
+	}
+}
+
+// A layout is the files of an image.
+type layout []file
+
+func (l *layout) add(name string, data []byte) {
+	*l = append(*l, file{name: name, mode: 0o644, data: data})
+}
+
+func (l *layout) blob(mediaType string, data []byte) oci.Descriptor {
+	d := oci.Descriptor{MediaType: mediaType, Digest: digest.FromBytes(data), Size: int64(len(data))}
+	l.add(blobName(d), data)
+	return d
+}
+
+func blobName(d oci.Descriptor) string { return "blobs/sha256/" + d.Digest.Encoded() }
+
+func encode(v any) []byte {
+	data, err := json.Marshal(v)
+	if err != nil {
+		panic(err)
+	}
+	return data
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+// unpackImage returns the image's file system and command. umoci checks the layout and its digests.
+func unpackImage(t *testing.T) (root, []string) {
+	layout, bundle := t.TempDir(), t.TempDir()+"/bundle"
+	run(t, "tar", "-xf", built(t, native, "oci.tar"), "-C", layout)
+	run(t, "umoci", "unpack", "--image", layout+":"+version(t), bundle)
+	var spec struct {
+		Process struct {
+			User      struct{ UID, GID uint32 }
+			Args, Env []string
+		}
+	}
+	must(t, json.Unmarshal([]byte(read(t, bundle+"/config.json")), &spec))
+	p := spec.Process
+	return root{bundle + "/rootfs", p.User.UID, p.User.GID, p.Env}, p.Args
+}
+
+func TestImage(t *testing.T) {
+	r, command := unpackImage(t)
+	if files := run(t, "find", r.dir, "!", "-type", "d", "!", "-name", "copyright", "-printf", "%P "); files != "usr/bin/paddock " {
+		t.Errorf("the image has the files %s", files)
+	}
+	write(t, r.dir+"/etc/hosts", localhost)
+	stop := start(t, r.command(command...))
+	awaitStatus(t, "http://127.0.0.1:8080/readyz", http.StatusOK)
+	r.paddock(t, "cli", "create", "/kept", "in the volumes")
+	contains(t, r.paddock(t, "status"), "standalone")
+	if log := stop(); !strings.Contains(log, "msg=serving") {
+		t.Errorf("the container's output lacks the log:\n%s", log)
+	}
+	contains(t, run(t, "stat", "-c", "%u:%g", r.dir+"/data/myid", r.dir+"/datalog/version-2/log.1"), "1000:1000\n1000:1000\n")
+
+	// A mounted zoo.cfg wins over the variables.
+	write(t, r.dir+"/conf/zoo.cfg", "dataDir=/data\ndataLogDir=/datalog\nclientPort=2182\n")
+	r.env = append(r.env, "ZOO_CFG_EXTRA=clientPort=2183", "JVMFLAGS=-Dzookeeper.admin.serverPort=8081")
+	start(t, r.command(command...))
+	awaitStatus(t, "http://127.0.0.1:8081/readyz", http.StatusOK)
+	contains(t, r.paddock(t, "cli", "-server", "127.0.0.1:2182", "get", "/kept"), "in the volumes")
+}
+
+func TestImageWithAnotherUser(t *testing.T) {
+	r, command := unpackImage(t)
+	r.uid, r.gid = 4321, 4321
+	refused := r.command(command...)
+	out, _ := refused.CombinedOutput()
+	contains(t, string(out)+refused.ProcessState.String(), "user 4321 cannot write /data/myid", "exit status 3")
+
+	r.gid = 0
+	start(t, r.command(append(command, "--set", "admin.serverPort=8082")...))
+	awaitStatus(t, "http://127.0.0.1:8082/readyz", http.StatusOK)
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"debug/buildinfo"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"time"
+
+	cdx "github.com/CycloneDX/cyclonedx-go"
+)
+
+// sbom writes the modules that the linker has recorded in the binary, in CycloneDX.
+func (r *release) sbom(w io.Writer, b *binary) error {
+	info, err := buildinfo.Read(bytes.NewReader(b.data))
+	if err != nil {
+		return err
+	}
+	program := component("paddock", r.version)
+	program.Type = cdx.ComponentTypeApplication
+	program.Licenses = &cdx.Licenses{{License: &cdx.License{ID: license}}}
+	program.Hashes = &[]cdx.Hash{{Algorithm: cdx.HashAlgoSHA256, Value: fmt.Sprintf("%x", sha256.Sum256(b.data))}}
+	parts := []cdx.Component{component("stdlib", strings.TrimPrefix(info.GoVersion, "go"))}
+	for _, m := range info.Deps {
+		m = cmp.Or(m.Replace, m)
+		parts = append(parts, component(m.Path, m.Version))
+	}
+	var refs []string
+	for _, p := range parts {
+		refs = append(refs, p.BOMRef)
+	}
+	bom := cdx.NewBOM()
+	bom.Metadata = &cdx.Metadata{Timestamp: r.time.Format(time.RFC3339), Component: &program}
+	bom.Components = &parts
+	bom.Dependencies = &[]cdx.Dependency{{Ref: program.BOMRef, Dependencies: &refs}}
+	return cdx.NewBOMEncoder(w, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_6)
+}
+
+func component(module, version string) cdx.Component {
+	purl := "pkg:golang/" + module + "@" + url.QueryEscape(version)
+	return cdx.Component{Type: cdx.ComponentTypeLibrary, Name: module, Version: version, BOMRef: purl, PackageURL: purl}
+}
