@@ -39,31 +39,32 @@ internal/memlimit:
 internal/quorum:
 internal/zab: jute proto internal/quorum
 internal/certs: internal/secret; github.com/pavlo-v-chernykh/keystore-go/v4 github.com/youmark/pkcs8 golang.org/x/crypto software.sslmate.com/src/go-pkcs12
-internal/config: auth internal/certs internal/vfs internal/quorum; mvdan.cc/sh/v3
+internal/config: auth internal/logs internal/certs internal/vfs internal/quorum; mvdan.cc/sh/v3
 internal/session:
 internal/container: internal/config internal/vfs
 internal/jaas:
 internal/kerberos: internal/jaas internal/secret; github.com/jcmturner/gokrb5/v8
 internal/acl: auth internal/secret jute proto
+internal/audit: proto internal/acl internal/logs
 internal/watch: proto
 internal/tree: jute proto
 internal/storage: internal/meter jute proto internal/vfs; github.com/klauspost/compress
 internal/prepare: jute proto internal/acl internal/tree
 internal/reply: jute proto
 internal/query: internal/meter jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
-internal/pipeline: internal/meter jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
+internal/pipeline: internal/audit internal/meter jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
 internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
 internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
-internal/server: internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
+internal/server: internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
 zk: jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
 internal/status:
 internal/control: internal/config internal/server internal/storage internal/vfs
-cmd/paddock: internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/servertest/process:
@@ -86,7 +87,7 @@ var fileOrder = map[string]string{
 	"internal/reply":   "encode.go stats.go budget.go queue.go",
 	"internal/query":   "query.go znodes.go multi.go watches.go",
 	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go ops.go
-		client.go request.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
+		client.go request.go audit.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
 		pipeline.go stats.go measure.go submit.go handshake.go resume.go sessions.go
 		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go
 		apply.go reader.go lifecycle.go`,

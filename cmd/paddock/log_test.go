@@ -8,12 +8,16 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
 
+	"paddock/internal/servertest"
 	"paddock/internal/servertest/process"
 	"paddock/internal/testport"
+	"paddock/zk"
 )
 
 // A server starts, serves and stops even if its log is never read.
@@ -46,4 +50,21 @@ func TestNobodyReadsTheLog(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A file that blocks, here a named pipe without a reader, holds up neither a write nor the shutdown.
+func TestNobodyReadsTheAuditLog(t *testing.T) {
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	must(t, exec.Command("mkfifo", pipe).Run())
+	s := startServer(t, paddock("server", "--set", "audit.enable=true", "--set", "auditlog.file="+pipe))
+	createAndLeave(t, s, zk.Ephemeral)
+	must(t, s.Stop())
+}
+
+func TestAuditOfTheStop(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "audit")
+	s := servertest.Start(t, servertest.Options{Command: paddock("server").Args,
+		JVMFlags: "-Dzookeeper.audit.enable=true -Dzookeeper.auditlog.file=" + file})
+	must(t, s.Stop())
+	awaitInFile(t, file, "\toperation=serverStop\tresult=invoked\n")
 }

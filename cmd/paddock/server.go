@@ -20,6 +20,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/control"
+	"paddock/internal/logs"
 	"paddock/internal/memlimit"
 	"paddock/internal/procs"
 	"paddock/internal/secret"
@@ -60,12 +61,18 @@ listens on every interface, as Apache's server does.`,
 		{"data-dir", "dataDir", "data `directory` (dataDir)"},
 		{"address", "clientPortAddress", "`address` to listen on, 0.0.0.0 for all (clientPortAddress)"},
 		{"port", "clientPort", "`port` to listen on, 0 for a free one (clientPort)"},
+		{"log-level", "log.level", "`level` of the log: error, warn, info or debug (log.level)"},
+		{"log-format", "log.format", "`format` of the log: text or json (log.format)"},
+		{"log-file", "log.file", "log to a `file` that is rotated (log.file, log.toFile)"},
 	} {
 		fl.Func(one[0], one[2], func(value string) error {
 			if value == "" { // probably an unset shell variable
 				return errors.New("it is empty")
 			}
 			f.keys[one[1]] = value
+			if one[0] == "log-file" {
+				f.keys["log.toFile"] = "true"
+			}
 			return nil
 		})
 	}
@@ -107,28 +114,32 @@ func (f serverFlags) source(args []string) (config.Source, error) {
 		}
 	}
 	src.Env = os.Getenv
+	if f.verbose {
+		f.keys["log.level"] = "debug"
+	}
 	src.Flags = f.keys
 	return src, nil
 }
 
-func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
+func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	began := time.Now()
-	level := slog.LevelInfo
-	if f.verbose {
-		level = slog.LevelDebug
-	}
-	log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), &slog.HandlerOptions{Level: level}))
-	ctx := serverSignals(cmd.Context(), log, cmd.ErrOrStderr()) // ends with SIGTERM
 	src, err := f.source(args)
 	if err != nil {
 		return &exitError{2, err}
 	}
-	cfg, err := config.Load(src)
+	cfg, invalid := config.Load(src)
+	out, err := openLogs(cfg.Logs, cmd.ErrOrStderr().(*logs.Writer))
+	if err != nil {
+		return &exitError{server.ExitStatus(err), err}
+	}
+	defer func() { err = out.finish(err) }()
+	log := out.log
+	ctx := serverSignals(cmd.Context(), log, out.stderr) // ends with SIGTERM
 	for _, w := range cfg.Warnings {
 		log.Warn(w)
 	}
-	if err != nil {
-		return &exitError{2, err}
+	if invalid != nil {
+		return &exitError{2, invalid}
 	}
 	for _, file := range cfg.SecretFiles {
 		secret.Warn(log, file)
@@ -136,7 +147,8 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
 	abortOnCrash()
 	tuneCollector()
 	go memlimit.Follow(ctx)
-	s, err := startUnlessStopped(ctx, cfg, log)
+	s, err := startUnlessStopped(ctx, cfg, server.Options{Logger: log, Audit: out.audit})
+	out.audit.Started(err)
 	if errors.Is(err, errStopped) {
 		log.Info(err.Error())
 		return nil
@@ -144,6 +156,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) error {
 	if err != nil {
 		return &exitError{server.ExitStatus(err), err}
 	}
+	defer out.audit.Stopped()
 	go procs.Follow(ctx)
 	announce(log, cfg, s, time.Since(began))
 	control.NotifyReady(log)
@@ -202,12 +215,12 @@ var errStopped = errors.New("stopped before the start was complete")
 
 // startUnlessStopped starts the server, but gives up a second after ctx has ended. A start
 // may wait for its election port for ever. The data is safe at any point of it, as in a crash.
-func startUnlessStopped(ctx context.Context, cfg *config.Config, log *slog.Logger) (*server.Server, error) {
+func startUnlessStopped(ctx context.Context, cfg *config.Config, opt server.Options) (*server.Server, error) {
 	var s *server.Server
 	started := make(chan error, 1)
 	go func() {
 		var err error
-		s, err = server.New(cfg, server.Options{Logger: log})
+		s, err = server.New(cfg, opt)
 		started <- err
 	}()
 	select {

@@ -79,6 +79,9 @@ type Config struct {
 	ThrottledOpWaitTime    time.Duration // a request queued for longer is answered THROTTLEDOP; 0 is off
 	ConnectionThrottle     ConnectionThrottle
 
+	Logs    Logs
+	logKeys logKeys
+
 	// The tree.
 	ExtendedTypes          bool // TTL znodes
 	EnforceQuota           bool // hard quotas refuse

@@ -111,6 +111,7 @@ func Load(src Source) (*Config, error) {
 	l.applyDefaults()
 	l.applyChosen()
 	l.resolve()
+	l.resolveLogs()
 	l.membership()
 	l.resolveAuth() // the server's own line may add the TLS port, and with it a scheme
 	l.emptyAddress()

@@ -254,5 +254,6 @@ func standaloneTable() []section {
 				doc: "paddock's own. The longest wait before a client may authenticate, after repeated failures from its address; 0 is off."},
 		}},
 		saslSection(),
+		logsSection(),
 	}
 }

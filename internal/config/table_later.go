@@ -20,11 +20,9 @@ func laterTable() []section {
 			{key: "admin.restore.enabled", kind: boolean, def: "true", doc: "The restore command."},
 			{key: "IPAuthenticationProvider.usexforwardedfor", kind: boolean, def: "false", doc: "Believe X-Forwarded-For in the ip scheme over HTTP."},
 		}},
-		{title: "Metrics, audit and diagnosis", fate: notYet, why: "not built yet", rows: []row{
+		{title: "Metrics and diagnosis", fate: notYet, why: "not built yet", rows: []row{
 			{key: "metricsProvider.className", kind: text, spell: fileOnly, def: "DefaultMetricsProvider", off: "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider", check: checkMetricsClass, doc: "Apache's Default, Null and Prometheus providers are recognised; mntr answers in the Default's form."},
 			{key: "metricsProvider.*", kind: text, spell: fileOnly, doc: "Settings of the provider."},
-			{key: "audit.enable", kind: boolean, def: "false", doc: "The audit log."},
-			{key: "audit.impl.class", kind: text, doc: "A Java class; it cannot be loaded."},
 			{key: "jvm.pause.monitor", kind: boolean, spell: fileOnly, def: "false", doc: "Report pauses of the process."},
 			{key: "jvm.pause.info-threshold.ms", kind: number, spell: fileOnly, def: "1000", doc: "Shortest pause to log."},
 			{key: "jvm.pause.warn-threshold.ms", kind: number, spell: fileOnly, def: "10000", doc: "Shortest pause to warn about."},
@@ -63,13 +61,10 @@ func laterTable() []section {
 		{title: "Java classes and logging", fate: noEffect, rows: []row{
 			{key: "serverCnxnFactory", why: "there is one network layer here", doc: "NIO or Netty; either name is accepted."},
 			{key: "jmx.log4j.disable", why: "there is no JMX here", doc: "JMX beans of the log."},
-			{key: "log.dir", why: "the log goes to standard error", doc: "Set by the scripts."},
-			{key: "log.file", why: "the log goes to standard error", doc: "Set by the scripts."},
-			{key: "root.logger", why: "the log goes to standard error", doc: "Set by the scripts of older releases."},
-			{key: "console.threshold", why: "the log goes to standard error", doc: "Set by the scripts of older releases."},
-			{key: "log.threshold", why: "the log goes to standard error", doc: "Set by the scripts of older releases."},
-			{key: "tracelog.dir", why: "the log goes to standard error", doc: "Set by the scripts of older releases."},
-			{key: "tracelog.file", why: "the log goes to standard error", doc: "Set by the scripts of older releases."},
+			{key: "audit.impl.class", why: "a Java class cannot be loaded", off: "org.apache.zookeeper.audit.Slf4jAuditLogger", doc: "The writer of the audit log."},
+			{key: "root.logger", why: "log.level and log.toFile replace it", doc: "Set by the scripts of older releases."},
+			{key: "tracelog.dir", why: "there is no trace log here", doc: "Set by the scripts of older releases."},
+			{key: "tracelog.file", why: "there is no trace log here", doc: "Set by the scripts of older releases."},
 		}},
 	}
 }

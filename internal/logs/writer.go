@@ -11,13 +11,11 @@ package logs
 import (
 	"bytes"
 	"io"
-	"log/slog"
 	"sync"
 	"time"
 )
 
-// waitingMax is the number of queued bytes at which further lines are dropped. It is room for
-// a few thousand lines.
+// waitingMax is the limit of a new Writer. It is room for a few thousand lines.
 const waitingMax = 256 << 10
 
 // Writer is an io.Writer that never blocks. Each call of Write must pass whole lines. They
@@ -32,22 +30,38 @@ type Writer struct {
 	torn bool // the log ends in the middle of a line
 
 	mu      sync.Mutex
+	format  Format
+	limit   int
 	waiting []byte // lines that are not written yet
 	dropped int    // lines dropped after those in waiting
 }
 
 // NewWriter returns a Writer to out. Its goroutine ends with the process.
 func NewWriter(out io.Writer) *Writer {
-	w := &Writer{out: out, wake: make(chan struct{}, 1), flush: make(chan chan struct{})}
+	w := &Writer{out: out, limit: waitingMax, wake: make(chan struct{}, 1), flush: make(chan chan struct{})}
 	go w.run()
 	return w
+}
+
+// SetFormat sets the form of the line that reports dropped lines.
+func (w *Writer) SetFormat(f Format) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.format = f
+}
+
+// SetLimit sets the number of queued bytes at which further lines are dropped.
+func (w *Writer) SetLimit(n int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.limit = n
 }
 
 // Write queues the lines in p, or drops them if the queue is full. It does not retain p and
 // never returns an error.
 func (w *Writer) Write(p []byte) (int, error) {
 	w.mu.Lock()
-	if len(w.waiting) < waitingMax { // p is queued whole, whatever its length
+	if len(w.waiting) < w.limit { // p is queued whole, whatever its length
 		w.waiting = append(w.waiting, p...)
 	} else {
 		w.dropped += lines(p)
@@ -117,7 +131,10 @@ func (w *Writer) report() {
 	if w.torn {
 		line.WriteByte('\n')
 	}
-	slog.New(slog.NewTextHandler(&line, nil)).Warn("lines are missing here: the log was not read fast enough, or could not be written", "lines", w.lost)
+	w.mu.Lock()
+	log := w.format.Logger(&line, nil)
+	w.mu.Unlock()
+	log.Warn("lines are missing here: the log was not read fast enough, or could not be written", "lines", w.lost)
 	missing := w.lost
 	if w.lost = 0; !w.put(line.Bytes()) {
 		w.lost = missing

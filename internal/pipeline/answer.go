@@ -5,6 +5,7 @@ package pipeline
 import (
 	"time"
 
+	"paddock/internal/audit"
 	"paddock/internal/meter"
 	"paddock/internal/query"
 	"paddock/internal/reply"
@@ -140,6 +141,7 @@ func (c *Client) answerWithoutRecord(v *viewer, q *call) {
 	code := q.refusal
 	switch {
 	case code != proto.OK:
+		c.auditUnapplied(q, audit.Failure)
 	case q.row.kind == kindSetWatches:
 		code = c.setWatches(v, q)
 	case q.row.kind == kindLeave:

@@ -94,6 +94,9 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 		c.answerBefore(r, &a.viewer)
 	}
 
+	if p.opt.Audit != nil {
+		p.auditTxn(w.View(), t, r)
+	}
 	var code proto.Code
 	p.notifier.zxid = t.Zxid
 	a.record, code = execute(w, t, prepared, a.record[:0])

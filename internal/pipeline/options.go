@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"paddock/internal/acl"
+	"paddock/internal/audit"
 	"paddock/internal/meter"
 	"paddock/internal/sasl"
 	"paddock/proto"
@@ -27,6 +28,7 @@ import (
 // Options configure a Pipeline. Durations are positive unless their comment says otherwise.
 type Options struct {
 	Logger    *slog.Logger
+	Audit     *audit.Log // nil is off
 	ACL       *acl.Authority
 	Tick      time.Duration
 	Scheduler Scheduler  // nil is the system's

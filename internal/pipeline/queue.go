@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"paddock/internal/audit"
 	"paddock/proto"
 )
 
@@ -112,6 +113,9 @@ func (c *Client) clearQueue() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for r := c.head; r != nil; r = r.next {
+		if r.isWrite() { // it may still be committed
+			c.auditUnapplied(&r.call, audit.Invoked)
+		}
 		r.dropped = true
 		c.srv.uncount(r)
 	}

@@ -160,6 +160,12 @@ func decodeStep(s *Step, d *jute.Coder) proto.Code {
 	return proto.OK
 }
 
+// Flags returns the flags of a create.
+func (s *Step) Flags() int32 { return s.flags }
+
+// ACL returns the list of a create or a setACL, as the client sent it.
+func (s *Step) ACL() []proto.ACL { return s.acl }
+
 func (s *Step) ephemeralFlag() bool {
 	return s.flags == proto.FlagEphemeral || s.flags == proto.FlagEphemeralSequential
 }

@@ -17,6 +17,7 @@ import (
 
 	"paddock/internal/acl"
 	"paddock/internal/admin"
+	"paddock/internal/audit"
 	"paddock/internal/config"
 	"paddock/internal/ensemble"
 	"paddock/internal/meter"
@@ -33,6 +34,7 @@ const Version = "0.1.0"
 // Options holds the settings that are not part of a Config.
 type Options struct {
 	Logger *slog.Logger // nil: silent
+	Audit  *audit.Log   // nil: none; the caller records the start and the stop
 	FS     vfs.FS       // nil: the operating system's
 
 	// CounterMax is the largest zxid counter in an epoch. Tests lower it; 0 means the protocol's
@@ -104,6 +106,7 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 		return err
 	}
 	pipeOptions := pipelineOptions(cfg, log, authority)
+	pipeOptions.Audit = opt.Audit
 	if pipeOptions.SASL, err = clientSASL(cfg, log); err != nil {
 		return err
 	}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+
+	"paddock/internal/audit"
+	"paddock/internal/config"
+	"paddock/internal/logs"
+)
+
+// auditQueue is the number of bytes that may wait for the audit log's reader: about 200,000 events.
+// One transaction can make tens of thousands.
+const auditQueue = 32 << 20
+
+// serverLogs is the output of a server.
+type serverLogs struct {
+	log   *slog.Logger
+	level *slog.LevelVar
+	audit *audit.Log // nil if it is off
+
+	cfg    config.Logs
+	stderr *logs.Writer
+	files  []*logs.Writer
+}
+
+func openLogs(cfg config.Logs, stderr *logs.Writer) (o *serverLogs, err error) {
+	o = &serverLogs{level: new(slog.LevelVar), cfg: cfg, stderr: stderr}
+	o.level.Set(cfg.Level)
+	stderr.SetFormat(cfg.Format)
+	w := stderr
+	if cfg.File.Path != "" {
+		if w, err = o.openFile(cfg.File, cfg.Format, cfg.Format.Logger(stderr, nil)); err != nil {
+			return nil, fmt.Errorf("log.file: %w", err)
+		}
+	}
+	o.log = cfg.Format.Logger(w, o.level)
+	if !cfg.Audit {
+		return o, nil
+	}
+	if cfg.AuditFile.Path != "" && !sameFile(cfg.AuditFile.Path, cfg.File.Path) {
+		if w, err = o.openFile(cfg.AuditFile, cfg.AuditFormat, o.log); err != nil {
+			return nil, fmt.Errorf("auditlog.file: %w", err)
+		}
+	}
+	w.SetLimit(auditQueue)
+	o.audit = audit.New(w, cfg.AuditFormat)
+	return o, nil
+}
+
+// openFile returns a writer to a file whose later failures go to the log other.
+func (o *serverLogs) openFile(r logs.Rotation, format logs.Format, other *slog.Logger) (*logs.Writer, error) {
+	file, err := logs.NewFile(r, func(err error) { other.Error("a log file cannot be written or rotated", "err", err) })
+	if err != nil {
+		return nil, err
+	}
+	w := logs.NewWriter(file)
+	w.SetFormat(format)
+	o.files = append(o.files, w)
+	return w, nil
+}
+
+func sameFile(a, b string) bool {
+	x, errA := os.Stat(a)
+	y, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(x, y)
+}
+
+// flushFiles waits for the queued lines of the files, but not for long.
+func (o *serverLogs) flushFiles() {
+	for _, w := range o.files {
+		w.Flush(flushTime)
+	}
+}
+
+// finish ends the logs of a server that has ended with err, and returns the error for main to print.
+// A file gets the error too, and a stream of JSON gets it only as JSON.
+func (o *serverLogs) finish(err error) error {
+	defer o.flushFiles()
+	if err == nil || o.cfg.File.Path == "" && o.cfg.Format != logs.JSON {
+		return err
+	}
+	o.log.Error("the server has failed", "err", err)
+	if o.cfg.File.Path != "" {
+		return err
+	}
+	silent := &exitError{1, errors.New("")}
+	if e, ok := errors.AsType[*exitError](err); ok {
+		silent.code = e.code
+	}
+	return silent
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"cmp"
+	"log/slog"
+	"math"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"paddock/internal/logs"
+)
+
+// Logs holds the settings of the server's log and of the audit log. The zero value is text on standard error.
+type Logs struct {
+	Level  slog.Level
+	Format logs.Format
+	File   logs.Rotation // without a Path: standard error
+
+	Audit       bool
+	AuditFormat logs.Format
+	AuditFile   logs.Rotation // without a Path: the server's log
+}
+
+// logKeys holds the values from which resolveLogs makes Logs.
+type logKeys struct {
+	level, consoleLevel, fileLevel    string
+	toFile                            bool
+	dir, file, format, size           string
+	auditFile, auditFormat, auditSize string
+}
+
+func logsSection() section {
+	formats := []string{string(logs.Text), string(logs.JSON)}
+	return section{title: "Logs", rows: []row{
+		{key: "log.level", kind: text, check: checkLevel, bind: func(c *Config) any { return &c.logKeys.level },
+			doc: "paddock's own. ERROR, WARN, INFO, DEBUG or TRACE. It overrides the two thresholds."},
+		{key: "console.threshold", kind: text, def: "INFO", empty: "is empty: the default applies",
+			bind: func(c *Config) any { return &c.logKeys.consoleLevel }, doc: "The level of a log on standard error."},
+		{key: "log.threshold", kind: text, def: "INFO", empty: "is empty: the default applies",
+			bind: func(c *Config) any { return &c.logKeys.fileLevel }, doc: "The level of a log in a file."},
+		{key: "log.format", kind: text, def: "text", oneOf: formats, bind: func(c *Config) any { return &c.logKeys.format },
+			doc: "paddock's own. The form of the [log](logs.md)."},
+		{key: "log.toFile", kind: boolean, def: "false", bind: func(c *Config) any { return &c.logKeys.toFile },
+			doc: "paddock's own. Log to `log.file` instead of standard error."},
+		{key: "log.dir", kind: text, def: ".", empty: "is empty: the default applies",
+			bind: func(c *Config) any { return &c.logKeys.dir }, doc: "The directory of `log.file` and `auditlog.file`, unless they are absolute."},
+		{key: "log.file", kind: text, def: "zookeeper.log", empty: "is empty: the default applies",
+			bind: func(c *Config) any { return &c.logKeys.file }, doc: "The log's file, if `log.toFile` is true."},
+		{key: "log.maxfilesize", kind: text, def: "256MB", check: checkFileSize,
+			bind: func(c *Config) any { return &c.logKeys.size },
+			doc:  "The size at which it is rotated: bytes, or a number with KB, MB or GB. 0 is never."},
+		{key: "log.maxbackupindex", kind: number, def: "20", lo: 1, raise: true,
+			bind: func(c *Config) any { return &c.Logs.File.Backups }, doc: "Rotated files to keep."},
+		{key: "audit.enable", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Logs.Audit },
+			doc: "Write the [audit log](logs.md#the-audit-log)."},
+		{key: "auditlog.file", kind: text, bind: func(c *Config) any { return &c.logKeys.auditFile },
+			doc: "Its file. Without one, its lines go into the server's log."},
+		{key: "auditlog.format", kind: text, oneOf: formats, bind: func(c *Config) any { return &c.logKeys.auditFormat },
+			doc: "paddock's own. Its form. Default: `log.format`."},
+		{key: "auditlog.maxfilesize", kind: text, def: "10MB", check: checkFileSize,
+			bind: func(c *Config) any { return &c.logKeys.auditSize },
+			doc:  "paddock's own. Like `log.maxfilesize`."},
+		{key: "auditlog.maxbackupindex", kind: number, def: "10", lo: 1, raise: true,
+			bind: func(c *Config) any { return &c.Logs.AuditFile.Backups }, doc: "paddock's own. Like `log.maxbackupindex`."},
+	}}
+}
+
+func checkLevel(s string) string {
+	if _, err := logs.ParseLevel(s); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+func checkFileSize(s string) string {
+	if fileSize(s) < 0 {
+		return "must be a number of bytes, or a number followed by KB, MB or GB"
+	}
+	return ""
+}
+
+// fileSize reads a size as logback.xml has it. It returns -1 if s is none.
+func fileSize(s string) int64 {
+	digits := strings.TrimRight(s, " KMGBkmgb")
+	shift, ok := map[string]int{"": 0, "KB": 10, "MB": 20, "GB": 30}[strings.ToUpper(strings.TrimSpace(s[len(digits):]))]
+	n, err := strconv.ParseInt(digits, 10, 64)
+	if !ok || err != nil || n < 0 || n > math.MaxInt64>>shift {
+		return -1
+	}
+	return n << shift
+}
+
+// resolveLogs finds the files and the level. Apache's scripts always pass log.dir and log.file,
+// and only logback.xml makes its server use them. Here log.toFile does.
+func (l *loader) resolveLogs() {
+	c, k := &l.cfg.Logs, l.cfg.logKeys
+	inDir := func(name string) string {
+		if name == "" || filepath.IsAbs(name) {
+			return name
+		}
+		return filepath.Join(k.dir, name)
+	}
+	key, threshold := "console.threshold", k.consoleLevel
+	if k.toFile {
+		key, threshold = "log.threshold", k.fileLevel
+		c.File.Path = inDir(cmp.Or(k.file, find("log.file").def))
+	}
+	c.AuditFile.Path = inDir(k.auditFile)
+	c.File.MaxSize, c.AuditFile.MaxSize = fileSize(k.size), fileSize(k.auditSize)
+	c.Format, c.AuditFormat = logs.Format(k.format), logs.Format(cmp.Or(k.auditFormat, k.format))
+	var err error
+	if c.Level, err = logs.ParseLevel(cmp.Or(k.level, threshold, "INFO")); err != nil {
+		l.warn("%s %v: the level is INFO", key, err)
+	}
+}
