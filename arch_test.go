@@ -156,6 +156,8 @@ var mayStart = map[string]string{
 
 	"internal/certs Load": "reloads the stores; warns of their end",
 
+	"cmd/paddock panicOnFatalSignals": "SIGABRT and its like",
+
 	"internal/logs NewWriter": "writes the log, whose reader may be slow",
 
 	"internal/pipeline repeat":                  "expiry of sessions; the reaper of containers",

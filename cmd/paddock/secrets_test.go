@@ -73,7 +73,7 @@ func checkNoSecret(t *testing.T, where, text string, secret []byte) {
 }
 
 func TestRunningServerShowsNoSecret(t *testing.T) {
-	t.Setenv("GOTRACEBACK", "system") // all frames, without the ten seconds that "crash" waits for other threads
+	t.Setenv("GOTRACEBACK", "system") // all frames, and the registers
 	e, _ := withSecrets(t, jaasWithSecrets, "")
 	e.Start()
 	s := e.Server(e.Leader())

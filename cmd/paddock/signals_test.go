@@ -9,10 +9,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"paddock/internal/servertest"
 	"paddock/internal/servertest/process"
@@ -78,23 +80,41 @@ func init() {
 	}
 }
 
-// A panic does not end with the status of a wrong configuration.
-func TestPanicAborts(t *testing.T) {
-	server := paddock("server", "--data-dir", t.TempDir(), "--port", "0")
-	server.Env = append(os.Environ(), "PADDOCK_TEST_PANIC=1", "GOTRACEBACK=")
-	stdin, err := server.StdinPipe()
-	must(t, err)
-	var log servertest.Log
-	server.Stderr = &log
-	p, err := process.Start(server)
-	must(t, err)
-	defer p.Kill()
-	log.Await(t, "msg=serving address=")
-	stdin.Close()
-	log.Await(t, "panic: a defect")
-	p.Wait(t)
-	if server.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGABRT {
-		t.Errorf("the server ended with %v, want SIGABRT", server.ProcessState)
+// A crash ends the server at once, with all stacks, and not with the status of a wrong configuration.
+func TestCrashAborts(t *testing.T) {
+	for _, sig := range []syscall.Signal{0, syscall.SIGABRT, syscall.SIGSEGV, syscall.SIGILL} {
+		want := "panic: signal: " + sig.String()
+		if sig == 0 {
+			want = "panic: a defect"
+		}
+		t.Run(want, func(t *testing.T) {
+			if runtime.GOOS != "linux" && sig != 0 && sig != syscall.SIGABRT {
+				t.Skip("the system may not tell this signal from a real fault")
+			}
+			server := paddock("server", "--data-dir", t.TempDir(), "--port", "0")
+			server.Env = append(os.Environ(), "PADDOCK_TEST_PANIC=1", "GOTRACEBACK=")
+			stdin, err := server.StdinPipe()
+			must(t, err)
+			var log servertest.Log
+			server.Stderr = &log
+			p, err := process.Start(server)
+			must(t, err)
+			defer p.Kill()
+			log.Await(t, "msg=serving address=")
+			began := time.Now()
+			if p.Signal(sig); sig == 0 {
+				stdin.Close()
+			}
+			p.Wait(t)
+			if took := time.Since(began); took > 8*time.Second { // the runtime's own way takes at least 10
+				t.Fatalf("the server ended after %v", took)
+			}
+			if server.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGABRT {
+				t.Errorf("the server ended with %v, want SIGABRT", server.ProcessState)
+			}
+			log.Await(t, want)
+			log.Await(t, ".runServer(")
+		})
 	}
 }
 
