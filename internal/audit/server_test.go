@@ -120,7 +120,8 @@ func TestEventsOfAnEnsemble(t *testing.T) {
 func TestReconfig(t *testing.T) {
 	e, all := ensemble(t, map[string]string{"reconfigEnabled": "true", "skipACL": "yes"})
 	leader := e.Leader()
-	if _, _, err := connect(t, e.Addr(leader)).Reconfig(t.Context(), zk.Reconfiguration{Joining: []string{e.Add('o')}, Version: -1}); err != nil {
+	change := zk.Reconfiguration{Leaving: []string{fmt.Sprint(leader%3 + 1)}, Version: -1}
+	if _, _, err := connect(t, e.Addr(leader)).Reconfig(t.Context(), change); err != nil {
 		t.Fatal(err)
 	}
 	all[leader].Await(t, "operation=reconfig\tznode=/zookeeper/config\tresult=success")

@@ -574,7 +574,7 @@ func TestDirectoryOfAnOddName(t *testing.T) {
 func TestEmptyValues(t *testing.T) {
 	bare := func(c *Config) Config {
 		b := *c
-		b.ConfigFile, b.DataDir, b.DataLogDir = "", "", ""
+		b.ConfigFile, b.DataDir, b.DataLogDir, b.Text = "", "", "", ""
 		b.Given, b.Properties, b.Warnings, b.Ensemble.Members = nil, nil, nil, nil
 		return b
 	}
