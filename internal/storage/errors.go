@@ -75,3 +75,7 @@ const (
 	hintLength = "nothing was changed; if jute.maxbuffer was larger when this was written, set it back, else restore this file from a backup"
 	hintGap    = "nothing was changed; put the missing log or snapshot files back, or restore the directory from a backup"
 )
+
+func missingHeader(path string) error {
+	return &CorruptError{File: path, What: "the header of the log is missing, and there are later logs", Hint: hintDamage}
+}

@@ -33,6 +33,9 @@ type Entry struct {
 // Txn decodes the entry. Data in the result shares the payload's memory.
 func (e Entry) Txn() (proto.Txn, error) { return proto.DecodeTxn(e.Payload) }
 
+// TornEndMark is LogEnd.Torn for an entry that has all its bytes but the last.
+const TornEndMark = "an entry's end mark is missing"
+
 // LogEnd describes how a log file ends.
 type LogEnd struct {
 	Entries     int
@@ -46,6 +49,10 @@ type LogEnd struct {
 	emptyFile   bool  // not even a header: nothing was written
 	shortHeader bool  // a crash interrupted the write of the header
 }
+
+// Damage returns Torn as an error if it may hide whole transactions. Only in the newest log
+// can a crash explain that.
+func (e LogEnd) Damage() error { return e.damage }
 
 // ReadLog calls each for every whole entry of a log file, in order, and returns how the
 // file ends. LogEnd describes a tail torn by a crash, which Apache's server also takes for
@@ -104,6 +111,10 @@ func (r *logReader) run(each func(Entry) error) error {
 	if ok, err := r.header(); !ok {
 		return err
 	}
+	return r.entries(each)
+}
+
+func (r *logReader) entries(each func(Entry) error) error {
 	for {
 		e, ok, err := r.next()
 		if err != nil {
@@ -194,7 +205,7 @@ func (r *logReader) next() (Entry, bool, error) {
 	}
 	payload := all[entryHead : entryHead+n]
 	if all[entryHead+n] != endMark {
-		return r.stop(at, at+int64(entryHead+n), "an entry's end mark is missing")
+		return r.stop(at, at+int64(entryHead+n), TornEndMark)
 	}
 	if got := uint64(adler32.Checksum(payload)); got != sum {
 		tornBytes, err := lastNonZero(r.file, at)

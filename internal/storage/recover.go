@@ -24,7 +24,7 @@ func (s *Store) Recover(sink Sink) (Recovered, error) {
 	if err := s.txns.closeFiles(); err != nil {
 		return Recovered{}, err
 	}
-	r := recovery{store: s, sink: sink}
+	r := recovery{store: s, sink: sink, until: Latest}
 	err := r.run()
 	r.out.Took = time.Since(begin)
 	if err != nil {
@@ -39,6 +39,7 @@ func (s *Store) Recover(sink Sink) (Recovered, error) {
 type recovery struct {
 	store *Store
 	sink  Sink
+	until proto.Zxid // later snapshots are ignored
 	plan  Plan
 	out   Recovered
 
@@ -56,6 +57,7 @@ type tornLog struct {
 }
 
 func (r *recovery) run() error {
+	r.store.removeTemporaries()
 	if err := r.makePlan(); err != nil {
 		return err
 	}
@@ -67,7 +69,7 @@ func (r *recovery) run() error {
 		return err
 	}
 	loaded := time.Now()
-	if err := r.replay(); err != nil {
+	if err := r.replay(r.store.readLog); err != nil {
 		return err
 	}
 	m := r.store.Meters()
@@ -84,17 +86,17 @@ func (r *recovery) run() error {
 
 func (r *recovery) makePlan() error {
 	s := r.store
-	s.removeTemporaries()
-	logs, foreign, err := s.logs()
+	// Snapshots come first: beside a running server, the logs then reach as far as they do.
+	snapshots, foreignSnapshots, err := s.snapshots()
 	if err != nil {
 		return err
 	}
-	r.out.Ignored = foreign
-	snapshots, foreign, err := s.snapshots()
+	snapshots = slices.DeleteFunc(snapshots, func(f File) bool { return f.Zxid > r.until })
+	logs, foreignLogs, err := s.logs()
 	if err != nil {
 		return err
 	}
-	r.out.Ignored = append(r.out.Ignored, foreign...)
+	r.out.Ignored = append(foreignLogs, foreignSnapshots...)
 	for _, path := range r.out.Ignored {
 		s.log.Warn("not a log or snapshot of this server: ignored", "file", path)
 	}
@@ -179,10 +181,7 @@ func (r *recovery) load() error {
 			continue
 		}
 		r.out.Snapshot, r.out.SnapshotZxid = f.Path, f.Zxid
-		r.out.ContentZxid = max(f.Zxid, info.LastZxid)
-		if info.Digest != nil {
-			r.out.ContentZxid = max(r.out.ContentZxid, info.Digest.Zxid)
-		}
+		r.out.ContentZxid = info.contentZxid(f.Zxid)
 		r.out.LastZxid = f.Zxid
 		r.check.setBase(f.Zxid, r.out.ContentZxid)
 		return nil
@@ -192,13 +191,17 @@ func (r *recovery) load() error {
 		ErrNoSnapshot, len(r.out.Skipped), r.store.snapDir, err)
 }
 
+func (s *Store) readLog(path string, each func(Entry) error) (LogEnd, error) {
+	return ReadLog(s.fs, path, s.opt.MaxBuffer, each)
+}
+
 // replay reads the logs after the snapshot.
-func (r *recovery) replay() error {
+func (r *recovery) replay(read func(path string, each func(Entry) error) (LogEnd, error)) error {
 	s := r.store
 	files := r.check.files()
 	for i, f := range files {
 		newest := i == len(files)-1
-		end, err := ReadLog(s.fs, f.Path, s.opt.MaxBuffer, func(e Entry) error { return r.entry(f.Path, e) })
+		end, err := read(f.Path, func(e Entry) error { return r.entry(f.Path, e) })
 		if long := new(TooLongError); errors.As(err, &long) {
 			err = r.longest(long, files[i+1:])
 		}
@@ -207,7 +210,7 @@ func (r *recovery) replay() error {
 		}
 		switch {
 		case (end.emptyFile || end.shortHeader) && !newest:
-			return fmt.Errorf("storage: %w", &CorruptError{File: f.Path, What: "the header of the log is missing, and there are later logs", Hint: hintDamage})
+			return fmt.Errorf("storage: %w", missingHeader(f.Path))
 		case end.shortHeader:
 			// A crash interrupted its creation, so nothing in it was acknowledged.
 			r.plan.Remove = append(r.plan.Remove, f)

@@ -23,6 +23,14 @@ type SnapshotInfo struct {
 	HasLastZxid           bool
 }
 
+// contentZxid returns the last transaction that the snapshot may show. name is the zxid in its name.
+func (i SnapshotInfo) contentZxid(name proto.Zxid) proto.Zxid {
+	if i.Digest != nil {
+		name = max(name, i.Digest.Zxid)
+	}
+	return max(name, i.LastZxid)
+}
+
 // ReadSnapshot streams a snapshot file into sink.
 // The file's extension selects the compression. maxBuffer bounds the length
 // of a path and of data (0 = DefaultMaxBuffer).
