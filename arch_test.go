@@ -64,7 +64,9 @@ zk/kerberos: zk internal/jaas internal/kerberos
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
 internal/status:
 internal/control: internal/config internal/server internal/storage internal/vfs
-cmd/paddock: internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
+internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
+cmd/paddock: internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/servertest/process:

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package inspect implements `paddock log` and `paddock snapshot` (docs/files.md).
+//
+// No command changes or locks what it reads, so a server may be running. Chop and repair
+// write new files and replace none. Output is one record a line, as key=value or as JSON.
+package inspect
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"strings"
+	"time"
+
+	"paddock/internal/storage"
+	"paddock/internal/vfs"
+)
+
+// Errors for a command that has done its work and printed a finding.
+var (
+	ErrDamaged   = errors.New("the files are damaged")
+	ErrDifferent = errors.New("the two differ")
+)
+
+// Options are the flags of all commands.
+type Options struct {
+	Filter
+	JSON      bool
+	Data      bool   // print data, not only its length
+	At        Zxid   // the last transaction to apply or keep
+	Overlap   bool   // compare only the range of zxids that both logs have
+	Output    string // the file or directory to create
+	Checksums bool   // repair accepts the content of entries with a wrong checksum
+	Truncate  bool   // repair drops everything from the first damage on
+}
+
+// A Command is a method of Tool, such as (*Tool).PrintLog.
+type Command func(t *Tool, args []string) error
+
+// A Tool is one run of a command.
+type Tool struct {
+	Options
+	out    slog.Handler
+	stderr io.Writer
+}
+
+// Run runs a command.
+func Run(command Command, opt Options, args []string, stdout, stderr io.Writer) error {
+	buf := bufio.NewWriter(stdout)
+	bare := &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.LevelKey || a.Key == slog.MessageKey {
+			return slog.Attr{}
+		}
+		return a
+	}}
+	t := &Tool{Options: opt, out: slog.NewTextHandler(buf, bare), stderr: stderr}
+	if opt.JSON {
+		t.out = slog.NewJSONHandler(buf, bare)
+	}
+	err := command(t, args)
+	return cmp.Or(buf.Flush(), err)
+}
+
+// print writes a record of keys and values. Run reports a failed write too, so only long
+// loops need to check the result.
+func (t *Tool) print(fields ...any) error {
+	r := slog.NewRecord(time.Time{}, slog.LevelInfo, "", 0)
+	r.Add(fields...)
+	return t.out.Handle(context.Background(), r)
+}
+
+func (t *Tool) warn(format string, args ...any) {
+	fmt.Fprintf(t.stderr, "paddock: warning: "+format+"\n", args...)
+}
+
+// verdict prints the result of a check, and returns ErrDamaged if there is a problem.
+func (t *Tool) verdict(problem error, fields ...any) error {
+	if problem == nil {
+		return t.print(append([]any{"status", "ok"}, fields...)...)
+	}
+	if _, unreadable := errors.AsType[*fs.PathError](problem); unreadable {
+		return problem
+	}
+	t.print(append(append([]any{"status", "damaged"}, fields...), "error", problem.Error())...)
+	return ErrDamaged
+}
+
+// open opens a file, a directory, or "dataDir,dataLogDir".
+func open(name string) (*storage.Source, error) {
+	src, err := storage.OpenSource(vfs.OS, name, "")
+	if dataDir, logDir, ok := strings.Cut(name, ","); ok && err != nil {
+		return storage.OpenSource(vfs.OS, dataDir, logDir)
+	}
+	return src, err
+}
+
+// checkOutput returns an error unless the name of the output is free.
+func (t *Tool) checkOutput() error {
+	if t.Output == "" {
+		return errors.New("--output is required")
+	}
+	if _, err := os.Lstat(t.Output); !errors.Is(err, fs.ErrNotExist) {
+		return cmp.Or(err, fmt.Errorf("%s exists already", t.Output))
+	}
+	return nil
+}
+
+var errNoAt = errors.New("--at is required")
