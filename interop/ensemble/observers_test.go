@@ -19,12 +19,28 @@ func TestObserverMaster(t *testing.T) {
 		mixtures = append(mixtures, "APA+PA")
 	}
 	for _, kinds := range mixtures {
-		t.Run(kinds, func(t *testing.T) { observerMaster(t, kinds) })
+		t.Run(kinds, func(t *testing.T) { observerMaster(t, newCluster(t, kinds, observerMasterPort)) })
 	}
 }
 
-func observerMaster(t *testing.T, kinds string) {
-	c := newCluster(t, kinds, "observerMasterPort=28990\n")
+// TestSecuredObserverMaster is TestObserverMaster with TLS and DIGEST-MD5 on every link.
+func TestSecuredObserverMaster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("this runs with ENSEMBLE_FULL=1")
+	}
+	for _, kinds := range []string{"AAA+P", "PPP+A"} {
+		t.Run(kinds, func(t *testing.T) {
+			c := newCluster(t, kinds, observerMasterPort+securedLinks)
+			c.issueCertificates()
+			c.issuePasswords()
+			observerMaster(t, c)
+		})
+	}
+}
+
+const observerMasterPort = "observerMasterPort=28990\n"
+
+func observerMaster(t *testing.T, c *cluster) {
 	c.flags += " -Dzookeeper.commitLogCount=50000"
 	c.startAll()
 	var observers []*server

@@ -35,6 +35,9 @@ func TestSwitchToSASL(t *testing.T) {
 
 var saslSteps = []string{"quorum.auth.enableSasl=true", "quorum.auth.learnerRequireSasl=true", "quorum.auth.serverRequireSasl=true"}
 
+// securedLinks is the configuration after both switches.
+var securedLinks = "sslQuorum=true\n" + strings.Join(saslSteps, "\n") + "\n"
+
 // rollingSwitch restarts every server for each step, under load. The server in the middle both dials
 // and accepts an election connection with the other kind.
 func rollingSwitch(t *testing.T, prepare func(*cluster), proof string, steps ...string) {
@@ -65,7 +68,7 @@ func rollingSwitch(t *testing.T, prepare func(*cluster), proof string, steps ...
 // Kerberos on its links. No file changes.
 func TestSecuredMigration(t *testing.T) {
 	t.Setenv("ENSEMBLE_NETNS", "") // the servers must share the KDC's loopback interface
-	c := newCluster(t, "AAA", "sslQuorum=true\n"+strings.Join(saslSteps, "\n")+"\n")
+	c := newCluster(t, "AAA", securedLinks)
 	c.issueCertificates()
 	c.issueKeytabs(kdctest.Start(t))
 	cr := c.startUnderLoad()

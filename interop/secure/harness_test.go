@@ -78,6 +78,12 @@ func jaasFlag(t *testing.T, text string) string {
 	return "-Djava.security.auth.login.config=" + file(t, "jaas.conf", text)
 }
 
+// hostsFlag makes localhost and 127.0.0.1 resolve only to each other in a JVM.
+func hostsFlag(t *testing.T) string {
+	t.Helper()
+	return "-Djdk.net.hosts.file=" + file(t, "hosts", "127.0.0.1 localhost\n")
+}
+
 // java returns the command line of a small JVM. The variable holds its class path.
 func java(variable string, args ...string) []string {
 	return append([]string{"java", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", os.Getenv(variable)}, args...)

@@ -4,6 +4,9 @@ package secure
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"paddock/internal/kerberos/kdctest"
@@ -26,7 +29,7 @@ func TestGSSAPI(t *testing.T) {
 
 	clients := jaasFlag(t, kdc.Section("Client", "hbase/node1")+fmt.Sprintf(
 		"Cache { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true ticketCache=%q; };", cache))
-	hosts := "-Djdk.net.hosts.file=" + file(t, "hosts", "127.0.0.1 localhost\n")
+	hosts := hostsFlag(t)
 	probeJava(t, []javaClient{
 		{"key tab", full.Addr(), nil, "sasl:hbase/node1@" + kdc.Realm},
 		{"ticket cache", full.Addr(), section("Cache"), alice},
@@ -56,6 +59,11 @@ func TestGSSAPI(t *testing.T) {
 		t.Run(enctype, func(t *testing.T) {
 			kdc.Admin("setstr", "zookeeper/localhost", "session_enctypes", enctype)
 			probeJava(t, []javaClient{{"key tab", short.Addr(), nil, "sasl:hbase"}}, krb5, clients, hosts)
+			log, err := os.ReadFile(filepath.Join(filepath.Dir(kdc.Conf), "kdc.log"))
+			must(t, err)
+			if !strings.Contains(string(log), "ses="+enctype) {
+				t.Errorf("the KDC issued no such session key:\n%s", log)
+			}
 		})
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"encoding/asn1"
 	"fmt"
 	"net"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -68,7 +70,26 @@ func TestStores(t *testing.T) {
 		_, addr := startTLS(t, sut, stores(ca, issuer.Issue("server"), format))
 		clients = append(clients, javaClient{string(format), addr, javaTLS(ca, issuer.Issue("alice"), format), "x509:CN=alice"})
 	}
-	probeJava(t, clients)
+	own := selfSigned(t)
+	_, addr := startTLS(t, sut, own)
+	probeJava(t, append(clients, javaClient{
+		"keytool", strings.Replace(addr, "127.0.0.1", "localhost", 1), javaTLS(ca, nil, certtest.JKS).with(own), "x509:CN=localhost",
+	}), hostsFlag(t))
+}
+
+// selfSigned returns the simplest stores that keytool makes, for both sides. The certificate has an
+// RSA key and no alternative name, and keytool writes PKCS#12 despite the files' ending.
+func selfSigned(t *testing.T) properties {
+	t.Helper()
+	dir := t.TempDir()
+	keys, trusted, cert := filepath.Join(dir, "keystore.jks"), filepath.Join(dir, "truststore.jks"), filepath.Join(dir, "cert")
+	run(t, "keytool", "-genkeypair", "-keyalg", "RSA", "-dname", "CN=localhost", "-keystore", keys, "-storepass", certtest.Password)
+	run(t, "keytool", "-exportcert", "-file", cert, "-keystore", keys, "-storepass", certtest.Password)
+	run(t, "keytool", "-importcert", "-noprompt", "-file", cert, "-keystore", trusted, "-storepass", certtest.Password)
+	return properties{
+		"ssl.keyStore.location": keys, "ssl.keyStore.password": certtest.Password,
+		"ssl.trustStore.location": trusted, "ssl.trustStore.password": certtest.Password,
+	}
 }
 
 // longSubject has the parts that Java and Go print differently.
