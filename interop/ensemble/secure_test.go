@@ -47,7 +47,8 @@ func rollingSwitch(t *testing.T, prepare func(*cluster), proof string, steps ...
 	}
 	for _, k := range kinds {
 		t.Run(k, func(t *testing.T) {
-			c := newCluster(t, k, "")
+			// Apache's server often cannot load a snapshot that it took under this load (see mend).
+			c := newCluster(t, k, "snapCount=1000000\n")
 			cr := c.startUnderLoad()
 			prepare(c)
 			for _, step := range steps {
