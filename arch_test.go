@@ -57,8 +57,9 @@ internal/replica: proto internal/procs internal/storage internal/tree internal/p
 internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
-internal/admin: proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
+internal/admin: internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
+internal/exporter: internal/admin internal/certs internal/config; github.com/prometheus/client_golang golang.org/x/net
 zk: jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
@@ -66,7 +67,7 @@ internal/status:
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
-cmd/paddock: internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/servertest/process:
@@ -154,7 +155,8 @@ var mayStart = map[string]string{
 
 	"internal/kerberos NewLogin": "asks the KDC for tickets, and renews them",
 
-	"internal/control Instance.Start": "an end of the context ends the wait for the server",
+	"internal/control Instance.Start":  "an end of the context ends the wait for the server",
+	"internal/exporter Exporter.serve": "a port for Prometheus",
 
 	"internal/certs Load": "reloads the stores; warns of their end",
 

@@ -20,6 +20,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/control"
+	"paddock/internal/exporter"
 	"paddock/internal/logs"
 	"paddock/internal/memlimit"
 	"paddock/internal/procs"
@@ -158,10 +159,12 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	}
 	defer out.audit.Stopped()
 	go procs.Follow(ctx)
+	metrics := exporter.Start(cfg, s.Admin(), log)
 	announce(log, cfg, s, time.Since(began))
 	control.NotifyReady(log)
 	select {
 	case err = <-s.Fatal():
+		metrics.Close()
 		s.Close()
 		return &exitError{server.StopStatus(err), fmt.Errorf("stopped: %w", err)}
 	case <-ctx.Done():
@@ -171,6 +174,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	// send one to the process and one to its group.
 	time.AfterFunc(time.Second, func() { signal.Reset(syscall.SIGTERM, os.Interrupt) })
 	log.Info("shutting down: accepting no more connections, finishing the requests in flight")
+	metrics.Close()
 	drain, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
 	if err := s.Shutdown(drain); err != nil {

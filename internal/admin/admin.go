@@ -34,13 +34,11 @@ type Source struct {
 
 	OpenConnections func() int   // of the client ports, those without a session included
 	Rejected        func() int64 // connections refused for maxClientCnxns or maxCnxns
-	Fsyncs          func() int64 // of the transaction log
-	Snapshots       func() int64 // written since start
 
 	// Connections visits every connection, including those without a session.
 	Connections func(visit func(*pipeline.Client))
-	// FsyncTime returns the total duration of the log's fsyncs.
-	FsyncTime func() time.Duration
+	// FreeBytes returns the free space on the disk of a directory.
+	FreeBytes func(dir string) (int64, error)
 
 	// Failure returns the error that has stopped the server, or nil.
 	Failure func() error
@@ -81,6 +79,8 @@ type Admin struct {
 type state struct {
 	words, answers atomic.Int64 // four-letter words and their answers: each counts as one packet
 	traceMask      atomic.Int64
+
+	countersAtReset atomic.Pointer[map[string]float64] // by key of mntr; nil before the first srst
 }
 
 // New returns an Admin on src.

@@ -96,32 +96,6 @@ func (a *Admin) peerState() metrics {
 	return m
 }
 
-// ensembleMetrics returns a member's metrics, or nil without a leader: a read-only server has
-// no epoch that could run out, and knows of no other server.
-func (a *Admin) ensembleMetrics() metrics {
-	h := a.health()
-	if !h.Serving {
-		return nil
-	}
-	m := metrics{{"quorum_size", h.Voters}}
-	if h.Mode != "observer" {
-		m = append(m, pair{"synced_observers", h.SyncedObservers})
-	}
-	if p := a.proposals(); p != nil {
-		m = append(m, metrics{
-			{"learners", h.Learners},
-			{"synced_followers", h.SyncedFollowers},
-			{"synced_non_voting_followers", h.SyncedNonVoting},
-			{"pending_syncs", h.PendingSyncs},
-			{"leader_uptime", h.Uptime.Milliseconds()},
-			{"last_proposal_size", p.Last},
-			{"max_proposal_size", p.Max},
-			{"min_proposal_size", p.Min},
-		}...)
-	}
-	return append(m, pair{"paddock_epoch", h.Epoch}, pair{"paddock_epoch_zxids_left", h.ZxidsLeft})
-}
-
 // ensembleSettings is an ensemble member's answer to conf.
 type ensembleSettings struct {
 	settings

@@ -4,16 +4,102 @@ package admin
 
 import (
 	"fmt"
-	"runtime"
+	"math"
+	"slices"
+	"strings"
 	"time"
+
+	"paddock/internal/meter"
 )
+
+// metricTable lists the metrics of mntr and Prometheus. The classic ones come first, because
+// an old check script reads only 2,048 bytes of mntr.
+var metricTable = []metricSection{
+	{"Load and data", (*Admin).loadMetrics},
+	{"Membership", (*Admin).ensembleMetrics},
+	{"Process", (*Admin).processMetrics},
+	{"Connections and sessions", (*Admin).clientMetrics},
+	{"TLS", (*Admin).tlsMetrics},
+	{"Reads", (*Admin).readMetrics},
+	{"Writes", (*Admin).writeMetrics},
+	{"Watches", (*Admin).watchMetrics},
+	{"Disk", (*Admin).diskMetrics},
+	{"Elections", (*Admin).electionMetrics},
+	{"Replication", (*Admin).replicationMetrics},
+	{"Admin server", (*Admin).adminMetrics},
+	{"Top znodes", (*Admin).namespaceMetrics},
+	{"Histograms", (*Admin).histograms},
+	{"Always zero", (*Admin).foreignMetrics},
+}
+
+type metricSection struct {
+	title string
+	rows  func(*Admin) []Metric
+}
+
+func (a *Admin) allMetrics() (rows []Metric) {
+	for _, s := range metricTable {
+		rows = append(rows, s.rows(a)...)
+	}
+	return rows
+}
+
+// Metrics returns the metrics that apply to the server now. It works without a leader too.
+func (a *Admin) Metrics() []Metric { return a.collect(a.frozen().allMetrics()) }
+
+// collect drops the rows that do not apply, and reads the distributions of the others.
+func (a *Admin) collect(rows []Metric) []Metric {
+	rows = slices.DeleteFunc(rows, func(m Metric) bool { return m.absent })
+	atReset := a.countersAtReset.Load()
+	for _, m := range rows {
+		for i := range m.Samples {
+			s := &m.Samples[i]
+			for _, d := range s.from {
+				s.Merge(a.read(d))
+			}
+			if m.Kind == Counter && atReset != nil {
+				s.Value = max(0, s.Value-(*atReset)[m.keyOf(s)])
+			}
+		}
+	}
+	return rows
+}
+
+func (a *Admin) meters() *meter.Set { return a.src.Pipeline.Meters() }
+
+func (a *Admin) read(d *meter.Distribution) meter.Reading {
+	return d.Read(time.Since(a.src.Started), a.src.Config.Metrics.Window)
+}
+
+// resetMetrics restarts Apache's counters and summaries, unless Prometheus reads them.
+func (a *Admin) resetMetrics() {
+	if a.src.Config.Metrics.Prometheus() {
+		return
+	}
+	for _, m := range a.allMetrics() {
+		for _, s := range m.Samples {
+			for _, d := range s.from {
+				d.Reset(time.Since(a.src.Started))
+			}
+		}
+	}
+	values := map[string]float64{}
+	for _, m := range a.allMetrics() { // again, since some counters count a distribution
+		for _, s := range m.Samples {
+			if m.Kind == Counter && !strings.HasPrefix(m.Name, "paddock_") {
+				values[m.keyOf(&s)] = s.Value
+			}
+		}
+	}
+	a.countersAtReset.Store(&values)
+}
 
 // metrics is the answer to mntr, in order.
 type metrics []pair
 
 func (m metrics) appendText(b []byte) []byte {
 	for _, l := range m {
-		if f, ok := l.Value.(float64); ok {
+		if f, ok := l.Value.(float64); ok && !math.IsNaN(f) {
 			l.Value = decimal(f)
 		}
 		b = fmt.Appendf(b, "zk_%s\t%v\n", l.Key, l.Value)
@@ -21,69 +107,77 @@ func (m metrics) appendText(b []byte) []byte {
 	return b
 }
 
-// monitor returns the answer to mntr. The classic keys come first, because an old check
-// script reads only 2,048 bytes. A key of Apache's server appears, with the same meaning, if
-// it applies here. Keys that begin with paddock_ are additions. Times are in milliseconds.
+// monitor returns the answer to mntr.
 func (a *Admin) monitor() answer {
-	p := a.src.Pipeline
-	s := a.currentStatus()
-	counts := p.Counts()
-	watches, paths, watchers := p.Watches().Counts()
-	v := p.Tree().View(0)
-	ephemerals, data, room := v.EphemeralCount(), v.DataSize(), v.Room()
-	v.Close()
-	open, limit := descriptors()
-	fsyncs := a.src.Fsyncs()
-	globals, locals := p.Sessions().Count()
-	m := metrics{
-		{"version", s.Version},
-		{"server_state", s.Mode},
+	return slices.Concat(metrics{{"version", a.version()}, {"server_state", a.mode()}}, a.peerState(), a.lines(a.Metrics()))
+}
+
+func (a *Admin) lines(rows []Metric) (out metrics) {
+	for _, m := range rows {
+		for _, s := range m.Samples {
+			out = append(out, m.plainLines(&s)...)
+			if a.src.Config.Metrics.Prometheus() {
+				out = append(out, m.labelledLines(&s)...)
+			}
+		}
 	}
-	m = append(append(m, a.peerState()...), metrics{
-		{"avg_latency", s.Latency.Avg},
-		{"max_latency", s.Latency.Max},
-		{"min_latency", s.Latency.Min},
-		{"packets_received", s.Received},
-		{"packets_sent", s.Sent},
-		{"num_alive_connections", s.Connections},
-		{"outstanding_requests", s.Outstanding},
-		{"znode_count", s.Nodes},
-		{"watch_count", watches},
-		{"ephemerals_count", ephemerals},
-		{"approximate_data_size", data + rootTwice},
-		{"open_file_descriptor_count", open},
-		{"max_file_descriptor_count", limit},
-		{"global_sessions", globals},
-		{"local_sessions", locals},
-		{"uptime", time.Since(a.src.Started).Milliseconds()},
-		{"connection_request_count", counts.Connections.Load()},
-		{"connection_rejected", a.src.Rejected()},
-		{"auth_failed_count", counts.AuthFailed.Load()},
-		{"stale_sessions_expired", counts.Expired.Load()},
-		{"throttled_ops", counts.Throttled.Load()},
-		{"large_requests_rejected", counts.LargeRejected.Load()},
-		{"digest_mismatches_count", counts.DigestMismatches.Load()},
-		{"cnt_fsynctime", fsyncs},
-	}...)
-	m = append(m, a.ensembleMetrics()...)
-	sum := a.src.FsyncTime()
-	m = append(m, pair{"sum_fsynctime", sum.Milliseconds()},
-		pair{"avg_fsynctime", float64(sum) / float64(time.Millisecond) / float64(max(fsyncs, 1))})
-	m = append(m, a.tls().metrics()...)
-	mem := memory()
-	return append(m, metrics{
-		{"cnt_snapshottime", a.src.Snapshots()},
-		{"paddock_watched_paths", paths},
-		{"paddock_watching_connections", watchers},
-		{"paddock_transactions", counts.Commits.Load()},
-		{"paddock_watch_events", counts.Events.Load()},
-		{"paddock_sessions_opened", counts.SessionsOpened.Load()},
-		{"paddock_sessions_closed", counts.SessionsClosed.Load()},
-		{"paddock_slow_readers_cut", counts.SlowReaders.Load()},
-		{"paddock_znodes_reaped", counts.Reaped.Load()},
-		{"paddock_tree_bytes", room.Used},
-		{"paddock_tree_bytes_limit", room.Limit},
-		{"paddock_goroutines", runtime.NumGoroutine()},
-		{"paddock_heap_bytes", mem.total - mem.free},
-	}...)
+	return out
+}
+
+func (m *Metric) keyOf(s *Sample) string {
+	if m.Label == "" {
+		return m.Name
+	}
+	return s.Key + "_" + m.Name
+}
+
+// plainLines names a sample as Apache's default provider does.
+func (m *Metric) plainLines(s *Sample) metrics {
+	key := m.keyOf(s)
+	switch {
+	case m.Kind == Histogram:
+		return nil
+	case m.fraction:
+		return metrics{{key, s.Value}}
+	case m.Kind != Summary:
+		return metrics{{key, whole(s.Value)}}
+	}
+	line := func(prefix string, v float64) pair { return pair{prefix + key, whole(v / m.Unit)} }
+	out := metrics{{"avg_" + key, s.Sum / m.Unit / float64(max(s.Count, 1))},
+		line("min_", float64(s.Min)), line("max_", float64(s.Max)), {"cnt_" + key, s.Count}, line("sum_", s.Sum)}
+	if len(m.Quantiles) > 1 {
+		out = append(out, line("p50_", s.Quantile(s.All, 0.5)), line("p95_", s.Quantile(s.All, 0.95)),
+			line("p99_", s.Quantile(s.All, 0.99)), line("p999_", s.Quantile(s.All, 0.999)))
+	}
+	return out
+}
+
+// whole truncates v. A limit may be the largest integer, which a float rounds up.
+func whole(v float64) int64 {
+	switch {
+	case math.IsNaN(v):
+		return 0
+	case v >= math.MaxInt64:
+		return math.MaxInt64
+	}
+	return int64(v)
+}
+
+// labelledLines returns the lines that Apache's Prometheus provider names differently.
+func (m *Metric) labelledLines(s *Sample) (out metrics) {
+	var labels, first string
+	if m.Label != "" {
+		label := fmt.Sprintf("%s=%q", m.Label, s.Key)
+		labels, first = "{"+label+"}", label+","
+	}
+	switch {
+	case m.Kind == Summary:
+		for _, q := range m.Quantiles {
+			out = append(out, pair{fmt.Sprintf(`%s{%squantile="%v"}`, m.Name, first, q), s.Quantile(s.Recent, q) / m.Unit})
+		}
+		return append(out, pair{m.Name + "_count" + labels, float64(s.Count)}, pair{m.Name + "_sum" + labels, s.Sum / m.Unit})
+	case m.Kind != Histogram && m.Label != "":
+		return metrics{{m.Name + labels, s.Value}}
+	}
+	return nil
 }

@@ -17,6 +17,7 @@ func (a *Admin) resetConnections() answer {
 // resetStats answers srst.
 func (a *Admin) resetStats() answer {
 	a.src.Pipeline.ResetTotals()
+	a.resetMetrics()
 	a.words.Store(0)
 	a.answers.Store(0)
 	if a.src.Peer != nil {

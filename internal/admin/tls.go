@@ -31,22 +31,3 @@ func (t TLS) port() int {
 	}
 	return -1
 }
-
-func (t TLS) metrics() metrics {
-	m := metrics{
-		{"outstanding_tls_handshake", t.Handshakes},
-		{"unsuccessful_handshake", t.Failed},
-		{"tls_handshake_exceeded", t.Exceeded},
-		{"cnxn_closed_without_zk_server_running", t.NotServing},
-		{"non_mtls_local_conn_count", t.PlainLocal},
-		{"non_mtls_remote_conn_count", t.PlainRemote},
-	}
-	left := func(key string, end time.Time) {
-		if !end.IsZero() {
-			m = append(m, pair{key, end.Unix() - time.Now().Unix()})
-		}
-	}
-	left("paddock_client_certificate_seconds_left", t.ClientNotAfter)
-	left("paddock_quorum_certificate_seconds_left", t.QuorumNotAfter)
-	return m
-}

@@ -28,9 +28,9 @@ func idle(t testing.TB, flags map[string]string) *Admin {
 	t.Cleanup(tr.Close)
 	zero := func() int64 { return 0 }
 	return New(Source{Pipeline: pipeline.New(tr, pipeline.Options{Tick: cfg.TickTime}), Config: cfg, Started: time.Now(), Version: "1.2.3",
-		OpenConnections: func() int { return 1 }, Rejected: zero, Fsyncs: zero, Snapshots: zero,
+		OpenConnections: func() int { return 1 }, Rejected: zero,
 		Failure: func() error { return nil }, Stopping: func() bool { return false }, LogBlocked: func() time.Duration { return 0 },
-		Connections: func(func(*pipeline.Client)) {}, FsyncTime: func() time.Duration { return 0 }})
+		Connections: func(func(*pipeline.Client)) {}, FreeBytes: func(string) (int64, error) { return 1 << 30, nil }})
 }
 
 func TestWhitelist(t *testing.T) {
@@ -102,8 +102,7 @@ func TestConfShowsThePortInUse(t *testing.T) {
 // mntr shows the count, sum and average of fsync times under Apache's keys.
 func TestFsyncTime(t *testing.T) {
 	a := idle(t, nil)
-	a.src.Fsyncs = func() int64 { return 4 }
-	a.src.FsyncTime = func() time.Duration { return 10 * time.Millisecond }
+	a.meters().Disk.Fsync.TookTogether(10*time.Millisecond, 4)
 	text := string(a.FourLetter("mntr"))
 	for _, line := range []string{"zk_cnt_fsynctime\t4\n", "zk_sum_fsynctime\t10\n", "zk_avg_fsynctime\t2.5\n"} {
 		if !strings.Contains(text, line) {

@@ -23,6 +23,7 @@ const (
 	Client     Role = iota // a client, which may do without stores
 	ClientPort             // a server's port for clients
 	Quorum                 // both ends of the connections between servers
+	Metrics                // the port for Prometheus
 )
 
 // Settings holds the keys below ssl. or ssl.quorum.; package config has their defaults.
@@ -56,8 +57,11 @@ type Store struct {
 
 // key returns the full name of a configuration key, for messages.
 func (s *Settings) key(name string) string {
-	if s.Role == Quorum {
+	switch s.Role {
+	case Quorum:
 		return "ssl.quorum." + name
+	case Metrics:
+		return "metricsProvider.ssl." + name
 	}
 	return "ssl." + name
 }

@@ -106,6 +106,8 @@ type Config struct {
 
 	FourLetterWords Whitelist // 4lw.commands.whitelist
 
+	Metrics Metrics
+
 	TLS       certs.Settings // ssl.*, fips-mode and client.certReload
 	QuorumTLS certs.Settings // ssl.quorum.* and sslQuorumReloadCertFiles
 

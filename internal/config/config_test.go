@@ -266,6 +266,8 @@ var sampleOf = map[string]string{
 	"snapshotSizeFactor":                       "0.5",
 	"quorum.auth.learnerRequireSasl":           "false",
 	"quorum.auth.serverRequireSasl":            "false",
+	"metricsProvider.ssl.keyStore.type":        "JKS",
+	"metricsProvider.ssl.trustStore.type":      "JKS",
 	"metricsProvider.className":                "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
 	"ssl.x509.clientCertIdType":                "SDN",
 	"ssl.x509.clientCertIdSanMatchType":        "6",

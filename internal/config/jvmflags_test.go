@@ -183,7 +183,7 @@ func TestNoSecretIsShown(t *testing.T) {
 		"escaped separator": {file: `ssl.keyStore.password\=` + secret},
 		"twice":             {file: "ssl.keyStore.password=" + secret + "\nssl.keyStore.password=x"},
 		"umlaut":            {file: "ssl.keyStore.password=\xfc" + secret},
-		"metrics":           {file: "metricsProvider.ssl.keyStore.password=" + secret},
+		"metrics":           {file: "metricsProvider.proxy.password=" + secret},
 		"dynamic file":      {file: "dynamicConfigFile=" + dynamic},
 		"misspelt flag":     {set: "superDigest"},
 		"flag":              {set: "DigestAuthenticationProvider.superDigest"},

@@ -20,9 +20,7 @@ func laterTable() []section {
 			{key: "admin.restore.enabled", kind: boolean, def: "true", doc: "The restore command."},
 			{key: "IPAuthenticationProvider.usexforwardedfor", kind: boolean, def: "false", doc: "Believe X-Forwarded-For in the ip scheme over HTTP."},
 		}},
-		{title: "Metrics and diagnosis", fate: notYet, why: "not built yet", rows: []row{
-			{key: "metricsProvider.className", kind: text, spell: fileOnly, def: "DefaultMetricsProvider", off: "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider", check: checkMetricsClass, doc: "Apache's Default, Null and Prometheus providers are recognised; mntr answers in the Default's form."},
-			{key: "metricsProvider.*", kind: text, spell: fileOnly, doc: "Settings of the provider."},
+		{title: "Diagnosis", fate: notYet, why: "not built yet", rows: []row{
 			{key: "jvm.pause.monitor", kind: boolean, spell: fileOnly, def: "false", doc: "Report pauses of the process."},
 			{key: "jvm.pause.info-threshold.ms", kind: number, spell: fileOnly, def: "1000", doc: "Shortest pause to log."},
 			{key: "jvm.pause.warn-threshold.ms", kind: number, spell: fileOnly, def: "10000", doc: "Shortest pause to warn about."},

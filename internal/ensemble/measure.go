@@ -21,7 +21,6 @@ type recorder struct {
 	node *node
 
 	status               zab.Status
-	looking              bool
 	roleSince, downSince time.Duration
 	proposed             []stamp // the latest batches, in order
 	learners             map[zab.LinkID]*learnerMeters
@@ -46,7 +45,9 @@ type learnerMeters struct {
 }
 
 func newRecorder(n *node) *recorder {
-	return &recorder{Quorum: &n.opt.Pipeline.Meters().Quorum, node: n, learners: map[zab.LinkID]*learnerMeters{}}
+	r := &recorder{Quorum: &n.opt.Pipeline.Meters().Quorum, node: n, learners: map[zab.LinkID]*learnerMeters{}}
+	r.Looking.Add(1) // a peer begins with an election, and does not announce it
+	return r
 }
 
 // stepped records a step that began at now, before its result is executed.
@@ -83,13 +84,13 @@ func (r *recorder) stepped(event zab.Event, o *zab.Out, now time.Duration) {
 }
 
 func (r *recorder) became(s zab.Status, now time.Duration) {
-	if looking := s.Role == proto.Looking; looking != r.looking {
+	if looking := s.Role == proto.Looking; looking != (r.status.Role == proto.Looking) {
 		if looking {
 			r.Looking.Add(1)
 		} else {
 			r.Election.Took(now - r.roleSince)
 		}
-		r.looking, r.roleSince = looking, now
+		r.roleSince = now
 	}
 	switch served, serves := r.status.Stage == zab.Broadcast, s.Stage == zab.Broadcast; {
 	case served && !serves:

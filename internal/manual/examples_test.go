@@ -131,8 +131,8 @@ func TestWrongExamplesFail(t *testing.T) {
 	}
 }
 
-// checkMetrics compares the keys in docs/monitoring.md with those of a leader, which
-// has them all.
+// checkMetrics looks up the keys of a leader's mntr in docs/metrics.md.
+// admin.TestMetricsPageIsUpToDate checks that the page lists no others.
 func checkMetrics(t *testing.T, s *shell) {
 	must(t, s.follow("```console"+`
 $ echo 1 > myid; cat > zoo.cfg <<END
@@ -150,11 +150,10 @@ $ ask mntr
 zk_leader_uptime…
 …
 `+"```"))
-	key := regexp.MustCompile(`\bzk_\w+[a-z]\b`)
-	served, listed := key.FindAllString(s.output(), -1), key.FindAllString(read(t, "docs/monitoring.md"), -1)
-	for _, k := range slices.Concat(served, listed) {
-		if inMntr, onPage := slices.Contains(served, k), slices.Contains(listed, k); inMntr != onPage {
-			t.Errorf("%s: in mntr %t, in docs/monitoring.md %t", k, inMntr, onPage)
+	page := read(t, "docs/metrics.md")
+	for _, m := range regexp.MustCompile(`\bzk_((?:avg_|min_|max_|cnt_|sum_|p\d+_)?(\w+))`).FindAllStringSubmatch(s.output(), -1) {
+		if !slices.ContainsFunc(m, func(name string) bool { return strings.Contains(page, "`"+name+"`") }) {
+			t.Errorf("%s is not in docs/metrics.md", m[0])
 		}
 	}
 }

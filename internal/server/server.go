@@ -177,8 +177,7 @@ func (s *Server) words() *admin.Admin {
 		ClientAddr: s.ClientAddr, TLS: s.tlsStatus, Failure: s.failure,
 		Stopping: s.stopping.Load, LogBlocked: s.store.Log().Blocked, LastSnapshot: s.store.LastSnapshot,
 		SecureConnections: s.ports.secure.each, SlowFsyncs: s.store.Log().Stats().Slow.Load,
-		Fsyncs: s.store.Log().Stats().Count.Load, Snapshots: s.keeper.Snapshots,
-		FsyncTime: func() time.Duration { return time.Duration(s.meters.Disk.Fsync.Read(0, time.Minute).Sum) },
+		FreeBytes: s.store.Free,
 	}
 	if s.driver != nil {
 		src.Ensemble = s.driver.Health

@@ -102,3 +102,6 @@ func (s *Store) keepRoom() error {
 	}
 	return nil
 }
+
+// Free returns the free bytes on the disk of dir.
+func (s *Store) Free(dir string) (int64, error) { return s.fs.Free(dir) }
