@@ -167,7 +167,12 @@ func TestEveryRoleAsRecorded(t *testing.T) {
 	run(leader, "srst")
 	has(t, ask(t, leader.Addr(), "srvr"), "Proposal sizes last/min/max: -1/-1/-1\n")
 
-	for _, id := range []int{4, 3, 1} {
+	// The leader ends last. Otherwise server 2 may win an election and wait initLimit for its voter.
+	order := []int{4, 1, 3}
+	if leader.ID == 1 {
+		order = []int{4, 3, 1}
+	}
+	for _, id := range order {
 		e.Kill(id)
 	}
 	servertest.Await(t, "read-only mode", func() bool { return ask(t, e.Addr(2), "isro") == "ro" })
