@@ -53,13 +53,14 @@ internal/prepare: jute proto internal/acl internal/tree
 internal/reply: jute proto
 internal/query: internal/meter jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
 internal/pipeline: internal/audit internal/meter jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
-internal/replica: proto internal/procs internal/storage internal/tree internal/pipeline
+internal/replica: proto internal/vfs internal/procs internal/storage internal/tree internal/pipeline
 internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
 internal/exporter: internal/admin internal/certs internal/config; github.com/prometheus/client_golang golang.org/x/net
+internal/adminhttp: internal/acl internal/admin internal/certs internal/config internal/ensemble internal/logs internal/secret internal/server
 zk: jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
@@ -67,7 +68,7 @@ internal/status:
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
-cmd/paddock: internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/servertest/process:
@@ -99,10 +100,10 @@ var fileOrder = map[string]string{
 	"jute": `text.go jute.go`,
 
 	"internal/ensemble": `queue.go budget.go packets.go options.go view.go applier.go disk.go upstream.go batch.go alarm_linux.go alarm_other.go
-		node.go oracle.go locate.go sync.go receive.go leadership.go
+		node.go oracle.go locate.go sync.go replace.go receive.go leadership.go
 		measure.go send.go listen.go role.go requests.go loop.go
-		driver.go health.go observers.go handover.go`,
-	"internal/replica": `flush.go keeper.go recover.go single.go`,
+		driver.go health.go observers.go handover.go restore.go`,
+	"internal/replica": `flush.go keeper.go recover.go backup.go single.go restore.go`,
 }
 
 // noClock lists the packages that get the time from their callers and never read a clock.
@@ -157,6 +158,7 @@ var mayStart = map[string]string{
 
 	"internal/control Instance.Start":  "an end of the context ends the wait for the server",
 	"internal/exporter Exporter.serve": "a port for Prometheus",
+	"internal/adminhttp Start":         "the admin server",
 
 	"internal/certs Load": "reloads the stores; warns of their end",
 
@@ -173,8 +175,8 @@ var mayStart = map[string]string{
 	"internal/reply Budget.discard":             "the collector, for what large answers leave",
 	"internal/pipeline system.AfterFunc":        "for the others of this package",
 
-	"internal/replica NewKeeper": "snapshots; purge",
-	"internal/replica NewSingle": "flush and commit",
+	"internal/replica NewKeeper":    "snapshots; purge",
+	"internal/replica Single.start": "flush and commit",
 
 	"internal/server Server.serveClients": "the client port",
 	"internal/server quotaLog":            "a log line out of the tree's lock",

@@ -160,11 +160,13 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	defer out.audit.Stopped()
 	go procs.Follow(ctx)
 	metrics := exporter.Start(cfg, s.Admin(), log)
+	stopAdmin := startAdminServer(s, cfg, log, out.level)
 	announce(log, cfg, s, time.Since(began))
 	control.NotifyReady(log)
 	select {
 	case err = <-s.Fatal():
 		metrics.Close()
+		stopAdmin()
 		s.Close()
 		return &exitError{server.StopStatus(err), fmt.Errorf("stopped: %w", err)}
 	case <-ctx.Done():
@@ -175,6 +177,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	time.AfterFunc(time.Second, func() { signal.Reset(syscall.SIGTERM, os.Interrupt) })
 	log.Info("shutting down: accepting no more connections, finishing the requests in flight")
 	metrics.Close()
+	stopAdmin()
 	drain, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
 	if err := s.Shutdown(drain); err != nil {

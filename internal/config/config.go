@@ -105,6 +105,7 @@ type Config struct {
 	SASL                         SASL
 
 	FourLetterWords Whitelist // 4lw.commands.whitelist
+	Admin           AdminServer
 
 	Metrics Metrics
 

@@ -167,7 +167,7 @@ func (l *loader) resolveSizes() {
 func (l *loader) resolveAuth() {
 	c := l.cfg
 	c.AuthProviders = map[string]bool{"ip": true}
-	if c.Secure.Port > 0 || c.Secure.Enabled() {
+	if c.Secure.Port > 0 || c.Secure.Enabled() || c.Admin.NeedClientAuth {
 		c.AuthProviders["x509"] = true
 	}
 	if c.Digest.Enabled {

@@ -20,7 +20,7 @@ type section struct {
 
 // table has every key. docs/configuration.md is generated from it.
 var table = sync.OnceValue(func() []section {
-	all := slices.Concat(standaloneTable(), ensembleTable(), securePortTable(), storesTable(), metricsTable(), laterTable())
+	all := slices.Concat(standaloneTable(), ensembleTable(), securePortTable(), storesTable(), adminTable(), metricsTable(), laterTable())
 	for _, s := range all {
 		for i := range s.rows {
 			r := &s.rows[i]

@@ -5,21 +5,6 @@ package config
 // laterTable returns the keys that are accepted with a warning: their feature is not built yet, or does not apply.
 func laterTable() []section {
 	return []section{
-		{title: "HTTP admin server", fate: notYet, why: "the HTTP admin server is not built yet", rows: []row{
-			{key: "admin.enableServer", kind: boolean, def: "true", off: "false", doc: "The HTTP admin server. Nothing is listening yet, whatever the value."},
-			{key: "admin.serverAddress", kind: text, def: "0.0.0.0", doc: "Its address."},
-			{key: "admin.serverPort", kind: port, def: "8080", hi: 65535, doc: "Its port."},
-			{key: "admin.commandURL", kind: text, def: "/commands", doc: "Prefix of its commands."},
-			{key: "admin.idleTimeout", kind: number, def: "30000", lo: any32, doc: "Idle timeout, in ms."},
-			{key: "admin.httpVersion", kind: number, def: "11", doc: "HTTP version of clear-text upgrades."},
-			{key: "admin.portUnification", kind: boolean, def: "false", doc: "Accept TLS and plain."},
-			{key: "admin.forceHttps", kind: boolean, def: "false", doc: "Accept only TLS."},
-			{key: "admin.needClientAuth", kind: boolean, def: "false", doc: "Ask for a client certificate."},
-			{key: "admin.rateLimiterIntervalInMS", kind: number, def: "300000", doc: "Time between snapshot or restore commands."},
-			{key: "admin.snapshot.enabled", kind: boolean, def: "true", doc: "The snapshot command."},
-			{key: "admin.restore.enabled", kind: boolean, def: "true", doc: "The restore command."},
-			{key: "IPAuthenticationProvider.usexforwardedfor", kind: boolean, def: "false", doc: "Believe X-Forwarded-For in the ip scheme over HTTP."},
-		}},
 		{title: "Diagnosis", fate: notYet, why: "not built yet", rows: []row{
 			{key: "jvm.pause.monitor", kind: boolean, spell: fileOnly, def: "false", doc: "Report pauses of the process."},
 			{key: "jvm.pause.info-threshold.ms", kind: number, spell: fileOnly, def: "1000", doc: "Shortest pause to log."},
@@ -58,6 +43,8 @@ func laterTable() []section {
 		}},
 		{title: "Java classes and logging", fate: noEffect, rows: []row{
 			{key: "serverCnxnFactory", why: "there is one network layer here", doc: "NIO or Netty; either name is accepted."},
+			{key: "admin.httpVersion", kind: number, def: "11", off: "11", why: "the admin server speaks HTTP/1.0 and 1.1",
+				doc: "Version of HTTP inside TLS."},
 			{key: "jmx.log4j.disable", why: "there is no JMX here", doc: "JMX beans of the log."},
 			{key: "audit.impl.class", why: "a Java class cannot be loaded", off: "org.apache.zookeeper.audit.Slf4jAuditLogger", doc: "The writer of the audit log."},
 			{key: "root.logger", why: "log.level and log.toFile replace it", doc: "Set by the scripts of older releases."},

@@ -77,6 +77,9 @@ func (l *loop) handle(event zab.Event) {
 			l.batch.add(ev.Entries, l.now())
 		}
 		return
+	case replacement:
+		ev.begun <- l.replace(ev)
+		return
 	case zab.Barrier, zab.HandOver:
 		l.propose() // both must come after every earlier proposal
 	case zab.Received:
@@ -104,6 +107,24 @@ func (l *loop) handle(event zab.Event) {
 		l.role.restoring = false
 	}
 	l.step(event)
+}
+
+// replace begins r, and reports whether the peer has accepted it.
+func (l *loop) replace(r replacement) bool {
+	if l.stop.Err() != nil || !l.role.leads(r.epoch) {
+		return false
+	}
+	o := l.peer.Step(l.now(), r.Replace)
+	if err := l.execute(o); err != nil {
+		l.fail(err)
+		return false
+	}
+	if o.Restore == nil || !o.Restore.Replace {
+		return false
+	}
+	l.role.restoring = true
+	l.install(r, o.Restore.Zxid)
+	return true
 }
 
 // propose steps the collected proposals.
@@ -139,7 +160,7 @@ func (l *loop) execute(o *zab.Out) error {
 	if len(o.Commit) > 0 {
 		l.commit(o.Commit)
 	}
-	if o.Restore != nil {
+	if o.Restore != nil && !o.Restore.Replace {
 		l.role.restoring = true
 		l.restore(*o.Restore)
 	}

@@ -31,6 +31,8 @@ type node struct {
 	links   *peernet.Links
 	ballots *peernet.Ballots
 
+	restores atomic.Int64 // how often a leader has replaced or truncated the history
+
 	stop    context.Context // ends with Close or a failure
 	cancel  context.CancelFunc
 	failure atomic.Pointer[error]

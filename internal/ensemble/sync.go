@@ -83,6 +83,7 @@ func (n *node) snap(link zab.LinkID, p proto.Packet) peernet.Item {
 // restore loads a leader's tree, or truncates the log after the disk operations queued so far.
 // Restored reports the result.
 func (n *node) restore(r zab.Restore) {
+	n.restores.Add(1)
 	if r.Link != 0 {
 		load := func(in *bufio.Reader) error { return n.loadSnap(in, r.Zxid) }
 		if !n.links.LoadBody(r.Link, load) {
@@ -141,14 +142,7 @@ func (n *node) loadSnap(in *bufio.Reader, z proto.Zxid) error {
 // reload replaces the tree by what is on disk.
 func (n *node) reload() error {
 	n.applier.wait()
-	release := n.opt.Keeper.LockForReplace()
-	defer release()
-	err := n.opt.Pipeline.Restore(func(l *tree.Loader) error {
-		_, err := replica.Load(n.opt.Store, l, n.log)
-		return err
-	}, false)
-	n.opt.Keeper.Foreign(err != nil)
-	return err
+	return n.opt.Keeper.Reload(n.opt.Pipeline)
 }
 
 // probe searches the log on disk for a learner that is far behind. That is too slow for the

@@ -55,7 +55,8 @@ func newShell(t *testing.T, bin string) *shell {
 	cmd := exec.Command("bash")
 	cmd.Dir = s.dir
 	cmd.Env = append(slices.DeleteFunc(cmd.Environ(), serverSetting.MatchString),
-		"PATH="+bin+":"+os.Getenv("PATH"), "XDG_DATA_HOME="+s.dir+"/.local/share", "LC_ALL=C", "GOWORK=off")
+		"PATH="+bin+":"+os.Getenv("PATH"), "XDG_DATA_HOME="+s.dir+"/.local/share", "LC_ALL=C", "GOWORK=off",
+		"JVMFLAGS=-Dzookeeper.admin.enableServer=false")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	s.stdin, err = cmd.StdinPipe()
 	must(t, err)

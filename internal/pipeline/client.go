@@ -232,4 +232,7 @@ func (c *Client) abort(why string) {
 	c.link.Hangup(why)
 }
 
+// Disconnect closes the connection. The session stays.
+func (c *Client) Disconnect() { c.link.Hangup("") }
+
 const whyMoved = "its session has moved to another server"

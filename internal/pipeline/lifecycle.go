@@ -40,10 +40,15 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 // Start serves as a single server, which has no local sessions.
 func (p *Pipeline) Start(log Replicator) {
 	p.opt.LocalSessions = false
+	p.LeadAlone(log)
+	p.stops = []func(){p.startExpiry(), p.startReaper()}
+}
+
+// LeadAlone makes a single server take writes, at its start or after Pause and Restore.
+func (p *Pipeline) LeadAlone(log Replicator) {
 	l := newLeader(p, log, p.adoptTree(false))
 	p.become(l, func() {})
 	l.closeOrphans()
-	p.stops = []func(){p.startExpiry(), p.startReaper()}
 }
 
 // StartEnsemble serves as a member of an ensemble, beginning with an election.

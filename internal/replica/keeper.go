@@ -45,6 +45,8 @@ type Keeper struct {
 	busy sync.Mutex
 	// foreign is guarded by busy: see Foreign.
 	foreign bool
+	// written is the zxid of the last snapshot, which the log lacks if a leader sent it. busy guards it.
+	written proto.Zxid
 	// hurry counts the goroutines that wait for the current snapshot, which then stops
 	// yielding to the log.
 	hurry atomic.Int32
@@ -128,19 +130,25 @@ func (k *Keeper) Snapshot() error { return k.snapshot(nil) }
 
 func (k *Keeper) snapshot(covered func(proto.Zxid) error) error {
 	defer k.Hold()()
+	_, _, err := k.take(k.tree.Snapshot, covered)
+	return err
+}
+
+// take writes the snapshot that open begins, and logs that. The caller has called Hold.
+func (k *Keeper) take(open func() *tree.Snapshot, covered func(proto.Zxid) error) (string, proto.Zxid, error) {
 	if k.foreign && covered != nil {
-		return errForeign
+		return "", 0, errForeign
 	}
 	start := time.Now()
-	path, zxid, err := write(k.store, k.tree, k.giveWay, covered)
+	path, zxid, err := write(k.store, open, k.giveWay, covered)
 	if err != nil {
-		return err
+		return "", 0, err
 	}
-	k.foreign = false
+	k.foreign, k.written = false, zxid
 	k.count.Add(1)
 	k.store.Meters().Snapshot.Took(time.Since(start))
 	k.opt.Logger.Info("snapshot written", "file", path, "zxid", zxid, "took", time.Since(start).Round(time.Millisecond))
-	return nil
+	return path, zxid, nil
 }
 
 // Hold stops snapshots and purging until release is called.
@@ -253,23 +261,24 @@ func (k *Keeper) purge() {
 
 // Snapshot writes a snapshot of the current tree.
 func Snapshot(store *storage.Store, t *tree.Tree) error {
-	_, _, err := write(store, t, nil, nil)
+	_, _, err := write(store, t.Snapshot, nil, nil)
 	return err
 }
 
 // write writes a snapshot, and starts again if old files had to be removed to make space. It
 // calls pause to yield to the log. It calls covered with the snapshot's last transaction
 // before the file gets its name. Both may be nil.
-func write(store *storage.Store, t *tree.Tree, pause func(time.Duration), covered func(proto.Zxid) error) (path string, zxid proto.Zxid, err error) {
+func write(store *storage.Store, open func() *tree.Snapshot, pause func(time.Duration),
+	covered func(proto.Zxid) error) (path string, zxid proto.Zxid, err error) {
 	err = store.WithRoom(func() error {
-		path, zxid, err = writeOnce(store, t, pause, covered)
+		path, zxid, err = writeOnce(store, open(), pause, covered)
 		return err
 	})
 	return path, zxid, err
 }
 
-func writeOnce(store *storage.Store, t *tree.Tree, pause func(time.Duration), covered func(proto.Zxid) error) (path string, zxid proto.Zxid, err error) {
-	snap := t.Snapshot()
+func writeOnce(store *storage.Store, snap *tree.Snapshot, pause func(time.Duration),
+	covered func(proto.Zxid) error) (path string, zxid proto.Zxid, err error) {
 	defer snap.Close()
 	w, err := store.CreateSnapshot(snap.Zxid)
 	if err != nil {

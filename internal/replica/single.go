@@ -55,9 +55,17 @@ type batch struct {
 
 // NewSingle returns the Replicator of pipe. It owns the log of store until Close.
 func NewSingle(store *storage.Store, pipe *pipeline.Pipeline, opt Options) *Single {
-	s := &Single{opt: opt, log: store.Log(), pipe: pipe, ready: make(chan struct{}, 1)}
-	s.writer.Go(s.write)
+	s := &Single{opt: opt, log: store.Log(), pipe: pipe}
+	s.start()
 	return s
+}
+
+// start accepts proposals and starts the writer.
+func (s *Single) start() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.ready, s.closed = make(chan struct{}, 1), false
+	s.writer.Go(s.write)
 }
 
 // Propose encodes transactions into the next batch.

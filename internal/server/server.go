@@ -50,6 +50,8 @@ type Options struct {
 type Server struct {
 	Recovered storage.Recovered // what was found in the data directory
 
+	authority *acl.Authority
+
 	cfg    *config.Config
 	log    *slog.Logger
 	store  *storage.Store
@@ -83,7 +85,7 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, log: log, fatal: make(chan error, 1), wired: make(chan struct{})}
+	s := &Server{authority: authority, cfg: cfg, log: log, fatal: make(chan error, 1), wired: make(chan struct{})}
 	if err = s.listen(); err == nil {
 		err = s.start(authority, opt)
 	}

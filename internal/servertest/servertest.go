@@ -43,6 +43,7 @@ type Options struct {
 // settings returns Settings on top of the defaults.
 func (o Options) settings() map[string]string {
 	all := config.Embedded(o.DataDir).Base
+	all["admin.enableServer"] = "false" // child processes would compete for its port
 	maps.Copy(all, o.Settings)
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	return all

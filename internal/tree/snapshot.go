@@ -22,6 +22,9 @@ type Snapshot struct {
 	limit    Ref
 	done     []uint64      // bitmap of the Refs already written
 	oldACL   map[Ref]aclID // ACLs as of Zxid, for znodes whose ACL has changed since
+
+	moment *Moment // set by ExactSnapshot
+	digest uint64  // likewise
 }
 
 // SnapshotACL is an ACL and the key by which znodes refer to it.
@@ -38,6 +41,10 @@ const snapshotBatch = 256
 func (t *Tree) Snapshot() *Snapshot {
 	t.lock.lock()
 	defer t.lock.unlock()
+	return t.snapshot()
+}
+
+func (t *Tree) snapshot() *Snapshot {
 	s := &Snapshot{Zxid: t.zxid, Znodes: t.nodes.live, t: t, sessions: View{t: t}.Sessions(), limit: t.nodes.next, oldACL: map[Ref]aclID{}}
 	s.done = make([]uint64, s.limit/64+1)
 	for id, e := range t.acls.lists {
@@ -52,6 +59,9 @@ func (t *Tree) Snapshot() *Snapshot {
 
 // Close ends the snapshot.
 func (s *Snapshot) Close() {
+	if s.moment != nil {
+		s.moment.Close()
+	}
 	s.t.lock.lock()
 	defer s.t.lock.unlock()
 	s.t.snaps = slices.DeleteFunc(s.t.snaps, func(o *Snapshot) bool { return o == s })
@@ -67,6 +77,9 @@ func (s *Snapshot) ACLs() []SnapshotACL { return s.lists }
 // End returns the zxid of the last transaction applied and the digest of the
 // tree after it.
 func (s *Snapshot) End() (proto.Zxid, uint64) {
+	if s.moment != nil {
+		return s.Zxid, s.digest
+	}
 	v := s.t.View(0)
 	defer v.Close()
 	return v.Zxid(), v.Digest()
@@ -89,6 +102,9 @@ type snapNode struct {
 // Nodes calls yield for each znode, parents first; the root's path is "". The
 // bytes are valid during the call. No lock is held while yield runs.
 func (s *Snapshot) Nodes(yield func(path, data []byte, aclKey int64, st *proto.StatPersisted) error) error {
+	if s.moment != nil {
+		return s.exactNodes(yield)
+	}
 	var (
 		batch []snapNode
 		bytes []byte

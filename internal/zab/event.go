@@ -258,6 +258,9 @@ type Restore struct {
 	// Reload, with Link 0, loads the tree from disk after the truncation, because it holds
 	// transactions that the log no longer has.
 	Reload bool
+	// Replace answers the event of that name. The driver executes the rest of Out first. Then it
+	// makes the new data the snapshot of Zxid, and loads it.
+	Replace bool
 }
 
 // DiskOp is one operation on the log, the epoch files or the snapshots. One

@@ -49,6 +49,7 @@ type Peer struct {
 	ops, saved uint64 // disk operations given out, and done
 	marks      []mark // what waits for them, in order
 	restoring  *restoring
+	held       held
 
 	role     proto.PeerState
 	stage    Stage
@@ -147,6 +148,10 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 		p.barrier(ev)
 	case Oracle:
 		p.election.oracle.answer(p.now, p.opt.sync(), ev.Yes)
+	case Replace:
+		if p.lead != nil {
+			p.lead.replace(ev)
+		}
 	case HandOver:
 		if p.lead != nil {
 			p.lead.handOver(ev)
@@ -205,7 +210,7 @@ func (p *Peer) time() {
 		p.settle()
 	}
 	p.out.Votes = append(p.out.Votes, p.election.take()...)
-	wake := p.election.wake()
+	wake := min(p.election.wake(), p.release())
 	if p.lead != nil {
 		wake = min(wake, p.lead.wake())
 	}

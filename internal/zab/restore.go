@@ -5,6 +5,7 @@ package zab
 // restoring is a Restore that is not answered yet.
 type restoring struct {
 	snap, reload bool
+	replace      bool
 	truncate     bool           // by a leader's TRUNC
 	then         func(Restored) // nil once the role that asked is gone
 }
@@ -13,7 +14,7 @@ type restoring struct {
 // ends before.
 func (p *Peer) restore(r Restore, then func(Restored)) {
 	p.out.Restore = &r
-	p.restoring = &restoring{snap: r.Link != 0, reload: r.Reload, then: then}
+	p.restoring = &restoring{snap: r.Link != 0, reload: r.Reload, replace: r.Replace, then: then}
 }
 
 // wasRestored handles the answer to a Restore.
@@ -37,6 +38,9 @@ func (p *Peer) wasRestored(ev Restored) {
 	case ev.Err != nil:
 		p.out.Stop = ev.Err
 		return
+	case r.replace:
+		p.last, p.logged, p.durable, p.decided, p.pending = ev.Zxid, ev.Zxid, ev.Zxid, ev.Zxid, nil
+		p.window.clear()
 	default:
 		p.truncate(ev.Zxid)
 		p.logged = min(p.logged, ev.Zxid)

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package adminhttp
+
+import (
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/admin"
+)
+
+// limiter admits one request at a time, and one in each interval.
+type limiter struct {
+	interval        time.Duration
+	limited, failed *atomic.Int64 // count the requests
+
+	busy sync.Mutex
+	next time.Time
+}
+
+var errTooSoon = refusal{status: http.StatusTooManyRequests}
+
+// do calls f, or returns errTooSoon.
+func (l *limiter) do(f func() error) error {
+	if !l.busy.TryLock() {
+		l.limited.Add(1)
+		return errTooSoon
+	}
+	defer l.busy.Unlock()
+	if time.Now().Before(l.next) {
+		l.limited.Add(1)
+		return errTooSoon
+	}
+	l.next = time.Now().Add(l.interval)
+	err := f()
+	if err != nil {
+		l.failed.Add(1)
+	}
+	return err
+}
+
+// checkEnabled returns a refusal if the configuration rules out snapshot or restore.
+func (s *Server) checkEnabled(enabled bool) error {
+	switch {
+	case !enabled:
+		return refusal{status: http.StatusServiceUnavailable}
+	case !s.cfg.SerializeLastZxid:
+		return refusal{http.StatusInternalServerError, "serializeLastProcessedZxid.enabled is false"}
+	}
+	return nil
+}
+
+func (s *Server) snapshot(x exchange) error {
+	if err := s.checkEnabled(s.cfg.Admin.Snapshot); err != nil {
+		return err
+	}
+	return s.snapshots.do(func() error { return s.sendSnapshot(x) })
+}
+
+func (s *Server) sendSnapshot(x exchange) error {
+	file, zxid, err := s.zk.Backup()
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	size, err := file.Size()
+	if err != nil {
+		return err
+	}
+	h, length := x.Header(), strconv.FormatInt(size, 10)
+	h["last_zxid"], h["snapshot_size"] = []string{zxid.String()}, []string{length} // Set would change their case
+	if q := x.req.URL.Query(); q.Has("streaming") && !strings.EqualFold(q.Get("streaming"), "true") {
+		x.reply(http.StatusOK, admin.Result("snapshot", nil, nil))
+		return nil
+	}
+	h.Set("Content-Type", "application/octet-stream")
+	h.Set("Content-Length", length)
+	if _, err := io.Copy(x, file); err != nil { // the client sees that the body is short
+		s.log.Warn("a snapshot was not sent whole", "peer", x.req.RemoteAddr, "err", err)
+	}
+	return nil
+}
+
+func (s *Server) restore(x exchange) error {
+	if err := s.checkEnabled(s.cfg.Admin.Restore); err != nil {
+		return err
+	}
+	if x.req.ContentLength == 0 {
+		return refusal{status: http.StatusBadRequest}
+	}
+	if err := s.zk.MayRestore(); err != nil {
+		return err
+	}
+	return s.restores.do(func() error {
+		began := time.Now()
+		zxid, err := s.zk.Restore(x.req.Context(), x)
+		if err != nil {
+			return err
+		}
+		s.zk.Meters().Admin.Restore.Took(time.Since(began))
+		s.log.Warn("a backup has replaced the data", "its_zxid", zxid, "peer", x.req.RemoteAddr)
+		x.reply(http.StatusOK, admin.Result("restore", admin.Object{{Key: "last_zxid", Value: int64(zxid)}}, nil))
+		return nil
+	})
+}

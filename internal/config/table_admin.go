@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import "time"
+
+// AdminServer holds the settings of the HTTP admin server. Config.QuorumTLS has its certificates.
+type AdminServer struct {
+	Enabled     bool
+	Host        string
+	Port        int // 0 is any free port
+	CommandURL  string
+	IdleTimeout time.Duration // 0 is none
+
+	PortUnification, ForceHTTPS, NeedClientAuth bool
+
+	Interval                 time.Duration // between two restores
+	Snapshot, Restore, Pprof bool
+	ForwardedFor             bool
+}
+
+// AdminSnapshotInterval returns the least time between two snapshot commands. Apache's server
+// reads the default as microseconds there, and frequent backups rely on that.
+func (c *Config) AdminSnapshotInterval() time.Duration {
+	if _, ok := c.Given["admin.rateLimiterIntervalInMS"]; ok {
+		return c.Admin.Interval
+	}
+	return c.Admin.Interval / 1000
+}
+
+func adminTable() []section {
+	return []section{{title: "HTTP admin server", rows: []row{
+		{key: "admin.enableServer", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Enabled },
+			doc: "Run the [admin server](admin-server.md)."},
+		{key: "admin.serverAddress", def: "127.0.0.1", empty: "the admin server listens on loopback",
+			bind: func(c *Config) any { return &c.Admin.Host },
+			doc:  "Its address. `0.0.0.0` is every interface."},
+		{key: "admin.serverPort", kind: port, def: "8080", hi: 65535, bind: func(c *Config) any { return &c.Admin.Port },
+			doc: "Its port; 0 is any free one."},
+		{key: "admin.commandURL", def: "/commands", empty: "the commands are directly below /",
+			bind: func(c *Config) any { return &c.Admin.CommandURL },
+			doc:  "Prefix of its commands."},
+		{key: "admin.idleTimeout", kind: span, unit: ms, def: "30000", lo: any32, floor: true,
+			bind: func(c *Config) any { return &c.Admin.IdleTimeout },
+			doc:  "A connection that makes no progress for this long is closed. 0 or less is never."},
+		{key: "admin.portUnification", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.PortUnification },
+			doc: "Accept both HTTPS and HTTP."},
+		{key: "admin.forceHttps", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.ForceHTTPS },
+			doc: "Accept only HTTPS. It wins over `admin.portUnification`."},
+		{key: "admin.needClientAuth", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.NeedClientAuth },
+			doc: "HTTPS needs a client certificate."},
+		{key: "admin.rateLimiterIntervalInMS", kind: span, unit: ms, def: "300000",
+			bind: func(c *Config) any { return &c.Admin.Interval },
+			doc:  "Least time between two restores, and between two snapshots. If it is not set, snapshots need only 300 ms."},
+		{key: "admin.snapshot.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Snapshot },
+			doc: "Allow the command `snapshot`."},
+		{key: "admin.restore.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Restore },
+			doc: "Allow the command `restore`."},
+		{key: "admin.pprof.enabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.Pprof },
+			doc: "Serve Go's profiles below `/debug/pprof/`, without authentication. Only paddock has this key."},
+		{key: "IPAuthenticationProvider.usexforwardedfor", kind: boolean, def: "false",
+			bind: func(c *Config) any { return &c.Admin.ForwardedFor },
+			doc:  "The `ip` scheme takes the first address of `X-Forwarded-For`. Use it only behind a proxy that replaces this header."},
+	}}}
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package replica
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Restore replaces the server's data by b, durably. Zxids go on after both the log's and b's.
+// Calls must not overlap each other or Close.
+func (s *Single) Restore(b Backup) error {
+	staged, err := s.opt.Keeper.Stage(b.Tree)
+	if err != nil {
+		return err
+	}
+	defer staged.Close()
+	s.pipe.Pause()
+	s.stop()
+	if s.writer.Wait(); s.failure != nil {
+		return errors.New("the log has failed")
+	}
+	// All proposals are applied, and this goroutine owns the log.
+	v := s.opt.Keeper.tree.View(0)
+	z := max(v.Zxid(), b.Zxid) + 1
+	v.Close()
+	if err = staged.Publish(z); err == nil {
+		err = s.opt.Keeper.Reload(s.pipe)
+	}
+	if err != nil { // the disk may have either state
+		s.failure = fmt.Errorf("restoring a backup: %w", err)
+		s.opt.OnFatal(s.failure)
+		return s.failure
+	}
+	s.start()
+	s.pipe.LeadAlone(s)
+	return nil
+}
