@@ -325,7 +325,7 @@ func (l *loader) warnUnhonoured() {
 		switch {
 		case r.fate == noEffect:
 			head = "accepted without effect (" + r.why + ")"
-		case s.key == l.ownLine || r.fate == ensemble && l.cfg.Distributed():
+		case s.key == l.ownLine || r.fate == ensemble && (l.cfg.Distributed() || l.cfg.Admin.uses(s.key)):
 			continue
 		case r.fate != notYet && !l.cfg.Distributed():
 			head = "no effect on a standalone server"

@@ -2,7 +2,10 @@
 
 package config
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // AdminServer holds the settings of the HTTP admin server. Config.QuorumTLS has its certificates.
 type AdminServer struct {
@@ -17,6 +20,11 @@ type AdminServer struct {
 	Interval                 time.Duration // between two restores
 	Snapshot, Restore, Pprof bool
 	ForwardedFor             bool
+}
+
+// uses reports whether the admin server needs a key that is otherwise for ensembles.
+func (a AdminServer) uses(key string) bool {
+	return (a.ForceHTTPS || a.PortUnification) && (strings.HasPrefix(key, "ssl.quorum.") || key == "sslQuorumReloadCertFiles")
 }
 
 // AdminSnapshotInterval returns the least time between two snapshot commands. Apache's server
