@@ -104,7 +104,9 @@ func foregroundCommand() *cobra.Command {
 			cmd.SetErr(stdout)
 			err := cmd.Parent().RunE(cmd, args)
 			if e, ok := errors.AsType[*exitError](err); ok && lastWords[e.code] != "" {
-				fmt.Fprintln(stdout, "paddock:", err)
+				if err.Error() != "" {
+					fmt.Fprintln(stdout, "paddock:", err)
+				}
 				fmt.Fprintln(stderr, lastWords[e.code])
 				return &exitError{e.code, control.ErrReported}
 			}

@@ -128,6 +128,13 @@ func TestScriptEnvironmentFiles(t *testing.T) {
 	in.expect("./link --config other start", 0)
 }
 
+func TestScriptNamesTheLogFiles(t *testing.T) {
+	in := install(t)
+	in.configure(installedConf+"zoo.cfg", "log.toFile=true", "audit.enable=true", "auditlog.file=audit.log")
+	in.expect("zkServer.sh start && ZOO_LOG_FILE=my.log zkServer.sh restart && zkServer.sh stop", 0)
+	in.expect("cd opt/zookeeper/logs && grep -c msg=stopped *", 0, "my.log:1", "zookeeper-me-server-here.log:1", "audit.log:0")
+}
+
 func TestScriptsPassArgumentsAndStatus(t *testing.T) {
 	in := install(t)
 	in.expect(`echo 'printf "[%s]" "$@"; exit 7' > fake; chmod +x fake`, 0)
