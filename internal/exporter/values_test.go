@@ -7,6 +7,7 @@ import (
 	"net"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -123,6 +124,23 @@ func TestConnections(t *testing.T) {
 	await(t, e, series{"ensemble_auth_success": 1, "ensemble_auth_skip": 1, "ensemble_auth_fail": 0, "connection_drop_count": 0,
 		"close_session_prep_time_count": 1, `write_per_namespace_count{key="c\"ü"}`: 1},
 		"sessionless_connections_expired snapshottime_count")
+}
+
+func TestThrottles(t *testing.T) {
+	s := servertest.Start(t, options(keys{"request_throttle_max_requests": "1", "flushDelay": "20",
+		"connection_throttle_tokens": "5", "connection_throttle_fill_time": "3600000"}))
+	e := export(t, s)
+	clients := []*zk.Client{connect(t, s), connect(t, s), connect(t, s)}
+	servertest.Await(t, "a throttled request", func() bool {
+		var writes sync.WaitGroup
+		for _, c := range clients {
+			writes.Go(func() { must(c.Set(t.Context(), "/", nil, -1)) })
+		}
+		writes.Wait()
+		return parse(scrape(t, e))["request_throttle_wait_count"] > 0
+	})
+	await(t, e, series{"connection_token_deficit_sum": 0 + 1 + 2, "stale_requests": 0},
+		"request_throttle_queue_time_ms_sum sync_processor_queue_time_ms_sum")
 }
 
 func TestCertificateTimeLeft(t *testing.T) {

@@ -45,6 +45,7 @@ func (p *Pipeline) Commit(batch []Entry) (err error) {
 	now, last := p.now(), batch[len(a.items)-1].Zxid
 	w := p.tree.Write(&p.notifier)
 	locked := p.now()
+	a.nowMs = p.opt.Scheduler.Now().UnixMilli()
 	a.viewer.View, a.viewer.open, a.viewer.pinned = w.View(), true, true
 	for i := range a.items {
 		p.apply(w, &a.items[i], now)
@@ -101,6 +102,7 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 	p.notifier.zxid = t.Zxid
 	a.record, code = execute(w, t, prepared, a.record[:0])
 	p.measureChange(t.Body)
+	a.age.Took(time.Duration(a.nowMs-t.Time) * time.Millisecond)
 	p.digests.compare(&p.shared, w.View().Digest(), t)
 	if t.Zxid%digestEvery == 0 && p.opt.Digest && p.digests.excused == 0 {
 		p.digestLog.add(Digest{t.Zxid, w.View().Digest()})
@@ -131,6 +133,7 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 		p.accept(c, created, &reply.Header{Op: r.op, Zxid: t.Zxid, Received: r.received, Sent: now})
 		p.notifier.flushLater(c)
 	}
+	a.noteAnswered(r)
 	a.answered = append(a.answered, r)
 }
 

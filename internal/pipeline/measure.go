@@ -117,38 +117,33 @@ func (p *Pipeline) measureCommit(began, locked, applied time.Duration) {
 	m.Commit.Took(now - began)
 	m.ApplyBatch.Add(len(a.items))
 	m.InFlight.Add(int(p.outstanding.n.Load()))
-	p.measurePropagation()
+	a.age.Flush()
 	a.written.Flush()
 	a.viewer.report(&p.shared)
 	p.opt.Meters.Reads.ByApplier.Add(a.viewer.dequeued)
 	a.viewer.dequeued = 0
 }
 
-// measureAnswered records the batch's writes of this server's clients, and returns their number.
-func (p *Pipeline) measureAnswered(committed, now time.Duration) (n int) {
-	m := &p.opt.Meters.Writes
-	replicated, total := meter.Run{To: &m.Replicate}, meter.Run{To: &m.Latency}
-	for _, r := range p.applying.answered {
-		if r.client != nil {
-			n++
-			replicated.Took(committed - max(r.handed, r.received))
-			total.Took(now - r.received)
-		}
+// noteAnswered notes the times of a write while it is in the processor's cache.
+func (a *batchState) noteAnswered(r *request) {
+	if r.client == nil {
+		return
 	}
-	replicated.Flush()
-	total.Flush()
-	return n
+	if n := len(a.bursts); n > 0 && a.bursts[n-1].received == r.received && a.bursts[n-1].handed == r.handed {
+		a.bursts[n-1].writes++
+	} else {
+		a.bursts = append(a.bursts, writeBurst{r.received, r.handed, 1})
+	}
 }
 
-func (p *Pipeline) measurePropagation() {
-	nowMs, age := p.opt.Scheduler.Now().UnixMilli(), meter.Run{To: &p.opt.Meters.Writes.Propagation}
-	for i := range p.applying.items {
-		it := &p.applying.items[i]
-		t := &it.txn
-		if it.own != nil {
-			t = &it.own.write.Txn
-		}
-		age.Took(time.Duration(nowMs-t.Time) * time.Millisecond)
+// measureAnswered records the batch's writes of this server's clients, and returns their number.
+func (p *Pipeline) measureAnswered(committed, now time.Duration) (n int) {
+	a, m := &p.applying, &p.opt.Meters.Writes
+	for _, b := range a.bursts {
+		n += b.writes
+		m.Replicate.TookEach(committed-max(b.handed, b.received), b.writes)
+		m.Latency.TookEach(now-b.received, b.writes)
 	}
-	age.Flush()
+	a.bursts = a.bursts[:0]
+	return n
 }

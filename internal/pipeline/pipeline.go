@@ -53,8 +53,19 @@ type batchState struct {
 	viewer         viewer // for the reads that it answers
 	record         []byte // of the reply being built
 	answered       []*request
-	written        meter.Traffic
 	closedSessions []*session.Session
+
+	// For the meters.
+	written meter.Traffic
+	nowMs   int64     // since 1970
+	age     meter.Run // of the transactions
+	bursts  []writeBurst
+}
+
+// writeBurst is a number of writes that have gone their way together.
+type writeBurst struct {
+	received, handed time.Duration
+	writes           int
 }
 
 // item is a committed transaction.

@@ -38,7 +38,6 @@ type Keeper struct {
 	owed  atomic.Int32  // snapshots that Logged has asked for and that are not finished
 	stop  chan struct{}
 	wg    sync.WaitGroup
-	count atomic.Int64
 
 	// busy is held while a snapshot is written or old files are removed, and by
 	// Hold.
@@ -117,9 +116,6 @@ func (k *Keeper) worthIt() bool {
 	return k.since >= v.Nodes()/2 || k.store.Log().SinceSnapshot() >= v.DataSize()+znodeBytes*int64(v.Nodes())
 }
 
-// Snapshots is the number of snapshots written so far.
-func (k *Keeper) Snapshots() int64 { return k.count.Load() }
-
 // Foreign records whether the tree, or a part of it, came from another server and does not
 // match the log. Automatic snapshots then stop until Snapshot is called. The caller must have
 // called Hold.
@@ -145,7 +141,6 @@ func (k *Keeper) take(open func() *tree.Snapshot, covered func(proto.Zxid) error
 		return "", 0, err
 	}
 	k.foreign, k.written = false, zxid
-	k.count.Add(1)
 	k.store.Meters().Snapshot.Took(time.Since(start))
 	k.opt.Logger.Info("snapshot written", "file", path, "zxid", zxid, "took", time.Since(start).Round(time.Millisecond))
 	return path, zxid, nil

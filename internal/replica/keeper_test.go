@@ -111,14 +111,14 @@ func TestManyShortLogs(t *testing.T) {
 		then(k)
 	}
 	early := func(k *Keeper) {
-		if len(k.due) > 0 || k.Snapshots() > 0 {
+		if len(k.due) > 0 || k.store.Meters().Snapshot.Read(0, time.Minute).Count > 0 {
 			t.Errorf("a snapshot after %d logs", epoch)
 		}
 	}
 	serve(60, early)
 	serve(40, early)
 	serve(1, func(k *Keeper) {
-		for end := time.Now().Add(10 * time.Second); k.Snapshots() == 0; time.Sleep(time.Millisecond) {
+		for end := time.Now().Add(10 * time.Second); k.store.Meters().Snapshot.Read(0, time.Minute).Count == 0; time.Sleep(time.Millisecond) {
 			if time.Now().After(end) {
 				t.Fatalf("no snapshot after %d logs", epoch)
 			}
