@@ -89,6 +89,7 @@ func TestManPages(t *testing.T) {
 	dir := unpack(t, native) + "/share/man"
 	contains(t, run(t, "man", "-M", dir, "paddock"), "COMMANDS", "paddock-server(1)", "paddock-cli(1)")
 	contains(t, run(t, "man", "-M", dir, "paddock-server"), "SYNOPSIS", "OPTIONS", "--data-dir directory", "EXAMPLES")
+	contains(t, run(t, "man", "-M", dir, "paddock-cli"), "-timeout TIME", "setAcl")
 	only(t, dir+"/man1/paddock-completion-bash.1.gz")
 	pages, _ := filepath.Glob(dir + "/man1/*")
 	for _, page := range pages {

@@ -34,7 +34,8 @@ func (r *release) image(w io.Writer, b *binary) error {
 	}))
 	manifest.Platform = &platform
 	manifest.Annotations = map[string]string{oci.AnnotationRefName: r.version, "io.containerd.image.name": "docker.io/library/" + tag}
-	l.add(oci.ImageIndexFile, encode(oci.Index{Versioned: schema, MediaType: oci.MediaTypeImageIndex, Manifests: []oci.Descriptor{manifest}}))
+	index := oci.Index{Versioned: schema, MediaType: oci.MediaTypeImageIndex, Manifests: []oci.Descriptor{manifest}}
+	l.add(oci.ImageIndexFile, encode(index))
 	l.add(oci.ImageLayoutFile, encode(oci.ImageLayout{Version: oci.ImageLayoutVersion}))
 	// Docker's own image store reads this file in place of the index.
 	l.add("manifest.json", encode([]map[string]any{

@@ -41,11 +41,13 @@ func TestImage(t *testing.T) {
 	contains(t, run(t, "stat", "-c", "%u:%g", r.dir+"/data/myid", r.dir+"/datalog/version-2/log.1"), "1000:1000\n1000:1000\n")
 
 	// A mounted zoo.cfg wins over the variables.
-	write(t, r.dir+"/conf/zoo.cfg", "dataDir=/data\ndataLogDir=/datalog\nclientPort=2182\n")
+	write(t, r.dir+"/conf/zoo.cfg", "dataDir=/data\ndataLogDir=/datalog\nclientPort=2182\nlog.toFile=true\n")
 	r.env = append(r.env, "ZOO_CFG_EXTRA=clientPort=2183", "JVMFLAGS=-Dzookeeper.admin.serverPort=8081")
-	start(t, r.command(command...))
+	stop = start(t, r.command(command...))
 	awaitStatus(t, "http://127.0.0.1:8081/readyz", http.StatusOK)
 	contains(t, r.paddock(t, "cli", "-server", "127.0.0.1:2182", "get", "/kept"), "in the volumes")
+	stop()
+	contains(t, read(t, r.dir+"/logs/zookeeper.log"), "msg=serving")
 }
 
 func TestImageWithAnotherUser(t *testing.T) {

@@ -42,7 +42,11 @@ var (
 // manPages returns the pages of a command and of all commands below it. They are made from the help,
 // because cobra's generator would link a Markdown parser into the server.
 func (r *release) manPages(program string, command []string, short string) ([]file, error) {
-	help, err := output(nil, program, append([]string{"help"}, command...)...)
+	args := append([]string{"help"}, command...)
+	if slices.Equal(command, []string{"cli"}) {
+		args = []string{"cli", "help"} // cobra knows neither its options nor its commands
+	}
+	help, err := output(nil, program, args...)
 	if err != nil {
 		return nil, err
 	}

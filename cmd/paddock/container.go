@@ -13,7 +13,7 @@ import (
 )
 
 func containerCommand() *cobra.Command {
-	server := serverCommand()
+	server := serverCommand(container.Defaults(os.Getenv))
 	cmd := &cobra.Command{
 		Use:   "container",
 		Short: "run a server from the ZOO_* variables of the official image",

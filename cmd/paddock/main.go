@@ -69,7 +69,7 @@ func root() *cobra.Command {
 	}
 	cmd.AddCommand(containerCommand())
 	cmd.SetVersionTemplate("{{.Version}}\n")
-	cmd.AddCommand(serverCommand(), cliCommand(), handOverCommand(), readinessCommand(), versionCommand())
+	cmd.AddCommand(serverCommand(nil), cliCommand(), handOverCommand(), readinessCommand(), versionCommand())
 	cmd.AddCommand(logCommand(), snapshotCommand(), toolkitCommand())
 	return cmd
 }

@@ -32,13 +32,14 @@ import (
 const drainTime = 10 * time.Second
 
 type serverFlags struct {
+	base    map[string]string // defaults for the keys of a file
 	keys    map[string]string // zoo.cfg keys; the last value given wins
 	noValue bool              // --set without a =
 	verbose bool
 }
 
-func serverCommand() *cobra.Command {
-	f := serverFlags{keys: map[string]string{}}
+func serverCommand(base map[string]string) *cobra.Command {
+	f := serverFlags{base: base, keys: map[string]string{}}
 	cmd := &cobra.Command{
 		Use:   "server [zoo.cfg]",
 		Short: "run a server",
@@ -107,7 +108,7 @@ func (f serverFlags) source(args []string) (config.Source, error) {
 		}
 		src = config.Embedded(dir)
 	case 1:
-		src.File = args[0]
+		src.File, src.Base, src.BaseName = args[0], f.base, "environment"
 	default: // port datadir [ticktime] [maxcnxns], as Apache's server takes it
 		var err error
 		if src, err = config.FromPositional(args); err != nil {

@@ -53,8 +53,9 @@ spec:
               value: "1"
             - name: ZOO_4LW_COMMANDS_WHITELIST
               value: srvr,ruok,mntr
+            # DNS may still have the address of the previous pod. Not every cluster enforces the network policy.
             - name: ZOO_CFG_EXTRA
-              value: quorumListenOnAllIPs=true # DNS may still have the address of the previous pod
+              value: quorumListenOnAllIPs=true admin.snapshot.enabled=false admin.restore.enabled=false
           ports:
             - {name: client, containerPort: 2181}
             - {name: quorum, containerPort: 2888}

@@ -43,6 +43,11 @@ func Prepare(env func(string) string) (string, error) {
 	return file, create(file, configuration(env), 0o600) // ZOO_CFG_EXTRA may contain passwords
 }
 
+// Defaults returns the keys that apply even with a mounted zoo.cfg, unless they are set elsewhere.
+func Defaults(env func(string) string) map[string]string {
+	return map[string]string{"log.dir": cmp.Or(env("ZOO_LOG_DIR"), "/logs")}
+}
+
 // writeID rejects the volume of another server: two servers with one id can break a quorum.
 func writeID(env func(string) string) error {
 	given := env("ZOO_MY_ID")
