@@ -58,10 +58,10 @@ internal/peernet: jute proto internal/quorum internal/zab internal/sock internal
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
-internal/server: internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
+internal/server: internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
 internal/exporter: internal/admin internal/certs internal/config; github.com/prometheus/client_golang golang.org/x/net
 internal/adminhttp: internal/acl internal/admin internal/certs internal/config internal/ensemble internal/logs internal/secret internal/server
-zk: jute proto internal/sasl
+zk: internal/sock jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
 internal/status:

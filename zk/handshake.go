@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"syscall"
 
+	"paddock/internal/sock"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -49,7 +49,7 @@ func handshake(conn net.Conn, req *proto.ConnectRequest) (*proto.ConnectResponse
 }
 
 func closedByServer(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	return errors.Is(err, io.EOF) || errors.Is(err, sock.ErrReset) || errors.Is(err, sock.ErrBroken)
 }
 
 // readFrame reads one frame of at most limit bytes, and nothing after it.

@@ -8,8 +8,9 @@ import (
 	"io"
 	"net"
 	"os"
-	"syscall"
 	"time"
+
+	"paddock/internal/sock"
 )
 
 // How a connection ended, as the client sees it.
@@ -102,7 +103,7 @@ func (c *Conn) fill(deadline time.Time) bool {
 	case err == nil:
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return n > 0
-	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case errors.Is(err, sock.ErrReset), errors.Is(err, sock.ErrBroken):
 		c.end = endRST
 	case errors.Is(err, io.EOF):
 		c.end = endFIN

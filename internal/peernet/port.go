@@ -18,11 +18,11 @@ import (
 	"net"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"paddock/internal/quorum"
 	"paddock/internal/secret"
+	"paddock/internal/sock"
 )
 
 // Options are the settings that both ports share.
@@ -87,7 +87,7 @@ func (p *port) listenAll(name string, addrs []string) (lns []net.Listener, err e
 	var errs []error
 	for _, addr := range addrs {
 		ln, err := listen(addr)
-		if errors.Is(err, syscall.EADDRNOTAVAIL) {
+		if errors.Is(err, sock.ErrAddrNotAvailable) {
 			err = fmt.Errorf("%w (this machine has no such address: either myid is another server's, or quorumListenOnAllIPs=true is needed)", err)
 		}
 		if err != nil {

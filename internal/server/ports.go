@@ -8,12 +8,12 @@ import (
 	"net"
 	"net/netip"
 	"strconv"
-	"syscall"
 
 	"paddock/internal/certs"
 	"paddock/internal/conn"
 	"paddock/internal/pipeline"
 	"paddock/internal/quorum"
+	"paddock/internal/sock"
 )
 
 // clientPorts are the ports for clients. The configuration may leave out either.
@@ -157,7 +157,7 @@ func (s *Server) movePort(port *conn.Server, to *quorum.HostPort) bool {
 	switch {
 	case err == nil:
 		port.Move(ln)
-	case now != nil && now.Port == to.Port && errors.Is(err, syscall.EADDRINUSE):
+	case now != nil && now.Port == to.Port && errors.Is(err, sock.ErrAddrInUse):
 		err = port.Reopen(listen, addr) // the old or the new address is a wildcard
 	}
 	if err != nil {

@@ -153,7 +153,7 @@ func (s *Store) prepareDir(dir string) error {
 		if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
 			return fmt.Errorf("storage: %s: %w: %w", dir, ErrUnwritable, err)
 		}
-		if noRoom(err) { // the first write reports it, if nothing can be removed
+		if vfs.NoRoom(err) { // the first write reports it, if nothing can be removed
 			return nil
 		}
 		return fmt.Errorf("storage: %w", err)

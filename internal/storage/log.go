@@ -97,7 +97,7 @@ func (l *Log) OnFull(more func() bool) { l.full = more }
 
 // makeRoom reports whether to retry a write that failed with err.
 func (l *Log) makeRoom(err error) bool {
-	return l.retry.freed(err) || noRoom(err) && l.full != nil && l.full()
+	return l.retry.freed(err) || vfs.NoRoom(err) && l.full != nil && l.full()
 }
 
 // AppendSync appends b and makes it durable.
@@ -280,7 +280,7 @@ func (l *Log) explainAt(op, path string, end int64, err error) error {
 
 // withFree adds the free space, if known, to a disk-full error.
 func withFree(fsys vfs.FS, dir string, err error) error {
-	if !noRoom(err) {
+	if !vfs.NoRoom(err) {
 		return err
 	}
 	free, e := fsys.Free(dir)

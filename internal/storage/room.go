@@ -3,19 +3,16 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
-	"syscall"
+
+	"paddock/internal/vfs"
 )
 
 // A write that finds the disk full is retried if Purge can remove old files, even with
 // autopurge off. A failed sync is never retried, because its effect on the disk is
 // unknown.
-
-// noRoom reports whether err means a full disk or an exceeded disk quota.
-func noRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
 // spaceRetry decides whether one writer should retry on a full disk.
 type spaceRetry struct {
@@ -28,7 +25,7 @@ func (s *Store) newSpaceRetry() spaceRetry { return spaceRetry{s, s.removals.Loa
 // freed purges old files if err means a full disk. It then reports whether any goroutine
 // has removed files since the last attempt.
 func (r *spaceRetry) freed(err error) bool {
-	if !noRoom(err) {
+	if !vfs.NoRoom(err) {
 		return false
 	}
 	r.store.makeRoom(err)

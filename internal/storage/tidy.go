@@ -122,7 +122,10 @@ func (s *Store) rewriteEnd(path string) error {
 }
 
 func (s *Store) syncFile(path string) error {
-	h, err := vfs.Open(s.fs, path)
+	h, err := s.fs.OpenFile(path, vfs.ForSync, 0)
+	if errors.Is(err, fs.ErrPermission) && vfs.ForSync != os.O_RDONLY {
+		return nil // another user wrote and owns it
+	}
 	if err != nil {
 		return err
 	}

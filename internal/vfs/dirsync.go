@@ -4,16 +4,14 @@ package vfs
 
 import (
 	"errors"
-	"io/fs"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 	"syscall"
 )
 
-// WithoutDirSync wraps f so that SyncDir succeeds where directories cannot be synced: on
-// Windows and in some network and shared folders. It calls warn once for each directory
+// WithoutDirSync wraps f so that SyncDir succeeds where directories cannot be synced: in
+// some network and shared folders. It calls warn once for each directory
 // tree, with the reason. Disk errors are still returned.
 func WithoutDirSync(f FS, warn func(dir string, err error)) FS {
 	return &dirSyncFS{FS: f, warn: warn}
@@ -29,7 +27,7 @@ type dirSyncFS struct {
 
 func (f *dirSyncFS) SyncDir(name string) error {
 	err := f.FS.SyncDir(name)
-	if err == nil || !noDirSync(err, runtime.GOOS) {
+	if err == nil || !noDirSync(err) {
 		return err
 	}
 	f.mu.Lock()
@@ -48,8 +46,7 @@ func within(dir, name string) bool {
 }
 
 // noDirSync reports whether err means that the system cannot sync directories. Some
-// systems return EBADF, because a directory is open read-only. Windows denies access.
-func noDirSync(err error, system string) bool {
-	return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.EBADF) ||
-		system == "windows" && errors.Is(err, fs.ErrPermission)
+// systems return EBADF, because a directory is open read-only.
+func noDirSync(err error) bool {
+	return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.EBADF)
 }

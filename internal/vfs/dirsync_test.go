@@ -41,7 +41,4 @@ func TestWithoutDirSync(t *testing.T) {
 			t.Errorf("%v: warned about %q", c.err, warned)
 		}
 	}
-	if !noDirSync(syscall.EACCES, "windows") {
-		t.Error("Windows refuses to sync a directory with a lack of rights")
-	}
 }

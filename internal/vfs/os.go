@@ -3,7 +3,6 @@
 package vfs
 
 import (
-	"cmp"
 	"io/fs"
 	"os"
 )
@@ -14,15 +13,13 @@ var OS FS = osFS{}
 type osFS struct{}
 
 func (osFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
-	f, err := os.OpenFile(name, flag, perm)
+	f, err := openFile(name, flag, perm)
 	if err != nil {
 		return nil, err
 	}
 	return osFile{f}, nil
 }
 
-func (osFS) Rename(oldName, newName string) error         { return os.Rename(oldName, newName) }
-func (osFS) Remove(name string) error                     { return os.Remove(name) }
 func (osFS) MkdirAll(name string, perm fs.FileMode) error { return os.MkdirAll(name, perm) }
 
 func (osFS) Stat(name string) (Info, error) {
@@ -44,7 +41,7 @@ func (osFS) ReadDir(name string) ([]Info, error) {
 	}
 	infos := make([]Info, 0, len(list))
 	for _, e := range list {
-		st, err := e.Info()
+		st, err := entryInfo(name, e)
 		if err != nil {
 			if os.IsNotExist(err) {
 				continue // removed since the listing
@@ -54,14 +51,6 @@ func (osFS) ReadDir(name string) ([]Info, error) {
 		infos = append(infos, info(st))
 	}
 	return infos, nil
-}
-
-func (osFS) SyncDir(name string) error {
-	d, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	return cmp.Or(d.Sync(), d.Close())
 }
 
 type osFile struct{ *os.File }

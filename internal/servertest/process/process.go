@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -89,9 +90,12 @@ func (p *Process) Wait(t testing.TB) int {
 	return p.cmd.ProcessState.ExitCode()
 }
 
-// Stop sends sig and calls Wait.
+// Stop sends sig and calls Wait. On Windows, which cannot send signals, it skips the rest of the test.
 func (p *Process) Stop(t testing.TB, sig os.Signal) int {
 	t.Helper()
+	if runtime.GOOS == "windows" && sig != os.Kill {
+		t.Skipf("Windows cannot send the signal %q", sig)
+	}
 	p.Signal(sig)
 	return p.Wait(t)
 }

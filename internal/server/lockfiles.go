@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
-
 package server
 
 import (
@@ -58,7 +56,7 @@ func (l fileLocks) release() {
 
 // take locks a file exclusively and writes the process id into it.
 func (l *fileLocks) take(path string, flag int) error {
-	f, err := l.lock(path, flag, syscall.LOCK_EX)
+	f, err := l.lock(path, flag, lockExclusive)
 	if err != nil {
 		return err
 	}
@@ -71,7 +69,7 @@ func (l *fileLocks) take(path string, flag int) error {
 
 // share takes a shared lock on a file, if it exists.
 func (l *fileLocks) share(path string) error {
-	_, err := l.lock(path, os.O_RDONLY, syscall.LOCK_SH)
+	_, err := l.lock(path, os.O_RDONLY, lockShared)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -84,7 +82,7 @@ func (l *fileLocks) lock(path string, flag, how int) (*os.File, error) {
 		return nil, fmt.Errorf("data directory cannot be locked: %w", err)
 	}
 	*l = append(*l, f)
-	return f, lockError(f, syscall.Flock(int(f.Fd()), how|syscall.LOCK_NB))
+	return f, lockError(f, tryLock(f, how))
 }
 
 // lockError explains an error from locking f. It returns nil if err is nil.
@@ -92,7 +90,7 @@ func lockError(f *os.File, err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, syscall.EWOULDBLOCK):
+	case errors.Is(err, errLocked):
 		pid, _ := io.ReadAll(io.LimitReader(f, 32))
 		return fmt.Errorf("%s is in use by another paddock server (process %s)", filepath.Dir(f.Name()), strings.TrimSpace(string(pid)))
 	case errors.Is(err, syscall.ENOLCK) || errors.Is(err, errors.ErrUnsupported):
