@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"syscall"
@@ -225,7 +226,7 @@ type onDisks struct {
 }
 
 func (f onDisks) on(name string) vfs.FS {
-	if strings.HasPrefix(name, "/l/") {
+	if strings.HasPrefix(filepath.ToSlash(name), "/l/") {
 		return f.logs
 	}
 	return f.FS

@@ -2,12 +2,12 @@
 
 package sock
 
-import "golang.org/x/sys/windows"
+import "syscall"
 
 // The system's errors of sockets, for errors.Is. Windows never returns syscall.EADDRINUSE and its like.
 const (
-	ErrAddrInUse        = windows.WSAEADDRINUSE
-	ErrAddrNotAvailable = windows.WSAEADDRNOTAVAIL
-	ErrReset            = windows.WSAECONNRESET
-	ErrBroken           = windows.WSAECONNABORTED
+	ErrAddrInUse        = syscall.Errno(10048) // WSAEADDRINUSE
+	ErrAddrNotAvailable = syscall.Errno(10049) // WSAEADDRNOTAVAIL
+	ErrReset            = syscall.WSAECONNRESET
+	ErrBroken           = syscall.WSAECONNABORTED
 )

@@ -5,6 +5,7 @@ package storage
 import (
 	"errors"
 	"math/rand/v2"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -102,7 +103,7 @@ func TestFailedSyncIsFinal(t *testing.T) {
 	}
 	f.FailSyncs("log.", syscall.EIO)
 	first := s.Log().Sync()
-	if !errors.Is(first, syscall.EIO) || !strings.Contains(first.Error(), "/d/version-2/log.1") {
+	if !errors.Is(first, syscall.EIO) || !strings.Contains(first.Error(), filepath.FromSlash("/d/version-2/log.1")) {
 		t.Errorf("Sync: %v", first)
 	}
 	f.FailSyncs("", nil)
@@ -187,7 +188,7 @@ func TestFailedSyncAtTheStart(t *testing.T) {
 func TestFailedSyncOfName(t *testing.T) {
 	f := vfs.NewFaulty(vfs.NewMem())
 	s := started(t, testOptions(f))
-	f.FailSyncs("/d/version-2", syscall.EIO)
+	f.FailSyncs(filepath.FromSlash("/d/version-2"), syscall.EIO)
 	var b Batch
 	b.Add(testTxn(1))
 	if err := s.Log().Append(&b); err != nil {
@@ -248,7 +249,7 @@ func TestFullDisk(t *testing.T) {
 					}
 				}
 			}
-			if !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "/d/version-2/log.1") || !strings.Contains(err.Error(), "are free") {
+			if !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), filepath.FromSlash("/d/version-2/log.1")) || !strings.Contains(err.Error(), "are free") {
 				t.Fatalf("room %d: %v", room, err)
 			}
 			var b Batch

@@ -87,7 +87,7 @@ func TestTwoDirectories(t *testing.T) {
 	appendTxns(t, s, 1, 3)
 	s.Close()
 	r, err := mustOpen(t, o).Recover(newMapTree())
-	if err != nil || r.LastZxid != 3 || filepath.Dir(r.Snapshot) != "/d/version-2" {
+	if err != nil || r.LastZxid != 3 || filepath.Dir(r.Snapshot) != filepath.FromSlash("/d/version-2") {
 		t.Errorf("%+v, %v", r, err)
 	}
 	if ok, _ := vfs.Exists(m, "/l/version-2/log.1"); !ok {
