@@ -45,7 +45,11 @@ func Prepare(env func(string) string) (string, error) {
 
 // Defaults returns the keys that apply even with a mounted zoo.cfg, unless they are set elsewhere.
 func Defaults(env func(string) string) map[string]string {
-	return map[string]string{"log.dir": cmp.Or(env("ZOO_LOG_DIR"), "/logs")}
+	return map[string]string{
+		"log.dir": cmp.Or(env("ZOO_LOG_DIR"), "/logs"),
+		// The admin server listens on every interface, and accepts any credentials while the root znode is open.
+		"admin.restore.enabled": "false",
+	}
 }
 
 // writeID rejects the volume of another server: two servers with one id can break a quorum.

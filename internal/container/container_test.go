@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paddock/internal/config"
 )
 
 type environment map[string]string
@@ -61,6 +63,27 @@ func TestPrepareKeepsFiles(t *testing.T) {
 		id, _ := os.ReadFile(filepath.Join(data, "myid"))
 		if err != nil || string(id) != "2\n" || !strings.Contains(string(text), "tickTime=200\n") {
 			t.Errorf("%s: error %v, myid %q, zoo.cfg:\n%s", start.name, err, id, text)
+		}
+	}
+}
+
+func TestRestoreIsOffUnlessEnabled(t *testing.T) {
+	for _, tc := range []struct {
+		env  environment
+		want bool
+	}{
+		{environment{}, false},
+		{environment{"ZOO_CFG_EXTRA": "admin.restore.enabled=true"}, true},
+		{environment{"JVMFLAGS": "-Dzookeeper.admin.restore.enabled=true"}, true},
+	} {
+		tc.env["ZOO_CONF_DIR"], tc.env["ZOO_DATA_DIR"] = t.TempDir(), filepath.ToSlash(t.TempDir())
+		file, err := Prepare(tc.env.get)
+		if err != nil {
+			t.Fatal(err)
+		}
+		cfg, err := config.Load(config.Source{File: file, Base: Defaults(tc.env.get), Env: tc.env.get})
+		if err != nil || cfg.Admin.Restore != tc.want {
+			t.Errorf("%v: restore is %v, error %v", tc.env, cfg.Admin.Restore, err)
 		}
 	}
 }
