@@ -65,7 +65,17 @@ func Run(command Command, opt Options, args []string, stdout, stderr io.Writer) 
 		t.out = slog.NewJSONHandler(buf, bare)
 	}
 	err := command(t, args)
-	return cmp.Or(buf.Flush(), err)
+	return cmp.Or(buf.Flush(), adviseOnKind(err))
+}
+
+// adviseOnKind replaces the advice to empty the directory if a file has the wrong magic number.
+// Most often the file is intact, and the command is the wrong one.
+func adviseOnKind(err error) error {
+	if e, ok := errors.AsType[*storage.CorruptError](err); ok && strings.HasPrefix(e.What, "magic number") {
+		e.Hint = "it may be another kind of file: paddock log reads logs, and paddock snapshot reads snapshots"
+		return e // the text of a wrapper has the old advice
+	}
+	return err
 }
 
 // print writes a record of keys and values. Run reports a failed write too, so only long
@@ -88,7 +98,7 @@ func (t *Tool) verdict(problem error, fields ...any) error {
 	if _, unreadable := errors.AsType[*fs.PathError](problem); unreadable {
 		return problem
 	}
-	t.print(append(append([]any{"status", "damaged"}, fields...), "error", problem.Error())...)
+	t.print(append(append([]any{"status", "damaged"}, fields...), "error", adviseOnKind(problem).Error())...)
 	return ErrDamaged
 }
 

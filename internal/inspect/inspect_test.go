@@ -218,3 +218,20 @@ func TestCompare(t *testing.T) {
 		run(t, snapshots, "", allTypes, testdata+"snapshot-"+method+"/data/version-2/snapshot.36."+method).want("same", "30", "")
 	}
 }
+
+func TestAnotherKindOfFile(t *testing.T) {
+	dir := copyOf(t, rolled)
+	for file, commands := range map[string][]Command{
+		"snapshot.d": {(*Tool).PrintLog, (*Tool).VerifyLogs, (*Tool).ChopLog, (*Tool).RepairLog},
+		"log.1":      {(*Tool).PrintSnapshot, (*Tool).VerifySnapshots, (*Tool).ChopSnapshot},
+	} {
+		for i, command := range commands {
+			var out strings.Builder
+			err := Run(command, Options{At: Zxid{2, true}, Output: dir + "new"}, []string{dir + file}, &out, &out)
+			said := fmt.Sprint(&out, err)
+			if err == nil || !strings.Contains(said, "another kind of file") || strings.Contains(said, "empty the directory") {
+				t.Errorf("%s, command %d: %s", file, i, said)
+			}
+		}
+	}
+}
