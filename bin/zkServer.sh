@@ -30,7 +30,7 @@ SERVER_JVMFLAGS+=${JMXPORT:+ -Dcom.sun.management.jmxremote.port=$JMXPORT}${ZK_S
 
 banner
 case ${1-} in
-start | stop | status | print-cmd) exec "$PADDOCK" server "$1" "$ZOOCFG" ;;
+start | stop | status | print-cmd | version) exec "$PADDOCK" server "$1" "$ZOOCFG" ;;
 start-foreground)
 	[[ -n ${ZOO_NOEXEC-} ]] || exec "$PADDOCK" server "$1" "$ZOOCFG"
 	"$PADDOCK" server "$1" "$ZOOCFG"
@@ -40,6 +40,5 @@ restart)
 	banner
 	exec "$PADDOCK" server restart "$ZOOCFG"
 	;;
-version) exec "$PADDOCK" server version ;;
 *) echo "Usage: $0 [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}" >&2 ;;
 esac

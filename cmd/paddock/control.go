@@ -28,9 +28,9 @@ func controlCommands() []*cobra.Command {
 		instanceCommand("print-cmd", "print the command line that start runs", printInstance),
 		foregroundCommand(), modeCommand(), initializeCommand(), cleanupCommand(),
 		{
-			Use:   "version",
+			Use:   "version [zoo.cfg]",
 			Short: "print the version in the format of zkServer.sh",
-			Args:  cobra.NoArgs,
+			Args:  cobra.MaximumNArgs(1), // zkServer.sh passes the file: see preferConfigFile
 			Run: func(cmd *cobra.Command, _ []string) {
 				fmt.Fprintln(cmd.OutOrStdout(), "Apache ZooKeeper, version", admin.Release(server.Version))
 			},

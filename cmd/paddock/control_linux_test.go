@@ -140,3 +140,16 @@ func TestControlNotifiesSystemd(t *testing.T) {
 		receive("STOPPING=1")
 	}
 }
+
+func TestFileWithTheNameOfASubcommand(t *testing.T) {
+	in := install(t)
+	for _, sub := range controlCommands() {
+		in.configure(sub.Name(), "tickTime=abc")
+		in.expect("paddock server "+sub.Name(), 2, sub.Name()+":5: tickTime=abc")
+	}
+	in.expect("zkServer.sh version && zkServer.sh start && zkServer.sh stop", 0, "Apache ZooKeeper, version", "STARTED", "STOPPED")
+	in.expect("paddock server start --help", 0, "paddock server start zoo.cfg")
+	in.expect("rm stop; mkdir stop; paddock server stop", 2, "usage: paddock server stop zoo.cfg")
+	p := in.background(in.command("exec paddock server -v start --set tickTime=2000"))
+	must(t, p.AwaitServing(in.addr()))
+}

@@ -94,6 +94,7 @@ func TestArgumentsOfServer(t *testing.T) {
 	}{
 		{[]string{""}, `"" is not a configuration file`},
 		{[]string{"start"}, "usage: paddock server start zoo.cfg"},
+		{[]string{"strat", "zoo.cfg"}, `"strat" is neither a subcommand nor a port`},
 		{[]string{"start-foreground", "zoo.cfg"}, "Invalid config, exiting abnormally"},
 		{[]string{"2181", ""}, `"" is not a configuration file`},
 		{[]string{"--set", "ssl.keyStore.password:open-sesame"}, "--set: want key=value"},
@@ -188,5 +189,13 @@ func TestExitStatusWhenTheElectionPortIsLost(t *testing.T) {
 	paddock("cli", "-server", s.Addr(), "-timeout", "5s", "reconfig", "-add", line).Run() // the reply may be lost with the server
 	if status := s.Process().Wait(t); status != 14 || len(s.Log.Lines("transaction log")) > 0 {
 		t.Errorf("status %d, want 14 and no word of the transaction log", status)
+	}
+}
+
+func TestFileToolsShowTheirUsage(t *testing.T) {
+	cmd := paddock("log", "compare", "one")
+	said, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != 2 || !strings.Contains(string(said), "usage: paddock log compare SOURCE SOURCE") {
+		t.Errorf("%v, %s", err, said)
 	}
 }

@@ -78,7 +78,13 @@ type inspectFlags func(*cobra.Command, *inspect.Options)
 func inspectCommand(use, short string, args cobra.PositionalArgs, run inspect.Command, flags ...inspectFlags) *cobra.Command {
 	var opt inspect.Options
 	cmd := &cobra.Command{
-		Use: use, Short: short, Long: short + "\n\n" + sourceHelp, Args: args,
+		Use: use, Short: short, Long: short + "\n\n" + sourceHelp,
+		Args: func(cmd *cobra.Command, given []string) error {
+			if args(cmd, given) != nil {
+				return errors.New("usage: " + cmd.UseLine())
+			}
+			return nil
+		},
 		RunE: func(_ *cobra.Command, args []string) error {
 			endOnSignals()
 			err := inspect.Run(run, opt, args, os.Stdout, os.Stderr)

@@ -39,6 +39,7 @@ func main() {
 	stderr := logs.NewWriter(os.Stderr)
 	defer stderr.Flush(flushTime)
 	cmd, begun := root(), false
+	preferConfigFile(cmd, os.Args[1:])
 	cmd.SetErr(stderr)
 	cmd.PersistentPreRun = func(*cobra.Command, []string) { begun = true }
 	err := cmd.ExecuteContext(ctx)

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"github.com/spf13/cobra"
 	"log/slog"
 	"net"
 	"os"
@@ -17,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"paddock/internal/config"
 	"paddock/internal/control"
@@ -91,6 +92,21 @@ listens on every interface, as Apache's server does.`,
 	return cmd
 }
 
+// preferConfigFile removes a subcommand of paddock server if its name is the only argument and
+// a file has that name. So paddock server FILE runs every file, also one named start.
+func preferConfigFile(root *cobra.Command, args []string) {
+	sub, rest, err := root.Find(args)
+	if err != nil || !sub.HasParent() || sub.Parent().Name() != "server" {
+		return
+	}
+	if info, err := os.Stat(sub.Name()); err != nil || info.IsDir() {
+		return
+	}
+	if trial := serverCommand(nil); trial.ParseFlags(rest) == nil && trial.Flags().NArg() == 0 {
+		sub.Parent().RemoveCommand(sub)
+	}
+}
+
 // source returns the configuration source that the flags and args select.
 func (f serverFlags) source(args []string) (config.Source, error) {
 	var src config.Source
@@ -110,6 +126,9 @@ func (f serverFlags) source(args []string) (config.Source, error) {
 	case 1:
 		src.File, src.Base, src.BaseName = args[0], f.base, "environment"
 	default: // port datadir [ticktime] [maxcnxns], as Apache's server takes it
+		if !strings.ContainsAny(args[0], "0123456789") && f.keys["clientPort"] == "" {
+			return src, fmt.Errorf("%q is neither a subcommand nor a port: see paddock server --help", args[0])
+		}
 		var err error
 		if src, err = config.FromPositional(args); err != nil {
 			return src, err
