@@ -65,7 +65,7 @@ func checkParts(t *testing.T, program, sbom, licences string) {
 		contains(t, linked, "\t"+m.Name+"\t"+m.Version)
 		contains(t, licences, "==== "+m.Name+":")
 	}
-	contains(t, licences, "==== paddock: LICENSE", "The Go Authors")
+	contains(t, licences, "==== paddock: LICENSE", "==== paddock: NOTICE", "The Go Authors")
 }
 
 func TestChecksums(t *testing.T) {

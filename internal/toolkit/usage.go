@@ -2,7 +2,7 @@
 
 package toolkit
 
-// The help texts are the output of Apache ZooKeeper 3.9.5 (Apache-2.0).
+// The help texts are the output of Apache ZooKeeper 3.9.5 (Apache-2.0): see NOTICE.
 
 const txnLogUsage = `usage: TxnLogToolkit [-dhrvc] <txn_log_file_name> (-z <zxid>)
  -c,--chop         Chop mode. Chop txn file to a zxid.
