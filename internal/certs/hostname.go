@@ -27,8 +27,7 @@ func (s *Source) verifyHost(ctx context.Context, cert *x509.Certificate, host st
 	for _, ip := range cert.IPAddresses {
 		names = append(names, ip.String())
 	}
-	return fmt.Errorf("the certificate %q is valid for %q, not for the host %q (%s)",
-		cert.Subject, names, host, s.settings.key("hostnameVerification"))
+	return fmt.Errorf("the certificate %q is valid for %q, not for the host %q", cert.Subject, names, host)
 }
 
 // validThroughDNS tries the addresses of a name, as Apache's server does outside FIPS mode, or the names of an address.

@@ -47,18 +47,19 @@ func TestHostNames(t *testing.T) {
 	}
 }
 
-// Apache's 3.9.5 checks no name between servers in FIPS mode, its default (CVE-2026-59969).
+// Apache's 3.9.5 checks no name between servers in FIPS mode, its default (CVE-2026-59969). 3.9.6 does.
 func TestNamesAreCheckedBothWays(t *testing.T) {
-	const refused = `valid for ["other.test"], not for the host "127.0.0.1" (ssl.quorum.hostnameVerification)`
+	const refused = `valid for ["other.test"], not for the host "127.0.0.1" `
+	const server, client = refused + "(ssl.quorum.hostnameVerification)", refused + "(ssl.quorum.clientHostnameVerification)"
 	ca := certtest.NewCA(t)
 	stranger := ca.Client(ca.Issue("stranger", certtest.Hosts("other.test")))
 	for name, tc := range map[string]struct {
 		servers, clients, fips bool
 		dialling, accepting    string
 	}{
-		"both":         {true, true, false, refused, refused},
-		"FIPS mode":    {true, true, true, refused, refused},
-		"only servers": {true, false, false, refused, ""},
+		"both":         {true, true, false, server, client},
+		"FIPS mode":    {true, true, true, server, client},
+		"only servers": {true, false, false, server, ""},
 		"off":          {false, true, false, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

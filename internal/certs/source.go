@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"log/slog"
 	"net"
 	"sync"
@@ -98,7 +99,7 @@ func (s *Source) verifyClient(ctx context.Context, cs tls.ConnectionState, peer 
 	if s.settings.HostnameVerification && s.settings.ClientHostnameVerification {
 		host, _, _ := net.SplitHostPort(peer.String()) // no certificate is valid for ""
 		if err := s.verifyHost(ctx, cs.PeerCertificates[0], host); err != nil {
-			return err
+			return fmt.Errorf("%w (%s)", err, s.settings.key("clientHostnameVerification"))
 		}
 	}
 	return s.revocation.check(ctx, cs.VerifiedChains)
@@ -141,7 +142,7 @@ func (s *Source) verifyServer(ctx context.Context, sent []*x509.Certificate, hos
 	}
 	if s.settings.HostnameVerification {
 		if err := s.verifyHost(ctx, sent[0], host); err != nil {
-			return err
+			return fmt.Errorf("%w (%s)", err, s.settings.key("hostnameVerification"))
 		}
 	}
 	return s.revocation.check(ctx, chains)
