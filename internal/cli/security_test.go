@@ -34,6 +34,7 @@ type whoAmI struct {
 	stderr           string // a part of it; "" if it must be empty
 }
 
+// checkIdentities also checks that no run shows a password. Apache's client logged those of its configuration (CVE-2026-24308).
 func checkIdentities(t *testing.T, addr string, runs []whoAmI) {
 	for _, tt := range runs {
 		t.Run(tt.name, func(t *testing.T) {
