@@ -46,7 +46,9 @@ func NewAcceptor(e jaas.Entry, c Config, log *slog.Logger) (*Acceptor, error) {
 	if err := a.reload(); err != nil {
 		return nil, err
 	}
-	secret.Warn(cmp.Or(log, slog.New(slog.DiscardHandler)), a.path)
+	log = cmp.Or(log, slog.New(slog.DiscardHandler))
+	secret.Warn(log, a.path)
+	warnOfWeakTypes(log, a.principal, a.permitted)
 	return a, nil
 }
 
@@ -125,8 +127,4 @@ func (a *Acceptor) checkAuthenticator(r *messages.APReq) error {
 		}
 	}
 	return nil
-}
-
-func unsupportedType(id int32) error {
-	return fmt.Errorf("encryption type %d is not a type of AES that krb5.conf permits; RC4 and DES are not supported", id)
 }

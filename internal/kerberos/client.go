@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/jcmturner/gokrb5/v8/crypto"
 	"github.com/jcmturner/gokrb5/v8/gssapi"
 	"github.com/jcmturner/gokrb5/v8/iana/chksumtype"
 	"github.com/jcmturner/gokrb5/v8/messages"
@@ -65,7 +66,7 @@ func (c *Client) Next(challenge []byte) ([]byte, error) {
 func (c *Client) Done() bool { return c.done }
 
 func newAuthenticator(principal string, t ticket) (types.Authenticator, error) {
-	if !slices.Contains(aes, t.key.KeyType) {
+	if !slices.Contains(supported, t.key.KeyType) {
 		return types.Authenticator{}, unsupportedType(t.key.KeyType)
 	}
 	name, realm := types.ParseSPNString(principal)
@@ -78,6 +79,10 @@ func newAuthenticator(principal string, t ticket) (types.Authenticator, error) {
 	binary.LittleEndian.PutUint32(sum[flagsOffset:], gssapi.ContextFlagInteg)
 	a.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: sum}
 	err = a.GenerateSeqNumberAndSubKey(t.key.KeyType, len(t.key.KeyValue))
+	if err == nil && t.key.KeyType == des3 { // MIT Kerberos checks the parity bits
+		var kind crypto.Des3CbcSha1Kd
+		a.SubKey.KeyValue = kind.RandomToKey(a.SubKey.KeyValue[:kind.GetKeySeedBitLength()/8])
+	}
 	return a, err
 }
 

@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/config"
-	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 )
 
 // Config says where the realms are described.
@@ -173,33 +172,6 @@ func (p *profile) config() (*config.Config, error) {
 		}
 		conf.Realms = append(conf.Realms, realm)
 	}
-	permitted := cmp.Or(p.defaults["permitted_enctypes"], "default")
-	conf.LibDefaults.PermittedEnctypeIDs = encryptionTypes(permitted)
-	conf.LibDefaults.DefaultTktEnctypeIDs = encryptionTypes(cmp.Or(p.defaults["default_tkt_enctypes"], permitted))
-	conf.LibDefaults.DefaultTGSEnctypeIDs = encryptionTypes(cmp.Or(p.defaults["default_tgs_enctypes"], permitted))
+	p.setEncryptionTypes(&conf.LibDefaults)
 	return conf, nil
-}
-
-// aes lists the supported encryption types. RFC 8429 deprecates RC4 and triple DES.
-var aes = []int32{
-	etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA1_96,
-	etypeID.AES256_CTS_HMAC_SHA384_192, etypeID.AES128_CTS_HMAC_SHA256_128,
-}
-
-// encryptionTypes returns the supported types of a list such as "DEFAULT -aes128-cts".
-func encryptionTypes(list string) []int32 {
-	var ids []int32
-	for word := range strings.FieldsSeq(strings.ToLower(strings.ReplaceAll(list, ",", " "))) {
-		name := strings.TrimLeft(word, "+-")
-		for _, id := range aes {
-			switch {
-			case name != "default" && name != "aes" && etypeID.ETypesByName[name] != id:
-			case word[0] == '-':
-				ids = slices.DeleteFunc(ids, func(other int32) bool { return other == id })
-			case !slices.Contains(ids, id):
-				ids = append(ids, id)
-			}
-		}
-	}
-	return ids
 }

@@ -51,7 +51,7 @@ func TestConfig(t *testing.T) {
 		}
 		d := conf.LibDefaults
 		got := fmt.Sprintln(d.DefaultRealm, kdcs, d.Clockskew, d.DefaultTktEnctypeIDs, d.DefaultTGSEnctypeIDs, conf.ResolveRealm("z.b.test"))
-		if want += " 1m0s [20] [18 20 19] B.TEST\n"; got != want {
+		if want += " 1m0s [20 23] [18 20 19] B.TEST\n"; got != want {
 			t.Errorf("%+v:\n got %swant %s", c, got, want)
 		}
 	}

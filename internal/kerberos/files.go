@@ -61,7 +61,7 @@ func readKeytab(path, principal string, permitted []int32) (*keytab.Keytab, erro
 		return nil, fmt.Errorf("key tab %s has no key of %s, only of %q", path, principal, slices.Compact(others))
 	}
 	if len(own.Entries) == 0 {
-		return nil, fmt.Errorf("key tab %s has no AES key of %s that krb5.conf permits; RC4 and DES are not supported", path, principal)
+		return nil, fmt.Errorf("key tab %s has no key of %s that krb5.conf permits (%s)", path, principal, typesHint)
 	}
 	sort.SliceStable(own.Entries, func(i, j int) bool { return own.Entries[i].KVNO > own.Entries[j].KVNO })
 	return own, nil

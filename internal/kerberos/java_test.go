@@ -34,9 +34,14 @@ func javaPeer(t *testing.T, k *kdctest.KDC) (send func([]byte), receive func() [
 }
 
 func TestKerberosWithTheJDK(t *testing.T) {
-	for _, kind := range []string{"aes256-cts", "aes256-sha2"} {
+	for kind, id := range map[string]int32{"aes256-cts": 18, "aes256-sha2": 20, "rc4-hmac": rc4, "des3-cbc-sha1": des3} {
 		t.Run(kind, func(t *testing.T) {
-			k := kdctest.Start(t)
+			var k *kdctest.KDC
+			if isWeak(id) {
+				k = kdctest.StartWeak(t, kind)
+			} else {
+				k = kdctest.Start(t)
+			}
 			a := acceptorOf(k)
 			k.Admin("setstr", service, "session_enctypes", kind)
 			send, receive := javaPeer(t, k)
@@ -47,6 +52,9 @@ func TestKerberosWithTheJDK(t *testing.T) {
 				}
 				if last, err := s.Next(receive()); last != nil || s.Identity() != alice || s.AuthorizationID() != "bob" {
 					t.Fatalf("got %q as %q, token %x, %v", s.Identity(), s.AuthorizationID(), last, err)
+				}
+				if s.key.KeyType != id {
+					t.Errorf("the exchange used type %d", s.key.KeyType)
 				}
 			}
 			l, _ := startLogin(t, withCache(k.Cache(alice)), k.Conf)

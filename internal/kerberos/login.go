@@ -60,6 +60,7 @@ func NewLogin(e jaas.Entry, c Config, log *slog.Logger) (*Login, error) {
 			secret.Warn(log, path)
 		}
 	}
+	warnOfWeakTypes(log, s.principal, s.conf.LibDefaults.DefaultTktEnctypeIDs, s.conf.LibDefaults.DefaultTGSEnctypeIDs)
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &Login{
 		log: log.With("principal", s.principal), requests: make(chan request), closed: ctx.Done(), close: cancel,

@@ -105,7 +105,7 @@ func TestKerberosNewKeys(t *testing.T) {
 		log.next(t, "login failed")
 		k.Admin("ktadd", "-k", keys, "-e", kind+":normal", "alice")
 		wantAlice(t, l, a)
-		if got := l.cached(service).key.KeyType; got != encryptionTypes(kind)[0] {
+		if got := l.cached(service).key.KeyType; got != encryptionTypes(kind, aes)[0] {
 			t.Errorf("%s: the session key has type %d", kind, got)
 		}
 		l.Close()
@@ -201,7 +201,7 @@ func TestUnusableEntries(t *testing.T) {
 		"other principal": {withKeytab("bob", good), alice, "no key of bob@" + realm},
 		"missing":         {withKeytab(alice, good+".gone"), good + ".gone", good + ".gone"},
 		"truncated":       {withKeytab(alice, file(t, data[:len(data)-1])), "damaged", "damaged"},
-		"RC4":             {withKeytab(alice, keytabFile(t, newKeytab("alice", rc4))), "no AES key", "no AES key"},
+		"RC4":             {withKeytab(alice, keytabFile(t, newKeytab("alice", rc4))), "allow_weak_crypto", "allow_weak_crypto"},
 		"empty cache":     {withCache(file(t, "")), "not a ticket cache", "useKeyTab=true"},
 		"keyring":         {withCache("KEYRING:persistent:1"), "type KEYRING", "useKeyTab=true"},
 	} {

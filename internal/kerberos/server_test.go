@@ -10,14 +10,11 @@ import (
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/gssapi"
-	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/iana/flags"
 	"github.com/jcmturner/gokrb5/v8/keytab"
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 )
-
-const rc4 = etypeID.RC4_HMAC
 
 func newKeytab(name string, kind int32) *keytab.Keytab {
 	keys := keytab.New()
@@ -192,15 +189,21 @@ func TestAcceptorFollowsItsKeytab(t *testing.T) {
 func FuzzToken(f *testing.F) {
 	stranger, _ := newIssuer(f)
 	i, a := newIssuer(f)
-	key := i.issue().key
+	keys := []types.EncryptionKey{i.issue().key}
+	for _, kind := range weak {
+		keys = append(keys, weakKey(kind))
+		f.Add(must(fromServer.wrap(weakKey(kind), 1, noLayer)))
+	}
 	f.Add(must(clientWith(f, stranger.issue()).Start()))
 	f.Add(must(fromServer.wrap(stranger.issue().key, 1, noLayer)))
 	f.Fuzz(func(t *testing.T, token []byte) {
 		if _, err := a.Server().Next(token); err == nil {
 			t.Error("the server accepted a token made without its key")
 		}
-		if _, err := fromServer.unwrapLayer(key, token); err == nil {
-			t.Error("the client accepted a token made without its key")
+		for _, key := range keys {
+			if _, err := fromServer.unwrapLayer(key, token); err == nil {
+				t.Error("the client accepted a token made without its key")
+			}
 		}
 	})
 }

@@ -124,7 +124,11 @@ func (s *source) service(granting ticket, service string) (t ticket, err error) 
 			return t, err
 		}
 	}
-	return s.exchange(granting, name, realm, false)
+	t, err = s.exchange(granting, name, realm, false)
+	if id := t.key.KeyType; isWeak(id) && !slices.Contains(s.conf.LibDefaults.DefaultTGSEnctypeIDs, id) {
+		return ticket{}, unsupportedType(id)
+	}
+	return t, err
 }
 
 func (s *source) exchange(granting ticket, name types.PrincipalName, realm string, renew bool) (ticket, error) {

@@ -35,7 +35,10 @@ const (
 // noLayer offers or chooses no security layer: its bit, and a buffer size of 0.
 const noLayer = "\x01\x00\x00\x00"
 
-var errFinished = errors.New("the GSSAPI exchange is not in progress")
+var (
+	errChecksum = errors.New("the GSSAPI token has a wrong checksum")
+	errFinished = errors.New("the GSSAPI exchange is not in progress")
+)
 
 func frame(header string, message []byte) []byte {
 	return asn1tools.AddASNAppTag(append([]byte(header), message...), 0)
@@ -53,16 +56,20 @@ func unframe(header string, token []byte) ([]byte, error) {
 
 // A sender is the side that signs a wrap token (RFC 4121, 4.2.6.2).
 type sender struct {
-	flags byte
-	usage uint32
+	flags     byte
+	usage     uint32
+	direction string // in the tokens of the weak types
 }
 
 var (
-	fromClient = sender{0, keyusage.GSSAPI_INITIATOR_SEAL}
-	fromServer = sender{1, keyusage.GSSAPI_ACCEPTOR_SEAL}
+	fromClient = sender{0, keyusage.GSSAPI_INITIATOR_SEAL, "\x00\x00\x00\x00"}
+	fromServer = sender{1, keyusage.GSSAPI_ACCEPTOR_SEAL, "\xff\xff\xff\xff"}
 )
 
 func (s sender) wrap(key types.EncryptionKey, sequence uint32, payload string) ([]byte, error) {
+	if f, ok := weakFormats[key.KeyType]; ok {
+		return f.wrap(s, key, sequence, payload)
+	}
 	cipher, err := crypto.GetEtype(key.KeyType)
 	if err != nil {
 		return nil, err
@@ -79,18 +86,29 @@ func (s sender) wrap(key types.EncryptionKey, sequence uint32, payload string) (
 // unwrapLayer checks a token that negotiates the security layer, and returns the
 // authorization id after the layers. Each side signs one token, so there is no order to check.
 func (s sender) unwrapLayer(key types.EncryptionKey, token []byte) (string, error) {
+	payload, err := s.unwrap(key, token)
+	if err != nil {
+		return "", err
+	}
+	if len(payload) < len(noLayer) || payload[0]&noLayer[0] == 0 {
+		return "", errors.New("the peer requires a SASL security layer, which ZooKeeper's protocol does not have")
+	}
+	return string(payload[len(noLayer):]), nil
+}
+
+func (s sender) unwrap(key types.EncryptionKey, token []byte) ([]byte, error) {
+	if f, ok := weakFormats[key.KeyType]; ok {
+		return f.unwrap(s, key, token)
+	}
 	var w gssapi.WrapToken
 	if len(token) <= gssapi.HdrLen || w.Unmarshal(unrotate(token), s == fromServer) != nil {
-		return "", errMalformed
+		return nil, errMalformed
 	}
 	// The library's error contains the right checksum.
 	if ok, _ := w.Verify(key, s.usage); !ok {
-		return "", errors.New("the GSSAPI token has a wrong checksum")
+		return nil, errChecksum
 	}
-	if len(w.Payload) < len(noLayer) || w.Payload[0]&noLayer[0] == 0 {
-		return "", errors.New("the peer requires a SASL security layer, which ZooKeeper's protocol does not have")
-	}
-	return string(w.Payload[len(noLayer):]), nil
+	return w.Payload, nil
 }
 
 // unrotate undoes the rotation that a sender may apply to the bytes after the header.

@@ -30,7 +30,7 @@ type KDC struct {
 	known   map[string]bool // principals
 }
 
-// The arguments are the realm, the address and the directory.
+// The arguments are the realm, the address, the directory, the types of keys and more lines of [libdefaults].
 const (
 	clientConf = `[libdefaults]
 default_realm = %[1]s
@@ -40,6 +40,7 @@ dns_canonicalize_hostname = false
 qualify_shortname = ""
 rdns = false
 udp_preference_limit = 1
+%[5]s
 [realms]
 %[1]s = {
   kdc = %[2]s
@@ -53,7 +54,7 @@ kdc_tcp_listen = %[2]s
   database_name = %[3]s/principals
   key_stash_file = %[3]s/stash
   max_renewable_life = 1d
-  supported_enctypes = aes256-cts:normal aes128-cts:normal aes256-sha2:normal aes128-sha2:normal
+  supported_enctypes = %[4]s
 }
 [logging]
 default = FILE:%[3]s/kdc.log
@@ -69,13 +70,25 @@ func Start(t testing.TB) *KDC {
 // StartRealm is Start for another realm.
 func StartRealm(t testing.TB, realm string) *KDC {
 	t.Helper()
+	return start(t, realm, "aes256-cts:normal aes128-cts:normal aes256-sha2:normal aes128-sha2:normal", "")
+}
+
+// StartWeak is Start for a realm whose keys all have one weak type, such as "rc4-hmac".
+func StartWeak(t testing.TB, kind string) *KDC {
+	t.Helper()
+	return start(t, "PADDOCK.TEST", kind+":normal", "allow_weak_crypto = true\nallow_rc4 = true\nallow_des3 = true")
+}
+
+func start(t testing.TB, realm, kinds, defaults string) *KDC {
+	t.Helper()
 	if os.Getenv("PADDOCK_KERBEROS") == "" {
 		t.Skip("needs a KDC: set PADDOCK_KERBEROS=1, or run .ci/run kerberos")
 	}
 	k := &KDC{Realm: realm, Addr: fmt.Sprintf("127.0.0.1:%d", testport.Free(t)), t: t, dir: t.TempDir(), known: map[string]bool{}}
 	k.Conf = filepath.Join(k.dir, "krb5.conf")
 	for name, format := range map[string]string{"krb5.conf": clientConf, "kdc.conf": serverConf} {
-		if err := os.WriteFile(filepath.Join(k.dir, name), fmt.Appendf(nil, format, realm, k.Addr, k.dir), 0o600); err != nil {
+		text := fmt.Appendf(nil, format, realm, k.Addr, k.dir, kinds, defaults)
+		if err := os.WriteFile(filepath.Join(k.dir, name), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
