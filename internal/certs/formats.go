@@ -25,6 +25,10 @@ var (
 	errDamaged  = errors.New("the file is damaged")
 )
 
+func convertTo(format string) string {
+	return "convert it with keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype " + format
+}
+
 // contents is what a store holds.
 type contents struct {
 	keys    []crypto.PrivateKey
@@ -47,7 +51,7 @@ func decode(data []byte, declared, password string, withKeys bool) (c contents, 
 	}
 	switch {
 	case found == "BCFKS" || found == "JCEKS":
-		return c, fmt.Errorf("the format %s is not supported: convert it with keytool -importkeystore -deststoretype PKCS12", found)
+		return c, fmt.Errorf("the format %s is not supported: %s", found, convertTo("PKCS12"))
 	case found == "":
 		return c, errors.New("the file is incomplete, or not in the format PEM, PKCS12 or JKS")
 	case declared != "" && (declared == "PEM") != (found == "PEM"):
@@ -157,11 +161,17 @@ func (c *contents) addPKCS12(data []byte, password string) error {
 	case strings.Contains(err.Error(), "private key missing"):
 		c.trusted, err = pkcs12.DecodeTrustStore(data, password)
 		return err
+	case strings.Contains(err.Error(), "indefinite length"):
+		return fmt.Errorf("the file is encoded in BER, and only DER is supported: %s -srcstoretype PKCS12", convertTo("PKCS12"))
 	}
 	//lint:ignore SA1019 Only ToPEM reads several keys. It is deprecated for its labels, which addKey ignores.
 	blocks, again := pkcs12.ToPEM(data, password)
+	if again != nil && strings.Contains(err.Error(), "exactly one key") {
+		return fmt.Errorf("a PKCS12 file with several keys may hold only RSA and ECDSA keys and no trusted entries (%v): %s",
+			again, convertTo("JKS"))
+	}
 	if again != nil {
-		return err
+		return fmt.Errorf("%w; if Java reads the file, %s", err, convertTo("JKS"))
 	}
 	for _, block := range blocks {
 		if err := c.addBlock(block, "", true); err != nil {
@@ -212,7 +222,8 @@ func checkJKS(data []byte, password string) (latin1 []byte, err error) {
 	hash := sha1.New()
 	for _, r := range password {
 		if r > unicode.MaxLatin1 {
-			return nil, errors.New("the password of a JKS store must consist of Latin-1 characters")
+			return nil, fmt.Errorf("the password of a JKS store must consist of Latin-1 characters: %s and a password in ASCII",
+				convertTo("PKCS12"))
 		}
 		latin1 = append(latin1, byte(r))
 		hash.Write([]byte{0, byte(r)})

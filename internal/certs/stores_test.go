@@ -44,6 +44,7 @@ func TestStoresOfKeytoolAndOpenSSL(t *testing.T) {
 		"one PKCS#12 for both":     {fixture("both.p12"), fixture("both.p12")},
 		"one JKS for both":         {fixture("both.jks"), fixture("both.jks").withType("PKCS12")},
 		"an expired second key":    {fixture("two-keys.p12"), ca},
+		"two keys and trust":       {fixture("two-keys-trust.jks"), fixture("two-keys-trust.jks")},
 		"password in Latin-1":      {fixture("latin1.jks").withPassword("pässword"), ca},
 		"Apache's guide":           {fixture("guide.jks").withType("JKS"), fixture("guide-trust.jks")},
 		"password files win": {
@@ -132,6 +133,22 @@ func TestBadStoreEndsTheStart(t *testing.T) {
 				t.Errorf("the error shows the password: %v", err)
 			}
 		})
+	}
+}
+
+func TestRefusalSaysHowToConvert(t *testing.T) {
+	ber := "\x30\x80" + text("testdata/openssl.p12")[4:] + "\x00\x00"
+	for reason, tc := range map[string]struct {
+		store  Store
+		format string
+	}{
+		"several keys": {fixture("two-keys-trust.p12"), "JKS"},
+		"Latin-1":      {fixture("both.jks").withPassword("€"), "PKCS12 and a password in ASCII"},
+		"in BER":       {Store{Location: tempFile(t, ber), Password: certtest.Password}, "PKCS12 -srcstoretype PKCS12"},
+	} {
+		_, err := Load(Settings{KeyStore: tc.store}, nil)
+		wantError(t, err, reason)
+		wantError(t, err, "keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype "+tc.format)
 	}
 }
 

@@ -46,6 +46,8 @@ pass=pässword convert latin1.jks -deststoretype JKS -srcalias key -destkeypass 
 convert key-password.jks -deststoretype JKS -srcalias key -destkeypass another-password
 convert keytool.bcfks -deststoretype BCFKS -providerpath "$bcprov" -providerclass org.bouncycastle.jce.provider.BouncyCastleProvider
 cp openssl.p12 two-keys.p12 && generate -alias old -keyalg EC -validity 1 -keystore two-keys.p12
+cp two-keys.p12 two-keys-trust.p12 && trust two-keys-trust.p12
+kt -importkeystore -srckeystore two-keys-trust.p12 -srcstorepass "$pass" -destkeystore two-keys-trust.jks -deststoretype JKS
 trust trust.p12
 trust trust.jks -storetype JKS
 trust trust.jceks -storetype JCEKS
