@@ -182,6 +182,10 @@ func (l *loader) serverLine(s setting, id int64) {
 // member parses the value of a server line. It fails if a server with this configuration could not start with it.
 func (c *Config) member(id int64, value string) (quorum.Member, error) {
 	m, err := quorum.ParseServer(id, value, c.Ensemble.MultiAddress)
+	// With reconfig the servers exchange and store sorted lines, so they agree only on that order.
+	if err == nil && len(m.Addrs) > 1 && !c.Ensemble.ReconfigEnabled {
+		m.LastHost = quorum.LastHost(value)
+	}
 	if err == nil && c.ExtendedTypes && id > 254 {
 		// The id is a byte of each session id, and TTL znodes reserve the value 255.
 		err = errors.New("with extendedTypesEnabled a server's id is at most 254")

@@ -3,6 +3,7 @@
 package peernet
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -40,8 +41,8 @@ const (
 )
 
 // ServiceHost returns the host that stands for a member in its Kerberos principal. Of several
-// addresses Apache's server takes the last in the line, and a membership sorts them.
-func ServiceHost(m quorum.Member) string { return m.Addrs[len(m.Addrs)-1].Host }
+// addresses Apache's server takes the last in the line.
+func ServiceHost(m quorum.Member) string { return cmp.Or(m.LastHost, m.Addrs[len(m.Addrs)-1].Host) }
 
 // login authenticates a dialled connection to the server at host.
 func (p *port) login(o *opening, host string) error {

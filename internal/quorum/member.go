@@ -114,6 +114,13 @@ func ParseServer(id int64, value string, multiAddress bool) (Member, error) {
 	return m, err
 }
 
+// LastHost returns the host of the last address in a value that ParseServer accepts.
+func LastHost(value string) string {
+	addrs := splitFields(splitFields(value, ";")[0], "|")
+	a, _, _ := parseAddr(addrs[len(addrs)-1])
+	return a.Host
+}
+
 // splitFields splits text at a separator. Like Apache's server it drops empty fields at the
 // end, which templates leave for unset variables.
 func splitFields(text, separator string) []string {

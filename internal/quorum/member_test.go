@@ -69,3 +69,13 @@ func FuzzParseServer(f *testing.F) {
 		}
 	})
 }
+
+func TestLastHost(t *testing.T) {
+	for value, want := range map[string]string{
+		"z:1:2|a:1:2": "a", "a:1:2|z:1:2:observer;c:3": "z", "[::2]:1:2|[::1]:1:2|;": "::1",
+	} {
+		if got := LastHost(value); got != want {
+			t.Errorf("%s: got %q, want %q", value, got, want)
+		}
+	}
+}

@@ -38,6 +38,9 @@ type Member struct {
 	Observer bool
 	Client   *HostPort // nil where the line names none
 	Secure   *HostPort // TLS client address; nil where the line names none
+
+	// LastHost is the last of several hosts as the server's own file has them, or "". The text form does not keep it.
+	LastHost string
 }
 
 // Config is a membership. It is immutable.

@@ -47,7 +47,7 @@ func (m Member) Known(by []Addr) Member {
 	if len(by) == 0 || other.Reach() <= m.Reach() || slices.ContainsFunc(by, func(a Addr) bool { return !samePorts(a) }) {
 		return m
 	}
-	m.Addrs = by
+	m.Addrs, m.LastHost = by, ""
 	return m
 }
 

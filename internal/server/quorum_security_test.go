@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -223,6 +224,31 @@ func TestKerberosBetweenServers(t *testing.T) {
 		func(text string) bool { return strings.Contains(text, "server.4") })
 	c.Leader()
 	c.has(4, "/a")
+}
+
+// Each line has 127.0.0.2N and then 127.0.0.1N. The KDC knows only the host that counts.
+func TestKerberosHostOfSeveralAddresses(t *testing.T) {
+	for reconfig, prefix := range map[string]string{"reconfigEnabled=false": "zk/127.0.0.1", "reconfigEnabled=true": "zk/127.0.0.2"} {
+		t.Run(reconfig, func(t *testing.T) {
+			kdc := kdctest.Start(t)
+			c := newSpread(t, "ppp", peerKerberos(kdc)+"multiAddress.enabled=true\n"+reconfig)
+			address := regexp.MustCompile(`=127\.0\.0\.(\d:\d+:\d+)`)
+			for i, line := range c.Members {
+				c.Members[i] = address.ReplaceAllString(line, "=127.0.0.2$1|127.0.0.1$1")
+			}
+			for sid := 1; sid <= 3; sid++ {
+				own := fmt.Sprint(prefix, sid)
+				sections := kdc.Section("QuorumServer", own) + kdc.Section("QuorumLearner", own)
+				c.restartWith(sid, peerJAAS(t, strings.ReplaceAll(sections, own, "zk/_HOST")))
+			}
+			first := c.Leader()
+			c.Stop(first) // the others have now seen its sorted lines
+			c.create(c.connect(c.Leader()), "/a")
+			c.Start(first)
+			c.Leader()
+			c.has(first, "/a")
+		})
+	}
 }
 
 // The server lines have 127.0.0.1, and the principals its name.
