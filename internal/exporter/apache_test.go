@@ -3,8 +3,6 @@
 package exporter
 
 import (
-	"encoding/json"
-	"flag"
 	"maps"
 	"os"
 	"regexp"
@@ -14,8 +12,6 @@ import (
 
 	"paddock/internal/servertest"
 )
-
-var dashboard = flag.String("dashboard", "", "a Grafana dashboard in JSON, whose queries are checked too")
 
 func testdata(name string) []string {
 	lines := strings.Split(strings.TrimSpace(string(must(os.ReadFile("testdata/"+name)))), "\n")
@@ -41,7 +37,7 @@ func TestLikeApache(t *testing.T) {
 		bare, _, _ := strings.Cut(name, "{")
 		all[bare] = 0
 	}
-	for _, name := range append(testdata("queried.txt"), dashboardSeries(t)...) {
+	for _, name := range append(testdata("queried.txt"), queriedSeries(t)...) {
 		if _, ok := all[name]; !ok {
 			t.Errorf("a query asks for %s, which no server has", name)
 		}
@@ -92,23 +88,4 @@ func checkKeys(t *testing.T, role, pattern, mntr string) {
 			t.Errorf("%s: mntr lacks %s", role, key)
 		}
 	}
-}
-
-// dashboardSeries returns the names in the queries of the file that -dashboard names.
-func dashboardSeries(t *testing.T) (names []string) {
-	if *dashboard == "" {
-		return nil
-	}
-	syntax, name := regexp.MustCompile(`\{.*?\}|\[.*?\]|\w+\(`), regexp.MustCompile(`\b[a-z]\w+`)
-	queries := regexp.MustCompile(`"expr":\s*("(?:[^"\\]|\\.)*")`).FindAllSubmatch(must(os.ReadFile(*dashboard)), -1)
-	for _, m := range queries {
-		var query string
-		must(0, json.Unmarshal(m[1], &query))
-		names = append(names, name.FindAllString(syntax.ReplaceAllString(query, " "), -1)...)
-	}
-	if len(names) == 0 {
-		t.Fatal("the dashboard has no queries")
-	}
-	t.Logf("%d queries", len(queries))
-	return names
 }
