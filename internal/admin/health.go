@@ -33,6 +33,8 @@ func (a *Admin) Ready() error {
 		return errors.New("the server is stopping")
 	case a.src.LogBlocked() > limit:
 		return fmt.Errorf("a write to the transaction log has waited more than %v for the disk", limit)
+	case a.src.Peer == nil && a.src.Pipeline.Paused():
+		return errors.New("it is restoring a backup")
 	case a.src.Peer == nil:
 		return nil
 	}

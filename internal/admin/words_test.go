@@ -27,7 +27,9 @@ func idle(t testing.TB, flags map[string]string) *Admin {
 	tr := tree.New()
 	t.Cleanup(tr.Close)
 	zero := func() int64 { return 0 }
-	return New(Source{Pipeline: pipeline.New(tr, pipeline.Options{Tick: cfg.TickTime}), Config: cfg, Started: time.Now(), Version: "1.2.3",
+	pipe := pipeline.New(tr, pipeline.Options{Tick: cfg.TickTime})
+	pipe.LeadAlone(nil) // nothing is written
+	return New(Source{Pipeline: pipe, Config: cfg, Started: time.Now(), Version: "1.2.3",
 		OpenConnections: func() int { return 1 }, Rejected: zero,
 		Failure: func() error { return nil }, Stopping: func() bool { return false }, LogBlocked: func() time.Duration { return 0 },
 		Connections: func(func(*pipeline.Client)) {}, FreeBytes: func(string) (int64, error) { return 1 << 30, nil }})

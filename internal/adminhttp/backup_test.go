@@ -155,6 +155,24 @@ func TestPowerFailsDuringRestore(t *testing.T) {
 	crash("/kept")
 }
 
+func TestNotReadyDuringRestore(t *testing.T) {
+	disk, opt := &hookedFS{FS: vfs.OS}, options(nil)
+	opt.Hooks.FS = disk
+	s := attach(t, servertest.Start(t, opt))
+	file := s.want(snapshot, 200, "")
+	stall, resume := context.WithCancel(t.Context())
+	defer resume()
+	disk.hook.Store(new(func() { disk.hook.Store(nil); <-stall.Done() }))
+	var restoring sync.WaitGroup
+	restoring.Go(func() { s.try(restore(file)) })
+	servertest.Await(t, "the stall", func() bool { return disk.hook.Load() == nil })
+	s.want(request{path: "/readyz"}, 503, "restoring a backup")
+	s.want(request{path: "/livez"}, 200, "ok")
+	resume()
+	restoring.Wait()
+	s.want(request{path: "/readyz"}, 200, "ok")
+}
+
 func TestRestoreEnsemble(t *testing.T) {
 	t.Parallel()
 	e := servertest.NewEnsemble(t, "pppppo", options(keys{"snapshotSizeFactor": "0"})) // a leader prefers its log

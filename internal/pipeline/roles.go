@@ -38,6 +38,9 @@ func (p *Pipeline) Pause() {
 	p.pause()
 }
 
+// Paused reports whether requests wait for the next role.
+func (p *Pipeline) Paused() bool { return p.paused.Load() }
+
 // pause ends the term of any other role than electing. Resumes start over in the next role.
 func (p *Pipeline) pause() *electing {
 	e, ok := p.role().(*electing)
