@@ -160,7 +160,11 @@ func TestMonitor(t *testing.T) {
 		key, _, _ := strings.Cut(line, "\t")
 		known[key] = true
 	}
-	text := ask(t, addr, "mntr")
+	var text string
+	servertest.Await(t, "no outstanding request", func() bool { // a write counts until just after its reply
+		text = ask(t, addr, "mntr")
+		return strings.Contains(text, "zk_outstanding_requests\t0\n") && strings.Contains(text, "zk_num_alive_connections\t3\n")
+	})
 	values := map[string]string{}
 	for line := range strings.Lines(text) {
 		key, value, ok := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
