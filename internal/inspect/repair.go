@@ -94,12 +94,13 @@ func (t *Tool) RepairSnapshot(sources []string) error {
 		return err
 	}
 	s, err := t.load(sources[0])
-	defer s.tree.Close()
-	summary := s.summary("directory", t.Output)
-	s.View.Close()                              // a snapshot takes the tree's lock
 	if err := cmp.Or(err, s.flaw); err != nil { // a new digest would hide the flaw
+		s.close()
 		return err
 	}
+	defer s.tree.Close()
+	summary := s.summary("directory", t.Output)
+	s.View.Close() // a snapshot takes the tree's lock
 	if !s.hasLogs {
 		return errors.New("a snapshot is rebuilt from a directory with snapshots and logs")
 	}
