@@ -153,14 +153,17 @@ func (r *Reader) authenticate(c *Client, q *call) {
 			return
 		}
 	}
-	serve := c.auth
-	if q.row.kind == kindSASL {
+	if q.row.kind == kindSASL || c.srv.opt.ACL.MayBlock() {
 		r.beforeBlocking(c) // Kerberos may read its key tab
-		serve = c.sasl
-	} else if c.srv.opt.ACL.MayBlock() {
-		r.beforeBlocking(c)
 	}
-	if ok, why := serve(q); !ok {
+	var ok bool
+	var why string
+	if q.row.kind == kindSASL {
+		ok, why = c.sasl(q)
+	} else {
+		ok, why = c.auth(q)
+	}
+	if !ok {
 		r.disconnect(c, why)
 	}
 }
