@@ -188,11 +188,14 @@ var mayStart = map[string]string{
 
 	"internal/cli shell.runLines": "reads standard input, while an interrupt ends the wait for a line",
 
-	"zk Connect":            "the client's session",
-	"zk Client.serve":       "the writer of a connection; a search for a server that takes writes",
-	"zk Client.open":        "aborts a handshake when its context ends",
-	"zk Client.takesWrites": "likewise a question to another server",
-	"zk queue.put":          "events that the caller has not received yet",
+	"zk Connect":             "the client's session",
+	"zk Client.serve":        "the writer of a connection; a search for a server that takes writes",
+	"zk Client.open":         "aborts a handshake when its context ends",
+	"zk Client.takesWrites":  "likewise a question to another server",
+	"zk Client.nextServer":   "follows the SRV records",
+	"zk Client.updateLeases": "the timer that renews and ends leases",
+	"zk Future.Done":         "abandons a call when its context ends",
+	"zk queue.put":           "events that the caller has not received yet",
 }
 
 // testTools are packages that only tests import; they may start goroutines.

@@ -46,10 +46,7 @@ func (c *Client) AddAuth(ctx context.Context, scheme string, data []byte) error 
 	}
 	a := &auth{scheme: scheme, data: append([]byte{}, data...), done: make(chan struct{})}
 	c.mu.Lock()
-	err := c.dead
-	if err == nil && c.closing {
-		err = ErrClosed
-	}
+	err := c.stopped()
 	if err == nil {
 		c.auths = append(c.auths, a)
 		if c.state.connected() {

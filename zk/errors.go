@@ -63,6 +63,9 @@ func (e *Error) Error() string {
 	if e.Cause != nil {
 		s += ": " + e.Cause.Error()
 	}
+	if _, large := e.Cause.(*ReplyTooLargeError); large {
+		s += " (raise the limit with zk.WithMaxReply)"
+	}
 	return s
 }
 
@@ -79,8 +82,10 @@ func (e *Error) Unwrap() []error {
 }
 
 // fail returns the Error for a call that failed with err.
-func fail(op proto.OpCode, path string, err error) error {
-	e := &Error{Op: op.String(), Path: path}
+func fail(op proto.OpCode, path string, err error) error { return newError(op.String(), path, err) }
+
+func newError(op, path string, err error) error {
+	e := &Error{Op: op, Path: path}
 	var code proto.Code
 	var lost *lossError
 	switch {
@@ -98,6 +103,19 @@ func fail(op proto.OpCode, path string, err error) error {
 type lossError struct{ why error }
 
 func (e *lossError) Error() string { return ErrConnectionLoss.Error() + ": " + e.why.Error() }
+
+// defaultMaxRequest is the default of a server's jute.maxbuffer, in bytes.
+const defaultMaxRequest = 1<<20 - 1
+
+// lossOf returns the error of a request whose connection ended. A server gives no
+// reason when it closes the connection over a large request, so lossOf adds a hint.
+func lossOf(r *request, why error) error {
+	if size := r.sent - 4; size > defaultMaxRequest {
+		why = fmt.Errorf("%w (the request has %d bytes, and by default a server accepts %d: raise jute.maxbuffer on all servers)",
+			why, size, defaultMaxRequest)
+	}
+	return &lossError{why}
+}
 
 // ReplyTooLargeError is the Cause of an [ErrConnectionLoss] when a reply exceeds
 // the limit of [WithMaxReply]. Repeating that request will not help.

@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paddock/jute"
@@ -167,5 +168,31 @@ func wantStrings(t *testing.T, what string, got []string, want ...string) {
 	slices.Sort(got)
 	if !slices.Equal(got, want) {
 		t.Errorf("%s: %q, want %q", what, got, want)
+	}
+}
+
+// bubble runs a subtest on virtual time, with a client of the fake server "one".
+func bubble(t *testing.T, name string, test func(*testing.T, *fake, *Client, *fakeConn)) {
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFake(t)
+			c, fc := f.open("one")
+			defer c.Detach()
+			test(t, f, c, fc)
+		})
+	})
+}
+
+// answer replies to the requests with these opcodes, and ignores all others, until
+// the connection ends.
+func (fc *fakeConn) answer(ops ...proto.OpCode) {
+	for {
+		var h proto.RequestHeader
+		if b, err := readFrame(fc, 1024); err != nil || jute.Unmarshal(b, &h) != nil {
+			return
+		}
+		if slices.Contains(ops, h.Type) {
+			fc.reply(h.Xid, 1, 0, &proto.Path{Path: "/"})
+		}
 	}
 }

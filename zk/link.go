@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"sync"
 	"time"
 
 	"paddock/jute"
@@ -18,24 +19,22 @@ import (
 // serve runs one connection and returns the error that ended it. It reads on this
 // goroutine and writes on another.
 func (c *Client) serve(conn net.Conn, server string, resp *proto.ConnectResponse) error {
-	c.established(server, resp)
 	timeout := time.Duration(resp.TimeOut) * time.Millisecond
 	ctx, cancel := context.WithCancelCause(c.life)
-	context.AfterFunc(ctx, func() { conn.Close() })
-	written := make(chan struct{})
-	go func() {
-		defer close(written)
-		cancel(c.write(ctx, conn, min(timeout/3, maxPing)))
-	}()
+	closed := make(chan struct{})
+	context.AfterFunc(ctx, func() {
+		conn.Close()
+		close(closed)
+	})
+	var running sync.WaitGroup
+	running.Go(func() { cancel(c.write(ctx, conn, min(timeout/3, maxPing))) })
 	if resp.ReadOnly {
-		go c.seekReadWrite(ctx, cancel)
+		c.background.Go(func() { c.seekReadWrite(ctx, cancel) })
 	}
 	cancel(c.read(&heardConn{c, conn, timeout * 2 / 3}))
-	<-written
+	running.Wait()
+	<-closed
 	why := context.Cause(ctx)
-	if found, ok := why.(*readWriteServer); ok {
-		c.servers.preferred = found.server
-	}
 	c.lost(server, why)
 	return why
 }
@@ -59,12 +58,18 @@ func (c *Client) write(ctx context.Context, conn net.Conn, ping time.Duration) e
 		if ctx.Err() != nil {
 			return ctx.Err() // leave the queue for the next connection
 		}
-		buf = c.take(buf[:0])
+		var err error
+		if buf, err = c.take(buf[:0]); err != nil {
+			return err
+		}
 		if len(buf) == 0 {
 			select {
 			case <-c.kick:
 				continue
 			case <-timer.C:
+				c.mu.Lock()
+				c.pings = append(c.pings, c.now())
+				c.mu.Unlock()
 				buf = append(buf, pingFrame...)
 			case <-ctx.Done():
 				return ctx.Err()
@@ -121,9 +126,8 @@ func (c *Client) read(conn io.Reader) error {
 			return err
 		}
 		var h proto.ReplyHeader
-		if err := jute.Unmarshal(head[4:], &h); err != nil {
-			return err
-		}
+		d := jute.RawDecoder(head[4:])
+		h.Fields(&d)
 		br.Discard(4 + replyHeader)
 		var body []byte
 		if n > replyHeader {
@@ -140,9 +144,13 @@ func (c *Client) read(conn io.Reader) error {
 
 func (c *Client) received(h *proto.ReplyHeader, body []byte) error {
 	c.mu.Lock()
-	defer c.mu.Unlock()
+	defer c.unlock()
 	switch h.Xid {
 	case proto.XidPing:
+		if len(c.pings) > 0 {
+			c.touched(c.pings[0])
+			c.pings = c.pings[1:]
+		}
 		return nil
 	case proto.XidEvent:
 		var ev proto.WatcherEvent
@@ -153,7 +161,8 @@ func (c *Client) received(h *proto.ReplyHeader, body []byte) error {
 		}
 		// Do not record an event's zxid as seen: more events of the same transaction may
 		// be in flight (docs/protocol/libraries.md#watchers).
-		c.watches.fire(&ev, h.Zxid)
+		fired := c.watches.fire(&ev, h.Zxid)
+		queueHook(c, c.opts.hooks.Event, fired)
 		return nil
 	case proto.XidAuth:
 		return c.authAnswered(h.Err)
@@ -174,14 +183,25 @@ func (c *Client) reply(h *proto.ReplyHeader, body []byte) error {
 	if h.Zxid > 0 {
 		c.lastZxid = h.Zxid
 	}
-	r.code, r.zxid, r.body = h.Err, h.Zxid, body
+	c.touched(r.sentAt)
 	var err error
-	if r.arm != nil && !r.abandoned {
-		err = r.arm(h.Err)
+	if !r.finished {
+		r.code, r.body = h.Err, body
+		if r.arm != nil {
+			err = r.arm(h.Err)
+		}
 	}
 	if c.unset == 0 {
 		c.watchZxid = c.lastZxid
 	}
-	r.finish()
+	c.finish(r, nil)
+	if c.moving {
+		c.wake()
+	}
 	return err
+}
+
+// touched records that the server has answered a request from the time sent.
+func (c *Client) touched(sent time.Duration) {
+	c.leases.touches.add(sent, time.Duration(c.heard.Load()), c.timeout)
 }

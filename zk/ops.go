@@ -4,6 +4,7 @@ package zk
 
 import (
 	"context"
+	"errors"
 
 	"paddock/jute"
 	"paddock/proto"
@@ -75,24 +76,12 @@ func (c *Client) exists(ctx context.Context, path string, watch bool) (stat Stat
 	if err != nil {
 		return stat, false, nil, err
 	}
-	var arm func(proto.Code) error
-	if watch {
-		ch = make(chan Event, 1)
-		arm = func(code proto.Code) error {
-			switch code {
-			case proto.OK:
-				c.watches.data[abs] = append(c.watches.data[abs], ch)
-			case proto.ErrNoNode:
-				c.watches.exist[abs] = append(c.watches.exist[abs], ch)
-			}
-			return nil
-		}
-	}
-	code, err := c.callCode(ctx, proto.OpExists, path, &proto.PathWatch{Path: abs, Watch: watch}, statRecord{&stat}, arm)
+	ch, arm := c.oneShot(watch, proto.OpExists, abs)
+	err = c.call(ctx, proto.OpExists, path, &proto.PathWatch{Path: abs, Watch: watch}, statRecord{&stat}, arm)
 	switch {
 	case err == nil:
 		return stat, true, ch, nil
-	case code == proto.ErrNoNode:
+	case errors.Is(err, ErrNoNode):
 		return stat, false, ch, nil
 	}
 	return stat, false, nil, err
@@ -125,7 +114,7 @@ func (c *Client) get(ctx context.Context, path string, watch bool) ([]byte, Stat
 
 // getAbs is like get, but takes a server path.
 func (c *Client) getAbs(ctx context.Context, abs, path string, watch bool) ([]byte, Stat, chan Event, error) {
-	ch, arm := c.oneShot(watch, c.watches.data, abs)
+	ch, arm := c.oneShot(watch, proto.OpGetData, abs)
 	var resp proto.DataStat
 	if err := c.call(ctx, proto.OpGetData, path, &proto.PathWatch{Path: abs, Watch: watch}, &resp, arm); err != nil {
 		return nil, Stat{}, nil, err
@@ -133,16 +122,23 @@ func (c *Client) getAbs(ctx context.Context, abs, path string, watch bool) ([]by
 	return resp.Data, resp.Stat, ch, nil
 }
 
-// oneShot returns a watch that is added to table when the read succeeds.
-func (c *Client) oneShot(watch bool, table map[string][]chan Event, abs string) (chan Event, func(proto.Code) error) {
+// oneShot returns a watch that is registered when the read op succeeds.
+func (c *Client) oneShot(watch bool, op proto.OpCode, abs string) (chan Event, func(proto.Code) error) {
 	if !watch {
 		return nil, nil
 	}
 	ch := make(chan Event, 1)
 	return ch, func(code proto.Code) error {
-		if code == proto.OK {
-			table[abs] = append(table[abs], ch)
+		table := c.watches.data
+		switch {
+		case op == proto.OpExists && code == proto.ErrNoNode:
+			table = c.watches.exist
+		case code != proto.OK:
+			return nil
+		case op == proto.OpGetChildren || op == proto.OpGetChildren2:
+			table = c.watches.child
 		}
+		table[abs] = append(table[abs], ch)
 		return nil
 	}
 }
@@ -186,7 +182,7 @@ func (c *Client) children(ctx context.Context, path string, watch bool) ([]strin
 	if err != nil {
 		return nil, Stat{}, nil, err
 	}
-	ch, arm := c.oneShot(watch, c.watches.child, abs)
+	ch, arm := c.oneShot(watch, proto.OpGetChildren2, abs)
 	var resp proto.NamesStat
 	if err := c.call(ctx, proto.OpGetChildren2, path, &proto.PathWatch{Path: abs, Watch: watch}, &resp, arm); err != nil {
 		return nil, Stat{}, nil, err

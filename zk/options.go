@@ -32,6 +32,9 @@ type options struct {
 	passwd   []byte
 	maxReply int
 	rounds   int
+	hooks    Hooks
+
+	lookupSRV func(ctx context.Context, name string) ([]string, error) // tests replace it
 }
 
 // A Dialer opens a connection to server, which has the form "host:port". It must
@@ -40,10 +43,11 @@ type Dialer func(ctx context.Context, server string) (net.Conn, error)
 
 func defaults() options {
 	return options{
-		timeout:  DefaultSessionTimeout,
-		dial:     dialAny,
-		log:      slog.New(slog.DiscardHandler),
-		maxReply: DefaultMaxReply,
+		timeout:   DefaultSessionTimeout,
+		lookupSRV: lookupSRV,
+		dial:      dialAny,
+		log:       slog.New(slog.DiscardHandler),
+		maxReply:  DefaultMaxReply,
 	}
 }
 
@@ -55,8 +59,8 @@ func WithSessionTimeout(d time.Duration) Option { return func(o *options) { o.ti
 // [WithTLS] applies to the connections that dial returns.
 func WithDialer(dial Dialer) Option { return func(o *options) { o.dial = dial } }
 
-// WithLogger logs each change of the connection's state. Without it the client
-// is silent.
+// WithLogger logs each change of the connection's state and of the server list.
+// Without it the client is silent.
 func WithLogger(log *slog.Logger) Option { return func(o *options) { o.log = log } }
 
 // WithReadOnly lets the client use a server that has lost its quorum and serves

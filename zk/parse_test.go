@@ -36,8 +36,15 @@ func TestParseServers(t *testing.T) {
 		{"a:1 b:1", "", "", `has " " in it`},
 		{`"a:1"`, "", "", `has "\"" in it`},
 		{"a:1:2888", "", "", "one port for each server"},
-		{"a:1/app,b:1/app", "", "", "the path is given once, at the end"},
-		{"a/app,b/app", "", "", "the path is given once"},
+		{"a:1/app,b:1/app", "a:1 b:1", "/app", ""},
+		{"a/app/x , b/app/x,,", "a:2181 b:2181", "/app/x", ""},
+		{"a:1/,b:1/", "a:1 b:1", "", ""},
+		{"[::1]:1/app,[::1]:2/other", "", "", "different paths"},
+		{"dns-srv://_zk._tcp.test", "dns-srv://_zk._tcp.test", "", ""},
+		{" dns-srv://zk.test/app", "dns-srv://zk.test", "/app", ""},
+		{"dns-srv://", "", "", "names no host"},
+		{"dns-srv://a,b", "", "", "one name"},
+		{"dns-srv://a:1", "", "", "without a port"},
 		{"a:1/app,b:1", "", "", "the path is given once"},
 		{"fe80::1:2181", "", "", "brackets"},
 		{"1:2:3:4:5:6:7:8", "", "", "brackets"},
@@ -67,7 +74,7 @@ func TestParseServers(t *testing.T) {
 }
 
 func FuzzParseServers(f *testing.F) {
-	for _, s := range []string{"h", "a:1,b:2/app", "[::1]:2181", "a//", "[:", ",", "a:/\x00", "[\v1]", "[[x]", "a b"} {
+	for _, s := range []string{"h", "a:1,b:2/app", "[::1]:2181", "a//", "[:", ",", "a:/\x00", "[\v1]", "[[x]", "a b", "a/x,b/x", "dns-srv://a/x"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
@@ -163,7 +170,7 @@ func FuzzReplies(f *testing.F) {
 		return b
 	}
 	f.Add(frame(frameOf{&proto.ReplyHeader{Xid: 1, Zxid: 1}, &proto.NamesStat{Names: []string{"a"}}}))
-	f.Add(frame(frameOf{&proto.ReplyHeader{Xid: 1}, &multiRequest{ops: []subRequest{{proto.OpDelete, &proto.Path{}}}}}))
+	f.Add(frame(frameOf{&proto.ReplyHeader{Xid: 1}, &multiRequest{ops: []subRequest{{code: proto.OpDelete, rec: &proto.Path{}}}}}))
 	f.Add(frame(frameOf{&proto.ReplyHeader{Xid: -1}, &proto.WatcherEvent{Type: 1, State: 3, Path: "/a"}}))
 	f.Add(append(frame(&proto.ReplyHeader{Xid: -2}), frame(&proto.ReplyHeader{Xid: -4, Err: -115})...))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -173,7 +180,7 @@ func FuzzReplies(f *testing.F) {
 		w := &Watcher{c: c, events: newQueue[Event]()}
 		c.watches.recursive["/"] = []*Watcher{w}
 		r := newRequest(proto.OpMulti, nil)
-		c.markSent(r)
+		c.markSent(r, 0)
 		c.authSent = []*auth{{done: make(chan struct{})}}
 		if err := c.read(bytes.NewReader(b)); err == nil {
 			t.Error("read returned without a reason")

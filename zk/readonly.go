@@ -31,7 +31,10 @@ func (c *Client) seekReadWrite(ctx context.Context, leave context.CancelCauseFun
 			timer.Stop()
 			return
 		}
-		if server := c.servers.all[i%len(c.servers.all)]; c.takesWrites(ctx, server) {
+		c.mu.Lock()
+		server := c.servers.all[i%len(c.servers.all)]
+		c.mu.Unlock()
+		if c.takesWrites(ctx, server) {
 			leave(&readWriteServer{server})
 			return
 		}

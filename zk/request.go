@@ -6,46 +6,55 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"math"
+	"slices"
+	"time"
 
 	"paddock/jute"
 	"paddock/proto"
 )
 
 // A request holds one outgoing frame and its reply. Client.mu guards its fields
-// until done receives a value. After that the waiting caller owns them.
+// until done is closed. After that the waiting caller owns the reply.
 type request struct {
-	frame []byte // length, xid (filled in when sent), opcode, record
+	ctx   context.Context
+	op    proto.OpCode
 	xid   int32
-	auth  *auth // set for an auth packet, whose reply has a special xid
+	path  string // the caller's, for errors and hooks
+	frame []byte // length, xid (filled in when sent), opcode, record
+	auth  *auth  // set for an auth packet, whose reply has a special xid
 	// arm runs under Client.mu after the reply arrives and before the next frame is
 	// read, unless the request was abandoned. An error closes the connection.
-	arm func(proto.Code) error
+	arm    func(proto.Code) error
+	report func()      // if set, runs the hook and closes done
+	stop   func() bool // if set, ends the wait for ctx that Future.Done began
 
-	sent, abandoned, finished bool
+	sent     int // bytes; 0 while the request is queued
+	sentAt   time.Duration
+	finished bool // answered, failed or abandoned
 
-	done chan struct{} // capacity 1
+	done chan struct{}
 	code proto.Code
-	zxid proto.Zxid
 	body []byte
-	err  error // set if no reply will come
+	err  error // set if the request finished without a reply
+
+	// These are fields to save their allocations.
+	coder jute.Coder
+	small [64]byte // holds a short frame
 }
 
 // frameHeader is the size of the length and the RequestHeader.
 const frameHeader = 12
 
 func newRequest(op proto.OpCode, rec jute.Record) *request {
-	size := frameHeader
+	r := &request{ctx: context.Background(), op: op, done: make(chan struct{})}
+	r.coder = jute.Encoder(r.small[:frameHeader])
 	if rec != nil {
-		size += jute.Size(rec)
+		rec.Fields(&r.coder)
 	}
-	b := make([]byte, frameHeader, size)
-	if rec != nil {
-		b = jute.Append(b, rec)
-	}
-	binary.BigEndian.PutUint32(b, uint32(len(b)-4))
-	binary.BigEndian.PutUint32(b[8:], uint32(op))
-	return &request{frame: b, done: make(chan struct{}, 1)}
+	r.frame, r.coder = r.coder.Bytes(), jute.Coder{}
+	binary.BigEndian.PutUint32(r.frame, uint32(len(r.frame)-4))
+	binary.BigEndian.PutUint32(r.frame[8:], uint32(op))
+	return r
 }
 
 func (r *request) setXid(xid int32) {
@@ -53,62 +62,75 @@ func (r *request) setXid(xid int32) {
 	binary.BigEndian.PutUint32(r.frame[4:], uint32(xid))
 }
 
-// finish wakes the goroutine that waits for r. The caller must hold Client.mu.
-func (r *request) finish() {
-	r.finished = true
-	r.done <- struct{}{}
+// failure returns the error of a finished request, or nil.
+func (r *request) failure() error {
+	switch {
+	case r.err != nil:
+		return fail(r.op, r.path, r.err)
+	case r.code != proto.OK:
+		return &Error{Op: r.op.String(), Path: r.path, Code: r.code}
+	}
+	return nil
+}
+
+// decode returns the error of a finished request, or decodes its reply into resp,
+// which may be nil.
+func (r *request) decode(resp jute.Record) error {
+	if err := r.failure(); err != nil || resp == nil {
+		return err
+	}
+	resp.Fields(r.decoder())
+	return r.decodeErr()
+}
+
+func (r *request) decoder() *jute.Coder {
+	r.coder = jute.RawDecoder(r.body)
+	return &r.coder
+}
+
+func (r *request) decodeErr() error {
+	if err := r.coder.Err(); err != nil {
+		return &Error{Op: r.op.String(), Path: r.path, Code: ErrMarshalling, Cause: fmt.Errorf("reply: %w", err)}
+	}
+	return nil
 }
 
 // call sends one request, waits for its reply and decodes it into resp, which
-// may be nil. path is for the error only.
+// may be nil.
 func (c *Client) call(ctx context.Context, op proto.OpCode, path string, req, resp jute.Record, arm func(proto.Code) error) error {
-	_, err := c.callCode(ctx, op, path, req, resp, arm)
-	return err
-}
-
-// callCode is like call, but also returns the reply's code, for callers to which
-// some codes are not failures.
-func (c *Client) callCode(ctx context.Context, op proto.OpCode, path string, req, resp jute.Record, arm func(proto.Code) error) (proto.Code, error) {
-	if err := ctx.Err(); err != nil {
-		return 0, fail(op, path, err)
-	}
 	r := newRequest(op, req)
 	r.arm = arm
-	if err := c.submit(r); err != nil {
-		return 0, fail(op, path, err)
-	}
-	if err := c.wait(ctx, r); err != nil {
-		return 0, fail(op, path, err)
-	}
-	if r.code != proto.OK {
-		return r.code, fail(op, path, r.code)
-	}
-	if resp == nil {
-		return proto.OK, nil
-	}
-	d := jute.RawDecoder(r.body)
-	resp.Fields(&d)
-	if d.Err() != nil {
-		return 0, &Error{Op: op.String(), Path: path, Code: ErrMarshalling, Cause: fmt.Errorf("reply: %w", d.Err())}
-	}
-	return proto.OK, nil
+	c.start(ctx, r, path)
+	c.wait(r)
+	return r.decode(resp)
 }
 
-func (c *Client) submit(r *request) error {
+// start queues the request of a call, or finishes it with an error.
+func (c *Client) start(ctx context.Context, r *request, path string) {
+	r.ctx, r.path = ctx, path
+	if c.opts.hooks.Call != nil {
+		c.observe(r)
+	}
+	err := ctx.Err()
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.submitLocked(r)
-}
-
-func (c *Client) submitLocked(r *request) error {
-	if c.dead != nil {
-		return c.dead
+	defer c.unlock()
+	if err == nil {
+		err = c.stopped()
 	}
-	if c.closing {
-		return ErrClosed
+	if err != nil {
+		c.finish(r, err)
+		return
 	}
 	c.enqueue(r)
-	return nil
+}
+
+// stopped returns the reason that the client accepts no more calls, or nil. The
+// caller must hold c.mu.
+func (c *Client) stopped() error {
+	if c.dead == nil && c.closing {
+		return ErrClosed
+	}
+	return c.dead
 }
 
 func (c *Client) enqueue(r *request) {
@@ -123,122 +145,50 @@ func (c *Client) wake() {
 	}
 }
 
-// wait blocks until r is answered, r fails or ctx is done.
-func (c *Client) wait(ctx context.Context, r *request) error {
+// wait blocks until r is answered, r fails or its context is done.
+func (c *Client) wait(r *request) {
+	select {
+	case <-r.done: // cheaper than the select below, and common for a Future
+		return
+	default:
+	}
 	select {
 	case <-r.done:
-		return r.err
-	case <-ctx.Done():
+	case <-r.ctx.Done():
+		c.abandon(r)
+		<-r.done
 	}
-	if c.abandon(r) {
-		return c.because(ctx.Err())
-	}
-	<-r.done
-	return r.err
 }
 
-// abandon marks r as no longer awaited. It returns false if r has already
-// finished.
-func (c *Client) abandon(r *request) bool {
+// abandon finishes r with the error of its context, unless r has finished.
+func (c *Client) abandon(r *request) {
+	err := c.because(r.ctx.Err())
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	if r.finished {
-		return false
-	}
-	r.abandoned = true
-	if r.sent {
-		return true
+	defer c.unlock()
+	queued := !r.finished && r.sent == 0
+	c.finish(r, err)
+	if !queued {
+		return
 	}
 	// Abandoned requests must not pile up during a long outage.
 	if c.dropped++; c.dropped > 16 && c.dropped > len(c.pending)/2 {
-		kept := c.pending[:0]
-		for _, r := range c.pending {
-			if !r.abandoned {
-				kept = append(kept, r)
-			}
-		}
-		clear(c.pending[len(kept):])
-		c.pending, c.dropped = kept, 0
+		c.pending, c.dropped = slices.DeleteFunc(c.pending, func(r *request) bool { return r.finished }), 0
 	}
-	return true
 }
 
-// sendBatch limits the size of one write. Requests beyond it stay queued.
-const sendBatch = 256 << 10
-
-// take appends to b the frames to send now and counts them as in flight.
-func (c *Client) take(b []byte) []byte {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for len(c.control) > 0 && len(b) < sendBatch {
-		r := c.control[0]
-		c.control = c.control[1:]
-		if r.auth != nil {
-			r.setXid(proto.XidAuth)
-			c.authSent = append(c.authSent, r.auth)
-		} else {
-			c.markSent(r)
-		}
-		b = append(b, r.frame...)
+// finish ends r, unless it has finished. The error is nil if r has a reply. The
+// caller must hold c.mu.
+func (c *Client) finish(r *request, err error) {
+	if r.finished {
+		return
 	}
-	n := 0
-	for n < len(c.pending) && len(b) < sendBatch {
-		r := c.pending[n]
-		n++
-		if r.abandoned {
-			c.dropped--
-			continue
-		}
-		c.markSent(r)
-		b = append(b, r.frame...)
-		r.frame = nil
+	r.finished, r.err = true, err
+	if r.stop != nil {
+		r.stop()
 	}
-	rest := copy(c.pending, c.pending[n:])
-	clear(c.pending[rest:])
-	c.pending = c.pending[:rest]
-	return b
-}
-
-func (c *Client) markSent(r *request) {
-	if c.lastXid == math.MaxInt32 {
-		c.lastXid = 0
+	if r.report != nil {
+		c.dueHooks = append(c.dueHooks, r.report)
+		return
 	}
-	c.lastXid++
-	r.setXid(c.lastXid)
-	r.sent = true
-	c.inFlight.push(r)
-}
-
-// fifo is a queue of requests that reuses its memory.
-type fifo struct {
-	items []*request
-	head  int
-}
-
-func (f *fifo) len() int { return len(f.items) - f.head }
-
-func (f *fifo) push(r *request) {
-	if f.head > 0 && len(f.items) == cap(f.items) {
-		n := copy(f.items, f.items[f.head:])
-		clear(f.items[n:])
-		f.items, f.head = f.items[:n], 0
-	}
-	f.items = append(f.items, r)
-}
-
-func (f *fifo) front() *request {
-	if f.len() == 0 {
-		return nil
-	}
-	return f.items[f.head]
-}
-
-func (f *fifo) pop() *request {
-	r := f.items[f.head]
-	f.items[f.head] = nil
-	f.head++
-	if f.head == len(f.items) {
-		f.items, f.head = f.items[:0], 0
-	}
-	return r
+	close(r.done)
 }

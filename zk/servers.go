@@ -4,6 +4,7 @@ package zk
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -20,30 +21,29 @@ const defaultPort = "2181"
 //
 // The default port is 2181, and an IPv6 address must be in brackets. The first
 // slash begins the chroot; "/" alone means no chroot. Spaces around a server and
-// empty items are ignored.
+// empty items are ignored. A chroot that follows every server, as in
+// "a:2181/app,b:2181/app", counts once.
+//
+// The form "dns-srv://name/chroot" takes the servers from SRV records. ParseServers
+// then returns the one item "dns-srv://name"; [LookupServers] resolves it.
 func ParseServers(s string) (servers []string, chroot string, err error) {
-	hosts, path, _ := strings.Cut(s, "/")
-	if scheme := strings.TrimSpace(hosts); strings.HasSuffix(scheme, ":") && strings.HasPrefix(path, "/") {
-		return nil, "", fmt.Errorf("zk: server list %q: write host:port, without %q", s, scheme+"//")
+	rest, srv := strings.CutPrefix(strings.TrimLeftFunc(s, unicode.IsSpace), srvScheme)
+	hosts, path, err := cutChroot(rest)
+	if err == nil {
+		servers, err = parseHosts(hosts)
 	}
-	for h := range strings.SplitSeq(hosts, ",") {
-		if h = strings.TrimSpace(h); h == "" {
-			continue
-		}
-		server, err := parseServer(h)
-		if err != nil {
-			return nil, "", fmt.Errorf("zk: server list %q: %w", s, err)
-		}
-		servers = append(servers, server)
-	}
-	if len(servers) == 0 {
+	switch {
+	case err != nil:
+		return nil, "", fmt.Errorf("zk: server list %q: %w", s, err)
+	case len(servers) == 0:
 		return nil, "", fmt.Errorf("zk: server list %q names no host: write host:port,host:port", s)
+	case srv && strings.ContainsAny(hosts, ",:["):
+		return nil, "", fmt.Errorf("zk: server list %q: write one name without a port: %sname", s, srvScheme)
+	case srv:
+		servers[0] = srvScheme + strings.TrimSpace(hosts)
 	}
 	if path == "" {
 		return servers, "", nil
-	}
-	if repeatsChroot(path) {
-		return nil, "", fmt.Errorf("zk: server list %q: the path is given once, at the end: host:port,host:port/path", s)
 	}
 	if err := CheckPath("/" + path); err != nil {
 		return nil, "", fmt.Errorf("zk: chroot of %q: %w", s, err)
@@ -51,14 +51,50 @@ func ParseServers(s string) (servers []string, chroot string, err error) {
 	return servers, "/" + path, nil
 }
 
+// cutChroot splits s into its servers and its chroot, which loses its first slash.
+func cutChroot(s string) (hosts, path string, err error) {
+	hosts, path, _ = strings.Cut(s, "/")
+	if scheme := strings.TrimSpace(hosts); strings.HasSuffix(scheme, ":") && strings.HasPrefix(path, "/") {
+		return "", "", fmt.Errorf("write host:port, without %q", scheme+"//")
+	}
+	if !repeatsChroot(path) {
+		return hosts, path, nil
+	}
+	path, rest, _ := strings.Cut(path, ",")
+	path = strings.TrimRightFunc(path, unicode.IsSpace)
+	for item := range strings.SplitSeq(rest, ",") {
+		item = strings.TrimSpace(item)
+		host, again, _ := strings.Cut(item, "/")
+		if item != "" && again != path {
+			return "", "", errors.New("the servers have different paths; the path is given once, at the end: host:port,host:port/path")
+		}
+		hosts += "," + host
+	}
+	return hosts, path, nil
+}
+
+func parseHosts(hosts string) (servers []string, err error) {
+	for h := range strings.SplitSeq(hosts, ",") {
+		if h = strings.TrimSpace(h); h == "" {
+			continue
+		}
+		server, err := parseServer(h)
+		if err != nil {
+			return nil, err
+		}
+		servers = append(servers, server)
+	}
+	return servers, nil
+}
+
 // repeatsChroot reports whether more servers follow the first slash, as in
 // "a:1/app,b:1/app". A comma is not enough, since a znode's name may contain one.
 func repeatsChroot(path string) bool {
 	first, rest, _ := strings.Cut(path, ",")
 	for item := range strings.SplitSeq(rest, ",") {
-		host, again, slash := strings.Cut(item, "/")
-		_, port, _ := strings.Cut(host, ":")
-		if checkPort(port) == nil || slash && again == first {
+		host, again, slash := strings.Cut(strings.TrimSpace(item), "/")
+		colon := strings.LastIndexByte(host, ':')
+		if colon >= 0 && checkPort(host[colon+1:]) == nil || slash && again == strings.TrimSpace(first) {
 			return true
 		}
 	}
@@ -133,28 +169,4 @@ func dialAny(ctx context.Context, server string) (net.Conn, error) {
 		}
 	}
 	return d.DialContext(ctx, "tcp", server)
-}
-
-// serverList cycles through the servers in an order that is shuffled once. The
-// session's goroutine owns it.
-type serverList struct {
-	all       []string
-	at        int
-	preferred string // to be tried next, once
-}
-
-func newServerList(servers []string) serverList {
-	all := append([]string(nil), servers...)
-	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	return serverList{all: all}
-}
-
-func (l *serverList) next() string {
-	if s := l.preferred; s != "" {
-		l.preferred = ""
-		return s
-	}
-	s := l.all[l.at%len(l.all)]
-	l.at++
-	return s
 }

@@ -17,6 +17,7 @@ import (
 // session ends.
 func (c *Client) run() {
 	defer close(c.done)
+	defer c.background.Wait()
 	failures := 0 // consecutive
 	for first := true; ; first = false {
 		err := c.pause(first, failures)
@@ -27,7 +28,7 @@ func (c *Client) run() {
 			c.die(err)
 			return
 		}
-		if n := c.opts.rounds; n > 0 && failures >= n*len(c.servers.all) && !c.wasUp() {
+		if n := c.opts.rounds; n > 0 && failures >= n*max(1, c.serverCount()) && !c.wasUp() {
 			c.die(err)
 			return
 		}
@@ -37,29 +38,55 @@ func (c *Client) run() {
 // connection opens one connection and serves it until it ends. It updates
 // failures, the number of consecutive attempts that failed or ended early.
 func (c *Client) connection(failures *int) error {
-	server := c.servers.next()
-	c.mu.Lock()
-	c.trying = server
-	c.mu.Unlock()
+	server, err := c.nextServer()
+	if err != nil {
+		*failures++
+		return c.cannotConnect(server, err)
+	}
+	dialed := c.now()
 	conn, resp, err := c.open(server)
 	if err != nil {
 		*failures++
-		c.log.Info("zk: cannot connect", "server", server, "err", err)
-		c.mu.Lock()
-		if c.dead == nil {
-			c.lastErr = fmt.Errorf("%s: %w", server, err)
-			err = c.lastErr
-		}
-		c.mu.Unlock()
-		return err
+		return c.cannotConnect(server, err)
 	}
+	c.established(server, resp, dialed)
 	begun := time.Now()
 	err = c.serve(conn, server, resp)
 	c.log.Info("zk: connection lost", "server", server, "session", c.SessionID(), "err", err)
-	if *failures++; time.Since(begun) > time.Second {
+	if *failures++; time.Since(begun) > time.Second || err == errMoving {
 		*failures = 0 // only now, so that the client backs off from a server that keeps closing
 	}
 	return err
+}
+
+// nextServer picks the server of an attempt. With SRV records, the first lookup is
+// part of the attempt.
+func (c *Client) nextServer() (string, error) {
+	if c.serverCount() == 0 {
+		if err := c.refreshServers(); err != nil {
+			return srvScheme + c.srv, err
+		}
+		c.background.Go(c.followSRV)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.trying, c.moving = c.servers.next(), false
+	return c.trying, nil
+}
+
+func (c *Client) serverCount() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.servers.all)
+}
+
+// cannotConnect records a failed attempt and returns its error.
+func (c *Client) cannotConnect(server string, err error) error {
+	c.log.Info("zk: cannot connect", "server", server, "err", err)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.trying, c.lastErr = server, fmt.Errorf("%s: %w", server, err)
+	return c.lastErr
 }
 
 // Bounds of the pause between attempts. The first pause is short, for a quick
@@ -101,10 +128,13 @@ func (c *Client) untilExpiry() (time.Duration, bool) {
 	timeout, has := c.timeout, c.session != 0
 	c.mu.Unlock()
 	heard := time.Duration(c.heard.Load())
-	return heard + timeout*4/3 - time.Since(c.born), has
+	return heard + timeout*4/3 - c.now(), has
 }
 
-func (c *Client) hear() { c.heard.Store(int64(time.Since(c.born))) }
+// now returns the age of the client, which is its monotonic clock.
+func (c *Client) now() time.Duration { return time.Since(c.born) }
+
+func (c *Client) hear() { c.heard.Store(int64(c.now())) }
 
 func (c *Client) isClosing() bool {
 	c.mu.Lock()
@@ -175,9 +205,9 @@ func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 
 // established records a new connection. It queues credentials and watches ahead
 // of the pending requests.
-func (c *Client) established(server string, resp *proto.ConnectResponse) {
+func (c *Client) established(server string, resp *proto.ConnectResponse, dialed time.Duration) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
+	defer c.unlock()
 	c.session = proto.SessionID(resp.SessionID)
 	c.passwd = append([]byte(nil), resp.Passwd...)
 	c.timeout = time.Duration(resp.TimeOut) * time.Millisecond
@@ -198,6 +228,8 @@ func (c *Client) established(server string, resp *proto.ConnectResponse) {
 	c.unset = len(again)
 	c.log.Info("zk: connected", "server", server, "session", c.session, "timeout", c.timeout, "readOnly", resp.ReadOnly)
 	c.setState(state, server, nil)
+	c.leases.touches = touches{reported: dialed}
+	c.renewLeases(dialed, !resp.ReadOnly)
 	if !c.wasUp() {
 		close(c.up)
 	}
@@ -206,19 +238,22 @@ func (c *Client) established(server string, resp *proto.ConnectResponse) {
 // lost records the loss of the connection and fails the requests in flight.
 func (c *Client) lost(server string, why error) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
+	defer c.unlock()
+	if found, ok := why.(*readWriteServer); ok {
+		c.servers.preferred = found.server
+	}
 	c.setState(Disconnected, server, why)
 	c.server = ""
 	c.control = nil
 	c.authSent = nil
+	c.pings = nil
 	c.failInFlight(why)
 }
 
 func (c *Client) failInFlight(why error) {
 	for c.inFlight.len() > 0 {
 		r := c.inFlight.pop()
-		r.err = &lossError{why}
-		r.finish()
+		c.finish(r, lossOf(r, why))
 	}
 }
 
@@ -235,15 +270,13 @@ func (c *Client) die(why error) {
 	}
 	c.kill(why)
 	c.mu.Lock()
-	defer c.mu.Unlock()
+	defer c.unlock()
 	c.dead = why
+	c.updateLeases()
 	c.setState(state, "", why)
 	c.failInFlight(why)
 	for _, r := range c.pending {
-		r.err = why
-		if !r.finished {
-			r.finish()
-		}
+		c.finish(r, why)
 	}
 	c.pending = nil
 	for _, a := range c.auths {

@@ -70,6 +70,7 @@ func (c *Client) setState(s State, server string, why error) {
 			q.end()
 		}
 	}
+	queueHook(c, c.opts.hooks.Session, ev)
 	c.watches.stateChanged(s, c.dead)
 	if s.Final() {
 		c.listeners = nil

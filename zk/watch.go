@@ -79,8 +79,8 @@ func fireOnce(table map[string][]chan Event, path string, ev Event) {
 }
 
 // fire delivers an event from the server to the matching watches
-// (docs/protocol/libraries.md#watchers).
-func (w *watches) fire(e *proto.WatcherEvent, zxid proto.Zxid) {
+// (docs/protocol/libraries.md#watchers), and returns it.
+func (w *watches) fire(e *proto.WatcherEvent, zxid proto.Zxid) Event {
 	ev := Event{Type: e.Type, State: Connected, Path: w.rel(e.Path), Zxid: zxid}
 	switch e.Type {
 	case EventCreated, EventDataChanged:
@@ -98,14 +98,14 @@ func (w *watches) fire(e *proto.WatcherEvent, zxid proto.Zxid) {
 	}
 	// Recursive watches never receive child events, which other watches cause.
 	if e.Type == EventChildrenChanged || len(w.recursive) == 0 {
-		return
+		return ev
 	}
 	for path := e.Path; ; path = parent(path) {
 		for _, p := range w.recursive[path] {
 			p.events.put(ev)
 		}
 		if len(path) <= 1 {
-			return
+			return ev
 		}
 	}
 }

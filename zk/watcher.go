@@ -4,6 +4,7 @@ package zk
 
 import (
 	"context"
+	"errors"
 
 	"paddock/proto"
 )
@@ -58,37 +59,28 @@ func (c *Client) AddWatch(ctx context.Context, path string, mode Mode) (*Watcher
 		return nil, err
 	}
 	w := &Watcher{c: c, path: abs, mode: mode, events: newQueue[Event]()}
-	key := watchKey{abs, mode}
-	r := newRequest(proto.OpAddWatch, &proto.PathType{Path: abs, Type: int32(mode)})
-	r.arm = func(code proto.Code) error {
+	key, answered := watchKey{abs, mode}, false
+	c.mu.Lock()
+	c.adding[key]++
+	c.mu.Unlock()
+	err = c.call(ctx, proto.OpAddWatch, path, &proto.PathType{Path: abs, Type: int32(mode)}, nil, func(code proto.Code) error {
+		answered = true
 		if code == proto.OK || code == proto.ErrNoNode {
 			table := c.watches.table(mode)
 			table[abs] = append(table[abs], w)
 		}
 		return nil
-	}
+	})
 	c.mu.Lock()
-	if err = c.submitLocked(r); err == nil {
-		c.adding[key]++
-	}
-	c.mu.Unlock()
-	if err != nil {
-		return nil, fail(proto.OpAddWatch, path, err)
-	}
-	err = c.wait(ctx, r)
-	c.mu.Lock()
+	defer c.mu.Unlock()
 	if c.adding[key]--; c.adding[key] == 0 {
 		delete(c.adding, key)
 	}
-	if err != nil { // the server may have set the watch anyway
+	if !answered { // the server may have set the watch anyway
 		c.unwatch(key)
 	}
-	c.mu.Unlock()
-	if err != nil {
-		return nil, fail(proto.OpAddWatch, path, err)
-	}
-	if r.code != proto.OK && r.code != proto.ErrNoNode {
-		return nil, fail(proto.OpAddWatch, path, r.code)
+	if err != nil && !errors.Is(err, ErrNoNode) {
+		return nil, err
 	}
 	return w, nil
 }
@@ -127,8 +119,8 @@ func (w *Watcher) Close() {
 // hold c.mu.
 func (c *Client) unwatch(key watchKey) {
 	// A new connection will not have the watch anyway.
-	if len(c.watches.table(key.mode)[key.path]) > 0 || c.adding[key] > 0 || !c.state.connected() {
+	if len(c.watches.table(key.mode)[key.path]) > 0 || c.adding[key] > 0 || !c.state.connected() || c.closing {
 		return
 	}
-	c.submitLocked(newRequest(proto.OpRemoveWatches, &proto.PathType{Path: key.path, Type: int32(key.mode.kind())}))
+	c.enqueue(newRequest(proto.OpRemoveWatches, &proto.PathType{Path: key.path, Type: int32(key.mode.kind())}))
 }

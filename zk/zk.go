@@ -17,7 +17,8 @@
 // refuses a credential. Every later call fails with [ErrClosed],
 // [ErrSessionExpired] or [ErrAuthFailed], and the caller must create a new
 // Client. The session also counts as expired after 4/3 of its timeout without
-// contact with any server.
+// contact with any server. The ensemble may expire it sooner, so work that relies
+// on an ephemeral znode needs a [Client.Lease].
 //
 // # Calls
 //
@@ -31,6 +32,9 @@
 //
 // A call returns as soon as its context is done. If its request was already sent,
 // the outcome is unknown. Otherwise the request is never sent.
+//
+// [Client.Async] starts a call without waiting for it, so one goroutine can have
+// many in flight. [WithHooks] observes calls for metrics and traces.
 //
 // Errors have the type [*Error]. Test for a code with errors.Is, as in
 // errors.Is(err, zk.ErrNoNode).
@@ -53,6 +57,13 @@
 // Each channel receives its events in order. An event is queued on its channel
 // before any call of the same client that can see the change returns. Use
 // Event.Zxid to order events from different channels.
+//
+// # Goroutines
+//
+// The client's goroutines end before Close or Detach returns, with one exception.
+// A channel with more than 64 unread events has a goroutine that delivers them.
+// [Watcher.Close] ends it at once. After the end of the watch or the session it
+// also ends if the channel is not read for a minute, and leaves only the last event.
 package zk
 
 import (
@@ -72,7 +83,8 @@ type Client struct {
 	opts   options
 	log    *slog.Logger
 	chroot string
-	born   time.Time // the zero point of heard
+	srv    string    // the name of the SRV records, or ""
+	born   time.Time // the zero point of now
 
 	life context.Context // cancelled to stop the client at once
 	kill context.CancelCauseFunc
@@ -80,11 +92,13 @@ type Client struct {
 	done chan struct{} // closed when the session ends
 	kick chan struct{} // wakes the writer
 
-	servers serverList   // owned by the session's goroutine
-	heard   atomic.Int64 // last contact with a server, as a duration since born
+	background sync.WaitGroup // goroutines that end before done is closed
+	heard      atomic.Int64   // last contact with a server, as a duration since born
 
 	mu        sync.Mutex
 	state     State
+	servers   serverList
+	moving    bool          // the client leaves its server once no request is in flight
 	server    string        // the connected server
 	trying    string        // the server of the last attempt
 	lastErr   error         // what ended the last connection, or attempt
@@ -107,6 +121,9 @@ type Client struct {
 	watches   watches
 	adding    map[watchKey]int // addWatch requests in progress
 	listeners []*queue[SessionEvent]
+	pings     []time.Duration // when the unanswered pings were sent
+	leases    leases
+	dueHooks  []func() // see unlock
 }
 
 // Connect opens a session and waits until it is established. The format of
@@ -128,11 +145,15 @@ func Connect(ctx context.Context, servers string, opts ...Option) (*Client, erro
 	c := &Client{
 		opts: o, log: o.log, chroot: chroot, born: time.Now(),
 		up: make(chan struct{}), done: make(chan struct{}), kick: make(chan struct{}, 1),
-		servers: newServerList(list), timeout: o.timeout,
+		srv: srvName(list), timeout: o.timeout,
 		session: o.session, passwd: o.passwd, readWrite: o.session != 0,
 		watches: newWatches(), adding: map[watchKey]int{},
 	}
 	c.watches.rel = c.rel
+	c.leases.all = map[*leaseContext]bool{}
+	if c.srv == "" {
+		c.servers.all = shuffled(list)
+	}
 	if c.passwd == nil {
 		c.passwd = make([]byte, 16)
 	}
@@ -179,6 +200,7 @@ func (c *Client) Close() error {
 		return nil
 	}
 	c.closing = true
+	c.updateLeases() // they must end before the server deletes the ephemeral znodes
 	if !c.state.connected() {
 		c.mu.Unlock()
 		c.kill(ErrClosed)

@@ -33,7 +33,7 @@ them leads. A server does this only if its zoo.cfg allows the word by name:
 For TLS the command also reads CLIENT_JVMFLAGS, as paddock cli does.`,
 		Example: `  paddock handover zk1:2181 zk2:2181 zk3:2181`,
 		RunE: func(cmd *cobra.Command, servers []string) error {
-			addrs, err := serverAddrs(servers)
+			addrs, err := serverAddrs(cmd.Context(), servers)
 			if err != nil {
 				return err
 			}

@@ -31,7 +31,7 @@ command line is wrong. For TLS the command also reads CLIENT_JVMFLAGS.`,
 			if *timeout <= 0 {
 				return &exitError{2, errors.New("--timeout must be positive")}
 			}
-			addrs, err := serverAddrs(servers)
+			addrs, err := serverAddrs(cmd.Context(), servers)
 			defer settings.Close()
 			if err := errors.Join(err, settings.Load(cmd.ErrOrStderr())); err != nil {
 				return &exitError{2, err}

@@ -15,11 +15,11 @@ import (
 )
 
 // serverAddrs returns the addresses in a command's arguments, which may be connect strings.
-func serverAddrs(args []string) ([]string, error) {
+func serverAddrs(ctx context.Context, args []string) ([]string, error) {
 	if len(args) == 0 {
 		return []string{"127.0.0.1:2181"}, nil
 	}
-	addrs, _, err := zk.ParseServers(strings.Join(args, ",")) // a chroot does not matter here
+	addrs, _, err := zk.LookupServers(ctx, strings.Join(args, ",")) // a chroot does not matter here
 	return addrs, err
 }
 

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zk
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"paddock/proto"
+)
+
+// A Future is the result of a call that has been started. Its methods are safe for
+// concurrent use. A caller that does not need the result may drop the Future.
+type Future[T any] struct {
+	c      *Client
+	r      *request
+	decode func() (T, error) // runs once, after r has finished
+
+	once  sync.Once
+	value T
+	err   error
+}
+
+// Wait waits until the call has finished or its context is done. It returns the
+// same result each time.
+func (f *Future[T]) Wait() (T, error) {
+	f.once.Do(func() {
+		f.c.wait(f.r)
+		f.value, f.err = f.decode()
+	})
+	return f.value, f.err
+}
+
+// Done returns a channel that is closed when Wait would not block.
+func (f *Future[T]) Done() <-chan struct{} {
+	c, r := f.c, f.r
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !r.finished && r.stop == nil {
+		r.stop = context.AfterFunc(r.ctx, func() { c.abandon(r) })
+	}
+	return r.done
+}
+
+// unsent returns the Future of a call that ends with err and needs no request.
+func unsent[T any](c *Client, err error) *Future[T] {
+	r := &request{finished: true, done: make(chan struct{})}
+	close(r.done)
+	return &Future[T]{c: c, r: r, decode: func() (zero T, _ error) { return zero, err }}
+}
+
+// Async starts op and returns at once, without starting a goroutine. The server
+// runs calls in the order in which they were started, whether they are asynchronous
+// or not. The context applies to the whole call, as it does for [Client.Get].
+//
+// Async copies the data of op. It does not limit the number of unfinished calls;
+// a few hundred keep a connection busy. Every Op but [CheckOp] is valid.
+func (c *Client) Async(ctx context.Context, op Op) *Future[OpResult] {
+	if op.code == proto.OpCheck {
+		return unsent[OpResult](c, op.invalid(errors.New("a check is valid only in a multi")))
+	}
+	rec, err := c.record(&op)
+	if err != nil {
+		return unsent[OpResult](c, err)
+	}
+	if op.code == proto.OpDelete && op.path == "/" {
+		rec = &proto.PathVersion{Path: "/", Version: op.version} // the server refuses it, as for Delete
+	}
+	r := newRequest(op.code, rec)
+	events, arm := c.oneShot(op.watch, op.code, joinChroot(c.chroot, op.path))
+	r.arm = arm
+	c.start(ctx, r, op.path)
+	return &Future[OpResult]{c: c, r: r, decode: func() (OpResult, error) { return c.result(r, events) }}
+}
+
+// result decodes the reply to a single Op.
+func (c *Client) result(r *request, events <-chan Event) (OpResult, error) {
+	if r.op == proto.OpExists && r.code == proto.ErrNoNode {
+		return OpResult{Events: events}, nil
+	}
+	if err := r.failure(); err != nil {
+		return OpResult{}, err
+	}
+	res := OpResult{Events: events}
+	res.decode(r.decoder(), r.op)
+	if err := r.decodeErr(); err != nil {
+		return OpResult{}, err
+	}
+	res.Path = c.rel(res.Path)
+	return res, nil
+}
+
+// AsyncMulti starts a [Client.Multi] in the way of [Client.Async].
+func (c *Client) AsyncMulti(ctx context.Context, ops ...Op) *Future[[]OpResult] {
+	return c.multi(ctx, proto.OpMulti, ops)
+}
+
+// AsyncMultiRead starts a [Client.MultiRead] in the way of [Client.Async].
+func (c *Client) AsyncMultiRead(ctx context.Context, ops ...Op) *Future[[]OpResult] {
+	return c.multi(ctx, proto.OpMultiRead, ops)
+}

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zk
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"paddock/proto"
+)
+
+// ErrLeaseExpired is the cause of a lease that ended because the ensemble did not
+// confirm the session in time. The session itself may still be alive.
+var ErrLeaseExpired = errors.New("the ensemble has not confirmed the session in time")
+
+// Lease returns a context that is done before the ensemble can expire the session.
+// Use it for work that relies on an ephemeral znode, and call release afterwards.
+//
+// While there are leases, the client sends a sync eight times in each session
+// timeout. Pings would not do, because a server that is cut off from its leader
+// still answers them. A lease ends at most 2/3 of the timeout after the client sent
+// the last sync or handshake that succeeded, so it survives a quick reconnect. It
+// also ends when the client stops or [Client.Close] begins. [context.Cause] returns
+// [ErrLeaseExpired] or the error of the stopped client.
+//
+// The lease's Err and Done methods read the clock, so they are correct as soon as
+// a stopped process continues. A lease cannot foresee that another program closes
+// the session, and does not count the time in which the machine is suspended.
+//
+// Lease waits if the session has not been confirmed recently. The context ctx
+// limits only that wait, and gives the lease its values.
+func (c *Client) Lease(ctx context.Context) (lease context.Context, release context.CancelFunc, err error) {
+	if err := ctx.Err(); err != nil {
+		return nil, nil, &Error{Op: "lease", Cause: err}
+	}
+	l := &leaseContext{c: c, granted: make(chan struct{})}
+	l.Context, l.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
+	c.addLease(l)
+	select {
+	case <-l.granted:
+		return l, l.release, nil
+	case <-l.Context.Done():
+		if err = context.Cause(l.Context); err == ErrLeaseExpired {
+			return l, l.release, nil // it was granted, and this goroutine ran late
+		}
+	case <-ctx.Done():
+		err = c.because(ctx.Err())
+	}
+	l.release()
+	return nil, nil, newError("lease", "", err)
+}
+
+// A leaseContext is the context that Lease returns.
+type leaseContext struct {
+	context.Context
+	c       *Client
+	cancel  context.CancelCauseFunc
+	granted chan struct{}
+}
+
+func (l *leaseContext) Err() error {
+	l.check()
+	return l.Context.Err()
+}
+
+func (l *leaseContext) Done() <-chan struct{} {
+	l.check()
+	return l.Context.Done()
+}
+
+// check must not lock Client.mu, because the writer checks contexts under it.
+func (l *leaseContext) check() {
+	if l.c.leaseLeft() <= 0 {
+		l.cancel(ErrLeaseExpired)
+	}
+}
+
+func (l *leaseContext) release() { l.cancel(nil) }
+
+// leases holds the leases of a client. Client.mu guards it. Times are those of Client.now.
+type leases struct {
+	all     map[*leaseContext]bool // whether the lease has been granted
+	until   atomic.Int64           // when granted leases end; also read without the lock
+	touches touches
+	syncAt  time.Duration // when the next sync is due
+	syncing bool          // a sync is unanswered on this connection
+	timer   *time.Timer   // runs updateLeases
+}
+
+func (c *Client) addLease(l *leaseContext) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.leases.all) > 0 { // an update is scheduled, and the client has not stopped
+		c.offerLease(l)
+		return
+	}
+	c.leases.all[l] = false
+	c.updateLeases()
+}
+
+// offerLease grants l if it would last until the next sync extends it. Otherwise l waits.
+func (c *Client) offerLease(l *leaseContext) {
+	granted := c.leaseLeft() > c.timeout/6
+	if c.leases.all[l] = granted; granted {
+		close(l.granted)
+	}
+}
+
+func (c *Client) leaseLeft() time.Duration { return time.Duration(c.leases.until.Load()) - c.now() }
+
+// updateLeases ends and grants leases, sends a sync if one is due, and sets the
+// timer for the next of these steps. The caller must hold c.mu.
+func (c *Client) updateLeases() {
+	ls, left, stopped := &c.leases, c.leaseLeft(), c.stopped()
+	for l, granted := range ls.all {
+		switch {
+		case l.Context.Err() != nil:
+			delete(ls.all, l)
+		case stopped != nil:
+			l.cancel(stopped)
+			delete(ls.all, l)
+		case granted && left <= 0:
+			l.cancel(ErrLeaseExpired)
+			delete(ls.all, l)
+		case !granted:
+			c.offerLease(l)
+		}
+	}
+	if ls.timer != nil {
+		ls.timer.Stop()
+	}
+	if len(ls.all) == 0 {
+		return
+	}
+	next := left
+	switch due := ls.syncAt - c.now(); {
+	case ls.syncing || c.state != Connected:
+	case due <= 0:
+		c.sendSync()
+	case left <= 0 || due < left:
+		next = due
+	}
+	if next > 0 {
+		ls.timer = time.AfterFunc(next, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.updateLeases()
+		})
+	}
+}
+
+// sendSync asks the leader to confirm the session, ahead of the queued calls.
+func (c *Client) sendSync() {
+	r := newRequest(proto.OpSync, &proto.Path{Path: "/"})
+	r.arm = func(code proto.Code) error {
+		c.renewLeases(r.sentAt, code == proto.OK)
+		return nil
+	}
+	c.leases.syncing = true
+	c.control = append(c.control, r)
+	c.wake()
+}
+
+// renewLeases handles the answer to a sync or handshake from the time sent. It
+// extends the leases if the leader confirmed the session. The caller must hold c.mu.
+func (c *Client) renewLeases(sent time.Duration, confirmed bool) {
+	ls := &c.leases
+	ls.syncing, ls.syncAt = false, c.now()+c.timeout/8
+	c.updateLeases() // a late answer must not revive a lease whose timer has not run yet
+	if confirmed {
+		ls.until.Store(int64(ls.touches.safeUntil(sent, c.timeout)))
+		c.updateLeases()
+	}
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zk
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paddock/proto"
+)
+
+func mustLease(t *testing.T, c *Client) context.Context {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel() // the lease outlives it
+	lease, release, err := c.Lease(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	return lease
+}
+
+func wantLeaseEnd(t *testing.T, lease context.Context, at time.Time) {
+	t.Helper()
+	<-lease.Done()
+	if d := time.Since(at); d != 0 {
+		t.Errorf("the lease ended %v late", d)
+	}
+	wantErr(t, "cause", context.Cause(lease), ErrLeaseExpired)
+}
+
+func TestLeaseLasts(t *testing.T) {
+	bubble(t, "across a reconnect", func(t *testing.T, f *fake, c *Client, fc *fakeConn) {
+		go fc.answer(proto.OpPing, proto.OpSync)
+		time.Sleep(10 * fakeTimeout)
+		begun := time.Now()
+		lease := mustLease(t, c)
+		if d := time.Since(begun); d != 0 {
+			t.Errorf("an idle client waited %v for a lease", d)
+		}
+		time.Sleep(10 * fakeTimeout)
+		fc.Close()
+		time.Sleep(fakeTimeout / 2)
+		go f.accept().welcome().answer(proto.OpPing, proto.OpSync)
+		time.Sleep(10 * fakeTimeout)
+		wantErr(t, "lease", context.Cause(lease), nil)
+	})
+	bubble(t, "no sync after its release", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		lease, release, _ := c.Lease(t.Context())
+		release()
+		wantErr(t, "lease", lease.Err(), context.Canceled)
+		fc.request(proto.OpPing, nil)
+	})
+}
+
+func TestLeaseEnds(t *testing.T) {
+	const length = fakeTimeout * 2 / 3
+	bubble(t, "the server has lost its leader", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		go fc.answer(proto.OpPing)
+		wantLeaseEnd(t, mustLease(t, c), time.Now().Add(length))
+		ctx, cancel := context.WithTimeout(t.Context(), fakeTimeout)
+		defer cancel()
+		_, _, err := c.Lease(ctx)
+		wantErr(t, "a new lease", err, context.DeadlineExceeded)
+	})
+	bubble(t, "a late reply counts from its request", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		lease := mustLease(t, c)
+		xid, sent := fc.request(proto.OpSync, nil), time.Now()
+		time.Sleep(fakeTimeout / 4)
+		fc.reply(xid, 1, 0, nil)
+		wantLeaseEnd(t, lease, sent.Add(length))
+	})
+	bubble(t, "a sync fails", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		lease, begun := mustLease(t, c), time.Now()
+		fc.reply(fc.request(proto.OpSync, nil), 1, ErrSessionExpired, nil)
+		wantLeaseEnd(t, lease, begun.Add(length))
+	})
+	bubble(t, "the server is read-only", func(t *testing.T, f *fake, c *Client, fc *fakeConn) {
+		lease, begun := mustLease(t, c), time.Now()
+		fc.Close()
+		f.accept().record(&proto.ConnectResponse{TimeOut: 9000, SessionID: fakeSession, Passwd: fakePasswd, ReadOnly: true})
+		wantLeaseEnd(t, lease, begun.Add(length))
+	})
+	bubble(t, "the timer is late, as in a stopped process", func(t *testing.T, f *fake, c *Client, fc *fakeConn) {
+		go fc.answer(proto.OpPing)
+		asked, unasked := mustLease(t, c), mustLease(t, c)
+		c.mu.Lock()
+		c.leases.timer.Stop()
+		c.mu.Unlock()
+		time.Sleep(length)
+		wantErr(t, "Err", asked.Err(), context.Canceled)
+		fc.Close()
+		f.accept().welcome()
+		wantErr(t, "a new lease", mustLease(t, c).Err(), nil)
+		wantErr(t, "after the reconnect", unasked.Err(), context.Canceled)
+	})
+	bubble(t, "before Close reaches the server", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		lease := mustLease(t, c)
+		go c.Close()
+		synctest.Wait()
+		wantErr(t, "lease", context.Cause(lease), ErrClosed)
+		_, _, err := c.Lease(t.Context())
+		wantErr(t, "a new lease", err, ErrClosed)
+	})
+	bubble(t, "the session has expired", func(t *testing.T, f *fake, c *Client, fc *fakeConn) {
+		lease := mustLease(t, c)
+		fc.Close()
+		f.accept().record(&proto.ConnectResponse{})
+		<-c.Done()
+		wantErr(t, "lease", context.Cause(lease), ErrSessionExpired)
+	})
+}
+
+// A sync after a long silence may be answered just before the session expires,
+// because the follower has not reported the touch yet.
+func TestUnreportedTouchDoesNotCount(t *testing.T) {
+	const s, timeout = time.Second, 12 * time.Second
+	var ts touches
+	for _, step := range []struct{ sync, want time.Duration }{{10 * s, 11 * s}, {12 * s, 11 * s}, {13 * s, 21 * s}} {
+		ts.add(step.sync, step.sync, timeout)
+		if got := ts.safeUntil(step.sync, timeout); got != step.want {
+			t.Errorf("sync at %v: safe until %v, want %v", step.sync, got, step.want)
+		}
+	}
+}
