@@ -63,6 +63,7 @@ internal/exporter: internal/admin internal/certs internal/config; github.com/pro
 internal/adminhttp: internal/acl internal/admin internal/certs internal/config internal/ensemble internal/logs internal/secret internal/server
 zk: internal/sock jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
+zk/recipes: proto zk
 internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
 internal/status:
 internal/control: internal/config internal/server internal/storage internal/vfs
@@ -187,6 +188,11 @@ var mayStart = map[string]string{
 	"internal/tree arena.release": "the collector, for what large values leave",
 
 	"internal/cli shell.runLines": "reads standard input, while an interrupt ends the wait for a line",
+
+	"zk/recipes cleanUp":             "deletes the znode of a failed call, however long that takes",
+	"zk/recipes base.hold":           "watches the znodes of a holder",
+	"zk/recipes NewLeaderLatch":      "the candidate",
+	"zk/recipes LeaderSelector.term": "ends a term when the context of Run ends",
 
 	"zk Connect":             "the client's session",
 	"zk Client.serve":        "the writer of a connection; a search for a server that takes writes",

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"paddock/zk"
+)
+
+// A Barrier blocks its waiters while it is set. It outlasts the session that set
+// it. It is Curator's DistributedBarrier and kazoo's Barrier, and is safe for
+// concurrent use.
+type Barrier struct{ base }
+
+// NewBarrier returns the barrier at path.
+func NewBarrier(c *zk.Client, path string, opts ...Option) *Barrier {
+	return &Barrier{newBase(c, path, opts)}
+}
+
+// Set sets the barrier, unless it is set.
+func (b *Barrier) Set(ctx context.Context) error { return b.ensure(ctx, b.path, []byte(b.id)) }
+
+// Remove removes the barrier, if it is set.
+func (b *Barrier) Remove(ctx context.Context) error { return b.remove(ctx, b.path) }
+
+// Wait waits until the barrier is removed, even if it is set again at once.
+func (b *Barrier) Wait(ctx context.Context) error {
+	var first zk.Stat
+	return retry(ctx, func() error {
+		// This server may lag behind the one that set the barrier.
+		if err := b.c.Sync(ctx, b.path); err != nil {
+			return err
+		}
+		for {
+			_, stat, watch, err := b.c.GetWatch(ctx, b.path)
+			if first.Czxid == 0 {
+				first = stat
+			}
+			if err != nil || stat.Czxid != first.Czxid {
+				return ignore(err, zk.ErrNoNode)
+			}
+			if err := await(ctx, watch); err != nil {
+				return err
+			}
+		}
+	})
+}
+
+// readyName is the child that shows that a double barrier is open.
+const readyName = "ready"
+
+// A DoubleBarrier makes a group begin and end a step together. It is Curator's
+// DistributedDoubleBarrier and kazoo's DoubleBarrier. Each member needs its own,
+// and may use it for one step after another.
+type DoubleBarrier struct {
+	base
+	size int
+	own  string // the name of the member's znode, between Enter and Leave
+}
+
+// NewDoubleBarrier returns a member of the barrier at path, for a group of size members.
+func NewDoubleBarrier(c *zk.Client, path string, size int, opts ...Option) *DoubleBarrier {
+	return &DoubleBarrier{base: newBase(c, path, opts), size: size}
+}
+
+// Enter waits until the whole group has called Enter. A further member enters at
+// once while the group is inside. If Enter fails, the member no longer counts.
+func (b *DoubleBarrier) Enter(ctx context.Context) error {
+	if b.size < 1 {
+		return fmt.Errorf("recipes: barrier %s: the size %d is less than 1", b.path, b.size)
+	}
+	if b.own != "" {
+		return errors.New("recipes: Enter called twice without Leave")
+	}
+	open, watch, err := b.watchReady(ctx)
+	if err != nil {
+		return err
+	}
+	own := b.layout.uuid()
+	if _, err := b.createProtected(ctx, b.child(own), []byte(b.id), zk.Ephemeral); err != nil {
+		return err
+	}
+	if !open {
+		if err := b.awaitGroup(ctx, watch); err != nil {
+			b.discard(b.child(own))
+			return err
+		}
+	}
+	b.own = own
+	return nil
+}
+
+// watchReady reports whether the barrier is open. It first closes a barrier whose
+// members have all died inside.
+func (b *DoubleBarrier) watchReady(ctx context.Context) (open bool, watch <-chan zk.Event, err error) {
+	err = retry(ctx, func() error {
+		if err := b.c.Sync(ctx, b.path); err != nil {
+			return err
+		}
+		names, err := b.children(ctx, b.path)
+		if slices.Equal(names, []string{readyName}) {
+			err = ignore(b.c.Delete(ctx, b.child(readyName), zk.AnyVersion), zk.ErrNoNode)
+		}
+		if err == nil {
+			_, open, watch, err = b.c.ExistsWatch(ctx, b.child(readyName))
+		}
+		return err
+	})
+	return open, watch, err
+}
+
+// awaitGroup opens the barrier if the group is complete, and otherwise waits for
+// another member to open it.
+func (b *DoubleBarrier) awaitGroup(ctx context.Context, ready <-chan zk.Event) error {
+	names, err := b.children(ctx, b.path)
+	if err != nil {
+		return err
+	}
+	if len(names) >= b.size {
+		return b.ensure(ctx, b.child(readyName), []byte{})
+	}
+	// Trust the event: kazoo deletes the znode as soon as one member begins to leave.
+	event, err := nextEvent(ctx, ready)
+	if err == nil && event == zk.EventDataWatchRemoved {
+		return fmt.Errorf("recipes: barrier %s: its watch was removed", b.path)
+	}
+	return err
+}
+
+// Leave waits until every member has called Leave or lost its session. If it
+// fails, the member has left without waiting.
+func (b *DoubleBarrier) Leave(ctx context.Context) error {
+	own := b.own
+	if own == "" {
+		return errors.New("recipes: Leave called without Enter")
+	}
+	b.own = ""
+	if err := b.awaitEmpty(ctx, own); err != nil {
+		b.discard(b.child(own))
+		return err
+	}
+	return b.remove(ctx, b.child(readyName))
+}
+
+// awaitEmpty follows the protocol that Curator and kazoo expect: the member with
+// the lowest name leaves last, and the others wait for it.
+func (b *DoubleBarrier) awaitEmpty(ctx context.Context, own string) error {
+	var group []string
+	for {
+		names, err := b.children(ctx, b.path)
+		if err != nil {
+			return err
+		}
+		// A new name belongs to a quick member that has entered the next step.
+		names = slices.DeleteFunc(names, func(name string) bool {
+			_, known := slices.BinarySearch(group, name)
+			return name == readyName || group != nil && !known
+		})
+		group = slices.Sorted(slices.Values(names))
+		switch {
+		case len(group) == 0:
+			return nil
+		case len(group) > 1 && group[0] == own:
+			err = b.awaitChange(ctx, b.child(group[len(group)-1]))
+		case slices.Contains(group, own):
+			err = b.remove(ctx, b.child(own))
+		default:
+			err = b.awaitChange(ctx, b.child(group[0]))
+		}
+		if ignore(err, zk.ErrNoNode) != nil {
+			return err
+		}
+	}
+}

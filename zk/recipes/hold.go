@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"context"
+	"errors"
+
+	"paddock/zk"
+)
+
+// ErrLost is the cause of a Hold's context when another client has deleted its znode.
+var ErrLost = errors.New("recipes: the holder's znode was deleted")
+
+// A Hold is an acquired lock, a semaphore's lease or a leadership. It is safe for
+// concurrent use.
+type Hold struct {
+	b        base
+	grants   []grant // in the order of locking
+	ctx      holdContext
+	cancel   context.CancelCauseFunc
+	endLease context.CancelFunc
+}
+
+// Context returns a context that ends when the Hold may be lost or is released. It
+// ends before the session can time out, so before another caller takes over; see
+// [zk.Client.Lease]. A quick reconnect does not end it.
+//
+// [context.Cause] returns [zk.ErrLeaseExpired], [ErrLost], the error of the stopped
+// client, or context.Canceled after Release.
+func (h *Hold) Context() context.Context { return h.ctx }
+
+// Fence returns the fencing number. It is greater than that of every earlier holder
+// that this one excludes. A process can be paused after it has checked the context,
+// so the guarded resource should refuse a number below the highest that it has seen.
+func (h *Hold) Fence() int64 { return h.grants[len(h.grants)-1].fence }
+
+// Checks returns operations that make a [zk.Client.Multi] fail with [zk.ErrNoNode]
+// once the Hold's znodes are gone. They fence writes to the ensemble itself.
+func (h *Hold) Checks() []zk.Op {
+	ops := make([]zk.Op, len(h.grants))
+	for i, g := range h.grants {
+		ops[i] = zk.CheckOp(g.path, zk.AnyVersion)
+	}
+	return ops
+}
+
+// Release ends the context and lets the next caller in. Call it even if the context
+// has ended, because the session may have survived. If ctx is done first, the release
+// continues in the background. It is no error to release a Hold that is gone.
+func (h *Hold) Release(ctx context.Context) error {
+	h.cancel(nil)
+	h.endLease()
+	for i, g := range h.grants {
+		if err := h.b.remove(ctx, g.path); err != nil && !sessionOver(err) {
+			h.b.discardGrants(h.grants[i:])
+			return err
+		}
+	}
+	return nil
+}
+
+// hold turns grants into a Hold, or discards them. The lease proves that the
+// session, and so each grant, has outlived the read that showed the turn.
+func (b base) hold(ctx context.Context, grants ...grant) (*Hold, error) {
+	lease, endLease, err := b.c.Lease(ctx)
+	if err != nil {
+		b.discardGrants(grants)
+		return nil, err
+	}
+	held, cancel := context.WithCancelCause(lease)
+	h := &Hold{b, grants, holdContext{held, lease}, cancel, endLease}
+	for _, g := range grants {
+		go h.watch(g.path)
+	}
+	return h, nil
+}
+
+// watch ends the context if the znode is deleted, as by an operator who breaks a lock.
+func (h *Hold) watch(path string) {
+	var err error
+	for err == nil || interrupted(err) && h.ctx.Err() == nil {
+		err = h.b.awaitChange(h.ctx, path)
+	}
+	if errors.Is(err, zk.ErrNoNode) {
+		err = ErrLost
+	}
+	h.cancel(err)
+}
+
+func (b base) discardGrants(grants []grant) {
+	cleanUp(func(ctx context.Context) {
+		for _, g := range grants {
+			b.remove(ctx, g.path)
+		}
+	})
+}
+
+// A holdContext is a child of a lease. It makes the lease read the clock, because a
+// process that was stopped may run before its timers do.
+type holdContext struct {
+	context.Context
+	lease context.Context
+}
+
+func (c holdContext) Err() error {
+	if c.lease.Err() != nil {
+		<-c.Context.Done() // the lease may still be cancelling its children
+	}
+	return c.Context.Err()
+}
+
+func (c holdContext) Done() <-chan struct{} {
+	c.Err()
+	return c.Context.Done()
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"paddock/zk"
+)
+
+// ErrBusy is the error of a TryAcquire that would have to wait.
+var ErrBusy = errors.New("recipes: held or awaited by another caller")
+
+// A Lock is a fair lock: callers get it in the order of their arrival. It is safe
+// for concurrent use. Like a sync.Mutex it is not reentrant, so it also excludes
+// the goroutines of one client.
+type Lock struct {
+	dirs   []base // in the order of locking
+	marker marker
+}
+
+// NewLock returns the exclusive lock at path. It is Curator's InterProcessMutex
+// or kazoo's Lock.
+func NewLock(c *zk.Client, path string, opts ...Option) *Lock {
+	return &Lock{[]base{newBase(c, path, opts)}, lockMarker}
+}
+
+// NewReadLock returns the shared side of the read/write lock at path. A reader
+// waits only for the writers that arrived before it.
+func NewReadLock(c *zk.Client, path string, opts ...Option) *Lock {
+	return &Lock{[]base{newBase(c, path, opts)}, readMarker}
+}
+
+// NewWriteLock returns the exclusive side of the read/write lock at path. The pair
+// is Curator's InterProcessReadWriteLock, or kazoo's ReadLock and WriteLock.
+func NewWriteLock(c *zk.Client, path string, opts ...Option) *Lock {
+	return &Lock{[]base{newBase(c, path, opts)}, writeMarker}
+}
+
+// NewMultiLock returns a lock that holds the exclusive locks at all paths, or none.
+// It takes them in sorted order, so two such locks cannot deadlock. Its fencing
+// number is valid for each path.
+func NewMultiLock(c *zk.Client, paths []string, opts ...Option) *Lock {
+	l := &Lock{marker: lockMarker}
+	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
+		l.dirs = append(l.dirs, newBase(c, path, opts))
+	}
+	return l
+}
+
+// Acquire waits for the lock. The caller must release the Hold. After Acquire
+// returns, ctx does not affect the Hold.
+func (l *Lock) Acquire(ctx context.Context) (*Hold, error) { return l.acquire(ctx, true) }
+
+// TryAcquire is like [Lock.Acquire], but returns [ErrBusy] if another caller is ahead.
+func (l *Lock) TryAcquire(ctx context.Context) (*Hold, error) { return l.acquire(ctx, false) }
+
+func (l *Lock) acquire(ctx context.Context, wait bool) (*Hold, error) {
+	if len(l.dirs) == 0 {
+		return nil, errors.New("recipes: a lock needs at least one path")
+	}
+	for {
+		grants, err := l.contendAll(ctx, wait)
+		if err == nil {
+			return l.dirs[0].hold(ctx, grants...)
+		}
+		l.dirs[0].discardGrants(grants)
+		if err != errRemoved {
+			return nil, err
+		}
+	}
+}
+
+// contendAll returns the grants that it has got, even if it fails.
+func (l *Lock) contendAll(ctx context.Context, wait bool) (grants []grant, err error) {
+	for _, dir := range l.dirs {
+		g, err := dir.contend(ctx, l.marker, wait)
+		if err != nil {
+			return grants, err
+		}
+		grants = append(grants, g)
+	}
+	// An earlier lock may have been broken during the wait for a later one.
+	for i, g := range grants[:len(grants)-1] {
+		if _, err := l.dirs[i].awaitTurn(ctx, g.path, wait); err != nil {
+			return grants, err
+		}
+	}
+	return grants, nil
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package recipes builds locks, elections, barriers, queues, counters, caches and
+// service discovery on a [zk.Client]. It works with paddock and Apache ZooKeeper.
+//
+// A recipe keeps its znodes at one path, and creates the missing parents. The
+// znodes are those of Apache Curator or, with [WithLayout], those of kazoo. So
+// programs in Go, Java and Python can share a recipe.
+//
+// A call continues after a lost connection, unless its documentation says
+// otherwise. It fails when its context is done or the client stops.
+package recipes
+
+import (
+	"crypto/rand"
+	"fmt"
+	"strings"
+
+	"paddock/zk"
+)
+
+// A Layout is a convention for the names and the data of a recipe's znodes. All
+// users of a path must have the same layout.
+type Layout int
+
+// The layouts.
+const (
+	Curator Layout = iota // Apache Curator's, the default; parents are containers
+	Kazoo                 // kazoo's; parents are persistent
+)
+
+// An Option configures a recipe.
+type Option func(*options)
+
+type options struct {
+	layout Layout
+	acl    []zk.ACL
+	id     string
+}
+
+// WithLayout selects the layout. The default is [Curator].
+func WithLayout(l Layout) Option { return func(o *options) { o.layout = l } }
+
+// WithACL sets the access control list of the znodes that a recipe creates,
+// including parents. The default is [zk.OpenACL].
+func WithACL(acl []zk.ACL) Option { return func(o *options) { o.acl = acl } }
+
+// WithID names the caller in a lock, a semaphore, an election or a barrier. The
+// id is the data of the caller's znode, and is empty by default.
+func WithID(id string) Option { return func(o *options) { o.id = id } }
+
+// base is what every recipe has. It is immutable.
+type base struct {
+	c    *zk.Client
+	path string
+	options
+}
+
+func newBase(c *zk.Client, path string, opts []Option) base {
+	b := base{c: c, path: path, options: options{acl: zk.OpenACL}}
+	for _, opt := range opts {
+		opt(&b.options)
+	}
+	return b
+}
+
+// at returns a copy of b with another path.
+func (b base) at(path string) base {
+	b.path = path
+	return b
+}
+
+// child returns the path of a child. Unlike path.Join it keeps an invalid path
+// invalid, so that the client reports it.
+func (b base) child(name string) string {
+	switch b.path {
+	case "":
+		return name
+	case "/":
+		return "/" + name
+	}
+	return b.path + "/" + name
+}
+
+// split returns the parent and the name of a znode.
+func split(path string) (dir, name string) {
+	i := strings.LastIndexByte(path, '/')
+	if i == 0 {
+		return "/", path[1:]
+	}
+	return path[:max(i, 0)], path[i+1:]
+}
+
+// uuid returns a random UUID, as the layout writes it.
+func (l Layout) uuid() string {
+	var u [16]byte
+	rand.Read(u[:])
+	u[6], u[8] = u[6]&0x0f|0x40, u[8]&0x3f|0x80 // version 4 of RFC 9562
+	if l == Kazoo {
+		return fmt.Sprintf("%x", u)
+	}
+	return fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
+}
+
+// protect puts a UUID before name, for [base.createProtected].
+func (l Layout) protect(name string) string {
+	if l == Kazoo {
+		return l.uuid() + name
+	}
+	return "_c_" + l.uuid() + "-" + name
+}

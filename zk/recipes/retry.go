@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"paddock/proto"
+	"paddock/zk"
+)
+
+// Bounds of the pause between two attempts.
+const (
+	minPause = 5 * time.Millisecond
+	maxPause = time.Second
+)
+
+// retry calls f until it returns nil or an error that is not transient. A write
+// in f may have been applied although it failed, so f must be safe to repeat.
+func retry(ctx context.Context, f func() error) error { return retryIf(ctx, transient, f) }
+
+func retryIf(ctx context.Context, again func(error) bool, f func() error) error {
+	for pause := minPause; ; pause = min(2*pause, maxPause) {
+		err := f()
+		if err == nil || !again(err) {
+			return err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return errors.Join(ctx.Err(), err)
+		}
+	}
+}
+
+// interrupted reports whether the connection or the server's state caused err.
+func interrupted(err error) bool {
+	return errors.Is(err, zk.ErrConnectionLoss) || errors.Is(err, proto.ErrSessionMoved) ||
+		errors.Is(err, zk.ErrThrottled) || errors.Is(err, zk.ErrNotReadOnly)
+}
+
+// transient reports whether another attempt may succeed.
+func transient(err error) bool {
+	_, tooLarge := errors.AsType[*zk.ReplyTooLargeError](err)
+	return interrupted(err) && !tooLarge
+}
+
+// sessionOver reports whether err means that the client has stopped.
+func sessionOver(err error) bool {
+	return errors.Is(err, zk.ErrSessionExpired) || errors.Is(err, zk.ErrClosed) || errors.Is(err, zk.ErrAuthFailed)
+}
+
+// ignore returns nil if err is harmless, and otherwise err.
+func ignore(err, harmless error) error {
+	if errors.Is(err, harmless) {
+		return nil
+	}
+	return err
+}
+
+// await waits for the event of a one-shot watch. It fails if ctx is done or the
+// client stops.
+func await(ctx context.Context, watch <-chan zk.Event) error {
+	_, err := nextEvent(ctx, watch)
+	return err
+}
+
+// nextEvent is like await, but also returns what happened.
+func nextEvent(ctx context.Context, watch <-chan zk.Event) (zk.EventType, error) {
+	select {
+	case ev := <-watch:
+		return ev.Type, ev.Err
+	case <-ctx.Done():
+		return zk.EventSession, ctx.Err()
+	}
+}

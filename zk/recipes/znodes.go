@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"paddock/zk"
+)
+
+// makePath creates dir and its parents, if they are missing. The server may
+// delete an empty container again at any time.
+func (b base) makePath(ctx context.Context, dir string) error {
+	return b.withParents(ctx, dir, func() error {
+		return retry(ctx, func() (err error) {
+			if b.layout == Kazoo {
+				_, err = b.c.Create(ctx, dir, []byte{}, b.acl, 0)
+			} else {
+				_, _, err = b.c.CreateContainer(ctx, dir, []byte{}, b.acl)
+			}
+			return ignore(err, zk.ErrNodeExists)
+		})
+	})
+}
+
+// withParents calls create until the parent of path is not missing. It does not
+// create the client's chroot.
+func (b base) withParents(ctx context.Context, path string, create func() error) error {
+	dir, _ := split(path)
+	for {
+		if err := create(); !errors.Is(err, zk.ErrNoNode) || dir == "/" {
+			return err
+		}
+		if err := b.makePath(ctx, dir); err != nil {
+			return err
+		}
+	}
+}
+
+// create creates a znode and its parents. It does not retry: after a transient
+// error the znode may exist.
+func (b base) create(ctx context.Context, path string, data []byte, flags zk.CreateFlags) (created string, err error) {
+	err = b.withParents(ctx, path, func() error {
+		created, err = b.c.Create(ctx, path, data, b.acl, flags)
+		return err
+	})
+	return created, err
+}
+
+// ensure creates a persistent znode and its parents, unless the znode exists.
+func (b base) ensure(ctx context.Context, path string, data []byte) error {
+	return retry(ctx, func() error {
+		_, err := b.create(ctx, path, data, 0)
+		return ignore(err, zk.ErrNodeExists)
+	})
+}
+
+// createProtected creates exactly one znode, even if replies are lost. The name
+// in prefix must be unique, so that the znode can be found. A failed call leaves
+// no znode behind while the session lasts.
+func (b base) createProtected(ctx context.Context, prefix string, data []byte, flags zk.CreateFlags) (path string, err error) {
+	if err := ctx.Err(); err != nil {
+		return "", err
+	}
+	unknown := false // whether an attempt may have succeeded
+	err = retry(ctx, func() error {
+		if unknown {
+			if path, err = b.find(ctx, prefix); path != "" || err != nil {
+				return err
+			}
+		}
+		path, err = b.create(ctx, prefix, data, flags)
+		unknown = interrupted(err) || ctx.Err() != nil
+		return err
+	})
+	if err != nil && unknown {
+		cleanUp(func(ctx context.Context) {
+			if path, _ := b.find(ctx, prefix); path != "" {
+				b.remove(ctx, path)
+			}
+		})
+	}
+	return path, err
+}
+
+// find returns the path of the znode that begins with prefix, or "".
+func (b base) find(ctx context.Context, prefix string) (string, error) {
+	dir, start := split(prefix)
+	var names []string
+	err := retry(ctx, func() (err error) {
+		// A new server may not have applied what the old one forwarded.
+		if err = b.c.Sync(ctx, dir); err == nil {
+			names, err = b.c.Children(ctx, dir)
+		}
+		return ignore(err, zk.ErrNoNode)
+	})
+	for _, name := range names {
+		if strings.HasPrefix(name, start) {
+			return b.at(dir).child(name), nil
+		}
+	}
+	return "", err
+}
+
+// children lists dir. A missing dir has no children.
+func (b base) children(ctx context.Context, dir string) (names []string, err error) {
+	err = retry(ctx, func() error {
+		names, err = b.c.Children(ctx, dir)
+		return ignore(err, zk.ErrNoNode)
+	})
+	return names, err
+}
+
+// awaitChange waits until a znode is set or deleted. It returns ErrNoNode if the
+// znode is gone, and then leaves no watch behind.
+func (b base) awaitChange(ctx context.Context, path string) error {
+	return retry(ctx, func() error {
+		_, _, watch, err := b.c.GetWatch(ctx, path)
+		if err != nil {
+			return err
+		}
+		event, err := nextEvent(ctx, watch)
+		if event == zk.EventDeleted {
+			return zk.ErrNoNode
+		}
+		return err
+	})
+}
+
+// remove deletes a znode, if it exists. A reply that was too large belongs to
+// another call, so remove retries after that too.
+func (b base) remove(ctx context.Context, path string) error {
+	return retryIf(ctx, interrupted, func() error { return ignore(b.c.Delete(ctx, path, zk.AnyVersion), zk.ErrNoNode) })
+}
+
+// discard deletes the znode of a call that has failed.
+func (b base) discard(path string) {
+	cleanUp(func(ctx context.Context) { b.remove(ctx, path) })
+}
+
+// cleanUpWait bounds how long a failed call waits for its znodes to be deleted.
+const cleanUpWait = 250 * time.Millisecond
+
+// cleanUp runs f without a deadline, since a forgotten znode blocks others for the
+// rest of the session. It waits briefly, so that the caller's next attempt does
+// not meet that znode. Then f continues in the background.
+func cleanUp(f func(context.Context)) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		f(context.Background())
+	}()
+	select {
+	case <-done:
+	case <-time.After(cleanUpWait):
+	}
+}
