@@ -19,9 +19,9 @@ import (
 // written), then shut (the outgoing stream has ended). Any goroutine may write:
 // the client's reply queue hands its bytes to one at a time.
 type conn struct {
-	tcp       *net.TCPConn // for deadlines and state; bytes go through transport
-	transport transport    // replaced under mu by the TLS handshake, before any reply
-	secured   *secured     // the transport if it is TLS, or nil
+	tcp       stream    // for deadlines and state; bytes go through transport
+	transport transport // replaced under mu by the TLS handshake, before any reply
+	secured   *secured  // the transport if it is TLS, or nil
 	client    *pipeline.Client
 	in        input // owned by the reader
 
@@ -35,13 +35,13 @@ type conn struct {
 // closeTimeout bounds the writing of a closing connection's last replies.
 const closeTimeout = 3 * time.Second
 
-func newConn(tcp *net.TCPConn, opt *Options, nClosing *atomic.Int64) *conn {
+func newConn(tcp stream, opt *Options, nClosing *atomic.Int64) *conn {
 	c := &conn{tcp: tcp, in: input{limit: opt.MaxFrame}, shut: make(chan struct{}), nClosing: nClosing}
 	peer := tcp.RemoteAddr()
 	c.client = opt.Pipeline.NewClient(c, peer.String(), acl.PeerIP(peer))
 	// A client that reads its replies is alive, though its pings may go unread.
 	c.transport = newTransport(tcp, c.client.Took)
-	if opt.KeepAlive {
+	if tcp, ok := tcp.(*net.TCPConn); ok && opt.KeepAlive {
 		tcp.SetKeepAlive(true)
 	}
 	return c
@@ -103,7 +103,10 @@ func (c *conn) decode(data []byte, use func([]byte)) error {
 }
 
 // Alive reports whether the peer is still connected.
-func (c *conn) Alive() bool { return sock.Alive(c.tcp) }
+func (c *conn) Alive() bool {
+	tcp, ok := c.tcp.(*net.TCPConn)
+	return !ok || sock.Alive(tcp)
+}
 
 // Hangup closes the connection after the queued replies are written.
 func (c *conn) Hangup(why string) {
@@ -164,7 +167,9 @@ func (c *conn) linger() {
 
 // abort resets a closing connection, which interrupts its reader and its writer.
 func (c *conn) abort() {
-	c.tcp.SetLinger(0)
+	if tcp, ok := c.tcp.(*net.TCPConn); ok {
+		tcp.SetLinger(0)
+	}
 	c.tcp.Close()
 	c.shutdown()
 }

@@ -25,7 +25,7 @@ func TestPortableTransport(t *testing.T) {
 		must(err)
 		t.Cleanup(func() { nc.Close() })
 		nc.SetDeadline(time.Now().Add(20 * time.Second))
-		return &portable{socket: socket{TCPConn: nc.(*net.TCPConn), progress: func() {}}}
+		return &portable{socket: socket{stream: nc.(*net.TCPConn), progress: func() {}}}
 	}
 	from, to := end(net.Dial("tcp", ln.Addr().String())), end(ln.Accept())
 	var in input

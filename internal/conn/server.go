@@ -37,7 +37,8 @@ type Server struct {
 	ended bool // no connection is accepted any more
 }
 
-// New returns a server on ln, a TCP listener. It accepts once Serve is called.
+// New returns a server on ln, whose connections must have a CloseWrite method. It accepts
+// once Serve is called.
 func New(ln net.Listener, opt Options) *Server {
 	return &Server{service: newService(opt), ln: ln, conns: table{byAddress: map[string]map[*conn]struct{}{}}}
 }
@@ -49,7 +50,7 @@ func (s *Server) Serve() {
 		switch nc, err := ln.Accept(); {
 		case err == nil:
 			wait = time.Millisecond
-			s.accept(nc.(*net.TCPConn))
+			s.accept(nc.(stream))
 		case !errors.Is(err, net.ErrClosed): // most likely out of descriptors
 			s.log.limited(slog.LevelError, "a connection could not be accepted", "err", err)
 			time.Sleep(wait)
@@ -60,7 +61,7 @@ func (s *Server) Serve() {
 	}
 }
 
-func (s *Server) accept(tcp *net.TCPConn) {
+func (s *Server) accept(tcp stream) {
 	c := newConn(tcp, &s.opt, &s.conns.nClosing)
 	s.mu.Lock() // so that Close finds every connection that is served
 	defer s.mu.Unlock()

@@ -27,6 +27,12 @@ type transport interface {
 	Close() error
 }
 
+// stream is a *net.TCPConn, or a connection of a test's network in memory.
+type stream interface {
+	net.Conn
+	CloseWrite() error
+}
+
 // errUnsent means that the transport has accepted bytes which the socket has not.
 var errUnsent = errors.New("bytes wait in the transport")
 
@@ -37,7 +43,7 @@ const lingerTime = 500 * time.Millisecond
 
 // newTransport returns the plain transport over tcp. It calls progress whenever a
 // blocked write advances.
-func newTransport(tcp *net.TCPConn, progress func()) transport {
+func newTransport(tcp stream, progress func()) transport {
 	s := socket{tcp, sock.NewWriter(tcp), progress}
 	if r := sock.NewReader(tcp); r != nil {
 		return &direct{s, r}
@@ -49,7 +55,7 @@ func newTransport(tcp *net.TCPConn, progress func()) transport {
 // those show that the peer reads: a socket with room also accepts data for a
 // peer that is dead.
 type socket struct {
-	*net.TCPConn
+	stream
 	*sock.Writer // nil if the system has none
 	progress     func()
 }
@@ -61,11 +67,11 @@ func (s socket) Write(b []byte) (n int, err error) {
 	if s.Writer != nil {
 		n, err = s.Try(b)
 	} else { // assume that the first step finds room
-		n, err = s.TCPConn.Write(b[:min(len(b), progressStep)])
+		n, err = s.stream.Write(b[:min(len(b), progressStep)])
 	}
 	for err == nil && n < len(b) {
 		var step int
-		step, err = s.TCPConn.Write(b[n:min(len(b), n+progressStep)])
+		step, err = s.stream.Write(b[n:min(len(b), n+progressStep)])
 		if n += step; err == nil {
 			s.progress()
 		}
@@ -84,7 +90,7 @@ func (d *direct) Receive(in *input) ([]byte, error) {
 	return in.Acquire()[:n], err
 }
 
-// portable is the transport on other systems, where every read and write may block.
+// portable is the transport on other systems and in memory, where every read and write may block.
 type portable struct {
 	socket
 	first [1]byte

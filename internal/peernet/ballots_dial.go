@@ -124,7 +124,7 @@ func (b *Ballots) open(era context.Context, sid int64, hello []byte, groups [][]
 
 func (b *Ballots) openOne(era context.Context, sid int64, addrs []string, hello []byte) (net.Conn, error) {
 	raw, host, err := dialAny(era, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
-		return dial(ctx, addr, b.opt.ConnectTimeout, b.opt.KeepAlive)
+		return b.opt.dial(ctx, addr, b.opt.ConnectTimeout)
 	})
 	if err != nil {
 		return nil, err

@@ -101,9 +101,17 @@ func dialAny(ctx context.Context, addrs []string, dial func(context.Context, str
 
 // dial resolves addr and then connects within timeout; 0 leaves the limit to ctx. Resolving
 // does not count, since it takes 5 s when the first name server is down.
-func dial(ctx context.Context, addr string, timeout time.Duration, keepAlive bool) (c net.Conn, err error) {
+func (o *Options) dial(ctx context.Context, addr string, timeout time.Duration) (c net.Conn, err error) {
+	if o.Dial != nil {
+		if timeout > 0 {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, timeout)
+			defer cancel()
+		}
+		return o.Dial(ctx, addr)
+	}
 	d := net.Dialer{KeepAlive: -1}
-	if keepAlive {
+	if o.KeepAlive {
 		d.KeepAlive = 0
 	}
 	if timeout == 0 {

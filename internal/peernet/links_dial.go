@@ -76,7 +76,7 @@ func (l *Links) dialOne(ctx context.Context, addr string, delay time.Duration) (
 	longest, left := max(delay/triesPerDelay, time.Millisecond), delaysInAll*delay
 	wait := min(dialFirstPause, longest)
 	for {
-		if c, err = dial(ctx, addr, 0, l.opt.KeepAlive); err == nil || ctx.Err() != nil || left <= 0 {
+		if c, err = l.opt.dial(ctx, addr, 0); err == nil || ctx.Err() != nil || left <= 0 {
 			return c, err
 		}
 		if !sleep(ctx, wait) {

@@ -40,6 +40,8 @@ type Options struct {
 
 	// Listen, if not nil, replaces net.Listen.
 	Listen func(addr string) (net.Listener, error)
+	// Dial, if not nil, replaces name resolution and net.Dial.
+	Dial func(ctx context.Context, addr string) (net.Conn, error)
 	// Wrap, if not nil, wraps every new connection before its first byte, under the
 	// deadline of the handshake.
 	Wrap func(c net.Conn, dialed bool) (net.Conn, error)

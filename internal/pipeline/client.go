@@ -65,6 +65,15 @@ type Counts struct {
 // now is the pipeline's monotonic clock.
 func (s *shared) now() time.Duration { return s.opt.Scheduler.Since(s.started) }
 
+// wallMs is the clock of transactions and TTLs, in ms since 1970.
+func (s *shared) wallMs() int64 {
+	now := s.opt.Scheduler.Now()
+	if s.opt.ClockOffset != nil {
+		now = now.Add(s.opt.ClockOffset())
+	}
+	return now.UnixMilli()
+}
+
 // allClients returns the clients past their handshake, oldest first.
 func (s *shared) allClients() []*Client {
 	s.clientsMu.Lock()

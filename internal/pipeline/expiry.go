@@ -48,7 +48,7 @@ func (p *Pipeline) startReaper() (stop func()) {
 		case !ok:
 			paths, swept = nil, p.now()
 		case len(paths) == 0:
-			paths, swept = p.sweep(p.opt.Scheduler.Now().UnixMilli()), p.now()
+			paths, swept = p.sweep(p.wallMs()), p.now()
 		default:
 			l.reap(paths[0])
 			paths = paths[1:]

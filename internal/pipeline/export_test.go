@@ -65,13 +65,6 @@ func (p *Pipeline) WithRequestLocks(c *Client, f func()) {
 	f()
 }
 
-// LastProposed returns the zxid of a leader's last proposal.
-func (p *Pipeline) LastProposed() proto.Zxid {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.role().(*leader).preparer.Last()
-}
-
 // CommitOwn commits proposals of p, as a single server's log does.
 func (p *Pipeline) CommitOwn(list []Proposal) {
 	batch := make([]Entry, len(list))

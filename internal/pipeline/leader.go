@@ -59,7 +59,7 @@ func (l *leader) sendFor(batch []*request, from []member) {
 	p := l.p
 	l.began = p.now()
 	v := p.tree.View(0)
-	l.preparer.Begin(v, p.opt.Scheduler.Now().UnixMilli())
+	l.preparer.Begin(v, p.wallMs())
 	for i, r := range batch {
 		if r.write == nil || r.op == proto.OpReconfig {
 			l.propose() // both depend on what the leadership knows to be in flight

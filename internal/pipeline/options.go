@@ -34,6 +34,8 @@ type Options struct {
 	Scheduler Scheduler  // nil is the system's
 	Meters    *meter.Set // may be nil
 
+	ClockOffset func() time.Duration // added to the time of transactions; may be nil
+
 	ServerID                             int64 // part of session ids
 	MinSessionTimeout, MaxSessionTimeout time.Duration
 

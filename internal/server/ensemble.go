@@ -3,6 +3,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -57,7 +58,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 		SizeFactor: sizeFactor(cfg),
 		OnFatal:    s.fail,
 	}
-	dynamic := config.NewDynamic(cfg, opts.FS)
+	dynamic := config.NewDynamic(cfg, cmp.Or(opts.ConfigFS, opts.FS))
 	if err := dynamic.Begin(); err != nil {
 		log.Warn("the members of the ensemble cannot change while nothing can be written beside the configuration file", "file", cfg.ConfigFile, "err", err)
 		opt.Fixed = true
@@ -70,7 +71,10 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	if cfg.ReadOnlyMode {
 		opt.ReadOnlyAfter = max(2*time.Second, cfg.TickTime)
 	}
-	ports := peernet.Options{ListenOnAllIPs: e.ListenOnAllIPs, KeepAlive: given(cfg, "tcpKeepAlive", "false") == "true", Wrap: opts.Wrap}
+	ports := peernet.Options{ListenOnAllIPs: e.ListenOnAllIPs, KeepAlive: given(cfg, "tcpKeepAlive", "false") == "true"}
+	if s.net != nil {
+		ports.Listen, ports.Dial = s.net.Listen, s.net.Dial
+	}
 	ports.TLS, ports.SASL = s.peers.tls, s.peers.sasl
 	ports.AuthFailed = func() { s.pipe.Counts().AuthFailed.Add(1) }
 	opt.Links.Options, opt.Ballots.Options = ports, ports

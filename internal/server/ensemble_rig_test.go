@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/servertest"
+	"paddock/internal/testnet"
 	"paddock/zk"
 )
 
@@ -25,8 +26,20 @@ type cluster struct {
 // newCluster returns an ensemble with short ticks and extra lines in every zoo.cfg.
 func newCluster(t testing.TB, roles, extra string) *cluster {
 	t.Helper()
+	return newClusterOn(t, nil, roles, extra)
+}
+
+// newPartitionable is like newCluster, but the servers are on a network in memory.
+func newPartitionable(t testing.TB, roles, extra string) (*cluster, *testnet.Network) {
+	t.Helper()
+	n := servertest.NewNetwork(t, true)
+	return newClusterOn(t, n, roles, extra), n
+}
+
+func newClusterOn(t testing.TB, n *testnet.Network, roles, extra string) *cluster {
+	t.Helper()
 	settings := map[string]string{"tickTime": "250", "initLimit": "40", "syncLimit": "8", "maxClientCnxns": "0"}
-	e := servertest.NewEnsemble(t, roles, servertest.Options{Settings: settings})
+	e := servertest.NewEnsemble(t, roles, servertest.Options{Settings: settings, Net: n})
 	e.Extra = extra
 	return &cluster{e, t}
 }

@@ -6,164 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"paddock/proto"
 	"paddock/zk"
 )
-
-// network partitions a cluster as a broken switch does: neither side gets an error, and data
-// arrives when the partition heals.
-type network struct {
-	mu     sync.Mutex
-	healed chan struct{} // closed while there is no partition
-	sides  map[int]bool  // true for the servers on one side of the partition
-	conns  map[*wire]bool
-	owner  map[int]int // port between servers to sid
-}
-
-// wire is a connection between two servers, at the end that dialled it: what
-// this end holds back both directions miss.
-type wire struct {
-	net.Conn
-	n        *network
-	from, to int
-	gone     chan struct{}
-	once     sync.Once
-
-	mu      sync.Mutex
-	pending []byte // written during a partition
-}
-
-// partitionable gives the cluster a network; its servers are to be started by
-// startOn.
-func (c *cluster) partitionable() *network {
-	n := &network{healed: make(chan struct{}), conns: map[*wire]bool{}, owner: map[int]int{}}
-	close(n.healed)
-	for _, line := range c.Members {
-		var sid, quorumPort, electionPort int
-		fmt.Sscanf(line, "server.%d=127.0.0.1:%d:%d", &sid, &quorumPort, &electionPort)
-		n.owner[quorumPort], n.owner[electionPort] = sid, sid
-	}
-	c.t.Cleanup(n.heal)
-	return n
-}
-
-func (c *cluster) startOn(n *network, sids ...int) {
-	c.t.Helper()
-	for _, sid := range sids {
-		c.Server(sid).Hooks.Wrap = func(nc net.Conn, dialed bool) (net.Conn, error) {
-			if !dialed {
-				return nc, nil
-			}
-			return n.wire(nc, sid)
-		}
-		c.Start(sid)
-	}
-}
-
-func (n *network) wire(nc net.Conn, from int) (net.Conn, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	w := &wire{Conn: nc, n: n, from: from, to: n.owner[nc.RemoteAddr().(*net.TCPAddr).Port], gone: make(chan struct{})}
-	if n.cutsLocked(w) {
-		return nil, errors.New("no route")
-	}
-	n.conns[w] = true
-	return w, nil
-}
-
-func (n *network) cutsLocked(w *wire) bool {
-	return len(n.sides) > 0 && n.sides[w.from] != n.sides[w.to]
-}
-
-// isolate separates these servers from all others.
-func (n *network) isolate(sids ...int) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.healed, n.sides = make(chan struct{}), map[int]bool{}
-	for _, sid := range sids {
-		n.sides[sid] = true
-	}
-	for w := range n.conns {
-		if n.cutsLocked(w) {
-			w.Conn.SetReadDeadline(time.Unix(1, 0)) // out of a Read that waits
-		}
-	}
-}
-
-func (n *network) heal() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if len(n.sides) == 0 {
-		return
-	}
-	n.sides = nil
-	for w := range n.conns {
-		w.mu.Lock()
-		w.Conn.Write(w.pending)
-		w.pending = nil
-		w.mu.Unlock()
-		w.Conn.SetReadDeadline(time.Time{})
-		select {
-		case <-w.gone:
-			w.Conn.Close()
-			delete(n.conns, w)
-		default:
-		}
-	}
-	close(n.healed)
-}
-
-func (w *wire) held() (until <-chan struct{}, is bool) {
-	w.n.mu.Lock()
-	defer w.n.mu.Unlock()
-	return w.n.healed, w.n.cutsLocked(w)
-}
-
-func (w *wire) Read(b []byte) (int, error) {
-	for {
-		if until, is := w.held(); is {
-			select {
-			case <-until:
-			case <-w.gone:
-				return 0, net.ErrClosed
-			}
-		}
-		k, err := w.Conn.Read(b)
-		if _, is := w.held(); is && k == 0 && err != nil && !errors.Is(err, io.EOF) {
-			continue // the partition ended it
-		}
-		return k, err
-	}
-}
-
-func (w *wire) Write(b []byte) (int, error) {
-	if _, is := w.held(); is {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.pending = append(w.pending, b...)
-		return len(b), nil
-	}
-	return w.Conn.Write(b)
-}
-
-// Close reaches the other end only when the partition heals.
-func (w *wire) Close() error {
-	w.once.Do(func() { close(w.gone) })
-	w.n.mu.Lock()
-	defer w.n.mu.Unlock()
-	if w.n.cutsLocked(w) {
-		return nil
-	}
-	delete(w.n.conns, w)
-	return w.Conn.Close()
-}
 
 // at is a client that begins at one server and may go to all.
 func (c *cluster) at(sid int, timeout time.Duration, more ...zk.Option) *zk.Client {
@@ -197,9 +47,8 @@ func (c *cluster) clients(sid int) (n int) {
 // session on another server.
 func TestIsolatedFollowerDisconnectsInTime(t *testing.T) {
 	const timeout = 8 * time.Second
-	c := newCluster(t, "ppp", "maxSessionTimeout=60000")
-	net := c.partitionable()
-	c.startOn(net, 1, 2, 3)
+	c, net := newPartitionable(t, "ppp", "maxSessionTimeout=60000")
+	c.Start(1, 2, 3)
 	lead := c.Leader()
 	isolated := others(lead)[0]
 	cl := c.at(isolated, timeout)
@@ -213,7 +62,7 @@ func TestIsolatedFollowerDisconnectsInTime(t *testing.T) {
 	c.await("two clients there", func() bool { return c.clients(isolated) == 2 })
 
 	began := time.Now()
-	net.isolate(isolated)
+	net.Partition(isolated)
 	c.await("the client disconnected", func() bool { return c.clients(isolated) == 1 })
 	kept := time.Since(began)
 	// Its last ping may have been a third of the timeout ago.
@@ -241,7 +90,7 @@ func TestIsolatedFollowerDisconnectsInTime(t *testing.T) {
 		}
 		done <- err
 	}()
-	net.heal()
+	net.Partition()
 	c.Leader()
 	c.must(<-done)
 	if n := c.clients(isolated); n != 1 {
@@ -257,18 +106,17 @@ func TestIsolatedFollowerDisconnectsInTime(t *testing.T) {
 // A leader that was deposed and does not know it shows old data; behind a sync
 // it shows none, and neither does a follower of it.
 func TestSyncIsABarrier(t *testing.T) {
-	c := newCluster(t, "ppppp", "maxSessionTimeout=60000")
+	c, net := newPartitionable(t, "ppppp", "maxSessionTimeout=60000")
 	// Servers 4 and 5 are slow to find out.
 	c.Extra = "maxSessionTimeout=60000\nsyncLimit=400"
 	c.load(4)
 	c.load(5)
 	c.Extra = "maxSessionTimeout=60000"
-	net := c.partitionable()
-	c.startOn(net, 5, 1, 2)
+	c.Start(5, 1, 2)
 	if c.Leader() != 5 {
 		t.Fatal("the server with the highest id does not lead")
 	}
-	c.startOn(net, 3, 4)
+	c.Start(3, 4)
 	c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -283,7 +131,7 @@ func TestSyncIsABarrier(t *testing.T) {
 		}
 	}
 
-	net.isolate(4, 5)
+	net.Partition(4, 5)
 	c.await("another leader", func() bool {
 		for sid := 1; sid <= 3; sid++ {
 			if h := c.Server(sid).Local().Health(); h.Serving && h.Mode == "leader" {
@@ -327,7 +175,7 @@ func TestSyncIsABarrier(t *testing.T) {
 		t.Errorf("server %d, isolated, answers %q, %v", a.sid, a.data, a.err)
 	case <-time.After(5 * c.Server(5).Local().Config().TickTime): // ten pings
 	}
-	net.heal()
+	net.Partition()
 	for range old {
 		if a := <-answers; a.err != nil || a.data != "new" {
 			t.Errorf("server %d: %q, %v", a.sid, a.data, a.err)

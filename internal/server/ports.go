@@ -89,16 +89,23 @@ func (s *Server) listen() (err error) {
 		return fmt.Errorf("TLS for clients: %w", err)
 	}
 	if cfg.ClientAddr != "" {
-		if c.plain.ln, err = conn.Listen(cfg.ClientAddr, cfg.ListenBacklog); err != nil {
+		if c.plain.ln, err = s.openPort(cfg.ClientAddr); err != nil {
 			return fmt.Errorf("client port: %w", err)
 		}
 	}
 	if cfg.Secure.Addr != "" && c.certs != nil {
-		if c.secure.ln, err = conn.Listen(cfg.Secure.Addr, cfg.ListenBacklog); err != nil {
+		if c.secure.ln, err = s.openPort(cfg.Secure.Addr); err != nil {
 			return fmt.Errorf("secure client port: %w", err)
 		}
 	}
 	return nil
+}
+
+func (s *Server) openPort(addr string) (net.Listener, error) {
+	if s.net != nil {
+		return s.net.ListenForClients(addr)
+	}
+	return conn.Listen(addr, s.cfg.ListenBacklog)
 }
 
 // serveClients begins to accept connections.
@@ -108,7 +115,7 @@ func (s *Server) serveClients() {
 	for _, p := range s.ports.all() {
 		p.Server = conn.New(p.ln, conn.Options{
 			Logger: s.log, Pipeline: s.pipe, MaxFrame: int(cfg.JuteMaxBuffer), MaxPerAddress: cfg.MaxClientCnxns, MaxTotal: cfg.MaxCnxns,
-			HandshakeTimeout: cfg.SessionlessTimeout, KeepAlive: cfg.TCPKeepAlive, Rounds: cfg.ReadInRounds,
+			HandshakeTimeout: cfg.SessionlessTimeout, KeepAlive: cfg.TCPKeepAlive, Rounds: cfg.ReadInRounds && s.net == nil,
 			FourLetter:   words.OnPort(p.each).FourLetter,
 			WordArgument: words.WordArgument,
 			TLS:          s.portTLS(p == &s.ports.secure), Counts: &s.ports.counts,
@@ -152,13 +159,12 @@ func (s *Server) movePort(port *conn.Server, to *quorum.HostPort) bool {
 	if err == nil && now != nil && now.Port == want.Port && (now.IP.Equal(want.IP) || now.IP.IsUnspecified() && want.IP == nil) {
 		return true // already listening there
 	}
-	listen := func(addr string) (net.Listener, error) { return conn.Listen(addr, s.cfg.ListenBacklog) }
-	ln, err := listen(addr)
+	ln, err := s.openPort(addr)
 	switch {
 	case err == nil:
 		port.Move(ln)
 	case now != nil && now.Port == to.Port && errors.Is(err, sock.ErrAddrInUse):
-		err = port.Reopen(listen, addr) // the old or the new address is a wildcard
+		err = port.Reopen(s.openPort, addr) // the old or the new address is a wildcard
 	}
 	if err != nil {
 		s.log.Error("the membership gives this server another client port, which cannot be opened: the old one stays until the next reconfig", "from", from, "err", err)

@@ -29,19 +29,18 @@ func (c *cluster) awaitReadiness(sid int, reason string) {
 // A partition shows long before syncLimit ends the servers' roles.
 func TestNotReadyInAPartition(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, "ppp", "tickTime=500\nsyncLimit=100\n")
-	n := c.partitionable()
-	c.startOn(n, 1)
+	c, n := newPartitionable(t, "ppp", "tickTime=500\nsyncLimit=100\n")
+	c.Start(1)
 	c.awaitReadiness(1, "not in sync with a leader (looking)")
-	c.startOn(n, 2, 3)
+	c.Start(2, 3)
 	leader := c.Leader()
 	follower := leader%3 + 1
 	c.awaitReadiness(leader, "")
 	c.awaitReadiness(follower, "")
-	n.isolate(leader)
+	n.Partition(leader)
 	c.awaitReadiness(leader, "not heard from a quorum")
 	c.awaitReadiness(follower, fmt.Sprint("not heard from server ", leader))
-	n.heal()
+	n.Partition()
 	c.awaitReadiness(leader, "")
 	c.awaitReadiness(follower, "")
 

@@ -41,9 +41,18 @@ type Options struct {
 	// limit.
 	CounterMax uint32
 
-	// Wrap, if not nil, wraps every new connection to another server of the ensemble before
-	// its first byte. Tests use it to break connections.
-	Wrap func(c net.Conn, dialed bool) (net.Conn, error)
+	// These are for a server inside a test.
+	Net         Network              // nil: the operating system's
+	ConfigFS    vfs.FS               // where a reconfig rewrites zoo.cfg; nil: FS
+	ClockOffset func() time.Duration // added to the time of transactions; may be nil
+	TreeOnHeap  bool                 // see tree.NewOnHeap
+}
+
+// Network replaces the sockets of a server. Listen and Dial connect the members of an ensemble.
+type Network interface {
+	ListenForClients(addr string) (net.Listener, error)
+	Listen(addr string) (net.Listener, error)
+	Dial(ctx context.Context, addr string) (net.Conn, error)
 }
 
 // Server is a running server. Use New.
@@ -54,6 +63,7 @@ type Server struct {
 
 	cfg    *config.Config
 	log    *slog.Logger
+	net    Network // may be nil
 	store  *storage.Store
 	tree   *tree.Tree
 	pipe   *pipeline.Pipeline
@@ -85,7 +95,7 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{authority: authority, cfg: cfg, log: log, fatal: make(chan error, 1), wired: make(chan struct{})}
+	s := &Server{authority: authority, cfg: cfg, log: log, net: opt.Net, fatal: make(chan error, 1), wired: make(chan struct{})}
 	if err = s.listen(); err == nil {
 		err = s.start(authority, opt)
 	}
@@ -108,7 +118,7 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 		return err
 	}
 	pipeOptions := pipelineOptions(cfg, log, authority)
-	pipeOptions.Audit = opt.Audit
+	pipeOptions.Audit, pipeOptions.ClockOffset = opt.Audit, opt.ClockOffset
 	if pipeOptions.SASL, err = clientSASL(cfg, log); err != nil {
 		return err
 	}
@@ -134,7 +144,11 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 			s.unlock()
 		}
 	}()
-	s.tree = tree.New()
+	if opt.TreeOnHeap {
+		s.tree = tree.NewOnHeap()
+	} else {
+		s.tree = tree.New()
+	}
 	s.tree.OnQuota(quotaLog(log))
 	load := replica.RecoverAlone
 	if cfg.Distributed() {
@@ -223,6 +237,15 @@ func (s *Server) Health() ensemble.Health {
 
 // Meters returns the server's instruments.
 func (s *Server) Meters() *meter.Set { return &s.meters }
+
+// Config returns the configuration that the server started with.
+func (s *Server) Config() *config.Config { return s.cfg }
+
+// Pipe returns the server's pipeline.
+func (s *Server) Pipe() *pipeline.Pipeline { return s.pipe }
+
+// EachClient calls visit for the connections of all client ports.
+func (s *Server) EachClient(visit func(*pipeline.Client)) { s.ports.each(visit) }
 
 // Tree returns the server's tree.
 func (s *Server) Tree() *tree.Tree { return s.tree }

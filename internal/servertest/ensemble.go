@@ -10,8 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"paddock/internal/testport"
 )
 
 // Ensemble is a set of servers with the ids 1, 2, and so on. Its methods end the test
@@ -57,15 +55,15 @@ func (e *Ensemble) Add(role rune) string {
 		e.t.Fatalf("servertest: unknown role %q", role)
 	}
 	id := len(e.Servers) + 1
-	s := &Server{Options: e.opt, ID: id, t: e.t, ensemble: e, port: testport.Free(e.t)}
-	s.file = filepath.Join(e.Dir, fmt.Sprintf("zoo%d.cfg", id))
+	s := newServer(e.t, e.opt, filepath.Join(e.Dir, fmt.Sprintf("zoo%d.cfg", id)))
+	s.ID, s.ensemble = id, e
 	s.DataDir = filepath.Join(e.Dir, fmt.Sprint(id))
 	s.Settings = map[string]string{"initLimit": "10", "syncLimit": "5"}
 	maps.Copy(s.Settings, e.opt.Settings)
 	must(e.t, os.Mkdir(s.DataDir, 0o755))
 	must(e.t, os.WriteFile(filepath.Join(s.DataDir, "myid"), fmt.Append(nil, id), 0o644))
 	e.Servers = append(e.Servers, s)
-	return fmt.Sprintf("server.%d=127.0.0.1:%d:%d%s", id, testport.Free(e.t), testport.Free(e.t), suffix)
+	return fmt.Sprintf("server.%d=127.0.0.1:%d:%d%s", id, e.opt.peerPort(e.t), e.opt.peerPort(e.t), suffix)
 }
 
 // Server returns the server with the given id.

@@ -16,14 +16,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 
 	"paddock/internal/config"
 	"paddock/internal/server"
 	"paddock/internal/servertest/process"
-	"paddock/internal/testport"
+	"paddock/internal/testnet"
 )
 
 // Server is a server that can be stopped and started again on its data directory. Its
@@ -38,17 +37,32 @@ type Server struct {
 	file     string    // zoo.cfg
 	ensemble *Ensemble // nil for a single server
 
-	mu    sync.Mutex // held while the server starts or stops
+	mu    Mutex // held while the server starts or stops
 	local *server.Server
+	host  *testnet.Host // of local, with Options.Net
 	child *process.Process
 	stdin io.Writer // of child
+}
+
+// Mutex is a lock whose waiters let the time of a synctest bubble pass. Those of a
+// sync.Mutex do not, and a server needs time to stop.
+type Mutex chan struct{}
+
+// NewMutex returns an unlocked Mutex.
+func NewMutex() Mutex { return make(Mutex, 1) }
+
+func (m Mutex) Lock()   { m <- struct{}{} }
+func (m Mutex) Unlock() { <-m }
+
+func newServer(t testing.TB, opt Options, file string) *Server {
+	return &Server{Options: opt, t: t, file: file, port: opt.clientPort(t), mu: NewMutex()}
 }
 
 // New returns a single server that is not running yet.
 func New(t testing.TB, opt Options) *Server {
 	dir := t.TempDir()
 	opt.DataDir = cmp.Or(opt.DataDir, filepath.Join(dir, "data"))
-	s := &Server{Options: opt, t: t, file: filepath.Join(dir, "zoo.cfg"), port: testport.Free(t)}
+	s := newServer(t, opt, filepath.Join(dir, "zoo.cfg"))
 	t.Cleanup(s.cleanUp)
 	return s
 }
@@ -98,6 +112,10 @@ func (s *Server) launch() (err error) {
 	}
 	hooks := s.Hooks
 	hooks.Logger = cmp.Or(hooks.Logger, slog.New(slog.NewTextHandler(&s.Log, nil)))
+	if s.Net != nil {
+		s.host = s.Net.Host(s.ID)
+		hooks.Net = s.host
+	}
 	s.local, err = open(config.Source{File: s.file, Env: s.env}, hooks)
 	return err
 }
@@ -147,6 +165,7 @@ func (s *Server) Stop() (err error) {
 // Kill ends the server abruptly: a leader does not hand over. Only a child process
 // really crashes; a server in this process still closes its files.
 func (s *Server) Kill() {
+	s.Unplug()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.local != nil {
@@ -155,6 +174,15 @@ func (s *Server) Kill() {
 		s.child.Kill()
 	}
 	s.local, s.child = nil, nil
+}
+
+// Unplug takes a server off its Options.Net until its next start.
+func (s *Server) Unplug() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.host != nil {
+		s.host.Close()
+	}
 }
 
 // Running reports whether the server was started and not stopped or killed since. A
@@ -187,6 +215,9 @@ func loopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 // Mode returns the mode that srvr reports, or "" if the server does not serve.
 func (s *Server) Mode() string {
 	local := s.Local()
+	if local == nil && s.Net != nil {
+		return ""
+	}
 	if local == nil {
 		return process.Mode(s.Addr())
 	}

@@ -2,7 +2,7 @@
 
 // Package servertest starts servers and ensembles for tests, in the test's process or
 // in child processes. They listen on loopback and end with the test. A test that fails
-// shows their logs.
+// shows their logs. Package zktest is its public form.
 //
 //	s := servertest.Start(t, servertest.Options{Settings: map[string]string{"tickTime": "100"}})
 //	c, err := zk.Connect(ctx, s.Addr())
@@ -20,6 +20,8 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/server"
+	"paddock/internal/testnet"
+	"paddock/internal/testport"
 )
 
 // Patience bounds the waits of this package. It is long enough for a busy machine with
@@ -38,6 +40,32 @@ type Options struct {
 
 	// Hooks are for a server in this process. A Logger replaces Server.Log.
 	Hooks server.Options
+
+	// Net, if not nil, carries the connections of servers in this process. See NewNetwork.
+	Net *testnet.Network
+}
+
+// NewNetwork returns a network that closes with the test, after its servers.
+func NewNetwork(t testing.TB, withSockets bool) *testnet.Network {
+	n := testnet.New(withSockets)
+	t.Cleanup(n.Close)
+	return n
+}
+
+func (o Options) clientPort(t testing.TB) int {
+	if o.Net == nil {
+		return testport.Free(t)
+	}
+	port, err := o.Net.ClientPort()
+	must(t, err)
+	return port
+}
+
+func (o Options) peerPort(t testing.TB) int {
+	if o.Net == nil {
+		return testport.Free(t)
+	}
+	return o.Net.Port()
 }
 
 // settings returns Settings on top of the defaults.

@@ -281,6 +281,12 @@ func (s *Session) Prolong(now int64, timeoutMs int32) {
 	}
 }
 
+// Age makes the deadline earlier by ms.
+func (s *Session) Age(ms int64) {
+	s.deadline.Add(-ms)
+	s.tracker.hasten(s)
+}
+
 // ID is the session's number.
 func (s *Session) ID() int64 { return s.id }
 

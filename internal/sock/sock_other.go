@@ -19,7 +19,7 @@ func NewWriter(net.Conn) *Writer { return nil }
 func Alive(*net.TCPConn) bool { return true }
 
 // OpenFiles returns false: this system has no such limit.
-func OpenFiles(*net.TCPConn) (open, limit uint64, ok bool) { return 0, 0, false }
+func OpenFiles(net.Conn) (open, limit uint64, ok bool) { return 0, 0, false }
 
 // SetBacklog is not supported on this system.
 func SetBacklog(*net.TCPListener, int) error { return errors.ErrUnsupported }

@@ -80,7 +80,7 @@ func Alive(c *net.TCPConn) bool {
 
 // OpenFiles returns how many files, at least, were open before c was, and how
 // many the process may open. The system gave c the lowest free descriptor.
-func OpenFiles(c *net.TCPConn) (open, limit uint64, ok bool) {
+func OpenFiles(c net.Conn) (open, limit uint64, ok bool) {
 	var r syscall.Rlimit
 	raw := rawConn(c)
 	if raw == nil || syscall.Getrlimit(syscall.RLIMIT_NOFILE, &r) != nil {

@@ -19,6 +19,7 @@ type memory struct {
 	next    []byte // the spare extent
 	taken   int
 	refused bool // simulates a system without memory, for tests
+	onHeap  bool // see NewOnHeap
 }
 
 const (
@@ -29,6 +30,9 @@ const (
 
 // get returns n zeroed bytes; n divides largePage.
 func (m *memory) get(n int) []byte {
+	if m.onHeap {
+		return make([]byte, n)
+	}
 	m.taken += n
 	if m.taken <= smallTree {
 		if b := m.reserve(n); b != nil {
@@ -79,5 +83,5 @@ func (m *memory) close() {
 	for _, b := range m.extents {
 		release(b)
 	}
-	*m = memory{}
+	*m = memory{onHeap: m.onHeap}
 }

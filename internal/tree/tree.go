@@ -63,8 +63,14 @@ type Tree struct {
 func New() *Tree { return NewLimited(math.MaxInt64) }
 
 // NewLimited is like New but lowers the limit on names and data to limit bytes. See Room.
-func NewLimited(limit int64) *Tree {
-	t := &Tree{limit: limit, lock: newShardedLock(), seed: maphash.MakeSeed()}
+func NewLimited(limit int64) *Tree { return newTree(limit, memory{}) }
+
+// NewOnHeap is like New but takes all memory from Go's heap. A reader that comes after
+// Close then cannot crash the process, and the race detector sees every access.
+func NewOnHeap() *Tree { return newTree(math.MaxInt64, memory{onHeap: true}) }
+
+func newTree(limit int64, mem memory) *Tree {
+	t := &Tree{limit: limit, mem: mem, lock: newShardedLock(), seed: maphash.MakeSeed()}
 	t.clear(0)
 	t.put("", []byte{}, openACL, &proto.StatPersisted{})
 	t.addSystemNodes()
