@@ -72,8 +72,10 @@ internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pfl
 cmd/paddock: internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
+internal/testnet: internal/sock
 internal/servertest/process:
-internal/servertest: internal/config internal/server internal/servertest/process internal/testport
+internal/servertest: internal/config internal/server internal/servertest/process internal/testnet internal/testport
+zktest: proto zk internal/pipeline internal/server internal/servertest internal/testnet internal/vfs
 internal/kerberos/kdctest: internal/servertest/process internal/testport
 
 internal/certs/certtest: ; github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
@@ -94,7 +96,7 @@ var fileOrder = map[string]string{
 	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go ops.go
 		client.go request.go audit.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
 		pipeline.go stats.go measure.go submit.go handshake.go resume.go sessions.go
-		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go
+		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go hasten.go
 		apply.go reader.go lifecycle.go`,
 	"internal/conn": `options.go listen.go foreign.go log.go input.go transport.go records.go secured.go
 		conn.go tls.go handshake.go reader.go serve.go table.go server.go`,
@@ -205,7 +207,8 @@ var mayStart = map[string]string{
 }
 
 // testTools are packages that only tests import; they may start goroutines.
-var testTools = []string{"internal/check", "internal/crashtest", "internal/golden", "internal/kerberos/kdctest", "internal/servertest", "internal/servertest/process", "internal/sim", "internal/testport"}
+var testTools = []string{"internal/check", "internal/crashtest", "internal/golden", "internal/kerberos/kdctest", "internal/servertest", "internal/servertest/process", "internal/sim", "internal/testport",
+	"internal/testnet", "zktest"}
 
 const module = "paddock"
 

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zktest
+
+import (
+	"context"
+	"net"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"paddock/internal/server"
+	"paddock/internal/servertest"
+	"paddock/internal/testnet"
+	"paddock/internal/vfs"
+	"paddock/zk"
+)
+
+// group is the servers that share sessions, a network and a clock: one server, or an ensemble.
+type group struct {
+	t       testing.TB
+	opt     options
+	net     *testnet.Network
+	servers []*Server
+	ahead   atomic.Int64 // the sum of all calls of Advance
+}
+
+func newGroup(t testing.TB, opt options) *group {
+	t.Helper()
+	for _, key := range []string{"clientPort", "clientPortAddress", "dataDir", "dataLogDir"} {
+		if _, ok := opt.settings[key]; ok {
+			t.Fatalf("zktest: a test cannot set %s", key)
+		}
+	}
+	return &group{t: t, opt: opt, net: servertest.NewNetwork(t, !opt.withoutSockets)}
+}
+
+func (g *group) serverOptions() servertest.Options {
+	return servertest.Options{Settings: g.opt.settings, Net: g.net, Hooks: server.Options{
+		ConfigFS: unsynced{vfs.OS}, TreeOnHeap: true,
+		ClockOffset: func() time.Duration { return time.Duration(g.ahead.Load()) },
+	}}
+}
+
+func (g *group) start(servers ...*servertest.Server) {
+	g.t.Helper()
+	for _, inner := range servers {
+		s := newServer(g, inner)
+		g.servers = append(g.servers, s)
+		s.Restart()
+	}
+	for _, run := range g.running { // all have the same settings
+		for _, warning := range run.Config().Warnings {
+			g.t.Log("zktest:", warning)
+		}
+		break
+	}
+}
+
+// Dial connects to the server at addr. It is a [zk.Dialer].
+func (g *group) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	return g.net.Dial(ctx, addr)
+}
+
+func (g *group) connect(addr string, opts []zk.Option) *zk.Client {
+	g.t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), servertest.Patience)
+	defer cancel()
+	c, err := zk.Connect(ctx, addr, append([]zk.Option{zk.WithDialer(g.Dial)}, opts...)...)
+	g.must(err)
+	// Close would wait for a reply, which a fault may hold back.
+	g.t.Cleanup(func() { c.Detach() })
+	return c
+}
+
+// leader waits for a leader that all running servers on its side of a partition follow.
+// A single server leads while it runs.
+func (g *group) leader() (leader *Server) {
+	g.t.Helper()
+	servertest.Await(g.t, "a running server with a quorum", func() bool {
+		leader = g.findLeader()
+		return leader != nil
+	})
+	return leader
+}
+
+func (g *group) findLeader() *Server {
+	for _, s := range g.servers {
+		if s.leads() {
+			return s
+		}
+	}
+	return nil
+}
+
+// leads does not trust the server's own view, which outlasts its quorum.
+func (s *Server) leads() bool {
+	run := s.inner.Local()
+	if run == nil {
+		return false
+	}
+	own := run.Health()
+	if own.Mode != "leader" {
+		return own.Mode == "standalone"
+	}
+	votes := 0
+	for _, other := range s.reaches() {
+		h := other.Health()
+		if !h.Serving || h.Leader != own.Sid || h.Epoch != own.Epoch {
+			return false
+		}
+		if m, ok := own.Membership.Member(h.Sid); ok && !m.Observer {
+			votes++
+		}
+	}
+	return votes > own.Voters/2
+}
+
+// reaches returns the running servers on this side of a partition, including s.
+func (s *Server) reaches() (runs []*server.Server) {
+	for other, run := range s.running {
+		if !s.net.Separates(s.ID(), other.ID()) {
+			runs = append(runs, run)
+		}
+	}
+	return runs
+}
+
+// running yields each server that runs, with its current run.
+func (g *group) running(yield func(*Server, *server.Server) bool) {
+	for _, s := range g.servers {
+		if run := s.inner.Local(); run != nil && !yield(s, run) {
+			return
+		}
+	}
+}
+
+func (g *group) must(err error) {
+	g.t.Helper()
+	if err != nil {
+		g.t.Fatalf("zktest: %v", err)
+	}
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zktest
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"paddock/internal/pipeline"
+	"paddock/internal/server"
+	"paddock/internal/servertest"
+	"paddock/internal/testnet"
+	"paddock/proto"
+)
+
+// Expire ends a session as its timeout does, and reports whether it was alive. When Expire
+// returns, the ephemeral znodes are gone from the leader and its followers. The client
+// learns of the expiry when it reconnects.
+func (g *group) Expire(id proto.SessionID) (alive bool) {
+	g.t.Helper()
+	servertest.Await(g.t, fmt.Sprint("the end of session ", id), func() bool {
+		known := false
+		for _, run := range g.leader().reaches() {
+			alive = run.Pipe().Expire(int64(id)) || alive
+			known = known || run.Pipe().Sessions().Get(int64(id)) != nil
+		}
+		return !known
+	})
+	return alive
+}
+
+// Drop resets the connection of a session, and any bytes on their way are lost. The session
+// stays. If it has no connection, Drop waits for one.
+func (g *group) Drop(id proto.SessionID) {
+	g.t.Helper()
+	for _, c := range g.awaitConns(id) {
+		c.Reset()
+	}
+}
+
+// Freeze holds back all bytes on the connection of a session until thaw is called. Neither
+// end gets an error, and the client can open another connection. If the session has no
+// connection, Freeze waits for one.
+func (g *group) Freeze(id proto.SessionID) (thaw func()) {
+	g.t.Helper()
+	var thaws []func()
+	for _, c := range g.awaitConns(id) {
+		thaws = append(thaws, c.Freeze())
+	}
+	return func() {
+		for _, thaw := range thaws {
+			thaw()
+		}
+	}
+}
+
+// Advance moves the servers' clock by d, and returns when that has taken effect:
+//
+//   - New transactions have the new time.
+//   - A session that is frozen, disconnected or partitioned from the leader has been silent for
+//     d longer, and expires if that exceeds its timeout. The others would have sent pings, and stay.
+//   - TTL znodes that are due and emptied containers are removed.
+//
+// A negative d only sets the time back. The timers of clients and of elections do not
+// move; for that, see [WithoutSockets]. While no server leads, only the time changes.
+func (g *group) Advance(d time.Duration) {
+	g.t.Helper()
+	g.ahead.Add(int64(d))
+	leader := g.findLeader()
+	if d < 0 || leader == nil {
+		return
+	}
+	conns := g.conns(func(s *Server) bool { return !g.net.Separates(s.ID(), leader.ID()) })
+	for _, run := range leader.reaches() {
+		run.Pipe().Age(d, func(id int64) bool { return slices.ContainsFunc(conns[id], (*testnet.Conn).Flows) })
+	}
+	for run := leader.inner.Local(); run != nil; {
+		if !leader.settle(run) || !run.Pipe().Reap() { // a removal may empty another container
+			return
+		}
+	}
+}
+
+// settle waits until a leader and its followers have applied what it has proposed. It
+// returns false if the leader is lost meanwhile.
+func (s *Server) settle(run *server.Server) bool {
+	s.t.Helper()
+	lost := func() bool { return s.inner.Local() != run || !s.leads() }
+	want := run.Pipe().LastProposed()
+	if want.Counter() == 0 { // nothing in this epoch
+		return !lost()
+	}
+	servertest.Await(s.t, fmt.Sprint("transaction ", want), func() bool {
+		return !slices.ContainsFunc(s.reaches(), func(other *server.Server) bool { return applied(other) < want }) || lost()
+	})
+	return !lost()
+}
+
+func applied(run *server.Server) proto.Zxid {
+	v := run.Tree().View(0)
+	defer v.Close()
+	return v.Zxid()
+}
+
+// awaitConns returns the connections of a session. It has several if a server has not yet
+// noticed that the client has moved.
+func (g *group) awaitConns(id proto.SessionID) (conns []*testnet.Conn) {
+	g.t.Helper()
+	servertest.Await(g.t, fmt.Sprint("a connection of session ", id), func() bool {
+		conns = g.conns(func(*Server) bool { return true })[int64(id)]
+		return len(conns) > 0
+	})
+	return conns
+}
+
+// conns returns the client connections of the chosen servers, by session.
+func (g *group) conns(chosen func(*Server) bool) map[int64][]*testnet.Conn {
+	found := map[int64][]*testnet.Conn{}
+	for s, run := range g.running {
+		if !chosen(s) {
+			continue
+		}
+		byAddr := g.net.Clients(s.ID())
+		run.EachClient(func(client *pipeline.Client) {
+			if session, c := client.Session(), byAddr[client.Peer]; session != nil && c != nil {
+				found[session.ID()] = append(found[session.ID()], c)
+			}
+		})
+	}
+	return found
+}

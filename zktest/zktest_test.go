@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zktest_test
+
+import (
+	"fmt"
+	"net"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paddock/zk"
+	"paddock/zktest"
+)
+
+// bothWays runs a test with sockets, and without them on virtual time. The bubble also
+// fails the test if a goroutine outlives it.
+func bothWays(t *testing.T, test func(t *testing.T, opts ...zktest.Option)) {
+	t.Parallel()
+	t.Run("sockets", func(t *testing.T) { test(t) })
+	t.Run("bubble", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { test(t, zktest.WithoutSockets()) }) })
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func create(t testing.TB, c *zk.Client, path string, flags zk.CreateFlags) {
+	t.Helper()
+	_, err := c.Create(t.Context(), path, nil, zk.OpenACL, flags)
+	must(t, err)
+}
+
+// createLater creates a znode in the background.
+func createLater(t testing.TB, c *zk.Client, path string) <-chan error {
+	done := make(chan error, 1)
+	go func() {
+		_, err := c.Create(t.Context(), path, nil, zk.OpenACL, 0)
+		done <- err
+	}()
+	return done
+}
+
+func wantExists(t testing.TB, c *zk.Client, path string, want bool) {
+	t.Helper()
+	if _, got, err := c.Exists(t.Context(), path); err != nil || got != want {
+		t.Fatalf("Exists(%s) = %t, %v; want %t", path, got, err, want)
+	}
+}
+
+func TestDataSurvivesRestarts(t *testing.T) {
+	bothWays(t, func(t *testing.T, opts ...zktest.Option) {
+		for _, s := range []*zktest.Server{zktest.Start(t, opts...), zktest.Start(t, append(opts, zktest.WithTempDir())...)} {
+			addr := s.Addr()
+			for path, end := range map[string]func(){"/killed": s.Kill, "/stopped": s.Stop} {
+				create(t, s.Connect(), path, zk.Ephemeral)
+				end()
+				if _, err := zk.Connect(t.Context(), addr, zk.WithDialer(s.Dial), zk.WithConnectRounds(1)); err == nil || s.Mode() != "" {
+					t.Fatalf("%s: the server still serves", path)
+				}
+				s.Restart()
+				wantExists(t, s.Connect(), path, true)
+			}
+			if s.Addr() != addr || s.Mode() != "standalone" {
+				t.Errorf("%s is now %s, in mode %q", addr, s.Addr(), s.Mode())
+			}
+		}
+	})
+}
+
+func TestOnlyTempDirHasFiles(t *testing.T) {
+	logs := func(dir string) int {
+		found, _ := filepath.Glob(filepath.Join(dir, "version-2", "log.*"))
+		return len(found)
+	}
+	inMemory, onDisk := zktest.Start(t), zktest.Start(t, zktest.WithTempDir())
+	create(t, inMemory.Connect(), "/a", 0)
+	create(t, onDisk.Connect(), "/a", 0)
+	if all := logs(filepath.Join(t.TempDir(), "..", "*", "data")); all != 1 || logs(onDisk.DataDir()) != 1 || inMemory.DataDir() != "" {
+		t.Errorf("%d logs; the directories are %q and %q", all, inMemory.DataDir(), onDisk.DataDir())
+	}
+}
+
+func TestSettings(t *testing.T) {
+	s := zktest.Start(t, zktest.WithSetting("maxSessionTimeout", "7000"))
+	if got := s.Connect(zk.WithSessionTimeout(time.Minute)).SessionTimeout(); got != 7*time.Second {
+		t.Errorf("the timeout is %v", got)
+	}
+}
+
+func TestKilledServerKeepsItsPort(t *testing.T) {
+	s := zktest.Start(t)
+	s.Kill()
+	if ln, err := net.Listen("tcp", s.Addr()); err == nil {
+		ln.Close()
+		t.Error("another program could take the port")
+	}
+}
+
+// recorder is a test that keeps its messages, and does not fail.
+type recorder struct {
+	testing.TB
+	text string
+}
+
+func (r *recorder) Log(args ...any) { r.text += fmt.Sprintln(args...) }
+
+func (r *recorder) Fatalf(format string, args ...any) {
+	r.Log("fatal:", fmt.Sprintf(format, args...))
+	runtime.Goexit()
+}
+
+func TestMistakesAreNamed(t *testing.T) {
+	start := func(key, value string) func(testing.TB) {
+		return func(t testing.TB) { zktest.Start(t, zktest.WithSetting(key, value)) }
+	}
+	for want, use := range map[string]func(testing.TB){
+		"":                           func(t testing.TB) { zktest.Start(t); zktest.Ensemble(t, 3) },
+		"soon":                       start("tickTime", "soon"),
+		"tikTime is not a known key": start("tikTime", "1"),
+		"cannot set clientPort":      start("clientPort", "0"),
+		"cannot have 0 servers":      func(t testing.TB) { zktest.Ensemble(t, 0) },
+		"no server 0":                func(t testing.TB) { zktest.Ensemble(t, 1).Server(0) },
+	} {
+		r, done := &recorder{TB: t}, make(chan struct{})
+		go func() {
+			defer close(done)
+			use(r)
+		}()
+		if <-done; !strings.Contains(r.text, want) || want == "" && r.text != "" {
+			t.Errorf("got %q, want %q", r.text, want)
+		}
+	}
+}
