@@ -28,6 +28,7 @@ func main() {
 	report("ReplyTooLargeError", replyTooLarge(*plain))
 	report("WithTLS", withTLS(*plain))
 	report("WithSASL", withSASL(*full))
+	report("locks, elections and barriers", lockRecipes(*plain))
 }
 
 func report(name string, err error) {
