@@ -64,7 +64,8 @@ internal/adminhttp: internal/acl internal/admin internal/certs internal/config i
 zk: internal/sock jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 zk/recipes: proto zk
-internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum
+internal/terminal: ; golang.org/x/term
+internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
 internal/status:
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
@@ -189,7 +190,7 @@ var mayStart = map[string]string{
 
 	"internal/tree arena.release": "the collector, for what large values leave",
 
-	"internal/cli shell.runLines": "reads standard input, while an interrupt ends the wait for a line",
+	"internal/cli shell.readLine": "reads standard input, while an interrupt ends the wait for a line",
 
 	"zk/recipes cleanUp":             "deletes the znode of a failed call, however long that takes",
 	"zk/recipes base.hold":           "watches the znodes of a holder",

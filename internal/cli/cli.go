@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package cli is the shell. It runs one command, or the lines of standard input in one
-// session. The commands and their output match ZooKeeper's zkCli, so that scripts can read
-// either. Where zkCli would crash or guess, the shell reports an error.
+// session, with a line editor on a terminal. The commands and their output match ZooKeeper's
+// zkCli, so that scripts can read either. Where zkCli would crash or guess, the shell reports
+// an error.
 //
 // Data and lists go to stdout; "Created", errors and warnings to stderr. The exit status is 0
 // on success, 1 if the command failed, 2 if it was not understood and 127 if it does not
@@ -10,6 +11,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -40,7 +42,7 @@ const DefaultServer = "localhost:2181"
 // Run runs the command line "[options] CMD [arguments]" and returns the exit status. Without
 // CMD it reads commands from stdin. It returns early if ctx is done.
 func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	s := &shell{out: &output{w: stdout}, err: stderr, timeout: zk.DefaultSessionTimeout}
+	s := &shell{in: stdin, out: newOutput(stdout), err: newOutput(stderr), timeout: zk.DefaultSessionTimeout}
 	words, err := s.options(args)
 	defer s.settings.Close()
 	defer s.login.close()
@@ -50,41 +52,55 @@ func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		usage(stdout)
 		return exitOK
 	case err != nil:
-		fmt.Fprintf(stderr, "%v\n", err)
+		s.printError(badf("%v", err))
 		return exitUsage
 	case len(words) == 0:
-		return s.runLines(ctx, stdin)
+		return s.runLines(ctx)
 	}
 	return s.do(ctx, words)
 }
 
-// do runs one command and returns its status.
+// do runs one command, prints its error and returns its status.
 func (s *shell) do(ctx context.Context, words []string) int {
-	cmd := find(words[0])
-	if cmd == nil {
-		usage(s.err)
-		fmt.Fprintf(s.err, "Command not found: %s\n", words[0])
+	ctx, cancel := s.interruptible(ctx)
+	defer cancel()
+	defer func(before bool) { s.json = before }(s.json)
+	err := s.execute(ctx, words)
+	if err = cmp.Or(err, s.out.err); err == nil {
+		return exitOK
+	}
+	s.printError(err)
+	if errors.Is(err, errNoCommand) {
 		return exitUnknown
 	}
-	err := s.run(ctx, cmd, words[1:])
-	if err == nil {
-		err = s.out.err
-	}
-	return s.status(cmd, err)
+	return exitFailed
 }
 
-// output records the first write error, so that incomplete output fails the command.
-type output struct {
-	w   io.Writer
-	err error
-}
+var errNoCommand = badf("Command not found")
 
-func (o *output) Write(b []byte) (int, error) {
-	n, err := o.w.Write(b)
-	if o.err == nil {
-		o.err = err
+// execute finds and runs the command words[0].
+func (s *shell) execute(ctx context.Context, words []string) error {
+	args, asJSON := cutJSON(words[1:])
+	s.json = s.json || asJSON
+	name, args := s.currentName(words[0], args)
+	cmd := find(name)
+	if cmd == nil {
+		if !s.json {
+			usage(s.err)
+		}
+		return fmt.Errorf("%w: %s", errNoCommand, name)
 	}
-	return n, err
+	if slices.Equal(args, []string{"-?"}) {
+		return s.answer(helpJSON(*cmd), cmd.help())
+	}
+	err := s.run(ctx, cmd, args)
+	switch {
+	case !errors.Is(err, errUsage):
+		return err
+	case s.interactive:
+		return badf("%s", cmd.help())
+	}
+	return badf("%s", cmd.synopsis())
 }
 
 // shell is one run: where to connect and where to print.
@@ -94,10 +110,12 @@ type shell struct {
 	auth     []credential
 	readOnly bool
 	wait     bool // connect before reading commands from stdin
+	strict   bool // stop at the first command that fails
 	settings *Settings
 	login    *login
-	out      *output
-	err      io.Writer
+	in       io.Reader
+	out, err *output
+	json     bool // print JSON, for all commands or for the one that runs
 
 	c    *zk.Client // nil before the first command that needs it
 	base string     // the chroot, which a wholeTree command prepends to its paths
@@ -117,6 +135,8 @@ func (s *shell) options(args []string) ([]string, error) {
 	fs.StringVar(&s.servers, "server", DefaultServer, "")
 	fs.BoolVar(&s.readOnly, "r", false, "")
 	fs.BoolVar(&s.wait, "waitforconnection", false, "")
+	fs.BoolVar(&s.strict, "stop-on-error", false, "")
+	fs.BoolVar(&s.json, "json", false, "")
 	fs.Func("timeout", "", func(v string) (err error) {
 		s.timeout, err = parseTimeout(v)
 		return err
@@ -183,6 +203,7 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 		if servers, chroot, found := strings.Cut(s.servers, "/"); found && chroot != "" {
 			whole := *s
 			whole.servers, whole.base, whole.c = servers, "/"+chroot, nil
+			whole.session = session{closed: s.closed, added: s.added}
 			defer whole.close()
 			s = &whole
 		}
@@ -194,13 +215,21 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 }
 
 // connect opens the session, unless there is one.
-func (s *shell) connect(ctx context.Context) error {
+func (s *shell) connect(ctx context.Context) (err error) {
 	switch {
-	case s.closed:
+	case s.closed, s.interactive && s.c != nil && s.c.State().Final():
 		return badf("Not connected")
 	case s.c != nil:
 		return nil
 	}
+	if s.c, err = s.dial(ctx, s.servers); err == nil && s.interactive {
+		s.states = s.c.SessionEvents()
+	}
+	return err
+}
+
+// dial opens a session with the shell's options and credentials.
+func (s *shell) dial(ctx context.Context, servers string) (*zk.Client, error) {
 	opts := []zk.Option{
 		zk.WithSessionTimeout(s.timeout), zk.WithConnectRounds(connectRounds), zk.WithMaxReply(s.maxReply()),
 		zk.WithTLSFunc(s.settings.TLS()), zk.WithSASL(s.login.mechanism),
@@ -210,18 +239,17 @@ func (s *shell) connect(ctx context.Context) error {
 	}
 	wait, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	c, err := zk.Connect(wait, s.servers, opts...)
+	c, err := zk.Connect(wait, servers, opts...)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, a := range slices.Concat(s.auth, s.added) {
 		if err := c.AddAuth(ctx, a.scheme, []byte(a.data)); err != nil {
 			c.Close()
-			return fmt.Errorf("-auth %s: %w", a.scheme, err)
+			return nil, fmt.Errorf("-auth %s: %w", a.scheme, err)
 		}
 	}
-	s.c = c
-	return nil
+	return c, nil
 }
 
 // maxReply returns the size limit of a reply, in bytes. jute.maxbuffer, set as for zkCli, can
@@ -237,61 +265,7 @@ func (s *shell) close() {
 		s.c.Close()
 		s.c = nil
 	}
-}
-
-// status prints err, if there is one, and returns the exit status.
-func (s *shell) status(cmd *command, err error) int {
-	var bad *badArgument
-	switch {
-	case err == nil:
-		return exitOK
-	case errors.Is(err, errUsage):
-		fmt.Fprintln(s.err, cmd.synopsis())
-		return exitFailed
-	case errors.As(err, &bad):
-		fmt.Fprintln(s.err, bad.text)
-		return exitFailed
-	}
-	s.printError(err)
-	return exitFailed
-}
-
-// printError prints what zkCli prints for an error.
-func (s *shell) printError(err error) {
-	for _, line := range errorText(err) {
-		fmt.Fprintln(s.err, line)
-	}
-}
-
-func usage(w io.Writer) {
-	fmt.Fprint(w, `usage: paddock cli [options] CMD [arguments]
-       paddock cli [options] <FILE      a command a line
-
-options:
-	-server H:P[,H:P...][/chroot]  servers to try (default `+DefaultServer+`)
-	-timeout TIME                  of the session: 10s, or milliseconds (default 30s)
-	-auth scheme:data              a credential, e.g. digest:user:password; may be repeated
-	-r                             accept a read-only server
-	-waitforconnection             run no line of FILE without a connection
-	-client-configuration FILE     zkCli's properties, which CLIENT_JVMFLAGS can also set
-
-TLS (a store is PEM, PKCS#12 or JKS, and implies -tls):
-	-tls                                connect with TLS
-	-tls-truststore FILE                trusted certificates (default: the system's)
-	-tls-truststore-password-file FILE  the password of that store
-	-tls-keystore FILE                  the client's key and certificate
-	-tls-keystore-password-file FILE    the password of that store
-
-SASL:
-	-sasl-user NAME -sasl-password-file FILE  DIGEST-MD5
-	-kerberos                                 Kerberos, with the ticket of kinit
-	-keytab FILE -principal NAME              Kerberos, with a key tab
-	-server-principal NAME                    for Kerberos (default zookeeper/_HOST)
-	-jaas FILE                                either, by the section Client of a JAAS file
-
-commands:
-`)
-	for _, c := range commands {
-		fmt.Fprintf(w, "\t%s\n", c.synopsis())
+	if s.interactive {
+		s.printEvents(&eventBatch{})
 	}
 }

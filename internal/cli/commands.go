@@ -4,9 +4,7 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"math"
-	"runtime/debug"
 	"strings"
 )
 
@@ -16,6 +14,7 @@ type command struct {
 	form      string            // what follows the name
 	options   string            // see parseArgs
 	long      map[string]string // options by their long names
+	after     map[string]string // for completion: the words that can follow a word
 	min, max  int               // words
 	watchWord bool              // a word after the path means -w: see shell.oldWatch
 	offline   bool              // needs no server
@@ -32,7 +31,8 @@ var commands []command
 
 func init() {
 	commands = []command{
-		{name: "addWatch", form: "[-m mode] path", options: "m:", min: 1, max: 1, run: runAddWatch},
+		{name: "addWatch", form: "[-m mode] path", options: "m:", min: 1, max: 1, run: runAddWatch,
+			after: map[string]string{"-m": "PERSISTENT PERSISTENT_RECURSIVE"}},
 		{name: "addauth", form: "scheme auth", min: 1, max: 2, run: runAddAuth},
 		{name: "close", offline: true, run: runClose},
 		{name: "config", form: "[-c] [-w] [-s]", options: "cws", run: runConfig},
@@ -46,13 +46,16 @@ func init() {
 		{name: "getAllChildrenNumber", form: "path", min: 1, max: 1, run: runAllChildrenNumber},
 		{name: "getEphemerals", form: "[path]", max: 1, run: runEphemerals},
 		{name: "help", form: "[command]", max: 1, offline: true, run: runHelp},
+		{name: "history", offline: true, run: runHistory},
 		{name: "listquota", form: "path", min: 1, max: 1, wholeTree: true, run: runListQuota},
 		{name: "ls", form: "[-s] [-w] [-R] path", options: "swR", min: 1, max: 1, watchWord: true, run: runLs},
-		{name: "printwatches", form: "on|off", max: 1, offline: true, run: runPrintWatches},
+		{name: "printwatches", form: "on|off", max: 1, offline: true, run: runPrintWatches,
+			after: map[string]string{"printwatches": "on off"}},
 		{name: "quit", max: math.MaxInt, offline: true, run: runQuit},
 		{name: "reconfig", form: "[-s] [-v version] [-file file | -members list] | [-add list] [-remove ids]", options: "sv:f:m:a:r:",
 			long: map[string]string{"-file": "-f", "-members": "-m", "-add": "-a", "-remove": "-r"}, check: checkReconfig, run: runReconfig},
-		{name: "removewatches", form: "path [-c|-d|-p|-r|-a]", options: "cdpra", min: 1, max: 1, run: runRemoveWatches},
+		{name: "redo", form: "cmdno", min: 1, max: 1, offline: true, run: runRedo},
+		{name: "removewatches", form: "path [-c|-d|-p|-r|-a] [-l]", options: "cdpral", min: 1, max: 1, run: runRemoveWatches},
 		{name: "set", form: "path data [-s] [-v version] [-b]", options: "sv:b", min: 2, max: 2, run: runSet},
 		{name: "setAcl", form: "[-s] [-v version] [-R] path acl", options: "sv:R", min: 2, max: 2, run: runSetACL},
 		{name: "setquota", form: "-n|-b|-N|-B val path", options: "n:b:N:B:", min: 1, max: 1, wholeTree: true, run: runSetQuota},
@@ -72,38 +75,17 @@ func find(name string) *command {
 	return nil
 }
 
-func runHelp(_ context.Context, s *shell, a *arguments) error {
-	if len(a.words) == 0 {
-		usage(s.out)
-		return nil
+// currentName translates the commands of other versions of zkCli.
+func (s *shell) currentName(name string, args []string) (string, []string) {
+	switch name {
+	case "exit":
+		return "quit", args
+	case "rmr":
+		s.warn("The command 'rmr' has been deprecated. Please use 'deleteall' instead.")
+		return "deleteall", args
+	case "ls2":
+		s.warn("'ls2' has been deprecated. Please use 'ls [-s] path' instead.")
+		return "ls", append([]string{"-s"}, args...)
 	}
-	cmd := find(a.word(0))
-	if cmd == nil {
-		return badf("Command not found: %s", a.word(0))
-	}
-	fmt.Fprintln(s.out, cmd.synopsis())
-	return nil
-}
-
-func runVersion(_ context.Context, s *shell, _ *arguments) error {
-	fmt.Fprintf(s.out, "paddock CLI version: %s\n", version())
-	return nil
-}
-
-// version returns the version in the build information.
-func version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
-	v := info.Main.Version
-	for _, setting := range info.Settings {
-		if setting.Key == "vcs.revision" && (v == "" || v == "(devel)") {
-			v = "devel-" + setting.Value
-		}
-	}
-	if v == "" {
-		v = "(devel)"
-	}
-	return v
+	return name, args
 }

@@ -50,6 +50,9 @@ func errorText(err error) []string {
 		return []string{"Arguments are not valid : " + e.Path}
 	case zk.ErrBadVersion:
 		return []string{"version No is not valid : " + e.Path}
+	case proto.ErrNewConfigNoQuorum:
+		return []string{keeperCode(e), "No quorum of new config is connected and up-to-date with the leader of last " +
+			"committed config - try invoking reconfiguration after new servers are connected and synced"}
 	case zk.ErrQuotaExceeded:
 		return []string{"Quota has exceeded : " + e.Path}
 	}

@@ -15,6 +15,16 @@ import (
 // javaDate is how Java prints a time: Sat Nov 21 03:08:03 UTC 2026.
 const javaDate = "Mon Jan 02 15:04:05 MST 2006"
 
+// answerWithStat is like answer, and adds the stat. As text it does so only for the option -s.
+func (s *shell) answerWithStat(a *arguments, stat zk.Stat, o object, lines ...string) error {
+	o["stat"] = statJSON(stat)
+	err := s.answer(o, lines...)
+	if a.has('s') && !s.json {
+		printStat(s.out, &stat)
+	}
+	return err
+}
+
 func printStat(w io.Writer, s *zk.Stat) {
 	date := func(ms int64) string { return time.UnixMilli(ms).Format(javaDate) }
 	fmt.Fprintf(w, "cZxid = 0x%x\nctime = %s\nmZxid = 0x%x\nmtime = %s\npZxid = 0x%x\n",
@@ -25,15 +35,7 @@ func printStat(w io.Writer, s *zk.Stat) {
 
 // listOf sorts names and formats them as Java does: [a, b].
 func listOf(names []string) string {
-	return "[" + strings.Join(slices.Sorted(slices.Values(names)), ", ") + "]"
-}
-
-func printEvent(w io.Writer, ev zk.Event) {
-	path := ev.Path
-	if ev.Type == zk.EventSession {
-		path = "null"
-	}
-	fmt.Fprintf(w, "\nWATCHER::\n\nWatchedEvent state:%s type:%s path:%s zxid: %d\n", ev.State, ev.Type, path, int64(ev.Zxid))
+	return "[" + strings.Join(sorted(names), ", ") + "]"
 }
 
 type permLetter struct {
@@ -56,16 +58,17 @@ func permString(perms int32) string {
 	return string(b)
 }
 
-func printACL(w io.Writer, acl []zk.ACL) {
+func aclLines(acl []zk.ACL) (lines []string) {
 	for _, a := range acl {
-		fmt.Fprintf(w, "'%s,'%s\n: %s\n", a.Scheme, a.ID, permString(a.Perms))
+		lines = append(lines, "'"+a.Scheme+",'"+a.ID, ": "+permString(a.Perms))
 	}
+	return lines
 }
 
 // parseACL reads "scheme:id:perms,…", where an id may hold colons. An entry of another
 // form, or an unknown letter, is passed to warn and fails the whole list. zkCli skips
 // those, and the remainder may lock every client out.
-func parseACL(text string, warn io.Writer) ([]zk.ACL, error) {
+func parseACL(text string, warn func(format string, args ...any)) ([]zk.ACL, error) {
 	var acl []zk.ACL
 	ok := true
 	for entry := range strings.SplitSeq(text, ",") {
@@ -74,7 +77,7 @@ func parseACL(text string, warn io.Writer) ([]zk.ACL, error) {
 		}
 		first, last := strings.IndexByte(entry, ':'), strings.LastIndexByte(entry, ':')
 		if first == last {
-			fmt.Fprintf(warn, "%s does not have the form scheme:id:perm\n", entry)
+			warn("%s does not have the form scheme:id:perm", entry)
 			ok = false
 			continue
 		}
@@ -82,7 +85,7 @@ func parseACL(text string, warn io.Writer) ([]zk.ACL, error) {
 		for _, letter := range entry[last+1:] {
 			i := slices.IndexFunc(permLetters, func(p permLetter) bool { return rune(p.letter) == letter })
 			if i < 0 {
-				fmt.Fprintf(warn, "Unknown perm type: %c (there are c, d, r, w and a)\n", letter)
+				warn("Unknown perm type: %c (there are c, d, r, w and a)", letter)
 				ok = false
 				continue
 			}
@@ -96,8 +99,9 @@ func parseACL(text string, warn io.Writer) ([]zk.ACL, error) {
 	return acl, nil
 }
 
-// hexDump prints data in zkCli's box, sixteen bytes a line.
-func hexDump(w io.Writer, data []byte) {
+// hexDump returns data in zkCli's box, sixteen bytes a line.
+func hexDump(data []byte) string {
+	w := new(strings.Builder)
 	const rule = "+--------+-------------------------------------------------+----------------+\n"
 	fmt.Fprint(w, "         +-------------------------------------------------+\n",
 		"         |  0  1  2  3  4  5  6  7  8  9  a  b  c  d  e  f |\n", rule)
@@ -113,5 +117,5 @@ func hexDump(w io.Writer, data []byte) {
 		}
 		fmt.Fprintf(w, "|%08x|%-49s|%-16s|\n", at, hex, text)
 	}
-	fmt.Fprint(w, rule)
+	return w.String() + strings.TrimSpace(rule)
 }

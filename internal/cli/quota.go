@@ -92,20 +92,25 @@ func runListQuota(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.err, "absolute path is %s\n", limitsOf(path))
+	if !s.json {
+		fmt.Fprintf(s.err, "absolute path is %s\n", limitsOf(path))
+	}
 	limits, _, err := s.c.Get(ctx, limitsOf(path))
 	if errors.Is(err, zk.ErrNoNode) {
 		return badf("quota for %s does not exist.", a.word(0))
 	} else if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "Output quota for %s %s\n", a.word(0), parseQuota(string(limits)).limits())
 	stats, _, err := s.c.Get(ctx, statsOf(path))
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "Output stat for %s %s\n", a.word(0), stats)
-	return nil
+	q, used := parseQuota(string(limits)), parseQuota(string(stats))
+	return s.answer(object{
+		"path":   a.word(0),
+		"limits": object{"count": q.count, "bytes": q.bytes, "countHardLimit": q.countHard, "byteHardLimit": q.bytesHard},
+		"used":   object{"count": used.count, "bytes": used.bytes},
+	}, "Output quota for "+a.word(0)+" "+q.limits(), "Output stat for "+a.word(0)+" "+string(stats))
 }
 
 func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
@@ -145,7 +150,7 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 	if err := s.putQuota(ctx, path, option, value); err != nil {
 		return err
 	}
-	return s.warnOfUsage(ctx, path, what, value)
+	return s.done(a, s.warnOfUsage(ctx, path, what, value))
 }
 
 // noQuotaAbove fails if an ancestor of path has a quota. Only one may apply to a znode.
@@ -219,12 +224,18 @@ func (s *shell) warnOfUsage(ctx context.Context, path, what string, value int64)
 	if err != nil {
 		return err
 	}
-	used := parseQuota(string(data))
-	if what == "bytes" && used.bytes > value {
-		fmt.Fprintf(s.out, "[Warning]: the bytes quota you create is less than the existing bytes:%d\n", used.bytes)
+	q := parseQuota(string(data))
+	used := q.bytes
+	if what == "num" {
+		what, used = "count", q.count
 	}
-	if what == "num" && used.count > value {
-		fmt.Fprintf(s.out, "[Warning]: the count quota you create is less than the existing count:%d\n", used.count)
+	text := fmt.Sprintf("the %s quota you create is less than the existing %s:%d", what, what, used)
+	switch {
+	case used <= value:
+	case s.json:
+		s.warn("%s", text)
+	default:
+		fmt.Fprintln(s.out, "[Warning]:", text)
 	}
 	return nil
 }
@@ -249,7 +260,7 @@ func runDelQuota(ctx context.Context, s *shell, a *arguments) error {
 		q := parseQuota(string(data))
 		*q.field(option) = -1
 		_, err := s.c.Set(ctx, limits, []byte(q.limits()), stat.Version)
-		return err
+		return s.done(a, err)
 	}
 	for _, p := range []string{limits, statsOf(path)} {
 		if err := s.c.Delete(ctx, p, zk.AnyVersion); err != nil && !errors.Is(err, zk.ErrNoNode) {
@@ -265,5 +276,5 @@ func runDelQuota(ctx context.Context, s *shell, a *arguments) error {
 			return err
 		}
 	}
-	return nil
+	return s.done(a, nil)
 }

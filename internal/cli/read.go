@@ -20,7 +20,7 @@ func (s *shell) oldWatch(cmd *command, a *arguments) {
 	if len(a.words) != 2 || strings.HasPrefix(a.words[1], "/") {
 		return
 	}
-	fmt.Fprintf(s.err, "'%s path [watch]' has been deprecated. Please use '%s' instead.\n", cmd.name, cmd.synopsis())
+	s.warn("'%s path [watch]' has been deprecated. Please use '%s' instead.", cmd.name, cmd.synopsis())
 	a.words = a.words[:1]
 	if s.fromStdin {
 		a.values['w'] = ""
@@ -39,7 +39,7 @@ func (s *shell) waitFor(ctx context.Context, watch <-chan zk.Event) error {
 	}
 	select {
 	case ev := <-watch:
-		printEvent(s.out, ev)
+		s.printEvent(ev)
 		return ev.Err
 	case <-ctx.Done():
 		return ctx.Err()
@@ -50,8 +50,7 @@ func runLs(ctx context.Context, s *shell, a *arguments) error {
 	path := a.word(0)
 	if a.has('R') {
 		return s.walk(ctx, path, func(p string) error {
-			_, err := fmt.Fprintln(s.out, p)
-			return err
+			return s.answer(object{"path": p}, p)
 		})
 	}
 	var watch <-chan zk.Event
@@ -64,9 +63,8 @@ func runLs(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(s.out, listOf(names))
-	if a.has('s') {
-		printStat(s.out, &stat)
+	if err := s.answerWithStat(a, stat, object{"path": path, "children": sorted(names)}, listOf(names)); err != nil {
+		return err
 	}
 	return s.waitFor(ctx, watch)
 }
@@ -126,21 +124,30 @@ func runGet(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
+	o := object{"path": a.word(0)}
+	if a.has('b') || a.has('x') {
+		o["dataBase64"] = data
+	} else {
+		o.withData(data)
+	}
+	if err := s.answerWithStat(a, stat, o, dataText(a, data)); err != nil {
+		return err
+	}
+	return s.waitFor(ctx, watch)
+}
+
+// dataText formats data as the options of get ask.
+func dataText(a *arguments, data []byte) string {
 	if data == nil {
 		data = []byte("null") // zkCli's word for no data at all
 	}
 	switch {
 	case a.has('b'):
-		fmt.Fprintln(s.out, base64.StdEncoding.EncodeToString(data))
+		return base64.StdEncoding.EncodeToString(data)
 	case a.has('x'):
-		hexDump(s.out, data)
-	default:
-		fmt.Fprintf(s.out, "%s\n", data)
+		return hexDump(data)
 	}
-	if a.has('s') {
-		printStat(s.out, &stat)
-	}
-	return s.waitFor(ctx, watch)
+	return string(data)
 }
 
 func runStat(ctx context.Context, s *shell, a *arguments) error {
@@ -157,7 +164,9 @@ func runStat(ctx context.Context, s *shell, a *arguments) error {
 	case !ok && watch == nil:
 		return &zk.Error{Op: "exists", Path: path, Code: zk.ErrNoNode}
 	case !ok:
-		fmt.Fprintf(s.err, "Node does not exist: %s\n", path)
+		s.warn("Node does not exist: %s", path)
+	case s.json:
+		s.emit(object{"path": path, "stat": statJSON(stat)})
 	default:
 		printStat(s.out, &stat)
 	}
@@ -169,11 +178,7 @@ func runGetACL(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	printACL(s.out, acl)
-	if a.has('s') {
-		printStat(s.out, &stat)
-	}
-	return nil
+	return s.answerWithStat(a, stat, object{"path": a.word(0), "acl": aclJSON(acl)}, aclLines(acl)...)
 }
 
 func runAllChildrenNumber(ctx context.Context, s *shell, a *arguments) error {
@@ -181,25 +186,25 @@ func runAllChildrenNumber(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(s.out, n)
-	return nil
+	return s.answer(object{"path": a.word(0), "count": n}, fmt.Sprint(n))
 }
 
 func runEphemerals(ctx context.Context, s *shell, a *arguments) error {
+	if prefix := a.word(0); prefix != "" && prefix[0] != '/' {
+		return zk.CheckPath(prefix)
+	}
 	paths, err := s.c.GetEphemerals(ctx, a.word(0))
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(s.out, listOf(paths))
-	return nil
+	return s.answer(object{"paths": sorted(paths)}, listOf(paths))
 }
 
 func runSync(ctx context.Context, s *shell, a *arguments) error {
 	if err := s.c.Sync(ctx, a.word(0)); err != nil {
 		return err
 	}
-	fmt.Fprintln(s.out, "Sync is OK")
-	return nil
+	return s.answer(object{"path": a.word(0)}, "Sync is OK")
 }
 
 func runWhoAmI(ctx context.Context, s *shell, _ *arguments) error {
@@ -207,13 +212,13 @@ func runWhoAmI(ctx context.Context, s *shell, _ *arguments) error {
 	if err != nil {
 		return err
 	}
-	lines := make([]string, len(ids))
-	for i, id := range ids {
-		lines[i] = id.Scheme + ": " + id.User + "\n"
+	list, lines := []object{}, []string{"Auth scheme: User"}
+	for _, id := range ids {
+		list = append(list, object{"scheme": id.Scheme, "user": id.User})
+		lines = append(lines, id.Scheme+": "+id.User)
 	}
-	slices.Sort(lines)
-	fmt.Fprint(s.out, "Auth scheme: User\n", strings.Join(lines, ""))
-	return nil
+	slices.Sort(lines[1:])
+	return s.answer(object{"ids": list}, lines...)
 }
 
 func runConfig(ctx context.Context, s *shell, a *arguments) error {
@@ -231,9 +236,8 @@ func runConfig(ctx context.Context, s *shell, a *arguments) error {
 	if a.has('c') {
 		text = clientConfig(text)
 	}
-	fmt.Fprintln(s.out, text)
-	if a.has('s') {
-		printStat(s.out, &stat)
+	if err := s.answerWithStat(a, stat, object{"config": text}, text); err != nil {
+		return err
 	}
 	return s.waitFor(ctx, watch)
 }

@@ -5,7 +5,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -60,7 +59,7 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 	if file, ok := a.values['f']; ok {
 		members, warnings, err := config.ReadMembers(file)
 		for _, w := range warnings {
-			fmt.Fprintln(s.err, w)
+			s.warn("%s", w)
 		}
 		if err != nil {
 			return badf("%v", err)
@@ -84,11 +83,7 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "Committed new configuration:\n%s\n", text)
-	if a.has('s') {
-		printStat(s.out, &stat)
-	}
-	return nil
+	return s.answerWithStat(a, stat, object{"config": string(text)}, "Committed new configuration:", string(text))
 }
 
 // withCause adds a syntax error in the member lists, if there is one, to a refusal. The

@@ -7,11 +7,9 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
-	"reflect"
 	"regexp"
-	"slices"
 
+	"paddock/internal/terminal"
 	"paddock/zk"
 )
 
@@ -23,6 +21,12 @@ type session struct {
 	added     []credential      // by addauth; they end with the session
 	watches   []<-chan zk.Event // their events are printed
 	muted     bool              // by printwatches off
+	history   []string          // the lines that had a command
+
+	interactive bool                   // stdin is a terminal; only then are the next fields set
+	states      <-chan zk.SessionEvent // nil once the session has ended
+	editor      *terminal.Editor       // nil if the terminal cannot edit
+	historyFile terminal.HistoryFile
 }
 
 // line is a line of standard input. The last one has an error, normally io.EOF.
@@ -33,104 +37,81 @@ type line struct {
 
 // runLines runs the commands from stdin in order. Like zkCli it continues after a failure,
 // and returns the status of the last command.
-func (s *shell) runLines(ctx context.Context, stdin io.Reader) int {
-	s.fromStdin = true
-	if s.wait {
-		if err := s.connect(ctx); err != nil {
-			s.printError(err)
-			return exitFailed
-		}
+func (s *shell) runLines(ctx context.Context) (status int) {
+	s.fromStdin, s.interactive = true, isTerminal(s.in)
+	if s.interactive {
+		s.openTerminal()
+		defer s.closeEditor()
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	lines := make(chan line)
-	go readLines(ctx, stdin, lines)
-	interactive, status, commands := isTerminal(stdin), exitOK, 0
+	if (s.wait || s.interactive) && !s.connectFirst(ctx) && s.wait {
+		return exitFailed
+	}
+	in := bufio.NewReader(s.in)
 	for {
-		if interactive {
-			fmt.Fprintf(s.err, "[zk: %s] ", s.servers)
-		}
-		l := s.next(ctx, lines)
+		l := s.readLine(ctx, in)
 		if words := splitLine(l.text); len(words) > 0 {
-			commands++
-			now := s.do(ctx, words)
+			s.remember(l.text)
+			now := s.do(ctx, s.expand(words))
+			s.printEvents(&eventBatch{})
 			if s.ended {
 				return status
 			}
-			status = now
-		}
-		switch {
-		case l.err == io.EOF && commands == 0 && !interactive:
-			usage(s.err) // neither arguments nor lines
-			return exitUsage
-		case l.err == io.EOF:
-			if interactive {
-				fmt.Fprintln(s.err)
+			if status = now; s.strict && status != exitOK {
+				return status
 			}
-			return status
-		case l.err != nil:
-			s.printError(l.err)
-			return exitFailed
+		}
+		if l.err != nil {
+			return s.endOfInput(l.err, status)
 		}
 	}
 }
 
-// readLines sends the lines of r. A read cannot be interrupted, so this goroutine may block
-// until the process exits.
-func readLines(ctx context.Context, r io.Reader, lines chan<- line) {
-	in := bufio.NewReader(r)
-	for err := error(nil); err == nil; {
-		var text string
-		text, err = in.ReadString('\n')
-		select {
-		case lines <- line{text, err}:
-		case <-ctx.Done():
-			return
-		}
+// connectFirst connects before the first command, and reports whether it could.
+func (s *shell) connectFirst(ctx context.Context) bool {
+	ctx, cancel := s.interruptible(ctx)
+	defer cancel()
+	err := s.connect(ctx)
+	if err != nil {
+		s.printError(err)
 	}
+	s.printEvents(&eventBatch{})
+	return err == nil
 }
 
-// next waits for the next line. The events of watches that came before it are
-// printed first.
-func (s *shell) next(ctx context.Context, lines <-chan line) line {
-	receive := func(ch any) reflect.SelectCase {
-		return reflect.SelectCase{Dir: reflect.SelectRecv, Chan: reflect.ValueOf(ch)}
+// readLine prompts for a line and waits for it. It does not read ahead, because a command
+// may give the terminal to another program. A read cannot be interrupted, so its goroutine
+// may block until the process exits.
+func (s *shell) readLine(ctx context.Context, in *bufio.Reader) line {
+	if ctx.Err() != nil {
+		return line{err: ctx.Err()}
 	}
-	for {
-		n := len(s.watches)
-		cases := make([]reflect.SelectCase, n, n+2)
-		for i, w := range s.watches {
-			cases[i] = receive(w)
-		}
-		i, got, open := reflect.Select(append(cases, reflect.SelectCase{Dir: reflect.SelectDefault}))
-		if i == n {
-			i, got, open = reflect.Select(append(cases, receive(lines), receive(ctx.Done())))
-		}
-		switch {
-		case i == n:
-			return got.Interface().(line)
-		case i == n+1:
-			return line{err: ctx.Err()}
-		case !open:
-			s.watches = slices.Delete(s.watches, i, i+1)
-		case !s.muted:
-			printEvent(s.out, got.Interface().(zk.Event))
-		}
+	s.showPrompt(ctx)
+	read := func() (string, error) { return in.ReadString('\n') }
+	if s.editor != nil {
+		read = s.editor.ReadLine
 	}
+	lines := make(chan line, 1)
+	go func() {
+		text, err := read()
+		lines <- line{text, err}
+	}()
+	return s.next(ctx, lines)
 }
 
-// isTerminal reports whether r is a terminal.
-func isTerminal(r io.Reader) bool {
-	f, ok := r.(*os.File)
-	if !ok {
-		return false
+// endOfInput returns the exit status, given that of the last command.
+func (s *shell) endOfInput(err error, status int) int {
+	switch {
+	case err != io.EOF:
+		s.closeEditor()
+		s.printError(err)
+		return exitFailed
+	case s.interactive && s.editor == nil:
+		fmt.Fprintln(s.err)
+	case !s.interactive && len(s.history) == 0:
+		usage(s.err) // neither arguments nor lines
+		return exitUsage
 	}
-	info, err := f.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
-		return false
-	}
-	null, err := os.Stat(os.DevNull)
-	return err != nil || !os.SameFile(info, null)
+	return status
 }
 
 var (
@@ -160,13 +141,13 @@ func runAddAuth(ctx context.Context, s *shell, a *arguments) error {
 		return err
 	}
 	s.added = append(s.added, credential{a.word(0), a.word(1)})
-	return nil
+	return s.answer(object{"scheme": a.word(0)})
 }
 
 func runClose(_ context.Context, s *shell, _ *arguments) error {
 	s.close()
 	s.closed = true
-	return nil
+	return s.answer(object{"state": zk.Closed.String()})
 }
 
 // runConnect starts a new session, with other servers if the argument names any.
@@ -179,7 +160,10 @@ func runConnect(ctx context.Context, s *shell, a *arguments) error {
 	}
 	s.close()
 	s.closed, s.added = false, nil
-	return s.connect(ctx)
+	if err := s.connect(ctx); err != nil {
+		return err
+	}
+	return s.answer(object{"state": s.c.State().String(), "server": s.c.Server(), "session": hexID(s.c.SessionID())})
 }
 
 func runQuit(_ context.Context, s *shell, _ *arguments) error {

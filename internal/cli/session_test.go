@@ -70,6 +70,32 @@ func TestLines(t *testing.T) {
 	}
 }
 
+func TestRedoAndOldNames(t *testing.T) {
+	addr := serverWith(t, "create /a x\ncreate /a/b")
+	for _, tc := range []struct {
+		in, stdout, stderr string // stdout is the start of it
+		status             int
+	}{
+		{"get /a\nredo 0\n!!\n!1\nhistory", "x\nx\nx\nx\n0 - get /a\n1 - get /a\n2 - get /a\n3 - get /a\n4 - history\n", "", 0},
+		{"!!\nredo 0", "", "Command index out of range\nNo redoing redos\n", 1},
+		{"ls\nredo 0\nredo x", "", "ls [-s] [-w] [-R] path\nls [-s] [-w] [-R] path\nredo cmdno\n", 1},
+		{"set /a !!\nget /a\nexit\nnosuch", "!!\n", "", 0},
+		{"ls2 /a", "[b]\ncZxid = ", "'ls2' has been deprecated. Please use 'ls [-s] path' instead.\n", 0},
+		{"rmr /a\nls /", "[zookeeper]\n", "The command 'rmr' has been deprecated. Please use 'deleteall' instead.\n", 0},
+	} {
+		stdout, stderr, status := lines(t.Context(), tc.in, "-server", addr)
+		if !strings.HasPrefix(stdout, tc.stdout) || stderr != tc.stderr || status != tc.status {
+			t.Errorf("%q: status %d, stdout %q, stderr %q", tc.in, status, stdout, stderr)
+		}
+	}
+}
+
+func TestStopOnError(t *testing.T) {
+	if stdout, _, status := lines(t.Context(), "help close\nnosuch\nversion", "-stop-on-error"); stdout != "close\n" || status != exitUnknown {
+		t.Errorf("status %d, stdout %q", status, stdout)
+	}
+}
+
 func TestSplitLine(t *testing.T) {
 	for _, tc := range []struct {
 		line string

@@ -4,7 +4,7 @@ package cli
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"strings"
 
 	"paddock/zk"
@@ -27,7 +27,7 @@ func runAddWatch(ctx context.Context, s *shell, a *arguments) error {
 	}
 	if s.fromStdin {
 		s.watches = append(s.watches, w.Events())
-		return nil
+		return s.done(a, nil)
 	}
 	for {
 		select {
@@ -35,7 +35,7 @@ func runAddWatch(ctx context.Context, s *shell, a *arguments) error {
 			if !open {
 				return nil
 			}
-			printEvent(s.out, ev)
+			s.printEvent(ev)
 			if ev.Err != nil {
 				return ev.Err
 			}
@@ -45,6 +45,7 @@ func runAddWatch(ctx context.Context, s *shell, a *arguments) error {
 	}
 }
 
+// runRemoveWatches removes watches. With -l it does so even without a connection.
 func runRemoveWatches(ctx context.Context, s *shell, a *arguments) error {
 	kind := zk.WatchAny
 	for letter, k := range map[byte]zk.WatchKind{'c': zk.WatchChildren, 'd': zk.WatchData, 'p': zk.WatchPersistent, 'r': zk.WatchPersistentRecursive} {
@@ -52,7 +53,13 @@ func runRemoveWatches(ctx context.Context, s *shell, a *arguments) error {
 			kind = k
 		}
 	}
-	return s.c.RemoveWatches(ctx, a.word(0), kind)
+	if !a.has('l') || s.c.State() != zk.Disconnected {
+		err := s.c.RemoveWatches(ctx, a.word(0), kind)
+		if !a.has('l') || !errors.Is(err, zk.ErrConnectionLoss) {
+			return s.done(a, err)
+		}
+	}
+	return s.done(a, s.c.ForgetWatches(a.word(0), kind))
 }
 
 func runPrintWatches(_ context.Context, s *shell, a *arguments) error {
@@ -64,9 +71,9 @@ func runPrintWatches(_ context.Context, s *shell, a *arguments) error {
 		if s.muted {
 			state = "off"
 		}
-		fmt.Fprintf(s.out, "printwatches is %s\n", state)
+		return s.answer(object{"printwatches": !s.muted}, "printwatches is "+state)
 	default:
 		return errUsage
 	}
-	return nil
+	return s.answer(object{"printwatches": !s.muted})
 }

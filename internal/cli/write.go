@@ -50,7 +50,7 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	}
 	if len(a.words) > 2 {
 		var err error
-		if acl, err = parseACL(a.words[2], s.err); err != nil {
+		if acl, err = parseACL(a.words[2], s.warn); err != nil {
 			return err
 		}
 	}
@@ -74,11 +74,13 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.err, "Created %s\n", path)
-	if a.has('e') && !s.fromStdin {
-		fmt.Fprintf(s.err, "warning: %s is ephemeral and ends with this command's session, now\n", path)
+	if !s.json {
+		fmt.Fprintf(s.err, "Created %s\n", s.err.safe(path))
 	}
-	return nil
+	if a.has('e') && !s.fromStdin {
+		s.warn("warning: %s is ephemeral and ends with this command's session, now", path)
+	}
+	return s.answer(object{"path": path})
 }
 
 func runSet(ctx context.Context, s *shell, a *arguments) error {
@@ -96,10 +98,7 @@ func runSet(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	if a.has('s') {
-		printStat(s.out, &stat)
-	}
-	return nil
+	return s.answerWithStat(a, stat, object{"path": a.word(0)})
 }
 
 func runDelete(ctx context.Context, s *shell, a *arguments) error {
@@ -109,14 +108,14 @@ func runDelete(ctx context.Context, s *shell, a *arguments) error {
 	}
 	if len(a.words) > 1 {
 		// zkCli takes the same form, warns and then deletes any version.
-		fmt.Fprintln(s.err, "'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.")
+		s.warn("'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.")
 		n, err := strconv.ParseInt(a.words[1], 10, 32)
 		if err != nil || a.has('v') {
 			return errUsage
 		}
 		version = int32(n)
 	}
-	return s.c.Delete(ctx, a.word(0), version)
+	return s.done(a, s.c.Delete(ctx, a.word(0), version))
 }
 
 // deleteBatch is how many znodes deleteall removes in one transaction.
@@ -165,21 +164,18 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	acl, err := parseACL(a.word(1), s.err)
+	acl, err := parseACL(a.word(1), s.warn)
 	if err != nil {
 		return err
 	}
 	if a.has('R') {
-		return s.setACLs(ctx, a.word(0), acl, version)
+		return s.done(a, s.setACLs(ctx, a.word(0), acl, version))
 	}
 	stat, err := s.c.SetACL(ctx, a.word(0), acl, version)
 	if err != nil {
 		return err
 	}
-	if a.has('s') {
-		printStat(s.out, &stat)
-	}
-	return nil
+	return s.answerWithStat(a, stat, object{"path": a.word(0)})
 }
 
 // setACLs sets the ACL of every znode in a subtree, and continues after errors. It lists the

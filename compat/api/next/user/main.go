@@ -26,6 +26,7 @@ func main() {
 	report("Kerberos login without its key tab", missingKeytab())
 	report("empty items of a connect string", emptyItems())
 	report("ReplyTooLargeError", replyTooLarge(*plain))
+	report("ForgetWatches", forgetWatches(*plain))
 	report("WithTLS", withTLS(*plain))
 	report("WithSASL", withSASL(*full))
 	report("locks, elections and barriers", lockRecipes(*plain))
@@ -43,6 +44,24 @@ func emptyItems() error {
 	servers, chroot, err := zk.ParseServers("a:1,, b ,/app")
 	if err != nil || !slices.Equal(servers, []string{"a:1", "b:2181"}) || chroot != "/app" {
 		return fmt.Errorf("got %q, %q, %v", servers, chroot, err)
+	}
+	return nil
+}
+
+func forgetWatches(server string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
+	c, err := zk.Connect(ctx, server)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	_, _, watch, err := c.ExistsWatch(ctx, "/forgotten")
+	if err := errors.Join(err, c.ForgetWatches("/forgotten", zk.WatchData)); err != nil {
+		return err
+	}
+	if ev := <-watch; ev.Type != zk.EventDataWatchRemoved {
+		return fmt.Errorf("got %v", ev)
 	}
 	return nil
 }
