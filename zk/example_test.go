@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"log/slog"
 	"time"
 
+	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -94,4 +96,42 @@ func ExampleClient_Multi() {
 	if errors.As(err, &e) && e.Code == zk.ErrBadVersion {
 		fmt.Println("somebody was faster:", e.Path)
 	}
+}
+
+// Read all children of a znode without waiting for each reply.
+func ExampleClient_Async() {
+	ctx := context.Background()
+	c, err := zk.Connect(ctx, "127.0.0.1:2181")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+	names, err := c.Children(ctx, "/workers")
+	if err != nil {
+		log.Fatal(err)
+	}
+	var reads []*zk.Future[zk.OpResult]
+	for _, name := range names {
+		reads = append(reads, c.Async(ctx, zk.GetOp("/workers/"+name)))
+	}
+	for i, read := range reads {
+		result, err := read.Wait()
+		fmt.Printf("%s: %q, %v\n", names[i], result.Data, err)
+	}
+}
+
+// Log slow calls. A tracer would start a span from ctx, and end it in the inner function.
+func ExampleWithHooks() {
+	hooks := zk.Hooks{Call: func(ctx context.Context, op proto.OpCode, path string) func(zk.CallInfo) {
+		return func(info zk.CallInfo) {
+			if info.Duration > time.Second {
+				slog.WarnContext(ctx, "slow call", "op", op, "path", path, "took", info.Duration, "err", info.Err)
+			}
+		}
+	}}
+	c, err := zk.Connect(context.Background(), "127.0.0.1:2181", zk.WithHooks(hooks))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
 }

@@ -22,7 +22,7 @@ func TestHandOverWithTLS(t *testing.T) {
 	if err == nil || !strings.Contains(string(out), ": TLS: ") {
 		t.Errorf("without the authority: %v: %s", err, out)
 	}
-	cmd := paddock("handover", "--tls-keystore", keys, e.Addr())
+	cmd := paddock("handover", "--tls-keystore", keys, strings.ReplaceAll(e.Addr()+",", ",", "/app,,")) // as a template writes it
 	cmd.Env = append(cmd.Environ(), "CLIENT_JVMFLAGS=-Dzookeeper.ssl.trustStore.location="+ca.TrustStore(certtest.PEM))
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.HasPrefix(string(out), "handed ") {
 		t.Fatalf("%v: %s", err, out)

@@ -27,6 +27,8 @@ func main() {
 	report("empty items of a connect string", emptyItems())
 	report("ReplyTooLargeError", replyTooLarge(*plain))
 	report("ForgetWatches", forgetWatches(*plain))
+	report("repeated chroots and SRV names", otherConnectStrings())
+	report("Async, Hooks, SetServers and Lease", asyncClient(*plain))
 	report("WithTLS", withTLS(*plain))
 	report("WithSASL", withSASL(*full))
 	report("locks, elections and barriers", lockRecipes(*plain))
