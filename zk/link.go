@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"sync"
 	"time"
 
@@ -65,6 +66,11 @@ func (c *Client) write(ctx context.Context, conn net.Conn, ping time.Duration) e
 		if len(buf) == 0 {
 			select {
 			case <-c.kick:
+				// After several replies their callers are ready to run. If they run first,
+				// their next requests share one write.
+				if c.replies.Swap(0) > 1 {
+					runtime.Gosched()
+				}
 				continue
 			case <-timer.C:
 				c.mu.Lock()
@@ -180,6 +186,7 @@ func (c *Client) reply(h *proto.ReplyHeader, body []byte) error {
 		return &errProtocol{fmt.Sprintf("reply to xid %d, xid %d is due", h.Xid, r.xid)}
 	}
 	c.inFlight.pop()
+	c.replies.Add(1)
 	if h.Zxid > 0 {
 		c.lastZxid = h.Zxid
 	}

@@ -94,6 +94,7 @@ type Client struct {
 
 	background sync.WaitGroup // goroutines that end before done is closed
 	heard      atomic.Int64   // last contact with a server, as a duration since born
+	replies    atomic.Int32   // since the writer last woke
 
 	mu        sync.Mutex
 	state     State
