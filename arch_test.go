@@ -193,6 +193,9 @@ var mayStart = map[string]string{
 	"internal/cli shell.readLine": "reads standard input, while an interrupt ends the wait for a line",
 
 	"zk/recipes cleanUp":             "deletes the znode of a failed call, however long that takes",
+	"zk/recipes complete":            "a deletion that continues after its context has ended",
+	"zk/recipes task.start":          "keeps a cache or an ephemeral znode, across sessions",
+	"zk/recipes Connector.Client":    "Close ends the wait for a session",
 	"zk/recipes base.hold":           "watches the znodes of a holder",
 	"zk/recipes NewLeaderLatch":      "the candidate",
 	"zk/recipes LeaderSelector.term": "ends a term when the context of Run ends",

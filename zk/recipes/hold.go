@@ -10,6 +10,7 @@ import (
 )
 
 // ErrLost is the cause of a Hold's context when another client has deleted its znode.
+// [Item.Ack] returns it too.
 var ErrLost = errors.New("recipes: the holder's znode was deleted")
 
 // A Hold is an acquired lock, a semaphore's lease or a leadership. It is safe for

@@ -36,6 +36,8 @@ type options struct {
 	layout Layout
 	acl    []zk.ACL
 	id     string
+
+	lockPath string // of a queue
 }
 
 // WithLayout selects the layout. The default is [Curator].

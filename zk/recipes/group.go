@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"paddock/zk"
+)
+
+// A Group is a local view of the live processes that have joined a path, like
+// Curator's GroupMember or kazoo's Party. It is safe for concurrent use.
+type Group struct {
+	layout Layout
+	cache  *Cache
+}
+
+// A Member is a process in a [Group]. Callers must not modify its data.
+type Member struct {
+	ID   string
+	Data []byte // must be empty in the [Kazoo] layout
+}
+
+const partySuffix = "__party__"
+
+// JoinGroup makes m a member of the group at path until the result is closed.
+// After an expiry it joins again; see [KeepEphemeral]. [EphemeralNode.Set] changes
+// the member's data or, in the [Kazoo] layout, its id.
+func JoinGroup(ctx context.Context, conn *Connector, path string, m Member, opts ...Option) (*EphemeralNode, error) {
+	b := newBase(nil, path, opts)
+	name, data := m.ID, m.Data
+	if b.layout == Kazoo {
+		if len(data) > 0 {
+			return nil, fmt.Errorf("recipes: a member of kazoo's party has no data: %w", errors.ErrUnsupported)
+		}
+		name, data = b.layout.uuid()+partySuffix, []byte(m.ID)
+	}
+	if err := checkNames(name); err != nil {
+		return nil, err
+	}
+	return KeepEphemeral(ctx, conn, b.child(name), data, opts...)
+}
+
+// WatchGroup follows the group at path. If onChange is not nil, it receives each
+// member that is found, joins or changes with present set, and each that leaves
+// without. The rules of [WatchNode] apply to it and to ctx.
+func WatchGroup(ctx context.Context, conn *Connector, path string, onChange func(m Member, present bool),
+	opts ...Option,
+) (*Group, error) {
+	layout := newBase(nil, path, opts).layout
+	cache, err := WatchChildren(ctx, conn, path, func(ch Change) {
+		if onChange == nil {
+			return
+		}
+		m, present := layout.member(ch.New)
+		if old, was := layout.member(ch.Old); was && (!present || old.ID != m.ID) {
+			onChange(old, false)
+		}
+		if present {
+			onChange(m, true)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &Group{layout, cache}, nil
+}
+
+// Members returns the members, sorted by id.
+func (g *Group) Members() []Member {
+	var members []Member
+	for _, n := range g.cache.Nodes() {
+		if m, ok := g.layout.member(&n); ok {
+			members = append(members, m)
+		}
+	}
+	slices.SortFunc(members, func(a, b Member) int { return strings.Compare(a.ID, b.ID) })
+	return members
+}
+
+// Err is like [Cache.Err].
+func (g *Group) Err() error { return g.cache.Err() }
+
+// Close stops following the group.
+func (g *Group) Close() { g.cache.Close() }
+
+// member returns the member that n stands for, if any.
+func (l Layout) member(n *Node) (Member, bool) {
+	if n == nil {
+		return Member{}, false
+	}
+	_, name := split(n.Path)
+	if l == Kazoo {
+		return Member{ID: string(n.Data)}, strings.HasSuffix(name, partySuffix)
+	}
+	return Member{name, n.Data}, true
+}
+
+// checkNames refuses names that would lead to another level of the tree.
+func checkNames(names ...string) error {
+	for _, name := range names {
+		if name == "" || strings.Contains(name, "/") {
+			return fmt.Errorf("recipes: the name %q is empty or has a slash: %w", name, zk.ErrBadArguments)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+)
+
+// ErrNoInstance means that every instance of a service is gone, disabled or marked down.
+var ErrNoInstance = errors.New("recipes: no instance is available")
+
+// A Provider balances calls among the instances of a service. It works on a [Cache],
+// so it keeps the last known instances while no server answers. It is safe for
+// concurrent use.
+type Provider struct {
+	cache  *Cache
+	byPath map[string]Instance // owned by the cache's goroutine
+
+	mu        sync.Mutex
+	strategy  Strategy
+	all       []Instance
+	available []Instance
+	down      map[string]time.Time // by id, when the mark ends
+}
+
+// A Strategy picks one of the available instances. The slice is not empty, and the
+// Strategy must not modify it. A Provider makes one call at a time, so a Strategy
+// may keep state. Do not share one among Providers.
+type Strategy func([]Instance) Instance
+
+// RoundRobin returns a Strategy that picks the instances in turn.
+func RoundRobin() Strategy {
+	next := uint(rand.Uint32()) // so that new processes do not all call the same instance
+	return func(list []Instance) Instance {
+		next++
+		return list[next%uint(len(list))]
+	}
+}
+
+// Random returns a Strategy that picks any instance with equal chance.
+func Random() Strategy {
+	return func(list []Instance) Instance { return list[rand.N(len(list))] }
+}
+
+// Sticky returns a Strategy that keeps the pick of s for as long as it is available.
+func Sticky(s Strategy) Strategy {
+	var id string
+	return func(list []Instance) Instance {
+		if i := slices.IndexFunc(list, func(in Instance) bool { return in.ID == id }); i >= 0 {
+			return list[i]
+		}
+		in := s(list)
+		id = in.ID
+		return in
+	}
+}
+
+// Provider loads the instances of a service, and follows them until Close. A nil
+// strategy means [RoundRobin]. After it returns, ctx has no effect.
+func (r *Registry) Provider(ctx context.Context, service string, strategy Strategy) (*Provider, error) {
+	if err := checkNames(service); err != nil {
+		return nil, err
+	}
+	if strategy == nil {
+		strategy = RoundRobin()
+	}
+	p := &Provider{strategy: strategy, byPath: map[string]Instance{}, down: map[string]time.Time{}}
+	var err error
+	if p.cache, err = startCache(ctx, r.conn, r.root.child(service), childrenOnly, p.apply); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// Pick returns an available instance or [ErrNoInstance]. It asks no server.
+func (p *Provider) Pick() (Instance, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	marks := len(p.down)
+	maps.DeleteFunc(p.down, func(_ string, end time.Time) bool { return time.Until(end) <= 0 })
+	if len(p.down) < marks {
+		p.filter()
+	}
+	if len(p.available) == 0 {
+		return Instance{}, ErrNoInstance
+	}
+	return p.strategy(p.available), nil
+}
+
+// MarkDown keeps this Provider from picking an instance for d, as after a failed
+// call. A crashed instance stays registered until its session expires.
+func (p *Provider) MarkDown(in Instance, d time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.down[in.ID] = time.Now().Add(d)
+	p.filter()
+}
+
+// Instances returns all instances, available or not, sorted by the names of their
+// znodes. It omits znodes whose data is not an instance.
+func (p *Provider) Instances() []Instance {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.all)
+}
+
+// Err is like [Cache.Err].
+func (p *Provider) Err() error { return p.cache.Err() }
+
+// Close stops following the service.
+func (p *Provider) Close() { p.cache.Close() }
+
+func (p *Provider) apply(changes []Change) {
+	for _, ch := range changes {
+		if in, ok := decodeInstance(zeroIfNull(ch.New).Data); ok {
+			p.byPath[ch.Path] = in
+		} else {
+			delete(p.byPath, ch.Path)
+		}
+	}
+	var all []Instance
+	for _, path := range slices.Sorted(maps.Keys(p.byPath)) {
+		all = append(all, p.byPath[path])
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.all = all
+	p.filter()
+}
+
+// filter computes p.available. The caller must hold p.mu.
+func (p *Provider) filter() {
+	p.available = slices.DeleteFunc(slices.Clone(p.all), func(in Instance) bool {
+		_, down := p.down[in.ID]
+		return down || in.Disabled
+	})
+}

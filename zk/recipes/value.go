@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"bytes"
+	"context"
+	"errors"
+
+	"paddock/zk"
+)
+
+// A Value is a byte string that processes change atomically, like Curator's
+// SharedValue and DistributedAtomicValue. A missing znode is an empty value. Use
+// [WatchNode] to follow its changes. A Value is safe for concurrent use.
+//
+// A change that succeeds was applied exactly once. If the context or the session
+// ends first, it was applied at most once. Each change briefly creates a child of
+// the znode, and needs the permissions to create and delete it.
+type Value struct{ base }
+
+// NewValue returns the value at path.
+func NewValue(c *zk.Client, path string, opts ...Option) *Value {
+	return &Value{newBase(c, path, opts)}
+}
+
+// Get returns the value. It sees every change that was complete before the call.
+func (v *Value) Get(ctx context.Context) ([]byte, error) {
+	data, _, err := v.read(ctx)
+	return data, ignore(err, zk.ErrNoNode)
+}
+
+// Set replaces the value.
+func (v *Value) Set(ctx context.Context, data []byte) error {
+	return v.Update(ctx, func([]byte) ([]byte, error) { return data, nil })
+}
+
+// errDiffers ends the Update of a CompareAndSwap.
+var errDiffers = errors.New("recipes: the value differs")
+
+// CompareAndSwap replaces the value if it equals old, and reports whether it did.
+func (v *Value) CompareAndSwap(ctx context.Context, old, data []byte) (bool, error) {
+	err := v.Update(ctx, func(current []byte) ([]byte, error) {
+		if !bytes.Equal(current, old) {
+			return nil, errDiffers
+		}
+		return data, nil
+	})
+	return err == nil, ignore(err, errDiffers)
+}
+
+// Update replaces the value with the result of f. It calls f again if another
+// change comes first. If f fails, Update changes nothing and returns that error.
+func (v *Value) Update(ctx context.Context, f func(old []byte) ([]byte, error)) error {
+	for {
+		old, stat, err := v.read(ctx)
+		missing := errors.Is(err, zk.ErrNoNode)
+		if err != nil && !missing {
+			return err
+		}
+		data, err := f(old)
+		if err != nil {
+			return err
+		}
+		if conflict, err := v.write(ctx, data, stat.Version, missing); !conflict {
+			return err
+		}
+	}
+}
+
+func (v *Value) read(ctx context.Context) (data []byte, stat zk.Stat, err error) {
+	err = retry(ctx, func() error {
+		data, stat, err = v.latest(ctx, v.path)
+		return err
+	})
+	return data, stat, err
+}
+
+// write creates or sets the znode. A conflict means that it changed after the read.
+func (v *Value) write(ctx context.Context, data []byte, version int32, missing bool) (conflict bool, err error) {
+	if data == nil {
+		data = []byte{} // Curator does not expect null
+	}
+	if missing {
+		err = v.withParents(ctx, v.path, func() error {
+			return v.commit(ctx, v.path, zk.CreateOp(v.path, data, v.acl, 0), len(data))
+		})
+		return errors.Is(err, zk.ErrNodeExists), err
+	}
+	err = v.commit(ctx, v.path, zk.SetOp(v.path, data, version), len(data))
+	return errors.Is(err, zk.ErrBadVersion) || errors.Is(err, zk.ErrNoNode), err
+}
