@@ -32,6 +32,7 @@ func main() {
 	report("WithTLS", withTLS(*plain))
 	report("WithSASL", withSASL(*full))
 	report("locks, elections and barriers", lockRecipes(*plain))
+	report("queues, counters, caches and discovery", dataRecipes(*plain))
 }
 
 func report(name string, err error) {
