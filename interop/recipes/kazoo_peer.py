@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Uses kazoo's recipes as the lines of standard input say. See harness_test.go."""
 
+import json
 import sys
 import threading
 
@@ -54,6 +55,44 @@ class Peer:
     def stay(self) -> None:
         self.entered.set()
         self.may_leave.wait()
+
+    def do_put(self, kind: str, path: str, item: str, rank: str) -> None:
+        priority = [int(rank)] if kind == "priority" else []
+        self.client.LockingQueue(path).put(item.encode(), *priority)
+
+    def do_consume(self, _kind: str, path: str) -> None:
+        self.queue = self.client.LockingQueue(path)
+
+    def do_take(self) -> str:
+        return str(self.queue.get(), "utf-8")
+
+    def do_ack(self) -> None:
+        self.queue.consume()
+
+    def do_increment(self, bits: str, path: str) -> str:
+        counter = self.client.Counter(path, support_curator=bits == "32")
+        counter += 1
+        return str(counter.value)
+
+    def do_enrol(self, path: str, name: str) -> None:
+        self.party = self.client.Party(path, name)
+        self.party.join()
+
+    def do_members(self) -> str:
+        return " ".join(sorted(self.party))
+
+    def do_register(self, path: str, service: str) -> None:
+        instance = {"name": service, "id": "1", "address": "peer", "port": 81, "payload": "green"}
+        self.client.create(f"{path}/{service}/1", json.dumps(instance).encode(), ephemeral=True, makepath=True)
+
+    def do_discover(self, path: str, service: str) -> str:
+        words = []
+        self.client.ensure_path(f"{path}/{service}")  # the server deletes an empty container
+        for name in self.client.get_children(f"{path}/{service}"):
+            instance = json.loads(self.client.get(f"{path}/{service}/{name}")[0])
+            uri = "".join(str(instance[p["value"]]) if p["variable"] else p["value"] for p in instance["uriSpec"]["parts"])
+            words += [uri, instance["payload"], json.dumps(instance.get("enabled", True))]
+        return " ".join(words)
 
 
 def main() -> None:
