@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package subtree
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"paddock/zk"
+	"paddock/zktest"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// family returns /a with n children of size bytes.
+func family(n, size int) *Dump {
+	d := &Dump{Root: "/a", Znodes: []Znode{{Path: "/a"}}}
+	for i := range n {
+		d.Znodes = append(d.Znodes, Znode{Path: fmt.Sprintf("/a/%04d", i), Data: make([]byte, size)})
+	}
+	return d
+}
+
+func plan(t *testing.T, c *zk.Client, d *Dump) *Plan {
+	t.Helper()
+	p, err := NewPlan(t.Context(), c, d, d.Root, Overwrite, nil)
+	must(t, err)
+	return p
+}
+
+func serverWith(t *testing.T, d *Dump) *zk.Client {
+	t.Helper()
+	c := zktest.Start(t).Connect()
+	_, err := plan(t, c, d).Apply(t.Context(), c, nil)
+	must(t, err)
+	return c
+}
+
+func TestWalkSkipsDeleted(t *testing.T) {
+	c := serverWith(t, family(window+2, 0))
+	var paths, last []string
+	must(t, Walk(t.Context(), c, "/a", Reading{}, func(n *Node) error {
+		if n.Depth == 0 {
+			return c.Delete(t.Context(), Join("/a", n.Children[window+1]), zk.AnyVersion)
+		}
+		if paths = append(paths, n.Path); n.Last {
+			last = append(last, n.Path)
+		}
+		return nil
+	}))
+	if len(paths) != window+1 || !slices.IsSorted(paths) || !slices.Equal(last, paths[window:]) {
+		t.Errorf("%d children, last %q", len(paths), last)
+	}
+}
+
+func TestMoveLosesNoWrite(t *testing.T) {
+	news := []byte("new")
+	set, create := zk.SetOp("/a/0000", news, zk.AnyVersion), zk.CreateOp("/a/x", news, zk.OpenACL, 0)
+	for _, tc := range []struct {
+		name                   string
+		children, size, copied int
+		write                  zk.Op
+		path                   string
+		want                   error
+	}{
+		{"one transaction, set", 3, 1, 0, set, "/a/0000", zk.ErrBadVersion},
+		{"one transaction, create", 3, 1, 0, create, "/a/x", zk.ErrNotEmpty},
+		{"many znodes", 1200, 1, 1200, set, "/a/0000", zk.ErrBadVersion},
+		{"many bytes", 3, 600_000, 2, create, "/a/x", zk.ErrNotEmpty},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			ctx, c := t.Context(), serverWith(t, family(tc.children, tc.size))
+			p, err := NewMove(ctx, c, "/a", "/b", nil)
+			must(t, err)
+			_, err = c.Multi(ctx, tc.write)
+			must(t, err)
+			if _, err := p.Apply(ctx, c, nil); !errors.Is(err, tc.want) {
+				t.Errorf("got %v, want %v", err, tc.want)
+			}
+			if data, _, err := c.Get(ctx, tc.path); string(data) != "new" {
+				t.Errorf("the write is lost: %v", err)
+			}
+			left, _ := c.Children(ctx, "/a")
+			copied, _ := c.Children(ctx, "/b")
+			if len(copied) != tc.copied || len(copied) < tc.children && len(left) < tc.children {
+				t.Errorf("%d copied and %d left", len(copied), len(left))
+			}
+		})
+	}
+}
+
+func TestOverwriteChecksVersion(t *testing.T) {
+	c := serverWith(t, family(1, 1))
+	p := plan(t, c, family(1, 2))
+	_, err := c.Set(t.Context(), "/a/0000", nil, 0)
+	must(t, err)
+	if done, err := p.Apply(t.Context(), c, nil); done != 0 || !errors.Is(err, zk.ErrBadVersion) {
+		t.Errorf("%d changes, %v", done, err)
+	}
+}
+
+func TestFailureLeavesFinalACL(t *testing.T) {
+	c, d := zktest.Start(t).Connect(), family(batchOps, 0)
+	d.Znodes[0].ACL, d.Znodes[batchOps].ACL = zk.ReadACL, []zk.ACL{{Scheme: "unknown"}}
+	if done, err := plan(t, c, d).Apply(t.Context(), c, nil); done != batchOps || !errors.Is(err, zk.ErrInvalidACL) {
+		t.Errorf("%d changes, %v", done, err)
+	}
+	if acl, _, err := c.GetACL(t.Context(), "/a"); !slices.Equal(acl, zk.ReadACL) {
+		t.Errorf("ACL %v, %v", acl, err)
+	}
+}

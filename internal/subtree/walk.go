@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package subtree reads, stores and writes whole subtrees through a client.
+//
+// [Walk] visits the znodes. [Load] makes a [Dump] of them, which has two file formats.
+// [NewPlan] compares a Dump with a server, and [Plan.Apply] writes the difference. A plan
+// names the version of each znode that it overwrites or deletes, so it stops at a change by
+// another client. Nothing here is a snapshot: each znode is read at its own time.
+package subtree
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"paddock/zk"
+)
+
+const (
+	inFlight = 64  // requests; Apache's server throttles all clients at 1000
+	window   = 512 // siblings that a walk reads ahead
+)
+
+// A Node is a znode as a walk found it.
+type Node struct {
+	Path     string
+	Stat     zk.Stat
+	Data     []byte
+	ACL      []zk.ACL
+	Children []string // sorted; nil on the last level
+	Depth    int      // 0 for the root
+	Last     bool     // no sibling follows
+	Denied   error    // not nil if the session may not read the znode
+}
+
+// Reading says what a walk reads besides names and Stat.
+type Reading struct {
+	Data, ACL bool
+	Levels    int // 1 is only the root; 0 is no limit
+}
+
+// Walk visits root and the znodes below it, depth first and in the order of their names. It
+// skips znodes that are deleted meanwhile. A visit may change Node.Children to prune the walk.
+func Walk(ctx context.Context, c *zk.Client, root string, r Reading, visit func(*Node) error) error {
+	w := walker{c, r, visit}
+	n := &Node{Path: root, Last: true}
+	if err := w.read(ctx, n); err != nil {
+		return err
+	}
+	return w.descend(ctx, n)
+}
+
+type walker struct {
+	c *zk.Client
+	Reading
+	visit func(*Node) error
+}
+
+func (w *walker) descend(ctx context.Context, parent *Node) error {
+	if err := w.visit(parent); err != nil {
+		return err
+	}
+	left := len(parent.Children)
+	for names := range slices.Chunk(parent.Children, window) {
+		nodes, err := w.readChildren(ctx, parent, names)
+		if err != nil {
+			return err
+		}
+		left -= len(names)
+		for i, n := range nodes {
+			n.Last = left == 0 && i == len(nodes)-1
+			if err := w.descend(ctx, n); err != nil {
+				return err
+			}
+			nodes[i] = nil
+		}
+	}
+	return nil
+}
+
+func (w *walker) readChildren(ctx context.Context, parent *Node, names []string) ([]*Node, error) {
+	nodes := make([]*Node, len(names))
+	err := each(len(names), func(i int) error {
+		n := &Node{Path: Join(parent.Path, names[i]), Depth: parent.Depth + 1}
+		switch err := w.read(ctx, n); {
+		case errors.Is(err, zk.ErrNoNode):
+			return nil
+		case errors.Is(err, zk.ErrNoAuth):
+			n.Denied = err
+		case err != nil:
+			return err
+		}
+		nodes[i] = n
+		return nil
+	})
+	return slices.DeleteFunc(nodes, func(n *Node) bool { return n == nil }), err
+}
+
+// read fills n. Its Stat comes with the data, so the version is that of the data.
+func (w *walker) read(ctx context.Context, n *Node) (err error) {
+	list := n.Depth+1 != w.Levels
+	switch {
+	case w.Data:
+		n.Data, n.Stat, err = w.c.Get(ctx, n.Path)
+		if err == nil && list && n.Stat.NumChildren > 0 {
+			n.Children, err = w.c.Children(ctx, n.Path)
+		}
+	case list:
+		n.Children, n.Stat, err = w.c.ChildrenWithStat(ctx, n.Path)
+	default:
+		var exists bool
+		if n.Stat, exists, err = w.c.Exists(ctx, n.Path); err == nil && !exists {
+			err = &zk.Error{Op: "exists", Path: n.Path, Code: zk.ErrNoNode}
+		}
+	}
+	if err == nil && w.ACL {
+		n.ACL, _, err = w.c.GetACL(ctx, n.Path)
+	}
+	slices.Sort(n.Children)
+	return err
+}
+
+// each calls do for 0 to n-1, several at a time, so that their requests share round trips. It
+// stops at the first error.
+func each(n int, do func(i int) error) error {
+	var (
+		group sync.WaitGroup
+		next  atomic.Int64
+		once  sync.Once
+		first error
+	)
+	for range min(n, inFlight) {
+		group.Go(func() {
+			for i := int(next.Add(1)); i <= n; i = int(next.Add(1)) {
+				if err := do(i - 1); err != nil {
+					once.Do(func() { first = err })
+					next.Store(int64(n))
+				}
+			}
+		})
+	}
+	group.Wait()
+	return first
+}
+
+// Join returns the path of a child. Unlike path.Join it does not repair an invalid name.
+func Join(parent, name string) string { return strings.TrimSuffix(parent, "/") + "/" + name }
+
+// Contains reports whether path is root or lies below it.
+func Contains(root, path string) bool { return path == root || strings.HasPrefix(path, Join(root, "")) }
