@@ -65,7 +65,9 @@ zk: internal/sock jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 zk/recipes: proto zk
 internal/terminal: ; golang.org/x/term
-internal/cli: proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
+internal/progress: ; golang.org/x/term
+internal/subtree: zk internal/progress
+internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
 internal/status:
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
@@ -155,6 +157,9 @@ var mayStart = map[string]string{
 	"internal/ensemble node.lost":       "reports a lost election connection after a delay",
 	"internal/ensemble role.adopt":      "moves the client port",
 	"internal/ensemble Driver.handOver": "ends the wait when the driver stops",
+
+	"internal/subtree each":       "requests that share round trips",
+	"internal/cli shell.readFile": "reads a file or a pipe, while an interrupt ends the wait",
 
 	"internal/status Report": "one for each server that it asks",
 

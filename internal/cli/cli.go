@@ -252,11 +252,14 @@ func (s *shell) dial(ctx context.Context, servers string) (*zk.Client, error) {
 	return c, nil
 }
 
+// defaultMaxReply holds a million children with names of 250 bytes.
+const defaultMaxReply = 256 << 20
+
 // maxReply returns the size limit of a reply, in bytes. jute.maxbuffer, set as for zkCli, can
 // only raise it. zkCli's own default is much lower.
 func (s *shell) maxReply() int {
 	n, _ := strconv.ParseInt(s.settings.props["jute.maxbuffer"], 0, 32)
-	return max(int(n), zk.DefaultMaxReply)
+	return max(int(n), defaultMaxReply)
 }
 
 // close ends the session, if there is one.

@@ -63,6 +63,24 @@ func init() {
 		{name: "sync", form: "path", min: 1, max: 1, run: runSync},
 		{name: "version", offline: true, run: runVersion},
 		{name: "whoami", run: runWhoAmI},
+
+		// zkCli does not have these.
+		{name: "cp", form: "[-n] [-f|-k] [--no-acl] source target", options: "nfkA", min: 2, max: 2, run: runCopy,
+			long: copyOptions, check: checkPolicy},
+		{name: "du", form: "[-d depth] [path]", options: "d:", max: 1, run: runDu},
+		{name: "edit", form: "[-b] path", options: "b", min: 1, max: 1, run: runEdit},
+		{name: "export", form: "[-n] [--zkui] [--no-acl] path [file]", options: "nzA", min: 1, max: 2, run: runExport,
+			long: map[string]string{"--dry-run": "-n", "--zkui": "-z", "--no-acl": "-A"}},
+		{name: "find", form: "[path] [-name glob] [-type ephemeral|persistent] [-size [+|-]bytes] [-mtime +|-age] [-maxdepth depth]",
+			options: "n:t:s:m:d:", max: 1, run: runFind, after: map[string]string{"-type": "ephemeral persistent"},
+			long: map[string]string{"-name": "-n", "-type": "-t", "-size": "-s", "-mtime": "-m", "-maxdepth": "-d"}},
+		{name: "grep", form: "[-i] [-l] [-F] pattern [path]", options: "ilF", min: 1, max: 2, run: runGrep},
+		{name: "import", form: "[-n] [-f|-k] [--no-acl] file|- [target]", options: "nfkA", min: 1, max: 2, run: runImport,
+			long: copyOptions, check: checkPolicy},
+		{name: "mv", form: "[-n] source target", options: "n", min: 2, max: 2, run: runMove,
+			long: map[string]string{"--dry-run": "-n"}},
+		{name: "tree", form: "[-d depth] [path]", options: "d:", max: 1, run: runTree},
+		{name: "watch", form: "[-f] [-R] [-d] path", options: "fRd", min: 1, max: 1, run: runWatch},
 	}
 }
 

@@ -23,11 +23,11 @@ func TestAnswerTooLarge(t *testing.T) {
 		client, both string
 		want         int
 	}{
-		{"", "", zk.DefaultMaxReply},
-		{"-Xmx1g -Djute.maxbuffer=17825792", "", 17 << 20},
-		{"-Djute.maxbuffer=17825792", "-Djute.maxbuffer=0x1200000", 18 << 20}, // zkCli.sh puts JVMFLAGS last
-		{"-Djute.maxbuffer=4194304", "", zk.DefaultMaxReply},                  // larger than zkCli's own, smaller than ours
-		{"-Djute.maxbuffer=much", "", zk.DefaultMaxReply},
+		{"", "", 256 << 20},
+		{"-Xmx1g -Djute.maxbuffer=285212672", "", 272 << 20},
+		{"-Djute.maxbuffer=285212672", "-Djute.maxbuffer=0x12000000", 288 << 20}, // zkCli.sh puts JVMFLAGS last
+		{"-Djute.maxbuffer=4194304", "", 256 << 20},                              // larger than zkCli's own, smaller than ours
+		{"-Djute.maxbuffer=much", "", 256 << 20},
 	} {
 		t.Setenv("CLIENT_JVMFLAGS", tc.client)
 		t.Setenv("JVMFLAGS", tc.both)

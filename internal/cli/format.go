@@ -5,10 +5,10 @@ package cli
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
+	"paddock/internal/subtree"
 	"paddock/zk"
 )
 
@@ -38,29 +38,9 @@ func listOf(names []string) string {
 	return "[" + strings.Join(sorted(names), ", ") + "]"
 }
 
-type permLetter struct {
-	letter byte
-	bit    int32
-}
-
-// permLetters are the permissions in the order they are printed.
-var permLetters = []permLetter{
-	{'c', zk.PermCreate}, {'d', zk.PermDelete}, {'r', zk.PermRead}, {'w', zk.PermWrite}, {'a', zk.PermAdmin},
-}
-
-func permString(perms int32) string {
-	var b []byte
-	for _, p := range permLetters {
-		if perms&p.bit != 0 {
-			b = append(b, p.letter)
-		}
-	}
-	return string(b)
-}
-
 func aclLines(acl []zk.ACL) (lines []string) {
 	for _, a := range acl {
-		lines = append(lines, "'"+a.Scheme+",'"+a.ID, ": "+permString(a.Perms))
+		lines = append(lines, "'"+a.Scheme+",'"+a.ID, ": "+subtree.PermLetters(a.Perms))
 	}
 	return lines
 }
@@ -83,13 +63,13 @@ func parseACL(text string, warn func(format string, args ...any)) ([]zk.ACL, err
 		}
 		a := zk.ACL{Scheme: entry[:first], ID: entry[first+1 : last]}
 		for _, letter := range entry[last+1:] {
-			i := slices.IndexFunc(permLetters, func(p permLetter) bool { return rune(p.letter) == letter })
-			if i < 0 {
+			bit := subtree.PermBit(letter)
+			if bit == 0 {
 				warn("Unknown perm type: %c (there are c, d, r, w and a)", letter)
 				ok = false
 				continue
 			}
-			a.Perms |= permLetters[i].bit
+			a.Perms |= bit
 		}
 		acl = append(acl, a)
 	}

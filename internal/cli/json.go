@@ -12,6 +12,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"paddock/internal/subtree"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -86,7 +87,7 @@ func statJSON(s zk.Stat) object {
 func aclJSON(acl []zk.ACL) []object {
 	list := make([]object, len(acl))
 	for i, a := range acl {
-		list[i] = object{"scheme": a.Scheme, "id": a.ID, "perms": permString(a.Perms)}
+		list[i] = object{"scheme": a.Scheme, "id": a.ID, "perms": subtree.PermLetters(a.Perms)}
 	}
 	return list
 }

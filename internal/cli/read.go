@@ -5,7 +5,6 @@ package cli
 import (
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -67,50 +66,6 @@ func runLs(ctx context.Context, s *shell, a *arguments) error {
 		return err
 	}
 	return s.waitFor(ctx, watch)
-}
-
-// errUnlisted reports that a walk skipped part of the subtree.
-var errUnlisted = badf("Some of the subtree could not be listed!")
-
-// walk calls visit for path and all below it, in zkCli's order: the children of a znode,
-// sorted, and then what is below each of them. It skips znodes that are deleted meanwhile.
-// It reports znodes whose children may not be listed, and continues.
-func (s *shell) walk(ctx context.Context, path string, visit func(string) error) error {
-	names, err := s.c.Children(ctx, path)
-	if err != nil {
-		return err
-	}
-	if err := visit(path); err != nil {
-		return err
-	}
-	return s.walkBelow(ctx, strings.TrimSuffix(path, "/"), names, visit)
-}
-
-func (s *shell) walkBelow(ctx context.Context, parent string, names []string, visit func(string) error) (unlisted error) {
-	slices.Sort(names)
-	for _, name := range names {
-		if err := visit(parent + "/" + name); err != nil {
-			return err
-		}
-	}
-	for _, name := range names {
-		path := parent + "/" + name
-		below, err := s.c.Children(ctx, path)
-		if err == nil {
-			err = s.walkBelow(ctx, path, below, visit)
-		}
-		switch {
-		case err == nil || errors.Is(err, zk.ErrNoNode):
-		case errors.Is(err, zk.ErrNoAuth):
-			s.printError(err)
-			unlisted = errUnlisted
-		case err == errUnlisted:
-			unlisted = err
-		default:
-			return err
-		}
-	}
-	return unlisted
 }
 
 func runGet(ctx context.Context, s *shell, a *arguments) error {

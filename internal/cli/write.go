@@ -5,11 +5,8 @@ package cli
 import (
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"paddock/proto"
@@ -116,47 +113,6 @@ func runDelete(ctx context.Context, s *shell, a *arguments) error {
 		version = int32(n)
 	}
 	return s.done(a, s.c.Delete(ctx, a.word(0), version))
-}
-
-// deleteBatch is how many znodes deleteall removes in one transaction.
-const deleteBatch = 1000
-
-func runDeleteAll(ctx context.Context, s *shell, a *arguments) error {
-	batch, err := a.number('b', deleteBatch)
-	if err != nil {
-		return err
-	}
-	if batch < 1 {
-		return badf("-b argument must be greater than zero")
-	}
-	var paths []string
-	err = s.walk(ctx, a.word(0), func(p string) error {
-		paths = append(paths, p)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	slices.Reverse(paths) // children before parents
-	failed := false
-	for part := range slices.Chunk(paths, int(batch)) {
-		ops := make([]zk.Op, len(part))
-		for i, p := range part {
-			ops[i] = zk.DeleteOp(p, zk.AnyVersion)
-		}
-		if _, err := s.c.Multi(ctx, ops...); err != nil {
-			failed = true
-			s.printError(err)
-			var e *zk.Error
-			if !errors.As(err, &e) || !strings.Contains(e.Op, "[") {
-				break // the error is not about one znode, so the next batch would fail too
-			}
-		}
-	}
-	if failed {
-		return badf("Failed to delete some node(s) in the subtree!")
-	}
-	return nil
 }
 
 func runSetACL(ctx context.Context, s *shell, a *arguments) error {
