@@ -200,9 +200,9 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 	}
 	if cmd.wholeTree {
 		// The command needs znodes outside the chroot, and prints full paths.
-		if servers, chroot, found := strings.Cut(s.servers, "/"); found && chroot != "" {
+		if servers, chroot, _ := zk.ParseServers(s.servers); chroot != "" {
 			whole := *s
-			whole.servers, whole.base, whole.c = servers, "/"+chroot, nil
+			whole.servers, whole.base, whole.c = strings.Join(servers, ","), chroot, nil
 			whole.session = session{closed: s.closed, added: s.added}
 			defer whole.close()
 			s = &whole

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"paddock/internal/servertest"
 )
 
 func TestJSON(t *testing.T) {
@@ -47,5 +49,15 @@ func TestJSON(t *testing.T) {
 		`"ephemeralOwner":"0x0","mZxid":"0x0","mtime":0,"numChildren":2,"pZxid":"0x0"}}` + "\n--json\n"
 	if stdout, _, _ := lines(t.Context(), "stat --json /zookeeper\nset /a -- --json\nget /a", "-server", addr); stdout != want {
 		t.Errorf("--json for one command: %s", stdout)
+	}
+}
+
+func TestReconfigJSON(t *testing.T) {
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: map[string]string{"reconfigEnabled": "true", "skipACL": "yes"}})
+	e.Start(1, 2)
+	stdout, stderr, _ := lines(t.Context(), "reconfig -remove 1\nreconfig -remove 3", "--json", "-server", e.Addr(e.Leader()))
+	if !strings.HasPrefix(stdout, `{"config":"server.1=`) || strings.Contains(stdout, "server.3") ||
+		!strings.Contains(stderr, "No quorum of new config is connected") {
+		t.Errorf("stdout %s, stderr %s", stdout, stderr)
 	}
 }

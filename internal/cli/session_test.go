@@ -90,6 +90,13 @@ func TestRedoAndOldNames(t *testing.T) {
 	}
 }
 
+func TestQuotaUnderRepeatedChroot(t *testing.T) {
+	server := serverWith(t, "create /app\ncreate /app/q\nsetquota -n 7 /app/q") + "/app"
+	if stdout, stderr, _ := paddock(t.Context(), "-server", server+","+server, "listquota", "/q"); !strings.Contains(stdout, "count=7") {
+		t.Errorf("stdout %q, stderr %q", stdout, stderr)
+	}
+}
+
 func TestStopOnError(t *testing.T) {
 	if stdout, _, status := lines(t.Context(), "help close\nnosuch\nversion", "-stop-on-error"); stdout != "close\n" || status != exitUnknown {
 		t.Errorf("status %d, stdout %q", status, stdout)
