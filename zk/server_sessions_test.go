@@ -114,3 +114,22 @@ func TestManyCallers(t *testing.T) {
 	}
 	t.Logf("%d sure, %d unsure, %d there", sure.Load(), unsure.Load(), n)
 }
+
+// A server must accept the syncs of a lease, also from a client whose chroot does not exist.
+func TestLeaseIsRenewed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("outlasts a lease in real time")
+	}
+	t.Parallel()
+	c := connect(t, servertest.Addr(t)+"/missing", zk.WithSessionTimeout(4*time.Second))
+	lease, release, err := c.Lease(testContext(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer release()
+	select {
+	case <-lease.Done():
+		t.Error("the lease ended while the server was up")
+	case <-time.After(c.SessionTimeout() * 3 / 4):
+	}
+}
