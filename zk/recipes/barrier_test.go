@@ -89,7 +89,7 @@ func TestDoubleBarrierServesManySteps(t *testing.T) {
 	const size = 4
 	calm(t, func(w *world) {
 		var arrived, finished [50]atomic.Int32
-		for range size {
+		for member := range size {
 			w.spawn(func(c *zk.Client) error {
 				b := NewDoubleBarrier(c, "/b", size)
 				for step := range len(arrived) {
@@ -97,6 +97,9 @@ func TestDoubleBarrierServesManySteps(t *testing.T) {
 					w.must(b.Enter(w.ctx))
 					all := arrived[step].Load() == size
 					finished[step].Add(1)
+					if member == 0 { // stalls at a different point of each Leave, while the others go on
+						time.AfterFunc(time.Duration(step)*200*time.Microsecond, func() { w.stop(c, 100*time.Millisecond) })
+					}
 					w.must(b.Leave(w.ctx))
 					if !all || finished[step].Load() != size {
 						w.t.Errorf("a member ran ahead in step %d", step)

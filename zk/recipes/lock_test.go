@@ -230,3 +230,21 @@ func TestBlocker(t *testing.T) {
 		t.Error("the last number, which a server repeats, is accepted")
 	}
 }
+
+func TestLockWithTooManyChildrenLeavesNoZnode(t *testing.T) {
+	calm(t, func(w *world) {
+		w.must(newBase(w.admin, "/", nil).ensure(w.ctx, "/app/l/"+strings.Repeat("x", 1000), nil))
+		c, err := zk.Connect(w.ctx, w.server.Addr()+"/app", zk.WithDialer((&proxy{w: w}).dial), zk.WithMaxReply(500))
+		w.must(err)
+		defer c.Close()
+		duringCreate, cancel := context.WithTimeout(w.ctx, time.Microsecond)
+		defer cancel()
+		for _, ctx := range []context.Context{duringCreate, w.ctx} {
+			_, err := NewLock(c, "/l").Acquire(ctx)
+			if _, tooLarge := errors.AsType[*zk.ReplyTooLargeError](err); tooLarge != (ctx == w.ctx) {
+				w.t.Errorf("Acquire: %v", err)
+			}
+			w.wantContenders("/app/l")
+		}
+	})
+}

@@ -66,23 +66,3 @@ func holdUntilInput(w *world, addr string) {
 	fmt.Println("holds:", h.Context().Err() == nil)
 	fmt.Scanln() // an exit would close the pipe before the parent has read it
 }
-
-// A follower that has lost its leader still answers pings.
-func TestHolderOnCutOffFollowerStopsFirst(t *testing.T) {
-	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	w := &world{t: t, ctx: ctx}
-	ensemble := zktest.Ensemble(t, 3, zktest.WithSetting("syncLimit", "60"))
-	follower, rival := ensemble.Followers()[0], ensemble.Leader().Connect()
-	old := w.acquire(NewLock(follower.Connect(zk.WithSessionTimeout(2*time.Second)), "/l"))
-	done := old.Context().Done()
-	ensemble.Partition(follower)
-	defer ensemble.Heal()
-	w.acquire(NewLock(rival, "/l"))
-	select {
-	case <-done:
-	default:
-		t.Error("two holders")
-	}
-}

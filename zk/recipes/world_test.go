@@ -21,7 +21,7 @@ var mixes = flag.Int("mixes", 30, "random schedules with several faults, for eac
 
 const sessionTimeout = 6 * time.Second
 
-// A schedule says what goes wrong in one run.
+// A schedule says what goes wrong in one run. UUIDs and the order of goroutines still vary.
 type schedule struct {
 	seed   uint64        // of the latencies
 	faults map[int]fault // by the number of the message, counted over all clients

@@ -5,7 +5,6 @@ package recipes
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"paddock/zk"
@@ -58,8 +57,8 @@ func (b base) ensure(ctx context.Context, path string, data []byte) error {
 	})
 }
 
-// createProtected creates exactly one znode, even if replies are lost. The name
-// in prefix must be unique, so that the znode can be found. A failed call leaves
+// createProtected creates exactly one ephemeral znode, even if replies are lost. The
+// name in prefix must be unique, so that the znode can be found. A failed call leaves
 // no znode behind while the session lasts.
 func (b base) createProtected(ctx context.Context, prefix string, data []byte, flags zk.CreateFlags) (path string, err error) {
 	if err := ctx.Err(); err != nil {
@@ -86,23 +85,21 @@ func (b base) createProtected(ctx context.Context, prefix string, data []byte, f
 	return path, err
 }
 
-// find returns the path of the znode that begins with prefix, or "".
+// find returns the path of the session's ephemeral znode that begins with prefix, or
+// "". It does not list the parent, since that reply may be too large.
 func (b base) find(ctx context.Context, prefix string) (string, error) {
-	dir, start := split(prefix)
-	var names []string
-	err := retry(ctx, func() (err error) {
+	var paths []string
+	err := retryIf(ctx, interrupted, func() (err error) {
 		// A new server may not have applied what the old one forwarded.
-		if err = b.c.Sync(ctx, dir); err == nil {
-			names, err = b.c.Children(ctx, dir)
+		if err = b.c.Sync(ctx, "/"); err == nil {
+			paths, err = b.c.GetEphemerals(ctx, prefix)
 		}
-		return ignore(err, zk.ErrNoNode)
+		return err
 	})
-	for _, name := range names {
-		if strings.HasPrefix(name, start) {
-			return b.at(dir).child(name), nil
-		}
+	if len(paths) == 0 {
+		return "", err
 	}
-	return "", err
+	return paths[0], nil
 }
 
 // children lists dir. A missing dir has no children.
