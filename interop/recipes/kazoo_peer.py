@@ -82,16 +82,36 @@ class Peer:
         return " ".join(sorted(self.party))
 
     def do_register(self, path: str, service: str) -> None:
-        instance = {"name": service, "id": "1", "address": "peer", "port": 81, "payload": "green"}
-        self.client.create(f"{path}/{service}/1", json.dumps(instance).encode(), ephemeral=True, makepath=True)
+        instance = {
+            "name": service,
+            "id": "1",
+            "address": "peer",
+            "port": 81,
+            "payload": "green",
+        }
+        self.client.create(
+            f"{path}/{service}/1",
+            json.dumps(instance).encode(),
+            ephemeral=True,
+            makepath=True,
+        )
 
     def do_discover(self, path: str, service: str) -> str:
         words = []
-        self.client.ensure_path(f"{path}/{service}")  # the server deletes an empty container
+        self.client.ensure_path(
+            f"{path}/{service}"
+        )  # the server deletes an empty container
         for name in self.client.get_children(f"{path}/{service}"):
             instance = json.loads(self.client.get(f"{path}/{service}/{name}")[0])
-            uri = "".join(str(instance[p["value"]]) if p["variable"] else p["value"] for p in instance["uriSpec"]["parts"])
-            words += [uri, instance["payload"], json.dumps(instance.get("enabled", True))]
+            uri = "".join(
+                str(instance[p["value"]]) if p["variable"] else p["value"]
+                for p in instance["uriSpec"]["parts"]
+            )
+            words += [
+                uri,
+                instance["payload"],
+                json.dumps(instance.get("enabled", True)),
+            ]
         return " ".join(words)
 
 
