@@ -61,7 +61,7 @@ func (s *Server) DataDir() string {
 }
 
 // Kill ends the server as kill -9 does: its connections end without another byte. The data
-// stays. The port stays reserved, and resets each new connection.
+// stays. The port refuses connections, and the system does not assign it to another program.
 func (s *Server) Kill() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

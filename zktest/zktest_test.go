@@ -95,11 +95,18 @@ func TestSettings(t *testing.T) {
 }
 
 func TestKilledServerKeepsItsPort(t *testing.T) {
-	s := zktest.Start(t)
+	s, other := zktest.Start(t), zktest.Start(t)
 	s.Kill()
-	if ln, err := net.Listen("tcp", s.Addr()); err == nil {
-		ln.Close()
-		t.Error("another program could take the port")
+	if c, err := s.Dial(t.Context(), s.Addr()); err == nil {
+		c.Close()
+		t.Error("the port accepts connections")
+	}
+	from, err := net.ResolveTCPAddr("tcp", s.Addr())
+	must(t, err)
+	if c, err := (&net.Dialer{LocalAddr: from}).Dial("tcp", other.Addr()); err == nil {
+		if c.Close(); runtime.GOOS == "linux" { // other systems may grant a port that is asked for
+			t.Error("another socket could take the port")
+		}
 	}
 }
 

@@ -26,6 +26,11 @@ func (n *Network) Host(id int) *Host { return &Host{net: n, id: id} }
 func (h *Host) Close() {
 	h.net.mu.Lock()
 	h.closed = true
+	for _, l := range h.net.listeners {
+		if l.host == h && l.socket != nil {
+			l.socket.Close()
+		}
+	}
 	h.net.mu.Unlock()
 	for _, c := range h.net.allConns() {
 		if c.host == h {
@@ -52,12 +57,20 @@ func (h *Host) Listen(addr string) (net.Listener, error) {
 
 // ListenForClients is like Listen, but also opens a socket if the network has them.
 func (h *Host) ListenForClients(addr string) (net.Listener, error) {
-	if port, err := portOf(addr); err == nil && h.net.withSockets {
-		if _, err := h.net.expose(port); err != nil {
-			return nil, err
-		}
+	ln, err := h.Listen(addr)
+	if err != nil || !h.net.withSockets {
+		return ln, err
 	}
-	return h.Listen(addr)
+	l := ln.(*listener)
+	socket, err := h.net.expose(l.port)
+	if err != nil {
+		l.Close()
+		return nil, err
+	}
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	l.socket = socket
+	return l, nil
 }
 
 // Dial connects to a port. It waits while a partition is in the way.
@@ -114,6 +127,7 @@ type listener struct {
 	port    int
 	changed *sync.Cond
 	backlog []*Conn
+	socket  net.Listener // may be nil
 }
 
 func (l *listener) Addr() net.Addr { return loopback(l.port) }
@@ -140,6 +154,9 @@ func (l *listener) Close() error {
 		return net.ErrClosed
 	}
 	delete(n.listeners, l.port)
+	if l.socket != nil {
+		l.socket.Close()
+	}
 	for _, c := range l.backlog {
 		c.update(func() { c.reset = true })
 		delete(n.conns, c)

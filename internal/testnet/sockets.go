@@ -9,25 +9,56 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"paddock/internal/sock"
 )
 
-// expose opens the socket of a port unless it is open, and returns the port; 0 is any.
-// The socket stays until the network closes, so that no other program takes the port
-// while its server is down.
-func (n *Network) expose(port int) (int, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.sockets[port] != nil {
-		return port, nil
-	}
-	ln, err := net.ListenTCP("tcp", loopback(port))
+// reserve returns a port that the system chooses. A connection on that port stays open until
+// the network closes. So the system gives the port to no other program while its server is
+// down, and still refuses connections to it.
+func (n *Network) reserve() (int, error) {
+	ln, err := net.ListenTCP("tcp", loopback(0))
 	if err != nil {
 		return 0, err
 	}
-	port = ln.Addr().(*net.TCPAddr).Port
-	n.sockets[port] = ln
-	n.relays.Go(func() { n.accept(ln, port) })
-	return port, nil
+	defer ln.Close()
+	addr := ln.Addr().(*net.TCPAddr)
+	out, err := net.DialTCP("tcp", nil, addr)
+	if err != nil {
+		return 0, err
+	}
+	in, err := ln.AcceptTCP()
+	if err != nil {
+		out.Close()
+		return 0, err
+	}
+	n.relays.Go(func() {
+		<-n.open.Done()
+		resetSocket(in) // leaves no TIME_WAIT
+		resetSocket(out)
+	})
+	return addr.Port, nil
+}
+
+// expose opens the socket of a port in memory. It tries for a while: a child process that
+// is just starting may still hold the previous socket.
+func (n *Network) expose(port int) (net.Listener, error) {
+	for pause := time.Millisecond; ; pause *= 2 {
+		ln, err := net.ListenTCP("tcp", loopback(port))
+		if err == nil {
+			n.relays.Go(func() { n.accept(ln, port) })
+			return ln, nil
+		}
+		if pause > 2*time.Second || !errors.Is(err, sock.ErrAddrInUse) {
+			return nil, err
+		}
+		time.Sleep(pause)
+	}
+}
+
+func resetSocket(tcp *net.TCPConn) {
+	tcp.SetLinger(0)
+	tcp.Close()
 }
 
 func (n *Network) accept(ln *net.TCPListener, port int) {
@@ -46,10 +77,7 @@ func (n *Network) accept(ln *net.TCPListener, port int) {
 // relay copies between a socket and a port in memory until both directions have ended.
 func (n *Network) relay(tcp *net.TCPConn, port int) {
 	defer tcp.Close()
-	reset := func() {
-		tcp.SetLinger(0)
-		tcp.Close()
-	}
+	reset := func() { resetSocket(tcp) }
 	c, _ := n.clients.connect(tcp.RemoteAddr(), port)
 	if c == nil {
 		reset()

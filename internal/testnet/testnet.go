@@ -26,7 +26,6 @@ type Network struct {
 
 	mu        sync.Mutex // taken before that of a link
 	listeners map[int]*listener
-	sockets   map[int]net.Listener
 	conns     map[*Conn]struct{} // the open ends
 	side      []int              // ids of the hosts on one side of the partition
 	rewired   chan struct{}      // closed and replaced when side changes
@@ -36,7 +35,7 @@ type Network struct {
 
 // New returns an empty network, which the caller must close.
 func New(withSockets bool) *Network {
-	n := &Network{withSockets: withSockets, listeners: map[int]*listener{}, sockets: map[int]net.Listener{},
+	n := &Network{withSockets: withSockets, listeners: map[int]*listener{},
 		conns: map[*Conn]struct{}{}, rewired: make(chan struct{})}
 	n.clients = n.Host(-1)
 	n.open, n.cancel = context.WithCancel(context.Background())
@@ -47,11 +46,6 @@ func New(withSockets bool) *Network {
 func (n *Network) Close() {
 	n.cancel()
 	n.clients.Close()
-	n.mu.Lock()
-	for _, ln := range n.sockets {
-		ln.Close()
-	}
-	n.mu.Unlock()
 	n.relays.Wait()
 }
 
@@ -66,7 +60,7 @@ func (n *Network) Port() int {
 // ClientPort returns an unused port for clients. With sockets the system chooses it.
 func (n *Network) ClientPort() (int, error) {
 	if n.withSockets {
-		return n.expose(0)
+		return n.reserve()
 	}
 	return n.Port(), nil
 }
