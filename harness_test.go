@@ -21,8 +21,8 @@ var ownProcesses = map[string]string{
 	"internal/vfs/frozen_linux_test.go": "thaws a file system",
 }
 
-// Tests start servers through internal/servertest. Nothing else calls server.New, except
-// the program, or leaves a child process running in the background.
+// Tests start servers through internal/servertest, on which zktest builds. Nothing else calls server.New,
+// except the program, or leaves a child process running in the background.
 func TestOnlyServertestStartsServers(t *testing.T) {
 	for _, s := range sources(t) {
 		file := path.Join(s.pkg, s.name)
@@ -44,7 +44,7 @@ func TestOnlyServertestStartsServers(t *testing.T) {
 			inProcess := name == "server.New" || name == "New" && s.pkg == "internal/server"
 			child := name == "os.StartProcess" || starts && (commands[receiver] || makesCommand.MatchString(receiver))
 			if inProcess || child && !exempt {
-				t.Errorf("%s calls %s: use internal/servertest", s.fset.Position(n.Pos()), name)
+				t.Errorf("%s calls %s: use zktest or internal/servertest", s.fset.Position(n.Pos()), name)
 			}
 			return true
 		})

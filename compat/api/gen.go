@@ -28,7 +28,7 @@ import (
 	"strings"
 )
 
-var public = []string{"paddock/auth", "paddock/zk", "paddock/zk/kerberos", "paddock/zk/recipes", "paddock/proto", "paddock/jute"}
+var public = []string{"paddock/auth", "paddock/zk", "paddock/zk/kerberos", "paddock/zk/recipes", "paddock/zktest", "paddock/proto", "paddock/jute"}
 
 // Constants that may get another value: limits and defaults, and states that only this process numbers.
 var tunable = []string{"DefaultSessionTimeout", "DefaultMaxReply", "DefaultMaxBuffer", "NotificationMax", "State"}

@@ -29,6 +29,7 @@ func main() {
 	report("ForgetWatches", forgetWatches(*plain))
 	report("repeated chroots and SRV names", otherConnectStrings())
 	report("Async, Hooks, SetServers and Lease", asyncClient(*plain))
+	report("zktest", serversInATest())
 	report("WithTLS", withTLS(*plain))
 	report("WithSASL", withSASL(*full))
 	report("locks, elections and barriers", lockRecipes(*plain))
