@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"paddock/internal/certs/certtest"
-	"paddock/internal/servertest"
 	"paddock/internal/testport"
 	"paddock/proto"
 	"paddock/zk"
+	"paddock/zktest"
 )
 
 // securedServer starts a server that requires SASL, and returns its two addresses.
@@ -21,7 +21,11 @@ func securedServer(t *testing.T, ca *certtest.CA) (plain, secure string) {
 	settings := ca.Keys("ssl.", ca.Issue("server", certtest.Hosts("127.0.0.1")))
 	settings["secureClientPort"], settings["secureClientPortAddress"] = port, "127.0.0.1"
 	settings["saslUser.bob"], settings["sessionRequireClientSASLAuth"] = "secret", "true"
-	return servertest.Start(t, servertest.Options{Settings: settings}).Addr(), "127.0.0.1:" + port
+	var opts []zktest.Option
+	for key, value := range settings {
+		opts = append(opts, zktest.WithSetting(key, value))
+	}
+	return zktest.Start(t, opts...).Addr(), "127.0.0.1:" + port
 }
 
 func TestIdentitiesAndWatchesSurviveAReconnect(t *testing.T) {

@@ -62,6 +62,9 @@ func (s *Server) DataDir() string {
 
 // Kill ends the server as kill -9 does: its connections end without another byte. The data
 // stays. The port refuses connections, and the system does not assign it to another program.
+//
+// Kill gives the clients up to a second to close their ends, so that a test's next request
+// does not go to the old connection.
 func (s *Server) Kill() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -70,9 +73,14 @@ func (s *Server) Kill() {
 }
 
 func (s *Server) kill() {
+	clients := s.net.Clients(s.ID())
 	s.inner.Unplug() // first, because a write that waits for a slow disk must stay unanswered
 	s.disk.setDelayed(false)
 	s.inner.Kill()
+	deadline := time.Now().Add(time.Second)
+	for _, c := range clients {
+		c.AwaitPeer(deadline)
+	}
 }
 
 // Stop ends the server as SIGTERM does: it answers the requests in flight, and a leader

@@ -110,6 +110,21 @@ func TestKilledServerKeepsItsPort(t *testing.T) {
 	}
 }
 
+func TestKillWaitsForClients(t *testing.T) {
+	for closes, want := range map[time.Duration]time.Duration{time.Second / 2: time.Second / 2, time.Hour: time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			s := zktest.Start(t, zktest.WithoutSockets())
+			c, err := s.Dial(t.Context(), s.Addr())
+			must(t, err)
+			defer time.AfterFunc(closes, func() { c.Close() }).Stop()
+			began := time.Now()
+			if s.Kill(); time.Since(began) != want {
+				t.Errorf("Kill took %v, want %v", time.Since(began), want)
+			}
+		})
+	}
+}
+
 // recorder is a test that keeps its messages, and does not fail.
 type recorder struct {
 	testing.TB

@@ -118,6 +118,16 @@ func (c *Conn) Close() error {
 	return nil
 }
 
+// AwaitPeer waits until the other end is closed, or until deadline. It does not wait on a
+// connection that is held back.
+func (c *Conn) AwaitPeer(deadline time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for !c.peer.closed && !c.held() && time.Until(deadline) > 0 {
+		c.wait(deadline)
+	}
+}
+
 // Reset breaks the connection at both ends. Unread bytes are lost.
 func (c *Conn) Reset() {
 	c.update(func() { c.reset = true })
