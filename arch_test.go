@@ -71,8 +71,9 @@ internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/
 internal/status:
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
+internal/past: proto internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
-cmd/paddock: internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/testnet: internal/sock

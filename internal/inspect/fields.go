@@ -25,7 +25,7 @@ func (t *Tool) txnRecords(txn *proto.Txn) (records [][]any) {
 		if t.path != "" && !slices.ContainsFunc(paths, t.hasPath) {
 			continue
 		}
-		r := []any{"zxid", txn.Zxid.String(), "time", stamp(txn.Time), "session", sessionID(txn.Session), "cxid", txn.Cxid}
+		r := []any{"zxid", txn.Zxid.String(), "time", Stamp(txn.Time), "session", sessionID(txn.Session), "cxid", txn.Cxid}
 		if multi != nil {
 			r = append(r, "multi", i, "failed", failed)
 		}
@@ -41,15 +41,15 @@ func (t *Tool) opFields(op proto.SubTxn) (paths []string, fields []any) {
 	}
 	switch b := op.Body.(type) {
 	case *proto.CreateTxn:
-		return on(b.Path, t.withData(b.Data, "acl", aclList(b.ACL), "ephemeral", b.Ephemeral)...)
+		return on(b.Path, t.withData(b.Data, "acl", ACLList(b.ACL), "ephemeral", b.Ephemeral)...)
 	case *proto.CreateContainerTxn:
-		return on(b.Path, t.withData(b.Data, "acl", aclList(b.ACL))...)
+		return on(b.Path, t.withData(b.Data, "acl", ACLList(b.ACL))...)
 	case *proto.CreateTTLTxn:
-		return on(b.Path, t.withData(b.Data, "acl", aclList(b.ACL), "ttl", b.TTL)...)
+		return on(b.Path, t.withData(b.Data, "acl", ACLList(b.ACL), "ttl", b.TTL)...)
 	case *proto.SetDataTxn:
 		return on(b.Path, t.withData(b.Data, "version", b.Version)...)
 	case *proto.SetACLTxn:
-		return on(b.Path, "acl", aclList(b.ACL), "aversion", b.Version)
+		return on(b.Path, "acl", ACLList(b.ACL), "aversion", b.Version)
 	case *proto.CheckTxn:
 		return on(b.Path, "version", b.Version)
 	case *proto.DeleteTxn:
@@ -72,8 +72,8 @@ func (t *Tool) withData(data []byte, fields ...any) []any {
 	return fields
 }
 
-// aclList returns the entries in the form that the shell's setAcl takes.
-func aclList(acl []proto.ACL) []string {
+// ACLList returns the entries in the form that the shell's setAcl takes.
+func ACLList(acl []proto.ACL) []string {
 	list := make([]string, len(acl))
 	for i, a := range acl {
 		list[i] = a.Scheme + ":" + a.ID + ":"
@@ -86,7 +86,8 @@ func aclList(acl []proto.ACL) []string {
 	return list
 }
 
-func stamp(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
+// Stamp formats the time of a transaction.
+func Stamp(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
 
 // sessionID returns a string, since many readers of JSON round numbers above 2^53.
 func sessionID(id int64) string { return proto.SessionID(id).String() }

@@ -39,13 +39,13 @@ func (f *Filter) SetSession(s string) error {
 
 // SetSince sets the earliest time.
 func (f *Filter) SetSince(s string) (err error) {
-	f.since, err = parseTime(s)
+	f.since, err = ParseTime(s)
 	return err
 }
 
 // SetUntil sets the latest time.
 func (f *Filter) SetUntil(s string) (err error) {
-	f.until, err = parseTime(s)
+	f.until, err = ParseTime(s)
 	return err
 }
 
@@ -97,8 +97,8 @@ type Zxid struct {
 
 // Set parses the flag.
 func (z *Zxid) Set(s string) error {
-	n, err := parseNumber(s, 63)
-	*z = Zxid{proto.Zxid(n), true}
+	n, err := ParseZxid(s)
+	*z = Zxid{n, true}
 	return err
 }
 
@@ -120,7 +120,14 @@ func parseNumber(s string, bits int) (int64, error) {
 	return int64(n), nil
 }
 
-func parseTime(s string) (time.Time, error) {
+// ParseZxid parses a hexadecimal zxid with its 0x.
+func ParseZxid(s string) (proto.Zxid, error) {
+	n, err := parseNumber(s, 63)
+	return proto.Zxid(n), err
+}
+
+// ParseTime parses a time, a date or an age. Without a zone it is local.
+func ParseTime(s string) (time.Time, error) {
 	if ago, err := time.ParseDuration(s); err == nil && ago >= 0 {
 		return time.Now().Add(-ago), nil
 	}

@@ -123,8 +123,8 @@ func (t *Tool) printZnode(s *state, path string, first ...any) error {
 	}
 	st := s.Stat(r)
 	fields := append(first, "type", "znode", "path", path, "czxid", st.Czxid.String(), "mzxid", st.Mzxid.String(),
-		"pzxid", st.Pzxid.String(), "ctime", stamp(st.Ctime), "mtime", stamp(st.Mtime), "version", st.Version,
-		"cversion", st.Cversion, "aversion", st.Aversion, "children", st.NumChildren, "acl", aclList(s.ACL(r)))
+		"pzxid", st.Pzxid.String(), "ctime", Stamp(st.Ctime), "mtime", Stamp(st.Mtime), "version", st.Version,
+		"cversion", st.Cversion, "aversion", st.Aversion, "children", st.NumChildren, "acl", ACLList(s.ACL(r)))
 	owner := s.Persisted(r).EphemeralOwner
 	switch ttl, hasTTL := proto.OwnerTTL(owner); {
 	case hasTTL:

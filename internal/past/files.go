@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package past reads earlier states of the tree, and the changes between them, from the
+// snapshots and logs of a server or a backup (docs/data.md#history).
+//
+// It changes and locks nothing, so a server may be using the files. If they cannot answer
+// exactly, the caller gets an error, a Gap or a warning.
+package past
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"paddock/internal/config"
+	"paddock/internal/progress"
+	"paddock/internal/storage"
+	"paddock/internal/vfs"
+)
+
+// Files are the snapshots and logs of one server or backup. Each call lists them anew.
+type Files struct {
+	DataDir, LogDir string         // LogDir is "" if the logs are in DataDir
+	Config          *config.Config // nil unless Open was given a zoo.cfg
+
+	Progress *progress.Line // may be nil
+	Warn     func(string)   // receives the limits of an answer, each once; may be nil
+
+	warned []string
+}
+
+// Open opens a data directory, "DATADIR,DATALOGDIR", a backup, or the directories of a zoo.cfg.
+func Open(name string) (*Files, error) {
+	f := &Files{DataDir: name}
+	info, err := os.Stat(name)
+	switch base := filepath.Base(name); {
+	case err != nil:
+		f.DataDir, f.LogDir, _ = strings.Cut(name, ",")
+	case info.IsDir():
+	case strings.HasPrefix(base, "snapshot.") || strings.HasPrefix(base, "log."):
+		return nil, fmt.Errorf("%s is a single file: name its directory", name)
+	default:
+		if f.Config, err = config.Load(config.Source{File: name, Env: os.Getenv}); err != nil {
+			return nil, fmt.Errorf("%s is neither a directory nor a valid zoo.cfg: %w", name, err)
+		}
+		f.DataDir, f.LogDir = f.Config.DataDir, f.Config.DataLogDir
+	}
+	if _, err := f.list(context.Background()); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+func (f *Files) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); f.Warn != nil && !slices.Contains(f.warned, text) {
+		f.warned = append(f.warned, text)
+		f.Progress.Clear()
+		f.Warn(text)
+	}
+}
+
+// A listing is the files as one call sees them.
+type listing struct {
+	*Files
+	fs              watchedFS
+	snapshots, logs []storage.File // ascending
+}
+
+func (f *Files) list(ctx context.Context) (*listing, error) {
+	l := &listing{Files: f, fs: watchedFS{FS: vfs.OS, ctx: ctx, progress: f.Progress}}
+	src, err := storage.OpenSource(vfs.OS, f.DataDir, f.LogDir)
+	if err != nil {
+		return nil, err
+	}
+	// Snapshots come first: beside a running server, the logs then reach as far as they do.
+	if l.snapshots, err = src.Snapshots(); err != nil {
+		return nil, err
+	}
+	l.snapshots = slices.DeleteFunc(l.snapshots, func(s storage.File) bool { return !s.Usable })
+	if l.logs, err = src.Logs(); err != nil {
+		return nil, err
+	}
+	if len(l.logs)+len(l.snapshots) == 0 {
+		return nil, fmt.Errorf("%s has no snapshots and no logs", f.DataDir)
+	}
+	if len(l.logs) == 0 {
+		f.warn("%s has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)", cmp.Or(f.LogDir, f.DataDir))
+	}
+	return l, nil
+}
+
+// watchedFS counts the bytes that are read, and fails when its context ends.
+type watchedFS struct {
+	vfs.FS
+	ctx      context.Context
+	progress *progress.Line
+	hidden   string // the name of a file that ReadDir leaves out
+}
+
+func (w watchedFS) ReadDir(dir string) ([]vfs.Info, error) {
+	list, err := w.FS.ReadDir(dir)
+	return slices.DeleteFunc(list, func(i vfs.Info) bool { return i.Name == w.hidden }), err
+}
+
+func (w watchedFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	f, err := w.FS.OpenFile(name, flag, perm)
+	if err != nil {
+		return nil, err
+	}
+	return watchedFile{f, w}, nil
+}
+
+type watchedFile struct {
+	vfs.File
+	fs watchedFS
+}
+
+func (f watchedFile) Read(p []byte) (int, error) { return f.count(f.File.Read(p)) }
+
+func (f watchedFile) ReadAt(p []byte, off int64) (int, error) { return f.count(f.File.ReadAt(p, off)) }
+
+func (f watchedFile) count(n int, err error) (int, error) {
+	if err := f.fs.ctx.Err(); err != nil {
+		return 0, err
+	}
+	f.fs.progress.Add(int64(n))
+	return n, err
+}

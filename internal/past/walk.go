@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package past
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"paddock/internal/storage"
+	"paddock/proto"
+)
+
+// A step leads from one Point to the next that the files know.
+type step struct {
+	from, to Point
+	txn      *proto.Txn // nil if only a snapshot has the new state; valid during the call
+	gap      bool       // the logs lack changes between the two
+}
+
+// errStop ends a walk early, without an error.
+var errStop = errors.New("no more steps are needed")
+
+// A walker merges logs and snapshots into one sequence of steps.
+type walker struct {
+	*listing
+	each    func(step) error
+	at      Point
+	ahead   []storage.File // snapshots that it has not passed
+	damaged error          // of a log since the last step
+}
+
+// walk calls each for the steps from the zero Point on. It skips the logs that end before
+// start, which shows as gaps before start.
+func (l *listing) walk(start Moment, each func(step) error) error {
+	w := &walker{listing: l, each: each, ahead: l.snapshots}
+	err := w.run(l.logsFrom(start))
+	if err == errStop {
+		err = nil
+	}
+	return cmp.Or(l.fs.ctx.Err(), err)
+}
+
+// logsFrom returns the log that has the last transaction of m, and all later ones.
+func (l *listing) logsFrom(m Moment) []storage.File {
+	first, quiet := 0, l.fs
+	quiet.progress = nil
+	for i, f := range l.logs {
+		var head Point
+		storage.ScanLog(quiet, f.Path, func(e storage.Entry) error { // the walk reports damage that matters
+			if t, err := e.Txn(); err == nil {
+				head = pointOf(&t)
+			}
+			return errStop
+		}, nil)
+		if !head.logged {
+			continue
+		}
+		if !m.includes(head) {
+			break
+		}
+		first = i
+	}
+	return l.logs[first:]
+}
+
+func (w *walker) run(logs []storage.File) error {
+	var size int64
+	for _, f := range logs {
+		size += f.Size
+	}
+	w.Progress.Start("reading logs", size, "bytes")
+	defer w.Progress.Clear()
+	for _, f := range logs {
+		if err := w.readLog(f.Path); err != nil {
+			return err
+		}
+	}
+	if err := w.snapshotsBefore(storage.Latest); err != nil {
+		return err
+	}
+	return w.damaged // the end of history is unknown
+}
+
+// readLog notes damage and returns nil, since later files may still answer the question.
+func (w *walker) readLog(path string) error {
+	var t proto.Txn
+	var stopped error
+	_, err := storage.ScanLog(w.fs, path, func(e storage.Entry) (err error) {
+		if e.Zxid <= w.at.Zxid { // Apache's 3.8 can log transactions twice
+			return nil
+		}
+		if t, err = e.Txn(); err != nil {
+			return &storage.CorruptError{File: path, Offset: e.Offset, What: "transaction " + e.Zxid.String(), Err: err}
+		}
+		if stopped = w.snapshotsBefore(t.Zxid); stopped == nil {
+			stopped = w.move(pointOf(&t), &t, !w.continuesWith(t.Zxid))
+		}
+		return stopped
+	}, nil)
+	if _, corrupt := errors.AsType[*storage.CorruptError](err); stopped == nil && (corrupt || errors.Is(err, fs.ErrNotExist)) {
+		w.damaged = fmt.Errorf("a log cannot be read: %w", err)
+		return w.fs.ctx.Err()
+	}
+	return err
+}
+
+// continuesWith reports whether transaction z directly follows w.at.
+func (w *walker) continuesWith(z proto.Zxid) bool {
+	last := w.at.Zxid
+	if last == 0 && z.Epoch() > 1 && (len(w.snapshots) == 0 || w.snapshots[0].Zxid != 0) {
+		return false // earlier epochs were purged
+	}
+	return z == last+1 || z.Epoch() > last.Epoch() && z.Counter() == 1 && w.damaged == nil
+}
+
+// snapshotsBefore steps to the snapshots whose transactions are in no log. They came from
+// a leader, a restore or a backup, or their logs are gone.
+func (w *walker) snapshotsBefore(z proto.Zxid) error {
+	for ; len(w.ahead) > 0 && w.ahead[0].Zxid < z; w.ahead = w.ahead[1:] {
+		f := w.ahead[0]
+		if f.Zxid <= w.at.Zxid {
+			continue
+		}
+		to, gap := Point{Zxid: f.Zxid, Time: w.at.Time}, !w.onlyBeginsEpoch(f.Zxid)
+		if gap {
+			// The state is at least as old as its file, even after a copy.
+			info, err := os.Stat(f.Path)
+			if err != nil {
+				return err
+			}
+			to.Time = info.ModTime()
+		}
+		if err := w.move(to, nil, gap); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// onlyBeginsEpoch reports whether the snapshot z has the tree of w.at under a new leader's zxid.
+func (w *walker) onlyBeginsEpoch(z proto.Zxid) bool {
+	if z.Counter() != 0 {
+		return false
+	}
+	var digests [2]uint64
+	for i, p := range []Point{w.at, {Zxid: z}} {
+		if digests[i] = p.digest; !p.hasDigest {
+			s, err := w.load(p, "")
+			if err != nil {
+				return false
+			}
+			digests[i] = s.digest
+			s.Close()
+		}
+	}
+	return digests[0] == digests[1]
+}
+
+func (w *walker) move(to Point, t *proto.Txn, gap bool) error {
+	if w.damaged != nil && gap {
+		w.warn("%v", w.damaged)
+	}
+	from := w.at
+	w.at, w.damaged = to, nil
+	return w.each(step{from, to, t, gap})
+}
