@@ -73,7 +73,8 @@ internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
 internal/past: proto internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
-cmd/paddock: internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+internal/backup: proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs
+cmd/paddock: internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/testnet: internal/sock
@@ -126,6 +127,7 @@ var pure = []string{"internal/quorum", "internal/zab"}
 var mayStart = map[string]string{
 	"cmd/paddock askWord":            "an end of the context ends the wait for an answer",
 	"cmd/paddock startUnlessStopped": "the start, so that a signal can end it",
+	"cmd/paddock unpackInput":        "reads standard input, while an interrupt ends the wait",
 	"cmd/paddock runServer":          "processors follow the load, the collector follows the limits",
 	"cmd/paddock serverSignals":      "SIGQUIT and SIGHUP",
 

@@ -68,6 +68,11 @@ func Run(command Command, opt Options, args []string, stdout, stderr io.Writer) 
 	return cmp.Or(buf.Flush(), adviseOnKind(err))
 }
 
+// PrintRecord writes one record of keys and values, in the format of this package's commands.
+func PrintRecord(w io.Writer, json bool, fields ...any) error {
+	return Run(func(t *Tool, _ []string) error { return t.print(fields...) }, Options{JSON: json}, nil, w, nil)
+}
+
 // adviseOnKind replaces the advice to empty the directory if a file has the wrong magic number.
 // Most often the file is intact, and the command is the wrong one.
 func adviseOnKind(err error) error {

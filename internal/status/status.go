@@ -50,7 +50,7 @@ func check(addr string, ask Ask) line {
 	if err != nil {
 		return line{state: down, reason: err.Error()}
 	}
-	l := line{state: notReady, mode: field(text, "Mode"), zxid: field(text, "Zxid")}
+	l := line{state: notReady, mode: Field(text, "Mode"), zxid: Field(text, "Zxid")}
 	switch {
 	case strings.Contains(text, "not currently serving requests"):
 		l.reason = "it is not serving requests"
@@ -58,7 +58,7 @@ func check(addr string, ask Ask) line {
 		return line{state: down, reason: "no answer to srvr: this is not a client port, or it requires TLS, or it has too many connections"}
 	case l.mode == "read-only":
 		l.reason = "it has no leader"
-	case !strings.Contains(field(text, "Zookeeper version"), "-paddock-"):
+	case !strings.Contains(Field(text, "Zookeeper version"), "-paddock-"):
 		l.state = ready // Apache's server logs a warning for a word that it does not know
 	default:
 		if l.reason = askReady(addr, ask); l.reason == "" {
@@ -75,11 +75,11 @@ func askReady(addr string, ask Ask) (reason string) {
 	if err != nil {
 		return err.Error()
 	}
-	return field(text, "not ready")
+	return Field(text, "not ready")
 }
 
-// field returns the value of the line "name: value", or "".
-func field(text, name string) string {
+// Field returns the value of the line "name: value", or "".
+func Field(text, name string) string {
 	for l := range strings.Lines(text) {
 		if value, ok := strings.CutPrefix(l, name+": "); ok {
 			return strings.TrimSpace(value)

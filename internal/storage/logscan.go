@@ -113,7 +113,7 @@ func (s *logScan) count(e Entry) {
 		s.done.First = e.Zxid
 	}
 	s.done.Entries++
-	s.done.Last, s.done.Offset = e.Zxid, e.Offset+int64(entryHead+len(e.Payload)+entryTail)
+	s.done.Last, s.done.Offset = e.Zxid, e.End()
 }
 
 // entryWithBadSum returns the next entry if only its checksum is wrong.

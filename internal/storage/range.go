@@ -55,7 +55,7 @@ func (s *Store) ProbeLog(z proto.Zxid, sizeFactor float64) (LogProbe, error) {
 			}
 		}
 		last = e.Zxid
-		if sizeFactor > 0 && before+e.Offset+int64(entryHead+len(e.Payload)+entryTail) > limit {
+		if sizeFactor > 0 && before+e.End() > limit {
 			return errUnusable
 		}
 		return nil

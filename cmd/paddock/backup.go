@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/backup"
+	"paddock/internal/cli"
+	"paddock/internal/inspect"
+	"paddock/internal/past"
+	"paddock/internal/progress"
+	"paddock/internal/server"
+	"paddock/internal/vfs"
+	"paddock/proto"
+)
+
+// backupFlags are those of paddock backup.
+type backupFlags struct {
+	backup.Options
+	from     *string
+	server   string
+	after    *proto.Zxid
+	json     bool
+	settings *cli.Settings
+}
+
+func backupCommand() *cobra.Command {
+	var b backupFlags
+	cmd := &cobra.Command{
+		Use:   "backup DIR|-",
+		Short: "copy a server's committed data, or what is new since the last backup",
+		Long: `Copy the snapshots and logs of a server, which may be running, up to its last committed
+transaction. If DIR has a backup already, add what it lacks. With -, write a tar archive
+to standard output, and the report to standard error.
+
+A member of an ensemble must be serving: the command asks it what is committed.
+The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
+		Example: `  paddock backup --from /etc/zookeeper/zoo.cfg /var/backups/zookeeper
+  ssh zk1 paddock backup --from /etc/zookeeper/zoo.cfg - | gzip > zookeeper.tar.gz`,
+		Args: b.check,
+		RunE: func(cmd *cobra.Command, args []string) error { return plainInterrupt(b.run(cmd.Context(), args[0])) },
+	}
+	var tls flag.FlagSet
+	b.from, b.settings = fromFlag(cmd), cli.NewSettings(&tls)
+	f := cmd.Flags()
+	f.AddGoFlagSet(&tls)
+	f.StringVar(&b.server, "server", "", "the client port of the member that has these files, as `HOST:PORT` (default: from zoo.cfg)")
+	f.BoolVar(&b.Uncommitted, "uncommitted", false, "copy a stopped member's whole log, though its end may not be committed")
+	f.BoolVar(&b.Newest, "newest", false, "leave out the history before the server's newest snapshot")
+	f.BoolVar(&b.Fast, "fast", false, "do not pause for the server")
+	f.BoolVar(&b.json, "json", false, "print the report as JSON")
+	f.Func("after", "with -: continue an archive that ends at this `ZXID`", func(s string) error {
+		z, err := inspect.ParseZxid(s)
+		b.after = &z
+		return err
+	})
+	return cmd
+}
+
+func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
+	switch {
+	case len(args) != 1 || args[0] == "":
+		return errors.New("usage: " + cmd.UseLine())
+	case args[0] != "-" && b.after != nil:
+		return errors.New("--after is for archives: a backup in a directory continues by itself")
+	case args[0] == "-" && progress.New(os.Stdout) != nil:
+		return errors.New("standard output is a terminal: redirect the archive")
+	}
+	return nil
+}
+
+func (b *backupFlags) run(ctx context.Context, to string) error {
+	files, err := openFiles(*b.from)
+	if err != nil {
+		return err
+	}
+	b.FS, b.DataDir, b.LogDir, b.Progress = vfs.OS, files.DataDir, files.LogDir, files.Progress
+	defer b.settings.Close()
+	if err := b.settings.Load(os.Stderr); err != nil {
+		return &exitError{2, err}
+	}
+	b.Srvr = func() (string, error) { return b.askSrvr(ctx, files) }
+	var r backup.Result
+	report := os.Stdout
+	if to == "-" {
+		endOnSignals() // a write to a pipe may block, and there is nothing to clean up
+		report = os.Stderr
+		r, err = backup.ToStream(ctx, b.Options, os.Stdout, b.after)
+	} else {
+		r, err = b.toDir(ctx, to)
+	}
+	if err != nil {
+		return err
+	}
+	for _, text := range r.Warnings {
+		files.Warn(text)
+	}
+	kind := "incremental"
+	if r.Full {
+		kind = "full"
+	}
+	return inspect.PrintRecord(report, b.json, "backup", kind, "first", r.First.String(), "last", r.Last.String(),
+		"snapshots", r.Snapshots, "transactions", r.Transactions, "bytes", r.Bytes)
+}
+
+func (b *backupFlags) toDir(ctx context.Context, dir string) (backup.Result, error) {
+	abs, _ := filepath.Abs(dir)
+	if isData, _ := vfs.Exists(vfs.OS, filepath.Join(dir, "version-2")); isData || filepath.Base(abs) == "version-2" {
+		return backup.Result{}, fmt.Errorf("%s is a server's directory: the argument names the backup, and --from the server", dir)
+	}
+	unlock, err := claimDir(dir)
+	if err != nil {
+		return backup.Result{}, err
+	}
+	defer unlock()
+	return backup.ToDir(ctx, b.Options, dir)
+}
+
+func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (string, error) {
+	addr, secure := b.server, b.settings.TLS()
+	if cfg := files.Config; cfg != nil && secure != nil {
+		addr = cmp.Or(addr, cfg.Secure.Addr, cfg.ClientAddr)
+	} else if cfg != nil {
+		addr = cmp.Or(addr, cfg.ClientAddr)
+	}
+	if addr == "" {
+		return "", errors.New("name its client port with --server")
+	}
+	if addr[0] == ':' {
+		addr = "localhost" + addr
+	}
+	return askWord(ctx, addr, "srvr", secure, 10*time.Second)
+}
+
+// claimDir creates dir, and keeps servers, backups and restores off it until unlock is called.
+func claimDir(dir string) (unlock func(), err error) {
+	if err := backup.MakeDir(dir); err != nil {
+		return nil, err
+	}
+	if unlock, err = server.LockDir(dir); err != nil {
+		err = fmt.Errorf("%w; a backup or a restore takes the same lock", err)
+	}
+	return unlock, err
+}
+
+// plainInterrupt replaces the error of a read or a write that a signal has ended.
+func plainInterrupt(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return errors.New("interrupted: no data was changed")
+	}
+	return err
+}

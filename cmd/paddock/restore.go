@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/backup"
+	"paddock/internal/cli"
+	"paddock/internal/config"
+	"paddock/internal/inspect"
+	"paddock/internal/past"
+	"paddock/internal/progress"
+	"paddock/internal/vfs"
+)
+
+// restoreFlags are those of paddock restore.
+type restoreFlags struct {
+	from     *string
+	at       past.Moment
+	to       string
+	admin    []string
+	auth     string
+	json     bool
+	settings *cli.Settings
+}
+
+func restoreCommand() *cobra.Command {
+	var r restoreFlags
+	cmd := &cobra.Command{
+		Use:   "restore --from SOURCE|- [--at MOMENT] --to TARGET | --admin HOST:PORT,...",
+		Short: "bring back the data as it was at a moment",
+		Long: `Rebuild the tree of a moment from a backup, from a server's own files, or from the archives
+of "paddock backup -" on standard input.
+
+--to writes it into the empty directories of a stopped server. In an ensemble, start that
+server first, and then the others, empty. --admin replaces all data of a running server
+or ensemble. Stop the applications before either.
+
+` + momentHelp + `
+The exit status is 1 if the restore fails, and 2 if the command line is wrong.`,
+		Example: `  paddock restore --from /var/backups/zookeeper --to /etc/zookeeper/zoo.cfg
+  paddock restore --from /var/backups/zookeeper --at 90m --admin zk1:8080,zk2:8080,zk3:8080`,
+		Args: r.check,
+		RunE: func(cmd *cobra.Command, _ []string) error { return r.run(cmd.Context()) },
+	}
+	var tls flag.FlagSet
+	r.from, r.settings = fromFlag(cmd), cli.NewSettings(&tls)
+	f := cmd.Flags()
+	f.AddGoFlagSet(&tls)
+	f.Var(&r.at, "at", "the moment to restore (default: the end of the files)")
+	f.StringVar(&r.to, "to", "", "write to this `TARGET`: a zoo.cfg, a data directory or DATADIR,DATALOGDIR")
+	f.StringSliceVar(&r.admin, "admin", nil, "send the tree to the leader among these admin `SERVERS`: HOST:PORT or URLs")
+	f.StringVar(&r.auth, "auth", "", "the `IDENTITY` for --admin: digest:USER:PASSWORD, x509: or ip: (the default)")
+	f.BoolVar(&r.json, "json", false, "print the report as JSON")
+	return cmd
+}
+
+func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
+	// The default of --from must not replace the data of some other server.
+	if len(args) > 0 || (r.to == "") == (len(r.admin) == 0) || !cmd.Flags().Changed("from") {
+		return errors.New("usage: " + cmd.UseLine())
+	}
+	return nil
+}
+
+func (r *restoreFlags) run(ctx context.Context) error {
+	from := *r.from
+	if from == "-" {
+		dir, err := unpackInput(ctx)
+		defer os.RemoveAll(dir)
+		if err != nil {
+			return plainInterrupt(err)
+		}
+		from = dir
+	}
+	files, err := openFiles(from)
+	if err != nil {
+		return err
+	}
+	restore := r.online
+	if r.to != "" {
+		restore = r.offline
+	}
+	done, err := restore(ctx, files)
+	if err != nil {
+		return plainInterrupt(err)
+	}
+	fields := []any{"restored", done.Zxid.String()}
+	if !done.Time.IsZero() {
+		fields = append(fields, "time", inspect.Stamp(done.Time.UnixMilli()))
+	}
+	fields = append(fields, "znodes", done.Znodes, "sessions", done.Sessions, "digest", fmt.Sprintf("%#x", done.Digest))
+	return inspect.PrintRecord(os.Stdout, r.json, fields...)
+}
+
+// unpackInput unpacks standard input into a temporary directory, which the caller removes.
+func unpackInput(ctx context.Context) (dir string, err error) {
+	if dir, err = os.MkdirTemp("", "paddock-backup-"); err != nil {
+		return "", err
+	}
+	in, out := io.Pipe() // unlike standard input, it can be closed during a read
+	defer context.AfterFunc(ctx, func() { in.Close() })()
+	go func() {
+		_, err := io.Copy(out, os.Stdin)
+		out.CloseWithError(err)
+	}()
+	return dir, backup.Unpack(ctx, vfs.OS, in, dir, progress.New(os.Stderr))
+}
+
+func (r *restoreFlags) offline(ctx context.Context, files *past.Files) (backup.Restored, error) {
+	dataDir, logDir, err := targetDirs(r.to)
+	if err != nil {
+		return backup.Restored{}, err
+	}
+	for _, dir := range slices.Compact([]string{filepath.Clean(dataDir), filepath.Clean(logDir)}) {
+		unlock, err := claimDir(dir)
+		if err != nil {
+			return backup.Restored{}, err
+		}
+		defer unlock()
+	}
+	return backup.RestoreDir(ctx, files, r.at, dataDir, logDir)
+}
+
+// targetDirs returns the directories that the value of --to names. They need not exist.
+func targetDirs(to string) (dataDir, logDir string, err error) {
+	info, err := os.Stat(to)
+	switch {
+	case err == nil && info.IsDir():
+		return to, to, nil
+	case err != nil && filepath.Ext(to) != ".cfg":
+		dataDir, logDir, _ = strings.Cut(to, ",")
+		return dataDir, cmp.Or(logDir, dataDir), nil
+	}
+	cfg, err := config.Load(config.Source{File: to, Env: os.Getenv})
+	if err != nil {
+		return "", "", fmt.Errorf("--to: %w", err)
+	}
+	return cfg.DataDir, cfg.DataLogDir, nil
+}
+
+func (r *restoreFlags) online(ctx context.Context, files *past.Files) (backup.Restored, error) {
+	defer r.settings.Close()
+	if err := r.settings.Load(os.Stderr); err != nil {
+		return backup.Restored{}, &exitError{2, err}
+	}
+	header := strings.TrimSpace(strings.Replace(cmp.Or(r.auth, "ip"), ":", " ", 1))
+	return backup.RestoreOnline(ctx, files, r.at, backup.Admin{Servers: r.admin, Authorization: header, TLS: r.settings.TLS()})
+}
