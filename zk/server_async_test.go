@@ -53,6 +53,9 @@ func TestAsyncOperations(t *testing.T) {
 }
 
 func TestLimitsSayWhatToRaise(t *testing.T) {
+	if testing.Short() {
+		t.Skip("moves 50 MB")
+	}
 	ctx, addr := testContext(t), servertest.Addr(t)
 	c := connect(t, addr)
 	path := home(t, c)
