@@ -71,7 +71,7 @@ func root() *cobra.Command {
 	cmd.AddCommand(containerCommand())
 	cmd.SetVersionTemplate("{{.Version}}\n")
 	cmd.AddCommand(serverCommand(nil), cliCommand(), handOverCommand(), readinessCommand(), versionCommand())
-	cmd.AddCommand(backupCommand(), restoreCommand())
+	cmd.AddCommand(backupCommand(), restoreCommand(), undoCommand())
 	cmd.AddCommand(logCommand(), snapshotCommand(), toolkitCommand())
 	return cmd
 }

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -17,57 +16,69 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/backup"
-	"paddock/internal/cli"
 	"paddock/internal/config"
 	"paddock/internal/inspect"
 	"paddock/internal/past"
 	"paddock/internal/progress"
+	"paddock/internal/undo"
 	"paddock/internal/vfs"
 )
 
 // restoreFlags are those of paddock restore.
 type restoreFlags struct {
-	from     *string
-	at       past.Moment
-	to       string
-	admin    []string
-	auth     string
-	json     bool
-	settings *cli.Settings
+	from  *string
+	at    past.Moment
+	to    string
+	admin []string
+	path  string
+	writeFlags
 }
 
 func restoreCommand() *cobra.Command {
 	var r restoreFlags
 	cmd := &cobra.Command{
-		Use:   "restore --from SOURCE|- [--at MOMENT] --to TARGET | --admin HOST:PORT,...",
+		Use:   "restore --from SOURCE|- [--at MOMENT] --to TARGET | --admin HOST:PORT,... | --path PATH --server HOST:PORT,...",
 		Short: "bring back the data as it was at a moment",
 		Long: `Rebuild the tree of a moment from a backup, from a server's own files, or from the archives
 of "paddock backup -" on standard input.
 
 --to writes it into the empty directories of a stopped server. In an ensemble, start that
 server first, and then the others, empty. --admin replaces all data of a running server
-or ensemble. Stop the applications before either.
+or ensemble. Stop the applications before either. With --admin, --auth is
+digest:USER:PASSWORD, x509: or ip: (the default).
+
+--path makes one subtree of a running server as it was, by ordinary writes: it creates,
+overwrites and deletes znodes. Versions and sequence counters only rise. Try --dry-run first.
 
 ` + momentHelp + `
 The exit status is 1 if the restore fails, and 2 if the command line is wrong.`,
 		Example: `  paddock restore --from /var/backups/zookeeper --to /etc/zookeeper/zoo.cfg
-  paddock restore --from /var/backups/zookeeper --at 90m --admin zk1:8080,zk2:8080,zk3:8080`,
+  paddock restore --from /var/backups/zookeeper --at 90m --admin zk1:8080,zk2:8080,zk3:8080
+  paddock restore --from /var/backups/zookeeper --at 90m --path /config --server zk1:2181`,
 		Args: r.check,
 		RunE: func(cmd *cobra.Command, _ []string) error { return r.run(cmd.Context()) },
 	}
-	var tls flag.FlagSet
-	r.from, r.settings = fromFlag(cmd), cli.NewSettings(&tls)
+	r.from = fromFlag(cmd)
+	r.define(cmd)
 	f := cmd.Flags()
-	f.AddGoFlagSet(&tls)
 	f.Var(&r.at, "at", "the moment to restore (default: the end of the files)")
 	f.StringVar(&r.to, "to", "", "write to this `TARGET`: a zoo.cfg, a data directory or DATADIR,DATALOGDIR")
 	f.StringSliceVar(&r.admin, "admin", nil, "send the tree to the leader among these admin `SERVERS`: HOST:PORT or URLs")
-	f.StringVar(&r.auth, "auth", "", "the `IDENTITY` for --admin: digest:USER:PASSWORD, x509: or ip: (the default)")
-	f.BoolVar(&r.json, "json", false, "print the report as JSON")
+	f.StringVar(&r.path, "path", "", "write the subtree at `PATH` to --server")
+	f.BoolVar(&r.options.KeepNew, "keep-new", false, "with --path, delete no znodes")
 	return cmd
 }
 
 func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
+	if r.path != "" && len(args) == 0 && r.to == "" && len(r.admin) == 0 {
+		return r.checkWrite(cmd, r.path)
+	}
+	// If these were ignored, the command would replace all data.
+	for _, name := range []string{"path", "server", "dry-run", "keep-new", "no-versions", "no-counters", "max-raise", "max-request"} {
+		if cmd.Flags().Changed(name) {
+			return fmt.Errorf("--%s is for a subtree: use --path PATH, without --to, --admin or arguments", name)
+		}
+	}
 	// The default of --from must not replace the data of some other server.
 	if len(args) > 0 || (r.to == "") == (len(r.admin) == 0) || !cmd.Flags().Changed("from") {
 		return errors.New("usage: " + cmd.UseLine())
@@ -88,6 +99,9 @@ func (r *restoreFlags) run(ctx context.Context) error {
 	files, err := openFiles(from)
 	if err != nil {
 		return err
+	}
+	if r.path != "" {
+		return r.write(ctx, func() (*undo.Target, error) { return undo.At(ctx, files, r.path, r.at) })
 	}
 	restore := r.online
 	if r.to != "" {
@@ -152,10 +166,11 @@ func targetDirs(to string) (dataDir, logDir string, err error) {
 }
 
 func (r *restoreFlags) online(ctx context.Context, files *past.Files) (backup.Restored, error) {
-	defer r.settings.Close()
-	if err := r.settings.Load(os.Stderr); err != nil {
+	defer r.connection.Close()
+	if err := r.connection.Load(os.Stderr); err != nil {
 		return backup.Restored{}, &exitError{2, err}
 	}
-	header := strings.TrimSpace(strings.Replace(cmp.Or(r.auth, "ip"), ":", " ", 1))
-	return backup.RestoreOnline(ctx, files, r.at, backup.Admin{Servers: r.admin, Authorization: header, TLS: r.settings.TLS()})
+	scheme, data := r.connection.Credential()
+	header := strings.TrimSpace(cmp.Or(scheme, "ip") + " " + data)
+	return backup.RestoreOnline(ctx, files, r.at, backup.Admin{Servers: r.admin, Authorization: header, TLS: r.connection.TLS()})
 }

@@ -130,35 +130,15 @@ type credential struct{ scheme, data string }
 func (s *shell) options(args []string) ([]string, error) {
 	fs := flag.NewFlagSet("cli", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	s.settings = NewSettings(fs)
-	s.login = newLogin(fs, s.settings)
-	fs.StringVar(&s.servers, "server", DefaultServer, "")
+	s.connectionFlags(fs)
 	fs.BoolVar(&s.readOnly, "r", false, "")
 	fs.BoolVar(&s.wait, "waitforconnection", false, "")
 	fs.BoolVar(&s.strict, "stop-on-error", false, "")
 	fs.BoolVar(&s.json, "json", false, "")
-	fs.Func("timeout", "", func(v string) (err error) {
-		s.timeout, err = parseTimeout(v)
-		return err
-	})
-	fs.Func("auth", "", func(v string) error {
-		scheme, data, ok := strings.Cut(v, ":")
-		if !ok || scheme == "" {
-			return errors.New("must be scheme:data")
-		}
-		s.auth = append(s.auth, credential{scheme, data})
-		return nil
-	})
 	if err := fs.Parse(args); err != nil {
 		return nil, err
 	}
-	if _, _, err := zk.ParseServers(s.servers); err != nil {
-		return nil, err
-	}
-	if err := s.settings.Load(s.err); err != nil {
-		return nil, err
-	}
-	return fs.Args(), s.login.load()
+	return fs.Args(), s.loadConnection()
 }
 
 // parseTimeout takes a duration, or milliseconds as zkCli does.

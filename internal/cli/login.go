@@ -35,13 +35,13 @@ type login struct {
 // newLogin defines the flags for SASL in fs.
 func newLogin(fs *flag.FlagSet, settings *Settings) *login {
 	l := &login{settings: settings}
-	fs.StringVar(&l.user, "sasl-user", "", "")
-	fs.StringVar(&l.passwordFile, "sasl-password-file", "", "")
-	fs.BoolVar(&l.kerberos, "kerberos", false, "")
-	fs.StringVar(&l.keytab, "keytab", "", "")
-	fs.StringVar(&l.principal, "principal", "", "")
-	fs.StringVar(&l.serverPrincipal, "server-principal", "", "")
-	fs.StringVar(&l.jaasFile, "jaas", "", "")
+	fs.StringVar(&l.user, "sasl-user", "", "log in with DIGEST-MD5 as `NAME`")
+	fs.StringVar(&l.passwordFile, "sasl-password-file", "", "the `FILE` with that user's password")
+	fs.BoolVar(&l.kerberos, "kerberos", false, "log in with the ticket of kinit")
+	fs.StringVar(&l.keytab, "keytab", "", "log in with this key tab `FILE`")
+	fs.StringVar(&l.principal, "principal", "", "the `NAME` in the key tab")
+	fs.StringVar(&l.serverPrincipal, "server-principal", "", "the server's Kerberos `NAME` (default zookeeper/_HOST)")
+	fs.StringVar(&l.jaasFile, "jaas", "", "log in by the section Client of this JAAS `FILE`")
 	return l
 }
 

@@ -69,7 +69,7 @@ func (p *Plan) Apply(ctx context.Context, c *zk.Client, line *progress.Line) (in
 		return done, err
 	}
 	var set atomic.Int64
-	err = each(len(acls), func(i int) error {
+	err = Each(len(acls), func(i int) error {
 		_, err := c.SetACL(ctx, acls[i].Path, acls[i].acl, acls[i].version)
 		if err == nil {
 			set.Add(1)
@@ -109,9 +109,13 @@ func (ch Change) op() zk.Op {
 	return zk.DeleteOp(ch.Path, ch.version)
 }
 
-func (ch Change) size() int {
-	n := len(ch.Path) + len(ch.data)
-	for _, a := range ch.acl {
+func (ch Change) size() int { return len(ch.Path) + len(ch.data) + aclSize(ch.acl) }
+
+// OpSize returns an upper bound for the bytes of a write in a multi, without its data and TTL.
+func OpSize(path string, acl []zk.ACL) int { return opBytes + len(path) + aclSize(acl) }
+
+func aclSize(acl []zk.ACL) (n int) {
+	for _, a := range acl {
 		n += aclBytes + len(a.Scheme) + len(a.ID)
 	}
 	return n
@@ -154,7 +158,7 @@ func ownEntry(ctx context.Context, c *zk.Client) (zk.ACL, error) {
 // does not stop it.
 func narrowParents(ctx context.Context, c *zk.Client, written []Change, final map[string][]zk.ACL) error {
 	var failed atomic.Pointer[error]
-	each(len(written), func(i int) error {
+	Each(len(written), func(i int) error {
 		if ch := written[i]; ch.Action == Create && final[ch.Path] != nil {
 			if _, err := c.SetACL(context.WithoutCancel(ctx), ch.Path, final[ch.Path], 0); err != nil {
 				failed.CompareAndSwap(nil, &err)

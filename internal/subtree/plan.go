@@ -144,7 +144,7 @@ func readSlots(ctx context.Context, c *zk.Client, slots []*slot, line *progress.
 		levels[depth] = append(levels[depth], s)
 	}
 	for depth := range len(levels) {
-		err := each(len(levels[depth]), func(i int) error {
+		err := Each(len(levels[depth]), func(i int) error {
 			defer line.Add(1)
 			return levels[depth][i].read(ctx, c)
 		})

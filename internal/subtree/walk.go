@@ -83,7 +83,7 @@ func (w *walker) descend(ctx context.Context, parent *Node) error {
 
 func (w *walker) readChildren(ctx context.Context, parent *Node, names []string) ([]*Node, error) {
 	nodes := make([]*Node, len(names))
-	err := each(len(names), func(i int) error {
+	err := Each(len(names), func(i int) error {
 		n := &Node{Path: Join(parent.Path, names[i]), Depth: parent.Depth + 1}
 		switch err := w.read(ctx, n); {
 		case errors.Is(err, zk.ErrNoNode):
@@ -123,9 +123,9 @@ func (w *walker) read(ctx context.Context, n *Node) (err error) {
 	return err
 }
 
-// each calls do for 0 to n-1, several at a time, so that their requests share round trips. It
+// Each calls do for 0 to n-1, several at a time, so that their requests share round trips. It
 // stops at the first error.
-func each(n int, do func(i int) error) error {
+func Each(n int, do func(i int) error) error {
 	var (
 		group sync.WaitGroup
 		next  atomic.Int64

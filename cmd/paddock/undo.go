@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/cli"
+	"paddock/internal/progress"
+	"paddock/internal/undo"
+)
+
+func undoCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "undo PATH --since MOMENT",
+		Short: "bring back deleted znodes",
+		Long: `Bring back the znodes that clients deleted at or below PATH, each with the data, ACL and
+version that it had last. The command reads a server's files or a backup, and writes to a
+running server, in one transaction if that fits. It overwrites and deletes nothing.
+
+` + momentHelp + `
+The exit status is 1 if nothing was deleted or the command fails, and 2 if the command line is wrong.`,
+		Example: `  paddock undo /config --since 10m --from /etc/zookeeper/zoo.cfg --server zk1:2181`,
+	}
+	var (
+		w writeFlags
+		s undo.Selection
+	)
+	from, f := fromFlag(cmd), cmd.Flags()
+	w.define(cmd)
+	f.Var(&s.Since, "since", "undo deletions from this moment on")
+	f.Var(&s.Until, "until", "undo no deletions after this moment")
+	session := f.Uint64("session", 0, "undo only the deletions by the session with this `ID`, such as 0x1000a2b")
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if len(args) != 1 || s.Since.IsLatest() {
+			return errors.New("usage: " + cmd.UseLine())
+		}
+		return w.checkWrite(cmd, args[0])
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		files, err := openFiles(*from)
+		if err != nil {
+			return err
+		}
+		s.Path, s.Session = args[0], int64(*session)
+		return w.write(cmd.Context(), func() (*undo.Target, error) { return undo.Deleted(cmd.Context(), files, s) })
+	}
+	return cmd
+}
+
+// writeFlags are those that undo and restore --path share.
+type writeFlags struct {
+	connection   *cli.Connection
+	options      undo.Options
+	dryRun, json bool
+}
+
+func (w *writeFlags) define(cmd *cobra.Command) {
+	var shell flag.FlagSet
+	w.connection = cli.NewConnection(&shell)
+	f := cmd.Flags()
+	f.AddGoFlagSet(&shell)
+	f.BoolVarP(&w.dryRun, "dry-run", "n", false, "list the changes to the subtree, and write nothing")
+	f.BoolVar(&w.json, "json", false, "print the report as JSON")
+	f.BoolVar(&w.options.NoVersions, "no-versions", false, "do not raise the versions of data and ACLs")
+	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; numbers may then repeat")
+	f.IntVar(&w.options.MaxRaise, "max-raise", undo.DefaultMaxRaise, "refuse to raise a version or a counter by more than `N`")
+	f.IntVar(&w.options.MaxRequest, "max-request", undo.DefaultMaxRequest, "the `BYTES` in a transaction; must be below jute.maxbuffer")
+}
+
+func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
+	switch f := cmd.Flags(); {
+	case f.Changed("from") != f.Changed("server"): // a default could mix the data of two servers
+		return errors.New("give both --from (the files to read) and --server (the server to write to)")
+	case w.options.MaxRaise < 1 || w.options.MaxRequest < 1:
+		return errors.New("--max-raise and --max-request must be positive")
+	}
+	return undo.CheckPath(path)
+}
+
+// write connects before it calls read, which may take long.
+func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error)) error {
+	defer w.connection.Close()
+	if err := w.connection.Load(os.Stderr); err != nil {
+		return &exitError{2, err}
+	}
+	c, err := w.connection.Dial(ctx)
+	if err != nil {
+		return plainInterrupt(err)
+	}
+	defer c.Close()
+	target, err := read()
+	if err != nil {
+		return plainInterrupt(err)
+	}
+	w.options.Progress = progress.New(os.Stderr)
+	plan, err := undo.NewPlan(ctx, c, target, w.options)
+	if err != nil {
+		return plainInterrupt(err)
+	}
+	for _, text := range plan.Warnings() {
+		fmt.Fprintln(os.Stderr, "paddock: warning:", text)
+	}
+	if !w.dryRun {
+		if err := plan.Apply(ctx); err != nil {
+			return err
+		}
+	}
+	return plan.Report(os.Stdout, w.dryRun, w.json)
+}
