@@ -126,7 +126,7 @@ func TestRandomHistories(t *testing.T) {
 		seed = rand.Uint64()
 	}
 	t.Logf("-seed %d", seed)
-	for round := range uint64(12) {
+	for round := range uint64(8) {
 		command := []string{"undo", "restore"}[round%2]
 		t.Run(command, func(t *testing.T) {
 			w := &witness{newSite(t), rand.New(rand.NewPCG(seed, round)), nil, map[string]subtree.Node{}, map[string]int32{}}

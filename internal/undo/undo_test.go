@@ -136,7 +136,7 @@ func TestRestoreSparesEphemerals(t *testing.T) {
 func TestRights(t *testing.T) {
 	s := newSite(t)
 	a, since := s.root+"/a", s.now()
-	s.do(zk.CreateOp(a, nil, own(zk.PermAll), 0), set(a, "secret"), create(a+"/n-0000000000", ""))
+	s.do(zk.CreateOp(a, nil, own(zk.PermAll), 0), set(a, "secret"), create(a+"/n-0000000000", strings.Repeat("x", 300)))
 	want, _ := s.stored(a)
 	s.do(remove(a+"/n-0000000000"), remove(a), zk.SetACLOp(s.root, own(zk.PermAll), 0))
 	anonymous := s.connect("")
