@@ -8,7 +8,6 @@
 package backup
 
 import (
-	"archive/tar"
 	"context"
 	"errors"
 	"fmt"
@@ -85,7 +84,7 @@ func ToStream(ctx context.Context, opt Options, w io.Writer, after *proto.Zxid) 
 		return Result{}, err
 	}
 	defer p.close()
-	return p.Result, writeArchive(tar.NewWriter(w), p.files)
+	return p.Result, writeArchive(w, p.files)
 }
 
 // openPlan makes a plan and opens its files, which keeps them from a purge. It starts again if the
@@ -98,7 +97,7 @@ func (r *run) openPlan(have end) (*plan, error) {
 			err = p.open(r.pace)
 		}
 		if err == nil {
-			r.Progress.Start("copying", p.Bytes, "bytes")
+			r.Progress.Start("copying", p.toRead, "bytes")
 			return p, nil
 		}
 		if i == attempts || !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errNotLogged) {
@@ -133,6 +132,7 @@ func (p *plan) open(fsys vfs.FS) (err error) {
 			f.content, f.size = storage.LogPart(f.handle, f.from, f.to)
 		}
 		p.Bytes += f.size
+		p.toRead += f.to - f.from
 		f.written = time.Now()
 		if info, err := os.Stat(f.source); err == nil {
 			f.written = info.ModTime()
@@ -150,9 +150,9 @@ func (p *plan) close() {
 }
 
 func (f *file) copyTo(w io.Writer) error {
-	n, err := io.CopyBuffer(w, io.LimitReader(f.content, f.size), make([]byte, step))
-	if err == nil && n < f.size {
-		return fmt.Errorf("%s has shrunk during the backup: run it again", f.source)
+	n, err := io.CopyBuffer(w, io.LimitReader(f.content, f.size), make([]byte, min(f.size, step)))
+	if more, _ := f.content.Read([]byte{0}); err == nil && n+int64(more) != f.size {
+		return fmt.Errorf("%s has changed during the backup: run it again", f.source)
 	}
 	return err
 }

@@ -16,7 +16,8 @@ import (
 // A plan is what a run will add.
 type plan struct {
 	Result
-	files []*file // each needs only those before it
+	files  []*file // each needs only those before it
+	toRead int64   // Bytes without the headers of logs
 }
 
 func (r *run) plan(have end) (*plan, error) {

@@ -70,7 +70,8 @@ func (s synced) Write(b []byte) (int, error) {
 	return n, err
 }
 
-func writeArchive(w *tar.Writer, files []*file) error {
+func writeArchive(out io.Writer, files []*file) error {
+	w := tar.NewWriter(out)
 	for _, f := range files {
 		head := &tar.Header{Name: f.name, Size: f.size, Mode: private, ModTime: f.written, Format: tar.FormatPAX}
 		if err := w.WriteHeader(head); err != nil {
