@@ -126,7 +126,7 @@ var pure = []string{"internal/quorum", "internal/zab"}
 // mayStart lists every function that starts a goroutine, with what it is for.
 // docs/architecture.md describes their owners.
 var mayStart = map[string]string{
-	"cmd/paddock askWord":            "an end of the context ends the wait for an answer",
+	"internal/status Asker.Ask":      "an end of the context ends the wait for an answer",
 	"cmd/paddock startUnlessStopped": "the start, so that a signal can end it",
 	"cmd/paddock unpackInput":        "reads standard input, while an interrupt ends the wait",
 	"cmd/paddock runServer":          "processors follow the load, the collector follows the limits",

@@ -19,7 +19,8 @@ import (
 func TestMessagesExist(t *testing.T) {
 	all := literals(t)
 	quoted := regexp.MustCompile("`([^`]+)`")
-	rows := regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(read(t, "docs/troubleshooting.md"), -1)
+	tables := regexp.MustCompile(`(?m)^\| message \|.*(\n\|.*)+`).FindAllString(read(t, "docs/troubleshooting.md"), -1)
+	rows := regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(strings.Join(tables, "\n"), -1)
 	if len(rows) == 0 {
 		t.Fatal("the page has no table")
 	}
