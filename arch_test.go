@@ -69,13 +69,14 @@ internal/progress: ; golang.org/x/term
 internal/subtree: zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
 internal/status:
+internal/doctor: proto zk internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
 internal/past: proto internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
 internal/undo: proto zk internal/past internal/progress internal/subtree internal/tree
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
 internal/backup: proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs
-cmd/paddock: internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/testnet: internal/sock
@@ -196,6 +197,8 @@ var mayStart = map[string]string{
 
 	"internal/storage startPadder":  "zeros ahead of the log's end",
 	"internal/storage Log.rollFile": "truncates and closes a finished log",
+
+	"internal/doctor inParallel": "asks one server, or dials one port",
 
 	"internal/tree arena.release": "the collector, for what large values leave",
 

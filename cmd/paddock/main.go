@@ -68,7 +68,7 @@ func root() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	cmd.AddCommand(containerCommand())
+	cmd.AddCommand(containerCommand(), doctorCommand())
 	cmd.SetVersionTemplate("{{.Version}}\n")
 	cmd.AddCommand(serverCommand(nil), cliCommand(), handOverCommand(), readinessCommand(), versionCommand())
 	cmd.AddCommand(backupCommand(), restoreCommand(), undoCommand())

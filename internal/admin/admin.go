@@ -48,6 +48,8 @@ type Source struct {
 	LogBlocked func() time.Duration
 	// SlowFsyncs counts the fsyncs above fsync.warningthresholdms.
 	SlowFsyncs func() int64
+	// AcceptedEpoch reads the file of that name. Only a member of an ensemble needs it.
+	AcceptedEpoch func() (int64, error)
 	// LastSnapshot returns the newest snapshot. Without one, zxid is -1.
 	LastSnapshot func() (zxid proto.Zxid, path string, err error)
 

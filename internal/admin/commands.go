@@ -61,6 +61,7 @@ var commands = map[string]command{
 	"wchs": {names: "watch_summary wchs", run: (*Admin).watchSummary},
 
 	// Only paddock has these words.
+	"diag": {run: (*Admin).diagnostics, leaderless: asWord},
 	"hand": {run: (*Admin).handOver, leaderless: asWord, named: true},
 	"redy": {run: (*Admin).readiness, leaderless: asWord},
 

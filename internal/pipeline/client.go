@@ -188,6 +188,9 @@ func (c *Client) Session() *session.Session {
 // TimeoutMs returns the session timeout that was negotiated on this connection.
 func (c *Client) TimeoutMs() int32 { return c.timeoutMs }
 
+// OldHandshake reports whether the handshake lacked the field readOnly. The client must have a session.
+func (c *Client) OldHandshake() bool { return c.hello.OldClient }
+
 // IDs returns the client's identities.
 func (c *Client) IDs() []acl.ID { return *c.ids.Load() }
 

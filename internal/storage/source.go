@@ -32,7 +32,7 @@ func OpenSource(fsys vfs.FS, path, logDir string) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{fs: fsys, log: slog.New(slog.DiscardHandler), opt: Options{MaxBuffer: AnyLength, AutocreateDB: true}}
+	s := readOnlyStore(fsys)
 	if !info.Dir {
 		if logDir != "" {
 			return nil, fmt.Errorf("%s is not a directory", path)
@@ -45,6 +45,10 @@ func OpenSource(fsys vfs.FS, path, logDir string) (*Source, error) {
 		s.logDir = filesDir(fsys, logDir)
 	}
 	return &Source{store: s}, nil
+}
+
+func readOnlyStore(fsys vfs.FS) *Store {
+	return &Store{fs: fsys, log: slog.New(slog.DiscardHandler), opt: Options{MaxBuffer: AnyLength, AutocreateDB: true}}
 }
 
 func filesDir(fsys vfs.FS, dir string) string {

@@ -5,8 +5,28 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
+
+	"paddock/internal/vfs"
 )
+
+// OpenDirs opens a server's directories as a Source. It fails like Open if
+// the log directory is lost or the two are mixed up. It creates no directory.
+func OpenDirs(fsys vfs.FS, dataDir, logDir string) (*Source, error) {
+	s := readOnlyStore(fsys)
+	s.snapDir, s.logDir = filepath.Join(dataDir, versionDir), filepath.Join(logDir, versionDir)
+	if err := s.checkLogDir(); err != nil {
+		return nil, err
+	}
+	if err := s.checkMixed(); errors.Is(err, ErrMixedDirs) {
+		return nil, err
+	}
+	return &Source{store: s}, nil
+}
+
+// ReadEpoch is like Store.ReadEpoch.
+func (s *Source) ReadEpoch(name string) (int64, error) { return s.store.ReadEpoch(name) }
 
 // LogCheck is the result of checking one log.
 type LogCheck struct {

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/cli"
+	"paddock/internal/doctor"
+	"paddock/internal/progress"
+)
+
+const doctorHelp = `Examine a server, or the members of one ensemble, and print what is wrong, what
+to do, and what could not be checked. The servers may be paddock's or Apache's.
+
+With a zoo.cfg, run the command on the server's machine, as its user and with its
+SERVER_JVMFLAGS. It then also reads the data, which takes as much memory as the
+server's tree. The default is 127.0.0.1:2181. If one member is named, the command
+looks for the others. It changes no znode and none of the server's files.
+
+The exit status is 0 without errors and warnings, 1 with any, 2 if the command
+line is wrong, and 130 after an interrupt. For TLS it also reads CLIENT_JVMFLAGS.`
+
+func doctorCommand() *cobra.Command {
+	var flags flag.FlagSet
+	settings := cli.NewSettings(&flags)
+	asJSON := flags.Bool("json", false, "print the report as JSON")
+	opt := doctor.Options{Env: os.Getenv}
+	cmd := &cobra.Command{
+		Use:     "doctor [zoo.cfg | HOST:PORT]...",
+		Short:   "say what is wrong with servers, and what to do",
+		Long:    doctorHelp,
+		Example: "  paddock doctor /etc/zookeeper/zoo.cfg\n  paddock doctor zk1:2181 zk2:2181 zk3:2181 --skip library",
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			opt.Files, opt.Addrs, err = filesAndServers(cmd.Context(), args)
+			defer settings.Close()
+			if err := errors.Join(err, settings.Load(cmd.ErrOrStderr())); err != nil {
+				return &exitError{2, err}
+			}
+			opt.TLS, opt.Progress = settings.TLS(), progress.New(os.Stderr)
+			return runDoctor(cmd, opt, *asJSON)
+		},
+	}
+	cmd.Flags().AddGoFlagSet(&flags)
+	cmd.Flags().DurationVar(&opt.Timeout, "timeout", 5*time.Second, "how long to wait for each answer")
+	cmd.Flags().StringSliceVar(&opt.Skip, "skip", nil, "leave out these `checks`: "+strings.Join(doctor.Checks, ", "))
+	return cmd
+}
+
+func runDoctor(cmd *cobra.Command, opt doctor.Options, asJSON bool) error {
+	report, err := doctor.Examine(cmd.Context(), opt)
+	switch {
+	case errors.Is(err, context.Canceled):
+		return &exitError{130, errors.New("interrupted")}
+	case err != nil:
+		return &exitError{2, err}
+	case asJSON:
+		err = report.WriteJSON(cmd.OutOrStdout())
+	default:
+		err = report.WriteText(cmd.OutOrStdout())
+	}
+	if err == nil && len(report.Findings) > 0 {
+		return errors.New("") // the report says why
+	}
+	return err
+}
+
+// filesAndServers divides arguments into configuration files and the addresses of connect strings.
+func filesAndServers(ctx context.Context, args []string) (files, addrs []string, err error) {
+	var servers []string
+	for _, arg := range args {
+		info, err := os.Stat(arg)
+		isPath := strings.HasSuffix(arg, ".cfg") || strings.Contains(arg, "/") && !strings.ContainsAny(arg, ":,")
+		switch {
+		case err == nil && info.IsDir():
+			return nil, nil, fmt.Errorf("%s is a directory: name a zoo.cfg, or a server as HOST:PORT", arg)
+		case err == nil:
+			files = append(files, arg)
+		case isPath:
+			return nil, nil, err
+		default:
+			servers = append(servers, arg)
+		}
+	}
+	if len(servers) > 0 || len(files) == 0 {
+		addrs, err = serverAddrs(ctx, servers)
+	}
+	return files, addrs, err
+}

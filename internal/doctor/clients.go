@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// One look cannot show growth, so a leak is a count that few programs need.
+const (
+	manyMissing     = 1000    // watches of a connection on paths without a znode
+	manyWatches     = 100_000 // of a connection
+	manyConnections = 500     // of a host
+
+	adviceWatches = "A watch stays until it fires. Make the client remove those that it no longer needs, or use one recursive watch."
+)
+
+func (e *exam) checkClients(s *server) {
+	slices.SortFunc(s.clients, func(a, b client) int { return strings.Compare(a.Addr, b.Addr) })
+	e.checkWatches(s)
+	e.checkConnections(s)
+	e.checkLibraries(s)
+}
+
+func (e *exam) checkWatches(s *server) {
+	before := len(e.report.Findings)
+	for _, c := range s.clients {
+		switch {
+		case c.WatchedMissing >= manyMissing:
+			e.find(warning, "watches", s, "the client %s seems to leak watches: it has %d, at least %d of them on paths that do not exist",
+				c.Addr, c.Watches, c.WatchedMissing).advise(adviceWatches)
+		case c.Watches >= manyWatches:
+			e.find(warning, "watches", s, "the client %s may leak watches: it has %d", c.Addr, c.Watches).advise(adviceWatches)
+		}
+	}
+	if len(e.report.Findings) == before && s.watchedPaths-s.znodes >= manyMissing {
+		e.find(warning, "watches", s, "clients seem to leak watches: they watch %d paths, and there are %d znodes",
+			s.watchedPaths, s.znodes).advise(adviceWatches)
+	}
+}
+
+func (c client) host() string { return c.Addr[:max(0, strings.LastIndexByte(c.Addr, ':'))] }
+
+func (e *exam) checkConnections(s *server) {
+	const advice = "Look there for a program that opens clients and does not close them. " +
+		"If the address is a proxy's, check that maxClientCnxns leaves room."
+	byHost := map[string]int{}
+	for _, c := range s.clients {
+		byHost[c.host()]++
+	}
+	limit := s.maxClientCnxns
+	if s.failed["conf"] != nil && s.cfg != nil {
+		limit = s.cfg.MaxClientCnxns
+	}
+	for _, host := range slices.Sorted(maps.Keys(byHost)) {
+		switch n := byHost[host]; {
+		case limit > 0 && near(int64(n), int64(limit)):
+			e.find(warning, "connections", s, "%s may leak connections: it has %d, and maxClientCnxns is %d", host, n, limit).advise(advice)
+		case n >= manyConnections:
+			e.find(warning, "connections", s, "%s may leak connections: it has %d", host, n).advise(advice)
+		}
+	}
+}
+
+// libraryFaults lists the known faults. The protocol carries no name or version of a library, so
+// each is recognized by its behaviour (docs/protocol/libraries.md#how-clients-differ).
+var libraryFaults = []struct {
+	affects         func(c client, maxBuffer int64) bool
+	problem, advice string
+}{{
+	// DNSHostProvider.Init in go-zookeeper/zk 1.0.4.
+	func(c client, _ int64) bool { return c.OldHandshake },
+	"has the handshake of go-zookeeper/zk, which by default resolves the servers' names only once",
+	"It will not find servers whose addresses change. Keep the addresses fixed, or give it a HostProvider that resolves again.",
+}, {
+	// send_set_watches in Apache's C client; ZOOKEEPER-706. Its first xid is the Unix time.
+	func(c client, maxBuffer int64) bool {
+		const year2020 = 1_577_836_800
+		return c.LastXid > year2020 && near(int64(c.WatchedBytes+4*c.Watches), maxBuffer)
+	},
+	"has the xids of Apache's C library, which restores all watches in one packet, and its watches nearly fill jute.maxbuffer",
+	"Above that limit it cannot reconnect (ZOOKEEPER-706). Spread the watches over several sessions, or raise jute.maxbuffer.",
+}}
+
+func (e *exam) checkLibraries(s *server) {
+	if !s.paddock {
+		e.unchecked(s, "Apache's server does not report a client's handshake", "library")
+	}
+	limit, _ := s.maxBuffer()
+	for _, fault := range libraryFaults {
+		affected := slices.DeleteFunc(slices.Clone(s.clients), func(c client) bool { return !fault.affects(c, limit) })
+		if len(affected) == 0 {
+			continue
+		}
+		who := affected[0].Addr
+		if len(affected) > 1 {
+			who += fmt.Sprintf(", like %s,", count(len(affected)-1, "other"))
+		}
+		e.find(warning, "library", s, "the client %s %s", who, fault.problem).advise(fault.advice)
+	}
+}

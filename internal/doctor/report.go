@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// A Report is the result of Examine.
+type Report struct {
+	Servers   []Server    `json:"servers"`
+	Findings  []Finding   `json:"findings"`
+	Unchecked []Unchecked `json:"unchecked"`
+}
+
+// A Server is one of those that were examined.
+type Server struct {
+	Name    string `json:"name"`
+	Address string `json:"address"`
+	State   string `json:"state"` // its mode, not-serving, down or not-asked
+}
+
+// A Finding is something wrong.
+type Finding struct {
+	Level   string `json:"level"`
+	Check   string `json:"check"`
+	Server  string `json:"server"`
+	Problem string `json:"problem"`
+	Advice  string `json:"advice"`
+}
+
+// Unchecked names checks that lacked some or all of their facts.
+type Unchecked struct {
+	Server string   `json:"server"`
+	Checks []string `json:"checks"`
+	Reason string   `json:"reason"`
+}
+
+// The levels of findings.
+const (
+	failure = "error"   // something fails now, or will at the next start
+	warning = "warning" // something may fail later
+)
+
+// find reports a finding. The caller adds the advice.
+func (e *exam) find(level, check string, s *server, format string, args ...any) *Finding {
+	f := Finding{Level: level, Check: check, Server: s.name, Problem: fmt.Sprintf(format, args...)}
+	repeats := func(old Finding) bool { return old.Server == f.Server && old.Problem == f.Problem }
+	if e.skips(check) || slices.ContainsFunc(e.report.Findings, repeats) {
+		return &f
+	}
+	e.report.Findings = append(e.report.Findings, f)
+	return &e.report.Findings[len(e.report.Findings)-1]
+}
+
+func (f *Finding) advise(advice string) { f.Advice = advice }
+
+func (e *exam) unchecked(s *server, reason string, checks ...string) {
+	if checks = slices.DeleteFunc(checks, e.skips); len(checks) > 0 {
+		e.report.Unchecked = append(e.report.Unchecked, Unchecked{s.name, checks, reason})
+	}
+}
+
+func byCheck(a, b string) int { return slices.Index(Checks, a) - slices.Index(Checks, b) }
+
+// sort puts errors before warnings, and causes before effects.
+func (r *Report) sort() {
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
+		return cmp.Or(cmp.Compare(a.Level, b.Level), byCheck(a.Check, b.Check))
+	})
+}
+
+// WriteJSON writes the report as one line.
+func (r *Report) WriteJSON(w io.Writer) error { return json.NewEncoder(w).Encode(r) }
+
+// WriteText writes the report for a person.
+func (r *Report) WriteText(w io.Writer) error {
+	var lines []string
+	for _, s := range r.Servers {
+		lines = append(lines, "examined "+s.Name+": "+s.State)
+	}
+	levels := map[string]int{}
+	for _, f := range r.Findings {
+		levels[f.Level]++
+		lines = append(lines, fmt.Sprintf("%s [%s] %s: %s", f.Level, f.Check, f.Server, f.Problem), "    "+f.Advice)
+	}
+	for _, u := range joinServers(r.Unchecked) {
+		lines = append(lines, fmt.Sprintf("not checked [%s] %s: %s", strings.Join(u.Checks, ", "), u.Server, u.Reason))
+	}
+	lines = append(lines, count(levels[failure], "error")+", "+count(levels[warning], "warning"))
+	for _, line := range lines {
+		if _, err := fmt.Fprintln(w, strings.Map(printable, line)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// joinServers merges the entries that differ only in their server.
+func joinServers(all []Unchecked) (joined []Unchecked) {
+	for _, u := range all {
+		i := slices.IndexFunc(joined, func(j Unchecked) bool { return j.Reason == u.Reason && slices.Equal(j.Checks, u.Checks) })
+		if i < 0 {
+			joined = append(joined, u)
+		} else {
+			joined[i].Server += ", " + u.Server
+		}
+	}
+	return joined
+}
+
+// printable keeps text from servers and file names from controlling the terminal.
+func printable(r rune) rune {
+	if unicode.IsControl(r) {
+		return ' '
+	}
+	return r
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}
