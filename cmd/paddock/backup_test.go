@@ -20,6 +20,7 @@ import (
 	"github.com/creack/pty"
 
 	"paddock/internal/servertest"
+	"paddock/internal/servertest/process"
 	"paddock/internal/storage"
 	"paddock/proto"
 	"paddock/zk"
@@ -50,41 +51,43 @@ func dataWithZnodes(t *testing.T, n int) string {
 }
 
 // showingProgress starts cmd with a terminal for its messages, and waits until that shows text.
-func showingProgress(t *testing.T, cmd *exec.Cmd, text string) *servertest.Log {
+func showingProgress(t *testing.T, cmd *exec.Cmd, text string) (*process.Process, *servertest.Log) {
 	t.Helper()
 	reader, tty, err := pty.Open()
 	must(t, err)
 	cmd.Stderr = tty
-	must(t, cmd.Start())
-	t.Cleanup(func() { cmd.Process.Kill(); tty.Close(); reader.Close() })
+	p, err := process.Start(cmd)
+	must(t, err)
+	t.Cleanup(func() { p.Kill(); tty.Close(); reader.Close() })
 	screen := new(servertest.Log)
 	go io.Copy(screen, reader)
 	servertest.Await(t, text, func() bool { return strings.Contains(screen.String(), text) })
-	return screen
+	return p, screen
 }
 
 func TestBackupAndRestoreOnATerminal(t *testing.T) {
 	t.Parallel()
 	dir, to, temp := t.TempDir(), t.TempDir(), t.TempDir()
 	cmd := paddock("backup", "--from", dataWithZnodes(t, 5000), dir)
-	showingProgress(t, cmd, "copying [====================] 100%")
-	must(t, cmd.Wait())
+	if p, screen := showingProgress(t, cmd, "copying [====================] 100%"); p.Wait(t) != 0 {
+		t.Fatal(screen)
+	}
 
 	cmd = paddock("restore", "--from", "-", "--to", to)
 	cmd.Env = append(os.Environ(), "TMPDIR="+temp)
 	_, err := cmd.StdinPipe() // stays silent
 	must(t, err)
-	screen := showingProgress(t, cmd, "receiving")
-	must(t, cmd.Process.Signal(os.Interrupt))
+	p, screen := showingProgress(t, cmd, "receiving")
+	status := p.Stop(t, os.Interrupt)
 	screen.Await(t, "interrupted: no data was changed")
-	cmd.Wait()
-	if left, _ := filepath.Glob(filepath.Join(temp, "*")); cmd.ProcessState.ExitCode() != 1 || len(left) > 0 {
-		t.Errorf("%v, and it has left %v", cmd.ProcessState, left)
+	if left, _ := filepath.Glob(filepath.Join(temp, "*")); status != 1 || len(left) > 0 {
+		t.Errorf("exit status %d, and it has left %v", status, left)
 	}
 
 	cmd = paddock("restore", "--from", dir, "--to", to)
-	showingProgress(t, cmd, "writing [====================] 100%")
-	must(t, cmd.Wait())
+	if p, screen := showingProgress(t, cmd, "writing [====================] 100%"); p.Wait(t) != 0 {
+		t.Fatal(screen)
+	}
 }
 
 // A backup to the server's own disk may raise the p99 of writes by half.
