@@ -17,6 +17,9 @@ import (
 // One transaction can make tens of thousands.
 const auditQueue = 32 << 20
 
+// clientQueue is the same for the client log: about 25,000 connections that write at once.
+const clientQueue = 4 << 20
+
 // serverLogs is the output of a server.
 type serverLogs struct {
 	log   *slog.Logger
@@ -62,6 +65,21 @@ func (o *serverLogs) openFile(r logs.Rotation, format logs.Format, other *slog.L
 	w.SetFormat(format)
 	o.files = append(o.files, w)
 	return w, nil
+}
+
+// clientLog returns the client log, or nil if it is off. The server does not depend on it, and
+// must be the one that creates dataDir.
+func (o *serverLogs) clientLog(cfg *config.Config) *audit.ClientLog {
+	if !cfg.ClientLog {
+		return nil
+	}
+	w := logs.NewWriter(logs.NewLazyFile(audit.ClientFile(cfg.DataDir), func(err error) {
+		o.log.Warn("the client log cannot be written: paddock history will not name users", "err", err)
+	}))
+	w.SetFormat(logs.JSON)
+	w.SetLimit(clientQueue)
+	o.files = append(o.files, w)
+	return audit.NewClientLog(w)
 }
 
 func sameFile(a, b string) bool {

@@ -73,6 +73,7 @@ func root() *cobra.Command {
 	cmd.AddCommand(serverCommand(nil), cliCommand(), handOverCommand(), readinessCommand(), versionCommand())
 	cmd.AddCommand(backupCommand(), restoreCommand(), undoCommand())
 	cmd.AddCommand(logCommand(), snapshotCommand(), toolkitCommand())
+	cmd.AddCommand(historyCommand(), diffCommand(), getCommand())
 	return cmd
 }
 

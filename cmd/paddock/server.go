@@ -168,7 +168,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	abortOnCrash()
 	tuneCollector()
 	go memlimit.Follow(ctx)
-	s, err := startUnlessStopped(ctx, cfg, server.Options{Logger: log, Audit: out.audit})
+	s, err := startUnlessStopped(ctx, cfg, server.Options{Logger: log, Audit: out.audit, ClientLog: out.clientLog(cfg)})
 	out.audit.Started(err)
 	if errors.Is(err, errStopped) {
 		log.Info(err.Error())

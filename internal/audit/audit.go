@@ -3,6 +3,8 @@
 // Package audit writes the audit log: who has changed, or tried to change, which znode.
 // The text form is that of Apache's server (docs/logs.md#the-audit-log).
 //
+// It also writes the client log, and reads who a session was from these and other logs.
+//
 // An event is always one line of bounded length, whatever a client has put into its values.
 package audit
 
@@ -84,7 +86,7 @@ func (l *Log) Record(e Event) {
 	fields := []field{{"session", session}, {"user", e.User}, {"ip", e.IP}, {"operation", e.Operation},
 		{"znode", e.Znode}, {"znode_type", e.ZnodeType}, {"acl", e.ACL}, {"result", e.Result}}
 	if l.json {
-		l.out.Write(jsonLine(level, fields))
+		l.out.Write(jsonLine(level, "audit", fields))
 	} else {
 		l.out.Write(textLine(level, fields))
 	}
@@ -107,9 +109,9 @@ func textLine(level string, fields []field) []byte {
 }
 
 // jsonLine begins as the lines of the server's log do, since both may go to one file.
-func jsonLine(level string, fields []field) []byte {
+func jsonLine(level, msg string, fields []field) []byte {
 	b := time.Now().AppendFormat(append(make([]byte, 0, 256), `{"time":"`...), time.RFC3339Nano)
-	b = append(b, `","level":"`+level+`","msg":"audit"`...)
+	b = append(b, `","level":"`+level+`","msg":"`+msg+`"`...)
 	for _, f := range fields {
 		if f.value != "" {
 			b = append(b, `,"`+f.key+`":"`...)

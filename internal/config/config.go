@@ -79,8 +79,9 @@ type Config struct {
 	ThrottledOpWaitTime    time.Duration // a request queued for longer is answered THROTTLEDOP; 0 is off
 	ConnectionThrottle     ConnectionThrottle
 
-	Logs    Logs
-	logKeys logKeys
+	Logs      Logs
+	ClientLog bool
+	logKeys   logKeys
 
 	// The tree.
 	ExtendedTypes          bool // TTL znodes

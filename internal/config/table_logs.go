@@ -65,6 +65,8 @@ func logsSection() section {
 			doc:  "paddock's own. Like `log.maxfilesize`."},
 		{key: "auditlog.maxbackupindex", kind: number, def: "10", lo: 1, raise: true,
 			bind: func(c *Config) any { return &c.Logs.AuditFile.Backups }, doc: "paddock's own. Like `log.maxbackupindex`."},
+		{key: "clientlog.enable", kind: boolean, def: "true", bind: func(c *Config) any { return &c.ClientLog },
+			doc: "paddock's own. Write the [client log](logs.md#the-client-log), from which `paddock history` names users."},
 	}}
 }
 

@@ -47,23 +47,14 @@ type Command func(t *Tool, args []string) error
 // A Tool is one run of a command.
 type Tool struct {
 	Options
-	out    slog.Handler
+	print  Printer // Run reports a failed write too, so only long loops need to check the result
 	stderr io.Writer
 }
 
 // Run runs a command.
 func Run(command Command, opt Options, args []string, stdout, stderr io.Writer) error {
 	buf := bufio.NewWriter(stdout)
-	bare := &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
-		if a.Key == slog.LevelKey || a.Key == slog.MessageKey {
-			return slog.Attr{}
-		}
-		return a
-	}}
-	t := &Tool{Options: opt, out: slog.NewTextHandler(buf, bare), stderr: stderr}
-	if opt.JSON {
-		t.out = slog.NewJSONHandler(buf, bare)
-	}
+	t := &Tool{Options: opt, print: NewPrinter(buf, opt.JSON), stderr: stderr}
 	err := command(t, args)
 	return cmp.Or(buf.Flush(), adviseOnKind(err))
 }
@@ -83,12 +74,26 @@ func adviseOnKind(err error) error {
 	return err
 }
 
-// print writes a record of keys and values. Run reports a failed write too, so only long
-// loops need to check the result.
-func (t *Tool) print(fields ...any) error {
-	r := slog.NewRecord(time.Time{}, slog.LevelInfo, "", 0)
-	r.Add(fields...)
-	return t.out.Handle(context.Background(), r)
+// A Printer writes a record of keys and values as one line.
+type Printer func(fields ...any) error
+
+// NewPrinter returns a Printer of key=value pairs, or of JSON objects.
+func NewPrinter(w io.Writer, json bool) Printer {
+	bare := &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.LevelKey || a.Key == slog.MessageKey {
+			return slog.Attr{}
+		}
+		return a
+	}}
+	var out slog.Handler = slog.NewTextHandler(w, bare)
+	if json {
+		out = slog.NewJSONHandler(w, bare)
+	}
+	return func(fields ...any) error {
+		r := slog.NewRecord(time.Time{}, slog.LevelInfo, "", 0)
+		r.Add(fields...)
+		return out.Handle(context.Background(), r)
+	}
 }
 
 func (t *Tool) warn(format string, args ...any) {

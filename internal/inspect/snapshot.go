@@ -121,11 +121,17 @@ func (t *Tool) printZnode(s *state, path string, first ...any) error {
 	if r == 0 {
 		return nil
 	}
-	st := s.Stat(r)
-	fields := append(first, "type", "znode", "path", path, "czxid", st.Czxid.String(), "mzxid", st.Mzxid.String(),
+	fields := slices.Concat(first, []any{"type", "znode", "path", path}, ZnodeFields(s.View, r))
+	return t.print(t.withData(s.Data(r), fields...)...)
+}
+
+// ZnodeFields returns a znode's stat, ACL and kind, for a Printer.
+func ZnodeFields(v tree.View, r tree.Ref) []any {
+	st := v.Stat(r)
+	fields := []any{"czxid", st.Czxid.String(), "mzxid", st.Mzxid.String(),
 		"pzxid", st.Pzxid.String(), "ctime", Stamp(st.Ctime), "mtime", Stamp(st.Mtime), "version", st.Version,
-		"cversion", st.Cversion, "aversion", st.Aversion, "children", st.NumChildren, "acl", ACLList(s.ACL(r)))
-	owner := s.Persisted(r).EphemeralOwner
+		"cversion", st.Cversion, "aversion", st.Aversion, "children", st.NumChildren, "acl", ACLList(v.ACL(r))}
+	owner := v.Persisted(r).EphemeralOwner
 	switch ttl, hasTTL := proto.OwnerTTL(owner); {
 	case hasTTL:
 		fields = append(fields, "ttl", ttl)
@@ -134,7 +140,7 @@ func (t *Tool) printZnode(s *state, path string, first ...any) error {
 	case owner != 0:
 		fields = append(fields, "session", sessionID(owner))
 	}
-	return t.print(t.withData(s.Data(r), fields...)...)
+	return fields
 }
 
 func (t *Tool) printSession(s *state, id int64, first ...any) {

@@ -30,13 +30,16 @@ type File struct {
 // NewFile creates the file and its directory if they are missing. Write calls warn when
 // writing or rotating begins to fail.
 func NewFile(r Rotation, warn func(error)) (*File, error) {
-	f := &File{Rotation: r, warn: warn}
+	f := NewLazyFile(r, warn)
 	if info, err := os.Stat(r.Path); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
 		return f, nil // to open it would wait for its reader
 	}
 	_, err := f.append(nil)
 	return f, err
 }
+
+// NewLazyFile is like NewFile, but creates nothing before the first Write.
+func NewLazyFile(r Rotation, warn func(error)) *File { return &File{Rotation: r, warn: warn} }
 
 // Write appends the lines in p, and rotates between two lines when the file is full. If it
 // cannot rotate, the file grows beyond its limit.

@@ -4,7 +4,9 @@ package past
 
 import (
 	"context"
+	"fmt"
 	"strings"
+	"time"
 
 	"paddock/proto"
 )
@@ -23,10 +25,11 @@ const (
 // A Change is what one transaction did to one znode.
 type Change struct {
 	Point
-	Session int64 // 0 if the server removed a container or a TTL znode
-	Op      Op
-	Path    string
-	Txn     proto.OpCode // the type of the transaction, such as a multi or the end of a session
+	Session      int64     // 0 if the server removed a container or a TTL znode
+	SessionStart time.Time // zero if it is before the logs that were read
+	Op           Op
+	Path         string
+	Txn          proto.OpCode // the type of the transaction, such as a multi or the end of a session
 
 	Data    []byte      // of Create and SetData; valid only during the call
 	ACL     []proto.ACL // of Create and SetACL
@@ -51,55 +54,82 @@ func (q Query) hasPath(path string) bool {
 
 // Changes calls each for the selected changes in order, and gap where some may be missing.
 func (f *Files) Changes(ctx context.Context, q Query, each func(Change) error, gap func(Gap) error) error {
+	if q.Since.kind == q.Until.kind && !q.Until.includes(Point{Zxid: q.Since.zxid, Time: q.Since.time}) {
+		return fmt.Errorf("the range from %s to %s ends before it begins", q.Since, q.Until)
+	}
 	l, err := f.list(ctx)
 	if err != nil {
 		return err
 	}
-	start := q.Since.Before()
-	if start.IsLatest() {
-		start = AtZxid(0)
+	s := &search{Query: q, start: q.Since.Before(), reader: changeReader{listing: l}, each: each, gap: gap, opened: map[int64]time.Time{}}
+	if s.start.IsLatest() {
+		s.start = AtZxid(0)
 	}
-	r := &changeReader{listing: l}
-	var missing *Gap // not reported yet: the next step may extend it, or show that it is before start
-	report := func() (err error) {
-		if missing != nil && q.Until.includes(missing.After) && q.Until != AtZxid(missing.After.Zxid) {
-			err = gap(*missing)
-		}
-		missing = nil
+	if err := l.walk(s.start, s.step); err != nil {
 		return err
 	}
-	err = l.walk(start, func(s step) error {
-		early := start.includes(s.to)
-		switch {
-		case early:
-			missing = nil
-		case s.gap && missing == nil:
-			missing = &Gap{s.from, s.to}
-		case missing != nil:
-			missing.Before = s.to
-		}
-		if s.txn != nil {
-			if err := report(); err != nil {
+	return s.reportGap()
+}
+
+// A search is one call of Changes.
+type search struct {
+	Query
+	start  Moment // before the first change
+	reader changeReader
+	each   func(Change) error
+	gap    func(Gap) error
+
+	missing *Gap // not reported yet: the next step may extend it, or show that it is before start
+	opened  map[int64]time.Time
+}
+
+func (s *search) step(st step) error {
+	early, late := s.start.includes(st.to), !s.Until.includes(st.to)
+	switch {
+	case early, s.Since == AtZxid(st.to.Zxid) && st.txn != nil:
+		s.missing = nil
+	case s.missing != nil:
+		s.missing.Before = st.to
+	case st.gap:
+		s.missing = &Gap{st.from, st.to}
+	}
+	changes := s.reader.changes(st, !early && !late)
+	if st.txn == nil {
+		return nil
+	}
+	if err := s.reportGap(); err != nil {
+		return err
+	}
+	if late && s.Until.kind == byZxid { // a time may come again
+		return errStop
+	}
+	return s.report(st, changes)
+}
+
+func (s *search) reportGap() error {
+	g := s.missing
+	if s.missing = nil; g == nil || !s.Until.includes(g.After) || s.Until == AtZxid(g.After.Zxid) {
+		return nil
+	}
+	return s.gap(*g)
+}
+
+func (s *search) report(st step, changes []Change) error {
+	for _, c := range changes {
+		if s.hasPath(c.Path) {
+			c.SessionStart = s.opened[c.Session]
+			if err := s.each(c); err != nil {
 				return err
 			}
 		}
-		late := !q.Until.includes(s.to)
-		if late && q.Until.kind == byZxid {
-			return errStop
-		}
-		for _, c := range r.changes(s, !early && !late) {
-			if q.hasPath(c.Path) {
-				if err := each(c); err != nil {
-					return err
-				}
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return err
 	}
-	return report()
+	switch st.txn.Type {
+	case proto.OpCreateSession:
+		s.opened[st.txn.Session] = st.to.Time
+	case proto.OpCloseSession:
+		delete(s.opened, st.txn.Session)
+	}
+	return nil
 }
 
 // appendChanges appends the changes that t names.

@@ -95,13 +95,17 @@ type Point struct {
 	Zxid proto.Zxid
 	Time time.Time // of the transaction; if no log has it, of the snapshot's file
 
-	logged    bool
+	logged    bool // a log has the transaction
+	byFile    bool // Time is that of a file
+	failed    bool // it has changed nothing, and may lack a digest
 	hasDigest bool
 	digest    uint64
 }
 
 func pointOf(t *proto.Txn) Point {
-	return Point{t.Zxid, time.UnixMilli(t.Time), true, t.Digest.Version == proto.DigestVersion, t.Digest.Tree}
+	multi, _ := t.Body.(*proto.MultiTxn)
+	return Point{Zxid: t.Zxid, Time: time.UnixMilli(t.Time), logged: true, failed: t.Type == proto.OpError || multi != nil && multi.Failed(),
+		hasDigest: t.Digest.Version == proto.DigestVersion, digest: t.Digest.Tree}
 }
 
 func (p Point) String() string {

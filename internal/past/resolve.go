@@ -30,10 +30,10 @@ func (l *listing) resolve(m Moment) (at Point, last bool, err error) {
 	var next *step // the first that m does not include
 	err = l.walk(m, func(s step) error {
 		switch included := m.includes(s.to); {
-		case included && next != nil && next.to.logged && s.to.logged:
+		case included && next != nil && s.to.logged:
 			return fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: name a zxid", m, next.to, s.to)
-		case included && (next == nil || s.to.logged): // a copied snapshot seems younger than its logs
-			at, next = s.to, nil
+		case included && next == nil:
+			at = s.to
 		case next == nil:
 			next = new(s)
 		}
@@ -62,6 +62,9 @@ func (l *listing) check(m Moment, at Point, next *step) error {
 	}
 	if !covered {
 		return l.notCovered(m)
+	}
+	if m.kind == byTime && at.byFile {
+		l.warn("no log has %s: its time is that of its snapshot's file", at)
 	}
 	return nil
 }

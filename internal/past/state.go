@@ -37,7 +37,7 @@ func (f *Files) Tree(ctx context.Context, m Moment) (*State, error) {
 	defer f.Progress.Clear()
 	s, err := l.loadExact(p, last)
 	if _, gap := errors.AsType[*storage.GapError](err); gap || errors.Is(err, storage.ErrNoSnapshot) {
-		err = fmt.Errorf("%w; %w", l.notCovered(AtZxid(p.Zxid)), err)
+		err = fmt.Errorf("%w; but %w", l.notCovered(AtZxid(p.Zxid)), err)
 	}
 	return s, err
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 
 	"paddock/internal/storage"
 	"paddock/proto"
@@ -29,14 +30,19 @@ type walker struct {
 	each    func(step) error
 	at      Point
 	ahead   []storage.File // snapshots that it has not passed
+	skipped bool           // it has left out the first logs
 	damaged error          // of a log since the last step
 }
 
 // walk calls each for the steps from the zero Point on. It skips the logs that end before
-// start, which shows as gaps before start.
+// start, which shows as a gap before start.
 func (l *listing) walk(start Moment, each func(step) error) error {
 	w := &walker{listing: l, each: each, ahead: l.snapshots}
-	err := w.run(l.logsFrom(start))
+	logs := l.logsFrom(start)
+	if w.skipped = len(logs) < len(l.logs); w.skipped {
+		w.ahead = slices.DeleteFunc(slices.Clone(w.ahead), func(f storage.File) bool { return f.Zxid < logs[0].Zxid })
+	}
+	err := w.run(logs)
 	if err == errStop {
 		err = nil
 	}
@@ -61,7 +67,9 @@ func (l *listing) logsFrom(m Moment) []storage.File {
 		if !m.includes(head) {
 			break
 		}
-		first = i
+		if !head.failed { // or its digest is in an earlier log
+			first = i
+		}
 	}
 	return l.logs[first:]
 }
@@ -78,7 +86,7 @@ func (w *walker) run(logs []storage.File) error {
 			return err
 		}
 	}
-	if err := w.snapshotsBefore(storage.Latest); err != nil {
+	if err := w.snapshotsBefore(Point{Zxid: storage.Latest}); err != nil {
 		return err
 	}
 	return w.damaged // the end of history is unknown
@@ -95,8 +103,8 @@ func (w *walker) readLog(path string) error {
 		if t, err = e.Txn(); err != nil {
 			return &storage.CorruptError{File: path, Offset: e.Offset, What: "transaction " + e.Zxid.String(), Err: err}
 		}
-		if stopped = w.snapshotsBefore(t.Zxid); stopped == nil {
-			stopped = w.move(pointOf(&t), &t, !w.continuesWith(t.Zxid))
+		if stopped = w.snapshotsBefore(pointOf(&t)); stopped == nil {
+			stopped = w.move(pointOf(&t), &t, !w.continuesWith(&t))
 		}
 		return stopped
 	}, nil)
@@ -107,19 +115,26 @@ func (w *walker) readLog(path string) error {
 	return err
 }
 
-// continuesWith reports whether transaction z directly follows w.at.
-func (w *walker) continuesWith(z proto.Zxid) bool {
-	last := w.at.Zxid
-	if last == 0 && z.Epoch() > 1 && (len(w.snapshots) == 0 || w.snapshots[0].Zxid != 0) {
-		return false // earlier epochs were purged
+// continuesWith reports whether t directly follows w.at. Zxids do not show where an epoch has
+// ended, so at a new one it looks for other signs of a gap.
+func (w *walker) continuesWith(t *proto.Txn) bool {
+	switch last, z := w.at.Zxid, t.Zxid; {
+	case z == last+1:
+		return true
+	case z.Counter() != 1 || w.damaged != nil:
+		return false
+	case last == 0:
+		return !w.skipped && (z.Epoch() == 1 || len(w.snapshots) > 0 && w.snapshots[0].Zxid == 0)
+	case t.Type == proto.OpCreateSession && w.at.hasDigest && pointOf(t).hasDigest:
+		return w.at.digest == t.Digest.Tree
 	}
-	return z == last+1 || z.Epoch() > last.Epoch() && z.Counter() == 1 && w.damaged == nil
+	return true
 }
 
 // snapshotsBefore steps to the snapshots whose transactions are in no log. They came from
 // a leader, a restore or a backup, or their logs are gone.
-func (w *walker) snapshotsBefore(z proto.Zxid) error {
-	for ; len(w.ahead) > 0 && w.ahead[0].Zxid < z; w.ahead = w.ahead[1:] {
+func (w *walker) snapshotsBefore(next Point) error {
+	for ; len(w.ahead) > 0 && w.ahead[0].Zxid < next.Zxid; w.ahead = w.ahead[1:] {
 		f := w.ahead[0]
 		if f.Zxid <= w.at.Zxid {
 			continue
@@ -131,7 +146,9 @@ func (w *walker) snapshotsBefore(z proto.Zxid) error {
 			if err != nil {
 				return err
 			}
-			to.Time = info.ModTime()
+			if to.Time, to.byFile = info.ModTime(), true; next.logged && next.Time.Before(to.Time) {
+				to.Time = next.Time
+			}
 		}
 		if err := w.move(to, nil, gap); err != nil {
 			return err
@@ -164,6 +181,9 @@ func (w *walker) move(to Point, t *proto.Txn, gap bool) error {
 		w.warn("%v", w.damaged)
 	}
 	from := w.at
+	if to.failed && !to.hasDigest && !gap {
+		to.hasDigest, to.digest = from.hasDigest, from.digest
+	}
 	w.at, w.damaged = to, nil
 	return w.each(step{from, to, t, gap})
 }

@@ -98,6 +98,9 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 	if p.opt.Audit != nil {
 		p.auditTxn(w.View(), t, r)
 	}
+	if queued && p.opt.ClientLog != nil {
+		c.logWriter(r.write.IDs, t, now)
+	}
 	var code proto.Code
 	p.notifier.zxid = t.Zxid
 	a.record, code = execute(w, t, prepared, a.record[:0])
@@ -187,12 +190,4 @@ func becomes(r *request, t *proto.Txn) bool {
 	}
 	m, ok := t.Body.(*proto.MultiTxn)
 	return !ok || len(m.Ops) == len(r.write.Steps)
-}
-
-// succeeded reports whether t is a successful write to znodes.
-func succeeded(t *proto.Txn) bool {
-	if m, ok := t.Body.(*proto.MultiTxn); ok {
-		return !m.Failed()
-	}
-	return t.Type != proto.OpError && t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
 }

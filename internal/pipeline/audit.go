@@ -3,11 +3,24 @@
 package pipeline
 
 import (
+	"time"
+
+	"paddock/internal/acl"
 	"paddock/internal/audit"
 	"paddock/internal/prepare"
 	"paddock/internal/tree"
 	"paddock/proto"
 )
+
+// logWriter adds c to the client log at its first change, and when its identities are new.
+// It repeats the line each hour, since a connection may outlive the rotated files.
+func (c *Client) logWriter(ids []acl.ID, t *proto.Txn, now time.Duration) {
+	if len(ids) == 0 || c.loggedIDs == &ids[len(ids)-1] && now-c.loggedAt < time.Hour || !succeeded(t) {
+		return
+	}
+	c.loggedIDs, c.loggedAt = &ids[len(ids)-1], now
+	c.srv.opt.ClientLog.Record(t, c.Peer, c.srv.opt.ACL.WhoAmI(ids))
+}
 
 // auditTxn records a transaction before it is applied to v. Only the server that has its
 // request r knows the client, but every server records the end of ephemeral znodes.

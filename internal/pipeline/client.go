@@ -119,6 +119,9 @@ type Client struct {
 
 	receivedBefore atomic.Int64 // received at the last ResetStats
 
+	loggedIDs *acl.ID       // the last of the identities in its line of the client log; the applier's
+	loggedAt  time.Duration // of that line; the applier's
+
 	wireIDs   []proto.ClientInfo // ids as a REQUEST has them; guarded by Pipeline.mu
 	wireIDsOf *acl.ID
 

@@ -28,7 +28,8 @@ import (
 // Options configure a Pipeline. Durations are positive unless their comment says otherwise.
 type Options struct {
 	Logger    *slog.Logger
-	Audit     *audit.Log // nil is off
+	Audit     *audit.Log       // nil is off
+	ClientLog *audit.ClientLog // nil is off
 	ACL       *acl.Authority
 	Tick      time.Duration
 	Scheduler Scheduler  // nil is the system's

@@ -76,3 +76,11 @@ func (s *shared) uncount(list ...*request) {
 		s.outstanding.sub(n)
 	}
 }
+
+// succeeded reports whether t is a successful write to znodes.
+func succeeded(t *proto.Txn) bool {
+	if m, ok := t.Body.(*proto.MultiTxn); ok {
+		return !m.Failed()
+	}
+	return t.Type != proto.OpError && t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
+}

@@ -37,6 +37,8 @@ type Options struct {
 	Audit  *audit.Log   // nil: none; the caller records the start and the stop
 	FS     vfs.FS       // nil: the operating system's
 
+	ClientLog *audit.ClientLog // nil: none
+
 	// CounterMax is the largest zxid counter in an epoch. Tests lower it; 0 means the protocol's
 	// limit.
 	CounterMax uint32
@@ -119,6 +121,7 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 	}
 	pipeOptions := pipelineOptions(cfg, log, authority)
 	pipeOptions.Audit, pipeOptions.ClockOffset = opt.Audit, opt.ClockOffset
+	pipeOptions.ClientLog = opt.ClientLog
 	if pipeOptions.SASL, err = clientSASL(cfg, log); err != nil {
 		return err
 	}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"io"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"paddock/proto"
+)
+
+// A Client is who was behind a session. Commas separate several values, and "" is unknown or none.
+type Client struct{ Address, User string }
+
+// Sessions holds what logs say about the clients of sessions. The zero value is empty.
+type Sessions struct{ seen map[int64][]sighting }
+
+type sighting struct {
+	Client
+	from proto.Zxid // 0 unless it is from a client log
+}
+
+// The lines of text that name a session's client. The patterns are anchored, since other lines
+// contain paths and names that a client has chosen.
+const (
+	sessionPattern = `(?P<session>0x[0-9a-f]+)`
+	apachePrefix   = `^\d{4}-[\d :,.-]+ (?:\[myid:\d*\] - )?[A-Z]+ +(?:\[[^ ]*(?: [^ -][^ ]*)*\] -|audit\.Slf4jAuditLogger:) `
+)
+
+type textPattern struct {
+	word string // a quick test for the pattern
+	*regexp.Regexp
+	scheme string // precedes the user
+}
+
+var textPatterns = sync.OnceValue(func() []textPattern {
+	logged := func(before, after string) *regexp.Regexp {
+		return regexp.MustCompile(apachePrefix + before + sessionPattern + after)
+	}
+	return []textPattern{
+		{"\tip=", logged(`session=`, `(?:\tuser=(?P<user>[^\t]*))?\tip=(?P<address>[^\t]+)\t`), ""},
+		{"Established", logged(`Established session `, ` .* for client \S*/(?P<address>\S+)$`), ""},
+		{"auth success", logged(`Session `, `: auth success for scheme \S+ and address \S*/(?P<address>\S+)$`), ""},
+		{"adding SASL", logged(`Session `, `: adding SASL authorization for authorizationID: (?P<user>.+)$`), "sasl:"},
+		{",sid=", regexp.MustCompile(`^ ?\S*/(?P<address>\S+)\[\d+\]\(queued=\S*,sid=` + sessionPattern + `,`), ""},
+	}
+})
+
+// Read adds the lines of a client log, an audit log, a log of Apache's server or an answer to
+// cons. It skips other lines, and returns how many it has understood.
+func (s *Sessions) Read(r io.Reader) (n int, err error) {
+	for in := bufio.NewReader(r); err == nil; {
+		var line string
+		line, err = in.ReadString('\n')
+		if s.add(parseLine(strings.TrimRight(line, "\r\n"))) {
+			n++
+		}
+	}
+	if err == io.EOF {
+		err = nil
+	}
+	return n, err
+}
+
+// entry has the keys of a line in JSON.
+type entry struct{ Msg, Session, Zxid, Address, IP, User string }
+
+func parseLine(line string) (e entry) {
+	if strings.HasPrefix(line, "{") {
+		// An audit event without an ip is the server's own.
+		if json.Unmarshal([]byte(line), &e) != nil || e.Msg != "client" && (e.Msg != "audit" || e.IP == "") {
+			return entry{}
+		}
+		return e
+	}
+	for _, p := range textPatterns() {
+		if !strings.Contains(line, p.word) {
+			continue
+		}
+		if match := p.FindStringSubmatchIndex(line); match != nil {
+			group := func(name string) string { return string(p.ExpandString(nil, name, line, match)) }
+			return entry{Session: group("$session"), Address: group("$address"), User: p.scheme + group("$user")}
+		}
+	}
+	return entry{}
+}
+
+func (s *Sessions) add(e entry) bool {
+	id, err := strconv.ParseUint(e.Session, 0, 64)
+	from, zxidErr := strconv.ParseInt(cmp.Or(e.Zxid, "0"), 0, 64)
+	if err != nil || zxidErr != nil {
+		return false
+	}
+	if s.seen == nil {
+		s.seen = map[int64][]sighting{}
+	}
+	one, known := sighting{Client{cmp.Or(e.Address, e.IP), e.User}, proto.Zxid(from)}, s.seen[int64(id)]
+	if from != 0 || !slices.Contains(known, one) { // an audit log repeats itself with each write
+		s.seen[int64(id)] = append(known, one)
+	}
+	return true
+}
+
+// Client returns who was behind a session at transaction z. Only a client log has zxids. From
+// the other logs, the result has all addresses and users that the session ever had.
+func (s *Sessions) Client(session int64, z proto.Zxid) Client {
+	var newest sighting
+	var addresses, users []string
+	for _, one := range s.seen[session] {
+		if one.from == 0 {
+			addresses, users = appendNew(addresses, one.Address), appendNew(users, one.User)
+		} else if newest.from < one.from && one.from <= z {
+			newest = one
+		}
+	}
+	if newest.from != 0 {
+		return newest.Client
+	}
+	for _, address := range slices.Clone(addresses) { // an audit log has no ports
+		if host, _, err := net.SplitHostPort(address); err == nil {
+			addresses = slices.DeleteFunc(addresses, func(other string) bool { return other == host })
+		}
+	}
+	return Client{strings.Join(addresses, ","), strings.Join(users, ",")}
+}
+
+// appendNew appends a list of names, unless another list has them. It removes those that it has itself.
+func appendNew(lists []string, names string) []string {
+	within := func(part, whole string) bool { return strings.Contains(","+whole+",", ","+part+",") }
+	if names == "" || slices.ContainsFunc(lists, func(old string) bool { return within(names, old) }) {
+		return lists
+	}
+	return append(slices.DeleteFunc(lists, func(old string) bool { return within(old, names) }), names)
+}
