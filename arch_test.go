@@ -38,8 +38,10 @@ internal/logs:
 internal/memlimit:
 internal/quorum:
 internal/zab: jute proto internal/quorum
-internal/certs: internal/secret; github.com/pavlo-v-chernykh/keystore-go/v4 github.com/youmark/pkcs8 golang.org/x/crypto software.sslmate.com/src/go-pkcs12
-internal/config: auth internal/logs internal/certs internal/vfs internal/quorum; mvdan.cc/sh/v3
+internal/tlsconf:
+internal/certs: internal/secret internal/tlsconf; github.com/pavlo-v-chernykh/keystore-go/v4 github.com/youmark/pkcs8 golang.org/x/crypto software.sslmate.com/src/go-pkcs12
+internal/config: auth internal/logs internal/tlsconf internal/vfs internal/quorum
+internal/shellenv: internal/config; mvdan.cc/sh/v3
 internal/session:
 internal/container: internal/config internal/vfs
 internal/jaas:
@@ -58,7 +60,8 @@ internal/peernet: jute proto internal/quorum internal/zab internal/sock internal
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
-internal/server: internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/kerberos internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/certs
+internal/server: internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/tlsconf
+internal/security: internal/certs internal/config internal/jaas internal/kerberos internal/peernet internal/quorum internal/sasl internal/server internal/tlsconf
 internal/exporter: internal/admin internal/certs internal/config; github.com/prometheus/client_golang golang.org/x/net
 internal/adminhttp: internal/acl internal/admin internal/certs internal/config internal/ensemble internal/logs internal/secret internal/server
 zk: internal/sock jute proto internal/sasl
@@ -69,21 +72,23 @@ internal/progress: ; golang.org/x/term
 internal/subtree: zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
 internal/status:
-internal/doctor: proto zk internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
+internal/doctor: proto zk internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
-internal/past: proto internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
+internal/past: proto internal/shellenv internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
 internal/undo: proto zk internal/past internal/progress internal/subtree internal/tree
 internal/history: proto internal/audit internal/inspect internal/past internal/tree
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
 internal/backup: proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs
-cmd/paddock: internal/history internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: internal/security internal/shellenv internal/history internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testport:
 internal/testnet: internal/sock
 internal/servertest/process:
 internal/servertest: internal/config internal/server internal/servertest/process internal/testnet internal/testport
-zktest: proto zk internal/pipeline internal/server internal/servertest internal/testnet internal/vfs
+zktest/internal/setup: internal/server
+zktest: proto zk zktest/internal/setup internal/pipeline internal/server internal/servertest internal/testnet internal/vfs
+zktest/secure: zktest zktest/internal/setup internal/security
 internal/kerberos/kdctest: internal/servertest/process internal/testport
 
 internal/certs/certtest: ; github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12

@@ -51,6 +51,15 @@ func TestOnlyServertestStartsServers(t *testing.T) {
 	}
 }
 
+// config.Load alone refuses a zoo.cfg with a java.env beside it, which many installations have.
+func TestProgramReadsJavaEnv(t *testing.T) {
+	for _, s := range shipped(sources(t)) {
+		if s.pkg != "internal/shellenv" && s.pkg != "internal/servertest" && strings.Contains(s.text, "config.Load(") {
+			t.Errorf("%s/%s calls config.Load: use shellenv.LoadConfig", s.pkg, s.name)
+		}
+	}
+}
+
 // makesCommand matches the calls that return an *exec.Cmd.
 var makesCommand = regexp.MustCompile(`^(\w+\.Command(Context)?|paddock|afterShell)\(`)
 

@@ -13,19 +13,16 @@ import (
 	"paddock/proto"
 	"paddock/zk"
 	"paddock/zktest"
+	"paddock/zktest/secure"
 )
 
 // securedServer starts a server that requires SASL, and returns its two addresses.
-func securedServer(t *testing.T, ca *certtest.CA) (plain, secure string) {
+func securedServer(t *testing.T, ca *certtest.CA) (plain, withTLS string) {
 	port := strconv.Itoa(testport.Free(t))
 	settings := ca.Keys("ssl.", ca.Issue("server", certtest.Hosts("127.0.0.1")))
 	settings["secureClientPort"], settings["secureClientPortAddress"] = port, "127.0.0.1"
 	settings["saslUser.bob"], settings["sessionRequireClientSASLAuth"] = "secret", "true"
-	var opts []zktest.Option
-	for key, value := range settings {
-		opts = append(opts, zktest.WithSetting(key, value))
-	}
-	return zktest.Start(t, opts...).Addr(), "127.0.0.1:" + port
+	return zktest.Start(t, secure.Enable(), zktest.WithSettings(settings)).Addr(), "127.0.0.1:" + port
 }
 
 func TestIdentitiesAndWatchesSurviveAReconnect(t *testing.T) {

@@ -14,30 +14,31 @@ import (
 	"paddock/internal/testnet"
 	"paddock/internal/vfs"
 	"paddock/zk"
+	"paddock/zktest/internal/setup"
 )
 
 // group is the servers that share sessions, a network and a clock: one server, or an ensemble.
 type group struct {
 	t       testing.TB
-	opt     options
+	opt     setup.Options
 	net     *testnet.Network
 	servers []*Server
 	ahead   atomic.Int64 // the sum of all calls of Advance
 }
 
-func newGroup(t testing.TB, opt options) *group {
+func newGroup(t testing.TB, opt setup.Options) *group {
 	t.Helper()
 	for _, key := range []string{"clientPort", "clientPortAddress", "dataDir", "dataLogDir"} {
-		if _, ok := opt.settings[key]; ok {
+		if _, ok := opt.Settings[key]; ok {
 			t.Fatalf("zktest: a test cannot set %s", key)
 		}
 	}
-	return &group{t: t, opt: opt, net: servertest.NewNetwork(t, !opt.withoutSockets)}
+	return &group{t: t, opt: opt, net: servertest.NewNetwork(t, !opt.WithoutSockets)}
 }
 
 func (g *group) serverOptions() servertest.Options {
-	return servertest.Options{Settings: g.opt.settings, Net: g.net, Hooks: server.Options{
-		ConfigFS: unsynced{vfs.OS}, TreeOnHeap: true,
+	return servertest.Options{Settings: g.opt.Settings, Net: g.net, Hooks: server.Options{
+		ConfigFS: unsynced{vfs.OS}, TreeOnHeap: true, Security: g.opt.Security,
 		ClockOffset: func() time.Duration { return time.Duration(g.ahead.Load()) },
 	}}
 }

@@ -59,13 +59,12 @@ func TestManyAtOnceLeaveTheProcessAlone(t *testing.T) {
 	}
 }
 
-// The libraries are those that read snapshots, key stores, Kerberos tickets and java.env.
+// The server needs snappy for snapshots, and x/sys on Windows.
 func TestDependencies(t *testing.T) {
 	t.Parallel()
 	for pkg, allowed := range map[string][]string{
-		"paddock/zk": nil,
-		"paddock/zktest": {"github.com/klauspost/compress", "mvdan.cc/sh/", "github.com/jcmturner/", "github.com/hashicorp/go-uuid",
-			"github.com/pavlo-v-chernykh/keystore-go/", "github.com/youmark/pkcs8", "software.sslmate.com/src/go-pkcs12", "golang.org/x/"},
+		"paddock/zk":     nil,
+		"paddock/zktest": {"github.com/klauspost/compress", "golang.org/x/sys"},
 	} {
 		out, err := exec.Command("go", "list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", pkg).Output()
 		must(t, err)

@@ -22,7 +22,7 @@ type Server struct {
 }
 
 func newServer(g *group, inner *servertest.Server) *Server {
-	s := &Server{group: g, inner: inner, disk: newDisk(g.opt.tempDir), mu: servertest.NewMutex(), unwatch: func() {}}
+	s := &Server{group: g, inner: inner, disk: newDisk(g.opt.TempDir), mu: servertest.NewMutex(), unwatch: func() {}}
 	inner.Hooks.FS = s.disk
 	g.t.Cleanup(func() { // before inner shows its log and ends
 		s.disk.setDelayed(false)
@@ -54,7 +54,7 @@ func (s *Server) Log() string { return s.inner.Log.String() }
 
 // DataDir returns the directory of [WithTempDir], or "" if the data is in memory.
 func (s *Server) DataDir() string {
-	if !s.opt.tempDir {
+	if !s.opt.TempDir {
 		return ""
 	}
 	return s.inner.DataDir

@@ -19,23 +19,19 @@
 package zktest
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
 	"paddock/internal/servertest"
+	"paddock/zktest/internal/setup"
 )
 
 // An Option changes the servers of [Start] or [Ensemble].
-type Option func(*options)
+type Option func(*setup.Options)
 
-type options struct {
-	settings       map[string]string
-	tempDir        bool
-	withoutSockets bool
-}
-
-func newOptions(opts []Option) options {
-	o := options{settings: map[string]string{
+func newOptions(opts []Option) setup.Options {
+	o := setup.Options{Settings: map[string]string{
 		"tickTime": "500", "maxSessionTimeout": "60000",
 		"maxClientCnxns": "0", "extendedTypesEnabled": "true",
 		"preAllocSize": "0", // zeros would take memory, and hide a full disk
@@ -52,22 +48,31 @@ func newOptions(opts []Option) options {
 // syncLimit=4 and standaloneEnabled=false. The test's log names the keys without effect.
 //
 // The test fails if the key is clientPort, clientPortAddress, dataDir or dataLogDir: the
-// package chooses these.
-func WithSetting(key, value string) Option { return func(o *options) { o.settings[key] = value } }
+// package chooses these. TLS and SASL need [paddock/zktest/secure.Enable].
+func WithSetting(key, value string) Option { return func(o *setup.Options) { o.Settings[key] = value } }
+
+// WithSettings is like [WithSetting] for several keys.
+func WithSettings(settings map[string]string) Option {
+	return func(o *setup.Options) { maps.Copy(o.Settings, settings) }
+}
 
 // WithTempDir keeps logs and snapshots in a temporary directory instead of memory. See
 // [Server.DataDir].
-func WithTempDir() Option { return func(o *options) { o.tempDir = true } }
+func WithTempDir() Option { return func(o *setup.Options) { o.TempDir = true } }
 
 // WithoutSockets opens no port, so that the servers can run on the virtual time of a
 // [testing/synctest] bubble. Clients must use the method Connect or Dial.
-func WithoutSockets() Option { return func(o *options) { o.withoutSockets = true } }
+func WithoutSockets() Option { return func(o *setup.Options) { o.WithoutSockets = true } }
 
 // Start starts a single server, and returns when it serves.
 func Start(t testing.TB, opts ...Option) *Server {
 	t.Helper()
 	g := newGroup(t, newOptions(opts))
-	g.start(servertest.New(t, g.serverOptions()))
+	if g.opt.TempDir {
+		g.start(servertest.New(t, g.serverOptions()))
+	} else {
+		g.start(servertest.NewWithoutFiles(t, g.serverOptions()))
+	}
 	return g.servers[0]
 }
 

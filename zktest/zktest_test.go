@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -138,6 +139,15 @@ func (r *recorder) Fatalf(format string, args ...any) {
 	runtime.Goexit()
 }
 
+// messages returns what use logs, including a fatal error.
+func messages(t *testing.T, use func(testing.TB)) string {
+	r := &recorder{TB: t}
+	var wg sync.WaitGroup
+	wg.Go(func() { use(r) })
+	wg.Wait()
+	return r.text
+}
+
 func TestMistakesAreNamed(t *testing.T) {
 	start := func(key, value string) func(testing.TB) {
 		return func(t testing.TB) { zktest.Start(t, zktest.WithSetting(key, value)) }
@@ -150,13 +160,8 @@ func TestMistakesAreNamed(t *testing.T) {
 		"cannot have 0 servers":      func(t testing.TB) { zktest.Ensemble(t, 0) },
 		"no server 0":                func(t testing.TB) { zktest.Ensemble(t, 1).Server(0) },
 	} {
-		r, done := &recorder{TB: t}, make(chan struct{})
-		go func() {
-			defer close(done)
-			use(r)
-		}()
-		if <-done; !strings.Contains(r.text, want) || want == "" && r.text != "" {
-			t.Errorf("got %q, want %q", r.text, want)
+		if got := messages(t, use); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/creack/pty"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 	"paddock/internal/servertest/process"
 )
@@ -23,7 +25,7 @@ func TestDoctor(t *testing.T) {
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server", certtest.Expires(time.Now().Add(time.Hour))))
 	settings["client.portUnification"], settings["4lw.commands.whitelist"] = "true", ""
-	s := servertest.Start(t, servertest.Options{Settings: settings})
+	s := servertest.Start(t, servertest.Options{Settings: settings, Hooks: server.Options{Security: security.Libraries{}}})
 	keys := "--tls-keystore=" + ca.Issue("operator").KeyStore(certtest.PEM)
 	for _, tt := range []struct {
 		name string

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 )
 
@@ -14,7 +16,7 @@ func TestHandOverWithTLS(t *testing.T) {
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server"))
 	settings["client.portUnification"], settings["4lw.commands.whitelist"] = "true", "*,hand"
-	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: settings})
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: settings, Hooks: server.Options{Security: security.Libraries{}}})
 	e.Start()
 	leader, keys := e.Leader(), ca.Issue("operator").KeyStore(certtest.PEM)
 

@@ -20,6 +20,7 @@ import (
 	"paddock/internal/inspect"
 	"paddock/internal/past"
 	"paddock/internal/progress"
+	"paddock/internal/shellenv"
 	"paddock/internal/undo"
 	"paddock/internal/vfs"
 )
@@ -158,7 +159,7 @@ func targetDirs(to string) (dataDir, logDir string, err error) {
 		dataDir, logDir, _ = strings.Cut(to, ",")
 		return dataDir, cmp.Or(logDir, dataDir), nil
 	}
-	cfg, err := config.Load(config.Source{File: to, Env: os.Getenv})
+	cfg, err := shellenv.LoadConfig(config.Source{File: to, Env: os.Getenv})
 	if err != nil {
 		return "", "", fmt.Errorf("--to: %w", err)
 	}

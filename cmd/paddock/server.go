@@ -26,7 +26,9 @@ import (
 	"paddock/internal/memlimit"
 	"paddock/internal/procs"
 	"paddock/internal/secret"
+	"paddock/internal/security"
 	"paddock/internal/server"
+	"paddock/internal/shellenv"
 )
 
 // drainTime is how long a shutdown waits for the requests in flight.
@@ -148,7 +150,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	if err != nil {
 		return &exitError{2, err}
 	}
-	cfg, invalid := config.Load(src)
+	cfg, invalid := shellenv.LoadConfig(src)
 	out, err := openLogs(cfg.Logs, cmd.ErrOrStderr().(*logs.Writer))
 	if err != nil {
 		return &exitError{server.ExitStatus(err), err}
@@ -168,7 +170,8 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	abortOnCrash()
 	tuneCollector()
 	go memlimit.Follow(ctx)
-	s, err := startUnlessStopped(ctx, cfg, server.Options{Logger: log, Audit: out.audit, ClientLog: out.clientLog(cfg)})
+	s, err := startUnlessStopped(ctx, cfg, server.Options{Logger: log, Audit: out.audit, ClientLog: out.clientLog(cfg),
+		Security: security.Libraries{}})
 	out.audit.Started(err)
 	if errors.Is(err, errStopped) {
 		log.Info(err.Error())

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"paddock/internal/admin"
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 )
 
@@ -80,7 +82,8 @@ func TestLongAnswerArrivesWhole(t *testing.T) {
 }
 
 func TestNoCommandShowsASecret(t *testing.T) {
-	e := servertest.NewEnsemble(t, "pp", servertest.Options{JVMFlags: "-Dmy.password=hunter2"})
+	e := servertest.NewEnsemble(t, "pp", servertest.Options{JVMFlags: "-Dmy.password=hunter2",
+		Hooks: server.Options{Security: security.Libraries{}}})
 	e.Extra = "# a note\n#ssl.keyStore.password = hunter2\nsaslUser.bob : hunter2\\\n  hunter2\nsnapCount=777\n"
 	e.Start()
 	s := e.Server(e.Leader())

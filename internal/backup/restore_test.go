@@ -19,6 +19,7 @@ import (
 	"paddock/internal/certs/certtest"
 	"paddock/internal/config"
 	"paddock/internal/past"
+	"paddock/internal/security"
 	"paddock/internal/servertest"
 	"paddock/internal/testport"
 	"paddock/proto"
@@ -121,6 +122,7 @@ func TestOnlineNeedsRights(t *testing.T) {
 	ca, opt := certtest.NewCA(t), settings()
 	maps.Copy(opt.Settings, ca.Keys("ssl.quorum.", ca.Issue("server", certtest.Hosts("localhost"))))
 	opt.Settings["admin.forceHttps"] = "true"
+	opt.Hooks.Security = security.Libraries{}
 	s := servertest.Start(t, opt)
 	at, _, c := past.AtZxid(create(t, s, "/kept")), create(t, s, "/undone"), connect(t, s)
 	must(t, c.AddAuth(t.Context(), "digest", []byte("root:secret")))

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/tlsconf"
 )
 
 func must[T any](v T, err error) T {
@@ -47,11 +48,11 @@ func tempFile(t *testing.T, content string) string {
 	return write(t, filepath.Join(t.TempDir(), "file"), content)
 }
 
-func settingsOf(ca *certtest.CA, own *certtest.Cert) Settings {
-	return Settings{
-		Role:                 ClientPort,
-		KeyStore:             Store{Location: own.KeyStore(certtest.PEM)},
-		TrustStore:           Store{Location: ca.TrustStore(certtest.PEM)},
+func settingsOf(ca *certtest.CA, own *certtest.Cert) tlsconf.Settings {
+	return tlsconf.Settings{
+		Role:                 tlsconf.ClientPort,
+		KeyStore:             tlsconf.Store{Location: own.KeyStore(certtest.PEM)},
+		TrustStore:           tlsconf.Store{Location: ca.TrustStore(certtest.PEM)},
 		HostnameVerification: true,
 	}
 }
@@ -84,7 +85,7 @@ func (l *logged) wantLines(t *testing.T, n int, part string) {
 	}
 }
 
-func open(t *testing.T, settings Settings) *logged {
+func open(t *testing.T, settings tlsconf.Settings) *logged {
 	t.Helper()
 	l := &logged{}
 	source, err := Load(settings, slog.New(slog.NewTextHandler(l, nil)))

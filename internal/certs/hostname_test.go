@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/tlsconf"
 )
 
 func TestHostNames(t *testing.T) {
@@ -39,7 +40,7 @@ func TestHostNames(t *testing.T) {
 		"no reverse lookup": {names: "zk1.test", host: "192.0.2.1"},
 		"false PTR record":  {names: "zk1.test", host: "192.0.2.66", reverse: true},
 	} {
-		s := &Source{settings: Settings{FIPSMode: tc.fips, AllowReverseDNSLookup: tc.reverse}, resolver: dns}
+		s := &Source{settings: tlsconf.Settings{FIPSMode: tc.fips, AllowReverseDNSLookup: tc.reverse}, resolver: dns}
 		cert := ca.Issue(tc.cn, certtest.Hosts(strings.Fields(tc.names)...))
 		if err := s.verifyHost(t.Context(), cert.Leaf, tc.host); (err == nil) != tc.ok {
 			t.Errorf("%s: error %v", name, err)
@@ -64,7 +65,7 @@ func TestNamesAreCheckedBothWays(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			settings := settingsOf(ca, ca.Issue("server"))
-			settings.Role, settings.FIPSMode = Quorum, tc.fips
+			settings.Role, settings.FIPSMode = tlsconf.Quorum, tc.fips
 			settings.HostnameVerification, settings.ClientHostnameVerification = tc.servers, tc.clients
 			s := open(t, settings)
 			handshake(t, s.Server(), s.Client("127.0.0.1"), "")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paddock/internal/secret"
+	"paddock/internal/tlsconf"
 )
 
 const (
@@ -18,7 +19,7 @@ const (
 
 // load reads the stores and, if both are sound, uses them for the handshakes to come.
 func (s *Source) load() error {
-	st, err := s.settings.loadStores(time.Now())
+	st, err := loadStores(&s.settings, time.Now())
 	if err != nil {
 		return err
 	}
@@ -46,7 +47,7 @@ func (s *Source) warnOfExpiry() {
 // a write in place, a rename, a copy that keeps the time, and the exchange of links that Kubernetes makes.
 type fingerprint [4][sha256.Size]byte
 
-func (s *Settings) fingerprint() (f fingerprint) {
+func fingerprintOf(s *tlsconf.Settings) (f fingerprint) {
 	for i, path := range []string{s.KeyStore.Location, s.KeyStore.PasswordPath, s.TrustStore.Location, s.TrustStore.PasswordPath} {
 		if data, err := readFile(path); err == nil {
 			f[i] = sha256.Sum256(data)
@@ -85,7 +86,7 @@ func (w *watcher) run(ctx context.Context) {
 // After a failure it tries again each time, because a certificate may just not be valid yet.
 func (w *watcher) poll() {
 	before := w.seen
-	w.seen = w.settings.fingerprint()
+	w.seen = fingerprintOf(&w.settings)
 	if w.seen == w.loaded || w.seen != before {
 		w.failure = ""
 		return

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// Package certs turns Apache's TLS settings and the stores that they name into
+// configurations for crypto/tls.
+//
+// Load reports each mistake in a store with the file and the reason. A handshake
+// uses the stores as they were last loaded without a mistake, and a reload does
+// not touch open connections. No error and no log line contains a password.
 package certs
 
 import (
@@ -13,6 +19,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"paddock/internal/tlsconf"
 )
 
 // checkTimeout bounds each request that a handshake makes: to DNS, to an OCSP responder, or for a revocation list.
@@ -20,7 +28,7 @@ const checkTimeout = 5 * time.Second
 
 // A Source makes TLS configurations from a key store and a trust store. It is safe for concurrent use.
 type Source struct {
-	settings   Settings
+	settings   tlsconf.Settings
 	log        *slog.Logger
 	template   *tls.Config
 	resolver   resolver
@@ -32,20 +40,20 @@ type Source struct {
 }
 
 // Load checks the settings and reads the stores. The caller must close the Source. A nil log discards the warnings.
-func Load(settings Settings, log *slog.Logger) (*Source, error) {
+func Load(settings tlsconf.Settings, log *slog.Logger) (*Source, error) {
 	log = cmp.Or(log, slog.New(slog.DiscardHandler))
-	template, err := settings.template(log)
+	template, err := settings.Template(log)
 	if err != nil {
 		return nil, err
 	}
-	if err := settings.requireStores(template.ClientAuth); err != nil {
+	if err := settings.RequireStores(template.ClientAuth); err != nil {
 		return nil, err
 	}
 	s := &Source{settings: settings, log: log, template: template, resolver: net.DefaultResolver}
 	s.revocation.crl, s.revocation.ocsp = settings.CRL, settings.OCSP
 	w := &watcher{Source: s}
 	if settings.Reload {
-		w.loaded = settings.fingerprint()
+		w.loaded = fingerprintOf(&settings)
 	}
 	if err := s.load(); err != nil {
 		return nil, err
@@ -99,7 +107,7 @@ func (s *Source) verifyClient(ctx context.Context, cs tls.ConnectionState, peer 
 	if s.settings.HostnameVerification && s.settings.ClientHostnameVerification {
 		host, _, _ := net.SplitHostPort(peer.String()) // no certificate is valid for ""
 		if err := s.verifyHost(ctx, cs.PeerCertificates[0], host); err != nil {
-			return fmt.Errorf("%w (%s)", err, s.settings.key("clientHostnameVerification"))
+			return fmt.Errorf("%w (%s)", err, s.settings.Key("clientHostnameVerification"))
 		}
 	}
 	return s.revocation.check(ctx, cs.VerifiedChains)
@@ -142,7 +150,7 @@ func (s *Source) verifyServer(ctx context.Context, sent []*x509.Certificate, hos
 	}
 	if s.settings.HostnameVerification {
 		if err := s.verifyHost(ctx, sent[0], host); err != nil {
-			return fmt.Errorf("%w (%s)", err, s.settings.key("hostnameVerification"))
+			return fmt.Errorf("%w (%s)", err, s.settings.Key("hostnameVerification"))
 		}
 	}
 	return s.revocation.check(ctx, chains)

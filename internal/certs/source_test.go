@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/tlsconf"
 )
 
 func TestClientAuth(t *testing.T) {
@@ -43,7 +44,7 @@ func TestClientAuth(t *testing.T) {
 
 func TestServerIsVerifiedWithoutItsName(t *testing.T) {
 	ca := certtest.NewCA(t)
-	client := open(t, Settings{TrustStore: Store{Location: ca.TrustStore(certtest.PEM)}})
+	client := open(t, tlsconf.Settings{TrustStore: tlsconf.Store{Location: ca.TrustStore(certtest.PEM)}})
 	forClients := func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth} }
 	for want, own := range map[string]*certtest.Cert{
 		"":                  ca.Issue("good"),

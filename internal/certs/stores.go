@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paddock/internal/tlsconf"
 )
 
 // maxFile bounds a store or a revocation list, in bytes. The authorities of a system take about 200 KiB.
@@ -28,19 +30,19 @@ type stores struct {
 	first *x509.Certificate   // of those that own depends on, the first to expire; nil without a key store
 }
 
-func (s *Settings) loadStores(now time.Time) (*stores, error) {
+func loadStores(s *tlsconf.Settings, now time.Time) (*stores, error) {
 	st := &stores{}
-	if s.Role != Client || s.TrustStore.Location != "" {
+	if s.Role != tlsconf.Client || s.TrustStore.Location != "" {
 		st.roots = x509.NewCertPool()
 	}
 	if s.KeyStore.Location != "" {
 		if err := st.loadKeys(s.KeyStore, now); err != nil {
-			return nil, fmt.Errorf("%s %s: %w", s.key("keyStore"), s.KeyStore.Location, err)
+			return nil, fmt.Errorf("%s %s: %w", s.Key("keyStore"), s.KeyStore.Location, err)
 		}
 	}
 	if s.TrustStore.Location != "" {
 		if err := st.loadTrust(s.TrustStore, now); err != nil {
-			return nil, fmt.Errorf("%s %s: %w", s.key("trustStore"), s.TrustStore.Location, err)
+			return nil, fmt.Errorf("%s %s: %w", s.Key("trustStore"), s.TrustStore.Location, err)
 		}
 	}
 	st.findFirst()
@@ -48,8 +50,8 @@ func (s *Settings) loadStores(now time.Time) (*stores, error) {
 }
 
 // loadKeys takes the keys that have a valid certificate. A store may keep an expired entry beside its successor.
-func (st *stores) loadKeys(store Store, now time.Time) error {
-	c, err := store.read(true)
+func (st *stores) loadKeys(store tlsconf.Store, now time.Time) error {
+	c, err := readStore(store, true)
 	if err != nil {
 		return err
 	}
@@ -100,8 +102,8 @@ func (st *stores) findFirst() {
 	}
 }
 
-func (st *stores) loadTrust(store Store, now time.Time) error {
-	c, err := store.read(false)
+func (st *stores) loadTrust(store tlsconf.Store, now time.Time) error {
+	c, err := readStore(store, false)
 	if err != nil {
 		return err
 	}
@@ -146,7 +148,7 @@ func checkDates(cert *x509.Certificate, now time.Time) error {
 	return nil
 }
 
-func (s Store) read(withKeys bool) (contents, error) {
+func readStore(s tlsconf.Store, withKeys bool) (contents, error) {
 	password := s.Password
 	if s.PasswordPath != "" {
 		text, err := readFile(s.PasswordPath)

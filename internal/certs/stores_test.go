@@ -12,23 +12,24 @@ import (
 	"time"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/tlsconf"
 )
 
-func fixture(name string) Store {
-	return Store{Location: filepath.Join("testdata", name), Password: certtest.Password}
+func fixture(name string) tlsconf.Store {
+	return tlsconf.Store{Location: filepath.Join("testdata", name), Password: certtest.Password}
 }
 
-func (s Store) withPassword(password string) Store { s.Password = password; return s }
-func (s Store) withPasswordIn(path string) Store   { s.PasswordPath = path; return s }
-func (s Store) withType(name string) Store         { s.Type = name; return s }
+func withPassword(s tlsconf.Store, password string) tlsconf.Store { s.Password = password; return s }
+func withPasswordIn(s tlsconf.Store, path string) tlsconf.Store   { s.PasswordPath = path; return s }
+func withType(s tlsconf.Store, name string) tlsconf.Store         { s.Type = name; return s }
 
 func TestStoresOfKeytoolAndOpenSSL(t *testing.T) {
 	ca, key := fixture("ca.pem"), fixture("sec1.pem")
-	edited := func(old, new string) Store {
-		return Store{Location: tempFile(t, strings.ReplaceAll(text(key.Location), old, new))}
+	edited := func(old, new string) tlsconf.Store {
+		return tlsconf.Store{Location: tempFile(t, strings.ReplaceAll(text(key.Location), old, new))}
 	}
-	for name, tc := range map[string]struct{ keys, trust Store }{
-		"PKCS#8":                   {fixture("pkcs8.pem").withType("pem"), ca},
+	for name, tc := range map[string]struct{ keys, trust tlsconf.Store }{
+		"PKCS#8":                   {withType(fixture("pkcs8.pem"), "pem"), ca},
 		"PKCS#1, the root first":   {fixture("pkcs1.pem"), ca},
 		"SEC 1":                    {key, ca},
 		"Ed25519":                  {fixture("ed25519.pem"), ca},
@@ -39,20 +40,20 @@ func TestStoresOfKeytoolAndOpenSSL(t *testing.T) {
 		"no newline after a block": {edited("\n-----BEGIN", "-----BEGIN"), ca},
 		"PKCS#12 of OpenSSL":       {fixture("openssl.p12"), fixture("trust.p12")},
 		"PKCS#12 with RC2":         {fixture("legacy.p12"), fixture("trust.jks")},
-		"no passwords":             {fixture("empty-password.p12").withPassword(""), fixture("unprotected.p12").withPassword("")},
+		"no passwords":             {withPassword(fixture("empty-password.p12"), ""), withPassword(fixture("unprotected.p12"), "")},
 		"needless password":        {key, fixture("unprotected.p12")},
 		"one PKCS#12 for both":     {fixture("both.p12"), fixture("both.p12")},
-		"one JKS for both":         {fixture("both.jks"), fixture("both.jks").withType("PKCS12")},
+		"one JKS for both":         {fixture("both.jks"), withType(fixture("both.jks"), "PKCS12")},
 		"an expired second key":    {fixture("two-keys.p12"), ca},
 		"two keys and trust":       {fixture("two-keys-trust.jks"), fixture("two-keys-trust.jks")},
-		"password in Latin-1":      {fixture("latin1.jks").withPassword("pässword"), ca},
-		"Apache's guide":           {fixture("guide.jks").withType("JKS"), fixture("guide-trust.jks")},
+		"password in Latin-1":      {withPassword(fixture("latin1.jks"), "pässword"), ca},
+		"Apache's guide":           {withType(fixture("guide.jks"), "JKS"), fixture("guide-trust.jks")},
 		"password files win": {
-			fixture("both.jks").withPassword("wrong").withPasswordIn(tempFile(t, certtest.Password+"\n")),
-			fixture("trust.p12").withPassword("wrong").withPasswordIn(tempFile(t, certtest.Password+"\r\n"))},
+			withPasswordIn(withPassword(fixture("both.jks"), "wrong"), tempFile(t, certtest.Password+"\n")),
+			withPasswordIn(withPassword(fixture("trust.p12"), "wrong"), tempFile(t, certtest.Password+"\r\n"))},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := open(t, Settings{Role: Quorum, KeyStore: tc.keys, TrustStore: tc.trust, HostnameVerification: true})
+			s := open(t, tlsconf.Settings{Role: tlsconf.Quorum, KeyStore: tc.keys, TrustStore: tc.trust, HostnameVerification: true})
 			handshake(t, s.Server(), s.Client("localhost"), "")
 			s.wantLines(t, 0, certtest.Password)
 			s.wantLines(t, 0, "expire")
@@ -64,9 +65,9 @@ func TestChainIsSent(t *testing.T) {
 	ca := certtest.NewCA(t)
 	own := ca.Intermediate("upper").Intermediate("lower").Issue("server")
 	for _, format := range []certtest.Format{certtest.PEM, certtest.PKCS12, certtest.JKS} {
-		s := open(t, Settings{
-			KeyStore:   Store{Location: own.KeyStore(format), Password: certtest.Password},
-			TrustStore: Store{Location: ca.TrustStore(format), Password: certtest.Password},
+		s := open(t, tlsconf.Settings{
+			KeyStore:   tlsconf.Store{Location: own.KeyStore(format), Password: certtest.Password},
+			TrustStore: tlsconf.Store{Location: ca.TrustStore(format), Password: certtest.Password},
 		})
 		handshake(t, s.Server(), s.Client("localhost"), "")
 	}
@@ -78,46 +79,46 @@ func TestBadStoreEndsTheStart(t *testing.T) {
 	good, past := ca.Issue("good"), certtest.Expires(time.Now().Add(-time.Hour))
 	future := func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) }
 	onlyKey, _, _ := strings.Cut(text(good.KeyStore(certtest.PEM)), "-----BEGIN CERT")
-	cut := func(name string) Store {
+	cut := func(name string) tlsconf.Store {
 		whole := text(fixture(name).Location)
-		return Store{Location: tempFile(t, whole[:len(whole)-50]), Password: certtest.Password}
+		return tlsconf.Store{Location: tempFile(t, whole[:len(whole)-50]), Password: certtest.Password}
 	}
 	for name, tc := range map[string]struct {
-		store Store
+		store tlsconf.Store
 		trust bool
 		want  string
 	}{
-		"expired":             {store: Store{Location: ca.Issue("old", past).KeyStore(certtest.PEM)}, want: `"CN=old" expired at`},
-		"not yet valid":       {store: Store{Location: ca.Issue("new", future).KeyStore(certtest.PEM)}, want: "not valid before"},
+		"expired":             {store: tlsconf.Store{Location: ca.Issue("old", past).KeyStore(certtest.PEM)}, want: `"CN=old" expired at`},
+		"not yet valid":       {store: tlsconf.Store{Location: ca.Issue("new", future).KeyStore(certtest.PEM)}, want: "not valid before"},
 		"PEM without key":     {store: fixture("ca.pem"), want: "no private key"},
 		"JKS without key":     {store: fixture("trust.jks"), want: "no private key"},
 		"PKCS#12 without key": {store: fixture("trust.p12"), want: "no private key"},
-		"another's key":       {store: Store{Location: tempFile(t, onlyKey+text("testdata/ca.pem"))}, want: "no certificate for"},
-		"password of AES":     {store: fixture("aes.pem").withPassword(wrong), want: "password is wrong"},
-		"password of 3DES":    {store: fixture("3des.pem").withPassword(wrong), want: "password is wrong"},
-		"password of JKS":     {store: fixture("both.jks").withPassword(wrong), want: "password is wrong"},
-		"password of PKCS#12": {store: fixture("both.p12").withPassword(wrong), want: "password is wrong"},
+		"another's key":       {store: tlsconf.Store{Location: tempFile(t, onlyKey+text("testdata/ca.pem"))}, want: "no certificate for"},
+		"password of AES":     {store: withPassword(fixture("aes.pem"), wrong), want: "password is wrong"},
+		"password of 3DES":    {store: withPassword(fixture("3des.pem"), wrong), want: "password is wrong"},
+		"password of JKS":     {store: withPassword(fixture("both.jks"), wrong), want: "password is wrong"},
+		"password of PKCS#12": {store: withPassword(fixture("both.p12"), wrong), want: "password is wrong"},
 		"password of the key": {store: fixture("key-password.jks"), want: "key's password"},
-		"beyond Latin-1":      {store: fixture("both.jks").withPassword("€"), want: "Latin-1"},
-		"no password":         {store: fixture("aes.pem").withPassword(""), want: "needs a password"},
-		"no password file":    {store: fixture("aes.pem").withPasswordIn("absent"), want: "password file absent: "},
+		"beyond Latin-1":      {store: withPassword(fixture("both.jks"), "€"), want: "Latin-1"},
+		"no password":         {store: withPassword(fixture("aes.pem"), ""), want: "needs a password"},
+		"no password file":    {store: withPasswordIn(fixture("aes.pem"), "absent"), want: "password file absent: "},
 		"no file":             {store: fixture("absent"), want: " file"},
-		"empty file":          {store: Store{Location: tempFile(t, "")}, want: "incomplete"},
+		"empty file":          {store: tlsconf.Store{Location: tempFile(t, "")}, want: "incomplete"},
 		"part of PEM":         {store: cut("pkcs8.pem"), want: "block 2 is damaged or incomplete"},
 		"part of JKS":         {store: cut("both.jks"), want: "damaged"},
 		"part of PKCS#12":     {store: cut("both.p12"), want: "incomplete"},
 		"BCFKS by content":    {store: fixture("keytool.bcfks"), want: "BCFKS is not supported"},
-		"BCFKS by type":       {store: fixture("both.p12").withType("bcfks"), want: "BCFKS is not supported"},
-		"wrong type":          {store: fixture("both.jks").withType("PEM"), want: "in the format JKS"},
+		"BCFKS by type":       {store: withType(fixture("both.p12"), "bcfks"), want: "BCFKS is not supported"},
+		"wrong type":          {store: withType(fixture("both.jks"), "PEM"), want: "in the format JKS"},
 		"key in RC4":          {store: fixture("rc4.pem"), want: "openssl pkcs8"},
 		"traditional cipher":  {store: fixture("traditional.pem"), want: "openssl pkcs8"},
 
 		// Apache's 3.9.5 also refuses the files with only a key's chain as trust stores.
 		"JCEKS":                    {fixture("trust.jceks"), true, "JCEKS is not supported"},
-		"password of trust":        {fixture("trust.p12").withPassword(wrong), true, "password is wrong"},
+		"password of trust":        {withPassword(fixture("trust.p12"), wrong), true, "password is wrong"},
 		"a key's chain in PKCS#12": {fixture("openssl.p12"), true, "no trusted certificate"},
 		"a key's chain in JKS":     {fixture("key-password.jks"), true, "no trusted certificate"},
-		"expired root":             {Store{Location: certtest.NewCA(t, past).TrustStore(certtest.PEM)}, true, "expired at"},
+		"expired root":             {tlsconf.Store{Location: certtest.NewCA(t, past).TrustStore(certtest.PEM)}, true, "expired at"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			settings, key := settingsOf(ca, good), "ssl.keyStore "
@@ -139,14 +140,14 @@ func TestBadStoreEndsTheStart(t *testing.T) {
 func TestRefusalSaysHowToConvert(t *testing.T) {
 	ber := "\x30\x80" + text("testdata/openssl.p12")[4:] + "\x00\x00"
 	for reason, tc := range map[string]struct {
-		store  Store
+		store  tlsconf.Store
 		format string
 	}{
 		"several keys": {fixture("two-keys-trust.p12"), "JKS"},
-		"Latin-1":      {fixture("both.jks").withPassword("€"), "PKCS12 and a password in ASCII"},
-		"in BER":       {Store{Location: tempFile(t, ber), Password: certtest.Password}, "PKCS12 -srcstoretype PKCS12"},
+		"Latin-1":      {withPassword(fixture("both.jks"), "€"), "PKCS12 and a password in ASCII"},
+		"in BER":       {tlsconf.Store{Location: tempFile(t, ber), Password: certtest.Password}, "PKCS12 -srcstoretype PKCS12"},
 	} {
-		_, err := Load(Settings{KeyStore: tc.store}, nil)
+		_, err := Load(tlsconf.Settings{KeyStore: tc.store}, nil)
 		wantError(t, err, reason)
 		wantError(t, err, "keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype "+tc.format)
 	}
@@ -154,18 +155,18 @@ func TestRefusalSaysHowToConvert(t *testing.T) {
 
 func TestStoresThatARoleNeeds(t *testing.T) {
 	key := fixture("sec1.pem")
-	for want, settings := range map[string]Settings{
-		"ssl.keyStore.location is not set":          {Role: ClientPort},
-		"ssl.trustStore.location is not set":        {Role: ClientPort, KeyStore: key},
-		"ssl.quorum.trustStore.location is not set": {Role: Quorum, KeyStore: key, ClientAuth: "none"},
+	for want, settings := range map[string]tlsconf.Settings{
+		"ssl.keyStore.location is not set":          {Role: tlsconf.ClientPort},
+		"ssl.trustStore.location is not set":        {Role: tlsconf.ClientPort, KeyStore: key},
+		"ssl.quorum.trustStore.location is not set": {Role: tlsconf.Quorum, KeyStore: key, ClientAuth: "none"},
 	} {
 		_, err := Load(settings, nil)
 		wantError(t, err, want)
 	}
-	if s := open(t, Settings{Role: ClientPort, KeyStore: key, ClientAuth: "want"}); s.stores.Load().roots == nil {
+	if s := open(t, tlsconf.Settings{Role: tlsconf.ClientPort, KeyStore: key, ClientAuth: "want"}); s.stores.Load().roots == nil {
 		t.Error("a server trusts the system's authorities")
 	}
-	if s := open(t, Settings{}); s.stores.Load().roots != nil || !s.NotAfter().IsZero() {
+	if s := open(t, tlsconf.Settings{}); s.stores.Load().roots != nil || !s.NotAfter().IsZero() {
 		t.Error("a client without stores has roots or a certificate of its own")
 	}
 }

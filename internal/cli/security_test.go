@@ -11,9 +11,9 @@ import (
 
 	"paddock/internal/certs/certtest"
 	"paddock/internal/kerberos/kdctest"
-	"paddock/internal/servertest"
 	"paddock/internal/testport"
 	"paddock/zktest"
+	"paddock/zktest/secure"
 )
 
 const jaasProperty = " -Djava.security.auth.login.config="
@@ -56,7 +56,7 @@ func TestTLS(t *testing.T) {
 	ca, port := certtest.NewCA(t), strconv.Itoa(testport.Free(t))
 	settings := ca.Keys("ssl.", ca.Issue("server", certtest.Hosts("127.0.0.1")))
 	settings["secureClientPort"], settings["secureClientPortAddress"] = port, "127.0.0.1"
-	plain := servertest.Start(t, servertest.Options{Settings: settings}).Addr()
+	plain := zktest.Start(t, secure.Enable(), zktest.WithSettings(settings)).Addr()
 
 	app, password := ca.Issue("app"), privateFile(t, certtest.Password+"\n")
 	pem := " -tls-truststore " + ca.TrustStore(certtest.PEM) + " -tls-keystore " + app.KeyStore(certtest.PEM)
@@ -118,10 +118,11 @@ func TestKerberosShell(t *testing.T) {
 	k := kdctest.Start(t)
 	file := privateFile(t, k.Section("Server", "zookeeper/localhost")+k.Section("Client", "alice"))
 	conf := "-Djava.security.krb5.conf=" + k.Conf
-	s := servertest.Start(t, servertest.Options{
-		JVMFlags: conf + jaasProperty + file,
-		Settings: map[string]string{"authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider"},
-	})
+	s := zktest.Start(t, secure.Enable(), zktest.WithSettings(map[string]string{
+		"authProvider.sasl":               "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+		"java.security.auth.login.config": file,
+		"java.security.krb5.conf":         k.Conf,
+	}))
 	t.Setenv("KRB5CCNAME", k.Cache("carol"))
 	keytab, bob := "-principal bob -keytab "+k.Keytab("bob"), "sasl: bob@"+k.Realm
 	literal := conf + " -Dzookeeper.sasl.client.canonicalize.hostname=false"

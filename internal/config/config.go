@@ -18,8 +18,8 @@ package config
 import (
 	"time"
 
-	"paddock/internal/certs"
 	"paddock/internal/quorum"
+	"paddock/internal/tlsconf"
 )
 
 // A Config is every setting of one server, validated and in Go units. It is not changed after Load returns it.
@@ -110,8 +110,8 @@ type Config struct {
 
 	Metrics Metrics
 
-	TLS       certs.Settings // ssl.*, fips-mode and client.certReload
-	QuorumTLS certs.Settings // ssl.quorum.* and sslQuorumReloadCertFiles
+	TLS       tlsconf.Settings // ssl.*, fips-mode and client.certReload
+	QuorumTLS tlsconf.Settings // ssl.quorum.* and sslQuorumReloadCertFiles
 
 	Ensemble Ensemble // parsed and validated, but without effect on a standalone server
 

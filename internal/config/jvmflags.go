@@ -28,16 +28,16 @@ type jvmProperty struct {
 // dir is "". Its scripts first source zookeeper-env.sh and java.env there. If two variables set a property, the one
 // read later below wins. ZOO_DATADIR_AUTOCREATE_DISABLE is the scripts' spelling of
 // -Dzookeeper.datadir.autocreate=false.
-func readJVMFlags(env func(string) string, dir string) jvmFlags {
+func readJVMFlags(env func(string) string, shell func(*Script), dir string) jvmFlags {
 	if env == nil {
 		env = func(string) string { return "" }
 	}
-	v := &shellVars{env: env, set: map[string]shellVar{"ZOOCFGDIR": {value: dir}}}
+	v := &shellVars{env: env, shell: shell, set: map[string]shellVar{"ZOOCFGDIR": {value: dir}}}
 	if dir != "" && !SameFile(dir, env("PADDOCK_SOURCED_DIR")) { // bin/zkEnv.sh has run those of that directory
 		v.source(filepath.Join(dir, "zookeeper-env.sh"))
 		v.source(filepath.Join(dir, "java.env"))
 	}
-	f := jvmFlags{warnings: v.warnings}
+	f := jvmFlags{warnings: v.warnings, problems: v.problems}
 	f.javaOptions(v.get("JAVA_TOOL_OPTIONS"))
 	f.javaOptions(v.get("JDK_JAVA_OPTIONS"))
 	if off := v.get("ZOO_DATADIR_AUTOCREATE_DISABLE"); off.value != "" {
@@ -56,15 +56,15 @@ func readJVMFlags(env func(string) string, dir string) jvmFlags {
 		f.warnUnused(v.get(name), "write it into SERVER_JVMFLAGS")
 	}
 	if dir != "" {
-		f.environmentFile(filepath.Join(dir, "environment"), env)
+		f.environmentFile(filepath.Join(dir, "environment"), env, shell)
 	}
 	return f
 }
 
 // environmentFile warns of settings in file that did not reach the environment. The file is meant for systemd or a
 // distribution's scripts.
-func (f *jvmFlags) environmentFile(file string, env func(string) string) {
-	v := &shellVars{env: func(string) string { return "" }, set: map[string]shellVar{}}
+func (f *jvmFlags) environmentFile(file string, env func(string) string, shell func(*Script)) {
+	v := &shellVars{env: func(string) string { return "" }, shell: shell, set: map[string]shellVar{}}
 	v.source(file)
 	for _, name := range append([]string{"JAVA_OPTS"}, flagVars...) {
 		if env(name) == "" {
@@ -105,7 +105,7 @@ func (f *jvmFlags) warn(format string, args ...any) {
 func (f *jvmFlags) javaOptions(from shellVar) {
 	var other jvmFlags
 	other.add(from)
-	if strings.Contains(from.value, unread) {
+	if strings.Contains(from.value, Unread) {
 		f.warnings = append(f.warnings, other.warnings...)
 	}
 	for _, p := range other.props {
@@ -139,7 +139,7 @@ func (f *jvmFlags) add(from shellVar) {
 		case isProperty && def != "":
 			name, value, _ := strings.Cut(def, "=")
 			last = "-D" + nameOnly(name)
-			if strings.Contains(def, unread) {
+			if strings.Contains(def, Unread) {
 				f.warn("%s: %s is not read: only a shell can evaluate it", from.origin, last)
 				continue
 			}
@@ -158,7 +158,7 @@ func (f *jvmFlags) add(from shellVar) {
 		case w == "", ref != nil && slices.Contains(flagVars, ref[1]+ref[2]): // that one is read anyway
 		case ref != nil:
 			f.warn("%s: %s is not replaced by its value here, so that flags in it have no effect", from.origin, w)
-		case strings.Contains(w, unread):
+		case strings.Contains(w, Unread):
 			f.warn("%s: flags that only a shell can evaluate are not read", from.origin)
 		case strings.HasPrefix(w, "@") && !IsSecret(strings.TrimPrefix(last, "-D")):
 			f.warn("%s: a file of flags (@file) is not read: write its flags into the variable", from.origin)

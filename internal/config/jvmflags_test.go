@@ -3,7 +3,6 @@
 package config
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -33,105 +32,6 @@ func TestSplitFlags(t *testing.T) {
 		if !slices.Equal(got, tc.want) {
 			t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
 		}
-	}
-}
-
-// folder makes files beside a zoo.cfg, and returns that.
-func folder(t *testing.T, files map[string]string) string {
-	t.Helper()
-	dir := t.TempDir()
-	for name, text := range files {
-		write(t, filepath.Join(dir, name), text)
-	}
-	return write(t, filepath.Join(dir, "zoo.cfg"), "dataDir="+dir+"\nclientPort=2181\n")
-}
-
-// TestSourcedFiles: the -D properties that zkServer.sh would have passed count, and of the others each is named.
-func TestSourcedFiles(t *testing.T) {
-	const digest = "-Dzookeeper.DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU="
-	for _, tc := range []struct {
-		name  string
-		files map[string]string
-		env   map[string]string
-		jute  int64
-		warn  string // part of the warnings; "" for none
-	}{
-		{"none", nil, nil, 1048575, ""},
-		{"export", map[string]string{"java.env": "# heap\nexport SERVER_JVMFLAGS=\"-Djute.maxbuffer=5 " + digest + " $SERVER_JVMFLAGS\"\n"}, nil, 5, ""},
-		{"plain, in Windows's lines", map[string]string{"java.env": "JVMFLAGS='-Djute.maxbuffer=5'\r\nexport JVMFLAGS\r\n"}, nil, 5, ""},
-		{"an umlaut of ISO-8859-1", map[string]string{"java.env": "# gr\xf6\xdfer\nJVMFLAGS=-Djute.maxbuffer=5"}, nil, 5, ""},
-		{"byte order mark", map[string]string{"java.env": "\xef\xbb\xbfJVMFLAGS=-Djute.maxbuffer=5"}, nil, 5, ""},
-		{"UTF-16", map[string]string{"java.env": "\xff\xfeJ\x00"}, nil, 1048575, "java.env: is in UTF-16"},
-		{"java.env runs last", map[string]string{"java.env": `JVMFLAGS="$JVMFLAGS -Djute.maxbuffer=${MAX:-6}"`, "zookeeper-env.sh": `MAX=7; JVMFLAGS=-Djute.maxbuffer=5`}, nil, 7, ""},
-		{"added to", map[string]string{"java.env": `JVMFLAGS+=" -Djute.maxbuffer=6"`}, map[string]string{"JVMFLAGS": "-Djute.maxbuffer=5"}, 6, ""},
-		{"the file wins", map[string]string{"java.env": `JVMFLAGS=-Djute.maxbuffer=6`}, map[string]string{"JVMFLAGS": "-Djute.maxbuffer=5"}, 6, ""},
-		{"the file takes away", map[string]string{"java.env": "\nJVMFLAGS=-Xmx5m"}, map[string]string{"JVMFLAGS": "-Djute.maxbuffer=5"}, 1048575,
-			"JVMFLAGS: no effect: -Djute.maxbuffer (java.env:2 overwrites the variable)"},
-		{"heap of a command", map[string]string{"java.env": `JVMFLAGS="-Xmx$(expr 1 + 1)m -Djute.maxbuffer=5"`}, nil, 5, ""},
-		{"value of a command", map[string]string{"java.env": `JVMFLAGS="-Djute.maxbuffer=$(expr 1 + 1)"`}, nil, 1048575,
-			"java.env:1: -Djute.maxbuffer is not read: only a shell can evaluate it"},
-		{"flags of a command", map[string]string{"java.env": "JVMFLAGS=`cat flags`"}, nil, 1048575, "java.env:1: flags that only a shell can evaluate"},
-		{"condition", map[string]string{"java.env": "if [ -e /x ]; then\n  JVMFLAGS=\"-Djute.maxbuffer=5 " + digest + "\"\nfi"}, nil, 1048575,
-			`java.env:1: is not read, because only plain assignments are, such as JVMFLAGS="-Dname=value"; it has -Djute.maxbuffer -Dzookeeper.DigestAuthenticationProvider.superDigest`},
-		{"condition on another variable", map[string]string{"java.env": `if true; then E=-Djute.maxbuffer=5; fi; JVMFLAGS="$E"`}, nil, 1048575, "flags that only a shell can evaluate"},
-		{"condition adds to another variable", map[string]string{"java.env": `E=-Djute.maxbuffer=5; true && E="$E -Dx=y"; JVMFLAGS="$E"`}, nil, 5, "flags that only a shell can evaluate"},
-		{"condition on a value", map[string]string{"java.env": `N=5; true && N=6; JVMFLAGS=-Djute.maxbuffer=$N`}, nil, 1048575, "-Djute.maxbuffer is not read"},
-		{"condition on the heap", map[string]string{"java.env": `H=5m; true && H=6m; JVMFLAGS="-Xmx$H -Djute.maxbuffer=5"`}, nil, 5, ""},
-		{"condition on Java's own variable", map[string]string{"java.env": `true && export JAVA_TOOL_OPTIONS=-Djute.maxbuffer=5`}, nil, 1048575, "; it has -Djute.maxbuffer"},
-		{"command in Java's own variable", map[string]string{"java.env": `JAVA_TOOL_OPTIONS=-Djute.maxbuffer=$(cat f)`}, nil, 1048575, "-Djute.maxbuffer is not read"},
-		{"assigned default", map[string]string{"java.env": `: ${JVMFLAGS:=-Djute.maxbuffer=5}`}, nil, 1048575, "; it has -Djute.maxbuffer"},
-		{"quotes around the assignment", map[string]string{"java.env": `export "JVMFLAGS=-Djute.maxbuffer=5"`}, nil, 1048575, "; it has -Djute.maxbuffer"},
-		{"export of a command", map[string]string{"java.env": `export $(cat f)`}, nil, 1048575, "java.env:1: is not read"},
-		{"array", map[string]string{"java.env": `A=(-Djute.maxbuffer=5); JVMFLAGS=$A`}, nil, 1048575, "flags that only a shell can evaluate"},
-		{"read", map[string]string{"java.env": `read -r JVMFLAGS <f`}, nil, 1048575, "java.env:1: is not read"},
-		{"unset", map[string]string{"java.env": `JVMFLAGS=-Djute.maxbuffer=5; unset JVMFLAGS`}, nil, 1048575, ""},
-		{"file of flags", map[string]string{"java.env": `JVMFLAGS="-Xmx5m @flags"`}, nil, 1048575, "a file of flags (@file) is not read"},
-		{"another file", map[string]string{"java.env": ". /etc/default/zookeeper"}, nil, 1048575, "java.env:1: is not read"},
-		{"nothing of ours", map[string]string{"java.env": "if [ -e /x ]; then JAVA_HOME=/x; fi\nulimit -n 9\numask 022"}, nil, 1048575, ""},
-		{"no quotes", map[string]string{"java.env": "A=1\nexport JVMFLAGS=-Xmx5m -Djute.maxbuffer=5"}, nil, 1048575, "java.env:2: is not read from here on"},
-		{"open quote", map[string]string{"java.env": "JVMFLAGS=\"-Djute.maxbuffer=5\n"}, nil, 1048575, "; it has -Djute.maxbuffer"},
-
-		{"Java's own variables", nil, map[string]string{"JAVA_TOOL_OPTIONS": "-Djute.maxbuffer=5 -Dfile.encoding=x -Xmx5m"}, 5, ""},
-		{"of which one wins over all", nil, map[string]string{"_JAVA_OPTIONS": "-Djute.maxbuffer=6", "JAVA_TOOL_OPTIONS": "-Djute.maxbuffer=4", "JVMFLAGS": "-Djute.maxbuffer=5"}, 6, ""},
-		{"variables of other packages", nil, map[string]string{"JAVA_OPTS": "-Djute.maxbuffer=5 -Dx=y"}, 1048575,
-			"JAVA_OPTS: no effect: -Djute.maxbuffer (write it into SERVER_JVMFLAGS)"},
-		{"which pass them on", nil, map[string]string{"JAVA_OPTS": "-Djute.maxbuffer=5", "JVMFLAGS": "-Djute.maxbuffer=5"}, 5, ""},
-		{"systemd's file", map[string]string{"environment": "JAVA_HOME=/x\nexport JVMFLAGS=-Djute.maxbuffer=5"}, nil, 1048575,
-			"environment:2: no effect: -Djute.maxbuffer (the server's environment has no JVMFLAGS"},
-		{"which arrived", map[string]string{"environment": "JVMFLAGS=-Djute.maxbuffer=5"}, map[string]string{"JVMFLAGS": "-Djute.maxbuffer=5"}, 5, ""},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			file := folder(t, tc.files)
-			c, err := Load(Source{File: file, Env: func(name string) string { return tc.env[name] }})
-			if err != nil {
-				t.Fatal(err)
-			}
-			said := strings.ReplaceAll(strings.Join(slices.DeleteFunc(c.Warnings, func(w string) bool {
-				return strings.HasPrefix(w, "ignored JVM flags: ")
-			}), "\n"), filepath.Dir(file)+"/", "")
-			if c.JuteMaxBuffer != tc.jute || !strings.Contains(said, tc.warn) || (said == "") != (tc.warn == "") {
-				t.Errorf("jute.maxbuffer %d, want %d; warnings %q, want %q", c.JuteMaxBuffer, tc.jute, said, tc.warn)
-			}
-		})
-	}
-}
-
-func TestUnreadableSourcedFile(t *testing.T) {
-	file := folder(t, map[string]string{"java.env": strings.Repeat("#\n", fileMax)})
-	c, err := Load(Source{File: file})
-	if err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "java.env: cannot be read") {
-		t.Errorf("%v, %q", err, c.Warnings)
-	}
-}
-
-func TestSourcedFileIsADanglingLink(t *testing.T) {
-	file := folder(t, nil)
-	if err := os.Symlink("gone", filepath.Join(filepath.Dir(file), "java.env")); err != nil {
-		t.Skip(err)
-	}
-	c, err := Load(Source{File: file})
-	if err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "java.env: is not read: it links to gone") {
-		t.Errorf("%v, %q", err, c.Warnings)
 	}
 }
 
@@ -211,25 +111,4 @@ func TestBlankAfterD(t *testing.T) {
 	if err == nil || err.Error() != "JVMFLAGS: -D zookeeper.snapCount: there must be no blank after -D" {
 		t.Error(err)
 	}
-}
-
-// FuzzShellEnv: no panic, whatever the script.
-func FuzzShellEnv(f *testing.F) {
-	for _, s := range []string{"export A=\"$B\\\"${C:-d}\" D='e'\n", "A+=`b`; if c; then JVMFLAGS=$(d); fi", "A=(1 2)\nA[1]=2\nexport -n A B\n", "JVMFLAGS=\"", "cat <<E\nJVMFLAGS=1\nE\n", "\u0743\x8c"} {
-		f.Add(s)
-	}
-	dir := f.TempDir()
-	f.Fuzz(func(t *testing.T, script string) {
-		file := filepath.Join(dir, "java.env")
-		if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		v := &shellVars{env: func(string) string { return "" }, set: map[string]shellVar{}}
-		v.source(file)
-		for _, w := range v.warnings {
-			if strings.ContainsAny(w, "\n\r") {
-				t.Errorf("%q", w)
-			}
-		}
-	})
 }

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/certs"
 	"paddock/internal/quorum"
+	"paddock/internal/tlsconf"
 )
 
 // Source is where the settings of one server come from.
@@ -24,6 +24,7 @@ type Source struct {
 	Flags    map[string]string       // overrides from paddock's own command line, by key
 	Env      func(string) string     // os.Getenv; nil for an empty environment
 	Resolve  func(host string) error // looks up clientPortAddress; nil asks the system
+	Shell    func(*Script)           // set by shellenv.LoadConfig; nil refuses a java.env or zookeeper-env.sh beside File
 }
 
 // Embedded is the source of a server that was given no file: data in dataDir, client port 2181 of the loopback
@@ -101,8 +102,8 @@ func Load(src Source) (*Config, error) {
 		Given:      map[string]Given{},
 		Properties: map[string]string{},
 		Ensemble:   Ensemble{Members: &quorum.Config{}},
-		TLS:        certs.Settings{Role: certs.ClientPort},
-		QuorumTLS:  certs.Settings{Role: certs.Quorum},
+		TLS:        tlsconf.Settings{Role: tlsconf.ClientPort},
+		QuorumTLS:  tlsconf.Settings{Role: tlsconf.Quorum},
 	}}
 	l.collectBase()
 	l.collectProperties()
@@ -156,7 +157,7 @@ func (l *loader) collectProperties() {
 	if l.src.File != "" {
 		dir = filepath.Dir(l.src.File)
 	}
-	flags := readJVMFlags(l.src.Env, dir)
+	flags := readJVMFlags(l.src.Env, l.src.Shell, dir)
 	l.ignored, l.warnings, l.problems = flags.ignored, flags.warnings, flags.problems
 	last := map[string]int{}
 	for i, p := range flags.props {

@@ -4,7 +4,6 @@ package config
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -12,8 +11,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"mvdan.cc/sh/v3/syntax"
 )
 
 // shellVars is the environment after the plain assignments of shell scripts. The scripts are parsed, never run.
@@ -21,7 +18,9 @@ import (
 type shellVars struct {
 	env      func(string) string
 	set      map[string]shellVar // by the scripts
+	shell    func(*Script)       // may be nil
 	warnings []string
+	problems Problems
 }
 
 type shellVar struct {
@@ -29,8 +28,8 @@ type shellVar struct {
 	origin Origin
 }
 
-// unread replaces a part of a value that only a shell could evaluate. No environment variable can contain it.
-const unread = "\x00"
+// Unread replaces a part of a value that only a shell could evaluate. No environment variable can contain it.
+const Unread = "\x00"
 
 func (v *shellVars) get(name string) shellVar {
 	if s, ok := v.set[name]; ok {
@@ -68,170 +67,65 @@ func (v *shellVars) source(file string) {
 	if !utf8.Valid(data) { // the parser requires UTF-8, even in comments
 		data = []byte(latin1(data))
 	}
-	lines := bytes.SplitAfter(data, []byte("\n"))
-	text := func(from, to uint) []byte { // of these lines, counted from 1
-		to = min(to, uint(len(lines)))
-		return bytes.Join(lines[min(max(from, 1)-1, to):to], nil)
+	if v.shell == nil { // the script may hold a security setting
+		v.problems = append(v.problems, &Problem{Origin: Origin{File: file}, Reason: "this program cannot read shell scripts"})
+		return
 	}
-	for stmt, err := range syntax.NewParser().StmtsSeq(bytes.NewReader(data)) {
-		if err != nil {
-			at, why := Origin{File: file}, err.Error()
-			if e := (syntax.ParseError{}); errors.As(err, &e) {
-				at.Line, why = int(e.Pos.Line()), e.Text
-			}
-			v.warn("%s: is not read from here on: %s%s", at, printable(why), namesOfProperties(text(uint(at.Line), math.MaxUint)))
-			return
-		}
-		if !v.assign(file, stmt) && v.skip(stmt) {
-			v.warn(`%s: is not read, because only plain assignments are, such as JVMFLAGS="-Dname=value"%s`,
-				Origin{file, int(stmt.Pos().Line())}, namesOfProperties(text(stmt.Pos().Line(), stmt.End().Line())))
-		}
-	}
+	v.shell(&Script{Text: data, file: file, lines: bytes.SplitAfter(data, []byte("\n")), vars: v})
 }
 
 func (v *shellVars) warn(format string, args ...any) {
 	v.warnings = append(v.warnings, fmt.Sprintf(format, args...))
 }
 
-// assign applies stmt if it consists of plain assignments, and reports whether it does.
-func (v *shellVars) assign(file string, stmt *syntax.Stmt) bool {
-	if stmt.Negated || stmt.Background || len(stmt.Redirs) > 0 {
-		return false
-	}
-	var assigns []*syntax.Assign
-	switch c := stmt.Cmd.(type) {
-	case *syntax.CallExpr:
-		if len(c.Args) > 0 {
-			return v.unset(Origin{file, int(stmt.Pos().Line())}, c.Args)
-		}
-		assigns = c.Assigns
-	case *syntax.DeclClause:
-		assigns = c.Args
-	default:
-		return false
-	}
-	for _, a := range assigns {
-		if a.Naked { // an option, a name alone, or a word such as "NAME=value"
-			if a.Value != nil && !strings.HasPrefix(a.Value.Lit(), "-") {
-				return false
-			}
-			continue
-		}
-		if a.Array != nil || a.Index != nil {
-			return false
-		}
-		value := ""
-		if a.Value != nil {
-			value = v.expand(a.Value.Parts, false)
-		}
-		if a.Append {
-			value = v.get(a.Name.Value).value + value
-		}
-		v.set[a.Name.Value] = shellVar{value, Origin{file, int(a.Pos().Line())}}
-	}
-	return true
+// A Script is a file such as java.env. Source.Shell reports its statements through these methods.
+type Script struct {
+	Text []byte // in UTF-8
+
+	file  string
+	lines [][]byte
+	vars  *shellVars
 }
 
-// unset runs the command "unset NAME..." and reports whether args are that command.
-func (v *shellVars) unset(at Origin, args []*syntax.Word) bool {
-	if args[0].Lit() != "unset" || slices.ContainsFunc(args, func(w *syntax.Word) bool { return !syntax.ValidName(w.Lit()) }) {
-		return false
-	}
-	for _, name := range args[1:] {
-		v.set[name.Lit()] = shellVar{origin: at}
-	}
-	return true
+// Get returns the value of a variable.
+func (s *Script) Get(name string) string { return s.vars.get(name).value }
+
+// Set applies an assignment in a line.
+func (s *Script) Set(name, value string, line uint) {
+	s.vars.set[name] = shellVar{value, Origin{s.file, int(line)}}
 }
 
-var (
-	escaped       = regexp.MustCompile(`(?s)\\(.)`)
-	escapedQuoted = regexp.MustCompile("\\\\([$`\"\\\\])")
-)
-
-// expand evaluates and joins the parts of a word.
-func (v *shellVars) expand(parts []syntax.WordPart, quoted bool) string {
-	var b strings.Builder
-	for _, part := range parts {
-		switch p := part.(type) {
-		case *syntax.Lit:
-			if quoted {
-				b.WriteString(escapedQuoted.ReplaceAllString(p.Value, "$1"))
-			} else {
-				b.WriteString(escaped.ReplaceAllString(p.Value, "$1"))
-			}
-		case *syntax.SglQuoted:
-			b.WriteString(p.Value)
-		case *syntax.DblQuoted:
-			b.WriteString(v.expand(p.Parts, true))
-		case *syntax.ParamExp:
-			b.WriteString(v.param(p, quoted))
-		default:
-			b.WriteString(unread)
-		}
-	}
-	return b.String()
-}
-
-// param is the value of $NAME, ${NAME}, ${NAME-default} or ${NAME:-default}.
-func (v *shellVars) param(p *syntax.ParamExp, quoted bool) string {
-	if p.Param == nil || p.Excl || p.Length || p.Width || p.Index != nil || p.Slice != nil || p.Repl != nil || p.Names != 0 {
-		return unread
-	}
-	value := v.get(p.Param.Value).value
-	switch {
-	case p.Exp == nil:
-	case p.Exp.Op != syntax.DefaultUnset && p.Exp.Op != syntax.DefaultUnsetOrNull:
-		return unread
-	case value == "" && p.Exp.Word != nil:
-		return v.expand(p.Exp.Word.Parts, quoted)
-	}
-	return value
-}
-
-// skip passes over a statement that only a shell can run, and reports whether it may change one of optionVars. Other
-// variables that it may change are marked as unread, so that a flag made from one of them gets a warning.
-func (v *shellVars) skip(stmt *syntax.Stmt) (setsOptions bool) {
-	changes := func(name string) {
-		if slices.Contains(optionVars, name) || strings.Contains(name, unread) {
-			setsOptions = true
-			return
-		}
-		s := v.get(name)
-		if strings.HasPrefix(strings.TrimSpace(s.value), "-") {
-			s.value += " " // the flags that it has so far still count
-		}
-		s.value += unread
-		v.set[name] = s
-	}
-	syntax.Walk(stmt, func(node syntax.Node) bool {
-		switch n := node.(type) {
-		case *syntax.Assign:
-			if n.Name != nil {
-				changes(n.Name.Value)
-			} else if n.Value != nil {
-				name, _, _ := strings.Cut(v.expand(n.Value.Parts, false), "=")
-				changes(name)
-			}
-		case *syntax.ParamExp:
-			if n.Param != nil && n.Exp != nil && (n.Exp.Op == syntax.AssignUnset || n.Exp.Op == syntax.AssignUnsetOrNull) {
-				changes(n.Param.Value)
-			}
-		case *syntax.CallExpr:
-			if len(n.Args) == 0 {
-				break
-			}
-			switch n.Args[0].Lit() {
-			case ".", "source", "eval":
-				setsOptions = true
-			case "read", "unset", "printf", "mapfile", "readarray":
-				for _, arg := range n.Args[1:] {
-					changes(arg.Lit())
-				}
-			}
-		}
+// MayChange notes that a skipped statement may change a variable, and reports whether that may be one of optionVars.
+// Any other is marked as Unread, so that a flag made from it gets a warning.
+func (s *Script) MayChange(name string) (hasOptions bool) {
+	if slices.Contains(optionVars, name) || strings.Contains(name, Unread) {
 		return true
-	})
-	return setsOptions
+	}
+	v := s.vars.get(name)
+	if strings.HasPrefix(strings.TrimSpace(v.value), "-") {
+		v.value += " " // the flags that it has so far still count
+	}
+	v.value += Unread
+	s.vars.set[name] = v
+	return false
+}
+
+// WarnSkipped warns that the statement in these lines is not read.
+func (s *Script) WarnSkipped(from, to uint) {
+	s.vars.warn(`%s: is not read, because only plain assignments are, such as JVMFLAGS="-Dname=value"%s`,
+		Origin{s.file, int(from)}, namesOfProperties(s.between(from, to)))
+}
+
+// WarnSyntax warns that a syntax error ends the script at a line, which is 0 if it is unknown.
+func (s *Script) WarnSyntax(line uint, why string) {
+	s.vars.warn("%s: is not read from here on: %s%s",
+		Origin{s.file, int(line)}, printable(why), namesOfProperties(s.between(line, math.MaxUint)))
+}
+
+// between returns the text of these lines, counted from 1.
+func (s *Script) between(from, to uint) []byte {
+	to = min(to, uint(len(s.lines)))
+	return bytes.Join(s.lines[min(max(from, 1)-1, to):to], nil)
 }
 
 var propertyName = regexp.MustCompile(`-D[\w.-]+`)

@@ -9,16 +9,16 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/certs"
+	"paddock/internal/tlsconf"
 )
 
 // Metrics holds the keys below metricsProvider.
 type Metrics struct {
 	Class, Host            string
-	HTTPPort, HTTPSPort    int            // -1 is none; see MetricsAddrs
-	Runtime                bool           // export the metrics of the process and of Go
-	Window                 time.Duration  // of quantiles
-	Stores                 certs.Settings // see TLS
+	HTTPPort, HTTPSPort    int              // -1 is none; see MetricsAddrs
+	Runtime                bool             // export the metrics of the process and of Go
+	Window                 time.Duration    // of quantiles
+	Stores                 tlsconf.Settings // see TLS
 	NeedClient, WantClient bool
 }
 
@@ -26,9 +26,9 @@ type Metrics struct {
 func (m *Metrics) Prometheus() bool { return strings.HasSuffix(m.Class, "PrometheusMetricsProvider") }
 
 // TLS returns the settings of the HTTPS port.
-func (m *Metrics) TLS() certs.Settings {
+func (m *Metrics) TLS() tlsconf.Settings {
 	s := m.Stores
-	s.Role, s.Reload = certs.Metrics, true
+	s.Role, s.Reload = tlsconf.Metrics, true
 	switch {
 	case m.NeedClient:
 		s.ClientAuth = "need"
@@ -79,8 +79,8 @@ func metricsTable() []section {
 		{key: "ssl.ciphersuites", kind: list, bind: func(c *Config) any { return &c.Metrics.Stores.CipherSuites },
 			doc: "Cipher suites. Default: those of Go."},
 	},
-		storeRows("ssl.keyStore", "the private key and its certificates", func(c *Config) *certs.Store { return &c.Metrics.Stores.KeyStore }),
-		storeRows("ssl.trustStore", "the trusted certificates", func(c *Config) *certs.Store { return &c.Metrics.Stores.TrustStore }))
+		storeRows("ssl.keyStore", "the private key and its certificates", func(c *Config) *tlsconf.Store { return &c.Metrics.Stores.KeyStore }),
+		storeRows("ssl.trustStore", "the trusted certificates", func(c *Config) *tlsconf.Store { return &c.Metrics.Stores.TrustStore }))
 	for i := range rows {
 		rows[i].key, rows[i].spell = "metricsProvider."+rows[i].key, fileOnly
 	}

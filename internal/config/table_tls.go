@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/certs"
+	"paddock/internal/tlsconf"
 )
 
 // storesTable returns the keys that make up Config.TLS and Config.QuorumTLS.
@@ -16,7 +16,7 @@ func storesTable() []section {
 			row{key: "client.certReload", kind: boolean, def: "false", bind: func(c *Config) any { return &c.TLS.Reload },
 				doc: "Load the stores again when their files change."})},
 		{title: "TLS stores between servers", fate: ensemble, rows: append(
-			tlsRows("ssl.quorum.", "true", func(c *Config) *certs.Settings { return &c.QuorumTLS }),
+			tlsRows("ssl.quorum.", "true", func(c *Config) *tlsconf.Settings { return &c.QuorumTLS }),
 			row{key: "sslQuorumReloadCertFiles", kind: boolean, spell: fileOnly, def: "false",
 				bind: func(c *Config) any { return &c.QuorumTLS.Reload }, doc: "Load the stores again when their files change."})},
 		{title: "Java's TLS classes", fate: noEffect, why: "TLS comes from Go's library and the stores", rows: silent(
@@ -26,16 +26,16 @@ func storesTable() []section {
 
 // clientStoreRows returns the keys that a client and the server's port for clients have in common.
 func clientStoreRows() []row {
-	return append(tlsRows("ssl.", "false", func(c *Config) *certs.Settings { return &c.TLS }),
+	return append(tlsRows("ssl.", "false", func(c *Config) *tlsconf.Settings { return &c.TLS }),
 		row{key: "fips-mode", kind: boolean, def: "true", bind: func(c *Config) any { return &c.TLS.FIPSMode },
 			doc: "Changes how [host names](certificates.md#host-names) match. It restricts no algorithm."})
 }
 
 // tlsRows returns the keys that the client port and the quorum ports have in common.
-func tlsRows(prefix, hostChecks string, of func(*Config) *certs.Settings) []row {
+func tlsRows(prefix, hostChecks string, of func(*Config) *tlsconf.Settings) []row {
 	rows := slices.Concat(
-		storeRows("keyStore", "the private key and its certificates", func(c *Config) *certs.Store { return &of(c).KeyStore }),
-		storeRows("trustStore", "the trusted certificates", func(c *Config) *certs.Store { return &of(c).TrustStore }),
+		storeRows("keyStore", "the private key and its certificates", func(c *Config) *tlsconf.Store { return &of(c).KeyStore }),
+		storeRows("trustStore", "the trusted certificates", func(c *Config) *tlsconf.Store { return &of(c).TrustStore }),
 		[]row{
 			{key: "protocol", bind: func(c *Config) any { return &of(c).Protocol },
 				doc: "The only version of TLS, unless `enabledProtocols` is set."},
@@ -66,7 +66,7 @@ func tlsRows(prefix, hostChecks string, of func(*Config) *certs.Settings) []row 
 	return rows
 }
 
-func storeRows(name, content string, of func(*Config) *certs.Store) []row {
+func storeRows(name, content string, of func(*Config) *tlsconf.Store) []row {
 	return []row{
 		{key: name + ".location", bind: func(c *Config) any { return &of(c).Location }, doc: "File with " + content + "."},
 		{key: name + ".password", secret: true, bind: func(c *Config) any { return &of(c).Password }, doc: "Its password."},
@@ -89,7 +89,7 @@ func anyCase(names ...string) func(string) string {
 
 // ClientTLS returns the TLS settings of a client. The function property returns the value of a property
 // such as zookeeper.ssl.keyStore.location, or "". Any error is of type Problems.
-func ClientTLS(property func(name string) string) (certs.Settings, error) {
+func ClientTLS(property func(name string) string) (tlsconf.Settings, error) {
 	l := &loader{cfg: &Config{}}
 	l.applyDefaults()
 	for _, r := range clientStoreRows() {
@@ -101,7 +101,7 @@ func ClientTLS(property func(name string) string) (certs.Settings, error) {
 		}
 	}
 	if len(l.problems) > 0 {
-		return certs.Settings{}, l.problems
+		return tlsconf.Settings{}, l.problems
 	}
 	return l.cfg.TLS, nil
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/certs"
+	"paddock/internal/tlsconf"
 )
 
 func TestKeysOfTheStores(t *testing.T) {
@@ -16,10 +16,10 @@ func TestKeysOfTheStores(t *testing.T) {
 		trustStore.location=t trustStore.type=JKS trustStore.password=tp trustStore.passwordPath=tf
 		protocol=TLS enabledProtocols=a,b ciphersuites=c,d clientAuth=Want hostnameVerification=false
 		clientHostnameVerification=true allowReverseDnsLookup=false ocsp=true handshakeDetectionTimeoutMillis=7`)
-	set := func(role certs.Role) certs.Settings {
-		return certs.Settings{Role: role, Reload: role != certs.Client,
-			KeyStore:   certs.Store{Location: "k", Type: "pem", Password: "kp", PasswordPath: "kf"},
-			TrustStore: certs.Store{Location: "t", Type: "JKS", Password: "tp", PasswordPath: "tf"},
+	set := func(role tlsconf.Role) tlsconf.Settings {
+		return tlsconf.Settings{Role: role, Reload: role != tlsconf.Client,
+			KeyStore:   tlsconf.Store{Location: "k", Type: "pem", Password: "kp", PasswordPath: "kf"},
+			TrustStore: tlsconf.Store{Location: "t", Type: "JKS", Password: "tp", PasswordPath: "tf"},
 			Protocol:   "TLS", EnabledProtocols: []string{"a", "b"}, CipherSuites: []string{"c", "d"}, ClientAuth: "Want",
 			ClientHostnameVerification: true, OCSP: true, DetectionTimeout: 7 * time.Millisecond}
 	}
@@ -36,13 +36,13 @@ func TestKeysOfTheStores(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, tc := range map[string]struct{ got, want certs.Settings }{
-		"client port": {port.TLS, set(certs.ClientPort)},
-		"quorum":      {peers.QuorumTLS, set(certs.Quorum)},
-		"client":      {client, set(certs.Client)},
-		"defaults of the client port": {peers.TLS, certs.Settings{Role: certs.ClientPort, ClientAuth: "need",
+	for name, tc := range map[string]struct{ got, want tlsconf.Settings }{
+		"client port": {port.TLS, set(tlsconf.ClientPort)},
+		"quorum":      {peers.QuorumTLS, set(tlsconf.Quorum)},
+		"client":      {client, set(tlsconf.Client)},
+		"defaults of the client port": {peers.TLS, tlsconf.Settings{Role: tlsconf.ClientPort, ClientAuth: "need",
 			HostnameVerification: true, FIPSMode: true, DetectionTimeout: 5 * time.Second}},
-		"defaults of the quorum": {port.QuorumTLS, certs.Settings{Role: certs.Quorum, ClientAuth: "need",
+		"defaults of the quorum": {port.QuorumTLS, tlsconf.Settings{Role: tlsconf.Quorum, ClientAuth: "need",
 			HostnameVerification: true, ClientHostnameVerification: true, AllowReverseDNSLookup: true, DetectionTimeout: 5 * time.Second}},
 	} {
 		if !reflect.DeepEqual(tc.got, tc.want) {

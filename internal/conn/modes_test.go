@@ -19,6 +19,8 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 	"paddock/internal/testport"
 	"paddock/proto"
@@ -67,7 +69,7 @@ func (m mode) options(t testing.TB) servertest.Options {
 		set["secureClientPort"], set["secureClientPortAddress"] = strconv.Itoa(testport.Free(t)), "127.0.0.1"
 		set["ssl.keyStore.location"], set["ssl.trustStore.location"] = store, store
 	}
-	return servertest.Options{Settings: set}
+	return servertest.Options{Settings: set, Hooks: server.Options{Security: security.Libraries{}}}
 }
 
 // writeStore writes the key and the certificate of tlsConfig, and returns the path.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"paddock/internal/check"
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 	"paddock/jute"
 	"paddock/proto"
@@ -20,7 +22,7 @@ var settings = map[string]string{
 	"nio.sessionlessCnxnTimeout": "500", "forceSync": "no", "preAllocSize": "1024", "autopurge.purgeInterval": "0",
 }
 
-func TestMain(m *testing.M) { servertest.Main(m) }
+func TestMain(m *testing.M) { servertest.MainWith(m, server.Options{Security: security.Libraries{}}) }
 
 // startChild starts a server in a process of its own, to be measured or stopped.
 func (m mode) startChild(t *testing.T) *servertest.Server {

@@ -16,6 +16,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/quorum"
+	"paddock/internal/shellenv"
 )
 
 // findServers fills e.servers and asks them. If only one is named, it adds the other members.
@@ -48,7 +49,7 @@ var quietWarnings = []string{"accepted without effect", "no effect on a standalo
 
 func (e *exam) addFile(file string) {
 	s := &server{name: file}
-	cfg, err := config.Load(config.Source{File: file, Env: e.Env})
+	cfg, err := shellenv.LoadConfig(config.Source{File: file, Env: e.Env})
 	for _, w := range cfg.Warnings {
 		if !slices.ContainsFunc(quietWarnings, func(part string) bool { return strings.Contains(w, part) }) {
 			e.find(warning, "config", s, "%s", within(file, w)).advise("Correct the setting. It takes effect at the next start.")

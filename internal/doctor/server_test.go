@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/security"
 	"paddock/internal/servertest"
 	"paddock/jute"
 	"paddock/proto"
@@ -91,6 +92,7 @@ func TestCertificates(t *testing.T) {
 	start := func(days time.Duration, words string) *servertest.Server {
 		opt := options("client.portUnification=true", "ssl.clientAuth=none", words)
 		maps.Copy(opt.Settings, ca.Keys("ssl.", ends(days)))
+		opt.Hooks.Security = security.Libraries{}
 		return servertest.Start(t, opt)
 	}
 	c := newClinic(t)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paddock/internal/certs"
+	"paddock/internal/tlsconf"
 )
 
 const (
@@ -77,7 +78,7 @@ func (e *exam) checkStores(s *server) {
 	}
 }
 
-func (e *exam) checkStore(s *server, settings certs.Settings) {
+func (e *exam) checkStore(s *server, settings tlsconf.Settings) {
 	source, err := certs.Load(settings, nil)
 	if err != nil {
 		e.find(failure, "certificates", s, "%v", err).

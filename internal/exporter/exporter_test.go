@@ -15,6 +15,8 @@ import (
 
 	"paddock/internal/certs/certtest"
 	"paddock/internal/config"
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 )
 
@@ -31,7 +33,7 @@ func options(more keys) servertest.Options {
 	all := keys{"metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
 		"metricsProvider.httpHost": "127.0.0.1", "metricsProvider.httpPort": "0", "4lw.commands.whitelist": "*"}
 	maps.Copy(all, more)
-	return servertest.Options{Settings: all}
+	return servertest.Options{Settings: all, Hooks: server.Options{Security: security.Libraries{}}}
 }
 
 func export(t *testing.T, s *servertest.Server) *Exporter {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 )
 
@@ -29,6 +31,7 @@ func start(t testing.TB, meta Meta) *target {
 	t.Helper()
 	opt := servertest.Options{
 		Command:  strings.Fields(os.Getenv(targetEnv)),
+		Hooks:    server.Options{Security: security.Libraries{}},
 		DataDir:  t.TempDir(),
 		Settings: map[string]string{"tickTime": "", "4lw.commands.whitelist": "", "initLimit": "10", "syncLimit": "5"},
 		JVMFlags: "-Dzookeeper.admin.enableServer=false -Dzookeeper.4lw.commands.whitelist=* " + strings.Join(meta.Server.Flags(), " "),

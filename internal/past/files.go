@@ -19,6 +19,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/progress"
+	"paddock/internal/shellenv"
 	"paddock/internal/storage"
 	"paddock/internal/vfs"
 )
@@ -45,7 +46,7 @@ func Open(name string) (*Files, error) {
 	case strings.HasPrefix(base, "snapshot.") || strings.HasPrefix(base, "log."):
 		return nil, fmt.Errorf("%s is a single file: name its directory", name)
 	default:
-		if f.Config, err = config.Load(config.Source{File: name, Env: os.Getenv}); err != nil {
+		if f.Config, err = shellenv.LoadConfig(config.Source{File: name, Env: os.Getenv}); err != nil {
 			return nil, fmt.Errorf("%s is neither a directory nor a valid zoo.cfg: %w", name, err)
 		}
 		f.DataDir, f.LogDir = f.Config.DataDir, f.Config.DataLogDir

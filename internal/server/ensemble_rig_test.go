@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 	"paddock/internal/testnet"
 	"paddock/zk"
@@ -39,7 +41,8 @@ func newPartitionable(t testing.TB, roles, extra string) (*cluster, *testnet.Net
 func newClusterOn(t testing.TB, n *testnet.Network, roles, extra string) *cluster {
 	t.Helper()
 	settings := map[string]string{"tickTime": "250", "initLimit": "40", "syncLimit": "8", "maxClientCnxns": "0"}
-	e := servertest.NewEnsemble(t, roles, servertest.Options{Settings: settings, Net: n})
+	e := servertest.NewEnsemble(t, roles, servertest.Options{Settings: settings, Net: n,
+		Hooks: server.Options{Security: security.Libraries{}}})
 	e.Extra = extra
 	return &cluster{e, t}
 }

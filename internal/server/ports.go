@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"strconv"
 
-	"paddock/internal/certs"
 	"paddock/internal/conn"
 	"paddock/internal/pipeline"
 	"paddock/internal/quorum"
@@ -19,7 +18,7 @@ import (
 // clientPorts are the ports for clients. The configuration may leave out either.
 type clientPorts struct {
 	plain, secure clientPort
-	certs         *certs.Source // nil if neither speaks TLS
+	certs         Certs // nil if neither speaks TLS
 	counts        conn.Counts
 }
 
@@ -83,9 +82,9 @@ func (c *clientPorts) release() {
 
 // listen loads the certificates and opens the ports. It precedes the loading of the data,
 // so that a mistake shows at once.
-func (s *Server) listen() (err error) {
+func (s *Server) listen(security Security) (err error) {
 	cfg, c := s.cfg, &s.ports
-	if c.certs, err = loadClientCerts(cfg, s.log); err != nil {
+	if c.certs, err = loadClientCerts(cfg, security, s.log); err != nil {
 		return fmt.Errorf("TLS for clients: %w", err)
 	}
 	if cfg.ClientAddr != "" {

@@ -10,21 +10,20 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/certs"
 	"paddock/internal/config"
 	"paddock/internal/jaas"
-	"paddock/internal/kerberos"
 	"paddock/internal/peernet"
-	"paddock/internal/quorum"
 	"paddock/internal/sasl"
 )
 
-// quorumSecurity holds TLS and SASL between servers. The zero value has neither.
+// quorumSecurity holds TLS and SASL between servers.
 type quorumSecurity struct {
+	security Security
+
 	tls   peernet.TLS
 	sasl  peernet.SASL
-	certs *certs.Source   // nil without TLS
-	login *kerberos.Login // nil without Kerberos
+	certs Certs       // nil without TLS
+	login MemberLogin // nil without Kerberos
 }
 
 // load reads the stores and the JAAS file. The caller must close q, even after an error.
@@ -61,7 +60,7 @@ func (q *quorumSecurity) loadTLS(cfg *config.Config, log *slog.Logger) (err erro
 	if !set.TLS && !set.PortUnification {
 		return nil
 	}
-	if q.certs, err = certs.Load(cfg.QuorumTLS, log); err != nil {
+	if q.certs, err = q.security.LoadCerts(cfg.QuorumTLS, log); err != nil {
 		return err
 	}
 	q.tls = peernet.TLS{Server: q.certs.Server(), Required: !set.PortUnification, DetectWithin: cfg.QuorumTLS.DetectionTimeout}
@@ -102,15 +101,10 @@ func (q *quorumSecurity) loadSASL(cfg *config.Config, log *slog.Logger) error {
 }
 
 // loadServer selects the mechanism for accepted connections.
-func (q *quorumSecurity) loadServer(cfg *config.Config, file jaas.File, log *slog.Logger) error {
+func (q *quorumSecurity) loadServer(cfg *config.Config, file jaas.File, log *slog.Logger) (err error) {
 	section := cfg.Ensemble.Security.ServerSection
 	if entry, ok := file.Kerberos(section); ok {
-		acceptor, err := kerberos.NewAcceptor(entry, memberKerberos(cfg), log)
-		q.sasl.Server = func(ctx context.Context, hosts func() []string) sasl.Server {
-			return membersOnly{acceptor.Server(), func(host string) bool {
-				return slices.ContainsFunc(hosts(), func(h string) bool { return strings.EqualFold(principalHost(ctx, cfg, h), host) })
-			}}
-		}
+		q.sasl.Server, err = q.security.AcceptMembers(cfg, entry, log)
 		return err
 	}
 	users := file.Users(section)
@@ -127,9 +121,8 @@ func (q *quorumSecurity) loadServer(cfg *config.Config, file jaas.File, log *slo
 func (q *quorumSecurity) loadLearner(cfg *config.Config, file jaas.File, log *slog.Logger) (err error) {
 	set := cfg.Ensemble.Security
 	if entry, ok := file.Kerberos(set.LearnerSection); ok {
-		q.login, err = kerberos.NewLogin(entry, memberKerberos(cfg), log)
-		q.sasl.Client = func(ctx context.Context, host string) sasl.Client {
-			return q.login.Client(ctx, kerberos.ReplaceHost(set.ServicePrincipal, principalHost(ctx, cfg, host)))
+		if q.login, err = q.security.LoginAsMember(cfg, entry, log); err == nil {
+			q.sasl.Client = q.login.Client
 		}
 		return err
 	}
@@ -139,51 +132,6 @@ func (q *quorumSecurity) loadLearner(cfg *config.Config, file jaas.File, log *sl
 	}
 	q.sasl.Client = func(context.Context, string) sasl.Client {
 		return sasl.NewDigestClient(sasl.QuorumService, user, password)
-	}
-	return nil
-}
-
-// memberKerberos makes _HOST in this server's own principal the host that the others expect.
-func memberKerberos(cfg *config.Config) kerberos.Config {
-	k := kerberosConfig(cfg)
-	if own, ok := cfg.Ensemble.Members.Member(cfg.Ensemble.ServerID); ok && own.Reach() != quorum.Nowhere {
-		k.Host = principalHost(context.Background(), cfg, peernet.ServiceHost(own))
-	}
-	return k
-}
-
-// principalHost returns the name that the host of a server line has in a principal.
-func principalHost(ctx context.Context, cfg *config.Config, host string) string {
-	if cfg.SASL.CanonicalizeHostNames {
-		return kerberos.CanonicalHost(ctx, host)
-	}
-	return host
-}
-
-// membersOnly accepts only the principals of members' hosts. A valid ticket is not enough,
-// since every user of the realm can get one.
-type membersOnly struct {
-	*kerberos.Server
-	isMember func(host string) bool
-}
-
-func (m membersOnly) Next(response []byte) ([]byte, error) {
-	challenge, err := m.Server.Next(response)
-	if err != nil || !m.Done() {
-		return challenge, err
-	}
-	return challenge, authorizePeer(m.Identity(), m.AuthorizationID(), m.isMember)
-}
-
-func authorizePeer(principal, actsAs string, isMember func(host string) bool) error {
-	_, host, _ := kerberos.Split(principal)
-	switch {
-	case actsAs != principal:
-		return fmt.Errorf("the principal %s asks to act as another one", principal)
-	case host == "" || strings.Count(principal, "@") != 1:
-		return fmt.Errorf("the principal %s is not of the form name/host@REALM", principal)
-	case !isMember(host):
-		return fmt.Errorf("the host of the principal %s is in no server line", principal)
 	}
 	return nil
 }

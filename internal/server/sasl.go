@@ -13,7 +13,6 @@ import (
 	"paddock/internal/acl"
 	"paddock/internal/config"
 	"paddock/internal/jaas"
-	"paddock/internal/kerberos"
 	"paddock/internal/pipeline"
 	"paddock/internal/sasl"
 	"paddock/internal/secret"
@@ -28,12 +27,8 @@ func loadJAAS(cfg *config.Config) (jaas.File, error) {
 	return jaas.LoadWith(cfg.SASL.JAASFile, cfg.Properties)
 }
 
-func kerberosConfig(cfg *config.Config) kerberos.Config {
-	return kerberos.Config{File: cfg.SASL.Krb5Conf, Realm: cfg.SASL.Krb5Realm, KDC: cfg.SASL.Krb5KDC}
-}
-
 // clientSASL returns how clients authenticate with SASL.
-func clientSASL(cfg *config.Config, log *slog.Logger) (pipeline.SASL, error) {
+func clientSASL(cfg *config.Config, security Security, log *slog.Logger) (pipeline.SASL, error) {
 	secret.Warn(log, jaas.Path(cfg.SASL.JAASFile)) // also for SASL between servers
 	file, err := loadJAAS(cfg)
 	if errors.Is(err, fs.ErrNotExist) && !cfg.AuthProviders[acl.SASL] {
@@ -42,7 +37,7 @@ func clientSASL(cfg *config.Config, log *slog.Logger) (pipeline.SASL, error) {
 	} else if err != nil {
 		return pipeline.SASL{}, err
 	}
-	newServer, err := saslMechanism(cfg, file, log)
+	newServer, err := saslMechanism(cfg, security, file, log)
 	if newServer == nil {
 		return pipeline.SASL{}, err
 	}
@@ -50,26 +45,26 @@ func clientSASL(cfg *config.Config, log *slog.Logger) (pipeline.SASL, error) {
 		log.Warn("clients can authenticate with SASL, but ACLs cannot name them: " +
 			"set authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
 	}
-	names, err := kerberos.NewNames(cfg.SASL.NameRules, cfg.SASL.RemoveHost, cfg.SASL.RemoveRealm, kerberosConfig(cfg))
+	identity, err := security.Identities(cfg)
 	if err != nil {
 		return pipeline.SASL{}, err
 	}
-	return pipeline.SASL{NewServer: newServer, Identity: names.Identity, Failure: saslFailure(cfg)}, nil
+	return pipeline.SASL{NewServer: newServer, Identity: identity, Failure: saslFailure(cfg)}, nil
 }
 
 // saslMechanism returns the server's mechanism, or nil. There is only one, because the protocol cannot negotiate it.
-func saslMechanism(cfg *config.Config, file jaas.File, log *slog.Logger) (func() sasl.Server, error) {
+func saslMechanism(cfg *config.Config, security Security, file jaas.File, log *slog.Logger) (func() sasl.Server, error) {
 	section := cfg.SASL.ServerSection
 	if entry, ok := file.Kerberos(section); ok {
 		if len(cfg.SASL.Users) > 0 {
 			return nil, fmt.Errorf("saslUser.* needs DIGEST-MD5, but section %s of the JAAS file selects Kerberos", section)
 		}
-		acceptor, err := kerberos.NewAcceptor(entry, kerberosConfig(cfg), log)
+		newServer, err := security.AcceptClients(cfg, entry, log)
 		if err != nil {
 			return nil, fmt.Errorf("section %s of the JAAS file: %w", section, err)
 		}
 		log.Info("SASL for clients", "mechanism", "GSSAPI")
-		return func() sasl.Server { return acceptor.Server() }, nil
+		return newServer, nil
 	}
 	if len(file[section]) == 0 && len(cfg.SASL.Users) == 0 {
 		if cfg.AuthProviders[acl.SASL] {

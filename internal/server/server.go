@@ -39,6 +39,9 @@ type Options struct {
 
 	ClientLog *audit.ClientLog // nil: none
 
+	// Security is security.Libraries. If it is nil, New refuses the settings that need it.
+	Security Security
+
 	// CounterMax is the largest zxid counter in an epoch. Tests lower it; 0 means the protocol's
 	// limit.
 	CounterMax uint32
@@ -93,12 +96,16 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
+	if opt.Security == nil {
+		opt.Security = noSecurity{}
+	}
 	authority, err := newAuthority(cfg, log)
 	if err != nil {
 		return nil, err
 	}
 	s := &Server{authority: authority, cfg: cfg, log: log, net: opt.Net, fatal: make(chan error, 1), wired: make(chan struct{})}
-	if err = s.listen(); err == nil {
+	s.peers.security = opt.Security
+	if err = s.listen(opt.Security); err == nil {
 		err = s.start(authority, opt)
 	}
 	if err != nil {
@@ -122,7 +129,7 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 	pipeOptions := pipelineOptions(cfg, log, authority)
 	pipeOptions.Audit, pipeOptions.ClockOffset = opt.Audit, opt.ClockOffset
 	pipeOptions.ClientLog = opt.ClientLog
-	if pipeOptions.SASL, err = clientSASL(cfg, log); err != nil {
+	if pipeOptions.SASL, err = clientSASL(cfg, opt.Security, log); err != nil {
 		return err
 	}
 	own := opt.FS == nil // a test's file system needs no lock

@@ -11,13 +11,13 @@ import (
 
 	"paddock/internal/acl"
 	"paddock/internal/admin"
-	"paddock/internal/certs"
 	"paddock/internal/config"
 	"paddock/internal/conn"
+	"paddock/internal/tlsconf"
 )
 
 // loadClientCerts returns the certificates of the client ports, or nil if none speaks TLS.
-func loadClientCerts(cfg *config.Config, log *slog.Logger) (*certs.Source, error) {
+func loadClientCerts(cfg *config.Config, security Security, log *slog.Logger) (Certs, error) {
 	if !cfg.Secure.Enabled() {
 		return nil, nil
 	}
@@ -25,8 +25,8 @@ func loadClientCerts(cfg *config.Config, log *slog.Logger) (*certs.Source, error
 		return nil, fmt.Errorf("%s: ssl.authProvider=%s: a Java class cannot be loaded; only x509 exists here",
 			cfg.Given["ssl.authProvider"].Origin, p)
 	}
-	source, err := certs.Load(cfg.TLS, log)
-	if errors.Is(err, certs.ErrNoCipherSuite) && cfg.ClientAddr != "" { // such a file works for plain clients
+	source, err := security.LoadCerts(cfg.TLS, log)
+	if errors.Is(err, tlsconf.ErrNoCipherSuite) && cfg.ClientAddr != "" { // such a file works for plain clients
 		log.Warn("no client can use TLS: only plain connections are served", "err", err)
 		return nil, nil
 	}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 	"paddock/internal/servertest/process"
 	"paddock/internal/testport"
@@ -30,7 +32,7 @@ func tlsOptions(t *testing.T, ca *certtest.CA, own *certtest.Cert, settings ...s
 		key, value, _ := strings.Cut(s, "=")
 		all[key] = value
 	}
-	return servertest.Options{Settings: all}
+	return servertest.Options{Settings: all, Hooks: server.Options{Security: security.Libraries{}}}
 }
 
 func certified(ca *certtest.CA, name string) zk.Option {

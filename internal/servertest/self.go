@@ -34,22 +34,26 @@ func Self() []string {
 }
 
 // Main runs the tests, or the server if the binary was started by way of Self.
-func Main(m *testing.M) {
+func Main(m *testing.M) { MainWith(m, server.Options{}) }
+
+// MainWith is like Main, with hooks for the server.
+func MainWith(m *testing.M, hooks server.Options) {
 	if len(os.Args) != 3 || os.Args[1] != serveFlag {
 		os.Exit(m.Run())
 	}
-	if err := serve(os.Args[2]); err != nil {
+	if err := serve(os.Args[2], hooks); err != nil {
 		fmt.Fprintln(os.Stderr, "paddock:", err)
 		os.Exit(1)
 	}
 	os.Exit(0)
 }
 
-func serve(file string) error {
+func serve(file string, hooks server.Options) error {
 	term := make(chan os.Signal, 1)
 	signal.Notify(term, syscall.SIGTERM)
 	go reportUsage()
-	s, err := open(config.Source{File: file, Env: os.Getenv}, server.Options{Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))})
+	hooks.Logger = slog.New(slog.NewTextHandler(os.Stderr, nil))
+	s, err := open(config.Source{File: file, Env: os.Getenv}, hooks)
 	if err != nil {
 		return err
 	}

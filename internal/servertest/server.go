@@ -34,7 +34,7 @@ type Server struct {
 
 	t        testing.TB
 	port     int
-	file     string    // zoo.cfg
+	file     string    // zoo.cfg; "" for none
 	ensemble *Ensemble // nil for a single server
 
 	mu    Mutex // held while the server starts or stops
@@ -63,6 +63,15 @@ func New(t testing.TB, opt Options) *Server {
 	dir := t.TempDir()
 	opt.DataDir = cmp.Or(opt.DataDir, filepath.Join(dir, "data"))
 	s := newServer(t, opt, filepath.Join(dir, "zoo.cfg"))
+	t.Cleanup(s.cleanUp)
+	return s
+}
+
+// NewWithoutFiles is like New, but makes no directory and no zoo.cfg. The server must run in this
+// process, with a Hooks.FS in memory.
+func NewWithoutFiles(t testing.TB, opt Options) *Server {
+	opt.DataDir, _ = filepath.Abs("/in-memory") // Windows needs a drive
+	s := newServer(t, opt, "")
 	t.Cleanup(s.cleanUp)
 	return s
 }
@@ -99,7 +108,10 @@ func (s *Server) launch() (err error) {
 	if s.running() {
 		return errors.New("servertest: the server is running already")
 	}
-	if err := s.writeConfig(); err != nil {
+	src := config.Source{File: s.file, Env: s.env}
+	if s.file == "" {
+		src.Base, src.BaseName = s.ownSettings(), "test"
+	} else if err := s.writeConfig(); err != nil {
 		return err
 	}
 	if len(s.Command) > 0 {
@@ -116,15 +128,20 @@ func (s *Server) launch() (err error) {
 		s.host = s.Net.Host(s.ID)
 		hooks.Net = s.host
 	}
-	s.local, err = open(config.Source{File: s.file, Env: s.env}, hooks)
+	s.local, err = open(src, hooks)
 	return err
+}
+
+func (s *Server) ownSettings() map[string]string {
+	settings := s.settings()
+	settings["clientPort"] = strconv.Itoa(s.port)
+	return settings
 }
 
 // writeConfig writes zoo.cfg. A member keeps the file that it has, since a
 // reconfiguration rewrites it.
 func (s *Server) writeConfig() error {
-	settings := s.settings()
-	settings["clientPort"] = strconv.Itoa(s.port)
+	settings := s.ownSettings()
 	var lines []string
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		lines = append(lines, key+"="+filepath.ToSlash(settings[key]))

@@ -38,7 +38,8 @@ type Options struct {
 	// Command runs the server in a child process, as "Command... zoo.cfg". See Self.
 	Command []string
 
-	// Hooks are for a server in this process. A Logger replaces Server.Log.
+	// Hooks are for a server in this process. A Logger replaces Server.Log. TLS and SASL
+	// need Security.
 	Hooks server.Options
 
 	// Net, if not nil, carries the connections of servers in this process. See NewNetwork.

@@ -15,17 +15,20 @@ import (
 	"paddock/internal/servertest"
 	"paddock/zk"
 	"paddock/zk/kerberos"
+	"paddock/zktest"
+	"paddock/zktest/secure"
 )
 
-func startServer(t *testing.T, k *kdctest.KDC) *servertest.Server {
+func startServer(t *testing.T, k *kdctest.KDC) *zktest.Server {
 	jaas := filepath.Join(t.TempDir(), "jaas.conf")
 	if err := os.WriteFile(jaas, []byte(k.Section("Server", "zookeeper/localhost")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return servertest.Start(t, servertest.Options{
-		Settings: map[string]string{"authProvider.sasl": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider"},
-		JVMFlags: "-Djava.security.auth.login.config=" + jaas + " -Djava.security.krb5.conf=" + k.Conf,
-	})
+	return zktest.Start(t, secure.Enable(), zktest.WithSettings(map[string]string{
+		"authProvider.sasl":               "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+		"java.security.auth.login.config": jaas,
+		"java.security.krb5.conf":         k.Conf,
+	}))
 }
 
 func connect(t *testing.T, server string, o kerberos.Options, patience time.Duration) (*zk.Client, error) {
@@ -49,7 +52,7 @@ func connect(t *testing.T, server string, o kerberos.Options, patience time.Dura
 func TestKerberosClient(t *testing.T) {
 	k := kdctest.Start(t)
 	s := startServer(t, k)
-	byName := fmt.Sprint("localhost:", s.Port())
+	byName := strings.Replace(s.Addr(), "127.0.0.1", "localhost", 1)
 	t.Setenv("KRB5CCNAME", k.Cache("alice"))
 	t.Setenv("KRB5_CONFIG", k.Conf)
 	clients := map[string]*zk.Client{}
@@ -70,9 +73,7 @@ func TestKerberosClient(t *testing.T) {
 	// The clients authenticate again with the tickets that they have.
 	k.Stop()
 	s.Stop()
-	if err := s.Start(); err != nil {
-		t.Fatal(err)
-	}
+	s.Restart()
 	for name, c := range clients {
 		servertest.Await(t, "the identity of the client with "+name, func() bool {
 			ids, _ := c.WhoAmI(t.Context())

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package certs
+package tlsconf
 
 import (
 	"cmp"
@@ -30,8 +30,8 @@ const tls13Suites = 3
 // ErrNoCipherSuite means that the settings allow no handshake.
 var ErrNoCipherSuite = errors.New("no supported cipher suite for the enabled versions of TLS")
 
-// template returns the part of a configuration that does not depend on the stores.
-func (s *Settings) template(log *slog.Logger) (*tls.Config, error) {
+// Template returns the part of a configuration that does not depend on the stores.
+func (s *Settings) Template(log *slog.Logger) (*tls.Config, error) {
 	auth, err := s.clientAuth()
 	if err != nil {
 		return nil, err
@@ -44,10 +44,10 @@ func (s *Settings) template(log *slog.Logger) (*tls.Config, error) {
 	if len(s.CipherSuites) > 0 {
 		versions = slices.DeleteFunc(versions, func(v uint16) bool { return len(suites[v]) == 0 })
 		if len(versions) == 0 {
-			return nil, fmt.Errorf("%s names %w", s.key("ciphersuites"), ErrNoCipherSuite)
+			return nil, fmt.Errorf("%s names %w", s.Key("ciphersuites"), ErrNoCipherSuite)
 		}
 		if slices.Contains(versions, tls.VersionTLS13) && len(suites[tls.VersionTLS13]) < tls13Suites {
-			log.Warn("all cipher suites of TLS 1.3 are enabled: they cannot be chosen one by one", "key", s.key("ciphersuites"))
+			log.Warn("all cipher suites of TLS 1.3 are enabled: they cannot be chosen one by one", "key", s.Key("ciphersuites"))
 		}
 	}
 	return &tls.Config{
@@ -60,9 +60,9 @@ func (s *Settings) template(log *slog.Logger) (*tls.Config, error) {
 
 // versions returns the enabled versions, at least one.
 func (s *Settings) versions(log *slog.Logger) ([]uint16, error) {
-	key, names := s.key("enabledProtocols"), s.EnabledProtocols
+	key, names := s.Key("enabledProtocols"), s.EnabledProtocols
 	if len(names) == 0 {
-		key, names = s.key("protocol"), []string{cmp.Or(s.Protocol, "TLS")}
+		key, names = s.Key("protocol"), []string{cmp.Or(s.Protocol, "TLS")}
 	}
 	var all []uint16
 	for _, name := range names {
@@ -92,7 +92,7 @@ func (s *Settings) suites(log *slog.Logger) map[uint16][]uint16 {
 			continue
 		}
 		if suite.Insecure {
-			log.Warn("a weak cipher suite is enabled", "key", s.key("ciphersuites"), "suite", name)
+			log.Warn("a weak cipher suite is enabled", "key", s.Key("ciphersuites"), "suite", name)
 		}
 		for _, v := range suite.SupportedVersions {
 			if !slices.Contains(byVersion[v], suite.ID) {
@@ -101,7 +101,7 @@ func (s *Settings) suites(log *slog.Logger) map[uint16][]uint16 {
 		}
 	}
 	if len(unsupported) > 0 {
-		log.Warn("unsupported cipher suites are left out", "key", s.key("ciphersuites"), "suites", strings.Join(unsupported, ","))
+		log.Warn("unsupported cipher suites are left out", "key", s.Key("ciphersuites"), "suites", strings.Join(unsupported, ","))
 	}
 	return byVersion
 }

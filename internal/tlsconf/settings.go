@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package certs turns Apache's TLS settings and the stores that they name into
-// configurations for crypto/tls.
-//
-// Load reports each mistake in a store with the file and the reason. A handshake
-// uses the stores as they were last loaded without a mistake, and a reload does
-// not touch open connections. No error and no log line contains a password.
-package certs
+// Package tlsconf holds Apache's TLS settings, and checks those that do not depend on a file.
+// It imports only the standard library. Package certs reads the stores.
+package tlsconf
 
 import (
 	"crypto/tls"
@@ -55,8 +51,8 @@ type Store struct {
 	PasswordPath string // a file with the password; wins over Password
 }
 
-// key returns the full name of a configuration key, for messages.
-func (s *Settings) key(name string) string {
+// Key returns the full name of a configuration key, for messages.
+func (s *Settings) Key(name string) string {
 	switch s.Role {
 	case Quorum:
 		return "ssl.quorum." + name
@@ -75,18 +71,18 @@ func (s *Settings) clientAuth() (tls.ClientAuthType, error) {
 	case "none":
 		return tls.NoClientCert, nil
 	}
-	return 0, fmt.Errorf("%s is %q: want need, want or none", s.key("clientAuth"), s.ClientAuth)
+	return 0, fmt.Errorf("%s is %q: want need, want or none", s.Key("clientAuth"), s.ClientAuth)
 }
 
-// requireStores reports a store that the role needs and lacks. A server never falls back to the system's
+// RequireStores reports a store that the role needs and lacks. A server never falls back to the system's
 // authorities, because anybody can get a certificate from them.
-func (s *Settings) requireStores(auth tls.ClientAuthType) error {
+func (s *Settings) RequireStores(auth tls.ClientAuthType) error {
 	switch {
 	case s.Role == Client:
 	case s.KeyStore.Location == "":
-		return errors.New(s.key("keyStore.location") + " is not set: TLS needs a key and a certificate")
+		return errors.New(s.Key("keyStore.location") + " is not set: TLS needs a key and a certificate")
 	case s.TrustStore.Location == "" && (s.Role == Quorum || auth == tls.RequireAndVerifyClientCert):
-		return errors.New(s.key("trustStore.location") + " is not set: the server could verify no peer")
+		return errors.New(s.Key("trustStore.location") + " is not set: the server could verify no peer")
 	}
 	return nil
 }

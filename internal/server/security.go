@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"time"
+
+	"paddock/internal/config"
+	"paddock/internal/jaas"
+	"paddock/internal/sasl"
+	"paddock/internal/tlsconf"
+)
+
+// Security has the parts of TLS and SASL that need other modules. Package security implements
+// it, so that a test binary without TLS and SASL does not link these modules.
+type Security interface {
+	LoadCerts(tlsconf.Settings, *slog.Logger) (Certs, error)
+
+	// Identities returns the function that maps a name of any SASL mechanism to its identity in ACLs.
+	Identities(*config.Config) (func(name string) (string, error), error)
+
+	// These set up Kerberos from an entry of the JAAS file.
+	AcceptClients(*config.Config, jaas.Entry, *slog.Logger) (func() sasl.Server, error)
+	AcceptMembers(*config.Config, jaas.Entry, *slog.Logger) (MemberAcceptor, error)
+	LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (MemberLogin, error)
+}
+
+// Certs is a loaded key store and trust store. See certs.Source.
+type Certs interface {
+	Server() *tls.Config
+	Client(host string) *tls.Config
+	NotAfter() time.Time
+	Close()
+}
+
+// A MemberAcceptor begins an exchange with a peer, which must prove that it is one of hosts.
+type MemberAcceptor func(ctx context.Context, hosts func() []string) sasl.Server
+
+// A MemberLogin authenticates this server to the other members.
+type MemberLogin interface {
+	Client(ctx context.Context, host string) sasl.Client
+	Close()
+}
+
+// errNoSecurity ends the start of a server whose settings need Options.Security. Only a test can see it.
+var errNoSecurity = errors.New("TLS and SASL are not linked in: pass the option Enable of package paddock/zktest/secure")
+
+// noSecurity fails where a setting is used, so no list of such settings can be incomplete.
+type noSecurity struct{}
+
+func (noSecurity) LoadCerts(tlsconf.Settings, *slog.Logger) (Certs, error) { return nil, errNoSecurity }
+
+func (noSecurity) Identities(*config.Config) (func(string) (string, error), error) {
+	return nil, errNoSecurity
+}
+
+func (noSecurity) AcceptClients(*config.Config, jaas.Entry, *slog.Logger) (func() sasl.Server, error) {
+	return nil, errNoSecurity
+}
+
+func (noSecurity) AcceptMembers(*config.Config, jaas.Entry, *slog.Logger) (MemberAcceptor, error) {
+	return nil, errNoSecurity
+}
+
+func (noSecurity) LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (MemberLogin, error) {
+	return nil, errNoSecurity
+}
