@@ -21,3 +21,21 @@ func TestLateReader(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+type withoutTempDir struct{ testing.TB }
+
+func (withoutTempDir) TempDir() string { panic("a server in memory makes a directory") }
+
+// Fault tests start thousands of servers.
+func TestStartIsCheap(t *testing.T) {
+	const runs = 20
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range runs {
+		Start(withoutTempDir{t}, WithoutSockets())
+	}
+	runtime.ReadMemStats(&after)
+	if each := (after.TotalAlloc - before.TotalAlloc) / runs; each > 1<<20 {
+		t.Errorf("a start allocates %d bytes", each)
+	}
+}

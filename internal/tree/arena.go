@@ -12,7 +12,8 @@ import (
 // scans nor counts. It consists of 1 MiB regions of eight spans each. A span holds blocks
 // of one size class, and can change its class when it is empty. Classes are 16 bytes apart
 // up to 256 bytes, and at most 12.5% apart above. Blocks larger than maxBlock are on the
-// heap, as are all new blocks once the regions run out (see Room).
+// heap, as are all new blocks once the regions run out (see Room). A tree of NewOnHeap has
+// no regions.
 //
 // The bytes method needs the tree's read lock. All others need the write lock.
 type arena struct {
@@ -128,7 +129,7 @@ func (a *arena) alloc(n int) ref {
 // newSpan gives class c a span, or returns 0 when all are in use.
 func (a *arena) newSpan(c int) uint32 {
 	if a.empty == 0 {
-		if len(a.regions) >= a.maxRegions {
+		if len(a.regions) >= a.maxRegions || a.mem.onHeap {
 			return 0
 		}
 		a.regions = append(a.regions, a.mem.get(regionBytes))

@@ -18,10 +18,14 @@ type index struct {
 const (
 	bucketShift = 16
 	bucketChunk = 1 << bucketShift
+	fewBuckets  = 256 // a small tree of NewOnHeap begins with these, since the heap clears a whole chunk
 )
 
 // newIndex returns an index with room for count znodes before it grows.
 func newIndex(mem *memory, count int) index {
+	if mem.onHeap && 2*count <= fewBuckets {
+		return index{mem: mem, mask: fewBuckets - 1, chunks: [][]Ref{make([]Ref, fewBuckets)}}
+	}
 	buckets := bucketChunk
 	for buckets < 2*count {
 		buckets *= 2
@@ -61,6 +65,8 @@ func (x *index) grow(s *slabs) {
 	to := x.mask + 1 + x.split
 	if int(to>>bucketShift) == len(x.chunks) {
 		x.addChunk()
+	} else if int(to) == len(x.chunks[0]) { // it began with fewBuckets
+		x.chunks[0] = append(x.chunks[0], make([]Ref, to)...)
 	}
 	from := &x.chunks[x.split>>bucketShift][x.split&(bucketChunk-1)]
 	dest := &x.chunks[to>>bucketShift][to&(bucketChunk-1)]

@@ -11,11 +11,15 @@ import (
 // TestIndex grows an index far beyond its first size, with collisions, and
 // removes at random, beside a map.
 func TestIndex(t *testing.T) {
-	for _, room := range []int{0, 300_000} {
-		t.Run(fmt.Sprintf("room for %d", room), func(t *testing.T) {
+	for _, tc := range []struct {
+		room   int
+		onHeap bool
+	}{{0, false}, {300_000, false}, {0, true}} {
+		room := tc.room
+		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
 			const inserts = 200_000
 			rng := rand.New(rand.NewPCG(5, 6))
-			var mem memory
+			mem := memory{onHeap: tc.onHeap}
 			defer mem.close()
 			s := slabs{mem: &mem}
 			x := newIndex(&mem, room)
