@@ -82,10 +82,11 @@ internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pfl
 internal/backup: proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs
 cmd/paddock: internal/security internal/shellenv internal/history internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
+internal/testlog:
 internal/testport:
 internal/testnet: internal/sock
 internal/servertest/process:
-internal/servertest: internal/config internal/server internal/servertest/process internal/testnet internal/testport
+internal/servertest: internal/testlog internal/config internal/server internal/servertest/process internal/testnet internal/testport
 zktest/internal/setup: internal/server
 zktest: proto zk zktest/internal/setup internal/pipeline internal/server internal/servertest internal/testnet internal/vfs
 zktest/secure: zktest zktest/internal/setup internal/security
@@ -230,7 +231,7 @@ var mayStart = map[string]string{
 
 // testTools are packages that only tests import; they may start goroutines.
 var testTools = []string{"internal/check", "internal/crashtest", "internal/golden", "internal/kerberos/kdctest", "internal/servertest", "internal/servertest/process", "internal/sim", "internal/testport",
-	"internal/testnet", "zktest"}
+	"internal/testlog", "internal/testnet", "zktest"}
 
 const module = "paddock"
 

@@ -3,7 +3,6 @@
 package certs
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -13,11 +12,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/testlog"
 	"paddock/internal/tlsconf"
 )
 
@@ -66,20 +65,11 @@ func (z zone) LookupAddr(_ context.Context, addr string) ([]string, error) { ret
 // logged is a Source with its log.
 type logged struct {
 	*Source
-	mu    sync.Mutex
-	lines bytes.Buffer
-}
-
-func (l *logged) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.lines.Write(p)
+	lines testlog.Buffer
 }
 
 func (l *logged) wantLines(t *testing.T, n int, part string) {
 	t.Helper()
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	if got := strings.Count(l.lines.String(), part); got != n {
 		t.Fatalf("the log has %q %d times, want %d:\n%s", part, got, n, &l.lines)
 	}
@@ -88,7 +78,7 @@ func (l *logged) wantLines(t *testing.T, n int, part string) {
 func open(t *testing.T, settings tlsconf.Settings) *logged {
 	t.Helper()
 	l := &logged{}
-	source, err := Load(settings, slog.New(slog.NewTextHandler(l, nil)))
+	source, err := Load(settings, slog.New(slog.NewTextHandler(&l.lines, nil)))
 	wantError(t, err, "")
 	t.Cleanup(source.Close)
 	l.Source, source.resolver = source, zone{}

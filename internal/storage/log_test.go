@@ -9,9 +9,9 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
+	"paddock/internal/testlog"
 	"paddock/internal/vfs"
 	"paddock/proto"
 )
@@ -195,7 +195,7 @@ func TestForceSyncOff(t *testing.T) {
 }
 
 func TestSlowSyncIsTold(t *testing.T) {
-	var logged lines
+	var logged testlog.Buffer
 	o := testOptions(vfs.NewMem())
 	o.FsyncWarning, o.Logger = 1, slog.New(slog.NewTextHandler(&logged, nil))
 	s := started(t, o)
@@ -203,23 +203,6 @@ func TestSlowSyncIsTold(t *testing.T) {
 	if !strings.Contains(logged.String(), "syncing the transaction log is slow") || s.Log().Stats().Slow.Load() != 1 {
 		t.Errorf("logged: %s", logged.String())
 	}
-}
-
-type lines struct {
-	mu sync.Mutex
-	b  strings.Builder
-}
-
-func (l *lines) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
-}
-
-func (l *lines) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
 }
 
 // TestAppendDoesNotAllocate: neither framing nor writing.

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"paddock/internal/testlog"
 	"paddock/internal/vfs"
 	"paddock/proto"
 )
@@ -50,7 +51,7 @@ func TestFullDiskIsCleared(t *testing.T) {
 				if o.LogDir = logDir; logDir != "" {
 					o.FS = twoDisks{snaps, logs}
 				}
-				var said lines
+				var said testlog.Buffer
 				o.PreAlloc, o.Logger = prealloc, slog.New(slog.NewTextHandler(&said, nil))
 				s := started(t, o)
 				snaps.SetDisk(size)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/testlog"
 	"paddock/internal/vfs"
 )
 
@@ -123,7 +124,7 @@ func TestInnerDirectoryIsNamed(t *testing.T) {
 	m := vfs.NewMem()
 	appendTxns(t, started(t, testOptions(m)), 1, 1)
 	for dir, want := range map[string]int{"/d": 0, "/d/version-2": 2} { // a snapshot and a log
-		var said lines
+		var said testlog.Buffer
 		o := testOptions(m)
 		o.DataDir, o.Logger = dir, slog.New(slog.NewTextHandler(&said, nil))
 		mustOpen(t, o)
