@@ -51,6 +51,17 @@ func TestOnlyServertestStartsServers(t *testing.T) {
 	}
 }
 
+// Tests of clients see a server as users do. Benchmarks need the server's own sockets.
+func TestClientsUseZktest(t *testing.T) {
+	client := regexp.MustCompile(`^(zk|proto|internal/(cli|subtree|manual))(/|$)`)
+	start := regexp.MustCompile(`servertest\.(Start|New|Open)\w*`)
+	for _, s := range sources(t) {
+		if call := start.FindString(s.text); call != "" && client.MatchString(s.pkg) && !strings.HasSuffix(s.name, "bench_test.go") {
+			t.Errorf("%s/%s calls %s: use zktest", s.pkg, s.name, call)
+		}
+	}
+}
+
 // config.Load alone refuses a zoo.cfg with a java.env beside it, which many installations have.
 func TestProgramReadsJavaEnv(t *testing.T) {
 	for _, s := range shipped(sources(t)) {

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest"
 	"paddock/jute"
 	"paddock/proto"
+	"paddock/zktest"
 )
 
 // docConn is a connection to a fresh server. Any error ends the test.
@@ -25,7 +25,7 @@ type docConn struct {
 
 func dialServer(t *testing.T) docConn {
 	t.Helper()
-	conn, err := net.Dial("tcp", servertest.Addr(t))
+	conn, err := net.Dial("tcp", zktest.Start(t).Addr())
 	c := docConn{t, conn}
 	c.must(err)
 	t.Cleanup(func() { conn.Close() })

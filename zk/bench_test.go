@@ -3,7 +3,9 @@
 package zk_test
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"testing"
 
 	"paddock/internal/servertest"
@@ -12,7 +14,7 @@ import (
 
 // BenchmarkGet measures reads by few and by many callers on one connection.
 func BenchmarkGet(b *testing.B) {
-	c := connect(b, servertest.Addr(b))
+	c := connect(b, cmp.Or(os.Getenv("ZK_TEST_SERVER"), servertest.Start(b, servertest.Options{}).Addr()))
 	path := home(b, c)
 	if _, err := c.Set(b.Context(), path, make([]byte, 100), zk.AnyVersion); err != nil {
 		b.Fatal(err)

@@ -9,13 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
 	"paddock/zk"
 )
 
 // All calls start before the first result is read, and each depends on the earlier ones.
 func TestAsyncOperations(t *testing.T) {
-	ctx, addr := testContext(t), servertest.Addr(t)
+	ctx, addr := testContext(t), serverAddr(t)
 	c := connect(t, addr+home(t, connect(t, addr)))
 	type result = zk.OpResult
 	fires := func(r result, typ zk.EventType) bool { return nextEvent(t, r.Events).Type == typ }
@@ -56,7 +55,7 @@ func TestLimitsSayWhatToRaise(t *testing.T) {
 	if testing.Short() {
 		t.Skip("moves 50 MB")
 	}
-	ctx, addr := testContext(t), servertest.Addr(t)
+	ctx, addr := testContext(t), serverAddr(t)
 	c := connect(t, addr)
 	path := home(t, c)
 	const children = 2100 // of 8 KB each, so their list exceeds DefaultMaxReply

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
 	"paddock/zk"
 )
 
@@ -21,7 +20,7 @@ import (
 // connections and closes them. The client must reach the others even if the
 // resolver always lists that server first.
 func TestNameOfSeveralServers(t *testing.T) {
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	_, port, _ := net.SplitHostPort(addr)
 	bad, err := net.Listen("tcp", "127.0.0.2:"+port)
 	if err != nil {
@@ -47,7 +46,7 @@ func TestNameOfSeveralServers(t *testing.T) {
 
 func TestSRVRecords(t *testing.T) {
 	ctx := testContext(t)
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	root := home(t, connect(t, addr))
 	_, port, _ := net.SplitHostPort(addr)
 	record := func(target string) []byte {

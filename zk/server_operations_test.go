@@ -3,20 +3,27 @@
 package zk_test
 
 import (
+	"cmp"
 	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"paddock/internal/servertest"
 	"paddock/proto"
 	"paddock/zk"
+	"paddock/zktest"
 )
+
+// serverAddr returns a fresh server, or ZK_TEST_SERVER to compare with another implementation.
+func serverAddr(t *testing.T) string {
+	return cmp.Or(os.Getenv("ZK_TEST_SERVER"), zktest.Start(t).Addr())
+}
 
 func TestOperations(t *testing.T) {
 	ctx := testContext(t)
-	c := connect(t, servertest.Addr(t))
+	c := connect(t, serverAddr(t))
 	h := home(t, c)
 	a := h + "/a"
 
@@ -118,7 +125,7 @@ func TestOperations(t *testing.T) {
 
 func TestACLAndAuth(t *testing.T) {
 	ctx := testContext(t)
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	k := &cutter{}
 	c := connect(t, addr, zk.WithDialer(k.dial))
 	h := home(t, c)
@@ -170,7 +177,7 @@ func TestACLAndAuth(t *testing.T) {
 
 func TestMulti(t *testing.T) {
 	ctx := testContext(t)
-	c := connect(t, servertest.Addr(t))
+	c := connect(t, serverAddr(t))
 	h := home(t, c)
 	res, err := c.Multi(ctx,
 		zk.CreateOp(h+"/a", []byte("1"), zk.OpenACL, 0),
@@ -216,7 +223,7 @@ func TestMulti(t *testing.T) {
 
 func TestChroot(t *testing.T) {
 	ctx := testContext(t)
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	plain := connect(t, addr)
 	h := home(t, plain)
 	c := connect(t, addr+h)
@@ -256,7 +263,7 @@ func TestChroot(t *testing.T) {
 
 func TestLastZxid(t *testing.T) {
 	ctx := testContext(t)
-	c := connect(t, servertest.Addr(t))
+	c := connect(t, serverAddr(t))
 	h := home(t, c)
 	stat := must(c.Set(ctx, h, nil, -1))(t)
 	if z := c.LastZxid(); z < stat.Mzxid || z == proto.Zxid(0) {
@@ -266,7 +273,7 @@ func TestLastZxid(t *testing.T) {
 
 func TestSizesAndText(t *testing.T) {
 	ctx := testContext(t)
-	c := connect(t, servertest.Addr(t))
+	c := connect(t, serverAddr(t))
 	h := home(t, c)
 	big := make([]byte, 1_000_000)
 	for i := range big {

@@ -11,13 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest"
 	"paddock/zk"
 )
 
 func TestSessionEnds(t *testing.T) {
 	ctx := testContext(t)
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	other := connect(t, addr)
 	h := home(t, other)
 
@@ -72,7 +71,7 @@ func TestSessionEnds(t *testing.T) {
 func TestManyCallers(t *testing.T) {
 	ctx := testContext(t)
 	k := &cutter{}
-	c := connect(t, servertest.Addr(t), zk.WithDialer(k.dial))
+	c := connect(t, serverAddr(t), zk.WithDialer(k.dial))
 	h := home(t, c)
 	var sure, unsure atomic.Int32
 	var wg sync.WaitGroup
@@ -121,7 +120,7 @@ func TestLeaseIsRenewed(t *testing.T) {
 		t.Skip("outlasts a lease in real time")
 	}
 	t.Parallel()
-	c := connect(t, servertest.Addr(t)+"/missing", zk.WithSessionTimeout(4*time.Second))
+	c := connect(t, serverAddr(t)+"/missing", zk.WithSessionTimeout(4*time.Second))
 	lease, release, err := c.Lease(testContext(t))
 	if err != nil {
 		t.Fatal(err)

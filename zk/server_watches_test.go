@@ -8,13 +8,12 @@ import (
 	"net"
 	"testing"
 
-	"paddock/internal/servertest"
 	"paddock/zk"
 )
 
 func TestOneShotWatches(t *testing.T) {
 	ctx := testContext(t)
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	c, other := connect(t, addr), connect(t, addr)
 	h := home(t, c)
 	a := h + "/a"
@@ -80,7 +79,7 @@ func TestOneShotWatches(t *testing.T) {
 
 func TestPersistentWatches(t *testing.T) {
 	ctx := testContext(t)
-	c := connect(t, servertest.Addr(t))
+	c := connect(t, serverAddr(t))
 	h := home(t, c)
 	one := must(c.AddWatch(ctx, h, zk.Persistent))(t)
 	twin := must(c.AddWatch(ctx, h, zk.Persistent))(t)
@@ -129,7 +128,7 @@ func TestPersistentWatches(t *testing.T) {
 // reconnects.
 func TestWatchesAcrossReconnect(t *testing.T) {
 	ctx := testContext(t)
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	gate := make(chan struct{}, 1) // each dial takes one token
 	gate <- struct{}{}
 	k := &cutter{}

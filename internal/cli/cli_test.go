@@ -4,6 +4,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -16,9 +17,14 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest"
 	"paddock/zk"
+	"paddock/zktest"
 )
+
+// serverAddr returns a fresh server, or ZK_TEST_SERVER to compare with another implementation.
+func serverAddr(t *testing.T) string {
+	return cmp.Or(os.Getenv("ZK_TEST_SERVER"), zktest.Start(t).Addr())
+}
 
 var rewrite = flag.Bool("rewrite", false, "write what the commands print into testdata")
 
@@ -44,7 +50,7 @@ func TestScripts(t *testing.T) {
 	}
 	for _, script := range scripts {
 		t.Run(filepath.Base(script), func(t *testing.T) {
-			addr := servertest.Addr(t)
+			addr := serverAddr(t)
 			want, err := os.ReadFile(script)
 			if err != nil {
 				t.Fatal(err)
@@ -151,7 +157,7 @@ func (full) Write([]byte) (int, error) { return 0, errors.New("no space left") }
 
 // A command fails if its output cannot be written.
 func TestOutputNotWritten(t *testing.T) {
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	for _, command := range []string{"get /zookeeper", "ls /", "ls -R /", "stat /", "version", "help"} {
 		var stderr bytes.Buffer
 		status := Run(t.Context(), append([]string{"-server", addr}, split(command)...), nil, full{}, &stderr)
@@ -196,7 +202,7 @@ func TestParseArgs(t *testing.T) {
 
 // A command with -w stays for the event.
 func TestWatching(t *testing.T) {
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	c, err := zk.Connect(ctx, addr)

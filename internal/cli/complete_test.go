@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
 	"paddock/zk"
+	"paddock/zktest"
 )
 
 // serverWith returns the address of a new server on which the commands have run.
 func serverWith(t *testing.T, commands string) string {
 	t.Helper()
-	addr := servertest.Start(t, servertest.Options{}).Addr()
+	addr := zktest.Start(t).Addr()
 	if _, stderr, status := lines(t.Context(), commands, "-server", addr, "-stop-on-error"); status != exitOK {
 		t.Fatal(stderr)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/term"
 
-	"paddock/internal/servertest"
+	"paddock/zktest"
 )
 
 // Keys.
@@ -49,7 +49,7 @@ func TestTerminalPrintsEventsWhileOneTypes(t *testing.T) {
 }
 
 func TestTerminalFollowsTheSession(t *testing.T) {
-	server := servertest.Start(t, servertest.Options{})
+	server := zktest.Start(t)
 	p := sitDown(t, "-server "+server.Addr()).sees(" 0] ")
 	p.types("addWatch /\r").sees(" 1] ")
 	server.Stop()
@@ -59,9 +59,7 @@ func TestTerminalFollowsTheSession(t *testing.T) {
 	p.types("removewatches / -l\r").sees("No such watcher", " 4] ")
 	late := sitDown(t, "-server "+server.Addr()).sees("(NOT_CONNECTED) 0] ")
 	sitDown(t, "-waitforconnection -server "+server.Addr()).exits(exitFailed)
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
+	server.Restart()
 	late.types("ls /\r").sees("[zookeeper]", "(CONNECTED) 1] ")
 	p.sees("state:SyncConnected type:None", "(CONNECTED) 4] ")
 	p.types("removewatches /\r").sees("No such watcher", " 5] ")

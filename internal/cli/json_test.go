@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
+	"paddock/zktest"
 )
 
 func TestJSON(t *testing.T) {
@@ -53,9 +53,10 @@ func TestJSON(t *testing.T) {
 }
 
 func TestReconfigJSON(t *testing.T) {
-	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: map[string]string{"reconfigEnabled": "true", "skipACL": "yes"}})
-	e.Start(1, 2)
-	stdout, stderr, _ := lines(t.Context(), "reconfig -remove 1\nreconfig -remove 3", "--json", "-server", e.Addr(e.Leader()))
+	e := zktest.Ensemble(t, 3, zktest.WithSetting("reconfigEnabled", "true"), zktest.WithSetting("skipACL", "yes"))
+	e.Server(3).Kill()
+	e.Leader().Restart() // the next leader has never counted server 3
+	stdout, stderr, _ := lines(t.Context(), "reconfig -remove 1\nreconfig -remove 3", "--json", "-server", e.Leader().Addr())
 	if !strings.HasPrefix(stdout, `{"config":"server.1=`) || strings.Contains(stdout, "server.3") ||
 		!strings.Contains(stderr, "No quorum of new config is connected") {
 		t.Errorf("stdout %s, stderr %s", stdout, stderr)

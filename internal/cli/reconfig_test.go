@@ -7,14 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"paddock/internal/servertest"
 )
 
 // A list that is understood gets as far as the server, which is alone and refuses it.
 func TestReconfigFile(t *testing.T) {
 	const line, understood = "server.1=127.0.0.1:1:2:participant;127.0.0.1:3", "KeeperErrorCode = Reconfig is disabled"
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	file := filepath.Join(t.TempDir(), "members")
 	for _, tc := range []struct{ name, text, says string }{
 		{"plain", line, understood},

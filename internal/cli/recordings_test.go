@@ -12,24 +12,22 @@ import (
 
 	"paddock/internal/servertest"
 	"paddock/zk"
+	"paddock/zktest"
 )
 
 // testdata/zkcli has sessions of zkCli 3.9.5: ">>> " is a typed line, "out| " and "err| " are
 // the answers. deviations.txt has the shell's answers where they differ on purpose.
 func TestRecordings(t *testing.T) {
-	server := servertest.Start(t, servertest.Options{
-		Settings: map[string]string{"reconfigEnabled": "true"},
-		JVMFlags: "-Dzookeeper.extendedTypesEnabled=true -Dzookeeper.enforceQuota=true",
-	})
+	server := zktest.Start(t, zktest.WithSetting("reconfigEnabled", "true"), zktest.WithSetting("enforceQuota", "true"))
 	replay(t, "session-1-znodes.txt", server.Addr())
 	replay(t, "session-2-everything-else.txt", server.Addr())
-	replay(t, "session-3-quoting-watches-disconnect.txt", servertest.Start(t, servertest.Options{}).Addr())
-	e := servertest.NewEnsemble(t, "ppp", servertest.Options{
-		Settings: map[string]string{"tickTime": "200"}, JVMFlags: "-Dreadonlymode.enabled=true",
-	})
-	e.Start(1)
-	servertest.Await(t, "a read-only server", func() bool { return len(e.Server(1).Log.Lines("are served reads")) > 0 })
-	replay(t, "readonly-r.txt", e.Addr(1), "-r")
+	withoutTTL := zktest.Start(t, zktest.WithSetting("extendedTypesEnabled", "false"))
+	replay(t, "session-3-quoting-watches-disconnect.txt", withoutTTL.Addr())
+	e := zktest.Ensemble(t, 3, zktest.WithSetting("readonlymode.enabled", "true"))
+	e.Server(2).Kill()
+	e.Server(3).Kill()
+	servertest.Await(t, "a read-only server", func() bool { return strings.Contains(e.Server(1).Log(), "are served reads") })
+	replay(t, "readonly-r.txt", e.Server(1).Addr(), "-r")
 }
 
 // guesses are lines that zkCli does not run as they are typed, and what it runs instead. The

@@ -87,7 +87,7 @@ func TestTLS(t *testing.T) {
 }
 
 func TestDigestMD5(t *testing.T) {
-	s := zktest.Start(t, zktest.WithSetting("saslUser.bob", "hunter2"), zktest.WithSetting("saslUser.eve", "hunter4"))
+	s := zktest.Start(t, secure.Enable(), zktest.WithSetting("saslUser.bob", "hunter2"), zktest.WithSetting("saslUser.eve", "hunter4"))
 	file := privateFile(t, `
 		Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="bob" password="hunter2"; };
 		Other { org.apache.kafka.common.security.plain.PlainLoginModule required username="eve" password="hunter4"; };`)

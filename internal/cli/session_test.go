@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"paddock/internal/servertest"
 )
 
 // lines runs the commands of stdin and returns what they printed and the status.
@@ -26,7 +24,7 @@ var zxid = regexp.MustCompile(`zxid: -?\d+`)
 // What zkCli 3.9.5 says to the same lines, but for its greeting, the events of the
 // session and the usage text.
 func TestLines(t *testing.T) {
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	for _, tc := range []struct {
 		in, stdout, stderr string
 		status             int
@@ -169,7 +167,7 @@ func TestInterruptedLines(t *testing.T) {
 
 // Alone a watch that stays is watched until an interrupt.
 func TestAddWatchAlone(t *testing.T) {
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	out := &signal{text: "NodeDataChanged path:/ ", ready: make(chan struct{})}
 	var errOut bytes.Buffer

@@ -88,7 +88,7 @@ func TestManyChildren(t *testing.T) {
 }
 
 func manyChildren(t *testing.T, n, width int) {
-	addr := servertest.Addr(t)
+	addr := serverAddr(t)
 	succeed(t, addr, "create", "/big")
 	c, err := zk.Connect(t.Context(), addr)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
+	"paddock/zktest"
 )
 
 // TestImportFromGitURL runs the program of docs/clients.md in an empty module, with
@@ -32,7 +32,7 @@ func TestImportFromGitURL(t *testing.T) {
 	steps, err := parse(page)
 	must(t, err)
 	program := steps[slices.IndexFunc(steps, func(s step) bool { return s.file == "app/main.go" })].text
-	program = strings.ReplaceAll(program, "127.0.0.1:2181", servertest.Start(t, servertest.Options{}).Addr())
+	program = strings.ReplaceAll(program, "127.0.0.1:2181", zktest.Start(t).Addr())
 	must(t, os.WriteFile(filepath.Join(app, "main.go"), []byte(program), 0o644))
 
 	script := exec.Command("sh", "-ec", `

@@ -14,7 +14,6 @@ package servertest
 
 import (
 	"maps"
-	"os"
 	"testing"
 	"time"
 
@@ -112,16 +111,6 @@ func open(src config.Source, hooks server.Options) (*server.Server, error) {
 		return nil, err
 	}
 	return server.New(cfg, hooks)
-}
-
-// Addr returns the address of a fresh server for a test of a client. If ZK_TEST_SERVER
-// is set (host:port), Addr returns that instead, to compare with another implementation.
-func Addr(t testing.TB) string {
-	t.Helper()
-	if addr := os.Getenv("ZK_TEST_SERVER"); addr != "" {
-		return addr
-	}
-	return Start(t, Options{Settings: map[string]string{"maxClientCnxns": "0", "extendedTypesEnabled": "true"}}).Addr()
 }
 
 // Await waits until ok returns true. It ends the test if that takes more than Patience.
