@@ -63,7 +63,7 @@ func (e *exam) checkCoverage(members []*server) {
 		}
 	}
 	e.unchecked(members[i], "nothing is known of "+strings.Join(missing, ", ")+": name the client ports of all members",
-		"members", "digests", "epochs")
+		"members", "peers", "digests", "epochs")
 }
 
 func (e *exam) compareSettings(s *server, earlier []*server) {

@@ -26,7 +26,8 @@ func (s *server) repairAdvice() string {
 	if s.cfg.Distributed() {
 		return "If the other members have a leader, stop this server, move its version-2 directories away and start it again."
 	}
-	return "Put the right files back, or restore a backup. If the server still runs, first save its data with paddock cli export."
+	return "If the server still runs, save its data with paddock cli export. " +
+		"Then put the right files back, restore a backup, or see paddock log repair --help."
 }
 
 // checkFiles reads the logs, the tree and the epochs. The server may be writing them.
@@ -90,7 +91,7 @@ func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) pr
 			e.fileError(s, level, "logs", c.Err)
 		case c.Gap != "" && !s.cfg.Distributed(): // a member has a gap after it has copied the leader's tree
 			e.find(warning, "logs", s, "a log is missing before %s: %s", c.Path, c.Gap).
-				advise("A later snapshot covers the gap, but the older ones are useless. Put the log back, or make a backup.")
+				advise("A later snapshot covers the gap. Unless a restore explains it, put the log back or make a backup.")
 		case c.Torn != "" && i == len(checks)-1 && s.state() == "down": // a running server may be in a write
 			e.find(warning, "logs", s, "%s is torn at offset %d: %s", c.Path, c.Offset, c.Torn).
 				advise("After a crash, just start the server: that write was not acknowledged. If the file is a copy, copy it again.")

@@ -5,6 +5,7 @@ package doctor
 import (
 	"context"
 	"io"
+	"maps"
 	"net"
 	"strings"
 	"testing"
@@ -53,6 +54,26 @@ func TestAnswersOfApache(t *testing.T) {
 			answering(t, answers).finds("zk2:2181", tt.want)
 		})
 	}
+}
+
+func TestOtherMembersAtTheSamePort(t *testing.T) {
+	leader := apachesAnswers(t)
+	leader["conf"] = strings.ReplaceAll(leader["conf"], "127.0.0.", "zk")
+	follower := maps.Clone(leader)
+	follower["srvr"] = strings.Replace(leader["srvr"], "leader", "follower", 1)
+	follower["conf"] = strings.Replace(leader["conf"], "serverId=2", "serverId=3", 1)
+	c := answering(t, leader)
+	toLeader, toFollower := c.dial, answering(t, follower).dial
+	c.dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if addr == "zk3:2181" {
+			return toFollower(ctx, network, "zk2:2181")
+		}
+		return toLeader(ctx, network, addr)
+	}
+	has(t, c.finds("zk2:2181"), `(?s)examined zk3:2181: follower.*nothing is known of server.1, server.4:`)
+
+	follower["hash"] += "1" // neither is in a majority, so both are suspect
+	c.finds("zk2:2181", "error digests zk2:2181: .* at zxid 0x100000180", "error digests zk3:2181")
 }
 
 func FuzzAnswers(f *testing.F) {
