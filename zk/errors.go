@@ -120,7 +120,8 @@ func lossOf(r *request, why error) error {
 // ReplyTooLargeError is the Cause of an [ErrConnectionLoss] when a reply exceeds
 // the limit of [WithMaxReply]. Repeating that request will not help.
 type ReplyTooLargeError struct {
-	Size, Max int // bytes
+	Size, Max int  // bytes
+	OtherCall bool // the reply was to an earlier call, so this one may succeed if it is repeated
 }
 
 func (e *ReplyTooLargeError) Error() string {

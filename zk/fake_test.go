@@ -191,8 +191,26 @@ func (fc *fakeConn) answer(ops ...proto.OpCode) {
 		if b, err := readFrame(fc, 1024); err != nil || jute.Unmarshal(b, &h) != nil {
 			return
 		}
-		if slices.Contains(ops, h.Type) {
+		switch {
+		case !slices.Contains(ops, h.Type):
+		case h.Type == proto.OpMulti:
+			fc.reply(h.Xid, 1, 0, checkResult(proto.OK))
+		default:
 			fc.reply(h.Xid, 1, 0, &proto.Path{Path: "/"})
 		}
 	}
+}
+
+// A checkResult is the response to a multi of one check.
+type checkResult proto.Code
+
+func (r checkResult) Fields(c *jute.Coder) {
+	h, code, end := proto.MultiHeader{Type: proto.OpCheck}, int32(r), proto.MultiEnd
+	if code != 0 {
+		h = proto.MultiHeader{Type: proto.OpError, Err: proto.Code(r)}
+	}
+	if h.Fields(c); code != 0 {
+		c.Int(&code)
+	}
+	end.Fields(c)
 }

@@ -2,7 +2,11 @@
 
 package zk
 
-import "paddock/proto"
+import (
+	"slices"
+
+	"paddock/proto"
+)
 
 // ForgetWatches is like [Client.RemoveWatches], but removes the watches from the client only
 // and needs no connection. The client does not restore them on its next connection.
@@ -20,4 +24,23 @@ func (c *Client) ForgetWatches(path string, kind WatchKind) error {
 		return fail(proto.OpRemoveWatches, path, ErrNoWatcher)
 	}
 	return nil
+}
+
+// CancelWatch frees a one-shot watch on path for which the caller no longer waits. Unless
+// the watch has fired, its channel receives nothing. Other watches on path are not affected.
+// The server keeps its one entry for the path until the next change or reconnect.
+func (c *Client) CancelWatch(path string, watch <-chan Event) {
+	abs, err := c.abs(proto.OpRemoveWatches, path)
+	if err != nil {
+		return // an invalid path has no watch
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, table := range []map[string][]chan Event{c.watches.data, c.watches.exist, c.watches.child} {
+		if rest := slices.DeleteFunc(table[abs], func(ch chan Event) bool { return ch == watch }); len(rest) > 0 {
+			table[abs] = rest
+		} else {
+			delete(table, abs)
+		}
+	}
 }

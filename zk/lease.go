@@ -18,16 +18,15 @@ var ErrLeaseExpired = errors.New("the ensemble has not confirmed the session in 
 // Lease returns a context that is done before the ensemble can expire the session.
 // Use it for work that relies on an ephemeral znode, and call release afterwards.
 //
-// While there are leases, the client sends a sync eight times in each session
-// timeout. Pings would not do, because a server that is cut off from its leader
-// still answers them. A lease ends at most 2/3 of the timeout after the client sent
-// the last sync or handshake that succeeded, so it survives a quick reconnect. It
+// While there are leases, the client sends a probe eight times in each session
+// timeout: a write that changes nothing. A lease ends at most 2/3 of the timeout after
+// the client sent the last probe that succeeded, so it survives a quick reconnect. It
 // also ends when the client stops or [Client.Close] begins. [context.Cause] returns
 // [ErrLeaseExpired] or the error of the stopped client.
 //
 // The lease's Err and Done methods read the clock, so they are correct as soon as
-// a stopped process continues. A lease cannot foresee that another program closes
-// the session, and does not count the time in which the machine is suspended.
+// a stopped process or a suspended machine continues. A lease cannot foresee that
+// another program closes the session.
 //
 // Lease waits if the session has not been confirmed recently. The context ctx
 // limits only that wait, and gives the lease its values.
@@ -79,13 +78,13 @@ func (l *leaseContext) check() {
 
 func (l *leaseContext) release() { l.cancel(nil) }
 
-// leases holds the leases of a client. Client.mu guards it. Times are those of Client.now.
+// leases holds the leases of a client. Client.mu guards it. Times are those of Client.clock.
 type leases struct {
 	all     map[*leaseContext]bool // whether the lease has been granted
 	until   atomic.Int64           // when granted leases end; also read without the lock
 	touches touches
-	syncAt  time.Duration // when the next sync is due
-	syncing bool          // a sync is unanswered on this connection
+	probeAt time.Duration // when the next probe is due
+	probing bool          // a probe is unanswered on this connection
 	timer   *time.Timer   // runs updateLeases
 }
 
@@ -100,7 +99,7 @@ func (c *Client) addLease(l *leaseContext) {
 	c.updateLeases()
 }
 
-// offerLease grants l if it would last until the next sync extends it. Otherwise l waits.
+// offerLease grants l if it would last until the next probe extends it. Otherwise l waits.
 func (c *Client) offerLease(l *leaseContext) {
 	granted := c.leaseLeft() > c.timeout/6
 	if c.leases.all[l] = granted; granted {
@@ -108,9 +107,11 @@ func (c *Client) offerLease(l *leaseContext) {
 	}
 }
 
-func (c *Client) leaseLeft() time.Duration { return time.Duration(c.leases.until.Load()) - c.now() }
+func (c *Client) leaseLeft() time.Duration {
+	return time.Duration(c.leases.until.Load()) - c.clock.now()
+}
 
-// updateLeases ends and grants leases, sends a sync if one is due, and sets the
+// updateLeases ends and grants leases, sends a probe if one is due, and sets the
 // timer for the next of these steps. The caller must hold c.mu.
 func (c *Client) updateLeases() {
 	ls, left, stopped := &c.leases, c.leaseLeft(), c.stopped()
@@ -135,15 +136,16 @@ func (c *Client) updateLeases() {
 		return
 	}
 	next := left
-	switch due := ls.syncAt - c.now(); {
-	case ls.syncing || c.state != Connected:
+	switch due := ls.probeAt - c.clock.now(); {
+	case ls.probing || c.state != Connected:
 	case due <= 0:
-		c.sendSync()
+		c.sendProbe()
 	case left <= 0 || due < left:
 		next = due
 	}
 	if next > 0 {
-		ls.timer = time.AfterFunc(next, func() {
+		// A timer may stop while the machine is suspended, so it must be short.
+		ls.timer = time.AfterFunc(min(next, c.probeInterval()), func() {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.updateLeases()
@@ -151,26 +153,43 @@ func (c *Client) updateLeases() {
 	}
 }
 
-// sendSync asks the leader to confirm the session, ahead of the queued calls.
-func (c *Client) sendSync() {
-	r := newRequest(proto.OpSync, &proto.Path{Path: "/"})
-	r.arm = func(code proto.Code) error {
-		c.renewLeases(r.sentAt, code == proto.OK)
+// sendProbe asks the ensemble to confirm the session, ahead of the queued calls.
+//
+// Only a write needs a quorum. A follower without a leader still answers pings. A
+// leader that has been replaced still resumes sessions, and Apache's answers sync.
+func (c *Client) sendProbe() {
+	check := []subRequest{{code: proto.OpCheck, rec: &proto.PathVersion{Path: "/", Version: AnyVersion}}}
+	r := newRequest(proto.OpMulti, &multiRequest{check})
+	r.arm = func(proto.Code) error {
+		c.leases.probing, c.leases.probeAt = false, c.clock.now()+c.probeInterval()
+		_, err := c.results(r, check)
+		c.renewLeases(r.sentAt, err == nil || errors.Is(err, ErrNoAuth)) // a quorum commits a refusal too
 		return nil
 	}
-	c.leases.syncing = true
+	c.leases.probing = true
 	c.control = append(c.control, r)
 	c.wake()
 }
 
-// renewLeases handles the answer to a sync or handshake from the time sent. It
-// extends the leases if the leader confirmed the session. The caller must hold c.mu.
-func (c *Client) renewLeases(sent time.Duration, confirmed bool) {
+func (c *Client) probeInterval() time.Duration { return c.timeout / 8 }
+
+// reconnectLeases handles a handshake from the time dialed. One that created the
+// session was a write, and counts as a probe. The caller must hold c.mu.
+func (c *Client) reconnectLeases(dialed time.Duration, created bool) {
 	ls := &c.leases
-	ls.syncing, ls.syncAt = false, c.now()+c.timeout/8
+	ls.touches, ls.probing, ls.probeAt = touches{reported: dialed}, false, dialed
+	if created {
+		ls.probeAt += c.probeInterval()
+	}
+	c.renewLeases(dialed, created)
+}
+
+// renewLeases extends the leases if a write from the time sent has confirmed the
+// session. The caller must hold c.mu.
+func (c *Client) renewLeases(sent time.Duration, confirmed bool) {
 	c.updateLeases() // a late answer must not revive a lease whose timer has not run yet
 	if confirmed {
-		ls.until.Store(int64(ls.touches.safeUntil(sent, c.timeout)))
+		c.leases.until.Store(int64(c.leases.touches.safeUntil(sent, c.timeout)))
 		c.updateLeases()
 	}
 }

@@ -32,9 +32,16 @@ func wantLeaseEnd(t *testing.T, lease context.Context, at time.Time) {
 	wantErr(t, "cause", context.Cause(lease), ErrLeaseExpired)
 }
 
+// moveWallClock makes the client find that the wall clock has gained d on the monotonic one.
+func moveWallClock(c *Client, d time.Duration) {
+	c.clock.mu.Lock()
+	defer c.clock.mu.Unlock()
+	c.clock.lead -= d
+}
+
 func TestLeaseLasts(t *testing.T) {
 	bubble(t, "across a reconnect", func(t *testing.T, f *fake, c *Client, fc *fakeConn) {
-		go fc.answer(proto.OpPing, proto.OpSync)
+		go fc.answer(proto.OpPing, proto.OpMulti)
 		time.Sleep(10 * fakeTimeout)
 		begun := time.Now()
 		lease := mustLease(t, c)
@@ -44,11 +51,18 @@ func TestLeaseLasts(t *testing.T) {
 		time.Sleep(10 * fakeTimeout)
 		fc.Close()
 		time.Sleep(fakeTimeout / 2)
-		go f.accept().welcome().answer(proto.OpPing, proto.OpSync)
+		go f.accept().welcome().answer(proto.OpPing, proto.OpMulti)
 		time.Sleep(10 * fakeTimeout)
 		wantErr(t, "lease", context.Cause(lease), nil)
 	})
-	bubble(t, "no sync after its release", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+	bubble(t, "after the wall clock was set forward", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		go fc.answer(proto.OpPing, proto.OpMulti)
+		moveWallClock(c, time.Hour)
+		lease := mustLease(t, c)
+		time.Sleep(10 * fakeTimeout)
+		wantErr(t, "lease", context.Cause(lease), nil)
+	})
+	bubble(t, "no probe after its release", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
 		lease, release, _ := c.Lease(t.Context())
 		release()
 		wantErr(t, "lease", lease.Err(), context.Canceled)
@@ -68,15 +82,33 @@ func TestLeaseEnds(t *testing.T) {
 	})
 	bubble(t, "a late reply counts from its request", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
 		lease := mustLease(t, c)
-		xid, sent := fc.request(proto.OpSync, nil), time.Now()
+		xid, sent := fc.request(proto.OpMulti, nil), time.Now()
 		time.Sleep(fakeTimeout / 4)
-		fc.reply(xid, 1, 0, nil)
+		fc.reply(xid, 1, 0, checkResult(ErrNoAuth))
 		wantLeaseEnd(t, lease, sent.Add(length))
 	})
-	bubble(t, "a sync fails", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+	bubble(t, "a probe fails", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
 		lease, begun := mustLease(t, c), time.Now()
-		fc.reply(fc.request(proto.OpSync, nil), 1, ErrSessionExpired, nil)
+		fc.reply(fc.request(proto.OpMulti, nil), 1, 0, checkResult(ErrSessionExpired))
 		wantLeaseEnd(t, lease, begun.Add(length))
+	})
+	bubble(t, "a replaced leader resumes the session and answers sync", func(t *testing.T, f *fake, c *Client, fc *fakeConn) {
+		lease, begun := mustLease(t, c), time.Now()
+		fc.Close()
+		go f.accept().welcome().answer(proto.OpPing, proto.OpSync)
+		wantLeaseEnd(t, lease, begun.Add(length))
+	})
+	bubble(t, "the machine was suspended", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		asked, unasked := mustLease(t, c), mustLease(t, c).Done()
+		fc.request(proto.OpMulti, nil)
+		moveWallClock(c, -time.Hour)
+		wantErr(t, "after the clock was set back", asked.Err(), nil)
+		moveWallClock(c, length)
+		wantErr(t, "Err", asked.Err(), context.Canceled)
+		woke := time.Now()
+		if <-unasked; time.Since(woke) > fakeTimeout/8 {
+			t.Errorf("the lease ended %v after the machine woke", time.Since(woke))
+		}
 	})
 	bubble(t, "the server is read-only", func(t *testing.T, f *fake, c *Client, fc *fakeConn) {
 		lease, begun := mustLease(t, c), time.Now()
@@ -93,7 +125,7 @@ func TestLeaseEnds(t *testing.T) {
 		time.Sleep(length)
 		wantErr(t, "Err", asked.Err(), context.Canceled)
 		fc.Close()
-		f.accept().welcome()
+		go f.accept().welcome().answer(proto.OpMulti)
 		wantErr(t, "a new lease", mustLease(t, c).Err(), nil)
 		wantErr(t, "after the reconnect", unasked.Err(), context.Canceled)
 	})
@@ -114,15 +146,15 @@ func TestLeaseEnds(t *testing.T) {
 	})
 }
 
-// A sync after a long silence may be answered just before the session expires,
+// A probe after a long silence may be answered just before the session expires,
 // because the follower has not reported the touch yet.
 func TestUnreportedTouchDoesNotCount(t *testing.T) {
 	const s, timeout = time.Second, 12 * time.Second
 	var ts touches
-	for _, step := range []struct{ sync, want time.Duration }{{10 * s, 11 * s}, {12 * s, 11 * s}, {13 * s, 21 * s}} {
-		ts.add(step.sync, step.sync, timeout)
-		if got := ts.safeUntil(step.sync, timeout); got != step.want {
-			t.Errorf("sync at %v: safe until %v, want %v", step.sync, got, step.want)
+	for _, step := range []struct{ probe, want time.Duration }{{10 * s, 11 * s}, {12 * s, 11 * s}, {13 * s, 21 * s}} {
+		ts.add(step.probe, step.probe, timeout)
+		if got := ts.safeUntil(step.probe, timeout); got != step.want {
+			t.Errorf("probe at %v: safe until %v, want %v", step.probe, got, step.want)
 		}
 	}
 }

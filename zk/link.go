@@ -74,7 +74,7 @@ func (c *Client) write(ctx context.Context, conn net.Conn, ping time.Duration) e
 				continue
 			case <-timer.C:
 				c.mu.Lock()
-				c.pings = append(c.pings, c.now())
+				c.pings = append(c.pings, c.clock.at(c.now()))
 				c.mu.Unlock()
 				buf = append(buf, pingFrame...)
 			case <-ctx.Done():
@@ -210,5 +210,5 @@ func (c *Client) reply(h *proto.ReplyHeader, body []byte) error {
 
 // touched records that the server has answered a request from the time sent.
 func (c *Client) touched(sent time.Duration) {
-	c.leases.touches.add(sent, time.Duration(c.heard.Load()), c.timeout)
+	c.leases.touches.add(sent, c.clock.at(time.Duration(c.heard.Load())), c.timeout)
 }

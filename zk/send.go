@@ -21,7 +21,7 @@ func (c *Client) take(b []byte) ([]byte, error) {
 	if moving && c.inFlight.len() == 0 {
 		return b, errMoving
 	}
-	now := c.now()
+	now := c.clock.at(c.now())
 	for len(c.control) > 0 && len(b) < sendBatch {
 		r := c.control[0]
 		c.control = c.control[1:]

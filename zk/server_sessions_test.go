@@ -114,7 +114,7 @@ func TestManyCallers(t *testing.T) {
 	t.Logf("%d sure, %d unsure, %d there", sure.Load(), unsure.Load(), n)
 }
 
-// A server must accept the syncs of a lease, also from a client whose chroot does not exist.
+// A server must accept the probes of a lease, also from a client whose chroot does not exist.
 func TestLeaseIsRenewed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("outlasts a lease in real time")

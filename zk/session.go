@@ -43,7 +43,7 @@ func (c *Client) connection(failures *int) error {
 		*failures++
 		return c.cannotConnect(server, err)
 	}
-	dialed := c.now()
+	dialed := c.clock.now()
 	conn, resp, err := c.open(server)
 	if err != nil {
 		*failures++
@@ -208,6 +208,7 @@ func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 func (c *Client) established(server string, resp *proto.ConnectResponse, dialed time.Duration) {
 	c.mu.Lock()
 	defer c.unlock()
+	created := !c.readWrite && !resp.ReadOnly
 	c.session = proto.SessionID(resp.SessionID)
 	c.passwd = append([]byte(nil), resp.Passwd...)
 	c.timeout = time.Duration(resp.TimeOut) * time.Millisecond
@@ -228,8 +229,7 @@ func (c *Client) established(server string, resp *proto.ConnectResponse, dialed 
 	c.unset = len(again)
 	c.log.Info("zk: connected", "server", server, "session", c.session, "timeout", c.timeout, "readOnly", resp.ReadOnly)
 	c.setState(state, server, nil)
-	c.leases.touches = touches{reported: dialed}
-	c.renewLeases(dialed, !resp.ReadOnly)
+	c.reconnectLeases(dialed, created)
 	if !c.wasUp() {
 		close(c.up)
 	}
@@ -254,6 +254,9 @@ func (c *Client) failInFlight(why error) {
 	for c.inFlight.len() > 0 {
 		r := c.inFlight.pop()
 		c.finish(r, lossOf(r, why))
+		if large, ok := why.(*ReplyTooLargeError); ok && !large.OtherCall { // replies come in order
+			why = &ReplyTooLargeError{Size: large.Size, Max: large.Max, OtherCall: true}
+		}
 	}
 }
 

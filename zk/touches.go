@@ -9,7 +9,7 @@ import "time"
 // A handshake touches the session on the leader. A request touches it only on the
 // client's server, which reports that when the leader next pings it
 // (docs/protocol/sessions.md). The leader pings twice in a tick, and by default a
-// timeout is at least two ticks. So an answered sync shows that the leader knows of
+// timeout is at least two ticks. So an answered probe shows that the leader knows of
 // the requests that were answered a quarter of the timeout before it.
 type touches struct {
 	reported time.Duration // the leader touched the session at this time or later

@@ -85,6 +85,7 @@ type Client struct {
 	chroot string
 	srv    string    // the name of the SRV records, or ""
 	born   time.Time // the zero point of now
+	clock  leaseClock
 
 	life context.Context // cancelled to stop the client at once
 	kill context.CancelCauseFunc
@@ -151,6 +152,7 @@ func Connect(ctx context.Context, servers string, opts ...Option) (*Client, erro
 		watches: newWatches(), adding: map[watchKey]int{},
 	}
 	c.watches.rel = c.rel
+	c.clock.born = c.born
 	c.leases.all = map[*leaseContext]bool{}
 	if c.srv == "" {
 		c.servers.all = shuffled(list)

@@ -59,7 +59,7 @@ func asyncClient(server string) error {
 	if cause := context.Cause(lease); !errors.Is(cause, zk.ErrClosed) || errors.Is(cause, zk.ErrLeaseExpired) {
 		return fmt.Errorf("the lease ended with %v", cause)
 	}
-	if calls.Load() != 8 || events.Load() != 1 || states.Load() < 2 {
+	if calls.Load() != 9 || events.Load() != 1 || states.Load() < 2 {
 		return fmt.Errorf("hooks saw %d calls, %d events and %d states", calls.Load(), events.Load(), states.Load())
 	}
 	return nil
@@ -67,6 +67,10 @@ func asyncClient(server string) error {
 
 func asyncCalls(ctx context.Context, c *zk.Client) error {
 	const path = "/async"
+	_, _, cancelled, err := c.ExistsWatch(ctx, "/never")
+	if c.CancelWatch("/never", cancelled); err != nil || c.ForgetWatches("/never", zk.WatchAny) == nil {
+		return fmt.Errorf("a cancelled watch remains: %v", err)
+	}
 	c.AsyncMulti(ctx, zk.CreateOp(path, nil, zk.OpenACL, 0))
 	c.AsyncMultiRead(ctx, zk.GetOp(path))
 	var futures []*zk.Future[zk.OpResult]
