@@ -14,6 +14,9 @@ import (
 // A Barrier blocks its waiters while it is set. It outlasts the session that set
 // it. It is Curator's DistributedBarrier and kazoo's Barrier, and is safe for
 // concurrent use.
+//
+// Set and Remove take effect once, even if a reply is lost. For that each briefly
+// creates a znode beside the barrier, and needs the permissions to create and delete it.
 type Barrier struct{ base }
 
 // NewBarrier returns the barrier at path.
@@ -22,21 +25,30 @@ func NewBarrier(c *zk.Client, path string, opts ...Option) *Barrier {
 }
 
 // Set sets the barrier, unless it is set.
-func (b *Barrier) Set(ctx context.Context) error { return b.ensure(ctx, b.path, []byte(b.id)) }
+func (b *Barrier) Set(ctx context.Context) error {
+	return b.withParents(ctx, b.path, func() error {
+		create := zk.CreateOp(b.path, []byte(b.id), b.acl, 0)
+		return ignore(b.commit(ctx, parentOf(b.path), create, len(b.id)), zk.ErrNodeExists)
+	})
+}
 
 // Remove removes the barrier, if it is set.
-func (b *Barrier) Remove(ctx context.Context) error { return b.remove(ctx, b.path) }
+func (b *Barrier) Remove(ctx context.Context) error {
+	return ignore(b.commit(ctx, parentOf(b.path), zk.DeleteOp(b.path, zk.AnyVersion), 0), zk.ErrNoNode)
+}
 
 // Wait waits until the barrier is removed, even if it is set again at once.
 func (b *Barrier) Wait(ctx context.Context) error {
-	var first zk.Stat
-	return retry(ctx, func() error {
+	var first, stat zk.Stat
+	var watch <-chan zk.Event
+	defer func() { b.c.CancelWatch(b.path, watch) }()
+	return retry(ctx, func() (err error) {
 		// This server may lag behind the one that set the barrier.
 		if err := b.c.Sync(ctx, b.path); err != nil {
 			return err
 		}
 		for {
-			_, stat, watch, err := b.c.GetWatch(ctx, b.path)
+			_, stat, watch, err = b.c.GetWatch(ctx, b.path)
 			if first.Czxid == 0 {
 				first = stat
 			}
@@ -80,6 +92,7 @@ func (b *DoubleBarrier) Enter(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	defer b.c.CancelWatch(b.child(readyName), watch)
 	own := b.layout.uuid()
 	if _, err := b.createProtected(ctx, b.child(own), []byte(b.id), zk.Ephemeral); err != nil {
 		return err

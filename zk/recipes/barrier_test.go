@@ -125,3 +125,33 @@ func TestDoubleBarrierClosesAfterItsGroupHasDied(t *testing.T) {
 		w.awaitNoChildren("/b")
 	})
 }
+
+// Another client reverses the call at once. A repetition after a lost reply would undo that.
+func TestBarrierChangesOnceUnderFaults(t *testing.T) {
+	for _, set := range []bool{false, true} {
+		call, reverse := (*Barrier).Set, (*Barrier).Remove
+		if set {
+			call, reverse = reverse, call
+		}
+		explore(t, func(w *world) {
+			other := NewBarrier(w.admin, "/b")
+			w.must(reverse(other, w.ctx))
+			_, _, changed, err := w.admin.ExistsWatch(w.ctx, "/b")
+			w.must(err)
+			w.processes.Go(func() {
+				if await(w.ctx, changed) == nil {
+					w.must(ignore(reverse(other, w.ctx), context.Canceled))
+				}
+			})
+			err = call(NewBarrier(w.connect(), "/b"), w.ctx)
+			if w.settle(); sessionOver(err) {
+				return
+			}
+			w.must(err)
+			w.wait()
+			if _, exists, err := w.admin.Exists(w.ctx, "/b"); exists != set || err != nil {
+				w.t.Errorf("the barrier is set: %v, %v; want %v", exists, err, set)
+			}
+		})
+	}
+}

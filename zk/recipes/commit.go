@@ -24,7 +24,7 @@ func (b base) commit(ctx context.Context, dir string, op zk.Op, size int) error 
 	unknown := false // whether a failed attempt may have been applied
 	err := retry(ctx, func() error {
 		_, err := b.c.Multi(ctx, op, zk.CreateOp(receipt, nil, zk.ReadACL, zk.Ephemeral))
-		if interrupted(err) || ctx.Err() != nil {
+		if transient(err) || ctx.Err() != nil {
 			unknown = true
 			return checkSize(err, size)
 		}
@@ -57,7 +57,7 @@ func checkSize(err error, size int) error {
 // removeOwn deletes a znode whose name others may use next, if own accepts it. It
 // applies ops in the same transaction, and reports whether it found the znode.
 func (b base) removeOwn(ctx context.Context, path string, own func([]byte, zk.Stat) bool, ops ...zk.Op) (found bool, err error) {
-	err = retryIf(ctx, interrupted, func() error {
+	err = retry(ctx, func() error {
 		data, stat, err := b.latest(ctx, path)
 		if err != nil || !own(data, stat) {
 			return ignore(err, zk.ErrNoNode)

@@ -80,7 +80,7 @@ func (b base) hold(ctx context.Context, grants ...grant) (*Hold, error) {
 // watch ends the context if the znode is deleted, as by an operator who breaks a lock.
 func (h *Hold) watch(path string) {
 	var err error
-	for err == nil || interrupted(err) && h.ctx.Err() == nil {
+	for err == nil {
 		err = h.b.awaitChange(h.ctx, path)
 	}
 	if errors.Is(err, zk.ErrNoNode) {

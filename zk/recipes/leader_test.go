@@ -62,3 +62,18 @@ func TestLatchEndsWithItsSession(t *testing.T) {
 		}
 	})
 }
+
+func TestLatchOutlastsTheLargeReplyOfAnotherCall(t *testing.T) {
+	calm(t, func(w *world) {
+		w.store("/large", string(make([]byte, 5000)))
+		c := w.server.Connect(zk.WithMaxReply(1000))
+		thaw := w.server.Freeze(c.SessionID())
+		c.Async(w.ctx, zk.GetOp("/large"))
+		latch := NewLeaderLatch(c, "/e")
+		defer latch.Close()
+		w.settle()
+		thaw()
+		_, err := latch.Await(w.ctx)
+		w.must(err)
+	})
+}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"paddock/zk"
-	"paddock/zktest"
 )
 
 // A referee checks the holds on one resource.
@@ -214,22 +213,5 @@ func TestLeaderLatchUnderFaults(t *testing.T) {
 			})
 		}
 		w.awaitNoChildren("/e")
-	})
-}
-
-// A follower that has lost its leader answers pings until syncLimit has passed.
-func TestHolderOnCutOffFollowerStopsFirst(t *testing.T) {
-	calm(t, func(w *world) {
-		r := &referee{w: w, limit: 1}
-		ensemble := zktest.Ensemble(w.t, 3, zktest.WithoutSockets(), zktest.WithSetting("syncLimit", "60"))
-		follower := ensemble.Followers()[0]
-		holder, rival := follower.Connect(zk.WithSessionTimeout(sessionTimeout)), ensemble.Leader().Connect()
-		h := w.acquire(NewLock(holder, "/l"))
-		r.enter(holder, h, false)
-		time.Sleep(2 * sessionTimeout)
-		w.must(context.Cause(h.Context()))
-		ensemble.Partition(follower)
-		defer ensemble.Heal()
-		r.enter(rival, w.acquire(NewLock(rival, "/l")), false)
 	})
 }

@@ -248,3 +248,35 @@ func TestLockWithTooManyChildrenLeavesNoZnode(t *testing.T) {
 		}
 	})
 }
+
+func TestCallsThatTimeOutLeaveNoWatch(t *testing.T) {
+	calm(t, func(w *world) {
+		c := w.connect()
+		holder := w.acquire(NewLock(w.admin, "/l")).grants[0].path
+		semaphore := NewSemaphore(c, "/s", 1, WithLayout(Kazoo))
+		w.acquire(semaphore)
+		w.must(NewBarrier(w.admin, "/b").Set(w.ctx))
+		for watched, call := range map[string]func(context.Context) error{
+			holder:     func(ctx context.Context) error { return w.takeTurn(ctx, c, NewLock(c, "/l"), false) },
+			"/s":       func(ctx context.Context) error { return w.takeTurn(ctx, c, semaphore, false) },
+			"/b":       NewBarrier(c, "/b").Wait,
+			"/d/ready": NewDoubleBarrier(c, "/d", 2).Enter,
+		} {
+			w.failsWith(call(w.within(time.Second)), context.DeadlineExceeded)
+			if c.ForgetWatches(watched, zk.WatchAny) == nil {
+				w.t.Errorf("the client still watches %s", watched)
+			}
+		}
+	})
+}
+
+func TestWaiterKeepsItsWatchWhenAnotherGivesUp(t *testing.T) {
+	calm(t, func(w *world) {
+		h, read := w.acquire(NewWriteLock(w.admin, "/l")), NewReadLock(w.connect(), "/l")
+		w.processes.Go(func() { w.acquire(read) })
+		_, err := read.Acquire(w.within(time.Second))
+		w.failsWith(err, context.DeadlineExceeded)
+		w.must(h.Release(w.ctx))
+		w.wait()
+	})
+}

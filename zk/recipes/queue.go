@@ -99,7 +99,6 @@ func (q *queue) put(ctx context.Context, label string, data []byte) error {
 }
 
 // wait looks for an item whenever one may have been added, released or become due.
-// It uses Watchers because a one-shot watch would outlive a call that times out.
 func (q *queue) wait(ctx context.Context) (*Item, error) {
 	var events [2]<-chan zk.Event
 	for i, dir := range []string{q.path, q.lockPath} {

@@ -112,7 +112,7 @@ func (q *queue) claim(ctx context.Context, name string) (*claim, error) {
 		}
 		for {
 			results, err := q.c.Multi(ctx, check, create)
-			unknown = unknown || interrupted(err) || ctx.Err() != nil
+			unknown = unknown || transient(err) || ctx.Err() != nil
 			if len(results) == 0 || !errors.Is(results[1].Err, zk.ErrNoNode) {
 				return err
 			}

@@ -35,16 +35,14 @@ func retryIf(ctx context.Context, again func(error) bool, f func() error) error 
 	}
 }
 
-// interrupted reports whether the connection or the server's state caused err.
-func interrupted(err error) bool {
+// transient reports whether the connection or the server's state caused err, so that
+// another attempt may succeed.
+func transient(err error) bool {
+	if large, ok := errors.AsType[*zk.ReplyTooLargeError](err); ok {
+		return large.OtherCall
+	}
 	return errors.Is(err, zk.ErrConnectionLoss) || errors.Is(err, proto.ErrSessionMoved) ||
 		errors.Is(err, zk.ErrThrottled) || errors.Is(err, zk.ErrNotReadOnly)
-}
-
-// transient reports whether another attempt may succeed.
-func transient(err error) bool {
-	_, tooLarge := errors.AsType[*zk.ReplyTooLargeError](err)
-	return interrupted(err) && !tooLarge
 }
 
 // sessionOver reports whether err means that the client has stopped.

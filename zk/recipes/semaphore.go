@@ -119,8 +119,9 @@ func (s *Semaphore) awaitAtMost(ctx context.Context, n int, wait bool) (names []
 		if names, stat, err = b.c.ChildrenWithStat(ctx, b.path); err != nil || len(names) <= n {
 			return err
 		}
+		var watch <-chan zk.Event
+		defer func() { b.c.CancelWatch(b.path, watch) }()
 		for wait {
-			var watch <-chan zk.Event
 			if names, stat, watch, err = b.c.ChildrenWatch(ctx, b.path); err != nil || len(names) <= n {
 				return err
 			}

@@ -17,7 +17,21 @@ import (
 	"paddock/zktest"
 )
 
-var mixes = flag.Int("mixes", 30, "random schedules with several faults, for each scenario")
+var (
+	mixes = flag.Int("mixes", 30, "random schedules with several faults, for each scenario")
+	every = flag.Bool("every", false, "play every schedule instead of a sample")
+)
+
+// stride returns the distance between the schedules that are played. A sample meets every kind of fault.
+func stride() int {
+	switch {
+	case *every:
+		return 1
+	case testing.Short():
+		return 4*len(faults) + 1
+	}
+	return len(faults) + 1
+}
 
 const sessionTimeout = 6 * time.Second
 
@@ -47,7 +61,7 @@ type world struct {
 }
 
 // explore runs scenario without faults, with each fault at each message, and with
-// random mixes of faults. With -short it takes a sample.
+// random mixes of faults. Without -every it takes a sample.
 func explore(t *testing.T, scenario func(*world)) {
 	messages := play(t, schedule{}, scenario)
 	var all []schedule
@@ -64,11 +78,8 @@ func explore(t *testing.T, scenario func(*world)) {
 		}
 		all = append(all, s)
 	}
-	stride, played := 1, 0
-	if testing.Short() {
-		stride = 4*len(faults) + 1 // meets every kind of fault
-	}
-	for i := 0; i < len(all) && !t.Failed(); i += stride {
+	played := 0
+	for i := 0; i < len(all) && !t.Failed(); i += stride() {
 		play(t, all[i], scenario)
 		played++
 	}

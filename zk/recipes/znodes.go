@@ -72,7 +72,7 @@ func (b base) createProtected(ctx context.Context, prefix string, data []byte, f
 			}
 		}
 		path, err = b.create(ctx, prefix, data, flags)
-		unknown = interrupted(err) || ctx.Err() != nil
+		unknown = transient(err) || ctx.Err() != nil
 		return err
 	})
 	if err != nil && unknown {
@@ -89,7 +89,7 @@ func (b base) createProtected(ctx context.Context, prefix string, data []byte, f
 // "". It does not list the parent, since that reply may be too large.
 func (b base) find(ctx context.Context, prefix string) (string, error) {
 	var paths []string
-	err := retryIf(ctx, interrupted, func() (err error) {
+	err := retry(ctx, func() (err error) {
 		// A new server may not have applied what the old one forwarded.
 		if err = b.c.Sync(ctx, "/"); err == nil {
 			paths, err = b.c.GetEphemerals(ctx, prefix)
@@ -112,13 +112,14 @@ func (b base) children(ctx context.Context, dir string) (names []string, err err
 }
 
 // awaitChange waits until a znode is set or deleted. It returns ErrNoNode if the
-// znode is gone, and then leaves no watch behind.
+// znode is gone.
 func (b base) awaitChange(ctx context.Context, path string) error {
 	return retry(ctx, func() error {
 		_, _, watch, err := b.c.GetWatch(ctx, path)
 		if err != nil {
 			return err
 		}
+		defer b.c.CancelWatch(path, watch)
 		event, err := nextEvent(ctx, watch)
 		if event == zk.EventDeleted {
 			return zk.ErrNoNode
@@ -127,10 +128,9 @@ func (b base) awaitChange(ctx context.Context, path string) error {
 	})
 }
 
-// remove deletes a znode, if it exists. A reply that was too large belongs to
-// another call, so remove retries after that too.
+// remove deletes a znode, if it exists.
 func (b base) remove(ctx context.Context, path string) error {
-	return retryIf(ctx, interrupted, func() error { return ignore(b.c.Delete(ctx, path, zk.AnyVersion), zk.ErrNoNode) })
+	return retry(ctx, func() error { return ignore(b.c.Delete(ctx, path, zk.AnyVersion), zk.ErrNoNode) })
 }
 
 // discard deletes the znode of a call that has failed.
