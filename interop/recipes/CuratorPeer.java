@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.atomic.*;
-import org.apache.curator.framework.recipes.barriers.DistributedDoubleBarrier;
+import org.apache.curator.framework.recipes.barriers.*;
 import org.apache.curator.framework.recipes.leader.*;
 import org.apache.curator.framework.recipes.locks.*;
 import org.apache.curator.framework.recipes.nodes.GroupMember;
@@ -90,6 +90,12 @@ public class CuratorPeer {
                 yield latch;
             }
             case "barrier" -> {
+                var barrier = new DistributedBarrier(client, path);
+                barrier.waitOnBarrier();
+                barrier.setBarrier();
+                yield barrier::removeBarrier;
+            }
+            case "double-barrier" -> {
                 var barrier = new DistributedDoubleBarrier(client, path, 2);
                 barrier.enter();
                 yield barrier::leave;
@@ -112,13 +118,14 @@ public class CuratorPeer {
     }
 }
 
-/** The verbs of data_test.go. */
+/** The verbs of data_test.go and cache_test.go. */
 class DataRecipes {
     static Consumer consumer;
     static GroupMember group;
 
     static Object answer(CuratorFramework client, String[] words) throws Exception {
         switch (words[0]) {
+            case "store" -> client.create().orSetData().creatingParentsIfNeeded().forPath(words[1], words[2].getBytes());
             case "put" -> put(queue(client, null, words[1], words[2]), words[3], Integer.parseInt(words[4]));
             case "consume" -> queue(client, consumer = new Consumer(), words[1], words[2]);
             case "take" -> {

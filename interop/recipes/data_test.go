@@ -102,6 +102,16 @@ func TestCounters(t *testing.T) {
 	})
 }
 
+func TestIDGenerator(t *testing.T) {
+	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
+		ctx, ids := deadline(t), recipes.NewIDGenerator(c, path, 2, p.options()...)
+		same(t, fmt.Sprint(ids.Next(ctx)), "1 <nil>")
+		same(t, p.do("increment", "64", path), "3")
+		same(t, fmt.Sprint(ids.Next(ctx)), "2 <nil>")
+		same(t, fmt.Sprint(ids.Next(ctx)), "4 <nil>")
+	})
+}
+
 func TestGroup(t *testing.T) {
 	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
 		ctx, conn, layout := deadline(t), connector(t, c), recipes.WithLayout(p.layout)
@@ -133,9 +143,7 @@ func TestRegistry(t *testing.T) {
 
 		in.Disabled = true
 		must(t, reg.Update(ctx, in))
-		session, err := conn.Client(ctx)
-		must(t, err)
-		must(t, session.Close()) // the instance returns in a new session
+		endSession(ctx, t, conn) // the instance returns in a new session
 		becomes(t, func() any { return p.do("discover", path, "web") }, "http://go:80/a blue false")
 
 		pick := func() any {

@@ -25,6 +25,7 @@ const patience = 2 * time.Minute
 
 // All tests share the servers and the peers, because a JVM starts slowly.
 var (
+	ports   int // in use
 	running []*process.Process
 	servers = map[string]string{} // addresses, by the variable that holds the command
 	peers   = []*peer{
@@ -42,12 +43,12 @@ func TestMain(m *testing.M) {
 
 // eachPeer runs test with each peer on each server. The path does not exist yet.
 func eachPeer(t *testing.T, test func(t *testing.T, c *zk.Client, p *peer, path string)) {
-	if os.Getenv("REFERENCE") == "" {
-		t.Skip("this is run by interop/run recipes")
-	}
+	needSuite(t)
 	for _, name := range []string{"SUT", "REFERENCE"} {
 		if servers[name] == "" {
-			servers[name] = startServer(t, name)
+			server, addr := startServer(t, name, 1, "")
+			must(t, server.AwaitServing(addr))
+			servers[name] = addr
 		}
 		for _, p := range peers {
 			t.Run(name+"/"+p.name, func(t *testing.T) {
@@ -64,21 +65,32 @@ func eachPeer(t *testing.T, test func(t *testing.T, c *zk.Client, p *peer, path 
 	}
 }
 
-func startServer(t *testing.T, name string) (addr string) {
-	port, err := strconv.Atoi(os.Getenv("INTEROP_PORT"))
+func needSuite(t *testing.T) {
+	if os.Getenv("REFERENCE") == "" {
+		t.Skip("this is run by interop/run recipes")
+	}
+}
+
+func nextPort(t *testing.T) int {
+	first, err := strconv.Atoi(os.Getenv("INTEROP_PORT"))
 	must(t, err)
-	port += len(servers)
+	ports++
+	return first + ports - 1
+}
+
+// startServer starts the command in the variable name, and does not wait for it.
+func startServer(t *testing.T, name string, id int, settings string) (_ *process.Process, addr string) {
+	port := nextPort(t)
 	dir, err := os.MkdirTemp(os.Getenv("INTEROP_OUT"), name)
 	must(t, err)
+	must(t, os.WriteFile(filepath.Join(dir, "myid"), fmt.Append(nil, id), 0o600))
 	file := filepath.Join(dir, "zoo.cfg")
-	must(t, os.WriteFile(file, fmt.Appendf(nil, "dataDir=%s/data\nclientPort=%d\nclientPortAddress=127.0.0.1\n"+
-		"admin.enableServer=false\npreAllocSize=64\nforceSync=no\n", dir, port), 0o600))
-	server, err := process.StartLogged(process.Command(strings.Fields(os.Getenv(name)), file, ""), filepath.Join(dir, "log"))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, "dataDir=%s\nclientPort=%d\nclientPortAddress=127.0.0.1\n"+
+		"admin.enableServer=false\npreAllocSize=64\nforceSync=no\n%s", dir, port, settings), 0o600))
+	server, err := process.StartLogged(process.Command(strings.Fields(os.Getenv(name)), file, ""), dir+".log")
 	must(t, err)
 	running = append(running, server)
-	addr = fmt.Sprintf("127.0.0.1:%d", port)
-	must(t, server.AwaitServing(addr))
-	return addr
+	return server, fmt.Sprintf("127.0.0.1:%d", port)
 }
 
 // A peer is a process that uses another library. It answers each line with "ok RESULT".

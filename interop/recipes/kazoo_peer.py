@@ -41,6 +41,12 @@ class Peer:
         if kind in ("latch", "selector"):
             c.Election(path, "kazoo").run(self.stay)
         elif kind == "barrier":
+            barrier = c.Barrier(path)
+            barrier.wait()
+            barrier.create()
+            self.stay()
+            barrier.remove()
+        elif kind == "double-barrier":
             barrier = c.DoubleBarrier(path, 2)
             barrier.enter()
             self.stay()
@@ -55,6 +61,10 @@ class Peer:
     def stay(self) -> None:
         self.entered.set()
         self.may_leave.wait()
+
+    def do_store(self, path: str, data: str) -> None:
+        self.client.ensure_path(path)
+        self.client.set(path, data.encode())
 
     def do_put(self, kind: str, path: str, item: str, rank: str) -> None:
         priority = [int(rank)] if kind == "priority" else []
@@ -98,9 +108,8 @@ class Peer:
 
     def do_discover(self, path: str, service: str) -> str:
         words = []
-        self.client.ensure_path(
-            f"{path}/{service}"
-        )  # the server deletes an empty container
+        # The server deletes an empty container.
+        self.client.ensure_path(f"{path}/{service}")
         for name in self.client.get_children(f"{path}/{service}"):
             instance = json.loads(self.client.get(f"{path}/{service}/{name}")[0])
             uri = "".join(

@@ -91,6 +91,33 @@ func TestReadWriteLock(t *testing.T) {
 	})
 }
 
+func TestMultiLock(t *testing.T) {
+	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
+		paths := []string{path + "/a", path + "/b"}
+		for _, one := range paths {
+			handOver(t, c, p, "lock", one, one, holding(recipes.NewMultiLock(c, paths, p.options()...).Acquire))
+		}
+	})
+}
+
+func TestFenceGrowsAfterABrokenLock(t *testing.T) {
+	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
+		ctx, lock := deadline(t), recipes.NewLock(c, path, p.options()...)
+		first, err := lock.Acquire(ctx)
+		must(t, err)
+		names, err := c.Children(ctx, path)
+		must(t, err)
+		_, err = c.Multi(ctx, zk.DeleteOp(path+"/"+names[0], zk.AnyVersion), zk.DeleteOp(path, zk.AnyVersion))
+		must(t, err)
+		becomes(t, func() any { return context.Cause(first.Context()) }, recipes.ErrLost.Error())
+		second, err := lock.Acquire(ctx)
+		must(t, err)
+		if second.Fence() <= first.Fence() {
+			t.Errorf("the fencing number %d follows %d", second.Fence(), first.Fence())
+		}
+	})
+}
+
 func TestSemaphore(t *testing.T) {
 	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
 		guard := path + map[recipes.Layout]string{recipes.Curator: "/locks", recipes.Kazoo: "-__lock__"}[p.layout]
@@ -129,13 +156,31 @@ func TestLeaderSelector(t *testing.T) {
 	})
 }
 
+func TestBarrier(t *testing.T) {
+	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
+		ctx, done := deadline(t), make(chan error, 1)
+		b := recipes.NewBarrier(c, path, p.options()...)
+		must(t, b.Set(ctx))
+		p.do("join", "barrier", path) // waits, and then sets the barrier until it leaves
+		if time.Sleep(glance); p.do("inside") != "false" {
+			t.Error("the peer passed the barrier")
+		}
+		must(t, b.Remove(ctx))
+		p.do("await")
+		go func() { done <- b.Wait(ctx) }()
+		mustWait(t, done)
+		p.do("leave")
+		must(t, <-done)
+	})
+}
+
 func TestDoubleBarrier(t *testing.T) {
 	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
 		ctx, done := deadline(t), make(chan error, 1)
 		b := recipes.NewDoubleBarrier(c, path, 2, p.options()...)
 		go func() { done <- b.Enter(ctx) }()
 		mustWait(t, done)
-		p.do("join", "barrier", path)
+		p.do("join", "double-barrier", path)
 		p.do("await")
 		must(t, <-done)
 		go func() { done <- b.Leave(ctx) }()
