@@ -11,7 +11,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -68,12 +67,13 @@ func (f *Files) warn(format string, args ...any) {
 // A listing is the files as one call sees them.
 type listing struct {
 	*Files
-	fs              watchedFS
+	ctx             context.Context
+	fs              vfs.FS         // counts progress, and fails when ctx ends
 	snapshots, logs []storage.File // ascending
 }
 
 func (f *Files) list(ctx context.Context) (*listing, error) {
-	l := &listing{Files: f, fs: watchedFS{FS: vfs.OS, ctx: ctx, progress: f.Progress}}
+	l := &listing{Files: f, ctx: ctx, fs: vfs.Counted(ctx, vfs.OS, f.Progress.Add)}
 	src, err := storage.OpenSource(vfs.OS, f.DataDir, f.LogDir)
 	if err != nil {
 		return nil, err
@@ -95,40 +95,13 @@ func (f *Files) list(ctx context.Context) (*listing, error) {
 	return l, nil
 }
 
-// watchedFS counts the bytes that are read, and fails when its context ends.
-type watchedFS struct {
+// hidingFS leaves one name out of its directories.
+type hidingFS struct {
 	vfs.FS
-	ctx      context.Context
-	progress *progress.Line
-	hidden   string // the name of a file that ReadDir leaves out
+	hidden string
 }
 
-func (w watchedFS) ReadDir(dir string) ([]vfs.Info, error) {
-	list, err := w.FS.ReadDir(dir)
-	return slices.DeleteFunc(list, func(i vfs.Info) bool { return i.Name == w.hidden }), err
-}
-
-func (w watchedFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
-	f, err := w.FS.OpenFile(name, flag, perm)
-	if err != nil {
-		return nil, err
-	}
-	return watchedFile{f, w}, nil
-}
-
-type watchedFile struct {
-	vfs.File
-	fs watchedFS
-}
-
-func (f watchedFile) Read(p []byte) (int, error) { return f.count(f.File.Read(p)) }
-
-func (f watchedFile) ReadAt(p []byte, off int64) (int, error) { return f.count(f.File.ReadAt(p, off)) }
-
-func (f watchedFile) count(n int, err error) (int, error) {
-	if err := f.fs.ctx.Err(); err != nil {
-		return 0, err
-	}
-	f.fs.progress.Add(int64(n))
-	return n, err
+func (h hidingFS) ReadDir(dir string) ([]vfs.Info, error) {
+	list, err := h.FS.ReadDir(dir)
+	return slices.DeleteFunc(list, func(i vfs.Info) bool { return i.Name == h.hidden }), err
 }

@@ -87,9 +87,7 @@ var errDigest = errors.New("the tree differs from its digest")
 
 // load replays the files up to p, without the snapshot named hidden.
 func (l *listing) load(p Point, hidden string) (*State, error) {
-	fsys := l.fs
-	fsys.hidden = hidden
-	src, err := storage.OpenSource(fsys, l.DataDir, l.LogDir)
+	src, err := storage.OpenSource(hidingFS{l.fs, hidden}, l.DataDir, l.LogDir)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +100,7 @@ func (l *listing) load(p Point, hidden string) (*State, error) {
 		err = fmt.Errorf("%w at %s, from %s: a log is missing or foreign (paddock snapshot print --at shows the tree anyway)",
 			errDigest, p.Zxid, filepath.Base(rec.Snapshot))
 	}
-	if err = cmp.Or(fsys.ctx.Err(), err); err != nil {
+	if err = cmp.Or(l.ctx.Err(), err); err != nil {
 		s.Close()
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"paddock/internal/storage"
+	"paddock/internal/vfs"
 	"paddock/proto"
 )
 
@@ -46,13 +47,12 @@ func (l *listing) walk(start Moment, each func(step) error) error {
 	if err == errStop {
 		err = nil
 	}
-	return cmp.Or(l.fs.ctx.Err(), err)
+	return cmp.Or(l.ctx.Err(), err)
 }
 
 // logsFrom returns the log that has the last transaction of m, and all later ones.
 func (l *listing) logsFrom(m Moment) []storage.File {
-	first, quiet := 0, l.fs
-	quiet.progress = nil
+	first, quiet := 0, vfs.Counted(l.ctx, vfs.OS, func(int64) {})
 	for i, f := range l.logs {
 		var head Point
 		storage.ScanLog(quiet, f.Path, func(e storage.Entry) error { // the walk reports damage that matters
@@ -110,7 +110,7 @@ func (w *walker) readLog(path string) error {
 	}, nil)
 	if _, corrupt := errors.AsType[*storage.CorruptError](err); stopped == nil && (corrupt || errors.Is(err, fs.ErrNotExist)) {
 		w.damaged = fmt.Errorf("a log cannot be read: %w", err)
-		return w.fs.ctx.Err()
+		return w.ctx.Err()
 	}
 	return err
 }
