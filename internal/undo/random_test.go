@@ -33,9 +33,18 @@ func counterOf(n subtree.Node) int32 { return (n.Stat.Cversion + n.Stat.NumChild
 
 func (w *witness) look() {
 	w.live = w.read(w.root)
-	for path, n := range w.live {
-		w.last[path], w.counters[path] = n, max(w.counters[path], counterOf(n))
+	for _, n := range w.live {
+		w.note(&n)
 	}
+}
+
+func (w *witness) lookAt(path string) {
+	w.must(subtree.Walk(w.ctx, w.c, path, subtree.Reading{Data: true, ACL: true, Levels: 1}, w.note))
+}
+
+func (w *witness) note(n *subtree.Node) error {
+	w.live[n.Path], w.last[n.Path], w.counters[n.Path] = *n, *n, max(w.counters[n.Path], counterOf(*n))
+	return nil
 }
 
 func (w *witness) change(steps int) {
@@ -46,9 +55,9 @@ func (w *witness) change(steps int) {
 		child, data := fmt.Sprintf("%s/%c", at, 'a'+w.rng.IntN(3)), fmt.Sprint(w.rng.IntN(4))
 		switch n := w.rng.IntN(12); {
 		case n < 4 && w.live[child].Path == "":
-			w.do(zk.CreateOp(child, []byte(data), acl, 0))
+			w.lookAt(w.do(zk.CreateOp(child, []byte(data), acl, 0)).Path)
 		case n == 4:
-			w.do(numbered(at))
+			w.lookAt(w.do(numbered(at)).Path)
 		case n == 5:
 			w.do(remove(w.do(zk.CreateOp(child, nil, acl, zk.Ephemeral|zk.Sequential)).Path))
 		case n == 6:
@@ -58,14 +67,16 @@ func (w *witness) change(steps int) {
 			for _, path := range slices.Backward(paths) {
 				if subtree.Contains(at, path) {
 					ops = append(ops, remove(path))
+					delete(w.live, path)
 				}
 			}
 			_, err := w.c.Multi(w.ctx, ops...)
 			w.must(err)
+			continue
 		default:
 			w.do(set(at, data))
 		}
-		w.look()
+		w.lookAt(at)
 	}
 }
 

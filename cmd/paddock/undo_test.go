@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build unix
+
+package main
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"paddock/internal/servertest"
+	"paddock/zk"
+)
+
+func TestDeletedConfigComesBack(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, paddock("server"))
+	deleteConfig(t, s)
+	from, server := s.ConfigFile(), " --server "+s.Addr()
+	undo := "undo /config --since 10m --auth digest:operator:secret" + server
+	wantPast(t, from, "history /config --since 0x6", 0, "time=* op=delete path=/config user=digest:alice *")
+	wantPast(t, from, undo+"/app", 1, "*without a chroot")
+	wantPast(t, from, undo+" --session 0x1", 1, "paddock: no client deleted *")
+	wantPast(t, from, undo+" --until 0x5 -n --json", 0, `{"action":"create","path":"/config","version":1}`,
+		`{"action":"create","path":"/config/db","version":1}`, `{*"created":2,*"dryRun":true,*}`)
+	wantPast(t, from, undo, 0, "2 created, * in 2 transactions")
+	wantPast(t, from, "get /config/db --json", 0, `{*"version":1,*"aversion":1,*"ip:127.0.0.1:r"*"data":"dHdv"}`)
+	wantPast(t, from, "restore --path /config --at 0x2"+server, 1, "paddock: stopped after 0 of 2 *whom the ACL allows*")
+}
+
+func TestUndoOnATerminal(t *testing.T) {
+	t.Parallel()
+	const version = 20_000
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
+	e.Start()
+	leader := e.Server(e.Leader())
+	c, err := zk.Connect(t.Context(), leader.Addr())
+	must(t, err)
+	defer c.Close()
+	sets := slices.Repeat([]zk.Op{zk.SetOp("/a", []byte("x"), -1)}, version)
+	_, err = c.Multi(t.Context(), slices.Concat([]zk.Op{zk.CreateOp("/a", nil, zk.OpenACL, 0)}, sets, []zk.Op{zk.DeleteOp("/a", -1)})...)
+	must(t, err)
+	servertest.Await(t, "the leader's log", func() bool {
+		return paddock("get", "/", "--at", c.LastZxid().String(), "--from", leader.DataDir).Run() == nil
+	})
+
+	undo := "undo /a --since 1h --server " + e.Addr(leader.ID%3+1)
+	cmd := paddock(append(strings.Fields(undo), "--from", leader.DataDir, "--max-request", "1")...)
+	p, screen := showingProgress(t, cmd, "writing [")
+	servertest.Await(t, "the first write", func() bool { _, exists, _ := c.Exists(t.Context(), "/a"); return exists })
+	status := p.Stop(t, os.Interrupt)
+	screen.Await(t, "run the command again to finish")
+	if data, _, err := c.Get(t.Context(), "/a"); string(data) != "x" || status != 1 {
+		t.Errorf("status %d; /a has %q, %v", status, data, err)
+	}
+	wantPast(t, leader.DataDir, undo, 0, "0 created, * 1 raised, in 1 transaction")
+	must(t, c.Delete(t.Context(), "/a", version))
+}
+
+// The commands are only parsed: the default server is not the test's.
+func TestWrongCommandLinesOfUndo(t *testing.T) {
+	for line, want := range map[string]string{
+		"undo /a":                              "usage",
+		"undo a --since 1m":                    "/",
+		"undo /zookeeper/quota --since 1m":     "belongs to the server",
+		"undo /a --since 1m --from d":          "give both",
+		"undo /a --since 1m --max-request 0":   "positive",
+		"restore --path /a --server h:1":       "give both",
+		"restore --from d --path /a --to e":    "--path is for a subtree",
+		"restore --from d --path= --admin h:1": "--path is for a subtree",
+		"restore --from d --admin h:1 -n":      "--dry-run is for a subtree",
+	} {
+		cmd, args, err := root().Find(strings.Fields(line))
+		must(t, err)
+		must(t, cmd.ParseFlags(args))
+		if err := cmd.ValidateArgs(cmd.Flags().Args()); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", line, err, want)
+		}
+	}
+}
