@@ -37,7 +37,7 @@ func (r *run) plan(have end) (*plan, error) {
 		return !f.Usable || f.Zxid <= have.zxid || f.Zxid < after || f.Zxid > last
 	})
 	p := &plan{Result: Result{Full: !known || after > have.zxid, First: have.zxid, Last: last}}
-	if !s.hasLogs {
+	if !s.hasLogs && r.LogDir == "" {
 		p.Warnings = append(p.Warnings, "the source has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)")
 	}
 	if p.Full {
