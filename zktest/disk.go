@@ -18,7 +18,7 @@ type disk struct {
 
 	mu      sync.Mutex
 	delay   time.Duration
-	delayed bool          // false from a kill to the end of the next start
+	delayed bool          // false from a kill or stop to the end of the next start
 	changed chan struct{} // closed and replaced when the above change
 }
 

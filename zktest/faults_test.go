@@ -195,3 +195,40 @@ func TestSlowDisk(t *testing.T) {
 		}
 	})
 }
+
+func TestAdvanceWaitsForAnElection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := zktest.Ensemble(t, 3, zktest.WithoutSockets())
+		for name, disturb := range map[string]func(){
+			"follower": func() { e.Followers()[0].Restart() },
+			"leader":   func() { e.Leader().Restart() },
+		} {
+			c := e.Connect()
+			c.Detach()
+			disturb()
+			if e.Advance(time.Hour); e.Expire(c.SessionID()) {
+				t.Errorf("after a restart of a %s, a session survives an hour of silence", name)
+			}
+		}
+		e.Server(1).Kill()
+		e.Server(2).Kill()
+		e.Advance(time.Hour) // fails if it waits for a leader
+	})
+}
+
+func TestStopDoesNotWaitForASlowDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := zktest.Start(t, zktest.WithoutSockets())
+		c, began, answer := s.Connect(), time.Now(), make(chan error)
+		s.SlowDisk(time.Hour)
+		go func() {
+			_, err := c.Set(t.Context(), "/", nil, -1)
+			answer <- err
+		}()
+		synctest.Wait()
+		s.Stop()
+		if err := <-answer; err != nil || time.Since(began) > time.Second {
+			t.Errorf("%v after %v", err, time.Since(began))
+		}
+	})
+}

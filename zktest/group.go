@@ -5,6 +5,7 @@ package zktest
 import (
 	"context"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -28,9 +29,12 @@ type group struct {
 
 func newGroup(t testing.TB, opt setup.Options) *group {
 	t.Helper()
-	for _, key := range []string{"clientPort", "clientPortAddress", "dataDir", "dataLogDir"} {
-		if _, ok := opt.Settings[key]; ok {
+	for key := range opt.Settings {
+		switch prefix, _, _ := strings.Cut(key, "."); prefix {
+		case "clientPort", "clientPortAddress", "dataDir", "dataLogDir", "audit":
 			t.Fatalf("zktest: a test cannot set %s", key)
+		case "admin", "metricsProvider", "log", "console", "auditlog", "clientlog": // the program reads these
+			t.Log("zktest:", key, "has no effect inside a test")
 		}
 	}
 	return &group{t: t, opt: opt, net: servertest.NewNetwork(t, !opt.WithoutSockets)}
@@ -104,13 +108,31 @@ func (s *Server) leads() bool {
 	if own.Mode != "leader" {
 		return own.Mode == "standalone"
 	}
-	votes := 0
 	for _, other := range s.reaches() {
-		h := other.Health()
-		if !h.Serving || h.Leader != own.Sid || h.Epoch != own.Epoch {
+		if h := other.Health(); !h.Serving || h.Leader != own.Sid || h.Epoch != own.Epoch {
 			return false
 		}
-		if m, ok := own.Membership.Member(h.Sid); ok && !m.Observer {
+	}
+	return s.reachesQuorum(run)
+}
+
+// hasQuorum reports whether enough members can reach each other to elect a leader.
+func (g *group) hasQuorum() bool {
+	for s, run := range g.running {
+		if s.reachesQuorum(run) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Server) reachesQuorum(run *server.Server) bool {
+	own, votes := run.Health(), 0
+	if own.Membership == nil { // a single server
+		return false
+	}
+	for _, other := range s.reaches() {
+		if m, ok := own.Membership.Member(other.Health().Sid); ok && !m.Observer {
 			votes++
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paddock/internal/certs/certtest"
+	"paddock/zk"
 	"paddock/zktest"
 	"paddock/zktest/secure"
 )
@@ -43,4 +44,13 @@ func TestSecurityIsNeverIgnored(t *testing.T) {
 			create(t, zktest.Ensemble(t, 2, append(opts, secure.Enable())...).Connect(), "/a", 0)
 		}
 	}
+}
+
+// An ensemble gets its settings and the path of its directory through a file.
+func TestValuesArriveUnchanged(t *testing.T) {
+	const password = `a\u ü`
+	t.Run("größer", func(t *testing.T) {
+		e := zktest.Ensemble(t, 1, secure.Enable(), zktest.WithSetting("saslUser.bob", password))
+		create(t, e.Connect(zk.WithSASL(zk.DigestMD5("bob", password))), "/a", 0)
+	})
 }

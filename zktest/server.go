@@ -90,6 +90,7 @@ func (s *Server) Stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.unwatch()
+	s.disk.setDelayed(false)
 	s.must(s.inner.Stop())
 }
 
@@ -132,5 +133,5 @@ func (s *Server) FillDisk() (free func()) {
 }
 
 // SlowDisk makes each flush of the server's log take d, including one that has begun.
-// SlowDisk(0) ends the delay. Kill and Restart do not wait for it.
+// SlowDisk(0) ends the delay. Kill, Stop and Restart do not wait for it.
 func (s *Server) SlowDisk(d time.Duration) { s.disk.setDelay(d) }

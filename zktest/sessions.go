@@ -63,12 +63,20 @@ func (g *group) Freeze(id proto.SessionID) (thaw func()) {
 //   - TTL znodes that are due and emptied containers are removed.
 //
 // A negative d only sets the time back. The timers of clients and of elections do not
-// move; for that, see [WithoutSockets]. While no server leads, only the time changes.
+// move; for that, see [WithoutSockets]. Advance waits for an election as [Cluster.Leader] does.
+// Without a quorum, only the time changes.
 func (g *group) Advance(d time.Duration) {
 	g.t.Helper()
 	g.ahead.Add(int64(d))
-	leader := g.findLeader()
-	if d < 0 || leader == nil {
+	if d < 0 {
+		return
+	}
+	var leader *Server
+	servertest.Await(g.t, "the end of the election", func() bool {
+		leader = g.findLeader()
+		return leader != nil || !g.hasQuorum()
+	})
+	if leader == nil {
 		return
 	}
 	conns := g.conns(func(s *Server) bool { return !g.net.Separates(s.ID(), leader.ID()) })

@@ -48,7 +48,8 @@ func newOptions(opts []Option) setup.Options {
 // syncLimit=4 and standaloneEnabled=false. The test's log names the keys without effect.
 //
 // The test fails if the key is clientPort, clientPortAddress, dataDir or dataLogDir: the
-// package chooses these. TLS and SASL need [paddock/zktest/secure.Enable].
+// package chooses these. It also fails for audit.enable, since there is no audit log.
+// TLS and SASL need [paddock/zktest/secure.Enable].
 func WithSetting(key, value string) Option { return func(o *setup.Options) { o.Settings[key] = value } }
 
 // WithSettings is like [WithSetting] for several keys.

@@ -157,6 +157,8 @@ func TestMistakesAreNamed(t *testing.T) {
 		"soon":                       start("tickTime", "soon"),
 		"tikTime is not a known key": start("tikTime", "1"),
 		"cannot set clientPort":      start("clientPort", "0"),
+		"cannot set audit.enable":    start("audit.enable", "true"),
+		"serverPort has no effect":   start("admin.serverPort", "0"),
 		"cannot have 0 servers":      func(t testing.TB) { zktest.Ensemble(t, 0) },
 		"no server 0":                func(t testing.TB) { zktest.Ensemble(t, 1).Server(0) },
 	} {

@@ -18,6 +18,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"unicode/utf16"
 
 	"paddock/internal/config"
 	"paddock/internal/server"
@@ -144,7 +145,7 @@ func (s *Server) writeConfig() error {
 	settings := s.ownSettings()
 	var lines []string
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		lines = append(lines, key+"="+filepath.ToSlash(settings[key]))
+		lines = append(lines, key+"="+escape(settings[key]))
 	}
 	if e := s.ensemble; e != nil {
 		if _, err := os.Stat(s.file); err == nil {
@@ -153,6 +154,19 @@ func (s *Server) writeConfig() error {
 		lines = append(append(lines, e.Extra), e.Members...)
 	}
 	return os.WriteFile(s.file, []byte(strings.Join(lines, "\n")+"\n"), 0o644)
+}
+
+// escape returns a value as a file of Java properties needs it.
+func escape(value string) string {
+	var b strings.Builder
+	for _, unit := range utf16.Encode([]rune(value)) {
+		if unit < ' ' || unit > '~' || unit == '\\' {
+			fmt.Fprintf(&b, `\u%04x`, unit)
+		} else {
+			b.WriteByte(byte(unit))
+		}
+	}
+	return b.String()
 }
 
 // ConfigFile writes the server's zoo.cfg as Start would, and returns its path.
