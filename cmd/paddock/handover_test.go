@@ -7,17 +7,16 @@ import (
 	"testing"
 
 	"paddock/internal/certs/certtest"
-	"paddock/internal/security"
-	"paddock/internal/server"
 	"paddock/internal/servertest"
+	"paddock/zktest"
+	"paddock/zktest/secure"
 )
 
 func TestHandOverWithTLS(t *testing.T) {
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server"))
 	settings["client.portUnification"], settings["4lw.commands.whitelist"] = "true", "*,hand"
-	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: settings, Hooks: server.Options{Security: security.Libraries{}}})
-	e.Start()
+	e := zktest.Ensemble(t, 3, secure.Enable(), zktest.WithSettings(settings))
 	leader, keys := e.Leader(), ca.Issue("operator").KeyStore(certtest.PEM)
 
 	out, err := paddock("handover", "--tls", "--tls-keystore", keys, e.Addr()).CombinedOutput()

@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"paddock/internal/past"
-	"paddock/internal/servertest"
 	"paddock/internal/subtree"
 	"paddock/proto"
 	"paddock/zk"
+	"paddock/zktest"
 )
 
 // A site is a server, its files, and a session with a znode of its own. With ZK_TEST_SERVER
@@ -28,11 +28,11 @@ type site struct {
 func newSite(t *testing.T) *site {
 	s := &site{T: t, ctx: t.Context(), addr: os.Getenv("ZK_TEST_SERVER"), dir: os.Getenv("ZK_TEST_DATA")}
 	if s.dir == "" {
-		server := servertest.Start(t, servertest.Options{Settings: map[string]string{
-			"extendedTypesEnabled": "true", "snapCount": "100", "autopurge.purgeInterval": "0", "forceSync": "no",
+		server := zktest.Start(t, zktest.WithTempDir(), zktest.WithSettings(map[string]string{
+			"snapCount": "100", "autopurge.purgeInterval": "0",
 			"znode.container.checkIntervalMs": "20",
-		}})
-		s.addr, s.dir = server.Addr(), server.DataDir
+		}))
+		s.addr, s.dir = server.Addr(), server.DataDir()
 	}
 	s.c = s.connect("ann:secret")
 	s.root = s.do(zk.CreateOp("/undo-", nil, zk.OpenACL, zk.Sequential)).Path

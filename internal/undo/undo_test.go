@@ -16,6 +16,7 @@ import (
 	"paddock/internal/servertest"
 	"paddock/proto"
 	"paddock/zk"
+	"paddock/zktest"
 )
 
 func TestOneTransaction(t *testing.T) {
@@ -202,7 +203,7 @@ func TestLimitOfRaises(t *testing.T) {
 
 // The server restarts after each step, so each is in a log of its own.
 func TestIncompleteFiles(t *testing.T) {
-	server := servertest.Start(t, servertest.Options{})
+	server := zktest.Start(t, zktest.WithTempDir())
 	s := &site{T: t, ctx: t.Context(), addr: server.Addr(), dir: t.TempDir()}
 	s.c = s.connect("")
 	var moments []past.Moment
@@ -210,10 +211,11 @@ func TestIncompleteFiles(t *testing.T) {
 		s.do(op)
 		moments = append(moments, s.now())
 		s.c.Close()
-		s.must(errors.Join(server.Stop(), server.Start()))
+		server.Stop()
+		server.Restart()
 		s.c = s.connect("")
 	}
-	s.must(os.CopyFS(s.dir, os.DirFS(filepath.Join(server.DataDir, "version-2"))))
+	s.must(os.CopyFS(s.dir, os.DirFS(filepath.Join(server.DataDir(), "version-2"))))
 	s.must(os.Remove(filepath.Join(s.dir, "log.5")))
 	_, err := Deleted(s.ctx, s.files(), Selection{Query: past.Query{Path: "/", Since: moments[0]}})
 	s.expectError(err, "do not cover the changes between 0x4")
