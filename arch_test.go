@@ -31,6 +31,7 @@ internal/sasl:
 internal/secret:
 internal/vfs:
 internal/meter:
+internal/usage: proto
 internal/sock:
 internal/rounds: internal/sock
 internal/procs:
@@ -54,12 +55,12 @@ internal/storage: internal/meter jute proto internal/vfs; github.com/klauspost/c
 internal/prepare: jute proto internal/acl internal/tree
 internal/reply: jute proto
 internal/query: internal/meter jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
-internal/pipeline: internal/audit internal/meter jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
+internal/pipeline: internal/usage internal/audit internal/meter jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
 internal/replica: proto internal/vfs internal/procs internal/storage internal/tree internal/pipeline
 internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
-internal/admin: internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
+internal/admin: internal/usage internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/tlsconf
 internal/security: internal/certs internal/config internal/jaas internal/kerberos internal/peernet internal/quorum internal/sasl internal/server internal/tlsconf
 internal/exporter: internal/admin internal/certs internal/config; github.com/prometheus/client_golang golang.org/x/net
@@ -68,6 +69,7 @@ zk: internal/sock jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 zk/recipes: proto zk
 internal/terminal: ; golang.org/x/term
+internal/top: internal/terminal internal/usage
 internal/progress: ; golang.org/x/term
 internal/subtree: zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
@@ -80,7 +82,7 @@ internal/undo: proto zk internal/past internal/progress internal/subtree interna
 internal/history: proto internal/audit internal/inspect internal/past internal/tree
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
 internal/backup: proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs
-cmd/paddock: internal/security internal/shellenv internal/history internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: internal/terminal internal/top internal/usage internal/security internal/shellenv internal/history internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
 internal/testlog:
 internal/testport:
@@ -108,7 +110,7 @@ var fileOrder = map[string]string{
 	"internal/reply":   "encode.go stats.go budget.go queue.go",
 	"internal/query":   "query.go znodes.go multi.go watches.go",
 	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go ops.go
-		client.go request.go audit.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
+		client.go request.go audit.go usage.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
 		pipeline.go stats.go measure.go submit.go handshake.go resume.go sessions.go
 		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go hasten.go
 		apply.go reader.go lifecycle.go`,
@@ -125,7 +127,7 @@ var fileOrder = map[string]string{
 
 // noClock lists the packages that get the time from their callers and never read a clock.
 var noClock = []string{"internal/meter", "jute", "proto", "internal/acl", "internal/prepare", "internal/query", "internal/quorum", "internal/session", "internal/tree", "internal/watch",
-	"internal/zab", "internal/sim"}
+	"internal/usage", "internal/zab", "internal/sim"}
 
 // pure lists the packages that are functions of what they are given: the same
 // events give the same answers, in a simulation as on a machine.
@@ -174,6 +176,12 @@ var mayStart = map[string]string{
 	"internal/cli shell.readFile": "reads a file or a pipe, while an interrupt ends the wait",
 
 	"internal/status Report": "one for each server that it asks",
+
+	"internal/top follow":                  "polls, while the screen answers keys",
+	"internal/top poll":                    "one for each server that it asks",
+	"internal/terminal OpenScreen":         "reads the keyboard",
+	"internal/pipeline shared.Usage":       "the timer that rotates and ends the recording for top",
+	"internal/pipeline shared.rotateUsage": "the same timer",
 
 	"internal/kerberos NewLogin": "asks the KDC for tickets, and renews them",
 

@@ -68,7 +68,7 @@ func root() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	cmd.AddCommand(containerCommand(), doctorCommand())
+	cmd.AddCommand(containerCommand(), doctorCommand(), topCommand())
 	cmd.SetVersionTemplate("{{.Version}}\n")
 	cmd.AddCommand(serverCommand(nil), cliCommand(), handOverCommand(), readinessCommand(), versionCommand())
 	cmd.AddCommand(backupCommand(), restoreCommand(), undoCommand())

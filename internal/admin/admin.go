@@ -81,6 +81,7 @@ type Admin struct {
 type state struct {
 	words, answers atomic.Int64 // four-letter words and their answers: each counts as one packet
 	traceMask      atomic.Int64
+	census         census
 
 	countersAtReset atomic.Pointer[map[string]float64] // by key of mntr; nil before the first srst
 }

@@ -64,6 +64,7 @@ var commands = map[string]command{
 	"diag": {run: (*Admin).diagnostics, leaderless: asWord},
 	"hand": {run: (*Admin).handOver, leaderless: asWord, named: true},
 	"redy": {run: (*Admin).readiness, leaderless: asWord},
+	"tops": {run: (*Admin).usageReport},
 
 	"icfg": {names: "initial_configuration icfg", query: (*Admin).initialConfiguration},
 	"lead": {names: "leader lead", query: (*Admin).leader},

@@ -83,6 +83,15 @@ func (v *viewer) latencies(srv *shared) *meter.Distribution {
 	return &srv.opt.Meters.Reads.Direct
 }
 
+// send queues the reply to a call.
+func (c *Client) send(q *call, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
+	c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(reply.HeaderLen + len(record)))
+	if r := c.srv.recorder.Load(); r != nil {
+		c.record(r, q, reply.HeaderLen+len(record))
+	}
+	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: q.xid, Op: q.op, Zxid: z, Code: code, Received: q.received, Sent: now})
+}
+
 // answer answers a call that needs no transaction. The reply has its place in the queue
 // before the view closes, so no event of a watch that the call sets can overtake it.
 //
@@ -108,20 +117,26 @@ func (c *Client) answer(v *viewer, q *call, reserved int64) (needs int64, finish
 		case code == query.ErrMemory:
 			return v.Size, nil
 		}
-		return 0, c.answerLater(v, h)
+		return 0, c.answerLater(v, q, h)
 	}
 	v.cost += (len(out) - len(start)) / slowBytes
 	c.out.End(out, &h)
-	v.count(srv, q, reply.HeaderLen+len(out)-len(start))
+	size := reply.HeaderLen + len(out) - len(start)
+	v.count(srv, q, size)
+	if r := srv.recorder.Load(); r != nil { // as record, with a cheaper nonce
+		if weight := r.Draw(len(q.body)+size, uint64(q.received)+uint64(int(q.xid)+v.reads)<<32); weight > 0 {
+			c.sample(r, weight, q, size)
+		}
+	}
 	return 0, nil
 }
 
 // answerLater takes a moment of the tree and a place in the queue for a long read. The
 // reply shows the tree as it is now, while writes go on.
-func (c *Client) answerLater(v *viewer, h reply.Header) (finish func()) {
+func (c *Client) answerLater(v *viewer, q *call, h reply.Header) (finish func()) {
 	slot, moment, build, size := c.out.Hold(), v.View.Moment(), v.Build, v.Size
 	v.Build = nil
-	latencies := v.latencies(c.srv)
+	latencies, record := v.latencies(c.srv), c.recordLater(q, int(size))
 	return func() {
 		defer moment.Close()
 		frame, code, ok := build(moment, make([]byte, reply.HeaderLen, reply.HeaderLen+size))
@@ -133,6 +148,9 @@ func (c *Client) answerLater(v *viewer, h reply.Header) (finish func()) {
 		h.Code, h.Sent = code, c.srv.now()
 		latencies.Took(h.Sent - h.Received)
 		c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(len(frame)))
+		if record != nil {
+			record(len(frame))
+		}
 		c.out.Fill(slot, frame, &h)
 	}
 }
@@ -169,6 +187,7 @@ func (c *Client) setWatches(v *viewer, q *call) proto.Code {
 	return query.SetWatches(&v.Read, &list, func(e proto.EventType, path string) {
 		event = reply.AppendEvent(event[:0], e, -1, path)
 		c.srv.opt.Meters.Watches.Bytes.Add(int64(len(event)))
+		c.recordEvent(path, len(event))
 		c.out.AddFrames(event, nil)
 	}, func() {
 		v.close()

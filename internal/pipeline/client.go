@@ -19,6 +19,7 @@ import (
 	"paddock/internal/secret"
 	"paddock/internal/session"
 	"paddock/internal/tree"
+	"paddock/internal/usage"
 	"paddock/internal/watch"
 	"paddock/proto"
 )
@@ -26,6 +27,7 @@ import (
 // shared is the part of a Pipeline that its clients use. None of it needs Pipeline.mu.
 type shared struct {
 	opt      Options
+	recorder atomic.Pointer[usage.Recorder] // nil while nobody looks; set under usageMu
 	tree     *tree.Tree
 	sessions *session.Tracker
 	reads    query.Server
@@ -41,6 +43,9 @@ type shared struct {
 	loading atomic.Bool // the tree is being replaced, so a view may take long
 	closed  atomic.Bool // no more writes are taken; set under Pipeline.mu
 	stopped atomic.Bool // closed, and nothing waits for the requests in flight any more
+
+	usageMu  sync.Mutex
+	lastLook time.Duration // the last call of Usage
 
 	clientsMu sync.Mutex           // taken last, so the answer to a leader's ping never waits for a request
 	clients   map[*Client]struct{} // those past their handshake
@@ -225,12 +230,6 @@ func (c *Client) touch(at time.Duration) {
 	if !c.touched.Load() {
 		c.touched.Store(true)
 	}
-}
-
-// send queues the reply to a call.
-func (c *Client) send(q *call, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
-	c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(reply.HeaderLen + len(record)))
-	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: q.xid, Op: q.op, Zxid: z, Code: code, Received: q.received, Sent: now})
 }
 
 // revoke disconnects a client whose session has ended or has another connection now.

@@ -15,9 +15,6 @@ func cutFrame(frames []byte) (frame, rest []byte) {
 	return frames[4:end], frames[end:]
 }
 
-// headerLen is the size of a RequestHeader.
-const headerLen = 8
-
 func opOf(frame []byte) proto.OpCode { return proto.OpCode(binary.BigEndian.Uint32(frame[4:])) }
 
 // warmFrom is the number of znodes from which a tree does not fit into a processor's cache.

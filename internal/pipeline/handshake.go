@@ -156,6 +156,9 @@ func (c *Client) sendHello(r *proto.ConnectResponse, h *reply.Header) {
 	r.OldClient, r.ReadOnly = c.hello.OldClient, c.readOnly
 	frame := jute.Append(make([]byte, 4, 48), r)
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
+	if h != nil {
+		c.recordHello(h, len(frame))
+	}
 	c.out.AddFrames(frame, h)
 }
 

@@ -62,6 +62,7 @@ func (n *notifier) notify(w watch.Watcher, e proto.EventType, path string) {
 	}
 	n.srv.counts.Events.Add(1)
 	n.bytes += len(n.frame)
+	c.recordEvent(path, len(n.frame))
 	c.out.AddFrames(n.frame, nil)
 	n.flushLater(c)
 }

@@ -100,6 +100,9 @@ func lookup(op proto.OpCode) *operation {
 	return unknown
 }
 
+// headerLen is the size of a RequestHeader.
+const headerLen = 8
+
 // pathIn returns the path in the record of a request, or nil.
 func (o *operation) pathIn(body []byte) []byte {
 	if !o.path || len(body) < 4 {

@@ -112,6 +112,9 @@ func (p *Pipeline) Tree() *tree.Tree { return p.tree }
 // Watches returns the table of watches.
 func (p *Pipeline) Watches() *watch.Table { return p.reads.Watches }
 
+// Clients returns the clients past their handshake, oldest first.
+func (p *Pipeline) Clients() []*Client { return p.allClients() }
+
 // Sessions returns the table of sessions.
 func (p *Pipeline) Sessions() *session.Tracker { return p.sessions }
 

@@ -60,3 +60,36 @@ func (t *Table) ByPath(yield func(path string, w Watcher)) {
 		}
 	}
 }
+
+// Watchers returns the number of connections that have a watch of any kind on path.
+func (t *Table) Watchers(path string) int {
+	hash := t.hash(path)
+	sh := t.shard(hash)
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	if n := sh.find(path, hash); n != nil {
+		return n.len()
+	}
+	return 0
+}
+
+// EachPath calls yield for each watched path, with the number of its watchers. Like ByPath, it
+// copies one shard at a time.
+func (t *Table) EachPath(yield func(path string, watchers int)) {
+	var paths []string
+	var watchers []int
+	for i := range t.shards {
+		sh := &t.shards[i]
+		paths, watchers = paths[:0], watchers[:0]
+		sh.mu.Lock()
+		for _, n := range sh.buckets {
+			for ; n != nil; n = n.next {
+				paths, watchers = append(paths, n.path), append(watchers, n.len())
+			}
+		}
+		sh.mu.Unlock()
+		for j, path := range paths {
+			yield(path, watchers[j])
+		}
+	}
+}

@@ -35,6 +35,13 @@ func (s *Set) Armed() bool {
 	return !s.empty()
 }
 
+// Len returns the number of paths that the owner watches.
+func (s *Set) Len() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.few) + len(s.many)
+}
+
 // The methods below, except lookup, require s.mu.
 
 func (s *Set) empty() bool { return len(s.few) == 0 && len(s.many) == 0 }
