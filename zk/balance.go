@@ -15,7 +15,8 @@ import (
 // The client leaves a server that is not in the new list. If the list grows, the
 // client moves to an added server with the probability that spreads all clients
 // evenly (docs/protocol/libraries.md#choosing-a-server). It first waits for the
-// replies to the calls in flight, so a move fails no call.
+// replies to the calls in flight, so a move fails no call. Otherwise a move is a
+// short loss of the connection: see [Watcher] and [Client.Close].
 //
 // SetServers does not work with SRV records, which the client follows by itself.
 func (c *Client) SetServers(servers string) error {

@@ -15,34 +15,31 @@ import (
 // synctest bubble fails by itself.
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestBacklogAfterClose(t *testing.T) {
+func TestBacklogOutlastsTheClient(t *testing.T) {
 	const events = 3 * queueBuffer
-	for name, tc := range map[string]struct {
-		pause time.Duration // before each receive
-		want  int
-	}{
-		"a slow reader gets all events":  {queueLinger - time.Second, events + 2},
-		"an absent reader gets the last": {queueLinger + time.Second, 1},
-	} {
-		bubble(t, name, func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
-			go func() { fc.reply(fc.request(proto.OpAddWatch, nil), 1, 0, nil) }()
-			w, err := c.AddWatch(t.Context(), "/a", Persistent)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for range events {
-				fc.event(EventDataChanged, "/a", 2)
-			}
-			c.Detach()
-			var got []Event
-			time.Sleep(tc.pause)
-			for ev := range w.Events() {
-				got = append(got, ev)
-				time.Sleep(tc.pause)
-			}
-			if len(got) != tc.want || got[len(got)-1].State != Closed {
-				t.Errorf("%d events, want %d that end with Closed: %v", len(got), tc.want, got)
-			}
-		})
+	backlog := func(t *testing.T, c *Client, fc *fakeConn) *Watcher {
+		go func() { fc.reply(fc.request(proto.OpAddWatch, nil), 1, 0, nil) }()
+		w, err := c.AddWatch(t.Context(), "/a", Persistent)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range events {
+			fc.event(EventDataChanged, "/a", 2)
+		}
+		c.Detach()
+		return w
 	}
+	bubble(t, "a slow reader gets all events", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		var got []Event
+		for ev := range backlog(t, c, fc).Events() {
+			got = append(got, ev)
+			time.Sleep(24 * time.Hour)
+		}
+		if len(got) != events+2 || got[len(got)-1].State != Closed {
+			t.Errorf("%d events, want %d that end with Closed: %v", len(got), events+2, got)
+		}
+	})
+	bubble(t, "a closed Watcher leaves no goroutine in the bubble", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		backlog(t, c, fc).Close()
+	})
 }

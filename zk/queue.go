@@ -2,17 +2,11 @@
 
 package zk
 
-import (
-	"sync"
-	"time"
-)
+import "sync"
 
 // queueBuffer is the capacity of a queue's channel. Further values go to the
 // backlog.
 const queueBuffer = 64
-
-// queueLinger is how long an ended queue waits for its reader to receive a value.
-const queueLinger = time.Minute
 
 // A queue delivers values to a channel in order, without blocking the sender.
 // Values that do not fit go to a backlog. A goroutine runs while there is a
@@ -20,7 +14,6 @@ const queueLinger = time.Minute
 type queue[T any] struct {
 	ch   chan T
 	gone chan struct{} // closed when the reader has left
-	over chan struct{} // closed when ended is set
 
 	mu      sync.Mutex
 	backlog []T
@@ -30,7 +23,7 @@ type queue[T any] struct {
 }
 
 func newQueue[T any]() *queue[T] {
-	return &queue[T]{ch: make(chan T, queueBuffer), gone: make(chan struct{}), over: make(chan struct{})}
+	return &queue[T]{ch: make(chan T, queueBuffer), gone: make(chan struct{})}
 }
 
 func (q *queue[T]) put(v T) {
@@ -59,7 +52,6 @@ func (q *queue[T]) end() {
 		return
 	}
 	q.ended = true
-	close(q.over)
 	if !q.pumping {
 		close(q.ch)
 	}
@@ -93,44 +85,10 @@ func (q *queue[T]) pump() {
 		q.backlog[0] = zero
 		q.backlog = q.backlog[1:]
 		q.mu.Unlock()
-		if !q.send(v) {
-			close(q.ch)
-			return
-		}
-	}
-}
-
-// send waits for room in the channel. It returns false if the reader has left.
-func (q *queue[T]) send(v T) bool {
-	var idle <-chan time.Time
-	for over := q.over; ; {
 		select {
 		case q.ch <- v:
-			return true
 		case <-q.gone:
-			return false
-		case <-over:
-			over, idle = nil, time.After(queueLinger)
-		case <-idle:
-			q.skipToLast(v)
-			return false
-		}
-	}
-}
-
-// skipToLast discards the unread values, of which v is one, except for the last.
-// That one says why the queue has ended.
-func (q *queue[T]) skipToLast(v T) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if n := len(q.backlog); n > 0 {
-		v, q.backlog = q.backlog[n-1], nil
-	}
-	for {
-		select {
-		case <-q.ch:
-		default:
-			q.ch <- v
+			close(q.ch)
 			return
 		}
 	}

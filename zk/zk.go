@@ -62,8 +62,7 @@
 //
 // The client's goroutines end before Close or Detach returns, with one exception.
 // A channel with more than 64 unread events has a goroutine that delivers them.
-// [Watcher.Close] ends it at once. After the end of the watch or the session it
-// also ends if the channel is not read for a minute, and leaves only the last event.
+// So close each [Watcher], and read [Client.SessionEvents] until it is closed.
 package zk
 
 import (
