@@ -84,6 +84,7 @@ internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pfl
 internal/backup: proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs
 cmd/paddock: internal/terminal internal/top internal/usage internal/security internal/shellenv internal/history internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
 
+internal/testdns:
 internal/testlog:
 internal/testport:
 internal/testnet: internal/sock
@@ -239,7 +240,7 @@ var mayStart = map[string]string{
 
 // testTools are packages that only tests import; they may start goroutines.
 var testTools = []string{"internal/check", "internal/crashtest", "internal/golden", "internal/kerberos/kdctest", "internal/servertest", "internal/servertest/process", "internal/sim", "internal/testport",
-	"internal/testlog", "internal/testnet", "zktest"}
+	"internal/testdns", "internal/testlog", "internal/testnet", "zktest"}
 
 const module = "paddock"
 

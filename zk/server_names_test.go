@@ -3,16 +3,12 @@
 package zk_test
 
 import (
-	"bytes"
-	"context"
-	"encoding/binary"
-	"io"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
+	"paddock/internal/testdns"
 	"paddock/zk"
 )
 
@@ -36,7 +32,7 @@ func TestNameOfSeveralServers(t *testing.T) {
 			conn.Close()
 		}
 	}()
-	useDNS(t, typeA, []byte{127, 0, 0, 2}, []byte{127, 0, 0, 1})
+	useDNS(t, testdns.A("127.0.0.2", "127.0.0.1"))
 	c, err := zk.Connect(testContext(t), "servers.test.:"+port)
 	if err != nil {
 		t.Fatal(err)
@@ -49,10 +45,7 @@ func TestSRVRecords(t *testing.T) {
 	addr := serverAddr(t)
 	root := home(t, connect(t, addr))
 	_, port, _ := net.SplitHostPort(addr)
-	record := func(target string) []byte {
-		return append(binary.BigEndian.AppendUint16(make([]byte, 4), uint16(must(strconv.Atoi(port))(t))), target...)
-	}
-	useDNS(t, typeSRV, record("\x09localhost\x00"))
+	useDNS(t, testdns.SRV("localhost:"+port))
 	servers, chroot, err := zk.LookupServers(ctx, "dns-srv://_zk._tcp.test."+root)
 	if err != nil || !slices.Equal(servers, []string{"localhost:" + port}) || chroot != root {
 		t.Errorf("LookupServers: %q, %q, %v", servers, chroot, err)
@@ -63,8 +56,8 @@ func TestSRVRecords(t *testing.T) {
 	}
 	c.Close()
 
-	for text, records := range map[string][][]byte{"no such host": nil, "name no server": {record("\x00")}} {
-		useDNS(t, typeSRV, records...)
+	for text, records := range map[string][]string{"no such host": nil, "name no server": {".:1"}} {
+		useDNS(t, testdns.SRV(records...))
 		_, err := zk.Connect(ctx, "dns-srv://_zk._tcp.test.", zk.WithConnectRounds(1))
 		if err == nil || !strings.Contains(err.Error(), text) {
 			t.Errorf("error %v, want %q", err, text)
@@ -72,37 +65,9 @@ func TestSRVRecords(t *testing.T) {
 	}
 }
 
-const typeA, typeSRV = 1, 33
-
-// useDNS gives every name these records until the test ends.
-func useDNS(t *testing.T, typ byte, records ...[]byte) {
+// useDNS replaces the name server until the test ends.
+func useDNS(t *testing.T, r *net.Resolver) {
 	old := net.DefaultResolver
 	t.Cleanup(func() { net.DefaultResolver = old })
-	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-		ours, theirs := net.Pipe()
-		go answerDNS(theirs, typ, records)
-		return ours, nil
-	}}
-}
-
-// answerDNS answers one question, as over TCP.
-func answerDNS(conn net.Conn, typ byte, records [][]byte) {
-	defer conn.Close()
-	var size [2]byte
-	io.ReadFull(conn, size[:])
-	query := make([]byte, binary.BigEndian.Uint16(size[:]))
-	if _, err := io.ReadFull(conn, query); err != nil {
-		return
-	}
-	question := query[12 : 12+bytes.IndexByte(query[12:], 0)+5] // name, type, class
-	if question[len(question)-3] != typ {
-		records = nil
-	}
-	b := append([]byte{0, 0, query[0], query[1], 0x81, 0x80, 0, 1, 0, byte(len(records)), 0, 0, 0, 0}, question...)
-	for _, r := range records {
-		b = append(b, 0xc0, 12, 0, typ, 0, 1, 0, 0, 0, 60, 0, byte(len(r)))
-		b = append(b, r...)
-	}
-	binary.BigEndian.PutUint16(b, uint16(len(b)-2))
-	conn.Write(b)
+	net.DefaultResolver = r
 }

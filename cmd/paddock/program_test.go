@@ -23,6 +23,7 @@ const mainVariable = "PADDOCK_TEST_MAIN"
 
 // TestMain makes the test binary the program itself where a test asks for that.
 func TestMain(m *testing.M) {
+	useTestSRV()
 	if os.Getenv(mainVariable) != "" {
 		main()
 		os.Exit(0)

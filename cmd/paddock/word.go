@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"strings"
 	"time"
 
@@ -17,8 +18,21 @@ func serverAddrs(ctx context.Context, args []string) ([]string, error) {
 	if len(args) == 0 {
 		return []string{"127.0.0.1:2181"}, nil
 	}
-	addrs, _, err := zk.LookupServers(ctx, strings.Join(args, ",")) // a chroot does not matter here
-	return addrs, err
+	var all []string
+	for _, arg := range args {
+		if strings.TrimSpace(strings.ReplaceAll(arg, ",", "")) == "" {
+			continue
+		}
+		addrs, _, err := zk.LookupServers(ctx, arg) // a chroot does not matter here
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, addrs...)
+	}
+	if len(all) == 0 {
+		return nil, errors.New("the server list names no host: write host:port,host:port")
+	}
+	return all, nil
 }
 
 // tlsFunc returns the TLS configuration for a host. A nil tlsFunc means plain text.

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package testdns makes resolvers for tests. They give every name the same records,
+// and send nothing over a network.
+package testdns
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+)
+
+const typeA, typeSRV = 1, 33
+
+// A returns a resolver with these IPv4 addresses.
+func A(addrs ...string) *net.Resolver {
+	var records [][]byte
+	for _, addr := range addrs {
+		records = append(records, net.ParseIP(addr).To4())
+	}
+	return resolver(typeA, records)
+}
+
+// SRV returns a resolver with an SRV record for each "name:port".
+func SRV(targets ...string) *net.Resolver {
+	var records [][]byte
+	for _, target := range targets {
+		name, port, _ := strings.Cut(target, ":")
+		n, _ := strconv.Atoi(port)
+		r := binary.BigEndian.AppendUint16(make([]byte, 4), uint16(n)) // after priority and weight
+		for label := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '.' }) {
+			r = append(append(r, byte(len(label))), label...)
+		}
+		records = append(records, append(r, 0))
+	}
+	return resolver(typeSRV, records)
+}
+
+func resolver(typ byte, records [][]byte) *net.Resolver {
+	return &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		ours, theirs := net.Pipe()
+		go answer(theirs, typ, records)
+		return ours, nil
+	}}
+}
+
+// answer answers one question, as over TCP.
+func answer(conn net.Conn, typ byte, records [][]byte) {
+	defer conn.Close()
+	var size [2]byte
+	io.ReadFull(conn, size[:])
+	query := make([]byte, binary.BigEndian.Uint16(size[:]))
+	if _, err := io.ReadFull(conn, query); err != nil {
+		return
+	}
+	question := query[12 : 12+bytes.IndexByte(query[12:], 0)+5] // name, type, class
+	if question[len(question)-3] != typ {
+		records = nil
+	}
+	b := append([]byte{0, 0, query[0], query[1], 0x81, 0x80, 0, 1, 0, byte(len(records)), 0, 0, 0, 0}, question...)
+	for _, r := range records {
+		b = append(b, 0xc0, 12, 0, typ, 0, 1, 0, 0, 0, 60, 0, byte(len(r)))
+		b = append(b, r...)
+	}
+	binary.BigEndian.PutUint16(b, uint16(len(b)-2))
+	conn.Write(b)
+}
