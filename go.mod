@@ -2,6 +2,9 @@ module paddock
 
 go 1.26.0
 
+// Java accepts certificates with a negative serial number, and one of them would fail a whole trust store.
+godebug x509negativeserial=1
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/creack/pty v1.1.24

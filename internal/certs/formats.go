@@ -150,9 +150,7 @@ func (c *contents) addPKCS12(data []byte, password string) error {
 	switch {
 	case err == nil:
 		c.keys, c.certs = []crypto.PrivateKey{key}, append([]*x509.Certificate{first}, rest...)
-		// The library does not say which entries are trusted. keytool writes them in addition to the key's chain.
-		chain := chainOf(first, rest)
-		c.trusted = slices.DeleteFunc(rest, func(cert *x509.Certificate) bool { return slices.Contains(chain, cert) })
+		c.trusted = c.trustedBesideKey(data, password)
 		return nil
 	case errors.Is(err, pkcs12.ErrIncorrectPassword), errors.Is(err, pkcs12.ErrDecryption):
 		return errPassword
@@ -179,6 +177,25 @@ func (c *contents) addPKCS12(data []byte, password string) error {
 		}
 	}
 	return nil
+}
+
+// javaTrusted is the attribute with which keytool marks a trusted entry.
+const javaTrusted = "2.16.840.1.113894.746875.1.1"
+
+// trustedBesideKey returns the trusted entries of a PKCS12 file with one key. The library hides their marks,
+// but keytool writes them in addition to the key's chain, before or after it.
+func (c *contents) trustedBesideKey(data []byte, password string) []*x509.Certificate {
+	//lint:ignore SA1019 Only ToPEM shows whether any entry is marked: it fails on the attribute.
+	_, err := pkcs12.ToPEM(data, password)
+	own := certsOf(c.keys[0], c.certs)
+	if err == nil || len(own) == 0 {
+		return nil
+	}
+	chain := chainOf(own[0], c.certs)
+	if len(chain) == len(c.certs) && strings.Contains(err.Error(), javaTrusted) {
+		return chain[len(chain)-1:] // the key's entry lacks its authority, so the trusted entry has completed the chain
+	}
+	return slices.DeleteFunc(slices.Clone(c.certs), func(cert *x509.Certificate) bool { return slices.Contains(chain, cert) })
 }
 
 func (c *contents) addJKS(data []byte, password string, withKeys bool) error {

@@ -67,23 +67,29 @@ func (st *stores) loadKeys(store tlsconf.Store, now time.Time) error {
 }
 
 func (st *stores) addKey(key crypto.PrivateKey, certs []*x509.Certificate, now time.Time) error {
-	signer, signs := key.(crypto.Signer)
-	i := slices.IndexFunc(certs, func(cert *x509.Certificate) bool {
-		public, ok := cert.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
-		return signs && ok && public.Equal(signer.Public())
-	})
-	if i < 0 {
+	leaves := certsOf(key, certs)
+	if len(leaves) == 0 {
 		return errors.New("the file has no certificate for its private key")
 	}
-	if err := checkDates(certs[i], now); err != nil {
-		return err
+	i := slices.IndexFunc(leaves, func(cert *x509.Certificate) bool { return checkDates(cert, now) == nil })
+	if i < 0 {
+		return checkDates(leaves[0], now)
 	}
-	own := tls.Certificate{PrivateKey: key, Leaf: certs[i]}
+	own := tls.Certificate{PrivateKey: key, Leaf: leaves[i]}
 	for _, cert := range chainOf(own.Leaf, certs) {
 		own.Certificate = append(own.Certificate, cert.Raw)
 	}
 	st.own = append(st.own, own)
 	return nil
+}
+
+// certsOf returns the certificates for key. There are several if a renewal has kept the key.
+func certsOf(key crypto.PrivateKey, certs []*x509.Certificate) []*x509.Certificate {
+	signer, signs := key.(crypto.Signer)
+	return slices.DeleteFunc(slices.Clone(certs), func(cert *x509.Certificate) bool {
+		public, ok := cert.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
+		return !signs || !ok || !public.Equal(signer.Public())
+	})
 }
 
 // findFirst follows each key's certificate up to its root. Of an issuer that was renewed it takes the latest certificate.

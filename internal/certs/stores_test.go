@@ -3,10 +3,15 @@
 package certs
 
 import (
+	"bytes"
+	"crypto/rand"
 	"crypto/x509"
+	"encoding/pem"
+	"math/big"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,6 +64,43 @@ func TestStoresOfKeytoolAndOpenSSL(t *testing.T) {
 			s.wantLines(t, 0, "expire")
 		})
 	}
+}
+
+// The second file of a row holds what Java 17 lists as the trusted entries of the first.
+func TestTrustedEntriesBesideAKey(t *testing.T) {
+	for name, same := range map[string]string{
+		"both.p12": "ca.pem", "trust-first.p12": "guide-trust.jks", "short-chain.p12": "ca.pem", "stray.p12": "key-password.jks",
+	} {
+		got, want := must(readStore(fixture(name), false)).trusted, must(readStore(fixture(same), false)).trusted
+		if !slices.EqualFunc(got, want, (*x509.Certificate).Equal) {
+			t.Errorf("%s has %d trusted certificates, and not the %d of %s", name, len(got), len(want), same)
+		}
+	}
+}
+
+func certPEM(der []byte) string {
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+}
+
+func TestRenewalKeepsTheKey(t *testing.T) {
+	ca := certtest.NewCA(t)
+	own := ca.Issue("server")
+	old, settings := *own.Leaf, settingsOf(ca, own)
+	old.NotAfter = time.Now().Add(-time.Minute)
+	expired := must(x509.CreateCertificate(rand.Reader, &old, ca.Leaf, own.Key.Public(), ca.Key))
+	settings.KeyStore.Location = tempFile(t, certPEM(expired)+text(own.KeyStore(certtest.PEM)))
+	s := open(t, settings)
+	handshake(t, s.Server(), s.Client("localhost"), "")
+}
+
+// This needs the godebug line in go.mod.
+func TestRootWithNegativeSerialNumber(t *testing.T) {
+	ca := certtest.NewCA(t, func(c *x509.Certificate) { c.SerialNumber = new(big.Int).SetBytes([]byte("+serial")) })
+	settings := settingsOf(ca, ca.Issue("server"))
+	negative := bytes.Replace(ca.Leaf.Raw, []byte("+serial"), []byte("\xeeserial"), 1) // a root's own signature is not checked
+	settings.TrustStore.Location = tempFile(t, certPEM(negative))
+	s := open(t, settings)
+	handshake(t, s.Server(), s.Client("localhost"), "")
 }
 
 func TestChainIsSent(t *testing.T) {

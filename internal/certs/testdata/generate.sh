@@ -57,3 +57,8 @@ trust unprotected.p12 -J-Dkeystore.pkcs12.certProtectionAlgorithm=NONE -J-Dkeyst
 generate -alias localhost -keyalg RSA -keystore guide.jks
 kt -exportcert -alias localhost -keystore guide.jks -file "$tmp/guide.cer"
 kt -importcert -alias localhost -file "$tmp/guide.cer" -keystore guide-trust.jks
+
+# Files for both uses: a trusted entry before the key, the key's issuer only as a trusted entry, and a stray certificate.
+cp guide-trust.jks trust-first.p12 && convert trust-first.p12
+openssl pkcs12 -export -in pkcs8.pem -name key -passout "pass:$pass" -out short-chain.p12 && trust short-chain.p12
+export12 -certfile sec1.pem -out stray.p12
