@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/config"
@@ -27,6 +28,7 @@ type Config struct {
 const (
 	systemConfig    = "/etc/krb5.conf"
 	maxIncludeDepth = 8
+	maxUDPLimit     = 32700 // bytes
 )
 
 // usedDefaults are the keys of [libdefaults] that gokrb5 gets to see.
@@ -116,7 +118,7 @@ func (p *profile) parse(text string, include func(directive, path string) error)
 			continue
 		}
 		key, value, _ := strings.Cut(line, "=")
-		key, value = strings.TrimSpace(key), strings.Trim(value, " \t\"")
+		key, value = strings.TrimSpace(key), strings.Trim(value, " \t\"'")
 		switch first := strings.Fields(line)[0]; {
 		case first == "include" || first == "includedir":
 			if err := include(first, strings.TrimSpace(line[len(first):])); err != nil {
@@ -146,7 +148,7 @@ func (p *profile) set(section string, blocks []string, key, value string) {
 	case section == "domain_realm":
 		p.domains[key] = cmp.Or(p.domains[key], value)
 	case section == "realms" && len(blocks) == 1 && key == "kdc":
-		p.kdcs[blocks[0]] = append(p.kdcs[blocks[0]], strings.Fields(value)...)
+		p.kdcs[blocks[0]] = append(p.kdcs[blocks[0]], strings.Fields(strings.ReplaceAll(value, ",", " "))...)
 	}
 }
 
@@ -154,12 +156,15 @@ func (p *profile) config() (*config.Config, error) {
 	text := "[libdefaults]\ndns_lookup_kdc = true\n"
 	for _, key := range usedDefaults {
 		if value, ok := p.defaults[key]; ok {
-			text += key + " = " + value + "\n"
+			text += key + " = " + forLibrary(key, value) + "\n"
 		}
 	}
 	conf, err := config.NewFromString(text)
 	if err != nil {
 		return nil, err
+	}
+	for domain, realm := range p.domains {
+		conf.DomainRealm["."+strings.TrimPrefix(domain, ".")] = realm // a name without a first dot covers its hosts too
 	}
 	maps.Copy(conf.DomainRealm, p.domains)
 	for name, kdcs := range p.kdcs {
@@ -174,4 +179,17 @@ func (p *profile) config() (*config.Config, error) {
 	}
 	p.setEncryptionTypes(&conf.LibDefaults)
 	return conf, nil
+}
+
+// forLibrary rewrites the valid values that gokrb5 refuses.
+func forLibrary(key, value string) string {
+	switch n, _ := strconv.Atoi(value); {
+	case key == "udp_preference_limit" && n > maxUDPLimit:
+		return strconv.Itoa(maxUDPLimit)
+	case key == "dns_lookup_kdc" && strings.EqualFold(value, "on"):
+		return "true"
+	case key == "dns_lookup_kdc" && strings.EqualFold(value, "off"):
+		return "false"
+	}
+	return value
 }

@@ -57,6 +57,29 @@ func TestConfig(t *testing.T) {
 	}
 }
 
+// Java 17 reads this file too.
+func TestConfigInOtherSpellings(t *testing.T) {
+	conf, err := Config{File: file(t, `[libdefaults]
+		default_realm = 'A.TEST'
+		udp_preference_limit = 65535
+		dns_lookup_kdc = off
+		[realms]
+		A.TEST = {
+			kdc = one.a.test, two.a.test
+		}
+		[domain_realm]
+		c.test = C.TEST
+		d.test = HOST.TEST
+		.d.test = D.TEST`)}.load()
+	wantError(t, err, "")
+	d := conf.LibDefaults
+	got := fmt.Sprintln(d.DefaultRealm, d.UDPPreferenceLimit, d.DNSLookupKDC, conf.Realms[0].KDC,
+		conf.ResolveRealm("z.c.test"), conf.ResolveRealm("z.d.test"))
+	if want := "A.TEST 32700 false [one.a.test:88 two.a.test:88] C.TEST D.TEST\n"; got != want {
+		t.Errorf("got %swant %s", got, want)
+	}
+}
+
 func TestUnusableConfig(t *testing.T) {
 	loop := file(t, "")
 	wantError(t, os.WriteFile(loop, []byte("include "+loop), 0o600), "")

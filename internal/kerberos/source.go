@@ -5,7 +5,9 @@ package kerberos
 import (
 	"cmp"
 	"errors"
+	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/client"
@@ -109,8 +111,27 @@ func (s *source) logIn() (t ticket, err error) {
 	})
 	return s.ask(keys, func(c *client.Client) (messages.KDCRepFields, error) {
 		reply, err := c.ASExchange(realm, request, 0)
+		if err != nil && renumber(keys, err) {
+			reply, err = c.ASExchange(realm, request, 0)
+		}
 		return reply.KDCRepFields, err
 	})
+}
+
+var missingVersion = regexp.MustCompile(`matching key not found in keytab.* kvno: ([1-9]\d*)`)
+
+// renumber gives all keys the version that gokrb5 has not found, and reports whether err names one.
+// A key tab that was made from a password often has the right key under a wrong version.
+func renumber(keys *keytab.Keytab, err error) bool {
+	match := missingVersion.FindStringSubmatch(err.Error())
+	if match == nil {
+		return false
+	}
+	version, _ := strconv.ParseUint(match[1], 10, 32)
+	for i := range keys.Entries {
+		keys.Entries[i].KVNO = uint32(version)
+	}
+	return true
 }
 
 // service returns a ticket for a service. Without a realm in its name, the service is in
