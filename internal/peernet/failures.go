@@ -4,6 +4,7 @@ package peernet
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -29,8 +30,9 @@ func asAuthError(err error) error {
 // report logs an error of an accepted connection. It counts an authError, and logs only the
 // first in a row with the same address and reason: a server with wrong settings keeps dialling.
 func (p *port) report(msg string, c net.Conn, err error) {
+	why := fmt.Sprintf("%.500s", err) // the text may quote the peer
 	if errors.As(err, new(authError)) {
-		repeated := p.failures.Add(hostOf(c.RemoteAddr().String()), err.Error(), time.Since(clockStart))
+		repeated := p.failures.Add(hostOf(c.RemoteAddr().String()), why, time.Since(clockStart))
 		if p.shared.AuthFailed != nil {
 			p.shared.AuthFailed()
 		}
@@ -38,7 +40,7 @@ func (p *port) report(msg string, c net.Conn, err error) {
 			return
 		}
 	}
-	p.limited.warn(p.shared.Logger, msg, "peer", c.RemoteAddr(), "why", err)
+	p.limited.warn(p.shared.Logger, msg, "peer", c.RemoteAddr(), "why", why)
 }
 
 // slowed delays an exchange if the peer's address has failed repeatedly.

@@ -81,6 +81,24 @@ func TestWhatAPortAccepts(t *testing.T) {
 	}
 }
 
+// The errors of crypto/tls quote the peer's lists of protocols, versions and cipher suites.
+func TestARefusalIsAShortLine(t *testing.T) {
+	said, log := newLogged()
+	secure := newTLS(t)
+	secure.Server.NextProtos = []string{"other"}
+	leader := newLinkRig(t, func(o *LinkOptions) { o.TLS, o.Logger = secure, log })
+	leader.listen()
+	client := secure.Client("")
+	client.NextProtos = strings.Fields(strings.Repeat("unknown ", 2000))
+	if _, err := tls.Dial("tcp", leader.Addrs()[0].String(), client); err == nil {
+		t.Fatal("the handshake has succeeded")
+	}
+	said.has(t, "unknown")
+	if n := len(strings.Join(said.snapshot(), "")); n > 2000 {
+		t.Errorf("the log has %d bytes", n)
+	}
+}
+
 // The lower sid only sends its opening message, but still learns why it gets no connection.
 func TestARejectedCertificateIsLoggedByItsOwner(t *testing.T) {
 	ca, dir := certtest.NewCA(t), newDirectory()
