@@ -69,6 +69,7 @@ func (a *Admin) zabState(url.Values) (Object, error) {
 	v := a.src.Pipeline.Tree().View(0)
 	zxid := v.Zxid()
 	v.Close()
+	zxid = a.shownZxid(zxid)
 	links, ballots := addresses(h.Own)
 	return Object{
 		{"myid", h.Sid},

@@ -179,3 +179,18 @@ func TestEveryRoleAsRecorded(t *testing.T) {
 	checkRole(t, "readonly", e.Server(2))
 	has(t, ask(t, e.Addr(2), "redy"), "^not ready: it is not in sync with a leader")
 }
+
+// Apache's 3.9.5 shows these zxids before the first write. Tools read the leader's epoch from them.
+func TestZxidOfNewLeader(t *testing.T) {
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "p", servertest.Options{Settings: map[string]string{"standaloneEnabled": "false"}})
+	for _, zxid := range []int64{0x100000000, 0x200000000} {
+		e.Start()
+		s := e.Server(e.Leader())
+		has(t, ask(t, s.Addr(), "srvr"), fmt.Sprintf("Zxid: %#x\n", zxid))
+		has(t, run(s, "zabstate"), fmt.Sprintf(`"last_zxid" : "%#x"`, zxid))
+		must(t, use(t, s, 1).Close())
+		has(t, ask(t, s.Addr(), "srvr"), fmt.Sprintf("Zxid: %#x\n", zxid+3))
+		e.Stop(1)
+	}
+}

@@ -83,9 +83,18 @@ func (a *Admin) currentStatus() serverStatus {
 		Version: a.version(), Latency: latencyOf(sums),
 		Received: sums.Received + words, Sent: sums.Sent + a.answers.Load(),
 		Connections: a.src.OpenConnections(), Outstanding: p.Outstanding(),
-		Zxid: zxid, Mode: a.mode(), Proposals: a.proposals(), Nodes: nodes + rootTwice,
+		Zxid: a.shownZxid(zxid), Mode: a.mode(), Proposals: a.proposals(), Nodes: nodes + rootTwice,
 		Responses: responses, details: a.statusDetails,
 	}
+}
+
+// shownZxid returns the zxid to report for a tree at applied. As on Apache's server, a new leader
+// shows its epoch before the first write, and its followers need not.
+func (a *Admin) shownZxid(applied proto.Zxid) proto.Zxid {
+	if h := a.health(); h.Serving && h.Mode == "leader" {
+		return max(applied, proto.Zxid(h.Epoch<<32))
+	}
+	return applied
 }
 
 // rootTwice is added to the znode count and the data size so that they match Apache's. Its
