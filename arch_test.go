@@ -74,7 +74,7 @@ internal/progress: ; golang.org/x/term
 internal/subtree: zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
 internal/status:
-internal/doctor: proto zk internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
+internal/doctor: proto zk internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
 internal/past: proto internal/shellenv internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs

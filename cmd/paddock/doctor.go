@@ -22,9 +22,10 @@ const doctorHelp = `Examine a server, or the members of one ensemble, and print 
 to do, and what could not be checked. The servers may be paddock's or Apache's.
 
 With a zoo.cfg, run the command on the server's machine, as its user and with its
-SERVER_JVMFLAGS. It then also reads the data, which takes as much memory as the
-server's tree. The default is 127.0.0.1:2181. If one member is named, the command
-looks for the others. It changes no znode and none of the server's files.
+SERVER_JVMFLAGS. It then also reads the data, and loads a second tree (on
+Linux only if half of the free memory holds it). The default is 127.0.0.1:2181.
+If one member is named, the command looks for the others. It changes no znode and
+none of the server's files.
 
 The exit status is 0 without errors and warnings, 1 with any, 2 if the command
 line is wrong, and 130 after an interrupt. For TLS it also reads CLIENT_JVMFLAGS.`
@@ -38,7 +39,7 @@ func doctorCommand() *cobra.Command {
 		Use:     "doctor [zoo.cfg | HOST:PORT]...",
 		Short:   "say what is wrong with servers, and what to do",
 		Long:    doctorHelp,
-		Example: "  paddock doctor /etc/zookeeper/zoo.cfg\n  paddock doctor zk1:2181 zk2:2181 zk3:2181 --skip library",
+		Example: "  paddock doctor /etc/zookeeper/zoo.cfg\n  paddock doctor zk1:2181 zk2:2181 zk3:2181 --skip clock",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			opt.Files, opt.Addrs, err = filesAndServers(cmd.Context(), args)
 			defer settings.Close()
@@ -67,7 +68,7 @@ func runDoctor(cmd *cobra.Command, opt doctor.Options, asJSON bool) error {
 	default:
 		err = report.WriteText(cmd.OutOrStdout())
 	}
-	if err == nil && len(report.Findings) > 0 {
+	if err == nil && !report.Healthy() {
 		return errors.New("") // the report says why
 	}
 	return err

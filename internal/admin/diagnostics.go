@@ -35,9 +35,8 @@ type ClientFacts struct {
 	LastXid      int32  `json:"last_xid"`
 	OldHandshake bool   `json:"old_handshake,omitempty"`
 
-	// Like wchc, these leave out the watches on children.
 	Watches        int `json:"watches,omitempty"`
-	WatchedMissing int `json:"watched_missing,omitempty"` // paths without a znode
+	WatchedMissing int `json:"watched_missing,omitempty"` // on paths without a znode
 	WatchedBytes   int `json:"watched_bytes,omitempty"`   // of the paths
 }
 
@@ -74,17 +73,17 @@ func (a *Admin) clientFacts() (list []ClientFacts) {
 			list = append(list, ClientFacts{Addr: c.Peer, LastXid: c.Stats().LastXid, OldHandshake: c.OldHandshake()})
 		}
 	}
-	a.src.Pipeline.Watches().ByPath(func(path string, w watch.Watcher) {
+	a.src.Pipeline.Watches().All(func(path string, w watch.Watcher, n int) {
 		i, ok := index[w]
 		if !ok {
 			return
 		}
-		list[i].Watches++
-		list[i].WatchedBytes += len(path)
+		list[i].Watches += n
+		list[i].WatchedBytes += n * len(path)
 		v := a.src.Pipeline.Tree().View(0) // one for each path, so that no write waits long
 		defer v.Close()
 		if v.Find(path) == 0 {
-			list[i].WatchedMissing++
+			list[i].WatchedMissing += n
 		}
 	})
 	return list

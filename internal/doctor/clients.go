@@ -26,17 +26,18 @@ func (e *exam) checkClients(s *server) {
 }
 
 func (e *exam) checkWatches(s *server) {
-	before := len(e.report.Findings)
+	named := false
 	for _, c := range s.clients {
 		switch {
 		case c.WatchedMissing >= manyMissing:
+			named = true
 			e.find(warning, "watches", s, "the client %s seems to leak watches: it has %d, at least %d of them on paths that do not exist",
 				c.Addr, c.Watches, c.WatchedMissing).advise(adviceWatches)
-		case c.Watches >= manyWatches:
-			e.find(warning, "watches", s, "the client %s may leak watches: it has %d", c.Addr, c.Watches).advise(adviceWatches)
+		case c.Watches >= manyWatches: // a cache of a large tree has as many
+			e.find(note, "watches", s, "the client %s may leak watches: it has %d", c.Addr, c.Watches).advise(adviceWatches)
 		}
 	}
-	if len(e.report.Findings) == before && s.watchedPaths-s.znodes >= manyMissing {
+	if !named && s.watchedPaths-s.znodes >= manyMissing {
 		e.find(warning, "watches", s, "clients seem to leak watches: they watch %d paths, and there are %d znodes",
 			s.watchedPaths, s.znodes).advise(adviceWatches)
 	}
@@ -68,11 +69,12 @@ func (e *exam) checkConnections(s *server) {
 // libraryFaults lists the known faults. The protocol carries no name or version of a library, so
 // each is recognized by its behaviour (docs/protocol/libraries.md#how-clients-differ).
 var libraryFaults = []struct {
-	affects         func(c client, maxBuffer int64) bool
-	problem, advice string
+	affects                func(c client, maxBuffer int64) bool
+	level, problem, advice string
 }{{
 	// DNSHostProvider.Init in go-zookeeper/zk 1.0.4.
 	func(c client, _ int64) bool { return c.OldHandshake },
+	note,
 	"has the handshake of go-zookeeper/zk, which by default resolves the servers' names only once",
 	"It will not find servers whose addresses change. Keep the addresses fixed, or give it a HostProvider that resolves again.",
 }, {
@@ -81,6 +83,7 @@ var libraryFaults = []struct {
 		const year2020 = 1_577_836_800
 		return c.LastXid > year2020 && near(int64(c.WatchedBytes+4*c.Watches), maxBuffer)
 	},
+	warning,
 	"has the xids of Apache's C library, which restores all watches in one packet, and its watches nearly fill jute.maxbuffer",
 	"Above that limit it cannot reconnect (ZOOKEEPER-706). Spread the watches over several sessions, or raise jute.maxbuffer.",
 }}
@@ -99,6 +102,6 @@ func (e *exam) checkLibraries(s *server) {
 		if len(affected) > 1 {
 			who += fmt.Sprintf(", like %s,", count(len(affected)-1, "other"))
 		}
-		e.find(warning, "library", s, "the client %s %s", who, fault.problem).advise(fault.advice)
+		e.find(fault.level, "library", s, "the client %s %s", who, fault.problem).advise(fault.advice)
 	}
 }

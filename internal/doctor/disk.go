@@ -30,7 +30,7 @@ const (
 func (e *exam) checkRoom(s *server) {
 	if s.cfg != nil {
 		for _, dir := range slices.Compact([]string{s.cfg.DataDir, s.cfg.DataLogDir}) {
-			if free, err := e.fs.Free(e.existing(dir)); err != nil {
+			if free, err := e.fs.Free(e.filesOf(dir)); err != nil {
 				e.unchecked(s, "the free space is unknown: "+err.Error(), "disk")
 			} else {
 				e.judgeRoom(s, dir, free)
@@ -47,6 +47,9 @@ func (e *exam) checkRoom(s *server) {
 		e.judgeRoom(s, dir[0], int64(free))
 	}
 }
+
+// filesOf returns the directory whose disk gets the files of dataDir or dataLogDir. It may be a mount or a link.
+func (e *exam) filesOf(dir string) string { return e.existing(filepath.Join(dir, "version-2")) }
 
 // existing returns dir, or the directory in which a new server would create it.
 func (e *exam) existing(dir string) string {
@@ -73,7 +76,12 @@ func (e *exam) checkFlush(s *server) {
 	if e.skips("disk") {
 		return
 	}
-	switch median, err := e.measureFlush(e.existing(s.cfg.DataLogDir)); {
+	dir := e.filesOf(s.cfg.DataLogDir)
+	if free, err := e.fs.Free(dir); err == nil && free < leastRoom {
+		e.unchecked(s, "no flush was measured, because the server may need the last free bytes", "disk")
+		return
+	}
+	switch median, err := e.measureFlush(dir); {
 	case errors.Is(err, fs.ErrPermission):
 		e.unchecked(s, "run paddock doctor as the server's user to measure a flush: "+err.Error(), "disk")
 	case err != nil:

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/memlimit"
 	"paddock/internal/progress"
 	"paddock/internal/quorum"
 	"paddock/internal/vfs"
@@ -47,6 +48,7 @@ type machine struct {
 	dial       func(ctx context.Context, network, addr string) (net.Conn, error)
 	lookup     func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	interfaces func() ([]net.Addr, error)
+	memory     func() int64 // bytes that are available
 }
 
 // exam is one run. Only its own goroutine reports findings.
@@ -71,7 +73,8 @@ type server struct {
 
 // Examine runs the checks. It fails only if opt is invalid or ctx ends.
 func Examine(ctx context.Context, opt Options) (*Report, error) {
-	return examine(ctx, opt, machine{vfs.OS, time.Now, new(net.Dialer).DialContext, net.DefaultResolver.LookupNetIP, net.InterfaceAddrs})
+	return examine(ctx, opt, machine{
+		vfs.OS, time.Now, new(net.Dialer).DialContext, net.DefaultResolver.LookupNetIP, net.InterfaceAddrs, memlimit.Available})
 }
 
 func examine(ctx context.Context, opt Options, m machine) (*Report, error) {

@@ -12,17 +12,19 @@ import (
 )
 
 const (
-	adviceMembers = "Give all servers the same server.N lines, and restart them one at a time."
+	adviceMembers = "Give all servers the same server.N lines, and restart them one at a time. " +
+		"Add or remove only one voter in each round, or two majorities can form."
 	adviceDigests = "Copy the data directories, and see what differs with paddock snapshot compare. " +
-		"Then empty the server that is wrong, so that it copies the leader's data."
+		"Stop the server that is wrong, which may be the leader. Empty and start it only when a correct server leads."
 )
 
-// checkEnsemble compares the servers with each other. Single servers have nothing in common.
+// checkEnsemble compares the servers with each other.
 func (e *exam) checkEnsemble() {
 	members := slices.DeleteFunc(slices.Clone(e.servers), func(s *server) bool {
 		return s.members() == nil && (!s.up || s.mode == "standalone")
 	})
 	if len(members) == 0 {
+		e.checkSingles()
 		return
 	}
 	for _, s := range e.withRole("standalone") {
@@ -35,6 +37,16 @@ func (e *exam) checkEnsemble() {
 	for i, s := range members {
 		e.compareDigests(s, members)
 		e.compareSettings(s, members[:i])
+	}
+}
+
+// checkSingles reports servers that were named together but form no ensemble.
+func (e *exam) checkSingles() {
+	singles := e.withRole("standalone")
+	for _, s := range singles[min(1, len(singles)):] {
+		e.find(warning, "members", s, "it runs alone, and so does %s: they share no data", singles[0].name).
+			advise("If they should be an ensemble, they lack the server.N lines, and only one can keep its data. " +
+				"Otherwise examine one at a time.")
 	}
 }
 
@@ -156,11 +168,8 @@ func (e *exam) compareEpochs(members []*server) {
 
 // leaderEpoch returns a leader's epoch, or 0 if it is unknown.
 func (s *server) leaderEpoch() int64 {
-	switch {
-	case s.diag != nil:
+	if s.diag != nil { // with leaderServes=no, srvr has no zxid
 		return s.diag.Epoch
-	case s.paddock: // its zxid stays in the old epoch until the first write
-		return max(int64(s.metrics["paddock_epoch"]), s.acceptedEpoch)
 	}
 	return int64(s.zxid.Epoch())
 }

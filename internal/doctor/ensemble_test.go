@@ -134,7 +134,8 @@ func TestEpochAheadOfLeader(t *testing.T) {
 		e.Start(1, 2)
 		e.Leader()
 		write(t, filepath.Join(e.Server(3).DataDir, "version-2", storage.AcceptedEpoch), "70")
-		newClinic(t, "peers", "server").finds(files(e), "error epochs .*zoo3.cfg: it has accepted epoch 70, so it cannot follow")
+		newClinic(t, "peers", "server").finds(e.Addr(1, 2)+","+e.Server(3).ConfigFile(),
+			"error epochs .*zoo3.cfg: it has accepted epoch 70, so it cannot follow")
 		if words == "" {
 			// It must not reach the leader, which would begin a later epoch.
 			e.Members = []string{"server.3" + e.Add('p')[8:], e.Add('p'), e.Add('p')}

@@ -21,10 +21,11 @@ type stored struct {
 	acceptedEpoch int64
 }
 
-// repairAdvice says how to replace damaged or missing files.
+// repairAdvice says how to replace damaged or missing files. A server that every quorum needs must not be emptied.
 func (s *server) repairAdvice() string {
-	if s.cfg.Distributed() {
-		return "If the other members have a leader, stop this server, move its version-2 directories away and start it again."
+	if set := &s.cfg.Ensemble; s.cfg.Distributed() && (set.Observer || len(set.Members.Voters()) > 2) {
+		return "First check that the healthy voters are a majority without this one. " +
+			"Then stop this server, move its version-2 directories away and start it again."
 	}
 	return "If the server still runs, save its data with paddock cli export. " +
 		"Then put the right files back, restore a backup, or see paddock log repair --help."
@@ -71,8 +72,11 @@ func (e *exam) checkFiles(s *server) {
 // checkData returns the last zxid of the files, or 0.
 func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) proto.Zxid {
 	level := warning // of damage that a start does not meet
-	last, err := e.checkTree(s, src)
-	if err != nil {
+	last, err := e.checkTree(s)
+	if errors.Is(err, errMemory) {
+		level = failure
+		e.unchecked(s, err.Error(), "logs", "digests", "maxbuffer")
+	} else if err != nil {
 		level = failure
 		e.fileError(s, level, "logs", err)
 		e.unchecked(s, "the tree cannot be loaded", "digests", "maxbuffer")

@@ -163,7 +163,8 @@ func TestDisk(t *testing.T) {
 	}{
 		{"good enough", 2 << 30, 90 * time.Millisecond, nil, nil},
 		{"nearly full", 500 << 20, 0, nil, []string{"warning disk .* nearly full: 500 MiB are free"}},
-		{"full", 0, 0, syscall.ENOSPC, []string{"error disk .* a write in .* failed", "error disk .* 0 MiB are free"}},
+		{"too full for a scratch file", 40 << 10, 0, syscall.ENOSPC, []string{"error disk .* 0 MiB are free"}},
+		{"broken", 2 << 30, 0, syscall.EIO, []string{"error disk .* a write in .* failed"}},
 		{"slow", 2 << 30, 250 * time.Millisecond, nil, []string{"warning disk .* is slow: a flush takes 250ms"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -172,6 +173,52 @@ func TestDisk(t *testing.T) {
 			c.fs = disk{vfs.OS, tt.free, func() error { now = now.Add(tt.flush); return tt.err }}
 			c.finds(writeConfig(t, t.TempDir(), ""), tt.want...)
 		})
+	}
+}
+
+// mounted has a small disk at each version-2.
+type mounted struct{ disk }
+
+func (m mounted) Free(dir string) (int64, error) {
+	if filepath.Base(dir) == "version-2" {
+		return 500 << 20, nil
+	}
+	return m.free, nil
+}
+
+func TestDiskMountedAtVersion2(t *testing.T) {
+	dir, c := apachesData(t, "rolled-standalone")
+	c.fs = mounted{goodDisk()}
+	c.finds(writeConfig(t, dir, ""), "warning disk .* nearly full")
+}
+
+func TestTreeLeavesMemoryForTheServer(t *testing.T) {
+	for name, mib := range map[string][2]int64{"too little to begin": {30, 30}, "half is gone": {1000, 499}} {
+		t.Run(name, func(t *testing.T) {
+			dir, c := apachesData(t, "rolled-standalone")
+			examine := func(want ...string) {
+				looks := -1
+				c.memory = func() int64 { looks++; return mib[min(looks, 1)] << 20 }
+				has(t, c.finds(writeConfig(t, dir, ""), want...), `not checked \[logs, digests, maxbuffer\] .* too little memory`)
+			}
+			examine()
+			write(t, filepath.Join(dir, "version-2", "log.ff"), "The logs are still checked.\n")
+			examine("error logs .*log.ff")
+		})
+	}
+}
+
+func TestOnlyAMinorityIsAdvisedToDropItsData(t *testing.T) {
+	for lines, want := range map[string]string{
+		three: "are a majority without this one",
+		"server.1=zk1:2888:3888 standaloneEnabled=false":                  "restore a backup",
+		"server.1=zk1:2888:3888 server.2=zk2:2888:3888":                   "restore a backup",
+		"server.1=zk1:2888:3888:observer peerType=observer" + twoAndThree: "are a majority without this one",
+	} {
+		dir, c := apachesData(t, "ensemble-5/server1")
+		c.Skip = append(c.Skip, "config")
+		write(t, filepath.Join(dir, "version-2", storage.CurrentEpoch), "")
+		has(t, c.finds(writeConfig(t, dir, lines), "error epochs"), want)
 	}
 }
 

@@ -46,7 +46,13 @@ type Unchecked struct {
 const (
 	failure = "error"   // something fails now, or will at the next start
 	warning = "warning" // something may fail later
+	note    = "note"    // a risk that healthy systems have too
 )
+
+// Healthy reports whether there is no error and no warning.
+func (r *Report) Healthy() bool {
+	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Level != note })
+}
 
 // find reports a finding. The caller adds the advice.
 func (e *exam) find(level, check string, s *server, format string, args ...any) *Finding {
@@ -69,10 +75,11 @@ func (e *exam) unchecked(s *server, reason string, checks ...string) {
 
 func byCheck(a, b string) int { return slices.Index(Checks, a) - slices.Index(Checks, b) }
 
-// sort puts errors before warnings, and causes before effects.
+// sort puts the worst findings first, and causes before effects.
 func (r *Report) sort() {
+	levels := []string{failure, warning, note}
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
-		return cmp.Or(cmp.Compare(a.Level, b.Level), byCheck(a.Check, b.Check))
+		return cmp.Or(slices.Index(levels, a.Level)-slices.Index(levels, b.Level), byCheck(a.Check, b.Check))
 	})
 }
 

@@ -18,6 +18,7 @@ import (
 	"paddock/internal/certs/certtest"
 	"paddock/internal/security"
 	"paddock/internal/servertest"
+	"paddock/internal/status"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"
@@ -176,6 +177,25 @@ func TestHandshakeOfGoZookeeper(t *testing.T) {
 	s := servertest.Start(t, options())
 	watcher(t, s.Addr(), true, 1, 1)
 	watcher(t, s.Addr(), true, 1, 1)
-	newClinic(t).finds(s.Addr(), "warning library .* like 1 other, has the handshake of go-zookeeper/zk")
+	newClinic(t).finds(s.Addr(), "note library .* like 1 other, has the handshake of go-zookeeper/zk")
 	newClinic(t, "library").finds(s.Addr())
+}
+
+func TestWatchesOnChildrenCount(t *testing.T) {
+	s := servertest.Start(t, options())
+	client := connect(t, s.Addr())
+	_, _, _, err := client.ChildrenWatch(t.Context(), "/")
+	must(t, err)
+	_, _, _, err = client.ChildrenWatch(t.Context(), "/zookeeper")
+	must(t, err)
+	_, _, _, err = client.ExistsWatch(t.Context(), "/zookeeper")
+	must(t, err)
+	text, err := status.Asker{Timeout: servertest.Patience, Limit: maxAnswer}.Ask(t.Context(), s.Addr(), "diag")
+	must(t, err)
+	has(t, text, `"watches":3,"watched_bytes":21}`)
+}
+
+func TestSeveralSingleServers(t *testing.T) {
+	a, b := servertest.Start(t, options()).Addr(), servertest.Start(t, options()).Addr()
+	newClinic(t).finds(a+","+b, "warning members "+b+": it runs alone, and so does "+a)
 }

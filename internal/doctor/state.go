@@ -103,8 +103,20 @@ func (e *exam) checkMetrics(s *server) {
 			advise("Raise the limit (ulimit -n, LimitNOFILE), or close connections.")
 	}
 	e.checkMeanFlush(s)
-	e.checkSize(s, "the largest reply so far", int64(m["max_client_response_size"]))
-	e.checkSize(s, "the largest transaction so far", s.maxProposal)
+	e.checkLargest(s)
+}
+
+// checkLargest judges the largest packets since the server's start.
+func (e *exam) checkLargest(s *server) {
+	const advice = adviceSize + " The word srst resets this figure."
+	limit, known := s.maxBuffer()
+	// Members accept twice the limit from each other.
+	if !known && slices.ContainsFunc(e.servers, func(o *server) bool { return o.maxProposal > 2*limit }) {
+		e.unchecked(s, "jute.maxbuffer seems to be raised, and is unknown without the server's zoo.cfg", "maxbuffer")
+		return
+	}
+	e.checkSize(s, "the largest reply so far", int64(s.metrics["max_client_response_size"]), advice)
+	e.checkSize(s, "the largest transaction so far", s.maxProposal, advice)
 }
 
 // near reports whether n has reached 80 % of a limit.
@@ -121,8 +133,10 @@ func (s *server) maxBuffer() (limit int64, known bool) {
 	return proto.DefaultMaxBuffer, false
 }
 
+const adviceSize = "Make it smaller, or raise jute.maxbuffer on all servers and clients. A larger packet ends the connection."
+
 // checkSize reports something that must fit in one packet and nearly fills it.
-func (e *exam) checkSize(s *server, what string, size int64) {
+func (e *exam) checkSize(s *server, what string, size int64, advice string) {
 	limit, known := s.maxBuffer()
 	name := "jute.maxbuffer"
 	if !known {
@@ -130,6 +144,6 @@ func (e *exam) checkSize(s *server, what string, size int64) {
 	}
 	if near(size, limit) {
 		e.find(warning, "maxbuffer", s, "%s has %d bytes, %d%% of %s", what, size, 100*size/limit, name).
-			advise("Make it smaller, or raise jute.maxbuffer on all servers and clients. A larger packet ends the connection.")
+			advise(advice)
 	}
 }

@@ -4,9 +4,11 @@ package doctor
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"maps"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -52,6 +54,41 @@ func TestAnswersOfApache(t *testing.T) {
 			answers := apachesAnswers(t)
 			answers[tt.word] = strings.Replace(answers[tt.word], tt.old, tt.new, 1)
 			answering(t, answers).finds("zk2:2181", tt.want)
+		})
+	}
+}
+
+// A leader that has proposed more than the default limit has a higher one.
+func TestRaisedMaxBufferOfApache(t *testing.T) {
+	answers := apachesAnswers(t)
+	answers["srvr"] = strings.Replace(answers["srvr"], "48/103", "48/3000000", 1)
+	answers["mntr"] += "\nzk_max_client_response_size\t3000000"
+	has(t, answering(t, answers).finds("zk2:2181"), `not checked \[maxbuffer\] .* seems to be raised`)
+}
+
+func TestClientsInDiag(t *testing.T) {
+	for _, tt := range []struct {
+		name, facts string
+		clients     int
+		want        string
+	}{
+		{"cache", `"watches":99999,"watched_missing":999`, 1, ""},
+		{"large cache", `"watches":100000`, 1, "note watches .* it has 100000"},
+		{"leak", `"watches":1000,"watched_missing":1000`, 1, "warning watches .* seems to leak"},
+		{"busy host", `"last_xid":1`, 499, ""},
+		{"leaking host", `"last_xid":1`, 500, "warning connections .* 192.0.2.9 may leak connections: it has 500$"},
+		// These two were recorded with the libraries.
+		{"go-zookeeper", `"last_xid":1,"old_handshake":true`, 1, "note library"},
+		{"C", `"last_xid":1798181069,"watches":900,"watched_missing":900,"watched_bytes":900900`, 1, "warning library"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			clients := strings.Repeat(fmt.Sprintf(`,{"address":"192.0.2.9:1",%s}`, tt.facts), tt.clients)
+			c := answering(t, map[string]string{
+				"srvr": "Zookeeper version: 3.9.5-paddock-0\nMode: standalone\n", "diag": `{"clients":[` + clients[1:] + "]}"})
+			c.finds("zk2:2181", slices.Collect(strings.Lines(tt.want))...)
+			if r, _ := c.run(t.Context(), "zk2:2181"); r.Healthy() == strings.HasPrefix(tt.want, warning) {
+				t.Errorf("Healthy is %v", r.Healthy())
+			}
 		})
 	}
 }

@@ -109,3 +109,24 @@ func TestFollow(t *testing.T) {
 		t.Errorf("the process's limit is %d, want %d", got, space)
 	}
 }
+
+func TestAvailable(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"memory.max": "1000", "memory.high": "max", "memory.current": "900",
+		"memory.limit_in_bytes": "2000", "memory.usage_in_bytes": "1500",
+		"memory.stat": "anon 800\nshmem 70\nactive_file 10\ninactive_file 20\ntotal_active_file 100\ntotal_inactive_file 200",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, want := range map[string]int64{"memory.max": 130, "memory.high": math.MaxInt64, "memory.limit_in_bytes": 800} {
+		if got := availableBelow(filepath.Join(dir, name)); got != want {
+			t.Errorf("%s leaves %d bytes, want %d", name, got, want)
+		}
+	}
+	if got := Available(); got <= 0 || got == math.MaxInt64 {
+		t.Errorf("this machine has %d bytes available", got)
+	}
+}

@@ -4,4 +4,8 @@
 
 package memlimit
 
+import "math"
+
+func available() int64 { return math.MaxInt64 }
+
 func limits() []limit { return nil }

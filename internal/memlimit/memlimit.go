@@ -38,6 +38,10 @@ func Bytes() int64 {
 	return least
 }
 
+// Available returns how many more bytes the machine and the process's cgroups can give, after what
+// all processes use. It returns math.MaxInt64 except on Linux.
+func Available() int64 { return available() }
+
 // Follow adjusts the collector's memory limit periodically, until ctx is done.
 func Follow(ctx context.Context) {
 	if setByEnv() {

@@ -30,7 +30,12 @@ type countedFile struct {
 	fs *countedFS
 }
 
-func (f countedFile) Read(p []byte) (int, error) { return f.done(f.File.Read(p)) }
+// countedRead bounds a read, because a compressed file may turn it into a thousand times as many bytes.
+const countedRead = 16 << 10
+
+func (f countedFile) Read(p []byte) (int, error) {
+	return f.done(f.File.Read(p[:min(len(p), countedRead)]))
+}
 
 func (f countedFile) ReadAt(p []byte, off int64) (int, error) { return f.done(f.File.ReadAt(p, off)) }
 

@@ -2,6 +2,8 @@
 
 package watch
 
+import "math/bits"
+
 // Counts returns the number of watches, watched paths and watching connections. As in
 // mntr's watch_count, a pair of path and connection counts once in the data table and once
 // in the child table.
@@ -36,8 +38,18 @@ func (t *Table) Summary() (watchers, paths, watches int) {
 // copies one shard at a time, so the result is not a consistent snapshot. No lock is held
 // during yield.
 func (t *Table) ByPath(yield func(path string, w Watcher)) {
+	t.each(dataTable, func(path string, w Watcher, _ Kind) { yield(path, w) })
+}
+
+// All is like ByPath, but covers every kind. A watcher may have several watches on a path.
+func (t *Table) All(yield func(path string, w Watcher, watches int)) {
+	t.each(anyKind, func(path string, w Watcher, k Kind) { yield(path, w, bits.OnesCount8(uint8(k))) })
+}
+
+func (t *Table) each(kinds Kind, yield func(path string, w Watcher, k Kind)) {
 	type pair struct {
 		path string
+		kind Kind
 		set  *Set
 	}
 	var pairs []pair
@@ -48,15 +60,15 @@ func (t *Table) ByPath(yield func(path string, w Watcher)) {
 		for _, n := range sh.buckets {
 			for ; n != nil; n = n.next {
 				for pos := range n.len() {
-					if n.kind(pos)&dataTable != 0 {
-						pairs = append(pairs, pair{n.path, n.set(pos)})
+					if k := n.kind(pos) & kinds; k != 0 {
+						pairs = append(pairs, pair{n.path, k, n.set(pos)})
 					}
 				}
 			}
 		}
 		sh.mu.Unlock()
 		for _, p := range pairs {
-			yield(p.path, p.set.owner)
+			yield(p.path, p.set.owner, p.kind)
 		}
 	}
 }
