@@ -71,7 +71,7 @@ zk/recipes: proto zk
 internal/terminal: ; golang.org/x/term
 internal/top: internal/terminal internal/usage
 internal/progress: ; golang.org/x/term
-internal/subtree: zk internal/progress
+internal/subtree: proto zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
 internal/status:
 internal/doctor: proto zk internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs

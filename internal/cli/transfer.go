@@ -12,7 +12,6 @@ import (
 
 	"paddock/internal/subtree"
 	"paddock/internal/vfs"
-	"paddock/zk"
 )
 
 var copyOptions = map[string]string{"--dry-run": "-n", "--force": "-f", "--keep": "-k", "--no-acl": "-A"}
@@ -161,16 +160,27 @@ func (s *shell) apply(ctx context.Context, plan *subtree.Plan, dry bool) error {
 	}
 	if !dry {
 		if done, err := plan.Apply(ctx, s.c, s.progress()); err != nil {
-			s.warn("Stopped after %d of %d changes", done, len(plan.Changes))
-			if errors.Is(err, zk.ErrConnectionLoss) {
-				s.warn("The server may have applied one more batch")
-			}
-			return err
+			return s.stopped(plan, done, err)
 		}
 	}
 	created, set, acls, deleted := count[subtree.Create], count[subtree.Set], count[subtree.SetACL], count[subtree.Delete]
 	return s.summary(object{"created": created, "set": set, "aclsSet": acls, "deleted": deleted, "unchanged": plan.Unchanged}, dry,
 		fmt.Sprintf("%d created, %d set, %d ACLs set, %d deleted, %d unchanged", created, set, acls, deleted, plan.Unchanged))
+}
+
+// stopped describes what a failed plan has left behind, and returns the error to print.
+func (s *shell) stopped(plan *subtree.Plan, done int, err error) error {
+	s.warn("Stopped after %d of %d changes", done, len(plan.Changes))
+	if subtree.InDoubt(err) {
+		s.warn("The server may have applied one more batch")
+	}
+	if errors.Is(err, subtree.ErrStillGranted) {
+		s.warn("warning: %v. Copy again with -f to remove them.", subtree.ErrStillGranted)
+	}
+	if plan.Move && (done > 0 || subtree.InDoubt(err)) {
+		s.warn("Keep the target: it may have the only copy of some znodes. To finish, run cp -f and then delete the source.")
+	}
+	return withRemedy(err)
 }
 
 func (s *shell) summary(o object, dry bool, text string) error {
@@ -185,6 +195,8 @@ func withRemedy(err error) error {
 	switch {
 	case errors.Is(err, subtree.ErrDiffers):
 		return badf("%v. Use -f to overwrite it, or -k to keep it.", err)
+	case errors.Is(err, subtree.ErrAnonymous):
+		return badf("%v. Add any with -auth or addauth.", err)
 	case errors.Is(err, subtree.ErrHiddenACL), errors.Is(err, subtree.ErrNoACLs):
 		return badf("%v. Use --no-acl to leave ACLs out.", err)
 	}

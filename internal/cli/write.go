@@ -146,10 +146,14 @@ func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version 
 		return unlisted
 	}
 	failed := 0
-	for _, p := range paths {
+	for i, p := range paths {
 		if _, err := s.c.SetACL(ctx, p, acl, version); err != nil {
-			failed++
 			s.printError(err)
+			if ctx.Err() != nil || s.c.State().Final() { // all others would fail too
+				failed += len(paths) - i
+				break
+			}
+			failed++
 		}
 	}
 	if failed > 0 {

@@ -3,11 +3,11 @@
 package subtree
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
-	"path"
 	"slices"
 	"sync/atomic"
 
@@ -62,15 +62,19 @@ func (p *Plan) Apply(ctx context.Context, c *zk.Client, line *progress.Line) (in
 		return 0, err
 	}
 	done, err := writeBatches(ctx, c, writes, line)
-	if failed := narrowParents(ctx, c, writes[:done], final); failed != nil {
-		return done, fmt.Errorf("some new znodes still have this session in their ACL: %v", errors.Join(failed, err))
+	sent := done
+	if InDoubt(err) {
+		sent = min(done+batchOps, len(writes))
+	}
+	if failed := narrowParents(context.WithoutCancel(ctx), c, writes[:sent], final); failed != nil {
+		return done, errors.Join(err, failed, ErrStillGranted)
 	}
 	if err != nil {
 		return done, err
 	}
 	var set atomic.Int64
 	err = Each(len(acls), func(i int) error {
-		_, err := c.SetACL(ctx, acls[i].Path, acls[i].acl, acls[i].version)
+		_, err := c.SetACL(ctx, acls[i].Path, acls[i].acl, acls[i].seen.acl)
 		if err == nil {
 			set.Add(1)
 			line.Add(1)
@@ -80,9 +84,14 @@ func (p *Plan) Apply(ctx context.Context, c *zk.Client, line *progress.Line) (in
 	return done + int(set.Load()), err
 }
 
+// InDoubt reports whether the server may have applied a write that failed with err.
+func InDoubt(err error) bool {
+	return errors.Is(err, zk.ErrConnectionLoss) || errors.Is(err, zk.ErrSessionExpired)
+}
+
 func writeBatches(ctx context.Context, c *zk.Client, writes []Change, line *progress.Line) (done int, err error) {
 	for batch := range Batches(c, writes, batchOps, Change.size) {
-		if err := ctx.Err(); err != nil {
+		if err := cmp.Or(checkDeletes(ctx, c, batch), ctx.Err()); err != nil {
 			return done, err
 		}
 		ops := make([]zk.Op, len(batch))
@@ -99,14 +108,36 @@ func writeBatches(ctx context.Context, c *zk.Client, writes []Change, line *prog
 	return done, nil
 }
 
+var errReplaced = errors.New("another client created the znode again or changed its ACL")
+
+// checkDeletes looks for the changes that a data version does not show. A transaction cannot
+// test for them, so one that comes between this check and the batch is still missed.
+func checkDeletes(ctx context.Context, c *zk.Client, batch []Change) error {
+	deletes := slices.DeleteFunc(slices.Clone(batch), func(ch Change) bool { return ch.Action != Delete })
+	if len(deletes) == 0 {
+		return nil
+	}
+	if err := c.Sync(ctx, deletes[0].Path); err != nil {
+		return err
+	}
+	return Each(len(deletes), func(i int) error {
+		ch := deletes[i]
+		stat, exists, err := c.Exists(ctx, ch.Path)
+		if exists && (stat.Czxid != ch.seen.czxid || stat.Aversion != ch.seen.acl) {
+			return fmt.Errorf("%s: %w", ch.Path, errReplaced)
+		}
+		return err
+	})
+}
+
 func (ch Change) op() zk.Op {
 	switch ch.Action {
 	case Create:
 		return zk.CreateOp(ch.Path, ch.data, ch.acl, 0)
 	case Set:
-		return zk.SetOp(ch.Path, ch.data, ch.version)
+		return zk.SetOp(ch.Path, ch.data, ch.seen.data)
 	}
-	return zk.DeleteOp(ch.Path, ch.version)
+	return zk.DeleteOp(ch.Path, ch.seen.data)
 }
 
 func (ch Change) size() int { return len(ch.Path) + len(ch.data) + aclSize(ch.acl) }
@@ -119,55 +150,4 @@ func aclSize(acl []zk.ACL) (n int) {
 		n += aclBytes + len(a.Scheme) + len(a.ID)
 	}
 	return n
-}
-
-// widenParents adds this session to the ACL of each new znode that might refuse its own
-// children. It returns the final ACLs by path.
-func widenParents(ctx context.Context, c *zk.Client, writes []Change) (final map[string][]zk.ACL, err error) {
-	open := func(a zk.ACL) bool { return a.Scheme == "world" && a.Perms&zk.PermCreate != 0 }
-	var self zk.ACL
-	parents, final := map[string]bool{}, map[string][]zk.ACL{}
-	for i, ch := range slices.Backward(writes) {
-		if ch.Action != Create {
-			continue
-		}
-		if parents[ch.Path] && !slices.ContainsFunc(ch.acl, open) {
-			if len(final) == 0 {
-				if self, err = ownEntry(ctx, c); err != nil {
-					return nil, err
-				}
-			}
-			final[ch.Path], writes[i].acl = ch.acl, append(slices.Clip(ch.acl), self)
-		}
-		parents[path.Dir(ch.Path)] = true
-	}
-	return final, nil
-}
-
-// ownEntry returns an ACL entry for the session's credentials, or else for its address.
-func ownEntry(ctx context.Context, c *zk.Client) (zk.ACL, error) {
-	entry := zk.ACL{Perms: zk.PermCreate | zk.PermAdmin, Scheme: "auth"}
-	ids, err := c.WhoAmI(ctx)
-	if len(ids) == 1 && ids[0].Scheme == "ip" {
-		entry.Scheme, entry.ID = "ip", ids[0].User
-	}
-	return entry, err
-}
-
-// narrowParents undoes widenParents for the written znodes, even after an interrupt. One failure
-// does not stop it.
-func narrowParents(ctx context.Context, c *zk.Client, written []Change, final map[string][]zk.ACL) error {
-	var failed atomic.Pointer[error]
-	Each(len(written), func(i int) error {
-		if ch := written[i]; ch.Action == Create && final[ch.Path] != nil {
-			if _, err := c.SetACL(context.WithoutCancel(ctx), ch.Path, final[ch.Path], 0); err != nil {
-				failed.CompareAndSwap(nil, &err)
-			}
-		}
-		return nil
-	})
-	if err := failed.Load(); err != nil {
-		return *err
-	}
-	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"paddock/internal/progress"
+	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -28,8 +29,16 @@ type Znode struct {
 	Data []byte
 	ACL  []zk.ACL // nil keeps the ACL of an existing znode, and leaves a new one open
 
-	version int32 // at the source
+	seen versions // at the source
 }
+
+// versions identify the state in which a znode was read.
+type versions struct {
+	czxid     proto.Zxid
+	data, acl int32
+}
+
+func versionsOf(n *Node) versions { return versions{n.Stat.Czxid, n.Stat.Version, n.Stat.Aversion} }
 
 // ErrHiddenACL means that the server masked a password's hash. A copy with that ACL would lock
 // its owner out.
@@ -58,7 +67,7 @@ func Load(ctx context.Context, c *zk.Client, root string, withACL bool, line *pr
 		case slices.ContainsFunc(n.ACL, masked):
 			return fmt.Errorf("%s: %w", n.Path, ErrHiddenACL)
 		default:
-			d.Znodes = append(d.Znodes, Znode{n.Path, n.Data, n.ACL, n.Stat.Version})
+			d.Znodes = append(d.Znodes, Znode{n.Path, n.Data, n.ACL, versionsOf(n)})
 		}
 		return nil
 	})

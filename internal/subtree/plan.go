@@ -32,15 +32,16 @@ type Change struct {
 	Action Action
 	Path   string
 
-	data    []byte
-	acl     []zk.ACL
-	version int32
+	data []byte
+	acl  []zk.ACL
+	seen versions
 }
 
 // A Plan is a list of writes.
 type Plan struct {
 	Changes   []Change
-	Unchanged int // znodes that are equal, or kept
+	Unchanged int  // znodes that are equal, or kept
+	Move      bool // the plan ends by deleting its source
 }
 
 // A Policy says what happens to an existing znode that differs.
@@ -86,7 +87,7 @@ func NewPlan(ctx context.Context, c *zk.Client, d *Dump, target string, policy P
 			return nil, err
 		}
 	}
-	return &Plan{p.Changes, p.Unchanged}, nil
+	return &Plan{Changes: p.Changes, Unchanged: p.Unchanged}, nil
 }
 
 // NewMove returns the writes that move the subtree at source to target, which must not exist.
@@ -113,8 +114,9 @@ func NewMove(ctx context.Context, c *zk.Client, source, target string, line *pro
 	if err != nil {
 		return nil, err
 	}
+	p.Move = true
 	for _, z := range slices.Backward(d.Znodes) {
-		p.Changes = append(p.Changes, Change{Action: Delete, Path: z.Path, version: z.version})
+		p.Changes = append(p.Changes, Change{Action: Delete, Path: z.Path, seen: z.seen})
 	}
 	return p, nil
 }
@@ -196,7 +198,7 @@ func (p *planner) remove(s *slot) error {
 	case s.have.Stat.NumChildren > 0:
 		return &zk.Error{Op: "delete", Path: s.path, Code: zk.ErrNotEmpty}
 	}
-	p.Changes = append(p.Changes, Change{Action: Delete, Path: s.path, version: s.have.Stat.Version})
+	p.Changes = append(p.Changes, Change{Action: Delete, Path: s.path, seen: versionsOf(s.have)})
 	s.have = nil
 	s.parent.have.Stat.NumChildren--
 	return nil
@@ -222,10 +224,10 @@ func (p *planner) write(s *slot) error {
 func (p *planner) update(s *slot) error {
 	var changes []Change
 	if !bytes.Equal(s.want.Data, s.have.Data) {
-		changes = append(changes, Change{Action: Set, Path: s.path, data: s.want.Data, version: s.have.Stat.Version})
+		changes = append(changes, Change{Action: Set, Path: s.path, data: s.want.Data, seen: versionsOf(s.have)})
 	}
 	if !slices.Equal(s.want.ACL, s.have.ACL) {
-		changes = append(changes, Change{Action: SetACL, Path: s.path, acl: s.want.ACL, version: s.have.Stat.Aversion})
+		changes = append(changes, Change{Action: SetACL, Path: s.path, acl: s.want.ACL, seen: versionsOf(s.have)})
 	}
 	switch {
 	case s.have.Stat.EphemeralOwner != 0 && p.policy != Keep:

@@ -108,11 +108,41 @@ func TestOverwriteChecksVersion(t *testing.T) {
 
 func TestFailureLeavesFinalACL(t *testing.T) {
 	c, d := zktest.Start(t).Connect(), family(batchOps, 0)
+	must(t, c.AddAuth(t.Context(), "digest", []byte("joe:secret")))
 	d.Znodes[0].ACL, d.Znodes[batchOps].ACL = zk.ReadACL, []zk.ACL{{Scheme: "unknown"}}
 	if done, err := plan(t, c, d).Apply(t.Context(), c, nil); done != batchOps || !errors.Is(err, zk.ErrInvalidACL) {
 		t.Errorf("%d changes, %v", done, err)
 	}
 	if acl, _, err := c.GetACL(t.Context(), "/a"); !slices.Equal(acl, zk.ReadACL) {
 		t.Errorf("ACL %v, %v", acl, err)
+	}
+}
+
+func TestMoveSeesMoreThanVersions(t *testing.T) {
+	const child = "/a/0000"
+	for _, change := range []string{"created again", "new ACL"} {
+		ctx, c := t.Context(), serverWith(t, family(1, 1))
+		p, err := NewMove(ctx, c, "/a", "/b", nil)
+		must(t, err)
+		if change == "new ACL" {
+			_, err = c.SetACL(ctx, child, zk.ReadACL, 0)
+		} else {
+			_, err = c.Multi(ctx, zk.DeleteOp(child, 0), zk.CreateOp(child, []byte("new"), zk.OpenACL, 0))
+		}
+		must(t, err)
+		if done, err := p.Apply(ctx, c, nil); done != 0 || !errors.Is(err, errReplaced) {
+			t.Errorf("%s: %d changes, %v", change, done, err)
+		}
+	}
+}
+
+func TestAddressGetsNoGrant(t *testing.T) {
+	for id, want := range map[string]error{"127.0.0.1": nil, "127.0.0.0/8": nil, "192.0.2.0/24": ErrAnonymous} {
+		c, d := zktest.Start(t).Connect(), family(1, 0)
+		d.Znodes[0].ACL = []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: id}}
+		_, err := plan(t, c, d).Apply(t.Context(), c, nil)
+		if stat, exists, _ := c.Exists(t.Context(), "/a"); !errors.Is(err, want) || exists != (want == nil) || stat.Aversion != 0 {
+			t.Errorf("%s: %v; exists %v, ACL version %d", id, err, exists, stat.Aversion)
+		}
 	}
 }
