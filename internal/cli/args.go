@@ -80,6 +80,14 @@ func (a *arguments) word(i int) string {
 	return ""
 }
 
+// path returns the first word if it is a path, or "".
+func (a *arguments) path() string {
+	if strings.HasPrefix(a.word(0), "/") {
+		return a.word(0)
+	}
+	return ""
+}
+
 // number returns an option's 32-bit value, or missing if the option is absent.
 func (a *arguments) number(option byte, missing int32) (int32, error) {
 	v, ok := a.values[option]

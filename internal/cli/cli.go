@@ -91,16 +91,13 @@ func (s *shell) execute(ctx context.Context, words []string) error {
 		return fmt.Errorf("%w: %s", errNoCommand, name)
 	}
 	if slices.Equal(args, []string{"-?"}) {
-		return s.answer(helpJSON(*cmd), cmd.help())
+		return s.explain(cmd)
 	}
 	err := s.run(ctx, cmd, args)
-	switch {
-	case !errors.Is(err, errUsage):
-		return err
-	case s.interactive:
-		return badf("%s", cmd.help())
+	if errors.Is(err, errUsage) {
+		return badf("%s", cmd.usage())
 	}
-	return badf("%s", cmd.synopsis())
+	return err
 }
 
 // shell is one run: where to connect and where to print.
@@ -189,6 +186,9 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 		}
 	}
 	if err := s.connect(ctx); err != nil {
+		if !s.json && errors.As(err, new(unreachable)) { // scripts for zkCli look for this line
+			s.printError(&zk.Error{Code: zk.ErrConnectionLoss, Path: a.path()})
+		}
 		return err
 	}
 	return cmd.run(ctx, s, a)
@@ -221,6 +221,9 @@ func (s *shell) dial(ctx context.Context, servers string) (*zk.Client, error) {
 	defer cancel()
 	c, err := zk.Connect(wait, servers, opts...)
 	if err != nil {
+		if _, _, bad := zk.ParseServers(servers); bad == nil && ctx.Err() == nil && !errors.Is(err, zk.ErrAuthFailed) {
+			err = unreachable{err}
+		}
 		return nil, err
 	}
 	for _, a := range slices.Concat(s.auth, s.added) {

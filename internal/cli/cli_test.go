@@ -22,8 +22,8 @@ import (
 )
 
 // serverAddr returns a fresh server, or ZK_TEST_SERVER to compare with another implementation.
-func serverAddr(t *testing.T) string {
-	return cmp.Or(os.Getenv("ZK_TEST_SERVER"), zktest.Start(t).Addr())
+func serverAddr(t *testing.T, opts ...zktest.Option) string {
+	return cmp.Or(os.Getenv("ZK_TEST_SERVER"), zktest.Start(t, opts...).Addr())
 }
 
 var rewrite = flag.Bool("rewrite", false, "write what the commands print into testdata")

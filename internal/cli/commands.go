@@ -54,7 +54,7 @@ func init() {
 		{name: "quit", max: math.MaxInt, offline: true, run: runQuit},
 		{name: "reconfig", form: "[-s] [-v version] [-file file | -members list] | [-add list] [-remove ids]", options: "sv:f:m:a:r:",
 			long: map[string]string{"-file": "-f", "-members": "-m", "-add": "-a", "-remove": "-r"}, check: checkReconfig, run: runReconfig},
-		{name: "redo", form: "cmdno", min: 1, max: 1, offline: true, run: runRedo},
+		{name: "redo", form: "cmdno", max: 1, offline: true, run: runRedo},
 		{name: "removewatches", form: "path [-c|-d|-p|-r|-a] [-l]", options: "cdpral", min: 1, max: 1, run: runRemoveWatches},
 		{name: "set", form: "path data [-s] [-v version] [-b]", options: "sv:b", min: 2, max: 2, run: runSet},
 		{name: "setAcl", form: "[-s] [-v version] [-R] path acl", options: "sv:R", min: 2, max: 2, run: runSetACL},
@@ -93,7 +93,7 @@ func find(name string) *command {
 	return nil
 }
 
-// currentName translates the commands of other versions of zkCli.
+// currentName translates the commands of other versions of zkCli. The hints are those of 3.5.10.
 func (s *shell) currentName(name string, args []string) (string, []string) {
 	switch name {
 	case "exit":

@@ -7,13 +7,12 @@ import (
 	"testing"
 
 	"paddock/zk"
-	"paddock/zktest"
 )
 
 // serverWith returns the address of a new server on which the commands have run.
 func serverWith(t *testing.T, commands string) string {
 	t.Helper()
-	addr := zktest.Start(t).Addr()
+	addr := serverAddr(t)
 	if _, stderr, status := lines(t.Context(), commands, "-server", addr, "-stop-on-error"); status != exitOK {
 		t.Fatal(stderr)
 	}

@@ -10,8 +10,16 @@ import (
 	"io"
 	"reflect"
 	"slices"
+	"time"
 
 	"paddock/zk"
+)
+
+// A select panics above 65,536 cases and is slow long before, so next polls the watches after
+// the first maxSelected.
+const (
+	maxSelected  = 1000
+	pollInterval = 100 * time.Millisecond
 )
 
 // next waits for the next line, and prints events meanwhile.
@@ -21,8 +29,11 @@ func (s *shell) next(ctx context.Context, lines <-chan line) line {
 	}
 	for {
 		var cases []reflect.SelectCase
-		for _, w := range s.watches {
+		for _, w := range s.watches[:min(len(s.watches), maxSelected)] {
 			cases = append(cases, receive(w))
+		}
+		if len(s.watches) > maxSelected {
+			cases = append(cases, receive(time.After(pollInterval)))
 		}
 		i, got, open := reflect.Select(append(cases, receive(lines), receive(ctx.Done()), receive(s.states)))
 		switch value := got.Interface().(type) {
@@ -35,6 +46,11 @@ func (s *shell) next(ctx context.Context, lines <-chan line) line {
 				batch.add(s.watches[i], value)
 			}
 			s.printEvents(&batch)
+		case time.Time:
+			var batch eventBatch
+			if s.printEvents(&batch); len(batch.events) == 0 {
+				continue
+			}
 		case zk.SessionEvent:
 			s.printState(value)
 		default:

@@ -53,18 +53,29 @@ var optionTables = map[string]string{
  -s   Print znode stats additionally
  -w   Watch for changes on the znode
  -x   Output data in hexdump format`,
-	"ls": `
- -?   help
- -R   recurse
- -s   stat
- -w   watch`,
 	"set": `
  -b         Supply data in base64 format
  -s         Print znode stats additionally
  -v <arg>   Set with an expected version`,
 }
 
-func (c *command) help() string { return c.synopsis() + optionTables[c.name] }
+// usage returns zkCli's answer to wrong arguments.
+func (c *command) usage() string {
+	if c.name == "removewatches" {
+		return "removewatches path [-c|-d|-a] [-l]"
+	}
+	return c.synopsis() + optionTables[c.name]
+}
+
+// explain answers the option -?. In zkCli only ls has it.
+func (s *shell) explain(c *command) error {
+	if c.name != "ls" || s.json {
+		return s.answer(helpJSON(*c), c.synopsis()+optionTables[c.name])
+	}
+	fmt.Fprint(s.out, "usage: ls [options] path\n -?   help\n -R   recurse\n -s   stat\n -w   watch\n")
+	fmt.Fprintln(s.err, c.synopsis())
+	return nil
+}
 
 func helpJSON(commands ...command) object {
 	var list []object

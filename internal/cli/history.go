@@ -57,6 +57,9 @@ func runHistory(_ context.Context, s *shell, _ *arguments) error {
 
 // runRedo runs an earlier line, which replaces the redo in the history.
 func runRedo(ctx context.Context, s *shell, a *arguments) error {
+	if len(a.words) == 0 {
+		return nil // as in zkCli
+	}
 	current := len(s.history) - 1
 	i, err := strconv.Atoi(a.word(0))
 	if err != nil {

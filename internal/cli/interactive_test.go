@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -122,4 +123,33 @@ func TestTerminalAfterSIGTERM(t *testing.T) {
 	if stdout, _, _ := paddock(t.Context(), "-server", addr, "ls", "/"); stdout != "[a, zookeeper]\n" {
 		t.Errorf("ls: %q", stdout)
 	}
+}
+
+func TestTerminalSuspends(t *testing.T) {
+	const ctrlZ = "\x1a"
+	args := "-server " + serverWith(t, "create /alpha one")
+	p := sitDownAt(t, []string{"sh", "-mc", `"$@"; echo suspended; read word; echo "read $word"; fg`, "sh"}, args)
+	p.sees(" 0] ").types("get /al" + ctrlZ).sees("suspended")
+	p.types("this\r").sees("read this", " 0] get /al") // a raw terminal would not end the line at \r
+	p.types("\t").sees("pha").types("\r").sees("one\n", " 1] ").types(ctrlD).exits(exitOK)
+	// Without job control, as in a container, the shell continues.
+	sitDown(t, args).sees(" 0] ").types("get /al" + ctrlZ + "pha\r").sees("one\n")
+}
+
+// The keys of a recording of zkCli. There a second Tab opens a menu that takes the next Enter, and
+// Up arrived as text. Here each Enter runs a line.
+func TestTerminalRecording(t *testing.T) {
+	answers := [][]string{
+		{"Created /alpha\n", " 1] "}, {"Created /alphabet\n", " 2] "}, {"ls /alpha"}, {"alpha  alphabet"}, {"[]\n", " 3] "},
+		{"get  getAcl  getAllChildrenNumber  getEphemerals"}, {"getEphemerals"}, {"/zookeeper"}, {" 4] "},
+		{"get /zookeeper"}, {" 5] "}, {"Created /beta\n", " 6] "}, {"(search: alpha) "}, {"[]\n", " 7] "}, {"^C", " 7] "},
+		{"[alpha, alphabet, beta, zookeeper]\n", " 8] "},
+		{"0 - create /alpha 1\n", "5 - create /beta v\n6 - ls /alpha\n7 - ls /\n8 - history\n", " 9] "}, {"state:Closed"},
+	}
+	p := sitDown(t, "-server "+serverAddr(t)).sees(" 0] ")
+	for i, sent := range regexp.MustCompile(`<<sent b'(.*?)'>>`).FindAllStringSubmatch(recorded(t, "pty-interactive-tab-history.txt"), -1) {
+		keys, _ := strconv.Unquote(`"` + sent[1] + `"`)
+		p.types(keys).sees(answers[i]...)
+	}
+	p.exits(exitOK)
 }

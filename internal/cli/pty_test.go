@@ -47,9 +47,16 @@ type person struct {
 // sitDown starts the shell with the given arguments, and a home directory of its own.
 func sitDown(t *testing.T, args string, env ...string) *person {
 	t.Helper()
+	return sitDownAt(t, nil, args, env...)
+}
+
+// sitDownAt passes the shell's command line to the program parent.
+func sitDownAt(t *testing.T, parent []string, args string, env ...string) *person {
+	t.Helper()
+	words := append(parent, os.Args[0], "-test.run=^TestShellProcess$")
 	p := &person{t: t, ended: make(chan struct{})}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*servertest.Patience)
-	p.cmd = exec.CommandContext(ctx, os.Args[0], "-test.run=^TestShellProcess$")
+	p.cmd = exec.CommandContext(ctx, words[0], words[1:]...)
 	p.cmd.Env = append([]string{
 		beShell + "=" + args, "TERM=xterm", "HOME=" + t.TempDir(), "PATH=" + os.Getenv("PATH"), "GORACE=atexit_sleep_ms=0 halt_on_error=1",
 	}, env...)

@@ -134,7 +134,7 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 		return err
 	}
 	if path == "" {
-		return badf("a quota for the whole tree is not possible")
+		return badf("Path must not end with / character") // zkCli's words: the root cannot have a quota
 	}
 	if _, ok, err := s.c.Exists(ctx, path); err != nil {
 		return err

@@ -3,8 +3,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,9 +50,7 @@ func (s *shell) waitFor(ctx context.Context, watch <-chan zk.Event) error {
 func runLs(ctx context.Context, s *shell, a *arguments) error {
 	path := a.word(0)
 	if a.has('R') {
-		return s.walk(ctx, path, func(p string) error {
-			return s.answer(object{"path": p}, p)
-		})
+		return s.listSubtree(ctx, path, a.has('w') && s.fromStdin)
 	}
 	var watch <-chan zk.Event
 	names, stat, err := []string(nil), zk.Stat{}, error(nil)
@@ -66,6 +66,30 @@ func runLs(ctx context.Context, s *shell, a *arguments) error {
 		return err
 	}
 	return s.waitFor(ctx, watch)
+}
+
+// listSubtree is ls -R. With watch it watches, as zkCli does, the data of root and each list of children.
+func (s *shell) listSubtree(ctx context.Context, root string, watch bool) error {
+	if watch {
+		_, _, data, err := s.c.GetWatch(ctx, root)
+		if err = cmp.Or(err, s.waitFor(ctx, data), s.watchChildren(ctx, root)); err != nil {
+			return err
+		}
+	}
+	return s.walk(ctx, root, func(path string) (err error) {
+		if watch && path != root { // the walk has not yet read its children
+			err = s.watchChildren(ctx, path)
+		}
+		return cmp.Or(err, s.answer(object{"path": path}, path))
+	})
+}
+
+func (s *shell) watchChildren(ctx context.Context, path string) error {
+	_, _, watch, err := s.c.ChildrenWatch(ctx, path)
+	if errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrNoAuth) {
+		return nil // the walk skips or reports the znode
+	}
+	return cmp.Or(err, s.waitFor(ctx, watch))
 }
 
 func runGet(ctx context.Context, s *shell, a *arguments) error {
@@ -146,7 +170,7 @@ func runAllChildrenNumber(ctx context.Context, s *shell, a *arguments) error {
 
 func runEphemerals(ctx context.Context, s *shell, a *arguments) error {
 	if prefix := a.word(0); prefix != "" && prefix[0] != '/' {
-		return zk.CheckPath(prefix)
+		s.warn("Path must start with / character") // zkCli fails here, but scripts may rely on the empty list
 	}
 	paths, err := s.c.GetEphemerals(ctx, a.word(0))
 	if err != nil {

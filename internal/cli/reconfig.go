@@ -5,6 +5,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"os"
 	"strconv"
 	"strings"
 
@@ -14,11 +15,13 @@ import (
 )
 
 func checkReconfig(a *arguments) error {
-	whole := a.has('f') || a.has('m')
+	whole, some := a.has('f') || a.has('m'), a.has('a') || a.has('r')
 	switch {
 	case a.has('f') && a.has('m'):
-		return badf("-f and -m both name all members: use only one of them")
-	case whole == (a.has('a') || a.has('r')):
+		return badf("Can't use -file and -members together (conflicting non-incremental modes)")
+	case whole && some:
+		return badf("Can't use -file or -members together with -add or -remove (mixing incremental and non-incremental modes is not allowed)")
+	case !whole && !some:
 		return badf("Either all members (-f or -m), or some to add (-a) or to remove (-r)")
 	}
 	_, err := configVersion(a)
@@ -34,7 +37,7 @@ func configVersion(a *arguments) (int64, error) {
 	}
 	n, err := strconv.ParseInt(v, 16, 64)
 	if err != nil {
-		return 0, badf("-v argument must be a hexadecimal number")
+		return 0, badf("-v must be followed by a long (configuration version)")
 	}
 	return n, nil
 }
@@ -57,6 +60,9 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 		return members
 	}
 	if file, ok := a.values['f']; ok {
+		if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {
+			return badf("Error processing %s%[1]s (No such file or directory)", file) // zkCli names it twice
+		}
 		members, warnings, err := config.ReadMembers(file)
 		for _, w := range warnings {
 			s.warn("%s", w)

@@ -5,6 +5,7 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -67,6 +68,10 @@ func TestTLS(t *testing.T) {
 		" -Dzookeeper.ssl.trustStore.location=" + ca.TrustStore(certtest.JKS) + " -Dzookeeper.ssl.trustStore.passwordPath=" + password
 	file := "-client-configuration " + privateFile(t, strings.ReplaceAll(env, " -D", "\n"))
 	const id = "x509: CN=app"
+	// The shell sorts the identities.
+	want := regexp.MustCompile(`(?m)^(Auth scheme|x509|ip): .*\n`).FindAllString(recorded(t, "tls-whoami.txt"), -1)
+	whoami := pem + " -tls-keystore " + ca.Issue("localhost").KeyStore(certtest.PEM) + " whoami"
+	diff(t, succeed(t, "127.0.0.1:"+port, split(whoami)...), strings.Join(sorted(want), ""))
 	checkIdentities(t, "127.0.0.1:"+port, []whoAmI{
 		{"PEM", "", pem, exitOK, id, ""},
 		{"PKCS12", "", pkcs12 + password, exitOK, id, ""},

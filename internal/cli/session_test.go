@@ -10,6 +10,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paddock/internal/servertest"
+	"paddock/zk"
 )
 
 // lines runs the commands of stdin and returns what they printed and the status.
@@ -54,6 +57,9 @@ func TestLines(t *testing.T) {
 		{"addWatch -m persistent /in\nset /in 3\nremovewatches /in -p\nset /in 3\n",
 			"\nWATCHER::\n\nWatchedEvent state:SyncConnected type:NodeDataChanged path:/in zxid: N\n" +
 				"\nWATCHER::\n\nWatchedEvent state:SyncConnected type:PersistentWatchRemoved path:/in zxid: N\n", "", 0},
+		{"ls -R -w /in\ncreate /in/a/b\nset /in 3\n", "/in\n/in/a\n" +
+			"\nWATCHER::\n\nWatchedEvent state:SyncConnected type:NodeChildrenChanged path:/in/a zxid: N\n" +
+			"\nWATCHER::\n\nWatchedEvent state:SyncConnected type:NodeDataChanged path:/in zxid: N\n", "Created /in/a/b\n", 0},
 		{"removewatches /in\n", "", "KeeperErrorCode = No such watcher for /in\n", 1},
 		{"printwatches off\nprintwatches\nget -w /in\nset /in 4\nget /in\n", "printwatches is off\n3\n4\n", "", 0},
 	} {
@@ -186,5 +192,22 @@ func TestAddWatchAlone(t *testing.T) {
 	cancel()
 	if s := <-status; s != exitFailed || errOut.String() != "interrupted\n" {
 		t.Errorf("status %d, %q", s, errOut.String())
+	}
+}
+
+func TestManyWatches(t *testing.T) {
+	out := &signal{text: "path:/last", ready: make(chan struct{})}
+	s := &shell{out: newOutput(out)}
+	last, typed := make(chan zk.Event, 1), make(chan line)
+	s.watches = append(make([]<-chan zk.Event, 1<<16), last)
+	last <- zk.Event{Type: zk.EventDeleted, Path: "/last"}
+	go func() {
+		<-out.ready
+		close(typed)
+	}()
+	ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
+	defer cancel()
+	if l := s.next(ctx, typed); l.err != nil {
+		t.Error("the event was not printed")
 	}
 }

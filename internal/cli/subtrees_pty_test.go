@@ -7,12 +7,10 @@ package cli
 import (
 	"strings"
 	"testing"
-
-	"paddock/zktest"
 )
 
 func TestSubtreesOnTerminal(t *testing.T) {
-	addr := zktest.Start(t).Addr()
+	addr := serverAddr(t)
 	p := sitDown(t, "-server "+addr, `EDITOR=e() { test -t 0 && test -t 1 && echo editing && read text && echo "$text" >"$1"; }; e`)
 	p.sees(" 0] ").types("import testdata/app.json\r").sees("comparing [", "writing [", "100% 6/6 changes", "6 created")
 	p.sees(" 1] ").types("export /app\r").sees("reading 0 znodes", `"dataBase64"`)

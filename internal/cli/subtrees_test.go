@@ -51,7 +51,7 @@ func TestExportBetweenEnsembles(t *testing.T) {
 }
 
 func TestSubtreeWithEphemeral(t *testing.T) {
-	addr := zktest.Start(t).Addr()
+	addr := serverAddr(t)
 	succeed(t, addr, "create", "/a")
 	for command, want := range map[string]string{
 		"tree /a":                     `└── e \(ephemeral\)`,

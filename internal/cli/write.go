@@ -48,6 +48,7 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	if len(a.words) > 2 {
 		var err error
 		if acl, err = parseACL(a.words[2], s.warn); err != nil {
+			s.warn("%s", keeperCode(&zk.Error{Code: zk.ErrInvalidACL}))
 			return err
 		}
 	}

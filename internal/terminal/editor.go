@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package terminal reads lines from a person. golang.org/x/term edits and draws them; this
-// package binds Tab, Ctrl-R and Ctrl-C, and keeps a history. Between two lines it leaves the
+// package binds Tab, Ctrl-R, Ctrl-C and Ctrl-Z, and keeps a history. Between two lines it leaves the
 // terminal in its usual mode and reads nothing, so another program can use the terminal.
 // It never returns part of a line. A Screen is for programs that draw on the whole terminal.
 package terminal

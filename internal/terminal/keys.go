@@ -12,6 +12,7 @@ import (
 const (
 	ctrlC     = 0x03
 	ctrlR     = 0x12
+	ctrlZ     = 0x1a
 	backspace = 0x7f
 	shorten   = 0x1f // Backspace in a search. The library passes this key on.
 )
@@ -37,6 +38,9 @@ func (d device) Read(b []byte) (int, error) {
 		b[0] = shorten
 	case key < ' ' && key != ctrlR:
 		e.endSearch()
+	}
+	if b[0] == ctrlZ {
+		return 0, e.suspend()
 	}
 	if b[0] == ctrlC { // the library would take it for the end of input
 		e.discarded = true
