@@ -43,8 +43,9 @@ func deleteConfig(t *testing.T, s *servertest.Server) {
 	must(t, c.Delete(t.Context(), "/config/db", -1))
 	must(t, c.Delete(t.Context(), "/config", -1))
 	var text []byte
+	file, _ := audit.ClientFiles(s.DataDir)
 	servertest.Await(t, "the client log", func() bool {
-		text, _ = os.ReadFile(audit.ClientFile(s.DataDir).Path)
+		text, _ = os.ReadFile(file.Path)
 		return strings.Contains(string(text), `"digest:alice"}`+"\n")
 	})
 	if strings.Count(string(text), "\n") != 2 {
@@ -88,7 +89,8 @@ func TestHistoryNamesTheClientOfAnotherMember(t *testing.T) {
 	deleteConfig(t, follower)
 	const command = "history /config/db"
 	wantPast(t, leader.DataDir, command, 0, "*", "*", "*",
-		fmt.Sprintf("*op=delete path=/config/db session=* server=%d *", follower.ID), "paddock: warning: *--clients*")
+		fmt.Sprintf("*op=delete path=/config/db session=* server=%d *", follower.ID),
+		fmt.Sprintf("paddock: warning: *--clients* of server %d, *", follower.ID))
 	wantPast(t, leader.DataDir, command+" --clients "+follower.DataDir, 0, "*", "*", "*", "*op=delete * user=digest:alice *")
 }
 

@@ -5,8 +5,10 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
+	"time"
 
 	"paddock/internal/audit"
 	"paddock/internal/config"
@@ -73,13 +75,27 @@ func (o *serverLogs) clientLog(cfg *config.Config) *audit.ClientLog {
 	if !cfg.ClientLog {
 		return nil
 	}
-	w := logs.NewWriter(logs.NewLazyFile(audit.ClientFile(cfg.DataDir), func(err error) {
+	warn := func(err error) {
 		o.log.Warn("the client log cannot be written: paddock history will not name users", "err", err)
-	}))
-	w.SetFormat(logs.JSON)
-	w.SetLimit(clientQueue)
-	o.files = append(o.files, w)
-	return audit.NewClientLog(w)
+	}
+	queue := func(file io.Writer) *logs.Writer {
+		w := logs.NewWriter(file)
+		w.SetFormat(logs.JSON)
+		w.SetLimit(clientQueue)
+		o.files = append(o.files, w)
+		return w
+	}
+	main, busy := audit.ClientFiles(cfg.DataDir)
+	return audit.NewClientLog(queue(logs.NewLazyFile(main, warn)), queue(pacedWriter{logs.NewLazyFile(busy, warn)}))
+}
+
+// A pacedWriter pauses after each write. Lines then gather in the queue before it, and share the
+// system calls that open the file.
+type pacedWriter struct{ io.Writer }
+
+func (w pacedWriter) Write(p []byte) (int, error) {
+	defer time.Sleep(20 * time.Millisecond)
+	return w.Writer.Write(p)
 }
 
 func sameFile(a, b string) bool {

@@ -58,8 +58,8 @@ func TestSessionsFromOtherLogs(t *testing.T) {
 func TestClientLogNamesTheClientAtAZxid(t *testing.T) {
 	var b bytes.Buffer
 	ids := []proto.ClientInfo{{Scheme: "ip", User: "h"}, {Scheme: "sasl", User: "bob"}, {Scheme: "digest", User: "a\"\n"}}
-	NewClientLog(&b).Record(&proto.Txn{Session: 7, Zxid: 9}, "h:2", ids) // the newer file is read first
-	NewClientLog(&b).Record(&proto.Txn{Session: 7, Zxid: 5}, "h:1", ids[:1])
+	NewClientLog(&b, &b).Record(&proto.Txn{Session: 7, Zxid: 9}, "h:2", ids, 0) // the newer file is read first
+	NewClientLog(&b, &b).Record(&proto.Txn{Session: 7, Zxid: 5}, "h:1", ids[:1], 0)
 	b.WriteString(`{"time":"torn`)
 	var s Sessions
 	if n, err := s.Read(&b); n != 2 || err != nil {

@@ -4,11 +4,6 @@ package history
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 
 	"paddock/internal/audit"
 	"paddock/internal/inspect"
@@ -22,10 +17,12 @@ func (t *Tool) History(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	unnamed, incomplete := false, false
+	unnamed, incomplete := map[uint64]bool{}, false
 	err = t.files.Changes(ctx, t.Query, func(c past.Change) error {
 		client := sessions.Client(c.Session, c.Zxid)
-		unnamed = unnamed || c.Session != 0 && client == audit.Client{}
+		if c.Session != 0 && client == (audit.Client{}) {
+			unnamed[serverOf(c.Session)] = true
+		}
 		fields := []any{"time", inspect.Stamp(c.Time.UnixMilli()), "zxid", c.Zxid.String(), "op", c.Op, "path", c.Path}
 		return t.print(t.withDetails(withAuthor(fields, c, client), c)...)
 	}, func(g past.Gap) error {
@@ -34,8 +31,8 @@ func (t *Tool) History(ctx context.Context) error {
 		return t.print("time", inspect.Stamp(g.Before.Time.UnixMilli()), "zxid", g.Before.Zxid.String(), "op", "gap",
 			"after", g.After.Zxid.String())
 	})
-	if t.out.Flush(); err == nil && unnamed { // Run reports a failed write
-		t.files.Warn("the clients of some sessions are unknown: give --clients the .paddock.clients, audit log or log of their server")
+	if t.out.Flush(); err == nil && len(unnamed) > 0 { // Run reports a failed write
+		t.warnUnnamed(unnamed)
 	}
 	if err == nil && incomplete {
 		return ErrIncomplete
@@ -57,8 +54,8 @@ func withAuthor(fields []any, c past.Change, client audit.Client) []any {
 			fields = append(fields, f[0], f[1])
 		}
 	}
-	if c.Session != 0 { // its top byte is the id of the server that opened it
-		fields = append(fields, "session", proto.SessionID(c.Session).String(), "server", uint64(c.Session)>>56)
+	if c.Session != 0 {
+		fields = append(fields, "session", proto.SessionID(c.Session).String(), "server", serverOf(c.Session))
 	}
 	if !c.SessionStart.IsZero() {
 		fields = append(fields, "sessionStart", inspect.Stamp(c.SessionStart.UnixMilli()))
@@ -84,53 +81,4 @@ func (t *Tool) withDetails(fields []any, c past.Change) []any {
 		return append(fields, "aversion", c.Version, "acl", inspect.ACLList(c.ACL))
 	}
 	return fields
-}
-
-// readSessions reads the server's own logs of clients, if it has any, and those that the user has named.
-func (t *Tool) readSessions() (*audit.Sessions, error) {
-	sessions := new(audit.Sessions)
-	own := []string{clientFile(t.files.DataDir)}
-	if cfg := t.files.Config; cfg != nil && cfg.Logs.AuditFile.Path != "" {
-		own = append(own, cfg.Logs.AuditFile.Path)
-	}
-	for _, path := range own {
-		if _, err := readRotated(sessions, path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			t.files.Warn(err.Error())
-		}
-	}
-	for _, path := range t.Clients {
-		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			path = clientFile(path)
-		}
-		if n, err := readRotated(sessions, path); err != nil {
-			return nil, err
-		} else if n == 0 {
-			t.files.Warn(path + " has no line that names the client of a session")
-		}
-	}
-	return sessions, nil
-}
-
-func clientFile(dir string) string {
-	if filepath.Base(dir) == "version-2" {
-		dir = filepath.Join(dir, "..")
-	}
-	return audit.ClientFile(dir).Path
-}
-
-// readRotated reads path, path.1, path.2 and so on, and counts the lines that name a client.
-func readRotated(sessions *audit.Sessions, path string) (total int, err error) {
-	for i, name := 1, path; ; i, name = i+1, fmt.Sprintf("%s.%d", path, i) {
-		f, err := os.Open(name)
-		if i > 1 && errors.Is(err, fs.ErrNotExist) {
-			return total, nil
-		} else if err != nil {
-			return total, err
-		}
-		n, err := sessions.Read(f)
-		f.Close()
-		if total += n; err != nil {
-			return total, err
-		}
-	}
 }

@@ -12,14 +12,11 @@ import (
 	"paddock/proto"
 )
 
-// logWriter adds c to the client log at its first change, and when its identities are new.
-// It repeats the line each hour, since a connection may outlive the rotated files.
+// logWriter adds c to the client log, if t is a change and a line is due.
 func (c *Client) logWriter(ids []acl.ID, t *proto.Txn, now time.Duration) {
-	if len(ids) == 0 || c.loggedIDs == &ids[len(ids)-1] && now-c.loggedAt < time.Hour || !succeeded(t) {
-		return
+	if succeeded(t) && c.logged.Due(ids, now) {
+		c.srv.opt.ClientLog.Record(t, c.Peer, c.srv.opt.ACL.PublicNames(ids), now)
 	}
-	c.loggedIDs, c.loggedAt = &ids[len(ids)-1], now
-	c.srv.opt.ClientLog.Record(t, c.Peer, c.srv.opt.ACL.WhoAmI(ids))
 }
 
 // auditTxn records a transaction before it is applied to v. Only the server that has its

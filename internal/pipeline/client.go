@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paddock/internal/acl"
+	"paddock/internal/audit"
 	"paddock/internal/prepare"
 	"paddock/internal/query"
 	"paddock/internal/reply"
@@ -124,8 +125,7 @@ type Client struct {
 
 	receivedBefore atomic.Int64 // received at the last ResetStats
 
-	loggedIDs *acl.ID       // the last of the identities in its line of the client log; the applier's
-	loggedAt  time.Duration // of that line; the applier's
+	logged audit.Mark // in the client log; the applier's
 
 	wireIDs   []proto.ClientInfo // ids as a REQUEST has them; guarded by Pipeline.mu
 	wireIDsOf *acl.ID
