@@ -32,6 +32,7 @@ type Files struct {
 	Warn     func(string)   // receives the limits of an answer, each once; may be nil
 
 	warned []string
+	gaps   map[[2]uint64]bool // the results of digestShowsGap, each of which loads a tree
 }
 
 // Open opens a data directory, "DATADIR,DATALOGDIR", a backup, or the directories of a zoo.cfg.

@@ -36,9 +36,9 @@ func AtZxid(z proto.Zxid) Moment { return Moment{kind: byZxid, zxid: z} }
 // AtTime returns the moment after the transactions up to t, which counts in milliseconds.
 func AtTime(t time.Time) Moment { return Moment{kind: byTime, time: t} }
 
-// Before returns the moment before the transactions at m. It does not move the zero Moment.
+// Before returns the moment before the transactions at m. It moves neither the zero Moment nor zxid 0.
 func (m Moment) Before() Moment {
-	m.before = !m.IsLatest()
+	m.before = !m.IsLatest() && m != AtZxid(0)
 	return m
 }
 

@@ -123,6 +123,7 @@ func TestTimes(t *testing.T) {
 	s.log(4, 40, "-/a")
 	s.log(5, 30, "-/ab")
 	s.wantTree(second(5), "[]")
+	s.wantTree(AtZxid(0).Before(), "[]")
 	s.wantTree(second(20).Before(), "[/a]")
 	s.wantTree(second(20), "[/a /ab /c]")
 	s.wantTree(second(35), "the clock went back")
@@ -167,6 +168,30 @@ func TestEpochs(t *testing.T) {
 	}
 	if _, err := s.Tree(t.Context(), Moment{}); !errors.Is(err, errDigest) {
 		t.Errorf("a tree without /b: %v", err)
+	}
+}
+
+func TestLastLogOfAnEpochIsMissing(t *testing.T) {
+	for _, c := range []struct {
+		ops         []string
+		change, gap string
+	}{
+		{[]string{"+/c"}, "create /c", "0x100000001 0x200000001"},
+		{[]string{"-/b"}, "delete /b", "0x100000001 0x200000001"},
+		{[]string{"!", "+/c"}, "create /c", "0x200000001 0x200000002"}, // a failed write has no digest
+	} {
+		s := newStage(t, true)
+		s.log(0x100000001, 10, "+/a")
+		s.log(0x100000002, 20, "+/b")
+		for i, op := range c.ops {
+			s.log(0x200000001+proto.Zxid(i), 30, op)
+		}
+		s.wantChanges(Query{}, "create /a", "create /b", c.change)
+		s.remove("log.100000002")
+		s.wantChanges(Query{}, "create /a", c.gap, c.change)
+		if len(c.ops) == 1 {
+			s.wantTree(second(25), "do not cover")
+		}
 	}
 }
 

@@ -33,6 +33,8 @@ type walker struct {
 	ahead   []storage.File // snapshots that it has not passed
 	skipped bool           // it has left out the first logs
 	damaged error          // of a log since the last step
+	newLog  bool           // the next transaction is the first of its log
+	unsure  bool           // a log has begun an epoch, and no digest has shown since that nothing is missing
 }
 
 // walk calls each for the steps from the zero Point on. It skips the logs that end before
@@ -96,6 +98,7 @@ func (w *walker) run(logs []storage.File) error {
 func (w *walker) readLog(path string) error {
 	var t proto.Txn
 	var stopped error
+	w.newLog = true
 	_, err := storage.ScanLog(w.fs, path, func(e storage.Entry) (err error) {
 		if e.Zxid <= w.at.Zxid { // Apache's 3.8 can log transactions twice
 			return nil
@@ -104,7 +107,7 @@ func (w *walker) readLog(path string) error {
 			return &storage.CorruptError{File: path, Offset: e.Offset, What: "transaction " + e.Zxid.String(), Err: err}
 		}
 		if stopped = w.snapshotsBefore(pointOf(&t)); stopped == nil {
-			stopped = w.move(pointOf(&t), &t, !w.continuesWith(&t))
+			stopped = w.move(pointOf(&t), &t, !w.continuesWith(&t) || w.digestShowsGap(&t))
 		}
 		return stopped
 	}, nil)
@@ -125,10 +128,37 @@ func (w *walker) continuesWith(t *proto.Txn) bool {
 		return false
 	case last == 0:
 		return !w.skipped && (z.Epoch() == 1 || len(w.snapshots) > 0 && w.snapshots[0].Zxid == 0)
-	case t.Type == proto.OpCreateSession && w.at.hasDigest && pointOf(t).hasDigest:
-		return w.at.digest == t.Digest.Tree
 	}
+	w.unsure = w.unsure || w.newLog || t.Type == proto.OpCreateSession // the last is free to check
 	return true
+}
+
+// digestShowsGap reports whether the first digest of an epoch is not that of w.at and t.
+func (w *walker) digestShowsGap(t *proto.Txn) bool {
+	next := pointOf(t)
+	if !w.unsure || !w.at.hasDigest || !next.hasDigest || w.at.digest == next.digest {
+		return false
+	}
+	if t.Type == proto.OpCreateSession || next.failed {
+		return true
+	}
+	key := [2]uint64{w.at.digest, next.digest}
+	if gap, known := w.gaps[key]; known {
+		return gap
+	}
+	s, err := w.load(w.at, "")
+	if err != nil {
+		return false
+	}
+	defer s.Close()
+	tree := s.Tree.Write(nil)
+	defer tree.Close()
+	tree.Apply(t)
+	if w.gaps == nil {
+		w.gaps = map[[2]uint64]bool{}
+	}
+	w.gaps[key] = tree.View().Digest() != next.digest
+	return w.gaps[key]
 }
 
 // snapshotsBefore steps to the snapshots whose transactions are in no log. They came from
@@ -181,6 +211,7 @@ func (w *walker) move(to Point, t *proto.Txn, gap bool) error {
 		w.warn("%v", w.damaged)
 	}
 	from := w.at
+	w.newLog, w.unsure = false, w.unsure && !gap && to.failed && !to.hasDigest
 	if to.failed && !to.hasDigest && !gap {
 		to.hasDigest, to.digest = from.hasDigest, from.digest
 	}
