@@ -33,8 +33,8 @@ func (p *Plan) Apply(ctx context.Context) error {
 	}
 	advice := "run the command again to finish"
 	begun := w.done.Load() > 0 || errors.Is(err, zk.ErrConnectionLoss)
-	if begun && slices.ContainsFunc(p.jobs, func(j *job) bool { return j.create && len(j.interimACL) > len(j.acl) }) {
-		advice += ", and to remove your credentials from the ACLs of the new znodes"
+	if begun && slices.ContainsFunc(p.jobs, func(j *job) bool { return j.create && !slices.Equal(j.interimACL, j.acl) }) {
+		advice += " with the same login: the ACLs of new znodes still have your credentials, and may refuse creates"
 	}
 	return fmt.Errorf("stopped after %d of %d transactions: %w; %s", w.done.Load(), p.Transactions(), withRemedy(err), advice)
 }

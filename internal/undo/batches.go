@@ -3,6 +3,7 @@
 package undo
 
 import (
+	"context"
 	"time"
 
 	"paddock/internal/subtree"
@@ -23,7 +24,7 @@ type piece struct {
 }
 
 // schedule divides the jobs into transactions.
-func (p *Plan) schedule() error {
+func (p *Plan) schedule(ctx context.Context) error {
 	total := 0
 	for _, j := range p.jobs {
 		j.skips = max(0, j.behind-j.newChildren)
@@ -43,7 +44,10 @@ func (p *Plan) schedule() error {
 		}
 		pieces := j.whole().split(p.MaxRequest)
 		if len(pieces) > 1 && pieces[1].skips > 0 {
-			p.warn(warnSlowCount, j)
+			if err := p.guardCounter(ctx, j); err != nil {
+				return err
+			}
+			pieces = j.whole().split(p.MaxRequest) // the ACL may have grown
 		}
 		for _, next := range pieces {
 			if next.size() > room {

@@ -76,13 +76,10 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	opt.MaxRaise, opt.MaxRequest = cmp.Or(opt.MaxRaise, DefaultMaxRaise), cmp.Or(opt.MaxRequest, DefaultMaxRequest)
 	p := &Plan{Options: opt, c: c, target: t, warnings: map[string][]string{}}
 	defer p.Progress.Clear()
-	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.findNew} {
+	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.findNew, p.schedule} {
 		if err := step(ctx); err != nil {
 			return nil, withRemedy(err)
 		}
-	}
-	if err := p.schedule(); err != nil {
-		return nil, err
 	}
 	return p, nil
 }
@@ -164,7 +161,7 @@ func (p *Plan) compareExisting(j *job) {
 			p.warn(warnHiddenACL, j)
 		}
 	} else {
-		j.newACL = recreated && p.ids.widened(j.acl, j.have.ACL) // an earlier run stopped halfway
+		j.newACL = recreated && p.ids.unfinished(j.acl, j.have.ACL) // an earlier run stopped halfway
 		if !j.parentOnly && !(sameData && (sameACL || hidden || j.newACL)) {
 			p.warn(warnDiffers, j)
 		}

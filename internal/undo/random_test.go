@@ -27,6 +27,7 @@ type witness struct {
 	live     map[string]subtree.Node
 	last     map[string]subtree.Node // also of deleted znodes
 	counters map[string]int32        // the highest
+	guarded  map[string]bool         // created with an ACL that refuses creates
 }
 
 func counterOf(n subtree.Node) int32 { return (n.Stat.Cversion + n.Stat.NumChildren) / 2 }
@@ -99,6 +100,9 @@ func (w *witness) finish(target func() *Target) {
 	}}))
 	p, err := NewPlan(ctx, c, target(), opt)
 	w.must(err)
+	for _, j := range p.jobs {
+		w.guarded[j.path] = opt.MaxRequest < DefaultMaxRequest && j.skips > 0 && extends(j.interimACL, noCreate(j.acl))
+	}
 	left.Store(int64(w.rng.IntN(p.Transactions() + 1)))
 	if err := p.Apply(ctx); err != nil {
 		w.expectError(err, "canceled; run the command again")
@@ -122,6 +126,9 @@ func (w *witness) compare(want map[string]subtree.Node) {
 		if existed {
 			same = same && got.Stat.Czxid == old.Stat.Czxid && got.Stat.Version >= want.Stat.Version && got.Stat.Aversion >= want.Stat.Aversion
 		} else {
+			if w.guarded[path] {
+				want.Stat.Aversion = max(want.Stat.Aversion, 1)
+			}
 			same = same && (got.Data == nil) == (want.Data == nil) &&
 				got.Stat.Version == want.Stat.Version && got.Stat.Aversion == want.Stat.Aversion
 		}
@@ -140,7 +147,8 @@ func TestRandomHistories(t *testing.T) {
 	for round := range uint64(8) {
 		command := []string{"undo", "restore"}[round%2]
 		t.Run(command, func(t *testing.T) {
-			w := &witness{newSite(t), rand.New(rand.NewPCG(seed, round)), nil, map[string]subtree.Node{}, map[string]int32{}}
+			w := &witness{newSite(t), rand.New(rand.NewPCG(seed, round)), nil,
+				map[string]subtree.Node{}, map[string]int32{}, map[string]bool{}}
 			w.look()
 			w.change(w.rng.IntN(60))
 			w.do(create(w.root+"/first", ""))

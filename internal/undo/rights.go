@@ -4,6 +4,7 @@ package undo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,11 +17,25 @@ import (
 type identities []proto.ClientInfo
 
 // identify asks only if an ACL is not open, because servers before 3.7 lack whoAmI.
-func (p *Plan) identify(ctx context.Context) (err error) {
-	if slices.ContainsFunc(p.jobs, func(j *job) bool { return p.ids.perms(j.acl) != zk.PermAll }) {
+func (p *Plan) identify(ctx context.Context) error {
+	if slices.ContainsFunc(p.jobs, func(j *job) bool { return p.ids.perms(j.acl) != zk.PermAll || extends(j.have.ACL, noCreate(j.acl)) }) {
+		return p.whoAmI(ctx)
+	}
+	return nil
+}
+
+func (p *Plan) whoAmI(ctx context.Context) (err error) {
+	if p.ids == nil {
 		p.ids, err = p.c.WhoAmI(ctx)
 	}
+	if errors.Is(err, zk.ErrUnimplemented) {
+		return errors.New("ACLs and high sequence counters need a server of version 3.7 or later")
+	}
 	return err
+}
+
+func (ids identities) loggedIn() bool {
+	return slices.ContainsFunc(ids, func(id proto.ClientInfo) bool { return id.Scheme != "ip" })
 }
 
 func (ids identities) match(a zk.ACL) bool {
@@ -48,18 +63,59 @@ func (ids identities) widen(j *job) error {
 	if !j.create || j.needs()&^ids.perms(j.acl) == 0 {
 		return nil
 	}
-	if !slices.ContainsFunc(ids, func(id proto.ClientInfo) bool { return id.Scheme != "ip" }) {
+	if !ids.loggedIn() {
 		return fmt.Errorf("the ACL of %s does not let this session rebuild it: log in, for example with --auth digest:USER:PASSWORD", j.path)
 	}
-	j.interimACL = append(slices.Clip(j.acl), zk.ACL{Perms: zk.PermAll, Scheme: "auth"})
-	j.aclSets = max(j.aclSets, 1)
+	j.beginWith(j.acl)
 	return nil
 }
 
-// widened reports whether have is what widen makes of want.
-func (ids identities) widened(want, have []zk.ACL) bool {
+// beginWith gives a new znode acl and the session's credentials, until the last setACL.
+func (j *job) beginWith(acl []zk.ACL) {
+	j.interimACL, j.aclSets = append(slices.Clip(acl), zk.ACL{Perms: zk.PermAll, Scheme: "auth"}), max(j.aclSets, 1)
+}
+
+// guardCounter keeps other clients from creating children of a new znode while its counter takes
+// several transactions to rise. They would get old numbers. An existing znode is in use and stays open.
+func (p *Plan) guardCounter(ctx context.Context, j *job) error {
+	if j.create {
+		if err := p.whoAmI(ctx); err != nil {
+			return err
+		}
+		if !p.ids.loggedIn() {
+			return fmt.Errorf("%s must refuse other clients' creates while its sequence counter rises, which needs a login: "+
+				"add --auth digest:USER:PASSWORD with any new name, or --no-counters", j.path)
+		}
+		j.beginWith(noCreate(j.acl))
+	}
+	sharesLogin := func(a zk.ACL) bool { return a.Perms&zk.PermCreate != 0 && a.Scheme != "ip" && p.ids.match(a) }
+	if !extends(j.interimACL, noCreate(j.acl)) || slices.ContainsFunc(j.acl, sharesLogin) {
+		p.warn(warnSlowCount, j)
+	}
+	return nil
+}
+
+// noCreate returns acl without the permission to create. Like the server, it drops repeated entries.
+func noCreate(acl []zk.ACL) (closed []zk.ACL) {
+	for _, a := range acl {
+		if a.Perms &^= zk.PermCreate; !slices.Contains(closed, a) {
+			closed = append(closed, a)
+		}
+	}
+	return closed
+}
+
+func extends(acl, base []zk.ACL) bool {
+	return len(acl) > len(base) && slices.Equal(acl[:len(base)], base)
+}
+
+// unfinished reports whether have is what widen or guardCounter makes of want.
+func (ids identities) unfinished(want, have []zk.ACL) bool {
+	if !extends(have, want) {
+		want = noCreate(want)
+	}
 	foreign := func(a zk.ACL) bool { return a.Perms != zk.PermAll || !ids.match(a) }
-	return len(have) > len(want) && slices.Equal(have[:len(want)], want) && !slices.ContainsFunc(have[len(want):], foreign)
+	return extends(have, want) && !slices.ContainsFunc(have[len(want):], foreign)
 }
 
 // needs returns the permissions that the plan needs on a new znode.

@@ -49,7 +49,7 @@ func TestLargerThanOneRequest(t *testing.T) {
 	_, err := s.c.Multi(s.ctx, slices.Repeat(pair, 8000)...)
 	s.must(err)
 	s.do(remove(a+"/b"), remove(a))
-	s.apply(s.deleted(a, since), Options{}, warnSlowCount)
+	s.apply(s.deleted(a, since), Options{})
 	s.expect(a+"/b", large, 1)
 	if next := s.do(numbered(a)).Path; next < a+"/n-0000008001" {
 		t.Errorf("the next sequential znode is %s", next)
@@ -134,6 +134,47 @@ func TestRestoreSparesEphemerals(t *testing.T) {
 	s.expect(r+"/a", "live", 0)
 }
 
+// interrupt logs in anew, and applies the first transaction of a plan that changes an ACL meanwhile.
+func (s *site) interrupt(login string, target *Target, opt Options) {
+	ctx, cancel := context.WithCancel(s.ctx)
+	defer cancel()
+	s.c = s.connect(login, zk.WithHooks(zk.Hooks{Call: func(_ context.Context, op proto.OpCode, _ string) func(zk.CallInfo) {
+		if op == proto.OpMulti {
+			cancel()
+		}
+		return nil
+	}}))
+	s.expectError(s.plan(target, opt).Apply(ctx), "still have your credentials")
+}
+
+func TestNoOldNumberBetweenTransactions(t *testing.T) {
+	s := newSite(t)
+	a, small, app := s.root+"/a", Options{MaxRequest: 400}, s.connect("")
+	s.do(create(a, "queue"))
+	for range 10 {
+		s.do(remove(s.do(numbered(a)).Path))
+	}
+	since := s.now()
+	s.do(remove(a))
+	_, err := NewPlan(s.ctx, app, s.deleted(a, since), small)
+	s.expectError(err, "needs a login")
+
+	s.interrupt("bob:other", s.deleted(a, since), small)
+	if got, err := app.Async(s.ctx, numbered(a)).Wait(); !errors.Is(err, zk.ErrNoAuth) {
+		t.Fatalf("a create between two transactions: %q, %v", got.Path, err)
+	}
+	s.apply(s.deleted(a, since), small)
+	if got, err := app.Async(s.ctx, numbered(a)).Wait(); got.Path != a+"/n-0000000010" || !slices.Equal(s.read(a)[a].ACL, zk.OpenACL) {
+		t.Fatalf("a create afterwards: %q, %v; ACL %v", got.Path, err, s.read(a)[a].ACL)
+	}
+
+	// The counter has no guard if the application has created the znode again, or has the same login.
+	s.do(remove(a+"/n-0000000010"), remove(a), create(a, "queue"))
+	s.apply(s.at(a, since), small, warnSlowCount)
+	s.do(zk.SetACLOp(a, own(zk.PermAll), zk.AnyVersion), remove(a))
+	s.apply(s.deleted(a, since), small, warnSlowCount)
+}
+
 func TestRights(t *testing.T) {
 	s := newSite(t)
 	a, since := s.root+"/a", s.now()
@@ -150,15 +191,7 @@ func TestRights(t *testing.T) {
 	_, err = ann.SetACL(s.ctx, s.root, zk.OpenACL, 1)
 	s.must(err)
 
-	ctx, cancel := context.WithCancel(s.ctx)
-	defer cancel()
-	s.c = s.connect("bob:other", zk.WithHooks(zk.Hooks{Call: func(_ context.Context, op proto.OpCode, _ string) func(zk.CallInfo) {
-		if op == proto.OpMulti {
-			cancel()
-		}
-		return nil
-	}}))
-	s.expectError(s.plan(s.deleted(a, since), Options{MaxRequest: 400}).Apply(ctx), "remove your credentials")
+	s.interrupt("bob:other", s.deleted(a, since), Options{MaxRequest: 400})
 	if _, _, err := anonymous.Get(s.ctx, a); !errors.Is(err, zk.ErrNoAuth) {
 		t.Errorf("a read between two transactions: error %v", err)
 	}
