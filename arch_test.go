@@ -82,7 +82,7 @@ internal/undo: proto zk internal/past internal/progress internal/subtree interna
 internal/history: proto internal/audit internal/inspect internal/past internal/tree
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
 internal/backup: proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs
-cmd/paddock: internal/terminal internal/top internal/usage internal/security internal/shellenv internal/history internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra
+cmd/paddock: internal/terminal internal/top internal/usage internal/security internal/shellenv internal/history internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra github.com/spf13/pflag
 
 internal/testdns:
 internal/testlog:

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"paddock/internal/backup"
 	"paddock/internal/config"
@@ -74,17 +75,29 @@ func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 	if r.path != "" && len(args) == 0 && r.to == "" && len(r.admin) == 0 {
 		return r.checkWrite(cmd, r.path)
 	}
-	// If these were ignored, the command would replace all data.
-	for _, name := range []string{"path", "server", "dry-run", "keep-new", "no-versions", "no-counters", "max-raise", "max-request"} {
-		if cmd.Flags().Changed(name) {
-			return fmt.Errorf("--%s is for a subtree: use --path PATH, without --to, --admin or arguments", name)
-		}
+	if err := r.checkUnused(cmd.Flags()); err != nil {
+		return err
 	}
 	// The default of --from must not replace the data of some other server.
 	if len(args) > 0 || (r.to == "") == (len(r.admin) == 0) || !cmd.Flags().Changed("from") {
 		return errors.New("usage: " + cmd.UseLine())
 	}
 	return nil
+}
+
+// checkUnused refuses the flags that a whole restore would ignore. With --dry-run, that would replace all data.
+func (r *restoreFlags) checkUnused(flags *pflag.FlagSet) (err error) {
+	flags.Visit(func(f *pflag.Flag) {
+		forAdmin := f.Name == "auth" || f.Name == "client-configuration" || strings.HasPrefix(f.Name, "tls")
+		switch {
+		case err != nil, slices.Contains([]string{"from", "at", "to", "admin", "json"}, f.Name):
+		case !forAdmin:
+			err = fmt.Errorf("--%s is for a subtree: use --path PATH, without --to, --admin or arguments", f.Name)
+		case r.to != "":
+			err = fmt.Errorf("--%s is for --admin and --path: --to connects to no server", f.Name)
+		}
+	})
+	return err
 }
 
 func (r *restoreFlags) run(ctx context.Context) error {

@@ -5,11 +5,13 @@
 package main
 
 import (
+	"bytes"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"paddock/internal/certs/certtest"
 	"paddock/internal/servertest"
 	"paddock/zk"
 )
@@ -28,6 +30,31 @@ func TestDeletedConfigComesBack(t *testing.T) {
 	wantPast(t, from, undo, 0, "2 created, * in 2 transactions")
 	wantPast(t, from, "get /config/db --json", 0, `{*"version":1,*"aversion":1,*"ip:127.0.0.1:r"*"data":"dHdv"}`)
 	wantPast(t, from, "restore --path /config --at 0x2"+server, 1, "paddock: stopped after 0 of 2 *whom the ACL allows*")
+}
+
+func TestSubtreeFromABackupOverTLS(t *testing.T) {
+	t.Parallel()
+	old, dir := startServer(t, paddock("server")), t.TempDir()
+	deleteConfig(t, old)
+	wantPast(t, old.DataDir, "backup "+dir, 0, "backup=full *")
+	archive, err := paddock("backup", "--from", old.DataDir, "-").Output()
+	must(t, err)
+
+	ca := certtest.NewCA(t)
+	settings := ca.Keys("ssl.", ca.Issue("server"))
+	settings["client.portUnification"] = "true"
+	s := servertest.Start(t, servertest.Options{Command: paddock("server").Args, Settings: settings})
+	restore := "restore --path /config --server " + s.Addr() +
+		" --tls-keystore " + ca.Issue("operator").KeyStore(certtest.PEM) + " --tls-truststore " + ca.TrustStore(certtest.PEM)
+	wantPast(t, dir, restore+" --at 0x2", 0, "2 created, * in 1 transaction")
+	cmd := paddock(strings.Fields(restore + " --at 0x3 --from -")...)
+	cmd.Stdin = bytes.NewReader(archive)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	must(t, s.Stop())
+	wantPast(t, s.DataDir, "history /config/db --data", 0,
+		`* op=create *x509:*operator* data="one"`, `* op=setData *x509:*operator* version=1 * data="two"`)
 }
 
 func TestUndoOnATerminal(t *testing.T) {
@@ -70,6 +97,10 @@ func TestWrongCommandLinesOfUndo(t *testing.T) {
 		"restore --path /a --server h:1":       "give both",
 		"restore --from d --path /a --to e":    "--path is for a subtree",
 		"restore --from d --path= --admin h:1": "--path is for a subtree",
+		"restore --admin h:1 --kerberos":       "--kerberos is for a subtree",
+		"restore --admin h:1 --timeout 1s":     "--timeout is for a subtree",
+		"restore --from d --to e --tls":        "connects to no server",
+		"restore --from d --to e --auth a:b":   "connects to no server",
 		"restore --from d --admin h:1 -n":      "--dry-run is for a subtree",
 	} {
 		cmd, args, err := root().Find(strings.Fields(line))
