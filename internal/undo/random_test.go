@@ -100,16 +100,24 @@ func (w *witness) finish(target func() *Target) {
 	}}))
 	p, err := NewPlan(ctx, c, target(), opt)
 	w.must(err)
-	for _, j := range p.jobs {
-		w.guarded[j.path] = opt.MaxRequest < DefaultMaxRequest && j.skips > 0 && extends(j.interimACL, noCreate(j.acl))
-	}
+	w.noteGuards(p)
 	left.Store(int64(w.rng.IntN(p.Transactions() + 1)))
 	if err := p.Apply(ctx); err != nil {
 		w.expectError(err, "canceled; run the command again")
 	}
-	w.must(w.plan(target(), opt).Apply(w.ctx))
+	p = w.plan(target(), opt)
+	w.noteGuards(p)
+	w.must(p.Apply(w.ctx))
 	if n := w.plan(target(), opt).Transactions(); n != 0 {
 		w.Errorf("a third run takes %d transactions", n)
+	}
+}
+
+func (w *witness) noteGuards(p *Plan) {
+	for _, j := range p.jobs {
+		if j.create {
+			w.guarded[j.path] = p.MaxRequest < DefaultMaxRequest && j.skips > 0 && extends(j.interimACL, noCreate(j.acl))
+		}
 	}
 }
 
