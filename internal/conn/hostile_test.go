@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"paddock/internal/check"
+	"paddock/internal/servertest"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -37,12 +38,22 @@ func send(b []byte) func(net.Conn) { return func(nc net.Conn) { nc.Write(b) } }
 
 // TestHostileConnections: each of these peers is disconnected, and one line in the
 // log says what it was.
-func TestHostileConnections(t *testing.T) { inEachMode(t, testHostileConnections) }
-
-func testHostileConnections(t *testing.T, m mode) {
-	addr, log := m.start(t, nil)
-	n := moveIn(t, addr)
+func TestHostileConnections(t *testing.T) {
+	addrs, logs := map[mode]string{}, map[mode]*servertest.Log{}
+	for _, m := range modes {
+		addrs[m], logs[m] = m.start(t, nil)
+	}
 	before := heap()
+	inAllModesAtOnce(t, func(t *testing.T, m mode) { testHostileConnections(t, addrs[m], logs[m]) })
+	grown := heap() - before
+	t.Logf("the heap has grown by %d KiB", grown>>10)
+	if grown > 8<<20 {
+		t.Error("that is more than 8 MiB")
+	}
+}
+
+func testHostileConnections(t *testing.T, addr string, log *servertest.Log) {
+	n := moveIn(t, addr)
 	garbage := make([]byte, 1000)
 	rng := rand.NewChaCha8([32]byte{7})
 	rng.Read(garbage)
@@ -143,9 +154,6 @@ func testHostileConnections(t *testing.T, m mode) {
 		})
 	}
 	n.leave()
-	if grown := heap() - before; grown > 8<<20 {
-		t.Errorf("the heap has grown by %d KiB", grown>>10)
-	}
 }
 
 // ended waits until the server has closed its end.
@@ -293,10 +301,12 @@ func testSlowReader(t *testing.T, m mode) {
 
 // TestLeavesWithoutReading: a peer that ends its session, and does not read what it
 // asked for before, is disconnected when its session expires: the end is not heard behind that.
-func TestLeavesWithoutReading(t *testing.T) { inEachMode(t, testLeavesWithoutReading) }
+func TestLeavesWithoutReading(t *testing.T) {
+	t.Parallel()
+	inAllModesAtOnce(t, testLeavesWithoutReading)
+}
 
 func testLeavesWithoutReading(t *testing.T, m mode) {
-	t.Parallel()
 	addr, _ := m.start(t, nil)
 	call(t, dial(t, addr, 60000), proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 1000<<10), ACL: check.OpenACL})
 	const peers = 5

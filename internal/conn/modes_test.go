@@ -16,6 +16,7 @@ import (
 	"runtime/pprof"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -36,10 +37,22 @@ const (
 	loopTLS   mode = "loop and TLS"
 )
 
+var modes = []mode{inRounds, plainLoop, overTLS}
+
 func inEachMode(t *testing.T, test func(*testing.T, mode)) {
-	for _, m := range []mode{inRounds, plainLoop, overTLS} {
+	for _, m := range modes {
 		t.Run(string(m), func(t *testing.T) { test(t, m) })
 	}
+}
+
+// inAllModesAtOnce is for tests that mostly wait. Parallel subtests would wait in
+// turns, as many at a time as there are processors.
+func inAllModesAtOnce(t *testing.T, test func(*testing.T, mode)) {
+	var wg sync.WaitGroup
+	for _, m := range modes {
+		wg.Go(func() { t.Run(string(m), func(t *testing.T) { test(t, m) }) })
+	}
+	wg.Wait()
 }
 
 // tlsScheme marks the address of a server that speaks TLS.

@@ -14,10 +14,12 @@ import (
 
 // TestReadsSlowly: a client stays alive while it reads its replies. The server reads no
 // pings meanwhile, possibly for longer than the session timeout.
-func TestReadsSlowly(t *testing.T) { inEachMode(t, testReadsSlowly) }
+func TestReadsSlowly(t *testing.T) {
+	t.Parallel()
+	inAllModesAtOnce(t, testReadsSlowly)
+}
 
 func testReadsSlowly(t *testing.T, m mode) {
-	t.Parallel()
 	addr, _ := m.start(t, nil)
 	c := dial(t, addr, 60000)
 	call(t, c, proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 1000<<10), ACL: check.OpenACL})

@@ -16,6 +16,7 @@ import (
 // TestSessionsOutliveAStop: a server that was stopped for longer than sessions last,
 // as a virtual machine is when it moves, hears its clients before it ends any.
 func TestSessionsOutliveAStop(t *testing.T) {
+	t.Parallel()
 	const clients, timeout = 10, 2 * time.Second
 	srv := inRounds.startChild(t)
 	var all []*check.Conn

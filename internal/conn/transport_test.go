@@ -75,10 +75,12 @@ func testHalfClose(t *testing.T, m mode) {
 
 // TestEventsKeepNoSessionAlive: a write that the socket accepts at once is no sign
 // of life, also when a goroutine makes it.
-func TestEventsKeepNoSessionAlive(t *testing.T) { inEachMode(t, testEventsKeepNoSessionAlive) }
+func TestEventsKeepNoSessionAlive(t *testing.T) {
+	t.Parallel()
+	inAllModesAtOnce(t, testEventsKeepNoSessionAlive)
+}
 
 func testEventsKeepNoSessionAlive(t *testing.T, m mode) {
-	t.Parallel()
 	addr, log := m.start(t, nil)
 	writer, silent := dial(t, addr, 60000), dial(t, addr, 1000)
 	call(t, silent, proto.OpAddWatch, &proto.PathType{Path: "/", Type: proto.AddWatchPersistent})

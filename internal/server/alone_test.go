@@ -49,6 +49,7 @@ func TestCopiesOfAServerAlone(t *testing.T) {
 // Two of three have lost their disks and are started first: the last one does not
 // let them have its data removed.
 func TestDataOfTheLastServerStay(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, "ppp", "")
 	var paths []string
 	for i := range 3 { // elections

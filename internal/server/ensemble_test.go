@@ -431,6 +431,7 @@ func TestWordsWithoutALeader(t *testing.T) {
 
 // Clients that cannot be served in time are disconnected.
 func TestClientsAreDismissed(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, "ppp", "")
 	c.Start()
 	lead := c.Leader()
@@ -443,6 +444,7 @@ func TestClientsAreDismissed(t *testing.T) {
 }
 
 func TestReadOnlyWithoutALeader(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, "ppp", "readonlymode.enabled=true")
 	c.Start()
 	lead := c.Leader()

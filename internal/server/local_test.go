@@ -46,6 +46,7 @@ func (c *cluster) sessions(want int) {
 // ends them; the first ephemeral znode makes one global, and its expiry removes
 // the znode everywhere.
 func TestLocalSessions(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, "pppo", localSessions)
 	c.Start()
 	lead := c.Leader()
@@ -143,6 +144,7 @@ func TestLocalSessionsRefuse(t *testing.T) {
 // A client that allows read-only mode reads from a server without a quorum, gets errors for
 // writes, and later returns to the ensemble. A client with a global session keeps it.
 func TestReadOnlyClients(t *testing.T) {
+	t.Parallel()
 	for _, extra := range []string{"", localSessions} {
 		c := newCluster(t, "ppp", "readonlymode.enabled=true\n"+extra)
 		c.Start()

@@ -46,6 +46,7 @@ func (c *cluster) clients(sid int) (n int) {
 // An isolated follower disconnects a client, not at once, but in time for it to resume its
 // session on another server.
 func TestIsolatedFollowerDisconnectsInTime(t *testing.T) {
+	t.Parallel()
 	const timeout = 8 * time.Second
 	c, net := newPartitionable(t, "ppp", "maxSessionTimeout=60000")
 	c.Start(1, 2, 3)
@@ -106,6 +107,7 @@ func TestIsolatedFollowerDisconnectsInTime(t *testing.T) {
 // A leader that was deposed and does not know it shows old data; behind a sync
 // it shows none, and neither does a follower of it.
 func TestSyncIsABarrier(t *testing.T) {
+	t.Parallel()
 	c, net := newPartitionable(t, "ppppp", "maxSessionTimeout=60000")
 	// Servers 4 and 5 are slow to find out.
 	c.Extra = "maxSessionTimeout=60000\nsyncLimit=400"
