@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -252,9 +253,17 @@ type source struct {
 	fset      *token.FileSet
 }
 
-// sources parses every Go file of the module.
+// sources returns every Go file of the module. All tests share the syntax trees.
 func sources(t *testing.T) []source {
 	t.Helper()
+	all, err := parseSources()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.Clone(all)
+}
+
+var parseSources = sync.OnceValues(func() ([]source, error) {
 	var out []source
 	err := filepath.WalkDir(".", func(p string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -282,11 +291,8 @@ func sources(t *testing.T) []source {
 		out = append(out, source{path.Dir(p), path.Base(p), strings.HasSuffix(p, "_test.go"), string(text), f, fset})
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return out
-}
+	return out, err
+})
 
 // shipped leaves out tests and the modules of interop, compat, bench and release.
 func shipped(all []source) []source {
