@@ -27,6 +27,10 @@ const (
 	roundTime    = 100 * time.Millisecond
 	maxWeight    = 1 << 20
 
+	// Quiet rounds save up to so many samples for a burst, such as the events of one change.
+	// A weight that suits the burst would spoil the rates of the light load after it.
+	maxSaved = 10 * roundSamples
+
 	// Each loadBytes of a request count as one more request, both for its chance to be sampled
 	// and for its place in a sketch. Otherwise the byte rates would miss rare, large requests.
 	loadBytes = 2 << 10
@@ -44,6 +48,7 @@ type Recorder struct {
 	past       []*period // immutable, oldest first
 	roundBegan time.Duration
 	samples    int // in this round
+	saved      int
 }
 
 type period struct {
@@ -64,7 +69,7 @@ type Sample struct {
 
 // NewRecorder returns a Recorder that begins now.
 func NewRecorder(now time.Duration) *Recorder {
-	r := &Recorder{seed: maphash.MakeSeed(), current: &period{began: now}, roundBegan: now}
+	r := &Recorder{seed: maphash.MakeSeed(), current: &period{began: now}, roundBegan: now, saved: maxSaved / 2}
 	r.weight.Store(1)
 	return r
 }
@@ -116,7 +121,10 @@ func (r *Recorder) adapt(now time.Duration) {
 		return
 	}
 	excess := float64(r.samples) / roundSamples * float64(roundTime) / float64(max(took, time.Millisecond))
-	r.weight.Store(int64(min(max(1, math.Ceil(float64(r.weight.Load())*excess)), maxWeight)))
+	r.saved = min(max(0, r.saved+int(took*roundSamples/roundTime)-r.samples), maxSaved)
+	if weight := r.weight.Load(); weight > 1 || r.saved == 0 {
+		r.weight.Store(int64(min(max(1, math.Ceil(float64(weight)*excess)), maxWeight)))
+	}
 	r.roundBegan, r.samples = now, 0
 }
 

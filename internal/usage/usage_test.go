@@ -154,3 +154,17 @@ func BenchmarkReport(b *testing.B) {
 		Trim(r.Clients)
 	}
 }
+
+// One change can notify thousands of clients in a few milliseconds.
+func TestBurstsLeaveALightLoadExact(t *testing.T) {
+	l, paths := newLoad(), names(10)
+	for range 10 {
+		l.run(1_000_000, 10*time.Millisecond, func(int) (int64, string, int) { return 1, "/burst", 0 })
+		l.run(1000, 990*time.Millisecond, func(i int) (int64, string, int) { return 1, paths[i%10], 0 })
+	}
+	for _, row := range Orders[0].Top(l.Report(l.now).Paths, 11)[1:] {
+		if row.Requests != 99 || row.Error != 0 {
+			t.Errorf("%s has 99 requests a second, not %v ± %.0f", row.Name, row.Requests, row.Error)
+		}
+	}
+}
