@@ -70,11 +70,11 @@ zk: internal/sock jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 zk/recipes: proto zk
 internal/terminal: ; golang.org/x/term
-internal/top: internal/terminal internal/usage
+internal/status:
+internal/top: internal/status internal/terminal internal/usage
 internal/progress: ; golang.org/x/term
 internal/subtree: proto zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
-internal/status:
 internal/doctor: proto zk internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs

@@ -149,7 +149,8 @@ func (e *exam) checkPorts(s *server) {
 		}
 		if addr := hostPort(p.host, p.number); e.isHere(p.host) && e.probe(addr) == nil {
 			e.find(failure, "ports", s, "the server does not answer, but a process listens on %s, %s", p.name, addr).
-				advise("Find it with ss -ltnp. If it is another program, stop it or change the port. If it is another member, check myid.")
+				advise("Find it with ss -ltnp. If it is another program, stop it or change the port. If it is another member, check myid. " +
+					"If it is this server, it is starting, hangs or has too many connections: read its log.")
 		}
 	}
 }

@@ -126,10 +126,9 @@ func flush(f vfs.File, size, offset int) error {
 	return f.Datasync()
 }
 
-// checkMeanFlush judges the server's own measurement. Its names depend on the metrics provider.
+// checkMeanFlush judges the server's own measurement.
 func (e *exam) checkMeanFlush(s *server) {
-	m := s.metrics
-	n, ms := cmp.Or(m["cnt_fsynctime"], m["fsynctime_count"]), cmp.Or(m["sum_fsynctime"], m["fsynctime_sum"])
+	n, ms := s.metrics["cnt_fsynctime"], s.metrics["sum_fsynctime"]
 	if n >= flushes && ms/n > float64(slowFlush.Milliseconds()) {
 		e.find(warning, "disk", s, "the log's disk is slow: the server's %.0f flushes took %.0f ms on average", n, ms/n).
 			advise(adviceSlowDisk)

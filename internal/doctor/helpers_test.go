@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"paddock/internal/servertest"
+	"paddock/internal/status"
 	"paddock/internal/vfs"
 	"paddock/zk"
 )
@@ -135,7 +136,7 @@ func must(t testing.TB, err error) {
 const apachesWords = "4lw.commands.whitelist=conf,cons,hash,mntr,wchc,wchs"
 
 func options(settings ...string) servertest.Options {
-	opt := servertest.Options{Settings: pairs("preAllocSize=64\n"+strings.Join(settings, "\n"), "\n", "=")}
+	opt := servertest.Options{Settings: status.Pairs("preAllocSize=64\n"+strings.Join(settings, "\n"), "\n", "=")}
 	opt.Hooks.FS = goodDisk()
 	return opt
 }

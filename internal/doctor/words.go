@@ -7,13 +7,13 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
-	"net/netip"
 	"strconv"
 	"strings"
 	"time"
 
 	"paddock/internal/admin"
 	"paddock/internal/quorum"
+	"paddock/internal/status"
 	"paddock/proto"
 )
 
@@ -59,17 +59,6 @@ func (l *live) role() string {
 	return l.mode
 }
 
-// pairs splits text into items, and each item into a key and a value.
-func pairs(text, between, within string) map[string]string {
-	all := map[string]string{}
-	for item := range strings.SplitSeq(text, between) {
-		if key, value, ok := strings.Cut(item, within); ok {
-			all[key] = strings.TrimSpace(value)
-		}
-	}
-	return all
-}
-
 // number reads a decimal number, or a hexadecimal one after 0x. It returns 0 for anything else.
 func number(text string) int64 {
 	n, err := strconv.ParseInt(text, 0, 64)
@@ -80,7 +69,7 @@ func number(text string) int64 {
 }
 
 func (l *live) readSrvr(text string) error {
-	f := pairs(text, "\n", ": ")
+	f := status.Pairs(text, "\n", ": ")
 	if l.up = f["Mode"] != "" || strings.HasPrefix(text, notServing); !l.up {
 		return errNotServer
 	}
@@ -92,13 +81,13 @@ func (l *live) readSrvr(text string) error {
 }
 
 func (l *live) readRedy(text string) error {
-	l.notReady = pairs(text, "\n", ": ")["not ready"]
+	l.notReady = status.Pairs(text, "\n", ": ")["not ready"]
 	return nil
 }
 
 func (l *live) readConf(text string) error {
 	settings, members, _ := strings.Cut(text, "membership: \n")
-	f := pairs(settings, "\n", "=")
+	f := status.Pairs(settings, "\n", "=")
 	l.maxClientCnxns = int(number(f["maxClientCnxns"]))
 	return l.setMembers(number(f["serverId"]), members)
 }
@@ -116,7 +105,7 @@ func (l *live) setMembers(id int64, text string) error {
 
 func (l *live) readMntr(text string) error {
 	l.metrics = map[string]float64{}
-	for key, value := range pairs(text, "\n", "\t") {
+	for key, value := range status.Metrics(text) {
 		if n, err := strconv.ParseFloat(value, 64); err == nil {
 			l.metrics[strings.TrimPrefix(key, "zk_")] = n
 		}
@@ -125,7 +114,7 @@ func (l *live) readMntr(text string) error {
 }
 
 func (l *live) readHash(text string) error {
-	for zxid, digest := range pairs(text, "\n", ": ") {
+	for zxid, digest := range status.Pairs(text, "\n", ": ") {
 		l.addDigest(proto.Zxid(number("0x"+zxid)), uint64(number(digest)))
 	}
 	return nil
@@ -154,20 +143,10 @@ func (l *live) readDiag(text string) error {
 	return l.setMembers(d.ID, d.Members)
 }
 
-// readCons reads lines such as " /10.0.0.7:4242[1](queued=0,sid=0x1,est=1795230145569,lcxid=0x110)".
 func (l *live) readCons(text string) error {
-	for line := range strings.Lines(text) {
-		head, rest, _ := strings.Cut(strings.TrimSpace(line), "](")
-		f, end := pairs(strings.TrimSuffix(rest, ")"), ",", "="), strings.LastIndexByte(head, '[')
-		if f["sid"] == "" || end < 0 {
-			continue
-		}
+	for addr, f := range status.Clients(text) {
 		c := client{session: f["sid"], since: time.UnixMilli(number(f["est"]))}
-		_, c.Addr, _ = strings.Cut(head[:end], "/")
-		if addr, err := netip.ParseAddrPort(c.Addr); err == nil {
-			c.Addr = addr.String() // Java writes IPv6 in full
-		}
-		c.LastXid = int32(number(f["lcxid"]))
+		c.Addr, c.LastXid = addr, int32(number(f["lcxid"]))
 		l.clients = append(l.clients, c)
 	}
 	return nil

@@ -11,11 +11,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paddock/internal/status"
 )
 
 // apachesAnswers returns the recorded answers of a leader of Apache's 3.9.5, by word.
 func apachesAnswers(t testing.TB) map[string]string {
-	return pairs(read(t, "testdata/leader.txt"), "\n> ", "\n")
+	return status.Pairs(read(t, "testdata/leader.txt"), "\n> ", "\n")
 }
 
 // answering returns a clinic in which only zk2:2181 exists, and gives these answers.

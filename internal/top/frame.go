@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"paddock/internal/status"
 	"paddock/internal/usage"
 )
 
@@ -140,7 +141,7 @@ func (s *server) report(row *serverRow) (r usage.Report, err error) {
 	if err != nil {
 		return r, err
 	}
-	srvr := pairs(text, "\n", ": ")
+	srvr := status.Pairs(text, "\n", ": ")
 	if row.Mode = srvr["Mode"]; row.Mode == "" {
 		return r, errRefused
 	}

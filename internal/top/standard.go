@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/status"
 	"paddock/internal/usage"
 )
 
@@ -19,16 +20,6 @@ const maxListing = 10_000
 
 // fields are the named values in the answer to a word.
 type fields map[string]string
-
-func pairs(text, between, within string) fields {
-	f := fields{}
-	for pair := range strings.SplitSeq(text, between) {
-		if key, value, ok := strings.Cut(pair, within); ok {
-			f[key] = strings.TrimSpace(value)
-		}
-	}
-	return f
-}
 
 func (f fields) number(key string) usage.Value {
 	if v, err := strconv.ParseFloat(f[key], 64); err == nil {
@@ -62,7 +53,7 @@ func (s *server) standardReport(srvr fields, now time.Time) (report usage.Report
 		}
 		return text
 	}
-	r := reading{before: s.before, now: counters{now, map[string]usage.Value{}}, mntr: pairs(ask("mntr"), "\n", "\t")}
+	r := reading{before: s.before, now: counters{now, map[string]usage.Value{}}, mntr: status.Metrics(ask("mntr"))}
 	cons := ask("cons")
 	list := func(word, what string, n usage.Value) map[string][]string {
 		if n <= maxListing {
@@ -178,17 +169,13 @@ func (r *reading) holding(name string, watches, ephemerals int) usage.Row {
 	return row
 }
 
-// clients reads lines such as " /127.0.0.1:42480[1](queued=0,recved=4,sent=4,sid=0x1,…)". Their
-// latencies cover the connection's whole life, so they are left out.
+// clients leaves out the latencies of cons, because they cover a connection's whole life.
 func (r *reading) clients(cons string) (rows []usage.Row) {
-	for line := range strings.Lines(cons) {
-		peer, rest, _ := strings.Cut(line, "](")
-		f, end := pairs(rest, ",", "="), strings.LastIndex(peer, "[")
-		if id := f["sid"]; id != "" && end >= 0 {
-			row := r.holding(strings.TrimLeft(peer[:end], " /"), len(r.watches[id]), len(r.owners[id]))
-			row.Session, row.Requests = id, r.rate(row.Name+id, f.number("recved"))
-			rows = append(rows, row)
-		}
+	for addr, f := range status.Clients(cons) {
+		id := f["sid"]
+		row := r.holding(addr, len(r.watches[id]), len(r.owners[id]))
+		row.Session, row.Requests = id, r.rate(addr+id, fields(f).number("recved"))
+		rows = append(rows, row)
 	}
 	return rows
 }

@@ -72,6 +72,24 @@ func TestApache(t *testing.T) {
 		"- - - - - - 2 1 127.0.0.1:42480 0x1000018e72e0001") // its counters were reset
 }
 
+// The names are those of Apache's 3.9.5 with PrometheusMetricsProvider.
+func TestApacheWithPrometheus(t *testing.T) {
+	const mntr = "zk_readlatency_count\t2N\nzk_readlatency_sum\t1N\n" +
+		"zk_read_per_namespace_count{key=\"my_app\"}\t2N\nzk_read_per_namespace_sum{key=\"my_app\"}\t8N\n"
+	answers := apache(t)
+	s := answering(t, answers)
+	answers["mntr"] = strings.ReplaceAll(mntr, "N", ".0")
+	poll([]*server{s})
+	answers["mntr"] = strings.ReplaceAll(mntr, "N", "0.0")
+	r, _, err := s.standardReport(nil, s.before.at.Add(time.Second))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var f frame
+	f.sum([]usage.Report{r})
+	shows(t, f.lines(0), "18 0.5 - - - - - - (reads)", "18 - - 0 72 - - - /my_app/**")
+}
+
 func TestMissingFiguresAreExplained(t *testing.T) {
 	srvr, refused := apache(t)["srvr"], " is not executed because it is not in the whitelist.\n"
 	for want, answers := range map[string]map[string]string{
