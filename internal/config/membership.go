@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -374,7 +375,11 @@ func (l *loader) checkDistributed() {
 		_, listed = c.Ensemble.Seen.Member(id)
 	}
 	if id < 0 && !listed {
-		l.refuse(Origin{File: myid}, "", "", "the file is missing; it holds this server's id, the N of its server.N line")
+		reason := "the file is missing; it holds this server's id, the N of its server.N line"
+		if _, err := os.Stat(myid); errors.Is(err, os.ErrPermission) {
+			reason = plainOS(err)
+		}
+		l.refuse(Origin{File: myid}, "", "", reason)
 		return
 	}
 	if !listed {

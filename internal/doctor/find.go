@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -57,9 +58,13 @@ func (e *exam) addFile(file string) {
 	}
 	problems, _ := errors.AsType[config.Problems](err)
 	for _, p := range problems {
-		if filepath.Base(p.File) == "myid" {
+		switch {
+		case strings.Contains(p.Reason, fs.ErrPermission.Error()):
+			e.find(failure, "config", s, "%s", within(file, p.Error())).
+				advise("Run paddock doctor as the server's user. If you did, give that user access.")
+		case filepath.Base(p.File) == "myid":
 			e.find(failure, "myid", s, "%v", p).advise(adviceMyID)
-		} else {
+		default:
 			e.find(failure, "config", s, "%s", within(file, p.Error())).advise("Correct this, or paddock does not start.")
 		}
 	}
