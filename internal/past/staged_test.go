@@ -40,7 +40,7 @@ func newStage(t *testing.T, digests bool) *stage {
 }
 
 // log writes a transaction as a log of its own: "+/path" creates, "~/path" creates an
-// ephemeral znode, "-/path" deletes, "!" fails, "(" opens the session and ")" ends it.
+// ephemeral znode, "-/path" deletes, "1/path" sets version 1, "!" fails, "(" opens the session and ")" ends it.
 func (s *stage) log(z proto.Zxid, second int64, op string) {
 	t := &proto.Txn{Session: 7, Zxid: z, Time: second * 1000, Type: proto.OpCloseSession}
 	switch op[0] {
@@ -49,6 +49,8 @@ func (s *stage) log(z proto.Zxid, second int64, op string) {
 		t.Type, t.Body = proto.OpCreate, &proto.CreateTxn{Path: op[1:], ACL: acl, Ephemeral: op[0] == '~', ParentCversion: -1}
 	case '-':
 		t.Type, t.Body = proto.OpDelete, &proto.DeleteTxn{Path: op[1:]}
+	case '1', '2':
+		t.Type, t.Body = proto.OpSetData, &proto.SetDataTxn{Path: op[1:], Version: int32(op[0] - '0')}
 	case '!':
 		t.Type, t.Body = proto.OpError, &proto.ErrorTxn{Err: proto.ErrNoNode}
 	case '(':
@@ -193,6 +195,16 @@ func TestLastLogOfAnEpochIsMissing(t *testing.T) {
 			s.wantTree(second(25), "do not cover")
 		}
 	}
+}
+
+func TestMissingChangeIsOverwritten(t *testing.T) {
+	s := newStage(t, true)
+	s.log(0x100000001, 10, "+/a")
+	s.log(0x200000001, 20, "1/a")
+	s.log(0x300000001, 30, "2/a")
+	s.wantChanges(Query{}, "create /a", "setData /a", "setData /a")
+	s.remove("log.200000001")
+	s.wantChanges(Query{}, "create /a", "0x100000001 0x300000001", "setData /a")
 }
 
 // A znode that is deleted after its parent was written leaves no trace in a snapshot.

@@ -12,6 +12,7 @@ import (
 	"paddock/internal/replica"
 	"paddock/internal/storage"
 	"paddock/internal/tree"
+	"paddock/proto"
 )
 
 // A State is the tree, with its sessions, at one Point.
@@ -22,6 +23,20 @@ type State struct {
 
 // Close frees the tree.
 func (s *State) Close() { s.Tree.Close() }
+
+// leadsTo reports whether t, which has a digest, was made for this state. It changes the tree.
+func (s *State) leadsTo(t *proto.Txn) bool {
+	w := s.Tree.Write(nil)
+	defer w.Close()
+	// A setData removes earlier ones from the digest, but its version counts them.
+	if c := appendChanges(nil, t); len(c) > 0 && c[0].Op == SetData && c[0].Path != proto.ConfigPath {
+		if r := w.View().Find(c[0].Path); r != 0 && c[0].Version > 0 && c[0].Version != w.View().Stat(r).Version+1 {
+			return false
+		}
+	}
+	w.Apply(t)
+	return w.View().Digest() == t.Digest.Tree
+}
 
 // Tree returns the state at m. It takes as much memory as a server with that tree.
 func (f *Files) Tree(ctx context.Context, m Moment) (*State, error) {

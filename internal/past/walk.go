@@ -151,13 +151,10 @@ func (w *walker) digestShowsGap(t *proto.Txn) bool {
 		return false
 	}
 	defer s.Close()
-	tree := s.Tree.Write(nil)
-	defer tree.Close()
-	tree.Apply(t)
 	if w.gaps == nil {
 		w.gaps = map[[2]uint64]bool{}
 	}
-	w.gaps[key] = tree.View().Digest() != next.digest
+	w.gaps[key] = !s.leadsTo(t)
 	return w.gaps[key]
 }
 
