@@ -40,15 +40,24 @@ type Settings struct {
 	source *certs.Source // nil without TLS
 }
 
+// tlsFlag is the value of -tls. The help of pflag would show flag.BoolFunc as "boolFunc[=true]".
+type tlsFlag map[string]string
+
+func (tlsFlag) IsBoolFlag() bool { return true }
+func (tlsFlag) Type() string     { return "bool" }
+func (f tlsFlag) String() string { return strconv.FormatBool(f[secureProperty] == "true") }
+
+func (f tlsFlag) Set(v string) error {
+	on, err := strconv.ParseBool(v)
+	f[secureProperty] = strconv.FormatBool(on)
+	return err
+}
+
 // NewSettings defines the flags for TLS and -client-configuration in fs.
 func NewSettings(fs *flag.FlagSet) *Settings {
 	s := &Settings{flags: map[string]string{}}
 	fs.StringVar(&s.file, "client-configuration", "", "a `FILE` of zkCli's properties")
-	fs.BoolFunc("tls", "connect with TLS", func(v string) error {
-		on, err := strconv.ParseBool(v)
-		s.flags[secureProperty] = strconv.FormatBool(on)
-		return err
-	})
+	fs.Var(tlsFlag(s.flags), "tls", "connect with TLS")
 	for _, f := range storeFlags {
 		fs.Func(f.name, f.usage, func(v string) error {
 			s.flags[secureProperty], s.flags["zookeeper.ssl."+f.property] = "true", v
