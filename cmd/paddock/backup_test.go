@@ -100,8 +100,8 @@ func TestBackupWithoutAStall(t *testing.T) {
 	c, err := zk.Connect(t.Context(), s.Addr())
 	must(t, err)
 	defer c.Close()
-	idle := func() { time.Sleep(10 * time.Second) }
-	without := writeTimesDuring(t, c, idle)
+	idle := func() { time.Sleep(7 * time.Second) }
+	before := writeTimesDuring(t, c, idle)
 	with := writeTimesDuring(t, c, func() {
 		began := time.Now()
 		out, err := paddock("backup", "--from", s.DataDir, t.TempDir()).CombinedOutput()
@@ -109,13 +109,13 @@ func TestBackupWithoutAStall(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	without = append(without, writeTimesDuring(t, c, idle)...)
+	after := writeTimesDuring(t, c, idle)
 	p99 := func(name string, d []time.Duration) float64 {
 		slices.Sort(d)
 		t.Logf("%s a backup: %d writes, p50 %v, p99 %v, longest %v", name, len(d), d[len(d)/2], d[len(d)*99/100], d[len(d)-1])
 		return d[len(d)*99/100].Seconds()
 	}
-	ratio := p99("with", with) / p99("without", without)
+	ratio := p99("with", with) / min(p99("before", before), p99("after", after)) // noise must not pass the test
 	if t.Logf("the ratio of p99 is %.2f", ratio); ratio > 1.5 {
 		t.Error("want at most 1.5")
 	}
