@@ -57,7 +57,7 @@ internal/prepare: jute proto internal/acl internal/tree
 internal/reply: jute proto
 internal/query: internal/meter jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
 internal/pipeline: internal/usage internal/audit internal/meter jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
-internal/replica: proto internal/vfs internal/procs internal/storage internal/tree internal/pipeline
+internal/replica: proto internal/memlimit internal/vfs internal/procs internal/storage internal/tree internal/pipeline
 internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
@@ -77,8 +77,8 @@ internal/subtree: proto zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
 internal/doctor: proto zk internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
 internal/control: internal/config internal/server internal/storage internal/vfs
-internal/inspect: proto internal/replica internal/storage internal/tree internal/vfs
-internal/past: proto internal/shellenv internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
+internal/inspect: proto internal/memlimit internal/replica internal/storage internal/tree internal/vfs
+internal/past: proto internal/memlimit internal/shellenv internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
 internal/undo: proto zk internal/past internal/progress internal/subtree internal/tree
 internal/history: proto internal/audit internal/inspect internal/past internal/tree
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/memlimit"
 	"paddock/internal/past"
 	"paddock/internal/replica"
 	"paddock/internal/servertest"
@@ -89,7 +90,7 @@ func stateOf(t *testing.T, fsys vfs.FS, dir string, z proto.Zxid) string {
 	must(t, err)
 	loaded := tree.New()
 	defer loaded.Close()
-	_, _, err = replica.Inspect(src, z, loaded)
+	_, _, err = replica.Inspect(src, z, loaded, new(memlimit.Guard))
 	must(t, err)
 	v := loaded.View(0)
 	defer v.Close()

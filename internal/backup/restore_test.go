@@ -18,6 +18,7 @@ import (
 	"paddock/internal/adminhttp"
 	"paddock/internal/certs/certtest"
 	"paddock/internal/config"
+	"paddock/internal/memlimit"
 	"paddock/internal/past"
 	"paddock/internal/security"
 	"paddock/internal/servertest"
@@ -159,6 +160,14 @@ func TestRestoreBeforeDamage(t *testing.T) {
 	dir := recorded(t, "rolled-standalone")
 	damage(t, dir, "log.5e")
 	restoreDir(t, dir, past.AtZxid(0x50), t.TempDir())
+}
+
+func TestRestoreLeavesMemoryForTheServer(t *testing.T) {
+	from, to := &past.Files{DataDir: early(t)}, t.TempDir()
+	from.Memory.Available = func() int64 { return 30 << 20 }
+	if _, err := RestoreDir(t.Context(), from, past.Moment{}, to, to); err != memlimit.ErrLow || names(t, to) != "" {
+		t.Errorf("%v, with %q", err, names(t, to))
+	}
 }
 
 // endsWithFile is a context that has ended once a file exists.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/memlimit"
 	"paddock/internal/storage"
 	"paddock/internal/vfs"
 	"paddock/proto"
@@ -72,8 +73,8 @@ func (e *exam) checkFiles(s *server) {
 // checkData returns the last zxid of the files, or 0.
 func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) proto.Zxid {
 	level := warning // of damage that a start does not meet
-	last, err := e.checkTree(s)
-	if errors.Is(err, errMemory) {
+	last, err := e.checkTree(s, src)
+	if errors.Is(err, memlimit.ErrLow) {
 		level = failure
 		e.unchecked(s, err.Error(), "logs", "digests", "maxbuffer")
 	} else if err != nil {

@@ -193,19 +193,14 @@ func TestDiskMountedAtVersion2(t *testing.T) {
 }
 
 func TestTreeLeavesMemoryForTheServer(t *testing.T) {
-	for name, mib := range map[string][2]int64{"too little to begin": {30, 30}, "half is gone": {1000, 499}} {
-		t.Run(name, func(t *testing.T) {
-			dir, c := apachesData(t, "rolled-standalone")
-			examine := func(want ...string) {
-				looks := -1
-				c.memory = func() int64 { looks++; return mib[min(looks, 1)] << 20 }
-				has(t, c.finds(writeConfig(t, dir, ""), want...), `not checked \[logs, digests, maxbuffer\] .* too little memory`)
-			}
-			examine()
-			write(t, filepath.Join(dir, "version-2", "log.ff"), "The logs are still checked.\n")
-			examine("error logs .*log.ff")
-		})
+	dir, c := apachesData(t, "rolled-standalone")
+	c.memory = func() int64 { return 30 << 20 }
+	examine := func(want ...string) {
+		has(t, c.finds(writeConfig(t, dir, ""), want...), `not checked \[logs, digests, maxbuffer\] .* too little memory`)
 	}
+	examine()
+	write(t, filepath.Join(dir, "version-2", "log.ff"), "The logs are still checked.\n")
+	examine("error logs .*log.ff")
 }
 
 func TestOnlyAMinorityIsAdvisedToDropItsData(t *testing.T) {

@@ -9,16 +9,21 @@ import (
 	"io"
 	"time"
 
+	"paddock/internal/memlimit"
+	"paddock/internal/replica"
 	"paddock/internal/storage"
 	"paddock/internal/tree"
 	"paddock/proto"
 )
 
 // checkTree loads the tree as a start would, and returns the last zxid.
-func (e *exam) checkTree(s *server) (proto.Zxid, error) {
+func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 	t := tree.New()
 	defer t.Close()
-	rec, differs, err := e.loadTree(s, t)
+	rec, differs, err := replica.Inspect(src, storage.Latest, t, &memlimit.Guard{Available: e.memory})
+	if e.ctx.Err() != nil { // good files have seemed unreadable
+		return 0, e.ctx.Err()
+	}
 	e.checkUnused(s, rec, err == nil)
 	if err != nil {
 		return 0, err

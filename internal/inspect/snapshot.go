@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/memlimit"
 	"paddock/internal/replica"
 	"paddock/internal/tree"
 	"paddock/proto"
@@ -31,9 +32,9 @@ func (t *Tool) load(name string) (*state, error) {
 	if err != nil {
 		return s, err
 	}
-	rec, differs, err := replica.Inspect(src, t.At.orLatest(), s.tree)
+	rec, differs, err := replica.Inspect(src, t.At.orLatest(), s.tree, new(memlimit.Guard))
 	if err != nil {
-		s.partial = src.IsFile() && !t.At.set && s.tree.Shows() > 0
+		s.partial = src.IsFile() && !t.At.set && s.tree.Shows() > 0 && err != memlimit.ErrLow
 		return s, err
 	}
 	for _, f := range rec.Skipped {

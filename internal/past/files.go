@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"paddock/internal/config"
+	"paddock/internal/memlimit"
 	"paddock/internal/progress"
 	"paddock/internal/shellenv"
 	"paddock/internal/storage"
@@ -30,6 +31,7 @@ type Files struct {
 
 	Progress *progress.Line // may be nil
 	Warn     func(string)   // receives the limits of an answer, each once; may be nil
+	Memory   memlimit.Guard // of all that is loaded from the files
 
 	warned []string
 	gaps   map[[2]uint64]bool // the results of digestShowsGap, each of which loads a tree

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 
+	"paddock/internal/memlimit"
 	"paddock/internal/storage"
 	"paddock/internal/vfs"
 	"paddock/proto"
@@ -147,6 +148,9 @@ func (w *walker) digestShowsGap(t *proto.Txn) bool {
 		return gap
 	}
 	s, err := w.load(w.at, "")
+	if errors.Is(err, memlimit.ErrLow) {
+		w.warn("a gap before %s would go unnoticed: %v", t.Zxid, err)
+	}
 	if err != nil {
 		return false
 	}

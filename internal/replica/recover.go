@@ -57,16 +57,6 @@ func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Re
 	return rec, nil
 }
 
-// Inspect fills t from files that a server may be using, as storage.Source.Load does. If the
-// tree differs from the digests in the files, differs holds log attributes that say where.
-func Inspect(src *storage.Source, until proto.Zxid, t *tree.Tree) (rec storage.Recovered, differs []any, err error) {
-	s := &sink{Loader: t.Load()}
-	defer s.Close()
-	rec, err = src.Load(s, until)
-	s.Done(max(rec.LastZxid, rec.ContentZxid))
-	return rec, s.differs, err
-}
-
 // sink fills a tree during recovery and checks digests. It begins at the zxid where the
 // snapshot ended, since until then the tree may be ahead of the log. A tree from a leader may
 // be ahead of its own zxid too, so only a difference that lasts counts.

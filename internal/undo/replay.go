@@ -58,7 +58,7 @@ func newReplay(ctx context.Context, files *past.Files, root string, m past.Momen
 	defer v.Close()
 	r := &replay{files: files, root: root, znodes: map[string]*znode{}, deleted: map[string]int32{}, known: state.Zxid}
 	r.load(v, v.Find("/"), "/", nil)
-	return r, nil
+	return r, files.Memory.Err()
 }
 
 func (r *replay) follows(at string, owner int64) bool {
@@ -68,7 +68,7 @@ func (r *replay) follows(at string, owner int64) bool {
 
 func (r *replay) load(v tree.View, ref tree.Ref, at string, parent *znode) {
 	st := v.Persisted(ref)
-	if !r.follows(at, st.EphemeralOwner) {
+	if !r.follows(at, st.EphemeralOwner) || r.files.Memory.Check() != nil {
 		return
 	}
 	z := &znode{at, parent, bytes.Clone(v.Data(ref)), v.ACL(ref), st.Czxid, st.EphemeralOwner, st.Version, st.Aversion, st.Cversion}
@@ -96,7 +96,7 @@ func (r *replay) run(ctx context.Context, deleted func(past.Change, *znode)) err
 			r.deleted[c.Path] = max(r.deleted[c.Path], z.counter)
 			deleted(c, z)
 		}
-		return nil
+		return r.files.Memory.Check()
 	}, func(g past.Gap) error {
 		if r.gap == nil {
 			r.gap = &g
