@@ -37,25 +37,47 @@ func (r *run) readEnd(dir string) (end, error) {
 		return end{}, err
 	}
 	logs, err := src.Logs()
-	e := end{zxid: s.latest(storage.Latest), files: s}
-	if err != nil || len(logs) == 0 {
-		return e, err
+	if err != nil || len(logs)+len(s.snapshots) == 0 {
+		return end{zxid: none}, err
 	}
-	if e.zxid == none {
-		return e, fmt.Errorf("%s has logs but no snapshot: back up into a new directory", dir)
+	r.Progress.Start("checking the backup", 0, "bytes")
+	e, err := s.checkedEnd(logs)
+	if damage, ok := errors.AsType[*storage.CorruptError](err); ok {
+		damage.Hint = adviceNewDir
+	}
+	return e, err
+}
+
+const adviceNewDir = "back up into a new directory"
+
+// checkedEnd returns the end of a backup if its logs lead there from its newest snapshot.
+// Otherwise nothing that a run adds could be restored.
+func (s *survey) checkedEnd(logs []storage.File) (end, error) {
+	base := none
+	for _, f := range s.snapshots {
+		if f.Usable {
+			base = f.Zxid
+		}
+	}
+	if base == none {
+		return end{}, errors.New("the backup has no whole snapshot: " + adviceNewDir)
+	}
+	if err := s.scan(logs, base, storage.Latest); err != nil {
+		return end{}, err
+	}
+	e := end{zxid: s.latest(storage.Latest), files: s}
+	if _, after := s.leadingTo(e.zxid); after > base {
+		return end{}, fmt.Errorf("the backup has lost transactions between %s and %s: %s", base, after+1, adviceNewDir)
 	}
 	for _, f := range logs {
 		if f.Zxid > e.zxid {
+			return end{}, fmt.Errorf("%s has no transaction: remove it", f.Path)
+		}
+		if f.Zxid > base {
 			e.logBytes += f.Size
 		}
 	}
-	newest := logs[len(logs)-1]
-	r.Progress.Start("checking the backup", newest.Size, "bytes")
-	if err = s.scan(logs, newest.Zxid, storage.Latest); err == nil && len(s.parts) == 0 {
-		err = fmt.Errorf("%s has no transaction: remove it", newest.Path)
-	}
-	e.zxid = s.latest(storage.Latest)
-	return e, err
+	return e, nil
 }
 
 // isIn reports whether the server's files s are known to pass through the end of the backup. The zxid alone

@@ -21,6 +21,8 @@ import (
 	"paddock/internal/vfs"
 )
 
+const patience = 10 * time.Second
+
 // Admin names the admin servers of one ensemble, or that of a single server.
 type Admin struct {
 	Servers       []string                      // HOST:PORT, or URLs, which may have the path of admin.commandURL
@@ -34,6 +36,10 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to Adm
 	if err != nil {
 		return Restored{}, err
 	}
+	urls, failures := to.serving(ctx, urls)
+	if len(urls) == 0 {
+		return Restored{}, failures
+	}
 	dir, err := os.MkdirTemp("", "paddock-restore-")
 	if err != nil {
 		return Restored{}, err
@@ -44,7 +50,6 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to Adm
 		return r, err
 	}
 	defer from.Progress.Clear()
-	var failures error
 	for _, u := range urls {
 		tryNext, err := to.post(&pacer{FS: vfs.OS, ctx: ctx, fast: true, line: from.Progress}, u, path)
 		if err == nil {
@@ -70,10 +75,45 @@ func (a Admin) urls() (urls []*url.URL, err error) {
 		if err != nil || u.Host == "" || u.Scheme != scheme && u.Scheme != "https" {
 			return nil, fmt.Errorf("%q is neither HOST:PORT nor an %s URL", s, scheme)
 		}
-		u.Path = cmp.Or(strings.TrimSuffix(u.Path, "/"), "/commands") + "/restore"
+		u.Path = cmp.Or(strings.TrimSuffix(u.Path, "/"), "/commands")
 		urls = append(urls, u)
 	}
 	return urls, nil
+}
+
+// serving returns the servers that serve, and the errors of the others. It returns none if one is
+// Apache's: that would replace only its own tree, even as a follower, and report success.
+func (a Admin) serving(ctx context.Context, all []*url.URL) (urls []*url.URL, failures error) {
+	for _, u := range all {
+		switch version, err := a.version(ctx, u); {
+		case err != nil:
+			failures = errors.Join(failures, fmt.Errorf("%s: %w", u.Host, err))
+		case !strings.Contains(version, "-paddock-"):
+			return nil, fmt.Errorf("%s is not paddock, so nothing was changed: stop the servers and use --to", u.Host)
+		default:
+			urls = append(urls, u)
+		}
+	}
+	return urls, failures
+}
+
+func (a Admin) version(ctx context.Context, u *url.URL) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.JoinPath("server_stats").String(), nil)
+	if err != nil {
+		return "", err
+	}
+	res, err := a.transport(u.Hostname()).RoundTrip(req)
+	if err != nil {
+		return "", err
+	}
+	defer res.Body.Close()
+	answer, err := decodeAnswer(res, "server_stats")
+	if err == nil && answer.Error != "" {
+		err = errors.New(answer.Error)
+	}
+	return answer.Version, err
 }
 
 // post sends a snapshot. tryNext reports that this server has restored nothing, and another may lead.
@@ -83,7 +123,7 @@ func (a Admin) post(fsys *pacer, u *url.URL, path string) (tryNext bool, err err
 		return false, err
 	}
 	defer f.Close()
-	req, err := http.NewRequestWithContext(fsys.ctx, http.MethodPost, u.String(), f)
+	req, err := http.NewRequestWithContext(fsys.ctx, http.MethodPost, u.JoinPath("restore").String(), f)
 	if err != nil {
 		return false, err
 	}
@@ -105,7 +145,6 @@ func (a Admin) post(fsys *pacer, u *url.URL, path string) (tryNext bool, err err
 }
 
 func (a Admin) transport(host string) *http.Transport {
-	const patience = 10 * time.Second
 	t := &http.Transport{
 		DialContext: (&net.Dialer{Timeout: patience}).DialContext, DisableKeepAlives: true,
 		TLSHandshakeTimeout: patience, ExpectContinueTimeout: patience,
@@ -125,10 +164,19 @@ var advice = map[int]string{
 	http.StatusServiceUnavailable: "admin.restore.enabled is false",
 }
 
+type adminAnswer struct{ Command, Error, Version string }
+
+func decodeAnswer(res *http.Response, command string) (a adminAnswer, err error) {
+	if json.NewDecoder(io.LimitReader(res.Body, 64<<10)).Decode(&a) != nil || a.Command != command {
+		err = fmt.Errorf("%s, but not from an admin server", res.Status)
+	}
+	return a, err
+}
+
 func readAnswer(res *http.Response) (tryNext bool, err error) {
-	var answer struct{ Command, Error string }
-	if json.NewDecoder(io.LimitReader(res.Body, 64<<10)).Decode(&answer) != nil || answer.Command != "restore" {
-		return false, fmt.Errorf("%s, but not from an admin server", res.Status)
+	answer, err := decodeAnswer(res, "restore")
+	if err != nil {
+		return false, err
 	}
 	switch code := res.StatusCode; {
 	case code == http.StatusOK && answer.Error == "":

@@ -165,12 +165,18 @@ func (p *plan) addLogs(parts []part) {
 
 // worthCopying reports whether a snapshot saves a restore more bytes of log than its own size. That
 // bounds the time of a restore, and at most doubles what an increment adds.
+//
+// A snapshot after an election is always worth it: zxids do not show that the last log of an epoch is missing.
 func worthCopying(f storage.File, have end, parts []part) bool {
 	saved := have.logBytes
 	for _, q := range parts {
-		if q.last <= f.Zxid {
-			saved += q.to - q.from
+		if q.last > f.Zxid {
+			break
 		}
+		if q.first.Epoch() != have.zxid.Epoch() {
+			return true
+		}
+		saved += q.to - q.from
 	}
 	return saved > f.Size
 }

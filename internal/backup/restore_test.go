@@ -9,7 +9,10 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -117,6 +120,37 @@ func TestSingleServersBackupFillsAnEnsemble(t *testing.T) {
 	e.Start(1, 2)
 	e.Leader()
 	wantChildren(t, "kept", e.Servers[:2]...)
+}
+
+func TestRestoredMembersStartInAnyOrder(t *testing.T) {
+	e, from := servertest.NewEnsemble(t, "ppp", settings()), recorded(t, "trunc-after")
+	for _, s := range e.Servers {
+		restoreDir(t, from, past.AtZxid(0x100000001), s.DataDir)
+	}
+	e.Start(2, 3)
+	if z := create(t, e.Server(e.Leader()), "/new"); z.Epoch() <= epochsSkipped {
+		t.Errorf("the first write is %s", z)
+	}
+	e.Start(1)
+	e.Leader()
+	wantChildren(t, "new", e.Servers...)
+}
+
+func TestOnlineRefusesApachesServer(t *testing.T) {
+	apache := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			t.Error("Apache's server got the snapshot")
+		}
+		fmt.Fprintf(w, `{"version": "3.9.5-0, built on 2026-01-01 00:00 UTC", "command": %q, "error": null}`, path.Base(r.URL.Path))
+	}))
+	defer apache.Close()
+	s := servertest.Start(t, settings())
+	create(t, s, "/kept")
+	for _, servers := range [][]string{{apache.URL}, {startAdmin(t, s), apache.URL}} {
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, Admin{Servers: servers, Authorization: "ip"})
+		wantError(t, err, "not paddock")
+	}
+	wantChildren(t, "kept", s)
 }
 
 func TestOnlineNeedsRights(t *testing.T) {

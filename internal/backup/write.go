@@ -84,7 +84,7 @@ func writeArchive(out io.Writer, files []*file) error {
 	return w.Close()
 }
 
-var fileName = regexp.MustCompile(`^(log|snapshot)\.[0-9a-f]+(\.\w+)*$`)
+var fileName = regexp.MustCompile(`^(log|snapshot)\.(0|[1-9a-f][0-9a-f]{0,15})(\.\w+)*$`)
 
 // Unpack writes the files of archives from ToStream into dir. The archives follow each other in r.
 func Unpack(ctx context.Context, fsys vfs.FS, r io.Reader, dir string, line *progress.Line) error {
@@ -109,12 +109,17 @@ func unpackOne(fsys vfs.FS, archive *tar.Reader, dir string) error {
 		switch {
 		case err == io.EOF:
 			return nil
+		case errors.Is(err, tar.ErrHeader):
+			return errors.New("it is damaged or not a tar archive (decompress a compressed one first)")
 		case err != nil:
 			return err
 		case head.Typeflag != tar.TypeReg || !fileName.MatchString(head.Name):
 			return fmt.Errorf("%q is not a file of a backup", head.Name)
 		}
 		f, err := fsys.OpenFile(filepath.Join(dir, head.Name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, private)
+		if errors.Is(err, os.ErrExist) {
+			return fmt.Errorf("two archives have %s: give one full backup, and those that continue it", head.Name)
+		}
 		if err != nil {
 			return err
 		}
