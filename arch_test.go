@@ -124,7 +124,7 @@ var fileOrder = map[string]string{
 		node.go oracle.go locate.go sync.go replace.go receive.go leadership.go
 		measure.go send.go listen.go role.go requests.go loop.go
 		driver.go health.go observers.go handover.go restore.go`,
-	"internal/replica": `flush.go keeper.go recover.go backup.go single.go restore.go`,
+	"internal/replica": `flush.go keeper.go recover.go inspect.go backup.go single.go restore.go`,
 }
 
 // noClock lists the packages that get the time from their callers and never read a clock.
