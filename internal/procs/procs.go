@@ -33,7 +33,9 @@ var state struct {
 // if the environment sets GOMAXPROCS or the system does not report CPU time.
 //
 // Code that sizes something by GOMAXPROCS must read it before Follow starts.
-func Follow(ctx context.Context) {
+func Follow(ctx context.Context) { follow(ctx, cpuTime) }
+
+func follow(ctx context.Context, cpuTime func() (time.Duration, bool)) {
 	before, ok := cpuTime()
 	if !ok || os.Getenv("GOMAXPROCS") != "" {
 		return

@@ -5,7 +5,6 @@ package procs
 import (
 	"context"
 	"runtime"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -104,12 +103,17 @@ func TestFollow(t *testing.T) {
 	if most < 2 || most > smallMachine {
 		t.Skipf("%d processors", most)
 	}
-	if _, ok := cpuTime(); !ok {
-		t.Skip("the system does not tell")
+	// The load is simulated, since a busy machine gives a spinning test only a part of a core.
+	var loadedSince atomic.Pointer[time.Time]
+	used := func() (time.Duration, bool) {
+		if since := loadedSince.Load(); since != nil {
+			return time.Since(*since), true
+		}
+		return 0, true
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
-	go func() { defer close(ended); Follow(ctx) }()
+	go func() { defer close(ended); follow(ctx, used) }()
 	until := func(what string, ok func(n int) bool) {
 		t.Helper()
 		for deadline := time.Now().Add(time.Minute); !ok(runtime.GOMAXPROCS(0)); time.Sleep(window / 10) {
@@ -129,21 +133,29 @@ func TestFollow(t *testing.T) {
 	other()
 	until("busy no longer", func(n int) bool { return n == 1 })
 
-	var stop atomic.Bool
-	var work sync.WaitGroup
-	for range most {
-		work.Go(func() {
-			for !stop.Load() {
-			}
-		})
-	}
+	loadedSince.Store(new(time.Now()))
 	until("loaded", func(n int) bool { return n > 1 })
-	stop.Store(true)
-	work.Wait()
 	cancel()
 	<-ended
 	if n := runtime.GOMAXPROCS(0); n != most {
 		t.Errorf("%d processors after the end, want %d", n, most)
 	}
 	Busy()()
+}
+
+func TestCPUTime(t *testing.T) {
+	began := time.Now()
+	before, ok := cpuTime()
+	if !ok {
+		t.Skip("the system does not report it")
+	}
+	const work = 100 * time.Millisecond
+	for now := before; now-before < work; now, _ = cpuTime() {
+		if time.Since(began) > time.Minute {
+			t.Fatalf("a minute of spinning counts as %v", now-before)
+		}
+	}
+	if took := time.Since(began); took < work/2 {
+		t.Errorf("%v of spinning count as %v", took, work)
+	}
 }
