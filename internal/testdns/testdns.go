@@ -16,16 +16,20 @@ import (
 
 const typeA, typeSRV = 1, 33
 
+// A zone has the data of records, by type.
+type zone map[byte][][]byte
+
 // A returns a resolver with these IPv4 addresses.
 func A(addrs ...string) *net.Resolver {
 	var records [][]byte
 	for _, addr := range addrs {
 		records = append(records, net.ParseIP(addr).To4())
 	}
-	return resolver(typeA, records)
+	return resolver(zone{typeA: records})
 }
 
-// SRV returns a resolver with an SRV record for each "name:port".
+// SRV returns a resolver with an SRV record for each "name:port". Every name has the address
+// 127.0.0.1, since the hosts file of Windows lacks localhost.
 func SRV(targets ...string) *net.Resolver {
 	var records [][]byte
 	for _, target := range targets {
@@ -37,19 +41,19 @@ func SRV(targets ...string) *net.Resolver {
 		}
 		records = append(records, append(r, 0))
 	}
-	return resolver(typeSRV, records)
+	return resolver(zone{typeSRV: records, typeA: {{127, 0, 0, 1}}})
 }
 
-func resolver(typ byte, records [][]byte) *net.Resolver {
+func resolver(z zone) *net.Resolver {
 	return &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		ours, theirs := net.Pipe()
-		go answer(theirs, typ, records)
+		go answer(theirs, z)
 		return ours, nil
 	}}
 }
 
 // answer answers one question, as over TCP.
-func answer(conn net.Conn, typ byte, records [][]byte) {
+func answer(conn net.Conn, z zone) {
 	defer conn.Close()
 	var size [2]byte
 	io.ReadFull(conn, size[:])
@@ -58,9 +62,8 @@ func answer(conn net.Conn, typ byte, records [][]byte) {
 		return
 	}
 	question := query[12 : 12+bytes.IndexByte(query[12:], 0)+5] // name, type, class
-	if question[len(question)-3] != typ {
-		records = nil
-	}
+	typ := question[len(question)-3]
+	records := z[typ]
 	b := append([]byte{0, 0, query[0], query[1], 0x81, 0x80, 0, 1, 0, byte(len(records)), 0, 0, 0, 0}, question...)
 	for _, r := range records {
 		b = append(b, 0xc0, 12, 0, typ, 0, 1, 0, 0, 0, 60, 0, byte(len(r)))
