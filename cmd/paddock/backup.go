@@ -5,6 +5,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
@@ -50,10 +51,10 @@ The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
 		Args: b.check,
 		RunE: func(cmd *cobra.Command, args []string) error { return plainInterrupt(b.run(cmd.Context(), args[0])) },
 	}
-	var tls flag.FlagSet
-	b.from, b.settings = fromFlag(cmd), cli.NewSettings(&tls)
+	var secure flag.FlagSet
+	b.from, b.settings = fromFlag(cmd), cli.NewSettings(&secure)
 	f := cmd.Flags()
-	f.AddGoFlagSet(&tls)
+	f.AddGoFlagSet(&secure)
 	f.StringVar(&b.server, "server", "", "the client port of the member that has these files, as `HOST:PORT` (default: from zoo.cfg)")
 	f.BoolVar(&b.Uncommitted, "uncommitted", false, "copy a stopped member's whole log, though its end may not be committed")
 	f.BoolVar(&b.Newest, "newest", false, "leave out the history before the server's newest snapshot")
@@ -131,15 +132,25 @@ func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (string, e
 	if cfg := files.Config; cfg != nil && secure != nil {
 		addr = cmp.Or(addr, cfg.Secure.Addr, cfg.ClientAddr)
 	} else if cfg != nil {
-		addr = cmp.Or(addr, cfg.ClientAddr)
+		if addr = cmp.Or(addr, cfg.ClientAddr); addr == "" && cfg.Secure.Addr != "" {
+			return "", errors.New("it has only a TLS port: give --tls-truststore and --tls-keystore")
+		}
 	}
 	if addr == "" {
 		return "", errors.New("name its client port with --server")
 	}
-	if addr[0] == ':' {
-		addr = "localhost" + addr
+	const timeout = 10 * time.Second
+	if addr[0] != ':' {
+		return askWord(ctx, addr, "srvr", secure, timeout)
 	}
-	return askWord(ctx, addr, "srvr", secure, 10*time.Second)
+	text, err := askWord(ctx, "localhost"+addr, "srvr", secure, timeout)
+	if cfg := files.Config; cfg != nil && errors.As(err, new(*tls.CertificateVerificationError)) {
+		// Few certificates name localhost. Most have the host of the member's own line.
+		if own, ok := cfg.Ensemble.Members.Member(cfg.Ensemble.ServerID); ok {
+			return askWord(ctx, "localhost"+addr, "srvr", func(string) *tls.Config { return secure(own.Addrs[0].Host) }, timeout)
+		}
+	}
+	return text, err
 }
 
 // claimDir creates dir, and keeps servers, backups and restores off it until unlock is called.
