@@ -73,6 +73,11 @@ func TestBackupAndRestoreOnATerminal(t *testing.T) {
 		t.Fatal(screen)
 	}
 
+	cmd = paddock(cmd.Args[2:]...)
+	if p, screen := showingProgress(t, cmd, "checking logs"); p.Wait(t) != 0 || !strings.HasPrefix(screen.String(), "\rchecking the") {
+		t.Fatalf("the second run shows %q", screen)
+	}
+
 	cmd = paddock("restore", "--from", "-", "--to", to)
 	cmd.Env = append(os.Environ(), "TMPDIR="+temp)
 	_, err := cmd.StdinPipe() // stays silent

@@ -42,7 +42,8 @@ func (r *run) committed(dir string) (proto.Zxid, error) {
 }
 
 func notLogged(z proto.Zxid) error {
-	return fmt.Errorf("%w, %s: are they those of another server, or of an observer with syncEnabled=false?", errNotLogged, z)
+	return fmt.Errorf("%w, %s: are they those of another server, or of an observer with syncEnabled=false? "+
+		"If the logs are elsewhere, write DATADIR,DATALOGDIR", errNotLogged, z)
 }
 
 // applied returns the last zxid that the server has applied. After an election it may be the new epoch with the counter 0.

@@ -28,6 +28,7 @@ type end struct {
 }
 
 func (r *run) readEnd(dir string) (end, error) {
+	r.Progress.Start("checking the backup", 0, "bytes")
 	src, err := storage.OpenSource(r.pace, dir, "")
 	if err != nil {
 		return end{}, err
@@ -40,7 +41,6 @@ func (r *run) readEnd(dir string) (end, error) {
 	if err != nil || len(logs)+len(s.snapshots) == 0 {
 		return end{zxid: none}, err
 	}
-	r.Progress.Start("checking the backup", 0, "bytes")
 	e, err := s.checkedEnd(logs)
 	if damage, ok := errors.AsType[*storage.CorruptError](err); ok {
 		damage.Hint = adviceNewDir

@@ -84,6 +84,9 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 		err = syncLog(r.FS, s.parts[len(s.parts)-1].path)
 	case limit != storage.Latest && limit.Counter() != 0 && last != limit:
 		err = notLogged(limit)
+	case last != limit && !s.hasLogs && r.LogDir == "" && s.hasLogged():
+		err = fmt.Errorf("%s has no logs, but its snapshots show that the server wrote some: "+
+			"name its zoo.cfg or DATADIR,DATALOGDIR with --from", r.DataDir)
 	}
 	return s, last, err
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"paddock/internal/past"
@@ -33,6 +34,41 @@ func TestBrokenBackupIsNotContinued(t *testing.T) {
 			_, err := ToDir(t.Context(), ofDir(source), dir)
 			wantError(t, err, "back up into a new directory")
 		})
+	}
+}
+
+func TestLogsInAnotherDirectory(t *testing.T) {
+	opt := settings()
+	opt.Settings["dataLogDir"] = t.TempDir()
+	s, dir := servertest.Start(t, opt), t.TempDir()
+	backUp(t, ofServer(s), dir) // a new server has no logs anywhere
+	c := connect(t, s)
+	servertest.Await(t, "two more snapshots", func() bool {
+		_, err := c.Set(t.Context(), "/", nil, -1)
+		must(t, err)
+		return strings.Count(names(t, filepath.Join(s.DataDir, versionDir)), " snapshot.") >= 2
+	})
+	apaches := recorded(t, "rolled-standalone", "log.1", "log.f", "log.21", "log.31", "log.44", "log.53", "log.5e")
+	for _, source := range []string{s.DataDir, apaches} {
+		_, err := ToDir(t.Context(), ofDir(source), dir)
+		wantError(t, err, "DATADIR,DATALOGDIR")
+	}
+	both := ofServer(s)
+	both.LogDir = opt.Settings["dataLogDir"]
+	if r := backUp(t, both, dir); r.Full || r.Last != c.LastZxid() {
+		t.Errorf("%+v, want an increment up to %s", r, c.LastZxid())
+	}
+}
+
+func TestRestoredServerHasNoLogs(t *testing.T) {
+	s := servertest.Start(t, settings())
+	to := Admin{Authorization: "ip", Servers: []string{startAdmin(t, s)}}
+	for _, from := range []string{early(t), recorded(t, "rolled-standalone")} {
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to)
+		must(t, err)
+		dir := t.TempDir()
+		backUp(t, ofServer(s), dir)
+		wantState(t, dir, s.DataDir, storage.Latest)
 	}
 }
 

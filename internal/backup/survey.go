@@ -108,12 +108,27 @@ func (s *survey) leadingTo(z proto.Zxid) (parts []part, after proto.Zxid) {
 	return parts, z
 }
 
+// hasLogged reports whether the server got from one snapshot to the next by writes. A restore names its snapshot
+// above all changes in it. The first snapshot with data in an epoch proves nothing: it may be a copy, or a leader's.
+func (s *survey) hasLogged() bool {
+	for i, f := range s.snapshots[1:] {
+		if before := s.snapshots[i].Zxid; before.Counter() == 0 || before.Epoch() != f.Zxid.Epoch() || before == f.Zxid {
+			continue
+		}
+		if facts, err := readSnapshot(s.fs, f); err == nil && facts.changed >= f.Zxid {
+			return true
+		}
+	}
+	return false
+}
+
 // snapshotFacts are what reading a snapshot yields without building its tree.
 type snapshotFacts struct {
 	storage.SnapshotInfo
-	size  int64
-	shows proto.Zxid // the last transaction in it
-	sum   int64      // of the znodes' stats, whatever their order
+	size    int64
+	shows   proto.Zxid // the last transaction in it
+	changed proto.Zxid // the last one in the stat of a znode
+	sum     int64      // of the znodes' stats, whatever their order
 }
 
 // readSnapshot checks a snapshot file.
@@ -126,7 +141,7 @@ func readSnapshot(fsys vfs.FS, f storage.File) (snapshotFacts, error) {
 	if facts.SnapshotInfo, err = storage.ReadSnapshot(fsys, f.Path, storage.AnyLength, &facts); err != nil {
 		return facts, err
 	}
-	if facts.size, facts.shows = before.Size, max(facts.shows, facts.LastZxid); facts.Digest != nil {
+	if facts.size, facts.shows = before.Size, max(facts.shows, facts.changed, facts.LastZxid); facts.Digest != nil {
 		facts.shows = max(facts.shows, facts.Digest.Zxid)
 	}
 	after, err := fsys.Stat(f.Path)
@@ -141,7 +156,7 @@ func (*snapshotFacts) LoadACL(int64, []proto.ACL) {}
 
 func (f *snapshotFacts) LoadNode(path, _ []byte, _ int64, st *proto.StatPersisted) error {
 	if string(path) != proto.ConfigPath { // it changes without a transaction
-		f.shows = max(f.shows, st.Mzxid, st.Pzxid)
+		f.changed = max(f.changed, st.Mzxid, st.Pzxid)
 		f.sum += st.Ctime*int64(st.Czxid) + st.Mtime*int64(st.Mzxid) + int64(st.Pzxid)
 	}
 	return nil
