@@ -34,7 +34,7 @@ type Files struct {
 	Memory   memlimit.Guard // of all that is loaded from the files
 
 	warned []string
-	gaps   map[[2]uint64]bool // the results of digestShowsGap, each of which loads a tree
+	gaps   map[[2]Point]bool // the results of digestShowsGap, each of which loads a tree
 }
 
 // Open opens a data directory, "DATADIR,DATALOGDIR", a backup, or the directories of a zoo.cfg.

@@ -197,6 +197,21 @@ func TestLastLogOfAnEpochIsMissing(t *testing.T) {
 	}
 }
 
+// The snapshot is that of a new ensemble, or of a restore.
+func TestFirstLogAfterASnapshotIsMissing(t *testing.T) {
+	for _, base := range []proto.Zxid{0, 0x100000005} {
+		s := newStage(t, true)
+		s.remove("snapshot.0")
+		s.snapshot(base, 5)
+		s.log(0x200000001, 10, "+/a")
+		s.log(0x300000001, 30, "(")
+		s.wantChanges(Query{Since: second(7)}, "create /a")
+		s.remove("log.200000001")
+		s.wantChanges(Query{Since: second(7)}, base.String()+" 0x300000001")
+		s.wantTree(second(20), "do not cover")
+	}
+}
+
 func TestMissingChangeIsOverwritten(t *testing.T) {
 	s := newStage(t, true)
 	s.log(0x100000001, 10, "+/a")

@@ -128,6 +128,7 @@ func (w *walker) continuesWith(t *proto.Txn) bool {
 	case z.Counter() != 1 || w.damaged != nil:
 		return false
 	case last == 0:
+		w.unsure = z.Epoch() > 1
 		return !w.skipped && (z.Epoch() == 1 || len(w.snapshots) > 0 && w.snapshots[0].Zxid == 0)
 	}
 	w.unsure = w.unsure || w.newLog || t.Type == proto.OpCreateSession // the last is free to check
@@ -137,13 +138,16 @@ func (w *walker) continuesWith(t *proto.Txn) bool {
 // digestShowsGap reports whether the first digest of an epoch is not that of w.at and t.
 func (w *walker) digestShowsGap(t *proto.Txn) bool {
 	next := pointOf(t)
-	if !w.unsure || !w.at.hasDigest || !next.hasDigest || w.at.digest == next.digest {
+	switch {
+	case !w.unsure || !next.hasDigest:
 		return false
-	}
-	if t.Type == proto.OpCreateSession || next.failed {
+	case !w.at.logged: // a snapshot, whose digest is known only from its tree
+	case !w.at.hasDigest || w.at.digest == next.digest:
+		return false
+	case t.Type == proto.OpCreateSession || next.failed:
 		return true
 	}
-	key := [2]uint64{w.at.digest, next.digest}
+	key := [2]Point{w.at, next}
 	if gap, known := w.gaps[key]; known {
 		return gap
 	}
@@ -156,7 +160,7 @@ func (w *walker) digestShowsGap(t *proto.Txn) bool {
 	}
 	defer s.Close()
 	if w.gaps == nil {
-		w.gaps = map[[2]uint64]bool{}
+		w.gaps = map[[2]Point]bool{}
 	}
 	w.gaps[key] = !s.leadsTo(t)
 	return w.gaps[key]
