@@ -90,7 +90,7 @@ internal/testlog:
 internal/testport:
 internal/testnet: internal/sock
 internal/servertest/process:
-internal/servertest: internal/testlog internal/config internal/server internal/servertest/process internal/testnet internal/testport
+internal/servertest: internal/sock internal/testlog internal/config internal/server internal/servertest/process internal/testnet internal/testport
 zktest/internal/setup: internal/server
 zktest: proto zk zktest/internal/setup internal/pipeline internal/server internal/servertest internal/testnet internal/vfs
 zktest/secure: zktest zktest/internal/setup internal/security

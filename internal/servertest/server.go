@@ -18,11 +18,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 	"unicode/utf16"
 
 	"paddock/internal/config"
 	"paddock/internal/server"
 	"paddock/internal/servertest/process"
+	"paddock/internal/sock"
 	"paddock/internal/testnet"
 )
 
@@ -129,8 +131,13 @@ func (s *Server) launch() (err error) {
 		s.host = s.Net.Host(s.ID)
 		hooks.Net = s.host
 	}
-	s.local, err = open(src, hooks)
-	return err
+	// A child process between its fork and its exec may still hold the sockets of the last run.
+	for pause := time.Millisecond; ; pause *= 2 {
+		if s.local, err = open(src, hooks); pause > 2*time.Second || !errors.Is(err, sock.ErrAddrInUse) {
+			return err
+		}
+		time.Sleep(pause)
+	}
 }
 
 func (s *Server) ownSettings() map[string]string {

@@ -9,8 +9,6 @@ import (
 	"net"
 	"sync"
 	"time"
-
-	"paddock/internal/sock"
 )
 
 // reserve returns a port that the system chooses. A connection on that port stays open until
@@ -40,20 +38,14 @@ func (n *Network) reserve() (int, error) {
 	return addr.Port, nil
 }
 
-// expose opens the socket of a port in memory. It tries for a while: a child process that
-// is just starting may still hold the previous socket.
+// expose opens the socket of a port in memory.
 func (n *Network) expose(port int) (net.Listener, error) {
-	for pause := time.Millisecond; ; pause *= 2 {
-		ln, err := net.ListenTCP("tcp", loopback(port))
-		if err == nil {
-			n.relays.Go(func() { n.accept(ln, port) })
-			return ln, nil
-		}
-		if pause > 2*time.Second || !errors.Is(err, sock.ErrAddrInUse) {
-			return nil, err
-		}
-		time.Sleep(pause)
+	ln, err := net.ListenTCP("tcp", loopback(port))
+	if err != nil {
+		return nil, err
 	}
+	n.relays.Go(func() { n.accept(ln, port) })
+	return ln, nil
 }
 
 func resetSocket(tcp *net.TCPConn) {

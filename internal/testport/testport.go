@@ -44,11 +44,24 @@ func Free(t testing.TB) int {
 	for range each {
 		next = next%(each-1) + 1
 		port := claim.Addr().(*net.TCPAddr).Port + next
-		if ln, err := listen(port); err == nil {
-			ln.Close()
+		if isFree(port) {
 			return port
 		}
 	}
 	t.Fatal("no free port")
 	return 0
+}
+
+func isFree(port int) bool {
+	ln, err := listen(port)
+	if err != nil {
+		return false
+	}
+	ln.Close()
+	// A child process between its fork and its exec keeps the socket open.
+	c, err := net.Dial("tcp", ln.Addr().String())
+	if err == nil {
+		c.Close()
+	}
+	return err != nil
 }
