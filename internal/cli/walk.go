@@ -45,6 +45,23 @@ func (s *shell) walk(ctx context.Context, path string, visit func(string) error)
 	})
 }
 
+// allPaths returns root and the paths below it, parents first, and shows its progress.
+func (s *shell) allPaths(ctx context.Context, root string) ([]string, error) {
+	line, paths := s.progress(), []string{root}
+	line.Start("listing", 0, "znodes")
+	defer line.Clear()
+	err := s.survey(ctx, root, subtree.Reading{}, func(n *subtree.Node) error {
+		if line.Add(1); n.Denied != nil {
+			line.Clear() // survey prints the error next
+		}
+		for _, name := range n.Children {
+			paths = append(paths, subtree.Join(n.Path, name))
+		}
+		return nil
+	})
+	return paths, err
+}
+
 // progress returns the display for a long command. With --json, stderr has only JSON.
 func (s *shell) progress() *progress.Line {
 	if s.json {
@@ -64,11 +81,7 @@ func runDeleteAll(ctx context.Context, s *shell, a *arguments) error {
 	if batch < 1 {
 		return badf("-b argument must be greater than zero")
 	}
-	var paths []string
-	err = s.walk(ctx, a.word(0), func(p string) error {
-		paths = append(paths, p)
-		return nil
-	})
+	paths, err := s.allPaths(ctx, a.word(0))
 	if err != nil {
 		return err
 	}

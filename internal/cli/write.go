@@ -138,17 +138,16 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 // setACLs sets the ACL of every znode in a subtree, and continues after errors. It lists the
 // subtree first, because the new ACL may forbid listing.
 func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version int32) error {
-	var paths []string
-	unlisted := s.walk(ctx, path, func(p string) error {
-		paths = append(paths, p)
-		return nil
-	})
+	paths, unlisted := s.allPaths(ctx, path)
 	if unlisted != nil && unlisted != errUnlisted {
 		return unlisted
 	}
-	failed := 0
+	line, failed := s.progress(), 0
+	line.Start("setting", int64(len(paths)), "ACLs")
+	defer line.Clear()
 	for i, p := range paths {
 		if _, err := s.c.SetACL(ctx, p, acl, version); err != nil {
+			line.Clear()
 			s.printError(err)
 			if ctx.Err() != nil || s.c.State().Final() { // all others would fail too
 				failed += len(paths) - i
@@ -156,6 +155,7 @@ func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version 
 			}
 			failed++
 		}
+		line.Add(1)
 	}
 	if failed > 0 {
 		return badf("%d of %d ACLs were not set", failed, len(paths))
