@@ -23,7 +23,7 @@ to do, and what could not be checked. The servers may be paddock's or Apache's.
 
 With a zoo.cfg, run the command on the server's machine, as its user and with its
 SERVER_JVMFLAGS. It then also reads the data, and loads a second tree (on
-Linux only if half of the free memory holds it). The default is 127.0.0.1:2181.
+Linux it gives that up before memory runs out). The default is 127.0.0.1:2181.
 If one member is named, the command looks for the others. It changes no znode and
 none of the server's files.
 

@@ -10,7 +10,7 @@ func laterTable() []section {
 			{key: "jvm.pause.info-threshold.ms", kind: number, spell: fileOnly, def: "1000", doc: "Shortest pause to log."},
 			{key: "jvm.pause.warn-threshold.ms", kind: number, spell: fileOnly, def: "10000", doc: "Shortest pause to warn about."},
 			{key: "jvm.pause.sleep.time.ms", kind: number, spell: fileOnly, def: "500", doc: "Time between checks."},
-			{key: "pathStats.enabled", kind: boolean, def: "false", doc: "Report the busiest paths."},
+			{key: "pathStats.enabled", kind: boolean, def: "false", doc: "Log the busiest paths. `paddock top` shows them without this key."},
 			{key: "pathStats.slotCapacity", kind: number, doc: "Tuning of pathStats."},
 			{key: "pathStats.slotDuration", kind: number, doc: "Tuning of pathStats."},
 			{key: "pathStats.maxDepth", kind: number, doc: "Tuning of pathStats."},
