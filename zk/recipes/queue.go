@@ -136,7 +136,7 @@ func (q *queue) wait(ctx context.Context) (*Item, error) {
 	}
 }
 
-// maxMisses is how many items a consumer loses to others before it lists again.
+// maxMisses is how many items a consumer loses to others before it updates its backlog.
 const maxMisses = 8
 
 // next claims the first available item. With ErrEmpty it returns when the next
@@ -159,6 +159,9 @@ func (q *queue) next(ctx context.Context) (*Item, time.Time, error) {
 				return item, time.Time{}, err
 			}
 		}
+		if q.trimBacklog(ctx) {
+			continue
+		}
 		if due, err := q.fillBacklog(ctx); err != nil {
 			return nil, due, err
 		}
@@ -175,6 +178,32 @@ func (q *queue) checkBacklog(ctx context.Context) error {
 		q.backlog.clearIfGrown(stat)
 		return err
 	})
+}
+
+// trimBacklog drops the first entries of a long backlog that others have taken, and reports
+// whether it has reached an available one. Without it, each of many consumers would list the
+// queue for each item. After an error the caller lists, and that retries or reports it.
+func (q *queue) trimBacklog(ctx context.Context) bool {
+	head := q.backlog.head()
+	if len(head) == 0 {
+		return false
+	}
+	claims := q.c.Async(ctx, zk.ChildrenOp(q.lockPath))
+	items := make([]*zk.Future[zk.OpResult], len(head))
+	for i, e := range head {
+		items[i] = q.c.Async(ctx, zk.ExistsOp(q.child(e.name)))
+	}
+	claimed, err := claims.Wait()
+	if err != nil {
+		return false
+	}
+	for i, e := range head {
+		if item, err := items[i].Wait(); err != nil || item.Exists && !slices.Contains(claimed.Names, e.name) {
+			return err == nil
+		}
+		q.backlog.drop(e)
+	}
+	return false
 }
 
 // fillBacklog lists the available items. If there are none, its results are those of next.

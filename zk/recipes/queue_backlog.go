@@ -45,6 +45,31 @@ func (b *backlog) pop() (e entry, ok bool) {
 	return e, true
 }
 
+// Reading headSize znodes costs about as much as listing longBacklog names.
+const (
+	headSize    = 128
+	longBacklog = 1000
+)
+
+// head returns the first entries, or nil if a new list is cheap or due.
+func (b *backlog) head() []entry {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.entries) < longBacklog || time.Since(b.listed) > backlogLife {
+		return nil
+	}
+	return b.entries[:headSize]
+}
+
+// drop removes e if it is still the first entry.
+func (b *backlog) drop(e entry) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.entries) > 0 && b.entries[0] == e {
+		b.entries = b.entries[1:]
+	}
+}
+
 func (b *backlog) clear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
