@@ -171,6 +171,23 @@ func TestFillDisk(t *testing.T) {
 	})
 }
 
+func TestStopWithFullDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := zktest.Start(t, zktest.WithoutSockets())
+		c := s.Connect()
+		s.SlowDisk(time.Hour)
+		createLater(t, c, "/flushing")
+		synctest.Wait()
+		queued := createLater(t, c, "/queued")
+		synctest.Wait()
+		s.FillDisk()
+		s.Stop()
+		if err := <-queued; !errors.Is(err, zk.ErrConnectionLoss) || !strings.Contains(s.Log(), "no space left") {
+			t.Errorf("the queued write has not met the full disk: %v", err)
+		}
+	})
+}
+
 func TestSlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := zktest.Start(t, zktest.WithoutSockets())

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paddock/internal/servertest"
+	"paddock/internal/vfs"
 	"paddock/zk"
 )
 
@@ -91,7 +92,9 @@ func (s *Server) Stop() {
 	defer s.mu.Unlock()
 	s.unwatch()
 	s.disk.setDelayed(false)
-	s.must(s.inner.Stop())
+	if err := s.inner.Stop(); !vfs.NoRoom(err) { // FillDisk is not a failure of the test
+		s.must(err)
+	}
 }
 
 // Restart kills the server if it runs, and starts it on its data. A single server serves
