@@ -53,13 +53,13 @@ func TestStoppedProcess(t *testing.T) {
 	}()
 	step := NewDoubleBarrier(c, "/step", 2)
 	w.must(step.Enter(ctx)) // the child enters when it holds everything
-	ready, _, err := c.Exists(ctx, "/step")
-	w.must(err)
 
 	child.Signal(syscall.SIGSTOP)
 	holds, _ := holdAll(w, NewWriteLock(c, "/shared"))
-	for _, h := range holds {
-		w.shows(h.Fence() > int64(ready.Pzxid), "true") // the child's are from before it entered
+	for i, h := range holds {
+		if old, err := NewCounter(c, fmt.Sprint("/fence", i)).Get(ctx); old == 0 || h.Fence() <= old {
+			t.Errorf("the fencing number %d follows %d (%v)", h.Fence(), old, err)
+		}
 	}
 	w.must(step.Leave(ctx))
 	w.shows(results(w.dump("/group"), w.dump("/services/web")), "[[] []]")
@@ -96,6 +96,9 @@ func beStopped(w *world, addr string) {
 	c := w.current(conn)
 	w.admin = c
 	holds, items := holdAll(w, NewReadLock(c, "/shared"))
+	for i, h := range holds {
+		w.must(NewCounter(c, fmt.Sprint("/fence", i)).Set(w.ctx, h.Fence()))
+	}
 	view := watchAll(w, conn)
 	ids := NewIDGenerator(c, "/ids", 10)
 	w.shows(results(ids.Next(w.ctx)), "[1 <nil>]")
