@@ -79,7 +79,7 @@ internal/doctor: proto zk internal/memlimit internal/shellenv internal/tlsconf i
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/memlimit internal/replica internal/storage internal/tree internal/vfs
 internal/past: proto internal/memlimit internal/shellenv internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
-internal/undo: proto zk internal/past internal/progress internal/subtree internal/tree
+internal/undo: proto zk internal/acl internal/past internal/progress internal/subtree internal/tree
 internal/history: proto internal/audit internal/inspect internal/past internal/tree
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
 internal/backup: proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs

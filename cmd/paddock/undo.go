@@ -70,6 +70,7 @@ func (w *writeFlags) define(cmd *cobra.Command) {
 	f.BoolVar(&w.json, "json", false, "print the report as JSON")
 	f.BoolVar(&w.options.NoVersions, "no-versions", false, "do not raise the versions of data and ACLs")
 	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; numbers may then repeat")
+	f.BoolVar(&w.options.ClientsStopped, "clients-stopped", false, "no client with this login runs, so a high counter needs no --auth digest")
 	f.IntVar(&w.options.MaxRaise, "max-raise", undo.DefaultMaxRaise, "refuse to raise a version or a counter by more than `N`")
 	f.IntVar(&w.options.MaxRequest, "max-request", undo.DefaultMaxRequest, "the `BYTES` in a transaction; must be below jute.maxbuffer")
 }
@@ -99,7 +100,7 @@ func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error
 	if err != nil {
 		return plainInterrupt(err)
 	}
-	w.options.Progress = progress.New(os.Stderr)
+	w.options.Progress, w.options.Digest = progress.New(os.Stderr), w.connection.Digest()
 	plan, err := undo.NewPlan(ctx, c, target, w.options)
 	if err != nil {
 		return plainInterrupt(err)

@@ -46,6 +46,14 @@ func digestByName(name string) digestFunc {
 	return nil
 }
 
+// DigestHashes returns the hash of "user:password" for each algorithm that a server may have, the default first.
+func DigestHashes(credential []byte) (hashes []string) {
+	for name := range strings.FieldsSeq("SHA1 SHA-256 SHA3-256 SHA-512 SHA3-512 SHA-384 SHA3-384 SHA-224 SHA3-224 SHA-512/256 SHA-512/224 MD5") {
+		hashes = append(hashes, digestByName(name)(credential))
+	}
+	return hashes
+}
+
 func b64(h []byte) string { return base64.StdEncoding.EncodeToString(h) }
 
 // plainUTF8 converts wire text to standard UTF-8, which is what Apache's server hashes. On

@@ -43,6 +43,16 @@ func (c *Connection) Credential() (scheme, data string) {
 	return "", ""
 }
 
+// Digest returns the first "user:password" of -auth digest, or "".
+func (c *Connection) Digest() string {
+	for _, a := range c.s.auth {
+		if a.scheme == "digest" {
+			return a.data
+		}
+	}
+	return ""
+}
+
 // Close releases what Load opened.
 func (c *Connection) Close() {
 	c.s.login.close()

@@ -41,21 +41,34 @@ func (p *Plan) Apply(ctx context.Context) error {
 
 type writer struct {
 	*Plan
-	done atomic.Int64 // transactions that the server confirmed
+	done   atomic.Int64 // transactions that the server confirmed
+	hashes []string     // of the key, without those that the server has refused
 }
 
 func (w *writer) write(ctx context.Context) error {
+	if err := w.addKey(ctx); err != nil {
+		return err
+	}
 	for _, batch := range w.batches {
-		var ops []zk.Op
-		for _, piece := range batch {
-			ops = piece.appendOps(ops)
-		}
-		if err := w.commit(ctx, ops...); err != nil {
+		if err := w.writeBatch(ctx, batch); err != nil {
 			return err
 		}
 	}
 	// ACLs come last, because they may lock this session out.
 	return subtree.Each(len(w.jobs), func(i int) error { return w.setACL(ctx, w.jobs[i]) })
+}
+
+func (w *writer) writeBatch(ctx context.Context, batch []piece) error {
+	for ; ; w.hashes = w.hashes[1:] {
+		guarded := w.nameKey(batch)
+		var ops []zk.Op
+		for _, piece := range batch {
+			ops = piece.appendOps(ops)
+		}
+		if err := w.commit(ctx, ops...); !guarded || !errors.Is(err, zk.ErrNoAuth) || len(w.hashes) == 1 {
+			return err
+		}
+	}
 }
 
 func (w *writer) setACL(ctx context.Context, j *job) error {

@@ -72,6 +72,9 @@ func (p piece) split(limit int) (pieces []piece) {
 		next := piece{job: j, create: p.create, version: p.version}
 		room := limit - next.size()
 		next.skips = min(p.skips, max(0, room/j.skipSize()))
+		if next.create && j.hasKey() {
+			next.skips = max(next.skips, 1) // see nameKey
+		}
 		if room -= next.skips * j.skipSize(); !next.create {
 			room -= len(j.data)
 		}

@@ -31,6 +31,10 @@ type Options struct {
 	MaxRaise   int // of one version or counter; 0 is the default
 	MaxRequest int // bytes in one transaction; 0 is the default
 	Progress   *progress.Line
+
+	// One of these guards a high counter against clients that share the session's login.
+	Digest         string // "user:password" of the session
+	ClientsStopped bool
 }
 
 // A Plan is the writes that bring a server to a Target.

@@ -83,7 +83,7 @@ func (w *witness) change(steps int) {
 
 // finish interrupts a first run at a random write. A second must finish, and leave nothing for a third.
 func (w *witness) finish(target func() *Target) {
-	opt := Options{MaxRequest: []int{1, 300, 1000, DefaultMaxRequest}[w.rng.IntN(4)]}
+	opt := Options{MaxRequest: []int{1, 300, 1000, DefaultMaxRequest}[w.rng.IntN(4)], Digest: "ann:secret"}
 	ctx, cancel := context.WithCancel(w.ctx)
 	defer cancel()
 	var left atomic.Int64

@@ -66,33 +66,13 @@ func (ids identities) widen(j *job) error {
 	if !ids.loggedIn() {
 		return fmt.Errorf("the ACL of %s does not let this session rebuild it: log in, for example with --auth digest:USER:PASSWORD", j.path)
 	}
-	j.beginWith(j.acl)
+	j.beginWith(j.acl, zk.PermAll)
 	return nil
 }
 
-// beginWith gives a new znode acl and the session's credentials, until the last setACL.
-func (j *job) beginWith(acl []zk.ACL) {
-	j.interimACL, j.aclSets = append(slices.Clip(acl), zk.ACL{Perms: zk.PermAll, Scheme: "auth"}), max(j.aclSets, 1)
-}
-
-// guardCounter keeps other clients from creating children of a new znode while its counter takes
-// several transactions to rise. They would get old numbers. An existing znode is in use and stays open.
-func (p *Plan) guardCounter(ctx context.Context, j *job) error {
-	if j.create {
-		if err := p.whoAmI(ctx); err != nil {
-			return err
-		}
-		if !p.ids.loggedIn() {
-			return fmt.Errorf("%s must refuse other clients' creates while its sequence counter rises, which needs a login: "+
-				"add --auth digest:USER:PASSWORD with any new name, or --no-counters", j.path)
-		}
-		j.beginWith(noCreate(j.acl))
-	}
-	sharesLogin := func(a zk.ACL) bool { return a.Perms&zk.PermCreate != 0 && a.Scheme != "ip" && p.ids.match(a) }
-	if !extends(j.interimACL, noCreate(j.acl)) || slices.ContainsFunc(j.acl, sharesLogin) {
-		p.warn(warnSlowCount, j)
-	}
-	return nil
+// beginWith gives a new znode acl, and perms for the session's credentials, until the last setACL.
+func (j *job) beginWith(acl []zk.ACL, perms int32) {
+	j.interimACL, j.aclSets = append(slices.Clip(acl), zk.ACL{Perms: perms, Scheme: "auth"}), max(j.aclSets, 1)
 }
 
 // noCreate returns acl without the permission to create. Like the server, it drops repeated entries.
@@ -114,7 +94,7 @@ func (ids identities) unfinished(want, have []zk.ACL) bool {
 	if !extends(have, want) {
 		want = noCreate(want)
 	}
-	foreign := func(a zk.ACL) bool { return a.Perms != zk.PermAll || !ids.match(a) }
+	foreign := func(a zk.ACL) bool { return a.Perms|zk.PermCreate != zk.PermAll || !ids.match(a) && !isKey(a) }
 	return extends(have, want) && !slices.ContainsFunc(have[len(want):], foreign)
 }
 

@@ -25,13 +25,13 @@ type site struct {
 	c               *zk.Client
 }
 
-func newSite(t *testing.T) *site {
+func newSite(t *testing.T, opts ...zktest.Option) *site {
 	s := &site{T: t, ctx: t.Context(), addr: os.Getenv("ZK_TEST_SERVER"), dir: os.Getenv("ZK_TEST_DATA")}
 	if s.dir == "" {
-		server := zktest.Start(t, zktest.WithTempDir(), zktest.WithSettings(map[string]string{
+		server := zktest.Start(t, append(opts, zktest.WithTempDir(), zktest.WithSettings(map[string]string{
 			"snapCount": "100", "autopurge.purgeInterval": "0",
 			"znode.container.checkIntervalMs": "20",
-		}))
+		}))...)
 		s.addr, s.dir = server.Addr(), server.DataDir()
 	}
 	s.c = s.connect("ann:secret")

@@ -49,7 +49,7 @@ func TestLargerThanOneRequest(t *testing.T) {
 	_, err := s.c.Multi(s.ctx, slices.Repeat(pair, 8000)...)
 	s.must(err)
 	s.do(remove(a+"/b"), remove(a))
-	s.apply(s.deleted(a, since), Options{})
+	s.apply(s.deleted(a, since), Options{Digest: "ann:secret"})
 	s.expect(a+"/b", large, 1)
 	if next := s.do(numbered(a)).Path; next < a+"/n-0000008001" {
 		t.Errorf("the next sequential znode is %s", next)
@@ -138,18 +138,23 @@ func TestRestoreSparesEphemerals(t *testing.T) {
 func (s *site) interrupt(login string, target *Target, opt Options) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
+	owner := s.connect("ann:secret")
 	s.c = s.connect(login, zk.WithHooks(zk.Hooks{Call: func(_ context.Context, op proto.OpCode, _ string) func(zk.CallInfo) {
-		if op == proto.OpMulti {
-			cancel()
+		if op != proto.OpMulti {
+			return nil
 		}
-		return nil
+		return func(zk.CallInfo) {
+			if _, exists, _ := owner.Exists(s.ctx, target.root); exists { // a wrong hash of the key fails a multi
+				cancel()
+			}
+		}
 	}}))
 	s.expectError(s.plan(target, opt).Apply(ctx), "still have your credentials")
 }
 
 func TestNoOldNumberBetweenTransactions(t *testing.T) {
 	s := newSite(t)
-	a, small, app := s.root+"/a", Options{MaxRequest: 400}, s.connect("")
+	a, small, app := s.root+"/a", Options{MaxRequest: 400, Digest: "bob:other"}, s.connect("")
 	s.do(create(a, "queue"))
 	for range 10 {
 		s.do(remove(s.do(numbered(a)).Path))
@@ -168,11 +173,38 @@ func TestNoOldNumberBetweenTransactions(t *testing.T) {
 		t.Fatalf("a create afterwards: %q, %v; ACL %v", got.Path, err, s.read(a)[a].ACL)
 	}
 
-	// The counter has no guard if the application has created the znode again, or has the same login.
+	// The counter has no guard if the application has created the znode again.
 	s.do(remove(a+"/n-0000000010"), remove(a), create(a, "queue"))
 	s.apply(s.at(a, since), small, warnSlowCount)
-	s.do(zk.SetACLOp(a, own(zk.PermAll), zk.AnyVersion), remove(a))
-	s.apply(s.deleted(a, since), small, warnSlowCount)
+}
+
+func TestNoOldNumberForTheSameLogin(t *testing.T) {
+	for _, algorithm := range []string{"SHA1", "SHA3-256", "MD5"} {
+		for _, acl := range [][]zk.ACL{zk.OpenACL, own(zk.PermAll)} {
+			s := newSite(t, zktest.WithSetting("DigestAuthenticationProvider.digestAlg", algorithm))
+			a, small, app := s.root+"/a", Options{MaxRequest: 400}, s.c
+			s.do(zk.CreateOp(a, nil, acl, 0))
+			for range 10 {
+				s.do(remove(s.do(numbered(a)).Path))
+			}
+			since, want := s.now(), s.read(a)[a].ACL
+			s.do(remove(a))
+			_, err := NewPlan(s.ctx, app, s.deleted(a, since), small)
+			s.expectError(err, "--clients-stopped")
+
+			small.Digest = "ann:secret"
+			s.interrupt(small.Digest, s.deleted(a, since), small)
+			if got, err := app.Async(s.ctx, numbered(a)).Wait(); !errors.Is(err, zk.ErrNoAuth) {
+				t.Fatalf("%s: a create between two transactions: %q, %v", algorithm, got.Path, err)
+			}
+			s.c = s.connect(small.Digest)
+			s.apply(s.deleted(a, since), small)
+			got, err := app.Async(s.ctx, numbered(a)).Wait()
+			if n := s.read(a)[a]; got.Path != a+"/n-0000000010" || !slices.Equal(n.ACL, want) || n.Stat.Aversion != 1 {
+				t.Fatalf("%s: a create afterwards: %q, %v; %+v", algorithm, got.Path, err, n)
+			}
+		}
+	}
 }
 
 func TestRights(t *testing.T) {
