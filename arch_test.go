@@ -120,7 +120,7 @@ var fileOrder = map[string]string{
 		conn.go tls.go handshake.go reader.go serve.go table.go server.go`,
 	"jute": `text.go jute.go`,
 
-	"internal/ensemble": `queue.go budget.go packets.go options.go view.go applier.go disk.go upstream.go batch.go alarm_linux.go alarm_other.go
+	"internal/ensemble": `queue.go budget.go packets.go ballots.go options.go view.go applier.go disk.go upstream.go batch.go alarm_linux.go alarm_other.go
 		node.go oracle.go locate.go sync.go replace.go receive.go leadership.go
 		measure.go send.go listen.go role.go requests.go loop.go
 		driver.go health.go observers.go handover.go restore.go`,

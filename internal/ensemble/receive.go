@@ -83,6 +83,10 @@ func (n *node) lost(sid int64) {
 
 func (n *node) notified(from int64, body []byte) {
 	note, err := proto.DecodeNotification(body)
+	var extra *zab.Extra
+	if err == nil {
+		extra, err = extraOf(body, note)
+	}
 	if err != nil {
 		n.log.Warn("an election message cannot be read", "sid", from, "err", err)
 		return
@@ -93,5 +97,5 @@ func (n *node) notified(from int64, body []byte) {
 			n.log.Warn("the membership in an election message cannot be read", "sid", from, "err", err)
 		}
 	}
-	n.events.put(zab.Notified{From: from, Note: note, Config: c})
+	n.events.put(zab.Notified{From: from, Note: note, Config: c, Extra: extra})
 }

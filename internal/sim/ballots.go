@@ -7,7 +7,6 @@ import (
 
 	"paddock/internal/quorum"
 	"paddock/internal/zab"
-	"paddock/proto"
 )
 
 // ballots is the election connection from one server to another
@@ -15,7 +14,7 @@ import (
 // dropped for it, and the last one is sent again when the connection comes back.
 type ballots struct {
 	from, to *server
-	last     *proto.Notification
+	last     *zab.Vote
 	up       bool          // as from sees it
 	arrives  time.Duration // of the last message; messages arrive in order
 	epoch    int           // counts connections; a new one loses the messages in flight
@@ -28,19 +27,18 @@ func (r *run) vote(from *server, v zab.Vote) {
 		return
 	}
 	b := from.ballots[to.index]
-	note := v.Note
-	b.last = &note
+	b.last = &v
 	if r.chance(r.set.loss) { // pushed out by the next one, or lost with the connection
-		r.trace("lost vote", from.id, to.id, int64(note.Zxid))
+		r.trace("lost vote", from.id, to.id, int64(v.Note.Zxid))
 		return
 	}
-	r.post(b, note)
+	r.post(b, v)
 	if r.chance(r.set.again) {
 		r.after(r.between(time.Millisecond, 500*time.Millisecond), func() { r.resend(b) })
 	}
 }
 
-func (r *run) post(b *ballots, note proto.Notification) {
+func (r *run) post(b *ballots, v zab.Vote) {
 	if !b.to.alive || r.cut[b.from.index][b.to.index] {
 		return
 	}
@@ -54,7 +52,7 @@ func (r *run) post(b *ballots, note proto.Notification) {
 		if b.from.alive && !r.cut[b.to.index][b.from.index] {
 			b.from.reachable(b.to, true)
 		}
-		b.to.step(zab.Notified{From: b.from.id, Note: note, Config: r.parse(note.Config)})
+		b.to.step(zab.Notified{From: b.from.id, Note: v.Note, Config: r.parse(v.Note.Config), Extra: v.Extra})
 	})
 }
 

@@ -39,6 +39,7 @@ type Notified struct {
 	Note proto.Notification
 	// Config is Note.Config parsed, nil if there is none or it cannot be read.
 	Config *quorum.Config
+	Extra  *Extra // nil if the sender adds none
 }
 
 // Reachable says that the election connection to a member has come up or gone.
@@ -275,8 +276,9 @@ type DiskOp struct {
 
 // Vote is an election message to a member.
 type Vote struct {
-	To   int64
-	Note proto.Notification
+	To    int64
+	Note  proto.Notification
+	Extra *Extra
 }
 
 // Dial is where a learner finds its leader, or an observer its master.

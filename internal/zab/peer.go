@@ -210,6 +210,9 @@ func (p *Peer) time() {
 		p.settle()
 	}
 	p.out.Votes = append(p.out.Votes, p.election.take()...)
+	for i := range p.out.Votes {
+		p.out.Votes[i].Extra = p.extra(p.out.Votes[i].To)
+	}
 	wake := min(p.election.wake(), p.release())
 	if p.lead != nil {
 		wake = min(wake, p.lead.wake())

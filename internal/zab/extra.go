@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+// Extra is what a paddock adds to an election message
+// (docs/protocol/election.md#paddocks-addition). Apache's server and earlier paddocks ignore
+// it and send none. A field that the sender does not know has its zero value.
+type Extra struct {
+}
+
+// extra returns what this server adds to its message for another.
+func (p *Peer) extra(to int64) *Extra {
+	return &Extra{}
+}
