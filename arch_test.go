@@ -113,7 +113,7 @@ var fileOrder = map[string]string{
 	"internal/query":   "query.go znodes.go multi.go watches.go",
 	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go ops.go
 		client.go request.go audit.go usage.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
-		pipeline.go stats.go measure.go submit.go handshake.go resume.go sessions.go
+		pipeline.go lease.go stats.go measure.go submit.go handshake.go resume.go sessions.go
 		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go hasten.go
 		apply.go reader.go lifecycle.go`,
 	"internal/conn": `options.go listen.go foreign.go log.go input.go transport.go records.go secured.go
@@ -214,6 +214,8 @@ var mayStart = map[string]string{
 
 	"internal/storage startPadder":  "zeros ahead of the log's end",
 	"internal/storage Log.rollFile": "truncates and closes a finished log",
+
+	"internal/vfs Watched.begin": "the warning of a call that hangs",
 
 	"internal/doctor inParallel": "asks one server, or dials one port",
 

@@ -9,6 +9,10 @@ import "cmp"
 func (a *Admin) ensembleMetrics() []Metric {
 	h := a.health()
 	leads, p := h.Mode == "leader", cmp.Or(a.proposals(), new(sizes))
+	quick := 0
+	if h.Quick {
+		quick = 1
+	}
 	return onlyIf(h.Serving,
 		gauge("quorum_size", h.Voters, "voters"),
 		gauge("synced_observers", h.SyncedObservers, "voters only: observers that this server keeps up to date").
@@ -22,6 +26,7 @@ func (a *Admin) ensembleMetrics() []Metric {
 		gauge("last_proposal_size", p.Last, "leader only: bytes of the last proposal; -1 before the first").onlyIf(leads),
 		gauge("max_proposal_size", p.Max, "leader only: bytes of the largest proposal").onlyIf(leads),
 		gauge("min_proposal_size", p.Min, "leader only: bytes of the smallest proposal").onlyIf(leads),
+		gauge("paddock_quick_failover", quick, "1 if a [silent leader](ensembles.md#a-silent-leader) is replaced within a second, 0 if after `syncLimit`"),
 		gauge("paddock_epoch", h.Epoch, "the leader's epoch; each new leader raises it").alertIf("it rises unplanned"),
 		gauge("paddock_epoch_zxids_left", h.ZxidsLeft, "transactions until the epoch ends and the leader hands over"),
 	)

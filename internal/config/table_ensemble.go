@@ -28,6 +28,8 @@ func ensembleTable() []section {
 				doc: "Ticks for a server to join a leader; required in an ensemble. The time to transfer and save a snapshot does not count, though an Apache leader counts the saving."},
 			{key: "syncLimit", kind: number, spell: fileOnly, def: "0", bind: func(c *Config) any { return &c.Ensemble.SyncLimit },
 				doc: "Ticks for which a silent server counts as alive; required in an ensemble."},
+			{key: "quickFailover", kind: boolean, def: "true",
+				doc: "Replace a [silent leader](ensembles.md#a-silent-leader) within a second, if every voter can. `false` on one voter: wait for `syncLimit`."},
 			{key: "connectToLearnerMasterLimit", kind: number, spell: fileOnly, def: "0", bind: func(c *Config) any { return &c.Ensemble.ConnectToLearnerMasterLimit },
 				doc: "Ticks to reach the leader after an election; 0: initLimit."},
 			{key: "electionAlg", kind: number, spell: fileOnly, def: "3", off: "3", oneOf: []string{"3"}, bind: func(c *Config) any { return &c.Ensemble.ElectionAlg },

@@ -69,7 +69,8 @@ func TestRefusedHandshake(t *testing.T) {
 		}
 	}
 	for end := time.Now().Add(20 * time.Second); srv.Open() > 0; time.Sleep(5 * time.Millisecond) {
-		p.Isolated(time.Hour)
+		p.Contact(pipeline.Contact{Away: true})
+		p.Isolated()
 		if time.Now().After(end) {
 			t.Fatalf("%d of %d connections stay", srv.Open(), clients)
 		}

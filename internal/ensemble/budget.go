@@ -17,10 +17,12 @@ const backlogBytes = 64 << 20
 type budget struct {
 	limit int
 
-	mu     sync.Mutex
-	room   sync.Cond
-	used   int
-	closed bool
+	mu      sync.Mutex
+	room    sync.Cond
+	used    int
+	closed  bool
+	waited  bool // since the last call of blocks
+	blocked int  // readers in wait
 }
 
 func newBudget(limit int) *budget {
@@ -44,9 +46,21 @@ func (b *budget) add(n int) {
 func (b *budget) wait() {
 	b.mu.Lock()
 	for b.used > b.limit && !b.closed {
+		b.blocked++
 		b.room.Wait()
+		b.blocked--
+		b.waited = true
 	}
 	b.mu.Unlock()
+}
+
+// blocks reports whether a reader waits, or has since the last call.
+func (b *budget) blocks() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	waited := b.waited
+	b.waited = false
+	return waited || b.blocked > 0
 }
 
 // close ends every wait, now and later.

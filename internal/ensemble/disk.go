@@ -5,6 +5,7 @@ package ensemble
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paddock/internal/replica"
@@ -26,6 +27,9 @@ type disk struct {
 
 	tasks *queue[diskTask]
 	ended sync.WaitGroup
+	began atomic.Int64 // the present task, in ns from started; 0 if there is none
+
+	started time.Time
 
 	// Owned by the goroutine.
 	ops   uint64 // operations done
@@ -35,7 +39,7 @@ type disk struct {
 // diskTask is either an operation of the peer or a function. Only operations count for saved.
 type diskTask struct {
 	op     zab.DiskOp
-	run    func()
+	run    func() error
 	queued time.Time // of an operation
 }
 
@@ -43,7 +47,7 @@ type diskTask struct {
 const writeBytes = 8 << 20
 
 func (d *disk) start() {
-	d.tasks = newQueue[diskTask]()
+	d.tasks, d.started = newQueue[diskTask](), time.Now()
 	d.ended.Go(d.work)
 }
 
@@ -54,7 +58,10 @@ func (d *disk) put(op zab.DiskOp) {
 }
 
 // then queues a function behind all operations so far.
-func (d *disk) then(run func()) { d.tasks.put(diskTask{run: run}) }
+func (d *disk) then(run func()) { d.must(func() error { run(); return nil }) }
+
+// must is like then, but an error of run stops the disk.
+func (d *disk) must(run func() error) { d.tasks.put(diskTask{run: run}) }
 
 func (d *disk) work() {
 	var tasks []diskTask
@@ -71,7 +78,9 @@ func (d *disk) work() {
 		d.flush.Gather(gather, d.tasks.ready)
 		gather()
 		for rest := tasks; len(rest) > 0; {
+			d.began.Store(max(1, int64(time.Since(d.started))))
 			n, err := d.do(rest)
+			d.began.Store(0)
 			if err != nil {
 				d.fail(err)
 				return
@@ -83,14 +92,20 @@ func (d *disk) work() {
 	}
 }
 
+// hangs reports whether the present task has taken longer than limit because one call has. A task
+// with many calls, such as a snapshot, may take any time.
+func (d *disk) hangs(limit time.Duration) bool {
+	began := d.began.Load()
+	return began != 0 && time.Since(d.started)-time.Duration(began) > limit && d.store.Blocked() > limit
+}
+
 // do makes the first tasks durable and returns how many.
 func (d *disk) do(tasks []diskTask) (n int, err error) {
 	op := &tasks[0].op
 	n = 1
 	switch {
 	case tasks[0].run != nil:
-		tasks[0].run()
-		return n, nil
+		return n, tasks[0].run()
 	case op.Append != nil:
 		n, err = d.append(tasks)
 	case op.AcceptedEpoch != nil:

@@ -20,8 +20,8 @@ package ensemble
 import (
 	"context"
 	"sync"
-	"time"
 
+	"paddock/internal/pipeline"
 	"paddock/internal/zab"
 )
 
@@ -40,7 +40,7 @@ func Start(ctx context.Context, opt Options) (*Driver, error) {
 }
 
 func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
-	d := &Driver{node: node{opt: opt, log: opt.Logger, started: time.Now(), events: newQueue[zab.Event](), budget: newBudget(backlogBytes)}}
+	d := &Driver{node: node{opt: opt, log: opt.Logger, events: newQueue[zab.Event](), budget: newBudget(backlogBytes)}}
 	d.stop, d.cancel = context.WithCancel(context.Background())
 	d.view.init(opt.State.Committed, opt.State.Seen)
 	if err := d.openPorts(ctx); err != nil {
@@ -52,6 +52,7 @@ func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
 		saved: func(ops uint64) { d.events.put(zab.Saved{Ops: ops}) }}
 	d.disk.start()
 	opt.Pipeline.StartEnsemble()
+	opt.Pipeline.Contact(pipeline.Contact{})
 	d.loop.Go(func() { runLoop(&d.node, peer) })
 	if opt.Oracle != "" {
 		go d.askOracle()

@@ -23,6 +23,7 @@ type Health struct {
 	Voters    int // of the committed membership
 	Observer  bool
 	ReadOnly  bool  // there is no leader, and clients that accept it are served reads
+	Quick     bool  // a silent leader is replaced without waiting for syncLimit
 	ZxidsLeft int64 // transactions until this epoch ends
 
 	Membership *quorum.Config // the committed one
@@ -51,7 +52,8 @@ func (d *Driver) health() (Health, zab.Status) {
 	defer v.mu.Unlock()
 	s := v.status
 	h := Health{Serving: s.Stage == zab.Broadcast && d.stop.Err() == nil, Mode: modes[s.Role], PeerState: stateText(s),
-		Sid: d.opt.Sid, Leader: s.Leader, Master: s.Master, Epoch: s.Epoch, Voters: len(v.committed.Voters()), Membership: v.committed, ReadOnly: v.readOnly}
+		Sid: d.opt.Sid, Leader: s.Leader, Master: s.Master, Epoch: s.Epoch, Voters: len(v.committed.Voters()), Membership: v.committed, ReadOnly: v.readOnly,
+		Quick: d.quick.Load()}
 	if m, ok := v.committed.Member(d.opt.Sid); ok {
 		h.Own, h.Observer = m, m.Observer
 	}

@@ -14,7 +14,6 @@ import (
 // stepper is zab.Peer, or a test's script.
 type stepper interface {
 	Step(now time.Duration, ev zab.Event) *zab.Out
-	Heard() time.Duration
 }
 
 // loop is the state of the goroutine that owns the peer. It takes events from one
@@ -31,6 +30,7 @@ type loop struct {
 	meters  *recorder
 	wake    time.Duration // when the peer needs its next step
 	dialing zab.LinkID    // the dial in progress, or 0
+	health  zab.Health    // as the peer knows it
 }
 
 // runLoop drives peer until the queue of events is closed.
@@ -46,6 +46,7 @@ func runLoop(n *node, peer stepper) {
 	for range n.events.ready {
 		events = n.events.take(events[:0])
 		l.meters.Events.Add(len(events))
+		l.checkHealth()
 		for _, ev := range events {
 			l.handle(ev)
 		}
@@ -58,13 +59,22 @@ func runLoop(n *node, peer stepper) {
 		l.meters.flushed()
 
 		now := n.now()
-		next := min(l.wake, l.role.runTimers(now, peer.Heard))
+		next := min(l.wake, l.role.runTimers(now))
 		if waits && l.batch.due < next {
 			timer.Reset(l.batch.due - now)
 			alarm.set(l.batch.due - now)
 		} else {
 			timer.Reset(next - now)
 		}
+	}
+}
+
+// checkHealth tells the peer of this server's own delays.
+func (l *loop) checkHealth() {
+	h := zab.Health{Stalled: l.opt.StallAfter > 0 && l.disk.hangs(l.opt.StallAfter), Busy: l.budget.blocks()}
+	if h != l.health {
+		l.health = h
+		l.step(h)
 	}
 }
 
@@ -164,8 +174,9 @@ func (l *loop) execute(o *zab.Out) error {
 		l.role.restoring = true
 		l.restore(*o.Restore)
 	}
-	if err := l.role.adopt(before, o.Membership, o.Seen); err != nil {
-		return err
+	l.role.adopt(before, o.Membership, o.Seen)
+	if o.Contact != nil {
+		l.role.contact(*o.Contact)
 	}
 	if o.Became != nil {
 		epoch := l.role.status.Epoch
@@ -182,7 +193,7 @@ func (l *loop) execute(o *zab.Out) error {
 	if o.Dial != nil {
 		l.dial(o.Dial)
 	}
-	l.sender.send(o.Send, l.role.status.Link)
+	l.sender.send(o.Send)
 	for _, p := range o.Probe {
 		l.probe(p)
 	}

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"net"
 	"slices"
 	"strings"
@@ -68,9 +67,6 @@ func (s *scripted) Step(now time.Duration, ev zab.Event) *zab.Out {
 	}
 	return out
 }
-
-// Heard is as with a leader that never falls silent.
-func (s *scripted) Heard() time.Duration { return time.Duration(math.MaxInt64 / 2) }
 
 // then adds an answer to the next event of type E for which ok, if not nil, holds.
 func then[E zab.Event](s *scripted, ok func(E) bool, out zab.Out) {

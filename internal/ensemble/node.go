@@ -19,9 +19,8 @@ import (
 // node holds the parts of a driver that any goroutine may use. The peer is not among
 // them: the only way to reach it is to put an event in the queue.
 type node struct {
-	opt     Options
-	log     *slog.Logger
-	started time.Time
+	opt Options
+	log *slog.Logger
 
 	events  *queue[zab.Event] // for the loop
 	budget  *budget
@@ -32,6 +31,7 @@ type node struct {
 	ballots *peernet.Ballots
 
 	restores atomic.Int64 // how often a leader has replaced or truncated the history
+	quick    atomic.Bool  // see zab.Contact
 
 	stop    context.Context // ends with Close or a failure
 	cancel  context.CancelFunc
@@ -40,7 +40,7 @@ type node struct {
 }
 
 // now is the peer's clock.
-func (n *node) now() time.Duration { return time.Since(n.started) }
+func (n *node) now() time.Duration { return n.opt.Pipeline.Now() }
 
 // own is this server's own line of the membership.
 func (n *node) own() (quorum.Member, error) {

@@ -20,7 +20,7 @@ type Options struct {
 	Logger *slog.Logger
 	Sid    int64
 
-	// Zab and State are the peer's. The clock of the peer starts with the driver.
+	// Zab and State are the peer's. Its clock is the pipeline's.
 	Zab   zab.Options
 	State zab.State
 
@@ -37,6 +37,9 @@ type Options struct {
 	// SizeFactor bounds the log sent to a learner, as a multiple of the newest snapshot's
 	// size. 0 is no bound; below 0 the log is never sent.
 	SizeFactor float64
+
+	// StallAfter is the time after which a call to the disk counts as hanging; 0 is never.
+	StallAfter time.Duration
 
 	// ReadOnlyAfter is the time without a leader after which read-only clients are served; 0
 	// is never.
@@ -55,7 +58,7 @@ type Options struct {
 	// Fixed refuses every reconfig, because this server cannot save a membership.
 	Fixed bool
 	// Membership saves a committed membership and Seen a proposed one. Seen with the committed
-	// membership withdraws the proposal. The loop calls them. Both may be nil.
+	// membership withdraws the proposal. The disk's goroutine calls them. Both may be nil.
 	Membership, Seen func(*quorum.Config) error
 
 	// ClientPort, if not nil, moves the client ports to the addresses in a new membership. Calls

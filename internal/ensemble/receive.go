@@ -23,7 +23,7 @@ func (n *node) openPorts(ctx context.Context) error {
 	}
 	l := n.opt.Links
 	l.Logger, l.Up, l.Received, l.Loaded, l.Down = n.log, n.linkUp, n.received, n.loaded, n.linkDown
-	l.Hosts = n.hosts
+	l.Hosts, l.Partial = n.hosts, func(link zab.LinkID) { n.events.put(zab.Received{Link: link}) }
 	n.links = peernet.NewLinks(l)
 
 	b := n.opt.Ballots

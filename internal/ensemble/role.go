@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/pipeline"
 	"paddock/internal/quorum"
 	"paddock/internal/zab"
 	"paddock/proto"
@@ -65,12 +66,12 @@ func (r *role) serve(s zab.Status) {
 	n, members, zxid := r.node, r.view.membership(), proto.Zxid(s.Epoch<<32)
 	n.applier.then(0, func() { n.showMembership(members) })
 	if s.Role == proto.Leading {
-		n.applier.then(0, func() { n.opt.Pipeline.Lead(&leadership{node: n, epoch: s.Epoch}, zxid) })
+		n.applier.then(0, func() { n.opt.Pipeline.Lead(&leadership{node: n, epoch: s.Epoch}, zxid, s.Grace) })
 		return
 	}
 	up := &upstream{links: n.links, link: s.Link}
 	r.upstream = up
-	n.applier.then(0, func() { n.opt.Pipeline.Learn(up, zxid) })
+	n.applier.then(0, func() { n.opt.Pipeline.Learn(up, zxid, s.Relayed) })
 }
 
 // showMembership writes a committed membership into /zookeeper/config of this
@@ -90,9 +91,8 @@ func (r *role) scheduleReadOnly() {
 	}
 }
 
-// runTimers does the work that is due, and returns when more will be. heard is
-// zab.Peer.Heard.
-func (r *role) runTimers(now time.Duration, heard func() time.Duration) time.Duration {
+// runTimers does the work that is due, and returns when more will be.
+func (r *role) runTimers(now time.Duration) time.Duration {
 	if now >= r.listener.retryAt {
 		r.listener.reopen()
 	}
@@ -100,7 +100,7 @@ func (r *role) runTimers(now time.Duration, heard func() time.Duration) time.Dur
 		return r.listener.retryAt
 	}
 	if now >= r.silenceAt {
-		r.silenceAt = now + r.checkSilence(now-heard())
+		r.silenceAt = now + r.checkSilence()
 	}
 	if now >= r.readOnlyAt {
 		r.readOnlyAt, r.readOnly = never, true
@@ -113,37 +113,53 @@ func (r *role) runTimers(now time.Duration, heard func() time.Duration) time.Dur
 	return min(r.listener.retryAt, r.silenceAt, r.readOnlyAt)
 }
 
+// contact passes on what the peer knows of its leader or quorum.
+func (r *role) contact(c zab.Contact) {
+	r.quick.Store(c.Quick)
+	r.opt.Pipeline.Contact(pipeline.Contact{Heard: c.Heard, Leads: c.Leads, Hold: c.Hold, Since: c.Since, Received: c.Received,
+		Vouched: c.Vouched, Respite: zab.Respite * r.opt.Zab.Tick, Away: c.Away})
+	if c.Away {
+		r.silenceAt = 0
+	}
+}
+
 // checkSilence disconnects the clients whose sessions may soon expire elsewhere, since
 // this server has not heard from its leader or quorum. It returns the time until the
 // next check.
-func (r *role) checkSilence(silence time.Duration) time.Duration {
-	if again := r.opt.Pipeline.Unheard(silence); again > 0 {
+func (r *role) checkSilence() time.Duration {
+	if again := r.opt.Pipeline.Unheard(); again > 0 {
 		return again
 	}
 	if r.disconnecting.CompareAndSwap(false, true) {
 		r.applier.then(0, func() {
-			r.opt.Pipeline.Isolated(silence)
+			r.opt.Pipeline.Isolated()
 			r.disconnecting.Store(false)
 		})
 	}
 	return r.opt.Zab.Tick / 10
 }
 
+// save has the disk keep a membership, before all later operations. Nothing that this server
+// promises in that membership is durable before it is.
+func (r *role) save(what string, write func(*quorum.Config) error, c *quorum.Config) {
+	if c == nil || write == nil {
+		return
+	}
+	r.disk.must(func() error {
+		if err := write(c); err != nil {
+			return fmt.Errorf("%s cannot be kept: %w", what, err)
+		}
+		return nil
+	})
+}
+
 // adopt saves new memberships, either of which may be nil, and moves the ports to
 // match. before is the previous committed membership.
-func (r *role) adopt(before, committed, seen *quorum.Config) error {
-	if seen != nil && r.opt.Seen != nil {
-		if err := r.opt.Seen(seen); err != nil {
-			return fmt.Errorf("the proposed membership cannot be kept: %w", err)
-		}
-	}
+func (r *role) adopt(before, committed, seen *quorum.Config) {
+	r.save("the proposed membership", r.opt.Seen, seen)
+	r.save("the membership", r.opt.Membership, committed)
 	if committed == nil {
-		return nil
-	}
-	if r.opt.Membership != nil {
-		if err := r.opt.Membership(committed); err != nil {
-			return fmt.Errorf("the membership cannot be kept: %w", err)
-		}
+		return
 	}
 	if !before.SameMembers(committed) {
 		if own, err := r.own(); err == nil {
@@ -160,5 +176,4 @@ func (r *role) adopt(before, committed, seen *quorum.Config) error {
 	if ok && r.opt.ClientPort != nil && (changed(was.Client, is.Client) || changed(was.Secure, is.Secure) || r.clientPort.pending.Load()) {
 		r.helpers.Go(func() { r.clientPort.move(r.node) })
 	}
-	return nil
 }

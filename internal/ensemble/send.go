@@ -17,15 +17,14 @@ type sender struct {
 	unsent []zab.LinkID // links that need a flush
 }
 
-// send queues the packets of one step. upstream is the link to this learner's leader
-// or observer master, or 0.
-func (s *sender) send(list []zab.Sending, upstream zab.LinkID) {
+// send queues the packets of one step.
+func (s *sender) send(list []zab.Sending) {
 	for _, to := range list {
 		if slices.ContainsFunc(to.Packets, needsDriver) {
 			// One call, so that the outbox takes a learner's whole backlog as one burst.
 			items := make([]peernet.Item, len(to.Packets))
 			for i, p := range to.Packets {
-				items[i] = s.item(to.Link, p, to.Link == upstream)
+				items[i] = s.item(to.Link, p)
 				items[i].Packets, items[i].Zxid = 1, p.Zxid
 			}
 			s.links.Queue(to.Link, items...)
@@ -58,17 +57,16 @@ func needsDriver(p zab.Packet) bool {
 
 // item adds to a packet what only the driver has, and records what the packet means
 // for its link.
-func (s *sender) item(link zab.LinkID, p zab.Packet, upstream bool) peernet.Item {
+func (s *sender) item(link zab.LinkID, p zab.Packet) peernet.Item {
 	switch {
 	case p.Body.Log:
 		return s.logRange(link, p.Body)
 	case p.Type == proto.PacketSnap:
 		return s.snap(link, p.Packet)
-	case p.Type == proto.PacketPing && upstream:
-		p.Data = appendTouches(s.opt.Pipeline.Touches())
+	case p.Body.Report != 0:
+		p.Data = appendTouches(s.opt.Pipeline.Touches(p.Body.Report))
 	case p.Type == proto.PacketUpToDate:
 		s.view.upToDate(link)
-		s.applier.then(0, s.opt.Pipeline.RelayBegins)
 		s.links.Served(link)
 	case p.Type == proto.PacketSync:
 		s.view.syncs(link, -1)

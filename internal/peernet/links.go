@@ -43,7 +43,7 @@ type LinkOptions struct {
 	RetryDelay time.Duration
 
 	// A link's reader makes the callbacks, in the order Up, Received and Loaded, Down. While
-	// one blocks, that link is not read. All are required.
+	// one blocks, that link is not read. All but Partial are required.
 
 	// Up reports a successful Dial, or a learner that has sent FOLLOWERINFO or OBSERVERINFO.
 	// That packet comes with the next Received.
@@ -51,6 +51,8 @@ type LinkOptions struct {
 	// Received gets the packets that have arrived, at most 1000 or about 1 MiB, and may keep
 	// them. After a SNAP a dialled link is not read until LoadBody.
 	Received func(link zab.LinkID, packets []zab.Packet)
+	// Partial reports that a packet is slow to arrive, and more of it has.
+	Partial func(link zab.LinkID)
 	// Loaded reports the result of LoadBody. After an error the link goes down.
 	Loaded func(link zab.LinkID, err error)
 	// Down reports the end of a link, even after Close, or a failed Dial. err is never nil.

@@ -106,11 +106,25 @@ func (k *link) run(first []zab.Packet) {
 	l.opt.Down(k.id, fmt.Errorf("quorum connection %d with %s: %w", k.id, peer, cause))
 }
 
+// partialEvery is the time between two calls of Partial. It is well below the silence after which
+// a leader is suspected.
+const partialEvery = 50 * time.Millisecond
+
 // read delivers packets until the connection ends.
 func (k *link) read() error {
-	for {
+	var partial time.Time // since when only parts of a packet have come, or when that was reported
+	for filled := false; ; {
 		packets, more, err := k.in.batch(k.hasBody)
+		switch {
+		case len(packets) > 0 || !filled || k.links.opt.Partial == nil:
+		case partial.IsZero():
+			partial = time.Now()
+		case time.Since(partial) > partialEvery:
+			partial = time.Now()
+			k.links.opt.Partial(k.id)
+		}
 		if len(packets) > 0 {
+			partial = time.Time{}
 			k.links.opt.Received(k.id, packets)
 			if k.hasBody(packets[len(packets)-1].Type) {
 				if err := k.readBody(); err != nil {
@@ -121,7 +135,7 @@ func (k *link) read() error {
 		if err != nil {
 			return err
 		}
-		if more {
+		if filled = !more; more {
 			continue
 		}
 		if err := k.in.fill(k); err != nil {

@@ -174,7 +174,7 @@ func (p *Pipeline) findForwarded(t *proto.Txn) *request {
 	if r := c.firstWrite(); r != nil && r.sent && r.xid == t.Cxid && becomes(r, t) {
 		return r
 	}
-	if succeeded(t) {
+	if admitted(t) {
 		// The session writes through another server, so its client has left this connection
 		// silently. Its requests may still wait here, and the next leader would not know
 		// that they are late.

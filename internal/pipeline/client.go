@@ -45,6 +45,9 @@ type shared struct {
 	closed  atomic.Bool // no more writes are taken; set under Pipeline.mu
 	stopped atomic.Bool // closed, and nothing waits for the requests in flight any more
 
+	leased atomic.Bool  // clients have leases
+	led    atomic.Int64 // Contact.Heard of the epoch that the pipeline leads, or led last
+
 	usageMu  sync.Mutex
 	lastLook time.Duration // the last call of Usage
 
@@ -119,9 +122,14 @@ type Client struct {
 	word     atomic.Bool  // it sent a four-letter word
 	received atomic.Int64 // frames, including the handshake
 	touched  atomic.Bool  // it was active since the last Touches
-	reported atomic.Int64 // when the leader last heard of it from this learner, or 0
+	held     atomic.Bool  // its reader waits for writes to be committed
+	lease    atomic.Int64 // see lease.go
 	retired  bool         // it is part of Pipeline.retired; guarded by clientsMu
 	dirty    bool         // the applier has to flush it; the applier's
+
+	// The last Touches with its session that the leader has, and the first that it may not have
+	// yet, or 0. Guarded by clientsMu.
+	reported, touchSent time.Duration
 
 	receivedBefore atomic.Int64 // received at the last ResetStats
 

@@ -120,7 +120,7 @@ func TestTouchesDoNotBlock(t *testing.T) {
 	follower.p.EachClient(func(c *pipeline.Client) {
 		follower.p.WithRequestLocks(c, func() {
 			result := make(chan []pipeline.Touch, 1)
-			go func() { result <- follower.p.Touches() }()
+			go func() { result <- follower.p.Touches(follower.p.Now()) }()
 			select {
 			case got = <-result:
 			case <-time.After(10 * time.Second):

@@ -12,7 +12,7 @@ import (
 // startExpiry has the role expire sessions at the end of each tick.
 func (p *Pipeline) startExpiry() (stop func()) {
 	period := max(p.opt.Tick/10, 5*time.Millisecond)
-	last := p.now()
+	last, held := p.now(), time.Duration(0)
 	dueMs := p.sessions.Next(last.Milliseconds())
 	return repeat(p.opt.Scheduler, period, func() time.Duration {
 		role, now := p.role(), p.now()
@@ -20,15 +20,22 @@ func (p *Pipeline) startExpiry() (stop func()) {
 		if late := deaf - period; late > time.Second {
 			p.opt.Meters.Pauses.Took(late)
 		}
-		if l, ok := role.(*leader); ok {
-			deaf = max(deaf, time.Duration(l.unheard.Load()))
+		if last = now; deaf > p.opt.Tick {
+			// The process was stopped. The clients get as much time again to be heard.
+			dueMs = max(dueMs, (now + min(deaf, p.opt.MaxSessionTimeout)).Milliseconds())
 		}
-		if deaf > p.opt.Tick {
-			// The process was stopped, or the leader was isolated. The clients get as much
-			// time again to be heard.
-			dueMs = (now + min(deaf, p.opt.MaxSessionTimeout)).Milliseconds()
+		if _, leads := role.(*leader); leads && p.leased.Load() {
+			// A session has been silent only for as long as a quorum has been heard.
+			k := p.lastContact()
+			if k.Hold > held {
+				held = k.Hold
+				dueMs = max(dueMs, min(k.Hold, now+p.opt.MaxSessionTimeout).Milliseconds()+1)
+			}
+			if now = k.Heard; k.Leads == 0 {
+				return period
+			}
 		}
-		if last = now; now.Milliseconds() >= dueMs {
+		if now.Milliseconds() >= dueMs {
 			dueMs = p.sessions.Next(now.Milliseconds())
 			role.expire(now.Milliseconds())
 		}

@@ -133,7 +133,7 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 		old.revoke()
 	}
 	c.session, c.hello.Passwd = s, nil
-	p.role().attached(c)
+	s.Adrift.Store(false)
 	passwd := session.Password(s.ID())
 	c.sendHello(&proto.ConnectResponse{TimeOut: c.timeoutMs, SessionID: s.ID(), Passwd: passwd[:]}, created)
 	p.clientsMu.Lock()

@@ -5,6 +5,7 @@ package pipeline_test
 import (
 	"bytes"
 	"slices"
+	"time"
 
 	"paddock/internal/pipeline"
 	"paddock/internal/tree"
@@ -18,6 +19,9 @@ type server struct {
 	p       *pipeline.Pipeline
 	applied int  // entries of the log
 	cutOff  bool // it receives no commits until it joins
+
+	relayed bool // it learns through an observer master
+	contact pipeline.Contact
 
 	fromLeader []func()
 	arrived    []pipeline.Asked // writes that reach the leader as one batch
@@ -160,7 +164,16 @@ func (s *server) join() {
 	s.dropMessages()
 	s.cutOff = false
 	s.applyUpTo(s.e.committed)
-	s.p.Learn(s, s.e.epoch)
+	s.p.Learn(s, s.e.epoch, s.relayed)
+}
+
+// hear changes the server's contact. From then on its clients have leases.
+func (s *server) hear(change func(k *pipeline.Contact, now time.Duration)) {
+	if s.contact.Leads = 0; s.e.leader == s {
+		s.contact.Leads = int64(s.e.epoch.Epoch())
+	}
+	change(&s.contact, s.p.Now())
+	s.p.Contact(s.contact)
 }
 
 // applyUpTo applies what the server lacks of the first n entries of the log.

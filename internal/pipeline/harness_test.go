@@ -29,7 +29,8 @@ type ensemble struct {
 	servers       []*server
 	leader        *server // nil during an election
 	epoch         proto.Zxid
-	committed     int // entries of the log
+	grace         time.Duration // of the next leader
+	committed     int           // entries of the log
 	syncs         []followerSync
 	checkReconfig func() proto.Code
 
@@ -186,7 +187,7 @@ func (e *ensemble) lead(l *server, used proto.Zxid) {
 	e.epoch += 1 << 32
 	e.leader, e.committed = l, e.proposed()
 	l.applyUpTo(e.committed)
-	l.p.Lead(l, e.epoch+used)
+	l.p.Lead(l, e.epoch+used, e.grace)
 }
 
 // follow joins the servers that are not partitioned to a new leader.

@@ -22,8 +22,7 @@ type leader struct {
 	barrier  func(token uint64) // nil on a single server, where a sync is a read
 	lastZxid proto.Zxid         // that it may use
 
-	resuming atomic.Bool  // a resume waits for the applier
-	unheard  atomic.Int64 // how long it had heard no quorum at the last call of Unheard
+	resuming atomic.Bool // a resume waits for the applier
 
 	// Guarded by p.mu.
 	preparer  *prepare.Preparer
@@ -75,7 +74,9 @@ func (l *leader) sendFor(batch []*request, from []member) {
 		case from != nil:
 			l.checkForwarded(r, from[i])
 		case r.op == proto.OpCreateSession:
-			r.sent = true
+			if r.sent = true; r.client != nil {
+				r.client.lease.Store(ownLease)
+			}
 		case r.client != nil:
 			l.checkSession(r.write, r.client.session, r.client)
 		}
@@ -194,6 +195,10 @@ func (l *leader) connect(c *Client) (ok bool, why string) {
 	if l.p.opt.LeaderAlone {
 		return false, whyLeaderAlone
 	}
+	c.lease.Store(ownLease)
+	if p := l.p; p.leased.Load() && p.now() >= max(c.leaveAt(p.sessions.Get(c.hello.SessionID)), time.Duration(p.led.Load())+p.opt.Tick) {
+		return false, "this server leads, and has no contact with a quorum"
+	}
 	return l.p.handshake(c, l.resume)
 }
 
@@ -230,13 +235,15 @@ func (l *leader) applied(z proto.Zxid) {
 	l.resuming.Store(len(p.resumes) > 0)
 }
 
-func (l *leader) attached(*Client) {}
-
 // detached leaves the client's queue alone: its writes are committed, or the term ends.
 func (l *leader) detached(c *Client) { l.p.keepSession(c) }
 
 func (l *leader) expire(nowMs int64) {
-	l.p.eachResuming(func(s *session.Session, timeoutMs int32) { s.Touch(nowMs, timeoutMs) })
+	l.p.eachClient(func(c *Client, _ int64, s *session.Session) {
+		if s != nil && c.unread() {
+			s.Prolong(l.p.now().Milliseconds(), c.timeoutMs)
+		}
+	})
 	l.p.sessions.Expire(nowMs, func(s *session.Session) {
 		if l.p.expired(s); !s.Ended() {
 			l.submitOwn(proto.OpCloseSession, s.ID(), "")
@@ -244,9 +251,16 @@ func (l *leader) expire(nowMs int64) {
 	})
 }
 
-func (l *leader) isolated(unheard time.Duration) time.Duration { return l.p.dropUnreported(unheard) }
+func (l *leader) isolated(Contact) { l.p.dropUnreported() }
 
 func (l *leader) end() {
+	l.p.eachClient(func(c *Client, _ int64, s *session.Session) {
+		if s != nil && s.Closing() { // the next leader may commit its end
+			c.lease.Store(0)
+		} else {
+			c.lease.Store(int64(c.leaseEnd(s)))
+		}
+	})
 	for _, r := range l.syncs {
 		if r.client.detached.Load() { // the next role will not find its queue
 			r.client.clearQueue()

@@ -3,7 +3,7 @@
 package pipeline
 
 import (
-	"time"
+	"slices"
 
 	"paddock/internal/session"
 	"paddock/proto"
@@ -15,7 +15,6 @@ type leaderless struct{ p *Pipeline }
 func (l leaderless) screen(r *request) proto.Code { return l.p.unforwardable(r) }
 func (leaderless) send([]*request)                {}
 func (leaderless) flush()                         {}
-func (leaderless) attached(*Client)               {}
 
 func (leaderless) detached(c *Client) {
 	c.session.Release(c)
@@ -40,18 +39,33 @@ func (e *electing) connect(c *Client) (ok bool, why string) {
 	return true, ""
 }
 
-func (*electing) expire(int64) {}
-func (*electing) end()         {}
+// expire closes the handshakes that their clients have given up, since an election may last long.
+func (e *electing) expire(int64) {
+	e.p.mu.Lock()
+	defer e.p.mu.Unlock()
+	if e.p.role() != role(e) {
+		return
+	}
+	e.handshakes = slices.DeleteFunc(e.handshakes, func(c *Client) bool {
+		gone := !c.link.Alive()
+		if gone {
+			c.refuse("")
+		}
+		return gone
+	})
+}
+
+func (*electing) end() {}
 
 // isolated also refuses handshakes, once the election takes longer than any client waits.
-func (e *electing) isolated(unheard time.Duration) time.Duration {
-	again := e.p.dropUnreported(unheard)
-	if left := patience(e.p.opt.MinSessionTimeout) - unheard; left > 0 {
-		return min(again, left)
+func (e *electing) isolated(k Contact) {
+	if e.p.dropUnreported(); k.Away {
+		e.p.dropAll("this server cannot take part in its ensemble")
 	}
-	e.overdue = true
-	e.refuseHandshakes(whyNoLeader)
-	return again
+	if k.Away || e.p.now() >= k.Heard+patience(e.p.opt.MinSessionTimeout) {
+		e.overdue = true
+		e.refuseHandshakes(whyNoLeader)
+	}
 }
 
 // refuseHandshakes refuses all handshakes that are not answered yet.
@@ -107,7 +121,7 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 
 func (r readOnly) expire(nowMs int64) { r.p.sessions.ExpireLocal(nowMs, r.p.expired) }
 
-func (r readOnly) isolated(time.Duration) time.Duration { return r.p.opt.Tick }
+func (readOnly) isolated(Contact) {}
 
 func (r readOnly) end() {
 	r.p.dropAll("the server is no longer read-only")

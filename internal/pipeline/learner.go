@@ -5,7 +5,6 @@ package pipeline
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"paddock/internal/acl"
 	"paddock/jute"
@@ -27,7 +26,9 @@ func (l *learner) send(batch []*request) {
 	for _, r := range batch {
 		switch c := r.client; {
 		case r.op == proto.OpCreateSession:
-			r.sent = true
+			if r.sent = true; c != nil {
+				l.p.beginLease(c)
+			}
 			l.up.Forward(r.write.Session, r.xid, r.op, r.body, nil)
 		case r.write == nil:
 			l.syncs = append(l.syncs, func() { c.synced(r) })
@@ -74,7 +75,10 @@ func (p *Pipeline) asLearner(f func(*learner)) {
 	}
 }
 
-func (l *learner) connect(c *Client) (ok bool, why string) { return l.p.handshake(c, l.resume) }
+func (l *learner) connect(c *Client) (ok bool, why string) {
+	l.p.beginLease(c)
+	return l.p.handshake(c, l.resume)
+}
 
 // resume asks the leader whether the session is alive, which moves it here, and sends a
 // sync behind that question.
@@ -113,8 +117,6 @@ func (p *Pipeline) Revalidated(session int64, valid bool) {
 	})
 }
 
-func (l *learner) attached(c *Client) { c.reported.Store(int64(l.p.now())) }
-
 func (l *learner) detached(c *Client) {
 	l.p.keepSession(c)
 	c.clearQueue()
@@ -141,6 +143,6 @@ func (l *learner) expire(nowMs int64) {
 	}
 }
 
-func (l *learner) isolated(unheard time.Duration) time.Duration { return l.p.dropUnreported(unheard) }
+func (l *learner) isolated(Contact) { l.p.dropUnreported() }
 
 func (l *learner) end() {}

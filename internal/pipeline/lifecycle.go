@@ -48,7 +48,7 @@ func (p *Pipeline) Start(log Replicator) {
 // LeadAlone makes a single server take writes, at its start or after Pause and Restore.
 func (p *Pipeline) LeadAlone(log Replicator) {
 	l := newLeader(p, log, p.adoptTree(false))
-	p.become(l, func() {})
+	p.become(l, 0, func() {})
 	l.closeOrphans()
 }
 

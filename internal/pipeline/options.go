@@ -123,6 +123,21 @@ type Reconfigurer interface {
 	Reconfigure(q *proto.Reconfig, z proto.Zxid) (config []byte, code proto.Code)
 }
 
+// Contact is what the driver knows of the leader, or a leader's of its quorum. Times are those of
+// Pipeline.Now.
+type Contact struct {
+	Heard time.Duration // no later leader had begun by then
+
+	Leads int64         // the epoch that this server leads, or 0
+	Hold  time.Duration // it expires no session before
+
+	Since, Received time.Duration // the leader has the Touches of that span
+
+	Vouched, Respite time.Duration // no session that is not yet due expires within Respite after Vouched
+
+	Away bool // all clients should look for another server
+}
+
 // Uplink is a learner's connection to its leader. No method blocks. Forward and
 // Revalidate are called one at a time, in the order that the leader must see.
 type Uplink interface {

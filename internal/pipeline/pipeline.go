@@ -37,6 +37,7 @@ type Pipeline struct {
 	current atomic.Pointer[role] // changed under mu
 	batch   []*request           // scratch space of submit
 	epoch   proto.Zxid           // of the last leader that this server was or followed
+	relayed bool                 // it followed through an observer master
 	token   uint64               // of the last Barrier
 	ended   recentSet            // global sessions, while local ones are enabled
 	resumes []*resume            // changed under both mu and clientsMu
@@ -45,6 +46,9 @@ type Pipeline struct {
 	retired  reply.Stats     // sums over the connections that are closed
 	received int64           // likewise
 	touches  map[int64]int32 // timeouts (ms) of active sessions without a connection here
+	contact  Contact
+	lastLead Contact // the last with Leads
+	leads    int64   // the epoch of the last Lead
 }
 
 // batchState is what the applier keeps during one call of Commit.
@@ -80,8 +84,6 @@ type item struct {
 type role interface {
 	// connect handles the handshake of a client. Its results are those of Connect.
 	connect(c *Client) (ok bool, why string)
-	// attached is called when a client gets its session, perhaps without mu.
-	attached(c *Client)
 	// detached is called when the connection of a client with a session has closed.
 	detached(c *Client)
 
@@ -95,7 +97,7 @@ type role interface {
 	// expire ends the sessions that this role may end. It is called each tick, without mu.
 	expire(nowMs int64)
 	// isolated is the role's part of Isolated.
-	isolated(unheard time.Duration) (again time.Duration)
+	isolated(Contact)
 	// end ends the term.
 	end()
 }

@@ -70,7 +70,9 @@ func (c *Client) pop() {
 func (c *Client) waitWhile(full func() bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	defer c.held.Store(false)
 	for full() {
+		c.held.Store(c.firstWrite() != nil)
 		if c.srv.stopped.Load() {
 			c.gone = true
 			return
@@ -108,6 +110,13 @@ func (c *Client) unansweredWrite() (has, forwarded bool) {
 	return r != nil, r != nil && r.sent
 }
 
+// stuck reports whether the oldest request has waited for the leader or the disk since before.
+func (c *Client) stuck(before time.Duration) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.head != nil && c.head.pending && c.head.received < before
+}
+
 // clearQueue drops all requests without an answer.
 func (c *Client) clearQueue() {
 	c.mu.Lock()
@@ -115,6 +124,9 @@ func (c *Client) clearQueue() {
 	for r := c.head; r != nil; r = r.next {
 		if r.isWrite() { // it may still be committed
 			c.auditUnapplied(&r.call, audit.Invoked)
+			if r.sent {
+				c.session.Adrift.Store(true)
+			}
 		}
 		r.dropped = true
 		c.srv.uncount(r)

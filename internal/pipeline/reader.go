@@ -177,26 +177,28 @@ func (r *Reader) admit(c *Client, q *call) bool {
 		r.disconnect(c, "did not authenticate with a required scheme")
 		return false
 	}
-	if c.revoked.Load() {
+	if c.revoked.Load() || q.row.kind == kindPing && c.session.Closing() {
 		r.disconnect(c, "")
 		return false
 	}
 	c.touch(q.received)
+	if c.lapsed(c.session, q.received) {
+		r.disconnect(c, whyLapsed)
+		return false
+	}
 	if q.row.slow(q.body) {
 		r.viewer.close()
 		r.worker.Yield()
 	}
 	if q.xid > 0 && c.queued.Load() > 0 && p.outstanding.reached(o.OutstandingMax) {
-		r.beforeBlocking(c)
-		p.outstanding.waitBelow(o.OutstandingMax, p.stopped.Load)
+		r.waitBelow(c, o.OutstandingMax)
 	}
 	if o.ThrottleMax > 0 {
 		r.Propose() // so that the gathered writes count
 	}
 	if p.outstanding.reached(o.ThrottleMax) {
-		r.beforeBlocking(c)
 		o.Meters.Clients.ThrottleWaits.Add(1)
-		p.outstanding.waitBelow(o.ThrottleMax, p.stopped.Load)
+		r.waitBelow(c, o.ThrottleMax)
 		o.Meters.Clients.ThrottleTime.Took(p.now() - q.received)
 		if o.ThrottleLate && (p.now()-q.received).Milliseconds() > int64(c.timeoutMs) || o.ThrottleStale && !c.link.Alive() {
 			o.Meters.Clients.StaleRequests.Add(1)
@@ -214,6 +216,14 @@ func (r *Reader) admit(c *Client, q *call) bool {
 		q.refusal = proto.ErrThrottled
 	}
 	return true
+}
+
+// waitBelow waits until fewer than limit requests are in flight.
+func (r *Reader) waitBelow(c *Client, limit int) {
+	r.beforeBlocking(c)
+	c.held.Store(true)
+	r.p.outstanding.waitBelow(limit, r.p.stopped.Load)
+	c.held.Store(false)
 }
 
 // largeSize returns the size of a request if it counts as large, and 0 otherwise.
@@ -278,9 +288,9 @@ func (r *Reader) read(c *Client, q *call) {
 	case c.gone:
 	case !paused && c.queued.Load() == 0:
 		r.answerNow(c, q)
-	case paused && q.row.kind == kindPing:
-		// Clients know this reply by its xid, so it may overtake others. It takes no view,
-		// because the tree may be loading.
+	case q.row.kind == kindPing && (paused || c.stuck(q.received-r.p.opt.Tick/2)):
+		// Clients know this reply by its xid, so it may overtake others. Without it they would
+		// give the server up. It takes no view, because the tree may be loading.
 		c.send(q, proto.Zxid(r.p.applied.Load()), proto.OK, nil, r.p.now())
 	default:
 		most := readsQueued

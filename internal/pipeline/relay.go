@@ -2,7 +2,10 @@
 
 package pipeline
 
-import "paddock/proto"
+import (
+	"paddock/internal/session"
+	"paddock/proto"
+)
 
 // A follower may stand between observers and the leader
 // (docs/protocol/quorum.md#observer-masters). The leader then takes the observers'
@@ -39,13 +42,23 @@ func (p *Pipeline) RelayRevalidate(from, session int64, pass func()) {
 	})
 }
 
-// RelayBegins is called when an observer connects to this follower. Sessions may have
-// moved to it while it used another server, so the recorded owners no longer hold.
-func (p *Pipeline) RelayBegins() { p.asLearner(func(*learner) { p.forgetMembers() }) }
-
 // RelayTouches keeps an observer's touches for the next call of Touches.
-func (p *Pipeline) RelayTouches(touches []Touch) {
-	if _, ok := p.role().(*learner); ok {
-		p.keepTouches(touches...)
+func (p *Pipeline) RelayTouches(touches []Touch) { p.keepTouches(touches...) }
+
+// changeRelay is called when an observer joins the same epoch again. Its earlier master may still
+// forward a write, and the present one may know another owner of a session. So global sessions
+// must resume, which names their owner. A local session has none, and ends if a write of it is
+// adrift. p.mu is held.
+func (p *Pipeline) changeRelay() {
+	for _, c := range p.allClients() {
+		if _, forwarded := c.unansweredWrite(); forwarded || !c.session.Local() {
+			c.drop("this observer has connected to a follower anew")
+		}
 	}
+	p.sessions.Each(func(s *session.Session) {
+		if s.Adrift.Load() && (s.End() || s.Fail()) {
+			p.flight.takeOpening(s.ID(), proto.OpCreateSession)
+			p.endSession(s)
+		}
+	})
 }

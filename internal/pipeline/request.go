@@ -84,3 +84,24 @@ func succeeded(t *proto.Txn) bool {
 	}
 	return t.Type != proto.OpError && t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
 }
+
+// admitted reports whether the leader took the write t from the owner of its session, whether or
+// not it then failed. ErrBadArguments may stand for a late write: see Relay.
+func admitted(t *proto.Txn) bool {
+	code := proto.OK
+	switch body := t.Body.(type) {
+	case *proto.ErrorTxn:
+		code = body.Err
+	case *proto.MultiTxn:
+		for _, op := range body.Ops {
+			if e, ok := op.Body.(*proto.ErrorTxn); ok && code == proto.OK {
+				code = e.Err
+			}
+		}
+	}
+	switch code {
+	case proto.ErrSessionMoved, proto.ErrSessionExpired, proto.ErrBadArguments, proto.ErrMarshalling, proto.ErrUnimplemented:
+		return false
+	}
+	return t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
+}

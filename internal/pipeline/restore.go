@@ -52,7 +52,7 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 	}
 	p.refuseOpening(why, wasSent)
 	p.forgetProposals()
-	p.resetSessions()
+	p.resetSessions(0)
 	// An upgrade that was sent has made its session global by now, or the session may have
 	// ended since.
 	for _, r := range p.flight.openings(true, wasSent) {

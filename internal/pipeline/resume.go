@@ -57,6 +57,10 @@ func (p *Pipeline) tryResume(u *resume) {
 		u.c.refuse("another connection has resumed its session meanwhile")
 		return
 	}
+	if u.c.lapsed(s, p.now()) {
+		u.c.refuse(whyLapsed)
+		return
+	}
 	p.accept(u.c, s, nil)
 }
 

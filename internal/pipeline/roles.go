@@ -12,7 +12,7 @@ import (
 // The driver of an ensemble changes the role. One of its goroutines calls Pause, Lead,
 // Learn, ReadOnly, Commit, Isolated and the methods that take requests and answers of other
 // servers. It holds no lock that a Leadership or an Uplink takes. Any goroutine may call
-// Touches, TouchRemote, RelayTouches and Unheard. These wait for no lock that a request
+// Contact, Touches, TouchRemote, RelayTouches and Unheard. These wait for no lock that a request
 // holds, so heartbeats may depend on them.
 //
 // # A request is executed at most once
@@ -57,28 +57,36 @@ func (p *Pipeline) pause() *electing {
 }
 
 // Lead makes the server the leader of a new epoch, given as its zxid with counter 0. The
-// history of earlier epochs must be committed.
-func (p *Pipeline) Lead(ship Leadership, epoch proto.Zxid) {
+// history of earlier epochs must be committed. The sessions' timeouts begin no earlier than
+// grace.
+func (p *Pipeline) Lead(ship Leadership, epoch proto.Zxid, grace time.Duration) {
 	l := newLeader(p, ship, epoch)
 	l.barrier, l.lastZxid = ship.Barrier, epoch|math.MaxUint32
-	p.become(l, func() {
+	p.become(l, grace, func() {
 		if p.opt.LeaderAlone {
 			p.dropAll(whyLeaderAlone)
 			p.refuseOpening(whyLeaderAlone, anyRequest)
 		}
-		for _, c := range p.allClients() {
-			c.reported.Store(0) // the leader hears it directly
+		p.clientsMu.Lock()
+		p.leads = int64(epoch.Epoch())
+		p.adoptLead()
+		for c := range p.clients {
+			c.lease.Store(ownLease)
 		}
+		p.clientsMu.Unlock()
 		p.epoch = epoch
 	})
 	l.closeOrphans()
 }
 
 // Learn makes the server a learner of the leader of epoch. That leader's history of
-// earlier epochs must be committed.
-func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid) {
-	p.become(&learner{p: p, up: up}, func() {
-		if p.epoch == epoch {
+// earlier epochs must be committed. relayed says that up leads to an observer master.
+func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid, relayed bool) {
+	p.become(&learner{p: p, up: up}, 0, func() {
+		if p.epoch == epoch && (relayed || p.relayed) {
+			p.changeRelay()
+		}
+		if p.relayed = relayed; p.epoch == epoch {
 			const why = "the connection to the leader broke while it had a request in flight"
 			for _, c := range p.allClients() {
 				if _, forwarded := c.unansweredWrite(); forwarded {
@@ -93,7 +101,7 @@ func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid) {
 
 // ReadOnly disconnects all clients and makes the server read-only.
 func (p *Pipeline) ReadOnly() {
-	p.become(readOnly{leaderless{p}}, func() {
+	p.become(readOnly{leaderless{p}}, 0, func() {
 		const why = "the server has no quorum and is read-only now"
 		p.dropAll(why)
 		p.refuseOpening(why, anyRequest)
@@ -101,15 +109,15 @@ func (p *Pipeline) ReadOnly() {
 }
 
 // become changes the role, and hands all that has waited to the new one. It calls between
-// under p.mu when the old role has ended.
-func (p *Pipeline) become(next role, between func()) {
+// under p.mu when the old role has ended. grace is as for Lead.
+func (p *Pipeline) become(next role, grace time.Duration, between func()) {
 	defer next.flush()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	handshakes := p.pause().handshakes
 	between()
 	p.forgetProposals()
-	p.resetSessions()
+	p.resetSessions(grace)
 	p.current.Store(&next)
 	p.paused.Store(false)
 
@@ -153,23 +161,22 @@ func (p *Pipeline) forgetProposals() {
 	p.refuseOpening("", func(r *request) bool { return r.client.detached.Load() })
 }
 
-// Unheard records how long the server has had no word from its leader, or a leader from a
-// quorum. Up to a tick is normal, and then Unheard returns when to call it again.
-// Otherwise it returns 0, and the driver calls Isolated.
-func (p *Pipeline) Unheard(unheard time.Duration) (again time.Duration) {
-	if l, ok := p.role().(*leader); ok {
-		l.unheard.Store(int64(unheard))
+// Unheard returns for how much longer the contact with a leader or quorum is normal. After that
+// the driver calls Isolated, several times in a tick.
+func (p *Pipeline) Unheard() (left time.Duration) {
+	k := p.lastContact()
+	if k.Away {
+		return 0
 	}
-	return max(0, p.opt.Tick-unheard)
+	return max(0, k.Heard+p.opt.Tick-p.now())
 }
 
 // Isolated disconnects the clients that should look for another server, while their
-// sessions have time left. It returns when to call it again.
-func (p *Pipeline) Isolated(unheard time.Duration) (again time.Duration) {
-	if again = p.Unheard(unheard); again > 0 {
-		return again
-	}
+// sessions have time left.
+func (p *Pipeline) Isolated() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.role().isolated(unheard)
+	if p.Unheard() == 0 {
+		p.role().isolated(p.lastContact())
+	}
 }

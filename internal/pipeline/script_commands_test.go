@@ -150,7 +150,7 @@ func (s *scenario) runNetwork(c *command) bool {
 		}
 	case c.is("ping _"):
 		from := s.server(c.arg[0])
-		touches := slices.Compact(from.p.Touches()) // a repetition means nothing
+		touches := slices.Compact(from.p.Touches(from.p.Now())) // a repetition means nothing
 		s.printList("active", len(touches), func(i int) string {
 			return fmt.Sprint(s.sessionName(touches[i].Session), " timeout=", time.Duration(touches[i].TimeoutMs)*time.Millisecond)
 		})
@@ -180,10 +180,25 @@ func (s *scenario) runServer(c *command) bool {
 		subject().loadSnapshotOf(s.server(c.arg[1]))
 	case c.is("_ becomes read-only"):
 		subject().p.ReadOnly()
-	case c.is("_ last heard a quorum _ ago"):
-		if again := subject().p.Isolated(duration(c.arg[1])); again <= 0 || again > tick {
-			s.t.Errorf("the next check is due in %v, want within a tick", again)
-		}
+	case c.is("_ joins through a follower"):
+		subject().relayed = true
+		subject().join()
+	case c.is("_ leads with a grace of _"):
+		s.grace = subject().p.Now() + duration(c.arg[1])
+		s.elect(subject())
+	case c.is("_ hears a quorum"):
+		subject().hear(func(k *pipeline.Contact, now time.Duration) { k.Heard, k.Received = now, now })
+	case c.is("_ hears a leader that last heard it _ ago"):
+		subject().hear(func(k *pipeline.Contact, now time.Duration) { k.Heard, k.Received = now, now-duration(c.arg[1]) })
+	case c.is("_ hears a quorum after a silence of _"):
+		subject().hear(func(k *pipeline.Contact, now time.Duration) { k.Heard, k.Hold = now, now+duration(c.arg[1]) })
+	case c.is("_ hears that a quorum has no leader"):
+		subject().hear(func(k *pipeline.Contact, now time.Duration) { k.Heard, k.Vouched, k.Respite = now, now, 2*tick })
+	case c.is("_ is of no use"):
+		subject().hear(func(k *pipeline.Contact, _ time.Duration) { k.Away = true })
+		subject().p.Isolated()
+	case c.is("_ checks its clients"):
+		subject().p.Isolated()
 	case c.is("_ cannot confirm its quorum"):
 		subject().barriers = nil
 		subject().p.BarrierFailed(subject().lastToken)
@@ -212,8 +227,6 @@ func (s *scenario) runPeer(c *command) bool {
 		s.server(c.arg[0]).p.Synced()
 	case c.is("_ applies a foreign _ with the xid of _"):
 		s.applyForeign(s.server(c.arg[0]), c.arg[1], s.client(c.arg[2]))
-	case c.is("observer _ attaches to _"):
-		s.server(c.arg[1]).p.RelayBegins()
 	case c.is("observer _ revalidates _ through _"):
 		s.server(c.arg[2]).p.RelayRevalidate(number(c.arg[0]), s.sessionID(c.arg[1]), relayed)
 	case c.is("observer _ writes for _ through _"):
@@ -228,7 +241,8 @@ func (s *scenario) runPeer(c *command) bool {
 
 func (s *scenario) applyForeign(to *server, op string, c *namedClient) {
 	body := map[string]jute.Record{
-		"error":        &proto.ErrorTxn{Err: proto.ErrNodeExists},
+		"error":        &proto.ErrorTxn{Err: proto.ErrBadArguments},
+		"failure":      &proto.ErrorTxn{Err: proto.ErrNodeExists},
 		"setData":      &proto.SetDataTxn{Path: "/", Version: 1},
 		"closeSession": &proto.CloseSessionTxn{},
 	}[op]
@@ -237,6 +251,9 @@ func (s *scenario) applyForeign(to *server, op string, c *namedClient) {
 	}
 	s.diverged = true
 	txn := &proto.Txn{Session: c.session(), Cxid: c.xid, Zxid: s.epoch + 1<<32, Type: opcodes[op], Body: body}
+	if _, failed := body.(*proto.ErrorTxn); failed {
+		txn.Type = proto.OpError
+	}
 	s.must(to.p.Commit([]pipeline.Entry{entryOf(txn)}))
 }
 

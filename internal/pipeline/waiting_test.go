@@ -93,7 +93,7 @@ func TestRefusedWritesAreBounded(t *testing.T) {
 			if n := w.c.Waiting(); n != tc.most {
 				t.Errorf("%d requests are queued, want %d", n, tc.most)
 			}
-			r.p.become(newLeader(r.p, r, r.p.adoptTree(false)), func() {})
+			r.p.become(newLeader(r.p, r, r.p.adoptTree(false)), 0, func() {})
 			await(t, "all replies", func() bool { r.commitAll(); return done() && len(w.read()) == sent && w.c.Waiting() == 0 })
 			if n := w.c.writeBytes.Load(); n != 0 {
 				t.Errorf("%d bytes are still counted", n)

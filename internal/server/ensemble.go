@@ -20,6 +20,14 @@ import (
 	"paddock/proto"
 )
 
+// The timing of docs/consensus.md#a-silent-leader. It does not grow with tickTime, which people
+// raise for the sake of long sessions.
+const (
+	heartbeat    = 100 * time.Millisecond
+	suspectAfter = 700 * time.Millisecond // longer than two retransmissions of TCP
+	stallAfter   = 3 * time.Second        // a flush of 2 s is slow, but it ends
+)
+
 // startEnsemble joins the ensemble. The server serves clients once there is a leader.
 func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	cfg := s.cfg
@@ -37,6 +45,8 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 		Zab: zab.Options{
 			Tick: cfg.TickTime, InitLimit: e.InitLimit, SyncLimit: e.SyncLimit, ConnectLimit: e.ConnectToLearnerMasterLimit,
 			MinNotify: ms("fastleader.minNotificationInterval", 200), MaxNotify: ms("fastleader.maxNotificationInterval", 2000),
+			Heartbeat: min(heartbeat, cfg.TickTime/4), Suspect: suspectAfter,
+			Quick:  given(cfg, "quickFailover", "true") == "true" && e.OraclePath == "",
 			Window: cfg.CommitLogCount, ForceSnap: given(cfg, "forceSnapshotSync", "false") == "true", DiskSync: sizeFactor(cfg) >= 0,
 			Reconfig: e.ReconfigEnabled, Rand: rand.New(rand.NewSource(rand.Int63())),
 			MasterPort: e.ObserverMasterPort, NoLog: !e.SyncEnabled, CounterMax: opts.CounterMax,
@@ -56,6 +66,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 			MasterQueueBytes: max(64<<10, cfg.Number("observerMaster.sizeLimit", 32<<20)),
 		},
 		SizeFactor: sizeFactor(cfg),
+		StallAfter: min(stallAfter, cfg.SyncLimit()*3/4),
 		OnFatal:    s.fail,
 	}
 	dynamic := config.NewDynamic(cfg, cmp.Or(opts.ConfigFS, opts.FS))

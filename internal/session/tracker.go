@@ -40,6 +40,9 @@ type Session struct {
 	// it.
 	Wrote int64
 
+	// Adrift is set while a write of a closed connection may be on its way to the leader.
+	Adrift atomic.Bool
+
 	prev, next *Session // in the bucket's ring; guarded by tracker.mu
 }
 

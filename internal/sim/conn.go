@@ -134,8 +134,10 @@ func (c *conn) serve() {
 	v.s.r.trace("serves", v.s.id, c.id, int64(n))
 	v.hear(c.pc.Session().ID())
 	frames := slices.Concat(c.in[:n]...)
+	pings := slices.ContainsFunc(c.in[:n], func(f []byte) bool { return int32(be.Uint32(f[4:])) == proto.XidPing })
 	c.in = c.in[n:]
 	v.reader.Serve(c.pc, frames)
+	c.checkLease(pings)
 	clear(frames) // a real reader uses its buffer again
 	v.reader.Propose()
 	c.Flush()

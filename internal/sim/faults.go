@@ -28,6 +28,9 @@ var faults = []fault{
 	{"break", (*run).breakLinks},
 	{"slow-disk", (*run).slowDisk},
 	{"hand-over", (*run).handOver},
+	{"pause-and-cut", (*run).pauseAndCut},
+	{"pause-all", (*run).pauseAll},
+	{"backlog", (*run).backlog},
 }
 
 // trouble causes faults until setup.calm.
@@ -60,6 +63,7 @@ func (r *run) heal() {
 			s.start()
 		}
 		s.resume()
+		s.holdLinks(false)
 	}
 	r.settleBy = r.now + r.set.bound()
 	r.settle()
@@ -189,18 +193,56 @@ func (r *run) wipeOne() {
 	})
 }
 
-func (r *run) pauseOne() {
-	s := r.some()
+func (r *run) pauseOne() { r.pauseFor(r.some(), r.outage()) }
+
+// pauseFor stops a process for a while. Its sockets fill meanwhile.
+func (r *run) pauseFor(s *server, d time.Duration) {
 	if !s.alive || s.paused {
 		return
 	}
 	s.pause()
 	gen := s.gen
-	r.after(r.outage(), func() {
+	r.after(d, func() {
 		if s.gen == gen {
 			s.resume()
 		}
 	})
+}
+
+func (r *run) pauseAll() {
+	d := r.outage()
+	for _, s := range r.servers {
+		r.pauseFor(s, d)
+	}
+}
+
+// pauseAndCut pauses a server, often the leader, and then isolates it. When it wakes, it reads
+// old packets.
+func (r *run) pauseAndCut() {
+	s, d := r.leader(), r.between(r.set.tick, 25*r.set.tick)
+	if s == nil || r.chance(0.5) {
+		s = r.some()
+	}
+	r.pauseFor(s, d)
+	r.after(r.between(0, r.set.tick), func() {
+		if !r.healed {
+			r.cutFor(d+r.outage(), func(from, to int) bool { return from == s.index || to == s.index })
+		}
+	})
+}
+
+func (r *run) backlog() {
+	s := r.some()
+	s.holdLinks(true)
+	r.after(r.outage(), func() { s.holdLinks(false) })
+}
+
+// holdLinks stops or resumes the reading of the quorum port, as a driver with a backlog does.
+func (s *server) holdLinks(busy bool) {
+	s.feel(zab.Health{Stalled: s.health.Stalled, Busy: busy})
+	for _, e := range s.ends {
+		e.wake()
+	}
 }
 
 func (r *run) partition() {
@@ -232,11 +274,14 @@ func (r *run) isolateLeader() {
 		with = s.index
 	}
 	in := func(i int) bool { return i == s.index || i == with }
-	deaf := r.chance(0.3) // it can still send
-	r.cutWhere(func(from, to int) bool { return in(from) != in(to) && (!deaf || in(to)) })
+	sends := r.chance(0.3)
+	receives := !sends && r.chance(0.3)
+	r.cutWhere(func(from, to int) bool { return in(from) && !in(to) && !sends || in(to) && !in(from) && !receives })
 }
 
-func (r *run) cutWhere(cut func(from, to int) bool) {
+func (r *run) cutWhere(cut func(from, to int) bool) { r.cutFor(r.outage(), cut) }
+
+func (r *run) cutFor(d time.Duration, cut func(from, to int) bool) {
 	for i := range r.cut {
 		for j := range r.cut[i] {
 			r.cut[i][j] = i != j && cut(i, j)
@@ -245,7 +290,7 @@ func (r *run) cutWhere(cut func(from, to int) bool) {
 	r.cuts++
 	n := r.cuts
 	r.thaw()
-	r.after(r.outage(), func() {
+	r.after(d, func() {
 		if r.cuts == n {
 			r.mend()
 		}

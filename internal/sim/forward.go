@@ -181,10 +181,6 @@ func (v *service) relay(up uplink, list []zab.Forwarded) {
 			continue
 		}
 		q := parseRequest(f.Packet)
-		if q.Cxid > 0 {
-			asked := v.s.r.requests[q.Cxid-1]
-			asked.master, asked.forgotten = v.s.id, v.attached >= asked.call
-		}
 		if v.pipe.Relay(f.Sid, q.Session, q.Op, pass) {
 			q.Op, q.Body = proto.OpDelete, frame(&proto.PathVersion{Path: "/", Version: -1})[4:]
 			up.ask(f.Link, requestPacket(q))
@@ -223,19 +219,13 @@ type report struct {
 
 // outgoing adds the pipeline's part to packets that the peer sends.
 func (v *service) outgoing(x zab.Sending) []zab.Packet {
-	r, st, packets := v.s.r, v.s.status, x.Packets
+	r, packets := v.s.r, x.Packets
 	for i := range packets {
-		switch t := packets[i].Type; {
-		case t == proto.PacketUpToDate:
-			v.then(func() {
-				v.attached = r.now
-				v.pipe.RelayBegins()
-			})
-		case t == proto.PacketPing && x.Link == st.Link && st.Role != proto.Leading:
+		if at := packets[i].Body.Report; at != 0 {
 			packets = slices.Clone(packets)
 			packets[i].Data = be.AppendUint32(nil, uint32(len(r.reports)))
 			v.hearWaiting()
-			next := report{touches: v.pipe.Touches()}
+			next := report{touches: v.pipe.Touches(v.clock(at))}
 			if v.mode == learning { // a pipeline that still leads owes no report
 				next.heard, v.heard = v.heard, witness{}
 			}

@@ -15,10 +15,11 @@ type sessionJudge struct {
 	opened map[int64]proto.Zxid // its createSession is committed
 	ending map[int64]bool       // a leader has decided its end, which may never be committed
 	ended  map[int64]proto.Zxid // its closeSession is committed
+	lapsed map[int64]bool       // and its client has not asked for that
 }
 
 func newSessionJudge() sessionJudge {
-	return sessionJudge{map[int64]bool{}, map[int64]proto.Zxid{}, map[int64]bool{}, map[int64]proto.Zxid{}}
+	return sessionJudge{map[int64]bool{}, map[int64]proto.Zxid{}, map[int64]bool{}, map[int64]proto.Zxid{}, map[int64]bool{}}
 }
 
 // checkLifetime checks a newly committed transaction: a session does nothing after
@@ -31,6 +32,7 @@ func (r *run) checkLifetime(m *moment) {
 			r.trace("late-write", id)
 		}
 	case m.txn.Type == proto.OpCloseSession:
+		r.lapsed[id] = r.lapsed[id] || r.ended[id] == 0 && m.txn.Cxid == 0
 		r.ended[id] = m.zxid
 		if m.txn.Cxid == 0 && m.state != m.prev.state {
 			r.trace("ephemerals-expired", id)
@@ -81,6 +83,16 @@ func (v *service) checkEnd(t *proto.Txn) {
 	silent := time.Duration(float64(r.now-max(v.since, v.heard[t.Session])) * v.s.rate)
 	if silent+time.Millisecond < r.set.timeout { // the tracker counts whole milliseconds
 		v.s.fail("expires session %v after %v of silence, before its timeout of %v", proto.SessionID(t.Session), silent, r.set.timeout)
+	}
+}
+
+// checkLease is called when a server has served frames. No server answers a session's ping after
+// its expiry is committed: the client would think that it still holds its locks. A leader with
+// Apache's timing tells its learners too little for that.
+func (c *conn) checkLease(pings bool) {
+	r, id := c.client.r, c.pc.Session().ID()
+	if r.lapsed[id] && !c.hungUp && r.set.plain == 0 && (pings || c.v.mode != leading) {
+		c.v.s.fail("answers session %v after its expiry at %s", proto.SessionID(id), short(r.ended[id]))
 	}
 }
 

@@ -278,7 +278,7 @@ func (e *end) wake() {
 // read is a turn of the reader. It takes all packets up to a SNAP.
 func (e *end) read() {
 	e.reading = false
-	if !e.open || e.loading {
+	if !e.open || e.loading || e.s.health.Busy {
 		return
 	}
 	var got []zab.Packet

@@ -35,7 +35,7 @@ var mutants = []mutant{
 	}, aimAtMoves("crash-leader", "hand-over"), "that its client had closed"},
 
 	{"expired-in-handshake-ed0e198", "pipeline", []string{
-		"list = append(list, Touch{s.ID(), timeoutMs})", "if !BUG { list = append(list, Touch{s.ID(), timeoutMs}) }",
+		"c.held.Load() || c.Session() == nil", "c.held.Load() || !BUG && c.Session() == nil",
 	}, aimAtSlowResumes, "before its timeout"},
 
 	{"handshakes-reordered-7207a20", "pipeline", []string{
@@ -53,7 +53,7 @@ var mutants = []mutant{
 	}, aimAtMoves(), "was committed after"},
 
 	{"late-write-after-election-96c515f", "pipeline", []string{
-		"if succeeded(t) {", "if succeeded(t) && !BUG {",
+		"if admitted(t) {", "if admitted(t) && !BUG {",
 	}, aimAtMoves("hand-over", "break"), "was committed after"},
 
 	{"late-write-after-snapshot-e6a2e0b", "pipeline", []string{

@@ -20,9 +20,7 @@ type request struct {
 	session       int64
 	xid           int32
 	op            check.Op
-	synced, watch bool  // of a read: it follows a sync; it sets a watch
-	master        int64 // the observer master that relayed it last, or 0
-	forgotten     bool  // since the call, that master has forgotten where its sessions are
+	synced, watch bool // of a read: it follows a sync; it sets a watch
 	result        check.Result
 	call, back    time.Duration
 }

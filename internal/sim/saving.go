@@ -51,14 +51,16 @@ func (s *server) flush() {
 		j.snap = &sn
 		took += s.r.set.length
 	}
-	gen := s.gen
+	gen, began := s.gen, s.r.now
 	var done func()
 	done = func() {
 		switch {
 		case s.gen != gen || !s.alive:
 		case s.disk.still:
-			s.r.after(s.r.set.tick/4, done)
+			s.feel(zab.Health{Stalled: s.r.now-began > s.r.set.stallAfter, Busy: s.health.Busy})
+			s.r.after(s.r.set.tick/8, done)
 		default:
+			s.feel(zab.Health{Busy: s.health.Busy})
 			s.flushed()
 		}
 	}

@@ -5,6 +5,7 @@ package sim
 import (
 	"fmt"
 	"math/rand"
+	"slices"
 	"time"
 
 	"paddock/internal/zab"
@@ -37,6 +38,7 @@ type server struct {
 	rate       float64
 	wake       uint64 // number of the last alarm
 
+	health  zab.Health
 	paused  bool
 	backlog []func()
 	inbox   []zab.Event
@@ -69,7 +71,14 @@ func (s *server) when(gen int, do func()) {
 func (s *server) pause() { s.paused = true }
 
 func (s *server) resume() {
-	s.paused = false
+	first := s.paused && s.alive && s.r.chance(0.5)
+	if s.paused = false; first { // the clients' goroutines may be the first to run
+		for _, c := range slices.Clone(s.service.conns) {
+			if c.ready && len(c.in) > 0 {
+				c.read()
+			}
+		}
+	}
 	for len(s.backlog) > 0 && !s.paused && s.alive {
 		do := s.backlog[0]
 		s.backlog = s.backlog[1:]
@@ -98,6 +107,9 @@ func (s *server) start() {
 	r.trace("start", s.id, int64(m.zxid), s.disk.current)
 	opt := r.set.options
 	opt.Rand = rand.New(rand.NewSource(r.rng.Int63()))
+	if s.health = (zab.Health{}); s.id == r.set.plain {
+		opt.Heartbeat, opt.Quick = 0, false
+	}
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
 		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen,
@@ -105,6 +117,14 @@ func (s *server) start() {
 	s.step(zab.Tick{})
 	if s.id == r.set.oracle {
 		s.askOracle()
+	}
+}
+
+// feel changes the server's health, and tells the peer.
+func (s *server) feel(h zab.Health) {
+	if h != s.health && s.id != s.r.set.plain {
+		s.health = h
+		s.step(h)
 	}
 }
 
@@ -253,6 +273,9 @@ func (s *server) execute(o *zab.Out) {
 		if s.disk.seen = o.Seen; o.Seen.Version <= s.disk.committed.Version {
 			s.disk.seen = nil
 		}
+	}
+	if o.Contact != nil {
+		s.service.contact(*o.Contact)
 	}
 	if o.Became != nil {
 		s.became(*o.Became)

@@ -35,7 +35,6 @@ type service struct {
 	readOnlyAt time.Duration
 	letting    bool // Isolated is queued
 
-	attached time.Duration // the last call of RelayBegins
 	mail     []letter
 	barriers map[uint64]bool // tokens without an answer
 	proposed *quorum.Config  // a reconfig that the peer has not seen yet
@@ -86,6 +85,7 @@ func (s *server) startService(at *moment) {
 	})
 	v.reader = v.pipe.NewReader(nil)
 	v.pipe.StartEnsemble()
+	v.pipe.Contact(pipeline.Contact{})
 	v.loaded(sn, at)
 	v.became(zab.Status{Role: proto.Looking}, false, false)
 	v.later(set.tick, v.chores)
@@ -196,10 +196,18 @@ func (v *service) became(st zab.Status, ends, begins bool) {
 	switch {
 	case !begins:
 	case st.Role == proto.Leading:
-		v.enter(leading, func() { v.pipe.Lead(leadership{v, st.Epoch}, epoch) })
+		v.enter(leading, func() { v.pipe.Lead(leadership{v, st.Epoch}, epoch, v.clock(st.Grace)) })
 	default:
-		v.enter(learning, func() { v.pipe.Learn(uplink{v, st.Link}, epoch) })
+		v.enter(learning, func() { v.pipe.Learn(uplink{v, st.Link}, epoch, st.Relayed) })
 	}
+}
+
+// clock converts a time of the peer to one of the pipeline, whose clock starts at 0.
+func (v *service) clock(t time.Duration) time.Duration { return max(0, t-v.s.base) }
+
+func (v *service) contact(c zab.Contact) {
+	v.pipe.Contact(pipeline.Contact{Heard: v.clock(c.Heard), Leads: c.Leads, Hold: v.clock(c.Hold), Since: v.clock(c.Since), Received: v.clock(c.Received),
+		Vouched: v.clock(c.Vouched), Respite: zab.Respite * v.s.r.set.tick, Away: c.Away})
 }
 
 // chores does what a server without a leader does for its clients: it disconnects
@@ -214,14 +222,12 @@ func (v *service) chores() {
 		v.readOnlyAt, v.readOnly = 0, true
 		v.enter(readOnly, v.pipe.ReadOnly)
 	}
-	unheard := s.local() - s.peer.Heard()
-	again := v.pipe.Unheard(unheard)
-	if again == 0 && !v.letting {
+	if v.pipe.Unheard() == 0 && !v.letting {
 		v.letting = true
 		v.then(func() {
-			v.pipe.Isolated(unheard)
+			v.pipe.Isolated()
 			v.letting = false
 		})
 	}
-	v.later(max(again, s.r.set.tick/10), v.chores)
+	v.later(s.r.set.tick/4, v.chores)
 }

@@ -60,6 +60,9 @@ type setup struct {
 	ambush  float64 // crash of a server in the middle of something
 	asserts bool    // judge each step, and not only outcomes
 	drift   float64 // of the clocks
+
+	stallAfter time.Duration // a flush counts as hanging
+	plain      int64         // the server that has only the timing of Apache's; 0 is none
 }
 
 // newSetup draws a setup. A run has only a few kinds of fault, because many kinds at
@@ -140,7 +143,20 @@ func (r *run) newSetup() setup {
 		s.options.SnapSyncs, s.options.DiffSyncs, s.options.EpochWait = 1, 1, s.tick
 	}
 	s.drawSessions(rand.New(rand.NewSource(int64(r.seed) ^ 0x73657373)))
+	s.drawTiming(rand.New(rand.NewSource(int64(r.seed) ^ 0x62656174)))
 	return s
+}
+
+func (s *setup) drawTiming(rng *rand.Rand) {
+	o := &s.options
+	o.Heartbeat, o.Suspect, o.Quick = s.tick/4, s.tick*time.Duration(3+rng.Intn(3))/4, rng.Intn(5) > 0
+	s.stallAfter = s.tick * 3 / 2
+	if rng.Intn(6) == 0 {
+		s.plain = 1 + rng.Int63n(int64(s.voters))
+	}
+	if !s.lasting() && s.drift > 0.02 { // leases allow for clocks that are 5 % apart, and nothing else needs clocks
+		s.drift = 0.005
+	}
 }
 
 // keepUp lets a disk flush the requests of all clients within syncLimit. Otherwise no
@@ -179,8 +195,8 @@ func (s setup) String() string {
 		"delay %v, tears %v, loss %v, again %v, turn %v, flush %v, batch %d, snapshots %v, purge %v, trees late by %v and sent in %v, broken log %d; %d clients, %d at once, every %v, idle %v; until %v (one lost: %v):%s, every %v, ambush %v, drift %v",
 		s.voters, s.observers, s.options.MasterPort, s.options.NoLog, s.spare, s.changes, s.weighted, s.tick, s.options.InitLimit, s.options.SyncLimit, s.options.Window, s.options.SnapSyncs, s.options.ForceSnap, s.options.DiskSync, s.options.CounterMax,
 		s.delay, s.tears, s.loss, s.again, s.turn, s.flush, s.batch, s.snapshot, s.purge, s.late, s.length, s.broken, s.clients, s.pipelined, s.think, s.idle, s.calm, s.loses, names, s.every, s.ambush, s.drift) +
-		fmt.Sprintf("; session timeout %v, restless %v, watches %v, local %v, upgrades %v, read-only after %v, applier lag %v, stalls %v, clockless %v",
-			s.timeout, s.restless, s.watches, s.local, s.upgrades, s.readOnlyAfter, s.lag, s.stalls, s.clockless)
+		fmt.Sprintf("; session timeout %v, restless %v, watches %v, local %v, upgrades %v, read-only after %v, applier lag %v, stalls %v, clockless %v; suspect %v, quick %v, plain %d",
+			s.timeout, s.restless, s.watches, s.local, s.upgrades, s.readOnlyAfter, s.lag, s.stalls, s.clockless, s.options.Suspect, s.options.Quick, s.plain)
 }
 
 // members is the first membership.

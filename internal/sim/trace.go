@@ -75,6 +75,8 @@ func (r *run) traceEvent(s *server, ev zab.Event) {
 		}
 	case zab.Takes:
 		r.trace("takes", s.id, int64(ev.Link))
+	case zab.Health:
+		r.trace(fmt.Sprintf("health %+v", ev), s.id)
 	case zab.Saved:
 		r.trace("saved", s.id, int64(ev.Ops))
 	case zab.Restored:

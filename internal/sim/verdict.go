@@ -51,21 +51,11 @@ func refusal(code proto.Code) bool {
 }
 
 // checkOrder checks that each request is committed at most once, and in the order of
-// its session. It returns the transactions by xid.
-//
-// A write may still be in flight when its client gives up the connection. The servers do
-// not always refuse it, and the check allows for three known gaps:
-//
-//   - A new leader does not know where a session is. The write may follow a later one that
-//     failed in an earlier epoch.
-//   - No leader knows where a local session is. The write may come late through the
-//     previous master of its observer.
-//   - An observer master forgets where its sessions are whenever an observer connects.
+// its session. That includes a write that was in flight when its client gave up the
+// connection. It returns the transactions by xid.
 func (r *run) checkOrder() map[int32]*moment {
 	logged := map[int32]*moment{}
-	executed := map[int64]*moment{} // the newest request of each session
-	changed := map[int64]int32{}    // the newest that has succeeded
-	onConn := map[int64]int32{}     // the newest of each connection
+	executed := map[int64]int32{} // the newest request of each session
 	for _, m := range r.chain[1:] {
 		xid := m.txn.Cxid
 		if xid == 0 {
@@ -79,20 +69,10 @@ func (r *run) checkOrder() map[int32]*moment {
 		if refusal(m.code()) {
 			continue
 		}
-		after := max(onConn[q.conn], changed[q.session])
-		if was := executed[q.session]; was != nil && was.zxid.Epoch() == m.zxid.Epoch() {
-			after = max(after, was.txn.Cxid)
-		}
-		if xid < after && q.master != 0 && (q.forgotten || !m.has(q.session) && q.master != r.requests[after-1].master) {
-			after = onConn[q.conn]
-		}
-		if xid < after {
+		if after := executed[q.session]; xid < after {
 			r.fail("session %v: request %d was committed after %d, as %s", proto.SessionID(q.session), xid, after, short(m.zxid))
 		}
-		executed[q.session], onConn[q.conn] = m, xid
-		if m.code() == proto.OK {
-			changed[q.session] = xid
-		}
+		executed[q.session] = xid
 	}
 	return logged
 }

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"paddock/internal/meter"
 	"paddock/internal/vfs"
@@ -39,6 +40,7 @@ const DefaultMaxBuffer = 2 * proto.DefaultMaxBuffer
 type Store struct {
 	opt     Options
 	fs      vfs.FS
+	watched *vfs.Watched // fs of a server
 	log     *slog.Logger
 	snapDir string
 	logDir  string
@@ -73,9 +75,13 @@ func Open(o Options) (*Store, error) {
 	default:
 		return nil, fmt.Errorf("storage: unknown snapshot compression %q (want gz, snappy or nothing)", o.Compression)
 	}
+	watched := vfs.Watch(o.FS, max(o.FsyncWarning, time.Second), func(c vfs.Call) {
+		o.Logger.Warn("the disk hangs: a call has not returned yet", "call", c.What, "file", c.Name, "for", time.Since(c.Since).Round(time.Millisecond))
+	})
 	s := &Store{
 		opt:     o,
-		fs:      o.FS,
+		fs:      watched,
+		watched: watched,
 		log:     o.Logger,
 		snapDir: filepath.Join(o.DataDir, versionDir),
 		logDir:  filepath.Join(o.LogDir, versionDir),
@@ -95,6 +101,9 @@ func Open(o Options) (*Store, error) {
 	s.txns = newLog(s)
 	return s, nil
 }
+
+// Blocked returns how long the oldest write or sync in progress has taken, in any file, or 0.
+func (s *Store) Blocked() time.Duration { return s.watched.Blocked() }
 
 // SnapshotDir returns the version-2 directory that holds snapshots and epoch files.
 func (s *Store) SnapshotDir() string { return s.snapDir }

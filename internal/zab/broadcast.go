@@ -76,11 +76,12 @@ func (l *leader) ack(f *learnerLink, z proto.Zxid) {
 			l.drop(f, fmt.Sprintf("it acknowledged %s before the new epoch", z))
 			return
 		}
-		f.stage = hasAcked
+		f.stage, f.answered = hasAcked, f.offered
 		f.deadline = l.p.now + l.p.opt.sync()
 		if f.tracked != 0 {
 			f.since = l.p.now
 		}
+		l.renew(true)
 		l.checkNewLeader()
 		if l.serving && f.stage == hasAcked {
 			l.upToDate(f)

@@ -78,13 +78,14 @@ type election struct {
 	solo   bool // the last election was decided without the other of two voters
 
 	lost     map[int64]bool           // voters that have been silent since their connection was lost
+	shunned  map[int64]time.Duration  // leaders that fell silent: no candidates until they answer a question of that time
 	answered map[int64]strangerAnswer // the last answer to each non-voter in this election
 	out      []Vote
 }
 
 func newElection(o electionOptions) *election {
 	return &election{electionOptions: o, cast: ballots{}, settled: ballots{}, lost: map[int64]bool{},
-		answered: map[int64]strangerAnswer{}}
+		shunned: map[int64]time.Duration{}, answered: map[int64]strangerAnswer{}}
 }
 
 // membership sets the committed configuration and, if a newer one was proposed,

@@ -83,7 +83,7 @@ func (e *election) heardLooking(now time.Duration, from int64, b ballot) {
 			return
 		}
 	}
-	if !e.isVoter(b.leader) || e.own.zxid == untrusted || b.zxid == untrusted {
+	if !e.isVoter(b.leader) || e.own.zxid == untrusted || b.zxid == untrusted || e.shuns(b.leader) {
 		return
 	}
 	old, known := e.cast[from]
@@ -193,7 +193,7 @@ func (e *election) final() bool {
 	for _, id := range e.voters {
 		c := e.cast[id]
 		follows := c.state == proto.Following && c.leader == leader
-		if !e.backs(id) && !follows && e.candidate(id) && (!e.lost[id] || id == leader) {
+		if !e.backs(id) && !follows && e.candidate(id) && (!e.lost[id] && !e.shuns(id) || id == leader) {
 			return false
 		}
 	}
@@ -209,4 +209,11 @@ func (e *election) beats(new, old vote) bool {
 // candidate reports whether a voter may be elected, in this membership or the next.
 func (e *election) candidate(id int64) bool {
 	return e.committed.Weight(id) != 0 || e.seen != nil && e.seen.Weight(id) != 0
+}
+
+// shuns reports whether this server ignores votes for another. One that can send but not receive
+// would win every election, and then wait for followers in vain.
+func (e *election) shuns(id int64) bool {
+	_, ok := e.shunned[id]
+	return ok
 }

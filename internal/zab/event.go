@@ -67,6 +67,7 @@ type LinkDown struct {
 // Received is packets of one connection, in order. SNAP comes before its body:
 // the driver reads no further on that link until it has loaded the body, which
 // Out.Restore asks for. REQUEST and REVALIDATE may be in it: see Out.Requests.
+// Without packets it says that a part of one has come.
 type Received struct {
 	Link    LinkID
 	Packets []Packet
@@ -91,6 +92,9 @@ type Body struct {
 	// transaction After < zxid <= UpTo in place of this packet.
 	Log         bool
 	After, UpTo proto.Zxid
+	// Report, if not 0, asks for the table of active sessions as the data of a learner's PING. It
+	// is the time that Contact.Received will name.
+	Report time.Duration
 }
 
 // Takes reports, every half tick, that a learner is still receiving a tree or a range of the
@@ -230,6 +234,9 @@ type Out struct {
 	// will be.
 	Passed, Failed []uint64
 
+	// Contact is set when it has changed.
+	Contact *Contact
+
 	// Kept answers a HandOver that found no heir.
 	Kept bool
 
@@ -344,4 +351,7 @@ type Status struct {
 	Master  int64      // the sid at its other end
 	Voting  bool       // it counts in the committed membership
 	SyncVia string     // DIFF, TRUNC or SNAP: how a learner was brought up to date
+
+	Relayed bool          // it learns through an observer master
+	Grace   time.Duration // of a leader: the sessions' timeouts begin no earlier
 }

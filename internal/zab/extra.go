@@ -6,9 +6,12 @@ package zab
 // (docs/protocol/election.md#paddocks-addition). Apache's server and earlier paddocks ignore
 // it and send none. A field that the sender does not know has its zero value.
 type Extra struct {
+	Liveness *Liveness `json:"liveness,omitempty"`
 }
 
 // extra returns what this server adds to its message for another.
 func (p *Peer) extra(to int64) *Extra {
-	return &Extra{}
+	return &Extra{
+		Liveness: p.liveness(to),
+	}
 }

@@ -46,7 +46,9 @@ type leader struct {
 	located  int64      // version of a membership that is known not to move this server
 
 	halfTicks uint64
+	nextCheck time.Duration // of the quorum and the epoch's end, each half tick
 	nextPing  time.Duration
+	renewed   time.Duration // when Contact.Heard last advanced
 
 	round    uint64 // of pings
 	barriers []barrier
@@ -79,19 +81,6 @@ func (l *leader) start() {
 		l.p.window.add(e)
 	}
 	l.checkInfos()
-}
-
-// lastHeard returns the latest time since which a whole quorum has been heard.
-func (l *leader) lastHeard() (at time.Duration) {
-	for _, f := range l.learners {
-		if t := f.heard; t > at && l.quorums(func(g *learnerLink) bool { return g.stage >= hasAcked && g.heard >= t }) {
-			at = t
-		}
-	}
-	if at == 0 && l.quorums(func(*learnerLink) bool { return false }) {
-		return l.p.now // this server is a quorum by itself
-	}
-	return at
 }
 
 // leave closes all links.
@@ -282,7 +271,8 @@ func (l *leader) checkNewLeader() {
 	}
 	p.became()
 	p.line(false, "leading", "epoch", p.epoch, "history", p.last)
-	l.nextPing = p.now + p.opt.Tick/2
+	l.nextPing, l.nextCheck, l.renewed = p.now+p.opt.period(), p.now+p.opt.Tick/2, p.now
+	l.renew(false)
 	for _, f := range l.learners {
 		if f.stage == hasAcked {
 			l.upToDate(f)
@@ -306,18 +296,22 @@ func (l *leader) tick() {
 	}
 	l.dropOverdue()
 	l.continueAlone()
-	if !l.synchronise {
+	if l.giveUp() || !l.synchronise {
 		return
 	}
 	if l.nextPing == 0 {
-		l.nextPing = p.now + p.opt.Tick/2
+		l.nextPing, l.nextCheck = p.now+p.opt.period(), p.now+p.opt.Tick/2
 	}
-	if p.now < l.nextPing {
+	if p.now >= l.nextPing {
+		l.nextPing = p.now + p.opt.period()
+		l.renew(false)
+		l.ping()
+	}
+	if p.now < l.nextCheck {
 		return
 	}
-	l.nextPing = p.now + p.opt.Tick/2
+	l.nextCheck = p.now + p.opt.Tick/2
 	l.halfTicks++
-	l.ping()
 	l.rollEarly()
 	l.tryLeave()
 	if p.lead != l {
@@ -326,7 +320,7 @@ func (l *leader) tick() {
 	if !l.serving || l.halfTicks%2 != 0 {
 		return
 	}
-	lost := !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked && p.now < f.deadline })
+	lost := !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked && (p.now < f.deadline || p.health.Busy) })
 	switch {
 	case lost && l.heir != 0:
 		p.appoint(l.heir)
@@ -345,7 +339,7 @@ func (l *leader) wake() time.Duration {
 		at = l.phaseEnd
 	}
 	if l.synchronise {
-		at = min(at, l.nextPing)
+		at = min(at, l.nextPing, l.nextCheck)
 	}
 	return min(at, l.nextOverdue())
 }
@@ -353,14 +347,16 @@ func (l *leader) wake() time.Duration {
 // ping begins a round.
 func (l *leader) ping() {
 	l.round++
+	l.p.contact.Quick = l.serving && l.p.allQuick()
+	b := beat{quick: l.p.contact.Quick, deaf: l.deaf()}
 	for _, f := range l.learners {
 		if f.stage < inSync {
 			continue
 		}
 		if f.stage == isServed { // an Apache learner does not answer before UPTODATE
-			f.rounds = append(f.rounds, l.round)
+			f.rounds = append(f.rounds, round{l.round, l.p.now})
 		}
-		l.p.send(f.link, packet(proto.PacketPing, l.proposed))
+		l.sendPing(f, l.proposed, b, never)
 	}
 	l.passBarriers()
 }
@@ -371,7 +367,14 @@ func (l *leader) pong(f *learnerLink, k *Packet) {
 		l.drop(f, "it answered a ping that was not sent")
 		return
 	}
-	f.confirmed, f.rounds = f.rounds[0], f.rounds[1:]
+	f.answer(l.p.now)
+	f.arrivals = append(f.arrivals, l.p.now)
+	l.p.announced(f.sid, k.Zxid)
+	bits := max(0, ^k.Zxid)
+	if bits&answerStalled != 0 && f.tracked > l.p.decided {
+		f.since = l.p.now // no quorum of disks is faster, and an election would need them all the same
+	}
+	l.renew(bits&answerLapsed != 0)
 	if len(k.Data) > 0 {
 		l.p.out.Requests = append(l.p.out.Requests, Forwarded{f.link, f.sid, k.Packet})
 	}

@@ -51,6 +51,17 @@ type learner struct {
 	askAt     time.Duration
 
 	signalAt time.Duration // while saving: when to send the next sign of life
+
+	// The pings: see contact.go.
+	beats       bool       // they have a beat
+	beat        beat       // the last
+	ahead       proto.Zxid // the leader's last proposal, as of the last ping
+	unconfirmed []answer
+	answers     int64         // confirmed
+	confirmedAt time.Duration // when the last of those was sent
+	reportAt    time.Duration // the next answer from then on has the active sessions
+
+	wary, waryUntil time.Duration // the least silence to suspect after a false alarm, and until when
 }
 
 type learnerState uint8
@@ -185,7 +196,10 @@ func (f *learner) tick() {
 			return
 		}
 	}
-	if f.p.now >= f.heard+f.limit() && f.p.restoring == nil {
+	if f.giveUp() {
+		return
+	}
+	if f.p.now >= f.heard+f.limit() && f.p.restoring == nil && !f.p.health.Busy {
 		f.p.look(fmt.Sprintf("nothing was heard of the leader for %s", f.limit()), "leader", f.leader)
 		return
 	}
@@ -197,7 +211,7 @@ func (f *learner) tick() {
 }
 
 func (f *learner) wake() time.Duration {
-	if f.p.restoring != nil {
+	if f.p.restoring != nil || f.p.health.Busy {
 		return never
 	}
 	if f.dialAt != 0 {
@@ -213,7 +227,7 @@ func (f *learner) wake() time.Duration {
 }
 
 func (f *learner) received(ev Received) {
-	f.heard = f.p.now
+	f.reassured()
 	f.process(ev.Packets)
 }
 
@@ -245,10 +259,7 @@ func (f *learner) process(packets []Packet) {
 func (f *learner) packet(k *Packet) error {
 	switch {
 	case k.Type == proto.PacketPing:
-		if f.state == serving {
-			// The driver adds the active sessions.
-			f.p.send(f.link, Packet{Packet: proto.Packet{Type: proto.PacketPing, Zxid: k.Zxid, Data: k.Data, Auth: k.Auth}})
-		}
+		f.ping(k)
 		if f.p.master != nil {
 			f.p.master.ping()
 		}

@@ -211,6 +211,7 @@ func (f *learner) newLeader(k *Packet) error {
 		f.state = ackedHistory
 		p.refusedTruncation = refusedTruncation{}
 		f.heard = p.now
+		p.hasWord()
 		p.send(f.link, packet(proto.PacketAck, epochZxid(epoch)))
 	}
 	saveEpoch := func(then func()) {
@@ -291,7 +292,7 @@ func (f *learner) upToDate() error {
 		return fmt.Errorf("the leader sent UPTODATE before NEWLEADER was acknowledged")
 	}
 	f.state = serving
-	p.stage = Broadcast
+	p.stage, p.contact.Since = Broadcast, p.now
 	if p.opt.Unsafe.HolesInWindow {
 		p.window.unseen = p.last
 	}

@@ -190,57 +190,6 @@ func TestLeaderGivesLearnersUp(t *testing.T) {
 	}
 }
 
-// How long ago a server heard of its leader, or a leader of a quorum, is how far its
-// sessions may have been forgotten by others (Heard).
-func TestHeard(t *testing.T) {
-	at := func(b *bench, what string, want time.Duration) {
-		t.Helper()
-		if got := b.p.Heard(); got != want {
-			t.Errorf("%s: heard at %s, want %s", what, got, want)
-		}
-	}
-	b := served(t)
-	start := b.now
-	at(b, "a leader that begins", start)
-	for _, link := range []LinkID{4, 1, 3} {
-		b.now += time.Second
-		b.step(Received{Link: link})
-		want := b.now
-		if link == 4 {
-			want = start // an observer makes no quorum
-		}
-		at(b, "a leader", want)
-	}
-	last := b.now
-	b.pass(b.looks)
-	at(b, "one whose followers fell silent", last)
-
-	b = served(t)
-	last = b.now
-	b.now += time.Second
-	b.step(LinkDown{Link: 1})
-	b.step(LinkDown{Link: 3})
-	at(b, "one whose followers have left", last)
-	b.pass(b.looks)
-	at(b, "one that leads no more", last)
-
-	b = following(t)
-	b.now += time.Second
-	b.hear(packet(proto.PacketDiff, 0), withZxid(proto.PacketNewLeader, 1, 0))
-	at(b, "a learner that does not serve yet", 0)
-	b.hear(packet(proto.PacketUpToDate, -1))
-	at(b, "a learner", time.Second)
-	b.now += time.Second
-	b.hear(packet(proto.PacketPing, 0))
-	b.pass(b.looks)
-	at(b, "one that follows no more", 2*time.Second)
-
-	b = newBench(t, Options{}, State{Sid: 2, Committed: voters(0, 2)})
-	b.now += time.Minute
-	b.step(Tick{})
-	at(b, "a server alone", b.now)
-}
-
 // A learner gives its leader up for silence only: not while it loads a tree or has its
 // disk write, nor for the time that took.
 func TestLearnerIsPatientWithItself(t *testing.T) {

@@ -60,7 +60,9 @@ func (m *master) packet(f *learnerLink, k *Packet) {
 	case k.Type == proto.PacketAck:
 		m.ack(f, k.Zxid)
 	case k.Type == proto.PacketPing:
+		f.arrivals = append(f.arrivals, m.p.now)
 		if len(k.Data) > 0 {
+			m.p.learn.reportAt = 0
 			m.pass(f, k)
 		}
 	case k.Type == proto.PacketRequest || k.Type == proto.PacketRevalidate:
@@ -152,13 +154,17 @@ func (m *master) settle() {
 	m.bringReady()
 }
 
-// ping relays the leader's PING. Observers are not pinged otherwise, since they take any
-// packet as a sign that the leader hears of their sessions (Heard).
+// ping relays the leader's PING. Observers are not pinged otherwise, since some take any
+// packet as a sign that the leader hears of their sessions.
 func (m *master) ping() {
 	m.flush()
+	z := m.p.decided
+	if m.p.learn.beats {
+		z = m.p.last // see outpaced
+	}
 	for _, f := range m.learners {
 		if f.stage >= inSync {
-			m.p.send(f.link, packet(proto.PacketPing, m.p.decided))
+			m.sendPing(f, z, m.p.learn.beat, m.p.contact.Received)
 		}
 	}
 }

@@ -20,6 +20,12 @@ type Options struct {
 	MaxNotify    time.Duration // longest: 60 s
 	Finalize     time.Duration // silence that ends an election: 200 ms
 
+	// Heartbeat is the time between a leader's pings, and Suspect the silence after which a server
+	// asks the voters. With a Heartbeat of 0 the peer has only the timing of Apache's server.
+	Heartbeat, Suspect time.Duration
+	// Quick lets a quorum replace a leader that it suspects, if all voters have it.
+	Quick bool
+
 	Window      int   // committed transactions kept for learners that missed a few
 	WindowBytes int64 // bytes of them, at most; 0 is 64 MiB
 	ForceSnap   bool  // learners always get the whole tree

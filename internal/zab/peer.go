@@ -66,7 +66,11 @@ type Peer struct {
 	heir     int64         // the sid that a leader votes for when it hands over; 0: none
 	next     *vote         // the leader that a reconfig has named: there is no election
 	epoch    int64         // agreed with the current leader
-	heard    time.Duration // see Heard: in the last role that served
+	tookRole time.Duration
+
+	contact, told Contact // now, and in the last Out
+	doubts
+	stall
 }
 
 // refusedTruncation names the server and epoch that asked for a truncation which this server
@@ -97,6 +101,9 @@ func New(opt Options, st State) *Peer {
 		p.window.clear()
 	}
 	p.window.trim(p.durable)
+	if p.witnesses = map[int64]*witness{}; opt.Heartbeat > 0 {
+		p.stamps = opt.Rand.Int63n(1 << 62)
+	}
 	p.self, _ = p.committed.Member(p.sid)
 	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify, finalize: opt.Finalize})
 	p.election.membership(p.committed, p.seen)
@@ -108,8 +115,11 @@ func New(opt Options, st State) *Peer {
 func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	p.now = max(p.now, now)
 	p.begin()
+	p.wakes()
 	switch ev := ev.(type) {
 	case Tick:
+	case Health:
+		p.feels(ev)
 	case Notified:
 		p.notified(ev)
 	case Reachable:
@@ -163,19 +173,6 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	return &p.out
 }
 
-// Heard returns when a learner last heard from its leader, or a leader from a quorum. It
-// advances only while the server serves, and starts at 0.
-func (p *Peer) Heard() time.Duration {
-	switch {
-	case p.stage != Broadcast:
-	case p.learn != nil && p.learn.state == serving:
-		return max(p.heard, p.learn.heard)
-	case p.lead != nil && p.lead.serving:
-		return max(p.heard, p.lead.lastHeard())
-	}
-	return p.heard
-}
-
 // begin clears the previous output. It reuses only the outermost slices; the driver may keep
 // the inner ones.
 func (p *Peer) begin() {
@@ -192,6 +189,7 @@ func (p *Peer) time() {
 	if p.out.Stop != nil {
 		return
 	}
+	p.retreat()
 	if p.settling {
 		p.settle()
 	}
@@ -209,11 +207,12 @@ func (p *Peer) time() {
 	if p.settling { // a role was left just now
 		p.settle()
 	}
+	wake := p.doubt()
 	p.out.Votes = append(p.out.Votes, p.election.take()...)
 	for i := range p.out.Votes {
 		p.out.Votes[i].Extra = p.extra(p.out.Votes[i].To)
 	}
-	wake := min(p.election.wake(), p.release())
+	wake = min(wake, p.election.wake(), p.release())
 	if p.lead != nil {
 		wake = min(wake, p.lead.wake())
 	}
@@ -226,7 +225,10 @@ func (p *Peer) time() {
 	if p.settling && p.lookAt > p.now {
 		wake = min(wake, p.lookAt)
 	}
-	p.out.Wake = wake
+	p.out.Wake, p.due = wake, wake
+	if p.contact.Away = p.away(); p.contact != p.told {
+		p.told, p.out.Contact = p.contact, &p.told
+	}
 }
 
 // This server may be unable to follow an established leader, and each election returns that
@@ -242,7 +244,10 @@ func (p *Peer) look(why string, args ...any) {
 	if p.role == proto.Looking {
 		return
 	}
-	p.heard = p.Heard()
+	if p.stage == Broadcast {
+		p.cutOff = p.now-p.contact.Heard > p.opt.sync()*3/4
+	}
+	p.contact.Leads, p.contact.Quick = 0, false
 	p.line(why != "handing over", "looking for a leader", append([]any{"because", why}, args...)...)
 	if p.lead != nil {
 		p.lead.leave()
@@ -352,6 +357,9 @@ func (p *Peer) notified(ev Notified) {
 	}
 	p.compare(ev)
 	p.learnName(ev.Config)
+	if !p.testify(ev) {
+		return
+	}
 	switch {
 	case p.lead != nil:
 		p.lead.takes(Takes{p.lead.saves(ev)})
@@ -388,7 +396,7 @@ func (p *Peer) take(v vote) {
 	default:
 		p.role = proto.Following
 	}
-	p.heir = 0
+	p.heir, p.tookRole = 0, p.now
 	p.stage = Discovery
 	p.election.settle(p.role, v)
 	if p.role == proto.Leading {
@@ -412,9 +420,14 @@ func (p *Peer) became() {
 	s := &Status{Role: p.role, Stage: p.stage, Epoch: p.epoch, Zxid: p.decided, Voting: p.committed.IsVoter(p.sid)}
 	switch {
 	case p.lead != nil:
-		s.Leader = p.sid
+		s.Leader, s.Grace = p.sid, p.grace
 	case p.learn != nil:
 		s.Leader, s.Link, s.Master, s.SyncVia = p.learn.leader, p.learn.link, p.learn.server, p.learn.via
+		s.Relayed = p.learn.observer && p.opt.MasterPort != 0
+	}
+	if p.stage == Broadcast {
+		p.misses = 0
+		clear(p.election.shunned) // or it would ask them in every election
 	}
 	p.out.Became = s
 }

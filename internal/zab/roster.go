@@ -44,8 +44,7 @@ type learnerLink struct {
 	since    time.Duration
 	tracks   proto.Zxid // the last proposal sent
 
-	rounds    []uint64 // pings sent and not answered
-	confirmed uint64
+	pulse
 }
 
 // roster is the learners of a server that brings others up to date: of a leader,
@@ -82,7 +81,6 @@ func (r *roster) forget(f *learnerLink) {
 	if f.stage == inSync && f.sid >= 0 {
 		r.p.syncFailed(f)
 	}
-	r.p.heard = r.p.Heard() // before the quorum loses this learner
 	delete(r.byLink, f.link)
 	for i := range r.learners {
 		if r.learners[i] == f {
@@ -212,7 +210,7 @@ func (r *roster) upToDate(f *learnerLink) {
 }
 
 func (r *roster) dropOverdue() {
-	if !slices.ContainsFunc(r.learners, func(f *learnerLink) bool { return r.overdue(f) != "" }) {
+	if r.p.health.Busy || !slices.ContainsFunc(r.learners, func(f *learnerLink) bool { return r.overdue(f) != "" }) {
 		return
 	}
 	for _, f := range slices.Clone(r.learners) { // drop takes them out
@@ -249,6 +247,9 @@ func (r *roster) overdue(f *learnerLink) string {
 // nextOverdue returns when the first learner will time out.
 func (r *roster) nextOverdue() time.Duration {
 	at := never
+	if r.p.health.Busy {
+		return at
+	}
 	for _, f := range r.learners {
 		at = min(at, r.speaksBy(f))
 		if f.tracked != 0 && f.stage == isServed {

@@ -133,7 +133,7 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan) {
 	k.Config = c
 	p.send(f.link, append(packets, k)...)
 	f.stage, f.forward, f.sentUpTo = inSync, true, sent
-	f.acked = 0
+	f.acked, f.offered = 0, p.now
 	if open { // the ACK of NEWLEADER covers only the committed transactions
 		r.track(f, sent)
 	}
