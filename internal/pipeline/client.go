@@ -122,7 +122,7 @@ type Client struct {
 	word     atomic.Bool  // it sent a four-letter word
 	received atomic.Int64 // frames, including the handshake
 	touched  atomic.Bool  // it was active since the last Touches
-	held     atomic.Bool  // its reader waits for writes to be committed
+	blocked  atomic.Bool  // its reader waits for writes to be committed
 	lease    atomic.Int64 // see lease.go
 	retired  bool         // it is part of Pipeline.retired; guarded by clientsMu
 	dirty    bool         // the applier has to flush it; the applier's

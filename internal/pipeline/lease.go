@@ -145,7 +145,7 @@ func (p *Pipeline) eachClient(yield func(c *Client, id int64, s *session.Session
 
 // unread reports whether the server itself keeps a client's pings from being read. Such a client
 // counts as active, since a disk may stall for longer than its timeout.
-func (c *Client) unread() bool { return (c.held.Load() || c.Session() == nil) && c.link.Alive() }
+func (c *Client) unread() bool { return (c.blocked.Load() || c.Session() == nil) && c.link.Alive() }
 
 // Touch says that a session was active.
 type Touch struct {

@@ -70,9 +70,9 @@ func (c *Client) pop() {
 func (c *Client) waitWhile(full func() bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	defer c.held.Store(false)
+	defer c.blocked.Store(false)
 	for full() {
-		c.held.Store(c.firstWrite() != nil)
+		c.blocked.Store(c.firstWrite() != nil)
 		if c.srv.stopped.Load() {
 			c.gone = true
 			return

@@ -221,9 +221,9 @@ func (r *Reader) admit(c *Client, q *call) bool {
 // waitBelow waits until fewer than limit requests are in flight.
 func (r *Reader) waitBelow(c *Client, limit int) {
 	r.beforeBlocking(c)
-	c.held.Store(true)
+	c.blocked.Store(true)
 	r.p.outstanding.waitBelow(limit, r.p.stopped.Load)
-	c.held.Store(false)
+	c.blocked.Store(false)
 }
 
 // largeSize returns the size of a request if it counts as large, and 0 otherwise.

@@ -3,6 +3,7 @@
 package sim
 
 import (
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -25,6 +26,8 @@ type scene struct {
 	*run
 	boss *server
 	rest []*server // the other voters, by id
+
+	checks int // that are still to come
 }
 
 const second = time.Second
@@ -52,6 +55,18 @@ var drills = []drill{
 		d.by(25*second, "another leader", func() bool { return d.newLeader() != nil })
 	}},
 
+	// The majority sees its connections break, and elects at once. The others see only silence.
+	{name: "minority-with-leader", voters: 5, play: func(d *scene) {
+		for _, s := range d.rest[1:] {
+			s.ends[0].down(errReset)
+		}
+		in := func(i int) bool { return i == d.boss.index || i == d.rest[0].index }
+		d.cutFor(time.Hour, func(from, to int) bool { return in(from) != in(to) })
+		for _, c := range slices.Concat(d.served(d.boss), d.served(d.rest[0])) {
+			d.by(d.set.timeout, "the end of a connection", func() bool { return c.hungUp })
+		}
+		d.check(12*second, func() {})
+	}},
 	{name: "cut-off-follower", adjust: longSessions, play: func(d *scene) {
 		d.cutOff(d.rest[0], true, true)
 		d.stays(12 * second)
@@ -101,6 +116,13 @@ var drills = []drill{
 			d.by(4*second, "another leader", func() bool { return d.newLeader() != nil })
 		})
 	}},
+	{name: "elected-without-port", voters: 5, play: func(d *scene) {
+		d.level(func() {
+			d.rest[3].portless = true
+			d.boss.crash()
+			d.by(8*second, "another leader", func() bool { return d.newLeader() != nil })
+		})
+	}},
 	{name: "elected-alone", voters: 3, play: func(d *scene) {
 		d.level(func() {
 			d.boss.crash()
@@ -121,7 +143,7 @@ func (dr drill) aim(s *setup) {
 	}
 	*s = setup{voters: voters, observers: observers, tick: 2 * second, stallAfter: 3 * second, drift: 0.005, asserts: true,
 		delay: time.Millisecond, turn: 100 * time.Microsecond, flush: 5 * time.Millisecond, batch: 100, snapTime: time.Millisecond,
-		clients: 8, pipelined: 1, think: 200 * time.Millisecond, patience: time.Minute, timeout: 4 * second, every: time.Hour, calm: time.Hour,
+		clients: 6, pipelined: 1, think: 500 * time.Millisecond, patience: time.Minute, timeout: 4 * second, every: time.Hour, calm: time.Hour,
 		options: zab.Options{Tick: 2 * second, InitLimit: 10, SyncLimit: 5, MaxNotify: 2 * second, Window: 500, DiskSync: true, MasterPort: master,
 			Heartbeat: 100 * time.Millisecond, Suspect: 700 * time.Millisecond, Quick: true}}
 	if dr.adjust != nil {
@@ -129,26 +151,21 @@ func (dr drill) aim(s *setup) {
 	}
 	s.faults = []fault{{dr.name, func(r *run) {
 		d := &scene{run: r}
-		d.prepare(func() {
-			dr.play(d)
-			r.after(30*second, r.heal)
-		})
+		d.prepare(func() { dr.play(d) })
 	}}}
 }
 
-// prepare calls play when the highest voter leads, all servers follow, and all clients are served.
+// prepare calls play when all servers follow, and all clients are served.
 func (d *scene) prepare(play func()) {
-	d.boss, d.rest = d.servers[d.set.voters-1], d.servers[:d.set.voters-1]
 	d.once(func() bool { return d.unsettled() == "" }, func() {
-		if l := d.leader(); l != d.boss {
-			d.level(func() {
-				d.downFor(l, second)
-				d.idle = false
-				d.after(2*second, func() { d.prepare(play) })
-			})
+		d.boss = d.leader()
+		if d.set.plain == int64(d.set.voters) && d.boss.id != d.set.plain {
+			d.handOver()
+			d.after(second, func() { d.prepare(play) })
 			return
 		}
-		d.after(d.between(5*second, 6*second), play)
+		d.rest = slices.DeleteFunc(slices.Clone(d.servers[:d.set.voters]), func(s *server) bool { return s == d.boss })
+		d.after(d.between(2*second, 3*second), play)
 	})
 }
 
@@ -158,20 +175,35 @@ func (d *scene) level(then func()) {
 	d.after(second, then)
 }
 
-// once calls then as soon as ok holds.
+// once calls then right after the first step after which ok holds.
 func (d *scene) once(ok func() bool, then func()) {
-	if ok() {
-		then()
-	} else if !d.healed {
-		d.after(200*time.Microsecond, func() { d.once(ok, then) })
+	before, fired := d.stepped, false
+	d.stepped = func() {
+		if before != nil {
+			before()
+		}
+		if !fired && ok() {
+			fired = true
+			d.after(0, then)
+		}
 	}
+}
+
+// check calls judge after a time. The run ends after the last check.
+func (d *scene) check(after time.Duration, judge func()) {
+	d.checks++
+	d.after(after, func() {
+		judge()
+		d.checks--
+		d.done = d.checks == 0
+	})
 }
 
 // by fails unless ok holds at some time within limit.
 func (d *scene) by(limit time.Duration, what string, ok func() bool) {
 	held := false
-	d.once(func() bool { held = ok(); return held }, func() {})
-	d.after(limit, func() {
+	d.once(ok, func() { held = true })
+	d.check(limit, func() {
 		if !held {
 			d.fail("waits for more than %v for %s", limit, what)
 		}
@@ -205,7 +237,7 @@ func (d *scene) replaced() {
 
 func (d *scene) waitsForSyncLimit() {
 	d.cutOff(d.boss, true, true)
-	d.after(8500*time.Millisecond, func() {
+	d.check(8500*time.Millisecond, func() {
 		if d.newLeader() != nil {
 			d.fail("elects before syncLimit, though not every voter can")
 		}
@@ -218,8 +250,8 @@ func (d *scene) waitsForSyncLimit() {
 func (d *scene) keeps(servers []*server, limit time.Duration) {
 	for _, s := range servers {
 		for _, c := range d.served(s) {
-			d.after(limit, func() {
-				if c.hungUp {
+			d.check(limit, func() {
+				if c.hungUp && c.client != d.clients[0] { // see expiresLate
 					s.fail("has disconnected the client of a healthy member")
 				}
 			})
@@ -230,7 +262,7 @@ func (d *scene) keeps(servers []*server, limit time.Duration) {
 // stays fails if there is an election within limit.
 func (d *scene) stays(limit time.Duration) {
 	was := d.boss.status
-	d.after(limit, func() {
+	d.check(limit, func() {
 		if now := d.boss.status; now.Role != was.Role || now.Epoch != was.Epoch {
 			d.fail("has a needless election")
 		}
@@ -244,7 +276,7 @@ func (d *scene) expiresLate() {
 	id := c.session
 	c.disconnect()
 	c.sessionState = sessionState{}
-	d.after(9500*time.Millisecond+d.set.timeout, func() {
+	d.check(9500*time.Millisecond+d.set.timeout, func() {
 		if d.ended[id] != 0 {
 			d.fail("expires a session earlier than Apache's server")
 		}
@@ -259,11 +291,14 @@ func aimAtDrill(name string) func(*setup) {
 func TestDrills(t *testing.T) {
 	t.Parallel()
 	from, n := freshSeeds(t, 3)
+	if testing.Short() {
+		n = 1
+	}
 	for _, d := range drills {
 		t.Run(d.name, func(t *testing.T) {
 			for seed := from; seed < from+uint64(n); seed++ {
 				o := Options{Aim: d.aim}
-				if n == 1 {
+				if os.Getenv("PADDOCK_SIM_SEEDS") == "1" {
 					o.Trace = func(line string) { t.Log(line) }
 				}
 				if r := Run(seed, o); r.Failure != nil {

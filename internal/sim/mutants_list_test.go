@@ -35,7 +35,7 @@ var mutants = []mutant{
 	}, aimAtMoves("crash-leader", "hand-over"), "that its client had closed"},
 
 	{"expired-in-handshake-ed0e198", "pipeline", []string{
-		"c.held.Load() || c.Session() == nil", "c.held.Load() || !BUG && c.Session() == nil",
+		"c.blocked.Load() || c.Session() == nil", "c.blocked.Load() || !BUG && c.Session() == nil",
 	}, aimAtSlowResumes, "before its timeout"},
 
 	{"handshakes-reordered-7207a20", "pipeline", []string{
@@ -82,6 +82,78 @@ var mutants = []mutant{
 		"p.backward > 2 {", "!BUG && p.backward > 2 || BUG && p.futile >= futileAtOnce+2 {",
 		`p.look("the leader's epoch is before`, "if BUG { p.futile = max(p.futile, futileAtOnce) }\n" + `p.look("the leader's epoch is before`,
 	}, aimAtLateFollowers, "without the znodes"},
+
+	{"leader-dates-by-arrival", "zab", []string{
+		"r.number, r.sent\n", "r.number, r.sent\nif BUG { u.answered = now }\n",
+	}, aimAtPauses, "after its expiry"},
+
+	{"learner-dates-by-arrival", "zab", []string{
+		"	// The leader is not deaf to", "if BUG { c.Heard, c.Received = p.now, p.now }\n// The leader is not deaf to",
+	}, aimAtDrill("minority-with-leader"), "the end of a connection"},
+
+	{"lease-checked-by-timer", "pipeline", []string{
+		"if c.lapsed(c.session, q.received) {", "if !BUG && c.lapsed(c.session, q.received) {",
+	}, aimAtPauses, "after its expiry"},
+
+	{"late-write-behind-an-observer", "pipeline", []string{
+		"!s.Claim(member(from)); late {", "!s.Claim(member(from)) && !BUG; late {",
+	}, aimAtRelays(false), "was committed after"},
+
+	{"late-write-of-a-local-session", "pipeline", []string{
+		"if s.Adrift.Load() &&", "if !BUG && s.Adrift.Load() &&",
+	}, aimAtRelays(true), "was committed after"},
+
+	{"silent-leader-locks-clients-out", "zab", []string{
+		"if at > c.Vouched &&", "if !BUG && at > c.Vouched &&",
+	}, aimAtDrill("switched-off"), "the client of a healthy member"},
+
+	{"silent-leader-stops-writes", "zab", []string{
+		"f != nil && c.Quick &&", "f != nil && !BUG && c.Quick &&",
+	}, aimAtDrill("vanished-leader"), "for another leader"},
+
+	{"deaf-leader-stays", "zab", []string{
+		"deaf: l.deaf()}", "deaf: l.deaf()}\nif BUG { b.deaf = 0 }",
+	}, aimAtDrill("deaf-leader"), "for another leader"},
+
+	{"useless-winner-wins-again", "zab", []string{
+		"_, ok := e.shunned[id]\n", "_, ok := e.shunned[id]\nok = ok && !BUG\n",
+	}, aimAtDrill("elected-without-port"), "for another leader"},
+
+	{"expiry-as-early-as-the-election", "zab", []string{
+		"s.Leader, s.Grace = p.sid, p.grace", "s.Leader, s.Grace = p.sid, p.grace\nif BUG { s.Grace = 0 }",
+	}, aimAtDrill("vanished-leader"), "earlier than Apache's"},
+
+	{"own-pause-taken-for-silence", "zab", []string{
+		"case p.due != 0 &&", "case !BUG && p.due != 0 &&",
+	}, aimAtDrill("all-paused"), "needless election"},
+
+	{"cut-off-follower-holds-clients", "zab", []string{
+		"p.retreats || p.cutOff &&", "p.retreats || !BUG && p.cutOff &&",
+	}, aimAtDrill("cut-off-follower"), "the end of its connections"},
+
+	{"hanging-follower-holds-clients", "zab", []string{
+		"p.stage == Broadcast && outpaced &&", "p.stage == Broadcast && outpaced && !(BUG && p.lead == nil) &&",
+	}, aimAtDrill("follower-disk-hangs"), "the end of its connections"},
+
+	{"hanging-leader-stays", "zab", []string{
+		"|| p.lead.dispensable()):", "|| !BUG && p.lead.dispensable()):",
+	}, aimAtDrill("leader-disk-hangs"), "for another leader"},
+
+	{"hanging-disks-blamed", "zab", []string{
+		"if bits&answerStalled != 0 &&", "if !BUG && bits&answerStalled != 0 &&",
+	}, aimAtDrill("all-disks-hang"), "needless election"},
+
+	{"hanging-winner-stops-all", "zab", []string{
+		"case p.lead != nil && !p.lead.serving &&", "case !BUG && p.lead != nil && !p.lead.serving &&",
+	}, aimAtDrill("elected-disk-hangs"), "for another leader"},
+
+	{"paused-winner-stops-all", "zab", []string{
+		"if f.giveUp() {", "if !BUG && f.giveUp() {",
+	}, aimAtDrill("elected-and-paused"), "for another leader"},
+
+	{"elected-alone-waits", "zab", []string{
+		"if l.giveUp() ||", "if !BUG && l.giveUp() ||",
+	}, aimAtDrill("elected-alone"), "the wait for a quorum"},
 }
 
 // aimAtMoves has three voters, the given faults, and clients that move all the time.
@@ -94,6 +166,32 @@ func aimAtMoves(faults ...string) func(*setup) {
 		s.faults, s.every, s.calm = pickFaults(faults...), 4*s.tick, 60*s.tick
 		s.clients, s.think, s.restless, s.watches = 5, s.tick/4, 0.2, 0
 		s.timeout, s.readOnlyAfter, s.local, s.clockless = 20*s.tick, 0, false, false
+	}
+}
+
+// aimAtPauses has idle clients that stay with a server while it is paused and cut off.
+func aimAtPauses(s *setup) {
+	aimAtMoves("pause-and-cut")(s)
+	s.plain, s.drift, s.restless, s.lag, s.stalls, s.options.SyncLimit = 0, 0.005, 0, 0, 0, 2
+	s.timeout, s.patience, s.every, s.calm = 10*s.tick, 60*s.tick, 60*s.tick, 120*s.tick
+}
+
+// aimAtRelays has observers whose links to their masters stall and break.
+func aimAtRelays(local bool) func(*setup) {
+	return func(s *setup) {
+		aimAtMoves()(s)
+		s.observers, s.options.MasterPort, s.local, s.upgrades, s.lag, s.think = 2, 2191, local, false, 0, s.tick/10
+		s.faults = []fault{{"late-relay", func(r *run) {
+			o := r.servers[3+r.rng.Intn(2)]
+			if len(o.ends) == 0 {
+				return
+			}
+			e := o.ends[0]
+			e.arrives = max(e.arrives, r.now+r.between(s.tick, 4*s.tick))
+			if local { // only the observer notices the end of the link
+				r.after(s.tick/2, func() { e.down(errReset) })
+			}
+		}}}
 	}
 }
 

@@ -60,6 +60,8 @@ type run struct {
 	trees   []*tree.Tree // to be closed at the end
 	stalled bool         // see scheduler.stall
 
+	stepped func() // if not nil, it is called after each step of a peer
+
 	healed   bool
 	idle     bool          // clients ask for nothing until all agree
 	quiet    bool          // clients ask no more

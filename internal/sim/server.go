@@ -49,6 +49,8 @@ type server struct {
 	ballots []*ballots // by index of the other
 	ends    []*end
 	dialing int // number of the last dial
+
+	portless bool // its quorum port cannot be opened
 }
 
 // later runs do unless the process has ended by then; while it is paused, do
@@ -234,6 +236,9 @@ func (s *server) one(ev zab.Event) {
 	if s.alive && s.r.failed == nil {
 		s.arm(out.Wake)
 	}
+	if s.r.stepped != nil {
+		s.r.stepped()
+	}
 }
 
 // execute does what the peer asks for, in the order of the fields.
@@ -362,7 +367,7 @@ func (s *server) listening(master bool) bool {
 	if master {
 		return s.alive && s.status.Role == proto.Following && s.status.Stage == zab.Broadcast
 	}
-	return s.alive && s.status.Role == proto.Leading
+	return s.alive && s.status.Role == proto.Leading && !s.portless
 }
 
 func (s *server) fail(format string, args ...any) {

@@ -40,7 +40,7 @@ func (p *Peer) wakes() {
 		return
 	case p.health.Busy:
 		pause = p.now - p.busySince
-	case p.due != 0 && p.now-p.due > p.opt.Heartbeat:
+	case p.due != 0 && p.now-p.due > p.opt.Suspect*2/5: // a shorter one cannot look like a silent leader
 		pause = p.now - p.due
 	default:
 		return
