@@ -196,9 +196,6 @@ func (l *leader) connect(c *Client) (ok bool, why string) {
 		return false, whyLeaderAlone
 	}
 	c.lease.Store(ownLease)
-	if p := l.p; p.leased.Load() && p.now() >= max(c.leaveAt(p.sessions.Get(c.hello.SessionID)), time.Duration(p.led.Load())+p.opt.Tick) {
-		return false, "this server leads, and has no contact with a quorum"
-	}
 	return l.p.handshake(c, l.resume)
 }
 

@@ -57,7 +57,7 @@ func (p *Pipeline) tryResume(u *resume) {
 		u.c.refuse("another connection has resumed its session meanwhile")
 		return
 	}
-	if u.c.lapsed(s, p.now()) {
+	if now := p.now(); u.c.lapsed(s, now) || p.leased.Load() && p.Unheard() == 0 && now >= u.c.leaveAt(s) {
 		u.c.refuse(whyLapsed)
 		return
 	}

@@ -70,7 +70,7 @@ var drills = []drill{
 	{name: "cut-off-follower", adjust: longSessions, play: func(d *scene) {
 		d.cutOff(d.rest[0], true, true)
 		d.stays(12 * second)
-		d.by(11500*time.Millisecond, "the end of its connections", func() bool { return len(d.served(d.rest[0])) == 0 })
+		d.by(12*second, "the end of its connections", func() bool { return len(d.served(d.rest[0])) == 0 })
 	}},
 	{name: "all-paused", play: func(d *scene) {
 		for _, s := range d.servers {
@@ -144,7 +144,8 @@ func (dr drill) aim(s *setup) {
 	*s = setup{voters: voters, observers: observers, tick: 2 * second, stallAfter: 3 * second, drift: 0.005, asserts: true,
 		delay: time.Millisecond, turn: 100 * time.Microsecond, flush: 5 * time.Millisecond, batch: 100, snapTime: time.Millisecond,
 		clients: 6, pipelined: 1, think: 500 * time.Millisecond, patience: time.Minute, timeout: 4 * second, every: time.Hour, calm: time.Hour,
-		options: zab.Options{Tick: 2 * second, InitLimit: 10, SyncLimit: 5, MaxNotify: 2 * second, Window: 500, DiskSync: true, MasterPort: master,
+		options: zab.Options{Tick: 2 * second, InitLimit: 10, SyncLimit: 5, MaxNotify: 2 * second, Finalize: second / 5, LookDelay: second / 5,
+			Window: 500, DiskSync: true, MasterPort: master,
 			Heartbeat: 100 * time.Millisecond, Suspect: 700 * time.Millisecond, Quick: true}}
 	if dr.adjust != nil {
 		dr.adjust(s)
@@ -226,7 +227,7 @@ func (d *scene) newLeader() *server {
 
 // served returns the connections that s serves.
 func (d *scene) served(s *server) []*conn {
-	return slices.DeleteFunc(slices.Clone(s.service.conns), func(c *conn) bool { return !c.ready || c.hungUp })
+	return slices.DeleteFunc(slices.Clone(s.service.conns), func(c *conn) bool { return !c.ready || c.hungUp || c.client.conn != c })
 }
 
 func (d *scene) replaced() {

@@ -85,7 +85,7 @@ func (r *run) dial(s *server, d zab.Dial) {
 		case tries >= 5 && r.now >= patient || d.Port != 0 || r.now >= deadline:
 			s.step(zab.LinkDown{Err: errRefused})
 		default:
-			r.after(r.between(r.set.tick/20, r.set.tick/5), try)
+			r.after(min(r.between(r.set.tick/20, r.set.tick/5), 40*time.Millisecond), try)
 		}
 	}
 	r.after(r.delay(), try)

@@ -168,7 +168,7 @@ func (r *run) begin() {
 		r.clients = append(r.clients, c)
 		r.after(r.between(0, r.set.tick), c.live)
 	}
-	r.after(r.between(r.set.tick, 20*r.set.tick), r.trouble)
+	r.after(min(r.between(r.set.tick, 20*r.set.tick), 4*time.Second), r.trouble)
 }
 
 func (r *run) at(t time.Duration, do func())    { r.queue.add(t, do) }

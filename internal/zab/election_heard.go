@@ -32,7 +32,7 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 		}
 	case b.state == proto.Looking:
 		e.heardLooking(now, from, b)
-	case b.state != proto.Observing && e.isVoter(b.leader):
+	case b.state != proto.Observing && e.isVoter(b.leader) && !e.shuns(b.leader):
 		e.heardSettled(now, from, b)
 	}
 }

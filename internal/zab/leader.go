@@ -371,7 +371,7 @@ func (l *leader) pong(f *learnerLink, k *Packet) {
 	f.arrivals = append(f.arrivals, l.p.now)
 	l.p.announced(f.sid, k.Zxid)
 	bits := max(0, ^k.Zxid)
-	if bits&answerStalled != 0 && f.tracked > l.p.decided {
+	if bits&answerStalled != 0 && l.p.stuck() {
 		f.since = l.p.now // no quorum of disks is faster, and an election would need them all the same
 	}
 	l.renew(bits&answerLapsed != 0)

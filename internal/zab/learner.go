@@ -173,8 +173,8 @@ func (f *learner) linkDown(ev LinkDown) {
 	if up && f.server == f.leader { // the election need not wait for it
 		f.p.election.reachable(f.leader, false)
 	}
-	if !up && f.p.futile > 0 && f.p.witnesses[f.server] != nil { // for the second time
-		f.p.election.shunned[f.server] = f.p.now + f.p.patience()
+	if !up && !f.observer && f.p.futile > 0 && f.p.witnesses[f.server] != nil { // for the second time
+		f.p.election.shunned[f.server] = f.p.now + f.p.opt.ban()
 	}
 	f.p.look("the connection to the leader has ended", "leader", f.leader, "via", f.server, "err", ev.Err)
 }

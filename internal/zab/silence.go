@@ -14,7 +14,7 @@ import (
 
 // A server that hears nothing cannot tell whether it is cut off or the other is gone. So it asks
 // the voters on the election port, and acts on the word of a quorum
-// (docs/consensus.md#a-silent-leader). Only paddocks are asked.
+// (docs/consensus.md#a-silent-leader). Only paddocks answer.
 
 // Liveness is the part of Extra in which servers ask and answer.
 type Liveness struct {
@@ -33,8 +33,9 @@ type Liveness struct {
 // witness is what another paddock has said last.
 type witness struct {
 	Liveness
-	asked time.Duration // when the question that it answers was sent
-	quiet time.Duration // it has had no word from a leader since then
+	asked   time.Duration // when the question that it answers was sent
+	quiet   time.Duration // it has had no word from a leader since then
+	follows bool          // it has chosen this server
 }
 
 // doubts is a peer's part of the asking.
@@ -89,7 +90,7 @@ func (p *Peer) testify(ev Notified) (votes bool) {
 		return !ev.Extra.Liveness.NoVote
 	}
 	n, was := *ev.Extra.Liveness, p.witnesses[ev.From]
-	w := &witness{Liveness: n, quiet: p.now}
+	w := &witness{Liveness: n, quiet: p.now, follows: ev.Note.State == proto.Following && ev.Note.Leader == p.sid}
 	p.witnesses[ev.From] = w
 	if at := time.Duration(n.Echo - p.stamps); at > 0 && at <= p.asked {
 		w.asked = at
@@ -222,7 +223,7 @@ func (p *Peer) doubt() time.Duration {
 	if p.now >= p.askAt {
 		p.asked, p.askAt = p.now, p.now+max(o.Heartbeat, min((p.now-p.askingSince)/8, o.Tick/4))
 		for _, id := range p.election.voters {
-			if p.witnesses[id] != nil {
+			if id != p.sid && (p.witnesses[id] != nil || p.stage == Broadcast || p.election.shuns(id)) {
 				p.tell(id)
 			}
 		}
@@ -273,6 +274,10 @@ func (p *Peer) weigh() {
 // It doubles with each miss, since the network may be that slow.
 func (p *Peer) patience() time.Duration { return min(p.opt.init(), 2*p.opt.Suspect<<min(p.misses, 16)) }
 
+// ban is how long a server that answers, but cannot be dialled, is no candidate. Its other voters
+// find that out meanwhile.
+func (o *Options) ban() time.Duration { return 4 * o.Suspect }
+
 // absent reports whether a paddock has answered no question for too long since it was last heard
 // of otherwise.
 func (p *Peer) absent(sid int64, heard time.Duration) bool {
@@ -291,10 +296,12 @@ func (f *learner) giveUp() bool {
 		if f.state != dialing || p.witnesses[f.server] == nil || p.now < max(f.heard, p.awake)+2*p.patience() {
 			return false
 		}
-		why, until = "the elected leader cannot be dialled", p.now+p.patience()
+		why, until = "the elected leader cannot be dialled", p.now+p.opt.ban()
 	}
 	p.misses++
-	p.election.shunned[f.server] = until
+	if !f.observer {
+		p.election.shunned[f.server] = until
+	}
 	p.look(why, "leader", f.leader, "via", f.server)
 	return true
 }
@@ -311,13 +318,19 @@ func (l *leader) giveUp() bool {
 				return f.stage >= inSync || !p.absent(sid, f.heard)
 			}
 		}
-		return sid == p.sid || !p.absent(sid, p.tookRole) && (!p.election.lost[sid] || p.now < p.tookRole+p.patience())
+		switch w := p.witnesses[sid]; {
+		case sid == p.sid || p.now < max(p.tookRole, p.awake)+p.patience():
+			return true
+		case w != nil:
+			return w.follows && !p.absent(sid, 0)
+		}
+		return !p.election.lost[sid]
 	}
 	can := func(c *quorum.Config) bool { return c == nil || c.Quorum(may) || l.without(c) }
 	if can(p.committed) && can(p.seen) {
 		return false
 	}
 	p.misses++
-	p.look("the voters that elected this server are gone")
+	p.look("the voters that elected this server are gone, or look for another")
 	return true
 }

@@ -76,6 +76,9 @@ func (r *roster) excuse() {
 	}
 }
 
+// stuck reports whether the ensemble has proposals, and has committed none for a while.
+func (p *Peer) stuck() bool { return p.now-p.moved >= 2*p.opt.Suspect }
+
 // outpaced reports whether a quorum keeps logging what this server cannot. That needs no message,
 // and is false while all disks hang.
 func (p *Peer) outpaced() bool {
@@ -83,7 +86,7 @@ func (p *Peer) outpaced() bool {
 	if !waits || p.decided != p.movedTo || p.health.Busy {
 		p.moved, p.movedTo = p.now, p.decided
 	}
-	if p.decided <= p.durable || p.now-p.moved >= 2*p.opt.Suspect {
+	if p.decided <= p.durable || p.stuck() {
 		p.keptUp = p.now
 	}
 	return p.now-p.keptUp > p.opt.Suspect
