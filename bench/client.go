@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -29,6 +30,10 @@ type client struct {
 
 // dial opens or resumes a session.
 func dial(addr string, s session, timeout time.Duration) (*client, error) {
+	return dialWith(addr, buffer{}.handshake(sessionTimeout, s), timeout)
+}
+
+func dialWith(addr string, handshake buffer, timeout time.Duration) (*client, error) {
 	addr, secure := strings.CutPrefix(addr, tlsPrefix)
 	conn, err := net.DialTimeout("tcp4", addr, timeout)
 	if err != nil {
@@ -38,7 +43,7 @@ func dial(addr string, s session, timeout time.Duration) (*client, error) {
 		conn = tls.Client(conn, credentials().client)
 	}
 	c := &client{conn: conn, timeout: timeout}
-	frame, err := c.exchange(buffer{}.handshake(sessionTimeout, s))
+	frame, err := c.exchange(handshake)
 	if c.session = parseSession(frame); err == nil && c.session.id == 0 {
 		err = errRefused
 	}
@@ -54,6 +59,10 @@ func (c *client) exchange(request buffer) ([]byte, error) {
 	if _, err := c.conn.Write(request); err != nil {
 		return nil, err
 	}
+	return c.receive()
+}
+
+func (c *client) receive() ([]byte, error) {
 	var length [4]byte
 	if _, err := io.ReadFull(c.conn, length[:]); err != nil {
 		return nil, err
@@ -69,10 +78,17 @@ func (c *client) exchange(request buffer) ([]byte, error) {
 
 func (c *client) call(request buffer) error {
 	frame, err := c.exchange(request)
-	if err == nil && getInt(frame[12:]) != 0 {
-		return code(getInt(frame[12:]))
+	if err != nil {
+		return err
 	}
-	return err
+	return replyError(frame)
+}
+
+func replyError(frame []byte) error {
+	if err := code(getInt(frame[12:])); err != 0 {
+		return err
+	}
+	return nil
 }
 
 // ensure creates those of paths that do not exist.
@@ -92,6 +108,28 @@ func (c *client) get(path string) error {
 func (c *client) close() {
 	c.call(buffer{}.bare(1, opClose))
 	c.conn.Close()
+}
+
+// await polls until done returns true, for at most patience.
+func await(ctx context.Context, what string, done func() bool) error {
+	for deadline := clock() + patience; !done(); {
+		if clock() > deadline {
+			return fmt.Errorf("waited %v for %s", patience, what)
+		}
+		if !sleep(ctx, 50*time.Millisecond) {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// sleep reports whether d has passed before the end of ctx.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err() == nil
 }
 
 // ask sends text to addr and returns the whole answer, or "" if there is none.

@@ -9,13 +9,9 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
-	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"zkbench/internal/load"
@@ -45,9 +41,6 @@ func compareMain(args []string) error {
 	fs := c.flags("compare")
 	set := fs.String("set", "quick", "sets of scenarios, with commas between them: "+names(sets))
 	fs.Parse(args)
-	if fs.NArg() == 0 {
-		return fmt.Errorf("compare: name the servers: %s, or NAME=COMMAND", names(known))
-	}
 	err := c.run(*set, fs.Args())
 	c.results.writeComparison(os.Stdout)
 	return err
@@ -90,7 +83,7 @@ func (c *comparison) plan(setNames string) (phases []phase, err error) {
 
 // run goes on after a failure and ends early at a signal. In both cases it returns an
 // error, and c.results has what was measured.
-func (c *comparison) run(setNames string, systems []string) error {
+func (c *comparison) run(setNames string, args []string) error {
 	if c.duration <= 0 || c.rounds < 0 {
 		return errors.New("-d and -rounds must be positive")
 	}
@@ -98,29 +91,18 @@ func (c *comparison) run(setNames string, systems []string) error {
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "zkbench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	for i, arg := range systems {
-		s, err := newSystem(ctx, arg, filepath.Join(dir, strconv.Itoa(i)))
-		if err != nil {
-			return err
+	return withSystems(args, func(ctx context.Context, systems []*system) error {
+		c.systems = systems
+		for _, s := range systems {
+			c.results.systems = append(c.results.systems, s.name)
 		}
-		if slices.Contains(c.results.systems, s.name) {
-			return fmt.Errorf("two servers are named %s", s.name)
+		for _, p := range phases {
+			if c.runPhase(ctx, p); ctx.Err() != nil {
+				break
+			}
 		}
-		c.systems, c.results.systems = append(c.systems, s), append(c.results.systems, s.name)
-	}
-	for _, p := range phases {
-		if c.runPhase(ctx, p); ctx.Err() != nil {
-			return errors.New("interrupted")
-		}
-	}
-	return errors.Join(c.failures...)
+		return errors.Join(c.failures...)
+	})
 }
 
 func (c *comparison) runPhase(ctx context.Context, p phase) {

@@ -21,7 +21,9 @@ import (
 )
 
 func main() {
-	commands := map[string]func([]string) error{"table": tableMain, "compare": compareMain, "load": loadMain, "echo": echoMain}
+	commands := map[string]func([]string) error{
+		"table": tableMain, "compare": compareMain, "failover": failoverMain, "calm": calmMain, "load": loadMain, "echo": echoMain,
+	}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
 		fmt.Fprintf(os.Stderr, "usage: bench/run COMMAND [-h]; the commands are %s\n", names(commands))
 		os.Exit(2)

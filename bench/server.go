@@ -5,10 +5,12 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -17,7 +19,9 @@ import (
 // A server is one member of a system. It runs in a process group of its own.
 type server struct {
 	system *system
-	port   int
+	host   host
+	port   int       // the first of three
+	claim  io.Closer // of the ports
 	dir    string
 
 	pid     int
@@ -34,23 +38,22 @@ func (s *server) tlsPort() int { return s.port + 1 }
 
 func (s *server) addr(secure bool) string {
 	if secure {
-		return tlsPrefix + loopback(s.tlsPort())
+		return tlsPrefix + s.at(s.tlsPort())
 	}
-	return loopback(s.port)
+	return s.at(s.port)
 }
 
+func (s *server) at(port int) string { return s.host.ip + ":" + strconv.Itoa(port) }
+
 func (s *server) start() error {
-	log, err := os.Create(s.file("log"))
+	log, err := os.OpenFile(s.file("log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
 	ctx, cancel := context.WithCancel(s.system.ctx)
-	cmd := exec.CommandContext(ctx, s.system.command[0], s.system.command[1:]...)
-	cmd.Args = append(cmd.Args, s.file("zoo.cfg"))
+	cmd := child(ctx, slices.Concat(s.host.enter, s.system.command, []string{s.file("zoo.cfg")})...)
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	s.started = clock()
 	if err := cmd.Start(); err != nil {
 		cancel()
@@ -112,7 +115,7 @@ func (s *server) awaitRead(path string) error {
 
 func (s *server) probe(path string) (at time.Duration, ok bool) {
 	if s.system.kind == etcd {
-		ok = strings.Contains(ask(loopback(s.port), "GET /health HTTP/1.0\r\n\r\n"), `"true"`)
+		ok = strings.Contains(ask(s.addr(false), "GET /health HTTP/1.0\r\n\r\n"), `"true"`)
 		return clock(), ok
 	}
 	c, err := dial(s.addr(s.system.hasTLS), session{}, time.Second)
@@ -122,6 +125,21 @@ func (s *server) probe(path string) (at time.Duration, ok bool) {
 	defer c.close()
 	ok = c.get(path) == nil
 	return clock(), ok
+}
+
+// leads reports whether the server takes itself for the leader.
+func (s *server) leads() bool {
+	if s.system.kind == etcd {
+		return etcdLeads(s.system.ctx, s.addr(false))
+	}
+	return s.field("srvr", "Mode: ") == "leader"
+}
+
+// field returns what follows name in its line of the answer to a four-letter word, or "".
+func (s *server) field(word, name string) string {
+	_, rest, _ := strings.Cut(ask(s.addr(false), word), "\n"+name)
+	value, _, _ := strings.Cut(rest, "\n")
+	return value
 }
 
 func (s *server) logTail() []byte {

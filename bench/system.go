@@ -4,17 +4,21 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"zkbench/internal/load"
 	"zkbench/internal/meter"
@@ -43,6 +47,9 @@ type system struct {
 
 	hasTLS bool // a single server starts with a TLS port too
 	useTLS bool // addrs returns that port
+
+	hosts []host                            // of the servers; if nil, they share the loopback address
+	relay func(addr string) (string, error) // if not nil, returns where a server's peers reach addr
 }
 
 // known are the systems that the script run builds and puts on the PATH.
@@ -69,24 +76,59 @@ func newSystem(ctx context.Context, arg, dir string) (*system, error) {
 	return &s, err
 }
 
+// withSystems calls run with the systems that args name. A signal ends their context.
+func withSystems(args []string, run func(context.Context, []*system) error) error {
+	if len(args) == 0 {
+		return fmt.Errorf("name the servers: %s, or NAME=COMMAND", names(known))
+	}
+	dir, err := os.MkdirTemp("", "zkbench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	var systems []*system
+	for i, arg := range args {
+		s, err := newSystem(ctx, arg, filepath.Join(dir, strconv.Itoa(i)))
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(systems, func(other *system) bool { return other.name == s.name }) {
+			return fmt.Errorf("two servers are named %s", s.name)
+		}
+		systems = append(systems, s)
+	}
+	if err = run(ctx, systems); ctx.Err() != nil {
+		return errors.New("interrupted")
+	}
+	return err
+}
+
 // The ports lie below the range from which the kernel takes those of clients.
 const firstPort, portBlocks = 27000, 160
 
 var nextBlock = os.Getpid() // so that two runs are unlikely to try the same ports
 
-// freePorts returns the first of three free ports in a row.
-func freePorts() (int, error) {
+// claimPorts returns the first of three free ports in a row. Other runs leave them alone until
+// the claim is closed, also while no server listens. The claim is a socket without a file.
+func claimPorts() (port int, claim io.Closer, err error) {
 	free := func(port int) bool {
 		l, err := net.Listen("tcp4", loopback(port))
 		return err == nil && l.Close() == nil
 	}
 	for range portBlocks {
 		nextBlock++
-		if p := firstPort + nextBlock%portBlocks*3; free(p) && free(p+1) && free(p+2) {
-			return p, nil
+		p := firstPort + nextBlock%portBlocks*3
+		if claim, err = net.Listen("unix", fmt.Sprint("@zkbench-", p)); err != nil {
+			continue
 		}
+		if free(p) && free(p+1) && free(p+2) {
+			return p, claim, nil
+		}
+		claim.Close()
 	}
-	return 0, fmt.Errorf("no free ports from %d on", firstPort)
+	return 0, nil, fmt.Errorf("no free ports from %d on", firstPort)
 }
 
 func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
@@ -94,37 +136,33 @@ func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 const commonConfig = `tickTime=2000
 initLimit=10
 syncLimit=5
-clientPortAddress=127.0.0.1
 maxClientCnxns=0
 admin.enableServer=false
-4lw.commands.whitelist=srvr
+4lw.commands.whitelist=srvr,mntr
 `
 
 // start starts n servers on empty directories and waits until all of them serve.
 func (s *system) start(n int) error {
-	config := commonConfig
-	for id := 1; id <= n; id++ {
-		port, err := freePorts()
+	for i := range n {
+		port, claim, err := claimPorts()
 		if err != nil {
 			return err
 		}
-		s.servers = append(s.servers, &server{system: s, port: port, dir: filepath.Join(s.dir, strconv.Itoa(id))})
-		if n > 1 {
-			config += fmt.Sprintf("server.%d=%s:%d\n", id, loopback(port+1), port+2)
+		srv := &server{system: s, host: host{ip: "127.0.0.1"}, port: port, claim: claim, dir: filepath.Join(s.dir, strconv.Itoa(i+1))}
+		if s.hosts != nil {
+			srv.host = s.hosts[i]
 		}
-	}
-	if s.hasTLS {
-		lines, err := writeStores(s.dir, s.servers[0].tlsPort())
-		if err != nil {
-			return err
-		}
-		config += lines
+		s.servers = append(s.servers, srv)
 	}
 	for i, srv := range s.servers {
-		err := errors.Join(
+		config, err := s.config(srv)
+		if err != nil {
+			return err
+		}
+		err = errors.Join(
 			os.MkdirAll(srv.file("data"), 0o755),
 			os.WriteFile(srv.file("data/myid"), fmt.Appendln(nil, i+1), 0o644),
-			os.WriteFile(srv.file("zoo.cfg"), fmt.Appendf(nil, "%sdataDir=%s\nclientPort=%d\n", config, srv.file("data"), srv.port), 0o644))
+			os.WriteFile(srv.file("zoo.cfg"), []byte(config), 0o644))
 		if err == nil {
 			err = srv.start()
 		}
@@ -140,10 +178,51 @@ func (s *system) start(n int) error {
 	return nil
 }
 
+// config returns the zoo.cfg of srv.
+func (s *system) config(srv *server) (string, error) {
+	config := fmt.Sprintf("%sdataDir=%s\nclientPortAddress=%s\nclientPort=%d\n", commonConfig, srv.file("data"), srv.host.ip, srv.port)
+	if s.hasTLS {
+		lines, err := writeStores(s.dir, srv.tlsPort())
+		return config + lines, err
+	}
+	if len(s.servers) == 1 {
+		return config, nil
+	}
+	for i, peer := range s.servers {
+		quorum, election := peer.at(peer.port+1), peer.at(peer.port+2)
+		if s.relay != nil && peer != srv {
+			var err1, err2 error
+			quorum, err1 = s.relay(quorum)
+			election, err2 = s.relay(election)
+			if err := cmp.Or(err1, err2); err != nil {
+				return "", err
+			}
+		}
+		config += fmt.Sprintf("server.%d=%s%s\n", i+1, quorum, election[strings.IndexByte(election, ':'):])
+	}
+	return config, nil
+}
+
+// settle waits until all servers are in touch with one leader, and returns it.
+func (s *system) settle() (leader *server, err error) {
+	err = await(s.ctx, "all servers to serve", func() bool {
+		for _, srv := range s.servers {
+			if _, ok := srv.probe("/"); !ok {
+				return false
+			}
+		}
+		i, err := s.leader()
+		leader = s.servers[i]
+		return err == nil
+	})
+	return leader, err
+}
+
 // stop kills the servers and removes their data.
 func (s *system) stop() {
 	for _, srv := range s.servers {
 		srv.kill()
+		srv.claim.Close()
 	}
 	s.servers = nil
 	os.RemoveAll(s.dir)
@@ -174,7 +253,7 @@ func (s *system) secure() *system {
 
 // leader returns the index of the server that leads.
 func (s *system) leader() (int, error) {
-	i := slices.IndexFunc(s.addrs(), func(addr string) bool { return strings.Contains(ask(addr, "srvr"), "Mode: leader") })
+	i := slices.IndexFunc(s.servers, (*server).leads)
 	if i < 0 {
 		return 0, errors.New("there is no leader")
 	}

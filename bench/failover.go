@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"time"
+)
+
+// A fault strikes a leader.
+type fault struct {
+	strike  func(w *network, leader *server) (heal func() error, err error)
+	mayStay bool // the leader need not be replaced
+	tools   []string
+}
+
+var faultNames = []string{"vanishes", "stops", "only-sends", "only-receives", "disk-hangs", "killed"}
+
+var faults = map[string]fault{
+	"vanishes":      loss(sentBy, sentTo),
+	"only-sends":    loss(sentTo),
+	"only-receives": loss(sentBy),
+	"stops": {strike: func(_ *network, leader *server) (func() error, error) {
+		thaw := freeze(leader)
+		return func() error { thaw(); return nil }, nil
+	}},
+	"disk-hangs": {mayStay: true, tools: []string{"strace"}, strike: func(_ *network, leader *server) (func() error, error) {
+		undo, err := delayFlushes(leader.system.ctx, time.Hour, leader)
+		return func() error { undo(); return nil }, err
+	}},
+	"killed": {strike: func(_ *network, leader *server) (func() error, error) {
+		leader.kill()
+		return leader.start, nil
+	}},
+}
+
+func loss(directions ...string) fault {
+	return fault{strike: func(w *network, leader *server) (func() error, error) { return w.drop(leader.host, directions...) }}
+}
+
+// A failoverTrial measures the pause in writes through the other servers when the leader has a fault.
+type failoverTrial struct {
+	trial
+	runs    int
+	hold    time.Duration
+	network *network
+}
+
+func failoverMain(args []string) error {
+	var t failoverTrial
+	fs := t.flags("failover", faultNames)
+	fs.IntVar(&t.runs, "runs", 5, "runs of each fault")
+	fs.DurationVar(&t.hold, "hold", shortTimeout, "the least time for which a fault lasts")
+	fs.Parse(args)
+	chosen, err := t.chosen(faultNames)
+	if err != nil {
+		return err
+	}
+	if t.runs < 1 || t.hold < 0 {
+		return errors.New("-runs must be positive, and -hold not negative")
+	}
+	if err := isolate(); err != nil {
+		return err
+	}
+	return withSystems(fs.Args(), func(ctx context.Context, systems []*system) error {
+		for _, name := range chosen {
+			if err := cmp.Or(need(faults[name].tools...), canTry(systems, zooKeeper|etcd)); err != nil {
+				return err
+			}
+		}
+		if t.network, err = newNetwork(ctx, t.voters); err != nil {
+			return err
+		}
+		defer t.network.close()
+		for _, name := range chosen {
+			for _, s := range systems {
+				s.hosts = t.network.hosts
+				t.try(s, name, func() ([]string, error) { return t.measure(s, name) })
+			}
+		}
+		return t.report(os.Stdout, slices.Concat([]string{"quick failover", "runs", "median pause, s", "worst, s"}, testimonyColumns)...)
+	})
+}
+
+var errMoved = errors.New("the leader has changed without a fault")
+
+// measure repeats a fault on one ensemble. It returns the cells of the runs that it has completed.
+func (t *failoverTrial) measure(s *system, name string) (cells []string, _ error) {
+	var pauses []float64
+	var all testimony
+	for moves := 0; len(pauses) < t.runs; {
+		leader, err := s.settle()
+		if err != nil {
+			return cells, err
+		}
+		witnesses, err := summon(s, slices.DeleteFunc(slices.Clone(s.servers), func(srv *server) bool { return srv == leader }))
+		if err != nil {
+			return cells, err
+		}
+		quick := quickFailover(leader)
+		pause, healing, err := t.run(faults[name], leader, witnesses)
+		seen := witnesses.dismiss()
+		if err == errMoved && moves < 3 {
+			moves++
+			fmt.Fprintf(os.Stderr, "%4.0f s  %-10s %-14s %v\n", clock().Seconds(), s.name, name, err)
+			continue
+		}
+		if err != nil {
+			return cells, fmt.Errorf("run %d: %w", len(pauses)+1, err)
+		}
+		fmt.Fprintf(os.Stderr, "%4.0f s  %-10s %-14s pause %.2f s, and %.2f s at the healing; %d writes failed; %d sessions disconnected, %d lost\n",
+			clock().Seconds(), s.name, name, pause.Seconds(), healing.Seconds(), seen.failed, seen.disconnected, seen.lost)
+		pauses = append(pauses, pause.Seconds())
+		all.add(seen)
+		cells = append([]string{quick, grouped(len(pauses)), number(median(pauses)), number(slices.Max(pauses))}, all.cells()...)
+	}
+	return cells, nil
+}
+
+// run strikes the leader once, and heals it. It returns the longest pauses before and after the healing.
+func (t *failoverTrial) run(f fault, leader *server, w *witnesses) (pause, healing time.Duration, err error) {
+	s := leader.system
+	sleep(s.ctx, rand.N(time.Second)) // any moment between two of Apache's pings
+	if !leader.leads() {
+		return 0, 0, errMoved
+	}
+	struck := clock()
+	heal, err := f.strike(t.network, leader)
+	if err != nil {
+		return 0, 0, err
+	}
+	sleep(s.ctx, t.hold)
+	err = await(s.ctx, "another leader", func() bool {
+		return f.mayStay || slices.ContainsFunc(s.servers, func(srv *server) bool { return srv != leader && srv.leads() })
+	})
+	if err == nil {
+		err = w.awaitService()
+	}
+	pause, healed := w.pause(struck), clock()
+	if err := cmp.Or(err, heal()); err != nil {
+		return 0, 0, err
+	}
+	if _, err = s.settle(); err == nil {
+		err = w.awaitService()
+	}
+	return pause, w.pause(healed), err
+}
