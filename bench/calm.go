@@ -11,7 +11,6 @@ import (
 	"os"
 	"runtime"
 	"slices"
-	"strconv"
 	"time"
 
 	"zkbench/internal/load"
@@ -44,6 +43,7 @@ var conditions = map[string]condition{
 	"slow-disks": {tools: []string{"strace"}, impose: func(ctx context.Context, s *system) error {
 		undo, err := delayFlushes(s.ctx, 2*time.Second, s.servers...)
 		if err == nil {
+			sleep(s.ctx, 3*time.Second) // a whole flush, however short the trial
 			<-ctx.Done()
 			undo()
 		}
@@ -79,6 +79,8 @@ type calmTrial struct {
 	duration time.Duration
 }
 
+var calmColumns = slices.Concat([]string{"quick failover", "elections", "transactions", "median write, s", "longest pause, s"}, testimonyColumns)
+
 func calmMain(args []string) error {
 	var t calmTrial
 	fs := t.flags("calm", conditionNames)
@@ -102,7 +104,7 @@ func calmMain(args []string) error {
 				t.endure(s, name, conditions[name])
 			}
 		}
-		return t.report(os.Stdout, slices.Concat([]string{"quick failover", "elections", "transactions", "median write, s", "longest pause, s"}, testimonyColumns)...)
+		return t.report(os.Stdout, calmColumns...)
 	})
 }
 
@@ -150,8 +152,6 @@ func lastZxid(s *system) (leader *server, zxid uint64, err error) {
 	if leader, err = s.settle(); err != nil {
 		return nil, 0, err
 	}
-	if zxid, err = strconv.ParseUint(leader.field("srvr", "Zxid: "), 0, 64); err != nil {
-		return nil, 0, fmt.Errorf("the leader's zxid: %w", err)
-	}
-	return leader, zxid, nil
+	zxid, err = leader.zxid()
+	return leader, zxid, err
 }

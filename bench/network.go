@@ -34,7 +34,7 @@ func isolate() error {
 	if os.Getenv(mark) == pid {
 		return nil
 	}
-	if err := mayIsolate(); err != nil {
+	if err := cmp.Or(need("unshare", "nsenter", "ip", "nft"), needRoot()); err != nil {
 		return err
 	}
 	self, err1 := os.Executable()
@@ -45,14 +45,11 @@ func isolate() error {
 	return syscall.Exec(unshare, append([]string{"unshare", "-n", self}, os.Args[1:]...), os.Environ())
 }
 
-func mayIsolate() error {
-	if err := need("unshare"); err != nil {
-		return err
-	}
+func needRoot() error {
 	if err := script("", "unshare", "-n", "true"); err != nil {
 		return fmt.Errorf("this needs root, to make network namespaces: %w", err)
 	}
-	return need("nsenter", "ip", "nft")
+	return nil
 }
 
 // newNetwork returns a network of n hosts. isolate must have been called.

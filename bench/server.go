@@ -135,6 +135,14 @@ func (s *server) leads() bool {
 	return s.field("srvr", "Mode: ") == "leader"
 }
 
+func (s *server) zxid() (uint64, error) {
+	zxid, err := strconv.ParseUint(s.field("srvr", "Zxid: "), 0, 64)
+	if err != nil {
+		return 0, fmt.Errorf("the server's zxid: %w", err)
+	}
+	return zxid, nil
+}
+
 // field returns what follows name in its line of the answer to a four-letter word, or "".
 func (s *server) field(word, name string) string {
 	_, rest, _ := strings.Cut(ask(s.addr(false), word), "\n"+name)
