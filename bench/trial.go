@@ -114,10 +114,10 @@ func (t testimony) cells() []string {
 	return append(cells, grouped(t.sessions), grouped(t.disconnected), grouped(t.lost))
 }
 
-// quickFailover returns paddock's metric of that name. Other servers have none.
+// quickFailover returns whether paddock replaces a silent leader early. Other servers have no such metric.
 func quickFailover(leader *server) string {
 	if leader.system.kind == etcd {
 		return "–"
 	}
-	return cmp.Or(leader.field("mntr", "zk_quick_failover\t"), "–")
+	return cmp.Or(leader.field("mntr", "zk_paddock_quick_failover\t"), "–")
 }

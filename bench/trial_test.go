@@ -27,7 +27,7 @@ func TestFailover(t *testing.T) {
 			}
 			out, err := exec.Command("zkbench", "failover", "-only", name, "-voters", voters, "-runs", runs, "-hold", "0", "paddock").CombinedOutput()
 			_, row, _ := strings.Cut(string(out), "| "+name+" | paddock | ")
-			if cells := strings.Split(row, " | "); err != nil || len(cells) < 2 || cells[1] != runs {
+			if cells := strings.Split(row, " | "); err != nil || len(cells) < 2 || cells[0] == "–" || cells[1] != runs {
 				t.Errorf("%v:\n%s", err, out)
 			}
 		})

@@ -118,7 +118,7 @@ func stopLeader(t *testing.T) (disturbance string) {
 		for name, session := range sessions {
 			same(t, name+" "+p.do("session", name), name+" "+session)
 		}
-		t.Log(events())
+		t.Logf("the leader was stopped for %v; the events are %v", woken.Sub(stopped).Round(time.Second), events())
 	}
 	return disturbance
 }
