@@ -54,7 +54,7 @@ type contest struct {
 	holder, rival int // their servers
 }
 
-// stopLeader returns what has disturbed a client of a healthy server, or "".
+// stopLeader returns what has disturbed a client, or "".
 func stopLeader(t *testing.T) (disturbance string) {
 	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Command: strings.Fields(os.Getenv("SUT")), Settings: usualTiming})
 	e.Start()
@@ -108,7 +108,10 @@ func stopLeader(t *testing.T) (disturbance string) {
 	watch(func() bool { return writes() > 0 })
 	e.Server(leader).Process().Signal(syscall.SIGSTOP)
 	stopped := time.Now()
-	watch(func() bool { return time.Since(stopped) > syncLimit+time.Second && holds(events(), "stranded-rival") })
+	watch(func() bool { return holds(events(), "stranded-rival") })
+	if early := time.Since(stopped); disturbance == "" && early <= syncLimit {
+		return fmt.Sprintf("the session at the stopped leader has expired after %v, earlier than with Apache's server", early)
+	}
 	e.Server(leader).Process().Signal(syscall.SIGCONT)
 	woken, before := time.Now(), writes()
 	watch(func() bool {
@@ -118,7 +121,7 @@ func stopLeader(t *testing.T) (disturbance string) {
 		for name, session := range sessions {
 			same(t, name+" "+p.do("session", name), name+" "+session)
 		}
-		t.Logf("the leader was stopped for %v; the events are %v", woken.Sub(stopped).Round(time.Second), events())
+		t.Logf("the leader was stopped for %v, and woke %v ago; the events are %v", woken.Sub(stopped), time.Since(woken), events())
 	}
 	return disturbance
 }
