@@ -236,11 +236,7 @@ func (l *leader) applied(z proto.Zxid) {
 func (l *leader) detached(c *Client) { l.p.keepSession(c) }
 
 func (l *leader) expire(nowMs int64) {
-	l.p.eachClient(func(c *Client, _ int64, s *session.Session) {
-		if s != nil && c.unread() {
-			s.Prolong(l.p.now().Milliseconds(), c.timeoutMs)
-		}
-	})
+	l.p.keepUnread()
 	l.p.sessions.Expire(nowMs, func(s *session.Session) {
 		if l.p.expired(s); !s.Ended() {
 			l.submitOwn(proto.OpCloseSession, s.ID(), "")

@@ -129,7 +129,7 @@ func (l *learner) detached(c *Client) {
 // its session goes on, and nothing else would close its connection here.
 func (l *learner) expire(nowMs int64) {
 	p := l.p
-	if p.opt.LocalSessions {
+	if p.keepUnread(); p.opt.LocalSessions {
 		p.sessions.ExpireLocal(nowMs, p.expired)
 	}
 	for _, c := range p.allClients() {

@@ -147,6 +147,15 @@ func (p *Pipeline) eachClient(yield func(c *Client, id int64, s *session.Session
 // counts as active, since a disk may stall for longer than its timeout.
 func (c *Client) unread() bool { return (c.blocked.Load() || c.Session() == nil) && c.link.Alive() }
 
+// keepUnread keeps the sessions of unread clients alive at this server.
+func (p *Pipeline) keepUnread() {
+	p.eachClient(func(c *Client, _ int64, s *session.Session) {
+		if s != nil && c.unread() {
+			s.Prolong(p.now().Milliseconds(), c.timeoutMs)
+		}
+	})
+}
+
 // Touch says that a session was active.
 type Touch struct {
 	Session   int64

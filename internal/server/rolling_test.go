@@ -26,19 +26,23 @@ type pipelineClient = pipeline.Client
 
 // rawClient speaks the protocol by hand: a session that costs next to nothing.
 type rawClient struct {
-	c      *cluster
-	nc     net.Conn
-	sid    int // where it is connected
-	id     int64
-	passwd []byte
+	timeout time.Duration
+	c       *cluster
+	nc      net.Conn
+	sid     int // where it is connected
+	id      int64
+	passwd  []byte
 }
 
 const rawTimeout = 60000 // ms
 
 // dial opens a session at a server.
-func (c *cluster) dial(sid int) *rawClient {
+func (c *cluster) dial(sid int) *rawClient { return c.dialFor(sid, rawTimeout*time.Millisecond) }
+
+// dialFor is like dial, with a session of that timeout.
+func (c *cluster) dialFor(sid int, timeout time.Duration) *rawClient {
 	c.t.Helper()
-	r := &rawClient{c: c, passwd: make([]byte, 16)}
+	r := &rawClient{c: c, passwd: make([]byte, 16), timeout: timeout}
 	c.t.Cleanup(func() { r.nc.Close() })
 	c.must(r.attach(sid))
 	return r
@@ -53,7 +57,7 @@ func (r *rawClient) attach(sid int) error {
 	}
 	nc.SetDeadline(time.Now().Add(patience))
 	r.nc, r.sid = nc, sid
-	q := proto.ConnectRequest{TimeOut: rawTimeout, SessionID: r.id, Passwd: r.passwd}
+	q := proto.ConnectRequest{TimeOut: int32(r.timeout.Milliseconds()), SessionID: r.id, Passwd: r.passwd}
 	if err := r.send(jute.Marshal(&q)); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ type Watched struct {
 	mu    sync.Mutex
 	calls []Call // in progress, oldest first
 	timer *time.Timer
-	armed bool
+	due   time.Time // of the timer; zero if it is not set
 }
 
 // Call is a call in progress.
@@ -48,10 +48,18 @@ func (w *Watched) begin(what, name string) Call {
 	defer w.mu.Unlock()
 	c := Call{what, name, time.Now()}
 	w.calls = append(w.calls, c)
-	if !w.armed { // so a busy disk sets the timer once in a while, not for each call
-		w.armed, w.timer = true, time.AfterFunc(w.limit, w.check)
+	if w.due.IsZero() { // so a busy disk sets the timer once in a while, not for each call
+		w.set(w.limit)
 	}
 	return c
+}
+
+// set has check called after d. mu is held.
+func (w *Watched) set(d time.Duration) {
+	if w.timer != nil {
+		w.timer.Stop()
+	}
+	w.due, w.timer = time.Now().Add(d), time.AfterFunc(d, w.check)
 }
 
 func (w *Watched) end(c Call) {
@@ -59,26 +67,30 @@ func (w *Watched) end(c Call) {
 	defer w.mu.Unlock()
 	i := slices.Index(w.calls, c)
 	w.calls = slices.Delete(w.calls, i, i+1)
-	if i == 0 && w.armed && time.Since(c.Since) > w.limit {
-		w.timer.Reset(w.limit) // it may be set for a much later warning
+	if time.Until(w.due) > w.limit { // for the next warning of a long call
+		w.set(w.limit)
 	}
 }
 
 func (w *Watched) check() {
 	w.mu.Lock()
-	if w.armed = len(w.calls) > 0; !w.armed {
+	late := time.Since(w.due)
+	if w.due = (time.Time{}); len(w.calls) == 0 {
 		w.mu.Unlock()
 		return
 	}
-	c := w.calls[0]
-	left := w.limit - time.Since(c.Since)
-	if left > 0 {
-		w.timer.Reset(left)
-	} else {
-		w.timer.Reset(2 * time.Since(c.Since))
+	c, hangs := w.calls[0], false
+	switch took := time.Since(c.Since); {
+	case late > w.limit/2: // the process was paused, and the call may be done
+		w.set(w.limit)
+	case took < w.limit:
+		w.set(w.limit - took)
+	default:
+		w.set(2 * took)
+		hangs = true
 	}
 	w.mu.Unlock()
-	if left <= 0 {
+	if hangs {
 		w.warn(c)
 	}
 }

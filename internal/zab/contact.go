@@ -163,7 +163,8 @@ type answer struct {
 func (f *learner) ping(k *Packet) {
 	p, c := f.p, &f.p.contact
 	var b beat
-	f.beats = p.opt.Heartbeat > 0 && k.Data != nil && jute.Unmarshal(k.Data, &b) == nil
+	f.beats = p.opt.Heartbeat > 0 && k.Data != nil && jute.Unmarshal(k.Data, &b) == nil && min(b.lag, b.deaf, b.slack) >= 0
+	b.slack = min(b.slack, p.opt.sync())
 	f.ahead = k.Zxid
 	if f.state != serving {
 		return

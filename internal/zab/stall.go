@@ -42,6 +42,7 @@ func (p *Peer) wakes() {
 		pause = p.now - p.busySince
 	case p.due != 0 && p.now-p.due > p.opt.Suspect*2/5: // a shorter one cannot look like a silent leader
 		pause = p.now - p.due
+		p.keptUp, p.stalledSince = p.now, p.now+p.opt.Suspect // nor is it a hanging disk
 	default:
 		return
 	}
@@ -52,7 +53,7 @@ func (p *Peer) wakes() {
 
 func (p *Peer) feels(h Health) {
 	if h.Stalled && !p.health.Stalled {
-		p.stalledSince = p.now
+		p.stalledSince = max(p.stalledSince, p.now)
 	}
 	if h.Busy && !p.health.Busy {
 		p.busySince = p.now
