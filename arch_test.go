@@ -39,7 +39,8 @@ internal/procs:
 internal/logs:
 internal/memlimit:
 internal/quorum:
-internal/zab: jute proto internal/quorum
+internal/lineage: proto
+internal/zab: jute proto internal/lineage internal/quorum
 internal/tlsconf:
 internal/certs: internal/secret internal/tlsconf; github.com/pavlo-v-chernykh/keystore-go/v4 github.com/youmark/pkcs8 golang.org/x/crypto software.sslmate.com/src/go-pkcs12
 internal/config: auth internal/logs internal/tlsconf internal/vfs internal/quorum
@@ -52,16 +53,16 @@ internal/acl: auth internal/secret jute proto
 internal/audit: proto internal/acl internal/logs
 internal/watch: proto
 internal/tree: jute proto
-internal/storage: internal/meter jute proto internal/vfs; github.com/klauspost/compress
+internal/storage: internal/lineage internal/meter jute proto internal/vfs; github.com/klauspost/compress
 internal/prepare: jute proto internal/acl internal/tree
 internal/reply: jute proto
 internal/query: internal/meter jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
 internal/pipeline: internal/usage internal/audit internal/meter jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
-internal/replica: proto internal/memlimit internal/vfs internal/procs internal/storage internal/tree internal/pipeline
+internal/replica: internal/lineage proto internal/memlimit internal/vfs internal/procs internal/storage internal/tree internal/pipeline
 internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
-internal/admin: internal/usage internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
+internal/admin: internal/lineage internal/usage internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/tlsconf
 internal/security: internal/certs internal/config internal/jaas internal/kerberos internal/peernet internal/quorum internal/sasl internal/server internal/tlsconf
 internal/exporter: internal/admin internal/certs internal/config; github.com/prometheus/client_golang golang.org/x/net
@@ -75,14 +76,14 @@ internal/top: internal/status internal/terminal internal/usage
 internal/progress: ; golang.org/x/term
 internal/subtree: proto zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
-internal/doctor: proto zk internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
+internal/doctor: internal/lineage proto zk internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/memlimit internal/replica internal/storage internal/tree internal/vfs
 internal/past: proto internal/memlimit internal/shellenv internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
 internal/undo: proto zk internal/acl internal/past internal/progress internal/subtree internal/tree
 internal/history: proto internal/audit internal/inspect internal/past internal/tree
 internal/toolkit: jute proto internal/storage internal/vfs; github.com/spf13/pflag
-internal/backup: proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs
+internal/backup: internal/lineage proto internal/past internal/progress internal/replica internal/status internal/storage internal/tree internal/vfs
 cmd/paddock: internal/terminal internal/top internal/usage internal/security internal/shellenv internal/history internal/doctor internal/undo internal/backup internal/vfs proto internal/past internal/progress internal/adminhttp internal/exporter internal/inspect internal/toolkit internal/audit internal/control internal/admin internal/status auth/token internal/secret zk internal/cli internal/config internal/container internal/logs internal/memlimit internal/procs internal/server; github.com/spf13/cobra github.com/spf13/pflag
 
 internal/testdns:
@@ -99,7 +100,7 @@ internal/kerberos/kdctest: internal/servertest/process internal/testport
 internal/certs/certtest: ; github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
 internal/golden: *
 internal/check: *; github.com/anishathalye/porcupine
-internal/sim: jute proto internal/acl internal/pipeline internal/session internal/tree internal/quorum internal/zab internal/check; github.com/anishathalye/porcupine
+internal/sim: internal/lineage jute proto internal/acl internal/pipeline internal/session internal/tree internal/quorum internal/zab internal/check; github.com/anishathalye/porcupine
 internal/sim/cmd: internal/sim
 internal/crashtest: *
 `
@@ -122,9 +123,9 @@ var fileOrder = map[string]string{
 
 	"internal/ensemble": `queue.go budget.go packets.go ballots.go options.go view.go applier.go disk.go upstream.go batch.go alarm_linux.go alarm_other.go
 		node.go oracle.go locate.go sync.go replace.go receive.go leadership.go
-		measure.go send.go listen.go role.go requests.go loop.go
+		measure.go send.go listen.go lineage.go role.go requests.go loop.go
 		driver.go health.go observers.go handover.go restore.go`,
-	"internal/replica": `flush.go keeper.go recover.go inspect.go backup.go single.go restore.go`,
+	"internal/replica": `flush.go keeper.go recover.go inspect.go backup.go single.go restore.go lineage.go`,
 }
 
 // noClock lists the packages that get the time from their callers and never read a clock.
@@ -133,7 +134,7 @@ var noClock = []string{"internal/meter", "jute", "proto", "internal/acl", "inter
 
 // pure lists the packages that are functions of what they are given: the same
 // events give the same answers, in a simulation as on a machine.
-var pure = []string{"internal/quorum", "internal/zab"}
+var pure = []string{"internal/lineage", "internal/quorum", "internal/zab"}
 
 // mayStart lists every function that starts a goroutine, with what it is for.
 // docs/architecture.md describes their owners.

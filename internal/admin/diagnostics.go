@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"paddock/internal/lineage"
 	"paddock/internal/pipeline"
 	"paddock/internal/watch"
 	"paddock/proto"
@@ -23,6 +24,10 @@ type Diagnostics struct {
 	Role          string `json:"role,omitempty"`  // empty without a leader
 	Epoch         int64  `json:"epoch,omitempty"` // the leader's
 	AcceptedEpoch int64  `json:"accepted_epoch,omitempty"`
+
+	Lineage *lineage.Card `json:"lineage,omitempty"`
+	Outside string        `json:"stays_out,omitempty"` // both histories, if the member stays out
+	Remedy  string        `json:"remedy,omitempty"`
 
 	Zxid    proto.Zxid    `json:"zxid"`
 	Digest  uint64        `json:"digest"` // of the tree at Zxid; 0 is unknown
@@ -45,6 +50,7 @@ func (a *Admin) diagnostics() answer {
 	if h := a.health(); h.Membership != nil {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
+		d.Outside, d.Remedy = h.Standing.Outside, h.Standing.Remedy
 		if h.Serving {
 			d.Role, d.Epoch = h.Mode, h.Epoch
 		}
@@ -57,6 +63,10 @@ func (a *Admin) diagnostics() answer {
 		}
 		v.Close()
 		d.Clients = a.clientFacts()
+	}
+	if s := a.health().Standing; s.Lineage != nil && a.hasTree() {
+		card := s.Lineage.Card(d.Zxid, d.AcceptedEpoch)
+		d.Lineage = &card
 	}
 	d.Time = time.Now()
 	text, _ := json.Marshal(d) // these types cannot fail

@@ -49,6 +49,14 @@ func (a *Admin) mode() string {
 	return ""
 }
 
+// staysOut returns 1 if the server has another history than its ensemble, and otherwise 0.
+func (a *Admin) staysOut() int {
+	if a.health().Standing.Outside != "" {
+		return 1
+	}
+	return 0
+}
+
 // isLearner reports whether another server leads.
 func (a *Admin) isLearner() bool {
 	m := a.mode()

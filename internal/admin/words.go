@@ -34,6 +34,9 @@ func (a *Admin) FourLetter(request string) []byte {
 	case !a.allows(name, cmd.named):
 		return []byte(name + " is not executed because it is not in the whitelist.\n")
 	case cmd.leaderless&asWord == 0 && !a.Serving():
+		if name == "mntr" && a.staysOut() == 1 {
+			return metrics{{"paddock_stays_out", 1}}.appendText([]byte(notServing))
+		}
 		return []byte(notServing)
 	case argument != "":
 		a.traceMask.Store(int64(binary.BigEndian.Uint64([]byte(argument))))

@@ -10,7 +10,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
+	"time"
 
+	"paddock/internal/lineage"
 	"paddock/internal/past"
 	"paddock/internal/progress"
 	"paddock/internal/replica"
@@ -48,6 +52,14 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 			return r, err
 		}
 	}
+	origin := lineage.Exact(lineage.Restored, storage.SnapshotZxid(path), r.Digest)
+	if origin.At = r.Zxid; !r.Time.IsZero() {
+		origin.Time = r.Time.UTC().Format(time.RFC3339)
+	}
+	// The note comes first: without data it means nothing.
+	if err := storage.WriteLineage(fsys, snapDir, lineage.Lineage{Origin: origin}); err != nil {
+		return r, err
+	}
 	return r, cmp.Or(fsys.Rename(path, filepath.Join(snapDir, filepath.Base(path))), fsys.SyncDir(snapDir))
 }
 
@@ -69,6 +81,8 @@ func checkTarget(dir string) error {
 	}
 	dir = filepath.Join(dir, versionDir)
 	entries, err := os.ReadDir(dir)
+	// The note outlives a removal of version-2/*, and a restore that was interrupted.
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), storage.LineageFile) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
@@ -99,8 +113,9 @@ func snapshotAt(ctx context.Context, from *past.Files, at past.Moment, dir strin
 	return path, r, err
 }
 
-// epochsSkipped is more elections than an ensemble is likely to have had since its backup. A member
-// that still has the old data is then behind the restored one, and copies its tree.
+// epochsSkipped is more elections than an ensemble is likely to have had since its backup. Zxids
+// then keep rising for clients. And a member that knows no lineages and still has the old data is
+// behind the restored one, and copies its tree.
 const epochsSkipped = 0x100
 
 // nextZxid returns the zxid of a tree that goes back from last to at. It is above all that the files

@@ -97,10 +97,13 @@ func TestEnsemble(t *testing.T) {
 	empty(t, leader)
 	empty(t, e.Server(old))
 	restoreDir(t, dir, past.AtZxid(second), e.Server(old).DataDir)
-	for _, ids := range [][]int{{old, leader.ID}, {forgotten}} {
-		e.Start(ids...)
-		e.Leader()
-	}
+	e.Start(old, leader.ID)
+	e.Leader()
+	e.Start(forgotten)
+	e.Server(forgotten).Log.Await(t, "stays out")
+	empty(t, e.Server(forgotten))
+	e.Start(forgotten)
+	e.Leader()
 	wantChildren(t, "first second", e.Servers...)
 
 	// A running ensemble: a closed port and the followers come before the leader.

@@ -27,7 +27,7 @@ import (
 )
 
 // Checks holds the names of the checks, causes before their effects. Scripts rely on them.
-var Checks = []string{"config", "myid", "addresses", "members", "ports", "peers", "disk", "logs", "digests", "epochs",
+var Checks = []string{"config", "myid", "addresses", "members", "ports", "peers", "disk", "logs", "lineage", "digests", "epochs",
 	"maxbuffer", "clock", "certificates", "watches", "connections", "library", "server"}
 
 // Options say what to examine.

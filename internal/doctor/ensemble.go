@@ -35,6 +35,7 @@ func (e *exam) checkEnsemble() {
 	e.compareLists(members)
 	e.compareEpochs(members)
 	for i, s := range members {
+		e.compareLineages(s, members)
 		e.compareDigests(s, members)
 		e.compareSettings(s, members[:i])
 	}
@@ -158,7 +159,7 @@ func (e *exam) compareEpochs(members []*server) {
 		if s.diag != nil {
 			accepted = s.diag.AcceptedEpoch
 		}
-		if (s.role() == "" || s.mode == "read-only") && epoch > 0 && accepted > epoch {
+		if (s.role() == "" || s.mode == "read-only") && epoch > 0 && accepted > epoch && !s.staysOut() {
 			e.find(failure, "epochs", s, "it has accepted epoch %d, so it cannot follow %s in epoch %d", accepted, leaders[0].name, epoch).
 				advise("Check that its files are this ensemble's, and that the others have lost none. " +
 					"It can then join after an election, which a paddock leader starts by itself.")

@@ -179,6 +179,7 @@ func TestDigestsThatDiffer(t *testing.T) {
 		e.Start()
 		create(t, connect(t, e.Addr(e.Leader())), 3, prefix, 1, 0)
 		e.Stop(1)
+		must(t, os.Remove(filepath.Join(e.Server(1).DataDir, "version-2", storage.LineageFile))) // as of an earlier version
 		histories = append(histories, filepath.Join(e.Server(1).DataDir, "version-2"))
 	}
 	e := servertest.NewEnsemble(t, "ppp", options())

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/lineage"
 	"paddock/internal/memlimit"
 	"paddock/internal/storage"
 	"paddock/internal/vfs"
@@ -20,6 +21,7 @@ import (
 type stored struct {
 	snapshotSize  int64 // bytes of the newest
 	acceptedEpoch int64
+	storedCard    *lineage.Card
 }
 
 // repairAdvice says how to replace damaged or missing files. A server that every quorum needs must not be emptied.
@@ -35,7 +37,7 @@ func (s *server) repairAdvice() string {
 // checkFiles reads the logs, the tree and the epochs. The server may be writing them.
 func (e *exam) checkFiles(s *server) {
 	if e.skips("logs") {
-		e.unchecked(s, "with --skip logs no data file is read", "digests", "epochs", "maxbuffer")
+		e.unchecked(s, "with --skip logs no data file is read", "lineage", "digests", "epochs", "maxbuffer")
 		return
 	}
 	c := s.cfg

@@ -59,7 +59,7 @@ func (e *exam) withRole(role string) []*server {
 var checksOfWord = map[string]string{
 	"conf": "myid addresses members connections",
 	"cons": "clock connections library",
-	"diag": "epochs watches library",
+	"diag": "lineage epochs watches library",
 	"hash": "digests",
 	"mntr": "peers disk digests maxbuffer",
 	"redy": "server",
@@ -68,7 +68,7 @@ var checksOfWord = map[string]string{
 }
 
 // ensembleChecks need no word from a single server.
-var ensembleChecks = []string{"myid", "addresses", "members", "peers", "digests", "epochs"}
+var ensembleChecks = []string{"myid", "addresses", "members", "peers", "lineage", "digests", "epochs"}
 
 func (e *exam) reportFailedWords(s *server) {
 	var unlisted, checks []string

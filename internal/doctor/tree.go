@@ -28,6 +28,7 @@ func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 	if err != nil {
 		return 0, err
 	}
+	e.readLineage(s, src, t, rec.LastZxid)
 	v := t.View(0)
 	defer v.Close()
 	logsAll := !s.cfg.Ensemble.Observer || s.cfg.Ensemble.SyncEnabled

@@ -112,6 +112,8 @@ func (d *disk) do(tasks []diskTask) (n int, err error) {
 		err = d.store.WriteEpoch(storage.AcceptedEpoch, *op.AcceptedEpoch)
 	case op.CurrentEpoch != nil:
 		err = d.store.WriteEpoch(storage.CurrentEpoch, *op.CurrentEpoch)
+	case op.Lineage != nil:
+		err = d.store.WriteLineage(*op.Lineage)
 	case op.Truncate != nil:
 		err = d.replace(*op.Truncate)
 	case op.Snapshot:

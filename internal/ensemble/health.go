@@ -25,6 +25,7 @@ type Health struct {
 	ReadOnly  bool  // there is no leader, and clients that accept it are served reads
 	Quick     bool  // a silent leader is replaced without waiting for syncLimit
 	ZxidsLeft int64 // transactions until this epoch ends
+	Standing  zab.Standing
 
 	Membership *quorum.Config // the committed one
 	Own        quorum.Member  // this server in it
@@ -40,6 +41,7 @@ type Health struct {
 // Health returns the current state.
 func (d *Driver) Health() Health {
 	h, s := d.health()
+	h.Standing = d.Standing()
 	if h.Serving {
 		h.ZxidsLeft = d.zxidsLeft(s) // waits for the tree, so view.mu must not be held
 	}
@@ -92,7 +94,9 @@ func (d *Driver) Behind(limit time.Duration) error {
 		}
 	}
 	leads, byOracle := s.Role == proto.Leading, d.opt.Oracle != "" && v.committed.IsPair()
-	switch {
+	switch out := d.Standing().Outside; {
+	case out != "":
+		return fmt.Errorf("it stays out of its ensemble, which has another history: %s", out)
 	case s.Stage != zab.Broadcast:
 		return fmt.Errorf("it is not in sync with a leader (%s)", stateText(s))
 	case d.applier.busy() > limit:

@@ -184,6 +184,9 @@ func (l *loop) execute(o *zab.Out) error {
 			l.batch = batcher{}
 		}
 	}
+	if o.Standing != nil {
+		l.role.stand(o.Standing)
+	}
 	for _, op := range o.Disk {
 		l.disk.put(op)
 	}

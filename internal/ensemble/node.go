@@ -32,6 +32,7 @@ type node struct {
 
 	restores atomic.Int64 // how often a leader has replaced or truncated the history
 	quick    atomic.Bool  // see zab.Contact
+	standing atomic.Pointer[zab.Standing]
 
 	stop    context.Context // ends with Close or a failure
 	cancel  context.CancelFunc

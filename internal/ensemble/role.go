@@ -84,9 +84,25 @@ func (n *node) showMembership(c *quorum.Config) {
 	w.ApplyOp(&proto.Txn{Zxid: proto.Zxid(c.Version), Time: time.Now().UnixMilli()}, proto.SubTxn{Type: proto.OpSetData, Body: &set})
 }
 
+// stand takes on a new standing. That may end or allow the service of read-only clients.
+func (r *role) stand(s *zab.Standing) {
+	n, was := r.node, r.Standing()
+	if n.standing.Store(s); s.Hides() == was.Hides() {
+		return
+	}
+	if r.readOnly {
+		r.readOnly = false
+		n.applier.then(0, func() {
+			n.view.setReadOnly(false)
+			n.opt.Pipeline.Pause()
+		})
+	}
+	r.scheduleReadOnly()
+}
+
 func (r *role) scheduleReadOnly() {
 	r.readOnlyAt = never
-	if r.status.Role == proto.Looking && !r.readOnly && r.opt.ReadOnlyAfter > 0 {
+	if r.status.Role == proto.Looking && !r.readOnly && r.opt.ReadOnlyAfter > 0 && !r.Standing().Hides() {
 		r.readOnlyAt = r.now() + r.opt.ReadOnlyAfter
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 )
 
 // What a server acknowledged while it served alone is not thrown away when others,
@@ -65,7 +64,7 @@ func TestDataOfTheLastServerStay(t *testing.T) {
 	c.wipe(3)
 	c.Start(2, 3)
 	c.Leader()
-	c.refuses("has from epoch 3", paths)
+	c.refuses("up to zxid 0x3", paths)
 }
 
 // A member that is started without the others' lines says what becomes of its writes;
@@ -97,28 +96,25 @@ func (c *cluster) servedAlone() []string {
 	return paths
 }
 
-// refuses has server 1 come back to the others, which are without its znodes: it stops
-// for this reason, and keeps them if one does as it says.
+// refuses has server 1 come back to the others, which are without its znodes: it stays
+// out for this reason, and keeps them if one does as it says.
 func (c *cluster) refuses(why string, paths []string) {
 	c.t.Helper()
 	for range 2 { // a supervisor starts it again
 		c.Start(1)
-		select {
-		case err := <-c.Server(1).Local().Fatal():
-			if !strings.Contains(err.Error(), why) {
-				c.t.Error(err)
-			}
-		case <-time.After(patience):
-			c.t.Fatal("it goes on")
-		}
+		c.awaitReadiness(1, why)
 		c.Kill(1)
 	}
 	for _, sid := range []int{2, 3} {
 		c.Stop(sid)
 		c.wipe(sid)
 	}
-	c.Start()
-	c.Leader()
+	for sid := 1; sid <= 3; sid++ {
+		c.Start(sid)
+		if sid > 1 {
+			c.Leader()
+		}
+	}
 	for sid := 1; sid <= 3; sid++ {
 		c.has(sid, paths...)
 	}

@@ -16,6 +16,7 @@ import (
 	"paddock/internal/ensemble"
 	"paddock/internal/peernet"
 	"paddock/internal/quorum"
+	"paddock/internal/replica"
 	"paddock/internal/zab"
 	"paddock/proto"
 )
@@ -97,13 +98,16 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 func (s *Server) peerState() (zab.State, error) {
 	e := &s.cfg.Ensemble
 	st := zab.State{Sid: e.ServerID, LastZxid: s.Recovered.LastZxid, Shows: s.tree.Shows(), Committed: e.Members, Seen: e.Seen}
-	var err error
+	kin, err := replica.MemberLineage(s.store, s.tree, st.LastZxid)
+	if err != nil {
+		return st, err
+	}
+	st.Lineage = &kin
 	if st.AcceptedEpoch, st.CurrentEpoch, err = s.store.LoadEpochs(max(st.LastZxid, 0)); err != nil {
 		return st, err
 	}
 	v := s.tree.View(0)
 	defer v.Close()
-	st.Alone = st.CurrentEpoch == 0 && st.LastZxid.Epoch() == 0 && v.NumChildren(v.Find("/")) > 1 // besides /zookeeper
 	if c, err := quorum.Parse(string(v.Data(v.Find(proto.ConfigPath)))); err == nil && e.ReconfigEnabled && c.Version > e.Members.Version {
 		s.log.Warn("the configuration file names earlier members than the data: servers that start with it may form an ensemble of their own, beside the present one",
 			"file", s.cfg.ConfigFile, "members", strings.Join(c.Lines(), " "), "version", fmt.Sprintf("%x", c.Version))

@@ -542,6 +542,7 @@ func TestEnsembleWithAStranger(t *testing.T) {
 		c.Leader()
 	}
 	c.must(os.CopyFS(filepath.Join(c.data(3), "version-2"), os.DirFS(filepath.Join(other.data(1), "version-2"))))
+	c.servedByOther(3) // or its lineage would keep it out
 	c.Start(3)
 	c.said(3, "following - synchronization - trunc")
 	c.said(3, "the tree differs from the leader's")

@@ -172,8 +172,7 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 	s.keeper = replica.NewKeeper(s.store, s.tree, keeperOptions(cfg, log, s.Recovered))
 	if cfg.Distributed() {
 		err = s.startEnsemble(log, opt)
-	} else {
-		s.warnIfFormerMember()
+	} else if err = s.noteFormerMember(); err == nil {
 		s.single = replica.NewSingle(s.store, s.pipe, replica.Options{Flush: flushOptions(cfg), Keeper: s.keeper, OnFatal: s.fail})
 		s.pipe.Start(s.single)
 	}
@@ -186,14 +185,16 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 	return nil
 }
 
-// warnIfFormerMember warns if a single server runs on the directory of an ensemble's member. It
-// would use zxids that the other members give to different transactions.
-func (s *Server) warnIfFormerMember() {
-	if epoch, err := s.store.ReadEpoch(storage.CurrentEpoch); err == nil && epoch > 0 {
-		s.log.Warn("this server was a member of an ensemble and serves alone now: its history diverges from that of the others. "+
-			"Before it is a member again, remove its version-2 or, to keep what it has, that of the others, and start it first. If it stays alone, remove its epoch files",
+// noteFormerMember warns if a single server runs on the directory of an ensemble's member. It
+// will use zxids that the other members give to different transactions.
+func (s *Server) noteFormerMember() error {
+	was, err := replica.NoteAlone(s.store, s.tree, s.Recovered.LastZxid)
+	if was && err == nil {
+		s.log.Warn("this server was a member of an ensemble and serves alone now: with its first write its history diverges from that of the others, "+
+			"and as a member it would stay out until one side is emptied. If it stays alone, remove its epoch files",
 			"dir", filepath.Join(s.cfg.DataDir, "version-2"), "files", storage.CurrentEpoch+" "+storage.AcceptedEpoch)
 	}
+	return err
 }
 
 func (s *Server) words() *admin.Admin {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/lineage"
 	"paddock/internal/quorum"
 	"paddock/internal/zab"
 	"paddock/proto"
@@ -23,6 +24,8 @@ type disk struct {
 	snaps             []snap     // oldest first; never empty
 	accepted, current int64
 	committed, seen   *quorum.Config
+	note              *lineage.Lineage
+	unmarked          bool // a program without lineages has written current
 	wiped             bool // the disk was lost, and has no snapshot from a leader yet
 
 	jobs  []job
@@ -35,6 +38,7 @@ type disk struct {
 // job is one zab.DiskOp, or a restore.
 type job struct {
 	zab.DiskOp
+	old     bool // of a program without lineages
 	snap    *snap
 	restore *zab.Restore // of the log
 }
@@ -165,7 +169,9 @@ func (d *disk) do(j job) error {
 	case j.AcceptedEpoch != nil:
 		d.accepted = *j.AcceptedEpoch
 	case j.CurrentEpoch != nil:
-		d.current = *j.CurrentEpoch
+		d.current, d.unmarked = *j.CurrentEpoch, j.old
+	case j.Lineage != nil:
+		d.note = j.Lineage
 	case j.snap != nil:
 		if j.Truncate != nil {
 			if _, err := d.truncate(*j.Truncate); err != nil { // the snapshot takes its place

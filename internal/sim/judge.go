@@ -197,7 +197,7 @@ func (r *run) unsettled() string {
 		return "nobody leads"
 	}
 	for _, s := range r.servers {
-		if _, ok := l.disk.committed.Member(s.id); !ok || s.lost {
+		if _, ok := l.disk.committed.Member(s.id); !ok || s.lost || s.outsider {
 			continue
 		}
 		switch {

@@ -13,10 +13,10 @@ import (
 //
 // These defects of sessions and elections are out of the simulator's reach:
 //
-//   - A majority that has lost its disks replaces the last copy (4de7a71). No run loses
-//     so many. zab.TestLeaderOfAnEarlierEpoch and server.TestDataOfTheLastServerStay hold it.
-//   - Copies of a standalone server's data form no ensemble (c8e246d). Every run starts
-//     empty. server.TestCopiesOfAServerAlone holds it.
+//   - A majority without lineages that has lost its disks replaces the last copy (4de7a71).
+//     zab.TestLeaderOfAnEarlierEpoch holds it.
+//   - Copies of a standalone server's data form no ensemble (c8e246d). No run has
+//     such a server. server.TestCopiesOfAServerAlone holds it.
 //   - Those of internal/ensemble, which the simulator replaces. Its own tests hold them.
 var mutants = []mutant{
 	{"write-after-end-b87bcaf", "pipeline", []string{

@@ -62,6 +62,7 @@ type run struct {
 
 	stepped func() // if not nil, it is called after each step of a peer
 
+	earlier  bool // this run only fills the disks of another
 	healed   bool
 	idle     bool          // clients ask for nothing until all agree
 	quiet    bool          // clients ask no more
@@ -102,6 +103,8 @@ func Run(seed uint64, o Options) Result {
 	}
 	if o.Aim != nil {
 		o.Aim(&r.set)
+	} else {
+		r.drawSlip()
 	}
 	r.play()
 	res := Result{Seed: seed, Steps: r.steps, Writes: len(r.chain) - 1, Hash: r.hash.Sum64(), Setup: r.set.String()}
@@ -163,6 +166,7 @@ func (r *run) begin() {
 		}
 		r.after(r.between(0, 2*r.set.tick), s.start)
 	}
+	r.prepare()
 	for i := range r.set.clients {
 		c := &client{r: r, number: i, most: 1 + r.rng.Intn(r.set.pipelined)}
 		r.clients = append(r.clients, c)
@@ -214,6 +218,9 @@ func (s *setup) bound() time.Duration {
 // waits until the clients have left and their sessions have expired.
 func (r *run) settle() {
 	why := r.unsettled()
+	if why == "" && (r.quiet || !r.idle) {
+		why = r.mendSlip()
+	}
 	switch {
 	case why != "" && r.now >= r.settleBy:
 		r.fail("%v after the last fault: %s", r.set.bound(), why)

@@ -11,7 +11,7 @@ import (
 
 // enqueue gives an operation to the disk.
 func (s *server) enqueue(op zab.DiskOp) {
-	j := job{DiskOp: op}
+	j := job{DiskOp: op, old: s.old}
 	if op.Append != nil {
 		j.Append = append([]zab.Entry(nil), op.Append...)
 	}

@@ -51,6 +51,7 @@ type server struct {
 	dialing int // number of the last dial
 
 	portless bool // its quorum port cannot be opened
+	kinship
 }
 
 // later runs do unless the process has ended by then; while it is paused, do
@@ -90,7 +91,7 @@ func (s *server) resume() {
 
 // start boots a process on what the disk has.
 func (s *server) start() {
-	if s.lost {
+	if s.lost || s.waits {
 		return
 	}
 	r := s.r
@@ -114,7 +115,7 @@ func (s *server) start() {
 	}
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
-		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen,
+		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(),
 	})
 	s.step(zab.Tick{})
 	if s.id == r.set.oracle {
@@ -247,6 +248,7 @@ func (s *server) execute(o *zab.Out) {
 	for _, l := range o.Log {
 		r.traceLine(s, l)
 	}
+	s.keepsOut(o)
 	if o.Stop != nil {
 		s.fail("stops: %v", o.Stop)
 		return

@@ -50,6 +50,7 @@ type Store struct {
 
 	purging  sync.Mutex   // one Purge at a time
 	removals atomic.Int64 // files removed by Purge
+	marks    atomic.Bool  // see AdoptLineage
 }
 
 // Open checks the directories and creates them where that is allowed. It reads

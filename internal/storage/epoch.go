@@ -39,8 +39,12 @@ func (s *Store) ReadEpoch(name string) (int64, error) {
 
 // WriteEpoch makes epoch the durable content of an epoch file.
 func (s *Store) WriteEpoch(name string, epoch int64) error {
+	text := strconv.AppendInt(nil, epoch, 10)
+	if name == CurrentEpoch && s.marks.Load() {
+		text = append(text, epochMark...)
+	}
 	err := s.WithRoom(func() error {
-		return vfs.WriteFileAtomic(s.fs, filepath.Join(s.snapDir, name), strconv.AppendInt(nil, epoch, 10))
+		return vfs.WriteFileAtomic(s.fs, filepath.Join(s.snapDir, name), text)
 	})
 	if err != nil {
 		return fmt.Errorf("storage: %s: %w", name, err)

@@ -74,6 +74,9 @@ type election struct {
 	resendAt   time.Duration
 	interval   time.Duration // until the next resend
 
+	rejects         func(sid int64) bool // whether a server has another lineage
+	rejectedLeaders map[int64]bool       // those of them that lead
+
 	oracle oracle
 	solo   bool // the last election was decided without the other of two voters
 
@@ -85,7 +88,8 @@ type election struct {
 
 func newElection(o electionOptions) *election {
 	return &election{electionOptions: o, cast: ballots{}, settled: ballots{}, lost: map[int64]bool{},
-		shunned: map[int64]time.Duration{}, answered: map[int64]strangerAnswer{}}
+		shunned: map[int64]time.Duration{}, answered: map[int64]strangerAnswer{},
+		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{}}
 }
 
 // membership sets the committed configuration and, if a newer one was proposed,

@@ -21,6 +21,9 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 		return // not begun
 	}
 	b := ballot{vote{n.Leader, n.Zxid, n.ElectionEpoch, n.PeerEpoch}, n.State, n.Version}
+	if delete(e.rejectedLeaders, from); b.state == proto.Leading && e.rejects(from) {
+		e.rejectedLeaders[from] = true
+	}
 	switch {
 	case !e.isVoter(from):
 		if b.state == proto.Looking {
@@ -32,6 +35,9 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 		}
 	case b.state == proto.Looking:
 		e.heardLooking(now, from, b)
+	case e.rejects(b.leader):
+		delete(e.cast, from)
+		delete(e.settled, from)
 	case b.state != proto.Observing && e.isVoter(b.leader) && !e.shuns(b.leader):
 		e.heardSettled(now, from, b)
 	}
@@ -203,7 +209,7 @@ func (e *election) final() bool {
 // beats reports whether new is better than old
 // (docs/protocol/election.md#order-of-votes).
 func (e *election) beats(new, old vote) bool {
-	return e.committed.Weight(new.leader) != 0 && new.after(old)
+	return e.committed.Weight(new.leader) != 0 && new.after(old) && !e.rejects(new.leader)
 }
 
 // candidate reports whether a voter may be elected, in this membership or the next.

@@ -12,6 +12,7 @@ package zab
 import (
 	"time"
 
+	"paddock/internal/lineage"
 	"paddock/internal/quorum"
 	"paddock/proto"
 )
@@ -202,6 +203,9 @@ type Out struct {
 	// Became is set when the role or its stage changes.
 	Became *Status
 
+	// Standing is set when the lineage changes, or whether the server stays out.
+	Standing *Standing
+
 	// Disk operations, in order and after all earlier ones. The peer counts them:
 	// see Saved.
 	Disk []DiskOp
@@ -277,6 +281,7 @@ type DiskOp struct {
 	Append        []Entry // to the log
 	AcceptedEpoch *int64
 	CurrentEpoch  *int64
+	Lineage       *lineage.Lineage
 	Snapshot      bool        // of the tree, as of all commits so far, durable
 	Truncate      *proto.Zxid // with Snapshot, which is of this zxid: remove everything later from the disk
 }

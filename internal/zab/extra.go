@@ -2,11 +2,15 @@
 
 package zab
 
+import "paddock/internal/lineage"
+
 // Extra is what a paddock adds to an election message
 // (docs/protocol/election.md#paddocks-addition). Apache's server and earlier paddocks ignore
 // it and send none. A field that the sender does not know has its zero value.
 type Extra struct {
-	Liveness *Liveness `json:"liveness,omitempty"`
+	Liveness  *Liveness     `json:"liveness,omitempty"`
+	Card      *lineage.Card `json:"card,omitempty"`      // of the sender
+	Candidate *lineage.Card `json:"candidate,omitempty"` // of another server that it votes for
 }
 
 // extra returns what this server adds to its message for another.

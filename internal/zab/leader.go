@@ -24,19 +24,20 @@ type leader struct {
 	began    time.Duration
 	phaseEnd time.Duration // deadline of the current step of discovery or synchronisation
 
-	candidate   int64 // the new epoch so far
-	frozen      bool  // a quorum has reported its accepted epochs, so candidate is the new epoch
-	epochSaved  bool  // acceptedEpoch is durable
-	ackFrozen   bool  // a quorum has accepted the new epoch
-	synchronise bool  // currentEpoch is durable: learners may be brought up to date
-	serving     bool
-	alone       bool       // without the other of two voters, as an oracle allows
-	mute        bool       // the new membership ends this leadership: nothing more is committed
-	heir        int64      // the next leader then; 0: an election decides
-	leaving     bool       // handing over: nothing more is proposed
-	rolling     bool       // leaving because the epoch ends, even without an heir
-	ending      bool       // leaving because this server stops
-	lastRound   proto.Zxid // proposed, as of the last round of pings
+	candidate     int64 // the new epoch so far
+	frozen        bool  // a quorum has reported its accepted epochs, so candidate is the new epoch
+	epochSaved    bool  // acceptedEpoch is durable
+	ackFrozen     bool  // a quorum has accepted the new epoch
+	synchronise   bool  // currentEpoch is durable: learners may be brought up to date
+	serving       bool
+	naming, named bool       // a lineage is proposed; it is on this server's disk
+	alone         bool       // without the other of two voters, as an oracle allows
+	mute          bool       // the new membership ends this leadership: nothing more is committed
+	heir          int64      // the next leader then; 0: an election decides
+	leaving       bool       // handing over: nothing more is proposed
+	rolling       bool       // leaving because the epoch ends, even without an heir
+	ending        bool       // leaving because this server stops
+	lastRound     proto.Zxid // proposed, as of the last round of pings
 
 	history  proto.Zxid // the last transaction before this epoch
 	proposed proto.Zxid // the last of this epoch; epoch:0 before the first
@@ -151,6 +152,8 @@ func (l *leader) packet(f *learnerLink, k *Packet) {
 		l.info(f, k)
 	case f.stage == hasInfo:
 		l.ackEpoch(f, k)
+	case k.Type == packetLineage:
+		l.savedName(f, k)
 	case k.Type == proto.PacketAck:
 		l.ack(f, k.Zxid)
 	case k.Type == proto.PacketPing:
@@ -223,6 +226,9 @@ func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
 		f.hasEpochNow = current != -1 && f.last != -1
 		l.checkEpochs()
 	}
+	if l.ackFrozen {
+		l.name()
+	}
 	if l.synchronise {
 		l.bring(f)
 	}
@@ -234,6 +240,7 @@ func (l *leader) checkEpochs() {
 		return
 	}
 	l.ackFrozen = true
+	l.name()
 	epoch := l.candidate
 	l.p.current = epoch
 	l.p.disk(DiskOp{CurrentEpoch: &epoch}, 0, func() {
@@ -262,6 +269,7 @@ func (l *leader) checkNewLeader() {
 		return
 	}
 	p := l.p
+	l.settleName()
 	l.serving = true
 	p.stage = Broadcast
 	p.decide(p.last)

@@ -29,6 +29,7 @@ type learner struct {
 	via    string
 
 	observer bool
+	told     bool  // the leader has given its lineage
 	epoch    int64 // offered, and accepted
 	state    learnerState
 	snap     bool       // the tree is ahead of the log until NEWLEADER
@@ -104,7 +105,7 @@ func (f *learner) start() {
 // behind handles a leader whose epoch is older than this server's last transaction. A quorum
 // began that later epoch, so the votes may be stale, and the server asks again. If the answer
 // stays the same, the others have lost their data or this server has another ensemble's. It
-// stops then, since the leader would erase its data.
+// stops then, since the leader would erase its data. Where both have a lineage, it does not get here.
 func (f *learner) behind(epoch int64) {
 	p := f.p
 	if p.backward++; p.backward > 2 {
@@ -148,7 +149,7 @@ func (f *learner) linkUp(id LinkID) {
 		k.Type = proto.PacketObserverInfo
 	}
 	k.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol, ConfigVersion: p.committed.Version})
-	p.send(id, k)
+	p.send(id, p.withCard(k))
 }
 
 // A connection that ends before the leader's first packet counts as refused: a proxy accepts
@@ -267,6 +268,8 @@ func (f *learner) packet(k *Packet) error {
 			f.p.master.ping()
 		}
 		return nil
+	case k.Type == packetLineage:
+		return f.named(k)
 	case f.state == sentInfo:
 		return f.leaderInfo(k)
 	case f.state == sentEpoch:

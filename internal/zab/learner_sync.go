@@ -47,14 +47,15 @@ func (f *learner) leaderInfo(k *Packet) error {
 }
 
 // keepOrGiveUp ends the error of a server that refuses to let a leader replace its znodes.
-const keepOrGiveUp = "and would replace them (nothing was changed: to keep them, remove the version-2 of the other servers and " +
-	"start this one first; to give them up, remove its own)"
+const keepOrGiveUp = "and would replace them (nothing was changed: to go on with the ensemble's data, move this server's version-2 away; " +
+	"to go on with this server's, move that of the others away, and start this one first)"
 
 // first begins the synchronisation.
 func (f *learner) first(k *Packet) error {
 	p := f.p
-	// A quorum that formed without this server lacks the writes that it served standalone.
-	alone := p.alone && p.current == 0
+	// A quorum that formed without this server lacks the writes that it served standalone. A
+	// leader that gives its lineage has been checked by that.
+	alone := !f.told && p.current == 0 && p.kin.own != nil && p.card().Seed()
 	refuse := func() {
 		p.out.Stop = fmt.Errorf("server %d leads without the znodes that this one has from when it served alone, "+keepOrGiveUp, f.leader)
 	}
@@ -202,6 +203,7 @@ func (f *learner) newLeader(k *Packet) error {
 		return fmt.Errorf("the leader sent NEWLEADER %s in epoch %d", k.Zxid, f.epoch)
 	}
 	f.state, f.signalAt = saving, p.now+p.opt.init()/4
+	f.unnamed()
 	if k.Config != nil {
 		f.membership = k.Config
 		p.proposed(k.Config)

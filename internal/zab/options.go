@@ -6,6 +6,7 @@ import (
 	"math/rand"
 	"time"
 
+	"paddock/internal/lineage"
 	"paddock/internal/quorum"
 	"paddock/proto"
 )
@@ -75,10 +76,10 @@ type State struct {
 	Sid           int64
 	AcceptedEpoch int64
 	CurrentEpoch  int64
-	LastZxid      proto.Zxid // last logged; the tree is there. -1: the data may have been wiped, it does not vote
-	Shows         proto.Zxid // the tree includes parts of the transactions up to here
-	Tail          []Entry    // the last logged transactions, oldest first, up to LastZxid
-	Alone         bool       // the tree is a standalone server's, and may be the only copy
+	LastZxid      proto.Zxid       // last logged; the tree is there. -1: the data may have been wiped, it does not vote
+	Shows         proto.Zxid       // the tree includes parts of the transactions up to here
+	Tail          []Entry          // the last logged transactions, oldest first, up to LastZxid
+	Lineage       *lineage.Lineage // nil: the peer knows no lineages, like Apache's server
 	Committed     *quorum.Config
 	Seen          *quorum.Config // proposed and not known to be committed; nil if there is none
 }

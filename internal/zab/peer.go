@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/lineage"
 	"paddock/internal/quorum"
 	"paddock/proto"
 )
@@ -32,7 +33,7 @@ type Peer struct {
 	failedSync        map[int64]failedSync // by sid
 	warned            map[string]bool      // see warnOnce
 	self              quorum.Member        // this server, as others know it: see learnName
-	alone             bool                 // see State; until the first epoch
+	kin               kin
 
 	last    proto.Zxid // last logged or queued for the log
 	logged  proto.Zxid // the same without volatile transactions
@@ -88,7 +89,7 @@ type mark struct {
 // New returns a peer that has not begun: the first Step, of any event, does.
 func New(opt Options, st State) *Peer {
 	opt.defaults()
-	p := &Peer{opt: opt, sid: st.Sid, accepted: st.AcceptedEpoch, current: st.CurrentEpoch, alone: st.Alone,
+	p := &Peer{opt: opt, sid: st.Sid, accepted: st.AcceptedEpoch, current: st.CurrentEpoch,
 		last: st.LastZxid, logged: st.LastZxid, durable: st.LastZxid, decided: st.LastZxid, shows: st.Shows,
 		failedSync: map[int64]failedSync{}, warned: map[string]bool{}, committed: st.Committed, window: window{max: opt.Window, maxBytes: opt.WindowBytes}, settling: true}
 	if st.Seen != nil && st.Seen.Version > st.Committed.Version {
@@ -107,6 +108,7 @@ func New(opt Options, st State) *Peer {
 	p.self, _ = p.committed.Member(p.sid)
 	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify, finalize: opt.Finalize})
 	p.election.membership(p.committed, p.seen)
+	p.kin, p.election.rejects = kin{own: st.Lineage, cards: map[int64]lineage.Card{}}, p.rejects
 	return p
 }
 
@@ -123,6 +125,9 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	case Notified:
 		p.notified(ev)
 	case Reachable:
+		if !ev.Up {
+			p.lostCard(ev.Sid)
+		}
 		p.election.reachable(ev.Sid, ev.Up)
 	case LinkUp:
 		p.linkUp(ev)
@@ -211,7 +216,9 @@ func (p *Peer) time() {
 	p.out.Votes = append(p.out.Votes, p.election.take()...)
 	for i := range p.out.Votes {
 		p.out.Votes[i].Extra = p.extra(p.out.Votes[i].To)
+		p.addCards(&p.out.Votes[i])
 	}
+	p.stand()
 	wake = min(wake, p.election.wake(), p.release())
 	if p.lead != nil {
 		wake = min(wake, p.lead.wake())
@@ -272,6 +279,7 @@ func (p *Peer) look(why string, args ...any) {
 		p.restoring.then = nil
 	}
 	p.dropMarks()
+	clear(p.kin.cards)
 	p.role, p.stage, p.settling = proto.Looking, Election, true
 	p.election.settle(proto.Looking, vote{}) // stop reporting the previous leader
 	p.became()
@@ -352,6 +360,9 @@ func (p *Peer) observer() bool {
 }
 
 func (p *Peer) notified(ev Notified) {
+	if p.hearCards(ev); p.foreign(ev.From) {
+		ev.Config = nil // of another ensemble
+	}
 	if p.opt.Reconfig && ev.Config != nil && p.role == proto.Looking && ev.Config.Version > p.committed.Version {
 		p.adopt(ev.Config)
 	}

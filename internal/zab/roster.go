@@ -29,6 +29,7 @@ type learnerLink struct {
 	sid      int64
 	observer bool
 	stage    learnerStage
+	kin      learnerKin
 
 	hasEpochNow bool // it counts for the new epoch
 	last        proto.Zxid
@@ -161,7 +162,7 @@ func (r *roster) introduce(f *learnerLink, k *Packet) (why string) {
 			break
 		}
 	}
-	return ""
+	return r.admit(f, k)
 }
 
 // busy returns why an observer cannot be synchronised now, or "". Voters always can.
@@ -202,6 +203,9 @@ func (f *learnerLink) position(k *Packet) (current int64, why string) {
 }
 
 func (r *roster) upToDate(f *learnerLink) {
+	if l := r.p.lead; l != nil {
+		l.settleName()
+	}
 	f.stage = isServed
 	f.since, f.deadline = r.p.now, r.p.now+r.p.opt.sync()
 	delete(r.p.failedSync, f.sid)

@@ -91,7 +91,7 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan) {
 		r.drop(f, why)
 		return
 	}
-	packets := []Packet{packet(plan.Type, plan.Zxid)}
+	packets := append(r.offered(f), packet(plan.Type, plan.Zxid))
 	from := plan.From
 	switch {
 	case plan.Type == proto.PacketSnap:

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package lineage
+
+import "fmt"
+
+// String describes the data for an operator.
+func (c Card) String() string {
+	switch {
+	case c.Seed():
+		return fmt.Sprintf("%s, which no ensemble has served", c.Origin)
+	case c.ID == "" && c.Blank():
+		return "no data"
+	case c.ID == "":
+		return fmt.Sprintf("an ensemble's data up to zxid %s", c.Zxid)
+	}
+	return fmt.Sprintf("lineage %s up to zxid %s, which began with %s", c.ID, c.Zxid, c.Origin)
+}
+
+// String describes the origin for an operator.
+func (o Origin) String() string {
+	switch o.Kind {
+	case Empty:
+		return "an empty tree"
+	case Restored:
+		if o.Time == "" {
+			return fmt.Sprintf("data restored from a backup as of zxid %s", o.At)
+		}
+		return fmt.Sprintf("data restored from a backup as of %s (zxid %s)", o.Time, o.At)
+	case Single:
+		return fmt.Sprintf("the data of a single server that served alone up to zxid %s", o.Zxid)
+	case Alone:
+		return fmt.Sprintf("the data of a former member that served alone up to zxid %s", o.Zxid)
+	case Copied:
+		return fmt.Sprintf("files that were copied or chopped at zxid %s", o.Zxid)
+	}
+	return "the data of an earlier server"
+}
+
+// Conflict names the histories of this server and of another.
+func Conflict(own Card, otherName string, other Card) string {
+	return fmt.Sprintf("this server has %s; %s has %s", own, otherName, other)
+}
+
+// Remedies says how to end a conflict in favour of either history, the less harmful way first.
+// outvoted says that the other history is the one in service.
+func Remedies(own Card, otherName string, other Card, outvoted bool) string {
+	theirs := fmt.Sprintf("To go on with the data of %s, stop this server, move its version-2 away and start it again.", otherName)
+	ours := fmt.Sprintf("To go on with this server's data, stop %s and every server with the same data, "+
+		"move their version-2 away, and start them one at a time while this one runs.", otherName)
+	if yields(own, other, outvoted) {
+		return theirs + " " + ours
+	}
+	return ours + " " + theirs
+}
+
+// yields guesses whether own is the data that is easier to do without.
+func yields(own, other Card, outvoted bool) bool {
+	spare := func(c Card) bool { return c.Blank() || c.Seed() && c.Origin.Kind != Single }
+	switch {
+	case spare(own) != spare(other):
+		return spare(own)
+	case other.Origin.Kind == Empty && (own.Seed() && own.Origin.Kind == Single || other.Zxid.Epoch() <= 1 && other.Zxid < own.Zxid):
+		return false // new servers have probably begun without this one
+	}
+	return outvoted
+}

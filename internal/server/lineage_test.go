@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package server_test
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"paddock/internal/backup"
+	"paddock/internal/inspect"
+	"paddock/internal/lineage"
+	"paddock/internal/past"
+	"paddock/internal/storage"
+)
+
+const staysOut = "stays out of its ensemble"
+
+func (c *cluster) file(sid int, name string) string {
+	return filepath.Join(c.data(sid), "version-2", name)
+}
+
+// served returns a stopped ensemble that has served, a copy of its files from early on, and the
+// znodes of then and of later.
+func served(t *testing.T, roles, extra string) (c *cluster, early string, before, after []string) {
+	t.Parallel()
+	c, early = newCluster(t, roles, "4lw.commands.whitelist=*\n"+extra), t.TempDir()
+	c.Start()
+	c.Leader()
+	before = c.fill(c.connect(1), "before", 2)
+	c.agree()
+	c.Stop(1)
+	c.must(os.CopyFS(filepath.Join(early, "version-2"), os.DirFS(c.file(1, ""))))
+	c.Start(1)
+	c.Leader()
+	after = c.fill(c.connect(1), "after", 2)
+	c.agree()
+	c.stopAll()
+	return c, early, before, after
+}
+
+func (c *cluster) stopAll() {
+	for _, s := range c.Servers {
+		s.Kill()
+	}
+}
+
+func (c *cluster) restore(from string, sids ...int) {
+	c.t.Helper()
+	for _, sid := range sids {
+		c.wipe(sid)
+		_, err := backup.RestoreDir(c.t.Context(), &past.Files{DataDir: from}, past.Moment{}, c.data(sid), c.data(sid))
+		c.must(err)
+	}
+}
+
+// staysOut waits until a running server says everywhere that it stays out, and why.
+func (c *cluster) staysOut(sid int, why string) {
+	c.t.Helper()
+	c.awaitReadiness(sid, why)
+	c.awaitReadiness(sid, staysOut)
+	c.said(sid, staysOut)
+	if a := c.Server(sid).Local().Admin(); !strings.Contains(string(a.FourLetter("mntr")), "zk_paddock_stays_out\t1\n") || a.Serving() {
+		c.t.Errorf("server %d answers mntr with %s", sid, a.FourLetter("mntr"))
+	}
+}
+
+// oneLineage waits until the servers have the same settled id on disk, and returns it.
+func (c *cluster) oneLineage() (id string) {
+	c.t.Helper()
+	c.await("one lineage", func() bool {
+		for i, s := range c.Servers {
+			text, _ := os.ReadFile(c.file(s.ID, storage.LineageFile))
+			l, _ := lineage.Decode(text)
+			if !l.Settled || i > 0 && l.ID != id {
+				return false
+			}
+			id = l.ID
+		}
+		return true
+	})
+	return id
+}
+
+// servedByOther rewrites currentEpoch as Apache's server and earlier paddocks do when they join a leader.
+func (c *cluster) servedByOther(sid int) {
+	c.t.Helper()
+	text, err := os.ReadFile(c.file(sid, storage.CurrentEpoch))
+	c.must(err)
+	c.must(os.WriteFile(c.file(sid, storage.CurrentEpoch), bytes.TrimSpace(text), 0o600))
+}
+
+func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
+	for _, tc := range []struct {
+		name, why string
+		slip      func(c *cluster, early string)
+	}{
+		{"restored", "restored from a backup as of 20", func(c *cluster, early string) { c.restore(early, 1) }},
+		{"restored beside an earlier version's data", "restored", func(c *cluster, early string) {
+			c.restore(early, 1)
+			c.must(os.Remove(c.file(2, storage.LineageFile)))
+			c.must(os.Remove(c.file(3, storage.LineageFile)))
+		}},
+		{"a single server's backup", "restored", func(c *cluster, _ string) {
+			other := newCluster(c.t, "p", "")
+			other.servedAlone()
+			c.restore(other.data(1), 1)
+		}},
+		{"chopped", "copied or chopped", func(c *cluster, early string) {
+			tool := inspect.Options{Output: filepath.Join(c.t.TempDir(), "chopped")}
+			c.must(tool.At.Set("0x100000002"))
+			c.must(inspect.Run((*inspect.Tool).ChopSnapshot, tool, []string{early}, io.Discard, io.Discard))
+			c.wipe(1)
+			c.must(os.Rename(filepath.Join(tool.Output, "version-2"), c.file(1, "")))
+		}},
+		{"ran alone", "former member", func(c *cluster, _ string) {
+			c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
+			c.servedAlone()
+		}},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c, early, _, after := served(t, "ppp", "readonlymode.enabled=true")
+			tc.slip(c, early)
+			c.Start(1, 2) // no quorum without it
+			c.said(2, "server 1 has another history")
+			c.Start(3)
+			c.staysOut(1, tc.why)
+			c.has(2, after...)
+			c.has(3, after...)
+
+			c.Stop(1)
+			c.wipe(1)
+			c.Start(1)
+			c.Leader()
+			c.has(1, after...)
+		})
+	}
+}
+
+func TestForgottenMembersStayOut(t *testing.T) {
+	c, early, before, _ := served(t, "pppo", "")
+	var first []string
+	for _, emptied := range [][]int{{2, 3, 4}, {2}} {
+		c.stopAll()
+		for _, sid := range emptied {
+			c.wipe(sid)
+		}
+		c.restore(early, 1)
+		c.Start(1, 2)
+		c.Leader()
+		if first == nil {
+			c.Start(3, 4)
+			c.Leader()
+			first = c.fill(c.connect(3), "first", 2)
+			c.agree()
+		}
+	}
+	second := c.fill(c.connect(1), "second", 5)
+	c.Start(3, 4)
+	c.staysOut(3, "which began with data restored")
+	c.staysOut(4, "which began with data restored")
+	c.has(2, append(before, second...)...)
+
+	// Its files are whole, and the other remedy works too.
+	c.Stop(1)
+	c.Stop(2)
+	c.wipe(1)
+	c.wipe(2)
+	c.Start(1)
+	c.Leader()
+	c.has(1, first...)
+	c.has(4, first...)
+}
+
+// The new servers reach the same epoch as the old ones, so their zxids give nothing away.
+func TestEmptyMembersThatOutnumberReplaceNothing(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, "ppp", "4lw.commands.whitelist=*")
+	c.Start()
+	c.Leader()
+	paths := c.fill(c.connect(1), "old", 2)
+	c.agree()
+	c.stopAll()
+	c.wipe(2)
+	c.wipe(3)
+	c.Start(2, 3)
+	c.Leader()
+	c.fill(c.connect(2), "new", 5)
+	c.refuses("began with an empty tree", paths)
+}
+
+func TestEarlierDataGetsOneLineage(t *testing.T) {
+	c, _, _, after := served(t, "pppo", "")
+	for sid := 1; sid <= 4; sid++ {
+		c.must(os.Remove(c.file(sid, storage.LineageFile)))
+		c.servedByOther(sid)
+	}
+	c.Start()
+	id := c.oneLineage()
+	c.stopAll()
+
+	// Server 1 is away during a downgrade, in which server 3 has lost its note.
+	c.servedByOther(2)
+	c.servedByOther(3)
+	c.must(os.Remove(c.file(3, storage.LineageFile)))
+	c.Start(2, 3)
+	c.Leader()
+	c.Start(1, 4)
+	c.Leader()
+	c.has(1, after...)
+	if again := c.oneLineage(); again != id {
+		t.Errorf("the lineage was %s and is %s", id, again)
+	}
+}
+
+func TestStaleNoteLocksNobodyOut(t *testing.T) {
+	c, _, _, after := served(t, "ppp", "")
+	c.must(os.WriteFile(c.file(1, storage.LineageFile), lineage.Lineage{ID: "other", Settled: true, Served: true}.Encode(), 0o600))
+	c.Start()
+	c.staysOut(1, "lineage other")
+	c.Stop(1)
+	c.servedByOther(1)
+	c.Start(1)
+	c.Leader()
+	c.has(1, after...)
+	c.oneLineage()
+}
+
+func TestDamagedNoteIsRefused(t *testing.T) {
+	c, _, _, _ := served(t, "pp", "")
+	c.must(os.WriteFile(c.file(1, storage.LineageFile), []byte(`{"id":`), 0o600))
+	if err := c.Server(1).Start(); err == nil || !strings.Contains(err.Error(), storage.LineageFile) {
+		t.Errorf("the start ends with %v", err)
+	}
+}
+
+// Removing version-2/* leaves the hidden note.
+func TestNoteOutlivesItsData(t *testing.T) {
+	c, early, before, _ := served(t, "ppp", "")
+	for sid := 1; sid <= 3; sid++ {
+		files, _ := filepath.Glob(c.file(sid, "[^.]*"))
+		for _, f := range files {
+			c.must(os.Remove(f))
+		}
+	}
+	_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: early}, past.Moment{}, c.data(1), c.data(1))
+	c.must(err)
+	c.Start(1, 2)
+	c.Leader()
+	c.Start(3)
+	c.Leader()
+	c.has(3, before...)
+}
