@@ -64,7 +64,7 @@ func TestDataOfTheLastServerStay(t *testing.T) {
 	c.wipe(3)
 	c.Start(2, 3)
 	c.Leader()
-	c.refuses("up to zxid 0x3", paths)
+	c.refuses("began with an empty tree", paths)
 }
 
 // A member that is started without the others' lines says what becomes of its writes;

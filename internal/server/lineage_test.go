@@ -111,7 +111,9 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 		}},
 		{"chopped", "copied or chopped", func(c *cluster, early string) {
 			tool := inspect.Options{Output: filepath.Join(c.t.TempDir(), "chopped")}
-			c.must(tool.At.Set("0x100000002"))
+			end, err := (&past.Files{DataDir: early}).Resolve(c.t.Context(), past.Moment{})
+			c.must(err)
+			c.must(tool.At.Set((end.Zxid - 1).String()))
 			c.must(inspect.Run((*inspect.Tool).ChopSnapshot, tool, []string{early}, io.Discard, io.Discard))
 			c.wipe(1)
 			c.must(os.Rename(filepath.Join(tool.Output, "version-2"), c.file(1, "")))
