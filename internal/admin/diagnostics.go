@@ -64,8 +64,8 @@ func (a *Admin) diagnostics() answer {
 		v.Close()
 		d.Clients = a.clientFacts()
 	}
-	if s := a.health().Standing; s.Lineage != nil && a.hasTree() {
-		card := s.Lineage.Card(d.Zxid, d.AcceptedEpoch)
+	if s := a.health().Standing; s.Lineage != nil && (a.hasTree() || s.Last != 0) {
+		card := s.Lineage.Card(max(d.Zxid, s.Last), d.AcceptedEpoch)
 		d.Lineage = &card
 	}
 	d.Time = time.Now()

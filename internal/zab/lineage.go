@@ -23,8 +23,9 @@ type kin struct {
 // Standing is a server's lineage, for operators.
 type Standing struct {
 	Lineage *lineage.Lineage
-	Outside string // why the server stays out of its ensemble, or ""
-	Remedy  string // what ends that
+	Last    proto.Zxid // logged; only while the server looks for a leader
+	Outside string     // why the server stays out of its ensemble, or ""
+	Remedy  string     // what ends that
 }
 
 // Hides reports whether the server must not show its tree to read-only clients, since it may be
@@ -117,6 +118,9 @@ func (p *Peer) stand() {
 		return
 	}
 	s := Standing{Lineage: k.own}
+	if p.role == proto.Looking {
+		s.Last = p.last
+	}
 	if sid, out, ok := p.conflict(); ok {
 		own, other, name := p.card(), k.cards[sid], fmt.Sprint("server ", sid)
 		conflict, remedy := lineage.Conflict(own, name, other), lineage.Remedies(own, name, other, out)
