@@ -216,7 +216,7 @@ var mayStart = map[string]string{
 	"internal/storage startPadder":  "zeros ahead of the log's end",
 	"internal/storage Log.rollFile": "truncates and closes a finished log",
 
-	"internal/vfs Watched.set": "the warning of a call that hangs",
+	"internal/vfs Watcher.set": "the warning of a call that hangs",
 
 	"internal/doctor inParallel": "asks one server, or dials one port",
 

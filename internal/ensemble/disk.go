@@ -96,7 +96,7 @@ func (d *disk) work() {
 // with many calls, such as a snapshot, may take any time.
 func (d *disk) hangs(limit time.Duration) bool {
 	began := d.began.Load()
-	return began != 0 && time.Since(d.started)-time.Duration(began) > limit && d.store.Blocked() > limit
+	return began != 0 && time.Since(d.started)-time.Duration(began) > limit && d.store.Watcher().Blocked() > limit
 }
 
 // do makes the first tasks durable and returns how many.

@@ -92,8 +92,10 @@ func (p *Pipeline) renewLeases() {
 		}
 		next := k.Heard + term(least)
 		switch {
+		case end == ownLease:
+			return
 		case s != nil && s.Local(): // it goes only if the server is of no use
-		case end == ownLease || now >= end:
+		case now >= end:
 			return
 		case c.reported >= k.Since:
 			next = min(next, c.reported+term(c.timeout()))
@@ -205,6 +207,16 @@ func (p *Pipeline) lastContact() Contact {
 	p.clientsMu.Lock()
 	defer p.clientsMu.Unlock()
 	return p.contact
+}
+
+// Unheard returns for how much longer the contact with a leader or quorum is normal. After that
+// the driver calls Isolated, several times in a tick.
+func (p *Pipeline) Unheard() (left time.Duration) {
+	k := p.lastContact()
+	if k.Away {
+		return 0
+	}
+	return max(0, k.Heard+p.opt.Tick-p.now())
 }
 
 // leaveAt returns when a server without contact disconnects the client, so that it has a third of

@@ -161,16 +161,6 @@ func (p *Pipeline) forgetProposals() {
 	p.refuseOpening("", func(r *request) bool { return r.client.detached.Load() })
 }
 
-// Unheard returns for how much longer the contact with a leader or quorum is normal. After that
-// the driver calls Isolated, several times in a tick.
-func (p *Pipeline) Unheard() (left time.Duration) {
-	k := p.lastContact()
-	if k.Away {
-		return 0
-	}
-	return max(0, k.Heard+p.opt.Tick-p.now())
-}
-
 // Isolated disconnects the clients that should look for another server, while their
 // sessions have time left.
 func (p *Pipeline) Isolated() {

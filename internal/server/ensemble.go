@@ -17,6 +17,7 @@ import (
 	"paddock/internal/peernet"
 	"paddock/internal/quorum"
 	"paddock/internal/replica"
+	"paddock/internal/vfs"
 	"paddock/internal/zab"
 	"paddock/proto"
 )
@@ -70,7 +71,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 		StallAfter: min(stallAfter, cfg.SyncLimit()*3/4),
 		OnFatal:    s.fail,
 	}
-	dynamic := config.NewDynamic(cfg, cmp.Or(opts.ConfigFS, opts.FS))
+	dynamic := config.NewDynamic(cfg, s.store.Watcher().Wrap(cmp.Or(opts.ConfigFS, opts.FS, vfs.OS)))
 	if err := dynamic.Begin(); err != nil {
 		log.Warn("the members of the ensemble cannot change while nothing can be written beside the configuration file", "file", cfg.ConfigFile, "err", err)
 		opt.Fixed = true

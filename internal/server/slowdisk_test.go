@@ -39,6 +39,12 @@ func (h gatedFile) Datasync() error {
 	return h.File.Datasync()
 }
 
+func (h gatedFile) Sync() error {
+	h.gate.RLock()
+	defer h.gate.RUnlock()
+	return h.File.Sync()
+}
+
 // One stalled disk, the leader's or a follower's, delays no client. Two of three servers log
 // each write, and the third still answers its clients.
 func TestOneDiskStandsStill(t *testing.T) {
@@ -108,6 +114,26 @@ func TestMemberWithHangingDiskStepsAside(t *testing.T) {
 			c.has(sick, "/meanwhile", "/elsewhere")
 		})
 	}
+}
+
+// The configuration may be on a disk of its own.
+func TestDiskHangsInAReconfig(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, "pppo", longLimits+"reconfigEnabled=true\nskipACL=yes")
+	var gates [4]sync.RWMutex
+	for i, n := range c.Servers {
+		n.Hooks.ConfigFS = gatedFS{vfs.OS, &gates[i]}
+	}
+	c.Start()
+	lead := c.Leader()
+	sick, cl := others(lead)[0], c.connect(lead)
+	gates[sick-1].Lock()
+	defer gates[sick-1].Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	_, _, err := cl.Reconfig(ctx, zk.Reconfiguration{Leaving: []string{"4"}, Version: -1})
+	c.must(err)
+	c.said(sick, "this server's disk hangs, and a quorum goes on without it")
 }
 
 // The stall is longer than the sessions' timeout and than syncLimit. One client waits for a write, one

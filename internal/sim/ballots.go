@@ -39,22 +39,25 @@ func (r *run) vote(from *server, v zab.Vote) {
 }
 
 func (r *run) post(b *ballots, v zab.Vote) {
-	if !b.to.alive || r.cut[b.from.index][b.to.index] {
+	if !b.to.alive || r.votesCut(b.from, b.to) {
 		return
 	}
 	b.arrives = max(b.arrives+1, r.now+r.delay())
 	epoch, gen := b.epoch, b.to.gen
 	r.at(b.arrives, func() {
-		if b.epoch != epoch || b.to.gen != gen || r.cut[b.from.index][b.to.index] {
+		if b.epoch != epoch || b.to.gen != gen || r.votesCut(b.from, b.to) {
 			return
 		}
 		b.to.reachable(b.from, true)
-		if b.from.alive && !r.cut[b.to.index][b.from.index] {
+		if b.from.alive && !r.votesCut(b.to, b.from) {
 			b.from.reachable(b.to, true)
 		}
 		b.to.step(zab.Notified{From: b.from.id, Note: v.Note, Config: r.parse(v.Note.Config), Extra: v.Extra})
 	})
 }
+
+// votesCut reports whether election messages get lost on their way.
+func (r *run) votesCut(from, to *server) bool { return r.cut[from.index][to.index] && !r.votesPass }
 
 // resend sends the last message again, as a new connection does.
 func (r *run) resend(b *ballots) {

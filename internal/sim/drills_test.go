@@ -50,6 +50,30 @@ var drills = []drill{
 	{name: "switched-off", adjust: func(s *setup) { s.options.Quick = false }, play: (*scene).waitsForSyncLimit},
 	{name: "plain-voter", voters: 5, adjust: func(s *setup) { s.plain = 1 }, play: (*scene).waitsForSyncLimit},
 	{name: "plain-leader", voters: 3, adjust: func(s *setup) { s.plain = 3 }, play: (*scene).waitsForSyncLimit},
+	// Between two of its pings the other follower has no word of it either.
+	{name: "plain-leader-loses-a-follower", voters: 3, adjust: func(s *setup) { s.plain = 3 }, play: func(d *scene) {
+		d.cutFor(time.Hour, func(from, to int) bool { return from+to == d.boss.index+d.rest[0].index })
+		d.sendsAway(d.rest[0])
+	}},
+	// The leader hears from the voters that they have no word of it.
+	{name: "quorum-port-fails", voters: 3, adjust: func(s *setup) { s.options.Quick = false }, play: func(d *scene) {
+		d.cutOff(d.boss, true, true)
+		d.votesPass = true
+		d.after(7*second, func() {
+			for _, from := range d.cut {
+				clear(from)
+			}
+			d.thaw()
+		})
+		d.keeps(d.rest, 15*second)
+	}},
+	{name: "outage-before", play: func(d *scene) {
+		d.cutFor(4*second, func(from, to int) bool { return from == d.rest[0].index || to == d.rest[0].index })
+		d.check(14*second, func() {
+			d.cutOff(d.boss, true, true)
+			d.replaced()
+		})
+	}},
 	{name: "deaf-leader-votes", voters: 3, adjust: func(s *setup) { s.options.Quick = false }, play: func(d *scene) {
 		d.cutOff(d.boss, false, true)
 		d.by(25*second, "another leader", func() bool { return d.newLeader() != nil })
@@ -62,10 +86,7 @@ var drills = []drill{
 		}
 		in := func(i int) bool { return i == d.boss.index || i == d.rest[0].index }
 		d.cutFor(time.Hour, func(from, to int) bool { return in(from) != in(to) })
-		for _, c := range slices.Concat(d.served(d.boss), d.served(d.rest[0])) {
-			d.by(d.set.timeout, "the end of a connection", func() bool { return c.hungUp })
-		}
-		d.check(12*second, func() {})
+		d.sendsAway(d.boss, d.rest[0])
 	}},
 	{name: "cut-off-follower", adjust: longSessions, play: func(d *scene) {
 		d.cutOff(d.rest[0], true, true)
@@ -244,7 +265,19 @@ func (d *scene) waitsForSyncLimit() {
 		}
 	})
 	d.by(12*second, "another leader", func() bool { return d.newLeader() != nil })
-	d.keeps(slices.DeleteFunc(slices.Clone(d.rest), func(s *server) bool { return s.id == d.set.plain }), 15*second)
+	if d.boss.id != d.set.plain { // such a leader would expire the sessions as soon as it is back
+		d.keeps(slices.DeleteFunc(slices.Clone(d.rest), func(s *server) bool { return s.id == d.set.plain }), 15*second)
+	}
+}
+
+// sendsAway fails unless the servers disconnect their clients before the sessions can expire.
+func (d *scene) sendsAway(servers ...*server) {
+	for _, s := range servers {
+		for _, c := range d.served(s) {
+			d.by(d.set.timeout, "the end of a connection", func() bool { return c.hungUp })
+		}
+	}
+	d.check(12*second, func() {})
 }
 
 // keeps fails if one of the servers disconnects a client within limit.

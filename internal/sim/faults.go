@@ -279,7 +279,10 @@ func (r *run) isolateLeader() {
 	r.cutWhere(func(from, to int) bool { return in(from) && !in(to) && !sends || in(to) && !in(from) && !receives })
 }
 
-func (r *run) cutWhere(cut func(from, to int) bool) { r.cutFor(r.outage(), cut) }
+func (r *run) cutWhere(cut func(from, to int) bool) {
+	r.cutFor(r.outage(), cut)
+	r.votesPass = r.chance(0.2)
+}
 
 func (r *run) cutFor(d time.Duration, cut func(from, to int) bool) {
 	for i := range r.cut {
@@ -287,7 +290,7 @@ func (r *run) cutFor(d time.Duration, cut func(from, to int) bool) {
 			r.cut[i][j] = i != j && cut(i, j)
 		}
 	}
-	r.cuts++
+	r.cuts, r.votesPass = r.cuts+1, false
 	n := r.cuts
 	r.thaw()
 	r.after(d, func() {

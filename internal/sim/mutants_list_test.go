@@ -107,6 +107,14 @@ var mutants = []mutant{
 		"if at > c.Vouched &&", "if !BUG && at > c.Vouched &&",
 	}, aimAtDrill("switched-off"), "the client of a healthy member"},
 
+	{"plain-leader-vouched-for", "zab", []string{
+		"if !p.trusts ||", "if !p.trusts && !BUG ||",
+	}, aimAtDrill("plain-leader-loses-a-follower"), "the end of a connection"},
+
+	{"leader-vouched-for-itself", "zab", []string{
+		"p.silent() > 0 &&", "(BUG || p.silent() > 0) &&",
+	}, aimAtDrill("quorum-port-fails"), "the client of a healthy member"},
+
 	{"silent-leader-stops-writes", "zab", []string{
 		"f != nil && c.Quick &&", "f != nil && !BUG && c.Quick &&",
 	}, aimAtDrill("vanished-leader"), "for another leader"},

@@ -43,11 +43,12 @@ type run struct {
 	now   time.Duration
 	steps int
 
-	servers []*server
-	cut     [][]bool // from, to: nothing gets through
-	cuts    int
-	links   zab.LinkID
-	parsed  map[string]*quorum.Config
+	servers   []*server
+	cut       [][]bool // from, to: nothing gets through
+	cuts      int
+	votesPass bool // the cut spares the election port
+	links     zab.LinkID
+	parsed    map[string]*quorum.Config
 
 	clients      []*client
 	conns        int64

@@ -40,7 +40,7 @@ const DefaultMaxBuffer = 2 * proto.DefaultMaxBuffer
 type Store struct {
 	opt     Options
 	fs      vfs.FS
-	watched *vfs.Watched // fs of a server
+	watcher *vfs.Watcher // of a server's fs
 	log     *slog.Logger
 	snapDir string
 	logDir  string
@@ -76,13 +76,13 @@ func Open(o Options) (*Store, error) {
 	default:
 		return nil, fmt.Errorf("storage: unknown snapshot compression %q (want gz, snappy or nothing)", o.Compression)
 	}
-	watched := vfs.Watch(o.FS, max(o.FsyncWarning, time.Second), func(c vfs.Call) {
+	watcher := vfs.NewWatcher(max(o.FsyncWarning, time.Second), func(c vfs.Call) {
 		o.Logger.Warn("the disk hangs: a call has not returned yet", "call", c.What, "file", c.Name, "for", time.Since(c.Since).Round(time.Millisecond))
 	})
 	s := &Store{
 		opt:     o,
-		fs:      watched,
-		watched: watched,
+		fs:      watcher.Wrap(o.FS),
+		watcher: watcher,
 		log:     o.Logger,
 		snapDir: filepath.Join(o.DataDir, versionDir),
 		logDir:  filepath.Join(o.LogDir, versionDir),
@@ -103,8 +103,8 @@ func Open(o Options) (*Store, error) {
 	return s, nil
 }
 
-// Blocked returns how long the oldest write or sync in progress has taken, in any file, or 0.
-func (s *Store) Blocked() time.Duration { return s.watched.Blocked() }
+// Watcher returns what knows of hanging calls to the store's files. It can watch other files too.
+func (s *Store) Watcher() *vfs.Watcher { return s.watcher }
 
 // SnapshotDir returns the version-2 directory that holds snapshots and epoch files.
 func (s *Store) SnapshotDir() string { return s.snapDir }

@@ -9,10 +9,9 @@ import (
 	"time"
 )
 
-// Watched is an FS that knows which of its calls hang. It watches those that change something.
-// Use Watch.
-type Watched struct {
-	FS
+// A Watcher knows which calls to its file systems hang. It watches those that change something.
+// Use NewWatcher.
+type Watcher struct {
 	limit time.Duration
 	warn  func(Call)
 
@@ -28,13 +27,17 @@ type Call struct {
 	Since      time.Time
 }
 
-// Watch wraps f. While a call takes longer than limit, warn is called at ever longer intervals.
-func Watch(f FS, limit time.Duration, warn func(Call)) *Watched {
-	return &Watched{FS: f, limit: limit, warn: warn}
+// NewWatcher returns a Watcher. While a call takes longer than limit, it calls warn at ever longer
+// intervals.
+func NewWatcher(limit time.Duration, warn func(Call)) *Watcher {
+	return &Watcher{limit: limit, warn: warn}
 }
 
+// Wrap returns f with its calls watched.
+func (w *Watcher) Wrap(f FS) FS { return watchedFS{f, w} }
+
 // Blocked returns how long the oldest call in progress has taken, or 0.
-func (w *Watched) Blocked() time.Duration {
+func (w *Watcher) Blocked() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.calls) == 0 {
@@ -43,7 +46,7 @@ func (w *Watched) Blocked() time.Duration {
 	return time.Since(w.calls[0].Since)
 }
 
-func (w *Watched) begin(what, name string) Call {
+func (w *Watcher) begin(what, name string) Call {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	c := Call{what, name, time.Now()}
@@ -55,14 +58,14 @@ func (w *Watched) begin(what, name string) Call {
 }
 
 // set has check called after d. mu is held.
-func (w *Watched) set(d time.Duration) {
+func (w *Watcher) set(d time.Duration) {
 	if w.timer != nil {
 		w.timer.Stop()
 	}
 	w.due, w.timer = time.Now().Add(d), time.AfterFunc(d, w.check)
 }
 
-func (w *Watched) end(c Call) {
+func (w *Watcher) end(c Call) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	i := slices.Index(w.calls, c)
@@ -72,7 +75,7 @@ func (w *Watched) end(c Call) {
 	}
 }
 
-func (w *Watched) check() {
+func (w *Watcher) check() {
 	w.mu.Lock()
 	late := time.Since(w.due)
 	if w.due = (time.Time{}); len(w.calls) == 0 {
@@ -95,28 +98,43 @@ func (w *Watched) check() {
 	}
 }
 
-func (w *Watched) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
-	defer w.end(w.begin("open", name))
-	f, err := w.FS.OpenFile(name, flag, perm)
+type watchedFS struct {
+	FS
+	w *Watcher
+}
+
+func (f watchedFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
+	defer f.w.end(f.w.begin("open", name))
+	file, err := f.FS.OpenFile(name, flag, perm)
 	if err != nil {
 		return nil, err
 	}
-	return watchedFile{f, w, name}, nil
+	return watchedFile{file, f.w, name}, nil
 }
 
-func (w *Watched) Rename(oldName, newName string) error {
-	defer w.end(w.begin("rename", newName))
-	return w.FS.Rename(oldName, newName)
+func (f watchedFS) Rename(oldName, newName string) error {
+	defer f.w.end(f.w.begin("rename", newName))
+	return f.FS.Rename(oldName, newName)
 }
 
-func (w *Watched) SyncDir(name string) error {
-	defer w.end(w.begin("fsync", name))
-	return w.FS.SyncDir(name)
+func (f watchedFS) Remove(name string) error {
+	defer f.w.end(f.w.begin("remove", name))
+	return f.FS.Remove(name)
+}
+
+func (f watchedFS) MkdirAll(name string, perm fs.FileMode) error {
+	defer f.w.end(f.w.begin("mkdir", name))
+	return f.FS.MkdirAll(name, perm)
+}
+
+func (f watchedFS) SyncDir(name string) error {
+	defer f.w.end(f.w.begin("fsync", name))
+	return f.FS.SyncDir(name)
 }
 
 type watchedFile struct {
 	File
-	w    *Watched
+	w    *Watcher
 	name string
 }
 
@@ -143,4 +161,9 @@ func (f watchedFile) Sync() error {
 func (f watchedFile) Datasync() error {
 	defer f.w.end(f.w.begin("fsync", f.name))
 	return f.File.Datasync()
+}
+
+func (f watchedFile) Close() error {
+	defer f.w.end(f.w.begin("close", f.name))
+	return f.File.Close()
 }

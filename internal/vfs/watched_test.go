@@ -18,13 +18,13 @@ func (h hanging) SyncDir(string) error {
 	return nil
 }
 
-func TestWatchedWarnsWhileACallHangs(t *testing.T) {
+func TestWatcherWarnsWhileACallHangs(t *testing.T) {
 	const limit = 50 * time.Millisecond
 	h, warned := hanging{NewMem(), make(chan struct{})}, make(chan Call, 100)
-	w := Watch(h, limit, func(c Call) { warned <- c })
+	w := NewWatcher(limit, func(c Call) { warned <- c })
 	for _, dir := range []string{"/first", "/second"} {
 		done := make(chan error)
-		go func() { done <- w.SyncDir(dir) }()
+		go func() { done <- w.Wrap(h).SyncDir(dir) }()
 		for got := 0; got < 2; {
 			if c := <-warned; c.What == "fsync" && c.Name == dir {
 				got++

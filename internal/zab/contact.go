@@ -165,7 +165,7 @@ func (f *learner) ping(k *Packet) {
 	var b beat
 	f.beats = p.opt.Heartbeat > 0 && k.Data != nil && jute.Unmarshal(k.Data, &b) == nil && min(b.lag, b.deaf, b.slack) >= 0
 	b.slack = min(b.slack, p.opt.sync())
-	f.ahead = k.Zxid
+	f.ahead, p.trusts = k.Zxid, f.beats && (p.trusts || f.state >= ackedHistory)
 	if f.state != serving {
 		return
 	}
@@ -196,7 +196,7 @@ func (f *learner) ping(k *Packet) {
 	if p.now < f.reportAt { // a report walks all clients
 		reply.Body.Report = 0
 	} else {
-		f.reportAt = p.now + p.opt.Tick/4
+		f.reportAt = p.now + min(p.opt.Tick/4, 5*p.opt.Heartbeat)
 	}
 	f.unconfirmed = append(f.unconfirmed, answer{p.now, reply.Body.Report != 0})
 	p.send(f.link, reply)

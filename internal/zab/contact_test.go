@@ -114,7 +114,8 @@ func TestWhenALearnerSuspects(t *testing.T) {
 	}{
 		{"usually", func(*bench) {}, beat{}, 700 * ms},
 		{"on a slow network", func(*bench) {}, beat{slack: 200 * ms}, 900 * ms},
-		{"after a false alarm", func(b *bench) { b.idle(time.Second) }, beat{}, 1500 * ms},
+		{"after a false alarm", func(b *bench) { b.idle(800 * ms) }, beat{}, 1200 * ms},
+		{"after an outage", func(b *bench) { b.idle(4 * time.Second) }, beat{}, 700 * ms},
 		{"after a pause of its own", func(b *bench) { b.now += time.Second }, beat{}, 700 * ms},
 		{"a deaf leader", func(b *bench) { b.idle(500 * ms) }, beat{deaf: 500 * ms}, 300 * ms},
 		{"a leader that has all its answers", func(b *bench) { b.idle(500 * ms) }, beat{deaf: 500 * ms, answers: 1}, 700 * ms},

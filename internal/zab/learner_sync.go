@@ -214,6 +214,7 @@ func (f *learner) newLeader(k *Packet) error {
 		p.refusedTruncation = refusedTruncation{}
 		f.heard = p.now
 		p.hasWord()
+		p.trusts = false // until its first beat
 		p.send(f.link, packet(proto.PacketAck, epochZxid(epoch)))
 	}
 	saveEpoch := func(then func()) {

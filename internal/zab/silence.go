@@ -44,6 +44,9 @@ type doubts struct {
 
 	word   time.Duration // when this server last led, or had word from a leader that may commit
 	lapsed bool          // a silence has ended, and the leader does not know yet
+	// trusts is set if that leader sends beats. No other holds expiry back after a silence, so no
+	// other's silence keeps a session alive.
+	trusts bool
 
 	stamps       int64         // added to the time of a question, so that those of an earlier process do not fit
 	asked, askAt time.Duration // the last question, and the next
@@ -68,9 +71,7 @@ func (p *Peer) liveness(to int64) *Liveness {
 	if w := p.witnesses[to]; w != nil {
 		n.Echo = w.Ask
 	}
-	if p.seen == nil { // or else other quorums may decide
-		n.Silent = p.now - p.word
-	}
+	n.Silent = p.silent()
 	if p.stage == Broadcast && !n.Suspects {
 		n.Serves = p.epoch
 	}
@@ -146,6 +147,14 @@ func (p *Peer) announced(sid int64, z proto.Zxid) {
 	p.witnesses[sid].Quick = ^z&answerQuick != 0
 }
 
+// silent returns the silence for which this server vouches.
+func (p *Peer) silent() time.Duration {
+	if !p.trusts || p.seen != nil || p.lead != nil && p.lead.serving { // with seen, other quorums may decide
+		return 0
+	}
+	return p.now - p.word
+}
+
 // hasWord records that a leader may have made progress with this server's help.
 func (p *Peer) hasWord() {
 	p.lapsed = p.lapsed || p.now-p.word >= p.opt.lapse()
@@ -171,11 +180,11 @@ func (f *learner) suspectAt() time.Duration {
 }
 
 // reassured is called for each sign of the leader. After a false alarm the learner is more patient
-// for a while.
+// for a while. A longer silence was an outage, and says nothing of the next.
 func (f *learner) reassured() {
 	p := f.p
-	if silence := p.now - f.heard; p.opt.Heartbeat > 0 && f.beat.deaf == 0 && p.suspects() {
-		f.wary, f.waryUntil = silence*3/2, p.now+30*p.opt.Tick
+	if silence := p.now - f.heard; silence < 2*p.opt.Suspect && f.beat.deaf == 0 && p.suspects() {
+		f.wary, f.waryUntil = min(silence*3/2, 2*p.opt.Suspect), p.now+30*p.opt.Tick
 	}
 	if f.heard = p.now; f.state >= ackedHistory {
 		p.hasWord()
@@ -203,7 +212,7 @@ func (p *Peer) doubt() time.Duration {
 		return never
 	}
 	if p.lead != nil && p.lead.serving {
-		p.word = p.now
+		p.word, p.trusts = p.now, true
 	}
 	next := p.now + o.Heartbeat*3/2 // so that a pause shows in a late step
 	if !p.inDoubt() {
@@ -223,7 +232,8 @@ func (p *Peer) doubt() time.Duration {
 	if p.now >= p.askAt {
 		p.asked, p.askAt = p.now, p.now+max(o.Heartbeat, min((p.now-p.askingSince)/8, o.Tick/4))
 		for _, id := range p.election.voters {
-			if id != p.sid && (p.witnesses[id] != nil || p.stage == Broadcast || p.election.shuns(id)) {
+			gone := p.election.looking && p.election.lost[id] // the votes keep dialling it
+			if id != p.sid && !gone && (p.witnesses[id] != nil || p.stage == Broadcast || p.election.shuns(id)) {
 				p.tell(id)
 			}
 		}
@@ -252,7 +262,7 @@ func (p *Peer) weigh() {
 			continue
 		}
 		at := w.asked
-		if at > c.Vouched && p.seen == nil && p.agree(at, p.word <= at-o.Suspect, func(w *witness) bool { return w.quiet <= at-o.Suspect }) {
+		if at > c.Vouched && p.silent() > 0 && p.agree(at, p.word <= at-o.Suspect, func(w *witness) bool { return w.quiet <= at-o.Suspect }) {
 			c.Vouched, c.Heard = at, max(c.Heard, at)
 		}
 		if p.stage == Broadcast && w.Serves > p.epoch {
