@@ -73,7 +73,11 @@ func proposal(t proto.PacketType, e Entry) Packet {
 func (l *leader) ack(f *learnerLink, z proto.Zxid) {
 	if f.stage == inSync {
 		if z != epochZxid(l.p.epoch) {
-			l.drop(f, fmt.Sprintf("it acknowledged %s before the new epoch", z))
+			// Apache's followers up to 3.7 may acknowledge the history first (ZOOKEEPER-4685).
+			// That counts for nothing: the ACK of the epoch will cover it.
+			if z.Counter() == 0 || z > f.sentUpTo {
+				l.drop(f, fmt.Sprintf("it acknowledged %s before the new epoch", z))
+			}
 			return
 		}
 		f.stage, f.answered = hasAcked, f.offered

@@ -146,7 +146,7 @@ func TestNothingIsMissedOnTheWayUp(t *testing.T) {
 		t.Errorf("an acknowledgement of NEWLEADER committed %s", short(b.p.decided))
 	}
 	b.acked(4, 3)
-	want := "17@1:0 13@1:1 2@1:2 10@1:0 2@1:3 4@1:2 12@4294967295:ffffffff 4@1:3"
+	want := "17@1:0 13@1:1 10@1:0 2@1:2 2@1:3 4@1:2 12@4294967295:ffffffff 4@1:3"
 	if got := b.types(4); got != want {
 		t.Errorf("sent %s\nwant %s", got, want)
 	}

@@ -122,7 +122,7 @@ func TestLeaderRefuses(t *testing.T) {
 		{"a newer membership", nil, newer},
 		{"something else for ACKEPOCH", []Packet{hello}, has},
 		{"ACKEPOCH without an epoch", []Packet{hello}, packet(proto.PacketAckEpoch, 0)},
-		{"an acknowledgement of a proposal for that of NEWLEADER", []Packet{hello, stands}, withZxid(proto.PacketAck, 1, 1)},
+		{"an acknowledgement of what was not sent, for that of NEWLEADER", []Packet{hello, stands}, withZxid(proto.PacketAck, 1, 2)},
 		{"an acknowledgement of another epoch", []Packet{hello, stands}, withZxid(proto.PacketAck, 0, 0)},
 		{"an acknowledgement of what was not sent", []Packet{hello, stands, has}, withZxid(proto.PacketAck, 1, 2)},
 		{"an answer to no ping", []Packet{hello, stands, has}, packet(proto.PacketPing, 0)},

@@ -189,8 +189,8 @@ func TestDecidedIsNotCutBack(t *testing.T) {
 	if len(got) < 2 || got[1].Type != proto.PacketTrunc || got[1].Zxid != proto.NewZxid(1, 2) {
 		t.Fatalf("sent %+v, want LEADERINFO and TRUNC 1:2", got)
 	}
-	if got[2].Type != proto.PacketProposal || got[2].Zxid != proto.NewZxid(1, 3) {
-		t.Errorf("then type %d %s, want PROPOSAL 1:3", got[2].Type, short(got[2].Zxid))
+	if k := got[len(got)-1]; k.Type != proto.PacketProposal || k.Zxid != proto.NewZxid(1, 3) {
+		t.Errorf("then type %d %s, want PROPOSAL 1:3", k.Type, short(k.Zxid))
 	}
 }
 

@@ -113,14 +113,6 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan) {
 		packets = append(packets, proposal(proto.PacketProposal, e), packet(proto.PacketCommit, e.Zxid))
 		sent = e.Zxid
 	}
-	// Only followers get the pending proposals. Before a leader serves, they are in its window
-	// too.
-	if !f.observer {
-		for _, e := range p.pending[p.pendingAfter(sent):] {
-			packets = append(packets, proposal(proto.PacketProposal, e))
-			sent, open = e.Zxid, true
-		}
-	}
 	// At UPTODATE a learner takes NEWLEADER's membership as committed. That is right for a
 	// proposed one only before this leader serves, when a quorum acknowledges it. A reconfig
 	// of this epoch may still fail.
@@ -131,7 +123,17 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan) {
 	k := packet(proto.PacketNewLeader, epochZxid(p.epoch))
 	k.Data = []byte(c.String())
 	k.Config = c
-	p.send(f.link, append(packets, k)...)
+	packets = append(packets, k)
+	// Only followers get the pending proposals. Before a leader serves, they are in its window
+	// too, and have been sent. They follow NEWLEADER because Apache's followers up to 3.8 forget
+	// the earlier ones there, and leave at the next COMMIT (ZOOKEEPER-4394).
+	if !f.observer {
+		for _, e := range p.pending[p.pendingAfter(sent):] {
+			packets = append(packets, proposal(proto.PacketProposal, e))
+			sent, open = e.Zxid, true
+		}
+	}
+	p.send(f.link, packets...)
 	f.stage, f.forward, f.sentUpTo = inSync, true, sent
 	f.acked, f.offered = 0, p.now
 	if open { // the ACK of NEWLEADER covers only the committed transactions
