@@ -29,6 +29,7 @@ type cluster struct {
 	flags   string // -D properties for every server
 	begun   time.Time
 	stands  string // the file system to freeze for a disk stall; see ownDisks
+	as34    bool   // the configuration and the clients use only what ZooKeeper 3.4 has
 	reloads int    // number of restarts by reload
 
 	mu     sync.Mutex
@@ -193,7 +194,7 @@ func (c *cluster) await(which ...*server) {
 	for _, s := range which {
 		c.until(fmt.Sprintf("%v serves", s), func() bool {
 			m := s.mode()
-			return m == "leader" || m == "follower" || m == "observer"
+			return m == "leader" || m == "follower" || m == "observer" || m == "standalone" && len(c.servers) == 1
 		})
 		c.note("%v is %s", s, s.mode())
 	}

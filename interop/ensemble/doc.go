@@ -6,6 +6,7 @@
 //	lab_test.go        gives each server a network namespace, for partitions
 //	cluster_test.go    manages the servers of one ensemble
 //	server_test.go     starts, kills, freezes and queries one server
+//	program_test.go    runs other releases of both kinds, and moves members between them
 //	crew_test.go       runs sessions on every server
 //	worker_test.go     is one session: it writes a subtree and records what was acknowledged
 //	registers_test.go  checks that the history of contending sessions is linearizable

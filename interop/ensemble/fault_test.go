@@ -143,7 +143,7 @@ func (c *cluster) hit(cr *crew, reg *registers, f fault, s *server) {
 		c.await()
 		cr.more(50)
 	})
-	c.t.Logf("%s of the %s (%v): no write for %v", f.name, role, s.kind, cr.gap.lap().Round(time.Millisecond))
+	c.t.Logf("%s of the %s (%v): no write for %v", f.name, role, s.program(), cr.gap.lap().Round(time.Millisecond))
 }
 
 // TestLong applies random faults to random ensembles for ENSEMBLE_MINUTES. It verifies each ensemble

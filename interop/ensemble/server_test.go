@@ -67,7 +67,8 @@ type server struct {
 	c         *cluster
 	id        int
 	observer  bool
-	kind      kind // of the latest process
+	kind      kind   // of the latest process
+	release   string // of the latest process; see program
 	dir       string
 	proc      *process.Process // nil: no process
 	frozen    bool
@@ -79,7 +80,7 @@ type server struct {
 	fuzzyUpTo uint64 // the tree from a SNAP may be fuzzy up to this zxid
 }
 
-func (s *server) String() string { return fmt.Sprintf("server %d (%v)", s.id, s.kind) }
+func (s *server) String() string { return fmt.Sprintf("server %d (%v)", s.id, s.program()) }
 
 func (s *server) addr() string {
 	return net.JoinHostPort(s.c.lab.addr(s.id), strconv.Itoa(clientPort))
@@ -130,14 +131,24 @@ const (
 	syncLimit = 6 // ticks: a server is dropped after 3 s of silence
 )
 
-// start runs a process of the kind; it does not wait.
+// start runs a process of the kind; it does not wait. A server that keeps its kind keeps its release.
 func (s *server) start(k kind) {
+	s.c.t.Helper()
+	if k == s.kind {
+		s.run(s.program())
+	} else {
+		s.run(program{kind: k})
+	}
+}
+
+// run runs a process of the program; it does not wait.
+func (s *server) run(p program) {
 	t := s.c.t
 	t.Helper()
 	if s.proc != nil {
 		t.Fatalf("%v runs already", s)
 	}
-	s.kind = k
+	s.kind, s.release = p.kind, p.release
 	s.starts++
 	s.from = 0
 	if info, err := os.Stat(s.log()); err == nil {
@@ -145,14 +156,14 @@ func (s *server) start(k kind) {
 	}
 	// By default, servers must not delete znodes by themselves while trees are compared.
 	flags := "-Xmx192m -Dinterop.level=INFO " + s.c.flags + " -Dzookeeper.DigestAuthenticationProvider.superDigest=" + superDigest
-	cmd := process.Command(s.c.lab.within(s.id, k.command(t)), filepath.Join(s.dir, "zoo.cfg"), flags)
+	cmd := process.Command(s.c.lab.within(s.id, p.command(t)), filepath.Join(s.dir, "zoo.cfg"), flags)
 	var err error
 	s.proc, err = process.StartLogged(cmd, s.log())
 	must(t, err)
 	s.c.note("start %v, pid %d", s, s.proc.Pid())
 }
 
-func (s *server) log() string { return filepath.Join(s.dir, s.kind.String()+".log") }
+func (s *server) log() string { return filepath.Join(s.dir, s.program().String()+".log") }
 
 // signal sends a signal to the process.
 func (s *server) signal(sig syscall.Signal) {

@@ -76,7 +76,12 @@ func (s *server) readTree() (tree, error) {
 		}
 		return nil
 	}
-	return out, walk("/")
+	err := walk("/")
+	if s.c.as34 { // which has no configNode, and so counts the children of its parent differently
+		delete(out, configNode)
+		delete(out, "/zookeeper")
+	}
+	return out, err
 }
 
 // differences lists up to ten znodes that differ between two trees.
@@ -211,7 +216,7 @@ func (c *cluster) noMismatch() {
 		if b, _ := os.ReadFile(s.log()); strings.Contains(string(b), "the tree differs from the leader's") {
 			c.t.Errorf("%v found that its tree differs", s)
 		}
-		if n := s.metric("digest_mismatches_count"); n > 0 || n < 0 && s.kind == apache {
+		if n := s.metric("digest_mismatches_count"); n > 0 || n < 0 && s.kind == apache && s.program().hasDigests() {
 			c.t.Errorf("%v counts %d digest mismatches", s, n)
 		}
 	}

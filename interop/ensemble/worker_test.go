@@ -62,9 +62,18 @@ func (w *worker) settleIn() error {
 func (w *worker) create(path string, flags zk.CreateFlags, data string) error {
 	will := value{exists: true, data: data, owned: flags&zk.Ephemeral != 0}
 	return w.ask(map[string]value{path: will}, func(ctx context.Context) (zk.Stat, error) {
-		_, st, err := w.client.CreateWithStat(ctx, path, []byte(data), zk.OpenACL, flags)
+		_, st, err := w.sendCreate(ctx, path, data, flags)
 		return st, err
 	})
+}
+
+// sendCreate sends a create2, or a create, which returns no stat, if a server may not know the former.
+func (w *worker) sendCreate(ctx context.Context, path, data string, flags zk.CreateFlags) (string, zk.Stat, error) {
+	if w.crew.c.as34 {
+		name, err := w.client.Create(ctx, path, []byte(data), zk.OpenACL, flags)
+		return name, zk.Stat{}, err
+	}
+	return w.client.CreateWithStat(ctx, path, []byte(data), zk.OpenACL, flags)
 }
 
 // step sends one request and checks the reply against the worker's record.
@@ -103,12 +112,12 @@ func (w *worker) step() error {
 		return w.ask(map[string]value{path: {true, data, was.version + 1, was.aversion, false}}, func(ctx context.Context) (zk.Stat, error) {
 			return w.client.Set(ctx, path, []byte(data), was.version)
 		})
-	case k == 13:
+	case k == 13 && !w.crew.c.as34:
 		return w.ask(map[string]value{path: {exists: true, data: data}}, func(ctx context.Context) (zk.Stat, error) {
 			_, st, err := w.client.CreateContainer(ctx, path, []byte(data), zk.OpenACL)
 			return st, err
 		})
-	case k == 14:
+	case k == 14 && !w.crew.c.as34:
 		return w.ask(map[string]value{path: {exists: true, data: data}}, func(ctx context.Context) (zk.Stat, error) {
 			_, st, err := w.client.CreateTTL(ctx, path, []byte(data), zk.OpenACL, 0, time.Hour)
 			return st, err
@@ -155,7 +164,7 @@ func (w *worker) multi(path, data string) error {
 func (w *worker) sequential(data string) error {
 	ctx, cancel := within()
 	defer cancel()
-	name, st, err := w.client.CreateWithStat(ctx, w.root+"/seq/s-", []byte(data), zk.OpenACL, zk.Sequential)
+	name, st, err := w.sendCreate(ctx, w.root+"/seq/s-", data, zk.Sequential)
 	if unknown(err) {
 		w.lost++
 		names, err := again(w, func(ctx context.Context) ([]string, error) { return w.client.Children(ctx, w.root+"/seq") })
