@@ -37,6 +37,7 @@ func TestMigration(t *testing.T) {
 			t.Logf("%s %d became %v: no write was acknowledged for %v", was, s.id, k, gap.Round(time.Millisecond))
 			cr.verify()
 			c.noMismatch()
+			c.awaitTiming()
 			cr.start()
 		}
 		cr.more(300)

@@ -6,6 +6,7 @@ package ensemble
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -63,6 +64,25 @@ func (cr *crew) replace(s *server, sig syscall.Signal, p program) {
 	s.run(p)
 	c.await()
 	cr.more(100)
+	c.awaitTiming()
+}
+
+// awaitTiming waits until all voters that know quick failover agree on it. It is on only if every
+// voter is the server under test.
+func (c *cluster) awaitTiming() {
+	c.t.Helper()
+	if sutIsApache() {
+		return
+	}
+	want := 1
+	if slices.ContainsFunc(c.voters(), func(s *server) bool { return s.program() != current }) {
+		want = 0
+	}
+	for _, s := range c.voters() {
+		if s.program() == current {
+			c.until(fmt.Sprintf("%v shows zk_paddock_quick_failover %d", s, want), func() bool { return s.metric("paddock_quick_failover") == want })
+		}
+	}
 }
 
 // promote makes one of three voters the leader, under load. It lets the third fall behind, so that
@@ -87,6 +107,7 @@ func (cr *crew) promote(s *server) {
 	old.start(old.kind)
 	c.await()
 	cr.more(100)
+	c.awaitTiming()
 }
 
 // catchUp has a learner miss some writes and get them by DIFF. Then the learner loses its files, and

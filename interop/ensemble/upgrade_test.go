@@ -30,6 +30,7 @@ func TestUpgrade(t *testing.T) {
 		t.Helper()
 		cr.verify()
 		c.noMismatch()
+		c.awaitTiming()
 		cr.start()
 	}
 
