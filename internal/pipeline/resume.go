@@ -58,6 +58,7 @@ func (p *Pipeline) tryResume(u *resume) {
 		return
 	}
 	if now := p.now(); u.c.lapsed(s, now) || p.leased.Load() && p.Unheard() == 0 && now >= u.c.leaveAt(s) {
+		s.Claim(member(p.opt.ServerID)) // as in keepSession
 		u.c.refuse(whyLapsed)
 		return
 	}

@@ -36,6 +36,17 @@ var drills = []drill{
 	{name: "vanished-leader", play: func(d *scene) { d.cutOff(d.boss, true, true); d.replaced() }},
 	{name: "paused-leader", play: func(d *scene) { d.boss.pause(); d.replaced() }},
 	{name: "deaf-leader", play: func(d *scene) { d.cutOff(d.boss, false, true); d.replaced() }},
+	// Its word still reaches the first follower that leaves, while the others still follow it.
+	{name: "deaf-leader-is-heard", voters: 5, adjust: func(s *setup) { s.delay = 10 * time.Millisecond }, play: func(d *scene) {
+		d.cutOff(d.boss, false, true)
+		for _, s := range d.rest {
+			d.once(func() bool { return !s.serving }, func() {
+				d.once(func() bool { return s.status.Leader == d.boss.id }, func() { s.fail("follows the deaf leader again") })
+				d.resend(d.boss.ballots[s.index])
+			})
+		}
+		d.by(3*second, "another leader", func() bool { return d.newLeader() != nil })
+	}},
 	{name: "mute-leader", play: func(d *scene) { d.cutOff(d.boss, true, false); d.replaced() }},
 
 	{name: "two-leaders-lost", voters: 5, play: func(d *scene) {

@@ -123,9 +123,9 @@ var mutants = []mutant{
 		"deaf: l.deaf()}", "deaf: l.deaf()}\nif BUG { b.deaf = 0 }",
 	}, aimAtDrill("deaf-leader"), "for another leader"},
 
-	{"useless-winner-wins-again", "zab", []string{
+	{"deaf-leader-wins-again", "zab", []string{
 		"_, ok := e.shunned[id]\n", "_, ok := e.shunned[id]\nok = ok && !BUG\n",
-	}, aimAtDrill("elected-without-port"), "for another leader"},
+	}, aimAtDrill("deaf-leader-is-heard"), "the deaf leader again"},
 
 	{"expiry-as-early-as-the-election", "zab", []string{
 		"s.Leader, s.Grace = p.sid, p.grace", "s.Leader, s.Grace = p.sid, p.grace\nif BUG { s.Grace = 0 }",
@@ -211,6 +211,12 @@ func aimAtExpiry(s *setup) {
 func aimAtLocalExpiry(s *setup) {
 	aimAtMoves()(s)
 	s.timeout, s.local, s.upgrades, s.lag, s.stalls = 4*s.tick, true, true, 4*s.tick, 0
+	s.options.SyncLimit, s.every = 20, 10*s.tick
+	s.faults = []fault{{"late-requests", func(r *run) { // they reach the leader after the expiry
+		if o := r.some(); o.status.Role == proto.Following && len(o.ends) > 0 {
+			o.ends[0].arrives = max(o.ends[0].arrives, r.now+8*s.tick)
+		}
+	}}}
 }
 
 func aimAtSlowResumes(s *setup) {
