@@ -62,7 +62,7 @@ internal/replica: internal/lineage proto internal/memlimit internal/vfs internal
 internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
-internal/admin: internal/lineage internal/usage internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
+internal/admin: internal/storage internal/zab internal/lineage internal/usage internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/tlsconf
 internal/security: internal/certs internal/config internal/jaas internal/kerberos internal/peernet internal/quorum internal/sasl internal/server internal/tlsconf
 internal/exporter: internal/admin internal/certs internal/config; github.com/prometheus/client_golang golang.org/x/net
@@ -76,7 +76,7 @@ internal/top: internal/status internal/terminal internal/usage
 internal/progress: ; golang.org/x/term
 internal/subtree: proto zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
-internal/doctor: internal/lineage proto zk internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
+internal/doctor: internal/lineage proto zk internal/ensemble internal/zab internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/memlimit internal/replica internal/storage internal/tree internal/vfs
 internal/past: proto internal/memlimit internal/shellenv internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
@@ -115,17 +115,17 @@ var fileOrder = map[string]string{
 	"internal/pipeline": `scheduler.go throttle.go options.go gauge.go ops.go
 		client.go request.go audit.go usage.go answer.go queue.go auth.go frames.go flight.go notify.go digest.go execute.go
 		pipeline.go lease.go stats.go measure.go submit.go handshake.go resume.go sessions.go
-		leader.go remote.go learner.go relay.go leaderless.go roles.go restore.go expiry.go hasten.go
+		leader.go remote.go learner.go relay.go leaderless.go match.go roles.go restore.go expiry.go hasten.go
 		apply.go reader.go lifecycle.go`,
 	"internal/conn": `options.go listen.go foreign.go log.go input.go transport.go records.go secured.go
 		conn.go tls.go handshake.go reader.go serve.go table.go server.go`,
 	"jute": `text.go jute.go`,
 
 	"internal/ensemble": `queue.go budget.go packets.go ballots.go options.go view.go applier.go disk.go upstream.go batch.go alarm_linux.go alarm_other.go
-		node.go oracle.go locate.go sync.go replace.go receive.go leadership.go
+		node.go verdict.go oracle.go locate.go sync.go replace.go receive.go leadership.go
 		measure.go send.go listen.go lineage.go role.go requests.go loop.go
 		driver.go health.go observers.go handover.go restore.go`,
-	"internal/replica": `flush.go keeper.go recover.go inspect.go backup.go single.go restore.go lineage.go`,
+	"internal/replica": `flush.go staged.go keeper.go recover.go inspect.go backup.go changes.go kept.go single.go restore.go lineage.go`,
 }
 
 // noClock lists the packages that get the time from their callers and never read a clock.
@@ -165,15 +165,16 @@ var mayStart = map[string]string{
 	"internal/peernet link.run":       "the writer of a link",
 	"internal/peernet dialAny":        "dials one of several addresses; cancels the silent ones",
 
-	"internal/ensemble start":           "the loop; reads the oracle's file",
-	"internal/ensemble runLoop":         "the timer, which queues a Tick",
-	"internal/ensemble disk.start":      "the disk",
-	"internal/ensemble applier.start":   "the applier",
-	"internal/ensemble node.probe":      "searches the log for a learner",
-	"internal/ensemble node.locate":     "resolves the names of a new membership",
-	"internal/ensemble node.lost":       "reports a lost election connection after a delay",
-	"internal/ensemble role.adopt":      "moves the client port",
-	"internal/ensemble Driver.handOver": "ends the wait when the driver stops",
+	"internal/ensemble start":             "the loop; reads the oracle's file",
+	"internal/ensemble runLoop":           "the timer, which queues a Tick",
+	"internal/ensemble disk.start":        "the disk",
+	"internal/ensemble applier.start":     "the applier",
+	"internal/ensemble node.probe":        "searches the log for a learner",
+	"internal/ensemble node.locate":       "resolves the names of a new membership",
+	"internal/ensemble node.lost":         "reports a lost election connection after a delay",
+	"internal/ensemble role.adopt":        "moves the client port",
+	"internal/ensemble Driver.awaitEpoch": "ends the wait when the driver stops",
+	"internal/ensemble Driver.handOver":   "ends the wait when the driver stops",
 
 	"internal/subtree Each":       "requests that share round trips",
 	"internal/cli shell.readFile": "reads a file or a pipe, while an interrupt ends the wait",

@@ -22,6 +22,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/ensemble"
 	"paddock/internal/pipeline"
+	"paddock/internal/storage"
 	"paddock/proto"
 )
 
@@ -55,6 +56,8 @@ type Source struct {
 
 	// The remaining fields may be nil.
 
+	// Replaced returns the histories that the server has given up and still keeps.
+	Replaced func() []storage.Kept
 	// Ensemble returns the server's state in its ensemble. It is nil on a single server.
 	Ensemble func() ensemble.Health
 	// SecureConnections visits the connections of secureClientPort.

@@ -8,7 +8,9 @@ import (
 
 	"paddock/internal/lineage"
 	"paddock/internal/pipeline"
+	"paddock/internal/storage"
 	"paddock/internal/watch"
+	"paddock/internal/zab"
 	"paddock/proto"
 )
 
@@ -29,6 +31,9 @@ type Diagnostics struct {
 	Outside string        `json:"stays_out,omitempty"` // both histories, if the member stays out
 	Remedy  string        `json:"remedy,omitempty"`
 
+	Verdict  zab.Verdict    `json:"verdict,omitzero"` // if the tree differs, or once did
+	Replaced []storage.Kept `json:"replaced,omitempty"`
+
 	Zxid    proto.Zxid    `json:"zxid"`
 	Digest  uint64        `json:"digest"` // of the tree at Zxid; 0 is unknown
 	Clients []ClientFacts `json:"clients"`
@@ -46,11 +51,14 @@ type ClientFacts struct {
 }
 
 func (a *Admin) diagnostics() answer {
-	d := Diagnostics{MaxBuffer: a.src.Config.JuteMaxBuffer}
+	d := Diagnostics{MaxBuffer: a.src.Config.JuteMaxBuffer, Replaced: a.replaced()}
 	if h := a.health(); h.Membership != nil {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
 		d.Outside, d.Remedy = h.Standing.Outside, h.Standing.Remedy
+		if h.Verdict.Differs || h.Verdict.Copied {
+			d.Verdict = h.Verdict
+		}
 		if h.Serving {
 			d.Role, d.Epoch = h.Mode, h.Epoch
 		}

@@ -24,6 +24,7 @@ var metricTable = []metricSection{
 	{"Writes", (*Admin).writeMetrics},
 	{"Watches", (*Admin).watchMetrics},
 	{"Disk", (*Admin).diskMetrics},
+	{"Replaced data", (*Admin).replacedMetrics},
 	{"Elections", (*Admin).electionMetrics},
 	{"Replication", (*Admin).replicationMetrics},
 	{"Admin server", (*Admin).adminMetrics},
@@ -109,7 +110,7 @@ func (m metrics) appendText(b []byte) []byte {
 
 // monitor returns the answer to mntr.
 func (a *Admin) monitor() answer {
-	return slices.Concat(metrics{{"version", a.version()}, {"server_state", a.mode()}}, a.peerState(), a.lines(a.Metrics()))
+	return slices.Concat(metrics{{"version", a.version()}, {"server_state", a.serverState()}}, a.peerState(), a.lines(a.Metrics()))
 }
 
 func (a *Admin) lines(rows []Metric) (out metrics) {

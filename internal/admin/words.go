@@ -33,7 +33,7 @@ func (a *Admin) FourLetter(request string) []byte {
 		return nil
 	case !a.allows(name, cmd.named):
 		return []byte(name + " is not executed because it is not in the whitelist.\n")
-	case cmd.leaderless&asWord == 0 && !a.Serving():
+	case cmd.leaderless&asWord == 0 && !a.Serving() && !a.answersShut(name):
 		if name == "mntr" && a.staysOut() == 1 {
 			return metrics{{"paddock_stays_out", 1}}.appendText([]byte(notServing))
 		}

@@ -5,6 +5,7 @@ package adminhttp
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"paddock/internal/server"
 	"paddock/internal/servertest"
@@ -242,7 +244,7 @@ func TestRestoreElsewhere(t *testing.T) {
 // The leader's disk stalls, and the others go on without it. Their writes must stay.
 func TestOvertakenRestoreIsUndone(t *testing.T) {
 	t.Parallel()
-	disk, opt := &hookedFS{FS: vfs.OS}, options(nil)
+	disk, opt := &hookedFS{FS: vfs.OS}, options(keys{"tickTime": "250", "initLimit": "40", "syncLimit": "8"})
 	opt.Hooks.FS = disk
 	e := servertest.NewEnsemble(t, "ppp", opt)
 	e.Start()
@@ -257,10 +259,7 @@ func TestOvertakenRestoreIsUndone(t *testing.T) {
 	answer := make(chan string, 1)
 	go func() { _, body, _ := leader.try(restore(file)); answer <- body }()
 	servertest.Await(t, "the stall", func() bool { return disk.hook.Load() == nil })
-	for _, other := range others { // faster than syncLimit
-		e.Kill(other)
-		e.Start(other)
-	}
+	servertest.Await(t, "another leader", func() bool { return e.Server(others[0]).Mode() == "leader" || e.Server(others[1]).Mode() == "leader" })
 	wantTop(t, "/before", e.Server(others[0]))
 	create(t, e.Server(others[0]), "/during")
 	resume()
@@ -271,6 +270,52 @@ func TestOvertakenRestoreIsUndone(t *testing.T) {
 	e.Kill(id)
 	e.Start(id)
 	wantTop(t, "/before /during", e.Server(id))
+}
+
+// tricklingFS reads snapshots byte by byte, until a deadline.
+type tricklingFS struct {
+	vfs.FS
+	until atomic.Pointer[time.Time]
+}
+
+func (f *tricklingFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	file, err := f.FS.OpenFile(name, flag, perm)
+	if until := f.until.Load(); err == nil && until != nil && strings.Contains(name, "snapshot.") {
+		file = tricklingFile{file, *until}
+	}
+	return file, err
+}
+
+type tricklingFile struct {
+	vfs.File
+	until time.Time
+}
+
+func (f tricklingFile) Read(b []byte) (int, error) {
+	if time.Now().Before(f.until) {
+		time.Sleep(20 * time.Millisecond) // the disk's speed
+		b = b[:min(1, len(b))]
+	}
+	return f.File.Read(b)
+}
+
+// The leader needs longer than syncLimit to load the backup, but makes progress.
+func TestSlowRestoreKeepsTheLead(t *testing.T) {
+	t.Parallel()
+	disk, opt := &tricklingFS{FS: vfs.OS}, options(keys{"tickTime": "250", "initLimit": "40", "syncLimit": "8"})
+	opt.Hooks.FS = disk
+	e := servertest.NewEnsemble(t, "ppp", opt)
+	e.Start()
+	leader := attach(t, e.Server(e.Leader()))
+	create(t, leader.host, "/kept")
+	file := leader.want(snapshot, 200, "")
+	create(t, leader.host, "/late")
+	until := time.Now().Add(3 * time.Second)
+	disk.until.Store(&until)
+	if leader.want(restore(file), 200, ""); time.Now().Before(until) {
+		t.Error("the restore was not slow")
+	}
+	wantTop(t, "/kept", e.Servers...)
 }
 
 // A fuzzy snapshot would lose a znode that moves while it is written.

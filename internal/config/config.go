@@ -69,6 +69,7 @@ type Config struct {
 	SnapshotTrustEmpty    bool          // start on log files without any snapshot
 	SerializeLastZxid     bool          // serializeLastProcessedZxid.enabled
 	DigestEnabled         bool          // digest.enabled: keep and log the tree's digest
+	DigestEnforced        bool          // digest.enforce: a member whose digest differs does not serve
 	SnapRetainCount       int           // snapshots that retention keeps; at least 3
 	PurgeInterval         time.Duration // retention runs this often; 0 is off
 	CommitLogCount        int           // committed transactions kept in memory

@@ -168,6 +168,8 @@ func standaloneTable() []section {
 				doc: "Write the last zxid into snapshots."},
 			{key: "digest.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DigestEnabled },
 				doc: "Keep a digest of the tree, write it with transactions and snapshots, and compare on recovery."},
+			{key: "digest.enforce", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DigestEnforced },
+				doc: "paddock only. A member whose [tree differs from the leader's](ensembles.md#a-member-whose-tree-differs) serves no clients, and copies the tree. With `false` it only logs the difference."},
 			{key: "autopurge.snapRetainCount", kind: number, spell: fileOnly, def: "3", lo: 3, raise: true, bind: func(c *Config) any { return &c.SnapRetainCount },
 				doc: "Snapshots to keep, with the logs they need."},
 			{key: "autopurge.purgeInterval", kind: hours, spell: fileOnly, def: "1", bind: func(c *Config) any { return &c.PurgeInterval },

@@ -123,6 +123,7 @@ func (e *exam) checkServer(s *server) {
 	} else {
 		e.unchecked(s, "run paddock doctor with the server's zoo.cfg, on its machine", "config", "ports", "logs")
 	}
+	e.checkGivenUp(s)
 	e.checkRoom(s)
 	e.checkCertificates(s)
 	e.checkClock(s)

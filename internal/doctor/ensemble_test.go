@@ -170,7 +170,7 @@ func TestTwoLeaders(t *testing.T) {
 	newClinic(t).finds(strings.Join(addrs, ","), "error epochs .* it leads at .* while "+addrs[0]+" leads")
 }
 
-// Server 1 begins with other data than the rest, at the same zxid. No leader notices that.
+// Server 1 begins with other data than the rest, at the same zxid, and only logs that.
 func TestDigestsThatDiffer(t *testing.T) {
 	t.Parallel()
 	var histories []string
@@ -182,7 +182,7 @@ func TestDigestsThatDiffer(t *testing.T) {
 		must(t, os.Remove(filepath.Join(e.Server(1).DataDir, "version-2", storage.LineageFile))) // as of an earlier version
 		histories = append(histories, filepath.Join(e.Server(1).DataDir, "version-2"))
 	}
-	e := servertest.NewEnsemble(t, "ppp", options())
+	e := servertest.NewEnsemble(t, "ppp", options("digest.enforce=false"))
 	for i, s := range e.Servers {
 		must(t, os.CopyFS(filepath.Join(s.DataDir, "version-2"), os.DirFS(histories[min(i, 1)])))
 	}

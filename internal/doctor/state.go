@@ -31,6 +31,7 @@ func (e *exam) checkState(s *server) {
 	case !s.up:
 		e.find(failure, "server", s, "the server does not answer: %v", s.failed["srvr"]).
 			advise("Start it, and read its log if it stops. If it runs, check the address, the firewall, maxClientCnxns and TLS.")
+	case s.role() == "" && s.diag != nil && s.diag.Verdict.Differs: // checkGivenUp names the cause
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
 	case s.role() == "" || s.mode == "read-only":
@@ -89,7 +90,7 @@ func (e *exam) reportFailedWords(s *server) {
 // checkMetrics judges what the server has measured since its start.
 func (e *exam) checkMetrics(s *server) {
 	m := s.metrics
-	if n := m["digest_mismatches_count"]; n > 0 {
+	if n := m["digest_mismatches_count"]; n > 0 && m["paddock_tree_copied"] == 0 {
 		e.find(failure, "digests", s, "after %s the tree differed from the leader's digest", count(int(n), "transaction")).
 			advise(adviceDigests)
 	}

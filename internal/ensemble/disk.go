@@ -3,7 +3,6 @@
 package ensemble
 
 import (
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"paddock/internal/replica"
 	"paddock/internal/storage"
 	"paddock/internal/zab"
-	"paddock/proto"
 )
 
 // disk is the goroutine that runs the peer's disk operations, in order. The next operations
@@ -114,11 +112,9 @@ func (d *disk) do(tasks []diskTask) (n int, err error) {
 		err = d.store.WriteEpoch(storage.CurrentEpoch, *op.CurrentEpoch)
 	case op.Lineage != nil:
 		err = d.store.WriteLineage(*op.Lineage)
-	case op.Truncate != nil:
-		err = d.replace(*op.Truncate)
 	case op.Snapshot:
 		d.applied()
-		err = d.keeper.Snapshot()
+		err = d.keeper.Save(op.Truncate)
 	}
 	if err == nil {
 		d.ops += uint64(n)
@@ -153,34 +149,6 @@ func (d *disk) append(tasks []diskTask) (n int, err error) {
 	d.store.Meters().Logged(total, tasks[0].queued, began, time.Now())
 	d.keeper.Logged(total)
 	return n, nil
-}
-
-// replace writes a snapshot of z and removes everything after z from the disk. If the log can
-// be truncated at z, the rest is a valid history, so that comes first. Otherwise only the
-// snapshot is valid, so the snapshot comes first.
-func (d *disk) replace(z proto.Zxid) error {
-	d.applied()
-	_, refusal := d.truncate(z)
-	if refusal != nil && !storage.Refused(refusal) {
-		return refusal
-	}
-	if err := d.keeper.Snapshot(); err != nil || refusal == nil {
-		return err
-	}
-	defer d.keeper.Hold()()
-	return d.store.Supersede(z)
-}
-
-// truncate removes the log after z and returns the last remaining zxid. Only the disk's
-// goroutine may call it.
-func (d *disk) truncate(z proto.Zxid) (proto.Zxid, error) {
-	release := d.keeper.Hold()
-	defer release()
-	last, err := d.store.Truncate(z)
-	if err != nil {
-		return 0, fmt.Errorf("truncating the log after %s: %w", z, err)
-	}
-	return last, nil
 }
 
 // close finishes the queued tasks and ends the goroutine. It does not close the log.

@@ -46,11 +46,12 @@ func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
 	if err := d.openPorts(ctx); err != nil {
 		return nil, err
 	}
-	d.applier = applier{apply: d.apply, budget: d.budget, failed: func() bool { return d.failure.Load() != nil }}
+	d.applier = applier{apply: d.applyAndCompare, budget: d.budget, failed: func() bool { return d.failure.Load() != nil }}
 	d.applier.start()
 	d.disk = disk{store: opt.Store, keeper: opt.Keeper, flush: opt.Flush, budget: d.budget, applied: d.applier.wait, fail: d.fail,
 		saved: func(ops uint64) { d.events.put(zab.Saved{Ops: ops}) }}
 	d.disk.start()
+	d.beginVerdict()
 	opt.Pipeline.StartEnsemble()
 	opt.Pipeline.Contact(pipeline.Contact{})
 	d.loop.Go(func() { runLoop(&d.node, peer) })

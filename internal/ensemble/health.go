@@ -22,8 +22,10 @@ type Health struct {
 	Epoch     int64
 	Voters    int // of the committed membership
 	Observer  bool
-	ReadOnly  bool  // there is no leader, and clients that accept it are served reads
-	Quick     bool  // a silent leader is replaced without waiting for syncLimit
+	ReadOnly  bool // there is no leader, and clients that accept it are served reads
+	Quick     bool // a silent leader is replaced without waiting for syncLimit
+	Shut      bool // clients are refused, since the tree differs from the leader's
+	Verdict   zab.Verdict
 	ZxidsLeft int64 // transactions until this epoch ends
 	Standing  zab.Standing
 
@@ -42,6 +44,9 @@ type Health struct {
 func (d *Driver) Health() Health {
 	h, s := d.health()
 	h.Standing = d.Standing()
+	if h.Shut, h.Verdict = d.shut() != nil, d.Verdict(); h.Shut {
+		h.Serving, h.ReadOnly = false, false
+	}
 	if h.Serving {
 		h.ZxidsLeft = d.zxidsLeft(s) // waits for the tree, so view.mu must not be held
 	}
@@ -83,6 +88,9 @@ func (d *Driver) health() (Health, zab.Status) {
 // Behind returns the reason why this server's tree may be more than limit behind the
 // ensemble's, or nil. Unlike Health, it does not wait for the tree.
 func (d *Driver) Behind(limit time.Duration) error {
+	if err := d.shut(); err != nil {
+		return err
+	}
 	v := &d.view
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -113,6 +113,10 @@ func (l *loop) handle(event zab.Event) {
 		if !ev.Up && l.ballots.Connected(ev.Sid) {
 			return // it came back within lostAfter
 		}
+	case zab.Tick:
+		if l.role.restoring && l.advanced() {
+			event = zab.Loading{}
+		}
 	case zab.Restored:
 		l.role.restoring = false
 	}
@@ -178,6 +182,9 @@ func (l *loop) execute(o *zab.Out) error {
 	if o.Contact != nil {
 		l.role.contact(*o.Contact)
 	}
+	if o.Guard != nil {
+		l.opt.Pipeline.Guard(*o.Guard)
+	}
 	if o.Became != nil {
 		epoch := l.role.status.Epoch
 		if l.role.become(*o.Became); !l.role.leads(epoch) {
@@ -187,6 +194,7 @@ func (l *loop) execute(o *zab.Out) error {
 	if o.Standing != nil {
 		l.role.stand(o.Standing)
 	}
+	l.record(o)
 	for _, op := range o.Disk {
 		l.disk.put(op)
 	}

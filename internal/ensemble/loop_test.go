@@ -348,7 +348,7 @@ func TestNoSnapshotOfALeadersTree(t *testing.T) {
 	files, said := storageOn(vfs.NewMem()), make(lines, 100)
 	files.SnapCount = 2
 	r := newDriverRigOn(t, files, slog.New(slog.NewTextHandler(said, nil)))
-	if err := r.loadSnap(bufio.NewReader(strings.NewReader("half")), 1); err == nil {
+	if err := r.loadSnap(bufio.NewReader(strings.NewReader("half")), 1, false); err == nil {
 		t.Fatal("half a tree is loaded")
 	}
 	then[zab.Tick](r.peer, nil, zab.Out{Disk: []zab.DiskOp{{Append: []zab.Entry{entry(1), entry(2), entry(3)}}}})

@@ -33,6 +33,10 @@ type node struct {
 	restores atomic.Int64 // how often a leader has replaced or truncated the history
 	quick    atomic.Bool  // see zab.Contact
 	standing atomic.Pointer[zab.Standing]
+	moved    atomic.Int64 // see advanced
+
+	verdict atomic.Pointer[zab.Verdict]
+	match   pipeline.Match // the last zab.Compared; the applier owns it
 
 	stop    context.Context // ends with Close or a failure
 	cancel  context.CancelFunc

@@ -64,6 +64,9 @@ func (n *node) linkDown(link zab.LinkID, err error) {
 func (n *node) received(link zab.LinkID, packets []zab.Packet) {
 	for i := range packets {
 		packets[i].Config = membershipOf(&packets[i].Packet)
+		if packets[i].Type == proto.PacketUpToDate {
+			n.opt.Pipeline.Expect(packets[i].Data)
+		}
 	}
 	n.view.introduced(link, packets)
 	n.view.heardFrom(link, packets, n.now())

@@ -16,6 +16,12 @@ type replacement struct {
 	begun   chan bool              // receives whether the peer has accepted; capacity 1
 }
 
+// advanced reports whether a snapshot was read or written since the last call.
+func (n *node) advanced() bool {
+	now := n.opt.Store.Moved()
+	return n.moved.Swap(now) != now
+}
+
 // install publishes and loads the new data, after all that is queued for the disk and the tree.
 func (n *node) install(r replacement, z proto.Zxid) {
 	n.disk.then(func() {

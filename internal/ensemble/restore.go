@@ -36,7 +36,8 @@ func (d *Driver) Restore(ctx context.Context, b replica.Backup) error {
 	if err != nil {
 		return err
 	}
-	return d.replace(ctx, replacement{epoch: epoch, publish: staged.Publish, discard: staged.Close})
+	publish := func(z proto.Zxid) error { return d.opt.Keeper.Publish(staged, z) }
+	return d.replace(ctx, replacement{epoch: epoch, publish: publish, discard: staged.Close})
 }
 
 // publishOwn writes all that this server has logged as the snapshot of z.
@@ -67,13 +68,26 @@ func (d *Driver) replace(ctx context.Context, r replacement) error {
 			return fmt.Errorf("%w, or is busy with a hand-over or a reconfig", ErrNotLeader)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, max(time.Minute, 3*d.opt.Links.ReadTimeout))
-	defer cancel()
-	if err := d.view.await(ctx, func(s zab.Status) bool { return s.Stage == zab.Broadcast && s.Epoch > r.epoch }); err != nil {
+	if err := d.awaitEpoch(ctx, r.epoch); err != nil {
 		return fmt.Errorf("the next leader will keep or undo the restore, and there is none yet: %w", err)
 	}
 	if d.restores.Load() != before {
 		return errors.New("another server took the lead and may have undone the restore: repeat it there")
 	}
 	return nil
+}
+
+// awaitEpoch waits until this server serves in an epoch after the given one. The time limit runs
+// only while it does not lead: the peer gives that role up unless the restore makes progress.
+func (d *Driver) awaitEpoch(ctx context.Context, after int64) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(d.stop, cancel)()
+	serves := func(s zab.Status) bool { return s.Stage == zab.Broadcast && s.Epoch > after }
+	if err := d.view.await(ctx, func(s zab.Status) bool { return serves(s) || s.Role != proto.Leading }); err != nil {
+		return err
+	}
+	limited, stop := context.WithTimeout(ctx, max(time.Minute, 3*d.opt.Links.ReadTimeout))
+	defer stop()
+	return d.view.await(limited, serves)
 }

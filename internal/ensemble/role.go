@@ -44,6 +44,9 @@ func (r *role) become(s zab.Status) {
 	was, n := r.status, r.node
 	r.status = s
 	served, serves := was.Stage == zab.Broadcast, s.Stage == zab.Broadcast
+	if served {
+		n.opt.Keeper.Served(s.Zxid)
+	}
 	continues := served && serves && was.Role == s.Role && was.Epoch == s.Epoch && was.Link == s.Link
 	if served && !continues || r.readOnly && s.Role != proto.Looking {
 		r.upstream, r.readOnly = nil, false

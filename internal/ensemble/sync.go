@@ -85,7 +85,7 @@ func (n *node) snap(link zab.LinkID, p proto.Packet) peernet.Item {
 func (n *node) restore(r zab.Restore) {
 	n.restores.Add(1)
 	if r.Link != 0 {
-		load := func(in *bufio.Reader) error { return n.loadSnap(in, r.Zxid) }
+		load := func(in *bufio.Reader) error { return n.loadSnap(in, r.Zxid, r.Wrong) }
 		if !n.links.LoadBody(r.Link, load) {
 			n.events.put(zab.Restored{Zxid: r.Zxid, Err: errors.New("the connection to the leader has ended")})
 		}
@@ -94,7 +94,8 @@ func (n *node) restore(r zab.Restore) {
 	n.disk.then(func() {
 		last, err := r.Zxid, error(nil)
 		if last >= 0 { // a negative zxid means an empty disk
-			last, err = n.disk.truncate(r.Zxid)
+			n.applier.wait()
+			last, err = n.opt.Keeper.Truncate(r.Zxid)
 		}
 		kept := storage.Refused(err)
 		if err == nil && r.Reload {
@@ -122,12 +123,9 @@ func (n *node) grewAlone() (yes bool) {
 }
 
 // loadSnap replaces the tree by the one that comes over a link.
-func (n *node) loadSnap(in *bufio.Reader, z proto.Zxid) error {
+func (n *node) loadSnap(in *bufio.Reader, z proto.Zxid, wrong bool) error {
 	n.applier.wait()
-	release := n.opt.Keeper.LockForReplace()
-	defer release()
-	n.opt.Keeper.Foreign(true)
-	return n.opt.Pipeline.Restore(func(l *tree.Loader) error {
+	load := func(l *tree.Loader) error {
 		if _, err := storage.ReadStream(in, n.opt.Links.MaxBuffer, l); err != nil {
 			return err
 		}
@@ -136,7 +134,8 @@ func (n *node) loadSnap(in *bufio.Reader, z proto.Zxid) error {
 		}
 		l.Done(z)
 		return nil
-	}, true)
+	}
+	return n.opt.Keeper.Install(z, wrong, func() error { return n.opt.Pipeline.Restore(load, true) })
 }
 
 // reload replaces the tree by what is on disk.

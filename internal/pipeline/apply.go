@@ -107,6 +107,7 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 	p.measureChange(t.Body)
 	a.age.Took(time.Duration(a.nowMs-t.Time) * time.Millisecond)
 	p.digests.compare(&p.shared, w.View().Digest(), t)
+	p.match.applied(w.View().Digest(), t)
 	if t.Zxid%digestEvery == 0 && p.opt.Digest && p.digests.excused == 0 {
 		p.digestLog.add(Digest{t.Zxid, w.View().Digest()})
 	}

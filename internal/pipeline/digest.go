@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"paddock/proto"
 )
@@ -37,10 +38,51 @@ func (d *digestCheck) compare(srv *shared, got uint64, t *proto.Txn) {
 	default:
 		srv.counts.DigestMismatches.Add(1)
 		if !d.differs {
-			srv.opt.Logger.Error(fmt.Sprintf("the tree differs from the leader's: after transaction %s its digest is %#x, the leader's was %#x", t.Zxid, got, t.Digest.Tree))
+			logDifference(srv, t.Zxid, got, t.Digest.Tree)
 		}
 		d.differs = true
 	}
+}
+
+func logDifference(srv *shared, z proto.Zxid, got, want uint64) {
+	srv.opt.Logger.Error(fmt.Sprintf("the tree differs from the leader's: after transaction %s its digest is %#x, the leader's was %#x", z, got, want))
+}
+
+// match is the outcome of the last comparison, whether excused or not: see match.go.
+type match struct {
+	guard, wrong, leads atomic.Bool
+	expected            atomic.Pointer[Digest]
+
+	// The applier owns these.
+	last    Digest     // of the tree
+	at      proto.Zxid // of the last comparison
+	vouched bool       // the tree was compared with the leader's when the role began
+
+	mu    sync.Mutex
+	shown Digest // last, for other goroutines
+	exact bool
+}
+
+const whyDiffers = "the server's tree differs from the leader's"
+
+// applied is called after t is applied.
+func (m *match) applied(got uint64, t *proto.Txn) {
+	if m.last = (Digest{t.Zxid, got}); t.Digest.Version != proto.DigestVersion {
+		return
+	}
+	m.at = t.Zxid
+	if wrong := got != t.Digest.Tree; wrong != m.wrong.Load() {
+		m.wrong.Store(wrong)
+	}
+}
+
+func (m *match) shut() bool { return m.wrong.Load() && m.guard.Load() && !m.leads.Load() }
+
+// publish takes the last zxid of which the tree shows a part.
+func (m *match) publish(shows proto.Zxid) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.shown, m.exact = m.last, shows <= m.last.Zxid
 }
 
 // Digest is the tree's digest after a transaction.

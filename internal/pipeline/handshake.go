@@ -71,6 +71,9 @@ func (p *Pipeline) canServe(c *Client) (ok bool, why string) {
 	if !c.link.Alive() {
 		return false, "" // its session may have another connection by now
 	}
+	if p.match.shut() {
+		return false, whyDiffers
+	}
 	v := p.tree.View(c.number)
 	defer v.Close()
 	if seen := proto.Zxid(c.hello.LastZxidSeen); seen > v.Zxid() {
@@ -126,6 +129,10 @@ func (p *Pipeline) openLocal(c *Client) {
 // accept attaches a client to its session and answers its handshake. created describes
 // the transaction that created the session for this client, if one did.
 func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) {
+	if p.match.shut() { // since canServe
+		c.refuse(whyDiffers)
+		return
+	}
 	old, _ := s.Owner().(*Client)
 	s.SetOwner(c)
 	s.Touch(p.now().Milliseconds(), c.timeoutMs)

@@ -25,6 +25,7 @@ type Pipeline struct {
 	flight  flight
 
 	digestLog digestLog
+	match     match
 
 	// Only the applier uses these.
 	notifier notifier

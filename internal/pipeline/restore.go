@@ -69,6 +69,8 @@ func (p *Pipeline) adoptTree(fuzzy bool) proto.Zxid {
 	defer v.Close()
 	p.applied.Store(int64(v.Zxid()))
 	p.digestLog.clear()
+	p.match.last, p.match.at = Digest{v.Zxid(), v.Digest()}, 0
+	p.match.publish(p.tree.Shows())
 	p.digests.reset(fuzzy || p.tree.Shows() > v.Zxid())
 	return v.Zxid()
 }

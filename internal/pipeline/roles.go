@@ -116,6 +116,7 @@ func (p *Pipeline) become(next role, grace time.Duration, between func()) {
 	defer p.mu.Unlock()
 	handshakes := p.pause().handshakes
 	between()
+	p.matchFor(next)
 	p.forgetProposals()
 	p.resetSessions(grace)
 	p.current.Store(&next)

@@ -102,12 +102,6 @@ func (s *backupSink) LoadNode(path, data []byte, aclKey int64, st *proto.StatPer
 	return s.Loader.LoadNode(path, data, aclKey, st)
 }
 
-// Staged is a tree in a temporary file of the data directory.
-type Staged struct {
-	file   *storage.SnapshotWriter
-	digest uint64
-}
-
 // Stage writes t to a temporary file. The caller must call Close.
 func (k *Keeper) Stage(t *tree.Tree) (*Staged, error) {
 	file, err := k.store.StageSnapshot()
@@ -127,20 +121,21 @@ func (k *Keeper) Stage(t *tree.Tree) (*Staged, error) {
 	return &Staged{file, digest}, nil
 }
 
-// Publish makes the file the snapshot of z, which must be past the log's end. One rename does
-// that, so a crash leaves either the old state or the new one.
-func (s *Staged) Publish(z proto.Zxid) error { return s.file.FinishAt(z, s.digest) }
-
-// Close removes the file, unless it was published.
-func (s *Staged) Close() { s.file.Abort() }
+func (k *Keeper) forgetLost() {
+	if k.lost != nil && k.lost.tree != nil {
+		k.lost.tree.Close()
+	}
+	k.lost = nil
+}
 
 // Reload replaces the tree by what is on disk. The log's goroutine calls it while pipe is paused.
 func (k *Keeper) Reload(pipe *pipeline.Pipeline) error {
 	defer k.LockForReplace()()
+	k.forgetLost()
 	err := pipe.Restore(func(l *tree.Loader) error {
 		_, err := Load(k.store, l, k.opt.Logger)
 		return err
 	}, false)
-	k.Foreign(err != nil)
+	k.foreign = err != nil
 	return err
 }

@@ -25,6 +25,7 @@ type KeeperOptions struct {
 	SnapExact     bool
 	SinceSnapshot int           // transactions that recovery replayed
 	PurgeInterval time.Duration // 0 is never
+	Proof         storage.Proof // of commits, in an ensemble
 }
 
 // Keeper writes snapshots beside the log and removes old files. Use NewKeeper.
@@ -42,8 +43,11 @@ type Keeper struct {
 	// busy is held while a snapshot is written or old files are removed, and by
 	// Hold.
 	busy sync.Mutex
-	// foreign is guarded by busy: see Foreign.
+	// foreign is set while the tree, or a part of it, came from another server and does not match
+	// the log. Automatic snapshots then stop until Snapshot is called. busy guards it, and lost.
 	foreign bool
+	lost    *loss
+	served  atomic.Int64 // see Served
 	// written is the zxid of the last snapshot, which the log lacks if a leader sent it. busy guards it.
 	written proto.Zxid
 	// hurry counts the goroutines that wait for the current snapshot, which then stops
@@ -58,6 +62,7 @@ type Keeper struct {
 func NewKeeper(store *storage.Store, t *tree.Tree, opt KeeperOptions) *Keeper {
 	k := &Keeper{opt: opt, store: store, tree: t, since: opt.SinceSnapshot, due: make(chan struct{}, 1), stop: make(chan struct{})}
 	store.Log().OnFull(k.awaitOwed)
+	k.expire()
 	k.wg.Add(2)
 	go k.snapshots()
 	go k.purges()
@@ -115,11 +120,6 @@ func (k *Keeper) worthIt() bool {
 	const znodeBytes = 76 // in a snapshot, besides path and data
 	return k.since >= v.Nodes()/2 || k.store.Log().SinceSnapshot() >= v.DataSize()+znodeBytes*int64(v.Nodes())
 }
-
-// Foreign records whether the tree, or a part of it, came from another server and does not
-// match the log. Automatic snapshots then stop until Snapshot is called. The caller must have
-// called Hold.
-func (k *Keeper) Foreign(is bool) { k.foreign = is }
 
 // Snapshot writes a snapshot of the current tree and logs that.
 func (k *Keeper) Snapshot() error { return k.snapshot(nil) }
@@ -229,18 +229,30 @@ func (k *Keeper) covered(z proto.Zxid) error {
 
 func (k *Keeper) purges() {
 	defer k.wg.Done()
-	if k.opt.PurgeInterval <= 0 {
-		return
-	}
-	tick := time.NewTicker(k.opt.PurgeInterval)
-	defer tick.Stop()
-	for {
+	var due <-chan time.Time
+	if k.opt.PurgeInterval > 0 {
+		tick := time.NewTicker(k.opt.PurgeInterval)
+		defer tick.Stop()
+		due = tick.C
 		k.purge()
+	}
+	expiry := time.NewTicker(storage.KeepFor / 100)
+	defer expiry.Stop()
+	for {
 		select {
 		case <-k.stop:
 			return
-		case <-tick.C:
+		case <-due:
+			k.purge()
+		case <-expiry.C:
+			k.expire()
 		}
+	}
+}
+
+func (k *Keeper) expire() {
+	if err := k.store.ExpireKept(time.Now()); err != nil {
+		k.opt.Logger.Error("replaced data could not be removed", "err", err)
 	}
 }
 

@@ -24,7 +24,7 @@ func (s *Single) Restore(b Backup) error {
 	v := s.opt.Keeper.tree.View(0)
 	z := max(v.Zxid(), b.Zxid) + 1
 	v.Close()
-	if err = staged.Publish(z); err == nil {
+	if err = s.opt.Keeper.Publish(staged, z); err == nil {
 		err = s.opt.Keeper.Reload(s.pipe)
 	}
 	if err != nil { // the disk may have either state

@@ -53,7 +53,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 			Reconfig: e.ReconfigEnabled, Rand: rand.New(rand.NewSource(rand.Int63())),
 			MasterPort: e.ObserverMasterPort, NoLog: !e.SyncEnabled, CounterMax: opts.CounterMax,
 			SnapSyncs: cfg.Number("leader.maxConcurrentSnapSyncs", 10), DiffSyncs: cfg.Number("leader.maxConcurrentDiffSyncs", 100),
-			EpochWait: epochWait(cfg),
+			EpochWait: epochWait(cfg), Guard: cfg.DigestEnabled && cfg.DigestEnforced,
 			LookDelay: ms("observer.election.DelayMs", 200), DialDelay: ms("observer.reconnectDelayMs", 0),
 		},
 		Ballots: peernet.BallotOptions{
@@ -105,6 +105,9 @@ func (s *Server) peerState() (zab.State, error) {
 	}
 	st.Lineage = &kin
 	if st.AcceptedEpoch, st.CurrentEpoch, err = s.store.LoadEpochs(max(st.LastZxid, 0)); err != nil {
+		return st, err
+	}
+	if st.Verdict, err = ensemble.ParseVerdict(s.store.ReadDigestNote()); err != nil {
 		return st, err
 	}
 	v := s.tree.View(0)

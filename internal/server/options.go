@@ -60,7 +60,7 @@ func flushOptions(cfg *config.Config) replica.Flush {
 
 func keeperOptions(cfg *config.Config, log *slog.Logger, found storage.Recovered) replica.KeeperOptions {
 	return replica.KeeperOptions{Logger: log, SnapExact: exactSnapshots(cfg), SinceSnapshot: found.Txns,
-		PurgeInterval: cfg.PurgeInterval}
+		PurgeInterval: cfg.PurgeInterval, Proof: storage.Proof{Within: 2*cfg.SyncLimit() + cfg.TickTime, Sessions: !cfg.LocalSessions}}
 }
 
 // exactSnapshots reports whether the operator has set the distance between snapshots.

@@ -26,6 +26,7 @@ type disk struct {
 	committed, seen   *quorum.Config
 	note              *lineage.Lineage
 	unmarked          bool // a program without lineages has written current
+	verdict           zab.Verdict
 	wiped             bool // the disk was lost, and has no snapshot from a leader yet
 
 	jobs  []job
@@ -232,6 +233,7 @@ func (d *disk) crash(chance func(n int) int) error {
 		if j.Append == nil {
 			if chance(2) == 0 {
 				switch {
+				case j.restore != nil && j.restore.Replace: // a crash just after the job has the other outcome
 				case j.restore != nil:
 					d.truncate(j.restore.Zxid)
 				case j.Truncate != nil && chance(2) == 0: // and the snapshot is not there

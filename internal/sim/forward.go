@@ -221,6 +221,10 @@ type report struct {
 func (v *service) outgoing(x zab.Sending) []zab.Packet {
 	r, packets := v.s.r, x.Packets
 	for i := range packets {
+		if packets[i].Type == proto.PacketUpToDate {
+			packets = slices.Clone(packets)
+			packets[i].Data = v.pipe.Proof()
+		}
 		if at := packets[i].Body.Report; at != 0 {
 			packets = slices.Clone(packets)
 			packets[i].Data = be.AppendUint32(nil, uint32(len(r.reports)))

@@ -51,6 +51,8 @@ type moment struct {
 	data  []byte
 	txn   proto.Txn
 
+	restore bool // the last step is a restore, and no transaction
+
 	state    state
 	sessions []int64 // the global sessions; shared with other moments
 	digest   proto.TxnDigest

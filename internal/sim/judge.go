@@ -203,6 +203,8 @@ func (r *run) unsettled() string {
 		switch {
 		case !s.serving || s != l && s.status.Leader != l.id || s.status.Epoch != l.status.Epoch:
 			return fmt.Sprintf("server %d does not follow %d in epoch %x", s.id, l.id, l.status.Epoch)
+		case r.strayed != nil && (s.service.hasStray() || s.service.pipe.Shut()):
+			return fmt.Sprintf("server %d has a wrong tree, or takes it for one", s.id)
 		case !r.quiet && !r.idle:
 		case s.decided != l.decided:
 			return fmt.Sprintf("server %d is at %s, its leader %d at %s", s.id, short(s.decided.zxid), l.id, short(l.decided.zxid))

@@ -288,6 +288,9 @@ func (e *end) read() {
 		if p.packet.Type == proto.PacketSnap {
 			e.loading, e.body = true, p.body
 		}
+		if p.packet.Type == proto.PacketUpToDate {
+			e.s.service.pipe.Expect(p.packet.Data)
+		}
 		if p.packet.Type == proto.PacketObserverInfo {
 			e.observer = true
 		}

@@ -19,6 +19,19 @@ import (
 //     such a server. server.TestCopiesOfAServerAlone holds it.
 //   - Those of internal/ensemble, which the simulator replaces. Its own tests hold them.
 var mutants = []mutant{
+	// The followers of a restoring leader hold an election, one after the other.
+	{"restore-loses-election", "zab", []string{
+		"{ return p.plain[f.sid] }", "{ return BUG || p.plain[f.sid] }",
+	}, aimAtBackups, "takes the lead from the restore"},
+
+	{"difference-only-logged", "pipeline", []string{
+		"return m.wrong.Load() &&", "return !BUG && m.wrong.Load() &&",
+	}, aimAtStrays, "serves a tree that differs"},
+
+	{"copy-on-the-leaders-word", "zab", []string{
+		"if !p.most(agrees) ||", "if !BUG && !p.most(agrees) ||",
+	}, aimAtStrays, "has copied the wrong tree"},
+
 	{"write-after-end-b87bcaf", "pipeline", []string{
 		"!p.ended.has(w.Session)", "(BUG || !p.ended.has(w.Session))",
 	}, aimAtLocalExpiry, "after its end"},
@@ -278,4 +291,30 @@ func aimAtLateFollowers(s *setup) {
 			}
 		}
 	}}}
+}
+
+// aimAtHealth has one kind of event, and no fault that could cost a leader its role.
+func aimAtHealth(s *setup, event fault) {
+	s.faults, s.healthy, s.every = []fault{event}, true, 100*time.Millisecond
+	s.ambush, s.tears, s.broken, s.loses, s.length = 0, 0, 0, false, 0
+	s.tick, s.delay, s.flush, s.batch = 200*time.Millisecond, 3*time.Millisecond, 5*time.Millisecond, 100
+	s.timeout, s.lag, s.late, s.patience, s.clockless = 20*s.tick, 0, s.tick, 10*s.tick, false
+	o := &s.options
+	o.Tick, o.InitLimit, o.SyncLimit, o.CounterMax, o.EpochWait = s.tick, 10, 5, 0, 0
+	o.Heartbeat, o.Suspect = s.tick/4, 2*s.tick
+}
+
+// aimAtBackups has restores that follow each other while some servers still catch up. Loading a
+// backup may take longer than every timeout.
+func aimAtBackups(s *setup) {
+	aimAtHealth(s, fault{"restore", (*run).restoreBackup})
+	s.loading = min(s.loading, 1) * 12 * s.tick
+}
+
+// aimAtStrays has one wrong tree. Nobody is sent a tree to catch up, since no digest could tell that
+// it is wrong.
+func aimAtStrays(s *setup) {
+	aimAtHealth(s, fault{"stray", (*run).strayOne})
+	s.options.ForceSnap, s.options.Window, s.idle = false, 500, false
+	s.weighted = false // or every quorum needs some of the servers, and none can outvote them
 }

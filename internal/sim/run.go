@@ -63,7 +63,13 @@ type run struct {
 
 	stepped func() // if not nil, it is called after each step of a peer
 
-	earlier  bool // this run only fills the disks of another
+	earlier  bool    // this run only fills the disks of another
+	restorer *server // has begun a restore, and no leader has served since
+
+	strayed             *server // has, or had, a wrong tree
+	strayedAt           *moment
+	strayNext, strayLed bool // it is to be the next leader; it has begun to lead with that tree
+
 	healed   bool
 	idle     bool          // clients ask for nothing until all agree
 	quiet    bool          // clients ask no more

@@ -21,6 +21,10 @@ func (s *server) enqueue(op zab.DiskOp) {
 
 func (s *server) restore(x zab.Restore) {
 	s.loading = true
+	if x.Replace {
+		s.beginReplace(x)
+		return
+	}
 	if x.Link != 0 {
 		s.later(s.diskTime(), func() { s.load(x) })
 		return
@@ -102,6 +106,10 @@ func (s *server) restoreNow(j job) {
 	d.jobs, d.busy = hold, 1
 	s.when(s.gen, func() {
 		d.jobs, d.busy = d.jobs[1:], 0
+		if x.Replace {
+			sn := s.publish(x.Zxid)
+			s.service.replaceTree(sn, sn.at, false)
+		}
 		z, err := d.truncate(x.Zxid)
 		s.r.kept()
 		answer := zab.Restored{Zxid: z}

@@ -115,7 +115,7 @@ func (s *server) start() {
 	}
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
-		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(),
+		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(), Verdict: s.disk.verdict,
 	})
 	s.step(zab.Tick{})
 	if s.id == r.set.oracle {
@@ -284,9 +284,13 @@ func (s *server) execute(o *zab.Out) {
 	if o.Contact != nil {
 		s.service.contact(*o.Contact)
 	}
+	if o.Guard != nil {
+		s.service.pipe.Guard(*o.Guard)
+	}
 	if o.Became != nil {
 		s.became(*o.Became)
 	}
+	s.record(o)
 	for _, op := range o.Disk {
 		s.enqueue(op)
 	}
@@ -360,6 +364,7 @@ func (s *server) became(st zab.Status) {
 		r.holds(s)
 		if st.Role == proto.Leading {
 			r.reigns(s)
+			r.checkRestorer(s)
 		}
 	}
 }

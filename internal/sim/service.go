@@ -27,6 +27,8 @@ type service struct {
 	fuzzy     proto.Zxid       // the tree may show changes up to here
 	snapshots []*tree.Snapshot // begun and not finished
 
+	match pipeline.Match // the last zab.Compared
+
 	tasks []task // the applier's queue
 	mode  mode   // what the applier last told the pipeline
 	since time.Duration
@@ -84,6 +86,9 @@ func (s *server) startService(at *moment) {
 		MaxRecord: 1 << 20, OutstandingMax: 1 << 20, OutLimit: 1 << 20, ContainerPeriod: time.Minute, ContainerMax: 1,
 	})
 	v.reader = v.pipe.NewReader(nil)
+	if s.disk.verdict.Differs {
+		v.pipe.Distrust()
+	}
 	v.pipe.StartEnsemble()
 	v.pipe.Contact(pipeline.Contact{})
 	v.loaded(sn, at)
@@ -158,6 +163,7 @@ func (v *service) apply(batch []pipeline.Entry, last *moment) {
 		v.s.fail("%v", err)
 	}
 	v.applied = last
+	v.compare(false)
 	v.checkTree()
 	for range batch {
 		v.s.maybeSnapshot()
@@ -196,6 +202,10 @@ func (v *service) became(st zab.Status, ends, begins bool) {
 	switch {
 	case !begins:
 	case st.Role == proto.Leading:
+		if r := v.s.r; r.strayNext {
+			r.strayLed = true
+			v.then(v.stray)
+		}
 		v.enter(leading, func() { v.pipe.Lead(leadership{v, st.Epoch}, epoch, v.clock(st.Grace)) })
 	default:
 		v.enter(learning, func() { v.pipe.Learn(uplink{v, st.Link}, epoch, st.Relayed) })

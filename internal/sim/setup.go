@@ -34,6 +34,7 @@ type setup struct {
 	snapTime time.Duration
 	late     time.Duration // longest that a tree to be sent waits for its turn
 	length   time.Duration // a tree takes at least as long to be sent, and then to be written
+	loading  time.Duration // longest that a leader needs to load a backup
 	broken   int64         // the server whose log can be probed but not sent; 0 is none
 	purge    float64       // chance per snapshot
 
@@ -59,6 +60,7 @@ type setup struct {
 	slip    slip
 	every   time.Duration
 	ambush  float64 // crash of a server in the middle of something
+	healthy bool    // no fault may cost a leader its role
 	asserts bool    // judge each step, and not only outcomes
 	drift   float64 // of the clocks
 
@@ -93,7 +95,7 @@ func (r *run) newSetup() setup {
 	}
 	s.options = zab.Options{
 		Tick: s.tick, InitLimit: pick(5, 10, 20), SyncLimit: pick(2, 5), MinNotify: s.tick / 2, MaxNotify: 20 * s.tick, Finalize: ms(10, 50, 100),
-		Window: pick(1, 2, 5, 500), ForceSnap: r.chance(0.1), DiskSync: r.chance(0.6),
+		Guard: true, Window: pick(1, 2, 5, 500), ForceSnap: r.chance(0.1), DiskSync: r.chance(0.6),
 	}
 	s.keepUp()
 	if r.chance(0.3) {
@@ -142,6 +144,9 @@ func (r *run) newSetup() setup {
 	}
 	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x62757379)); own.Intn(4) == 0 {
 		s.options.SnapSyncs, s.options.DiffSyncs, s.options.EpochWait = 1, 1, s.tick
+	}
+	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x72657374)); own.Intn(4) == 0 {
+		s.faults, s.loading = append(s.faults, fault{"restore", (*run).restoreBackup}), time.Duration(own.Intn(12))*s.tick
 	}
 	s.drawSessions(rand.New(rand.NewSource(int64(r.seed) ^ 0x73657373)))
 	s.drawTiming(rand.New(rand.NewSource(int64(r.seed) ^ 0x62656174)))

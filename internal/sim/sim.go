@@ -13,6 +13,8 @@
 //	setup.go           what a seed picks: servers, timers, limits, load, faults
 //	run.go             the loop over future events (queue.go)
 //	faults.go          crashes, pauses, partitions, slow and lost disks
+//	restore.go         restores of a backup
+//	digest.go          a tree that differs
 //	members.go         changes of the membership
 //	try.go, trace.go   many seeds at once; the events of one
 //

@@ -86,7 +86,7 @@ func TestSameSeedSameRun(t *testing.T) {
 func TestRunsReachWhatTheyAreFor(t *testing.T) {
 	t.Parallel()
 	want := map[string]bool{}
-	for _, what := range []string{"TRUNC", "DIFF", "SNAP", "INFORM", "COMMITANDACTIVATE", "INFORMANDACTIVATE", "UPTODATE", "SYNC", "breaks-off",
+	for _, what := range []string{"TRUNC", "DIFF", "SNAP", "INFORM", "COMMITANDACTIVATE", "INFORMANDACTIVATE", "UPTODATE", "SYNC", "breaks-off", "restore-kept",
 		"REQUEST", "REVALIDATE", "relays", "stale-proposal", "late-write", "requests-held", "handshake-held", "timer-stalls",
 		"session-opened", "session-resumed", "session-moved", "session-closed", "told-expired", "ephemerals-expired",
 		"session-local", "session-upgraded", "session-read-only", "write-refused", "watch-fired"} {

@@ -89,6 +89,12 @@ func (r *run) traceEvent(s *server, ev zab.Event) {
 		r.trace("barrier", s.id, int64(ev.Link))
 	case zab.Oracle:
 		r.trace("oracle", s.id)
+	case zab.Replace:
+		r.trace("replace", s.id)
+	case zab.Compared:
+		r.trace("compared", s.id, ev.Epoch, int64(ev.Zxid))
+	case zab.Loading:
+		r.trace("loading", s.id)
 	case zab.HandOver:
 		r.trace("hand over", s.id)
 	default:

@@ -78,7 +78,7 @@ func (r *run) checkOrder() map[int32]*moment {
 }
 
 // resolve returns the operations that must be linearizable: the executed writes, the
-// reads after a sync, and the removals of ephemeral znodes.
+// reads after a sync, and the removals of znodes by the end of a session or a restore.
 func (r *run) resolve(logged map[int32]*moment) (h []check.Entry) {
 	for _, q := range r.requests {
 		e := check.Entry{Client: q.client, Session: proto.SessionID(q.session), Xid: q.xid, Op: q.op, Result: q.result, Call: q.call, Return: q.back}
@@ -99,7 +99,7 @@ func (r *run) resolve(logged map[int32]*moment) (h []check.Entry) {
 	}
 	for _, m := range r.chain[1:] {
 		for node, was := range m.prev.state {
-			if m.txn.Type == proto.OpCloseSession && was.owner == m.txn.Session {
+			if m.txn.Type == proto.OpCloseSession && was.owner == m.txn.Session || m.restore && was.exists {
 				h = append(h, check.Entry{Op: check.Op{Type: proto.OpDelete, Node: node, Version: -1}, Result: check.Result{Unknown: true, Zxid: m.zxid}})
 			}
 		}

@@ -4,6 +4,7 @@ package storage
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -51,6 +52,9 @@ type Store struct {
 	purging  sync.Mutex   // one Purge at a time
 	removals atomic.Int64 // files removed by Purge
 	marks    atomic.Bool  // see AdoptLineage
+
+	kept  atomic.Pointer[[]Kept] // see Kept
+	moved atomic.Int64           // see Moved
 }
 
 // Open checks the directories and creates them where that is allowed. It reads
@@ -335,6 +339,13 @@ func (s *Store) removeTemporaries() {
 
 // Close closes the Log. Only synced entries are certain to be durable.
 func (s *Store) Close() error { return s.txns.Close() }
+
+// Moved counts the bytes of recoveries, snapshots and copies. It rises while these make progress.
+func (s *Store) Moved() int64 { return s.moved.Load() }
+
+func (s *Store) countedFS() vfs.FS {
+	return vfs.Counted(context.Background(), s.fs, func(n int64) { s.moved.Add(n) })
+}
 
 // Meters returns the instruments of the log and the snapshots.
 func (s *Store) Meters() *meter.Disk { return &s.opt.Meters.Disk }

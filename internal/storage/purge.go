@@ -77,7 +77,7 @@ func (s *Store) Purge() (removed []string, err error) {
 		return nil, err
 	}
 	for i, f := range snapshots {
-		if slices.ContainsFunc(s.skipped, func(k SkippedSnapshot) bool { return k.Path == f.Path }) {
+		if s.wasSkipped(f) {
 			snapshots[i].Usable = false // even if it passes the quick check
 		}
 	}
@@ -94,6 +94,11 @@ func (s *Store) Purge() (removed []string, err error) {
 		removed = append(removed, path)
 	}
 	return removed, nil
+}
+
+// wasSkipped reports whether a snapshot has proved unreadable.
+func (s *Store) wasSkipped(f File) bool {
+	return slices.ContainsFunc(s.skipped, func(k SkippedSnapshot) bool { return k.Path == f.Path })
 }
 
 // PurgeVerified is Purge for a Store that has not run Recover, and so does not know which

@@ -168,7 +168,7 @@ func (r *recovery) load() error {
 			}
 			e.Expect(f.Size + min(logs, max(f.Size, expectLog)))
 		}
-		info, err := ReadSnapshot(r.store.fs, f.Path, r.store.opt.MaxBuffer, r.sink)
+		info, err := ReadSnapshot(r.store.countedFS(), f.Path, r.store.opt.MaxBuffer, r.sink)
 		if err == nil {
 			err = r.sink.LoadDone(f.Zxid, info.Digest)
 		}
@@ -192,7 +192,7 @@ func (r *recovery) load() error {
 }
 
 func (s *Store) readLog(path string, each func(Entry) error) (LogEnd, error) {
-	return ReadLog(s.fs, path, s.opt.MaxBuffer, each)
+	return ReadLog(s.countedFS(), path, s.opt.MaxBuffer, each)
 }
 
 // replay reads the logs after the snapshot.

@@ -54,6 +54,12 @@ func (s *Store) makeRoom(why error) {
 	if err != nil {
 		s.log.Error("room is short, and old snapshots and logs could not be removed", "err", err)
 	}
+	// Replaced data goes last. It may share the files that were just removed.
+	for more := len(removed) == 0; more || s.scarce(s.snapDir) || s.scarce(s.logDir); more = false {
+		if !s.yieldKept(why) {
+			break
+		}
+	}
 }
 
 // names joins the base names of paths. It elides the middle of a long list.

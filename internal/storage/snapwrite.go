@@ -71,6 +71,7 @@ type pacedWriter SnapshotWriter
 func (p *pacedWriter) Write(b []byte) (int, error) {
 	n, err := p.file.Write(b)
 	p.written += int64(n)
+	p.store.moved.Add(int64(n))
 	if err != nil || p.written-p.synced < snapSyncStep {
 		return n, err
 	}

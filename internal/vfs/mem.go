@@ -3,6 +3,7 @@
 package vfs
 
 import (
+	"errors"
 	"io"
 	"io/fs"
 	"maps"
@@ -210,6 +211,9 @@ func (m *Mem) Rename(oldName, newName string) error {
 	d.change(dirOp{old: filepath.Base(oldName), name: filepath.Base(newName), file: d.files[filepath.Base(oldName)]})
 	return nil
 }
+
+// Link fails: a crash treats each name as a file of its own.
+func (m *Mem) Link(_, newName string) error { return pathErr("link", newName, errors.ErrUnsupported) }
 
 func (m *Mem) Remove(name string) error {
 	m.mu.Lock()

@@ -22,6 +22,8 @@ func (osFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 
 func (osFS) MkdirAll(name string, perm fs.FileMode) error { return os.MkdirAll(name, perm) }
 
+func (osFS) Link(oldName, newName string) error { return os.Link(oldName, newName) }
+
 func (osFS) Stat(name string) (Info, error) {
 	st, err := os.Stat(name)
 	if err != nil {

@@ -23,6 +23,8 @@ type FS interface {
 	// Rename replaces newName if it exists.
 	Rename(oldName, newName string) error
 	Remove(name string) error
+	// Link gives a file a second name. Not every file system can.
+	Link(oldName, newName string) error
 	// ReadDir lists a directory sorted by name, without following links.
 	ReadDir(name string) ([]Info, error)
 	Stat(name string) (Info, error)

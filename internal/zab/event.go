@@ -200,11 +200,17 @@ type Out struct {
 	// Seen is a proposed membership, or the committed one if a proposal was abandoned.
 	Seen *quorum.Config
 
+	// Guard, if set, says from here on whether a tree that differs shuts the clients out.
+	Guard *bool
+
 	// Became is set when the role or its stage changes.
 	Became *Status
 
 	// Standing is set when the lineage changes, or whether the server stays out.
 	Standing *Standing
+	// Compare asks for Compared. Verdict, if set, is to be saved for State.
+	Compare bool
+	Verdict *Verdict
 
 	// Disk operations, in order and after all earlier ones. The peer counts them:
 	// see Saved.
@@ -273,6 +279,8 @@ type Restore struct {
 	// Replace answers the event of that name. The driver executes the rest of Out first. Then it
 	// makes the new data the snapshot of Zxid, and loads it.
 	Replace bool
+	// Wrong, with a Link, says that the present tree differs from the leader's.
+	Wrong bool
 }
 
 // DiskOp is one operation on the log, the epoch files or the snapshots. One

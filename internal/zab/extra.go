@@ -11,11 +11,15 @@ type Extra struct {
 	Liveness  *Liveness     `json:"liveness,omitempty"`
 	Card      *lineage.Card `json:"card,omitempty"`      // of the sender
 	Candidate *lineage.Card `json:"candidate,omitempty"` // of another server that it votes for
+	Renews    int64         `json:"renews,omitempty"`    // see Peer.renews
+	Verdict   *Verdict      `json:"verdict,omitempty"`
 }
 
 // extra returns what this server adds to its message for another.
 func (p *Peer) extra(to int64) *Extra {
 	return &Extra{
 		Liveness: p.liveness(to),
+		Renews:   p.renews(),
+		Verdict:  p.toldVerdict(),
 	}
 }

@@ -334,7 +334,7 @@ func (l *leader) tick() {
 		p.appoint(l.heir)
 	case lost:
 		p.look("a quorum of servers follows no more")
-	case l.mute && l.heir == 0:
+	case l.mute && l.heir == 0 && !l.replacing():
 		// The membership came with the history, or has no other voter. No heir was named, and
 		// the members have it by now.
 		p.look("the membership gives this leader another part")
@@ -442,7 +442,7 @@ func (l *leader) passBarriers() {
 func (l *leader) handOver(ev HandOver) {
 	before := l.ending
 	l.ending = before || ev.Ends
-	if !l.serving || !l.hasHeir() {
+	if !l.serving || l.replacing() || !l.hasHeir() {
 		l.ending, l.p.out.Kept = before, true
 		return
 	}
@@ -453,7 +453,7 @@ func (l *leader) handOver(ev HandOver) {
 // mayLead reports whether a follower could be elected as things stand.
 func (l *leader) mayLead(f *learnerLink) bool {
 	c := l.p.committed
-	return f.stage == isServed && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0
+	return f.stage == isServed && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0 && !l.p.unfit(l.p.trial.others[f.sid])
 }
 
 func (l *leader) hasHeir() bool {

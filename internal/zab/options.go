@@ -39,6 +39,8 @@ type Options struct {
 	// looks for a leader again. 0: it waits for InitLimit.
 	EpochWait time.Duration
 
+	Guard bool // a tree that differs from the leader's has consequences: see Verdict
+
 	Reconfig   bool   // the membership may change
 	CounterMax uint32 // the last counter of an epoch; 0 is 0xfffffffe
 
@@ -80,6 +82,7 @@ type State struct {
 	Shows         proto.Zxid       // the tree includes parts of the transactions up to here
 	Tail          []Entry          // the last logged transactions, oldest first, up to LastZxid
 	Lineage       *lineage.Lineage // nil: the peer knows no lineages, like Apache's server
+	Verdict       Verdict          // the last Out.Verdict
 	Committed     *quorum.Config
 	Seen          *quorum.Config // proposed and not known to be committed; nil if there is none
 }

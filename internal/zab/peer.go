@@ -50,7 +50,9 @@ type Peer struct {
 	ops, saved uint64 // disk operations given out, and done
 	marks      []mark // what waits for them, in order
 	restoring  *restoring
-	held       held
+	renewal    renewal
+	trial      trial
+	plain      map[int64]bool // the voters whose last election message had no Extra
 
 	role     proto.PeerState
 	stage    Stage
@@ -91,7 +93,7 @@ func New(opt Options, st State) *Peer {
 	opt.defaults()
 	p := &Peer{opt: opt, sid: st.Sid, accepted: st.AcceptedEpoch, current: st.CurrentEpoch,
 		last: st.LastZxid, logged: st.LastZxid, durable: st.LastZxid, decided: st.LastZxid, shows: st.Shows,
-		failedSync: map[int64]failedSync{}, warned: map[string]bool{}, committed: st.Committed, window: window{max: opt.Window, maxBytes: opt.WindowBytes}, settling: true}
+		failedSync: map[int64]failedSync{}, warned: map[string]bool{}, plain: map[int64]bool{}, committed: st.Committed, window: window{max: opt.Window, maxBytes: opt.WindowBytes}, settling: true}
 	if st.Seen != nil && st.Seen.Version > st.Committed.Version {
 		p.seen = st.Seen
 	}
@@ -105,6 +107,7 @@ func New(opt Options, st State) *Peer {
 	if p.witnesses = map[int64]*witness{}; opt.Heartbeat > 0 {
 		p.stamps = opt.Rand.Int63n(1 << 62)
 	}
+	p.trial = trial{verdict: st.Verdict, others: map[int64]Verdict{}}
 	p.self, _ = p.committed.Member(p.sid)
 	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify, finalize: opt.Finalize})
 	p.election.membership(p.committed, p.seen)
@@ -167,6 +170,10 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 		if p.lead != nil {
 			p.lead.replace(ev)
 		}
+	case Compared:
+		p.compared(ev)
+	case Loading:
+		p.renewal.stallAt = p.now + p.opt.sync()
 	case HandOver:
 		if p.lead != nil {
 			p.lead.handOver(ev)
@@ -209,6 +216,7 @@ func (p *Peer) time() {
 	if p.master != nil {
 		p.master.dropOverdue()
 	}
+	own := min(p.tickTrial(), p.tickRenewal())
 	if p.settling { // a role was left just now
 		p.settle()
 	}
@@ -219,7 +227,7 @@ func (p *Peer) time() {
 		p.addCards(&p.out.Votes[i])
 	}
 	p.stand()
-	wake = min(wake, p.election.wake(), p.release())
+	wake = min(wake, p.election.wake(), own)
 	if p.lead != nil {
 		wake = min(wake, p.lead.wake())
 	}
@@ -255,7 +263,7 @@ func (p *Peer) look(why string, args ...any) {
 		p.cutOff = p.now-p.contact.Heard > p.opt.sync()*3/4
 	}
 	p.contact.Leads, p.contact.Quick = 0, false
-	p.line(why != "handing over", "looking for a leader", append([]any{"because", why}, args...)...)
+	p.line(why != "handing over" && why != whyRestored, "looking for a leader", append([]any{"because", why}, args...)...)
 	if p.lead != nil {
 		p.lead.leave()
 	}
@@ -335,7 +343,7 @@ func (p *Peer) ownVote() vote {
 	switch {
 	case p.observer():
 		v.leader, v.zxid, v.peerEpoch = math.MinInt64, math.MinInt64, math.MinInt64
-	case !p.committed.IsVoter(p.sid):
+	case !p.committed.IsVoter(p.sid), p.abstains():
 		v.leader = math.MinInt64
 	}
 	if p.heir != 0 {
@@ -368,6 +376,8 @@ func (p *Peer) notified(ev Notified) {
 	}
 	p.compare(ev)
 	p.learnName(ev.Config)
+	p.heardVerdict(ev)
+	p.called(ev)
 	if !p.testify(ev) {
 		return
 	}

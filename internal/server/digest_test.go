@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package server_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/pipeline"
+	"paddock/internal/replica"
+	"paddock/internal/servertest/process"
+	"paddock/internal/storage"
+	"paddock/internal/tree"
+	"paddock/jute"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+// newDigestCluster returns a stopped ensemble whose members have the same history, with /good in it.
+func newDigestCluster(t *testing.T, roles, extra string) *cluster {
+	t.Parallel()
+	c := newCluster(t, roles, "4lw.commands.whitelist=*\n"+extra)
+	c.Start()
+	c.create(c.connect(c.Leader()), "/good")
+	c.agree()
+	for _, s := range c.Servers {
+		s.Kill()
+	}
+	return c
+}
+
+// plant adds a znode to a tree without a transaction, as a defect would.
+func plant(t *tree.Tree, path string) {
+	w := t.Write(nil)
+	defer w.Close()
+	w.ApplyOp(&proto.Txn{Zxid: 1}, proto.SubTxn{Type: proto.OpCreate, Body: &proto.CreateTxn{Path: path, Data: []byte(path), ACL: zk.OpenACL, ParentCversion: -1}})
+}
+
+// recover opens the files of a stopped server. The caller closes both results.
+func (c *cluster) recover(sid int) (*storage.Store, *tree.Tree) {
+	c.t.Helper()
+	store, err := storage.Open(storage.Options{DataDir: c.data(sid), WriteDigest: true})
+	c.must(err)
+	t := tree.New()
+	_, err = replica.Recover(store, t, slog.New(slog.DiscardHandler))
+	c.must(err)
+	return store, t
+}
+
+// spoil plants a znode in the files of a stopped server. Its zxid stays.
+func (c *cluster) spoil(sid int, path string) {
+	c.t.Helper()
+	store, t := c.recover(sid)
+	defer store.Close()
+	defer t.Close()
+	plant(t, path)
+	c.must(replica.Snapshot(store, t))
+}
+
+func (c *cluster) holds(sid int, path string) bool {
+	v := c.Server(sid).Local().Tree().View(0)
+	defer v.Close()
+	return v.Nodes() > 0 && v.Find(path) != 0
+}
+
+// wantShut waits until a server names a problem, and checks that it turns clients away.
+func (c *cluster) wantShut(sid int, problem string) {
+	c.t.Helper()
+	s := c.Server(sid)
+	c.await(fmt.Sprintf("server %d to say %q", sid, problem), func() bool {
+		return strings.Contains(fmt.Sprint(s.Local().Admin().Ready()), problem)
+	})
+	mntr := process.Word(s.Addr(), "mntr")
+	if s.Mode() != "" || !strings.Contains(mntr, "zk_server_state\tdiverged\n") || !strings.Contains(mntr, "zk_paddock_tree_differs\t1\n") {
+		c.t.Errorf("the mode is %q, and mntr says %.200s", s.Mode(), mntr)
+	}
+	if c.admits(sid) {
+		c.t.Errorf("server %d accepts a client", sid)
+	}
+}
+
+// admits reports whether a server answers a handshake.
+func (c *cluster) admits(sid int) bool {
+	conn, err := net.Dial("tcp", c.Addr(sid))
+	c.must(err)
+	defer conn.Close()
+	hello := jute.Marshal(&proto.ConnectRequest{TimeOut: 5000, Passwd: make([]byte, 16)})
+	conn.SetDeadline(time.Now().Add(patience))
+	conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(hello))), hello...))
+	n, _ := conn.Read(make([]byte, 1))
+	return n > 0
+}
+
+// wantCopy waits until a server has replaced the tree with the planted znode.
+func (c *cluster) wantCopy(sid int, planted string) {
+	c.t.Helper()
+	c.wantKept(sid, planted)
+	c.await("the copy", func() bool {
+		h := c.Server(sid).Local().Health()
+		return h.Serving && h.Verdict.Copied && !h.Verdict.Differs
+	})
+	if c.has(sid, "/good"); c.holds(sid, planted) {
+		c.t.Errorf("server %d still has %s", sid, planted)
+	}
+}
+
+func (c *cluster) keptDirs(sid int) []string {
+	dirs, _ := filepath.Glob(filepath.Join(c.data(sid), ".paddock.kept", "*"))
+	return dirs
+}
+
+// No transaction follows the synchronisation, and the member has the highest id.
+func TestDivergedMemberCopiesOnce(t *testing.T) {
+	c := newDigestCluster(t, "ppp", "")
+	c.Start(1, 2)
+	c.Leader()
+	c.spoil(3, "/stray")
+	c.Start(3)
+	c.wantCopy(3, "/stray")
+	if dirs := c.keptDirs(3); len(dirs) != 1 || len(c.keptDirs(1))+len(c.keptDirs(2)) > 0 {
+		t.Errorf("kept: %q, %q, %q", c.keptDirs(1), c.keptDirs(2), dirs)
+	}
+
+	client := c.connect(3)
+	plant(c.Server(3).Local().Tree(), "/again")
+	c.create(c.connect(1), "/more")
+	c.wantShut(3, "stays out")
+	c.await("its client to be disconnected", func() (gone bool) {
+		gone = true
+		c.Server(3).Local().EachClient(func(cl *pipeline.Client) { gone = gone && cl.Session() == nil })
+		return gone
+	})
+	client.Detach()
+
+	// It is no candidate after a restart, though it is as far as any.
+	c.Kill(3)
+	c.spoil(3, "/again")
+	c.Kill(1)
+	c.Kill(2)
+	ledBefore := len(c.Server(3).Log.Lines("Peer state changed: leading"))
+	c.Start(3, 1, 2)
+	c.create(c.connect(1, 2), "/last")
+	c.wantShut(3, "stays out")
+	if dirs, led := c.keptDirs(3), c.Server(3).Log.Lines("Peer state changed: leading"); len(dirs) != 1 || len(led) > ledBefore {
+		t.Errorf("kept: %q; it has led: %q", dirs, led[ledBefore:])
+	}
+
+	c.Kill(3)
+	c.wipe(3)
+	c.Start(3)
+	c.has(3, "/good", "/more")
+}
+
+// One against one, nobody knows who is right. The member still makes the leader's quorum.
+func TestDivergedMemberWaitsForAQuorum(t *testing.T) {
+	c := newDigestCluster(t, "ppp", "")
+	c.Start()
+	leader := c.Leader()
+	odd, absent := leader%3+1, (leader+1)%3+1
+	c.Kill(absent)
+	plant(c.Server(odd).Local().Tree(), "/stray")
+	c.create(c.connect(leader), "/one")
+	c.wantShut(odd, "no quorum says")
+	c.create(c.connect(leader), "/two")
+	if dirs := c.keptDirs(odd); len(dirs) > 0 || !c.holds(odd, "/stray") {
+		t.Errorf("it has copied the tree: %q", dirs)
+	}
+	c.Start(absent)
+	c.wantCopy(odd, "/stray")
+	c.Kill(odd)
+	c.Start(odd)
+	c.has(odd, "/good", "/one", "/two")
+}
+
+func TestDivergedLeaderStepsDown(t *testing.T) {
+	for name, atStart := range map[string]bool{"in its files": true, "while it leads": false} {
+		t.Run(name, func(t *testing.T) {
+			c := newDigestCluster(t, "ppp", "")
+			odd := 3
+			if atStart {
+				c.spoil(odd, "/stray")
+				c.Start(odd, 1)
+				c.wantShut(1, "no quorum says")
+				c.Start(2)
+			} else {
+				c.Start()
+				odd = c.Leader()
+				plant(c.Server(odd).Local().Tree(), "/stray")
+				c.create(c.connect(odd%3+1), "/one")
+			}
+			c.wantCopy(odd, "/stray")
+			for _, sid := range []int{odd%3 + 1, (odd+1)%3 + 1} {
+				if c.has(sid, "/good"); c.holds(sid, "/stray") || len(c.keptDirs(sid)) > 0 {
+					t.Errorf("server %d has copied the tree", sid)
+				}
+			}
+		})
+	}
+}
+
+// No two trees are alike. Each leader is a suspect once, and then one stays.
+func TestThreeTreesLeaveALeader(t *testing.T) {
+	c := newDigestCluster(t, "ppp", "")
+	for sid := 1; sid <= 3; sid++ {
+		c.spoil(sid, fmt.Sprint("/stray", sid))
+	}
+	c.Start()
+	c.await("a leader that stays", func() bool {
+		leaders, excused := 0, 0
+		for _, s := range c.Servers {
+			switch h := s.Local().Health(); {
+			case h.Serving && h.Mode == "leader" && len(s.Log.Lines("gave up the lead")) > 0:
+				leaders++
+			case h.Shut && h.Verdict.Excused:
+				excused++
+			}
+		}
+		return leaders == 1 && excused == 2
+	})
+	c.create(c.connect(), "/one")
+	for sid := 1; sid <= 3; sid++ {
+		if !c.holds(sid, fmt.Sprint("/stray", sid)) {
+			t.Errorf("server %d has copied a tree", sid)
+		}
+	}
+}
+
+func TestDivergedObserverCopies(t *testing.T) {
+	c := newDigestCluster(t, "ppo", "")
+	c.spoil(3, "/stray")
+	c.Start()
+	c.create(c.connect(1), "/one")
+	c.wantCopy(3, "/stray")
+}
+
+// The switch also frees a member that was out.
+func TestDigestSwitchOnlyWarns(t *testing.T) {
+	c := newDigestCluster(t, "ppp", "digest.enforce=false")
+	c.Start(2, 3)
+	c.Leader()
+	c.spoil(1, "/stray")
+	note := filepath.Join(c.data(1), "version-2", ".paddock.digest")
+	c.must(os.WriteFile(note, []byte(`{"epoch":1,"differs":true,"outvoted":true}`), 0o644))
+	c.Start(1)
+	c.said(1, "the tree differs from the leader's")
+	c.has(1, "/good", "/stray")
+	c.must(c.Server(1).Local().Admin().Ready())
+	c.await("the note to go", func() bool { _, err := os.Stat(note); return err != nil })
+}
+
+func TestDamagedDigestNotesStopNobody(t *testing.T) {
+	c := newDigestCluster(t, "ppp", "")
+	for sid := 1; sid <= 3; sid++ {
+		c.must(os.WriteFile(filepath.Join(c.data(sid), "version-2", ".paddock.digest"), []byte("{"), 0o644))
+	}
+	c.Start()
+	c.create(c.connect(), "/one")
+	c.Leader()
+}
