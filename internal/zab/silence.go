@@ -125,14 +125,12 @@ func (p *Peer) tell(to int64) {
 	}
 }
 
-// allAnnounce reports whether every other voter is a paddock that asks and answers.
-func (p *Peer) allAnnounce() bool {
-	return p.opt.Heartbeat > 0 && !slices.ContainsFunc(p.election.voters, func(id int64) bool { return id != p.sid && p.witnesses[id] == nil })
-}
-
 // allQuick reports whether every voter would keep the sessions' grace as the next leader.
 func (p *Peer) allQuick() bool {
-	return p.opt.Quick && p.allAnnounce() && !slices.ContainsFunc(p.election.voters, func(id int64) bool { return id != p.sid && !p.witnesses[id].Quick })
+	return p.opt.Quick && !slices.ContainsFunc(p.election.voters, func(id int64) bool {
+		w := p.witnesses[id]
+		return id != p.sid && (w == nil || !w.Quick)
+	})
 }
 
 // announced records what a learner's answer to a PING says of it. That is newer than its votes.
@@ -278,69 +276,4 @@ func (p *Peer) weigh() {
 		p.election.shunned[f.leader] = p.now
 		p.look(why, "leader", f.leader)
 	}
-}
-
-// patience is how long a server that has just been elected, or has voted for one, may be silent.
-// It doubles with each miss, since the network may be that slow.
-func (p *Peer) patience() time.Duration { return min(p.opt.init(), 2*p.opt.Suspect<<min(p.misses, 16)) }
-
-// ban is how long a server that answers, but cannot be dialled, is no candidate. Its other voters
-// find that out meanwhile.
-func (o *Options) ban() time.Duration { return 4 * o.Suspect }
-
-// absent reports whether a paddock has answered no question for too long since it was last heard
-// of otherwise.
-func (p *Peer) absent(sid int64, heard time.Duration) bool {
-	w := p.witnesses[sid]
-	return w != nil && p.now >= max(heard, w.asked, p.awake)+p.patience()
-}
-
-// giveUp leaves an elected leader that does not act. Only the transfer of data may take InitLimit.
-func (f *learner) giveUp() bool {
-	p := f.p
-	if f.state == serving || f.state == saving || p.restoring != nil {
-		return false
-	}
-	why, until := "the elected leader does not answer", p.now
-	if !p.absent(f.server, f.heard) {
-		if f.state != dialing || p.witnesses[f.server] == nil || p.now < max(f.heard, p.awake)+2*p.patience() {
-			return false
-		}
-		why, until = "the elected leader cannot be dialled", p.now+p.opt.ban()
-	}
-	p.misses++
-	if !f.observer {
-		p.election.shunned[f.server] = until
-	}
-	p.look(why, "leader", f.leader, "via", f.server)
-	return true
-}
-
-// giveUp ends the wait for a quorum that cannot come.
-func (l *leader) giveUp() bool {
-	p := l.p
-	if l.serving || p.opt.Heartbeat == 0 {
-		return false
-	}
-	may := func(sid int64) bool {
-		for _, f := range l.learners {
-			if f.sid == sid {
-				return f.stage >= inSync || !p.absent(sid, f.heard)
-			}
-		}
-		switch w := p.witnesses[sid]; {
-		case sid == p.sid || p.now < max(p.tookRole, p.awake)+p.patience():
-			return true
-		case w != nil:
-			return w.follows && !p.absent(sid, 0)
-		}
-		return !p.election.lost[sid]
-	}
-	can := func(c *quorum.Config) bool { return c == nil || c.Quorum(may) || l.without(c) }
-	if can(p.committed) && can(p.seen) {
-		return false
-	}
-	p.misses++
-	p.look("the voters that elected this server are gone, or look for another")
-	return true
 }

@@ -78,7 +78,7 @@ const (
 )
 
 // guards reports whether a difference has consequences. Other servers cannot take part in the
-// decision, and Apache's digests may be wrong. Unlike allAnnounce it is true while a voter has not
+// decision, and Apache's digests may be wrong. Unlike allQuick it is true while a voter has not
 // been heard: a member that is down must not let a wrong tree serve.
 func (p *Peer) guards() bool {
 	return p.opt.Guard && !slices.ContainsFunc(p.election.voters, func(id int64) bool { return p.plain[id] })
