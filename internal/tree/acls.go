@@ -110,6 +110,17 @@ func (a *acls) unhold() {
 	a.later = nil
 }
 
+// ACLsInUse returns each distinct ACL that a znode other than except has; 0 excepts none. It may
+// lack the ACL that allows everything. The lists never change.
+func (v View) ACLsInUse(except Ref) (lists [][]proto.ACL) {
+	for id, e := range v.t.acls.lists {
+		if e.refs > 1 || e.refs == 1 && (except == 0 || v.t.nodes.node(except).acl != aclID(id)) {
+			lists = append(lists, e.list)
+		}
+	}
+	return lists
+}
+
 // diskKey returns the key of id in a snapshot.
 func (id aclID) diskKey() int64 {
 	if id == openACL {

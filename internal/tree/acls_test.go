@@ -95,3 +95,20 @@ func TestACLsOfTheTree(t *testing.T) {
 		t.Errorf("%d lists are known, %d are used", len(tr.acls.byKey), len(refs))
 	}
 }
+
+// A snapshot of Apache's server may lack a list that the log names later.
+func TestStandInForALostListIsNotInUseForEver(t *testing.T) {
+	tr := NewOnHeap()
+	l := tr.Load()
+	for _, err := range []error{l.LoadNode(nil, nil, 7, new(proto.StatPersisted)), l.LoadDone(1)} {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	l.Close()
+	v := tr.View(0)
+	defer v.Close()
+	if all, others := v.ACLsInUse(0), v.ACLsInUse(v.Find("/")); len(all) != 2 || len(others) != 1 {
+		t.Errorf("in use: %v; without the root's: %v", all, others)
+	}
+}

@@ -119,7 +119,8 @@ func (l *Loader) LoadDone(zxid proto.Zxid) error {
 	for _, id := range l.keys {
 		t.acls.drop(id) // the reference that LoadACL added
 	}
-	l.keys, l.parent = nil, 0
+	t.acls.drop(l.lost)
+	l.keys, l.lost, l.parent = nil, 0, 0
 	t.zxid = zxid
 	return nil
 }
