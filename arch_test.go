@@ -43,16 +43,17 @@ internal/lineage: proto
 internal/zab: jute proto internal/lineage internal/quorum
 internal/tlsconf:
 internal/certs: internal/secret internal/tlsconf; github.com/pavlo-v-chernykh/keystore-go/v4 github.com/youmark/pkcs8 golang.org/x/crypto software.sslmate.com/src/go-pkcs12
-internal/config: auth internal/logs internal/tlsconf internal/vfs internal/quorum
+internal/acl: auth internal/secret jute proto
+internal/config: internal/acl auth internal/logs internal/tlsconf internal/vfs internal/quorum
 internal/shellenv: internal/config; mvdan.cc/sh/v3
 internal/session:
 internal/container: internal/config internal/vfs
 internal/jaas:
 internal/kerberos: internal/jaas internal/secret; github.com/jcmturner/gokrb5/v8
-internal/acl: auth internal/secret jute proto
 internal/audit: proto internal/acl internal/logs
 internal/watch: proto
 internal/tree: jute proto
+internal/access: proto internal/acl internal/tree
 internal/storage: internal/lineage internal/meter jute proto internal/vfs; github.com/klauspost/compress
 internal/prepare: jute proto internal/acl internal/tree
 internal/reply: jute proto
@@ -63,10 +64,11 @@ internal/peernet: jute proto internal/quorum internal/zab internal/sock internal
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
 internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
 internal/admin: internal/storage internal/zab internal/lineage internal/usage internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
-internal/server: internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/tlsconf
+internal/server: internal/access internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/tlsconf
 internal/security: internal/certs internal/config internal/jaas internal/kerberos internal/peernet internal/quorum internal/sasl internal/server internal/tlsconf
-internal/exporter: internal/admin internal/certs internal/config; github.com/prometheus/client_golang golang.org/x/net
-internal/adminhttp: internal/acl internal/admin internal/certs internal/config internal/ensemble internal/logs internal/secret internal/server
+internal/httpport:
+internal/exporter: internal/admin internal/certs internal/config internal/httpport; github.com/prometheus/client_golang
+internal/adminhttp: internal/access internal/httpport internal/acl internal/admin internal/certs internal/config internal/ensemble internal/logs internal/secret internal/server
 zk: internal/sock jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 zk/recipes: proto zk
@@ -76,7 +78,7 @@ internal/top: internal/status internal/terminal internal/usage
 internal/progress: ; golang.org/x/term
 internal/subtree: proto zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
-internal/doctor: internal/lineage proto zk internal/ensemble internal/zab internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
+internal/doctor: internal/ensemble internal/zab internal/lineage proto zk internal/acl internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/memlimit internal/replica internal/storage internal/tree internal/vfs
 internal/past: proto internal/memlimit internal/shellenv internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
@@ -189,9 +191,8 @@ var mayStart = map[string]string{
 
 	"internal/kerberos NewLogin": "asks the KDC for tickets, and renews them",
 
-	"internal/control Instance.Start":  "an end of the context ends the wait for the server",
-	"internal/exporter Exporter.serve": "a port for Prometheus",
-	"internal/adminhttp Start":         "the admin server",
+	"internal/control Instance.Start": "an end of the context ends the wait for the server",
+	"internal/httpport Open":          "a port of the admin server or of the exporter",
 
 	"internal/certs Load": "reloads the stores; warns of their end",
 

@@ -106,8 +106,9 @@ func lookup(name string) (c command, primary string) {
 	return command{}, ""
 }
 
-// Command runs a command of the admin server. A failure is in the answer's field error.
-func (a *Admin) Command(name string, params url.Values) Object {
+// Command runs a command of the admin server. A failure is in the answer's field error. The
+// answer lists only the paths for which shows is true.
+func (a *Admin) Command(name string, params url.Values, shows func(path string) bool) Object {
 	cmd, primary := lookup(name)
 	a = a.frozen()
 	switch {
@@ -116,7 +117,7 @@ func (a *Admin) Command(name string, params url.Values) Object {
 	case cmd.leaderless&asJSON == 0 && !a.Serving():
 		return Result(primary, nil, ErrNotServing)
 	case cmd.query == nil:
-		return Result(primary, cmd.run(a).fields(), nil)
+		return Result(primary, fieldsShown(cmd.run(a), shows), nil)
 	}
 	fields, err := cmd.query(a, params)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 func run(s *servertest.Server, command string) string {
 	name, query, _ := strings.Cut(command, "?")
 	params, _ := url.ParseQuery(query)
-	return string(s.Local().Admin().Command(name, params).JSON())
+	return string(s.Local().Admin().Command(name, params, func(string) bool { return true }).JSON())
 }
 
 func has(t testing.TB, text string, patterns ...string) {
@@ -82,9 +82,11 @@ func TestLongAnswerArrivesWhole(t *testing.T) {
 }
 
 func TestNoCommandShowsASecret(t *testing.T) {
-	e := servertest.NewEnsemble(t, "pp", servertest.Options{JVMFlags: "-Dmy.password=hunter2",
+	e := servertest.NewEnsemble(t, "pp", servertest.Options{JVMFlags: "-Dmy.password=hunter2 -Dvault.passphrase=hunter2 " +
+		"-Dzookeeper.my.api.key=hunter2 -Dserver.key=hunter2 -Ddb.url=https://a:hunter2@db -Djute.maxbuffer=77777",
 		Hooks: server.Options{Security: security.Libraries{}}})
-	e.Extra = "# a note\n#ssl.keyStore.password = hunter2\nsaslUser.bob : hunter2\\\n  hunter2\nsnapCount=777\n"
+	e.Extra = "# a note\n#ssl.keyStore.password = hunter2\nsaslUser.bob : hunter2\\\n  hunter2\nsnapCount=777\n" +
+		"ldap.bindPass=hunter2\n# old.key=hunter2\nmetricsProvider.key=hunter2\n# see: the manual\nadmin.operators=digest:a:hunter2hunter2hunter2hunter=\n"
 	e.Start()
 	s := e.Server(e.Leader())
 	for _, name := range admin.Commands() {
@@ -94,6 +96,8 @@ func TestNoCommandShowsASecret(t *testing.T) {
 	}
 	has(t, run(s, "icfg"), regexp.QuoteMeta(`# a note\n#ssl.keyStore.password =****\nsaslUser.bob=****\nsnapCount=777\n`))
 	has(t, run(s, "sysp"), `"zookeeper.snapCount" : "777"`, `"my.password" : "\*+"`, `"os.name" : "\w`)
+	has(t, run(s, "sysp"), `"vault.passphrase" : "\*+"`, `"jute.maxbuffer" : "77777"`, `"zookeeper.server.1" : "\w`)
+	has(t, run(s, "icfg"), `ldap.bindPass=\*+`, "# see: the manual", `server.1=\w`)
 	has(t, run(s, "lsnp"), `"zxid" : "[0-9a-f]{1,9}"`, `"timestamp" : \d{10},`)
 	has(t, run(s, "dirs"), `"datadir_size" : [1-9]`, `"logdir_size" : [1-9]`)
 	has(t, run(s, "hand"), `"command" : "hand",\n  "error" : "Unknown command: hand"`)

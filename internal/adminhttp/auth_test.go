@@ -3,8 +3,7 @@
 package adminhttp
 
 import (
-	"net/http"
-	"strings"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -31,11 +30,15 @@ func TestForwardedForIsNotTrusted(t *testing.T) {
 		trust, allowed, header string
 		status                 int
 	}{
-		"forged":          {"", "192.0.2.1", "192.0.2.1", 403},
-		"own address":     {"", "127.0.0.1", "192.0.2.1", 200},
-		"proxy":           {"true", "192.0.2.1", "192.0.2.1, 192.0.2.2", 200},
-		"proxy's address": {"true", "127.0.0.1", "192.0.2.1", 403},
-		"no address":      {"true", "127.0.0.1", "unknown", 401},
+		"forged":                  {"", "192.0.2.1", "192.0.2.1", 403},
+		"own address":             {"", "127.0.0.1", "192.0.2.1", 200},
+		"proxy":                   {"true", "192.0.2.1", "192.0.2.2, 192.0.2.1", 200},
+		"claim behind a proxy":    {"true", "192.0.2.1", "192.0.2.1, 192.0.2.2", 403},
+		"second line":             {"true", "192.0.2.1", "192.0.2.2\n192.0.2.1", 200},
+		"claim in the first line": {"true", "192.0.2.1", "192.0.2.1\n192.0.2.2", 403},
+		"empty last line":         {"true", "192.0.2.1", "192.0.2.1\n", 401},
+		"proxy's address":         {"true", "127.0.0.1", "192.0.2.1", 403},
+		"no address":              {"true", "127.0.0.1", "unknown", 401},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := start(t, keys{"IPAuthenticationProvider.usexforwardedfor": row.trust})
@@ -43,6 +46,23 @@ func TestForwardedForIsNotTrusted(t *testing.T) {
 			s.want(request{path: snapshot.path, auth: "ip " + row.allowed, forwarded: row.header}, row.status, "")
 		})
 	}
+}
+
+func FuzzHeaders(f *testing.F) {
+	f.Add("digest a:b", "192.0.2.1, ::1")
+	f.Add("ip", "fe80::1%a,")
+	f.Fuzz(func(t *testing.T, authorization, forwarded string) {
+		if scheme, credentials, ok := parseAuthorization(authorization); ok && authorization != scheme && authorization != scheme+" "+string(credentials) {
+			t.Errorf("%q, %q", scheme, credentials)
+		}
+		if got := lastAddress(forwarded + ",192.0.2.7"); got != "192.0.2.7" {
+			t.Errorf("the caller has chosen %q", got)
+		}
+		if got := lastAddress(forwarded); got != "" {
+			_, err := netip.ParseAddr(got)
+			must(t, err)
+		}
+	})
 }
 
 func TestDigest(t *testing.T) {
@@ -65,11 +85,7 @@ func TestDigest(t *testing.T) {
 func TestHTTPS(t *testing.T) {
 	ca := certtest.NewCA(t)
 	ruok, asCertificate := request{path: "/commands/ruok"}, request{path: snapshot.path, auth: "x509"}
-	secured := func(s site, own *certtest.Cert) *site {
-		s.base = strings.Replace(s.base, "http", "https", 1)
-		s.client = &http.Client{Transport: &http.Transport{TLSClientConfig: ca.Client(own)}}
-		return &s
-	}
+	secured := func(s site, own *certtest.Cert) *site { return s.withTLS(ca.Client(own)) }
 	for key, plainStatus := range map[string]int{"admin.forceHttps": 400, "admin.portUnification": 200} {
 		t.Run(key, func(t *testing.T) {
 			set := ca.Keys("ssl.quorum.", ca.Issue("server", certtest.Hosts("127.0.0.1", "localhost")))

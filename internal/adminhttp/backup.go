@@ -6,12 +6,13 @@ import (
 	"io"
 	"net/http"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/access"
 	"paddock/internal/admin"
+	"paddock/internal/httpport"
 )
 
 // limiter admits one request at a time, and one in each interval.
@@ -25,8 +26,8 @@ type limiter struct {
 
 var errTooSoon = refusal{status: http.StatusTooManyRequests}
 
-// do calls f, or returns errTooSoon.
-func (l *limiter) do(f func() error) error {
+// do calls f, or returns errTooSoon. Meanwhile a full port does not close the connection of r.
+func (l *limiter) do(r *http.Request, f func() error) error {
 	if !l.busy.TryLock() {
 		l.limited.Add(1)
 		return errTooSoon
@@ -37,6 +38,7 @@ func (l *limiter) do(f func() error) error {
 		return errTooSoon
 	}
 	l.next = time.Now().Add(l.interval)
+	defer httpport.Keep(r)()
 	err := f()
 	if err != nil {
 		l.failed.Add(1)
@@ -55,26 +57,44 @@ func (s *Server) checkEnabled(enabled bool) error {
 	return nil
 }
 
+// confirm acts on the rule's last verdict before data leaves or is replaced.
+func (s *Server) confirm(x exchange, byRoot bool, refused error) error {
+	if refused != nil {
+		return s.forbid(x.req, refused)
+	}
+	if byRoot {
+		s.log.Warn("only the root's ACL allows this command, and whoever may set that ACL can run it: set admin.operators",
+			"command", x.command, "peer", x.req.RemoteAddr, "identities", s.zk.Authority().PublicNames(x.caller.Claimed))
+	}
+	return nil
+}
+
 func (s *Server) snapshot(x exchange) error {
 	if err := s.checkEnabled(s.cfg.Admin.Snapshot); err != nil {
 		return err
 	}
-	return s.snapshots.do(func() error { return s.sendSnapshot(x) })
+	return s.snapshots.do(x.req, func() error { return s.sendSnapshot(x) })
 }
 
 func (s *Server) sendSnapshot(x exchange) error {
-	file, zxid, err := s.zk.Backup()
+	file, zxid, acls, err := s.zk.Backup()
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+	if x.route != snapshotToDisk { // a client may have closed a znode since the request began
+		byRoot, err := s.zk.Access().CheckSnapshot(x.caller, acls)
+		if err := s.confirm(x, byRoot, err); err != nil {
+			return err
+		}
+	}
 	size, err := file.Size()
 	if err != nil {
 		return err
 	}
 	h, length := x.Header(), strconv.FormatInt(size, 10)
 	h["last_zxid"], h["snapshot_size"] = []string{zxid.String()}, []string{length} // Set would change their case
-	if q := x.req.URL.Query(); q.Has("streaming") && !strings.EqualFold(q.Get("streaming"), "true") {
+	if x.route == snapshotToDisk {
 		x.reply(http.StatusOK, admin.Result("snapshot", nil, nil))
 		return nil
 	}
@@ -96,9 +116,12 @@ func (s *Server) restore(x exchange) error {
 	if err := s.zk.MayRestore(); err != nil {
 		return err
 	}
-	return s.restores.do(func() error {
+	return s.restores.do(x.req, func() error {
 		began := time.Now()
-		zxid, err := s.zk.Restore(x.req.Context(), x)
+		zxid, err := s.zk.Restore(x.req.Context(), x, func() error { // the caller chooses how long its upload takes
+			byRoot, err := s.zk.Access().Check(x.caller, access.ChangeAll)
+			return s.confirm(x, byRoot, err)
+		})
 		if err != nil {
 			return err
 		}

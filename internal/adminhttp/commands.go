@@ -8,25 +8,37 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
+	"paddock/internal/access"
+	"paddock/internal/acl"
 	"paddock/internal/admin"
 	"paddock/internal/ensemble"
 )
 
-// A privileged command needs every permission on the root.
-type privileged struct {
-	name, alias string
-	post        bool
-	run         func(*Server, exchange) error // writes the response unless it fails
+// ownCommands are those that package admin does not have.
+var ownCommands = map[string]struct {
+	alias string
+	post  bool
+}{
+	"restore":          {"rest", true},
+	"shed_connections": {"shed", true},
+	"snapshot":         {"snap", false},
 }
 
-var privilegedCommands = []privileged{
-	{"restore", "rest", true, (*Server).restore},
-	{"shed_connections", "shed", true, (*Server).shed},
-	{"snapshot", "snap", false, (*Server).snapshot},
+// primaryName returns the primary name of the command with this name or alias, or "".
+func primaryName(name string) string {
+	for primary, c := range ownCommands {
+		if name == primary || name == c.alias {
+			return primary
+		}
+	}
+	primary, _ := admin.Primary(name)
+	return primary
 }
 
 // A refusal is a mistake of the client. Without a text the field error is null, as Apache's is.
@@ -50,60 +62,51 @@ func statusOf(err error) int {
 	return http.StatusInternalServerError
 }
 
-func (s *Server) serveCommand(x exchange, name string) {
-	method := x.req.Method
-	primary, known := admin.Primary(name)
-	i := slices.IndexFunc(privilegedCommands, func(c privileged) bool { return c.name == name || c.alias == name })
-	switch {
-	case method == http.MethodOptions:
-		x.Header().Set("Allow", "GET, HEAD, POST, TRACE, OPTIONS")
-	case method != http.MethodGet && method != http.MethodHead && method != http.MethodPost:
-		x.WriteHeader(http.StatusMethodNotAllowed)
-	case name == "":
-		s.listCommands(x)
-	case i >= 0:
-		if err := s.runPrivileged(x, privilegedCommands[i]); err != nil {
-			s.fail(x, privilegedCommands[i].name, err)
+// public is the route of a command of package admin that anyone may run.
+var public = route{access.Nothing, func(s *Server, x exchange) error {
+	x.reply(http.StatusOK, s.zk.Admin().Command(x.command, x.req.URL.Query(), func(string) bool { return false }))
+	return nil
+}}
+
+// pathsAsIn returns the route of a command that lists the same paths as a four-letter word.
+func pathsAsIn(word string) route {
+	return route{access.Names, func(s *Server, x exchange) error {
+		shows, whole := s.zk.Access().Shows(x.caller, s.cfg.FourLetterWords.Allows(word)), true
+		answer := s.zk.Admin().Command(x.command, x.req.URL.Query(), func(path string) bool {
+			shown := shows(path)
+			whole = whole && shown
+			return shown
+		})
+		if !whole && slices.ContainsFunc(x.caller.Claimed, func(id acl.ID) bool { return id.Scheme == acl.Digest }) {
+			s.failures.Add(peerOf(x.req), "paths left out", time.Since(s.started)) // the answer tells whether a guess was right
 		}
-	case known && method == http.MethodPost:
-		s.fail(x, primary, errMethod)
-	default:
-		x.reply(http.StatusOK, s.zk.Admin().Command(name, x.req.URL.Query()))
-	}
+		x.reply(http.StatusOK, answer)
+		return nil
+	}}
 }
 
-func (s *Server) listCommands(x exchange) {
-	names := admin.Commands()
-	for _, c := range privilegedCommands {
-		names = append(names, c.name)
-	}
+func (s *Server) listCommands(x exchange) error {
+	names := slices.AppendSeq(admin.Commands(), maps.Keys(ownCommands))
 	slices.Sort(names)
 	for _, name := range names {
 		fmt.Fprintf(x, "<a href=\"%s/%s\">%[2]s</a>\n<br/>\n", html.EscapeString(s.prefix), name)
 	}
+	return nil
 }
 
-func (s *Server) runPrivileged(x exchange, c privileged) error {
-	if !s.zk.Admin().Serving() {
-		return refusal{http.StatusOK, admin.ErrNotServing.Error()}
-	}
-	if err := s.authorize(x.req); err != nil {
-		return err
-	}
-	if c.post != (x.req.Method == http.MethodPost) {
-		return errMethod
-	}
-	return c.run(s, x)
-}
-
-func (s *Server) fail(x exchange, command string, err error) {
+// fail answers with an error: as text for a page, as JSON for a command.
+func (s *Server) fail(x exchange, err error) {
 	status := statusOf(err)
+	if x.command == "" {
+		http.Error(x, err.Error(), status)
+		return
+	}
 	if r, ok := errors.AsType[refusal](err); !ok {
-		s.log.Warn("a command of the admin server has failed", "command", command, "peer", x.req.RemoteAddr, "err", err)
+		s.log.Warn("a command of the admin server has failed", "command", x.command, "peer", x.req.RemoteAddr, "err", err)
 	} else if r.text == "" {
 		err = nil
 	}
-	x.reply(status, admin.Result(command, nil, err))
+	x.reply(status, admin.Result(x.command, nil, err))
 }
 
 func (x exchange) reply(status int, answer admin.Object) {

@@ -4,6 +4,7 @@ package adminhttp
 
 import (
 	"cmp"
+	"crypto/tls"
 	"io"
 	"log/slog"
 	"maps"
@@ -12,6 +13,8 @@ import (
 	"testing"
 
 	"paddock/internal/config"
+	"paddock/internal/security"
+	"paddock/internal/server"
 	"paddock/internal/servertest"
 	"paddock/proto"
 	"paddock/zk"
@@ -33,7 +36,7 @@ func must(t testing.TB, err error) {
 func options(more keys) servertest.Options {
 	all := keys{"admin.serverPort": "0", "admin.rateLimiterIntervalInMS": "0", "preAllocSize": "64"}
 	maps.Copy(all, more)
-	return servertest.Options{Settings: all}
+	return servertest.Options{Settings: all, Hooks: server.Options{Security: security.Libraries{}}}
 }
 
 // site is a server with its admin server, and a client of that.
@@ -55,11 +58,17 @@ func attach(t *testing.T, host *servertest.Server) *site {
 	s, err := Start(host.Local(), cfg, slog.New(slog.NewTextHandler(&host.Log, &slog.HandlerOptions{Level: level})), level)
 	must(t, err)
 	t.Cleanup(s.Close)
-	return &site{s, t, host, "http://" + s.listener.Addr().String(), &http.Client{Transport: &http.Transport{}}}
+	return &site{s, t, host, "http://" + s.port.Addr().String(), &http.Client{Transport: &http.Transport{}}}
+}
+
+func (s site) withTLS(client *tls.Config) *site {
+	s.base = strings.Replace(s.base, "http:", "https:", 1)
+	s.client = &http.Client{Transport: &http.Transport{TLSClientConfig: client}}
+	return &s
 }
 
 // request is a GET, or a POST if it has a body.
-type request struct{ method, path, auth, body, forwarded string }
+type request struct{ method, path, auth, body, forwarded, host, origin string }
 
 func (s *site) try(q request) (*http.Response, string, error) {
 	if q.body != "" {
@@ -67,7 +76,10 @@ func (s *site) try(q request) (*http.Response, string, error) {
 	}
 	r, err := http.NewRequest(q.method, s.base+q.path, strings.NewReader(q.body))
 	must(s.t, err)
-	r.Header = http.Header{"Authorization": {q.auth}, "X-Forwarded-For": {q.forwarded}}
+	r.Header = http.Header{"Authorization": {q.auth}, "X-Forwarded-For": strings.Split(q.forwarded, "\n")}
+	if r.Host = q.host; q.origin != "" {
+		r.Header.Set("Origin", q.origin)
+	}
 	res, err := s.client.Do(r)
 	if err != nil {
 		return nil, "", err

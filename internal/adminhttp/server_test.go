@@ -9,17 +9,19 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/httpport"
 	"paddock/internal/servertest"
 	"paddock/proto"
 )
 
 func (s *site) dial() net.Conn {
-	c, err := net.Dial("tcp", s.listener.Addr().String())
+	c, err := net.Dial("tcp", s.port.Addr().String())
 	must(s.t, err)
 	s.t.Cleanup(func() { c.Close() })
 	c.SetDeadline(time.Now().Add(servertest.Patience))
@@ -87,7 +89,7 @@ func TestDefaults(t *testing.T) {
 	must(t, err)
 	want := config.AdminServer{Enabled: true, Host: "127.0.0.1", Port: 8080, CommandURL: "/commands",
 		IdleTimeout: 30 * time.Second, Interval: 5 * time.Minute, Snapshot: true, Restore: true}
-	if cfg.Admin != want || cfg.AdminSnapshotInterval() != 300*time.Millisecond {
+	if !reflect.DeepEqual(cfg.Admin, want) || cfg.AdminSnapshotInterval() != 300*time.Millisecond {
 		t.Errorf("%+v, snapshots every %v", cfg.Admin, cfg.AdminSnapshotInterval())
 	}
 	if url := start(t, nil).URL(); !strings.HasPrefix(url, "http://127.0.0.1:") {
@@ -192,14 +194,39 @@ func TestIdleTimeout(t *testing.T) {
 	}
 }
 
-func TestConnectionsAreBounded(t *testing.T) {
-	s := start(t, keys{"admin.idleTimeout": "0"})
-	var last net.Conn
-	for range maxConnections {
-		last = s.dial()
+func TestProbesPassAFullPort(t *testing.T) {
+	for name, sent := range map[string]string{
+		"silent":         "",
+		"half a request": "GET /commands/ruok HTTP/1.1\n",
+		"half a body":    "POST /commands/shed HTTP/1.0\nAuthorization: ip\nContent-Length: 9\n\n{",
+		"kept alive":     "GET /commands/ruok HTTP/1.1\nHost: localhost\n\n",
+		"delayed":        "GET /commands/snapshot HTTP/1.0\nAuthorization: digest a:guess\n\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := start(t, keys{"admin.idleTimeout": "0", "authFailureMaxDelay": "3600000"})
+			if name == "delayed" {
+				for range 40 {
+					s.failures.Add("127.0.0.1", "refused", time.Since(s.started))
+				}
+			}
+			for range httpport.MaxConnections + 20 {
+				io.WriteString(s.dial(), sent)
+			}
+			for _, path := range []string{"/livez", "/readyz", "/commands/ruok"} {
+				s.want(request{path: path}, 200, "")
+			}
+		})
 	}
-	_, err := io.ReadAll(s.dial())
-	must(t, err)
-	last.Close()
-	servertest.Await(t, "a free place", func() bool { _, body, _ := s.try(request{path: "/livez"}); return body == "ok\n" })
+}
+
+func TestFullPortKeepsARestore(t *testing.T) {
+	s := start(t, nil)
+	finish := s.beginRestore(s.want(snapshot, 200, ""))
+	for range httpport.MaxConnections {
+		s.dial()
+	}
+	s.want(request{path: "/livez"}, 200, "ok") // so all others are accepted
+	if status := finish(); status != 200 {
+		t.Errorf("status %d", status)
+	}
 }

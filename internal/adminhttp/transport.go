@@ -4,7 +4,6 @@ package adminhttp
 
 import (
 	"bufio"
-	"context"
 	"crypto/tls"
 	"io"
 	"net"
@@ -13,15 +12,17 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/access"
 	"paddock/internal/certs"
+	"paddock/internal/httpport"
 )
 
-// secure adds TLS to ln if the configuration asks for it. As in Apache's server, the stores are
+// secure returns what adds TLS to the listener, or nil. As in Apache's server, the stores are
 // those of the ports between servers.
-func (s *Server) secure(ln net.Listener) (_ net.Listener, err error) {
+func (s *Server) secure() (_ func(net.Listener) net.Listener, err error) {
 	set, stores := s.cfg.Admin, s.cfg.QuorumTLS
 	if !set.ForceHTTPS && !set.PortUnification {
-		return ln, nil
+		return nil, nil
 	}
 	stores.ClientHostnameVerification = false // an operator's certificate names no host
 	if stores.ClientAuth = "none"; set.NeedClientAuth {
@@ -30,10 +31,12 @@ func (s *Server) secure(ln net.Listener) (_ net.Listener, err error) {
 	if s.certs, err = certs.Load(stores, s.log); err != nil {
 		return nil, err
 	}
-	if set.ForceHTTPS {
-		return tls.NewListener(ln, s.certs.Server()), nil
-	}
-	return unifiedListener{ln, s.certs.Server(), &s.zk.Meters().Admin.Insecure}, nil
+	return func(ln net.Listener) net.Listener {
+		if set.ForceHTTPS {
+			return tls.NewListener(ln, s.certs.Server())
+		}
+		return unifiedListener{ln, s.certs.Server(), &s.zk.Meters().Admin.Insecure}
+	}, nil
 }
 
 type unifiedListener struct {
@@ -77,6 +80,8 @@ func (c *unifiedConn) Read(b []byte) (int, error) {
 
 func (c *unifiedConn) Write(b []byte) (int, error) { return c.stream.Write(b) }
 
+func (c *unifiedConn) NetConn() net.Conn { return c.Conn }
+
 type bufferedConn struct {
 	net.Conn
 	in *bufio.Reader
@@ -84,17 +89,9 @@ type bufferedConn struct {
 
 func (c bufferedConn) Read(b []byte) (int, error) { return c.in.Read(b) }
 
-type connKey struct{}
-
-func withConn(ctx context.Context, c net.Conn) context.Context {
-	return context.WithValue(ctx, connKey{}, c)
-}
-
-func connOf(r *http.Request) net.Conn { return r.Context().Value(connKey{}).(net.Conn) }
-
 // tlsOf is r.TLS, also on a unified port.
 func tlsOf(r *http.Request) *tls.ConnectionState {
-	if u, ok := connOf(r).(*unifiedConn); ok {
+	if u, ok := httpport.Conn(r).(*unifiedConn); ok {
 		if c, ok := u.stream.(*tls.Conn); ok {
 			return new(c.ConnectionState())
 		}
@@ -108,6 +105,10 @@ type exchange struct {
 	http.ResponseWriter
 	req  *http.Request
 	idle time.Duration // 0: no deadlines
+
+	route   string // a key of routes
+	command string // its primary name, if it has one; "" for a page
+	caller  access.Caller
 }
 
 func (x exchange) renew(setDeadline func(time.Time) error) {
@@ -118,7 +119,7 @@ func (x exchange) renew(setDeadline func(time.Time) error) {
 
 // Read reads the request's body.
 func (x exchange) Read(b []byte) (int, error) {
-	c := connOf(x.req)
+	c := httpport.Conn(x.req)
 	x.renew(c.SetDeadline) // the first Read may write "100 Continue"
 	n, err := x.req.Body.Read(b)
 	if err == io.EOF {
@@ -129,7 +130,7 @@ func (x exchange) Read(b []byte) (int, error) {
 
 func (x exchange) Write(b []byte) (written int, err error) {
 	for piece := range slices.Chunk(b, 64<<10) {
-		x.renew(connOf(x.req).SetWriteDeadline)
+		x.renew(httpport.Conn(x.req).SetWriteDeadline)
 		n, err := x.ResponseWriter.Write(piece)
 		if written += n; err != nil {
 			return written, err

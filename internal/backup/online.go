@@ -155,7 +155,7 @@ func (a Admin) transport(host string) *http.Transport {
 	return t
 }
 
-const adviceOnRights = "--auth must give an identity with all permissions on /"
+const adviceOnRights = "--auth must give an identity of admin.operators, or one that the client port allows everything"
 
 var advice = map[int]string{
 	http.StatusUnauthorized:       adviceOnRights,
@@ -169,6 +169,9 @@ type adminAnswer struct{ Command, Error, Version string }
 func decodeAnswer(res *http.Response, command string) (a adminAnswer, err error) {
 	if json.NewDecoder(io.LimitReader(res.Body, 64<<10)).Decode(&a) != nil || a.Command != command {
 		err = fmt.Errorf("%s, but not from an admin server", res.Status)
+		if res.StatusCode == http.StatusForbidden {
+			err = fmt.Errorf("%w, or its admin.allowedHosts lacks this name", err)
+		}
 	}
 	return a, err
 }

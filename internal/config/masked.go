@@ -5,21 +5,40 @@ package config
 import (
 	"bytes"
 	"regexp"
+	"strings"
 )
 
-// MaskedProperties returns Properties with asterisks for the secrets.
+// MaskedProperties returns Properties with asterisks for the secrets and for the options that paddock does not know.
 func (c *Config) MaskedProperties() map[string]string {
 	all := map[string]string{}
 	for key, value := range c.Properties {
-		all[key] = mask(key, value)
+		all[key] = maskUnknown(key, value)
 	}
 	return all
+}
+
+// maskUnknown is mask for the answers that any caller gets. It also hides the value of an unknown
+// name: that may be another program's secret, whatever it is called.
+func maskUnknown(name, value string) string {
+	if value != "" && !known(name) {
+		return "****"
+	}
+	return mask(name, value)
+}
+
+// numbered matches a member of a family such as server.N. The function find takes any suffix.
+var numbered = regexp.MustCompile(`^\w+\.\d+$`)
+
+func known(name string) bool {
+	key := strings.TrimPrefix(name, "zookeeper.")
+	r := find(key)
+	return r != nil && (!r.pattern() || numbered.MatchString(key) || r.key == "authProvider.N" || r.key == "superUser.N")
 }
 
 // commentedSetting matches a setting that is commented out, as an old password often is.
 var commentedSetting = regexp.MustCompile(`((?:^|[\r\n])[ \t]*[#!][#! \t]*([^\s=:]+)[ \t]*[=:])([^\r\n]*)`)
 
-// maskedText returns the text of a file with asterisks for the secrets.
+// maskedText returns the text of a file with asterisks for the secrets and for unknown keys.
 func maskedText(data []byte) string {
 	data = bytes.TrimPrefix(data, []byte(bom))
 	var text []byte
@@ -27,13 +46,16 @@ func maskedText(data []byte) string {
 	for s := (lineScanner{data: data}); s.next(); {
 		rawKey, value := splitProperty(s.text)
 		key, _ := unescape(rawKey) // a file with a bad escape is refused
-		if shown := mask(trimJava(key), string(value)); shown != string(value) {
+		if shown := maskUnknown(trimJava(key), string(value)); shown != string(value) {
 			text = append(append(text, data[done:s.from]...), string(rawKey)+"="+shown+"\n"...)
 			done = s.pos
 		}
 	}
 	return commentedSetting.ReplaceAllStringFunc(string(append(text, data[done:]...)), func(line string) string {
 		m := commentedSetting.FindStringSubmatch(line)
+		if strings.HasSuffix(m[1], "=") { // with a colon it is more likely prose
+			return m[1] + maskUnknown(m[2], m[3])
+		}
 		return m[1] + mask(m[2], m[3])
 	})
 }

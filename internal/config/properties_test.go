@@ -141,6 +141,7 @@ func FuzzLoad(f *testing.F) {
 		f.Add(g, "-Xmx1g -Dzookeeper.snapCount=5")
 	}
 	f.Add([]byte("clientPort=1\n"), "\"-Xa\nb\"") // a quoted line break
+	f.Add([]byte("admin.allowedHosts=a.b,[::1]\nadmin.operators=x509:CN=a,O=b,ip:::1\n#a.b=c\n"), "")
 	for _, r := range allRows() {
 		f.Add([]byte(r.key+"="+r.def+"\n"), "-D"+r.key+"=1")
 	}

@@ -3,8 +3,14 @@
 package config
 
 import (
+	"net/netip"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
+
+	"paddock/internal/acl"
+	"paddock/internal/quorum"
 )
 
 // AdminServer holds the settings of the HTTP admin server. Config.QuorumTLS has its certificates.
@@ -20,6 +26,9 @@ type AdminServer struct {
 	Interval                 time.Duration // between two restores
 	Snapshot, Restore, Pprof bool
 	ForwardedFor             bool
+
+	Operators    []acl.ID // nil if the key is not set
+	AllowedHosts []string // also for the exporter
 }
 
 // uses reports whether the admin server needs a key that is otherwise for ensembles.
@@ -34,6 +43,44 @@ func (c *Config) AdminSnapshotInterval() time.Duration {
 		return c.Admin.Interval
 	}
 	return c.Admin.Interval / 1000
+}
+
+const operatorsKey = "admin.operators"
+
+// resolveOperators reads admin.operators. What an entry may be depends on other keys.
+func (l *loader) resolveOperators() {
+	c := l.cfg
+	text, given := l.given(operatorsKey)
+	if !given {
+		return
+	}
+	opt := acl.Options{DigestEnabled: c.Digest.Enabled, DigestAlg: c.Digest.Alg}
+	if c.X509.FromSAN() {
+		opt.X509SAN = new(acl.SANRule)
+	}
+	authority, err := acl.New(opt)
+	if err == nil {
+		c.Admin.Operators, err = authority.ParseEntries(text)
+	}
+	if err != nil {
+		l.refuseGiven(operatorsKey, err.Error())
+	}
+	asks := c.Admin.NeedClientAuth && (c.Admin.ForceHTTPS || c.Admin.PortUnification)
+	if c.Admin.Enabled && !asks && slices.ContainsFunc(c.Admin.Operators, func(id acl.ID) bool { return id.Scheme == acl.X509 }) {
+		l.warn("%s: %s names a certificate, but the admin server asks for none: set admin.forceHttps and admin.needClientAuth",
+			c.Given[operatorsKey].Origin, operatorsKey)
+	}
+}
+
+var hostName = regexp.MustCompile(`^[\w-]+(\.[\w-]+)*\.?$`)
+
+func checkHosts(s string) string {
+	for _, host := range quorum.SplitList(s) {
+		if _, err := netip.ParseAddr(strings.Trim(host, "[]")); err != nil && !hostName.MatchString(host) {
+			return "must list host names or addresses, without a scheme, a port or a wildcard"
+		}
+	}
+	return ""
 }
 
 func adminTable() []section {
@@ -57,6 +104,11 @@ func adminTable() []section {
 			doc: "Accept only HTTPS. It wins over `admin.portUnification`."},
 		{key: "admin.needClientAuth", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.NeedClientAuth },
 			doc: "HTTPS needs a client certificate."},
+		{key: operatorsKey, secret: true,
+			doc: "Who may [do everything](admin-server.md#operators) besides the super user, such as `digest:backup:HASH,x509:CN=backup,ip:10.0.0.5`. " +
+				"Empty is nobody. If it is not set, the root's ACL names them. Only paddock has this key."},
+		{key: "admin.allowedHosts", kind: list, check: checkHosts, bind: func(c *Config) any { return &c.Admin.AllowedHosts },
+			doc: "Further names that [`Host` and `Origin`](admin-server.md#browsers) may have, also at the exporter. Only paddock has this key."},
 		{key: "admin.rateLimiterIntervalInMS", kind: span, unit: ms, def: "300000",
 			bind: func(c *Config) any { return &c.Admin.Interval },
 			doc:  "Least time between two restores, and between two snapshots. If it is not set, snapshots need only 300 ms."},
@@ -65,9 +117,9 @@ func adminTable() []section {
 		{key: "admin.restore.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Restore },
 			doc: "Allow the command `restore`."},
 		{key: "admin.pprof.enabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.Pprof },
-			doc: "Serve Go's profiles below `/debug/pprof/`, without authentication. Only paddock has this key."},
+			doc: "Serve Go's profiles below `/debug/pprof/` to those whom the client port would serve. Only paddock has this key."},
 		{key: "IPAuthenticationProvider.usexforwardedfor", kind: boolean, def: "false",
 			bind: func(c *Config) any { return &c.Admin.ForwardedFor },
-			doc:  "The `ip` scheme takes the first address of `X-Forwarded-For`. Use it only behind a proxy that replaces this header."},
+			doc:  "The `ip` scheme takes the last address of `X-Forwarded-For`. Use it only if all requests pass a proxy that adds one."},
 	}}}
 }

@@ -179,8 +179,9 @@ func read(t testing.TB, name string) string {
 }
 
 // writeConfig writes dir/zoo.cfg for the data in dir. Spaces separate the further lines.
+// It sets admin.operators, because the recorded trees have closed znodes below an open root.
 func writeConfig(t *testing.T, dir, lines string) string {
 	file := filepath.Join(dir, "zoo.cfg")
-	write(t, file, "dataDir="+filepath.ToSlash(dir)+strings.ReplaceAll(" clientPort=2181 initLimit=5 syncLimit=2 "+lines, " ", "\n"))
+	write(t, file, "dataDir="+filepath.ToSlash(dir)+strings.ReplaceAll(" clientPort=2181 initLimit=5 syncLimit=2 "+lines+" admin.operators=", " ", "\n"))
 	return file
 }

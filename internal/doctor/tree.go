@@ -47,6 +47,7 @@ func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 			advise(s.repairAdvice())
 	}
 	e.checkZnodes(s, v)
+	e.checkOperators(s, v)
 	return rec.LastZxid, nil
 }
 

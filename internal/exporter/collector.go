@@ -14,8 +14,8 @@ import (
 type collector struct {
 	runtime bool
 
-	mu     sync.Mutex
-	source *admin.Admin // nil after close
+	mu     sync.Mutex // one scrape reads at a time
+	source *admin.Admin
 }
 
 // Describe sends nothing, because the metrics change with the server's role.
@@ -37,20 +37,10 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 func (c *collector) read() []admin.Metric {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch {
-	case c.source == nil:
-		return nil
-	case c.runtime:
+	if c.runtime {
 		return append(c.source.Metrics(), c.source.RuntimeMetrics()...)
 	}
 	return c.source.Metrics()
-}
-
-// close waits for a running scrape. The server may then unmap its tree.
-func (c *collector) close() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.source = nil
 }
 
 func ifLabelled(m *admin.Metric, s string) []string {

@@ -13,46 +13,43 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
-	"golang.org/x/net/netutil"
 
 	"paddock/internal/admin"
 	"paddock/internal/certs"
 	"paddock/internal/config"
+	"paddock/internal/httpport"
 )
 
-// The plain port is open to all, so it must not take the clients' descriptors or memory.
+// The plain port is open to all, so it must not take the clients' memory.
 const (
-	maxConnections = 128
-	maxScrapes     = 8
-	timeout        = 30 * time.Second
+	maxScrapes = 8
+	timeout    = 30 * time.Second
 )
 
 // Exporter has the open ports. Use Start.
 type Exporter struct {
 	Addr, SecureAddr net.Addr // nil if that port is not open
 
-	log       *slog.Logger
 	collector collector
-	server    http.Server
+	options   httpport.Options
+	ports     []*httpport.Port
 	certs     *certs.Source
-	serving   sync.WaitGroup
 }
 
 // Start opens the ports that cfg asks for, if any. It logs a port that it cannot open and
 // goes on, since the clients matter more. Close the Exporter before the server.
 func Start(cfg *config.Config, source *admin.Admin, log *slog.Logger) *Exporter {
-	e := &Exporter{log: log, collector: collector{source: source, runtime: cfg.Metrics.Runtime}}
+	e := &Exporter{collector: collector{source: source, runtime: cfg.Metrics.Runtime}}
 	if !cfg.Metrics.Prometheus() {
 		return e
 	}
-	e.server = http.Server{Handler: e.handler(), ReadTimeout: timeout, WriteTimeout: timeout, MaxHeaderBytes: 64 << 10,
-		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
+	e.options = httpport.Options{Handler: e.handler(), Logger: log, Timeout: timeout, MaxHeaderBytes: 64 << 10,
+		AllowedHosts: cfg.Admin.AllowedHosts}
 	plain, secure := cfg.MetricsAddrs()
 	var plainErr, secureErr error
 	if plain != "" {
@@ -70,21 +67,17 @@ func Start(cfg *config.Config, source *admin.Admin, log *slog.Logger) *Exporter 
 }
 
 func (e *Exporter) serve(addr string, secure *tls.Config) (net.Addr, error) {
-	l, err := net.Listen("tcp", addr)
+	opt, scheme := e.options, "http"
+	if opt.Addr = addr; secure != nil {
+		opt.Secure, scheme = func(l net.Listener) net.Listener { return tls.NewListener(l, secure) }, "https"
+	}
+	p, err := httpport.Open(opt)
 	if err != nil {
 		return nil, err
 	}
-	l, scheme := netutil.LimitListener(l, maxConnections), "http"
-	if secure != nil {
-		l, scheme = tls.NewListener(l, secure), "https"
-	}
-	e.log.Info("exporting metrics", "url", scheme+"://"+l.Addr().String()+"/metrics")
-	e.serving.Go(func() {
-		if err := e.server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-			e.log.Warn("a port for Prometheus stays closed", "err", err)
-		}
-	})
-	return l.Addr(), nil
+	e.ports = append(e.ports, p)
+	opt.Logger.Info("exporting metrics", "url", scheme+"://"+p.Addr().String()+"/metrics")
+	return p.Addr(), nil
 }
 
 func (e *Exporter) handler() http.Handler {
@@ -118,11 +111,11 @@ func bySampleName(next http.Handler) http.Handler {
 	})
 }
 
-// Close closes the ports and their connections.
+// Close closes the ports and waits for the running scrapes. The server may then unmap its tree.
 func (e *Exporter) Close() {
-	e.server.Close()
-	e.serving.Wait()
-	e.collector.close()
+	for _, p := range e.ports {
+		p.Close()
+	}
 	if e.certs != nil {
 		e.certs.Close()
 	}

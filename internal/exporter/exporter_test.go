@@ -15,6 +15,7 @@ import (
 
 	"paddock/internal/certs/certtest"
 	"paddock/internal/config"
+	"paddock/internal/httpport"
 	"paddock/internal/security"
 	"paddock/internal/server"
 	"paddock/internal/servertest"
@@ -132,6 +133,22 @@ func TestHTTPS(t *testing.T) {
 				t.Errorf("%v: %.100s", err, body)
 			}
 		})
+	}
+}
+
+func TestFullPortAndForeignHost(t *testing.T) {
+	e := export(t, servertest.Start(t, options(keys{"admin.allowedHosts": "metrics.example"})))
+	for range httpport.MaxConnections {
+		defer must(net.Dial("tcp", e.Addr.String())).Close()
+	}
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: timeout / 2} // before the silent ones time out
+	for host, want := range map[string]int{"localhost": 200, "metrics.example": 200, "pages.example": 403} {
+		q := must(http.NewRequest("GET", "http://"+e.Addr.String()+"/metrics", nil))
+		q.Host = host
+		r := must(client.Do(q))
+		if r.Body.Close(); r.StatusCode != want {
+			t.Errorf("%s: status %d, want %d", host, r.StatusCode, want)
+		}
 	}
 }
 

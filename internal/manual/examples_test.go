@@ -73,8 +73,8 @@ func (s *shell) follow(page string) error {
 			must(s.t, os.WriteFile(name, []byte(s.withFreePorts(st.text)+"\n"), 0o644))
 			continue
 		}
-		if _, err := exec.LookPath(st.needs); st.needs != "" && err != nil {
-			s.t.Logf("line %d is not run: %v", st.line, err)
+		if slices.ContainsFunc(strings.Fields(st.needs), func(name string) bool { _, err := exec.LookPath(name); return err != nil }) {
+			s.t.Logf("line %d is not run: it needs %s", st.line, st.needs)
 			continue
 		}
 		want := s.withFreePorts(st.output)

@@ -32,7 +32,7 @@ type step struct {
 	text   string // the command, or the content of the file
 	file   string
 	output string
-	needs  string // a program that not every machine has
+	needs  string // programs that not every machine has
 }
 
 var (

@@ -16,15 +16,19 @@ import (
 	"paddock/proto"
 )
 
-// Backup writes an exact snapshot, which needs no log, and opens its file.
-func (k *Keeper) Backup() (vfs.File, proto.Zxid, error) {
+// Backup writes an exact snapshot, which needs no log, and opens its file. It also returns the ACLs in it.
+func (k *Keeper) Backup() (_ vfs.File, _ proto.Zxid, acls []tree.SnapshotACL, _ error) {
 	defer k.Hold()()
-	path, zxid, err := k.take(k.tree.ExactSnapshot, k.coveredSoon)
+	path, zxid, err := k.take(func() *tree.Snapshot {
+		snap := k.tree.ExactSnapshot()
+		acls = snap.ACLs()
+		return snap
+	}, k.coveredSoon)
 	if err != nil {
-		return nil, 0, err
+		return nil, 0, nil, err
 	}
 	f, err := k.store.OpenSnapshot(path)
-	return f, zxid, err
+	return f, zxid, acls, err
 }
 
 // coveredSoon is like covered, but its wait ends: an observer may keep no log.

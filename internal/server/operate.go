@@ -4,13 +4,18 @@ package server
 
 import (
 	"context"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net"
+	"strings"
 
+	"paddock/internal/access"
 	"paddock/internal/acl"
 	"paddock/internal/ensemble"
 	"paddock/internal/pipeline"
+	"paddock/internal/tree"
 	"paddock/internal/vfs"
 	"paddock/proto"
 )
@@ -20,25 +25,23 @@ import (
 // Authority returns what authenticates the server's clients.
 func (s *Server) Authority() *acl.Authority { return s.authority }
 
-// IsOperator reports whether ids have every permission on the root.
-func (s *Server) IsOperator(ids []acl.ID) bool {
-	v := s.tree.View(0)
-	defer v.Close()
-	if v.Nodes() == 0 { // a leader's tree has failed to load
-		return false
-	}
-	list := v.ACL(v.Find("/"))
-	// Allowed accepts any one bit of a mask (CVE-2025-58457).
-	for perm := int32(1); perm <= proto.PermAll; perm <<= 1 {
-		if !s.authority.Allowed(list, perm, ids) {
-			return false
-		}
-	}
-	return true
+// Access returns the rule for requests that do not come through a client port.
+func (s *Server) Access() access.Rule {
+	return access.Rule{Authority: s.authority, Tree: s.tree, Operators: s.cfg.Admin.Operators}
 }
 
-// Backup writes a snapshot that shows exactly one zxid, and opens it.
-func (s *Server) Backup() (vfs.File, proto.Zxid, error) { return s.keeper.Backup() }
+// AsClient reports whether a client port would accept a connection from peer, and returns the
+// identities that its certificate would get there. chain is empty, or peer has proved that it holds the key.
+func (s *Server) AsClient(ctx context.Context, chain []*x509.Certificate, peer net.Addr) (ids []acl.ID, connects bool) {
+	if s.ports.certs != nil && s.ports.certs.AcceptsClient(ctx, chain, peer) {
+		return s.authority.WithCertificate(chain[0], nil), true
+	}
+	optional := strings.EqualFold(s.cfg.TLS.ClientAuth, "want") || strings.EqualFold(s.cfg.TLS.ClientAuth, "none")
+	return nil, s.ports.plain.ln != nil || s.ports.secure.ln != nil && optional
+}
+
+// Backup writes a snapshot that shows exactly one zxid, and opens it. It also returns the ACLs in it.
+func (s *Server) Backup() (vfs.File, proto.Zxid, []tree.SnapshotACL, error) { return s.keeper.Backup() }
 
 // MayRestore returns an error that wraps ensemble.ErrNotLeader if a restore must go elsewhere.
 func (s *Server) MayRestore() error {
@@ -53,8 +56,9 @@ func (s *Server) MayRestore() error {
 }
 
 // Restore replaces the data of the server, or of the ensemble that it leads, by the snapshot in r.
-// It returns the snapshot's zxid. Calls must not overlap.
-func (s *Server) Restore(ctx context.Context, r io.Reader) (proto.Zxid, error) {
+// It returns the snapshot's zxid. An error of confirm, which runs when r is read, cancels the restore.
+// Calls must not overlap.
+func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func() error) (proto.Zxid, error) {
 	if err := s.MayRestore(); err != nil {
 		return 0, err
 	}
@@ -63,6 +67,9 @@ func (s *Server) Restore(ctx context.Context, r io.Reader) (proto.Zxid, error) {
 		return 0, err
 	}
 	defer b.Tree.Close()
+	if err := confirm(); err != nil {
+		return 0, err
+	}
 	if s.driver != nil {
 		return b.Zxid, s.driver.Restore(ctx, b)
 	}

@@ -5,8 +5,10 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"log/slog"
+	"net"
 	"time"
 
 	"paddock/internal/config"
@@ -33,6 +35,7 @@ type Security interface {
 type Certs interface {
 	Server() *tls.Config
 	Client(host string) *tls.Config
+	AcceptsClient(ctx context.Context, sent []*x509.Certificate, peer net.Addr) bool
 	NotAfter() time.Time
 	Close()
 }
