@@ -85,7 +85,7 @@ func (a *Authority) checkNamed(scheme, id string) error {
 			return errors.New("must be x509:SUBJECT, such as x509:CN=backup,O=Shop, without permissions")
 		}
 	default:
-		return errors.New("must begin with digest:, ip: or x509:")
+		return errors.New("must begin with the scheme digest, ip or x509")
 	}
 	return nil
 }
