@@ -42,7 +42,7 @@ internal/quorum:
 internal/lineage: proto
 internal/zab: jute proto internal/lineage internal/quorum
 internal/tlsconf:
-internal/certs: internal/secret internal/tlsconf; github.com/pavlo-v-chernykh/keystore-go/v4 github.com/youmark/pkcs8 golang.org/x/crypto software.sslmate.com/src/go-pkcs12
+internal/certs: internal/secret internal/tlsconf; github.com/pavlo-v-chernykh/keystore-go/v4 golang.org/x/crypto
 internal/acl: auth internal/secret jute proto
 internal/config: internal/acl auth internal/logs internal/tlsconf internal/vfs internal/quorum
 internal/shellenv: internal/config; mvdan.cc/sh/v3
@@ -60,9 +60,9 @@ internal/reply: jute proto
 internal/query: internal/meter jute proto internal/acl internal/prepare internal/reply internal/tree internal/watch
 internal/pipeline: internal/usage internal/audit internal/meter jute proto internal/acl internal/prepare internal/query internal/reply internal/sasl internal/session internal/tree internal/watch internal/secret
 internal/replica: internal/lineage proto internal/memlimit internal/vfs internal/procs internal/storage internal/tree internal/pipeline
-internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret
+internal/peernet: jute proto internal/quorum internal/zab internal/sock internal/sasl internal/secret internal/tlsconf
 internal/ensemble: internal/meter jute proto internal/quorum internal/zab internal/tree internal/storage internal/pipeline internal/replica internal/peernet
-internal/conn: internal/acl internal/pipeline internal/rounds internal/sock
+internal/conn: internal/acl internal/pipeline internal/rounds internal/sock internal/tlsconf
 internal/admin: internal/storage internal/zab internal/lineage internal/usage internal/meter internal/tree proto internal/watch internal/quorum internal/config internal/memlimit internal/session internal/pipeline internal/ensemble
 internal/server: internal/access internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/tlsconf
 internal/security: internal/certs internal/config internal/jaas internal/kerberos internal/peernet internal/quorum internal/sasl internal/server internal/tlsconf
@@ -194,7 +194,8 @@ var mayStart = map[string]string{
 	"internal/control Instance.Start": "an end of the context ends the wait for the server",
 	"internal/httpport Open":          "a port of the admin server or of the exporter",
 
-	"internal/certs Load": "reloads the stores; warns of their end",
+	"internal/certs Load":              "reloads the stores; warns of their end",
+	"internal/certs Source.shakeHands": "the accepting end of a handshake in memory",
 
 	"cmd/paddock panicOnFatalSignals": "SIGABRT and its like",
 

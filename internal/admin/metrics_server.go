@@ -75,8 +75,8 @@ func oneIf(b bool) int64 {
 
 func (a *Admin) tlsMetrics() []Metric {
 	t := a.tls()
-	left := func(name string, end time.Time, peers string) Metric {
-		return gauge(name, end.Unix()-time.Now().Unix(), "with TLS only: seconds until the certificate for "+peers+" expires").
+	left := func(name string, end time.Time, what string) Metric {
+		return gauge(name, end.Unix()-time.Now().Unix(), "with TLS only: seconds until "+what+" expires").
 			alertIf("it is below 2,592,000 (30 days)").onlyIf(!end.IsZero())
 	}
 	return []Metric{
@@ -87,8 +87,10 @@ func (a *Admin) tlsMetrics() []Metric {
 		gauge("non_mtls_local_conn_count", t.PlainLocal, "connections so far without TLS from loopback"),
 		gauge("non_mtls_remote_conn_count", t.PlainRemote, "connections so far without TLS from elsewhere").
 			alertIf("it grows after a move to TLS"),
-		left("paddock_client_certificate_seconds_left", t.ClientNotAfter, "clients"),
-		left("paddock_quorum_certificate_seconds_left", t.QuorumNotAfter, "other servers"),
+		left("paddock_client_certificate_seconds_left", t.ClientNotAfter, "the certificate for clients"),
+		left("paddock_quorum_certificate_seconds_left", t.QuorumNotAfter, "the certificate for other servers"),
+		left("paddock_client_authority_seconds_left", t.ClientTrustNotAfter, "the first authority or pinned certificate of clients"),
+		left("paddock_quorum_authority_seconds_left", t.QuorumTrustNotAfter, "the first authority or pinned certificate of other servers"),
 	}
 }
 

@@ -15,6 +15,8 @@ type TLS struct {
 
 	// When the server's certificates end; zero if it has none.
 	ClientNotAfter, QuorumNotAfter time.Time
+	// When the first authority or pinned certificate of its peers ends; zero if none is in use.
+	ClientTrustNotAfter, QuorumTrustNotAfter time.Time
 }
 
 func (a *Admin) tls() TLS {

@@ -15,11 +15,6 @@ func (s *Source) AcceptsClient(ctx context.Context, sent []*x509.Certificate, pe
 	if len(sent) == 0 || s.template.ClientAuth == tls.NoClientCert {
 		return false
 	}
-	options := x509.VerifyOptions{Roots: s.stores.Load().roots, Intermediates: x509.NewCertPool(),
-		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
-	for _, cert := range sent[1:] {
-		options.Intermediates.AddCert(cert)
-	}
-	chains, err := sent[0].Verify(options)
-	return err == nil && s.verifyClient(ctx, tls.ConnectionState{PeerCertificates: sent, VerifiedChains: chains}, peer) == nil
+	host, _, _ := net.SplitHostPort(peer.String())
+	return s.verifyPeer(ctx, sent, asClient, host) == nil
 }

@@ -68,6 +68,8 @@ type logged struct {
 	lines testlog.Buffer
 }
 
+func (l *logged) logger() *slog.Logger { return slog.New(slog.NewTextHandler(&l.lines, nil)) }
+
 func (l *logged) wantLines(t *testing.T, n int, part string) {
 	t.Helper()
 	if got := strings.Count(l.lines.String(), part); got != n {
@@ -78,7 +80,7 @@ func (l *logged) wantLines(t *testing.T, n int, part string) {
 func open(t *testing.T, settings tlsconf.Settings) *logged {
 	t.Helper()
 	l := &logged{}
-	source, err := Load(settings, slog.New(slog.NewTextHandler(&l.lines, nil)))
+	source, err := Load(settings, l.logger())
 	wantError(t, err, "")
 	t.Cleanup(source.Close)
 	l.Source, source.resolver = source, zone{}

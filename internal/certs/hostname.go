@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// resolver is the part of net.Resolver that the checks of names use.
-type resolver interface {
+// Resolver is the part of net.Resolver that the checks of names use.
+type Resolver interface {
 	LookupHost(ctx context.Context, host string) ([]string, error)
 	LookupAddr(ctx context.Context, addr string) ([]string, error)
 }

@@ -3,9 +3,11 @@
 package certs
 
 import (
+	"crypto"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/asn1"
 	"encoding/pem"
 	"os"
 	"testing"
@@ -83,7 +85,7 @@ func TestReloadFollowsTheFiles(t *testing.T) {
 		other := certtest.NewCA(t)
 		write(t, settings.TrustStore.Location, text(other.TrustStore(certtest.PEM)))
 		uses(s, "early")
-		if !s.stores.Load().roots.Equal(other.Pool()) {
+		if !s.stores.Load().trust.names.Equal(other.Pool()) {
 			t.Error("the trust store was not reloaded")
 		}
 	})
@@ -119,4 +121,29 @@ func TestNotAfterCountsTheIssuers(t *testing.T) {
 	if got := open(t, withRoot).NotAfter(); !got.Equal(own.Leaf.NotAfter) {
 		t.Errorf("with a renewed root: %s", got)
 	}
+}
+
+func TestTwoFilesAreReloadedAsAPair(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ca := certtest.NewCA(t)
+		settings, own := settingsOf(ca, ca.Cert), ca.Issue("second")
+		settings.KeyStore, settings.Reload = pairOf(t, ca.Issue("first")), true
+		s, next := open(t, settings), pairOf(t, own)
+		uses := func(want string) {
+			t.Helper()
+			advance(5 * pollInterval)
+			if k := s.stores.Load().own[0]; k.Leaf.Subject.CommonName != want || !certifies(k.Leaf, k.PrivateKey.(crypto.Signer)) {
+				t.Fatalf("uses %s, want %s with its key", k.Leaf.Subject, want)
+			}
+		}
+		write(t, settings.KeyStore.CertificatePath, text(next.CertificatePath))
+		uses("first")
+		s.wantLines(t, 1, "no certificate for this private key")
+		write(t, settings.KeyStore.Location, text(next.Location))
+		uses("second")
+
+		own.Leaf.RawSubject = dn("CN=same key", asn1.TagUTF8String)
+		write(t, settings.KeyStore.CertificatePath, certPEM(must(x509.CreateCertificate(rand.Reader, own.Leaf, ca.Leaf, own.Key.Public(), ca.Key))))
+		uses("same key")
+	})
 }

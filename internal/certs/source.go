@@ -5,7 +5,9 @@
 //
 // Load reports each mistake in a store with the file and the reason. A handshake
 // uses the stores as they were last loaded without a mistake, and a reload does
-// not touch open connections. No error and no log line contains a password.
+// not touch open connections. Peers are verified by the rules of Java
+// (docs/certificates.md#what-a-chain-must-satisfy). No error and no log line
+// contains a password.
 package certs
 
 import (
@@ -31,9 +33,11 @@ type Source struct {
 	settings   tlsconf.Settings
 	log        *slog.Logger
 	template   *tls.Config
-	resolver   resolver
+	resolver   Resolver
 	revocation revocation
 	stores     atomic.Pointer[stores]
+	used       inUse
+	warned     sync.Map // the certificates of whose end the log has warned today
 
 	stop    context.CancelFunc
 	watcher sync.WaitGroup
@@ -41,6 +45,21 @@ type Source struct {
 
 // Load checks the settings and reads the stores. The caller must close the Source. A nil log discards the warnings.
 func Load(settings tlsconf.Settings, log *slog.Logger) (*Source, error) {
+	s, err := newSource(settings, log)
+	if err != nil {
+		return nil, err
+	}
+	w := &watcher{Source: s}
+	if err := w.start(); err != nil {
+		return nil, err
+	}
+	var ctx context.Context
+	ctx, s.stop = context.WithCancel(context.Background())
+	s.watcher.Go(func() { w.run(ctx) })
+	return s, nil
+}
+
+func newSource(settings tlsconf.Settings, log *slog.Logger) (*Source, error) {
 	log = cmp.Or(log, slog.New(slog.DiscardHandler))
 	template, err := settings.Template(log)
 	if err != nil {
@@ -51,16 +70,6 @@ func Load(settings tlsconf.Settings, log *slog.Logger) (*Source, error) {
 	}
 	s := &Source{settings: settings, log: log, template: template, resolver: net.DefaultResolver}
 	s.revocation.crl, s.revocation.ocsp = settings.CRL, settings.OCSP
-	w := &watcher{Source: s}
-	if settings.Reload {
-		w.loaded = fingerprintOf(&settings)
-	}
-	if err := s.load(); err != nil {
-		return nil, err
-	}
-	var ctx context.Context
-	ctx, s.stop = context.WithCancel(context.Background())
-	s.watcher.Go(func() { w.run(ctx) })
 	return s, nil
 }
 
@@ -70,88 +79,67 @@ func (s *Source) Close() {
 	s.watcher.Wait()
 }
 
-// NotAfter returns the time at which the key store's certificate or one of its issuers expires.
-// It returns the zero time if there is no key store.
-func (s *Source) NotAfter() time.Time {
-	if first := s.stores.Load().first; first != nil {
-		return first.NotAfter
-	}
-	return time.Time{}
-}
-
 // Server returns a configuration for accepted connections. It follows reloads. Use one for all connections
 // of a port, so that clients can resume their sessions. The caller may set further fields before the first use.
+//
+// After a handshake, PeerCertificates is empty or verified. VerifiedChains is always empty.
 func (s *Source) Server() *tls.Config {
 	shared := s.template.Clone()
 	shared.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		st, c := s.stores.Load(), shared.Clone()
 		ctx, peer := hello.Context(), hello.Conn.RemoteAddr()
-		c.Certificates, c.ClientCAs = st.own, st.roots
-		// Unlike VerifyPeerCertificate, this also runs for a resumed session.
+		c.Certificates, c.ClientCAs = st.serverCertificates(time.Now()), st.trust.names
+		// VerifyConnection replaces the verification of crypto/tls. Unlike VerifyPeerCertificate, it also runs for a resumed session.
+		switch c.ClientAuth {
+		case tls.RequireAndVerifyClientCert:
+			c.ClientAuth = tls.RequireAnyClientCert
+		case tls.VerifyClientCertIfGiven:
+			c.ClientAuth = tls.RequestClientCert
+		}
 		c.VerifyConnection = func(cs tls.ConnectionState) error {
-			if err := s.verifyClient(ctx, cs, peer); err != nil {
-				return &tls.CertificateVerificationError{UnverifiedCertificates: cs.PeerCertificates, Err: err}
+			if len(cs.PeerCertificates) == 0 && c.ClientAuth != tls.RequireAnyClientCert {
+				return nil
 			}
-			return nil
+			host, _, _ := net.SplitHostPort(peer.String()) // no certificate is valid for ""
+			return s.verifyPeer(ctx, cs.PeerCertificates, asClient, host)
 		}
 		return c, nil
 	}
 	return shared
 }
 
-// verifyClient runs after crypto/tls has applied ClientAuth and verified the chain.
-func (s *Source) verifyClient(ctx context.Context, cs tls.ConnectionState, peer net.Addr) error {
-	if len(cs.PeerCertificates) == 0 {
-		return nil
-	}
-	if s.settings.HostnameVerification && s.settings.ClientHostnameVerification {
-		host, _, _ := net.SplitHostPort(peer.String()) // no certificate is valid for ""
-		if err := s.verifyHost(ctx, cs.PeerCertificates[0], host); err != nil {
-			return fmt.Errorf("%w (%s)", err, s.settings.Key("clientHostnameVerification"))
-		}
-	}
-	return s.revocation.check(ctx, cs.VerifiedChains)
-}
-
 // Client returns a configuration for connections to host, a name or an IP address without a port. It follows reloads.
 func (s *Source) Client(host string) *tls.Config {
 	c := s.template.Clone()
 	c.ServerName = host
-	c.GetClientCertificate = s.clientCertificate
-	// The verification of crypto/tls has fixed roots and its own rules for names, so verifyServer replaces it.
-	c.InsecureSkipVerify = true
+	c.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		return s.stores.Load().clientCertificate(request, time.Now()), nil
+	}
+	c.InsecureSkipVerify = true // VerifyConnection replaces the verification of crypto/tls
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
-		if err := s.verifyServer(context.Background(), cs.PeerCertificates, host); err != nil {
-			return &tls.CertificateVerificationError{UnverifiedCertificates: cs.PeerCertificates, Err: err}
-		}
-		return nil
+		return s.verifyPeer(context.Background(), cs.PeerCertificates, serving(cs.CipherSuite), host)
 	}
 	return c
 }
 
-// clientCertificate returns a certificate that the server accepts, or an empty one, with which the server may go on.
-func (s *Source) clientCertificate(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-	for _, own := range s.stores.Load().own {
-		if request.SupportsCertificate(&own) == nil {
-			return &own, nil
+// verifyPeer is the one check of every port and every client.
+func (s *Source) verifyPeer(ctx context.Context, sent []*x509.Certificate, p purpose, host string) error {
+	checkHost, key := s.settings.HostnameVerification, "hostnameVerification"
+	if p.role == asClient.role {
+		checkHost, key = checkHost && s.settings.ClientHostnameVerification, "clientHostnameVerification"
+	}
+	chains, err := s.stores.Load().trust.verify(sent, p, time.Now())
+	if err == nil && checkHost {
+		if err = s.verifyHost(ctx, sent[0], host); err != nil {
+			err = fmt.Errorf("%w (%s)", err, s.settings.Key(key))
 		}
 	}
-	return &tls.Certificate{}, nil
-}
-
-func (s *Source) verifyServer(ctx context.Context, sent []*x509.Certificate, host string) error {
-	options := x509.VerifyOptions{Roots: s.stores.Load().roots, Intermediates: x509.NewCertPool()}
-	for _, cert := range sent[1:] {
-		options.Intermediates.AddCert(cert)
+	if err == nil {
+		err = s.revocation.check(ctx, chains)
 	}
-	chains, err := sent[0].Verify(options)
 	if err != nil {
-		return err
+		return &tls.CertificateVerificationError{UnverifiedCertificates: sent, Err: err}
 	}
-	if s.settings.HostnameVerification {
-		if err := s.verifyHost(ctx, sent[0], host); err != nil {
-			return fmt.Errorf("%w (%s)", err, s.settings.Key("hostnameVerification"))
-		}
-	}
-	return s.revocation.check(ctx, chains)
+	s.noteUse(chains)
+	return nil
 }

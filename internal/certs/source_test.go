@@ -35,8 +35,8 @@ func TestClientAuth(t *testing.T) {
 			settings := settingsOf(ca, good)
 			settings.ClientAuth = tc.auth
 			p := handshake(t, open(t, settings).Server(), ca.Client(tc.own), tc.want)
-			if got := len(p.server.ConnectionState().VerifiedChains) > 0; got != tc.verified {
-				t.Errorf("verified: %v", got)
+			if cs := p.server.ConnectionState(); tc.verified != (cs.HandshakeComplete && len(cs.PeerCertificates) > 0) {
+				t.Errorf("verified: %v", !tc.verified)
 			}
 		})
 	}

@@ -3,18 +3,16 @@
 package certs
 
 import (
-	"bytes"
-	"crypto"
-	"crypto/tls"
-	"crypto/x509"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"paddock/internal/tlsconf"
 )
@@ -24,134 +22,79 @@ const maxFile = 32 << 20
 
 // stores is the immutable result of one load of both stores.
 type stores struct {
-	own   []tls.Certificate
-	roots *x509.CertPool      // nil is the system's
-	all   []*x509.Certificate // of both stores
-	first *x509.Certificate   // of those that own depends on, the first to expire; nil without a key store
+	own     []ownKey
+	trust   *trust
+	skipped []error // the odd entries; each names its file
 }
 
 func loadStores(s *tlsconf.Settings, now time.Time) (*stores, error) {
-	st := &stores{}
-	if s.Role != tlsconf.Client || s.TrustStore.Location != "" {
-		st.roots = x509.NewCertPool()
-	}
-	if s.KeyStore.Location != "" {
-		if err := st.loadKeys(s.KeyStore, now); err != nil {
-			return nil, fmt.Errorf("%s %s: %w", s.Key("keyStore"), s.KeyStore.Location, err)
-		}
+	st := &stores{trust: &trust{}}
+	if s.Role != tlsconf.Client {
+		st.trust = newTrust(nil, nil)
 	}
 	if s.TrustStore.Location != "" {
-		if err := st.loadTrust(s.TrustStore, now); err != nil {
-			return nil, fmt.Errorf("%s %s: %w", s.Key("trustStore"), s.TrustStore.Location, err)
+		c, err := readTrust(s.TrustStore)
+		if err := st.note(s.Describe("trustStore", s.TrustStore), c, err); err != nil {
+			return nil, err
+		}
+		st.trust = newTrust(c.certs, c.odd)
+	}
+	if s.KeyStore.Location != "" {
+		c, err := readKeys(s.KeyStore)
+		if err == nil {
+			err = st.addKeys(&c, now)
+		}
+		if err := st.note(s.Describe("keyStore", s.KeyStore), c, err); err != nil {
+			return nil, err
 		}
 	}
-	st.findFirst()
 	return st, nil
 }
 
-// loadKeys takes the keys that have a valid certificate. A store may keep an expired entry beside its successor.
-func (st *stores) loadKeys(store tlsconf.Store, now time.Time) error {
-	c, err := readStore(store, true)
+// note puts the name of a store before its error and its odd entries.
+func (st *stores) note(store string, c contents, err error) error {
 	if err != nil {
-		return err
+		return fmt.Errorf("%s: %w", store, err)
 	}
-	st.all = append(st.all, c.certs...)
-	err = errors.New("the file has no private key")
-	for _, key := range c.keys {
-		err = st.addKey(key, c.certs, now)
-	}
-	if len(st.own) == 0 {
-		return err
+	for _, e := range c.odd {
+		st.skipped = append(st.skipped, fmt.Errorf("%s: %w", store, e.err))
 	}
 	return nil
 }
 
-func (st *stores) addKey(key crypto.PrivateKey, certs []*x509.Certificate, now time.Time) error {
-	leaves := certsOf(key, certs)
-	if len(leaves) == 0 {
-		return errors.New("the file has no certificate for its private key")
+// withOdd adds the odd entries to the error of a store, since they may be its cause.
+func (c *contents) withOdd(err error) error {
+	for _, e := range c.odd {
+		err = fmt.Errorf("%w; %w", err, e.err)
 	}
-	i := slices.IndexFunc(leaves, func(cert *x509.Certificate) bool { return checkDates(cert, now) == nil })
-	if i < 0 {
-		return checkDates(leaves[0], now)
-	}
-	own := tls.Certificate{PrivateKey: key, Leaf: leaves[i]}
-	for _, cert := range chainOf(own.Leaf, certs) {
-		own.Certificate = append(own.Certificate, cert.Raw)
-	}
-	st.own = append(st.own, own)
-	return nil
+	return err
 }
 
-// certsOf returns the certificates for key. There are several if a renewal has kept the key.
-func certsOf(key crypto.PrivateKey, certs []*x509.Certificate) []*x509.Certificate {
-	signer, signs := key.(crypto.Signer)
-	return slices.DeleteFunc(slices.Clone(certs), func(cert *x509.Certificate) bool {
-		public, ok := cert.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
-		return !signs || !ok || !public.Equal(signer.Public())
-	})
-}
-
-// findFirst follows each key's certificate up to its root. Of an issuer that was renewed it takes the latest certificate.
-func (st *stores) findFirst() {
-	slices.SortFunc(st.all, func(a, b *x509.Certificate) int { return b.NotAfter.Compare(a.NotAfter) })
-	for _, own := range st.own {
-		for cert, seen := own.Leaf, map[*x509.Certificate]bool{}; !seen[cert]; {
-			seen[cert] = true
-			if st.first == nil || cert.NotAfter.Before(st.first.NotAfter) {
-				st.first = cert
-			}
-			if i := slices.IndexFunc(st.all, func(issuer *x509.Certificate) bool { return issued(issuer, cert) }); i >= 0 {
-				cert = st.all[i]
-			}
-		}
+func readTrust(s tlsconf.Store) (contents, error) {
+	c, err := readStore(s, false)
+	if err == nil && len(c.certs) == 0 {
+		err = c.withOdd(errors.New("the file has no trusted certificate: add one to a PEM file, or with keytool -importcert"))
 	}
+	return c, err
 }
 
-func (st *stores) loadTrust(store tlsconf.Store, now time.Time) error {
-	c, err := readStore(store, false)
+func readKeys(s tlsconf.Store) (contents, error) {
+	c, err := readStore(s, true)
+	if err != nil || s.CertificatePath == "" {
+		return c, err
+	}
+	if len(c.keys)+len(c.odd) == 0 {
+		return c, errors.New("the first file has no private key: location names the key, and certificatePath the certificate")
+	}
+	second, err := readStore(tlsconf.Store{Location: s.CertificatePath, Type: "PEM"}, false)
 	if err != nil {
-		return err
+		return c, fmt.Errorf("the second file, which must be PEM: %w", err)
 	}
-	if len(c.trusted) == 0 {
-		return errors.New("the file has no trusted certificate")
+	c.certs = second.certs
+	for _, e := range second.odd {
+		c.skip("the second file", e.err)
 	}
-	if !slices.ContainsFunc(c.trusted, func(cert *x509.Certificate) bool { return checkDates(cert, now) == nil }) {
-		return checkDates(c.trusted[0], now)
-	}
-	st.all = append(st.all, c.trusted...)
-	for _, cert := range c.trusted {
-		st.roots.AddCert(cert)
-	}
-	return nil
-}
-
-// chainOf returns leaf and then its issuers among certs, each once.
-func chainOf(leaf *x509.Certificate, certs []*x509.Certificate) []*x509.Certificate {
-	chain := []*x509.Certificate{leaf}
-	for i := 0; i < len(chain); i++ {
-		for _, cert := range certs {
-			if issued(cert, chain[i]) && !slices.ContainsFunc(chain, cert.Equal) {
-				chain = append(chain, cert)
-			}
-		}
-	}
-	return chain
-}
-
-func issued(issuer, cert *x509.Certificate) bool {
-	return bytes.Equal(issuer.RawSubject, cert.RawIssuer) &&
-		issuer.CheckSignature(cert.SignatureAlgorithm, cert.RawTBSCertificate, cert.Signature) == nil
-}
-
-func checkDates(cert *x509.Certificate, now time.Time) error {
-	switch {
-	case now.After(cert.NotAfter):
-		return fmt.Errorf("the certificate %q expired at %s", cert.Subject, cert.NotAfter.Format(time.RFC3339))
-	case now.Before(cert.NotBefore):
-		return fmt.Errorf("the certificate %q is not valid before %s", cert.Subject, cert.NotBefore.Format(time.RFC3339))
-	}
-	return nil
+	return c, nil
 }
 
 func readStore(s tlsconf.Store, withKeys bool) (contents, error) {
@@ -168,10 +111,35 @@ func readStore(s tlsconf.Store, withKeys bool) (contents, error) {
 		return contents{}, err
 	}
 	c, err := decode(data, s.Type, password, withKeys)
-	if errors.Is(err, errPassword) && password == "" {
-		err = errors.New("the file needs a password, and none is set")
+	for i, e := range c.odd {
+		c.odd[i].err = explainPassword(e.err, password, s.PasswordPath)
 	}
-	return c, err
+	return c, explainPassword(err, password, s.PasswordPath)
+}
+
+// explainPassword names what an editor or a shell has put around a refused password. It shows no other character.
+func explainPassword(err error, password, file string) error {
+	if !errors.Is(err, errPassword) && !errors.Is(err, errLatin1) {
+		return err
+	}
+	first, _ := utf8.DecodeRuneInString(password)
+	last, _ := utf8.DecodeLastRuneInString(password)
+	var fault string
+	switch {
+	case password == "":
+		return errors.New("the file needs a password, and none is set")
+	case first == '\ufeff' || strings.HasPrefix(password, "\xff\xfe") || strings.HasPrefix(password, "\xfe\xff"):
+		fault = "begins with a byte order mark: save it as UTF-8 without one"
+	case last == '\n' || last == '\r':
+		fault = "ends with an empty line: remove that"
+	case unicode.IsSpace(last):
+		fault = "ends with a blank: remove that"
+	case unicode.IsSpace(first):
+		fault = "begins with a blank or an empty line: remove that"
+	default:
+		return err
+	}
+	return fmt.Errorf("the password in %s is wrong, and %s", cmp.Or(file, "the configuration"), fault)
 }
 
 // readFile leaves it to the caller to name a file that cannot be opened.

@@ -29,6 +29,7 @@ TLS (a store is PEM, PKCS#12 or JKS, and implies -tls):
 	-tls-truststore FILE                trusted certificates (default: the system's)
 	-tls-truststore-password-file FILE  the password of that store
 	-tls-keystore FILE                  the client's key and certificate
+	-tls-cert FILE                      the certificate, if that file has only the key
 	-tls-keystore-password-file FILE    the password of that store
 
 SASL:

@@ -25,6 +25,7 @@ var storeFlags = []struct{ name, property, usage string }{
 	{"tls-truststore", "trustStore.location", "the `FILE` of trusted certificates: PEM, PKCS#12 or JKS; implies TLS"},
 	{"tls-truststore-password-file", "trustStore.passwordPath", "the `FILE` with the trust store's password"},
 	{"tls-keystore", "keyStore.location", "the `FILE` with the client's key and certificate; implies TLS"},
+	{"tls-cert", "keyStore.certificatePath", "the PEM `FILE` with the client's certificate, if the key store has only the key"},
 	{"tls-keystore-password-file", "keyStore.passwordPath", "the `FILE` with the key store's password"},
 }
 

@@ -120,6 +120,7 @@ func Load(src Source) (*Config, error) {
 	if len(l.problems) > 0 {
 		return &Config{Warnings: l.warnings}, l.problems
 	}
+	l.cfg.noteOwnHosts()
 	l.warnUnhonoured()
 	if len(l.ignored) > 0 {
 		l.warnings = append(l.warnings, "ignored JVM flags: "+strings.Join(l.ignored, " "))

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"net"
 	"slices"
 	"strings"
 
@@ -34,7 +35,7 @@ func clientStoreRows() []row {
 // tlsRows returns the keys that the client port and the quorum ports have in common.
 func tlsRows(prefix, hostChecks string, of func(*Config) *tlsconf.Settings) []row {
 	rows := slices.Concat(
-		storeRows("keyStore", "the private key and its certificates", func(c *Config) *tlsconf.Store { return &of(c).KeyStore }),
+		keyStoreRows("keyStore", func(c *Config) *tlsconf.Store { return &of(c).KeyStore }),
 		storeRows("trustStore", "the trusted certificates", func(c *Config) *tlsconf.Store { return &of(c).TrustStore }),
 		[]row{
 			{key: "protocol", bind: func(c *Config) any { return &of(c).Protocol },
@@ -64,6 +65,26 @@ func tlsRows(prefix, hostChecks string, of func(*Config) *tlsconf.Settings) []ro
 		rows[i].key = prefix + rows[i].key
 	}
 	return rows
+}
+
+func keyStoreRows(name string, of func(*Config) *tlsconf.Store) []row {
+	return append(storeRows(name, "the private key and its certificates", of),
+		row{key: name + ".certificatePath", bind: func(c *Config) any { return &of(c).CertificatePath },
+			doc: "PEM file with the certificates, if `location` has [only the key](certificates.md#key-and-certificate-in-two-files)."})
+}
+
+// noteOwnHosts tells the stores between servers what the other members will expect of them.
+func (c *Config) noteOwnHosts() {
+	if set := c.Ensemble.Security; !c.Distributed() || !set.TLS && !set.PortUnification {
+		return
+	}
+	c.QuorumTLS.Member = true
+	own, _ := c.Ensemble.Members.Member(c.Ensemble.ServerID)
+	for _, a := range own.Addrs {
+		if !net.ParseIP(a.Host).IsUnspecified() { // the others know it by another name
+			c.QuorumTLS.OwnHosts = append(c.QuorumTLS.OwnHosts, a.Host)
+		}
+	}
 }
 
 func storeRows(name, content string, of func(*Config) *tlsconf.Store) []row {

@@ -10,6 +10,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"paddock/internal/tlsconf"
 )
 
 // negotiate chooses between TLS and plain by the first bytes, in c.in.partial. It
@@ -78,5 +80,5 @@ func handshakeError(err error, allowed time.Duration) error {
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 		return errors.New("ended in the middle of its TLS handshake")
 	}
-	return fmt.Errorf("TLS handshake failed: %w", err)
+	return fmt.Errorf("TLS handshake failed: %w", tlsconf.Explain(err))
 }

@@ -47,6 +47,7 @@ type machine struct {
 	now        func() time.Time
 	dial       func(ctx context.Context, network, addr string) (net.Conn, error)
 	lookup     func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	reverse    func(ctx context.Context, addr string) ([]string, error)
 	interfaces func() ([]net.Addr, error)
 	memory     func() int64 // bytes that are available
 }
@@ -74,7 +75,8 @@ type server struct {
 // Examine runs the checks. It fails only if opt is invalid or ctx ends.
 func Examine(ctx context.Context, opt Options) (*Report, error) {
 	return examine(ctx, opt, machine{
-		vfs.OS, time.Now, new(net.Dialer).DialContext, net.DefaultResolver.LookupNetIP, net.InterfaceAddrs, memlimit.Available})
+		vfs.OS, time.Now, new(net.Dialer).DialContext, net.DefaultResolver.LookupNetIP, net.DefaultResolver.LookupAddr,
+		net.InterfaceAddrs, memlimit.Available})
 }
 
 func examine(ctx context.Context, opt Options, m machine) (*Report, error) {

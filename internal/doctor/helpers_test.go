@@ -73,6 +73,7 @@ func newClinic(t *testing.T, skip ...string) *clinic {
 			}
 			return []netip.Addr{ip}, nil
 		},
+		reverse:    func(context.Context, string) ([]string, error) { return nil, nil },
 		interfaces: func() ([]net.Addr, error) { return []net.Addr{&net.IPNet{IP: net.IPv4(192, 0, 2, 1)}}, nil },
 	}}
 }

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"net"
 	"time"
+
+	"paddock/internal/tlsconf"
 )
 
 // TLS configures TLS between servers (docs/protocol/quorum.md#sasl-and-tls). With the zero
@@ -44,7 +46,7 @@ func (t *TLS) accept(o *opening) error {
 	case !t.Required:
 		return nil // the next read fails too if the connection has ended
 	case err != nil:
-		return fmt.Errorf("no TLS handshake: %w", err)
+		return fmt.Errorf("no TLS handshake: %w", tlsconf.Explain(err))
 	}
 	return errors.New("the peer does not speak TLS: it needs sslQuorum=true, or this server portUnification=true")
 }

@@ -37,6 +37,7 @@ type Certs interface {
 	Client(host string) *tls.Config
 	AcceptsClient(ctx context.Context, sent []*x509.Certificate, peer net.Addr) bool
 	NotAfter() time.Time
+	TrustNotAfter() time.Time
 	Close()
 }
 

@@ -61,10 +61,10 @@ func (s *Server) tlsStatus() admin.TLS {
 		Handshakes: n.Handshakes.Load(), Failed: n.Failed.Load(), Exceeded: n.Exceeded.Load(), NotServing: n.NotServing.Load(),
 		PlainLocal: n.PlainLocal.Load(), PlainRemote: n.PlainRemote.Load()}
 	if s.ports.certs != nil {
-		status.ClientNotAfter = s.ports.certs.NotAfter()
+		status.ClientNotAfter, status.ClientTrustNotAfter = s.ports.certs.NotAfter(), s.ports.certs.TrustNotAfter()
 	}
 	if s.peers.certs != nil {
-		status.QuorumNotAfter = s.peers.certs.NotAfter()
+		status.QuorumNotAfter, status.QuorumTrustNotAfter = s.peers.certs.NotAfter(), s.peers.certs.TrustNotAfter()
 	}
 	return status
 }

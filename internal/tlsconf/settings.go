@@ -5,6 +5,7 @@
 package tlsconf
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -41,6 +42,9 @@ type Settings struct {
 	CRL, OCSP                  bool   // check for revocation; OCSP falls back to the lists
 
 	DetectionTimeout time.Duration // for the owner of the port: the wait for the bytes that tell TLS from plain
+
+	Member   bool     // the peers are the other members of an ensemble, and probably have the same settings
+	OwnHosts []string // those of the member's own server line
 }
 
 // A Store names a file with keys or certificates.
@@ -49,6 +53,28 @@ type Store struct {
 	Type         string // PEM, PKCS12 or JKS, in any case; "" is found from the content
 	Password     string
 	PasswordPath string // a file with the password; wins over Password
+
+	CertificatePath string // for a key store: a PEM file with the certificates, if Location has only the key
+}
+
+// CertificateFile returns the file that holds the store's certificates.
+func (s Store) CertificateFile() string { return cmp.Or(s.CertificatePath, s.Location) }
+
+// Describe names a store and its files, for messages.
+func (s *Settings) Describe(name string, store Store) string {
+	if store.CertificatePath != "" {
+		return s.Key(name) + " " + store.Location + " and " + store.CertificatePath
+	}
+	return s.Key(name) + " " + store.Location
+}
+
+// Explain adds the likely causes to a server's error about a peer without a certificate.
+// A peer sends none if it has none that the server has asked for.
+func Explain(err error) error {
+	if err != nil && strings.Contains(err.Error(), "didn't provide a certificate") {
+		return fmt.Errorf("%w: it has none, or none of a trusted authority, or its key is of a kind that is not supported, such as RSA-PSS", err)
+	}
+	return err
 }
 
 // Key returns the full name of a configuration key, for messages.
@@ -78,6 +104,8 @@ func (s *Settings) clientAuth() (tls.ClientAuthType, error) {
 // authorities, because anybody can get a certificate from them.
 func (s *Settings) RequireStores(auth tls.ClientAuthType) error {
 	switch {
+	case s.KeyStore.CertificatePath != "" && s.KeyStore.Location == "":
+		return errors.New(s.Key("keyStore.location") + " is not set: the certificate in " + s.KeyStore.CertificatePath + " needs its key")
 	case s.Role == Client:
 	case s.KeyStore.Location == "":
 		return errors.New(s.Key("keyStore.location") + " is not set: TLS needs a key and a certificate")

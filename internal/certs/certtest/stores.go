@@ -48,6 +48,13 @@ func (c *Cert) KeyStore(format Format) string {
 	return c.write("keystore."+string(format), data)
 }
 
+// Pair writes the key and its chain to two new PEM files, and returns their paths.
+func (c *Cert) Pair() (key, chain string) {
+	der, err := x509.MarshalPKCS8PrivateKey(c.Key)
+	check(c.t, err)
+	return c.write("tls.key", pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})), c.write("tls.crt", encodePEM(c.chain()...))
+}
+
 // TrustStore writes the certificate alone to a new file, and returns the path.
 func (c *Cert) TrustStore(format Format) string {
 	var data []byte

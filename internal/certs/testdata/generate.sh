@@ -62,3 +62,34 @@ kt -importcert -alias localhost -file "$tmp/guide.cer" -keystore guide-trust.jks
 cp guide-trust.jks trust-first.p12 && convert trust-first.p12
 openssl pkcs12 -export -in pkcs8.pem -name key -passout "pass:$pass" -out short-chain.p12 && trust short-chain.p12
 export12 -certfile sec1.pem -out stray.p12
+
+# Exports whose certificates have no marks, and a file whose last trusted entry is the key's issuer.
+export12 -certfile sec1.pem -LMK -out windows.p12
+export12 -in ed25519.pem -certfile sec1.pem -out ed25519.p12
+openssl pkcs12 -export -in pkcs8.pem -name key -passout "pass:$pass" -out issuer-last.p12
+openssl x509 -in sec1.pem | tee "$tmp/other.crt" | cat - ca.pem >issuer-last.pem
+kt -importcert -alias other -file "$tmp/other.crt" -keystore issuer-last.p12 && trust issuer-last.p12
+
+# Rarer ciphers.
+openssl pkcs8 -topk8 -in sec1.pem -scrypt -scrypt_N 16 -passout "pass:$pass" | cat - "$tmp/other.crt" >scrypt.pem
+export12 -in sec1.pem -legacy -certpbe PBE-SHA1-RC2-128 -out rc2-128.p12
+export12 -in sec1.pem -certpbe aes-128-cbc -keypbe des-ede3-cbc -macalg sha512 -out sha512.p12
+export12 -in sec1.pem -certpbe NONE -keypbe NONE -nomaciter -out plain.p12
+export12 -in sec1.pem -certpbe aes-128-cbc -iter 1 -nomac -out no-mac.p12
+export12 -in sec1.pem -macalg md5 -out md5.p12
+
+# What Go cannot use.
+self() { openssl req -x509 -days 36500 -nodes -keyout - "$@"; }
+sign() { openssl req -new -key sec1.pem -subj /CN=app | openssl x509 -req -days 36000 -set_serial 1 "$@"; }
+self -subj /CN=odd -newkey ec -pkeyopt ec_paramgen_curve:brainpoolP256r1 >brainpool.pem
+self -subj /CN=pss -newkey rsa-pss >pss.pem
+self -subj /CN=rsa -newkey rsa >rsa-root.pem
+sign -CA brainpool.pem >by-brainpool.pem
+sign -CA pss.pem >by-pss.pem
+sign -CA rsa-root.pem -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:max >long-salt.pem
+sign -CA rsa-root.pem -sha1 >sha1.pem
+openssl x509 -in brainpool.pem -out "$tmp/odd.crt"
+openssl pkcs12 -export -in brainpool.pem -name odd-key -passout "pass:$pass" -out odd.p12
+kt -importkeystore -srckeystore both.p12 -srcstorepass "$pass" -destkeystore odd.p12
+kt -importcert -alias odd-root -file "$tmp/odd.crt" -keystore odd.p12
+kt -importkeystore -srckeystore odd.p12 -srcstorepass "$pass" -destkeystore odd.jks -deststoretype JKS
