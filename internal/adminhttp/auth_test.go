@@ -3,6 +3,7 @@
 package adminhttp
 
 import (
+	"crypto/x509"
 	"net/netip"
 	"testing"
 	"time"
@@ -88,7 +89,7 @@ func TestHTTPS(t *testing.T) {
 	secured := func(s site, own *certtest.Cert) *site { return s.withTLS(ca.Client(own)) }
 	for key, plainStatus := range map[string]int{"admin.forceHttps": 400, "admin.portUnification": 200} {
 		t.Run(key, func(t *testing.T) {
-			set := ca.Keys("ssl.quorum.", ca.Issue("server", certtest.Hosts("127.0.0.1", "localhost")))
+			set := ca.PairKeys("ssl.quorum.", ca.Issue("server", certtest.Hosts("127.0.0.1", "localhost")))
 			set[key] = "true"
 			s := start(t, set)
 			if len(s.cfg.Warnings) > 0 {
@@ -109,6 +110,10 @@ func TestHTTPS(t *testing.T) {
 			s.protect(proto.PermAll, "x509", operator.Leaf.Subject.String())
 			secured(*s, operator).want(asCertificate, 200, "ZKSN")
 			secured(*s, ca.Issue("other")).want(asCertificate, 403, "")
+			noSignature := ca.Issue("operator", func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageKeyAgreement })
+			if _, _, err := secured(*s, noSignature).try(asCertificate); err == nil {
+				t.Error("a key that may not sign is accepted")
+			}
 			if plainStatus == 200 {
 				s.want(asCertificate, 401, "")
 			}

@@ -90,7 +90,7 @@ func checkOwnChain(cs tls.ConnectionState) error {
 // judgeAsMember takes the other members to have the same settings and the same trust store.
 func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atServer tls.ConnectionState, add func(bool, error, string, string)) {
 	set, st := &s.settings, s.stores.Load()
-	checkTrust := func(sent []*x509.Certificate, p purpose) {
+	checkTrust := func(sent []*x509.Certificate, p purpose) [][]*x509.Certificate {
 		chains, err := st.trust.verify(sent, p, time.Now())
 		if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
 			add(false, err, "the own "+set.Describe("trustStore", set.TrustStore)+" refuses it",
@@ -101,11 +101,12 @@ func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atSer
 			add(false, s.revocation.check(ctx, chains), "the other members will refuse it",
 				"Issue a certificate whose status they can get, or turn off "+set.Key("crl")+" and "+set.Key("ocsp")+".")
 		}
+		return chains
 	}
-	checkTrust(atClient.PeerCertificates, serving(atClient.CipherSuite))
+	chains := checkTrust(atClient.PeerCertificates, serving(atClient.CipherSuite))
 	checkNames := set.HostnameVerification && host != ""
 	if checkNames {
-		err := s.verifyHost(ctx, atClient.PeerCertificates[0], host)
+		err := s.verifyHostOf(ctx, atClient.PeerCertificates[0], chains, host)
 		add(true, err, "members that dial this server will refuse it",
 			"Issue a certificate that names the host, or set "+set.Key("hostnameVerification")+"=false on all members.")
 		checkNames = err == nil // the next check would repeat it
@@ -117,16 +118,16 @@ func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atSer
 	if len(sent) == 0 { // the trust store has none of its issuers
 		sent = st.choose(asClient, time.Now(), nil)[0].chain
 	}
-	checkTrust(sent, asClient)
+	chains = checkTrust(sent, asClient)
 	if checkNames && set.ClientHostnameVerification {
-		add(false, s.checkOwnAddress(ctx, sent[0], host), "members that this server dials will refuse it",
+		add(false, s.checkOwnAddress(ctx, sent[0], chains, host), "members that this server dials will refuse it",
 			"Add the address to the certificate, or give it reverse DNS with "+set.Key("allowReverseDnsLookup")+"=true, or set "+
 				set.Key("clientHostnameVerification")+"=false on all members.")
 	}
 }
 
 // checkOwnAddress passes if cert is for one of the addresses of host, since any may be the one that the server dials from.
-func (s *Source) checkOwnAddress(ctx context.Context, cert *x509.Certificate, host string) (err error) {
+func (s *Source) checkOwnAddress(ctx context.Context, cert *x509.Certificate, chains [][]*x509.Certificate, host string) (err error) {
 	addresses := []string{host}
 	if _, notOne := netip.ParseAddr(host); notOne != nil {
 		ctx, cancel := context.WithTimeout(ctx, checkTimeout)
@@ -134,7 +135,7 @@ func (s *Source) checkOwnAddress(ctx context.Context, cert *x509.Certificate, ho
 		addresses, _ = s.resolver.LookupHost(ctx, host) // others report a host that does not resolve
 	}
 	for _, address := range addresses {
-		if err = s.verifyHost(ctx, cert, address); err == nil {
+		if err = s.verifyHostOf(ctx, cert, chains, address); err == nil {
 			break
 		}
 	}

@@ -8,8 +8,6 @@ import (
 	"encoding/asn1"
 	"errors"
 	"fmt"
-	"net"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -17,7 +15,6 @@ import (
 var (
 	oidAltName         = asn1.ObjectIdentifier{2, 5, 29, 17}
 	oidNameConstraints = asn1.ObjectIdentifier{2, 5, 29, 30}
-	oidEmail           = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 1}
 )
 
 // The tags of a GeneralName (RFC 5280, section 4.2.1.6).
@@ -70,31 +67,6 @@ func selfIssued(cert *x509.Certificate) bool {
 	return nameKey(cert.RawSubject) == nameKey(cert.RawIssuer)
 }
 
-// hostLike is wider than Java's rule by * and _, because verifyHost accepts them in a common name.
-var hostLike = regexp.MustCompile(`^[a-z0-9*_-]+(\.[a-z0-9*_-]+)*$`)
-
-// addImpliedNames gives c the alternative names that Java reads from a subject, so that crypto/x509 applies
-// the constraints to them. Otherwise an authority for one domain could certify any host by its common name.
-func addImpliedNames(c *x509.Certificate) {
-	if _, has := extension(c, oidAltName); !has {
-		c.Extensions = append(slices.Clip(c.Extensions), pkix.Extension{Id: oidAltName}) // or crypto/x509 checks no name
-		for _, a := range c.Subject.Names {
-			if address, _ := a.Value.(string); a.Type.Equal(oidEmail) && strings.Contains(address, "@") {
-				c.EmailAddresses = append(c.EmailAddresses, address)
-			}
-		}
-	}
-	name := strings.ToLower(strings.TrimSuffix(c.Subject.CommonName, "."))
-	switch ip := net.ParseIP(name); {
-	case ip == nil && len(c.DNSNames) == 0 && hostLike.MatchString(name):
-		c.DNSNames = []string{name}
-	case ip.To4() != nil && len(c.IPAddresses) == 0:
-		c.IPAddresses = []net.IP{ip.To4()}
-	case ip != nil && len(c.IPAddresses) == 0:
-		c.IPAddresses = []net.IP{ip}
-	}
-}
-
 // constraints holds the bases of an authority's name constraints, each a GeneralName.
 type constraints struct{ permitted, excluded []asn1.RawValue }
 
@@ -128,7 +100,8 @@ func parseConstraints(der []byte) (c constraints, err error) {
 	return c, nil
 }
 
-// checkConstraints applies the name constraints that crypto/x509 skips. Those of the trusted authority count too.
+// checkConstraints applies the name constraints that crypto/x509 skips. Java ignores those of the trusted
+// authority. Here they count, or adding a limited authority to the trust store would lift its limits.
 func checkConstraints(chain []*x509.Certificate) error {
 	for i, authority := range chain {
 		der, has := extension(authority, oidNameConstraints)
@@ -143,7 +116,11 @@ func checkConstraints(chain []*x509.Certificate) error {
 			if j > 0 && selfIssued(cert) { // RFC 5280, section 6.1.3: an authority's step to a new key
 				continue
 			}
-			if err := limits.check(cert); err != nil {
+			err := limits.check(cert)
+			if err == nil && i < len(chain)-1 { // Java's guesses would refuse names such as CN=billing below every limited root
+				err = checkImpliedNames(authority, cert)
+			}
+			if err != nil {
 				return fmt.Errorf("the name constraints of the authority %q refuse the certificate %q: %w", authority.Subject, cert.Subject, err)
 			}
 		}

@@ -130,7 +130,7 @@ func (s *Source) verifyPeer(ctx context.Context, sent []*x509.Certificate, p pur
 	}
 	chains, err := s.stores.Load().trust.verify(sent, p, time.Now())
 	if err == nil && checkHost {
-		if err = s.verifyHost(ctx, sent[0], host); err != nil {
+		if err = s.verifyHostOf(ctx, sent[0], chains, host); err != nil {
 			err = fmt.Errorf("%w (%s)", err, s.settings.Key(key))
 		}
 	}

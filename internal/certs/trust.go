@@ -28,7 +28,7 @@ func newTrust(certs []*x509.Certificate, odd []oddEntry) *trust {
 	for _, cert := range certs {
 		t.byRaw[string(cert.Raw)] = cert
 		t.names.AddCert(cert)
-		anchor := t.copyOf(cert, false)
+		anchor := t.copyOf(cert)
 		anchor.NotBefore, anchor.NotAfter = time.Time{}, time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
 		anchor.UnhandledCriticalExtensions = nil
 		t.anchors.AddCert(anchor)
@@ -39,12 +39,9 @@ func newTrust(certs []*x509.Certificate, odd []oddEntry) *trust {
 func (t *trust) has(cert *x509.Certificate) bool { return t.byRaw[string(cert.Raw)] != nil }
 
 // copyOf returns cert as crypto/x509 is to see it. The signed bytes stay the same.
-func (t *trust) copyOf(cert *x509.Certificate, isLeaf bool) *x509.Certificate {
+func (t *trust) copyOf(cert *x509.Certificate) *x509.Certificate {
 	c := *cert
 	c.UnhandledCriticalExtensions = unknownExtensions(cert)
-	if isLeaf || !selfIssued(cert) {
-		addImpliedNames(&c)
-	}
 	if t.anchors != nil {
 		c.RawSubject, c.RawIssuer = []byte(nameKey(c.RawSubject)), []byte(nameKey(c.RawIssuer))
 	}
@@ -77,9 +74,9 @@ func (t *trust) verify(sent []*x509.Certificate, p purpose, now time.Time) ([][]
 	originals := map[string]*x509.Certificate{string(leaf.Raw): leaf}
 	for _, cert := range sent[1:] {
 		originals[string(cert.Raw)] = cert
-		options.Intermediates.AddCert(t.copyOf(cert, false))
+		options.Intermediates.AddCert(t.copyOf(cert))
 	}
-	chains, err := t.copyOf(leaf, true).Verify(options)
+	chains, err := t.copyOf(leaf).Verify(options)
 	if err != nil {
 		return nil, t.explain(sent, err, now)
 	}
@@ -114,8 +111,7 @@ func (t *trust) explain(sent []*x509.Certificate, refusal error, now time.Time) 
 	sent = sent[:min(len(sent), maxDepth)]
 	cert := sent[0]
 	if e, ok := errors.AsType[x509.CertificateInvalidError](refusal); ok && e.Reason == x509.CANotAuthorizedForThisName {
-		return fmt.Errorf("the name constraints of an authority refuse the certificate %q or its issuer: %s "+
-			"(without alternative names, those in the subject count)", cert.Subject, e.Detail)
+		return fmt.Errorf("the name constraints of an authority refuse the certificate %q or its issuer: %s", cert.Subject, e.Detail)
 	}
 	for range sent {
 		name := nameKey(cert.RawIssuer)

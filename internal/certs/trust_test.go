@@ -133,16 +133,19 @@ func chainCases(t testing.TB) (*certtest.CA, map[string]chainCase) {
 		"a limit on UPNs":           {own: below(permits(false, upn)).Issue("app", extra(oidAltName, false, sequence(upn))), want: "such as a UPN"},
 		"the same without a UPN":    {own: below(permits(true, upn)).Issue("app")},
 
-		"host inside":          {own: domain.Issue("app", certtest.Hosts("a.shop.example"))},
-		"host outside":         {own: domain.Issue("app"), want: "name constraints"},
-		"common name inside":   {own: domain.Issue("a.shop.example", noNames)},
-		"common name outside":  {own: domain.Issue("zk1.example", noNames), want: `"zk1.example" is not permitted`},
-		"beside an address":    {own: domain.Issue("zk1.example", certtest.Hosts("10.0.0.1")), want: `"zk1.example" is not permitted`},
-		"a star outside":       {own: domain.Issue("*.example", noNames), want: "is not permitted", stricter: true},
-		"common name, address": {own: domain.Issue("10.0.0.1", noNames)},
-		"address outside":      {own: domain.Issue("127.0.0.1", noNames), want: "is not permitted"},
-		"common name, no host": {own: domain.Issue("the shop", noNames)},
-		"mail outside":         {own: domain.Issue("", noNames, subjectAs("E=a@other.example", asn1.TagIA5String)), want: "is not permitted"},
+		"host inside":             {own: domain.Issue("app", certtest.Hosts("a.shop.example"))},
+		"host outside":            {own: domain.Issue("app"), want: "name constraints"},
+		"common name inside":      {own: domain.Issue("a.shop.example", noNames)},
+		"common name outside":     {own: domain.Issue("zk1.example", noNames), want: `"zk1.example" is not permitted`},
+		"beside an address":       {own: domain.Issue("zk1.example", certtest.Hosts("10.0.0.1")), want: `"zk1.example" is not permitted`},
+		"a star outside":          {own: domain.Issue("*.example", noNames)}, // but it names no host
+		"a client of the trusted": {own: domain.Issue("billing", noNames), trusted: domain.Cert},
+		"a host of the trusted":   {own: domain.Issue("app"), trusted: domain.Cert, want: "name constraints", stricter: true},
+		"mail inside":             {own: domain.Issue("", noNames, subjectAs("E=a@shop.example", asn1.TagIA5String))},
+		"common name, address":    {own: domain.Issue("10.0.0.1", noNames)},
+		"address outside":         {own: domain.Issue("127.0.0.1", noNames), want: "is not permitted"},
+		"common name, no host":    {own: domain.Issue("the shop", noNames)},
+		"mail outside":            {own: domain.Issue("", noNames, subjectAs("E=a@other.example", asn1.TagIA5String)), want: "is not permitted"},
 
 		"no key usage":          {own: root.Issue("app", func(c *x509.Certificate) { c.KeyUsage = 0 })},
 		"no digitalSignature":   {own: root.Issue("app", func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageKeyAgreement }), want: "lacks digitalSignature"},
@@ -176,6 +179,28 @@ func TestChains(t *testing.T) {
 				handshake(t, s.Server(), peer, tc.want)
 				handshake(t, peer, s.Client("localhost"), tc.want)
 			}
+		})
+	}
+}
+
+func TestCommonNameIsNoHostBeyondTheConstraints(t *testing.T) {
+	root := certtest.NewCA(t, func(c *x509.Certificate) {
+		c.PermittedDNSDomains, c.ExcludedDNSDomains = []string{"shop.example"}, []string{"vault.shop.example"}
+	})
+	for name, tc := range map[string]struct {
+		own        *certtest.Cert
+		host, want string
+	}{
+		"inside":            {root.Issue("a.shop.example", certtest.Hosts()), "a.shop.example", ""},
+		"outside":           {root.Issue("zk_1.myshop.example", certtest.Hosts()), "zk_1.myshop.example", "is not permitted"},
+		"a star outside":    {root.Issue("*.example", certtest.Hosts()), "zk1.example", "is not permitted"},
+		"a star, excluded":  {root.Issue("*.shop.example", certtest.Hosts()), "vault.shop.example", "is not permitted"},
+		"not needed":        {root.Issue("zk1", certtest.Hosts("127.0.0.1")), "127.0.0.1", ""},
+		"beside an address": {root.Issue("zk1", certtest.Hosts("127.0.0.1")), "zk1", "is not permitted"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := open(t, tlsconf.Settings{TrustStore: trustStoreOf(t, root.Leaf), HostnameVerification: true, FIPSMode: true})
+			handshake(t, &tls.Config{Certificates: []tls.Certificate{tc.own.TLS()}}, s.Client(tc.host), tc.want)
 		})
 	}
 }
@@ -228,7 +253,8 @@ func TestKeyIsChosenByItsUsage(t *testing.T) {
 		settings.KeyStore.Location = tempFile(t, strings.Join(keys, ""))
 		s := open(t, settings)
 		p := handshake(t, s.Server(), s.Client("localhost"), "")
-		if server, client := p.client.ConnectionState().PeerCertificates[0].Subject, p.server.ConnectionState().PeerCertificates[0].Subject; server.CommonName != "localhost" || client.CommonName != "dialling" {
+		server, client := p.client.ConnectionState().PeerCertificates[0].Subject, p.server.ConnectionState().PeerCertificates[0].Subject
+		if server.CommonName != "localhost" || client.CommonName != "dialling" {
 			t.Errorf("the server shows %s, and the client %s", server, client)
 		}
 		s.wantLines(t, 0, "expire")

@@ -12,13 +12,13 @@ import (
 )
 
 func TestKeysOfTheStores(t *testing.T) {
-	lines := strings.Fields(`keyStore.location=k keyStore.type=pem keyStore.password=kp keyStore.passwordPath=kf
+	lines := strings.Fields(`keyStore.location=k keyStore.type=pem keyStore.password=kp keyStore.passwordPath=kf keyStore.certificatePath=kc
 		trustStore.location=t trustStore.type=JKS trustStore.password=tp trustStore.passwordPath=tf
 		protocol=TLS enabledProtocols=a,b ciphersuites=c,d clientAuth=Want hostnameVerification=false
 		clientHostnameVerification=true allowReverseDnsLookup=false ocsp=true handshakeDetectionTimeoutMillis=7`)
 	set := func(role tlsconf.Role) tlsconf.Settings {
 		return tlsconf.Settings{Role: role, Reload: role != tlsconf.Client,
-			KeyStore:   tlsconf.Store{Location: "k", Type: "pem", Password: "kp", PasswordPath: "kf"},
+			KeyStore:   tlsconf.Store{Location: "k", Type: "pem", Password: "kp", PasswordPath: "kf", CertificatePath: "kc"},
 			TrustStore: tlsconf.Store{Location: "t", Type: "JKS", Password: "tp", PasswordPath: "tf"},
 			Protocol:   "TLS", EnabledProtocols: []string{"a", "b"}, CipherSuites: []string{"c", "d"}, ClientAuth: "Want",
 			ClientHostnameVerification: true, OCSP: true, DetectionTimeout: 7 * time.Millisecond}

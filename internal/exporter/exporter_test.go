@@ -125,7 +125,7 @@ func TestHTTPS(t *testing.T) {
 		"old protocol":      {keys{"metricsProvider.ssl.enabledProtocols": "TLSv1.3"}, old, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			maps.Copy(tc.keys, ca.Keys("metricsProvider.ssl.", ca.Issue("server", certtest.Hosts("127.0.0.1", "localhost"))))
+			maps.Copy(tc.keys, ca.PairKeys("metricsProvider.ssl.", ca.Issue("server", certtest.Hosts("127.0.0.1", "localhost"))))
 			tc.keys["metricsProvider.httpsPort"] = "0"
 			e := export(t, servertest.Start(t, options(tc.keys)))
 			_, body, err := request("GET", "https://"+e.SecureAddr.String()+"/metrics", tc.client)

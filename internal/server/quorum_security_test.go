@@ -14,6 +14,7 @@ import (
 	"paddock/internal/certs/certtest"
 	"paddock/internal/kerberos/kdctest"
 	"paddock/internal/server"
+	"paddock/internal/servertest"
 	"paddock/zk"
 )
 
@@ -120,6 +121,9 @@ func TestAServerMustProveItself(t *testing.T) {
 		c.restartWith(3, lines)
 		c.keepsOut(3, why)
 	}
+	servertest.Await(t, "the server's own warning of its host", func() bool {
+		return c.Server(3).Log.Lines("a handshake with the own stores fails", "other.invalid") != nil
+	})
 	c.restartWith(3, goodTLS+goodSASL)
 	c.Leader()
 	if n := c.Server(1).Local().Pipe().Counts().AuthFailed.Load(); n < 5 {
@@ -261,4 +265,20 @@ func TestKerberosCanonicalHosts(t *testing.T) {
 	c.Leader()
 	c.create(c.connect(1), "/a")
 	c.has(2, "/a")
+}
+
+// As in Apache's guide, each server has a certificate that signs itself, and keytool's 90 days are over.
+func TestPinnedCertificatesAfterTheirEnd(t *testing.T) {
+	t.Parallel()
+	pinned := certtest.NewCA(t, certtest.Hosts("127.0.0.1"), endsIn(-10))
+	key, chain := pinned.Pair()
+	c := newCluster(t, "pp", "")
+	for id := range 2 {
+		c.restartWith(1+id, tlsRequired+"ssl.quorum.keyStore.location="+filepath.ToSlash(key)+
+			"\nssl.quorum.keyStore.certificatePath="+filepath.ToSlash(chain)+"\nssl.quorum.trustStore.location="+filepath.ToSlash(chain)+"\n")
+	}
+	c.Leader()
+	if lines := c.Server(1).Log.Lines("level=WARN", "has expired"); len(lines) != 1 {
+		t.Errorf("want one warning, got %q", lines)
+	}
 }

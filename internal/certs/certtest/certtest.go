@@ -127,6 +127,13 @@ func (ca *CA) Keys(prefix string, own *Cert) map[string]string {
 	return map[string]string{prefix + "keyStore.location": own.KeyStore(PEM), prefix + "trustStore.location": ca.TrustStore(PEM)}
 }
 
+// PairKeys is like Keys, with the key and its certificates in two files.
+func (ca *CA) PairKeys(prefix string, own *Cert) map[string]string {
+	keys := ca.Keys(prefix, own)
+	keys[prefix+"keyStore.location"], keys[prefix+"keyStore.certificatePath"] = own.Pair()
+	return keys
+}
+
 func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
