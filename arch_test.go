@@ -67,8 +67,8 @@ internal/admin: internal/storage internal/zab internal/lineage internal/usage in
 internal/server: internal/access internal/sock internal/audit internal/meter auth proto internal/acl internal/admin internal/config internal/conn internal/ensemble internal/jaas internal/peernet internal/pipeline internal/quorum internal/replica internal/sasl internal/secret internal/storage internal/tree internal/vfs internal/zab internal/tlsconf
 internal/security: internal/certs internal/config internal/jaas internal/kerberos internal/peernet internal/quorum internal/sasl internal/server internal/tlsconf
 internal/httpport:
-internal/exporter: internal/admin internal/certs internal/config internal/httpport; github.com/prometheus/client_golang
-internal/adminhttp: internal/access internal/httpport internal/acl internal/admin internal/certs internal/config internal/ensemble internal/logs internal/secret internal/server
+internal/exporter: internal/admin internal/config internal/httpport internal/server; github.com/prometheus/client_golang
+internal/adminhttp: internal/access internal/httpport internal/acl internal/admin internal/config internal/ensemble internal/logs internal/secret internal/server
 zk: internal/sock jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 zk/recipes: proto zk
@@ -78,7 +78,7 @@ internal/top: internal/status internal/terminal internal/usage
 internal/progress: ; golang.org/x/term
 internal/subtree: proto zk internal/progress
 internal/cli: internal/progress internal/subtree internal/vfs proto zk internal/certs internal/jaas internal/kerberos internal/secret internal/config internal/quorum internal/terminal; golang.org/x/term
-internal/doctor: internal/ensemble internal/zab internal/lineage proto zk internal/acl internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
+internal/doctor: internal/ensemble internal/zab internal/lineage proto zk internal/acl internal/security internal/server internal/memlimit internal/shellenv internal/tlsconf internal/admin internal/certs internal/config internal/progress internal/quorum internal/replica internal/status internal/storage internal/tree internal/vfs
 internal/control: internal/config internal/server internal/storage internal/vfs
 internal/inspect: proto internal/memlimit internal/replica internal/storage internal/tree internal/vfs
 internal/past: proto internal/memlimit internal/shellenv internal/config internal/inspect internal/progress internal/replica internal/storage internal/tree internal/vfs
@@ -189,7 +189,7 @@ var mayStart = map[string]string{
 	"internal/pipeline shared.Usage":       "the timer that rotates and ends the recording for top",
 	"internal/pipeline shared.rotateUsage": "the same timer",
 
-	"internal/kerberos NewLogin": "asks the KDC for tickets, and renews them",
+	"internal/kerberos Login.Start": "asks the KDC for tickets, and renews them",
 
 	"internal/control Instance.Start": "an end of the context ends the wait for the server",
 	"internal/httpport Open":          "a port of the admin server or of the exporter",

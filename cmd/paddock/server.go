@@ -182,7 +182,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	}
 	defer out.audit.Stopped()
 	go procs.Follow(ctx)
-	metrics := exporter.Start(cfg, s.Admin(), log)
+	metrics := exporter.Start(cfg, s.Admin(), s.Credentials().Metrics, log)
 	stopAdmin := startAdminServer(s, cfg, log, out.level)
 	announce(log, cfg, s, time.Since(began))
 	control.NotifyReady(log)

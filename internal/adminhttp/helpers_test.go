@@ -34,7 +34,7 @@ func must(t testing.TB, err error) {
 }
 
 func options(more keys) servertest.Options {
-	all := keys{"admin.serverPort": "0", "admin.rateLimiterIntervalInMS": "0", "preAllocSize": "64"}
+	all := keys{"admin.enableServer": "true", "admin.serverPort": "0", "admin.rateLimiterIntervalInMS": "0", "preAllocSize": "64"}
 	maps.Copy(all, more)
 	return servertest.Options{Settings: all, Hooks: server.Options{Security: security.Libraries{}}}
 }

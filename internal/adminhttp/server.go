@@ -16,7 +16,6 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/certs"
 	"paddock/internal/config"
 	"paddock/internal/httpport"
 	"paddock/internal/secret"
@@ -33,7 +32,7 @@ type Server struct {
 	started time.Time
 
 	port  *httpport.Port
-	certs *certs.Source // nil without TLS
+	certs server.Certs // nil without TLS
 
 	failures            secret.Failures
 	snapshots, restores limiter
@@ -58,7 +57,6 @@ func Start(zk *server.Server, cfg *config.Config, log *slog.Logger, level *slog.
 		AllowedHosts: set.AllowedHosts, Probes: []string{livez, readyz},
 	})
 	if err != nil {
-		s.closeCerts()
 		return nil, err
 	}
 	return s, nil
@@ -76,11 +74,4 @@ func (s *Server) URL() string {
 // Close closes all connections, and waits until no request uses the server.
 func (s *Server) Close() {
 	s.port.Close()
-	s.closeCerts()
-}
-
-func (s *Server) closeCerts() {
-	if s.certs != nil {
-		s.certs.Close()
-	}
 }

@@ -13,22 +13,16 @@ import (
 	"time"
 
 	"paddock/internal/access"
-	"paddock/internal/certs"
 	"paddock/internal/httpport"
 )
 
-// secure returns what adds TLS to the listener, or nil. As in Apache's server, the stores are
-// those of the ports between servers.
+// secure returns what adds TLS to the listener, or nil.
 func (s *Server) secure() (_ func(net.Listener) net.Listener, err error) {
-	set, stores := s.cfg.Admin, s.cfg.QuorumTLS
+	set, stores := s.cfg.Admin, s.zk.Credentials().Admin
 	if !set.ForceHTTPS && !set.PortUnification {
 		return nil, nil
 	}
-	stores.ClientHostnameVerification = false // an operator's certificate names no host
-	if stores.ClientAuth = "none"; set.NeedClientAuth {
-		stores.ClientAuth = "need"
-	}
-	if s.certs, err = certs.Load(stores, s.log); err != nil {
+	if s.certs, err = stores.Certs, stores.Err; err != nil {
 		return nil, err
 	}
 	return func(ln net.Listener) net.Listener {

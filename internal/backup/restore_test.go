@@ -159,7 +159,7 @@ func TestOnlineRefusesApachesServer(t *testing.T) {
 func TestOnlineNeedsRights(t *testing.T) {
 	ca, opt := certtest.NewCA(t), settings()
 	maps.Copy(opt.Settings, ca.Keys("ssl.quorum.", ca.Issue("server", certtest.Hosts("localhost"))))
-	opt.Settings["admin.forceHttps"] = "true"
+	opt.Settings["admin.enableServer"], opt.Settings["admin.forceHttps"] = "true", "true"
 	opt.Hooks.Security = security.Libraries{}
 	s := servertest.Start(t, opt)
 	at, _, c := past.AtZxid(create(t, s, "/kept")), create(t, s, "/undone"), connect(t, s)

@@ -20,9 +20,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"paddock/internal/admin"
-	"paddock/internal/certs"
 	"paddock/internal/config"
 	"paddock/internal/httpport"
+	"paddock/internal/server"
 )
 
 // The plain port is open to all, so it must not take the clients' memory.
@@ -38,12 +38,11 @@ type Exporter struct {
 	collector collector
 	options   httpport.Options
 	ports     []*httpport.Port
-	certs     *certs.Source
 }
 
 // Start opens the ports that cfg asks for, if any. It logs a port that it cannot open and
 // goes on, since the clients matter more. Close the Exporter before the server.
-func Start(cfg *config.Config, source *admin.Admin, log *slog.Logger) *Exporter {
+func Start(cfg *config.Config, source *admin.Admin, stores server.HTTPCerts, log *slog.Logger) *Exporter {
 	e := &Exporter{collector: collector{source: source, runtime: cfg.Metrics.Runtime}}
 	if !cfg.Metrics.Prometheus() {
 		return e
@@ -56,8 +55,8 @@ func Start(cfg *config.Config, source *admin.Admin, log *slog.Logger) *Exporter 
 		e.Addr, plainErr = e.serve(plain, nil)
 	}
 	if secure != "" {
-		if e.certs, secureErr = certs.Load(cfg.Metrics.TLS(), log); secureErr == nil {
-			e.SecureAddr, secureErr = e.serve(secure, e.certs.Server())
+		if secureErr = stores.Err; secureErr == nil {
+			e.SecureAddr, secureErr = e.serve(secure, stores.Certs.Server())
 		}
 	}
 	if err := errors.Join(plainErr, secureErr); err != nil {
@@ -115,8 +114,5 @@ func bySampleName(next http.Handler) http.Handler {
 func (e *Exporter) Close() {
 	for _, p := range e.ports {
 		p.Close()
-	}
-	if e.certs != nil {
-		e.certs.Close()
 	}
 }

@@ -39,7 +39,7 @@ func options(more keys) servertest.Options {
 
 func export(t *testing.T, s *servertest.Server) *Exporter {
 	cfg := must(config.Load(config.Source{File: s.ConfigFile()}))
-	e := Start(cfg, s.Local().Admin(), slog.New(slog.NewTextHandler(&s.Log, nil)))
+	e := Start(cfg, s.Local().Admin(), s.Local().Credentials().Metrics, slog.New(slog.NewTextHandler(&s.Log, nil)))
 	t.Cleanup(e.Close)
 	return e
 }

@@ -50,6 +50,15 @@ type request struct {
 // NewLogin checks the files that e names and logs in in the background, so a KDC that is
 // down does not prevent a start. log may be nil. The caller must close the Login.
 func NewLogin(e jaas.Entry, c Config, log *slog.Logger) (*Login, error) {
+	l, err := LoadLogin(e, c, log)
+	if err == nil {
+		l.Start()
+	}
+	return l, err
+}
+
+// LoadLogin is NewLogin without Start.
+func LoadLogin(e jaas.Entry, c Config, log *slog.Logger) (*Login, error) {
 	s, err := newSource(e, c)
 	if err != nil {
 		return nil, err
@@ -62,13 +71,14 @@ func NewLogin(e jaas.Entry, c Config, log *slog.Logger) (*Login, error) {
 	}
 	warnOfWeakTypes(log, s.principal, s.conf.LibDefaults.DefaultTktEnctypeIDs, s.conf.LibDefaults.DefaultTGSEnctypeIDs)
 	ctx, cancel := context.WithCancel(context.Background())
-	l := &Login{
+	return &Login{
 		log: log.With("principal", s.principal), requests: make(chan request), closed: ctx.Done(), close: cancel,
 		source: s, renewal: time.NewTimer(0), services: map[string]ticket{},
-	}
-	go l.run()
-	return l, nil
+	}, nil
 }
+
+// Start begins to ask the KDC. Call it once, after LoadLogin.
+func (l *Login) Start() { go l.run() }
 
 // Principal returns the principal of the login, with its realm.
 func (l *Login) Principal() string { return l.source.principal }

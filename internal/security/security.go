@@ -61,7 +61,7 @@ func (Libraries) AcceptMembers(cfg *config.Config, entry jaas.Entry, log *slog.L
 }
 
 func (Libraries) LoginAsMember(cfg *config.Config, entry jaas.Entry, log *slog.Logger) (server.MemberLogin, error) {
-	login, err := kerberos.NewLogin(entry, memberKerberos(cfg), log)
+	login, err := kerberos.LoadLogin(entry, memberKerberos(cfg), log)
 	if err != nil {
 		return nil, err
 	}

@@ -88,7 +88,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	if s.net != nil {
 		ports.Listen, ports.Dial = s.net.Listen, s.net.Dial
 	}
-	ports.TLS, ports.SASL = s.peers.tls, s.peers.sasl
+	ports.TLS, ports.SASL = s.credentials.peers.tls, s.credentials.peers.sasl
 	ports.AuthFailed = func() { s.pipe.Counts().AuthFailed.Add(1) }
 	opt.Links.Options, opt.Ballots.Options = ports, ports
 	s.driver, err = ensemble.Start(context.Background(), opt)

@@ -18,7 +18,6 @@ import (
 // clientPorts are the ports for clients. The configuration may leave out either.
 type clientPorts struct {
 	plain, secure clientPort
-	certs         Certs // nil if neither speaks TLS
 	counts        conn.Counts
 }
 
@@ -75,24 +74,17 @@ func (c *clientPorts) release() {
 	for _, p := range c.all() {
 		p.ln.Close()
 	}
-	if c.certs != nil {
-		c.certs.Close()
-	}
 }
 
-// listen loads the certificates and opens the ports. It precedes the loading of the data,
-// so that a mistake shows at once.
-func (s *Server) listen(security Security) (err error) {
+// listen opens the ports. It precedes the loading of the data, so that a mistake shows at once.
+func (s *Server) listen() (err error) {
 	cfg, c := s.cfg, &s.ports
-	if c.certs, err = loadClientCerts(cfg, security, s.log); err != nil {
-		return fmt.Errorf("TLS for clients: %w", err)
-	}
 	if cfg.ClientAddr != "" {
 		if c.plain.ln, err = s.openPort(cfg.ClientAddr); err != nil {
 			return fmt.Errorf("client port: %w", err)
 		}
 	}
-	if cfg.Secure.Addr != "" && c.certs != nil {
+	if cfg.Secure.Addr != "" && s.credentials.clients != nil {
 		if c.secure.ln, err = s.openPort(cfg.Secure.Addr); err != nil {
 			return fmt.Errorf("secure client port: %w", err)
 		}

@@ -26,17 +26,20 @@ type quorumSecurity struct {
 	login MemberLogin // nil without Kerberos
 }
 
-// load reads the stores and the JAAS file. The caller must close q, even after an error.
-func (q *quorumSecurity) load(cfg *config.Config, log *slog.Logger) error {
+// load reads the stores and the JAAS file. It returns the reasons for which they are refused.
+func (q *quorumSecurity) load(cfg *config.Config, log *slog.Logger) (refusals []error) {
 	if !cfg.Distributed() {
 		return nil
 	}
 	// The errors are not wrapped: ExitStatus would take a missing file for a data directory.
 	if err := q.loadTLS(cfg, log); err != nil {
-		return fmt.Errorf("TLS between servers: %v", err)
+		refusals = append(refusals, fmt.Errorf("TLS between servers: %v", err))
 	}
 	if err := q.loadSASL(cfg, log); err != nil {
-		return fmt.Errorf("SASL between servers: %v", err)
+		refusals = append(refusals, fmt.Errorf("SASL between servers: %v", err))
+	}
+	if len(refusals) > 0 {
+		return refusals
 	}
 	needsCertificate := q.tls.Required && !slices.Contains([]string{"want", "none"}, strings.ToLower(cfg.QuorumTLS.ClientAuth))
 	if (q.tls.Server != nil || q.sasl.Server != nil) && !needsCertificate && !q.sasl.Required {
@@ -44,15 +47,6 @@ func (q *quorumSecurity) load(cfg *config.Config, log *slog.Logger) error {
 			"or sslQuorum=true with portUnification=false and ssl.quorum.clientAuth=need")
 	}
 	return nil
-}
-
-func (q *quorumSecurity) close() {
-	if q.certs != nil {
-		q.certs.Close()
-	}
-	if q.login != nil {
-		q.login.Close()
-	}
 }
 
 func (q *quorumSecurity) loadTLS(cfg *config.Config, log *slog.Logger) (err error) {

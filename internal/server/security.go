@@ -44,8 +44,9 @@ type Certs interface {
 // A MemberAcceptor begins an exchange with a peer, which must prove that it is one of hosts.
 type MemberAcceptor func(ctx context.Context, hosts func() []string) sasl.Server
 
-// A MemberLogin authenticates this server to the other members.
+// A MemberLogin authenticates this server to the other members. It asks no KDC before Start.
 type MemberLogin interface {
+	Start()
 	Client(ctx context.Context, host string) sasl.Client
 	Close()
 }

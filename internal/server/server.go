@@ -64,7 +64,8 @@ type Network interface {
 type Server struct {
 	Recovered storage.Recovered // what was found in the data directory
 
-	authority *acl.Authority
+	authority   *acl.Authority
+	credentials *Credentials
 
 	cfg    *config.Config
 	log    *slog.Logger
@@ -77,7 +78,6 @@ type Server struct {
 	driver *ensemble.Driver // nil on a single server
 	ports  clientPorts
 	wired  chan struct{} // closed when all of the above are set
-	peers  quorumSecurity
 	fatal  chan error
 	failed atomic.Pointer[error] // the first error sent to fatal
 	admin  *admin.Admin
@@ -99,17 +99,19 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 	if opt.Security == nil {
 		opt.Security = noSecurity{}
 	}
-	authority, err := newAuthority(cfg, log)
-	if err != nil {
-		return nil, err
+	credentials, refusals := LoadCredentials(cfg, opt.Security, log)
+	if len(refusals) > 0 {
+		credentials.Close()
+		return nil, refusals[0]
 	}
-	s := &Server{authority: authority, cfg: cfg, log: log, net: opt.Net, fatal: make(chan error, 1), wired: make(chan struct{})}
-	s.peers.security = opt.Security
-	if err = s.listen(opt.Security); err == nil {
-		err = s.start(authority, opt)
+	s := &Server{authority: credentials.authority, credentials: credentials, cfg: cfg, log: log, net: opt.Net, fatal: make(chan error, 1), wired: make(chan struct{})}
+	err := s.listen()
+	if err == nil {
+		err = s.start(s.authority, opt)
 	}
 	if err != nil {
 		s.ports.release()
+		credentials.Close()
 		return nil, err
 	}
 	return s, nil
@@ -118,20 +120,13 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 	cfg, log := s.cfg, s.log
 	defer close(s.wired)
-	defer func() {
-		if err != nil {
-			s.peers.close()
-		}
-	}()
-	if err := s.peers.load(cfg, log); err != nil {
-		return err
+	if login := s.credentials.peers.login; login != nil {
+		login.Start()
 	}
 	pipeOptions := pipelineOptions(cfg, log, authority)
 	pipeOptions.Audit, pipeOptions.ClockOffset = opt.Audit, opt.ClockOffset
 	pipeOptions.ClientLog = opt.ClientLog
-	if pipeOptions.SASL, err = clientSASL(cfg, opt.Security, log); err != nil {
-		return err
-	}
+	pipeOptions.SASL = s.credentials.sasl
 	own := opt.FS == nil // a test's file system needs no lock
 	if own {
 		opt.FS = vfs.OS
@@ -253,6 +248,9 @@ func (s *Server) Meters() *meter.Set { return &s.meters }
 // Config returns the configuration that the server started with.
 func (s *Server) Config() *config.Config { return s.cfg }
 
+// Credentials returns what the server has loaded from its files of security. The server closes them.
+func (s *Server) Credentials() *Credentials { return s.credentials }
+
 // Pipe returns the server's pipeline.
 func (s *Server) Pipe() *pipeline.Pipeline { return s.pipe }
 
@@ -275,7 +273,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.pipe.Stop()
 		s.drain(ctx)
 		s.err = s.endReplication()
-		s.peers.close()
+		s.credentials.Close()
 		s.keeper.Close()
 		for _, p := range s.ports.all() {
 			p.Close(ctx)

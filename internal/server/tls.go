@@ -36,10 +36,10 @@ func loadClientCerts(cfg *config.Config, security Security, log *slog.Logger) (C
 // portTLS returns the TLS options of the secure port or the other one, or nil.
 func (s *Server) portTLS(secure bool) *conn.TLS {
 	cfg := s.cfg
-	if s.ports.certs == nil || !secure && !cfg.Secure.Unified {
+	if s.credentials.clients == nil || !secure && !cfg.Secure.Unified {
 		return nil
 	}
-	opt := &conn.TLS{Config: s.ports.certs.Server(), Optional: !secure, MaxHandshakes: cfg.Secure.MaxHandshakes,
+	opt := &conn.TLS{Config: s.credentials.clients.Server(), Optional: !secure, MaxHandshakes: cfg.Secure.MaxHandshakes,
 		Timeout: time.Duration(cfg.Number("ssl.handshakeDetectionTimeoutMillis", 0)) * time.Millisecond}
 	if secure && cfg.Secure.EarlyDrop {
 		opt.Serving = func() bool { return s.Health().Serving }
@@ -60,11 +60,11 @@ func (s *Server) tlsStatus() admin.TLS {
 	status := admin.TLS{Addr: s.SecureClientAddr(),
 		Handshakes: n.Handshakes.Load(), Failed: n.Failed.Load(), Exceeded: n.Exceeded.Load(), NotServing: n.NotServing.Load(),
 		PlainLocal: n.PlainLocal.Load(), PlainRemote: n.PlainRemote.Load()}
-	if s.ports.certs != nil {
-		status.ClientNotAfter, status.ClientTrustNotAfter = s.ports.certs.NotAfter(), s.ports.certs.TrustNotAfter()
+	if s.credentials.clients != nil {
+		status.ClientNotAfter, status.ClientTrustNotAfter = s.credentials.clients.NotAfter(), s.credentials.clients.TrustNotAfter()
 	}
-	if s.peers.certs != nil {
-		status.QuorumNotAfter, status.QuorumTrustNotAfter = s.peers.certs.NotAfter(), s.peers.certs.TrustNotAfter()
+	if s.credentials.peers.certs != nil {
+		status.QuorumNotAfter, status.QuorumTrustNotAfter = s.credentials.peers.certs.NotAfter(), s.credentials.peers.certs.TrustNotAfter()
 	}
 	return status
 }
