@@ -190,6 +190,7 @@ var mayStart = map[string]string{
 	"internal/pipeline shared.rotateUsage": "the same timer",
 
 	"internal/kerberos Login.Start": "asks the KDC for tickets, and renews them",
+	"internal/kerberos kdcs.try":    "an end of the context closes the connection to the KDC",
 
 	"internal/control Instance.Start": "an end of the context ends the wait for the server",
 	"internal/httpport Open":          "a port of the admin server or of the exporter",

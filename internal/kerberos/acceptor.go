@@ -47,6 +47,7 @@ func NewAcceptor(e jaas.Entry, c Config, log *slog.Logger) (*Acceptor, error) {
 		return nil, err
 	}
 	log = cmp.Or(log, slog.New(slog.DiscardHandler))
+	conf.warn(log)
 	secret.Warn(log, a.path)
 	warnOfWeakTypes(log, a.principal, a.permitted)
 	return a, nil
@@ -88,24 +89,23 @@ func (a *Acceptor) accept(token []byte) (*messages.APReq, error) {
 	return &r, replays.add(client, r.EncryptedAuthenticator.Cipher, time.Now(), a.skew)
 }
 
-// decrypt tries the keys of all versions: a key tab that was made from a password often
-// has the right key under a wrong version.
+// decrypt accepts a ticket that one of the keys opens, as Java does. The service's name and the
+// key's version lie outside the sealed part and prove nothing. An account may have several names,
+// and a key tab that was made from a password often has the right key under a wrong version.
 func (a *Acceptor) decrypt(t *messages.Ticket) error {
-	service := fullName(t.SName, t.Realm)
-	if a.principal != anyPrincipal && service != a.principal {
-		return fmt.Errorf("the ticket is for %.200q, not for %s", service, a.principal)
-	}
 	if !slices.Contains(a.permitted, t.EncPart.EType) {
 		return unsupportedType(t.EncPart.EType)
 	}
 	unreadable := a.reload()
 	for _, e := range a.lastKeys.Load().Entries {
-		if e.Key.KeyType == t.EncPart.EType && e.Principal.String() == service && t.Decrypt(e.Key) == nil {
+		if e.Key.KeyType == t.EncPart.EType && t.Decrypt(e.Key) == nil {
+			t.SName.NameString = e.Principal.Components // gokrb5 derives the authenticator's key from the name
 			return nil
 		}
 	}
-	return cmp.Or(unreadable, fmt.Errorf("no key in %s decrypts the ticket for %.200q (key version %d, encryption type %d)",
-		a.path, service, t.EncPart.KVNO, t.EncPart.EType))
+	return cmp.Or(unreadable, fmt.Errorf("no key in %s of %s decrypts the ticket for %.200q (key version %d, encryption type %d): "+
+		"correct the name that the client asks for, or export the key tab again",
+		a.path, a.principal, fullName(t.SName, t.Realm), t.EncPart.KVNO, t.EncPart.EType))
 }
 
 func (a *Acceptor) checkAuthenticator(r *messages.APReq) error {

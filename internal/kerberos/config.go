@@ -6,12 +6,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/config"
@@ -28,34 +28,35 @@ type Config struct {
 const (
 	systemConfig    = "/etc/krb5.conf"
 	maxIncludeDepth = 8
-	maxUDPLimit     = 32700 // bytes
 )
 
-// usedDefaults are the keys of [libdefaults] that gokrb5 gets to see.
-var usedDefaults = []string{
-	"default_realm", "default_keytab_name", "clockskew", "ticket_lifetime", "renew_lifetime",
-	"dns_lookup_kdc", "udp_preference_limit",
+// settings is a loaded krb5.conf.
+type settings struct {
+	*config.Config
+	warnings []string
 }
 
-func (c Config) load() (*config.Config, error) {
+func (s settings) warn(log *slog.Logger) {
+	for _, w := range s.warnings {
+		log.Warn(w)
+	}
+}
+
+func (c Config) load() (settings, error) {
 	if (c.Realm == "") != (c.KDC == "") {
-		return nil, errors.New("java.security.krb5.realm and java.security.krb5.kdc must be set together")
+		return settings{}, errors.New("java.security.krb5.realm and java.security.krb5.kdc must be set together")
 	}
 	p, files := newProfile(), c.files()
 	for _, file := range files {
 		if err := p.read(file, 0); err != nil {
-			return nil, fmt.Errorf("reading the Kerberos configuration: %w", err)
+			return settings{}, fmt.Errorf("reading the Kerberos configuration: %w", err)
 		}
 	}
 	if c.Realm != "" {
 		p.defaults["default_realm"] = c.Realm
 		p.kdcs[c.Realm] = hostWithPort.FindAllString(c.KDC, -1)
 	}
-	conf, err := p.config()
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", strings.Join(files, ", "), err)
-	}
-	return conf, nil
+	return p.settings(), nil
 }
 
 func (c Config) files() []string {
@@ -70,7 +71,6 @@ func (c Config) files() []string {
 
 var (
 	hostWithPort = regexp.MustCompile(`[^:\s]+(:\d+(:|$))?`)
-	endsInPort   = regexp.MustCompile(`:\d+$`)
 	includedName = regexp.MustCompile(`^([\w-]+|[^.].*\.conf)$`)
 	comment      = regexp.MustCompile(`(^|\s)[#;].*`)
 )
@@ -79,12 +79,13 @@ var (
 // distributions: it knows no includes, repeated sections, nested blocks or newer values.
 type profile struct {
 	defaults map[string]string   // [libdefaults]
+	origins  map[string]string   // the file of each default
 	domains  map[string]string   // [domain_realm]
 	kdcs     map[string][]string // by realm
 }
 
 func newProfile() *profile {
-	return &profile{map[string]string{}, map[string]string{}, map[string][]string{}}
+	return &profile{map[string]string{}, map[string]string{}, map[string]string{}, map[string][]string{}}
 }
 
 func (p *profile) read(file string, depth int) error {
@@ -95,7 +96,7 @@ func (p *profile) read(file string, depth int) error {
 	if err != nil {
 		return err
 	}
-	return p.parse(string(text), func(directive, path string) error {
+	return p.parse(file, string(text), func(directive, path string) error {
 		if directive == "include" {
 			return p.read(path, depth+1)
 		}
@@ -109,7 +110,7 @@ func (p *profile) read(file string, depth int) error {
 	})
 }
 
-func (p *profile) parse(text string, include func(directive, path string) error) error {
+func (p *profile) parse(file, text string, include func(directive, path string) error) error {
 	var section, lastKey string
 	var blocks []string
 	for line := range strings.Lines(text) {
@@ -133,7 +134,7 @@ func (p *profile) parse(text string, include func(directive, path string) error)
 		case value == "{":
 			blocks = append(blocks, key)
 		case value != "":
-			p.set(section, blocks, strings.ToLower(key), value)
+			p.set(file, section, blocks, strings.ToLower(key), value)
 		}
 		lastKey = key
 	}
@@ -141,10 +142,10 @@ func (p *profile) parse(text string, include func(directive, path string) error)
 }
 
 // set records a value. The first value of a key wins, as in MIT Kerberos.
-func (p *profile) set(section string, blocks []string, key, value string) {
+func (p *profile) set(file, section string, blocks []string, key, value string) {
 	switch {
 	case section == "libdefaults" && len(blocks) == 0:
-		p.defaults[key] = cmp.Or(p.defaults[key], value)
+		p.defaults[key], p.origins[key] = cmp.Or(p.defaults[key], value), cmp.Or(p.origins[key], file)
 	case section == "domain_realm":
 		p.domains[key] = cmp.Or(p.domains[key], value)
 	case section == "realms" && len(blocks) == 1 && key == "kdc":
@@ -152,17 +153,8 @@ func (p *profile) set(section string, blocks []string, key, value string) {
 	}
 }
 
-func (p *profile) config() (*config.Config, error) {
-	text := "[libdefaults]\ndns_lookup_kdc = true\n"
-	for _, key := range usedDefaults {
-		if value, ok := p.defaults[key]; ok {
-			text += key + " = " + forLibrary(key, value) + "\n"
-		}
-	}
-	conf, err := config.NewFromString(text)
-	if err != nil {
-		return nil, err
-	}
+func (p *profile) settings() settings {
+	conf := config.New()
 	for domain, realm := range p.domains {
 		conf.DomainRealm["."+strings.TrimPrefix(domain, ".")] = realm // a name without a first dot covers its hosts too
 	}
@@ -170,26 +162,9 @@ func (p *profile) config() (*config.Config, error) {
 	for name, kdcs := range p.kdcs {
 		realm := config.Realm{Realm: name}
 		for _, kdc := range kdcs {
-			if kdc = strings.TrimSuffix(kdc, ":"); !endsInPort.MatchString(kdc) {
-				kdc += ":88"
-			}
-			realm.KDC = append(realm.KDC, kdc)
+			realm.KDC = append(realm.KDC, kdcAddress(kdc))
 		}
 		conf.Realms = append(conf.Realms, realm)
 	}
-	p.setEncryptionTypes(&conf.LibDefaults)
-	return conf, nil
-}
-
-// forLibrary rewrites the valid values that gokrb5 refuses.
-func forLibrary(key, value string) string {
-	switch n, _ := strconv.Atoi(value); {
-	case key == "udp_preference_limit" && n > maxUDPLimit:
-		return strconv.Itoa(maxUDPLimit)
-	case key == "dns_lookup_kdc" && strings.EqualFold(value, "on"):
-		return "true"
-	case key == "dns_lookup_kdc" && strings.EqualFold(value, "off"):
-		return "false"
-	}
-	return value
+	return settings{conf, p.setDefaults(&conf.LibDefaults)}
 }

@@ -4,9 +4,12 @@ package kerberos
 
 import (
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 )
 
 const siteConfig = `# a comment
@@ -87,7 +90,6 @@ func TestUnusableConfig(t *testing.T) {
 		"too deeply":   {File: loop},
 		loop + ".gone": {File: loop + ".gone"},
 		"set together": {Realm: realm},
-		"clockskew":    {File: file(t, "[libdefaults]\nclockskew = much")},
 	} {
 		_, err := c.load()
 		wantError(t, err, want)
@@ -100,10 +102,69 @@ func FuzzText(f *testing.F) {
 	f.Add(`RULE:[2:$1@$0](.*@R)s/(.)@.*/$1\$/g DEFAULT`)
 	f.Fuzz(func(t *testing.T, text string) {
 		p := newProfile()
-		wantError(t, p.parse(text, func(string, string) error { return nil }), "")
-		p.config()
+		wantError(t, p.parse("krb5.conf", text, func(string, string) error { return nil }), "")
+		if d := p.settings().LibDefaults; d.Clockskew < 0 || d.TicketLifetime <= 0 || d.RenewLifetime < 0 || d.UDPPreferenceLimit < 0 {
+			t.Errorf("got %+v", d)
+		}
 		if rules, err := parseRules(text, "R"); err == nil && must((&Names{rules, true, true}).Identity("a/b@R")) == "" {
 			t.Error("empty identity")
 		}
 	})
+}
+
+// FuzzDuration checks that a time that is accepted means the same in seconds.
+func FuzzDuration(f *testing.F) {
+	for _, text := range []string{"300", "0x3c", "1:30:15", "7d 12h", "99999d9999999h"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		d, ok := parseDuration(text)
+		if again, _ := parseDuration(fmt.Sprint(int64(d / time.Second))); ok && (d < 0 || again != d.Truncate(time.Second)) {
+			t.Errorf("%q is %v, and in seconds %v", text, d, again)
+		}
+	})
+}
+
+func TestValuesOfDefaults(t *testing.T) {
+	const usual = "5m0s 24h0m0s 0s 1465 true"
+	for lines, row := range map[string]struct {
+		want   string // clockskew, the two lifetimes, the limit for UDP, and DNS
+		warned bool
+	}{
+		"": {usual, false},
+		"ticket_lifetime = 24H\nrenew_lifetime = 7D\nudp_preference_limit = -1": {"5m0s 24h0m0s 168h0m0s 1465 true", false},
+		"ticket_lifetime = 1D 2h 3M 4s\nrenew_lifetime = 36:00:30":              {"5m0s 26h3m4s 36h0m30s 1465 true", false},
+		"ticket_lifetime = 1:30\nrenew_lifetime = 0\nclockskew = 0x3C":          {"1m0s 1h30m0s 0s 1465 true", false},
+		"ticket_lifetime = 1.5h\nclockskew = +90\nudp_preference_limit = 0":     {"1m30s 1h30m0s 0s 0 true", false},
+		"dns_fallback = No":                        {"5m0s 24h0m0s 0s 1465 false", false},
+		"dns_fallback = no\ndns_lookup_kdc = TRUE": {usual, false},
+
+		"clockskew = much": {usual, true}, "clockskew = -5": {usual, true}, "ticket_lifetime = 0": {usual, true},
+		"renew_lifetime = 99999d": {usual, true}, "udp_preference_limit = tcp": {usual, true}, "dns_lookup_kdc = maybe": {usual, true},
+	} {
+		included := file(t, "[libdefaults]\n"+lines)
+		conf := Config{File: file(t, "include "+included)}
+		d := must(conf.load()).LibDefaults
+		if got := fmt.Sprint(d.Clockskew, d.TicketLifetime, d.RenewLifetime, d.UDPPreferenceLimit, d.DNSLookupKDC); got != row.want {
+			t.Errorf("%q: got %s, want %s", lines, got, row.want)
+		}
+		var log strings.Builder
+		e, logger := withKeytab(alice, keytabFile(t, newKeytab("alice", aes[0]))), slog.New(slog.NewTextHandler(&log, nil))
+		must(NewAcceptor(e, conf, logger))
+		must(LoadLogin(e, conf, logger)).Close()
+		if key, _, _ := strings.Cut(lines, " "); (strings.Count(log.String(), included+": "+key) == 2) != row.warned {
+			t.Errorf("%q: logged %q", lines, &log)
+		}
+	}
+}
+
+func TestAddressesOfKDCs(t *testing.T) {
+	for kdc, want := range map[string]string{
+		"a.test": "a.test:88", "a.test:": "a.test:88", "a.test:750": "a.test:750", "192.0.2.1": "192.0.2.1:88",
+		"2001:db8::1": "[2001:db8::1]:88", "[2001:db8::1]": "[2001:db8::1]:88", "[::1]:750": "[::1]:750",
+	} {
+		if got := kdcAddress(kdc); got != want {
+			t.Errorf("%s: got %s, want %s", kdc, got, want)
+		}
+	}
 }

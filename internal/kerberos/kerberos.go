@@ -5,7 +5,7 @@
 // are configured by a JAAS entry of Java's Krb5LoginModule. Names maps principals to the
 // identities of ACLs.
 //
-// Messages, cryptography and the exchanges with the KDC are gokrb5's. No error or log line
+// Messages and cryptography are gokrb5's. No error or log line
 // of this package contains a key, and no token makes it panic.
 package kerberos
 

@@ -30,8 +30,9 @@ type Login struct {
 	requests chan request
 	closed   <-chan struct{}
 	close    context.CancelFunc
+	ctx      context.Context // ends with close, and with it an exchange with the KDC
 
-	// Owned by run. An exchange with the KDC cannot be interrupted, so no caller runs one.
+	// Owned by run. No caller runs an exchange with the KDC, so its result serves the next one too.
 	source   *source
 	granting ticket
 	renewal  *time.Timer
@@ -64,6 +65,7 @@ func LoadLogin(e jaas.Entry, c Config, log *slog.Logger) (*Login, error) {
 		return nil, err
 	}
 	log = cmp.Or(log, slog.New(slog.DiscardHandler))
+	s.conf.warn(log)
 	for _, path := range []string{s.keytab, s.cache} {
 		if path != "" {
 			secret.Warn(log, path)
@@ -72,7 +74,7 @@ func LoadLogin(e jaas.Entry, c Config, log *slog.Logger) (*Login, error) {
 	warnOfWeakTypes(log, s.principal, s.conf.LibDefaults.DefaultTktEnctypeIDs, s.conf.LibDefaults.DefaultTGSEnctypeIDs)
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Login{
-		log: log.With("principal", s.principal), requests: make(chan request), closed: ctx.Done(), close: cancel,
+		log: log.With("principal", s.principal), requests: make(chan request), closed: ctx.Done(), close: cancel, ctx: ctx,
 		source: s, renewal: time.NewTimer(0), services: map[string]ticket{},
 	}, nil
 }
@@ -83,7 +85,7 @@ func (l *Login) Start() { go l.run() }
 // Principal returns the principal of the login, with its realm.
 func (l *Login) Principal() string { return l.source.principal }
 
-// Close ends the renewals. It does not wait for an exchange with the KDC.
+// Close ends the renewals, and interrupts an exchange with the KDC.
 func (l *Login) Close() { l.close() }
 
 func (l *Login) isClosed() bool {
@@ -141,7 +143,7 @@ func (l *Login) run() {
 
 // renew replaces the ticket-granting ticket and sets the time of the next attempt.
 func (l *Login) renew() error {
-	t, err := l.source.granting(l.granting)
+	t, err := l.source.granting(l.ctx, l.granting)
 	if err != nil {
 		l.pause = min(max(2*l.pause, minPause), maxPause)
 		l.renewal.Reset(l.pause)
@@ -164,7 +166,7 @@ func (l *Login) fetch(service string) error {
 			return err
 		}
 	}
-	t, err := l.source.service(l.granting, service)
+	t, err := l.source.service(l.ctx, l.granting, service)
 	if err != nil {
 		return err
 	}

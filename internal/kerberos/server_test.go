@@ -74,10 +74,11 @@ func TestFirstToken(t *testing.T) {
 		"not begun":       {func(a *attempt) { a.age = -6 * time.Minute }, "not yet valid"},
 		"not validated":   {func(a *attempt) { a.invalid = true }, "not yet valid"},
 		"other key":       {func(a *attempt) { a.keys = newKeytab(service, aes[0]) }, "no key in"},
-		"other service":   {func(a *attempt) { a.keys = newKeytab("http/localhost", aes[0]) }, "not for " + service},
+		"other service":   {func(a *attempt) { a.keys = newKeytab("http/localhost", aes[0]) }, `ticket for "http/localhost@`},
 		"RC4 ticket":      {func(a *attempt) { a.keys = newKeytab(service, rc4) }, "type 23"},
 		"RC4 subkey":      {func(a *attempt) { a.SubKey.KeyType = rc4 }, "type 23"},
 		"other name":      {func(a *attempt) { a.CName.NameString = []string{"bob"} }, "different clients"},
+		"other case":      {func(a *attempt) { a.CName.NameString = []string{"Alice"} }, "different clients"},
 		"other realm":     {func(a *attempt) { a.CRealm = "OTHER.TEST" }, "different clients"},
 		"ambiguous name":  {func(a *attempt) { a.client.NameString = []string{service}; a.CName = a.client }, "contains /"},
 		"not GSSAPI":      {func(a *attempt) { a.Cksum = types.Checksum{} }, "not made for GSSAPI"},
@@ -206,4 +207,26 @@ func FuzzToken(f *testing.F) {
 			}
 		}
 	})
+}
+
+// The key decides, and neither the spelling in the key tab nor the name in the ticket.
+func TestNamesOfTheService(t *testing.T) {
+	i, _ := newIssuer(t)
+	i.keys = newKeytab("ZooKeeper/LOCALHOST", aes[0])
+	neighbour, stranger := i, i
+	neighbour.keys, stranger.keys = newKeytab("http/localhost", aes[0]), newKeytab(service, aes[0])
+	both := keytab.New()
+	both.Entries = slices.Concat(neighbour.keys.Entries, i.keys.Entries)
+	for _, principal := range []string{service, service + "@paddock.test", "*"} {
+		a := must(NewAcceptor(withKeytab(principal, keytabFile(t, both)), offline(t), nil))
+		for _, name := range []string{service, "zookeeper/LocalHost", "zookeeper/balancer", "http/localhost"} {
+			for from, accepted := range map[*issuer]bool{&i: true, &neighbour: principal == "*", &stranger: false} {
+				held, s := from.issue(), a.Server()
+				held.sealed.SName, _ = types.ParseSPNString(name)
+				if err := converse(clientWith(t, held), s); (err == nil) != accepted || accepted && s.Identity() != alice {
+					t.Errorf("%s, a ticket for %s with the key of %s: got %q, %v", principal, name, from.keys.Entries[0].Principal, s.Identity(), err)
+				}
+			}
+		}
+	}
 }
