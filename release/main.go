@@ -2,9 +2,10 @@
 
 // Command release builds paddock's archives, deb and rpm packages, OCI images, SBOMs and checksums:
 //
-//	go run -C release . [-o DIRECTORY] [OS/ARCH...]
+//	go run -C release . [-o DIRECTORY] [-allow-old-go] [-vulndb URL|off] [OS/ARCH...]
 //
-// It needs only Go and the modules. The same commit and the same Go give the same bytes.
+// It needs only Go, the modules and Go's database of advisories. The same commit
+// and the same Go give the same bytes.
 package main
 
 import (
@@ -43,22 +44,28 @@ type format func(io.Writer, *binary) error
 
 func main() {
 	out := flag.String("o", filepath.Join(repository, "dist"), "output `directory`")
+	var c checks
+	flag.BoolVar(&c.allowOldGo, "allow-old-go", false, "build with an older Go than "+securityPage+" asks for")
+	flag.StringVar(&c.database, "vulndb", goDatabase, "the `URL` of govulncheck's database, or "+noDatabase+" to skip it")
 	flag.Parse()
 	targets := flag.Args()
 	if len(targets) == 0 {
 		targets = allTargets
 	}
-	if err := build(*out, targets); err != nil {
+	if err := build(*out, targets, c); err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}
 }
 
-func build(out string, targets []string) error {
+func build(out string, targets []string, c checks) error {
 	for _, target := range targets {
 		if !slices.Contains(allTargets, target) {
 			return fmt.Errorf("%q is not one of %v", target, allTargets)
 		}
+	}
+	if err := c.run(targets); err != nil {
+		return err
 	}
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return err

@@ -55,7 +55,7 @@ func TestMain(m *testing.M) {
 		targets = allTargets
 	}
 	targets = slices.Compact(slices.Sorted(slices.Values(targets)))
-	if err := build(dist, targets); err != nil {
+	if err := build(dist, targets, unchecked); err != nil {
 		log.Panic(err)
 	}
 	m.Run()

@@ -73,7 +73,7 @@ func (r *release) compile(target string) (*binary, error) {
 	if b.os == "windows" {
 		b.path += ".exe"
 	}
-	env := []string{"CGO_ENABLED=0", "GOOS=" + b.os, "GOARCH=" + b.arch, "GOAMD64=v1", "GOARM64=v8.0"}
+	env := targetEnv(target)
 	_, err := output(env, "go", "build", "-trimpath", "-ldflags=-s -w", "-o", b.path, "./cmd/paddock")
 	if err != nil {
 		return nil, err
@@ -83,6 +83,11 @@ func (r *release) compile(target string) (*binary, error) {
 	}
 	b.notices, err = notices(env)
 	return b, err
+}
+
+func targetEnv(target string) []string {
+	system, arch, _ := strings.Cut(target, "/")
+	return []string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + arch, "GOAMD64=v1", "GOARM64=v8.0"}
 }
 
 var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)

@@ -3,6 +3,7 @@
 #
 # Builds the packages, installs them and runs them: `release/test.sh [FLAGS OF go test]`.
 # It needs Debian, and root or sudo, and installs missing tools with apt-get.
+# Its builds are those of `-allow-old-go -vulndb off`, so they work with any Go and without a network.
 #
 # PADDOCK_TARGETS lists the targets to build besides this machine's, or is "all" (default: windows/amd64).
 set -euo pipefail
