@@ -17,6 +17,10 @@ func (e *exam) checkStart(s *server) {
 	stores := &storesOfStart{}
 	credentials, refusals := paddock.LoadCredentials(s.cfg, stores, slog.New(startLog{slog.DiscardHandler, e, s}))
 	defer credentials.Close()
+	for _, err := range stores.errs { // also those that close only an HTTP port
+		e.find(failure, "certificates", s, "%v", err).
+			advise("Renew or correct the store before the next start. If it is only unreadable, run paddock doctor as the server's user.")
+	}
 	for _, err := range refusals {
 		if !stores.explains(err) {
 			e.find(failure, "config", s, "%s", within(s.name, err.Error())).
@@ -25,7 +29,7 @@ func (e *exam) checkStart(s *server) {
 	}
 }
 
-// storesOfStart keeps the errors and the warnings of stores out of this check: checkStores reports them.
+// storesOfStart collects the errors of stores, which belong to the check certificates. checkStores judges their warnings.
 type storesOfStart struct {
 	security.Libraries
 	errs []error

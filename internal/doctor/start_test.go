@@ -29,6 +29,7 @@ func TestFilesThatEndAStart(t *testing.T) {
 		"krb5.conf":         {jaas: kerberos, krb5: "include DIR/gone", want: []string{"error config .*Kerberos configuration.*gone"}},
 		"no section":        {jaas: "Client { a required; };", want: []string{"note config .*no client can authenticate.*section=Server"}},
 		"between servers":   {jaas: digest, keys: member, want: []string{"error config .*jaas.conf has no section QuorumServer"}},
+		"admin server":      {jaas: digest, keys: " admin.enableServer=true admin.forceHttps=true", want: []string{"error certificates .*ssl.quorum.keyStore"}},
 		"each fault once": {jaas: kerberos, keys: member + " sslQuorum=true ssl.quorum.keyStore.location=DIR/own.pem ssl.quorum.trustStore.location=DIR/ca.pem",
 			want: []string{"error config .*QuorumServer", "error config .*zk.keytab", "error certificates .*pem"}},
 	} {

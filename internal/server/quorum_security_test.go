@@ -4,6 +4,7 @@ package server_test
 
 import (
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,7 +13,10 @@ import (
 	"time"
 
 	"paddock/internal/certs/certtest"
+	"paddock/internal/config"
+	"paddock/internal/jaas"
 	"paddock/internal/kerberos/kdctest"
+	"paddock/internal/security"
 	"paddock/internal/server"
 	"paddock/internal/servertest"
 	"paddock/zk"
@@ -45,6 +49,37 @@ func peerStores(trusted *certtest.CA, own *certtest.Cert) (lines string) {
 		lines += key + "=" + value + "\n"
 	}
 	return lines
+}
+
+// idleLogin is the Kerberos login of a member, and counts the calls that would reach the KDC.
+type idleLogin struct {
+	security.Libraries
+	server.MemberLogin
+	loads, starts, closes int
+}
+
+func (l *idleLogin) Start() { l.starts++ }
+func (l *idleLogin) Close() { l.closes++ }
+
+func (l *idleLogin) LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (server.MemberLogin, error) {
+	l.loads++
+	return l, nil
+}
+
+func TestLoadingCredentialsAsksNoKDC(t *testing.T) {
+	keys := saslRequired + peerJAAS(t, `QuorumServer { a required user_peer="x"; }; QuorumLearner { a.Krb5LoginModule required; };`)
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
+	e.Extra = keys
+	cfg, err := config.Load(config.Source{File: e.Server(1).ConfigFile()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	login := new(idleLogin)
+	credentials, refusals := server.LoadCredentials(cfg, login, slog.New(slog.DiscardHandler))
+	credentials.Close()
+	if len(refusals) > 0 || *login != (idleLogin{loads: 1, closes: 1}) {
+		t.Errorf("got %+v, %v", *login, refusals)
+	}
 }
 
 // restartWith starts a server with a new zoo.cfg that has these lines after Extra.
