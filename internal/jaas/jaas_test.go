@@ -38,7 +38,7 @@ func TestErrors(t *testing.T) {
 		`S{m required a="${nope}";};`:    "line 1: a value refers with ${...} to a system property that is not set",
 		"S{m required;}":                 `line 1: expected ";"`,
 		"S{m required;};S{m required;};": "line 1: an earlier section has the same name",
-		"# x\nS{m required;};":           "line 1: expected the name of a section",
+		"# x\nS{m required;};":           "line 1: expected the name of a section; a comment begins with //, not with #",
 		"S{m required a=b\n\n};":         `line 3: expected an option or ";"`,
 		"S{m required a=b@c;};":          `line 1: expected an option or ";"`,
 		"S{m a=b;};":                     "line 1: expected required, requisite, sufficient or optional",

@@ -101,9 +101,15 @@ func (p *parser) value(want string) string {
 }
 
 func (p *parser) fail(why string) {
-	if p.err == nil {
-		p.err = fmt.Errorf("line %d: %s", 1+strings.Count(p.text[:p.at], "\n"), why)
+	if p.err != nil {
+		return
 	}
+	before := p.text[:p.at]
+	// Later in a line, the hint could tell how a password begins.
+	if line := before[strings.LastIndex(before, "\n")+1:]; strings.TrimSpace(line) == "" && strings.HasPrefix(p.text[p.at:], "#") {
+		why += "; a comment begins with //, not with #"
+	}
+	p.err = fmt.Errorf("line %d: %s", 1+strings.Count(before, "\n"), why)
 }
 
 func unescape(sequence string) string {
