@@ -23,12 +23,10 @@ const (
 	adviceTrusted = "Renew it, or remove it from the trust store. An entry there stays trusted after its end; an issuer that peers send does not."
 )
 
-// checkCertificates checks the certificates in the stores and those in use. They differ after a
+// checkCertificates checks the certificates in use. They differ from those in the stores after a
 // renewal that the server has not loaded.
 func (e *exam) checkCertificates(s *server) {
-	if s.cfg != nil {
-		e.checkStores(s)
-	} else if !s.paddock || s.metrics == nil {
+	if s.cfg == nil && (!s.paddock || s.metrics == nil) {
 		e.unchecked(s, "the key stores are unknown without the server's zoo.cfg", "certificates")
 	}
 	for _, kind := range []string{"client", "quorum"} {
@@ -54,20 +52,7 @@ func (s *server) presented() []*x509.Certificate {
 	return s.chain
 }
 
-func (e *exam) checkStores(s *server) {
-	c := s.cfg
-	if c.Secure.Enabled() {
-		e.checkStore(s, c.TLS)
-	}
-	between, admin := c.Ensemble.Security, c.Admin
-	if c.Distributed() && (between.TLS || between.PortUnification) || admin.Enabled && (admin.ForceHTTPS || admin.PortUnification) {
-		e.checkStore(s, c.QuorumTLS)
-	}
-	if _, secure := c.MetricsAddrs(); secure != "" {
-		e.checkStore(s, c.Metrics.TLS())
-	}
-}
-
+// checkStore examines the stores that checkStart has seen a start ask for.
 func (e *exam) checkStore(s *server, settings tlsconf.Settings) {
 	if e.skips("certificates") {
 		return

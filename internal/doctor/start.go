@@ -17,9 +17,8 @@ func (e *exam) checkStart(s *server) {
 	stores := &storesOfStart{}
 	credentials, refusals := paddock.LoadCredentials(s.cfg, stores, slog.New(startLog{slog.DiscardHandler, e, s}))
 	defer credentials.Close()
-	for _, err := range stores.errs { // also those that close only an HTTP port
-		e.find(failure, "certificates", s, "%v", err).
-			advise("Renew or correct the store before the next start. If it is only unreadable, run paddock doctor as the server's user.")
+	for _, settings := range stores.asked { // also those whose faults close only an HTTP port
+		e.checkStore(s, settings)
 	}
 	for _, err := range refusals {
 		if !stores.explains(err) {
@@ -29,13 +28,15 @@ func (e *exam) checkStart(s *server) {
 	}
 }
 
-// storesOfStart collects the errors of stores, which belong to the check certificates. checkStores judges their warnings.
+// storesOfStart records the stores that a start asks for. Their errors and warnings belong to the check certificates.
 type storesOfStart struct {
 	security.Libraries
-	errs []error
+	asked []tlsconf.Settings
+	errs  []error
 }
 
 func (l *storesOfStart) LoadCerts(settings tlsconf.Settings, _ *slog.Logger) (paddock.Certs, error) {
+	l.asked = append(l.asked, settings)
 	certs, err := l.Libraries.LoadCerts(settings, nil)
 	if err != nil {
 		l.errs = append(l.errs, err)
