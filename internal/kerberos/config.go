@@ -33,6 +33,7 @@ const (
 // settings is a loaded krb5.conf.
 type settings struct {
 	*config.Config
+	patience patience
 	warnings []string
 }
 
@@ -166,5 +167,7 @@ func (p *profile) settings() settings {
 		}
 		conf.Realms = append(conf.Realms, realm)
 	}
-	return settings{conf, p.setDefaults(&conf.LibDefaults)}
+	s := settings{Config: conf, patience: patience{routeTimeout, maxSends}}
+	s.warnings = p.setDefaults(&conf.LibDefaults, &s.patience)
+	return s
 }

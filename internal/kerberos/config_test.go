@@ -141,6 +141,7 @@ func TestValuesOfDefaults(t *testing.T) {
 
 		"clockskew = much": {usual, true}, "clockskew = -5": {usual, true}, "ticket_lifetime = 0": {usual, true},
 		"renew_lifetime = 99999d": {usual, true}, "udp_preference_limit = tcp": {usual, true}, "dns_lookup_kdc = maybe": {usual, true},
+		"kdc_timeout = soon": {usual, true}, "kdc_timeout = 0": {usual, true}, "max_retries = 0": {usual, true},
 	} {
 		included := file(t, "[libdefaults]\n"+lines)
 		conf := Config{File: file(t, "include "+included)}

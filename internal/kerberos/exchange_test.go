@@ -141,7 +141,7 @@ func TestReferrals(t *testing.T) {
 		s := &stage{t: t}
 		conf := Config{Realm: realm, KDC: s.play("ours", nil, grants(grantingService("B.TEST"))),
 			File: file(t, "[libdefaults]\nudp_preference_limit = 1\n[realms]\nB.TEST = {\nkdc = "+s.play("theirs", nil, grants(theirs))+"\n}")}
-		k := newKDCs(must(conf.load()).Config)
+		k := newKDCs(must(conf.load()))
 		k.timeout = time.Minute
 		got, err := k.exchange(t.Context(), alice, granting, name, realm, false)
 		wantError(t, err, want)

@@ -22,27 +22,36 @@ import (
 )
 
 const (
-	routeTimeout = 5 * time.Second // for one KDC by one protocol, and for one question to DNS
-	maxTimeouts  = 6               // a message gets this many times routeTimeout in all
-	avoidFor     = 5 * time.Minute // so long a route that has failed comes last
-	maxAnswer    = 1 << 20         // bytes by TCP, as in MIT's client
-	maxDatagram  = 1 << 16
+	routeTimeout    = 5 * time.Second // without kdc_timeout
+	minRouteTimeout = time.Second     // a file for Heimdal has seconds where Java reads milliseconds
+	maxRouteTimeout = 10 * time.Second
+	maxSends        = 3
+	maxTimeouts     = 6               // a message gets this many timeouts in all
+	avoidFor        = 5 * time.Minute // so long a route that has failed comes last
+	maxAnswer       = 1 << 20         // bytes by TCP, as in MIT's client
+	maxDatagram     = 1 << 16
 )
 
 // A route is a KDC and a protocol.
 type route struct{ network, addr string }
 
+// patience is what kdc_timeout and max_retries set.
+type patience struct {
+	timeout time.Duration // for one KDC by one protocol, and for one question to DNS
+	sends   int           // of one datagram within that time
+}
+
 // kdcs sends messages to the KDCs of any realm (RFC 4120, 7.2). It belongs to one goroutine.
 // gokrb5's own client shuffles the KDCs, loses some answers, and allocates any length that a peer declares.
 type kdcs struct {
+	patience
 	conf      *config.Config
-	timeout   time.Duration
 	lookupSRV func(ctx context.Context, service, network, name string) (string, []*net.SRV, error)
 	failed    map[route]time.Time
 }
 
-func newKDCs(conf *config.Config) *kdcs {
-	return &kdcs{conf, routeTimeout, net.DefaultResolver.LookupSRV, map[route]time.Time{}}
+func newKDCs(conf settings) *kdcs {
+	return &kdcs{conf.patience, conf.Config, net.DefaultResolver.LookupSRV, map[route]time.Time{}}
 }
 
 type (
@@ -151,7 +160,7 @@ func (k *kdcs) try(ctx context.Context, r route, message []byte, a answer) error
 	defer context.AfterFunc(ctx, func() { c.Close() })()
 	var data []byte
 	if r.network == "udp" {
-		data, err = overUDP(c, message, k.timeout/5)
+		data, err = overUDP(c, message, k.timeout/5, k.sends)
 	} else {
 		data, err = overTCP(c, message)
 	}
@@ -164,13 +173,17 @@ func (k *kdcs) try(ctx context.Context, r route, message []byte, a answer) error
 	return err
 }
 
-// overUDP repeats message, after a wait that doubles, until there is an answer or c is closed.
-func overUDP(c net.Conn, message []byte, wait time.Duration) ([]byte, error) {
+// overUDP sends message at most sends times, with a wait that doubles. It returns when there is an answer or c is closed.
+func overUDP(c net.Conn, message []byte, wait time.Duration, sends int) ([]byte, error) {
 	for data := make([]byte, maxDatagram); ; wait *= 2 {
 		if _, err := c.Write(message); err != nil {
 			return nil, err
 		}
-		c.SetReadDeadline(time.Now().Add(wait))
+		var again time.Time
+		if sends--; sends > 0 {
+			again = time.Now().Add(wait)
+		}
+		c.SetReadDeadline(again)
 		if n, err := c.Read(data); !errors.Is(err, os.ErrDeadlineExceeded) {
 			return data[:n], err
 		}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -107,9 +108,50 @@ func (s *stage) play(name string, udp, tcp behaviour) string {
 
 func kdcsAt(t *testing.T, defaults string, addrs ...string) *kdcs {
 	conf := Config{File: file(t, "[libdefaults]\n"+defaults), Realm: realm, KDC: strings.Join(addrs, ":")}
-	k := newKDCs(must(conf.load()).Config)
+	k := newKDCs(must(conf.load()))
 	k.timeout = time.Minute
 	return k
+}
+
+func TestPatience(t *testing.T) {
+	for lines, want := range map[string]patience{
+		"":                                     {5 * time.Second, 3},
+		"kdc_timeout = 2500\nmax_retries = 1":  {2500 * time.Millisecond, 1},
+		"kdc_timeout = 8S\nmax_retries = 2":    {8 * time.Second, 2},
+		"kdc_timeout = 3":                      {time.Second, 3},
+		"kdc_timeout = 30000\nmax_retries = 9": {10 * time.Second, 3},
+		"kdc_timeout = -1\nmax_retries = x":    {5 * time.Second, 3},
+	} {
+		if got := newKDCs(must(Config{File: file(t, "[libdefaults]\n"+lines)}.load())).patience; got != want {
+			t.Errorf("%q: got %v, want %v", lines, got, want)
+		}
+	}
+}
+
+// lossy loses every datagram, and ends a wait at once.
+type lossy struct {
+	net.Conn
+	sent     int
+	deadline time.Time
+}
+
+func (c *lossy) Write(b []byte) (int, error)       { c.sent++; return len(b), nil }
+func (c *lossy) SetReadDeadline(t time.Time) error { c.deadline = t; return nil }
+
+func (c *lossy) Read([]byte) (int, error) {
+	if c.deadline.IsZero() {
+		return 0, net.ErrClosed
+	}
+	return 0, os.ErrDeadlineExceeded
+}
+
+func TestDatagramsAreCounted(t *testing.T) {
+	for sends := 1; sends <= maxSends; sends++ {
+		var c lossy
+		if _, err := overUDP(&c, nil, time.Hour, sends); err == nil || c.sent != sends {
+			t.Errorf("sent %d, want %d: %v", c.sent, sends, err)
+		}
+	}
 }
 
 func TestWayToTheKDC(t *testing.T) {
@@ -177,7 +219,7 @@ func TestLostDatagramIsRepeated(t *testing.T) {
 	}, nil)))
 	defer c.Close()
 	defer time.AfterFunc(time.Minute, func() { c.Close() }).Stop()
-	if got, err := overUDP(c, []byte("question"), time.Millisecond); string(got) != "ok" {
+	if got, err := overUDP(c, []byte("question"), time.Millisecond, maxSends); string(got) != "ok" {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
@@ -239,7 +281,7 @@ func FuzzAnswer(f *testing.F) {
 		Ticket: i.issue().sealed, EncPart: types.EncryptedData{EType: aes[0], Cipher: make([]byte, 40)}}}
 	f.Add(framed(must(reply.Marshal())))
 	f.Add(framed(refusal(errorcode.KDC_ERR_PREAUTH_REQUIRED)))
-	k := newKDCs(must(offline(f).load()).Config)
+	k := newKDCs(must(offline(f).load()))
 	request := must(messages.NewASReqForTGT(realm, k.conf, name))
 	f.Fuzz(func(t *testing.T, stream []byte) {
 		data, err := overTCP(struct {

@@ -51,7 +51,7 @@ func newSource(e jaas.Entry, c Config) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &source{conf: conf, kdcs: newKDCs(conf.Config)}
+	s := &source{conf: conf, kdcs: newKDCs(conf)}
 	if s.principal, err = ownPrincipal(e, c.Host, conf.LibDefaults.DefaultRealm); err != nil {
 		return nil, err
 	}

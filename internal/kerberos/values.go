@@ -18,9 +18,9 @@ import (
 
 const maxUDPLimit = 32700 // bytes, as in Java
 
-// setDefaults fills d from [libdefaults]. A value that it cannot read leaves the default and
+// setDefaults fills d and wait from [libdefaults]. A value that it cannot read leaves the default and
 // gives a warning: Java ignores such values, or fails only when it needs them.
-func (p *profile) setDefaults(d *config.LibDefaults) (warnings []string) {
+func (p *profile) setDefaults(d *config.LibDefaults, wait *patience) (warnings []string) {
 	read := func(key, want string, set func(value string) bool) {
 		if value, given := p.defaults[key]; given && !set(strings.ToLower(value)) {
 			warnings = append(warnings, fmt.Sprintf("%s: %s = %.40q has no effect: write %s", p.origins[key], key, value, want))
@@ -46,6 +46,23 @@ func (p *profile) setDefaults(d *config.LibDefaults) (warnings []string) {
 			d.UDPPreferenceLimit = min(n, maxUDPLimit)
 		}
 		return err == nil
+	})
+	read("kdc_timeout", "milliseconds, or seconds as in 3s", func(value string) bool {
+		if inDigits.MatchString(value) { // as in Java
+			value += "ms"
+		}
+		t, err := time.ParseDuration(value)
+		if t > 0 {
+			wait.timeout = min(max(t, minRouteTimeout), maxRouteTimeout)
+		}
+		return err == nil && t > 0
+	})
+	read("max_retries", "a positive number", func(value string) bool {
+		n, _ := strconv.Atoi(value)
+		if n > 0 {
+			wait.sends = min(n, maxSends)
+		}
+		return n > 0
 	})
 	d.DNSLookupKDC = true
 	for _, key := range []string{"dns_fallback", "dns_lookup_kdc"} { // the later one wins
