@@ -68,7 +68,7 @@ internal/server: internal/access internal/sock internal/audit internal/meter aut
 internal/security: internal/certs internal/config internal/jaas internal/kerberos internal/peernet internal/quorum internal/sasl internal/server internal/tlsconf
 internal/httpport:
 internal/exporter: internal/admin internal/config internal/httpport internal/server; github.com/prometheus/client_golang
-internal/adminhttp: internal/access internal/httpport internal/acl internal/admin internal/config internal/ensemble internal/logs internal/secret internal/server
+internal/adminhttp: internal/tree internal/access internal/httpport internal/acl internal/admin internal/config internal/ensemble internal/logs internal/secret internal/server
 zk: internal/sock jute proto internal/sasl
 zk/kerberos: zk internal/jaas internal/kerberos
 zk/recipes: proto zk

@@ -26,7 +26,7 @@ const (
 	Admission             // the client port would serve the caller
 	Root                  // all five permissions on the root
 	ReadAll               // Admission, Root, and to read every znode and every hash in an ACL
-	ChangeAll             // Admission, and all five permissions on every znode but /zookeeper/config
+	ChangeAll             // Admission, and all five permissions on every znode but /zookeeper/config; see CheckRestore
 )
 
 // A Caller is the sender of a request.
@@ -51,6 +51,7 @@ var (
 	ErrRefused     = errors.New("Not authorized") //lint:ignore ST1005 scripts compare it
 	errNotAdmitted = fmt.Errorf("%w: the client port would not serve this caller, and it is not in admin.operators", ErrRefused)
 	errClosed      = fmt.Errorf("%w: some znodes are closed to this caller, and it is not in admin.operators", ErrRefused)
+	errConfig      = fmt.Errorf("%w: the snapshot would change the ACL of %s, and the caller is not in admin.operators", ErrRefused, proto.ConfigPath)
 )
 
 // Check returns an error that wraps ErrRefused unless c may make a request with that need.
@@ -69,11 +70,30 @@ func (r Rule) CheckSnapshot(c Caller, acls []tree.SnapshotACL) (byRoot bool, err
 	return r.check(c, ReadAll, func() [][]proto.ACL { return inUse })
 }
 
+// CheckRestore is Check with ChangeAll, for a backup that was read. The ACL of /zookeeper/config says
+// who may change the members, so that znode counts too if the backup has another ACL for it.
+func (r Rule) CheckRestore(c Caller, backup *tree.Tree) (byRoot bool, err error) {
+	if byRoot, err = r.Check(c, ChangeAll); byRoot || err != nil {
+		return byRoot, err
+	}
+	now, ok := aclOf(r.Tree, proto.ConfigPath)
+	if !ok {
+		now = nobody
+	}
+	if next, _ := aclOf(backup, proto.ConfigPath); slices.Equal(now, next) {
+		return false, nil
+	}
+	if byRoot, err = r.check(c, ChangeAll, func() [][]proto.ACL { return [][]proto.ACL{now} }); err != nil {
+		return false, errConfig
+	}
+	return byRoot, nil
+}
+
 func (r Rule) check(c Caller, need Need, inUse func() [][]proto.ACL) (byRoot bool, err error) {
 	if need == Nothing || need == Names || r.Authority.Among(r.Operators, c.Claimed) {
 		return false, nil
 	}
-	root, ok := r.rootACL()
+	root, ok := aclOf(r.Tree, "/")
 	if !ok {
 		return false, ErrRefused
 	}
@@ -122,31 +142,35 @@ func all(has func(perm int32) bool) bool {
 }
 
 // view opens a view, unless the tree is empty because a leader's has failed to load.
-func (r Rule) view() (v tree.View, ok bool) {
-	if v = r.Tree.View(0); v.Nodes() == 0 {
+func view(t *tree.Tree) (v tree.View, ok bool) {
+	if v = t.View(0); v.Nodes() == 0 {
 		v.Close()
 		return v, false
 	}
 	return v, true
 }
 
-func (r Rule) rootACL() (list []proto.ACL, ok bool) {
-	v, ok := r.view()
+// aclOf returns the ACL of a znode that every tree has.
+func aclOf(t *tree.Tree, path string) (list []proto.ACL, ok bool) {
+	v, ok := view(t)
 	if !ok {
 		return nil, false
 	}
 	defer v.Close()
-	return v.ACL(v.Find("/")), true
+	return v.ACL(v.Find(path)), true
 }
+
+// nobody is an ACL that allows nothing.
+var nobody = []proto.ACL{{}}
 
 // inUse returns the ACLs that matter for ReadAll or ChangeAll.
 func (r Rule) inUse(need Need) [][]proto.ACL {
-	v, ok := r.view()
+	v, ok := view(r.Tree)
 	if !ok {
-		return [][]proto.ACL{{{}}} // an entry that allows nothing
+		return [][]proto.ACL{nobody}
 	}
 	defer v.Close()
-	if need == ChangeAll { // it is read-only in every tree, and a restore keeps its data
+	if need == ChangeAll { // a restore keeps its data, and CheckRestore guards its ACL
 		return v.ACLsInUse(v.Find(proto.ConfigPath))
 	}
 	return v.ACLsInUse(0)

@@ -21,7 +21,7 @@ func (r Rule) Shows(c Caller, asWord bool) func(path string) bool {
 		return func(string) bool { return false }
 	}
 	return func(path string) bool {
-		v, ok := r.view() // one for each path, so that writes go on
+		v, ok := view(r.Tree) // one for each path, so that writes go on
 		if !ok {
 			return false
 		}

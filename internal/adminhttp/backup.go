@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paddock/internal/access"
 	"paddock/internal/admin"
 	"paddock/internal/httpport"
+	"paddock/internal/tree"
 )
 
 // limiter admits one request at a time, and one in each interval.
@@ -118,8 +118,8 @@ func (s *Server) restore(x exchange) error {
 	}
 	return s.restores.do(x.req, func() error {
 		began := time.Now()
-		zxid, err := s.zk.Restore(x.req.Context(), x, func() error { // the caller chooses how long its upload takes
-			byRoot, err := s.zk.Access().Check(x.caller, access.ChangeAll)
+		zxid, err := s.zk.Restore(x.req.Context(), x, func(backup *tree.Tree) error { // the caller chooses how long its upload takes
+			byRoot, err := s.zk.Access().CheckRestore(x.caller, backup)
 			return s.confirm(x, byRoot, err)
 		})
 		if err != nil {

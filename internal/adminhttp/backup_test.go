@@ -374,7 +374,7 @@ func FuzzRestore(f *testing.F) {
 	opt.Hooks.FS = vfs.NewMem()
 	s := servertest.Start(f, opt).Local()
 	f.Fuzz(func(t *testing.T, file string) {
-		s.Restore(t.Context(), strings.NewReader(file), func() error { return nil })
+		s.Restore(t.Context(), strings.NewReader(file), func(*tree.Tree) error { return nil })
 		must(t, s.Admin().Live())
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"net/http"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -173,6 +174,45 @@ func TestOperators(t *testing.T) {
 			s.want(request{path: "/commands/restore", auth: row.header, body: file}, row.status, "")
 			if got := s.host.Log.Lines(warning); len(got) != row.warnings || len(s.host.Log.Lines(string(digestOf(root)))) > 0 {
 				t.Errorf("want %d warnings without a hash: %q", row.warnings, got)
+			}
+		})
+	}
+}
+
+// Whoever may write /zookeeper/config may change the members, and the client port lets no stranger set its ACL.
+func TestRestoreCannotOpenTheConfig(t *testing.T) {
+	readOnly, its := []zk.ACL{world(proto.PermRead)}, []zk.ACL{digestOf(billing).with(proto.PermAll)}
+	for name, row := range map[string]struct {
+		now, inFile []zk.ACL
+		header      string
+		status      int
+	}{
+		"a stranger opens it":   {readOnly, open, stranger, 403},
+		"or takes it":           {readOnly, its, billing, 403},
+		"or takes it from one":  {its, readOnly, stranger, 403},
+		"a stranger keeps it":   {its, its, stranger, 200},
+		"its owner changes it":  {its, readOnly, billing, 200},
+		"an operator does, too": {readOnly, its, operator, 200},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startSecured(t, keys{"admin.operators": digestOf(operator).String()})
+			set := func(path string, list []zk.ACL) *zk.Client {
+				c := s.put(path, 0, open...)
+				_, err := c.SetACL(t.Context(), proto.ConfigPath, list, -1)
+				must(t, err)
+				return c
+			}
+			set("/a", row.inFile)
+			file := s.want(request{path: snapshot.path, auth: super}, 200, "")
+			c := set("/b", row.now)
+			body := s.want(request{path: "/commands/restore", auth: row.header, body: file}, row.status, "")
+			if row.status == 200 {
+				wantTop(t, "/a", s.host)
+				return
+			}
+			list, _, err := c.GetACL(t.Context(), proto.ConfigPath)
+			if err != nil || !slices.Equal(list, row.now) || !strings.Contains(body, proto.ConfigPath) {
+				t.Errorf("the ACL is %v, %v, after %s", list, err, body)
 			}
 		})
 	}

@@ -58,7 +58,7 @@ func (s *Server) MayRestore() error {
 // Restore replaces the data of the server, or of the ensemble that it leads, by the snapshot in r.
 // It returns the snapshot's zxid. An error of confirm, which runs when r is read, cancels the restore.
 // Calls must not overlap.
-func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func() error) (proto.Zxid, error) {
+func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func(backup *tree.Tree) error) (proto.Zxid, error) {
 	if err := s.MayRestore(); err != nil {
 		return 0, err
 	}
@@ -67,7 +67,7 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func() error)
 		return 0, err
 	}
 	defer b.Tree.Close()
-	if err := confirm(); err != nil {
+	if err := confirm(b.Tree); err != nil {
 		return 0, err
 	}
 	if s.driver != nil {
