@@ -70,6 +70,7 @@ internal/httpport:
 internal/exporter: internal/admin internal/config internal/httpport internal/server; github.com/prometheus/client_golang
 internal/adminhttp: internal/tree internal/access internal/httpport internal/acl internal/admin internal/config internal/ensemble internal/logs internal/secret internal/server
 zk: internal/sock jute proto internal/sasl
+zk/certs: internal/certs internal/tlsconf
 zk/kerberos: zk internal/jaas internal/kerberos
 zk/recipes: proto zk
 internal/terminal: ; golang.org/x/term

@@ -15,6 +15,9 @@ import (
 //
 // A failed TLS handshake counts as a failed attempt: the client tries the next
 // server. It never falls back to plain text.
+//
+// Package paddock/zk/certs reads key and trust stores, reloads them, and verifies
+// servers more strictly than package tls.
 func WithTLS(config *tls.Config) Option {
 	return WithTLSFunc(func(string) *tls.Config { return config })
 }
