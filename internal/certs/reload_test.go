@@ -48,6 +48,32 @@ func TestReloadKeepsConnections(t *testing.T) {
 	wantError(t, before.send(), "")
 }
 
+// A client that has a new certificate and an old ticket must not be shut out.
+func TestRefusedTicketLeadsToAFullHandshake(t *testing.T) {
+	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
+		oldCA, newCA := certtest.NewCA(t), certtest.NewCA(t)
+		settings := settingsOf(oldCA, oldCA.Issue("server"))
+		s, shown := open(t, settings), oldCA.Intermediate("issuer").Issue("old").TLS()
+		server, peer := s.Server(), oldCA.Client(nil)
+		peer.MaxVersion, peer.ClientSessionCache = version, tls.NewLRUClientSessionCache(1)
+		peer.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &shown, nil }
+		connects := func(want string, resumes bool) {
+			t.Helper()
+			cs := handshake(t, server, peer, "").server.ConnectionState()
+			if got := cs.PeerCertificates[0].Subject.CommonName; got != want || cs.DidResume != resumes {
+				t.Fatalf("%s: the client is %s, resumed: %t", tls.VersionName(version), got, cs.DidResume)
+			}
+		}
+		connects("old", false)
+		connects("old", true)
+		shown = newCA.Issue("new").TLS()
+		write(t, settings.TrustStore.Location, text(newCA.TrustStore(certtest.PEM)))
+		wantError(t, s.load(), "")
+		connects("new", false)
+		connects("new", true)
+	}
+}
+
 func TestReloadFollowsTheFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ca := certtest.NewCA(t)

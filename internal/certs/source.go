@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -96,16 +97,40 @@ func (s *Source) Server() *tls.Config {
 		case tls.VerifyClientCertIfGiven:
 			c.ClientAuth = tls.RequestClientCert
 		}
-		c.VerifyConnection = func(cs tls.ConnectionState) error {
-			if len(cs.PeerCertificates) == 0 && c.ClientAuth != tls.RequireAnyClientCert {
+		verify := func(sent []*x509.Certificate) error {
+			if len(sent) == 0 && c.ClientAuth != tls.RequireAnyClientCert {
 				return nil
 			}
 			host, _, _ := net.SplitHostPort(peer.String()) // no certificate is valid for ""
-			return s.verifyPeer(ctx, cs.PeerCertificates, asClient, host)
+			return s.verifyPeer(ctx, sent, asClient, host)
 		}
+		c.VerifyConnection = func(cs tls.ConnectionState) error { return verify(cs.PeerCertificates) }
+		resumeOnlyIf(verify, c, shared)
 		return c, nil
 	}
 	return shared
+}
+
+// resumeOnlyIf makes c ask for a certificate again if the one in a ticket no longer passes. The client may have a new one.
+// A refusal would last: TLS 1.3 hands out the next ticket before VerifyConnection runs. keys seals the tickets.
+func resumeOnlyIf(verify func([]*x509.Certificate) error, c, keys *tls.Config) {
+	c.WrapSession = func(cs tls.ConnectionState, session *tls.SessionState) ([]byte, error) {
+		session.Extra = nil // the session hides its own copy of the chain
+		for _, cert := range cs.PeerCertificates {
+			session.Extra = append(session.Extra, cert.Raw)
+		}
+		return keys.EncryptTicket(cs, session)
+	}
+	c.UnwrapSession = func(ticket []byte, cs tls.ConnectionState) (*tls.SessionState, error) {
+		session, err := keys.DecryptTicket(ticket, cs)
+		if session == nil {
+			return nil, err
+		}
+		if sent, err := x509.ParseCertificates(slices.Concat(session.Extra...)); err != nil || verify(sent) != nil {
+			return nil, nil
+		}
+		return session, nil
+	}
 }
 
 // Client returns a configuration for connections to host, a name or an IP address without a port. It follows reloads.
