@@ -116,7 +116,8 @@ func (st *stores) clientCertificate(request *tls.CertificateRequestInfo, now tim
 	}
 	isWanted := func(cert *x509.Certificate) bool { return len(wanted) == 0 || wanted[nameKey(cert.RawIssuer)] }
 	best := st.choose(asClient, now, func(k *ownKey) bool {
-		return algorithms.SupportsCertificate(&k.Certificate) == nil && slices.ContainsFunc(k.chain, isWanted)
+		pinned := wanted[nameKey(k.Leaf.RawSubject)] // the server then names the certificate, and not its issuer
+		return algorithms.SupportsCertificate(&k.Certificate) == nil && (pinned || slices.ContainsFunc(k.chain, isWanted))
 	})
 	if len(best) == 0 {
 		return &tls.Certificate{}

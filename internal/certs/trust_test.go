@@ -216,6 +216,16 @@ func TestCertificateWithoutItsKey(t *testing.T) {
 	}
 }
 
+// A server names the subjects of its trust store, so it does not name the issuer of a pinned certificate.
+func TestPinnedCertificateIsSent(t *testing.T) {
+	ca := certtest.NewCA(t)
+	own := ca.Issue("pinned")
+	settings := settingsOf(ca, own)
+	settings.TrustStore = trustStoreOf(t, own.Leaf)
+	s := open(t, settings)
+	handshake(t, s.Server(), s.Client("localhost"), "")
+}
+
 // Java 17 accepts these chains, except that of the brainpool key.
 func TestCauseOfWhatGoCannotVerify(t *testing.T) {
 	for leaf, tc := range map[string]struct{ root, want string }{
