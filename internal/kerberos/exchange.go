@@ -159,8 +159,12 @@ func (k *kdcs) exchange(ctx context.Context, principal string, granting ticket, 
 			return ticket{}, err
 		}
 		got := reply.DecryptedEncPart.SName // the name in the ticket is not sealed
-		if got.Equal(service) || len(got.NameString) != 2 || got.NameString[0] != "krbtgt" {
+		if slices.EqualFunc(got.NameString, service.NameString, sameName) {
 			return ticketOf(reply.KDCRepFields), nil
+		}
+		if len(got.NameString) != 2 || got.NameString[0] != "krbtgt" {
+			return ticket{}, fmt.Errorf("the KDC has answered a request for %s with a ticket for %.200q: ask for the service by the name that the KDC has",
+				fullName(service, realm), fullName(got, realm))
 		}
 		granting, realm = ticketOf(reply.KDCRepFields), got.NameString[1]
 	}

@@ -137,7 +137,13 @@ func TestReferrals(t *testing.T) {
 		}
 	}
 	name, _ := types.ParseSPNString(service)
-	for want, theirs := range map[string]types.PrincipalName{"": name, "more than 6 other realms": grantingService(realm)} {
+	respelt, _ := types.ParseSPNString(strings.ToUpper(service))
+	other, _ := types.ParseSPNString("HTTP/elsewhere")
+	for _, tc := range []struct {
+		theirs types.PrincipalName
+		want   string
+	}{{name, ""}, {respelt, ""}, {grantingService(realm), "more than 6 other realms"}, {other, `a ticket for "HTTP/elsewhere@B.TEST"`}} {
+		theirs, want := tc.theirs, tc.want
 		s := &stage{t: t}
 		conf := Config{Realm: realm, KDC: s.play("ours", nil, grants(grantingService("B.TEST"))),
 			File: file(t, "[libdefaults]\nudp_preference_limit = 1\n[realms]\nB.TEST = {\nkdc = "+s.play("theirs", nil, grants(theirs))+"\n}")}
