@@ -37,6 +37,8 @@ func decode(data []byte, declared, password string, withKeys bool) (c contents, 
 	switch {
 	case found == "BCFKS" || found == "JCEKS":
 		return c, fmt.Errorf("the format %s is not supported: %s", found, convertTo("PKCS12"))
+	case found == "" && parses(data, new(outline)):
+		return c, errors.New("the file is a certificate in DER: convert it with openssl x509 -inform DER -in OLD -out NEW")
 	case found == "":
 		return c, errors.New("the file is incomplete, or not in the format PEM, PKCS12 or JKS")
 	case declared != "" && (declared == "PEM") != (found == "PEM"):
@@ -94,6 +96,10 @@ func (c *contents) addBlock(name string, block *pem.Block, password string, with
 	switch {
 	case block.Type == "CERTIFICATE" || block.Type == "X509 CERTIFICATE":
 		return c.addCert(name, block.Bytes)
+	case block.Type == "TRUSTED CERTIFICATE": // its marks may say that it is not trusted
+		c.skip(name, errors.New("OpenSSL's form TRUSTED CERTIFICATE is not supported: convert it with openssl x509 -in OLD -out NEW"))
+	case block.Type == "PKCS7":
+		c.skip(name, errors.New("PKCS#7 is not supported: convert it with openssl pkcs7 -print_certs -in OLD -out NEW"))
 	case !withKeys || !strings.HasSuffix(block.Type, "PRIVATE KEY"):
 	case block.Headers["DEK-Info"] != "":
 		c.skip(name, errors.New("the key is encrypted in OpenSSL's traditional form: convert it with openssl pkcs8 -topk8"))

@@ -30,7 +30,7 @@ func (st *stores) addKeys(c *contents, now time.Time) error {
 	for _, k := range c.keys {
 		leaves := slices.DeleteFunc(slices.Clone(c.certs), func(cert *x509.Certificate) bool { return !certifies(cert, k.key) })
 		if len(leaves) == 0 {
-			c.skip(k.name, errors.New("there is no certificate for this private key: add it, or name its file in certificatePath"))
+			c.skip(k.name, withoutCertificate(c.certs))
 		}
 		slices.SortStableFunc(leaves, latestFirst)
 		for _, leaf := range leaves {
@@ -53,7 +53,16 @@ func (st *stores) addKeys(c *contents, now time.Time) error {
 	case len(c.odd) > 0:
 		return c.withOdd(errors.New("no key can be used"))
 	}
-	return errors.New("the file has no private key")
+	return errors.New("the file has no private key: name one that has, and put a separate certificate in certificatePath")
+}
+
+// withoutCertificate is the error of a key that none of certs is for.
+func withoutCertificate(certs []*x509.Certificate) error {
+	const text = "there is no certificate for this private key"
+	if len(certs) == 0 {
+		return errors.New(text + ": add it, or name its file in certificatePath")
+	}
+	return fmt.Errorf("%s: that of %q is for another key; use the key and the certificate of one pair", text, certs[0].Subject)
 }
 
 func certifies(cert *x509.Certificate, key crypto.Signer) bool {

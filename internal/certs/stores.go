@@ -80,8 +80,11 @@ func readTrust(s tlsconf.Store) (contents, error) {
 
 func readKeys(s tlsconf.Store) (contents, error) {
 	c, err := readStore(s, true)
-	if err != nil || s.CertificatePath == "" {
+	if s.CertificatePath == "" {
 		return c, err
+	}
+	if err != nil {
+		return c, fmt.Errorf("the first file: %w", err)
 	}
 	if len(c.keys)+len(c.odd) == 0 {
 		return c, errors.New("the first file has no private key: location names the key, and certificatePath the certificate")
@@ -89,6 +92,9 @@ func readKeys(s tlsconf.Store) (contents, error) {
 	second, err := readStore(tlsconf.Store{Location: s.CertificatePath, Type: "PEM"}, false)
 	if err != nil {
 		return c, fmt.Errorf("the second file, which must be PEM: %w", err)
+	}
+	if len(second.certs)+len(second.odd) == 0 {
+		return c, errors.New("the second file has no certificate: location names the key, and certificatePath the certificate")
 	}
 	c.certs = second.certs
 	for _, e := range second.odd {

@@ -130,6 +130,9 @@ func TestBadStoreEndsTheStart(t *testing.T) {
 	good, past := ca.Issue("good"), certtest.Expires(time.Now().Add(-time.Hour))
 	future := func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) }
 	onlyKey, _, _ := strings.Cut(text(good.KeyStore(certtest.PEM)), "-----BEGIN CERT")
+	labelled := func(label string) tlsconf.Store {
+		return tlsconf.Store{Location: tempFile(t, strings.ReplaceAll(text("testdata/ca.pem"), "CERTIFICATE", label))}
+	}
 	cut := func(name string) tlsconf.Store {
 		whole := text(fixture(name).Location)
 		return tlsconf.Store{Location: tempFile(t, whole[:len(whole)-50]), Password: certtest.Password}
@@ -144,7 +147,7 @@ func TestBadStoreEndsTheStart(t *testing.T) {
 		"PEM without key":     {store: fixture("ca.pem"), want: "no private key"},
 		"JKS without key":     {store: fixture("trust.jks"), want: "no private key"},
 		"PKCS#12 without key": {store: fixture("trust.p12"), want: "no private key"},
-		"another's key":       {store: tlsconf.Store{Location: tempFile(t, onlyKey+text("testdata/ca.pem"))}, want: "no certificate for"},
+		"another's key":       {store: tlsconf.Store{Location: tempFile(t, onlyKey+text("testdata/ca.pem"))}, want: "is for another key"},
 		"password of AES":     {store: withPassword(fixture("aes.pem"), wrong), want: "password is wrong"},
 		"password of 3DES":    {store: withPassword(fixture("3des.pem"), wrong), want: "password is wrong"},
 		"password of JKS":     {store: withPassword(fixture("both.jks"), wrong), want: "password is wrong"},
@@ -167,6 +170,9 @@ func TestBadStoreEndsTheStart(t *testing.T) {
 		"traditional cipher":  {store: fixture("traditional.pem"), want: "openssl pkcs8"},
 
 		// Apache's 3.9.5 also refuses the files with only a key's chain as trust stores.
+		"a certificate in DER":      {tlsconf.Store{Location: tempFile(t, string(ca.Leaf.Raw))}, true, "openssl x509 -inform DER"},
+		"OpenSSL's marks":           {labelled("TRUSTED CERTIFICATE"), true, "PEM block 1: OpenSSL's form TRUSTED CERTIFICATE"},
+		"PKCS#7":                    {labelled("PKCS7"), true, "openssl pkcs7 -print_certs"},
 		"JCEKS":                     {fixture("trust.jceks"), true, "JCEKS is not supported"},
 		"password of trust":         {withPassword(fixture("trust.p12"), wrong), true, "password is wrong"},
 		"a key's chain in PKCS#12":  {fixture("openssl.p12"), true, "no trusted certificate"},
@@ -329,6 +335,8 @@ func TestKeyAndCertificateInTwoFiles(t *testing.T) {
 		"swapped":        {own.CertificatePath, own.Location, "location names the key, and certificatePath the certificate"},
 		"of two pairs":   {own.Location, other.CertificatePath, other.CertificatePath + ": no key can be used; PEM block 1: there is no certificate"},
 		"only the key":   {own.Location, "", "name its file in certificatePath"},
+		"the key twice":  {own.Location, own.Location, "the second file has no certificate"},
+		"no first file":  {"absent", own.CertificatePath, "the first file: "},
 		"no key":         {"", own.CertificatePath, "ssl.keyStore.location is not set"},
 		"no second file": {own.Location, "absent", "and absent: the second file"},
 		"not PEM":        {own.Location, "testdata/both.p12", "must be PEM"},
