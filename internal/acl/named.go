@@ -45,6 +45,9 @@ func (a *Authority) ParseEntries(text string) ([]ID, error) {
 var (
 	nextAttribute = regexp.MustCompile(`^[\w.]+=`)
 	withPerms     = regexp.MustCompile(`:[cdrwa]{1,5}$`)
+
+	// asPrinted matches the form of subjectName. An identity is compared as text, so no other spelling could match.
+	asPrinted = regexp.MustCompile(`(?s)^((CN|C|L|ST|STREET|O|OU|UID|DC)=(([^ ,+;"\\]|\\.)([^,+;"\\]|\\.)*)?([,+]|$)|[\d.]+=#[\da-f]+([,+]|$))+$`)
 )
 
 // splitEntries splits text at its commas, except those inside the subject of a certificate.
@@ -83,6 +86,9 @@ func (a *Authority) checkNamed(scheme, id string) error {
 	case X509:
 		if id == "" || a.opt.X509SAN == nil && (!validX500Name(id) || withPerms.MatchString(id)) {
 			return errors.New("must be x509:SUBJECT, such as x509:CN=backup,O=Shop, without permissions")
+		}
+		if a.opt.X509SAN == nil && !asPrinted.MatchString(id) {
+			return errors.New("must spell the subject as whoami of the shell prints it, such as x509:CN=backup,O=Shop")
 		}
 	default:
 		return errors.New("must begin with the scheme digest, ip or x509")

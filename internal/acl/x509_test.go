@@ -39,6 +39,9 @@ func TestSubjectName(t *testing.T) {
 		if got, ok := subjectName(der); got != tc.want || !ok || !validX500Name(got) {
 			t.Errorf("%s: %q, %v, valid in an ACL: %v; want %q", tc.name, got, ok, validX500Name(got), tc.want)
 		}
+		if tc.want != "" && !asPrinted.MatchString(tc.want) {
+			t.Errorf("%s: %q cannot be an operator", tc.name, tc.want)
+		}
 	}
 }
 
