@@ -116,6 +116,7 @@ func Load(src Source) (*Config, error) {
 	l.membership()
 	l.resolveAuth() // the server's own line may add the TLS port, and with it a scheme
 	l.resolveOperators()
+	l.warnOfAdminWithoutHTTPS()
 	l.emptyAddress()
 	if len(l.problems) > 0 {
 		return &Config{Warnings: l.warnings}, l.problems

@@ -47,6 +47,14 @@ func (c *Config) AdminSnapshotInterval() time.Duration {
 
 const operatorsKey = "admin.operators"
 
+// warnOfAdminWithoutHTTPS reports a guard that the operator believes in, and that is not there.
+func (l *loader) warnOfAdminWithoutHTTPS() {
+	const key = "admin.needClientAuth"
+	if a := l.cfg.Admin; a.Enabled && a.NeedClientAuth && !a.ForceHTTPS && !a.PortUnification {
+		l.warn("%s: %s has no effect, because the admin server speaks plain HTTP: set admin.forceHttps", l.cfg.Given[key].Origin, key)
+	}
+}
+
 // resolveOperators reads admin.operators. What an entry may be depends on other keys.
 func (l *loader) resolveOperators() {
 	c := l.cfg

@@ -16,6 +16,7 @@ func TestOperatorsAndAllowedHosts(t *testing.T) {
 		"admin.operators=" + sha1:                "=}] [] secret=true []",
 		"admin.operators=x509:CN=a,O=b" + https:  "[{x509 CN=a,O=b}] [] secret=false []",
 		"admin.operators=x509:CN=a":              "the admin server asks for none",
+		"admin.needClientAuth=true":              "has no effect, because the admin server speaks plain HTTP",
 		"admin.operators=digest:a:hunter2":       "entry 1 must be digest:USER:HASH",
 		"admin.allowedHosts=zk.example, [::1]":   "[zk.example [::1]]",
 		"admin.allowedHosts=zk.example:8080":     "without a scheme, a port or a wildcard",
