@@ -136,6 +136,9 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 	old, _ := s.Owner().(*Client)
 	s.SetOwner(c)
 	s.Touch(p.now().Milliseconds(), c.timeoutMs)
+	if c.timeoutMs > s.Timeout() { // the first lease has the old timeout, and may end before the first ping
+		c.touched.Store(true)
+	}
 	if old != nil {
 		old.revoke()
 	}
