@@ -45,9 +45,9 @@ func Conflict(own Card, otherName string, other Card) string {
 // Remedies says how to end a conflict in favour of either history, the less harmful way first.
 // outvoted says that the other history is the one in service.
 func Remedies(own Card, otherName string, other Card, outvoted bool) string {
-	theirs := fmt.Sprintf("To go on with the data of %s, stop this server, move its version-2 away and start it again.", otherName)
+	theirs := fmt.Sprintf("To go on with the data of %s, stop this server, move its version-2 directories away and start it again.", otherName)
 	ours := fmt.Sprintf("To go on with this server's data, stop %s and every server with the same data, "+
-		"move their version-2 away, and start them one at a time while this one runs.", otherName)
+		"move their version-2 directories away, and start them one at a time while this one runs.", otherName)
 	if yields(own, other, outvoted) {
 		return theirs + " " + ours
 	}
