@@ -56,9 +56,7 @@ func (a *Admin) diagnostics() answer {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
 		d.Outside, d.Remedy = h.Standing.Outside, h.Standing.Remedy
-		if h.Verdict.Differs || h.Verdict.Copied {
-			d.Verdict = h.Verdict
-		}
+		d.Verdict = h.Verdict
 		if h.Serving {
 			d.Role, d.Epoch = h.Mode, h.Epoch
 		}

@@ -56,6 +56,17 @@ func (e *exam) checkVerdict(s *server, st zab.Verdict) {
 	}
 }
 
+// agreesAgain reports whether a later comparison has cleared a server whose tree differed, and notes
+// that. The sound members are in this state after a wrong leader.
+func (e *exam) agreesAgain(s *server) bool {
+	if s.diag == nil || s.diag.Verdict.Differs || s.diag.Verdict.Zxid <= 0 {
+		return false
+	}
+	e.find(note, "digests", s, "its tree differed from an earlier leader's, and is that of the present one").
+		advise("Look for the cause on the server that has copied the tree.")
+	return true
+}
+
 func (e *exam) checkKept(s *server, k storage.Kept, how string) {
 	if !k.Committed {
 		return

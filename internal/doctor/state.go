@@ -90,7 +90,7 @@ func (e *exam) reportFailedWords(s *server) {
 // checkMetrics judges what the server has measured since its start.
 func (e *exam) checkMetrics(s *server) {
 	m := s.metrics
-	if n := m["digest_mismatches_count"]; n > 0 && m["paddock_tree_copied"] == 0 {
+	if n := m["digest_mismatches_count"]; n > 0 && m["paddock_tree_copied"] == 0 && !e.agreesAgain(s) {
 		e.find(failure, "digests", s, "after %s the tree differed from the leader's digest", count(int(n), "transaction")).
 			advise(adviceDigests)
 	}
