@@ -56,6 +56,9 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 	if origin.At = r.Zxid; !r.Time.IsZero() {
 		origin.Time = r.Time.UTC().Format(time.RFC3339)
 	}
+	if err := os.Remove(filepath.Join(snapDir, storage.DigestNote)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return r, err
+	}
 	// The note comes first: without data it means nothing.
 	if err := storage.WriteLineage(fsys, snapDir, lineage.Lineage{Origin: origin}); err != nil {
 		return r, err
@@ -81,8 +84,10 @@ func checkTarget(dir string) error {
 	}
 	dir = filepath.Join(dir, versionDir)
 	entries, err := os.ReadDir(dir)
-	// The note outlives a removal of version-2/*, and a restore that was interrupted.
-	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), storage.LineageFile) })
+	// The notes outlive a removal of version-2/*, and a restore that was interrupted.
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
+		return strings.HasPrefix(e.Name(), storage.LineageFile) || e.Name() == storage.DigestNote
+	})
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil

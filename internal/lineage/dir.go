@@ -50,7 +50,7 @@ func (d Dir) Lineage() Lineage {
 	switch from := note.AloneFrom; {
 	case d.Last <= 0 && (d.Current <= 0 || !d.Marked && note.ID == ""):
 		return Lineage{}
-	case d.Marked && from != nil && *from != d.Last && (note.Served || note.ID != ""):
+	case (d.Marked || d.Current < 0) && from != nil && *from != d.Last && (note.Served || note.ID != ""):
 		return Lineage{Origin: Exact(Alone, d.Last, d.Digest)}
 	case note.Seed() && note.Origin.Zxid == d.Last && d.Current <= epoch:
 		// A server creates currentEpoch at its start. It has joined no leader if the number is still that.

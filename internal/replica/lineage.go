@@ -31,6 +31,9 @@ func NoteAlone(store *storage.Store, t *tree.Tree, last proto.Zxid) (wasMember b
 	}
 	l := WithTree(d, t, last).Lineage()
 	if d.Current <= 0 { // a note that outlived its data must not be taken for the new data's
+		if l.Served { // a member's data without its epoch files
+			l.AloneFrom = &last
+		}
 		return false, store.AdoptLineage(d, l)
 	}
 	if !l.Seed() {

@@ -107,6 +107,11 @@ func (s *Server) peerState() (zab.State, error) {
 	if st.AcceptedEpoch, st.CurrentEpoch, err = s.store.LoadEpochs(max(st.LastZxid, 0)); err != nil {
 		return st, err
 	}
+	if st.LastZxid <= 0 && st.CurrentEpoch == 0 { // the hidden note outlives a removal of version-2/*
+		if err := s.store.WriteDigestNote(nil); err != nil {
+			return st, err
+		}
+	}
 	if st.Verdict, err = ensemble.ParseVerdict(s.store.ReadDigestNote()); err != nil {
 		return st, err
 	}

@@ -122,6 +122,12 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 			c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
 			c.servedAlone()
 		}},
+		{"ran alone without its epoch files", "former member", func(c *cluster, _ string) {
+			c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
+			c.must(os.Remove(c.file(1, storage.CurrentEpoch)))
+			c.must(os.Remove(c.file(1, storage.AcceptedEpoch)))
+			c.servedAlone()
+		}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c, early, _, after := served(t, "ppp", "readonlymode.enabled=true")
@@ -239,10 +245,11 @@ func TestDamagedNoteIsRefused(t *testing.T) {
 	}
 }
 
-// Removing version-2/* leaves the hidden note.
+// Removing version-2/* leaves the hidden notes.
 func TestNoteOutlivesItsData(t *testing.T) {
 	c, early, before, _ := served(t, "ppp", "")
 	for sid := 1; sid <= 3; sid++ {
+		c.must(os.WriteFile(c.file(sid, storage.DigestNote), []byte(`{"differs":true,"outvoted":true,"copied":true}`), 0o600))
 		files, _ := filepath.Glob(c.file(sid, "[^.]*"))
 		for _, f := range files {
 			c.must(os.Remove(f))
@@ -255,4 +262,9 @@ func TestNoteOutlivesItsData(t *testing.T) {
 	c.Start(3)
 	c.Leader()
 	c.has(3, before...)
+	for _, s := range c.Servers {
+		if verdict, kept := s.Local().Health().Verdict, c.keptDirs(s.ID); verdict.Copied || len(kept) > 0 {
+			t.Errorf("server %d has the verdict %+v, and keeps %q", s.ID, verdict, kept)
+		}
+	}
 }

@@ -10,13 +10,13 @@ import (
 	"paddock/internal/vfs"
 )
 
-// digestNote says that a member's tree differs, or once did. It lies in version-2, so that it
+// DigestNote says that a member's tree differs, or once did. It lies in version-2, so that it
 // leaves with the data.
-const digestNote = ".paddock.digest"
+const DigestNote = ".paddock.digest"
 
 // ReadDigestNote returns the note; the error is fs.ErrNotExist if there is none.
 func (s *Store) ReadDigestNote() ([]byte, error) {
-	return vfs.ReadFile(s.fs, filepath.Join(s.snapDir, digestNote))
+	return vfs.ReadFile(s.fs, filepath.Join(s.snapDir, DigestNote))
 }
 
 // ReadDigestNote is like Store.ReadDigestNote.
@@ -24,7 +24,7 @@ func (s *Source) ReadDigestNote() ([]byte, error) { return s.store.ReadDigestNot
 
 // WriteDigestNote durably replaces the note. Nil removes it.
 func (s *Store) WriteDigestNote(note []byte) error {
-	path := filepath.Join(s.snapDir, digestNote)
+	path := filepath.Join(s.snapDir, DigestNote)
 	if note != nil {
 		return s.WithRoom(func() error { return vfs.WriteFileAtomic(s.fs, path, note) })
 	}
