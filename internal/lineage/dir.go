@@ -27,12 +27,21 @@ type Dir struct {
 	Note    *Lineage // nil without one
 	Current int64    // currentEpoch; -1 without that file
 	Marked  bool     // no server without lineages has written currentEpoch since the note
+	Named   string   // the settled id in acceptedEpoch, if Marked. A copy of version-2/* has it, but not the note.
 
 	Last   proto.Zxid
 	Digest uint64 // of the tree at Last
 	// Eldest names the oldest znode below the root by its zxid and time; "" if clients have made
 	// none. Copies of one server's data share it, even if they were taken at different times.
 	Eldest string
+}
+
+// Name returns what belongs in Dir.Named.
+func (l Lineage) Name() string {
+	if !l.Settled || l.AloneFrom != nil {
+		return ""
+	}
+	return l.ID
 }
 
 // Exact returns the origin of a tree that only an equal tree may take the place of.
@@ -45,6 +54,9 @@ func (d Dir) Lineage() Lineage {
 	var note Lineage
 	if d.Note != nil {
 		note = *d.Note
+	}
+	if d.Named != "" && d.Named != note.ID {
+		note = Lineage{ID: d.Named, Settled: true, Served: true, Origin: Origin{Kind: Inherited}}
 	}
 	epoch := int64(max(d.Last, 0).Epoch())
 	switch from := note.AloneFrom; {
@@ -59,7 +71,7 @@ func (d Dir) Lineage() Lineage {
 		return d.brought(Single)
 	case d.Marked && note.Seed() && note.ID == "", d.Current < 0 && !note.Served:
 		return d.brought(Copied)
-	case d.Marked && d.Note != nil:
+	case d.Marked && (d.Note != nil || d.Named != ""):
 		note.AloneFrom = nil
 		return note
 	}

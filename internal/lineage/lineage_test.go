@@ -94,6 +94,8 @@ func TestLineageOfADirectory(t *testing.T) {
 		{"emptied but for the note", Dir{Note: &x, Current: -1}, Lineage{}},
 		{"restore interrupted", Dir{Note: &backup, Current: -1}, Lineage{}},
 		{"member", Dir{Note: &x, Current: 3, Marked: true, Last: late}, x},
+		{"copied without the note", Dir{Named: "y", Current: 3, Marked: true, Last: late}, settled("y", inherited.Origin)},
+		{"copied under another note", Dir{Note: &x, Named: "y", Current: 3, Marked: true, Last: late}, settled("y", inherited.Origin)},
 		{"member of an earlier version", Dir{Current: 3, Last: late}, inherited},
 		{"served by another program since", Dir{Note: &x, Current: 3, Last: late}, stale},
 		{"epoch files removed", Dir{Note: &x, Current: -1, Last: late}, stale},

@@ -75,7 +75,8 @@ func (c *cluster) oneLineage() (id string) {
 		for i, s := range c.Servers {
 			text, _ := os.ReadFile(c.file(s.ID, storage.LineageFile))
 			l, _ := lineage.Decode(text)
-			if !l.Settled || i > 0 && l.ID != id {
+			epoch, _ := os.ReadFile(c.file(s.ID, storage.AcceptedEpoch))
+			if !l.Settled || i > 0 && l.ID != id || !bytes.Contains(epoch, []byte(l.ID)) {
 				return false
 			}
 			id = l.ID
@@ -227,6 +228,9 @@ func TestEarlierDataGetsOneLineage(t *testing.T) {
 func TestStaleNoteLocksNobodyOut(t *testing.T) {
 	c, _, _, after := served(t, "ppp", "")
 	c.must(os.WriteFile(c.file(1, storage.LineageFile), lineage.Lineage{ID: "other", Settled: true, Served: true}.Encode(), 0o600))
+	epoch, err := os.ReadFile(c.file(1, storage.AcceptedEpoch))
+	c.must(err)
+	c.must(os.WriteFile(c.file(1, storage.AcceptedEpoch), append(bytes.Fields(epoch)[0], "\nother\n"...), 0o600))
 	c.Start()
 	c.staysOut(1, "lineage other")
 	c.Stop(1)
@@ -243,6 +247,43 @@ func TestDamagedNoteIsRefused(t *testing.T) {
 	if err := c.Server(1).Start(); err == nil || !strings.Contains(err.Error(), storage.LineageFile) {
 		t.Errorf("the start ends with %v", err)
 	}
+}
+
+// copyVisible replaces the files of a server as rm and cp do with version-2/*.
+func (c *cluster) copyVisible(from string, sid int) {
+	old, _ := filepath.Glob(c.file(sid, "[^.]*"))
+	for _, f := range old {
+		c.must(os.Remove(f))
+	}
+	files, _ := filepath.Glob(filepath.Join(from, "[^.]*"))
+	for _, f := range files {
+		text, err := os.ReadFile(f)
+		c.must(err)
+		c.must(os.WriteFile(c.file(sid, filepath.Base(f)), text, 0o600))
+	}
+}
+
+func TestCopyWithoutTheNoteKeepsItsLineage(t *testing.T) {
+	c, _, _, after := served(t, "ppp", "")
+	other := newCluster(t, "pp", "")
+	other.Start()
+	other.fill(other.connect(other.Leader()), "other", 9)
+	id := other.oneLineage()
+	other.stopAll()
+
+	c.must(os.Remove(c.file(3, storage.LineageFile)))
+	c.copyVisible(c.file(2, ""), 3)
+	c.Start(2, 3)
+	c.Leader()
+	for _, oldNote := range []bool{true, false} {
+		if c.copyVisible(other.file(1, ""), 1); !oldNote {
+			c.must(os.Remove(c.file(1, storage.LineageFile)))
+		}
+		c.Start(1)
+		c.staysOut(1, id)
+		c.Stop(1)
+	}
+	c.has(3, after...)
 }
 
 // Removing version-2/* leaves the hidden notes.

@@ -53,6 +53,8 @@ type Store struct {
 	removals atomic.Int64 // files removed by Purge
 	marks    atomic.Bool  // see AdoptLineage
 
+	name atomic.Pointer[string] // see setName
+
 	kept  atomic.Pointer[[]Kept] // see Kept
 	moved atomic.Int64           // see Moved
 }

@@ -43,6 +43,9 @@ func (s *Store) WriteEpoch(name string, epoch int64) error {
 	if name == CurrentEpoch && s.marks.Load() {
 		text = append(text, epochMark...)
 	}
+	if id := s.name.Load(); name == AcceptedEpoch && id != nil && *id != "" {
+		text = fmt.Appendf(text, "\n%s\n", *id)
+	}
 	err := s.WithRoom(func() error {
 		return vfs.WriteFileAtomic(s.fs, filepath.Join(s.snapDir, name), text)
 	})

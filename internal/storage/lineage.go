@@ -3,11 +3,11 @@
 package storage
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"strings"
 
 	"paddock/internal/lineage"
 	"paddock/internal/vfs"
@@ -29,6 +29,14 @@ func (s *Store) ReadLineage() (d lineage.Dir, err error) {
 	} else if err != nil {
 		return d, fmt.Errorf("storage: %w", err)
 	}
+	if d.Current >= 0 {
+		if _, d.Marked, err = s.readEpochRest(CurrentEpoch); err == nil && d.Marked {
+			d.Named, _, err = s.readEpochRest(AcceptedEpoch)
+		}
+		if err != nil {
+			return d, err
+		}
+	}
 	path := filepath.Join(s.snapDir, LineageFile)
 	text, err := vfs.ReadFile(s.fs, path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -42,14 +50,34 @@ func (s *Store) ReadLineage() (d lineage.Dir, err error) {
 			Hint: "nothing was changed; if the data is this ensemble's, remove this file"})
 	}
 	d.Note = &note
-	if d.Current < 0 {
-		return d, nil
-	}
-	if text, err = vfs.ReadFile(s.fs, filepath.Join(s.snapDir, CurrentEpoch)); err != nil {
-		return d, fmt.Errorf("storage: %w", err)
-	}
-	d.Marked = bytes.HasSuffix(text, []byte(epochMark))
 	return d, nil
+}
+
+// readEpochRest returns what follows the first line of an epoch file, and whether that line is ended.
+func (s *Store) readEpochRest(file string) (rest string, ended bool, err error) {
+	text, err := vfs.ReadFile(s.fs, filepath.Join(s.snapDir, file))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", false, fmt.Errorf("storage: %w", err)
+	}
+	_, rest, ended = strings.Cut(string(text), epochMark)
+	return strings.TrimSpace(rest), ended, nil
+}
+
+// setName puts the settled id, or "", on the second line of acceptedEpoch. A copy of version-2/*
+// lacks the note, but has that file. Earlier backup commands allow no such line in currentEpoch.
+func (s *Store) setName(name string) error {
+	s.name.Store(&name)
+	was, _, err := s.readEpochRest(AcceptedEpoch)
+	if err != nil || was == name {
+		return err
+	}
+	epoch, err := s.ReadEpoch(AcceptedEpoch)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	return s.WriteEpoch(AcceptedEpoch, epoch)
 }
 
 // ReadLineage is like Store.ReadLineage.
@@ -58,19 +86,25 @@ func (s *Source) ReadLineage() (lineage.Dir, error) { return s.store.ReadLineage
 // AdoptLineage makes l the note in place of the one in d. From then on the store marks currentEpoch.
 func (s *Store) AdoptLineage(d lineage.Dir, l lineage.Lineage) error {
 	s.marks.Store(true)
-	if d.Note == nil && !l.Seed() && l.AloneFrom == nil || d.Note != nil && d.Note.Equal(l) {
-		return nil // the next start comes to the same result
+	s.name.Store(&d.Named)
+	if d.Note == nil && l.ID == "" && !l.Seed() && l.AloneFrom == nil || d.Note != nil && d.Note.Equal(l) {
+		return s.setName(l.Name()) // the next start comes to the same result
 	}
 	return s.WriteLineage(l)
 }
 
-// WriteLineage makes l the durable note.
+// WriteLineage makes l the durable note. No crash leaves an id in acceptedEpoch that the note lacks.
 func (s *Store) WriteLineage(l lineage.Lineage) error {
+	if was := s.name.Load(); was != nil && *was != l.Name() {
+		if err := s.setName(""); err != nil {
+			return err
+		}
+	}
 	err := s.WithRoom(func() error { return WriteLineage(s.fs, s.snapDir, l) })
 	if err != nil {
 		return fmt.Errorf("storage: %s: %w", LineageFile, err)
 	}
-	return nil
+	return s.setName(l.Name())
 }
 
 // WriteLineage makes l the durable note of the version-2 directory dir.
