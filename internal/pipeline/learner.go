@@ -76,6 +76,9 @@ func (p *Pipeline) asLearner(f func(*learner)) {
 }
 
 func (l *learner) connect(c *Client) (ok bool, why string) {
+	if l.p.cutOff() {
+		return false, "this server has no contact with its leader"
+	}
 	l.p.beginLease(c)
 	return l.p.handshake(c, l.resume)
 }

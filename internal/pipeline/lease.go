@@ -219,6 +219,14 @@ func (p *Pipeline) Unheard() (left time.Duration) {
 	return max(0, k.Heard+p.opt.Tick-p.now())
 }
 
+// cutOff reports whether a learner has had no contact for so long that a handshake would wait in
+// vain, and use up the time that its client has to find another server.
+func (p *Pipeline) cutOff() bool {
+	const hiccup = 2 * time.Second
+	k := p.lastContact()
+	return p.leased.Load() && p.now() >= max(k.Heard, k.Since)+max(hiccup, p.opt.Tick, patience(p.opt.MinSessionTimeout))
+}
+
 // leaveAt returns when a server without contact disconnects the client, so that it has a third of
 // its timeout to find another.
 func (c *Client) leaveAt(s *session.Session) time.Duration {

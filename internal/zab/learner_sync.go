@@ -47,8 +47,8 @@ func (f *learner) leaderInfo(k *Packet) error {
 }
 
 // keepOrGiveUp ends the error of a server that refuses to let a leader replace its znodes.
-const keepOrGiveUp = "and would replace them (nothing was changed: to go on with the ensemble's data, move this server's version-2 away; " +
-	"to go on with this server's, move that of the others away, and start this one first)"
+const keepOrGiveUp = "and would replace them (nothing was changed: to go on with the ensemble's data, move this server's version-2 directories away; " +
+	"to go on with this server's, move those of the others away, and start this one first)"
 
 // first begins the synchronisation.
 func (f *learner) first(k *Packet) error {
