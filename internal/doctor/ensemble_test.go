@@ -179,7 +179,10 @@ func TestDigestsThatDiffer(t *testing.T) {
 		e.Start()
 		create(t, connect(t, e.Addr(e.Leader())), 3, prefix, 1, 0)
 		e.Stop(1)
-		must(t, os.Remove(filepath.Join(e.Server(1).DataDir, "version-2", storage.LineageFile))) // as of an earlier version
+		for _, name := range []string{storage.CurrentEpoch, storage.AcceptedEpoch} { // as of an earlier version
+			must(t, os.WriteFile(filepath.Join(e.Server(1).DataDir, "version-2", name), []byte("1"), 0o600))
+		}
+		must(t, os.Remove(filepath.Join(e.Server(1).DataDir, "version-2", storage.LineageFile)))
 		histories = append(histories, filepath.Join(e.Server(1).DataDir, "version-2"))
 	}
 	e := servertest.NewEnsemble(t, "ppp", options("digest.enforce=false"))

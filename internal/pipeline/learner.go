@@ -77,6 +77,9 @@ func (p *Pipeline) asLearner(f func(*learner)) {
 
 func (l *learner) connect(c *Client) (ok bool, why string) {
 	if l.p.cutOff() {
+		for _, u := range l.p.resumes { // this handshake may take the place of one
+			u.superseded = true
+		}
 		return false, "this server has no contact with its leader"
 	}
 	l.p.beginLease(c)

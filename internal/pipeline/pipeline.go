@@ -115,6 +115,8 @@ type resume struct {
 	synced bool       // its earlier writes are applied here
 	last   proto.Zxid // at a leader: the last of these
 	done   bool
+
+	superseded bool // a later handshake was refused
 }
 
 // recentSet remembers at least the last recentIDs. Far fewer sessions end while a learner

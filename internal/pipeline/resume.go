@@ -50,7 +50,7 @@ func (p *Pipeline) tryResume(u *resume) {
 		return
 	}
 	// A learner may not have known the session when a later handshake for it arrived.
-	superseded := slices.ContainsFunc(p.resumes[slices.Index(p.resumes, u)+1:], func(later *resume) bool {
+	superseded := u.superseded || slices.ContainsFunc(p.resumes[slices.Index(p.resumes, u)+1:], func(later *resume) bool {
 		return later.c.hello.SessionID == s.ID()
 	})
 	if p.endResume(u); superseded || s.Owner() != nil {
