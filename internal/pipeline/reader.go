@@ -281,9 +281,9 @@ func (r *Reader) sync(c *Client, q *call) proto.Code {
 	return proto.OK
 }
 
-// overtakeAfter is how long a write must have waited before a ping is answered ahead of it. It is
-// longer than a slow flush, and shorter than the time between the pings of a session of 4 s.
-const overtakeAfter = time.Second
+// overtakeAfter returns how long a write must have waited before a ping is answered ahead of it.
+// That is longer than a slow flush, and shorter than the time between two pings.
+func (c *Client) overtakeAfter() time.Duration { return max(time.Second, c.timeout()/10) }
 
 // read answers a request that needs no transaction: now if its session has nothing
 // pending, and otherwise in its turn.
@@ -293,7 +293,7 @@ func (r *Reader) read(c *Client, q *call) {
 	case c.gone:
 	case !paused && c.queued.Load() == 0:
 		r.answerNow(c, q)
-	case q.row.kind == kindPing && (paused || c.stuck(q.received-overtakeAfter)):
+	case q.row.kind == kindPing && (paused || c.stuck(q.received-c.overtakeAfter())):
 		// Clients know this reply by its xid, so it may overtake others. Without it they would
 		// give the server up. It takes no view, because the tree may be loading.
 		c.send(q, proto.Zxid(r.p.applied.Load()), proto.OK, nil, r.p.now())
