@@ -137,6 +137,17 @@ def _line_up(request):
     yield
 
 
+@pytest.fixture(autouse=True)
+def _keep_barrier_open(request, monkeypatch):
+    """Keeps the barrier of test_lock_many_threads open once it has opened.
+
+    A thread that is done takes itself off the barrier's count. A slow thread that
+    has not yet seen the full count then waits for ever, on any server.
+    """
+    if request.node.nodeid.endswith("KazooLockTests::test_lock_many_threads"):
+        monkeypatch.setattr(request.module.SleepBarrier, "__exit__", lambda *_: None)
+
+
 def _exclusions():
     path = os.path.join(os.path.dirname(__file__), "exclusions.txt")
     with open(path) as f:
