@@ -236,7 +236,18 @@ func (p *player) exchange(slot int, c *conn, reqs []request, say sayer) {
 	if err != nil {
 		say(slot, "no reply: %v", err)
 		p.drop(slot)
+	} else if len(got) > 0 && endsConnection(got[len(got)-1]) {
+		// No ping here: Apache's server sometimes answers one before it closes the connection.
+		f, err := c.frame()
+		say(slot, "then %x, %v", f, err)
+		p.drop(slot)
 	}
+}
+
+// endsConnection reports whether f is the reply to an unknown operation.
+func endsConnection(f []byte) bool {
+	var h proto.ReplyHeader
+	return jute.Unmarshal(f, &h) == nil && h.Err == proto.ErrUnimplemented && h.Zxid == -1
 }
 
 // replies returns the next n replies and the events before the last.
