@@ -21,7 +21,7 @@ type Need int
 
 const (
 	Operator  Need = iota // nothing else will do; so it is safe to forget a Need
-	Nothing               // the answer shows no znode, and no znode changes
+	Nothing               // no znode changes, and the answer shows none, except that metrics name the top znodes
 	Names                 // nothing, but Rule.Shows must choose the paths in the answer
 	Admission             // the client port would serve the caller
 	Root                  // all five permissions on the root
