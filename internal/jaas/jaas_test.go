@@ -63,7 +63,8 @@ func TestPath(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(`S { M required /* C */ USER_A="P\101${/}" B=C; }; // D`)
 	f.Add(`S { M required USER_A="P"W"; };`)
-	message := regexp.MustCompile(`^line \d+: [a-z ,.;=${}"]+$`)
+	f.Add("# X")
+	message := regexp.MustCompile(`^line \d+: [a-z ,.;=${}"/#]+$`)
 	f.Fuzz(func(t *testing.T, text string) {
 		if _, err := parse(text, nil); err != nil && !message.MatchString(err.Error()) {
 			t.Error(err)
