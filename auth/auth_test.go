@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"paddock/auth"
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 

@@ -8,7 +8,7 @@ import (
 	"os"
 	"testing"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 

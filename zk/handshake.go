@@ -10,7 +10,7 @@ import (
 	"io"
 	"net"
 
-	"paddock/internal/sock"
+	"paddock/internal/sys/sock"
 	"paddock/jute"
 	"paddock/proto"
 )

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"net"
 
-	"paddock/internal/sasl"
+	"paddock/internal/security/sasl"
 	"paddock/jute"
 	"paddock/proto"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/testdns"
+	"paddock/internal/test/testdns"
 	"paddock/zk"
 )
 

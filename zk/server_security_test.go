@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/testport"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/testport"
 	"paddock/proto"
 	"paddock/zk"
 	"paddock/zktest"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"paddock/internal/vfs"
+	"paddock/internal/sys/vfs"
 )
 
 // disk is the file system of one server. It can be full or slow.

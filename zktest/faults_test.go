@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 	"paddock/zktest"
 )

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"paddock/internal/server"
-	"paddock/internal/servertest"
-	"paddock/internal/testnet"
-	"paddock/internal/vfs"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/zk"
 	"paddock/zktest/internal/setup"
 )

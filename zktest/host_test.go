@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 	"paddock/zktest"
 )
 
@@ -47,7 +47,7 @@ func TestManyAtOnceLeaveTheProcessAlone(t *testing.T) {
 		}
 		var stacks strings.Builder
 		pprof.Lookup("goroutine").WriteTo(&stacks, 1)
-		for _, name := range []string{"os/signal.", "internal/procs.", "internal/memlimit."} {
+		for _, name := range []string{"os/signal.", "internal/sys/procs.", "internal/sys/memlimit."} {
 			if strings.Contains(stacks.String(), name) {
 				t.Errorf("a goroutine runs in %s", name)
 			}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/certs/certtest"
+	"paddock/internal/test/certtest"
 	"paddock/zk"
 	"paddock/zktest"
 	"paddock/zktest/secure"

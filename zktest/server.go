@@ -6,8 +6,8 @@ import (
 	"context"
 	"time"
 
-	"paddock/internal/servertest"
-	"paddock/internal/vfs"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"paddock/internal/pipeline"
+	"paddock/internal/request/pipeline"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
-	"paddock/internal/testnet"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 )
 

@@ -23,7 +23,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 	"paddock/zktest/internal/setup"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 

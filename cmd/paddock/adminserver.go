@@ -5,9 +5,9 @@ package main
 import (
 	"log/slog"
 
-	"paddock/internal/adminhttp"
 	"paddock/internal/config"
 	"paddock/internal/server"
+	"paddock/internal/web/adminhttp"
 )
 
 // startAdminServer starts the HTTP admin server if it is enabled. A failure is only a warning:

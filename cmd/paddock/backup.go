@@ -15,13 +15,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/backup"
-	"paddock/internal/cli"
-	"paddock/internal/inspect"
-	"paddock/internal/past"
-	"paddock/internal/progress"
+	"paddock/internal/cli/shell"
+	"paddock/internal/ops/backup"
+	"paddock/internal/ops/inspect"
+	"paddock/internal/ops/past"
+	"paddock/internal/ops/progress"
 	"paddock/internal/server"
-	"paddock/internal/vfs"
+	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
@@ -32,7 +32,7 @@ type backupFlags struct {
 	server   string
 	after    *proto.Zxid
 	json     bool
-	settings *cli.Settings
+	settings *shell.Settings
 }
 
 func backupCommand() *cobra.Command {
@@ -52,7 +52,7 @@ The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return plainInterrupt(b.run(cmd.Context(), args[0])) },
 	}
 	var secure flag.FlagSet
-	b.from, b.settings = fromFlag(cmd), cli.NewSettings(&secure)
+	b.from, b.settings = fromFlag(cmd), shell.NewSettings(&secure)
 	f := cmd.Flags()
 	f.AddGoFlagSet(&secure)
 	f.StringVar(&b.server, "server", "", "the client port of the member that has these files, as `HOST:PORT` (default: from zoo.cfg)")

@@ -19,9 +19,9 @@ import (
 
 	"github.com/creack/pty"
 
-	"paddock/internal/servertest"
-	"paddock/internal/servertest/process"
-	"paddock/internal/storage"
+	"paddock/internal/data/storage"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
 	"paddock/proto"
 	"paddock/zk"
 )

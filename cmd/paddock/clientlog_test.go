@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"testing"
 
-	"paddock/internal/audit"
-	"paddock/internal/servertest"
+	"paddock/internal/observe/audit"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/container"
+	"paddock/internal/config/image"
 )
 
 func containerCommand() *cobra.Command {
-	server := serverCommand(container.Defaults(os.Getenv))
+	server := serverCommand(image.Defaults(os.Getenv))
 	cmd := &cobra.Command{
 		Use:   "container",
 		Short: "run a server from the ZOO_* variables of the official image",
@@ -24,7 +24,7 @@ Then run a server, which listens on every interface.
 This is the default command of paddock's image.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			file, err := container.Prepare(os.Getenv)
+			file, err := image.Prepare(os.Getenv)
 			if _, onDisk := errors.AsType[*fs.PathError](err); onDisk {
 				return &exitError{3, err}
 			}

@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/admin"
-	"paddock/internal/cli"
-	"paddock/internal/control"
-	"paddock/internal/logs"
+	"paddock/internal/cli/shell"
+	"paddock/internal/cli/zkserver"
+	"paddock/internal/observe/logging"
 	"paddock/internal/server"
+	"paddock/internal/server/admin"
 )
 
 // controlCommands returns the subcommands of paddock server, which the scripts in bin run.
@@ -39,13 +39,13 @@ func controlCommands() []*cobra.Command {
 }
 
 // instanceCommand returns a command that runs steps on the server of a configuration file.
-func instanceCommand(name, short string, steps ...func(*cobra.Command, *control.Instance) error) *cobra.Command {
+func instanceCommand(name, short string, steps ...func(*cobra.Command, *zkserver.Instance) error) *cobra.Command {
 	return &cobra.Command{
 		Use:   name + " zoo.cfg",
 		Short: short,
 		Args:  configFileAnd(0),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			in, err := control.Open(args[0], cmd.OutOrStdout())
+			in, err := zkserver.Open(args[0], cmd.OutOrStdout())
 			for _, step := range steps {
 				if err == nil {
 					err = step(cmd, in)
@@ -66,7 +66,7 @@ func configFileAnd(n int) cobra.PositionalArgs {
 	}
 }
 
-func startInstance(cmd *cobra.Command, in *control.Instance) error {
+func startInstance(cmd *cobra.Command, in *zkserver.Instance) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
@@ -74,9 +74,9 @@ func startInstance(cmd *cobra.Command, in *control.Instance) error {
 	return in.Start(cmd.Context(), program)
 }
 
-func stopInstance(cmd *cobra.Command, in *control.Instance) error { return in.Stop(cmd.Context()) }
+func stopInstance(cmd *cobra.Command, in *zkserver.Instance) error { return in.Stop(cmd.Context()) }
 
-func printInstance(_ *cobra.Command, in *control.Instance) error {
+func printInstance(_ *cobra.Command, in *zkserver.Instance) error {
 	program, err := os.Executable()
 	if err == nil {
 		in.PrintCommand(program)
@@ -94,12 +94,12 @@ func foregroundCommand() *cobra.Command {
 		Args:  configFileAnd(0),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			// If Open fails, so does the server, with the right exit status.
-			if in, err := control.Open(args[0], cmd.OutOrStdout()); err == nil {
+			if in, err := zkserver.Open(args[0], cmd.OutOrStdout()); err == nil {
 				if err := in.CheckDirs(); err != nil {
 					return err
 				}
 			}
-			stderr, stdout := cmd.ErrOrStderr(), logs.NewWriter(os.Stdout)
+			stderr, stdout := cmd.ErrOrStderr(), logging.NewWriter(os.Stdout)
 			defer stdout.Flush(flushTime)
 			cmd.SetErr(stdout)
 			err := cmd.Parent().RunE(cmd, args)
@@ -108,7 +108,7 @@ func foregroundCommand() *cobra.Command {
 					fmt.Fprintln(stdout, "paddock:", err)
 				}
 				fmt.Fprintln(stderr, lastWords[e.code])
-				return &exitError{e.code, control.ErrReported}
+				return &exitError{e.code, zkserver.ErrReported}
 			}
 			return err
 		},
@@ -120,8 +120,8 @@ const modeTime = 5 * time.Second
 
 func modeCommand() *cobra.Command {
 	var flags flag.FlagSet
-	settings := cli.NewSettings(&flags)
-	cmd := instanceCommand("status", "print a server's client port and mode", func(cmd *cobra.Command, in *control.Instance) error {
+	settings := shell.NewSettings(&flags)
+	cmd := instanceCommand("status", "print a server's client port and mode", func(cmd *cobra.Command, in *zkserver.Instance) error {
 		defer settings.Close()
 		return in.Status(func(addr string, secure bool) string {
 			var answer string
@@ -146,7 +146,7 @@ func modeCommand() *cobra.Command {
 func initializeCommand() *cobra.Command {
 	var id string
 	var force bool
-	cmd := instanceCommand("initialize", "create the directories of a new server", func(_ *cobra.Command, in *control.Instance) error {
+	cmd := instanceCommand("initialize", "create the directories of a new server", func(_ *cobra.Command, in *zkserver.Instance) error {
 		return in.Initialize(id, force)
 	})
 	cmd.Flags().StringVar(&id, "myid", "", "write this `id` to the file myid")
@@ -156,7 +156,7 @@ func initializeCommand() *cobra.Command {
 
 func cleanupCommand() *cobra.Command {
 	var keep int
-	cmd := instanceCommand("cleanup", "remove old snapshots and logs", func(cmd *cobra.Command, in *control.Instance) error {
+	cmd := instanceCommand("cleanup", "remove old snapshots and logs", func(cmd *cobra.Command, in *zkserver.Instance) error {
 		if dir := cmd.Flags().Arg(1); dir != "" {
 			if err := in.CheckDataDir(dir); err != nil {
 				return err

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/servertest"
-	"paddock/internal/servertest/process"
-	"paddock/internal/testport"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testport"
 )
 
 // background starts cmd, and ends it with the test.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli"
-	"paddock/internal/doctor"
-	"paddock/internal/progress"
+	"paddock/internal/cli/shell"
+	"paddock/internal/ops/doctor"
+	"paddock/internal/ops/progress"
 )
 
 const doctorHelp = `Examine a server, or the members of one ensemble, and print what is wrong, what
@@ -32,7 +32,7 @@ line is wrong, and 130 after an interrupt. For TLS it also reads CLIENT_JVMFLAGS
 
 func doctorCommand() *cobra.Command {
 	var flags flag.FlagSet
-	settings := cli.NewSettings(&flags)
+	settings := shell.NewSettings(&flags)
 	asJSON := flags.Bool("json", false, "print the report as JSON")
 	opt := doctor.Options{Env: os.Getenv}
 	cmd := &cobra.Command{

@@ -14,18 +14,18 @@ import (
 
 	"github.com/creack/pty"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
-	"paddock/internal/servertest/process"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
 )
 
 func TestDoctor(t *testing.T) {
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server", certtest.Expires(time.Now().Add(time.Hour))))
 	settings["client.portUnification"], settings["4lw.commands.whitelist"] = "true", ""
-	s := servertest.Start(t, servertest.Options{Settings: settings, Hooks: server.Options{Security: security.Libraries{}}})
+	s := servertest.Start(t, servertest.Options{Settings: settings, Hooks: server.Options{Security: seclibs.Libraries{}}})
 	keys := "--tls-keystore=" + ca.Issue("operator").KeyStore(certtest.PEM)
 	for _, tt := range []struct {
 		name string

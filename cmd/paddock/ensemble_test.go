@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest"
-	"paddock/internal/testport"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testport"
 	"paddock/zk"
 )
 

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"paddock/internal/server"
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 )
 
 // A command line that cannot be understood has a status of its own.

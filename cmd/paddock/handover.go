@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli"
+	"paddock/internal/cli/shell"
 )
 
 func handOverCommand() *cobra.Command {
 	var flags flag.FlagSet
-	settings := cli.NewSettings(&flags)
+	settings := shell.NewSettings(&flags)
 	cmd := &cobra.Command{
 		Use:   "handover [HOST:PORT...]",
 		Short: "transfer leadership to another server of the ensemble",

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/servertest"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
 	"paddock/zktest"
 	"paddock/zktest/secure"
 )

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/history"
-	"paddock/internal/inspect"
-	"paddock/internal/past"
+	"paddock/internal/ops/history"
+	"paddock/internal/ops/inspect"
+	"paddock/internal/ops/past"
 	"paddock/zk"
 )
 

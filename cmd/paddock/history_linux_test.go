@@ -11,7 +11,7 @@ import (
 
 	"github.com/creack/pty"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 	"paddock/proto"
 	"paddock/zk"
 )

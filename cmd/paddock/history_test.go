@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/audit"
-	"paddock/internal/servertest"
+	"paddock/internal/observe/audit"
+	"paddock/internal/test/servertest"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -96,7 +96,7 @@ func TestHistoryNamesTheClientOfAnotherMember(t *testing.T) {
 
 func TestHistoryOfApachesFiles(t *testing.T) {
 	t.Parallel()
-	const dir, unknown = "../../internal/storage/testdata/", "paddock: warning: the clients *"
+	const dir, unknown = "../../internal/data/storage/testdata/", "paddock: warning: the clients *"
 	const all, purged = dir + "alltypes-standalone/data", dir + "fuzzy-mixed/data"
 	wantPast(t, all, "history /ttl-short", 0, "* ttl=500 *", "* zxid=0x26 op=delete path=/ttl-short cause=cleanup", unknown)
 	wantPast(t, all, "history /cont2", 0, "* container=true *", "*", "*", "* path=/cont2 cause=cleanup", unknown)

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/inspect"
-	"paddock/internal/toolkit"
+	"paddock/internal/cli/zktoolkit"
+	"paddock/internal/ops/inspect"
 )
 
 const sourceHelp = `A SOURCE is a file, a data directory, or DATADIR,DATALOGDIR. A server may be using it.
@@ -45,7 +45,7 @@ func snapshotCommand() *cobra.Command {
 
 func toolkitCommand() *cobra.Command {
 	group := commandGroup("toolkit", "the file tools of Apache ZooKeeper, with their arguments and output")
-	for _, tool := range toolkit.Tools {
+	for _, tool := range zktoolkit.Tools {
 		group.AddCommand(&cobra.Command{
 			Use:                tool.Name + " [ARG...]",
 			Short:              "the command behind " + tool.Script,

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/testport"
+	"paddock/internal/test/testport"
 )
 
 // An installation is the scripts and the program in a temporary directory, with the paths of

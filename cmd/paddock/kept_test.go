@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
-	"paddock/internal/testport"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testport"
 	"paddock/zk"
 )
 

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest"
-	"paddock/internal/servertest/process"
-	"paddock/internal/testport"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testport"
 	"paddock/zk"
 )
 

@@ -10,9 +10,9 @@ import (
 	"os"
 	"time"
 
-	"paddock/internal/audit"
 	"paddock/internal/config"
-	"paddock/internal/logs"
+	"paddock/internal/observe/audit"
+	"paddock/internal/observe/logging"
 )
 
 // auditQueue is the number of bytes that may wait for the audit log's reader: about 200,000 events.
@@ -29,11 +29,11 @@ type serverLogs struct {
 	audit *audit.Log // nil if it is off
 
 	cfg    config.Logs
-	stderr *logs.Writer
-	files  []*logs.Writer
+	stderr *logging.Writer
+	files  []*logging.Writer
 }
 
-func openLogs(cfg config.Logs, stderr *logs.Writer) (o *serverLogs, err error) {
+func openLogs(cfg config.Logs, stderr *logging.Writer) (o *serverLogs, err error) {
 	o = &serverLogs{level: new(slog.LevelVar), cfg: cfg, stderr: stderr}
 	o.level.Set(cfg.Level)
 	stderr.SetFormat(cfg.Format)
@@ -58,12 +58,12 @@ func openLogs(cfg config.Logs, stderr *logs.Writer) (o *serverLogs, err error) {
 }
 
 // openFile returns a writer to a file whose later failures go to the log other.
-func (o *serverLogs) openFile(r logs.Rotation, format logs.Format, other *slog.Logger) (*logs.Writer, error) {
-	file, err := logs.NewFile(r, func(err error) { other.Error("a log file cannot be written or rotated", "err", err) })
+func (o *serverLogs) openFile(r logging.Rotation, format logging.Format, other *slog.Logger) (*logging.Writer, error) {
+	file, err := logging.NewFile(r, func(err error) { other.Error("a log file cannot be written or rotated", "err", err) })
 	if err != nil {
 		return nil, err
 	}
-	w := logs.NewWriter(file)
+	w := logging.NewWriter(file)
 	w.SetFormat(format)
 	o.files = append(o.files, w)
 	return w, nil
@@ -78,15 +78,15 @@ func (o *serverLogs) clientLog(cfg *config.Config) *audit.ClientLog {
 	warn := func(err error) {
 		o.log.Warn("the client log cannot be written: paddock history will not name users", "err", err)
 	}
-	queue := func(file io.Writer) *logs.Writer {
-		w := logs.NewWriter(file)
-		w.SetFormat(logs.JSON)
+	queue := func(file io.Writer) *logging.Writer {
+		w := logging.NewWriter(file)
+		w.SetFormat(logging.JSON)
 		w.SetLimit(clientQueue)
 		o.files = append(o.files, w)
 		return w
 	}
 	main, busy := audit.ClientFiles(cfg.DataDir)
-	return audit.NewClientLog(queue(logs.NewLazyFile(main, warn)), queue(pacedWriter{logs.NewLazyFile(busy, warn)}))
+	return audit.NewClientLog(queue(logging.NewLazyFile(main, warn)), queue(pacedWriter{logging.NewLazyFile(busy, warn)}))
 }
 
 // A pacedWriter pauses after each write. Lines then gather in the queue before it, and share the
@@ -115,7 +115,7 @@ func (o *serverLogs) flushFiles() {
 // A file gets the error too, and a stream of JSON gets it only as JSON.
 func (o *serverLogs) finish(err error) error {
 	defer o.flushFiles()
-	if err == nil || o.cfg.File.Path == "" && o.cfg.Format != logs.JSON {
+	if err == nil || o.cfg.File.Path == "" && o.cfg.Format != logging.JSON {
 		return err
 	}
 	o.log.Error("the server has failed", "err", err)

@@ -20,8 +20,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli"
-	"paddock/internal/logs"
+	"paddock/internal/cli/shell"
+	"paddock/internal/observe/logging"
 	"paddock/internal/server"
 )
 
@@ -40,7 +40,7 @@ const flushTime = time.Second
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
-	stderr := logs.NewWriter(os.Stderr)
+	stderr := logging.NewWriter(os.Stderr)
 	defer stderr.Flush(flushTime)
 	cmd, begun := root(), false
 	preferConfigFile(cmd, os.Args[1:])
@@ -87,7 +87,7 @@ func cliCommand() *cobra.Command {
 		Short:              "run a shell command, or those of standard input",
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if code := cli.Run(cmd.Context(), args, os.Stdin, os.Stdout, os.Stderr); code != 0 {
+			if code := shell.Run(cmd.Context(), args, os.Stdin, os.Stdout, os.Stderr); code != 0 {
 				return &exitError{code, errors.New("")}
 			}
 			return nil

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/check"
+	"paddock/internal/test/consistency"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"
@@ -59,9 +59,9 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 	} {
 		call(t, setUp, proto.OpCreate, c)
 	}
-	var deep check.Multi
+	var deep consistency.Multi
 	for end := 2; end <= len(deepPath); end += 2 {
-		deep = append(deep, check.MultiOp{Type: proto.OpCreate, Body: &proto.Create{Path: deepPath[:end], ACL: zk.OpenACL}})
+		deep = append(deep, consistency.MultiOp{Type: proto.OpCreate, Body: &proto.Create{Path: deepPath[:end], ACL: zk.OpenACL}})
 	}
 	for part := range slices.Chunk(deep, 50) {
 		call(t, setUp, proto.OpMulti, part)
@@ -89,7 +89,7 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 		l.try(t, addr, fmt.Sprintf("the end of a session with %d znodes", count), false, func() string {
 			ends := dial(t, addr)
 			fill(t, ends, "/gone", count, proto.FlagEphemeral)
-			call(t, ends, proto.OpCloseSession, check.Multi{})
+			call(t, ends, proto.OpCloseSession, consistency.Multi{})
 			return ""
 		})
 	}
@@ -131,47 +131,47 @@ var deepPath = strings.Repeat("/d", 5000)
 
 type badNeighbour struct {
 	name     string
-	list     check.Multi // one after the other, over and over
+	list     consistency.Multi // one after the other, over and over
 	inFlight int
 	large    bool // changes that every server has to make before the next
 }
 
 // badNeighbours are all kinds of requests that take long, or much memory.
 func badNeighbours(znodes int) []badNeighbour {
-	get := func(path string) check.MultiOp {
-		return check.MultiOp{Type: proto.OpGetData, Body: &proto.PathWatch{Path: path}}
+	get := func(path string) consistency.MultiOp {
+		return consistency.MultiOp{Type: proto.OpGetData, Body: &proto.PathWatch{Path: path}}
 	}
-	set := func(path string, data []byte) check.MultiOp {
-		return check.MultiOp{Type: proto.OpSetData, Body: &proto.SetData{Path: path, Data: data, Version: -1}}
+	set := func(path string, data []byte) consistency.MultiOp {
+		return consistency.MultiOp{Type: proto.OpSetData, Body: &proto.SetData{Path: path, Data: data, Version: -1}}
 	}
-	setACL := func(salt int) check.MultiOp {
-		return check.MultiOp{Type: proto.OpSetACL, Body: &proto.SetACL{Path: "/acl", ACL: longACL(salt), Version: -1}}
+	setACL := func(salt int) consistency.MultiOp {
+		return consistency.MultiOp{Type: proto.OpSetACL, Body: &proto.SetACL{Path: "/acl", ACL: longACL(salt), Version: -1}}
 	}
-	one := func(op proto.OpCode, r jute.Record) check.Multi { return check.Multi{{Type: op, Body: r}} }
+	one := func(op proto.OpCode, r jute.Record) consistency.Multi { return consistency.Multi{{Type: op, Body: r}} }
 	list := one(proto.OpGetChildren2, &proto.PathWatch{Path: "/many", Watch: true})
 	count := one(proto.OpGetAllChildrenNumber, &proto.Path{Path: "/many"})
-	behindSet := func(reads check.Multi) check.Multi {
-		return append(check.Multi{set("/many", nil)}, slices.Repeat(reads, 31)...)
+	behindSet := func(reads consistency.Multi) consistency.Multi {
+		return append(consistency.Multi{set("/many", nil)}, slices.Repeat(reads, 31)...)
 	}
-	var gets, sets check.Multi
+	var gets, sets consistency.Multi
 	watches := &proto.SetWatches{RelativeZxid: 1 << 62}
 	for i := range 20000 {
 		path := fmt.Sprintf("/many/n%07d", i*7%znodes)
 		gets, sets, watches.Data = append(gets, get(path)), append(sets, set(path, nil)), append(watches.Data, path)
 	}
 	// with creates a znode of the quota on /many for the time of ops.
-	with := func(name, text string, ops check.Multi) check.Multi {
+	with := func(name, text string, ops consistency.Multi) consistency.Multi {
 		path := proto.QuotaPath + "/many/" + name
 		return slices.Concat(one(proto.OpCreate, &proto.Create{Path: path, Data: []byte(text), ACL: zk.OpenACL}),
 			ops, one(proto.OpDelete, &proto.PathVersion{Path: path, Version: -1}))
 	}
-	quota := func(text string, ops check.Multi) check.Multi {
+	quota := func(text string, ops consistency.Multi) consistency.Multi {
 		return one(proto.OpMulti, with(proto.LimitsNode, text, with(proto.StatsNode, "", ops)))
 	}
-	resizes := slices.Repeat(check.Multi{set("/many", []byte("x")), set("/many", nil)}, 500)
+	resizes := slices.Repeat(consistency.Multi{set("/many", []byte("x")), set("/many", nil)}, 500)
 	recursive := one(proto.OpAddWatch, &proto.PathType{Path: "/large", Type: 1})
 	return []badNeighbour{
-		{"pings", one(proto.OpPing, check.Multi{}), 1, false},
+		{"pings", one(proto.OpPing, consistency.Multi{}), 1, false},
 		{"lists of all names", list, 16, false},
 		{"lists of its ephemerals", one(proto.OpGetEphemerals, &proto.Path{Path: "/"}), 16, false},
 		{"counts of all", count, 64, false},
@@ -179,19 +179,19 @@ func badNeighbours(znodes int) []badNeighbour {
 		{"a set and counts behind it", behindSet(count), 64, false},
 		{"a sync and counts behind it", append(one(proto.OpSync, &proto.Path{Path: "/"}), slices.Repeat(count, 31)...), 64, false},
 		{"multiReads of many znodes", one(proto.OpMultiRead, gets), 16, false},
-		{"multiReads of a znode with a long ACL", one(proto.OpMultiRead, slices.Repeat(check.Multi{get("/acl")}, 1000)), 16, false},
+		{"multiReads of a znode with a long ACL", one(proto.OpMultiRead, slices.Repeat(consistency.Multi{get("/acl")}, 1000)), 16, false},
 		{"a long ACL", one(proto.OpGetACL, &proto.Path{Path: "/acl"}), 64, false},
 		{"sets where a long ACL is watched", append(one(proto.OpExists, &proto.PathWatch{Path: "/acl", Watch: true}), set("/acl", nil)), 1000, false},
-		{"large reads", check.Multi{get("/large")}, 64, false},
-		{"large writes", check.Multi{set("/large", make([]byte, 1000000))}, 64, true},
+		{"large reads", consistency.Multi{get("/large")}, 64, false},
+		{"large writes", consistency.Multi{set("/large", make([]byte, 1000000))}, 64, true},
 		{"multis of many writes", one(proto.OpMulti, sets), 64, true},
 		{"new quotas on all", one(proto.OpMulti, slices.Repeat(with(proto.StatsNode, "", nil), 500)), 16, false},
 		{"writes below a long quota text", quota(strings.Repeat("count=1,", 100000), resizes), 16, true},
 		{"deep writes beside a quota and a recursive watch", append(recursive,
-			quota("", slices.Repeat(check.Multi{set(deepPath, nil)}, 90))...), 16, true},
-		{"small writes", check.Multi{set("/many/n0000001", nil)}, 1000, false},
+			quota("", slices.Repeat(consistency.Multi{set(deepPath, nil)}, 90))...), 16, true},
+		{"small writes", consistency.Multi{set("/many/n0000001", nil)}, 1000, false},
 		{"watches armed again", one(proto.OpSetWatches, watches), 16, false},
-		{"new long ACLs", check.Multi{setACL(1), setACL(2)}, 16, true},
+		{"new long ACLs", consistency.Multi{setACL(1), setACL(2)}, 16, true},
 	}
 }
 
@@ -213,14 +213,14 @@ func beBadNeighbour() error {
 	if err != nil {
 		return err
 	}
-	c, err := check.Dial(os.Getenv("PADDOCK_TEST_NEIGHBOUR"), proto.ConnectRequest{TimeOut: 30000})
+	c, err := consistency.Dial(os.Getenv("PADDOCK_TEST_NEIGHBOUR"), proto.ConnectRequest{TimeOut: 30000})
 	if err != nil {
 		return err
 	}
 	for _, tc := range badNeighbours(znodes) {
 		if tc.name == os.Getenv("PADDOCK_NEIGHBOUR") {
 			if tc.list[0].Type == proto.OpGetEphemerals {
-				defer c.Call(proto.OpCloseSession, check.Multi{})
+				defer c.Call(proto.OpCloseSession, consistency.Multi{})
 				if err := create(c, "/mine", min(znodes, 30000), proto.FlagEphemeral); err != nil {
 					return err
 				}
@@ -233,10 +233,10 @@ func beBadNeighbour() error {
 	return errors.New("no such requests")
 }
 
-func dial(t *testing.T, addr string) *check.Conn {
+func dial(t *testing.T, addr string) *consistency.Conn {
 	t.Helper()
 	for deadline := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) {
-		c, err := check.Dial(addr, proto.ConnectRequest{TimeOut: 30000})
+		c, err := consistency.Dial(addr, proto.ConnectRequest{TimeOut: 30000})
 		if err == nil {
 			t.Cleanup(func() { c.Close() })
 			return c
@@ -247,14 +247,14 @@ func dial(t *testing.T, addr string) *check.Conn {
 	}
 }
 
-func call(t *testing.T, c *check.Conn, op proto.OpCode, r jute.Record) {
+func call(t *testing.T, c *consistency.Conn, op proto.OpCode, r jute.Record) {
 	t.Helper()
 	if f, err := c.Call(op, r); err != nil || f.Err != proto.OK {
 		t.Fatalf("%v: %v, %v", op, err, f.Err)
 	}
 }
 
-func fill(t *testing.T, c *check.Conn, dir string, n int, flags int32) {
+func fill(t *testing.T, c *consistency.Conn, dir string, n int, flags int32) {
 	t.Helper()
 	if err := create(c, dir, n, flags); err != nil {
 		t.Fatal(err)
@@ -262,14 +262,14 @@ func fill(t *testing.T, c *check.Conn, dir string, n int, flags int32) {
 }
 
 // create creates n znodes below dir.
-func create(c *check.Conn, dir string, n int, flags int32) error {
+func create(c *consistency.Conn, dir string, n int, flags int32) error {
 	if f, err := c.Call(proto.OpCreate, &proto.Create{Path: dir, ACL: zk.OpenACL}); err != nil || f.Err != proto.OK && f.Err != proto.ErrNodeExists {
 		return fmt.Errorf("create %s: %v, %v", dir, err, f.Err)
 	}
 	for i := 0; i < n; {
-		var all check.Multi
+		var all consistency.Multi
 		for ; i < n && len(all) < 500; i++ {
-			all = append(all, check.MultiOp{Type: proto.OpCreate, Body: &proto.Create{Path: fmt.Sprintf("%s/n%07d", dir, i), ACL: zk.OpenACL, Flags: flags}})
+			all = append(all, consistency.MultiOp{Type: proto.OpCreate, Body: &proto.Create{Path: fmt.Sprintf("%s/n%07d", dir, i), ACL: zk.OpenACL, Flags: flags}})
 		}
 		if f, err := c.Call(proto.OpMulti, all); err != nil || f.Err != proto.OK {
 			return fmt.Errorf("fill %s: %v, %v", dir, err, f.Err)
@@ -280,7 +280,7 @@ func create(c *check.Conn, dir string, n int, flags int32) error {
 
 // press sends the requests over and over for a while, with some in flight, and
 // returns how many were answered.
-func press(c *check.Conn, list check.Multi, inFlight int, d time.Duration) (answered int, err error) {
+func press(c *consistency.Conn, list consistency.Multi, inFlight int, d time.Duration) (answered int, err error) {
 	flying := make(chan struct{}, inFlight)
 	go func() {
 		defer close(flying)

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/config"
-	"paddock/internal/past"
-	"paddock/internal/progress"
+	"paddock/internal/ops/past"
+	"paddock/internal/ops/progress"
 )
 
 const momentHelp = `A MOMENT is a zxid (0x1f), a time (2026-01-31T12:00:00Z; local without a zone), an age (90m), or now.

@@ -16,14 +16,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"paddock/internal/backup"
 	"paddock/internal/config"
-	"paddock/internal/inspect"
-	"paddock/internal/past"
-	"paddock/internal/progress"
-	"paddock/internal/shellenv"
-	"paddock/internal/undo"
-	"paddock/internal/vfs"
+	"paddock/internal/config/shellenv"
+	"paddock/internal/ops/backup"
+	"paddock/internal/ops/inspect"
+	"paddock/internal/ops/past"
+	"paddock/internal/ops/progress"
+	"paddock/internal/ops/undo"
+	"paddock/internal/sys/vfs"
 )
 
 // restoreFlags are those of paddock restore.

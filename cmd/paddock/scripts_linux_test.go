@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest/process"
+	"paddock/internal/test/servertest/process"
 )
 
 // scriptMasks remove what varies, and what belongs to Java or to grep.
@@ -68,7 +68,7 @@ func TestScriptsAsRecorded(t *testing.T) {
 func installWithFiles(t *testing.T) *installation {
 	in := install(t)
 	in.configure(installedConf+"zoo.cfg", "dataLogDir="+in.path(installedData+"log"))
-	snapshot, err := os.ReadFile("../../internal/storage/testdata/alltypes-standalone/data/version-2/snapshot.0")
+	snapshot, err := os.ReadFile("../../internal/data/storage/testdata/alltypes-standalone/data/version-2/snapshot.0")
 	must(t, err)
 	for prefix, zxids := range map[string]string{"version-2/snapshot.": "0 11 1e 2f 43", "log/version-2/log.": "1 13 20 31 45"} {
 		for zxid := range strings.FieldsSeq(zxids) {

@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/golden"
-	"paddock/internal/servertest"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/golden"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 

@@ -9,16 +9,16 @@ import (
 	"slices"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
-	"paddock/internal/testport"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testport"
 	"paddock/zk"
 )
 
 func securedOptions(ca *certtest.CA, own *certtest.Cert) servertest.Options {
-	return servertest.Options{Settings: ca.Keys("ssl.", own), Hooks: server.Options{Security: security.Libraries{}}}
+	return servertest.Options{Settings: ca.Keys("ssl.", own), Hooks: server.Options{Security: seclibs.Libraries{}}}
 }
 
 func tlsFlagsOf(ca *certtest.CA, name string) string {

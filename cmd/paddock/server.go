@@ -19,16 +19,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/cli/zkserver"
 	"paddock/internal/config"
-	"paddock/internal/control"
-	"paddock/internal/exporter"
-	"paddock/internal/logs"
-	"paddock/internal/memlimit"
-	"paddock/internal/procs"
-	"paddock/internal/secret"
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
+	"paddock/internal/config/shellenv"
+	"paddock/internal/observe/logging"
+	"paddock/internal/security/secret"
 	"paddock/internal/server"
-	"paddock/internal/shellenv"
+	"paddock/internal/sys/memlimit"
+	"paddock/internal/sys/procs"
+	"paddock/internal/web/exporter"
 )
 
 // drainTime is how long a shutdown waits for the requests in flight.
@@ -151,7 +151,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 		return &exitError{2, err}
 	}
 	cfg, invalid := shellenv.LoadConfig(src)
-	out, err := openLogs(cfg.Logs, cmd.ErrOrStderr().(*logs.Writer))
+	out, err := openLogs(cfg.Logs, cmd.ErrOrStderr().(*logging.Writer))
 	if err != nil {
 		return &exitError{server.ExitStatus(err), err}
 	}
@@ -171,7 +171,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	tuneCollector()
 	go memlimit.Follow(ctx)
 	s, err := startUnlessStopped(ctx, cfg, server.Options{Logger: log, Audit: out.audit, ClientLog: out.clientLog(cfg),
-		Security: security.Libraries{}})
+		Security: seclibs.Libraries{}})
 	out.audit.Started(err)
 	if errors.Is(err, errStopped) {
 		log.Info(err.Error())
@@ -185,7 +185,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	metrics := exporter.Start(cfg, s.Admin(), s.Credentials().Metrics, log)
 	stopAdmin := startAdminServer(s, cfg, log, out.level)
 	announce(log, cfg, s, time.Since(began))
-	control.NotifyReady(log)
+	zkserver.NotifyReady(log)
 	select {
 	case err = <-s.Fatal():
 		metrics.Close()
@@ -194,7 +194,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 		return &exitError{server.StopStatus(err), fmt.Errorf("stopped: %w", err)}
 	case <-ctx.Done():
 	}
-	control.NotifyStopping(log)
+	zkserver.NotifyStopping(log)
 	// A second signal kills, unless it comes with the first: supervisors, and timeout(1),
 	// send one to the process and one to its group.
 	time.AfterFunc(time.Second, func() { signal.Reset(syscall.SIGTERM, os.Interrupt) })

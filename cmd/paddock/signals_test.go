@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest"
-	"paddock/internal/servertest/process"
-	"paddock/internal/testport"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testport"
 )
 
 // SIGQUIT asks for the stacks, and SIGHUP ends a server as SIGTERM does.

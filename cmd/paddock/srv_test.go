@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
-	"paddock/internal/testdns"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testdns"
 )
 
 // srvVariable holds the SRV records that a child process sees, with commas between them.

@@ -9,13 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli"
-	"paddock/internal/status"
+	"paddock/internal/cli/shell"
+	"paddock/internal/ops/words"
 )
 
 func readinessCommand() *cobra.Command {
 	var flags flag.FlagSet
-	settings := cli.NewSettings(&flags)
+	settings := shell.NewSettings(&flags)
 	timeout := flags.Duration("timeout", 3*time.Second, "how long to wait for each answer")
 	cmd := &cobra.Command{
 		Use:   "status [HOST:PORT...]",
@@ -37,7 +37,7 @@ command line is wrong. For TLS the command also reads CLIENT_JVMFLAGS.`,
 				return &exitError{2, err}
 			}
 			secure := settings.TLS()
-			ready, err := status.Report(cmd.OutOrStdout(), addrs, func(addr, word string) (string, error) {
+			ready, err := words.Report(cmd.OutOrStdout(), addrs, func(addr, word string) (string, error) {
 				return askWord(cmd.Context(), addr, word, secure, *timeout)
 			})
 			if err == nil && !ready {

@@ -7,17 +7,17 @@ import (
 	"regexp"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
 )
 
 func TestStatusOfServers(t *testing.T) {
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server"))
 	settings["client.portUnification"], settings["4lw.commands.whitelist"] = "true", ""
-	single := servertest.Start(t, servertest.Options{Settings: settings, Hooks: server.Options{Security: security.Libraries{}}}).Addr()
+	single := servertest.Start(t, servertest.Options{Settings: settings, Hooks: server.Options{Security: seclibs.Libraries{}}}).Addr()
 	e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
 	e.Start(1)
 	silent, err := net.Listen("tcp", "127.0.0.1:0")

@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli"
-	"paddock/internal/status"
-	"paddock/internal/terminal"
-	"paddock/internal/top"
-	"paddock/internal/usage"
+	"paddock/internal/cli/shell"
+	"paddock/internal/cli/terminal"
+	"paddock/internal/observe/usage"
+	"paddock/internal/ops/top"
+	"paddock/internal/ops/words"
 )
 
 const topHelp = `Show who uses servers (127.0.0.1:2181 if none is named), by operation, path and
@@ -38,7 +38,7 @@ const topOrders = "requests, latency, bytes, watches or ephemerals"
 func topCommand() *cobra.Command {
 	var flags flag.FlagSet
 	var o top.Options
-	settings := cli.NewSettings(&flags)
+	settings := shell.NewSettings(&flags)
 	timeout := flags.Duration("timeout", 3*time.Second, "how long to wait for each answer")
 	order := flags.String("sort", usage.Orders[0].Name, "the order of rows: "+topOrders)
 	flags.DurationVar(&o.Interval, "interval", 2*time.Second, "the time before each report")
@@ -56,7 +56,7 @@ func topCommand() *cobra.Command {
 			if err := errors.Join(err, completeTop(&o, *order, *timeout), settings.Load(cmd.ErrOrStderr())); err != nil {
 				return &exitError{2, err}
 			}
-			o.Ask = status.Asker{TLS: settings.TLS(), Timeout: *timeout, Limit: 64 << 20}.Ask
+			o.Ask = words.Asker{TLS: settings.TLS(), Timeout: *timeout, Limit: 64 << 20}.Ask
 			if !o.JSON && !cmd.Flags().Changed("count") {
 				if screen := terminal.OpenScreen(os.Stdin, os.Stdout); screen != nil {
 					defer screen.Close()

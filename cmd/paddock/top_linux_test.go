@@ -13,8 +13,8 @@ import (
 	"github.com/creack/pty"
 	"golang.org/x/term"
 
-	"paddock/internal/servertest"
-	"paddock/internal/servertest/process"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
 )
 
 func TestTopOnATerminal(t *testing.T) {

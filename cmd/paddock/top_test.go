@@ -8,13 +8,13 @@ import (
 	"regexp"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
+	"paddock/internal/observe/usage"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
-	"paddock/internal/servertest/process"
-	"paddock/internal/testport"
-	"paddock/internal/usage"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testport"
 	"paddock/zk"
 )
 
@@ -34,7 +34,7 @@ func TestTopCommandLine(t *testing.T) {
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server"))
 	settings["secureClientPort"] = fmt.Sprint(testport.Free(t))
-	s := servertest.Start(t, servertest.Options{Settings: settings, Hooks: server.Options{Security: security.Libraries{}}})
+	s := servertest.Start(t, servertest.Options{Settings: settings, Hooks: server.Options{Security: seclibs.Libraries{}}})
 	shut := servertest.Start(t, servertest.Options{Settings: map[string]string{"4lw.commands.whitelist": "mntr"}}).Addr()
 	down, c := fmt.Sprint("127.0.0.1:", testport.Free(t)), watchingClient(t, s.Addr())
 	keys, trust := "--tls-keystore="+ca.Issue("operator").KeyStore(certtest.PEM), "--tls-truststore="+ca.TrustStore(certtest.PEM)

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli"
-	"paddock/internal/progress"
-	"paddock/internal/undo"
+	"paddock/internal/cli/shell"
+	"paddock/internal/ops/progress"
+	"paddock/internal/ops/undo"
 )
 
 func undoCommand() *cobra.Command {
@@ -56,16 +56,16 @@ The exit status is 1 if nothing was deleted or the command fails, and 2 if the c
 
 // writeFlags are those that undo and restore --path share.
 type writeFlags struct {
-	connection   *cli.Connection
+	connection   *shell.Connection
 	options      undo.Options
 	dryRun, json bool
 }
 
 func (w *writeFlags) define(cmd *cobra.Command) {
-	var shell flag.FlagSet
-	w.connection = cli.NewConnection(&shell)
+	var shellFlags flag.FlagSet
+	w.connection = shell.NewConnection(&shellFlags)
 	f := cmd.Flags()
-	f.AddGoFlagSet(&shell)
+	f.AddGoFlagSet(&shellFlags)
 	f.BoolVarP(&w.dryRun, "dry-run", "n", false, "list the changes to the subtree, and write nothing")
 	f.BoolVar(&w.json, "json", false, "print the report as JSON")
 	f.BoolVar(&w.options.NoVersions, "no-versions", false, "do not raise the versions of data and ACLs")

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/servertest"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 

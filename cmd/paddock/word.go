@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/status"
+	"paddock/internal/ops/words"
 	"paddock/zk"
 )
 
@@ -40,5 +40,5 @@ type tlsFunc func(host string) *tls.Config
 
 // askWord sends a four-letter word to a server and returns the answer, up to 64 KiB.
 func askWord(ctx context.Context, addr, word string, secure tlsFunc, timeout time.Duration) (string, error) {
-	return status.Asker{TLS: secure, Timeout: timeout, Limit: 64 << 10}.Ask(ctx, addr, word)
+	return words.Asker{TLS: secure, Timeout: timeout, Limit: 64 << 10}.Ask(ctx, addr, word)
 }

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"paddock/internal/quorum"
+	"paddock/internal/consensus/quorum"
 )
 
 // ReadMembers reads the list of members for a reconfig. The file has the format of a dynamic file, and may also

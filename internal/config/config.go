@@ -11,15 +11,15 @@
 // Config.Warnings and never stops the server.
 //
 // Load opens no socket and creates no file. internal/server hands each part of the server its own options; besides it
-// only internal/admin reads a Config. Dynamic maintains the files that list the ensemble's members, if the operator
+// only internal/server/admin reads a Config. Dynamic maintains the files that list the ensemble's members, if the operator
 // has allowed that.
 package config
 
 import (
 	"time"
 
-	"paddock/internal/quorum"
-	"paddock/internal/tlsconf"
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/security/tlsconf"
 )
 
 // A Config is every setting of one server, validated and in Go units. It is not changed after Load returns it.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/vfs"
+	"paddock/internal/sys/vfs"
 )
 
 func write(t *testing.T, file, content string) string {

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"paddock/internal/quorum"
-	"paddock/internal/vfs"
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/sys/vfs"
 )
 
 // Dynamic keeps the files that hold the membership of an ensemble whose members

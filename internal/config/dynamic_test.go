@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"testing"
 
-	"paddock/internal/quorum"
-	"paddock/internal/vfs"
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/sys/vfs"
 )
 
 // recordedFiles is the directory of a server of Apache's after its first start

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"paddock/internal/quorum"
+	"paddock/internal/consensus/quorum"
 )
 
 // Suffixes for messages. Each explains a likely mistake in a value.

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/quorum"
-	"paddock/internal/tlsconf"
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/security/tlsconf"
 )
 
 // Source is where the settings of one server come from.

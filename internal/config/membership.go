@@ -14,7 +14,7 @@ import (
 	"strconv"
 	"strings"
 
-	"paddock/internal/quorum"
+	"paddock/internal/consensus/quorum"
 )
 
 // isMember reports whether a key belongs in a dynamic file.

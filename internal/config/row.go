@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/quorum"
+	"paddock/internal/consensus/quorum"
 )
 
 // A fate describes how far a key is supported.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/acl"
-	"paddock/internal/quorum"
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/security/acl"
 )
 
 // AdminServer holds the settings of the HTTP admin server. Config.QuorumTLS has its certificates.

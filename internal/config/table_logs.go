@@ -10,18 +10,18 @@ import (
 	"strconv"
 	"strings"
 
-	"paddock/internal/logs"
+	"paddock/internal/observe/logging"
 )
 
 // Logs holds the settings of the server's log and of the audit log. The zero value is text on standard error.
 type Logs struct {
 	Level  slog.Level
-	Format logs.Format
-	File   logs.Rotation // without a Path: standard error
+	Format logging.Format
+	File   logging.Rotation // without a Path: standard error
 
 	Audit       bool
-	AuditFormat logs.Format
-	AuditFile   logs.Rotation // without a Path: the server's log
+	AuditFormat logging.Format
+	AuditFile   logging.Rotation // without a Path: the server's log
 }
 
 // logKeys holds the values from which resolveLogs makes Logs.
@@ -33,7 +33,7 @@ type logKeys struct {
 }
 
 func logsSection() section {
-	formats := []string{string(logs.Text), string(logs.JSON)}
+	formats := []string{string(logging.Text), string(logging.JSON)}
 	return section{title: "Logs", rows: []row{
 		{key: "log.level", kind: text, check: checkLevel, bind: func(c *Config) any { return &c.logKeys.level },
 			doc: "paddock's own. ERROR, WARN, INFO, DEBUG or TRACE. It overrides the two thresholds."},
@@ -71,7 +71,7 @@ func logsSection() section {
 }
 
 func checkLevel(s string) string {
-	if _, err := logs.ParseLevel(s); err != nil {
+	if _, err := logging.ParseLevel(s); err != nil {
 		return err.Error()
 	}
 	return ""
@@ -112,9 +112,9 @@ func (l *loader) resolveLogs() {
 	}
 	c.AuditFile.Path = inDir(k.auditFile)
 	c.File.MaxSize, c.AuditFile.MaxSize = fileSize(k.size), fileSize(k.auditSize)
-	c.Format, c.AuditFormat = logs.Format(k.format), logs.Format(cmp.Or(k.auditFormat, k.format))
+	c.Format, c.AuditFormat = logging.Format(k.format), logging.Format(cmp.Or(k.auditFormat, k.format))
 	var err error
-	if c.Level, err = logs.ParseLevel(cmp.Or(k.level, threshold, "INFO")); err != nil {
+	if c.Level, err = logging.ParseLevel(cmp.Or(k.level, threshold, "INFO")); err != nil {
 		l.warn("%s %v: the level is INFO", key, err)
 	}
 }

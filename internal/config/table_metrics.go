@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/tlsconf"
+	"paddock/internal/security/tlsconf"
 )
 
 // Metrics holds the keys below metricsProvider.

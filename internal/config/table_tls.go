@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/tlsconf"
+	"paddock/internal/security/tlsconf"
 )
 
 // storesTable returns the keys that make up Config.TLS and Config.QuorumTLS.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/tlsconf"
+	"paddock/internal/security/tlsconf"
 )
 
 func TestKeysOfTheStores(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"paddock/internal/quorum"
+	"paddock/internal/consensus/quorum"
 )
 
 // SecurePort says where clients speak TLS. Config.TLS has the certificates.

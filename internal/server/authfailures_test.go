@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/golden"
-	"paddock/internal/sasl"
-	"paddock/internal/servertest"
+	"paddock/internal/security/sasl"
+	"paddock/internal/test/golden"
+	"paddock/internal/test/servertest"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"

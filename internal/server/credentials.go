@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"log/slog"
 
-	"paddock/internal/acl"
 	"paddock/internal/config"
-	"paddock/internal/pipeline"
+	"paddock/internal/request/pipeline"
+	"paddock/internal/security/acl"
 )
 
 // Credentials holds what a server reads from its files of security: stores, password files,

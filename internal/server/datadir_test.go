@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 )
 
 // Two servers on one directory would write over each other's log.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"paddock/internal/server"
-	"paddock/internal/servertest"
-	"paddock/internal/vfs"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/servertest"
 )
 
 // Where directories cannot be synced the server says so once, and starts; a disk that

@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/ensemble"
-	"paddock/internal/peernet"
-	"paddock/internal/quorum"
-	"paddock/internal/replica"
-	"paddock/internal/vfs"
-	"paddock/internal/zab"
+	"paddock/internal/consensus/peernet"
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/consensus/zab"
+	"paddock/internal/server/ensemble"
+	"paddock/internal/server/replica"
+	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 

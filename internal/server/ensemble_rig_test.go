@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
-	"paddock/internal/testnet"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/zk"
 )
 
@@ -42,7 +42,7 @@ func newClusterOn(t testing.TB, n *testnet.Network, roles, extra string) *cluste
 	t.Helper()
 	settings := map[string]string{"tickTime": "250", "initLimit": "40", "syncLimit": "8", "maxClientCnxns": "0"}
 	e := servertest.NewEnsemble(t, roles, servertest.Options{Settings: settings, Net: n,
-		Hooks: server.Options{Security: security.Libraries{}}})
+		Hooks: server.Options{Security: seclibs.Libraries{}}})
 	e.Extra = extra
 	return &cluster{e, t}
 }

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/replica"
+	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
 	"paddock/internal/server"
-	"paddock/internal/storage"
-	"paddock/internal/tree"
+	"paddock/internal/server/replica"
 	"paddock/proto"
 	"paddock/zk"
 )

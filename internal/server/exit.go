@@ -8,8 +8,8 @@ import (
 	"net"
 	"syscall"
 
-	"paddock/internal/peernet"
-	"paddock/internal/storage"
+	"paddock/internal/consensus/peernet"
+	"paddock/internal/data/storage"
 )
 
 // StopStatus returns the exit status for a running server that stopped with err.

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"paddock/internal/peernet"
-	"paddock/internal/storage"
+	"paddock/internal/consensus/peernet"
+	"paddock/internal/data/storage"
 )
 
 // A data directory that is a link to nothing cannot be used, like one that may not be

@@ -3,9 +3,9 @@
 package server
 
 import (
-	"paddock/internal/admin"
-	"paddock/internal/conn"
-	"paddock/internal/ensemble"
+	"paddock/internal/request/conn"
+	"paddock/internal/server/admin"
+	"paddock/internal/server/ensemble"
 )
 
 // The tests that start servers are in package server_test, because servertest imports

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/past"
-	"paddock/internal/storage"
+	"paddock/internal/data/storage"
+	"paddock/internal/ops/past"
 	"paddock/proto"
 	"paddock/zk"
 )

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/pipeline"
+	"paddock/internal/request/pipeline"
 	"paddock/zk"
 )
 

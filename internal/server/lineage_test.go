@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/backup"
-	"paddock/internal/inspect"
-	"paddock/internal/lineage"
-	"paddock/internal/past"
-	"paddock/internal/storage"
+	"paddock/internal/data/lineage"
+	"paddock/internal/data/storage"
+	"paddock/internal/ops/backup"
+	"paddock/internal/ops/inspect"
+	"paddock/internal/ops/past"
 )
 
 const staysOut = "stays out of its ensemble"

@@ -7,9 +7,9 @@ import (
 	"os"
 	"testing"
 
-	"paddock/internal/replica"
-	"paddock/internal/storage"
-	"paddock/internal/tree"
+	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
+	"paddock/internal/server/replica"
 )
 
 // BenchmarkRecover loads the data directory named by PADDOCK_BENCH_DATA.

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"paddock/internal/testport"
+	"paddock/internal/test/testport"
 )
 
 // way is a network between servers that may fail: a forwarder in front of each

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/testport"
+	"paddock/internal/test/testport"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"

@@ -11,12 +11,12 @@ import (
 	"net"
 	"strings"
 
-	"paddock/internal/access"
-	"paddock/internal/acl"
-	"paddock/internal/ensemble"
-	"paddock/internal/pipeline"
-	"paddock/internal/tree"
-	"paddock/internal/vfs"
+	"paddock/internal/data/tree"
+	"paddock/internal/request/pipeline"
+	"paddock/internal/security/acl"
+	"paddock/internal/server/access"
+	"paddock/internal/server/ensemble"
+	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 

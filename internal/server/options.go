@@ -7,12 +7,12 @@ import (
 	"sync"
 	"time"
 
-	"paddock/internal/acl"
 	"paddock/internal/config"
-	"paddock/internal/pipeline"
-	"paddock/internal/replica"
-	"paddock/internal/storage"
-	"paddock/internal/vfs"
+	"paddock/internal/data/storage"
+	"paddock/internal/request/pipeline"
+	"paddock/internal/security/acl"
+	"paddock/internal/server/replica"
+	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 

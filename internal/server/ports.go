@@ -9,10 +9,10 @@ import (
 	"net/netip"
 	"strconv"
 
-	"paddock/internal/conn"
-	"paddock/internal/pipeline"
-	"paddock/internal/quorum"
-	"paddock/internal/sock"
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/request/conn"
+	"paddock/internal/request/pipeline"
+	"paddock/internal/sys/sock"
 )
 
 // clientPorts are the ports for clients. The configuration may leave out either.

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"paddock/internal/config"
-	"paddock/internal/jaas"
-	"paddock/internal/peernet"
-	"paddock/internal/sasl"
+	"paddock/internal/consensus/peernet"
+	"paddock/internal/security/jaas"
+	"paddock/internal/security/sasl"
 )
 
 // quorumSecurity holds TLS and SASL between servers.

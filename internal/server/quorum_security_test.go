@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/certs/certtest"
 	"paddock/internal/config"
-	"paddock/internal/jaas"
-	"paddock/internal/kerberos/kdctest"
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
+	"paddock/internal/security/jaas"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/kdctest"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 
@@ -53,7 +53,7 @@ func peerStores(trusted *certtest.CA, own *certtest.Cert) (lines string) {
 
 // idleLogin is the Kerberos login of a member, and counts the calls that would reach the KDC.
 type idleLogin struct {
-	security.Libraries
+	seclibs.Libraries
 	server.MemberLogin
 	loads, starts, closes int
 }

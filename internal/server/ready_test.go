@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"paddock/internal/vfs"
+	"paddock/internal/sys/vfs"
 )
 
 // awaitReadiness waits until a server gives this reason for not being ready; "" means ready.

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/testport"
-	"paddock/internal/vfs"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testport"
 	"paddock/jute"
 	"paddock/proto"
 )

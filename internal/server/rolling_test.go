@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/ensemble"
-	"paddock/internal/pipeline"
+	"paddock/internal/request/pipeline"
+	"paddock/internal/server/ensemble"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"

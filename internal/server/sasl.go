@@ -10,12 +10,12 @@ import (
 	"maps"
 	"slices"
 
-	"paddock/internal/acl"
 	"paddock/internal/config"
-	"paddock/internal/jaas"
-	"paddock/internal/pipeline"
-	"paddock/internal/sasl"
-	"paddock/internal/secret"
+	"paddock/internal/request/pipeline"
+	"paddock/internal/security/acl"
+	"paddock/internal/security/jaas"
+	"paddock/internal/security/sasl"
+	"paddock/internal/security/secret"
 	"paddock/proto"
 )
 

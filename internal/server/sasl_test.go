@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/jaas"
-	"paddock/internal/kerberos"
-	"paddock/internal/kerberos/kdctest"
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
+	"paddock/internal/security/jaas"
+	"paddock/internal/security/kerberos"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
+	"paddock/internal/test/kdctest"
+	"paddock/internal/test/servertest"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -31,7 +31,7 @@ const (
 // saslOptions describes a server with a JAAS file, unless its text is empty, and with settings that spaces separate.
 func saslOptions(t *testing.T, text, settings string) servertest.Options {
 	t.Helper()
-	opt := servertest.Options{Settings: map[string]string{}, Hooks: server.Options{Security: security.Libraries{}}}
+	opt := servertest.Options{Settings: map[string]string{}, Hooks: server.Options{Security: seclibs.Libraries{}}}
 	for setting := range strings.FieldsSeq(settings) {
 		key, value, _ := strings.Cut(setting, "=")
 		opt.Settings[key] = value

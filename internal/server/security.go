@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/jaas"
-	"paddock/internal/sasl"
-	"paddock/internal/tlsconf"
+	"paddock/internal/security/jaas"
+	"paddock/internal/security/sasl"
+	"paddock/internal/security/tlsconf"
 )
 
 // Security has the parts of TLS and SASL that need other modules. Package security implements

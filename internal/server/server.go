@@ -15,17 +15,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paddock/internal/acl"
-	"paddock/internal/admin"
-	"paddock/internal/audit"
 	"paddock/internal/config"
-	"paddock/internal/ensemble"
-	"paddock/internal/meter"
-	"paddock/internal/pipeline"
-	"paddock/internal/replica"
-	"paddock/internal/storage"
-	"paddock/internal/tree"
-	"paddock/internal/vfs"
+	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
+	"paddock/internal/observe/audit"
+	"paddock/internal/observe/meter"
+	"paddock/internal/request/pipeline"
+	"paddock/internal/security/acl"
+	"paddock/internal/server/admin"
+	"paddock/internal/server/ensemble"
+	"paddock/internal/server/replica"
+	"paddock/internal/sys/vfs"
 )
 
 // Version is paddock's version.

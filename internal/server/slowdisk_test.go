@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/vfs"
+	"paddock/internal/sys/vfs"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"

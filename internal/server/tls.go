@@ -9,11 +9,11 @@ import (
 	"regexp"
 	"time"
 
-	"paddock/internal/acl"
-	"paddock/internal/admin"
 	"paddock/internal/config"
-	"paddock/internal/conn"
-	"paddock/internal/tlsconf"
+	"paddock/internal/request/conn"
+	"paddock/internal/security/acl"
+	"paddock/internal/security/tlsconf"
+	"paddock/internal/server/admin"
 )
 
 // loadClientCerts returns the certificates of the client ports, or nil if none speaks TLS.

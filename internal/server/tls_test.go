@@ -14,12 +14,12 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
 	"paddock/internal/server"
-	"paddock/internal/servertest"
-	"paddock/internal/servertest/process"
-	"paddock/internal/testport"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testport"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -32,7 +32,7 @@ func tlsOptions(t *testing.T, ca *certtest.CA, own *certtest.Cert, settings ...s
 		key, value, _ := strings.Cut(s, "=")
 		all[key] = value
 	}
-	return servertest.Options{Settings: all, Hooks: server.Options{Security: security.Libraries{}}}
+	return servertest.Options{Settings: all, Hooks: server.Options{Security: seclibs.Libraries{}}}
 }
 
 func certified(ca *certtest.CA, name string) zk.Option {

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest/process"
+	"paddock/internal/test/servertest/process"
 	"paddock/proto"
 )
 

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/sasl"
+	"paddock/internal/security/sasl"
+	"paddock/internal/test/certtest"
 	"paddock/jute"
 	"paddock/proto"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"paddock/internal/certs/certtest"
+	"paddock/internal/test/certtest"
 	"paddock/zk"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"paddock/internal/check"
+	"paddock/internal/test/consistency"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -49,7 +49,7 @@ func (r *registers) during(reads bool, f func()) {
 	r.c.t.Helper()
 	r.rounds++
 	r.parent = fmt.Sprintf("/registers%d", r.rounds)
-	h := check.NewHistory()
+	h := consistency.NewHistory()
 	ctx, cancel := within()
 	defer cancel()
 	if err := answered(func() error { _, err := r.clients[0].Create(ctx, r.parent, nil, zk.OpenACL, 0); return err }); err != nil && !errors.Is(err, zk.ErrNodeExists) {
@@ -84,7 +84,7 @@ func (r *registers) during(reads bool, f func()) {
 	end()
 	all := h.Entries()
 	r.ops += len(all)
-	v := check.Linearizable(all, 20*time.Second)
+	v := consistency.Linearizable(all, 20*time.Second)
 	switch v.CheckResult {
 	case porcupine.Illegal:
 		file := filepath.Join(r.c.dir, fmt.Sprintf("history%d.html", r.rounds))
@@ -94,36 +94,36 @@ func (r *registers) during(reads bool, f func()) {
 	}
 }
 
-func (r *registers) random(rng *rand.Rand, cl *zk.Client, reads bool) check.Op {
-	n, version := rng.IntN(check.Nodes), int32(-1)
+func (r *registers) random(rng *rand.Rand, cl *zk.Client, reads bool) consistency.Op {
+	n, version := rng.IntN(consistency.Nodes), int32(-1)
 	if rng.IntN(2) == 0 {
 		version = int32(rng.IntN(4))
 	}
-	create := check.Op{Type: proto.OpCreate, Node: n, Value: r.value.Add(1)}
+	create := consistency.Op{Type: proto.OpCreate, Node: n, Value: r.value.Add(1)}
 	if rng.IntN(2) == 0 {
 		create.Session = cl.SessionID()
 	}
-	set := check.Op{Type: proto.OpSetData, Node: n, Version: version, Value: r.value.Add(1)}
+	set := consistency.Op{Type: proto.OpSetData, Node: n, Version: version, Value: r.value.Add(1)}
 	switch k := rng.IntN(10); {
 	case k < 2:
 		return create
 	case k == 2:
-		return check.Op{Type: proto.OpDelete, Node: n, Version: version}
+		return consistency.Op{Type: proto.OpDelete, Node: n, Version: version}
 	case k < 5:
 		return set
 	case k < 8 && reads:
-		return check.Op{Type: proto.OpGetData, Node: n}
+		return consistency.Op{Type: proto.OpGetData, Node: n}
 	}
-	steps := []check.Op{{Type: proto.OpCheck, Node: rng.IntN(check.Nodes), Version: -1}, set}
+	steps := []consistency.Op{{Type: proto.OpCheck, Node: rng.IntN(consistency.Nodes), Version: -1}, set}
 	if rng.IntN(3) == 0 {
-		steps = []check.Op{{Type: proto.OpDelete, Node: n, Version: version}, create}
+		steps = []consistency.Op{{Type: proto.OpDelete, Node: n, Version: version}, create}
 	}
-	return check.Op{Type: proto.OpMulti, Steps: steps}
+	return consistency.Op{Type: proto.OpMulti, Steps: steps}
 }
 
 // one runs and records an operation. An unanswered operation stays open in the history, because the
 // model treats a completed one as applied.
-func (r *registers) one(h *check.History, client int, cl *zk.Client, op check.Op) error {
+func (r *registers) one(h *consistency.History, client int, cl *zk.Client, op consistency.Op) error {
 	ctx, cancel := within()
 	defer cancel()
 	i := h.Call(client, cl.SessionID(), 0, op)
@@ -147,9 +147,9 @@ func answered(request func() error) error {
 	}
 }
 
-func (r *registers) path(op check.Op) string { return fmt.Sprintf("%s/%d", r.parent, op.Node) }
+func (r *registers) path(op consistency.Op) string { return fmt.Sprintf("%s/%d", r.parent, op.Node) }
 
-func (r *registers) send(ctx context.Context, cl *zk.Client, op check.Op) (res check.Result, err error) {
+func (r *registers) send(ctx context.Context, cl *zk.Client, op consistency.Op) (res consistency.Result, err error) {
 	data, path := fmt.Append(nil, op.Value), r.path(op)
 	var st zk.Stat
 	switch op.Type {
@@ -188,19 +188,19 @@ func (r *registers) send(ctx context.Context, cl *zk.Client, op check.Op) (res c
 			return res, err
 		}
 		for _, p := range parts {
-			s := check.Result{Version: p.Stat.Version}
+			s := consistency.Result{Version: p.Stat.Version}
 			errors.As(p.Err, &s.Code)
 			res.Steps = append(res.Steps, s)
 		}
 		return res, nil
 	}
 	if code := proto.OK; err != nil && !unknown(err) && errors.As(err, &code) && code != proto.OK {
-		return check.Result{Code: code}, nil // an error code is a valid result
+		return consistency.Result{Code: code}, nil // an error code is a valid result
 	}
 	return res, err
 }
 
-func flags(op check.Op) zk.CreateFlags {
+func flags(op consistency.Op) zk.CreateFlags {
 	if op.Session != 0 {
 		return zk.Ephemeral
 	}

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/kerberos/kdctest"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/kdctest"
 )
 
 // What Apache's server logs when a peer has connected with TLS, and with SASL.

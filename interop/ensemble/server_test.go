@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest/process"
+	"paddock/internal/test/servertest/process"
 )
 
 // superAuth is the credential that matches every server's superDigest.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paddock/internal/servertest/process"
+	"paddock/internal/test/servertest/process"
 )
 
 // The other tests rely on Apache's server checking the digest of each transaction that it replays.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 )
 
 // patience bounds one run of a client. On a busy machine a JVM takes half a minute to start.

@@ -11,10 +11,10 @@ import (
 	"syscall"
 	"testing"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/servertest"
-	"paddock/internal/servertest/process"
-	"paddock/internal/testport"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testport"
 	"paddock/zk"
 )
 

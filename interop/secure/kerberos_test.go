@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/kerberos/kdctest"
+	"paddock/internal/test/kdctest"
 	"paddock/zk"
 	"paddock/zk/kerberos"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/servertest"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
 

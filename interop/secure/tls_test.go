@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/servertest"
-	"paddock/internal/testport"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testport"
 	"paddock/zk"
 )
 

@@ -12,8 +12,8 @@ import (
 	"crypto/tls"
 	"log/slog"
 
-	"paddock/internal/certs"
-	"paddock/internal/tlsconf"
+	"paddock/internal/security/certs"
+	"paddock/internal/security/tlsconf"
 )
 
 // Options names the files. The format of each is found from its content.

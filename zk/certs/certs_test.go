@@ -14,8 +14,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"paddock/internal/certs/certtest"
-	"paddock/internal/servertest"
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
 	"paddock/zk/certs"
 )
 

@@ -12,8 +12,8 @@ import (
 	"net"
 	"strconv"
 
-	"paddock/internal/jaas"
-	"paddock/internal/kerberos"
+	"paddock/internal/security/jaas"
+	"paddock/internal/security/kerberos"
 	"paddock/zk"
 )
 

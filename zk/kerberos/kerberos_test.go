@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/kerberos/kdctest"
-	"paddock/internal/servertest"
+	"paddock/internal/test/kdctest"
+	"paddock/internal/test/servertest"
 	"paddock/zk"
 	"paddock/zk/kerberos"
 	"paddock/zktest"

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/servertest/process"
+	"paddock/internal/test/servertest/process"
 	"paddock/zk"
 	"paddock/zktest"
 )

@@ -7,11 +7,11 @@
 package secure
 
 import (
-	"paddock/internal/security"
+	"paddock/internal/config/seclibs"
 	"paddock/zktest"
 	"paddock/zktest/internal/setup"
 )
 
 // Enable lets the servers use the settings for TLS and SASL. Without it, a server that needs
 // them does not start.
-func Enable() zktest.Option { return func(o *setup.Options) { o.Security = security.Libraries{} } }
+func Enable() zktest.Option { return func(o *setup.Options) { o.Security = seclibs.Libraries{} } }

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package shell is the shell. It runs one command, or the lines of standard input in one
+// session, with a line editor on a terminal. The commands and their output match ZooKeeper's
+// zkCli, so that scripts can read either. Where zkCli would crash or guess, the shell reports
+// an error.
+//
+// Data and lists go to stdout; "Created", errors and warnings to stderr. The exit status is 0
+// on success, 1 if the command failed, 2 if it was not understood and 127 if it does not
+// exist. With several commands the last one sets the status.
+package shell
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"paddock/zk"
+)
+
+// Exit statuses.
+const (
+	exitOK      = 0
+	exitFailed  = 1
+	exitUsage   = 2
+	exitUnknown = 127
+)
+
+// connectRounds is how often each server is tried before giving up.
+const connectRounds = 3
+
+// DefaultServer is the server that is used without -server.
+const DefaultServer = "localhost:2181"
+
+// Run runs the command line "[options] CMD [arguments]" and returns the exit status. Without
+// CMD it reads commands from stdin. It returns early if ctx is done.
+func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	s := &shell{in: stdin, out: newOutput(stdout), err: newOutput(stderr), timeout: zk.DefaultSessionTimeout}
+	words, err := s.options(args)
+	defer s.settings.Close()
+	defer s.login.close()
+	defer s.close()
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		usage(stdout)
+		return exitOK
+	case err != nil:
+		s.printError(badf("%v", err))
+		return exitUsage
+	case len(words) == 0:
+		return s.runLines(ctx)
+	}
+	return s.do(ctx, words)
+}
+
+// do runs one command, prints its error and returns its status.
+func (s *shell) do(ctx context.Context, words []string) int {
+	ctx, cancel := s.interruptible(ctx)
+	defer cancel()
+	defer func(before bool) { s.json = before }(s.json)
+	err := s.execute(ctx, words)
+	if err = cmp.Or(err, s.out.err); err == nil {
+		return exitOK
+	}
+	s.printError(err)
+	if errors.Is(err, errNoCommand) {
+		return exitUnknown
+	}
+	return exitFailed
+}
+
+var errNoCommand = badf("Command not found")
+
+// execute finds and runs the command words[0].
+func (s *shell) execute(ctx context.Context, words []string) error {
+	args, asJSON := cutJSON(words[1:])
+	s.json = s.json || asJSON
+	name, args := s.currentName(words[0], args)
+	cmd := find(name)
+	if cmd == nil {
+		if !s.json {
+			usage(s.err)
+		}
+		return fmt.Errorf("%w: %s", errNoCommand, name)
+	}
+	if slices.Equal(args, []string{"-?"}) {
+		return s.explain(cmd)
+	}
+	err := s.run(ctx, cmd, args)
+	if errors.Is(err, errUsage) {
+		return badf("%s", cmd.usage())
+	}
+	return err
+}
+
+// shell is one run: where to connect and where to print.
+type shell struct {
+	servers  string
+	timeout  time.Duration
+	auth     []credential
+	readOnly bool
+	wait     bool // connect before reading commands from stdin
+	strict   bool // stop at the first command that fails
+	settings *Settings
+	login    *login
+	in       io.Reader
+	out, err *output
+	json     bool // print JSON, for all commands or for the one that runs
+
+	c    *zk.Client // nil before the first command that needs it
+	base string     // the chroot, which a wholeTree command prepends to its paths
+
+	session // state shared by the commands from stdin
+}
+
+type credential struct{ scheme, data string }
+
+// options parses the options before the command, reads the files that they name, and
+// returns the remaining words.
+func (s *shell) options(args []string) ([]string, error) {
+	fs := flag.NewFlagSet("cli", flag.ContinueOnError)
+	fs.SetOutput(io.Discard)
+	s.connectionFlags(fs)
+	fs.BoolVar(&s.readOnly, "r", false, "")
+	fs.BoolVar(&s.wait, "waitforconnection", false, "")
+	fs.BoolVar(&s.strict, "stop-on-error", false, "")
+	fs.BoolVar(&s.json, "json", false, "")
+	if err := fs.Parse(args); err != nil {
+		return nil, err
+	}
+	return fs.Args(), s.loadConnection()
+}
+
+// parseTimeout takes a duration, or milliseconds as zkCli does.
+func parseTimeout(v string) (time.Duration, error) {
+	d, err := time.ParseDuration(v)
+	if ms, err2 := strconv.ParseInt(v, 10, 32); err2 == nil {
+		d, err = time.Duration(ms)*time.Millisecond, nil
+	}
+	if err != nil || d < time.Millisecond {
+		return 0, errors.New("must be a time such as 10s, or milliseconds")
+	}
+	return d, nil
+}
+
+// run parses the arguments of cmd, connects if necessary and runs it.
+func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
+	for i, w := range words {
+		if short, ok := cmd.long[w]; ok {
+			words[i] = short
+		}
+	}
+	a, err := parseArgs(cmd.options, words)
+	if err != nil {
+		return err
+	}
+	if cmd.watchWord {
+		s.oldWatch(cmd, a)
+	}
+	if len(a.words) < cmd.min || len(a.words) > cmd.max {
+		return errUsage
+	}
+	if cmd.check != nil {
+		if err := cmd.check(a); err != nil {
+			return err
+		}
+	}
+	if cmd.offline {
+		return cmd.run(ctx, s, a)
+	}
+	if cmd.wholeTree {
+		// The command needs znodes outside the chroot, and prints full paths.
+		if servers, chroot, _ := zk.ParseServers(s.servers); chroot != "" {
+			whole := *s
+			whole.servers, whole.base, whole.c = strings.Join(servers, ","), chroot, nil
+			whole.session = session{closed: s.closed, added: s.added}
+			defer whole.close()
+			s = &whole
+		}
+	}
+	if err := s.connect(ctx); err != nil {
+		if !s.json && errors.As(err, new(unreachable)) { // scripts for zkCli look for this line
+			s.printError(&zk.Error{Code: zk.ErrConnectionLoss, Path: a.path()})
+		}
+		return err
+	}
+	return cmd.run(ctx, s, a)
+}
+
+// connect opens the session, unless there is one.
+func (s *shell) connect(ctx context.Context) (err error) {
+	switch {
+	case s.closed, s.interactive && s.c != nil && s.c.State().Final():
+		return badf("Not connected")
+	case s.c != nil:
+		return nil
+	}
+	if s.c, err = s.dial(ctx, s.servers); err == nil && s.interactive {
+		s.states = s.c.SessionEvents()
+	}
+	return err
+}
+
+// dial opens a session with the shell's options and credentials.
+func (s *shell) dial(ctx context.Context, servers string) (*zk.Client, error) {
+	opts := []zk.Option{
+		zk.WithSessionTimeout(s.timeout), zk.WithConnectRounds(connectRounds), zk.WithMaxReply(s.maxReply()),
+		zk.WithTLSFunc(s.settings.TLS()), zk.WithSASL(s.login.mechanism),
+	}
+	if s.readOnly {
+		opts = append(opts, zk.WithReadOnly())
+	}
+	wait, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	c, err := zk.Connect(wait, servers, opts...)
+	if err != nil {
+		if _, _, bad := zk.ParseServers(servers); bad == nil && ctx.Err() == nil && !errors.Is(err, zk.ErrAuthFailed) {
+			err = unreachable{err}
+		}
+		return nil, err
+	}
+	for _, a := range slices.Concat(s.auth, s.added) {
+		if err := c.AddAuth(ctx, a.scheme, []byte(a.data)); err != nil {
+			c.Close()
+			return nil, fmt.Errorf("-auth %s: %w", a.scheme, err)
+		}
+	}
+	return c, nil
+}
+
+// defaultMaxReply holds a million children with names of 250 bytes.
+const defaultMaxReply = 256 << 20
+
+// maxReply returns the size limit of a reply, in bytes. jute.maxbuffer, set as for zkCli, can
+// only raise it. zkCli's own default is much lower.
+func (s *shell) maxReply() int {
+	n, _ := strconv.ParseInt(s.settings.props["jute.maxbuffer"], 0, 32)
+	return max(int(n), defaultMaxReply)
+}
+
+// close ends the session, if there is one.
+func (s *shell) close() {
+	if s.c != nil {
+		s.c.Close()
+		s.c = nil
+	}
+	if s.interactive {
+		s.printEvents(&eventBatch{})
+	}
+}

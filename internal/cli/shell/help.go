@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"runtime/debug"
+)
+
+func usage(w io.Writer) {
+	fmt.Fprint(w, `usage: paddock cli [options] CMD [arguments]
+       paddock cli [options] <FILE      a command a line
+       paddock cli [options]            on a terminal: an interactive shell
+
+options:
+	-server H:P[,H:P...][/chroot]  servers to try (default `+DefaultServer+`)
+	-timeout TIME                  of the session: 10s, or milliseconds (default 30s)
+	-auth scheme:data              a credential, e.g. digest:user:password; may be repeated
+	-r                             accept a read-only server
+	-waitforconnection             run no line of FILE without a connection
+	-stop-on-error                 run no line of FILE after one that fails
+	--json                         print a line of JSON for each result; also after CMD
+	-client-configuration FILE     zkCli's properties, which CLIENT_JVMFLAGS can also set
+
+TLS (a store is PEM, PKCS#12 or JKS, and implies -tls):
+	-tls                                connect with TLS
+	-tls-truststore FILE                trusted certificates (default: the system's)
+	-tls-truststore-password-file FILE  the password of that store
+	-tls-keystore FILE                  the client's key and certificate
+	-tls-cert FILE                      the certificate, if that file has only the key
+	-tls-keystore-password-file FILE    the password of that store
+
+SASL:
+	-sasl-user NAME -sasl-password-file FILE  DIGEST-MD5
+	-kerberos                                 Kerberos, with the ticket of kinit
+	-keytab FILE -principal NAME              Kerberos, with a key tab
+	-server-principal NAME                    for Kerberos (default zookeeper/_HOST)
+	-jaas FILE                                either, by the section Client of a JAAS file
+
+commands:
+`)
+	for _, c := range commands {
+		fmt.Fprintf(w, "\t%s\n", c.synopsis())
+	}
+}
+
+// optionTables explain the options of the commands for which zkCli does so.
+var optionTables = map[string]string{
+	"addWatch": " # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE",
+	"get": `
+ -b   Output data in base64 format
+ -s   Print znode stats additionally
+ -w   Watch for changes on the znode
+ -x   Output data in hexdump format`,
+	"set": `
+ -b         Supply data in base64 format
+ -s         Print znode stats additionally
+ -v <arg>   Set with an expected version`,
+}
+
+// usage returns zkCli's answer to wrong arguments.
+func (c *command) usage() string {
+	if c.name == "removewatches" {
+		return "removewatches path [-c|-d|-a] [-l]"
+	}
+	return c.synopsis() + optionTables[c.name]
+}
+
+// explain answers the option -?. In zkCli only ls has it.
+func (s *shell) explain(c *command) error {
+	if c.name != "ls" || s.json {
+		return s.answer(helpJSON(*c), c.synopsis()+optionTables[c.name])
+	}
+	fmt.Fprint(s.out, "usage: ls [options] path\n -?   help\n -R   recurse\n -s   stat\n -w   watch\n")
+	fmt.Fprintln(s.err, c.synopsis())
+	return nil
+}
+
+func helpJSON(commands ...command) object {
+	var list []object
+	for _, c := range commands {
+		list = append(list, object{"name": c.name, "usage": c.synopsis()})
+	}
+	return object{"commands": list}
+}
+
+func runHelp(_ context.Context, s *shell, a *arguments) error {
+	if len(a.words) == 0 {
+		if s.json {
+			return s.emit(helpJSON(commands...))
+		}
+		usage(s.out)
+		return nil
+	}
+	cmd := find(a.word(0))
+	if cmd == nil {
+		return badf("Command not found: %s", a.word(0))
+	}
+	return s.answer(helpJSON(*cmd), cmd.synopsis())
+}
+
+func runVersion(_ context.Context, s *shell, _ *arguments) error {
+	return s.answer(object{"version": version()}, "paddock CLI version: "+version())
+}
+
+// version returns the version in the build information.
+func version() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return "unknown"
+	}
+	v := info.Main.Version
+	for _, setting := range info.Settings {
+		if setting.Key == "vcs.revision" && (v == "" || v == "(devel)") {
+			v = "devel-" + setting.Value
+		}
+	}
+	if v == "" {
+		v = "(devel)"
+	}
+	return v
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"paddock/internal/cli/terminal"
+)
+
+// historyShown is how many lines the command history prints, as in zkCli.
+const historyShown = 11
+
+func historyFile() terminal.HistoryFile {
+	path, set := os.LookupEnv("PADDOCK_HISTORY")
+	if home, err := os.UserHomeDir(); !set && err == nil {
+		path = filepath.Join(home, ".paddock_history")
+	}
+	return terminal.HistoryFile(path)
+}
+
+// private matches the lines that are not saved: those that begin with a space, and those
+// that may hold a password or its hash.
+var private = regexp.MustCompile(`(?i)^ |addauth|\bdigest[: ]|\bauth:[^:]`)
+
+// remember adds a line to the history.
+func (s *shell) remember(line string) {
+	line = strings.TrimRight(line, "\r\n")
+	s.history = append(s.history, line)
+	if s.historyFile != "" && !private.MatchString(line) {
+		s.checkHistory(s.historyFile.Append(line))
+	}
+}
+
+// checkHistory reports the first error of the history file, and stops using the file.
+func (s *shell) checkHistory(err error) {
+	if err != nil {
+		s.warn("warning: the history is not saved: %v", err)
+		s.historyFile = ""
+	}
+}
+
+func runHistory(_ context.Context, s *shell, _ *arguments) error {
+	entries, lines := []object{}, []string(nil)
+	for i := max(0, len(s.history)-historyShown); i < len(s.history); i++ {
+		entries = append(entries, object{"number": i, "line": s.history[i]})
+		lines = append(lines, fmt.Sprintf("%d - %s", i, s.history[i]))
+	}
+	return s.answer(object{"history": entries}, lines...)
+}
+
+// runRedo runs an earlier line, which replaces the redo in the history.
+func runRedo(ctx context.Context, s *shell, a *arguments) error {
+	if len(a.words) == 0 {
+		return nil // as in zkCli
+	}
+	current := len(s.history) - 1
+	i, err := strconv.Atoi(a.word(0))
+	if err != nil {
+		return errUsage
+	}
+	if i < 0 || i >= current {
+		return badf("Command index out of range")
+	}
+	words := s.expand(splitLine(s.history[i]))
+	if words[0] == "redo" {
+		return badf("No redoing redos")
+	}
+	s.history[current] = s.history[i]
+	return s.execute(ctx, words)
+}
+
+// expand turns the commands "!!" and "!N" into a redo. zkCli also expands them in data.
+func (s *shell) expand(words []string) []string {
+	number, ok := strings.CutPrefix(words[0], "!")
+	if number == "!" {
+		number = strconv.Itoa(len(s.history) - 2)
+	}
+	if _, err := strconv.Atoi(number); !ok || err != nil {
+		return words
+	}
+	return append([]string{"redo", number}, words[1:]...)
+}

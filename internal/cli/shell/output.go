@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/term"
+)
+
+// output is stdout or stderr. It records the first write error, so that incomplete output
+// fails the command.
+type output struct {
+	w        io.Writer
+	terminal bool
+	colours  bool
+	err      error
+}
+
+func newOutput(w io.Writer) *output {
+	terminal, kind := isTerminal(w), os.Getenv("TERM")
+	return &output{w: w, terminal: terminal, colours: terminal && os.Getenv("NO_COLOR") == "" && kind != "" && kind != "dumb"}
+}
+
+func (o *output) Write(b []byte) (int, error) {
+	n, err := o.w.Write(b)
+	if o.err == nil {
+		o.err = err
+	}
+	return n, err
+}
+
+func isTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// colour is a parameter of the control sequence SGR.
+type colour string
+
+const (
+	red    colour = "31"
+	green  colour = "32"
+	yellow colour = "33"
+	blue   colour = "34"
+)
+
+// paint returns text, made safe, in the colour c if the output shows colours.
+func (o *output) paint(c colour, text string) string {
+	if text = o.safe(text); !o.colours {
+		return text
+	}
+	return "\x1b[" + string(c) + "m" + text + "\x1b[0m"
+}
+
+// safe escapes, for a terminal, the characters that would control it. Any client can put
+// them into data or an ACL. A pipe or a file gets the bytes unchanged.
+func (o *output) safe(text string) string {
+	if !o.terminal {
+		return text
+	}
+	return replaceControls(text, func(char string) string { return strings.Trim(strconv.QuoteToASCII(char), `"`) })
+}
+
+// safe prepares text from a server for stdout.
+func (s *shell) safe(text string) string { return s.out.safe(text) }
+
+// replaceControls replaces invalid UTF-8 and all control characters but newline and tab.
+func replaceControls(text string, escape func(char string) string) string {
+	var b strings.Builder
+	done := 0
+	for i := 0; i < len(text); {
+		r, n := utf8.DecodeRuneInString(text[i:])
+		if r == utf8.RuneError && n == 1 || unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.Is(unicode.Bidi_Control, r) {
+			b.WriteString(text[done:i])
+			b.WriteString(escape(text[i : i+n]))
+			done = i + n
+		}
+		i += n
+	}
+	return b.String() + text[done:]
+}
+
+// warn prints a remark to stderr.
+func (s *shell) warn(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if s.json {
+		writeJSON(s.err, object{"warning": text})
+		return
+	}
+	fmt.Fprintln(s.err, s.err.paint(yellow, text))
+}
+
+// printError prints what zkCli prints for an error.
+func (s *shell) printError(err error) {
+	if s.json {
+		writeJSON(s.err, errorJSON(err))
+		return
+	}
+	for _, line := range errorText(err) {
+		fmt.Fprintln(s.err, s.err.paint(red, line))
+	}
+}

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"paddock/zk"
+)
+
+// oldWatch accepts the deprecated form "get path watch", in which any second word asks for a
+// watch, as zkCli does. A single command in this form does not wait for the event. A second
+// path is not accepted, because it would be silently ignored.
+func (s *shell) oldWatch(cmd *command, a *arguments) {
+	if len(a.words) != 2 || strings.HasPrefix(a.words[1], "/") {
+		return
+	}
+	s.warn("'%s path [watch]' has been deprecated. Please use '%s' instead.", cmd.name, cmd.synopsis())
+	a.words = a.words[:1]
+	if s.fromStdin {
+		a.values['w'] = ""
+	}
+}
+
+// waitFor waits for the event of a watch and prints it. If commands come from stdin, it
+// returns at once, and the event is printed when it arrives.
+func (s *shell) waitFor(ctx context.Context, watch <-chan zk.Event) error {
+	if watch == nil {
+		return nil
+	}
+	if s.fromStdin {
+		s.watches = append(s.watches, watch)
+		return nil
+	}
+	select {
+	case ev := <-watch:
+		s.printEvent(ev)
+		return ev.Err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func runLs(ctx context.Context, s *shell, a *arguments) error {
+	path := a.word(0)
+	if a.has('R') {
+		return s.listSubtree(ctx, path, a.has('w') && s.fromStdin)
+	}
+	var watch <-chan zk.Event
+	names, stat, err := []string(nil), zk.Stat{}, error(nil)
+	if a.has('w') {
+		names, stat, watch, err = s.c.ChildrenWatch(ctx, path)
+	} else {
+		names, stat, err = s.c.ChildrenWithStat(ctx, path)
+	}
+	if err != nil {
+		return err
+	}
+	if err := s.answerWithStat(a, stat, object{"path": path, "children": sorted(names)}, listOf(names)); err != nil {
+		return err
+	}
+	return s.waitFor(ctx, watch)
+}
+
+// listSubtree is ls -R. With watch it watches, as zkCli does, the data of root and each list of children.
+func (s *shell) listSubtree(ctx context.Context, root string, watch bool) error {
+	if watch {
+		_, _, data, err := s.c.GetWatch(ctx, root)
+		if err = cmp.Or(err, s.waitFor(ctx, data), s.watchChildren(ctx, root)); err != nil {
+			return err
+		}
+	}
+	return s.walk(ctx, root, func(path string) (err error) {
+		if watch && path != root { // the walk has not yet read its children
+			err = s.watchChildren(ctx, path)
+		}
+		return cmp.Or(err, s.answer(object{"path": path}, path))
+	})
+}
+
+func (s *shell) watchChildren(ctx context.Context, path string) error {
+	_, _, watch, err := s.c.ChildrenWatch(ctx, path)
+	if errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrNoAuth) {
+		return nil // the walk skips or reports the znode
+	}
+	return cmp.Or(err, s.waitFor(ctx, watch))
+}
+
+func runGet(ctx context.Context, s *shell, a *arguments) error {
+	var watch <-chan zk.Event
+	data, stat, err := []byte(nil), zk.Stat{}, error(nil)
+	if a.has('w') {
+		data, stat, watch, err = s.c.GetWatch(ctx, a.word(0))
+	} else {
+		data, stat, err = s.c.Get(ctx, a.word(0))
+	}
+	if err != nil {
+		return err
+	}
+	o := object{"path": a.word(0)}
+	if a.has('b') || a.has('x') {
+		o["dataBase64"] = data
+	} else {
+		o.withData(data)
+	}
+	if err := s.answerWithStat(a, stat, o, dataText(a, data)); err != nil {
+		return err
+	}
+	return s.waitFor(ctx, watch)
+}
+
+// dataText formats data as the options of get ask.
+func dataText(a *arguments, data []byte) string {
+	if data == nil {
+		data = []byte("null") // zkCli's word for no data at all
+	}
+	switch {
+	case a.has('b'):
+		return base64.StdEncoding.EncodeToString(data)
+	case a.has('x'):
+		return hexDump(data)
+	}
+	return string(data)
+}
+
+func runStat(ctx context.Context, s *shell, a *arguments) error {
+	path := a.word(0)
+	stat, ok, watch, err := zk.Stat{}, false, (<-chan zk.Event)(nil), error(nil)
+	if a.has('w') {
+		stat, ok, watch, err = s.c.ExistsWatch(ctx, path)
+	} else {
+		stat, ok, err = s.c.Exists(ctx, path)
+	}
+	switch {
+	case err != nil:
+		return err
+	case !ok && watch == nil:
+		return &zk.Error{Op: "exists", Path: path, Code: zk.ErrNoNode}
+	case !ok:
+		s.warn("Node does not exist: %s", path)
+	case s.json:
+		s.emit(object{"path": path, "stat": statJSON(stat)})
+	default:
+		printStat(s.out, &stat)
+	}
+	return s.waitFor(ctx, watch)
+}
+
+func runGetACL(ctx context.Context, s *shell, a *arguments) error {
+	acl, stat, err := s.c.GetACL(ctx, a.word(0))
+	if err != nil {
+		return err
+	}
+	return s.answerWithStat(a, stat, object{"path": a.word(0), "acl": aclJSON(acl)}, aclLines(acl)...)
+}
+
+func runAllChildrenNumber(ctx context.Context, s *shell, a *arguments) error {
+	n, err := s.c.AllChildrenNumber(ctx, a.word(0))
+	if err != nil {
+		return err
+	}
+	return s.answer(object{"path": a.word(0), "count": n}, fmt.Sprint(n))
+}
+
+func runEphemerals(ctx context.Context, s *shell, a *arguments) error {
+	if prefix := a.word(0); prefix != "" && prefix[0] != '/' {
+		s.warn("Path must start with / character") // zkCli fails here, but scripts may rely on the empty list
+	}
+	paths, err := s.c.GetEphemerals(ctx, a.word(0))
+	if err != nil {
+		return err
+	}
+	return s.answer(object{"paths": sorted(paths)}, listOf(paths))
+}
+
+func runSync(ctx context.Context, s *shell, a *arguments) error {
+	if err := s.c.Sync(ctx, a.word(0)); err != nil {
+		return err
+	}
+	return s.answer(object{"path": a.word(0)}, "Sync is OK")
+}
+
+func runWhoAmI(ctx context.Context, s *shell, _ *arguments) error {
+	ids, err := s.c.WhoAmI(ctx)
+	if err != nil {
+		return err
+	}
+	list, lines := []object{}, []string{"Auth scheme: User"}
+	for _, id := range ids {
+		list = append(list, object{"scheme": id.Scheme, "user": id.User})
+		lines = append(lines, id.Scheme+": "+id.User)
+	}
+	slices.Sort(lines[1:])
+	return s.answer(object{"ids": list}, lines...)
+}
+
+func runConfig(ctx context.Context, s *shell, a *arguments) error {
+	var watch <-chan zk.Event
+	data, stat, err := []byte(nil), zk.Stat{}, error(nil)
+	if a.has('w') {
+		data, stat, watch, err = s.c.GetConfigWatch(ctx)
+	} else {
+		data, stat, err = s.c.GetConfig(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	text := string(data)
+	if a.has('c') {
+		text = clientConfig(text)
+	}
+	if err := s.answerWithStat(a, stat, object{"config": text}, text); err != nil {
+		return err
+	}
+	return s.waitFor(ctx, watch)
+}
+
+// clientConfig returns the version and the client addresses of a configuration.
+func clientConfig(text string) string {
+	version, addresses := "", []string{}
+	for line := range strings.Lines(text) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		switch _, client, ok := strings.Cut(value, ";"); {
+		case key == "version":
+			version = value
+		case strings.HasPrefix(key, "server.") && ok:
+			addresses = append(addresses, client)
+		}
+	}
+	return version + " " + strings.Join(addresses, ",")
+}

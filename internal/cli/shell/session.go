@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"regexp"
+
+	"paddock/internal/cli/terminal"
+	"paddock/zk"
+)
+
+// session is the state shared by the commands from standard input.
+type session struct {
+	fromStdin bool
+	closed    bool              // by the command close
+	ended     bool              // by the command quit
+	added     []credential      // by addauth; they end with the session
+	watches   []<-chan zk.Event // their events are printed
+	muted     bool              // by printwatches off
+	history   []string          // the lines that had a command
+
+	interactive bool                   // stdin is a terminal; only then are the next fields set
+	states      <-chan zk.SessionEvent // nil once the session has ended
+	editor      *terminal.Editor       // nil if the terminal cannot edit
+	historyFile terminal.HistoryFile
+}
+
+// line is a line of standard input. The last one has an error, normally io.EOF.
+type line struct {
+	text string
+	err  error
+}
+
+// runLines runs the commands from stdin in order. Like zkCli it continues after a failure,
+// and returns the status of the last command.
+func (s *shell) runLines(ctx context.Context) (status int) {
+	s.fromStdin, s.interactive = true, isTerminal(s.in)
+	if s.interactive {
+		s.openTerminal()
+		defer s.closeEditor()
+	}
+	if (s.wait || s.interactive) && !s.connectFirst(ctx) && s.wait {
+		return exitFailed
+	}
+	in := bufio.NewReader(s.in)
+	for {
+		l := s.readLine(ctx, in)
+		if words := splitLine(l.text); len(words) > 0 {
+			s.remember(l.text)
+			now := s.do(ctx, s.expand(words))
+			s.printEvents(&eventBatch{})
+			if s.ended {
+				return status
+			}
+			if status = now; s.strict && status != exitOK {
+				return status
+			}
+		}
+		if l.err != nil {
+			return s.endOfInput(l.err, status)
+		}
+	}
+}
+
+// connectFirst connects before the first command, and reports whether it could.
+func (s *shell) connectFirst(ctx context.Context) bool {
+	ctx, cancel := s.interruptible(ctx)
+	defer cancel()
+	err := s.connect(ctx)
+	if err != nil {
+		s.printError(err)
+	}
+	s.printEvents(&eventBatch{})
+	return err == nil
+}
+
+// readLine prompts for a line and waits for it. It does not read ahead, because a command
+// may give the terminal to another program. A read cannot be interrupted, so its goroutine
+// may block until the process exits.
+func (s *shell) readLine(ctx context.Context, in *bufio.Reader) line {
+	if ctx.Err() != nil {
+		return line{err: ctx.Err()}
+	}
+	s.showPrompt(ctx)
+	read := func() (string, error) { return in.ReadString('\n') }
+	if s.editor != nil {
+		read = s.editor.ReadLine
+	}
+	lines := make(chan line, 1)
+	go func() {
+		text, err := read()
+		lines <- line{text, err}
+	}()
+	return s.next(ctx, lines)
+}
+
+// endOfInput returns the exit status, given that of the last command.
+func (s *shell) endOfInput(err error, status int) int {
+	switch {
+	case err != io.EOF:
+		s.closeEditor()
+		s.printError(err)
+		return exitFailed
+	case s.interactive && s.editor == nil:
+		fmt.Fprintln(s.err)
+	case !s.interactive && len(s.history) == 0:
+		usage(s.err) // neither arguments nor lines
+		return exitUsage
+	}
+	return status
+}
+
+var (
+	escaped = regexp.MustCompile(`\\(.?)`)
+	word    = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']\S*`)
+)
+
+// splitLine splits a line into words as zkCli does, whose users put JSON in single quotes.
+// First it removes each backslash and keeps the next character. Quotes then group a whole
+// word; inside a word, or unmatched, they have no special meaning. A line that begins with
+// '#' is a comment.
+func splitLine(text string) []string {
+	words := word.FindAllString(escaped.ReplaceAllString(text, "$1"), -1)
+	if len(words) > 0 && words[0][0] == '#' {
+		return nil
+	}
+	for i, w := range words {
+		if w[0] == '"' || w[0] == '\'' {
+			words[i] = w[1 : len(w)-1]
+		}
+	}
+	return words
+}
+
+func runAddAuth(ctx context.Context, s *shell, a *arguments) error {
+	if err := s.c.AddAuth(ctx, a.word(0), []byte(a.word(1))); err != nil {
+		return err
+	}
+	s.added = append(s.added, credential{a.word(0), a.word(1)})
+	return s.answer(object{"scheme": a.word(0)})
+}
+
+func runClose(_ context.Context, s *shell, _ *arguments) error {
+	s.close()
+	s.closed = true
+	return s.answer(object{"state": zk.Closed.String()})
+}
+
+// runConnect starts a new session, with other servers if the argument names any.
+func runConnect(ctx context.Context, s *shell, a *arguments) error {
+	if len(a.words) > 0 {
+		if _, _, err := zk.ParseServers(a.word(0)); err != nil {
+			return err
+		}
+		s.servers = a.word(0)
+	}
+	s.close()
+	s.closed, s.added = false, nil
+	if err := s.connect(ctx); err != nil {
+		return err
+	}
+	return s.answer(object{"state": s.c.State().String(), "server": s.c.Server(), "session": hexID(s.c.SessionID())})
+}
+
+func runQuit(_ context.Context, s *shell, _ *arguments) error {
+	s.ended = true
+	return nil
+}

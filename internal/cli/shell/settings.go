@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"crypto/tls"
+	"flag"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"os"
+	"strconv"
+	"strings"
+
+	"paddock/internal/config"
+	"paddock/internal/security/certs"
+)
+
+const secureProperty = "zookeeper.client.secure"
+
+// storeFlags are short names for properties. Passwords come from files, because every user
+// of a machine can read a command line.
+var storeFlags = []struct{ name, property, usage string }{
+	{"tls-truststore", "trustStore.location", "the `FILE` of trusted certificates: PEM, PKCS#12 or JKS; implies TLS"},
+	{"tls-truststore-password-file", "trustStore.passwordPath", "the `FILE` with the trust store's password"},
+	{"tls-keystore", "keyStore.location", "the `FILE` with the client's key and certificate; implies TLS"},
+	{"tls-cert", "keyStore.certificatePath", "the PEM `FILE` with the client's certificate, if the key store has only the key"},
+	{"tls-keystore-password-file", "keyStore.passwordPath", "the `FILE` with the key store's password"},
+}
+
+// Settings are the properties of Apache's client, and the TLS configuration that they
+// describe. The shell and paddock handover share them.
+type Settings struct {
+	file  string            // of -client-configuration
+	flags map[string]string // the properties that flags set
+
+	// Load sets these.
+	props  map[string]string
+	log    *slog.Logger
+	source *certs.Source // nil without TLS
+}
+
+// tlsFlag is the value of -tls. The help of pflag would show flag.BoolFunc as "boolFunc[=true]".
+type tlsFlag map[string]string
+
+func (tlsFlag) IsBoolFlag() bool { return true }
+func (tlsFlag) Type() string     { return "bool" }
+func (f tlsFlag) String() string { return strconv.FormatBool(f[secureProperty] == "true") }
+
+func (f tlsFlag) Set(v string) error {
+	on, err := strconv.ParseBool(v)
+	f[secureProperty] = strconv.FormatBool(on)
+	return err
+}
+
+// NewSettings defines the flags for TLS and -client-configuration in fs.
+func NewSettings(fs *flag.FlagSet) *Settings {
+	s := &Settings{flags: map[string]string{}}
+	fs.StringVar(&s.file, "client-configuration", "", "a `FILE` of zkCli's properties")
+	fs.Var(tlsFlag(s.flags), "tls", "connect with TLS")
+	for _, f := range storeFlags {
+		fs.Func(f.name, f.usage, func(v string) error {
+			s.flags[secureProperty], s.flags["zookeeper.ssl."+f.property] = "true", v
+			return nil
+		})
+	}
+	return s
+}
+
+// Load reads the environment and the files, after the flags are parsed. It writes warnings
+// to stderr. The caller must call Close.
+func (s *Settings) Load(stderr io.Writer) (err error) {
+	s.log = slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	if s.props, err = config.ClientProperties(os.Getenv, s.file); err != nil {
+		return err
+	}
+	maps.Copy(s.props, s.flags)
+	if on, err := s.boolean(secureProperty, false); !on || err != nil {
+		return err
+	}
+	settings, err := config.ClientTLS(func(name string) string { return s.props[name] })
+	if err != nil {
+		return err
+	}
+	s.source, err = certs.Load(settings, s.log)
+	return err
+}
+
+// boolean returns the value of a property. Java reads every word but "true" as false, so
+// that a typing error turns security off. Here it is an error.
+func (s *Settings) boolean(name string, fallback bool) (bool, error) {
+	switch strings.ToLower(s.props[name]) {
+	case "":
+		return fallback, nil
+	case "true":
+		return true, nil
+	case "false":
+		return false, nil
+	}
+	return false, fmt.Errorf("%s must be true or false", name)
+}
+
+// TLS returns the function that gives the configuration for a server's host, or nil if TLS is off.
+func (s *Settings) TLS() func(host string) *tls.Config {
+	if s.source == nil {
+		return nil
+	}
+	return s.source.Client
+}
+
+// Close releases what Load opened.
+func (s *Settings) Close() {
+	if s.source != nil {
+		s.source.Close()
+	}
+}

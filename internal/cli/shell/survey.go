@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"strings"
+
+	"paddock/internal/ops/subtree"
+)
+
+// root returns the i-th word, or "/" if there is none. An empty word stays an invalid path.
+func (a *arguments) root(i int) string {
+	if i < len(a.words) {
+		return a.words[i]
+	}
+	return "/"
+}
+
+// levels returns the number of levels that the depth in -d covers, or missing without -d.
+func (a *arguments) levels(missing int) (int, error) {
+	depth, err := a.number('d', int32(missing-1))
+	if err == nil && a.has('d') && depth < 0 {
+		err = badf("The depth must not be negative")
+	}
+	return int(depth) + 1, err
+}
+
+func nodeJSON(n *subtree.Node) object {
+	o := object{"path": n.Path, "depth": n.Depth}
+	if n.Denied == nil {
+		o["stat"] = statJSON(n.Stat)
+	}
+	return o
+}
+
+func runTree(ctx context.Context, s *shell, a *arguments) error {
+	levels, err := a.levels(0)
+	if err != nil {
+		return err
+	}
+	var rails []string // what each ancestor draws beside its descendants
+	return s.survey(ctx, a.root(0), subtree.Reading{Levels: levels}, func(n *subtree.Node) error {
+		if s.json {
+			return s.emit(nodeJSON(n))
+		}
+		branch, rail, name := "├── ", "│   ", path.Base(n.Path)
+		if n.Depth == 0 {
+			branch, rail, name = "", "", n.Path
+		} else if n.Last {
+			branch, rail = "└── ", "    "
+		}
+		rails = append(rails[:n.Depth], rail)
+		_, err := fmt.Fprintln(s.out, strings.Join(rails[:n.Depth], "")+branch+s.label(n, name))
+		return err
+	})
+}
+
+func (s *shell) label(n *subtree.Node, name string) string {
+	switch {
+	case n.Stat.NumChildren > 0:
+		return s.out.paint(blue, name)
+	case n.Stat.EphemeralOwner != 0:
+		return s.out.paint(yellow, name) + " (ephemeral)"
+	}
+	return s.safe(name)
+}
+
+// total is a line of du.
+type total struct {
+	Path   string `json:"path"`
+	Bytes  int64  `json:"bytes"`
+	Znodes int64  `json:"znodes"`
+}
+
+// runDu prints children before their parent, as du does.
+func runDu(ctx context.Context, s *shell, a *arguments) error {
+	levels, err := a.levels(2)
+	if err != nil {
+		return err
+	}
+	var open []total // the subtrees that the walk is in
+	leave := func(depth int) error {
+		for ; len(open) > depth; open = open[:len(open)-1] {
+			t := open[len(open)-1]
+			s.answer(t, fmt.Sprintf("%d\t%d\t%s", t.Bytes, t.Znodes, t.Path))
+		}
+		return s.out.err
+	}
+	err = s.survey(ctx, a.root(0), subtree.Reading{}, func(n *subtree.Node) error {
+		err := leave(n.Depth)
+		if n.Depth < levels {
+			open = append(open, total{Path: n.Path})
+		}
+		for i := range open {
+			open[i].Bytes += int64(n.Stat.DataLength)
+			open[i].Znodes++
+		}
+		return err
+	})
+	if err != nil && err != errUnlisted {
+		return err
+	}
+	return cmp.Or(leave(0), err)
+}

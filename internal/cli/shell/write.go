@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"strconv"
+	"time"
+
+	"paddock/proto"
+	"paddock/zk"
+)
+
+func checkCreate(a *arguments) error {
+	switch {
+	case a.has('c') && (a.has('s') || a.has('e')):
+		return badf("-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.")
+	case a.has('t') && a.has('e'):
+		return badf("TTLs cannot be used with Ephemeral znodes")
+	case a.has('t') && a.has('c'):
+		return badf("TTLs cannot be used with Container znodes")
+	case a.has('t'):
+		_, err := ttlOf(a)
+		return err
+	}
+	return nil
+}
+
+func ttlOf(a *arguments) (time.Duration, error) {
+	ms, err := strconv.ParseInt(a.values['t'], 10, 64)
+	if err != nil {
+		return 0, badf("-t argument must be a long value")
+	}
+	if ms <= 0 || ms > proto.MaxTTL {
+		return 0, badf("ttl must be positive and cannot be larger than: %d", proto.MaxTTL)
+	}
+	return time.Duration(ms) * time.Millisecond, nil
+}
+
+func runCreate(ctx context.Context, s *shell, a *arguments) error {
+	path, acl := a.word(0), zk.OpenACL
+	var data []byte // nil differs from empty
+	if len(a.words) > 1 {
+		data = []byte(a.words[1])
+	}
+	if len(a.words) > 2 {
+		var err error
+		if acl, err = parseACL(a.words[2], s.warn); err != nil {
+			s.warn("%s", keeperCode(&zk.Error{Code: zk.ErrInvalidACL}))
+			return err
+		}
+	}
+	var flags zk.CreateFlags
+	if a.has('s') {
+		flags |= zk.Sequential
+	}
+	if a.has('e') {
+		flags |= zk.Ephemeral
+	}
+	var err error
+	switch {
+	case a.has('c'):
+		path, _, err = s.c.CreateContainer(ctx, path, data, acl)
+	case a.has('t'):
+		ttl, _ := ttlOf(a)
+		path, _, err = s.c.CreateTTL(ctx, path, data, acl, flags, ttl)
+	default:
+		path, err = s.c.Create(ctx, path, data, acl, flags)
+	}
+	if err != nil {
+		return err
+	}
+	if !s.json {
+		fmt.Fprintf(s.err, "Created %s\n", s.err.safe(path))
+	}
+	if a.has('e') && !s.fromStdin {
+		s.warn("warning: %s is ephemeral and ends with this command's session, now", path)
+	}
+	return s.answer(object{"path": path})
+}
+
+func runSet(ctx context.Context, s *shell, a *arguments) error {
+	version, err := a.number('v', zk.AnyVersion)
+	if err != nil {
+		return err
+	}
+	data := []byte(a.word(1))
+	if a.has('b') {
+		if data, err = base64.StdEncoding.DecodeString(a.word(1)); err != nil {
+			return badf("data is not base64: %v", err)
+		}
+	}
+	stat, err := s.c.Set(ctx, a.word(0), data, version)
+	if err != nil {
+		return err
+	}
+	return s.answerWithStat(a, stat, object{"path": a.word(0)})
+}
+
+func runDelete(ctx context.Context, s *shell, a *arguments) error {
+	version, err := a.number('v', zk.AnyVersion)
+	if err != nil {
+		return err
+	}
+	if len(a.words) > 1 {
+		// zkCli takes the same form, warns and then deletes any version.
+		s.warn("'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.")
+		n, err := strconv.ParseInt(a.words[1], 10, 32)
+		if err != nil || a.has('v') {
+			return errUsage
+		}
+		version = int32(n)
+	}
+	return s.done(a, s.c.Delete(ctx, a.word(0), version))
+}
+
+func runSetACL(ctx context.Context, s *shell, a *arguments) error {
+	version, err := a.number('v', zk.AnyVersion)
+	if err != nil {
+		return err
+	}
+	acl, err := parseACL(a.word(1), s.warn)
+	if err != nil {
+		return err
+	}
+	if a.has('R') {
+		return s.done(a, s.setACLs(ctx, a.word(0), acl, version))
+	}
+	stat, err := s.c.SetACL(ctx, a.word(0), acl, version)
+	if err != nil {
+		return err
+	}
+	return s.answerWithStat(a, stat, object{"path": a.word(0)})
+}
+
+// setACLs sets the ACL of every znode in a subtree, and continues after errors. It lists the
+// subtree first, because the new ACL may forbid listing.
+func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version int32) error {
+	paths, unlisted := s.allPaths(ctx, path)
+	if unlisted != nil && unlisted != errUnlisted {
+		return unlisted
+	}
+	line, failed := s.progress(), 0
+	line.Start("setting", int64(len(paths)), "ACLs")
+	defer line.Clear()
+	for i, p := range paths {
+		if _, err := s.c.SetACL(ctx, p, acl, version); err != nil {
+			line.Clear()
+			s.printError(err)
+			if ctx.Err() != nil || s.c.State().Final() { // all others would fail too
+				failed += len(paths) - i
+				break
+			}
+			failed++
+		}
+		line.Add(1)
+	}
+	if failed > 0 {
+		return badf("%d of %d ACLs were not set", failed, len(paths))
+	}
+	return unlisted
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zkserver
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"paddock/internal/config"
+	"paddock/internal/data/storage"
+	"paddock/internal/server"
+	"paddock/internal/sys/vfs"
+)
+
+// disk accepts a file system that cannot sync a directory. The server warns of one.
+var disk = vfs.WithoutDirSync(vfs.OS, func(string, error) {})
+
+// A directory is dataDir or dataLogDir.
+type directory struct{ kind, path string }
+
+func (d directory) files() string { return filepath.Join(d.path, "version-2") }
+
+func (d directory) exists() bool {
+	_, err := os.Lstat(d.files())
+	return !errors.Is(err, os.ErrNotExist)
+}
+
+func (in *Instance) dirs() []directory {
+	if config.SameFile(in.dataDir, in.dataLogDir) {
+		return []directory{{"data", in.dataDir}}
+	}
+	return []directory{{"data", in.dataDir}, {"txnlog", in.dataLogDir}}
+}
+
+// CheckDirs fails if a directory is missing and ZOO_DATADIR_AUTOCREATE_DISABLE is set.
+func (in *Instance) CheckDirs() error {
+	for _, d := range in.dirs() {
+		if os.Getenv("ZOO_DATADIR_AUTOCREATE_DISABLE") != "" && !d.exists() {
+			return in.fail("ZooKeeper %s directory is missing at %s fix the path or run initialize", d.kind, d.path)
+		}
+	}
+	return nil
+}
+
+// Initialize creates the directories of a new server, and its myid file unless id is "".
+// With force it first deletes the data, but never that of a running server.
+func (in *Instance) Initialize(id string, force bool) error {
+	if _, err := strconv.ParseUint(id, 10, 63); id != "" && err != nil {
+		return fmt.Errorf("--myid: %q is not a server id", id)
+	}
+	for _, d := range in.dirs() {
+		if !d.exists() {
+			continue
+		}
+		if !force {
+			return in.fail("ZooKeeper %s directory already exists at %s (or use --force to force re-initialization)", d.kind, d.path)
+		}
+		unlock, err := server.LockDir(d.path)
+		if err != nil {
+			return err
+		}
+		defer unlock()
+	}
+	if pid, _ := in.readPID(); isServer(pid) { // Apache's server takes no lock
+		return fmt.Errorf("%s is in use by process %d", in.dataDir, pid)
+	}
+	if force {
+		in.say("Force enabled, data/txnlog directories will be re-initialized")
+	}
+	if err := in.recreate(); err != nil {
+		return err
+	}
+	myid := filepath.Join(in.dataDir, "myid")
+	if id == "" {
+		in.say("No myid provided, be sure to specify it in %s if using non-standalone", myid)
+		return nil
+	}
+	in.say("Using myid of %s", id)
+	return vfs.WriteFileAtomic(disk, myid, []byte(id+"\n"))
+}
+
+// recreate replaces the directories with empty ones, and marks them as a new database.
+func (in *Instance) recreate() error {
+	for _, d := range in.dirs() {
+		if err := errors.Join(os.RemoveAll(d.files()), os.RemoveAll(filepath.Join(d.path, "myid"))); err != nil {
+			return err
+		}
+	}
+	store, err := storage.Open(storage.Options{FS: disk, DataDir: in.dataDir, LogDir: in.dataLogDir, AutocreateDir: true})
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	return store.MarkNew()
+}
+
+// CheckDataDir fails unless dir is the server's dataDir. The snapshots of another
+// directory say nothing about the logs that this server needs.
+func (in *Instance) CheckDataDir(dir string) error {
+	if !config.SameFile(dir, in.dataDir) {
+		return fmt.Errorf("%s is not the dataDir of %s, which is %s", dir, in.file, in.dataDir)
+	}
+	return nil
+}
+
+// Cleanup removes all but the newest keep intact snapshots and the logs that those need.
+// The server may be running.
+func (in *Instance) Cleanup(keep int) error {
+	if keep < storage.MinRetain {
+		return fmt.Errorf("-n must be at least %d", storage.MinRetain)
+	}
+	modified := map[string]time.Time{}
+	for _, d := range in.dirs() {
+		entries, err := os.ReadDir(d.files())
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			if info, err := e.Info(); err == nil {
+				modified[e.Name()] = info.ModTime()
+			}
+		}
+	}
+	store, err := storage.Open(storage.Options{FS: disk, DataDir: in.dataDir, LogDir: in.dataLogDir, SnapRetain: keep})
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	removed, err := store.PurgeVerified()
+	for _, pattern := range []string{"log.*", "snapshot.*"} { // the order of Apache's output
+		for _, path := range removed {
+			if ok, _ := filepath.Match(pattern, filepath.Base(path)); ok {
+				in.say("Removing file: %s\t%s", modified[filepath.Base(path)].Format("Jan 2, 2006, 3:04:05 PM"), path)
+			}
+		}
+	}
+	return err
+}

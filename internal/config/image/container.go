@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package image makes zoo.cfg and myid from the ZOO_* variables of the official ZooKeeper image.
+// As that image does, it keeps the files that exist. It writes each file whole or not at all.
+package image
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"paddock/internal/config"
+	"paddock/internal/sys/vfs"
+)
+
+const defaultDataDir = "/data"
+
+// settings lists the variables that set one key each, with the defaults of the image zookeeper:3.9.5.
+var settings = []struct{ variable, key, value string }{
+	{"ZOO_DATA_DIR", "dataDir", defaultDataDir},
+	{"ZOO_DATA_LOG_DIR", "dataLogDir", "/datalog"},
+	{"ZOO_TICK_TIME", "tickTime", "2000"},
+	{"ZOO_INIT_LIMIT", "initLimit", "5"},
+	{"ZOO_SYNC_LIMIT", "syncLimit", "2"},
+	{"ZOO_AUTOPURGE_SNAPRETAINCOUNT", "autopurge.snapRetainCount", "3"},
+	{"ZOO_AUTOPURGE_PURGEINTERVAL", "autopurge.purgeInterval", "0"},
+	{"ZOO_MAX_CLIENT_CNXNS", "maxClientCnxns", "60"},
+	{"ZOO_STANDALONE_ENABLED", "standaloneEnabled", "true"},
+	{"ZOO_ADMINSERVER_ENABLED", "admin.enableServer", "true"},
+	{"ZOO_4LW_COMMANDS_WHITELIST", "4lw.commands.whitelist", ""},
+}
+
+// Prepare writes zoo.cfg and myid if they are missing, and returns the path of zoo.cfg.
+func Prepare(env func(string) string) (string, error) {
+	if err := writeID(env); err != nil {
+		return "", err
+	}
+	file := filepath.Join(cmp.Or(env("ZOO_CONF_DIR"), "/conf"), "zoo.cfg")
+	return file, create(file, configuration(env), 0o600) // ZOO_CFG_EXTRA may contain passwords
+}
+
+// Defaults returns the keys that apply even with a mounted zoo.cfg, unless they are set elsewhere.
+func Defaults(env func(string) string) map[string]string {
+	return map[string]string{
+		"log.dir": cmp.Or(env("ZOO_LOG_DIR"), "/logs"),
+		// The admin server listens on every interface, and accepts any credentials while the root znode is open.
+		"admin.restore.enabled": "false",
+	}
+}
+
+// writeID rejects the volume of another server: two servers with one id can break a quorum.
+func writeID(env func(string) string) error {
+	given := env("ZOO_MY_ID")
+	id, err := strconv.ParseInt(cmp.Or(given, "1"), 10, 64)
+	if err != nil || id < 0 {
+		return fmt.Errorf("ZOO_MY_ID=%q: want the N of this server's server.N line", given)
+	}
+	file := filepath.Join(cmp.Or(env("ZOO_DATA_DIR"), defaultDataDir), "myid")
+	if err := create(file, fmt.Sprintln(id), 0o644); err != nil {
+		return err
+	}
+	// The server reports a file that it cannot read.
+	if stored, err := config.ReadMyID(file); err == nil && given != "" && stored != id {
+		return fmt.Errorf("ZOO_MY_ID=%d, but %s belongs to server %d: mount the right volume, or correct the variable", id, file, stored)
+	}
+	return nil
+}
+
+func configuration(env func(string) string) string {
+	var lines []string
+	for _, s := range settings {
+		if value := cmp.Or(env(s.variable), s.value); value != "" {
+			lines = append(lines, s.key+"="+value)
+		}
+	}
+	// Neither a published port nor a probe reaches a container's loopback interface.
+	const adminAddress = "admin.serverAddress="
+	if !strings.Contains(env("ZOO_CFG_EXTRA")+env("JVMFLAGS")+env("SERVER_JVMFLAGS"), adminAddress) {
+		lines = append(lines, adminAddress+"0.0.0.0")
+	}
+	lines = append(lines, strings.Fields(cmp.Or(env("ZOO_SERVERS"), "server.1=localhost:2888:3888;2181"))...)
+	lines = append(lines, strings.Fields(env("ZOO_CFG_EXTRA"))...)
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// create writes a file unless it exists.
+func create(file, text string, perm fs.FileMode) error {
+	if exists, err := vfs.Exists(vfs.OS, file); exists || err != nil {
+		return err
+	}
+	err := os.MkdirAll(filepath.Dir(file), 0o755)
+	if err == nil {
+		err = vfs.ReplaceFile(vfs.OS, file, []byte(text), perm)
+	}
+	if err != nil {
+		return fmt.Errorf("user %d cannot write %s: %w", os.Getuid(), file, err)
+	}
+	return nil
+}

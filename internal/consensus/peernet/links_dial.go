@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peernet
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/consensus/zab"
+)
+
+// A leader opens its quorum port when its own election ends, up to 200 ms after this server's.
+// Apache's server tries 5 times, RetryDelay apart. Dial tries for as long but more often,
+// since no client is served meanwhile.
+const (
+	retryDelay     = 100 * time.Millisecond // the default
+	dialFirstPause = 5 * time.Millisecond
+	delaysInAll    = 5
+	triesPerDelay  = 5
+)
+
+// Dial connects to a leader within timeout, trying all its addresses repeatedly
+// (docs/protocol/quorum.md#timeouts). It does not block: Up or Down follows for the returned
+// link. Close cancels it. After Shutdown it returns 0.
+func (l *Links) Dial(leader quorum.Member, timeout time.Duration) zab.LinkID {
+	return l.dial(target{"leader", leader, quorumPort}, cmp.Or(l.opt.RetryDelay, retryDelay), timeout)
+}
+
+// DialMaster connects an observer to an observer master. It tries only once, since there are
+// other masters.
+func (l *Links) DialMaster(master quorum.Member, port int, timeout time.Duration) zab.LinkID {
+	return l.dial(target{"observer master", master, func(quorum.Addr) int { return port }}, 0, timeout)
+}
+
+// target is the server that a learner dials.
+type target struct {
+	role string
+	quorum.Member
+	port func(quorum.Addr) int
+}
+
+// dial keeps trying for delaysInAll times delay, or tries once if delay is 0.
+func (l *Links) dial(to target, delay, timeout time.Duration) zab.LinkID {
+	k := l.newLink(true)
+	l.register(k, func() { l.connect(k, to, delay, timeout) })
+	return k.id
+}
+
+// connect makes the connection and becomes its reader.
+func (l *Links) connect(k *link, to target, delay, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(k.ctx, timeout)
+	c, host, err := dialAny(ctx, hostPorts(to.Addrs, to.port), func(ctx context.Context, addr string) (net.Conn, error) {
+		return l.dialOne(ctx, addr, delay)
+	})
+	if err == nil {
+		c, err = l.handshake(ctx, c, host, timeout, func(o *opening) error { return l.login(o, ServiceHost(to.Member)) })
+	}
+	cancel()
+	if err == nil {
+		if err = k.connected(c); err == nil {
+			k.run(nil)
+			return
+		}
+		c.Close()
+	}
+	k.end(err)
+	l.forget(k)
+	l.opt.Down(k.id, fmt.Errorf("%s %d: %w", to.role, to.ID, k.why()))
+}
+
+func (l *Links) dialOne(ctx context.Context, addr string, delay time.Duration) (c net.Conn, err error) {
+	longest, left := max(delay/triesPerDelay, time.Millisecond), delaysInAll*delay
+	wait := min(dialFirstPause, longest)
+	for {
+		if c, err = l.opt.dial(ctx, addr, 0); err == nil || ctx.Err() != nil || left <= 0 {
+			return c, err
+		}
+		if !sleep(ctx, wait) {
+			return nil, err
+		}
+		left -= wait
+		wait = min(2*wait, longest)
+	}
+}

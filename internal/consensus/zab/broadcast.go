@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// propose logs transactions and sends them to the followers.
+func (l *leader) propose(entries []Entry) {
+	p := l.p
+	if !l.serving || l.mute || l.leaving || len(entries) == 0 || entries[0].Zxid != l.proposed+1 {
+		return // the pipeline proposes them again in the next epoch
+	}
+	for i := range entries {
+		if entries[i].Zxid.Counter() > p.opt.CounterMax || entries[i].Zxid != l.proposed+proto.Zxid(i+1) {
+			l.proposeAll(entries[:i])
+			l.roll()
+			return
+		}
+	}
+	l.proposeAll(entries)
+	if l.proposed.Counter() >= p.opt.CounterMax {
+		l.roll()
+	}
+}
+
+func (l *leader) proposeAll(entries []Entry) {
+	if len(entries) == 0 {
+		return
+	}
+	p := l.p
+	l.proposed = entries[len(entries)-1].Zxid
+	p.append(entries)
+	var packets []Packet
+	for _, e := range entries {
+		packets = append(packets, proposal(proto.PacketProposal, e))
+		if e.Config != nil {
+			l.reconfig = e.Zxid
+			l.locate(e)
+			p.proposed(e.Config)
+		}
+	}
+	for _, f := range l.learners {
+		if f.forward && !f.observer {
+			p.send(f.link, packets...)
+			l.track(f, l.proposed)
+		}
+	}
+	if p.opt.Unsafe.AckBeforeFlush {
+		l.advance()
+	}
+}
+
+func (r *roster) track(f *learnerLink, z proto.Zxid) {
+	f.sentUpTo = z
+	f.tracks = z
+	if f.tracked == 0 {
+		f.tracked, f.since = z, r.p.now
+	}
+}
+
+func proposal(t proto.PacketType, e Entry) Packet {
+	return Packet{Packet: proto.Packet{Type: t, Zxid: e.Zxid, Data: e.Data}, Config: e.Config}
+}
+
+// ack records that a follower has everything up to z on disk.
+func (l *leader) ack(f *learnerLink, z proto.Zxid) {
+	if f.stage == inSync {
+		if z != epochZxid(l.p.epoch) {
+			// Apache's followers up to 3.7 may acknowledge the history first (ZOOKEEPER-4685).
+			// That counts for nothing: the ACK of the epoch will cover it.
+			if z.Counter() == 0 || z > f.sentUpTo {
+				l.drop(f, fmt.Sprintf("it acknowledged %s before the new epoch", z))
+			}
+			return
+		}
+		f.stage, f.answered = hasAcked, f.offered
+		f.deadline = l.p.now + l.p.opt.sync()
+		if f.tracked != 0 {
+			f.since = l.p.now
+		}
+		l.renew(true)
+		l.checkNewLeader()
+		if l.serving && f.stage == hasAcked {
+			l.upToDate(f)
+		}
+		return
+	}
+	switch {
+	case f.stage < inSync:
+		l.drop(f, "it acknowledged what was not sent")
+	case z.Counter() == 0 || z <= f.acked: // the second ACK of the epoch, or a repeated one
+	case z > f.sentUpTo:
+		l.drop(f, fmt.Sprintf("it acknowledged %s, which was not sent", z))
+	default:
+		f.acked = z
+		if f.tracked != 0 && z >= f.tracked {
+			if f.tracked = 0; f.tracks > z {
+				f.tracked, f.since = f.tracks, l.p.now
+			}
+		}
+	}
+}
+
+// saved is called when this server's own log has advanced.
+func (l *leader) saved() { l.advance() }
+
+// advance commits what a quorum has logged (docs/protocol/quorum.md#broadcast). ACKs come
+// in order, so each one covers all earlier proposals.
+func (l *leader) advance() {
+	p := l.p
+	if !l.serving {
+		return
+	}
+	for !l.mute && p.decided < p.last {
+		z := l.quorumZxid()
+		if z <= max(p.decided, epochZxid(p.epoch)) {
+			break // z is epoch:0 if the epoch's first transaction is a pending reconfig
+		}
+		if l.reconfig != 0 && p.decided < l.reconfig && z >= l.reconfig {
+			z = l.reconfig
+		}
+		l.commit(z)
+	}
+	l.passBarriers()
+	l.tryLeave()
+}
+
+// quorumZxid returns the last zxid that has its quorums. A reconfig needs a quorum of each
+// membership, and later transactions wait for it. After that every possible leader knows the
+// reconfig, so only the new membership counts; the old one may be gone.
+func (l *leader) quorumZxid() proto.Zxid {
+	p := l.p
+	at := func(sid int64) int64 {
+		if sid == p.sid {
+			if p.opt.Unsafe.AckBeforeFlush {
+				return int64(p.last)
+			}
+			return int64(p.durable)
+		}
+		best := int64(-1 << 63)
+		for _, f := range l.learners {
+			if f.sid == sid && !f.observer {
+				best = max(best, int64(f.acked))
+			}
+		}
+		return best
+	}
+	upTo := func(c *quorum.Config) proto.Zxid {
+		if l.without(c) {
+			return proto.Zxid(at(p.sid))
+		}
+		return proto.Zxid(c.CommittedUpTo(at))
+	}
+	z := upTo(p.committed)
+	if p.seen != nil && l.reconfig != 0 && z >= l.reconfig {
+		z = max(l.reconfig-1, min(z, upTo(p.seen)))
+	}
+	if l.locating {
+		z = min(z, l.reconfig-1)
+	}
+	return min(z, p.last)
+}
+
+// commit decides everything up to z and announces it to the learners.
+func (l *leader) commit(z proto.Zxid) {
+	p := l.p
+	var commits, informs []Packet
+	activated := false
+	informing := slices.ContainsFunc(l.learners, func(f *learnerLink) bool { return f.forward && f.observer })
+	for _, e := range p.pending[:p.pendingAfter(z)] {
+		if e.Config != nil && e.Zxid == l.reconfig {
+			activated = true
+			heir := l.heirOf(e)
+			id := binary.BigEndian.AppendUint64(nil, uint64(heir))
+			c := packet(proto.PacketCommitAndActivate, e.Zxid)
+			c.Data = id
+			i := packet(proto.PacketInformAndActivate, e.Zxid)
+			i.Data = append(id[:8:8], e.Data...)
+			i.Config = e.Config
+			commits, informs = append(commits, c), append(informs, i)
+			if l.mute = !l.keeps(e.Config); heir != p.sid {
+				l.heir = heir
+			}
+			continue
+		}
+		commits = append(commits, packet(proto.PacketCommit, e.Zxid))
+		if informing {
+			informs = append(informs, proposal(proto.PacketInform, e))
+		}
+	}
+	p.decide(z)
+	for _, f := range l.learners {
+		switch {
+		case !f.forward:
+		case f.observer:
+			l.announce(f, informs)
+			f.sentUpTo = z
+		default:
+			l.announce(f, commits)
+		}
+	}
+	if activated {
+		l.reconfig = 0
+		if p.seen != nil {
+			p.adopt(p.seen)
+		}
+	}
+}
+
+// announce sends decided transactions to a learner. An Apache learner expects answers in the
+// order of its requests, and hangs for good if a write overtakes a sync. So a sync is answered
+// before the first transaction proposed after it. That needs no round of pings: a quorum
+// logged that transaction, so it still followed this leader after the sync arrived.
+func (l *leader) announce(f *learnerLink, decided []Packet) {
+	kept := l.barriers[:0]
+	for _, b := range l.barriers {
+		at := slices.IndexFunc(decided, func(k Packet) bool { return k.Zxid > b.zxid })
+		if b.Link != f.link || at < 0 {
+			kept = append(kept, b)
+			continue
+		}
+		l.p.send(f.link, decided[:at:at]...)
+		l.p.send(f.link, packet(proto.PacketSync, 0))
+		decided = decided[at:]
+	}
+	l.barriers = kept
+	l.p.send(f.link, decided...)
+}
+
+// heirOf chooses the leader of a new membership: this server if possible, or else the most
+// advanced voter.
+func (l *leader) heirOf(e Entry) int64 {
+	if l.keeps(e.Config) {
+		return l.p.sid
+	}
+	heir, most := l.p.sid, proto.Zxid(0)
+	for _, f := range l.learners {
+		if !f.observer && e.Config.IsVoter(f.sid) && f.acked >= e.Zxid && (f.acked > most || f.acked == most && f.sid > heir) {
+			heir, most = f.sid, f.acked
+		}
+	}
+	return heir
+}

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// never is a wake time that does not come.
+const never = time.Duration(math.MaxInt64)
+
+// askEvery bounds the time between two queries of a non-voter, which learns of an election
+// only by asking. With Apache's bound it would join up to a minute late.
+const askEvery = 5 * time.Second
+
+// electionOptions are the settings of an election; none may be negative.
+type electionOptions struct {
+	sid       int64
+	minNotify time.Duration // first wait before the vote is sent again: 200 ms
+	maxNotify time.Duration // longest, as it doubles: 60 s
+	finalize  time.Duration // how long a quorum waits for a better vote: 200 ms
+}
+
+// election is one server's fast leader election (docs/protocol/election.md). Call
+// membership first. The server looks for a leader from begin until decided, and otherwise
+// answers the servers that do.
+//
+// Safety does not depend on the election. Discovery stops a leader that lacks a quorum's
+// newest history (docs/protocol/quorum.md#discovery), which only costs time. So the
+// election may wait less than Apache's, as long as servers still agree at the first
+// attempt. It differs in four ways.
+//
+// A quorum waits (finalize) because a better vote may be in flight. Within a round a server's
+// vote only improves, and every vote originates at its candidate. So when all candidates back
+// one vote, no better one exists and the wait is skipped (final). A candidate whose connection
+// is lost is not waited for. If it is alive after all, it joins late.
+//
+// The wait ends at a fixed time. Apache's server restarts it with each message, but a message
+// without a better vote says nothing about votes still to come.
+//
+// Messages that arrive during the wait count; Apache's server drops them. So a later round, a
+// settled server or a changed vote is not missed.
+//
+// A server's first vote in a round is answered, unless this server has just sent its own to
+// all. The sender may not have been looking then, and would have to wait for the next resend.
+// There is only one answer, so two servers cannot answer each other for ever.
+type election struct {
+	electionOptions
+
+	committed, seen *quorum.Config // seen is nil unless newer
+	voters          []int64        // of both, sorted
+	config          string         // text of committed
+
+	looking bool
+	state   proto.PeerState // Looking while looking is false: not begun
+	current vote            // the settled vote, or the result of the last election
+	found   bool            // decided has not returned current yet
+	epoch   int64           // reported by the last elected leader; 0: unknown
+	round   int64           // "logicalclock": of this election, or the last
+
+	own      vote    // this server's initial vote
+	proposal vote    // its current vote
+	cast     ballots // of this round
+	settled  ballots // of servers that follow or lead, of any round
+
+	finalizing bool // a quorum backs the proposal
+	awaited    vote // what finalizing waits for
+	finalizeAt time.Duration
+	resendAt   time.Duration
+	interval   time.Duration // until the next resend
+
+	rejects         func(sid int64) bool // whether a server has another lineage
+	rejectedLeaders map[int64]bool       // those of them that lead
+
+	oracle oracle
+	solo   bool // the last election was decided without the other of two voters
+
+	lost     map[int64]bool           // voters that have been silent since their connection was lost
+	shunned  map[int64]time.Duration  // leaders that fell silent: no candidates until they answer a question of that time
+	answered map[int64]strangerAnswer // the last answer to each non-voter in this election
+	out      []Vote
+}
+
+func newElection(o electionOptions) *election {
+	return &election{electionOptions: o, cast: ballots{}, settled: ballots{}, lost: map[int64]bool{},
+		shunned: map[int64]time.Duration{}, answered: map[int64]strangerAnswer{},
+		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{}}
+}
+
+// membership sets the committed configuration and, if a newer one was proposed,
+// the last seen. Quorums are needed in both. It may change at any time; when
+// the voters differ while the server looks, the owner begins again.
+func (e *election) membership(committed, seen *quorum.Config) {
+	if seen != nil && seen.Version <= committed.Version {
+		seen = nil
+	}
+	e.committed, e.seen, e.config = committed, seen, committed.String()
+	e.voters = committed.Voters()
+	if seen != nil {
+		e.voters = append(e.voters, seen.Voters()...)
+		slices.Sort(e.voters)
+		e.voters = slices.Compact(e.voters)
+	}
+}
+
+// begin starts a new round with own as the initial vote
+// (docs/protocol/election.md#first-vote). It ignores own.round.
+func (e *election) begin(now time.Duration, own vote) {
+	e.looking, e.state, e.found = true, proto.Looking, false
+	e.round++
+	e.own, e.interval, e.finalizing = own, e.minNotify, false
+	clear(e.cast)
+	clear(e.settled)
+	clear(e.answered)
+	e.propose(now, own)
+	e.count(now)
+}
+
+// tick does what is due by now. A membership that changed counts from the next
+// tick on.
+func (e *election) tick(now time.Duration) {
+	if !e.looking {
+		return
+	}
+	e.count(now)
+	switch {
+	case !e.looking:
+	case e.finalizing && now >= e.finalizeAt:
+		e.decide(e.proposal)
+	case !e.finalizing && now >= e.resendAt:
+		e.interval = min(2*e.interval, e.longest())
+		e.broadcast(now)
+	}
+}
+
+// longest is the longest wait before the vote is sent again.
+func (e *election) longest() time.Duration {
+	if e.isVoter(e.sid) {
+		return e.maxNotify
+	}
+	return min(e.maxNotify, askEvery)
+}
+
+// wake is when tick is needed next, on the clock of now.
+func (e *election) wake() time.Duration {
+	switch {
+	case !e.looking:
+		return never
+	case e.finalizing:
+		return e.finalizeAt
+	}
+	return e.resendAt
+}
+
+// reachable records that the election connection to a server has come up or was lost. A server
+// that never connected is waited for, since the best one may start last. The caller also
+// reports the loss of the leader's quorum connection here, before begin.
+func (e *election) reachable(sid int64, up bool) {
+	if up || !e.isVoter(sid) {
+		delete(e.lost, sid)
+		return
+	}
+	e.lost[sid] = true
+	if e.finalizing && e.final() {
+		e.decide(e.proposal)
+	}
+}
+
+// decided returns the vote that won, once.
+func (e *election) decided() (vote, bool) {
+	if !e.found {
+		return vote{}, false
+	}
+	e.found = false
+	return e.current, true
+}
+
+// settle ends the search: the server has taken a role with vote v, after decided or after a
+// reconfig without an election (docs/protocol/membership.md#reconfig).
+func (e *election) settle(state proto.PeerState, v vote) {
+	e.stop()
+	e.found, e.state, e.current = false, state, v
+}
+
+// setPeerEpoch puts the agreed epoch into the settled vote, at the end of synchronisation.
+// Round and zxid stay as elected (docs/protocol/election.md#rounds).
+func (e *election) setPeerEpoch(epoch int64) { e.current.peerEpoch = epoch }
+
+// take returns the messages to send. The next call of any method reuses the slice.
+func (e *election) take() []Vote {
+	out := e.out
+	e.out = e.out[:0]
+	return out
+}
+
+// decide ends the search with v as the winner.
+func (e *election) decide(v vote) {
+	e.epoch = e.settled[v.leader].peerEpoch
+	e.solo = v.leader == e.sid && !quorum.Reached(e.backs, e.committed, e.seen)
+	e.stop()
+	e.found, e.current = true, v
+	switch m, ok := e.committed.Member(e.sid); {
+	case v.leader == e.sid:
+		e.state = proto.Leading
+	case ok && m.Observer:
+		e.state = proto.Observing
+	default:
+		e.state = proto.Following
+	}
+}
+
+func (e *election) stop() {
+	e.looking, e.finalizing = false, false
+	clear(e.cast)
+	clear(e.settled)
+}
+
+// propose makes v this server's vote in the round, counts it and sends it to all voters.
+func (e *election) propose(now time.Duration, v vote) {
+	v.round = e.round
+	e.proposal = v
+	if e.isVoter(e.sid) && e.isVoter(v.leader) && e.own.zxid != untrusted {
+		e.cast[e.sid] = ballot{vote: v, state: proto.Looking}
+	}
+	e.broadcast(now)
+}
+
+// broadcast sends the proposal to all voters (docs/protocol/election.md#replies).
+func (e *election) broadcast(now time.Duration) {
+	for _, id := range e.voters {
+		if id != e.sid {
+			e.send(id, e.proposal)
+		}
+	}
+	e.resendAt = now + e.interval
+}
+
+func (e *election) send(to int64, v vote) {
+	e.out = append(e.out, Vote{To: to, Note: proto.Notification{State: e.state, Leader: v.leader, Zxid: v.zxid,
+		ElectionEpoch: v.round, PeerEpoch: v.peerEpoch, Version: 2, Config: e.config}})
+}
+
+func (e *election) isVoter(id int64) bool {
+	_, ok := slices.BinarySearch(e.voters, id)
+	return ok
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import "paddock/internal/data/lineage"
+
+// Extra is what a paddock adds to an election message
+// (docs/protocol/election.md#paddocks-addition). Apache's server and earlier paddocks ignore
+// it and send none. A field that the sender does not know has its zero value.
+type Extra struct {
+	Liveness  *Liveness     `json:"liveness,omitempty"`
+	Card      *lineage.Card `json:"card,omitempty"`      // of the sender
+	Candidate *lineage.Card `json:"candidate,omitempty"` // of another server that it votes for
+	Renews    int64         `json:"renews,omitempty"`    // see Peer.renews
+	Verdict   *Verdict      `json:"verdict,omitempty"`
+}
+
+// extra returns what this server adds to its message for another.
+func (p *Peer) extra(to int64) *Extra {
+	return &Extra{
+		Liveness: p.liveness(to),
+		Renews:   p.renews(),
+		Verdict:  p.toldVerdict(),
+	}
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"slices"
+
+	"paddock/internal/consensus/quorum"
+)
+
+// handOver steps down in favour of the most advanced follower. This server votes for it, so
+// the others agree at once. Without such a follower this server stays the leader.
+func (l *leader) handOver(ev HandOver) {
+	before := l.ending
+	l.ending = before || ev.Ends
+	if !l.serving || l.replacing() || !l.hasHeir() {
+		l.ending, l.p.out.Kept = before, true
+		return
+	}
+	l.leaving = true
+	l.tryLeave()
+}
+
+// mayLead reports whether a follower could be elected as things stand.
+func (l *leader) mayLead(f *learnerLink) bool {
+	c := l.p.committed
+	return f.stage == isServed && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0 && !l.p.unfit(l.p.trial.others[f.sid])
+}
+
+func (l *leader) hasHeir() bool {
+	return slices.ContainsFunc(l.learners, l.mayLead) && (!l.ending || l.dispensable())
+}
+
+// dispensable reports whether the up-to-date followers are a quorum without this server. If
+// not, an heir could not serve and would be slow to notice that.
+func (l *leader) dispensable() bool {
+	return quorum.Reached(func(sid int64) bool {
+		return sid != l.p.sid && slices.ContainsFunc(l.learners, func(f *learnerLink) bool {
+			return f.sid == sid && f.stage == isServed && !f.observer
+		})
+	}, l.p.committed, l.p.seen)
+}
+
+// tryLeave steps down once every proposal is committed and a follower has them all.
+func (l *leader) tryLeave() {
+	if !l.leaving || !l.serving || l.p.decided < l.p.last {
+		return
+	}
+	left := l.hasHeir()
+	var heir *learnerLink
+	for _, f := range l.learners {
+		if !left || !l.mayLead(f) || f.tracks > f.acked {
+			continue
+		}
+		if heir == nil || f.sid > heir.sid {
+			heir = f
+		}
+	}
+	switch {
+	case heir != nil:
+		l.p.heir = heir.sid
+		l.p.line(false, "handing over", "to", heir.sid)
+		l.p.look("handing over")
+	case l.rolling:
+		l.p.look("the epoch has no zxids left")
+	case !left:
+		// The last heir has left. Proposals were dropped meanwhile, so this epoch cannot go
+		// on. This server may lead the next one.
+		l.p.out.Kept = true
+		l.p.look("no server is left to hand over to")
+	}
+	// Otherwise the next tick tries again.
+}

@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"fmt"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// leader is a peer's state while it leads or tries to (docs/protocol/quorum.md).
+//
+//	discovery        FOLLOWERINFO of a quorum   the new epoch is theirs + 1, and saved
+//	                 ACKEPOCH of a quorum       nobody in it knows more than this leader
+//	synchronisation  each learner is brought to the leader's history, ending with
+//	                 NEWLEADER; once a quorum has acknowledged that, the whole
+//	                 history is committed
+//	broadcast        UPTODATE; proposals, acks, commits
+type leader struct {
+	roster
+	began    time.Duration
+	phaseEnd time.Duration // deadline of the current step of discovery or synchronisation
+
+	candidate     int64 // the new epoch so far
+	frozen        bool  // a quorum has reported its accepted epochs, so candidate is the new epoch
+	epochSaved    bool  // acceptedEpoch is durable
+	ackFrozen     bool  // a quorum has accepted the new epoch
+	synchronise   bool  // currentEpoch is durable: learners may be brought up to date
+	serving       bool
+	naming, named bool       // a lineage is proposed; it is on this server's disk
+	alone         bool       // without the other of two voters, as an oracle allows
+	mute          bool       // the new membership ends this leadership: nothing more is committed
+	heir          int64      // the next leader then; 0: an election decides
+	leaving       bool       // handing over: nothing more is proposed
+	rolling       bool       // leaving because the epoch ends, even without an heir
+	ending        bool       // leaving because this server stops
+	lastRound     proto.Zxid // proposed, as of the last round of pings
+
+	history  proto.Zxid // the last transaction before this epoch
+	proposed proto.Zxid // the last of this epoch; epoch:0 before the first
+
+	reconfig proto.Zxid // the pending reconfig; 0: none
+	locating bool       // Out.Locate for the reconfig is unanswered
+	located  int64      // version of a membership that is known not to move this server
+
+	halfTicks uint64
+	nextCheck time.Duration // of the quorum and the epoch's end, each half tick
+	nextPing  time.Duration
+	renewed   time.Duration // when Contact.Heard last advanced
+
+	round    uint64 // of pings
+	barriers []barrier
+
+	follows map[int64]int64 // each server's reported leader, until a quorum follows this one
+}
+
+// barrier waits until zxid is committed and a quorum has answered a ping of
+// round.
+type barrier struct {
+	Barrier
+	zxid  proto.Zxid
+	round uint64
+}
+
+// newLeader picks an epoch in which a reconfig gets a higher version than the current
+// membership, which may stem from a history that was deleted.
+func newLeader(p *Peer) *leader {
+	last := max(p.accepted, p.promised, (p.committed.Version-1)>>32)
+	return &leader{roster: newRoster(p), candidate: last + 1, history: p.last}
+}
+
+// start begins discovery, once this peer is known to lead.
+func (l *leader) start() {
+	l.began = l.p.now
+	l.phaseEnd = l.p.now + l.p.opt.init()
+	// The whole log is the history of the new epoch. Learners get it as committed, so it
+	// belongs in the window.
+	for _, e := range l.p.pending {
+		l.p.window.add(e)
+	}
+	l.checkInfos()
+}
+
+// leave closes all links.
+func (l *leader) leave() {
+	for _, f := range l.learners {
+		l.p.close(f.link, "this server leads no more")
+	}
+	for _, b := range l.barriers {
+		if b.Link == 0 {
+			l.p.out.Failed = append(l.p.out.Failed, b.Token)
+		}
+	}
+}
+
+// quorums reports whether this server and the voters that in accepts are a quorum of the
+// committed and of the proposed membership. The latter may promote an observer, which learns
+// that only when the epoch begins. Until then it counts if it logs what it acknowledges.
+func (l *leader) quorums(in func(f *learnerLink) bool) bool {
+	has := func(sid int64) bool {
+		if sid == l.p.sid {
+			return true
+		}
+		for _, f := range l.learners {
+			if f.sid == sid && in(f) {
+				return !f.observer || !l.serving && (f.hasEpochNow || !l.ackFrozen)
+			}
+		}
+		return false
+	}
+	decide := func(c *quorum.Config) bool { return c == nil || c.Quorum(has) || l.without(c) }
+	return decide(l.p.committed) && decide(l.p.seen)
+}
+
+func (l *leader) linkDown(ev LinkDown) {
+	l.left(ev)
+	if l.heir != 0 && len(l.learners) == 0 {
+		l.p.appoint(l.heir)
+	}
+}
+
+// takes records that a learner is alive though it cannot send anything yet. A quorum that
+// needs this learner waits for it.
+func (l *leader) takes(ev Takes) {
+	if f := l.heard(ev.Link); f != nil && !f.observer {
+		l.phaseEnd = max(l.phaseEnd, l.p.now+l.p.opt.init())
+	}
+}
+
+func (l *leader) received(ev Received) {
+	f := l.heard(ev.Link)
+	if f == nil {
+		return
+	}
+	for i := range ev.Packets {
+		if l.p.lead != l || l.byLink[ev.Link] != f {
+			return // an earlier packet ended the role or the link
+		}
+		l.packet(f, &ev.Packets[i])
+	}
+	if l.p.lead == l {
+		l.advance()
+	}
+}
+
+func (l *leader) packet(f *learnerLink, k *Packet) {
+	switch {
+	case f.stage == isNew:
+		l.info(f, k)
+	case f.stage == hasInfo:
+		l.ackEpoch(f, k)
+	case k.Type == packetLineage:
+		l.savedName(f, k)
+	case k.Type == proto.PacketAck:
+		l.ack(f, k.Zxid)
+	case k.Type == proto.PacketPing:
+		l.pong(f, k)
+	case k.Type == proto.PacketRequest || k.Type == proto.PacketRevalidate:
+		l.p.out.Requests = append(l.p.out.Requests, Forwarded{f.link, f.sid, k.Packet})
+	default:
+		l.drop(f, fmt.Sprintf("it sent a packet of type %d", k.Type))
+	}
+}
+
+// info reads a learner's first packet.
+func (l *leader) info(f *learnerLink, k *Packet) {
+	if why := l.introduce(f, k); why != "" {
+		l.drop(f, why)
+		return
+	}
+	f.stage = hasInfo
+	accepted := int64(k.Zxid) >> 32
+	switch {
+	case !l.frozen:
+		l.candidate = max(l.candidate, accepted+1)
+		l.checkInfos()
+	case (accepted > l.candidate || accepted == l.candidate && !l.ackFrozen) && l.p.committed.IsVoter(f.sid):
+		// The voter accepted an epoch that never began, so it cannot follow this leader. Nor
+		// can it count twice for the same epoch. Apache's leader goes on without that voter;
+		// one more election is the smaller harm.
+		l.p.promised = accepted
+		l.p.look("a voter has accepted a later epoch", "sid", f.sid)
+	case l.epochSaved:
+		l.sendEpoch(f)
+	}
+}
+
+// checkInfos fixes the new epoch once a quorum has reported its accepted epochs.
+func (l *leader) checkInfos() {
+	if l.frozen || !l.quorums(func(f *learnerLink) bool { return f.stage >= hasInfo }) {
+		return
+	}
+	l.frozen = true
+	l.candidate = l.aloneEpoch(l.candidate)
+	epoch := l.candidate
+	l.p.accepted = epoch
+	l.p.disk(DiskOp{AcceptedEpoch: &epoch}, 0, func() {
+		l.epochSaved = true
+		l.phaseEnd = l.p.now + l.p.opt.init()
+		for _, f := range l.learners {
+			if f.stage == hasInfo {
+				l.sendEpoch(f)
+			}
+		}
+		l.checkEpochs()
+	})
+}
+
+func (l *leader) sendEpoch(f *learnerLink) { l.offer(f, l.candidate) }
+
+// ackEpoch handles a learner's ACKEPOCH.
+func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
+	current, why := f.position(k)
+	if why != "" {
+		l.drop(f, why)
+		return
+	}
+	if !l.ackFrozen {
+		if current > l.p.current || current == l.p.current && f.last > l.p.last {
+			l.drop(f, fmt.Sprintf("it is ahead of this leader: epoch %d, zxid %s", current, f.last))
+			return
+		}
+		f.hasEpochNow = current != -1 && f.last != -1
+		l.checkEpochs()
+	}
+	if l.ackFrozen {
+		l.name()
+	}
+	if l.synchronise {
+		l.bring(f)
+	}
+}
+
+// checkEpochs begins synchronisation once a quorum has accepted the epoch.
+func (l *leader) checkEpochs() {
+	if !l.epochSaved || l.ackFrozen || !l.quorums(func(f *learnerLink) bool { return f.hasEpochNow }) {
+		return
+	}
+	l.ackFrozen = true
+	l.name()
+	epoch := l.candidate
+	l.p.current = epoch
+	l.p.disk(DiskOp{CurrentEpoch: &epoch}, 0, func() {
+		p := l.p
+		l.synchronise = true
+		l.phaseEnd = p.now + p.opt.init()
+		l.proposed = epochZxid(epoch)
+		p.epoch, p.stage = epoch, Synchronization
+		if p.opt.Reconfig && p.committed.Version == 0 && p.seen == nil {
+			l.located = int64(epochZxid(epoch)) // p.self may have another name, but is the same place
+			p.proposed(p.committed.With(p.self).WithVersion(l.located))
+		}
+		p.became()
+		for _, f := range append([]*learnerLink(nil), l.learners...) {
+			if f.stage == hasEpoch {
+				l.bring(f)
+			}
+		}
+		l.checkNewLeader()
+	})
+}
+
+// checkNewLeader starts serving once a quorum has this leader's history.
+func (l *leader) checkNewLeader() {
+	if !l.synchronise || l.serving || !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked }) {
+		return
+	}
+	p := l.p
+	l.settleName()
+	l.serving = true
+	p.stage = Broadcast
+	p.decide(p.last)
+	p.election.setPeerEpoch(p.epoch)
+	if p.opt.Reconfig && p.seen != nil {
+		l.adoptSeen()
+	}
+	p.became()
+	p.line(false, "leading", "epoch", p.epoch, "history", p.last)
+	l.nextPing, l.nextCheck, l.renewed = p.now+p.opt.period(), p.now+p.opt.Tick/2, p.now
+	l.renew(false)
+	for _, f := range l.learners {
+		if f.stage == hasAcked {
+			l.upToDate(f)
+		}
+	}
+}
+
+// adoptSeen makes the membership that was proposed the committed one: it was
+// part of the history, or is the first.
+func (l *leader) adoptSeen() {
+	l.mute = !l.keeps(l.p.seen)
+	l.p.adopt(l.p.seen)
+}
+
+// tick does what is due: phases, pings, learners that fell silent.
+func (l *leader) tick() {
+	p := l.p
+	if !l.serving && p.now >= l.phaseEnd {
+		p.look(fmt.Sprintf("no quorum of servers came within %s", p.opt.init()))
+		return
+	}
+	l.dropOverdue()
+	l.continueAlone()
+	if l.giveUp() || !l.synchronise {
+		return
+	}
+	if l.nextPing == 0 {
+		l.nextPing, l.nextCheck = p.now+p.opt.period(), p.now+p.opt.Tick/2
+	}
+	if p.now >= l.nextPing {
+		l.nextPing = p.now + p.opt.period()
+		l.renew(false)
+		l.ping()
+	}
+	if p.now < l.nextCheck {
+		return
+	}
+	l.nextCheck = p.now + p.opt.Tick/2
+	l.halfTicks++
+	l.rollEarly()
+	l.tryLeave()
+	if p.lead != l {
+		return
+	}
+	if !l.serving || l.halfTicks%2 != 0 {
+		return
+	}
+	lost := !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked && (p.now < f.deadline || p.health.Busy) })
+	switch {
+	case lost && l.heir != 0:
+		p.appoint(l.heir)
+	case lost:
+		p.look("a quorum of servers follows no more")
+	case l.mute && l.heir == 0 && !l.replacing():
+		// The membership came with the history, or has no other voter. No heir was named, and
+		// the members have it by now.
+		p.look("the membership gives this leader another part")
+	}
+}
+
+func (l *leader) wake() time.Duration {
+	at := time.Duration(1<<63 - 1)
+	if !l.serving {
+		at = l.phaseEnd
+	}
+	if l.synchronise {
+		at = min(at, l.nextPing, l.nextCheck)
+	}
+	return min(at, l.nextOverdue())
+}

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"fmt"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// learner is a peer's state while it follows or observes
+// (docs/protocol/quorum.md#joining).
+//
+// A leader sends its history before NEWLEADER. The learner logs and flushes that, saves
+// currentEpoch, and only then acknowledges NEWLEADER. New proposals wait until UPTODATE.
+// Nothing reaches the tree before UPTODATE, except after a SNAP: then the tree is the history,
+// and is saved as a snapshot.
+type learner struct {
+	p      *Peer
+	leader int64
+	server int64         // the leader or observer master to connect to
+	dialAt time.Duration // when to dial; 0: already dialled
+	began  time.Duration
+	link   LinkID
+	heard  time.Duration
+	via    string
+
+	observer bool
+	told     bool  // the leader has given its lineage
+	epoch    int64 // offered, and accepted
+	state    learnerState
+	snap     bool       // the tree is ahead of the log until NEWLEADER
+	tree     proto.Zxid // where the tree is, while snap
+	upTo     proto.Zxid // where a DIFF says that the history ends
+	previous proto.Zxid // of the proposals during synchronisation, for their order
+
+	// Received during synchronisation and not logged; the first few are decided.
+	buffered []Entry
+	decided  int
+
+	membership *quorum.Config // NEWLEADER's
+	unacked    []proto.Zxid   // queued for the log and not acknowledged yet
+	held       []Packet       // waiting for a restore
+	shown      bool
+
+	// For an observer behind a master: the leader that each voter reports.
+	reports   map[int64]report
+	confirmed bool
+	askAt     time.Duration
+
+	signalAt time.Duration // while saving: when to send the next sign of life
+
+	// The pings: see contact.go.
+	beats       bool       // they have a beat
+	beat        beat       // the last
+	ahead       proto.Zxid // the leader's last proposal, as of the last ping
+	unconfirmed []answer
+	answers     int64         // confirmed
+	confirmedAt time.Duration // when the last of those was sent
+	reportAt    time.Duration // the next answer from then on has the active sessions
+
+	wary, waryUntil time.Duration // the least silence to suspect after a false alarm, and until when
+}
+
+type learnerState uint8
+
+const (
+	dialing   learnerState = iota
+	sentInfo               // FOLLOWERINFO
+	sentEpoch              // ACKEPOCH is sent, or waits for the epoch to be saved
+	history                // DIFF, TRUNC or SNAP has come
+	saving                 // NEWLEADER has come, and is acknowledged when all is saved
+	ackedHistory
+	serving
+)
+
+func newLearner(p *Peer, leader int64) *learner {
+	return &learner{p: p, leader: leader, server: leader, began: p.now, observer: p.role == proto.Observing, heard: p.now}
+}
+
+// start dials, once this peer is known to follow.
+func (f *learner) start() {
+	p := f.p
+	wait := time.Duration(0)
+	if f.observer {
+		again := true
+		if p.opt.MasterPort != 0 {
+			f.server, again = p.masters.next(p)
+		}
+		if again {
+			wait = p.jitter(p.opt.DialDelay)
+		}
+	}
+	if wait == 0 {
+		f.dial()
+		return
+	}
+	f.dialAt = p.now + wait
+	f.heard = f.dialAt
+}
+
+// behind handles a leader whose epoch is older than this server's last transaction. A quorum
+// began that later epoch, so the votes may be stale, and the server asks again. If the answer
+// stays the same, the others have lost their data or this server has another ensemble's. It
+// stops then, since the leader would erase its data. Where both have a lineage, it does not get here.
+func (f *learner) behind(epoch int64) {
+	p := f.p
+	if p.backward++; p.backward > 2 {
+		p.out.Stop = fmt.Errorf("server %d leads in epoch %d, without the znodes that this one has from epoch %d, "+keepOrGiveUp,
+			f.leader, epoch, p.last.Epoch())
+		return
+	}
+	p.look("the leader's epoch is before that of the last transaction here", "leader", f.leader, "epoch", epoch, "zxid", p.last)
+	p.lookAt = p.now + futilePause
+}
+
+func (f *learner) dial() {
+	p := f.p
+	f.dialAt = 0
+	m, ok := p.committed.Member(f.server)
+	if !ok && p.seen != nil {
+		m, ok = p.seen.Member(f.server)
+	}
+	if !ok {
+		p.look(fmt.Sprintf("the elected leader %d is not in the membership", f.leader))
+		return
+	}
+	d := &Dial{Leader: f.server, Member: m, Timeout: time.Duration(p.opt.ConnectLimit) * p.opt.Tick}
+	if f.observer {
+		d.Port = p.opt.MasterPort
+	}
+	p.out.Dial = d
+}
+
+func (f *learner) leave() {
+	if f.link != 0 {
+		f.p.close(f.link, "this server follows no more")
+	}
+}
+
+func (f *learner) linkUp(id LinkID) {
+	p := f.p
+	f.link, f.state, f.heard = id, sentInfo, p.now
+	k := packet(proto.PacketFollowerInfo, epochZxid(p.accepted))
+	if f.observer {
+		k.Type = proto.PacketObserverInfo
+	}
+	k.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol, ConfigVersion: p.committed.Version})
+	p.send(id, p.withCard(k))
+}
+
+// A connection that ends before the leader's first packet counts as refused: a proxy accepts
+// even if the leader does not listen yet. The learner dials again, since after a new election
+// it would be too early once more.
+const (
+	redialFor   = 500 * time.Millisecond
+	redialPause = 20 * time.Millisecond
+)
+
+func (f *learner) linkDown(ev LinkDown) {
+	if f.link == 0 && f.state != dialing {
+		return
+	}
+	up := f.link != 0
+	f.link = 0
+	if up && f.state == sentInfo && f.server == f.leader && f.p.now < f.began+redialFor {
+		f.state, f.dialAt = dialing, f.p.now+redialPause
+		f.heard = f.dialAt
+		return
+	}
+	if up && f.server == f.leader { // the election need not wait for it
+		f.p.election.reachable(f.leader, false)
+	}
+	if !up && !f.observer && f.p.futile > 0 && f.p.witnesses[f.server] != nil { // for the second time
+		f.p.election.shunned[f.server] = f.p.now + f.p.opt.ban()
+	}
+	f.p.look("the connection to the leader has ended", "leader", f.leader, "via", f.server, "err", ev.Err)
+}
+
+func (f *learner) limit() time.Duration {
+	switch {
+	case f.state == dialing:
+		// The driver gives up dialling by itself.
+		return f.p.opt.init() + time.Duration(f.p.opt.ConnectLimit)*f.p.opt.Tick
+	case f.state < saving:
+		return f.p.opt.init()
+	case f.state == saving:
+		return 2 * f.p.opt.init() // a snapshot may be in progress
+	}
+	return f.p.opt.sync()
+}
+
+func (f *learner) tick() {
+	if f.dialAt != 0 && f.p.now >= f.dialAt {
+		f.dial()
+		if f.p.learn != f {
+			return
+		}
+	}
+	if f.giveUp() {
+		return
+	}
+	if f.p.now >= f.heard+f.limit() && f.p.restoring == nil && !f.p.health.Busy {
+		f.p.look(fmt.Sprintf("nothing was heard of the leader for %s", f.limit()), "leader", f.leader)
+		return
+	}
+	f.ask()
+	if f.state == saving && f.p.now >= f.signalAt {
+		f.signalAt = f.p.now + f.p.opt.init()/4
+		f.p.election.send(f.server, f.p.election.current)
+	}
+}
+
+func (f *learner) wake() time.Duration {
+	if f.p.restoring != nil || f.p.health.Busy {
+		return never
+	}
+	if f.dialAt != 0 {
+		return f.dialAt
+	}
+	if f.state == saving {
+		return min(f.signalAt, f.heard+f.limit())
+	}
+	if f.state == serving && f.doubts() {
+		return min(f.askAt, f.heard+f.limit())
+	}
+	return f.heard + f.limit()
+}
+
+func (f *learner) received(ev Received) {
+	f.reassured()
+	f.process(ev.Packets)
+}
+
+func (f *learner) process(packets []Packet) {
+	p := f.p
+	if len(f.held) > 0 {
+		f.held = append(f.held, packets...)
+		packets, f.held = f.held, nil
+	}
+	for i := range packets {
+		if p.restoring != nil {
+			f.held = append(f.held, packets[i:]...)
+			return
+		}
+		if err := f.packet(&packets[i]); err != nil {
+			p.look(err.Error(), "leader", f.leader)
+		}
+		if p.learn != f || p.out.Stop != nil {
+			return
+		}
+	}
+	f.flush()
+	if p.master != nil {
+		p.master.settle()
+	}
+	f.show()
+}
+
+func (f *learner) packet(k *Packet) error {
+	switch {
+	case k.Type == proto.PacketPing:
+		f.ping(k)
+		if f.p.master != nil {
+			f.p.master.ping()
+		}
+		return nil
+	case k.Type == packetLineage:
+		return f.named(k)
+	case f.state == sentInfo:
+		return f.leaderInfo(k)
+	case f.state == sentEpoch:
+		return f.first(k)
+	case f.state == history || f.state == saving || f.state == ackedHistory:
+		return f.synchronise(k)
+	case f.state == serving:
+		return f.broadcast(k)
+	}
+	return fmt.Errorf("the leader sent a packet of type %d before it was asked", k.Type)
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"math/rand"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/lineage"
+	"paddock/proto"
+)
+
+// Options are the settings of one peer. All times are positive.
+type Options struct {
+	Tick         time.Duration
+	InitLimit    int           // ticks for discovery and synchronisation
+	SyncLimit    int           // ticks of silence after which a server counts as gone
+	ConnectLimit int           // ticks for dialling the leader; 0 is InitLimit
+	MinNotify    time.Duration // first wait before votes are sent again: 200 ms
+	MaxNotify    time.Duration // longest: 60 s
+	Finalize     time.Duration // silence that ends an election: 200 ms
+
+	// Heartbeat is the time between a leader's pings, and Suspect the silence after which a server
+	// asks the voters. With a Heartbeat of 0 the peer has only the timing of Apache's server.
+	Heartbeat, Suspect time.Duration
+	// Quick lets a quorum replace a leader that it suspects, if all voters have it.
+	Quick bool
+
+	Window      int   // committed transactions kept for learners that missed a few
+	WindowBytes int64 // bytes of them, at most; 0 is 64 MiB
+	ForceSnap   bool  // learners always get the whole tree
+	DiskSync    bool  // learners that missed more get it from the log
+
+	// SnapSyncs and DiffSyncs limit the concurrent synchronisations by SNAP and by DIFF. An
+	// observer over the limit is disconnected and tries again. 0: no limit.
+	SnapSyncs, DiffSyncs int
+	// EpochWait is the time after which a leader without a quorum gives up as soon as a voter
+	// looks for a leader again. 0: it waits for InitLimit.
+	EpochWait time.Duration
+
+	Guard bool // a tree that differs from the leader's has consequences: see Verdict
+
+	Reconfig   bool   // the membership may change
+	CounterMax uint32 // the last counter of an epoch; 0 is 0xfffffffe
+
+	Rand *rand.Rand // seeded by the owner
+
+	// MasterPort is where followers serve observers, and where an observer finds
+	// them; 0: observers learn from the leader.
+	MasterPort int
+	// NoLog stops an observer from logging. After a restart it begins with what it last
+	// logged.
+	NoLog bool
+	// An observer waits a random time below LookDelay before it looks for a leader again. It
+	// waits below DialDelay before it dials the leader, or starts over with its masters.
+	LookDelay, DialDelay time.Duration
+
+	// Unsafe removes guards, to show that the simulator notices. A server never sets it.
+	Unsafe Unsafe
+}
+
+// Unsafe lists guards to remove, with the Apache issue that each one prevents.
+type Unsafe struct {
+	AckBeforeFlush        bool // a proposal is acknowledged when it is received
+	EpochBeforeLog        bool // ZOOKEEPER-4643: currentEpoch is durable before the history it stands for
+	AckNewLeaderBeforeLog bool // ZOOKEEPER-3911: NEWLEADER is acknowledged before the history is logged
+	AckBeforeSync         bool // ZOOKEEPER-4646: and before what was logged is flushed; with EpochBeforeLog -4785
+	DropEarlyCommit       bool // ZOOKEEPER-4394: a COMMIT between NEWLEADER and UPTODATE is lost
+	HolesInWindow         bool // ZOOKEEPER-4925: what came by DIFF is missing from the window
+	StaleVote             bool // ZOOKEEPER-4712: an election begins before the log has settled
+	KeepTruncated         bool // ZOOKEEPER-2845: the tree keeps transactions that were truncated from the log
+	KeepHalfTree          bool // a partly received tree is not replaced by the one on disk
+}
+
+// State is what a peer begins with: what recovery found on disk.
+type State struct {
+	Sid           int64
+	AcceptedEpoch int64
+	CurrentEpoch  int64
+	LastZxid      proto.Zxid       // last logged; the tree is there. -1: the data may have been wiped, it does not vote
+	Shows         proto.Zxid       // the tree includes parts of the transactions up to here
+	Tail          []Entry          // the last logged transactions, oldest first, up to LastZxid
+	Lineage       *lineage.Lineage // nil: the peer knows no lineages, like Apache's server
+	Verdict       Verdict          // the last Out.Verdict
+	Committed     *quorum.Config
+	Seen          *quorum.Config // proposed and not known to be committed; nil if there is none
+}
+
+func (o *Options) defaults() {
+	if o.MinNotify == 0 {
+		o.MinNotify = 200 * time.Millisecond
+	}
+	if o.MaxNotify == 0 {
+		o.MaxNotify = time.Minute
+	}
+	if o.Finalize == 0 {
+		o.Finalize = 200 * time.Millisecond
+	}
+	if o.ConnectLimit == 0 {
+		o.ConnectLimit = o.InitLimit
+	}
+	if o.WindowBytes == 0 {
+		o.WindowBytes = 64 << 20
+	}
+	if o.CounterMax == 0 {
+		o.CounterMax = 0xfffffffe
+	}
+	o.Window = max(o.Window, 1)
+}
+
+func (o *Options) init() time.Duration { return time.Duration(o.InitLimit) * o.Tick }
+func (o *Options) sync() time.Duration { return time.Duration(o.SyncLimit) * o.Tick }

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// Two voters can only decide together. An oracle is something outside the ensemble that knows
+// which of them is alive. It may let one go on alone: in an election, if the other has not
+// answered, and as leader, until the other has its history again.
+//
+// The other voter follows as soon as it hears of a leader. Quorums no longer overlap by
+// themselves. The oracle must never say yes to both servers, nor to one that lacks what the
+// other decided alone.
+
+// oracle is Oracle's last answer.
+type oracle struct {
+	until time.Duration // it says yes until then; 0: no
+}
+
+// answer records an answer. Like a server's heartbeat, it is valid for syncLimit.
+func (o *oracle) answer(now, limit time.Duration, yes bool) {
+	o.until = 0
+	if yes {
+		o.until = now + limit
+	}
+}
+
+func (o *oracle) agrees(now time.Duration) bool { return now < o.until }
+
+// alone reports whether this server may be elected without the other voter.
+func (e *election) alone(now time.Duration) bool {
+	if !e.oracle.agrees(now) || e.proposal.leader != e.sid || !e.backs(e.sid) {
+		return false
+	}
+	for _, c := range []*quorum.Config{e.committed, e.seen} {
+		if c == nil || c.Quorum(e.backs) {
+			continue
+		}
+		if _, two := c.Partner(e.sid); !two {
+			return false
+		}
+	}
+	return true
+}
+
+// leadsPair reports whether b comes from one of two voters and says that it leads. That is
+// enough: it may lead alone, or this server completes the quorum.
+func (e *election) leadsPair(from int64, b ballot) bool {
+	return b.state == proto.Leading && b.leader == from && e.committed.IsPair()
+}
+
+// without reports whether this leader may do without the other voter of a membership.
+// Before it serves it waits for one that is about to come.
+func (l *leader) without(c *quorum.Config) bool {
+	if !l.p.election.oracle.agrees(l.p.now) {
+		return false
+	}
+	other, two := c.Partner(l.p.sid)
+	if !two || !l.serving && !l.p.election.solo && !l.p.election.lost[other] {
+		return false
+	}
+	for _, f := range l.learners {
+		if f.sid == other && (f.stage >= hasAcked || !l.serving) {
+			return false
+		}
+	}
+	return true
+}
+
+// continueAlone does the work that waited for the other voter, if the oracle allows it.
+func (l *leader) continueAlone() {
+	if !l.without(l.p.committed) {
+		l.alone = false
+		return
+	}
+	l.checkInfos()
+	l.checkEpochs()
+	l.checkNewLeader()
+	l.advance()
+	if l.serving && !l.alone {
+		l.alone = true
+		l.p.line(true, "leading alone: the other voter does not follow, and the oracle allows it")
+	}
+}
+
+// aloneEpoch returns the first epoch >= least that this leader may begin without the other
+// voter, which may have begun one of its own. One server uses odd epochs and the other even
+// ones, so no zxid is used twice.
+func (l *leader) aloneEpoch(least int64) int64 {
+	other, two := l.p.committed.Partner(l.p.sid)
+	if !two || !l.without(l.p.committed) {
+		return least
+	}
+	odd := int64(0)
+	if l.p.sid < other {
+		odd = 1
+	}
+	if least%2 != odd {
+		least++
+	}
+	return least
+}

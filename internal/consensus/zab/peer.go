@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/lineage"
+	"paddock/proto"
+)
+
+// Peer is one server's part in an ensemble. Use New, then Step.
+//
+// Its history is what it has logged: committed transactions, the newest of them in window,
+// followed by pending ones. Pending transactions outlive an election, and the next leader
+// commits or truncates them. A transaction goes to the tree as soon as a quorum has logged it,
+// even if this server's own disk is behind.
+type Peer struct {
+	opt Options
+	sid int64
+	now time.Duration
+	out Out
+
+	committed, seen *quorum.Config // seen is nil unless newer than committed
+
+	accepted, current int64
+	promised          int64 // the latest epoch that another voter is known to have accepted
+	refusedTruncation refusedTruncation
+	failedSync        map[int64]failedSync // by sid
+	warned            map[string]bool      // see warnOnce
+	self              quorum.Member        // this server, as others know it: see learnName
+	kin               kin
+
+	last    proto.Zxid // last logged or queued for the log
+	logged  proto.Zxid // the same without volatile transactions
+	durable proto.Zxid // of those, what survives a crash
+	decided proto.Zxid // committed by a quorum, and handed to the tree
+	pending []Entry    // decided < zxid <= last
+	shows   proto.Zxid // the tree includes parts of the transactions up to here: see learner.show
+	window  window
+
+	// The tree holds what the log does not: a SNAP was loaded that is not yet on
+	// disk.
+	treeDirty bool
+
+	ops, saved uint64 // disk operations given out, and done
+	marks      []mark // what waits for them, in order
+	restoring  *restoring
+	renewal    renewal
+	trial      trial
+	plain      map[int64]bool // the voters whose last election message had no Extra
+
+	role     proto.PeerState
+	stage    Stage
+	settling bool // looking, but not voting until the disk operations are done
+	election *election
+	lead     *leader
+	learn    *learner
+	master   *master // beside learn, of a follower that serves observers
+	masters  masters
+	lookAt   time.Duration // no election begins before
+	futile   int           // consecutive attempts to follow that never reached serving
+	backward int           // how often in a row the elected leader was behind this server: see learner.behind
+	volatile bool          // tree and history are past what the disk has: NoLog
+	heir     int64         // the sid that a leader votes for when it hands over; 0: none
+	next     *vote         // the leader that a reconfig has named: there is no election
+	epoch    int64         // agreed with the current leader
+	tookRole time.Duration
+
+	contact, told Contact // now, and in the last Out
+	doubts
+	stall
+}
+
+// refusedTruncation names the server and epoch that asked for a truncation which this server
+// could not do. It asks for a SNAP next time. The zero value means none.
+type refusedTruncation struct{ server, epoch int64 }
+
+// mark is work that waits for a disk operation.
+type mark struct {
+	op   uint64
+	zxid proto.Zxid // of an append: its last; of a snapshot: what it holds
+	snap bool
+	then func()
+}
+
+// New returns a peer that has not begun: the first Step, of any event, does.
+func New(opt Options, st State) *Peer {
+	opt.defaults()
+	p := &Peer{opt: opt, sid: st.Sid, accepted: st.AcceptedEpoch, current: st.CurrentEpoch,
+		last: st.LastZxid, logged: st.LastZxid, durable: st.LastZxid, decided: st.LastZxid, shows: st.Shows,
+		failedSync: map[int64]failedSync{}, warned: map[string]bool{}, plain: map[int64]bool{}, committed: st.Committed, window: window{max: opt.Window, maxBytes: opt.WindowBytes}, settling: true}
+	if st.Seen != nil && st.Seen.Version > st.Committed.Version {
+		p.seen = st.Seen
+	}
+	for _, e := range st.Tail {
+		p.window.add(e)
+	}
+	if p.window.last() != p.last {
+		p.window.clear()
+	}
+	p.window.trim(p.durable)
+	if p.witnesses = map[int64]*witness{}; opt.Heartbeat > 0 {
+		p.stamps = opt.Rand.Int63n(1 << 62)
+	}
+	p.trial = trial{verdict: st.Verdict, others: map[int64]Verdict{}}
+	p.self, _ = p.committed.Member(p.sid)
+	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify, finalize: opt.Finalize})
+	p.election.membership(p.committed, p.seen)
+	p.kin, p.election.rejects = kin{own: st.Lineage, cards: map[int64]lineage.Card{}}, p.rejects
+	return p
+}
+
+// Step handles one event and returns the driver's work. now never goes back. Anything that
+// must follow a disk write is returned only by the Step that reports that write.
+func (p *Peer) Step(now time.Duration, ev Event) *Out {
+	p.now = max(p.now, now)
+	p.begin()
+	p.wakes()
+	switch ev := ev.(type) {
+	case Tick:
+	case Health:
+		p.feels(ev)
+	case Notified:
+		p.notified(ev)
+	case Reachable:
+		if !ev.Up {
+			p.lostCard(ev.Sid)
+		}
+		p.election.reachable(ev.Sid, ev.Up)
+	case LinkUp:
+		p.linkUp(ev)
+	case LinkDown:
+		p.linkDown(ev)
+	case Received:
+		p.received(ev)
+	case Takes:
+		if p.lead != nil {
+			p.lead.takes(ev)
+		} else if p.master != nil {
+			p.master.heard(ev.Link)
+		}
+	case Saved:
+		p.save(ev.Ops)
+	case Restored:
+		p.wasRestored(ev)
+	case Probed:
+		if p.lead != nil {
+			p.lead.probed(ev)
+		} else if p.master != nil {
+			p.master.probed(ev)
+		}
+	case Located:
+		if p.lead != nil {
+			p.lead.found(ev)
+		}
+	case Propose:
+		if p.lead != nil {
+			p.lead.propose(ev.Entries)
+		}
+	case Barrier:
+		p.barrier(ev)
+	case Oracle:
+		p.election.oracle.answer(p.now, p.opt.sync(), ev.Yes)
+	case Replace:
+		if p.lead != nil {
+			p.lead.replace(ev)
+		}
+	case Compared:
+		p.compared(ev)
+	case Loading:
+		p.renewal.stallAt = p.now + p.opt.sync()
+	case HandOver:
+		if p.lead != nil {
+			p.lead.handOver(ev)
+		}
+	default:
+		panic(fmt.Sprintf("zab: unknown event %T", ev))
+	}
+	p.time()
+	return &p.out
+}
+
+// begin clears the previous output. It reuses only the outermost slices; the driver may keep
+// the inner ones.
+func (p *Peer) begin() {
+	o := &p.out
+	clear(o.Commit)
+	clear(o.Disk)
+	clear(o.Send)
+	*o = Out{Close: o.Close[:0], Commit: o.Commit[:0], Disk: o.Disk[:0], Votes: o.Votes[:0], Send: o.Send[:0],
+		Probe: o.Probe[:0], Requests: o.Requests[:0], Replies: o.Replies[:0], Passed: o.Passed[:0], Failed: o.Failed[:0], Log: o.Log[:0]}
+}
+
+// time does the work that is due and sets Out.Wake.
+func (p *Peer) time() {
+	if p.out.Stop != nil {
+		return
+	}
+	p.retreat()
+	if p.settling {
+		p.settle()
+	}
+	p.election.tick(p.now)
+	p.elected()
+	if p.lead != nil {
+		p.lead.tick()
+	}
+	if p.learn != nil {
+		p.learn.tick()
+	}
+	if p.master != nil {
+		p.master.dropOverdue()
+	}
+	own := min(p.tickTrial(), p.tickRenewal())
+	if p.settling { // a role was left just now
+		p.settle()
+	}
+	wake := p.doubt()
+	p.out.Votes = append(p.out.Votes, p.election.take()...)
+	for i := range p.out.Votes {
+		p.out.Votes[i].Extra = p.extra(p.out.Votes[i].To)
+		p.addCards(&p.out.Votes[i])
+	}
+	p.stand()
+	wake = min(wake, p.election.wake(), own)
+	if p.lead != nil {
+		wake = min(wake, p.lead.wake())
+	}
+	if p.learn != nil {
+		wake = min(wake, p.learn.wake())
+	}
+	if p.master != nil {
+		wake = min(wake, p.master.nextOverdue())
+	}
+	if p.settling && p.lookAt > p.now {
+		wake = min(wake, p.lookAt)
+	}
+	p.out.Wake, p.due = wake, wake
+	if p.contact.Away = p.away(); p.contact != p.told {
+		p.told, p.out.Contact = p.contact, &p.told
+	}
+}
+
+func (p *Peer) linkUp(ev LinkUp) {
+	switch {
+	case ev.Master && p.master != nil:
+		p.master.linkUp(ev.Link)
+	case !ev.Dialed && !ev.Master && p.lead != nil:
+		p.lead.linkUp(ev.Link)
+	case ev.Dialed && p.learn != nil && p.learn.link == 0:
+		p.learn.linkUp(ev.Link)
+	default:
+		p.close(ev.Link, "this server has no use for the connection now")
+	}
+}
+
+func (p *Peer) linkDown(ev LinkDown) {
+	switch {
+	case p.lead != nil && ev.Link != 0:
+		p.lead.linkDown(ev)
+	case p.learn != nil && p.learn.link == ev.Link:
+		p.learn.linkDown(ev)
+	case p.master != nil:
+		p.master.left(ev)
+	}
+}
+
+func (p *Peer) received(ev Received) {
+	switch {
+	case p.lead != nil:
+		p.lead.received(ev)
+	case p.learn != nil && p.learn.link == ev.Link:
+		p.learn.received(ev)
+	case p.master != nil:
+		p.master.received(ev)
+	}
+}
+
+func (p *Peer) barrier(ev Barrier) {
+	if p.lead != nil && p.lead.serving {
+		p.lead.barrier(ev)
+	} else if ev.Link == 0 {
+		p.out.Failed = append(p.out.Failed, ev.Token)
+	}
+}
+
+func (p *Peer) send(link LinkID, packets ...Packet) {
+	if k := len(p.out.Send); k > 0 && p.out.Send[k-1].Link == link {
+		s := &p.out.Send[k-1]
+		s.Packets = append(slices.Clip(s.Packets), packets...)
+		return
+	}
+	p.out.Send = append(p.out.Send, Sending{Link: link, Packets: packets})
+}
+
+func (p *Peer) close(link LinkID, why string) { p.out.Close = append(p.out.Close, Closing{link, why}) }
+
+func (p *Peer) line(warn bool, text string, args ...any) {
+	p.out.Log = append(p.out.Log, Line{warn, text, args})
+}
+
+// packet returns a packet without data.
+func packet(t proto.PacketType, z proto.Zxid) Packet {
+	return Packet{Packet: proto.Packet{Type: t, Zxid: z}}
+}
+
+// epochZxid is the zxid that stands for an epoch as a whole.
+func epochZxid(epoch int64) proto.Zxid { return proto.Zxid(epoch << 32) }

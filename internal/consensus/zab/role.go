@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"math"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// This server may be unable to follow an established leader, and each election returns that
+// leader at once. After a few attempts it pauses between them.
+const (
+	futileAtOnce = 10
+	futilePause  = time.Second
+)
+
+// look leaves the current role. The election begins when the log is durable, since the vote
+// vouches for it.
+func (p *Peer) look(why string, args ...any) {
+	if p.role == proto.Looking {
+		return
+	}
+	if p.stage == Broadcast {
+		p.cutOff = p.now-p.contact.Heard > p.opt.sync()*3/4
+	}
+	p.contact.Leads, p.contact.Quick = 0, false
+	p.line(why != "handing over" && why != whyRestored, "looking for a leader", append([]any{"because", why}, args...)...)
+	if p.lead != nil {
+		p.lead.leave()
+	}
+	if p.learn != nil {
+		p.learn.leave()
+	}
+	if p.master != nil {
+		p.master.leave()
+	}
+	if p.futile++; p.learn == nil || p.learn.state == serving {
+		p.futile = 0
+	}
+	switch {
+	case p.role == proto.Observing && p.next == nil:
+		p.lookAt = p.now + p.jitter(p.opt.LookDelay)
+	case p.futile > futileAtOnce:
+		p.lookAt = p.learn.began + futilePause
+	}
+	p.lead, p.learn, p.master = nil, nil, nil
+	if p.restoring != nil {
+		p.restoring.then = nil
+	}
+	p.dropMarks()
+	clear(p.kin.cards)
+	p.role, p.stage, p.settling = proto.Looking, Election, true
+	p.election.settle(proto.Looking, vote{}) // stop reporting the previous leader
+	p.became()
+}
+
+// dropMarks cancels the role's work that waits for the disk, and keeps the history's.
+func (p *Peer) dropMarks() {
+	for i := range p.marks {
+		p.marks[i].then = nil
+	}
+}
+
+// settle begins the election once all disk operations are done.
+func (p *Peer) settle() {
+	if p.restoring != nil || p.saved != p.ops && !p.opt.Unsafe.StaleVote {
+		return
+	}
+	if p.opt.Unsafe.StaleVote {
+		p.truncate(p.durable) // though more is queued for the log
+	}
+	if p.treeDirty {
+		// What was loaded from the old leader is nowhere on disk.
+		p.restore(Restore{Zxid: p.last, Reload: true}, nil)
+		return
+	}
+	if p.volatile && !p.saveVolatile() {
+		return
+	}
+	if p.next == nil && p.now < p.lookAt {
+		return
+	}
+	p.settling = false
+	if next := p.next; next != nil {
+		p.next = nil
+		p.take(*next)
+		return
+	}
+	p.election.begin(p.now, p.ownVote())
+	p.elected()
+}
+
+// appoint leaves the current role for one under the leader that a reconfig has
+// named, without an election (docs/protocol/membership.md#reconfig).
+func (p *Peer) appoint(leader int64) {
+	p.next = &vote{leader: leader, zxid: p.last, round: p.election.round, peerEpoch: p.current}
+	p.look("the membership has given this server or its leader another part", "leader", leader)
+}
+
+// ownVote is what this server proposes at the start of an election
+// (docs/protocol/election.md#first-vote).
+func (p *Peer) ownVote() vote {
+	v := vote{leader: p.sid, zxid: p.last, peerEpoch: p.current}
+	switch {
+	case p.observer():
+		v.leader, v.zxid, v.peerEpoch = math.MinInt64, math.MinInt64, math.MinInt64
+	case !p.committed.IsVoter(p.sid), p.abstains():
+		v.leader = math.MinInt64
+	}
+	if p.heir != 0 {
+		v.leader = p.heir
+	}
+	return v
+}
+
+// observer reports whether this server's own line makes it an observer. A server in no
+// membership is a non-voting follower, since only a follower counts when a reconfig makes it a
+// voter.
+func (p *Peer) observer() bool {
+	for _, c := range []*quorum.Config{p.committed, p.seen} {
+		if c == nil {
+			continue
+		}
+		if m, ok := c.Member(p.sid); ok {
+			return m.Observer
+		}
+	}
+	return false
+}
+
+func (p *Peer) notified(ev Notified) {
+	if p.hearCards(ev); p.foreign(ev.From) {
+		ev.Config = nil // of another ensemble
+	}
+	if p.opt.Reconfig && ev.Config != nil && p.role == proto.Looking && ev.Config.Version > p.committed.Version {
+		p.adopt(ev.Config)
+	}
+	p.compare(ev)
+	p.learnName(ev.Config)
+	p.heardVerdict(ev)
+	p.called(ev)
+	if !p.testify(ev) {
+		return
+	}
+	switch {
+	case p.lead != nil:
+		p.lead.takes(Takes{p.lead.saves(ev)})
+		p.lead.rival(ev)
+	case p.learn != nil:
+		if p.master != nil {
+			p.master.heard(p.master.saves(ev))
+		}
+		p.learn.rival(ev)
+	}
+	p.election.notified(p.now, ev.From, ev.Note)
+	p.elected()
+}
+
+// elected takes the role that the election ended with.
+func (p *Peer) elected() {
+	if p.role != proto.Looking || p.settling {
+		return
+	}
+	v, ok := p.election.decided()
+	if !ok {
+		return
+	}
+	p.take(v)
+}
+
+// take leads or follows as v says.
+func (p *Peer) take(v vote) {
+	switch {
+	case v.leader == p.sid:
+		p.role = proto.Leading
+	case p.observer():
+		p.role = proto.Observing
+	default:
+		p.role = proto.Following
+	}
+	p.heir, p.tookRole = 0, p.now
+	p.stage = Discovery
+	p.election.settle(p.role, v)
+	if p.role == proto.Leading {
+		p.lead = newLeader(p)
+		p.became()
+		p.lead.start()
+		return
+	}
+	p.learn = newLearner(p, v.leader)
+	p.became()
+	if epoch := max(v.peerEpoch, p.election.epoch); p.last > 0 && p.last.Counter() != 0 && epoch < int64(p.last.Epoch()) {
+		p.learn.behind(epoch)
+		return
+	}
+	p.backward = 0
+	p.learn.start()
+}
+
+// became reports the status to the driver.
+func (p *Peer) became() {
+	s := &Status{Role: p.role, Stage: p.stage, Epoch: p.epoch, Zxid: p.decided, Voting: p.committed.IsVoter(p.sid)}
+	switch {
+	case p.lead != nil:
+		s.Leader, s.Grace = p.sid, p.grace
+	case p.learn != nil:
+		s.Leader, s.Link, s.Master, s.SyncVia = p.learn.leader, p.learn.link, p.learn.server, p.learn.via
+		s.Relayed = p.learn.observer && p.opt.MasterPort != 0
+	}
+	if p.stage == Broadcast {
+		p.misses = 0
+		clear(p.election.shunned) // or it would ask them in every election
+	}
+	p.out.Became = s
+}

@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"paddock/internal/observe/meter"
+	"paddock/internal/sys/vfs"
+	"paddock/proto"
+)
+
+const (
+	versionDir     = "version-2"
+	logPrefix      = "log"
+	snapPrefix     = "snapshot"
+	tmpSnapPrefix  = "tmp-snapshot." // not "snapshot.": Apache takes a complete snapshot.X.tmp for a snapshot
+	initializeFile = "initialize"
+	writeProbe     = ".writable"
+)
+
+// DefaultMaxBuffer is the default limit on entries, paths and data. It is twice
+// jute.maxbuffer, as in Apache's server.
+const DefaultMaxBuffer = 2 * proto.DefaultMaxBuffer
+
+// A Store is one server's data directory. It is safe for concurrent use, but its Log is not.
+type Store struct {
+	opt     Options
+	fs      vfs.FS
+	watcher *vfs.Watcher // of a server's fs
+	log     *slog.Logger
+	snapDir string
+	logDir  string
+	txns    *Log
+	tail    []TailEntry       // see Tail
+	skipped []SkippedSnapshot // by the last Recover; for Purge
+
+	purging  sync.Mutex   // one Purge at a time
+	removals atomic.Int64 // files removed by Purge
+	marks    atomic.Bool  // see AdoptLineage
+
+	name atomic.Pointer[string] // see setName
+
+	kept  atomic.Pointer[[]Kept] // see Kept
+	moved atomic.Int64           // see Moved
+}
+
+// Open checks the directories and creates them where that is allowed. It reads
+// no log and no snapshot.
+func Open(o Options) (*Store, error) {
+	if o.Meters == nil {
+		o.Meters = new(meter.Set)
+	}
+	if o.FS == nil {
+		o.FS = vfs.OS
+	}
+	if o.Logger == nil {
+		o.Logger = slog.New(slog.DiscardHandler)
+	}
+	if o.LogDir == "" {
+		o.LogDir = o.DataDir
+	}
+	if o.MaxBuffer <= 0 {
+		o.MaxBuffer = DefaultMaxBuffer
+	}
+	switch o.Compression {
+	case "", "gz", "snappy":
+	default:
+		return nil, fmt.Errorf("storage: unknown snapshot compression %q (want gz, snappy or nothing)", o.Compression)
+	}
+	watcher := vfs.NewWatcher(max(o.FsyncWarning, time.Second), func(c vfs.Call) {
+		o.Logger.Warn("the disk hangs: a call has not returned yet", "call", c.What, "file", c.Name, "for", time.Since(c.Since).Round(time.Millisecond))
+	})
+	s := &Store{
+		opt:     o,
+		fs:      watcher.Wrap(o.FS),
+		watcher: watcher,
+		log:     o.Logger,
+		snapDir: filepath.Join(o.DataDir, versionDir),
+		logDir:  filepath.Join(o.LogDir, versionDir),
+	}
+	if err := s.checkLogDir(); err != nil {
+		return nil, err
+	}
+	for _, dir := range []string{s.logDir, s.snapDir} {
+		if err := s.prepareDir(dir); err != nil {
+			return nil, err
+		}
+	}
+	s.warnMisplaced()
+	if err := s.checkMixed(); err != nil {
+		return nil, err
+	}
+	s.txns = newLog(s)
+	return s, nil
+}
+
+// Watcher returns what knows of hanging calls to the store's files. It can watch other files too.
+func (s *Store) Watcher() *vfs.Watcher { return s.watcher }
+
+// SnapshotDir returns the version-2 directory that holds snapshots and epoch files.
+func (s *Store) SnapshotDir() string { return s.snapDir }
+
+// LogDir returns the version-2 directory that holds logs.
+func (s *Store) LogDir() string { return s.logDir }
+
+// checkLogDir returns an error if snapshots exist but the log directory does not. Its disk
+// is probably not mounted, and holds everything written since the last snapshot.
+func (s *Store) checkLogDir() error {
+	_, missing := s.fs.Stat(s.logDir)
+	snapshots, _, _ := s.list(s.snapDir, snapPrefix)
+	logs, _, _ := s.list(s.snapDir, logPrefix) // checkMixed reports these
+	if !errors.Is(missing, fs.ErrNotExist) || len(snapshots) == 0 || len(logs) > 0 {
+		return nil
+	}
+	return fmt.Errorf("storage: %w, though there are snapshots in %s: is the disk of dataLogDir mounted? "+
+		"(nothing was changed; to start without the writes since the last snapshot, create that directory)", missing, s.snapDir)
+}
+
+// warnMisplaced warns about a log or snapshot next to version-2 instead of in it. Such
+// files are not read, so a server whose dataDir names version-2 itself starts empty.
+func (s *Store) warnMisplaced() {
+	for _, f := range []struct{ dir, prefix string }{{s.snapDir, snapPrefix}, {s.logDir, logPrefix}} {
+		outer := filepath.Dir(f.dir)
+		if outer == s.snapDir || outer == s.logDir {
+			continue
+		}
+		if files, _, err := s.list(outer, f.prefix); err == nil && len(files) > 0 {
+			s.log.Warn("this data file is not read: dataDir and dataLogDir name the directory that contains version-2", "file", files[0].Path, "read", f.dir)
+		}
+	}
+}
+
+// prepareDir makes sure that dir exists and can be written to.
+func (s *Store) prepareDir(dir string) error {
+	st, err := s.fs.Stat(dir)
+	switch {
+	case err == nil && !st.Dir:
+		return fmt.Errorf("storage: %s is not a directory", dir)
+	case errors.Is(err, fs.ErrNotExist):
+		if !s.opt.AutocreateDir {
+			return fmt.Errorf("storage: %s: %w", dir, ErrNoDir)
+		}
+		if err := s.makeDir(dir); errors.Is(err, fs.ErrExist) {
+			return fmt.Errorf("storage: %s: %w: %w (a link that leads nowhere?)", dir, ErrNotMade, err)
+		} else if err != nil {
+			return fmt.Errorf("storage: %s: %w: %w", dir, ErrNotMade, err)
+		}
+	case err != nil:
+		return fmt.Errorf("storage: %w", err)
+	}
+	probe := filepath.Join(dir, writeProbe)
+	h, err := s.fs.OpenFile(probe, os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
+			return fmt.Errorf("storage: %s: %w: %w", dir, ErrUnwritable, err)
+		}
+		if vfs.NoRoom(err) { // the first write reports it, if nothing can be removed
+			return nil
+		}
+		return fmt.Errorf("storage: %w", err)
+	}
+	h.Close()
+	return s.fs.Remove(probe)
+}
+
+// makeDir durably creates dir and its missing parents.
+func (s *Store) makeDir(dir string) error {
+	top := filepath.Dir(dir) // will be the lowest directory that exists
+	for {
+		if _, err := s.fs.Stat(top); err == nil || top == filepath.Dir(top) {
+			break
+		}
+		top = filepath.Dir(top)
+	}
+	if err := s.fs.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	for d := dir; d != top; {
+		d = filepath.Dir(d)
+		if err := s.fs.SyncDir(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkMixed returns an error if logs are in the snapshot directory or the reverse. The
+// server would start without them.
+func (s *Store) checkMixed() error {
+	if s.snapDir == s.logDir {
+		return nil
+	}
+	for _, c := range []struct{ dir, prefix, what, want string }{
+		{s.logDir, snapPrefix + ".", "snapshot", s.snapDir},
+		{s.snapDir, logPrefix + ".", "log", s.logDir},
+	} {
+		list, err := s.fs.ReadDir(c.dir)
+		if err != nil {
+			return fmt.Errorf("storage: %w", err)
+		}
+		for _, f := range list {
+			if strings.HasPrefix(f.Name, c.prefix) {
+				return fmt.Errorf("storage: %w: %s is a %s; move such files to %s",
+					ErrMixedDirs, filepath.Join(c.dir, f.Name), c.what, c.want)
+			}
+		}
+	}
+	return nil
+}
+
+// zxidOf parses the zxid in a name such as snapshot.1f.gz. rest is the extension, with its dot.
+func zxidOf(name, prefix string) (z proto.Zxid, rest string, ok bool) {
+	tail, ok := strings.CutPrefix(name, prefix+".")
+	if !ok {
+		return 0, "", false
+	}
+	hex, ext, dot := strings.Cut(tail, ".")
+	if dot {
+		rest = "." + ext
+	}
+	// The sign is refused: no server writes one, and Apache would sort such a
+	// file before all others.
+	v, err := strconv.ParseUint(hex, 16, 64)
+	if err != nil || v > 1<<63-1 {
+		return 0, "", false
+	}
+	return proto.Zxid(v), rest, true
+}
+
+func hexName(prefix string, z proto.Zxid) string {
+	return prefix + "." + strconv.FormatUint(uint64(z), 16)
+}
+
+// File is one log or snapshot as the directory lists it.
+type File struct {
+	Name   string
+	Path   string
+	Zxid   proto.Zxid // from the name
+	Size   int64
+	Ext    string // what follows the zxid in the name, with its dot
+	Usable bool   // a snapshot passes the quick check; a log holds a transaction
+}
+
+func isUsable(f File) bool { return f.Usable }
+
+// list returns the files with a prefix, in zxid order. foreign holds the paths that have
+// the prefix but no valid zxid.
+func (s *Store) list(dir, prefix string) (files []File, foreign []string, err error) {
+	infos, err := s.fs.ReadDir(dir)
+	if err != nil {
+		return nil, nil, fmt.Errorf("storage: %w", err)
+	}
+	for _, i := range infos {
+		if i.Dir || !strings.HasPrefix(i.Name, prefix+".") {
+			continue
+		}
+		z, ext, ok := zxidOf(i.Name, prefix)
+		if !ok {
+			foreign = append(foreign, filepath.Join(dir, i.Name))
+			continue
+		}
+		files = append(files, File{Name: i.Name, Path: filepath.Join(dir, i.Name), Zxid: z, Size: i.Size, Ext: ext})
+	}
+	slices.SortFunc(files, func(a, b File) int {
+		return cmp.Or(cmp.Compare(a.Zxid, b.Zxid), strings.Compare(a.Name, b.Name))
+	})
+	return files, foreign, nil
+}
+
+// logs returns the log files in ascending order. Apache takes log.1.bak for a
+// second log of zxid 1; here it is a foreign file if there is a log.1, and the
+// log of that zxid only if there is none.
+func (s *Store) logs() (files []File, foreign []string, err error) {
+	all, foreign, err := s.list(s.logDir, logPrefix)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, f := range all {
+		if n := len(files); n > 0 && files[n-1].Zxid == f.Zxid {
+			foreign = append(foreign, f.Path)
+			continue
+		}
+		files = append(files, f)
+	}
+	return files, foreign, nil
+}
+
+// LastSnapshot returns the newest snapshot that passes the quick check. Without one, zxid is -1.
+func (s *Store) LastSnapshot() (zxid proto.Zxid, path string, err error) {
+	files, _, err := s.snapshots()
+	for _, f := range slices.Backward(files) {
+		if f.Usable {
+			return f.Zxid, f.Path, nil
+		}
+	}
+	return -1, "", err
+}
+
+// snapshots returns the snapshot files in zxid order, with Usable set by the quick check.
+func (s *Store) snapshots() (files []File, foreign []string, err error) {
+	files, foreign, err = s.list(s.snapDir, snapPrefix)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := range files {
+		files[i].Usable, err = plausible(s.fs, files[i])
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, nil, fmt.Errorf("storage: %w", err)
+		}
+	}
+	return files, foreign, nil
+}
+
+// removeTemporaries deletes what a crash left of unfinished snapshots.
+func (s *Store) removeTemporaries() {
+	infos, err := s.fs.ReadDir(s.snapDir)
+	if err != nil {
+		return
+	}
+	for _, i := range infos {
+		if strings.HasPrefix(i.Name, tmpSnapPrefix) {
+			s.fs.Remove(filepath.Join(s.snapDir, i.Name))
+		}
+	}
+}
+
+// Close closes the Log. Only synced entries are certain to be durable.
+func (s *Store) Close() error { return s.txns.Close() }
+
+// Moved counts the bytes of recoveries, snapshots and copies. It rises while these make progress.
+func (s *Store) Moved() int64 { return s.moved.Load() }
+
+func (s *Store) countedFS() vfs.FS {
+	return vfs.Counted(context.Background(), s.fs, func(n int64) { s.moved.Add(n) })
+}
+
+// Meters returns the instruments of the log and the snapshots.
+func (s *Store) Meters() *meter.Disk { return &s.opt.Meters.Disk }

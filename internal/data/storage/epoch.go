@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"paddock/internal/sys/vfs"
+	"paddock/proto"
+)
+
+// Names of the epoch files, which only members of an ensemble write. A
+// standalone server leaves those of an ensemble's directory as they are.
+const (
+	AcceptedEpoch = "acceptedEpoch"
+	CurrentEpoch  = "currentEpoch"
+)
+
+// ReadEpoch returns the number in an epoch file; the error is fs.ErrNotExist if
+// there is no such file.
+func (s *Store) ReadEpoch(name string) (int64, error) {
+	path := filepath.Join(s.snapDir, name)
+	b, err := vfs.ReadFile(s.fs, path)
+	if err != nil {
+		return 0, err
+	}
+	line, _, _ := strings.Cut(string(b), "\n")
+	v, err := strconv.ParseInt(strings.TrimSuffix(line, "\r"), 10, 64)
+	if err != nil {
+		return 0, &CorruptError{File: path, What: "not a number", Hint: hintDamage, Err: err}
+	}
+	return v, nil
+}
+
+// WriteEpoch makes epoch the durable content of an epoch file.
+func (s *Store) WriteEpoch(name string, epoch int64) error {
+	text := strconv.AppendInt(nil, epoch, 10)
+	if name == CurrentEpoch && s.marks.Load() {
+		text = append(text, epochMark...)
+	}
+	if id := s.name.Load(); name == AcceptedEpoch && id != nil && *id != "" {
+		text = fmt.Appendf(text, "\n%s\n", *id)
+	}
+	err := s.WithRoom(func() error {
+		return vfs.WriteFileAtomic(s.fs, filepath.Join(s.snapDir, name), text)
+	})
+	if err != nil {
+		return fmt.Errorf("storage: %s: %w", name, err)
+	}
+	return nil
+}
+
+// LoadEpochs reads the epoch files of an ensemble member whose history ends at lastZxid
+// (docs/protocol/storage.md#epoch-files). It creates a missing file from the epoch of
+// lastZxid.
+//
+// The history ends in a later epoch than currentEpoch if the server died between saving
+// the two. Apache's server then starts only if currentEpoch.tmp names that epoch, although
+// it may have died before writing that file. A transaction of epoch e is logged only after
+// the whole initial history of e's leader, and that is all that currentEpoch = e claims.
+// So LoadEpochs sets currentEpoch to e, provided that acceptedEpoch is at least e. It
+// refuses any state that such a crash does not explain.
+func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err error) {
+	logged := int64(max(lastZxid, 0).Epoch())
+	accepted, err = s.ReadEpoch(AcceptedEpoch)
+	noAccepted := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !noAccepted {
+		return 0, 0, fmt.Errorf("storage: %w", err)
+	}
+	current, err = s.ReadEpoch(CurrentEpoch)
+	noCurrent := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !noCurrent {
+		return 0, 0, fmt.Errorf("storage: %w", err)
+	}
+	if noAccepted {
+		accepted = logged
+	}
+	before := current
+	switch {
+	case noCurrent:
+		current = logged
+	case current < logged:
+		current = max(logged, s.unfinishedEpoch(accepted))
+	}
+	path := func(name string) string { return filepath.Join(s.snapDir, name) }
+	switch {
+	case accepted < logged:
+		return 0, 0, fmt.Errorf("storage: %w", &CorruptError{File: path(AcceptedEpoch),
+			What: fmt.Sprintf("the accepted epoch is %d, and transactions of epoch %d are logged", accepted, logged), Hint: hintDamage})
+	case accepted < current:
+		return 0, 0, fmt.Errorf("storage: %w", &CorruptError{File: path(AcceptedEpoch),
+			What: fmt.Sprintf("the accepted epoch is %d, less than the current one, %d", accepted, current), Hint: hintDamage})
+	}
+	if noAccepted {
+		if err := s.WriteEpoch(AcceptedEpoch, accepted); err != nil {
+			return 0, 0, err
+		}
+	}
+	if noCurrent || current != before {
+		if !noCurrent {
+			s.log.Warn("the history ends in a later epoch than currentEpoch: the server died before it had saved the epoch",
+				"file", path(CurrentEpoch), "was", before, "is", current)
+		}
+		if err := s.WriteEpoch(CurrentEpoch, current); err != nil {
+			return 0, 0, err
+		}
+	}
+	return accepted, current, nil
+}
+
+// unfinishedEpoch returns the number in currentEpoch.tmp, if that epoch was accepted. The
+// file is written after the epoch's history is saved. An incomplete file holds a smaller
+// number, which is safe too.
+func (s *Store) unfinishedEpoch(accepted int64) int64 {
+	epoch, err := s.ReadEpoch(CurrentEpoch + ".tmp")
+	if err != nil || epoch > accepted {
+		return 0
+	}
+	return epoch
+}

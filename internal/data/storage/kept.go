@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package storage
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"paddock/internal/sys/vfs"
+	"paddock/proto"
+)
+
+// KeepFor is how long the files of a replaced history stay, unless room is short.
+const KeepFor = 24 * time.Hour
+
+// WhyRestored is the Kept.Why of a restore.
+const WhyRestored = "a backup was restored"
+
+const (
+	// keptDir lies beside version-2, where no server looks and where emptying a server spares it.
+	// If only version-2 is writable, it lies in there.
+	keptDir  = ".paddock.kept"
+	keptTree = "tree"      // see KeepTree
+	keptNote = "note.json" // written last, so a directory without it is incomplete
+)
+
+// Kept is a history that a server has given up (docs/data.md#replaced-data): a snapshot and
+// the logs after it.
+type Kept struct {
+	Time time.Time  `json:"time"`
+	Zxid proto.Zxid `json:"zxid"` // its last
+	Why  string     `json:"why"`
+	// Committed is false if all that the server gave up may have been proposals without a quorum.
+	Committed bool `json:"committed"`
+
+	Dirs []string `json:"-"` // that of the snapshot, then that of the logs if it is another
+	tree bool     // see KeepTree
+}
+
+// Command returns the command that makes k the data of all servers again.
+func (k Kept) Command() string {
+	dirs := slices.Clone(k.Dirs)
+	if k.tree {
+		dirs = []string{filepath.Join(dirs[0], keptTree)}
+	}
+	for i, dir := range dirs {
+		if abs, err := filepath.Abs(dir); err == nil {
+			dirs[i] = abs
+		}
+	}
+	from := strings.Join(dirs, ",")
+	if strings.ContainsAny(from, " \t'\"$&;|<>()*?[]#`") {
+		from = "'" + strings.ReplaceAll(from, "'", `'\''`) + "'"
+	}
+	return "paddock restore --from " + from + " --admin HOST:PORT,..."
+}
+
+// Keep preserves the history on disk before the caller replaces it, or truncates it after cut.
+// Without a truncation cut is Latest. Of the histories that are not known to be committed, only
+// the newest stays. The conditions of Truncate apply, and the Log continues in a new file.
+func (s *Store) Keep(why string, committed bool, cut proto.Zxid) (Kept, error) {
+	if err := s.txns.closeFiles(); err != nil {
+		return Kept{}, err
+	}
+	last, err := s.end()
+	if err != nil {
+		return Kept{}, err
+	}
+	s.purging.Lock()
+	defer s.purging.Unlock()
+	for _, live := range []string{s.snapDir, s.logDir} {
+		// A failure repeats in fill.
+		if info, err := s.fs.Stat(live); err == nil && s.fs.MkdirAll(filepath.Join(filepath.Dir(live), keptDir), info.Perm) != nil {
+			s.fs.MkdirAll(filepath.Join(live, keptDir), info.Perm)
+		}
+	}
+	now := time.Now().UTC()
+	k := Kept{Time: now, Zxid: last, Why: why, Committed: committed, Dirs: s.keptDirs(hexName(now.Format("20060102T150405.000Z"), last))}
+	if err := s.fill(k, cut); err != nil {
+		return Kept{Zxid: last}, errors.Join(fmt.Errorf("storage: keeping the files up to %s: %w", last, err), s.removeKept(k))
+	}
+	return k, s.dropKept(func(old Kept) bool { return !old.Committed && old.Dirs[0] != k.Dirs[0] })
+}
+
+// KeepTree adds the snapshot of z to k, in a directory of its own. It is for a tree that contradicts
+// its log: the tools refuse to restore the two together.
+func (s *Store) KeepTree(k *Kept, z proto.Zxid) error {
+	s.purging.Lock()
+	defer s.purging.Unlock()
+	dir, f := filepath.Join(k.Dirs[0], keptTree), File{Name: hexName(snapPrefix, z) + extension(s.opt.Compression)}
+	f.Path = filepath.Join(s.snapDir, f.Name)
+	info, err := s.fs.Stat(f.Path)
+	if f.Size = info.Size; err == nil {
+		err = cmp.Or(s.fs.MkdirAll(dir, 0o755), s.share(f, dir, true), s.fs.SyncDir(dir), s.fs.SyncDir(k.Dirs[0]))
+	}
+	k.tree = err == nil
+	return err
+}
+
+func (s *Store) keptDirs(name string) (dirs []string) {
+	for _, live := range []string{s.snapDir, s.logDir} {
+		root := filepath.Join(live, keptDir)
+		if _, err := s.fs.Stat(root); err != nil {
+			root = filepath.Join(filepath.Dir(live), keptDir)
+		}
+		dirs = append(dirs, filepath.Join(root, name))
+	}
+	return slices.Compact(dirs)
+}
+
+// fill gives k's directories the files that a recovery would read.
+func (s *Store) fill(k Kept, cut proto.Zxid) error {
+	snapshots, _, err1 := s.snapshots()
+	logs, _, err2 := s.logs()
+	live, err3 := s.fs.Stat(s.snapDir)
+	if err := cmp.Or(err1, err2, err3); err != nil {
+		return err
+	}
+	snapshots = slices.DeleteFunc(snapshots, func(f File) bool { return !f.Usable || s.wasSkipped(f) })
+	if len(snapshots) == 0 {
+		return ErrNoSnapshot
+	}
+	for _, dir := range k.Dirs {
+		parent := filepath.Dir(dir)
+		if err := cmp.Or(s.fs.MkdirAll(dir, live.Perm), s.fs.SyncDir(parent), s.fs.SyncDir(filepath.Dir(parent))); err != nil {
+			return err
+		}
+	}
+	base, logDir := snapshots[len(snapshots)-1], k.Dirs[len(k.Dirs)-1]
+	if err := s.share(base, k.Dirs[0], true); err != nil {
+		return err
+	}
+	for _, f := range (Plan{Logs: logs}).From(base.Zxid) {
+		// A truncation shortens a file under all its names.
+		if err := s.share(f, logDir, cut == Latest || f.Zxid > cut); err != nil {
+			return err
+		}
+	}
+	note, _ := json.Marshal(k) // these types cannot fail
+	if err := s.fs.SyncDir(logDir); err != nil {
+		return err
+	}
+	return vfs.WriteFileAtomic(s.fs, filepath.Join(k.Dirs[0], keptNote), append(note, '\n'))
+}
+
+// share puts f into dir too. A hard link takes no time, and no room until f is purged.
+func (s *Store) share(f File, dir string, mayLink bool) error {
+	to := filepath.Join(dir, f.Name)
+	if mayLink && s.fs.Link(f.Path, to) == nil {
+		return nil
+	}
+	if free, err := s.fs.Free(dir); err == nil && free < f.Size+logRoom {
+		return fmt.Errorf("%s has no room for a copy of %s", dir, f.Name)
+	}
+	in, err := vfs.Open(s.countedFS(), f.Path)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := vfs.Create(s.fs, to)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return cmp.Or(err, out.Sync(), out.Close())
+}
+
+// Kept returns the kept histories, oldest first. It reads no file, and knows those of earlier
+// processes after ExpireKept.
+func (s *Store) Kept() []Kept {
+	if list := s.kept.Load(); list != nil {
+		return *list
+	}
+	return nil
+}
+
+// Kept returns the histories that the server has given up and still keeps, oldest first.
+func (s *Source) Kept() ([]Kept, error) {
+	list, err := s.store.listKept()
+	return slices.DeleteFunc(list, func(k Kept) bool { return k.Time.IsZero() }), err
+}
+
+// listKept reads the notes. An incomplete directory has the zero time.
+func (s *Store) listKept() (list []Kept, err error) {
+	infos, err := s.fs.ReadDir(s.keptDirs("")[0])
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, i := range infos {
+		if !i.Dir {
+			continue
+		}
+		k := Kept{Dirs: s.keptDirs(i.Name)}
+		note, err := vfs.ReadFile(s.fs, filepath.Join(k.Dirs[0], keptNote))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		if err == nil && json.Unmarshal(note, &k) != nil { // the other files may be sound
+			k.Time, _ = time.Parse("20060102T150405", i.Name[:min(len(i.Name), 15)])
+			k.Why, k.Committed = "unknown: its note is damaged", true
+		}
+		k.tree, _ = vfs.Exists(s.fs, filepath.Join(k.Dirs[0], keptTree))
+		list = append(list, k)
+	}
+	return list, err
+}
+
+// ExpireKept removes the histories that are older than KeepFor, and what a crash left of one.
+func (s *Store) ExpireKept(now time.Time) error {
+	s.purging.Lock()
+	defer s.purging.Unlock()
+	return s.dropKept(func(k Kept) bool { return now.Sub(k.Time) > KeepFor })
+}
+
+// Discard undoes a Keep, if the history was not replaced after all.
+func (s *Store) Discard(k Kept) error {
+	s.purging.Lock()
+	defer s.purging.Unlock()
+	return s.dropKept(func(old Kept) bool { return old.Dirs[0] == k.Dirs[0] })
+}
+
+// yieldKept removes the oldest history for its room, and reports whether there was one.
+func (s *Store) yieldKept(why error) bool {
+	list := s.Kept()
+	if len(list) == 0 {
+		return false
+	}
+	if err := s.Discard(list[0]); err != nil {
+		s.log.Error("room is short, and replaced data could not be removed", "err", err)
+		return false
+	}
+	s.removals.Add(1)
+	s.log.Warn("made room: removed replaced data before its day was over", "dir", list[0].Dirs[0], "zxid", list[0].Zxid, "why", why)
+	return true
+}
+
+// dropKept removes the histories that drop accepts, and records the others. s.purging is held.
+func (s *Store) dropKept(drop func(Kept) bool) error {
+	list, err := s.listKept()
+	list = slices.DeleteFunc(list, func(k Kept) bool {
+		gone := k.Time.IsZero() || drop(k)
+		if gone {
+			err = errors.Join(err, s.removeKept(k))
+		}
+		return gone
+	})
+	s.kept.Store(&list)
+	return err
+}
+
+// removeKept removes the note first, so that a part never passes for the whole, and the directory
+// by which k is found last.
+func (s *Store) removeKept(k Kept) error {
+	s.fs.Remove(filepath.Join(k.Dirs[0], keptNote)) // a failure repeats below
+	for _, dir := range []string{filepath.Join(k.Dirs[0], keptTree), k.Dirs[len(k.Dirs)-1], k.Dirs[0]} {
+		files, err := s.fs.ReadDir(dir)
+		for _, f := range files {
+			if !f.Dir {
+				err = cmp.Or(err, s.fs.Remove(filepath.Join(dir, f.Name)))
+			}
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("storage: removing replaced data: %w", err)
+		}
+		s.fs.Remove(dir)               // an empty directory does no harm
+		s.fs.Remove(filepath.Dir(dir)) // fails unless that was the last
+	}
+	return nil
+}

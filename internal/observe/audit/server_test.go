@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/observe/audit"
+	"paddock/internal/observe/logging"
+	"paddock/internal/test/servertest"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+var (
+	open     = []zk.ACL{{Perms: proto.PermAll, Scheme: "world", ID: "anyone"}}
+	readOnly = []zk.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}}
+
+	layout  = regexp.MustCompile(`(?m)^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} (\w+) audit\.Slf4jAuditLogger:`)
+	varying = regexp.MustCompile(`(session=0x)[0-9a-f]+|(user=)[^\t]+(\toperation=ephemeral)`)
+)
+
+func masked(text string) string {
+	return varying.ReplaceAllString(layout.ReplaceAllString(text, "$1"), "$1$2$3")
+}
+
+// audited gives a server that has not started an audit log.
+func audited(s *servertest.Server) *servertest.Log {
+	log := new(servertest.Log)
+	s.Hooks.Audit = audit.New(log, logging.Text)
+	return log
+}
+
+func ensemble(t *testing.T, settings map[string]string) (*servertest.Ensemble, map[int]*servertest.Log) {
+	e, all := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: settings}), map[int]*servertest.Log{}
+	for _, s := range e.Servers {
+		all[s.ID] = audited(s)
+	}
+	e.Start()
+	return e, all
+}
+
+func single(t *testing.T, settings map[string]string) (*zk.Client, *servertest.Log) {
+	s := servertest.New(t, servertest.Options{Settings: settings})
+	log := audited(s)
+	if err := s.Start(); err != nil {
+		t.Fatal(err)
+	}
+	return connect(t, s.Addr()), log
+}
+
+func connect(t *testing.T, addr string) *zk.Client {
+	c, err := zk.Connect(t.Context(), addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Detach)
+	return c
+}
+
+// playRecording sends the requests for which Apache's server 3.9 wrote the events in testdata/apache.txt.
+func playRecording(t *testing.T, c *zk.Client, log *servertest.Log) {
+	ctx, session := t.Context(), c.SessionID()
+	for _, path := range []string{"/a", "/a", "/a/b", "/a/c", "/x/y"} {
+		c.Create(ctx, path, nil, open, 0)
+	}
+	c.Create(ctx, "/a/seq-", nil, open, zk.Sequential)
+	c.CreateWithStat(ctx, "/a/seq-", nil, open, zk.Sequential)
+	c.Create(ctx, "/a/eph", nil, open, zk.Ephemeral)
+	c.Create(ctx, "/a/es-", nil, open, zk.Ephemeral|zk.Sequential)
+	c.Create(ctx, "/a/eph/kid", nil, open, 0)
+	c.CreateContainer(ctx, "/a/cont", nil, open)
+	c.CreateTTL(ctx, "/a/ttl", nil, open, 0, time.Hour)
+	c.CreateTTL(ctx, "/a/ttls-", nil, open, zk.Sequential, time.Hour)
+	c.Get(ctx, "/a")
+	c.Set(ctx, "/a", nil, 0)
+	c.Set(ctx, "/a", nil, 0)
+	c.SetACL(ctx, "/a/b", readOnly, -1)
+	c.SetACL(ctx, "/a/b", open, -1)
+	c.Multi(ctx, zk.CreateOp("/m1", nil, open, 0), zk.CheckOp("/m1", 0), zk.SetOp("/m1", nil, -1), zk.DeleteOp("/m1", -1))
+	c.Multi(ctx, zk.CreateOp("/m1", nil, open, 0), zk.DeleteOp("/nope", -1))
+	c.AddAuth(ctx, "digest", []byte("joe:secret"))
+	c.Create(ctx, "/sec", nil, open, 0)
+	c.Delete(ctx, "/sec", -1)
+	c.Delete(ctx, "/nope", -1)
+	c.Reconfig(ctx, zk.Reconfiguration{Leaving: []string{"3"}})
+	c.Close()
+	want, err := os.ReadFile("testdata/apache.txt")
+	if err != nil || masked(log.String()) != masked(string(want)) {
+		t.Errorf("got\n%swant\n%s%v", log, want, err)
+	}
+	if n := len(log.Lines(fmt.Sprintf(" session=%#x\t", uint64(session)))); n != len(log.Lines()) {
+		t.Errorf("only %d events name the session %v", n, session)
+	}
+}
+
+func TestEventsOfASingleServer(t *testing.T) {
+	c, log := single(t, map[string]string{"extendedTypesEnabled": "true"})
+	playRecording(t, c, log)
+}
+
+func TestEventsOfAnEnsemble(t *testing.T) {
+	e, all := ensemble(t, map[string]string{"extendedTypesEnabled": "true"})
+	follower := e.Leader()%3 + 1
+	playRecording(t, connect(t, e.Addr(follower)), all[follower])
+	delete(all, follower)
+	for id, log := range all {
+		if log.Await(t, "OrExpire\tznode=/a/es-"); len(log.Lines()) != 2 {
+			t.Errorf("server %d has more than the end of the ephemeral znodes:\n%s", id, log)
+		}
+	}
+}
+
+func TestReconfig(t *testing.T) {
+	e, all := ensemble(t, map[string]string{"reconfigEnabled": "true", "skipACL": "yes"})
+	leader := e.Leader()
+	change := zk.Reconfiguration{Leaving: []string{fmt.Sprint(leader%3 + 1)}, Version: -1}
+	if _, _, err := connect(t, e.Addr(leader)).Reconfig(t.Context(), change); err != nil {
+		t.Fatal(err)
+	}
+	all[leader].Await(t, "operation=reconfig\tznode=/zookeeper/config\tresult=success")
+}
+
+func TestRefusalWithoutATransaction(t *testing.T) {
+	e, all := ensemble(t, map[string]string{"enableEagerACLCheck": "true", "localSessionsEnabled": "true"})
+	follower := e.Leader()%3 + 1
+	c := connect(t, e.Addr(follower))
+	c.Create(t.Context(), "/a", nil, readOnly, 0)
+	c.Set(t.Context(), "/a", nil, -1)
+	c.Create(t.Context(), "/b", nil, open, zk.Ephemeral)
+	if log := all[follower]; len(log.Lines("znode=/", "result=failure")) != 2 {
+		t.Error(log)
+	}
+}
+
+// A client cannot avoid the log by leaving a follower before its write is committed.
+func TestClientLeavesEarly(t *testing.T) {
+	e, all := ensemble(t, map[string]string{"flushDelay": "500", "maxWriteQueuePollTime": "500"})
+	follower := e.Leader()%3 + 1
+	servertest.Await(t, "a write that is in flight when its client leaves", func() bool {
+		c := connect(t, e.Addr(follower))
+		defer c.Detach()
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		c.Multi(ctx, zk.SetOp("/", nil, -1))
+		return len(all[follower].Lines("ip=127.0.0.1\toperation=setData\tznode=/\tresult=invoked")) > 0
+	})
+}
+
+func TestClientsCannotForgeAuditEvents(t *testing.T) {
+	c, log := single(t, nil)
+	c.AddAuth(t.Context(), "digest", []byte("eve\tip=elsewhere:secret"))
+	c.SetACL(t.Context(), "/", []zk.ACL{{Perms: proto.PermRead, Scheme: "digest", ID: "a\nb:hash"}, open[0]}, -1)
+	want := `INFO session=0x|user=eve\u0009ip=elsewhere,127.0.0.1|ip=127.0.0.1|operation=setAcl|znode=/|` +
+		`acl=digest:a\u000ab:x:rworld:anyone:cdrwa|result=success` + "\n"
+	if got := strings.ReplaceAll(masked(log.String()), "\t", "|"); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/ops/words"
+	"paddock/internal/sys/vfs"
+	"paddock/proto"
+)
+
+var errNotLogged = errors.New("the files lack the server's last transaction")
+
+// committed returns the zxid up to which the log beside the snapshots in dir is committed. For a single
+// server that is storage.Latest. A member's log may end in proposals, and no file says where they begin.
+func (r *run) committed(dir string) (proto.Zxid, error) {
+	text, err := vfs.ReadFile(r.FS, filepath.Join(dir, storage.CurrentEpoch))
+	if r.Uncommitted || errors.Is(err, fs.ErrNotExist) {
+		return storage.Latest, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	z, err := r.applied()
+	if err != nil {
+		return 0, fmt.Errorf("only a member that serves knows which of its transactions are committed: %w "+
+			"(if the ensemble is down, --uncommitted copies the whole log)", err)
+	}
+	// A member saves an epoch after it has dropped the proposals that the new leader lacks.
+	if epoch, _ := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); epoch < int64(z.Epoch()) {
+		return 0, notLogged(z)
+	}
+	return z, nil
+}
+
+func notLogged(z proto.Zxid) error {
+	return fmt.Errorf("%w, %s: are they those of another server, or of an observer with syncEnabled=false? "+
+		"If the logs are elsewhere, write DATADIR,DATALOGDIR", errNotLogged, z)
+}
+
+// applied returns the last zxid that the server has applied. After an election it may be the new epoch with the counter 0.
+func (r *run) applied() (proto.Zxid, error) {
+	text, err := r.Srvr()
+	if err != nil {
+		return 0, err
+	}
+	if words.Field(text, "Mode") == "read-only" { // its tree may hold proposals
+		return 0, errors.New("the server is read-only")
+	}
+	z, err := strconv.ParseUint(words.Field(text, "Zxid"), 0, 63)
+	if err != nil {
+		return 0, fmt.Errorf("the answer to srvr is %.80q", strings.TrimSpace(text))
+	}
+	return proto.Zxid(z), nil
+}
+
+// syncLog makes what was read of a single server's log durable, which commits it. The server may not have got that far.
+func syncLog(fsys vfs.FS, path string) error {
+	f, err := vfs.Open(fsys, path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	// Read-only media have nothing to sync, and Windows does not let a reader do it.
+	if err = f.Datasync(); errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EINVAL) || errors.Is(err, fs.ErrPermission) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
+	"paddock/internal/ops/past"
+	"paddock/internal/server/replica"
+	"paddock/internal/sys/memlimit"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+var open = []zk.ACL{{Perms: proto.PermAll, Scheme: "world", ID: "anyone"}}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantError(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Fatalf("got the error %v, want one with %q", err, text)
+	}
+}
+
+// recorded returns a copy of files that Apache's server wrote, without the named ones.
+func recorded(t *testing.T, name string, without ...string) string {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS(filepath.Join("../../data/storage/testdata", name, "data", versionDir))))
+	for _, name := range without {
+		must(t, os.Remove(filepath.Join(dir, name)))
+	}
+	return dir
+}
+
+// early returns rolled-standalone as it was at 0x20.
+func early(t *testing.T) string {
+	return recorded(t, "rolled-standalone", "log.21", "log.31", "log.44", "log.53", "log.5e",
+		"snapshot.2f", "snapshot.42", "snapshot.51", "snapshot.5c")
+}
+
+func ofDir(dir string) Options {
+	return Options{FS: vfs.OS, DataDir: dir, Srvr: func() (string, error) { return "", errors.New("no answer") }}
+}
+
+func ofServer(s *servertest.Server) Options {
+	opt := ofDir(s.DataDir)
+	opt.Srvr = func() (string, error) { return process.Word(s.Addr(), "srvr"), nil }
+	return opt
+}
+
+func backUp(t *testing.T, opt Options, dir string) Result {
+	t.Helper()
+	r, err := ToDir(t.Context(), opt, dir)
+	must(t, err)
+	return r
+}
+
+func names(t *testing.T, dir string) string {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	must(t, err)
+	var all []string
+	for _, e := range entries {
+		all = append(all, e.Name())
+	}
+	return strings.Join(all, " ")
+}
+
+// stateOf describes the tree that a server would load from dir if its log ended at z.
+func stateOf(t *testing.T, fsys vfs.FS, dir string, z proto.Zxid) string {
+	t.Helper()
+	src, err := storage.OpenSource(fsys, dir, "")
+	must(t, err)
+	loaded := tree.New()
+	defer loaded.Close()
+	_, _, err = replica.Inspect(src, z, loaded, new(memlimit.Guard))
+	must(t, err)
+	v := loaded.View(0)
+	defer v.Close()
+	return fmt.Sprint(v.Zxid(), v.Nodes(), v.Digest(), v.Sessions())
+}
+
+// wantState checks that the backup in dir ends in the tree that source has at z.
+func wantState(t *testing.T, dir, source string, z proto.Zxid) {
+	t.Helper()
+	if got, want := stateOf(t, vfs.OS, dir, storage.Latest), stateOf(t, vfs.OS, source, z); got != want {
+		t.Errorf("the backup (%s) has %s, want %s", names(t, dir), got, want)
+	}
+}
+
+func settings() servertest.Options {
+	return servertest.Options{Settings: map[string]string{
+		"snapCount": "60", "preAllocSize": "64", "forceSync": "no", "autopurge.purgeInterval": "0", "extendedTypesEnabled": "true",
+		"admin.serverPort": "0", "admin.rateLimiterIntervalInMS": "0",
+	}}
+}
+
+func connect(t *testing.T, s *servertest.Server) *zk.Client {
+	t.Helper()
+	c, err := zk.Connect(t.Context(), s.Addr())
+	must(t, err)
+	t.Cleanup(c.Detach)
+	return c
+}
+
+func create(t *testing.T, s *servertest.Server, path string) proto.Zxid {
+	t.Helper()
+	c := connect(t, s)
+	defer c.Detach()
+	_, stat, err := c.CreateWithStat(t.Context(), path, []byte(path), open, 0)
+	must(t, err)
+	return stat.Czxid
+}
+
+func restoreDir(t *testing.T, from string, at past.Moment, to string) Restored {
+	t.Helper()
+	r, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, at, to, to)
+	must(t, err)
+	return r
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/ops/past"
+	"paddock/internal/test/servertest"
+	"paddock/proto"
+)
+
+func TestBrokenBackupIsNotContinued(t *testing.T) {
+	for name, spoil := range map[string]func(dir string){
+		"a log is missing":          func(dir string) { must(t, os.Remove(filepath.Join(dir, "log.1"))) },
+		"a log is damaged":          func(dir string) { damage(t, dir, "log.1") },
+		"the snapshot is cut short": func(dir string) { must(t, os.Truncate(filepath.Join(dir, "snapshot.0"), 100)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			source, dir := early(t), t.TempDir()
+			must(t, os.Remove(filepath.Join(source, "snapshot.d")))
+			must(t, os.Remove(filepath.Join(source, "snapshot.1f")))
+			backUp(t, ofDir(source), dir)
+			spoil(dir)
+			_, err := ToDir(t.Context(), ofDir(source), dir)
+			wantError(t, err, "back up into a new directory")
+		})
+	}
+}
+
+func TestLogsInAnotherDirectory(t *testing.T) {
+	opt := settings()
+	opt.Settings["dataLogDir"] = t.TempDir()
+	s, dir := servertest.Start(t, opt), t.TempDir()
+	backUp(t, ofServer(s), dir) // a new server has no logs anywhere
+	c := connect(t, s)
+	servertest.Await(t, "two more snapshots", func() bool {
+		_, err := c.Set(t.Context(), "/", nil, -1)
+		must(t, err)
+		return strings.Count(names(t, filepath.Join(s.DataDir, versionDir)), " snapshot.") >= 2
+	})
+	apaches := recorded(t, "rolled-standalone", "log.1", "log.f", "log.21", "log.31", "log.44", "log.53", "log.5e")
+	for _, source := range []string{s.DataDir, apaches} {
+		_, err := ToDir(t.Context(), ofDir(source), dir)
+		wantError(t, err, "DATADIR,DATALOGDIR")
+	}
+	both := ofServer(s)
+	both.LogDir = opt.Settings["dataLogDir"]
+	if r := backUp(t, both, dir); r.Full || r.Last != c.LastZxid() {
+		t.Errorf("%+v, want an increment up to %s", r, c.LastZxid())
+	}
+}
+
+func TestRestoredServerHasNoLogs(t *testing.T) {
+	s := servertest.Start(t, settings())
+	to := Admin{Authorization: "ip", Servers: []string{startAdmin(t, s)}}
+	for _, from := range []string{early(t), recorded(t, "rolled-standalone")} {
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to)
+		must(t, err)
+		dir := t.TempDir()
+		backUp(t, ofServer(s), dir)
+		wantState(t, dir, s.DataDir, storage.Latest)
+	}
+}
+
+// The server starts from its newest snapshot and never misses that log.
+func TestLastLogOfAnEpochIsMissing(t *testing.T) {
+	e := servertest.NewEnsemble(t, "ppp", settings())
+	e.Start(1, 2)
+	s := e.Server(e.Leader())
+	_, err := connect(t, s).Create(t.Context(), "/large", make([]byte, 100<<10), open, 0)
+	must(t, err)
+	e.Stop(1)
+	e.Stop(2)
+	e.Start(1, 2)
+	e.Leader()
+	last := create(t, s, "/later")
+	must(t, s.Stop())
+
+	files := filepath.Join(s.DataDir, versionDir)
+	state, err := (&past.Files{DataDir: files}).Tree(t.Context(), past.AtZxid(last))
+	must(t, err)
+	defer state.Close()
+	source, dir := t.TempDir(), t.TempDir()
+	_, err = writeSnapshot(t.Context(), state.Tree, last, source, nil)
+	must(t, err)
+	for _, name := range []string{"snapshot.0", fmt.Sprintf("log.%x", int64(last-proto.Zxid(last.Counter())+1))} {
+		must(t, os.Rename(filepath.Join(files, name), filepath.Join(source, versionDir, name)))
+	}
+	backUp(t, ofDir(source), dir)
+	wantState(t, dir, source, storage.Latest)
+	restoreDir(t, dir, past.Moment{}, t.TempDir())
+}
+
+func TestOddArchives(t *testing.T) {
+	archive := func(name string, kind byte) []byte {
+		var b bytes.Buffer
+		w := tar.NewWriter(&b)
+		must(t, w.WriteHeader(&tar.Header{Name: name, Typeflag: kind}))
+		must(t, w.Close())
+		return b.Bytes()
+	}
+	for _, name := range []string{"../log.1", "/log.1", "log.1/x", `log.1\x`, "log.1\n", "log.", "myid", "log.01", "log.fffffffffffffffff"} {
+		wantError(t, unpackInMemory(t, archive(name, tar.TypeReg)), "not a file of a backup")
+	}
+	wantError(t, unpackInMemory(t, archive("log.1", tar.TypeSymlink)), "not a file of a backup")
+	good := archive("log.1", tar.TypeReg)
+	wantError(t, unpackInMemory(t, slices.Concat(good, good)), "two archives have log.1")
+	var packed bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&packed, gzip.NoCompression)
+	w.Write(good)
+	must(t, w.Close())
+	wantError(t, unpackInMemory(t, packed.Bytes()), "decompress")
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"errors"
+	"slices"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/sys/vfs"
+	"paddock/proto"
+)
+
+// none is earlier than every zxid.
+const none proto.Zxid = -1
+
+// A survey is what a directory holds from some zxid on.
+type survey struct {
+	fs        vfs.FS
+	snapshots []storage.File // all of them, ascending
+	parts     []part         // ascending
+	hasLogs   bool
+}
+
+// A part is consecutive transactions in one log. A part ends at each snapshot's zxid, and at the survey's first.
+type part struct {
+	path        string
+	from, to    int64 // offsets
+	lastAt      int64 // the offset of the last entry
+	first, last proto.Zxid
+}
+
+var errEnough = errors.New("enough")
+
+// scan checks the logged transactions from first to last, and records where they are.
+func (s *survey) scan(logs []storage.File, first, last proto.Zxid) error {
+	cuts := map[proto.Zxid]bool{first: true}
+	for _, f := range s.snapshots {
+		cuts[f.Zxid] = true
+	}
+	logs = storage.Plan{Logs: logs}.From(first)
+	for i, f := range logs {
+		end, err := storage.ScanLog(s.fs, f.Path, func(e storage.Entry) error {
+			if e.Zxid > last {
+				return errEnough
+			}
+			if e.Zxid >= first {
+				s.add(f.Path, e, cuts[e.Zxid-1])
+			}
+			return nil
+		}, nil)
+		switch {
+		case err == errEnough:
+			return nil
+		case err != nil:
+			return err
+		case end.Damage() != nil && i < len(logs)-1 && logs[i+1].Zxid != end.Last+1:
+			return end.Damage()
+		}
+	}
+	return nil
+}
+
+func (s *survey) add(path string, e storage.Entry, cut bool) {
+	if n := len(s.parts); n > 0 {
+		p := &s.parts[n-1]
+		if e.Zxid <= p.last { // Apache's follower may log transactions twice
+			return
+		}
+		if !cut && e.Zxid == p.last+1 && e.Offset == p.to && path == p.path {
+			p.lastAt, p.to, p.last = e.Offset, e.End(), e.Zxid
+			return
+		}
+	}
+	s.parts = append(s.parts, part{path: path, from: e.Offset, lastAt: e.Offset, to: e.End(), first: e.Zxid, last: e.Zxid})
+}
+
+// latest returns the last zxid up to z at which a part ends or a snapshot begins, or none.
+func (s *survey) latest(z proto.Zxid) proto.Zxid {
+	found := none
+	for _, p := range s.parts {
+		if p.last <= z {
+			found = p.last
+		}
+	}
+	for _, f := range s.snapshots {
+		if f.Zxid <= z {
+			found = max(found, f.Zxid)
+		}
+	}
+	return found
+}
+
+// leadingTo returns the parts that lead to z without a gap, and the zxid that they follow. If z is committed,
+// so are they. What comes before a gap may not be: a member that gets a snapshot from its leader can keep proposals.
+func (s *survey) leadingTo(z proto.Zxid) (parts []part, after proto.Zxid) {
+	for _, p := range slices.Backward(s.parts) {
+		if p.last != z {
+			break
+		}
+		parts, z = append(parts, p), p.first-1
+		// An epoch follows whatever is last before it. Before the oldest snapshot, a purge may have removed that.
+		if before := s.latest(z); z.Counter() == 0 && before >= s.snapshots[0].Zxid {
+			z = before
+		}
+	}
+	slices.Reverse(parts)
+	return parts, z
+}
+
+// hasLogged reports whether the server got from one snapshot to the next by writes. A restore names its snapshot
+// above all changes in it. The first snapshot with data in an epoch proves nothing: it may be a copy, or a leader's.
+func (s *survey) hasLogged() bool {
+	for i, f := range s.snapshots[1:] {
+		if before := s.snapshots[i].Zxid; before.Counter() == 0 || before.Epoch() != f.Zxid.Epoch() || before == f.Zxid {
+			continue
+		}
+		if facts, err := readSnapshot(s.fs, f); err == nil && facts.changed >= f.Zxid {
+			return true
+		}
+	}
+	return false
+}
+
+// snapshotFacts are what reading a snapshot yields without building its tree.
+type snapshotFacts struct {
+	storage.SnapshotInfo
+	size    int64
+	shows   proto.Zxid // the last transaction in it
+	changed proto.Zxid // the last one in the stat of a znode
+	sum     int64      // of the znodes' stats, whatever their order
+}
+
+// readSnapshot checks a snapshot file.
+func readSnapshot(fsys vfs.FS, f storage.File) (snapshotFacts, error) {
+	facts := snapshotFacts{shows: f.Zxid}
+	before, err := fsys.Stat(f.Path)
+	if err != nil {
+		return facts, err
+	}
+	if facts.SnapshotInfo, err = storage.ReadSnapshot(fsys, f.Path, storage.AnyLength, &facts); err != nil {
+		return facts, err
+	}
+	if facts.size, facts.shows = before.Size, max(facts.shows, facts.changed, facts.LastZxid); facts.Digest != nil {
+		facts.shows = max(facts.shows, facts.Digest.Zxid)
+	}
+	after, err := fsys.Stat(f.Path)
+	if err == nil && after.Size != before.Size { // Apache's server writes a snapshot under its final name
+		err = errors.New(f.Path + " is being written")
+	}
+	return facts, err
+}
+
+func (*snapshotFacts) LoadSession(int64, int32)   {}
+func (*snapshotFacts) LoadACL(int64, []proto.ACL) {}
+
+func (f *snapshotFacts) LoadNode(path, _ []byte, _ int64, st *proto.StatPersisted) error {
+	if string(path) != proto.ConfigPath { // it changes without a transaction
+		f.changed = max(f.changed, st.Mzxid, st.Pzxid)
+		f.sum += st.Ctime*int64(st.Czxid) + st.Mtime*int64(st.Mzxid) + int64(st.Pzxid)
+	}
+	return nil
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"archive/tar"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"paddock/internal/ops/progress"
+	"paddock/internal/sys/vfs"
+)
+
+const (
+	stagePrefix = "tmp-backup."
+	private     = 0o600 // a backup has the data of all znodes, whatever their ACLs
+)
+
+// writeDir gives the files their names only when all are durable. A crash then leaves the first few.
+func writeDir(fsys vfs.FS, dir string, files []*file) error {
+	fsys = vfs.WithoutDirSync(fsys, func(string, error) {})
+	removeStaged(fsys, dir)
+	defer removeStaged(fsys, dir)
+	for _, f := range files {
+		h, err := fsys.OpenFile(filepath.Join(dir, stagePrefix+f.name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, private)
+		if err != nil {
+			return err
+		}
+		if err := cmp.Or(f.copyTo(synced{h}), h.Sync(), h.Close()); err != nil {
+			return err
+		}
+		setTime(h.Name(), f.written)
+	}
+	for _, f := range files {
+		if err := cmp.Or(fsys.Rename(filepath.Join(dir, stagePrefix+f.name), filepath.Join(dir, f.name)), fsys.SyncDir(dir)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// setTime ignores a failure. A file that seems younger only makes a restore refuse more times.
+func setTime(path string, t time.Time) { os.Chtimes(path, t, t) }
+
+func removeStaged(fsys vfs.FS, dir string) {
+	infos, _ := fsys.ReadDir(dir) // the next run tries again
+	for _, i := range infos {
+		if strings.HasPrefix(i.Name, stagePrefix) {
+			fsys.Remove(filepath.Join(dir, i.Name))
+		}
+	}
+}
+
+// synced syncs each full step, since a sync of the server's log may have to wait for all that is unsynced.
+type synced struct{ file vfs.File }
+
+func (s synced) Write(b []byte) (int, error) {
+	n, err := s.file.Write(b)
+	if err == nil && n == step {
+		err = s.file.Datasync()
+	}
+	return n, err
+}
+
+func writeArchive(out io.Writer, files []*file) error {
+	w := tar.NewWriter(out)
+	for _, f := range files {
+		head := &tar.Header{Name: f.name, Size: f.size, Mode: private, ModTime: f.written, Format: tar.FormatPAX}
+		if err := w.WriteHeader(head); err != nil {
+			return err
+		}
+		if err := f.copyTo(w); err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
+
+var fileName = regexp.MustCompile(`^(log|snapshot)\.(0|[1-9a-f][0-9a-f]{0,15})(\.\w+)*$`)
+
+// Unpack writes the files of archives from ToStream into dir. The archives follow each other in r.
+func Unpack(ctx context.Context, fsys vfs.FS, r io.Reader, dir string, line *progress.Line) error {
+	line.Start("receiving", 0, "bytes")
+	defer line.Clear()
+	in := &archiveReader{r: r, pace: &pacer{ctx: ctx, fast: true, line: line}}
+	for {
+		start := in.offset
+		err := unpackOne(fsys, tar.NewReader(in), dir)
+		if errors.Is(err, errCutShort) && start > 0 && in.offset == start {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("reading the archive: %w", err)
+		}
+	}
+}
+
+func unpackOne(fsys vfs.FS, archive *tar.Reader, dir string) error {
+	for {
+		head, err := archive.Next()
+		switch {
+		case err == io.EOF:
+			return nil
+		case errors.Is(err, tar.ErrHeader):
+			return errors.New("it is damaged or not a tar archive (decompress a compressed one first)")
+		case err != nil:
+			return err
+		case head.Typeflag != tar.TypeReg || !fileName.MatchString(head.Name):
+			return fmt.Errorf("%q is not a file of a backup", head.Name)
+		}
+		f, err := fsys.OpenFile(filepath.Join(dir, head.Name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, private)
+		if errors.Is(err, os.ErrExist) {
+			return fmt.Errorf("two archives have %s: give one full backup, and those that continue it", head.Name)
+		}
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(f, archive)
+		if err := cmp.Or(err, f.Close()); err != nil {
+			return err
+		}
+		setTime(f.Name(), head.ModTime)
+	}
+}
+
+var errCutShort = errors.New("it is incomplete")
+
+// archiveReader makes the end of its input an error. Package tar accepts an archive that breaks off between two files.
+type archiveReader struct {
+	r      io.Reader
+	pace   *pacer
+	offset int64
+}
+
+func (a *archiveReader) Read(b []byte) (int, error) {
+	n, err := a.pace.after(a.r.Read(b))
+	if a.offset += int64(n); err == io.EOF {
+		err = errCutShort
+	}
+	return n, err
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"paddock/internal/ops/words"
+	"paddock/zk"
+)
+
+const (
+	maxAnswer = 64 << 20 // bytes
+	// maxListedWatches bounds the use of wchc. Apache's server blocks its watches while it answers.
+	maxListedWatches = 200_000
+)
+
+var (
+	errNotListed = errors.New("not in the whitelist")
+	errNotServer = errors.New("no answer to srvr: this is not a client port, or it requires TLS, or it has too many connections")
+)
+
+func (e *exam) askAll(servers []*server) {
+	e.Progress.Start("asking", int64(len(servers)), "servers")
+	inParallel(len(servers), func(i int) {
+		if servers[i].addr != "" {
+			e.askServer(servers[i])
+		}
+		e.Progress.Add(1)
+	})
+}
+
+// askServer fills s.live. It changes nothing else, so several calls may run at once.
+func (e *exam) askServer(s *server) {
+	s.failed = map[string]error{}
+	if e.ask(s, "srvr", s.readSrvr); !s.up {
+		return
+	}
+	if e.TLS != nil {
+		s.chain = e.presentedChain(s)
+	}
+	if s.paddock || s.mode == "" { // Apache's server logs a warning for a word that it does not know
+		e.askDiag(s)
+	}
+	if s.mode == "" {
+		return
+	}
+	if s.paddock {
+		e.ask(s, "redy", s.readRedy)
+	}
+	e.ask(s, "conf", s.readConf)
+	e.ask(s, "mntr", s.readMntr)
+	if s.mode != "standalone" {
+		e.ask(s, "hash", s.readHash)
+	}
+	if s.diag == nil {
+		e.askClients(s)
+	}
+}
+
+func (e *exam) asker() words.Asker {
+	return words.Asker{TLS: e.TLS, Timeout: e.Timeout, Limit: maxAnswer, Dial: e.dial}
+}
+
+// ask passes the answer to a word to read. It records a failure in s.failed, and reports success.
+func (e *exam) ask(s *server, word string, read func(text string) error) bool {
+	text, err := e.asker().Ask(e.ctx, s.addr, word)
+	switch {
+	case err != nil:
+	case strings.HasPrefix(text, word+" is not executed"):
+		err = errNotListed
+	case word != "srvr" && strings.HasPrefix(text, notServing):
+		err = errors.New("the server has stopped serving")
+	case len(text) == maxAnswer:
+		err = errors.New("the answer is too long")
+	case text == "" && word != "hash" && word != "srvr":
+		err = errors.New("no answer")
+	default:
+		err = read(text)
+	}
+	if err != nil {
+		s.failed[word] = err
+	}
+	return err == nil
+}
+
+func (e *exam) askDiag(s *server) {
+	before := e.now()
+	if e.ask(s, "diag", s.readDiag) {
+		s.clock = clockOffset(before, s.diag.Time, e.now())
+	}
+}
+
+// askClients gets from Apache's words most of what diag says about clients and the clock.
+func (e *exam) askClients(s *server) {
+	listed := e.ask(s, "cons", s.readCons)
+	if !e.skips("watches") && e.ask(s, "wchs", s.readWchs) && s.watches >= manyMissing {
+		if s.watches > maxListedWatches {
+			s.failed["wchc"] = fmt.Errorf("not sent, because a list of %d watches would stall the server", s.watches)
+		} else {
+			e.ask(s, "wchc", s.readWchc)
+		}
+	}
+	if listed && !e.skips("clock") {
+		s.clock, s.clockErr = e.askClock(s)
+	}
+}
+
+// askClock opens a session, and finds in cons when the server accepted its connection. None of
+// Apache's words has the time of day.
+func (e *exam) askClock(s *server) (*offset, error) {
+	ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
+	defer cancel()
+	before := e.now()
+	c, err := zk.Connect(ctx, s.addr, zk.WithDialer(e.asker().Connect), zk.WithReadOnly(), zk.WithConnectRounds(1))
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	after := e.now()
+	var now live
+	e.ask(s, "cons", now.readCons)
+	for _, listed := range now.clients {
+		if listed.session == c.SessionID().String() {
+			return clockOffset(before, listed.since, after), nil
+		}
+	}
+	return nil, errors.New("cons does not list the doctor's session")
+}
+
+// offset bounds how far a server's clock is ahead of this machine's.
+type offset struct{ least, most time.Duration }
+
+// clockOffset takes a server's time that was read between before and after.
+func clockOffset(before, theirs, after time.Time) *offset {
+	return &offset{theirs.Sub(after), theirs.Sub(before)}
+}
+
+// presentedChain returns the certificates of a server's TLS handshake, or nil.
+func (e *exam) presentedChain(s *server) []*x509.Certificate {
+	ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
+	defer cancel()
+	c, err := e.asker().Connect(ctx, s.addr)
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
+	return c.(*tls.Conn).ConnectionState().PeerCertificates
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"paddock/internal/security/certs"
+	"paddock/internal/security/tlsconf"
+)
+
+const (
+	day           = 24 * time.Hour
+	expiryWarning = 30 * day
+
+	adviceRenew   = "Renew it. Then restart the server, unless it reloads its stores."
+	adviceTrusted = "Renew it, or remove it from the trust store. An entry there stays trusted after its end; an issuer that peers send does not."
+)
+
+// checkCertificates checks the certificates in use. They differ from those in the stores after a
+// renewal that the server has not loaded.
+func (e *exam) checkCertificates(s *server) {
+	if s.cfg == nil && (!s.paddock || s.metrics == nil) {
+		e.unchecked(s, "the key stores are unknown without the server's zoo.cfg", "certificates")
+	}
+	for _, kind := range []string{"client", "quorum"} {
+		if seconds, ok := s.metrics["paddock_"+kind+"_certificate_seconds_left"]; ok {
+			e.checkExpiry(s, "the certificate in use on the "+kind+" port", time.Unix(e.now().Unix()+int64(seconds), 0))
+		} else if kind == "client" {
+			for _, cert := range s.presented() {
+				e.checkExpiry(s, fmt.Sprintf("the certificate %q of the client port", cert.Subject), cert.NotAfter)
+			}
+		}
+		if seconds, ok := s.metrics["paddock_"+kind+"_authority_seconds_left"]; ok {
+			e.checkEnd(s, warning, adviceTrusted, "an authority or a pinned certificate in use on the "+kind+" port, which the log names,",
+				time.Unix(e.now().Unix()+int64(seconds), 0))
+		}
+	}
+}
+
+// presented returns the certificates that the server has sent, even if they were refused.
+func (s *server) presented() []*x509.Certificate {
+	if refused, ok := errors.AsType[*tls.CertificateVerificationError](s.failed["srvr"]); ok {
+		return refused.UnverifiedCertificates
+	}
+	return s.chain
+}
+
+// checkStore examines the stores that checkStart has seen a start ask for.
+func (e *exam) checkStore(s *server, settings tlsconf.Settings) {
+	if e.skips("certificates") {
+		return
+	}
+	deadlines, problems, err := certs.Examine(e.ctx, settings, dns{e})
+	if err != nil {
+		e.find(failure, "certificates", s, "%v", err).
+			advise("Renew or correct the store before the next start. If it is only unreadable, run paddock doctor as the server's user.")
+		return
+	}
+	for _, p := range problems {
+		level := warning
+		if p.Certain {
+			level = failure
+		}
+		e.find(level, "certificates", s, "%s", p.Text).advise(p.Advice)
+	}
+	for i, d := range deadlines {
+		if d.Kind == certs.Own {
+			e.checkExpiry(s, "the certificate in "+settings.KeyStore.CertificateFile()+", or its issuer,", d.Cert.NotAfter)
+		} else if !slices.ContainsFunc(deadlines[:i], func(o certs.Deadline) bool { return o.Cert.Equal(d.Cert) }) {
+			what := fmt.Sprintf("the trusted certificate %q in %s", d.Cert.Subject, settings.TrustStore.Location)
+			e.checkEnd(s, warning, adviceTrusted, what, d.Cert.NotAfter)
+		}
+	}
+}
+
+// dns gives package certs the names of the doctor's machine.
+type dns struct{ e *exam }
+
+func (d dns) LookupHost(_ context.Context, host string) (addresses []string, _ error) {
+	for _, ip := range d.e.resolve(host) {
+		addresses = append(addresses, ip.String())
+	}
+	return addresses, nil
+}
+
+func (d dns) LookupAddr(ctx context.Context, addr string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, d.e.Timeout)
+	defer cancel()
+	return d.e.reverse(ctx, addr)
+}
+
+func (e *exam) checkExpiry(s *server, what string, end time.Time) {
+	e.checkEnd(s, failure, adviceRenew, what, end)
+}
+
+// checkEnd warns of an end that is near, and reports one that has passed at the level expired.
+func (e *exam) checkEnd(s *server, expired, advice, what string, end time.Time) {
+	date := end.UTC().Format("2006-01-02 15:04 MST")
+	switch left := end.Sub(e.now()); {
+	case left <= 0:
+		e.find(expired, "certificates", s, "%s expired on %s", what, date).advise(advice)
+	case left < expiryWarning:
+		e.find(warning, "certificates", s, "%s expires in %s, on %s", what, count(int(left/day), "day"), date).advise(advice)
+	}
+}

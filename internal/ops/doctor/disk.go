@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"paddock/internal/sys/vfs"
+)
+
+const (
+	// These two are the alerts of docs/metrics.md.
+	spareRoom = 1 << 30 // bytes, beside two snapshots
+	slowFlush = 100 * time.Millisecond
+
+	leastRoom = 64 << 20 // bytes beside one snapshot: the default preAllocSize
+	flushes   = 9        // in a measurement
+
+	adviceSlowDisk = "Every write waits for a flush. Give dataLogDir a faster disk, or one that nothing else uses."
+)
+
+// checkRoom checks the free space, as this machine or else the server reports it.
+func (e *exam) checkRoom(s *server) {
+	if s.cfg != nil {
+		for _, dir := range slices.Compact([]string{s.cfg.DataDir, s.cfg.DataLogDir}) {
+			if free, err := e.fs.Free(e.filesOf(dir)); err != nil {
+				e.unchecked(s, "the free space is unknown: "+err.Error(), "disk")
+			} else {
+				e.judgeRoom(s, dir, free)
+			}
+		}
+		return
+	}
+	for _, dir := range [][2]string{{"dataDir", "paddock_data_dir_free_bytes"}, {"dataLogDir", "paddock_log_dir_free_bytes"}} {
+		free, ok := s.metrics[dir[1]]
+		if !ok {
+			e.unchecked(s, "the free space is unknown without the server's zoo.cfg", "disk")
+			return
+		}
+		e.judgeRoom(s, dir[0], int64(free))
+	}
+}
+
+// filesOf returns the directory whose disk gets the files of dataDir or dataLogDir. It may be a mount or a link.
+func (e *exam) filesOf(dir string) string { return e.existing(filepath.Join(dir, "version-2")) }
+
+// existing returns dir, or the directory in which a new server would create it.
+func (e *exam) existing(dir string) string {
+	if _, err := e.fs.Stat(dir); errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
+		return e.existing(filepath.Dir(dir))
+	}
+	return dir
+}
+
+func (e *exam) judgeRoom(s *server, dir string, free int64) {
+	snapshot := cmp.Or(s.snapshotSize, int64(s.metrics["approximate_data_size"]))
+	level := warning
+	if free < leastRoom+snapshot {
+		level = failure
+	}
+	if want := spareRoom + 2*snapshot; free < want {
+		e.find(level, "disk", s, "the disk of %s is nearly full: %d MiB are free, and %d MiB should be", dir, free>>20, want>>20).
+			advise("Make room, or set autopurge.purgeInterval. Do not delete logs by hand. A server stops when its disk is full.")
+	}
+}
+
+// checkFlush measures the log's disk.
+func (e *exam) checkFlush(s *server) {
+	if e.skips("disk") {
+		return
+	}
+	dir := e.filesOf(s.cfg.DataLogDir)
+	if free, err := e.fs.Free(dir); err == nil && free < leastRoom {
+		e.unchecked(s, "no flush was measured, because the server may need the last free bytes", "disk")
+		return
+	}
+	switch median, err := e.measureFlush(dir); {
+	case errors.Is(err, fs.ErrPermission):
+		e.unchecked(s, "run paddock doctor as the server's user to measure a flush: "+err.Error(), "disk")
+	case err != nil:
+		e.find(failure, "disk", s, "a write in %s failed: %v", s.cfg.DataLogDir, err).
+			advise("Make room, mount the disk for writing, or replace it.")
+	case median > slowFlush:
+		e.find(warning, "disk", s, "the disk of %s is slow: a flush takes %v", s.cfg.DataLogDir, median.Round(time.Millisecond)).
+			advise(adviceSlowDisk)
+	}
+}
+
+// measureFlush returns the median time to flush a page. Like a log, the file has its size beforehand.
+func (e *exam) measureFlush(dir string) (time.Duration, error) {
+	const page = 4096
+	name := filepath.Join(dir, ".paddock-doctor-"+rand.Text())
+	f, err := e.fs.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return 0, err
+	}
+	defer e.fs.Remove(name)
+	defer f.Close()
+	e.Progress.Start("measuring", flushes, "flushes")
+	err = flush(f, flushes*page, 0)
+	times := make([]time.Duration, flushes)
+	for i := 0; i < flushes && err == nil; i++ {
+		began := e.now()
+		err = cmp.Or(flush(f, page, i*page), e.ctx.Err())
+		times[i] = e.now().Sub(began)
+		e.Progress.Add(1)
+	}
+	slices.Sort(times)
+	return times[flushes/2], err
+}
+
+// flush writes random bytes, because some file systems do not store zeros.
+func flush(f vfs.File, size, offset int) error {
+	data := make([]byte, size)
+	rand.Read(data)
+	if _, err := f.WriteAt(data, int64(offset)); err != nil {
+		return err
+	}
+	return f.Datasync()
+}
+
+// checkMeanFlush judges the server's own measurement.
+func (e *exam) checkMeanFlush(s *server) {
+	n, ms := s.metrics["cnt_fsynctime"], s.metrics["sum_fsynctime"]
+	if n >= flushes && ms/n > float64(slowFlush.Milliseconds()) {
+		e.find(warning, "disk", s, "the log's disk is slow: the server's %.0f flushes took %.0f ms on average", n, ms/n).
+			advise(adviceSlowDisk)
+	}
+}

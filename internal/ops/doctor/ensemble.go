@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+const (
+	adviceMembers = "Give all servers the same server.N lines, and restart them one at a time. " +
+		"Add or remove only one voter in each round, or two majorities can form."
+	adviceDigests = "Copy the data directories, and see what differs with paddock snapshot compare. " +
+		"Stop the server that is wrong, which may be the leader. Empty and start it only when a correct server leads."
+)
+
+// checkEnsemble compares the servers with each other.
+func (e *exam) checkEnsemble() {
+	members := slices.DeleteFunc(slices.Clone(e.servers), func(s *server) bool {
+		return s.members() == nil && (!s.up || s.mode == "standalone")
+	})
+	if len(members) == 0 {
+		e.checkSingles()
+		return
+	}
+	for _, s := range e.withRole("standalone") {
+		e.find(failure, "members", s, "the server runs alone, so its clients do not see the ensemble's data").
+			advise("Take it out of the connect strings. To make it a member, save its data, empty it and give it the server.N lines.")
+	}
+	e.checkCoverage(members)
+	e.compareLists(members)
+	e.compareEpochs(members)
+	for i, s := range members {
+		e.compareLineages(s, members)
+		e.compareDigests(s, members)
+		e.compareSettings(s, members[:i])
+	}
+}
+
+// checkSingles reports servers that were named together but form no ensemble.
+func (e *exam) checkSingles() {
+	singles := e.withRole("standalone")
+	for _, s := range singles[min(1, len(singles)):] {
+		e.find(warning, "members", s, "it runs alone, and so does %s: they share no data", singles[0].name).
+			advise("If they should be an ensemble, they lack the server.N lines, and only one can keep its data. " +
+				"Otherwise examine one at a time.")
+	}
+}
+
+func hasID(id int64) func(*server) bool {
+	return func(s *server) bool {
+		own, known := s.id()
+		return known && own == id
+	}
+}
+
+// checkCoverage names the members that the comparisons lack.
+func (e *exam) checkCoverage(members []*server) {
+	for _, s := range members {
+		if s.members() == nil && s.mode == "" {
+			e.unchecked(s, "without a leader, only zoo.cfg or paddock's word diag shows the members", "myid", "addresses", "members")
+		}
+	}
+	i := slices.IndexFunc(members, func(s *server) bool { return s.members() != nil })
+	if i < 0 || len(members) >= len(members[i].members().Members) {
+		return
+	}
+	var missing []string
+	for _, m := range members[i].members().Members {
+		if !slices.ContainsFunc(members, hasID(m.ID)) {
+			missing = append(missing, label(m.ID))
+		}
+	}
+	e.unchecked(members[i], "nothing is known of "+strings.Join(missing, ", ")+": name the client ports of all members",
+		"members", "peers", "digests", "epochs")
+}
+
+func (e *exam) compareSettings(s *server, earlier []*server) {
+	if id, known := s.id(); known {
+		if i := slices.IndexFunc(earlier, hasID(id)); i >= 0 {
+			e.find(failure, "myid", s, "it has the same id as %s, %d", earlier[i].name, id).
+				advise("Give each server its own myid, unless these are two names of one server.")
+		}
+	}
+	own, known := s.maxBuffer()
+	for _, other := range earlier {
+		if theirs, ok := other.maxBuffer(); known && ok && own != theirs {
+			e.find(warning, "maxbuffer", s, "jute.maxbuffer is %d here and %d on %s", own, theirs, other.name).
+				advise("Set the larger value everywhere. A member cannot follow a leader whose transactions are too large for it.")
+			return
+		}
+	}
+}
+
+// compareLists compares each list with the most common one, and with the server's own file.
+func (e *exam) compareLists(members []*server) {
+	members = slices.DeleteFunc(slices.Clone(members), func(s *server) bool { return s.members() == nil })
+	if len(members) == 0 {
+		return
+	}
+	agreeing := func(s *server) (n int) {
+		for _, other := range members {
+			if e.differences(s.members(), other.members()) == "" {
+				n++
+			}
+		}
+		return n
+	}
+	common := slices.MaxFunc(members, func(a, b *server) int { return agreeing(a) - agreeing(b) })
+	for _, s := range members {
+		if diff := e.differences(s.members(), common.members()); diff != "" {
+			e.find(failure, "members", s, "%s has other members: %s", common.name, diff).advise(adviceMembers)
+		}
+		if s.cfg == nil {
+			continue
+		}
+		if diff := e.differences(s.members(), s.cfg.Ensemble.Members); diff != "" {
+			e.find(warning, "members", s, "the file has other members than the running server: %s", diff).
+				advise("Restart the server if the file is right. Otherwise correct it before the next start.")
+		}
+	}
+}
+
+// differences describes how other differs from own. It compares hosts only if both resolve and
+// neither is relative to its machine.
+func (e *exam) differences(own, other *quorum.Config) string {
+	found := own.Against(other)
+	for _, m := range own.Members {
+		theirs, ok := other.Member(m.ID)
+		absolute := m.Reach() == quorum.Network && theirs.Reach() == quorum.Network
+		same := func(a, b quorum.Addr) bool {
+			return a.QuorumPort == b.QuorumPort && a.ElectionPort == b.ElectionPort &&
+				(!absolute || e.sameHost(a.Host, b.Host) || e.resolve(a.Host) == nil || e.resolve(b.Host) == nil)
+		}
+		if ok && !slices.EqualFunc(m.Addrs, theirs.Addrs, same) {
+			found = append(found, fmt.Sprintf("%s is %s there and %s here", label(m.ID), theirs, m))
+		}
+	}
+	return strings.Join(found, "; ")
+}
+
+// compareEpochs finds rival leaders, and members that refuse the leader for its epoch.
+func (e *exam) compareEpochs(members []*server) {
+	leaders := e.withRole("leader")
+	if len(leaders) == 0 {
+		return
+	}
+	epoch := leaders[0].leaderEpoch()
+	for _, s := range leaders[1:] {
+		e.find(failure, "epochs", s, "it leads at zxid %s, while %s leads at zxid %s", s.zxid, leaders[0].name, leaders[0].zxid).
+			advise("If this lasts, these are two ensembles with different data. Stop one of them, and compare the server.N lines.")
+	}
+	for _, s := range members {
+		accepted := s.acceptedEpoch
+		if s.diag != nil {
+			accepted = s.diag.AcceptedEpoch
+		}
+		if (s.role() == "" || s.mode == "read-only") && epoch > 0 && accepted > epoch && !s.staysOut() {
+			e.find(failure, "epochs", s, "it has accepted epoch %d, so it cannot follow %s in epoch %d", accepted, leaders[0].name, epoch).
+				advise("Check that its files are this ensemble's, and that the others have lost none. " +
+					"It can then join after an election, which a paddock leader starts by itself.")
+		}
+	}
+}
+
+// leaderEpoch returns a leader's epoch, or 0 if it is unknown.
+func (s *server) leaderEpoch() int64 {
+	if s.diag != nil { // with leaderServes=no, srvr has no zxid
+		return s.diag.Epoch
+	}
+	return int64(s.zxid.Epoch())
+}
+
+// compareDigests reports s if its tree differs from others, unless most members agree with it.
+func (e *exam) compareDigests(s *server, members []*server) {
+	agree := 1
+	var differ []string
+	for _, other := range members {
+		switch z := latestCommon(s.digests, other.digests); {
+		case other == s || z < 0:
+		case s.digests[z] == other.digests[z]:
+			agree++
+		default:
+			differ = append(differ, fmt.Sprintf("%s at zxid %s", other.name, z))
+		}
+	}
+	switch {
+	case len(differ) >= agree:
+		e.find(failure, "digests", s, "its tree differs from that of %s", strings.Join(differ, " and ")).advise(adviceDigests)
+	case agree == 1 && len(members) > 1 && s.failed["hash"] == nil:
+		e.unchecked(s, "no other member has a digest for the same zxid; servers record one every 128 transactions", "digests")
+	}
+}
+
+// latestCommon returns -1 if no zxid is in both. Only the latest counts, because a tree from a
+// leader is fuzzy at first.
+func latestCommon(a, b map[proto.Zxid]uint64) proto.Zxid {
+	latest := proto.Zxid(-1)
+	for z := range a {
+		if _, ok := b[z]; ok {
+			latest = max(latest, z)
+		}
+	}
+	return latest
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"paddock/internal/data/lineage"
+	"paddock/internal/data/storage"
+	"paddock/internal/sys/memlimit"
+	"paddock/internal/sys/vfs"
+	"paddock/proto"
+)
+
+// stored is what a server's files say. A field is zero if it is unknown.
+type stored struct {
+	snapshotSize  int64 // bytes of the newest
+	acceptedEpoch int64
+	storedCard    *lineage.Card
+}
+
+// repairAdvice says how to replace damaged or missing files. A server that every quorum needs must not be emptied.
+func (s *server) repairAdvice() string {
+	if set := &s.cfg.Ensemble; s.cfg.Distributed() && (set.Observer || len(set.Members.Voters()) > 2) {
+		return "First check that the healthy voters are a majority without this one. " +
+			"Then stop this server, move its version-2 directories away and start it again."
+	}
+	return "If the server still runs, save its data with paddock cli export. " +
+		"Then put the right files back, restore a backup, or see paddock log repair --help."
+}
+
+// checkFiles reads the logs, the tree and the epochs. The server may be writing them.
+func (e *exam) checkFiles(s *server) {
+	if e.skips("logs") {
+		e.unchecked(s, "with --skip logs no data file is read", "lineage", "digests", "epochs", "maxbuffer")
+		return
+	}
+	c := s.cfg
+	e.Progress.Start("reading", 0, "bytes")
+	src, err := storage.OpenDirs(vfs.Counted(e.ctx, e.fs, e.Progress.Add), c.DataDir, c.DataLogDir)
+	if err != nil {
+		e.find(failure, "logs", s, "%s", plain(err)).advise("Check dataDir, dataLogDir and their mounts before the next start.")
+		return
+	}
+	snapshots, err1 := src.Snapshots()
+	logs, err2 := src.Logs()
+	if err := cmp.Or(err1, err2); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		e.fileError(s, failure, "logs", err)
+		return
+	}
+	if len(snapshots) > 0 {
+		s.snapshotSize = snapshots[len(snapshots)-1].Size
+	}
+	var last proto.Zxid
+	switch {
+	case len(snapshots)+len(logs) > 0:
+		last = e.checkData(s, src, logs)
+	case !filepath.IsAbs(c.DataDir):
+		e.unchecked(s, "dataDir is relative, and has no data here: run paddock doctor in the server's working directory", "logs")
+	case s.mode == "":
+		e.unchecked(s, c.DataDir+" has no data: unless the server is new, check its mount", "logs")
+	default:
+		e.find(failure, "logs", s, "the server runs, but %s has no snapshot and no log", c.DataDir).advise(s.repairAdvice())
+	}
+	if c.Distributed() {
+		e.checkEpochFiles(s, src, last)
+	}
+}
+
+// checkData returns the last zxid of the files, or 0.
+func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) proto.Zxid {
+	level := warning // of damage that a start does not meet
+	last, err := e.checkTree(s, src)
+	if errors.Is(err, memlimit.ErrLow) {
+		level = failure
+		e.unchecked(s, err.Error(), "logs", "digests", "maxbuffer")
+	} else if err != nil {
+		level = failure
+		e.fileError(s, level, "logs", err)
+		e.unchecked(s, "the tree cannot be loaded", "digests", "maxbuffer")
+	}
+	checks, err := src.CheckLogs()
+	if err != nil {
+		e.fileError(s, failure, "logs", err)
+	}
+	for i, c := range checks {
+		misnamed := func(f storage.File) bool { return f.Path == c.Path && c.Entries > 0 && f.Zxid != c.First }
+		switch {
+		case slices.ContainsFunc(logs, misnamed):
+			e.find(level, "logs", s, "%s is foreign or was renamed: its first transaction is %s", c.Path, c.First).
+				advise("Give it its old name, or move it away if it is another server's. Servers select logs by name.")
+		case c.Err != nil:
+			e.fileError(s, level, "logs", c.Err)
+		case c.Gap != "" && !s.cfg.Distributed(): // a member has a gap after it has copied the leader's tree
+			e.find(warning, "logs", s, "a log is missing before %s: %s", c.Path, c.Gap).
+				advise("A later snapshot covers the gap. Unless a restore explains it, put the log back or make a backup.")
+		case c.Torn != "" && i == len(checks)-1 && s.state() == "down": // a running server may be in a write
+			e.find(warning, "logs", s, "%s is torn at offset %d: %s", c.Path, c.Offset, c.Torn).
+				advise("After a crash, just start the server: that write was not acknowledged. If the file is a copy, copy it again.")
+		}
+	}
+	return last
+}
+
+func (e *exam) fileError(s *server, level, check string, err error) {
+	if errors.Is(err, fs.ErrPermission) {
+		e.unchecked(s, "run paddock doctor as the server's user: "+plain(err), check)
+	} else if level == warning {
+		e.find(level, check, s, "%s", plain(err)).advise("The server starts without this file. Check the disk, and make a backup.")
+	} else {
+		e.find(level, check, s, "%s", plain(err)).advise(s.repairAdvice())
+	}
+}
+
+// plain returns an error of storage without its prefix and its advice.
+func plain(err error) string {
+	text, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "storage: "), " (nothing was changed")
+	return text
+}
+
+// checkEpochFiles checks that logged <= current <= accepted. A server raises them from right to
+// left, so they are read from left to right.
+func (e *exam) checkEpochFiles(s *server, src *storage.Source, last proto.Zxid) {
+	logged := int64(last.Epoch())
+	read := func(name string) (int64, error) {
+		epoch, err := src.ReadEpoch(name)
+		if errors.Is(err, fs.ErrNotExist) { // a start creates it
+			return logged, nil
+		}
+		return epoch, err
+	}
+	current, err1 := read(storage.CurrentEpoch)
+	accepted, err2 := read(storage.AcceptedEpoch)
+	s.acceptedEpoch = accepted
+	switch err := cmp.Or(err1, err2); {
+	case err != nil:
+		e.fileError(s, failure, "epochs", err)
+	case accepted < max(current, logged):
+		e.find(failure, "epochs", s, "acceptedEpoch is %d, but currentEpoch is %d and the data ends in epoch %d", accepted, current, logged).
+			advise(s.repairAdvice())
+	case current < logged:
+		e.find(warning, "epochs", s, "currentEpoch is %d, but the data ends in epoch %d", current, logged).
+			advise("A crash can cause this. paddock corrects it at its next start. For Apache's server, write the later epoch into the file.")
+	}
+}

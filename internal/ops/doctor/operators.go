@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"slices"
+
+	"paddock/internal/data/tree"
+	"paddock/internal/security/acl"
+	"paddock/proto"
+)
+
+// checkOperators reports the gap that stays until admin.operators is set: a client that may set the
+// root's ACL can make itself an operator (docs/admin-server.md#operators).
+func (e *exam) checkOperators(s *server, v tree.View) {
+	if set := s.cfg.Admin; !set.Enabled || set.Operators != nil || s.cfg.SkipACL {
+		return
+	}
+	closed := func(list []proto.ACL) bool { return permsOfWorld(list) != proto.PermAll }
+	root := v.ACL(v.Find("/"))
+	others := slices.DeleteFunc(v.ACLsInUse(v.Find(proto.ConfigPath)), func(list []proto.ACL) bool { return slices.Equal(list, root) })
+	if permsOfWorld(root)&proto.PermAdmin != 0 && slices.ContainsFunc(others, closed) {
+		e.find(warning, "config", s, "the root is open, other znodes are closed, and admin.operators is not set: "+
+			"a client can take the root for itself, and then reach all znodes through the admin server").
+			advise("Set admin.operators to those who take backups, or to nothing. Or close the root.")
+	}
+}
+
+func permsOfWorld(list []proto.ACL) (perms int32) {
+	for _, e := range list {
+		if e.Scheme == acl.World {
+			perms |= e.Perms
+		}
+	}
+	return perms & proto.PermAll
+}

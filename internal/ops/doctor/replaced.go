@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"cmp"
+	"time"
+
+	"paddock/internal/consensus/zab"
+	"paddock/internal/data/storage"
+	"paddock/internal/server/admin"
+	"paddock/internal/server/ensemble"
+)
+
+// checkGivenUp reports a tree that differs and data that the server has given up. A running server
+// knows best. Without its answer the files tell.
+func (e *exam) checkGivenUp(s *server) {
+	if d := s.diag; d != nil {
+		e.checkVerdict(s, d.Verdict)
+	}
+	if s.cfg == nil {
+		for _, k := range cmp.Or(s.diag, new(admin.Diagnostics)).Replaced {
+			e.checkKept(s, k, "The server's log has the command that brings it back, and so has paddock doctor with its zoo.cfg.")
+		}
+		return
+	}
+	src, err := storage.OpenDirs(e.fs, s.cfg.DataDir, s.cfg.DataLogDir)
+	if err != nil {
+		return // checkFiles reports it
+	}
+	if verdict, err := ensemble.ParseVerdict(src.ReadDigestNote()); err != nil {
+		e.unchecked(s, plain(err), "digests")
+	} else if s.diag == nil && s.cfg.Distributed() && s.cfg.DigestEnforced {
+		e.checkVerdict(s, verdict)
+	}
+	kept, err := src.Kept()
+	if err != nil {
+		e.unchecked(s, plain(err), "logs")
+	}
+	for _, k := range kept {
+		e.checkKept(s, k, "To bring it back on all servers, run: "+k.Command())
+	}
+}
+
+func (e *exam) checkVerdict(s *server, st zab.Verdict) {
+	switch {
+	case st.Differs && st.Out():
+		e.find(failure, "digests", s, "%s", st.Problem()).
+			advise("Check its memory and its disk. Then stop it, move its version-2 directories away and start it again.")
+	case st.Differs:
+		e.find(failure, "digests", s, "%s", st.Problem()).
+			advise("Start all voters: their majority decides. If that does not end it: " + adviceDigests)
+	case st.Copied:
+		e.find(note, "digests", s, "its tree once differed, and it has copied the leader's").
+			advise("It will stay out the next time. Find the cause, and then remove version-2/.paddock.digest while it is stopped.")
+	}
+}
+
+// agreesAgain reports whether a later comparison has cleared a server whose tree differed, and notes
+// that. The sound members are in this state after a wrong leader.
+func (e *exam) agreesAgain(s *server) bool {
+	if s.diag == nil || s.diag.Verdict.Differs || s.diag.Verdict.Zxid <= 0 {
+		return false
+	}
+	e.find(note, "digests", s, "its tree differed from an earlier leader's, and is that of the present one").
+		advise("Look for the cause on the server that has copied the tree.")
+	return true
+}
+
+func (e *exam) checkKept(s *server, k storage.Kept, how string) {
+	if !k.Committed {
+		return
+	}
+	level := warning
+	if k.Why == storage.WhyRestored { // an operator has asked for it
+		level = note
+	}
+	f := e.find(level, "logs", s, "at %s the server gave up its data up to zxid %s: %s", k.Time.Format(time.RFC3339), k.Zxid, k.Why)
+	f.advise("If that was not meant, act within a day of it. " + how)
+}

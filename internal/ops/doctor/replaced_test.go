@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"path/filepath"
+	"testing"
+
+	"paddock/internal/test/servertest"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+// plant adds a znode to a tree without a transaction, as a defect would.
+func plant(s *servertest.Server, name string) {
+	w := s.Local().Tree().Write(nil)
+	w.ApplyOp(&proto.Txn{Zxid: 1}, proto.SubTxn{Type: proto.OpCreate, Body: &proto.CreateTxn{Path: name, ACL: zk.OpenACL, ParentCversion: -1}})
+	w.Close()
+}
+
+func TestTreeThatDiffersAndReplacedData(t *testing.T) {
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "ppp", options())
+	e.Start()
+	leader := e.Leader()
+	odd := e.Server(leader%3 + 1)
+	spoil := func(name string, until func() bool) {
+		plant(odd, name)
+		connect(t, e.Addr(leader))
+		servertest.Await(t, "the verdict", until)
+	}
+	const gaveUp = "warning logs .*: at .* the server gave up its data up to zxid 0x.*: this server's tree differed"
+
+	spoil("/stray", func() bool { h := odd.Local().Health(); return h.Serving && h.Verdict.Copied })
+	e.Leader()
+	newClinic(t).finds(e.Addr(), gaveUp, "note digests .* it has copied the leader's")
+
+	spoil("/again", func() bool { return odd.Local().Health().Verdict.Out() })
+	has(t, newClinic(t, "peers").finds(odd.Addr(), "error digests .* so it stays out", gaveUp), "move its version-2")
+
+	odd.Kill()
+	text := offline(t).finds(odd.ConfigFile(), "error digests .* so it stays out", gaveUp)
+	has(t, text, "run: paddock restore --from .*paddock.kept.* --admin")
+
+	for note, want := range map[string]string{
+		`{"differs":true}`:                "no quorum says",
+		`{"differs":true,"led":true}`:     "gave up the lead",
+		`{"differs":true,"excused":true}`: "as those of most members do",
+	} {
+		write(t, filepath.Join(odd.DataDir, "version-2", ".paddock.digest"), note)
+		offline(t).finds(odd.ConfigFile(), "error digests .*"+want, gaveUp)
+	}
+}
+
+// The members that outvote a leader have counted differences, and are no suspects for that.
+func TestMembersThatOutvotedTheirLeader(t *testing.T) {
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "ppp", options())
+	e.Start()
+	odd := e.Server(e.Leader())
+	for _, s := range e.Servers {
+		connect(t, s.Addr()) // a member counts no differences until its first snapshot has proved exact
+	}
+	for _, s := range e.Servers {
+		servertest.Await(t, "the sessions", func() bool { return s.Local().Tree().Shows() == odd.Local().Tree().Shows() })
+	}
+	for _, s := range e.Servers {
+		if s != odd {
+			plant(s, "/stray")
+		}
+	}
+	connect(t, odd.Addr())
+	servertest.Await(t, "the copy", func() bool { h := odd.Local().Health(); return h.Serving && h.Verdict.Copied })
+	for _, s := range e.Servers {
+		servertest.Await(t, "agreement", func() bool { h := s.Local().Health(); return h.Serving && !h.Verdict.Differs })
+	}
+	e.Leader()
+	const sound = "note digests .* (it has copied the leader's|differed from an earlier leader's)"
+	newClinic(t).finds(e.Addr(), "warning logs .* gave up its data", sound, sound, sound)
+}

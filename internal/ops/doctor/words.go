@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"cmp"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/ops/words"
+	"paddock/internal/server/admin"
+	"paddock/proto"
+)
+
+const notServing = "This ZooKeeper instance is not currently serving requests"
+
+// live is what a running server says. A field is zero if its word has failed.
+type live struct {
+	failed map[string]error // by word
+
+	up, paddock bool
+	mode        string // "" while it serves no clients
+	notReady    string
+	zxid        proto.Zxid
+	znodes      int
+	maxProposal int64
+
+	liveID         int64
+	liveMembers    *quorum.Config // nil for a single server
+	maxClientCnxns int
+	metrics        map[string]float64 // without zk_
+	digests        map[proto.Zxid]uint64
+	diag           *admin.Diagnostics
+
+	clients               []client
+	watches, watchedPaths int
+
+	clock    *offset
+	clockErr error
+	chain    []*x509.Certificate
+}
+
+type client struct {
+	admin.ClientFacts
+	session string    // only from cons
+	since   time.Time // likewise
+}
+
+// role is like mode, but includes a leader with leaderServes=no.
+func (l *live) role() string {
+	if l.diag != nil {
+		return cmp.Or(l.mode, l.diag.Role)
+	}
+	return l.mode
+}
+
+// number reads a decimal number, or a hexadecimal one after 0x. It returns 0 for anything else.
+func number(text string) int64 {
+	n, err := strconv.ParseInt(text, 0, 64)
+	if err != nil {
+		return 0
+	}
+	return n
+}
+
+func (l *live) readSrvr(text string) error {
+	f := words.Pairs(text, "\n", ": ")
+	if l.up = f["Mode"] != "" || strings.HasPrefix(text, notServing); !l.up {
+		return errNotServer
+	}
+	l.paddock = strings.Contains(f["Zookeeper version"], "-paddock-")
+	l.mode, l.zxid, l.znodes = f["Mode"], proto.Zxid(number(f["Zxid"])), int(number(f["Node count"]))
+	sizes := f["Proposal sizes last/min/max"]
+	l.maxProposal = number(sizes[strings.LastIndexByte(sizes, '/')+1:])
+	return nil
+}
+
+func (l *live) readRedy(text string) error {
+	l.notReady = words.Pairs(text, "\n", ": ")["not ready"]
+	return nil
+}
+
+func (l *live) readConf(text string) error {
+	settings, members, _ := strings.Cut(text, "membership: \n")
+	f := words.Pairs(settings, "\n", "=")
+	l.maxClientCnxns = int(number(f["maxClientCnxns"]))
+	return l.setMembers(number(f["serverId"]), members)
+}
+
+func (l *live) setMembers(id int64, text string) error {
+	if text == "" {
+		return nil
+	}
+	members, err := quorum.Parse(text)
+	if err == nil {
+		l.liveID, l.liveMembers = id, members
+	}
+	return err
+}
+
+func (l *live) readMntr(text string) error {
+	l.metrics = map[string]float64{}
+	for key, value := range words.Metrics(text) {
+		if n, err := strconv.ParseFloat(value, 64); err == nil {
+			l.metrics[strings.TrimPrefix(key, "zk_")] = n
+		}
+	}
+	return nil
+}
+
+func (l *live) readHash(text string) error {
+	for zxid, digest := range words.Pairs(text, "\n", ": ") {
+		l.addDigest(proto.Zxid(number("0x"+zxid)), uint64(number(digest)))
+	}
+	return nil
+}
+
+// addDigest keeps the first digest of each zxid. 0 stands for none.
+func (l *live) addDigest(zxid proto.Zxid, digest uint64) {
+	if l.digests == nil {
+		l.digests = map[proto.Zxid]uint64{}
+	}
+	if digest != 0 {
+		l.digests[zxid] = cmp.Or(l.digests[zxid], digest)
+	}
+}
+
+func (l *live) readDiag(text string) error {
+	d := new(admin.Diagnostics)
+	if err := json.Unmarshal([]byte(text), d); err != nil {
+		return err
+	}
+	l.diag, l.paddock = d, true
+	l.addDigest(d.Zxid, d.Digest)
+	for _, c := range d.Clients {
+		l.clients = append(l.clients, client{ClientFacts: c})
+	}
+	return l.setMembers(d.ID, d.Members)
+}
+
+func (l *live) readCons(text string) error {
+	for addr, f := range words.Clients(text) {
+		c := client{session: f["sid"], since: time.UnixMilli(number(f["est"]))}
+		c.Addr, c.LastXid = addr, int32(number(f["lcxid"]))
+		l.clients = append(l.clients, c)
+	}
+	return nil
+}
+
+func (l *live) readWchs(text string) error {
+	_, err := fmt.Sscanf(text, "%d connections watching %d paths\nTotal watches:%d", new(int), &l.watchedPaths, &l.watches)
+	return err
+}
+
+// readWchc reads sessions, each followed by its indented paths. It needs srvr and cons first.
+func (l *live) readWchc(text string) error {
+	bySession := map[string]*client{}
+	for i, c := range l.clients {
+		bySession[c.session] = &l.clients[i]
+	}
+	var c *client
+	for line := range strings.SplitSeq(text, "\n") {
+		if path, ok := strings.CutPrefix(line, "\t"); !ok {
+			c = bySession[line]
+		} else if c != nil {
+			c.Watches++
+			c.WatchedBytes += len(path)
+			c.WatchedMissing = max(0, c.Watches-l.znodes) // a lower bound
+		}
+	}
+	return nil
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package history
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"paddock/internal/observe/audit"
+)
+
+// readSessions reads the server's own logs of clients, if it has any, and those that the user has named.
+func (t *Tool) readSessions() (*audit.Sessions, error) {
+	sessions := new(audit.Sessions)
+	own := clientFiles(t.files.DataDir)
+	if cfg := t.files.Config; cfg != nil && cfg.Logs.AuditFile.Path != "" {
+		own = append(own, cfg.Logs.AuditFile.Path)
+	}
+	for _, path := range own {
+		if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+			continue // a read of /dev/stdout or of a pipe would block, or take lines from their reader
+		}
+		if _, err := readRotated(sessions, path); err != nil {
+			t.files.Warn(err.Error())
+		}
+	}
+	for _, name := range t.Clients {
+		paths := []string{name}
+		if info, err := os.Stat(name); err != nil {
+			return nil, err
+		} else if info.IsDir() {
+			paths = clientFiles(name)
+		}
+		if n, err := readRotated(sessions, paths...); err != nil {
+			return nil, err
+		} else if n == 0 {
+			t.files.Warn(name + " has no line that names the client of a session")
+		}
+	}
+	return sessions, nil
+}
+
+func clientFiles(dir string) []string {
+	if filepath.Base(dir) == "version-2" {
+		dir = filepath.Join(dir, "..")
+	}
+	main, busy := audit.ClientFiles(dir)
+	return []string{main.Path, busy.Path}
+}
+
+// readRotated reads each path, path.1, path.2 and so on, and counts the lines that name a client.
+// During a rotation, any one of the names may be missing.
+func readRotated(sessions *audit.Sessions, paths ...string) (total int, err error) {
+	for _, path := range paths {
+		for i, name, missing := 1, path, 0; missing < 2; i, name = i+1, fmt.Sprintf("%s.%d", path, i) {
+			f, err := os.Open(name)
+			if errors.Is(err, fs.ErrNotExist) {
+				missing++
+				continue
+			} else if err != nil {
+				return total, err
+			}
+			n, err := sessions.Read(f)
+			f.Close()
+			if total += n; err != nil {
+				return total, err
+			}
+		}
+	}
+	return total, nil
+}
+
+// serverOf returns the id of the server that opened a session.
+func serverOf(session int64) uint64 { return uint64(session) >> 56 }
+
+// warnUnnamed says which servers to ask for the clients that no log has named.
+func (t *Tool) warnUnnamed(servers map[uint64]bool) {
+	var names []string
+	for _, id := range slices.Sorted(maps.Keys(servers)) {
+		names = append(names, fmt.Sprint("server ", id))
+	}
+	t.files.Warn("the clients of some sessions are unknown: give --clients the dataDir/.paddock.clients*, audit log or log of " +
+		strings.Join(names, " and ") + ", where they began")
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package past reads earlier states of the tree, and the changes between them, from the
+// snapshots and logs of a server or a backup (docs/data.md#history).
+//
+// It changes and locks nothing, so a server may be using the files. If they cannot answer
+// exactly, the caller gets an error, a Gap or a warning.
+package past
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"paddock/internal/config"
+	"paddock/internal/config/shellenv"
+	"paddock/internal/data/storage"
+	"paddock/internal/ops/progress"
+	"paddock/internal/sys/memlimit"
+	"paddock/internal/sys/vfs"
+)
+
+// Files are the snapshots and logs of one server or backup. Each call lists them anew.
+type Files struct {
+	DataDir, LogDir string         // LogDir is "" if the logs are in DataDir
+	Config          *config.Config // nil unless Open was given a zoo.cfg
+
+	Progress *progress.Line // may be nil
+	Warn     func(string)   // receives the limits of an answer, each once; may be nil
+	Memory   memlimit.Guard // of all that is loaded from the files
+
+	warned []string
+	gaps   map[[2]Point]bool // the results of digestShowsGap, each of which loads a tree
+}
+
+// Open opens a data directory, "DATADIR,DATALOGDIR", a backup, or the directories of a zoo.cfg.
+func Open(name string) (*Files, error) {
+	f := &Files{DataDir: name}
+	info, err := os.Stat(name)
+	switch base := filepath.Base(name); {
+	case err != nil:
+		f.DataDir, f.LogDir, _ = strings.Cut(name, ",")
+	case info.IsDir():
+	case strings.HasPrefix(base, "snapshot.") || strings.HasPrefix(base, "log."):
+		return nil, fmt.Errorf("%s is a single file: name its directory", name)
+	default:
+		if f.Config, err = shellenv.LoadConfig(config.Source{File: name, Env: os.Getenv}); err != nil {
+			return nil, fmt.Errorf("%s is neither a directory nor a valid zoo.cfg: %w", name, err)
+		}
+		f.DataDir, f.LogDir = f.Config.DataDir, f.Config.DataLogDir
+	}
+	if _, err := f.list(context.Background()); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+func (f *Files) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); f.Warn != nil && !slices.Contains(f.warned, text) {
+		f.warned = append(f.warned, text)
+		f.Progress.Clear()
+		f.Warn(text)
+	}
+}
+
+// A listing is the files as one call sees them.
+type listing struct {
+	*Files
+	ctx             context.Context
+	fs              vfs.FS         // counts progress, and fails when ctx ends
+	snapshots, logs []storage.File // ascending
+}
+
+func (f *Files) list(ctx context.Context) (*listing, error) {
+	l := &listing{Files: f, ctx: ctx, fs: vfs.Counted(ctx, vfs.OS, f.Progress.Add)}
+	src, err := storage.OpenSource(vfs.OS, f.DataDir, f.LogDir)
+	if err != nil {
+		return nil, err
+	}
+	// Snapshots come first: beside a running server, the logs then reach as far as they do.
+	if l.snapshots, err = src.Snapshots(); err != nil {
+		return nil, err
+	}
+	l.snapshots = slices.DeleteFunc(l.snapshots, func(s storage.File) bool { return !s.Usable })
+	if l.logs, err = src.Logs(); err != nil {
+		return nil, err
+	}
+	if len(l.logs)+len(l.snapshots) == 0 {
+		return nil, fmt.Errorf("%s has no snapshots and no logs", f.DataDir)
+	}
+	if len(l.logs) == 0 {
+		f.warn("%s has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)", cmp.Or(f.LogDir, f.DataDir))
+	}
+	return l, nil
+}
+
+// hidingFS leaves one name out of its directories.
+type hidingFS struct {
+	vfs.FS
+	hidden string
+}
+
+func (h hidingFS) ReadDir(dir string) ([]vfs.Info, error) {
+	list, err := h.FS.ReadDir(dir)
+	return slices.DeleteFunc(list, func(i vfs.Info) bool { return i.Name == h.hidden }), err
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package past
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"paddock/internal/data/storage"
+)
+
+// ErrNotCovered means that the files lack a moment. The error's text says what they have.
+var ErrNotCovered = errors.New("the files do not cover")
+
+// Resolve returns the last transaction that has happened at m.
+func (f *Files) Resolve(ctx context.Context, m Moment) (Point, error) {
+	l, err := f.list(ctx)
+	if err != nil {
+		return Point{}, err
+	}
+	p, _, err := l.resolve(m)
+	return p, err
+}
+
+// resolve also reports whether the files end at the result.
+func (l *listing) resolve(m Moment) (at Point, last bool, err error) {
+	var next *step // the first that m does not include
+	err = l.walk(m, func(s step) error {
+		switch included := m.includes(s.to); {
+		case included && next != nil && s.to.logged:
+			return fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: name a zxid", m, next.to, s.to)
+		case included && next == nil:
+			at = s.to
+		case next == nil:
+			next = new(s)
+		}
+		if next != nil && m.kind == byZxid {
+			return errStop
+		}
+		return nil
+	})
+	_, damaged := errors.AsType[*storage.CorruptError](err)
+	if reached := next != nil || m == AtZxid(at.Zxid); err != nil && !(damaged && reached) {
+		return at, false, err
+	}
+	return at, next == nil && !damaged, l.check(m, at, next)
+}
+
+// check returns an error unless at is the state at m. next is the step after at, or nil.
+func (l *listing) check(m Moment, at Point, next *step) error {
+	covered := next == nil || !next.gap
+	switch {
+	case m.kind == byZxid && m.before:
+		covered = covered && next != nil && next.to.Zxid == m.zxid
+	case m.kind == byZxid:
+		covered = at.Zxid == m.zxid
+	case m.kind == byTime && next == nil:
+		l.warn("the files end before %s, at %s", m, at)
+	}
+	if !covered {
+		return l.notCovered(m)
+	}
+	if m.kind == byTime && at.byFile {
+		l.warn("no log has %s: its time is that of its snapshot's file", at)
+	}
+	return nil
+}
+
+// notCovered lists the ranges that begin with a snapshot and have no gap.
+func (l *listing) notCovered(m Moment) error {
+	var ranges [][2]Point
+	open := false
+	add := func(s step) error {
+		if open = open && !s.gap; open {
+			ranges[len(ranges)-1][1] = s.to
+		} else if open = slices.ContainsFunc(l.snapshots, func(f storage.File) bool { return f.Zxid == s.to.Zxid }); open {
+			ranges = append(ranges, [2]Point{s.to, s.to})
+		}
+		return nil
+	}
+	add(step{})
+	damage := l.walk(AtZxid(0), add)
+	var texts []string
+	for _, r := range ranges {
+		texts = append(texts, strings.Join(slices.Compact([]string{r[0].String(), r[1].String()}), " to "))
+	}
+	if texts == nil {
+		texts = []string{"no snapshot"}
+	}
+	return errors.Join(fmt.Errorf("%w %s: they have %s", ErrNotCovered, m, strings.Join(texts, ", and ")), damage)
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package past
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
+	"paddock/internal/server/replica"
+	"paddock/proto"
+)
+
+// A State is the tree, with its sessions, at one Point.
+type State struct {
+	Point
+	Tree *tree.Tree
+}
+
+// Close frees the tree.
+func (s *State) Close() { s.Tree.Close() }
+
+// leadsTo reports whether t, which has a digest, was made for this state. It changes the tree.
+func (s *State) leadsTo(t *proto.Txn) bool {
+	w := s.Tree.Write(nil)
+	defer w.Close()
+	// A setData removes earlier ones from the digest, but its version counts them.
+	if c := appendChanges(nil, t); len(c) > 0 && c[0].Op == SetData && c[0].Path != proto.ConfigPath {
+		if r := w.View().Find(c[0].Path); r != 0 && c[0].Version > 0 && c[0].Version != w.View().Stat(r).Version+1 {
+			return false
+		}
+	}
+	w.Apply(t)
+	return w.View().Digest() == t.Digest.Tree
+}
+
+// Tree returns the state at m. It takes as much memory as a server with that tree.
+func (f *Files) Tree(ctx context.Context, m Moment) (*State, error) {
+	l, err := f.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p, last, err := l.resolve(m)
+	if err != nil {
+		return nil, err
+	}
+	f.Progress.Start("loading "+p.Zxid.String(), 0, "bytes")
+	defer f.Progress.Clear()
+	s, err := l.loadExact(p, last)
+	if _, gap := errors.AsType[*storage.GapError](err); gap || errors.Is(err, storage.ErrNoSnapshot) {
+		err = fmt.Errorf("%w; but %w", l.notCovered(AtZxid(p.Zxid)), err)
+	}
+	return s, err
+}
+
+// loadExact guards against a fuzzy snapshot. One that does not record where it ended can
+// hide later deletions and ACLs. The snapshot before it had ended when it began.
+func (l *listing) loadExact(p Point, last bool) (*State, error) {
+	newest, ok := l.snapshotAt(p)
+	if !ok {
+		return nil, l.notCovered(AtZxid(p.Zxid))
+	}
+	unchecked := p.logged && !p.hasDigest && !last && newest.Zxid != 0
+	if unchecked && l.inLogs(newest) {
+		if s, err := l.load(p, newest.Name); err == nil {
+			return s, nil
+		}
+	}
+	s, err := l.load(p, "")
+	if errors.Is(err, errDigest) && p.hasDigest {
+		if s, err := l.load(p, newest.Name); err == nil {
+			return s, nil
+		}
+	}
+	if err == nil && unchecked {
+		l.warn("the logs have no digests: if %s was still being written at %s, the tree may show later deletions and ACLs", newest.Name, p)
+	}
+	return s, err
+}
+
+// snapshotAt returns the newest snapshot that is not named after p.
+func (l *listing) snapshotAt(p Point) (newest storage.File, ok bool) {
+	for _, f := range l.snapshots {
+		if f.Zxid <= p.Zxid {
+			newest, ok = f, true
+		}
+	}
+	return newest, ok
+}
+
+// inLogs reports whether the logs have the transaction of a snapshot, and so can replace it.
+func (l *listing) inLogs(snapshot storage.File) bool {
+	p, _, err := l.resolve(AtZxid(snapshot.Zxid))
+	return err == nil && p.logged
+}
+
+var errDigest = errors.New("the tree differs from its digest")
+
+// load replays the files up to p, without the snapshot named hidden.
+func (l *listing) load(p Point, hidden string) (*State, error) {
+	src, err := storage.OpenSource(hidingFS{l.fs, hidden}, l.DataDir, l.LogDir)
+	if err != nil {
+		return nil, err
+	}
+	s := &State{p, tree.New()}
+	rec, differs, err := replica.Inspect(src, p.Zxid, s.Tree, &l.Memory)
+	v := s.Tree.View(0)
+	s.digest = v.Digest()
+	v.Close()
+	if err == nil && (differs != nil || p.hasDigest && p.digest != s.digest) {
+		err = fmt.Errorf("%w at %s, from %s: a log is missing or foreign (paddock snapshot print --at shows the tree anyway)",
+			errDigest, p.Zxid, filepath.Base(rec.Snapshot))
+	}
+	if err = cmp.Or(l.ctx.Err(), err); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package past
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/sys/memlimit"
+	"paddock/internal/sys/vfs"
+	"paddock/proto"
+)
+
+// A step leads from one Point to the next that the files know.
+type step struct {
+	from, to Point
+	txn      *proto.Txn // nil if only a snapshot has the new state; valid during the call
+	gap      bool       // the logs lack changes between the two
+}
+
+// errStop ends a walk early, without an error.
+var errStop = errors.New("no more steps are needed")
+
+// A walker merges logs and snapshots into one sequence of steps.
+type walker struct {
+	*listing
+	each    func(step) error
+	at      Point
+	ahead   []storage.File // snapshots that it has not passed
+	skipped bool           // it has left out the first logs
+	damaged error          // of a log since the last step
+	newLog  bool           // the next transaction is the first of its log
+	unsure  bool           // a log has begun an epoch, and no digest has shown since that nothing is missing
+}
+
+// walk calls each for the steps from the zero Point on. It skips the logs that end before
+// start, which shows as a gap before start.
+func (l *listing) walk(start Moment, each func(step) error) error {
+	w := &walker{listing: l, each: each, ahead: l.snapshots}
+	logs := l.logsFrom(start)
+	if w.skipped = len(logs) < len(l.logs); w.skipped {
+		w.ahead = slices.DeleteFunc(slices.Clone(w.ahead), func(f storage.File) bool { return f.Zxid < logs[0].Zxid })
+	}
+	err := w.run(logs)
+	if err == errStop {
+		err = nil
+	}
+	return cmp.Or(l.ctx.Err(), err)
+}
+
+// logsFrom returns the log that has the last transaction of m, and all later ones.
+func (l *listing) logsFrom(m Moment) []storage.File {
+	first, quiet := 0, vfs.Counted(l.ctx, vfs.OS, func(int64) {})
+	for i, f := range l.logs {
+		var head Point
+		storage.ScanLog(quiet, f.Path, func(e storage.Entry) error { // the walk reports damage that matters
+			if t, err := e.Txn(); err == nil {
+				head = pointOf(&t)
+			}
+			return errStop
+		}, nil)
+		if !head.logged {
+			continue
+		}
+		if !m.includes(head) {
+			break
+		}
+		if !head.failed { // or its digest is in an earlier log
+			first = i
+		}
+	}
+	return l.logs[first:]
+}
+
+func (w *walker) run(logs []storage.File) error {
+	var size int64
+	for _, f := range logs {
+		size += f.Size
+	}
+	w.Progress.Start("reading logs", size, "bytes")
+	defer w.Progress.Clear()
+	for _, f := range logs {
+		if err := w.readLog(f.Path); err != nil {
+			return err
+		}
+	}
+	if err := w.snapshotsBefore(Point{Zxid: storage.Latest}); err != nil {
+		return err
+	}
+	return w.damaged // the end of history is unknown
+}
+
+// readLog notes damage and returns nil, since later files may still answer the question.
+func (w *walker) readLog(path string) error {
+	var t proto.Txn
+	var stopped error
+	w.newLog = true
+	_, err := storage.ScanLog(w.fs, path, func(e storage.Entry) (err error) {
+		if e.Zxid <= w.at.Zxid { // Apache's 3.8 can log transactions twice
+			return nil
+		}
+		if t, err = e.Txn(); err != nil {
+			return &storage.CorruptError{File: path, Offset: e.Offset, What: "transaction " + e.Zxid.String(), Err: err}
+		}
+		if stopped = w.snapshotsBefore(pointOf(&t)); stopped == nil {
+			stopped = w.move(pointOf(&t), &t, !w.continuesWith(&t) || w.digestShowsGap(&t))
+		}
+		return stopped
+	}, nil)
+	if _, corrupt := errors.AsType[*storage.CorruptError](err); stopped == nil && (corrupt || errors.Is(err, fs.ErrNotExist)) {
+		w.damaged = fmt.Errorf("a log cannot be read: %w", err)
+		return w.ctx.Err()
+	}
+	return err
+}
+
+// continuesWith reports whether t directly follows w.at. Zxids do not show where an epoch has
+// ended, so at a new one it looks for other signs of a gap.
+func (w *walker) continuesWith(t *proto.Txn) bool {
+	switch last, z := w.at.Zxid, t.Zxid; {
+	case z == last+1:
+		return true
+	case z.Counter() != 1 || w.damaged != nil:
+		return false
+	case last == 0:
+		w.unsure = z.Epoch() > 1
+		return !w.skipped && (z.Epoch() == 1 || len(w.snapshots) > 0 && w.snapshots[0].Zxid == 0)
+	}
+	w.unsure = w.unsure || w.newLog || t.Type == proto.OpCreateSession // the last is free to check
+	return true
+}
+
+// digestShowsGap reports whether the first digest of an epoch is not that of w.at and t.
+func (w *walker) digestShowsGap(t *proto.Txn) bool {
+	next := pointOf(t)
+	switch {
+	case !w.unsure || !next.hasDigest:
+		return false
+	case !w.at.logged: // a snapshot, whose digest is known only from its tree
+	case !w.at.hasDigest || w.at.digest == next.digest:
+		return false
+	case t.Type == proto.OpCreateSession || next.failed:
+		return true
+	}
+	key := [2]Point{w.at, next}
+	if gap, known := w.gaps[key]; known {
+		return gap
+	}
+	s, err := w.load(w.at, "")
+	if errors.Is(err, memlimit.ErrLow) {
+		w.warn("a gap before %s would go unnoticed: %v", t.Zxid, err)
+	}
+	if err != nil {
+		return false
+	}
+	defer s.Close()
+	if w.gaps == nil {
+		w.gaps = map[[2]Point]bool{}
+	}
+	w.gaps[key] = !s.leadsTo(t)
+	return w.gaps[key]
+}
+
+// snapshotsBefore steps to the snapshots whose transactions are in no log. They came from
+// a leader, a restore or a backup, or their logs are gone.
+func (w *walker) snapshotsBefore(next Point) error {
+	for ; len(w.ahead) > 0 && w.ahead[0].Zxid < next.Zxid; w.ahead = w.ahead[1:] {
+		f := w.ahead[0]
+		if f.Zxid <= w.at.Zxid {
+			continue
+		}
+		to, gap := Point{Zxid: f.Zxid, Time: w.at.Time}, !w.onlyBeginsEpoch(f.Zxid)
+		if gap {
+			// The state is at least as old as its file, even after a copy.
+			info, err := os.Stat(f.Path)
+			if err != nil {
+				return err
+			}
+			if to.Time, to.byFile = info.ModTime(), true; next.logged && next.Time.Before(to.Time) {
+				to.Time = next.Time
+			}
+		}
+		if err := w.move(to, nil, gap); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// onlyBeginsEpoch reports whether the snapshot z has the tree of w.at under a new leader's zxid.
+func (w *walker) onlyBeginsEpoch(z proto.Zxid) bool {
+	if z.Counter() != 0 {
+		return false
+	}
+	var digests [2]uint64
+	for i, p := range []Point{w.at, {Zxid: z}} {
+		if digests[i] = p.digest; !p.hasDigest {
+			s, err := w.load(p, "")
+			if err != nil {
+				return false
+			}
+			digests[i] = s.digest
+			s.Close()
+		}
+	}
+	return digests[0] == digests[1]
+}
+
+func (w *walker) move(to Point, t *proto.Txn, gap bool) error {
+	if w.damaged != nil && gap {
+		w.warn("%v", w.damaged)
+	}
+	from := w.at
+	w.newLog, w.unsure = false, w.unsure && !gap && to.failed && !to.hasDigest
+	if to.failed && !to.hasDigest && !gap {
+		to.hasDigest, to.digest = from.hasDigest, from.digest
+	}
+	w.at, w.damaged = to, nil
+	return w.each(step{from, to, t, gap})
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package undo
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"path"
+	"slices"
+
+	"paddock/internal/data/tree"
+	"paddock/internal/ops/past"
+	"paddock/internal/ops/subtree"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+// A znode is what writes can reproduce of a znode. A path that is created again has a new one.
+type znode struct {
+	path              string
+	parent            *znode
+	data              []byte
+	acl               []zk.ACL
+	czxid             proto.Zxid
+	owner             int64 // marks a container or a TTL
+	version, aversion int32
+	counter           int32 // children ever created, which is the next sequence number
+}
+
+// A replay follows a subtree and its ancestors through the logs. It leaves out ephemeral znodes.
+type replay struct {
+	files   *past.Files
+	root    string
+	znodes  map[string]*znode
+	deleted map[string]int32 // the highest counter of each path at a deletion
+	known   proto.Zxid       // of the last change before any gap
+	gap     *past.Gap        // the first
+}
+
+// CheckPath returns an error unless root is a path that clients own.
+func CheckPath(root string) error {
+	if reserved(root) {
+		return errors.New("/zookeeper belongs to the server")
+	}
+	return zk.CheckPath(root)
+}
+
+func reserved(at string) bool { return subtree.Contains(proto.ZookeeperPath, at) }
+
+func newReplay(ctx context.Context, files *past.Files, root string, m past.Moment) (*replay, error) {
+	state, err := files.Tree(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	defer state.Close()
+	v := state.Tree.View(0)
+	defer v.Close()
+	r := &replay{files: files, root: root, znodes: map[string]*znode{}, deleted: map[string]int32{}, known: state.Zxid}
+	r.load(v, v.Find("/"), "/", nil)
+	return r, files.Memory.Err()
+}
+
+func (r *replay) follows(at string, owner int64) bool {
+	related := subtree.Contains(r.root, at) || subtree.Contains(at, r.root)
+	return related && !reserved(at) && !proto.IsEphemeral(owner) && path.Base(at) != scratchName
+}
+
+func (r *replay) load(v tree.View, ref tree.Ref, at string, parent *znode) {
+	st := v.Persisted(ref)
+	if !r.follows(at, st.EphemeralOwner) || r.files.Memory.Check() != nil {
+		return
+	}
+	z := &znode{at, parent, bytes.Clone(v.Data(ref)), v.ACL(ref), st.Czxid, st.EphemeralOwner, st.Version, st.Aversion, st.Cversion}
+	r.znodes[at] = z
+	v.Children(ref, func(child tree.Ref) { r.load(v, child, v.Path(child), z) })
+}
+
+// run applies the rest of the logs, and calls deleted with the last state of each deleted znode.
+// After a gap, the counters are only lower bounds.
+func (r *replay) run(ctx context.Context, deleted func(past.Change, *znode)) error {
+	return r.files.Changes(ctx, past.Query{Since: past.AtZxid(r.known + 1)}, func(c past.Change) error {
+		if r.gap == nil {
+			r.known = c.Zxid
+		}
+		switch z := r.znodes[c.Path]; {
+		case c.Op == past.Create:
+			r.create(c)
+		case z == nil:
+		case c.Op == past.SetData:
+			z.data, z.version = bytes.Clone(c.Data), c.Version
+		case c.Op == past.SetACL:
+			z.acl, z.aversion = slices.Clone(c.ACL), c.Version
+		case c.Op == past.Delete:
+			delete(r.znodes, c.Path)
+			r.deleted[c.Path] = max(r.deleted[c.Path], z.counter)
+			deleted(c, z)
+		}
+		return r.files.Memory.Check()
+	}, func(g past.Gap) error {
+		if r.gap == nil {
+			r.gap = &g
+		}
+		return nil
+	})
+}
+
+func (r *replay) create(c past.Change) {
+	parent := r.znodes[path.Dir(c.Path)]
+	if parent == nil {
+		return
+	}
+	parent.counter = max(parent.counter, parent.counter+1) // it stops at the largest int32
+	if r.follows(c.Path, c.Owner) {
+		r.znodes[c.Path] = &znode{path: c.Path, parent: parent, data: bytes.Clone(c.Data), acl: slices.Clone(c.ACL),
+			czxid: c.Zxid, owner: c.Owner}
+	}
+}

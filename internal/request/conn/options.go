@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package conn
+
+import (
+	"crypto/tls"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/request/pipeline"
+)
+
+// Options configure a Server.
+type Options struct {
+	Logger           *slog.Logger
+	Pipeline         *pipeline.Pipeline
+	MaxFrame         int           // bytes of a request
+	MaxPerAddress    int           // connections from one address; 0 is unlimited
+	MaxTotal         int           // connections; 0 is unlimited
+	HandshakeTimeout time.Duration // for the first frame, and the TLS handshake before it
+	KeepAlive        bool
+	Rounds           bool                     // read connections in rounds, if the system can
+	FourLetter       func(word string) []byte // answers a four-letter word; if nil, words are not recognized
+	WordArgument     func(word string) int    // bytes after a word that FourLetter gets with it; may be nil
+	TLS              *TLS                     // nil on a plain port
+	Counts           *Counts                  // ports may share them; may be nil
+}
+
+// TLS configures a port that speaks TLS.
+type TLS struct {
+	Config        *tls.Config
+	Optional      bool          // the port serves plain connections too
+	Timeout       time.Duration // of a handshake, from its first bytes; 0 leaves it to Options.HandshakeTimeout
+	MaxHandshakes int           // at once; 0 is unlimited
+	Serving       func() bool   // if not nil, no handshake begins while it returns false
+}
+
+// Counts are the counters of handshakes.
+type Counts struct {
+	Handshakes  atomic.Int64 // TLS handshakes in progress
+	Failed      atomic.Int64 // TLS handshakes, including plain peers on a port that requires TLS
+	Exceeded    atomic.Int64 // refused for TLS.MaxHandshakes
+	NotServing  atomic.Int64 // refused for TLS.Serving
+	PlainLocal  atomic.Int64 // connections without TLS from loopback
+	PlainRemote atomic.Int64 // those from elsewhere
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package conn
+
+import (
+	"errors"
+	"io"
+
+	"paddock/internal/request/pipeline"
+	"paddock/internal/request/rounds"
+)
+
+// serveInput passes the socket's next bytes to the pipeline. The caller must
+// propose the writes that r has gathered, and flush the replies.
+func (c *conn) serveInput(r *pipeline.Reader, data []byte) {
+	if err := c.decode(data, func(data []byte) { c.serveData(r, data) }); err != nil {
+		c.Hangup(c.whyEnded(err))
+	}
+}
+
+// serveData is like serveInput for bytes that are decoded.
+func (c *conn) serveData(r *pipeline.Reader, data []byte) {
+	for len(data) > 0 && !c.closing.Load() && !c.client.Gone() {
+		frames, rest, err := c.in.split(data)
+		if len(frames) > 0 {
+			r.Serve(c.client, frames)
+		}
+		if err != nil && !c.client.Gone() {
+			c.Hangup(err.Error())
+		}
+		data = rest
+	}
+}
+
+// whyEnded returns what to log about an input that has ended with err, or "".
+func (c *conn) whyEnded(err error) string {
+	switch {
+	case c.closing.Load() || c.client.Gone():
+	case errors.Is(err, io.EOF) && len(c.in.partial) > 0:
+		return "ended in the middle of a frame"
+	case !disconnected(err):
+		return err.Error()
+	}
+	return ""
+}
+
+// handler joins a worker of the rounds to the pipeline. It implements
+// rounds.Handler and pipeline.Worker. Its batch is the gathered writes, so a
+// client's next request cannot overtake them on another worker.
+type handler struct {
+	rounds.Worker
+	reader *pipeline.Reader
+}
+
+func (h *handler) Serve(c *conn, data []byte) (batched bool) {
+	c.serveInput(h.reader, data)
+	c.Flush()
+	return h.reader.Gathered()
+}
+
+func (h *handler) Finish() { h.reader.Propose() }
+
+func (h *handler) Proposed() { h.Finished() }

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package conn
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"log/slog"
+	"runtime"
+	"sync"
+	"time"
+
+	"paddock/internal/request/pipeline"
+	"paddock/internal/request/rounds"
+)
+
+// service is what the connections of a port share.
+type service struct {
+	opt     Options
+	log     logger
+	stop    chan struct{}       // closed when the server closes
+	readers sync.Pool           // of *pipeline.Reader, for the plain loop
+	rounds  *rounds.Pool[*conn] // nil if they are switched off or not available
+}
+
+func newService(opt Options) *service {
+	opt.Counts = cmp.Or(opt.Counts, new(Counts))
+	s := &service{opt: opt, log: logger{to: opt.Logger}, stop: make(chan struct{})}
+	s.readers.New = func() any { return opt.Pipeline.NewReader(nil) }
+	if !opt.Rounds {
+		return s
+	}
+	// A busy group adds workers, so the groups need not cover all processors.
+	var err error
+	s.rounds, err = rounds.New(max(1, runtime.GOMAXPROCS(0)/2), func(w rounds.Worker) rounds.Handler[*conn] {
+		h := &handler{Worker: w}
+		h.reader = opt.Pipeline.NewReader(h)
+		return h
+	})
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		opt.Logger.Warn("each connection is read by a goroutine of its own", "err", err)
+	}
+	return s
+}
+
+// serve runs a connection from its first byte to its end.
+func (s *service) serve(c *conn) {
+	if rest, ok := c.handshake(&s.opt, s.stop); ok {
+		s.log.session(c.client, "session attached")
+		err := s.readRequests(c, rest)
+		if disconnected(err) && !c.closing.Load() && !c.client.Gone() {
+			s.opt.Pipeline.Meters().Clients.Dropped.Add(1)
+		}
+		c.inputEnded(err)
+		s.log.session(c.client, "connection ends")
+	}
+	c.beginClose("")
+	s.opt.Pipeline.Detach(c.client)
+	if why := c.reason(); why != "" {
+		s.log.closed(c.client, why)
+	}
+	c.in.Release()
+	c.transport.Close()
+}
+
+// readRequests is the plain loop. It serves rest, which came with the first frame,
+// and all that follows. It returns the error that ended the input.
+func (s *service) readRequests(c *conn, rest []byte) error {
+	s.answer(c, rest, nil)
+	err := s.readInRounds(c)
+	for err == nil {
+		var data []byte
+		data, err = c.transport.Receive(&c.in)
+		s.answer(c, nil, data)
+	}
+	return err
+}
+
+// answer serves decoded bytes and then new ones, on the connection's own goroutine.
+func (s *service) answer(c *conn, decoded, data []byte) {
+	r := s.readers.Get().(*pipeline.Reader)
+	c.serveData(r, decoded)
+	c.serveInput(r, data)
+	r.Propose()
+	s.readers.Put(r)
+	c.writeAll()
+}
+
+// readInRounds lends c to the rounds until it is shut or a read fails. It returns
+// nil at once if they cannot read c.
+func (s *service) readInRounds(c *conn) error {
+	plain := c.transport
+	if c.secured != nil {
+		plain = c.secured.transport
+	}
+	d, ok := plain.(*direct)
+	if !ok || s.rounds == nil {
+		return nil
+	}
+	err := s.rounds.Read(d.reader, c, c.shut)
+	if errors.Is(err, rounds.ErrNotAdded) {
+		s.log.limited(slog.LevelWarn, "a connection is read by a goroutine of its own", "peer", c.client.Peer, "err", err)
+		return nil
+	}
+	return err
+}
+
+// inputEnded begins to close a connection whose input has ended with err.
+func (c *conn) inputEnded(err error) {
+	c.beginClose(c.whyEnded(err))
+	// A peer that has only ended its own stream still reads the queued replies.
+	if errors.Is(err, io.EOF) && !c.client.Out().Idle() {
+		c.Flush()
+		select {
+		case <-c.shut:
+		case <-time.After(closeTimeout):
+		}
+	}
+}

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"time"
+
+	"paddock/internal/data/session"
+	"paddock/internal/data/tree"
+	"paddock/internal/observe/audit"
+	"paddock/internal/observe/meter"
+	"paddock/internal/request/query"
+	"paddock/internal/request/reply"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// viewer lets a run of reads share one view of the tree, and so one use of its lock.
+type viewer struct {
+	query.Read
+	open     bool
+	pinned   bool // the view stays open until its owner closes it
+	cost     int  // of the reads in this view
+	dequeued int  // reads taken from request queues
+
+	// The answers since the last call of report.
+	received     time.Duration // of all their requests
+	reads, bytes int
+}
+
+// A view is closed after so many reads, to let the applier in. Each slowBytes of a reply
+// count as one more read.
+const readsPerView = 64
+
+func (v *viewer) enter(c *Client) tree.View {
+	if v.cost >= readsPerView {
+		v.close()
+	}
+	if !v.open {
+		v.View, v.open, v.cost = c.srv.tree.View(c.number), true, 0
+	}
+	v.cost++
+	return v.View
+}
+
+func (v *viewer) close() {
+	if v.open && !v.pinned {
+		v.View.Close()
+		v.open = false
+	}
+}
+
+// count notes an answer for report.
+func (v *viewer) count(srv *shared, q *call, bytes int) {
+	if q.received != v.received {
+		v.reportLatency(srv)
+		v.received = q.received
+	}
+	v.reads, v.bytes = v.reads+1, v.bytes+bytes
+}
+
+// report passes the answers to the meters. Reads that arrived together share its cost.
+func (v *viewer) report(srv *shared) {
+	v.reportLatency(srv)
+	v.Traffic.Flush()
+	if v.bytes > 0 {
+		srv.opt.Meters.Clients.ReplyBytes.Add(int64(v.bytes))
+		v.bytes = 0
+	}
+}
+
+func (v *viewer) reportLatency(srv *shared) {
+	if v.reads > 0 {
+		v.latencies(srv).TookEach(srv.now()-v.received, v.reads)
+		v.reads = 0
+	}
+}
+
+func (v *viewer) latencies(srv *shared) *meter.Distribution {
+	if v.pinned {
+		return &srv.opt.Meters.Reads.Queued
+	}
+	return &srv.opt.Meters.Reads.Direct
+}
+
+// send queues the reply to a call.
+func (c *Client) send(q *call, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
+	c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(reply.HeaderLen + len(record)))
+	if r := c.srv.recorder.Load(); r != nil {
+		c.record(r, q, reply.HeaderLen+len(record))
+	}
+	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: q.xid, Op: q.op, Zxid: z, Code: code, Received: q.received, Sent: now})
+}
+
+// answer answers a call that needs no transaction. The reply has its place in the queue
+// before the view closes, so no event of a watch that the call sets can overtake it.
+//
+// If the reply is large and takes more than reserved bytes, answer does nothing and
+// returns how many it needs. If the reply takes long to build, answer returns that work,
+// which the caller does without a view or a lock.
+func (c *Client) answer(v *viewer, q *call, reserved int64) (needs int64, finish func()) {
+	srv := c.srv
+	h := reply.Header{Xid: q.xid, Op: q.op, Zxid: v.enter(c).Zxid(), Received: q.received, Sent: q.received}
+	v.Server, v.Watcher, v.Session, v.IDs, v.Body, v.Memory = &srv.reads, c, c.session.ID(), q.ids, q.body, max(reserved, reply.Small)
+	if q.refusal != proto.OK || q.row.query == nil {
+		c.answerWithoutRecord(v, q)
+		v.count(srv, q, 0)
+		return 0, nil
+	}
+	start := c.out.Begin()
+	out, code := q.row.query(&v.Read, start)
+	if h.Code = code; code == query.ErrMemory || code == query.ErrLong {
+		switch c.out.Cancel(); {
+		case c.out.Closed(): // the reply would be dropped
+			v.Build = nil
+			return 0, nil
+		case code == query.ErrMemory:
+			return v.Size, nil
+		}
+		return 0, c.answerLater(v, q, h)
+	}
+	v.cost += (len(out) - len(start)) / slowBytes
+	c.out.End(out, &h)
+	size := reply.HeaderLen + len(out) - len(start)
+	v.count(srv, q, size)
+	if r := srv.recorder.Load(); r != nil { // as record, with a cheaper nonce
+		if weight := r.Draw(len(q.body)+size, uint64(q.received)+uint64(int(q.xid)+v.reads)<<32); weight > 0 {
+			c.sample(r, weight, q, size)
+		}
+	}
+	return 0, nil
+}
+
+// answerLater takes a moment of the tree and a place in the queue for a long read. The
+// reply shows the tree as it is now, while writes go on.
+func (c *Client) answerLater(v *viewer, q *call, h reply.Header) (finish func()) {
+	slot, moment, build, size := c.out.Hold(), v.View.Moment(), v.Build, v.Size
+	v.Build = nil
+	latencies, record := v.latencies(c.srv), c.recordLater(q, int(size))
+	return func() {
+		defer moment.Close()
+		frame, code, ok := build(moment, make([]byte, reply.HeaderLen, reply.HeaderLen+size))
+		if !ok {
+			c.out.Discard()
+			c.link.Hangup("the server's data was replaced during a long read")
+			return
+		}
+		h.Code, h.Sent = code, c.srv.now()
+		latencies.Took(h.Sent - h.Received)
+		c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(len(frame)))
+		if record != nil {
+			record(len(frame))
+		}
+		c.out.Fill(slot, frame, &h)
+	}
+}
+
+func (c *Client) answerWithoutRecord(v *viewer, q *call) {
+	code := q.refusal
+	switch {
+	case code != proto.OK:
+		c.auditUnapplied(q, audit.Failure)
+	case q.row.kind == kindSetWatches:
+		code = c.setWatches(v, q)
+	case q.row.kind == kindLeave:
+		c.srv.endLocal(c.session)
+		defer c.link.Last("")
+	default:
+		c.send(q, -1, proto.ErrUnimplemented, nil, c.srv.now())
+		c.link.Hangup("unknown operation " + q.op.String())
+		return
+	}
+	c.send(q, v.View.Zxid(), code, nil, c.srv.now())
+}
+
+// setWatches sets the watches of a setWatches, and queues the events that they missed.
+func (c *Client) setWatches(v *viewer, q *call) proto.Code {
+	list := proto.SetWatches{WithPersistent: q.op == proto.OpSetWatches2}
+	v.close() // the list may be long
+	d := jute.Decoder(q.body)
+	d.Limit(v.MaxRecord)
+	list.Fields(&d)
+	if v.enter(c); d.Err() != nil {
+		return proto.ErrMarshalling
+	}
+	var event []byte
+	return query.SetWatches(&v.Read, &list, func(e proto.EventType, path string) {
+		event = reply.AppendEvent(event[:0], e, -1, path)
+		c.srv.opt.Meters.Watches.Bytes.Add(int64(len(event)))
+		c.recordEvent(path, len(event))
+		c.out.AddFrames(event, nil)
+	}, func() {
+		v.close()
+		v.enter(c)
+	})
+}
+
+// endLocal ends a session if it is local. It leaves the connection open.
+func (s *shared) endLocal(local *session.Session) {
+	if local.End() {
+		s.counts.SessionsClosed.Add(1)
+		s.sessions.Remove(local.ID())
+	}
+}
+
+// stalledAfter is how long a client may read nothing while others wait for its memory.
+const stalledAfter = 3 * time.Second
+
+// reserve waits for n bytes of the budget. It reports false if the reply is no longer
+// wanted. The caller holds no view and no lock.
+func (c *Client) reserve(n int64) bool {
+	srv, since := c.srv, c.srv.now()
+	return srv.budget.Reserve(n, func() bool {
+		if srv.closed.Load() || c.detached.Load() || c.revoked.Load() || !c.link.Alive() {
+			return false
+		}
+		c.touch(srv.now()) // its pings are not read meanwhile
+		if srv.now()-since > stalledAfter {
+			srv.disconnectStalled()
+		}
+		return true
+	})
+}
+
+// disconnectStalled disconnects the client that holds the most memory without reading.
+func (s *shared) disconnectStalled() {
+	var worst *Client
+	most := int64(0)
+	for _, c := range s.allClients() {
+		if n := c.out.Stalled(stalledAfter); n > most {
+			worst, most = c, n
+		}
+	}
+	if worst != nil {
+		s.counts.SlowReaders.Add(1)
+		worst.link.Hangup("does not read what it asked for, and others wait for the memory")
+	}
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"paddock/internal/request/reply"
+	"paddock/internal/security/acl"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// Packets that authenticate are handled as soon as they are read. Their replies may
+// overtake those of earlier requests, and only later requests have the new identities.
+// auth and sasl report whether the connection goes on. If not, why is for the log.
+
+func (c *Client) auth(q *call) (ok bool, why string) {
+	var a proto.Auth
+	if err := jute.Unmarshal(q.body, &a); err != nil {
+		return false, "auth packet cannot be read: " + err.Error()
+	}
+	ids, outcome := c.srv.opt.ACL.Authenticate(a.Scheme, a.Auth, c.PeerIP, c.IDs())
+	if a.Scheme == acl.Ensemble && outcome != acl.Refused {
+		c.srv.countEnsembleName(a.Auth, outcome == acl.Granted)
+	}
+	switch outcome {
+	case acl.Granted:
+		if tooMany(ids) {
+			c.send(q, 0, proto.ErrAuthFailed, nil, c.srv.now())
+			return false, c.authFailed("authentication failed: the connection's identities are too many or too long")
+		}
+		c.ids.Store(&ids)
+		c.send(q, 0, proto.OK, nil, c.srv.now())
+		return true, ""
+	case acl.Refused:
+		c.send(q, 0, proto.ErrAuthFailed, nil, c.srv.now())
+	}
+	if jute.IsNull(a.Scheme) {
+		return false, c.authFailed("authentication with scheme (null) failed")
+	}
+	return false, c.authFailed(fmt.Sprintf("authentication with scheme %+.64q failed", a.Scheme))
+}
+
+func (s *shared) countEnsembleName(name []byte, granted bool) {
+	switch m := &s.opt.Meters.Clients; {
+	case !granted:
+		m.EnsembleWrong.Add(1)
+	case len(name) == 0 || !s.opt.ACL.HasEnsembleNames():
+		m.EnsembleSkipped.Add(1)
+	default:
+		m.EnsembleRight.Add(1)
+	}
+}
+
+// The scheme digest grants an identity for any credentials. These bounds on a connection's
+// identities limit the memory that a stranger takes, and the time of each ACL check.
+const (
+	maxIDs     = 1024
+	maxIDBytes = 128 << 10
+)
+
+func tooMany(ids []acl.ID) bool {
+	size := 0
+	for _, id := range ids {
+		size += len(id.ID)
+	}
+	return len(ids) > maxIDs || size > maxIDBytes
+}
+
+// sasl answers one token (docs/protocol/auth.md#sasl).
+func (c *Client) sasl(q *call) (ok bool, why string) {
+	var t proto.SASLToken
+	if err := jute.Unmarshal(q.body, &t); err != nil {
+		return false, "sasl packet cannot be read: " + err.Error()
+	}
+	if t.Token == nil {
+		return false, "sasl packet cannot be read: the token is null"
+	}
+	code := proto.OK
+	challenge, err := c.saslStep(t.Token)
+	if err != nil {
+		code, why = c.srv.opt.SASL.Failure, c.authFailed(fmt.Sprintf("SASL authentication failed: %.300s", err))
+	}
+	if code == proto.OK && why != "" {
+		c.srv.opt.Logger.Warn("the client stays connected because of allowSaslFailedClients", "peer", c.Peer, "why", why)
+	}
+	c.send(q, 0, code, reply.AppendBuffer(nil, challenge), c.srv.now())
+	return code == proto.OK, why
+}
+
+// saslStep advances the connection's only exchange. Without SASL it returns neither a
+// token nor an error, as Apache's server does.
+func (c *Client) saslStep(token []byte) ([]byte, error) {
+	l, opt := &c.login, &c.srv.opt
+	switch {
+	case opt.SASL.NewServer == nil:
+		return nil, nil
+	case l.ended:
+		return nil, errors.New("the exchange has already ended")
+	case l.exchange == nil:
+		l.exchange = opt.SASL.NewServer()
+	}
+	exchange := l.exchange
+	challenge, err := exchange.Next(token)
+	if err == nil && !exchange.Done() {
+		return challenge, nil
+	}
+	if l.exchange, l.ended = nil, true; err != nil {
+		return nil, err
+	}
+	name, err := opt.SASL.Identity(exchange.Identity())
+	if err != nil {
+		return nil, err
+	}
+	c.ids.Store(new(opt.ACL.WithSASL(name, c.IDs())))
+	return challenge, nil
+}
+
+// authFailed counts the connection's first failure. It returns why, or "" if the log
+// already has that line: many clients reconnect and fail again without end.
+func (c *Client) authFailed(why string) string {
+	if c.login.failed {
+		return ""
+	}
+	c.login.failed = true
+	c.srv.counts.AuthFailed.Add(1)
+	if c.srv.failures.Add(c.PeerIP, why, c.srv.now()) {
+		return ""
+	}
+	return why
+}
+
+// authDelay returns how long the client must wait before its credentials are checked.
+// Right ones wait too, or a guesser would take silence for a refusal and move on. A
+// connection waits once, and never so long that its session is at risk.
+func (c *Client) authDelay() time.Duration {
+	if c.login.delayed {
+		return 0
+	}
+	timeout := time.Duration(c.timeoutMs) * time.Millisecond
+	d := min(c.srv.failures.Delay(c.PeerIP, c.srv.now()), c.srv.opt.AuthDelayMax, timeout/4)
+	c.login.delayed = d > 0
+	return d
+}
+
+// sleep blocks the client's reader for d, or until the pipeline stops.
+func (c *Client) sleep(d time.Duration) {
+	asleep := true
+	stop := c.srv.opt.Scheduler.AfterFunc(d, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		asleep = false
+		c.shrunk.Broadcast()
+	})
+	defer stop()
+	c.waitWhile(func() bool { return asleep })
+}

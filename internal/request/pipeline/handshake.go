@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"encoding/binary"
+	"math/rand/v2"
+	"time"
+
+	"paddock/internal/data/session"
+	"paddock/internal/request/reply"
+	"paddock/internal/security/acl"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// NewClient returns the Client of a new connection. peerIP is its identity in the ip scheme.
+func (p *Pipeline) NewClient(link Link, peer, peerIP string) *Client {
+	c := &Client{srv: &p.shared, link: link, number: p.lastClient.Add(1), Peer: peer, PeerIP: peerIP,
+		Since: p.opt.Scheduler.Now(), ready: make(chan struct{})}
+	c.shrunk.L = &c.mu
+	c.ids.Store(&[]acl.ID{{Scheme: "ip", ID: peerIP}})
+	c.out.Init(p.budget, p.opt.OutLimit, func() {
+		p.counts.SlowReaders.Add(1)
+		c.link.Hangup("does not read what it asked for: more than the limit waits to be sent")
+	})
+	return c
+}
+
+// Connect handles a client's first frame, without its length. If ok is true, the caller
+// waits for Ready before it serves more frames. Otherwise it writes what is queued and
+// closes the connection; why is for the log.
+func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
+	c.received.Add(1)
+	if err := jute.Unmarshal(frame, &c.hello); err != nil {
+		return false, "connect request cannot be read: " + err.Error()
+	}
+	p.measureHandshake(c, frame)
+	if b := p.opt.ConnectionBucket; b != nil && !b.take(c.hello.SessionID != 0, p.opt.Scheduler.Now(), rand.Float64()) {
+		p.counts.Throttled.Add(1)
+		return false, "connection throttled"
+	}
+	timeout := min(max(time.Duration(c.hello.TimeOut)*time.Millisecond, p.opt.MinSessionTimeout), p.opt.MaxSessionTimeout)
+	c.timeoutMs = int32(timeout.Milliseconds())
+	p.mu.Lock()
+	role := p.role()
+	ok, why = role.connect(c)
+	p.mu.Unlock()
+	role.flush()
+	return ok, why
+}
+
+// Detach is called when a connection has closed. Its watches are removed, and its
+// session stays.
+func (p *Pipeline) Detach(c *Client) {
+	c.detached.Store(true)
+	if began := p.now(); p.reads.Watches.RemoveAll(c) {
+		p.opt.Meters.Watches.Cleanup.Took(p.now() - began)
+	}
+	c.out.Discard()
+	if c.Session() != nil {
+		p.mu.Lock()
+		p.role().detached(c)
+		p.mu.Unlock()
+	}
+	p.retire(c)
+}
+
+// canServe makes the checks of a handshake that all serving roles share.
+func (p *Pipeline) canServe(c *Client) (ok bool, why string) {
+	if !c.link.Alive() {
+		return false, "" // its session may have another connection by now
+	}
+	if p.match.shut() {
+		return false, whyDiffers
+	}
+	v := p.tree.View(c.number)
+	defer v.Close()
+	if seen := proto.Zxid(c.hello.LastZxidSeen); seen > v.Zxid() {
+		return false, "client has seen zxid " + seen.String() + ", this server is at " + v.Zxid().String() + " only: it must try another server"
+	}
+	return true, ""
+}
+
+// handshake is connect for a leader or a learner. They differ in how they resume a
+// session; resume reports false if it has expired.
+func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why string) {
+	if ok, why := p.canServe(c); !ok {
+		return false, why
+	}
+	p.counts.Connections.Add(1)
+	switch id := c.hello.SessionID; {
+	case id != 0:
+		// The password comes first. With Apache's server the id alone is enough to close
+		// the session's connection.
+		if !session.Verify(id, c.hello.Passwd) || !resume(c) {
+			c.sendExpired()
+			return false, ""
+		}
+	case p.opt.LocalSessions:
+		p.openLocal(c)
+	case p.closed.Load():
+		return false, ""
+	default: // the applier answers
+		r := newSession(p.newSessionID(), c.timeoutMs, p.now())
+		r.client, r.counted = c, true
+		p.outstanding.n.Add(1)
+		p.flight.addOpening(r)
+		p.role().send([]*request{r})
+	}
+	return true, ""
+}
+
+// newSessionID skips the ids of an earlier run, which it meets if the clock was set back.
+func (p *Pipeline) newSessionID() int64 {
+	for {
+		if id := p.nextSession.Add(1) - 1; p.sessions.Get(id) == nil {
+			return id
+		}
+	}
+}
+
+// openLocal answers a handshake with a new local session.
+func (p *Pipeline) openLocal(c *Client) {
+	p.counts.SessionsOpened.Add(1)
+	p.accept(c, p.sessions.AddLocal(p.newSessionID(), c.timeoutMs, p.now().Milliseconds()), nil)
+}
+
+// accept attaches a client to its session and answers its handshake. created describes
+// the transaction that created the session for this client, if one did.
+func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) {
+	if p.match.shut() { // since canServe
+		c.refuse(whyDiffers)
+		return
+	}
+	old, _ := s.Owner().(*Client)
+	s.SetOwner(c)
+	s.Touch(p.now().Milliseconds(), c.timeoutMs)
+	if c.timeoutMs > s.Timeout() { // the first lease has the old timeout, and may end before the first ping
+		c.touched.Store(true)
+	}
+	if old != nil {
+		old.revoke()
+	}
+	c.session, c.hello.Passwd = s, nil
+	s.Adrift.Store(false)
+	passwd := session.Password(s.ID())
+	c.sendHello(&proto.ConnectResponse{TimeOut: c.timeoutMs, SessionID: s.ID(), Passwd: passwd[:]}, created)
+	p.clientsMu.Lock()
+	p.clients[c] = struct{}{}
+	p.clientsMu.Unlock()
+	close(c.ready)
+	if c.detached.Load() { // Detach may have found no session
+		s.Release(c)
+		p.retire(c)
+	}
+	if s.Ended() || p.sessions.Get(s.ID()) != s { // endSession may have found no client
+		c.revoke()
+	}
+}
+
+// sendExpired answers a handshake for a session that does not exist.
+func (c *Client) sendExpired() { c.sendHello(&proto.ConnectResponse{Passwd: make([]byte, 16)}, nil) }
+
+func (c *Client) sendHello(r *proto.ConnectResponse, h *reply.Header) {
+	r.OldClient, r.ReadOnly = c.hello.OldClient, c.readOnly
+	frame := jute.Append(make([]byte, 4, 48), r)
+	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
+	if h != nil {
+		c.recordHello(h, len(frame))
+	}
+	c.out.AddFrames(frame, h)
+}
+
+// refuse ends a handshake for which Connect has returned true.
+func (c *Client) refuse(why string) {
+	c.gone = true // the reader looks at it after ready is closed
+	c.detached.Store(true)
+	c.link.Hangup(why)
+	close(c.ready)
+}
+
+// refuseOpening refuses the handshakes that wait for a new session and match. p.mu is held.
+func (p *Pipeline) refuseOpening(why string, match func(*request) bool) {
+	for _, r := range p.flight.openings(true, func(r *request) bool { return r.client != nil && match(r) }) {
+		r.client.refuse(why)
+		p.uncount(r)
+	}
+}
+
+func anyRequest(*request) bool { return true }
+func wasSent(r *request) bool  { return r.sent }

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/data/session"
+	"paddock/internal/request/prepare"
+	"paddock/proto"
+)
+
+// leader is the role that prepares and proposes writes, and expires sessions. A single
+// server has it from start to end.
+type leader struct {
+	p        *Pipeline
+	log      Replicator
+	barrier  func(token uint64) // nil on a single server, where a sync is a read
+	lastZxid proto.Zxid         // that it may use
+
+	resuming atomic.Bool // a resume waits for the applier
+
+	// Guarded by p.mu.
+	preparer  *prepare.Preparer
+	began     time.Duration       // when the work on prepared began
+	prepared  []*request          // not proposed yet
+	proposals []Proposal          // scratch space of propose
+	syncs     map[uint64]*request // by the token of their Barrier
+	closed    recentSet           // like p.ended, but of this term only
+}
+
+// newLeader returns a leader whose first transaction follows after.
+func newLeader(p *Pipeline, log Replicator, after proto.Zxid) *leader {
+	o := &p.opt
+	opt := prepare.Options{Logger: o.Logger, ACL: o.ACL, ExtendedTypes: o.ExtendedTypes, EnforceQuota: o.EnforceQuota,
+		MaxEphemerals: o.MaxEphemerals,
+		Digest:        o.Digest, MaxRecord: o.MaxRecord, ContainerUnused: o.ContainerUnused, Reconfig: o.Reconfig}
+	opt.OverQuota = p.overQuota
+	if r, ok := log.(Reconfigurer); ok {
+		opt.Reconfigure = r.Reconfigure
+	}
+	v := p.tree.View(0)
+	defer v.Close()
+	return &leader{p: p, log: log, lastZxid: math.MaxInt64, preparer: prepare.New(opt, after, v.Digest()), syncs: map[uint64]*request{}}
+}
+
+func (l *leader) screen(r *request) proto.Code { return l.p.forbidden(r) }
+
+func (l *leader) send(batch []*request) { l.sendFor(batch, nil) }
+
+// sendFor prepares and proposes a batch. If learners have forwarded it, from has the
+// learner of each request.
+func (l *leader) sendFor(batch []*request, from []member) {
+	p := l.p
+	l.began = p.now()
+	v := p.tree.View(0)
+	l.preparer.Begin(v, p.wallMs())
+	for i, r := range batch {
+		if r.write == nil || r.op == proto.OpReconfig {
+			l.propose() // both depend on what the leadership knows to be in flight
+		}
+		switch {
+		case r.write == nil:
+			p.token++
+			l.syncs[p.token] = r
+			l.barrier(p.token)
+			continue
+		case r.op == proto.OpCloseSession:
+			l.closing(r.write.Session)
+		case from != nil:
+			l.checkForwarded(r, from[i])
+		case r.op == proto.OpCreateSession:
+			if r.sent = true; r.client != nil {
+				r.client.lease.Store(ownLease)
+			}
+		case r.client != nil:
+			l.checkSession(r.write, r.client.session, r.client)
+		}
+		l.preparer.Prepare(r.write, r.row.prepare)
+		l.prepared = append(l.prepared, r)
+	}
+	v.Close()
+	l.propose()
+}
+
+// propose hands the prepared transactions to the Replicator.
+func (l *leader) propose() {
+	if len(l.prepared) == 0 {
+		return
+	}
+	for _, r := range l.prepared {
+		l.proposals = append(l.proposals, Proposal{&r.write.Txn})
+	}
+	l.began = l.p.measurePrepared(l.prepared, l.began)
+	l.p.flight.add(l.prepared, l.lastZxid)
+	l.log.Propose(l.proposals)
+	l.prepared, l.proposals = l.prepared[:0], l.proposals[:0]
+}
+
+func (l *leader) flush() {}
+
+// checkSession records whether owner, a client or a learner, may write for the session s
+// (docs/protocol/sessions.md#ownership).
+func (l *leader) checkSession(w *prepare.Request, s *session.Session, owner any) {
+	w.SessionErr, w.EphemeralErr = proto.OK, proto.OK
+	switch {
+	case s.Closing():
+		w.SessionErr = proto.ErrSessionExpired
+	case !s.Claim(owner):
+		w.SessionErr = proto.ErrSessionMoved
+	default:
+		s.Wrote = int64(l.preparer.Last() + 1)
+	}
+	if s.Local() {
+		w.EphemeralErr = proto.ErrEphemeralOnLocal
+	}
+}
+
+// checkForwarded is checkSession for a learner's request.
+func (l *leader) checkForwarded(r *request, from member) {
+	p, w := l.p, r.write
+	switch s := p.sessions.Get(w.Session); {
+	case r.refusal != proto.OK:
+	case r.op == proto.OpCreateSession && l.closed.has(w.Session):
+		w.Refuse(proto.ErrSessionExpired) // a repeated upgrade must not revive the session
+	case r.op == proto.OpCreateSession:
+		// The learner may apply it, and forward writes, before it is applied here. If the
+		// session is known, this is a repeated upgrade and the session may have moved.
+		if added := p.sessions.Add(w.Session, int32(binary.BigEndian.Uint32(r.body)), p.now().Milliseconds()); s == nil {
+			added.SetOwner(from)
+		}
+	case s == nil && p.opt.LocalSessions && !p.createdHere(w.Session) && !p.ended.has(w.Session):
+		w.EphemeralErr = proto.ErrSessionExpired // it may be a local session of another server
+	case s == nil || s.Local():
+		w.SessionErr = proto.ErrSessionExpired
+	default:
+		l.checkSession(w, s, from)
+	}
+}
+
+// closing refuses all later writes of a session.
+func (l *leader) closing(id int64) {
+	if s := l.p.sessions.Get(id); s != nil {
+		s.SetClosing()
+	}
+	if l.p.opt.LocalSessions {
+		l.p.ended.add(id)
+		l.closed.add(id)
+	}
+}
+
+// submit proposes writes that no client of this server waits for, unless the term has
+// ended. from is as for sendFor. p.mu is not held.
+func (l *leader) submit(batch []*request, from []member) {
+	p := l.p
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.role() != role(l) || p.closed.Load() {
+		return
+	}
+	for _, r := range batch {
+		r.counted = true
+	}
+	p.outstanding.n.Add(int64(len(batch)))
+	l.sendFor(batch, from)
+}
+
+// submitOwn proposes a write of the server itself.
+func (l *leader) submitOwn(op proto.OpCode, session int64, path string) {
+	r := newWrite(&call{op: op, row: lookup(op)}, session)
+	r.write.Path = path
+	l.submit([]*request{r}, nil)
+}
+
+// closeOrphans removes the ephemeral znodes whose session the tree does not have.
+func (l *leader) closeOrphans() {
+	v := l.p.tree.View(0)
+	known, owners := v.Sessions(), v.EphemeralOwners()
+	v.Close()
+	for _, id := range owners {
+		if _, ok := known[id]; !ok {
+			l.p.opt.Logger.Warn("ephemeral znodes of a session that does not exist are removed", "session", proto.SessionID(id))
+			l.submitOwn(proto.OpCloseSession, id, "")
+		}
+	}
+}
+
+const whyLeaderAlone = "this server leads, and leaves clients to the others"
+
+func (l *leader) connect(c *Client) (ok bool, why string) {
+	if l.p.opt.LeaderAlone {
+		return false, whyLeaderAlone
+	}
+	c.lease.Store(ownLease)
+	return l.p.handshake(c, l.resume)
+}
+
+func (l *leader) resume(c *Client) bool {
+	p := l.p
+	s := p.sessions.Get(c.hello.SessionID)
+	if s == nil || s.Closing() {
+		return false
+	}
+	s.Touch(p.now().Milliseconds(), c.timeoutMs)
+	if old, ok := s.Owner().(*Client); ok {
+		old.revoke()
+	}
+	u := &resume{c: c, valid: true, last: proto.Zxid(s.Wrote)}
+	p.beginResume(u)
+	l.resuming.Store(true) // before applied is read; the applier does the reverse
+	u.synced = u.last <= proto.Zxid(p.applied.Load())
+	p.tryResume(u)
+	return true
+}
+
+// applied answers the resumes that waited for transactions up to z. p.mu is not held.
+func (l *leader) applied(z proto.Zxid) {
+	if !l.resuming.Load() {
+		return
+	}
+	p := l.p
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, u := range slices.Clone(p.resumes) {
+		u.synced = u.last <= z
+		p.tryResume(u)
+	}
+	l.resuming.Store(len(p.resumes) > 0)
+}
+
+// detached leaves the client's queue alone: its writes are committed, or the term ends.
+func (l *leader) detached(c *Client) { l.p.keepSession(c) }
+
+func (l *leader) expire(nowMs int64) {
+	l.p.keepUnread()
+	l.p.sessions.Expire(nowMs, func(s *session.Session) {
+		if l.p.expired(s); !s.Ended() {
+			l.submitOwn(proto.OpCloseSession, s.ID(), "")
+		}
+	})
+}
+
+func (l *leader) isolated(Contact) { l.p.dropUnreported() }
+
+func (l *leader) end() {
+	l.p.eachClient(func(c *Client, _ int64, s *session.Session) {
+		if s != nil && s.Closing() { // the next leader may commit its end
+			c.lease.Store(0)
+		} else {
+			c.lease.Store(int64(c.leaseEnd(s)))
+		}
+	})
+	for _, r := range l.syncs {
+		if r.client.detached.Load() { // the next role will not find its queue
+			r.client.clearQueue()
+		}
+	}
+}

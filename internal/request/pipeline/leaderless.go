@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"slices"
+
+	"paddock/internal/data/session"
+	"paddock/proto"
+)
+
+// leaderless is what the two roles without a leader share: writes stay in their queues.
+type leaderless struct{ p *Pipeline }
+
+func (l leaderless) screen(r *request) proto.Code { return l.p.unforwardable(r) }
+func (leaderless) send([]*request)                {}
+func (leaderless) flush()                         {}
+
+func (leaderless) detached(c *Client) {
+	c.session.Release(c)
+	c.clearQueue()
+}
+
+// electing is the role during an election. Clients keep their connections. Their pings are
+// answered, their other requests and new handshakes wait, and no session expires.
+type electing struct {
+	leaderless
+	handshakes []*Client // oldest first
+	overdue    bool      // handshakes no longer wait
+}
+
+const whyNoLeader = "the server has no leader"
+
+func (e *electing) connect(c *Client) (ok bool, why string) {
+	if e.overdue {
+		return false, whyNoLeader
+	}
+	e.handshakes = append(e.handshakes, c)
+	return true, ""
+}
+
+// expire closes the handshakes that their clients have given up, since an election may last long.
+func (e *electing) expire(int64) {
+	e.p.mu.Lock()
+	defer e.p.mu.Unlock()
+	if e.p.role() != role(e) {
+		return
+	}
+	e.handshakes = slices.DeleteFunc(e.handshakes, func(c *Client) bool {
+		gone := !c.link.Alive()
+		if gone {
+			c.refuse("")
+		}
+		return gone
+	})
+}
+
+func (*electing) end() {}
+
+// isolated also refuses handshakes, once the election takes longer than any client waits.
+func (e *electing) isolated(k Contact) {
+	if e.p.dropUnreported(); k.Away {
+		e.p.dropAll("this server cannot take part in its ensemble")
+	}
+	if k.Away || e.p.now() >= k.Heard+patience(e.p.opt.MinSessionTimeout) {
+		e.overdue = true
+		e.refuseHandshakes(whyNoLeader)
+	}
+}
+
+// refuseHandshakes refuses all handshakes that are not answered yet.
+func (e *electing) refuseHandshakes(why string) {
+	for _, c := range e.handshakes {
+		c.refuse(why)
+	}
+	e.handshakes = nil
+	e.p.refuseOpening(why, anyRequest)
+}
+
+// dropAll disconnects all clients that have a session. p.mu is held.
+func (p *Pipeline) dropAll(why string) {
+	for _, c := range p.allClients() {
+		c.drop(why)
+	}
+}
+
+// readOnly is the role of a server without a quorum that serves reads to the clients that
+// accept this (docs/protocol/sessions.md#read-only-mode). Their sessions are local.
+// Apache's server needs local sessions enabled for that; this one does not.
+type readOnly struct{ leaderless }
+
+func (r readOnly) connect(c *Client) (ok bool, why string) {
+	p, id := r.p, c.hello.SessionID
+	s := p.sessions.Get(id)
+	switch ok, why := p.canServe(c); {
+	case !ok:
+		return false, why
+	case !c.hello.ReadOnly:
+		return false, "the server is read-only, the client does not accept that"
+	case p.tree.Shows() > proto.Zxid(p.applied.Load()):
+		return false, "the server is read-only, and its last synchronisation is incomplete"
+	case id != 0 && s == nil && !p.createdHere(id):
+		// The answer must not be "expired", because this server may be behind.
+		return false, "the server is read-only and does not know its client's session"
+	case s != nil && !s.Local() && !s.Ended():
+		return false, "the server is read-only, its client's session is not"
+	}
+	p.counts.Connections.Add(1)
+	c.readOnly = true
+	switch {
+	case id == 0:
+		p.openLocal(c)
+	case s == nil || s.Ended() || !session.Verify(id, c.hello.Passwd):
+		c.sendExpired()
+		return false, ""
+	default:
+		p.accept(c, s, nil)
+	}
+	return true, ""
+}
+
+func (r readOnly) expire(nowMs int64) { r.p.sessions.ExpireLocal(nowMs, r.p.expired) }
+
+func (readOnly) isolated(Contact) {}
+
+func (r readOnly) end() {
+	r.p.dropAll("the server is no longer read-only")
+	if !r.p.opt.LocalSessions {
+		r.p.sessions.Each(r.p.endLocal)
+	}
+}

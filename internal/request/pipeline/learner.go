@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"cmp"
+	"slices"
+
+	"paddock/internal/security/acl"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// learner is the role of a follower or an observer. It forwards writes to the leader.
+type learner struct {
+	p     *Pipeline
+	up    Uplink
+	syncs []func() // one for each forwarded sync, called at its answer; guarded by p.mu
+}
+
+func (l *learner) screen(r *request) proto.Code {
+	return cmp.Or(l.p.forbidden(r), l.p.unforwardable(r))
+}
+
+func (l *learner) send(batch []*request) {
+	for _, r := range batch {
+		switch c := r.client; {
+		case r.op == proto.OpCreateSession:
+			if r.sent = true; c != nil {
+				l.p.beginLease(c)
+			}
+			l.up.Forward(r.write.Session, r.xid, r.op, r.body, nil)
+		case r.write == nil:
+			l.syncs = append(l.syncs, func() { c.synced(r) })
+			fallthrough
+		default:
+			c.mu.Lock()
+			q := r.call // the applier may recycle r as soon as it counts as sent
+			r.sent = true
+			c.mu.Unlock()
+			l.up.Forward(c.session.ID(), q.xid, q.op, q.body, c.onWire(q.ids))
+		}
+	}
+}
+
+// onWire returns ids as a REQUEST has them. They rarely change, so it keeps the last result.
+func (c *Client) onWire(ids []acl.ID) []proto.ClientInfo {
+	if c.wireIDsOf != &ids[0] || len(c.wireIDs) != len(ids) {
+		c.wireIDsOf, c.wireIDs = &ids[0], make([]proto.ClientInfo, len(ids))
+		for i, id := range ids {
+			c.wireIDs[i] = proto.ClientInfo{Scheme: id.Scheme, User: id.ID}
+		}
+	}
+	return c.wireIDs
+}
+
+func (l *learner) flush() { l.up.Flush() }
+
+// Synced is called when the leader has answered the oldest forwarded sync.
+func (p *Pipeline) Synced() {
+	p.asLearner(func(l *learner) {
+		if len(l.syncs) > 0 {
+			l.syncs[0]()
+			l.syncs[0], l.syncs = nil, l.syncs[1:]
+		}
+	})
+}
+
+// asLearner calls f under p.mu, if the server is a learner.
+func (p *Pipeline) asLearner(f func(*learner)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l, ok := p.role().(*learner); ok {
+		f(l)
+	}
+}
+
+func (l *learner) connect(c *Client) (ok bool, why string) {
+	if l.p.cutOff() {
+		for _, u := range l.p.resumes { // this handshake may take the place of one
+			u.superseded = true
+		}
+		return false, "this server has no contact with its leader"
+	}
+	l.p.beginLease(c)
+	return l.p.handshake(c, l.resume)
+}
+
+// resume asks the leader whether the session is alive, which moves it here, and sends a
+// sync behind that question.
+func (l *learner) resume(c *Client) bool {
+	p, id := l.p, c.hello.SessionID
+	u := &resume{c: c}
+	if s := p.sessions.Get(id); s != nil {
+		if old, ok := s.Owner().(*Client); ok {
+			old.drop("")
+		}
+		u.valid = !s.Global() // the leader does not know a local session
+	}
+	p.beginResume(u)
+	if !u.valid {
+		l.up.Revalidate(id, c.timeoutMs)
+	}
+	l.syncs = append(l.syncs, func() {
+		u.synced = true
+		p.tryResume(u)
+	})
+	l.up.Forward(id, 0, proto.OpSync, jute.Marshal(&proto.Path{}), nil)
+	return true
+}
+
+// Revalidated takes the leader's answer to Uplink.Revalidate.
+func (p *Pipeline) Revalidated(session int64, valid bool) {
+	p.asLearner(func(*learner) {
+		switch i := slices.IndexFunc(p.resumes, func(u *resume) bool { return u.c.hello.SessionID == session && !u.valid }); {
+		case i < 0:
+		case valid:
+			p.resumes[i].valid = true
+			p.tryResume(p.resumes[i])
+		default:
+			p.resumeExpired(p.resumes[i])
+		}
+	})
+}
+
+func (l *learner) detached(c *Client) {
+	l.p.keepSession(c)
+	c.clearQueue()
+	if c.touched.Load() && !c.readOnly && !c.session.Local() {
+		l.p.keepTouches(Touch{c.session.ID(), c.timeoutMs})
+	}
+}
+
+// expire also disconnects silent clients. If such a client has moved to another server,
+// its session goes on, and nothing else would close its connection here.
+func (l *learner) expire(nowMs int64) {
+	p := l.p
+	if p.keepUnread(); p.opt.LocalSessions {
+		p.sessions.ExpireLocal(nowMs, p.expired)
+	}
+	for _, c := range p.allClients() {
+		if c.session.Deadline() < nowMs && !c.revoked.Load() {
+			p.asLearner(func(current *learner) {
+				if current == l && c.session.Deadline() < nowMs {
+					c.drop("it was silent for longer than its session's timeout")
+				}
+			})
+		}
+	}
+}
+
+func (l *learner) isolated(Contact) { l.p.dropUnreported() }
+
+func (l *learner) end() {}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"context"
+
+	"paddock/internal/data/session"
+	"paddock/internal/data/tree"
+	"paddock/internal/data/watch"
+	"paddock/internal/observe/meter"
+	"paddock/internal/request/query"
+	"paddock/internal/request/reply"
+)
+
+// New returns a pipeline for t. Start or StartEnsemble must follow.
+func New(t *tree.Tree, opt Options) *Pipeline {
+	if opt.Scheduler == nil {
+		opt.Scheduler = system{}
+	}
+	if opt.Meters == nil {
+		opt.Meters = new(meter.Set)
+	}
+	p := &Pipeline{
+		shared: shared{opt: opt, tree: t, started: opt.Scheduler.Now(), clients: map[*Client]struct{}{},
+			sessions: session.NewTracker(opt.Tick.Milliseconds()), budget: reply.NewBudget(int64(opt.OutSum)),
+			reads: query.Server{ACL: opt.ACL, Watches: watch.New(), MaxRecord: opt.MaxRecord, MaxMulti: int64(opt.OutLimit)}},
+		flight:  flight{opening: map[int64]*request{}},
+		touches: map[int64]int32{},
+	}
+	p.applying.age.To = &opt.Meters.Writes.Propagation
+	p.reads.Bytes = &opt.Meters.Reads.Bytes
+	p.outstanding.fallen.L = &p.outstanding.mu
+	p.notifier.srv, p.notifier.visit = &p.shared, p.notifier.notify
+	p.nextSession.Store(session.FirstID(opt.ServerID, p.started.UnixMilli()))
+	p.paused.Store(true)
+	p.current.Store(new(role(&electing{leaderless: leaderless{p}})))
+	return p
+}
+
+// Start serves as a single server, which has no local sessions.
+func (p *Pipeline) Start(log Replicator) {
+	p.opt.LocalSessions = false
+	p.LeadAlone(log)
+	p.stops = []func(){p.startExpiry(), p.startReaper()}
+}
+
+// LeadAlone makes a single server take writes, at its start or after Pause and Restore.
+func (p *Pipeline) LeadAlone(log Replicator) {
+	l := newLeader(p, log, p.adoptTree(false))
+	p.become(l, 0, func() {})
+	l.closeOrphans()
+}
+
+// StartEnsemble serves as a member of an ensemble, beginning with an election.
+func (p *Pipeline) StartEnsemble() {
+	p.ensemble = true
+	p.adoptTree(false)
+	p.stops = []func(){p.startExpiry(), p.startReaper()}
+}
+
+// Stop ends the expiry of sessions and znodes. Requests are still served.
+func (p *Pipeline) Stop() {
+	for _, stop := range p.stops {
+		stop()
+	}
+}
+
+// Drain takes no more writes, and waits until those in flight are answered or ctx ends.
+// During an election it disconnects all clients instead. Afterwards no reader waits for
+// a request, so the connections can close.
+func (p *Pipeline) Drain(ctx context.Context) {
+	p.mu.Lock()
+	p.closed.Store(true)
+	if e, ok := p.role().(*electing); ok {
+		p.dropAll("")
+		e.refuseHandshakes("")
+	}
+	p.mu.Unlock()
+	defer context.AfterFunc(ctx, p.outstanding.wake)()
+	p.outstanding.waitBelow(1, func() bool { return ctx.Err() != nil || p.stopped.Load() })
+	p.stopWaiting()
+}
+
+// Abandon is called when the log has failed. It takes no more writes, wakes all readers
+// that wait, and closes every connection.
+func (p *Pipeline) Abandon() {
+	p.mu.Lock()
+	p.closed.Store(true)
+	p.mu.Unlock()
+	p.stopWaiting()
+	for _, c := range p.allClients() {
+		c.link.Hangup("")
+	}
+}

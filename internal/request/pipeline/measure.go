@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"time"
+
+	"paddock/internal/observe/meter"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// This file updates the meters. It reads the clock for a batch, never for each write.
+
+// Meters returns the server's instruments.
+func (p *Pipeline) Meters() *meter.Set { return p.opt.Meters }
+
+// Proposals returns how many transactions this server has proposed, and how many of these
+// are no longer in flight.
+func (p *Pipeline) Proposals() (made, ended int64) {
+	f := &p.flight
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.added, f.added - int64(len(f.proposed))
+}
+
+// DropProbability returns the share of new connections that the throttle drops at random.
+func (p *Pipeline) DropProbability() float64 {
+	_, drop := p.opt.ConnectionBucket.state()
+	return drop
+}
+
+func (p *Pipeline) measureHandshake(c *Client, frame []byte) {
+	m := &p.opt.Meters.Clients
+	deficit, _ := p.opt.ConnectionBucket.state()
+	m.TokenDeficit.Add(deficit)
+	m.BytesReceived.Add(int64(4 + len(frame)))
+	if c.hello.SessionID != 0 {
+		m.Resumes.Add(1)
+	}
+}
+
+// measureQueue records the queue that a read is about to join.
+func (p *Pipeline) measureQueue(c *Client) {
+	m := &p.opt.Meters.Reads
+	m.SessionQueue.Add(int(c.queued.Load()) + 1)
+	m.SessionReads.Add(int(c.reads.Load()) + 1)
+}
+
+func (p *Pipeline) measureSubmitted(list []*request) {
+	now, waited := p.now(), meter.Run{To: &p.opt.Meters.Writes.Queue}
+	for _, r := range list {
+		if r.write != nil {
+			r.handed = now
+			waited.Took(now - r.received)
+		}
+	}
+	waited.Flush()
+}
+
+// measurePrepared records a batch that is about to be proposed, and returns the time.
+func (p *Pipeline) measurePrepared(list []*request, began time.Duration) time.Duration {
+	m, now, closes := &p.opt.Meters.Writes, p.now(), 0
+	for _, r := range list {
+		if r.handed = now; r.op == proto.OpCloseSession {
+			closes++
+		}
+	}
+	m.PrepareBatch.Add(len(list))
+	m.Prepare.TookEach(now-began, len(list))
+	m.CloseSession.TookEach(now-began, closes)
+	return now
+}
+
+func (p *Pipeline) overQuota(path string) {
+	p.opt.Meters.Writes.OverQuota.Of(meter.Namespace(path)).Add(1)
+}
+
+// measureChange records the bytes that a transaction writes.
+func (p *Pipeline) measureChange(body jute.Record) {
+	written, to := &p.applying.written, &p.opt.Meters.Writes.Bytes
+	switch t := body.(type) {
+	case *proto.SetDataTxn:
+		written.Add(to, t.Path, len(t.Data))
+	case *proto.CreateTxn:
+		written.Add(to, t.Path, len(t.Data))
+	case *proto.CreateContainerTxn:
+		written.Add(to, t.Path, len(t.Data))
+	case *proto.CreateTTLTxn:
+		written.Add(to, t.Path, len(t.Data))
+	case *proto.DeleteTxn:
+		written.Add(to, t.Path, 0)
+	case *proto.CloseSessionTxn:
+		for _, path := range t.Paths {
+			written.Add(to, path, 0)
+		}
+	case *proto.MultiTxn:
+		if !t.Failed() {
+			for _, op := range t.Ops {
+				p.measureChange(op.Body)
+			}
+		}
+	}
+}
+
+// measureCommit records a batch whose replies have just been written. The arguments are the
+// times at which Commit asked for the tree's lock, got it, and released it.
+func (p *Pipeline) measureCommit(began, locked, applied time.Duration) {
+	a, m, now := &p.applying, &p.opt.Meters.Writes, p.now()
+	local := p.measureAnswered(began, now)
+	m.Apply.TookEach(applied-began, local)
+	m.Reply.TookEach(now-applied, local)
+	m.LocalWait.TookEach(locked-began, local)
+	m.RemoteWait.TookEach(locked-began, len(a.items)-local)
+	m.Execute.TookTogether(applied-locked, len(a.items))
+	m.Locked.Took(applied - locked)
+	m.Commit.Took(now - began)
+	m.ApplyBatch.Add(len(a.items))
+	m.InFlight.Add(int(p.outstanding.n.Load()))
+	a.age.Flush()
+	a.written.Flush()
+	a.viewer.report(&p.shared)
+	p.opt.Meters.Reads.ByApplier.Add(a.viewer.dequeued)
+	a.viewer.dequeued = 0
+}
+
+// noteAnswered notes the times of a write while it is in the processor's cache.
+func (a *batchState) noteAnswered(r *request) {
+	if r.client == nil {
+		return
+	}
+	if n := len(a.bursts); n > 0 && a.bursts[n-1].received == r.received && a.bursts[n-1].handed == r.handed {
+		a.bursts[n-1].writes++
+	} else {
+		a.bursts = append(a.bursts, writeBurst{r.received, r.handed, 1})
+	}
+}
+
+// measureAnswered records the batch's writes of this server's clients, and returns their number.
+func (p *Pipeline) measureAnswered(committed, now time.Duration) (n int) {
+	a, m := &p.applying, &p.opt.Meters.Writes
+	for _, b := range a.bursts {
+		n += b.writes
+		m.Replicate.TookEach(committed-max(b.handed, b.received), b.writes)
+		m.Latency.TookEach(now-b.received, b.writes)
+	}
+	a.bursts = a.bursts[:0]
+	return n
+}

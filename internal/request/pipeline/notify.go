@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"paddock/internal/data/watch"
+	"paddock/internal/observe/meter"
+	"paddock/internal/request/reply"
+	"paddock/proto"
+)
+
+// notifier turns the changes of the tree into watch events. The tree calls it under the
+// write lock, so an event is queued before any reply that shows its change.
+type notifier struct {
+	srv   *shared
+	visit func(watch.Watcher, proto.EventType, string) // notify, bound once
+	dirty []*Client                                    // have something to flush
+
+	zxid           proto.Zxid // of the change
+	acl, parentACL []proto.ACL
+
+	// The last event, encoded once for all its watchers.
+	frame []byte
+	event proto.EventType
+	path  string
+
+	fired, firedParent, bytes int // of the current change, for report
+}
+
+func (n *notifier) Created(path string, list, parent []proto.ACL) {
+	n.acl, n.parentACL, n.frame = list, parent, n.frame[:0]
+	n.srv.reads.Watches.Created(path, n.visit)
+	n.report(&n.srv.opt.Meters.Watches.Created)
+}
+
+func (n *notifier) Deleted(path string, list, parent []proto.ACL) {
+	n.acl, n.parentACL, n.frame = list, parent, n.frame[:0]
+	n.srv.reads.Watches.Deleted(path, n.visit)
+	n.report(&n.srv.opt.Meters.Watches.Deleted)
+}
+
+func (n *notifier) DataChanged(path string, list []proto.ACL) {
+	n.acl, n.frame = list, n.frame[:0]
+	n.srv.reads.Watches.DataChanged(path, n.visit)
+	n.report(&n.srv.opt.Meters.Watches.Changed)
+}
+
+// notify queues an event for a client that may read its znode.
+func (n *notifier) notify(w watch.Watcher, e proto.EventType, path string) {
+	c, list := w.(*Client), n.acl
+	if e == proto.EventChildrenChanged {
+		list = n.parentACL
+		n.firedParent++
+	} else {
+		n.fired++
+	}
+	if !n.srv.opt.ACL.Allowed(list, proto.PermRead, c.IDs()) {
+		return
+	}
+	if len(n.frame) == 0 || n.event != e || n.path != path {
+		n.frame, n.event, n.path = reply.AppendEvent(n.frame[:0], e, n.zxid, path), e, path
+	}
+	n.srv.counts.Events.Add(1)
+	n.bytes += len(n.frame)
+	c.recordEvent(path, len(n.frame))
+	c.out.AddFrames(n.frame, nil)
+	n.flushLater(c)
+}
+
+// report records the watches that a change has triggered. own takes those of the znode itself.
+func (n *notifier) report(own *meter.Distribution) {
+	if n.fired+n.firedParent == 0 {
+		return
+	}
+	m := &n.srv.opt.Meters.Watches
+	if n.fired > 0 {
+		own.Add(n.fired)
+	}
+	if n.firedParent > 0 {
+		m.Children.Add(n.firedParent)
+	}
+	m.Bytes.Add(int64(n.bytes))
+	n.fired, n.firedParent, n.bytes = 0, 0, 0
+}
+
+func (n *notifier) flushLater(c *Client) {
+	if !c.dirty {
+		c.dirty, n.dirty = true, append(n.dirty, c)
+	}
+}
+
+// flush writes to all clients that got an event or a reply. The tree is unlocked.
+func (n *notifier) flush() {
+	for i, c := range n.dirty {
+		c.dirty, n.dirty[i] = false, nil
+		c.link.Flush()
+	}
+	n.dirty = n.dirty[:0]
+}

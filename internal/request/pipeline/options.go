@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package pipeline takes each request of a client from its frame to its reply.
+//
+//	reader.go    looks up the operation (ops.go) and applies the limits
+//	  read       answer.go: answered from the tree by package query
+//	  write      submit.go: joins its client's queue and goes to the server's role
+//	               leader.go: package prepare makes the transaction for the Replicator
+//	               learner.go: the write goes to the leader
+//	             apply.go: Commit changes the tree and queues events and replies
+//
+// Replies leave in the order of the requests (queue.go). A read waits only for writes of
+// its own session. A single server is a leader from start to end. In an ensemble a driver
+// changes the role (roles.go).
+package pipeline
+
+import (
+	"log/slog"
+	"time"
+
+	"paddock/internal/observe/audit"
+	"paddock/internal/observe/meter"
+	"paddock/internal/security/acl"
+	"paddock/internal/security/sasl"
+	"paddock/proto"
+)
+
+// Options configure a Pipeline. Durations are positive unless their comment says otherwise.
+type Options struct {
+	Logger    *slog.Logger
+	Audit     *audit.Log       // nil is off
+	ClientLog *audit.ClientLog // nil is off
+	ACL       *acl.Authority
+	Tick      time.Duration
+	Scheduler Scheduler  // nil is the system's
+	Meters    *meter.Set // may be nil
+
+	ClockOffset func() time.Duration // added to the time of transactions; may be nil
+
+	ServerID                             int64 // part of session ids
+	MinSessionTimeout, MaxSessionTimeout time.Duration
+
+	LocalSessions bool // new sessions of a member of an ensemble are local
+	LocalUpgrades bool // and become global when they create an ephemeral znode
+
+	ExtendedTypes bool // TTL znodes may be created
+	EnforceQuota  bool
+	MaxEphemerals int  // of one session; 0 means no limit
+	Digest        bool // transactions carry the tree's digest
+	EagerACL      bool // forbidden writes are refused before they are proposed
+	LeaderAlone   bool // a leader serves no clients
+	Reconfig      bool // reconfig is enabled; a single server then answers "unimplemented"
+	MaxRecord     int  // bytes of the largest buffer or string in a request
+
+	// For these limits 0 means none.
+	OutstandingMax int // requests in flight above which clients that have one are not read
+	OutLimit       int // bytes that may wait for one client, and of the reply to a multiRead
+	OutSum         int // bytes of large replies for all clients together
+	WritingMax     int // bytes of writes in flight above which their client is not read
+	ThrottleMax    int // requests in flight above which no client is read
+
+	ThrottleStale    bool          // a throttled request is dropped if its connection has closed
+	ThrottleLate     bool          // or if it has waited longer than its session's timeout
+	ThrottledOpWait  time.Duration // a request that waited longer gets ErrThrottled; 0 is off
+	LargeThreshold   int           // bytes above which a request is large; <= 0 is off
+	LargeMax         int64         // bytes of large requests in flight
+	ContainerPeriod  time.Duration // between sweeps for containers and TTL znodes
+	ContainerMax     int           // removals a minute
+	ContainerUnused  time.Duration // age at which a container without any child so far goes; 0 is never
+	ConnectionBucket *TokenBucket  // nil is off
+
+	// EnforceAuth is the answer to clients without one of the required schemes; 0 is off.
+	EnforceAuth proto.Code
+	// AuthDelayMax bounds the wait of a client whose address has often failed to authenticate; 0 is off.
+	AuthDelayMax time.Duration
+	SASL         SASL
+}
+
+// SASL says how clients authenticate with SASL. The zero value is a server without it.
+type SASL struct {
+	NewServer func() sasl.Server                // begins an exchange
+	Identity  func(name string) (string, error) // turns an authenticated name into the one for ACLs
+	Failure   proto.Code                        // the answer to a failed exchange; with OK the client stays connected
+}
+
+// Link is the connection of a Client. No method blocks.
+type Link interface {
+	// Flush starts to write what is queued.
+	Flush()
+	// Hangup closes the connection when all that is queued has been written. why is for
+	// the log, and is empty for an ordinary end.
+	Hangup(why string)
+	// Last is like Hangup, but the caller calls Flush.
+	Last(why string)
+	// Alive reports whether the peer is still connected, without reading from it.
+	Alive() bool
+}
+
+// Replicator makes transactions durable on a quorum.
+type Replicator interface {
+	// Propose is called in the order of the zxids, under the pipeline's lock. It encodes
+	// the transactions and does not keep the list. When they are durable, the Replicator
+	// calls Commit.
+	Propose(list []Proposal)
+}
+
+// Proposal is a prepared transaction.
+type Proposal struct{ Txn *proto.Txn }
+
+// Leadership is the Replicator of a leader in an ensemble.
+type Leadership interface {
+	Replicator
+	// Barrier asks for a call of Passed when all proposals so far are committed and a
+	// quorum still follows, or else of BarrierFailed. It never blocks.
+	Barrier(token uint64)
+}
+
+// Reconfigurer is a Leadership that can change the membership.
+type Reconfigurer interface {
+	// Reconfigure checks a reconfig (docs/protocol/requests.md#writes) and returns the
+	// membership that it makes as transaction z. It changes nothing. It is called under
+	// the pipeline's lock.
+	Reconfigure(q *proto.Reconfig, z proto.Zxid) (config []byte, code proto.Code)
+}
+
+// Contact is what the driver knows of the leader, or a leader's of its quorum. Times are those of
+// Pipeline.Now.
+type Contact struct {
+	Heard time.Duration // no later leader had begun by then
+
+	Leads int64         // the epoch that this server leads, or 0
+	Hold  time.Duration // it expires no session before
+
+	Since, Received time.Duration // the leader has the Touches of that span
+
+	Vouched, Respite time.Duration // no session that is not yet due expires within Respite after Vouched
+
+	Away bool // all clients should look for another server
+}
+
+// Uplink is a learner's connection to its leader. No method blocks. Forward and
+// Revalidate are called one at a time, in the order that the leader must see.
+type Uplink interface {
+	// Forward sends a REQUEST (docs/protocol/quorum.md#packet-types). body and ids do not change
+	// afterwards. Synced answers a sync, and its transaction answers any other request.
+	Forward(session int64, cxid int32, op proto.OpCode, body []byte, ids []proto.ClientInfo)
+	// Revalidate sends a REVALIDATE, which Revalidated answers.
+	Revalidate(session int64, timeoutMs int32)
+	// Flush sends what the other methods have buffered. Any goroutine may call it.
+	Flush()
+}

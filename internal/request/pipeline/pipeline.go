@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/data/session"
+	"paddock/internal/observe/meter"
+	"paddock/internal/request/reply"
+	"paddock/proto"
+)
+
+// Pipeline serves the requests of one server. Use New.
+type Pipeline struct {
+	shared
+	ensemble    bool // set by StartEnsemble
+	lastClient  atomic.Uint32
+	nextSession atomic.Int64
+	stops       []func() // of the periodic tasks
+
+	applied atomic.Int64 // zxid of the last batch that was applied
+	flight  flight
+
+	digestLog digestLog
+	match     match
+
+	// Only the applier uses these.
+	notifier notifier
+	digests  digestCheck
+	applying batchState
+
+	// mu orders the writes: they join their queues, and get their zxids or are forwarded,
+	// under it. It is taken before all other locks.
+	mu      sync.Mutex
+	current atomic.Pointer[role] // changed under mu
+	batch   []*request           // scratch space of submit
+	epoch   proto.Zxid           // of the last leader that this server was or followed
+	relayed bool                 // it followed through an observer master
+	token   uint64               // of the last Barrier
+	ended   recentSet            // global sessions, while local ones are enabled
+	resumes []*resume            // changed under both mu and clientsMu
+
+	// Guarded by clientsMu.
+	retired  reply.Stats     // sums over the connections that are closed
+	received int64           // likewise
+	touches  map[int64]int32 // timeouts (ms) of active sessions without a connection here
+	contact  Contact
+	lastLead Contact // the last with Leads
+	leads    int64   // the epoch of the last Lead
+}
+
+// batchState is what the applier keeps during one call of Commit.
+type batchState struct {
+	items          []item
+	viewer         viewer // for the reads that it answers
+	record         []byte // of the reply being built
+	answered       []*request
+	closedSessions []*session.Session
+
+	// For the meters.
+	written meter.Traffic
+	nowMs   int64     // since 1970
+	age     meter.Run // of the transactions
+	bursts  []writeBurst
+}
+
+// writeBurst is a number of writes that have gone their way together.
+type writeBurst struct {
+	received, handed time.Duration
+	writes           int
+}
+
+// item is a committed transaction.
+type item struct {
+	own *request  // if this server proposed it
+	txn proto.Txn // otherwise
+}
+
+// role is all that differs between a leader, a learner, a server in an election and a
+// read-only one. Each term of a role is a new value. Methods are called with Pipeline.mu
+// held, unless their comment says otherwise.
+type role interface {
+	// connect handles the handshake of a client. Its results are those of Connect.
+	connect(c *Client) (ok bool, why string)
+	// detached is called when the connection of a client with a session has closed.
+	detached(c *Client)
+
+	// screen returns the error that answers a client's write without a transaction, or OK.
+	screen(r *request) proto.Code
+	// send proposes or forwards writes and syncs. Those of clients are queued already.
+	send(batch []*request)
+	// flush follows send, without mu.
+	flush()
+
+	// expire ends the sessions that this role may end. It is called each tick, without mu.
+	expire(nowMs int64)
+	// isolated is the role's part of Isolated.
+	isolated(Contact)
+	// end ends the term.
+	end()
+}
+
+func (p *Pipeline) role() role { return *p.current.Load() }
+
+// member is the id of a server, as the owner of a session.
+type member int64
+
+// resume is a handshake for an existing session that is not answered yet: see resume.go.
+type resume struct {
+	c      *Client
+	valid  bool       // the session is alive
+	synced bool       // its earlier writes are applied here
+	last   proto.Zxid // at a leader: the last of these
+	done   bool
+
+	superseded bool // a later handshake was refused
+}
+
+// recentSet remembers at least the last recentIDs. Far fewer sessions end while a learner
+// that is still connected lags behind.
+type recentSet struct{ newer, older map[int64]bool }
+
+const recentIDs = 1 << 16
+
+func (s *recentSet) add(id int64) {
+	if s.newer == nil || len(s.newer) == recentIDs {
+		s.newer, s.older = map[int64]bool{}, s.newer
+	}
+	s.newer[id] = true
+}
+
+func (s *recentSet) has(id int64) bool { return s.newer[id] || s.older[id] }

@@ -1,0 +1,345 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"paddock/internal/data/tree"
+	"paddock/internal/request/query"
+	"paddock/internal/request/reply"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// Worker is a goroutine that reads several connections with one Reader.
+type Worker interface {
+	// Proposed is called when the gathered writes have been proposed. Until then no other
+	// goroutine may read the connections that sent them, or their next requests could
+	// overtake these writes.
+	Proposed()
+	// Yield is called before the Reader blocks or works for long. Another goroutine should
+	// take over the worker's other connections.
+	Yield()
+}
+
+type noWorker struct{}
+
+func (noWorker) Proposed() {}
+func (noWorker) Yield()    {}
+
+// Reader serves requests for one goroutine. It answers reads at once where it can. It
+// gathers writes, also of several clients, so that they are prepared together.
+type Reader struct {
+	p      *Pipeline
+	worker Worker
+	viewer viewer
+	writes []*request
+	bytes  int // of writes
+}
+
+// NewReader returns a Reader. w is nil for a goroutine that reads only one connection.
+func (p *Pipeline) NewReader(w Worker) *Reader {
+	if w == nil {
+		w = noWorker{}
+	}
+	return &Reader{p: p, worker: w}
+}
+
+// Serve serves whole frames, each with its length, of a client past its handshake. It
+// does not keep frames. The caller then flushes the client's replies, and calls Propose
+// before it waits for more.
+func (r *Reader) Serve(c *Client, frames []byte) {
+	defer r.viewer.report(&r.p.shared)
+	defer r.viewer.close()
+	r.p.opt.Meters.Clients.BytesReceived.Add(int64(len(frames)))
+	now := r.p.now()
+	for n := 0; len(frames) > 0 && !c.gone; n++ {
+		if n%tree.WarmMost == 0 && r.p.tree.Len() >= warmFrom {
+			c.warm(&r.viewer, frames)
+		}
+		if c.out.Crowded() {
+			r.beforeBlocking(c)
+			c.out.WaitRoom()
+			now = r.p.now()
+		}
+		c.received.Add(1)
+		var frame []byte
+		if frame, frames = cutFrame(frames); len(frame) < headerLen {
+			r.disconnect(c, fmt.Sprintf("frame of %d bytes is too short for a request", len(frame)))
+			return
+		}
+		op := opOf(frame)
+		r.dispatch(c, &call{xid: int32(binary.BigEndian.Uint32(frame)), op: op, row: lookup(op), body: frame[headerLen:], ids: c.IDs(), received: now})
+	}
+}
+
+// Gathered reports whether there are writes to propose.
+func (r *Reader) Gathered() bool { return len(r.writes) > 0 }
+
+// Propose submits the gathered writes.
+func (r *Reader) Propose() {
+	if len(r.writes) == 0 {
+		return
+	}
+	r.viewer.close()
+	if !r.p.submit(r.writes) {
+		for _, w := range r.writes {
+			w.client.gone = true // a reply to a later request would be out of order
+		}
+	}
+	clear(r.writes)
+	r.writes, r.bytes = r.writes[:0], 0
+	r.worker.Proposed()
+}
+
+// beforeBlocking makes sure that nothing else waits while the Reader does.
+func (r *Reader) beforeBlocking(c *Client) {
+	r.Propose()
+	r.viewer.close()
+	r.viewer.report(&r.p.shared)
+	r.worker.Yield()
+	c.link.Flush()
+}
+
+// disconnect serves no more requests of the client.
+func (r *Reader) disconnect(c *Client, why string) {
+	r.Propose()
+	r.viewer.close()
+	c.gone = true
+	c.link.Hangup(why)
+}
+
+// dispatch serves one request.
+func (r *Reader) dispatch(c *Client, q *call) {
+	kind := q.row.kind
+	if kind == kindAuth || kind == kindSASL {
+		r.authenticate(c, q)
+		return
+	}
+	if !r.admit(c, q) {
+		return
+	}
+	if q.op == proto.OpCloseSession && c.session.Local() {
+		if r.Propose(); c.session.Local() { // unless a write before it has upgraded the session
+			q.row, kind = leaveSession, kindLeave
+		}
+	}
+	switch {
+	case q.refusal != proto.OK:
+	case c.readOnly && (kind == kindWrite || kind == kindSync):
+		q.refusal = proto.ErrNotReadOnly
+	case kind == kindWrite:
+		if q.refusal = r.gather(c, q); q.refusal == proto.OK {
+			return
+		}
+	case kind == kindSync && r.p.ensemble:
+		if q.refusal = r.sync(c, q); q.refusal == proto.OK {
+			return
+		}
+	case kind == kindPing:
+		q.xid = proto.XidPing
+	}
+	r.read(c, q)
+	c.gone = c.gone || kind == kindUnknown || kind == kindLeave
+}
+
+func (r *Reader) authenticate(c *Client, q *call) {
+	r.viewer.close()
+	if d := c.authDelay(); d > 0 {
+		r.beforeBlocking(c)
+		if c.sleep(d); c.gone {
+			return
+		}
+	}
+	if q.row.kind == kindSASL || c.srv.opt.ACL.MayBlock() {
+		r.beforeBlocking(c) // Kerberos may read its key tab
+	}
+	var ok bool
+	var why string
+	if q.row.kind == kindSASL {
+		ok, why = c.sasl(q)
+	} else {
+		ok, why = c.auth(q)
+	}
+	if !ok {
+		r.disconnect(c, why)
+	}
+}
+
+// admit touches the session and waits until the limits let a request pass
+// (docs/protocol/client.md#limits). It reports false if it has disconnected the client.
+func (r *Reader) admit(c *Client, q *call) bool {
+	p, o := r.p, &r.p.opt
+	if o.EnforceAuth != 0 && !o.ACL.Enforced(q.ids) {
+		c.send(q, 0, o.EnforceAuth, nil, p.now())
+		r.disconnect(c, "did not authenticate with a required scheme")
+		return false
+	}
+	if c.revoked.Load() || q.row.kind == kindPing && c.session.Closing() {
+		r.disconnect(c, "")
+		return false
+	}
+	c.touch(q.received)
+	if c.lapsed(c.session, q.received) {
+		r.disconnect(c, whyLapsed)
+		return false
+	}
+	if q.row.slow(q.body) {
+		r.viewer.close()
+		r.worker.Yield()
+	}
+	if q.xid > 0 && c.queued.Load() > 0 && p.outstanding.reached(o.OutstandingMax) {
+		r.waitBelow(c, o.OutstandingMax)
+	}
+	if o.ThrottleMax > 0 {
+		r.Propose() // so that the gathered writes count
+	}
+	if p.outstanding.reached(o.ThrottleMax) {
+		o.Meters.Clients.ThrottleWaits.Add(1)
+		r.waitBelow(c, o.ThrottleMax)
+		o.Meters.Clients.ThrottleTime.Took(p.now() - q.received)
+		if o.ThrottleLate && (p.now()-q.received).Milliseconds() > int64(c.timeoutMs) || o.ThrottleStale && !c.link.Alive() {
+			o.Meters.Clients.StaleRequests.Add(1)
+			r.disconnect(c, "a request waited too long to be worth an answer")
+			return false
+		}
+	}
+	if n := p.largeSize(q); n > 0 && p.largeBytes.Load()+int64(n) > o.LargeMax {
+		p.counts.LargeRejected.Add(1)
+		r.disconnect(c, fmt.Sprintf("large request of %d bytes while others are in flight (largeRequestMaxBytes)", n))
+		return false
+	}
+	if o.ThrottledOpWait > 0 && q.row.kind != kindPing && q.op != proto.OpCloseSession && p.now()-q.received > o.ThrottledOpWait {
+		p.counts.Throttled.Add(1)
+		q.refusal = proto.ErrThrottled
+	}
+	return true
+}
+
+// waitBelow waits until fewer than limit requests are in flight.
+func (r *Reader) waitBelow(c *Client, limit int) {
+	r.beforeBlocking(c)
+	c.blocked.Store(true)
+	r.p.outstanding.waitBelow(limit, r.p.stopped.Load)
+	c.blocked.Store(false)
+}
+
+// largeSize returns the size of a request if it counts as large, and 0 otherwise.
+func (p *Pipeline) largeSize(q *call) int {
+	if n := headerLen + len(q.body); p.opt.LargeThreshold > 0 && n > p.opt.LargeThreshold {
+		return n
+	}
+	return 0
+}
+
+// gather decodes a write and keeps it for Propose. It returns an error if it does not.
+func (r *Reader) gather(c *Client, q *call) proto.Code {
+	p, w := r.p, newWrite(q, c.session.ID())
+	if code := w.write.Decode(q.row.decode, w.body, p.opt.MaxRecord); code != proto.OK {
+		return code
+	}
+	if w.client, w.large = c, p.largeSize(q); w.large > 0 {
+		p.largeBytes.Add(int64(w.large))
+	}
+	r.waitForQueue(c)
+	r.writes, r.bytes = append(r.writes, w), r.bytes+len(q.body)
+	c.gone = c.gone || q.op == proto.OpCloseSession
+	if c.gone || len(r.writes) >= batchWrites || r.bytes > batchBytes {
+		r.Propose()
+	}
+	return proto.OK
+}
+
+// waitForQueue waits until the client's queue has room for a write or a sync. The next
+// write of any other client is behind its bytes in the log. Its reads count too, because
+// a write that the role refuses becomes one.
+func (r *Reader) waitForQueue(c *Client) {
+	most := int64(r.p.opt.WritingMax)
+	full := func() bool { return most > 0 && c.writeBytes.Load() > most || c.reads.Load() > readsQueued }
+	if full() {
+		r.beforeBlocking(c)
+		c.waitWhile(full)
+	}
+}
+
+// sync submits a sync, which is pending like a write until the leader has answered. It
+// returns an error if it does not.
+func (r *Reader) sync(c *Client, q *call) proto.Code {
+	d := jute.AliasDecoder(q.body)
+	d.Limit(r.p.opt.MaxRecord)
+	if new(proto.Path).Fields(&d); d.Err() != nil {
+		return proto.ErrMarshalling
+	}
+	r.waitForQueue(c)
+	s := newRead(q)
+	s.client, s.pending = c, true
+	r.writes = append(r.writes, s)
+	r.Propose()
+	return proto.OK
+}
+
+// overtakeAfter returns how long a write must have waited before a ping is answered ahead of it.
+// That is longer than a slow flush, and shorter than the time between two pings.
+func (c *Client) overtakeAfter() time.Duration { return max(time.Second, c.timeout()/10) }
+
+// read answers a request that needs no transaction: now if its session has nothing
+// pending, and otherwise in its turn.
+func (r *Reader) read(c *Client, q *call) {
+	r.Propose()
+	switch paused := r.p.paused.Load(); {
+	case c.gone:
+	case !paused && c.queued.Load() == 0:
+		r.answerNow(c, q)
+	case q.row.kind == kindPing && (paused || c.stuck(q.received-c.overtakeAfter())):
+		// Clients know this reply by its xid, so it may overtake others. Without it they would
+		// give the server up. It takes no view, because the tree may be loading.
+		c.send(q, proto.Zxid(r.p.applied.Load()), proto.OK, nil, r.p.now())
+	default:
+		most := readsQueued
+		if r.heavy(c, q) {
+			most = 0 // so that the applier never meets it before a write
+		}
+		r.viewer.close()
+		r.p.measureQueue(c)
+		if c.enqueue(newRead(q)) > most {
+			r.beforeBlocking(c)
+			c.waitWhile(func() bool { return int(c.reads.Load()) > most })
+		}
+	}
+}
+
+// heavy reports whether a read may take long, or much memory.
+func (r *Reader) heavy(c *Client, q *call) bool {
+	path := q.row.pathIn(q.body)
+	if path == nil || r.p.loading.Load() {
+		return q.row.slow(q.body)
+	}
+	v := r.viewer.enter(c)
+	n := v.Find(string(path))
+	return q.row.slow(q.body) || n != 0 && (v.NumChildren(n) > query.LongList || v.DataLen(n) > reply.Small)
+}
+
+// answerNow calls answer, and does the waiting and the long work that it asks for.
+func (r *Reader) answerNow(c *Client, q *call) {
+	for reserved := int64(0); ; {
+		needs, finish := c.answer(&r.viewer, q, reserved)
+		if finish != nil {
+			r.viewer.close()
+			r.worker.Yield()
+			finish()
+		}
+		r.p.budget.Release(reserved)
+		if reserved = needs; needs == 0 {
+			return
+		}
+		if r.viewer.close(); !r.p.budget.TryReserve(needs) {
+			if r.beforeBlocking(c); !c.reserve(needs) {
+				r.disconnect(c, "")
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"bytes"
+	"encoding/binary"
+	"sync"
+	"time"
+
+	"paddock/internal/request/prepare"
+	"paddock/proto"
+)
+
+var (
+	writePool = sync.Pool{New: func() any { return &request{write: new(prepare.Request)} }}
+	readPool  = sync.Pool{New: func() any { return new(request) }}
+)
+
+// newWrite returns a write of a session, not decoded yet. It has its own copy of the
+// body, which the transaction will point into.
+func newWrite(q *call, session int64) *request {
+	r := writePool.Get().(*request)
+	r.call, r.pending = *q, true
+	r.body = bytes.Clone(q.body)
+	r.write.Op, r.write.Session, r.write.Cxid, r.write.IDs = q.op, session, q.xid, q.ids
+	return r
+}
+
+// newSession returns the write that creates a session.
+func newSession(id int64, timeoutMs int32, now time.Duration) *request {
+	r := newWrite(&call{op: proto.OpCreateSession, row: createSession, received: now}, id)
+	r.body = binary.BigEndian.AppendUint32(nil, uint32(timeoutMs))
+	r.write.Decode(r.row.decode, r.body, len(r.body))
+	return r
+}
+
+// newRead returns a copy of a read that outlives its frame.
+func newRead(q *call) *request {
+	r := readPool.Get().(*request)
+	body := append(r.body[:0], q.body...)
+	r.call = *q
+	r.body = body
+	return r
+}
+
+// isWrite reports whether r waits for a transaction.
+func (r *request) isWrite() bool { return r.pending && r.write != nil }
+
+// free recycles an answered request.
+func (r *request) free() {
+	switch {
+	case r.write != nil:
+		r.write.Reset()
+		*r = request{write: r.write}
+		writePool.Put(r)
+	case r.row.kind != kindSync && cap(r.body) <= 512: // a role may still refer to a sync
+		*r = request{call: call{body: r.body}}
+		readPool.Put(r)
+	}
+}
+
+// uncount takes requests out of the limits. A second call for a request does nothing.
+func (s *shared) uncount(list ...*request) {
+	n := int64(0)
+	for _, r := range list {
+		if r.large > 0 {
+			s.largeBytes.Add(-int64(r.large))
+		}
+		if r.counted {
+			n++
+		}
+		r.large, r.counted = 0, false
+	}
+	if n > 0 {
+		s.outstanding.sub(n)
+	}
+}
+
+// succeeded reports whether t is a successful write to znodes.
+func succeeded(t *proto.Txn) bool {
+	if m, ok := t.Body.(*proto.MultiTxn); ok {
+		return !m.Failed()
+	}
+	return t.Type != proto.OpError && t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
+}
+
+// admitted reports whether the leader took the write t from the owner of its session, whether or
+// not it then failed. ErrBadArguments may stand for a late write: see Relay.
+func admitted(t *proto.Txn) bool {
+	code := proto.OK
+	switch body := t.Body.(type) {
+	case *proto.ErrorTxn:
+		code = body.Err
+	case *proto.MultiTxn:
+		for _, op := range body.Ops {
+			if e, ok := op.Body.(*proto.ErrorTxn); ok && code == proto.OK {
+				code = e.Err
+			}
+		}
+	}
+	switch code {
+	case proto.ErrSessionMoved, proto.ErrSessionExpired, proto.ErrBadArguments, proto.ErrMarshalling, proto.ErrUnimplemented:
+		return false
+	}
+	return t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
+}

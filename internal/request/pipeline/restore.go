@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"fmt"
+
+	"paddock/internal/data/tree"
+	"paddock/proto"
+)
+
+// Restore replaces the tree. load gets an empty Loader and need not close it. fuzzy says
+// that the new tree was copied while it changed, and that transactions will complete it.
+// Any goroutine may call Restore during an election, but not at the same time as Commit.
+// After an error the tree must not be served.
+//
+// The changes between the two trees are unknown, so these clients are disconnected:
+//
+//   - Those with an unanswered write, which may have happened.
+//   - Those with a global session, if the new tree is ahead. The session may have written
+//     through another server. An earlier write may still arrive on this connection, and the
+//     next leader would not know that it is late.
+//   - Those with a watch. They learn of missed events when they set it again.
+//   - Those that have seen more than the new tree has.
+func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
+	p.loading.Store(true)
+	defer p.loading.Store(false)
+	l := p.tree.Load()
+	l.Reset()
+	if err := load(l); err != nil {
+		l.Writer.Close()
+		return fmt.Errorf("loading a new tree: %w", err)
+	}
+	l.Close()
+	before := proto.Zxid(p.applied.Load())
+	last := p.adoptTree(fuzzy)
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	const why = "the server's data was replaced"
+	for _, c := range p.allClients() {
+		switch writes, _ := c.unansweredWrite(); {
+		case writes:
+			c.drop("it has a write that may have happened, or be late: " + why)
+		case last > before && !c.session.Local():
+			c.drop("its session may have moved: " + why)
+		case c.watches.Armed():
+			c.drop("it has watches that may have missed events: " + why)
+		case c.out.Stats().LastZxid > last:
+			c.drop("it has seen zxids after " + last.String() + ": " + why)
+		}
+	}
+	p.refuseOpening(why, wasSent)
+	p.forgetProposals()
+	p.resetSessions(0)
+	// An upgrade that was sent has made its session global by now, or the session may have
+	// ended since.
+	for _, r := range p.flight.openings(true, wasSent) {
+		if s := p.sessions.Get(r.write.Session); s != nil && s.Fail() {
+			p.endSession(s)
+		}
+	}
+	return nil
+}
+
+// adoptTree prepares for applying to a tree that was just loaded, and returns its zxid.
+func (p *Pipeline) adoptTree(fuzzy bool) proto.Zxid {
+	v := p.tree.View(0)
+	defer v.Close()
+	p.applied.Store(int64(v.Zxid()))
+	p.digestLog.clear()
+	p.match.last, p.match.at = Digest{v.Zxid(), v.Digest()}, 0
+	p.match.publish(p.tree.Shows())
+	p.digests.reset(fuzzy || p.tree.Shows() > v.Zxid())
+	return v.Zxid()
+}

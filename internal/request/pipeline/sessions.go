@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"time"
+
+	"paddock/internal/data/session"
+	"paddock/proto"
+)
+
+// endSession forgets a session that has ended, and disconnects its client.
+func (p *Pipeline) endSession(s *session.Session) {
+	p.counts.SessionsClosed.Add(1)
+	p.sessions.Remove(s.ID())
+	if c, ok := s.Owner().(*Client); ok {
+		c.revoke()
+	}
+}
+
+// expired logs that a session has expired. A local one ends here and now.
+func (p *Pipeline) expired(s *session.Session) {
+	p.counts.Expired.Add(1)
+	p.opt.Logger.Info("session expired", "session", proto.SessionID(s.ID()), "timeout", time.Duration(s.Timeout())*time.Millisecond)
+	if s.Ended() {
+		p.endSession(s)
+	}
+}
+
+// createdHere reports whether this server gave out a session's id.
+func (p *Pipeline) createdHere(id int64) bool { return byte(id>>56) == byte(p.opt.ServerID) }
+
+// keepSession takes a session from its closed connection, and keeps it for this server.
+// Otherwise a late write of an earlier connection, to a learner or an observer of this
+// server, could be executed after the writes of this one. p.mu is held.
+func (p *Pipeline) keepSession(c *Client) {
+	if c.session.Release(c) && p.ensemble {
+		c.session.Claim(member(p.opt.ServerID))
+	}
+}
+
+// resetSessions tracks the sessions of the tree, each with its full timeout from now, or from
+// start if that is later. It disconnects the clients of other global sessions. p.mu is held.
+func (p *Pipeline) resetSessions(start time.Duration) {
+	v := p.tree.View(0)
+	known := v.Sessions()
+	v.Close()
+	now := max(p.now(), start)
+	for _, s := range p.sessions.Reset(known, now.Milliseconds()) {
+		if c, ok := s.Owner().(*Client); ok {
+			c.drop("")
+		}
+	}
+	p.sessions.Each(func(s *session.Session) { // any server may claim those without a client here
+		if m, ok := s.Owner().(member); ok {
+			s.Release(m)
+		}
+	})
+	for _, c := range p.allClients() {
+		c.session.Touch(now.Milliseconds(), c.timeoutMs) // may be shorter than the timeout in the tree
+		c.touched.Store(true)
+	}
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"paddock/internal/data/session"
+	"paddock/proto"
+)
+
+// submit puts writes and syncs of clients into their queues and hands them to the role.
+// It reports false, and does nothing, if the server is shutting down.
+func (p *Pipeline) submit(list []*request) bool {
+	p.mu.Lock()
+	if p.closed.Load() {
+		p.mu.Unlock()
+		return false
+	}
+	role, batch, counted := p.role(), p.batch, 0
+	p.measureSubmitted(list)
+	for _, r := range list {
+		c := r.client
+		if c.revoked.Load() { // an earlier request of it may have been dropped
+			p.uncount(r)
+			continue
+		}
+		if r.write != nil {
+			r.refusal = role.screen(r)
+		}
+		if r.refusal != proto.OK {
+			p.uncount(r)
+			r.pending = false
+		} else {
+			if p.opt.LocalUpgrades && r.write != nil && r.write.Ephemeral() && c.session.Raise() {
+				batch = append(batch, p.upgrade(c.session))
+			}
+			r.counted, counted, batch = true, counted+1, append(batch, r)
+		}
+		c.enqueue(r)
+	}
+	p.outstanding.n.Add(int64(counted))
+	role.send(batch)
+	clear(batch)
+	p.batch = batch[:0]
+	p.mu.Unlock()
+	role.flush()
+	return true
+}
+
+// upgrade returns the createSession that makes a local session global.
+//
+// A local session (docs/protocol/sessions.md#local-sessions) begins and ends without a
+// transaction, and only its own server knows it. It may not own an ephemeral znode, which
+// would stay for ever if that server failed. So the upgrade goes before the first such
+// create. Each new leader gets it first, until it is committed.
+func (p *Pipeline) upgrade(s *session.Session) *request {
+	r := newSession(s.ID(), s.Timeout(), p.now())
+	p.flight.addOpening(r)
+	return r
+}
+
+// forbidden returns the error of a write that this server's tree forbids, if EagerACL is
+// set. It does not judge a write behind an unanswered request, which may change the ACLs.
+func (p *Pipeline) forbidden(r *request) proto.Code {
+	if !p.opt.EagerACL || r.client.queued.Load() > 0 {
+		return proto.OK
+	}
+	v := p.tree.View(r.client.number)
+	defer v.Close()
+	return r.write.Forbidden(v, p.opt.ACL)
+}
+
+// unforwardable returns the error of a write that another server must not see.
+func (p *Pipeline) unforwardable(r *request) proto.Code {
+	// Only the leader can say at which step a multi fails.
+	if r.op != proto.OpMulti && !p.opt.LocalUpgrades && r.write.Ephemeral() && r.client.session.Local() {
+		return proto.ErrEphemeralOnLocal
+	}
+	return r.write.Unforwardable()
+}

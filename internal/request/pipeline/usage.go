@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"bytes"
+	"math/rand/v2"
+
+	"paddock/internal/observe/usage"
+	"paddock/internal/request/prepare"
+	"paddock/internal/request/reply"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// This file feeds paddock top. While nobody looks, shared.recorder is nil, and a request
+// pays only for loading it.
+
+// Usage returns the recent requests. It starts the recording, which ends usage.Linger after
+// the last call.
+func (s *shared) Usage() usage.Report {
+	s.usageMu.Lock()
+	defer s.usageMu.Unlock()
+	s.lastLook = s.now()
+	if s.recorder.Load() == nil {
+		s.recorder.Store(usage.NewRecorder(s.lastLook))
+		s.opt.Scheduler.AfterFunc(usage.Period, s.rotateUsage)
+	}
+	return s.recorder.Load().Report(s.lastLook)
+}
+
+func (s *shared) rotateUsage() {
+	s.usageMu.Lock()
+	defer s.usageMu.Unlock()
+	if s.now()-s.lastLook >= usage.Linger || s.closed.Load() {
+		s.recorder.Store(nil)
+		return
+	}
+	s.recorder.Load().Rotate(s.now())
+	s.opt.Scheduler.AfterFunc(usage.Period, s.rotateUsage)
+}
+
+// Public reports whether a client without any identity may read a znode with this ACL.
+func (s *shared) Public(list []proto.ACL) bool {
+	return s.opt.EnforceAuth == 0 && s.opt.ACL.Allowed(list, proto.PermRead, nil)
+}
+
+// record counts a call whose reply has so many bytes.
+func (c *Client) record(r *usage.Recorder, q *call, out int) {
+	if weight := r.Draw(len(q.body)+out, rand.Uint64()); weight > 0 {
+		c.sample(r, weight, q, out)
+	}
+}
+
+// recordLater is record for a reply of about size bytes that outlives q. It may return nil.
+func (c *Client) recordLater(q *call, size int) func(out int) {
+	r := c.srv.recorder.Load()
+	if r == nil {
+		return nil
+	}
+	weight := r.Draw(len(q.body)+size, rand.Uint64())
+	if weight == 0 {
+		return nil
+	}
+	kept := *q
+	kept.body = bytes.Clone(q.body)
+	return func(out int) { c.sample(r, weight, &kept, out) }
+}
+
+func (c *Client) sample(r *usage.Recorder, weight int64, q *call, out int) {
+	s := usage.Sample{Weight: weight, Op: q.op, Session: c.session.ID(), Peer: c.Peer,
+		In: 4 + headerLen + len(q.body), Out: out, Received: q.received, Sent: c.srv.now()}
+	if q.row.kind == kindUnknown {
+		s.Op = proto.OpError
+	}
+	r.Add(&s, q.appendPaths(make([]string, 0, 8), c.srv.opt.MaxRecord)...)
+}
+
+// recordHello counts a handshake that has created a session.
+func (c *Client) recordHello(h *reply.Header, out int) {
+	if r := c.srv.recorder.Load(); r != nil {
+		body := make([]byte, 45-headerLen) // only its size counts: that of the usual ConnectRequest
+		c.record(r, &call{op: proto.OpCreateSession, row: createSession, body: body, received: h.Received}, out)
+	}
+}
+
+// recordEvent counts a watch event of so many bytes.
+func (c *Client) recordEvent(path string, out int) {
+	if r := c.srv.recorder.Load(); r != nil {
+		if weight := r.Draw(out, rand.Uint64()); weight > 0 {
+			s := usage.Sample{Weight: weight, Op: proto.OpNotification, Session: c.session.ID(), Peer: c.Peer, Out: out, Sent: c.srv.now()}
+			r.Add(&s, path)
+		}
+	}
+}
+
+// appendPaths appends the paths that a call names. They point into its body.
+func (q *call) appendPaths(paths []string, limit int) []string {
+	switch q.op {
+	case proto.OpMulti, proto.OpMultiRead:
+		d := jute.AliasDecoder(q.body)
+		d.Limit(limit)
+		prepare.EachStep(&d, q.op == proto.OpMultiRead, func(s prepare.Step) { paths = append(paths, s.Path) })
+		return paths
+	case proto.OpSync, proto.OpAddWatch, proto.OpCheckWatches, proto.OpRemoveWatches, proto.OpGetAllChildrenNumber, proto.OpGetEphemerals:
+	default:
+		if !q.row.path {
+			return paths
+		}
+	}
+	var first proto.Path
+	d := jute.AliasDecoder(q.body)
+	if first.Fields(&d); d.Err() != nil {
+		return paths
+	}
+	return append(paths, first.Path)
+}

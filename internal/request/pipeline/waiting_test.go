@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"paddock/internal/request/query"
+	"paddock/proto"
+)
+
+// sendInBackground serves requests on another goroutine. done reports whether all are served.
+func (w *peer) sendInBackground(requests ...step) (done func() bool) {
+	var served atomic.Bool
+	go func() {
+		for _, q := range requests {
+			w.send(q.op, q.rec)
+			w.end()
+		}
+		served.Store(true)
+	}()
+	return served.Load
+}
+
+// The client port cannot close while a reader waits for a write that is never committed.
+func TestDrainReleasesReaders(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		limit  func(*Options)
+		behind step
+	}{
+		{"queued reads", nil, get("/", false)},
+		{"bytes of writes", func(o *Options) { o.WritingMax = 1 }, mk("/b", 0)},
+		{"outstanding requests", func(o *Options) { o.OutstandingMax = 1 }, mk("/b", 0)},
+		{"throttle", func(o *Options) { o.ThrottleMax = 1 }, get("/", false)},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			w := newRig(t, tc.limit).connect()
+			w.send(proto.OpCreate, mk("/a", 0).rec)
+			w.end()
+			done := w.sendInBackground(slices.Repeat([]step{tc.behind}, 3*readsQueued)...)
+			await(t, "the reader to wait", func() bool { return w.yields.Load() > 0 })
+			ctx, cancel := context.WithCancel(t.Context())
+			cancel()
+			w.p.Drain(ctx)
+			await(t, "the reader to return", done)
+			if n := w.c.Waiting(); n > readsQueued+2 {
+				t.Errorf("%d requests are queued", n)
+			}
+		})
+	}
+}
+
+// No later role sends the writes of a pipeline that drains, so Drain does not wait for one.
+func TestElectionEndsDrain(t *testing.T) {
+	t.Parallel()
+	w := newRig(t, nil).connect()
+	w.send(proto.OpCreate, mk("/a", 0).rec)
+	w.end()
+	var drained atomic.Bool
+	go func() {
+		w.p.Drain(t.Context())
+		drained.Store(true)
+	}()
+	await(t, "Drain to begin", w.p.closed.Load)
+	w.p.Pause()
+	await(t, "Drain to return", drained.Load)
+}
+
+// A write that is refused without a transaction still waits in the queue for its turn.
+func TestRefusedWritesAreBounded(t *testing.T) {
+	for _, tc := range []struct {
+		name       string
+		data, most int
+	}{
+		{"by number", 0, readsQueued + 1},
+		{"by bytes", 4000, 3},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			r := newRig(t, func(o *Options) { o.WritingMax = 10_000 })
+			w := r.connect()
+			r.p.Pause()
+			refused := step{proto.OpCreateTTL, &proto.CreateTTL{Path: "/a", Data: make([]byte, tc.data), ACL: everyone, TTL: -1}}
+			const sent = 3 * readsQueued
+			done := w.sendInBackground(slices.Repeat([]step{refused}, sent)...)
+			await(t, "the reader to wait", func() bool { return w.yields.Load() > 0 || done() })
+			if n := w.c.Waiting(); n != tc.most {
+				t.Errorf("%d requests are queued, want %d", n, tc.most)
+			}
+			r.p.become(newLeader(r.p, r, r.p.adoptTree(false)), 0, func() {})
+			await(t, "all replies", func() bool { r.commitAll(); return done() && len(w.read()) == sent && w.c.Waiting() == 0 })
+			if n := w.c.writeBytes.Load(); n != 0 {
+				t.Errorf("%d bytes are still counted", n)
+			}
+		})
+	}
+}
+
+// A session is kept alive while its reader waits. The requests that were received
+// before the wait must not take that time back.
+func TestOldRequestKeepsDeadline(t *testing.T) {
+	r := newRig(t, nil)
+	w := r.connect()
+	w.c.touch(r.p.now() + time.Minute)
+	want := w.c.session.Deadline()
+	w.send(proto.OpGetData, get("/", false).rec) // received a minute before that touch
+	if got := w.c.session.Deadline(); got != want {
+		t.Errorf("the deadline has moved from %d to %d ms", want, got)
+	}
+}
+
+// A client may leave hundreds of requests behind when its connection breaks.
+func TestNoLargeRepliesForBrokenConnection(t *testing.T) {
+	w := newRig(t, nil).connect()
+	w.populate("/a", 2*query.LongList)
+	w.ask(proto.OpSetData, set("/a", strings.Repeat("x", 500_000), -1).rec)
+	w.c.out.Discard()
+	for _, op := range []proto.OpCode{proto.OpGetData, proto.OpGetChildren} {
+		var v viewer
+		needs, finish := w.c.answer(&v, &call{op: op, row: lookup(op), body: frameOf(1, op, get("/a", false).rec)[headerLen:]}, 0)
+		if v.close(); needs > 0 || finish != nil {
+			t.Errorf("the reply to %v is built", op)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package prepare
+
+import (
+	"paddock/internal/data/tree"
+	"paddock/internal/security/acl"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// Request is one write, from its decoding to its transaction.
+type Request struct {
+	Step
+	Session int64
+	Cxid    int32
+	IDs     []acl.ID
+
+	// The caller knows the sessions, and sets these before Prepare. Each operation
+	// returns them at its own place in the order of its checks.
+	SessionErr   proto.Code // why the session may not write
+	EphemeralErr proto.Code // why it may not own a znode
+
+	Txn proto.Txn // set by Prepare
+
+	dec jute.Coder
+}
+
+// Decode reads body, which must never change afterwards; limit bounds its buffers and
+// strings. After an error the caller may answer at once, without a zxid, or prepare the
+// request to have the error logged.
+func (r *Request) Decode(decode func(*Step, *jute.Coder), body []byte, limit int) proto.Code {
+	if decode == nil {
+		return proto.OK
+	}
+	r.dec = jute.AliasDecoder(body)
+	r.dec.Limit(limit)
+	decode(&r.Step, &r.dec)
+	// Unlike other writes, a multi that cannot be read uses up a zxid.
+	if r.refusal == errNullACL || r.dec.Err() != nil && r.Op != proto.OpMulti {
+		r.refusal = proto.ErrMarshalling
+		return r.refusal
+	}
+	return proto.OK
+}
+
+// Refuse makes the request's transaction an error.
+func (r *Request) Refuse(code proto.Code) { r.refusal = code }
+
+// Reset empties the request for reuse. It keeps the memory of a short multi.
+func (r *Request) Reset() {
+	steps := r.Steps
+	if cap(steps) > 32 {
+		steps = nil
+	}
+	clear(steps)
+	*r = Request{}
+	r.Steps = steps[:0]
+}
+
+// Unforwardable returns the error of a write that a learner must not forward, or OK.
+// Apache's leader would log such a write and then stop (docs/protocol/requests.md#hazards).
+func (r *Request) Unforwardable() proto.Code {
+	fatal := func(s *Step) bool { return s.perm == proto.PermCreate && s.Path == rootLimits }
+	if r.refusal == proto.ErrMarshalling {
+		return r.refusal
+	}
+	for i := range r.Steps {
+		if fatal(&r.Steps[i]) {
+			return proto.ErrBadArguments
+		}
+	}
+	if fatal(&r.Step) || r.Op == proto.OpCreateTTL && r.ttl < 0 {
+		return proto.ErrBadArguments
+	}
+	return proto.OK
+}
+
+// Forbidden returns ErrNoAuth or ErrInvalidACL if v forbids the write. It returns OK
+// for a write that fails for another reason, and for a multi.
+func (r *Request) Forbidden(v tree.View, auth *acl.Authority) proto.Code {
+	path := r.Path
+	if r.perm == 0 || !hasSlashNoNUL(path) || r.perm == proto.PermDelete && special(path) {
+		return proto.OK
+	}
+	if r.perm == proto.PermCreate || r.perm == proto.PermDelete {
+		path, _ = tree.Split(path)
+	}
+	n := v.Find(path)
+	if n == 0 {
+		return proto.OK
+	}
+	if r.acl != nil {
+		if _, code := auth.Fix(r.acl, r.IDs); code == proto.ErrInvalidACL {
+			return code
+		}
+	}
+	if !v.OpenACL(n) && !auth.Allowed(v.ACL(n), r.perm, r.IDs) {
+		return proto.ErrNoAuth
+	}
+	return proto.OK
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package prepare
+
+import (
+	"paddock/internal/data/tree"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// CreateSession prepares the start of a session.
+func CreateSession(_ *Preparer, s *Step) (jute.Record, proto.Code) { return s.record, proto.OK }
+
+// CloseSession prepares the end of a session and of its ephemeral znodes, including
+// those in flight.
+func CloseSession(p *Preparer, _ *Step) (jute.Record, proto.Code) {
+	id, paths := p.req.Session, []string{}
+	candidates := p.view.Ephemerals(id)
+	if o := p.inflight.owned[id]; o != nil {
+		candidates = append(candidates, o.paths...)
+	}
+	for _, path := range candidates {
+		if node := p.get(path); node.exists && node.st.EphemeralOwner == id {
+			up, _ := tree.Split(path)
+			parent := p.get(up)
+			p.remove(path, up, &parent, &node)
+			paths = append(paths, path)
+		}
+	}
+	return &proto.CloseSessionTxn{Paths: nameable(paths, p.maxBody())}, proto.OK
+}
+
+// nameable returns as many of a session's paths as fit into room bytes. The applier
+// finds the rest by their owner. A replay over a snapshot that lacks some of them knows
+// their parents only by these names, so one child of each parent comes first.
+func nameable(paths []string, room int) []string {
+	size := func(p string) int { return 4 + len(p) }
+	total := 4
+	for _, p := range paths {
+		total += size(p)
+	}
+	if total <= room {
+		return paths
+	}
+	seen := map[string]bool{}
+	var named, more []string
+	for _, p := range paths {
+		if up, _ := tree.Split(p); !seen[up] {
+			seen[up] = true
+			named = append(named, p)
+		} else {
+			more = append(more, p)
+		}
+	}
+	named, total = append(named, more...), 4
+	for i, p := range named {
+		if total += size(p); total > room {
+			return named[:i]
+		}
+	}
+	return named
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package query
+
+import (
+	"encoding/binary"
+
+	"paddock/internal/data/tree"
+	"paddock/internal/data/watch"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// pathType decodes the request of addWatch, checkWatches and removeWatches.
+func (r *Read) pathType() (q proto.PathType, ok bool) {
+	if q.Fields(r.decoder()); jute.IsNull(q.Path) {
+		q.Path = "\x00null" // never fires, but can be found and removed
+	}
+	return q, r.dec.Err() == nil
+}
+
+// AddWatch answers an addWatch. It needs no permission: events are filtered instead.
+func AddWatch(r *Read, out []byte) ([]byte, proto.Code) {
+	switch q, ok := r.pathType(); {
+	case ok && q.Type == proto.AddWatchPersistent:
+		r.Watches.Add(q.Path, r.Watcher, watch.Persistent)
+	case ok && q.Type == proto.AddWatchPersistentRecursive:
+		r.Watches.Add(q.Path, r.Watcher, watch.Recursive)
+	default:
+		return out, proto.ErrMarshalling
+	}
+	return binary.BigEndian.AppendUint32(out, 0), proto.OK
+}
+
+// CheckWatches answers a checkWatches.
+func CheckWatches(r *Read, out []byte) ([]byte, proto.Code) { return out, r.findWatch(r.Watches.Has) }
+
+// RemoveWatches answers a removeWatches.
+func RemoveWatches(r *Read, out []byte) ([]byte, proto.Code) {
+	return out, r.findWatch(r.Watches.Remove)
+}
+
+func (r *Read) findWatch(found func(string, watch.Watcher, int32) bool) proto.Code {
+	switch q, ok := r.pathType(); {
+	case !ok || q.Type < proto.WatcherChildren || q.Type > proto.WatcherPersistentRecursive:
+		return proto.ErrMarshalling
+	case !found(q.Path, r.Watcher, q.Type):
+		return proto.ErrNoWatcher
+	}
+	return proto.OK
+}
+
+// SetWatches sets the watches of a client that has reconnected
+// (docs/protocol/watches.md#restoring-watches). It calls missed for each watch that
+// would have fired meanwhile, unless the client may not read the znode. After every
+// LongList watches it calls pause, which may replace r.View.
+//
+// A null list, or a null path of a znode, ends it with an error. The watches before that
+// stay set.
+func SetWatches(r *Read, q *proto.SetWatches, missed func(proto.EventType, string), pause func()) proto.Code {
+	since, code, count := proto.Zxid(q.RelativeZxid), proto.OK, 0
+	// event is the change that the watches of the list wait for; 0 for persistent ones.
+	set := func(paths []string, kind watch.Kind, event proto.EventType) {
+		if paths == nil {
+			code = proto.ErrMarshalling
+		}
+		for _, path := range paths {
+			if code != proto.OK || event != 0 && jute.IsNull(path) {
+				code = proto.ErrMarshalling
+				return
+			}
+			if count++; count%LongList == 0 {
+				pause()
+			}
+			if e := happened(r.View, path, event, since); e == 0 {
+				r.Watches.Add(path, r.Watcher, kind)
+			} else if n := r.View.Find(path); n == 0 || r.ACL.Allowed(r.View.ACL(n), proto.PermRead, r.IDs) {
+				missed(e, path)
+			}
+		}
+	}
+	set(q.Data, watch.Data, proto.EventDataChanged)
+	set(q.Exist, watch.Data, proto.EventCreated)
+	set(q.Child, watch.Child, proto.EventChildrenChanged)
+	if q.WithPersistent {
+		set(q.Persistent, watch.Persistent, 0)
+		set(q.Recursive, watch.Recursive, 0)
+	}
+	return code
+}
+
+// happened returns what a watch that waits for event has missed after since, or 0.
+func happened(v tree.View, path string, event proto.EventType, since proto.Zxid) proto.EventType {
+	if event == 0 {
+		return 0
+	}
+	switch n := v.Find(path); {
+	case n == 0 && event == proto.EventCreated:
+	case n == 0:
+		return proto.EventDeleted
+	case event == proto.EventCreated,
+		event == proto.EventDataChanged && v.Stat(n).Mzxid > since,
+		event == proto.EventChildrenChanged && v.Stat(n).Pzxid > since:
+		return event
+	}
+	return 0
+}

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package query
+
+import (
+	"encoding/binary"
+	"slices"
+	"strings"
+
+	"paddock/internal/data/tree"
+	"paddock/internal/data/watch"
+	"paddock/internal/request/reply"
+	"paddock/internal/security/acl"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// statBytes is more than a Stat and the length of the data take.
+const statBytes = 128
+
+// Exists answers an exists.
+func Exists(r *Read, out []byte) ([]byte, proto.Code) {
+	var q proto.PathWatch
+	if q.Fields(r.decoder()); r.dec.Err() == nil && !jute.IsNull(q.Path) && strings.IndexByte(q.Path, 0) >= 0 {
+		return out, proto.ErrBadArguments
+	}
+	n, code := r.find(q.Path)
+	if q.Watch && (code == proto.OK || code == proto.ErrNoNode) {
+		r.Watches.Add(q.Path, r.Watcher, watch.Data)
+	}
+	if code != proto.OK {
+		return out, code
+	}
+	r.count(q.Path, 0)
+	return reply.AppendStat(out, r.View.Stat(n)), proto.OK
+}
+
+// Data answers a getData.
+func Data(r *Read, out []byte) ([]byte, proto.Code) {
+	var q proto.PathWatch
+	q.Fields(r.decoder())
+	n, code := r.find(q.Path)
+	if code != proto.OK {
+		return out, code
+	}
+	if !r.fits(int64(r.View.DataLen(n)) + statBytes) {
+		return out, ErrMemory
+	}
+	if q.Watch {
+		r.Watches.Add(q.Path, r.Watcher, watch.Data)
+	}
+	r.count(q.Path, int(r.Size-statBytes))
+	if r.Size <= longData {
+		return reply.AppendStat(reply.AppendBuffer(out, r.View.Data(n)), r.View.Stat(n)), proto.OK
+	}
+	r.Build = func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
+		out, ok := appendNode(out, m, n)
+		return out, proto.OK, ok
+	}
+	return out, ErrLong
+}
+
+// appendNode appends the data and the Stat of a znode.
+func appendNode(out []byte, m *tree.Moment, n tree.Ref) ([]byte, bool) {
+	out, ok := m.AppendData(out, n)
+	st, still := m.Stat(n)
+	return reply.AppendStat(out, st), ok && still
+}
+
+// Children answers a getChildren.
+func Children(r *Read, out []byte) ([]byte, proto.Code) { return r.children(out, false) }
+
+// Children2 answers a getChildren2.
+func Children2(r *Read, out []byte) ([]byte, proto.Code) { return r.children(out, true) }
+
+func (r *Read) children(out []byte, withStat bool) ([]byte, proto.Code) {
+	var q proto.PathWatch
+	q.Fields(r.decoder())
+	n, code := r.find(q.Path)
+	if code != proto.OK {
+		return out, code
+	}
+	if !r.fits(r.View.ChildrenBytes(n) + statBytes) {
+		return out, ErrMemory
+	}
+	if q.Watch {
+		r.Watches.Add(q.Path, r.Watcher, watch.Child)
+	}
+	r.count(q.Path, r.nameBytes(n))
+	if r.View.NumChildren(n) <= LongList && r.Size <= longData {
+		if out = r.View.AppendChildren(out, n); withStat {
+			out = reply.AppendStat(out, r.View.Stat(n))
+		}
+		return out, proto.OK
+	}
+	st := r.View.Stat(n)
+	r.Build = func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
+		out, ok := m.AppendChildren(out, n)
+		if withStat {
+			out = reply.AppendStat(out, st)
+		}
+		return out, proto.OK, ok
+	}
+	return out, ErrLong
+}
+
+// ACL answers a getACL.
+func ACL(r *Read, out []byte) ([]byte, proto.Code) {
+	var q proto.Path
+	if q.Fields(r.decoder()); r.dec.Err() != nil || jute.IsNull(q.Path) {
+		return out, proto.ErrMarshalling
+	}
+	n := r.View.Find(q.Path)
+	if n == 0 {
+		return out, proto.ErrNoNode
+	}
+	auth, ids, answer := r.ACL, r.IDs, &proto.ACLStat{ACL: r.View.ACL(n), Stat: r.View.Stat(n)}
+	if !r.fits(int64(jute.Size(answer))) {
+		return out, ErrMemory
+	}
+	build := func(_ *tree.Moment, out []byte) ([]byte, proto.Code, bool) { // the tree never changes a list
+		if !auth.Allowed(answer.ACL, proto.PermRead|proto.PermAdmin, ids) {
+			return out, proto.ErrNoAuth, true
+		}
+		if !auth.Allowed(answer.ACL, proto.PermAdmin, ids) {
+			answer.ACL = acl.Redact(answer.ACL)
+		}
+		return jute.Append(out, answer), proto.OK, true
+	}
+	if len(answer.ACL) > LongList {
+		r.Build = build
+		return out, ErrLong
+	}
+	out, code, _ := build(nil, out)
+	return out, code
+}
+
+// AllChildrenNumber answers a getAllChildrenNumber.
+func AllChildrenNumber(r *Read, out []byte) ([]byte, proto.Code) {
+	var q proto.Path
+	q.Fields(r.decoder())
+	n, code := r.find(q.Path)
+	if code != proto.OK {
+		return out, code
+	}
+	itself := 0
+	if q.Path == "" {
+		itself = 1 // Apache's server counts the root under its other name
+	}
+	return binary.BigEndian.AppendUint32(out, uint32(r.View.Descendants(n)+itself)), proto.OK
+}
+
+// Ephemerals answers a getEphemerals.
+func Ephemerals(r *Read, out []byte) ([]byte, proto.Code) {
+	var q proto.Path
+	if q.Fields(r.decoder()); r.dec.Err() != nil {
+		return out, proto.ErrMarshalling
+	}
+	prefix := ""
+	if !jute.IsNull(q.Path) && strings.TrimSpace(q.Path) != "" {
+		prefix = strings.Clone(q.Path)
+	}
+	if !r.fits(r.View.EphemeralBytes(r.Session)) {
+		return out, ErrMemory
+	}
+	refs := r.View.EphemeralRefs(r.Session)
+	r.Build = func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
+		paths, ok := m.Paths(refs)
+		paths = slices.DeleteFunc(paths, func(p string) bool { return !strings.HasPrefix(p, prefix) })
+		return jute.Append(out, &proto.Names{Names: paths}), proto.OK, ok
+	}
+	return out, ErrLong
+}

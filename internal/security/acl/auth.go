@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package acl
+
+import (
+	"slices"
+	"strings"
+
+	"paddock/auth"
+	"paddock/internal/security/secret"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// Outcome is the result of an auth packet.
+type Outcome int
+
+const (
+	Granted       Outcome = iota // reply 0 and continue
+	Refused                      // reply -115, then close
+	CloseSilently                // close without a reply
+)
+
+// Authenticate handles one auth packet (opcode 100;
+// docs/protocol/auth.md#authenticating). data is nil for a null buffer. It returns
+// the connection's new ids and does not modify has.
+func (a *Authority) Authenticate(scheme string, data []byte, peerIP string, has []ID) ([]ID, Outcome) {
+	switch a.provider(scheme) {
+	case ipProvider:
+		return with(has, ID{IP, peerIP}), Granted
+	case digestProvider:
+		if data == nil {
+			return has, Refused
+		}
+		id := a.digestID(data)
+		if a.opt.SuperDigest != "" && secret.Equal(id, a.opt.SuperDigest) {
+			has = with(has, ID{Super, ""})
+		}
+		return with(has, ID{Digest, id}), Granted
+	case x509Provider:
+		// The subject came with the TLS handshake; there is nothing to add.
+		if slices.ContainsFunc(has, func(id ID) bool { return id.Scheme == X509 }) {
+			return has, Granted
+		}
+	case customProvider:
+		return a.authenticateCustom(scheme, auth.Request{Credentials: data, IP: peerIP}, has)
+	case ensembleProvider:
+		sent := func(name string) bool { return secret.Equal(name, string(data)) }
+		if len(data) == 0 || len(a.opt.EnsembleNames) == 0 || slices.ContainsFunc(a.opt.EnsembleNames, sent) {
+			return has, Granted
+		}
+		return has, CloseSilently
+	}
+	return has, Refused
+}
+
+// WithSASL returns has and the id that a finished SASL exchange adds.
+func (a *Authority) WithSASL(name string, has []ID) []ID {
+	has = with(has, ID{SASL, name})
+	if slices.Contains(a.opt.SuperUsers, name) {
+		has = with(has, ID{Super, ""})
+	}
+	return has
+}
+
+// WithX509 returns has and the id that a client certificate adds; subject is
+// in RFC 2253 form, most specific part first.
+func (a *Authority) WithX509(subject string, has []ID) []ID {
+	if a.opt.X509SuperUser != "" && subject == a.opt.X509SuperUser {
+		has = with(has, ID{Super, subject})
+	}
+	return with(has, ID{X509, subject})
+}
+
+// with returns a copy of has with id added, or has itself if it contains id.
+func with(has []ID, id ID) []ID {
+	if slices.Contains(has, id) {
+		return has
+	}
+	return append(has[:len(has):len(has)], id)
+}
+
+// WhoAmI returns the user name of each id of a connection. The user of a digest id is what
+// is before the colon, that of a super id is empty.
+func (a *Authority) WhoAmI(ids []ID) []proto.ClientInfo {
+	infos := make([]proto.ClientInfo, len(ids))
+	for i, id := range ids {
+		user := ""
+		switch a.provider(id.Scheme) {
+		case noProvider:
+		case digestProvider:
+			user, _, _ = strings.Cut(id.ID, ":")
+		default:
+			user = id.ID
+		}
+		infos[i] = proto.ClientInfo{Scheme: id.Scheme, User: user}
+	}
+	return infos
+}
+
+// PublicNames is like WhoAmI, but gives no name for a digest credential without a colon: that
+// name is the whole secret. The test takes a hash, so the result has only the first digest identities.
+func (a *Authority) PublicNames(ids []ID) (names []proto.ClientInfo) {
+	room := 8
+	for i, name := range a.WhoAmI(ids) {
+		if name.Scheme == Digest {
+			if room--; room < 0 {
+				continue
+			}
+			if ids[i].ID == a.digestID([]byte(name.User)) {
+				name.User = ""
+			}
+		}
+		names = append(names, name)
+	}
+	return names
+}
+
+// digestID turns "user:password" into "user:base64(hash(user:password))".
+func (a *Authority) digestID(data []byte) string {
+	text := jute.Normalize(data)
+	user, _, _ := strings.Cut(text, ":")
+	return user + ":" + a.hash([]byte(plainUTF8(text)))
+}
+
+// HasEnsembleNames reports whether the scheme ensemble has names to compare with.
+func (a *Authority) HasEnsembleNames() bool { return len(a.opt.EnsembleNames) > 0 }

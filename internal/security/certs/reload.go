@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package certs
+
+import (
+	"context"
+	"crypto/sha256"
+	"os"
+	"time"
+
+	"paddock/internal/security/secret"
+	"paddock/internal/security/tlsconf"
+)
+
+const (
+	pollInterval = time.Second
+	warnInterval = 24 * time.Hour
+)
+
+// load reads the stores and, if both are sound, uses them for the handshakes to come.
+func (s *Source) load() error {
+	st, err := loadStores(&s.settings, time.Now())
+	if err != nil {
+		return err
+	}
+	s.stores.Store(st)
+	secret.Warn(s.log, s.settings.KeyStore.Location)
+	secret.Warn(s.log, s.settings.KeyStore.PasswordPath)
+	secret.Warn(s.log, s.settings.TrustStore.PasswordPath)
+	for _, err := range st.skipped {
+		s.log.Warn("an entry of a store cannot be used", "err", err)
+	}
+	s.warnOfExpiry(true)
+	return nil
+}
+
+// A fingerprint has the hashes of all files of both stores. Contents show every kind of change:
+// a write in place, a rename, a copy that keeps the time, and the exchange of links that Kubernetes makes.
+type fingerprint [5][sha256.Size]byte
+
+func fingerprintOf(s *tlsconf.Settings) (f fingerprint) {
+	for i, path := range []string{s.KeyStore.Location, s.KeyStore.CertificatePath, s.KeyStore.PasswordPath,
+		s.TrustStore.Location, s.TrustStore.PasswordPath} {
+		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+			continue
+		}
+		if data, err := readFile(path); err == nil {
+			f[i] = sha256.Sum256(data)
+		}
+	}
+	return f
+}
+
+// A watcher is the goroutine of a Source, and owns its other fields.
+type watcher struct {
+	*Source
+	loaded  fingerprint // of the files in use
+	seen    fingerprint // at the last poll
+	failure string      // the last error that was logged
+}
+
+// start makes the first load. It tries again if the files have changed meanwhile: it may have read half of a pair.
+func (w *watcher) start() (err error) {
+	for range 3 {
+		w.loaded = fingerprintOf(&w.settings)
+		if err = w.load(); err == nil || w.loaded == fingerprintOf(&w.settings) {
+			break
+		}
+	}
+	return err
+}
+
+// warnOfProblems runs here and not in Load, so that slow DNS does not hold up a start.
+func (w *watcher) warnOfProblems(ctx context.Context) {
+	for _, p := range w.rehearse(ctx) {
+		if ctx.Err() == nil {
+			w.log.Warn("a handshake with the own stores fails", "err", p.Text, "advice", p.Advice)
+		}
+	}
+}
+
+func (w *watcher) run(ctx context.Context) {
+	w.warnOfProblems(ctx)
+	var poll <-chan time.Time
+	if w.settings.Reload {
+		poll = time.Tick(pollInterval)
+	}
+	warn := time.Tick(warnInterval)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-warn:
+			w.warnOfExpiry(true)
+		case <-poll:
+			w.poll(ctx)
+		}
+	}
+}
+
+// poll loads changed files once they have stayed the same for an interval: half of a PEM file can look whole.
+// After a failure it tries again each time, because a certificate may just not be valid yet.
+func (w *watcher) poll(ctx context.Context) {
+	before := w.seen
+	w.seen = fingerprintOf(&w.settings)
+	if w.seen == w.loaded || w.seen != before {
+		w.failure = ""
+		return
+	}
+	if err := w.load(); err == nil {
+		w.loaded = w.seen
+		w.log.Info("reloaded the TLS stores", "keyStore", w.settings.KeyStore.Location, "notAfter", w.NotAfter())
+		w.warnOfProblems(ctx)
+	} else if err.Error() != w.failure {
+		w.failure = err.Error()
+		w.log.Error("cannot reload the TLS stores: the previous ones stay in use", "err", err)
+	}
+}

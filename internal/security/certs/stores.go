@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package certs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"paddock/internal/security/tlsconf"
+)
+
+// maxFile bounds a store or a revocation list, in bytes. The authorities of a system take about 200 KiB.
+const maxFile = 32 << 20
+
+// stores is the immutable result of one load of both stores.
+type stores struct {
+	own     []ownKey
+	trust   *trust
+	skipped []error // the odd entries; each names its file
+}
+
+func loadStores(s *tlsconf.Settings, now time.Time) (*stores, error) {
+	st := &stores{trust: &trust{}}
+	if s.Role != tlsconf.Client {
+		st.trust = newTrust(nil, nil)
+	}
+	if s.TrustStore.Location != "" {
+		c, err := readTrust(s.TrustStore)
+		if err := st.note(s.Describe("trustStore", s.TrustStore), c, err); err != nil {
+			return nil, err
+		}
+		st.trust = newTrust(c.certs, c.odd)
+	}
+	if s.KeyStore.Location != "" {
+		c, err := readKeys(s.KeyStore)
+		if err == nil {
+			err = st.addKeys(&c, now)
+		}
+		if err := st.note(s.Describe("keyStore", s.KeyStore), c, err); err != nil {
+			return nil, err
+		}
+	}
+	return st, nil
+}
+
+// note puts the name of a store before its error and its odd entries.
+func (st *stores) note(store string, c contents, err error) error {
+	if err != nil {
+		return fmt.Errorf("%s: %w", store, err)
+	}
+	for _, e := range c.odd {
+		st.skipped = append(st.skipped, fmt.Errorf("%s: %w", store, e.err))
+	}
+	return nil
+}
+
+// withOdd adds the odd entries to the error of a store, since they may be its cause.
+func (c *contents) withOdd(err error) error {
+	for _, e := range c.odd {
+		err = fmt.Errorf("%w; %w", err, e.err)
+	}
+	return err
+}
+
+func readTrust(s tlsconf.Store) (contents, error) {
+	c, err := readStore(s, false)
+	if err == nil && len(c.certs) == 0 {
+		err = c.withOdd(errors.New("the file has no trusted certificate: add one to a PEM file, or with keytool -importcert"))
+	}
+	return c, err
+}
+
+func readKeys(s tlsconf.Store) (contents, error) {
+	c, err := readStore(s, true)
+	if s.CertificatePath == "" {
+		return c, err
+	}
+	if err != nil {
+		return c, fmt.Errorf("the first file: %w", err)
+	}
+	if len(c.keys)+len(c.odd) == 0 {
+		return c, errors.New("the first file has no private key: location names the key, and certificatePath the certificate")
+	}
+	second, err := readStore(tlsconf.Store{Location: s.CertificatePath, Type: "PEM"}, false)
+	if err != nil {
+		return c, fmt.Errorf("the second file, which must be PEM: %w", err)
+	}
+	if len(second.certs)+len(second.odd) == 0 {
+		return c, errors.New("the second file has no certificate: location names the key, and certificatePath the certificate")
+	}
+	c.certs = second.certs
+	for _, e := range second.odd {
+		c.skip("the second file", e.err)
+	}
+	return c, nil
+}
+
+func readStore(s tlsconf.Store, withKeys bool) (contents, error) {
+	password := s.Password
+	if s.PasswordPath != "" {
+		text, err := readFile(s.PasswordPath)
+		if err != nil {
+			return contents{}, fmt.Errorf("password file %s: %w", s.PasswordPath, err)
+		}
+		password = strings.TrimSuffix(strings.TrimSuffix(string(text), "\n"), "\r")
+	}
+	data, err := readFile(s.Location)
+	if err != nil {
+		return contents{}, err
+	}
+	c, err := decode(data, s.Type, password, withKeys)
+	for i, e := range c.odd {
+		c.odd[i].err = explainPassword(e.err, password, s.PasswordPath)
+	}
+	return c, explainPassword(err, password, s.PasswordPath)
+}
+
+// explainPassword names what an editor or a shell has put around a refused password. It shows no other character.
+func explainPassword(err error, password, file string) error {
+	if !errors.Is(err, errPassword) && !errors.Is(err, errLatin1) {
+		return err
+	}
+	first, _ := utf8.DecodeRuneInString(password)
+	last, _ := utf8.DecodeLastRuneInString(password)
+	var fault string
+	switch {
+	case password == "":
+		return errors.New("the file needs a password, and none is set")
+	case first == '\ufeff' || strings.HasPrefix(password, "\xff\xfe") || strings.HasPrefix(password, "\xfe\xff"):
+		fault = "begins with a byte order mark: save it as UTF-8 without one"
+	case last == '\n' || last == '\r':
+		fault = "ends with an empty line: remove that"
+	case unicode.IsSpace(last):
+		fault = "ends with a blank: remove that"
+	case unicode.IsSpace(first):
+		fault = "begins with a blank or an empty line: remove that"
+	default:
+		return err
+	}
+	return fmt.Errorf("the password in %s is wrong, and %s", cmp.Or(file, "the configuration"), fault)
+}
+
+// readFile leaves it to the caller to name a file that cannot be opened.
+func readFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err.(*fs.PathError).Err
+	}
+	defer f.Close()
+	return readBounded(f)
+}
+
+func readBounded(r io.Reader) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, maxFile+1))
+	if len(data) > maxFile {
+		return nil, fmt.Errorf("the file is larger than %d MiB", maxFile>>20)
+	}
+	return data, err
+}

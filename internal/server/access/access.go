@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package access holds the rule of the admin server: a caller gets nothing there that the client
+// port would refuse it. Only an operator gets more (docs/admin-server.md#rights).
+//
+// The package knows nothing of HTTP. Each route names what it needs, and asks the Rule.
+package access
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"paddock/internal/data/tree"
+	"paddock/internal/security/acl"
+	"paddock/proto"
+)
+
+// A Need is what a request asks of a caller who is no operator.
+type Need int
+
+const (
+	Operator  Need = iota // nothing else will do; so it is safe to forget a Need
+	Nothing               // no znode changes, and the answer shows none, except that metrics name the top znodes
+	Names                 // nothing, but Rule.Shows must choose the paths in the answer
+	Admission             // the client port would serve the caller
+	Root                  // all five permissions on the root
+	ReadAll               // Admission, Root, and to read every znode and every hash in an ACL
+	ChangeAll             // Admission, and all five permissions on every znode but /zookeeper/config; see CheckRestore
+)
+
+// A Caller is the sender of a request.
+type Caller struct {
+	// Claimed are the identities that the request asks for and has proved. Only they make an
+	// operator or count on the root: a browser adds its address and its certificate unasked.
+	Claimed []acl.ID
+
+	Connects bool     // a client port would accept its connection
+	Client   []acl.ID // the identities that it would have there
+}
+
+// Rule decides for one server. It is safe for concurrent use.
+type Rule struct {
+	Authority *acl.Authority
+	Tree      *tree.Tree
+	Operators []acl.ID // admin.operators; nil if the key is not set
+}
+
+// The reasons for a refusal. The first has the text of Apache's server.
+var (
+	ErrRefused     = errors.New("Not authorized") //lint:ignore ST1005 scripts compare it
+	errNotAdmitted = fmt.Errorf("%w: the client port would not serve this caller, and it is not in admin.operators", ErrRefused)
+	errClosed      = fmt.Errorf("%w: some znodes are closed to this caller, and it is not in admin.operators", ErrRefused)
+	errConfig      = fmt.Errorf("%w: the snapshot would change the ACL of %s, and the caller is not in admin.operators", ErrRefused, proto.ConfigPath)
+)
+
+// Check returns an error that wraps ErrRefused unless c may make a request with that need.
+// byRoot reports that c may only because the root's ACL makes it an operator.
+func (r Rule) Check(c Caller, need Need) (byRoot bool, err error) {
+	return r.check(c, need, func() [][]proto.ACL { return r.inUse(need) })
+}
+
+// CheckSnapshot is Check with ReadAll, for the ACLs of a snapshot. The tree may have had others
+// before the snapshot began, and may have others now.
+func (r Rule) CheckSnapshot(c Caller, acls []tree.SnapshotACL) (byRoot bool, err error) {
+	inUse := make([][]proto.ACL, len(acls))
+	for i, a := range acls {
+		inUse[i] = a.List
+	}
+	return r.check(c, ReadAll, func() [][]proto.ACL { return inUse })
+}
+
+// CheckRestore is Check with ChangeAll, for a backup that was read. The ACL of /zookeeper/config says
+// who may change the members, so that znode counts too if the backup has another ACL for it.
+func (r Rule) CheckRestore(c Caller, backup *tree.Tree) (byRoot bool, err error) {
+	if byRoot, err = r.Check(c, ChangeAll); byRoot || err != nil {
+		return byRoot, err
+	}
+	now, ok := aclOf(r.Tree, proto.ConfigPath)
+	if !ok {
+		now = nobody
+	}
+	if next, _ := aclOf(backup, proto.ConfigPath); slices.Equal(now, next) {
+		return false, nil
+	}
+	if byRoot, err = r.check(c, ChangeAll, func() [][]proto.ACL { return [][]proto.ACL{now} }); err != nil {
+		return false, errConfig
+	}
+	return byRoot, nil
+}
+
+func (r Rule) check(c Caller, need Need, inUse func() [][]proto.ACL) (byRoot bool, err error) {
+	if need == Nothing || need == Names || r.Authority.Among(r.Operators, c.Claimed) {
+		return false, nil
+	}
+	root, ok := aclOf(r.Tree, "/")
+	if !ok {
+		return false, ErrRefused
+	}
+	named := all(func(perm int32) bool { return r.Authority.Named(root, perm, c.Claimed) })
+	switch {
+	case need == Operator:
+		err = ErrRefused
+	case need == Root && named:
+	case need != Admission && !r.allowsAll(root, c.Claimed):
+		err = ErrRefused
+	case !r.admits(c):
+		err = errNotAdmitted
+	case need == Admission || need == Root:
+	case slices.ContainsFunc(inUse(), func(list []proto.ACL) bool { return !r.suffices(list, need, c.Client) }):
+		err = errClosed
+	}
+	if err != nil && named && r.Operators == nil {
+		return true, nil
+	}
+	return false, err
+}
+
+func (r Rule) admits(c Caller) bool { return c.Connects && r.Authority.Enforced(c.Client) }
+
+// suffices reports whether list gives ids what ReadAll or ChangeAll need.
+func (r Rule) suffices(list []proto.ACL, need Need, ids []acl.ID) bool {
+	if need == ChangeAll {
+		return r.allowsAll(list, ids)
+	}
+	hasHash := slices.ContainsFunc(list, func(e proto.ACL) bool { return e.Scheme == acl.Digest })
+	return r.Authority.Allowed(list, proto.PermRead, ids) && (!hasHash || r.Authority.Allowed(list, proto.PermAdmin, ids))
+}
+
+func (r Rule) allowsAll(list []proto.ACL, ids []acl.ID) bool {
+	return all(func(perm int32) bool { return r.Authority.Allowed(list, perm, ids) })
+}
+
+// all asks for each permission alone, because a check accepts any one bit of a mask (CVE-2025-58457).
+func all(has func(perm int32) bool) bool {
+	for perm := int32(1); perm <= proto.PermAll; perm <<= 1 {
+		if !has(perm) {
+			return false
+		}
+	}
+	return true
+}
+
+// view opens a view, unless the tree is empty because a leader's has failed to load.
+func view(t *tree.Tree) (v tree.View, ok bool) {
+	if v = t.View(0); v.Nodes() == 0 {
+		v.Close()
+		return v, false
+	}
+	return v, true
+}
+
+// aclOf returns the ACL of a znode that every tree has.
+func aclOf(t *tree.Tree, path string) (list []proto.ACL, ok bool) {
+	v, ok := view(t)
+	if !ok {
+		return nil, false
+	}
+	defer v.Close()
+	return v.ACL(v.Find(path)), true
+}
+
+// nobody is an ACL that allows nothing.
+var nobody = []proto.ACL{{}}
+
+// inUse returns the ACLs that matter for ReadAll or ChangeAll.
+func (r Rule) inUse(need Need) [][]proto.ACL {
+	v, ok := view(r.Tree)
+	if !ok {
+		return [][]proto.ACL{nobody}
+	}
+	defer v.Close()
+	if need == ChangeAll { // a restore keeps its data, and CheckRestore guards its ACL
+		return v.ACLsInUse(v.Find(proto.ConfigPath))
+	}
+	return v.ACLsInUse(0)
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package admin answers questions about a running server.
+//
+// Each command is one row of a table: its names, and a function that collects the answer. An
+// answer is a value that formats itself. FourLetter serves the table on the client port, and
+// Command serves it to the admin server.
+//
+//	FourLetter("srvr") ── whitelist ──┬── commands["srvr"] ── serverStatus ──┬── text
+//	Command("server_stats") ──────────┘                                      └── JSON
+//
+// The texts have the shape of Apache's 3.9, line by line, because scripts and
+// exporters read them; the values are this server's.
+package admin
+
+import (
+	"context"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/config"
+	"paddock/internal/data/storage"
+	"paddock/internal/request/pipeline"
+	"paddock/internal/server/ensemble"
+	"paddock/proto"
+)
+
+// Source supplies the data for the answers. Its functions must be safe for concurrent use.
+type Source struct {
+	Pipeline *pipeline.Pipeline
+	Config   *config.Config
+	Started  time.Time
+	Version  string // of paddock, such as 0.1.0
+
+	OpenConnections func() int   // of the client ports, those without a session included
+	Rejected        func() int64 // connections refused for maxClientCnxns or maxCnxns
+
+	// Connections visits every connection, including those without a session.
+	Connections func(visit func(*pipeline.Client))
+	// FreeBytes returns the free space on the disk of a directory.
+	FreeBytes func(dir string) (int64, error)
+
+	// Failure returns the error that has stopped the server, or nil.
+	Failure func() error
+	// Stopping reports whether the server has begun to shut down.
+	Stopping func() bool
+	// LogBlocked returns how long the log's present write or fsync has taken.
+	LogBlocked func() time.Duration
+	// SlowFsyncs counts the fsyncs above fsync.warningthresholdms.
+	SlowFsyncs func() int64
+	// AcceptedEpoch reads the file of that name. Only a member of an ensemble needs it.
+	AcceptedEpoch func() (int64, error)
+	// LastSnapshot returns the newest snapshot. Without one, zxid is -1.
+	LastSnapshot func() (zxid proto.Zxid, path string, err error)
+
+	// The remaining fields may be nil.
+
+	// Replaced returns the histories that the server has given up and still keeps.
+	Replaced func() []storage.Kept
+	// Ensemble returns the server's state in its ensemble. It is nil on a single server.
+	Ensemble func() ensemble.Health
+	// SecureConnections visits the connections of secureClientPort.
+	SecureConnections func(visit func(*pipeline.Client))
+	// Peer is nil on a single server.
+	Peer *ensemble.Driver
+	// HandOver transfers leadership to another server. It is nil on a single server.
+	HandOver func(ctx context.Context) (ensemble.Handed, error)
+	// ClientAddr returns the address of the client port, which the system may have chosen. It
+	// returns nil until the port is open.
+	ClientAddr func() net.Addr
+	// TLS returns the state of TLS.
+	TLS func() TLS
+}
+
+// Admin answers commands. Use New.
+type Admin struct {
+	src   Source
+	built time.Time
+	*state
+}
+
+// state is what the copies of an Admin share.
+type state struct {
+	words, answers atomic.Int64 // four-letter words and their answers: each counts as one packet
+	traceMask      atomic.Int64
+	census         census
+
+	countersAtReset atomic.Pointer[map[string]float64] // by key of mntr; nil before the first srst
+}
+
+// New returns an Admin on src.
+func New(src Source) *Admin {
+	a := &Admin{src: src, built: buildTime(), state: new(state)}
+	a.traceMask.Store(defaultTraceMask)
+	return a
+}
+
+// OnPort returns an Admin that lists only the connections of one port, as Apache's server
+// does. So the plain port does not show the addresses of TLS clients.
+func (a *Admin) OnPort(connections func(visit func(*pipeline.Client))) *Admin {
+	b := *a
+	b.src.Connections = connections
+	return &b
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package admin
+
+import (
+	"runtime"
+	"time"
+
+	"paddock/internal/data/tree"
+)
+
+// hasTree reports whether the tree is complete. While one is loaded, a view would wait.
+func (a *Admin) hasTree() bool { return a.Serving() || a.health().Serving }
+
+func (a *Admin) loadMetrics() []Metric {
+	var (
+		s          serverStatus
+		room       tree.Room
+		ephemerals int
+		data       int64
+	)
+	p := a.src.Pipeline
+	if a.hasTree() {
+		s = a.currentStatus()
+		v := p.Tree().View(0)
+		ephemerals, data, room = v.EphemeralCount(), v.DataSize(), v.Room()
+		v.Close()
+	}
+	watches, _, _ := p.Watches().Counts()
+	globals, locals := p.Sessions().Count()
+	return onlyIf(a.hasTree(),
+		fraction("avg_latency", s.Latency.Avg, "mean time for a request, in ms").alertIf("it is above 100"),
+		gauge("max_latency", s.Latency.Max, "longest time for a request, in ms"),
+		gauge("min_latency", s.Latency.Min, "shortest time for a request, in ms"),
+		gauge("packets_received", s.Received, "packets from clients"),
+		gauge("packets_sent", s.Sent, "packets to clients"),
+		gauge("num_alive_connections", s.Connections, "open connections"),
+		gauge("outstanding_requests", s.Outstanding, "writes and syncs in flight").alertIf("it stays high"),
+		gauge("znode_count", s.Nodes, "znodes").alertIf("it grows without end"),
+		gauge("watch_count", watches, "watches").alertIf("it grows without end"),
+		gauge("ephemerals_count", ephemerals, "ephemeral znodes"),
+		gauge("approximate_data_size", data+rootTwice, "bytes of paths and data"),
+		gauge("global_sessions", globals, "sessions that all servers know"),
+		gauge("local_sessions", locals, "sessions that only this server knows"),
+		gauge("last_client_response_size", s.Responses.Last, "bytes of the last reply; -1 before the first"),
+		gauge("max_client_response_size", s.Responses.Max, "bytes of the largest reply").alertIf("it nears `jute.maxbuffer`"),
+		gauge("min_client_response_size", s.Responses.Min, "bytes of the smallest reply"),
+		gauge("paddock_tree_bytes", room.Used, "bytes of names and data").alertIf("it nears its [limit](sizing.md#a-full-tree)"),
+		gauge("paddock_tree_bytes_limit", room.Limit, "limit of the bytes of names and data"),
+	)
+}
+
+func (a *Admin) processMetrics() []Metric {
+	open, limit := descriptors()
+	mem := memory()
+	return []Metric{
+		gauge("open_file_descriptor_count", open, "open files").alertIf("it nears its limit"),
+		gauge("max_file_descriptor_count", limit, "limit of open files"),
+		gauge("uptime", time.Since(a.src.Started).Milliseconds(), "ms since the start"),
+		gauge("paddock_ready", oneIf(a.Ready() == nil), "1 if the server is ready for clients").alertIf("it is 0 for a minute"),
+		counter("unrecoverable_error_count", oneIf(a.Live() != nil), "errors that stop the server").alertIf("it is above 0"),
+		tails("jvm_pause_time_ms", "stalls of the server's timer of more than a second", &a.meters().Pauses).
+			alertIf("its count grows"),
+		gauge("paddock_goroutines", runtime.NumGoroutine(), "goroutines"),
+		gauge("paddock_heap_bytes", mem.total-mem.free, "bytes of Go's heap"),
+	}
+}
+
+func oneIf(b bool) int64 {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+func (a *Admin) tlsMetrics() []Metric {
+	t := a.tls()
+	left := func(name string, end time.Time, what string) Metric {
+		return gauge(name, end.Unix()-time.Now().Unix(), "with TLS only: seconds until "+what+" expires").
+			alertIf("it is below 2,592,000 (30 days)").onlyIf(!end.IsZero())
+	}
+	return []Metric{
+		gauge("outstanding_tls_handshake", t.Handshakes, "TLS handshakes of clients in progress"),
+		counter("unsuccessful_handshake", t.Failed, "TLS handshakes that failed").alertIf("many fail"),
+		counter("tls_handshake_exceeded", t.Exceeded, "TLS handshakes refused at their limit"),
+		counter("cnxn_closed_without_zk_server_running", t.NotServing, "TLS handshakes refused without a leader"),
+		gauge("non_mtls_local_conn_count", t.PlainLocal, "connections so far without TLS from loopback"),
+		gauge("non_mtls_remote_conn_count", t.PlainRemote, "connections so far without TLS from elsewhere").
+			alertIf("it grows after a move to TLS"),
+		left("paddock_client_certificate_seconds_left", t.ClientNotAfter, "the certificate for clients"),
+		left("paddock_quorum_certificate_seconds_left", t.QuorumNotAfter, "the certificate for other servers"),
+		left("paddock_client_authority_seconds_left", t.ClientTrustNotAfter, "the first authority or pinned certificate of clients"),
+		left("paddock_quorum_authority_seconds_left", t.QuorumTrustNotAfter, "the first authority or pinned certificate of other servers"),
+	}
+}
+
+func (a *Admin) diskMetrics() []Metric {
+	m := &a.meters().Disk
+	free := func(name, key, dir string) Metric {
+		bytes, err := a.src.FreeBytes(dir)
+		return gauge(name, bytes, "Linux only: free bytes on the disk of "+key).
+			alertIf("it is below 1 GiB plus two snapshots").onlyIf(err == nil)
+	}
+	return []Metric{
+		free("paddock_data_dir_free_bytes", "dataDir", a.src.Config.DataDir),
+		free("paddock_log_dir_free_bytes", "dataLogDir", a.src.Config.DataLogDir),
+		timer("fsynctime", "a sync of the log, with its write", &m.Fsync).alertIf("the mean is above 100"),
+		counter("sync_processor_request_queued", int64(a.read(&m.Batch).Sum), "transactions logged"),
+		summary("sync_processor_batch_size", "transactions in one flush of the log", &m.Batch),
+		summary("sync_processor_queue_size", "transactions that wait for the log; a flush takes them all", &m.Batch),
+		tails("sync_processor_queue_time_ms", "wait of a batch's first transaction for the flush to begin", &m.Wait),
+		tails("sync_processor_queue_flush_time_ms", "a flush of the log, also without forceSync", &m.Flush),
+		timer("sync_process_time", "the log's work on a batch, which is its flush", &m.Flush),
+		tails("sync_processor_queue_and_flush_time_ms", "a batch's wait and its flush", &m.WaitAndFlush),
+		timer("snapshottime", "writing a snapshot", &m.Snapshot),
+		timer("dbinittime", "loading the data directory", &m.Recovery),
+		timer("startup_snap_load_time", "loading the snapshot", &m.Load),
+		timer("startup_txns_load_time", "replaying the log", &m.Replay),
+		summary("startup_txns_loaded", "transactions replayed", &m.Replayed),
+	}
+}
+
+func (a *Admin) adminMetrics() []Metric {
+	m := &a.meters().Admin
+	return []Metric{
+		counter("snapshot_error_count", m.SnapshotErrors.Load(), "snapshot commands that failed").alertIf("it grows"),
+		counter("snapshot_rate_limited_count", m.SnapshotsLimited.Load(), "snapshot commands that came too soon"),
+		counter("restore_error_count", m.RestoreErrors.Load(), "restore commands that failed"),
+		counter("restore_rate_limited_count", m.RestoresLimited.Load(), "restore commands that came too soon"),
+		timer("restore_time", "a restore", &m.Restore),
+		counter("insecure_admin_count", m.Insecure.Load(), "plain connections to an admin port that also speaks TLS"),
+	}
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package admin
+
+import (
+	"slices"
+
+	"paddock/internal/data/storage"
+)
+
+// replaced returns the committed histories that the server has given up and still keeps.
+func (a *Admin) replaced() []storage.Kept {
+	if a.src.Replaced == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(a.src.Replaced()), func(k storage.Kept) bool { return !k.Committed })
+}
+
+// answersShut reports whether a word is answered although the digest keeps clients out. mntr must
+// show that state.
+func (a *Admin) answersShut(word string) bool { return word == "mntr" && a.health().Shut }
+
+// serverState is the server_state of mntr.
+func (a *Admin) serverState() string {
+	if a.health().Shut {
+		return "diverged"
+	}
+	return a.mode()
+}
+
+func (a *Admin) replacedMetrics() []Metric {
+	h := a.health()
+	flag := func(name string, is bool, doc string) Metric {
+		n := 0
+		if is {
+			n = 1
+		}
+		return gauge(name, n, "ensembles only: 1 if "+doc).onlyIf(h.Membership != nil)
+	}
+	return []Metric{
+		flag("paddock_tree_differs", h.Shut || h.Verdict.Differs, "the [tree differs](ensembles.md#a-member-whose-tree-differs) from the leader's").alertIf("it stays 1"),
+		flag("paddock_tree_copied", h.Verdict.Copied, "the server has copied the tree for a difference, and stays out at the next").alertIf("it is 1"),
+		gauge("paddock_replaced_histories", len(a.replaced()), "[histories with committed data](data.md#replaced-data) that the server gave up within a day, and keeps").
+			alertIf("it rises without a restore"),
+	}
+}

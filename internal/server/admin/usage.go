@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package admin
+
+import (
+	"encoding/json"
+	"path"
+	"strings"
+	"sync"
+	"time"
+
+	"paddock/internal/observe/usage"
+	"paddock/internal/request/pipeline"
+	"paddock/proto"
+)
+
+// usageReport is the answer to tops, which paddock top reads.
+type usageReport usage.Report
+
+func (a *Admin) usageReport() answer {
+	p := a.src.Pipeline
+	r := p.Usage()
+	named := a.allows("tops", true) // * alone must not show more than clients and other words can see
+	if r.Clients = a.withConnected(r.Clients, &r.Total); !named && a.src.Config.Secure.Addr != "" {
+		r.Clients = a.ofThisPort(r.Clients)
+	}
+	r.Clients, _ = usage.Trim(r.Clients)
+	r.Paths, r.Unlisted = usage.Trim(a.census.addTo(r.Paths, p))
+	for i := range r.Paths {
+		if row := &r.Paths[i]; row.Watches == 0 { // the census has only the most watched paths
+			row.Watches = usage.Value(p.Watches().Watchers(row.Name))
+		}
+	}
+	if !named {
+		var public usage.Table
+		for _, row := range r.Paths {
+			public.Row(a.publicPart(row.Name)).Add(row)
+		}
+		r.Paths = public.Rows
+	}
+	return usageReport(r)
+}
+
+func (r usageReport) appendText(b []byte) []byte {
+	text, err := json.Marshal(r)
+	if err != nil {
+		panic(err) // every usage.Value has a form in JSON
+	}
+	return append(append(b, text...), '\n')
+}
+
+func (usageReport) fields() Object { return nil }
+
+// withConnected adds the watches and ephemeral znodes of the connected clients to rows and total.
+func (a *Admin) withConnected(rows []usage.Row, total *usage.Row) []usage.Row {
+	var t usage.Table
+	for _, row := range rows {
+		*t.Row(row.Session) = row
+	}
+	for _, c := range a.src.Pipeline.Clients() {
+		s := c.Session()
+		if s == nil {
+			continue
+		}
+		v := a.src.Pipeline.Tree().View(0)
+		ephemerals := v.NumEphemerals(s.ID())
+		v.Close()
+		id := proto.SessionID(s.ID()).String()
+		row := t.Row(id)
+		row.Name, row.Session, row.Watches, row.Ephemerals = c.Peer, id, usage.Value(c.Watches().Len()), usage.Value(ephemerals)
+		total.Watches += row.Watches
+	}
+	v := a.src.Pipeline.Tree().View(0)
+	defer v.Close()
+	total.Ephemerals = usage.Value(v.EphemeralCount())
+	return t.Rows
+}
+
+// ofThisPort sums up in one row the clients that cons does not list on this port.
+func (a *Admin) ofThisPort(rows []usage.Row) []usage.Row {
+	here := map[string]bool{}
+	a.src.Connections(func(c *pipeline.Client) { here[c.Peer] = true })
+	var t usage.Table
+	for _, row := range rows {
+		if here[row.Name] {
+			*t.Row(row.Session) = row
+		} else {
+			t.Row(usage.Hidden).Add(row)
+		}
+	}
+	return t.Rows
+}
+
+// publicPart hides the names in a path that an anonymous client could not list, because a word
+// has no identity. A parent that is gone may have been protected.
+func (a *Admin) publicPart(name string) string {
+	if !strings.HasPrefix(name, "/") {
+		return usage.Hidden
+	}
+	v := a.src.Pipeline.Tree().View(0)
+	defer v.Close()
+	for i := range len(name) - 1 {
+		if name[i] != '/' {
+			continue
+		}
+		if parent := v.Find(name[:max(i, 1)]); parent == 0 || !a.src.Pipeline.Public(v.ACL(parent)) {
+			return name[:i+1] + usage.Hidden
+		}
+	}
+	return name
+}
+
+// census counts the watchers and the ephemeral children of paths. That takes a walk over all of
+// them, so a large census is reused.
+type census struct {
+	mu                  sync.Mutex
+	due                 time.Time
+	watches, ephemerals usage.Tally
+}
+
+// censusRest is how long a census is reused for each path that it has visited. A visit takes less
+// than half a microsecond.
+const censusRest = 100 * time.Microsecond
+
+func (c *census) addTo(rows []usage.Row, p *pipeline.Pipeline) []usage.Row {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if now := time.Now(); !now.Before(c.due) {
+		c.due = now.Add(time.Duration(c.take(p)) * censusRest)
+	}
+	var t usage.Table
+	for _, row := range rows {
+		t.Row(row.Name).Add(row)
+	}
+	for name, n := range c.watches {
+		t.Row(name).Watches = usage.Value(n)
+	}
+	for name, n := range c.ephemerals {
+		t.Row(name).Ephemerals = usage.Value(n)
+	}
+	return t.Rows
+}
+
+func (c *census) take(p *pipeline.Pipeline) (visited int) {
+	c.watches, c.ephemerals = usage.Tally{}, usage.Tally{}
+	p.Watches().EachPath(func(name string, watchers int) {
+		c.watches.Add(name, watchers)
+		visited++
+	})
+	v := p.Tree().View(0)
+	owners := v.EphemeralOwners()
+	v.Close()
+	for _, id := range owners {
+		p.Tree().EachEphemeral(id, func(names []string) {
+			for _, name := range names {
+				c.ephemerals.Add(path.Dir(name), 1)
+			}
+			visited += len(names)
+		})
+	}
+	return visited
+}

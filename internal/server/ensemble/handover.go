@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"paddock/internal/consensus/zab"
+	"paddock/proto"
+)
+
+// Reasons why a hand-over does not take place.
+var (
+	ErrNoLeader  = errors.New("there is no leader now")
+	ErrNotLeader = errors.New("this server does not lead")
+	ErrNoHeir    = errors.New("no follower is up to date")
+	ErrNoQuorum  = errors.New("the followers that are up to date are no quorum without this server")
+)
+
+// Handed is the outcome of a hand-over.
+type Handed struct {
+	Leader int64 // sid of the current leader
+	Host   string
+	Epoch  int64
+	Took   time.Duration // how long writes were paused
+}
+
+// HandOver makes this leader's most advanced follower the next leader. It returns when this
+// server follows the new leader and has forwarded its waiting requests, or when ctx ends.
+// After ErrNoLeader, ErrNotLeader or ErrNoHeir nothing has changed.
+func (d *Driver) HandOver(ctx context.Context) (Handed, error) {
+	return d.handOver(ctx, zab.HandOver{}, ErrNoHeir)
+}
+
+// Retire is HandOver for a server that is about to stop. It returns ErrNoQuorum at once if the
+// others could not serve without this server.
+func (d *Driver) Retire(ctx context.Context) (Handed, error) {
+	return d.handOver(ctx, zab.HandOver{Ends: true}, ErrNoQuorum)
+}
+
+func (d *Driver) handOver(ctx context.Context, ask zab.HandOver, noHeir error) (Handed, error) {
+	h := d.Health()
+	switch {
+	case !h.Serving:
+		return Handed{}, ErrNoLeader
+	case h.Mode != modes[proto.Leading]:
+		return Handed{Leader: h.Leader, Host: d.host(h.Leader), Epoch: h.Epoch}, ErrNotLeader
+	}
+	began, kept := time.Now(), d.view.kept.Load()
+	d.events.put(ask)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(d.stop, cancel)()
+	err := d.view.await(ctx, func(s zab.Status) bool {
+		return d.view.kept.Load() != kept || s.Stage == zab.Broadcast && (s.Role != proto.Leading || s.Epoch != h.Epoch)
+	})
+	took := time.Since(began)
+	switch {
+	case err != nil:
+		return Handed{}, fmt.Errorf("no other server has taken the lead after %v: %w", took.Round(time.Millisecond), err)
+	case d.view.kept.Load() != kept:
+		return Handed{}, noHeir
+	}
+	h = d.Health()
+	return Handed{Leader: h.Leader, Host: d.host(h.Leader), Epoch: h.Epoch, Took: took}, nil
+}
+
+// host returns a member's first host, or "" if it is unknown.
+func (d *Driver) host(sid int64) string {
+	for _, m := range d.view.lookup(sid) {
+		for _, a := range m.Addrs {
+			return a.Host
+		}
+	}
+	return ""
+}

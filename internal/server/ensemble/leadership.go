@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"errors"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/consensus/zab"
+	"paddock/internal/request/pipeline"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// leadership takes the proposals of a leader's pipeline during one epoch.
+type leadership struct {
+	*node
+	epoch int64
+	coder jute.Coder // a field, to save an allocation; calls of Propose do not overlap
+}
+
+// Propose encodes each transaction once, for the log and for all followers;
+// those proposed together share memory.
+func (l *leadership) Propose(list []pipeline.Proposal) {
+	entries := make([]zab.Entry, len(list))
+	var buf []byte
+	for i, p := range list {
+		if cap(buf)-len(buf) < typicalTxnBytes/2 { // growing buf would copy it
+			buf = make([]byte, 0, typicalTxnBytes*(len(list)-i))
+		}
+		l.coder = jute.Encoder(buf)
+		p.Txn.Encode(&l.coder)
+		all := l.coder.Bytes()
+		b := all[len(buf):len(all):len(all)]
+		buf = all
+		l.view.proposal(len(b))
+		e := zab.Entry{Zxid: p.Txn.Zxid, Data: b}
+		if p.Txn.Type == proto.OpReconfig {
+			e.Config = membershipOfTxn(b)
+			l.view.proposed(e.Config)
+		}
+		entries[i] = e
+	}
+	l.events.put(proposals{zab.Propose{Entries: entries}, l.epoch})
+}
+
+// typicalTxnBytes fits most transactions: a path and about a hundred bytes of data.
+const typicalTxnBytes = 256
+
+// Reconfigure checks the reconfig that will be transaction z, and returns the text of the new
+// membership.
+func (l *leadership) Reconfigure(q *proto.Reconfig, z proto.Zxid) (config []byte, code proto.Code) {
+	if l.opt.Fixed {
+		l.log.Warn("a reconfig is refused", "why", "this server could not keep other members: nothing can be written beside its configuration file")
+		return nil, proto.ErrReconfigDisabled
+	}
+	text := func(s string) string {
+		if jute.IsNull(s) {
+			return ""
+		}
+		return s
+	}
+	ask := quorum.Ask{From: q.CurConfigID, Full: !jute.IsNull(q.NewMembers), Members: text(q.NewMembers), Joining: text(q.Joining), Leaving: text(q.Leaving)}
+	committed, pending := l.view.memberships()
+	next, err := quorum.Next(committed, pending, ask, l.opt.MinVoters, l.view.synced(l.opt.Sid))
+	if err == nil {
+		next = l.reachable(next)
+	}
+	if err == nil && l.opt.CheckMembers != nil {
+		err = l.opt.CheckMembers(next)
+	}
+	if err == nil {
+		return []byte(next.WithVersion(int64(z)).String()), proto.OK
+	}
+	l.log.Warn("a reconfig is refused", "why", err)
+	for refusal, code := range reconfigCodes {
+		if errors.Is(err, refusal) {
+			return nil, code
+		}
+	}
+	return nil, proto.ErrBadArguments
+}
+
+// reconfigCodes are the answers of docs/protocol/membership.md#reconfig.
+var reconfigCodes = map[error]proto.Code{
+	quorum.ErrReconfigPending: proto.ErrReconfigInProgress, quorum.ErrOtherVersion: proto.ErrBadVersion,
+	quorum.ErrBadMembers: proto.ErrBadArguments, quorum.ErrBadID: proto.ErrMarshalling, quorum.ErrNoQuorum: proto.ErrNewConfigNoQuorum,
+}
+
+// Barrier is answered by Passed or BarrierFailed.
+func (l *leadership) Barrier(token uint64) { l.events.put(zab.Barrier{Token: token}) }

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/consensus/zab"
+	"paddock/internal/request/pipeline"
+	"paddock/proto"
+)
+
+// role makes the pipeline and the ports follow the peer's status and membership. The
+// loop owns it. The applier makes the calls to the pipeline, so the pipeline may lag
+// behind: what it proposes or forwards in an earlier role is dropped, and it sends
+// that again in the next one.
+type role struct {
+	*node
+	status     zab.Status
+	upstream   *upstream // set while this server serves as a learner
+	listener   listener
+	clientPort clientPort
+	restoring  bool // between Out.Restore and Restored
+
+	readOnly   bool          // reads are served without a leader
+	readOnlyAt time.Duration // when that begins
+	silenceAt  time.Duration // when to call checkSilence
+
+	disconnecting atomic.Bool // the applier has a call of Isolated queued
+}
+
+// leads reports whether this server is the serving leader of epoch.
+func (r *role) leads(epoch int64) bool {
+	return r.status.Role == proto.Leading && r.status.Stage == zab.Broadcast && r.status.Epoch == epoch
+}
+
+// become takes on a new status.
+func (r *role) become(s zab.Status) {
+	r.log.Info("Peer state changed: "+stateText(s), "leader", s.Leader, "epoch", s.Epoch, "zxid", s.Zxid)
+	was, n := r.status, r.node
+	r.status = s
+	served, serves := was.Stage == zab.Broadcast, s.Stage == zab.Broadcast
+	if served {
+		n.opt.Keeper.Served(s.Zxid)
+	}
+	continues := served && serves && was.Role == s.Role && was.Epoch == s.Epoch && was.Link == s.Link
+	if served && !continues || r.readOnly && s.Role != proto.Looking {
+		r.upstream, r.readOnly = nil, false
+		n.applier.then(0, func() {
+			n.view.setReadOnly(false)
+			n.opt.Pipeline.Pause()
+		})
+	}
+	r.listener.open(r.portFor(s))
+	r.scheduleReadOnly()
+	if serves && !continues {
+		r.serve(s)
+	}
+	now := r.now()
+	n.applier.then(0, func() { n.view.store(s, now) })
+}
+
+// serve starts the pipeline as leader or learner of a new epoch.
+func (r *role) serve(s zab.Status) {
+	n, members, zxid := r.node, r.view.membership(), proto.Zxid(s.Epoch<<32)
+	n.applier.then(0, func() { n.showMembership(members) })
+	if s.Role == proto.Leading {
+		n.applier.then(0, func() { n.opt.Pipeline.Lead(&leadership{node: n, epoch: s.Epoch}, zxid, s.Grace) })
+		return
+	}
+	up := &upstream{links: n.links, link: s.Link}
+	r.upstream = up
+	n.applier.then(0, func() { n.opt.Pipeline.Learn(up, zxid, s.Relayed) })
+}
+
+// showMembership writes a committed membership into /zookeeper/config of this
+// server's tree, without a transaction (docs/protocol/membership.md#text-form).
+// The tree's digest does not count that znode.
+func (n *node) showMembership(c *quorum.Config) {
+	w := n.opt.Tree.Write(nil)
+	defer w.Close()
+	set := proto.SetDataTxn{Path: proto.ConfigPath, Data: []byte(c.String()), Version: -1}
+	w.ApplyOp(&proto.Txn{Zxid: proto.Zxid(c.Version), Time: time.Now().UnixMilli()}, proto.SubTxn{Type: proto.OpSetData, Body: &set})
+}
+
+// stand takes on a new standing. That may end or allow the service of read-only clients.
+func (r *role) stand(s *zab.Standing) {
+	n, was := r.node, r.Standing()
+	if n.standing.Store(s); s.Hides() == was.Hides() {
+		return
+	}
+	if r.readOnly {
+		r.readOnly = false
+		n.applier.then(0, func() {
+			n.view.setReadOnly(false)
+			n.opt.Pipeline.Pause()
+		})
+	}
+	r.scheduleReadOnly()
+}
+
+func (r *role) scheduleReadOnly() {
+	r.readOnlyAt = never
+	if r.status.Role == proto.Looking && !r.readOnly && r.opt.ReadOnlyAfter > 0 && !r.Standing().Hides() {
+		r.readOnlyAt = r.now() + r.opt.ReadOnlyAfter
+	}
+}
+
+// runTimers does the work that is due, and returns when more will be.
+func (r *role) runTimers(now time.Duration) time.Duration {
+	if now >= r.listener.retryAt {
+		r.listener.reopen()
+	}
+	if r.restoring { // the pipeline has no tree; Restored brings the loop back here
+		return r.listener.retryAt
+	}
+	if now >= r.silenceAt {
+		r.silenceAt = now + r.checkSilence()
+	}
+	if now >= r.readOnlyAt {
+		r.readOnlyAt, r.readOnly = never, true
+		r.applier.then(0, func() {
+			r.view.setReadOnly(true)
+			r.opt.Pipeline.ReadOnly()
+		})
+		r.log.Warn("no leader is in sight: clients that accept it are served reads")
+	}
+	return min(r.listener.retryAt, r.silenceAt, r.readOnlyAt)
+}
+
+// contact passes on what the peer knows of its leader or quorum.
+func (r *role) contact(c zab.Contact) {
+	r.quick.Store(c.Quick)
+	r.opt.Pipeline.Contact(pipeline.Contact{Heard: c.Heard, Leads: c.Leads, Hold: c.Hold, Since: c.Since, Received: c.Received,
+		Vouched: c.Vouched, Respite: zab.Respite * r.opt.Zab.Tick, Away: c.Away})
+	if c.Away {
+		r.silenceAt = 0
+	}
+}
+
+// checkSilence disconnects the clients whose sessions may soon expire elsewhere, since
+// this server has not heard from its leader or quorum. It returns the time until the
+// next check.
+func (r *role) checkSilence() time.Duration {
+	if again := r.opt.Pipeline.Unheard(); again > 0 {
+		return again
+	}
+	if r.disconnecting.CompareAndSwap(false, true) {
+		r.applier.then(0, func() {
+			r.opt.Pipeline.Isolated()
+			r.disconnecting.Store(false)
+		})
+	}
+	return r.opt.Zab.Tick / 10
+}
+
+// save has the disk keep a membership, before all later operations. Nothing that this server
+// promises in that membership is durable before it is.
+func (r *role) save(what string, write func(*quorum.Config) error, c *quorum.Config) {
+	if c == nil || write == nil {
+		return
+	}
+	r.disk.must(func() error {
+		if err := write(c); err != nil {
+			return fmt.Errorf("%s cannot be kept: %w", what, err)
+		}
+		return nil
+	})
+}
+
+// adopt saves new memberships, either of which may be nil, and moves the ports to
+// match. before is the previous committed membership.
+func (r *role) adopt(before, committed, seen *quorum.Config) {
+	r.save("the proposed membership", r.opt.Seen, seen)
+	r.save("the membership", r.opt.Membership, committed)
+	if committed == nil {
+		return
+	}
+	if !before.SameMembers(committed) {
+		if own, err := r.own(); err == nil {
+			r.ballots.Reset(own.Addrs)
+		} else {
+			r.log.Warn("this server is not a member: its election port stays as it is", "err", err)
+		}
+	}
+	was, _ := before.Member(r.opt.Sid)
+	is, ok := committed.Member(r.opt.Sid)
+	if ok && r.listener.port == masterPort && !slices.Equal(was.Addrs, is.Addrs) {
+		r.listener.reopen()
+	}
+	if ok && r.opt.ClientPort != nil && (changed(was.Client, is.Client) || changed(was.Secure, is.Secure) || r.clientPort.pending.Load()) {
+		r.helpers.Go(func() { r.clientPort.move(r.node) })
+	}
+}

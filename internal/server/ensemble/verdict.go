@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+
+	"paddock/internal/consensus/peernet"
+	"paddock/internal/consensus/zab"
+	"paddock/internal/request/pipeline"
+	"paddock/proto"
+)
+
+// The driver carries comparisons of the digest from the pipeline to the peer, and the peer's verdict
+// to the disk.
+
+// ParseVerdict takes the result of reading the digest's note. A damaged note counts as a
+// difference, which the next comparison ends.
+func ParseVerdict(note []byte, err error) (s zab.Verdict, _ error) {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return s, nil
+	case err == nil && json.Unmarshal(note, &s) != nil:
+		s = zab.Verdict{Differs: true}
+	}
+	return s, err
+}
+
+// beginVerdict is called before the pipeline starts.
+func (n *node) beginVerdict() {
+	s := n.opt.State.Verdict
+	n.verdict.Store(&s)
+	if s.Differs {
+		n.opt.Pipeline.Distrust()
+		n.log.Warn("the digests disagreed on this server before its start: "+s.Problem(), "epoch", s.Epoch, "zxid", s.Zxid)
+	}
+}
+
+// applyAndCompare applies decided transactions.
+func (n *node) applyAndCompare(list []pipeline.Entry) {
+	n.apply(list)
+	n.compare(false)
+}
+
+// compare tells the peer how the tree compares, if that has changed or always is set. The applier
+// calls it.
+func (n *node) compare(always bool) {
+	if m, ok := n.opt.Pipeline.Match(); ok && (always || m.Changed(n.match)) {
+		n.match = m
+		n.events.put(zab.Compared(m))
+	}
+}
+
+// record does the digest's part of a step. It follows Out.Became.
+func (n *node) record(o *zab.Out) {
+	if o.Compare || o.Became != nil && o.Became.Stage == zab.Broadcast {
+		n.applier.then(0, func() { n.compare(true) })
+	}
+	s := o.Verdict
+	if s == nil {
+		return
+	}
+	n.verdict.Store(s)
+	var note []byte
+	if s.Differs || s.Copied {
+		note, _ = json.Marshal(s) // these types cannot fail
+	}
+	n.disk.then(func() {
+		if err := n.opt.Store.WriteDigestNote(note); err != nil {
+			n.log.Error("this server will not remember the state of its digest after a restart", "err", err)
+		}
+	})
+}
+
+// upToDate adds the tree's digest to an UPTODATE. A new leader first applies its history, as the
+// learner does.
+func (n *node) upToDate(p proto.Packet) peernet.Item {
+	frame := func() peernet.Frame {
+		p.Data = n.opt.Pipeline.Proof()
+		return peernet.Encode(&p)
+	}
+	if !n.opt.Pipeline.Paused() {
+		return peernet.Item{Frame: frame()}
+	}
+	return peernet.Item{Body: func(w io.Writer) error {
+		n.applier.wait()
+		_, err := w.Write(frame())
+		return err
+	}}
+}
+
+// Verdict returns what is known of this server's tree.
+func (n *node) Verdict() zab.Verdict { return *n.verdict.Load() }
+
+// shut returns why the digest keeps clients away, or nil.
+func (n *node) shut() error {
+	if !n.opt.Pipeline.Shut() {
+		return nil
+	}
+	if problem := n.Verdict().Problem(); problem != "" {
+		return errors.New(problem)
+	}
+	if n.opt.Pipeline.Paused() { // a fuzzy tree differs while it catches up
+		return nil
+	}
+	return errors.New(zab.Verdict{Differs: true}.Problem())
+}

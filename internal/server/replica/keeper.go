@@ -1,0 +1,340 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
+	"paddock/internal/sys/procs"
+	"paddock/proto"
+)
+
+// KeeperOptions of a Keeper.
+type KeeperOptions struct {
+	Logger *slog.Logger
+	// SnapExact takes a snapshot whenever the log asks for one. Otherwise a large tree waits
+	// until the log holds half as many transactions as the tree has znodes, or as many bytes
+	// as the tree. A snapshot then costs about as much as replaying them.
+	SnapExact     bool
+	SinceSnapshot int           // transactions that recovery replayed
+	PurgeInterval time.Duration // 0 is never
+	Proof         storage.Proof // of commits, in an ensemble
+}
+
+// Keeper writes snapshots beside the log and removes old files. Use NewKeeper.
+type Keeper struct {
+	opt   KeeperOptions
+	store *storage.Store
+	tree  *tree.Tree
+
+	since int           // transactions since the last snapshot; the log's goroutine only
+	due   chan struct{} // capacity 1: a snapshot is due
+	owed  atomic.Int32  // snapshots that Logged has asked for and that are not finished
+	stop  chan struct{}
+	wg    sync.WaitGroup
+
+	// busy is held while a snapshot is written or old files are removed, and by
+	// Hold.
+	busy sync.Mutex
+	// foreign is set while the tree, or a part of it, came from another server and does not match
+	// the log. Automatic snapshots then stop until Snapshot is called. busy guards it, and lost.
+	foreign bool
+	lost    *loss
+	served  atomic.Int64 // see Served
+	// written is the zxid of the last snapshot, which the log lacks if a leader sent it. busy guards it.
+	written proto.Zxid
+	// hurry counts the goroutines that wait for the current snapshot, which then stops
+	// yielding to the log.
+	hurry atomic.Int32
+	// reading is shared while the tree is sent to learners, and exclusive while it is
+	// replaced.
+	reading sync.RWMutex
+}
+
+// NewKeeper begins to keep the snapshots of t in store, until Close.
+func NewKeeper(store *storage.Store, t *tree.Tree, opt KeeperOptions) *Keeper {
+	k := &Keeper{opt: opt, store: store, tree: t, since: opt.SinceSnapshot, due: make(chan struct{}, 1), stop: make(chan struct{})}
+	store.Log().OnFull(k.awaitOwed)
+	k.expire()
+	k.wg.Add(2)
+	go k.snapshots()
+	go k.purges()
+	return k
+}
+
+// Logged records n more transactions in the log. When there are enough, it rolls the log and
+// starts a snapshot. Only the log's goroutine may call it.
+func (k *Keeper) Logged(n int) {
+	k.since += n
+	log := k.store.Log()
+	if !log.Scattered() && (!log.WantsSnapshot() || !k.worthIt()) {
+		return
+	}
+	k.since = 0
+	log.Roll()
+	k.owed.Add(1)
+	select {
+	case k.due <- struct{}{}:
+	default: // one is being written
+		k.owed.Add(-1)
+	}
+}
+
+// awaitOwed waits for a snapshot that is due or in progress, and reports whether there was
+// one. The log's goroutine calls it when the disk is full. Either way that frees space: a
+// finished snapshot makes older files obsolete, and a failed one is removed.
+func (k *Keeper) awaitOwed() bool {
+	if k.owed.Load() == 0 {
+		return false
+	}
+	k.hurry.Add(1)
+	defer k.hurry.Add(-1)
+	for k.owed.Load() > 0 {
+		select {
+		case <-k.stop:
+			return false
+		case <-time.After(time.Millisecond):
+		}
+	}
+	return true
+}
+
+// worthIt reports whether to take the snapshot that the log asks for. It returns false while
+// the tree is locked, since the log must not wait and will ask again.
+func (k *Keeper) worthIt() bool {
+	if k.opt.SnapExact {
+		return true
+	}
+	v, ok := k.tree.TryView(0)
+	if !ok {
+		return false
+	}
+	defer v.Close()
+	const znodeBytes = 76 // in a snapshot, besides path and data
+	return k.since >= v.Nodes()/2 || k.store.Log().SinceSnapshot() >= v.DataSize()+znodeBytes*int64(v.Nodes())
+}
+
+// Snapshot writes a snapshot of the current tree and logs that.
+func (k *Keeper) Snapshot() error { return k.snapshot(nil) }
+
+func (k *Keeper) snapshot(covered func(proto.Zxid) error) error {
+	defer k.Hold()()
+	_, _, err := k.take(k.tree.Snapshot, covered)
+	return err
+}
+
+// take writes the snapshot that open begins, and logs that. The caller has called Hold.
+func (k *Keeper) take(open func() *tree.Snapshot, covered func(proto.Zxid) error) (string, proto.Zxid, error) {
+	if k.foreign && covered != nil {
+		return "", 0, errForeign
+	}
+	start := time.Now()
+	path, zxid, err := write(k.store, open, k.giveWay, covered)
+	if err != nil {
+		return "", 0, err
+	}
+	k.foreign, k.written = false, zxid
+	k.store.Meters().Snapshot.Took(time.Since(start))
+	k.opt.Logger.Info("snapshot written", "file", path, "zxid", zxid, "took", time.Since(start).Round(time.Millisecond))
+	return path, zxid, nil
+}
+
+// Hold stops snapshots and purging until release is called.
+func (k *Keeper) Hold() (release func()) {
+	k.hurry.Add(1)
+	k.busy.Lock()
+	k.hurry.Add(-1)
+	return k.busy.Unlock
+}
+
+// LockForReplace is like Hold, and also keeps the tree from being sent to learners.
+func (k *Keeper) LockForReplace() (release func()) {
+	free := k.Hold()
+	k.reading.Lock()
+	return func() {
+		k.reading.Unlock()
+		free()
+	}
+}
+
+// Read keeps the tree from being replaced until release is called.
+func (k *Keeper) Read() (release func()) {
+	k.reading.RLock()
+	return k.reading.RUnlock
+}
+
+// giveWay pauses a snapshot for up to d, to leave the disk to the log.
+func (k *Keeper) giveWay(d time.Duration) { time.Sleep(k.patience(d)) }
+
+// patience bounds a pause, so that a snapshot ends on a slow disk too. There is no pause while
+// a goroutine waits for the snapshot.
+func (k *Keeper) patience(d time.Duration) time.Duration {
+	if k.hurry.Load() > 0 {
+		return 0
+	}
+	return min(d, 20*time.Millisecond)
+}
+
+// Close stops the keeper after the snapshot in progress.
+func (k *Keeper) Close() {
+	k.hurry.Add(1)
+	close(k.stop)
+	k.wg.Wait()
+}
+
+func (k *Keeper) snapshots() {
+	defer k.wg.Done()
+	for {
+		select {
+		case <-k.stop:
+			return
+		case <-k.due:
+		}
+		err := k.snapshot(k.covered)
+		switch {
+		case errors.Is(err, errAhead), errors.Is(err, errForeign):
+			k.opt.Logger.Info("snapshot given up, the log is kept", "why", err)
+		case err != nil:
+			// Nothing is lost, and the next snapshot may succeed.
+			k.opt.Logger.Error("snapshot failed, the log is kept", "err", err)
+		}
+		k.owed.Add(-1)
+	}
+}
+
+var (
+	errAhead   = errors.New("the disk does not have all of it in the log yet")
+	errForeign = errors.New("the tree is the leader's, and the log is not")
+)
+
+// covered waits until the log is durable up to z, unless a goroutine waits for the keeper. In
+// an ensemble the tree may be ahead of this server's log. A snapshot must not be, or the log
+// could not continue it.
+func (k *Keeper) covered(z proto.Zxid) error {
+	for k.store.Log().Durable() < z {
+		if k.hurry.Load() > 0 {
+			return errAhead
+		}
+		time.Sleep(time.Millisecond)
+	}
+	return nil
+}
+
+func (k *Keeper) purges() {
+	defer k.wg.Done()
+	var due <-chan time.Time
+	if k.opt.PurgeInterval > 0 {
+		tick := time.NewTicker(k.opt.PurgeInterval)
+		defer tick.Stop()
+		due = tick.C
+		k.purge()
+	}
+	expiry := time.NewTicker(storage.KeepFor / 100)
+	defer expiry.Stop()
+	for {
+		select {
+		case <-k.stop:
+			return
+		case <-due:
+			k.purge()
+		case <-expiry.C:
+			k.expire()
+		}
+	}
+}
+
+func (k *Keeper) expire() {
+	if err := k.store.ExpireKept(time.Now()); err != nil {
+		k.opt.Logger.Error("replaced data could not be removed", "err", err)
+	}
+}
+
+func (k *Keeper) purge() {
+	defer k.Hold()()
+	removed, err := k.store.Purge()
+	if err != nil {
+		k.opt.Logger.Error("old snapshots and logs could not be removed", "err", err)
+	} else if len(removed) > 0 {
+		k.opt.Logger.Info("old snapshots and logs removed", "files", len(removed))
+	}
+}
+
+// Snapshot writes a snapshot of the current tree.
+func Snapshot(store *storage.Store, t *tree.Tree) error {
+	_, _, err := write(store, t.Snapshot, nil, nil)
+	return err
+}
+
+// write writes a snapshot, and starts again if old files had to be removed to make space. It
+// calls pause to yield to the log. It calls covered with the snapshot's last transaction
+// before the file gets its name. Both may be nil.
+func write(store *storage.Store, open func() *tree.Snapshot, pause func(time.Duration),
+	covered func(proto.Zxid) error) (path string, zxid proto.Zxid, err error) {
+	err = store.WithRoom(func() error {
+		path, zxid, err = writeOnce(store, open(), pause, covered)
+		return err
+	})
+	return path, zxid, err
+}
+
+func writeOnce(store *storage.Store, snap *tree.Snapshot, pause func(time.Duration),
+	covered func(proto.Zxid) error) (path string, zxid proto.Zxid, err error) {
+	defer snap.Close()
+	w, err := store.CreateSnapshot(snap.Zxid)
+	if err != nil {
+		return "", 0, err
+	}
+	w.GiveWay(pause)
+	if err := WriteTree(w, snap); err != nil {
+		w.Abort()
+		return "", 0, err
+	}
+	last, digest := snap.End()
+	if covered != nil {
+		if err := covered(last); err != nil {
+			w.Abort()
+			return "", 0, err
+		}
+	}
+	path, _, err = w.Finish(last, &storage.SnapDigest{Zxid: last, Version: proto.DigestVersion, Tree: digest})
+	return path, snap.Zxid, err
+}
+
+// TreeWriter takes the three parts of a snapshot.
+type TreeWriter interface {
+	Sessions(n int, each func(yield func(id int64, timeoutMs int32)))
+	ACLs(n int, each func(yield func(key int64, acl []proto.ACL)))
+	Node(path, data []byte, aclKey int64, st *proto.StatPersisted) error
+}
+
+// largeTree is the number of znodes above which a snapshot would keep requests waiting for a
+// single processor.
+const largeTree = 20_000
+
+// WriteTree writes what a snapshot holds.
+func WriteTree(w TreeWriter, snap *tree.Snapshot) error {
+	if snap.Znodes > largeTree {
+		defer procs.Busy()()
+	}
+	w.Sessions(len(snap.Sessions()), func(yield func(int64, int32)) {
+		for id, ms := range snap.Sessions() {
+			yield(id, ms)
+		}
+	})
+	w.ACLs(len(snap.ACLs()), func(yield func(int64, []proto.ACL)) {
+		for _, a := range snap.ACLs() {
+			yield(a.Key, a.List)
+		}
+	})
+	if err := snap.Nodes(w.Node); err != nil {
+		return fmt.Errorf("snapshot of %s: %w", snap.Zxid, err)
+	}
+	return nil
+}

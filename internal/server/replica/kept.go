@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package replica
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+
+	"paddock/internal/data/storage"
+	"paddock/proto"
+)
+
+// A server keeps the files of a history that it gives up (docs/data.md#replaced-data). Catching up
+// gives up nothing but proposals that never had a quorum. After a restart those look like committed
+// transactions. So the server keeps them too, but warns only if it knows of a commit.
+//
+// Only the log's goroutine may call Truncate, Save and Publish.
+
+// Served records that the history up to z is committed.
+func (k *Keeper) Served(z proto.Zxid) { k.served.Store(int64(z)) }
+
+// Truncate is Store.Truncate. It keeps the old files if the tree has transactions after z.
+func (k *Keeper) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
+	defer k.Hold()()
+	v := k.tree.View(0)
+	applied := !k.foreign && min(v.Zxid(), max(k.written, k.store.Log().LastZxid())) > z
+	v.Close()
+	var kept keeping
+	if applied {
+		kept = k.keep("the leader lacks the transactions after "+z.String(), k.committed(z+1), z)
+	}
+	last, err = k.store.Truncate(z)
+	if applied && !storage.Refused(err) {
+		k.report(kept)
+	} else if kept.Dirs != nil {
+		k.store.Discard(kept.Kept) // or else it expires
+	}
+	if err != nil {
+		return 0, fmt.Errorf("truncating the log after %s: %w", z, err)
+	}
+	k.Served(min(z, proto.Zxid(k.served.Load())))
+	return last, nil
+}
+
+// Install calls load, which replaces the tree by a leader's tree of z. The files stay as they are
+// until Save, and automatic snapshots stop. wrong says that the old tree differs from the leader's.
+func (k *Keeper) Install(z proto.Zxid, wrong bool, load func() error) error {
+	defer k.LockForReplace()()
+	old := sampleChanges(k.tree)
+	k.forgetLost()
+	if k.foreign = true; wrong {
+		staged, _ := k.Stage(k.tree) // without room, the old files have to do
+		k.lost = &loss{why: "this server's tree differed from the leader's", tree: staged, zxid: old.last}
+	}
+	if err := load(); err != nil {
+		return err
+	}
+	if from := min(old.firstMissing(k.tree), z+1); !wrong && from <= old.last {
+		k.lost = &loss{why: "the leader's tree lacks transaction " + from.String(), from: from}
+	}
+	return nil
+}
+
+// Save writes a snapshot of the tree, which may be a leader's. If cut is not nil, it is the tree's
+// zxid, and everything later leaves the disk. If the log can be truncated there, the rest is a valid
+// history, so that comes first. Otherwise only the snapshot is valid, so the snapshot comes first.
+func (k *Keeper) Save(cut *proto.Zxid) error {
+	supersede := k.keepLost(*cmp.Or(cut, new(storage.Latest)))
+	if cut != nil {
+		_, err := k.Truncate(*cut)
+		if err != nil && !storage.Refused(err) {
+			return err
+		}
+		supersede = supersede || err != nil
+	}
+	if err := k.Snapshot(); err != nil || !supersede {
+		return err
+	}
+	defer k.Hold()()
+	return k.store.Supersede(*cmp.Or(cut, &k.written))
+}
+
+// keepLost keeps the files if Install has found a loss. It reports whether the old log must go.
+func (k *Keeper) keepLost(cut proto.Zxid) (wrong bool) {
+	defer k.Hold()()
+	defer k.forgetLost()
+	lost := k.lost
+	if lost == nil {
+		return false
+	}
+	kept := k.keep(lost.why, k.committed(lost.from), cut)
+	if lost.tree != nil && kept.Dirs != nil { // the old history is still the one on disk, so its snapshot may join it
+		kept.err = cmp.Or(kept.err, lost.tree.Publish(lost.zxid), k.store.KeepTree(&kept.Kept, lost.zxid))
+		kept.Zxid = lost.zxid
+	}
+	k.report(kept)
+	k.Served(0)
+	return lost.from == 0
+}
+
+// Publish is s.Publish for a restore, which keeps the old files.
+func (k *Keeper) Publish(s *Staged, z proto.Zxid) error {
+	defer k.Hold()()
+	k.report(k.keep(storage.WhyRestored, true, storage.Latest))
+	return s.Publish(z)
+}
+
+// committed reports whether a transaction from z on is known to be committed.
+func (k *Keeper) committed(z proto.Zxid) bool {
+	return int64(z) <= k.served.Load() || k.store.ProvesCommit(z, k.opt.Proof)
+}
+
+// keeping is the result of Store.Keep. A failure stops nothing: the ensemble needs this server more
+// than its past.
+type keeping struct {
+	storage.Kept
+	err error
+}
+
+func (k *Keeper) keep(why string, committed bool, cut proto.Zxid) keeping {
+	kept, err := k.store.Keep(why, committed, cut)
+	kept.Why, kept.Committed = why, committed
+	return keeping{kept, err}
+}
+
+// report tells the operator that a history is given up.
+func (k *Keeper) report(kept keeping) {
+	level, text := slog.LevelInfo, "this server drops transactions that probably never had a quorum"
+	if kept.Committed {
+		level, text = slog.LevelWarn, "this server gives up committed data"
+	}
+	args := []any{"why", kept.Why, "last", kept.Zxid}
+	if kept.Dirs == nil {
+		text += ", and cannot keep the old files"
+	} else {
+		text += ". The old files stay for a day. To bring them back on all servers, run: " + kept.Command()
+	}
+	if kept.err != nil {
+		args = append(args, "err", kept.err)
+	}
+	k.opt.Logger.Log(context.Background(), level, text, args...)
+}

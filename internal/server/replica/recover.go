@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package replica
+
+import (
+	"fmt"
+	"log/slog"
+	"path/filepath"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
+	"paddock/proto"
+)
+
+// Recover loads the data directory into t and, if it held nothing, makes it a
+// database that Apache's server opens too.
+func Recover(store *storage.Store, t *tree.Tree, log *slog.Logger) (storage.Recovered, error) {
+	load := t.Load()
+	rec, err := Load(store, load, log)
+	load.Close()
+	if err == nil && rec.NeedsSnapshot && !rec.Untrusted {
+		err = Snapshot(store, t)
+	}
+	return rec, err
+}
+
+// RecoverAlone is Recover for a standalone server, which cannot get its data from a leader.
+func RecoverAlone(store *storage.Store, t *tree.Tree, log *slog.Logger) (storage.Recovered, error) {
+	rec, err := Recover(store, t, log)
+	switch {
+	case err != nil:
+	case rec.Untrusted:
+		err = fmt.Errorf("%s is empty and db.autocreate=false: create an empty file %s if this is meant to be a new database",
+			store.LogDir(), filepath.Join(filepath.Dir(store.LogDir()), "initialize"))
+	case rec.LastZxid < rec.ContentZxid:
+		// The snapshot is ahead of the log, so the log will have a gap. The next start refuses
+		// a gap unless a snapshot covers it.
+		err = Snapshot(store, t)
+	}
+	return rec, err
+}
+
+// Load fills a tree from the data directory.
+func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Recovered, error) {
+	s := &sink{Loader: load}
+	rec, err := store.Recover(s)
+	if err != nil {
+		return rec, err
+	}
+	if s.differs != nil {
+		log.Error("the tree differs from what its digest says: it was changed by other software, or is damaged", s.differs...)
+	}
+	load.Done(max(rec.LastZxid, rec.ContentZxid))
+	if load.Dangled > 0 {
+		log.Warn("znodes had no access control list in the snapshot", "znodes", load.Dangled, "snapshot", rec.Snapshot)
+	}
+	return rec, nil
+}
+
+// sink fills a tree during recovery and checks digests. It begins at the zxid where the
+// snapshot ended, since until then the tree may be ahead of the log. A tree from a leader may
+// be ahead of its own zxid too, so only a difference that lasts counts.
+type sink struct {
+	*tree.Loader
+	from    proto.Zxid // digests are compared from here on
+	differs []any      // log attributes of the first mismatch since the last match
+}
+
+func (s *sink) Reset() {
+	s.Loader.Reset()
+	s.from, s.differs = 0, nil
+}
+
+func (s *sink) LoadDone(zxid proto.Zxid, digest *storage.SnapDigest) error {
+	s.from = zxid
+	if digest != nil && digest.Zxid != 0 { // Apache's server writes 0 for no digest
+		s.from = max(zxid, digest.Zxid)
+		if digest.Version == proto.DigestVersion && digest.Zxid == zxid {
+			s.compare(zxid, digest.Tree)
+		}
+	}
+	return s.Loader.LoadDone(zxid)
+}
+
+func (s *sink) Replay(t *proto.Txn) error {
+	s.Apply(t)
+	if t.Digest.Version == proto.DigestVersion && t.Zxid >= s.from {
+		s.compare(t.Zxid, t.Digest.Tree)
+	}
+	return nil
+}
+
+// compare notes whether the digest is what it should be.
+func (s *sink) compare(zxid proto.Zxid, want uint64) {
+	if got := s.View().Digest(); got == want {
+		s.differs = nil
+	} else if s.differs == nil {
+		s.differs = []any{"zxid", zxid, "digest", fmt.Sprintf("%#x", got), "want", fmt.Sprintf("%#x", want)}
+	}
+}

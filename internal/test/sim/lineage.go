@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package sim
+
+import (
+	"hash/fnv"
+	"math/rand"
+	"slices"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/consensus/zab"
+	"paddock/internal/data/lineage"
+	"paddock/proto"
+)
+
+// slip is what an operator does to the servers' directories or programs in a run.
+type slip uint8
+
+const (
+	noSlip      slip = iota
+	restoresOne      // one member is restored from an old backup
+	forgetsSome      // the ensemble is restored twice, and some members keep the data of the first time
+	outnumbers       // empty servers form the ensemble before the members that have its data
+	versions         // servers are downgraded to a version without lineages, and upgraded again
+)
+
+// kinship is the part of a server that concerns its lineage.
+type kinship struct {
+	old      bool // its program knows no lineages
+	outsider bool // its disk has another history than the run's
+	waits    bool // it starts when the others have a lineage
+	standing zab.Standing
+}
+
+// drawSlip gives about a quarter of the seeds a slip.
+func (r *run) drawSlip() {
+	s := &r.set
+	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x736c6970)); own.Intn(3) == 0 && !s.options.Reconfig {
+		s.withSlip(slip(1 + own.Intn(4)))
+	}
+}
+
+// withSlip leaves out the faults that lose disks or members: the slip costs as many as a quorum can spare.
+func (s *setup) withSlip(kind slip) {
+	s.slip, s.loses, s.options.Reconfig, s.spare = kind, false, false, 0
+	s.faults = slices.DeleteFunc(slices.Clone(s.faults), func(f fault) bool { return f.name == "wipe" || f.name == "reconfig" })
+	switch kind {
+	case restoresOne:
+		s.faults = append(s.faults, fault{"restore", (*run).restoreOne})
+	case forgetsSome, outnumbers:
+		s.readOnlyAfter = 0 // a forgotten member that hears nobody cannot know what it is
+	case versions:
+		s.faults = append(s.faults, fault{"version", (*run).changeVersion})
+	}
+}
+
+// restoredDisk returns a disk as paddock restore leaves it. The backup is from before the first znode.
+func restoredDisk(root *moment, members *quorum.Config) disk {
+	epoch := int64(root.zxid.Epoch())
+	return disk{snaps: []snap{emptySnap(root)}, floor: root.zxid, accepted: epoch, current: epoch, committed: members,
+		note: &lineage.Lineage{Origin: lineage.Exact(lineage.Restored, root.zxid, 0)}}
+}
+
+// prepare fills the disks before the first start.
+func (r *run) prepare() {
+	kind := r.set.slip
+	for _, s := range r.servers {
+		s.old = kind == versions && r.chance(0.5)
+	}
+	if kind != forgetsSome && kind != outnumbers {
+		return
+	}
+	spared := map[int64]bool{}
+	spare := func(s *server) bool { // a quorum remains without it
+		spared[s.id] = true
+		spared[s.id] = r.members.Quorum(func(id int64) bool { return !spared[id] })
+		return spared[s.id]
+	}
+	order := r.rng.Perm(len(r.servers))
+	if !r.earlier {
+		before := r.earlierLife()
+		for _, i := range order[:1+r.rng.Intn(len(order))] {
+			if s := r.servers[i]; r.failed == nil && before.servers[i].disk.last() > 0 && spare(s) {
+				s.disk, s.outsider, s.waits = before.servers[i].disk, true, true
+			}
+		}
+	}
+	if kind == forgetsSome {
+		root := &moment{zxid: proto.NewZxid(0x101, 3)}
+		r.judge.begin(root, r.members)
+		for _, i := range order {
+			if s := r.servers[i]; !s.outsider && (r.chance(0.5) || !spare(s)) {
+				s.disk = restoredDisk(root, r.members)
+			}
+		}
+	}
+	r.admitOutsiders()
+}
+
+// earlierLife runs the same ensemble without faults, and stops it.
+func (r *run) earlierLife() *run {
+	b := &run{seed: r.seed, rng: rand.New(rand.NewSource(r.rng.Int63())), tears: r.tears, set: r.set, parsed: r.parsed, earlier: true}
+	b.tracer = tracer{hash: fnv.New64a()}
+	b.set.calm, b.set.faults = 3*r.set.tick, nil
+	if b.play(); b.failed != nil {
+		r.fail("in its earlier life: %s", b.failed.text)
+	}
+	for _, s := range b.servers {
+		s.disk.crash(func(int) int { return 1 }) // an error would show at the next start
+	}
+	return b
+}
+
+// founded reports whether a server has a write of this run's history, under a settled lineage.
+func (s *server) founded() bool {
+	return !s.outsider && s.disk.note != nil && s.disk.note.Settled && s.disk.last().Counter() != 0 && s.disk.last() > s.r.chain[0].zxid
+}
+
+// admitOutsiders starts the members of the earlier life once a quorum has data of its own. Before
+// that, empty servers would rightly take theirs.
+func (r *run) admitOutsiders() {
+	if !r.members.Quorum(func(id int64) bool { return r.server(id).founded() }) {
+		r.after(r.set.tick, r.admitOutsiders)
+		return
+	}
+	for _, s := range r.servers {
+		if s.waits {
+			s.waits = false
+			r.trace("outsider", s.id, int64(s.disk.last()), 0)
+			s.start()
+		}
+	}
+}
+
+// restoreOne replaces the disk of a member that the others can do without by an old backup.
+func (r *run) restoreOne() {
+	s := r.some()
+	m, err := s.disk.load()
+	in := func(id int64) bool { o := r.server(id); return o != s && o.serving && o.founded() && o.disk.holds(m) }
+	if err != nil || len(s.disk.jobs) > 0 || slices.ContainsFunc(r.servers, func(o *server) bool { return o.outsider }) || !r.members.Quorum(in) {
+		return
+	}
+	r.downFor(s, r.outage())
+	r.trace("outsider", s.id, int64(m.zxid), 0)
+	s.disk, s.outsider = restoredDisk(&moment{zxid: proto.NewZxid(m.zxid.Epoch()+0x100, 3)}, s.disk.committed), true
+	if r.chance(0.5) {
+		r.crashAll()
+	}
+}
+
+// changeVersion restarts a server with the other program.
+func (r *run) changeVersion() {
+	s := r.some()
+	r.downFor(s, r.outage())
+	s.old = !s.old
+}
+
+// lineage returns what a server starts with, and corrects its note.
+func (s *server) lineage() *lineage.Lineage {
+	d := &s.disk
+	if s.standing = (zab.Standing{}); s.old {
+		return nil
+	}
+	l := lineage.Dir{Note: d.note, Current: d.current, Marked: !d.unmarked, Last: d.last()}.Lineage()
+	d.note = &l
+	return &l
+}
+
+// keepsOut checks that a member with the data of another history neither gives it up nor imposes it.
+func (s *server) keepsOut(o *zab.Out) {
+	if o.Standing != nil {
+		s.standing = *o.Standing
+	}
+	if s.outsider && (o.Restore != nil || o.Became != nil && o.Became.Stage >= zab.Synchronization) {
+		s.fail("merges its history with another one")
+	}
+}
+
+// mendSlip undoes one step of a slip once the other servers agree. It returns what is still to
+// happen, or "". In the end all members have one settled lineage.
+func (r *run) mendSlip() string {
+	l := r.leader()
+	for _, s := range r.servers {
+		if _, member := l.disk.committed.Member(s.id); !member || s.lost {
+			continue
+		}
+		switch note := s.disk.note; {
+		case s.outsider && s.standing.Outside == "":
+			return "a member with another history does not say that it stays out"
+		case s.outsider:
+			s.crash()
+			s.disk, s.outsider = disk{snaps: []snap{r.empty}, committed: s.disk.committed, wiped: true}, false
+		case s.old:
+			s.crash()
+			s.old = false
+		case slices.ContainsFunc(r.servers, func(o *server) bool { return o.old }):
+			continue
+		case note == nil || !note.Settled || l.disk.note == nil || note.ID != l.disk.note.ID:
+			return "the members have no common lineage"
+		default:
+			continue
+		}
+		s.start()
+		r.settleBy = r.now + r.set.bound()
+		return "a server has just been restarted"
+	}
+	return ""
+}

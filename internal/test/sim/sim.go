@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package sim runs whole ensembles in one goroutine on virtual time. The consensus
+// core (internal/consensus/zab), the pipeline, the tree, sessions and watches are the real ones.
+// Disks, networks, clocks, clients and the driver (internal/server/ensemble) are simulated.
+//
+// A run suffers faults and is then healed. Its servers must agree within a bounded
+// time, and must expire all sessions once the clients have left. All chance comes from
+// the seed, so the same seed gives the same run, event by event.
+//
+// The run:
+//
+//	setup.go           what a seed picks: servers, timers, limits, load, faults
+//	run.go             the loop over future events (queue.go)
+//	faults.go          crashes, pauses, partitions, slow and lost disks
+//	restore.go         restores of a backup
+//	digest.go          a tree that differs
+//	members.go         changes of the membership
+//	try.go, trace.go   many seeds at once; the events of one
+//
+// A server:
+//
+//	server.go          drives a zab.Peer
+//	service.go         drives a pipeline, through an applier that may lag
+//	forward.go         proposals, forwarded requests and touches
+//	scheduler.go       the pipeline's clock and goroutines
+//	tree.go            snapshots and restores of the tree; snapshot.go times them
+//	disk.go            log, epochs and snapshots across crashes; saving.go times them
+//	links.go           the quorum port
+//	ballots.go         the election port
+//	conn.go            the client port
+//
+// Clients and judges:
+//
+//	client.go          sessions that move, fall silent, close and expire
+//	requests.go        requests, and the checks of each reply and event
+//	history.go         the state that a history must give
+//	judge.go           leaders, committed prefixes, durability, agreement
+//	judge_sessions.go  handshakes, expiry, ephemeral znodes
+//	wire.go            what the quorum protocol demands of each packet
+//	verdict.go         at the end: lost writes, session order, linearizability
+//	variants.go        the core without a guard, which the judges must catch
+//
+// mutants_list_test.go puts defects of earlier versions back, and lists those that no
+// run can reach.
+//
+// Only tests and the command in cmd use this package.
+package sim

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package testnet
+
+import (
+	"context"
+	"net"
+	"strconv"
+	"sync"
+	"syscall"
+
+	"paddock/internal/sys/sock"
+)
+
+// Host is the network as one run of a server sees it.
+type Host struct {
+	net    *Network
+	id     int
+	closed bool // guarded by net.mu
+}
+
+// Host returns a new host. Partitions refer to it by id, which must not be negative.
+func (n *Network) Host(id int) *Host { return &Host{net: n, id: id} }
+
+// Close ends the host's connections and allows no new ones, as the end of a process does.
+func (h *Host) Close() {
+	h.net.mu.Lock()
+	h.closed = true
+	for _, l := range h.net.listeners {
+		if l.host == h && l.socket != nil {
+			l.socket.Close()
+		}
+	}
+	h.net.mu.Unlock()
+	for _, c := range h.net.allConns() {
+		if c.host == h {
+			c.Close()
+		}
+	}
+}
+
+// Listen opens a port in memory.
+func (h *Host) Listen(addr string) (net.Listener, error) {
+	port, err := portOf(addr)
+	if err != nil {
+		return nil, err
+	}
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	if h.net.listeners[port] != nil {
+		return nil, &net.OpError{Op: "listen", Net: "tcp", Addr: loopback(port), Err: sock.ErrAddrInUse}
+	}
+	l := &listener{host: h, port: port, changed: sync.NewCond(&h.net.mu)}
+	h.net.listeners[port] = l
+	return l, nil
+}
+
+// ListenForClients is like Listen, but also opens a socket if the network has them.
+func (h *Host) ListenForClients(addr string) (net.Listener, error) {
+	ln, err := h.Listen(addr)
+	if err != nil || !h.net.withSockets {
+		return ln, err
+	}
+	l := ln.(*listener)
+	socket, err := h.net.expose(l.port)
+	if err != nil {
+		l.Close()
+		return nil, err
+	}
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	l.socket = socket
+	return l, nil
+}
+
+// Dial connects to a port. It waits while a partition is in the way.
+func (h *Host) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	port, err := portOf(addr)
+	if err != nil {
+		return nil, err
+	}
+	for ctx.Err() == nil {
+		c, retry := h.connect(nil, port)
+		if c != nil {
+			return c, nil
+		}
+		if retry == nil {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: loopback(port), Err: syscall.ECONNREFUSED}
+		}
+		select {
+		case <-retry:
+		case <-ctx.Done():
+		}
+	}
+	return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: loopback(port), Err: ctx.Err()}
+}
+
+// connect returns a connection, or a channel that reports a change of the partition, or
+// neither if the port is closed. It chooses the local address if from is nil.
+func (h *Host) connect(from net.Addr, port int) (*Conn, <-chan struct{}) {
+	n := h.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	l := n.listeners[port]
+	if l == nil || l.host.closed || h.closed {
+		return nil, nil
+	}
+	if n.separates(h.id, l.host.id) {
+		return nil, n.rewired
+	}
+	if n.dials++; from == nil {
+		from = loopback(10_000 + n.dials%50_000)
+	}
+	shared := new(link)
+	shared.changed.L = &shared.mu
+	c := &Conn{link: shared, host: h, addr: from}
+	c.peer = &Conn{link: shared, host: l.host, addr: l.Addr(), peer: c}
+	n.conns[c], n.conns[c.peer] = struct{}{}, struct{}{}
+	l.backlog = append(l.backlog, c.peer)
+	l.changed.Signal()
+	return c, nil
+}
+
+// listener is an open port. The network's mutex guards it.
+type listener struct {
+	host    *Host
+	port    int
+	changed *sync.Cond
+	backlog []*Conn
+	socket  net.Listener // may be nil
+}
+
+func (l *listener) Addr() net.Addr { return loopback(l.port) }
+
+func (l *listener) Accept() (net.Conn, error) {
+	n := l.host.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for ; n.listeners[l.port] == l; l.changed.Wait() {
+		if len(l.backlog) > 0 {
+			c := l.backlog[0]
+			l.backlog = l.backlog[1:]
+			return c, nil
+		}
+	}
+	return nil, net.ErrClosed
+}
+
+func (l *listener) Close() error {
+	n := l.host.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.listeners[l.port] != l {
+		return net.ErrClosed
+	}
+	delete(n.listeners, l.port)
+	if l.socket != nil {
+		l.socket.Close()
+	}
+	for _, c := range l.backlog {
+		c.update(func() { c.reset = true })
+		delete(n.conns, c)
+	}
+	l.changed.Broadcast()
+	return nil
+}
+
+func loopback(port int) *net.TCPAddr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port} }
+
+func portOf(addr string) (int, error) {
+	_, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(port)
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package adminhttp
+
+import (
+	"io"
+	"net/http"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/data/tree"
+	"paddock/internal/server/admin"
+	"paddock/internal/web/httpport"
+)
+
+// limiter admits one request at a time, and one in each interval.
+type limiter struct {
+	interval        time.Duration
+	limited, failed *atomic.Int64 // count the requests
+
+	busy sync.Mutex
+	next time.Time
+}
+
+var errTooSoon = refusal{status: http.StatusTooManyRequests}
+
+// do calls f, or returns errTooSoon. Meanwhile a full port does not close the connection of r.
+func (l *limiter) do(r *http.Request, f func() error) error {
+	if !l.busy.TryLock() {
+		l.limited.Add(1)
+		return errTooSoon
+	}
+	defer l.busy.Unlock()
+	if time.Now().Before(l.next) {
+		l.limited.Add(1)
+		return errTooSoon
+	}
+	l.next = time.Now().Add(l.interval)
+	defer httpport.Keep(r)()
+	err := f()
+	if err != nil {
+		l.failed.Add(1)
+	}
+	return err
+}
+
+// checkEnabled returns a refusal if the configuration rules out snapshot or restore.
+func (s *Server) checkEnabled(enabled bool) error {
+	switch {
+	case !enabled:
+		return refusal{status: http.StatusServiceUnavailable}
+	case !s.cfg.SerializeLastZxid:
+		return refusal{http.StatusInternalServerError, "serializeLastProcessedZxid.enabled is false"}
+	}
+	return nil
+}
+
+// confirm acts on the rule's last verdict before data leaves or is replaced.
+func (s *Server) confirm(x exchange, byRoot bool, refused error) error {
+	if refused != nil {
+		return s.forbid(x.req, refused)
+	}
+	if byRoot {
+		s.log.Warn("only the root's ACL allows this command, and whoever may set that ACL can run it: set admin.operators",
+			"command", x.command, "peer", x.req.RemoteAddr, "identities", s.zk.Authority().PublicNames(x.caller.Claimed))
+	}
+	return nil
+}
+
+func (s *Server) snapshot(x exchange) error {
+	if err := s.checkEnabled(s.cfg.Admin.Snapshot); err != nil {
+		return err
+	}
+	return s.snapshots.do(x.req, func() error { return s.sendSnapshot(x) })
+}
+
+func (s *Server) sendSnapshot(x exchange) error {
+	file, zxid, acls, err := s.zk.Backup()
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if x.route != snapshotToDisk { // a client may have closed a znode since the request began
+		byRoot, err := s.zk.Access().CheckSnapshot(x.caller, acls)
+		if err := s.confirm(x, byRoot, err); err != nil {
+			return err
+		}
+	}
+	size, err := file.Size()
+	if err != nil {
+		return err
+	}
+	h, length := x.Header(), strconv.FormatInt(size, 10)
+	h["last_zxid"], h["snapshot_size"] = []string{zxid.String()}, []string{length} // Set would change their case
+	if x.route == snapshotToDisk {
+		x.reply(http.StatusOK, admin.Result("snapshot", nil, nil))
+		return nil
+	}
+	h.Set("Content-Type", "application/octet-stream")
+	h.Set("Content-Length", length)
+	if _, err := io.Copy(x, file); err != nil { // the client sees that the body is short
+		s.log.Warn("a snapshot was not sent whole", "peer", x.req.RemoteAddr, "err", err)
+	}
+	return nil
+}
+
+func (s *Server) restore(x exchange) error {
+	if err := s.checkEnabled(s.cfg.Admin.Restore); err != nil {
+		return err
+	}
+	if x.req.ContentLength == 0 {
+		return refusal{status: http.StatusBadRequest}
+	}
+	if err := s.zk.MayRestore(); err != nil {
+		return err
+	}
+	return s.restores.do(x.req, func() error {
+		began := time.Now()
+		zxid, err := s.zk.Restore(x.req.Context(), x, func(backup *tree.Tree) error { // the caller chooses how long its upload takes
+			byRoot, err := s.zk.Access().CheckRestore(x.caller, backup)
+			return s.confirm(x, byRoot, err)
+		})
+		if err != nil {
+			return err
+		}
+		s.zk.Meters().Admin.Restore.Took(time.Since(began))
+		s.log.Warn("a backup has replaced the data", "its_zxid", zxid, "peer", x.req.RemoteAddr)
+		x.reply(http.StatusOK, admin.Result("restore", admin.Object{{Key: "last_zxid", Value: int64(zxid)}}, nil))
+		return nil
+	})
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package adminhttp
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"paddock/internal/server/access"
+	"paddock/internal/server/admin"
+	"paddock/proto"
+)
+
+// guarded has a request for each route that is not for anyone, and the callers of
+// TestEveryRoute that may make it besides the operators.
+var guarded = map[string]struct {
+	request
+	may string
+}{
+	pprofPath:          {request{path: "/debug/pprof/"}, "anonymous stranger billing"},
+	"PUT /loglevel":    {request{method: "PUT", path: "/loglevel", body: "info"}, "stranger billing"},
+	"shed_connections": {request{path: "/commands/shed_connections", body: `{"percentage":0}`}, "stranger billing"},
+	snapshotToDisk:     {request{path: "/commands/snapshot?streaming=false"}, "stranger billing"},
+	"snapshot":         {request{path: "/commands/snapshot"}, "billing"},
+	"restore":          {request{path: "/commands/restore", body: "no snapshot"}, "billing"}, // 500 if it is allowed
+}
+
+// forAnyone lists the other routes. A new one belongs here only if it shows and changes no znode.
+var forAnyone = strings.Fields(`/livez /readyz /loglevel /commands ruok monitor server_stats stats connections watch_summary
+	configuration initial_configuration environment dirs hash is_read_only last_snapshot leader observers voting_view zabstate
+	get_trace_mask stat_reset connection_stat_reset observer_connection_stat_reset set_trace_mask system_properties
+	dump watches watches_by_path`)
+
+// requestFor returns a request for a route, and fails if this file does not know the route.
+func requestFor(t *testing.T, name string) request {
+	page := strings.TrimPrefix(name, "GET ")
+	switch g, ok := guarded[name]; {
+	case ok:
+		return g.request
+	case name == unknownCommand:
+		return request{path: "/commands/PUT /loglevel"}
+	case !slices.Contains(forAnyone, page):
+		t.Fatalf("nobody has decided who may use the route %q", name)
+	case page[0] == '/':
+		return request{path: page}
+	}
+	return request{path: "/commands/" + name}
+}
+
+func TestEveryCommandHasARoute(t *testing.T) {
+	for _, name := range slices.AppendSeq(admin.Commands(), maps.Keys(ownCommands)) {
+		if routes[name].need == access.Operator {
+			t.Errorf("%s has no row in routes", name)
+		}
+	}
+	if len(routes) != len(guarded)+len(forAnyone)+1 {
+		t.Errorf("%d routes, but this file has %d and %d", len(routes), len(guarded), len(forAnyone))
+	}
+}
+
+// The root is open, and billing has closed its znodes.
+func TestEveryRoute(t *testing.T) {
+	callers := map[string]string{"anonymous": "", "stranger": stranger, "billing": billing, "operator": operator, "super": super}
+	for _, admitted := range []bool{true, false} {
+		s := startSecured(t, keys{"admin.pprof.enabled": "true", "admin.operators": digestOf(operator).String()})
+		s.closeBilling(proto.PermAll)
+		if !admitted {
+			s = s.restartWith(requiredSASL)
+		}
+		for name := range routes {
+			for caller, header := range callers {
+				q := requestFor(t, name)
+				q.auth = header
+				res, body, err := s.try(q)
+				must(t, err)
+				isOperator := caller == "operator" || caller == "super"
+				want := 200
+				switch g, ok := guarded[name]; {
+				case !ok || isOperator || admitted && strings.Contains(g.may, caller):
+					want = cmp.Or(map[string]int{"restore": 500}[name], 200)
+				case header == "":
+					want = 401
+				default:
+					want = 403
+				}
+				if res.StatusCode != want {
+					t.Errorf("%s as %s, admitted=%t: status %d, want %d: %.200s", name, caller, admitted, res.StatusCode, want, body)
+				}
+				if mayRead := isOperator || admitted && caller == "billing"; !mayRead && strings.Contains(body, "closed-") {
+					t.Errorf("%s shows a closed znode to %s, admitted=%t", name, caller, admitted)
+				}
+			}
+		}
+	}
+}
+
+func TestNoRouteServesAForeignSite(t *testing.T) {
+	s := startSecured(t, keys{"admin.pprof.enabled": "true", "admin.allowedHosts": "zk.example"})
+	for name := range routes {
+		want := cmp.Or(map[string]int{livez: 200, readyz: 200}[name], 403)
+		q := requestFor(t, name)
+		q.auth, q.host = super, "pages.example"
+		s.want(q, want, "")
+		q.host, q.origin = "localhost", "http://pages.example"
+		s.want(q, want, "")
+	}
+	s.want(request{path: snapshot.path, auth: super, host: "zk.example", origin: "https://zk.example:8443"}, 200, "ZKSN")
+}
+
+func TestOtherSpellingsNeedTheSame(t *testing.T) {
+	s := startSecured(t, nil)
+	s.closeBilling(proto.PermAll)
+	for _, path := range []string{"snap", "snapshot?streaming=TRUE", "snapshot?streaming=true&streaming=false", "%73napshot"} {
+		s.want(request{path: "/commands/" + path, auth: stranger}, 403, "closed to this caller")
+	}
+	s.want(request{path: "/commands/rest", auth: stranger, body: "x"}, 403, "closed to this caller")
+	s.want(request{path: "/commands/snapshot?streaming=false&streaming=true", auth: stranger}, 200, `"error" : null`)
+	for _, alias := range []string{"wchc", "wchp"} {
+		s.want(request{path: "/commands/" + alias}, 200, "paths_left_out")
+	}
+}
