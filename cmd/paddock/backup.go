@@ -20,7 +20,7 @@ import (
 	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
-	"paddock/internal/server"
+	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -158,7 +158,7 @@ func claimDir(dir string) (unlock func(), err error) {
 	if err := backup.MakeDir(dir); err != nil {
 		return nil, err
 	}
-	if unlock, err = server.LockDir(dir); err != nil {
+	if unlock, err = dirlock.LockIfPossible(dir); err != nil {
 		err = fmt.Errorf("%w; a backup or a restore takes the same lock", err)
 	}
 	return unlock, err

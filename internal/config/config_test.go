@@ -755,7 +755,7 @@ func TestOracleOfOtherEnsembles(t *testing.T) {
 // TestEnsembleKeysAreRead: what only an ensemble uses is kept in a field, or the server asks for it by its name.
 func TestEnsembleKeysAreRead(t *testing.T) {
 	var code strings.Builder
-	for _, pattern := range []string{"*.go", "../server/*.go"} {
+	for _, pattern := range []string{"*.go", "credentials/*.go", "../server/*.go"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatal(pattern, err)

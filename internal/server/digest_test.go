@@ -15,8 +15,8 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/request/pipeline"
-	"paddock/internal/server/replica"
 	"paddock/internal/test/servertest/process"
 	"paddock/jute"
 	"paddock/proto"
@@ -49,7 +49,7 @@ func (c *cluster) recover(sid int) (*storage.Store, *tree.Tree) {
 	store, err := storage.Open(storage.Options{DataDir: c.data(sid), WriteDigest: true})
 	c.must(err)
 	t := tree.New()
-	_, err = replica.Recover(store, t, slog.New(slog.DiscardHandler))
+	_, err = treefile.Recover(store, t, slog.New(slog.DiscardHandler))
 	c.must(err)
 	return store, t
 }
@@ -61,7 +61,7 @@ func (c *cluster) spoil(sid int, path string) {
 	defer store.Close()
 	defer t.Close()
 	plant(t, path)
-	c.must(replica.Snapshot(store, t))
+	c.must(treefile.Snapshot(store, t))
 }
 
 func (c *cluster) holds(sid int, path string) bool {

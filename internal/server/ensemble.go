@@ -16,8 +16,8 @@ import (
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
+	"paddock/internal/data/treefile"
 	"paddock/internal/server/ensemble"
-	"paddock/internal/server/replica"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -88,7 +88,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	if s.net != nil {
 		ports.Listen, ports.Dial = s.net.Listen, s.net.Dial
 	}
-	ports.TLS, ports.SASL = s.credentials.peers.tls, s.credentials.peers.sasl
+	ports.TLS, ports.SASL = s.credentials.Members.TLS, s.credentials.Members.SASL
 	ports.AuthFailed = func() { s.pipe.Counts().AuthFailed.Add(1) }
 	opt.Links.Options, opt.Ballots.Options = ports, ports
 	s.driver, err = ensemble.Start(context.Background(), opt)
@@ -99,7 +99,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 func (s *Server) peerState() (zab.State, error) {
 	e := &s.cfg.Ensemble
 	st := zab.State{Sid: e.ServerID, LastZxid: s.Recovered.LastZxid, Shows: s.tree.Shows(), Committed: e.Members, Seen: e.Seen}
-	kin, err := replica.MemberLineage(s.store, s.tree, st.LastZxid)
+	kin, err := treefile.MemberLineage(s.store, s.tree, st.LastZxid)
 	if err != nil {
 		return st, err
 	}
@@ -112,7 +112,7 @@ func (s *Server) peerState() (zab.State, error) {
 			return st, err
 		}
 	}
-	if st.Verdict, err = ensemble.ParseVerdict(s.store.ReadDigestNote()); err != nil {
+	if st.Verdict, err = zab.ParseVerdict(s.store.ReadDigestNote()); err != nil {
 		return st, err
 	}
 	v := s.tree.View(0)

@@ -17,8 +17,8 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/server"
-	"paddock/internal/server/replica"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -167,9 +167,9 @@ func (c *cluster) keepTree(sid int) {
 	c.must(err)
 	tr := tree.New()
 	defer tr.Close()
-	_, err = replica.Recover(store, tr, log)
+	_, err = treefile.Recover(store, tr, log)
 	c.must(err)
-	c.must(replica.Snapshot(store, tr))
+	c.must(treefile.Snapshot(store, tr))
 	c.must(store.Log().Close())
 	logs, err := filepath.Glob(filepath.Join(store.LogDir(), "log.*"))
 	c.must(err)

@@ -9,7 +9,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
-	"paddock/internal/server/replica"
+	"paddock/internal/data/treefile"
 )
 
 // BenchmarkRecover loads the data directory named by PADDOCK_BENCH_DATA.
@@ -25,7 +25,7 @@ func BenchmarkRecover(b *testing.B) {
 			b.Fatal(err)
 		}
 		t := tree.New()
-		rec, err := replica.Recover(store, t, slog.New(slog.DiscardHandler))
+		rec, err := treefile.Recover(store, t, slog.New(slog.DiscardHandler))
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -33,7 +33,7 @@ func (s *Server) Access() access.Rule {
 // AsClient reports whether a client port would accept a connection from peer, and returns the
 // identities that its certificate would get there. chain is empty, or peer has proved that it holds the key.
 func (s *Server) AsClient(ctx context.Context, chain []*x509.Certificate, peer net.Addr) (ids []acl.ID, connects bool) {
-	if s.credentials.clients != nil && s.credentials.clients.AcceptsClient(ctx, chain, peer) {
+	if s.credentials.Clients != nil && s.credentials.Clients.AcceptsClient(ctx, chain, peer) {
 		return s.authority.WithCertificate(chain[0], nil), true
 	}
 	optional := strings.EqualFold(s.cfg.TLS.ClientAuth, "want") || strings.EqualFold(s.cfg.TLS.ClientAuth, "none")

@@ -18,26 +18,6 @@ import (
 
 // This file derives each part's options from the configuration.
 
-func newAuthority(cfg *config.Config, log *slog.Logger) (*acl.Authority, error) {
-	opt := acl.Options{
-		SkipACL: cfg.SkipACL, DigestEnabled: cfg.Digest.Enabled, DigestAlg: cfg.Digest.Alg, SuperDigest: cfg.Digest.SuperDigest,
-		SuperUsers: cfg.SASL.SuperUsers, LetAnySaslUserDoX: cfg.SASL.AnyUser,
-		X509SuperUser: cfg.X509.SuperUser, X509SAN: sanRule(cfg.X509),
-		EnsembleNames: cfg.EnsembleAuthNames,
-		Providers:     acl.Providers{SASL: cfg.AuthProviders["sasl"], X509: cfg.AuthProviders["x509"], Ensemble: cfg.AuthProviders["ensemble"]},
-	}
-	if cfg.SessionRequireClientSASLAuth {
-		opt.EnforceSchemes = []string{acl.SASL}
-	} else if cfg.EnforceAuth.Enabled {
-		opt.EnforceSchemes = cfg.EnforceAuth.Schemes
-	}
-	var err error
-	if opt.Custom, err = addedSchemes(cfg, log); err != nil {
-		return nil, err
-	}
-	return acl.New(opt)
-}
-
 func storageOptions(cfg *config.Config, log *slog.Logger, fs vfs.FS) storage.Options {
 	tail := 0
 	if cfg.Distributed() {

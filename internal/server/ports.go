@@ -84,7 +84,7 @@ func (s *Server) listen() (err error) {
 			return fmt.Errorf("client port: %w", err)
 		}
 	}
-	if cfg.Secure.Addr != "" && s.credentials.clients != nil {
+	if cfg.Secure.Addr != "" && s.credentials.Clients != nil {
 		if c.secure.ln, err = s.openPort(cfg.Secure.Addr); err != nil {
 			return fmt.Errorf("secure client port: %w", err)
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/config/credentials"
 	"paddock/internal/config/seclibs"
 	"paddock/internal/security/jaas"
 	"paddock/internal/server"
@@ -54,14 +55,14 @@ func peerStores(trusted *certtest.CA, own *certtest.Cert) (lines string) {
 // idleLogin is the Kerberos login of a member, and counts the calls that would reach the KDC.
 type idleLogin struct {
 	seclibs.Libraries
-	server.MemberLogin
+	credentials.MemberLogin
 	loads, starts, closes int
 }
 
 func (l *idleLogin) Start() { l.starts++ }
 func (l *idleLogin) Close() { l.closes++ }
 
-func (l *idleLogin) LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (server.MemberLogin, error) {
+func (l *idleLogin) LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (credentials.MemberLogin, error) {
 	l.loads++
 	return l, nil
 }
@@ -75,8 +76,8 @@ func TestLoadingCredentialsAsksNoKDC(t *testing.T) {
 		t.Fatal(err)
 	}
 	login := new(idleLogin)
-	credentials, refusals := server.LoadCredentials(cfg, login, slog.New(slog.DiscardHandler))
-	credentials.Close()
+	loaded, refusals := credentials.Load(cfg, login, slog.New(slog.DiscardHandler))
+	loaded.Close()
 	if len(refusals) > 0 || *login != (idleLogin{loads: 1, closes: 1}) {
 		t.Errorf("got %+v, %v", *login, refusals)
 	}

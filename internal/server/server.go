@@ -16,8 +16,10 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/config/credentials"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/observe/audit"
 	"paddock/internal/observe/meter"
 	"paddock/internal/request/pipeline"
@@ -25,6 +27,7 @@ import (
 	"paddock/internal/server/admin"
 	"paddock/internal/server/ensemble"
 	"paddock/internal/server/replica"
+	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 )
 
@@ -40,7 +43,7 @@ type Options struct {
 	ClientLog *audit.ClientLog // nil: none
 
 	// Security is security.Libraries. If it is nil, New refuses the settings that need it.
-	Security Security
+	Security credentials.Security
 
 	// CounterMax is the largest zxid counter in an epoch. Tests lower it; 0 means the protocol's
 	// limit.
@@ -65,7 +68,7 @@ type Server struct {
 	Recovered storage.Recovered // what was found in the data directory
 
 	authority   *acl.Authority
-	credentials *Credentials
+	credentials *credentials.Set
 
 	cfg    *config.Config
 	log    *slog.Logger
@@ -97,21 +100,21 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	if opt.Security == nil {
-		opt.Security = noSecurity{}
+		opt.Security = credentials.NoSecurity{}
 	}
-	credentials, refusals := LoadCredentials(cfg, opt.Security, log)
+	loaded, refusals := credentials.Load(cfg, opt.Security, log)
 	if len(refusals) > 0 {
-		credentials.Close()
+		loaded.Close()
 		return nil, refusals[0]
 	}
-	s := &Server{authority: credentials.authority, credentials: credentials, cfg: cfg, log: log, net: opt.Net, fatal: make(chan error, 1), wired: make(chan struct{})}
+	s := &Server{authority: loaded.Authority, credentials: loaded, cfg: cfg, log: log, net: opt.Net, fatal: make(chan error, 1), wired: make(chan struct{})}
 	err := s.listen()
 	if err == nil {
 		err = s.start(s.authority, opt)
 	}
 	if err != nil {
 		s.ports.release()
-		credentials.Close()
+		loaded.Close()
 		return nil, err
 	}
 	return s, nil
@@ -120,13 +123,13 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 	cfg, log := s.cfg, s.log
 	defer close(s.wired)
-	if login := s.credentials.peers.login; login != nil {
+	if login := s.credentials.Members.Login; login != nil {
 		login.Start()
 	}
 	pipeOptions := pipelineOptions(cfg, log, authority)
 	pipeOptions.Audit, pipeOptions.ClockOffset = opt.Audit, opt.ClockOffset
 	pipeOptions.ClientLog = opt.ClientLog
-	pipeOptions.SASL = s.credentials.sasl
+	pipeOptions.SASL = s.credentials.SASL
 	own := opt.FS == nil // a test's file system needs no lock
 	if own {
 		opt.FS = vfs.OS
@@ -140,7 +143,7 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 		return err
 	}
 	if s.unlock = func() {}; own {
-		if err := s.lockDirs(lockDir); err != nil {
+		if err := s.lockDirs(dirlock.Lock); err != nil {
 			return err
 		}
 	}
@@ -155,9 +158,9 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 		s.tree = tree.New()
 	}
 	s.tree.OnQuota(quotaLog(log))
-	load := replica.RecoverAlone
+	load := treefile.RecoverAlone
 	if cfg.Distributed() {
-		load = replica.Recover
+		load = treefile.Recover
 	}
 	if s.Recovered, err = load(s.store, s.tree, log); err != nil {
 		s.tree.Close()
@@ -183,7 +186,7 @@ func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
 // noteFormerMember warns if a single server runs on the directory of an ensemble's member. It
 // will use zxids that the other members give to different transactions.
 func (s *Server) noteFormerMember() error {
-	was, err := replica.NoteAlone(s.store, s.tree, s.Recovered.LastZxid)
+	was, err := treefile.NoteAlone(s.store, s.tree, s.Recovered.LastZxid)
 	if was && err == nil {
 		s.log.Warn("this server was a member of an ensemble and serves alone now: with its first write its history diverges from that of the others, "+
 			"and as a member it would stay out until one side is emptied. If it stays alone, remove its epoch files",
@@ -249,7 +252,7 @@ func (s *Server) Meters() *meter.Set { return &s.meters }
 func (s *Server) Config() *config.Config { return s.cfg }
 
 // Credentials returns what the server has loaded from its files of security. The server closes them.
-func (s *Server) Credentials() *Credentials { return s.credentials }
+func (s *Server) Credentials() *credentials.Set { return s.credentials }
 
 // Pipe returns the server's pipeline.
 func (s *Server) Pipe() *pipeline.Pipeline { return s.pipe }

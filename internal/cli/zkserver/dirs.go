@@ -12,7 +12,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/data/storage"
-	"paddock/internal/server"
+	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 )
 
@@ -59,7 +59,7 @@ func (in *Instance) Initialize(id string, force bool) error {
 		if !force {
 			return in.fail("ZooKeeper %s directory already exists at %s (or use --force to force re-initialization)", d.kind, d.path)
 		}
-		unlock, err := server.LockDir(d.path)
+		unlock, err := dirlock.LockIfPossible(d.path)
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"paddock/internal/config"
+	"paddock/internal/config/credentials"
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/security/certs"
@@ -18,13 +19,12 @@ import (
 	"paddock/internal/security/kerberos"
 	"paddock/internal/security/sasl"
 	"paddock/internal/security/tlsconf"
-	"paddock/internal/server"
 )
 
-// Libraries implements server.Security.
+// Libraries implements credentials.Security.
 type Libraries struct{}
 
-func (Libraries) LoadCerts(settings tlsconf.Settings, log *slog.Logger) (server.Certs, error) {
+func (Libraries) LoadCerts(settings tlsconf.Settings, log *slog.Logger) (credentials.Certs, error) {
 	source, err := certs.Load(settings, log)
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func (Libraries) AcceptClients(cfg *config.Config, entry jaas.Entry, log *slog.L
 	return func() sasl.Server { return acceptor.Server() }, nil
 }
 
-func (Libraries) AcceptMembers(cfg *config.Config, entry jaas.Entry, log *slog.Logger) (server.MemberAcceptor, error) {
+func (Libraries) AcceptMembers(cfg *config.Config, entry jaas.Entry, log *slog.Logger) (credentials.MemberAcceptor, error) {
 	acceptor, err := kerberos.NewAcceptor(entry, memberKerberos(cfg), log)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (Libraries) AcceptMembers(cfg *config.Config, entry jaas.Entry, log *slog.L
 	}, nil
 }
 
-func (Libraries) LoginAsMember(cfg *config.Config, entry jaas.Entry, log *slog.Logger) (server.MemberLogin, error) {
+func (Libraries) LoginAsMember(cfg *config.Config, entry jaas.Entry, log *slog.Logger) (credentials.MemberLogin, error) {
 	login, err := kerberos.LoadLogin(entry, memberKerberos(cfg), log)
 	if err != nil {
 		return nil, err

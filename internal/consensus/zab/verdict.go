@@ -3,6 +3,9 @@
 package zab
 
 import (
+	"encoding/json"
+	"errors"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -269,4 +272,16 @@ func (p *Peer) convict() bool {
 	}
 	p.look("this server's tree is wrong")
 	return true
+}
+
+// ParseVerdict takes the result of reading the digest's note. A damaged note counts as a
+// difference, which the next comparison ends.
+func ParseVerdict(note []byte, err error) (s Verdict, _ error) {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return s, nil
+	case err == nil && json.Unmarshal(note, &s) != nil:
+		s = Verdict{Differs: true}
+	}
+	return s, err
 }

@@ -12,8 +12,8 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/ops/past"
-	"paddock/internal/server/replica"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
@@ -90,7 +90,7 @@ func stateOf(t *testing.T, fsys vfs.FS, dir string, z proto.Zxid) string {
 	must(t, err)
 	loaded := tree.New()
 	defer loaded.Close()
-	_, _, err = replica.Inspect(src, z, loaded, new(memlimit.Guard))
+	_, _, err = treefile.Inspect(src, z, loaded, new(memlimit.Guard))
 	must(t, err)
 	v := loaded.View(0)
 	defer v.Close()

@@ -17,9 +17,9 @@ import (
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
-	"paddock/internal/server/replica"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -154,7 +154,7 @@ func writeSnapshot(ctx context.Context, t *tree.Tree, z proto.Zxid, dir string, 
 	defer snap.Close()
 	line.Start("writing", int64(snap.Znodes), "znodes")
 	defer line.Clear()
-	if err := replica.WriteTree(watchedWriter{w, ctx, line}, snap); err != nil {
+	if err := treefile.WriteTree(watchedWriter{w, ctx, line}, snap); err != nil {
 		return "", err
 	}
 	_, digest := snap.End()
@@ -164,7 +164,7 @@ func writeSnapshot(ctx context.Context, t *tree.Tree, z proto.Zxid, dir string, 
 
 // watchedWriter shows progress, and fails when ctx ends.
 type watchedWriter struct {
-	replica.TreeWriter
+	treefile.TreeWriter
 	ctx  context.Context
 	line *progress.Line
 }

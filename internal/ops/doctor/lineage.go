@@ -8,7 +8,7 @@ import (
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
-	"paddock/internal/server/replica"
+	"paddock/internal/data/treefile"
 	"paddock/proto"
 )
 
@@ -24,7 +24,7 @@ func (e *exam) readLineage(s *server, src *storage.Source, t *tree.Tree, last pr
 		}
 		return
 	}
-	c := replica.WithTree(d, t, last).Lineage().Card(last, d.Current)
+	c := treefile.WithTree(d, t, last).Lineage().Card(last, d.Current)
 	s.storedCard = &c
 }
 

@@ -6,10 +6,9 @@ import (
 	"cmp"
 	"time"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/storage"
-	"paddock/internal/server/admin"
-	"paddock/internal/server/ensemble"
 )
 
 // checkGivenUp reports a tree that differs and data that the server has given up. A running server
@@ -19,7 +18,7 @@ func (e *exam) checkGivenUp(s *server) {
 		e.checkVerdict(s, d.Verdict)
 	}
 	if s.cfg == nil {
-		for _, k := range cmp.Or(s.diag, new(admin.Diagnostics)).Replaced {
+		for _, k := range cmp.Or(s.diag, new(diag.Diagnostics)).Replaced {
 			e.checkKept(s, k, "The server's log has the command that brings it back, and so has paddock doctor with its zoo.cfg.")
 		}
 		return
@@ -28,7 +27,7 @@ func (e *exam) checkGivenUp(s *server) {
 	if err != nil {
 		return // checkFiles reports it
 	}
-	if verdict, err := ensemble.ParseVerdict(src.ReadDigestNote()); err != nil {
+	if verdict, err := zab.ParseVerdict(src.ReadDigestNote()); err != nil {
 		e.unchecked(s, plain(err), "digests")
 	} else if s.diag == nil && s.cfg.Distributed() && s.cfg.DigestEnforced {
 		e.checkVerdict(s, verdict)

@@ -7,16 +7,16 @@ import (
 	"log/slog"
 	"strings"
 
+	"paddock/internal/config/credentials"
 	"paddock/internal/config/seclibs"
 	"paddock/internal/security/tlsconf"
-	paddock "paddock/internal/server"
 )
 
 // checkStart loads the files of security with the function that a start calls.
 func (e *exam) checkStart(s *server) {
 	stores := &storesOfStart{}
-	credentials, refusals := paddock.LoadCredentials(s.cfg, stores, slog.New(startLog{slog.DiscardHandler, e, s}))
-	defer credentials.Close()
+	loaded, refusals := credentials.Load(s.cfg, stores, slog.New(startLog{slog.DiscardHandler, e, s}))
+	defer loaded.Close()
 	for _, settings := range stores.asked { // also those whose faults close only an HTTP port
 		e.checkStore(s, settings)
 	}
@@ -35,7 +35,7 @@ type storesOfStart struct {
 	errs  []error
 }
 
-func (l *storesOfStart) LoadCerts(settings tlsconf.Settings, _ *slog.Logger) (paddock.Certs, error) {
+func (l *storesOfStart) LoadCerts(settings tlsconf.Settings, _ *slog.Logger) (credentials.Certs, error) {
 	l.asked = append(l.asked, settings)
 	certs, err := l.Libraries.LoadCerts(settings, nil)
 	if err != nil {

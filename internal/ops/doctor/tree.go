@@ -11,7 +11,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
-	"paddock/internal/server/replica"
+	"paddock/internal/data/treefile"
 	"paddock/internal/sys/memlimit"
 	"paddock/proto"
 )
@@ -20,7 +20,7 @@ import (
 func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 	t := tree.New()
 	defer t.Close()
-	rec, differs, err := replica.Inspect(src, storage.Latest, t, &memlimit.Guard{Available: e.memory})
+	rec, differs, err := treefile.Inspect(src, storage.Latest, t, &memlimit.Guard{Available: e.memory})
 	if e.ctx.Err() != nil { // good files have seemed unreadable
 		return 0, e.ctx.Err()
 	}

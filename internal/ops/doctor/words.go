@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/ops/words"
-	"paddock/internal/server/admin"
 	"paddock/proto"
 )
 
@@ -35,7 +35,7 @@ type live struct {
 	maxClientCnxns int
 	metrics        map[string]float64 // without zk_
 	digests        map[proto.Zxid]uint64
-	diag           *admin.Diagnostics
+	diag           *diag.Diagnostics
 
 	clients               []client
 	watches, watchedPaths int
@@ -46,7 +46,7 @@ type live struct {
 }
 
 type client struct {
-	admin.ClientFacts
+	diag.ClientFacts
 	session string    // only from cons
 	since   time.Time // likewise
 }
@@ -131,7 +131,7 @@ func (l *live) addDigest(zxid proto.Zxid, digest uint64) {
 }
 
 func (l *live) readDiag(text string) error {
-	d := new(admin.Diagnostics)
+	d := new(diag.Diagnostics)
 	if err := json.Unmarshal([]byte(text), d); err != nil {
 		return err
 	}

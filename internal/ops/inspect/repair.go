@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"paddock/internal/data/storage"
-	"paddock/internal/server/replica"
+	"paddock/internal/data/treefile"
 	"paddock/internal/sys/vfs"
 )
 
@@ -121,7 +121,7 @@ func (s *state) write(dir string) error {
 		DataDir: dir, FS: fsys, AutocreateDir: true, ForceSync: true, WriteDigest: true, WriteLastZxid: true,
 	})
 	if err == nil {
-		err = errors.Join(replica.Snapshot(store, s.tree), store.Close(), fsys.SyncDir(filepath.Join(dir, "..")))
+		err = errors.Join(treefile.Snapshot(store, s.tree), store.Close(), fsys.SyncDir(filepath.Join(dir, "..")))
 	}
 	if err != nil {
 		os.RemoveAll(dir)

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"paddock/internal/data/tree"
-	"paddock/internal/server/replica"
+	"paddock/internal/data/treefile"
 	"paddock/internal/sys/memlimit"
 	"paddock/proto"
 )
@@ -32,7 +32,7 @@ func (t *Tool) load(name string) (*state, error) {
 	if err != nil {
 		return s, err
 	}
-	rec, differs, err := replica.Inspect(src, t.At.orLatest(), s.tree, new(memlimit.Guard))
+	rec, differs, err := treefile.Inspect(src, t.At.orLatest(), s.tree, new(memlimit.Guard))
 	if err != nil {
 		s.partial = src.IsFile() && !t.At.set && s.tree.Shows() > 0 && err != memlimit.ErrLow
 		return s, err

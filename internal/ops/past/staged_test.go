@@ -17,7 +17,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
-	"paddock/internal/server/replica"
+	"paddock/internal/data/treefile"
 	"paddock/proto"
 )
 
@@ -73,7 +73,7 @@ func (s *stage) snapshot(z proto.Zxid, second int64) {
 	must(s.t, err)
 	snap := s.tree.ExactSnapshot()
 	defer snap.Close()
-	must(s.t, replica.WriteTree(file, snap))
+	must(s.t, treefile.WriteTree(file, snap))
 	path, _, err := file.Finish(z, nil)
 	must(s.t, err)
 	must(s.t, os.Chtimes(path, time.Time{}, time.Unix(second, 0)))

@@ -11,7 +11,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
-	"paddock/internal/server/replica"
+	"paddock/internal/data/treefile"
 	"paddock/proto"
 )
 
@@ -107,7 +107,7 @@ func (l *listing) load(p Point, hidden string) (*State, error) {
 		return nil, err
 	}
 	s := &State{p, tree.New()}
-	rec, differs, err := replica.Inspect(src, p.Zxid, s.Tree, &l.Memory)
+	rec, differs, err := treefile.Inspect(src, p.Zxid, s.Tree, &l.Memory)
 	v := s.Tree.View(0)
 	s.digest = v.Digest()
 	v.Close()

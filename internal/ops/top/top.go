@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/cli/terminal"
 	"paddock/internal/observe/usage"
 )
 
@@ -61,8 +60,15 @@ func Print(ctx context.Context, w io.Writer, o Options) error {
 	return nil
 }
 
+// A Screen is a terminal that Show can draw on.
+type Screen interface {
+	Size() (columns, lines int)
+	Draw(lines []string) error
+	Keys() <-chan byte
+}
+
 // Show keeps a report on the screen until the user quits or ctx ends.
-func Show(ctx context.Context, screen *terminal.Screen, o Options) error {
+func Show(ctx context.Context, screen Screen, o Options) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	frames := follow(ctx, o)

@@ -73,14 +73,7 @@ type Options struct {
 	EnforceAuth proto.Code
 	// AuthDelayMax bounds the wait of a client whose address has often failed to authenticate; 0 is off.
 	AuthDelayMax time.Duration
-	SASL         SASL
-}
-
-// SASL says how clients authenticate with SASL. The zero value is a server without it.
-type SASL struct {
-	NewServer func() sasl.Server                // begins an exchange
-	Identity  func(name string) (string, error) // turns an authenticated name into the one for ACLs
-	Failure   proto.Code                        // the answer to a failed exchange; with OK the client stays connected
+	SASL         sasl.Policy
 }
 
 // Link is the connection of a Client. No method blocks.

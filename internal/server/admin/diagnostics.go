@@ -6,52 +6,13 @@ import (
 	"encoding/json"
 	"time"
 
-	"paddock/internal/consensus/zab"
-	"paddock/internal/data/lineage"
-	"paddock/internal/data/storage"
+	"paddock/internal/consensus/diag"
 	"paddock/internal/data/watch"
 	"paddock/internal/request/pipeline"
-	"paddock/proto"
 )
 
-// Diagnostics is the answer to diag, in JSON: what paddock doctor needs and Apache's words lack.
-// A server without a leader answers too. It names no path and no session.
-type Diagnostics struct {
-	Time      time.Time `json:"time"`
-	MaxBuffer int64     `json:"jute_maxbuffer"`
-
-	// Only a member of an ensemble has these.
-	ID            int64  `json:"server_id,omitempty"`
-	Members       string `json:"members,omitempty"`
-	Role          string `json:"role,omitempty"`  // empty without a leader
-	Epoch         int64  `json:"epoch,omitempty"` // the leader's
-	AcceptedEpoch int64  `json:"accepted_epoch,omitempty"`
-
-	Lineage *lineage.Card `json:"lineage,omitempty"`
-	Outside string        `json:"stays_out,omitempty"` // both histories, if the member stays out
-	Remedy  string        `json:"remedy,omitempty"`
-
-	Verdict  zab.Verdict    `json:"verdict,omitzero"` // if the tree differs, or once did
-	Replaced []storage.Kept `json:"replaced,omitempty"`
-
-	Zxid    proto.Zxid    `json:"zxid"`
-	Digest  uint64        `json:"digest"` // of the tree at Zxid; 0 is unknown
-	Clients []ClientFacts `json:"clients"`
-}
-
-// ClientFacts describes a connection that has a session.
-type ClientFacts struct {
-	Addr         string `json:"address"`
-	LastXid      int32  `json:"last_xid"`
-	OldHandshake bool   `json:"old_handshake,omitempty"`
-
-	Watches        int `json:"watches,omitempty"`
-	WatchedMissing int `json:"watched_missing,omitempty"` // on paths without a znode
-	WatchedBytes   int `json:"watched_bytes,omitempty"`   // of the paths
-}
-
 func (a *Admin) diagnostics() answer {
-	d := Diagnostics{MaxBuffer: a.src.Config.JuteMaxBuffer, Replaced: a.replaced()}
+	d := diag.Diagnostics{MaxBuffer: a.src.Config.JuteMaxBuffer, Replaced: a.replaced()}
 	if h := a.health(); h.Membership != nil {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
@@ -79,14 +40,14 @@ func (a *Admin) diagnostics() answer {
 	return word(append(text, '\n'))
 }
 
-func (a *Admin) clientFacts() (list []ClientFacts) {
+func (a *Admin) clientFacts() (list []diag.ClientFacts) {
 	var clients []*pipeline.Client
 	a.src.Connections(func(c *pipeline.Client) { clients = append(clients, c) })
 	index := map[watch.Watcher]int{}
 	for _, c := range clients {
 		if c.Session() != nil {
 			index[c] = len(list)
-			list = append(list, ClientFacts{Addr: c.Peer, LastXid: c.Stats().LastXid, OldHandshake: c.OldHandshake()})
+			list = append(list, diag.ClientFacts{Addr: c.Peer, LastXid: c.Stats().LastXid, OldHandshake: c.OldHandshake()})
 		}
 	}
 	a.src.Pipeline.Watches().All(func(path string, w watch.Watcher, n int) {

@@ -11,6 +11,7 @@ import (
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/server/replica"
 	"paddock/internal/sys/vfs"
 	"paddock/jute"
@@ -47,7 +48,7 @@ func newDiskRig(t *testing.T, fs vfs.FS) *diskRig {
 		t.Fatal(err)
 	}
 	log := slog.New(slog.DiscardHandler)
-	if _, err := replica.Recover(store, r.tree, log); err != nil {
+	if _, err := treefile.Recover(store, r.tree, log); err != nil {
 		t.Fatal(err)
 	}
 	keeper := replica.NewKeeper(store, r.tree, replica.KeeperOptions{Logger: log})
@@ -107,7 +108,7 @@ func TestDiskDoesAllInOrder(t *testing.T) {
 	}
 	again := tree.New()
 	defer again.Close()
-	rec, err := replica.Recover(store, again, slog.New(slog.DiscardHandler))
+	rec, err := treefile.Recover(store, again, slog.New(slog.DiscardHandler))
 	if err != nil || rec.LastZxid != 3 || rec.Txns != 3 {
 		t.Errorf("recovered up to %s, %d transactions, %v; want 3", rec.LastZxid, rec.Txns, err)
 	}

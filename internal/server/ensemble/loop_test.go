@@ -21,6 +21,7 @@ import (
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/request/pipeline"
 	"paddock/internal/security/acl"
 	"paddock/internal/server/replica"
@@ -102,7 +103,7 @@ func newDriverRigOn(t *testing.T, files storage.Options, log *slog.Logger) *driv
 		t.Fatal(err)
 	}
 	tr := tree.New()
-	if _, err := replica.Recover(store, tr, log); err != nil {
+	if _, err := treefile.Recover(store, tr, log); err != nil {
 		t.Fatal(err)
 	}
 	authority, err := acl.New(acl.Options{DigestEnabled: true})

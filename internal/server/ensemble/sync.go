@@ -12,7 +12,7 @@ import (
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
-	"paddock/internal/server/replica"
+	"paddock/internal/data/treefile"
 	"paddock/proto"
 )
 
@@ -69,7 +69,7 @@ func (n *node) snap(link zab.LinkID, p proto.Packet) peernet.Item {
 			return err
 		}
 		out := storage.NewStreamWriter(w)
-		if err := replica.WriteTree(out, snap); err != nil {
+		if err := treefile.WriteTree(out, snap); err != nil {
 			return err
 		}
 		if err := out.Finish(); err != nil {

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"io/fs"
 
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/zab"
@@ -16,18 +15,6 @@ import (
 
 // The driver carries comparisons of the digest from the pipeline to the peer, and the peer's verdict
 // to the disk.
-
-// ParseVerdict takes the result of reading the digest's note. A damaged note counts as a
-// difference, which the next comparison ends.
-func ParseVerdict(note []byte, err error) (s zab.Verdict, _ error) {
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return s, nil
-	case err == nil && json.Unmarshal(note, &s) != nil:
-		s = zab.Verdict{Differs: true}
-	}
-	return s, err
-}
 
 // beginVerdict is called before the pipeline starts.
 func (n *node) beginVerdict() {

@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/request/pipeline"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -114,7 +115,7 @@ func (k *Keeper) Stage(t *tree.Tree) (*Staged, error) {
 	}
 	snap := t.ExactSnapshot()
 	defer snap.Close()
-	if err = WriteTree(file, snap); err == nil {
+	if err = treefile.WriteTree(file, snap); err == nil {
 		err = file.Sync()
 	}
 	if err != nil {
@@ -137,7 +138,7 @@ func (k *Keeper) Reload(pipe *pipeline.Pipeline) error {
 	defer k.LockForReplace()()
 	k.forgetLost()
 	err := pipe.Restore(func(l *tree.Loader) error {
-		_, err := Load(k.store, l, k.opt.Logger)
+		_, err := treefile.Load(k.store, l, k.opt.Logger)
 		return err
 	}, false)
 	k.foreign = err != nil

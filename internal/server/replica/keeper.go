@@ -4,7 +4,6 @@ package replica
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -12,7 +11,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
-	"paddock/internal/sys/procs"
+	"paddock/internal/data/treefile"
 	"paddock/proto"
 )
 
@@ -136,7 +135,7 @@ func (k *Keeper) take(open func() *tree.Snapshot, covered func(proto.Zxid) error
 		return "", 0, errForeign
 	}
 	start := time.Now()
-	path, zxid, err := write(k.store, open, k.giveWay, covered)
+	path, zxid, err := treefile.Write(k.store, open, k.giveWay, covered)
 	if err != nil {
 		return "", 0, err
 	}
@@ -264,77 +263,4 @@ func (k *Keeper) purge() {
 	} else if len(removed) > 0 {
 		k.opt.Logger.Info("old snapshots and logs removed", "files", len(removed))
 	}
-}
-
-// Snapshot writes a snapshot of the current tree.
-func Snapshot(store *storage.Store, t *tree.Tree) error {
-	_, _, err := write(store, t.Snapshot, nil, nil)
-	return err
-}
-
-// write writes a snapshot, and starts again if old files had to be removed to make space. It
-// calls pause to yield to the log. It calls covered with the snapshot's last transaction
-// before the file gets its name. Both may be nil.
-func write(store *storage.Store, open func() *tree.Snapshot, pause func(time.Duration),
-	covered func(proto.Zxid) error) (path string, zxid proto.Zxid, err error) {
-	err = store.WithRoom(func() error {
-		path, zxid, err = writeOnce(store, open(), pause, covered)
-		return err
-	})
-	return path, zxid, err
-}
-
-func writeOnce(store *storage.Store, snap *tree.Snapshot, pause func(time.Duration),
-	covered func(proto.Zxid) error) (path string, zxid proto.Zxid, err error) {
-	defer snap.Close()
-	w, err := store.CreateSnapshot(snap.Zxid)
-	if err != nil {
-		return "", 0, err
-	}
-	w.GiveWay(pause)
-	if err := WriteTree(w, snap); err != nil {
-		w.Abort()
-		return "", 0, err
-	}
-	last, digest := snap.End()
-	if covered != nil {
-		if err := covered(last); err != nil {
-			w.Abort()
-			return "", 0, err
-		}
-	}
-	path, _, err = w.Finish(last, &storage.SnapDigest{Zxid: last, Version: proto.DigestVersion, Tree: digest})
-	return path, snap.Zxid, err
-}
-
-// TreeWriter takes the three parts of a snapshot.
-type TreeWriter interface {
-	Sessions(n int, each func(yield func(id int64, timeoutMs int32)))
-	ACLs(n int, each func(yield func(key int64, acl []proto.ACL)))
-	Node(path, data []byte, aclKey int64, st *proto.StatPersisted) error
-}
-
-// largeTree is the number of znodes above which a snapshot would keep requests waiting for a
-// single processor.
-const largeTree = 20_000
-
-// WriteTree writes what a snapshot holds.
-func WriteTree(w TreeWriter, snap *tree.Snapshot) error {
-	if snap.Znodes > largeTree {
-		defer procs.Busy()()
-	}
-	w.Sessions(len(snap.Sessions()), func(yield func(int64, int32)) {
-		for id, ms := range snap.Sessions() {
-			yield(id, ms)
-		}
-	})
-	w.ACLs(len(snap.ACLs()), func(yield func(int64, []proto.ACL)) {
-		for _, a := range snap.ACLs() {
-			yield(a.Key, a.List)
-		}
-	})
-	if err := snap.Nodes(w.Node); err != nil {
-		return fmt.Errorf("snapshot of %s: %w", snap.Zxid, err)
-	}
-	return nil
 }

@@ -16,6 +16,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -95,7 +96,7 @@ func TestManyShortLogs(t *testing.T) {
 		defer store.Close()
 		tr := tree.New()
 		defer tr.Close()
-		if _, err := Recover(store, tr, log); err != nil {
+		if _, err := treefile.Recover(store, tr, log); err != nil {
 			t.Fatal(err)
 		}
 		k := NewKeeper(store, tr, KeeperOptions{Logger: log})
@@ -138,7 +139,7 @@ func TestNoRoomForASnapshot(t *testing.T) {
 	defer store.Close()
 	tr := tree.New()
 	defer tr.Close()
-	if _, err := Recover(store, tr, log); err != nil {
+	if _, err := treefile.Recover(store, tr, log); err != nil {
 		t.Fatal(err)
 	}
 	snapshots := func(n int) {
@@ -150,7 +151,7 @@ func TestNoRoomForASnapshot(t *testing.T) {
 			w := tr.Write(nil)
 			w.Apply(txn)
 			w.Close()
-			if err := errors.Join(err, Snapshot(store, tr)); err != nil {
+			if err := errors.Join(err, treefile.Snapshot(store, tr)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -257,7 +258,7 @@ func TestLogWaitsForRoom(t *testing.T) {
 	defer store.Close()
 	tr := tree.New()
 	defer tr.Close()
-	if _, err := Recover(store, tr, log); err != nil {
+	if _, err := treefile.Recover(store, tr, log); err != nil {
 		t.Fatal(err)
 	}
 	write := func() error {
@@ -277,7 +278,7 @@ func TestLogWaitsForRoom(t *testing.T) {
 			t.Fatal(err)
 		}
 		store.Log().Roll()
-		if err := Snapshot(store, tr); err != nil {
+		if err := treefile.Snapshot(store, tr); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/config/credentials"
 	"paddock/internal/security/secret"
 	"paddock/internal/server"
 	"paddock/internal/web/httpport"
@@ -32,7 +33,7 @@ type Server struct {
 	started time.Time
 
 	port  *httpport.Port
-	certs server.Certs // nil without TLS
+	certs credentials.Certs // nil without TLS
 
 	failures            secret.Failures
 	snapshots, restores limiter

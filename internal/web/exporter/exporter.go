@@ -20,7 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"paddock/internal/config"
-	"paddock/internal/server"
+	"paddock/internal/config/credentials"
 	"paddock/internal/server/admin"
 	"paddock/internal/web/httpport"
 )
@@ -42,7 +42,7 @@ type Exporter struct {
 
 // Start opens the ports that cfg asks for, if any. It logs a port that it cannot open and
 // goes on, since the clients matter more. Close the Exporter before the server.
-func Start(cfg *config.Config, source *admin.Admin, stores server.HTTPCerts, log *slog.Logger) *Exporter {
+func Start(cfg *config.Config, source *admin.Admin, stores credentials.HTTPCerts, log *slog.Logger) *Exporter {
 	e := &Exporter{collector: collector{source: source, runtime: cfg.Metrics.Runtime}}
 	if !cfg.Metrics.Prometheus() {
 		return e

@@ -2,7 +2,7 @@
 
 //go:build unix
 
-package server
+package dirlock
 
 import (
 	"os"

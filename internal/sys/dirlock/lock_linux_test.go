@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package dirlock
 
 import (
 	"os"
@@ -36,7 +36,7 @@ func asNobody(t *testing.T, do func()) {
 func TestLockWhereOnlyVersion2IsWritable(t *testing.T) {
 	lock := func(t *testing.T, dir string, nobody bool) (unlock func(), err error) {
 		t.Helper()
-		if do := func() { unlock, err = lockDir(dir) }; nobody {
+		if do := func() { unlock, err = Lock(dir) }; nobody {
 			asNobody(t, do)
 		} else {
 			do()

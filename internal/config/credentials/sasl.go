@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package credentials
 
 import (
 	"errors"
@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"paddock/internal/config"
-	"paddock/internal/request/pipeline"
 	"paddock/internal/security/acl"
 	"paddock/internal/security/jaas"
 	"paddock/internal/security/sasl"
@@ -28,18 +27,18 @@ func loadJAAS(cfg *config.Config) (jaas.File, error) {
 }
 
 // clientSASL returns how clients authenticate with SASL.
-func clientSASL(cfg *config.Config, security Security, log *slog.Logger) (pipeline.SASL, error) {
+func clientSASL(cfg *config.Config, security Security, log *slog.Logger) (sasl.Policy, error) {
 	secret.Warn(log, jaas.Path(cfg.SASL.JAASFile)) // also for SASL between servers
 	file, err := loadJAAS(cfg)
 	if errors.Is(err, fs.ErrNotExist) && !cfg.AuthProviders[acl.SASL] {
 		// Without the scheme no ACL depends on the file, and such configurations have always started.
 		log.Warn("SASL for clients is off", "err", err)
 	} else if err != nil {
-		return pipeline.SASL{}, err
+		return sasl.Policy{}, err
 	}
 	newServer, err := saslMechanism(cfg, security, file, log)
 	if newServer == nil {
-		return pipeline.SASL{}, err
+		return sasl.Policy{}, err
 	}
 	if !cfg.AuthProviders[acl.SASL] {
 		log.Warn("clients can authenticate with SASL, but ACLs cannot name them: " +
@@ -47,9 +46,9 @@ func clientSASL(cfg *config.Config, security Security, log *slog.Logger) (pipeli
 	}
 	identity, err := security.Identities(cfg)
 	if err != nil {
-		return pipeline.SASL{}, err
+		return sasl.Policy{}, err
 	}
-	return pipeline.SASL{NewServer: newServer, Identity: identity, Failure: saslFailure(cfg)}, nil
+	return sasl.Policy{NewServer: newServer, Identity: identity, Failure: saslFailure(cfg)}, nil
 }
 
 // saslMechanism returns the server's mechanism, or nil. There is only one, because the protocol cannot negotiate it.

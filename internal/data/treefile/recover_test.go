@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package replica
+package treefile
 
 import (
 	"errors"
@@ -20,8 +20,8 @@ import (
 // no fault with it. A snapshot of a server that had done nothing yet has no digest,
 // but the place for one.
 func TestNothingToSayOfApachesFiles(t *testing.T) {
-	found, _ := filepath.Glob("../../data/storage/testdata/*/data")
-	members, _ := filepath.Glob("../../data/storage/testdata/ensemble-5/*/data")
+	found, _ := filepath.Glob("../storage/testdata/*/data")
+	members, _ := filepath.Glob("../storage/testdata/ensemble-5/*/data")
 	found = append(found, members...)
 	if len(found) < 10 {
 		t.Fatalf("only %q", found)

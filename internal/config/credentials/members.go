@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package credentials
 
 import (
 	"context"
@@ -16,18 +16,18 @@ import (
 	"paddock/internal/security/sasl"
 )
 
-// quorumSecurity holds TLS and SASL between servers.
-type quorumSecurity struct {
+// Members holds TLS and SASL between servers.
+type Members struct {
 	security Security
 
-	tls   peernet.TLS
-	sasl  peernet.SASL
-	certs Certs       // nil without TLS
-	login MemberLogin // nil without Kerberos
+	TLS   peernet.TLS
+	SASL  peernet.SASL
+	Certs Certs       // nil without TLS
+	Login MemberLogin // nil without Kerberos
 }
 
 // load reads the stores and the JAAS file. It returns the reasons for which they are refused.
-func (q *quorumSecurity) load(cfg *config.Config, log *slog.Logger) (refusals []error) {
+func (q *Members) load(cfg *config.Config, log *slog.Logger) (refusals []error) {
 	if !cfg.Distributed() {
 		return nil
 	}
@@ -41,30 +41,30 @@ func (q *quorumSecurity) load(cfg *config.Config, log *slog.Logger) (refusals []
 	if len(refusals) > 0 {
 		return refusals
 	}
-	needsCertificate := q.tls.Required && !slices.Contains([]string{"want", "none"}, strings.ToLower(cfg.QuorumTLS.ClientAuth))
-	if (q.tls.Server != nil || q.sasl.Server != nil) && !needsCertificate && !q.sasl.Required {
+	needsCertificate := q.TLS.Required && !slices.Contains([]string{"want", "none"}, strings.ToLower(cfg.QuorumTLS.ClientAuth))
+	if (q.TLS.Server != nil || q.SASL.Server != nil) && !needsCertificate && !q.SASL.Required {
 		log.Warn("servers that do not authenticate can still join: set quorum.auth.serverRequireSasl=true, " +
 			"or sslQuorum=true with portUnification=false and ssl.quorum.clientAuth=need")
 	}
 	return nil
 }
 
-func (q *quorumSecurity) loadTLS(cfg *config.Config, log *slog.Logger) (err error) {
+func (q *Members) loadTLS(cfg *config.Config, log *slog.Logger) (err error) {
 	set := cfg.Ensemble.Security
 	if !set.TLS && !set.PortUnification {
 		return nil
 	}
-	if q.certs, err = q.security.LoadCerts(cfg.QuorumTLS, log); err != nil {
+	if q.Certs, err = q.security.LoadCerts(cfg.QuorumTLS, log); err != nil {
 		return err
 	}
-	q.tls = peernet.TLS{Server: q.certs.Server(), Required: !set.PortUnification, DetectWithin: cfg.QuorumTLS.DetectionTimeout}
+	q.TLS = peernet.TLS{Server: q.Certs.Server(), Required: !set.PortUnification, DetectWithin: cfg.QuorumTLS.DetectionTimeout}
 	if set.TLS {
-		q.tls.Client = q.certs.Client
+		q.TLS.Client = q.Certs.Client
 	}
 	return nil
 }
 
-func (q *quorumSecurity) loadSASL(cfg *config.Config, log *slog.Logger) error {
+func (q *Members) loadSASL(cfg *config.Config, log *slog.Logger) error {
 	set := cfg.Ensemble.Security
 	if !set.SASL {
 		return nil
@@ -87,36 +87,36 @@ func (q *quorumSecurity) loadSASL(cfg *config.Config, log *slog.Logger) error {
 	if err := q.loadLearner(cfg, file, log); err != nil {
 		return fmt.Errorf("%s: section %s: %w", cfg.SASL.JAASFile, set.LearnerSection, err)
 	}
-	q.sasl.Required, q.sasl.MaxDelay = set.ServerRequiresSASL, cfg.AuthFailureMaxDelay
+	q.SASL.Required, q.SASL.MaxDelay = set.ServerRequiresSASL, cfg.AuthFailureMaxDelay
 	if !set.LearnerRequiresSASL {
-		q.sasl.Client = nil // loaded all the same, so that a mistake shows in the first step of a switch
+		q.SASL.Client = nil // loaded all the same, so that a mistake shows in the first step of a switch
 	}
 	return nil
 }
 
 // loadServer selects the mechanism for accepted connections.
-func (q *quorumSecurity) loadServer(cfg *config.Config, file jaas.File, log *slog.Logger) (err error) {
+func (q *Members) loadServer(cfg *config.Config, file jaas.File, log *slog.Logger) (err error) {
 	section := cfg.Ensemble.Security.ServerSection
 	if entry, ok := file.Kerberos(section); ok {
-		q.sasl.Server, err = q.security.AcceptMembers(cfg, entry, log)
+		q.SASL.Server, err = q.security.AcceptMembers(cfg, entry, log)
 		return err
 	}
 	users := file.Users(section)
 	if len(users) == 0 {
 		return errors.New("it has neither a Krb5LoginModule nor an option user_NAME")
 	}
-	q.sasl.Server = func(context.Context, func() []string) sasl.Server {
+	q.SASL.Server = func(context.Context, func() []string) sasl.Server {
 		return sasl.NewDigestServer(sasl.QuorumService, users)
 	}
 	return nil
 }
 
 // loadLearner selects the mechanism for dialled connections.
-func (q *quorumSecurity) loadLearner(cfg *config.Config, file jaas.File, log *slog.Logger) (err error) {
+func (q *Members) loadLearner(cfg *config.Config, file jaas.File, log *slog.Logger) (err error) {
 	set := cfg.Ensemble.Security
 	if entry, ok := file.Kerberos(set.LearnerSection); ok {
-		if q.login, err = q.security.LoginAsMember(cfg, entry, log); err == nil {
-			q.sasl.Client = q.login.Client
+		if q.Login, err = q.security.LoginAsMember(cfg, entry, log); err == nil {
+			q.SASL.Client = q.Login.Client
 		}
 		return err
 	}
@@ -124,7 +124,7 @@ func (q *quorumSecurity) loadLearner(cfg *config.Config, file jaas.File, log *sl
 	if !ok {
 		return errors.New("it has neither a Krb5LoginModule nor the options username and password")
 	}
-	q.sasl.Client = func(context.Context, string) sasl.Client {
+	q.SASL.Client = func(context.Context, string) sasl.Client {
 		return sasl.NewDigestClient(sasl.QuorumService, user, password)
 	}
 	return nil

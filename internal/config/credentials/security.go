@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+package credentials
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 	"paddock/internal/security/tlsconf"
 )
 
-// Security has the parts of TLS and SASL that need other modules. Package security implements
+// Security has the parts of TLS and SASL that need other modules. Package seclibs implements
 // it, so that a test binary without TLS and SASL does not link these modules.
 type Security interface {
 	LoadCerts(tlsconf.Settings, *slog.Logger) (Certs, error)
@@ -54,23 +54,23 @@ type MemberLogin interface {
 // errNoSecurity ends the start of a server whose settings need Options.Security. Only a test can see it.
 var errNoSecurity = errors.New("TLS and SASL are not linked in: pass the option Enable of package paddock/zktest/secure")
 
-// noSecurity fails where a setting is used, so no list of such settings can be incomplete.
-type noSecurity struct{}
+// NoSecurity fails where a setting is used, so no list of such settings can be incomplete.
+type NoSecurity struct{}
 
-func (noSecurity) LoadCerts(tlsconf.Settings, *slog.Logger) (Certs, error) { return nil, errNoSecurity }
+func (NoSecurity) LoadCerts(tlsconf.Settings, *slog.Logger) (Certs, error) { return nil, errNoSecurity }
 
-func (noSecurity) Identities(*config.Config) (func(string) (string, error), error) {
+func (NoSecurity) Identities(*config.Config) (func(string) (string, error), error) {
 	return nil, errNoSecurity
 }
 
-func (noSecurity) AcceptClients(*config.Config, jaas.Entry, *slog.Logger) (func() sasl.Server, error) {
+func (NoSecurity) AcceptClients(*config.Config, jaas.Entry, *slog.Logger) (func() sasl.Server, error) {
 	return nil, errNoSecurity
 }
 
-func (noSecurity) AcceptMembers(*config.Config, jaas.Entry, *slog.Logger) (MemberAcceptor, error) {
+func (NoSecurity) AcceptMembers(*config.Config, jaas.Entry, *slog.Logger) (MemberAcceptor, error) {
 	return nil, errNoSecurity
 }
 
-func (noSecurity) LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (MemberLogin, error) {
+func (NoSecurity) LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (MemberLogin, error) {
 	return nil, errNoSecurity
 }

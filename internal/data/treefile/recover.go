@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package replica
+// Package treefile connects the tree to its files. It loads a tree from snapshots and logs, and
+// writes a tree as a snapshot. The server and the tools share it.
+package treefile
 
 import (
 	"fmt"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package server
+// Package dirlock keeps a data directory to one process.
+package dirlock
 
 import (
 	"errors"
@@ -20,14 +21,25 @@ const (
 	innerLockName = "paddock.inner.lock"
 )
 
-// lockDir keeps other paddock servers off a data directory until the returned
+// ErrNoLocks means that the system or file system has no locks that end with the process.
+var ErrNoLocks = errors.New("no locks")
+
+// LockIfPossible is like Lock, but does nothing on a file system without locks.
+func LockIfPossible(dir string) (unlock func(), err error) {
+	if unlock, err = Lock(dir); errors.Is(err, ErrNoLocks) {
+		return func() {}, nil
+	}
+	return unlock, err
+}
+
+// Lock keeps other paddock servers off a data directory until the returned
 // function is called or the process ends, however it ends. The error wraps
-// errNoLocks if the file system has none.
+// ErrNoLocks if the file system has none.
 //
 // The lock is the file next to version-2. A server that may not write there locks the file
 // in version-2, and takes a shared lock on the outer one if it exists. A server with more
 // rights then finds one of the two locked.
-func lockDir(dir string) (unlock func(), err error) {
+func Lock(dir string) (unlock func(), err error) {
 	outer, inner := filepath.Join(dir, lockName), filepath.Join(dir, "version-2", innerLockName)
 	var l fileLocks
 	switch err = l.take(outer, os.O_RDWR|os.O_CREATE); {
@@ -94,7 +106,7 @@ func lockError(f *os.File, err error) error {
 		pid, _ := io.ReadAll(io.LimitReader(f, 32))
 		return fmt.Errorf("%s is in use by another paddock server (process %s)", filepath.Dir(f.Name()), strings.TrimSpace(string(pid)))
 	case errors.Is(err, syscall.ENOLCK) || errors.Is(err, errors.ErrUnsupported):
-		return fmt.Errorf("%s: %w: %w", f.Name(), errNoLocks, err)
+		return fmt.Errorf("%s: %w: %w", f.Name(), ErrNoLocks, err)
 	}
 	return fmt.Errorf("%s: %w", f.Name(), err)
 }

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package diag declares what a server says of its own state in answer to the word diag.
+package diag
+
+import (
+	"time"
+
+	"paddock/internal/consensus/zab"
+	"paddock/internal/data/lineage"
+	"paddock/internal/data/storage"
+	"paddock/proto"
+)
+
+// Diagnostics is the answer to diag, in JSON: what paddock doctor needs and Apache's words lack.
+// A server without a leader answers too. It names no path and no session.
+type Diagnostics struct {
+	Time      time.Time `json:"time"`
+	MaxBuffer int64     `json:"jute_maxbuffer"`
+
+	// Only a member of an ensemble has these.
+	ID            int64  `json:"server_id,omitempty"`
+	Members       string `json:"members,omitempty"`
+	Role          string `json:"role,omitempty"`  // empty without a leader
+	Epoch         int64  `json:"epoch,omitempty"` // the leader's
+	AcceptedEpoch int64  `json:"accepted_epoch,omitempty"`
+
+	Lineage *lineage.Card `json:"lineage,omitempty"`
+	Outside string        `json:"stays_out,omitempty"` // both histories, if the member stays out
+	Remedy  string        `json:"remedy,omitempty"`
+
+	Verdict  zab.Verdict    `json:"verdict,omitzero"` // if the tree differs, or once did
+	Replaced []storage.Kept `json:"replaced,omitempty"`
+
+	Zxid    proto.Zxid    `json:"zxid"`
+	Digest  uint64        `json:"digest"` // of the tree at Zxid; 0 is unknown
+	Clients []ClientFacts `json:"clients"`
+}
+
+// ClientFacts describes a connection that has a session.
+type ClientFacts struct {
+	Addr         string `json:"address"`
+	LastXid      int32  `json:"last_xid"`
+	OldHandshake bool   `json:"old_handshake,omitempty"`
+
+	Watches        int `json:"watches,omitempty"`
+	WatchedMissing int `json:"watched_missing,omitempty"` // on paths without a znode
+	WatchedBytes   int `json:"watched_bytes,omitempty"`   // of the paths
+}
