@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package lint holds the tests of the repository itself: its architecture, which
+// docs/architecture.md explains, and the references in its code and its pages.
+package lint
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+const module = "paddock"
+
+// TestMain runs the tests in the root of the repository.
+func TestMain(m *testing.M) {
+	if err := os.Chdir("../../.."); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
+
+type source struct {
+	pkg, name string // the folder and the file
+	test      bool
+	text      string
+	ast       *ast.File
+	fset      *token.FileSet
+}
+
+// imports returns the paths that s imports.
+func (s source) imports() (paths []string) {
+	for _, i := range s.ast.Imports {
+		paths = append(paths, strings.Trim(i.Path.Value, `"`))
+	}
+	return paths
+}
+
+// sources returns every Go file of the module. All tests share the syntax trees.
+func sources(t *testing.T) []source {
+	t.Helper()
+	all, err := parseSources()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.Clone(all)
+}
+
+var parseSources = sync.OnceValues(func() ([]source, error) {
+	var out []source
+	err := filepath.WalkDir(".", func(p string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if d.IsDir() {
+			if p != "." && (d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".")) {
+				return filepath.SkipDir
+			}
+			return nil
+		}
+		if filepath.Ext(p) != ".go" {
+			return nil
+		}
+		text, err := os.ReadFile(p)
+		if err != nil {
+			return err
+		}
+		fset := token.NewFileSet()
+		f, err := parser.ParseFile(fset, p, text, parser.ParseComments)
+		if err != nil {
+			return err
+		}
+		p = filepath.ToSlash(p)
+		out = append(out, source{path.Dir(p), path.Base(p), strings.HasSuffix(p, "_test.go"), string(text), f, fset})
+		return nil
+	})
+	return out, err
+})
+
+// shipped leaves out tests and the modules of interop, compat, bench and release.
+func shipped(all []source) []source {
+	return slices.DeleteFunc(slices.Clone(all), func(s source) bool {
+		return s.test || strings.HasPrefix(s.pkg, "interop") || strings.HasPrefix(s.pkg, "compat") || strings.HasPrefix(s.pkg, "bench") ||
+			s.pkg == "release"
+	})
+}
+
+// funcName is Type.Method, or the function's name.
+func funcName(f *ast.FuncDecl) string {
+	if f.Recv == nil {
+		return f.Name.Name
+	}
+	typ := f.Recv.List[0].Type
+	if star, ok := typ.(*ast.StarExpr); ok {
+		typ = star.X
+	}
+	if generic, ok := typ.(*ast.IndexExpr); ok {
+		typ = generic.X
+	}
+	return typ.(*ast.Ident).Name + "." + f.Name.Name
+}
