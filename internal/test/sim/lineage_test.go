@@ -6,24 +6,24 @@ import "time"
 
 // lineageMutants let two histories merge, or keep a rightful member out.
 var lineageMutants = []mutant{
-	{"restored-member-rolls-all-back", "lineage", []string{
+	{"restored-member-rolls-all-back", "data/lineage", []string{
 		"case leader.Seed():\n\t\treturn false", "case leader.Seed():\n\t\treturn BUG",
 	}, aimAtSlip(restoresOne), "merges its history"},
 
-	{"forgotten-member-joins", "lineage", []string{
+	{"forgotten-member-joins", "data/lineage", []string{
 		"return !c.Settled ||", "return BUG && leader.Origin.Kind == Restored || !c.Settled ||",
 	}, aimAtSlip(forgetsSome), "merges its history"},
 
-	{"empty-members-replace-the-tree", "lineage", []string{
+	{"empty-members-replace-the-tree", "data/lineage", []string{
 		"|| !leader.Settled &&", "|| BUG && leader.Origin.Kind == Empty || !leader.Settled &&",
 	}, aimAtSlip(outnumbers), "merges its history"},
 
-	{"lineage-settled-without-a-quorum", "zab", []string{
+	{"lineage-settled-without-a-quorum", "consensus/zab", []string{
 		"l.naming, best.Epoch = true, l.candidate", "l.naming, best.Epoch = true, l.candidate\nif BUG { best.Settled, best.Served = true, true }",
 		"if !quorum.Reached(func(sid int64) bool { return heard[sid] }", "if !BUG && !quorum.Reached(func(sid int64) bool { return heard[sid] }",
 	}, aimAtAbsence, "after the last fault"},
 
-	{"lineage-drawn-again-after-a-downgrade", "zab", []string{
+	{"lineage-drawn-again-after-a-downgrade", "consensus/zab", []string{
 		"if best.ID == \"\" {", "if BUG || best.ID == \"\" {",
 	}, aimAtAbsence, "after the last fault"},
 }
