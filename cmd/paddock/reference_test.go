@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"iter"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"paddock/internal/cli/shell"
+	"paddock/internal/config"
+)
+
+var rewrite = flag.Bool("rewrite", false, "write docs/reference/commands.md from the commands")
+
+const referenceFile = "../../docs/reference/commands.md"
+
+func TestReferenceIsUpToDate(t *testing.T) {
+	want := reference(t)
+	if *rewrite {
+		must(t, os.WriteFile(referenceFile, []byte(want), 0o644))
+	}
+	got, err := os.ReadFile(referenceFile)
+	must(t, err)
+	if string(got) != want {
+		t.Errorf("%s differs from the commands; run this test with -rewrite", referenceFile)
+	}
+}
+
+const referenceHead = `# Commands
+
+<!-- Do not edit: go test ./cmd/paddock -run TestReferenceIsUpToDate -rewrite generates this page. -->
+
+This page has every command and flag of ~paddock~, and every [command of the shell](#commands-of-the-shell).
+~paddock COMMAND --help~ prints the same text. Flags begin with two dashes; the shell also takes one, as zkCli does.
+`
+
+// commonFlags stand once on the page. A command that has all flags of a group links to it.
+var commonFlags = []struct {
+	title, text string
+	names       []string
+}{
+	{"TLS flags", "Each of these commands also reads zkCli's properties from ~CLIENT_JVMFLAGS~ and ~JVMFLAGS~.",
+		strings.Fields("tls tls-truststore tls-truststore-password-file tls-keystore tls-cert tls-keystore-password-file client-configuration")},
+	{"Session flags", "The commands that open a session take these. Choose at most one of DIGEST-MD5, Kerberos and a JAAS file.",
+		strings.Fields("server timeout auth sasl-user sasl-password-file kerberos keytab principal server-principal jaas")},
+}
+
+// shellCommands says what each command of the shell does. The syntax comes from the shell.
+var shellCommands = map[string]string{
+	"addWatch":             "Sets a watch that stays. The mode is ~PERSISTENT~, or by default ~PERSISTENT_RECURSIVE~.",
+	"addauth":              "Adds a credential to the session, as in ~addauth digest user:password~.",
+	"close":                "Ends the session.",
+	"config":               "Prints the members of the ensemble: ~-c~ as a connect string, ~-s~ with the stat. ~-w~ sets a watch.",
+	"connect":              "Starts a new session.",
+	"create":               "Creates a znode: ~-s~ sequential, ~-e~ ephemeral, ~-c~ a container, ~-t~ with a TTL in milliseconds. An ACL is like ~world:anyone:r,ip:10.0.0.0/8:cdrwa~.",
+	"delete":               "Deletes a znode without children; with ~-v~ only at that version.",
+	"deleteall":            "Deletes a subtree.",
+	"delquota":             "Removes one limit of a quota, or all.",
+	"get":                  "Prints the data: ~-s~ with the stat, ~-b~ in base64, ~-x~ as a hex dump. ~-w~ sets a watch.",
+	"getAcl":               "Prints the ACL; ~-s~ adds the stat.",
+	"getAllChildrenNumber": "Prints the number of descendants.",
+	"getEphemerals":        "Lists the session's ephemeral znodes whose paths begin with ~path~.",
+	"help":                 "Prints the syntax of one command, or of all.",
+	"history":              "Prints the last lines, with their numbers.",
+	"listquota":            "Prints a quota, and how much of it is used.",
+	"ls":                   "Lists the children: ~-s~ with the stat, ~-R~ all descendants. ~-w~ sets a watch.",
+	"printwatches":         "Shows or hides events.",
+	"quit":                 "Ends the session and the shell.",
+	"reconfig":             "Replaces, adds or removes members of the ensemble; with ~-v~ only at that version of the configuration.",
+	"redo":                 "Runs a line of ~history~ again.",
+	"removewatches":        "Removes watches: ~-c~ on children, ~-d~ on data, ~-p~ persistent, ~-r~ recursive, ~-a~ all. ~-l~ does so even without a connection.",
+	"set":                  "Replaces the data; with ~-v~ only at that version. ~-b~ takes base64, and ~-s~ prints the stat.",
+	"setAcl":               "Replaces the ACL; with ~-v~ only at that version of the ACL, with ~-R~ in the whole subtree.",
+	"setquota":             "Limits a subtree. Above ~-n~ znodes or ~-b~ bytes the server logs a warning. Above ~-N~ or ~-B~ it refuses writes, if ~enforceQuota~ is set.",
+	"stat":                 "Prints the stat. ~-w~ sets a watch.",
+	"sync":                 "Waits until the server has caught up with the leader.",
+	"version":              "Prints the shell's version.",
+	"whoami":               "Lists the session's identities.",
+	"cp":                   "Copies a subtree. ~-n~ is a dry run; ~-f~ overwrites and ~-k~ keeps znodes that differ.",
+	"du":                   "Prints the bytes and znodes of each subtree.",
+	"edit":                 "Opens the data in an editor; ~-b~ accepts binary data.",
+	"export":               "Writes a subtree as JSON, or in the form of zkui.",
+	"find":                 "Lists the paths that meet all conditions.",
+	"grep":                 "Searches the data of a subtree: ~-i~ ignores case, ~-l~ prints only paths, ~-F~ takes plain text.",
+	"import":               "Creates the znodes of an export. The options are those of ~cp~.",
+	"mv":                   "Moves a subtree. ~-n~ is a dry run.",
+	"tree":                 "Draws a subtree.",
+	"watch":                "Prints the next change: ~-f~ all changes, ~-R~ in the whole subtree, ~-d~ with the data.",
+}
+
+// below yields all commands below cmd, each before its own.
+func below(cmd *cobra.Command) iter.Seq[*cobra.Command] {
+	var all []*cobra.Command
+	for _, sub := range cmd.Commands() {
+		all = slices.AppendSeq(append(all, sub), below(sub))
+	}
+	return slices.Values(all)
+}
+
+// page is Markdown under construction.
+type page struct{ strings.Builder }
+
+func (p *page) printf(format string, args ...any) { fmt.Fprintf(p, format, args...) }
+
+func (p *page) row(cells ...string) {
+	for _, cell := range cells {
+		p.printf("| %s ", strings.ReplaceAll(cell, "|", `\|`))
+	}
+	p.printf("|\n")
+}
+
+func (p *page) table(heads ...string) {
+	p.printf("\n")
+	p.row(heads...)
+	p.printf("%s|\n", strings.Repeat("|---", len(heads)))
+}
+
+// prose turns the tildes of this file's texts into backquotes.
+func prose(text string) string { return strings.ReplaceAll(text, "~", "`") }
+
+func link(text, heading string) string {
+	return "[" + text + "](#" + strings.ToLower(strings.ReplaceAll(heading, " ", "-")) + ")"
+}
+
+func reference(t *testing.T) string {
+	var p page
+	program := root()
+	p.WriteString(prose(referenceHead))
+	p.table("command", "what it does")
+	for _, cmd := range program.Commands() {
+		p.row(link("`"+cmd.Name()+"`", cmd.CommandPath()), cmd.Short)
+	}
+	for cmd := range below(program) {
+		p.command(t, cmd)
+	}
+	p.printf("\n## Common flags\n")
+	example, _, err := program.Find([]string{"undo"})
+	must(t, err)
+	for _, group := range commonFlags {
+		p.printf("\n### %s\n\n%s\n", group.title, prose(group.text))
+		p.table("flag", "meaning")
+		for _, name := range group.names {
+			p.flag(example.Flags().Lookup(name))
+		}
+	}
+	p.shell(t)
+	return p.String()
+}
+
+func (p *page) command(t *testing.T, cmd *cobra.Command) {
+	p.printf("\n%s %s\n\n", strings.Repeat("#", len(strings.Fields(cmd.CommandPath()))), cmd.CommandPath())
+	if cmd.Name() == "cli" {
+		p.printf("```text\n%s```\n\nIt takes the %s and the %s.\n", shellOptions(t),
+			link("TLS flags", "TLS flags"), link("session flags", "Session flags"))
+		return
+	}
+	text := strings.TrimSuffix(cmd.UseLine(), " [flags]") + "\n\n" + cmd.Long
+	if cmd.Long == "" {
+		text += cmd.Short
+	}
+	if cmd.Example != "" {
+		text += "\n\nExamples:\n" + cmd.Example
+	}
+	p.printf("```text\n%s\n```\n", text)
+
+	var common, links []string
+	for _, group := range commonFlags {
+		if !slices.ContainsFunc(group.names, func(name string) bool { return cmd.Flags().Lookup(name) == nil }) {
+			common, links = append(common, group.names...), append(links, link(strings.Replace(group.title, "Session", "session", 1), group.title))
+		}
+	}
+	begun := false
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if slices.Contains(common, f.Name) {
+			return
+		}
+		if !begun {
+			p.table("flag", "meaning")
+		}
+		begun = true
+		p.flag(f)
+	})
+	if links != nil {
+		p.printf("\nIt takes the %s.\n", strings.Join(links, " and the "))
+	}
+}
+
+func (p *page) flag(f *pflag.Flag) {
+	value, meaning := pflag.UnquoteUsage(f)
+	name := "`" + strings.TrimSpace("--"+f.Name+" "+strings.ToUpper(value)) + "`"
+	if f.Shorthand != "" {
+		name = "`-" + f.Shorthand + "`, " + name
+	}
+	switch f.DefValue {
+	case "", "false", "0", "[]":
+	case config.DefaultDataDir(os.Getenv):
+		meaning += " (default: the data directory of `paddock server` without a file)"
+	default:
+		meaning += " (default " + f.DefValue + ")"
+	}
+	p.row(name, meaning)
+}
+
+func shellOutput(t *testing.T, args ...string) string {
+	var out strings.Builder
+	if status := shell.Run(t.Context(), args, strings.NewReader(""), &out, io.Discard); status != 0 {
+		t.Fatalf("cli %s: status %d", args, status)
+	}
+	return out.String()
+}
+
+// shellOptions returns the shell's usage text without the common flags and the commands.
+func shellOptions(t *testing.T) (text string) {
+	head, _, _ := strings.Cut(shellOutput(t, "help"), "\nTLS")
+	for line := range strings.Lines(head) {
+		name, _, _ := strings.Cut(strings.TrimLeft(line, "\t-"), " ")
+		if !slices.Contains(slices.Concat(commonFlags[0].names, commonFlags[1].names), name) {
+			text += strings.ReplaceAll(line, "\t", "  ")
+		}
+	}
+	return text
+}
+
+func (p *page) shell(t *testing.T) {
+	var help struct {
+		Commands []struct{ Name, Usage string }
+	}
+	must(t, json.Unmarshal([]byte(shellOutput(t, "--json", "help")), &help))
+	if len(help.Commands) != len(shellCommands) {
+		t.Errorf("the shell has %d commands, and shellCommands %d", len(help.Commands), len(shellCommands))
+	}
+	p.printf("\n## Commands of the shell\n\nEach follows `paddock cli`, or is a line of its input. Each takes `--json`.\n")
+	p.table("syntax", "what it does")
+	for _, c := range help.Commands {
+		if shellCommands[c.Name] == "" {
+			t.Errorf("shellCommands lacks %s", c.Name)
+		}
+		p.row("`"+c.Usage+"`", prose(shellCommands[c.Name]))
+	}
+}
