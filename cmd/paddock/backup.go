@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/shell"
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
@@ -74,7 +75,7 @@ func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
 		return errors.New("usage: " + cmd.UseLine())
 	case args[0] != "-" && b.after != nil:
 		return errors.New("--after is for archives: a backup in a directory continues by itself")
-	case args[0] == "-" && progress.New(os.Stdout) != nil:
+	case args[0] == "-" && terminal.NewProgress(os.Stdout) != progress.None:
 		return errors.New("standard output is a terminal: redirect the archive")
 	}
 	return nil

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/shell"
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/doctor"
-	"paddock/internal/ops/progress"
 )
 
 const doctorHelp = `Examine a server, or the members of one ensemble, and print what is wrong, what
@@ -46,7 +46,7 @@ func doctorCommand() *cobra.Command {
 			if err := errors.Join(err, settings.Load(cmd.ErrOrStderr())); err != nil {
 				return &exitError{2, err}
 			}
-			opt.TLS, opt.Progress = settings.TLS(), progress.New(os.Stderr)
+			opt.TLS, opt.Progress = settings.TLS(), terminal.NewProgress(os.Stderr)
 			return runDoctor(cmd, opt, *asJSON)
 		},
 	}

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/cli/terminal"
 	"paddock/internal/config"
 	"paddock/internal/ops/past"
-	"paddock/internal/ops/progress"
 )
 
 const momentHelp = `A MOMENT is a zxid (0x1f), a time (2026-01-31T12:00:00Z; local without a zone), an age (90m), or now.
@@ -28,7 +28,7 @@ func openFiles(from string) (*past.Files, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w (--from names the server's zoo.cfg, its data directory or a backup)", err)
 	}
-	files.Progress = progress.New(os.Stderr)
+	files.Progress = terminal.NewProgress(os.Stderr)
 	files.Warn = func(text string) { fmt.Fprintln(os.Stderr, "paddock: warning:", text) }
 	return files, nil
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"paddock/internal/cli/terminal"
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
-	"paddock/internal/ops/progress"
 	"paddock/internal/ops/undo"
 	"paddock/internal/sys/vfs"
 )
@@ -144,7 +144,7 @@ func unpackInput(ctx context.Context) (dir string, err error) {
 		_, err := io.Copy(out, os.Stdin)
 		out.CloseWithError(err)
 	}()
-	return dir, backup.Unpack(ctx, vfs.OS, in, dir, progress.New(os.Stderr))
+	return dir, backup.Unpack(ctx, vfs.OS, in, dir, terminal.NewProgress(os.Stderr))
 }
 
 func (r *restoreFlags) offline(ctx context.Context, files *past.Files) (backup.Restored, error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/shell"
-	"paddock/internal/ops/progress"
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/undo"
 )
 
@@ -100,7 +100,7 @@ func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error
 	if err != nil {
 		return plainInterrupt(err)
 	}
-	w.options.Progress, w.options.Digest = progress.New(os.Stderr), w.connection.Digest()
+	w.options.Progress, w.options.Digest = terminal.NewProgress(os.Stderr), w.connection.Digest()
 	plan, err := undo.NewPlan(ctx, c, target, w.options)
 	if err != nil {
 		return plainInterrupt(err)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/subtree"
 	"paddock/zk"
@@ -63,11 +64,11 @@ func (s *shell) allPaths(ctx context.Context, root string) ([]string, error) {
 }
 
 // progress returns the display for a long command. With --json, stderr has only JSON.
-func (s *shell) progress() *progress.Line {
+func (s *shell) progress() progress.Reporter {
 	if s.json {
-		return nil
+		return progress.None
 	}
-	return progress.New(s.err.w)
+	return terminal.NewProgress(s.err.w)
 }
 
 // deleteBatch is how many znodes deleteall removes in one transaction.

@@ -31,9 +31,9 @@ type Options struct {
 	Srvr        func() (string, error)
 	Uncommitted bool // do not ask: copy a member's whole log
 
-	Newest   bool // begin at the newest snapshot, and not at the oldest
-	Fast     bool // do not pause for the server
-	Progress *progress.Line
+	Newest   bool              // begin at the newest snapshot, and not at the oldest
+	Fast     bool              // do not pause for the server
+	Progress progress.Reporter // may be nil
 }
 
 // Result describes what a run has added.
@@ -53,12 +53,13 @@ type run struct {
 }
 
 func newRun(ctx context.Context, opt Options) *run {
+	opt.Progress = progress.Or(opt.Progress)
 	return &run{opt, &pacer{FS: opt.FS, ctx: ctx, fast: opt.Fast, line: opt.Progress, resumed: time.Now()}}
 }
 
 // ToDir adds to the backup in dir what it lacks. The directory must exist. The caller keeps other runs off it.
 func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
-	defer opt.Progress.Clear()
+	defer progress.Or(opt.Progress).Clear()
 	r := newRun(ctx, opt)
 	have, err := r.readEnd(dir)
 	if err != nil {
@@ -74,7 +75,7 @@ func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
 
 // ToStream writes a backup as a tar archive. If after is not nil, the archive continues a backup that ends there.
 func ToStream(ctx context.Context, opt Options, w io.Writer, after *proto.Zxid) (Result, error) {
-	defer opt.Progress.Clear()
+	defer progress.Or(opt.Progress).Clear()
 	have := end{zxid: none}
 	if after != nil {
 		have.zxid = *after

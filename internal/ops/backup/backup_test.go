@@ -17,6 +17,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/past"
+	"paddock/internal/ops/progress"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -249,7 +250,7 @@ func TestArchives(t *testing.T) {
 			t.Errorf("the first %d bytes: %v", n, err)
 		}
 	}
-	must(t, Unpack(t.Context(), vfs.OS, &stream, dir, nil))
+	must(t, Unpack(t.Context(), vfs.OS, &stream, dir, progress.None))
 	wantState(t, dir, source, storage.Latest)
 	if info, err := os.Stat(filepath.Join(dir, "snapshot.5c")); err != nil || !info.ModTime().Equal(written) {
 		t.Errorf("the snapshot has lost its time: %v, %v", info, err)
@@ -267,7 +268,7 @@ func unpackInMemory(t *testing.T, archive []byte) error {
 			t.Errorf("it writes %s", name)
 		}
 		return nil
-	}}, bytes.NewReader(archive), "/in", nil)
+	}}, bytes.NewReader(archive), "/in", progress.None)
 }
 
 func FuzzUnpack(f *testing.F) {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/past"
+	"paddock/internal/ops/progress"
 	"paddock/internal/sys/vfs"
 )
 
@@ -49,9 +50,9 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to Adm
 	if err != nil {
 		return r, err
 	}
-	defer from.Progress.Clear()
+	defer progress.Or(from.Progress).Clear()
 	for _, u := range urls {
-		tryNext, err := to.post(&pacer{FS: vfs.OS, ctx: ctx, fast: true, line: from.Progress}, u, path)
+		tryNext, err := to.post(&pacer{FS: vfs.OS, ctx: ctx, fast: true, line: progress.Or(from.Progress)}, u, path)
 		if err == nil {
 			return r, nil
 		}

@@ -24,7 +24,7 @@ type pacer struct {
 	vfs.FS
 	ctx  context.Context
 	fast bool
-	line *progress.Line
+	line progress.Reporter
 
 	resumed time.Time // the end of the last pause
 	bytes   int       // read since then

@@ -114,7 +114,7 @@ func snapshotAt(ctx context.Context, from *past.Files, at past.Moment, dir strin
 	v := state.Tree.View(0)
 	r := Restored{state.Point, v.Nodes(), len(v.Sessions()), v.Digest()}
 	v.Close()
-	path, err := writeSnapshot(ctx, state.Tree, nextZxid(state.Zxid, max(state.Zxid, last.Zxid)), dir, from.Progress)
+	path, err := writeSnapshot(ctx, state.Tree, nextZxid(state.Zxid, max(state.Zxid, last.Zxid)), dir, progress.Or(from.Progress))
 	return path, r, err
 }
 
@@ -133,7 +133,7 @@ func nextZxid(at, last proto.Zxid) proto.Zxid {
 	return (proto.Zxid(last.Epoch())+epochsSkipped)<<32 | proto.Zxid(at.Counter())
 }
 
-func writeSnapshot(ctx context.Context, t *tree.Tree, z proto.Zxid, dir string, line *progress.Line) (string, error) {
+func writeSnapshot(ctx context.Context, t *tree.Tree, z proto.Zxid, dir string, line progress.Reporter) (string, error) {
 	if err := MakeDir(dir); err != nil {
 		return "", err
 	}
@@ -166,7 +166,7 @@ func writeSnapshot(ctx context.Context, t *tree.Tree, z proto.Zxid, dir string, 
 type watchedWriter struct {
 	treefile.TreeWriter
 	ctx  context.Context
-	line *progress.Line
+	line progress.Reporter
 }
 
 func (w watchedWriter) Node(path, data []byte, aclKey int64, st *proto.StatPersisted) error {

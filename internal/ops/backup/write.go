@@ -87,7 +87,7 @@ func writeArchive(out io.Writer, files []*file) error {
 var fileName = regexp.MustCompile(`^(log|snapshot)\.(0|[1-9a-f][0-9a-f]{0,15})(\.\w+)*$`)
 
 // Unpack writes the files of archives from ToStream into dir. The archives follow each other in r.
-func Unpack(ctx context.Context, fsys vfs.FS, r io.Reader, dir string, line *progress.Line) error {
+func Unpack(ctx context.Context, fsys vfs.FS, r io.Reader, dir string, line progress.Reporter) error {
 	line.Start("receiving", 0, "bytes")
 	defer line.Clear()
 	in := &archiveReader{r: r, pace: &pacer{ctx: ctx, fast: true, line: line}}

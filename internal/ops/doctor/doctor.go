@@ -38,7 +38,7 @@ type Options struct {
 	Timeout  time.Duration
 	Env      func(string) string           // the servers' environment; may be nil
 	TLS      func(host string) *tls.Config // nil is plain text
-	Progress *progress.Line                // may be nil
+	Progress progress.Reporter             // may be nil
 }
 
 // machine is the system that the doctor runs on. Tests replace its parts.
@@ -83,6 +83,7 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 	if err := opt.validate(); err != nil {
 		return nil, err
 	}
+	opt.Progress = progress.Or(opt.Progress)
 	defer opt.Progress.Clear()
 	e := &exam{Options: opt, machine: m, ctx: ctx, hosts: map[string][]netip.Addr{},
 		report: Report{Servers: []Server{}, Findings: []Finding{}, Unchecked: []Unchecked{}}}

@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/inspect"
+	"paddock/internal/ops/progress"
 	"paddock/proto"
 )
 
@@ -32,8 +33,8 @@ func (t *Tool) Diff(ctx context.Context) error {
 	if d.old.Find(t.Path) == 0 && d.new.Find(t.Path) == 0 {
 		t.files.Warn(fmt.Sprintf("%s exists neither at %s nor at %s", t.Path, from.Point, to.Point))
 	}
-	t.files.Progress.Start("comparing", 0, "znodes")
-	defer t.files.Progress.Clear()
+	progress.Or(t.files.Progress).Start("comparing", 0, "znodes")
+	defer progress.Or(t.files.Progress).Clear()
 	if err := d.subtree(ctx, t.Path); err != nil {
 		return err
 	}
@@ -51,7 +52,7 @@ type differ struct {
 
 func (d *differ) subtree(ctx context.Context, path string) error {
 	a, b := d.old.Find(path), d.new.Find(path)
-	d.files.Progress.Add(1)
+	progress.Or(d.files.Progress).Add(1)
 	if err := cmp.Or(ctx.Err(), d.znode(path, a, b)); err != nil {
 		return err
 	}

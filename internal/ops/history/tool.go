@@ -14,6 +14,7 @@ import (
 
 	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
+	"paddock/internal/ops/progress"
 )
 
 // Errors for a command that has done its work and has a finding. Diff returns inspect.ErrDifferent.
@@ -52,7 +53,7 @@ func Run(ctx context.Context, command Command, files *past.Files, opt Options, s
 }
 
 func (t *Tool) print(fields ...any) error {
-	if t.files.Progress == nil {
+	if progress.Or(t.files.Progress) == progress.None {
 		return t.printer(fields...)
 	}
 	t.files.Progress.Clear() // it may share the terminal

@@ -29,9 +29,9 @@ type Files struct {
 	DataDir, LogDir string         // LogDir is "" if the logs are in DataDir
 	Config          *config.Config // nil unless Open was given a zoo.cfg
 
-	Progress *progress.Line // may be nil
-	Warn     func(string)   // receives the limits of an answer, each once; may be nil
-	Memory   memlimit.Guard // of all that is loaded from the files
+	Progress progress.Reporter // may be nil
+	Warn     func(string)      // receives the limits of an answer, each once; may be nil
+	Memory   memlimit.Guard    // of all that is loaded from the files
 
 	warned []string
 	gaps   map[[2]Point]bool // the results of digestShowsGap, each of which loads a tree
@@ -62,7 +62,7 @@ func Open(name string) (*Files, error) {
 func (f *Files) warn(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); f.Warn != nil && !slices.Contains(f.warned, text) {
 		f.warned = append(f.warned, text)
-		f.Progress.Clear()
+		progress.Or(f.Progress).Clear()
 		f.Warn(text)
 	}
 }
@@ -76,7 +76,7 @@ type listing struct {
 }
 
 func (f *Files) list(ctx context.Context) (*listing, error) {
-	l := &listing{Files: f, ctx: ctx, fs: vfs.Counted(ctx, vfs.OS, f.Progress.Add)}
+	l := &listing{Files: f, ctx: ctx, fs: vfs.Counted(ctx, vfs.OS, progress.Or(f.Progress).Add)}
 	src, err := storage.OpenSource(vfs.OS, f.DataDir, f.LogDir)
 	if err != nil {
 		return nil, err

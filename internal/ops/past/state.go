@@ -12,6 +12,7 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
+	"paddock/internal/ops/progress"
 	"paddock/proto"
 )
 
@@ -48,8 +49,8 @@ func (f *Files) Tree(ctx context.Context, m Moment) (*State, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.Progress.Start("loading "+p.Zxid.String(), 0, "bytes")
-	defer f.Progress.Clear()
+	progress.Or(f.Progress).Start("loading "+p.Zxid.String(), 0, "bytes")
+	defer progress.Or(f.Progress).Clear()
 	s, err := l.loadExact(p, last)
 	if _, gap := errors.AsType[*storage.GapError](err); gap || errors.Is(err, storage.ErrNoSnapshot) {
 		err = fmt.Errorf("%w; but %w", l.notCovered(AtZxid(p.Zxid)), err)

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/progress"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -82,8 +83,8 @@ func (w *walker) run(logs []storage.File) error {
 	for _, f := range logs {
 		size += f.Size
 	}
-	w.Progress.Start("reading logs", size, "bytes")
-	defer w.Progress.Clear()
+	progress.Or(w.Progress).Start("reading logs", size, "bytes")
+	defer progress.Or(w.Progress).Clear()
 	for _, f := range logs {
 		if err := w.readLog(f.Path); err != nil {
 			return err

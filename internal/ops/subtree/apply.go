@@ -46,7 +46,7 @@ func Batches[T any](c *zk.Client, items []T, limit int, size func(T) int) iter.S
 // Apply writes the plan, and returns the number of changes that the server confirmed. It stops
 // at the first failure. A plan that fits into one batch is one transaction, except for its
 // ACLs: a multi cannot set them, and they come last because they may lock this session out.
-func (p *Plan) Apply(ctx context.Context, c *zk.Client, line *progress.Line) (int, error) {
+func (p *Plan) Apply(ctx context.Context, c *zk.Client, line progress.Reporter) (int, error) {
 	line.Start("writing", int64(len(p.Changes)), "changes")
 	defer line.Clear()
 	var writes, acls []Change
@@ -89,7 +89,7 @@ func InDoubt(err error) bool {
 	return errors.Is(err, zk.ErrConnectionLoss) || errors.Is(err, zk.ErrSessionExpired)
 }
 
-func writeBatches(ctx context.Context, c *zk.Client, writes []Change, line *progress.Line) (done int, err error) {
+func writeBatches(ctx context.Context, c *zk.Client, writes []Change, line progress.Reporter) (done int, err error) {
 	for batch := range Batches(c, writes, batchOps, Change.size) {
 		if err := cmp.Or(checkDeletes(ctx, c, batch), ctx.Err()); err != nil {
 			return done, err

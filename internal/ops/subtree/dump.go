@@ -46,7 +46,7 @@ var ErrHiddenACL = errors.New("the server shows the whole ACL only to a session 
 
 // Load reads the subtree at root, parents first. It leaves out ephemeral znodes, and
 // /zookeeper unless root lies in it. It fails if it cannot read everything else.
-func Load(ctx context.Context, c *zk.Client, root string, withACL bool, line *progress.Line) (*Dump, error) {
+func Load(ctx context.Context, c *zk.Client, root string, withACL bool, line progress.Reporter) (*Dump, error) {
 	if c.State() != zk.ConnectedReadOnly { // a follower may lag
 		if err := c.Sync(ctx, root); err != nil {
 			return nil, err

@@ -58,7 +58,7 @@ const (
 var ErrDiffers = errors.New("the znode exists with other data or another ACL")
 
 // NewPlan returns the writes that put d at target, with any missing parents. It only reads.
-func NewPlan(ctx context.Context, c *zk.Client, d *Dump, target string, policy Policy, line *progress.Line) (*Plan, error) {
+func NewPlan(ctx context.Context, c *zk.Client, d *Dump, target string, policy Policy, line progress.Reporter) (*Plan, error) {
 	if err := c.Sync(ctx, target); err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func NewPlan(ctx context.Context, c *zk.Client, d *Dump, target string, policy P
 
 // NewMove returns the writes that move the subtree at source to target, which must not exist.
 // The whole copy comes before the first deletion.
-func NewMove(ctx context.Context, c *zk.Client, source, target string, line *progress.Line) (*Plan, error) {
+func NewMove(ctx context.Context, c *zk.Client, source, target string, line progress.Reporter) (*Plan, error) {
 	switch _, exists, err := c.Exists(ctx, target); {
 	case err != nil:
 		return nil, err
@@ -134,7 +134,7 @@ type slot struct {
 }
 
 // readSlots reads level by level, so that it asks for nothing below a missing znode.
-func readSlots(ctx context.Context, c *zk.Client, slots []*slot, line *progress.Line) error {
+func readSlots(ctx context.Context, c *zk.Client, slots []*slot, line progress.Reporter) error {
 	line.Start("comparing", int64(len(slots)), "znodes")
 	defer line.Clear()
 	levels := map[int][]*slot{}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"paddock/internal/ops/progress"
 	"paddock/zk"
 	"paddock/zktest"
 )
@@ -30,7 +31,7 @@ func family(n, size int) *Dump {
 
 func plan(t *testing.T, c *zk.Client, d *Dump) *Plan {
 	t.Helper()
-	p, err := NewPlan(t.Context(), c, d, d.Root, Overwrite, nil)
+	p, err := NewPlan(t.Context(), c, d, d.Root, Overwrite, progress.None)
 	must(t, err)
 	return p
 }
@@ -38,7 +39,7 @@ func plan(t *testing.T, c *zk.Client, d *Dump) *Plan {
 func serverWith(t *testing.T, d *Dump) *zk.Client {
 	t.Helper()
 	c := zktest.Start(t).Connect()
-	_, err := plan(t, c, d).Apply(t.Context(), c, nil)
+	_, err := plan(t, c, d).Apply(t.Context(), c, progress.None)
 	must(t, err)
 	return c
 }
@@ -77,11 +78,11 @@ func TestMoveLosesNoWrite(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			ctx, c := t.Context(), serverWith(t, family(tc.children, tc.size))
-			p, err := NewMove(ctx, c, "/a", "/b", nil)
+			p, err := NewMove(ctx, c, "/a", "/b", progress.None)
 			must(t, err)
 			_, err = c.Multi(ctx, tc.write)
 			must(t, err)
-			if _, err := p.Apply(ctx, c, nil); !errors.Is(err, tc.want) {
+			if _, err := p.Apply(ctx, c, progress.None); !errors.Is(err, tc.want) {
 				t.Errorf("got %v, want %v", err, tc.want)
 			}
 			if data, _, err := c.Get(ctx, tc.path); string(data) != "new" {
@@ -101,7 +102,7 @@ func TestOverwriteChecksVersion(t *testing.T) {
 	p := plan(t, c, family(1, 2))
 	_, err := c.Set(t.Context(), "/a/0000", nil, 0)
 	must(t, err)
-	if done, err := p.Apply(t.Context(), c, nil); done != 0 || !errors.Is(err, zk.ErrBadVersion) {
+	if done, err := p.Apply(t.Context(), c, progress.None); done != 0 || !errors.Is(err, zk.ErrBadVersion) {
 		t.Errorf("%d changes, %v", done, err)
 	}
 }
@@ -110,7 +111,7 @@ func TestFailureLeavesFinalACL(t *testing.T) {
 	c, d := zktest.Start(t).Connect(), family(batchOps, 0)
 	must(t, c.AddAuth(t.Context(), "digest", []byte("joe:secret")))
 	d.Znodes[0].ACL, d.Znodes[batchOps].ACL = zk.ReadACL, []zk.ACL{{Scheme: "unknown"}}
-	if done, err := plan(t, c, d).Apply(t.Context(), c, nil); done != batchOps || !errors.Is(err, zk.ErrInvalidACL) {
+	if done, err := plan(t, c, d).Apply(t.Context(), c, progress.None); done != batchOps || !errors.Is(err, zk.ErrInvalidACL) {
 		t.Errorf("%d changes, %v", done, err)
 	}
 	if acl, _, err := c.GetACL(t.Context(), "/a"); !slices.Equal(acl, zk.ReadACL) {
@@ -122,7 +123,7 @@ func TestMoveSeesMoreThanVersions(t *testing.T) {
 	const child = "/a/0000"
 	for _, change := range []string{"created again", "new ACL"} {
 		ctx, c := t.Context(), serverWith(t, family(1, 1))
-		p, err := NewMove(ctx, c, "/a", "/b", nil)
+		p, err := NewMove(ctx, c, "/a", "/b", progress.None)
 		must(t, err)
 		if change == "new ACL" {
 			_, err = c.SetACL(ctx, child, zk.ReadACL, 0)
@@ -130,7 +131,7 @@ func TestMoveSeesMoreThanVersions(t *testing.T) {
 			_, err = c.Multi(ctx, zk.DeleteOp(child, 0), zk.CreateOp(child, []byte("new"), zk.OpenACL, 0))
 		}
 		must(t, err)
-		if done, err := p.Apply(ctx, c, nil); done != 0 || !errors.Is(err, errReplaced) {
+		if done, err := p.Apply(ctx, c, progress.None); done != 0 || !errors.Is(err, errReplaced) {
 			t.Errorf("%s: %d changes, %v", change, done, err)
 		}
 	}
@@ -140,7 +141,7 @@ func TestAddressGetsNoGrant(t *testing.T) {
 	for id, want := range map[string]error{"127.0.0.1": nil, "127.0.0.0/8": nil, "192.0.2.0/24": ErrAnonymous} {
 		c, d := zktest.Start(t).Connect(), family(1, 0)
 		d.Znodes[0].ACL = []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: id}}
-		_, err := plan(t, c, d).Apply(t.Context(), c, nil)
+		_, err := plan(t, c, d).Apply(t.Context(), c, progress.None)
 		if stat, exists, _ := c.Exists(t.Context(), "/a"); !errors.Is(err, want) || exists != (want == nil) || stat.Aversion != 0 {
 			t.Errorf("%s: %v; exists %v, ACL version %d", id, err, exists, stat.Aversion)
 		}

@@ -28,9 +28,9 @@ type Options struct {
 	KeepNew    bool // a Target from At deletes nothing
 	NoVersions bool
 	NoCounters bool
-	MaxRaise   int // of one version or counter; 0 is the default
-	MaxRequest int // bytes in one transaction; 0 is the default
-	Progress   *progress.Line
+	MaxRaise   int               // of one version or counter; 0 is the default
+	MaxRequest int               // bytes in one transaction; 0 is the default
+	Progress   progress.Reporter // may be nil
 
 	// One of these guards a high counter against clients that share the session's login.
 	Digest         string // "user:password" of the session
@@ -78,6 +78,7 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 		return nil, errors.New("the files have full paths: name the server without a chroot")
 	}
 	opt.MaxRaise, opt.MaxRequest = cmp.Or(opt.MaxRaise, DefaultMaxRaise), cmp.Or(opt.MaxRequest, DefaultMaxRequest)
+	opt.Progress = progress.Or(opt.Progress)
 	p := &Plan{Options: opt, c: c, target: t, warnings: map[string][]string{}}
 	defer p.Progress.Clear()
 	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.findNew, p.schedule} {

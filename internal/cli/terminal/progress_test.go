@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package progress
+package terminal
 
 import (
 	"os"
@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-func TestLine(t *testing.T) {
+func TestProgressLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		width := 80
-		l := &Line{w: &out, width: func() int { return width }}
-		later := func(n int64) func() { return func() { time.Sleep(interval); l.Add(n) } }
+		l := &progressLine{w: &out, width: func() int { return width }}
+		later := func(n int64) func() { return func() { time.Sleep(drawInterval); l.Add(n) } }
 		for _, step := range []struct {
 			name string
 			do   func()
@@ -42,13 +42,13 @@ func TestLine(t *testing.T) {
 	})
 }
 
-func TestFileStaysEmpty(t *testing.T) {
+func TestNoProgressInAFile(t *testing.T) {
 	f, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	l := New(f)
+	l := NewProgress(f)
 	l.Start("reading", 1, "znodes")
 	l.Add(1)
 	l.Clear()
