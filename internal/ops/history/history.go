@@ -5,6 +5,7 @@ package history
 import (
 	"context"
 
+	"paddock/internal/data/change"
 	"paddock/internal/observe/audit"
 	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
@@ -73,11 +74,11 @@ func (t *Tool) withDetails(fields []any, c past.Change) []any {
 		fields = append(fields, "ephemeral", true)
 	}
 	switch c.Op {
-	case past.Create:
+	case change.Create:
 		return t.withData(append(fields, "acl", inspect.ACLList(c.ACL)), "data", c.Data)
-	case past.SetData:
+	case change.SetData:
 		return t.withData(append(fields, "version", c.Version), "data", c.Data)
-	case past.SetACL:
+	case change.SetACL:
 		return append(fields, "aversion", c.Version, "acl", inspect.ACLList(c.ACL))
 	}
 	return fields

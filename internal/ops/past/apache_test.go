@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/proto"
 )
@@ -71,9 +72,9 @@ func TestChangesAddUpToEachTree(t *testing.T) {
 				if c.Zxid != last {
 					compare(AtZxid(c.Zxid).Before())
 				}
-				if last = c.Zxid; c.Op == Delete {
+				if last = c.Zxid; c.Op == change.Delete {
 					delete(want, c.Path)
-				} else if c.Op != SetACL && !strings.HasPrefix(c.Path, proto.ZookeeperPath) {
+				} else if c.Op != change.SetACL && !strings.HasPrefix(c.Path, proto.ZookeeperPath) {
 					want[c.Path] = string(c.Data)
 				}
 				return nil

@@ -8,33 +8,17 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/data/change"
 	"paddock/proto"
-)
-
-// An Op is what a Change does.
-type Op string
-
-// The operations.
-const (
-	Create  Op = "create"
-	SetData Op = "setData"
-	SetACL  Op = "setACL"
-	Delete  Op = "delete"
 )
 
 // A Change is what one transaction did to one znode.
 type Change struct {
 	Point
-	Session      int64     // 0 if the server removed a container or a TTL znode
-	SessionStart time.Time // zero if it is before the logs that were read
-	Op           Op
-	Path         string
-	Txn          proto.OpCode // the type of the transaction, such as a multi or the end of a session
-
-	Data    []byte      // of Create and SetData; valid only during the call
-	ACL     []proto.ACL // of Create and SetACL
-	Version int32       // the new one, of SetData and SetACL
-	Owner   int64       // of Create: the stored ephemeralOwner
+	change.Change              // its Data is valid only during the call
+	Session       int64        // 0 if the server removed a container or a TTL znode
+	SessionStart  time.Time    // zero if it is before the logs that were read
+	Txn           proto.OpCode // the type of the transaction, such as a multi or the end of a session
 }
 
 // A Gap lies between two Points whose changes the logs do not have. After is zero at the
@@ -134,42 +118,8 @@ func (s *search) report(st step, changes []Change) error {
 
 // appendChanges appends the changes that t names.
 func appendChanges(list []Change, t *proto.Txn) []Change {
-	c := Change{Point: pointOf(t), Session: t.Session, Txn: t.Type}
-	switch b := t.Body.(type) {
-	case *proto.MultiTxn:
-		if !b.Failed() {
-			for _, op := range b.Ops {
-				list = appendOp(list, c, op.Body)
-			}
-		}
-	case *proto.CloseSessionTxn:
-		for _, path := range b.Paths {
-			list = appendOp(list, c, &proto.DeleteTxn{Path: path})
-		}
-	default:
-		list = appendOp(list, c, b)
+	for c := range change.All(t) {
+		list = append(list, Change{Point: pointOf(t), Change: c, Session: t.Session, Txn: t.Type})
 	}
 	return list
-}
-
-func appendOp(list []Change, c Change, body any) []Change {
-	switch b := body.(type) {
-	case *proto.CreateTxn:
-		if c.Op, c.Path, c.Data, c.ACL = Create, b.Path, b.Data, b.ACL; b.Ephemeral {
-			c.Owner = c.Session
-		}
-	case *proto.CreateContainerTxn:
-		c.Op, c.Path, c.Data, c.ACL, c.Owner = Create, b.Path, b.Data, b.ACL, proto.ContainerOwner
-	case *proto.CreateTTLTxn:
-		c.Op, c.Path, c.Data, c.ACL, c.Owner = Create, b.Path, b.Data, b.ACL, proto.TTLOwner(b.TTL)
-	case *proto.SetDataTxn:
-		c.Op, c.Path, c.Data, c.Version = SetData, b.Path, b.Data, b.Version
-	case *proto.SetACLTxn:
-		c.Op, c.Path, c.ACL, c.Version = SetACL, b.Path, b.ACL, b.Version
-	case *proto.DeleteTxn:
-		c.Op, c.Path = Delete, b.Path
-	default:
-		return list
-	}
-	return append(list, c)
 }

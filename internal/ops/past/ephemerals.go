@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
 	"paddock/proto"
 )
@@ -84,7 +85,7 @@ func (e *ephemerals) apply(t *proto.Txn) []Change {
 	}
 	e.list = appendChanges(e.list[:0], t)
 	for _, c := range e.list {
-		if c.Op == Create || c.Op == Delete {
+		if c.Op == change.Create || c.Op == change.Delete {
 			e.setOwner(c.Path, c.Owner)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
@@ -30,7 +31,7 @@ func (s *State) leadsTo(t *proto.Txn) bool {
 	w := s.Tree.Write(nil)
 	defer w.Close()
 	// A setData removes earlier ones from the digest, but its version counts them.
-	if c := appendChanges(nil, t); len(c) > 0 && c[0].Op == SetData && c[0].Path != proto.ConfigPath {
+	if c := appendChanges(nil, t); len(c) > 0 && c[0].Op == change.SetData && c[0].Path != proto.ConfigPath {
 		if r := w.View().Find(c[0].Path); r != 0 && c[0].Version > 0 && c[0].Version != w.View().Stat(r).Version+1 {
 			return false
 		}

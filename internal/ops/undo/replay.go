@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 
+	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/subtree"
@@ -84,14 +85,14 @@ func (r *replay) run(ctx context.Context, deleted func(past.Change, *znode)) err
 			r.known = c.Zxid
 		}
 		switch z := r.znodes[c.Path]; {
-		case c.Op == past.Create:
+		case c.Op == change.Create:
 			r.create(c)
 		case z == nil:
-		case c.Op == past.SetData:
+		case c.Op == change.SetData:
 			z.data, z.version = bytes.Clone(c.Data), c.Version
-		case c.Op == past.SetACL:
+		case c.Op == change.SetACL:
 			z.acl, z.aversion = slices.Clone(c.ACL), c.Version
-		case c.Op == past.Delete:
+		case c.Op == change.Delete:
 			delete(r.znodes, c.Path)
 			r.deleted[c.Path] = max(r.deleted[c.Path], z.counter)
 			deleted(c, z)

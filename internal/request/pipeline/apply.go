@@ -104,7 +104,7 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 	var code proto.Code
 	p.notifier.zxid = t.Zxid
 	a.record, code = execute(w, t, prepared, a.record[:0])
-	p.measureChange(t.Body)
+	p.measureChange(t)
 	a.age.Took(time.Duration(a.nowMs-t.Time) * time.Millisecond)
 	p.digests.compare(&p.shared, w.View().Digest(), t)
 	p.match.applied(w.View().Digest(), t)

@@ -3,12 +3,15 @@
 package pipeline
 
 import (
+	"cmp"
 	"time"
 
+	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/observe/audit"
 	"paddock/internal/request/prepare"
 	"paddock/internal/security/acl"
+	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -66,7 +69,7 @@ func (c *Client) auditEvent(w *prepare.Request, result string) audit.Event {
 }
 
 // auditStep completes e and records it. txn is the body of the step's transaction, or nil.
-func (s *shared) auditStep(e audit.Event, step *prepare.Step, txn any) {
+func (s *shared) auditStep(e audit.Event, step *prepare.Step, txn jute.Record) {
 	switch step.Op {
 	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL:
 		e.Operation, e.ZnodeType = "create", audit.ZnodeType(step.Flags())
@@ -84,15 +87,7 @@ func (s *shared) auditStep(e audit.Event, step *prepare.Step, txn any) {
 		return
 	}
 	// The request lacks the number of a sequential znode, and the path of a reconfig.
-	switch t := txn.(type) {
-	case *proto.CreateTxn:
-		e.Znode = t.Path
-	case *proto.CreateTTLTxn:
-		e.Znode = t.Path
-	case *proto.SetDataTxn:
-		e.Znode = t.Path
-	default:
-		e.Znode = step.Path
-	}
+	made, _ := change.Of(txn, e.Session)
+	e.Znode = cmp.Or(made.Path, step.Path)
 	s.opt.Audit.Record(e)
 }

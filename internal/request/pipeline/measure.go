@@ -5,8 +5,8 @@ package pipeline
 import (
 	"time"
 
+	"paddock/internal/data/change"
 	"paddock/internal/observe/meter"
-	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -77,28 +77,10 @@ func (p *Pipeline) overQuota(path string) {
 }
 
 // measureChange records the bytes that a transaction writes.
-func (p *Pipeline) measureChange(body jute.Record) {
-	written, to := &p.applying.written, &p.opt.Meters.Writes.Bytes
-	switch t := body.(type) {
-	case *proto.SetDataTxn:
-		written.Add(to, t.Path, len(t.Data))
-	case *proto.CreateTxn:
-		written.Add(to, t.Path, len(t.Data))
-	case *proto.CreateContainerTxn:
-		written.Add(to, t.Path, len(t.Data))
-	case *proto.CreateTTLTxn:
-		written.Add(to, t.Path, len(t.Data))
-	case *proto.DeleteTxn:
-		written.Add(to, t.Path, 0)
-	case *proto.CloseSessionTxn:
-		for _, path := range t.Paths {
-			written.Add(to, path, 0)
-		}
-	case *proto.MultiTxn:
-		if !t.Failed() {
-			for _, op := range t.Ops {
-				p.measureChange(op.Body)
-			}
+func (p *Pipeline) measureChange(t *proto.Txn) {
+	for c := range change.All(t) {
+		if c.Op != change.SetACL {
+			p.applying.written.Add(&p.opt.Meters.Writes.Bytes, c.Path, len(c.Data))
 		}
 	}
 }
