@@ -3,7 +3,7 @@
 // Package auth adds authentication schemes to the server, as Java classes do in Apache's
 // server. A package registers a Provider in its init function, a file in cmd/paddock imports
 // that package, and a line authProvider.N in zoo.cfg switches it on. Package token is an
-// example, and docs/schemes.md shows the steps.
+// example, and docs/security/schemes.md shows the steps.
 package auth
 
 import (

@@ -82,7 +82,7 @@ func (r *results) writeComparison(w io.Writer) {
 	})
 }
 
-// writeTable writes the table of docs/performance.md.
+// writeTable writes the table of docs/reference/performance.md.
 func (r *results) writeTable(w io.Writer) {
 	header := []string{"scenario"}
 	for _, figure := range []string{"paddock", "CPU, µs/op", "p99, ms"} {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # The other scripts source this one to find the program and its configuration. It removes
-# "--config DIR" from their arguments. docs/scripts.md lists the variables.
+# "--config DIR" from their arguments. docs/reference/scripts.md lists the variables.
 
 ZOOBINDIR=$(CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 ZOOKEEPER_PREFIX=$ZOOBINDIR/..

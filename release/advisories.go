@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	securityPage = "docs/security.md"
+	securityPage = "docs/security/security.md"
 	goDatabase   = "https://vuln.go.dev"
 	noDatabase   = "off"
 )

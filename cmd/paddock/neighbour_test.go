@@ -81,7 +81,7 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 		})
 	}
 	// The second size is the default of maxEphemeralsPerSession. It misses the target
-	// (docs/performance.md), and may take longer in proportion.
+	// (docs/reference/performance.md), and may take longer in proportion.
 	for _, times := range []int{1, 4} {
 		l, count := limits, min(znodes/4, 50000)*times
 		l.worst *= time.Duration(times)

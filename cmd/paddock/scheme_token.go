@@ -4,5 +4,5 @@
 
 package main
 
-// A file like this one compiles a scheme into the program (docs/schemes.md).
+// A file like this one compiles a scheme into the program (docs/security/schemes.md).
 import _ "paddock/auth/token"

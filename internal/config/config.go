@@ -6,7 +6,7 @@
 //	flags  >  file  >  -Dzookeeper.<key>  >  default          (the first that is set wins)
 //
 // Every key is one row of the table in table.go and its neighbours: parsing, bounds, warnings, defaults and
-// docs/configuration.md all come from that row. Load reports every error it finds, each with file, line, key
+// docs/reference/configuration.md all come from that row. Load reports every error it finds, each with file, line, key
 // and reason; a key that is unknown, has no effect on a single server or has no meaning outside a JVM is named in
 // Config.Warnings and never stops the server.
 //

@@ -11,11 +11,11 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/configuration.md from the table of keys")
+var rewrite = flag.Bool("rewrite", false, "write docs/reference/configuration.md from the table of keys")
 
-const docFile = "../../docs/configuration.md"
+const docFile = "../../docs/reference/configuration.md"
 
-// TestDocumentIsUpToDate compares docs/configuration.md with the table. After a change of the table run
+// TestDocumentIsUpToDate compares docs/reference/configuration.md with the table. After a change of the table run
 //
 //	go test ./internal/config -run TestDocumentIsUpToDate -rewrite
 func TestDocumentIsUpToDate(t *testing.T) {

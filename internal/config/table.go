@@ -18,7 +18,7 @@ type section struct {
 	rows  []row
 }
 
-// table has every key. docs/configuration.md is generated from it.
+// table has every key. docs/reference/configuration.md is generated from it.
 var table = sync.OnceValue(func() []section {
 	all := slices.Concat(standaloneTable(), ensembleTable(), securePortTable(), storesTable(), adminTable(), metricsTable(), laterTable())
 	for _, s := range all {
@@ -131,7 +131,7 @@ func standaloneTable() []section {
 			{key: "nio.sessionlessCnxnTimeout", kind: span, unit: ms, def: "10000", lo: 1, bind: func(c *Config) any { return &c.SessionlessTimeout },
 				doc: "Time after which a connection without a session is closed, in ms."},
 			{key: "4lw.commands.whitelist", kind: words, def: "srvr", bind: func(c *Config) any { return &c.FourLetterWords },
-				doc: "The [four-letter words](monitoring.md#four-letter-words) to answer besides `srvr` and `redy`, or `*`."},
+				doc: "The [four-letter words](../operate/monitoring.md#four-letter-words) to answer besides `srvr` and `redy`, or `*`."},
 		}},
 		{title: "Time and sessions", rows: []row{
 			{key: "tickTime", kind: span, unit: ms, spell: fileOnly, def: "3000", lo: 1, hi: largest / 20, bind: func(c *Config) any { return &c.TickTime },
@@ -143,13 +143,13 @@ func standaloneTable() []section {
 		}},
 		{title: "Storage", rows: []row{
 			{key: "snapCount", kind: number, def: "100000", lo: 2, raise: true, bind: func(c *Config) any { return &c.SnapCount },
-				doc: "Transactions between [snapshots](data.md#snapshots)."},
+				doc: "Transactions between [snapshots](../data/storage.md#snapshots)."},
 			{key: "snapSizeLimitInKb", kind: size, unit: kib, def: "4194304", lo: any32, hi: largestK, floor: true, bind: func(c *Config) any { return &c.SnapSizeLimit },
 				doc: "KiB of log between snapshots; 0 or less is off."},
 			{key: "txnLogSizeLimitInKb", kind: size, unit: kib, def: "-1", lo: any32, hi: largestK, floor: true, bind: func(c *Config) any { return &c.TxnLogSizeLimit },
 				doc: "KiB after which a log file is rolled; 0 or less is off."},
 			{key: "preAllocSize", kind: size, unit: kib, def: "65536", lo: 0, hi: largestK, bind: func(c *Config) any { return &c.PreAllocSize },
-				doc: "Upper bound in KiB on the [zeros at the end of the log](data.md#files); 0 is off. Use 0 on copy-on-write file systems (btrfs, ZFS), where the zeros only double the writes."},
+				doc: "Upper bound in KiB on the [zeros at the end of the log](../data/storage.md#files); 0 is off. Use 0 on copy-on-write file systems (btrfs, ZFS), where the zeros only double the writes."},
 			{key: "forceSync", kind: yesNo, def: "yes", bind: func(c *Config) any { return &c.ForceSync },
 				doc: "`no` acknowledges writes before they are on disk. A power failure then loses them."},
 			{key: "fsync.warningthresholdms", kind: span, unit: ms, spell: bareAlso, def: "1000", bind: func(c *Config) any { return &c.FsyncWarning },
@@ -169,11 +169,11 @@ func standaloneTable() []section {
 			{key: "digest.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DigestEnabled },
 				doc: "Keep a digest of the tree, write it with transactions and snapshots, and compare on recovery."},
 			{key: "digest.enforce", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DigestEnforced },
-				doc: "paddock only. A member whose [tree differs from the leader's](ensembles.md#a-member-whose-tree-differs) serves no clients, and copies the tree. With `false` it only logs the difference."},
+				doc: "paddock only. A member whose [tree differs from the leader's](../operate/ensembles.md#a-member-whose-tree-differs) serves no clients, and copies the tree. With `false` it only logs the difference."},
 			{key: "autopurge.snapRetainCount", kind: number, spell: fileOnly, def: "3", lo: 3, raise: true, bind: func(c *Config) any { return &c.SnapRetainCount },
 				doc: "Snapshots to keep, with the logs they need."},
 			{key: "autopurge.purgeInterval", kind: hours, spell: fileOnly, def: "1", bind: func(c *Config) any { return &c.PurgeInterval },
-				doc: "Hours between [removals of old files](data.md#retention), or a number with ms, s, m, h or d; 0 is off."},
+				doc: "Hours between [removals of old files](../data/storage.md#retention), or a number with ms, s, m, h or d; 0 is off."},
 		}},
 		{title: "Requests and limits", rows: []row{
 			{key: "jute.maxbuffer", kind: size, spell: bare, def: "1048575", lo: 1, bind: func(c *Config) any { return &c.JuteMaxBuffer },
@@ -245,7 +245,7 @@ func standaloneTable() []section {
 			{key: "ensembleAuthName", kind: list, secret: true, empty: "is empty: every name is accepted", bind: func(c *Config) any { return &c.EnsembleAuthNames },
 				doc: "Names that the scheme `ensemble` accepts. A client that gives another is disconnected."},
 			{key: "authProvider.N", kind: text,
-				doc: "Apache's class names of the digest, ip, ensemble, SASL and X509 providers are recognised, and so are [providers written in Go](schemes.md). Other Java classes cannot be loaded and are named in a warning."},
+				doc: "Apache's class names of the digest, ip, ensemble, SASL and X509 providers are recognised, and so are [providers written in Go](../security/schemes.md). Other Java classes cannot be loaded and are named in a warning."},
 			{key: "enforce.auth.enabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.EnforceAuth.Enabled },
 				doc: "Refuse the requests of clients that did not authenticate with one of the schemes below."},
 			{key: "enforce.auth.schemes", kind: list, bind: func(c *Config) any { return &c.EnforceAuth.Schemes },

@@ -42,7 +42,7 @@ func logsSection() section {
 		{key: "log.threshold", kind: text, def: "INFO", empty: "is empty: the default applies",
 			bind: func(c *Config) any { return &c.logKeys.fileLevel }, doc: "The level of a log in a file."},
 		{key: "log.format", kind: text, def: "text", oneOf: formats, bind: func(c *Config) any { return &c.logKeys.format },
-			doc: "paddock's own. The form of the [log](logs.md)."},
+			doc: "paddock's own. The form of the [log](../operate/logging.md)."},
 		{key: "log.toFile", kind: boolean, def: "false", bind: func(c *Config) any { return &c.logKeys.toFile },
 			doc: "paddock's own. Log to `log.file` instead of standard error."},
 		{key: "log.dir", kind: text, def: ".", empty: "is empty: the default applies",
@@ -55,7 +55,7 @@ func logsSection() section {
 		{key: "log.maxbackupindex", kind: number, def: "20", lo: 1, raise: true,
 			bind: func(c *Config) any { return &c.Logs.File.Backups }, doc: "Rotated files to keep."},
 		{key: "audit.enable", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Logs.Audit },
-			doc: "Write the [audit log](logs.md#the-audit-log)."},
+			doc: "Write the [audit log](../operate/logging.md#the-audit-log)."},
 		{key: "auditlog.file", kind: text, bind: func(c *Config) any { return &c.logKeys.auditFile },
 			doc: "Its file. Without one, its lines go into the server's log."},
 		{key: "auditlog.format", kind: text, oneOf: formats, bind: func(c *Config) any { return &c.logKeys.auditFormat },
@@ -66,7 +66,7 @@ func logsSection() section {
 		{key: "auditlog.maxbackupindex", kind: number, def: "10", lo: 1, raise: true,
 			bind: func(c *Config) any { return &c.Logs.AuditFile.Backups }, doc: "paddock's own. Like `log.maxbackupindex`."},
 		{key: "clientlog.enable", kind: boolean, def: "true", bind: func(c *Config) any { return &c.ClientLog },
-			doc: "paddock's own. Write the [client log](logs.md#the-client-log), from which `paddock history` names users."},
+			doc: "paddock's own. Write the [client log](../operate/logging.md#the-client-log), from which `paddock history` names users."},
 	}}
 }
 

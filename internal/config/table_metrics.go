@@ -59,7 +59,7 @@ func (c *Config) MetricsAddrs() (plain, secure string) {
 func metricsTable() []section {
 	rows := slices.Concat([]row{
 		{key: "className", def: "DefaultMetricsProvider", check: checkMetricsClass, bind: func(c *Config) any { return &c.Metrics.Class },
-			doc: "Apache's `PrometheusMetricsProvider` starts the [exporter](monitoring.md#prometheus). Its Default and Null providers do not."},
+			doc: "Apache's `PrometheusMetricsProvider` starts the [exporter](../operate/monitoring.md#prometheus). Its Default and Null providers do not."},
 		{key: "httpHost", def: "0.0.0.0", bind: func(c *Config) any { return &c.Metrics.Host },
 			empty: "is empty, which means every interface", doc: "Address of the exporter."},
 		{key: "httpPort", kind: number, def: "7000", lo: -1, hi: 65535, bind: func(c *Config) any { return &c.Metrics.HTTPPort },

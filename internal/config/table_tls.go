@@ -29,7 +29,7 @@ func storesTable() []section {
 func clientStoreRows() []row {
 	return append(tlsRows("ssl.", "false", func(c *Config) *tlsconf.Settings { return &c.TLS }),
 		row{key: "fips-mode", kind: boolean, def: "true", bind: func(c *Config) any { return &c.TLS.FIPSMode },
-			doc: "Changes how [host names](certificates.md#host-names) match. It restricts no algorithm."})
+			doc: "Changes how [host names](../security/certificates.md#host-names) match. It restricts no algorithm."})
 }
 
 // tlsRows returns the keys that the client port and the quorum ports have in common.
@@ -70,7 +70,7 @@ func tlsRows(prefix, hostChecks string, of func(*Config) *tlsconf.Settings) []ro
 func keyStoreRows(name string, of func(*Config) *tlsconf.Store) []row {
 	return append(storeRows(name, "the private key and its certificates", of),
 		row{key: name + ".certificatePath", bind: func(c *Config) any { return &of(c).CertificatePath },
-			doc: "PEM file with the certificates, if `location` has [only the key](certificates.md#key-and-certificate-in-two-files)."})
+			doc: "PEM file with the certificates, if `location` has [only the key](../security/certificates.md#key-and-certificate-in-two-files)."})
 }
 
 // noteOwnHosts tells the stores between servers what the other members will expect of them.

@@ -102,7 +102,7 @@ func (c *cluster) keepsOut(sid int, why string) {
 	}
 }
 
-// The switches of docs/quorum-security.md lose no write, and end with the old settings refused.
+// The switches of docs/security/quorum-security.md lose no write, and end with the old settings refused.
 func TestRollingSwitch(t *testing.T) {
 	ca := certtest.NewCA(t)
 	for _, tc := range []struct {

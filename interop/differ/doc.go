@@ -9,5 +9,5 @@
 //	secured_test.go   adds TLS, SASL and their schemes
 //	differ_test.go    compares the two servers and shrinks a sequence that differs
 //
-// Run it with `interop/run differ`. It avoids the intended differences (docs/differences.md).
+// Run it with `interop/run differ`. It avoids the intended differences (docs/reference/differences.md).
 package differ

@@ -11,7 +11,7 @@ import (
 )
 
 // Contact says for how long a server may tell its clients that their sessions are alive
-// (docs/consensus.md#leases). A packet may have waited in a socket for any time, so every time
+// (docs/internals/consensus.md#leases). A packet may have waited in a socket for any time, so every time
 // here is one at which this server sent a message that was answered later.
 type Contact struct {
 	// Heard is a time at which no later leader had begun.

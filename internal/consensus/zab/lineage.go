@@ -11,7 +11,7 @@ import (
 	"paddock/proto"
 )
 
-// kin keeps a server away from leaders of another history (docs/consensus.md#lineage). This file
+// kin keeps a server away from leaders of another history (docs/internals/consensus.md#lineage). This file
 // has its part in elections, and naming.go its part on the quorum port.
 type kin struct {
 	own   *lineage.Lineage       // as on disk, or queued for it; nil: this server knows no lineages

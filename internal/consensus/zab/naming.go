@@ -14,7 +14,7 @@ import (
 
 // An ensemble agrees on the id of its lineage as on any single value: a leader proposes one, and
 // settles it when a quorum has it on disk. Only a settled id keeps a server out, so a leader that
-// fails in between locks nobody out (docs/consensus.md#lineage).
+// fails in between locks nobody out (docs/internals/consensus.md#lineage).
 
 const (
 	// cardScheme names the identity in FOLLOWERINFO and OBSERVERINFO that holds the learner's card.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Replace asks a serving leader to replace the ensemble's data (docs/consensus.md#restore).
+// Replace asks a serving leader to replace the ensemble's data (docs/internals/consensus.md#restore).
 // The leader stops proposing, and Out.Restore asks the driver for a snapshot with the epoch's next
 // zxid. No other server can use that zxid. So the snapshot is like a proposal that only the leader
 // has logged: the next epoch commits it, by SNAP, or truncates it.

@@ -14,7 +14,7 @@ import (
 
 // A server that hears nothing cannot tell whether it is cut off or the other is gone. So it asks
 // the voters on the election port, and acts on the word of a quorum
-// (docs/consensus.md#a-silent-leader). Only paddocks answer.
+// (docs/internals/consensus.md#a-silent-leader). Only paddocks answer.
 
 // Liveness is the part of Extra in which servers ask and answer.
 type Liveness struct {

@@ -17,7 +17,7 @@ type Health struct {
 
 func (Health) event() {}
 
-// stall is what a peer knows of its own delays (docs/consensus.md#a-stalled-server).
+// stall is what a peer knows of its own delays (docs/internals/consensus.md#a-stalled-server).
 type stall struct {
 	health                  Health
 	stalledSince, busySince time.Duration

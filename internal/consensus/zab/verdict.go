@@ -22,7 +22,7 @@ type Compared struct {
 
 func (Compared) event() {}
 
-// Verdict is what a server knows of its tree (docs/consensus.md#a-tree-that-differs). It travels
+// Verdict is what a server knows of its tree (docs/internals/consensus.md#a-tree-that-differs). It travels
 // in Extra, and the driver keeps it across restarts.
 type Verdict struct {
 	Epoch   int64      `json:"epoch"`

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package lineage says which history a server's data belongs to, and whose data may replace it
-// (docs/consensus.md#lineage). Zxids cannot tell that: two histories use the same ones.
+// (docs/internals/consensus.md#lineage). Zxids cannot tell that: two histories use the same ones.
 //
 // The package only judges. Package zab has the members agree on an id, and package storage
 // keeps the note.

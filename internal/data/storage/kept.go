@@ -32,7 +32,7 @@ const (
 	keptNote = "note.json" // written last, so a directory without it is incomplete
 )
 
-// Kept is a history that a server has given up (docs/data.md#replaced-data): a snapshot and
+// Kept is a history that a server has given up (docs/data/storage.md#replaced-data): a snapshot and
 // the logs after it.
 type Kept struct {
 	Time time.Time  `json:"time"`

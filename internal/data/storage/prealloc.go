@@ -21,7 +21,7 @@ var zeroStep [padStep]byte
 // padder writes and syncs zeros ahead of the entries of one log file, in a goroutine
 // of its own. A flush of entries then allocates no blocks and changes no size, so the
 // file system need not write its journal
-// (docs/decisions/0007-zeros-ahead-of-the-log.md).
+// (docs/internals/decisions/0007-zeros-ahead-of-the-log.md).
 //
 // If the zeros fall behind, the Log writes without them. A nil padder does nothing.
 type padder struct {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package audit writes the audit log: who has changed, or tried to change, which znode.
-// The text form is that of Apache's server (docs/logs.md#the-audit-log).
+// The text form is that of Apache's server (docs/operate/logging.md#the-audit-log).
 //
 // It also writes the client log, and reads who a session was from these and other logs.
 //

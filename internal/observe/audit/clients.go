@@ -15,7 +15,7 @@ import (
 )
 
 // A ClientLog records what the transaction log lacks: the address and the identities behind
-// a session (docs/logs.md#the-client-log). It has a line for a connection, not for a write.
+// a session (docs/operate/logging.md#the-client-log). It has a line for a connection, not for a write.
 // It is not safe for concurrent use.
 type ClientLog struct {
 	main, busy io.Writer

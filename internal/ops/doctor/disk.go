@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// These two are the alerts of docs/metrics.md.
+	// These two are the alerts of docs/reference/metrics.md.
 	spareRoom = 1 << 30 // bytes, beside two snapshots
 	slowFlush = 100 * time.Millisecond
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package doctor implements `paddock doctor` (docs/troubleshooting.md#doctor).
+// Package doctor implements `paddock doctor` (docs/operate/doctor.md).
 //
 // It gathers facts about each server from its zoo.cfg, its four-letter words and its files,
 // judges each server, and then compares the members. A check that lacks its facts is reported as

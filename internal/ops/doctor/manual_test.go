@@ -26,7 +26,7 @@ import (
 // fragments returns the parts of a file, "zoo.cfg" or "a JAAS file", that a page of the manual shows.
 func fragments(t *testing.T, page, file string, want int) (all []string) {
 	block := regexp.MustCompile("(?s)<!-- not run: a part of " + file + " -->\\s+```\\w+\\s(.*?)```")
-	for _, m := range block.FindAllStringSubmatch(read(t, "../../../docs/"+page), -1) {
+	for _, m := range block.FindAllStringSubmatch(read(t, "../../../"+page), -1) {
 		all = append(all, m[1])
 	}
 	if len(all) != want {
@@ -35,15 +35,15 @@ func fragments(t *testing.T, page, file string, want int) (all []string) {
 	return all
 }
 
-// TestExamples of package manual runs the steps of docs/security.md, which end with the doctor.
+// TestExamples of package manual runs the steps of docs/security/security.md, which end with the doctor.
 // The pages behind it show only parts of files. This test starts servers with them.
 func TestSecuredAsTheManualSays(t *testing.T) {
 	t.Parallel()
-	tlsKeys, saslKeys := fragments(t, "tls.md", "zoo.cfg", 2), fragments(t, "sasl.md", "zoo.cfg", 2)
-	users, members := fragments(t, "sasl.md", "a JAAS file", 1)[0], fragments(t, "quorum-security.md", "a JAAS file", 1)[0]
-	service := fragments(t, "kerberos.md", "a JAAS file", 1)[0]
+	tlsKeys, saslKeys := fragments(t, "docs/security/tls.md", "zoo.cfg", 2), fragments(t, "docs/security/sasl.md", "zoo.cfg", 2)
+	users, members := fragments(t, "docs/security/sasl.md", "a JAAS file", 1)[0], fragments(t, "docs/security/quorum-security.md", "a JAAS file", 1)[0]
+	service := fragments(t, "docs/security/kerberos.md", "a JAAS file", 1)[0]
 	between := "sslQuorum=true\n"
-	for _, m := range regexp.MustCompile("(?m)^\\| `(quorum\\.auth\\.\\w+)` \\|").FindAllStringSubmatch(read(t, "../../../docs/quorum-security.md"), -1) {
+	for _, m := range regexp.MustCompile("(?m)^\\| `(quorum\\.auth\\.\\w+)` \\|").FindAllStringSubmatch(read(t, "../../../docs/security/quorum-security.md"), -1) {
 		between += m[1] + "=true\n"
 	}
 	for name, row := range map[string]struct{ roles, keys, jaas string }{

@@ -11,7 +11,7 @@ import (
 )
 
 // checkOperators reports the gap that stays until admin.operators is set: a client that may set the
-// root's ACL can make itself an operator (docs/admin-server.md#operators).
+// root's ACL can make itself an operator (docs/reference/admin-server.md#operators).
 func (e *exam) checkOperators(s *server, v tree.View) {
 	if set := s.cfg.Admin; !set.Enabled || set.Operators != nil || s.cfg.SkipACL {
 		return

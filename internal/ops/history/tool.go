@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package history implements `paddock history`, `paddock diff` and `paddock get`
-// (docs/data.md#history). They only read files, and print one record a line.
+// (docs/data/history.md#history). They only read files, and print one record a line.
 package history
 
 import (

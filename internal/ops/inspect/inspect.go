@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package inspect implements `paddock log` and `paddock snapshot` (docs/files.md).
+// Package inspect implements `paddock log` and `paddock snapshot` (docs/data/repair.md).
 //
 // No command changes or locks what it reads, so a server may be running. Chop and repair
 // write new files and replace none. Output is one record a line, as key=value or as JSON.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package undo brings earlier znodes back into a running server, by ordinary writes (docs/data.md#undo).
+// Package undo brings earlier znodes back into a running server, by ordinary writes (docs/data/history.md#undo).
 //
 // [Deleted] and [At] read a [Target] from snapshots and logs. [NewPlan] compares it with a server,
 // and [Plan.Apply] writes the difference. Each write names the version that the plan saw, so it

@@ -12,7 +12,7 @@ import (
 
 // Every answer tells a client that its session is alive, and so that it still holds its locks.
 // In an ensemble another server may expire the session. So each client has a lease: the time
-// until which no leader does (docs/consensus.md#leases). A client whose lease has ended gets no
+// until which no leader does (docs/internals/consensus.md#leases). A client whose lease has ended gets no
 // more answers, and a lease that has ended is not renewed.
 
 // ownLease is the lease of a leader's client. The leader itself decides its expiry.

@@ -9,7 +9,7 @@ import (
 	"paddock/proto"
 )
 
-// A learner whose tree is not the leader's serves no clients (docs/consensus.md#a-tree-that-differs).
+// A learner whose tree is not the leader's serves no clients (docs/internals/consensus.md#a-tree-that-differs).
 // The last comparison counts. While a learner catches up, a fuzzy tree differs for a time, but it is
 // exact when the role begins.
 

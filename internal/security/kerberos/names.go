@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Names maps principals to the identities of the sasl scheme (docs/kerberos.md#identities).
+// Names maps principals to the identities of the sasl scheme (docs/security/kerberos.md#identities).
 type Names struct {
 	rules                   []rule
 	removeHost, removeRealm bool

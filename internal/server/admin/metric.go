@@ -21,7 +21,7 @@ const (
 	Histogram Kind = "histogram"
 )
 
-// Metric is a row of the table that mntr, Prometheus and docs/metrics.md print.
+// Metric is a row of the table that mntr, Prometheus and docs/reference/metrics.md print.
 type Metric struct {
 	Name, Help string
 	Kind       Kind

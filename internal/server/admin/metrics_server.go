@@ -45,7 +45,7 @@ func (a *Admin) loadMetrics() []Metric {
 		gauge("last_client_response_size", s.Responses.Last, "bytes of the last reply; -1 before the first"),
 		gauge("max_client_response_size", s.Responses.Max, "bytes of the largest reply").alertIf("it nears `jute.maxbuffer`"),
 		gauge("min_client_response_size", s.Responses.Min, "bytes of the smallest reply"),
-		gauge("paddock_tree_bytes", room.Used, "bytes of names and data").alertIf("it nears its [limit](sizing.md#a-full-tree)"),
+		gauge("paddock_tree_bytes", room.Used, "bytes of names and data").alertIf("it nears its [limit](../operate/sizing.md#a-full-tree)"),
 		gauge("paddock_tree_bytes_limit", room.Limit, "limit of the bytes of names and data"),
 	)
 }

@@ -14,10 +14,10 @@ import (
 	"paddock/internal/server/ensemble"
 )
 
-var rewrite = flag.Bool("rewrite", false, "rewrite the tables of docs/metrics.md")
+var rewrite = flag.Bool("rewrite", false, "rewrite the tables of docs/reference/metrics.md")
 
 func TestMetricsPageIsUpToDate(t *testing.T) {
-	const file = "../../../docs/metrics.md"
+	const file = "../../../docs/reference/metrics.md"
 	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

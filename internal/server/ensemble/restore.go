@@ -13,7 +13,7 @@ import (
 	"paddock/proto"
 )
 
-// Restore replaces the data of the whole ensemble by b (docs/consensus.md#restore). This server
+// Restore replaces the data of the whole ensemble by b (docs/internals/consensus.md#restore). This server
 // must lead. Restore returns nil when a quorum has b on disk. Calls must not overlap.
 func (d *Driver) Restore(ctx context.Context, b replica.Backup) error {
 	d.applier.wait() // Health must show a restore that an earlier call has begun

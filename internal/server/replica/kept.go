@@ -12,7 +12,7 @@ import (
 	"paddock/proto"
 )
 
-// A server keeps the files of a history that it gives up (docs/data.md#replaced-data). Catching up
+// A server keeps the files of a history that it gives up (docs/data/storage.md#replaced-data). Catching up
 // gives up nothing but proposals that never had a quorum. After a restart those look like committed
 // transactions. So the server keeps them too, but warns only if it knows of a commit.
 //

@@ -9,7 +9,7 @@
 //	                         └─ now and then ─▶ snapshotter
 //
 // One goroutine writes and commits, and the next batch gathers meanwhile. The busier the
-// server, the more transactions share a flush (docs/decisions/0002).
+// server, the more transactions share a flush (docs/internals/decisions/0002).
 package replica
 
 import (

@@ -5,7 +5,7 @@
 // A server mostly waits, and each message brings little work. With several processors
 // a message wakes threads that look for more work and find none. A small machine misses
 // that CPU time; a large one does not, and keeps Go's default
-// (docs/decisions/0012-processors-follow-the-load.md).
+// (docs/internals/decisions/0012-processors-follow-the-load.md).
 package procs
 
 import (

@@ -41,9 +41,9 @@ func TestEveryFileNamesItsLicence(t *testing.T) {
 	}
 }
 
-// TestEveryDependencyHasItsReason holds go.mod against docs/dependencies.md.
+// TestEveryDependencyHasItsReason holds go.mod against docs/internals/dependencies.md.
 func TestEveryDependencyHasItsReason(t *testing.T) {
-	reasons, err := os.ReadFile("docs/dependencies.md")
+	reasons, err := os.ReadFile("docs/internals/dependencies.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func TestEveryDependencyHasItsReason(t *testing.T) {
 	for line := range strings.Lines(string(mods)) {
 		f := strings.Fields(strings.TrimPrefix(strings.TrimSpace(line), "require "))
 		if len(f) >= 2 && strings.HasPrefix(f[1], "v") && !strings.Contains(string(reasons), "`"+f[0]+"`") {
-			t.Errorf("%s is required in go.mod and has no row in docs/dependencies.md", f[0])
+			t.Errorf("%s is required in go.mod and has no row in docs/internals/dependencies.md", f[0])
 		}
 	}
 }

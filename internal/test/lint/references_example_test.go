@@ -29,7 +29,7 @@ func TestReferenceRules(t *testing.T) {
 	for _, c := range []struct{ name, file, format, live, dead string }{
 		{"link", page, "[a](%s)", "guide.md", "gone.md"},
 		{"link from the wrong folder", page, "[a](%s)", "../docs/guide.md", "docs/guide.md"},
-		{"link to a folder", page, "[a](%s)", "decisions/", "choices/"},
+		{"link to a folder", page, "[a](%s)", "internals/", "choices/"},
 		{"link definition", page, "[a]: %s", "https://example.org/gone.md", "gone"},
 		{"anchor", page, "[a](%s)", "guide.md#sync-and-reads", "guide.md#sync"},
 		{"anchor on the same page", page, "[a](%s)", "#new", "#guide"},
@@ -37,8 +37,8 @@ func TestReferenceRules(t *testing.T) {
 		{"heading in a fence", page, "[a](%s)", "guide.md#guide", "guide.md#comment"},
 		{"page in a comment", code, "// See %s.", "docs/guide.md#guide", "docs/guide.md#gone"},
 		{"page in a message", code, `var s = "see %s"`, "docs/guide.md", "docs/gone.md"},
-		{"page in a script", script, "# %s", "guide.md", "gone.md"},
-		{"page in test data", "testdata/a.txt", "# %s", "guide.md", "gone.md"},
+		{"page in a script", script, "# %s", "docs/guide.md", "gone.md"},
+		{"page in test data", "testdata/a.txt", "# %s", "docs/guide.md", "gone.md"},
 		{"section", code, "// %s", "RFC 1952 section 2.3", "section 4.2"},
 		{"section over two lines", code, "// %s", "section\n// of a file", "section\n// 4.2"},
 		{"decision", code, "// decision %s", "0001", "0002"},
@@ -70,7 +70,7 @@ func TestReferenceRules(t *testing.T) {
 				}
 				x, err := indexRepo(fstest.MapFS{
 					"docs/guide.md":            {Data: []byte("# Guide\n```\n# comment\n```\n## `sync`, and reads\n## Guide\n")},
-					"docs/decisions/0001-a.md": {},
+					"docs/internals/decisions/0001-a.md": {},
 					"internal/tree/tree.go":    {Data: []byte(exampleSource)},
 					"zk/zk.go":                 {Data: []byte("package zk")},
 					c.file:                     {Data: fmt.Appendf([]byte(head), c.format, ref)},

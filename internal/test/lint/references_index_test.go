@@ -94,7 +94,7 @@ func (x *repoIndex) add(p passage) {
 }
 
 // keysPage is generated from the code, which builds some keys from parts.
-const keysPage = "docs/configuration.md"
+const keysPage = "docs/reference/configuration.md"
 
 var (
 	headingLine = regexp.MustCompile(`^#+ +(.*\S)`)

@@ -107,16 +107,16 @@ func (x *repoIndex) hasLink(p passage, ref string) bool {
 	return strings.Contains(ref, ":") || x.hasTarget(path.Dir(p.file), ref)
 }
 
-// hasPage also looks in docs, because code generates text for the pages there.
+// hasPage also looks in docs/reference, because code generates text for the pages there.
 func (x *repoIndex) hasPage(p passage, ref string) bool {
-	return x.hasTarget(".", ref) || x.hasTarget(path.Dir(p.file), ref) || x.hasTarget("docs", ref)
+	return x.hasTarget(".", ref) || x.hasTarget(path.Dir(p.file), ref) || x.hasTarget("docs/reference", ref)
 }
 
 func isRFC(_ *repoIndex, _ passage, ref string) bool { return strings.HasPrefix(ref, "RFC") }
 
 func (x *repoIndex) hasDecisions(_ passage, ref string) bool {
 	for number := range strings.FieldsFuncSeq(ref, func(r rune) bool { return r < '0' || r > '9' }) {
-		if !matchesAny(x.paths, "docs/decisions/"+number+"-*") {
+		if !matchesAny(x.paths, "docs/internals/decisions/"+number+"-*") {
 			return false
 		}
 	}
@@ -133,7 +133,7 @@ func (x *repoIndex) hasPath(p passage, ref string) bool {
 		return true
 	}
 	ref = strings.TrimRight(ref, "./")
-	if path.Dir(ref) == "docs/decisions" {
+	if path.Dir(ref) == "docs/internals/decisions" {
 		ref += "*"
 	}
 	if strings.HasPrefix(ref, "testdata") && p.kind == inComment {

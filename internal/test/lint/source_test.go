@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package lint holds the tests of the repository itself: its architecture, which
-// docs/architecture.md explains, and the references in its code and its pages.
+// docs/internals/architecture.md explains, and the references in its code and its pages.
 package lint
 
 import (

@@ -6,6 +6,7 @@ package manual
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,9 +17,37 @@ import (
 	"time"
 )
 
-// forContributors lists the pages whose commands are tests and benchmarks. The
+// notRun matches the pages whose blocks are tests, benchmarks or bytes on the wire. The
 // examples of every other page are run.
-var forContributors = []string{"architecture.md", "consensus.md", "performance.md", "testing.md"}
+var notRun = regexp.MustCompile(`^docs/(internals/|protocol/|reference/performance\.md)`)
+
+// pagesWithExamples returns the README and the pages at any depth below docs.
+func pagesWithExamples(t *testing.T) []string {
+	pages := []string{"README.md"}
+	must(t, fs.WalkDir(os.DirFS(root), "docs", func(name string, _ fs.DirEntry, err error) error {
+		if strings.HasSuffix(name, ".md") && !notRun.MatchString(name) {
+			pages = append(pages, name)
+		}
+		return err
+	}))
+	return pages
+}
+
+// TestNoPageIsOverlooked holds the pages that are run against the README's index, so that a
+// page can drop out of neither unnoticed.
+func TestNoPageIsOverlooked(t *testing.T) {
+	indexed := []string{"README.md"}
+	for _, m := range regexp.MustCompile(`\]\((docs/[^)#]+\.md)`).FindAllStringSubmatch(read(t, "README.md"), -1) {
+		if !notRun.MatchString(m[1]) {
+			indexed = append(indexed, m[1])
+		}
+	}
+	slices.Sort(indexed)
+	indexed = slices.Compact(indexed)
+	if run := slices.Sorted(slices.Values(pagesWithExamples(t))); !slices.Equal(run, indexed) {
+		t.Errorf("the test runs\n%v\nbut the README links\n%v", run, indexed)
+	}
+}
 
 func TestExamples(t *testing.T) {
 	if testing.Short() {
@@ -33,15 +62,7 @@ func TestExamples(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 
-	pages := []string{"README.md"}
-	entries, err := os.ReadDir(filepath.Join(root, "docs"))
-	must(t, err)
-	for _, e := range entries {
-		if strings.HasSuffix(e.Name(), ".md") && !slices.Contains(forContributors, e.Name()) {
-			pages = append(pages, "docs/"+e.Name())
-		}
-	}
-	for _, page := range pages {
+	for _, page := range pagesWithExamples(t) {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
 			s := newShell(t, bin)
@@ -131,7 +152,7 @@ func TestWrongExamplesFail(t *testing.T) {
 	}
 }
 
-// checkMetrics looks up the keys of a leader's mntr in docs/metrics.md.
+// checkMetrics looks up the keys of a leader's mntr in docs/reference/metrics.md.
 // admin.TestMetricsPageIsUpToDate checks that the page lists no others.
 func checkMetrics(t *testing.T, s *shell) {
 	must(t, s.follow("```console"+`
@@ -150,10 +171,10 @@ $ ask mntr
 zk_leader_uptime…
 …
 `+"```"))
-	page := read(t, "docs/metrics.md")
+	page := read(t, "docs/reference/metrics.md")
 	for _, m := range regexp.MustCompile(`\bzk_((?:avg_|min_|max_|cnt_|sum_|p\d+_)?(\w+))`).FindAllStringSubmatch(s.output(), -1) {
 		if !slices.ContainsFunc(m, func(name string) bool { return strings.Contains(page, "`"+name+"`") }) {
-			t.Errorf("%s is not in docs/metrics.md", m[0])
+			t.Errorf("%s is not in docs/reference/metrics.md", m[0])
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"paddock/zktest"
 )
 
-// TestImportFromGitURL runs the program of docs/clients.md in an empty module, with
+// TestImportFromGitURL runs the program of docs/develop/clients.md in an empty module, with
 // the page's directive for a git URL. Git maps that URL to a local repository, and
 // other modules come from the module cache, so the test needs no network.
 func TestImportFromGitURL(t *testing.T) {
@@ -28,7 +28,7 @@ func TestImportFromGitURL(t *testing.T) {
 	repository := filepath.Join(host, "team", "paddock.git")
 	copySources(t, repository)
 
-	page := read(t, "docs/clients.md")
+	page := read(t, "docs/develop/clients.md")
 	steps, err := parse(page)
 	must(t, err)
 	program := steps[slices.IndexFunc(steps, func(s step) bool { return s.file == "app/main.go" })].text

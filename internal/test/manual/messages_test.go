@@ -15,11 +15,11 @@ import (
 )
 
 // TestMessagesExist looks for each message in the first column of
-// docs/troubleshooting.md among the strings of the program.
+// docs/operate/troubleshooting.md among the strings of the program.
 func TestMessagesExist(t *testing.T) {
 	all := literals(t)
 	quoted := regexp.MustCompile("`([^`]+)`")
-	tables := regexp.MustCompile(`(?m)^\| message \|.*(\n\|.*)+`).FindAllString(read(t, "docs/troubleshooting.md"), -1)
+	tables := regexp.MustCompile(`(?m)^\| message \|.*(\n\|.*)+`).FindAllString(read(t, "docs/operate/troubleshooting.md"), -1)
 	rows := regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(strings.Join(tables, "\n"), -1)
 	if len(rows) == 0 {
 		t.Fatal("the page has no table")

@@ -2,7 +2,7 @@
 
 // Package manual has only tests. They run the examples of the README and the
 // operators' pages, and compare the messages and metrics on those pages with the
-// program. docs/testing.md says how to write an example.
+// program. docs/internals/testing.md says how to write an example.
 package manual
 
 import (

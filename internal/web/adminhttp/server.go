@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package adminhttp is the HTTP admin server: Apache's commands, health checks, profiles and the
-// log's level (docs/admin-server.md). Package admin has the answers of most commands.
+// log's level (docs/reference/admin-server.md). Package admin has the answers of most commands.
 //
 // The table routes says what each request needs, and package access decides whether a caller has it.
 package adminhttp
