@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/security/acl"
 	"paddock/zk"
 )
 
@@ -38,9 +38,9 @@ func listOf(names []string) string {
 	return "[" + strings.Join(sorted(names), ", ") + "]"
 }
 
-func aclLines(acl []zk.ACL) (lines []string) {
-	for _, a := range acl {
-		lines = append(lines, "'"+a.Scheme+",'"+a.ID, ": "+subtree.PermLetters(a.Perms))
+func aclLines(list []zk.ACL) (lines []string) {
+	for _, a := range list {
+		lines = append(lines, "'"+a.Scheme+",'"+a.ID, ": "+acl.PermLetters(a.Perms))
 	}
 	return lines
 }
@@ -49,7 +49,7 @@ func aclLines(acl []zk.ACL) (lines []string) {
 // form, or an unknown letter, is passed to warn and fails the whole list. zkCli skips
 // those, and the remainder may lock every client out.
 func parseACL(text string, warn func(format string, args ...any)) ([]zk.ACL, error) {
-	var acl []zk.ACL
+	var list []zk.ACL
 	ok := true
 	for entry := range strings.SplitSeq(text, ",") {
 		if entry == "" {
@@ -63,7 +63,7 @@ func parseACL(text string, warn func(format string, args ...any)) ([]zk.ACL, err
 		}
 		a := zk.ACL{Scheme: entry[:first], ID: entry[first+1 : last]}
 		for _, letter := range entry[last+1:] {
-			bit := subtree.PermBit(letter)
+			bit := acl.PermBit(letter)
 			if bit == 0 {
 				warn("Unknown perm type: %c (there are c, d, r, w and a)", letter)
 				ok = false
@@ -71,12 +71,12 @@ func parseACL(text string, warn func(format string, args ...any)) ([]zk.ACL, err
 			}
 			a.Perms |= bit
 		}
-		acl = append(acl, a)
+		list = append(list, a)
 	}
-	if !ok || len(acl) == 0 {
+	if !ok || len(list) == 0 {
 		return nil, badf("Acl is not valid : null")
 	}
-	return acl, nil
+	return list, nil
 }
 
 // hexDump returns data in zkCli's box, sixteen bytes a line.

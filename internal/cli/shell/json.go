@@ -12,7 +12,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/security/acl"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -84,10 +84,10 @@ func statJSON(s zk.Stat) object {
 	}
 }
 
-func aclJSON(acl []zk.ACL) []object {
-	list := make([]object, len(acl))
-	for i, a := range acl {
-		list[i] = object{"scheme": a.Scheme, "id": a.ID, "perms": subtree.PermLetters(a.Perms)}
+func aclJSON(entries []zk.ACL) []object {
+	list := make([]object, len(entries))
+	for i, a := range entries {
+		list[i] = object{"scheme": a.Scheme, "id": a.ID, "perms": acl.PermLetters(a.Perms)}
 	}
 	return list
 }

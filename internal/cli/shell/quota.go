@@ -9,52 +9,28 @@ import (
 	"strconv"
 	"strings"
 
+	"paddock/internal/data/tree"
 	"paddock/proto"
 	"paddock/zk"
 )
 
-// quota is the text of a zookeeper_limits or zookeeper_stats znode
-// (docs/protocol/znodes.md#quotas). -1 is no limit.
-type quota struct{ count, bytes, countHard, bytesHard int64 }
-
-func parseQuota(text string) quota {
-	q := quota{-1, -1, -1, -1}
-	for part := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || r == ';' }) {
-		key, value, _ := strings.Cut(part, "=")
-		n, err := strconv.ParseInt(strings.TrimSuffix(value, "="), 10, 64)
-		if err != nil {
-			continue
-		}
-		switch key {
-		case "count":
-			q.count = n
-		case "bytes":
-			q.bytes = n
-		case "countHardLimit":
-			q.countHard = n
-		case "byteHardLimit":
-			q.bytesHard = n
-		}
-	}
+// parseQuota skips what it cannot read, so that setquota mends a broken text.
+func parseQuota(text []byte) tree.Track {
+	q, _ := tree.ParseTrack(text)
 	return q
 }
 
-// limits is the text that zkCli writes. The odd "=;" keeps old parsers working.
-func (q quota) limits() string {
-	return fmt.Sprintf("count=%d,bytes=%d=;byteHardLimit=%d;countHardLimit=%d", q.count, q.bytes, q.bytesHard, q.countHard)
-}
-
-// field returns the limit that an option names.
-func (q *quota) field(option byte) *int64 {
+// quotaField returns the limit that an option names.
+func quotaField(q *tree.Track, option byte) *int64 {
 	switch option {
 	case 'n':
-		return &q.count
+		return &q.Count
 	case 'b':
-		return &q.bytes
+		return &q.Bytes
 	case 'N':
-		return &q.countHard
+		return &q.CountHard
 	}
-	return &q.bytesHard
+	return &q.BytesHard
 }
 
 // quotaOption returns the only option given, or 0 if there is none.
@@ -78,7 +54,7 @@ func (s *shell) quotaTarget(a *arguments) (string, error) {
 		path = ""
 	}
 	path = s.base + path
-	if path == proto.QuotaPath || strings.HasPrefix(path, proto.QuotaPath+"/") {
+	if tree.Contains(proto.QuotaPath, path) {
 		return "", badf("cannot set a quota under the path: %s", proto.QuotaPath)
 	}
 	return path, nil
@@ -105,12 +81,12 @@ func runListQuota(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	q, used := parseQuota(string(limits)), parseQuota(string(stats))
+	q, used := parseQuota(limits), parseQuota(stats)
 	return s.answer(object{
 		"path":   a.word(0),
-		"limits": object{"count": q.count, "bytes": q.bytes, "countHardLimit": q.countHard, "byteHardLimit": q.bytesHard},
-		"used":   object{"count": used.count, "bytes": used.bytes},
-	}, "Output quota for "+a.word(0)+" "+q.limits(), "Output stat for "+a.word(0)+" "+string(stats))
+		"limits": object{"count": q.Count, "bytes": q.Bytes, "countHardLimit": q.CountHard, "byteHardLimit": q.BytesHard},
+		"used":   object{"count": used.Count, "bytes": used.Bytes},
+	}, "Output quota for "+a.word(0)+" "+q.LimitsText(), "Output stat for "+a.word(0)+" "+string(stats))
 }
 
 func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
@@ -193,9 +169,9 @@ func (s *shell) putQuota(ctx context.Context, path string, option byte, value in
 	limits := limitsOf(path)
 	data, stat, err := s.c.Get(ctx, limits)
 	if err == nil {
-		q := parseQuota(string(data))
-		*q.field(option) = value
-		_, err = s.c.Set(ctx, limits, []byte(q.limits()), stat.Version)
+		q := parseQuota(data)
+		*quotaField(&q, option) = value
+		_, err = s.c.Set(ctx, limits, []byte(q.LimitsText()), stat.Version)
 		return err
 	}
 	if !errors.Is(err, zk.ErrNoNode) {
@@ -209,9 +185,9 @@ func (s *shell) putQuota(ctx context.Context, path string, option byte, value in
 			return err
 		}
 	}
-	q := quota{-1, -1, -1, -1}
-	*q.field(option) = value
-	if _, err := s.c.Create(ctx, limits, []byte(q.limits()), zk.OpenACL, 0); err != nil {
+	q := parseQuota(nil)
+	*quotaField(&q, option) = value
+	if _, err := s.c.Create(ctx, limits, []byte(q.LimitsText()), zk.OpenACL, 0); err != nil {
 		return err
 	}
 	// The server fills in the real usage.
@@ -224,10 +200,10 @@ func (s *shell) warnOfUsage(ctx context.Context, path, what string, value int64)
 	if err != nil {
 		return err
 	}
-	q := parseQuota(string(data))
-	used := q.bytes
+	q := parseQuota(data)
+	used := q.Bytes
 	if what == "num" {
-		what, used = "count", q.count
+		what, used = "count", q.Count
 	}
 	text := fmt.Sprintf("the %s quota you create is less than the existing %s:%d", what, what, used)
 	switch {
@@ -257,9 +233,9 @@ func runDelQuota(ctx context.Context, s *shell, a *arguments) error {
 		return err
 	}
 	if option != 0 {
-		q := parseQuota(string(data))
-		*q.field(option) = -1
-		_, err := s.c.Set(ctx, limits, []byte(q.limits()), stat.Version)
+		q := parseQuota(data)
+		*quotaField(&q, option) = -1
+		_, err := s.c.Set(ctx, limits, []byte(q.LimitsText()), stat.Version)
 		return s.done(a, err)
 	}
 	for _, p := range []string{limits, statsOf(path)} {

@@ -122,3 +122,9 @@ func Split(path string) (parent, name string) {
 	}
 	return path[:i], path[i+1:]
 }
+
+// Contains reports whether path is root or lies below it. The root "" is the same as "/".
+func Contains(root, path string) bool {
+	rest, ok := strings.CutPrefix(path, strings.TrimSuffix(root, "/"))
+	return ok && (rest == "" || rest[0] == '/')
+}

@@ -3,6 +3,7 @@
 package tree
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/maphash"
@@ -38,24 +39,20 @@ var ErrTrack = errors.New("not a quota text")
 // The four known keys need 123 bytes at most.
 const maxTrack = 256
 
-// ParseTrack reads a quota text. Empty text has no limit.
-func ParseTrack(text []byte) (Track, error) {
-	t := Track{Count: -1, Bytes: -1, CountHard: -1, BytesHard: -1}
+// ParseTrack reads a quota text. Empty text has no limit. With an error it returns the keys that it could read.
+func ParseTrack(text []byte) (t Track, err error) {
+	t = Track{Count: -1, Bytes: -1, CountHard: -1, BytesHard: -1}
 	if len(text) > maxTrack {
 		return t, fmt.Errorf("%w: longer than %d bytes", ErrTrack, maxTrack)
 	}
 	for _, part := range strings.FieldsFunc(string(text), func(r rune) bool { return r == ',' || r == ';' }) {
 		key, value, ok := strings.Cut(part, "=")
-		if !ok || key == "" {
-			return t, fmt.Errorf("%w: %q", ErrTrack, text)
-		}
-		value = strings.TrimRight(value, "=")
-		n := int64(-1)
-		if value != "" {
-			var err error
-			if n, err = strconv.ParseInt(value, 10, 64); err != nil {
-				return t, fmt.Errorf("%w: %q", ErrTrack, text)
+		n, bad := strconv.ParseInt(cmp.Or(strings.TrimRight(value, "="), "-1"), 10, 64)
+		if !ok || key == "" || bad != nil {
+			if err == nil {
+				err = fmt.Errorf("%w: %q", ErrTrack, text)
 			}
+			continue
 		}
 		switch key {
 		case "count":
@@ -74,7 +71,13 @@ func ParseTrack(text []byte) (Track, error) {
 		}
 		t.more[key] = n
 	}
-	return t, nil
+	return t, err
+}
+
+// LimitsText returns the text that zkCli writes, which has all four limits and no other key.
+func (t Track) LimitsText() string {
+	t.more = map[string]int64{"byteHardLimit": t.BytesHard, "countHardLimit": t.CountHard}
+	return t.String()
 }
 
 // String returns the text in the form that servers write.

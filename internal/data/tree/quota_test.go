@@ -263,3 +263,22 @@ func TestRebuildQuotas(t *testing.T) {
 	loaded.used("/a", "count=2,bytes=5")
 	loaded.used("/b/c", "count=0,bytes=0")
 }
+
+// The shell keeps the readable limits when it rewrites a broken text.
+func TestLimitsTextOfABrokenTrack(t *testing.T) {
+	got, err := ParseTrack([]byte("count=x,bytes=7;zeta=1;countHardLimit=3"))
+	if text := got.LimitsText(); !errors.Is(err, ErrTrack) || text != "count=-1,bytes=7=;byteHardLimit=-1;countHardLimit=3" {
+		t.Errorf("%q, error %v", text, err)
+	}
+}
+
+func TestContains(t *testing.T) {
+	for _, tc := range []struct {
+		root, path string
+		want       bool
+	}{{"/a", "/a", true}, {"/a", "/a/b", true}, {"/a", "/ab", false}, {"/a/b", "/a", false}, {"/", "/", true}, {"/", "/a", true}, {"", "/a", true}} {
+		if Contains(tc.root, tc.path) != tc.want {
+			t.Errorf("Contains(%q, %q) is not %v", tc.root, tc.path, tc.want)
+		}
+	}
+}

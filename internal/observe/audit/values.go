@@ -48,12 +48,7 @@ func Users(ids []proto.ClientInfo) string {
 func ACL(list []proto.ACL) string {
 	var b strings.Builder
 	for _, e := range acl.Redact(list) {
-		b.WriteString(e.Scheme + ":" + e.ID + ":")
-		for i, perm := range []int32{proto.PermCreate, proto.PermDelete, proto.PermRead, proto.PermWrite, proto.PermAdmin} {
-			if e.Perms&perm != 0 {
-				b.WriteByte("cdrwa"[i])
-			}
-		}
+		b.WriteString(acl.EntryText(e))
 	}
 	return b.String()
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/security/acl"
 	"paddock/proto"
 )
 
@@ -73,15 +74,10 @@ func (t *Tool) withData(data []byte, fields ...any) []any {
 }
 
 // ACLList returns the entries in the form that the shell's setAcl takes.
-func ACLList(acl []proto.ACL) []string {
-	list := make([]string, len(acl))
-	for i, a := range acl {
-		list[i] = a.Scheme + ":" + a.ID + ":"
-		for j, perm := range []int32{proto.PermCreate, proto.PermDelete, proto.PermRead, proto.PermWrite, proto.PermAdmin} {
-			if a.Perms&perm != 0 {
-				list[i] += "cdrwa"[j : j+1]
-			}
-		}
+func ACLList(entries []proto.ACL) []string {
+	list := make([]string, len(entries))
+	for i, e := range entries {
+		list[i] = acl.EntryText(e)
 	}
 	return list
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
 	"paddock/proto"
 )
 
@@ -70,10 +71,7 @@ func (f *Filter) SetZxids(s string) (err error) {
 	return err
 }
 
-func (f *Filter) hasPath(p string) bool {
-	rest, ok := strings.CutPrefix(p, f.path)
-	return ok && (f.path == "" || rest == "" || rest[0] == '/')
-}
+func (f *Filter) hasPath(p string) bool { return f.path == "" || tree.Contains(f.path, p) }
 
 func (f *Filter) hasSession(id int64) bool { return f.session == nil || *f.session == id }
 

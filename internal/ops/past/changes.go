@@ -5,10 +5,10 @@ package past
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"paddock/internal/data/change"
+	"paddock/internal/data/tree"
 	"paddock/proto"
 )
 
@@ -29,11 +29,6 @@ type Gap struct{ After, Before Point }
 type Query struct {
 	Path         string // this znode and its descendants; "" is all
 	Since, Until Moment // both are included; a zero Moment sets no limit
-}
-
-func (q Query) hasPath(path string) bool {
-	rest, ok := strings.CutPrefix(path, strings.TrimSuffix(q.Path, "/"))
-	return ok && (rest == "" || rest[0] == '/')
 }
 
 // Changes calls each for the selected changes in order, and gap where some may be missing.
@@ -100,7 +95,7 @@ func (s *search) reportGap() error {
 
 func (s *search) report(st step, changes []Change) error {
 	for _, c := range changes {
-		if s.hasPath(c.Path) {
+		if tree.Contains(s.Path, c.Path) {
 			c.SessionStart = s.opened[c.Session]
 			if err := s.each(c); err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/data/tree"
 	"paddock/internal/ops/progress"
 	"paddock/proto"
 	"paddock/zk"
@@ -74,7 +75,7 @@ func Load(ctx context.Context, c *zk.Client, root string, withACL bool, line pro
 	return d, err
 }
 
-func reserved(c *zk.Client, path string) bool { return Contains("/zookeeper", c.Chroot()+path) }
+func reserved(c *zk.Client, path string) bool { return tree.Contains("/zookeeper", c.Chroot()+path) }
 
 func masked(a zk.ACL) bool { return a.Scheme == "digest" && strings.HasSuffix(a.ID, ":x") }
 
@@ -104,7 +105,7 @@ func (d *Dump) check() error {
 		switch {
 		case zk.CheckPath(z.Path) != nil:
 			return fmt.Errorf("%q is not a valid path", z.Path)
-		case !Contains(d.Root, z.Path):
+		case !tree.Contains(d.Root, z.Path):
 			return fmt.Errorf("%s is outside the root %s", z.Path, d.Root)
 		case seen[z.Path]:
 			return fmt.Errorf("%s appears twice", z.Path)

@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"paddock/internal/security/acl"
 	"paddock/zk"
 )
 
@@ -73,7 +74,7 @@ func (z *Znode) encode() jsonZnode {
 		j.Text, j.Binary = new(string(z.Data)), nil
 	}
 	for _, a := range z.ACL {
-		j.ACL = append(j.ACL, jsonACL{a.Scheme, a.ID, PermLetters(a.Perms)})
+		j.ACL = append(j.ACL, jsonACL{a.Scheme, a.ID, acl.PermLetters(a.Perms)})
 	}
 	return j
 }
@@ -116,10 +117,10 @@ func (j *jsonZnode) decode() (Znode, error) {
 	for _, a := range j.ACL {
 		entry := zk.ACL{Scheme: a.Scheme, ID: a.ID}
 		for _, letter := range a.Perms {
-			if PermBit(letter) == 0 {
+			if acl.PermBit(letter) == 0 {
 				return z, fmt.Errorf("unknown permission %q", letter)
 			}
-			entry.Perms |= PermBit(letter)
+			entry.Perms |= acl.PermBit(letter)
 		}
 		z.ACL = append(z.ACL, entry)
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/data/tree"
 	"paddock/internal/ops/progress"
 	"paddock/zk"
 )
@@ -98,7 +99,7 @@ func NewMove(ctx context.Context, c *zk.Client, source, target string, line prog
 		return nil, err
 	case exists:
 		return nil, &zk.Error{Op: "create", Path: target, Code: zk.ErrNodeExists}
-	case Contains(source, target):
+	case tree.Contains(source, target):
 		return nil, fmt.Errorf("cannot move %s into itself", source)
 	case reserved(c, source):
 		return nil, errReserved

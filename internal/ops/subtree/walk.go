@@ -148,6 +148,3 @@ func Each(n int, do func(i int) error) error {
 
 // Join returns the path of a child. Unlike path.Join it does not repair an invalid name.
 func Join(parent, name string) string { return strings.TrimSuffix(parent, "/") + "/" + name }
-
-// Contains reports whether path is root or lies below it.
-func Contains(root, path string) bool { return path == root || strings.HasPrefix(path, Join(root, "")) }

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"paddock/internal/data/tree"
 	"paddock/internal/ops/subtree"
 	"paddock/proto"
 	"paddock/zk"
@@ -66,7 +67,7 @@ func (w *witness) change(steps int) {
 		case n > 9 && at != w.root:
 			var ops []zk.Op
 			for _, path := range slices.Backward(paths) {
-				if subtree.Contains(at, path) {
+				if tree.Contains(at, path) {
 					ops = append(ops, remove(path))
 					delete(w.live, path)
 				}

@@ -12,7 +12,6 @@ import (
 	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/past"
-	"paddock/internal/ops/subtree"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -47,7 +46,7 @@ func CheckPath(root string) error {
 	return zk.CheckPath(root)
 }
 
-func reserved(at string) bool { return subtree.Contains(proto.ZookeeperPath, at) }
+func reserved(at string) bool { return tree.Contains(proto.ZookeeperPath, at) }
 
 func newReplay(ctx context.Context, files *past.Files, root string, m past.Moment) (*replay, error) {
 	state, err := files.Tree(ctx, m)
@@ -63,7 +62,7 @@ func newReplay(ctx context.Context, files *past.Files, root string, m past.Momen
 }
 
 func (r *replay) follows(at string, owner int64) bool {
-	related := subtree.Contains(r.root, at) || subtree.Contains(at, r.root)
+	related := tree.Contains(r.root, at) || tree.Contains(at, r.root)
 	return related && !reserved(at) && !proto.IsEphemeral(owner) && path.Base(at) != scratchName
 }
 

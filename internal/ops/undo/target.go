@@ -14,8 +14,8 @@ import (
 	"maps"
 	"slices"
 
+	"paddock/internal/data/tree"
 	"paddock/internal/ops/past"
-	"paddock/internal/ops/subtree"
 	"paddock/proto"
 )
 
@@ -98,7 +98,7 @@ func At(ctx context.Context, files *past.Files, root string, m past.Moment) (*Ta
 func newTarget(root string, znodes map[string]*znode) *Target {
 	t := &Target{root: root, znodes: map[string]*wanted{}}
 	for _, path := range slices.Sorted(maps.Keys(znodes)) { // parents come first
-		if z := znodes[path]; subtree.Contains(root, path) {
+		if z := znodes[path]; tree.Contains(root, path) {
 			t.znodes[path] = &wanted{znode: *z}
 			for z = z.parent; z != nil && t.znodes[z.path] == nil; z = z.parent {
 				t.znodes[z.path] = &wanted{znode: *z, parentOnly: true}

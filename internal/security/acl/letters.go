@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package subtree
+package acl
 
-import "paddock/zk"
+import "paddock/proto"
 
-var permBits = map[rune]int32{'c': zk.PermCreate, 'd': zk.PermDelete, 'r': zk.PermRead, 'w': zk.PermWrite, 'a': zk.PermAdmin}
+var permBits = map[rune]int32{'c': proto.PermCreate, 'd': proto.PermDelete, 'r': proto.PermRead, 'w': proto.PermWrite, 'a': proto.PermAdmin}
 
 // PermBit returns the permission for one of zkCli's letters, or 0.
 func PermBit(letter rune) int32 { return permBits[letter] }
@@ -19,3 +19,6 @@ func PermLetters(perms int32) string {
 	}
 	return string(letters)
 }
+
+// EntryText returns e in the form that zkCli's setAcl takes, such as world:anyone:cdrwa.
+func EntryText(e proto.ACL) string { return e.Scheme + ":" + e.ID + ":" + PermLetters(e.Perms) }
