@@ -7,7 +7,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli/shell"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/backup"
+	"paddock/internal/ops/dial"
 	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
@@ -33,7 +32,7 @@ type backupFlags struct {
 	server   string
 	after    *proto.Zxid
 	json     bool
-	settings *shell.Settings
+	settings dial.Settings
 }
 
 func backupCommand() *cobra.Command {
@@ -52,10 +51,9 @@ The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
 		Args: b.check,
 		RunE: func(cmd *cobra.Command, args []string) error { return plainInterrupt(b.run(cmd.Context(), args[0])) },
 	}
-	var secure flag.FlagSet
-	b.from, b.settings = fromFlag(cmd), shell.NewSettings(&secure)
+	b.from = fromFlag(cmd)
+	connectFlags(cmd, &b.settings)
 	f := cmd.Flags()
-	f.AddGoFlagSet(&secure)
 	f.StringVar(&b.server, "server", "", "the client port of the member that has these files, as `HOST:PORT` (default: from zoo.cfg)")
 	f.BoolVar(&b.Uncommitted, "uncommitted", false, "copy a stopped member's whole log, though its end may not be committed")
 	f.BoolVar(&b.Newest, "newest", false, "leave out the history before the server's newest snapshot")
@@ -87,9 +85,8 @@ func (b *backupFlags) run(ctx context.Context, to string) error {
 		return err
 	}
 	b.FS, b.DataDir, b.LogDir, b.Progress = vfs.OS, files.DataDir, files.LogDir, files.Progress
-	defer b.settings.Close()
-	if err := b.settings.Load(os.Stderr); err != nil {
-		return &exitError{2, err}
+	if err := load(&b.settings); err != nil {
+		return err
 	}
 	b.Srvr = func() (string, error) { return b.askSrvr(ctx, files) }
 	var r backup.Result

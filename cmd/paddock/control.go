@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli/shell"
 	"paddock/internal/cli/zkserver"
 	"paddock/internal/observe/logging"
+	"paddock/internal/ops/dial"
 	"paddock/internal/server"
 	"paddock/internal/server/admin"
 )
@@ -120,7 +120,8 @@ const modeTime = 5 * time.Second
 
 func modeCommand() *cobra.Command {
 	var flags flag.FlagSet
-	settings := shell.NewSettings(&flags)
+	var settings dial.Settings
+	settings.Define(&flags)
 	cmd := instanceCommand("status", "print a server's client port and mode", func(cmd *cobra.Command, in *zkserver.Instance) error {
 		defer settings.Close()
 		return in.Status(func(addr string, secure bool) string {

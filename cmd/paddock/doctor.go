@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli/shell"
 	"paddock/internal/cli/terminal"
+	"paddock/internal/ops/dial"
 	"paddock/internal/ops/doctor"
 )
 
@@ -32,7 +32,8 @@ line is wrong, and 130 after an interrupt. For TLS it also reads CLIENT_JVMFLAGS
 
 func doctorCommand() *cobra.Command {
 	var flags flag.FlagSet
-	settings := shell.NewSettings(&flags)
+	var settings dial.Settings
+	settings.Define(&flags)
 	asJSON := flags.Bool("json", false, "print the report as JSON")
 	opt := doctor.Options{Env: os.Getenv}
 	cmd := &cobra.Command{

@@ -10,14 +10,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
+	"paddock/internal/ops/dial"
 
-	"paddock/internal/cli/shell"
+	"github.com/spf13/cobra"
 )
 
 func handOverCommand() *cobra.Command {
 	var flags flag.FlagSet
-	settings := shell.NewSettings(&flags)
+	var settings dial.Settings
+	settings.Define(&flags)
 	cmd := &cobra.Command{
 		Use:   "handover [HOST:PORT...]",
 		Short: "transfer leadership to another server of the ensemble",

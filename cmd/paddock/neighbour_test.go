@@ -51,7 +51,7 @@ func TestNeighbour(t *testing.T) {
 }
 
 func neighbours(t *testing.T, addr string, znodes int, limits limits) {
-	setUp := dial(t, addr)
+	setUp := dialRaw(t, addr)
 	fill(t, setUp, "/many", znodes, 0)
 	for _, c := range []*proto.Create{
 		{Path: "/acl", ACL: longACL(0)}, {Path: "/large", Data: make([]byte, 1000000), ACL: zk.OpenACL},
@@ -87,7 +87,7 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 		l.worst *= time.Duration(times)
 		l.p99 = l.worst // it happens once
 		l.try(t, addr, fmt.Sprintf("the end of a session with %d znodes", count), false, func() string {
-			ends := dial(t, addr)
+			ends := dialRaw(t, addr)
 			fill(t, ends, "/gone", count, proto.FlagEphemeral)
 			call(t, ends, proto.OpCloseSession, consistency.Multi{})
 			return ""
@@ -233,7 +233,7 @@ func beBadNeighbour() error {
 	return errors.New("no such requests")
 }
 
-func dial(t *testing.T, addr string) *consistency.Conn {
+func dialRaw(t *testing.T, addr string) *consistency.Conn {
 	t.Helper()
 	for deadline := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) {
 		c, err := consistency.Dial(addr, proto.ConnectRequest{TimeOut: 30000})
@@ -311,7 +311,7 @@ func press(c *consistency.Conn, list consistency.Multi, inFlight int, d time.Dur
 // smallWrites are those of another client until stop is called; took then has how
 // long each took.
 func smallWrites(t *testing.T, addr string) (took chan []time.Duration, stop func()) {
-	c := dial(t, addr)
+	c := dialRaw(t, addr)
 	f, err := c.Call(proto.OpCreate, &proto.Create{Path: "/small-", ACL: zk.OpenACL, Flags: proto.FlagSequential})
 	var path proto.Path
 	if err != nil || f.Decode(&path) != nil {

@@ -180,11 +180,12 @@ func targetDirs(to string) (dataDir, logDir string, err error) {
 }
 
 func (r *restoreFlags) online(ctx context.Context, files *past.Files) (backup.Restored, error) {
-	defer r.connection.Close()
-	if err := r.connection.Load(os.Stderr); err != nil {
-		return backup.Restored{}, &exitError{2, err}
+	if err := load(&r.login); err != nil {
+		return backup.Restored{}, err
 	}
-	scheme, data := r.connection.Credential()
-	header := strings.TrimSpace(cmp.Or(scheme, "ip") + " " + data)
-	return backup.RestoreOnline(ctx, files, r.at, backup.Admin{Servers: r.admin, Authorization: header, TLS: r.connection.TLS()})
+	header := "ip"
+	for _, a := range r.login.Auth { // the admin server takes one, so the last wins
+		header = strings.TrimSpace(a.Scheme + " " + a.Data)
+	}
+	return backup.RestoreOnline(ctx, files, r.at, backup.Admin{Servers: r.admin, Authorization: header, TLS: r.login.TLS()})
 }

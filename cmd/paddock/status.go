@@ -9,13 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli/shell"
+	"paddock/internal/ops/dial"
 	"paddock/internal/ops/words"
 )
 
 func readinessCommand() *cobra.Command {
 	var flags flag.FlagSet
-	settings := shell.NewSettings(&flags)
+	var settings dial.Settings
+	settings.Define(&flags)
 	timeout := flags.Duration("timeout", 3*time.Second, "how long to wait for each answer")
 	cmd := &cobra.Command{
 		Use:   "status [HOST:PORT...]",

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli/shell"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/observe/usage"
+	"paddock/internal/ops/dial"
 	"paddock/internal/ops/top"
 	"paddock/internal/ops/words"
 )
@@ -38,7 +38,8 @@ const topOrders = "requests, latency, bytes, watches or ephemerals"
 func topCommand() *cobra.Command {
 	var flags flag.FlagSet
 	var o top.Options
-	settings := shell.NewSettings(&flags)
+	var settings dial.Settings
+	settings.Define(&flags)
 	timeout := flags.Duration("timeout", 3*time.Second, "how long to wait for each answer")
 	order := flags.String("sort", usage.Orders[0].Name, "the order of rows: "+topOrders)
 	flags.DurationVar(&o.Interval, "interval", 2*time.Second, "the time before each report")

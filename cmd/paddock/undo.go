@@ -5,14 +5,13 @@ package main
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/cli/shell"
 	"paddock/internal/cli/terminal"
+	"paddock/internal/ops/dial"
 	"paddock/internal/ops/undo"
 )
 
@@ -56,16 +55,14 @@ The exit status is 1 if nothing was deleted or the command fails, and 2 if the c
 
 // writeFlags are those that undo and restore --path share.
 type writeFlags struct {
-	connection   *shell.Connection
+	login        dial.Login
 	options      undo.Options
 	dryRun, json bool
 }
 
 func (w *writeFlags) define(cmd *cobra.Command) {
-	var shellFlags flag.FlagSet
-	w.connection = shell.NewConnection(&shellFlags)
+	connectFlags(cmd, &w.login)
 	f := cmd.Flags()
-	f.AddGoFlagSet(&shellFlags)
 	f.BoolVarP(&w.dryRun, "dry-run", "n", false, "list the changes to the subtree, and write nothing")
 	f.BoolVar(&w.json, "json", false, "print the report as JSON")
 	f.BoolVar(&w.options.NoVersions, "no-versions", false, "do not raise the versions of data and ACLs")
@@ -87,11 +84,10 @@ func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
 
 // write connects before it calls read, which may take long.
 func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error)) error {
-	defer w.connection.Close()
-	if err := w.connection.Load(os.Stderr); err != nil {
-		return &exitError{2, err}
+	if err := load(&w.login); err != nil {
+		return err
 	}
-	c, err := w.connection.Dial(ctx)
+	c, err := w.login.Dial(ctx)
 	if err != nil {
 		return plainInterrupt(err)
 	}
@@ -100,7 +96,7 @@ func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error
 	if err != nil {
 		return plainInterrupt(err)
 	}
-	w.options.Progress, w.options.Digest = terminal.NewProgress(os.Stderr), w.connection.Digest()
+	w.options.Progress, w.options.Digest = terminal.NewProgress(os.Stderr), w.login.Digest()
 	plan, err := undo.NewPlan(ctx, c, target, w.options)
 	if err != nil {
 		return plainInterrupt(err)

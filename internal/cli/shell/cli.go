@@ -18,10 +18,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
+	"paddock/internal/ops/dial"
 	"paddock/zk"
 )
 
@@ -33,19 +32,12 @@ const (
 	exitUnknown = 127
 )
 
-// connectRounds is how often each server is tried before giving up.
-const connectRounds = 3
-
-// DefaultServer is the server that is used without -server.
-const DefaultServer = "localhost:2181"
-
 // Run runs the command line "[options] CMD [arguments]" and returns the exit status. Without
 // CMD it reads commands from stdin. It returns early if ctx is done.
 func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	s := &shell{in: stdin, out: newOutput(stdout), err: newOutput(stderr), timeout: zk.DefaultSessionTimeout}
+	s := &shell{in: stdin, out: newOutput(stdout), err: newOutput(stderr)}
 	words, err := s.options(args)
-	defer s.settings.Close()
-	defer s.login.close()
+	defer s.login.Close()
 	defer s.close()
 	switch {
 	case errors.Is(err, flag.ErrHelp):
@@ -102,14 +94,9 @@ func (s *shell) execute(ctx context.Context, words []string) error {
 
 // shell is one run: where to connect and where to print.
 type shell struct {
-	servers  string
-	timeout  time.Duration
-	auth     []credential
-	readOnly bool
+	login    dial.Login
 	wait     bool // connect before reading commands from stdin
 	strict   bool // stop at the first command that fails
-	settings *Settings
-	login    *login
 	in       io.Reader
 	out, err *output
 	json     bool // print JSON, for all commands or for the one that runs
@@ -120,34 +107,20 @@ type shell struct {
 	session // state shared by the commands from stdin
 }
 
-type credential struct{ scheme, data string }
-
 // options parses the options before the command, reads the files that they name, and
 // returns the remaining words.
 func (s *shell) options(args []string) ([]string, error) {
 	fs := flag.NewFlagSet("cli", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	s.connectionFlags(fs)
-	fs.BoolVar(&s.readOnly, "r", false, "")
+	s.login.Define(fs)
+	fs.BoolVar(&s.login.ReadOnly, "r", false, "")
 	fs.BoolVar(&s.wait, "waitforconnection", false, "")
 	fs.BoolVar(&s.strict, "stop-on-error", false, "")
 	fs.BoolVar(&s.json, "json", false, "")
 	if err := fs.Parse(args); err != nil {
 		return nil, err
 	}
-	return fs.Args(), s.loadConnection()
-}
-
-// parseTimeout takes a duration, or milliseconds as zkCli does.
-func parseTimeout(v string) (time.Duration, error) {
-	d, err := time.ParseDuration(v)
-	if ms, err2 := strconv.ParseInt(v, 10, 32); err2 == nil {
-		d, err = time.Duration(ms)*time.Millisecond, nil
-	}
-	if err != nil || d < time.Millisecond {
-		return 0, errors.New("must be a time such as 10s, or milliseconds")
-	}
-	return d, nil
+	return fs.Args(), s.login.Load(s.err)
 }
 
 // run parses the arguments of cmd, connects if necessary and runs it.
@@ -177,16 +150,16 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 	}
 	if cmd.wholeTree {
 		// The command needs znodes outside the chroot, and prints full paths.
-		if servers, chroot, _ := zk.ParseServers(s.servers); chroot != "" {
+		if servers, chroot, _ := zk.ParseServers(s.login.Servers); chroot != "" {
 			whole := *s
-			whole.servers, whole.base, whole.c = strings.Join(servers, ","), chroot, nil
+			whole.login.Servers, whole.base, whole.c = strings.Join(servers, ","), chroot, nil
 			whole.session = session{closed: s.closed, added: s.added}
 			defer whole.close()
 			s = &whole
 		}
 	}
 	if err := s.connect(ctx); err != nil {
-		if !s.json && errors.As(err, new(unreachable)) { // scripts for zkCli look for this line
+		if !s.json && errors.As(err, new(dial.Unreachable)) { // scripts for zkCli look for this line
 			s.printError(&zk.Error{Code: zk.ErrConnectionLoss, Path: a.path()})
 		}
 		return err
@@ -202,47 +175,10 @@ func (s *shell) connect(ctx context.Context) (err error) {
 	case s.c != nil:
 		return nil
 	}
-	if s.c, err = s.dial(ctx, s.servers); err == nil && s.interactive {
+	if s.c, err = s.login.Dial(ctx, s.added...); err == nil && s.interactive {
 		s.states = s.c.SessionEvents()
 	}
 	return err
-}
-
-// dial opens a session with the shell's options and credentials.
-func (s *shell) dial(ctx context.Context, servers string) (*zk.Client, error) {
-	opts := []zk.Option{
-		zk.WithSessionTimeout(s.timeout), zk.WithConnectRounds(connectRounds), zk.WithMaxReply(s.maxReply()),
-		zk.WithTLSFunc(s.settings.TLS()), zk.WithSASL(s.login.mechanism),
-	}
-	if s.readOnly {
-		opts = append(opts, zk.WithReadOnly())
-	}
-	wait, cancel := context.WithTimeout(ctx, s.timeout)
-	defer cancel()
-	c, err := zk.Connect(wait, servers, opts...)
-	if err != nil {
-		if _, _, bad := zk.ParseServers(servers); bad == nil && ctx.Err() == nil && !errors.Is(err, zk.ErrAuthFailed) {
-			err = unreachable{err}
-		}
-		return nil, err
-	}
-	for _, a := range slices.Concat(s.auth, s.added) {
-		if err := c.AddAuth(ctx, a.scheme, []byte(a.data)); err != nil {
-			c.Close()
-			return nil, fmt.Errorf("-auth %s: %w", a.scheme, err)
-		}
-	}
-	return c, nil
-}
-
-// defaultMaxReply holds a million children with names of 250 bytes.
-const defaultMaxReply = 256 << 20
-
-// maxReply returns the size limit of a reply, in bytes. jute.maxbuffer, set as for zkCli, can
-// only raise it. zkCli's own default is much lower.
-func (s *shell) maxReply() int {
-	n, _ := strconv.ParseInt(s.settings.props["jute.maxbuffer"], 0, 32)
-	return max(int(n), defaultMaxReply)
 }
 
 // close ends the session, if there is one.

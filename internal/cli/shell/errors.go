@@ -11,11 +11,6 @@ import (
 	"paddock/zk"
 )
 
-// unreachable marks the error of a connect that no server answered with a session.
-type unreachable struct{ error }
-
-func (e unreachable) Unwrap() error { return e.error }
-
 // errorText returns the lines that zkCli prints for an error.
 func errorText(err error) []string {
 	var bad *zk.PathError

@@ -19,26 +19,6 @@ func TestAnswerTooLarge(t *testing.T) {
 		!strings.Contains(text[0], "/big") || !strings.HasSuffix(text[0], " JVMFLAGS=-Djute.maxbuffer=17825792") {
 		t.Errorf("%q", text)
 	}
-	for _, tc := range []struct {
-		client, both string
-		want         int
-	}{
-		{"", "", 256 << 20},
-		{"-Xmx1g -Djute.maxbuffer=285212672", "", 272 << 20},
-		{"-Djute.maxbuffer=285212672", "-Djute.maxbuffer=0x12000000", 288 << 20}, // zkCli.sh puts JVMFLAGS last
-		{"-Djute.maxbuffer=4194304", "", 256 << 20},                              // larger than zkCli's own, smaller than ours
-		{"-Djute.maxbuffer=much", "", 256 << 20},
-	} {
-		t.Setenv("CLIENT_JVMFLAGS", tc.client)
-		t.Setenv("JVMFLAGS", tc.both)
-		var s shell
-		if _, err := s.options(nil); err != nil {
-			t.Fatal(err)
-		}
-		if got := s.maxReply(); got != tc.want {
-			t.Errorf("CLIENT_JVMFLAGS=%q JVMFLAGS=%q: %d, want %d", tc.client, tc.both, got, tc.want)
-		}
-	}
 }
 
 // Where a port is no ZooKeeper server's, the error says what it did.

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
+
+	"paddock/internal/ops/dial"
 )
 
 func usage(w io.Writer) {
@@ -15,7 +17,7 @@ func usage(w io.Writer) {
        paddock cli [options]            on a terminal: an interactive shell
 
 options:
-	-server H:P[,H:P...][/chroot]  servers to try (default `+DefaultServer+`)
+	-server H:P[,H:P...][/chroot]  servers to try (default `+dial.DefaultServer+`)
 	-timeout TIME                  of the session: 10s, or milliseconds (default 30s)
 	-auth scheme:data              a credential, e.g. digest:user:password; may be repeated
 	-r                             accept a read-only server
@@ -35,7 +37,7 @@ TLS (a store is PEM, PKCS#12 or JKS, and implies -tls):
 SASL:
 	-sasl-user NAME -sasl-password-file FILE  DIGEST-MD5
 	-kerberos                                 Kerberos, with the ticket of kinit
-	-keytab FILE -principal NAME              Kerberos, with a key tab
+	-keytab FILE -principal NAME              Kerberos, with a keytab
 	-server-principal NAME                    for Kerberos (default zookeeper/_HOST)
 	-jaas FILE                                either, by the section Client of a JAAS file
 

@@ -15,7 +15,7 @@ import (
 func (s *shell) openTerminal() {
 	terminal.ClaimInterrupts()
 	if !s.json {
-		fmt.Fprintf(s.err, "Connecting to %s\nWelcome to paddock! Type help for the commands, Tab to complete, Ctrl-D to quit.\n", s.servers)
+		fmt.Fprintf(s.err, "Connecting to %s\nWelcome to paddock! Type help for the commands, Tab to complete, Ctrl-D to quit.\n", s.login.Servers)
 	}
 	screen := s.out
 	if !screen.terminal {
@@ -65,7 +65,7 @@ func (s *shell) prompt() string {
 	if state == promptStates[zk.Connected] {
 		c = green
 	}
-	return fmt.Sprintf("[zk: %s(%s) %d] ", s.servers, s.err.paint(c, state), len(s.history))
+	return fmt.Sprintf("[zk: %s(%s) %d] ", s.login.Servers, s.err.paint(c, state), len(s.history))
 }
 
 // showPrompt prints or redraws the prompt, if a person types the commands.

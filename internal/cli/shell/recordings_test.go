@@ -13,7 +13,6 @@ import (
 
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testport"
-	"paddock/zk"
 	"paddock/zktest"
 )
 
@@ -148,7 +147,7 @@ func replayWith(t *testing.T, name string, ports *strings.Replacer, settle func(
 	for _, x := range exchanges(ports.Replace(recorded(t, name))) {
 		switch {
 		case strings.HasPrefix(x.typed, "<start"):
-			s = &shell{out: newOutput(&stdout), err: newOutput(&stderr), timeout: zk.DefaultSessionTimeout}
+			s = &shell{out: newOutput(&stdout), err: newOutput(&stderr)}
 			s.fromStdin, s.interactive = true, true
 			if _, err := s.options(options); err != nil {
 				t.Fatal(err)

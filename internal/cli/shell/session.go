@@ -10,6 +10,7 @@ import (
 	"regexp"
 
 	"paddock/internal/cli/terminal"
+	"paddock/internal/ops/dial"
 	"paddock/zk"
 )
 
@@ -18,7 +19,7 @@ type session struct {
 	fromStdin bool
 	closed    bool              // by the command close
 	ended     bool              // by the command quit
-	added     []credential      // by addauth; they end with the session
+	added     []dial.Credential // by addauth; they end with the session
 	watches   []<-chan zk.Event // their events are printed
 	muted     bool              // by printwatches off
 	history   []string          // the lines that had a command
@@ -140,7 +141,7 @@ func runAddAuth(ctx context.Context, s *shell, a *arguments) error {
 	if err := s.c.AddAuth(ctx, a.word(0), []byte(a.word(1))); err != nil {
 		return err
 	}
-	s.added = append(s.added, credential{a.word(0), a.word(1)})
+	s.added = append(s.added, dial.Credential{Scheme: a.word(0), Data: a.word(1)})
 	return s.answer(object{"scheme": a.word(0)})
 }
 
@@ -156,7 +157,7 @@ func runConnect(ctx context.Context, s *shell, a *arguments) error {
 		if _, _, err := zk.ParseServers(a.word(0)); err != nil {
 			return err
 		}
-		s.servers = a.word(0)
+		s.login.Servers = a.word(0)
 	}
 	s.close()
 	s.closed, s.added = false, nil

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package shell
+package dial
 
 import (
 	"cmp"
@@ -18,10 +18,8 @@ import (
 	"paddock/zk"
 )
 
-// login chooses the shell's SASL mechanism: by flags, or else by zkCli's properties.
-type login struct {
-	settings *Settings
-
+// sasl holds the flags for SASL, and the mechanism that they lead to.
+type sasl struct {
 	user, passwordFile string
 	kerberos           bool
 	keytab, principal  string
@@ -32,21 +30,18 @@ type login struct {
 	tickets   *kerberos.Login // nil without Kerberos
 }
 
-// newLogin defines the flags for SASL in fs.
-func newLogin(fs *flag.FlagSet, settings *Settings) *login {
-	l := &login{settings: settings}
+func (l *sasl) define(fs *flag.FlagSet) {
 	fs.StringVar(&l.user, "sasl-user", "", "log in with DIGEST-MD5 as `NAME`")
 	fs.StringVar(&l.passwordFile, "sasl-password-file", "", "the `FILE` with that user's password")
 	fs.BoolVar(&l.kerberos, "kerberos", false, "log in with the ticket of kinit")
-	fs.StringVar(&l.keytab, "keytab", "", "log in with this key tab `FILE`")
-	fs.StringVar(&l.principal, "principal", "", "the `NAME` in the key tab")
+	fs.StringVar(&l.keytab, "keytab", "", "log in with this keytab `FILE`")
+	fs.StringVar(&l.principal, "principal", "", "the `NAME` in the keytab")
 	fs.StringVar(&l.serverPrincipal, "server-principal", "", "the server's Kerberos `NAME` (default zookeeper/_HOST)")
 	fs.StringVar(&l.jaasFile, "jaas", "", "log in by the section Client of this JAAS `FILE`")
-	return l
 }
 
-// load sets l.mechanism. The settings must be loaded.
-func (l *login) load() (err error) {
+// chooseMechanism follows the flags, or else zkCli's properties. The settings must be loaded.
+func (l *Login) chooseMechanism() (err error) {
 	byPassword, byTicket := l.user != "" || l.passwordFile != "", l.kerberos || l.keytab != "" || l.principal != ""
 	switch {
 	case byPassword && byTicket, l.jaasFile != "" && (byPassword || byTicket):
@@ -68,13 +63,7 @@ func (l *login) load() (err error) {
 	return err
 }
 
-func (l *login) close() {
-	if l.tickets != nil {
-		l.tickets.Close()
-	}
-}
-
-func (l *login) usePassword() error {
+func (l *Login) usePassword() error {
 	if l.user == "" || l.passwordFile == "" {
 		return errors.New("-sasl-user and -sasl-password-file need each other")
 	}
@@ -82,33 +71,33 @@ func (l *login) usePassword() error {
 	if err != nil {
 		return fmt.Errorf("-sasl-password-file: %w", err)
 	}
-	secret.Warn(l.settings.log, l.passwordFile)
+	secret.Warn(l.log, l.passwordFile)
 	l.mechanism = zk.DigestMD5(l.user, strings.TrimRight(string(text), "\r\n"))
 	return nil
 }
 
 // useProperties logs in with the JAAS file that the properties name. Like zkCli it continues
 // without SASL if that fails: JVMFLAGS often names a file that only the server can use.
-func (l *login) useProperties() error {
-	path := l.settings.props["java.security.auth.login.config"]
+func (l *Login) useProperties() error {
+	path := l.props["java.security.auth.login.config"]
 	if path == "" {
 		return nil
 	}
-	if on, err := l.settings.boolean("zookeeper.sasl.client", true); !on || err != nil {
+	if on, err := l.boolean("zookeeper.sasl.client", true); !on || err != nil {
 		return err
 	}
 	if err := l.useJAAS(path); err != nil {
-		l.settings.log.Warn("continuing without SASL", "err", err)
+		l.log.Warn("continuing without SASL", "err", err)
 	}
 	return nil
 }
 
-func (l *login) useJAAS(path string) error {
-	file, err := jaas.LoadWith(path, l.settings.props)
+func (l *Login) useJAAS(path string) error {
+	file, err := jaas.LoadWith(path, l.props)
 	if err != nil {
 		return err
 	}
-	section := cmp.Or(l.settings.props["zookeeper.sasl.clientconfig"], "Client")
+	section := cmp.Or(l.props["zookeeper.sasl.clientconfig"], "Client")
 	if entry, ok := file.Kerberos(section); ok {
 		return l.useKerberos(entry)
 	}
@@ -116,13 +105,13 @@ func (l *login) useJAAS(path string) error {
 	if !ok {
 		return fmt.Errorf("JAAS file %s: no section %s with a username and a password, or with a Krb5LoginModule", path, section)
 	}
-	secret.Warn(l.settings.log, jaas.Path(path))
+	secret.Warn(l.log, jaas.Path(path))
 	l.mechanism = zk.DigestMD5(user, password)
 	return nil
 }
 
 // kerberosEntry returns the JAAS entry that the flags stand for.
-func (l *login) kerberosEntry() jaas.Entry {
+func (l *Login) kerberosEntry() jaas.Entry {
 	options := map[string]string{"useTicketCache": "true"}
 	if l.keytab != "" {
 		options = map[string]string{"useKeyTab": "true", "keyTab": l.keytab}
@@ -131,15 +120,14 @@ func (l *login) kerberosEntry() jaas.Entry {
 	return jaas.Entry{Module: "com.sun.security.auth.module.Krb5LoginModule", Options: options}
 }
 
-func (l *login) useKerberos(entry jaas.Entry) error {
-	canonical, err := l.settings.boolean("zookeeper.sasl.client.canonicalize.hostname", true)
+func (l *Login) useKerberos(entry jaas.Entry) error {
+	canonical, err := l.boolean("zookeeper.sasl.client.canonicalize.hostname", true)
 	if err != nil {
 		return err
 	}
 	const krb5 = "java.security.krb5."
-	props := l.settings.props
-	conf := kerberos.Config{File: props[krb5+"conf"], Realm: props[krb5+"realm"], KDC: props[krb5+"kdc"]}
-	if l.tickets, err = kerberos.NewLogin(entry, conf, l.settings.log); err != nil {
+	conf := kerberos.Config{File: l.props[krb5+"conf"], Realm: l.props[krb5+"realm"], KDC: l.props[krb5+"kdc"]}
+	if l.tickets, err = kerberos.NewLogin(entry, conf, l.log); err != nil {
 		return err
 	}
 	l.mechanism = func(ctx context.Context, server string) (zk.Exchange, error) {
@@ -153,11 +141,10 @@ func (l *login) useKerberos(entry jaas.Entry) error {
 }
 
 // service returns the principal of the server on host.
-func (l *login) service(host string) string {
-	props := l.settings.props
-	usual := cmp.Or(props["zookeeper.sasl.client.username"], "zookeeper") + "/_HOST"
-	name := kerberos.ReplaceHost(cmp.Or(l.serverPrincipal, props["zookeeper.server.principal"], usual), host)
-	if realm := props["zookeeper.server.realm"]; realm != "" && !strings.Contains(name, "@") {
+func (l *Login) service(host string) string {
+	usual := cmp.Or(l.props["zookeeper.sasl.client.username"], "zookeeper") + "/_HOST"
+	name := kerberos.ReplaceHost(cmp.Or(l.serverPrincipal, l.props["zookeeper.server.principal"], usual), host)
+	if realm := l.props["zookeeper.server.realm"]; realm != "" && !strings.Contains(name, "@") {
 		name += "@" + realm
 	}
 	return name

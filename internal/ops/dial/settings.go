@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package shell
+package dial
 
 import (
 	"crypto/tls"
@@ -30,7 +30,7 @@ var storeFlags = []struct{ name, property, usage string }{
 }
 
 // Settings are the properties of Apache's client, and the TLS configuration that they
-// describe. The shell and paddock handover share them.
+// describe. A command that opens no session needs only these.
 type Settings struct {
 	file  string            // of -client-configuration
 	flags map[string]string // the properties that flags set
@@ -54,9 +54,9 @@ func (f tlsFlag) Set(v string) error {
 	return err
 }
 
-// NewSettings defines the flags for TLS and -client-configuration in fs.
-func NewSettings(fs *flag.FlagSet) *Settings {
-	s := &Settings{flags: map[string]string{}}
+// Define adds the flags to fs.
+func (s *Settings) Define(fs *flag.FlagSet) {
+	s.flags = map[string]string{}
 	fs.StringVar(&s.file, "client-configuration", "", "a `FILE` of zkCli's properties")
 	fs.Var(tlsFlag(s.flags), "tls", "connect with TLS")
 	for _, f := range storeFlags {
@@ -65,7 +65,6 @@ func NewSettings(fs *flag.FlagSet) *Settings {
 			return nil
 		})
 	}
-	return s
 }
 
 // Load reads the environment and the files, after the flags are parsed. It writes warnings

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package dial connects the shell and the tools to servers. It reads one set of flags and
+// zkCli's properties, so that all of them use TLS and log in alike.
+package dial
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"paddock/zk"
+)
+
+const (
+	DefaultServer   = "localhost:2181"
+	connectRounds   = 3         // how often each server is tried
+	defaultMaxReply = 256 << 20 // holds a million children with names of 250 bytes
+)
+
+// A Login opens sessions. Its methods Define, Load and Close are like those of Settings.
+type Login struct {
+	Settings
+	sasl
+	Servers  string // a connect string
+	Timeout  time.Duration
+	Auth     []Credential
+	ReadOnly bool // accept a read-only server
+}
+
+// A Credential is what a session adds with addauth.
+type Credential struct{ Scheme, Data string }
+
+// Unreachable marks the error of a Dial that no server answered with a session.
+type Unreachable struct{ error }
+
+func (e Unreachable) Unwrap() error { return e.error }
+
+// Timeout is the value of a flag: a duration, or milliseconds as zkCli takes them.
+type Timeout time.Duration
+
+func (*Timeout) Type() string     { return "duration" }
+func (t *Timeout) String() string { return time.Duration(*t).String() }
+
+func (t *Timeout) Set(v string) error {
+	if _, err := strconv.ParseInt(v, 10, 32); err == nil {
+		v += "ms"
+	}
+	d, err := time.ParseDuration(v)
+	if err != nil {
+		return errors.New("must be a time such as 10s, or milliseconds")
+	}
+	if *t = Timeout(d); d <= 0 {
+		return errors.New("must be positive")
+	}
+	return nil
+}
+
+func (l *Login) Define(fs *flag.FlagSet) {
+	l.Settings.Define(fs)
+	l.sasl.define(fs)
+	l.Timeout = zk.DefaultSessionTimeout
+	fs.StringVar(&l.Servers, "server", DefaultServer, "the servers to try, as `HOST:PORT,...`")
+	fs.Var((*Timeout)(&l.Timeout), "timeout", "the session's timeout: a `TIME` such as 10s, or milliseconds")
+	fs.Func("auth", "a credential as `SCHEME:DATA`, such as digest:user:password; may be repeated", func(v string) error {
+		scheme, data, ok := strings.Cut(v, ":")
+		if !ok || scheme == "" {
+			return errors.New("must be scheme:data")
+		}
+		l.Auth = append(l.Auth, Credential{scheme, data})
+		return nil
+	})
+}
+
+func (l *Login) Load(stderr io.Writer) error {
+	if _, _, err := zk.ParseServers(l.Servers); err != nil {
+		return err
+	}
+	if l.Timeout < time.Millisecond {
+		return errors.New("-timeout: a session needs at least 1ms")
+	}
+	if err := l.Settings.Load(stderr); err != nil {
+		return err
+	}
+	return l.chooseMechanism()
+}
+
+func (l *Login) Close() {
+	if l.tickets != nil {
+		l.tickets.Close()
+	}
+	l.Settings.Close()
+}
+
+// Dial opens a session, and adds l.Auth and more to it.
+func (l *Login) Dial(ctx context.Context, more ...Credential) (*zk.Client, error) {
+	opts := []zk.Option{
+		zk.WithSessionTimeout(l.Timeout), zk.WithConnectRounds(connectRounds), zk.WithMaxReply(l.maxReply()),
+		zk.WithTLSFunc(l.TLS()), zk.WithSASL(l.mechanism),
+	}
+	if l.ReadOnly {
+		opts = append(opts, zk.WithReadOnly())
+	}
+	wait, cancel := context.WithTimeout(ctx, l.Timeout)
+	defer cancel()
+	c, err := zk.Connect(wait, l.Servers, opts...)
+	if err != nil {
+		if ctx.Err() == nil && !errors.Is(err, zk.ErrAuthFailed) {
+			err = Unreachable{err}
+		}
+		return nil, err
+	}
+	for _, a := range slices.Concat(l.Auth, more) {
+		if err := c.AddAuth(ctx, a.Scheme, []byte(a.Data)); err != nil {
+			c.Close()
+			return nil, fmt.Errorf("-auth %s: %w", a.Scheme, err)
+		}
+	}
+	return c, nil
+}
+
+// maxReply returns the size limit of a reply, in bytes. jute.maxbuffer, set as for zkCli, can
+// only raise it. zkCli's own default is much lower.
+func (l *Login) maxReply() int {
+	n, _ := strconv.ParseInt(l.props["jute.maxbuffer"], 0, 32)
+	return max(int(n), defaultMaxReply)
+}
+
+// Digest returns the first "user:password" of -auth digest, or "".
+func (l *Login) Digest() string {
+	for _, a := range l.Auth {
+		if a.Scheme == "digest" {
+			return a.Data
+		}
+	}
+	return ""
+}

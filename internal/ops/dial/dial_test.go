@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dial
+
+import (
+	"flag"
+	"io"
+	"testing"
+	"time"
+)
+
+func login(t *testing.T, args ...string) (*Login, error) {
+	var l Login
+	fs := flag.NewFlagSet("", flag.ContinueOnError)
+	fs.SetOutput(io.Discard)
+	l.Define(fs)
+	t.Cleanup(l.Close)
+	if err := fs.Parse(args); err != nil {
+		return nil, err
+	}
+	return &l, l.Load(io.Discard)
+}
+
+func TestTimeout(t *testing.T) {
+	for text, want := range map[string]time.Duration{
+		"3000": 3 * time.Second, "3s": 3 * time.Second, "+5": 5 * time.Millisecond, "1m30s": 90 * time.Second,
+		"0": 0, "-1": 0, "-1s": 0, "1.5": 0, "": 0, "never": 0, "99999999999": 0, "500us": 0,
+	} {
+		if l, err := login(t, "-timeout", text); (err != nil) != (want == 0) || err == nil && l.Timeout != want {
+			t.Errorf("%q: %+v, %v", text, l, err)
+		}
+	}
+}
+
+func TestMaxReply(t *testing.T) {
+	for _, tc := range []struct {
+		client, both string
+		want         int
+	}{
+		{"", "", 256 << 20},
+		{"-Xmx1g -Djute.maxbuffer=285212672", "", 272 << 20},
+		{"-Djute.maxbuffer=285212672", "-Djute.maxbuffer=0x12000000", 288 << 20}, // zkCli.sh puts JVMFLAGS last
+		{"-Djute.maxbuffer=4194304", "", 256 << 20},                              // larger than zkCli's own, smaller than ours
+		{"-Djute.maxbuffer=much", "", 256 << 20},
+	} {
+		t.Setenv("CLIENT_JVMFLAGS", tc.client)
+		t.Setenv("JVMFLAGS", tc.both)
+		l, err := login(t)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := l.maxReply(); got != tc.want {
+			t.Errorf("CLIENT_JVMFLAGS=%q JVMFLAGS=%q: %d, want %d", tc.client, tc.both, got, tc.want)
+		}
+	}
+}
