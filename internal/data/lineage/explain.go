@@ -48,20 +48,21 @@ func Remedies(own Card, otherName string, other Card, outvoted bool) string {
 	theirs := fmt.Sprintf("To go on with the data of %s, stop this server, move its version-2 directories away and start it again.", otherName)
 	ours := fmt.Sprintf("To go on with this server's data, stop %s and every server with the same data, "+
 		"move their version-2 directories away, and start them one at a time while this one runs.", otherName)
-	if yields(own, other, outvoted) {
-		return theirs + " " + ours
+	yields, first := own.spare(), ""
+	if own.spare() == other.spare() {
+		yields = outvoted
 	}
-	return ours + " " + theirs
+	if !own.spare() && !other.spare() {
+		// A foreign member and one that new servers have outnumbered see the same cards.
+		first = "Both histories have served clients, so first save both with paddock backup, and find out which one the clients need. "
+	}
+	if yields {
+		return first + theirs + " " + ours
+	}
+	return first + ours + " " + theirs
 }
 
-// yields guesses whether own is the data that is easier to do without.
-func yields(own, other Card, outvoted bool) bool {
-	spare := func(c Card) bool { return c.Blank() || c.Seed() && c.Origin.Kind != Single }
-	switch {
-	case spare(own) != spare(other):
-		return spare(own)
-	case other.Origin.Kind == Empty && (own.Seed() && own.Origin.Kind == Single || other.Zxid.Epoch() <= 1 && other.Zxid < own.Zxid):
-		return false // new servers have probably begun without this one
-	}
-	return outvoted
+// spare reports whether the data has no writes of its own.
+func (c Card) spare() bool {
+	return c.Blank() || c.Seed() && (c.Origin.Kind == Restored || c.Origin.Kind == Copied)
 }

@@ -3,6 +3,7 @@
 package lineage
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -129,18 +130,22 @@ func TestLineageOfADirectory(t *testing.T) {
 func TestHarmlessRemedyComesFirst(t *testing.T) {
 	live, fresh := Card{settled("x", Origin{}), late}, Card{settled("y", Origin{}), proto.NewZxid(1, 1)}
 	backup := Card{Lineage{Origin: restored}, restored.Zxid}
+	const look, yield, insist = "Both histories have served clients, so first save both", "To go on with the data of server 2", "To go on with this server's"
 	for _, tc := range []struct {
-		name            string
-		own, other      Card
-		outvoted, yield bool
+		name       string
+		own, other Card
+		outvoted   bool
+		want       []string
 	}{
-		{"restored", backup, live, false, true},
-		{"beside restored ones", live, backup, true, false},
-		{"outnumbered by new ones", live, fresh, true, false},
-		{"single server that came late", Card{Lineage{Origin: single}, 5}, fresh, true, false},
-		{"forgotten", live, Card{settled("y", restored), restored.Zxid}, true, true},
+		{"restored", backup, live, false, []string{yield, insist}},
+		{"beside restored ones", live, backup, true, []string{insist, yield}},
+		{"outnumbered by new ones, or foreign to a young ensemble", live, fresh, true, []string{look, yield, insist}},
+		{"beside a foreign member", fresh, live, false, []string{look, insist, yield}},
+		{"single server that came late", Card{Lineage{Origin: single}, 5}, fresh, true, []string{look, yield, insist}},
+		{"forgotten", live, Card{settled("y", restored), restored.Zxid}, true, []string{look, yield, insist}},
 	} {
-		if text := Remedies(tc.own, "server 2", tc.other, tc.outvoted); strings.HasPrefix(text, "To go on with the data of server 2") != tc.yield {
+		text := Remedies(tc.own, "server 2", tc.other, tc.outvoted)
+		if !regexp.MustCompile("^" + strings.Join(tc.want, ".*")).MatchString(text) {
 			t.Errorf("%s: %s", tc.name, text)
 		}
 	}
