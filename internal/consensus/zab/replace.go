@@ -5,6 +5,8 @@ package zab
 import (
 	"slices"
 	"time"
+
+	"paddock/internal/consensus/quorum"
 )
 
 // Replace asks a serving leader to replace the ensemble's data (docs/internals/consensus.md#restore).
@@ -36,8 +38,7 @@ type renewal struct {
 	// would elect another without waiting for its vote.
 	held  []*learnerLink
 	epoch int64         // whose followers are called; 0 if there is an election after all
-	at    time.Duration // the next call, or the end of the wait for voter
-	voter int64         // whose link was closed last
+	at    time.Duration // the next call; in an election, when to give up on a silent voter
 }
 
 // callEvery is the time between two calls to the followers of the old epoch.
@@ -72,7 +73,7 @@ func (l *leader) succeed() {
 		return hold
 	})
 	if slices.ContainsFunc(r.held, func(f *learnerLink) bool { return p.plain[f.sid] }) {
-		r.epoch = 0
+		r.epoch, r.at = 0, p.now+p.opt.sync()/2 // the followers wait for syncLimit
 	} else {
 		p.next = &vote{leader: p.sid, zxid: p.last, round: p.election.round, peerEpoch: p.current}
 	}
@@ -118,17 +119,29 @@ func (l *leader) tickReplace() time.Duration {
 	return p.renewal.stallAt
 }
 
-// release closes the held links. In an election it closes each when the previous voter backs this
-// server. It returns when to call it again.
+// release closes the held links, and returns when to call it again. In an election it lets only as
+// many voters go as this server needs for a quorum. They are too few to elect another.
 func (p *Peer) release() time.Duration {
 	for r := &p.renewal; len(r.held) > 0; r.held = r.held[1:] {
-		if r.epoch == 0 && p.election.looking && p.now < r.at && !p.election.backs(r.voter) {
+		if r.epoch == 0 && p.now < r.at && p.enoughAreFree() {
 			return r.at
 		}
 		p.close(r.held[0].link, "this server leads that epoch no more")
-		r.voter, r.at = r.held[0].sid, p.now+p.opt.Tick
+		r.at = max(r.at, p.now+p.opt.Tick)
 	}
 	return never
+}
+
+// enoughAreFree reports whether the voters that are not held may still begin this server's next epoch.
+func (p *Peer) enoughAreFree() bool {
+	e := p.election
+	if !e.looking {
+		return p.lead != nil && !p.lead.ackFrozen
+	}
+	undecided := func(id int64) bool {
+		return !e.backs(id) && !e.lost[id] && !slices.ContainsFunc(p.renewal.held, func(f *learnerLink) bool { return f.sid == id })
+	}
+	return slices.ContainsFunc(e.voters, undecided) || quorum.Reached(e.backs, e.committed, e.seen)
 }
 
 // renews returns the epoch whose followers this leader calls to its next one, or 0.

@@ -19,10 +19,14 @@ import (
 //     such a server. server.TestCopiesOfAServerAlone holds it.
 //   - Those of internal/server/ensemble, which the simulator replaces. Its own tests hold them.
 var mutants = []mutant{
-	// The followers of a restoring leader hold an election, one after the other.
-	{"restore-loses-election", "consensus/zab", []string{
-		"{ return p.plain[f.sid] }", "{ return BUG || p.plain[f.sid] }",
+	{"restore-holds-an-election", "consensus/zab", []string{
+		"	p.renewal = r\n", "	if p.renewal = r; BUG {\np.next = nil\np.renewal.epoch = 0\nfor p.release() != never {\np.renewal.at = 0\n}\n}\n",
 	}, aimAtBackups, "takes the lead from the restore"},
+
+	// Beside earlier paddocks, the leader lets all voters go as soon as a quorum backs it.
+	{"restore-loses-election", "consensus/zab", []string{
+		"|| quorum.Reached(e.backs, e.committed, e.seen)\n", "|| !BUG && quorum.Reached(e.backs, e.committed, e.seen)\n",
+	}, aimAtBackupsBesideOlder, "takes the lead from the restore"},
 
 	{"difference-only-logged", "request/pipeline", []string{
 		"return m.wrong.Load() &&", "return !BUG && m.wrong.Load() &&",
@@ -309,6 +313,12 @@ func aimAtHealth(s *setup, event fault) {
 func aimAtBackups(s *setup) {
 	aimAtHealth(s, fault{"restore", (*run).restoreBackup})
 	s.loading = min(s.loading, 1) * 12 * s.tick
+}
+
+// aimAtBackupsBesideOlder makes each restore need an election, in which the leader is the slowest.
+func aimAtBackupsBesideOlder(s *setup) {
+	aimAtBackups(s)
+	s.bareVotes, s.slowRestorer = true, s.tick/2
 }
 
 // aimAtStrays has one wrong tree. Nobody is sent a tree to catch up, since no digest could tell that

@@ -61,8 +61,11 @@ type setup struct {
 	every   time.Duration
 	ambush  float64 // crash of a server in the middle of something
 	healthy bool    // no fault may cost a leader its role
-	asserts bool    // judge each step, and not only outcomes
-	drift   float64 // of the clocks
+
+	bareVotes    bool          // votes lack zab.Extra, as those of earlier paddocks do
+	slowRestorer time.Duration // the longest that a vote of a restoring leader takes
+	asserts      bool          // judge each step, and not only outcomes
+	drift        float64       // of the clocks
 
 	stallAfter time.Duration // a flush counts as hanging
 	plain      int64         // the server that has only the timing of Apache's; 0 is none

@@ -41,6 +41,15 @@ func TestFreshSeeds(t *testing.T) {
 	}
 }
 
+func TestRestoresBesideEarlierPaddocks(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(10) {
+		if r := Run(seed, Options{Aim: aimAtBackupsBesideOlder}); r.Failure != nil {
+			t.Errorf("%v\n%s", r.Failure, r.Setup)
+		}
+	}
+}
+
 // Each of these seeds has failed once. A seed keeps its setup when the code changes, but
 // not its exact events, so each defect also has a test in its own package.
 func TestSeedsThatFoundSomething(t *testing.T) {
