@@ -3,12 +3,14 @@
 package server_test
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -111,9 +113,13 @@ func (c *cluster) wantCopy(sid int, planted string) {
 	}
 }
 
+// keptDirs returns the directories of the committed data that a server has given up.
 func (c *cluster) keptDirs(sid int) []string {
 	dirs, _ := filepath.Glob(filepath.Join(c.data(sid), ".paddock.kept", "*"))
-	return dirs
+	return slices.DeleteFunc(dirs, func(dir string) bool {
+		note, _ := os.ReadFile(filepath.Join(dir, "note.json"))
+		return bytes.Contains(note, []byte(`"committed":false`))
+	})
 }
 
 // No transaction follows the synchronisation, and the member has the highest id.

@@ -22,6 +22,14 @@ const givesUp = "gives up committed data"
 func (c *cluster) wantKept(sid int, path string) {
 	c.t.Helper()
 	line := c.Server(sid).Log.Await(c.t, givesUp)
+	if !c.namesFilesWith(line, path) || !strings.Contains(line, "WARN") || len(c.keptDirs(sid)) != 1 {
+		c.t.Errorf("the files %q lack %s, or the line is wrong: %s", c.keptDirs(sid), path, line)
+	}
+}
+
+// namesFilesWith reports whether a line of the log names files that have a znode, and their last zxid.
+func (c *cluster) namesFilesWith(line, path string) bool {
+	c.t.Helper()
 	_, from, _ := strings.Cut(line, "paddock restore --from ")
 	from, _, _ = strings.Cut(from, " --admin")
 	files, err := past.Open(strings.ReplaceAll(strings.Trim(from, "'"), `\\`, `\`))
@@ -31,12 +39,29 @@ func (c *cluster) wantKept(sid int, path string) {
 	defer state.Close()
 	v := state.Tree.View(0)
 	defer v.Close()
-	if v.Find(path) == 0 || !strings.Contains(line, "WARN") || !strings.Contains(line, "last="+v.Zxid().String()) || len(c.keptDirs(sid)) != 1 {
-		c.t.Errorf("the files %q end at %s without %s, or the line is wrong: %s", c.keptDirs(sid), v.Zxid(), path, line)
-	}
+	return v.Find(path) != 0 && strings.Contains(line, "last="+v.Zxid().String())
 }
 
-// The disks of two members go back to earlier copies, and they form a quorum without the third.
+// rollBack calls write, and then takes the disks of servers 1 and 2 back to before it. They form a
+// quorum without server 3, which stays down.
+func (c *cluster) rollBack(write func()) {
+	c.agree()
+	copies := c.t.TempDir()
+	for _, sid := range []int{1, 2} {
+		c.must(os.CopyFS(filepath.Join(copies, fmt.Sprint(sid)), os.DirFS(filepath.Join(c.data(sid), "version-2"))))
+	}
+	write()
+	for _, sid := range []int{3, 1, 2} {
+		c.Kill(sid)
+	}
+	for _, sid := range []int{1, 2} {
+		c.wipe(sid)
+		c.must(os.Rename(filepath.Join(copies, fmt.Sprint(sid)), filepath.Join(c.data(sid), "version-2")))
+	}
+	c.Start(1, 2)
+	c.has(1, "/early")
+}
+
 func TestRolledBackMemberKeepsItsFiles(t *testing.T) {
 	for name, extra := range map[string]string{"TRUNC": "", "SNAP": "forceSnapshotSync=true"} {
 		t.Run(name, func(t *testing.T) {
@@ -44,25 +69,29 @@ func TestRolledBackMemberKeepsItsFiles(t *testing.T) {
 			c := newCluster(t, "ppp", extra)
 			c.Start()
 			c.create(c.connect(c.Leader()), "/early")
-			c.agree()
-			copies := t.TempDir()
-			for _, sid := range []int{1, 2} {
-				c.must(os.CopyFS(filepath.Join(copies, fmt.Sprint(sid)), os.DirFS(filepath.Join(c.data(sid), "version-2"))))
-			}
-			c.create(c.connect(3), "/late")
-			c.create(c.connect(3), "/later") // its new session proves that /late was committed
-			for _, sid := range []int{3, 1, 2} {
-				c.Kill(sid)
-			}
-			for _, sid := range []int{1, 2} {
-				c.wipe(sid)
-				c.must(os.Rename(filepath.Join(copies, fmt.Sprint(sid)), filepath.Join(c.data(sid), "version-2")))
-			}
-			c.Start(1, 2)
-			c.has(1, "/early")
+			c.rollBack(func() {
+				c.create(c.connect(3), "/late")
+				c.create(c.connect(3), "/later") // its new session proves that /late was committed
+			})
 			c.Start(3)
 			c.wantKept(3, "/late")
 		})
+	}
+}
+
+// Later writes can hide a loss: the leader's tree then looks like a continuation.
+func TestHiddenLossIsKeptToo(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, "ppp", "forceSnapshotSync=true")
+	c.Start()
+	c.create(c.connect(c.Leader()), "/early")
+	c.rollBack(func() { c.create(c.connect(3), "/early/lost") })
+	c.create(c.connect(1), "/early/other")
+	c.Start(3)
+	c.has(3, "/early/other")
+	lines := c.Server(3).Log.Lines("paddock restore --from")
+	if len(lines) == 0 || !c.namesFilesWith(lines[len(lines)-1], "/early/lost") {
+		t.Errorf("the log names no files with the lost znode: %q", lines)
 	}
 }
 
@@ -88,8 +117,8 @@ func TestCatchingUpAlarmsNobody(t *testing.T) {
 			c.Leader()
 			c.agree()
 			for sid, s := range c.Servers {
-				if lines, dirs := s.Log.Lines(givesUp), c.keptDirs(sid+1); len(lines) > 0 || len(dirs) > 1 {
-					t.Errorf("server %d keeps %q, and says %q", sid+1, dirs, lines)
+				if lines := s.Log.Lines(givesUp); len(lines) > 0 {
+					t.Errorf("server %d says %q", sid+1, lines)
 				}
 			}
 		})

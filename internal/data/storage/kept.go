@@ -38,7 +38,7 @@ type Kept struct {
 	Time time.Time  `json:"time"`
 	Zxid proto.Zxid `json:"zxid"` // its last
 	Why  string     `json:"why"`
-	// Committed is false if all that the server gave up may have been proposals without a quorum.
+	// Committed is false if the server does not know that it has lost a committed transaction.
 	Committed bool `json:"committed"`
 
 	Dirs []string `json:"-"` // that of the snapshot, then that of the logs if it is another
@@ -64,8 +64,8 @@ func (k Kept) Command() string {
 }
 
 // Keep preserves the history on disk before the caller replaces it, or truncates it after cut.
-// Without a truncation cut is Latest. Of the histories that are not known to be committed, only
-// the newest stays. The conditions of Truncate apply, and the Log continues in a new file.
+// Without a truncation cut is Latest. The conditions of Truncate apply, and the Log continues in a
+// new file.
 func (s *Store) Keep(why string, committed bool, cut proto.Zxid) (Kept, error) {
 	if err := s.txns.closeFiles(); err != nil {
 		return Kept{}, err
@@ -87,7 +87,33 @@ func (s *Store) Keep(why string, committed bool, cut proto.Zxid) (Kept, error) {
 	if err := s.fill(k, cut); err != nil {
 		return Kept{Zxid: last}, errors.Join(fmt.Errorf("storage: keeping the files up to %s: %w", last, err), s.removeKept(k))
 	}
-	return k, s.dropKept(func(old Kept) bool { return !old.Committed && old.Dirs[0] != k.Dirs[0] })
+	surplus := s.surplus(k)
+	if len(surplus) > 0 {
+		s.log.Info("made room: removed replaced files before their day was over", "dirs", surplus)
+	}
+	return k, s.dropKept(func(old Kept) bool { return slices.Contains(surplus, old.Dirs[0]) })
+}
+
+// surplus returns the oldest histories without a known loss, as far as all of that kind would take
+// more room than is left. A member that is sent a tree again and again must not fill its disk.
+func (s *Store) surplus(newest Kept) (dirs []string) {
+	list, _ := s.listKept() // a failure repeats in dropKept
+	room, err := s.fs.Free(newest.Dirs[0])
+	for _, k := range slices.Backward(list) {
+		if err != nil || k.Committed || k.Dirs[0] == newest.Dirs[0] {
+			continue
+		}
+		for _, dir := range k.Dirs {
+			files, _ := s.fs.ReadDir(dir)
+			for _, f := range files {
+				room -= f.Size
+			}
+		}
+		if room < 0 {
+			dirs = append(dirs, k.Dirs[0])
+		}
+	}
+	return dirs
 }
 
 // KeepTree adds the snapshot of z to k, in a directory of its own. It is for a tree that contradicts
@@ -227,18 +253,20 @@ func (s *Store) Discard(k Kept) error {
 	return s.dropKept(func(old Kept) bool { return old.Dirs[0] == k.Dirs[0] })
 }
 
-// yieldKept removes the oldest history for its room, and reports whether there was one.
+// yieldKept removes a history for its room, and reports whether there was one. The oldest goes
+// first, and one with a known loss last.
 func (s *Store) yieldKept(why error) bool {
 	list := s.Kept()
 	if len(list) == 0 {
 		return false
 	}
-	if err := s.Discard(list[0]); err != nil {
+	k := list[max(0, slices.IndexFunc(list, func(k Kept) bool { return !k.Committed }))]
+	if err := s.Discard(k); err != nil {
 		s.log.Error("room is short, and replaced data could not be removed", "err", err)
 		return false
 	}
 	s.removals.Add(1)
-	s.log.Warn("made room: removed replaced data before its day was over", "dir", list[0].Dirs[0], "zxid", list[0].Zxid, "why", why)
+	s.log.Warn("made room: removed replaced data before its day was over", "dir", k.Dirs[0], "zxid", k.Zxid, "why", why)
 	return true
 }
 

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -93,15 +94,38 @@ func TestKeptFilesOutliveTheLiveOnes(t *testing.T) {
 	}
 }
 
-func TestDoubtfulHistoriesDoNotPileUp(t *testing.T) {
-	s := started(t, testOptions(vfs.NewMem()))
+// fixedRoom is a disk on which that much is always free.
+type fixedRoom struct {
+	vfs.FS
+	free int64
+}
+
+func (f *fixedRoom) Free(string) (int64, error) { return f.free, nil }
+
+func TestDoubtfulHistoriesStayWhileThereIsRoom(t *testing.T) {
+	disk := &fixedRoom{vfs.OS, 1 << 40}
+	o := testOptions(disk)
+	o.DataDir = t.TempDir()
+	o.LogDir = o.DataDir
+	s := started(t, o)
+	defer s.Close()
+	want := func(zxids ...proto.Zxid) {
+		t.Helper()
+		if !slices.EqualFunc(s.Kept(), zxids, func(k Kept, z proto.Zxid) bool { return k.Zxid == z }) {
+			t.Errorf("kept: %v, want %v", s.Kept(), zxids)
+		}
+	}
 	for z := proto.Zxid(1); z <= 4; z++ {
 		appendTxns(t, s, z, 1)
 		keep(t, s, z == 1, Latest)
 	}
-	if list := s.Kept(); len(list) != 2 || list[0].Zxid != 1 || list[1].Zxid != 4 {
-		t.Errorf("kept: %v", list)
-	}
+	want(1, 2, 3, 4)
+	s.yieldKept(errors.New("a test"))
+	want(1, 3, 4)
+	appendTxns(t, s, 5, 1)
+	disk.free = 1
+	keep(t, s, false, Latest)
+	want(1, 5)
 }
 
 func TestKeptFilesSurviveACrashAndDamage(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"paddock/proto"
 )
 
-// changes is a sample of a tree: the znodes that changed last. It tells whether another tree
-// continues the same history, when the first is no longer in memory.
+// changes is a sample of a tree: the znodes that changed last. It can prove that another tree
+// does not continue the same history, when the first is no longer in memory.
 type changes struct {
 	last   proto.Zxid // of the tree
 	znodes []change

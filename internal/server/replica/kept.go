@@ -12,9 +12,10 @@ import (
 	"paddock/proto"
 )
 
-// A server keeps the files of a history that it gives up (docs/data/storage.md#replaced-data). Catching up
-// gives up nothing but proposals that never had a quorum. After a restart those look like committed
-// transactions. So the server keeps them too, but warns only if it knows of a commit.
+// A server keeps the files of a history that it gives up (docs/data/storage.md#replaced-data). It cannot
+// always tell that from catching up: a leader's tree does not show which history led to it, and after
+// a restart proposals that never had a quorum look like committed transactions. So the server keeps
+// the files in any case, but warns only if it knows of a lost commit.
 //
 // Only the log's goroutine may call Truncate, Save and Publish.
 
@@ -57,8 +58,12 @@ func (k *Keeper) Install(z proto.Zxid, wrong bool, load func() error) error {
 	if err := load(); err != nil {
 		return err
 	}
-	if from := min(old.firstMissing(k.tree), z+1); !wrong && from <= old.last {
+	switch from := min(old.firstMissing(k.tree), z+1); {
+	case wrong:
+	case from <= old.last:
 		k.lost = &loss{why: "the leader's tree lacks transaction " + from.String(), from: from}
+	case old.last > 0:
+		k.lost = &loss{why: "the leader has sent its tree", from: storage.Latest}
 	}
 	return nil
 }
@@ -82,7 +87,7 @@ func (k *Keeper) Save(cut *proto.Zxid) error {
 	return k.store.Supersede(*cmp.Or(cut, &k.written))
 }
 
-// keepLost keeps the files if Install has found a loss. It reports whether the old log must go.
+// keepLost keeps the files that Install has replaced. It reports whether the old log must go.
 func (k *Keeper) keepLost(cut proto.Zxid) (wrong bool) {
 	defer k.Hold()()
 	defer k.forgetLost()
@@ -90,7 +95,7 @@ func (k *Keeper) keepLost(cut proto.Zxid) (wrong bool) {
 	if lost == nil {
 		return false
 	}
-	kept := k.keep(lost.why, k.committed(lost.from), cut)
+	kept := k.keep(lost.why, lost.from != storage.Latest && k.committed(lost.from), cut)
 	if lost.tree != nil && kept.Dirs != nil { // the old history is still the one on disk, so its snapshot may join it
 		kept.err = cmp.Or(kept.err, lost.tree.Publish(lost.zxid), k.store.KeepTree(&kept.Kept, lost.zxid))
 		kept.Zxid = lost.zxid
@@ -127,7 +132,7 @@ func (k *Keeper) keep(why string, committed bool, cut proto.Zxid) keeping {
 
 // report tells the operator that a history is given up.
 func (k *Keeper) report(kept keeping) {
-	level, text := slog.LevelInfo, "this server drops transactions that probably never had a quorum"
+	level, text := slog.LevelInfo, "this server replaces its files, and knows of no committed transaction that is lost"
 	if kept.Committed {
 		level, text = slog.LevelWarn, "this server gives up committed data"
 	}

@@ -23,7 +23,7 @@ func (s *Staged) Close() { s.file.Abort() }
 // loss is what a leader's tree lacks of the server's history.
 type loss struct {
 	why  string
-	from proto.Zxid // the earliest transaction that is known to be missing; 0 if no old file can be trusted
+	from proto.Zxid // the earliest transaction that is known to be missing, or storage.Latest; 0 if no old file can be trusted
 
 	tree *Staged    // the wrong tree; may be nil
 	zxid proto.Zxid // its last
