@@ -139,7 +139,8 @@ func (p *Peer) enoughAreFree() bool {
 		return p.lead != nil && !p.lead.ackFrozen
 	}
 	undecided := func(id int64) bool {
-		return !e.backs(id) && !e.lost[id] && !slices.ContainsFunc(p.renewal.held, func(f *learnerLink) bool { return f.sid == id })
+		_, heard := p.plain[id]
+		return heard && !e.lost[id] && !e.backs(id) && !slices.ContainsFunc(p.renewal.held, func(f *learnerLink) bool { return f.sid == id })
 	}
 	return slices.ContainsFunc(e.voters, undecided) || quorum.Reached(e.backs, e.committed, e.seen)
 }
