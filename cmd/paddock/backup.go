@@ -7,20 +7,17 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/dial"
-	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
-	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -60,7 +57,7 @@ The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
 	f.BoolVar(&b.Fast, "fast", false, "do not pause for the server")
 	f.BoolVar(&b.json, "json", false, "print the report as JSON")
 	f.Func("after", "with -: continue an archive that ends at this `ZXID`", func(s string) error {
-		z, err := inspect.ParseZxid(s)
+		z, err := past.ParseZxid(s)
 		b.after = &z
 		return err
 	})
@@ -104,20 +101,11 @@ func (b *backupFlags) run(ctx context.Context, to string) error {
 	for _, text := range r.Warnings {
 		files.Warn(text)
 	}
-	kind := "incremental"
-	if r.Full {
-		kind = "full"
-	}
-	return inspect.PrintRecord(report, b.json, "backup", kind, "first", r.First.String(), "last", r.Last.String(),
-		"snapshots", r.Snapshots, "transactions", r.Transactions, "bytes", r.Bytes)
+	return output.Backup(report, b.json, r)
 }
 
 func (b *backupFlags) toDir(ctx context.Context, dir string) (backup.Result, error) {
-	abs, _ := filepath.Abs(dir)
-	if isData, _ := vfs.Exists(vfs.OS, filepath.Join(dir, "version-2")); isData || filepath.Base(abs) == "version-2" {
-		return backup.Result{}, fmt.Errorf("%s is a server's directory: the argument names the backup, and --from the server", dir)
-	}
-	unlock, err := claimDir(dir)
+	unlock, err := backup.Claim(dir)
 	if err != nil {
 		return backup.Result{}, err
 	}
@@ -149,17 +137,6 @@ func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (string, e
 		}
 	}
 	return text, err
-}
-
-// claimDir creates dir, and keeps servers, backups and restores off it until unlock is called.
-func claimDir(dir string) (unlock func(), err error) {
-	if err := backup.MakeDir(dir); err != nil {
-		return nil, err
-	}
-	if unlock, err = dirlock.LockIfPossible(dir); err != nil {
-		err = fmt.Errorf("%w; a backup or a restore takes the same lock", err)
-	}
-	return unlock, err
 }
 
 // plainInterrupt replaces the error of a read or a write that a signal has ended.

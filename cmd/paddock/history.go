@@ -4,50 +4,75 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/ops/history"
-	"paddock/internal/ops/inspect"
+	"paddock/internal/cli/output"
 	"paddock/internal/ops/past"
 	"paddock/zk"
 )
 
+var errNoNode = errors.New("no such znode")
+
+// pastFlags are the flags and arguments of history, diff and get.
+type pastFlags struct {
+	past.Query // diff compares Since with Until, and get reads at Until
+
+	json, data, stat, raw bool
+	clients               []string
+}
+
 func historyCommand() *cobra.Command {
-	var opt history.Options
-	cmd := pastCommand(&opt, (*history.Tool).History, "the logs lack a part of the range", &cobra.Command{
+	var opt pastFlags
+	cmd := pastCommand(&opt, opt.history, "the logs lack a part of the range", &cobra.Command{
 		Use:     "history PATH",
 		Short:   "print who changed a znode or its descendants, and when",
 		Example: "  paddock history /config --from /etc/zookeeper/zoo.cfg --since 2h",
 		Args:    pastArgs(&opt, 1),
 	})
+	queryFlags(cmd, &opt.Query, nil)
 	f := cmd.Flags()
-	f.Var(&opt.Since, "since", "only changes from this moment on")
-	f.Var(&opt.Until, "until", "only changes up to this moment")
-	f.BoolVar(&opt.Data, "data", false, "print the data of znodes")
-	f.StringArrayVar(&opt.Clients, "clients", nil,
+	f.BoolVar(&opt.data, "data", false, "print the data of znodes")
+	f.StringArrayVar(&opt.clients, "clients", nil,
 		"name clients from this `FILE` too: a client log, an audit log, Apache's log or an answer to cons (repeatable)")
 	return cmd
 }
 
+func (opt *pastFlags) history(ctx context.Context, files *past.Files, out *output.Records) error {
+	return files.History(ctx, opt.Query, opt.clients, out.Change, out.Gap)
+}
+
 func diffCommand() *cobra.Command {
-	var opt history.Options
-	cmd := pastCommand(&opt, (*history.Tool).Diff, "they differ", &cobra.Command{
+	var opt pastFlags
+	cmd := pastCommand(&opt, opt.diff, "they differ", &cobra.Command{
 		Use:     "diff MOMENT MOMENT [PATH]",
 		Short:   "print the znodes that differ between two moments",
 		Example: "  paddock diff 1h now /config --from /etc/zookeeper/zoo.cfg --data",
 		Args:    pastArgs(&opt, 2, &opt.Since, &opt.Until),
 	})
-	cmd.Flags().BoolVar(&opt.Data, "data", false, "print the data of znodes")
+	cmd.Flags().BoolVar(&opt.data, "data", false, "print the data of znodes")
 	return cmd
 }
 
+func (opt *pastFlags) diff(ctx context.Context, files *past.Files, out *output.Records) error {
+	different := 0
+	from, to, err := files.Diff(ctx, opt.Path, opt.Since, opt.Until, func(d past.Difference) error {
+		different++
+		return out.Difference(d)
+	})
+	if err != nil {
+		return err
+	}
+	return out.DiffEnd(from, to, different)
+}
+
 func getCommand() *cobra.Command {
-	var opt history.Options
-	cmd := pastCommand(&opt, (*history.Tool).Get, "the znode did not exist", &cobra.Command{
+	var opt pastFlags
+	cmd := pastCommand(&opt, opt.get, "the znode did not exist", &cobra.Command{
 		Use:     "get [--at MOMENT] PATH",
 		Short:   "print a znode as it was at a moment",
 		Example: "  paddock get --at 10m /config --from /etc/zookeeper/zoo.cfg",
@@ -55,15 +80,35 @@ func getCommand() *cobra.Command {
 	})
 	f := cmd.Flags()
 	f.Var(&opt.Until, "at", "read at this moment (default now)")
-	f.BoolVar(&opt.Stat, "stat", false, "print the stat and the ACL too")
-	f.BoolVar(&opt.Raw, "raw", false, "add no newline to the data")
+	f.BoolVar(&opt.stat, "stat", false, "print the stat and the ACL too")
+	f.BoolVar(&opt.raw, "raw", false, "add no newline to the data")
 	cmd.MarkFlagsMutuallyExclusive("raw", "stat")
 	cmd.MarkFlagsMutuallyExclusive("raw", "json")
 	return cmd
 }
 
+func (opt *pastFlags) get(ctx context.Context, files *past.Files, out *output.Records) error {
+	s, err := files.Tree(ctx, opt.Until)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	z := s.Znode(opt.Path)
+	if z == nil {
+		return fmt.Errorf("%s: %w at %s", opt.Path, errNoNode, s.Point)
+	}
+	if out.Data = true; opt.stat || opt.json {
+		return out.ZnodeAt(s.Point, z)
+	}
+	if !opt.raw {
+		z.Data = append(z.Data, '\n')
+	}
+	_, err = out.Write(z.Data)
+	return err
+}
+
 // pastArgs parses moments and then a path. The path is / if it is not required and missing.
-func pastArgs(opt *history.Options, required int, moments ...*past.Moment) cobra.PositionalArgs {
+func pastArgs(opt *pastFlags, required int, moments ...*past.Moment) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < required || len(args) > len(moments)+1 {
 			return errors.New("usage: " + cmd.UseLine())
@@ -79,21 +124,25 @@ func pastArgs(opt *history.Options, required int, moments ...*past.Moment) cobra
 }
 
 // pastCommand completes cmd. finding says when its exit status is 1.
-func pastCommand(opt *history.Options, run history.Command, finding string, cmd *cobra.Command) *cobra.Command {
+func pastCommand(opt *pastFlags, run func(context.Context, *past.Files, *output.Records) error, finding string, cmd *cobra.Command) *cobra.Command {
 	from := fromFlag(cmd)
-	cmd.Flags().BoolVar(&opt.JSON, "json", false, "print one JSON object a line")
+	cmd.Flags().BoolVar(&opt.json, "json", false, "print one JSON object a line")
 	cmd.Long = fmt.Sprintf("%s\n\nIt reads the logs and snapshots of a server, which may be running.\n%s\n"+
 		"The exit status is 1 if %s, and 2 after an error.", cmd.Short, momentHelp, finding)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		endOnSignals() // nothing is written, and a pipe may block
 		files, err := openFiles(*from)
 		if err == nil {
-			err = history.Run(cmd.Context(), run, files, *opt, os.Stdout)
+			out := output.NewRecords(os.Stdout, opt.json)
+			out.Data, out.Progress = opt.data, files.Progress
+			files.Warn = func(text string) { out.Flush(); printWarning(text) } // after the records that it is about
+			err = run(cmd.Context(), files, out)
+			err = cmp.Or(out.Flush(), err)
 		}
 		switch {
-		case errors.Is(err, inspect.ErrDifferent):
+		case errors.Is(err, output.ErrDifferent):
 			return errors.New("") // the output says it
-		case err == nil, errors.Is(err, history.ErrIncomplete), errors.Is(err, history.ErrNoNode):
+		case err == nil, errors.Is(err, past.ErrIncomplete), errors.Is(err, errNoNode):
 			return err
 		}
 		return &exitError{2, err}

@@ -21,8 +21,8 @@ func wantPast(t *testing.T, from, command string, status int, lines ...string) {
 	cmd := paddock(append(strings.Fields(command), "--from", from)...)
 	cmd.Env = append(os.Environ(), "GORACE=atexit_sleep_ms=0")
 	out, _ := cmd.CombinedOutput()
-	pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.Join(lines, "\n")), `\*`, ".*")
-	if got := cmd.ProcessState.ExitCode(); got != status || !regexp.MustCompile("^"+pattern+"\n$").Match(out) {
+	pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.Join(append(lines, ""), "\n")), `\*`, ".*")
+	if got := cmd.ProcessState.ExitCode(); got != status || !regexp.MustCompile("^"+pattern+"$").Match(out) {
 		t.Errorf("%s: status %d, want %d; it prints\n%swant\n%s", command, got, status, out, strings.Join(lines, "\n"))
 	}
 }
@@ -101,6 +101,9 @@ func TestHistoryOfApachesFiles(t *testing.T) {
 	wantPast(t, all, "history /ttl-short", 0, "* ttl=500 *", "* zxid=0x26 op=delete path=/ttl-short cause=cleanup", unknown)
 	wantPast(t, all, "history /cont2", 0, "* container=true *", "*", "*", "* path=/cont2 cause=cleanup", unknown)
 	wantPast(t, all, "history /e-eph", 0, "* ephemeral=true *", "* cause=sessionEnd * sessionStart=2026-11-21T03:07:05.184Z", unknown)
+	wantPast(t, all, "history / --session 0x1000020a45e0004", 0, "* op=create * session=0x1000020a45e0004 *", unknown)
+	wantPast(t, all, "history / --session 4", 2, "paddock: *hexadecimal*")
+	wantPast(t, all, "history / --since now --until 0x2", 0)
 	wantPast(t, all, "get /e-eph --at 2026-11-21T03:07:06Z --stat", 0, "at=0x2f path=/e-eph *")
 	wantPast(t, purged, "history /none", 0, "* zxid=0xf op=gap after=0x0")
 	wantPast(t, purged, "history /none --since 2020-01-01", 1, "* op=gap *", "paddock: the logs lack *")

@@ -3,44 +3,51 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/cli/output"
 	"paddock/internal/cli/zktoolkit"
 	"paddock/internal/ops/inspect"
+	"paddock/internal/ops/past"
 )
 
-const sourceHelp = `A SOURCE is a file, a data directory, or DATADIR,DATALOGDIR. A server may be using it.
+const sourceHelp = `A SOURCE is a file, a zoo.cfg, a data directory, DATADIR,DATALOGDIR or a backup. A server may be using it.
+` + momentHelp + `
 The exit status is 1 if verify finds damage or compare finds a difference, and 2 after an error.`
 
 func logCommand() *cobra.Command {
 	return commandGroup("log", "read, check and repair transaction logs",
-		inspectCommand("print SOURCE...", "print transactions", cobra.MinimumNArgs(1), (*inspect.Tool).PrintLog, filterFlags),
-		inspectCommand("verify SOURCE...", "check checksums and the order of zxids", cobra.MinimumNArgs(1), (*inspect.Tool).VerifyLogs),
+		inspectCommand("print SOURCE...", "print transactions", cobra.MinimumNArgs(1), printLogs, filterFlags),
+		inspectCommand("verify SOURCE...", "check checksums and the order of zxids",
+			cobra.MinimumNArgs(1), verifier(inspect.VerifyLogs, (*output.Records).LogCheck)),
 		inspectCommand("compare SOURCE SOURCE", "print the transactions that differ",
-			cobra.ExactArgs(2), (*inspect.Tool).CompareLogs, filterFlags, overlapFlag),
-		inspectCommand("chop FILE --at ZXID --output FILE", "copy a log up to a transaction",
-			cobra.ExactArgs(1), (*inspect.Tool).ChopLog, atFlag, outputFlag),
+			cobra.ExactArgs(2), compareLogs, filterFlags, overlapFlag),
+		inspectCommand("chop FILE --at MOMENT --output FILE", "copy a log up to a transaction",
+			cobra.ExactArgs(1), chopLog, atFlag, outputFlag),
 		inspectCommand("repair FILE --output FILE", "copy a log without its damage",
-			cobra.ExactArgs(1), (*inspect.Tool).RepairLog, repairFlags, outputFlag))
+			cobra.ExactArgs(1), repairLog, repairFlags, outputFlag))
 }
 
 func snapshotCommand() *cobra.Command {
 	return commandGroup("snapshot", "read, check and rebuild snapshots",
 		inspectCommand("print SOURCE", "print znodes and sessions",
-			cobra.ExactArgs(1), (*inspect.Tool).PrintSnapshot, filterFlags, atFlag),
+			cobra.ExactArgs(1), printTree, filterFlags, atFlag),
 		inspectCommand("verify SOURCE...", "check snapshots, and the tree that a server would start with",
-			cobra.MinimumNArgs(1), (*inspect.Tool).VerifySnapshots),
+			cobra.MinimumNArgs(1), verifier(inspect.VerifySnapshots, (*output.Records).TreeCheck)),
 		inspectCommand("compare SOURCE SOURCE", "print the znodes and sessions that differ",
-			cobra.ExactArgs(2), (*inspect.Tool).CompareSnapshots, filterFlags, atFlag),
-		inspectCommand("chop SOURCE --at ZXID --output DIR", "write a data directory with the tree as of a transaction",
-			cobra.ExactArgs(1), (*inspect.Tool).ChopSnapshot, atFlag, outputFlag),
+			cobra.ExactArgs(2), compareTrees, filterFlags, atFlag),
+		inspectCommand("chop SOURCE --at MOMENT --output DIR", "write a data directory with the tree as of a transaction",
+			cobra.ExactArgs(1), rebuildTree, atFlag, outputFlag),
 		inspectCommand("repair SOURCE --output DIR", "write a data directory from the newest readable snapshot and the logs",
-			cobra.ExactArgs(1), (*inspect.Tool).RepairSnapshot, outputFlag))
+			cobra.ExactArgs(1), rebuildTree, outputFlag))
 }
 
 func toolkitCommand() *cobra.Command {
@@ -73,30 +80,117 @@ func commandGroup(name, short string, commands ...*cobra.Command) *cobra.Command
 	return group
 }
 
-type inspectFlags func(*cobra.Command, *inspect.Options)
+// An inspection is one run of a command of log or snapshot.
+type inspection struct {
+	inspect.Filter
+	inspect.Risks
+	at                  past.Moment
+	json, data, overlap bool
+	output              string
+	from                []string
 
-func inspectCommand(use, short string, args cobra.PositionalArgs, run inspect.Command, flags ...inspectFlags) *cobra.Command {
-	var opt inspect.Options
+	sources []*past.Files
+	out     *output.Records
+}
+
+type (
+	inspectFunc  func(context.Context, *inspection) error
+	inspectFlags func(*cobra.Command, *inspection)
+)
+
+func printLogs(ctx context.Context, in *inspection) error {
+	for _, files := range in.sources {
+		if err := inspect.ReadLogs(ctx, files, &in.Filter, func(op inspect.Op) error { return in.out.Op(op) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func printTree(ctx context.Context, in *inspection) error {
+	return inspect.ReadTree(ctx, in.sources[0], in.at, &in.Filter, func(item inspect.Item) error { return in.out.Item(item) })
+}
+
+func compareLogs(ctx context.Context, in *inspection) error {
+	return in.out.Tally(inspect.CompareLogs(ctx, in.sources[0], in.sources[1], &in.Filter, in.overlap, in.out.Ops))
+}
+
+func compareTrees(ctx context.Context, in *inspection) error {
+	return in.out.Tally(inspect.CompareTrees(ctx, in.sources[0], in.sources[1], in.at, &in.Filter, in.out.Items))
+}
+
+func chopLog(ctx context.Context, in *inspection) error {
+	c, err := inspect.ChopLog(ctx, in.sources[0], in.at, in.output)
+	return in.out.LogCopy(in.output, c, err)
+}
+
+func repairLog(ctx context.Context, in *inspection) error {
+	c, err := inspect.RepairLog(ctx, in.sources[0], in.Risks, in.output)
+	return in.out.LogCopy(in.output, c, err)
+}
+
+func rebuildTree(ctx context.Context, in *inspection) error {
+	s, err := inspect.Rebuild(ctx, in.sources[0], in.at, in.output)
+	if err != nil {
+		return err
+	}
+	return in.out.Rebuilt(in.output, s)
+}
+
+// verifier returns a command that checks all sources, whatever it finds. It reports each error once.
+func verifier[C any](verify func(context.Context, *past.Files) ([]C, error), print func(*output.Records, C) error) inspectFunc {
+	return func(ctx context.Context, in *inspection) (all error) {
+		for _, files := range in.sources {
+			checks, err := verify(ctx, files)
+			all = errors.Join(all, err)
+			for _, c := range checks {
+				if err := print(in.out, c); err != nil && !errors.Is(all, err) {
+					all = errors.Join(all, err)
+				}
+			}
+		}
+		return all
+	}
+}
+
+func inspectCommand(use, short string, args cobra.PositionalArgs, run inspectFunc, flags ...inspectFlags) *cobra.Command {
+	var in inspection
 	cmd := &cobra.Command{
 		Use: use, Short: short, Long: short + "\n\n" + sourceHelp,
 		Args: func(cmd *cobra.Command, given []string) error {
-			if args(cmd, given) != nil {
+			switch in.from = append(in.from, given...); {
+			case args(cmd, in.from) != nil:
 				return errors.New("usage: " + cmd.UseLine())
+			case strings.Contains(use, "--at") && !cmd.Flags().Changed("at"):
+				return errors.New("--at is required")
+			case strings.Contains(use, "--output") && in.output == "":
+				return errors.New("--output is required")
 			}
 			return nil
 		},
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			endOnSignals()
-			err := inspect.Run(run, opt, args, os.Stdout, os.Stderr)
-			if err == nil || errors.Is(err, inspect.ErrDamaged) || errors.Is(err, inspect.ErrDifferent) {
+			for _, name := range in.from {
+				files, err := past.LocateFile(name)
+				if err != nil {
+					return &exitError{2, err}
+				}
+				files.Warn, in.sources = printWarning, append(in.sources, files)
+			}
+			in.out = output.NewRecords(cmd.OutOrStdout(), in.json)
+			in.out.Data = in.data
+			err := output.AdviseOnKind(run(cmd.Context(), &in))
+			err = cmp.Or(in.out.Flush(), err)
+			if err == nil || errors.Is(err, output.ErrDamaged) || errors.Is(err, output.ErrDifferent) {
 				return err
 			}
 			return &exitError{2, err}
 		},
 	}
-	cmd.Flags().BoolVar(&opt.JSON, "json", false, "print one JSON object a line")
+	cmd.Flags().BoolVar(&in.json, "json", false, "print one JSON object a line")
+	cmd.Flags().StringArrayVar(&in.from, "from", nil, "read this `SOURCE`, as if it were the first argument")
 	for _, add := range flags {
-		add(cmd, &opt)
+		add(cmd, &in)
 	}
 	return cmd
 }
@@ -104,29 +198,27 @@ func inspectCommand(use, short string, args cobra.PositionalArgs, run inspect.Co
 // endOnSignals undoes main's handling of signals, for a command that watches no context.
 func endOnSignals() { signal.Reset(os.Interrupt, syscall.SIGTERM) }
 
-func filterFlags(cmd *cobra.Command, opt *inspect.Options) {
+func filterFlags(cmd *cobra.Command, in *inspection) {
 	f := cmd.Flags()
-	f.Func("path", "only this `PATH` and what is below it", opt.SetPath)
-	f.Func("session", "only the session with this `ID`", opt.SetSession)
-	f.Func("zxid", "only this `ZXID`, or the range FIRST..LAST", opt.SetZxids)
-	f.Func("since", "only changes from this `TIME` on: 2026-01-31T12:00:00Z, a date, or an age such as 90m", opt.SetSince)
-	f.Func("until", "only changes up to this `TIME`", opt.SetUntil)
-	f.BoolVar(&opt.Data, "data", false, "print the data of znodes")
+	f.Func("path", "only this `PATH` and what is below it", in.SetPath)
+	f.Func("zxid", "only this `ZXID`, or the range FIRST..LAST", in.SetZxids)
+	queryFlags(cmd, &in.Query, map[string]string{"0": "0s"}) // these commands only print, so 0 may be an age
+	f.BoolVar(&in.data, "data", false, "print the data of znodes")
 }
 
-func atFlag(cmd *cobra.Command, opt *inspect.Options) {
-	cmd.Flags().Func("at", "stop after the transaction with this `ZXID`", opt.At.Set)
+func atFlag(cmd *cobra.Command, in *inspection) {
+	cmd.Flags().Var(&in.at, "at", "stop after the transactions up to this moment")
 }
 
-func outputFlag(cmd *cobra.Command, opt *inspect.Options) {
-	cmd.Flags().StringVarP(&opt.Output, "output", "o", "", "write to this `PATH`, which must not exist")
+func outputFlag(cmd *cobra.Command, in *inspection) {
+	cmd.Flags().StringVarP(&in.output, "output", "o", "", "write to this `PATH`, which must not exist")
 }
 
-func overlapFlag(cmd *cobra.Command, opt *inspect.Options) {
-	cmd.Flags().BoolVar(&opt.Overlap, "overlap", false, "only the range of zxids that both sources have")
+func overlapFlag(cmd *cobra.Command, in *inspection) {
+	cmd.Flags().BoolVar(&in.overlap, "overlap", false, "only the range of zxids that both sources have")
 }
 
-func repairFlags(cmd *cobra.Command, opt *inspect.Options) {
-	cmd.Flags().BoolVar(&opt.Checksums, "checksums", false, "accept entries with a wrong checksum, though their content may be wrong")
-	cmd.Flags().BoolVar(&opt.Truncate, "truncate", false, "drop everything from the first damage on, though it was acknowledged")
+func repairFlags(cmd *cobra.Command, in *inspection) {
+	cmd.Flags().BoolVar(&in.Checksums, "checksums", false, "accept entries with a wrong checksum, though their content may be wrong")
+	cmd.Flags().BoolVar(&in.Truncate, "truncate", false, "drop everything from the first damage on, though it was acknowledged")
 }

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 
@@ -28,7 +29,21 @@ func openFiles(from string) (*past.Files, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w (--from names the server's zoo.cfg, its data directory or a backup)", err)
 	}
-	files.Progress = terminal.NewProgress(os.Stderr)
-	files.Warn = func(text string) { fmt.Fprintln(os.Stderr, "paddock: warning:", text) }
+	files.Progress, files.Warn = terminal.NewProgress(os.Stderr), printWarning
 	return files, nil
+}
+
+func printWarning(text string) { fmt.Fprintln(os.Stderr, "paddock: warning:", text) }
+
+// queryFlags adds the flags that select changes. spell may replace the text of a moment.
+func queryFlags(cmd *cobra.Command, q *past.Query, spell map[string]string) {
+	f := cmd.Flags()
+	f.Func("since", "only changes from this `MOMENT` on", func(s string) error {
+		if s == "now" { // the zero Moment would set no limit
+			s = "0s"
+		}
+		return q.Since.Set(cmp.Or(spell[s], s))
+	})
+	f.Func("until", "only changes up to this `MOMENT`", func(s string) error { return q.Until.Set(cmp.Or(spell[s], s)) })
+	f.Func("session", "only the session with this `ID`", q.SetSession)
 }

@@ -3,24 +3,20 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
-	"paddock/internal/config"
-	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/backup"
-	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/undo"
 	"paddock/internal/sys/vfs"
@@ -125,12 +121,7 @@ func (r *restoreFlags) run(ctx context.Context) error {
 	if err != nil {
 		return plainInterrupt(err)
 	}
-	fields := []any{"restored", done.Zxid.String()}
-	if !done.Time.IsZero() {
-		fields = append(fields, "time", inspect.Stamp(done.Time.UnixMilli()))
-	}
-	fields = append(fields, "znodes", done.Znodes, "sessions", done.Sessions, "digest", fmt.Sprintf("%#x", done.Digest))
-	return inspect.PrintRecord(os.Stdout, r.json, fields...)
+	return output.Restored(os.Stdout, r.json, done)
 }
 
 // unpackInput unpacks standard input into a temporary directory, which the caller removes.
@@ -147,41 +138,17 @@ func unpackInput(ctx context.Context) (dir string, err error) {
 	return dir, backup.Unpack(ctx, vfs.OS, in, dir, terminal.NewProgress(os.Stderr))
 }
 
-func (r *restoreFlags) offline(ctx context.Context, files *past.Files) (backup.Restored, error) {
-	dataDir, logDir, err := targetDirs(r.to)
+func (r *restoreFlags) offline(ctx context.Context, files *past.Files) (past.Summary, error) {
+	to, err := past.Locate(r.to)
 	if err != nil {
-		return backup.Restored{}, err
+		return past.Summary{}, fmt.Errorf("--to: %w", err)
 	}
-	for _, dir := range slices.Compact([]string{filepath.Clean(dataDir), filepath.Clean(logDir)}) {
-		unlock, err := claimDir(dir)
-		if err != nil {
-			return backup.Restored{}, err
-		}
-		defer unlock()
-	}
-	return backup.RestoreDir(ctx, files, r.at, dataDir, logDir)
+	return backup.RestoreDir(ctx, files, r.at, to.DataDir, to.LogDir)
 }
 
-// targetDirs returns the directories that the value of --to names. They need not exist.
-func targetDirs(to string) (dataDir, logDir string, err error) {
-	info, err := os.Stat(to)
-	switch {
-	case err == nil && info.IsDir():
-		return to, to, nil
-	case err != nil && filepath.Ext(to) != ".cfg":
-		dataDir, logDir, _ = strings.Cut(to, ",")
-		return dataDir, cmp.Or(logDir, dataDir), nil
-	}
-	cfg, err := shellenv.LoadConfig(config.Source{File: to, Env: os.Getenv})
-	if err != nil {
-		return "", "", fmt.Errorf("--to: %w", err)
-	}
-	return cfg.DataDir, cfg.DataLogDir, nil
-}
-
-func (r *restoreFlags) online(ctx context.Context, files *past.Files) (backup.Restored, error) {
+func (r *restoreFlags) online(ctx context.Context, files *past.Files) (past.Summary, error) {
 	if err := load(&r.login); err != nil {
-		return backup.Restored{}, err
+		return past.Summary{}, err
 	}
 	header := "ip"
 	for _, a := range r.login.Auth { // the admin server takes one, so the last wins

@@ -4,7 +4,6 @@ package server_test
 
 import (
 	"bytes"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -111,13 +110,13 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 			c.restore(other.data(1), 1)
 		}},
 		{"chopped", "copied or chopped", func(c *cluster, early string) {
-			tool := inspect.Options{Output: filepath.Join(c.t.TempDir(), "chopped")}
-			end, err := (&past.Files{DataDir: early}).Resolve(c.t.Context(), past.Moment{})
+			files, chopped := &past.Files{DataDir: early}, filepath.Join(c.t.TempDir(), "chopped")
+			end, err := files.Resolve(c.t.Context(), past.Moment{})
 			c.must(err)
-			c.must(tool.At.Set((end.Zxid - 1).String()))
-			c.must(inspect.Run((*inspect.Tool).ChopSnapshot, tool, []string{early}, io.Discard, io.Discard))
+			_, err = inspect.Rebuild(c.t.Context(), files, past.AtZxid(end.Zxid-1), chopped)
+			c.must(err)
 			c.wipe(1)
-			c.must(os.Rename(filepath.Join(tool.Output, "version-2"), c.file(1, "")))
+			c.must(os.Rename(filepath.Join(chopped, "version-2"), c.file(1, "")))
 		}},
 		{"ran alone", "former member", func(c *cluster, _ string) {
 			c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))

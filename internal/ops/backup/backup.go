@@ -57,7 +57,7 @@ func newRun(ctx context.Context, opt Options) *run {
 	return &run{opt, &pacer{FS: opt.FS, ctx: ctx, fast: opt.Fast, line: opt.Progress, resumed: time.Now()}}
 }
 
-// ToDir adds to the backup in dir what it lacks. The directory must exist. The caller keeps other runs off it.
+// ToDir adds to the backup in dir what it lacks. The caller holds a Claim on it.
 func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
 	defer progress.Or(opt.Progress).Clear()
 	r := newRun(ctx, opt)

@@ -129,7 +129,7 @@ func create(t *testing.T, s *servertest.Server, path string) proto.Zxid {
 	return stat.Czxid
 }
 
-func restoreDir(t *testing.T, from string, at past.Moment, to string) Restored {
+func restoreDir(t *testing.T, from string, at past.Moment, to string) past.Summary {
 	t.Helper()
 	r, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, at, to, to)
 	must(t, err)

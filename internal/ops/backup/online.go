@@ -32,18 +32,18 @@ type Admin struct {
 }
 
 // RestoreOnline replaces the data of running servers by the tree at a moment. It tries them until one leads.
-func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to Admin) (Restored, error) {
+func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to Admin) (past.Summary, error) {
 	urls, err := to.urls()
 	if err != nil {
-		return Restored{}, err
+		return past.Summary{}, err
 	}
 	urls, failures := to.serving(ctx, urls)
 	if len(urls) == 0 {
-		return Restored{}, failures
+		return past.Summary{}, failures
 	}
 	dir, err := os.MkdirTemp("", "paddock-restore-")
 	if err != nil {
-		return Restored{}, err
+		return past.Summary{}, err
 	}
 	defer os.RemoveAll(dir)
 	path, r, err := snapshotAt(ctx, from, at, dir)

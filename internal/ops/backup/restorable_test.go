@@ -92,7 +92,7 @@ func TestLastLogOfAnEpochIsMissing(t *testing.T) {
 	must(t, err)
 	defer state.Close()
 	source, dir := t.TempDir(), t.TempDir()
-	_, err = writeSnapshot(t.Context(), state.Tree, last, source, progress.None)
+	_, err = WriteSnapshot(t.Context(), state.Tree, last, source, progress.None)
 	must(t, err)
 	for _, name := range []string{"snapshot.0", fmt.Sprintf("log.%x", int64(last-proto.Zxid(last.Counter())+1))} {
 		must(t, os.Rename(filepath.Join(files, name), filepath.Join(source, versionDir, name)))

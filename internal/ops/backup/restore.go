@@ -6,12 +6,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"paddock/internal/data/lineage"
@@ -24,21 +22,22 @@ import (
 	"paddock/proto"
 )
 
-// Restored describes the tree that a restore has put in place.
-type Restored struct {
-	past.Point
-	Znodes, Sessions int
-	Digest           uint64
-}
-
 const versionDir = "version-2"
 
 // RestoreDir puts the tree at a moment into the directories of a stopped server, which must hold no data.
-// The caller keeps servers off them. The tree appears by one rename, or not at all.
-func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, logDir string) (Restored, error) {
+// logDir "" is dataDir. The tree appears by one rename, or not at all.
+func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, logDir string) (past.Summary, error) {
+	logDir = cmp.Or(logDir, dataDir)
+	for _, dir := range slices.Compact([]string{filepath.Clean(dataDir), filepath.Clean(logDir)}) {
+		unlock, err := claim(dir)
+		if err != nil {
+			return past.Summary{}, err
+		}
+		defer unlock()
+	}
 	snapDir, txnDir := filepath.Join(dataDir, versionDir), filepath.Join(logDir, versionDir)
 	if err := cmp.Or(checkTarget(dataDir), checkTarget(logDir)); err != nil {
-		return Restored{}, err
+		return past.Summary{}, err
 	}
 	stage := filepath.Join(dataDir, "tmp-restore")
 	defer os.RemoveAll(stage)
@@ -48,7 +47,7 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 	}
 	fsys := vfs.WithoutDirSync(vfs.OS, func(string, error) {})
 	for _, dir := range []string{txnDir, snapDir} {
-		if err := MakeDir(dir); err != nil {
+		if err := makeDir(dir); err != nil {
 			return r, err
 		}
 	}
@@ -66,56 +65,22 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 	return r, cmp.Or(fsys.Rename(path, filepath.Join(snapDir, filepath.Base(path))), fsys.SyncDir(snapDir))
 }
 
-// MakeDir durably creates dir and its missing parents, for their owner alone.
-func MakeDir(dir string) error {
-	dir = filepath.Clean(dir)
-	parent := filepath.Dir(dir)
-	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
-		return err
-	}
-	return cmp.Or(MakeDir(parent), os.Mkdir(dir, 0o700), vfs.WithoutDirSync(vfs.OS, func(string, error) {}).SyncDir(parent))
-}
-
-// checkTarget returns an error unless a server's directory holds no data.
-func checkTarget(dir string) error {
-	// A server would not find version-2/version-2, and a version-2 in a backup would hide its files.
-	if loose, _ := fs.Glob(os.DirFS(dir), "snapshot.*"); len(loose) > 0 || filepath.Base(dir) == versionDir {
-		return fmt.Errorf("%s is a backup or a version-2: name the server's dataDir", dir)
-	}
-	dir = filepath.Join(dir, versionDir)
-	entries, err := os.ReadDir(dir)
-	// The notes outlive a removal of version-2/*, and a restore that was interrupted.
-	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
-		return strings.HasPrefix(e.Name(), storage.LineageFile) || e.Name() == storage.DigestNote
-	})
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil
-	case len(entries) > 0:
-		return fmt.Errorf("%s is not empty, and a restore deletes nothing: stop the server and move that directory away", dir)
-	}
-	return err
-}
-
 // snapshotAt writes the tree at a moment as a snapshot below dir, and returns its path.
-func snapshotAt(ctx context.Context, from *past.Files, at past.Moment, dir string) (string, Restored, error) {
+func snapshotAt(ctx context.Context, from *past.Files, at past.Moment, dir string) (string, past.Summary, error) {
 	state, err := from.Tree(ctx, at)
 	if err != nil {
-		return "", Restored{}, err
+		return "", past.Summary{}, err
 	}
 	defer state.Close()
 	last := state.Point
 	if !at.IsLatest() {
 		// Damage after the moment may be the reason for the restore. The result is then the last point before it.
 		if last, err = from.Resolve(ctx, past.Moment{}); err != nil && !errors.As(err, new(*storage.CorruptError)) {
-			return "", Restored{}, err
+			return "", past.Summary{}, err
 		}
 	}
-	v := state.Tree.View(0)
-	r := Restored{state.Point, v.Nodes(), len(v.Sessions()), v.Digest()}
-	v.Close()
-	path, err := writeSnapshot(ctx, state.Tree, nextZxid(state.Zxid, max(state.Zxid, last.Zxid)), dir, progress.Or(from.Progress))
-	return path, r, err
+	path, err := WriteSnapshot(ctx, state.Tree, nextZxid(state.Zxid, max(state.Zxid, last.Zxid)), dir, progress.Or(from.Progress))
+	return path, state.Summary(), err
 }
 
 // epochsSkipped is more elections than an ensemble is likely to have had since its backup. Zxids
@@ -133,8 +98,9 @@ func nextZxid(at, last proto.Zxid) proto.Zxid {
 	return (proto.Zxid(last.Epoch())+epochsSkipped)<<32 | proto.Zxid(at.Counter())
 }
 
-func writeSnapshot(ctx context.Context, t *tree.Tree, z proto.Zxid, dir string, line progress.Reporter) (string, error) {
-	if err := MakeDir(dir); err != nil {
+// WriteSnapshot writes t into the data directory dir as the snapshot z, and returns its path.
+func WriteSnapshot(ctx context.Context, t *tree.Tree, z proto.Zxid, dir string, line progress.Reporter) (string, error) {
+	if err := makeDir(dir); err != nil {
 		return "", err
 	}
 	store, err := storage.Open(storage.Options{

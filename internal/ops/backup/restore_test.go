@@ -193,6 +193,22 @@ func TestRestoreOverwritesNothing(t *testing.T) {
 	}
 }
 
+func TestClaim(t *testing.T) {
+	from, dir, server := &past.Files{DataDir: early(t)}, filepath.Join(t.TempDir(), "new", "backup"), t.TempDir()
+	restoreDir(t, from.DataDir, past.Moment{}, server)
+	for _, wrong := range []string{server, filepath.Join(server, versionDir)} {
+		_, err := Claim(wrong)
+		wantError(t, err, "a server's directory")
+	}
+	unlock, err := Claim(dir)
+	must(t, err)
+	defer unlock()
+	_, err = Claim(dir)
+	wantError(t, err, "the same lock")
+	_, err = RestoreDir(t.Context(), from, past.Moment{}, t.TempDir(), dir)
+	wantError(t, err, "the same lock")
+}
+
 func TestRestoreBeforeDamage(t *testing.T) {
 	dir := recorded(t, "rolled-standalone")
 	damage(t, dir, "log.5e")
@@ -202,7 +218,7 @@ func TestRestoreBeforeDamage(t *testing.T) {
 func TestRestoreLeavesMemoryForTheServer(t *testing.T) {
 	from, to := &past.Files{DataDir: early(t)}, t.TempDir()
 	from.Memory.Available = func() int64 { return 30 << 20 }
-	if _, err := RestoreDir(t.Context(), from, past.Moment{}, to, to); err != memlimit.ErrLow || names(t, to) != "" {
+	if _, err := RestoreDir(t.Context(), from, past.Moment{}, to, to); err != memlimit.ErrLow || names(t, to) != "paddock.lock" {
 		t.Errorf("%v, with %q", err, names(t, to))
 	}
 }
@@ -224,7 +240,7 @@ func TestInterruptedRestoreLeavesNothing(t *testing.T) {
 	to := t.TempDir()
 	ctx := endsWithFile{t.Context(), filepath.Join(to, "*", versionDir, "*")}
 	_, err := RestoreDir(ctx, &past.Files{DataDir: early(t)}, past.Moment{}, to, to)
-	if !errors.Is(err, context.Canceled) || names(t, to) != "" {
+	if !errors.Is(err, context.Canceled) || names(t, to) != "paddock.lock" {
 		t.Errorf("%v, with %q", err, names(t, to))
 	}
 }

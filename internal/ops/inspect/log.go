@@ -4,41 +4,35 @@ package inspect
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"iter"
 
 	"paddock/internal/data/storage"
-	"paddock/internal/sys/vfs"
+	"paddock/internal/ops/past"
 	"paddock/proto"
 )
 
-// PrintLog prints the transactions of each source.
-func (t *Tool) PrintLog(sources []string) error {
-	for _, name := range sources {
-		err := t.readLogs(name, func(txn *proto.Txn) error { return t.printTxn(txn) })
-		if err != nil {
-			return err
+// ReadLogs calls each for the operations that pass the filter, in order.
+func ReadLogs(ctx context.Context, files *past.Files, f *Filter, each func(Op) error) error {
+	return f.readLogs(ctx, files, func(txn *proto.Txn) error {
+		for _, op := range f.ops(txn) {
+			if err := each(op); err != nil {
+				return err
+			}
 		}
-	}
-	return nil
-}
-
-func (t *Tool) printTxn(txn *proto.Txn, first ...any) error {
-	for _, r := range t.txnRecords(txn) {
-		if err := t.print(append(first, r...)...); err != nil {
-			return err
-		}
-	}
-	return nil
+		return nil
+	})
 }
 
 var errStop = errors.New("no more transactions are needed")
 
 // readLogs passes transactions to each until it returns an error or errStop. It skips the
 // files outside the filter's zxids.
-func (t *Tool) readLogs(name string, each func(*proto.Txn) error) error {
-	src, err := open(name)
+func (f *Filter) readLogs(ctx context.Context, files *past.Files, each func(*proto.Txn) error) error {
+	src, err := files.Source(ctx)
 	if err != nil {
 		return err
 	}
@@ -47,35 +41,37 @@ func (t *Tool) readLogs(name string, each func(*proto.Txn) error) error {
 		return err
 	}
 	if len(logs) == 0 {
-		return noLogs(name)
+		return noLogs(files)
 	}
+	first, last := f.Zxids()
+	first2, last2 := f.zxids.Zxids()
 	begun := false
-	for _, f := range (storage.Plan{Logs: logs}).From(t.first.value) {
-		switch err := t.readLog(f.Path, each); {
+	for _, log := range (storage.Plan{Logs: logs}).From(max(first, first2)) {
+		switch err := readLog(ctx, files, log.Path, min(last, last2), each); {
 		case err == nil:
 			begun = true
 		case err == errStop:
 			return nil
-		case begun || !src.Purged(f, err): // a purge of the first logs leaves no hole in the output
+		case begun || !src.Purged(log, err): // a purge of the first logs leaves no hole in the output
 			return err
 		}
 	}
 	return nil
 }
 
-func (t *Tool) readLog(path string, each func(*proto.Txn) error) error {
-	end, err := storage.ScanLog(vfs.OS, path, func(e storage.Entry) error {
+func readLog(ctx context.Context, files *past.Files, path string, last proto.Zxid, each func(*proto.Txn) error) error {
+	end, err := storage.ScanLog(files.FS(ctx), path, func(e storage.Entry) error {
 		txn, err := decode(path, e)
-		if err == nil {
+		if err = cmp.Or(ctx.Err(), err); err == nil {
 			err = each(&txn)
 		}
-		if err == nil && e.Zxid >= t.last.orLatest() {
+		if err == nil && e.Zxid >= last {
 			return errStop
 		}
 		return err
 	}, nil)
 	if end.Torn != "" {
-		t.warn("%s has a torn tail at offset %d: %s", path, end.Offset, end.Torn)
+		files.Warnf("%s has a torn tail at offset %d: %s", path, end.Offset, end.Torn)
 	}
 	return err
 }
@@ -88,41 +84,38 @@ func decode(path string, e storage.Entry) (proto.Txn, error) {
 	return txn, nil
 }
 
-func noLogs(name string) error {
-	return fmt.Errorf("%s has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)", name)
+func noLogs(files *past.Files) error {
+	return fmt.Errorf("%s has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)", files)
 }
 
-// CompareLogs prints the transactions in which two sources differ.
-func (t *Tool) CompareLogs(sources []string) error {
-	left, right := t.cursor(sources[0]), t.cursor(sources[1])
+// A Tally counts the records of a comparison.
+type Tally struct{ Same, Different int }
+
+// CompareLogs calls differ with the operations of each transaction in which the logs differ.
+// With overlap, it compares only the range of zxids that both have.
+func CompareLogs(ctx context.Context, a, b *past.Files, f *Filter, overlap bool, differ func(a, b []Op) error) (n Tally, err error) {
+	left, right := f.cursor(ctx, a), f.cursor(ctx, b)
 	defer left.stop()
 	defer right.stop()
-	same, different := 0, 0
-	for left.err == nil && right.err == nil && (left.txn != nil || right.txn != nil) {
+	for err == nil && left.err == nil && right.err == nil && (left.txn != nil || right.txn != nil) {
 		z := min(left.zxid(), right.zxid())
-		a, b := left.at(z), right.at(z)
-		switch {
-		case t.Overlap && !(left.spans(z) && right.spans(z)), !t.selects(a) && !t.selects(b):
-		case a != nil && b != nil && sameTxn(*a, *b):
-			same++
+		x, y := left.at(z), right.at(z)
+		switch xs, ys := f.ops(x), f.ops(y); {
+		case overlap && !(left.spans(z) && right.spans(z)), xs == nil && ys == nil:
+		case x != nil && y != nil && sameTxn(*x, *y):
+			n.Same++
 		default:
-			different++
-			left.report(t, z, "left")
-			right.report(t, z, "right")
+			n.Different++
+			err = differ(xs, ys)
 		}
 		left.pass(z)
 		right.pass(z)
 	}
-	if err := errors.Join(left.err, right.err); err != nil {
-		return err
+	if err = errors.Join(err, left.err, right.err); err == nil && overlap && n == (Tally{}) {
+		err = errors.New("the two have no transactions in common")
 	}
-	if t.Overlap && same+different == 0 {
-		return errors.New("the two have no transactions in common")
-	}
-	return t.comparison(same, different)
+	return n, err
 }
-
-func (t *Tool) selects(txn *proto.Txn) bool { return txn != nil && len(t.txnRecords(txn)) > 0 }
 
 // sameTxn compares digests only if both have one: a member may log a transaction without it.
 func sameTxn(a, b proto.Txn) bool {
@@ -130,15 +123,6 @@ func sameTxn(a, b proto.Txn) bool {
 		a.Digest = b.Digest
 	}
 	return bytes.Equal(a.Append(nil), b.Append(nil))
-}
-
-// comparison prints the last line of a comparison.
-func (t *Tool) comparison(same, different int) error {
-	t.print("type", "summary", "same", same, "different", different)
-	if different > 0 {
-		return ErrDifferent
-	}
-	return nil
 }
 
 // A cursor is a position in the logs of a source.
@@ -150,10 +134,10 @@ type cursor struct {
 	stop  func()
 }
 
-func (t *Tool) cursor(name string) *cursor {
+func (f *Filter) cursor(ctx context.Context, files *past.Files) *cursor {
 	c := new(cursor)
 	c.next, c.stop = iter.Pull(func(yield func(*proto.Txn) bool) {
-		c.err = t.readLogs(name, func(txn *proto.Txn) error {
+		c.err = f.readLogs(ctx, files, func(txn *proto.Txn) error {
 			if !yield(txn) {
 				return errStop
 			}
@@ -181,12 +165,6 @@ func (c *cursor) at(z proto.Zxid) *proto.Txn {
 }
 
 func (c *cursor) spans(z proto.Zxid) bool { return c.first <= z && c.txn != nil }
-
-func (c *cursor) report(t *Tool, z proto.Zxid, side string) {
-	if txn := c.at(z); txn != nil {
-		t.printTxn(txn, "side", side)
-	}
-}
 
 // pass moves beyond z, and so beyond transactions that Apache's 3.8 has logged twice.
 func (c *cursor) pass(z proto.Zxid) {

@@ -3,192 +3,178 @@
 package inspect
 
 import (
-	"bytes"
+	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
-	"paddock/internal/data/tree"
-	"paddock/internal/data/treefile"
+	"paddock/internal/data/storage"
+	"paddock/internal/ops/past"
 	"paddock/internal/sys/memlimit"
-	"paddock/proto"
 )
 
 // state is the tree of a snapshot file, or of a directory's snapshot and logs.
 type state struct {
-	tree.View
-	tree    *tree.Tree
+	*past.State
 	hasLogs bool
-	partial bool  // the tree holds the part of a file before its damage
 	flaw    error // why the tree is not to be trusted, though a server would start with it
 }
 
-// load reads a source. The caller closes the result, even after an error.
-func (t *Tool) load(name string) (*state, error) {
-	s := &state{tree: tree.New()}
-	defer func() { s.View = s.tree.View(0) }()
-	src, err := open(name)
+// load returns the tree at a moment. If a snapshot file is damaged, and salvage is set, it
+// returns both the part before the damage and an error.
+func load(ctx context.Context, files *past.Files, at past.Moment, salvage bool) (*state, error) {
+	src, err := files.Source(ctx)
 	if err != nil {
-		return s, err
+		return nil, err
 	}
-	rec, differs, err := treefile.Inspect(src, t.At.orLatest(), s.tree, new(memlimit.Guard))
-	if err != nil {
-		s.partial = src.IsFile() && !t.At.set && s.tree.Shows() > 0 && err != memlimit.ErrLow
-		return s, err
+	until, named := at.Zxid()
+	switch {
+	case named:
+	case at.IsLatest():
+		until = storage.Latest
+	case src.IsFile():
+		return nil, fmt.Errorf("only logs can tell the transaction at %s: name the directory of %s", at, files)
+	default:
+		p, err := files.Resolve(ctx, at)
+		if until = p.Zxid; err != nil {
+			return nil, err
+		}
 	}
-	for _, f := range rec.Skipped {
-		t.warn("%s can't be read; an older snapshot and the logs make up for it", f.Path)
+	s := new(state)
+	if s.State, err = files.Replay(ctx, src, until); err != nil {
+		if salvage && src.IsFile() && at.IsLatest() && s.Tree.Shows() > 0 && err != memlimit.ErrLow {
+			return s, err
+		}
+		s.Close()
+		return nil, err
 	}
-	if logs, _ := src.Logs(); len(logs) == 0 { // Inspect has reported any error
-		t.warn("%v", noLogs(name))
+	for _, f := range s.From.Skipped {
+		files.Warnf("%s can't be read; an older snapshot and the logs make up for it", f.Path)
+	}
+	if logs, _ := src.Logs(); len(logs) == 0 { // Replay has reported any error
+		files.Warnf("%v", noLogs(files))
 	} else {
 		s.hasLogs = !src.IsFile()
 	}
-	switch shows := max(rec.ContentZxid, s.tree.Shows()); {
-	case src.IsFile() && shows > rec.LastZxid: // a fuzzy snapshot matches no digest without its log
-	case differs != nil:
-		s.flaw = fmt.Errorf("%s: the tree differs from what its digest says %v", name, differs)
-	case shows > rec.LastZxid:
-		s.flaw = fmt.Errorf("%s shows transactions up to %s, but the logs end at %s", rec.Snapshot, shows, rec.LastZxid)
+	switch shows, last := max(s.From.ContentZxid, s.Tree.Shows()), s.From.LastZxid; {
+	case src.IsFile() && shows > last: // a fuzzy snapshot matches no digest without its log
+	case s.Differs != nil:
+		s.flaw = fmt.Errorf("%s: the tree differs from what its digest says %v", files, s.Differs)
+	case shows > last:
+		s.flaw = fmt.Errorf("%s shows transactions up to %s, but the logs end at %s", s.From.Snapshot, shows, last)
 	}
 	return s, nil
 }
 
 // loadAnyway is like load, and warns of a flaw.
-func (t *Tool) loadAnyway(name string) (*state, error) {
-	s, err := t.load(name)
+func loadAnyway(ctx context.Context, files *past.Files, at past.Moment, salvage bool) (*past.State, error) {
+	s, err := load(ctx, files, at, salvage)
+	if s == nil {
+		return nil, err
+	}
 	if s.flaw != nil {
-		t.warn("%v", s.flaw)
+		files.Warnf("%v", s.flaw)
 	}
-	return s, err
+	return s.State, err
 }
 
-func (s *state) close() {
-	s.View.Close()
-	s.tree.Close()
+// An Item is a znode or a session of a tree. It is zero if the tree lacks it.
+type Item struct {
+	Znode   *past.Znode
+	Session *Session
 }
 
-func (s *state) summary(first ...any) []any {
-	return append(first, "zxid", s.Zxid().String(), "znodes", s.Nodes(), "sessions", len(s.Sessions()),
-		"digest", fmt.Sprintf("%#x", s.Digest()))
+// A Session is an open session.
+type Session struct {
+	ID         int64
+	Timeout    int32 // in milliseconds
+	Ephemerals int
 }
 
-// paths returns the paths of the znodes that pass the filter.
-func (s *state) paths(f *Filter) (paths []string) {
-	for todo := []tree.Ref{s.Find(f.path)}; len(todo) > 0 && todo[0] != 0; todo = todo[1:] {
-		if st := s.Stat(todo[0]); f.hasChange(st.Mzxid, st.Mtime, st.EphemeralOwner) {
-			paths = append(paths, "/"+strings.TrimPrefix(s.Path(todo[0]), "/"))
+// same leaves out a session's znodes, which are Items too.
+func (a Item) same(b Item) bool {
+	if a.Session != nil && b.Session != nil {
+		return a.Session.Timeout == b.Session.Timeout
+	}
+	return a.Session == b.Session && past.Compare(a.Znode, b.Znode) == past.Same
+}
+
+// items calls each for what passes the filter in any of the states: for the znodes by path, and
+// then for the sessions. Its argument has an Item for each state.
+func (f *Filter) items(ctx context.Context, states []*past.State, each func([]Item) error) error {
+	var paths []string
+	err := past.Walk(ctx, cmp.Or(f.Path, "/"), states, func(path string) error {
+		if slices.ContainsFunc(states, func(s *past.State) bool {
+			z := s.Znode(path)
+			return z != nil && f.hasChange(z.Stat.Mzxid, z.Stat.Mtime, z.Stat.EphemeralOwner)
+		}) {
+			paths = append(paths, path)
 		}
-		s.Children(todo[0], func(r tree.Ref) { todo = append(todo, r) })
-	}
-	return paths
-}
-
-// selected returns the paths and sessions that pass the filter in any of the states, in order.
-func (f *Filter) selected(states ...*state) (paths []string, sessions []int64) {
-	for _, s := range states {
-		paths = append(paths, s.paths(f)...)
-		sessions = slices.AppendSeq(sessions, maps.Keys(s.Sessions()))
-	}
-	sessions = slices.DeleteFunc(sessions, func(id int64) bool { return !f.hasOpenSession(id) })
+		return nil
+	})
 	slices.Sort(paths)
-	slices.Sort(sessions)
-	return slices.Compact(paths), slices.Compact(sessions)
+	for ; err == nil && len(paths) > 0; paths = paths[1:] {
+		row := make([]Item, len(states))
+		for i, s := range states {
+			row[i].Znode = s.Znode(paths[0])
+		}
+		err = cmp.Or(each(row), ctx.Err())
+	}
+	rows := f.sessions(states)
+	for ids := slices.Sorted(maps.Keys(rows)); err == nil && len(ids) > 0; ids = ids[1:] {
+		err = each(rows[ids[0]])
+	}
+	return err
 }
 
-// PrintSnapshot prints the znodes and sessions of a source.
-func (t *Tool) PrintSnapshot(sources []string) error {
-	s, damage := t.loadAnyway(sources[0])
-	defer s.close()
-	if damage != nil && !s.partial {
+func (f *Filter) sessions(states []*past.State) map[int64][]Item {
+	rows := map[int64][]Item{}
+	for i, s := range states {
+		v := s.Tree.View(0)
+		for id, timeout := range v.Sessions() {
+			if !f.hasOpenSession(id) {
+				continue
+			}
+			if rows[id] == nil {
+				rows[id] = make([]Item, len(states))
+			}
+			rows[id][i].Session = &Session{id, timeout, v.NumEphemerals(id)}
+		}
+		v.Close()
+	}
+	return rows
+}
+
+// ReadTree calls each for the znodes and sessions at a moment that pass the filter. Of a damaged
+// snapshot file it passes the part before the damage, and then returns the error.
+func ReadTree(ctx context.Context, files *past.Files, at past.Moment, f *Filter, each func(Item) error) error {
+	s, damage := loadAnyway(ctx, files, at, true)
+	if s == nil {
 		return damage
 	}
-	paths, sessions := t.selected(s)
-	for _, path := range paths {
-		if err := t.printZnode(s, path); err != nil {
-			return err
+	defer s.Close()
+	return cmp.Or(f.items(ctx, []*past.State{s}, func(row []Item) error { return each(row[0]) }), damage)
+}
+
+// CompareTrees calls differ for the znodes and sessions in which two trees differ at a moment.
+func CompareTrees(ctx context.Context, a, b *past.Files, at past.Moment, f *Filter, differ func(a, b Item) error) (n Tally, err error) {
+	var states []*past.State
+	for _, files := range []*past.Files{a, b} {
+		s, err := loadAnyway(ctx, files, at, false)
+		if err != nil {
+			return n, err
 		}
+		defer s.Close()
+		states = append(states, s)
 	}
-	for _, id := range sessions {
-		t.printSession(s, id)
-	}
-	return damage
-}
-
-// printZnode prints a znode, if it exists, with the stat that clients see.
-func (t *Tool) printZnode(s *state, path string, first ...any) error {
-	r := s.Find(path)
-	if r == 0 {
-		return nil
-	}
-	fields := slices.Concat(first, []any{"type", "znode", "path", path}, ZnodeFields(s.View, r))
-	return t.print(t.withData(s.Data(r), fields...)...)
-}
-
-// ZnodeFields returns a znode's stat, ACL and kind, for a Printer.
-func ZnodeFields(v tree.View, r tree.Ref) []any {
-	st := v.Stat(r)
-	fields := []any{"czxid", st.Czxid.String(), "mzxid", st.Mzxid.String(),
-		"pzxid", st.Pzxid.String(), "ctime", Stamp(st.Ctime), "mtime", Stamp(st.Mtime), "version", st.Version,
-		"cversion", st.Cversion, "aversion", st.Aversion, "children", st.NumChildren, "acl", ACLList(v.ACL(r))}
-	owner := v.Persisted(r).EphemeralOwner
-	switch ttl, hasTTL := proto.OwnerTTL(owner); {
-	case hasTTL:
-		fields = append(fields, "ttl", ttl)
-	case owner == proto.ContainerOwner:
-		fields = append(fields, "container", true)
-	case owner != 0:
-		fields = append(fields, "session", sessionID(owner))
-	}
-	return fields
-}
-
-func (t *Tool) printSession(s *state, id int64, first ...any) {
-	if timeout, ok := s.HasSession(id); ok {
-		t.print(append(first, "type", "session", "session", sessionID(id), "timeout", timeout, "ephemerals", s.NumEphemerals(id))...)
-	}
-}
-
-// CompareSnapshots prints the znodes and sessions in which two sources differ.
-func (t *Tool) CompareSnapshots(sources []string) error {
-	left, err := t.loadAnyway(sources[0])
-	defer left.close()
-	if err != nil {
-		return err
-	}
-	right, err := t.loadAnyway(sources[1])
-	defer right.close()
-	if err != nil {
-		return err
-	}
-	paths, sessions := t.selected(left, right)
-	different := 0
-	for _, path := range paths {
-		if !sameZnode(left, right, path) {
-			different++
-			t.printZnode(left, path, "side", "left")
-			t.printZnode(right, path, "side", "right")
+	err = f.items(ctx, states, func(row []Item) error {
+		if row[0].same(row[1]) {
+			n.Same++
+			return nil
 		}
-	}
-	for _, id := range sessions {
-		a, inLeft := left.HasSession(id)
-		if b, inRight := right.HasSession(id); a != b || inLeft != inRight {
-			different++
-			t.printSession(left, id, "side", "left")
-			t.printSession(right, id, "side", "right")
-		}
-	}
-	return t.comparison(len(paths)+len(sessions)-different, different)
-}
-
-func sameZnode(left, right *state, path string) bool {
-	a, b := left.Find(path), right.Find(path)
-	if a == 0 || b == 0 {
-		return false
-	}
-	// Each member stamps the config znode by itself.
-	sameStat := path == proto.ConfigPath || left.Persisted(a) == right.Persisted(b)
-	x, y := left.Data(a), right.Data(b)
-	return sameStat && bytes.Equal(x, y) && (x == nil) == (y == nil) && slices.Equal(left.ACL(a), right.ACL(b))
+		n.Different++
+		return differ(row[0], row[1])
+	})
+	return n, err
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paddock/internal/data/change"
+	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/proto"
 )
@@ -29,6 +30,30 @@ type Gap struct{ After, Before Point }
 type Query struct {
 	Path         string // this znode and its descendants; "" is all
 	Since, Until Moment // both are included; a zero Moment sets no limit
+	Session      *int64 // nil is any
+}
+
+// SetSession parses the id of a session, and selects it.
+func (q *Query) SetSession(s string) error {
+	id, err := parseHex(s, 64)
+	q.Session = &id
+	return err
+}
+
+// HasSession reports whether q selects a session.
+func (q *Query) HasSession(id int64) bool { return q.Session == nil || *q.Session == id }
+
+// HasPoint reports whether p is in the range.
+func (q *Query) HasPoint(p Point) bool {
+	return (q.Since.IsLatest() || q.Since.order(p) >= 0) && q.Until.includes(p)
+}
+
+// Zxids returns bounds of the range, as far as it names zxids.
+func (q *Query) Zxids() (first, last proto.Zxid) {
+	if q.Until.kind == byZxid {
+		return q.Since.zxid, q.Until.zxid
+	}
+	return q.Since.zxid, storage.Latest
 }
 
 // Changes calls each for the selected changes in order, and gap where some may be missing.
@@ -95,7 +120,7 @@ func (s *search) reportGap() error {
 
 func (s *search) report(st step, changes []Change) error {
 	for _, c := range changes {
-		if tree.Contains(s.Path, c.Path) {
+		if tree.Contains(s.Path, c.Path) && s.HasSession(c.Session) {
 			c.SessionStart = s.opened[c.Session]
 			if err := s.each(c); err != nil {
 				return err

@@ -30,7 +30,7 @@ func (r *changeReader) changes(s step, wanted bool) []Change {
 	}
 	if wanted && namesNoZnodes(s.txn) && !r.complete {
 		if r.complete = !s.gap && r.recall(s.from); !r.complete {
-			r.warn("the ends of sessions name no znodes in these logs: the removal of ephemeral znodes older than the logs may be missing")
+			r.Warnf("the ends of sessions name no znodes in these logs: the removal of ephemeral znodes older than the logs may be missing")
 		}
 	}
 	if list := r.known.apply(s.txn); wanted {
@@ -49,7 +49,7 @@ func (r *changeReader) recall(p Point) bool {
 	}
 	r.tried = base.Path
 	var e ephemerals
-	if _, err := storage.ReadSnapshot(r.fs, base.Path, storage.AnyLength, &e); err != nil {
+	if _, err := storage.ReadSnapshot(r.FS(r.ctx), base.Path, storage.AnyLength, &e); err != nil {
 		return false
 	}
 	err := r.walk(AtZxid(base.Zxid), func(s step) error {

@@ -11,13 +11,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"paddock/internal/config"
-	"paddock/internal/config/shellenv"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/progress"
 	"paddock/internal/sys/memlimit"
@@ -27,7 +23,7 @@ import (
 // Files are the snapshots and logs of one server or backup. Each call lists them anew.
 type Files struct {
 	DataDir, LogDir string         // LogDir is "" if the logs are in DataDir
-	Config          *config.Config // nil unless Open was given a zoo.cfg
+	Config          *config.Config // nil unless they were named by a zoo.cfg
 
 	Progress progress.Reporter // may be nil
 	Warn     func(string)      // receives the limits of an answer, each once; may be nil
@@ -37,29 +33,8 @@ type Files struct {
 	gaps   map[[2]Point]bool // the results of digestShowsGap, each of which loads a tree
 }
 
-// Open opens a data directory, "DATADIR,DATALOGDIR", a backup, or the directories of a zoo.cfg.
-func Open(name string) (*Files, error) {
-	f := &Files{DataDir: name}
-	info, err := os.Stat(name)
-	switch base := filepath.Base(name); {
-	case err != nil:
-		f.DataDir, f.LogDir, _ = strings.Cut(name, ",")
-	case info.IsDir():
-	case strings.HasPrefix(base, "snapshot.") || strings.HasPrefix(base, "log."):
-		return nil, fmt.Errorf("%s is a single file: name its directory", name)
-	default:
-		if f.Config, err = shellenv.LoadConfig(config.Source{File: name, Env: os.Getenv}); err != nil {
-			return nil, fmt.Errorf("%s is neither a directory nor a valid zoo.cfg: %w", name, err)
-		}
-		f.DataDir, f.LogDir = f.Config.DataDir, f.Config.DataLogDir
-	}
-	if _, err := f.list(context.Background()); err != nil {
-		return nil, err
-	}
-	return f, nil
-}
-
-func (f *Files) warn(format string, args ...any) {
+// Warnf passes a warning to f.Warn, unless it has had it before.
+func (f *Files) Warnf(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); f.Warn != nil && !slices.Contains(f.warned, text) {
 		f.warned = append(f.warned, text)
 		progress.Or(f.Progress).Clear()
@@ -71,13 +46,22 @@ func (f *Files) warn(format string, args ...any) {
 type listing struct {
 	*Files
 	ctx             context.Context
-	fs              vfs.FS         // counts progress, and fails when ctx ends
 	snapshots, logs []storage.File // ascending
 }
 
+// Source opens the files for reads that count as progress, and fail when ctx ends.
+func (f *Files) Source(ctx context.Context) (*storage.Source, error) {
+	return storage.OpenSource(f.FS(ctx), f.DataDir, f.LogDir)
+}
+
+// FS returns the file system of Source.
+func (f *Files) FS(ctx context.Context) vfs.FS {
+	return vfs.Counted(ctx, vfs.OS, progress.Or(f.Progress).Add)
+}
+
 func (f *Files) list(ctx context.Context) (*listing, error) {
-	l := &listing{Files: f, ctx: ctx, fs: vfs.Counted(ctx, vfs.OS, progress.Or(f.Progress).Add)}
-	src, err := storage.OpenSource(vfs.OS, f.DataDir, f.LogDir)
+	l := &listing{Files: f, ctx: ctx}
+	src, err := storage.OpenSource(vfs.OS, f.DataDir, f.LogDir) // listing is no progress
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +77,7 @@ func (f *Files) list(ctx context.Context) (*listing, error) {
 		return nil, fmt.Errorf("%s has no snapshots and no logs", f.DataDir)
 	}
 	if len(l.logs) == 0 {
-		f.warn("%s has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)", cmp.Or(f.LogDir, f.DataDir))
+		f.Warnf("%s has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)", cmp.Or(f.LogDir, f.DataDir))
 	}
 	return l, nil
 }

@@ -6,10 +6,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
-	"paddock/internal/ops/inspect"
 	"paddock/proto"
 )
 
@@ -45,14 +45,17 @@ func (m Moment) Before() Moment {
 // IsLatest reports whether m is the end of the files.
 func (m Moment) IsLatest() bool { return m.kind == latest }
 
+// Zxid returns the last transaction of m, if m names it. Files.Resolve finds that of any Moment.
+func (m Moment) Zxid() (z proto.Zxid, ok bool) { return m.zxid, m == AtZxid(m.zxid) }
+
 // Set parses "now", or a zxid, a time or an age with an optional ^ for Before.
 func (m *Moment) Set(s string) error {
 	text, before := strings.CutSuffix(s, "^")
 	if s == "now" {
 		*m = Moment{}
-	} else if z, err := inspect.ParseZxid(text); err == nil {
+	} else if z, err := ParseZxid(text); err == nil {
 		*m = AtZxid(z)
-	} else if t, err := inspect.ParseTime(text); err == nil && text != "0" { // 0 may be meant as a zxid
+	} else if t, ok := parseTime(text); ok && text != "0" { // 0 may be meant as a zxid
 		*m = AtTime(t)
 	} else {
 		return errors.New("want a zxid such as 0x1f, a time such as 2026-01-31T12:00:00Z, an age such as 90m, or now")
@@ -61,13 +64,46 @@ func (m *Moment) Set(s string) error {
 	return nil
 }
 
+// parseHex insists on 0x: file names have hexadecimal zxids without it, and a chop at
+// decimal 53 instead of 0x53 would drop transactions.
+func parseHex(s string, bits int) (int64, error) {
+	hex, ok := strings.CutPrefix(s, "0x")
+	n, err := strconv.ParseUint(hex, 16, bits)
+	if !ok || err != nil {
+		return 0, errors.New("want a hexadecimal number such as 0x1f")
+	}
+	return int64(n), nil
+}
+
+// ParseZxid parses a hexadecimal zxid with its 0x.
+func ParseZxid(s string) (proto.Zxid, error) {
+	n, err := parseHex(s, 63)
+	return proto.Zxid(n), err
+}
+
+// parseTime parses a time, a date or an age. Without a zone it is local.
+func parseTime(s string) (time.Time, bool) {
+	if ago, err := time.ParseDuration(s); err == nil && ago >= 0 {
+		return time.Now().Add(-ago), true
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", time.DateTime, time.DateOnly} {
+		if t, err := time.ParseInLocation(layout, s, time.Local); err == nil {
+			return t, true
+		}
+	}
+	return time.Time{}, false
+}
+
+// Stamp formats the time of a transaction or a znode.
+func Stamp(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
+
 // String returns the form that Set takes, or "" for the zero Moment.
 func (m Moment) String() (s string) {
 	switch m.kind {
 	case byZxid:
 		s = m.zxid.String()
 	case byTime:
-		s = inspect.Stamp(m.time.UnixMilli())
+		s = Stamp(m.time.UnixMilli())
 	}
 	if m.before {
 		s += "^"
@@ -80,14 +116,19 @@ func (m Moment) Type() string { return "MOMENT" }
 
 // includes reports whether p has happened at m.
 func (m Moment) includes(p Point) bool {
-	order := -1
+	order := m.order(p)
+	return order < 0 || order == 0 && !m.before
+}
+
+// order is negative if p is before the zxid or time of m, and positive if it is after.
+func (m Moment) order(p Point) int {
 	switch m.kind {
 	case byZxid:
-		order = cmp.Compare(p.Zxid, m.zxid)
+		return cmp.Compare(p.Zxid, m.zxid)
 	case byTime:
-		order = cmp.Compare(p.Time.UnixMilli(), m.time.UnixMilli())
+		return cmp.Compare(p.Time.UnixMilli(), m.time.UnixMilli())
 	}
-	return order < 0 || order == 0 && !m.before
+	return -1
 }
 
 // A Point is a state that the files know. The zero value is the empty tree of a new server.
@@ -112,5 +153,5 @@ func (p Point) String() string {
 	if p.Time.IsZero() {
 		return p.Zxid.String()
 	}
-	return fmt.Sprintf("%s (%s)", p.Zxid, inspect.Stamp(p.Time.UnixMilli()))
+	return fmt.Sprintf("%s (%s)", p.Zxid, Stamp(p.Time.UnixMilli()))
 }

@@ -58,13 +58,13 @@ func (l *listing) check(m Moment, at Point, next *step) error {
 	case m.kind == byZxid:
 		covered = at.Zxid == m.zxid
 	case m.kind == byTime && next == nil:
-		l.warn("the files end before %s, at %s", m, at)
+		l.Warnf("the files end before %s, at %s", m, at)
 	}
 	if !covered {
 		return l.notCovered(m)
 	}
 	if m.kind == byTime && at.byFile {
-		l.warn("no log has %s: its time is that of its snapshot's file", at)
+		l.Warnf("no log has %s: its time is that of its snapshot's file", at)
 	}
 	return nil
 }

@@ -20,11 +20,27 @@ import (
 // A State is the tree, with its sessions, at one Point.
 type State struct {
 	Point
-	Tree *tree.Tree
+	Tree    *tree.Tree
+	From    storage.Recovered // the files that it was loaded from
+	Differs []any             // log attributes that say where it differs from the files' digests, or nil
 }
 
 // Close frees the tree.
 func (s *State) Close() { s.Tree.Close() }
+
+// A Summary describes a State.
+type Summary struct {
+	Point
+	Znodes, Sessions int
+	Digest           uint64
+}
+
+// Summary describes s.
+func (s *State) Summary() Summary {
+	v := s.Tree.View(0)
+	defer v.Close()
+	return Summary{s.Point, v.Nodes(), len(v.Sessions()), v.Digest()}
+}
 
 // leadsTo reports whether t, which has a digest, was made for this state. It changes the tree.
 func (s *State) leadsTo(t *proto.Txn) bool {
@@ -79,7 +95,7 @@ func (l *listing) loadExact(p Point, last bool) (*State, error) {
 		}
 	}
 	if err == nil && unchecked {
-		l.warn("the logs have no digests: if %s was still being written at %s, the tree may show later deletions and ACLs", newest.Name, p)
+		l.Warnf("the logs have no digests: if %s was still being written at %s, the tree may show later deletions and ACLs", newest.Name, p)
 	}
 	return s, err
 }
@@ -100,24 +116,33 @@ func (l *listing) inLogs(snapshot storage.File) bool {
 	return err == nil && p.logged
 }
 
+// Replay loads src, which has these files, up to a transaction or storage.Latest. Unlike Tree, it
+// leaves it to the caller to judge the result. The caller closes it even after an error: it
+// may hold the part of a snapshot before its damage.
+func (f *Files) Replay(ctx context.Context, src *storage.Source, until proto.Zxid) (s *State, err error) {
+	s = &State{Tree: tree.New()}
+	s.From, s.Differs, err = treefile.Inspect(src, until, s.Tree, &f.Memory)
+	v := s.Tree.View(0)
+	defer v.Close()
+	s.Zxid, s.digest = v.Zxid(), v.Digest()
+	return s, cmp.Or(ctx.Err(), err)
+}
+
 var errDigest = errors.New("the tree differs from its digest")
 
 // load replays the files up to p, without the snapshot named hidden.
 func (l *listing) load(p Point, hidden string) (*State, error) {
-	src, err := storage.OpenSource(hidingFS{l.fs, hidden}, l.DataDir, l.LogDir)
+	src, err := storage.OpenSource(hidingFS{l.FS(l.ctx), hidden}, l.DataDir, l.LogDir)
 	if err != nil {
 		return nil, err
 	}
-	s := &State{p, tree.New()}
-	rec, differs, err := treefile.Inspect(src, p.Zxid, s.Tree, &l.Memory)
-	v := s.Tree.View(0)
-	s.digest = v.Digest()
-	v.Close()
-	if err == nil && (differs != nil || p.hasDigest && p.digest != s.digest) {
+	s, err := l.Replay(l.ctx, src, p.Zxid)
+	s.Point, s.digest = p, s.digest
+	if err == nil && (s.Differs != nil || p.hasDigest && p.digest != s.digest) {
 		err = fmt.Errorf("%w at %s, from %s: a log is missing or foreign (paddock snapshot print --at shows the tree anyway)",
-			errDigest, p.Zxid, filepath.Base(rec.Snapshot))
+			errDigest, p.Zxid, filepath.Base(s.From.Snapshot))
 	}
-	if err = cmp.Or(l.ctx.Err(), err); err != nil {
+	if err != nil {
 		s.Close()
 		return nil, err
 	}

@@ -101,7 +101,7 @@ func (w *walker) readLog(path string) error {
 	var t proto.Txn
 	var stopped error
 	w.newLog = true
-	_, err := storage.ScanLog(w.fs, path, func(e storage.Entry) (err error) {
+	_, err := storage.ScanLog(w.FS(w.ctx), path, func(e storage.Entry) (err error) {
 		if e.Zxid <= w.at.Zxid { // Apache's 3.8 can log transactions twice
 			return nil
 		}
@@ -154,7 +154,7 @@ func (w *walker) digestShowsGap(t *proto.Txn) bool {
 	}
 	s, err := w.load(w.at, "")
 	if errors.Is(err, memlimit.ErrLow) {
-		w.warn("a gap before %s would go unnoticed: %v", t.Zxid, err)
+		w.Warnf("a gap before %s would go unnoticed: %v", t.Zxid, err)
 	}
 	if err != nil {
 		return false
@@ -214,7 +214,7 @@ func (w *walker) onlyBeginsEpoch(z proto.Zxid) bool {
 
 func (w *walker) move(to Point, t *proto.Txn, gap bool) error {
 	if w.damaged != nil && gap {
-		w.warn("%v", w.damaged)
+		w.Warnf("%v", w.damaged)
 	}
 	from := w.at
 	w.newLog, w.unsure = false, w.unsure && !gap && to.failed && !to.hasDigest

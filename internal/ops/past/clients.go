@@ -1,25 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package history
+package past
 
 import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"paddock/internal/observe/audit"
 )
 
 // readSessions reads the server's own logs of clients, if it has any, and those that the user has named.
-func (t *Tool) readSessions() (*audit.Sessions, error) {
+func (f *Files) readSessions(named []string) (*audit.Sessions, error) {
 	sessions := new(audit.Sessions)
-	own := clientFiles(t.files.DataDir)
-	if cfg := t.files.Config; cfg != nil && cfg.Logs.AuditFile.Path != "" {
+	own := clientFiles(f.DataDir)
+	if cfg := f.Config; cfg != nil && cfg.Logs.AuditFile.Path != "" {
 		own = append(own, cfg.Logs.AuditFile.Path)
 	}
 	for _, path := range own {
@@ -27,10 +24,10 @@ func (t *Tool) readSessions() (*audit.Sessions, error) {
 			continue // a read of /dev/stdout or of a pipe would block, or take lines from their reader
 		}
 		if _, err := readRotated(sessions, path); err != nil {
-			t.files.Warn(err.Error())
+			f.Warnf("%v", err)
 		}
 	}
-	for _, name := range t.Clients {
+	for _, name := range named {
 		paths := []string{name}
 		if info, err := os.Stat(name); err != nil {
 			return nil, err
@@ -40,7 +37,7 @@ func (t *Tool) readSessions() (*audit.Sessions, error) {
 		if n, err := readRotated(sessions, paths...); err != nil {
 			return nil, err
 		} else if n == 0 {
-			t.files.Warn(name + " has no line that names the client of a session")
+			f.Warnf("%s has no line that names the client of a session", name)
 		}
 	}
 	return sessions, nil
@@ -74,17 +71,4 @@ func readRotated(sessions *audit.Sessions, paths ...string) (total int, err erro
 		}
 	}
 	return total, nil
-}
-
-// serverOf returns the id of the server that opened a session.
-func serverOf(session int64) uint64 { return uint64(session) >> 56 }
-
-// warnUnnamed says which servers to ask for the clients that no log has named.
-func (t *Tool) warnUnnamed(servers map[uint64]bool) {
-	var names []string
-	for _, id := range slices.Sorted(maps.Keys(servers)) {
-		names = append(names, fmt.Sprint("server ", id))
-	}
-	t.files.Warn("the clients of some sessions are unknown: give --clients the dataDir/.paddock.clients*, audit log or log of " +
-		strings.Join(names, " and ") + ", where they began")
 }

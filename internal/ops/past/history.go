@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package past
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paddock/internal/observe/audit"
+)
+
+// ErrIncomplete means that History has done its work, and has met a gap in the range.
+var ErrIncomplete = errors.New("the logs lack a part of this history: try another member or a backup")
+
+// An Author is who has made a Change.
+type Author struct {
+	audit.Client        // zero if no log names it
+	Server       uint64 // the id of the server that opened the session
+}
+
+// History is like Changes, and names the authors. It reads the server's own logs of clients,
+// and the files or data directories in clientLogs.
+func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each func(Change, Author) error, gap func(Gap) error) error {
+	sessions, err := f.readSessions(clientLogs)
+	if err != nil {
+		return err
+	}
+	unnamed, incomplete := map[uint64]bool{}, false
+	err = f.Changes(ctx, q, func(c Change) error {
+		a := Author{sessions.Client(c.Session, c.Zxid), uint64(c.Session) >> 56}
+		if c.Session != 0 && a.Client == (audit.Client{}) {
+			unnamed[a.Server] = true
+		}
+		return each(c, a)
+	}, func(g Gap) error {
+		// All logs begin somewhere. That is a finding only if the user has asked for more.
+		incomplete = incomplete || g.After.Zxid != 0 || !q.Since.IsLatest()
+		return gap(g)
+	})
+	if err == nil && len(unnamed) > 0 {
+		var names []string
+		for _, id := range slices.Sorted(maps.Keys(unnamed)) {
+			names = append(names, fmt.Sprint("server ", id))
+		}
+		f.Warnf("the clients of some sessions are unknown: give --clients the dataDir/.paddock.clients*, audit log or log of %s, "+
+			"where they began", strings.Join(names, " and "))
+	}
+	if err == nil && incomplete {
+		return ErrIncomplete
+	}
+	return err
+}
