@@ -18,6 +18,7 @@ import (
 	"paddock/internal/ops/dial"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
+	"paddock/internal/ops/words"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -85,7 +86,7 @@ func (b *backupFlags) run(ctx context.Context, to string) error {
 	if err := load(&b.settings); err != nil {
 		return err
 	}
-	b.Srvr = func() (string, error) { return b.askSrvr(ctx, files) }
+	b.Srvr = func() (words.Srvr, error) { return b.askSrvr(ctx, files) }
 	var r backup.Result
 	report := os.Stdout
 	if to == "-" {
@@ -113,30 +114,31 @@ func (b *backupFlags) toDir(ctx context.Context, dir string) (backup.Result, err
 	return backup.ToDir(ctx, b.Options, dir)
 }
 
-func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (string, error) {
+func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (words.Srvr, error) {
 	addr, secure := b.server, b.settings.TLS()
 	if cfg := files.Config; cfg != nil && secure != nil {
 		addr = cmp.Or(addr, cfg.Secure.Addr, cfg.ClientAddr)
 	} else if cfg != nil {
 		if addr = cmp.Or(addr, cfg.ClientAddr); addr == "" && cfg.Secure.Addr != "" {
-			return "", errors.New("it has only a TLS port: give --tls-truststore and --tls-keystore")
+			return words.Srvr{}, errors.New("it has only a TLS port: give --tls-truststore and --tls-keystore")
 		}
 	}
 	if addr == "" {
-		return "", errors.New("name its client port with --server")
+		return words.Srvr{}, errors.New("name its client port with --server")
 	}
-	const timeout = 10 * time.Second
+	c := words.Client{TLS: secure, Timeout: 10 * time.Second}
 	if addr[0] != ':' {
-		return askWord(ctx, addr, "srvr", secure, timeout)
+		return c.Srvr(ctx, addr)
 	}
-	text, err := askWord(ctx, "localhost"+addr, "srvr", secure, timeout)
+	srvr, err := c.Srvr(ctx, "localhost"+addr)
 	if cfg := files.Config; cfg != nil && errors.As(err, new(*tls.CertificateVerificationError)) {
 		// Few certificates name localhost. Most have the host of the member's own line.
 		if own, ok := cfg.Ensemble.Members.Member(cfg.Ensemble.ServerID); ok {
-			return askWord(ctx, "localhost"+addr, "srvr", func(string) *tls.Config { return secure(own.Addrs[0].Host) }, timeout)
+			c.TLS = func(string) *tls.Config { return secure(own.Addrs[0].Host) }
+			return c.Srvr(ctx, "localhost"+addr)
 		}
 	}
-	return text, err
+	return srvr, err
 }
 
 // plainInterrupt replaces the error of a read or a write that a signal has ended.

@@ -3,9 +3,17 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"flag"
 	"io"
 	"os"
+	"strings"
+	"time"
+
+	"paddock/internal/ops/dial"
+	"paddock/internal/ops/words"
+	"paddock/zk"
 
 	"github.com/spf13/cobra"
 )
@@ -31,4 +39,56 @@ func load(c connection) error {
 		return &exitError{2, err}
 	}
 	return nil
+}
+
+// askFlags are those of a command that sends four-letter words.
+type askFlags struct {
+	dial.Settings
+	words.Client
+	servers serverList
+}
+
+func (a *askFlags) define(cmd *cobra.Command, timeout time.Duration) {
+	connectFlags(cmd, &a.Settings)
+	a.Timeout = timeout
+	cmd.Flags().Var((*dial.Timeout)(&a.Timeout), "timeout", "how long to wait for each answer: a `TIME` such as 10s, or milliseconds")
+	cmd.Flags().Var(&a.servers, "server", "the servers to ask, as `HOST:PORT,...`, like an argument; may be repeated")
+}
+
+// serverList is the value of --server. If the last one won, status would overlook servers.
+type serverList []string
+
+func (l *serverList) Set(s string) error { *l = append(*l, s); return nil }
+func (l *serverList) String() string     { return strings.Join(*l, " ") }
+func (*serverList) Type() string         { return "string" }
+
+// open completes a.Client, and returns the addresses in --server and args.
+func (a *askFlags) open(ctx context.Context, args []string) ([]string, error) {
+	if err := load(&a.Settings); err != nil {
+		return nil, err
+	}
+	a.Client.TLS = a.Settings.TLS()
+	return serverAddrs(ctx, append(a.servers, args...))
+}
+
+// serverAddrs returns the addresses in a command's arguments, which may be connect strings.
+func serverAddrs(ctx context.Context, args []string) ([]string, error) {
+	if len(args) == 0 {
+		return []string{"127.0.0.1:2181"}, nil
+	}
+	var all []string
+	for _, arg := range args {
+		if strings.TrimSpace(strings.ReplaceAll(arg, ",", "")) == "" {
+			continue
+		}
+		addrs, _, err := zk.LookupServers(ctx, arg) // a chroot does not matter here
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, addrs...)
+	}
+	if len(all) == 0 {
+		return nil, errors.New("the server list names no host: write host:port,host:port")
+	}
+	return all, nil
 }

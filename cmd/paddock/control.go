@@ -4,7 +4,6 @@ package main
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"net"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"paddock/internal/cli/zkserver"
 	"paddock/internal/observe/logging"
 	"paddock/internal/ops/dial"
+	"paddock/internal/ops/words"
 	"paddock/internal/server"
 	"paddock/internal/server/admin"
 )
@@ -119,28 +119,24 @@ func foregroundCommand() *cobra.Command {
 const modeTime = 5 * time.Second
 
 func modeCommand() *cobra.Command {
-	var flags flag.FlagSet
 	var settings dial.Settings
-	settings.Define(&flags)
 	cmd := instanceCommand("status", "print a server's client port and mode", func(cmd *cobra.Command, in *zkserver.Instance) error {
-		defer settings.Close()
-		return in.Status(func(addr string, secure bool) string {
-			var answer string
+		return in.Status(func(addr string, secure bool) (srvr words.Srvr) {
 			var err error
 			if secure {
-				err = errors.Join(flags.Set("tls", "true"), settings.Load(cmd.ErrOrStderr()))
+				err = errors.Join(cmd.Flags().Set("tls", "true"), load(&settings))
 			}
 			if err == nil {
-				answer, err = askWord(cmd.Context(), addr, "srvr", settings.TLS(), modeTime)
+				srvr, err = words.Client{TLS: settings.TLS(), Timeout: modeTime}.Srvr(cmd.Context(), addr)
 			}
 			// Status covers a closed port. Another cause, such as a certificate, needs a line.
 			if op, ok := errors.AsType[*net.OpError](err); err != nil && (!ok || op.Op != "dial") {
 				cmd.PrintErrln("paddock:", err)
 			}
-			return answer
+			return srvr
 		})
 	})
-	cmd.Flags().AddGoFlagSet(&flags)
+	connectFlags(cmd, &settings)
 	return cmd
 }
 

@@ -4,8 +4,8 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/terminal"
-	"paddock/internal/ops/dial"
 	"paddock/internal/ops/doctor"
 )
 
@@ -31,10 +30,8 @@ The exit status is 0 without errors and warnings, 1 with any, 2 if the command
 line is wrong, and 130 after an interrupt. For TLS it also reads CLIENT_JVMFLAGS.`
 
 func doctorCommand() *cobra.Command {
-	var flags flag.FlagSet
-	var settings dial.Settings
-	settings.Define(&flags)
-	asJSON := flags.Bool("json", false, "print the report as JSON")
+	var ask askFlags
+	var asJSON bool
 	opt := doctor.Options{Env: os.Getenv}
 	cmd := &cobra.Command{
 		Use:     "doctor [zoo.cfg | HOST:PORT]...",
@@ -42,17 +39,21 @@ func doctorCommand() *cobra.Command {
 		Long:    doctorHelp,
 		Example: "  paddock doctor /etc/zookeeper/zoo.cfg\n  paddock doctor zk1:2181 zk2:2181 zk3:2181 --skip clock",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			opt.Files, opt.Addrs, err = filesAndServers(cmd.Context(), args)
-			defer settings.Close()
-			if err := errors.Join(err, settings.Load(cmd.ErrOrStderr())); err != nil {
+			if opt.Files, args, err = filesAndServers(args); err == nil {
+				opt.Addrs, err = ask.open(cmd.Context(), args)
+			}
+			if err != nil {
 				return &exitError{2, err}
 			}
-			opt.TLS, opt.Progress = settings.TLS(), terminal.NewProgress(os.Stderr)
-			return runDoctor(cmd, opt, *asJSON)
+			if len(opt.Files) > 0 && len(args)+len(ask.servers) == 0 {
+				opt.Addrs = nil // not the default server
+			}
+			opt.Client, opt.Progress = ask.Client, terminal.NewProgress(os.Stderr)
+			return runDoctor(cmd, opt, asJSON)
 		},
 	}
-	cmd.Flags().AddGoFlagSet(&flags)
-	cmd.Flags().DurationVar(&opt.Timeout, "timeout", 5*time.Second, "how long to wait for each answer")
+	ask.define(cmd, 5*time.Second)
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the report as JSON")
 	cmd.Flags().StringSliceVar(&opt.Skip, "skip", nil, "leave out these `checks`: "+strings.Join(doctor.Checks, ", "))
 	return cmd
 }
@@ -65,7 +66,7 @@ func runDoctor(cmd *cobra.Command, opt doctor.Options, asJSON bool) error {
 	case err != nil:
 		return &exitError{2, err}
 	case asJSON:
-		err = report.WriteJSON(cmd.OutOrStdout())
+		err = json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 	default:
 		err = report.WriteText(cmd.OutOrStdout())
 	}
@@ -75,9 +76,8 @@ func runDoctor(cmd *cobra.Command, opt doctor.Options, asJSON bool) error {
 	return err
 }
 
-// filesAndServers divides arguments into configuration files and the addresses of connect strings.
-func filesAndServers(ctx context.Context, args []string) (files, addrs []string, err error) {
-	var servers []string
+// filesAndServers divides arguments into configuration files and connect strings.
+func filesAndServers(args []string) (files, servers []string, err error) {
 	for _, arg := range args {
 		info, err := os.Stat(arg)
 		isPath := strings.HasSuffix(arg, ".cfg") || strings.Contains(arg, "/") && !strings.ContainsAny(arg, ":,")
@@ -92,8 +92,5 @@ func filesAndServers(ctx context.Context, args []string) (files, addrs []string,
 			servers = append(servers, arg)
 		}
 	}
-	if len(servers) > 0 || len(files) == 0 {
-		addrs, err = serverAddrs(ctx, servers)
-	}
-	return files, addrs, err
+	return files, servers, nil
 }

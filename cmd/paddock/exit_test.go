@@ -136,8 +136,8 @@ func TestTwoSignalsAtOnce(t *testing.T) {
 // A whitelist of "*" does not allow a hand-over, and the error names the setting that does.
 func TestHandOverIsNotNamed(t *testing.T) {
 	s := startServer(t, paddock("server", "--set", "4lw.commands.whitelist=*"))
-	if _, err := handOver(t.Context(), []string{s.Addr()}, nil); err == nil || !strings.Contains(err.Error(), "4lw.commands.whitelist=*,hand") {
-		t.Error(err)
+	if out, err := paddock("handover", s.Addr()).CombinedOutput(); err == nil || !strings.Contains(string(out), "4lw.commands.whitelist=*,hand") {
+		t.Errorf("%v, %s", err, out)
 	}
 }
 
@@ -152,8 +152,9 @@ func TestHandOverTakesConnectStrings(t *testing.T) {
 			if err != nil {
 				return
 			}
-			io.ReadFull(c, make([]byte, len("hand")))
-			io.WriteString(c, "handed over: server 2")
+			word := make([]byte, len("hand"))
+			io.ReadFull(c, word)
+			io.WriteString(c, map[string]string{"srvr": "Zxid: 0x1\nMode: leader\n", "hand": "handed over: server 2"}[string(word)])
 			c.Close()
 		}
 	}()

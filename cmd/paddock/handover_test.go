@@ -3,6 +3,8 @@
 package main
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -29,4 +31,16 @@ func TestHandOverWithTLS(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	servertest.Await(t, "another leader", func() bool { return e.Leader() != leader })
+}
+
+func TestHandOverAsJSON(t *testing.T) {
+	e := zktest.Ensemble(t, 3, zktest.WithSettings(map[string]string{"4lw.commands.whitelist": "hand"}))
+	old := e.Leader()
+	out, err := paddock("handover", "--json", "--server", e.Addr()).Output()
+	must(t, err)
+	servertest.Await(t, "another leader", func() bool { return e.Leader() != old })
+	want := fmt.Sprintf(`^{"from":"%s","leader":%d,"epoch":[2-9],"answer":"handed over: .*"}\n$`, old.Addr(), e.Leader().ID())
+	if !regexp.MustCompile(want).Match(out) {
+		t.Errorf("%s, want %s", out, want)
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"strings"
 	"syscall"
 	"time"
 
@@ -46,13 +47,13 @@ func main() {
 	preferConfigFile(cmd, os.Args[1:])
 	cmd.SetErr(stderr)
 	cmd.PersistentPreRun = func(*cobra.Command, []string) { begun = true }
-	err := cmd.ExecuteContext(ctx)
+	ran, err := cmd.ExecuteContextC(ctx)
 	if err == nil {
 		return
 	}
 	code := 1
 	if !begun {
-		code = 2 // the command line is wrong
+		code, err = 2, fmt.Errorf("%w%s", err, dashHint(ran, os.Args[1:])) // the command line is wrong
 	}
 	if e := (*exitError)(nil); errors.As(err, &e) {
 		code = e.code
@@ -72,13 +73,31 @@ func root() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	cmd.AddCommand(containerCommand(), doctorCommand(), topCommand())
 	cmd.SetVersionTemplate("{{.Version}}\n")
-	cmd.AddCommand(serverCommand(nil), cliCommand(), handOverCommand(), readinessCommand(), versionCommand())
-	cmd.AddCommand(backupCommand(), restoreCommand(), undoCommand())
-	cmd.AddCommand(logCommand(), snapshotCommand(), toolkitCommand())
-	cmd.AddCommand(historyCommand(), diffCommand(), getCommand())
+	group := func(title string, commands ...*cobra.Command) {
+		cmd.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+		for _, c := range commands {
+			c.GroupID = title
+		}
+		cmd.AddCommand(commands...)
+	}
+	group("Run a server", serverCommand(nil), containerCommand())
+	group("Work with running servers", cliCommand(), readinessCommand(), topCommand(), doctorCommand(), handOverCommand())
+	group("Back up and bring back", backupCommand(), restoreCommand(), undoCommand())
+	group("Read a server's files", historyCommand(), diffCommand(), getCommand(), logCommand(), snapshotCommand(), toolkitCommand())
+	cmd.AddCommand(versionCommand())
 	return cmd
+}
+
+// dashHint returns a hint if args have a long flag of cmd with one dash, as zkCli's flags have.
+func dashHint(cmd *cobra.Command, args []string) string {
+	for _, arg := range args {
+		flag, _, _ := strings.Cut(arg, "=")
+		if name, ok := strings.CutPrefix(flag, "-"); ok && cmd.Flags().Lookup(name) != nil {
+			return fmt.Sprintf("; write -%s with two dashes", flag)
+		}
+	}
+	return ""
 }
 
 func cliCommand() *cobra.Command {

@@ -4,20 +4,18 @@ package main
 
 import (
 	"errors"
-	"flag"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/ops/dial"
+	"paddock/internal/cli/output"
 	"paddock/internal/ops/words"
 )
 
 func readinessCommand() *cobra.Command {
-	var flags flag.FlagSet
-	var settings dial.Settings
-	settings.Define(&flags)
-	timeout := flags.Duration("timeout", 3*time.Second, "how long to wait for each answer")
+	var ask askFlags
+	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "status [HOST:PORT...]",
 		Short: "print whether servers are ready",
@@ -28,25 +26,20 @@ not ready. The command opens no session and needs no whitelist.
 The exit status is 0 if all servers are ready, 1 if any is not, and 2 if the
 command line is wrong. For TLS the command also reads CLIENT_JVMFLAGS.`,
 		Example: `  paddock status zk1:2181 zk2:2181 zk3:2181`,
-		RunE: func(cmd *cobra.Command, servers []string) error {
-			if *timeout <= 0 {
-				return &exitError{2, errors.New("--timeout must be positive")}
-			}
-			addrs, err := serverAddrs(cmd.Context(), servers)
-			defer settings.Close()
-			if err := errors.Join(err, settings.Load(cmd.ErrOrStderr())); err != nil {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			addrs, err := ask.open(cmd.Context(), args)
+			if err != nil {
 				return &exitError{2, err}
 			}
-			secure := settings.TLS()
-			ready, err := words.Report(cmd.OutOrStdout(), addrs, func(addr, word string) (string, error) {
-				return askWord(cmd.Context(), addr, word, secure, *timeout)
-			})
-			if err == nil && !ready {
+			all := ask.Status(cmd.Context(), addrs)
+			err = output.Status(cmd.OutOrStdout(), all, asJSON)
+			if err == nil && slices.ContainsFunc(all, func(s words.Status) bool { return s.State != words.Ready }) {
 				return errors.New("") // the lines say why
 			}
 			return err
 		},
 	}
-	cmd.Flags().AddGoFlagSet(&flags)
+	ask.define(cmd, 3*time.Second)
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object a line")
 	return cmd
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"paddock/internal/config"
+	"paddock/internal/ops/words"
 )
 
 // secureNote is what Apache's script prints if the TLS port does not answer.
@@ -22,19 +23,17 @@ const secureNote = " \n" + `Note: We used secureClientPort (%s) to establish con
   -Dzookeeper.client.secure=true" ./zkServer.sh status` + "\n "
 
 // Status prints the server's client port and its mode. It fails if the server does not
-// serve. srvr returns the answer to that word, or "" if there is none.
-func (in *Instance) Status(srvr func(addr string, secure bool) string) error {
+// serve. srvr returns the answer to that word, which is zero if there is none.
+func (in *Instance) Status(srvr func(addr string, secure bool) words.Srvr) error {
 	at, secure := in.findPort()
 	if at.port == "" {
 		return in.fail("Unable to find either secure or unsecure client port in any configs. Terminating.")
 	}
 	host := strings.Trim(cmp.Or(at.host, "localhost"), "[]")
 	in.say("Client port found: %s. Client address: %s. Client SSL: %t.", at.port, host, secure)
-	for line := range strings.SplitSeq(srvr(net.JoinHostPort(host, at.port), secure), "\n") {
-		if strings.HasPrefix(line, "Mode: ") {
-			in.say("%s", line)
-			return nil
-		}
+	if mode := srvr(net.JoinHostPort(host, at.port), secure).Mode; mode != "" {
+		in.say("Mode: %s", mode)
+		return nil
 	}
 	if secure {
 		in.say(secureNote, at.port)

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"paddock/internal/ops/words"
 )
 
 // lookUp runs Status for a server 1 that does not serve.
@@ -23,9 +25,9 @@ func lookUp(t *testing.T, static, dynamic string) (printed, addr string, secure 
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = in.Status(func(a string, s bool) string {
+	err = in.Status(func(a string, s bool) words.Srvr {
 		addr, secure = a, s
-		return "This ZooKeeper instance is not currently serving requests\n"
+		return words.Srvr{}
 	})
 	if !errors.Is(err, ErrReported) {
 		t.Errorf("Status: %v", err)

@@ -18,6 +18,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/progress"
+	"paddock/internal/ops/words"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -28,7 +29,7 @@ type Options struct {
 	DataDir, LogDir string // LogDir "" is DataDir
 
 	// Srvr returns the server's answer to srvr. Only a member of an ensemble is asked.
-	Srvr        func() (string, error)
+	Srvr        func() (words.Srvr, error)
 	Uncommitted bool // do not ask: copy a member's whole log
 
 	Newest   bool              // begin at the newest snapshot, and not at the oldest

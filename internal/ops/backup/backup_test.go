@@ -88,7 +88,7 @@ func TestOnlyCommitted(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			opt, dir := ofDir(recorded(t, "trunc-before")), t.TempDir()
-			opt.Srvr = func() (string, error) { return c.srvr, nil }
+			opt.Srvr = answering(t, &c.srvr)
 			_, err := ToDir(t.Context(), opt, dir)
 			if c.problem != "" {
 				wantError(t, err, c.problem)
@@ -102,12 +102,12 @@ func TestOnlyCommitted(t *testing.T) {
 
 // Apache's server keeps its proposals in the old log when it gets a snapshot from the next leader.
 func TestProposalsBeforeALeadersSnapshot(t *testing.T) {
-	opt, dir, applied := ofDir(recorded(t, "trunc-before")), t.TempDir(), "0x10000000e"
-	opt.Srvr = func() (string, error) { return "Zxid: " + applied, nil }
+	opt, dir, applied := ofDir(recorded(t, "trunc-before")), t.TempDir(), "Mode: follower\nZxid: 0x10000000e"
+	opt.Srvr = answering(t, &applied)
 	backUp(t, opt, dir)
 	must(t, os.Rename(filepath.Join(recorded(t, "trunc-after"), "snapshot.10000000f"), filepath.Join(opt.DataDir, "snapshot.200000000")))
 	must(t, os.WriteFile(filepath.Join(opt.DataDir, storage.CurrentEpoch), []byte("2"), private))
-	applied = "0x200000000"
+	applied = "Mode: follower\nZxid: 0x200000000"
 	if r := backUp(t, opt, dir); !r.Full || r.Transactions != 0 || r.Last != 0x200000000 {
 		t.Errorf("%+v", r)
 	}

@@ -12,7 +12,6 @@ import (
 	"syscall"
 
 	"paddock/internal/data/storage"
-	"paddock/internal/ops/words"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -48,18 +47,11 @@ func notLogged(z proto.Zxid) error {
 
 // applied returns the last zxid that the server has applied. After an election it may be the new epoch with the counter 0.
 func (r *run) applied() (proto.Zxid, error) {
-	text, err := r.Srvr()
-	if err != nil {
-		return 0, err
-	}
-	if words.Field(text, "Mode") == "read-only" { // its tree may hold proposals
+	srvr, err := r.Srvr()
+	if srvr.Mode == "read-only" { // its tree may hold proposals
 		return 0, errors.New("the server is read-only")
 	}
-	z, err := strconv.ParseUint(words.Field(text, "Zxid"), 0, 63)
-	if err != nil {
-		return 0, fmt.Errorf("the answer to srvr is %.80q", strings.TrimSpace(text))
-	}
-	return proto.Zxid(z), nil
+	return srvr.Zxid, err
 }
 
 // syncLog makes what was read of a single server's log durable, which commits it. The server may not have got that far.

@@ -3,6 +3,7 @@
 package backup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -14,10 +15,11 @@ import (
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
 	"paddock/internal/ops/past"
+	"paddock/internal/ops/words"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
-	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/wordstest"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -56,12 +58,14 @@ func early(t *testing.T) string {
 }
 
 func ofDir(dir string) Options {
-	return Options{FS: vfs.OS, DataDir: dir, Srvr: func() (string, error) { return "", errors.New("no answer") }}
+	return Options{FS: vfs.OS, DataDir: dir, Srvr: func() (words.Srvr, error) { return words.Srvr{}, errors.New("no answer") }}
 }
 
 func ofServer(s *servertest.Server) Options {
 	opt := ofDir(s.DataDir)
-	opt.Srvr = func() (string, error) { return process.Word(s.Addr(), "srvr"), nil }
+	opt.Srvr = func() (words.Srvr, error) {
+		return words.Client{Timeout: servertest.Patience}.Srvr(context.Background(), s.Addr())
+	}
 	return opt
 }
 
@@ -134,4 +138,10 @@ func restoreDir(t *testing.T, from string, at past.Moment, to string) past.Summa
 	r, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, at, to, to)
 	must(t, err)
 	return r
+}
+
+// answering returns an Options.Srvr for a server that says *text.
+func answering(t *testing.T, text *string) func() (words.Srvr, error) {
+	c := words.Client{Timeout: servertest.Patience, Dial: wordstest.Dial(func(_, _ string) string { return *text })}
+	return func() (words.Srvr, error) { return c.Srvr(t.Context(), "zk1:2181") }
 }

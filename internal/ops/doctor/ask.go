@@ -8,23 +8,14 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"paddock/internal/ops/words"
 	"paddock/zk"
 )
 
-const (
-	maxAnswer = 64 << 20 // bytes
-	// maxListedWatches bounds the use of wchc. Apache's server blocks its watches while it answers.
-	maxListedWatches = 200_000
-)
-
-var (
-	errNotListed = errors.New("not in the whitelist")
-	errNotServer = errors.New("no answer to srvr: this is not a client port, or it requires TLS, or it has too many connections")
-)
+// maxListedWatches bounds the use of wchc. Apache's server blocks its watches while it answers.
+const maxListedWatches = 200_000
 
 func (e *exam) askAll(servers []*server) {
 	e.Progress.Start("asking", int64(len(servers)), "servers")
@@ -39,24 +30,29 @@ func (e *exam) askAll(servers []*server) {
 // askServer fills s.live. It changes nothing else, so several calls may run at once.
 func (e *exam) askServer(s *server) {
 	s.failed = map[string]error{}
-	if e.ask(s, "srvr", s.readSrvr); !s.up {
+	var err error
+	s.Srvr, err = e.Client.Srvr(e.ctx, s.addr)
+	if s.up = err == nil || err == words.ErrNotServing; !s.up {
+		s.failed["srvr"] = err
 		return
 	}
 	if e.TLS != nil {
 		s.chain = e.presentedChain(s)
 	}
-	if s.paddock || s.mode == "" { // Apache's server logs a warning for a word that it does not know
+	if s.Paddock || s.Mode == "" {
 		e.askDiag(s)
 	}
-	if s.mode == "" {
+	if s.Mode == "" {
 		return
 	}
-	if s.paddock {
-		e.ask(s, "redy", s.readRedy)
+	if s.Paddock {
+		if s.notReady, err = e.Client.Redy(e.ctx, s.addr); err != nil {
+			s.failed["redy"] = err
+		}
 	}
 	e.ask(s, "conf", s.readConf)
 	e.ask(s, "mntr", s.readMntr)
-	if s.mode != "standalone" {
+	if s.Mode != "standalone" {
 		e.ask(s, "hash", s.readHash)
 	}
 	if s.diag == nil {
@@ -64,24 +60,10 @@ func (e *exam) askServer(s *server) {
 	}
 }
 
-func (e *exam) asker() words.Asker {
-	return words.Asker{TLS: e.TLS, Timeout: e.Timeout, Limit: maxAnswer, Dial: e.dial}
-}
-
 // ask passes the answer to a word to read. It records a failure in s.failed, and reports success.
 func (e *exam) ask(s *server, word string, read func(text string) error) bool {
-	text, err := e.asker().Ask(e.ctx, s.addr, word)
-	switch {
-	case err != nil:
-	case strings.HasPrefix(text, word+" is not executed"):
-		err = errNotListed
-	case word != "srvr" && strings.HasPrefix(text, notServing):
-		err = errors.New("the server has stopped serving")
-	case len(text) == maxAnswer:
-		err = errors.New("the answer is too long")
-	case text == "" && word != "hash" && word != "srvr":
-		err = errors.New("no answer")
-	default:
+	text, err := e.Client.Ask(e.ctx, s.addr, word)
+	if err == nil || err == words.ErrNoAnswer && word == "hash" { // a young server has no digests
 		err = read(text)
 	}
 	if err != nil {
@@ -118,7 +100,7 @@ func (e *exam) askClock(s *server) (*offset, error) {
 	ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
 	defer cancel()
 	before := e.now()
-	c, err := zk.Connect(ctx, s.addr, zk.WithDialer(e.asker().Connect), zk.WithReadOnly(), zk.WithConnectRounds(1))
+	c, err := zk.Connect(ctx, s.addr, zk.WithDialer(e.Client.Connect), zk.WithReadOnly(), zk.WithConnectRounds(1))
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +128,7 @@ func clockOffset(before, theirs, after time.Time) *offset {
 func (e *exam) presentedChain(s *server) []*x509.Certificate {
 	ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
 	defer cancel()
-	c, err := e.asker().Connect(ctx, s.addr)
+	c, err := e.Client.Connect(ctx, s.addr)
 	if err != nil {
 		return nil
 	}

@@ -26,7 +26,7 @@ const (
 // checkCertificates checks the certificates in use. They differ from those in the stores after a
 // renewal that the server has not loaded.
 func (e *exam) checkCertificates(s *server) {
-	if s.cfg == nil && (!s.paddock || s.metrics == nil) {
+	if s.cfg == nil && (!s.Paddock || s.metrics == nil) {
 		e.unchecked(s, "the key stores are unknown without the server's zoo.cfg", "certificates")
 	}
 	for _, kind := range []string{"client", "quorum"} {

@@ -37,9 +37,9 @@ func (e *exam) checkWatches(s *server) {
 			e.find(note, "watches", s, "the client %s may leak watches: it has %d", c.Addr, c.Watches).advise(adviceWatches)
 		}
 	}
-	if !named && s.watchedPaths-s.znodes >= manyMissing {
+	if !named && s.watchedPaths-s.Znodes >= manyMissing {
 		e.find(warning, "watches", s, "clients seem to leak watches: they watch %d paths, and there are %d znodes",
-			s.watchedPaths, s.znodes).advise(adviceWatches)
+			s.watchedPaths, s.Znodes).advise(adviceWatches)
 	}
 }
 
@@ -89,7 +89,7 @@ var libraryFaults = []struct {
 }}
 
 func (e *exam) checkLibraries(s *server) {
-	if !s.paddock {
+	if !s.Paddock {
 		e.unchecked(s, "Apache's server does not report a client's handshake", "library")
 	}
 	limit, _ := s.maxBuffer()

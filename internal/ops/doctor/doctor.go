@@ -9,8 +9,6 @@ package doctor
 
 import (
 	"context"
-	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -22,6 +20,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/ops/progress"
+	"paddock/internal/ops/words"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 )
@@ -32,13 +31,12 @@ var Checks = []string{"config", "myid", "addresses", "members", "ports", "peers"
 
 // Options say what to examine.
 type Options struct {
-	Files    []string // zoo.cfg of servers on this machine
-	Addrs    []string // client ports
-	Skip     []string // of Checks
-	Timeout  time.Duration
-	Env      func(string) string           // the servers' environment; may be nil
-	TLS      func(host string) *tls.Config // nil is plain text
-	Progress progress.Reporter             // may be nil
+	Files []string // zoo.cfg of servers on this machine
+	Addrs []string // client ports
+	Skip  []string // of Checks
+	words.Client
+	Env      func(string) string // the servers' environment; may be nil
+	Progress progress.Reporter   // may be nil
 }
 
 // machine is the system that the doctor runs on. Tests replace its parts.
@@ -85,6 +83,7 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 	}
 	opt.Progress = progress.Or(opt.Progress)
 	defer opt.Progress.Clear()
+	opt.Dial = m.dial
 	e := &exam{Options: opt, machine: m, ctx: ctx, hosts: map[string][]netip.Addr{},
 		report: Report{Servers: []Server{}, Findings: []Finding{}, Unchecked: []Unchecked{}}}
 	e.findServers()
@@ -105,9 +104,6 @@ func (o Options) validate() error {
 		if !slices.Contains(Checks, name) {
 			return fmt.Errorf("--skip: %q is not one of %s", name, strings.Join(Checks, ", "))
 		}
-	}
-	if o.Timeout <= 0 {
-		return errors.New("--timeout must be positive")
 	}
 	return nil
 }
@@ -131,7 +127,7 @@ func (e *exam) checkServer(s *server) {
 	e.checkRoom(s)
 	e.checkCertificates(s)
 	e.checkClock(s)
-	if s.mode != "" {
+	if s.Mode != "" {
 		e.checkMetrics(s)
 		e.checkClients(s)
 	}

@@ -21,7 +21,7 @@ const (
 // checkEnsemble compares the servers with each other.
 func (e *exam) checkEnsemble() {
 	members := slices.DeleteFunc(slices.Clone(e.servers), func(s *server) bool {
-		return s.members() == nil && (!s.up || s.mode == "standalone")
+		return s.members() == nil && (!s.up || s.Mode == "standalone")
 	})
 	if len(members) == 0 {
 		e.checkSingles()
@@ -61,7 +61,7 @@ func hasID(id int64) func(*server) bool {
 // checkCoverage names the members that the comparisons lack.
 func (e *exam) checkCoverage(members []*server) {
 	for _, s := range members {
-		if s.members() == nil && s.mode == "" {
+		if s.members() == nil && s.Mode == "" {
 			e.unchecked(s, "without a leader, only zoo.cfg or paddock's word diag shows the members", "myid", "addresses", "members")
 		}
 	}
@@ -151,7 +151,7 @@ func (e *exam) compareEpochs(members []*server) {
 	}
 	epoch := leaders[0].leaderEpoch()
 	for _, s := range leaders[1:] {
-		e.find(failure, "epochs", s, "it leads at zxid %s, while %s leads at zxid %s", s.zxid, leaders[0].name, leaders[0].zxid).
+		e.find(failure, "epochs", s, "it leads at zxid %s, while %s leads at zxid %s", s.Zxid, leaders[0].name, leaders[0].Zxid).
 			advise("If this lasts, these are two ensembles with different data. Stop one of them, and compare the server.N lines.")
 	}
 	for _, s := range members {
@@ -159,7 +159,7 @@ func (e *exam) compareEpochs(members []*server) {
 		if s.diag != nil {
 			accepted = s.diag.AcceptedEpoch
 		}
-		if (s.role() == "" || s.mode == "read-only") && epoch > 0 && accepted > epoch && !s.staysOut() {
+		if (s.role() == "" || s.Mode == "read-only") && epoch > 0 && accepted > epoch && !s.staysOut() {
 			e.find(failure, "epochs", s, "it has accepted epoch %d, so it cannot follow %s in epoch %d", accepted, leaders[0].name, epoch).
 				advise("Check that its files are this ensemble's, and that the others have lost none. " +
 					"It can then join after an election, which a paddock leader starts by itself.")
@@ -172,7 +172,7 @@ func (s *server) leaderEpoch() int64 {
 	if s.diag != nil { // with leaderServes=no, srvr has no zxid
 		return s.diag.Epoch
 	}
-	return int64(s.zxid.Epoch())
+	return int64(s.Zxid.Epoch())
 }
 
 // compareDigests reports s if its tree differs from others, unless most members agree with it.

@@ -62,7 +62,7 @@ func (e *exam) checkFiles(s *server) {
 		last = e.checkData(s, src, logs)
 	case !filepath.IsAbs(c.DataDir):
 		e.unchecked(s, "dataDir is relative, and has no data here: run paddock doctor in the server's working directory", "logs")
-	case s.mode == "":
+	case s.Mode == "":
 		e.unchecked(s, c.DataDir+" has no data: unless the server is new, check its mount", "logs")
 	default:
 		e.find(failure, "logs", s, "the server runs, but %s has no snapshot and no log", c.DataDir).advise(s.repairAdvice())

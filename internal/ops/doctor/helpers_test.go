@@ -58,7 +58,7 @@ type clinic struct {
 }
 
 func newClinic(t *testing.T, skip ...string) *clinic {
-	return &clinic{t, Options{Timeout: servertest.Patience, Skip: skip}, machine{
+	return &clinic{t, Options{Client: words.Client{Timeout: servertest.Patience}, Skip: skip}, machine{
 		fs: goodDisk(), now: time.Now, memory: func() int64 { return 1 << 40 },
 		dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			if !strings.HasPrefix(addr, "127.0.0.1:") {

@@ -4,7 +4,6 @@ package doctor
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -82,9 +81,6 @@ func (r *Report) sort() {
 		return cmp.Or(slices.Index(levels, a.Level)-slices.Index(levels, b.Level), byCheck(a.Check, b.Check))
 	})
 }
-
-// WriteJSON writes the report as one line.
-func (r *Report) WriteJSON(w io.Writer) error { return json.NewEncoder(w).Encode(r) }
 
 // WriteText writes the report for a person.
 func (r *Report) WriteText(w io.Writer) error {

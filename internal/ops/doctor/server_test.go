@@ -190,7 +190,7 @@ func TestWatchesOnChildrenCount(t *testing.T) {
 	must(t, err)
 	_, _, _, err = client.ExistsWatch(t.Context(), "/zookeeper")
 	must(t, err)
-	text, err := words.Asker{Timeout: servertest.Patience, Limit: maxAnswer}.Ask(t.Context(), s.Addr(), "diag")
+	text, err := words.Client{Timeout: servertest.Patience}.Ask(t.Context(), s.Addr(), "diag")
 	must(t, err)
 	has(t, text, `"watches":3,"watched_bytes":21}`)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/ops/words"
 	"paddock/proto"
 )
 
@@ -34,13 +35,13 @@ func (e *exam) checkState(s *server) {
 	case s.role() == "" && s.diag != nil && s.diag.Verdict.Differs: // checkGivenUp names the cause
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
-	case s.role() == "" || s.mode == "read-only":
+	case s.role() == "" || s.Mode == "read-only":
 		e.find(failure, "server", s, "the server runs, but is not in sync with a leader").
 			advise("Start a majority of the voters, and correct the other findings. During an election, try again.")
 	case s.notReady != "":
 		e.find(failure, "server", s, "the server is not ready: %s", s.notReady).advise("If this lasts, check its disk and its network.")
 	}
-	if s.mode == "" {
+	if s.Mode == "" {
 		e.unchecked(s, reason, "watches", "connections", "library")
 	}
 	e.reportFailedWords(s)
@@ -74,13 +75,13 @@ var ensembleChecks = []string{"myid", "addresses", "members", "peers", "lineage"
 func (e *exam) reportFailedWords(s *server) {
 	var unlisted, checks []string
 	for _, word := range slices.Sorted(maps.Keys(s.failed)) {
-		if s.failed[word] == errNotListed {
+		if s.failed[word] == words.ErrNotAllowed {
 			unlisted, checks = append(unlisted, word), append(checks, strings.Fields(checksOfWord[word])...)
-		} else if s.mode != "" {
+		} else if s.Mode != "" {
 			e.unchecked(s, word+": "+s.failed[word].Error(), strings.Fields(checksOfWord[word])...)
 		}
 	}
-	if s.mode == "standalone" {
+	if s.Mode == "standalone" {
 		checks = slices.DeleteFunc(checks, func(c string) bool { return slices.Contains(ensembleChecks, c) })
 	}
 	slices.SortFunc(checks, byCheck)
@@ -94,7 +95,7 @@ func (e *exam) checkMetrics(s *server) {
 		e.find(failure, "digests", s, "after %s the tree differed from the leader's digest", count(int(n), "transaction")).
 			advise(adviceDigests)
 	}
-	if synced, ok := m["synced_followers"]; ok && s.mode == "leader" && synced < m["quorum_size"]-1 {
+	if synced, ok := m["synced_followers"]; ok && s.Mode == "leader" && synced < m["quorum_size"]-1 {
 		e.find(failure, "peers", s, "only %.0f of the %.0f voters are in sync with this leader", synced+1, m["quorum_size"]).
 			advise("Run paddock doctor with the zoo.cfg of each missing member.")
 	}
@@ -112,12 +113,12 @@ func (e *exam) checkLargest(s *server) {
 	const advice = adviceSize + " The word srst resets this figure."
 	limit, known := s.maxBuffer()
 	// Members accept twice the limit from each other.
-	if !known && slices.ContainsFunc(e.servers, func(o *server) bool { return o.maxProposal > 2*limit }) {
+	if !known && slices.ContainsFunc(e.servers, func(o *server) bool { return o.MaxProposal > 2*limit }) {
 		e.unchecked(s, "jute.maxbuffer seems to be raised, and is unknown without the server's zoo.cfg", "maxbuffer")
 		return
 	}
 	e.checkSize(s, "the largest reply so far", int64(s.metrics["max_client_response_size"]), advice)
-	e.checkSize(s, "the largest transaction so far", s.maxProposal, advice)
+	e.checkSize(s, "the largest transaction so far", s.MaxProposal, advice)
 }
 
 // near reports whether n has reached 80 % of a limit.

@@ -15,7 +15,7 @@ func (e *exam) checkClock(s *server) {
 	switch c := s.clock; {
 	case s.clockErr != nil:
 		e.unchecked(s, s.clockErr.Error(), "clock")
-	case c == nil && s.mode == "" && s.cfg == nil:
+	case c == nil && s.Mode == "" && s.cfg == nil:
 		e.unchecked(s, "the server does not report its time", "clock")
 	case c == nil: // it is this machine's clock, or reportFailedWords gives the reason
 	case c.least > maxClockOffset:

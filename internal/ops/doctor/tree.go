@@ -37,9 +37,9 @@ func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 		e.find(failure, "digests", s, "the tree differs from the digest in the files at zxid %v: a log or snapshot is foreign or altered",
 			differs[1]).advise(s.repairAdvice())
 	case !logsAll:
-	case s.zxid.Counter() > 0 && s.zxid > max(shows, rec.LastZxid): // the server was asked first
+	case s.Zxid.Counter() > 0 && s.Zxid > max(shows, rec.LastZxid): // the server was asked first
 		e.find(failure, "logs", s, "the server is at zxid %s, but its files end at %s: a log is missing, or the disk lags",
-			s.zxid, rec.LastZxid).advise("Run the check again to rule out the disk. " + s.repairAdvice())
+			s.Zxid, rec.LastZxid).advise("Run the check again to rule out the disk. " + s.repairAdvice())
 	case shows <= rec.LastZxid:
 		s.addDigest(rec.LastZxid, v.Digest())
 	case !s.cfg.Distributed(): // a member gets the rest from its leader
@@ -59,7 +59,7 @@ func (e *exam) checkUnused(s *server, rec storage.Recovered, loaded bool) {
 	}
 	for _, f := range rec.Skipped {
 		// Apache's server writes a snapshot under its final name.
-		inProgress := s.state() != "down" && !s.paddock && errors.Is(f.Err, io.ErrUnexpectedEOF)
+		inProgress := s.state() != "down" && !s.Paddock && errors.Is(f.Err, io.ErrUnexpectedEOF)
 		if loaded && !inProgress {
 			e.fileError(s, warning, "logs", fmt.Errorf("%s cannot be read: %w", f.Path, f.Err))
 		}

@@ -17,18 +17,13 @@ import (
 	"paddock/proto"
 )
 
-const notServing = "This ZooKeeper instance is not currently serving requests"
-
 // live is what a running server says. A field is zero if its word has failed.
 type live struct {
 	failed map[string]error // by word
 
-	up, paddock bool
-	mode        string // "" while it serves no clients
-	notReady    string
-	zxid        proto.Zxid
-	znodes      int
-	maxProposal int64
+	words.Srvr // its Mode is "" while the server serves no clients
+	up         bool
+	notReady   string
 
 	liveID         int64
 	liveMembers    *quorum.Config // nil for a single server
@@ -51,45 +46,19 @@ type client struct {
 	since   time.Time // likewise
 }
 
-// role is like mode, but includes a leader with leaderServes=no.
+// role is like Mode, but includes a leader with leaderServes=no.
 func (l *live) role() string {
 	if l.diag != nil {
-		return cmp.Or(l.mode, l.diag.Role)
+		return cmp.Or(l.Mode, l.diag.Role)
 	}
-	return l.mode
-}
-
-// number reads a decimal number, or a hexadecimal one after 0x. It returns 0 for anything else.
-func number(text string) int64 {
-	n, err := strconv.ParseInt(text, 0, 64)
-	if err != nil {
-		return 0
-	}
-	return n
-}
-
-func (l *live) readSrvr(text string) error {
-	f := words.Pairs(text, "\n", ": ")
-	if l.up = f["Mode"] != "" || strings.HasPrefix(text, notServing); !l.up {
-		return errNotServer
-	}
-	l.paddock = strings.Contains(f["Zookeeper version"], "-paddock-")
-	l.mode, l.zxid, l.znodes = f["Mode"], proto.Zxid(number(f["Zxid"])), int(number(f["Node count"]))
-	sizes := f["Proposal sizes last/min/max"]
-	l.maxProposal = number(sizes[strings.LastIndexByte(sizes, '/')+1:])
-	return nil
-}
-
-func (l *live) readRedy(text string) error {
-	l.notReady = words.Pairs(text, "\n", ": ")["not ready"]
-	return nil
+	return l.Mode
 }
 
 func (l *live) readConf(text string) error {
 	settings, members, _ := strings.Cut(text, "membership: \n")
 	f := words.Pairs(settings, "\n", "=")
-	l.maxClientCnxns = int(number(f["maxClientCnxns"]))
-	return l.setMembers(number(f["serverId"]), members)
+	l.maxClientCnxns = int(words.Number(f["maxClientCnxns"]))
+	return l.setMembers(words.Number(f["serverId"]), members)
 }
 
 func (l *live) setMembers(id int64, text string) error {
@@ -115,7 +84,7 @@ func (l *live) readMntr(text string) error {
 
 func (l *live) readHash(text string) error {
 	for zxid, digest := range words.Pairs(text, "\n", ": ") {
-		l.addDigest(proto.Zxid(number("0x"+zxid)), uint64(number(digest)))
+		l.addDigest(proto.Zxid(words.Number("0x"+zxid)), uint64(words.Number(digest)))
 	}
 	return nil
 }
@@ -135,7 +104,7 @@ func (l *live) readDiag(text string) error {
 	if err := json.Unmarshal([]byte(text), d); err != nil {
 		return err
 	}
-	l.diag, l.paddock = d, true
+	l.diag, l.Paddock = d, true
 	l.addDigest(d.Zxid, d.Digest)
 	for _, c := range d.Clients {
 		l.clients = append(l.clients, client{ClientFacts: c})
@@ -145,8 +114,8 @@ func (l *live) readDiag(text string) error {
 
 func (l *live) readCons(text string) error {
 	for addr, f := range words.Clients(text) {
-		c := client{session: f["sid"], since: time.UnixMilli(number(f["est"]))}
-		c.Addr, c.LastXid = addr, int32(number(f["lcxid"]))
+		c := client{session: f["sid"], since: time.UnixMilli(words.Number(f["est"]))}
+		c.Addr, c.LastXid = addr, int32(words.Number(f["lcxid"]))
 		l.clients = append(l.clients, c)
 	}
 	return nil
@@ -157,21 +126,16 @@ func (l *live) readWchs(text string) error {
 	return err
 }
 
-// readWchc reads sessions, each followed by its indented paths. It needs srvr and cons first.
+// readWchc needs srvr and cons first.
 func (l *live) readWchc(text string) error {
-	bySession := map[string]*client{}
-	for i, c := range l.clients {
-		bySession[c.session] = &l.clients[i]
-	}
-	var c *client
-	for line := range strings.SplitSeq(text, "\n") {
-		if path, ok := strings.CutPrefix(line, "\t"); !ok {
-			c = bySession[line]
-		} else if c != nil {
+	watched := words.PathsBySession(text)
+	for i := range l.clients {
+		c := &l.clients[i]
+		for _, path := range watched[c.session] {
 			c.Watches++
 			c.WatchedBytes += len(path)
-			c.WatchedMissing = max(0, c.Watches-l.znodes) // a lower bound
 		}
+		c.WatchedMissing = max(0, c.Watches-l.Znodes) // a lower bound
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"testing"
 
 	"paddock/internal/ops/words"
+	"paddock/internal/test/wordstest"
 )
 
 // apachesAnswers returns the recorded answers of a leader of Apache's 3.9.5, by word.
@@ -23,18 +23,11 @@ func apachesAnswers(t testing.TB) map[string]string {
 // answering returns a clinic in which only zk2:2181 exists, and gives these answers.
 func answering(t *testing.T, answers map[string]string) *clinic {
 	c := newClinic(t, "clock")
-	c.dial = func(_ context.Context, _, addr string) (net.Conn, error) {
+	c.dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
 		if addr != "zk2:2181" {
 			return nil, errNoRoute
 		}
-		ours, theirs := net.Pipe()
-		go func() {
-			defer theirs.Close()
-			word := make([]byte, 4)
-			io.ReadFull(theirs, word)
-			io.WriteString(theirs, answers[string(word)])
-		}()
-		return ours, nil
+		return wordstest.Dial(func(_, word string) string { return answers[word] })(ctx, network, addr)
 	}
 	return c
 }
@@ -86,7 +79,7 @@ func TestClientsInDiag(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			clients := strings.Repeat(fmt.Sprintf(`,{"address":"192.0.2.9:1",%s}`, tt.facts), tt.clients)
 			c := answering(t, map[string]string{
-				"srvr": "Zookeeper version: 3.9.5-paddock-0\nMode: standalone\n", "diag": `{"clients":[` + clients[1:] + "]}"})
+				"srvr": "Zookeeper version: 3.9.5-paddock-0\nZxid: 0x0\nMode: standalone\n", "diag": `{"clients":[` + clients[1:] + "]}"})
 			c.finds("zk2:2181", slices.Collect(strings.Lines(tt.want))...)
 			if r, _ := c.run(t.Context(), "zk2:2181"); r.Healthy() == strings.HasPrefix(tt.want, warning) {
 				t.Errorf("Healthy is %v", r.Healthy())
@@ -119,7 +112,7 @@ func FuzzAnswers(f *testing.F) {
 	for word, text := range apachesAnswers(f) {
 		f.Add(word, text)
 	}
-	f.Add("srvr", "Mode: \x1b[2J")
+	f.Add("srvr", "Zxid: 0x1\nMode: \x1b[2J")
 	f.Add("diag", `{"jute_maxbuffer":1,"members":"server.1=a:1:2","clients":[{"address":"","old_handshake":true}]}`)
 	f.Fuzz(func(t *testing.T, word, text string) {
 		answers := apachesAnswers(t)

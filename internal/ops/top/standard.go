@@ -3,7 +3,7 @@
 package top
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"path"
 	"strconv"
@@ -42,11 +42,12 @@ type reading struct {
 }
 
 // standardReport derives a report from the words that Apache's server has. The note says what is missing.
-func (s *server) standardReport(srvr fields, now time.Time) (report usage.Report, note string, err error) {
+func (s *source) standardReport(ctx context.Context, srvr words.Srvr) (report usage.Report, note string, err error) {
 	var refused, notes []string
+	now := time.Now()
 	ask := func(word string) string {
-		text, e := s.word(word)
-		if errors.Is(e, errRefused) {
+		text, e := s.client.Ask(ctx, s.addr, word)
+		if words.Refused(e) {
 			refused = append(refused, word)
 		} else if e != nil {
 			err = e
@@ -57,7 +58,7 @@ func (s *server) standardReport(srvr fields, now time.Time) (report usage.Report
 	cons := ask("cons")
 	list := func(word, what string, n usage.Value) map[string][]string {
 		if n <= maxListing {
-			return pathsBySession(ask(word))
+			return words.PathsBySession(ask(word))
 		}
 		if n.Known() {
 			notes = append(notes, fmt.Sprintf("more than %d %s are not listed", maxListing, what))
@@ -94,11 +95,11 @@ func unknownRow(name string) usage.Row {
 	return usage.Row{Name: name, Requests: u, MeanMs: u, MaxMs: u, In: u, Out: u, Events: u, Watches: u, Ephemerals: u}
 }
 
-func (r *reading) total(srvr fields) usage.Row {
+func (r *reading) total(srvr words.Srvr) usage.Row {
 	row := r.operation("", "readlatency")
 	row.Add(r.operation("", "updatelatency"))
 	if r.mntr["zk_cnt_readlatency"] == "" {
-		row.Requests = r.rate("Received", srvr.number("Received")) // includes the words of top itself
+		row.Requests = r.rate("Received", usage.Value(srvr.Received)) // includes the words of top itself
 	}
 	row.In, row.Out = r.metric("bytes_received_count"), r.metric("response_bytes")+r.metric("watch_bytes")
 	row.Watches, row.Ephemerals = r.mntr.number("zk_watch_count"), r.mntr.number("zk_ephemerals_count")
@@ -178,20 +179,4 @@ func (r *reading) clients(cons string) (rows []usage.Row) {
 		rows = append(rows, row)
 	}
 	return rows
-}
-
-// pathsBySession reads the answer to wchc or dump, in which indented paths follow their session.
-func pathsBySession(text string) map[string][]string {
-	if text == "" {
-		return nil
-	}
-	paths, session := map[string][]string{}, ""
-	for line := range strings.Lines(text) {
-		if line = strings.TrimRight(line, "\r\n"); strings.HasPrefix(line, "\t/") {
-			paths[session] = append(paths[session], line[1:])
-		} else if strings.HasPrefix(line, "0x") {
-			session = strings.TrimSuffix(line, ":")
-		}
-	}
-	return paths
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package top shows who uses servers. It asks with four-letter words, so it opens no session.
+// Package top finds who uses servers. It asks with four-letter words, so it opens no session.
 // A paddock server answers with a usage.Report. For other servers the package derives what it
 // can from the standard words, and leaves the rest unknown.
 package top
@@ -8,110 +8,158 @@ package top
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"io"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"paddock/internal/observe/usage"
+	"paddock/internal/ops/words"
 )
 
-// Options say what to show.
-type Options struct {
-	Servers  []string
-	Ask      func(ctx context.Context, addr, word string) (string, error)
-	Interval time.Duration
-	Order    usage.Order
-	Rows     int // of each table
-	Count    int // of reports that Print writes; 0 means no limit
-	JSON     bool
+// A Frame is one report on all servers.
+type Frame struct {
+	Time       time.Time   `json:"time"`
+	Servers    []Server    `json:"servers"`
+	Operations []usage.Row `json:"operations"`
+	Paths      []usage.Row `json:"paths"`
+	Clients    []usage.Row `json:"clients"`
 }
 
-// ErrIncomplete means that a server is missing from the last report, which says why.
-var ErrIncomplete = errors.New("not all servers have answered")
+// A Server has the totals of one server.
+type Server struct {
+	usage.Row
+	Mode    string  `json:"mode,omitempty"`
+	Seconds float64 `json:"seconds"`         // that the rates cover
+	Note    string  `json:"note,omitempty"`  // why some figures are missing
+	Failure string  `json:"error,omitempty"` // why all are
+}
 
-// Print writes a report after each interval, until it has written o.Count or ctx ends.
-func Print(ctx context.Context, w io.Writer, o Options) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	frames := follow(ctx, o)
-	<-frames // it has no rates yet
-	var last frame
-	for n := 0; o.Count == 0 || n < o.Count; n++ {
-		f, ok := <-frames
-		if !ok {
-			break
-		}
-		last = f.top(o.Order, o.Rows)
-		var err error
-		if o.JSON {
-			err = json.NewEncoder(w).Encode(last)
-		} else {
-			_, err = io.WriteString(w, strings.Repeat("\n", min(n, 1))+strings.Join(last.lines(0), "\n")+"\n")
-		}
-		if err != nil {
-			return err
+// A Poller follows servers. It is for one goroutine.
+type Poller []*source
+
+// New returns a Poller that asks each of addrs once in a poll.
+func New(c words.Client, addrs []string) (p Poller) {
+	for i, addr := range addrs {
+		if slices.Index(addrs, addr) == i {
+			p = append(p, &source{client: c, addr: addr})
 		}
 	}
-	if slices.ContainsFunc(last.Servers, func(s serverRow) bool { return s.Failure != "" }) {
-		return ErrIncomplete
+	return p
+}
+
+// Poll asks the servers at the same time. The first frame has no rates.
+func (p Poller) Poll(ctx context.Context) Frame {
+	f := Frame{Time: time.Now(), Servers: make([]Server, len(p))}
+	reports := make([]usage.Report, len(p))
+	var wg sync.WaitGroup
+	for i, s := range p {
+		wg.Go(func() {
+			row := &f.Servers[i]
+			r, err := s.report(ctx, row)
+			if err != nil {
+				r, row.Failure, s.before = usage.Report{Total: unknownRow("")}, err.Error(), counters{}
+			}
+			r.Total.Name = s.addr
+			reports[i], row.Row, row.Seconds = r, r.Total, r.Seconds
+		})
 	}
-	return nil
+	wg.Wait()
+	f.sum(reports)
+	return f
 }
 
-// A Screen is a terminal that Show can draw on.
-type Screen interface {
-	Size() (columns, lines int)
-	Draw(lines []string) error
-	Keys() <-chan byte
-}
-
-// Show keeps a report on the screen until the user quits or ctx ends.
-func Show(ctx context.Context, screen Screen, o Options) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	frames := follow(ctx, o)
-	var f frame
-	for open := true; open; {
-		width, height := screen.Size()
-		if err := screen.Draw(f.fit(o.Order, o.Rows, width, height)); err != nil {
-			return err
+// sum fills the tables from the reports of all servers.
+func (f *Frame) sum(reports []usage.Report) {
+	f.Operations = sumTable(reports, func(r usage.Report) []usage.Row { return r.Operations })
+	f.Paths = sumTable(reports, func(r usage.Report) []usage.Row { return r.Paths })
+	for _, r := range reports {
+		for _, row := range r.Clients {
+			row.Server = r.Total.Name
+			f.Clients = append(f.Clients, row)
 		}
-		select {
-		case f, open = <-frames:
-		case key, ok := <-screen.Keys():
-			open = ok && key != 'q'
-			if i := slices.IndexFunc(usage.Orders, func(o usage.Order) bool { return o.Name[0] == key }); i >= 0 {
-				o.Order = usage.Orders[i]
+		counted := map[string]bool{}
+		for _, row := range r.Paths {
+			counted[row.Name] = row.Requests.Known()
+		}
+		for i, row := range f.Paths {
+			if r.Unlisted > 0 && !counted[row.Name] {
+				f.Paths[i].Error += r.Unlisted
 			}
 		}
 	}
-	return nil
 }
 
-// follow sends a frame at once and after each interval. It closes the channel when ctx ends.
-func follow(ctx context.Context, o Options) <-chan frame {
-	var servers []*server
-	for i, addr := range o.Servers {
-		if slices.Index(o.Servers, addr) == i {
-			servers = append(servers, &server{addr: addr, ask: func(word string) (string, error) { return o.Ask(ctx, addr, word) }})
+// sumTable adds the rows of equal name. A figure is unknown only if no server knows it.
+func sumTable(reports []usage.Report, table func(usage.Report) []usage.Row) []usage.Row {
+	sums := map[string]usage.Row{}
+	for _, r := range reports {
+		for _, row := range table(r) {
+			if sum, ok := sums[row.Name]; ok {
+				row = addKnown(sum, row)
+			}
+			sums[row.Name] = row
 		}
 	}
-	frames := make(chan frame)
-	go func() {
-		defer close(frames)
-		for f := poll(servers); ctx.Err() == nil; f = poll(servers) {
-			select {
-			case frames <- f:
-			case <-ctx.Done():
-			}
-			select {
-			case <-time.After(o.Interval):
-			case <-ctx.Done():
-				return
+	return slices.Collect(maps.Values(sums))
+}
+
+func addKnown(a, b usage.Row) usage.Row {
+	values := func(r *usage.Row) []*usage.Value {
+		return []*usage.Value{&r.Requests, &r.MeanMs, &r.MaxMs, &r.In, &r.Out, &r.Events, &r.Watches, &r.Ephemerals}
+	}
+	sum := a
+	sum.Add(b)
+	sum.Ephemerals = max(a.Ephemerals, b.Ephemerals) // every member has the same znodes
+	for _, part := range [][]*usage.Value{values(&a), values(&b)} {
+		for i, v := range values(&sum) {
+			if !v.Known() {
+				*v = *part[i]
 			}
 		}
-	}()
-	return frames
+	}
+	return sum
+}
+
+// Top returns f with the n highest rows of each table.
+func (f Frame) Top(o usage.Order, n int) Frame {
+	f.Operations, f.Paths, f.Clients = o.Top(f.Operations, n), o.Top(f.Paths, n), o.Top(f.Clients, n)
+	return f
+}
+
+// source is a server that top follows.
+type source struct {
+	client words.Client
+	addr   string
+	before counters // of the last poll, if it used the standard words
+}
+
+// report asks for the server's figures, and sets the mode and the note of row.
+func (s *source) report(ctx context.Context, row *Server) (r usage.Report, err error) {
+	srvr, err := s.client.Srvr(ctx, s.addr)
+	if err != nil {
+		return r, err
+	}
+	if row.Mode = srvr.Mode; !srvr.Paddock {
+		r, row.Note, err = s.standardReport(ctx, srvr)
+		return r, err
+	}
+	text, err := s.client.Ask(ctx, s.addr, "tops")
+	if words.Refused(err) {
+		row.Note = "for all figures, add tops to 4lw.commands.whitelist"
+		r, _, err = s.standardReport(ctx, srvr)
+		return r, err
+	}
+	if err != nil {
+		return r, err
+	}
+	if err := json.Unmarshal([]byte(text), &r); err != nil {
+		return r, fmt.Errorf("the answer to tops: %w", err)
+	}
+	if slices.ContainsFunc(slices.Concat(r.Paths, r.Clients), func(p usage.Row) bool { return strings.HasSuffix(p.Name, usage.Hidden) }) {
+		row.Note = "to see hidden names, name tops in 4lw.commands.whitelist"
+	}
+	return r, nil
 }

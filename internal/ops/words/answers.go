@@ -3,10 +3,14 @@
 package words
 
 import (
+	"context"
 	"iter"
 	"net/netip"
 	"regexp"
+	"strconv"
 	"strings"
+
+	"paddock/proto"
 )
 
 // Pairs splits text into items, and each item into a key and a value.
@@ -18,6 +22,46 @@ func Pairs(text, between, within string) map[string]string {
 		}
 	}
 	return all
+}
+
+// Number reads a decimal number, or a hexadecimal one after 0x. It returns 0 for anything else.
+func Number(text string) int64 {
+	n, err := strconv.ParseInt(text, 0, 64)
+	if err != nil {
+		return 0
+	}
+	return n
+}
+
+// Srvr is the answer to srvr.
+type Srvr struct {
+	Paddock               bool // if not, send none of paddock's own words: Apache's server logs a warning for each
+	Mode                  string
+	Zxid                  proto.Zxid
+	Znodes                int
+	Received, MaxProposal int64
+}
+
+// Srvr fails with ErrNotServer if the port answers, but not as a server does.
+func (c Client) Srvr(ctx context.Context, addr string) (Srvr, error) {
+	text, err := c.Ask(ctx, addr, "srvr")
+	if err != nil && err != ErrNoAnswer {
+		return Srvr{}, err
+	}
+	f := Pairs(text, "\n", ": ")
+	zxid, err := strconv.ParseUint(f["Zxid"], 0, 63)
+	if err != nil || f["Mode"] == "" {
+		return Srvr{}, ErrNotServer
+	}
+	sizes := f["Proposal sizes last/min/max"]
+	return Srvr{Paddock: strings.Contains(f["Zookeeper version"], "-paddock-"), Mode: f["Mode"], Zxid: proto.Zxid(zxid),
+		Znodes: int(Number(f["Node count"])), Received: Number(f["Received"]), MaxProposal: Number(sizes[strings.LastIndexByte(sizes, '/')+1:])}, nil
+}
+
+// Redy returns the reason why a paddock server is not ready, or "".
+func (c Client) Redy(ctx context.Context, addr string) (reason string, err error) {
+	text, err := c.Ask(ctx, addr, "redy")
+	return Pairs(text, "\n", ": ")["not ready"], err
 }
 
 // summarySum matches the sum of a summary, as the provider for Prometheus names it.
@@ -58,4 +102,20 @@ func Clients(text string) iter.Seq2[string, map[string]string] {
 			}
 		}
 	}
+}
+
+// PathsBySession reads the answer to wchc or dump, in which indented paths follow their session.
+func PathsBySession(text string) map[string][]string {
+	if text == "" {
+		return nil
+	}
+	paths, session := map[string][]string{}, ""
+	for line := range strings.Lines(text) {
+		if line = strings.TrimRight(line, "\r\n"); strings.HasPrefix(line, "\t/") {
+			paths[session] = append(paths[session], line[1:])
+		} else if strings.HasPrefix(line, "0x") {
+			session = strings.TrimSuffix(line, ":")
+		}
+	}
+	return paths
 }

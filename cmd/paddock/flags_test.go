@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"paddock/internal/test/servertest"
+)
+
+// eachFlag calls f for every flag of every command.
+func eachFlag(f func(*cobra.Command, *pflag.Flag)) {
+	for cmd := range below(root()) {
+		cmd.Flags().VisitAll(func(flag *pflag.Flag) { f(cmd, flag) })
+	}
+}
+
+func TestEveryTimeoutTakesBothForms(t *testing.T) {
+	var commands []string
+	eachFlag(func(cmd *cobra.Command, f *pflag.Flag) {
+		if f.Name != "timeout" {
+			return
+		}
+		commands = append(commands, cmd.Name())
+		for text, want := range map[string]string{"7000": "7s", "8s": "8s", "0": "", "-1s": "", "soon": ""} {
+			if err := f.Value.Set(text); (err != nil) != (want == "") || err == nil && f.Value.String() != want {
+				t.Errorf("%s --timeout %s: %v, %v", cmd.Name(), text, f.Value, err)
+			}
+		}
+	})
+	for _, name := range strings.Fields("doctor handover restore status top undo") {
+		if !slices.Contains(commands, name) {
+			t.Errorf("%s has no --timeout", name)
+		}
+	}
+}
+
+func TestLongFlagWithOneDash(t *testing.T) {
+	eachFlag(func(cmd *cobra.Command, f *pflag.Flag) {
+		for _, arg := range []string{"-" + f.Name, "-" + f.Name + "=x"} {
+			if hint := dashHint(cmd, []string{"--json", "-n", arg}); hint != "; write --"+f.Name+" with two dashes" {
+				t.Errorf("%s %s: %q", cmd.CommandPath(), arg, hint)
+			}
+		}
+	})
+	for line, want := range map[string]string{
+		"undo /a --since 1h -server zk1":    "--server",
+		"undo /a --since 1h -no-versions":   "--no-versions", // it begins like -n
+		"log chop log.1 --at 0x1 -output x": "--output",      // pflag reads -o utput
+		"server -verbose":                   "--verbose",
+		"status -help":                      "--help",
+		"-version":                          "--version",
+		"status -nothing":                   "",
+	} {
+		cmd := paddock(strings.Fields(line)...)
+		out, _ := cmd.CombinedOutput()
+		_, hint, _ := strings.Cut(strings.TrimSuffix(string(out), " with two dashes\n"), "; write ")
+		if code := cmd.ProcessState.ExitCode(); code != 2 || hint != want {
+			t.Errorf("%s: status %d and %q", line, code, out)
+		}
+	}
+}
+
+func TestHelpGroupsTheCommands(t *testing.T) {
+	out, err := paddock("--help").Output()
+	must(t, err)
+	want := `(?s)running servers:\n  cli .*files:\n  diff .*\nAdditional Commands:\n  completion [^\n]*\n  help [^\n]*\n  version [^\n]*\n\n`
+	if !regexp.MustCompile(want).Match(out) {
+		t.Errorf("%s", out)
+	}
+}
+
+func TestServerFlagIsLikeAnArgument(t *testing.T) {
+	addr := servertest.Start(t, servertest.Options{Settings: map[string]string{"4lw.commands.whitelist": "*,hand"}}).Addr()
+	for _, tt := range []struct {
+		line, want string
+		code       int
+	}{
+		{"status --server ADDR", "^ADDR  ready .*\n$", 0},
+		{"status --server ADDR/app --server ADDR ADDR", "^(ADDR  ready .*\n){3}$", 0},
+		{"status --server ADDR --json", `^{"address":"ADDR","state":"ready","mode":"standalone","zxid":"0x0"}\n$`, 0},
+		{"top --server ADDR --interval 100ms", "ADDR standalone\n", 0},
+		{"doctor --server ADDR --skip disk", "^examined ADDR: standalone\n[^e]", 0},
+		{"handover --server ADDR --json", "^paddock: ADDR: refused: this server is alone\n$", 1},
+		{"status --server=", "names no host", 2}, // an unset variable must not mean the default server
+		{"top --server=", "names no host", 2},
+		{"doctor --server=", "names no host", 2},
+		{"handover --server=", "names no host", 1},
+	} {
+		cmd := paddock(strings.Fields(strings.ReplaceAll(tt.line, "ADDR", addr) + " --timeout 60000")...)
+		out, _ := cmd.CombinedOutput()
+		if code := cmd.ProcessState.ExitCode(); code != tt.code || !regexp.MustCompile(strings.ReplaceAll(tt.want, "ADDR", addr)).Match(out) {
+			t.Errorf("%s: status %d and %q", tt.line, code, out)
+		}
+	}
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package output
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+
+	"paddock/internal/ops/words"
+)
+
+// Status writes a line for each server.
+func Status(w io.Writer, all []words.Status, asJSON bool) error {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, s := range all {
+		if !asJSON {
+			cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-"), s.Reason}
+			fmt.Fprintln(table, strings.TrimSpace(strings.Join(cells, "\t")))
+		} else if err := json.NewEncoder(w).Encode(s); err != nil {
+			return err
+		}
+	}
+	return table.Flush()
+}
+
+// HandOver writes one line. As text it is the answer of the old leader.
+func HandOver(w io.Writer, h words.HandOver, asJSON bool) error {
+	if asJSON {
+		return json.NewEncoder(w).Encode(h)
+	}
+	_, err := fmt.Fprintln(w, h.Answer)
+	return err
+}

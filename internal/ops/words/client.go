@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package words is the client for four-letter words. They open no session and cause no
+// transaction. The servers may be paddock's or Apache's.
+package words
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"time"
+)
+
+// The ways in which a server declines a word. They are returned as they are, without the address.
+var (
+	ErrNotAllowed = errors.New("not in the whitelist")
+	ErrNotServing = errors.New("it is not serving requests")
+	ErrNoAnswer   = errors.New("no answer") // the server does not know the word, or has nothing to say
+	ErrNotServer  = errors.New("no answer to srvr: this is not a client port, or it requires TLS, or it has too many connections")
+)
+
+const (
+	notAllowed = " is not executed because it is not in the whitelist."
+	maxAnswer  = 64 << 20 // bytes
+)
+
+// Refused reports whether err means that a server does not allow a word, or does not know it.
+func Refused(err error) bool { return err == ErrNotAllowed || err == ErrNoAnswer }
+
+// A Client sends four-letter words.
+type Client struct {
+	TLS     func(host string) *tls.Config // nil is plain text; the result must name the server
+	Timeout time.Duration                 // for each word
+
+	// Dial, if not nil, replaces net.Dial.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+}
+
+// Ask sends a word to a server and returns the answer.
+func (c Client) Ask(ctx context.Context, addr, word string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	conn, err := c.Connect(ctx, addr)
+	if err != nil && c.TLS != nil {
+		return "", fmt.Errorf("%s: TLS: %w", addr, err)
+	}
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	var b []byte
+	if _, err = io.WriteString(conn, word); err == nil {
+		b, err = io.ReadAll(io.LimitReader(conn, maxAnswer))
+	}
+	switch text := string(b); {
+	case err != nil && ctx.Err() == context.DeadlineExceeded:
+		return "", fmt.Errorf("%s: no answer within %v", addr, c.Timeout)
+	case err != nil && text == "":
+		return "", fmt.Errorf("%s: %w", addr, err)
+	case len(text) == maxAnswer:
+		return "", fmt.Errorf("%s: the answer is too long", addr)
+	case text == "":
+		return "", ErrNoAnswer
+	case strings.HasPrefix(text, word+notAllowed):
+		return "", ErrNotAllowed
+	case strings.HasPrefix(text, "This ZooKeeper instance is not currently serving requests"):
+		return "", ErrNotServing
+	default:
+		return text, nil
+	}
+}
+
+// Connect opens a connection, and completes the handshake of TLS. Only ctx limits its time.
+func (c Client) Connect(ctx context.Context, addr string) (net.Conn, error) {
+	if c.Dial == nil {
+		c.Dial = new(net.Dialer).DialContext
+	}
+	conn, err := c.Dial(ctx, "tcp", addr)
+	if err != nil || c.TLS == nil {
+		return conn, err
+	}
+	host, _, _ := net.SplitHostPort(addr)
+	secured := tls.Client(conn, c.TLS(host))
+	if err := secured.HandshakeContext(ctx); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return secured, nil
+}
