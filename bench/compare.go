@@ -94,6 +94,9 @@ func (c *comparison) run(setNames string, args []string) error {
 	return withSystems(args, func(ctx context.Context, systems []*system) error {
 		c.systems = systems
 		for _, s := range systems {
+			if s.mixture != "" && !slices.ContainsFunc(phases, func(p phase) bool { return p.servers > 1 }) {
+				return fmt.Errorf("%s is an ensemble: use -set ensemble", s.name)
+			}
 			c.results.systems = append(c.results.systems, s.name)
 		}
 		for _, p := range phases {
@@ -115,6 +118,9 @@ func (c *comparison) runPhase(ctx context.Context, p phase) {
 	}
 	var running []*system
 	for _, s := range c.systems {
+		if s.mixture != "" && p.servers < 2 {
+			continue
+		}
 		defer s.stop()
 		s.hasTLS = kinds&needsTLS != 0 && s.kind == zooKeeper
 		if s.kind&kinds != 0 && c.check(s, "start", s.start(p.servers)) && c.check(s, "warm-up", c.warmUp(s)) {

@@ -18,11 +18,12 @@ import (
 
 // A server is one member of a system. It runs in a process group of its own.
 type server struct {
-	system *system
-	host   host
-	port   int       // the first of three
-	claim  io.Closer // of the ports
-	dir    string
+	system  *system
+	command []string
+	host    host
+	port    int       // the first of three
+	claim   io.Closer // of the ports
+	dir     string
 
 	pid     int
 	cancel  context.CancelFunc
@@ -52,7 +53,7 @@ func (s *server) start() error {
 	}
 	defer log.Close()
 	ctx, cancel := context.WithCancel(s.system.ctx)
-	cmd := child(ctx, slices.Concat(s.host.enter, s.system.command, []string{s.file("zoo.cfg")})...)
+	cmd := child(ctx, slices.Concat(s.host.enter, s.command, []string{s.file("zoo.cfg")})...)
 	cmd.Stdout, cmd.Stderr = log, log
 	s.started = clock()
 	if err := cmd.Start(); err != nil {

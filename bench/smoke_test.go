@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -107,6 +108,25 @@ func TestScenarios(t *testing.T) {
 					t.Errorf("%s: %+v", sc.name, m)
 				}
 			}
+		}
+	}
+}
+
+func TestMixture(t *testing.T) {
+	if got := fmt.Sprint(mixture("APP+A").commands()); got != "[[start-apache] [paddock server] [paddock server] [start-apache]]" {
+		t.Errorf("the commands are %s", got)
+	}
+	s := started(t, "PPP+P", 3)
+	var modes []string
+	for _, srv := range s.servers {
+		modes = append(modes, srv.field("srvr", "Mode: "))
+	}
+	if slices.Sort(modes[:3]); fmt.Sprint(modes) != "[follower follower leader observer]" {
+		t.Errorf("the servers are %v", modes)
+	}
+	for _, args := range [][]string{{"compare", "PPP"}, {"compare", "-set", "ensemble", "PP+P"}, {"calm", "PPP"}} {
+		if out, err := exec.Command("zkbench", args...).CombinedOutput(); err == nil || !strings.Contains(string(out), args[len(args)-1]) {
+			t.Errorf("%q: %v: %s", args, err, out)
 		}
 	}
 }

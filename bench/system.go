@@ -41,6 +41,7 @@ type system struct {
 	name    string
 	kind    kind
 	command []string // runs a server in the foreground when a zoo.cfg is appended
+	mixture mixture  // if not empty, it replaces command and the number of servers
 	dir     string
 	ctx     context.Context // its end kills the servers
 	servers []*server
@@ -61,19 +62,28 @@ var known = map[string]system{
 	"etcd":    {kind: etcd, command: []string{"start-etcd"}},
 }
 
-// newSystem takes the name of a known system, or NAME=COMMAND. The data will be in dir.
+// newSystem takes the name of a known system, a mixture, or NAME=COMMAND. The data will be in dir.
 func newSystem(ctx context.Context, arg, dir string) (*system, error) {
 	name, command, custom := strings.Cut(arg, "=")
 	s := known[name]
 	if custom {
 		s = system{kind: zooKeeper, command: strings.Fields(command)}
 	}
-	if len(s.command) == 0 {
-		return nil, fmt.Errorf("server %q: want one of %s, or NAME=COMMAND", arg, names(known))
+	commands := [][]string{s.command}
+	if mixtureForm.MatchString(arg) {
+		s = system{kind: zooKeeper, mixture: mixture(arg)}
+		commands = s.mixture.commands()
+	}
+	for _, command := range commands {
+		if len(command) == 0 {
+			return nil, fmt.Errorf("server %q: want one of %s, an ensemble such as AAP+P, or NAME=COMMAND", arg, names(known))
+		}
+		if _, err := exec.LookPath(command[0]); err != nil {
+			return nil, err
+		}
 	}
 	s.name, s.dir, s.ctx = name, dir, ctx
-	_, err := exec.LookPath(s.command[0])
-	return &s, err
+	return &s, nil
 }
 
 // withSystems calls run with the systems that args name. A signal ends their context.
@@ -141,14 +151,18 @@ admin.enableServer=false
 4lw.commands.whitelist=srvr,mntr
 `
 
-// start starts n servers on empty directories and waits until all of them serve.
+// start starts n servers, or those of a mixture, on empty directories and waits until all of them serve.
 func (s *system) start(n int) error {
-	for i := range n {
+	commands := slices.Repeat([][]string{s.command}, n)
+	if s.mixture != "" {
+		commands = s.mixture.commands()
+	}
+	for i, command := range commands {
 		port, claim, err := claimPorts()
 		if err != nil {
 			return err
 		}
-		srv := &server{system: s, host: host{ip: "127.0.0.1"}, port: port, claim: claim, dir: filepath.Join(s.dir, strconv.Itoa(i+1))}
+		srv := &server{system: s, command: command, host: host{ip: "127.0.0.1"}, port: port, claim: claim, dir: filepath.Join(s.dir, strconv.Itoa(i+1))}
 		if s.hosts != nil {
 			srv.host = s.hosts[i]
 		}
@@ -198,7 +212,11 @@ func (s *system) config(srv *server) (string, error) {
 				return "", err
 			}
 		}
-		config += fmt.Sprintf("server.%d=%s%s\n", i+1, quorum, election[strings.IndexByte(election, ':'):])
+		role := ""
+		if s.mixture.observes(i) {
+			role = ":observer"
+		}
+		config += fmt.Sprintf("server.%d=%s%s%s\n", i+1, quorum, election[strings.IndexByte(election, ':'):], role)
 	}
 	return config, nil
 }

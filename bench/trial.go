@@ -50,10 +50,10 @@ func (t *trial) chosen(cases []string) ([]string, error) {
 	return chosen, nil
 }
 
-// canTry returns an error unless all systems are of one of kinds.
+// canTry returns an error unless all systems are of one of kinds. A mixture is not, since -voters sets the size.
 func canTry(systems []*system, kinds kind) error {
 	for _, s := range systems {
-		if s.kind&kinds == 0 {
+		if s.kind&kinds == 0 || s.mixture != "" {
 			return fmt.Errorf("this command cannot measure %s", s.name)
 		}
 	}

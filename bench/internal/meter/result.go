@@ -29,7 +29,7 @@ func (h Histogram) Quantiles() Quantiles {
 	return Quantiles{at(50), at(99), at(99.9), float64(h.h.Max()) / 1e3}
 }
 
-// A Result is the outcome of one load. interop/speed/run reads its JSON form.
+// A Result is the outcome of one load. The command load prints it as JSON.
 type Result struct {
 	Ops       int       `json:"ops"`
 	PerSecond float64   `json:"ops_per_s"`
