@@ -85,10 +85,10 @@ var starts = []struct {
 	{"Ensemble", 100 * time.Millisecond, func(t testing.TB, opts ...zktest.Option) { zktest.Ensemble(t, 3, opts...).Connect() }},
 }
 
-// The time includes the first session. A busy machine delays any start, so the fastest counts.
+// The time includes the first session. The median counts.
 func TestStartIsFast(t *testing.T) {
-	if testing.Short() {
-		t.Skip("measures time")
+	if os.Getenv("PADDOCK_TIME_STARTS") == "" {
+		t.Skip("needs a quiet machine: run .ci/run gaps")
 	}
 	for _, row := range starts {
 		var took []time.Duration
@@ -101,7 +101,7 @@ func TestStartIsFast(t *testing.T) {
 		}
 		slices.Sort(took)
 		t.Logf("%s: fastest %v, median %v, slowest %v", row.name, took[0], took[10], took[20])
-		if took[0] > row.limit {
+		if took[10] > row.limit {
 			t.Errorf("%s takes more than %v", row.name, row.limit)
 		}
 	}

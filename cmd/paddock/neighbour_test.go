@@ -23,20 +23,16 @@ import (
 // TestNeighbour: whatever one client asks for, as fast as it can, the small writes of
 // another client go on, and no session expires.
 //
-// PADDOCK_NEIGHBOUR_ZNODES is among how many znodes; if it is set, the promised times
-// are asked for. PADDOCK_NEIGHBOUR picks the requests whose name it is a part of.
+// PADDOCK_NEIGHBOUR_ZNODES is the size of the tree. PADDOCK_NEIGHBOUR picks the requests whose
+// name it is a part of.
 func TestNeighbour(t *testing.T) {
-	// A busy machine may do other things meanwhile, so that there is an end to each
-	// write is all that is asked for.
-	znodes, alone := 20000, limits{10 * time.Second, 10 * time.Second, 10 * time.Second, 200 * time.Millisecond}
-	ensemble := alone
-	if n, _ := strconv.Atoi(os.Getenv("PADDOCK_NEIGHBOUR_ZNODES")); n > 0 {
-		znodes, alone = n, limits{250 * time.Millisecond, 50 * time.Millisecond, 100 * time.Millisecond, 2 * time.Second}
-		ensemble = alone
-		ensemble.large = 200 * time.Millisecond // three servers share the processors and the disk here
-	} else if testing.Short() {
-		t.Skip("takes half a minute")
+	znodes, _ := strconv.Atoi(os.Getenv("PADDOCK_NEIGHBOUR_ZNODES"))
+	if znodes <= 0 {
+		t.Skip("needs a quiet machine: run .ci/run neighbour")
 	}
+	alone := limits{worst: 250 * time.Millisecond, p99: 50 * time.Millisecond, large: 100 * time.Millisecond}
+	ensemble := alone
+	ensemble.large = 200 * time.Millisecond // three servers share the processors and the disk here
 	t.Run("one server", func(t *testing.T) {
 		neighbours(t, startServer(t, paddock("server")).Addr(), znodes, alone)
 	})
@@ -72,7 +68,7 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 		}
 		limits.try(t, addr, tc.name, tc.large, func() string {
 			neighbour := exec.Command(os.Args[0]) // a process of its own: it is to have its own share of the machine
-			neighbour.Env = append(os.Environ(), "PADDOCK_TEST_NEIGHBOUR="+addr, "PADDOCK_NEIGHBOUR="+tc.name, "PADDOCK_NEIGHBOUR_ZNODES="+strconv.Itoa(znodes), "PADDOCK_TEST_NEIGHBOUR_FOR="+limits.press.String())
+			neighbour.Env = append(os.Environ(), "PADDOCK_TEST_NEIGHBOUR="+addr, "PADDOCK_NEIGHBOUR="+tc.name, "PADDOCK_NEIGHBOUR_ZNODES="+strconv.Itoa(znodes))
 			said, err := neighbour.Output()
 			if err != nil {
 				t.Errorf("%s: the client that asks for much: %v, %s", tc.name, err, said)
@@ -80,12 +76,14 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 			return string(said) + " answers"
 		})
 	}
-	// The second size is the default of maxEphemeralsPerSession. It misses the target
-	// (docs/reference/performance.md), and may take longer in proportion.
-	for _, times := range []int{1, 4} {
-		l, count := limits, min(znodes/4, 50000)*times
-		l.worst *= time.Duration(times)
-		l.p99 = l.worst // it happens once
+	// The end of a session is one transaction, and writes wait behind it. That is the one exception
+	// to the limits: at the default of maxEphemeralsPerSession it may take a second.
+	for _, end := range []struct {
+		ephemerals int
+		worst      time.Duration
+	}{{50_000, limits.worst}, {200_000, time.Second}} {
+		l, count := limits, min(znodes, end.ephemerals)
+		l.worst, l.p99 = end.worst, end.worst // it happens once
 		l.try(t, addr, fmt.Sprintf("the end of a session with %d znodes", count), false, func() string {
 			ends := dialRaw(t, addr)
 			fill(t, ends, "/gone", count, proto.FlagEphemeral)
@@ -99,17 +97,16 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 type limits struct {
 	worst, p99 time.Duration
 	large      time.Duration // p99 beside requests that change much
-	press      time.Duration // how long the other client asks
 }
 
-// try measures small writes while press does its worst. Other things on the machine may
-// disturb that, so it has three tries.
+// try measures small writes while press does its worst, and holds the median try to the limits.
+// Other things on the machine may disturb a try. So if one of two tries misses, there are five.
 func (l limits) try(t *testing.T, addr, what string, large bool, press func() string) {
 	t.Helper()
 	if large {
 		l.p99 = l.large
 	}
-	for try := 1; ; try++ {
+	for met, missed := 0, 0; met < 2+min(missed, 1) && missed < 3; {
 		took, stop := smallWrites(t, addr)
 		said := press()
 		stop()
@@ -117,12 +114,10 @@ func (l limits) try(t *testing.T, addr, what string, large bool, press func() st
 		slices.Sort(all)
 		p99, worst := all[len(all)*99/100], all[len(all)-1]
 		t.Logf("%-50s %5d small writes: median %5.1f ms, p99 %5.1f ms, worst %5.1f ms; %s", what, len(all), ms(all[len(all)/2]), ms(p99), ms(worst), said)
-		if worst <= l.worst && p99 <= l.p99 || t.Failed() {
-			return
-		}
-		if try == 3 {
-			t.Errorf("%s: writes of another client have a p99 of %v, at worst %v", what, p99, worst)
-			return
+		if worst <= l.worst && p99 <= l.p99 {
+			met++
+		} else if missed++; missed == 3 {
+			t.Errorf("%s: in most tries, writes of another client have a p99 above %v, or one takes more than %v", what, l.p99, l.worst)
 		}
 	}
 }
@@ -205,10 +200,6 @@ func longACL(salt int) (list []zk.ACL) {
 
 // beBadNeighbour is the process that sends them.
 func beBadNeighbour() error {
-	d, err := time.ParseDuration(os.Getenv("PADDOCK_TEST_NEIGHBOUR_FOR"))
-	if err != nil {
-		return err
-	}
 	znodes, err := strconv.Atoi(os.Getenv("PADDOCK_NEIGHBOUR_ZNODES"))
 	if err != nil {
 		return err
@@ -225,7 +216,7 @@ func beBadNeighbour() error {
 					return err
 				}
 			}
-			n, err := press(c, tc.list, tc.inFlight, d)
+			n, err := press(c, tc.list, tc.inFlight, 2*time.Second)
 			fmt.Print(n)
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -81,17 +82,16 @@ func TestObserversBehindFollowers(t *testing.T) {
 	write("all", 1, 2, 3, 4, 5)
 
 	// A follower relays at once, and not with its next answer to a ping.
-	cl, quickest := c.connect(4), time.Hour
-	for i := range 10 {
+	cl := c.connect(4)
+	var took []time.Duration
+	for i := range 21 {
 		begun := time.Now()
 		c.fill(cl, fmt.Sprintf("quick-%d", i), 1)
-		if i > 0 { // the first may come just before a ping
-			quickest = min(quickest, time.Since(begun))
-		}
+		took = append(took, time.Since(begun))
 	}
 	cl.Close()
-	if quickest > 60*time.Millisecond { // pings come every 125 ms
-		t.Errorf("the quickest of ten writes through an observer took %v", quickest)
+	if slices.Sort(took); took[len(took)/2] > 110*time.Millisecond { // pings come every 125 ms
+		t.Errorf("writes through an observer took %v", took)
 	}
 
 	gone := c.master(4)

@@ -29,22 +29,23 @@ var usualTiming = map[string]string{"tickTime": "2000", "initLimit": "10", "sync
 // The leader gets SIGSTOP for longer than syncLimit. Curator's clients at the other servers keep
 // their locks and latches. A client at the leader is told before a rival gets its own.
 //
-// A machine that stalls for a second and a half disturbs such sessions by itself, so a
-// disturbance counts only if each of three attempts has one. A second holder counts at once.
+// A machine that stalls for a second and a half disturbs such sessions by itself. So if one of two
+// attempts is disturbed, the majority of five decides. A second holder counts at once.
 func TestCuratorOutlastsAStoppedLeader(t *testing.T) {
 	needSuite(t)
 	if filepath.Clean(os.Getenv("SUT")) == filepath.Clean(os.Getenv("REFERENCE")) {
 		t.Skip("Apache's followers disconnect their clients for each election")
 	}
-	for attempt := 1; ; attempt++ {
+	for calm, disturbed := 0, 0; calm < 2+min(disturbed, 1); {
 		disturbance := stopLeader(t)
-		switch {
-		case disturbance == "":
-			return
-		case attempt == 3:
+		if disturbance == "" {
+			calm++
+			continue
+		}
+		if disturbed++; disturbed == 3 {
 			t.Fatal(disturbance)
 		}
-		t.Logf("attempt %d: %s", attempt, disturbance)
+		t.Log("disturbed: ", disturbance)
 	}
 }
 
