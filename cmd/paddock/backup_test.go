@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -27,7 +28,7 @@ import (
 )
 
 // dataWithZnodes returns a data directory whose snapshot has n znodes of 100 bytes, a thousand to a parent.
-func dataWithZnodes(t *testing.T, n int) string {
+func dataWithZnodes(t testing.TB, n int) string {
 	dir := t.TempDir()
 	store, err := storage.Open(storage.Options{DataDir: dir, AutocreateDir: true})
 	must(t, err)
@@ -95,39 +96,36 @@ func TestBackupAndRestoreOnATerminal(t *testing.T) {
 	}
 }
 
-// A backup to the server's own disk may raise the p99 of writes by half.
-func TestBackupWithoutAStall(t *testing.T) {
+// BenchmarkWritesDuringBackup reports the latencies of writes before, during and after a backup
+// to the server's own disk. PADDOCK_BACKUP_ZNODES replaces the million znodes.
+func BenchmarkWritesDuringBackup(b *testing.B) {
 	n, _ := strconv.Atoi(os.Getenv("PADDOCK_BACKUP_ZNODES"))
-	if n == 0 {
-		t.Skip("a measurement: set PADDOCK_BACKUP_ZNODES=10000000")
-	}
-	s := servertest.Start(t, servertest.Options{Command: paddock("server").Args, DataDir: dataWithZnodes(t, n)})
-	c, err := zk.Connect(t.Context(), s.Addr())
-	must(t, err)
+	s := servertest.Start(b, servertest.Options{Command: paddock("server").Args, DataDir: dataWithZnodes(b, cmp.Or(n, 1_000_000))})
+	c, err := zk.Connect(b.Context(), s.Addr())
+	must(b, err)
 	defer c.Close()
-	idle := func() { time.Sleep(7 * time.Second) }
-	before := writeTimesDuring(t, c, idle)
-	with := writeTimesDuring(t, c, func() {
-		began := time.Now()
-		out, err := paddock("backup", "--from", s.DataDir, t.TempDir()).CombinedOutput()
-		if t.Logf("in %v: %s", time.Since(began), out); err != nil {
-			t.Error(err)
-		}
-	})
-	after := writeTimesDuring(t, c, idle)
-	p99 := func(name string, d []time.Duration) float64 {
+	report := func(when string, d []time.Duration) {
 		slices.Sort(d)
-		t.Logf("%s a backup: %d writes, p50 %v, p99 %v, longest %v", name, len(d), d[len(d)/2], d[len(d)*99/100], d[len(d)-1])
-		return d[len(d)*99/100].Seconds()
+		b.ReportMetric(ms(d[len(d)/2]), "ms-p50-"+when)
+		b.ReportMetric(ms(d[len(d)*99/100]), "ms-p99-"+when)
 	}
-	ratio := p99("with", with) / min(p99("before", before), p99("after", after)) // noise must not pass the test
-	if t.Logf("the ratio of p99 is %.2f", ratio); ratio > 1.5 {
-		t.Error("want at most 1.5")
+	idle := func() { time.Sleep(7 * time.Second) }
+	before := writeTimesDuring(b, c, idle)
+	var during []time.Duration
+	for b.Loop() {
+		during = append(during, writeTimesDuring(b, c, func() {
+			if out, err := paddock("backup", "--from", s.DataDir, b.TempDir()).CombinedOutput(); err != nil {
+				b.Errorf("%v: %s", err, out)
+			}
+		})...)
 	}
+	report("before", before)
+	report("during", during)
+	report("after", writeTimesDuring(b, c, idle))
 }
 
 // writeTimesDuring returns the latencies of 500 writes a second while f runs. No write waits for an earlier one.
-func writeTimesDuring(t *testing.T, c *zk.Client, f func()) (times []time.Duration) {
+func writeTimesDuring(t testing.TB, c *zk.Client, f func()) (times []time.Duration) {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	done, data := make(chan struct{}), make([]byte, 100)

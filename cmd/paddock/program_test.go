@@ -73,7 +73,7 @@ func awaitShutdown(t *testing.T, s *servertest.Server) {
 	}
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -23,6 +24,10 @@ import (
 
 // SIGQUIT asks for the stacks, and SIGHUP ends a server as SIGTERM does.
 func TestQuitAndHangup(t *testing.T) {
+	// A child inherits an ignored signal, as under nohup, but not one that its parent handles.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
 	s := startServer(t, paddock("server"))
 	for i := range 2 {
 		s.Process().Signal(syscall.SIGQUIT)

@@ -90,6 +90,14 @@ func newCluster(t *testing.T, kinds string, more string) *cluster {
 	return c
 }
 
+// shortened returns only the first case in the short run, and otherwise all.
+func shortened(cases []string) []string {
+	if testing.Short() {
+		return cases[:1]
+	}
+	return cases
+}
+
 // note writes a line to the test's own log, in the time format of the servers' logs.
 func (c *cluster) note(format string, args ...any) {
 	c.mu.Lock()

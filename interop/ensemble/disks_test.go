@@ -61,12 +61,9 @@ func (s *server) disk(still bool) {
 
 // TestDisksStandStill stalls the disk of a leader, a follower and an observer under load. It repeats
 // the stall and kills that server, and repeats it again and stops another server. It stalls both the
-// disk itself and the file system.
+// disk itself and the file system. The short run stalls only the leader's disk.
 func TestDisksStandStill(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes minutes")
-	}
-	for _, kinds := range []string{"PPP+P", "APP"} {
+	for _, kinds := range shortened([]string{"PPP+P", "APP"}) {
 		t.Run(kinds, func(t *testing.T) {
 			c := newCluster(t, kinds, "")
 			c.ownDisks()
@@ -89,9 +86,9 @@ func TestDisksStandStill(t *testing.T) {
 				})
 				t.Logf("%s, %s (%v): no write for %v", name, role, s.kind, cr.gap.lap().Round(time.Millisecond))
 			}
-			for _, c.stands = range []string{"outer", "data"} {
+			for _, c.stands = range shortened([]string{"outer", "data"}) {
 				cr.start()
-				for _, role := range roles {
+				for _, role := range shortened(roles) {
 					s := c.is(role)
 					still("disk", s, func() {
 						c.pass(givenUp)

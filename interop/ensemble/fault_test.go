@@ -147,20 +147,22 @@ func (c *cluster) hit(cr *crew, reg *registers, f fault, s *server) {
 }
 
 // TestLong applies random faults to random ensembles for ENSEMBLE_MINUTES. It verifies each ensemble
-// after a few faults.
+// after a few faults. Without that variable it applies three faults to three paddocks, the same each time.
 func TestLong(t *testing.T) {
 	minutes, err := strconv.ParseFloat(os.Getenv("ENSEMBLE_MINUTES"), 64)
-	if err != nil {
-		t.Skip("ENSEMBLE_MINUTES is not set")
-	}
+	long := err == nil
 	seed, err := strconv.ParseUint(os.Getenv("ENSEMBLE_SEED"), 10, 64)
-	if err != nil {
+	if err != nil && long {
 		seed = rand.Uint64()
 	}
 	t.Logf("ENSEMBLE_SEED=%d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	end := time.Now().Add(time.Duration(minutes * float64(time.Minute)))
 	all := append([]string{"PPP", "PPPPP", "PPP+PP"}, append(mixtures, moreMixtures...)...)
+	series, hits := 3, 6
+	if !long {
+		all, series, hits = all[:1], 1, 3
+	}
 	for round := 0; round == 0 || time.Now().Before(end); round++ {
 		kinds := all[rng.IntN(len(all))]
 		t.Run(fmt.Sprintf("%d-%s", round, kinds), func(t *testing.T) {
@@ -169,9 +171,9 @@ func TestLong(t *testing.T) {
 			cr := newCrew(c, 2*len(c.servers))
 			reg := newRegisters(c)
 			cr.fresh.Store(c.strict())
-			for range 3 {
+			for range series {
 				cr.start()
-				for range 6 {
+				for range hits {
 					f := faults[rng.IntN(len(faults))]
 					if f.cutting() && !c.lab.canCut() {
 						continue

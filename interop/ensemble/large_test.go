@@ -16,10 +16,7 @@ import (
 // ephemerals than one transaction can list. All servers must then agree, also after a SNAP and after a
 // restart. The leader is paddock, because Apache's lists them all and loses its followers.
 func TestLarge(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes a minute")
-	}
-	for _, kinds := range []string{"AAP", "PPP+A"} {
+	for _, kinds := range shortened([]string{"AAP", "PPP+A"}) {
 		t.Run(kinds, func(t *testing.T) {
 			c := newCluster(t, kinds, "")
 			c.startAll()

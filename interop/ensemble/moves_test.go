@@ -137,8 +137,9 @@ func (m *mover) move() error {
 // Apache followers. When a session returns to one, the leader may learn of that before it receives the
 // session's earlier writes, and then accepts them.
 func TestMoves(t *testing.T) {
+	rounds := 12
 	if testing.Short() {
-		t.Skip("it takes a minute")
+		rounds = 4 // each fault once
 	}
 	for _, kinds := range []string{"PPP+P"} {
 		t.Run(kinds, func(t *testing.T) {
@@ -174,7 +175,7 @@ func TestMoves(t *testing.T) {
 					}
 				})
 			}
-			for i := range 12 {
+			for i := range rounds {
 				l := c.awaitLeader()
 				switch i % 4 {
 				case 0:

@@ -25,10 +25,7 @@ func TestObserverMaster(t *testing.T) {
 
 // TestSecuredObserverMaster is TestObserverMaster with TLS and DIGEST-MD5 on every link.
 func TestSecuredObserverMaster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("this runs with ENSEMBLE_FULL=1")
-	}
-	for _, kinds := range []string{"AAA+P", "PPP+A"} {
+	for _, kinds := range shortened([]string{"PPP+A", "AAA+P"}) {
 		t.Run(kinds, func(t *testing.T) {
 			c := newCluster(t, kinds, observerMasterPort+securedLinks)
 			c.issueCertificates()

@@ -10,10 +10,12 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	ossignal "os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -28,8 +30,17 @@ func serverAddr(t *testing.T, opts ...zktest.Option) string {
 
 var rewrite = flag.Bool("rewrite", false, "write what the commands print into testdata")
 
+// With this variable the test binary is the shell. It handles signals as cmd/paddock does.
+const beShell = "PADDOCK_TEST_SHELL"
+
 func TestMain(m *testing.M) {
 	time.Local = time.UTC
+	if args, ok := os.LookupEnv(beShell); ok {
+		ctx, stop := ossignal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+		status := Run(ctx, split(args), os.Stdin, os.Stdout, os.Stderr)
+		stop()
+		os.Exit(status)
+	}
 	os.Exit(m.Run())
 }
 

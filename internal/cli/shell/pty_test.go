@@ -10,29 +10,14 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	ossignal "os/signal"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/creack/pty"
 
 	"paddock/internal/test/servertest"
 )
-
-// With this variable the test binary is the shell. It handles signals as cmd/paddock does.
-const beShell = "PADDOCK_TEST_SHELL"
-
-func TestShellProcess(t *testing.T) {
-	args, ok := os.LookupEnv(beShell)
-	if !ok {
-		t.Skip("this is the child process of the tests in a pseudo-terminal")
-	}
-	ctx, stop := ossignal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
-	defer stop()
-	os.Exit(Run(ctx, split(args), os.Stdin, os.Stdout, os.Stderr))
-}
 
 // A person uses the shell in a pseudo-terminal.
 type person struct {
@@ -53,7 +38,7 @@ func sitDown(t *testing.T, args string, env ...string) *person {
 // sitDownAt passes the shell's command line to the program parent.
 func sitDownAt(t *testing.T, parent []string, args string, env ...string) *person {
 	t.Helper()
-	words := append(parent, os.Args[0], "-test.run=^TestShellProcess$")
+	words := append(parent, os.Args[0])
 	p := &person{t: t, ended: make(chan struct{})}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*servertest.Patience)
 	p.cmd = exec.CommandContext(ctx, words[0], words[1:]...)

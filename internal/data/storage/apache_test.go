@@ -14,29 +14,14 @@ import (
 	"paddock/proto"
 )
 
-// apacheLib is the folder of Apache's jars: $ZK_LIB, or where the
-// benchmarks and the interoperability tests put them.
-func apacheLib(t *testing.T) string {
-	t.Helper()
-	lib := os.Getenv("ZK_LIB")
-	if lib == "" {
-		cache, _ := os.UserCacheDir()
-		lib = filepath.Join(cache, "zkbench", "apache")
-	}
-	if jars, _ := filepath.Glob(filepath.Join(lib, "zookeeper-[0-9]*.jar")); len(jars) == 0 {
-		t.Skip("no jars of Apache ZooKeeper in ", lib)
-	}
-	if _, err := exec.LookPath("java"); err != nil {
-		t.Skip("no java")
-	}
-	return lib
-}
-
 // TestApacheOpens writes directories and has Apache's own classes load them:
 // the same zxid, digest and number of sessions, and no digest of a transaction
 // that differs.
 func TestApacheOpens(t *testing.T) {
-	lib := apacheLib(t)
+	lib := os.Getenv("ZK_LIB")
+	if lib == "" {
+		t.Skip("needs Apache's jars: set ZK_LIB to their folder, or run interop/run handover")
+	}
 	root := t.TempDir()
 	want := map[string]string{}
 	build := func(name string, o Options, f func(s *Store) *mapTree) {

@@ -53,19 +53,6 @@ func TestConfiguration(t *testing.T) {
 	}
 }
 
-func TestUnreadableMyIDIsNotMissing(t *testing.T) {
-	dir := t.TempDir()
-	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "zoo.cfg")
-	must(t, os.Rename(writeConfig(t, data, three), file))
-	write(t, filepath.Join(data, "myid"), "1")
-	must(t, os.Chmod(data, 0))
-	defer os.Chmod(data, 0o755)
-	if _, err := os.ReadDir(data); err == nil {
-		t.Skip("this user may read any directory")
-	}
-	has(t, offline(t).finds(file, "error config .*myid: .*permission denied"), "as the server's user")
-}
-
 func TestHealthyEnsembleAndLostPeer(t *testing.T) {
 	t.Parallel()
 	e := servertest.NewEnsemble(t, "pppo", options("snapCount=50"))

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build unix
+
+package doctor
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+// This test must not be parallel: it changes the user of the process.
+func TestUnreadableMyIDIsNotMissing(t *testing.T) {
+	dir := t.TempDir()
+	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "zoo.cfg")
+	must(t, os.Rename(writeConfig(t, data, three), file))
+	write(t, filepath.Join(data, "myid"), "1")
+	for path, mode := range map[string]os.FileMode{filepath.Dir(dir): 0o755, dir: 0o755, file: 0o644, data: 0} {
+		must(t, os.Chmod(path, mode))
+	}
+	defer os.Chmod(data, 0o755)
+	if os.Geteuid() == 0 { // root may read any directory
+		const nobody = 65534
+		must(t, syscall.Seteuid(nobody))
+		defer func() { must(t, syscall.Seteuid(0)) }()
+	}
+	has(t, offline(t).finds(file, "error config .*myid: .*permission denied"), "as the server's user")
+}
