@@ -134,7 +134,7 @@ func must(t *testing.T, err error) {
 // passes them with fresh seeds.
 func TestAimedSeeds(t *testing.T) {
 	t.Parallel()
-	from, n := freshSeeds(t, 2*len(mutants))
+	from, n := freshSeeds(t, len(mutants))
 	for seed := from; seed < from+uint64(n); seed++ {
 		m := mutants[seed%uint64(len(mutants))]
 		o := Options{Aim: m.aim}

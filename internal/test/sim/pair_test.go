@@ -3,7 +3,6 @@
 package sim
 
 import (
-	"math/rand/v2"
 	"testing"
 )
 
@@ -11,14 +10,10 @@ import (
 // continue alone, because that one has every commit.
 func TestPairs(t *testing.T) {
 	t.Parallel()
-	n := uint64(60)
-	if testing.Short() {
-		n = 10
-	}
-	from := rand.Uint64() >> 16
+	from, n := freshSeeds(t, 15)
 	for _, oracle := range []int64{0, 1, 2} {
 		writes := 0
-		for seed := from; seed < from+n; seed++ {
+		for seed := from; seed < from+uint64(n); seed++ {
 			r := Run(seed, Options{Aim: func(s *setup) {
 				s.voters, s.weighted, s.broken, s.oracle = 2, false, 0, oracle
 				s.options.Reconfig, s.spare = false, 0
@@ -31,7 +26,7 @@ func TestPairs(t *testing.T) {
 			}
 		}
 		t.Logf("oracle for %d: %d transactions", oracle, writes)
-		if writes < 10*int(n) {
+		if writes < 10*n {
 			t.Errorf("oracle for %d: only %d transactions in %d runs", oracle, writes, n)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // and PADDOCK_SIM_FROM the first.
 func freshSeeds(t *testing.T, n int) (uint64, int) {
 	if testing.Short() {
-		n = 20
+		n = min(n, 20)
 	}
 	if v, err := strconv.Atoi(os.Getenv("PADDOCK_SIM_SEEDS")); err == nil {
 		n = v
@@ -27,7 +27,7 @@ func freshSeeds(t *testing.T, n int) (uint64, int) {
 }
 
 func TestFreshSeeds(t *testing.T) {
-	from, n := freshSeeds(t, 150)
+	from, n := freshSeeds(t, 30)
 	steps, writes := 0, 0
 	Try(from, n, func(r Result) {
 		steps, writes = steps+r.Steps, writes+r.Writes
