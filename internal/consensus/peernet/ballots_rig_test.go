@@ -192,11 +192,3 @@ func own(b *Ballots) quorum.Member {
 	defer b.mu.Unlock()
 	return quorum.Member{Addrs: slices.Clone(b.own)}
 }
-
-// lines is what is logged.
-type lines chan string
-
-func (l lines) Write(b []byte) (int, error) {
-	l <- string(b)
-	return len(b), nil
-}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/test/testutil"
 )
 
 func TestTheHigherDials(t *testing.T) {
@@ -222,7 +223,7 @@ func TestWhatIsRefused(t *testing.T) {
 
 // A server that never gets a connection, and one that meets its own id, say so once.
 func TestWhyThereIsNoConnection(t *testing.T) {
-	dir, log := newDirectory(), make(lines, 100)
+	dir, log := newDirectory(), new(testutil.Log)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -244,11 +245,7 @@ func TestWhyThereIsNoConnection(t *testing.T) {
 		}
 	}
 	b.Close()
-	close(log)
-	said := ""
-	for line := range log {
-		said += line
-	}
+	said := log.String()
 	for _, text := range []string{"does not connect back", "this server's own id 1"} {
 		if n := strings.Count(said, text); n != 1 {
 			t.Errorf("%q was said %d times:\n%s", text, n, said)
@@ -331,7 +328,7 @@ func TestServersNobodyKnowsAreFew(t *testing.T) {
 	for sid := range int64(1000) {
 		five.Send(10_000+sid, []byte("who are you"))
 	}
-	until(t, "they are forgotten", func() bool {
+	testutil.Await(t, "they are forgotten", func() bool {
 		five.Ballots.mu.Lock()
 		defer five.Ballots.mu.Unlock()
 		return len(five.peers) == unknownPeers+1 && five.unknown == unknownPeers
@@ -382,7 +379,7 @@ func TestReset(t *testing.T) {
 	two.Send(1, []byte("old"))
 	one.got(2, "old")
 	silent := rawDial(t, own(two.Ballots))
-	until(t, "the connection is accepted", func() bool {
+	testutil.Await(t, "the connection is accepted", func() bool {
 		two.portMu.Lock()
 		defer two.portMu.Unlock()
 		return len(two.strangers) == 1
@@ -411,7 +408,7 @@ func TestReset(t *testing.T) {
 	two.Reset(moved.Addrs)
 	dir.set(2, moved)
 	one.event("down", 2, 2)
-	until(t, "it listens anew", func() bool { return len(two.Addrs()) > 0 })
+	testutil.Await(t, "it listens anew", func() bool { return len(two.Addrs()) > 0 })
 	n := len(two.snapshot())
 	one.Send(2, []byte("newest"))
 	two.wait(t, "a message at the new address", n, func(e ballotEvent) bool { return e.body == "newest" })
@@ -535,7 +532,7 @@ func TestBallotsUnderStress(t *testing.T) {
 	for range all {
 		<-done
 	}
-	until(t, "all servers hear each other", func() bool {
+	testutil.Await(t, "all servers hear each other", func() bool {
 		missing := 0
 		for from, r := range all {
 			for to, other := range all {

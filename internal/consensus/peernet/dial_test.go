@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/test/testutil"
 )
 
 // nameServer says for every name that it stands for 127.0.0.1, after a while.
@@ -55,7 +56,7 @@ func TestANameMayTakeLongerThanAConnection(t *testing.T) {
 	five := newBallotRig(t, dir, 5, func(o *BallotOptions) { o.ConnectTimeout = 200 * time.Millisecond })
 	_, at := rawListen(t)
 	dir.set(3, quorum.Member{ID: 3, Addrs: []quorum.Addr{{Host: "zoo3.example", ElectionPort: at.Addrs[0].ElectionPort}}})
-	until(t, "a connection", func() bool {
+	testutil.Await(t, "a connection", func() bool {
 		five.Send(3, []byte("vote"))
 		return five.Connected(3)
 	})
@@ -74,7 +75,7 @@ func TestASilentAddressHoldsUpNoElection(t *testing.T) {
 	ln.Close()
 	dir.set(3, quorum.Member{ID: 3, Addrs: append(at.Addrs, quorum.Addr{Host: "silent.example", ElectionPort: 3888})})
 	began := time.Now()
-	until(t, "another dial", func() bool {
+	testutil.Await(t, "another dial", func() bool {
 		five.Send(3, []byte("vote"))
 		return dials.Load() > 1
 	})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/zab"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -18,7 +19,7 @@ func TestSlowPacketIsReported(t *testing.T) {
 	link := r.Dial(at, time.Minute)
 	c := rawAccept(t, ln)
 	rest := Encode(&proto.Packet{Type: proto.PacketProposal, Zxid: 1, Data: make([]byte, 1<<20)})
-	until(t, "a report of the parts", func() bool {
+	testutil.Await(t, "a report of the parts", func() bool {
 		c.Write(rest[:1])
 		rest = rest[1:]
 		return len(parts) > 0

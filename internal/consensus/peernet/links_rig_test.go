@@ -215,16 +215,6 @@ func closed(t testing.TB, c net.Conn) {
 	}
 }
 
-// until polls a condition that no event signals.
-func until(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !ok(); runtime.Gosched() {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
-}
-
 // noLeak fails the test if goroutines stay.
 func noLeak(t testing.TB) {
 	t.Helper()

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/security/sasl"
+	"paddock/internal/test/testutil"
 )
 
 // digest returns settings that accept the password "right" and log in with password, if any.
@@ -171,19 +172,19 @@ func TestFailuresAreCountedLoggedOnceAndSlowed(t *testing.T) {
 	at := leader.listen()
 	for i := range int64(9) {
 		runClient(rawDial(t, at), digest("wrong", true).Client(t.Context(), ""))
-		until(t, "the count", func() bool { return failed.Load() == i+1 })
+		testutil.Await(t, "the count", func() bool { return failed.Load() == i+1 })
 	}
 	began := time.Now()
 	pair(t, leader, newLinkRig(t, func(o *LinkOptions) { o.SASL = digest("right", true) }), at)
 	if took := time.Since(began); took < 160*time.Millisecond {
 		t.Errorf("the attempt after 9 failures took %v", took)
 	}
-	said.has(t, "SASL")
-	if lines := said.snapshot(); len(lines) != 1 {
+	said.Await(t, "SASL")
+	if lines := said.Lines(); len(lines) != 1 {
 		t.Errorf("logged %q", lines)
 	}
 	rawDial(t, at).Write(bytes.Repeat(token(saslContinue, ""), 2))
-	said.has(t, "does not wait")
+	said.Await(t, "does not wait")
 }
 
 func FuzzReadToken(f *testing.F) {

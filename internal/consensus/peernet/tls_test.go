@@ -16,6 +16,7 @@ import (
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/testutil"
 )
 
 // onlyTLS returns the settings of sslQuorum=true.
@@ -29,22 +30,9 @@ func newTLS(t *testing.T) TLS {
 	return onlyTLS(ca, ca.Issue("peer"))
 }
 
-// logged records log lines.
-type logged struct{ *recorder[string] }
-
-func newLogged() (logged, *slog.Logger) {
-	l := logged{newRecorder[string]()}
+func newLogged() (*testutil.Log, *slog.Logger) {
+	l := new(testutil.Log)
 	return l, slog.New(slog.NewTextHandler(l, nil))
-}
-
-func (l logged) Write(b []byte) (int, error) {
-	l.add(string(b))
-	return len(b), nil
-}
-
-func (l logged) has(t *testing.T, text string) {
-	t.Helper()
-	l.wait(t, text, 0, func(line string) bool { return strings.Contains(line, text) })
 }
 
 func TestWhatAPortAccepts(t *testing.T) {
@@ -67,7 +55,7 @@ func TestWhatAPortAccepts(t *testing.T) {
 			learner := newLinkRig(t, func(o *LinkOptions) { o.TLS = tc.dials })
 			learner.Send(learner.Dial(leader.listen(), patience), Item{Frame: Encode(&hello)})
 			if tc.refusal != "" {
-				said.has(t, tc.refusal)
+				said.Await(t, tc.refusal)
 				if got := leader.snapshot(); len(got) > 0 {
 					t.Error(got)
 				}
@@ -93,8 +81,8 @@ func TestARefusalIsAShortLine(t *testing.T) {
 	if _, err := tls.Dial("tcp", leader.Addrs()[0].String(), client); err == nil {
 		t.Fatal("the handshake has succeeded")
 	}
-	said.has(t, "unknown")
-	if n := len(strings.Join(said.snapshot(), "")); n > 2000 {
+	said.Await(t, "unknown")
+	if n := len(said.String()); n > 2000 {
 		t.Errorf("the log has %d bytes", n)
 	}
 }
@@ -105,11 +93,11 @@ func TestARejectedCertificateIsLoggedByItsOwner(t *testing.T) {
 	said, log := newLogged()
 	newBallotRig(t, dir, 2, func(o *BallotOptions) { o.TLS = onlyTLS(ca, ca.Issue("two")) })
 	one := newBallotRig(t, dir, 1, func(o *BallotOptions) { o.TLS, o.Logger = onlyTLS(ca, certtest.NewCA(t).Issue("one")), log })
-	until(t, "a log line", func() bool {
+	testutil.Await(t, "a log line", func() bool {
 		one.Send(2, []byte("vote"))
-		return len(said.snapshot()) > 0
+		return len(said.Lines()) > 0
 	})
-	said.has(t, "unknown certificate authority")
+	said.Await(t, "unknown certificate authority")
 }
 
 // A pipe has no buffer, so it stands for a peer that has stopped reading.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"paddock/internal/sys/vfs"
-	"paddock/internal/test/testlog"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -195,7 +195,7 @@ func TestForceSyncOff(t *testing.T) {
 }
 
 func TestSlowSyncIsTold(t *testing.T) {
-	var logged testlog.Buffer
+	var logged testutil.Log
 	o := testOptions(vfs.NewMem())
 	o.FsyncWarning, o.Logger = 1, slog.New(slog.NewTextHandler(&logged, nil))
 	s := started(t, o)

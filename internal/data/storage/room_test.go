@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"paddock/internal/sys/vfs"
-	"paddock/internal/test/testlog"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -51,7 +51,7 @@ func TestFullDiskIsCleared(t *testing.T) {
 				if o.LogDir = logDir; logDir != "" {
 					o.FS = twoDisks{snaps, logs}
 				}
-				var said testlog.Buffer
+				var said testutil.Log
 				o.PreAlloc, o.Logger = prealloc, slog.New(slog.NewTextHandler(&said, nil))
 				s := started(t, o)
 				snaps.SetDisk(size)

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"paddock/internal/sys/vfs"
-	"paddock/internal/test/testlog"
+	"paddock/internal/test/testutil"
 )
 
 func TestEmptyDatabase(t *testing.T) {
@@ -124,7 +124,7 @@ func TestInnerDirectoryIsNamed(t *testing.T) {
 	m := vfs.NewMem()
 	appendTxns(t, started(t, testOptions(m)), 1, 1)
 	for dir, want := range map[string]int{"/d": 0, "/d/version-2": 2} { // a snapshot and a log
-		var said testlog.Buffer
+		var said testutil.Log
 		o := testOptions(m)
 		o.DataDir, o.Logger = dir, slog.New(slog.NewTextHandler(&said, nil))
 		mustOpen(t, o)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paddock/internal/test/consistency"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -78,7 +79,7 @@ func FuzzConnection(f *testing.F) {
 			if grown := heap() - before; grown > 64<<20 {
 				t.Errorf("the heap has grown by %d MiB in %d connections", grown>>20, runs)
 			}
-			eventually(t, "the goroutines of connections end", func() bool { return runtime.NumGoroutine() < routines+50 })
+			testutil.Eventually(t, "the goroutines of connections end", func() bool { return runtime.NumGoroutine() < routines+50 })
 		}
 	})
 }

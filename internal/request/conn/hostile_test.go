@@ -18,6 +18,7 @@ import (
 
 	"paddock/internal/test/consistency"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -143,7 +144,7 @@ func testHostileConnections(t *testing.T, addr string, log *servertest.Log) {
 			}
 			tc.do(nc)
 			ended(t, nc)
-			eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
+			testutil.Eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
 			lines := log.Lines(whom)
 			if len(lines) != 1 || !strings.Contains(lines[0], tc.msg) || !strings.Contains(lines[0], tc.why) {
 				t.Errorf("want one line about %q, %q; have %q", tc.msg, tc.why, lines)
@@ -237,7 +238,7 @@ func testSlowReader(t *testing.T, m mode) {
 				most = max(most, heap()-before)
 			}
 		}
-		eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
+		testutil.Eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
 		t.Logf("the heap grew by %d MiB at most", most>>20)
 		if most > 5*outLimit/2 {
 			t.Errorf("the heap grew by %d MiB", most>>20)
@@ -259,7 +260,7 @@ func testSlowReader(t *testing.T, m mode) {
 			t.Fatal(err)
 		}
 		whom, most := "session="+c.Session.String(), int64(0)
-		eventually(t, "a line in the log", func() bool {
+		testutil.Eventually(t, "a line in the log", func() bool {
 			most = max(most, heap()-before)
 			return len(log.Lines(whom)) > 0
 		})
@@ -296,7 +297,7 @@ func testSlowReader(t *testing.T, m mode) {
 		})
 	}
 	n.leave()
-	eventually(t, "the memory comes back", func() bool { return heap()-before < 24<<20 })
+	testutil.Eventually(t, "the memory comes back", func() bool { return heap()-before < 24<<20 })
 }
 
 // TestLeavesWithoutReading: a peer that ends its session, and does not read what it
@@ -320,7 +321,7 @@ func testLeavesWithoutReading(t *testing.T, m mode) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "only one client is connected", func() bool {
+	testutil.Eventually(t, "only one client is connected", func() bool {
 		return strings.Contains(fourLetter(t, addr, "mntr"), "zk_num_alive_connections\t2\n")
 	})
 }
@@ -346,7 +347,7 @@ func testAbandonedConnections(t *testing.T, m mode) {
 		nc.Close()
 	}
 	c := dial(t, addr, 60000)
-	eventually(t, "all connections but two and all sessions but two are gone", func() bool {
+	testutil.Eventually(t, "all connections but two and all sessions but two are gone", func() bool {
 		text := fourLetter(t, addr, "mntr")
 		return strings.Contains(text, "zk_num_alive_connections\t3\n") && strings.Contains(text, "zk_global_sessions\t2\n")
 	})

@@ -24,6 +24,7 @@ import (
 	"paddock/internal/server"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testport"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -155,7 +156,7 @@ func TestModes(t *testing.T) {
 		addr, _ := m.start(t, nil)
 		call(t, dial(t, addr, 60000), proto.OpPing, nil)
 		waitsIn := map[mode]string{inRounds: "readInRounds", plainLoop: "(*direct).Receive", overTLS: "readInRounds"}[m]
-		eventually(t, "the connection waits in "+waitsIn, func() bool { return running(waitsIn) })
+		testutil.Eventually(t, "the connection waits in "+waitsIn, func() bool { return running(waitsIn) })
 	})
-	eventually(t, "all goroutines end", func() bool { return !running("internal/request/conn.") && !running("internal/request/rounds.") })
+	testutil.Eventually(t, "all goroutines end", func() bool { return !running("internal/request/conn.") && !running("internal/request/rounds.") })
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paddock/internal/test/consistency"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -86,7 +87,7 @@ func TestPlaceOfHeldHandshake(t *testing.T) {
 		if _, err := c.Write(hello); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the handshake waits", func() bool { return srv.Open() == n || srv.Rejected() > 0 })
+		testutil.Eventually(t, "the handshake waits", func() bool { return srv.Open() == n || srv.Rejected() > 0 })
 		c.Close()
 	}
 	if n := srv.Rejected(); n > 0 {

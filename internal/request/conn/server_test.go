@@ -116,17 +116,6 @@ func (n *neighbour) leave() {
 	}
 }
 
-// eventually waits for a condition.
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for until := time.Now().Add(20 * time.Second); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(until) {
-			t.Errorf("in vain: %s", what)
-			return
-		}
-	}
-}
-
 // heap is the memory in use, garbage collected.
 func heap() int64 {
 	var m runtime.MemStats

@@ -17,6 +17,7 @@ import (
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/consistency"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -34,7 +35,7 @@ func closedFor(t *testing.T, log *servertest.Log, nc net.Conn, why string) {
 	ended(t, nc)
 	nc.Close()
 	peer := "peer=" + nc.LocalAddr().String() + " "
-	eventually(t, "a line in the log", func() bool { return len(log.Lines(peer)) > 0 })
+	testutil.Eventually(t, "a line in the log", func() bool { return len(log.Lines(peer)) > 0 })
 	if lines := log.Lines(peer); len(lines) != 1 || !strings.Contains(lines[0], why) {
 		t.Errorf("want one line about %q, have %q", why, lines)
 	}
@@ -42,7 +43,7 @@ func closedFor(t *testing.T, log *servertest.Log, nc net.Conn, why string) {
 
 func awaitMetric(t *testing.T, addr, line string) {
 	t.Helper()
-	eventually(t, line, func() bool { return strings.Contains(fourLetter(t, addr, "mntr"), "zk_"+line+"\n") })
+	testutil.Eventually(t, line, func() bool { return strings.Contains(fourLetter(t, addr, "mntr"), "zk_"+line+"\n") })
 }
 
 func showing(cert tls.Certificate) func(*testing.T, net.Conn) {
@@ -197,7 +198,7 @@ func TestLimitsOfHandshakes(t *testing.T) {
 			}
 			third.Close()
 			awaitMetric(t, s.Addr(), counter+"\t1")
-			eventually(t, "the log names the limit", func() bool { return len(s.Log.Lines(key+"=2")) == 1 })
+			testutil.Eventually(t, "the log names the limit", func() bool { return len(s.Log.Lines(key+"=2")) == 1 })
 			closeWrite(first)
 			ended(t, first)
 			dial(t, tlsScheme+s.SecureAddr(), 60000)

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -84,7 +85,7 @@ func testEventsKeepNoSessionAlive(t *testing.T, m mode) {
 	addr, log := m.start(t, nil)
 	writer, silent := dial(t, addr, 60000), dial(t, addr, 1000)
 	call(t, silent, proto.OpAddWatch, &proto.PathType{Path: "/", Type: proto.AddWatchPersistent})
-	eventually(t, "the silent session expires", func() bool {
+	testutil.Eventually(t, "the silent session expires", func() bool {
 		call(t, writer, proto.OpSetData, &proto.SetData{Path: "/", Version: -1})
 		return len(log.Lines("session expired", silent.Session.String())) > 0
 	})

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"paddock/internal/request/query"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -41,7 +42,7 @@ func names(t testing.TB, a answer) []string {
 // awaitAnswer returns the answer to xid, which another goroutine makes.
 func (w *peer) awaitAnswer(t *testing.T, xid int32) answer {
 	t.Helper()
-	await(t, fmt.Sprintf("the answer to %d", xid), func() bool { _, ok := w.read()[xid]; return ok })
+	testutil.Await(t, fmt.Sprintf("the answer to %d", xid), func() bool { _, ok := w.read()[xid]; return ok })
 	return w.replies[xid]
 }
 
@@ -161,7 +162,7 @@ func TestLargeAnswersWait(t *testing.T) {
 		c.end()
 		done <- x
 	}()
-	await(t, "the third to wait", func() bool { return c.yields.Load() == 1 })
+	testutil.Await(t, "the third to wait", func() bool { return c.yields.Load() == 1 })
 	a.read()
 	if got := len(c.awaitAnswer(t, <-done).body); got < 500_000 {
 		t.Errorf("%d bytes", got)
@@ -187,7 +188,7 @@ func TestWritesOnTheirWayAreBounded(t *testing.T) {
 		}
 		w.end()
 	}()
-	await(t, "its reader to wait", func() bool { return w.c.writeBytes.Load() > most })
+	testutil.Await(t, "its reader to wait", func() bool { return w.c.writeBytes.Load() > most })
 	if n := w.c.writeBytes.Load(); n > most*3/2 {
 		t.Errorf("%d bytes are in flight", n)
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paddock/internal/request/pipeline"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -56,7 +57,7 @@ func TestConcurrentClients(t *testing.T) {
 		}
 	}
 	for _, s := range e.servers {
-		waitFor(t, "the last requests", func() bool { e.settle(); return s.p.Outstanding() == 0 && s.p.Unanswered() == 0 })
+		testutil.Eventually(t, "the last requests", func() bool { e.settle(); return s.p.Outstanding() == 0 && s.p.Unanswered() == 0 })
 	}
 	e.checkConsistent()
 	e.checkExecutedOnce()
@@ -78,7 +79,7 @@ func runBusyClient(t *testing.T, s *server, i int) (replies int32) {
 				c.close()
 			}
 			c = s.connect(proto.ConnectRequest{})
-			waitFor(t, "a session", func() bool { return c.established() || c.disconnected.Load() })
+			testutil.Eventually(t, "a session", func() bool { return c.established() || c.disconnected.Load() })
 		}
 		if t.Failed() {
 			break
@@ -87,7 +88,7 @@ func runBusyClient(t *testing.T, s *server, i int) (replies int32) {
 		for range 1 + rnd.IntN(6) {
 			c.send(mix[rnd.IntN(len(mix))])
 		}
-		waitFor(t, "a reply", func() bool { _, ok := c.replyTo(c.xid); return ok || c.disconnected.Load() })
+		testutil.Eventually(t, "a reply", func() bool { _, ok := c.replyTo(c.xid); return ok || c.disconnected.Load() })
 		if c.disconnected.Load() {
 			continue
 		}
@@ -99,16 +100,6 @@ func runBusyClient(t *testing.T, s *server, i int) (replies int32) {
 		}
 	}
 	return replies
-}
-
-// waitFor polls a condition. Any goroutine may call it.
-func waitFor(t *testing.T, what string, done func() bool) {
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(50 * time.Microsecond) {
-		if time.Now().After(end) {
-			t.Errorf("timed out waiting for %s", what)
-			return
-		}
-	}
 }
 
 // The leader waits for a follower's reply to its ping, so Touches must not wait for

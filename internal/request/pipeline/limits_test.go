@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -78,7 +79,7 @@ func TestAbandon(t *testing.T) {
 		w.send(proto.OpCreate, mk("/b", 0).rec)
 		w.end()
 	}()
-	await(t, "the queue to fill", func() bool { return w.c.Waiting() == 1+readsQueued+1 })
+	testutil.Await(t, "the queue to fill", func() bool { return w.c.Waiting() == 1+readsQueued+1 })
 	r.p.Abandon()
 	<-done
 	if !w.hung || len(r.flight) != 1 || !w.c.Gone() {

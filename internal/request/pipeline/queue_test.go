@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -29,14 +30,14 @@ func TestQueuedReadsAreBounded(t *testing.T) {
 		}
 		reader.Propose()
 	}()
-	await(t, "the queue to fill", func() bool { return c.Waiting() == 1+readsQueued+1 })
+	testutil.Await(t, "the queue to fill", func() bool { return c.Waiting() == 1+readsQueued+1 })
 	select {
 	case <-done:
 		t.Fatalf("%d reads were taken behind a write that is not applied", reads)
 	case <-time.After(20 * time.Millisecond):
 	}
 	log.commit(p)
-	await(t, "the reader to go on", func() bool {
+	testutil.Await(t, "the reader to go on", func() bool {
 		select {
 		case <-done:
 			return true
@@ -44,7 +45,7 @@ func TestQueuedReadsAreBounded(t *testing.T) {
 			return false
 		}
 	})
-	await(t, "all replies", func() bool { return c.Stats().Sent-before == 1+reads })
+	testutil.Await(t, "all replies", func() bool { return c.Stats().Sent-before == 1+reads })
 	if n := c.Waiting(); n != 0 {
 		t.Errorf("%d requests are left", n)
 	}
@@ -84,7 +85,7 @@ func TestReadsBehindAWrite(t *testing.T) {
 		if n := c.Waiting(); n > len(tc.reads)-tc.with {
 			t.Errorf("%s: %d reads are left behind the last write of %d, want no more than %d", tc.name, n, len(tc.reads), len(tc.reads)-tc.with)
 		}
-		await(t, "all replies", func() bool { return c.Waiting() == 0 && c.out.Idle() })
+		testutil.Await(t, "all replies", func() bool { return c.Waiting() == 0 && c.out.Idle() })
 		want := int32(0)
 		for rest := got; len(rest) > 0; {
 			var frame []byte
@@ -104,15 +105,6 @@ func TestReadsBehindAWrite(t *testing.T) {
 		}
 		if want != 200 {
 			t.Errorf("%s: the last answer is the one before %d", tc.name, want)
-		}
-	}
-}
-
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
 		}
 	}
 }

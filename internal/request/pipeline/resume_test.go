@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paddock/internal/data/session"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -96,7 +97,7 @@ func TestWaitsForALongTime(t *testing.T) {
 	old.again()
 	s := old.c.session
 	s.Touch(r.p.now().Milliseconds(), 0)
-	await(t, "its time to pass", func() bool { return s.Closing() || s.Deadline() > r.p.now().Milliseconds()+20_000 })
+	testutil.Await(t, "its time to pass", func() bool { return s.Closing() || s.Deadline() > r.p.now().Milliseconds()+20_000 })
 	if s.Closing() {
 		t.Error("it has expired")
 	}

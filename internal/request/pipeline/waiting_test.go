@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/request/query"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -45,11 +46,11 @@ func TestDrainReleasesReaders(t *testing.T) {
 			w.send(proto.OpCreate, mk("/a", 0).rec)
 			w.end()
 			done := w.sendInBackground(slices.Repeat([]step{tc.behind}, 3*readsQueued)...)
-			await(t, "the reader to wait", func() bool { return w.yields.Load() > 0 })
+			testutil.Await(t, "the reader to wait", func() bool { return w.yields.Load() > 0 })
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
 			w.p.Drain(ctx)
-			await(t, "the reader to return", done)
+			testutil.Await(t, "the reader to return", done)
 			if n := w.c.Waiting(); n > readsQueued+2 {
 				t.Errorf("%d requests are queued", n)
 			}
@@ -68,9 +69,9 @@ func TestElectionEndsDrain(t *testing.T) {
 		w.p.Drain(t.Context())
 		drained.Store(true)
 	}()
-	await(t, "Drain to begin", w.p.closed.Load)
+	testutil.Await(t, "Drain to begin", w.p.closed.Load)
 	w.p.Pause()
-	await(t, "Drain to return", drained.Load)
+	testutil.Await(t, "Drain to return", drained.Load)
 }
 
 // A write that is refused without a transaction still waits in the queue for its turn.
@@ -89,12 +90,12 @@ func TestRefusedWritesAreBounded(t *testing.T) {
 			refused := step{proto.OpCreateTTL, &proto.CreateTTL{Path: "/a", Data: make([]byte, tc.data), ACL: everyone, TTL: -1}}
 			const sent = 3 * readsQueued
 			done := w.sendInBackground(slices.Repeat([]step{refused}, sent)...)
-			await(t, "the reader to wait", func() bool { return w.yields.Load() > 0 || done() })
+			testutil.Await(t, "the reader to wait", func() bool { return w.yields.Load() > 0 || done() })
 			if n := w.c.Waiting(); n != tc.most {
 				t.Errorf("%d requests are queued, want %d", n, tc.most)
 			}
 			r.p.become(newLeader(r.p, r, r.p.adoptTree(false)), 0, func() {})
-			await(t, "all replies", func() bool { r.commitAll(); return done() && len(w.read()) == sent && w.c.Waiting() == 0 })
+			testutil.Await(t, "all replies", func() bool { r.commitAll(); return done() && len(w.read()) == sent && w.c.Waiting() == 0 })
 			if n := w.c.writeBytes.Load(); n != 0 {
 				t.Errorf("%d bytes are still counted", n)
 			}

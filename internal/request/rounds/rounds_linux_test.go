@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/sys/sock"
+	"paddock/internal/test/testutil"
 )
 
 // peer is both ends of a connection. Its served is guarded only by the package's
@@ -108,17 +109,11 @@ func (r rig) join(serve func(*handler, []byte) bool) (*peer, *member[*peer]) {
 // until polls ok under the group's lock.
 func (r rig) until(what string, ok func() bool) {
 	r.Helper()
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(time.Millisecond) {
+	testutil.Await(r, what, func() bool {
 		r.g.mu.Lock()
-		done := ok()
-		r.g.mu.Unlock()
-		if done {
-			return
-		}
-		if time.Now().After(deadline) {
-			r.Fatal("timed out waiting for ", what)
-		}
-	}
+		defer r.g.mu.Unlock()
+		return ok()
+	})
 }
 
 func (r rig) wantEnd(p *peer, want error, served string) {

@@ -17,7 +17,7 @@ import (
 
 	"paddock/internal/security/tlsconf"
 	"paddock/internal/test/certtest"
-	"paddock/internal/test/testlog"
+	"paddock/internal/test/testutil"
 )
 
 func must[T any](v T, err error) T {
@@ -65,7 +65,7 @@ func (z zone) LookupAddr(_ context.Context, addr string) ([]string, error) { ret
 // logged is a Source with its log.
 type logged struct {
 	*Source
-	lines testlog.Buffer
+	lines testutil.Log
 }
 
 func (l *logged) logger() *slog.Logger { return slog.New(slog.NewTextHandler(&l.lines, nil)) }

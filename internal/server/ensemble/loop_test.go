@@ -26,6 +26,7 @@ import (
 	"paddock/internal/security/acl"
 	"paddock/internal/server/replica"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -335,43 +336,27 @@ func TestDriverCutsAndReloads(t *testing.T) {
 	}
 }
 
-// lines is what is logged.
-type lines chan string
-
-func (l lines) Write(b []byte) (int, error) {
-	l <- string(b)
-	return len(b), nil
-}
-
 // A snapshot that is due does not take a leader's tree, whole or half, for this server's
 // own: beside this log it would be a history that never was.
 func TestNoSnapshotOfALeadersTree(t *testing.T) {
-	files, said := storageOn(vfs.NewMem()), make(lines, 100)
+	files, said := storageOn(vfs.NewMem()), new(testutil.Log)
 	files.SnapCount = 2
 	r := newDriverRigOn(t, files, slog.New(slog.NewTextHandler(said, nil)))
 	if err := r.loadSnap(bufio.NewReader(strings.NewReader("half")), 1, false); err == nil {
 		t.Fatal("half a tree is loaded")
 	}
 	then[zab.Tick](r.peer, nil, zab.Out{Disk: []zab.DiskOp{{Append: []zab.Entry{entry(1), entry(2), entry(3)}}}})
-	snapshot := func() string {
-		for deadline := time.After(20 * time.Second); ; {
-			select {
-			case line := <-said:
-				if strings.Contains(line, "snapshot") {
-					return line
-				}
-			case <-deadline:
-				t.Fatal("no snapshot was due")
-			}
-		}
+	snapshot := func(i int) string {
+		testutil.Await(t, "a snapshot that is due", func() bool { return len(said.Lines("snapshot")) > i })
+		return said.Lines("snapshot")[i]
 	}
-	if line := snapshot(); !strings.Contains(line, "given up") {
+	if line := snapshot(0); !strings.Contains(line, "given up") {
 		t.Errorf("of half a tree: %s", line)
 	}
 	then[zab.Tick](r.peer, nil, zab.Out{Restore: &zab.Restore{Zxid: 3, Reload: true}})
 	await[zab.Restored](t, r, nil)
 	then[zab.Tick](r.peer, nil, zab.Out{Disk: []zab.DiskOp{{Append: []zab.Entry{entry(4), entry(5), entry(6)}}}})
-	if line := snapshot(); !strings.Contains(line, "written") {
+	if line := snapshot(1); !strings.Contains(line, "written") {
 		t.Errorf("of the tree from disk: %s", line)
 	}
 }
@@ -535,11 +520,7 @@ func TestPendingSyncs(t *testing.T) {
 	then[zab.Tick](r.peer, nil, zab.Out{Requests: []zab.Forwarded{ask, ask, ask}})
 	until := func(want int) {
 		t.Helper()
-		for deadline := time.Now().Add(20 * time.Second); r.Health().PendingSyncs != want; time.Sleep(time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("%d syncs are pending, want %d", r.Health().PendingSyncs, want)
-			}
-		}
+		testutil.Await(t, fmt.Sprint(want, " pending syncs"), func() bool { return r.Health().PendingSyncs == want })
 	}
 	until(3)
 	then[zab.Tick](r.peer, nil, zab.Out{Send: []zab.Sending{{Link: up.Link, Packets: []zab.Packet{{Packet: proto.Packet{Type: proto.PacketSync}}}}}})

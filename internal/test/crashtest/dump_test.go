@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 )
 
@@ -43,7 +44,7 @@ func TestDumpWhileSessionsExpire(t *testing.T) {
 			}
 		}
 	}()
-	await(t, "the end of all sessions", func() bool {
+	testutil.Await(t, "the end of all sessions", func() bool {
 		ended := false
 		select {
 		case <-written:

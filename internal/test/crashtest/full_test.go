@@ -14,6 +14,7 @@ import (
 
 	"paddock/internal/server"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 )
 
 // stopped waits until s has given up, ends it, and checks that it says of
@@ -150,7 +151,7 @@ func TestFailedSnapshot(t *testing.T) {
 			}
 			crashed := disk.CrashClone(nil) // as it stands: half a snapshot, perhaps
 			c.fail(f, nil)
-			await(t, "a snapshot", func() bool { return len(names(t, f, "snapshot.")) > len(before) })
+			testutil.Await(t, "a snapshot", func() bool { return len(names(t, f, "snapshot.")) > len(before) })
 			s.Close()
 			awaitWriters(t, w, ended)
 			if left := names(t, f, "tmp-snapshot."); len(left) > 0 {
@@ -169,15 +170,6 @@ func TestFailedSnapshot(t *testing.T) {
 			defer s.Close()
 			report(t, w.Ledger.Settle(DumpTree(s.Tree())))
 		})
-	}
-}
-
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(opTimeout); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 )
 
 // slowFS takes as long for a flush as a disk does.
@@ -35,7 +36,7 @@ func TestSessionsAreLeftToExpire(t *testing.T) {
 	}
 	defer s.Close()
 	ended := w.begin(s.ClientAddr().String())
-	await(t, "a session that is to expire", func() bool { return w.Ledger.Doomed() > 0 })
+	testutil.Await(t, "a session that is to expire", func() bool { return w.Ledger.Doomed() > 0 })
 	s.Close()
 	awaitWriters(t, w, ended)
 }

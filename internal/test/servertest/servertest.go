@@ -15,17 +15,20 @@ package servertest
 import (
 	"maps"
 	"testing"
-	"time"
 
 	"paddock/internal/config"
 	"paddock/internal/server"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testport"
+	"paddock/internal/test/testutil"
 )
 
-// Patience bounds the waits of this package. It is long enough for a busy machine with
-// the race detector. A passing test never waits it out.
-const Patience = 40 * time.Second
+// Patience, Await and Log are those of testutil, so that the test of a server needs one import.
+const Patience = testutil.Patience
+
+var Await = testutil.Await
+
+type Log = testutil.Log
 
 // Options describe a server. The zero value is a server in this process with a fresh
 // data directory, a tick of two seconds and all four-letter words.
@@ -111,16 +114,6 @@ func open(src config.Source, hooks server.Options) (*server.Server, error) {
 		return nil, err
 	}
 	return server.New(cfg, hooks)
-}
-
-// Await waits until ok returns true. It ends the test if that takes more than Patience.
-func Await(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(Patience); !ok(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %v for: %s", Patience, what)
-		}
-	}
 }
 
 func must(t testing.TB, err error) {

@@ -1,35 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package testlog collects output for a test to read. It imports no other package of ours, so every test can use it.
-package testlog
+package testutil
 
 import (
 	"slices"
 	"strings"
 	"sync"
+	"testing"
 )
 
-// Buffer collects output. It is safe for concurrent use.
-type Buffer struct {
+// Log collects output. It is safe for concurrent use.
+type Log struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (l *Buffer) Write(b []byte) (int, error) {
+func (l *Log) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(b)
 }
 
 // String returns all output so far.
-func (l *Buffer) String() string {
+func (l *Log) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
 }
 
 // Lines returns the complete lines that contain all of the texts.
-func (l *Buffer) Lines(texts ...string) []string {
+func (l *Log) Lines(texts ...string) []string {
 	var found []string
 	for line := range strings.Lines(l.String()) {
 		missing := func(text string) bool { return !strings.Contains(line, text) }
@@ -41,7 +41,14 @@ func (l *Buffer) Lines(texts ...string) []string {
 }
 
 // Tail returns the last n lines.
-func (l *Buffer) Tail(n int) string {
+func (l *Log) Tail(n int) string {
 	lines := l.Lines()
 	return strings.Join(lines[max(0, len(lines)-n):], "")
+}
+
+// Await waits for a line that contains text, and returns the first.
+func (l *Log) Await(t testing.TB, text string) string {
+	t.Helper()
+	Await(t, "a log line with "+text, func() bool { return len(l.Lines(text)) > 0 })
+	return l.Lines(text)[0]
 }
