@@ -10,8 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/dial"
+	"paddock/internal/ops/subtree"
 	"paddock/internal/ops/undo"
 )
 
@@ -69,7 +71,7 @@ func (w *writeFlags) define(cmd *cobra.Command) {
 	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; numbers may then repeat")
 	f.BoolVar(&w.options.ClientsStopped, "clients-stopped", false, "no client with this login runs, so a high counter needs no --auth digest")
 	f.IntVar(&w.options.MaxRaise, "max-raise", undo.DefaultMaxRaise, "refuse to raise a version or a counter by more than `N`")
-	f.IntVar(&w.options.MaxRequest, "max-request", undo.DefaultMaxRequest, "the `BYTES` in a transaction; must be below jute.maxbuffer")
+	f.IntVar(&w.options.MaxRequest, "max-request", subtree.MaxRequest, "the `BYTES` in a transaction; must be below jute.maxbuffer")
 }
 
 func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
@@ -96,7 +98,7 @@ func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error
 	if err != nil {
 		return plainInterrupt(err)
 	}
-	w.options.Progress, w.options.Digest = terminal.NewProgress(os.Stderr), w.login.Digest()
+	w.options.Progress, w.options.Digests = terminal.NewProgress(os.Stderr), w.login.Digests()
 	plan, err := undo.NewPlan(ctx, c, target, w.options)
 	if err != nil {
 		return plainInterrupt(err)
@@ -109,5 +111,5 @@ func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error
 			return err
 		}
 	}
-	return plan.Report(os.Stdout, w.dryRun, w.json)
+	return output.UndoPlan(os.Stdout, plan, w.dryRun, w.json)
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paddock/internal/ops/subtree"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -19,8 +20,13 @@ func errorText(err error) []string {
 	}
 	var e *zk.Error
 	if !errors.As(err, &e) || e.Code == proto.OK {
-		if errors.Is(err, context.Canceled) {
+		switch {
+		case errors.Is(err, context.Canceled):
 			return []string{"interrupted"}
+		case errors.Is(err, subtree.ErrUnlisted):
+			return []string{"Some of the subtree could not be listed!"}
+		case errors.Is(err, subtree.ErrUndeleted):
+			return []string{"Failed to delete some node(s) in the subtree!"}
 		}
 		return []string{err.Error()}
 	}

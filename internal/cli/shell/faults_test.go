@@ -28,6 +28,9 @@ func (f fault) run(t *testing.T, addr, command string) (stderr string, status in
 	var count atomic.Int32
 	var armed atomic.Bool
 	hooks := zk.Hooks{Call: func(_ context.Context, op proto.OpCode, _ string) func(zk.CallInfo) {
+		if op == proto.OpCreate || op == proto.OpCreate2 || op == proto.OpDelete {
+			op = proto.OpMulti // a transaction of one write
+		}
 		switch {
 		case op != f.op || count.Add(1) != f.nth:
 		case f.kind == "interrupt":

@@ -6,79 +6,21 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"path"
 	"regexp"
-	"strconv"
-	"strings"
-	"time"
 
 	"paddock/internal/ops/subtree"
 )
 
-// A filter is one condition of find.
-type filter func(*subtree.Node) bool
-
-// filters make the conditions from the values of their options. They return nil for a bad value.
+// filters make the conditions from the values of their options.
 var filters = []struct {
 	option byte
-	parse  func(value string) filter
+	parse  func(value string) subtree.Filter
 	hint   string
 }{
-	{'n', nameFilter, "-name takes a pattern such as 'lock-*'"},
-	{'t', typeFilter, "-type takes ephemeral or persistent"},
-	{'s', sizeFilter, "-size takes bytes: 100, +100 or -100"},
-	{'m', ageFilter, "-mtime takes an age with a sign: +24h or -10m"},
-}
-
-func nameFilter(pattern string) filter {
-	if _, err := path.Match(pattern, ""); err != nil {
-		return nil
-	}
-	return func(n *subtree.Node) bool {
-		ok, _ := path.Match(pattern, path.Base(n.Path))
-		return ok
-	}
-}
-
-func typeFilter(kind string) filter {
-	if kind != "ephemeral" && kind != "persistent" {
-		return nil
-	}
-	return func(n *subtree.Node) bool {
-		return n.Denied == nil && (n.Stat.EphemeralOwner != 0) == (kind == "ephemeral")
-	}
-}
-
-func sizeFilter(value string) filter {
-	size, err := strconv.ParseInt(value, 10, 64)
-	if err != nil {
-		return nil
-	}
-	return func(n *subtree.Node) bool {
-		return n.Denied == nil && compares(value[0], int64(n.Stat.DataLength), size)
-	}
-}
-
-func ageFilter(value string) filter {
-	age, err := time.ParseDuration(value)
-	if err != nil || !strings.ContainsAny(value[:1], "+-") {
-		return nil
-	}
-	now := time.Now().UnixMilli()
-	return func(n *subtree.Node) bool {
-		return n.Denied == nil && compares(value[0], now-n.Stat.Mtime, age.Milliseconds())
-	}
-}
-
-// compares reads the sign of a number as find does: more than, less than, or exactly.
-func compares(sign byte, have, number int64) bool {
-	switch sign {
-	case '+':
-		return have > number
-	case '-':
-		return have < -number
-	}
-	return have == number
+	{'n', subtree.NameFilter, "-name takes a pattern such as 'lock-*'"},
+	{'t', subtree.TypeFilter, "-type takes ephemeral or persistent"},
+	{'s', subtree.SizeFilter, "-size takes bytes: 100, +100 or -100"},
+	{'m', subtree.AgeFilter, "-mtime takes an age with a sign: +24h or -10m"},
 }
 
 func runFind(ctx context.Context, s *shell, a *arguments) error {
@@ -86,7 +28,7 @@ func runFind(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	var all []filter
+	var all []subtree.Filter
 	for _, f := range filters {
 		if a.has(f.option) {
 			accepts := f.parse(a.values[f.option])
@@ -96,14 +38,8 @@ func runFind(ctx context.Context, s *shell, a *arguments) error {
 			all = append(all, accepts)
 		}
 	}
-	return s.survey(ctx, a.root(0), subtree.Reading{Levels: levels}, func(n *subtree.Node) error {
-		for _, accepts := range all {
-			if !accepts(n) {
-				return nil
-			}
-		}
-		return s.answer(nodeJSON(n), n.Path)
-	})
+	visit := func(n *subtree.Node) error { return s.answer(nodeJSON(n), n.Path) }
+	return subtree.Find(ctx, s.c, a.root(0), levels, all, visit, s.printError)
 }
 
 func runGrep(ctx context.Context, s *shell, a *arguments) error {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -99,7 +100,7 @@ func manyChildren(t *testing.T, n, width int) {
 	for i := range names {
 		names[i] = fmt.Sprintf("%0*d", width, i)
 	}
-	for batch := range subtree.Batches(c, names, 1000, func(string) int { return 2 * width }) {
+	for batch := range slices.Chunk(names, min(1000, subtree.MaxRequest/(width+100))) {
 		var ops []zk.Op
 		for _, name := range batch {
 			ops = append(ops, zk.CreateOp("/big/"+name, nil, zk.OpenACL, 0))

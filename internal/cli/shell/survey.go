@@ -101,7 +101,7 @@ func runDu(ctx context.Context, s *shell, a *arguments) error {
 		}
 		return err
 	})
-	if err != nil && err != errUnlisted {
+	if err != nil && err != subtree.ErrUnlisted {
 		return err
 	}
 	return cmp.Or(leave(0), err)

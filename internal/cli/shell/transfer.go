@@ -143,7 +143,7 @@ func (s *shell) store(ctx context.Context, a *arguments, d *subtree.Dump, target
 	} else if a.has('k') {
 		policy = subtree.Keep
 	}
-	plan, err := subtree.NewPlan(ctx, s.c, d, target, policy, s.progress())
+	plan, err := subtree.NewCopy(ctx, s.c, d, target, policy, s.progress())
 	if err != nil {
 		return withRemedy(err)
 	}
@@ -151,26 +151,22 @@ func (s *shell) store(ctx context.Context, a *arguments, d *subtree.Dump, target
 }
 
 // apply writes a plan, or prints it in a dry run.
-func (s *shell) apply(ctx context.Context, plan *subtree.Plan, dry bool) error {
-	count := map[subtree.Action]int{}
-	for _, ch := range plan.Changes {
-		if count[ch.Action]++; dry {
+func (s *shell) apply(ctx context.Context, plan *subtree.Copy, dry bool) error {
+	if dry {
+		for ch := range plan.Changes() {
 			s.answer(object{"action": ch.Action, "path": ch.Path}, string(ch.Action)+" "+ch.Path)
 		}
+	} else if done, total, err := plan.Apply(ctx, s.progress()); err != nil {
+		return s.stopped(plan, done, total, err)
 	}
-	if !dry {
-		if done, err := plan.Apply(ctx, s.c, s.progress()); err != nil {
-			return s.stopped(plan, done, err)
-		}
-	}
-	created, set, acls, deleted := count[subtree.Create], count[subtree.Set], count[subtree.SetACL], count[subtree.Delete]
-	return s.summary(object{"created": created, "set": set, "aclsSet": acls, "deleted": deleted, "unchanged": plan.Unchanged}, dry,
-		fmt.Sprintf("%d created, %d set, %d ACLs set, %d deleted, %d unchanged", created, set, acls, deleted, plan.Unchanged))
+	n := plan.Summary()
+	return s.summary(object{"created": n.Created, "set": n.Set, "aclsSet": n.ACLsSet, "deleted": n.Deleted, "unchanged": plan.Unchanged}, dry,
+		fmt.Sprintf("%d created, %d set, %d ACLs set, %d deleted, %d unchanged", n.Created, n.Set, n.ACLsSet, n.Deleted, plan.Unchanged))
 }
 
 // stopped describes what a failed plan has left behind, and returns the error to print.
-func (s *shell) stopped(plan *subtree.Plan, done int, err error) error {
-	s.warn("Stopped after %d of %d changes", done, len(plan.Changes))
+func (s *shell) stopped(plan *subtree.Copy, done, total int, err error) error {
+	s.warn("Stopped after %d of %d changes", done, total)
 	if subtree.InDoubt(err) {
 		s.warn("The server may have applied one more batch")
 	}
@@ -195,7 +191,7 @@ func withRemedy(err error) error {
 	switch {
 	case errors.Is(err, subtree.ErrDiffers):
 		return badf("%v. Use -f to overwrite it, or -k to keep it.", err)
-	case errors.Is(err, subtree.ErrAnonymous):
+	case errors.As(err, new(*subtree.AnonymousError)):
 		return badf("%v. Add any with -auth or addauth.", err)
 	case errors.Is(err, subtree.ErrHiddenACL), errors.Is(err, subtree.ErrNoACLs):
 		return badf("%v. Use --no-acl to leave ACLs out.", err)

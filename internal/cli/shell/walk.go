@@ -5,31 +5,15 @@ package shell
 import (
 	"cmp"
 	"context"
-	"errors"
-	"slices"
-	"strings"
 
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/subtree"
-	"paddock/zk"
 )
-
-// errUnlisted reports that a walk skipped part of the subtree.
-var errUnlisted = badf("Some of the subtree could not be listed!")
 
 // survey walks a subtree. It reports znodes that may not be read, and continues.
 func (s *shell) survey(ctx context.Context, root string, r subtree.Reading, visit func(*subtree.Node) error) error {
-	var unlisted error
-	err := subtree.Walk(ctx, s.c, root, r, func(n *subtree.Node) error {
-		err := visit(n)
-		if n.Denied != nil {
-			s.printError(n.Denied)
-			unlisted = errUnlisted
-		}
-		return err
-	})
-	return cmp.Or(err, unlisted)
+	return subtree.Survey(ctx, s.c, root, r, visit, s.printError)
 }
 
 // walk calls visit for path and all below it, in zkCli's order: the children of a znode,
@@ -44,23 +28,6 @@ func (s *shell) walk(ctx context.Context, path string, visit func(string) error)
 		}
 		return err
 	})
-}
-
-// allPaths returns root and the paths below it, parents first, and shows its progress.
-func (s *shell) allPaths(ctx context.Context, root string) ([]string, error) {
-	line, paths := s.progress(), []string{root}
-	line.Start("listing", 0, "znodes")
-	defer line.Clear()
-	err := s.survey(ctx, root, subtree.Reading{}, func(n *subtree.Node) error {
-		if line.Add(1); n.Denied != nil {
-			line.Clear() // survey prints the error next
-		}
-		for _, name := range n.Children {
-			paths = append(paths, subtree.Join(n.Path, name))
-		}
-		return nil
-	})
-	return paths, err
 }
 
 // progress returns the display for a long command. With --json, stderr has only JSON.
@@ -82,37 +49,9 @@ func runDeleteAll(ctx context.Context, s *shell, a *arguments) error {
 	if batch < 1 {
 		return badf("-b argument must be greater than zero")
 	}
-	paths, err := s.allPaths(ctx, a.word(0))
+	deleted, err := subtree.DeleteAll(ctx, s.c, a.word(0), int(batch), s.progress(), s.printError)
 	if err != nil {
 		return err
 	}
-	slices.Reverse(paths) // children before parents
-	if !s.deletePaths(ctx, paths, int(batch)) {
-		return badf("Failed to delete some node(s) in the subtree!")
-	}
-	return s.answer(object{"path": a.word(0), "deleted": len(paths)})
-}
-
-// deletePaths prints its errors, and reports whether there were none.
-func (s *shell) deletePaths(ctx context.Context, paths []string, batch int) bool {
-	line, ok := s.progress(), true
-	line.Start("deleting", int64(len(paths)), "znodes")
-	defer line.Clear()
-	for part := range subtree.Batches(s.c, paths, batch, func(p string) int { return len(p) }) {
-		ops := make([]zk.Op, len(part))
-		for i, p := range part {
-			ops[i] = zk.DeleteOp(p, zk.AnyVersion)
-		}
-		if _, err := s.c.Multi(ctx, ops...); err != nil {
-			ok = false
-			line.Clear()
-			s.printError(err)
-			var e *zk.Error
-			if !errors.As(err, &e) || !strings.Contains(e.Op, "[") {
-				break // the error is not about one znode, so the next batch would fail too
-			}
-		}
-		line.Add(int64(len(part)))
-	}
-	return ok
+	return s.answer(object{"path": a.word(0), "deleted": deleted})
 }

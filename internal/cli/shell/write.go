@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"paddock/internal/ops/subtree"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -138,8 +139,8 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 // setACLs sets the ACL of every znode in a subtree, and continues after errors. It lists the
 // subtree first, because the new ACL may forbid listing.
 func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version int32) error {
-	paths, unlisted := s.allPaths(ctx, path)
-	if unlisted != nil && unlisted != errUnlisted {
+	paths, unlisted := subtree.Paths(ctx, s.c, path, s.progress(), s.printError)
+	if unlisted != nil && unlisted != subtree.ErrUnlisted {
 		return unlisted
 	}
 	line, failed := s.progress(), 0

@@ -132,12 +132,12 @@ func (l *Login) maxReply() int {
 	return max(int(n), defaultMaxReply)
 }
 
-// Digest returns the first "user:password" of -auth digest, or "".
-func (l *Login) Digest() string {
+// Digests returns the "user:password" of each credential of the scheme digest.
+func (l *Login) Digests() (logins []string) {
 	for _, a := range l.Auth {
 		if a.Scheme == "digest" {
-			return a.Data
+			logins = append(logins, a.Data)
 		}
 	}
-	return ""
+	return logins
 }

@@ -7,147 +7,168 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
-	"sync/atomic"
 
-	"paddock/internal/ops/progress"
+	"paddock/internal/security/acl"
 	"paddock/zk"
 )
 
-const (
-	batchOps   = 1000
-	batchBytes = 1_000_000 // a server drops the connection at jute.maxbuffer, by default 1 MiB
-	opBytes    = 25        // the header, lengths and flags of a create in a multi; others need less
-	aclBytes   = 12        // the permissions and lengths of an entry
+// Errors of [Plan.Apply].
+var (
+	ErrReplaced     = errors.New("another client created the znode again or changed its ACL")
+	ErrStillGranted = errors.New("some new znodes may still have your credentials in their ACL")
 )
-
-// Batches splits items into transactions of at most limit operations that fit into a request.
-// size returns the bytes of an item's path, data and ACL.
-func Batches[T any](c *zk.Client, items []T, limit int, size func(T) int) iter.Seq[[]T] {
-	return func(yield func([]T) bool) {
-		start, total := 0, 0
-		for i, item := range items {
-			n := opBytes + len(c.Chroot()) + size(item)
-			if i > start && (i-start == limit || total+n > batchBytes) {
-				if !yield(items[start:i]) {
-					return
-				}
-				start, total = i, 0
-			}
-			total += n
-		}
-		if start < len(items) {
-			yield(items[start:])
-		}
-	}
-}
-
-// Apply writes the plan, and returns the number of changes that the server confirmed. It stops
-// at the first failure. A plan that fits into one batch is one transaction, except for its
-// ACLs: a multi cannot set them, and they come last because they may lock this session out.
-func (p *Plan) Apply(ctx context.Context, c *zk.Client, line progress.Reporter) (int, error) {
-	line.Start("writing", int64(len(p.Changes)), "changes")
-	defer line.Clear()
-	var writes, acls []Change
-	for _, ch := range p.Changes {
-		if ch.Action == SetACL {
-			acls = append(acls, ch)
-		} else {
-			writes = append(writes, ch)
-		}
-	}
-	final, err := widenParents(ctx, c, writes)
-	if err != nil {
-		return 0, err
-	}
-	done, err := writeBatches(ctx, c, writes, line)
-	sent := done
-	if InDoubt(err) {
-		sent = min(done+batchOps, len(writes))
-	}
-	if failed := narrowParents(context.WithoutCancel(ctx), c, writes[:sent], final); failed != nil {
-		return done, errors.Join(err, failed, ErrStillGranted)
-	}
-	if err != nil {
-		return done, err
-	}
-	var set atomic.Int64
-	err = Each(len(acls), func(i int) error {
-		_, err := c.SetACL(ctx, acls[i].Path, acls[i].acl, acls[i].seen.acl)
-		if err == nil {
-			set.Add(1)
-			line.Add(1)
-		}
-		return err
-	})
-	return done + int(set.Load()), err
-}
 
 // InDoubt reports whether the server may have applied a write that failed with err.
 func InDoubt(err error) bool {
 	return errors.Is(err, zk.ErrConnectionLoss) || errors.Is(err, zk.ErrSessionExpired)
 }
 
-func writeBatches(ctx context.Context, c *zk.Client, writes []Change, line progress.Reporter) (done int, err error) {
-	for batch := range Batches(c, writes, batchOps, Change.size) {
-		if err := cmp.Or(checkDeletes(ctx, c, batch), ctx.Err()); err != nil {
-			return done, err
-		}
-		ops := make([]zk.Op, len(batch))
-		for i, ch := range batch {
-			ops[i] = ch.op()
-		}
-		// An interrupt waits for the outcome. The end of the session bounds the wait.
-		if _, err := c.Multi(context.WithoutCancel(ctx), ops...); err != nil {
-			return done, err
-		}
-		done += len(batch)
-		line.Add(int64(len(batch)))
+// Apply writes the plan, and schedules it first if need be. It stops at the first failure, or
+// between two transactions if ctx ends. For each confirmed transaction it calls done, perhaps
+// concurrently, with the number of znodes written; that is 0 for a setACL that is no [Change].
+func (p *Plan) Apply(ctx context.Context, done func(znodes int)) (err error) {
+	if p.batches == nil {
+		err = p.Schedule(ctx)
 	}
-	return done, nil
-}
-
-var errReplaced = errors.New("another client created the znode again or changed its ACL")
-
-// checkDeletes looks for the changes that a data version does not show. A transaction cannot
-// test for them, so one that comes between this check and the batch is still missed.
-func checkDeletes(ctx context.Context, c *zk.Client, batch []Change) error {
-	deletes := slices.DeleteFunc(slices.Clone(batch), func(ch Change) bool { return ch.Action != Delete })
-	if len(deletes) == 0 {
-		return nil
+	s := &sender{Plan: p, done: done}
+	for i := 0; i < len(p.batches) && err == nil; i++ {
+		err = s.sendBatch(ctx, p.batches[i])
 	}
-	if err := c.Sync(ctx, deletes[0].Path); err != nil {
+	if !p.Resumable {
+		if failed := s.narrow(context.WithoutCancel(ctx), InDoubt(err)); failed != nil {
+			return errors.Join(err, failed, ErrStillGranted)
+		}
+	}
+	if err != nil {
 		return err
 	}
-	return Each(len(deletes), func(i int) error {
-		ch := deletes[i]
-		stat, exists, err := c.Exists(ctx, ch.Path)
-		if exists && (stat.Czxid != ch.seen.czxid || stat.Aversion != ch.seen.acl) {
-			return fmt.Errorf("%s: %w", ch.Path, errReplaced)
+	// ACLs come last, because they may lock this session out.
+	acls := slices.DeleteFunc(slices.Clone(p.Writes), func(w *Write) bool { return w.ACLSets == 0 || w.widened && !p.Resumable })
+	if err := s.check(ctx, acls); err != nil {
+		return err
+	}
+	return Each(len(acls), func(i int) error { return s.setACLs(ctx, acls[i], false) })
+}
+
+type sender struct {
+	*Plan
+	done    func(znodes int)
+	created []*Write // that the server may have applied
+}
+
+func (s *sender) sendBatch(ctx context.Context, batch []piece) error {
+	var writes, created []*Write
+	for _, p := range batch {
+		if writes = append(writes, p.w); p.create {
+			created = append(created, p.w)
+		}
+	}
+	err := s.check(ctx, writes)
+	for again := err == nil; again; {
+		var ops []zk.Op
+		for _, p := range batch {
+			ops = p.appendOps(ops)
+		}
+		if err = s.commit(ctx, ops...); err == nil || InDoubt(err) {
+			s.created = append(s.created, created...)
+		}
+		again = err != nil && s.Retry != nil && s.Retry(err, created)
+	}
+	if err == nil {
+		s.done(len(batch))
+	}
+	return err
+}
+
+// check looks for the changes that a version does not show: a znode that was created again, and
+// a new ACL on one that is to be deleted. A transaction cannot test for them, so one that comes
+// between this check and the transaction is still missed.
+func (s *sender) check(ctx context.Context, writes []*Write) error {
+	writes = slices.DeleteFunc(slices.Clone(writes), func(w *Write) bool { return w.Create })
+	if len(writes) == 0 {
+		return nil
+	}
+	if err := s.Client.Sync(ctx, writes[0].Path); err != nil {
+		return err
+	}
+	return Each(len(writes), func(i int) error {
+		w := writes[i]
+		stat, exists, err := s.Client.Exists(ctx, w.Path)
+		if exists && (stat.Czxid != w.Seen.Czxid || w.Delete && stat.Aversion != w.Seen.ACL) {
+			return fmt.Errorf("%s: %w", w.Path, ErrReplaced)
 		}
 		return err
 	})
 }
 
-func (ch Change) op() zk.Op {
-	switch ch.Action {
-	case Create:
-		return zk.CreateOp(ch.Path, ch.data, ch.acl, 0)
-	case Set:
-		return zk.SetOp(ch.Path, ch.data, ch.seen.data)
+// commit sends one transaction. An interrupt waits for its outcome; the end of the session bounds the wait.
+func (s *sender) commit(ctx context.Context, ops ...zk.Op) (err error) {
+	if ctx.Err() != nil {
+		return ctx.Err()
 	}
-	return zk.DeleteOp(ch.Path, ch.seen.data)
+	if ctx = context.WithoutCancel(ctx); len(ops) == 1 { // the largest znode does not fit into a multi
+		_, err = s.Client.Async(ctx, ops[0]).Wait()
+	} else {
+		_, err = s.Client.Multi(ctx, ops...)
+	}
+	return err
 }
 
-func (ch Change) size() int { return len(ch.Path) + len(ch.data) + aclSize(ch.acl) }
+// narrow gives the new znodes their final ACLs. One failure does not stop it.
+func (s *sender) narrow(ctx context.Context, inDoubt bool) error {
+	failures := make([]error, len(s.created))
+	Each(len(s.created), func(i int) error {
+		if w := s.created[i]; w.widened {
+			failures[i] = s.setACLs(ctx, w, inDoubt)
+		}
+		return nil
+	})
+	return cmp.Or(failures...)
+}
 
-// OpSize returns an upper bound for the bytes of a write in a multi, without its data and TTL.
-func OpSize(path string, acl []zk.ACL) int { return opBytes + len(path) + aclSize(acl) }
+// aclTries bounds the attempts on a connection that keeps breaking.
+const aclTries = 3
 
-func aclSize(acl []zk.ACL) (n int) {
-	for _, a := range acl {
-		n += aclBytes + len(a.Scheme) + len(a.ID)
+// setACLs raises the version of an ACL, and ends with the final one. With inDoubt the znode may not exist.
+func (s *sender) setACLs(ctx context.Context, w *Write, inDoubt bool) error {
+	for i := range w.ACLSets {
+		list, version, znodes := w.Interim, w.Seen.ACL+int32(i), 0
+		if i == w.ACLSets-1 {
+			if list = w.ACL; w.NewACL {
+				znodes = 1
+			}
+		}
+		err := s.setACL(ctx, w, list, version, inDoubt)
+		for try := 1; try < aclTries && errors.Is(err, zk.ErrConnectionLoss); try++ {
+			err = s.setACL(ctx, w, list, version, true)
+		}
+		if err != nil {
+			return err
+		}
+		s.done(znodes)
 	}
-	return n
+	return nil
+}
+
+// setACL reads first if a lost reply hides the outcome of the create or of an earlier attempt.
+func (s *sender) setACL(ctx context.Context, w *Write, list []zk.ACL, version int32, inDoubt bool) error {
+	if inDoubt {
+		if err := s.Client.Sync(ctx, w.Path); err != nil {
+			return err
+		}
+		have, stat, err := s.Client.GetACL(ctx, w.Path)
+		granted := func(a zk.ACL) bool { return a.Perms == w.Interim[len(w.Interim)-1].Perms }
+		switch {
+		case errors.Is(err, zk.ErrNoNode) && w.Create, errors.Is(err, zk.ErrNoAuth): // the earlier ACL allowed the read
+			return nil
+		case err != nil:
+			return err
+		case stat.Aversion > version && slices.Equal(acl.Redact(have), acl.Redact(list)):
+			return nil
+		case w.widened && !slices.ContainsFunc(have, granted): // it is final, or another client's znode
+			return nil
+		}
+	}
+	return s.commit(ctx, zk.SetACLOp(w.Path, list, version))
 }

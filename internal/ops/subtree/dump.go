@@ -12,7 +12,6 @@ import (
 
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/progress"
-	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -30,16 +29,8 @@ type Znode struct {
 	Data []byte
 	ACL  []zk.ACL // nil keeps the ACL of an existing znode, and leaves a new one open
 
-	seen versions // at the source
+	seen Versions // at the source
 }
-
-// versions identify the state in which a znode was read.
-type versions struct {
-	czxid     proto.Zxid
-	data, acl int32
-}
-
-func versionsOf(n *Node) versions { return versions{n.Stat.Czxid, n.Stat.Version, n.Stat.Aversion} }
 
 // ErrHiddenACL means that the server masked a password's hash. A copy with that ACL would lock
 // its owner out.
@@ -68,7 +59,7 @@ func Load(ctx context.Context, c *zk.Client, root string, withACL bool, line pro
 		case slices.ContainsFunc(n.ACL, masked):
 			return fmt.Errorf("%s: %w", n.Path, ErrHiddenACL)
 		default:
-			d.Znodes = append(d.Znodes, Znode{n.Path, n.Data, n.ACL, versionsOf(n)})
+			d.Znodes = append(d.Znodes, Znode{n.Path, n.Data, n.ACL, n.Versions()})
 		}
 		return nil
 	})

@@ -3,21 +3,112 @@
 package subtree
 
 import (
-	"bytes"
 	"context"
-	"errors"
-	"fmt"
-	"maps"
+	"iter"
 	"path"
 	"slices"
-	"strings"
 
-	"paddock/internal/data/tree"
-	"paddock/internal/ops/progress"
 	"paddock/zk"
 )
 
-// An Action is a kind of write, named as the shell's command for it.
+// MaxRequest is the default size of a transaction in bytes. A server drops the connection at
+// jute.maxbuffer, by default 1 MiB.
+const MaxRequest = 1_000_000
+
+// A Plan is the writes that a planner has chosen, and the rules for sending them.
+type Plan struct {
+	Client *zk.Client
+	Writes []*Write // in their order
+	Rights Rights
+
+	MaxRequest int // bytes in a transaction
+	MaxZnodes  int // in a transaction; 0 is no limit
+
+	// Resumable leaves the session's credentials in the ACLs of new znodes if the plan stops,
+	// so that another plan can finish. Otherwise Apply takes them out.
+	Resumable bool
+	// Guard, if not nil, is called for each znode whose counter takes several transactions to rise.
+	Guard func(context.Context, *Write) error
+	// Retry, if not nil, may change the interim ACLs after a failed transaction, and have it sent again.
+	Retry func(err error, created []*Write) bool
+
+	batches [][]piece // nil until Schedule
+}
+
+// Schedule widens the ACLs that need it, and divides the writes into transactions. It only reads.
+func (p *Plan) Schedule(ctx context.Context) error {
+	children := map[string]int{}
+	for _, w := range p.Writes {
+		if w.Create {
+			children[path.Dir(w.Path)]++
+			w.Interim = w.ACL
+		}
+	}
+	total := 0
+	for _, w := range p.Writes {
+		w.children = children[w.Path]
+		w.skips = max(0, w.Behind-w.children)
+		if err := p.widen(ctx, w); err != nil {
+			return err
+		}
+		total += p.whole(w).size()
+	}
+	var all []piece
+	for _, w := range p.Writes {
+		if total > p.MaxRequest {
+			// Clients can see the znode before its children are back, so the counter cannot wait for them.
+			w.skips = w.Behind
+			if err := p.widen(ctx, w); err != nil {
+				return err
+			}
+		}
+		pieces := p.whole(w).split(p.MaxRequest)
+		if len(pieces) > 1 && pieces[1].skips > 0 && p.Guard != nil {
+			if err := p.Guard(ctx, w); err != nil {
+				return err
+			}
+			pieces = p.whole(w).split(p.MaxRequest) // the ACL may have grown
+		}
+		all = append(all, pieces...)
+	}
+	p.batches = slices.AppendSeq([][]piece{}, batches(all, p.MaxZnodes, p.MaxRequest, piece.size))
+	return nil
+}
+
+func (p *Plan) whole(w *Write) piece {
+	return piece{w, len(p.Client.Chroot()), w.Create, w.Sets, w.skips, w.Seen.Data}
+}
+
+// batches splits items into runs of at most maxBytes, unless one item is larger. A maxItems of 0 is no limit.
+func batches[T any](items []T, maxItems, maxBytes int, size func(T) int) iter.Seq[[]T] {
+	return func(yield func([]T) bool) {
+		start, total := 0, 0
+		for i, item := range items {
+			n := size(item)
+			if i > start && (i-start == maxItems || total+n > maxBytes) {
+				if !yield(items[start:i]) {
+					return
+				}
+				start, total = i, 0
+			}
+			total += n
+		}
+		if start < len(items) {
+			yield(items[start:])
+		}
+	}
+}
+
+// Transactions returns how many a scheduled plan takes. Each setACL is one, because a multi cannot have it.
+func (p *Plan) Transactions() int {
+	n := len(p.batches)
+	for _, w := range p.Writes {
+		n += w.ACLSets
+	}
+	return n
+}
+
+// An Action is a kind of change, named as the shell's command for it.
 type Action string
 
 // The actions of a plan.
@@ -26,219 +117,55 @@ const (
 	Set    Action = "set"
 	SetACL Action = "setAcl"
 	Delete Action = "delete"
+	Raise  Action = "raise" // only versions or the counter advance
 )
 
-// A Change is one write of a plan.
+// A Change is a difference that a plan makes.
 type Change struct {
-	Action Action
-	Path   string
-
-	data []byte
-	acl  []zk.ACL
-	seen versions
+	Action  Action
+	Path    string
+	Version int32 // of the data afterwards
 }
 
-// A Plan is a list of writes.
-type Plan struct {
-	Changes   []Change
-	Unchanged int  // znodes that are equal, or kept
-	Move      bool // the plan ends by deleting its source
-}
-
-// A Policy says what happens to an existing znode that differs.
-type Policy int
-
-// The policies.
-const (
-	Refuse Policy = iota // fail with ErrDiffers
-	Keep
-	Overwrite
-)
-
-// ErrDiffers is the error of the policy Refuse.
-var ErrDiffers = errors.New("the znode exists with other data or another ACL")
-
-// NewPlan returns the writes that put d at target, with any missing parents. It only reads.
-func NewPlan(ctx context.Context, c *zk.Client, d *Dump, target string, policy Policy, line progress.Reporter) (*Plan, error) {
-	if err := c.Sync(ctx, target); err != nil {
-		return nil, err
-	}
-	p := planner{policy: policy, slots: map[string]*slot{}}
-	for i, z := range d.Znodes {
-		s := p.slot(d.rebase(z.Path, target))
-		for s.want = &d.Znodes[i]; s != nil && !s.needed; s = s.parent {
-			s.needed = true
+// Changes yields the changes in the order of the writes.
+func (p *Plan) Changes() iter.Seq[Change] {
+	return func(yield func(Change) bool) {
+		for _, w := range p.Writes {
+			for _, action := range w.actions() {
+				if !yield(Change{action, w.Path, w.Seen.Data + int32(w.Sets)}) {
+					return
+				}
+			}
 		}
 	}
-	for _, doomed := range d.Deletes {
-		p.slot(d.rebase(doomed, target)).doomed = true
-	}
-	// A path sorts before those below it.
-	slots := slices.SortedFunc(maps.Values(p.slots), func(a, b *slot) int { return strings.Compare(a.path, b.path) })
-	if err := readSlots(ctx, c, slots, line); err != nil {
-		return nil, err
-	}
-	for _, s := range slices.Backward(slots) {
-		if err := p.remove(s); err != nil {
-			return nil, err
-		}
-	}
-	for _, s := range slots {
-		if err := p.write(s); err != nil {
-			return nil, err
-		}
-	}
-	return &Plan{Changes: p.Changes, Unchanged: p.Unchanged}, nil
 }
 
-// NewMove returns the writes that move the subtree at source to target, which must not exist.
-// The whole copy comes before the first deletion.
-func NewMove(ctx context.Context, c *zk.Client, source, target string, line progress.Reporter) (*Plan, error) {
-	switch _, exists, err := c.Exists(ctx, target); {
-	case err != nil:
-		return nil, err
-	case exists:
-		return nil, &zk.Error{Op: "create", Path: target, Code: zk.ErrNodeExists}
-	case tree.Contains(source, target):
-		return nil, fmt.Errorf("cannot move %s into itself", source)
-	case reserved(c, source):
-		return nil, errReserved
+// A Summary counts the changes of each kind.
+type Summary struct{ Created, Set, ACLsSet, Deleted, Raised int }
+
+// Summary counts the changes.
+func (p *Plan) Summary() Summary {
+	n := map[Action]int{}
+	for ch := range p.Changes() {
+		n[ch.Action]++
 	}
-	d, err := Load(ctx, c, source, true, line)
-	if err != nil {
-		return nil, err
-	}
-	if len(d.Ephemerals) > 0 {
-		return nil, fmt.Errorf("cannot move %s: an ephemeral znode belongs to its session", d.Ephemerals[0])
-	}
-	p, err := NewPlan(ctx, c, d, target, Refuse, line)
-	if err != nil {
-		return nil, err
-	}
-	p.Move = true
-	for _, z := range slices.Backward(d.Znodes) {
-		p.Changes = append(p.Changes, Change{Action: Delete, Path: z.Path, seen: z.seen})
-	}
-	return p, nil
+	return Summary{n[Create], n[Set], n[SetACL], n[Delete], n[Raise]}
 }
 
-var errReserved = errors.New("/zookeeper belongs to the server")
-
-// A slot is a path at the target.
-type slot struct {
-	path   string
-	parent *slot
-	want   *Znode // nil for a mere parent
-	needed bool   // it must exist in the end
-	doomed bool   // the dump deletes it
-	have   *Node  // nil if it does not exist
-}
-
-// readSlots reads level by level, so that it asks for nothing below a missing znode.
-func readSlots(ctx context.Context, c *zk.Client, slots []*slot, line progress.Reporter) error {
-	line.Start("comparing", int64(len(slots)), "znodes")
-	defer line.Clear()
-	levels := map[int][]*slot{}
-	for _, s := range slots {
-		if reserved(c, s.path) {
-			return errReserved
-		}
-		depth := strings.Count(strings.TrimSuffix(s.path, "/"), "/")
-		levels[depth] = append(levels[depth], s)
-	}
-	for depth := range len(levels) {
-		err := Each(len(levels[depth]), func(i int) error {
-			defer line.Add(1)
-			return levels[depth][i].read(ctx, c)
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s *slot) read(ctx context.Context, c *zk.Client) error {
-	if s.parent != nil && s.parent.have == nil {
-		return nil
-	}
-	w := walker{c: c, Reading: Reading{Levels: 1, Data: s.want != nil, ACL: s.want != nil && s.want.ACL != nil}}
-	n := &Node{Path: s.path}
-	switch err := w.read(ctx, n); {
-	case errors.Is(err, zk.ErrNoNode):
-		return nil
-	case errors.Is(err, zk.ErrNoAuth) && s.want == nil && !s.doomed: // a parent need not be readable
-	case err != nil:
-		return err
-	}
-	s.have = n
-	return nil
-}
-
-type planner struct {
-	Plan
-	policy Policy
-	slots  map[string]*slot
-}
-
-func (p *planner) slot(at string) *slot {
-	s := p.slots[at]
-	if s == nil {
-		s = &slot{path: at}
-		if p.slots[at] = s; at != "/" {
-			s.parent = p.slot(path.Dir(at))
-		}
-	}
-	return s
-}
-
-func (p *planner) remove(s *slot) error {
+func (w *Write) actions() []Action {
 	switch {
-	case !s.doomed || s.have == nil:
-		return nil
-	case s.have.Stat.NumChildren > 0:
-		return &zk.Error{Op: "delete", Path: s.path, Code: zk.ErrNotEmpty}
-	}
-	p.Changes = append(p.Changes, Change{Action: Delete, Path: s.path, seen: versionsOf(s.have)})
-	s.have = nil
-	s.parent.have.Stat.NumChildren--
-	return nil
-}
-
-func (p *planner) write(s *slot) error {
-	switch {
-	case s.needed && s.have == nil:
-		ch := Change{Action: Create, Path: s.path}
-		if s.want != nil {
-			ch.data, ch.acl = s.want.Data, s.want.ACL
-		}
-		if ch.acl == nil {
-			ch.acl = zk.OpenACL
-		}
-		p.Changes = append(p.Changes, ch)
-	case s.want != nil:
-		return p.update(s)
-	}
-	return nil
-}
-
-func (p *planner) update(s *slot) error {
-	var changes []Change
-	if !bytes.Equal(s.want.Data, s.have.Data) {
-		changes = append(changes, Change{Action: Set, Path: s.path, data: s.want.Data, seen: versionsOf(s.have)})
-	}
-	if !slices.Equal(s.want.ACL, s.have.ACL) {
-		changes = append(changes, Change{Action: SetACL, Path: s.path, acl: s.want.ACL, seen: versionsOf(s.have)})
-	}
-	switch {
-	case s.have.Stat.EphemeralOwner != 0 && p.policy != Keep:
-		return fmt.Errorf("%s is ephemeral: a copy there would end with its session", s.path)
-	case len(changes) == 0 || p.policy == Keep:
-		p.Unchanged++
-	case p.policy == Refuse:
-		return fmt.Errorf("%s: %w", s.path, ErrDiffers)
-	default:
-		p.Changes = append(p.Changes, changes...)
+	case w.Create:
+		return []Action{Create}
+	case w.Delete:
+		return []Action{Delete}
+	case w.NewData && w.NewACL:
+		return []Action{Set, SetACL}
+	case w.NewData:
+		return []Action{Set}
+	case w.NewACL:
+		return []Action{SetACL}
+	case w.Sets+w.ACLSets+w.skips > 0:
+		return []Action{Raise}
 	}
 	return nil
 }

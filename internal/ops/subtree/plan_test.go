@@ -29,9 +29,9 @@ func family(n, size int) *Dump {
 	return d
 }
 
-func plan(t *testing.T, c *zk.Client, d *Dump) *Plan {
+func plan(t *testing.T, c *zk.Client, d *Dump) *Copy {
 	t.Helper()
-	p, err := NewPlan(t.Context(), c, d, d.Root, Overwrite, progress.None)
+	p, err := NewCopy(t.Context(), c, d, d.Root, Overwrite, progress.None)
 	must(t, err)
 	return p
 }
@@ -39,7 +39,7 @@ func plan(t *testing.T, c *zk.Client, d *Dump) *Plan {
 func serverWith(t *testing.T, d *Dump) *zk.Client {
 	t.Helper()
 	c := zktest.Start(t).Connect()
-	_, err := plan(t, c, d).Apply(t.Context(), c, progress.None)
+	_, _, err := plan(t, c, d).Apply(t.Context(), progress.None)
 	must(t, err)
 	return c
 }
@@ -82,7 +82,7 @@ func TestMoveLosesNoWrite(t *testing.T) {
 			must(t, err)
 			_, err = c.Multi(ctx, tc.write)
 			must(t, err)
-			if _, err := p.Apply(ctx, c, progress.None); !errors.Is(err, tc.want) {
+			if _, _, err := p.Apply(ctx, progress.None); !errors.Is(err, tc.want) {
 				t.Errorf("got %v, want %v", err, tc.want)
 			}
 			if data, _, err := c.Get(ctx, tc.path); string(data) != "new" {
@@ -102,16 +102,16 @@ func TestOverwriteChecksVersion(t *testing.T) {
 	p := plan(t, c, family(1, 2))
 	_, err := c.Set(t.Context(), "/a/0000", nil, 0)
 	must(t, err)
-	if done, err := p.Apply(t.Context(), c, progress.None); done != 0 || !errors.Is(err, zk.ErrBadVersion) {
+	if done, _, err := p.Apply(t.Context(), progress.None); done != 0 || !errors.Is(err, zk.ErrBadVersion) {
 		t.Errorf("%d changes, %v", done, err)
 	}
 }
 
 func TestFailureLeavesFinalACL(t *testing.T) {
-	c, d := zktest.Start(t).Connect(), family(batchOps, 0)
+	c, d := zktest.Start(t).Connect(), family(maxZnodes, 0)
 	must(t, c.AddAuth(t.Context(), "digest", []byte("joe:secret")))
-	d.Znodes[0].ACL, d.Znodes[batchOps].ACL = zk.ReadACL, []zk.ACL{{Scheme: "unknown"}}
-	if done, err := plan(t, c, d).Apply(t.Context(), c, progress.None); done != batchOps || !errors.Is(err, zk.ErrInvalidACL) {
+	d.Znodes[0].ACL, d.Znodes[maxZnodes].ACL = zk.ReadACL, []zk.ACL{{Scheme: "unknown"}}
+	if done, _, err := plan(t, c, d).Apply(t.Context(), progress.None); done != maxZnodes || !errors.Is(err, zk.ErrInvalidACL) {
 		t.Errorf("%d changes, %v", done, err)
 	}
 	if acl, _, err := c.GetACL(t.Context(), "/a"); !slices.Equal(acl, zk.ReadACL) {
@@ -131,19 +131,43 @@ func TestMoveSeesMoreThanVersions(t *testing.T) {
 			_, err = c.Multi(ctx, zk.DeleteOp(child, 0), zk.CreateOp(child, []byte("new"), zk.OpenACL, 0))
 		}
 		must(t, err)
-		if done, err := p.Apply(ctx, c, progress.None); done != 0 || !errors.Is(err, errReplaced) {
+		if done, _, err := p.Apply(ctx, progress.None); done != 0 || !errors.Is(err, ErrReplaced) {
 			t.Errorf("%s: %d changes, %v", change, done, err)
 		}
 	}
 }
 
 func TestAddressGetsNoGrant(t *testing.T) {
-	for id, want := range map[string]error{"127.0.0.1": nil, "127.0.0.0/8": nil, "192.0.2.0/24": ErrAnonymous} {
+	for id, want := range map[string]bool{"127.0.0.1": true, "127.0.0.0/8": true, "127.000.000.001": true, "192.0.2.0/24": false} {
 		c, d := zktest.Start(t).Connect(), family(1, 0)
 		d.Znodes[0].ACL = []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: id}}
-		_, err := plan(t, c, d).Apply(t.Context(), c, progress.None)
-		if stat, exists, _ := c.Exists(t.Context(), "/a"); !errors.Is(err, want) || exists != (want == nil) || stat.Aversion != 0 {
+		_, _, err := plan(t, c, d).Apply(t.Context(), progress.None)
+		if stat, exists, _ := c.Exists(t.Context(), "/a"); errors.As(err, new(*AnonymousError)) == want || exists != want || stat.Aversion != 0 {
 			t.Errorf("%s: %v; exists %v, ACL version %d", id, err, exists, stat.Aversion)
 		}
+	}
+}
+
+func TestOverwriteSparesARecreatedZnode(t *testing.T) {
+	const child = "/a/0000"
+	newACL := family(1, 1)
+	newACL.Znodes[1].ACL = zk.ReadACL
+	for name, d := range map[string]*Dump{"data": family(1, 2), "ACL": newACL} {
+		ctx, c := t.Context(), serverWith(t, family(1, 1))
+		p := plan(t, c, d)
+		_, err := c.Multi(ctx, zk.DeleteOp(child, 0), zk.CreateOp(child, []byte("new"), zk.OpenACL, 0))
+		must(t, err)
+		_, _, err = p.Apply(ctx, progress.None)
+		if stat, _, _ := c.Exists(ctx, child); !errors.Is(err, ErrReplaced) || stat.Version+stat.Aversion != 0 {
+			t.Errorf("%s: %v; %+v", name, err, stat)
+		}
+	}
+}
+
+func TestCopyOfTheLargestZnode(t *testing.T) {
+	const maxBuffer, rest = 1<<20 - 1, 49 // of a create of /a with an open ACL
+	c := serverWith(t, &Dump{Root: "/a", Znodes: []Znode{{Path: "/a", Data: make([]byte, maxBuffer-rest)}}})
+	if stat, _, err := c.Exists(t.Context(), "/a"); stat.DataLength != maxBuffer-rest {
+		t.Errorf("%+v, %v", stat, err)
 	}
 }

@@ -3,12 +3,14 @@
 // Package subtree reads, stores and writes whole subtrees through a client.
 //
 // [Walk] visits the znodes. [Load] makes a [Dump] of them, which has two file formats.
-// [NewPlan] compares a Dump with a server, and [Plan.Apply] writes the difference. A plan
-// names the version of each znode that it overwrites or deletes, so it stops at a change by
-// another client. Nothing here is a snapshot: each znode is read at its own time.
+// [NewCopy] compares a Dump with a server, and plans the difference. A [Plan] is the one writer
+// of subtrees, also for other planners. It names the version of each znode that it overwrites or
+// deletes, so it stops at a change by another client. Nothing here is a snapshot: each znode is
+// read at its own time.
 package subtree
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -16,6 +18,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"paddock/internal/ops/progress"
 	"paddock/zk"
 )
 
@@ -51,6 +54,41 @@ func Walk(ctx context.Context, c *zk.Client, root string, r Reading, visit func(
 		return err
 	}
 	return w.descend(ctx, n)
+}
+
+// ErrUnlisted means that a walk skipped part of the subtree.
+var ErrUnlisted = errors.New("some of the subtree could not be listed")
+
+// Survey is like [Walk]. It passes the error for each znode that may not be read to skipped, and
+// then ends with ErrUnlisted.
+func Survey(ctx context.Context, c *zk.Client, root string, r Reading, visit func(*Node) error, skipped func(error)) error {
+	var unlisted error
+	err := Walk(ctx, c, root, r, func(n *Node) error {
+		err := visit(n)
+		if n.Denied != nil {
+			skipped(n.Denied)
+			unlisted = ErrUnlisted
+		}
+		return err
+	})
+	return cmp.Or(err, unlisted)
+}
+
+// Paths returns root and the paths that a [Survey] finds below it, parents first.
+func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporter, skipped func(error)) ([]string, error) {
+	paths := []string{root}
+	line.Start("listing", 0, "znodes")
+	defer line.Clear()
+	err := Survey(ctx, c, root, Reading{}, func(n *Node) error {
+		if line.Add(1); n.Denied != nil {
+			line.Clear() // skipped may print
+		}
+		for _, name := range n.Children {
+			paths = append(paths, Join(n.Path, name))
+		}
+		return nil
+	}, skipped)
+	return paths, err
 }
 
 type walker struct {

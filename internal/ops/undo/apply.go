@@ -13,95 +13,35 @@ import (
 	"paddock/zk"
 )
 
-// Transactions returns how many the plan takes. Each setACL is one, because a multi cannot have it.
-func (p *Plan) Transactions() int {
-	n := len(p.batches)
-	for _, j := range p.jobs {
-		n += j.aclSets
-	}
-	return n
-}
-
 // Apply writes the plan. It stops at the first failure, or between two transactions if ctx ends.
 func (p *Plan) Apply(ctx context.Context) error {
-	p.Progress.Start("writing", int64(p.Transactions()), "transactions")
-	defer p.Progress.Clear()
-	w := &writer{Plan: p}
-	err := w.write(ctx)
+	p.opt.Progress.Start("writing", int64(p.Transactions()), "transactions")
+	defer p.opt.Progress.Clear()
+	var done atomic.Int64
+	err := p.addKey(ctx)
+	if err == nil {
+		err = p.Plan.Apply(ctx, func(int) {
+			done.Add(1)
+			p.opt.Progress.Add(1)
+		})
+	}
 	if err == nil {
 		return nil
+	} else if errors.Is(err, ctx.Err()) {
+		err = context.Cause(ctx)
 	}
 	advice := "run the command again to finish"
-	begun := w.done.Load() > 0 || errors.Is(err, zk.ErrConnectionLoss)
-	if begun && slices.ContainsFunc(p.jobs, func(j *job) bool { return j.create && !slices.Equal(j.interimACL, j.acl) }) {
+	widened := func(w *subtree.Write) bool { return w.Create && !slices.Equal(w.Interim, w.ACL) }
+	if (done.Load() > 0 || subtree.InDoubt(err)) && slices.ContainsFunc(p.Writes, widened) {
 		advice += " with the same login: the ACLs of new znodes still have your credentials, and may refuse creates"
 	}
-	return fmt.Errorf("stopped after %d of %d transactions: %w; %s", w.done.Load(), p.Transactions(), withRemedy(err), advice)
-}
-
-type writer struct {
-	*Plan
-	done   atomic.Int64 // transactions that the server confirmed
-	hashes []string     // of the key, without those that the server has refused
-}
-
-func (w *writer) write(ctx context.Context) error {
-	if err := w.addKey(ctx); err != nil {
-		return err
-	}
-	for _, batch := range w.batches {
-		if err := w.writeBatch(ctx, batch); err != nil {
-			return err
-		}
-	}
-	// ACLs come last, because they may lock this session out.
-	return subtree.Each(len(w.jobs), func(i int) error { return w.setACL(ctx, w.jobs[i]) })
-}
-
-func (w *writer) writeBatch(ctx context.Context, batch []piece) error {
-	for ; ; w.hashes = w.hashes[1:] {
-		guarded := w.nameKey(batch)
-		var ops []zk.Op
-		for _, piece := range batch {
-			ops = piece.appendOps(ops)
-		}
-		if err := w.commit(ctx, ops...); !guarded || !errors.Is(err, zk.ErrNoAuth) || len(w.hashes) == 1 {
-			return err
-		}
-	}
-}
-
-func (w *writer) setACL(ctx context.Context, j *job) error {
-	for i := range j.aclSets {
-		acl := j.interimACL
-		if i == j.aclSets-1 {
-			acl = j.acl
-		}
-		if err := w.commit(ctx, zk.SetACLOp(j.path, acl, j.have.Stat.Aversion+int32(i))); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// commit sends one transaction. An interrupt waits for its outcome; the end of the session bounds the wait.
-func (w *writer) commit(ctx context.Context, ops ...zk.Op) (err error) {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	if ctx = context.WithoutCancel(ctx); len(ops) == 1 {
-		_, err = w.c.Async(ctx, ops[0]).Wait()
-	} else {
-		_, err = w.c.Multi(ctx, ops...)
-	}
-	if err == nil {
-		w.done.Add(1)
-		w.Progress.Add(1)
-	}
-	return err
+	return fmt.Errorf("stopped after %d of %d transactions: %w; %s", done.Load(), p.Transactions(), withRemedy(err), advice)
 }
 
 func withRemedy(err error) error {
+	if e, ok := errors.AsType[*subtree.AnonymousError](err); ok {
+		return fmt.Errorf("the ACL of %s does not let this session rebuild it: log in, for example with --auth digest:USER:PASSWORD", e.Path)
+	}
 	e, ok := errors.AsType[*zk.Error](err)
 	if !ok {
 		return err

@@ -5,88 +5,120 @@ package undo
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"paddock/internal/ops/subtree"
 	"paddock/internal/security/acl"
 	"paddock/zk"
 )
 
 // While a counter takes several transactions to rise, other clients would get old numbers. They
 // may have the same login as the command. So only a key may create children meanwhile. That is a
-// digest identity whose password comes from Options.Digest, so that a later run has it too.
+// digest identity whose password comes from Options.Digests, so that a later run has it too.
 const keyUser = "paddock-undo:"
 
 func (p *Plan) key() []byte {
-	return fmt.Appendf(nil, "%s%x", keyUser, sha256.Sum256([]byte(p.Digest)))
+	return fmt.Appendf(nil, "%s%x", keyUser, sha256.Sum256([]byte(p.opt.Digests[0])))
 }
 
 func isKey(a zk.ACL) bool { return a.Scheme == "digest" && strings.HasPrefix(a.ID, keyUser) }
 
 // keyIndex returns the place of the key in the interim ACL, or -1.
-func (j *job) keyIndex() int {
-	if closed := noCreate(j.acl); extends(j.interimACL, closed) && isKey(j.interimACL[len(closed)]) {
+func keyIndex(w *subtree.Write) int {
+	if closed := noCreate(w.ACL); extends(w.Interim, closed) && isKey(w.Interim[len(closed)]) {
 		return len(closed)
 	}
 	return -1
 }
 
-func (j *job) hasKey() bool { return j.keyIndex() >= 0 }
+func hasKey(w *subtree.Write) bool { return keyIndex(w) >= 0 }
 
 // guardCounter keeps other clients from creating children of a new znode. An existing znode is
 // in use and stays open.
-func (p *Plan) guardCounter(ctx context.Context, j *job) error {
-	if !j.create {
-		if !extends(j.interimACL, noCreate(j.acl)) || !j.hasKey() && p.ids.mayCreate(j.acl) {
-			p.warn(warnSlowCount, j)
+func (p *Plan) guardCounter(ctx context.Context, w *subtree.Write) error {
+	if !w.Create {
+		if !extends(w.Interim, noCreate(w.ACL)) || !hasKey(w) && p.othersMayCreate(w.ACL) {
+			p.warn(warnSlowCount, w.Path)
 		}
 		return nil
 	}
-	if err := p.whoAmI(ctx); err != nil {
+	if err := p.Identify(ctx); err != nil {
 		return err
 	}
 	const refusal = "%s must refuse other clients' creates while its sequence counter rises, which needs a login%s: " +
 		"add --auth digest:USER:PASSWORD with any new name, or %s"
 	switch {
-	case !p.ids.loggedIn():
-		return fmt.Errorf(refusal, j.path, "", "--no-counters")
-	case p.Digest != "":
-		longest := slices.MaxFunc(acl.DigestHashes(p.key()), func(a, b string) int { return len(a) - len(b) }) // see nameKey
+	case !p.Rights.LoggedIn():
+		return fmt.Errorf(refusal, w.Path, "", "--no-counters")
+	case len(p.opt.Digests) > 0:
+		longest := slices.MaxFunc(acl.DigestHashes(p.key()), func(a, b string) int { return len(a) - len(b) }) // see addKey
 		key := zk.ACL{Perms: zk.PermAll, Scheme: "digest", ID: keyUser + longest}
-		j.beginWith(append(noCreate(j.acl), key), zk.PermAll&^zk.PermCreate)
-	case p.ClientsStopped || !p.ids.mayCreate(j.acl):
-		j.beginWith(noCreate(j.acl), zk.PermAll)
+		w.BeginWith(append(noCreate(w.ACL), key), zk.PermAll&^zk.PermCreate)
+		w.Probe = true
+	case p.opt.ClientsStopped || !p.othersMayCreate(w.ACL):
+		w.BeginWith(noCreate(w.ACL), zk.PermAll)
 	default:
-		return fmt.Errorf(refusal, j.path, " that they do not share", "--clients-stopped")
+		return fmt.Errorf(refusal, w.Path, " that they do not share", "--clients-stopped")
 	}
 	return nil
 }
 
-// mayCreate reports whether list may let a client with these identities create children, from any address.
-func (ids identities) mayCreate(list []zk.ACL) bool {
+// othersMayCreate reports whether list may let a client with the session's login create children, from any address.
+func (p *Plan) othersMayCreate(list []zk.ACL) bool {
 	return slices.ContainsFunc(list, func(a zk.ACL) bool {
-		return a.Perms&zk.PermCreate != 0 && (a.Scheme == "world" || a.Scheme == "ip" || ids.match(a))
+		return a.Perms&zk.PermCreate != 0 && (a.Scheme == "world" || a.Scheme == "ip" || p.Rights.Named(a))
 	})
 }
 
-// addKey gives the session the key, if this run or an earlier one guards a znode with it.
-func (w *writer) addKey(ctx context.Context) error {
-	if w.Digest == "" || !slices.ContainsFunc(w.jobs, (*job).hasKey) {
+// addKey gives the session the key, if this run or an earlier one guards a znode with it. No request
+// returns the server's algorithm for the hash. With a wrong one the probe fails, and the next is tried.
+func (p *Plan) addKey(ctx context.Context) error {
+	guarded := slices.DeleteFunc(slices.Clone(p.Writes), func(w *subtree.Write) bool { return !hasKey(w) })
+	if len(p.opt.Digests) == 0 || len(guarded) == 0 {
 		return nil
 	}
-	w.hashes = acl.DigestHashes(w.key())
-	return w.c.AddAuth(ctx, "digest", w.key())
+	hashes := acl.DigestHashes(p.key())
+	nextHash := func() {
+		for _, w := range guarded {
+			if w.Create {
+				w.Interim[keyIndex(w)].ID = keyUser + hashes[0]
+			}
+		}
+		hashes = hashes[1:]
+	}
+	nextHash()
+	p.Retry = func(err error, created []*subtree.Write) bool {
+		again := errors.Is(err, zk.ErrNoAuth) && len(hashes) > 0 && slices.ContainsFunc(created, hasKey)
+		if again {
+			nextHash()
+		}
+		return again
+	}
+	return p.Client.AddAuth(ctx, "digest", p.key())
 }
 
-// nameKey puts a hash of the key into the ACLs of the batch's guarded creates, and reports
-// whether there are any. No request returns the server's algorithm. With a wrong one the batch
-// fails whole, because it also creates a child.
-func (w *writer) nameKey(batch []piece) (found bool) {
-	for _, p := range batch {
-		if i := p.job.keyIndex(); p.create && i >= 0 {
-			p.job.interimACL[i].ID, found = keyUser+w.hashes[0], true
+// noCreate returns list without the permission to create. Like the server, it drops repeated entries.
+func noCreate(list []zk.ACL) (closed []zk.ACL) {
+	for _, a := range list {
+		if a.Perms &^= zk.PermCreate; !slices.Contains(closed, a) {
+			closed = append(closed, a)
 		}
 	}
-	return found
+	return closed
+}
+
+func extends(list, base []zk.ACL) bool {
+	return len(list) > len(base) && slices.Equal(list[:len(base)], base)
+}
+
+// unfinished reports whether have is what an earlier run made of want for the time of its writes.
+func (p *Plan) unfinished(want, have []zk.ACL) bool {
+	if !extends(have, want) {
+		want = noCreate(want)
+	}
+	foreign := func(a zk.ACL) bool { return a.Perms|zk.PermCreate != zk.PermAll || !p.Rights.Named(a) && !isKey(a) }
+	return extends(have, want) && !slices.ContainsFunc(have[len(want):], foreign)
 }

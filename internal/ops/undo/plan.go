@@ -14,14 +14,12 @@ import (
 
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/subtree"
+	"paddock/internal/security/acl"
 	"paddock/zk"
 )
 
-// Defaults of Options.
-const (
-	DefaultMaxRequest = 1_000_000 // just below the default of jute.maxbuffer
-	DefaultMaxRaise   = 1_000_000 // writes about 100 MB of log for a counter
-)
+// DefaultMaxRaise writes about 100 MB of log for a counter.
+const DefaultMaxRaise = 1_000_000
 
 // Options shape a plan.
 type Options struct {
@@ -33,33 +31,24 @@ type Options struct {
 	Progress   progress.Reporter // may be nil
 
 	// One of these guards a high counter against clients that share the session's login.
-	Digest         string // "user:password" of the session
+	Digests        []string // "user:password" of the session's logins
 	ClientsStopped bool
 }
 
 // A Plan is the writes that bring a server to a Target.
 type Plan struct {
-	Options
-	c        *zk.Client
+	subtree.Plan
+	opt      Options
 	target   *Target
-	jobs     []*job // parents first, then the deletions
-	batches  [][]piece
-	ids      identities
+	jobs     []*job              // parents first
 	warnings map[string][]string // the paths for each text
 }
 
-// A job is the writes to one znode.
+// A job is a wanted znode, and the write that brings it about.
 type job struct {
 	*wanted
+	subtree.Write
 	have subtree.Node // the server's state; zero if the znode is missing
-
-	create, remove  bool
-	newData, newACL bool // of an existing znode
-	sets, aclSets   int
-	behind          int      // how far the counter is below the wanted one
-	newChildren     int      // each of them advances the counter
-	skips           int      // sequence numbers to use up
-	interimACL      []zk.ACL // holds until the last setACL
 }
 
 // The warnings of a plan.
@@ -77,11 +66,12 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	if c.Chroot() != "" {
 		return nil, errors.New("the files have full paths: name the server without a chroot")
 	}
-	opt.MaxRaise, opt.MaxRequest = cmp.Or(opt.MaxRaise, DefaultMaxRaise), cmp.Or(opt.MaxRequest, DefaultMaxRequest)
-	opt.Progress = progress.Or(opt.Progress)
-	p := &Plan{Options: opt, c: c, target: t, warnings: map[string][]string{}}
-	defer p.Progress.Clear()
-	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.findNew, p.schedule} {
+	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, DefaultMaxRaise), progress.Or(opt.Progress)
+	p := &Plan{opt: opt, target: t, warnings: map[string][]string{}}
+	p.Plan = subtree.Plan{Client: c, Rights: subtree.Rights{Digests: opt.Digests},
+		MaxRequest: cmp.Or(opt.MaxRequest, subtree.MaxRequest), Resumable: true, Guard: p.guardCounter}
+	defer opt.Progress.Clear()
+	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.findNew, p.Schedule} {
 		if err := step(ctx); err != nil {
 			return nil, withRemedy(err)
 		}
@@ -89,27 +79,41 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	return p, nil
 }
 
-func (p *Plan) warn(text string, j *job) { p.warnings[text] = append(p.warnings[text], j.path) }
+func (p *Plan) warn(text, path string) { p.warnings[text] = append(p.warnings[text], path) }
+
+// Warnings says where the result falls short of the target.
+func (p *Plan) Warnings() (texts []string) {
+	for _, text := range slices.Sorted(maps.Keys(p.warnings)) {
+		paths := p.warnings[text]
+		if text += ": " + paths[0]; len(paths) > 1 {
+			text += fmt.Sprintf(" and %d more", len(paths)-1)
+		}
+		texts = append(texts, text)
+	}
+	return texts
+}
 
 // read makes a job for each wanted znode, with the server's state.
 func (p *Plan) read(ctx context.Context) error {
-	if err := p.c.Sync(ctx, p.target.root); err != nil { // a follower may lag
+	if err := p.Client.Sync(ctx, p.target.root); err != nil { // a follower may lag
 		return err
 	}
 	for _, at := range slices.Sorted(maps.Keys(p.target.znodes)) {
-		p.jobs = append(p.jobs, &job{wanted: p.target.znodes[at]})
+		z := p.target.znodes[at]
+		j := &job{wanted: z, Write: subtree.Write{Path: at, Data: z.data, ACL: z.acl, Owner: z.owner}}
+		p.jobs, p.Writes = append(p.jobs, j), append(p.Writes, &j.Write)
 	}
-	p.Progress.Start("comparing", int64(len(p.jobs)), "znodes")
+	p.opt.Progress.Start("comparing", int64(len(p.jobs)), "znodes")
 	return subtree.Each(len(p.jobs), func(i int) error {
-		defer p.Progress.Add(1)
+		defer p.opt.Progress.Add(1)
 		j := p.jobs[i]
-		err := subtree.Walk(ctx, p.c, j.path, subtree.Reading{Data: true, ACL: true, Levels: 1}, func(n *subtree.Node) error {
-			j.have = *n
+		err := subtree.Walk(ctx, p.Client, j.path, subtree.Reading{Data: true, ACL: true, Levels: 1}, func(n *subtree.Node) error {
+			j.have, j.Seen = *n, n.Versions()
 			return nil
 		})
 		switch {
 		case errors.Is(err, zk.ErrNoNode):
-			j.create = true
+			j.Create = true
 		case errors.Is(err, zk.ErrNoAuth) && !p.overwrites(j):
 			j.have.Denied = err
 		default:
@@ -117,6 +121,14 @@ func (p *Plan) read(ctx context.Context) error {
 		}
 		return nil
 	})
+}
+
+// identify asks for the session's identities if an ACL is not open, or may be left from an earlier run.
+func (p *Plan) identify(ctx context.Context) error {
+	if slices.ContainsFunc(p.jobs, func(j *job) bool { return !p.Rights.Allow(j.acl, zk.PermAll) || extends(j.have.ACL, noCreate(j.acl)) }) {
+		return p.Identify(ctx)
+	}
+	return nil
 }
 
 func (p *Plan) overwrites(j *job) bool { return p.target.overwrite && !j.parentOnly }
@@ -128,28 +140,26 @@ func (p *Plan) compare(context.Context) error {
 		parent := parents[path.Dir(j.path)]
 		switch {
 		case parent == nil && j.path != "/":
-			j.create = false
+			j.Create = false
 			continue
 		case j.have.Stat.EphemeralOwner != 0:
-			p.warn(warnEphemeral, j)
+			p.warn(warnEphemeral, j.path)
 			continue
-		case j.create:
-			parent.newChildren++
-			j.interimACL = j.acl
+		case j.Create:
 			p.raise(j, true, true)
 		case j.have.Denied == nil:
 			p.compareExisting(j)
 		case !j.parentOnly:
-			p.warn(warnDenied, j)
+			p.warn(warnDenied, j.path)
 		}
 		parents[j.path] = j
-		if known := p.target.known; !p.NoCounters && !j.gone &&
-			(j.create && parent.have.Stat.Pzxid > known || !j.parentOnly && j.have.Stat.Czxid > known) {
-			p.warn(warnUnknown, j)
+		if known := p.target.known; !p.opt.NoCounters && !j.gone &&
+			(j.Create && parent.have.Stat.Pzxid > known || !j.parentOnly && j.have.Stat.Czxid > known) {
+			p.warn(warnUnknown, j.path)
 		}
-		if most := max(j.sets, j.aclSets, j.behind); most > p.MaxRaise {
+		if most := max(j.Sets, j.ACLSets, j.Behind); most > p.opt.MaxRaise {
 			return fmt.Errorf("%s needs %d writes to reach its version and %d to reach its sequence counter: "+
-				"use --max-raise %d, --no-versions or --no-counters", j.path, max(j.sets, j.aclSets), j.behind, most)
+				"use --max-raise %d, --no-versions or --no-counters", j.path, max(j.Sets, j.ACLSets), j.Behind, most)
 		}
 	}
 	return nil
@@ -157,55 +167,55 @@ func (p *Plan) compare(context.Context) error {
 
 func (p *Plan) compareExisting(j *job) {
 	sameData, sameACL := bytes.Equal(j.data, j.have.Data), slices.Equal(j.acl, j.have.ACL)
-	hidden := !sameACL && slices.EqualFunc(j.acl, j.have.ACL, looksLike)
+	hidden := !sameACL && slices.Equal(acl.Redact(j.acl), j.have.ACL)
 	recreated := j.czxid != j.have.Stat.Czxid
-	j.interimACL = j.have.ACL
+	j.Interim = j.have.ACL
 	if p.overwrites(j) {
-		j.newData, j.newACL = !sameData, !sameACL && !hidden
+		j.NewData, j.NewACL = !sameData, !sameACL && !hidden
 		if hidden && (recreated || j.aversion != j.have.Stat.Aversion) {
-			p.warn(warnHiddenACL, j)
+			p.warn(warnHiddenACL, j.path)
 		}
 	} else {
-		j.newACL = recreated && p.ids.unfinished(j.acl, j.have.ACL) // an earlier run stopped halfway
-		if !j.parentOnly && !(sameData && (sameACL || hidden || j.newACL)) {
-			p.warn(warnDiffers, j)
+		j.NewACL = recreated && p.unfinished(j.acl, j.have.ACL) // an earlier run stopped halfway
+		if !j.parentOnly && !(sameData && (sameACL || hidden || j.NewACL)) {
+			p.warn(warnDiffers, j.path)
 		}
 	}
 	if !j.parentOnly || recreated {
-		p.raise(j, sameData || j.newData, sameACL || j.newACL)
+		p.raise(j, sameData || j.NewData, sameACL || j.NewACL)
 	}
-	if j.newData {
-		j.sets = max(j.sets, 1)
+	if j.NewData {
+		j.Sets = max(j.Sets, 1)
 	}
-	if j.newACL {
-		j.aclSets = max(j.aclSets, 1)
+	if j.NewACL {
+		j.ACLSets = max(j.ACLSets, 1)
 	}
 }
 
 // raise plans to advance the counter, and the versions of the data and the ACL if they are named.
-func (p *Plan) raise(j *job, data, acl bool) {
+func (p *Plan) raise(j *job, data, list bool) {
 	st := j.have.Stat
-	if data && !p.NoVersions && j.version > st.Version {
-		j.sets = int(j.version) - int(st.Version)
+	if data && !p.opt.NoVersions && j.version > st.Version {
+		j.Sets = int(j.version) - int(st.Version)
 	}
-	if acl && !p.NoVersions && j.aversion > st.Aversion {
-		j.aclSets = int(j.aversion) - int(st.Aversion)
+	if list && !p.opt.NoVersions && j.aversion > st.Aversion {
+		j.ACLSets = int(j.aversion) - int(st.Aversion)
 	}
-	if !p.NoCounters {
+	if !p.opt.NoCounters {
 		counter := uint32(st.Cversion+st.NumChildren) / 2 // docs/protocol/storage.md#stored-stat
-		j.behind = max(0, int(j.counter)-int(counter))
+		j.Behind = max(0, int(j.counter)-int(counter))
 	}
 }
 
 // findNew plans to delete the znodes that the target lacks. Ephemeral znodes stay, and so do their parents.
 func (p *Plan) findNew(ctx context.Context) error {
-	if !p.target.overwrite || p.KeepNew {
+	if !p.target.overwrite || p.opt.KeepNew {
 		return nil
 	}
-	p.Progress.Start("listing", 0, "znodes")
+	p.opt.Progress.Start("listing", 0, "znodes")
 	var found []*subtree.Node
-	err := subtree.Walk(ctx, p.c, p.target.root, subtree.Reading{}, func(n *subtree.Node) error {
-		p.Progress.Add(1)
+	err := subtree.Walk(ctx, p.Client, p.target.root, subtree.Reading{}, func(n *subtree.Node) error {
+		p.opt.Progress.Add(1)
 		if reserved(n.Path) {
 			n.Children = nil
 			return nil
@@ -223,7 +233,7 @@ func (p *Plan) findNew(ctx context.Context) error {
 		if n.Stat.EphemeralOwner != 0 || stays[n.Path] {
 			stays[path.Dir(n.Path)] = true
 		} else {
-			p.jobs = append(p.jobs, &job{wanted: &wanted{znode: znode{path: n.Path}}, have: *n, remove: true})
+			p.Writes = append(p.Writes, &subtree.Write{Path: n.Path, Seen: n.Versions(), Delete: true})
 		}
 	}
 	return nil

@@ -84,12 +84,12 @@ func (w *witness) change(steps int) {
 
 // finish interrupts a first run at a random write. A second must finish, and leave nothing for a third.
 func (w *witness) finish(target func() *Target) {
-	opt := Options{MaxRequest: []int{1, 300, 1000, DefaultMaxRequest}[w.rng.IntN(4)], Digest: "ann:secret"}
+	opt := Options{MaxRequest: []int{1, 300, 1000, subtree.MaxRequest}[w.rng.IntN(4)], Digests: ann}
 	ctx, cancel := context.WithCancel(w.ctx)
 	defer cancel()
 	var left atomic.Int64
-	c := w.connect("ann:secret", zk.WithHooks(zk.Hooks{Call: func(context.Context, proto.OpCode, string) func(zk.CallInfo) {
-		if left.Add(-1) == 0 {
+	c := w.connect("ann:secret", zk.WithHooks(zk.Hooks{Call: func(_ context.Context, op proto.OpCode, _ string) func(zk.CallInfo) {
+		if op != proto.OpSync && op != proto.OpExists && left.Add(-1) == 0 {
 			cancel()
 		}
 		return func(info zk.CallInfo) {
@@ -116,8 +116,8 @@ func (w *witness) finish(target func() *Target) {
 
 func (w *witness) noteGuards(p *Plan) {
 	for _, j := range p.jobs {
-		if j.create {
-			w.guarded[j.path] = p.MaxRequest < DefaultMaxRequest && j.skips > 0 && extends(j.interimACL, noCreate(j.acl))
+		if j.Create {
+			w.guarded[j.path] = p.MaxRequest < subtree.MaxRequest && j.Behind > 0 && extends(j.Interim, noCreate(j.acl))
 		}
 	}
 }

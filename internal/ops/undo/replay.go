@@ -5,13 +5,13 @@ package undo
 import (
 	"bytes"
 	"context"
-	"errors"
 	"path"
 	"slices"
 
 	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/past"
+	"paddock/internal/ops/subtree"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -41,7 +41,7 @@ type replay struct {
 // CheckPath returns an error unless root is a path that clients own.
 func CheckPath(root string) error {
 	if reserved(root) {
-		return errors.New("/zookeeper belongs to the server")
+		return subtree.ErrReserved
 	}
 	return zk.CheckPath(root)
 }
@@ -63,7 +63,7 @@ func newReplay(ctx context.Context, files *past.Files, root string, m past.Momen
 
 func (r *replay) follows(at string, owner int64) bool {
 	related := tree.Contains(r.root, at) || tree.Contains(at, r.root)
-	return related && !reserved(at) && !proto.IsEphemeral(owner) && path.Base(at) != scratchName
+	return related && !reserved(at) && !proto.IsEphemeral(owner) && path.Base(at) != subtree.ScratchName
 }
 
 func (r *replay) load(v tree.View, ref tree.Ref, at string, parent *znode) {

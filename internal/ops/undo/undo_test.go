@@ -5,10 +5,12 @@ package undo
 import (
 	"context"
 	"errors"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,6 +21,9 @@ import (
 	"paddock/zktest"
 )
 
+// ann is the login of a site.
+var ann = []string{"ann:secret"}
+
 func TestOneTransaction(t *testing.T) {
 	s := newSite(t)
 	a, since := s.root+"/a", s.now()
@@ -26,7 +31,7 @@ func TestOneTransaction(t *testing.T) {
 	s.do(zk.CreateOp(a+"/lock", nil, zk.OpenACL, zk.Ephemeral), remove(a+"/lock"))
 	want := s.read(a)
 	s.do(remove(a+"/b"), remove(a))
-	s.apply(s.deleted(a, since), Options{})
+	s.apply(s.deleted(a, since), Options{Digests: []string{"first:login", "ann:secret"}})
 	s.expectChildren(a, "b")
 	s.expect(a+"/b", "2", 2)
 	got := s.read(a)
@@ -49,7 +54,7 @@ func TestLargerThanOneRequest(t *testing.T) {
 	_, err := s.c.Multi(s.ctx, slices.Repeat(pair, 8000)...)
 	s.must(err)
 	s.do(remove(a+"/b"), remove(a))
-	s.apply(s.deleted(a, since), Options{Digest: "ann:secret"})
+	s.apply(s.deleted(a, since), Options{Digests: ann})
 	s.expect(a+"/b", large, 1)
 	if next := s.do(numbered(a)).Path; next < a+"/n-0000008001" {
 		t.Errorf("the next sequential znode is %s", next)
@@ -154,7 +159,7 @@ func (s *site) interrupt(login string, target *Target, opt Options) {
 
 func TestNoOldNumberBetweenTransactions(t *testing.T) {
 	s := newSite(t)
-	a, small, app := s.root+"/a", Options{MaxRequest: 400, Digest: "bob:other"}, s.connect("")
+	a, small, app := s.root+"/a", Options{MaxRequest: 400, Digests: []string{"bob:other"}}, s.connect("")
 	s.do(create(a, "queue"))
 	for range 10 {
 		s.do(remove(s.do(numbered(a)).Path))
@@ -192,12 +197,12 @@ func TestNoOldNumberForTheSameLogin(t *testing.T) {
 			_, err := NewPlan(s.ctx, app, s.deleted(a, since), small)
 			s.expectError(err, "--clients-stopped")
 
-			small.Digest = "ann:secret"
-			s.interrupt(small.Digest, s.deleted(a, since), small)
+			small.Digests = ann
+			s.interrupt(ann[0], s.deleted(a, since), small)
 			if got, err := app.Async(s.ctx, numbered(a)).Wait(); !errors.Is(err, zk.ErrNoAuth) {
 				t.Fatalf("%s: a create between two transactions: %q, %v", algorithm, got.Path, err)
 			}
-			s.c = s.connect(small.Digest)
+			s.c = s.connect(ann[0])
 			s.apply(s.deleted(a, since), small)
 			got, err := app.Async(s.ctx, numbered(a)).Wait()
 			if n := s.read(a)[a]; got.Path != a+"/n-0000000010" || !slices.Equal(n.ACL, want) || n.Stat.Aversion != 1 {
@@ -217,10 +222,10 @@ func TestRights(t *testing.T) {
 	_, err := NewPlan(s.ctx, anonymous, s.deleted(a, since), Options{})
 	s.expectError(err, "log in")
 
-	ann := s.c
+	owner := s.c
 	s.c = s.connect("bob:other")
 	s.expectError(s.plan(s.deleted(a, since), Options{}).Apply(s.ctx), "a user whom the ACL allows")
-	_, err = ann.SetACL(s.ctx, s.root, zk.OpenACL, 1)
+	_, err = owner.SetACL(s.ctx, s.root, zk.OpenACL, 1)
 	s.must(err)
 
 	s.interrupt("bob:other", s.deleted(a, since), Options{MaxRequest: 400})
@@ -235,19 +240,100 @@ func TestRights(t *testing.T) {
 		t.Errorf("ACL %v, want %v", got, want)
 	}
 	s.apply(s.deleted(a, since), Options{}, warnDenied)
-	s.c = ann
+	s.c = owner
 	s.expect(a, "secret", 1)
 	s.expectChildren(a, "n-0000000000")
+}
+
+func TestNetworkInACL(t *testing.T) {
+	s := newSite(t)
+	s.c = s.connect("")
+	a, network := s.root+"/a", []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.0/8"}}
+	s.do(zk.CreateOp(a, nil, network, 0), create(a+"/b", "old"))
+	then := s.now()
+	for _, target := range []func(string, past.Moment) *Target{s.deleted, s.at} {
+		s.do(remove(a+"/b"), remove(a))
+		s.apply(target(a, then), Options{})
+		s.expect(a+"/b", "old", 0)
+		if n := s.read(a)[a]; !slices.Equal(n.ACL, network) || n.Stat.Aversion != 0 {
+			t.Errorf("got %+v", n)
+		}
+	}
+}
+
+// The server names the user of a session, but not the password.
+func TestSameUserWithAnotherPassword(t *testing.T) {
+	s := newSite(t)
+	a, since := s.root+"/a", s.now()
+	s.do(zk.CreateOp(a, nil, own(zk.PermAll), 0), create(a+"/b", ""))
+	want, _ := s.stored(a)
+	s.do(remove(a+"/b"), remove(a))
+	s.c = s.connect("ann:other")
+	s.apply(s.deleted(a, since), Options{Digests: []string{"ann:other"}})
+	s.expect(a+"/b", "", 0)
+	if got, _ := s.stored(a); !slices.Equal(got, want) {
+		t.Errorf("ACL %v, want %v", got, want)
+	}
+}
+
+func TestRecreatedZnodeStays(t *testing.T) {
+	s := newSite(t)
+	overwritten, deleted := s.root+"/a", s.root+"/b"
+	s.do(create(overwritten, "old"))
+	then := s.now()
+	s.do(remove(overwritten), create(overwritten, ""), create(deleted, ""))
+	for _, path := range []string{deleted, overwritten} {
+		p := s.plan(s.at(s.root, then), Options{})
+		s.do(remove(path), create(path, "new"))
+		s.expectError(p.Apply(s.ctx), path+": another client created the znode again")
+		s.expect(path, "new", 0)
+	}
+}
+
+// lossyConn loses the next reply if armed.
+type lossyConn struct {
+	net.Conn
+	armed *atomic.Bool
+}
+
+func (c lossyConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if c.armed.Swap(false) {
+		return 0, net.ErrClosed
+	}
+	return n, err
+}
+
+func TestLostReplyLeavesNoCredentials(t *testing.T) {
+	s := newSite(t)
+	a, since, final := s.root+"/a", s.now(), append(own(zk.PermAll), zk.ReadACL...)
+	s.do(zk.CreateOp(a, nil, final, 0), create(a+"/b", ""))
+	want, _ := s.stored(a)
+	s.do(remove(a+"/b"), remove(a))
+	var armed, struck atomic.Bool
+	s.c = s.connect("bob:other", zk.WithDialer(func(_ context.Context, address string) (net.Conn, error) {
+		conn, err := net.Dial("tcp", address)
+		return lossyConn{conn, &armed}, err
+	}), zk.WithHooks(zk.Hooks{Call: func(_ context.Context, op proto.OpCode, _ string) func(zk.CallInfo) {
+		if op == proto.OpSetACL && !struck.Swap(true) {
+			armed.Store(true)
+		}
+		return nil
+	}}))
+	s.apply(s.deleted(a, since), Options{})
+	if got, _ := s.stored(a); !struck.Load() || !slices.Equal(got, want) {
+		t.Errorf("ACL %v, want %v; a reply was lost: %v", got, want, struck.Load())
+	}
 }
 
 func TestHiddenACL(t *testing.T) {
 	s := newSite(t)
 	acl := append(own(zk.PermAll), zk.ReadACL...)
 	s.do(zk.SetACLOp(s.root, acl, 0))
-	then, ann := s.now(), s.c
+	then, owner := s.now(), s.c
 	s.c = s.connect("")
 	s.apply(s.at(s.root, then), Options{})
-	_, err := ann.SetACL(s.ctx, s.root, acl, 1)
+	_, err := owner.SetACL(s.ctx, s.root, acl, 1)
 	s.must(err)
 	s.apply(s.at(s.root, then), Options{}, warnHiddenACL)
 }

@@ -168,7 +168,7 @@ func (a *Authority) entitled(list []proto.ACL, perm int32, ids []ID) bool {
 func (a *Authority) matches(p provider, scheme, id, entry string) bool {
 	switch p {
 	case ipProvider:
-		return matchIP(id, entry)
+		return MatchIP(id, entry)
 	case customProvider:
 		return a.custom[scheme].Matches(id, entry)
 	case digestProvider: // the entry holds the hash of a password; its length is no secret

@@ -26,8 +26,8 @@ func validIP(entry string) bool {
 	return ok
 }
 
-// matchIP reports whether the address id is in the range of entry.
-func matchIP(id, entry string) bool {
+// MatchIP reports whether the address id is in the range of entry.
+func MatchIP(id, entry string) bool {
 	want, bits, ok := parseIPEntry(entry)
 	if !ok {
 		return false

@@ -60,7 +60,7 @@ func TestMatchIP(t *testing.T) {
 		{"127.0.0.1", "7f00:1::/0", false},
 		{"7f00:1:0:0:0:0:0:0", "127.0.0.1", false},
 	} {
-		if got := matchIP(tc.id, tc.entry); got != tc.want {
+		if got := MatchIP(tc.id, tc.entry); got != tc.want {
 			t.Errorf("%s in %s: %v", tc.id, tc.entry, got)
 		}
 	}
@@ -72,7 +72,7 @@ func FuzzIP(f *testing.F) {
 		f.Add(s, "127.0.0.1")
 	}
 	f.Fuzz(func(t *testing.T, entry, id string) {
-		if matchIP(id, entry) && !validIP(entry) {
+		if MatchIP(id, entry) && !validIP(entry) {
 			t.Fatalf("%q matches %q, which is not valid", id, entry)
 		}
 		addr, err := netip.ParseAddr(entry)
@@ -86,7 +86,7 @@ func FuzzIP(f *testing.F) {
 		if addr.Is4() && [4]byte(got.bytes[:4]) != addr.As4() || addr.Is6() && got.bytes != addr.As16() {
 			t.Fatalf("%q: %v, want %v", entry, got, addr)
 		}
-		if peer := PeerIP(&net.TCPAddr{IP: addr.AsSlice()}); !matchIP(peer, entry) {
+		if peer := PeerIP(&net.TCPAddr{IP: addr.AsSlice()}); !MatchIP(peer, entry) {
 			t.Fatalf("peer %q does not match %q", peer, entry)
 		}
 	})

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package output
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"paddock/internal/ops/undo"
+)
+
+// UndoPlan prints the summary of undo or restore --path, and for a dry run each change before it.
+func UndoPlan(w io.Writer, p *undo.Plan, dryRun, asJSON bool) error {
+	out := bufio.NewWriter(w) // it keeps the first error
+	line := func(fields map[string]any, text string) {
+		if asJSON {
+			json.NewEncoder(out).Encode(fields)
+		} else {
+			fmt.Fprintln(out, text)
+		}
+	}
+	if dryRun {
+		for ch := range p.Changes() {
+			line(map[string]any{"action": ch.Action, "path": ch.Path, "version": ch.Version},
+				fmt.Sprintf("%s %s (version %d)", ch.Action, ch.Path, ch.Version))
+		}
+	}
+	s := p.Summary()
+	text := fmt.Sprintf("%d created, %d set, %d ACLs set, %d deleted, %d raised, in %d transaction",
+		s.Created, s.Set, s.ACLsSet, s.Deleted, s.Raised, p.Transactions())
+	if p.Transactions() != 1 {
+		text += "s"
+	}
+	if dryRun {
+		text += " (dry run)"
+	}
+	line(map[string]any{"created": s.Created, "set": s.Set, "aclsSet": s.ACLsSet, "deleted": s.Deleted, "raised": s.Raised,
+		"transactions": p.Transactions(), "warnings": append([]string{}, p.Warnings()...), "dryRun": dryRun}, text)
+	return out.Flush()
+}

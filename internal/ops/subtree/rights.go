@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package subtree
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"paddock/internal/security/acl"
+	"paddock/zk"
+)
+
+// Rights predict what the server will allow a session. Until [Plan.Identify] they are those of everybody.
+type Rights struct {
+	// Digests are the session's logins as "user:password". The server names only the user, so without
+	// the password no entry of the scheme digest is sure to match.
+	Digests []string
+
+	ids    []zk.ClientInfo
+	hashes []string // of Digests
+}
+
+// Identify asks for the session's identities, once. Call it only if an ACL is not open, because
+// servers before 3.7 lack the request.
+func (p *Plan) Identify(ctx context.Context) (err error) {
+	if r := &p.Rights; r.ids == nil {
+		for _, login := range r.Digests {
+			r.hashes = append(r.hashes, acl.DigestHashes([]byte(login))...)
+		}
+		r.ids, err = p.Client.WhoAmI(ctx)
+	}
+	if errors.Is(err, zk.ErrUnimplemented) {
+		return errors.New("ACLs and high sequence counters need a server of version 3.7 or later")
+	}
+	return err
+}
+
+// LoggedIn reports whether the session has more than an address.
+func (r *Rights) LoggedIn() bool {
+	return slices.ContainsFunc(r.ids, func(id zk.ClientInfo) bool { return id.Scheme != acl.IP })
+}
+
+// Named reports whether a has the name of one of the session's identities, whatever the password.
+func (r *Rights) Named(a zk.ACL) bool {
+	if a.Scheme == acl.Digest {
+		a.ID, _, _ = strings.Cut(a.ID, ":")
+	}
+	return slices.Contains(r.ids, zk.ClientInfo{Scheme: a.Scheme, User: a.ID})
+}
+
+// Allow reports whether list is sure to give the session all of perms.
+func (r *Rights) Allow(list []zk.ACL, perms int32) bool {
+	for _, a := range list {
+		if r.covered(a) {
+			perms &^= a.Perms
+		}
+	}
+	return perms == 0 || slices.ContainsFunc(r.ids, func(id zk.ClientInfo) bool { return id.Scheme == acl.Super })
+}
+
+func (r *Rights) covered(a zk.ACL) bool {
+	switch a.Scheme {
+	case acl.World:
+		return true
+	case acl.IP:
+		return slices.ContainsFunc(r.ids, func(id zk.ClientInfo) bool { return id.Scheme == acl.IP && acl.MatchIP(id.User, a.ID) })
+	case acl.Digest:
+		_, hash, _ := strings.Cut(a.ID, ":")
+		return r.Named(a) && slices.Contains(r.hashes, hash)
+	}
+	return r.Named(a)
+}
+
+// An AnonymousError means that the ACL of a new znode would refuse the plan's writes, and that
+// the session has no credentials to add to it.
+type AnonymousError struct{ Path string }
+
+func (e *AnonymousError) Error() string {
+	return e.Path + ": the ACL would not let a session without credentials create the children"
+}
+
+// widen adds the session's credentials to the ACL of a new znode that might refuse the plan's
+// writes. An address will not do: other programs share it.
+func (p *Plan) widen(ctx context.Context, w *Write) error {
+	if !w.Create || p.Rights.Allow(w.ACL, w.needs()) {
+		return nil
+	}
+	switch err := p.Identify(ctx); {
+	case err != nil || p.Rights.Allow(w.ACL, w.needs()):
+		return err
+	case !p.Rights.LoggedIn():
+		return &AnonymousError{w.Path}
+	case p.Resumable: // the next plan must read the znode, and may need any write
+		w.BeginWith(w.ACL, zk.PermAll)
+	default:
+		w.BeginWith(w.ACL, w.needs()|zk.PermAdmin)
+	}
+	return nil
+}
+
+// BeginWith gives a new znode list, and perms for the session's credentials, until the last setACL.
+func (w *Write) BeginWith(list []zk.ACL, perms int32) {
+	w.Interim = append(slices.Clip(list), zk.ACL{Perms: perms, Scheme: acl.Auth})
+	w.widened, w.ACLSets = true, max(w.ACLSets, 1)
+}
+
+// needs returns the permissions that the plan needs on a new znode.
+func (w *Write) needs() (perms int32) {
+	if w.Sets > 0 {
+		perms |= zk.PermWrite
+	}
+	if w.children > 0 {
+		perms |= zk.PermCreate
+	}
+	if w.skips > 0 {
+		perms |= zk.PermCreate | zk.PermDelete
+	}
+	if w.ACLSets > 0 {
+		perms |= zk.PermAdmin
+	}
+	return perms
+}

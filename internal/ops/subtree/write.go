@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package subtree
+
+import (
+	"time"
+
+	"paddock/proto"
+	"paddock/zk"
+)
+
+// ScratchName is a child that is deleted in the transaction that creates it. No request sets a
+// version or a counter: a version rises with each setData, and a counter with each new child.
+const ScratchName = ".paddock-undo"
+
+// A Write is all that a plan does to one znode.
+type Write struct {
+	Path  string
+	Data  []byte
+	ACL   []zk.ACL
+	Owner int64    // marks a new container or TTL znode
+	Seen  Versions // of an existing znode
+
+	Create, Delete  bool
+	NewData, NewACL bool     // of an existing znode
+	Sets, ACLSets   int      // how far the two versions rise; at least 1 with NewData and NewACL
+	Behind          int      // how far the sequence counter must rise
+	Interim         []zk.ACL // holds until the last setACL
+	Probe           bool     // the transaction that creates the znode also creates a child, which tests Interim
+
+	widened  bool // Interim has the session's credentials
+	children int  // new ones; each advances the counter
+	skips    int  // sequence numbers to use up
+}
+
+// Versions identify the state in which a znode was read.
+type Versions struct {
+	Czxid     proto.Zxid
+	Data, ACL int32
+}
+
+// Versions returns the state in which n was read.
+func (n *Node) Versions() Versions { return Versions{n.Stat.Czxid, n.Stat.Version, n.Stat.Aversion} }
+
+// A piece is the part of a Write that is in one transaction. It never leaves interim data behind.
+type piece struct {
+	w           *Write
+	chroot      int // its length, which every path has on the wire
+	create      bool
+	sets, skips int
+	version     int32 // before the piece
+}
+
+// split returns pieces of at most limit bytes, unless one operation is larger. The counter comes first.
+func (p piece) split(limit int) (pieces []piece) {
+	if p.w.Delete {
+		return []piece{p}
+	}
+	for p.size() > 0 {
+		next := p
+		next.sets, next.skips = 0, 0
+		room := limit - next.size()
+		next.skips = min(p.skips, max(0, room/p.skipSize()))
+		if next.create && p.w.Probe {
+			next.skips = max(next.skips, 1)
+		}
+		if room -= next.skips * p.skipSize(); !next.create {
+			room -= len(p.w.Data)
+		}
+		next.sets = min(p.sets, max(0, room/p.opSize(nil)))
+		switch {
+		case next.size() > 0:
+		case p.skips > 0:
+			next.skips = 1
+		default:
+			next.sets = 1
+		}
+		pieces = append(pieces, next)
+		p = piece{p.w, p.chroot, false, p.sets - next.sets, p.skips - next.skips, p.version + int32(next.sets)}
+	}
+	return pieces
+}
+
+const (
+	opBytes  = 25 // the header, lengths and flags of a create in a multi; others need less
+	aclBytes = 12 // the permissions and lengths of an entry
+	ttlBytes = 8
+)
+
+// size returns an upper bound for the bytes of the piece in a request.
+func (p piece) size() int {
+	n := p.sets*p.opSize(nil) + p.skips*p.skipSize()
+	if p.create || p.w.Delete {
+		n += p.opSize(p.w.Interim) + ttlBytes
+	}
+	if p.create || p.sets > 0 {
+		n += len(p.w.Data)
+	}
+	return n
+}
+
+// opSize is the size of one operation on the znode, without its data and TTL.
+func (p piece) opSize(acl []zk.ACL) int {
+	n := opBytes + p.chroot + len(p.w.Path)
+	for _, a := range acl {
+		n += aclBytes + len(a.Scheme) + len(a.ID)
+	}
+	return n
+}
+
+func (p piece) skipSize() int { return p.opSize(zk.OpenACL) + p.opSize(nil) + 2*len("/"+ScratchName) }
+
+func (p piece) appendOps(ops []zk.Op) []zk.Op {
+	w := p.w
+	// Only the last operation needs the data: no client sees the inside of a transaction.
+	dataOf := func(op int) []byte {
+		if op < p.sets {
+			return []byte{}
+		}
+		return w.Data
+	}
+	switch ttl, hasTTL := proto.OwnerTTL(w.Owner); {
+	case w.Delete:
+		ops = append(ops, zk.DeleteOp(w.Path, p.version))
+	case !p.create:
+	case w.Owner == proto.ContainerOwner:
+		ops = append(ops, zk.CreateContainerOp(w.Path, dataOf(0), w.Interim))
+	case hasTTL:
+		ops = append(ops, zk.CreateTTLOp(w.Path, dataOf(0), w.Interim, 0, time.Duration(ttl)*time.Millisecond))
+	default:
+		ops = append(ops, zk.CreateOp(w.Path, dataOf(0), w.Interim, 0))
+	}
+	for i := range p.sets {
+		ops = append(ops, zk.SetOp(w.Path, dataOf(i+1), p.version+int32(i)))
+	}
+	for range p.skips {
+		scratch := Join(w.Path, ScratchName)
+		ops = append(ops, zk.CreateOp(scratch, nil, zk.OpenACL, 0), zk.DeleteOp(scratch, 0))
+	}
+	return ops
+}
