@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znode"
 	"paddock/zk"
 )
 
@@ -58,7 +59,7 @@ func runEdit(ctx context.Context, s *shell, a *arguments) error {
 	if failed != nil {
 		return failed
 	}
-	return s.answer(object{"path": path, "changed": changed, "stat": statJSON(stat)})
+	return s.answer(object{"path": path, "changed": changed, "stat": znode.StatOf(stat)})
 }
 
 // runEditor waits for the editor even after an interrupt, which is the editor's to handle.

@@ -15,10 +15,9 @@ import (
 // javaDate is how Java prints a time: Sat Nov 21 03:08:03 UTC 2026.
 const javaDate = "Mon Jan 02 15:04:05 MST 2006"
 
-// answerWithStat is like answer, and adds the stat. As text it does so only for the option -s.
-func (s *shell) answerWithStat(a *arguments, stat zk.Stat, o object, lines ...string) error {
-	o["stat"] = statJSON(stat)
-	err := s.answer(o, lines...)
+// answerWithStat is like answer, and adds the stat to the text for the option -s.
+func (s *shell) answerWithStat(a *arguments, stat zk.Stat, v any, lines ...string) error {
+	err := s.answer(v, lines...)
 	if a.has('s') && !s.json {
 		printStat(s.out, &stat)
 	}

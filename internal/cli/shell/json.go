@@ -10,9 +10,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf16"
-	"unicode/utf8"
 
-	"paddock/internal/security/acl"
+	"paddock/internal/ops/znode"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -61,35 +60,12 @@ func writeJSON(w io.Writer, v any) error {
 
 // withData adds "data", which is text or null, or else "dataBase64".
 func (o object) withData(data []byte) object {
-	switch {
-	case data == nil:
-		o["data"] = nil
-	case utf8.Valid(data):
-		o["data"] = string(data)
-	default:
-		o["dataBase64"] = data
+	if d := znode.DataOf(data); d.Text != nil {
+		o["data"] = d.Text
+	} else {
+		o["dataBase64"] = d.Base64
 	}
 	return o
-}
-
-// hexID formats a zxid or a session id. As numbers they would be rounded by many readers of JSON.
-func hexID[T ~int64 | ~uint64](id T) string { return fmt.Sprintf("0x%x", uint64(id)) }
-
-// statJSON has the names that the text has. Times are milliseconds since 1970.
-func statJSON(s zk.Stat) object {
-	return object{
-		"cZxid": hexID(s.Czxid), "mZxid": hexID(s.Mzxid), "pZxid": hexID(s.Pzxid), "ctime": s.Ctime, "mtime": s.Mtime,
-		"cversion": s.Cversion, "dataVersion": s.Version, "aclVersion": s.Aversion,
-		"ephemeralOwner": hexID(s.EphemeralOwner), "dataLength": s.DataLength, "numChildren": s.NumChildren,
-	}
-}
-
-func aclJSON(entries []zk.ACL) []object {
-	list := make([]object, len(entries))
-	for i, a := range entries {
-		list[i] = object{"scheme": a.Scheme, "id": a.ID, "perms": acl.PermLetters(a.Perms)}
-	}
-	return list
 }
 
 func eventJSON(ev zk.Event) object {
@@ -98,7 +74,7 @@ func eventJSON(ev zk.Event) object {
 		o["path"] = ev.Path
 	}
 	if ev.Zxid != -1 {
-		o["zxid"] = hexID(ev.Zxid)
+		o["zxid"] = proto.Zxid(ev.Zxid).String()
 	}
 	return o
 }

@@ -19,6 +19,8 @@ func TestJSON(t *testing.T) {
 		{"get /bin", `{"dataBase64":"/wA=","path":"/bin",stat}`, ""},
 		{"get /c1", `{"data":"\u009b","path":"/c1",stat}`, ""},
 		{"get -b /a", `{"dataBase64":"PGI+","path":"/a",stat}`, ""},
+		{"get -b /a/null", `{"dataBase64":null,"path":"/a/null",stat}`, ""},
+		{"create /empty ''\nget /empty", `{"path":"/empty"} {"data":"","path":"/empty",stat}`, ""},
 		{"get /none", "", `{"code":-101,"error":"Node does not exist: /none","path":"/none"}`},
 		{"nosuch", "", `{"error":"Command not found: nosuch"}`},
 		{"sync", "", `{"error":"sync path"}`},

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/ops/znode"
 	"paddock/zk"
 )
 
@@ -62,7 +63,7 @@ func runLs(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	if err := s.answerWithStat(a, stat, object{"path": path, "children": sorted(names)}, listOf(names)); err != nil {
+	if err := s.answerWithStat(a, stat, znode.JSON{Path: path, Stat: znode.StatOf(stat), Children: sorted(names)}, listOf(names)); err != nil {
 		return err
 	}
 	return s.waitFor(ctx, watch)
@@ -103,13 +104,11 @@ func runGet(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	o := object{"path": a.word(0)}
+	z := znode.JSON{Path: a.word(0), Stat: znode.StatOf(stat), Data: znode.DataOf(data)}
 	if a.has('b') || a.has('x') {
-		o["dataBase64"] = data
-	} else {
-		o.withData(data)
+		z.Data = znode.Data{Base64: &data}
 	}
-	if err := s.answerWithStat(a, stat, o, dataText(a, data)); err != nil {
+	if err := s.answerWithStat(a, stat, z, dataText(a, data)); err != nil {
 		return err
 	}
 	return s.waitFor(ctx, watch)
@@ -145,7 +144,7 @@ func runStat(ctx context.Context, s *shell, a *arguments) error {
 	case !ok:
 		s.warn("Node does not exist: %s", path)
 	case s.json:
-		s.emit(object{"path": path, "stat": statJSON(stat)})
+		s.emit(znode.JSON{Path: path, Stat: znode.StatOf(stat)})
 	default:
 		printStat(s.out, &stat)
 	}
@@ -157,7 +156,7 @@ func runGetACL(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	return s.answerWithStat(a, stat, object{"path": a.word(0), "acl": aclJSON(acl)}, aclLines(acl)...)
+	return s.answerWithStat(a, stat, znode.JSON{Path: a.word(0), Stat: znode.StatOf(stat), ACL: znode.ACLOf(acl)}, aclLines(acl)...)
 }
 
 func runAllChildrenNumber(ctx context.Context, s *shell, a *arguments) error {
@@ -215,7 +214,7 @@ func runConfig(ctx context.Context, s *shell, a *arguments) error {
 	if a.has('c') {
 		text = clientConfig(text)
 	}
-	if err := s.answerWithStat(a, stat, object{"config": text}, text); err != nil {
+	if err := s.answerWithStat(a, stat, object{"config": text, "stat": znode.StatOf(stat)}, text); err != nil {
 		return err
 	}
 	return s.waitFor(ctx, watch)

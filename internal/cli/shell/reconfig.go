@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/ops/znode"
 	"paddock/zk"
 )
 
@@ -89,7 +90,7 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	return s.answerWithStat(a, stat, object{"config": string(text)}, "Committed new configuration:", string(text))
+	return s.answerWithStat(a, stat, object{"config": string(text), "stat": znode.StatOf(stat)}, "Committed new configuration:", string(text))
 }
 
 // withCause adds a syntax error in the member lists, if there is one, to a refusal. The

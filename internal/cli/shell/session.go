@@ -164,7 +164,7 @@ func runConnect(ctx context.Context, s *shell, a *arguments) error {
 	if err := s.connect(ctx); err != nil {
 		return err
 	}
-	return s.answer(object{"state": s.c.State().String(), "server": s.c.Server(), "session": hexID(s.c.SessionID())})
+	return s.answer(object{"state": s.c.State().String(), "server": s.c.Server(), "session": s.c.SessionID().String()})
 }
 
 func runQuit(_ context.Context, s *shell, _ *arguments) error {

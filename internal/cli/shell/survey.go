@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znode"
 )
 
 // root returns the i-th word, or "/" if there is none. An empty word stays an invalid path.
@@ -32,7 +33,7 @@ func (a *arguments) levels(missing int) (int, error) {
 func nodeJSON(n *subtree.Node) object {
 	o := object{"path": n.Path, "depth": n.Depth}
 	if n.Denied == nil {
-		o["stat"] = statJSON(n.Stat)
+		o["stat"] = znode.StatOf(n.Stat)
 	}
 	return o
 }

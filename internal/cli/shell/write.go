@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znode"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -97,7 +98,7 @@ func runSet(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	return s.answerWithStat(a, stat, object{"path": a.word(0)})
+	return s.answerWithStat(a, stat, znode.JSON{Path: a.word(0), Stat: znode.StatOf(stat)})
 }
 
 func runDelete(ctx context.Context, s *shell, a *arguments) error {
@@ -133,7 +134,7 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	return s.answerWithStat(a, stat, object{"path": a.word(0)})
+	return s.answerWithStat(a, stat, znode.JSON{Path: a.word(0), Stat: znode.StatOf(stat)})
 }
 
 // setACLs sets the ACL of every znode in a subtree, and continues after errors. It lists the
