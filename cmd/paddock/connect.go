@@ -46,11 +46,13 @@ type askFlags struct {
 	dial.Settings
 	words.Client
 	servers serverList
+	json    bool
 }
 
 func (a *askFlags) define(cmd *cobra.Command, timeout time.Duration) {
 	connectFlags(cmd, &a.Settings)
 	a.Timeout = timeout
+	cmd.Flags().BoolVar(&a.json, "json", false, "print one JSON object a line")
 	cmd.Flags().Var((*dial.Timeout)(&a.Timeout), "timeout", "how long to wait for each answer: a `TIME` such as 10s, or milliseconds")
 	cmd.Flags().Var(&a.servers, "server", "the servers to ask, as `HOST:PORT,...`, like an argument; may be repeated")
 }

@@ -31,7 +31,6 @@ line is wrong, and 130 after an interrupt. For TLS it also reads CLIENT_JVMFLAGS
 
 func doctorCommand() *cobra.Command {
 	var ask askFlags
-	var asJSON bool
 	opt := doctor.Options{Env: os.Getenv}
 	cmd := &cobra.Command{
 		Use:     "doctor [zoo.cfg | HOST:PORT]...",
@@ -49,11 +48,10 @@ func doctorCommand() *cobra.Command {
 				opt.Addrs = nil // not the default server
 			}
 			opt.Client, opt.Progress = ask.Client, terminal.NewProgress(os.Stderr)
-			return runDoctor(cmd, opt, asJSON)
+			return runDoctor(cmd, opt, ask.json)
 		},
 	}
 	ask.define(cmd, 5*time.Second)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the report as JSON")
 	cmd.Flags().StringSliceVar(&opt.Skip, "skip", nil, "leave out these `checks`: "+strings.Join(doctor.Checks, ", "))
 	return cmd
 }

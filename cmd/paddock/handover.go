@@ -12,7 +12,6 @@ import (
 
 func handOverCommand() *cobra.Command {
 	var ask askFlags
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "handover [HOST:PORT...]",
 		Short: "transfer leadership to another server of the ensemble",
@@ -36,10 +35,9 @@ For TLS the command also reads CLIENT_JVMFLAGS, as paddock cli does.`,
 			if err != nil {
 				return err
 			}
-			return output.HandOver(cmd.OutOrStdout(), done, asJSON)
+			return output.HandOver(cmd.OutOrStdout(), done, ask.json)
 		},
 	}
 	ask.define(cmd, 15*time.Second)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
 	return cmd
 }

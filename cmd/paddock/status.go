@@ -15,7 +15,6 @@ import (
 
 func readinessCommand() *cobra.Command {
 	var ask askFlags
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "status [HOST:PORT...]",
 		Short: "print whether servers are ready",
@@ -32,7 +31,7 @@ command line is wrong. For TLS the command also reads CLIENT_JVMFLAGS.`,
 				return &exitError{2, err}
 			}
 			all := ask.Status(cmd.Context(), addrs)
-			err = output.Status(cmd.OutOrStdout(), all, asJSON)
+			err = output.Status(cmd.OutOrStdout(), all, ask.json)
 			if err == nil && slices.ContainsFunc(all, func(s words.Status) bool { return s.State != words.Ready }) {
 				return errors.New("") // the lines say why
 			}
@@ -40,6 +39,5 @@ command line is wrong. For TLS the command also reads CLIENT_JVMFLAGS.`,
 		},
 	}
 	ask.define(cmd, 3*time.Second)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object a line")
 	return cmd
 }

@@ -48,7 +48,7 @@ func topCommand() *cobra.Command {
 				return &exitError{2, err}
 			}
 			poller := top.New(ask.Client, addrs)
-			if !o.JSON && !cmd.Flags().Changed("count") {
+			if o.JSON = ask.json; !o.JSON && !cmd.Flags().Changed("count") {
 				if screen := terminal.OpenScreen(os.Stdin, os.Stdout); screen != nil {
 					defer screen.Close()
 					return o.Show(cmd.Context(), screen, poller)
@@ -63,7 +63,6 @@ func topCommand() *cobra.Command {
 	f.DurationVar(&o.Interval, "interval", 2*time.Second, "the `TIME` before each report")
 	f.IntVar(&o.Rows, "rows", 10, "show at most `N` rows in each table")
 	f.IntVar(&o.Count, "count", 1, "print `N` reports; 0 prints until an interrupt")
-	f.BoolVar(&o.JSON, "json", false, "print each report as one line of JSON")
 	return cmd
 }
 

@@ -28,13 +28,10 @@ type Top struct {
 // Print writes a report after each interval, until it has written o.Count or ctx ends. It fails
 // if a server is missing from the last report, which says why.
 func (o Top) Print(ctx context.Context, w io.Writer, p top.Poller) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	frames := o.follow(ctx, p)
-	<-frames // it has no rates yet
+	p.Poll(ctx) // it has no rates yet
 	var last top.Frame
 	for n := 0; o.Count == 0 || n < o.Count; n++ {
-		f, ok := <-frames
+		f, ok := <-pollAfter(ctx, p, o.Interval)
 		if !ok {
 			break
 		}
@@ -59,7 +56,7 @@ func (o Top) Print(ctx context.Context, w io.Writer, p top.Poller) error {
 func (o Top) Show(ctx context.Context, screen *terminal.Screen, p top.Poller) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	frames := o.follow(ctx, p)
+	frames := pollAfter(ctx, p, 0)
 	var f top.Frame
 	for open := true; open; {
 		width, height := screen.Size()
@@ -68,6 +65,7 @@ func (o Top) Show(ctx context.Context, screen *terminal.Screen, p top.Poller) er
 		}
 		select {
 		case f, open = <-frames:
+			frames = pollAfter(ctx, p, o.Interval)
 		case key, ok := <-screen.Keys():
 			open = ok && key != 'q'
 			if i := slices.IndexFunc(usage.Orders, func(o usage.Order) bool { return o.Name[0] == key }); i >= 0 {
@@ -78,21 +76,17 @@ func (o Top) Show(ctx context.Context, screen *terminal.Screen, p top.Poller) er
 	return nil
 }
 
-// follow sends a frame at once and after each interval. It closes the channel when ctx ends.
-func (o Top) follow(ctx context.Context, p top.Poller) <-chan top.Frame {
-	frames := make(chan top.Frame)
+// pollAfter sends one frame, unless ctx ends. Then it closes the channel.
+func pollAfter(ctx context.Context, p top.Poller, wait time.Duration) <-chan top.Frame {
+	frames := make(chan top.Frame, 1)
 	go func() {
 		defer close(frames)
-		for f := p.Poll(ctx); ctx.Err() == nil; f = p.Poll(ctx) {
-			select {
-			case frames <- f:
-			case <-ctx.Done():
+		select {
+		case <-time.After(wait):
+			if f := p.Poll(ctx); ctx.Err() == nil {
+				frames <- f
 			}
-			select {
-			case <-time.After(o.Interval):
-			case <-ctx.Done():
-				return
-			}
+		case <-ctx.Done():
 		}
 	}()
 	return frames

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/ops/words"
 )
 
 const adviceMyID = "Write the N of this server's own server.N line into myid, or correct the line. Then restart the server."
@@ -174,7 +175,7 @@ func (e *exam) checkPeers(s *server) {
 		}
 	}
 	errs := make([]error, len(ports))
-	inParallel(len(ports), func(i int) { errs[i] = e.probe(hostPort(ports[i].host, ports[i].number)) })
+	words.InParallel(len(ports), func(i int) { errs[i] = e.probe(hostPort(ports[i].host, ports[i].number)) })
 	for i, err := range errs {
 		advice := "Start that server. If it runs, check its line and the firewall, in both directions."
 		if _, ok := errors.AsType[*net.DNSError](err); ok {

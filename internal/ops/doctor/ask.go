@@ -3,6 +3,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -19,7 +20,7 @@ const maxListedWatches = 200_000
 
 func (e *exam) askAll(servers []*server) {
 	e.Progress.Start("asking", int64(len(servers)), "servers")
-	inParallel(len(servers), func(i int) {
+	words.InParallel(len(servers), func(i int) {
 		if servers[i].addr != "" {
 			e.askServer(servers[i])
 		}
@@ -31,7 +32,7 @@ func (e *exam) askAll(servers []*server) {
 func (e *exam) askServer(s *server) {
 	s.failed = map[string]error{}
 	var err error
-	s.Srvr, err = e.Client.Srvr(e.ctx, s.addr)
+	s.Srvr, err = e.Srvr(e.ctx, s.addr)
 	if s.up = err == nil || err == words.ErrNotServing; !s.up {
 		s.failed["srvr"] = err
 		return
@@ -46,7 +47,7 @@ func (e *exam) askServer(s *server) {
 		return
 	}
 	if s.Paddock {
-		if s.notReady, err = e.Client.Redy(e.ctx, s.addr); err != nil {
+		if s.notReady, err = e.Redy(e.ctx, s.addr); err != nil {
 			s.failed["redy"] = err
 		}
 	}
@@ -62,7 +63,7 @@ func (e *exam) askServer(s *server) {
 
 // ask passes the answer to a word to read. It records a failure in s.failed, and reports success.
 func (e *exam) ask(s *server, word string, read func(text string) error) bool {
-	text, err := e.Client.Ask(e.ctx, s.addr, word)
+	text, err := e.Ask(e.ctx, s.addr, word)
 	if err == nil || err == words.ErrNoAnswer && word == "hash" { // a young server has no digests
 		err = read(text)
 	}
@@ -100,20 +101,19 @@ func (e *exam) askClock(s *server) (*offset, error) {
 	ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
 	defer cancel()
 	before := e.now()
-	c, err := zk.Connect(ctx, s.addr, zk.WithDialer(e.Client.Connect), zk.WithReadOnly(), zk.WithConnectRounds(1))
+	c, err := zk.Connect(ctx, s.addr, zk.WithDialer(e.Connect), zk.WithReadOnly(), zk.WithConnectRounds(1))
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
 	after := e.now()
-	var now live
-	e.ask(s, "cons", now.readCons)
-	for _, listed := range now.clients {
-		if listed.session == c.SessionID().String() {
-			return clockOffset(before, listed.since, after), nil
+	cons, err := e.Ask(e.ctx, s.addr, "cons")
+	for _, listed := range words.Conns(cons) {
+		if listed.Session == c.SessionID().String() {
+			return clockOffset(before, listed.Since, after), nil
 		}
 	}
-	return nil, errors.New("cons does not list the doctor's session")
+	return nil, cmp.Or(err, errors.New("cons does not list the doctor's session"))
 }
 
 // offset bounds how far a server's clock is ahead of this machine's.
@@ -128,7 +128,7 @@ func clockOffset(before, theirs, after time.Time) *offset {
 func (e *exam) presentedChain(s *server) []*x509.Certificate {
 	ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
 	defer cancel()
-	c, err := e.Client.Connect(ctx, s.addr)
+	c, err := e.Connect(ctx, s.addr)
 	if err != nil {
 		return nil
 	}

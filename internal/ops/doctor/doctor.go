@@ -14,7 +14,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"paddock/internal/config"
@@ -152,13 +151,4 @@ func (s *server) members() *quorum.Config {
 		return s.cfg.Ensemble.Members
 	}
 	return s.liveMembers
-}
-
-// inParallel calls f for 0 to n-1, so that timeouts do not add up.
-func inParallel(n int, f func(i int)) {
-	var wg sync.WaitGroup
-	for i := range n {
-		wg.Go(func() { f(i) })
-	}
-	wg.Wait()
 }

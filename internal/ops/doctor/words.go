@@ -7,9 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
-	"strconv"
 	"strings"
-	"time"
 
 	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/quorum"
@@ -42,8 +40,7 @@ type live struct {
 
 type client struct {
 	diag.ClientFacts
-	session string    // only from cons
-	since   time.Time // likewise
+	session string // only from cons
 }
 
 // role is like Mode, but includes a leader with leaderServes=no.
@@ -73,12 +70,7 @@ func (l *live) setMembers(id int64, text string) error {
 }
 
 func (l *live) readMntr(text string) error {
-	l.metrics = map[string]float64{}
-	for key, value := range words.Metrics(text) {
-		if n, err := strconv.ParseFloat(value, 64); err == nil {
-			l.metrics[strings.TrimPrefix(key, "zk_")] = n
-		}
-	}
+	l.metrics = words.Metrics(text)
 	return nil
 }
 
@@ -113,10 +105,8 @@ func (l *live) readDiag(text string) error {
 }
 
 func (l *live) readCons(text string) error {
-	for addr, f := range words.Clients(text) {
-		c := client{session: f["sid"], since: time.UnixMilli(words.Number(f["est"]))}
-		c.Addr, c.LastXid = addr, int32(words.Number(f["lcxid"]))
-		l.clients = append(l.clients, c)
+	for _, c := range words.Conns(text) {
+		l.clients = append(l.clients, client{diag.ClientFacts{Addr: c.Addr, LastXid: int32(c.LastXid)}, c.Session})
 	}
 	return nil
 }

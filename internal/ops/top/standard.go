@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"strconv"
 	"strings"
 	"time"
 
@@ -18,16 +17,6 @@ import (
 // list keeps Apache's server busy (CVE-2017-5637).
 const maxListing = 10_000
 
-// fields are the named values in the answer to a word.
-type fields map[string]string
-
-func (f fields) number(key string) usage.Value {
-	if v, err := strconv.ParseFloat(f[key], 64); err == nil {
-		return usage.Value(v)
-	}
-	return usage.Unknown
-}
-
 // counters are the values of one poll that only grow.
 type counters struct {
 	at     time.Time
@@ -37,7 +26,7 @@ type counters struct {
 // reading turns the standard words of one poll into rows.
 type reading struct {
 	before, now     counters
-	mntr            fields
+	mntr            map[string]float64
 	watches, owners map[string][]string // paths by session; nil if unknown
 }
 
@@ -68,7 +57,7 @@ func (s *source) standardReport(ctx context.Context, srvr words.Srvr) (report us
 	report.Total = r.total(srvr)
 	r.watches, r.owners = list("wchc", "watches", report.Total.Watches), list("dump", "ephemerals", report.Total.Ephemerals)
 	report.Operations = []usage.Row{r.operation("(reads)", "readlatency"), r.operation("(writes)", "updatelatency")}
-	report.Paths, report.Clients = append(r.namespaces(), r.heldPaths()...), r.clients(cons)
+	report.Paths, report.Clients = append(r.namespaces(srvr.Mode), r.heldPaths()...), r.clients(cons)
 	if report.Unlisted = report.Total.Requests; s.before.values != nil {
 		report.Seconds = now.Sub(s.before.at).Seconds()
 	}
@@ -88,7 +77,14 @@ func (r *reading) rate(key string, v usage.Value) usage.Value {
 	return (v - r.before.values[key]) / usage.Value(r.now.at.Sub(r.before.at).Seconds())
 }
 
-func (r *reading) metric(name string) usage.Value { return r.rate(name, r.mntr.number("zk_"+name)) }
+func (r *reading) gauge(name string) usage.Value {
+	if v, ok := r.mntr[name]; ok {
+		return usage.Value(v)
+	}
+	return usage.Unknown
+}
+
+func (r *reading) metric(name string) usage.Value { return r.rate(name, r.gauge(name)) }
 
 func unknownRow(name string) usage.Row {
 	u := usage.Unknown
@@ -98,11 +94,11 @@ func unknownRow(name string) usage.Row {
 func (r *reading) total(srvr words.Srvr) usage.Row {
 	row := r.operation("", "readlatency")
 	row.Add(r.operation("", "updatelatency"))
-	if r.mntr["zk_cnt_readlatency"] == "" {
+	if !r.gauge("cnt_readlatency").Known() {
 		row.Requests = r.rate("Received", usage.Value(srvr.Received)) // includes the words of top itself
 	}
 	row.In, row.Out = r.metric("bytes_received_count"), r.metric("response_bytes")+r.metric("watch_bytes")
-	row.Watches, row.Ephemerals = r.mntr.number("zk_watch_count"), r.mntr.number("zk_ephemerals_count")
+	row.Watches, row.Ephemerals = r.gauge("watch_count"), r.gauge("ephemerals_count")
 	return row
 }
 
@@ -117,11 +113,10 @@ func (r *reading) operation(name, latency string) usage.Row {
 
 // namespaces returns a row for each child of the root. Every member counts every write, so only
 // the leader's are taken.
-func (r *reading) namespaces() []usage.Row {
+func (r *reading) namespaces(mode string) []usage.Row {
 	var t usage.Table
-	state := r.mntr["zk_server_state"]
 	for key := range r.mntr {
-		metric, ok := strings.CutPrefix(key, "zk_cnt_")
+		metric, ok := strings.CutPrefix(key, "cnt_")
 		if !ok {
 			continue
 		}
@@ -131,7 +126,7 @@ func (r *reading) namespaces() []usage.Row {
 		if name, ok := strings.CutSuffix(metric, "_read_per_namespace"); ok {
 			row.Out = bytes
 			t.Row("/" + name + "/**").Add(row)
-		} else if name, ok := strings.CutSuffix(metric, "_write_per_namespace"); ok && (state == "leader" || state == "standalone") {
+		} else if name, ok := strings.CutSuffix(metric, "_write_per_namespace"); ok && (mode == "leader" || mode == "standalone") {
 			row.In = bytes
 			t.Row("/" + name + "/**").Add(row)
 		}
@@ -172,10 +167,9 @@ func (r *reading) holding(name string, watches, ephemerals int) usage.Row {
 
 // clients leaves out the latencies of cons, because they cover a connection's whole life.
 func (r *reading) clients(cons string) (rows []usage.Row) {
-	for addr, f := range words.Clients(cons) {
-		id := f["sid"]
-		row := r.holding(addr, len(r.watches[id]), len(r.owners[id]))
-		row.Session, row.Requests = id, r.rate(addr+id, fields(f).number("recved"))
+	for _, c := range words.Conns(cons) {
+		row := r.holding(c.Addr, len(r.watches[c.Session]), len(r.owners[c.Session]))
+		row.Session, row.Requests = c.Session, r.rate(c.Addr+c.Session, usage.Value(c.Received))
 		rows = append(rows, row)
 	}
 	return rows

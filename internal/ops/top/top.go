@@ -12,7 +12,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"paddock/internal/observe/usage"
@@ -54,19 +53,15 @@ func New(c words.Client, addrs []string) (p Poller) {
 func (p Poller) Poll(ctx context.Context) Frame {
 	f := Frame{Time: time.Now(), Servers: make([]Server, len(p))}
 	reports := make([]usage.Report, len(p))
-	var wg sync.WaitGroup
-	for i, s := range p {
-		wg.Go(func() {
-			row := &f.Servers[i]
-			r, err := s.report(ctx, row)
-			if err != nil {
-				r, row.Failure, s.before = usage.Report{Total: unknownRow("")}, err.Error(), counters{}
-			}
-			r.Total.Name = s.addr
-			reports[i], row.Row, row.Seconds = r, r.Total, r.Seconds
-		})
-	}
-	wg.Wait()
+	words.InParallel(len(p), func(i int) {
+		s, row := p[i], &f.Servers[i]
+		r, err := s.report(ctx, row)
+		if err != nil {
+			r, row.Failure, s.before = usage.Report{Total: unknownRow("")}, err.Error(), counters{}
+		}
+		r.Total.Name = s.addr
+		reports[i], row.Row, row.Seconds = r, r.Total, r.Seconds
+	})
 	f.sum(reports)
 	return f
 }

@@ -4,11 +4,11 @@ package words
 
 import (
 	"context"
-	"iter"
 	"net/netip"
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"paddock/proto"
 )
@@ -67,41 +67,51 @@ func (c Client) Redy(ctx context.Context, addr string) (reason string, err error
 // summarySum matches the sum of a summary, as the provider for Prometheus names it.
 var summarySum = regexp.MustCompile(`^zk_(\w+)_sum(\{key="(.*)"\})?$`)
 
-// Metrics reads the answer to mntr. Whatever the server's provider is, the count and the sum of
-// a summary are present under the default provider's names.
-func Metrics(text string) map[string]string {
-	all := Pairs(text, "\n", "\t")
-	for key, sum := range Pairs(text, "\n", "\t") {
+// Metrics reads the numbers in the answer to mntr, and drops zk_ from their names. Whatever the
+// server's provider is, the count and the sum of a summary have the default provider's names too.
+func Metrics(text string) map[string]float64 {
+	all, pairs := map[string]float64{}, Pairs(text, "\n", "\t")
+	set := func(name, value string) {
+		if n, err := strconv.ParseFloat(value, 64); err == nil {
+			all[strings.TrimPrefix(name, "zk_")] = n
+		}
+	}
+	for key, value := range pairs {
+		set(key, value)
 		if m := summarySum.FindStringSubmatch(key); m != nil {
 			name := m[1]
 			if m[2] != "" {
 				name = m[3] + "_" + name
 			}
-			all["zk_sum_"+name], all["zk_cnt_"+name] = sum, all["zk_"+m[1]+"_count"+m[2]]
+			set("sum_"+name, value)
+			set("cnt_"+name, pairs["zk_"+m[1]+"_count"+m[2]])
 		}
 	}
 	return all
 }
 
-// Clients yields the address and the fields of each connection in the answer to cons that has a
-// session. A line is like " /10.0.0.7:4242[1](queued=0,sid=0x1,est=1795230145569)".
-func Clients(text string) iter.Seq2[string, map[string]string] {
-	return func(yield func(string, map[string]string) bool) {
-		for line := range strings.Lines(text) {
-			head, rest, _ := strings.Cut(strings.TrimSpace(line), "](")
-			fields, end := Pairs(strings.TrimSuffix(rest, ")"), ",", "="), strings.LastIndexByte(head, '[')
-			if fields["sid"] == "" || end < 0 {
-				continue
-			}
-			_, addr, _ := strings.Cut(head[:end], "/")
-			if parsed, err := netip.ParseAddrPort(addr); err == nil {
-				addr = parsed.String() // Java writes IPv6 in full
-			}
-			if !yield(addr, fields) {
-				return
-			}
+// A Conn is a client's connection that has a session.
+type Conn struct {
+	Addr, Session     string
+	Since             time.Time
+	LastXid, Received int64
+}
+
+// Conns reads the answer to cons. A line is like " /10.0.0.7:4242[1](queued=0,sid=0x1,est=1795230145569)".
+func Conns(text string) (all []Conn) {
+	for line := range strings.Lines(text) {
+		head, rest, _ := strings.Cut(strings.TrimSpace(line), "](")
+		f, end := Pairs(strings.TrimSuffix(rest, ")"), ",", "="), strings.LastIndexByte(head, '[')
+		if f["sid"] == "" || end < 0 {
+			continue
 		}
+		_, addr, _ := strings.Cut(head[:end], "/")
+		if parsed, err := netip.ParseAddrPort(addr); err == nil {
+			addr = parsed.String() // Java writes IPv6 in full
+		}
+		all = append(all, Conn{addr, f["sid"], time.UnixMilli(Number(f["est"])), Number(f["lcxid"]), Number(f["recved"])})
 	}
+	return all
 }
 
 // PathsBySession reads the answer to wchc or dump, in which indented paths follow their session.

@@ -12,6 +12,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -91,4 +92,13 @@ func (c Client) Connect(ctx context.Context, addr string) (net.Conn, error) {
 		return nil, err
 	}
 	return secured, nil
+}
+
+// InParallel calls f for 0 to n-1, so that timeouts do not add up.
+func InParallel(n int, f func(i int)) {
+	var wg sync.WaitGroup
+	for i := range n {
+		wg.Go(func() { f(i) })
+	}
+	wg.Wait()
 }

@@ -5,7 +5,6 @@ package words
 import (
 	"context"
 	"errors"
-	"sync"
 )
 
 // The states of a server.
@@ -27,11 +26,7 @@ type Status struct {
 // Status asks the servers at the same time, with words that every whitelist allows.
 func (c Client) Status(ctx context.Context, addrs []string) []Status {
 	all := make([]Status, len(addrs))
-	var wg sync.WaitGroup
-	for i, addr := range addrs {
-		wg.Go(func() { all[i] = c.status(ctx, addr) })
-	}
-	wg.Wait()
+	InParallel(len(addrs), func(i int) { all[i] = c.status(ctx, addrs[i]) })
 	return all
 }
 
