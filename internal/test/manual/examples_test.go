@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// notRun matches the pages whose blocks are tests, benchmarks or bytes on the wire. The
+// notRun matches the pages whose blocks are tests, benchmarks, syntax or bytes on the wire. The
 // examples of every other page are run.
 var notRun = regexp.MustCompile(`^docs/(internals/|protocol/|reference/performance\.md)`)
 
@@ -98,10 +98,19 @@ func (s *shell) follow(page string) error {
 			s.t.Logf("line %d is not run: it needs %s", st.line, st.needs)
 			continue
 		}
+		if st.terminal != "" {
+			if err := s.interact(st); err != nil {
+				return err
+			}
+			continue
+		}
 		want := s.withFreePorts(st.output)
-		got := s.await(st.text, want)
+		asPrinted := func(got string) bool {
+			return matches(want, got) || st.varies && matches(withoutFigures(want), withoutFigures(got))
+		}
+		got := s.await(st.text, asPrinted)
 		showsStatus := i+1 < len(steps) && steps[i+1].text == "echo $?"
-		if !matches(want, got) || s.status != 0 && !showsStatus {
+		if !asPrinted(got) || s.status != 0 && !showsStatus {
 			return fmt.Errorf("line %d:\n$ %s\n%s(exit status %d); the page shows:\n%s", st.line, st.text, got, s.status, want)
 		}
 	}
@@ -109,20 +118,20 @@ func (s *shell) follow(page string) error {
 }
 
 var (
-	query      = regexp.MustCompile(`^(ask|grep) `)
+	query      = regexp.MustCompile(`^(ask|grep|paddock status)\b`)
 	background = regexp.MustCompile(`&( +#.*)?$`)
 )
 
 // await runs a command and returns its output. As a reader would, it waits for a
-// command in the background to print want, and repeats a query until it does.
-func (s *shell) await(command, want string) string {
+// command in the background to print what the page shows, and repeats a query until it does.
+func (s *shell) await(command string, asPrinted func(string) bool) string {
 	repeat := query.MatchString(command)
 	wait := repeat || background.MatchString(command)
 	s.run(command)
 	deadline, poll := time.Now().Add(time.Minute), time.Tick(20*time.Millisecond)
 	for {
 		got := s.output()
-		if !wait || s.status == 0 && matches(want, got) || (<-poll).After(deadline) {
+		if !wait || s.status == 0 && asPrinted(got) || (<-poll).After(deadline) {
 			return got
 		}
 		if repeat {
@@ -143,6 +152,9 @@ func TestWrongExamplesFail(t *testing.T) {
 		{"failure", "$ false", false},
 		{"failure in a function", "$ f() { false; true; }; f", false},
 		{"right status", "$ false\n$ echo $?\n1", true},
+		{"right answer on a terminal", "A$ head -1\nA> a\na", true},
+		{"wrong answer on a terminal", "A$ head -1\nA> a\nb", false},
+		{"input without a program", "A> a", false},
 		{"wrong status", "$ true\n$ echo $?\n1", false},
 	} {
 		err := newShell(t, t.TempDir()).follow("```console\n" + tt.transcript + "\n```")

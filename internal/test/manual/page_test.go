@@ -33,11 +33,17 @@ type step struct {
 	file   string
 	output string
 	needs  string // programs that not every machine has
+	varies bool   // the figures in the output are those of one run
+
+	terminal string // a letter, if the step has a terminal of its own
+	typed    bool   // the text is input for the program in that terminal
 }
 
 var (
-	marker  = regexp.MustCompile(`^<!-- (not run|file|needs): (.+) -->$`)
-	hereDoc = regexp.MustCompile(`<<'?(\w+)'?$`)
+	marker = regexp.MustCompile(`^<!-- (not run|file|needs|setup|varies): (.+) -->$`)
+	// commandLine matches "$ command", and for the terminal A "A$ command" and "A> input".
+	commandLine = regexp.MustCompile(`^(?:([A-Z])?\$ |([A-Z])>(?: |$))(.*)`)
+	hereDoc     = regexp.MustCompile(`<<'?(\w+)'?$`)
 	// otherBlock matches the forms of a code block that parse would overlook.
 	otherBlock = regexp.MustCompile("^(    |\t|[ >]+```|[ >]*~~~)")
 )
@@ -56,8 +62,16 @@ func parse(page string) ([]step, error) {
 			continue
 		}
 		marks := map[string]string{}
-		if m := marker.FindStringSubmatch(lines[i-1]); m != nil {
+		for above := i - 1; marker.MatchString(lines[above]); above-- {
+			m := marker.FindStringSubmatch(lines[above])
 			marks[m[1]] = m[2]
+		}
+		if name := marks["setup"]; name != "" {
+			script, err := os.ReadFile(filepath.Join("testdata", name))
+			if err != nil {
+				return nil, err
+			}
+			steps = append(steps, step{line: i, text: string(script)})
 		}
 		first := i + 1
 		for i = first; i < len(lines) && lines[i] != "```"; {
@@ -71,8 +85,8 @@ func parse(page string) ([]step, error) {
 		case marks["not run"] != "":
 		case marks["file"] != "" || language == "sh":
 			steps = append(steps, step{line: first, text: strings.Join(body, "\n"), file: marks["file"], needs: marks["needs"]})
-		case language == "console" && strings.HasPrefix(lines[first], "$ "):
-			steps = append(steps, transcript(body, first, marks["needs"])...)
+		case language == "console" && commandLine.MatchString(lines[first]):
+			steps = append(steps, transcript(body, first, marks)...)
 		default:
 			return nil, fmt.Errorf("line %d: the block is neither run nor marked with a reason", first)
 		}
@@ -81,16 +95,16 @@ func parse(page string) ([]step, error) {
 }
 
 // transcript splits a console block into commands and their output.
-func transcript(lines []string, first int, needs string) []step {
+func transcript(lines []string, first int, marks map[string]string) []step {
 	var steps []step
 	for i := 0; i < len(lines); i++ {
-		command, ok := strings.CutPrefix(lines[i], "$ ")
-		if !ok {
+		m := commandLine.FindStringSubmatch(lines[i])
+		if m == nil {
 			steps[len(steps)-1].output += lines[i] + "\n"
 			continue
 		}
-		s := step{line: first + i, text: command, needs: needs}
-		doc := hereDoc.FindStringSubmatch(command)
+		s := step{line: first + i, text: m[3], needs: marks["needs"], varies: marks["varies"] != "", terminal: m[1] + m[2], typed: m[2] != ""}
+		doc := hereDoc.FindStringSubmatch(s.text)
 		for i+1 < len(lines) && (strings.HasSuffix(lines[i], `\`) || doc != nil && lines[i] != doc[1]) {
 			i++
 			s.text += "\n" + lines[i]
@@ -114,6 +128,11 @@ func matches(printed, got string) bool {
 	return regexp.MustCompile("^" + pattern.String() + "$").MatchString(got)
 }
 
+var figure = regexp.MustCompile(` *\S*\d\S*`)
+
+// withoutFigures makes all words with a digit equal, whatever their width in a column.
+func withoutFigures(text string) string { return figure.ReplaceAllString(text, " 0") }
+
 func TestParse(t *testing.T) {
 	for _, tt := range []struct {
 		name, page string
@@ -122,6 +141,9 @@ func TestParse(t *testing.T) {
 	}{
 		{name: "transcript", page: "```console\n$ a \\\n  b\nc\n$ d <<E\n$ e\nE\nf\n```",
 			want: []step{{line: 2, text: "a \\\n  b", output: "c\n"}, {line: 5, text: "d <<E\n$ e\nE", output: "f\n"}}},
+		{name: "terminals", page: "```console\nA$ a\nA> b\nc\nB>\n```", want: []step{{line: 2, text: "a", terminal: "A"},
+			{line: 3, text: "b", output: "c\n", terminal: "A", typed: true}, {line: 5, terminal: "B", typed: true}}},
+		{name: "no such setup", page: "<!-- setup: gone -->\n```sh\na\n```", refused: true},
 		{name: "script", page: "```sh\na\nb\n```", want: []step{{line: 2, text: "a\nb"}}},
 		{name: "file", page: "<!-- file: f -->\n```go\na\n```", want: []step{{line: 3, text: "a", file: "f"}}},
 		{name: "marked", page: "<!-- not run: it needs systemd -->\n```sh\na\n```"},

@@ -27,16 +27,18 @@ const commandTime = 5 * time.Minute
 
 // A shell is the bash session of one page, in a scratch directory.
 type shell struct {
-	t        *testing.T
-	dir      string
-	clone    string            // the repository
-	ports    map[string]string // the free port for each printed one
-	outputs  string            // a directory with a file for each command
-	commands int
-	status   int // of the last command
-	stdin    io.Writer
-	stdout   *os.File
-	statuses *bufio.Reader // of stdout
+	t         *testing.T
+	dir       string
+	clone     string            // the repository
+	ports     map[string]string // the free port for each printed one
+	env       []string
+	terminals map[string]*terminal // by the letter before the prompt
+	outputs   string               // a directory with a file for each command
+	commands  int
+	status    int // of the last command
+	stdin     io.Writer
+	stdout    *os.File
+	statuses  *bufio.Reader // of stdout
 }
 
 func must(t *testing.T, err error) {
@@ -51,12 +53,13 @@ func must(t *testing.T, err error) {
 func newShell(t *testing.T, bin string) *shell {
 	clone, err := filepath.Abs(root)
 	must(t, err)
-	s := &shell{t: t, dir: t.TempDir(), outputs: t.TempDir(), clone: clone, ports: map[string]string{}}
+	s := &shell{t: t, dir: t.TempDir(), outputs: t.TempDir(), clone: clone, ports: map[string]string{}, terminals: map[string]*terminal{}}
 	cmd := exec.Command("bash")
 	cmd.Dir = s.dir
-	cmd.Env = append(slices.DeleteFunc(cmd.Environ(), serverSetting.MatchString),
+	s.env = slices.Clip(append(slices.DeleteFunc(cmd.Environ(), serverSetting.MatchString),
 		"PATH="+bin+":"+os.Getenv("PATH"), "XDG_DATA_HOME="+s.dir+"/.local/share", "LC_ALL=C", "GOWORK=off",
-		"JVMFLAGS=-Dzookeeper.admin.enableServer=false")
+		s.withFreePorts("JVMFLAGS=-Dzookeeper.admin.serverPort=8080")))
+	cmd.Env = s.env
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	s.stdin, err = cmd.StdinPipe()
 	must(t, err)
@@ -82,16 +85,17 @@ func newShell(t *testing.T, bin string) *shell {
 
 var (
 	serverSetting = regexp.MustCompile(`^(\w*(JVMFLAGS|JAVA_)|ZOO_|BASH_ENV=)`)
-	printedPort   = regexp.MustCompile(`\b(218\d|2[1-3]99\d)\b`)
+	printedPort   = regexp.MustCompile(`\b(218\d|2[1-3]99\d|808\d|[23]888|7000)\b`)
+	printedHost   = regexp.MustCompile(`zk(\d)\.example\.com`)
 	defaultServer = regexp.MustCompile(`paddock server( &| --|$)`)
 	// noise is what depends on the machine: bash's notice of a killed job, which comes
 	// with any later command, and the warning of a busy disk.
 	noise = regexp.MustCompile(`(?m)^(bash: line \d+: +\d+ Killed|.* msg="syncing the transaction log is slow).*\n`)
 )
 
-// withFreePorts replaces the ports that the pages print.
+// withFreePorts replaces the ports that the pages print, and gives each host an address on loopback.
 func (s *shell) withFreePorts(text string) string {
-	return printedPort.ReplaceAllStringFunc(text, func(port string) string {
+	return printedPort.ReplaceAllStringFunc(printedHost.ReplaceAllString(text, "127.0.0.$1"), func(port string) string {
 		if s.ports[port] == "" {
 			s.ports[port] = strconv.Itoa(testport.Free(s.t))
 		}
@@ -103,12 +107,15 @@ func (s *shell) withFreePorts(text string) string {
 // page assumes one, and the default port, on which a real server may listen.
 func (s *shell) adapt(command string) string {
 	command = defaultServer.ReplaceAllString(command, "paddock server --port 2181$1")
+	if command == "paddock status" {
+		command += " 127.0.0.1:2181"
+	}
 	command = strings.NewReplacer(
 		"paddock cli -server", "paddock cli -server",
 		"paddock cli", "paddock cli -server localhost:2181",
 	).Replace(command)
 	return strings.NewReplacer(
-		"go build -o ", fmt.Sprintf(`go build -C %q -o "$PWD"/`, s.clone),
+		"go build -o paddock ", fmt.Sprintf(`go build -C %q -o "$PWD"/paddock `, s.clone),
 		"../paddock", strconv.Quote(s.clone),
 	).Replace(s.withFreePorts(command))
 }
