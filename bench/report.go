@@ -86,7 +86,7 @@ func (r *results) writeComparison(w io.Writer) {
 func (r *results) writeTable(w io.Writer) {
 	header := []string{"scenario"}
 	for _, figure := range []string{"paddock", "CPU, µs/op", "p99, ms"} {
-		header = append(header, figure, "÷ Apache", "÷ bound")
+		header = append(header, figure, "÷ Apache", "÷ baseline")
 	}
 	r.write(w, header, func(first *row) []string {
 		if !first.headline {

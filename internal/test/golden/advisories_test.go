@@ -12,7 +12,7 @@ import (
 )
 
 // The tests of this file cover the advisories at https://zookeeper.apache.org/security.html
-// that concern a client's requests. docs/security/security.md lists all of them.
+// that concern a client's requests. docs/internals/claims.md lists all of them.
 
 const (
 	opGetACL   = 6

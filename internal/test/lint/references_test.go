@@ -30,6 +30,9 @@ func TestNoDeadReferences(t *testing.T) {
 // notOurText lists build output, and files whose text comes from other projects.
 var notOurText = []string{"bin/paddock", "paddock", "LICENSE", "interop/kazoo/exclusions.txt"}
 
+// foreignKeysPage names the settings of other programs.
+const foreignKeysPage = "docs/operate/applications.md"
+
 // foreignTests begins the names of go-zookeeper/zk's tests, which interop runs.
 const foreignTests = "TestIntegration_"
 
@@ -169,9 +172,9 @@ func (x *repoIndex) hasTest(p passage, ref string) bool {
 
 // hasName accepts any dotted word that the code uses, because keys and file
 // names look like Go names.
-func (x *repoIndex) hasName(_ passage, ref string) bool {
+func (x *repoIndex) hasName(p passage, ref string) bool {
 	usersFile := slices.Contains([]string{".cfg", ".tmp", ".bak", ".log", ".service", ".pgo"}, path.Ext(ref))
-	return x.names[ref] || x.dotted[ref] || x.tails[ref] || usersFile
+	return x.names[ref] || x.dotted[ref] || x.tails[ref] || usersFile || p.file == foreignKeysPage
 }
 
 func matchesAny(set map[string]bool, pattern string) bool {

@@ -18,7 +18,7 @@ import (
 )
 
 // TestImportFromGitURL runs the program of docs/develop/clients.md in an empty module, with
-// the page's directive for a git URL. Git maps that URL to a local repository, and
+// the directive of docs/install.md. Git maps that URL to a local repository, and
 // other modules come from the module cache, so the test needs no network.
 func TestImportFromGitURL(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil || testing.Short() {
@@ -28,8 +28,7 @@ func TestImportFromGitURL(t *testing.T) {
 	repository := filepath.Join(host, "team", "paddock.git")
 	copySources(t, repository)
 
-	page := read(t, "docs/develop/clients.md")
-	steps, err := parse(page)
+	steps, err := parse(read(t, "docs/develop/clients.md"))
 	must(t, err)
 	program := steps[slices.IndexFunc(steps, func(s step) bool { return s.file == "app/main.go" })].text
 	program = strings.ReplaceAll(program, "127.0.0.1:2181", zktest.Start(t).Addr())
@@ -43,11 +42,11 @@ func TestImportFromGitURL(t *testing.T) {
 		export PATH="$(go env GOROOT)/bin:$PATH" GOPROXY="file://$(go env GOMODCACHE)/cache/download" GOMODCACHE="$3"
 		cd "$2"
 		go mod init app
-		go mod edit -require=paddock@v0.1.0
+		go mod edit -require=paddock@v0.0.0
 		echo "$4" >> go.mod
 		go mod tidy
 		go run .`,
-		"sh", repository, app, t.TempDir(), regexp.MustCompile("replace paddock => git[^`]+").FindString(page))
+		"sh", repository, app, t.TempDir(), regexp.MustCompile("replace paddock => git[^']+").FindString(read(t, "docs/install.md")))
 	config := filepath.Join(host, "gitconfig")
 	must(t, os.WriteFile(config, []byte(`
 		[url "file://`+host+`/"] insteadOf = https://git.example.com/
