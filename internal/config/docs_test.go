@@ -103,11 +103,24 @@ func writeSection(b *strings.Builder, s section) {
 		return
 	}
 	b.WriteString(tableHead)
+	var twins []string
 	for _, r := range s.rows {
-		if !slices.Contains(commonKeys, r.key) {
+		if likeClientKey(r) {
+			twins = append(twins, code(r.key))
+		} else if !slices.Contains(commonKeys, r.key) {
 			writeRow(b, r)
 		}
 	}
+	if twins != nil {
+		fmt.Fprintf(b, "\nThese are like the [keys for clients](#tls-stores-for-clients): %s.\n", strings.Join(twins, ", "))
+	}
+}
+
+// likeClientKey reports whether r is a key of ssl.quorum. whose row would repeat that of ssl.
+func likeClientKey(r row) bool {
+	name, ok := strings.CutPrefix(r.key, "ssl.quorum.")
+	twin := rowsByKey()["ssl."+name]
+	return ok && twin != nil && twin.def == r.def && twin.doc == r.doc
 }
 
 func writeRow(b *strings.Builder, r row) {
@@ -183,6 +196,9 @@ func TestTable(t *testing.T) {
 		}
 		if r.fate == notYet && r.why == "" {
 			t.Errorf("%s: no reason", r.key)
+		}
+		if r.kind == span && r.unit == ms && r.doc != "" && !strings.Contains(r.doc, " ms") && !strings.HasSuffix(r.key, "Ms") {
+			t.Errorf("%s: the text lacks the unit", r.key)
 		}
 		if r.def != "" {
 			if reason, note := r.store(&Config{}, r.def); reason != "" || note != "" {

@@ -253,7 +253,7 @@ func standaloneTable() []section {
 			{key: "sessionRequireClientSASLAuth", kind: boolean, def: "false", bind: func(c *Config) any { return &c.SessionRequireClientSASLAuth },
 				doc: "Enforce the scheme sasl. It overrides the two keys above."},
 			{key: "authFailureMaxDelay", kind: span, unit: ms, def: "1000", bind: func(c *Config) any { return &c.AuthFailureMaxDelay },
-				doc: "paddock's own. The longest wait before a client may authenticate, after repeated failures from its address; 0 is off."},
+				doc: "paddock's own. The longest wait before a client may authenticate, after repeated failures from its address, in ms; 0 is off."},
 		}},
 		saslSection(),
 		logsSection(),

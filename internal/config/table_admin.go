@@ -105,7 +105,7 @@ func adminTable() []section {
 			doc:  "Prefix of its commands."},
 		{key: "admin.idleTimeout", kind: span, unit: ms, def: "30000", lo: any32, floor: true,
 			bind: func(c *Config) any { return &c.Admin.IdleTimeout },
-			doc:  "A connection that makes no progress for this long is closed. 0 or less is never."},
+			doc:  "A connection that makes no progress for this many ms is closed. 0 or less is never."},
 		{key: "admin.portUnification", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.PortUnification },
 			doc: "Accept both HTTPS and HTTP."},
 		{key: "admin.forceHttps", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.ForceHTTPS },

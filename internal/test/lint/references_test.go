@@ -173,7 +173,7 @@ func (x *repoIndex) hasTest(p passage, ref string) bool {
 // hasName accepts any dotted word that the code uses, because keys and file
 // names look like Go names.
 func (x *repoIndex) hasName(p passage, ref string) bool {
-	usersFile := slices.Contains([]string{".cfg", ".tmp", ".bak", ".log", ".service", ".pgo"}, path.Ext(ref))
+	usersFile := slices.Contains([]string{".cfg", ".tmp", ".bak", ".log", ".service", ".pgo", ".com"}, path.Ext(ref))
 	return x.names[ref] || x.dotted[ref] || x.tails[ref] || usersFile || p.file == foreignKeysPage
 }
 
