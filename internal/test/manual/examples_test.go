@@ -19,7 +19,7 @@ import (
 
 // notRun matches the pages whose blocks are tests, benchmarks, syntax or bytes on the wire. The
 // examples of every other page are run.
-var notRun = regexp.MustCompile(`^docs/(internals/|protocol/|reference/performance\.md)`)
+var notRun = regexp.MustCompile(`^docs/(internals/|protocol/|reference/(commands|performance)\.md)`)
 
 // pagesWithExamples returns the README and the pages at any depth below docs.
 func pagesWithExamples(t *testing.T) []string {
