@@ -3,7 +3,9 @@
 package usage
 
 import (
+	"cmp"
 	"hash/maphash"
+	"maps"
 	"math"
 	"math/bits"
 	"slices"
@@ -53,14 +55,26 @@ type Recorder struct {
 
 type period struct {
 	began          time.Duration
-	operations     [256]sums // by opcode, which fits into an int8
+	operations     byOperation
 	paths, clients sketch
+}
+
+func newPeriod(now time.Duration) *period {
+	return &period{began: now, operations: make(byOperation, 32)}
+}
+
+type byOperation map[proto.OpCode]sums
+
+func (b byOperation) add(op proto.OpCode, s sums) {
+	old := b[op]
+	s.add(&old)
+	b[op] = s
 }
 
 // Sample is an answered request, or a watch event if Op is proto.OpNotification.
 type Sample struct {
-	Weight         int64 // from Recorder.Draw
-	Op             proto.OpCode
+	Weight         int64        // from Recorder.Draw
+	Op             proto.OpCode // never any number that a client may choose: each takes memory
 	Session        int64
 	Peer           string
 	In, Out        int // bytes
@@ -69,7 +83,7 @@ type Sample struct {
 
 // NewRecorder returns a Recorder that begins now.
 func NewRecorder(now time.Duration) *Recorder {
-	r := &Recorder{seed: maphash.MakeSeed(), current: &period{began: now}, roundBegan: now, saved: maxSaved / 2}
+	r := &Recorder{seed: maphash.MakeSeed(), current: newPeriod(now), roundBegan: now, saved: maxSaved / 2}
 	r.weight.Store(1)
 	return r
 }
@@ -102,7 +116,7 @@ func (r *Recorder) Add(s *Sample, paths ...string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := r.current
-	p.operations[uint8(s.Op)].add(&sum)
+	p.operations.add(s.Op, sum)
 	p.clients.add(maphash.Comparable(r.seed, s.Session), s.Peer, s.Session, w+(sum.in+sum.out)/loadBytes, &sum)
 	if n := int64(len(paths)); n > 1 {
 		sum.in, sum.out = sum.in/n, sum.out/n
@@ -130,7 +144,7 @@ func (r *Recorder) adapt(now time.Duration) {
 
 // Rotate begins a new period and forgets the oldest.
 func (r *Recorder) Rotate(now time.Duration) {
-	next := &period{began: now}
+	next := newPeriod(now)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.past = slices.Concat(r.past[max(0, len(r.past)+1-periodsKept):], []*period{r.current})
@@ -143,6 +157,7 @@ func (r *Recorder) Report(now time.Duration) Report {
 	current := new(period)
 	r.mu.Lock()
 	*current = *r.current
+	current.operations = maps.Clone(current.operations)
 	periods := append(slices.Clone(r.past), current)
 	r.mu.Unlock()
 
@@ -163,18 +178,19 @@ func (r *Recorder) Report(now time.Duration) Report {
 }
 
 func operationRows(periods []*period, span time.Duration) (total Row, rows []Row) {
-	var all sums
-	for op := range periods[0].operations {
-		var s sums
-		for _, p := range periods {
-			s.add(&p.operations[op])
+	all, each := sums{}, byOperation{}
+	for _, p := range periods {
+		for op, s := range p.operations {
+			each.add(op, s)
 		}
-		if s != (sums{}) {
-			all.add(&s)
-			row := s.row(proto.OpCode(int8(op)).String(), span)
-			row.Watches, row.Ephemerals = Unknown, Unknown
-			rows = append(rows, row)
-		}
+	}
+	// The negative opcodes come last.
+	for _, op := range slices.SortedFunc(maps.Keys(each), func(a, b proto.OpCode) int { return cmp.Compare(uint32(a), uint32(b)) }) {
+		s := each[op]
+		all.add(&s)
+		row := s.row(op.String(), span)
+		row.Watches, row.Ephemerals = Unknown, Unknown
+		rows = append(rows, row)
 	}
 	return all.row("", span), rows
 }

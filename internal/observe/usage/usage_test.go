@@ -168,3 +168,18 @@ func TestBurstsLeaveALightLoadExact(t *testing.T) {
 		}
 	}
 }
+
+// 501 has the low byte of closeSession.
+func TestOpcodesAreKeptApart(t *testing.T) {
+	r := NewRecorder(0)
+	for _, op := range []proto.OpCode{proto.OpCloseSession, 501, proto.OpCreate, 501} {
+		r.Add(&Sample{Weight: 1, Op: op})
+	}
+	var got []string
+	for _, row := range r.Report(time.Second).Operations {
+		got = append(got, fmt.Sprint(row.Name, " ", row.Requests))
+	}
+	if want := []string{"create 1", proto.OpCode(501).String() + " 2", "closeSession 1"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

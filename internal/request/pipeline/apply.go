@@ -103,7 +103,7 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 	}
 	var code proto.Code
 	p.notifier.zxid = t.Zxid
-	a.record, code = execute(w, t, prepared, a.record[:0])
+	a.record, code = execute(w, t, r, prepared, a.record[:0])
 	p.measureChange(t)
 	a.age.Took(time.Duration(a.nowMs-t.Time) * time.Millisecond)
 	p.digests.compare(&p.shared, w.View().Digest(), t)
@@ -186,9 +186,5 @@ func (p *Pipeline) findForwarded(t *proto.Txn) *request {
 
 // becomes reports whether the leader can have made t from r.
 func becomes(r *request, t *proto.Txn) bool {
-	if t.Type != r.op {
-		return t.Type == proto.OpError
-	}
-	m, ok := t.Body.(*proto.MultiTxn)
-	return !ok || len(m.Ops) == len(r.write.Steps)
+	return t.Type == proto.OpError || r.row.reply.is(&r.write.Step, t)
 }

@@ -3,7 +3,6 @@
 package pipeline
 
 import (
-	"cmp"
 	"time"
 
 	"paddock/internal/data/change"
@@ -11,7 +10,6 @@ import (
 	"paddock/internal/observe/audit"
 	"paddock/internal/request/prepare"
 	"paddock/internal/security/acl"
-	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -30,19 +28,22 @@ func (s *shared) auditTxn(v tree.View, t *proto.Txn, r *request) {
 			s.opt.Audit.EphemeralRemoved(t.Session, path)
 		}
 	}
-	if r == nil || r.client == nil {
-		return
-	}
-	switch multi, ok := t.Body.(*proto.MultiTxn); {
-	case t.Type == proto.OpError || ok && multi.Failed():
-		s.auditStep(r.client.auditEvent(r.write, audit.Failure), &r.write.Step, nil)
-	case ok:
+	switch {
+	case r == nil || r.client == nil || r.row.audit == unaudited:
+	case !succeeded(t):
+		s.auditStep(r.client.auditEvent(r.write, audit.Failure), &r.write.Step, r.write.Path)
+	case r.row.paths == inSteps:
 		e := r.client.auditEvent(r.write, audit.Success)
-		for i, op := range multi.Ops {
-			s.auditStep(e, &r.write.Steps[i], op.Body)
+		for i, op := range t.Body.(*proto.MultiTxn).Ops {
+			c, _ := change.Of(op.Body, t.Session)
+			s.auditStep(e, &r.write.Steps[i], c.Path)
 		}
 	default:
-		s.auditStep(r.client.auditEvent(r.write, audit.Success), &r.write.Step, t.Body)
+		// The request lacks the number of a sequential znode, and the path of a reconfig.
+		e := r.client.auditEvent(r.write, audit.Success)
+		for c := range change.All(t) {
+			s.auditStep(e, &r.write.Step, c.Path)
+		}
 	}
 }
 
@@ -54,12 +55,12 @@ func (c *Client) auditUnapplied(q *call, result string) {
 	w := prepare.Request{Step: prepare.Step{Op: q.op}, Session: c.session.ID(), IDs: q.ids}
 	w.Decode(q.row.decode, q.body, c.srv.opt.MaxRecord)
 	e := c.auditEvent(&w, result)
-	if q.op != proto.OpMulti || result == audit.Failure {
-		c.srv.auditStep(e, &w.Step, nil)
+	if q.row.paths != inSteps || result == audit.Failure {
+		c.srv.auditStep(e, &w.Step, w.Path)
 		return
 	}
 	for i := range w.Steps {
-		c.srv.auditStep(e, &w.Steps[i], nil)
+		c.srv.auditStep(e, &w.Steps[i], w.Steps[i].Path)
 	}
 }
 
@@ -68,26 +69,15 @@ func (c *Client) auditEvent(w *prepare.Request, result string) audit.Event {
 	return audit.Event{Session: w.Session, User: audit.Users(c.srv.opt.ACL.WhoAmI(w.IDs)), IP: c.PeerIP, Result: result}
 }
 
-// auditStep completes e and records it. txn is the body of the step's transaction, or nil.
-func (s *shared) auditStep(e audit.Event, step *prepare.Step, txn jute.Record) {
-	switch step.Op {
-	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL:
-		e.Operation, e.ZnodeType = "create", audit.ZnodeType(step.Flags())
-	case proto.OpDelete, proto.OpDeleteContainer:
-		e.Operation = "delete"
-	case proto.OpSetData:
-		e.Operation = "setData"
-	case proto.OpSetACL:
-		e.Operation, e.ACL = "setAcl", audit.ACL(step.ACL())
-	case proto.OpMulti:
-		e.Operation = "multiOperation"
-	case proto.OpReconfig:
-		e.Operation = "reconfig"
-	default:
+// auditStep completes e and records it.
+func (s *shared) auditStep(e audit.Event, step *prepare.Step, path string) {
+	switch e.Operation, e.Znode = lookupAny(step.Op).audit, path; e.Operation {
+	case unaudited:
 		return
+	case "create":
+		e.ZnodeType = audit.ZnodeType(step.Flags())
+	case "setAcl":
+		e.ACL = audit.ACL(step.ACL())
 	}
-	// The request lacks the number of a sequential znode, and the path of a reconfig.
-	made, _ := change.Of(txn, e.Session)
-	e.Znode = cmp.Or(made.Path, step.Path)
 	s.opt.Audit.Record(e)
 }

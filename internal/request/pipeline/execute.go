@@ -3,38 +3,102 @@
 package pipeline
 
 import (
+	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/request/prepare"
 	"paddock/internal/request/reply"
+	"paddock/jute"
 	"paddock/proto"
 )
 
-// execute changes the tree by a transaction, and appends the record of its reply to out.
-// prepared is the write that t was made from, or an empty one if another server made t.
-func execute(w tree.Writer, t *proto.Txn, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+// An outcome connects a write with the transaction that it becomes if it does not fail.
+type outcome interface {
+	// is reports whether the leader can have made t from s.
+	is(s *prepare.Step, t *proto.Txn) bool
+	// execute changes the tree by t, and appends the record of the reply to out. prepared is the
+	// write that t was made from, or an empty one if another server made t.
+	execute(w tree.Writer, t *proto.Txn, prepared *prepare.Step, out []byte) ([]byte, proto.Code)
+}
+
+// execute applies t, and returns the reply to the request r, which may be nil.
+func execute(w tree.Writer, t *proto.Txn, r *request, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
 	defer w.Done(t.Zxid)
-	switch body := t.Body.(type) {
-	case *proto.ErrorTxn:
-		return out, body.Err
-	case *proto.MultiTxn:
-		if body.Failed() {
-			return appendFailedMulti(out, body)
-		}
-		for i, op := range body.Ops {
-			var found tree.Found
-			if i < len(prepared.Steps) {
-				found = prepared.Steps[i].Found
-			}
-			h := proto.MultiHeader{Type: op.Type}
-			if op.Type == proto.OpCreateContainer || op.Type == proto.OpCreateTTL {
-				h.Type = proto.OpCreate2
-			}
-			out = appendResult(reply.AppendMultiHeader(out, h), w.View(), op, w.ApplyFound(t, op, found))
-		}
-		return reply.AppendMultiHeader(out, proto.MultiEnd), proto.OK
+	if e, ok := t.Body.(*proto.ErrorTxn); ok {
+		return out, e.Err
 	}
-	op := proto.SubTxn{Type: t.Type, Body: t.Body}
-	return appendResult(out, w.View(), op, w.ApplyFound(t, op, prepared.Found)), proto.OK
+	if r == nil {
+		w.Apply(t)
+		return out, proto.OK
+	}
+	return r.row.reply.execute(w, t, prepared, out)
+}
+
+// A result is the outcome of a write that becomes a transaction of its own type. It appends the
+// reply to a transaction with that body, which has created or changed the znode n. n is 0 after
+// a delete, or if the tree differs from the leader's.
+type result func(out []byte, v tree.View, body jute.Record, n tree.Ref) []byte
+
+func (result) is(s *prepare.Step, t *proto.Txn) bool { return t.Type == s.Op }
+
+func (f result) execute(w tree.Writer, t *proto.Txn, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+	return f(out, w.View(), t.Body, w.ApplyFound(t, proto.SubTxn{Type: t.Type, Body: t.Body}, prepared.Found)), proto.OK
+}
+
+var noRecord result = func(out []byte, _ tree.View, _ jute.Record, _ tree.Ref) []byte { return out }
+
+func appendPath(out []byte, _ tree.View, body jute.Record, _ tree.Ref) []byte {
+	return reply.AppendString(out, body.(*proto.CreateTxn).Path)
+}
+
+func appendCreated(out []byte, v tree.View, body jute.Record, n tree.Ref) []byte {
+	if n == 0 {
+		return out
+	}
+	made, _ := change.Of(body, 0)
+	st := v.Stat(n)
+	st.DataLength = int32(len(made.Data)) // a quota's stats znode has other data by now
+	return reply.AppendStat(reply.AppendString(out, made.Path), st)
+}
+
+func appendStat(out []byte, v tree.View, _ jute.Record, n tree.Ref) []byte {
+	if n == 0 {
+		return out
+	}
+	return reply.AppendStat(out, v.Stat(n))
+}
+
+func appendNode(out []byte, v tree.View, _ jute.Record, n tree.Ref) []byte {
+	if n == 0 {
+		return out
+	}
+	return reply.AppendStat(reply.AppendBuffer(out, v.Data(n)), v.Stat(n))
+}
+
+// results is the outcome of a multi: the result of each step.
+type results struct{}
+
+func (results) is(s *prepare.Step, t *proto.Txn) bool {
+	m, ok := t.Body.(*proto.MultiTxn)
+	return ok && len(m.Ops) == len(s.Steps)
+}
+
+func (results) execute(w tree.Writer, t *proto.Txn, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+	body := t.Body.(*proto.MultiTxn)
+	if body.Failed() {
+		return appendFailedMulti(out, body)
+	}
+	for i, op := range body.Ops {
+		var found tree.Found
+		if i < len(prepared.Steps) {
+			found = prepared.Steps[i].Found
+		}
+		h := proto.MultiHeader{Type: op.Type}
+		if op.Type == proto.OpCreateContainer || op.Type == proto.OpCreateTTL {
+			h.Type = proto.OpCreate2
+		}
+		out = lookup(op.Type).reply.(result)(reply.AppendMultiHeader(out, h), w.View(), op.Body, w.ApplyFound(t, op, found))
+	}
+	return reply.AppendMultiHeader(out, proto.MultiEnd), proto.OK
 }
 
 // appendFailedMulti appends the error of each step. The reply itself has no error, but a
@@ -51,28 +115,4 @@ func appendFailedMulti(out []byte, body *proto.MultiTxn) (_ []byte, code proto.C
 		out = reply.AppendMultiError(out, why)
 	}
 	return reply.AppendMultiHeader(out, proto.MultiEnd), code
-}
-
-// appendResult appends the result of an operation that has created or changed znode n.
-func appendResult(out []byte, v tree.View, op proto.SubTxn, n tree.Ref) []byte {
-	if op.Type == proto.OpCreate {
-		return reply.AppendString(out, op.Body.(*proto.CreateTxn).Path)
-	}
-	if n == 0 { // a delete, or the tree differs from the leader's
-		return out
-	}
-	st := v.Stat(n)
-	// The length is that of the request, since a quota's stats znode has other data by now.
-	switch t := op.Body.(type) {
-	case *proto.CreateTxn:
-		out, st.DataLength = reply.AppendString(out, t.Path), int32(len(t.Data))
-	case *proto.CreateContainerTxn:
-		out, st.DataLength = reply.AppendString(out, t.Path), int32(len(t.Data))
-	case *proto.CreateTTLTxn:
-		out, st.DataLength = reply.AppendString(out, t.Path), int32(len(t.Data))
-	}
-	if op.Type == proto.OpReconfig {
-		out = reply.AppendBuffer(out, v.Data(n))
-	}
-	return reply.AppendStat(out, st)
 }

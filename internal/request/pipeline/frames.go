@@ -4,10 +4,16 @@ package pipeline
 
 import (
 	"encoding/binary"
+	"unsafe"
 
 	"paddock/internal/data/tree"
+	"paddock/internal/request/prepare"
+	"paddock/jute"
 	"paddock/proto"
 )
+
+// headerLen is the size of a RequestHeader.
+const headerLen = 8
 
 // cutFrame returns the first of a sequence of whole frames, without its length.
 func cutFrame(frames []byte) (frame, rest []byte) {
@@ -16,6 +22,30 @@ func cutFrame(frames []byte) (frame, rest []byte) {
 }
 
 func opOf(frame []byte) proto.OpCode { return proto.OpCode(binary.BigEndian.Uint32(frame[4:])) }
+
+// firstPath returns the path at the beginning of a request's record, or nil.
+func firstPath(body []byte) []byte {
+	if len(body) < 4 {
+		return nil
+	}
+	if n := int(int32(binary.BigEndian.Uint32(body))); n > 0 && n <= len(body)-4 {
+		return body[4 : 4+n]
+	}
+	return nil
+}
+
+// appendPaths appends the paths that a call names. They point into its body.
+func (q *call) appendPaths(paths []string, limit int) []string {
+	switch path := firstPath(q.body); {
+	case q.row.paths == inSteps:
+		d := jute.AliasDecoder(q.body)
+		d.Limit(limit)
+		eachStep(&d, q.row.kind == kindRead, func(_ *operation, s *prepare.Step) { paths = append(paths, s.Path) })
+	case path != nil && (q.row.paths == named || q.row.paths == lookedUp):
+		paths = append(paths, unsafe.String(&path[0], len(path)))
+	}
+	return paths
+}
 
 // warmFrom is the number of znodes from which a tree does not fit into a processor's cache.
 const warmFrom = 50_000
@@ -29,7 +59,7 @@ func (c *Client) warm(v *viewer, frames []byte) {
 		if frame, frames = cutFrame(frames); len(frame) < headerLen {
 			break
 		}
-		if path := lookup(opOf(frame)).pathIn(frame[headerLen:]); path != nil {
+		if path := firstPath(frame[headerLen:]); path != nil && lookup(opOf(frame)).paths == lookedUp {
 			paths = append(paths, path)
 		}
 	}

@@ -20,7 +20,7 @@ func withLengths(frames ...[]byte) (b []byte) {
 	return b
 }
 
-func TestPathIn(t *testing.T) {
+func TestFirstPath(t *testing.T) {
 	with := func(op proto.OpCode, n int32, rest string) []byte {
 		b := jute.Marshal(&proto.RequestHeader{Xid: 1, Type: op})
 		return append(binary.BigEndian.AppendUint32(b, uint32(n)), rest...)
@@ -38,10 +38,9 @@ func TestPathIn(t *testing.T) {
 		{with(proto.OpGetData, 5, "/a/b"), "", false},
 		{with(proto.OpGetData, 0, "/a/b"), "", false},
 		{with(proto.OpGetData, -1, "/a/b"), "", false},
-		{with(proto.OpMulti, 2, "/a"), "", false},
 		{with(proto.OpGetData, 0, "")[:11], "", false},
 	} {
-		if got := lookup(opOf(c.frame)).pathIn(c.frame[headerLen:]); string(got) != c.want || got != nil != c.ok {
+		if got := firstPath(c.frame[headerLen:]); string(got) != c.want || got != nil != c.ok {
 			t.Errorf("%x: %q", c.frame, got)
 		}
 	}

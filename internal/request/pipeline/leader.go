@@ -80,7 +80,7 @@ func (l *leader) sendFor(batch []*request, from []member) {
 		case r.client != nil:
 			l.checkSession(r.write, r.client.session, r.client)
 		}
-		l.preparer.Prepare(r.write, r.row.prepare)
+		l.preparer.Prepare(r.write)
 		l.prepared = append(l.prepared, r)
 	}
 	v.Close()
@@ -126,7 +126,7 @@ func (l *leader) checkForwarded(r *request, from member) {
 	switch s := p.sessions.Get(w.Session); {
 	case r.refusal != proto.OK:
 	case r.op == proto.OpCreateSession && l.closed.has(w.Session):
-		w.Refuse(proto.ErrSessionExpired) // a repeated upgrade must not revive the session
+		w.Refusal = proto.ErrSessionExpired // a repeated upgrade must not revive the session
 	case r.op == proto.OpCreateSession:
 		// The learner may apply it, and forward writes, before it is applied here. If the
 		// session is known, this is a repeated upgrade and the session may have moved.

@@ -3,7 +3,8 @@
 package pipeline
 
 import (
-	"encoding/binary"
+	"maps"
+	"slices"
 
 	"paddock/internal/request/prepare"
 	"paddock/internal/request/query"
@@ -11,29 +12,38 @@ import (
 	"paddock/proto"
 )
 
-// operation says how one operation is served. A read has query, a write has prepare.
+// operation is all that the server knows of one opcode. Package proto has its records and its
+// long name. TestRows says which fields a row needs.
 type operation struct {
-	kind kind
-	cost cost
-	path bool // its record begins with the path of the znode that it looks up
+	short string // its name in the answer to cons
+	kind  kind
+	cost  cost
+	paths paths
 
-	query   query.Func
+	query query.Func // of a read
+
+	// Of a write.
 	decode  func(*prepare.Step, *jute.Coder) // nil if it has no record
 	prepare prepare.Func
+	reply   outcome
+	audit   string // its name in the audit log, or unaudited
+
+	step func(*prepare.Step, *jute.Coder) // decodes it within a multi or multiRead; nil if it is allowed in neither
+	part *query.Part                      // answers it within a multiRead; nil if it belongs into a multi
 }
 
 type kind uint8
 
 const (
-	kindUnknown    kind = iota
-	kindRead            // answered from the tree
-	kindPing            // a read that is also answered during an election
-	kindSync            // a read that first waits for the leader
-	kindSetWatches      // a read that may send events before its reply
-	kindWrite           // becomes a transaction
-	kindAuth            // changes the client's identities at once
-	kindSASL            // likewise
-	kindLeave           // ends a local session
+	kindUnknown    kind = iota // ends the connection
+	kindRead                   // answered from the tree
+	kindPing                   // a read that is also answered during an election
+	kindSync                   // a read that first waits for the leader
+	kindSetWatches             // a read that may send events before its reply
+	kindWrite                  // becomes a transaction
+	kindAuth                   // changes the client's identities at once
+	kindSASL                   // likewise
+	kindLeave                  // ends a local session
 )
 
 type cost uint8
@@ -44,75 +54,110 @@ const (
 	slow       // may take long, however short the request is
 )
 
+// paths says where a request's record has the paths that it names.
+type paths uint8
+
+const (
+	noPath   paths = iota + 1 // nowhere, or only in lists of watches
+	named                     // at its beginning
+	lookedUp                  // likewise, and the time that it takes depends on that znode
+	inSteps                   // one in each step
+)
+
+const unaudited = "-"
+
 // operations has a row for each operation that a client may send.
 var operations = map[proto.OpCode]*operation{
-	proto.OpExists:               {kind: kindRead, query: query.Exists, path: true, cost: light},
-	proto.OpGetData:              {kind: kindRead, query: query.Data, path: true, cost: light},
-	proto.OpGetACL:               {kind: kindRead, query: query.ACL, path: true, cost: light},
-	proto.OpGetChildren:          {kind: kindRead, query: query.Children, path: true},
-	proto.OpGetChildren2:         {kind: kindRead, query: query.Children2, path: true},
-	proto.OpGetEphemerals:        {kind: kindRead, query: query.Ephemerals, cost: slow},
-	proto.OpGetAllChildrenNumber: {kind: kindRead, query: query.AllChildrenNumber, cost: light},
-	proto.OpMultiRead:            {kind: kindRead, query: query.Multi, cost: slow},
-	proto.OpWhoAmI:               {kind: kindRead, query: query.WhoAmI},
-	proto.OpAddWatch:             {kind: kindRead, query: query.AddWatch},
-	proto.OpCheckWatches:         {kind: kindRead, query: query.CheckWatches},
-	proto.OpRemoveWatches:        {kind: kindRead, query: query.RemoveWatches},
-	proto.OpPing:                 {kind: kindPing, query: query.Ping, cost: light},
-	proto.OpSync:                 {kind: kindSync, query: query.Sync},
-	proto.OpSetWatches:           {kind: kindSetWatches},
-	proto.OpSetWatches2:          {kind: kindSetWatches},
-	proto.OpAuth:                 {kind: kindAuth},
-	proto.OpSASL:                 {kind: kindSASL},
+	proto.OpExists:               {short: "EXIS", kind: kindRead, paths: lookedUp, query: query.Exists, cost: light},
+	proto.OpGetACL:               {short: "GETA", kind: kindRead, paths: lookedUp, query: query.ACL, cost: light},
+	proto.OpGetChildren2:         {short: "GETC", kind: kindRead, paths: lookedUp, query: query.Children2},
+	proto.OpGetEphemerals:        {short: "GETE", kind: kindRead, paths: named, query: query.Ephemerals, cost: slow},
+	proto.OpGetAllChildrenNumber: {short: "GETACN", kind: kindRead, paths: named, query: query.AllChildrenNumber, cost: light},
+	proto.OpMultiRead:            {short: "MLTR", kind: kindRead, paths: inSteps, query: queryMulti, cost: slow},
+	proto.OpWhoAmI:               {short: "HOMI", kind: kindRead, paths: noPath, query: query.WhoAmI},
+	proto.OpAddWatch:             {short: "ADDW", kind: kindRead, paths: named, query: query.AddWatch},
+	proto.OpCheckWatches:         {short: "CHKW", kind: kindRead, paths: named, query: query.CheckWatches},
+	proto.OpRemoveWatches:        {short: "REMW", kind: kindRead, paths: named, query: query.RemoveWatches},
+	proto.OpPing:                 {short: "PING", kind: kindPing, paths: noPath, query: query.Ping, cost: light},
+	proto.OpSync:                 {short: "SYNC", kind: kindSync, paths: named, query: query.Sync},
+	proto.OpSetWatches:           {short: "SETW", kind: kindSetWatches, paths: noPath},
+	proto.OpSetWatches2:          {short: "STW2", kind: kindSetWatches, paths: noPath},
+	proto.OpAuth:                 {short: "NA", kind: kindAuth, paths: noPath},
+	proto.OpSASL:                 {short: "NA", kind: kindSASL, paths: noPath},
 
-	proto.OpCreate:          {kind: kindWrite, decode: prepare.DecodeCreate, prepare: prepare.Create, path: true},
-	proto.OpCreate2:         {kind: kindWrite, decode: prepare.DecodeCreate, prepare: prepare.Create, path: true},
-	proto.OpCreateContainer: {kind: kindWrite, decode: prepare.DecodeCreate, prepare: prepare.Create, path: true},
-	proto.OpCreateTTL:       {kind: kindWrite, decode: prepare.DecodeCreateTTL, prepare: prepare.Create, path: true},
-	proto.OpDelete:          {kind: kindWrite, decode: prepare.DecodeDelete, prepare: prepare.Delete, path: true},
-	proto.OpSetData:         {kind: kindWrite, decode: prepare.DecodeSetData, prepare: prepare.SetData, path: true},
-	proto.OpSetACL:          {kind: kindWrite, decode: prepare.DecodeSetACL, prepare: prepare.SetACL, path: true},
-	proto.OpDeleteContainer: {kind: kindWrite, decode: prepare.DecodeDeleteContainer, prepare: prepare.DeleteContainer},
-	proto.OpMulti:           {kind: kindWrite, decode: prepare.DecodeMulti, prepare: prepare.Multi},
-	proto.OpReconfig:        {kind: kindWrite, decode: prepare.DecodeReconfig, prepare: prepare.Reconfig},
-	proto.OpCloseSession:    {kind: kindWrite, prepare: prepare.CloseSession},
+	proto.OpGetData: {short: "GETD", kind: kindRead, paths: lookedUp, query: query.Data, cost: light,
+		step: prepare.DecodeReadStep, part: query.DataPart},
+	proto.OpGetChildren: {short: "GETC", kind: kindRead, paths: lookedUp, query: query.Children,
+		step: prepare.DecodeReadStep, part: query.ChildrenPart},
+
+	proto.OpCreate: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
+		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, reply: result(appendPath)},
+	proto.OpCreate2: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
+		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, reply: result(appendCreated)},
+	proto.OpCreateContainer: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
+		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, reply: result(appendCreated)},
+	proto.OpCreateTTL: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
+		decode: prepare.DecodeCreateTTL, step: prepare.DecodeCreateTTLStep, prepare: prepare.Create, reply: result(appendCreated)},
+	proto.OpDelete: {short: "DELE", kind: kindWrite, paths: lookedUp, audit: "delete",
+		decode: prepare.DecodeDelete, step: prepare.DecodeDelete, prepare: prepare.Delete, reply: noRecord},
+	proto.OpSetData: {short: "SETD", kind: kindWrite, paths: lookedUp, audit: "setData",
+		decode: prepare.DecodeSetData, step: prepare.DecodeSetData, prepare: prepare.SetData, reply: result(appendStat)},
+	proto.OpSetACL: {short: "SETA", kind: kindWrite, paths: lookedUp, audit: "setAcl",
+		decode: prepare.DecodeSetACL, prepare: prepare.SetACL, reply: result(appendStat)},
+	proto.OpDeleteContainer: {short: "DELE", kind: kindWrite, paths: named, audit: "delete",
+		decode: prepare.DecodeDeleteContainer, prepare: prepare.DeleteContainer, reply: noRecord},
+	proto.OpMulti: {short: "MULT", kind: kindWrite, paths: inSteps, audit: "multiOperation",
+		decode: decodeMulti, prepare: prepare.Multi, reply: results{}},
+	proto.OpReconfig: {short: "RECO", kind: kindWrite, paths: noPath, audit: "reconfig",
+		decode: prepare.DecodeReconfig, prepare: prepare.Reconfig, reply: result(appendNode)},
+	proto.OpCloseSession: {short: "CLOS", kind: kindWrite, paths: noPath, audit: unaudited, // auditTxn records its znodes
+		prepare: prepare.CloseSession, reply: noRecord},
+	proto.OpCheck: {short: "CHEC", kind: kindUnknown, paths: named, audit: unaudited, // it changes nothing, and is only a step
+		step: prepare.DecodeDelete, prepare: prepare.Check, reply: noRecord},
 }
 
 // No opcode of a client selects these rows.
 var (
-	createSession = &operation{kind: kindWrite, decode: prepare.DecodeCreateSession, prepare: prepare.CreateSession}
-	leaveSession  = &operation{kind: kindLeave}
-	unknown       = &operation{}
+	createSession = &operation{short: "SESS", kind: kindWrite, paths: noPath, audit: unaudited, // it changes no znode
+		decode: prepare.DecodeCreateSession, prepare: prepare.CreateSession, reply: noRecord}
+	leaveSession = &operation{kind: kindLeave}
+	unknown      = &operation{short: "NA"}
 )
 
-// byCode is operations as an array. All opcodes fit into an int8.
-var byCode = func() (t [256]*operation) {
-	for op, row := range operations {
-		t[uint8(op)] = row
-	}
-	return t
-}()
+// byCode is operations as a slice, since a map would slow down each request.
+var byCode []*operation
 
+const lowestCode = proto.OpCloseSession
+
+// An initializer would refer to itself, through the row of multi.
+func init() { byCode = index(operations) }
+
+func index(rows map[proto.OpCode]*operation) []*operation {
+	list := slices.Repeat([]*operation{unknown}, int(slices.Max(slices.Collect(maps.Keys(rows)))-lowestCode+1))
+	for op, row := range rows {
+		list[op-lowestCode] = row
+	}
+	return list
+}
+
+// lookup returns the row of an opcode that a client has sent.
 func lookup(op proto.OpCode) *operation {
-	if row := byCode[uint8(op)]; row != nil && op == proto.OpCode(int8(op)) {
-		return row
+	if i := uint(op - lowestCode); i < uint(len(byCode)) {
+		return byCode[i]
 	}
 	return unknown
 }
 
-// headerLen is the size of a RequestHeader.
-const headerLen = 8
-
-// pathIn returns the path in the record of a request, or nil.
-func (o *operation) pathIn(body []byte) []byte {
-	if !o.path || len(body) < 4 {
-		return nil
+// lookupAny is lookup for an opcode that may also be a server's.
+func lookupAny(op proto.OpCode) *operation {
+	if op == proto.OpCreateSession {
+		return createSession
 	}
-	if n := int(int32(binary.BigEndian.Uint32(body))); n > 0 && n <= len(body)-4 {
-		return body[4 : 4+n]
-	}
-	return nil
+	return lookup(op)
 }
+
+// ShortName returns the name of an operation in the answer to cons.
+func ShortName(op proto.OpCode) string { return lookupAny(op).short }
 
 // slowBytes is the size above which any request may take long.
 const slowBytes = 8 << 10

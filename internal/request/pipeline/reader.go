@@ -313,8 +313,8 @@ func (r *Reader) read(c *Client, q *call) {
 
 // heavy reports whether a read may take long, or much memory.
 func (r *Reader) heavy(c *Client, q *call) bool {
-	path := q.row.pathIn(q.body)
-	if path == nil || r.p.loading.Load() {
+	path := firstPath(q.body)
+	if path == nil || q.row.paths != lookedUp || r.p.loading.Load() {
 		return q.row.slow(q.body)
 	}
 	v := r.viewer.enter(c)

@@ -50,16 +50,13 @@ func (p *Pipeline) decodeRemote(q *Asked) *request {
 	for i, id := range q.IDs {
 		ids[i] = acl.ID{Scheme: id.Scheme, ID: id.User}
 	}
-	r := newWrite(&call{xid: q.Cxid, op: q.Op, row: lookup(q.Op), body: q.Body, ids: ids}, q.Session)
-	if q.Op == proto.OpCreateSession {
-		r.row = createSession
-	}
+	r := newWrite(&call{xid: q.Cxid, op: q.Op, row: lookupAny(q.Op), body: q.Body, ids: ids}, q.Session)
 	if r.refusal = proto.ErrUnimplemented; r.row.kind == kindWrite {
 		r.refusal = r.write.Decode(r.row.decode, r.body, p.opt.MaxRecord)
 	}
 	if r.refusal != proto.OK {
 		p.opt.Logger.Warn("a learner's request is declined", "from", q.From, "session", proto.SessionID(q.Session), "op", q.Op, "why", r.refusal)
-		r.write.Refuse(r.refusal)
+		r.write.Refusal = r.refusal
 	}
 	return r
 }

@@ -23,7 +23,8 @@ func newWrite(q *call, session int64) *request {
 	r := writePool.Get().(*request)
 	r.call, r.pending = *q, true
 	r.body = bytes.Clone(q.body)
-	r.write.Op, r.write.Session, r.write.Cxid, r.write.IDs = q.op, session, q.xid, q.ids
+	w := r.write
+	w.Op, w.Prepare, w.Session, w.Cxid, w.IDs = q.op, q.row.prepare, session, q.xid, q.ids
 	return r
 }
 

@@ -7,9 +7,7 @@ import (
 	"math/rand/v2"
 
 	"paddock/internal/observe/usage"
-	"paddock/internal/request/prepare"
 	"paddock/internal/request/reply"
-	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -70,7 +68,7 @@ func (c *Client) recordLater(q *call, size int) func(out int) {
 func (c *Client) sample(r *usage.Recorder, weight int64, q *call, out int) {
 	s := usage.Sample{Weight: weight, Op: q.op, Session: c.session.ID(), Peer: c.Peer,
 		In: 4 + headerLen + len(q.body), Out: out, Received: q.received, Sent: c.srv.now()}
-	if q.row.kind == kindUnknown {
+	if q.row == unknown {
 		s.Op = proto.OpError
 	}
 	r.Add(&s, q.appendPaths(make([]string, 0, 8), c.srv.opt.MaxRecord)...)
@@ -92,26 +90,4 @@ func (c *Client) recordEvent(path string, out int) {
 			r.Add(&s, path)
 		}
 	}
-}
-
-// appendPaths appends the paths that a call names. They point into its body.
-func (q *call) appendPaths(paths []string, limit int) []string {
-	switch q.op {
-	case proto.OpMulti, proto.OpMultiRead:
-		d := jute.AliasDecoder(q.body)
-		d.Limit(limit)
-		prepare.EachStep(&d, q.op == proto.OpMultiRead, func(s prepare.Step) { paths = append(paths, s.Path) })
-		return paths
-	case proto.OpSync, proto.OpAddWatch, proto.OpCheckWatches, proto.OpRemoveWatches, proto.OpGetAllChildrenNumber, proto.OpGetEphemerals:
-	default:
-		if !q.row.path {
-			return paths
-		}
-	}
-	var first proto.Path
-	d := jute.AliasDecoder(q.body)
-	if first.Fields(&d); d.Err() != nil {
-		return paths
-	}
-	return append(paths, first.Path)
 }

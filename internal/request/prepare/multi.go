@@ -26,7 +26,7 @@ func Multi(p *Preparer, multi *Step) (jute.Record, proto.Code) {
 		t, code := &body.Ops[i], proto.ErrRuntimeInconsistency
 		if failed == proto.OK {
 			t.Type = steps[i].Op
-			t.Body, code = p.step(&steps[i])
+			t.Body, code = steps[i].Prepare(p, &steps[i])
 			failed = code
 		}
 		if code != proto.OK {
@@ -48,19 +48,8 @@ func Multi(p *Preparer, multi *Step) (jute.Record, proto.Code) {
 	return body, proto.OK
 }
 
-func (p *Preparer) step(s *Step) (jute.Record, proto.Code) {
-	switch s.Op {
-	case proto.OpDelete:
-		return Delete(p, s)
-	case proto.OpSetData:
-		return SetData(p, s)
-	case proto.OpCheck:
-		return p.check(s)
-	}
-	return Create(p, s)
-}
-
-func (p *Preparer) check(s *Step) (jute.Record, proto.Code) {
+// Check prepares a check.
+func Check(p *Preparer, s *Step) (jute.Record, proto.Code) {
 	if code := p.checkPath(s); code != proto.OK {
 		return nil, code
 	}

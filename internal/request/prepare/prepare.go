@@ -77,13 +77,13 @@ func (p *Preparer) Begin(v tree.View, now int64) {
 }
 
 // Prepare sets r.Txn to the next transaction.
-func (p *Preparer) Prepare(r *Request, f Func) {
+func (p *Preparer) Prepare(r *Request) {
 	p.zxid++
 	r.Txn = proto.Txn{Session: r.Session, Cxid: r.Cxid, Zxid: p.zxid, Time: p.now, Type: r.Op}
-	code := r.refusal
+	code := r.Refusal
 	if code == proto.OK {
 		p.req, p.expanded = r, 0
-		r.Txn.Body, code = f(p, &r.Step)
+		r.Txn.Body, code = r.Prepare(p, &r.Step)
 	}
 	if code != proto.OK {
 		r.Txn.Type, r.Txn.Body = proto.OpError, &proto.ErrorTxn{Err: code}

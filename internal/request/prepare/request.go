@@ -37,15 +37,12 @@ func (r *Request) Decode(decode func(*Step, *jute.Coder), body []byte, limit int
 	r.dec.Limit(limit)
 	decode(&r.Step, &r.dec)
 	// Unlike other writes, a multi that cannot be read uses up a zxid.
-	if r.refusal == errNullACL || r.dec.Err() != nil && r.Op != proto.OpMulti {
-		r.refusal = proto.ErrMarshalling
-		return r.refusal
+	if r.Refusal == errNullACL || r.dec.Err() != nil && r.Op != proto.OpMulti {
+		r.Refusal = proto.ErrMarshalling
+		return r.Refusal
 	}
 	return proto.OK
 }
-
-// Refuse makes the request's transaction an error.
-func (r *Request) Refuse(code proto.Code) { r.refusal = code }
 
 // Reset empties the request for reuse. It keeps the memory of a short multi.
 func (r *Request) Reset() {
@@ -62,8 +59,8 @@ func (r *Request) Reset() {
 // Apache's leader would log such a write and then stop (docs/protocol/requests.md#hazards).
 func (r *Request) Unforwardable() proto.Code {
 	fatal := func(s *Step) bool { return s.perm == proto.PermCreate && s.Path == rootLimits }
-	if r.refusal == proto.ErrMarshalling {
-		return r.refusal
+	if r.Refusal == proto.ErrMarshalling {
+		return r.Refusal
 	}
 	for i := range r.Steps {
 		if fatal(&r.Steps[i]) {

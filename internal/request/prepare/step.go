@@ -16,13 +16,15 @@ type Step struct {
 	Steps []Step     // of a multi
 	Found tree.Found // where preparing found the znode, which saves the applier a lookup
 
+	Prepare Func
+	Refusal proto.Code // if not OK, the transaction is this error
+
 	data    []byte
 	acl     []proto.ACL
 	flags   int32
 	version int32
 	ttl     int64       // of a create; -1 if the request has none
 	perm    int32       // the permission that it needs
-	refusal proto.Code  // if not OK, the transaction is this error
 	record  jute.Record // of a reconfig or a createSession
 
 	// The bodies of the commonest transactions, kept here to save an allocation.
@@ -45,7 +47,7 @@ func DecodeCreateTTL(s *Step, d *jute.Coder) {
 	s.Path, s.data, s.acl, s.flags, s.ttl, s.perm = q.Path, q.Data, q.ACL, q.Flags, q.TTL, proto.PermCreate
 }
 
-// DecodeDelete reads a delete.
+// DecodeDelete reads a delete or a check.
 func DecodeDelete(s *Step, d *jute.Coder) {
 	var q proto.PathVersion
 	q.Fields(d)
@@ -56,7 +58,7 @@ func DecodeDelete(s *Step, d *jute.Coder) {
 // may ask for one: Apache's server lets any client remove any empty znode with it.
 func DecodeDeleteContainer(s *Step, d *jute.Coder) {
 	new(proto.Path).Fields(d)
-	s.refusal = proto.ErrUnimplemented
+	s.Refusal = proto.ErrUnimplemented
 }
 
 // DecodeSetData reads a setData.
@@ -85,79 +87,37 @@ func DecodeCreateSession(s *Step, d *jute.Coder) {
 	s.record.Fields(d)
 }
 
-// DecodeMulti reads a multi.
-func DecodeMulti(s *Step, d *jute.Coder) {
-	if s.refusal = EachStep(d, false, func(one Step) { s.Steps = append(s.Steps, one) }); s.refusal != proto.OK {
-		s.Steps = nil
-	}
-}
+// errNullACL is a case of ErrMarshalling in a multi that uses up no zxid.
+const errNullACL proto.Code = -1005
 
-// Two cases of ErrMarshalling that Apache's server answers differently from the rest.
-const (
-	errNullACL     proto.Code = -1005 // uses up no zxid
-	ErrWriteInRead proto.Code = -1006 // is answered with a stray end of list
-)
-
-// EachStep calls yield for each step of a multi, or of a multiRead if reads is set.
-// After an error the steps that were yielded are void.
-func EachStep(d *jute.Coder, reads bool, yield func(Step)) proto.Code {
-	firstReads := reads
-	for n := 0; ; n++ {
-		var h proto.MultiHeader
-		switch h.Fields(d); {
-		case d.Err() != nil, h.Done && firstReads && !reads:
-			return proto.ErrMarshalling
-		case h.Done && firstReads != reads:
-			return ErrWriteInRead
-		case h.Done:
-			return proto.OK
-		}
-		s := Step{Op: h.Type}
-		code := decodeStep(&s, d)
-		isRead := s.Op == proto.OpGetData || s.Op == proto.OpGetChildren
-		if n == 0 {
-			firstReads = isRead
-		}
-		if d.Err() != nil || code == proto.OK && isRead != firstReads {
-			code = proto.ErrMarshalling
-		}
-		if code != proto.OK {
-			return code
-		}
-		yield(s)
-	}
-}
-
-// decodeStep reads one step of a multi. There the flags of a create decide its kind
+// DecodeCreateStep is DecodeCreate within a multi. There the flags of a create decide its kind
 // (docs/protocol/requests.md#multi).
-func decodeStep(s *Step, d *jute.Coder) proto.Code {
-	switch s.Op {
-	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer:
-		if DecodeCreate(s, d); s.flags < 0 || s.flags > proto.FlagContainer {
-			return proto.ErrMarshalling
-		}
-		if s.acl == nil {
-			return errNullACL
-		}
-	case proto.OpCreateTTL:
-		if DecodeCreateTTL(s, d); s.flags >= 0 && s.flags < proto.FlagTTL {
-			s.Op, s.ttl = proto.OpCreate, -1
-		}
-	case proto.OpDelete, proto.OpCheck:
-		DecodeDelete(s, d)
-	case proto.OpSetData:
-		DecodeSetData(s, d)
-	case proto.OpGetData, proto.OpGetChildren:
-		var q proto.PathWatch
-		q.Fields(d)
-		s.Path = q.Path
-	default:
-		return proto.ErrMarshalling
-	}
-	if s.flags == proto.FlagContainer {
+func DecodeCreateStep(s *Step, d *jute.Coder) {
+	switch DecodeCreate(s, d); {
+	case s.flags < 0 || s.flags > proto.FlagContainer:
+		s.Refusal = proto.ErrMarshalling
+	case s.acl == nil:
+		s.Refusal = errNullACL
+	case s.flags == proto.FlagContainer:
 		s.Op = proto.OpCreateContainer
 	}
-	return proto.OK
+}
+
+// DecodeCreateTTLStep is DecodeCreateTTL within a multi.
+func DecodeCreateTTLStep(s *Step, d *jute.Coder) {
+	switch DecodeCreateTTL(s, d); {
+	case s.flags == proto.FlagContainer:
+		s.Op, s.ttl = proto.OpCreateContainer, -1
+	case s.flags >= 0 && s.flags < proto.FlagTTL:
+		s.Op, s.ttl = proto.OpCreate, -1
+	}
+}
+
+// DecodeReadStep reads a getData or a getChildren within a multiRead, where it sets no watch.
+func DecodeReadStep(s *Step, d *jute.Coder) {
+	var q proto.PathWatch
+	q.Fields(d)
+	s.Path = q.Path
 }
 
 // Flags returns the flags of a create.

@@ -64,8 +64,8 @@ type Func func(r *Read, out []byte) ([]byte, proto.Code)
 // Builder appends the record of a long read. It reports false if the moment has ended.
 type Builder func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool)
 
-// decoder returns a decoder of the request's record.
-func (r *Read) decoder() *jute.Coder {
+// Decoder returns a decoder of the request's record.
+func (r *Read) Decoder() *jute.Coder {
 	r.dec = jute.AliasDecoder(r.Body)
 	r.dec.Limit(r.MaxRecord)
 	return &r.dec
@@ -99,8 +99,8 @@ func (r *Read) count(path string, bytes int) {
 }
 
 // nameBytes returns the length of the names of a znode's children.
-func (r *Read) nameBytes(n tree.Ref) int {
-	return int(r.View.ChildrenBytes(n)) - 4*(1+int(r.View.NumChildren(n)))
+func nameBytes(v tree.View, n tree.Ref) int {
+	return int(v.ChildrenBytes(n)) - 4*(1+int(v.NumChildren(n)))
 }
 
 // Ping answers a ping, which has no record.
@@ -114,7 +114,7 @@ func WhoAmI(r *Read, out []byte) ([]byte, proto.Code) {
 // Sync echoes the path of a sync. The caller has waited for the leader.
 func Sync(r *Read, out []byte) ([]byte, proto.Code) {
 	var q proto.Path
-	if q.Fields(r.decoder()); r.dec.Err() != nil {
+	if q.Fields(r.Decoder()); r.dec.Err() != nil {
 		return out, proto.ErrMarshalling
 	}
 	return jute.Append(out, &q), proto.OK

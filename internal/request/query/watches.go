@@ -13,7 +13,7 @@ import (
 
 // pathType decodes the request of addWatch, checkWatches and removeWatches.
 func (r *Read) pathType() (q proto.PathType, ok bool) {
-	if q.Fields(r.decoder()); jute.IsNull(q.Path) {
+	if q.Fields(r.Decoder()); jute.IsNull(q.Path) {
 		q.Path = "\x00null" // never fires, but can be found and removed
 	}
 	return q, r.dec.Err() == nil

@@ -21,7 +21,7 @@ const statBytes = 128
 // Exists answers an exists.
 func Exists(r *Read, out []byte) ([]byte, proto.Code) {
 	var q proto.PathWatch
-	if q.Fields(r.decoder()); r.dec.Err() == nil && !jute.IsNull(q.Path) && strings.IndexByte(q.Path, 0) >= 0 {
+	if q.Fields(r.Decoder()); r.dec.Err() == nil && !jute.IsNull(q.Path) && strings.IndexByte(q.Path, 0) >= 0 {
 		return out, proto.ErrBadArguments
 	}
 	n, code := r.find(q.Path)
@@ -38,7 +38,7 @@ func Exists(r *Read, out []byte) ([]byte, proto.Code) {
 // Data answers a getData.
 func Data(r *Read, out []byte) ([]byte, proto.Code) {
 	var q proto.PathWatch
-	q.Fields(r.decoder())
+	q.Fields(r.Decoder())
 	n, code := r.find(q.Path)
 	if code != proto.OK {
 		return out, code
@@ -75,7 +75,7 @@ func Children2(r *Read, out []byte) ([]byte, proto.Code) { return r.children(out
 
 func (r *Read) children(out []byte, withStat bool) ([]byte, proto.Code) {
 	var q proto.PathWatch
-	q.Fields(r.decoder())
+	q.Fields(r.Decoder())
 	n, code := r.find(q.Path)
 	if code != proto.OK {
 		return out, code
@@ -86,7 +86,7 @@ func (r *Read) children(out []byte, withStat bool) ([]byte, proto.Code) {
 	if q.Watch {
 		r.Watches.Add(q.Path, r.Watcher, watch.Child)
 	}
-	r.count(q.Path, r.nameBytes(n))
+	r.count(q.Path, nameBytes(r.View, n))
 	if r.View.NumChildren(n) <= LongList && r.Size <= longData {
 		if out = r.View.AppendChildren(out, n); withStat {
 			out = reply.AppendStat(out, r.View.Stat(n))
@@ -107,7 +107,7 @@ func (r *Read) children(out []byte, withStat bool) ([]byte, proto.Code) {
 // ACL answers a getACL.
 func ACL(r *Read, out []byte) ([]byte, proto.Code) {
 	var q proto.Path
-	if q.Fields(r.decoder()); r.dec.Err() != nil || jute.IsNull(q.Path) {
+	if q.Fields(r.Decoder()); r.dec.Err() != nil || jute.IsNull(q.Path) {
 		return out, proto.ErrMarshalling
 	}
 	n := r.View.Find(q.Path)
@@ -138,7 +138,7 @@ func ACL(r *Read, out []byte) ([]byte, proto.Code) {
 // AllChildrenNumber answers a getAllChildrenNumber.
 func AllChildrenNumber(r *Read, out []byte) ([]byte, proto.Code) {
 	var q proto.Path
-	q.Fields(r.decoder())
+	q.Fields(r.Decoder())
 	n, code := r.find(q.Path)
 	if code != proto.OK {
 		return out, code
@@ -153,7 +153,7 @@ func AllChildrenNumber(r *Read, out []byte) ([]byte, proto.Code) {
 // Ephemerals answers a getEphemerals.
 func Ephemerals(r *Read, out []byte) ([]byte, proto.Code) {
 	var q proto.Path
-	if q.Fields(r.decoder()); r.dec.Err() != nil {
+	if q.Fields(r.Decoder()); r.dec.Err() != nil {
 		return out, proto.ErrMarshalling
 	}
 	prefix := ""

@@ -126,8 +126,8 @@ func (c connection) appendSession(b []byte) []byte {
 }
 
 func (c connection) lastOperation() string {
-	if name, ok := shortNames[c.Stats.LastOp]; ok && c.Stats.Replies > 0 {
-		return name
+	if c.Stats.Replies > 0 {
+		return pipeline.ShortName(c.Stats.LastOp)
 	}
 	return "NA"
 }
@@ -180,14 +180,3 @@ func (l connectionList) appendText(b []byte) []byte {
 }
 
 func (l connectionList) fields() Object { return byPort(l, connection.longFields) }
-
-// shortNames are the operations as cons shows them.
-var shortNames = map[proto.OpCode]string{
-	proto.OpPing: "PING", proto.OpCreateSession: "SESS", proto.OpCloseSession: "CLOS", proto.OpMulti: "MULT", proto.OpMultiRead: "MLTR",
-	proto.OpCreate: "CREA", proto.OpCreate2: "CREA", proto.OpCreateTTL: "CREA", proto.OpCreateContainer: "CREA",
-	proto.OpDelete: "DELE", proto.OpDeleteContainer: "DELE", proto.OpSetData: "SETD", proto.OpReconfig: "RECO", proto.OpSetACL: "SETA",
-	proto.OpSync: "SYNC", proto.OpCheck: "CHEC", proto.OpExists: "EXIS", proto.OpGetData: "GETD",
-	proto.OpSetWatches: "SETW", proto.OpSetWatches2: "STW2", proto.OpAddWatch: "ADDW", proto.OpGetACL: "GETA",
-	proto.OpGetChildren: "GETC", proto.OpGetChildren2: "GETC", proto.OpGetAllChildrenNumber: "GETACN",
-	proto.OpCheckWatches: "CHKW", proto.OpRemoveWatches: "REMW", proto.OpWhoAmI: "HOMI", proto.OpGetEphemerals: "GETE",
-}

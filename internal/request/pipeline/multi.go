@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"sync"
+
+	"paddock/internal/request/prepare"
+	"paddock/internal/request/query"
+	"paddock/internal/request/reply"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// errWriteInRead is a case of ErrMarshalling that Apache's server answers with a stray end of list.
+const errWriteInRead proto.Code = -1006
+
+// A step would escape to the heap, because its row decodes it.
+var stepPool = sync.Pool{New: func() any { return new(prepare.Step) }}
+
+// eachStep calls yield for each step of a multi, or of a multiRead if reads is set. yield must
+// not keep the pointer. After an error the steps that were yielded are void.
+func eachStep(d *jute.Coder, reads bool, yield func(*operation, *prepare.Step)) proto.Code {
+	s, firstReads := stepPool.Get().(*prepare.Step), reads
+	defer stepPool.Put(s)
+	for n := 0; ; n++ {
+		*s = prepare.Step{}
+		var h proto.MultiHeader
+		h.Fields(d)
+		row := lookup(h.Type)
+		switch {
+		case d.Err() != nil, h.Done && firstReads && !reads, !h.Done && row.step == nil:
+			return proto.ErrMarshalling
+		case h.Done && firstReads != reads:
+			return errWriteInRead
+		case h.Done:
+			return proto.OK
+		case n == 0:
+			firstReads = row.part != nil
+		}
+		s.Op, s.Prepare = h.Type, row.prepare
+		switch row.step(s, d); {
+		case d.Err() != nil, s.Refusal == proto.OK && firstReads != (row.part != nil):
+			return proto.ErrMarshalling
+		case s.Refusal != proto.OK:
+			return s.Refusal
+		}
+		yield(row, s)
+	}
+}
+
+func decodeMulti(multi *prepare.Step, d *jute.Coder) {
+	multi.Refusal = eachStep(d, false, func(_ *operation, s *prepare.Step) { multi.Steps = append(multi.Steps, *s) })
+	if multi.Refusal != proto.OK {
+		multi.Steps = nil
+	}
+}
+
+func queryMulti(r *query.Read, out []byte) ([]byte, proto.Code) {
+	var steps []query.Step
+	code := eachStep(r.Decoder(), true, func(row *operation, s *prepare.Step) {
+		steps = append(steps, query.Step{Op: s.Op, Path: s.Path, Part: row.part})
+	})
+	switch code {
+	case proto.OK:
+		return query.Multi(r, steps, out)
+	case errWriteInRead:
+		out = reply.AppendMultiHeader(out, proto.MultiEnd)
+	}
+	return out, proto.ErrMarshalling
+}
