@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"bytes"
 	"time"
 
 	"paddock/internal/data/session"
@@ -50,13 +51,13 @@ func (v *viewer) close() {
 	}
 }
 
-// count notes an answer for report.
-func (v *viewer) count(srv *shared, q *call, bytes int) {
+// time notes an answered read for report.
+func (v *viewer) time(srv *shared, q *call) {
 	if q.received != v.received {
 		v.reportLatency(srv)
 		v.received = q.received
 	}
-	v.reads, v.bytes = v.reads+1, v.bytes+bytes
+	v.reads++
 }
 
 // report passes the answers to the meters. Reads that arrived together share its cost.
@@ -83,62 +84,86 @@ func (v *viewer) latencies(srv *shared) *meter.Distribution {
 	return &srv.opt.Meters.Reads.Direct
 }
 
+// count counts a reply of so many bytes, for the meters and for top. v is nil, or the viewer that
+// has answered the read and reports it later.
+func (c *Client) count(v *viewer, q *call, bytes int) {
+	nth := 0
+	if v == nil {
+		c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(bytes))
+	} else {
+		v.time(c.srv, q)
+		v.bytes, nth = v.bytes+bytes, v.reads
+	}
+	if r := c.srv.recorder.Load(); r != nil {
+		if weight := r.Draw(len(q.body)+bytes, uint64(q.received)+uint64(int(q.xid)+nth)<<32); weight > 0 {
+			c.sample(r, weight, q, bytes)
+		}
+	}
+}
+
 // send queues the reply to a call.
 func (c *Client) send(q *call, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
-	c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(reply.HeaderLen + len(record)))
-	if r := c.srv.recorder.Load(); r != nil {
-		c.record(r, q, reply.HeaderLen+len(record))
-	}
+	c.count(nil, q, reply.HeaderLen+len(record))
 	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: q.xid, Op: q.op, Zxid: z, Code: code, Received: q.received, Sent: now})
+}
+
+// A leftover is what answer leaves for its caller to do without a view or a lock.
+type leftover struct {
+	build    func() // builds a reply that takes long
+	needs    int64  // bytes of the budget that an unanswered call needs for its next try
+	reserved int64  // bytes that it has
+}
+
+// finish builds the reply, if that is left, and ends the reservation.
+func (l *leftover) finish(c *Client) {
+	if l.build != nil {
+		l.build()
+	}
+	c.srv.budget.Release(l.reserved)
+	l.build, l.reserved = nil, 0
 }
 
 // answer answers a call that needs no transaction. The reply has its place in the queue
 // before the view closes, so no event of a watch that the call sets can overtake it.
-//
-// If the reply is large and takes more than reserved bytes, answer does nothing and
-// returns how many it needs. If the reply takes long to build, answer returns that work,
-// which the caller does without a view or a lock.
-func (c *Client) answer(v *viewer, q *call, reserved int64) (needs int64, finish func()) {
+// If the reply is large and takes more than is reserved, answer only sets rest.needs.
+func (c *Client) answer(v *viewer, q *call, rest *leftover) {
 	srv := c.srv
 	h := reply.Header{Xid: q.xid, Op: q.op, Zxid: v.enter(c).Zxid(), Received: q.received, Sent: q.received}
-	v.Server, v.Watcher, v.Session, v.IDs, v.Body, v.Memory = &srv.reads, c, c.session.ID(), q.ids, q.body, max(reserved, reply.Small)
+	v.Server, v.Watcher, v.Session, v.IDs, v.Body, v.Memory = &srv.reads, c, c.session.ID(), q.ids, q.body, max(rest.reserved, reply.Small)
 	if q.refusal != proto.OK || q.row.query == nil {
 		c.answerWithoutRecord(v, q)
-		v.count(srv, q, 0)
-		return 0, nil
+		v.time(srv, q)
+		return
 	}
 	start := c.out.Begin()
 	out, code := q.row.query(&v.Read, start)
 	if h.Code = code; code == query.ErrMemory || code == query.ErrLong {
 		switch c.out.Cancel(); {
 		case c.out.Closed(): // the reply would be dropped
-			v.Build = nil
-			return 0, nil
 		case code == query.ErrMemory:
-			return v.Size, nil
+			rest.needs = v.Size
+		default:
+			rest.build = c.answerLater(v, *q, h)
 		}
-		return 0, c.answerLater(v, q, h)
+		v.Build = nil
+		return
 	}
 	v.cost += (len(out) - len(start)) / slowBytes
 	c.out.End(out, &h)
-	size := reply.HeaderLen + len(out) - len(start)
-	v.count(srv, q, size)
-	if r := srv.recorder.Load(); r != nil { // as record, with a cheaper nonce
-		if weight := r.Draw(len(q.body)+size, uint64(q.received)+uint64(int(q.xid)+v.reads)<<32); weight > 0 {
-			c.sample(r, weight, q, size)
-		}
-	}
-	return 0, nil
+	c.count(v, q, reply.HeaderLen+len(out)-len(start))
 }
 
 // answerLater takes a moment of the tree and a place in the queue for a long read. The
 // reply shows the tree as it is now, while writes go on.
-func (c *Client) answerLater(v *viewer, q *call, h reply.Header) (finish func()) {
-	slot, moment, build, size := c.out.Hold(), v.View.Moment(), v.Build, v.Size
-	v.Build = nil
-	latencies, record := v.latencies(c.srv), c.recordLater(q, int(size))
+func (c *Client) answerLater(v *viewer, q call, h reply.Header) func() {
+	slot, moment, build, size, latencies := c.out.Hold(), v.View.Moment(), v.Build, v.Size, v.latencies(c.srv)
+	if c.srv.recorder.Load() == nil {
+		q.body = nil
+	}
+	q.body = bytes.Clone(q.body) // for top; the caller reuses its own
 	return func() {
 		defer moment.Close()
+		q, h := q, h // so that they take no allocations of their own
 		frame, code, ok := build(moment, make([]byte, reply.HeaderLen, reply.HeaderLen+size))
 		if !ok {
 			c.out.Discard()
@@ -147,10 +172,7 @@ func (c *Client) answerLater(v *viewer, q *call, h reply.Header) (finish func())
 		}
 		h.Code, h.Sent = code, c.srv.now()
 		latencies.Took(h.Sent - h.Received)
-		c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(len(frame)))
-		if record != nil {
-			record(len(frame))
-		}
+		c.count(nil, &q, len(frame))
 		c.out.Fill(slot, frame, &h)
 	}
 }
@@ -206,11 +228,10 @@ func (s *shared) endLocal(local *session.Session) {
 // stalledAfter is how long a client may read nothing while others wait for its memory.
 const stalledAfter = 3 * time.Second
 
-// reserve waits for n bytes of the budget. It reports false if the reply is no longer
-// wanted. The caller holds no view and no lock.
-func (c *Client) reserve(n int64) bool {
+// reserve waits for what the call needs. It reports false if the reply is no longer wanted.
+func (l *leftover) reserve(c *Client) bool {
 	srv, since := c.srv, c.srv.now()
-	return srv.budget.Reserve(n, func() bool {
+	ok := l.needs == 0 || srv.budget.Reserve(l.needs, func() bool {
 		if srv.closed.Load() || c.detached.Load() || c.revoked.Load() || !c.link.Alive() {
 			return false
 		}
@@ -220,6 +241,11 @@ func (c *Client) reserve(n int64) bool {
 		}
 		return true
 	})
+	if ok {
+		l.reserved = l.needs
+	}
+	l.needs = 0
+	return ok
 }
 
 // disconnectStalled disconnects the client that holds the most memory without reading.

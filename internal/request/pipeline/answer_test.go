@@ -110,9 +110,10 @@ func TestEventsComeBehindTheLongRead(t *testing.T) {
 	w.read()
 	q := &call{xid: 77, op: proto.OpGetChildren, row: lookup(proto.OpGetChildren), body: jute.Marshal(&proto.PathWatch{Path: "/many", Watch: true})}
 	var v viewer
-	needs, finish := w.c.answer(&v, q, math.MaxInt64)
+	rest := leftover{reserved: math.MaxInt64}
+	w.c.answer(&v, q, &rest)
 	v.close()
-	if needs != 0 || finish == nil {
+	if rest.needs != 0 || rest.build == nil {
 		t.Fatal("a long read is answered at once")
 	}
 	other.ask(proto.OpCreate, mk("/many/more", 0).rec) // no reader blocks the writer
@@ -120,7 +121,7 @@ func TestEventsComeBehindTheLongRead(t *testing.T) {
 	if len(w.in) != 0 {
 		t.Fatalf("%d bytes are written before the answer", len(w.in))
 	}
-	finish()
+	rest.build()
 	w.Flush()
 	var order []int32
 	for in := w.in; len(in) > 0; in = in[4+binary.BigEndian.Uint32(in):] {
@@ -211,7 +212,9 @@ func TestLargeRepliesAskForTheirSize(t *testing.T) {
 	for _, op := range []proto.OpCode{proto.OpGetEphemerals, proto.OpGetChildren} {
 		rec := &proto.PathWatch{Path: dir}
 		var v viewer
-		needs, _ := w.c.answer(&v, &call{op: op, row: lookup(op), body: jute.Marshal(rec)}, 0)
+		var rest leftover
+		w.c.answer(&v, &call{op: op, row: lookup(op), body: jute.Marshal(rec)}, &rest)
+		needs := rest.needs
 		v.close()
 		w.yields.Store(0)
 		a := w.ask(op, rec)

@@ -244,3 +244,15 @@ func BenchmarkLargeTree(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkListRead is BenchmarkRead with four getData in one multiRead.
+func BenchmarkListRead(b *testing.B) {
+	p, _, c, paths := benchPipeline(b, 1000)
+	frame := withLengths(frameOf(1, proto.OpMultiRead, steps{get(paths[0], false), get(paths[1], false), get(paths[2], false), get(paths[3], false)}))
+	reader := p.NewReader(nil)
+	b.ReportAllocs()
+	for b.Loop() {
+		reader.Serve(c, frame)
+		c.link.Flush()
+	}
+}

@@ -129,7 +129,7 @@ func FuzzServe(f *testing.F) {
 		defer tr.Close()
 		p := pipeline.New(tr, pipeline.Options{Logger: slog.New(slog.DiscardHandler), ACL: authority, Tick: time.Second,
 			MinSessionTimeout: time.Minute, MaxSessionTimeout: time.Minute, ExtendedTypes: true, EnforceQuota: true, Digest: true,
-			MaxRecord: 1 << 20, OutstandingMax: 1000, OutLimit: 8 << 20, ContainerPeriod: time.Hour, ContainerMax: 1})
+			MaxRecord: 1 << 20, Limits: pipeline.Limits{OutstandingMax: 1000}, OutLimit: 8 << 20, ContainerPeriod: time.Hour, ContainerMax: 1})
 		l := newLog(t, p)
 		p.Start(l)
 		k := &link{}

@@ -2,7 +2,7 @@
 
 // Package pipeline takes each request of a client from its frame to its reply.
 //
-//	reader.go    looks up the operation (ops.go) and applies the limits
+//	reader.go    looks up the operation (ops.go) and applies limits.go
 //	  read       answer.go: answered from the tree by package query
 //	  write      submit.go: joins its client's queue and goes to the server's role
 //	               leader.go: package prepare makes the transaction for the Replicator
@@ -52,18 +52,10 @@ type Options struct {
 	Reconfig      bool // reconfig is enabled; a single server then answers "unimplemented"
 	MaxRecord     int  // bytes of the largest buffer or string in a request
 
-	// For these limits 0 means none.
-	OutstandingMax int // requests in flight above which clients that have one are not read
-	OutLimit       int // bytes that may wait for one client, and of the reply to a multiRead
-	OutSum         int // bytes of large replies for all clients together
-	WritingMax     int // bytes of writes in flight above which their client is not read
-	ThrottleMax    int // requests in flight above which no client is read
+	Limits
+	OutLimit int // bytes that may wait for one client, and of the reply to a multiRead; 0 is no limit
+	OutSum   int // bytes of large replies for all clients together; likewise
 
-	ThrottleStale    bool          // a throttled request is dropped if its connection has closed
-	ThrottleLate     bool          // or if it has waited longer than its session's timeout
-	ThrottledOpWait  time.Duration // a request that waited longer gets ErrThrottled; 0 is off
-	LargeThreshold   int           // bytes above which a request is large; <= 0 is off
-	LargeMax         int64         // bytes of large requests in flight
 	ContainerPeriod  time.Duration // between sweeps for containers and TTL znodes
 	ContainerMax     int           // removals a minute
 	ContainerUnused  time.Duration // age at which a container without any child so far goes; 0 is never

@@ -167,17 +167,16 @@ func (c *Client) readable() bool { return c.head != nil && !c.head.pending && !c
 
 // answerHead calls answer for the read at the head, and removes the read unless it needs
 // memory. c.mu is held and v is pinned.
-func (c *Client) answerHead(v *viewer, reserved int64) (needs int64, finish func()) {
+func (c *Client) answerHead(v *viewer, rest *leftover) {
 	r := c.head
 	if !c.detached.Load() {
-		needs, finish = c.answer(v, &r.call, reserved)
+		c.answer(v, &r.call, rest)
 	}
-	if needs == 0 {
+	if rest.needs == 0 {
 		v.dequeued++
 		c.pop()
 		r.free()
 	}
-	return needs, finish
 }
 
 // startDrain starts drain if it has work. c.mu is held.
@@ -191,37 +190,29 @@ func (c *Client) startDrain() {
 // drain answers the reads at the head of the queue.
 func (c *Client) drain() {
 	var v viewer
-	for reserved := int64(0); ; {
-		var (
-			needs  int64
-			finish func()
-		)
+	for rest := (leftover{}); ; {
 		v = viewer{open: true, pinned: true}
 		v.View = c.srv.tree.View(c.number)
 		c.mu.Lock()
 		for v.cost < readsPerView && c.readable() && !c.out.Crowded() {
-			if needs, finish = c.answerHead(&v, reserved); needs > 0 || finish != nil || reserved > 0 {
+			if c.answerHead(&v, &rest); rest.needs > 0 || rest.build != nil || rest.reserved > 0 {
 				break
 			}
 		}
-		more := c.readable() || finish != nil
+		more := c.readable() || rest.build != nil
 		c.draining = more
 		c.mu.Unlock()
 		v.View.Close()
 		v.report(c.srv)
 		c.srv.opt.Meters.Reads.ByDrain.Add(v.dequeued)
 
-		if finish != nil {
-			finish()
-		}
-		c.srv.budget.Release(reserved)
+		rest.finish(c)
 		c.link.Flush()
 		if !more {
 			return
 		}
 		c.out.WaitRoom()
-		if reserved = needs; needs > 0 && !c.reserve(needs) {
-			reserved = 0
+		if !rest.reserve(c) {
 			c.detached.Store(true)
 			c.abort("")
 		}
@@ -230,15 +221,16 @@ func (c *Client) drain() {
 
 // answerForApplier is answerHead for the applier, which leaves long work to another
 // goroutine. It reports whether the read is answered.
-func (c *Client) answerForApplier(v *viewer, reserved int64) bool {
-	needs, finish := c.answerHead(v, reserved)
-	if finish != nil {
+func (c *Client) answerForApplier(v *viewer, memory int64) bool {
+	rest := leftover{reserved: memory} // not of the budget, so there is nothing to release
+	c.answerHead(v, &rest)
+	if build := rest.build; build != nil {
 		c.srv.opt.Scheduler.Go(func() {
-			finish()
+			build()
 			c.link.Flush()
 		})
 	}
-	return needs == 0
+	return rest.needs == 0
 }
 
 // answerBefore answers the reads before the write r, which the applier applies next.

@@ -61,8 +61,7 @@ func (r *Reader) Serve(c *Client, frames []byte) {
 			c.warm(&r.viewer, frames)
 		}
 		if c.out.Crowded() {
-			r.beforeBlocking(c)
-			c.out.WaitRoom()
+			r.wait(c, c.out.WaitRoom)
 			now = r.p.now()
 		}
 		c.received.Add(1)
@@ -95,13 +94,15 @@ func (r *Reader) Propose() {
 	r.worker.Proposed()
 }
 
-// beforeBlocking makes sure that nothing else waits while the Reader does.
-func (r *Reader) beforeBlocking(c *Client) {
+// wait calls block, and makes sure that nothing else waits meanwhile. It is the Reader's only
+// way to wait: any other could hold the tree's lock, or the connections of a round.
+func (r *Reader) wait(c *Client, block func()) {
 	r.Propose()
 	r.viewer.close()
 	r.viewer.report(&r.p.shared)
 	r.worker.Yield()
 	c.link.Flush()
+	block()
 }
 
 // disconnect serves no more requests of the client.
@@ -149,19 +150,18 @@ func (r *Reader) dispatch(c *Client, q *call) {
 func (r *Reader) authenticate(c *Client, q *call) {
 	r.viewer.close()
 	if d := c.authDelay(); d > 0 {
-		r.beforeBlocking(c)
-		if c.sleep(d); c.gone {
+		if r.wait(c, func() { c.sleep(d) }); c.gone {
 			return
 		}
 	}
-	if q.row.kind == kindSASL || c.srv.opt.ACL.MayBlock() {
-		r.beforeBlocking(c) // Kerberos may read its key tab
-	}
 	var ok bool
 	var why string
-	if q.row.kind == kindSASL {
-		ok, why = c.sasl(q)
-	} else {
+	switch {
+	case q.row.kind == kindSASL: // Kerberos may read its key tab
+		r.wait(c, func() { ok, why = c.sasl(q) })
+	case c.srv.opt.ACL.MayBlock():
+		r.wait(c, func() { ok, why = c.auth(q) })
+	default:
 		ok, why = c.auth(q)
 	}
 	if !ok {
@@ -169,8 +169,8 @@ func (r *Reader) authenticate(c *Client, q *call) {
 	}
 }
 
-// admit touches the session and waits until the limits let a request pass
-// (docs/protocol/client.md#limits). It reports false if it has disconnected the client.
+// admit checks that the client may still ask, and touches its session. It reports false if it
+// has disconnected the client.
 func (r *Reader) admit(c *Client, q *call) bool {
 	p, o := r.p, &r.p.opt
 	if o.EnforceAuth != 0 && !o.ACL.Enforced(q.ids) {
@@ -191,48 +191,7 @@ func (r *Reader) admit(c *Client, q *call) bool {
 		r.viewer.close()
 		r.worker.Yield()
 	}
-	if q.xid > 0 && c.queued.Load() > 0 && p.outstanding.reached(o.OutstandingMax) {
-		r.waitBelow(c, o.OutstandingMax)
-	}
-	if o.ThrottleMax > 0 {
-		r.Propose() // so that the gathered writes count
-	}
-	if p.outstanding.reached(o.ThrottleMax) {
-		o.Meters.Clients.ThrottleWaits.Add(1)
-		r.waitBelow(c, o.ThrottleMax)
-		o.Meters.Clients.ThrottleTime.Took(p.now() - q.received)
-		if o.ThrottleLate && (p.now()-q.received).Milliseconds() > int64(c.timeoutMs) || o.ThrottleStale && !c.link.Alive() {
-			o.Meters.Clients.StaleRequests.Add(1)
-			r.disconnect(c, "a request waited too long to be worth an answer")
-			return false
-		}
-	}
-	if n := p.largeSize(q); n > 0 && p.largeBytes.Load()+int64(n) > o.LargeMax {
-		p.counts.LargeRejected.Add(1)
-		r.disconnect(c, fmt.Sprintf("large request of %d bytes while others are in flight (largeRequestMaxBytes)", n))
-		return false
-	}
-	if o.ThrottledOpWait > 0 && q.row.kind != kindPing && q.op != proto.OpCloseSession && p.now()-q.received > o.ThrottledOpWait {
-		p.counts.Throttled.Add(1)
-		q.refusal = proto.ErrThrottled
-	}
-	return true
-}
-
-// waitBelow waits until fewer than limit requests are in flight.
-func (r *Reader) waitBelow(c *Client, limit int) {
-	r.beforeBlocking(c)
-	c.blocked.Store(true)
-	r.p.outstanding.waitBelow(limit, r.p.stopped.Load)
-	c.blocked.Store(false)
-}
-
-// largeSize returns the size of a request if it counts as large, and 0 otherwise.
-func (p *Pipeline) largeSize(q *call) int {
-	if n := headerLen + len(q.body); p.opt.LargeThreshold > 0 && n > p.opt.LargeThreshold {
-		return n
-	}
-	return 0
+	return r.limit(c, q, &o.Limits)
 }
 
 // gather decodes a write and keeps it for Propose. It returns an error if it does not.
@@ -241,7 +200,7 @@ func (r *Reader) gather(c *Client, q *call) proto.Code {
 	if code := w.write.Decode(q.row.decode, w.body, p.opt.MaxRecord); code != proto.OK {
 		return code
 	}
-	if w.client, w.large = c, p.largeSize(q); w.large > 0 {
+	if w.client, w.large = c, p.opt.largeSize(q); w.large > 0 {
 		p.largeBytes.Add(int64(w.large))
 	}
 	r.waitForQueue(c)
@@ -260,8 +219,7 @@ func (r *Reader) waitForQueue(c *Client) {
 	most := int64(r.p.opt.WritingMax)
 	full := func() bool { return most > 0 && c.writeBytes.Load() > most || c.reads.Load() > readsQueued }
 	if full() {
-		r.beforeBlocking(c)
-		c.waitWhile(full)
+		r.wait(c, func() { c.waitWhile(full) })
 	}
 }
 
@@ -305,8 +263,7 @@ func (r *Reader) read(c *Client, q *call) {
 		r.viewer.close()
 		r.p.measureQueue(c)
 		if c.enqueue(newRead(q)) > most {
-			r.beforeBlocking(c)
-			c.waitWhile(func() bool { return int(c.reads.Load()) > most })
+			r.wait(c, func() { c.waitWhile(func() bool { return int(c.reads.Load()) > most }) })
 		}
 	}
 }
@@ -324,22 +281,19 @@ func (r *Reader) heavy(c *Client, q *call) bool {
 
 // answerNow calls answer, and does the waiting and the long work that it asks for.
 func (r *Reader) answerNow(c *Client, q *call) {
-	for reserved := int64(0); ; {
-		needs, finish := c.answer(&r.viewer, q, reserved)
-		if finish != nil {
+	for rest := (leftover{}); ; {
+		if c.answer(&r.viewer, q, &rest); rest.build != nil {
 			r.viewer.close()
 			r.worker.Yield()
-			finish()
 		}
-		r.p.budget.Release(reserved)
-		if reserved = needs; needs == 0 {
+		if rest.finish(c); rest.needs == 0 {
 			return
 		}
-		if r.viewer.close(); !r.p.budget.TryReserve(needs) {
-			if r.beforeBlocking(c); !c.reserve(needs) {
-				r.disconnect(c, "")
-				return
-			}
+		if r.viewer.close(); r.p.budget.TryReserve(rest.needs) {
+			rest = leftover{reserved: rest.needs}
+		} else if r.wait(c, func() { rest.reserve(c) }); rest.reserved == 0 {
+			r.disconnect(c, "")
+			return
 		}
 	}
 }

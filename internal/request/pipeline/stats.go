@@ -11,35 +11,18 @@ import (
 	"paddock/internal/data/tree"
 	"paddock/internal/data/watch"
 	"paddock/internal/request/reply"
-	"paddock/proto"
 )
 
 // ConnStats is what cons shows of a connection.
 type ConnStats struct {
-	Received     int64 // frames
-	Sent         int64
-	LastOp       proto.OpCode
-	LastXid      int32      // -1 after a reset
-	LastZxid     proto.Zxid // likewise
-	LastResponse time.Time
-	LastLatency  time.Duration
-	MinLatency   time.Duration
-	MaxLatency   time.Duration
-	TotalLatency time.Duration
-	Replies      int64
-	Sizes        reply.Sizes
-}
-
-func (s *shared) connStats(received int64, o reply.Stats) ConnStats {
-	return ConnStats{Received: received, Sent: o.Sent, LastOp: o.LastOp, LastXid: o.LastXid, LastZxid: o.LastZxid,
-		LastResponse: s.started.Add(o.LastSent), LastLatency: o.LastLatency,
-		MinLatency: o.MinLatency, MaxLatency: o.MaxLatency, TotalLatency: o.TotalLatency, Replies: o.Replies, Sizes: o.Sizes}
+	Received    int64 // frames
+	reply.Stats       // LastXid and LastZxid are -1 after a reset; LastSent counts from Started
 }
 
 // Stats returns the statistics of the connection.
 func (c *Client) Stats() ConnStats {
 	before := c.receivedBefore.Load()
-	s := c.srv.connStats(c.received.Load()-before, c.out.Stats())
+	s := ConnStats{c.received.Load() - before, c.out.Stats()}
 	if s.LastXid < 0 && s.Replies == 0 {
 		s.LastZxid = -1
 	}
@@ -84,7 +67,7 @@ func (p *Pipeline) Totals() ConnStats {
 		sum.Add(&s)
 		received += c.received.Load()
 	}
-	return p.connStats(received, sum)
+	return ConnStats{received, sum}
 }
 
 // ResetTotals resets what Totals returns. The statistics of each connection stay.

@@ -3,7 +3,6 @@
 package pipeline
 
 import (
-	"bytes"
 	"math/rand/v2"
 
 	"paddock/internal/observe/usage"
@@ -43,28 +42,6 @@ func (s *shared) Public(list []proto.ACL) bool {
 	return s.opt.EnforceAuth == 0 && s.opt.ACL.Allowed(list, proto.PermRead, nil)
 }
 
-// record counts a call whose reply has so many bytes.
-func (c *Client) record(r *usage.Recorder, q *call, out int) {
-	if weight := r.Draw(len(q.body)+out, rand.Uint64()); weight > 0 {
-		c.sample(r, weight, q, out)
-	}
-}
-
-// recordLater is record for a reply of about size bytes that outlives q. It may return nil.
-func (c *Client) recordLater(q *call, size int) func(out int) {
-	r := c.srv.recorder.Load()
-	if r == nil {
-		return nil
-	}
-	weight := r.Draw(len(q.body)+size, rand.Uint64())
-	if weight == 0 {
-		return nil
-	}
-	kept := *q
-	kept.body = bytes.Clone(q.body)
-	return func(out int) { c.sample(r, weight, &kept, out) }
-}
-
 func (c *Client) sample(r *usage.Recorder, weight int64, q *call, out int) {
 	s := usage.Sample{Weight: weight, Op: q.op, Session: c.session.ID(), Peer: c.Peer,
 		In: 4 + headerLen + len(q.body), Out: out, Received: q.received, Sent: c.srv.now()}
@@ -78,7 +55,9 @@ func (c *Client) sample(r *usage.Recorder, weight int64, q *call, out int) {
 func (c *Client) recordHello(h *reply.Header, out int) {
 	if r := c.srv.recorder.Load(); r != nil {
 		body := make([]byte, 45-headerLen) // only its size counts: that of the usual ConnectRequest
-		c.record(r, &call{op: proto.OpCreateSession, row: createSession, body: body, received: h.Received}, out)
+		if weight := r.Draw(len(body)+out, rand.Uint64()); weight > 0 {
+			c.sample(r, weight, &call{op: proto.OpCreateSession, row: createSession, body: body, received: h.Received}, out)
+		}
 	}
 }
 

@@ -124,8 +124,9 @@ func TestNoLargeRepliesForBrokenConnection(t *testing.T) {
 	w.c.out.Discard()
 	for _, op := range []proto.OpCode{proto.OpGetData, proto.OpGetChildren} {
 		var v viewer
-		needs, finish := w.c.answer(&v, &call{op: op, row: lookup(op), body: frameOf(1, op, get("/a", false).rec)[headerLen:]}, 0)
-		if v.close(); needs > 0 || finish != nil {
+		var rest leftover
+		w.c.answer(&v, &call{op: op, row: lookup(op), body: frameOf(1, op, get("/a", false).rec)[headerLen:]}, &rest)
+		if v.close(); rest.needs > 0 || rest.build != nil {
 			t.Errorf("the reply to %v is built", op)
 		}
 	}

@@ -66,7 +66,7 @@ func (a *Admin) connections() []connection {
 func (a *Admin) connection(c *pipeline.Client) connection {
 	line := connection{Peer: javaAddress(c.Peer), Since: c.Since, Queued: c.Waiting(), Word: c.SentWord(), Stats: c.Stats()}
 	if line.Stats.Replies > 0 {
-		line.Answered = line.Stats.LastResponse.Sub(a.src.Started)
+		line.Answered = a.src.Pipeline.Started().Add(line.Stats.LastSent).Sub(a.src.Started)
 	}
 	if s := c.Session(); s != nil {
 		line.Session, line.TimeoutMs = s.ID(), c.TimeoutMs()

@@ -83,7 +83,7 @@ func (s *server) startService(at *moment) {
 		Scheduler: clock, Logger: slog.New(logHandler{slog.DiscardHandler, clock}), ACL: authority, Tick: set.tick, ServerID: s.id,
 		MinSessionTimeout: 2 * set.tick, MaxSessionTimeout: set.timeout,
 		LocalSessions: set.local, LocalUpgrades: set.local && set.upgrades, Digest: true, Reconfig: set.options.Reconfig,
-		MaxRecord: 1 << 20, OutstandingMax: 1 << 20, OutLimit: 1 << 20, ContainerPeriod: time.Minute, ContainerMax: 1,
+		MaxRecord: 1 << 20, Limits: pipeline.Limits{OutstandingMax: 1 << 20}, OutLimit: 1 << 20, ContainerPeriod: time.Minute, ContainerMax: 1,
 	})
 	v.reader = v.pipe.NewReader(nil)
 	if s.disk.verdict.Differs {
