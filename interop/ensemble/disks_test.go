@@ -93,9 +93,8 @@ func TestDisksStandStill(t *testing.T) {
 					still("disk", s, func() {
 						c.pass(givenUp)
 						cr.more(500)
-						// Like Apache's, the leader eventually disconnects a follower that acknowledges nothing.
-						if m := s.mode(); c.strict() && role == "leader" && m != role {
-							t.Errorf("%v, whose disk stands still, is %q, and led", s, m)
+						if c.strict() && role == "leader" {
+							c.until("the leader with the stalled disk steps aside", func() bool { return s.mode() != role })
 						}
 						s.disk(false)
 					})
