@@ -69,11 +69,11 @@ func TestReferenceRules(t *testing.T) {
 					head = "package tree\n"
 				}
 				x, err := indexRepo(fstest.MapFS{
-					"docs/guide.md":            {Data: []byte("# Guide\n```\n# comment\n```\n## `sync`, and reads\n## Guide\n")},
+					"docs/guide.md":                      {Data: []byte("# Guide\n```\n# comment\n```\n## `sync`, and reads\n## Guide\n")},
 					"docs/internals/decisions/0001-a.md": {},
-					"internal/tree/tree.go":    {Data: []byte(exampleSource)},
-					"zk/zk.go":                 {Data: []byte("package zk")},
-					c.file:                     {Data: fmt.Appendf([]byte(head), c.format, ref)},
+					"internal/tree/tree.go":              {Data: []byte(exampleSource)},
+					"zk/zk.go":                           {Data: []byte("package zk")},
+					c.file:                               {Data: fmt.Appendf([]byte(head), c.format, ref)},
 				}, func(string) bool { return false })
 				if err != nil {
 					t.Fatal(err)
