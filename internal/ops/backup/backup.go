@@ -8,6 +8,8 @@
 package backup
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,12 +52,13 @@ type Result struct {
 // A run is one call of ToDir or ToStream.
 type run struct {
 	Options
-	pace *pacer
+	ctx  context.Context
+	pace vfs.FS // its reads pause, show progress, and fail when ctx ends
 }
 
 func newRun(ctx context.Context, opt Options) *run {
 	opt.Progress = progress.Or(opt.Progress)
-	return &run{opt, &pacer{FS: opt.FS, ctx: ctx, fast: opt.Fast, line: opt.Progress, resumed: time.Now()}}
+	return &run{opt, ctx, vfs.Counted(ctx, opt.FS, opt.pacer())}
 }
 
 // ToDir adds to the backup in dir what it lacks. The caller holds a Claim on it.
@@ -152,7 +155,9 @@ func (p *plan) close() {
 }
 
 func (f *file) copyTo(w io.Writer) error {
-	n, err := io.CopyBuffer(w, io.LimitReader(f.content, f.size), make([]byte, min(f.size, step)))
+	steps := bufio.NewWriterSize(w, int(min(f.size, step)))
+	n, err := io.Copy(steps, io.LimitReader(f.content, f.size))
+	err = cmp.Or(err, steps.Flush())
 	if more, _ := f.content.Read([]byte{0}); err == nil && n+int64(more) != f.size {
 		return fmt.Errorf("%s has changed during the backup: run it again", f.source)
 	}

@@ -52,7 +52,7 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to Adm
 	}
 	defer progress.Or(from.Progress).Clear()
 	for _, u := range urls {
-		tryNext, err := to.post(&pacer{FS: vfs.OS, ctx: ctx, fast: true, line: progress.Or(from.Progress)}, u, path)
+		tryNext, err := to.post(ctx, from, u, path)
 		if err == nil {
 			return r, nil
 		}
@@ -118,13 +118,13 @@ func (a Admin) version(ctx context.Context, u *url.URL) (string, error) {
 }
 
 // post sends a snapshot. tryNext reports that this server has restored nothing, and another may lead.
-func (a Admin) post(fsys *pacer, u *url.URL, path string) (tryNext bool, err error) {
-	f, err := vfs.Open(fsys, path)
+func (a Admin) post(ctx context.Context, from *past.Files, u *url.URL, path string) (tryNext bool, err error) {
+	f, err := vfs.Open(from.FS(ctx), path)
 	if err != nil {
 		return false, err
 	}
 	defer f.Close()
-	req, err := http.NewRequestWithContext(fsys.ctx, http.MethodPost, u.JoinPath("restore").String(), f)
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.JoinPath("restore").String(), f)
 	if err != nil {
 		return false, err
 	}
@@ -133,7 +133,7 @@ func (a Admin) post(fsys *pacer, u *url.URL, path string) (tryNext bool, err err
 	}
 	// With Expect, a server refuses before the snapshot is sent.
 	req.Header = http.Header{"Authorization": {a.Authorization}, "Content-Type": {"application/octet-stream"}, "Expect": {"100-continue"}}
-	fsys.line.Start("sending", req.ContentLength, "bytes")
+	progress.Or(from.Progress).Start("sending", req.ContentLength, "bytes")
 	res, err := a.transport(u.Hostname()).RoundTrip(req)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		return true, err

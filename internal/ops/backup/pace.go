@@ -3,12 +3,7 @@
 package backup
 
 import (
-	"context"
-	"io/fs"
 	"time"
-
-	"paddock/internal/ops/progress"
-	"paddock/internal/sys/vfs"
 )
 
 // A backup shares the processors, and perhaps the disk, with the server. So it works in steps, as
@@ -19,45 +14,14 @@ const (
 	maxPause    = 20 * time.Millisecond // so that a slow destination is not made much slower
 )
 
-// A pacer is a file system whose reads pause, show progress, and fail when ctx ends.
-type pacer struct {
-	vfs.FS
-	ctx  context.Context
-	fast bool
-	line progress.Reporter
-
-	resumed time.Time // the end of the last pause
-	bytes   int       // read since then
-}
-
-func (p *pacer) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
-	f, err := p.FS.OpenFile(name, flag, perm)
-	if err != nil {
-		return nil, err
+// pacer returns a function for vfs.Counted that shows the progress of reads, and pauses them.
+func (o Options) pacer() func(bytes int64) {
+	resumed, read := time.Now(), int64(0) // since the end of the last pause
+	return func(n int64) {
+		o.Progress.Add(n)
+		if read += n; read >= step && !o.Fast {
+			time.Sleep(min(pauseFactor*time.Since(resumed), maxPause))
+			resumed, read = time.Now(), 0
+		}
 	}
-	return pacedFile{f, p}, nil
-}
-
-// after takes the results of a read and returns them.
-func (p *pacer) after(n int, err error) (int, error) {
-	p.line.Add(int64(n))
-	if p.bytes += n; p.bytes >= step/2 && !p.fast { // a buffer of one step is rarely filled whole
-		time.Sleep(min(pauseFactor*time.Since(p.resumed), maxPause))
-		p.resumed, p.bytes = time.Now(), 0
-	}
-	if p.ctx.Err() != nil {
-		return 0, p.ctx.Err()
-	}
-	return n, err
-}
-
-type pacedFile struct {
-	vfs.File
-	pacer *pacer
-}
-
-func (f pacedFile) Read(b []byte) (int, error) { return f.pacer.after(f.File.Read(b)) }
-
-func (f pacedFile) ReadAt(b []byte, at int64) (int, error) {
-	return f.pacer.after(f.File.ReadAt(b, at))
 }

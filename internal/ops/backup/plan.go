@@ -42,7 +42,7 @@ func (r *run) plan(have end) (*plan, error) {
 	}
 	if p.Full {
 		if have, err = r.addBase(p, snapshots, have); err != nil {
-			return nil, cmp.Or(r.pace.ctx.Err(), err)
+			return nil, cmp.Or(r.ctx.Err(), err)
 		}
 	}
 	parts = slices.DeleteFunc(parts, func(q part) bool { return q.last <= have.zxid })
@@ -50,7 +50,7 @@ func (r *run) plan(have end) (*plan, error) {
 	if n := len(snapshots); n > 0 && worthCopying(snapshots[n-1], have, parts) {
 		r.addSnapshot(p, snapshots[n-1])
 	}
-	return p, r.pace.ctx.Err()
+	return p, r.ctx.Err()
 }
 
 // survey reads the server's files from the zxid first on, and returns the last committed zxid in them.

@@ -90,7 +90,7 @@ var fileName = regexp.MustCompile(`^(log|snapshot)\.(0|[1-9a-f][0-9a-f]{0,15})(\
 func Unpack(ctx context.Context, fsys vfs.FS, r io.Reader, dir string, line progress.Reporter) error {
 	line.Start("receiving", 0, "bytes")
 	defer line.Clear()
-	in := &archiveReader{r: r, pace: &pacer{ctx: ctx, fast: true, line: line}}
+	in := &archiveReader{r: r, ctx: ctx, line: line}
 	for {
 		start := in.offset
 		err := unpackOne(fsys, tar.NewReader(in), dir)
@@ -136,14 +136,16 @@ var errCutShort = errors.New("it is incomplete")
 // archiveReader makes the end of its input an error. Package tar accepts an archive that breaks off between two files.
 type archiveReader struct {
 	r      io.Reader
-	pace   *pacer
+	ctx    context.Context
+	line   progress.Reporter
 	offset int64
 }
 
 func (a *archiveReader) Read(b []byte) (int, error) {
-	n, err := a.pace.after(a.r.Read(b))
+	n, err := a.r.Read(b)
+	a.line.Add(int64(n))
 	if a.offset += int64(n); err == io.EOF {
 		err = errCutShort
 	}
-	return n, err
+	return n, cmp.Or(a.ctx.Err(), err)
 }
