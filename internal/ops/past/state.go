@@ -137,7 +137,9 @@ func (l *listing) load(p Point, hidden string) (*State, error) {
 		return nil, err
 	}
 	s, err := l.Replay(l.ctx, src, p.Zxid)
-	s.Point, s.digest = p, s.digest
+	digest := s.digest
+	s.Point = p
+	s.digest = digest // the tree's, which p may lack
 	if err == nil && (s.Differs != nil || p.hasDigest && p.digest != s.digest) {
 		err = fmt.Errorf("%w at %s, from %s: a log is missing or foreign (paddock snapshot print --at shows the tree anyway)",
 			errDigest, p.Zxid, filepath.Base(s.From.Snapshot))
