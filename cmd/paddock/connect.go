@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"paddock/internal/ops/dial"
 	"paddock/internal/ops/words"
 	"paddock/zk"
-
-	"github.com/spf13/cobra"
 )
 
 // A connection is a *dial.Settings, or a *dial.Login for a command that opens a session.
@@ -45,7 +45,7 @@ func load(c connection) error {
 type askFlags struct {
 	dial.Settings
 	words.Client
-	servers serverList
+	servers []string
 	json    bool
 }
 
@@ -54,15 +54,8 @@ func (a *askFlags) define(cmd *cobra.Command, timeout time.Duration) {
 	a.Timeout = timeout
 	cmd.Flags().BoolVar(&a.json, "json", false, "print one JSON object a line")
 	cmd.Flags().Var((*dial.Timeout)(&a.Timeout), "timeout", "how long to wait for each answer: a `TIME` such as 10s, or milliseconds")
-	cmd.Flags().Var(&a.servers, "server", "the servers to ask, as `HOST:PORT,...`, like an argument; may be repeated")
+	cmd.Flags().StringArrayVar(&a.servers, "server", nil, "the servers to ask, as `HOST:PORT,...`, like an argument; may be repeated")
 }
-
-// serverList is the value of --server. If the last one won, status would overlook servers.
-type serverList []string
-
-func (l *serverList) Set(s string) error { *l = append(*l, s); return nil }
-func (l *serverList) String() string     { return strings.Join(*l, " ") }
-func (*serverList) Type() string         { return "string" }
 
 // open completes a.Client, and returns the addresses in --server and args.
 func (a *askFlags) open(ctx context.Context, args []string) ([]string, error) {

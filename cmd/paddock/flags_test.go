@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +20,32 @@ func eachFlag(f func(*cobra.Command, *pflag.Flag)) {
 	for cmd := range below(root()) {
 		cmd.Flags().VisitAll(func(flag *pflag.Flag) { f(cmd, flag) })
 	}
+}
+
+// The type of a flag is the word for its value in the help, since Go's type is often just a func.
+// Flags that check their value at once must also agree on samples.
+func TestAFlagIsTheSameEverywhere(t *testing.T) {
+	type use struct{ command, value string }
+	first := map[string]use{}
+	eachFlag(func(cmd *cobra.Command, f *pflag.Flag) {
+		same := func(what, value string) {
+			here := use{cmd.CommandPath(), value}
+			if there, ok := first[f.Name+what]; !ok {
+				first[f.Name+what] = here
+			} else if here.value != there.value {
+				t.Errorf("--%s, %s: %q and %q", f.Name, what, there, here)
+			}
+		}
+		kind, _ := pflag.UnquoteUsage(f)
+		same("type", strings.TrimSuffix(kind, ",...")) // backup asks only one server
+		same("letter", f.Shorthand)
+		if strings.HasPrefix(f.Value.Type(), "string") {
+			return
+		}
+		for _, sample := range strings.Fields("x true /a a:b 0x2 0x2^ 0x1..0x2 now 90m 2026-01-31") {
+			same("takes "+sample, fmt.Sprint(f.Value.Set(sample) == nil))
+		}
+	})
 }
 
 func TestEveryTimeoutTakesBothForms(t *testing.T) {

@@ -136,9 +136,13 @@ func reference(t *testing.T) string {
 	var p page
 	program := root()
 	p.WriteString(prose(referenceHead))
-	p.table("command", "what it does")
-	for _, cmd := range program.Commands() {
-		p.row(link("`"+cmd.Name()+"`", cmd.CommandPath()), cmd.Short)
+	for _, group := range append(program.Groups(), &cobra.Group{Title: "Other"}) {
+		p.table(strings.TrimSuffix(group.Title, ":"), "")
+		for _, cmd := range program.Commands() {
+			if cmd.GroupID == group.ID {
+				p.row(link("`"+cmd.Name()+"`", cmd.CommandPath()), cmd.Short)
+			}
+		}
 	}
 	for cmd := range below(program) {
 		p.command(t, cmd)
