@@ -17,7 +17,6 @@ import (
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/dial"
 	"paddock/internal/ops/past"
-	"paddock/internal/ops/progress"
 	"paddock/internal/ops/words"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -71,7 +70,7 @@ func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
 		return errors.New("usage: " + cmd.UseLine())
 	case args[0] != "-" && b.after != nil:
 		return errors.New("--after is for archives: a backup in a directory continues by itself")
-	case args[0] == "-" && terminal.NewProgress(os.Stdout) != progress.None:
+	case args[0] == "-" && terminal.Is(os.Stdout):
 		return errors.New("standard output is a terminal: redirect the archive")
 	}
 	return nil

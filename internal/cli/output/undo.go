@@ -22,7 +22,7 @@ func UndoPlan(w io.Writer, p *undo.Plan, dryRun, asJSON bool) error {
 		}
 	}
 	if dryRun {
-		for ch := range p.Changes() {
+		for _, ch := range p.Changes() {
 			line(map[string]any{"action": ch.Action, "path": ch.Path, "version": ch.Version},
 				fmt.Sprintf("%s %s (version %d)", ch.Action, ch.Path, ch.Version))
 		}

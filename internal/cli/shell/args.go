@@ -12,12 +12,8 @@ import (
 // errUsage reports missing or extra arguments.
 var errUsage = errors.New("wrong arguments")
 
-// badArgument reports an invalid argument. Its text is printed as it is.
-type badArgument struct{ text string }
-
-func (e *badArgument) Error() string { return e.text }
-
-func badf(format string, args ...any) error { return &badArgument{fmt.Sprintf(format, args...)} }
+// badf reports an invalid argument. Its text may be a sentence of zkCli, and is printed as it is.
+func badf(format string, args ...any) error { return fmt.Errorf(format, args...) }
 
 // arguments holds a command's positional words and its options.
 type arguments struct {

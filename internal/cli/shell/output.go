@@ -11,7 +11,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/term"
+	"paddock/internal/cli/terminal"
+	"paddock/internal/ops/progress"
 )
 
 // output is stdout or stderr. It records the first write error, so that incomplete output
@@ -24,8 +25,8 @@ type output struct {
 }
 
 func newOutput(w io.Writer) *output {
-	terminal, kind := isTerminal(w), os.Getenv("TERM")
-	return &output{w: w, terminal: terminal, colours: terminal && os.Getenv("NO_COLOR") == "" && kind != "" && kind != "dumb"}
+	shown, kind := terminal.Is(w), os.Getenv("TERM")
+	return &output{w: w, terminal: shown, colours: shown && os.Getenv("NO_COLOR") == "" && kind != "" && kind != "dumb"}
 }
 
 func (o *output) Write(b []byte) (int, error) {
@@ -34,11 +35,6 @@ func (o *output) Write(b []byte) (int, error) {
 		o.err = err
 	}
 	return n, err
-}
-
-func isTerminal(stream any) bool {
-	f, ok := stream.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
 }
 
 // colour is a parameter of the control sequence SGR.
@@ -85,6 +81,14 @@ func replaceControls(text string, escape func(char string) string) string {
 		i += n
 	}
 	return b.String() + text[done:]
+}
+
+// progress returns the display for a long command. With --json, stderr has only JSON.
+func (s *shell) progress() progress.Reporter {
+	if s.json {
+		return progress.None
+	}
+	return terminal.NewProgress(s.err.w)
 }
 
 // warn prints a remark to stderr.

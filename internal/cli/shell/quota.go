@@ -50,7 +50,7 @@ func runListQuota(ctx context.Context, s *shell, a *arguments) error {
 	if !s.json {
 		fmt.Fprintf(s.err, "absolute path is %s\n", subtree.LimitsOf(path))
 	}
-	q, usage, err := subtree.ReadQuota(ctx, s.c, path)
+	q, err := subtree.ReadQuota(ctx, s.c, path)
 	if err == subtree.ErrNoQuota {
 		return badf("quota for %s does not exist.", a.word(0))
 	} else if err != nil {
@@ -60,7 +60,7 @@ func runListQuota(ctx context.Context, s *shell, a *arguments) error {
 		"path":   a.word(0),
 		"limits": object{"count": q.Limits.Count, "bytes": q.Limits.Bytes, "countHardLimit": q.Limits.CountHard, "byteHardLimit": q.Limits.BytesHard},
 		"used":   object{"count": q.Used.Count, "bytes": q.Used.Bytes},
-	}, "Output quota for "+a.word(0)+" "+q.Limits.LimitsText(), "Output stat for "+a.word(0)+" "+usage)
+	}, "Output quota for "+a.word(0)+" "+q.Limits.LimitsText(), "Output stat for "+a.word(0)+" "+string(q.UsedText))
 }
 
 func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
@@ -98,7 +98,7 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 }
 
 func (s *shell) warnOfUsage(ctx context.Context, path, what string, value int64) error {
-	q, _, err := subtree.ReadQuota(ctx, s.c, path)
+	q, err := subtree.ReadQuota(ctx, s.c, path)
 	if err != nil {
 		return err
 	}

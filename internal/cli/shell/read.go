@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/ops/subtree"
 	"paddock/internal/ops/znode"
 	"paddock/zk"
 )
@@ -77,11 +78,19 @@ func (s *shell) listSubtree(ctx context.Context, root string, watch bool) error 
 			return err
 		}
 	}
-	return s.walk(ctx, root, func(path string) (err error) {
-		if watch && path != root { // the walk has not yet read its children
-			err = s.watchChildren(ctx, path)
+	// zkCli's order is the children of a znode, sorted, and then what is below each of them.
+	return s.survey(ctx, root, subtree.Reading{}, func(n *subtree.Node) (err error) {
+		if n.Depth == 0 {
+			err = s.answer(object{"path": root}, root)
 		}
-		return cmp.Or(err, s.answer(object{"path": path}, path))
+		for i := 0; i < len(n.Children) && err == nil; i++ {
+			path := subtree.Join(n.Path, n.Children[i])
+			if watch { // the walk has not yet read its children
+				err = s.watchChildren(ctx, path)
+			}
+			err = cmp.Or(err, s.answer(object{"path": path}, path), ctx.Err())
+		}
+		return err
 	})
 }
 

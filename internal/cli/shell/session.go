@@ -39,7 +39,7 @@ type line struct {
 // runLines runs the commands from stdin in order. Like zkCli it continues after a failure,
 // and returns the status of the last command.
 func (s *shell) runLines(ctx context.Context) (status int) {
-	s.fromStdin, s.interactive = true, isTerminal(s.in)
+	s.fromStdin, s.interactive = true, terminal.Is(s.in)
 	if s.interactive {
 		s.openTerminal()
 		defer s.closeEditor()

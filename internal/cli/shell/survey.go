@@ -30,6 +30,11 @@ func (a *arguments) levels(missing int) (int, error) {
 	return int(depth) + 1, err
 }
 
+// survey walks a subtree. It reports znodes that may not be read, and continues.
+func (s *shell) survey(ctx context.Context, root string, r subtree.Reading, visit func(*subtree.Node) error) error {
+	return subtree.Survey(ctx, s.c, root, r, visit, s.printError)
+}
+
 func nodeJSON(n *subtree.Node) object {
 	o := object{"path": n.Path, "depth": n.Depth}
 	if n.Denied == nil {

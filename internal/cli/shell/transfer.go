@@ -153,11 +153,11 @@ func (s *shell) store(ctx context.Context, a *arguments, d *subtree.Dump, target
 // apply writes a plan, or prints it in a dry run.
 func (s *shell) apply(ctx context.Context, plan *subtree.Copy, dry bool) error {
 	if dry {
-		for ch := range plan.Changes() {
+		for _, ch := range plan.Changes() {
 			s.answer(object{"action": ch.Action, "path": ch.Path}, string(ch.Action)+" "+ch.Path)
 		}
-	} else if done, total, err := plan.Apply(ctx, s.progress()); err != nil {
-		return s.stopped(plan, done, total, err)
+	} else if done, err := plan.Apply(ctx, s.progress()); err != nil {
+		return s.stopped(plan, done, err)
 	}
 	n := plan.Summary()
 	return s.summary(object{"created": n.Created, "set": n.Set, "aclsSet": n.ACLsSet, "deleted": n.Deleted, "unchanged": plan.Unchanged}, dry,
@@ -165,8 +165,8 @@ func (s *shell) apply(ctx context.Context, plan *subtree.Copy, dry bool) error {
 }
 
 // stopped describes what a failed plan has left behind, and returns the error to print.
-func (s *shell) stopped(plan *subtree.Copy, done, total int, err error) error {
-	s.warn("Stopped after %d of %d changes", done, total)
+func (s *shell) stopped(plan *subtree.Copy, done int, err error) error {
+	s.warn("Stopped after %d of %d changes", done, len(plan.Changes()))
 	if subtree.InDoubt(err) {
 		s.warn("The server may have applied one more batch")
 	}

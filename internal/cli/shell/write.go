@@ -118,6 +118,24 @@ func runDelete(ctx context.Context, s *shell, a *arguments) error {
 	return s.done(a, s.c.Delete(ctx, a.word(0), version))
 }
 
+// deleteBatch is how many znodes deleteall removes in one transaction.
+const deleteBatch = 1000
+
+func runDeleteAll(ctx context.Context, s *shell, a *arguments) error {
+	batch, err := a.number('b', deleteBatch)
+	if err != nil {
+		return err
+	}
+	if batch < 1 {
+		return badf("-b argument must be greater than zero")
+	}
+	deleted, err := subtree.DeleteAll(ctx, s.c, a.word(0), int(batch), s.progress(), s.printError)
+	if err != nil {
+		return err
+	}
+	return s.answer(object{"path": a.word(0), "deleted": deleted})
+}
+
 func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	version, err := a.number('v', zk.AnyVersion)
 	if err != nil {

@@ -3,6 +3,7 @@
 package terminal
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -37,16 +38,19 @@ type progressLine struct {
 
 // NewProgress returns a line of progress on w, or progress.None if w is not a terminal.
 func NewProgress(w io.Writer) progress.Reporter {
-	f, ok := w.(*os.File)
-	if !ok || !term.IsTerminal(int(f.Fd())) {
+	if !Is(w) {
 		return progress.None
 	}
 	return &progressLine{w: w, width: func() int {
-		if width, _, err := term.GetSize(int(f.Fd())); err == nil && width > 0 {
-			return width
-		}
-		return defaultWidth
+		width, _, _ := term.GetSize(int(w.(*os.File).Fd()))
+		return cmp.Or(max(width, 0), defaultWidth)
 	}}
+}
+
+// Is reports whether a reader or writer is a terminal.
+func Is(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
 }
 
 func (l *progressLine) Start(label string, total int64, unit string) {

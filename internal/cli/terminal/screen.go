@@ -19,7 +19,7 @@ type Screen struct {
 // OpenScreen takes over a terminal. It returns nil if the files are not a terminal that can be drawn on.
 // A goroutine reads the keyboard until the program ends.
 func OpenScreen(keyboard, screen *os.File) *Screen {
-	if os.Getenv("TERM") == "dumb" || !term.IsTerminal(int(screen.Fd())) || enableEscapes(screen) != nil {
+	if os.Getenv("TERM") == "dumb" || !Is(screen) || enableEscapes(screen) != nil {
 		return nil
 	}
 	usual, err := term.MakeRaw(int(keyboard.Fd()))

@@ -8,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
+	"paddock/internal/ops/progress"
 	"paddock/internal/security/acl"
 	"paddock/zk"
 )
@@ -25,18 +27,49 @@ func InDoubt(err error) bool {
 }
 
 // Apply writes the plan, and schedules it first if need be. It stops at the first failure, or
-// between two transactions if ctx ends. For each confirmed transaction it calls done, perhaps
-// concurrently, with the number of znodes written; that is 0 for a setACL that is no [Change].
-func (p *Plan) Apply(ctx context.Context, done func(znodes int)) (err error) {
-	if p.batches == nil {
-		err = p.Schedule(ctx)
+// between two transactions if ctx ends. It returns how many changes the server has confirmed, or
+// with CountTransactions how many of those.
+func (p *Plan) Apply(ctx context.Context, line progress.Reporter) (int, error) {
+	if !p.scheduled {
+		if err := p.Schedule(ctx); err != nil {
+			return 0, err
+		}
 	}
-	s := &sender{Plan: p, done: done}
-	for i := 0; i < len(p.batches) && err == nil; i++ {
-		err = s.sendBatch(ctx, p.batches[i])
+	if p.CountTransactions {
+		line.Start("writing", int64(p.Transactions()), "transactions")
+	} else {
+		line.Start("writing", int64(len(p.Changes())), "changes")
 	}
-	if !p.Resumable {
-		if failed := s.narrow(context.WithoutCancel(ctx), InDoubt(err)); failed != nil {
+	defer line.Clear()
+	s := &sender{Plan: p, line: line}
+	err := s.send(ctx)
+	return int(s.done.Load()), err
+}
+
+type sender struct {
+	*Plan
+	line progress.Reporter
+	done atomic.Int64
+}
+
+// confirm counts one transaction.
+func (s *sender) confirm(changes int) {
+	if s.CountTransactions {
+		changes = 1
+	}
+	s.done.Add(int64(changes))
+	s.line.Add(int64(changes))
+}
+
+func (s *sender) send(ctx context.Context) (err error) {
+	sent := 0 // the batches that the server may have applied
+	for i := 0; i < len(s.batches) && err == nil; i++ {
+		if err = s.sendBatch(ctx, s.batches[i]); err == nil || InDoubt(err) {
+			sent++
+		}
+	}
+	if !s.Resumable {
+		if failed := s.narrow(context.WithoutCancel(ctx), slices.Concat(s.batches[:sent]...), InDoubt(err)); failed != nil {
 			return errors.Join(err, failed, ErrStillGranted)
 		}
 	}
@@ -44,39 +77,27 @@ func (p *Plan) Apply(ctx context.Context, done func(znodes int)) (err error) {
 		return err
 	}
 	// ACLs come last, because they may lock this session out.
-	acls := slices.DeleteFunc(slices.Clone(p.Writes), func(w *Write) bool { return w.ACLSets == 0 || w.widened && !p.Resumable })
+	acls := slices.DeleteFunc(slices.Clone(s.Writes), func(w *Write) bool { return w.ACLSets == 0 || w.widened && !s.Resumable })
 	if err := s.check(ctx, acls); err != nil {
 		return err
 	}
 	return Each(len(acls), func(i int) error { return s.setACLs(ctx, acls[i], false) })
 }
 
-type sender struct {
-	*Plan
-	done    func(znodes int)
-	created []*Write // that the server may have applied
-}
-
 func (s *sender) sendBatch(ctx context.Context, batch []piece) error {
-	var writes, created []*Write
+	var writes []*Write
+	var ops []zk.Op
 	for _, p := range batch {
-		if writes = append(writes, p.w); p.create {
-			created = append(created, p.w)
-		}
+		writes, ops = append(writes, p.w), p.appendOps(ops)
 	}
-	err := s.check(ctx, writes)
-	for again := err == nil; again; {
-		var ops []zk.Op
-		for _, p := range batch {
-			ops = p.appendOps(ops)
-		}
-		if err = s.commit(ctx, ops...); err == nil || InDoubt(err) {
-			s.created = append(s.created, created...)
-		}
-		again = err != nil && s.Retry != nil && s.Retry(err, created)
+	if err := s.check(ctx, writes); err != nil {
+		return err
 	}
+	err := s.commit(ctx, ops...)
 	if err == nil {
-		s.done(len(batch))
+		s.confirm(len(batch))
+	} else if s.Retry != nil && s.Retry(err) {
+		return s.sendBatch(ctx, batch)
 	}
 	return err
 }
@@ -116,11 +137,13 @@ func (s *sender) commit(ctx context.Context, ops ...zk.Op) (err error) {
 }
 
 // narrow gives the new znodes their final ACLs. One failure does not stop it.
-func (s *sender) narrow(ctx context.Context, inDoubt bool) error {
-	failures := make([]error, len(s.created))
-	Each(len(s.created), func(i int) error {
-		if w := s.created[i]; w.widened {
-			failures[i] = s.setACLs(ctx, w, inDoubt)
+func (s *sender) narrow(ctx context.Context, sent []piece, inDoubt bool) error {
+	failures := make([]error, len(sent))
+	Each(len(sent), func(i int) error {
+		if p := sent[i]; p.create && p.w.widened {
+			if err := s.setACLs(ctx, p.w, inDoubt); !errors.Is(err, zk.ErrNoNode) {
+				failures[i] = err
+			}
 		}
 		return nil
 	})
@@ -133,10 +156,10 @@ const aclTries = 3
 // setACLs raises the version of an ACL, and ends with the final one. With inDoubt the znode may not exist.
 func (s *sender) setACLs(ctx context.Context, w *Write, inDoubt bool) error {
 	for i := range w.ACLSets {
-		list, version, znodes := w.Interim, w.Seen.ACL+int32(i), 0
+		list, version, changes := w.Interim, w.Seen.ACL+int32(i), 0
 		if i == w.ACLSets-1 {
-			if list = w.ACL; w.NewACL {
-				znodes = 1
+			if list = w.ACL; w.newACL {
+				changes = 1
 			}
 		}
 		err := s.setACL(ctx, w, list, version, inDoubt)
@@ -146,7 +169,7 @@ func (s *sender) setACLs(ctx context.Context, w *Write, inDoubt bool) error {
 		if err != nil {
 			return err
 		}
-		s.done(znodes)
+		s.confirm(changes)
 	}
 	return nil
 }
@@ -160,7 +183,7 @@ func (s *sender) setACL(ctx context.Context, w *Write, list []zk.ACL, version in
 		have, stat, err := s.Client.GetACL(ctx, w.Path)
 		granted := func(a zk.ACL) bool { return a.Perms == w.Interim[len(w.Interim)-1].Perms }
 		switch {
-		case errors.Is(err, zk.ErrNoNode) && w.Create, errors.Is(err, zk.ErrNoAuth): // the earlier ACL allowed the read
+		case errors.Is(err, zk.ErrNoAuth): // the earlier ACL allowed the read
 			return nil
 		case err != nil:
 			return err

@@ -4,6 +4,7 @@ package subtree
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +12,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/progress"
@@ -26,21 +26,6 @@ type Copy struct {
 	Plan
 	Unchanged int  // znodes that are equal, or kept
 	Move      bool // the plan ends by deleting its source
-}
-
-// Apply writes the copy, and returns how many changes it has, and how many the server confirmed.
-func (c *Copy) Apply(ctx context.Context, line progress.Reporter) (done, total int, err error) {
-	for range c.Changes() {
-		total++
-	}
-	line.Start("writing", int64(total), "changes")
-	defer line.Clear()
-	var confirmed atomic.Int64
-	err = c.Plan.Apply(ctx, func(znodes int) {
-		confirmed.Add(int64(znodes))
-		line.Add(int64(znodes))
-	})
-	return int(confirmed.Load()), total, err
 }
 
 // A Policy says what happens to an existing znode that differs.
@@ -62,6 +47,7 @@ func NewCopy(ctx context.Context, c *zk.Client, d *Dump, target string, policy P
 		return nil, err
 	}
 	p := planner{policy: policy, slots: map[string]*slot{}}
+	p.Plan = Plan{Client: c, MaxRequest: MaxRequest, MaxZnodes: maxZnodes}
 	for i, z := range d.Znodes {
 		s := p.slot(d.rebase(z.Path, target))
 		for s.want = &d.Znodes[i]; s != nil && !s.needed; s = s.parent {
@@ -86,7 +72,7 @@ func NewCopy(ctx context.Context, c *zk.Client, d *Dump, target string, policy P
 			return nil, err
 		}
 	}
-	return &Copy{Plan: Plan{Client: c, Writes: p.writes, MaxRequest: MaxRequest, MaxZnodes: maxZnodes}, Unchanged: p.unchanged}, nil
+	return new(p.Copy), nil
 }
 
 // NewMove returns the writes that move the subtree at source to target, which must not exist.
@@ -175,10 +161,9 @@ func (s *slot) read(ctx context.Context, c *zk.Client) error {
 }
 
 type planner struct {
-	writes    []*Write
-	unchanged int
-	policy    Policy
-	slots     map[string]*slot
+	Copy
+	policy Policy
+	slots  map[string]*slot
 }
 
 func (p *planner) slot(at string) *slot {
@@ -199,7 +184,7 @@ func (p *planner) remove(s *slot) error {
 	case s.have.Stat.NumChildren > 0:
 		return &zk.Error{Op: "delete", Path: s.path, Code: zk.ErrNotEmpty}
 	}
-	p.writes = append(p.writes, &Write{Path: s.path, Seen: s.have.Versions(), Delete: true})
+	p.Writes = append(p.Writes, &Write{Path: s.path, Seen: s.have.Versions(), Delete: true})
 	s.have = nil
 	s.parent.have.Stat.NumChildren--
 	return nil
@@ -208,14 +193,12 @@ func (p *planner) remove(s *slot) error {
 func (p *planner) write(s *slot) error {
 	switch {
 	case s.needed && s.have == nil:
-		w := &Write{Path: s.path, Create: true}
-		if s.want != nil {
-			w.Data, w.ACL = s.want.Data, s.want.ACL
-		}
+		want := cmp.Or(s.want, &Znode{})
+		w := &Write{Path: s.path, Data: want.Data, ACL: want.ACL, Create: true}
 		if w.ACL == nil {
 			w.ACL = zk.OpenACL
 		}
-		p.writes = append(p.writes, w)
+		p.Writes = append(p.Writes, w)
 	case s.want != nil:
 		return p.update(s)
 	}
@@ -224,21 +207,16 @@ func (p *planner) write(s *slot) error {
 
 func (p *planner) update(s *slot) error {
 	w := &Write{Path: s.path, Data: s.want.Data, ACL: s.want.ACL, Seen: s.have.Versions()}
-	if !bytes.Equal(s.want.Data, s.have.Data) {
-		w.NewData, w.Sets = true, 1
-	}
-	if !slices.Equal(s.want.ACL, s.have.ACL) {
-		w.NewACL, w.ACLSets = true, 1
-	}
+	w.Replace(!bytes.Equal(s.want.Data, s.have.Data), !slices.Equal(s.want.ACL, s.have.ACL))
 	switch {
 	case s.have.Stat.EphemeralOwner != 0 && p.policy != Keep:
 		return fmt.Errorf("%s is ephemeral: a copy there would end with its session", s.path)
-	case !w.NewData && !w.NewACL || p.policy == Keep:
-		p.unchanged++
+	case !w.newData && !w.newACL || p.policy == Keep:
+		p.Unchanged++
 	case p.policy == Refuse:
 		return fmt.Errorf("%s: %w", s.path, ErrDiffers)
 	default:
-		p.writes = append(p.writes, w)
+		p.Writes = append(p.Writes, w)
 	}
 	return nil
 }

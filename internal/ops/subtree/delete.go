@@ -27,7 +27,7 @@ func DeleteAll(ctx context.Context, c *zk.Client, root string, batch int, line p
 	line.Start("deleting", int64(len(paths)), "znodes")
 	defer line.Clear()
 	deleted := 0
-	for part := range batches(paths, batch, MaxRequest, func(p string) int { return opBytes + len(c.Chroot()) + len(p) }) {
+	for _, part := range batches(paths, batch, MaxRequest, func(p string) int { return opBytes + len(c.Chroot()) + len(p) }) {
 		ops := make([]zk.Op, len(part))
 		for i, p := range part {
 			ops[i] = zk.DeleteOp(p, zk.AnyVersion)

@@ -4,9 +4,7 @@ package subtree
 
 import (
 	"context"
-	"iter"
 	"path"
-	"slices"
 
 	"paddock/zk"
 )
@@ -21,8 +19,9 @@ type Plan struct {
 	Writes []*Write // in their order
 	Rights Rights
 
-	MaxRequest int // bytes in a transaction
-	MaxZnodes  int // in a transaction; 0 is no limit
+	MaxRequest        int  // bytes in a transaction
+	MaxZnodes         int  // in a transaction; 0 is no limit
+	CountTransactions bool // Apply reports these, and not the changes
 
 	// Resumable leaves the session's credentials in the ACLs of new znodes if the plan stops,
 	// so that another plan can finish. Otherwise Apply takes them out.
@@ -30,9 +29,10 @@ type Plan struct {
 	// Guard, if not nil, is called for each znode whose counter takes several transactions to rise.
 	Guard func(context.Context, *Write) error
 	// Retry, if not nil, may change the interim ACLs after a failed transaction, and have it sent again.
-	Retry func(err error, created []*Write) bool
+	Retry func(error) bool
 
-	batches [][]piece // nil until Schedule
+	scheduled bool
+	batches   [][]piece
 }
 
 // Schedule widens the ACLs that need it, and divides the writes into transactions. It only reads.
@@ -71,7 +71,7 @@ func (p *Plan) Schedule(ctx context.Context) error {
 		}
 		all = append(all, pieces...)
 	}
-	p.batches = slices.AppendSeq([][]piece{}, batches(all, p.MaxZnodes, p.MaxRequest, piece.size))
+	p.scheduled, p.batches = true, batches(all, p.MaxZnodes, p.MaxRequest, piece.size)
 	return nil
 }
 
@@ -80,23 +80,15 @@ func (p *Plan) whole(w *Write) piece {
 }
 
 // batches splits items into runs of at most maxBytes, unless one item is larger. A maxItems of 0 is no limit.
-func batches[T any](items []T, maxItems, maxBytes int, size func(T) int) iter.Seq[[]T] {
-	return func(yield func([]T) bool) {
-		start, total := 0, 0
-		for i, item := range items {
-			n := size(item)
-			if i > start && (i-start == maxItems || total+n > maxBytes) {
-				if !yield(items[start:i]) {
-					return
-				}
-				start, total = i, 0
-			}
-			total += n
+func batches[T any](items []T, maxItems, maxBytes int, size func(T) int) (runs [][]T) {
+	for len(items) > 0 {
+		n, total := 1, size(items[0])
+		for ; n < len(items) && n != maxItems && total+size(items[n]) <= maxBytes; n++ {
+			total += size(items[n])
 		}
-		if start < len(items) {
-			yield(items[start:])
-		}
+		runs, items = append(runs, items[:n]), items[n:]
 	}
+	return runs
 }
 
 // Transactions returns how many a scheduled plan takes. Each setACL is one, because a multi cannot have it.
@@ -127,17 +119,25 @@ type Change struct {
 	Version int32 // of the data afterwards
 }
 
-// Changes yields the changes in the order of the writes.
-func (p *Plan) Changes() iter.Seq[Change] {
-	return func(yield func(Change) bool) {
-		for _, w := range p.Writes {
-			for _, action := range w.actions() {
-				if !yield(Change{action, w.Path, w.Seen.Data + int32(w.Sets)}) {
-					return
-				}
-			}
+// Changes returns the changes in the order of the writes.
+func (p *Plan) Changes() (changes []Change) {
+	for _, w := range p.Writes {
+		add := func(a Action) { changes = append(changes, Change{a, w.Path, w.Seen.Data + int32(w.Sets)}) }
+		switch {
+		case w.Create:
+			add(Create)
+		case w.Delete:
+			add(Delete)
+		case w.newData:
+			add(Set)
+		case !w.newACL && w.Sets+w.ACLSets+w.skips > 0:
+			add(Raise)
+		}
+		if w.newACL {
+			add(SetACL)
 		}
 	}
+	return changes
 }
 
 // A Summary counts the changes of each kind.
@@ -146,26 +146,8 @@ type Summary struct{ Created, Set, ACLsSet, Deleted, Raised int }
 // Summary counts the changes.
 func (p *Plan) Summary() Summary {
 	n := map[Action]int{}
-	for ch := range p.Changes() {
+	for _, ch := range p.Changes() {
 		n[ch.Action]++
 	}
 	return Summary{n[Create], n[Set], n[SetACL], n[Delete], n[Raise]}
-}
-
-func (w *Write) actions() []Action {
-	switch {
-	case w.Create:
-		return []Action{Create}
-	case w.Delete:
-		return []Action{Delete}
-	case w.NewData && w.NewACL:
-		return []Action{Set, SetACL}
-	case w.NewData:
-		return []Action{Set}
-	case w.NewACL:
-		return []Action{SetACL}
-	case w.Sets+w.ACLSets+w.skips > 0:
-		return []Action{Raise}
-	}
-	return nil
 }

@@ -39,7 +39,7 @@ func plan(t *testing.T, c *zk.Client, d *Dump) *Copy {
 func serverWith(t *testing.T, d *Dump) *zk.Client {
 	t.Helper()
 	c := zktest.Start(t).Connect()
-	_, _, err := plan(t, c, d).Apply(t.Context(), progress.None)
+	_, err := plan(t, c, d).Apply(t.Context(), progress.None)
 	must(t, err)
 	return c
 }
@@ -82,7 +82,7 @@ func TestMoveLosesNoWrite(t *testing.T) {
 			must(t, err)
 			_, err = c.Multi(ctx, tc.write)
 			must(t, err)
-			if _, _, err := p.Apply(ctx, progress.None); !errors.Is(err, tc.want) {
+			if _, err := p.Apply(ctx, progress.None); !errors.Is(err, tc.want) {
 				t.Errorf("got %v, want %v", err, tc.want)
 			}
 			if data, _, err := c.Get(ctx, tc.path); string(data) != "new" {
@@ -102,7 +102,7 @@ func TestOverwriteChecksVersion(t *testing.T) {
 	p := plan(t, c, family(1, 2))
 	_, err := c.Set(t.Context(), "/a/0000", nil, 0)
 	must(t, err)
-	if done, _, err := p.Apply(t.Context(), progress.None); done != 0 || !errors.Is(err, zk.ErrBadVersion) {
+	if done, err := p.Apply(t.Context(), progress.None); done != 0 || !errors.Is(err, zk.ErrBadVersion) {
 		t.Errorf("%d changes, %v", done, err)
 	}
 }
@@ -111,7 +111,7 @@ func TestFailureLeavesFinalACL(t *testing.T) {
 	c, d := zktest.Start(t).Connect(), family(maxZnodes, 0)
 	must(t, c.AddAuth(t.Context(), "digest", []byte("joe:secret")))
 	d.Znodes[0].ACL, d.Znodes[maxZnodes].ACL = zk.ReadACL, []zk.ACL{{Scheme: "unknown"}}
-	if done, _, err := plan(t, c, d).Apply(t.Context(), progress.None); done != maxZnodes || !errors.Is(err, zk.ErrInvalidACL) {
+	if done, err := plan(t, c, d).Apply(t.Context(), progress.None); done != maxZnodes || !errors.Is(err, zk.ErrInvalidACL) {
 		t.Errorf("%d changes, %v", done, err)
 	}
 	if acl, _, err := c.GetACL(t.Context(), "/a"); !slices.Equal(acl, zk.ReadACL) {
@@ -131,7 +131,7 @@ func TestMoveSeesMoreThanVersions(t *testing.T) {
 			_, err = c.Multi(ctx, zk.DeleteOp(child, 0), zk.CreateOp(child, []byte("new"), zk.OpenACL, 0))
 		}
 		must(t, err)
-		if done, _, err := p.Apply(ctx, progress.None); done != 0 || !errors.Is(err, ErrReplaced) {
+		if done, err := p.Apply(ctx, progress.None); done != 0 || !errors.Is(err, ErrReplaced) {
 			t.Errorf("%s: %d changes, %v", change, done, err)
 		}
 	}
@@ -141,7 +141,7 @@ func TestAddressGetsNoGrant(t *testing.T) {
 	for id, want := range map[string]bool{"127.0.0.1": true, "127.0.0.0/8": true, "127.000.000.001": true, "192.0.2.0/24": false} {
 		c, d := zktest.Start(t).Connect(), family(1, 0)
 		d.Znodes[0].ACL = []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: id}}
-		_, _, err := plan(t, c, d).Apply(t.Context(), progress.None)
+		_, err := plan(t, c, d).Apply(t.Context(), progress.None)
 		if stat, exists, _ := c.Exists(t.Context(), "/a"); errors.As(err, new(*AnonymousError)) == want || exists != want || stat.Aversion != 0 {
 			t.Errorf("%s: %v; exists %v, ACL version %d", id, err, exists, stat.Aversion)
 		}
@@ -157,7 +157,7 @@ func TestOverwriteSparesARecreatedZnode(t *testing.T) {
 		p := plan(t, c, d)
 		_, err := c.Multi(ctx, zk.DeleteOp(child, 0), zk.CreateOp(child, []byte("new"), zk.OpenACL, 0))
 		must(t, err)
-		_, _, err = p.Apply(ctx, progress.None)
+		_, err = p.Apply(ctx, progress.None)
 		if stat, _, _ := c.Exists(ctx, child); !errors.Is(err, ErrReplaced) || stat.Version+stat.Aversion != 0 {
 			t.Errorf("%s: %v; %+v", name, err, stat)
 		}

@@ -21,16 +21,26 @@ type Write struct {
 	Owner int64    // marks a new container or TTL znode
 	Seen  Versions // of an existing znode
 
-	Create, Delete  bool
-	NewData, NewACL bool     // of an existing znode
-	Sets, ACLSets   int      // how far the two versions rise; at least 1 with NewData and NewACL
-	Behind          int      // how far the sequence counter must rise
-	Interim         []zk.ACL // holds until the last setACL
-	Probe           bool     // the transaction that creates the znode also creates a child, which tests Interim
+	Create, Delete bool
+	Sets, ACLSets  int      // how far the two versions rise
+	Behind         int      // how far the sequence counter must rise
+	Interim        []zk.ACL // holds until the last setACL
+	Probe          bool     // the transaction that creates the znode also creates a child, which tests Interim
 
-	widened  bool // Interim has the session's credentials
-	children int  // new ones; each advances the counter
-	skips    int  // sequence numbers to use up
+	newData, newACL bool // of an existing znode
+	widened         bool // Interim has the session's credentials
+	children        int  // new ones; each advances the counter
+	skips           int  // sequence numbers to use up
+}
+
+// Replace plans to replace the data or the ACL of an existing znode.
+func (w *Write) Replace(data, acl bool) {
+	if w.newData = data; data {
+		w.Sets = max(w.Sets, 1)
+	}
+	if w.newACL = acl; acl {
+		w.ACLSets = max(w.ACLSets, 1)
+	}
 }
 
 // Versions identify the state in which a znode was read.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 
 	"paddock/internal/ops/subtree"
 	"paddock/zk"
@@ -15,15 +14,9 @@ import (
 
 // Apply writes the plan. It stops at the first failure, or between two transactions if ctx ends.
 func (p *Plan) Apply(ctx context.Context) error {
-	p.opt.Progress.Start("writing", int64(p.Transactions()), "transactions")
-	defer p.opt.Progress.Clear()
-	var done atomic.Int64
-	err := p.addKey(ctx)
+	done, err := 0, p.addKey(ctx)
 	if err == nil {
-		err = p.Plan.Apply(ctx, func(int) {
-			done.Add(1)
-			p.opt.Progress.Add(1)
-		})
+		done, err = p.Plan.Apply(ctx, p.opt.Progress)
 	}
 	if err == nil {
 		return nil
@@ -32,10 +25,10 @@ func (p *Plan) Apply(ctx context.Context) error {
 	}
 	advice := "run the command again to finish"
 	widened := func(w *subtree.Write) bool { return w.Create && !slices.Equal(w.Interim, w.ACL) }
-	if (done.Load() > 0 || subtree.InDoubt(err)) && slices.ContainsFunc(p.Writes, widened) {
+	if (done > 0 || subtree.InDoubt(err)) && slices.ContainsFunc(p.Writes, widened) {
 		advice += " with the same login: the ACLs of new znodes still have your credentials, and may refuse creates"
 	}
-	return fmt.Errorf("stopped after %d of %d transactions: %w; %s", done.Load(), p.Transactions(), withRemedy(err), advice)
+	return fmt.Errorf("stopped after %d of %d transactions: %w; %s", done, p.Transactions(), withRemedy(err), advice)
 }
 
 func withRemedy(err error) error {

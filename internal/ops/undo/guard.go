@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -90,8 +91,9 @@ func (p *Plan) addKey(ctx context.Context) error {
 		hashes = hashes[1:]
 	}
 	nextHash()
-	p.Retry = func(err error, created []*subtree.Write) bool {
-		again := errors.Is(err, zk.ErrNoAuth) && len(hashes) > 0 && slices.ContainsFunc(created, hasKey)
+	p.Retry = func(err error) bool {
+		e, _ := errors.AsType[*zk.Error](err)
+		again := errors.Is(err, zk.ErrNoAuth) && path.Base(e.Path) == subtree.ScratchName && len(hashes) > 0
 		if again {
 			nextHash()
 		}

@@ -69,7 +69,7 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, DefaultMaxRaise), progress.Or(opt.Progress)
 	p := &Plan{opt: opt, target: t, warnings: map[string][]string{}}
 	p.Plan = subtree.Plan{Client: c, Rights: subtree.Rights{Digests: opt.Digests},
-		MaxRequest: cmp.Or(opt.MaxRequest, subtree.MaxRequest), Resumable: true, Guard: p.guardCounter}
+		MaxRequest: cmp.Or(opt.MaxRequest, subtree.MaxRequest), CountTransactions: true, Resumable: true, Guard: p.guardCounter}
 	defer opt.Progress.Clear()
 	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.findNew, p.Schedule} {
 		if err := step(ctx); err != nil {
@@ -170,26 +170,22 @@ func (p *Plan) compareExisting(j *job) {
 	hidden := !sameACL && slices.Equal(acl.Redact(j.acl), j.have.ACL)
 	recreated := j.czxid != j.have.Stat.Czxid
 	j.Interim = j.have.ACL
+	var newData, newACL bool
 	if p.overwrites(j) {
-		j.NewData, j.NewACL = !sameData, !sameACL && !hidden
+		newData, newACL = !sameData, !sameACL && !hidden
 		if hidden && (recreated || j.aversion != j.have.Stat.Aversion) {
 			p.warn(warnHiddenACL, j.path)
 		}
 	} else {
-		j.NewACL = recreated && p.unfinished(j.acl, j.have.ACL) // an earlier run stopped halfway
-		if !j.parentOnly && !(sameData && (sameACL || hidden || j.NewACL)) {
+		newACL = recreated && p.unfinished(j.acl, j.have.ACL) // an earlier run stopped halfway
+		if !j.parentOnly && !(sameData && (sameACL || hidden || newACL)) {
 			p.warn(warnDiffers, j.path)
 		}
 	}
 	if !j.parentOnly || recreated {
-		p.raise(j, sameData || j.NewData, sameACL || j.NewACL)
+		p.raise(j, sameData || newData, sameACL || newACL)
 	}
-	if j.NewData {
-		j.Sets = max(j.Sets, 1)
-	}
-	if j.NewACL {
-		j.ACLSets = max(j.ACLSets, 1)
-	}
+	j.Replace(newData, newACL)
 }
 
 // raise plans to advance the counter, and the versions of the data and the ACL if they are named.
