@@ -71,6 +71,7 @@ type Config struct {
 	DigestEnabled         bool          // digest.enabled: keep and log the tree's digest
 	DigestEnforced        bool          // digest.enforce: a member whose digest differs does not serve
 	SnapRetainCount       int           // snapshots that retention keeps; at least 3
+	History               time.Duration // retention keeps the files this long
 	PurgeInterval         time.Duration // retention runs this often; 0 is off
 	CommitLogCount        int           // committed transactions kept in memory
 

@@ -777,3 +777,16 @@ func TestEnsembleKeysAreRead(t *testing.T) {
 		}
 	}
 }
+
+func TestCountOfSnapshotsEndsRetentionByTime(t *testing.T) {
+	for text, want := range map[string]time.Duration{
+		"":                              24 * time.Hour,
+		"autopurge.history=7d\n":        168 * time.Hour,
+		"autopurge.snapRetainCount=3\n": 0,
+		"autopurge.snapRetainCount=5\nautopurge.history=2\n": 2 * time.Hour,
+	} {
+		if c, _, err := load(t, text, nil); err != nil || c.History != want {
+			t.Errorf("%q: history %v, %v", text, c.History, err)
+		}
+	}
+}

@@ -21,6 +21,11 @@ func (l *loader) resolve() {
 	l.checkSAN()
 	l.resolveTimeouts()
 	l.resolveSizes()
+	if _, count := l.given("autopurge.snapRetainCount"); count { // it keeps Apache's meaning
+		if _, hours := l.given("autopurge.history"); !hours {
+			l.cfg.History = 0
+		}
+	}
 	if l.cfg.ReadOnlyMode {
 		l.cfg.FourLetterWords.Words["isro"] = true
 	}

@@ -26,7 +26,7 @@ func storageOptions(cfg *config.Config, log *slog.Logger, fs vfs.FS) storage.Opt
 	return storage.Options{
 		KeepTail: tail,
 		DataDir:  cfg.DataDir, LogDir: cfg.DataLogDir, FS: fs, Logger: log,
-		PreAlloc: cfg.PreAllocSize, SnapCount: cfg.SnapCount, SnapSizeLimit: cfg.SnapSizeLimit, TxnLogSizeLimit: cfg.TxnLogSizeLimit, SnapRetain: cfg.SnapRetainCount,
+		PreAlloc: cfg.PreAllocSize, SnapCount: cfg.SnapCount, SnapSizeLimit: cfg.SnapSizeLimit, TxnLogSizeLimit: cfg.TxnLogSizeLimit, SnapRetain: cfg.SnapRetainCount, History: cfg.History,
 		ForceSync: cfg.ForceSync, FsyncWarning: cfg.FsyncWarning, Compression: cfg.SnapshotCompression,
 		MaxBuffer: int(cfg.JuteMaxBuffer + cfg.JuteMaxBufferExtra), TrustEmpty: cfg.SnapshotTrustEmpty,
 		AutocreateDir: cfg.DatadirAutocreate, AutocreateDB: cfg.DBAutocreate,
@@ -40,7 +40,7 @@ func flushOptions(cfg *config.Config) replica.Flush {
 
 func keeperOptions(cfg *config.Config, log *slog.Logger, found storage.Recovered) replica.KeeperOptions {
 	return replica.KeeperOptions{Logger: log, SnapExact: exactSnapshots(cfg), SinceSnapshot: found.Txns,
-		PurgeInterval: cfg.PurgeInterval, Proof: storage.Proof{Within: 2*cfg.SyncLimit() + cfg.TickTime, Sessions: !cfg.LocalSessions}}
+		PurgeInterval: cfg.PurgeInterval, PurgeAtSnapshots: cfg.History > 0, Proof: storage.Proof{Within: 2*cfg.SyncLimit() + cfg.TickTime, Sessions: !cfg.LocalSessions}}
 }
 
 // exactSnapshots reports whether the operator has set the distance between snapshots.

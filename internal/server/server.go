@@ -203,6 +203,7 @@ func (s *Server) words() *admin.Admin {
 		Stopping: s.stopping.Load, LogBlocked: s.store.Log().Blocked, LastSnapshot: s.store.LastSnapshot,
 		SecureConnections: s.ports.secure.each, SlowFsyncs: s.store.Log().Stats().Slow.Load,
 		Replaced:  s.store.Kept,
+		Reach:     s.store.Reach,
 		FreeBytes: s.store.Free, AcceptedEpoch: func() (int64, error) { return s.store.ReadEpoch(storage.AcceptedEpoch) },
 	}
 	if s.driver != nil {

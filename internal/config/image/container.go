@@ -20,13 +20,14 @@ import (
 const defaultDataDir = "/data"
 
 // settings lists the variables that set one key each, with the defaults of the image zookeeper:3.9.5.
+// Its snapRetainCount of 3 is left out, since a count that is set ends the retention by time.
 var settings = []struct{ variable, key, value string }{
 	{"ZOO_DATA_DIR", "dataDir", defaultDataDir},
 	{"ZOO_DATA_LOG_DIR", "dataLogDir", "/datalog"},
 	{"ZOO_TICK_TIME", "tickTime", "2000"},
 	{"ZOO_INIT_LIMIT", "initLimit", "5"},
 	{"ZOO_SYNC_LIMIT", "syncLimit", "2"},
-	{"ZOO_AUTOPURGE_SNAPRETAINCOUNT", "autopurge.snapRetainCount", "3"},
+	{"ZOO_AUTOPURGE_SNAPRETAINCOUNT", "autopurge.snapRetainCount", ""},
 	{"ZOO_AUTOPURGE_PURGEINTERVAL", "autopurge.purgeInterval", "0"},
 	{"ZOO_MAX_CLIENT_CNXNS", "maxClientCnxns", "60"},
 	{"ZOO_STANDALONE_ENABLED", "standaloneEnabled", "true"},

@@ -16,7 +16,7 @@ type environment map[string]string
 func (e environment) get(name string) string { return e[name] }
 
 func TestConfiguration(t *testing.T) {
-	const defaults = `dataDir=/data dataLogDir=/datalog tickTime=2000 initLimit=5 syncLimit=2 autopurge.snapRetainCount=3
+	const defaults = `dataDir=/data dataLogDir=/datalog tickTime=2000 initLimit=5 syncLimit=2
 		autopurge.purgeInterval=0 maxClientCnxns=60 standaloneEnabled=true admin.enableServer=true `
 	for name, tc := range map[string]struct {
 		env  environment

@@ -32,6 +32,8 @@ type Diagnostics struct {
 	Verdict  zab.Verdict    `json:"verdict,omitzero"` // if the tree differs, or once did
 	Replaced []storage.Kept `json:"replaced,omitempty"`
 
+	History storage.Reach `json:"history,omitzero"`
+
 	Zxid    proto.Zxid    `json:"zxid"`
 	Digest  uint64        `json:"digest"` // of the tree at Zxid; 0 is unknown
 	Clients []ClientFacts `json:"clients"`

@@ -56,7 +56,9 @@ type Store struct {
 	name atomic.Pointer[string] // see setName
 
 	kept  atomic.Pointer[[]Kept] // see Kept
-	moved atomic.Int64           // see Moved
+	reach atomic.Pointer[Reach]
+	gaps  map[proto.Zxid]bool // snapshots that no log leads to; purging guards it
+	moved atomic.Int64        // see Moved
 }
 
 // Open checks the directories and creates them where that is allowed. It reads

@@ -94,16 +94,8 @@ func TestKeptFilesOutliveTheLiveOnes(t *testing.T) {
 	}
 }
 
-// fixedRoom is a disk on which that much is always free.
-type fixedRoom struct {
-	vfs.FS
-	free int64
-}
-
-func (f *fixedRoom) Free(string) (int64, error) { return f.free, nil }
-
 func TestDoubtfulHistoriesStayWhileThereIsRoom(t *testing.T) {
-	disk := &fixedRoom{vfs.OS, 1 << 40}
+	disk := &sizedDisk{FS: vfs.OS, free: 1 << 40}
 	o := testOptions(disk)
 	o.DataDir = t.TempDir()
 	o.LogDir = o.DataDir

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"paddock/proto"
 )
@@ -26,36 +27,30 @@ type PurgePlan struct {
 // PlanPurge applies the rules of docs/protocol/recovery.md#purge to a directory
 // whose logs and snapshots are listed in ascending order.
 func PlanPurge(logs, snapshots []File, retain int) PurgePlan {
-	var plan PurgePlan
-	retain = max(retain, MinRetain)
+	var oldest proto.Zxid
 	kept := 0
-	for i := len(snapshots) - 1; i >= 0 && kept < retain; i-- {
+	for i := len(snapshots) - 1; i >= 0 && kept < max(retain, MinRetain); i-- {
 		if snapshots[i].Usable {
-			plan.Oldest = snapshots[i].Zxid
+			oldest = snapshots[i].Zxid
 			kept++
 		}
 	}
 	if kept == 0 {
-		return plan
+		return PurgePlan{}
 	}
-	// The newest log that begins at or below the oldest snapshot may hold what
-	// follows that snapshot.
-	first := proto.Zxid(-1)
-	for _, l := range logs {
-		if l.Zxid <= plan.Oldest {
-			first = l.Zxid
-		}
-	}
+	return planBefore(logs, snapshots, oldest, nil)
+}
+
+// planBefore removes the surplus snapshots, those before oldest, and the logs that only those need.
+func planBefore(logs, snapshots []File, oldest proto.Zxid, surplus []File) PurgePlan {
+	plan := PurgePlan{Oldest: oldest, logs: len(logs) - len(Plan{Logs: logs}.From(oldest))}
 	for _, f := range snapshots {
-		if f.Zxid < plan.Oldest {
+		if f.Zxid < oldest || slices.Contains(surplus, f) {
 			plan.Remove = append(plan.Remove, f.Path)
 		}
 	}
-	for _, l := range logs {
-		if l.Zxid < first {
-			plan.Remove = append(plan.Remove, l.Path)
-			plan.logs++
-		}
+	for _, l := range logs[:plan.logs] {
+		plan.Remove = append(plan.Remove, l.Path)
 	}
 	return plan
 }
@@ -64,24 +59,23 @@ func PlanPurge(logs, snapshots []File, retain int) PurgePlan {
 // Options.SnapRetain snapshots (at least MinRetain). Unlike Apache's server, it leaves
 // files with foreign names alone. It must not run concurrently with Recover, Truncate or
 // Supersede.
-func (s *Store) Purge() (removed []string, err error) {
+func (s *Store) Purge() (removed []string, err error) { return s.purge(time.Now(), false) }
+
+func (s *Store) purge(now time.Time, spareHistory bool) (removed []string, err error) {
 	s.purging.Lock()
 	defer s.purging.Unlock()
 	defer func() { s.removals.Add(int64(len(removed))) }()
-	logs, _, err := s.list(s.logDir, logPrefix)
+	logs, snapshots, err := s.purgeable()
 	if err != nil {
 		return nil, err
-	}
-	snapshots, _, err := s.snapshots()
-	if err != nil {
-		return nil, err
-	}
-	for i, f := range snapshots {
-		if s.wasSkipped(f) {
-			snapshots[i].Usable = false // even if it passes the quick check
-		}
 	}
 	plan := PlanPurge(logs, snapshots, s.opt.SnapRetain)
+	cut := len(plan.Remove) > 0
+	if cut && spareHistory {
+		oldest, surplus, short := s.planHistory(logs, snapshots, plan.Oldest, now)
+		plan, cut = planBefore(logs, snapshots, oldest, surplus), short
+	}
+	s.noteReach(logs, slices.DeleteFunc(snapshots, func(f File) bool { return f.Zxid < plan.Oldest }), now, cut)
 	for i, path := range plan.Remove {
 		if i == len(plan.Remove)-plan.logs {
 			if err := s.fs.SyncDir(s.snapDir); err != nil {
@@ -94,6 +88,19 @@ func (s *Store) Purge() (removed []string, err error) {
 		removed = append(removed, path)
 	}
 	return removed, nil
+}
+
+// purgeable lists the files. A snapshot that has proved unreadable is not usable, even if it passes
+// the quick check.
+func (s *Store) purgeable() (logs, snapshots []File, err error) {
+	if logs, _, err = s.list(s.logDir, logPrefix); err != nil {
+		return nil, nil, err
+	}
+	snapshots, _, err = s.snapshots()
+	for i, f := range snapshots {
+		snapshots[i].Usable = f.Usable && !s.wasSkipped(f)
+	}
+	return logs, snapshots, err
 }
 
 // wasSkipped reports whether a snapshot has proved unreadable.

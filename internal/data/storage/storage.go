@@ -43,6 +43,8 @@ type Options struct {
 	TxnLogSizeLimit int64 // bytes of one log file; <= 0 = off
 	SnapRetain      int   // snapshots that Purge keeps; at least MinRetain
 
+	History time.Duration // how far back Trim keeps the files
+
 	ForceSync    bool          // false: nothing is ever synced
 	FsyncWarning time.Duration // a longer sync is logged; 0 = never
 

@@ -87,7 +87,7 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 		report: Report{Servers: []Server{}, Findings: []Finding{}, Unchecked: []Unchecked{}}}
 	e.findServers()
 	for _, s := range e.servers {
-		e.report.Servers = append(e.report.Servers, Server{s.name, s.addr, s.state()})
+		e.report.Servers = append(e.report.Servers, Server{s.name, s.addr, s.state(), e.checkHistory(s)})
 		e.checkServer(s)
 	}
 	e.checkEnsemble()

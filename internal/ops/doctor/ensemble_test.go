@@ -67,8 +67,8 @@ func TestHealthyEnsembleAndLostPeer(t *testing.T) {
 	for _, s := range e.Servers {
 		must(t, connect(t, s.Addr()).Sync(t.Context(), "/"))
 	}
-	has(t, c.finds(files(e)+","+e.Addr()), `^(examined .*\n){4}0 errors, 0 warnings\n$`)
-	has(t, c.finds(e.Addr(4)), `^(examined .*\n){4}not checked \[config, ports, logs\] .*\n0 errors`)
+	has(t, c.finds(files(e)+","+e.Addr()), `^(examined .*\n){4}(history of .*\n){4}0 errors, 0 warnings\n$`)
+	has(t, c.finds(e.Addr(4)), `^(examined .*\n){4}(history of .*\n){4}not checked \[config, ports, logs\] .*\n0 errors`)
 
 	lost := leader%3 + 1
 	e.Stop(lost)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -23,6 +24,8 @@ type Server struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	State   string `json:"state"` // its mode, not-serving, down or not-asked
+	// HistoryFrom is how far its files go back, if that is known.
+	HistoryFrom time.Time `json:"history_from,omitzero"`
 }
 
 // A Finding is something wrong.
@@ -87,6 +90,11 @@ func (r *Report) WriteText(w io.Writer) error {
 	var lines []string
 	for _, s := range r.Servers {
 		lines = append(lines, "examined "+s.Name+": "+s.State)
+	}
+	for _, s := range r.Servers {
+		if !s.HistoryFrom.IsZero() {
+			lines = append(lines, "history of "+s.Name+" reaches back to "+s.HistoryFrom.Format("2006-01-02T15:04:05.000Z07:00"))
+		}
 	}
 	levels := map[string]int{}
 	for _, f := range r.Findings {

@@ -39,7 +39,7 @@ func TestHealthyServerUnderLoad(t *testing.T) {
 		}
 	})
 	for range 10 {
-		has(t, newClinic(t).finds(file), `^examined .*: standalone\n0 errors, 0 warnings\n$`)
+		has(t, newClinic(t).finds(file), `^examined .*: standalone\nhistory of .* reaches back to 20.*Z\n0 errors, 0 warnings\n$`)
 	}
 	done.Store(true)
 	wg.Wait()

@@ -58,6 +58,8 @@ type Source struct {
 
 	// Replaced returns the histories that the server has given up and still keeps.
 	Replaced func() []storage.Kept
+	// Reach says how far the server's files go back.
+	Reach func() storage.Reach
 	// Ensemble returns the server's state in its ensemble. It is nil on a single server.
 	Ensemble func() ensemble.Health
 	// SecureConnections visits the connections of secureClientPort.

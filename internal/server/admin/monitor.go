@@ -24,6 +24,7 @@ var metricTable = []metricSection{
 	{"Writes", (*Admin).writeMetrics},
 	{"Watches", (*Admin).watchMetrics},
 	{"Disk", (*Admin).diskMetrics},
+	{"History", (*Admin).historyMetrics},
 	{"Replaced data", (*Admin).replacedMetrics},
 	{"Elections", (*Admin).electionMetrics},
 	{"Replication", (*Admin).replicationMetrics},

@@ -4,6 +4,7 @@ package admin
 
 import (
 	"slices"
+	"time"
 
 	"paddock/internal/data/storage"
 )
@@ -14,6 +15,24 @@ func (a *Admin) replaced() []storage.Kept {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(a.src.Replaced()), func(k storage.Kept) bool { return !k.Committed })
+}
+
+func (a *Admin) reach() storage.Reach {
+	if a.src.Reach == nil {
+		return storage.Reach{}
+	}
+	return a.src.Reach()
+}
+
+func (a *Admin) historyMetrics() []Metric {
+	r, cut := a.reach(), 0
+	if r.Cut {
+		cut = 1
+	}
+	return []Metric{
+		gauge("paddock_history_seconds", max(0, int64(time.Since(r.From).Seconds())), "how far the files [reach back](../data/storage.md#retention)").onlyIf(!r.From.IsZero()),
+		gauge("paddock_history_cut", cut, "1 if room is too short for all of `autopurge.history`").alertIf("it is 1, and you rely on `undo`"),
+	}
 }
 
 // answersShut reports whether a word is answered although the digest keeps clients out. mntr must

@@ -24,7 +24,9 @@ type KeeperOptions struct {
 	SnapExact     bool
 	SinceSnapshot int           // transactions that recovery replayed
 	PurgeInterval time.Duration // 0 is never
-	Proof         storage.Proof // of commits, in an ensemble
+	// PurgeAtSnapshots also purges after each snapshot, so that history stays within its room.
+	PurgeAtSnapshots bool
+	Proof            storage.Proof // of commits, in an ensemble
 }
 
 // Keeper writes snapshots beside the log and removes old files. Use NewKeeper.
@@ -205,6 +207,9 @@ func (k *Keeper) snapshots() {
 			k.opt.Logger.Error("snapshot failed, the log is kept", "err", err)
 		}
 		k.owed.Add(-1)
+		if k.opt.PurgeAtSnapshots && k.opt.PurgeInterval > 0 {
+			k.purge()
+		}
 	}
 }
 
@@ -253,11 +258,15 @@ func (k *Keeper) expire() {
 	if err := k.store.ExpireKept(time.Now()); err != nil {
 		k.opt.Logger.Error("replaced data could not be removed", "err", err)
 	}
+	if k.busy.TryLock() { // otherwise, and on a failure, the last result stays
+		defer k.busy.Unlock()
+		k.store.NoteReach(time.Now())
+	}
 }
 
 func (k *Keeper) purge() {
 	defer k.Hold()()
-	removed, err := k.store.Purge()
+	removed, err := k.store.Trim(time.Now())
 	if err != nil {
 		k.opt.Logger.Error("old snapshots and logs could not be removed", "err", err)
 	} else if len(removed) > 0 {

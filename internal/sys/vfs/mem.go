@@ -292,6 +292,9 @@ func (m *Mem) SyncDir(name string) error {
 // Free reports unlimited space. Use Faulty for a limit.
 func (m *Mem) Free(string) (int64, error) { return math.MaxInt64, nil }
 
+// Capacity is unlimited too.
+func (m *Mem) Capacity(string) (int64, error) { return math.MaxInt64, nil }
+
 // memHandle is one descriptor. Its position is used by one goroutine.
 type memHandle struct {
 	fs   *Mem

@@ -32,11 +32,20 @@ func (f osFile) Datasync() error {
 }
 
 func (osFS) Free(name string) (int64, error) {
+	return statfs(name, func(st *syscall.Statfs_t) uint64 { return uint64(st.Bavail) })
+}
+
+func (osFS) Capacity(name string) (int64, error) {
+	return statfs(name, func(st *syscall.Statfs_t) uint64 { return uint64(st.Blocks) })
+}
+
+// statfs returns a count of blocks in bytes.
+func statfs(name string, count func(*syscall.Statfs_t) uint64) (int64, error) {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(name, &st); err != nil {
 		return 0, &os.PathError{Op: "statfs", Path: name, Err: err}
 	}
-	free, ok := freeBytes(uint64(st.Blocks), uint64(st.Bavail), uint64(st.Frsize), uint64(st.Bsize))
+	free, ok := freeBytes(uint64(st.Blocks), count(&st), uint64(st.Frsize), uint64(st.Bsize))
 	if !ok {
 		return 0, &os.PathError{Op: "statfs", Path: name, Err: errors.ErrUnsupported}
 	}

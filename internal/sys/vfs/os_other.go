@@ -10,3 +10,5 @@ import "errors"
 func (f osFile) Datasync() error { return f.Sync() }
 
 func (osFS) Free(string) (int64, error) { return 0, errors.ErrUnsupported }
+
+func (osFS) Capacity(string) (int64, error) { return 0, errors.ErrUnsupported }

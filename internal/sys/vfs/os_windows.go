@@ -93,15 +93,25 @@ func (osFS) SyncDir(name string) error {
 func (f osFile) Datasync() error { return f.Sync() }
 
 func (osFS) Free(name string) (int64, error) {
-	var free uint64
+	free, _, err := diskSpace(name)
+	return free, err
+}
+
+func (osFS) Capacity(name string) (int64, error) {
+	_, size, err := diskSpace(name)
+	return size, err
+}
+
+func diskSpace(name string) (_, _ int64, err error) {
+	var free, size uint64
 	path, err := windows.UTF16PtrFromString(name + `\`)
 	if err == nil {
-		err = windows.GetDiskFreeSpaceEx(path, &free, nil, nil)
+		err = windows.GetDiskFreeSpaceEx(path, &free, &size, nil)
 	}
 	if err != nil {
-		return 0, pathErr("GetDiskFreeSpaceEx", name, err)
+		return 0, 0, pathErr("GetDiskFreeSpaceEx", name, err)
 	}
-	return int64(free), nil
+	return int64(free), int64(size), nil
 }
 
 // systemPath returns name in the form that may exceed 260 characters, if it is on a drive.

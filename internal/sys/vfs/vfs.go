@@ -33,6 +33,8 @@ type FS interface {
 	SyncDir(name string) error
 	// Free returns the bytes available on the file system of name, or an error if that is unknown.
 	Free(name string) (int64, error)
+	// Capacity is like Free, but returns the size of the file system.
+	Capacity(name string) (int64, error)
 }
 
 // Info describes a file.

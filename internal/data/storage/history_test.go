@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package storage
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/sys/vfs"
+	"paddock/proto"
+)
+
+// sizedDisk reports any size and any free space.
+type sizedDisk struct {
+	vfs.FS
+	size, free int64
+}
+
+func (d *sizedDisk) Capacity(string) (int64, error) { return d.size, nil }
+func (d *sizedDisk) Free(string) (int64, error)     { return d.free, nil }
+
+var midnight = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+func hour(h int) time.Time { return midnight.Add(time.Duration(h) * time.Hour) }
+
+// hourly returns a store with one log of about 10 kB and one snapshot for each hour. The zxid is
+// the hour. The snapshots of restored have no log.
+func hourly(t *testing.T, disk *sizedDisk, hours int, restored ...int) (*Store, *strings.Builder) {
+	disk.FS = vfs.NewMem()
+	o, said := testOptions(disk), new(strings.Builder)
+	o.History, o.Logger = 24*time.Hour, slog.New(slog.NewTextHandler(said, nil))
+	s := started(t, o)
+	for h := 1; h <= hours; h++ {
+		if z := proto.Zxid(h); !slices.Contains(restored, h) {
+			var b Batch
+			b.Add(&proto.Txn{Zxid: z, Time: hour(h).UnixMilli(), Type: proto.OpSetData, Body: &proto.SetDataTxn{Path: "/", Data: make([]byte, 10_000)}})
+			if err := s.Log().AppendSync(&b); err != nil {
+				t.Fatal(err)
+			}
+			s.Log().Roll()
+		}
+		writeSnapshot(t, s, proto.Zxid(h))
+	}
+	return s, said
+}
+
+// trimmed returns the zxids of the snapshots that stay, and that of the first log.
+func trimmed(t *testing.T, s *Store, now time.Time) (snapshots []int, firstLog int) {
+	t.Helper()
+	if _, err := s.Trim(now); err != nil {
+		t.Fatal(err)
+	}
+	logs, files, err := s.purgeable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range files {
+		snapshots = append(snapshots, int(f.Zxid))
+	}
+	return snapshots, int(logs[0].Zxid)
+}
+
+func TestHistoryReachesADay(t *testing.T) {
+	s, said := hourly(t, &sizedDisk{size: 1 << 40, free: 1 << 39}, 40, 30)
+	snapshots, first := trimmed(t, s, hour(40))
+	if !slices.Equal(snapshots, []int{15, 21, 27, 30, 36, 38, 39, 40}) || first != 15 || s.Reach() != (Reach{From: hour(16).Local()}) {
+		t.Errorf("snapshots %v, logs from %d, %+v", snapshots, first, s.Reach())
+	}
+	// Nothing is written for a day. What was thinned out goes whole, when all of it is too old.
+	if snapshots, first = trimmed(t, s, hour(50)); snapshots[0] != 21 {
+		t.Errorf("at hour 50: snapshots %v, logs from %d", snapshots, first)
+	}
+	if snapshots, first = trimmed(t, s, hour(70)); !slices.Equal(snapshots, []int{38, 39, 40}) || first != 38 || said.Len() > 0 {
+		t.Errorf("at hour 70: snapshots %v, logs from %d; %s", snapshots, first, said)
+	}
+}
+
+func TestHistoryYieldsToRoom(t *testing.T) {
+	disk := &sizedDisk{size: 1 << 40, free: 1 << 39}
+	s, said := hourly(t, disk, 20)
+	for _, c := range []struct {
+		name       string
+		size, free int64
+		oldest     int
+	}{
+		{"a fifth of the disk", 530_000, 1 << 39, 9},
+		{"no more than is left", 530_000, 10_000, 15},
+		{"the same again", 530_000, 52_000, 15},
+		{"no room", 1, 0, 18},
+	} {
+		disk.size, disk.free = c.size, c.free
+		if snapshots, _ := trimmed(t, s, hour(20)); snapshots[0] != c.oldest || !s.Reach().Cut || !s.Reach().From.Equal(hour(c.oldest+1)) {
+			t.Errorf("%s: snapshots %v, %+v", c.name, snapshots, s.Reach())
+		}
+	}
+	if n := strings.Count(said.String(), "room is short"); n != 1 {
+		t.Errorf("%d warnings: %s", n, said)
+	}
+	if trimmed(t, s, hour(43)); s.Reach().Cut {
+		t.Error("history is whole again, and still counts as cut")
+	}
+}
+
+func TestFullDiskTakesAllHistory(t *testing.T) {
+	s, _ := hourly(t, &sizedDisk{size: 1 << 40, free: 1 << 39}, 10)
+	s.makeRoom(errFound)
+	if snapshots, first := trimmed(t, s, hour(10)); len(snapshots) != MinRetain || first != 8 {
+		t.Errorf("snapshots %v, logs from %d", snapshots, first)
+	}
+}

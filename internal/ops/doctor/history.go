@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"time"
+
+	"paddock/internal/data/storage"
+)
+
+// checkHistory returns how far the server's files go back, or the zero time. Only a running server
+// knows whether room has set the limit.
+func (e *exam) checkHistory(s *server) time.Time {
+	var reach storage.Reach
+	if s.diag != nil {
+		reach = s.diag.History
+	} else if s.cfg != nil {
+		if src, err := storage.OpenDirs(e.fs, s.cfg.DataDir, s.cfg.DataLogDir); err == nil {
+			reach, _ = src.Reach(e.now()) // checkFiles reports what cannot be read
+		}
+	}
+	if reach.Cut {
+		e.find(note, "disk", s, "room is short, so its history is shorter than autopurge.history says").
+			advise("Give it a larger disk, or take backups more often. History takes a fifth of the disk at most.")
+	}
+	return reach.From.UTC()
+}
