@@ -45,6 +45,15 @@ func (c *Config) AdminSnapshotInterval() time.Duration {
 	return c.Admin.Interval / 1000
 }
 
+// AdminRestoreInterval returns the least time between two restores. By default there is none, so that a
+// wrong restore can be corrected at once.
+func (c *Config) AdminRestoreInterval() time.Duration {
+	if _, ok := c.Given["admin.rateLimiterIntervalInMS"]; ok {
+		return c.Admin.Interval
+	}
+	return 0
+}
+
 const operatorsKey = "admin.operators"
 
 // warnOfAdminWithoutHTTPS reports a guard that the operator believes in, and that is not there.
@@ -119,7 +128,7 @@ func adminTable() []section {
 			doc: "Further names that [`Host` and `Origin`](admin-server.md#browsers) may have, also at the exporter. Only paddock has this key."},
 		{key: "admin.rateLimiterIntervalInMS", kind: span, unit: ms, def: "300000",
 			bind: func(c *Config) any { return &c.Admin.Interval },
-			doc:  "Least time between two restores, and between two snapshots. If it is not set, snapshots need only 300 ms."},
+			doc:  "Least time between two restores, and between two snapshots. If it is not set, snapshots need only 300 ms, and restores no time."},
 		{key: "admin.snapshot.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Snapshot },
 			doc: "Allow the command `snapshot`."},
 		{key: "admin.restore.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Restore },

@@ -16,6 +16,7 @@ import (
 	"paddock/internal/security/acl"
 	"paddock/internal/server/access"
 	"paddock/internal/server/ensemble"
+	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -58,16 +59,16 @@ func (s *Server) MayRestore() error {
 // Restore replaces the data of the server, or of the ensemble that it leads, by the snapshot in r.
 // It returns the snapshot's zxid. An error of confirm, which runs when r is read, cancels the restore.
 // Calls must not overlap.
-func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func(backup *tree.Tree) error) (proto.Zxid, error) {
+func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func(configACL []proto.ACL) error) (proto.Zxid, error) {
 	if err := s.MayRestore(); err != nil {
 		return 0, err
 	}
-	b, err := s.keeper.ReadBackup(r)
+	b, err := s.keeper.ReadBackup(r, memlimit.Available())
 	if err != nil {
 		return 0, err
 	}
-	defer b.Tree.Close()
-	if err := confirm(b.Tree); err != nil {
+	if err := confirm(b.ConfigACL); err != nil {
+		b.Close()
 		return 0, err
 	}
 	if s.driver != nil {

@@ -35,8 +35,22 @@ func (s *Store) OpenSnapshot(path string) (vfs.File, error) { return vfs.Open(s.
 // StageSnapshot begins a snapshot whose zxid is not known yet. FinishAt ends it. Only one may
 // be open, and Recover removes its file.
 func (s *Store) StageSnapshot() (*SnapshotWriter, error) {
-	const unused = 1<<63 - 1
-	return s.CreateSnapshot(unused)
+	return s.CreateSnapshot(stagedZxid)
+}
+
+// stagedZxid and those just below it name temporary files. No transaction has them.
+const stagedZxid = 1<<63 - 1
+
+// StageUpload is like StageSnapshot, but Recover spares the file of the last call. Each call has
+// another file, since a restore can outlast its request.
+func (s *Store) StageUpload() (*SnapshotWriter, error) {
+	return s.CreateSnapshot(stagedZxid - proto.Zxid(s.uploads.Add(1)))
+}
+
+// isUpload reports whether a file is that of the last StageUpload.
+func (s *Store) isUpload(name string) bool {
+	n := s.uploads.Load()
+	return n > 0 && name == tmpName(stagedZxid-proto.Zxid(n))
 }
 
 // Sync writes out what is buffered, so that a full disk shows before FinishAt.
@@ -47,9 +61,13 @@ func (w *SnapshotWriter) Sync() error {
 	return w.err
 }
 
-// FinishAt is Finish for a staged snapshot, which becomes the state at z.
-func (w *SnapshotWriter) FinishAt(z proto.Zxid, digest uint64) error {
+// FinishAt is Finish for a staged snapshot, which becomes the state at z. digest may be nil.
+func (w *SnapshotWriter) FinishAt(z proto.Zxid, digest *uint64) error {
 	w.zxid = z
-	_, _, err := w.Finish(z, &SnapDigest{Zxid: z, Version: proto.DigestVersion, Tree: digest})
+	d := SnapDigest{Version: proto.DigestVersion} // as Apache's server writes it if it has no digest
+	if digest != nil {
+		d.Zxid, d.Tree = z, *digest
+	}
+	_, _, err := w.Finish(z, &d)
 	return err
 }

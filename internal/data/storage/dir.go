@@ -55,10 +55,11 @@ type Store struct {
 
 	name atomic.Pointer[string] // see setName
 
-	kept  atomic.Pointer[[]Kept] // see Kept
-	reach atomic.Pointer[Reach]
-	gaps  map[proto.Zxid]bool // snapshots that no log leads to; purging guards it
-	moved atomic.Int64        // see Moved
+	kept    atomic.Pointer[[]Kept] // see Kept
+	uploads atomic.Int64           // see StageUpload
+	reach   atomic.Pointer[Reach]
+	gaps    map[proto.Zxid]bool // snapshots that no log leads to; purging guards it
+	moved   atomic.Int64        // see Moved
 }
 
 // Open checks the directories and creates them where that is allowed. It reads
@@ -328,6 +329,8 @@ func (s *Store) snapshots() (files []File, foreign []string, err error) {
 	return files, foreign, nil
 }
 
+func tmpName(z proto.Zxid) string { return tmpSnapPrefix + hexName("", z)[1:] }
+
 // removeTemporaries deletes what a crash left of unfinished snapshots.
 func (s *Store) removeTemporaries() {
 	infos, err := s.fs.ReadDir(s.snapDir)
@@ -335,7 +338,7 @@ func (s *Store) removeTemporaries() {
 		return
 	}
 	for _, i := range infos {
-		if strings.HasPrefix(i.Name, tmpSnapPrefix) {
+		if strings.HasPrefix(i.Name, tmpSnapPrefix) && !s.isUpload(i.Name) {
 			s.fs.Remove(filepath.Join(s.snapDir, i.Name))
 		}
 	}

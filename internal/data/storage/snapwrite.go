@@ -48,7 +48,7 @@ var errSnapshotDone = errors.New("storage: this snapshot is already finished")
 
 // CreateSnapshot begins a snapshot that contains at least the transactions up to zxid.
 func (s *Store) CreateSnapshot(zxid proto.Zxid) (*SnapshotWriter, error) {
-	tmp := filepath.Join(s.snapDir, tmpSnapPrefix+hexName("", zxid)[1:])
+	tmp := filepath.Join(s.snapDir, tmpName(zxid))
 	h, err := vfs.Create(s.fs, tmp)
 	if err != nil {
 		return nil, fmt.Errorf("storage: snapshot: %w", err)

@@ -13,6 +13,9 @@ import (
 // aclID is the index of an access control list in acls.
 type aclID uint32
 
+// ConfigACL is that of /zookeeper/config in a new tree.
+var ConfigACL = []proto.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}}
+
 // openACL allows everything. The server uses it for the znodes that it creates itself. Its
 // key on disk is -1.
 const openACL aclID = 0

@@ -85,7 +85,7 @@ func (t *Tree) addSystemNodes() {
 		}
 	}
 	if t.find(proto.ConfigPath) == 0 {
-		acl := t.acls.take([]proto.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}})
+		acl := t.acls.take(ConfigACL)
 		t.put(proto.ConfigPath, []byte{}, acl, &proto.StatPersisted{Aversion: -1})
 	}
 }

@@ -161,7 +161,7 @@ const adviceOnRights = "--auth must give an identity of admin.operators, or one 
 var advice = map[int]string{
 	http.StatusUnauthorized:       adviceOnRights,
 	http.StatusForbidden:          adviceOnRights,
-	http.StatusTooManyRequests:    "another restore is running, or began within admin.rateLimiterIntervalInMS",
+	http.StatusTooManyRequests:    "another restore is running, or Apache's server has had one within admin.rateLimiterIntervalInMS",
 	http.StatusServiceUnavailable: "admin.restore.enabled is false",
 }
 
@@ -187,6 +187,8 @@ func readAnswer(res *http.Response) (tryNext bool, err error) {
 		return false, nil
 	case code == http.StatusOK, code == http.StatusConflict: // it has no leader, or follows
 		return true, errors.New(answer.Error)
+	case code == http.StatusTooManyRequests && res.Header.Get("Retry-After") != "":
+		return false, fmt.Errorf("%s: admin.rateLimiterIntervalInMS allows the next restore in %s s", res.Status, res.Header.Get("Retry-After"))
 	default:
 		return false, fmt.Errorf("%s: %s", res.Status, cmp.Or(advice[code], answer.Error))
 	}

@@ -71,8 +71,8 @@ func (r Rule) CheckSnapshot(c Caller, acls []tree.SnapshotACL) (byRoot bool, err
 }
 
 // CheckRestore is Check with ChangeAll, for a backup that was read. The ACL of /zookeeper/config says
-// who may change the members, so that znode counts too if the backup has another ACL for it.
-func (r Rule) CheckRestore(c Caller, backup *tree.Tree) (byRoot bool, err error) {
+// who may change the members, so that znode counts too if the backup has another ACL for it, next.
+func (r Rule) CheckRestore(c Caller, next []proto.ACL) (byRoot bool, err error) {
 	if byRoot, err = r.Check(c, ChangeAll); byRoot || err != nil {
 		return byRoot, err
 	}
@@ -80,7 +80,7 @@ func (r Rule) CheckRestore(c Caller, backup *tree.Tree) (byRoot bool, err error)
 	if !ok {
 		now = nobody
 	}
-	if next, _ := aclOf(backup, proto.ConfigPath); slices.Equal(now, next) {
+	if slices.Equal(now, next) {
 		return false, nil
 	}
 	if byRoot, err = r.check(c, ChangeAll, func() [][]proto.ACL { return [][]proto.ACL{now} }); err != nil {

@@ -14,8 +14,14 @@ import (
 )
 
 // Restore replaces the data of the whole ensemble by b (docs/internals/consensus.md#restore). This server
-// must lead. Restore returns nil when a quorum has b on disk. Calls must not overlap.
+// must lead. Restore returns nil when a quorum has b on disk, and closes b. Calls must not overlap.
 func (d *Driver) Restore(ctx context.Context, b replica.Backup) error {
+	given := false // to the loop, which may publish b after ctx has ended
+	defer func() {
+		if !given {
+			b.Close()
+		}
+	}()
 	d.applier.wait() // Health must show a restore that an earlier call has begun
 	h := d.Health()
 	if !h.Serving || h.Mode != modes[proto.Leading] {
@@ -32,12 +38,9 @@ func (d *Driver) Restore(ctx context.Context, b replica.Backup) error {
 			return ErrNotLeader
 		}
 	}
-	staged, err := d.opt.Keeper.Stage(b.Tree)
-	if err != nil {
-		return err
-	}
-	publish := func(z proto.Zxid) error { return d.opt.Keeper.Publish(staged, z) }
-	return d.replace(ctx, replacement{epoch: epoch, publish: publish, discard: staged.Close})
+	publish := func(z proto.Zxid) error { return d.opt.Keeper.Publish(b.Staged, z) }
+	given = true
+	return d.replace(ctx, replacement{epoch: epoch, publish: publish, discard: b.Close})
 }
 
 // publishOwn writes all that this server has logged as the snapshot of z.

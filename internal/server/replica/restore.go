@@ -7,14 +7,10 @@ import (
 	"fmt"
 )
 
-// Restore replaces the server's data by b, durably. Zxids go on after both the log's and b's.
+// Restore replaces the server's data by b, durably, and closes b. Zxids go on after both the log's and b's.
 // Calls must not overlap each other or Close.
 func (s *Single) Restore(b Backup) error {
-	staged, err := s.opt.Keeper.Stage(b.Tree)
-	if err != nil {
-		return err
-	}
-	defer staged.Close()
+	defer b.Close()
 	s.pipe.Pause()
 	s.stop()
 	if s.writer.Wait(); s.failure != nil {
@@ -24,7 +20,8 @@ func (s *Single) Restore(b Backup) error {
 	v := s.opt.Keeper.tree.View(0)
 	z := max(v.Zxid(), b.Zxid) + 1
 	v.Close()
-	if err = s.opt.Keeper.Publish(staged, z); err == nil {
+	err := s.opt.Keeper.Publish(b.Staged, z)
+	if err == nil {
 		err = s.opt.Keeper.Reload(s.pipe)
 	}
 	if err != nil { // the disk may have either state

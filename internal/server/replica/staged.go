@@ -10,7 +10,7 @@ import (
 // Staged is a tree in a temporary file of the data directory.
 type Staged struct {
 	file   *storage.SnapshotWriter
-	digest uint64
+	digest *uint64 // nil if no tree was built
 }
 
 // Publish makes the file the snapshot of z, which must be past the log's end. One rename does

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paddock/internal/data/tree"
 	"paddock/internal/server/admin"
 	"paddock/internal/web/httpport"
+	"paddock/proto"
 )
 
 // limiter admits one request at a time, and one in each interval.
@@ -26,19 +26,20 @@ type limiter struct {
 
 var errTooSoon = refusal{status: http.StatusTooManyRequests}
 
-// do calls f, or returns errTooSoon. Meanwhile a full port does not close the connection of r.
-func (l *limiter) do(r *http.Request, f func() error) error {
+// do calls f, or returns errTooSoon. Meanwhile a full port does not close the connection of x.
+func (l *limiter) do(x exchange, f func() error) error {
 	if !l.busy.TryLock() {
 		l.limited.Add(1)
 		return errTooSoon
 	}
 	defer l.busy.Unlock()
-	if time.Now().Before(l.next) {
+	if wait := time.Until(l.next); wait > 0 {
+		x.Header().Set("Retry-After", strconv.Itoa(int(wait/time.Second)+1))
 		l.limited.Add(1)
 		return errTooSoon
 	}
 	l.next = time.Now().Add(l.interval)
-	defer httpport.Keep(r)()
+	defer httpport.Keep(x.req)()
 	err := f()
 	if err != nil {
 		l.failed.Add(1)
@@ -73,7 +74,7 @@ func (s *Server) snapshot(x exchange) error {
 	if err := s.checkEnabled(s.cfg.Admin.Snapshot); err != nil {
 		return err
 	}
-	return s.snapshots.do(x.req, func() error { return s.sendSnapshot(x) })
+	return s.snapshots.do(x, func() error { return s.sendSnapshot(x) })
 }
 
 func (s *Server) sendSnapshot(x exchange) error {
@@ -116,10 +117,10 @@ func (s *Server) restore(x exchange) error {
 	if err := s.zk.MayRestore(); err != nil {
 		return err
 	}
-	return s.restores.do(x.req, func() error {
+	return s.restores.do(x, func() error {
 		began := time.Now()
-		zxid, err := s.zk.Restore(x.req.Context(), x, func(backup *tree.Tree) error { // the caller chooses how long its upload takes
-			byRoot, err := s.zk.Access().CheckRestore(x.caller, backup)
+		zxid, err := s.zk.Restore(x.req.Context(), x, func(configACL []proto.ACL) error { // the caller chooses how long its upload takes
+			byRoot, err := s.zk.Access().CheckRestore(x.caller, configACL)
 			return s.confirm(x, byRoot, err)
 		})
 		if err != nil {

@@ -116,6 +116,15 @@ func TestRateLimit(t *testing.T) {
 	s.want(restore(file), 429, `"error" : null`)
 }
 
+func TestWrongRestoreIsCorrectedAtOnce(t *testing.T) {
+	opt := options(nil)
+	delete(opt.Settings, "admin.rateLimiterIntervalInMS")
+	s := attach(t, servertest.Start(t, opt))
+	file := s.want(snapshot, 200, "")
+	s.want(restore(file), 200, "")
+	s.want(restore(file), 200, "")
+}
+
 // hookedFS calls a function before and after a snapshot gets its name.
 type hookedFS struct {
 	vfs.FS
@@ -374,7 +383,7 @@ func FuzzRestore(f *testing.F) {
 	opt.Hooks.FS = vfs.NewMem()
 	s := servertest.Start(f, opt).Local()
 	f.Fuzz(func(t *testing.T, file string) {
-		s.Restore(t.Context(), strings.NewReader(file), func(*tree.Tree) error { return nil })
+		s.Restore(t.Context(), strings.NewReader(file), func([]proto.ACL) error { return nil })
 		must(t, s.Admin().Live())
 	})
 }

@@ -46,7 +46,7 @@ func Start(zk *server.Server, cfg *config.Config, log *slog.Logger, level *slog.
 	s := &Server{zk: zk, cfg: cfg, log: log, level: level, started: time.Now(),
 		prefix:    strings.TrimSuffix("/"+strings.Trim(set.CommandURL, "/"), "/"),
 		snapshots: limiter{interval: cfg.AdminSnapshotInterval(), limited: &meters.SnapshotsLimited, failed: &meters.SnapshotErrors},
-		restores:  limiter{interval: set.Interval, limited: &meters.RestoresLimited, failed: &meters.RestoreErrors}}
+		restores:  limiter{interval: cfg.AdminRestoreInterval(), limited: &meters.RestoresLimited, failed: &meters.RestoreErrors}}
 	host := cmp.Or(strings.Trim(set.Host, "[]"), "127.0.0.1")
 	secure, err := s.secure()
 	if err != nil {
