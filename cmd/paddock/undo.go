@@ -5,7 +5,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -13,6 +12,7 @@ import (
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/dial"
+	"paddock/internal/ops/past"
 	"paddock/internal/ops/subtree"
 	"paddock/internal/ops/undo"
 )
@@ -29,15 +29,13 @@ running server, in one transaction if that fits. It overwrites and deletes nothi
 The exit status is 1 if nothing was deleted or the command fails, and 2 if the command line is wrong.`,
 		Example: `  paddock undo /config --since 10m --from /etc/zookeeper/zoo.cfg --server zk1:2181`,
 	}
-	var (
-		w writeFlags
-		s undo.Selection
-	)
+	var w writeFlags
+	var s past.Query
 	from, f := fromFlag(cmd), cmd.Flags()
 	w.define(cmd)
 	f.Var(&s.Since, "since", "undo deletions from this moment on")
 	f.Var(&s.Until, "until", "undo no deletions after this moment")
-	session := f.Uint64("session", 0, "undo only the deletions by the session with this `ID`, such as 0x1000a2b")
+	f.Func("session", "undo only the deletions by the session with this `ID`, such as 0x1000a2b", s.SetSession)
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || s.Since.IsLatest() {
 			return errors.New("usage: " + cmd.UseLine())
@@ -49,7 +47,9 @@ The exit status is 1 if nothing was deleted or the command fails, and 2 if the c
 		if err != nil {
 			return err
 		}
-		s.Path, s.Session = args[0], int64(*session)
+		if s.Path = args[0]; s.HasSession(0) { // here 0 means any session
+			s.Session = nil
+		}
 		return w.write(cmd.Context(), func() (*undo.Target, error) { return undo.Deleted(cmd.Context(), files, s) })
 	}
 	return cmd
@@ -104,7 +104,7 @@ func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error
 		return plainInterrupt(err)
 	}
 	for _, text := range plan.Warnings() {
-		fmt.Fprintln(os.Stderr, "paddock: warning:", text)
+		printWarning(text)
 	}
 	if !w.dryRun {
 		if err := plan.Apply(ctx); err != nil {

@@ -25,7 +25,7 @@ func TestDeletedConfigComesBack(t *testing.T) {
 	wantPast(t, from, "history /config --since 0x6", 0, "time=* op=delete path=/config user=digest:alice *")
 	wantPast(t, from, undo+"/app", 1, "*without a chroot")
 	wantPast(t, from, undo+" --session 0x1", 1, "paddock: no client deleted *")
-	wantPast(t, from, undo+" --until 0x5 -n --json", 0, `{"action":"create","path":"/config","version":1}`,
+	wantPast(t, from, undo+" --until 0x5 --session 0 -n --json", 0, `{"action":"create","path":"/config","version":1}`,
 		`{"action":"create","path":"/config/db","version":1}`, `{*"created":2,*"dryRun":true,*}`)
 	wantPast(t, from, undo, 0, "2 created, * in 2 transactions")
 	wantPast(t, from, "get /config/db --json", 0, `{*"version":1,*"aversion":1,*"ip:127.0.0.1:r"*"data":"dHdv"}`)

@@ -5,6 +5,7 @@ package past
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"time"
 
 	"paddock/internal/data/change"
@@ -33,11 +34,14 @@ type Query struct {
 	Session      *int64 // nil is any
 }
 
-// SetSession parses the id of a session, and selects it.
+// SetSession parses the id of a session, in hexadecimal with 0x or in decimal, and selects it.
 func (q *Query) SetSession(s string) error {
-	id, err := parseHex(s, 64)
-	q.Session = &id
-	return err
+	id, err := strconv.ParseUint(s, 0, 64)
+	if err != nil {
+		return errNotHex
+	}
+	q.Session = new(int64(id))
+	return nil
 }
 
 // HasSession reports whether q selects a session.

@@ -64,21 +64,17 @@ func (m *Moment) Set(s string) error {
 	return nil
 }
 
-// parseHex insists on 0x: file names have hexadecimal zxids without it, and a chop at
-// decimal 53 instead of 0x53 would drop transactions.
-func parseHex(s string, bits int) (int64, error) {
-	hex, ok := strings.CutPrefix(s, "0x")
-	n, err := strconv.ParseUint(hex, 16, bits)
-	if !ok || err != nil {
-		return 0, errors.New("want a hexadecimal number such as 0x1f")
-	}
-	return int64(n), nil
-}
+var errNotHex = errors.New("want a hexadecimal number such as 0x1f")
 
-// ParseZxid parses a hexadecimal zxid with its 0x.
+// ParseZxid insists on 0x: file names have hexadecimal zxids without it, and a chop at
+// decimal 53 instead of 0x53 would drop transactions.
 func ParseZxid(s string) (proto.Zxid, error) {
-	n, err := parseHex(s, 63)
-	return proto.Zxid(n), err
+	hex, ok := strings.CutPrefix(s, "0x")
+	n, err := strconv.ParseUint(hex, 16, 63)
+	if !ok || err != nil {
+		return 0, errNotHex
+	}
+	return proto.Zxid(n), nil
 }
 
 // parseTime parses a time, a date or an age. Without a zone it is local.

@@ -88,7 +88,7 @@ func (s *site) files() *past.Files {
 
 func (s *site) deleted(path string, since past.Moment) *Target {
 	s.Helper()
-	target, err := Deleted(s.ctx, s.files(), Selection{Query: past.Query{Path: path, Since: since}})
+	target, err := Deleted(s.ctx, s.files(), past.Query{Path: path, Since: since})
 	s.must(err)
 	return target
 }

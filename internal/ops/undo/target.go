@@ -34,17 +34,11 @@ type wanted struct {
 	gone       bool // at the end of the files
 }
 
-// A Selection says which deletions to undo.
-type Selection struct {
-	past.Query
-	Session int64 // 0 is any
-}
-
-// ErrNothingDeleted means that a Selection matches nothing.
+// ErrNothingDeleted means that a query matches nothing.
 var ErrNothingDeleted = errors.New("no client deleted a persistent znode")
 
 // Deleted returns the znodes that clients deleted, each as it was before its last selected deletion.
-func Deleted(ctx context.Context, files *past.Files, s Selection) (*Target, error) {
+func Deleted(ctx context.Context, files *past.Files, s past.Query) (*Target, error) {
 	r, err := newReplay(ctx, files, s.Path, s.Since.Before())
 	if err != nil {
 		return nil, err
@@ -55,7 +49,7 @@ func Deleted(ctx context.Context, files *past.Files, s Selection) (*Target, erro
 	}
 	deleted := map[string]*znode{}
 	err = r.run(ctx, func(c past.Change, z *znode) {
-		if c.Txn != proto.OpDeleteContainer && c.Zxid <= until.Zxid && (s.Session == 0 || s.Session == c.Session) {
+		if c.Txn != proto.OpDeleteContainer && c.Zxid <= until.Zxid && s.HasSession(c.Session) {
 			deleted[z.path] = z
 		}
 	})
