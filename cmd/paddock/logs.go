@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"time"
 
 	"paddock/internal/config"
@@ -47,7 +46,7 @@ func openLogs(cfg config.Logs, stderr *logging.Writer) (o *serverLogs, err error
 	if !cfg.Audit {
 		return o, nil
 	}
-	if cfg.AuditFile.Path != "" && !sameFile(cfg.AuditFile.Path, cfg.File.Path) {
+	if cfg.AuditFile.Path != "" && !config.SameFile(cfg.AuditFile.Path, cfg.File.Path) {
 		if w, err = o.openFile(cfg.AuditFile, cfg.AuditFormat, o.log); err != nil {
 			return nil, fmt.Errorf("auditlog.file: %w", err)
 		}
@@ -96,12 +95,6 @@ type pacedWriter struct{ io.Writer }
 func (w pacedWriter) Write(p []byte) (int, error) {
 	defer time.Sleep(20 * time.Millisecond)
 	return w.Writer.Write(p)
-}
-
-func sameFile(a, b string) bool {
-	x, errA := os.Stat(a)
-	y, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(x, y)
 }
 
 // flushFiles waits for the queued lines of the files, but not for long.

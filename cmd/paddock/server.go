@@ -120,11 +120,7 @@ func (f serverFlags) source(args []string) (config.Source, error) {
 	}
 	switch len(args) {
 	case 0:
-		dir := f.keys["dataDir"]
-		if dir == "" {
-			dir = config.DefaultDataDir(os.Getenv)
-		}
-		src = config.Embedded(dir)
+		src = config.Embedded(cmp.Or(f.keys["dataDir"], config.DefaultDataDir(os.Getenv)))
 	case 1:
 		src.File, src.Base, src.BaseName = args[0], f.base, "environment"
 	default: // port datadir [ticktime] [maxcnxns], as Apache's server takes it

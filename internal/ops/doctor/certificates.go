@@ -31,10 +31,10 @@ func (e *exam) checkCertificates(s *server) {
 	}
 	for _, kind := range []string{"client", "quorum"} {
 		if seconds, ok := s.metrics["paddock_"+kind+"_certificate_seconds_left"]; ok {
-			e.checkExpiry(s, "the certificate in use on the "+kind+" port", time.Unix(e.now().Unix()+int64(seconds), 0))
+			e.checkEnd(s, failure, adviceRenew, "the certificate in use on the "+kind+" port", time.Unix(e.now().Unix()+int64(seconds), 0))
 		} else if kind == "client" {
 			for _, cert := range s.presented() {
-				e.checkExpiry(s, fmt.Sprintf("the certificate %q of the client port", cert.Subject), cert.NotAfter)
+				e.checkEnd(s, failure, adviceRenew, fmt.Sprintf("the certificate %q of the client port", cert.Subject), cert.NotAfter)
 			}
 		}
 		if seconds, ok := s.metrics["paddock_"+kind+"_authority_seconds_left"]; ok {
@@ -72,7 +72,7 @@ func (e *exam) checkStore(s *server, settings tlsconf.Settings) {
 	}
 	for i, d := range deadlines {
 		if d.Kind == certs.Own {
-			e.checkExpiry(s, "the certificate in "+settings.KeyStore.CertificateFile()+", or its issuer,", d.Cert.NotAfter)
+			e.checkEnd(s, failure, adviceRenew, "the certificate in "+settings.KeyStore.CertificateFile()+", or its issuer,", d.Cert.NotAfter)
 		} else if !slices.ContainsFunc(deadlines[:i], func(o certs.Deadline) bool { return o.Cert.Equal(d.Cert) }) {
 			what := fmt.Sprintf("the trusted certificate %q in %s", d.Cert.Subject, settings.TrustStore.Location)
 			e.checkEnd(s, warning, adviceTrusted, what, d.Cert.NotAfter)
@@ -94,10 +94,6 @@ func (d dns) LookupAddr(ctx context.Context, addr string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.e.Timeout)
 	defer cancel()
 	return d.e.reverse(ctx, addr)
-}
-
-func (e *exam) checkExpiry(s *server, what string, end time.Time) {
-	e.checkEnd(s, failure, adviceRenew, what, end)
 }
 
 // checkEnd warns of an end that is near, and reports one that has passed at the level expired.

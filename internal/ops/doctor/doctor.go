@@ -77,8 +77,10 @@ func Examine(ctx context.Context, opt Options) (*Report, error) {
 }
 
 func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
-	if err := opt.validate(); err != nil {
-		return nil, err
+	for _, name := range opt.Skip {
+		if !slices.Contains(Checks, name) {
+			return nil, fmt.Errorf("--skip: %q is not one of %s", name, strings.Join(Checks, ", "))
+		}
 	}
 	opt.Progress = progress.Or(opt.Progress)
 	defer opt.Progress.Clear()
@@ -96,15 +98,6 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 	}
 	e.report.sort()
 	return &e.report, nil
-}
-
-func (o Options) validate() error {
-	for _, name := range o.Skip {
-		if !slices.Contains(Checks, name) {
-			return fmt.Errorf("--skip: %q is not one of %s", name, strings.Join(Checks, ", "))
-		}
-	}
-	return nil
 }
 
 func (o Options) skips(check string) bool { return slices.Contains(o.Skip, check) }

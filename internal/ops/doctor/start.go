@@ -5,6 +5,7 @@ package doctor
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"paddock/internal/config/credentials"
@@ -45,12 +46,7 @@ func (l *storesOfStart) LoadCerts(settings tlsconf.Settings, _ *slog.Logger) (cr
 }
 
 func (l *storesOfStart) explains(refusal error) bool {
-	for _, err := range l.errs {
-		if strings.HasSuffix(refusal.Error(), err.Error()) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.errs, func(err error) bool { return strings.HasSuffix(refusal.Error(), err.Error()) })
 }
 
 // startLog turns the warnings of a start into notes. A server runs with them, and some are
