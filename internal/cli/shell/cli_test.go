@@ -10,7 +10,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	ossignal "os/signal"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -36,7 +36,7 @@ const beShell = "PADDOCK_TEST_SHELL"
 func TestMain(m *testing.M) {
 	time.Local = time.UTC
 	if args, ok := os.LookupEnv(beShell); ok {
-		ctx, stop := ossignal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 		status := Run(ctx, split(args), os.Stdin, os.Stdout, os.Stderr)
 		stop()
 		os.Exit(status)
@@ -233,7 +233,7 @@ func TestWatching(t *testing.T) {
 		{"stat -w /none", "", "NodeCreated path:/none", func() error { _, err := c.Create(ctx, "/none", nil, zk.OpenACL, 0); return err }},
 	}
 	for _, tc := range cases {
-		out := &signal{text: "\n", ready: make(chan struct{})}
+		out := &watchedBuffer{text: "\n", ready: make(chan struct{})}
 		var errOut bytes.Buffer
 		status := make(chan int)
 		go func() {
@@ -259,7 +259,7 @@ func TestWatching(t *testing.T) {
 	}
 
 	ctx, cancel = context.WithCancel(ctx)
-	out := &signal{text: "\n", ready: make(chan struct{})}
+	out := &watchedBuffer{text: "\n", ready: make(chan struct{})}
 	var errOut bytes.Buffer
 	status := make(chan int)
 	go func() { status <- Run(ctx, []string{"-server", addr, "get", "-w", "/watched"}, nil, out, &errOut) }()
@@ -270,15 +270,15 @@ func TestWatching(t *testing.T) {
 	}
 }
 
-// signal is a buffer that signals once it contains text.
-type signal struct {
+// watchedBuffer is a buffer that signals once it contains text.
+type watchedBuffer struct {
 	bytes.Buffer
 	text      string
 	ready     chan struct{}
 	signalled bool
 }
 
-func (s *signal) Write(b []byte) (int, error) {
+func (s *watchedBuffer) Write(b []byte) (int, error) {
 	n, err := s.Buffer.Write(b)
 	if !s.signalled && strings.Contains(s.String(), s.text) {
 		s.signalled = true

@@ -5,6 +5,7 @@ package shell
 import (
 	"context"
 	"math"
+	"slices"
 	"strings"
 )
 
@@ -85,10 +86,8 @@ func init() {
 }
 
 func find(name string) *command {
-	for i := range commands {
-		if commands[i].name == name {
-			return &commands[i]
-		}
+	if i := slices.IndexFunc(commands, func(c command) bool { return c.name == name }); i >= 0 {
+		return &commands[i]
 	}
 	return nil
 }

@@ -3,6 +3,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,12 +15,11 @@ import (
 
 // errorText returns the lines that zkCli prints for an error.
 func errorText(err error) []string {
-	var bad *zk.PathError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*zk.PathError](err); ok {
 		return []string{bad.Reason}
 	}
-	var e *zk.Error
-	if !errors.As(err, &e) || e.Code == proto.OK {
+	e, ok := errors.AsType[*zk.Error](err)
+	if !ok || e.Code == proto.OK {
 		switch {
 		case errors.Is(err, context.Canceled):
 			return []string{"interrupted"}
@@ -30,8 +30,7 @@ func errorText(err error) []string {
 		}
 		return []string{err.Error()}
 	}
-	var large *zk.ReplyTooLargeError
-	if errors.As(err, &large) {
+	if large, ok := errors.AsType[*zk.ReplyTooLargeError](err); ok {
 		return []string{fmt.Sprintf("The answer is too large: %s: %v. To accept it set JVMFLAGS=-Djute.maxbuffer=%d", e.Path, large, large.Size)}
 	}
 	switch e.Code {
@@ -87,11 +86,7 @@ var keeperNames = map[proto.Code]string{
 }
 
 func keeperCode(e *zk.Error) string {
-	name := keeperNames[e.Code]
-	if name == "" {
-		name = fmt.Sprintf("Unknown error %d", int32(e.Code))
-	}
-	s := "KeeperErrorCode = " + name
+	s := "KeeperErrorCode = " + cmp.Or(keeperNames[e.Code], fmt.Sprintf("Unknown error %d", int32(e.Code)))
 	if e.Path != "" {
 		s += " for " + e.Path
 	}

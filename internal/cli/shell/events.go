@@ -149,5 +149,5 @@ func (s *shell) printEvent(ev zk.Event) {
 		return
 	}
 	fmt.Fprintf(w, "\n%s\n\nWatchedEvent state:%s type:%s path:%s zxid: %d\n",
-		s.out.paint(yellow, "WATCHER::"), ev.State, ev.Type, s.safe(cmp.Or(ev.Path, "null")), int64(ev.Zxid))
+		s.out.paint(yellow, "WATCHER::"), ev.State, ev.Type, s.out.safe(cmp.Or(ev.Path, "null")), int64(ev.Zxid))
 }

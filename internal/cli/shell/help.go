@@ -3,6 +3,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -91,7 +92,7 @@ func helpJSON(commands ...command) object {
 func runHelp(_ context.Context, s *shell, a *arguments) error {
 	if len(a.words) == 0 {
 		if s.json {
-			return s.emit(helpJSON(commands...))
+			return writeJSON(s.out, helpJSON(commands...))
 		}
 		usage(s.out)
 		return nil
@@ -119,8 +120,5 @@ func version() string {
 			v = "devel-" + setting.Value
 		}
 	}
-	if v == "" {
-		v = "(devel)"
-	}
-	return v
+	return cmp.Or(v, "(devel)")
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/signal"
 
 	"paddock/internal/cli/terminal"
 	"paddock/zk"
@@ -44,7 +45,7 @@ func (s *shell) closeEditor() {
 // and not the shell.
 func (s *shell) interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 	if s.interactive {
-		return terminal.Interruptible(ctx)
+		return signal.NotifyContext(ctx, os.Interrupt)
 	}
 	return context.WithCancel(ctx)
 }

@@ -19,16 +19,13 @@ import (
 // object is a result of a command with --json.
 type object map[string]any
 
-// emit prints v as one line of JSON.
-func (s *shell) emit(v any) error { return writeJSON(s.out, v) }
-
 // answer prints the result of a command: v with --json, and otherwise the lines.
 func (s *shell) answer(v any, lines ...string) error {
 	if s.json {
-		return s.emit(v)
+		return writeJSON(s.out, v)
 	}
 	for _, line := range lines {
-		fmt.Fprintln(s.out, s.safe(line))
+		fmt.Fprintln(s.out, s.out.safe(line))
 	}
 	return s.out.err
 }

@@ -3,6 +3,7 @@
 package shell
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -31,9 +32,7 @@ func newOutput(w io.Writer) *output {
 
 func (o *output) Write(b []byte) (int, error) {
 	n, err := o.w.Write(b)
-	if o.err == nil {
-		o.err = err
-	}
+	o.err = cmp.Or(o.err, err)
 	return n, err
 }
 
@@ -63,9 +62,6 @@ func (o *output) safe(text string) string {
 	}
 	return replaceControls(text, func(char string) string { return strings.Trim(strconv.QuoteToASCII(char), `"`) })
 }
-
-// safe prepares text from a server for stdout.
-func (s *shell) safe(text string) string { return s.out.safe(text) }
 
 // replaceControls replaces invalid UTF-8 and all control characters but newline and tab.
 func replaceControls(text string, escape func(char string) string) string {

@@ -153,7 +153,7 @@ func runStat(ctx context.Context, s *shell, a *arguments) error {
 	case !ok:
 		s.warn("Node does not exist: %s", path)
 	case s.json:
-		s.emit(znode.JSON{Path: path, Stat: znode.StatOf(stat)})
+		writeJSON(s.out, znode.JSON{Path: path, Stat: znode.StatOf(stat)})
 	default:
 		printStat(s.out, &stat)
 	}

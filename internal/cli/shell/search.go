@@ -77,12 +77,12 @@ func (s *shell) printMatches(n *subtree.Node, re *regexp.Regexp, onlyPath bool) 
 			s.answer(object{"path": n.Path}, n.Path)
 			return true
 		case s.json:
-			s.emit(object{"path": n.Path, "line": number}.withData(line))
+			writeJSON(s.out, object{"path": n.Path, "line": number}.withData(line))
 		case !found && !subtree.IsText(n.Data):
 			fmt.Fprintf(s.out, "%s: binary data matches\n", s.out.paint(blue, n.Path))
 			return true
 		default:
-			fmt.Fprintf(s.out, "%s:%s\n", s.out.paint(blue, n.Path), s.safe(string(line)))
+			fmt.Fprintf(s.out, "%s:%s\n", s.out.paint(blue, n.Path), s.out.safe(string(line)))
 		}
 		found = true
 	}

@@ -159,7 +159,7 @@ func TestInterruptedLines(t *testing.T) {
 	in, typing := io.Pipe()
 	defer typing.Close()
 	ctx, cancel := context.WithCancel(t.Context())
-	out := &signal{text: "CLI version", ready: make(chan struct{})}
+	out := &watchedBuffer{text: "CLI version", ready: make(chan struct{})}
 	var errOut bytes.Buffer
 	status := make(chan int)
 	go func() { status <- Run(ctx, nil, in, out, &errOut) }()
@@ -175,7 +175,7 @@ func TestInterruptedLines(t *testing.T) {
 func TestAddWatchAlone(t *testing.T) {
 	addr := serverAddr(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	out := &signal{text: "NodeDataChanged path:/ ", ready: make(chan struct{})}
+	out := &watchedBuffer{text: "NodeDataChanged path:/ ", ready: make(chan struct{})}
 	var errOut bytes.Buffer
 	status := make(chan int)
 	go func() { status <- Run(ctx, []string{"-server", addr, "addWatch", "/"}, nil, out, &errOut) }()
@@ -196,7 +196,7 @@ func TestAddWatchAlone(t *testing.T) {
 }
 
 func TestManyWatches(t *testing.T) {
-	out := &signal{text: "path:/last", ready: make(chan struct{})}
+	out := &watchedBuffer{text: "path:/last", ready: make(chan struct{})}
 	s := &shell{out: newOutput(out)}
 	last, typed := make(chan zk.Event, 1), make(chan line)
 	s.watches = append(make([]<-chan zk.Event, 1<<16), last)

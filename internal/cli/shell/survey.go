@@ -51,7 +51,7 @@ func runTree(ctx context.Context, s *shell, a *arguments) error {
 	var rails []string // what each ancestor draws beside its descendants
 	return s.survey(ctx, a.root(0), subtree.Reading{Levels: levels}, func(n *subtree.Node) error {
 		if s.json {
-			return s.emit(nodeJSON(n))
+			return writeJSON(s.out, nodeJSON(n))
 		}
 		branch, rail, name := "├── ", "│   ", path.Base(n.Path)
 		if n.Depth == 0 {
@@ -72,7 +72,7 @@ func (s *shell) label(n *subtree.Node, name string) string {
 	case n.Stat.EphemeralOwner != 0:
 		return s.out.paint(yellow, name) + " (ephemeral)"
 	}
-	return s.safe(name)
+	return s.out.safe(name)
 }
 
 // total is a line of du.

@@ -62,7 +62,7 @@ func runExport(ctx context.Context, s *shell, a *arguments) error {
 			return err
 		}
 	default:
-		_, err := io.WriteString(s.out, s.safe(text.String()))
+		_, err := io.WriteString(s.out, s.out.safe(text.String()))
 		return err
 	}
 	return s.summary(object{"znodes": len(d.Znodes), "bytes": text.Len()}, a.has('n'),

@@ -47,8 +47,8 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	if len(a.words) > 1 {
 		data = []byte(a.words[1])
 	}
+	var err error
 	if len(a.words) > 2 {
-		var err error
 		if acl, err = parseACL(a.words[2], s.warn); err != nil {
 			s.warn("%s", keeperCode(&zk.Error{Code: zk.ErrInvalidACL}))
 			return err
@@ -61,7 +61,6 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	if a.has('e') {
 		flags |= zk.Ephemeral
 	}
-	var err error
 	switch {
 	case a.has('c'):
 		path, _, err = s.c.CreateContainer(ctx, path, data, acl)

@@ -33,7 +33,7 @@ func OpenScreen(keyboard, screen *os.File) *Screen {
 }
 
 func (s *Screen) readKeys() {
-	const ctrlC, ctrlD = 3, 4
+	const ctrlD = 0x04
 	defer close(s.keys)
 	for b := make([]byte, 1); ; s.keys <- b[0] {
 		if _, err := s.keyboard.Read(b); err != nil || b[0] == ctrlC || b[0] == ctrlD {
