@@ -28,11 +28,15 @@ func (r *run) committed(dir string) (proto.Zxid, error) {
 	if err != nil {
 		return 0, err
 	}
-	z, err := r.applied()
+	srvr, err := r.Srvr()
+	if srvr.Mode == "read-only" { // its tree may hold proposals
+		err = errors.New("the server is read-only")
+	}
 	if err != nil {
 		return 0, fmt.Errorf("only a member that serves knows which of its transactions are committed: %w "+
 			"(if the ensemble is down, --uncommitted copies the whole log)", err)
 	}
+	z := srvr.Zxid // the last that it has applied; after an election it may be the new epoch with the counter 0
 	// A member saves an epoch after it has dropped the proposals that the new leader lacks.
 	if epoch, _ := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); epoch < int64(z.Epoch()) {
 		return 0, notLogged(z)
@@ -43,15 +47,6 @@ func (r *run) committed(dir string) (proto.Zxid, error) {
 func notLogged(z proto.Zxid) error {
 	return fmt.Errorf("%w, %s: are they those of another server, or of an observer with syncEnabled=false? "+
 		"If the logs are elsewhere, write DATADIR,DATALOGDIR", errNotLogged, z)
-}
-
-// applied returns the last zxid that the server has applied. After an election it may be the new epoch with the counter 0.
-func (r *run) applied() (proto.Zxid, error) {
-	srvr, err := r.Srvr()
-	if srvr.Mode == "read-only" { // its tree may hold proposals
-		return 0, errors.New("the server is read-only")
-	}
-	return srvr.Zxid, err
 }
 
 // syncLog makes what was read of a single server's log durable, which commits it. The server may not have got that far.

@@ -115,22 +115,18 @@ func (m marks) readLog(s *survey, z proto.Zxid) error {
 	if i < 0 {
 		return nil
 	}
-	t, err := readTxn(s.fs, s.parts[i])
+	p := s.parts[i]
+	f, err := vfs.Open(s.fs, p.path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	t, err := storage.TxnAt(f, p.lastAt, p.to)
 	m["transactions"] = [...]any{t.Session, t.Cxid, t.Time, t.Type} // the body of a failed one may differ between members
 	if t.Digest.Version == proto.DigestVersion {
 		m["digests"] = t.Digest.Tree
 	}
 	return err
-}
-
-// readTxn returns the last transaction of p.
-func readTxn(fsys vfs.FS, p part) (proto.Txn, error) {
-	f, err := vfs.Open(fsys, p.path)
-	if err != nil {
-		return proto.Txn{}, err
-	}
-	defer f.Close()
-	return storage.TxnAt(f, p.lastAt, p.to)
 }
 
 func (m marks) readSnapshot(s *survey, z proto.Zxid) error {
