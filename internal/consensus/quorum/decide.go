@@ -113,15 +113,3 @@ func (c *Config) CommittedUpTo(at func(id int64) int64) int64 {
 	}
 	return math.MinInt64
 }
-
-// CommittedUpTo returns the highest value that a quorum has reached in each membership that is
-// not nil.
-func CommittedUpTo(at func(id int64) int64, cs ...*Config) int64 {
-	low := int64(math.MaxInt64)
-	for _, c := range cs {
-		if c != nil {
-			low = min(low, c.CommittedUpTo(at))
-		}
-	}
-	return low
-}

@@ -93,10 +93,10 @@ func TestJointQuorums(t *testing.T) {
 		t.Error("a joint quorum is one of each")
 	}
 	at := func(id int64) int64 { return id * 10 }
-	if got := CommittedUpTo(at, three, five); got != 20 {
+	if got := three.CommittedUpTo(at); got != 20 {
 		t.Errorf("committed up to %d, want 20", got)
 	}
-	if got := CommittedUpTo(at, nil, five); got != 30 {
+	if got := five.CommittedUpTo(at); got != 30 {
 		t.Errorf("committed up to %d, want 30", got)
 	}
 	if got := voters(0, 3).CommittedUpTo(at); got != math.MinInt64 {

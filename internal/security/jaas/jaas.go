@@ -27,10 +27,8 @@ type Entry struct {
 	Options map[string]string
 }
 
-// Load reads a file. The path is a value of java.security.auth.login.config; see Path.
-func Load(path string) (File, error) { return LoadWith(path, nil) }
-
-// LoadWith is Load with the system properties that options may refer to as ${name}.
+// LoadWith reads a file. The path is a value of java.security.auth.login.config; see Path.
+// Options may refer to the system properties as ${name}.
 // The properties user.home, user.name, user.dir, java.io.tmpdir and file.separator have defaults.
 func LoadWith(path string, properties map[string]string) (File, error) {
 	path = Path(path)

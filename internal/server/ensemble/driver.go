@@ -81,6 +81,3 @@ func (d *Driver) Close() error {
 	}
 	return nil
 }
-
-// Fsyncs is the number of flushes of the log so far.
-func (d *Driver) Fsyncs() int64 { return d.opt.Store.Log().Stats().Count.Load() }

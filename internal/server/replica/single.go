@@ -143,9 +143,6 @@ func (s *Single) stop() {
 	}
 }
 
-// Fsyncs is the number of flushes so far.
-func (s *Single) Fsyncs() int64 { return s.log.Stats().Count.Load() }
-
 // Close writes and applies what was proposed, then closes the log.
 func (s *Single) Close() error {
 	s.stop()
