@@ -80,7 +80,7 @@ func parseAddress(s string) address {
 
 func parseIPv6(s string) address {
 	head, tail, gap := strings.Cut(s, "::")
-	if strings.Contains(tail, "::") {
+	if strings.Contains(tail, "::") || strings.Contains(s, "%") { // at a scope, strconv would allocate an error
 		return address{}
 	}
 	var a, end address
@@ -114,32 +114,8 @@ func segments(s string, a *address, mayBeEmpty bool) (n int, ok bool) {
 
 // parseNumber parses an optional sign and digits within 32 bits, as Apache's server does.
 func parseNumber(s string, base int) (int, bool) {
-	sign, digits := 1, s
-	if s != "" && (s[0] == '+' || s[0] == '-') {
-		if digits = s[1:]; s[0] == '-' {
-			sign = -1
-		}
-	}
-	if digits == "" {
-		return 0, false
-	}
-	n := 0
-	for i := range len(digits) {
-		d := 99
-		switch c := digits[i]; {
-		case c >= '0' && c <= '9':
-			d = int(c - '0')
-		case c|0x20 >= 'a' && c|0x20 <= 'f':
-			d = int(c|0x20-'a') + 10
-		}
-		if d >= base {
-			return 0, false
-		}
-		if n = n*base + d; n > 1<<31-1 {
-			return 0, false
-		}
-	}
-	return sign * n, true
+	n, err := strconv.ParseInt(s, base, 32)
+	return int(n), err == nil
 }
 
 // PeerIP is the id of the ip scheme for a peer: an IPv4 address as dotted quad,
