@@ -14,7 +14,7 @@ import (
 func ReadMembers(file string) (members *quorum.Config, warnings []string, err error) {
 	lines, warnings, problems := readDynamic(file)
 	problems = slices.DeleteFunc(problems, func(p *Problem) bool { return p.Key == "version" })
-	l := &loader{cfg: &Config{Ensemble: Ensemble{MultiAddress: true}}, problems: problems}
+	l := &loader{cfg: &Config{Ensemble: Ensemble{MultiAddress: true}}, findings: findings{problems: problems}}
 	l.memberLines(lines)
 	if len(l.problems) == 0 && len(l.cfg.Ensemble.Members.Members) == 0 {
 		l.refuse(Origin{File: file}, "", "", "names no member")

@@ -223,7 +223,7 @@ func restoreClientAddr(data []byte, key string, client quorum.HostPort) []byte {
 		return data
 	}
 	data = fmt.Appendf(data, "%s=%d\n", key, client.Port)
-	if listenHost(client) == "" {
+	if ListenHost(client) == "" {
 		return data
 	}
 	return append(data, key+"Address="+escapeValue(client.Host)+"\n"...)

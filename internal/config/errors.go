@@ -49,6 +49,16 @@ func (p Problems) Unwrap() []error {
 	return errs
 }
 
+// findings are what the reader of a source has to tell the operator.
+type findings struct {
+	warnings []string
+	problems Problems
+}
+
+func (f *findings) warn(format string, args ...any) {
+	f.warnings = append(f.warnings, fmt.Sprintf(format, args...))
+}
+
 // String prints file:line, or the file alone where there are no lines.
 func (o Origin) String() string {
 	switch {

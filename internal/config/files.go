@@ -31,8 +31,7 @@ func readBounded(r io.Reader, most int64) ([]byte, error) {
 
 // plainOS drops the operation and the path, which the Problem names already.
 func plainOS(err error) string {
-	var pe *fs.PathError
-	if errors.As(err, &pe) {
+	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		return pe.Err.Error()
 	}
 	return err.Error()

@@ -12,10 +12,9 @@ import (
 
 // jvmFlags holds the parsed options of a Java server.
 type jvmFlags struct {
-	props    []jvmProperty // in order; of a name given twice, the last counts, as in a JVM
-	ignored  []string      // names of flags that mean nothing outside a JVM, without repetition
-	warnings []string
-	problems Problems
+	props   []jvmProperty // in order; of a name given twice, the last counts, as in a JVM
+	ignored []string      // names of flags that mean nothing outside a JVM, without repetition
+	findings
 }
 
 // jvmProperty is one -Dname=value.
@@ -37,7 +36,7 @@ func readJVMFlags(env func(string) string, shell func(*Script), dir string) jvmF
 		v.source(filepath.Join(dir, "zookeeper-env.sh"))
 		v.source(filepath.Join(dir, "java.env"))
 	}
-	f := jvmFlags{warnings: v.warnings, problems: v.problems}
+	f := jvmFlags{findings: v.findings}
 	f.javaOptions(v.get("JAVA_TOOL_OPTIONS"))
 	f.javaOptions(v.get("JDK_JAVA_OPTIONS"))
 	if off := v.get("ZOO_DATADIR_AUTOCREATE_DISABLE"); off.value != "" {
@@ -94,10 +93,6 @@ func isSetting(property string) bool {
 	key, prefixed := strings.CutPrefix(property, "zookeeper.")
 	r := find(key)
 	return r != nil && (prefixed || r.spell == bare || r.spell == bareAlso)
-}
-
-func (f *jvmFlags) warn(format string, args ...any) {
-	f.warnings = append(f.warnings, fmt.Sprintf(format, args...))
 }
 
 // javaOptions reads a variable that the JVM itself reads. Such a variable often applies to all programs on a

@@ -85,13 +85,12 @@ type setting struct {
 
 // loader gathers what one Load finds.
 type loader struct {
-	src      Source
-	cfg      *Config
-	chosen   map[string]setting
-	ignored  []string // JVM flags
-	problems Problems
-	warnings []string
-	ownLine  string // the server line that the client address is from
+	src     Source
+	cfg     *Config
+	chosen  map[string]setting
+	ignored []string // JVM flags
+	ownLine string   // the server line that the client address is from
+	findings
 }
 
 // Load reads all sources. Any error is of type Problems and lists every rejected setting. The Config then has only
@@ -134,10 +133,6 @@ func (l *loader) refuse(o Origin, key, value, reason string) {
 	l.problems = append(l.problems, &Problem{Origin: o, Key: printable(key), Value: mask(key, value), Reason: reason})
 }
 
-func (l *loader) warn(format string, args ...any) {
-	l.warnings = append(l.warnings, fmt.Sprintf(format, args...))
-}
-
 // pick lets a setting win over those of lower or equal rank.
 func (l *loader) pick(s setting) {
 	if old, ok := l.chosen[s.key]; !ok || s.rank >= old.rank {
@@ -161,7 +156,7 @@ func (l *loader) collectProperties() {
 		dir = filepath.Dir(l.src.File)
 	}
 	flags := readJVMFlags(l.src.Env, l.src.Shell, dir)
-	l.ignored, l.warnings, l.problems = flags.ignored, flags.warnings, flags.problems
+	l.ignored, l.findings = flags.ignored, flags.findings
 	last := map[string]int{}
 	for i, p := range flags.props {
 		last[p.name] = i
@@ -344,9 +339,9 @@ func (l *loader) warnUnhonoured() {
 	}
 }
 
-// lookUp checks that host is an IP address or a name that resolves.
+// lookUp checks that host is empty, an IP address or a name that resolves.
 func (l *loader) lookUp(host string) error {
-	if net.ParseIP(host) != nil || strings.Contains(host, "%") {
+	if host == "" || net.ParseIP(host) != nil || strings.Contains(host, "%") {
 		return nil
 	}
 	if l.src.Resolve != nil {

@@ -316,14 +316,14 @@ func (l *loader) checkSelf() {
 	if l.chosen["clientPort"].rank == rankFlag {
 		return
 	}
-	host := listenHost(*self.Client)
+	host := ListenHost(*self.Client)
 	l.ownLine = fmt.Sprintf("server.%d", self.ID)
 	c.ClientPort, c.ClientPortAddress = self.Client.Port, host
 	c.ClientAddr = net.JoinHostPort(host, strconv.Itoa(self.Client.Port))
 }
 
-// listenHost returns the host of a client address, or "" for every interface.
-func listenHost(addr quorum.HostPort) string {
+// ListenHost returns the host of a client address, or "" for every interface.
+func ListenHost(addr quorum.HostPort) string {
 	if a, err := netip.ParseAddr(addr.Host); err == nil && a.IsUnspecified() {
 		return ""
 	}
@@ -365,9 +365,7 @@ func (l *loader) checkDistributed() {
 	if c.Ensemble.SyncLimit == 0 && !l.failed("syncLimit") {
 		l.refuseGiven("syncLimit", "is not set, and an ensemble needs it")
 	}
-	if c.Ensemble.ConnectToLearnerMasterLimit == 0 {
-		c.Ensemble.ConnectToLearnerMasterLimit = c.Ensemble.InitLimit
-	}
+	c.Ensemble.ConnectToLearnerMasterLimit = cmp.Or(c.Ensemble.ConnectToLearnerMasterLimit, c.Ensemble.InitLimit)
 	myid := filepath.Join(c.DataDir, "myid")
 	id := c.Ensemble.ServerID
 	_, listed := c.Ensemble.Members.Member(id)

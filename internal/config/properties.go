@@ -4,6 +4,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -53,10 +54,7 @@ func parseProperties(file string, data []byte) ([]property, []string, Problems) 
 		rawKey, rawValue := splitProperty(s.text)
 		key, err := unescape(rawKey)
 		value, err2 := unescape(rawValue)
-		if err == nil {
-			err = err2
-		}
-		if err != nil {
+		if err := cmp.Or(err, err2); err != nil {
 			problems = append(problems, &Problem{Origin: Origin{file, s.line}, Key: nameOnly(string(rawKey)),
 				Reason: err.Error()})
 			continue

@@ -61,9 +61,7 @@ func (l *loader) resolveDirs() {
 	if _, ok := l.given("dataDir"); !ok && !l.unreadable() {
 		l.refuseGiven("dataDir", "is not set")
 	}
-	if c.DataLogDir == "" {
-		c.DataLogDir = c.DataDir
-	}
+	c.DataLogDir = cmp.Or(c.DataLogDir, c.DataDir)
 	for _, key := range []string{"dataDir", "dataLogDir"} {
 		dir, ok := l.given(key)
 		ok = ok && !l.failed(key)
@@ -85,12 +83,7 @@ func (l *loader) unreadable() bool {
 
 func (l *loader) resolveClientPort() {
 	c := l.cfg
-	host := strings.TrimSuffix(strings.TrimPrefix(c.ClientPortAddress, "["), "]")
-	if host != "" {
-		if err := l.lookUp(host); err != nil {
-			l.refuseGiven("clientPortAddress", "cannot be resolved: "+plainLookup(err))
-		}
-	}
+	host := l.checkHost("clientPortAddress", c.ClientPortAddress)
 	freePort := c.ClientPort == 0 && l.chosen["clientPort"].rank == rankFlag
 	switch {
 	case l.failed("clientPort"):
@@ -103,6 +96,15 @@ func (l *loader) resolveClientPort() {
 		}
 		l.refuseGiven("clientPortAddress", reason)
 	}
+}
+
+// checkHost returns the value of key without its brackets, and refuses a name that does not resolve.
+func (l *loader) checkHost(key, value string) string {
+	host := strings.TrimSuffix(strings.TrimPrefix(value, "["), "]")
+	if err := l.lookUp(host); err != nil {
+		l.refuseGiven(key, "cannot be resolved: "+plainLookup(err))
+	}
+	return host
 }
 
 func plainLookup(err error) string {

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -87,12 +88,7 @@ const (
 
 func (r *row) pattern() bool { return strings.HasSuffix(r.key, ".N") || strings.HasSuffix(r.key, ".*") }
 
-func (r *row) upper() int64 {
-	if r.hi == 0 {
-		return largest
-	}
-	return r.hi
-}
+func (r *row) upper() int64 { return cmp.Or(r.hi, largest) }
 
 // store parses s into the row's field of c. It returns a reason to refuse s, or a note for the warnings.
 func (r *row) store(c *Config, s string) (reason, note string) {

@@ -4,7 +4,6 @@ package config
 
 import (
 	"bytes"
-	"fmt"
 	"math"
 	"os"
 	"regexp"
@@ -16,11 +15,10 @@ import (
 // shellVars is the environment after the plain assignments of shell scripts. The scripts are parsed, never run.
 // Values that need a shell are marked as unread.
 type shellVars struct {
-	env      func(string) string
-	set      map[string]shellVar // by the scripts
-	shell    func(*Script)       // may be nil
-	warnings []string
-	problems Problems
+	env   func(string) string
+	set   map[string]shellVar // by the scripts
+	shell func(*Script)       // may be nil
+	findings
 }
 
 type shellVar struct {
@@ -72,10 +70,6 @@ func (v *shellVars) source(file string) {
 		return
 	}
 	v.shell(&Script{Text: data, file: file, lines: bytes.SplitAfter(data, []byte("\n")), vars: v})
-}
-
-func (v *shellVars) warn(format string, args ...any) {
-	v.warnings = append(v.warnings, fmt.Sprintf(format, args...))
 }
 
 // A Script is a file such as java.env. Source.Shell reports its statements through these methods.

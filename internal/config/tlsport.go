@@ -93,12 +93,7 @@ func (l *loader) resolveSecurePort() {
 		}
 		return
 	}
-	host := strings.TrimSuffix(strings.TrimPrefix(s.Host, "["), "]")
-	if host != "" {
-		if err := l.lookUp(host); err != nil {
-			l.refuseGiven("secureClientPortAddress", "cannot be resolved: "+plainLookup(err))
-		}
-	}
+	host := l.checkHost("secureClientPortAddress", s.Host)
 	if _, ok := l.given("secureClientPortAddress"); ok {
 		host = cmp.Or(host, "127.0.0.1") // see emptyAddress
 	}
@@ -118,7 +113,7 @@ func (l *loader) ownSecurePort(self quorum.Member) {
 		l.refuseGiven("secureClientPort", fmt.Sprintf("the TLS address %s differs from that of server.%d, %s",
 			s.Addr, self.ID, self.Secure))
 	default:
-		s.Host, s.Port = listenHost(*self.Secure), self.Secure.Port
+		s.Host, s.Port = ListenHost(*self.Secure), self.Secure.Port
 		s.Addr = net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
 	}
 }

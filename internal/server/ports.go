@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"strconv"
 
+	"paddock/internal/config"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/request/conn"
 	"paddock/internal/request/pipeline"
@@ -140,11 +140,7 @@ func (s *Server) movePort(port *conn.Server, to *quorum.HostPort) bool {
 		return true
 	}
 	from := port.Addr()
-	host := to.Host
-	if a, err := netip.ParseAddr(host); err == nil && a.IsUnspecified() {
-		host = ""
-	}
-	addr := net.JoinHostPort(host, strconv.Itoa(to.Port))
+	addr := net.JoinHostPort(config.ListenHost(*to), strconv.Itoa(to.Port))
 	now, _ := from.(*net.TCPAddr)
 	want, err := net.ResolveTCPAddr("tcp", addr)
 	if err == nil && now != nil && now.Port == want.Port && (now.IP.Equal(want.IP) || now.IP.IsUnspecified() && want.IP == nil) {
