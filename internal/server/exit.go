@@ -23,11 +23,10 @@ func StopStatus(err error) int {
 // ExitStatus returns the exit status for a server that failed to start with err. It matches
 // that of Apache's server.
 func ExitStatus(err error) int {
-	var network *net.OpError
 	switch {
 	case errors.Is(err, peernet.ErrElectionPort):
 		return 14
-	case errors.As(err, &network):
+	case errors.As(err, new(*net.OpError)):
 		return 1 // even for a permission error: 3 is for directories
 	}
 	for _, e := range []error{fs.ErrPermission, fs.ErrNotExist, syscall.ENOTDIR, syscall.EROFS, storage.ErrNoDir, storage.ErrNotMade, storage.ErrMixedDirs, storage.ErrUnwritable} {

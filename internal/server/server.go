@@ -5,6 +5,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,10 +96,7 @@ type Server struct {
 // New starts a server. A single server is serving clients when New returns. A member of an
 // ensemble serves them once there is a leader.
 func New(cfg *config.Config, opt Options) (*Server, error) {
-	log := opt.Logger
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
+	log := cmp.Or(opt.Logger, slog.New(slog.DiscardHandler))
 	if opt.Security == nil {
 		opt.Security = credentials.NoSecurity{}
 	}
@@ -209,7 +207,6 @@ func (s *Server) words() *admin.Admin {
 	if s.driver != nil {
 		src.Ensemble = s.driver.Health
 		src.Peer = s.driver
-		src.HandOver = s.driver.HandOver
 	}
 	return admin.New(src)
 }

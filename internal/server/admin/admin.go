@@ -14,7 +14,6 @@
 package admin
 
 import (
-	"context"
 	"net"
 	"sync/atomic"
 	"time"
@@ -66,8 +65,6 @@ type Source struct {
 	SecureConnections func(visit func(*pipeline.Client))
 	// Peer is nil on a single server.
 	Peer *ensemble.Driver
-	// HandOver transfers leadership to another server. It is nil on a single server.
-	HandOver func(ctx context.Context) (ensemble.Handed, error)
 	// ClientAddr returns the address of the client port, which the system may have chosen. It
 	// returns nil until the port is open.
 	ClientAddr func() net.Addr

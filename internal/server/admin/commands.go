@@ -91,10 +91,10 @@ func Commands() (names []string) {
 	return names
 }
 
-// Primary returns the primary name of the command with this name or alias.
-func Primary(name string) (primary string, ok bool) {
-	_, primary = lookup(name)
-	return primary, primary != ""
+// Primary returns the primary name of the command with this name or alias, or "".
+func Primary(name string) string {
+	_, primary := lookup(name)
+	return primary
 }
 
 func lookup(name string) (c command, primary string) {

@@ -94,12 +94,7 @@ func javaAddress(peer string) string {
 
 // interest is the selector's interest set in Apache's server: 1 means that the connection is
 // being read.
-func (c connection) interest() int {
-	if c.Word {
-		return 0
-	}
-	return 1
-}
+func (c connection) interest() int64 { return oneIf(!c.Word) }
 
 // appendShort leaves the parenthesis open.
 func (c connection) appendShort(b []byte) []byte {

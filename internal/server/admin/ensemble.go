@@ -49,13 +49,8 @@ func (a *Admin) mode() string {
 	return ""
 }
 
-// staysOut returns 1 if the server has another history than its ensemble, and otherwise 0.
-func (a *Admin) staysOut() int {
-	if a.health().Standing.Outside != "" {
-		return 1
-	}
-	return 0
-}
+// staysOut reports whether the server has another history than its ensemble.
+func (a *Admin) staysOut() bool { return a.health().Standing.Outside != "" }
 
 // isLearner reports whether another server leads.
 func (a *Admin) isLearner() bool {
@@ -120,10 +115,6 @@ func (s ensembleSettings) appendText(b []byte) []byte {
 
 func (a *Admin) ensembleSettings() []pair {
 	e, h := &a.src.Config.Ensemble, a.health()
-	peerType := 0
-	if h.Observer {
-		peerType = 1
-	}
 	var election, quorum []string
 	for _, addr := range h.Own.Addrs {
 		election = append(election, strconv.Itoa(addr.ElectionPort))
@@ -135,7 +126,7 @@ func (a *Admin) ensembleSettings() []pair {
 		{"electionAlg", e.ElectionAlg},
 		{"electionPort", strings.Join(election, "|")},
 		{"quorumPort", strings.Join(quorum, "|")},
-		{"peerType", peerType},
+		{"peerType", oneIf(h.Observer)},
 	}
 }
 

@@ -22,12 +22,12 @@ type handedOver struct {
 }
 
 func (a *Admin) handOver() answer {
-	if a.src.HandOver == nil {
+	if a.src.Peer == nil {
 		return handedOver{err: errAlone}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), handOverTime)
 	defer cancel()
-	h, err := a.src.HandOver(ctx)
+	h, err := a.src.Peer.HandOver(ctx)
 	return handedOver{h, err}
 }
 

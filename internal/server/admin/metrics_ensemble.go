@@ -9,10 +9,6 @@ import "cmp"
 func (a *Admin) ensembleMetrics() []Metric {
 	h := a.health()
 	leads, p := h.Mode == "leader", cmp.Or(a.proposals(), new(sizes))
-	quick := 0
-	if h.Quick {
-		quick = 1
-	}
 	return onlyIf(h.Serving,
 		gauge("quorum_size", h.Voters, "voters"),
 		gauge("synced_observers", h.SyncedObservers, "voters only: observers that this server keeps up to date").
@@ -26,7 +22,7 @@ func (a *Admin) ensembleMetrics() []Metric {
 		gauge("last_proposal_size", p.Last, "leader only: bytes of the last proposal; -1 before the first").onlyIf(leads),
 		gauge("max_proposal_size", p.Max, "leader only: bytes of the largest proposal").onlyIf(leads),
 		gauge("min_proposal_size", p.Min, "leader only: bytes of the smallest proposal").onlyIf(leads),
-		gauge("paddock_quick_failover", quick, "1 if a [silent leader](../operate/ensembles.md#a-silent-leader) is replaced within a second, 0 if after `syncLimit`"),
+		gauge("paddock_quick_failover", oneIf(h.Quick), "1 if a [silent leader](../operate/ensembles.md#a-silent-leader) is replaced within a second, 0 if after `syncLimit`"),
 		gauge("paddock_epoch", h.Epoch, "the leader's epoch; each new leader raises it").alertIf("it rises unplanned"),
 		gauge("paddock_epoch_zxids_left", h.ZxidsLeft, "transactions until the epoch ends and the leader hands over"),
 	)
@@ -45,7 +41,7 @@ func (a *Admin) electionMetrics() []Metric {
 		gauge("paddock_epoch_seconds_left", a.epochSecondsLeft(),
 			"with a leader only: seconds until the epoch ends, at the recent rate").
 			alertIf("it is below a day, and you want to choose the time of the [hand-over](../internals/consensus.md#the-end-of-an-epoch)").onlyIf(a.health().Serving),
-		gauge("paddock_stays_out", a.staysOut(), "1 while this member has [another history](../operate/ensembles.md#two-histories) than its ensemble").
+		gauge("paddock_stays_out", oneIf(a.staysOut()), "1 while this member has [another history](../operate/ensembles.md#two-histories) than its ensemble").
 			alertIf("it is 1"),
 		counter("looking_count", m.Looking.Load(), "elections begun"),
 		timer("election_time", "an election", &m.Election).alertIf("its count grows unplanned"),

@@ -25,13 +25,10 @@ func (a *Admin) reach() storage.Reach {
 }
 
 func (a *Admin) historyMetrics() []Metric {
-	r, cut := a.reach(), 0
-	if r.Cut {
-		cut = 1
-	}
+	r := a.reach()
 	return []Metric{
 		gauge("paddock_history_seconds", max(0, int64(time.Since(r.From).Seconds())), "how far the files [reach back](../data/storage.md#retention)").onlyIf(!r.From.IsZero()),
-		gauge("paddock_history_cut", cut, "1 if room is too short for all of `autopurge.history`").alertIf("it is 1, and you rely on `undo`"),
+		gauge("paddock_history_cut", oneIf(r.Cut), "1 if room is too short for all of `autopurge.history`").alertIf("it is 1, and you rely on `undo`"),
 	}
 }
 
@@ -50,11 +47,7 @@ func (a *Admin) serverState() string {
 func (a *Admin) replacedMetrics() []Metric {
 	h := a.health()
 	flag := func(name string, is bool, doc string) Metric {
-		n := 0
-		if is {
-			n = 1
-		}
-		return gauge(name, n, "ensembles only: 1 if "+doc).onlyIf(h.Membership != nil)
+		return gauge(name, oneIf(is), "ensembles only: 1 if "+doc).onlyIf(h.Membership != nil)
 	}
 	return []Metric{
 		flag("paddock_tree_differs", h.Shut || h.Verdict.Differs, "the [tree differs](../operate/ensembles.md#a-member-whose-tree-differs) from the leader's").alertIf("it stays 1"),

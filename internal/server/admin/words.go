@@ -34,7 +34,7 @@ func (a *Admin) FourLetter(request string) []byte {
 	case !a.allows(name, cmd.named):
 		return []byte(name + " is not executed because it is not in the whitelist.\n")
 	case cmd.leaderless&asWord == 0 && !a.Serving() && !a.answersShut(name):
-		if name == "mntr" && a.staysOut() == 1 {
+		if name == "mntr" && a.staysOut() {
 			return metrics{{"paddock_stays_out", 1}}.appendText([]byte(notServing))
 		}
 		return []byte(notServing)

@@ -37,8 +37,7 @@ func primaryName(name string) string {
 			return primary
 		}
 	}
-	primary, _ := admin.Primary(name)
-	return primary
+	return admin.Primary(name)
 }
 
 // A refusal is a mistake of the client. Without a text the field error is null, as Apache's is.

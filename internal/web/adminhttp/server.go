@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/config/credentials"
 	"paddock/internal/security/secret"
 	"paddock/internal/server"
 	"paddock/internal/web/httpport"
@@ -32,8 +31,7 @@ type Server struct {
 	prefix  string // of the commands, without a final slash
 	started time.Time
 
-	port  *httpport.Port
-	certs credentials.Certs // nil without TLS
+	port *httpport.Port
 
 	failures            secret.Failures
 	snapshots, restores limiter

@@ -17,19 +17,19 @@ import (
 )
 
 // secure returns what adds TLS to the listener, or nil.
-func (s *Server) secure() (_ func(net.Listener) net.Listener, err error) {
+func (s *Server) secure() (func(net.Listener) net.Listener, error) {
 	set, stores := s.cfg.Admin, s.zk.Credentials().Admin
 	if !set.ForceHTTPS && !set.PortUnification {
 		return nil, nil
 	}
-	if s.certs, err = stores.Certs, stores.Err; err != nil {
-		return nil, err
+	if stores.Err != nil {
+		return nil, stores.Err
 	}
 	return func(ln net.Listener) net.Listener {
 		if set.ForceHTTPS {
-			return tls.NewListener(ln, s.certs.Server())
+			return tls.NewListener(ln, stores.Certs.Server())
 		}
-		return unifiedListener{ln, s.certs.Server(), &s.zk.Meters().Admin.Insecure}
+		return unifiedListener{ln, stores.Certs.Server(), &s.zk.Meters().Admin.Insecure}
 	}, nil
 }
 
