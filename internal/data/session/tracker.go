@@ -4,6 +4,7 @@ package session
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -151,10 +152,7 @@ func (t *Tracker) Len() int {
 // held while visit runs.
 func (t *Tracker) Each(visit func(*Session)) {
 	t.mu.RLock()
-	all := make([]*Session, 0, len(t.byID))
-	for _, s := range t.byID {
-		all = append(all, s)
-	}
+	all := slices.AppendSeq(make([]*Session, 0, len(t.byID)), maps.Values(t.byID))
 	t.mu.RUnlock()
 	for _, s := range sorted(all) {
 		visit(s)

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/types"
@@ -55,10 +56,8 @@ func CanonicalHost(ctx context.Context, host string) string {
 		return host
 	}
 	confirmed, _ := net.DefaultResolver.LookupIP(ctx, "ip", names[0])
-	for _, addr := range confirmed {
-		if addr.Equal(addrs[0]) {
-			return strings.TrimSuffix(names[0], ".")
-		}
+	if slices.ContainsFunc(confirmed, addrs[0].Equal) {
+		return strings.TrimSuffix(names[0], ".")
 	}
 	return host
 }

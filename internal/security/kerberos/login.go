@@ -28,7 +28,6 @@ var errClosed = errors.New("the Kerberos login is closed")
 type Login struct {
 	log      *slog.Logger
 	requests chan request
-	closed   <-chan struct{}
 	close    context.CancelFunc
 	ctx      context.Context // ends with close, and with it an exchange with the KDC
 
@@ -74,7 +73,7 @@ func LoadLogin(e jaas.Entry, c Config, log *slog.Logger) (*Login, error) {
 	warnOfWeakTypes(log, s.principal, s.conf.LibDefaults.DefaultTktEnctypeIDs, s.conf.LibDefaults.DefaultTGSEnctypeIDs)
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Login{
-		log: log.With("principal", s.principal), requests: make(chan request), closed: ctx.Done(), close: cancel, ctx: ctx,
+		log: log.With("principal", s.principal), requests: make(chan request), close: cancel, ctx: ctx,
 		source: s, renewal: time.NewTimer(0), services: map[string]ticket{},
 	}, nil
 }
@@ -88,14 +87,7 @@ func (l *Login) Principal() string { return l.source.principal }
 // Close ends the renewals, and interrupts an exchange with the KDC.
 func (l *Login) Close() { l.close() }
 
-func (l *Login) isClosed() bool {
-	select {
-	case <-l.closed:
-		return true
-	default:
-		return false
-	}
-}
+func (l *Login) isClosed() bool { return l.ctx.Err() != nil }
 
 // ticketFor needs the KDC only if the last ticket for service has ended.
 func (l *Login) ticketFor(ctx context.Context, service string) (ticket, error) {
@@ -112,7 +104,7 @@ func (l *Login) ticketFor(ctx context.Context, service string) (ticket, error) {
 			queue = nil
 		case err := <-r.done:
 			return l.cached(service), err
-		case <-l.closed:
+		case <-l.ctx.Done():
 			return ticket{}, errClosed
 		case <-ctx.Done():
 			return ticket{}, fmt.Errorf("waiting for the KDC: %w", ctx.Err())
@@ -129,7 +121,7 @@ func (l *Login) cached(service string) ticket {
 func (l *Login) run() {
 	for !l.isClosed() {
 		select {
-		case <-l.closed:
+		case <-l.ctx.Done():
 		case r := <-l.requests:
 			r.done <- l.fetch(r.service)
 		case <-l.renewal.C:

@@ -3,6 +3,7 @@
 package kerberos
 
 import (
+	"context"
 	"crypto/rand"
 	"os"
 	"slices"
@@ -51,7 +52,7 @@ func (i issuer) issue() ticket {
 }
 
 func clientWith(t testing.TB, held ticket) *Client {
-	l := &Login{source: &source{principal: alice}, services: map[string]ticket{service: held}}
+	l := &Login{ctx: context.Background(), source: &source{principal: alice}, services: map[string]ticket{service: held}}
 	return l.Client(t.Context(), service)
 }
 

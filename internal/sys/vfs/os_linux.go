@@ -3,6 +3,7 @@
 package vfs
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"math/bits"
@@ -56,10 +57,7 @@ func statfs(name string, count func(*syscall.Statfs_t) uint64) (int64, error) {
 // statvfs(3), or of Bsize on old kernels that omit it. ok is false if the file system
 // reports no blocks at all.
 func freeBytes(blocks, free, fragment, block uint64) (n int64, ok bool) {
-	if fragment == 0 {
-		fragment = block
-	}
-	hi, lo := bits.Mul64(free, fragment)
+	hi, lo := bits.Mul64(free, cmp.Or(fragment, block))
 	if hi > 0 || lo > math.MaxInt64 {
 		return math.MaxInt64, blocks > 0
 	}
