@@ -36,6 +36,7 @@ func (r *release) documentation(program string) ([]file, error) {
 
 var (
 	commandList = regexp.MustCompile(`(?m)^Available Commands:\n(  .*\n)+`)
+	heading     = regexp.MustCompile(`(?m)^[A-Z].*:$`)
 	commandLine = regexp.MustCompile(`(?m)^  (\S+) +(.*)$`)
 )
 
@@ -55,8 +56,15 @@ func (r *release) manPages(program string, command []string, short string) ([]fi
 	var related []string
 	if len(command) > 0 {
 		related = append(related, "paddock")
+	} else { // the program lists its commands in groups
+		help = heading.ReplaceAllStringFunc(help, func(h string) string {
+			if sections[h] != "" {
+				return h
+			}
+			return "Available Commands:"
+		})
 	}
-	for _, sub := range commandLine.FindAllStringSubmatch(commandList.FindString(help), -1) {
+	for _, sub := range commandLine.FindAllStringSubmatch(strings.Join(commandList.FindAllString(help, -1), ""), -1) {
 		more, err := r.manPages(program, append(slices.Clone(command), sub[1]), sub[2])
 		if err != nil {
 			return nil, err
