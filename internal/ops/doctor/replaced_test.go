@@ -78,3 +78,18 @@ func TestMembersThatOutvotedTheirLeader(t *testing.T) {
 	const sound = "note digests .* (it has copied the leader's|differed from an earlier leader's)"
 	newClinic(t).finds(e.Addr(), "warning logs .* gave up its data", sound, sound, sound)
 }
+
+func TestRestoreIsNoMissingLog(t *testing.T) {
+	s := servertest.Start(t, options())
+	file, _, _, err := s.Local().Backup()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	connect(t, s.Addr())
+	if _, err := s.Local().Restore(t.Context(), file, func([]proto.ACL) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	connect(t, s.Addr())
+	newClinic(t, "disk").finds(s.ConfigFile(), "note logs .* a backup was restored")
+}
