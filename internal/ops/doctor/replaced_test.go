@@ -58,11 +58,18 @@ func TestMembersThatOutvotedTheirLeader(t *testing.T) {
 	e := servertest.NewEnsemble(t, "ppp", options())
 	e.Start()
 	odd := e.Server(e.Leader())
+	applied := func(s *servertest.Server) proto.Zxid {
+		v := s.Local().Tree().View(0)
+		defer v.Close()
+		return v.Zxid()
+	}
+	var last proto.Zxid
 	for _, s := range e.Servers {
 		connect(t, s.Addr()) // a member counts no differences until its first snapshot has proved exact
+		last = applied(s)
 	}
-	for _, s := range e.Servers {
-		servertest.Await(t, "the sessions", func() bool { return s.Local().Tree().Shows() == odd.Local().Tree().Shows() })
+	for _, s := range e.Servers { // or one would differ before the other, and be outvoted
+		servertest.Await(t, "the sessions", func() bool { return applied(s) >= last })
 	}
 	for _, s := range e.Servers {
 		if s != odd {
