@@ -90,7 +90,7 @@ func TestObserversBehindFollowers(t *testing.T) {
 		took = append(took, time.Since(begun))
 	}
 	cl.Close()
-	if slices.Sort(took); took[len(took)/2] > 110*time.Millisecond { // pings come every 125 ms
+	if slices.Sort(took); took[len(took)/2] > 110*time.Millisecond || took[1] > 60*time.Millisecond { // pings come every 125 ms
 		t.Errorf("writes through an observer took %v", took)
 	}
 
