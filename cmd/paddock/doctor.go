@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/doctor"
 )
@@ -63,12 +63,8 @@ func runDoctor(cmd *cobra.Command, opt doctor.Options, asJSON bool) error {
 		return &exitError{130, errors.New("interrupted")}
 	case err != nil:
 		return &exitError{2, err}
-	case asJSON:
-		err = json.NewEncoder(cmd.OutOrStdout()).Encode(report)
-	default:
-		err = report.WriteText(cmd.OutOrStdout())
 	}
-	if err == nil && !report.Healthy() {
+	if err = output.Doctor(cmd.OutOrStdout(), report, asJSON); err == nil && !report.Healthy() {
 		return errors.New("") // the report says why
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"net/netip"
@@ -21,6 +22,9 @@ import (
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
+
+// Print is output.Doctor. That package imports this one, so print_test.go sets it from outside.
+var Print func(w io.Writer, r *Report, asJSON bool) error
 
 // disk is the real file system with a chosen size and speed, so that no result depends on the machine.
 type disk struct {
@@ -112,7 +116,7 @@ func (c *clinic) finds(targets string, want ...string) string {
 		ok = ok && f.Advice != "" && regexp.MustCompile("^"+want[i]).MatchString(line)
 	}
 	var text strings.Builder
-	must(c.t, r.WriteText(&text))
+	must(c.t, Print(&text, r, false))
 	if !ok {
 		c.t.Errorf("want the findings %q, got:\n%s", want, &text)
 	}

@@ -5,11 +5,8 @@ package doctor
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
-	"strings"
 	"time"
-	"unicode"
 )
 
 // A Report is the result of Examine.
@@ -56,6 +53,15 @@ func (r *Report) Healthy() bool {
 	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Level != note })
 }
 
+// Summary counts the errors and the warnings, in words.
+func (r *Report) Summary() string {
+	levels := map[string]int{}
+	for _, f := range r.Findings {
+		levels[f.Level]++
+	}
+	return count(levels[failure], "error") + ", " + count(levels[warning], "warning")
+}
+
 // find reports a finding. The caller adds the advice.
 func (e *exam) find(level, check string, s *server, format string, args ...any) *Finding {
 	f := Finding{Level: level, Check: check, Server: s.name, Problem: fmt.Sprintf(format, args...)}
@@ -83,55 +89,6 @@ func (r *Report) sort() {
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
 		return cmp.Or(slices.Index(levels, a.Level)-slices.Index(levels, b.Level), byCheck(a.Check, b.Check))
 	})
-}
-
-// WriteText writes the report for a person.
-func (r *Report) WriteText(w io.Writer) error {
-	var lines []string
-	for _, s := range r.Servers {
-		lines = append(lines, "examined "+s.Name+": "+s.State)
-	}
-	for _, s := range r.Servers {
-		if !s.HistoryFrom.IsZero() {
-			lines = append(lines, "history of "+s.Name+" reaches back to "+s.HistoryFrom.Format("2006-01-02T15:04:05.000Z07:00"))
-		}
-	}
-	levels := map[string]int{}
-	for _, f := range r.Findings {
-		levels[f.Level]++
-		lines = append(lines, fmt.Sprintf("%s [%s] %s: %s", f.Level, f.Check, f.Server, f.Problem), "    "+f.Advice)
-	}
-	for _, u := range joinServers(r.Unchecked) {
-		lines = append(lines, fmt.Sprintf("not checked [%s] %s: %s", strings.Join(u.Checks, ", "), u.Server, u.Reason))
-	}
-	lines = append(lines, count(levels[failure], "error")+", "+count(levels[warning], "warning"))
-	for _, line := range lines {
-		if _, err := fmt.Fprintln(w, strings.Map(printable, line)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// joinServers merges the entries that differ only in their server.
-func joinServers(all []Unchecked) (joined []Unchecked) {
-	for _, u := range all {
-		i := slices.IndexFunc(joined, func(j Unchecked) bool { return j.Reason == u.Reason && slices.Equal(j.Checks, u.Checks) })
-		if i < 0 {
-			joined = append(joined, u)
-		} else {
-			joined[i].Server += ", " + u.Server
-		}
-	}
-	return joined
-}
-
-// printable keeps text from servers and file names from controlling the terminal.
-func printable(r rune) rune {
-	if unicode.IsControl(r) {
-		return ' '
-	}
-	return r
 }
 
 func count(n int, noun string) string {

@@ -122,7 +122,7 @@ func FuzzAnswers(f *testing.F) {
 		r, err := answering(t, answers).run(t.Context(), "zk2:2181")
 		must(t, err)
 		var out strings.Builder
-		if must(t, r.WriteText(&out)); strings.Contains(out.String(), "\x1b") {
+		if must(t, Print(&out, r, false)); strings.Contains(out.String(), "\x1b") {
 			t.Errorf("an escape sequence in %q", out.String())
 		}
 	})
