@@ -21,8 +21,11 @@ import (
 // KeepFor is how long the files of a replaced history stay, unless room is short.
 const KeepFor = 24 * time.Hour
 
-// WhyRestored is the Kept.Why of a restore.
-const WhyRestored = "a backup was restored"
+// The values of Kept.Why that the doctor tells apart.
+const (
+	WhyRestored = "a backup was restored"
+	WhyDiffered = "this server's tree differed from the leader's"
+)
 
 const (
 	// keptDir lies beside version-2, where no server looks and where emptying a server spares it.

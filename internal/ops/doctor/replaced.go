@@ -4,6 +4,7 @@ package doctor
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"paddock/internal/consensus/diag"
@@ -17,10 +18,14 @@ func (e *exam) checkGivenUp(s *server) {
 	if d := s.diag; d != nil {
 		e.checkVerdict(s, d.Verdict)
 	}
+	kept, err := e.kept(s)
+	if err != nil {
+		e.unchecked(s, plain(err), "logs")
+	}
+	for _, k := range kept {
+		e.checkKept(s, k)
+	}
 	if s.cfg == nil {
-		for _, k := range cmp.Or(s.diag, new(diag.Diagnostics)).Replaced {
-			e.checkKept(s, k, "The server's log has the command that brings it back, and so has paddock doctor with its zoo.cfg.")
-		}
 		return
 	}
 	src, err := storage.OpenDirs(e.fs, s.cfg.DataDir, s.cfg.DataLogDir)
@@ -31,13 +36,6 @@ func (e *exam) checkGivenUp(s *server) {
 		e.unchecked(s, plain(err), "digests")
 	} else if s.diag == nil && s.cfg.Distributed() && s.cfg.DigestEnforced {
 		e.checkVerdict(s, verdict)
-	}
-	kept, err := src.Kept()
-	if err != nil {
-		e.unchecked(s, plain(err), "logs")
-	}
-	for _, k := range kept {
-		e.checkKept(s, k, "To bring it back on all servers, run: "+k.Command())
 	}
 }
 
@@ -66,14 +64,41 @@ func (e *exam) agreesAgain(s *server) bool {
 	return true
 }
 
-func (e *exam) checkKept(s *server, k storage.Kept, how string) {
+func (e *exam) checkKept(s *server, k storage.Kept) {
 	if !k.Committed {
 		return
 	}
-	level := warning
-	if k.Why == storage.WhyRestored { // an operator has asked for it
-		level = note
+	level, how := warning, "The server's log has the command that brings it back, and so has paddock doctor with its zoo.cfg."
+	if s.cfg != nil {
+		how = "To bring it back on all servers, run: " + k.Command()
+	}
+	if e.restoreExplains(k) { // an operator has asked for it
+		level, k.Why = note, storage.WhyRestored
 	}
 	f := e.find(level, "logs", s, "at %s the server gave up its data up to zxid %s: %s", k.Time.Format(time.RFC3339), k.Zxid, k.Why)
 	f.advise("If that was not meant, act within a day of it. " + how)
+}
+
+// restoreExplains reports whether a restore has replaced k. Only the server that took the backup in
+// knows of it. Its followers then give up the same history, or the part of it that they have.
+func (e *exam) restoreExplains(k storage.Kept) bool {
+	explains := func(r storage.Kept) bool {
+		return r.Why == storage.WhyRestored && k.Zxid <= r.Zxid && r.Time.Sub(k.Time) <= maxClockOffset
+	}
+	return k.Why != storage.WhyDiffered && slices.ContainsFunc(e.servers, func(s *server) bool {
+		kept, _ := e.kept(s) // checkGivenUp reports a failure
+		return slices.ContainsFunc(kept, explains)
+	})
+}
+
+// kept returns the histories that s has given up. Its files also say where they are.
+func (e *exam) kept(s *server) ([]storage.Kept, error) {
+	if s.cfg == nil {
+		return cmp.Or(s.diag, new(diag.Diagnostics)).Replaced, nil
+	}
+	src, err := storage.OpenDirs(e.fs, s.cfg.DataDir, s.cfg.DataLogDir)
+	if err != nil {
+		return nil, nil // checkFiles reports it
+	}
+	return src.Kept()
 }

@@ -3,9 +3,15 @@
 package doctor
 
 import (
+	"cmp"
+	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
+	"paddock/internal/consensus/diag"
+	"paddock/internal/data/storage"
 	"paddock/internal/test/servertest"
 	"paddock/proto"
 	"paddock/zk"
@@ -86,17 +92,65 @@ func TestMembersThatOutvotedTheirLeader(t *testing.T) {
 	newClinic(t).finds(e.Addr(), "warning logs .* gave up its data", sound, sound, sound)
 }
 
-func TestRestoreIsNoMissingLog(t *testing.T) {
-	s := servertest.Start(t, options())
+// backUpAndRestore takes a backup of s, makes a change through it, and restores the backup.
+func backUpAndRestore(t *testing.T, s *servertest.Server, changed func()) {
 	file, _, _, err := s.Local().Backup()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer file.Close()
-	connect(t, s.Addr())
-	if _, err := s.Local().Restore(t.Context(), file, func([]proto.ACL) error { return nil }); err != nil {
-		t.Fatal(err)
+	_, err = connect(t, s.Addr()).Create(t.Context(), "/lost", nil, zk.OpenACL, 0)
+	must(t, err)
+	changed()
+	_, err = s.Local().Restore(t.Context(), file, func([]proto.ACL) error { return nil })
+	must(t, err)
+}
+
+func TestRestoreIsNoMissingLog(t *testing.T) {
+	t.Parallel()
+	s := servertest.Start(t, options())
+	for range 3 {
+		backUpAndRestore(t, s, func() {})
 	}
 	connect(t, s.Addr())
-	newClinic(t, "disk").finds(s.ConfigFile(), "note logs .* a backup was restored")
+	must(t, os.RemoveAll(filepath.Join(s.DataDir, ".paddock.kept"))) // as after a day
+	newClinic(t, "disk").finds(s.ConfigFile())
+
+	logs, _ := filepath.Glob(filepath.Join(s.DataDir, "version-2", "log.*"))
+	slices.SortFunc(logs, func(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) })
+	must(t, os.Remove(logs[1])) // between two restores
+	newClinic(t, "disk").finds(s.ConfigFile(), "warning logs .* a log is missing")
+}
+
+func TestRestoreExplainsWhatFollowersGaveUp(t *testing.T) {
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "ppp", options())
+	e.Start()
+	leader := e.Server(e.Leader())
+	backUpAndRestore(t, leader, func() {
+		for _, s := range e.Servers {
+			must(t, connect(t, s.Addr()).Sync(t.Context(), "/"))
+		}
+	})
+	for _, s := range e.Servers {
+		servertest.Await(t, "the loss", func() bool { l, _ := filepath.Glob(s.DataDir + "/.paddock.kept/*/note.json"); return len(l) > 0 })
+	}
+	follower := e.Server(e.Leader()%3 + 1)
+	const restored = "note logs .* a backup was restored"
+	newClinic(t).finds(e.Addr(), restored, restored, restored)
+	newClinic(t, "disk").finds(follower.ConfigFile()+","+e.Addr(), restored, restored, restored)
+}
+
+func TestWhatARestoreExplains(t *testing.T) {
+	now := time.Now()
+	restored := &server{}
+	restored.diag = &diag.Diagnostics{Replaced: []storage.Kept{{Time: now, Zxid: 9, Why: storage.WhyRestored}}}
+	e := &exam{servers: []*server{restored}}
+	for name, k := range map[string]storage.Kept{
+		"an earlier loss":      {Time: now.Add(-time.Minute), Zxid: 9},
+		"data written since":   {Time: now.Add(time.Minute), Zxid: 10},
+		"a tree that differed": {Time: now, Zxid: 9, Why: storage.WhyDiffered},
+	} {
+		if e.restoreExplains(k) {
+			t.Errorf("the restore explains %s", name)
+		}
+	}
 }

@@ -53,7 +53,7 @@ func (k *Keeper) Install(z proto.Zxid, wrong bool, load func() error) error {
 	k.forgetLost()
 	if k.foreign = true; wrong {
 		staged, _ := k.Stage(k.tree) // without room, the old files have to do
-		k.lost = &loss{why: "this server's tree differed from the leader's", tree: staged, zxid: old.last}
+		k.lost = &loss{why: storage.WhyDiffered, tree: staged, zxid: old.last}
 	}
 	if err := load(); err != nil {
 		return err

@@ -18,8 +18,9 @@ func (s *Single) Restore(b Backup) error {
 	}
 	// All proposals are applied, and this goroutine owns the log.
 	v := s.opt.Keeper.tree.View(0)
-	z := max(v.Zxid(), b.Zxid) + 1
+	last := v.Zxid()
 	v.Close()
+	z := max(last, b.Zxid) + 1
 	err := s.opt.Keeper.Publish(b.Staged, z)
 	if err == nil {
 		err = s.opt.Keeper.Reload(s.pipe)
@@ -28,6 +29,9 @@ func (s *Single) Restore(b Backup) error {
 		s.failure = fmt.Errorf("restoring a backup: %w", err)
 		s.opt.OnFatal(s.failure)
 		return s.failure
+	}
+	if err := s.opt.Keeper.store.NoteRestore(last, z); err != nil {
+		s.opt.Keeper.opt.Logger.Warn("paddock doctor will take this restore for a missing log", "err", err)
 	}
 	s.start()
 	s.pipe.LeadAlone(s)
