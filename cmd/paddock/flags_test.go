@@ -42,7 +42,7 @@ func TestAFlagIsTheSameEverywhere(t *testing.T) {
 		if strings.HasPrefix(f.Value.Type(), "string") {
 			return
 		}
-		for _, sample := range strings.Fields("x true /a a:b 0x2 0x2^ 0x1..0x2 now 90m 2026-01-31") {
+		for _, sample := range strings.Fields("x true /a a:b 0x2 0x2^ 0x1..0x2 now 0 90m 2026-01-31") {
 			same("takes "+sample, fmt.Sprint(f.Value.Set(sample) == nil))
 		}
 	})
@@ -71,7 +71,7 @@ func TestEveryTimeoutTakesBothForms(t *testing.T) {
 func TestLongFlagWithOneDash(t *testing.T) {
 	eachFlag(func(cmd *cobra.Command, f *pflag.Flag) {
 		for _, arg := range []string{"-" + f.Name, "-" + f.Name + "=x"} {
-			if hint := dashHint(cmd, []string{"--json", "-n", arg}); hint != "; write --"+f.Name+" with two dashes" {
+			if hint := dashHint(cmd, []string{"--json", arg}); hint != "; write --"+f.Name+" with two dashes" {
 				t.Errorf("%s %s: %q", cmd.CommandPath(), arg, hint)
 			}
 		}
@@ -80,6 +80,9 @@ func TestLongFlagWithOneDash(t *testing.T) {
 		"undo /a --since 1h -server zk1":    "--server",
 		"undo /a --since 1h -no-versions":   "--no-versions", // it begins like -n
 		"log chop log.1 --at 0x1 -output x": "--output",      // pflag reads -o utput
+		"log repair log.1 -output=x":        "--output",      // and -o utput=x
+		"snapshot repair data -out=x":       "--output",
+		"log repair -o x -output=y log.1":   "--output",
 		"server -verbose":                   "--verbose",
 		"status -help":                      "--help",
 		"-version":                          "--version",
@@ -90,6 +93,25 @@ func TestLongFlagWithOneDash(t *testing.T) {
 		_, hint, _ := strings.Cut(strings.TrimSuffix(string(out), " with two dashes\n"), "; write ")
 		if code := cmd.ProcessState.ExitCode(); code != 2 || hint != want {
 			t.Errorf("%s: status %d and %q", line, code, out)
+		}
+	}
+}
+
+func TestShortFlagsAndValuesAreNoLongFlags(t *testing.T) {
+	cmd, _, err := root().Find([]string{"log", "repair"})
+	must(t, err)
+	for _, line := range []string{"-o x", "-o=x", "-ofile", "-oout", "-ok=v", "-o -json", "--output -output=x", "-o x -- -json"} {
+		if hint := dashHint(cmd, strings.Fields(line)); hint != "" {
+			t.Errorf("%s%s", line, hint)
+		}
+	}
+}
+
+func TestZeroIsAnAgeInEveryCommand(t *testing.T) {
+	for _, command := range []string{"history /", "log print"} {
+		out, _ := paddock(append(strings.Fields(command), "--from", t.TempDir(), "--since", "0")...).CombinedOutput()
+		if !strings.HasPrefix(string(out), "paddock: warning: --since 0 is an age") || strings.Contains(string(out), "invalid") {
+			t.Errorf("%s: %q", command, out)
 		}
 	}
 }

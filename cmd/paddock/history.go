@@ -34,7 +34,7 @@ func historyCommand() *cobra.Command {
 		Example: "  paddock history /config --from /etc/zookeeper/zoo.cfg --since 2h",
 		Args:    pastArgs(&opt, 1),
 	})
-	queryFlags(cmd, &opt.Query, nil)
+	queryFlags(cmd, &opt.Query)
 	f := cmd.Flags()
 	f.BoolVar(&opt.data, "data", false, "print the data of znodes")
 	f.StringArrayVar(&opt.clients, "clients", nil,

@@ -202,7 +202,7 @@ func filterFlags(cmd *cobra.Command, in *inspection) {
 	f := cmd.Flags()
 	f.Func("path", "only this `PATH` and what is below it", in.SetPath)
 	f.Func("zxid", "only this `ZXID`, or the range FIRST..LAST", in.SetZxids)
-	queryFlags(cmd, &in.Query, map[string]string{"0": "0s"}) // these commands only print, so 0 may be an age
+	queryFlags(cmd, &in.Query)
 	f.BoolVar(&in.data, "data", false, "print the data of znodes")
 }
 

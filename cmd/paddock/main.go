@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"paddock/internal/cli/shell"
 	"paddock/internal/observe/logging"
@@ -46,7 +47,12 @@ func main() {
 	cmd, begun := root(), false
 	preferConfigFile(cmd, os.Args[1:])
 	cmd.SetErr(stderr)
-	cmd.PersistentPreRun = func(*cobra.Command, []string) { begun = true }
+	cmd.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
+		if begun = dashHint(c, os.Args[1:]) == ""; !begun { // pflag has read -output=x as -o utput=x
+			return errors.New("a long flag has one dash")
+		}
+		return nil
+	}
 	ran, err := cmd.ExecuteContextC(ctx)
 	if err == nil {
 		return
@@ -90,14 +96,20 @@ func root() *cobra.Command {
 }
 
 // dashHint returns a hint if args have a long flag of cmd with one dash, as zkCli's flags have.
-func dashHint(cmd *cobra.Command, args []string) string {
-	for _, arg := range args {
-		flag, _, _ := strings.Cut(arg, "=")
-		if name, ok := strings.CutPrefix(flag, "-"); ok && cmd.Flags().Lookup(name) != nil {
-			return fmt.Sprintf("; write -%s with two dashes", flag)
-		}
+// Before an equals sign, the beginning of a flag's name counts too.
+func dashHint(cmd *cobra.Command, args []string) (hint string) {
+	for i := 0; i < len(args) && args[i] != "--" && hint == "" && !cmd.DisableFlagParsing; i++ {
+		given, _, joined := strings.Cut(args[i], "=")
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			switch {
+			case given == "-"+f.Name, hint == "" && joined && len(given) > 2 && strings.HasPrefix("-"+f.Name, given):
+				hint = fmt.Sprintf("; write --%s with two dashes", f.Name)
+			case !joined && f.NoOptDefVal == "" && (given == "--"+f.Name || f.Shorthand != "" && given == "-"+f.Shorthand):
+				i++ // its value may look like a flag
+			}
+		})
 	}
-	return ""
+	return hint
 }
 
 func cliCommand() *cobra.Command {

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 
@@ -35,15 +34,18 @@ func openFiles(from string) (*past.Files, error) {
 
 func printWarning(text string) { fmt.Fprintln(os.Stderr, "paddock: warning:", text) }
 
-// queryFlags adds the flags that select changes. spell may replace the text of a moment.
-func queryFlags(cmd *cobra.Command, q *past.Query, spell map[string]string) {
+// queryFlags adds the flags that select changes.
+func queryFlags(cmd *cobra.Command, q *past.Query) {
 	f := cmd.Flags()
 	f.Func("since", "only changes from this `MOMENT` on", func(s string) error {
-		if s == "now" { // the zero Moment would set no limit
+		switch s {
+		case "now": // the zero Moment would set no limit
 			s = "0s"
+		case "0":
+			printWarning("--since 0 is an age, and means now; 0x0 is the beginning")
 		}
-		return q.Since.Set(cmp.Or(spell[s], s))
+		return q.Since.Set(s)
 	})
-	f.Func("until", "only changes up to this `MOMENT`", func(s string) error { return q.Until.Set(cmp.Or(spell[s], s)) })
+	f.Func("until", "only changes up to this `MOMENT`", q.Until.Set)
 	f.Func("session", "only the session with this `ID`", q.SetSession)
 }

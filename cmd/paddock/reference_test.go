@@ -42,6 +42,7 @@ const referenceHead = `# Commands
 
 This page has every command and flag of ~paddock~, and every [command of the shell](#commands-of-the-shell).
 ~paddock COMMAND --help~ prints the same text. Flags begin with two dashes; the shell also takes one, as zkCli does.
+[Conventions](conventions.md) explains connect strings, sources, moments and exit statuses.
 `
 
 // commonFlags stand once on the page. A command that has all flags of a group links to it.

@@ -55,7 +55,7 @@ func (m *Moment) Set(s string) error {
 		*m = Moment{}
 	} else if z, err := ParseZxid(text); err == nil {
 		*m = AtZxid(z)
-	} else if t, ok := parseTime(text); ok && text != "0" { // 0 may be meant as a zxid
+	} else if t, ok := parseTime(text); ok {
 		*m = AtTime(t)
 	} else {
 		return errors.New("want a zxid such as 0x1f, a time such as 2026-01-31T12:00:00Z, an age such as 90m, or now")

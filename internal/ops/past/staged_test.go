@@ -268,7 +268,7 @@ func TestMomentSyntax(t *testing.T) {
 			t.Errorf("%s is %s, want %s", text, m, want)
 		}
 	}
-	for _, text := range []string{"", "0", "31", "1f", "-5m", "now^", "0x1^^", "0x8000000000000000"} {
+	for _, text := range []string{"", "00", "31", "1f", "-5m", "now^", "0x1^^", "0x8000000000000000"} {
 		if new(Moment).Set(text) == nil {
 			t.Errorf("%q is accepted", text)
 		}
