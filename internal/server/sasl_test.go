@@ -154,7 +154,7 @@ func TestSASLAtTheStart(t *testing.T) {
 		{"missing file", "", saslProvider + missing, "/no/such/file", false},
 		{"missing file without the scheme", "", missing, "SASL for clients is off", true},
 		{"malformed file", "Server {\nm required a=b };", "", "jaas.conf: line 2", false},
-		{"missing key tab", krb5, "", "/no/keytab", false},
+		{"missing keytab", krb5, "", "/no/keytab", false},
 		{"two mechanisms", krb5, "saslUser.bob=b", "selects Kerberos", false},
 		{"malformed rule", digestUsers, "security.auth_to_local=RULE:x", "auth_to_local", false},
 		{"no users", "", saslProvider, "no client can authenticate", true},

@@ -31,7 +31,7 @@ func TestGSSAPI(t *testing.T) {
 		"Cache { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true ticketCache=%q; };", cache))
 	hosts := hostsFlag(t)
 	probeJava(t, []javaClient{
-		{"key tab", full.Addr(), nil, "sasl:hbase/node1@" + kdc.Realm},
+		{"keytab", full.Addr(), nil, "sasl:hbase/node1@" + kdc.Realm},
 		{"ticket cache", full.Addr(), section("Cache"), alice},
 		{"ticket for another service", full.Addr(), properties{"sasl.client.username": "other"}, authFailed},
 		{"host and realm removed", short.Addr(), nil, "sasl:hbase"},
@@ -58,7 +58,7 @@ func TestGSSAPI(t *testing.T) {
 	for _, enctype := range []string{"aes128-cts-hmac-sha1-96", "aes128-cts-hmac-sha256-128", "aes256-cts-hmac-sha384-192"} {
 		t.Run(enctype, func(t *testing.T) {
 			kdc.Admin("setstr", "zookeeper/localhost", "session_enctypes", enctype)
-			probeJava(t, []javaClient{{"key tab", short.Addr(), nil, "sasl:hbase"}}, krb5, clients, hosts)
+			probeJava(t, []javaClient{{"keytab", short.Addr(), nil, "sasl:hbase"}}, krb5, clients, hosts)
 			log, err := os.ReadFile(filepath.Join(filepath.Dir(kdc.Conf), "kdc.log"))
 			must(t, err)
 			if !strings.Contains(string(log), "ses="+enctype) {

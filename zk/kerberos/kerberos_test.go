@@ -61,7 +61,7 @@ func TestKerberosClient(t *testing.T) {
 		options kerberos.Options
 	}{
 		"defaults":       {byName, kerberos.Options{}},
-		"key tab":        {byName, kerberos.Options{Principal: "alice", Keytab: k.Keytab("alice")}},
+		"keytab":         {byName, kerberos.Options{Principal: "alice", Keytab: k.Keytab("alice")}},
 		"service":        {s.Addr(), kerberos.Options{Service: "zookeeper/localhost"}},
 		"canonical host": {s.Addr(), kerberos.Options{CanonicalizeHost: true}},
 	} {

@@ -115,7 +115,7 @@ func TestDigestMD5(t *testing.T) {
 		{"no password", "", "-sasl-user bob", exitUsage, "", "need each other"},
 		{"two mechanisms", "", eve + " -kerberos", exitUsage, "", "only one"},
 		{"principal of no use", "", eve + " -server-principal zk", exitUsage, "", "needs a login with Kerberos"},
-		{"key tab alone", "", "-keytab k", exitUsage, "", "needs -principal"},
+		{"keytab alone", "", "-keytab k", exitUsage, "", "needs -principal"},
 	})
 }
 
@@ -133,7 +133,7 @@ func TestKerberosShell(t *testing.T) {
 	literal := conf + " -Dzookeeper.sasl.client.canonicalize.hostname=false"
 	checkIdentities(t, s.Addr(), []whoAmI{
 		{"JAAS", conf + jaasProperty + file, "", exitOK, "sasl: alice@" + k.Realm, ""},
-		{"key tab", conf, keytab, exitOK, bob, ""},
+		{"keytab", conf, keytab, exitOK, bob, ""},
 		{"ticket cache", conf, "-kerberos", exitOK, "sasl: carol@" + k.Realm, ""},
 		{"host as given", literal, keytab, exitFailed, "", "zookeeper/127.0.0.1"},
 		{"server by flag", literal, keytab + " -server-principal zookeeper/localhost", exitOK, bob, ""},

@@ -16,7 +16,7 @@ import (
 )
 
 // Set holds what a server reads from its files of security: stores, password files,
-// the JAAS file, key tabs, krb5.conf and the files of added schemes.
+// the JAAS file, keytabs, krb5.conf and the files of added schemes.
 type Set struct {
 	Admin, Metrics HTTPCerts
 

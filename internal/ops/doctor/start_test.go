@@ -25,7 +25,7 @@ func TestFilesThatEndAStart(t *testing.T) {
 		"no last semicolon": {jaas: strings.Replace(digest, "};", "}", 1), want: []string{`error config .*jaas.conf: line 5: expected ";"`}},
 		"a comment with #":  {jaas: "# users\n" + digest, want: []string{"error config .*jaas.conf: line 1: .*a comment begins with //"}},
 		"no flag":           {jaas: strings.Replace(digest, " required", "", 1), want: []string{"error config .*jaas.conf: line 3"}},
-		"no key tab":        {jaas: kerberos, want: []string{"error config .*section Server .*zk.keytab"}},
+		"no keytab":         {jaas: kerberos, want: []string{"error config .*section Server .*zk.keytab"}},
 		"krb5.conf":         {jaas: kerberos, krb5: "include DIR/gone", want: []string{"error config .*Kerberos configuration.*gone"}},
 		"no section":        {jaas: "Client { a required; };", want: []string{"note config .*no client can authenticate.*section=Server"}},
 		"between servers":   {jaas: digest, keys: member, want: []string{"error config .*jaas.conf has no section QuorumServer"}},

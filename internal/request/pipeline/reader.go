@@ -157,7 +157,7 @@ func (r *Reader) authenticate(c *Client, q *call) {
 	var ok bool
 	var why string
 	switch {
-	case q.row.kind == kindSASL: // Kerberos may read its key tab
+	case q.row.kind == kindSASL: // Kerberos may read its keytab
 		r.wait(c, func() { ok, why = c.sasl(q) })
 	case c.srv.opt.ACL.MayBlock():
 		r.wait(c, func() { ok, why = c.auth(q) })

@@ -20,7 +20,7 @@ import (
 	"paddock/internal/security/secret"
 )
 
-// An Acceptor checks the tickets for a service with the keys in its key tab. It never
+// An Acceptor checks the tickets for a service with the keys in its keytab. It never
 // contacts the KDC. It is safe for concurrent use.
 type Acceptor struct {
 	principal, path string
@@ -29,7 +29,7 @@ type Acceptor struct {
 	lastKeys        atomic.Pointer[keytab.Keytab]
 }
 
-// NewAcceptor returns the Acceptor for the principal and the key tab of e. log may be nil.
+// NewAcceptor returns the Acceptor for the principal and the keytab of e. log may be nil.
 func NewAcceptor(e jaas.Entry, c Config, log *slog.Logger) (*Acceptor, error) {
 	conf, err := c.load()
 	if err != nil {
@@ -53,7 +53,7 @@ func NewAcceptor(e jaas.Entry, c Config, log *slog.Logger) (*Acceptor, error) {
 	return a, nil
 }
 
-// reload reads the key tab. If that fails, the earlier keys stay.
+// reload reads the keytab. If that fails, the earlier keys stay.
 func (a *Acceptor) reload() error {
 	keys, err := readKeytab(a.path, a.principal, a.permitted)
 	if err == nil {
@@ -91,7 +91,7 @@ func (a *Acceptor) accept(token []byte) (*messages.APReq, error) {
 
 // decrypt accepts a ticket that one of the keys opens, as Java does. The service's name and the
 // key's version lie outside the sealed part and prove nothing. An account may have several names,
-// and a key tab that was made from a password often has the right key under a wrong version.
+// and a keytab that was made from a password often has the right key under a wrong version.
 func (a *Acceptor) decrypt(t *messages.Ticket) error {
 	if !slices.Contains(a.permitted, t.EncPart.EType) {
 		return unsupportedType(t.EncPart.EType)
@@ -104,7 +104,7 @@ func (a *Acceptor) decrypt(t *messages.Ticket) error {
 		}
 	}
 	return cmp.Or(unreadable, fmt.Errorf("no key in %s of %s decrypts the ticket for %.200q (key version %d, encryption type %d): "+
-		"correct the name that the client asks for, or export the key tab again",
+		"correct the name that the client asks for, or export the keytab again",
 		a.path, a.principal, fullName(t.SName, t.Realm), t.EncPart.KVNO, t.EncPart.EType))
 }
 

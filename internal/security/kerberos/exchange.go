@@ -22,7 +22,7 @@ import (
 // maxReferrals bounds the realms to which KDCs may pass a request on.
 const maxReferrals = 6
 
-var errWrongKey = errors.New("no key fits the one that the KDC has: export the key tab again")
+var errWrongKey = errors.New("no key fits the one that the KDC has: export the keytab again")
 
 // logIn gets a ticket-granting ticket with the keys of principal (RFC 4120, 3.1).
 func (k *kdcs) logIn(ctx context.Context, principal string, keys *keytab.Keytab) (ticket, error) {
@@ -41,7 +41,7 @@ func (k *kdcs) logIn(ctx context.Context, principal string, keys *keytab.Keytab)
 	err = k.ask(ctx, realm, &request, &reply)
 	if refusedWith(err, errorcode.KDC_ERR_PREAUTH_REQUIRED, errorcode.KDC_ERR_PREAUTH_FAILED) {
 		refusal, _ := errors.AsType[messages.KRBError](err)
-		err = guarded(func() (err error) { // a damaged key tab may have a key of any length
+		err = guarded(func() (err error) { // a damaged keytab may have a key of any length
 			request.PAData, err = proveKey(keys, append(wantedTypes(refusal.EData), body.EType...))
 			return err
 		})
@@ -114,7 +114,7 @@ func proveKey(keys *keytab.Keytab, wanted []int32) (types.PADataSequence, error)
 	return nil, errWrongKey
 }
 
-// open decrypts and checks reply. It tries the keys of all versions: a key tab that was made
+// open decrypts and checks reply. It tries the keys of all versions: a keytab that was made
 // from a password often has the right key under a wrong version.
 func (k *kdcs) open(reply *messages.ASRep, request messages.ASReq, keys *keytab.Keytab) error {
 	for _, e := range keys.Entries {

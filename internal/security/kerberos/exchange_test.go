@@ -89,7 +89,7 @@ func TestKerberosWrongKey(t *testing.T) {
 		k.Admin("modprinc", flag, service)
 		wantAlice(t, loginThrough(t, k, right, k.Addr), a)
 		err := converse(loginThrough(t, k, stale, k.Addr).Client(t.Context(), service), a.Server())
-		wantError(t, err, "key tab "+stale+", principal "+alice+": "+errWrongKey.Error())
+		wantError(t, err, "keytab "+stale+", principal "+alice+": "+errWrongKey.Error())
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 	"paddock/internal/security/jaas"
 )
 
-// anyPrincipal lets an Acceptor use every principal of its key tab.
+// anyPrincipal lets an Acceptor use every principal of its keytab.
 const anyPrincipal = "*"
 
 var (
@@ -43,12 +43,12 @@ func sameName(a, b string) bool { return strings.EqualFold(a, b) }
 func readKeytab(path, principal string, permitted []int32) (*keytab.Keytab, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("key tab: %w", err)
+		return nil, fmt.Errorf("keytab: %w", err)
 	}
 	all, own, alike := keytab.New(), keytab.New(), keytab.New()
 	if guarded(func() error { return all.Unmarshal(data) }) != nil {
 		// The library's error quotes the file, keys included.
-		return nil, fmt.Errorf("%s is not a key tab, or is damaged: export it again", path)
+		return nil, fmt.Errorf("%s is not a keytab, or is damaged: export it again", path)
 	}
 	sort.SliceStable(all.Entries, func(i, j int) bool { return all.Entries[i].KVNO > all.Entries[j].KVNO })
 	var others []string
@@ -65,11 +65,11 @@ func readKeytab(path, principal string, permitted []int32) (*keytab.Keytab, erro
 	}
 	own.Entries = append(own.Entries, alike.Entries...)
 	if len(others) == len(all.Entries) {
-		return nil, fmt.Errorf("key tab %s has no key of %s, only of %q: correct the principal, or export its keys", path, principal,
+		return nil, fmt.Errorf("keytab %s has no key of %s, only of %q: correct the principal, or export its keys", path, principal,
 			slices.Compact(slices.Sorted(slices.Values(others))))
 	}
 	if len(own.Entries) == 0 {
-		return nil, fmt.Errorf("key tab %s has no key of %s that krb5.conf permits (%s)", path, principal, typesHint)
+		return nil, fmt.Errorf("keytab %s has no key of %s that krb5.conf permits (%s)", path, principal, typesHint)
 	}
 	return own, nil
 }

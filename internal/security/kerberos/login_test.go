@@ -72,8 +72,8 @@ func TestKerberosLogin(t *testing.T) {
 		entry    jaas.Entry
 		defaults string
 	}{
-		"key tab":          {withKeytab("alice", keys), ""},
-		"default key tab":  {withKeytab(alice, ""), "default_keytab_name = FILE:" + keys},
+		"keytab":           {withKeytab("alice", keys), ""},
+		"default keytab":   {withKeytab(alice, ""), "default_keytab_name = FILE:" + keys},
 		"UDP":              {withKeytab(alice, keys), "udp_preference_limit = 4096"},
 		"cache":            {withCache(cache), ""},
 		"default cache":    {withCache("", "principal=alice"), ""},
@@ -120,7 +120,7 @@ func TestKerberosRenewsBeforeTheTicketEnds(t *testing.T) {
 	replaced := k.Cache("alice", "-l", "10s", "-r", "10s")
 	logins, logs, ends := map[string]*Login{}, map[string]journal{}, map[string]time.Time{}
 	for name, e := range map[string]jaas.Entry{
-		"key tab": withKeytab(alice, keys), "renewable": withCache(k.Cache("alice", "-r", "1h")), "kinit": withCache(replaced),
+		"keytab": withKeytab(alice, keys), "renewable": withCache(k.Cache("alice", "-r", "1h")), "kinit": withCache(replaced),
 		"not renewable": withCache(k.Cache("alice", "-l", "10s", "-r", "1s")),
 	} {
 		logins[name], logs[name] = startLogin(t, e, k.Conf)

@@ -26,7 +26,7 @@ func keytabFile(t testing.TB, keys *keytab.Keytab) string {
 	return file(t, string(must(keys.Marshal())))
 }
 
-// An issuer makes tickets of an hour for the first key of a key tab, as a KDC would.
+// An issuer makes tickets of an hour for the first key of a keytab, as a KDC would.
 type issuer struct {
 	keys    *keytab.Keytab
 	client  types.PrincipalName
@@ -210,7 +210,7 @@ func FuzzToken(f *testing.F) {
 	})
 }
 
-// The key decides, and neither the spelling in the key tab nor the name in the ticket.
+// The key decides, and neither the spelling in the keytab nor the name in the ticket.
 func TestNamesOfTheService(t *testing.T) {
 	i, _ := newIssuer(t)
 	i.keys = newKeytab("ZooKeeper/LOCALHOST", aes[0])

@@ -45,7 +45,7 @@ type source struct {
 	keytab, cache string // paths, empty if not used
 }
 
-// newSource checks that e names a usable ticket cache or key tab.
+// newSource checks that e names a usable ticket cache or keytab.
 func newSource(e jaas.Entry, c Config) (*source, error) {
 	conf, err := c.load()
 	if err != nil {
@@ -73,14 +73,14 @@ func newSource(e jaas.Entry, c Config) (*source, error) {
 	case s.keytab == "":
 		return nil, errors.New("a Kerberos login needs useKeyTab=true or useTicketCache=true")
 	case s.principal == "" || s.principal == anyPrincipal:
-		return nil, errors.New("a Kerberos login with a key tab needs a principal")
+		return nil, errors.New("a Kerberos login with a keytab needs a principal")
 	}
 	_, err = readKeytab(s.keytab, s.principal, conf.LibDefaults.DefaultTktEnctypeIDs)
 	return s, err
 }
 
 // granting returns a ticket-granting ticket to follow old: a later one from the cache, a
-// new one for the key tab, or old renewed.
+// new one for the keytab, or old renewed.
 func (s *source) granting(ctx context.Context, old ticket) (t ticket, err error) {
 	if s.cache != "" {
 		if t, _, err = readCache(s.cache, s.principal); err == nil && t.end.After(old.end) {
@@ -103,7 +103,7 @@ func (s *source) logIn(ctx context.Context) (ticket, error) {
 	}
 	t, err := s.kdcs.logIn(ctx, s.principal, keys)
 	if errors.Is(err, errWrongKey) {
-		err = fmt.Errorf("key tab %s, principal %s: %w", s.keytab, s.principal, err)
+		err = fmt.Errorf("keytab %s, principal %s: %w", s.keytab, s.principal, err)
 	}
 	return t, err
 }

@@ -126,7 +126,7 @@ func (k *KDC) Admin(args ...string) {
 	k.run("kadmin.local", append([]string{"-p", "admin"}, args...)...)
 }
 
-// Keytab returns the path of a new key tab for the principals. It creates those that are new.
+// Keytab returns the path of a new keytab for the principals. It creates those that are new.
 func (k *KDC) Keytab(principals ...string) string {
 	k.t.Helper()
 	for _, p := range principals {
@@ -148,7 +148,7 @@ func (k *KDC) Cache(principal string, flags ...string) string {
 	return path
 }
 
-// Section returns a section of a JAAS file that logs in as principal with a key tab.
+// Section returns a section of a JAAS file that logs in as principal with a keytab.
 func (k *KDC) Section(name, principal string) string {
 	k.t.Helper()
 	return fmt.Sprintf(`%s {
