@@ -2,23 +2,19 @@
 
 // Package backup implements `paddock backup`, and `paddock restore` of the whole tree (docs/data/storage.md).
 //
-// A backup is a directory of Apache's snapshots and logs. It is copied from the files of a server,
+// A backup is a directory of Apache's snapshots and logs, and a manifest. It is copied from the files of a server,
 // which may be running and does no work for it. It holds only committed transactions. Each run
-// adds files and changes none, so a run that fails leaves the earlier ones usable.
+// adds files and then replaces the manifest, so a run that fails leaves the earlier ones usable.
 package backup
 
 import (
-	"bufio"
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"time"
 
-	"paddock/internal/data/storage"
+	"paddock/internal/ops/manifest"
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/words"
 	"paddock/internal/sys/vfs"
@@ -49,7 +45,7 @@ type Result struct {
 	Warnings     []string
 }
 
-// A run is one call of ToDir or ToStream.
+// A run is one call of ToDir, ToStream or ToStore.
 type run struct {
 	Options
 	ctx  context.Context
@@ -65,16 +61,35 @@ func newRun(ctx context.Context, opt Options) *run {
 func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
 	defer progress.Or(opt.Progress).Clear()
 	r := newRun(ctx, opt)
-	have, err := r.readEnd(dir)
+	old, err := r.readBackup(dir)
 	if err != nil {
 		return Result{}, err
 	}
-	p, err := r.openPlan(have)
+	p, err := r.openPlan(endOf(old))
 	if err != nil {
 		return Result{}, err
 	}
 	defer p.close()
-	return p.Result, writeDir(opt.FS, dir, p.files)
+	return p.Result, writeDir(opt.FS, dir, p.files, p.manifest(old))
+}
+
+// ToStore continues a backup that is elsewhere, of which it needs only the manifest; nil begins a new one.
+// It calls put for each new file, and returns the manifest that the caller stores last, as manifest.Name.
+// A read of content fails at its end if the server's file has changed.
+func ToStore(ctx context.Context, opt Options, old *manifest.Manifest,
+	put func(f manifest.File, content io.Reader) error) (Result, *manifest.Manifest, error) {
+	defer progress.Or(opt.Progress).Clear()
+	p, err := newRun(ctx, opt).openPlan(endOf(old))
+	if err != nil {
+		return Result{}, nil, err
+	}
+	defer p.close()
+	for _, f := range p.files {
+		if err := put(f.File, f.checked()); err != nil {
+			return Result{}, nil, err
+		}
+	}
+	return p.Result, p.manifest(old), nil
 }
 
 // ToStream writes a backup as a tar archive. If after is not nil, the archive continues a backup that ends there.
@@ -89,7 +104,11 @@ func ToStream(ctx context.Context, opt Options, w io.Writer, after *proto.Zxid) 
 		return Result{}, err
 	}
 	defer p.close()
-	return p.Result, writeArchive(w, p.files)
+	m := p.manifest(nil)
+	if !p.Full {
+		m.After = new(manifest.Zxid(have.zxid))
+	}
+	return p.Result, writeArchive(w, p.files, m)
 }
 
 // openPlan makes a plan and opens its files, which keeps them from a purge. It starts again if the
@@ -99,7 +118,7 @@ func (r *run) openPlan(have end) (*plan, error) {
 	for i := 1; ; i++ {
 		p, err := r.plan(have)
 		if err == nil {
-			err = p.open(r.pace)
+			err = p.open(r.pace, r.Progress)
 		}
 		if err == nil {
 			r.Progress.Start("copying", p.toRead, "bytes")
@@ -110,56 +129,4 @@ func (r *run) openPlan(have end) (*plan, error) {
 		}
 		time.Sleep(time.Duration(i) * delay)
 	}
-}
-
-// A file is one that a run adds: a snapshot, or a part of a log.
-type file struct {
-	name     string
-	source   string
-	from, to int64 // offsets in source; from is 0 only for a snapshot
-
-	// plan.open sets these.
-	handle  vfs.File
-	content io.Reader
-	size    int64
-	written time.Time // dates a snapshot whose transaction is in no log
-}
-
-func (p *plan) open(fsys vfs.FS) (err error) {
-	for _, f := range p.files {
-		if f.handle, err = vfs.Open(fsys, f.source); err != nil {
-			p.close()
-			return err
-		}
-		if f.from == 0 {
-			f.content, f.size = f.handle, f.to
-		} else {
-			f.content, f.size = storage.LogPart(f.handle, f.from, f.to)
-		}
-		p.Bytes += f.size
-		p.toRead += f.to - f.from
-		f.written = time.Now()
-		if info, err := os.Stat(f.source); err == nil {
-			f.written = info.ModTime()
-		}
-	}
-	return nil
-}
-
-func (p *plan) close() {
-	for _, f := range p.files {
-		if f.handle != nil {
-			f.handle.Close()
-		}
-	}
-}
-
-func (f *file) copyTo(w io.Writer) error {
-	steps := bufio.NewWriterSize(w, int(min(f.size, step)))
-	n, err := io.Copy(steps, io.LimitReader(f.content, f.size))
-	err = cmp.Or(err, steps.Flush())
-	if more, _ := f.content.Read([]byte{0}); err == nil && n+int64(more) != f.size {
-		return fmt.Errorf("%s has changed during the backup: run it again", f.source)
-	}
-	return err
 }

@@ -3,6 +3,7 @@
 package backup
 
 import (
+	"archive/tar"
 	"bytes"
 	"context"
 	"errors"
@@ -264,7 +265,7 @@ func unpackInMemory(t *testing.T, archive []byte) error {
 	disk := vfs.NewMem()
 	must(t, disk.MkdirAll("/in", 0o700))
 	return Unpack(t.Context(), hooked{disk, func(name string) error {
-		if name = filepath.ToSlash(name); !strings.HasPrefix(name, "/in/log.") && !strings.HasPrefix(name, "/in/snapshot.") {
+		if name = filepath.ToSlash(name); !strings.HasPrefix(name, "/in/backup.") && !strings.HasPrefix(name, "/in/log.") && !strings.HasPrefix(name, "/in/snapshot.") {
 			t.Errorf("it writes %s", name)
 		}
 		return nil
@@ -274,7 +275,7 @@ func unpackInMemory(t *testing.T, archive []byte) error {
 func FuzzUnpack(f *testing.F) {
 	for _, name := range []string{"log.1", "snapshot.2.gz", "../log.1", "log.1/../../x", "myid"} {
 		var b bytes.Buffer
-		must(f, writeArchive(&b, []*file{{name: name, content: strings.NewReader("x"), size: 1}}))
+		must(f, tar.NewWriter(&b).WriteHeader(&tar.Header{Name: name}))
 		f.Add(b.Bytes())
 	}
 	f.Fuzz(func(t *testing.T, archive []byte) { unpackInMemory(t, archive) })

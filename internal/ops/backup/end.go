@@ -5,9 +5,11 @@ package backup
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/manifest"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -23,61 +25,28 @@ func otherHistory(format string, args ...any) error {
 // An end describes how far a backup reaches.
 type end struct {
 	zxid     proto.Zxid // none if the backup is empty
-	files    *survey    // nil if they are elsewhere
+	marks    marks      // nil if they are unknown
 	logBytes int64      // after its newest snapshot
 }
 
-func (r *run) readEnd(dir string) (end, error) {
-	r.Progress.Start("checking the backup", 0, "bytes")
-	src, err := storage.OpenSource(r.pace, dir, "")
-	if err != nil {
-		return end{}, err
+// endOf returns the end of the backup with the manifest m, which is nil if it is empty.
+func endOf(m *manifest.Manifest) end {
+	if m == nil {
+		return end{zxid: none}
 	}
-	s := &survey{fs: r.pace}
-	if s.snapshots, err = src.Snapshots(); err != nil {
-		return end{}, err
-	}
-	logs, err := src.Logs()
-	if err != nil || len(logs)+len(s.snapshots) == 0 {
-		return end{zxid: none}, err
-	}
-	e, err := s.checkedEnd(logs)
-	if damage, ok := errors.AsType[*storage.CorruptError](err); ok {
-		damage.Hint = adviceNewDir
-	}
-	return e, err
-}
-
-const adviceNewDir = "back up into a new directory"
-
-// checkedEnd returns the end of a backup if its logs lead there from its newest snapshot.
-// Otherwise nothing that a run adds could be restored.
-func (s *survey) checkedEnd(logs []storage.File) (end, error) {
-	base := none
-	for _, f := range s.snapshots {
-		if f.Usable {
-			base = f.Zxid
+	e, base := end{zxid: proto.Zxid(m.Last), marks: marks{}}, manifest.Zxid(none)
+	maps.Copy(e.marks, m.Marks)
+	for _, f := range m.Files {
+		if !f.IsLog() {
+			base = max(base, f.First)
 		}
 	}
-	if base == none {
-		return end{}, errors.New("the backup has no whole snapshot: " + adviceNewDir)
-	}
-	if err := s.scan(logs, base, storage.Latest); err != nil {
-		return end{}, err
-	}
-	e := end{zxid: s.latest(storage.Latest), files: s}
-	if _, after := s.leadingTo(e.zxid); after > base {
-		return end{}, fmt.Errorf("the backup has lost transactions between %s and %s: %s", base, after+1, adviceNewDir)
-	}
-	for _, f := range logs {
-		if f.Zxid > e.zxid {
-			return end{}, fmt.Errorf("%s has no transaction: remove it", f.Path)
-		}
-		if f.Zxid > base {
+	for _, f := range m.Files {
+		if f.First > base {
 			e.logBytes += f.Size
 		}
 	}
-	return e, nil
+	return e
 }
 
 // isIn reports whether the server's files s are known to pass through the end of the backup. The zxid alone
@@ -86,29 +55,39 @@ func (e end) isIn(s *survey) (bool, error) {
 	if e.zxid == none || s.latest(e.zxid) != e.zxid {
 		return false, nil
 	}
-	if e.files == nil {
+	if e.marks == nil {
 		return true, nil
 	}
-	ours, theirs := marks{}, marks{}
-	for _, read := range []func(marks, *survey, proto.Zxid) error{marks.readLog, marks.readSnapshot} {
-		if err := errors.Join(read(ours, e.files, e.zxid), read(theirs, s, e.zxid)); err != nil {
-			return false, err
-		}
-		for _, kind := range []string{"transactions", "digests", "znodes"} {
-			switch a, b := ours[kind], theirs[kind]; {
-			case a == nil || b == nil:
-			case a == b:
-				return true, nil
-			default:
-				return false, otherHistory("their %s differ at %s", kind, e.zxid)
-			}
+	theirs, err := s.marksAt(e.zxid)
+	if err != nil {
+		return false, err
+	}
+	for _, kind := range []string{"transactions", "digests", "znodes"} {
+		switch a, b := e.marks[kind], theirs[kind]; {
+		case a == "" || b == "":
+		case a == b:
+			return true, nil
+		default:
+			return false, otherHistory("their %s differ at %s", kind, e.zxid)
 		}
 	}
 	return false, nil
 }
 
-// marks tell histories apart at one zxid. Which kinds there are depends on the files.
-type marks map[string]any
+// marks tell histories apart at one zxid. Which kinds there are depends on the files. Manifests store them.
+type marks map[string]string
+
+func (s *survey) marksAt(z proto.Zxid) (marks, error) {
+	m := marks{}
+	if err := m.readLog(s, z); err != nil || m["digests"] != "" {
+		return m, err
+	}
+	err := m.readSnapshot(s, z)
+	if _, damaged := errors.AsType[*storage.CorruptError](err); damaged && len(m) > 0 {
+		err = nil // the log makes up for it
+	}
+	return m, err
+}
 
 func (m marks) readLog(s *survey, z proto.Zxid) error {
 	i := slices.IndexFunc(s.parts, func(p part) bool { return p.last == z })
@@ -122,9 +101,9 @@ func (m marks) readLog(s *survey, z proto.Zxid) error {
 	}
 	defer f.Close()
 	t, err := storage.TxnAt(f, p.lastAt, p.to)
-	m["transactions"] = [...]any{t.Session, t.Cxid, t.Time, t.Type} // the body of a failed one may differ between members
+	m["transactions"] = fmt.Sprintf("%d %d %d %d", t.Session, t.Cxid, t.Time, t.Type) // the body of a failed one may differ between members
 	if t.Digest.Version == proto.DigestVersion {
-		m["digests"] = t.Digest.Tree
+		m["digests"] = fmt.Sprint(t.Digest.Tree)
 	}
 	return err
 }
@@ -135,10 +114,13 @@ func (m marks) readSnapshot(s *survey, z proto.Zxid) error {
 		return nil
 	}
 	facts, err := readSnapshot(s.fs, s.snapshots[i])
-	m["znodes"] = facts.sum
+	if err != nil {
+		return err
+	}
+	m["znodes"] = fmt.Sprint(facts.sum)
 	// Apache's server writes the zxid 0 for no digest.
 	if d := facts.Digest; d != nil && d.Version == proto.DigestVersion && d.Zxid == z && z != 0 {
-		m["digests"] = d.Tree
+		m["digests"] = fmt.Sprint(d.Tree)
 	}
-	return err
+	return nil
 }

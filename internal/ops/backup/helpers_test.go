@@ -14,6 +14,7 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
+	"paddock/internal/ops/manifest"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/words"
 	"paddock/internal/sys/memlimit"
@@ -82,7 +83,9 @@ func names(t *testing.T, dir string) string {
 	must(t, err)
 	var all []string
 	for _, e := range entries {
-		all = append(all, e.Name())
+		if e.Name() != manifest.Name {
+			all = append(all, e.Name())
+		}
 	}
 	return strings.Join(all, " ")
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/manifest"
 	"paddock/proto"
 )
 
@@ -17,6 +18,7 @@ import (
 type plan struct {
 	Result
 	files  []*file // each needs only those before it
+	marks  marks   // at Last
 	toRead int64   // Bytes without the headers of logs
 }
 
@@ -50,7 +52,8 @@ func (r *run) plan(have end) (*plan, error) {
 	if n := len(snapshots); n > 0 && worthCopying(snapshots[n-1], have, parts) {
 		r.addSnapshot(p, snapshots[n-1])
 	}
-	return p, r.ctx.Err()
+	p.marks, err = s.marksAt(last)
+	return p, cmp.Or(r.ctx.Err(), err)
 }
 
 // survey reads the server's files from the zxid first on, and returns the last committed zxid in them.
@@ -150,7 +153,8 @@ func (r *run) addSnapshot(p *plan, f storage.File) (shows proto.Zxid, ok bool) {
 		return 0, false
 	}
 	p.Snapshots++
-	p.files = append(p.files, &file{name: f.Name, source: f.Path, to: facts.size})
+	p.files = append(p.files, &file{source: f.Path, to: facts.size,
+		File: manifest.File{Name: f.Name, First: manifest.Zxid(f.Zxid), Last: manifest.Zxid(facts.shows)}})
 	return facts.shows, true
 }
 
@@ -158,10 +162,10 @@ func (p *plan) addLogs(parts []part) {
 	var f *file
 	for _, q := range parts {
 		if f == nil || f.source != q.path || f.to != q.from {
-			f = &file{name: fmt.Sprintf("log.%x", int64(q.first)), source: q.path, from: q.from}
+			f = &file{source: q.path, from: q.from, File: manifest.File{Name: fmt.Sprintf("log.%x", int64(q.first)), First: manifest.Zxid(q.first)}}
 			p.files = append(p.files, f)
 		}
-		f.to = q.to
+		f.to, f.Last = q.to, manifest.Zxid(q.last)
 		p.Transactions += int(q.last-q.first) + 1
 	}
 }

@@ -11,10 +11,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
+	"paddock/internal/ops/manifest"
 	"paddock/internal/ops/progress"
 	"paddock/internal/sys/vfs"
 )
@@ -24,27 +24,28 @@ const (
 	private     = 0o600 // a backup has the data of all znodes, whatever their ACLs
 )
 
-// writeDir gives the files their names only when all are durable. A crash then leaves the first few.
-func writeDir(fsys vfs.FS, dir string, files []*file) error {
+// writeDir gives the files their names only when all are durable. A crash then leaves the first few,
+// which the next run adopts.
+func writeDir(fsys vfs.FS, dir string, files []*file, m *manifest.Manifest) error {
 	fsys = vfs.WithoutDirSync(fsys, func(string, error) {})
 	removeStaged(fsys, dir)
 	defer removeStaged(fsys, dir)
 	for _, f := range files {
-		h, err := fsys.OpenFile(filepath.Join(dir, stagePrefix+f.name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, private)
+		h, err := fsys.OpenFile(filepath.Join(dir, stagePrefix+f.Name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, private)
 		if err != nil {
 			return err
 		}
 		if err := cmp.Or(f.copyTo(synced{h}), h.Sync(), h.Close()); err != nil {
 			return err
 		}
-		setTime(h.Name(), f.written)
+		setTime(h.Name(), f.Time)
 	}
 	for _, f := range files {
-		if err := cmp.Or(fsys.Rename(filepath.Join(dir, stagePrefix+f.name), filepath.Join(dir, f.name)), fsys.SyncDir(dir)); err != nil {
+		if err := cmp.Or(fsys.Rename(filepath.Join(dir, stagePrefix+f.Name), filepath.Join(dir, f.Name)), fsys.SyncDir(dir)); err != nil {
 			return err
 		}
 	}
-	return nil
+	return vfs.ReplaceFile(fsys, filepath.Join(dir, manifest.Name), m.Encode(), private)
 }
 
 // setTime ignores a failure. A file that seems younger only makes a restore refuse more times.
@@ -70,11 +71,20 @@ func (s synced) Write(b []byte) (int, error) {
 	return n, err
 }
 
-func writeArchive(out io.Writer, files []*file) error {
-	w := tar.NewWriter(out)
+// writeArchive writes the manifest first, so that an archive that breaks off says what it has lost.
+func writeArchive(out io.Writer, files []*file, m *manifest.Manifest) error {
+	w, text := tar.NewWriter(out), m.Encode()
+	begin := func(name string, size int64, t time.Time) error {
+		return w.WriteHeader(&tar.Header{Name: name, Size: size, Mode: private, ModTime: t, Format: tar.FormatPAX})
+	}
+	if err := begin(m.ArchiveName(), int64(len(text)), m.Time); err != nil {
+		return err
+	}
+	if _, err := w.Write(text); err != nil {
+		return err
+	}
 	for _, f := range files {
-		head := &tar.Header{Name: f.name, Size: f.size, Mode: private, ModTime: f.written, Format: tar.FormatPAX}
-		if err := w.WriteHeader(head); err != nil {
+		if err := begin(f.Name, f.Size, f.Time); err != nil {
 			return err
 		}
 		if err := f.copyTo(w); err != nil {
@@ -83,8 +93,6 @@ func writeArchive(out io.Writer, files []*file) error {
 	}
 	return w.Close()
 }
-
-var fileName = regexp.MustCompile(`^(log|snapshot)\.(0|[1-9a-f][0-9a-f]{0,15})(\.\w+)*$`)
 
 // Unpack writes the files of archives from ToStream into dir. The archives follow each other in r.
 func Unpack(ctx context.Context, fsys vfs.FS, r io.Reader, dir string, line progress.Reporter) error {
@@ -113,10 +121,13 @@ func unpackOne(fsys vfs.FS, archive *tar.Reader, dir string) error {
 			return errors.New("it is damaged or not a tar archive (decompress a compressed one first)")
 		case err != nil:
 			return err
-		case head.Typeflag != tar.TypeReg || !fileName.MatchString(head.Name):
+		case head.Typeflag != tar.TypeReg || !manifest.IsFileName(head.Name) && !manifest.IsName(head.Name):
 			return fmt.Errorf("%q is not a file of a backup", head.Name)
 		}
 		f, err := fsys.OpenFile(filepath.Join(dir, head.Name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, private)
+		if errors.Is(err, os.ErrExist) && manifest.IsName(head.Name) {
+			continue
+		}
 		if errors.Is(err, os.ErrExist) {
 			return fmt.Errorf("two archives have %s: give one full backup, and those that continue it", head.Name)
 		}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package manifest
+
+import (
+	"bytes"
+	"reflect"
+	"testing"
+	"time"
+)
+
+var example = Manifest{Version: version, Time: time.Unix(1e9, 0).UTC(), After: new(Zxid(3)), Last: 0x1000000af, Marks: map[string]string{"digests": "7"},
+	Files: []File{{Name: "log.4", Size: 90, SHA256: "ab", First: 4, Last: 0x1000000af, Time: time.Unix(1e9, 5).UTC()}}}
+
+func TestNoChangeGoesUnnoticed(t *testing.T) {
+	text := example.Encode()
+	if m, err := Decode(text); err != nil || !reflect.DeepEqual(*m, example) {
+		t.Fatalf("%+v, %v", m, err)
+	}
+	for i := range len(text) - 1 {
+		changed := bytes.Clone(text)
+		changed[i] ^= 1
+		for _, bad := range [][]byte{text[:i], changed} {
+			if _, err := Decode(bad); err == nil {
+				t.Fatalf("it accepts %s", bad)
+			}
+		}
+	}
+}
+
+func TestNamesStayInTheDirectory(t *testing.T) {
+	if _, err := Decode(Manifest{Files: []File{{Name: "../log.1"}}}.Encode()); err == nil {
+		t.Error("no error")
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	f.Add(example.Encode())
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if m, err := Decode(text); err == nil {
+			if _, err := Decode(m.Encode()); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
