@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"paddock/internal/consensus/quorum"
+	"paddock/proto"
 )
 
 // Replace asks a serving leader to replace the ensemble's data (docs/internals/consensus.md#restore).
@@ -37,8 +37,8 @@ type renewal struct {
 	// Afterwards the voters' links of the old epoch stay open. Followers that all lose their leader
 	// would elect another without waiting for its vote.
 	held  []*learnerLink
-	epoch int64         // whose followers are called; 0 if there is an election after all
-	at    time.Duration // the next call; in an election, when to give up on a silent voter
+	epoch int64         // whose followers are called
+	at    time.Duration // the next call
 }
 
 // callEvery is the time between two calls to the followers of the old epoch.
@@ -48,6 +48,9 @@ func (l *leader) replace(ev Replace) {
 	p := l.p
 	if !l.serving || l.leaving || l.mute || p.seen != nil {
 		return
+	}
+	if !l.canRenew() && p.committed.Quorum(l.reaches) {
+		return // it would need an election, which the others could win
 	}
 	p.line(false, "restoring a backup")
 	p.promised = max(p.promised, ev.After)
@@ -60,21 +63,44 @@ func (l *leader) replace(ev Replace) {
 // replacing reports whether this leader is loading new data.
 func (l *leader) replacing() bool { return l.p.restoring != nil }
 
-// succeed ends the epoch, and begins the next under the same leader. A voter without Extra would not
-// hear the call, so with one of those there is an election.
+// reaches reports whether another server follows this leader, or may do so soon. A young leader
+// also expects those that it has never heard.
+func (l *leader) reaches(id int64) bool {
+	p := l.p
+	_, heard := p.plain[id]
+	return id != p.sid && (l.linked(id) || !p.election.lost[id] && (heard || p.now < l.began+p.opt.sync()))
+}
+
+func (l *leader) linked(id int64) bool {
+	return slices.ContainsFunc(l.learners, func(f *learnerLink) bool { return f.sid == id })
+}
+
+// canRenew reports whether each follower can come to the next epoch without an election. A voter
+// without Extra does not hear the call. It follows only a leader that a quorum of the others names.
+func (l *leader) canRenew() bool {
+	p := l.p
+	served := map[int64]bool{p.sid: true}
+	for _, f := range l.learners {
+		served[f.sid] = f.stage == isServed
+	}
+	return !slices.ContainsFunc(p.election.voters, func(sid int64) bool {
+		return p.plain[sid] && !p.committed.Quorum(func(id int64) bool { return id != sid && served[id] })
+	})
+}
+
+// succeed ends the epoch, and begins the next under the same leader. Where that needs an election,
+// the other voters are too few to win it.
 func (l *leader) succeed() {
 	p := l.p
 	r := renewal{epoch: p.epoch}
-	l.learners = slices.DeleteFunc(l.learners, func(f *learnerLink) bool {
-		hold := p.committed.IsVoter(f.sid)
-		if hold {
-			r.held = append(r.held, f)
-		}
-		return hold
-	})
-	if slices.ContainsFunc(r.held, func(f *learnerLink) bool { return p.plain[f.sid] }) {
-		r.epoch, r.at = 0, p.now+p.opt.sync()/2 // the followers wait for syncLimit
-	} else {
+	if l.canRenew() {
+		l.learners = slices.DeleteFunc(l.learners, func(f *learnerLink) bool {
+			hold := p.committed.IsVoter(f.sid)
+			if hold {
+				r.held = append(r.held, f)
+			}
+			return hold
+		})
 		p.next = &vote{leader: p.sid, zxid: p.last, round: p.election.round, peerEpoch: p.current}
 	}
 	p.look(whyRestored)
@@ -91,15 +117,51 @@ func (p *Peer) tickRenewal() time.Duration {
 		return l.tickReplace()
 	case len(r.held) == 0 || p.settling:
 		return never
-	case r.epoch == 0 || l == nil || l.ackFrozen:
-		return p.release()
+	case l == nil || l.ackFrozen:
+		p.release()
+		return never
 	case p.now >= r.at:
 		r.at = p.now + min(callEvery, p.opt.Tick/2)
-		for _, f := range r.held {
-			p.election.send(f.sid, p.election.current)
-		}
+		l.call()
 	}
 	return r.at
+}
+
+// call brings the held voters to the next epoch. One that does not hear the call is let go, as long
+// as a quorum still names this leader. It then finds no election, only a leader to join. Until then
+// it gets pings, so it waits however slow the others are.
+func (l *leader) call() {
+	p, r := l.p, &l.p.renewal
+	namedWithout := func(sid int64) bool {
+		return p.committed.Quorum(func(id int64) bool {
+			alive := func(f *learnerLink) bool { return f.sid == id && p.now < f.heard+p.opt.sync() }
+			return id == p.sid || id != sid && (l.linked(id) || slices.ContainsFunc(r.held, alive))
+		})
+	}
+	for _, f := range slices.Clone(r.held) {
+		switch {
+		case !p.plain[f.sid]:
+			p.election.send(f.sid, p.election.current)
+		case !l.frozen && namedWithout(f.sid):
+			p.close(f.link, whyRestored)
+			r.held = slices.DeleteFunc(r.held, func(h *learnerLink) bool { return h == f })
+		case namedWithout(p.sid):
+			p.send(f.link, packet(proto.PacketPing, p.last))
+		default:
+			// The others may elect a leader now, and this voter would keep its clients' sessions alive.
+			p.look("a quorum of servers follows no more")
+			return
+		}
+	}
+}
+
+// heard records that a held voter is alive.
+func (r *renewal) heard(link LinkID, now time.Duration) {
+	for _, f := range r.held {
+		if f.link == link {
+			f.heard = now
+		}
+	}
 }
 
 // tickReplace keeps all but the pings away from a leader without a tree.
@@ -119,30 +181,12 @@ func (l *leader) tickReplace() time.Duration {
 	return p.renewal.stallAt
 }
 
-// release closes the held links, and returns when to call it again. In an election it lets only as
-// many voters go as this server needs for a quorum. They are too few to elect another.
-func (p *Peer) release() time.Duration {
-	for r := &p.renewal; len(r.held) > 0; r.held = r.held[1:] {
-		if r.epoch == 0 && p.now < r.at && p.enoughAreFree() {
-			return r.at
-		}
-		p.close(r.held[0].link, "this server leads that epoch no more")
-		r.at = max(r.at, p.now+p.opt.Tick)
+// release closes the held links.
+func (p *Peer) release() {
+	for _, f := range p.renewal.held {
+		p.close(f.link, "this server leads that epoch no more")
 	}
-	return never
-}
-
-// enoughAreFree reports whether the voters that are not held may still begin this server's next epoch.
-func (p *Peer) enoughAreFree() bool {
-	e := p.election
-	if !e.looking {
-		return p.lead != nil && !p.lead.ackFrozen
-	}
-	undecided := func(id int64) bool {
-		_, heard := p.plain[id]
-		return heard && !e.lost[id] && !e.backs(id) && !slices.ContainsFunc(p.renewal.held, func(f *learnerLink) bool { return f.sid == id })
-	}
-	return slices.ContainsFunc(e.voters, undecided) || quorum.Reached(e.backs, e.committed, e.seen)
+	p.renewal.held = nil
 }
 
 // renews returns the epoch whose followers this leader calls to its next one, or 0.

@@ -13,7 +13,7 @@ import (
 // follows another leader, and that leader confirms it, there is no point in waiting for
 // initLimit.
 func (l *leader) rival(ev Notified) {
-	if wait := l.p.opt.EpochWait; wait > 0 && !l.frozen && ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committed.IsVoter(ev.From) {
+	if wait := l.p.opt.EpochWait; wait > 0 && !l.frozen && l.p.renews() == 0 && ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committed.IsVoter(ev.From) {
 		l.p.look("a voter that was waited for looks for a leader again", "sid", ev.From)
 		l.p.out.Deserted = true
 		return

@@ -30,6 +30,7 @@ func (p *Peer) look(why string, args ...any) {
 	p.line(why != "handing over" && why != whyRestored, "looking for a leader", append([]any{"because", why}, args...)...)
 	if p.lead != nil {
 		p.lead.leave()
+		p.release()
 	}
 	if p.learn != nil {
 		p.learn.leave()

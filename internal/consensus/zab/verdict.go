@@ -122,9 +122,6 @@ func (p *Peer) compared(ev Compared) {
 		return
 	}
 	s := t.verdict
-	if t.copying && p.learn != nil && p.learn.via == "SNAP" {
-		s = Verdict{Copied: true}
-	}
 	switch {
 	case !ev.Differs:
 		s = Verdict{Epoch: ev.Epoch, Zxid: ev.Zxid, Copied: s.Copied}
@@ -148,6 +145,15 @@ func (p *Peer) compared(ev Compared) {
 		p.master = nil
 	} else if !shut && p.master == nil && f != nil && f.shown && !f.observer && p.opt.MasterPort != 0 {
 		p.master = newMaster(p)
+	}
+}
+
+// savedTree is called when a leader's tree is on disk. The copy counts from then on, even if that
+// leader is lost before the first comparison.
+func (p *Peer) savedTree() {
+	if p.trial.copying {
+		p.trial.copying = false
+		p.record(Verdict{Copied: true})
 	}
 }
 

@@ -80,19 +80,16 @@ func TestOneOfTwoStandsOnlyIfAhead(t *testing.T) {
 	}
 }
 
-// An earlier paddock does not hear the call to the next epoch, and must be let go.
-func TestRestoreBesideAnEarlierPaddock(t *testing.T) {
-	c := newPair(t)
-	epoch := c.status[2].Epoch
-	out := c.peers[2].Step(c.now, Replace{})
-	if out.Restore == nil || len(out.Close) > 0 {
-		t.Fatalf("%+v", out)
-	}
-	c.status[2] = *out.Became
-	c.put(2, Restored{Zxid: out.Restore.Zxid})
-	began := c.now
-	c.run(time.Minute)
-	if s := c.status[1]; s.Leader != 2 || s.Epoch <= epoch || s.SyncVia != "SNAP" || c.now-began > time.Second {
-		t.Errorf("after %s: %+v", c.now-began, s)
+// A copy counts even if its leader is lost before the first comparison.
+func TestCopyCountsOnceSaved(t *testing.T) {
+	b := newBench(t, Options{Guard: true}, State{Sid: 1, Committed: threeVoters(), Verdict: Verdict{Differs: true, Outvoted: true}})
+	b.p.trial.copying = true
+	b.elect(2, 0)
+	b.step(LinkUp{Link: 1, Dialed: true})
+	b.says(1, withZxid(proto.PacketLeaderInfo, 1, 0))
+	b.says(1, withZxid(proto.PacketSnap, 0, 7), withZxid(proto.PacketNewLeader, 1, 0))
+	b.step(LinkDown{Link: 1})
+	if got := b.p.trial.verdict; !b.looks() || got != (Verdict{Copied: true}) {
+		t.Errorf("%+v with %+v", b.status, got)
 	}
 }

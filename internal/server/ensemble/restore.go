@@ -57,19 +57,9 @@ func (d *Driver) publishOwn(z proto.Zxid) error {
 
 // replace returns when r is committed.
 func (d *Driver) replace(ctx context.Context, r replacement) error {
-	r.begun = make(chan bool, 1)
 	before := d.restores.Load()
-	d.events.put(r)
-	select {
-	case <-d.stop.Done(): // the next start removes the staged file
-		return errors.New("this server is stopping")
-	case begun := <-r.begun:
-		if !begun {
-			if r.discard != nil {
-				r.discard()
-			}
-			return fmt.Errorf("%w, or is busy with a hand-over or a reconfig", ErrNotLeader)
-		}
+	if err := d.begin(ctx, r); err != nil {
+		return err
 	}
 	if err := d.awaitEpoch(ctx, r.epoch); err != nil {
 		return fmt.Errorf("the next leader will keep or undo the restore, and there is none yet: %w", err)
@@ -78,6 +68,35 @@ func (d *Driver) replace(ctx context.Context, r replacement) error {
 		return errors.New("another server took the lead and may have undone the restore: repeat it there")
 	}
 	return nil
+}
+
+// begin offers r to the peer until it accepts. What makes a leader refuse usually passes soon.
+func (d *Driver) begin(ctx context.Context, r replacement) error {
+	r.begun = make(chan bool, 1)
+	for end := time.Now().Add(d.opt.Links.ReadTimeout); ; time.Sleep(20 * time.Millisecond) {
+		d.events.put(r)
+		select {
+		case <-d.stop.Done(): // the next start removes the staged file
+			return errors.New("this server is stopping")
+		case begun := <-r.begun:
+			if begun {
+				return nil
+			}
+		}
+		h := d.Health()
+		leads := h.Mode == modes[proto.Leading] && h.Epoch == r.epoch
+		if leads && ctx.Err() == nil && time.Now().Before(end) {
+			continue
+		}
+		if r.discard != nil {
+			r.discard()
+		}
+		if !leads {
+			return ErrNotLeader
+		}
+		return errors.New("nothing was restored: the leader is busy with a hand-over or a reconfig, or its quorum needs " +
+			"a voter of an earlier version. Upgrade that voter, or repeat the command when all voters follow")
+	}
 }
 
 // awaitEpoch waits until this server serves in an epoch after the given one. The time limit runs

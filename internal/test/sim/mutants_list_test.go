@@ -20,12 +20,12 @@ import (
 //   - Those of internal/server/ensemble, which the simulator replaces. Its own tests hold them.
 var mutants = []mutant{
 	{"restore-holds-an-election", "consensus/zab", []string{
-		"	p.renewal = r\n", "	if p.renewal = r; BUG {\np.next = nil\np.renewal.epoch = 0\nfor p.release() != never {\np.renewal.at = 0\n}\n}\n",
+		"	p.renewal = r\n", "	if p.renewal = r; BUG {\np.next = nil\np.release()\n}\n",
 	}, aimAtBackups, "takes the lead from the restore"},
 
-	// Beside earlier paddocks, the leader lets all voters go as soon as a quorum backs it.
+	// Beside earlier paddocks, the leader lets all voters go at once.
 	{"restore-loses-election", "consensus/zab", []string{
-		"|| quorum.Reached(e.backs, e.committed, e.seen)\n", "|| !BUG && quorum.Reached(e.backs, e.committed, e.seen)\n",
+		"!l.frozen && namedWithout(f.sid):", "!l.frozen && (BUG || namedWithout(f.sid)):",
 	}, aimAtBackupsBesideOlder, "takes the lead from the restore"},
 
 	{"difference-only-logged", "request/pipeline", []string{
@@ -315,10 +315,10 @@ func aimAtBackups(s *setup) {
 	s.loading = min(s.loading, 1) * 12 * s.tick
 }
 
-// aimAtBackupsBesideOlder makes each restore need an election, in which the leader is the slowest.
+// aimAtBackupsBesideOlder has voters that hear no call, and a leader whose votes take most of syncLimit.
 func aimAtBackupsBesideOlder(s *setup) {
 	aimAtBackups(s)
-	s.bareVotes, s.slowRestorer = true, s.tick/2
+	s.bareVotes, s.slowRestorer = true, 3*s.tick
 }
 
 // aimAtStrays has one wrong tree. Nobody is sent a tree to catch up, since no digest could tell that
