@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	DefaultServer   = "localhost:2181"
-	connectRounds   = 3         // how often each server is tried
-	defaultMaxReply = 256 << 20 // holds a million children with names of 250 bytes
+	DefaultServer     = "localhost:2181"
+	connectRounds     = 3         // how often each server is tried
+	defaultMaxReply   = 256 << 20 // holds a million children with names of 250 bytes
+	defaultMaxRequest = 0xfffff   // a server's jute.maxbuffer
 )
 
 // A Login opens sessions. Its methods Define, Load and Close are like those of Settings.
@@ -130,6 +131,36 @@ func (l *Login) Dial(ctx context.Context, more ...Credential) (*zk.Client, error
 func (l *Login) maxReply() int {
 	n, _ := strconv.ParseInt(l.props["jute.maxbuffer"], 0, 32)
 	return max(int(n), defaultMaxReply)
+}
+
+// MaxRequest returns the size in bytes of the largest request that the servers take, if jute.maxbuffer
+// is set here as it is there.
+func (l *Login) MaxRequest() int {
+	if n, _ := strconv.ParseInt(l.props["jute.maxbuffer"], 0, 32); n > 0 {
+		return int(n)
+	}
+	return defaultMaxRequest
+}
+
+// Privileged reports whether the sessions have more than those of an anonymous client: credentials,
+// or a client certificate.
+func (l *Login) Privileged() bool {
+	return len(l.Auth) > 0 || l.mechanism != nil || l.source != nil && l.props["zookeeper.ssl.keyStore.location"] != ""
+}
+
+// As returns a copy of l that also adds the credentials. One with the scheme "sasl" has the data
+// "user:password", and replaces l's own login by SASL. Only l needs a Close.
+func (l *Login) As(credentials ...Credential) *Login {
+	as := *l
+	as.Auth = slices.Clone(l.Auth)
+	for _, c := range credentials {
+		if user, password, _ := strings.Cut(c.Data, ":"); c.Scheme == "sasl" {
+			as.mechanism = zk.DigestMD5(user, password)
+		} else {
+			as.Auth = append(as.Auth, c)
+		}
+	}
+	return &as
 }
 
 // Digests returns the "user:password" of each credential of the scheme digest.

@@ -10,13 +10,14 @@ import (
 	"sync/atomic"
 )
 
-// listener keeps at most MaxConnections open.
+// listener keeps at most limit connections open.
 //
 // A connection is idle since it was accepted, began a request, or was last written to. So it does not
 // matter what it waits for: its first byte, the rest of a request, a delay, or a client that does
-// not read. A new connection is safe until nearly MaxConnections others have been active.
+// not read. A new connection is safe until nearly limit others have been active.
 type listener struct {
 	*net.TCPListener
+	limit int
 	clock atomic.Int64 // counts activities
 
 	mu   sync.Mutex
@@ -30,7 +31,7 @@ type socket struct {
 	ctx    context.Context // of its requests; Close ends it
 	cancel context.CancelFunc
 	active atomic.Int64 // the owner's clock at its last activity
-	kept   atomic.Bool  // see Keep
+	kept   atomic.Int32 // by so many requests: see Keep
 }
 
 func (l *listener) Accept() (net.Conn, error) {
@@ -51,9 +52,9 @@ func (l *listener) Accept() (net.Conn, error) {
 func (l *listener) add(s *socket) (idlest *socket) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.open) >= MaxConnections {
+	if len(l.open) >= l.limit {
 		for _, old := range l.open {
-			if !old.kept.Load() && (idlest == nil || old.active.Load() < idlest.active.Load()) {
+			if old.kept.Load() == 0 && (idlest == nil || old.active.Load() < idlest.active.Load()) {
 				idlest = old
 			}
 		}

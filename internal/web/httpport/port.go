@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package httpport opens the server's HTTP ports: those of the admin server and of the exporter.
+// Package httpport opens the HTTP ports of the admin server, the exporter and the console.
 //
 // A port holds a bounded number of connections, and makes room for a new one by closing the one
 // that has been idle longest. It refuses the requests that a foreign web page makes a browser send.
@@ -8,6 +8,7 @@
 package httpport
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -31,16 +32,18 @@ type Options struct {
 	Secure         func(net.Listener) net.Listener // adds TLS; may be nil. Its connections need a method NetConn.
 	Timeout        time.Duration                   // of a request, a response and a pause between requests; 0 is none
 	MaxHeaderBytes int
+	MaxConnections int // 0 is the constant
 
 	AllowedHosts []string // admin.allowedHosts
 	Probes       []string // paths that take any Host and Origin, and wait for no other request
+	OwnGuard     bool     // Handler asks a Guard itself
 }
 
 // Port is an open port. Use Open.
 type Port struct {
 	opt      Options
 	listener *listener
-	guard    guard
+	guard    Guard
 	http     http.Server
 	running  sync.WaitGroup // the listener and each connection
 
@@ -54,8 +57,9 @@ func Open(opt Options) (*Port, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Port{opt: opt, listener: &listener{TCPListener: ln.(*net.TCPListener)}, turns: make(chan struct{}, MaxConnections)}
-	p.guard = newGuard(opt.Addr, ln.Addr().(*net.TCPAddr).IP.IsLoopback(), opt.AllowedHosts)
+	limit := cmp.Or(opt.MaxConnections, MaxConnections)
+	p := &Port{opt: opt, listener: &listener{TCPListener: ln.(*net.TCPListener), limit: limit}, turns: make(chan struct{}, limit)}
+	p.guard = NewGuard(opt.Addr, ln.Addr().(*net.TCPAddr).IP.IsLoopback(), opt.AllowedHosts)
 	p.http = http.Server{
 		Handler: http.HandlerFunc(p.serve), ConnState: p.track,
 		ConnContext: func(_ context.Context, c net.Conn) context.Context {
@@ -99,7 +103,7 @@ func (p *Port) track(c net.Conn, state http.ConnState) {
 func (p *Port) serve(w http.ResponseWriter, r *http.Request) {
 	defer p.logPanic()
 	if !slices.Contains(p.opt.Probes, r.URL.Path) {
-		if err := p.guard.check(r.Host, r.Header); err != nil {
+		if err := p.guard.Check(r.Host, r.Header); err != nil && !p.opt.OwnGuard {
 			http.Error(w, err.Error(), http.StatusForbidden)
 			return
 		}
@@ -134,9 +138,9 @@ func Conn(r *http.Request) net.Conn { return r.Context().Value(connKey{}).(net.C
 // that moves no bytes. The caller must let only a few requests do that at once.
 func Keep(r *http.Request) (release func()) {
 	s := socketOf(Conn(r))
-	s.kept.Store(true)
+	s.kept.Add(1)
 	return func() {
 		s.touch()
-		s.kept.Store(false)
+		s.kept.Add(-1)
 	}
 }

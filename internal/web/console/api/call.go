@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package api
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"log/slog"
+	"mime"
+	"net/http"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"paddock/internal/ops/dial"
+	"paddock/zk"
+)
+
+// A Call is one request and its answer. It belongs to the handler's goroutine.
+type Call struct {
+	W http.ResponseWriter // a write or a flush fails if the caller reads nothing for 30 s
+	R *http.Request       // its body is limited
+
+	Ensemble    *Ensemble         // by the parameter "ensemble"; the first one without it
+	Credentials []dial.Credential // the caller's own, for that ensemble
+	Who         string            // the caller's login and address, for logs
+	Prefix      string            // what the URL has before the route's pattern, or ""
+	ReadOnly    bool              // --read-only
+	Log         *slog.Logger
+	Pool        *Pool
+
+	session *Session
+}
+
+// Context ends when the caller leaves, logs out or changes credentials, and at the route's limit.
+func (c *Call) Context() context.Context { return c.R.Context() }
+
+// Session returns a connected session with the caller's credentials. All calls with the same ensemble
+// and credentials get the same one while it lives. It stays open until the call has ended, and the
+// handler must not close it. Its Done tells when state that is kept for it can go.
+func (c *Call) Session() (*zk.Client, error) {
+	if c.session == nil {
+		s, err := c.Pool.share(c.Ensemble, c.Credentials)
+		if err != nil {
+			return nil, err
+		}
+		c.session = s
+	}
+	return c.session.Client(c.Context())
+}
+
+// End releases the session. The console calls it.
+func (c *Call) End() {
+	if c.session != nil {
+		c.session.Release()
+	}
+}
+
+// Digests returns the session's logins as "user:password", as subtree.Rights needs them.
+func (c *Call) Digests() []string { return c.Ensemble.Login.As(c.Credentials...).Digests() }
+
+// Fits returns an error unless the servers take a request with so many bytes of paths, data and ACLs.
+// A larger one would cut the connection, which other calls share.
+func (c *Call) Fits(size int) error {
+	const framing = 64
+	if limit := c.Ensemble.Login.MaxRequest() - framing; size > limit {
+		return TooLarge("the request has %d bytes, and a server takes %d", size, limit).
+			WithHint("If the servers have a larger jute.maxbuffer, give it to the console too, in CLIENT_JVMFLAGS.")
+	}
+	return nil
+}
+
+// Query returns a parameter of the URL, or "".
+func (c *Call) Query(name string) string { return c.R.URL.Query().Get(name) }
+
+// Path returns the znode that the wildcard {path...} names, or else the parameter "path".
+func (c *Call) Path() (string, error) {
+	path := c.Query("path")
+	if strings.HasSuffix(c.R.Pattern, "{path...}") {
+		path = "/" + c.R.PathValue("path")
+	}
+	return path, zk.CheckPath(path)
+}
+
+// Bool returns a parameter that is "true", "false" or absent.
+func (c *Call) Bool(name string) (bool, error) {
+	text := c.Query(name)
+	if text != "true" && text != "false" && c.R.URL.Query().Has(name) {
+		return false, BadRequest("%s must be true or false", name)
+	}
+	return text == "true", nil
+}
+
+// Int returns a parameter from least to most, or fallback if it is absent.
+func (c *Call) Int(name string, fallback, least, most int) (int, error) {
+	if !c.R.URL.Query().Has(name) {
+		return fallback, nil
+	}
+	n, err := strconv.Atoi(c.Query(name))
+	if err != nil || n < least || n > most {
+		return 0, BadRequest("%s must be a number from %d to %d", name, least, most)
+	}
+	return n, nil
+}
+
+// Body returns the whole body. It is not nil.
+func (c *Call) Body() ([]byte, error) {
+	body, err := io.ReadAll(c.R.Body)
+	if err != nil && ErrorOf(err).Status == http.StatusInternalServerError {
+		err = BadRequest("cannot read the body: %v", err)
+	}
+	return body, err
+}
+
+// Decode reads a body of JSON into v. An unknown field is an error.
+func (c *Call) Decode(v any) error {
+	if kind, _, _ := mime.ParseMediaType(c.R.Header.Get("Content-Type")); kind != "application/json" {
+		return Errorf(http.StatusUnsupportedMediaType, "BadRequest", "the body must have the Content-Type application/json")
+	}
+	body, err := c.Body()
+	if err != nil {
+		return err
+	}
+	if !utf8.Valid(body) { // the decoder would replace such bytes
+		return BadRequest("the body is not UTF-8")
+	}
+	d := json.NewDecoder(bytes.NewReader(body))
+	d.DisallowUnknownFields()
+	if err := d.Decode(v); err != nil {
+		return BadRequest("the body is not the JSON that this route takes: %v", err)
+	}
+	if _, err := d.Token(); err != io.EOF {
+		return BadRequest("the body has more than one value")
+	}
+	return nil
+}
+
+// JSON answers with the status 200 and v.
+func (c *Call) JSON(v any) error { return c.Reply(http.StatusOK, v) }
+
+// Reply answers with a status and v as JSON, or without a body if v is nil.
+func (c *Call) Reply(status int, v any) error {
+	if v == nil {
+		c.W.WriteHeader(status)
+		return nil
+	}
+	body, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	c.Send(status, "application/json", append(body, '\n'))
+	return nil
+}
+
+// Send answers with a body of any type.
+func (c *Call) Send(status int, contentType string, body []byte) {
+	c.W.Header().Set("Content-Type", contentType)
+	c.W.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	c.W.WriteHeader(status)
+	c.W.Write(body) // a failure means that the caller has left
+}
+
+// Flush sends what the handler has written to W.
+func (c *Call) Flush() error { return http.NewResponseController(c.W).Flush() }

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package api
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"paddock/internal/ops/dial"
+	"paddock/internal/ops/past"
+	"paddock/internal/ops/words"
+	"paddock/zk"
+)
+
+// An Ensemble is a named connect string. It is immutable, so its address can be the key of a
+// handler's own state.
+type Ensemble struct {
+	Name string
+	// Login has the connect string, TLS, and the console's own credentials. Handlers do not dial it.
+	Login *dial.Login
+	From  string // the value of --from, or ""
+
+	// An endpoint of rest.properties has these.
+	Prefix string   // below which the gateway's routes also reach it, such as "/zk1"
+	Users  []string // "user:password" of those who may use it; none is everyone who has logged in
+}
+
+// wordTime is how long a server has for a four-letter word.
+const wordTime = 3 * time.Second
+
+// Addrs returns the client ports that the connect string names.
+func (e *Ensemble) Addrs(ctx context.Context) ([]string, error) {
+	addrs, _, err := zk.LookupServers(ctx, e.Login.Servers)
+	return addrs, err
+}
+
+// Chroot returns the connect string's chroot, or "". Paths in the API are below it. Those in the
+// files and in the answers to words are not.
+func (e *Ensemble) Chroot() string {
+	_, chroot, _ := zk.ParseServers(e.Login.Servers)
+	return chroot
+}
+
+// Words returns a client for four-letter words.
+func (e *Ensemble) Words() words.Client { return words.Client{TLS: e.Login.TLS(), Timeout: wordTime} }
+
+// Files returns the files of --from, for one caller. They ignore ACLs and the chroot.
+func (e *Ensemble) Files() (*past.Files, error) {
+	if e.From == "" {
+		return nil, Errorf(http.StatusNotImplemented, "NoHistory", "the console has no files of the ensemble %s", e.Name).
+			WithHint("Start the console with --from and a server's zoo.cfg or data directory.")
+	}
+	return past.Locate(e.From)
+}

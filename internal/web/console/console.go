@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package console serves "paddock console": the page, its API, and Apache's REST gateway.
+//
+// It is a client of the ensembles, and gives nobody more than their client ports do. This package
+// decides who may call. The handlers are in the packages below it, and openapi.yaml describes them.
+package console
+
+import (
+	"cmp"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"paddock/internal/web/console/api"
+	"paddock/internal/web/console/page"
+	"paddock/internal/web/httpport"
+)
+
+const (
+	maxConnections = 4096 // leaves room beside the streams
+	maxHeaderBytes = 64 << 10
+	patience       = 30 * time.Second // for a request's head, and for each piece of a body or an answer
+)
+
+// Options describe a console.
+type Options struct {
+	Ensembles []*api.Ensemble // at least one; the first is the default
+	Listen    string          // HOST:PORT
+	TLS       *tls.Config     // nil is plain HTTP
+	Prefix    string          // such as "/zk", or ""
+
+	// Token logs in whoever shows it. Without it, an ensemble without Users needs no login.
+	Token        string
+	AllowedHosts []string // names in Host and Origin besides this machine's
+	ReadOnly     bool
+	MaxSessions  int // for each ensemble; 0 is api.DefaultMaxSessions
+
+	Version string
+	Log     *slog.Logger
+}
+
+// A Console is a handler of HTTP. Use New.
+type Console struct {
+	opt     Options
+	guard   httpport.Guard
+	routes  []api.Route
+	mux     http.ServeMux
+	page    http.Handler
+	pool    *api.Pool
+	door    door
+	running [len(api.Limits)]chan struct{} // an element for each call of a kind
+}
+
+// New returns a console, which connects when a call needs it. The caller must call Close.
+func New(opt Options) *Console {
+	c := &Console{opt: opt, guard: httpport.NewGuard(opt.Listen, true, opt.AllowedHosts), page: page.Handler(opt.Prefix + "/")}
+	c.pool = api.NewPool(cmp.Or(opt.MaxSessions, api.DefaultMaxSessions))
+	c.door.visits = map[string]*visit{}
+	for kind, limit := range api.Limits {
+		c.running[kind] = make(chan struct{}, limit.Calls)
+	}
+	c.routes = c.allRoutes()
+	for _, route := range c.routes {
+		c.mux.HandleFunc(route.Pattern, func(w http.ResponseWriter, r *http.Request) { c.serveRoute(route, w, r) })
+	}
+	return c
+}
+
+// Routes returns all that the console serves besides the page's files.
+func (c *Console) Routes() []api.Route { return c.routes }
+
+// Listen opens the port and serves h, which is c or passes its requests to c. Close the port before c.
+func (c *Console) Listen(h http.Handler) (*httpport.Port, error) {
+	opt := httpport.Options{
+		Addr: c.opt.Listen, Handler: h, Logger: c.opt.Log, OwnGuard: true,
+		Timeout: patience, MaxHeaderBytes: maxHeaderBytes, MaxConnections: maxConnections,
+	}
+	if c.opt.TLS != nil {
+		opt.Secure = func(ln net.Listener) net.Listener { return tls.NewListener(ln, c.opt.TLS) }
+	}
+	return httpport.Open(opt)
+}
+
+// Close closes the sessions, which deletes their ephemeral znodes.
+func (c *Console) Close() { c.pool.Close() }

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package console
+
+import (
+	"context"
+	"crypto/rand"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"paddock/internal/ops/dial"
+	"paddock/internal/security/secret"
+	"paddock/internal/web/console/api"
+)
+
+const (
+	maxVisits      = 1000
+	visitTime      = 12 * time.Hour // without a request, after which a browser must log in again
+	maxCredentials = 8              // of a caller, for one ensemble
+	maxGuessDelay  = 2 * time.Second
+
+	credentialHeader = "X-ZooKeeper-Auth"
+)
+
+// A caller is what a request has shown. It is immutable.
+type caller struct {
+	token       bool   // it knows Options.Token
+	user        string // "user:password", if an ensemble has that user
+	credentials map[*api.Ensemble][]dial.Credential
+}
+
+// A visit is a caller that a cookie stands for.
+type visit struct {
+	caller
+	ctx  context.Context // ends with the visit
+	end  context.CancelFunc
+	last time.Time // of a request; the door's mutex guards it
+}
+
+// door holds the visits.
+type door struct {
+	failures secret.Failures
+
+	mu     sync.Mutex
+	visits map[string]*visit // by the cookie's value
+}
+
+var started = time.Now()
+
+// mayUse reports whether who has the login that e demands.
+func (c *Console) mayUse(who caller, e *api.Ensemble) bool {
+	return who.token || slices.Contains(e.Users, who.user) || len(e.Users) == 0 && c.opt.Token == ""
+}
+
+// admit sets the ensemble and the credentials of a call. The result ends when they no longer hold.
+func (c *Console) admit(call *api.Call) (context.Context, error) {
+	who, valid := c.identify(call.R)
+	e, err := c.ensembleOf(call)
+	if err != nil && slices.ContainsFunc(c.opt.Ensembles, func(e *api.Ensemble) bool { return c.mayUse(who, e) }) {
+		return nil, err
+	}
+	if err != nil || !c.mayUse(who, e) {
+		return nil, c.demandLogin(call)
+	}
+	call.Ensemble, call.Credentials, call.Who = e, slices.Clone(who.credentials[e]), call.R.RemoteAddr
+	if name, _, ok := strings.Cut(who.user, ":"); ok {
+		call.Who = name + " at " + call.Who
+	}
+	for _, text := range call.R.Header.Values(credentialHeader) {
+		scheme, data, ok := strings.Cut(text, ":")
+		if !ok || scheme == "" {
+			return nil, api.BadRequest("%s must be SCHEME:DATA, such as digest:user:password", credentialHeader)
+		}
+		call.Credentials = append(call.Credentials, dial.Credential{Scheme: scheme, Data: data})
+	}
+	return valid, checkCredentials(call.Credentials)
+}
+
+func checkCredentials(list []dial.Credential) error {
+	sasl := 0
+	for _, c := range list {
+		if c.Scheme == "sasl" {
+			sasl++
+		}
+		if (c.Scheme == "sasl" || c.Scheme == "digest") && strings.Index(c.Data, ":") < 1 {
+			return api.BadRequest("a credential of the scheme %s must be user:password", c.Scheme)
+		}
+	}
+	if sasl > 1 || len(list) > maxCredentials {
+		return api.BadRequest("a session can have %d credentials, and one of them for sasl", maxCredentials)
+	}
+	return nil
+}
+
+func (c *Console) ensembleOf(call *api.Call) (*api.Ensemble, error) {
+	name := call.Query("ensemble")
+	if e, ok := call.Context().Value(endpointKey{}).(*api.Ensemble); ok {
+		if call.Prefix += e.Prefix; name != "" && name != e.Name {
+			return nil, api.BadRequest("the path names the ensemble %s, and the parameter names %s", e.Name, name)
+		}
+		return e, nil
+	}
+	for _, e := range c.opt.Ensembles {
+		if name == e.Name || !call.R.URL.Query().Has("ensemble") {
+			return e, nil
+		}
+	}
+	return nil, api.Errorf(http.StatusNotFound, "NoEnsemble", "the console has no ensemble %q", name)
+}
+
+func (c *Console) demandLogin(call *api.Call) error {
+	hint := `Open the link that the console printed, or send its token as "Authorization: Bearer TOKEN".`
+	challenge := `Bearer realm="Restricted"`
+	if c.hasUsers() {
+		hint = "Log in as a user that rest.properties names for this ensemble."
+		if mode := call.R.Header.Get("Sec-Fetch-Mode"); mode == "" || mode == "navigate" { // the page has its own form
+			challenge = `Basic realm="Restricted"`
+		}
+	}
+	call.W.Header().Set("WWW-Authenticate", challenge)
+	return api.Errorf(http.StatusUnauthorized, "LoginRequired", "the console demands a login").WithHint(hint)
+}
+
+func (c *Console) hasUsers() bool {
+	return slices.ContainsFunc(c.opt.Ensembles, func(e *api.Ensemble) bool { return len(e.Users) > 0 })
+}
+
+// identify reads the cookie and the header Authorization. The context ends with the cookie's visit.
+func (c *Console) identify(r *http.Request) (caller, context.Context) {
+	who, valid := caller{}, context.Background()
+	if v := c.door.find(c.cookieOf(r)); v != nil {
+		who, valid = v.caller, v.ctx
+	}
+	if user, password, ok := r.BasicAuth(); ok {
+		c.prove(r, &who, "", user+":"+password)
+	} else if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
+		c.prove(r, &who, token, "")
+	}
+	return who, valid
+}
+
+// prove adds a token or a "user:password" to who, if it is right. After wrong ones an address waits
+// for every verdict, so that a quick answer does not tell the right one.
+func (c *Console) prove(r *http.Request, who *caller, token, user string) (ok bool) {
+	if c.opt.Token == "" && !c.hasUsers() { // the header is meant for a proxy
+		return false
+	}
+	address, _, _ := net.SplitHostPort(r.RemoteAddr)
+	if delay := c.door.failures.Delay(address, time.Since(started)); delay > 0 && token == "" { // nobody guesses a token
+		select {
+		case <-time.After(min(delay, maxGuessDelay)):
+		case <-r.Context().Done():
+			return false
+		}
+	}
+	if token != "" && secret.Equal(token, c.opt.Token) {
+		who.token, ok = true, true
+	}
+	for _, e := range c.opt.Ensembles {
+		for _, known := range e.Users {
+			if secret.Equal(user, known) {
+				who.user, ok = user, true
+			}
+		}
+	}
+	if !ok && user != "" && !c.door.failures.Add(address, "", time.Since(started)) {
+		c.opt.Log.Warn("a login has failed", "address", address)
+	}
+	return ok
+}
+
+// cookieName has the port, because a browser sends a host's cookies to all of its ports.
+func cookieName(r *http.Request) string {
+	_, port, _ := net.SplitHostPort(r.Host)
+	return "paddock-console" + port
+}
+
+func (c *Console) cookieOf(r *http.Request) string {
+	if cookie, err := r.Cookie(cookieName(r)); err == nil {
+		return cookie.Value
+	}
+	return ""
+}
+
+// remember ends the request's visit, and begins one for who unless that is nil.
+func (c *Console) remember(w http.ResponseWriter, r *http.Request, who *caller) {
+	cookie := &http.Cookie{
+		Name: cookieName(r), Path: c.opt.Prefix + "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https:"),
+	}
+	if cookie.Value = c.door.replace(c.cookieOf(r), who); who == nil {
+		cookie.MaxAge = -1
+	}
+	http.SetCookie(w, cookie)
+}
+
+func (d *door) find(id string) *visit {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	v := d.visits[id]
+	if v == nil || time.Since(v.last) > visitTime {
+		d.drop(id)
+		return nil
+	}
+	v.last = time.Now()
+	return v
+}
+
+func (d *door) replace(old string, who *caller) (id string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.drop(old); who == nil {
+		return ""
+	}
+	if len(d.visits) >= maxVisits {
+		d.drop(slices.MinFunc(slices.Collect(maps.Keys(d.visits)), func(a, b string) int { return d.visits[a].last.Compare(d.visits[b].last) }))
+	}
+	v := &visit{caller: *who, last: time.Now()}
+	v.ctx, v.end = context.WithCancel(context.Background())
+	id = rand.Text()
+	d.visits[id] = v
+	return id
+}
+
+func (d *door) drop(id string) {
+	if v := d.visits[id]; v != nil {
+		v.end()
+		delete(d.visits, id)
+	}
+}

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"paddock/internal/web/console/api"
+	"paddock/internal/web/httpport"
+)
+
+// policy lets the page load only the console's own files, and lets no text become markup.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+	"base-uri 'self'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+
+var safeHeaders = map[string]string{
+	"Content-Security-Policy":      policy,
+	"X-Content-Type-Options":       "nosniff",
+	"Referrer-Policy":              "same-origin",
+	"Cross-Origin-Resource-Policy": "same-origin",
+	"Cross-Origin-Opener-Policy":   "same-origin",
+	"Cache-Control":                "no-store",
+}
+
+// The first names of the routes' paths. All other paths belong to the page.
+var (
+	gatewayRoots = []string{"znodes", "sessions", "watch", "acls", "children", "multi", "application.wadl"}
+	routeRoots   = append([]string{"api"}, gatewayRoots...)
+)
+
+func rootOf(path string) string {
+	root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	return root
+}
+
+// endpointKey is the key in a request's context of the ensemble whose Prefix it had.
+type endpointKey struct{}
+
+func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	for name, value := range safeHeaders {
+		w.Header().Set(name, value)
+	}
+	x := newExchange(w)
+	defer x.hurry() // for what is still in the buffer
+	if err := c.dispatch(x, r); err != nil {
+		e := api.ErrorOf(err)
+		(&api.Call{W: x}).Reply(e.Status, e)
+	}
+}
+
+func (c *Console) dispatch(w *exchange, r *http.Request) error {
+	inner, ok := below(r, c.opt.Prefix)
+	if ok {
+		inner = c.atEndpoint(inner)
+	}
+	isRoute := ok && slices.Contains(routeRoots, rootOf(inner.URL.Path))
+	if err := c.checkSite(r, isRoute); err != nil {
+		return err
+	}
+	switch {
+	case isRoute:
+		return c.findRoute(w, inner)
+	case r.URL.Path == c.opt.Prefix && r.URL.Path != "" && r.Method == http.MethodGet:
+		http.Redirect(w, r, (&url.URL{Path: c.opt.Prefix + "/", RawQuery: r.URL.RawQuery}).String(), http.StatusFound)
+	case !ok || r.Method != http.MethodGet && r.Method != http.MethodHead:
+		return c.noRoute(r)
+	case r.URL.Query().Has("token"):
+		c.followLink(w, r)
+	default:
+		c.page.ServeHTTP(w, inner)
+	}
+	return nil
+}
+
+// below returns r with a path that lacks the prefix.
+func below(r *http.Request, prefix string) (*http.Request, bool) {
+	escaped, ok := strings.CutPrefix(r.URL.EscapedPath(), prefix)
+	if !ok || !strings.HasPrefix(escaped, "/") {
+		return nil, false
+	}
+	inner := r.WithContext(r.Context())
+	inner.URL = &url.URL{Path: r.URL.Path[len(prefix):], RawPath: escaped, RawQuery: r.URL.RawQuery}
+	return inner, true
+}
+
+// atEndpoint takes off the prefix of an endpoint of rest.properties.
+func (c *Console) atEndpoint(r *http.Request) *http.Request {
+	for _, e := range c.opt.Ensembles {
+		if inner, ok := below(r, e.Prefix); ok && e.Prefix != "" && slices.Contains(gatewayRoots, rootOf(inner.URL.Path)) {
+			return inner.WithContext(context.WithValue(r.Context(), endpointKey{}, e))
+		}
+	}
+	return r
+}
+
+// checkSite refuses what a foreign web page makes a browser send. A link from elsewhere may open
+// the page, whose files hold no data.
+func (c *Console) checkSite(r *http.Request, isRoute bool) error {
+	err := c.guard.Check(r.Host, r.Header)
+	if err == nil && r.Header.Get("Sec-Fetch-Site") == "same-site" { // another port of this host gets the cookie too
+		err = httpport.ErrCrossSite
+	}
+	const hint = "If the name is yours, start the console with --allow-host and that name."
+	switch {
+	case errors.Is(err, httpport.ErrHost):
+		return api.Errorf(http.StatusForbidden, "ForeignSite", "the header Host does not name this machine").WithHint(hint)
+	case errors.Is(err, httpport.ErrOrigin):
+		return api.Errorf(http.StatusForbidden, "ForeignSite", "the header Origin names another site").WithHint(hint)
+	case err != nil && isRoute:
+		return api.Errorf(http.StatusForbidden, "ForeignSite", "%v", err)
+	}
+	return nil
+}
+
+// findRoute keeps the mux from answering by itself. It would redirect "/a/../b" to another znode.
+func (c *Console) findRoute(w *exchange, r *http.Request) error {
+	path := r.URL.EscapedPath() + "/"
+	if strings.Contains(r.URL.EscapedPath(), "//") || strings.Contains(path, "/../") || strings.Contains(path, "/./") {
+		return api.BadRequest(`a path must not have an empty name, "." or ".."`)
+	}
+	if _, err := url.ParseQuery(r.URL.RawQuery); err != nil { // a dropped "version" would make a write unconditional
+		return api.BadRequest("the parameters are not encoded as a URL needs: %v", err)
+	}
+	if _, pattern := c.mux.Handler(r); pattern != "" && !strings.HasSuffix(pattern, path+"{path...}") {
+		c.mux.ServeHTTP(w, r)
+		return nil
+	}
+	var allowed []string
+	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete} {
+		if _, pattern := c.mux.Handler(&http.Request{Method: method, URL: r.URL}); pattern != "" && !strings.HasSuffix(pattern, path+"{path...}") {
+			allowed = append(allowed, method)
+		}
+	}
+	if allowed == nil {
+		return c.noRoute(r)
+	}
+	w.Header().Set("Allow", strings.Join(allowed, ", "))
+	return api.Errorf(http.StatusMethodNotAllowed, "NoRoute", "%s takes only %s", r.URL.Path, strings.Join(allowed, ", "))
+}
+
+func (c *Console) noRoute(r *http.Request) error {
+	return api.Errorf(http.StatusNotFound, "NoRoute", "there is no route %s %s", r.Method, r.URL.Path).
+		WithHint(c.opt.Prefix + "/api/v1/openapi.yaml lists the routes.")
+}
+
+func (c *Console) serveRoute(route api.Route, w http.ResponseWriter, r *http.Request) {
+	call := &api.Call{W: w, R: r, Prefix: c.opt.Prefix, ReadOnly: c.opt.ReadOnly, Log: c.opt.Log, Pool: c.pool}
+	defer call.End()
+	err := c.run(route, call)
+	if err == nil {
+		return
+	}
+	if w.(*exchange).begun { // the caller must not take half of an answer for the whole
+		panic(http.ErrAbortHandler)
+	}
+	e := api.ErrorOf(err)
+	w.Header().Del("Content-Disposition")
+	if e.Status == http.StatusTooManyRequests {
+		w.Header().Set("Retry-After", "1")
+	}
+	if route.Fail != nil {
+		route.Fail(call, e)
+	} else {
+		call.Reply(e.Status, e)
+	}
+}
+
+// run calls the handler if the caller may, within the route's limits.
+func (c *Console) run(route api.Route, call *api.Call) error {
+	ctx, cancel := context.WithCancel(call.Context())
+	defer cancel()
+	if !route.Public {
+		visit, err := c.admit(call)
+		if err != nil {
+			return err
+		}
+		defer context.AfterFunc(visit, cancel)()
+	}
+	if route.Writes && c.opt.ReadOnly {
+		return api.Errorf(http.StatusForbidden, "ReadOnly", "the console runs with --read-only")
+	}
+	maxBody := cmp.Or(route.MaxBody, api.MaxBody)
+	if call.R.ContentLength > maxBody {
+		return &http.MaxBytesError{Limit: maxBody}
+	}
+	limit := api.Limits[route.Kind]
+	select {
+	case c.running[route.Kind] <- struct{}{}:
+		defer func() { <-c.running[route.Kind] }()
+	default:
+		return api.Busy("the console has reached its limit of %d %s", limit.Calls, limit.Name)
+	}
+	if limit.Time > 0 {
+		ctx, cancel = context.WithTimeout(ctx, limit.Time)
+		defer cancel()
+	}
+	if route.Kind != api.Quick {
+		defer httpport.Keep(call.R)()
+	}
+	call.R = call.R.WithContext(ctx)
+	call.R.Body = http.MaxBytesReader(nil, call.R.Body, maxBody)
+	return route.Serve(call)
+}
