@@ -25,14 +25,20 @@ func (c *Client) WhoAmI(ctx context.Context) ([]ClientInfo, error) {
 // "version=" and a hexadecimal number. The result is empty for a standalone
 // server. GetConfig ignores the chroot.
 func (c *Client) GetConfig(ctx context.Context) ([]byte, Stat, error) {
-	data, stat, _, err := c.getAbs(ctx, proto.ConfigPath, proto.ConfigPath, false)
-	return data, stat, err
+	var resp proto.DataStat
+	err := c.call(ctx, proto.OpGetData, proto.ConfigPath, &proto.PathWatch{Path: proto.ConfigPath}, &resp, nil)
+	return resp.Data, resp.Stat, err
 }
 
 // GetConfigWatch is like [Client.GetConfig], but also watches for the next
 // change.
 func (c *Client) GetConfigWatch(ctx context.Context) ([]byte, Stat, <-chan Event, error) {
-	return c.getAbs(ctx, proto.ConfigPath, proto.ConfigPath, true)
+	events, arm := c.oneShot(proto.OpGetData, proto.ConfigPath)
+	var resp proto.DataStat
+	if err := c.call(ctx, proto.OpGetData, proto.ConfigPath, &proto.PathWatch{Path: proto.ConfigPath, Watch: true}, &resp, arm); err != nil {
+		return nil, Stat{}, nil, err
+	}
+	return resp.Data, resp.Stat, events, nil
 }
 
 // A Reconfiguration describes a change of the ensemble. Set either Joining and

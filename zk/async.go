@@ -57,21 +57,40 @@ func unsent[T any](c *Client, err error) *Future[T] {
 // Async copies the data of op. It does not limit the number of unfinished calls;
 // a few hundred keep a connection busy. Every Op but [CheckOp] is valid.
 func (c *Client) Async(ctx context.Context, op Op) *Future[OpResult] {
-	if op.code == proto.OpCheck {
-		return unsent[OpResult](c, op.invalid(errors.New("a check is valid only in a multi")))
-	}
-	rec, err := c.record(&op)
+	r, events, err := c.begin(ctx, &op)
 	if err != nil {
 		return unsent[OpResult](c, err)
 	}
-	if op.code == proto.OpDelete && op.path == "/" {
-		rec = &proto.PathVersion{Path: "/", Version: op.version} // the server refuses it, as for Delete
-	}
-	r := newRequest(op.code, rec)
-	events, arm := c.oneShot(op.watch, op.code, joinChroot(c.chroot, op.path))
-	r.arm = arm
-	c.start(ctx, r, op.path)
 	return &Future[OpResult]{c: c, r: r, decode: func() (OpResult, error) { return c.result(r, events) }}
+}
+
+// do is like Async and Wait, without the allocation of a Future.
+func (c *Client) do(ctx context.Context, op Op) (OpResult, error) {
+	r, events, err := c.begin(ctx, &op)
+	if err != nil {
+		return OpResult{}, err
+	}
+	c.wait(r)
+	return c.result(r, events)
+}
+
+// begin validates a single Op and queues its request.
+func (c *Client) begin(ctx context.Context, op *Op) (r *request, events <-chan Event, err error) {
+	if op.code == proto.OpCheck {
+		return nil, nil, op.invalid(errors.New("a check is valid only in a multi"))
+	}
+	rec, err := c.record(op)
+	if err != nil {
+		return nil, nil, err
+	}
+	if op.code == proto.OpDelete && op.path == "/" {
+		rec = &proto.PathVersion{Path: "/", Version: op.version} // the server refuses it, even under a chroot
+	}
+	if r = newRequest(op.code, rec); op.watch {
+		events, r.arm = c.oneShot(op.code, joinChroot(c.chroot, op.path))
+	}
+	c.start(ctx, r, op.path)
+	return r, events, nil
 }
 
 // result decodes the reply to a single Op.

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"paddock/proto"
 )
@@ -41,9 +42,6 @@ func (a *auth) settle(err error) {
 //
 // The client sends the credential even if ctx is done first.
 func (c *Client) AddAuth(ctx context.Context, scheme string, data []byte) error {
-	if data == nil {
-		data = []byte{}
-	}
 	a := &auth{scheme: scheme, data: append([]byte{}, data...), done: make(chan struct{})}
 	c.mu.Lock()
 	err := c.stopped()
@@ -81,14 +79,9 @@ func (c *Client) authAnswered(code proto.Code) error {
 		return fmt.Errorf("%w: scheme %q (%v)", ErrAuthFailed, a.scheme, code)
 	}
 	a.settle(nil)
-	for i, other := range c.auths { // remove an earlier duplicate
-		if other == a {
-			break
-		}
-		if other.scheme == a.scheme && bytes.Equal(other.data, a.data) {
-			c.auths = append(c.auths[:i:i], c.auths[i+1:]...)
-			break
-		}
+	same := func(other *auth) bool { return other.scheme == a.scheme && bytes.Equal(other.data, a.data) }
+	if i := slices.IndexFunc(c.auths, same); i >= 0 && c.auths[i] != a { // an earlier duplicate
+		c.auths = slices.Concat(c.auths[:i], c.auths[i+1:])
 	}
 	return nil
 }

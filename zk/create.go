@@ -14,45 +14,21 @@ import (
 // Create creates a znode and returns its path. With [Sequential], that path ends
 // in the sequence number.
 func (c *Client) Create(ctx context.Context, path string, data []byte, acl []ACL, flags CreateFlags) (string, error) {
-	abs, err := c.prepareCreate(proto.OpCreate, path, acl, flags)
-	if err != nil {
-		return "", err
-	}
-	var resp proto.Path
-	req := &proto.Create{Path: abs, Data: data, ACL: acl, Flags: int32(flags)}
-	if err := c.call(ctx, proto.OpCreate, path, req, &resp, nil); err != nil {
-		return "", err
-	}
-	return c.rel(resp.Path), nil
+	r, err := c.do(ctx, CreateOp(path, data, acl, flags))
+	return r.Path, err
 }
 
 // CreateWithStat is like [Client.Create], but also returns the new znode's Stat.
 func (c *Client) CreateWithStat(ctx context.Context, path string, data []byte, acl []ACL, flags CreateFlags) (string, Stat, error) {
-	abs, err := c.prepareCreate(proto.OpCreate2, path, acl, flags)
-	if err != nil {
-		return "", Stat{}, err
-	}
-	var resp proto.PathStat
-	req := &proto.Create{Path: abs, Data: data, ACL: acl, Flags: int32(flags)}
-	if err := c.call(ctx, proto.OpCreate2, path, req, &resp, nil); err != nil {
-		return "", Stat{}, err
-	}
-	return c.rel(resp.Path), resp.Stat, nil
+	r, err := c.do(ctx, CreateWithStatOp(path, data, acl, flags))
+	return r.Path, r.Stat, err
 }
 
 // CreateContainer creates a znode that the server deletes some time after its
 // last child is deleted.
 func (c *Client) CreateContainer(ctx context.Context, path string, data []byte, acl []ACL) (string, Stat, error) {
-	abs, err := c.prepareCreate(proto.OpCreateContainer, path, acl, 0)
-	if err != nil {
-		return "", Stat{}, err
-	}
-	var resp proto.PathStat
-	req := &proto.Create{Path: abs, Data: data, ACL: acl, Flags: proto.FlagContainer}
-	if err := c.call(ctx, proto.OpCreateContainer, path, req, &resp, nil); err != nil {
-		return "", Stat{}, err
-	}
-	return c.rel(resp.Path), resp.Stat, nil
+	r, err := c.do(ctx, CreateContainerOp(path, data, acl))
+	return r.Path, r.Stat, err
 }
 
 // CreateTTL creates a znode that the server deletes once it has no children and
@@ -60,20 +36,8 @@ func (c *Client) CreateContainer(ctx context.Context, path string, data []byte, 
 // flags must be 0 or [Sequential]. The error is [ErrUnimplemented] if the server
 // has TTL znodes disabled.
 func (c *Client) CreateTTL(ctx context.Context, path string, data []byte, acl []ACL, flags CreateFlags, ttl time.Duration) (string, Stat, error) {
-	abs, err := c.prepareCreate(proto.OpCreateTTL, path, acl, flags)
-	if err != nil {
-		return "", Stat{}, err
-	}
-	wire, err := ttlFlags(flags, ttl)
-	if err != nil {
-		return "", Stat{}, &Error{Op: proto.OpCreateTTL.String(), Path: path, Code: ErrBadArguments, Cause: err}
-	}
-	var resp proto.PathStat
-	req := &proto.CreateTTL{Path: abs, Data: data, ACL: acl, Flags: wire, TTL: ttl.Milliseconds()}
-	if err := c.call(ctx, proto.OpCreateTTL, path, req, &resp, nil); err != nil {
-		return "", Stat{}, err
-	}
-	return c.rel(resp.Path), resp.Stat, nil
+	r, err := c.do(ctx, CreateTTLOp(path, data, acl, flags, ttl))
+	return r.Path, r.Stat, err
 }
 
 // ttlFlags validates its arguments and returns the flags for a createTTL request.
@@ -110,26 +74,13 @@ func checkACL(op proto.OpCode, path string, acl []ACL) error {
 
 // GetACL returns a znode's access control list and Stat.
 func (c *Client) GetACL(ctx context.Context, path string) ([]ACL, Stat, error) {
-	abs, err := c.abs(proto.OpGetACL, path)
-	if err != nil {
-		return nil, Stat{}, err
-	}
-	var resp proto.ACLStat
-	err = c.call(ctx, proto.OpGetACL, path, &proto.Path{Path: abs}, &resp, nil)
-	return resp.ACL, resp.Stat, err
+	r, err := c.do(ctx, GetACLOp(path))
+	return r.ACL, r.Stat, err
 }
 
 // SetACL replaces a znode's access control list. The version must be the znode's
 // Aversion or [AnyVersion].
 func (c *Client) SetACL(ctx context.Context, path string, acl []ACL, version int32) (Stat, error) {
-	var stat Stat
-	abs, err := c.abs(proto.OpSetACL, path)
-	if err != nil {
-		return stat, err
-	}
-	if err := checkACL(proto.OpSetACL, path, acl); err != nil {
-		return stat, err
-	}
-	err = c.call(ctx, proto.OpSetACL, path, &proto.SetACL{Path: abs, ACL: acl, Version: version}, statRecord{&stat}, nil)
-	return stat, err
+	r, err := c.do(ctx, SetACLOp(path, acl, version))
+	return r.Stat, err
 }

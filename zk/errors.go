@@ -104,15 +104,12 @@ type lossError struct{ why error }
 
 func (e *lossError) Error() string { return ErrConnectionLoss.Error() + ": " + e.why.Error() }
 
-// defaultMaxRequest is the default of a server's jute.maxbuffer, in bytes.
-const defaultMaxRequest = 1<<20 - 1
-
 // lossOf returns the error of a request whose connection ended. A server gives no
 // reason when it closes the connection over a large request, so lossOf adds a hint.
 func lossOf(r *request, why error) error {
-	if size := r.sent - 4; size > defaultMaxRequest {
+	if size := r.sent - 4; size > proto.DefaultMaxBuffer {
 		why = fmt.Errorf("%w (the request has %d bytes, and by default a server accepts %d: raise jute.maxbuffer on all servers)",
-			why, size, defaultMaxRequest)
+			why, size, proto.DefaultMaxBuffer)
 	}
 	return &lossError{why}
 }

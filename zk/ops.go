@@ -3,10 +3,9 @@
 package zk
 
 import (
+	"cmp"
 	"context"
-	"errors"
 
-	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -49,84 +48,38 @@ const (
 // Delete deletes a znode that has no children. The version must be the znode's or
 // [AnyVersion]. The path "/" cannot be deleted, even under a chroot.
 func (c *Client) Delete(ctx context.Context, path string, version int32) error {
-	abs, err := c.abs(proto.OpDelete, path)
-	if err != nil {
-		return err
-	}
-	if path == "/" {
-		abs = path // the server refuses it
-	}
-	return c.call(ctx, proto.OpDelete, path, &proto.PathVersion{Path: abs, Version: version}, nil, nil)
+	_, err := c.do(ctx, DeleteOp(path, version))
+	return err
 }
 
 // Exists reports whether a znode exists, and returns its Stat if it does.
 func (c *Client) Exists(ctx context.Context, path string) (Stat, bool, error) {
-	stat, ok, _, err := c.exists(ctx, path, false)
-	return stat, ok, err
+	r, err := c.do(ctx, ExistsOp(path))
+	return r.Stat, r.Exists, err
 }
 
 // ExistsWatch is like [Client.Exists], but also watches for the znode to be
 // created, set or deleted. It sets the watch even if the znode does not exist.
 func (c *Client) ExistsWatch(ctx context.Context, path string) (Stat, bool, <-chan Event, error) {
-	return c.exists(ctx, path, true)
+	r, err := c.do(ctx, ExistsOp(path).Watch())
+	return r.Stat, r.Exists, r.Events, err
 }
-
-func (c *Client) exists(ctx context.Context, path string, watch bool) (stat Stat, ok bool, ch chan Event, err error) {
-	abs, err := c.abs(proto.OpExists, path)
-	if err != nil {
-		return stat, false, nil, err
-	}
-	ch, arm := c.oneShot(watch, proto.OpExists, abs)
-	err = c.call(ctx, proto.OpExists, path, &proto.PathWatch{Path: abs, Watch: watch}, statRecord{&stat}, arm)
-	switch {
-	case err == nil:
-		return stat, true, ch, nil
-	case errors.Is(err, ErrNoNode):
-		return stat, false, ch, nil
-	}
-	return stat, false, nil, err
-}
-
-// statRecord is a reply that is a Stat and nothing else.
-type statRecord struct{ *Stat }
-
-func (r statRecord) Fields(c *jute.Coder) { r.Stat.Fields(c) }
 
 // Get returns a znode's data and Stat. Null data is nil; empty data is not.
 func (c *Client) Get(ctx context.Context, path string) ([]byte, Stat, error) {
-	data, stat, _, err := c.get(ctx, path, false)
-	return data, stat, err
+	r, err := c.do(ctx, GetOp(path))
+	return r.Data, r.Stat, err
 }
 
 // GetWatch is like [Client.Get], but also watches for the znode to be set or
 // deleted.
 func (c *Client) GetWatch(ctx context.Context, path string) ([]byte, Stat, <-chan Event, error) {
-	return c.get(ctx, path, true)
-}
-
-func (c *Client) get(ctx context.Context, path string, watch bool) ([]byte, Stat, chan Event, error) {
-	abs, err := c.abs(proto.OpGetData, path)
-	if err != nil {
-		return nil, Stat{}, nil, err
-	}
-	return c.getAbs(ctx, abs, path, watch)
-}
-
-// getAbs is like get, but takes a server path.
-func (c *Client) getAbs(ctx context.Context, abs, path string, watch bool) ([]byte, Stat, chan Event, error) {
-	ch, arm := c.oneShot(watch, proto.OpGetData, abs)
-	var resp proto.DataStat
-	if err := c.call(ctx, proto.OpGetData, path, &proto.PathWatch{Path: abs, Watch: watch}, &resp, arm); err != nil {
-		return nil, Stat{}, nil, err
-	}
-	return resp.Data, resp.Stat, ch, nil
+	r, err := c.do(ctx, GetOp(path).Watch())
+	return r.Data, r.Stat, r.Events, err
 }
 
 // oneShot returns a watch that is registered when the read op succeeds.
-func (c *Client) oneShot(watch bool, op proto.OpCode, abs string) (chan Event, func(proto.Code) error) {
-	if !watch {
-		return nil, nil
-	}
+func (c *Client) oneShot(op proto.OpCode, abs string) (<-chan Event, func(proto.Code) error) {
 	ch := make(chan Event, 1)
 	return ch, func(code proto.Code) error {
 		table := c.watches.data
@@ -145,49 +98,27 @@ func (c *Client) oneShot(watch bool, op proto.OpCode, abs string) (chan Event, f
 
 // Set replaces a znode's data. The version must be the znode's or [AnyVersion].
 func (c *Client) Set(ctx context.Context, path string, data []byte, version int32) (Stat, error) {
-	var stat Stat
-	abs, err := c.abs(proto.OpSetData, path)
-	if err != nil {
-		return stat, err
-	}
-	err = c.call(ctx, proto.OpSetData, path, &proto.SetData{Path: abs, Data: data, Version: version}, statRecord{&stat}, nil)
-	return stat, err
+	r, err := c.do(ctx, SetOp(path, data, version))
+	return r.Stat, err
 }
 
 // Children returns the names of a znode's children, in no particular order.
 func (c *Client) Children(ctx context.Context, path string) ([]string, error) {
-	abs, err := c.abs(proto.OpGetChildren, path)
-	if err != nil {
-		return nil, err
-	}
-	var resp proto.Names
-	err = c.call(ctx, proto.OpGetChildren, path, &proto.PathWatch{Path: abs}, &resp, nil)
-	return resp.Names, err
+	r, err := c.do(ctx, ChildrenOp(path))
+	return r.Names, err
 }
 
 // ChildrenWithStat is like [Client.Children], but also returns the znode's Stat.
 func (c *Client) ChildrenWithStat(ctx context.Context, path string) ([]string, Stat, error) {
-	names, stat, _, err := c.children(ctx, path, false)
-	return names, stat, err
+	r, err := c.do(ctx, ChildrenWithStatOp(path))
+	return r.Names, r.Stat, err
 }
 
 // ChildrenWatch is like [Client.ChildrenWithStat], but also watches for a child
 // to be created or deleted, or for the znode to be deleted.
 func (c *Client) ChildrenWatch(ctx context.Context, path string) ([]string, Stat, <-chan Event, error) {
-	return c.children(ctx, path, true)
-}
-
-func (c *Client) children(ctx context.Context, path string, watch bool) ([]string, Stat, chan Event, error) {
-	abs, err := c.abs(proto.OpGetChildren2, path)
-	if err != nil {
-		return nil, Stat{}, nil, err
-	}
-	ch, arm := c.oneShot(watch, proto.OpGetChildren2, abs)
-	var resp proto.NamesStat
-	if err := c.call(ctx, proto.OpGetChildren2, path, &proto.PathWatch{Path: abs, Watch: watch}, &resp, arm); err != nil {
-		return nil, Stat{}, nil, err
-	}
-	return resp.Names, resp.Stat, ch, nil
+	r, err := c.do(ctx, ChildrenWithStatOp(path).Watch())
+	return r.Names, r.Stat, r.Events, err
 }
 
 // AllChildrenNumber returns the number of descendants of a znode.
@@ -207,10 +138,7 @@ func (c *Client) AllChildrenNumber(ctx context.Context, path string) (int, error
 func (c *Client) GetEphemerals(ctx context.Context, prefix string) ([]string, error) {
 	send := prefix
 	if c.chroot != "" {
-		if send == "" {
-			send = "/"
-		}
-		send = c.chroot + send
+		send = c.chroot + cmp.Or(prefix, "/")
 	}
 	var resp proto.Names
 	if err := c.call(ctx, proto.OpGetEphemerals, prefix, &proto.Path{Path: send}, &resp, nil); err != nil {
@@ -225,11 +153,8 @@ func (c *Client) GetEphemerals(ctx context.Context, prefix string) ([]string, er
 // Sync makes later reads of this client see at least what the ensemble had
 // committed when the call was made.
 func (c *Client) Sync(ctx context.Context, path string) error {
-	abs, err := c.abs(proto.OpSync, path)
-	if err != nil {
-		return err
-	}
-	return c.call(ctx, proto.OpSync, path, &proto.Path{Path: abs}, &proto.Path{}, nil)
+	_, err := c.do(ctx, SyncOp(path))
+	return err
 }
 
 // RemoveWatches removes all of this client's watches of the given kind from path,

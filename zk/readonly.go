@@ -24,11 +24,9 @@ const (
 // read-write server or the connection ends.
 func (c *Client) seekReadWrite(ctx context.Context, leave context.CancelCauseFunc) {
 	for i, d := 0, firstSeek; ; i, d = i+1, min(2*d, lastSeek) {
-		timer := time.NewTimer(d)
 		select {
-		case <-timer.C:
+		case <-time.After(d):
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		}
 		c.mu.Lock()

@@ -3,6 +3,7 @@
 package zk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -134,9 +135,7 @@ func parseServer(h string) (string, error) {
 	if strings.ContainsAny(host, "[]") {
 		return "", fmt.Errorf("%q: a host has no brackets in it", h)
 	}
-	if port == "" {
-		port = defaultPort
-	}
+	port = cmp.Or(port, defaultPort)
 	if err := checkPort(port); err != nil {
 		return "", fmt.Errorf("%q: %w", h, err)
 	}

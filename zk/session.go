@@ -108,10 +108,8 @@ func (c *Client) pause(first bool, failures int) error {
 	if expires && left < d {
 		d = left
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 	case <-c.life.Done():
 		return context.Cause(c.life)
 	}

@@ -84,7 +84,7 @@ func TestReconnect(t *testing.T) {
 			}
 		}
 		watch(proto.OpGetData, 0, 40, &proto.DataStat{}, func() error { _, _, _, err := c.GetWatch(ctx, "/d"); return err })
-		watch(proto.OpExists, 0, 41, statRecord{&Stat{}}, func() error { _, _, _, err := c.ExistsWatch(ctx, "/d2"); return err })
+		watch(proto.OpExists, 0, 41, &Stat{}, func() error { _, _, _, err := c.ExistsWatch(ctx, "/d2"); return err })
 		watch(proto.OpExists, proto.ErrNoNode, 42, nil, func() error { _, _, _, err := c.ExistsWatch(ctx, "/x"); return err })
 		watch(proto.OpGetChildren2, 0, 43, &proto.NamesStat{}, func() error { _, _, _, err := c.ChildrenWatch(ctx, "/c"); return err })
 		watch(proto.OpAddWatch, 0, 44, &proto.Number{}, func() error { _, err := c.AddWatch(ctx, "/p", Persistent); return err })

@@ -74,13 +74,11 @@ func (c *Client) refreshServers() error {
 // followSRV refreshes the servers until the client stops. It has its own goroutine,
 // so that a slow name server does not delay a reconnect.
 func (c *Client) followSRV() {
-	ticker := time.NewTicker(srvRetry)
-	defer ticker.Stop()
-	for last := time.Now(); ; {
+	for last, tick := time.Now(), time.Tick(srvRetry); ; {
 		select {
 		case <-c.life.Done():
 			return
-		case <-ticker.C:
+		case <-tick:
 		}
 		if c.State().connected() && time.Since(last) < srvRefresh {
 			continue

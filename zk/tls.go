@@ -3,6 +3,7 @@
 package zk
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -37,13 +38,8 @@ func (o *options) connect(ctx context.Context, server string) (net.Conn, error) 
 		return conn, err
 	}
 	host, _, _ := net.SplitHostPort(server) // ParseServers has checked it
-	config := o.tls(host).Clone()
-	if config == nil {
-		config = new(tls.Config)
-	}
-	if config.ServerName == "" {
-		config.ServerName = host
-	}
+	config := cmp.Or(o.tls(host).Clone(), new(tls.Config))
+	config.ServerName = cmp.Or(config.ServerName, host)
 	secure := tls.Client(conn, config)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		conn.Close()

@@ -3,6 +3,8 @@
 package zk
 
 import (
+	"iter"
+	"maps"
 	"strings"
 
 	"paddock/jute"
@@ -180,33 +182,19 @@ func (w *watches) batches(seen proto.Zxid) []*proto.SetWatches {
 	var all []*proto.SetWatches
 	var cur *proto.SetWatches
 	size := 0
-	add := func(path string, list func(*proto.SetWatches) *[]string) {
-		if cur == nil || size+len(path) > setWatchesBatch && size > 0 {
-			// The server refuses null lists, so use empty ones.
-			cur = &proto.SetWatches{
-				RelativeZxid: int64(seen),
-				Data:         []string{}, Exist: []string{}, Child: []string{}, Persistent: []string{}, Recursive: []string{},
+	for kind, paths := range []iter.Seq[string]{maps.Keys(w.data), maps.Keys(w.exist), maps.Keys(w.child), maps.Keys(w.persistent), maps.Keys(w.recursive)} {
+		for path := range paths {
+			if cur == nil || size+len(path) > setWatchesBatch && size > 0 {
+				// The server refuses null lists, so use empty ones.
+				cur = &proto.SetWatches{
+					RelativeZxid: int64(seen),
+					Data:         []string{}, Exist: []string{}, Child: []string{}, Persistent: []string{}, Recursive: []string{},
+				}
+				all, size = append(all, cur), 0
 			}
-			all, size = append(all, cur), 0
+			list := [...]*[]string{&cur.Data, &cur.Exist, &cur.Child, &cur.Persistent, &cur.Recursive}[kind]
+			*list, size = append(*list, path), size+len(path)
 		}
-		l := list(cur)
-		*l = append(*l, path)
-		size += len(path)
-	}
-	for path := range w.data {
-		add(path, func(r *proto.SetWatches) *[]string { return &r.Data })
-	}
-	for path := range w.exist {
-		add(path, func(r *proto.SetWatches) *[]string { return &r.Exist })
-	}
-	for path := range w.child {
-		add(path, func(r *proto.SetWatches) *[]string { return &r.Child })
-	}
-	for path := range w.persistent {
-		add(path, func(r *proto.SetWatches) *[]string { return &r.Persistent })
-	}
-	for path := range w.recursive {
-		add(path, func(r *proto.SetWatches) *[]string { return &r.Recursive })
 	}
 	for _, r := range all {
 		r.WithPersistent = len(r.Persistent)+len(r.Recursive) > 0

@@ -5,6 +5,7 @@ package zk
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"paddock/proto"
 )
@@ -99,18 +100,11 @@ func (w *Watcher) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	table := c.watches.table(w.mode)
-	list := table[w.path]
-	for i, other := range list {
-		if other != w {
-			continue
+	if i := slices.Index(table[w.path], w); i >= 0 {
+		if table[w.path] = slices.Delete(table[w.path], i, i+1); len(table[w.path]) == 0 {
+			delete(table, w.path)
+			c.unwatch(watchKey{w.path, w.mode})
 		}
-		if len(list) > 1 {
-			table[w.path] = append(append([]*Watcher(nil), list[:i]...), list[i+1:]...)
-			break
-		}
-		delete(table, w.path)
-		c.unwatch(watchKey{w.path, w.mode})
-		break
 	}
 	w.events.drop()
 }
