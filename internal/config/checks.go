@@ -3,7 +3,6 @@
 package config
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -30,15 +29,14 @@ func checkSuperDigest(s string) string {
 	return ""
 }
 
-// digestAlgs are Java's names of the hashes that its security providers and Go's standard library share.
-var digestAlgs = []string{"SHA1", "SHA-1", "SHA", "SHA-224", "SHA-256", "SHA-384", "SHA-512", "SHA-512/224", "SHA-512/256",
-	"SHA3-224", "SHA3-256", "SHA3-384", "SHA3-512", "MD5"}
-
-func checkDigestAlg(s string) string {
-	if !slices.Contains(digestAlgs, strings.ToUpper(s)) {
-		return "is not a known hash; known are " + strings.Join(digestAlgs, ", ")
+// parsedBy returns a check that refuses what parse refuses.
+func parsedBy[T any](parse func(string) (T, error)) func(string) string {
+	return func(s string) string {
+		if _, err := parse(s); err != nil {
+			return err.Error()
+		}
+		return ""
 	}
-	return ""
 }
 
 func checkPeerType(s string) string {
@@ -55,28 +53,17 @@ func checkFloat(s string) string {
 	return ""
 }
 
-// checkMetricsClass checks the class name and ignores its package.
 func checkMetricsClass(s string) string {
-	switch s[strings.LastIndexByte(s, '.')+1:] {
+	switch className(s) {
 	case "DefaultMetricsProvider", "NullMetricsProvider", "PrometheusMetricsProvider":
 		return ""
 	}
 	return "is not a known metrics provider; known are DefaultMetricsProvider, NullMetricsProvider, PrometheusMetricsProvider"
 }
 
-// authScheme returns the scheme of a provider's class name, "" when it is unknown.
-func authScheme(class string) string {
-	switch class[strings.LastIndexByte(class, '.')+1:] {
-	case "DigestAuthenticationProvider":
-		return "digest"
-	case "IPAuthenticationProvider":
-		return "ip"
-	case "EnsembleAuthenticationProvider":
-		return "ensemble"
-	case "SASLAuthenticationProvider":
-		return "sasl"
-	case "X509AuthenticationProvider":
-		return "x509"
-	}
-	return ""
-}
+// authSchemes has the scheme of each of Apache's providers, by its className.
+var authSchemes = map[string]string{"DigestAuthenticationProvider": "digest", "IPAuthenticationProvider": "ip",
+	"EnsembleAuthenticationProvider": "ensemble", "SASLAuthenticationProvider": "sasl", "X509AuthenticationProvider": "x509"}
+
+// className returns the name of a Java class without its package.
+func className(s string) string { return s[strings.LastIndexByte(s, '.')+1:] }

@@ -12,17 +12,17 @@ import (
 // ReadMembers reads the list of members for a reconfig. The file has the format of a dynamic file, and may also
 // have a version line. Any error is of type Problems.
 func ReadMembers(file string) (members *quorum.Config, warnings []string, err error) {
-	lines, warnings, problems := readDynamic(file)
-	problems = slices.DeleteFunc(problems, func(p *Problem) bool { return p.Key == "version" })
-	l := &loader{cfg: &Config{Ensemble: Ensemble{MultiAddress: true}}, findings: findings{problems: problems}}
+	l := &loader{cfg: &Config{Ensemble: Ensemble{MultiAddress: true}}}
+	lines := l.readDynamic(file)
+	l.problems = slices.DeleteFunc(l.problems, func(p *Problem) bool { return p.Key == "version" })
 	l.memberLines(lines)
 	if len(l.problems) == 0 && len(l.cfg.Ensemble.Members.Members) == 0 {
 		l.refuse(Origin{File: file}, "", "", "names no member")
 	}
 	if len(l.problems) > 0 {
-		return nil, warnings, l.problems
+		return nil, l.warnings, l.problems
 	}
-	return l.cfg.Ensemble.Members, warnings, nil
+	return l.cfg.Ensemble.Members, l.warnings, nil
 }
 
 // ClientProperties returns the system properties in the variables that Apache's client script reads. Those of file,
@@ -49,9 +49,10 @@ func ClientProperties(env func(string) string, file string) (map[string]string, 
 
 // ReadKeys returns the keys and values of a properties file without checking them. Any error is of type Problems.
 func ReadKeys(file string) (map[string]string, error) {
-	lines, _, problems := readProperties(file)
-	if len(problems) > 0 {
-		return nil, problems
+	var found findings
+	lines := found.readProperties(file)
+	if len(found.problems) > 0 {
+		return nil, found.problems
 	}
 	props := map[string]string{}
 	for _, p := range lines {

@@ -193,8 +193,9 @@ func (d *Dynamic) point(file string, c *quorum.Config) error {
 	if member && self.Secure == nil && d.secure != nil {
 		data = restoreClientAddr(data, "secureClientPort", *d.secure)
 	}
-	if d.everywhere {
-		data = listenEverywhere(data)
+	// This preserves the effect of 0.0.0.0 in the server's own line, which now has a host name.
+	if d.everywhere && !hasKey(data, "quorumListenOnAllIPs") {
+		data = append(data, "quorumListenOnAllIPs=true\n"...)
 	}
 	if err := vfs.ReplaceFile(d.fs, d.file, data, perm); err != nil {
 		return err
@@ -205,21 +206,14 @@ func (d *Dynamic) point(file string, c *quorum.Config) error {
 	return nil
 }
 
-// listenEverywhere adds quorumListenOnAllIPs to the main file. It preserves the effect of 0.0.0.0 in the server's
-// own line, which now has a host name.
-func listenEverywhere(data []byte) []byte {
-	const key = "quorumListenOnAllIPs"
-	props, _, _ := parseProperties("", data)
-	if slices.ContainsFunc(props, func(p property) bool { return p.key == key }) {
-		return data
-	}
-	return append(data, key+"=true\n"...)
+// hasKey reports whether the text of a file sets key.
+func hasKey(data []byte, key string) bool {
+	return slices.ContainsFunc(new(findings).parseProperties("", data), func(p property) bool { return p.key == key })
 }
 
 // restoreClientAddr moves the client address back into the main file when the server's line no longer has one.
 func restoreClientAddr(data []byte, key string, client quorum.HostPort) []byte {
-	props, _, _ := parseProperties("", data)
-	if slices.ContainsFunc(props, func(p property) bool { return p.key == key }) {
+	if hasKey(data, key) {
 		return data
 	}
 	data = fmt.Appendf(data, "%s=%d\n", key, client.Port)

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -32,13 +33,7 @@ func (p *Problem) Error() string {
 // Problems is every refused setting of one Load, in the order of the sources and lines; it is never empty.
 type Problems []*Problem
 
-func (p Problems) Error() string {
-	lines := make([]string, len(p))
-	for i, one := range p {
-		lines[i] = one.Error()
-	}
-	return strings.Join(lines, "\n")
-}
+func (p Problems) Error() string { return errors.Join(p.Unwrap()...).Error() }
 
 // Unwrap lets errors.As find a single Problem.
 func (p Problems) Unwrap() []error {
@@ -53,6 +48,11 @@ func (p Problems) Unwrap() []error {
 type findings struct {
 	warnings []string
 	problems Problems
+}
+
+// refuse records a problem. It masks the value if the key is a secret.
+func (f *findings) refuse(o Origin, key, value, reason string) {
+	f.problems = append(f.problems, &Problem{Origin: o, Key: printable(key), Value: mask(key, value), Reason: reason})
 }
 
 func (f *findings) warn(format string, args ...any) {

@@ -129,8 +129,7 @@ func (f *jvmFlags) add(from shellVar) {
 		switch {
 		case w == "-D" && i+1 < len(flags):
 			i++
-			f.problems = append(f.problems, &Problem{Origin: from.origin, Key: "-D " + nameOnly(flags[i].text),
-				Reason: "there must be no blank after -D"})
+			f.refuse(from.origin, "-D "+nameOnly(flags[i].text), "", "there must be no blank after -D")
 		case isProperty && def != "":
 			name, value, _ := strings.Cut(def, "=")
 			last = "-D" + nameOnly(name)

@@ -129,10 +129,6 @@ func Load(src Source) (*Config, error) {
 	return l.cfg, nil
 }
 
-func (l *loader) refuse(o Origin, key, value, reason string) {
-	l.problems = append(l.problems, &Problem{Origin: o, Key: printable(key), Value: mask(key, value), Reason: reason})
-}
-
 // pick lets a setting win over those of lower or equal rank.
 func (l *loader) pick(s setting) {
 	if old, ok := l.chosen[s.key]; !ok || s.rank >= old.rank {
@@ -202,14 +198,11 @@ func (l *loader) collectFile() {
 	}
 	data, err := readFile(l.src.File)
 	if err != nil {
-		l.problems = append(l.problems, &Problem{Origin: Origin{File: l.src.File}, Reason: plainOS(err)})
+		l.refuse(Origin{File: l.src.File}, "", "", plainOS(err))
 		return
 	}
 	l.cfg.Text = maskedText(data)
-	props, warnings, problems := parseProperties(l.src.File, data)
-	l.warnings = append(l.warnings, warnings...)
-	l.problems = append(l.problems, problems...)
-	for _, p := range props {
+	for _, p := range l.parseProperties(l.src.File, data) {
 		s := setting{key: p.key, value: p.value, origin: Origin{l.src.File, p.line}, rank: rankFile}
 		l.noteSecret(s.key, s.value, s.origin)
 		if old, ok := l.chosen[p.key]; ok && old.rank == rankBareProperty && old.value != s.value {
@@ -300,8 +293,8 @@ func (l *loader) unknown(s setting) {
 		name = "-D" + s.property
 	}
 	name = nameOnly(name)
-	if r := guideName(s.key); r != nil {
-		l.warn("%s: %s has no effect: the key's real name is %s", s.origin, name, r.key)
+	if i := slices.IndexFunc(allRows(), func(r *row) bool { return r.guide == s.key }); i >= 0 {
+		l.warn("%s: %s has no effect: the key's real name is %s", s.origin, name, allRows()[i].key)
 		return
 	}
 	if rest, ok := strings.CutPrefix(s.key, "zookeeper."); ok && find(rest) != nil {
@@ -349,14 +342,6 @@ func (l *loader) lookUp(host string) error {
 	}
 	_, err := net.LookupHost(host)
 	return err
-}
-
-// workingPath is the absolute form of a relative path, for messages.
-func workingPath(p string) string {
-	if abs, err := filepath.Abs(p); err == nil {
-		return abs
-	}
-	return p
 }
 
 // isFile reports whether path is a regular file.

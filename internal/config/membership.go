@@ -32,14 +32,8 @@ func (l *loader) membership() {
 		for _, s := range lines {
 			l.refuse(s.origin, s.key, s.value, "belongs into the dynamic file, because dynamicConfigFile is set")
 		}
-		var (
-			warnings []string
-			problems Problems
-		)
-		lines, warnings, problems = readDynamic(e.DynamicConfigFile)
-		l.warnings = append(l.warnings, warnings...)
-		l.problems = append(l.problems, problems...)
-		if len(problems) > 0 {
+		before := len(l.problems)
+		if lines = l.readDynamic(e.DynamicConfigFile); len(l.problems) > before {
 			return
 		}
 		version = dynamicVersion(e.DynamicConfigFile)
@@ -71,22 +65,18 @@ func (l *loader) membership() {
 }
 
 // readDynamic reads a dynamic file: server, group and weight lines, nothing else.
-func readDynamic(file string) (lines []setting, warnings []string, problems Problems) {
-	props, warnings, problems := readProperties(file)
-	for _, p := range props {
-		origin := Origin{file, p.line}
-		switch {
+func (f *findings) readDynamic(file string) (lines []setting) {
+	for _, p := range f.readProperties(file) {
+		switch origin := (Origin{file, p.line}); {
 		case p.key == "version":
-			problems = append(problems, &Problem{origin, p.key, p.value,
-				"does not belong in a dynamic file: the version is the end of the file's name"})
+			f.refuse(origin, p.key, p.value, "does not belong in a dynamic file: the version is the end of the file's name")
 		case !isMember(p.key):
-			problems = append(problems, &Problem{origin, nameOnly(p.key), mask(p.key, p.value),
-				"does not belong in a dynamic file, which holds server, group and weight lines only"})
+			f.refuse(origin, nameOnly(p.key), mask(p.key, p.value), "does not belong in a dynamic file, which holds server, group and weight lines only")
 		default:
 			lines = append(lines, setting{key: p.key, value: p.value, origin: origin})
 		}
 	}
-	return lines, warnings, problems
+	return lines
 }
 
 // seen reads the membership that was proposed but not committed when the server stopped. It counts in elections
@@ -100,15 +90,15 @@ func (l *loader) seen(committed int64) {
 	if !isFile(file) {
 		return
 	}
-	props, _, problems := readProperties(file)
-	l.problems = append(l.problems, problems...)
+	var found findings
 	var text strings.Builder
-	for _, p := range props {
+	for _, p := range found.readProperties(file) {
 		text.WriteString(p.key + "=" + p.value + "\n")
 	}
+	l.problems = append(l.problems, found.problems...)
 	c, err := quorum.Parse(text.String())
 	switch {
-	case len(problems) > 0:
+	case len(found.problems) > 0:
 	case err != nil:
 		l.refuse(Origin{File: file}, "", "", err.Error())
 	case c.Version > committed:
@@ -268,10 +258,7 @@ func ReadMyID(file string) (int64, error) {
 	if isUTF16(data) {
 		return 0, errors.New(inUTF16)
 	}
-	line := string(data)
-	if i := strings.IndexAny(line, "\r\n"); i >= 0 {
-		line = line[:i]
-	}
+	line := string((&lineScanner{data: data}).natural())
 	id, err := strconv.ParseInt(line, 10, 64)
 	if _, marked := strings.CutPrefix(line, bom); marked {
 		return 0, errors.New("begins with a UTF-8 byte order mark: save it without one")

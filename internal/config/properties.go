@@ -22,66 +22,56 @@ type property struct {
 }
 
 // readProperties reads a file of at most fileMax bytes and parses it.
-func readProperties(file string) ([]property, []string, Problems) {
+func (f *findings) readProperties(file string) []property {
 	data, err := readFile(file)
 	if err != nil {
-		return nil, nil, Problems{{Origin: Origin{File: file}, Reason: plainOS(err)}}
+		f.refuse(Origin{File: file}, "", "", plainOS(err))
 	}
-	return parseProperties(file, data)
+	return f.parseProperties(file, data)
 }
 
 // parseProperties reads the format of java.util.Properties: ISO-8859-1; comment lines that start with # or !;
 // key and value separated by the first unescaped '=', ':' or white space; backslash escapes; a backslash at the end
-// of a line continues it. Likely mistakes that Apache's server accepts silently are returned as warnings. Keys are
+// of a line continues it. Likely mistakes that Apache's server accepts silently give warnings. Keys are
 // returned in order. If a key is repeated, only the last occurrence is kept.
-func parseProperties(file string, data []byte) ([]property, []string, Problems) {
-	var (
-		props    []property
-		warnings []string
-		problems Problems
-		at       = map[string]int{} // key to index in props
-	)
+func (f *findings) parseProperties(file string, data []byte) (props []property) {
 	if isUTF16(data) {
-		return nil, nil, Problems{{Origin: Origin{File: file}, Reason: inUTF16}}
+		f.refuse(Origin{File: file}, "", "", inUTF16)
+		return nil
 	}
-	if rest, ok := strings.CutPrefix(string(data), bom); ok {
-		data = []byte(rest)
-		warnings = append(warnings, fmt.Sprintf("%s:1: a UTF-8 byte order mark is ignored; "+
-			"Apache ZooKeeper takes it for a part of the first key", file))
+	data, marked := bytes.CutPrefix(data, []byte(bom))
+	if marked {
+		f.warn("%s:1: a UTF-8 byte order mark is ignored; Apache ZooKeeper takes it for a part of the first key", file)
 	}
-	s := lineScanner{data: data}
-	for s.next() {
+	at := map[string]int{} // key to index in props
+	for s := (lineScanner{data: data}); s.next(); {
 		rawKey, rawValue := splitProperty(s.text)
 		key, err := unescape(rawKey)
 		value, err2 := unescape(rawValue)
 		if err := cmp.Or(err, err2); err != nil {
-			problems = append(problems, &Problem{Origin: Origin{file, s.line}, Key: nameOnly(string(rawKey)),
-				Reason: err.Error()})
+			f.refuse(Origin{file, s.line}, nameOnly(string(rawKey)), "", err.Error())
 			continue
 		}
 		p := property{key: trimJava(key), value: trimJava(value), line: s.line}
 		if slices.ContainsFunc(s.text, func(c byte) bool { return c >= 0x80 }) {
-			warnings = append(warnings, fmt.Sprintf("%s:%d: %s: bytes above 0x7f are read as ISO-8859-1, "+
-				`as Apache ZooKeeper does; write \uXXXX for other characters`, file, s.line, nameOnly(p.key)))
+			f.warn(`%s:%d: %s: bytes above 0x7f are read as ISO-8859-1, as Apache ZooKeeper does; write \uXXXX for other characters`,
+				file, s.line, nameOnly(p.key))
 		}
 		if p.key == "" {
-			warnings = append(warnings, fmt.Sprintf("%s:%d: a line without a key is ignored", file, s.line))
+			f.warn("%s:%d: a line without a key is ignored", file, s.line)
 		} else if dropsBackslash(rawValue) {
-			warnings = append(warnings, fmt.Sprintf("%s:%d: %s loses a backslash, which escapes the next character; write two of them",
-				file, s.line, nameOnly(p.key)))
+			f.warn("%s:%d: %s loses a backslash, which escapes the next character; write two of them", file, s.line, nameOnly(p.key))
 		}
 		if i, twice := at[p.key]; twice {
 			if p.key != "" {
-				warnings = append(warnings, fmt.Sprintf("%s:%d: %s is given twice; this line wins over line %d",
-					file, p.line, nameOnly(p.key), props[i].line))
+				f.warn("%s:%d: %s is given twice; this line wins over line %d", file, p.line, nameOnly(p.key), props[i].line)
 			}
 			props[i].line = 0 // dropped below
 		}
 		at[p.key] = len(props)
 		props = append(props, p)
 	}
-	props = slices.DeleteFunc(props, func(p property) bool { return p.line == 0 })
-	return props, warnings, problems
+	return slices.DeleteFunc(props, func(p property) bool { return p.line == 0 })
 }
 
 // lineScanner yields logical lines: comments and blank lines skipped, continuations joined, leading white space
@@ -176,14 +166,8 @@ func unescape(raw []byte) (string, error) {
 			break
 		}
 		switch c = raw[i]; c {
-		case 't':
-			units = append(units, '\t')
-		case 'n':
-			units = append(units, '\n')
-		case 'r':
-			units = append(units, '\r')
-		case 'f':
-			units = append(units, '\f')
+		case 't', 'n', 'r', 'f':
+			units = append(units, uint16("\t\n\r\f"[strings.IndexByte("tnrf", c)]))
 		case 'u':
 			digits := raw[i+1 : min(i+5, len(raw))]
 			u, err := strconv.ParseUint(string(digits), 16, 16)

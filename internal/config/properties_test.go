@@ -195,3 +195,9 @@ func seedFiles(f *testing.F) [][]byte {
 	}
 	return seeds
 }
+
+func parseProperties(file string, data []byte) ([]property, []string, Problems) {
+	var f findings
+	props := f.parseProperties(file, data)
+	return props, f.warnings, f.problems
+}

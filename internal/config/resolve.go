@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"paddock/internal/sys/vfs"
 )
 
 // resolve fills in the defaults that depend on other settings and checks the relations between settings.
@@ -67,7 +69,7 @@ func (l *loader) resolveDirs() {
 		ok = ok && !l.failed(key)
 		if ok && dir != "" && !filepath.IsAbs(dir) && !strings.HasPrefix(dir, "./") && l.cfg.Given[key].Origin.File != l.src.BaseName {
 			l.warn("%s: %s=%s is relative to the working directory: %s", l.cfg.Given[key].Origin, key,
-				printable(dir), workingPath(dir))
+				printable(dir), vfs.Abs(dir))
 		}
 		if ok && filepath.Base(dir) == "version-2" {
 			l.warn("%s: %s=%s is most likely meant to be %s: the server has its files in a version-2 below the directory",
@@ -184,7 +186,7 @@ func (l *loader) resolveAuth() {
 		if !strings.HasPrefix(s.key, "authProvider.") || l.addProvider(s.value) {
 			continue
 		}
-		switch scheme := authScheme(s.value); scheme {
+		switch scheme := authSchemes[className(s.value)]; scheme {
 		case "":
 			l.warn("%s: %s=%s: this Java class cannot be loaded; the scheme does not exist here", s.origin, s.key, printable(s.value))
 		case "digest":

@@ -120,7 +120,7 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 	case hours:
 		d, reason := parseHours(s)
 		if reason == "" {
-			*field.(*time.Duration) = d
+			assign(field, d)
 		}
 		return reason, ""
 	case ratio:
@@ -128,9 +128,7 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 		if err != nil || !(f >= 0 && f <= 1) {
 			return "must be a number from 0 to 1", ""
 		}
-		if field != nil {
-			*field.(*float64) = f
-		}
+		assign(field, f)
 	case boolean:
 		forms := "true or false"
 		if r.spell != fileOnly { // Apache's server validates the fileOnly keys too
@@ -142,11 +140,9 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 		forms := fmt.Sprintf("yes or no, in lower case; Apache's server reads anything but %s as %s", other, r.def)
 		return setBool(field, s, s == "yes", s == "no", forms), ""
 	case list:
-		if field != nil {
-			*field.(*[]string) = quorum.SplitList(s)
-		}
+		assign(field, quorum.SplitList(s))
 	case words:
-		*field.(*Whitelist) = parseWhitelist(s)
+		assign(field, parseWhitelist(s))
 		note = noteWords(s)
 	case path:
 		if s == "" {
@@ -158,13 +154,9 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 		if hint := hintPath(s); hint != "" {
 			note = "is taken as it is" + hint
 		}
-		if field != nil {
-			*field.(*string) = s
-		}
+		assign(field, s)
 	case text:
-		if field != nil {
-			*field.(*string) = s
-		}
+		assign(field, s)
 	}
 	switch {
 	case note == "" && s == "":
@@ -175,6 +167,13 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 		note = "is taken as it is" + hintComment
 	}
 	return "", note
+}
+
+// assign sets the field of a row, if it has one.
+func assign[T any](field any, value T) {
+	if field != nil {
+		*field.(*T) = value
+	}
 }
 
 func setNumber(field any, n, unit int64) {
@@ -193,9 +192,7 @@ func setBool(field any, s string, yes, no bool, forms string) string {
 	if !yes && !no {
 		return "must be " + forms + hintInline(s)
 	}
-	if field != nil {
-		*field.(*bool) = yes
-	}
+	assign(field, yes)
 	return ""
 }
 

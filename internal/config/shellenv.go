@@ -66,7 +66,7 @@ func (v *shellVars) source(file string) {
 		data = []byte(latin1(data))
 	}
 	if v.shell == nil { // the script may hold a security setting
-		v.problems = append(v.problems, &Problem{Origin: Origin{File: file}, Reason: "this program cannot read shell scripts"})
+		v.refuse(Origin{File: file}, "", "", "this program cannot read shell scripts")
 		return
 	}
 	v.shell(&Script{Text: data, file: file, lines: bytes.SplitAfter(data, []byte("\n")), vars: v})

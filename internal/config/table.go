@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"paddock/internal/security/acl"
 )
 
 // A section is a group of rows that share a heading, a fate and the reason for it.
@@ -64,20 +66,7 @@ func find(key string) *row {
 	if dot < 0 || dot == len(key)-1 {
 		return nil
 	}
-	if r := rowsByKey()[key[:dot]+".N"]; r != nil {
-		return r
-	}
-	return rowsByKey()[key[:dot]+".*"]
-}
-
-// guideName returns the row that the administrator's guide lists under this name.
-func guideName(name string) *row {
-	for _, r := range allRows() {
-		if r.guide == name {
-			return r
-		}
-	}
-	return nil
+	return cmp.Or(rowsByKey()[key[:dot]+".N"], rowsByKey()[key[:dot]+".*"])
 }
 
 // IsSecret reports whether the value of a key, with or without the zookeeper. prefix, is not for display.
@@ -242,7 +231,7 @@ func standaloneTable() []section {
 				doc: "The digest scheme."},
 			{key: "DigestAuthenticationProvider.superDigest", kind: text, secret: true, check: checkSuperDigest, bind: func(c *Config) any { return &c.Digest.SuperDigest },
 				doc: "`user:digest` of the super user, who passes every permission check."},
-			{key: "DigestAuthenticationProvider.digestAlg", kind: text, def: "SHA1", check: checkDigestAlg, bind: func(c *Config) any { return &c.Digest.Alg },
+			{key: "DigestAuthenticationProvider.digestAlg", kind: text, def: "SHA1", check: parsedBy(acl.DigestAlg), bind: func(c *Config) any { return &c.Digest.Alg },
 				doc: "Hash of the digest scheme: SHA1, SHA-224, SHA-256, SHA-384, SHA-512, SHA3-224 to SHA3-512, or MD5."},
 			{key: "ensembleAuthName", kind: list, secret: true, empty: "is empty: every name is accepted", bind: func(c *Config) any { return &c.EnsembleAuthNames },
 				doc: "Names that the scheme `ensemble` accepts. A client that gives another is disconnected."},

@@ -35,7 +35,7 @@ type logKeys struct {
 func logsSection() section {
 	formats := []string{string(logging.Text), string(logging.JSON)}
 	return section{title: "Logs", rows: []row{
-		{key: "log.level", kind: text, check: checkLevel, bind: func(c *Config) any { return &c.logKeys.level },
+		{key: "log.level", kind: text, check: parsedBy(logging.ParseLevel), bind: func(c *Config) any { return &c.logKeys.level },
 			doc: "paddock's own. ERROR, WARN, INFO, DEBUG or TRACE. It overrides the two thresholds."},
 		{key: "console.threshold", kind: text, def: "INFO", empty: "is empty: the default applies",
 			bind: func(c *Config) any { return &c.logKeys.consoleLevel }, doc: "The level of a log on standard error."},
@@ -68,13 +68,6 @@ func logsSection() section {
 		{key: "clientlog.enable", kind: boolean, def: "true", bind: func(c *Config) any { return &c.ClientLog },
 			doc: "paddock's own. Write the [client log](../operate/logging.md#the-client-log), from which `paddock history` names users."},
 	}}
-}
-
-func checkLevel(s string) string {
-	if _, err := logging.ParseLevel(s); err != nil {
-		return err.Error()
-	}
-	return ""
 }
 
 func checkFileSize(s string) string {

@@ -22,7 +22,7 @@ type SASL struct {
 
 func saslSection() section {
 	return section{title: "SASL for clients", rows: []row{
-		{key: "saslUser.*", kind: text, secret: true, check: checkPassword,
+		{key: "saslUser.*", kind: text, secret: true, check: checkNotEmpty,
 			doc: "paddock's own. `saslUser.bob=secret` adds a DIGEST-MD5 user without a JAAS file, and enables the scheme sasl."},
 		{key: "java.security.auth.login.config", kind: text, spell: bare, bind: func(c *Config) any { return &c.SASL.JAASFile },
 			doc: "The JAAS file. The server reads it once, when it starts."},
@@ -57,8 +57,8 @@ func saslSection() section {
 	}}
 }
 
-// checkPassword refuses what an unset variable in a template leaves.
-func checkPassword(s string) string {
+// checkNotEmpty refuses what an unset variable in a template leaves.
+func checkNotEmpty(s string) string {
 	if s == "" {
 		return "is empty"
 	}

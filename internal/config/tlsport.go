@@ -76,13 +76,7 @@ func securePortTable() []section {
 }
 
 func checkRegexp(s string) string {
-	if s == "" {
-		return "is empty"
-	}
-	if _, err := regexp.Compile(s); err != nil {
-		return err.Error()
-	}
-	return ""
+	return cmp.Or(checkNotEmpty(s), parsedBy(regexp.Compile)(s))
 }
 
 func (l *loader) resolveSecurePort() {

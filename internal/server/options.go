@@ -45,12 +45,7 @@ func keeperOptions(cfg *config.Config, log *slog.Logger, found storage.Recovered
 
 // exactSnapshots reports whether the operator has set the distance between snapshots.
 func exactSnapshots(cfg *config.Config) bool {
-	for _, key := range []string{"snapCount", "snapSizeLimitInKb"} {
-		if _, ok := cfg.Given[key]; ok {
-			return true
-		}
-	}
-	return false
+	return cfg.Given["snapCount"].Value != "" || cfg.Given["snapSizeLimitInKb"].Value != ""
 }
 
 // outLimit bounds the bytes queued for a client that does not read. It leaves room for the
@@ -90,7 +85,7 @@ func pipelineOptions(cfg *config.Config, log *slog.Logger, authority *acl.Author
 		opt.EagerACL = cfg.EagerACLCheck
 		opt.LocalSessions, opt.LocalUpgrades = cfg.LocalSessions, cfg.LocalSessions && cfg.LocalSessionsUpgrading
 	}
-	if cfg.SessionRequireClientSASLAuth || cfg.EnforceAuth.Enabled {
+	if cfg.EnforceAuth.Enabled {
 		opt.EnforceAuth = proto.ErrSessionClosedSASL
 	}
 	if t := cfg.ConnectionThrottle; t.Tokens > 0 {

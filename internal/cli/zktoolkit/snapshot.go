@@ -10,13 +10,13 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"paddock/internal/data/storage"
+	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
@@ -28,10 +28,7 @@ func dumpSnapshot(c *console, args []string) error {
 	}
 	file, withData, asJSON := args[at], slices.Contains(args, "-d"), slices.Contains(args, "-json")
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		if abs, err := filepath.Abs(file); err == nil {
-			file = abs
-		}
-		return exit{2, "File '" + file + "' does not exist."}
+		return exit{2, "File '" + vfs.Abs(file) + "' does not exist."}
 	}
 	if withData && asJSON {
 		return exit{2, "Cannot specify both data dump (-d) and json mode (-json) in same call"}

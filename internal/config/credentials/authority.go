@@ -33,9 +33,7 @@ func newAuthority(cfg *config.Config, log *slog.Logger) (*acl.Authority, error) 
 		EnsembleNames: cfg.EnsembleAuthNames,
 		Providers:     acl.Providers{SASL: cfg.AuthProviders["sasl"], X509: cfg.AuthProviders["x509"], Ensemble: cfg.AuthProviders["ensemble"]},
 	}
-	if cfg.SessionRequireClientSASLAuth {
-		opt.EnforceSchemes = []string{acl.SASL}
-	} else if cfg.EnforceAuth.Enabled {
+	if cfg.EnforceAuth.Enabled { // sessionRequireClientSASLAuth sets it too
 		opt.EnforceSchemes = cfg.EnforceAuth.Schemes
 	}
 	var err error

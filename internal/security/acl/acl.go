@@ -13,6 +13,7 @@ package acl
 
 import (
 	"cmp"
+	"crypto"
 	"crypto/subtle"
 	"fmt"
 	"slices"
@@ -61,7 +62,7 @@ type Options struct {
 // Authority authenticates clients and checks permissions under one configuration.
 type Authority struct {
 	opt      Options
-	hash     digestFunc
+	hash     crypto.Hash
 	custom   map[string]auth.Scheme
 	verdicts verdicts
 }
@@ -69,11 +70,11 @@ type Authority struct {
 // New returns an Authority. It fails if the hash is unknown or an enforced scheme does not
 // exist.
 func New(opt Options) (*Authority, error) {
-	a := &Authority{opt: opt}
-	alg := cmp.Or(opt.DigestAlg, "SHA1")
-	if a.hash = digestByName(alg); a.hash == nil {
-		return nil, fmt.Errorf("acl: digest algorithm %q is not known", alg)
+	hash, err := DigestAlg(cmp.Or(opt.DigestAlg, "SHA1"))
+	if err != nil {
+		return nil, fmt.Errorf("acl: digest algorithm %q %w", opt.DigestAlg, err)
 	}
+	a := &Authority{opt: opt, hash: hash}
 	if err := a.addCustom(opt.Custom); err != nil {
 		return nil, err
 	}

@@ -120,7 +120,7 @@ func (a *Authority) PublicNames(ids []ID) (names []proto.ClientInfo) {
 func (a *Authority) digestID(data []byte) string {
 	text := jute.Normalize(data)
 	user, _, _ := strings.Cut(text, ":")
-	return user + ":" + a.hash([]byte(plainUTF8(text)))
+	return user + ":" + inBase64(a.hash, []byte(plainUTF8(text)))
 }
 
 // HasEnsembleNames reports whether the scheme ensemble has names to compare with.

@@ -101,11 +101,11 @@ func TestDigestText(t *testing.T) {
 		"u:p:q":               "u:VIgTKUjc2iscZoJn2UUrdGNNgW4=",
 		"é:ü":                 "é:Ztqg8TrMmzkSFpOaDBO87lu10+c=",
 		"\xf0\x9f\x98\x80:p":  "\xed\xa0\xbd\xed\xb8\x80:mnxuLb+eH1AAHGgvuO6/0m5r6/g=",
-		"\xef\xbf\xbd:p":      "\xef\xbf\xbd:" + a.hash([]byte("\xef\xbf\xbd:p")),
-		"\xff:p":              "\xef\xbf\xbd:" + a.hash([]byte("\xef\xbf\xbd:p")),
-		"u:\xed\xa0\xbd":      "u:" + a.hash([]byte("u:\xef\xbf\xbd")),
-		"u:\xed\x95\x9c\xed":  "u:" + a.hash([]byte("u:\xed\x95\x9c\xef\xbf\xbd")),
-		"\xf4\x8f\xbf\xbf:\n": "\xed\xaf\xbf\xed\xbf\xbf:" + a.hash([]byte("\xf4\x8f\xbf\xbf:\n")),
+		"\xef\xbf\xbd:p":      "\xef\xbf\xbd:" + inBase64(a.hash, []byte("\xef\xbf\xbd:p")),
+		"\xff:p":              "\xef\xbf\xbd:" + inBase64(a.hash, []byte("\xef\xbf\xbd:p")),
+		"u:\xed\xa0\xbd":      "u:" + inBase64(a.hash, []byte("u:\xef\xbf\xbd")),
+		"u:\xed\x95\x9c\xed":  "u:" + inBase64(a.hash, []byte("u:\xed\x95\x9c\xef\xbf\xbd")),
+		"\xf4\x8f\xbf\xbf:\n": "\xed\xaf\xbf\xed\xbf\xbf:" + inBase64(a.hash, []byte("\xf4\x8f\xbf\xbf:\n")),
 	} {
 		if got := a.digestID([]byte(in)); got != want {
 			t.Errorf("%q: %q, want %q", in, got, want)

@@ -3,58 +3,47 @@
 package acl
 
 import (
-	"crypto/md5"
-	"crypto/sha1"
-	"crypto/sha256"
-	"crypto/sha3"
-	"crypto/sha512"
+	"crypto"
+	_ "crypto/md5" // these register digestAlgs
+	_ "crypto/sha1"
+	_ "crypto/sha256"
+	_ "crypto/sha3"
+	_ "crypto/sha512"
 	"encoding/base64"
+	"fmt"
+	"slices"
 	"strings"
 )
 
-// digestFunc returns a hash in base64.
-type digestFunc func([]byte) string
+// digestAlgs are the hashes that Java's security providers and Go's standard library share, the usual ones
+// first. Their names are the same in both.
+var digestAlgs = []crypto.Hash{crypto.SHA1, crypto.SHA256, crypto.SHA3_256, crypto.SHA512, crypto.SHA3_512, crypto.SHA384,
+	crypto.SHA3_384, crypto.SHA224, crypto.SHA3_224, crypto.SHA512_256, crypto.SHA512_224, crypto.MD5}
 
-// digestByName returns the hash with the given Java name, ignoring case, or nil.
-func digestByName(name string) digestFunc {
-	switch strings.ToUpper(name) {
-	case "MD5":
-		return func(b []byte) string { h := md5.Sum(b); return b64(h[:]) }
-	case "SHA1", "SHA-1", "SHA":
-		return func(b []byte) string { h := sha1.Sum(b); return b64(h[:]) }
-	case "SHA-224":
-		return func(b []byte) string { h := sha256.Sum224(b); return b64(h[:]) }
-	case "SHA-256":
-		return func(b []byte) string { h := sha256.Sum256(b); return b64(h[:]) }
-	case "SHA-384":
-		return func(b []byte) string { h := sha512.Sum384(b); return b64(h[:]) }
-	case "SHA-512":
-		return func(b []byte) string { h := sha512.Sum512(b); return b64(h[:]) }
-	case "SHA-512/224":
-		return func(b []byte) string { h := sha512.Sum512_224(b); return b64(h[:]) }
-	case "SHA-512/256":
-		return func(b []byte) string { h := sha512.Sum512_256(b); return b64(h[:]) }
-	case "SHA3-224":
-		return func(b []byte) string { h := sha3.Sum224(b); return b64(h[:]) }
-	case "SHA3-256":
-		return func(b []byte) string { h := sha3.Sum256(b); return b64(h[:]) }
-	case "SHA3-384":
-		return func(b []byte) string { h := sha3.Sum384(b); return b64(h[:]) }
-	case "SHA3-512":
-		return func(b []byte) string { h := sha3.Sum512(b); return b64(h[:]) }
+// DigestAlg returns the hash with a Java name, in any case.
+func DigestAlg(name string) (crypto.Hash, error) {
+	if name = strings.ToUpper(name); name == "SHA1" || name == "SHA" {
+		return crypto.SHA1, nil
 	}
-	return nil
+	if i := slices.IndexFunc(digestAlgs, func(h crypto.Hash) bool { return h.String() == name }); i >= 0 {
+		return digestAlgs[i], nil
+	}
+	return 0, fmt.Errorf("is not a known hash; known are %v", digestAlgs)
 }
 
 // DigestHashes returns the hash of "user:password" for each algorithm that a server may have, the default first.
 func DigestHashes(credential []byte) (hashes []string) {
-	for name := range strings.FieldsSeq("SHA1 SHA-256 SHA3-256 SHA-512 SHA3-512 SHA-384 SHA3-384 SHA-224 SHA3-224 SHA-512/256 SHA-512/224 MD5") {
-		hashes = append(hashes, digestByName(name)(credential))
+	for _, alg := range digestAlgs {
+		hashes = append(hashes, inBase64(alg, credential))
 	}
 	return hashes
 }
 
-func b64(h []byte) string { return base64.StdEncoding.EncodeToString(h) }
+func inBase64(alg crypto.Hash, data []byte) string {
+	h := alg.New()
+	h.Write(data)
+	return base64.StdEncoding.EncodeToString(h.Sum(nil))
+}
 
 // plainUTF8 converts wire text to standard UTF-8, which is what Apache's server hashes. On
 // the wire a character above U+FFFF is two three-byte surrogates. The surrogates in s must be

@@ -76,7 +76,7 @@ func (a *Authority) checkNamed(scheme, id string) error {
 		if !a.opt.DigestEnabled {
 			return errors.New("has the scheme digest, which is switched off")
 		}
-		if _, err := base64.StdEncoding.DecodeString(hash); err != nil || len(hash) != len(a.hash(nil)) {
+		if _, err := base64.StdEncoding.DecodeString(hash); err != nil || len(hash) != len(inBase64(a.hash, nil)) {
 			return errors.New("must be digest:USER:HASH, with the hash of USER:PASSWORD in base64, and without permissions")
 		}
 	case IP:

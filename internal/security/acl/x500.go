@@ -20,7 +20,7 @@ func validX500Name(s string) bool {
 	}
 	for {
 		name, rest, ok := strings.Cut(s, "=")
-		if !ok || !validX500Type(strings.Trim(name, " \n")) {
+		if !ok || !validX500Type(strings.Trim(name, x500Blanks)) {
 			return false
 		}
 		n, ok := x500Value(rest)
@@ -58,10 +58,7 @@ func validX500Type(s string) bool {
 // x500Value returns the length of the value at the start of s: up to a
 // separator that is neither quoted nor escaped, or all of s.
 func x500Value(s string) (n int, ok bool) {
-	i := 0
-	for i < len(s) && (s[i] == ' ' || s[i] == '\n') {
-		i++
-	}
+	i := skipAll(s, 0, x500Blanks)
 	switch {
 	case i < len(s) && s[i] == '#':
 		return x500Hex(s, i+1)
@@ -85,22 +82,14 @@ func x500Value(s string) (n int, ok bool) {
 
 // x500Hex scans a value of hex digits, two for each byte. Only spaces may follow it.
 func x500Hex(s string, i int) (n int, ok bool) {
-	start := i
-	for ; i < len(s); i++ {
-		if _, ok := parseNumber(s[i:i+1], 16); !ok {
-			break
-		}
-	}
-	digits := i - start
-	i, ok = x500End(s, i)
+	digits := skipAll(s, i, "0123456789abcdefABCDEF") - i
+	i, ok = x500End(s, i+digits)
 	return i, ok && digits > 0 && digits%2 == 0
 }
 
 // x500End skips spaces up to the end of a value.
 func x500End(s string, i int) (n int, ok bool) {
-	for i < len(s) && (s[i] == ' ' || s[i] == '\n') {
-		i++
-	}
+	i = skipAll(s, i, x500Blanks)
 	return i, i == len(s) || s[i] == ',' || s[i] == ';' || s[i] == '+'
 }
 
@@ -116,3 +105,8 @@ func x500Quoted(s string, i int) (n int, ok bool) {
 	}
 	return x500End(s, i+1)
 }
+
+const x500Blanks = " \n"
+
+// skipAll returns the first index from i on whose byte is not in chars.
+func skipAll(s string, i int, chars string) int { return len(s) - len(strings.TrimLeft(s[i:], chars)) }

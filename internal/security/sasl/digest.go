@@ -3,9 +3,10 @@
 package sasl
 
 import (
+	"paddock/internal/security/secret"
+
 	"crypto/md5"
 	"crypto/rand"
-	"crypto/subtle"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -80,7 +81,7 @@ func (s *digestServer) verify(response []byte) (*proof, error) {
 	p := &proof{user: user, password: password, realm: d["realm"], nonce: s.nonce, cnonce: d["cnonce"], uri: d["digest-uri"]}
 	p.authzid, p.hasAuthzid = d["authzid"]
 	// An unknown user costs the same work. Its name stays out of the error: it may be a misplaced password.
-	switch right := equal(d["response"], p.ofClient()); {
+	switch right := secret.Equal(d["response"], p.ofClient()); {
 	case !known:
 		return nil, errors.New("DIGEST-MD5: unknown user")
 	case !right:
@@ -140,7 +141,7 @@ func (c *digestClient) Next(challenge []byte) ([]byte, error) {
 	if at == first {
 		return c.respond(d)
 	}
-	if !equal(d["rspauth"], c.proof.ofServer()) {
+	if !secret.Equal(d["rspauth"], c.proof.ofServer()) {
 		return nil, errors.New("DIGEST-MD5: the server did not confirm the password")
 	}
 	c.step = done
@@ -188,8 +189,6 @@ func (p *proof) value(method string) string {
 func hash(parts ...string) [md5.Size]byte { return md5.Sum([]byte(strings.Join(parts, ":"))) }
 
 func hexHash(parts ...string) string { return fmt.Sprintf("%x", hash(parts...)) }
-
-func equal(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
 func newNonce() string {
 	var b [30]byte

@@ -3,12 +3,20 @@
 package vfs
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
+	"path/filepath"
 )
 
 // OS is the operating system's file system.
 var OS FS = osFS{}
+
+// Abs returns the absolute form of a path for a message, or the path itself if there is none.
+func Abs(path string) string {
+	abs, _ := filepath.Abs(path)
+	return cmp.Or(abs, path)
+}
 
 type osFS struct{}
 
