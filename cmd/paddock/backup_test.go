@@ -35,8 +35,8 @@ func dataWithZnodes(t testing.TB, n int) string {
 	defer store.Close()
 	w, err := store.CreateSnapshot(1)
 	must(t, err)
-	w.Sessions(0, func(func(int64, int32)) {})
-	w.ACLs(0, func(func(int64, []proto.ACL)) {})
+	w.Sessions(0, func(func(int64, int32) bool) {})
+	w.ACLs(0, func(func(int64, []proto.ACL) bool) {})
 	const openACL = -1
 	path, data, stat := []byte{}, make([]byte, 100), new(proto.StatPersisted)
 	w.Node(path, nil, openACL, stat) // Finish reports an error

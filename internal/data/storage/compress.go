@@ -4,12 +4,14 @@ package storage
 
 import (
 	"bufio"
+	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"github.com/klauspost/compress/snappy"
 )
@@ -37,11 +39,7 @@ func extension(method string) string {
 func decompress(r io.Reader, name string) (io.Reader, error) {
 	switch filepath.Ext(name) {
 	case extGzip:
-		z, err := gzip.NewReader(bufio.NewReaderSize(r, scanBuffer))
-		if err != nil {
-			return nil, err
-		}
-		return z, nil
+		return gzip.NewReader(bufio.NewReaderSize(r, scanBuffer))
 	case extSnappy:
 		return newSnappyReader(bufio.NewReaderSize(r, scanBuffer))
 	}
@@ -75,7 +73,7 @@ const (
 
 type snappyReader struct {
 	r          io.Reader
-	compressed []byte
+	compressed bytes.Buffer
 	plain      []byte // the rest of the current block
 	block      []byte // its memory
 }
@@ -111,11 +109,11 @@ func (s *snappyReader) next() error {
 	if n <= 0 || n > snappyBlockMax {
 		return fmt.Errorf("unreasonable snappy block of %d bytes", n)
 	}
-	var err error
-	if s.compressed, err = readGrowing(s.r, s.compressed[:0], n); err != nil {
-		return err
+	s.compressed.Reset() // it grows only as data arrives
+	if k, err := s.compressed.ReadFrom(io.LimitReader(s.r, int64(n))); err != nil || k < int64(n) {
+		return cmp.Or(err, io.ErrUnexpectedEOF)
 	}
-	size, err := snappy.DecodedLen(s.compressed)
+	size, err := snappy.DecodedLen(s.compressed.Bytes())
 	if err != nil {
 		return err
 	}
@@ -123,73 +121,34 @@ func (s *snappyReader) next() error {
 	if size > snappyBlockMax || size > 64*n+64 {
 		return fmt.Errorf("snappy block claims %d bytes", size)
 	}
-	if cap(s.block) < size {
-		s.block = make([]byte, size)
-	}
-	s.plain, err = snappy.Decode(s.block[:size], s.compressed)
+	s.block, err = snappy.Decode(s.block[:cap(s.block)], s.compressed.Bytes())
+	s.plain = s.block
 	return err
 }
 
-// readGrowing appends n bytes from r to buf. It allocates only as data arrives.
-func readGrowing(r io.Reader, buf []byte, n int) ([]byte, error) {
-	for n > 0 {
-		k := min(n, snappyBlock)
-		buf = append(buf, make([]byte, k)...)
-		if _, err := io.ReadFull(r, buf[len(buf)-k:]); err != nil {
-			if errors.Is(err, io.EOF) {
-				err = io.ErrUnexpectedEOF
-			}
-			return buf, err
-		}
-		n -= k
-	}
-	return buf, nil
-}
+// snappyWriter gathers small writes into blocks.
+type snappyWriter struct{ *bufio.Writer }
 
-type snappyWriter struct {
-	w     io.Writer
-	plain []byte // not yet written
-	out   []byte
-}
+func (s snappyWriter) Close() error { return s.Flush() }
 
 func newSnappyWriter(w io.Writer) (io.WriteCloser, error) {
-	head := append([]byte{}, snappyMagic...)
-	head = binary.BigEndian.AppendUint32(head, 1)
-	head = binary.BigEndian.AppendUint32(head, 1)
-	if _, err := w.Write(head); err != nil {
-		return nil, err
-	}
-	return &snappyWriter{
-		w:     w,
-		plain: make([]byte, 0, snappyBlock),
-		out:   make([]byte, 4+snappy.MaxEncodedLen(snappyBlock)),
-	}, nil
+	_, err := w.Write(slices.Concat(snappyMagic, []byte{0, 0, 0, 1, 0, 0, 0, 1}))
+	return snappyWriter{bufio.NewWriterSize(snappyBlocks{w, make([]byte, 4+snappy.MaxEncodedLen(snappyBlock))}, snappyBlock)}, err
 }
 
-func (s *snappyWriter) Write(p []byte) (int, error) {
-	total := len(p)
-	for len(p) > 0 {
-		n := min(len(p), snappyBlock-len(s.plain))
-		s.plain = append(s.plain, p[:n]...)
-		p = p[n:]
-		if len(s.plain) == snappyBlock {
-			if err := s.flush(); err != nil {
-				return 0, err
-			}
+// snappyBlocks compresses each write at once.
+type snappyBlocks struct {
+	w   io.Writer
+	out []byte
+}
+
+func (s snappyBlocks) Write(p []byte) (int, error) {
+	for plain := range slices.Chunk(p, snappyBlock) {
+		n := len(snappy.Encode(s.out[4:], plain))
+		binary.BigEndian.PutUint32(s.out, uint32(n))
+		if _, err := s.w.Write(s.out[:4+n]); err != nil {
+			return 0, err
 		}
 	}
-	return total, nil
+	return len(p), nil
 }
-
-func (s *snappyWriter) flush() error {
-	if len(s.plain) == 0 {
-		return nil
-	}
-	b := snappy.Encode(s.out[4:], s.plain)
-	binary.BigEndian.PutUint32(s.out, uint32(len(b)))
-	s.plain = s.plain[:0]
-	_, err := s.w.Write(s.out[:4+len(b)])
-	return err
-}
-
-func (s *snappyWriter) Close() error { return s.flush() }

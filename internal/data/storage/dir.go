@@ -65,21 +65,8 @@ type Store struct {
 // Open checks the directories and creates them where that is allowed. It reads
 // no log and no snapshot.
 func Open(o Options) (*Store, error) {
-	if o.Meters == nil {
-		o.Meters = new(meter.Set)
-	}
-	if o.FS == nil {
-		o.FS = vfs.OS
-	}
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	}
-	if o.LogDir == "" {
-		o.LogDir = o.DataDir
-	}
-	if o.MaxBuffer <= 0 {
-		o.MaxBuffer = DefaultMaxBuffer
-	}
+	o.Meters, o.FS, o.Logger = cmp.Or(o.Meters, new(meter.Set)), cmp.Or(o.FS, vfs.OS), cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	o.LogDir, o.MaxBuffer = cmp.Or(o.LogDir, o.DataDir), cmp.Or(o.MaxBuffer, DefaultMaxBuffer)
 	switch o.Compression {
 	case "", "gz", "snappy":
 	default:
@@ -238,8 +225,8 @@ func zxidOf(name, prefix string) (z proto.Zxid, rest string, ok bool) {
 	}
 	// The sign is refused: no server writes one, and Apache would sort such a
 	// file before all others.
-	v, err := strconv.ParseUint(hex, 16, 64)
-	if err != nil || v > 1<<63-1 {
+	v, err := strconv.ParseUint(hex, 16, 63)
+	if err != nil {
 		return 0, "", false
 	}
 	return proto.Zxid(v), rest, true
@@ -333,10 +320,7 @@ func tmpName(z proto.Zxid) string { return tmpSnapPrefix + hexName("", z)[1:] }
 
 // removeTemporaries deletes what a crash left of unfinished snapshots.
 func (s *Store) removeTemporaries() {
-	infos, err := s.fs.ReadDir(s.snapDir)
-	if err != nil {
-		return
-	}
+	infos, _ := s.fs.ReadDir(s.snapDir) // the recovery reports a failure
 	for _, i := range infos {
 		if strings.HasPrefix(i.Name, tmpSnapPrefix) && !s.isUpload(i.Name) {
 			s.fs.Remove(filepath.Join(s.snapDir, i.Name))

@@ -55,9 +55,7 @@ func (k Kept) Command() string {
 		dirs = []string{filepath.Join(dirs[0], keptTree)}
 	}
 	for i, dir := range dirs {
-		if abs, err := filepath.Abs(dir); err == nil {
-			dirs[i] = abs
-		}
+		dirs[i] = vfs.Abs(dir)
 	}
 	from := strings.Join(dirs, ",")
 	if strings.ContainsAny(from, " \t'\"$&;|<>()*?[]#`") {

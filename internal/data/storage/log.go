@@ -263,9 +263,7 @@ var errLogClosed = errors.New("storage: the log is closed")
 
 // fail records err as the Log's final error, unless it has one already.
 func (l *Log) fail(err error) error {
-	if l.err == nil {
-		l.err = err
-	}
+	l.err = cmp.Or(l.err, err)
 	return l.err
 }
 

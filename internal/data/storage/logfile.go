@@ -129,9 +129,7 @@ func (l *Log) Close() error {
 		}
 	}
 	l.closing.Wait()
-	if l.err == nil {
-		l.err = errLogClosed
-	}
+	l.fail(errLogClosed)
 	return err
 }
 

@@ -4,6 +4,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/adler32"
@@ -74,9 +75,6 @@ func readSynced(fsys vfs.FS, path string, maxEntry int, limit int64, each func(E
 
 // readLog is like ReadLog but reads at most limit bytes.
 func readLog(fsys vfs.FS, path string, maxEntry int, limit int64, each func(Entry) error) (LogEnd, error) {
-	if maxEntry <= 0 {
-		maxEntry = DefaultMaxBuffer
-	}
 	h, err := vfs.Open(fsys, path)
 	if err != nil {
 		return LogEnd{}, err
@@ -88,9 +86,12 @@ func readLog(fsys vfs.FS, path string, maxEntry int, limit int64, each func(Entr
 	}
 	size = min(size, limit)
 	part := io.NewSectionReader(h, 0, size)
-	r := &logReader{path: path, file: part, scan: newScanner(part), max: maxEntry}
+	r := &logReader{path: path, file: part, scan: newScanner(part), max: cmp.Or(maxEntry, DefaultMaxBuffer)}
 	r.end.Size = size
-	err = r.run(each)
+	ok, err := r.header()
+	if ok {
+		err = r.entries(each)
+	}
 	return r.end, err
 }
 
@@ -105,13 +106,6 @@ type logReader struct {
 
 func (r *logReader) corrupt(at int64, cause error, format string, args ...any) error {
 	return &CorruptError{File: r.path, Offset: at, What: fmt.Sprintf(format, args...), Hint: hintDamage, Err: cause}
-}
-
-func (r *logReader) run(each func(Entry) error) error {
-	if ok, err := r.header(); !ok {
-		return err
-	}
-	return r.entries(each)
 }
 
 func (r *logReader) entries(each func(Entry) error) error {

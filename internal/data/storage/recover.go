@@ -162,11 +162,7 @@ func (r *recovery) load() error {
 	}
 	for _, f := range r.plan.Load {
 		if e, ok := r.sink.(Expecter); ok {
-			logs := int64(0)
-			for _, l := range r.plan.From(f.Zxid) {
-				logs += l.Size
-			}
-			e.Expect(f.Size + min(logs, max(f.Size, expectLog)))
+			e.Expect(f.Size + min(sizeOf(r.plan.From(f.Zxid)), max(f.Size, expectLog)))
 		}
 		info, err := ReadSnapshot(r.store.countedFS(), f.Path, r.store.opt.MaxBuffer, r.sink)
 		if err == nil {
@@ -181,7 +177,7 @@ func (r *recovery) load() error {
 			continue
 		}
 		r.out.Snapshot, r.out.SnapshotZxid = f.Path, f.Zxid
-		r.out.ContentZxid = info.contentZxid(f.Zxid)
+		r.out.ContentZxid = info.ContentZxid(f.Zxid)
 		r.out.LastZxid = f.Zxid
 		r.check.setBase(f.Zxid, r.out.ContentZxid)
 		return nil

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -271,8 +272,8 @@ func (t *mapTree) closeSession(x *proto.Txn, paths []string) {
 
 // treeTaker is a SnapshotWriter or a StreamWriter.
 type treeTaker interface {
-	Sessions(n int, each func(yield func(id int64, timeoutMs int32)))
-	ACLs(n int, each func(yield func(key int64, acl []proto.ACL)))
+	Sessions(n int, timeouts iter.Seq2[int64, int32])
+	ACLs(n int, lists iter.Seq2[int64, []proto.ACL])
 	Node(path, data []byte, aclKey int64, st *proto.StatPersisted) error
 }
 
@@ -288,12 +289,12 @@ func (t *mapTree) writeTo(w treeTaker) error {
 			acls = append(acls, aclRow{key, list})
 		}
 	}
-	w.Sessions(len(sessions), func(yield func(int64, int32)) {
+	w.Sessions(len(sessions), func(yield func(int64, int32) bool) {
 		for _, s := range sessions {
 			yield(s.id, s.timeout)
 		}
 	})
-	w.ACLs(len(acls), func(yield func(int64, []proto.ACL)) {
+	w.ACLs(len(acls), func(yield func(int64, []proto.ACL) bool) {
 		for _, a := range acls {
 			yield(a.key, a.list)
 		}

@@ -4,6 +4,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"hash/adler32"
@@ -23,8 +24,8 @@ type SnapshotInfo struct {
 	HasLastZxid           bool
 }
 
-// contentZxid returns the last transaction that the snapshot may show. name is the zxid in its name.
-func (i SnapshotInfo) contentZxid(name proto.Zxid) proto.Zxid {
+// ContentZxid returns the last transaction that the snapshot may show. name is the zxid in its name.
+func (i SnapshotInfo) ContentZxid(name proto.Zxid) proto.Zxid {
 	if i.Digest != nil {
 		name = max(name, i.Digest.Zxid)
 	}
@@ -48,10 +49,7 @@ func ReadSnapshot(fsys vfs.FS, path string, maxBuffer int, sink TreeSink) (Snaps
 }
 
 func readSnapshot(plain io.Reader, path string, maxBuffer int, sink TreeSink) (SnapshotInfo, error) {
-	if maxBuffer <= 0 {
-		maxBuffer = DefaultMaxBuffer
-	}
-	r := &snapReader{treeReader{name: path, hint: hintDamage, scan: newSummingScanner(plain), max: maxBuffer, sink: sink}}
+	r := &snapReader{treeReader{name: path, hint: hintDamage, scan: newSummingScanner(plain), max: cmp.Or(maxBuffer, DefaultMaxBuffer), sink: sink}}
 	for _, section := range []func() error{r.header, r.tree, r.seal, r.rest} {
 		if err := section(); err != nil {
 			return r.info, err

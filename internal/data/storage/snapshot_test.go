@@ -41,12 +41,12 @@ func writeBig(t testing.TB, o Options, n, size int) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.Sessions(1000, func(yield func(int64, int32)) {
+	w.Sessions(1000, func(yield func(int64, int32) bool) {
 		for i := range int64(1000) {
 			yield(i, 4000)
 		}
 	})
-	w.ACLs(1, func(yield func(int64, []proto.ACL)) { yield(1, openACL) })
+	w.ACLs(1, func(yield func(int64, []proto.ACL) bool) { yield(1, openACL) })
 	data := bytes.Repeat([]byte{'x'}, size)
 	var path []byte
 	st := proto.StatPersisted{Czxid: 1}
@@ -208,7 +208,7 @@ func TestSnapshotWriterChecksCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.Sessions(2, func(yield func(int64, int32)) { yield(1, 1) })
+	w.Sessions(2, func(yield func(int64, int32) bool) { yield(1, 1) })
 	if _, _, err := w.Finish(1, nil); err == nil || !strings.Contains(err.Error(), "2 sessions announced, 1 written") {
 		t.Error(err)
 	}
@@ -385,8 +385,8 @@ func TestSnapshotGivesWay(t *testing.T) {
 				t.Errorf("a pause of %s", d)
 			}
 		})
-		w.Sessions(0, func(func(int64, int32)) {})
-		w.ACLs(1, func(yield func(int64, []proto.ACL)) { yield(1, openACL) })
+		w.Sessions(0, func(func(int64, int32) bool) {})
+		w.ACLs(1, func(yield func(int64, []proto.ACL) bool) { yield(1, openACL) })
 		st := proto.StatPersisted{Czxid: 1}
 		if err := w.Node(nil, nil, -1, &st); err != nil {
 			t.Fatal(err)
@@ -422,8 +422,8 @@ func TestSnapshotLeavesRoom(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.Abort()
-	w.Sessions(0, func(func(int64, int32)) {})
-	w.ACLs(0, func(func(int64, []proto.ACL)) {})
+	w.Sessions(0, func(func(int64, int32) bool) {})
+	w.ACLs(0, func(func(int64, []proto.ACL) bool) {})
 	data, st := make([]byte, 100<<10), new(proto.StatPersisted)
 	for err = w.Node(nil, nil, -1, st); err == nil; {
 		err = w.Node([]byte("/n"), data, -1, st)

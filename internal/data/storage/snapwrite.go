@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -164,7 +165,5 @@ func (w *SnapshotWriter) Abort() {
 	w.file.Close()
 	w.file = nil
 	w.store.fs.Remove(w.tmp)
-	if w.err == nil {
-		w.err = errSnapshotDone
-	}
+	w.err = cmp.Or(w.err, errSnapshotDone)
 }

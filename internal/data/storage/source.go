@@ -117,7 +117,7 @@ func (s *Source) loadFile(sink Sink, _ proto.Zxid) (Recovered, error) {
 	if err == nil {
 		err = sink.LoadDone(z, info.Digest)
 	}
-	return Recovered{Snapshot: s.file, SnapshotZxid: z, LastZxid: z, ContentZxid: info.contentZxid(z)}, err
+	return Recovered{Snapshot: s.file, SnapshotZxid: z, LastZxid: z, ContentZxid: info.ContentZxid(z)}, err
 }
 
 // loadDir starts again if it fails and a purge has removed files meanwhile.

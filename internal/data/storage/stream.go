@@ -4,6 +4,7 @@ package storage
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"io"
 )
@@ -30,23 +31,18 @@ func (w *StreamWriter) Finish() error {
 	w.buf = binary.BigEndian.AppendUint32(w.buf, uint32(len(streamSignature)))
 	w.buf = append(w.buf, streamSignature...)
 	w.flush()
-	if w.err == nil {
-		w.err = errSnapshotDone
-		return nil
-	}
-	return w.err
+	err := w.err
+	w.err = cmp.Or(err, errSnapshotDone)
+	return err
 }
 
 // ReadStream reads a leader's tree into sink, and consumes nothing after it. maxBuffer
 // bounds the length of a path and of data (0 = DefaultMaxBuffer). An error wraps that of
 // r, if any. After an error the caller must discard both r and the contents of sink.
 func ReadStream(r *bufio.Reader, maxBuffer int, sink TreeSink) (SnapshotInfo, error) {
-	if maxBuffer <= 0 {
-		maxBuffer = DefaultMaxBuffer
-	}
 	scan := newScanner(r)
 	scan.exact = true
-	t := &treeReader{name: "the tree of the leader", hint: hintStream, scan: scan, max: maxBuffer, sink: sink}
+	t := &treeReader{name: "the tree of the leader", hint: hintStream, scan: scan, max: cmp.Or(maxBuffer, DefaultMaxBuffer), sink: sink}
 	err := t.tree()
 	if err == nil {
 		err = t.signature()

@@ -236,8 +236,8 @@ func (f *failAfter) Write(p []byte) (int, error) {
 func TestStreamToABrokenConnection(t *testing.T) {
 	broken := failAfter(1 << 20)
 	w := NewStreamWriter(&broken)
-	w.Sessions(0, func(func(int64, int32)) {})
-	w.ACLs(0, func(func(int64, []proto.ACL)) {})
+	w.Sessions(0, func(func(int64, int32) bool) {})
+	w.ACLs(0, func(func(int64, []proto.ACL) bool) {})
 	var err error
 	n := 0
 	for ; err == nil && n < 100; n++ {

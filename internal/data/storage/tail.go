@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"cmp"
 	"slices"
 
 	"paddock/proto"
@@ -42,11 +43,7 @@ type tail struct {
 }
 
 func (s *Store) newTail(holes snapshotZxids) *tail {
-	t := &tail{max: s.opt.KeepTail, maxBytes: s.opt.KeepTailBytes, holes: holes}
-	if t.maxBytes <= 0 {
-		t.maxBytes = defaultTailBytes
-	}
-	return t
+	return &tail{max: s.opt.KeepTail, maxBytes: cmp.Or(s.opt.KeepTailBytes, defaultTailBytes), holes: holes}
 }
 
 // add appends e. It drops the entries before a gap or over the limits.

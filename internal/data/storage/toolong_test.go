@@ -101,14 +101,10 @@ func snapshotOf(t *testing.T, s *Store, z proto.Zxid, sizes ...int) {
 	}
 }
 
-func writeZnodes(t *testing.T, w interface {
-	Sessions(int, func(func(int64, int32)))
-	ACLs(int, func(func(int64, []proto.ACL)))
-	Node(path, data []byte, aclKey int64, st *proto.StatPersisted) error
-}, sizes ...int) {
+func writeZnodes(t *testing.T, w treeTaker, sizes ...int) {
 	t.Helper()
-	w.Sessions(0, func(func(int64, int32)) {})
-	w.ACLs(0, func(func(int64, []proto.ACL)) {})
+	w.Sessions(0, func(func(int64, int32) bool) {})
+	w.ACLs(0, func(func(int64, []proto.ACL) bool) {})
 	err := w.Node(nil, nil, -1, &proto.StatPersisted{})
 	for i, size := range sizes {
 		err = errors.Join(err, w.Node([]byte{'/', 'n', byte('1' + i)}, make([]byte, size), -1, &proto.StatPersisted{}))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"iter"
 
 	"paddock/jute"
 	"paddock/proto"
@@ -40,42 +41,34 @@ func (w *treeWriter) flush() {
 	w.buf = w.buf[:0]
 }
 
-// Sessions writes the session table: each must yield n sessions.
-func (w *treeWriter) Sessions(n int, each func(yield func(id int64, timeoutMs int32))) {
-	w.buf = binary.BigEndian.AppendUint32(w.buf, uint32(n))
-	w.counted("sessions", n, func(count func()) {
-		each(func(id int64, timeoutMs int32) {
-			w.buf = binary.BigEndian.AppendUint64(w.buf, uint64(id))
-			w.buf = binary.BigEndian.AppendUint32(w.buf, uint32(timeoutMs))
-			count()
-		})
-	})
+// Sessions writes the session table: the timeouts of n sessions, in ms.
+func (w *treeWriter) Sessions(n int, timeouts iter.Seq2[int64, int32]) {
+	writeTable(w, "sessions", n, timeouts, func(ms int32) { w.enc.Int(&ms) })
 }
 
-// ACLs writes the ACL map: each must yield n entries, with keys above 0.
-func (w *treeWriter) ACLs(n int, each func(yield func(key int64, acl []proto.ACL))) {
-	w.buf = binary.BigEndian.AppendUint32(w.buf, uint32(n))
-	w.counted("ACLs", n, func(count func()) {
-		each(func(key int64, acl []proto.ACL) {
-			w.enc = jute.Encoder(w.buf)
-			w.enc.Long(&key)
-			proto.ACLs(&w.enc, &acl)
-			w.buf = w.enc.Bytes()
-			count()
-		})
-	})
+// ACLs writes the ACL map: n entries, with keys above 0.
+func (w *treeWriter) ACLs(n int, lists iter.Seq2[int64, []proto.ACL]) {
+	writeTable(w, "ACLs", n, lists, func(acl []proto.ACL) { proto.ACLs(&w.enc, &acl) })
 }
 
-func (w *treeWriter) counted(what string, n int, each func(count func())) {
+func writeTable[V any](w *treeWriter, what string, n int, rows iter.Seq2[int64, V], encode func(V)) {
+	w.buf = binary.BigEndian.AppendUint32(w.buf, uint32(n))
 	got := 0
-	each(func() {
+	for key, value := range rows {
 		got++
-		if len(w.buf) >= snapBuffer {
-			w.flush()
-		}
-	})
+		w.enc = jute.Encoder(binary.BigEndian.AppendUint64(w.buf, uint64(key)))
+		encode(value)
+		w.buf = w.enc.Bytes()
+		w.flushIfFull()
+	}
 	if got != n && w.err == nil {
 		w.err = fmt.Errorf("storage: snapshot: %d %s announced, %d written", n, what, got)
+	}
+}
+
+func (w *treeWriter) flushIfFull() {
+	if len(w.buf) >= snapBuffer {
+		w.flush()
 	}
 }
 
@@ -100,9 +93,7 @@ func (w *treeWriter) Node(path, data []byte, aclKey int64, st *proto.StatPersist
 	b = binary.BigEndian.AppendUint32(b, uint32(st.Aversion))
 	b = binary.BigEndian.AppendUint64(b, uint64(st.EphemeralOwner))
 	w.buf = binary.BigEndian.AppendUint64(b, uint64(st.Pzxid))
-	if len(w.buf) >= snapBuffer {
-		w.flush()
-	}
+	w.flushIfFull()
 	return w.err
 }
 

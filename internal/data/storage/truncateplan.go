@@ -93,11 +93,7 @@ func (p *truncationPlan) chooseBase(snapshots []File) error {
 func (s *Store) content(f File) (proto.Zxid, error) {
 	var seen newest
 	info, err := ReadSnapshot(s.fs, f.Path, s.opt.MaxBuffer, &seen)
-	last := max(f.Zxid, info.LastZxid, seen.zxid)
-	if info.Digest != nil {
-		last = max(last, info.Digest.Zxid)
-	}
-	return last, err
+	return info.ContentZxid(max(f.Zxid, seen.zxid)), err
 }
 
 // readLogs finds where to truncate the log.

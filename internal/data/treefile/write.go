@@ -4,6 +4,8 @@ package treefile
 
 import (
 	"fmt"
+	"iter"
+	"maps"
 	"time"
 
 	"paddock/internal/data/storage"
@@ -55,8 +57,8 @@ func writeOnce(store *storage.Store, snap *tree.Snapshot, pause func(time.Durati
 
 // TreeWriter takes the three parts of a snapshot.
 type TreeWriter interface {
-	Sessions(n int, each func(yield func(id int64, timeoutMs int32)))
-	ACLs(n int, each func(yield func(key int64, acl []proto.ACL)))
+	Sessions(n int, timeouts iter.Seq2[int64, int32])
+	ACLs(n int, lists iter.Seq2[int64, []proto.ACL])
 	Node(path, data []byte, aclKey int64, st *proto.StatPersisted) error
 }
 
@@ -69,14 +71,12 @@ func WriteTree(w TreeWriter, snap *tree.Snapshot) error {
 	if snap.Znodes > largeTree {
 		defer procs.Busy()()
 	}
-	w.Sessions(len(snap.Sessions()), func(yield func(int64, int32)) {
-		for id, ms := range snap.Sessions() {
-			yield(id, ms)
-		}
-	})
-	w.ACLs(len(snap.ACLs()), func(yield func(int64, []proto.ACL)) {
+	w.Sessions(len(snap.Sessions()), maps.All(snap.Sessions()))
+	w.ACLs(len(snap.ACLs()), func(yield func(int64, []proto.ACL) bool) {
 		for _, a := range snap.ACLs() {
-			yield(a.Key, a.List)
+			if !yield(a.Key, a.List) {
+				return
+			}
 		}
 	})
 	if err := snap.Nodes(w.Node); err != nil {

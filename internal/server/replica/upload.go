@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"io"
+	"maps"
 	"os"
 	"strings"
 
@@ -90,9 +91,7 @@ func (u *upload) read(store *storage.Store, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if u.Zxid = max(u.Zxid, info.LastZxid); info.Digest != nil {
-		u.Zxid = max(u.Zxid, info.Digest.Zxid)
-	}
+	u.Zxid = info.ContentZxid(u.Zxid)
 	switch {
 	case u.Zxid.Epoch() > maxBackupEpoch:
 		return fmt.Errorf("the backup's zxid %s leaves too few epochs", u.Zxid)
@@ -126,8 +125,8 @@ func (u *upload) LoadACL(key int64, list []proto.ACL) {
 
 func (u *upload) LoadNode(path, data []byte, aclKey int64, st *proto.StatPersisted) error {
 	if u.nodes == 0 {
-		u.file.Sessions(len(u.sessions), each(u.sessions))
-		u.file.ACLs(len(u.acls), each(u.acls))
+		u.file.Sessions(len(u.sessions), maps.All(u.sessions))
+		u.file.ACLs(len(u.acls), maps.All(u.acls))
 	}
 	if err := u.place(path); err != nil {
 		return err
@@ -177,11 +176,3 @@ func (u *upload) has(path []byte) bool {
 }
 
 func parentOf(path []byte) []byte { return path[:bytes.LastIndexByte(path, '/')] }
-
-func each[V any](m map[int64]V) func(yield func(int64, V)) {
-	return func(yield func(int64, V)) {
-		for key, v := range m {
-			yield(key, v)
-		}
-	}
-}

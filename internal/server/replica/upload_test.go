@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"log/slog"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -39,8 +40,8 @@ func uploadOf(t *testing.T, paths string, size int, free int64) (b Backup, err, 
 	must(err)
 	w, err := store.CreateSnapshot(9)
 	must(err)
-	w.Sessions(0, each(map[int64]int32{}))
-	w.ACLs(1, each(map[int64][]proto.ACL{1: closed}))
+	w.Sessions(0, maps.All(map[int64]int32{}))
+	w.ACLs(1, maps.All(map[int64][]proto.ACL{1: closed}))
 	for _, path := range append([]string{""}, strings.Fields(paths)...) {
 		must(w.Node([]byte(path), make([]byte, size), 1, new(proto.StatPersisted)))
 	}
