@@ -70,7 +70,7 @@ func (w *writeFlags) define(cmd *cobra.Command) {
 	f.BoolVar(&w.options.NoVersions, "no-versions", false, "do not raise the versions of data and ACLs")
 	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; numbers may then repeat")
 	f.BoolVar(&w.options.ClientsStopped, "clients-stopped", false, "no client with this login runs, so a high counter needs no --auth digest")
-	f.IntVar(&w.options.MaxRaise, "max-raise", undo.DefaultMaxRaise, "refuse to raise a version or a counter by more than `N`")
+	f.IntVar(&w.options.MaxRaise, "max-raise", subtree.DefaultMaxRaise, "refuse to raise a version or a counter by more than `N`")
 	f.IntVar(&w.options.MaxRequest, "max-request", subtree.MaxRequest, "the `BYTES` in a transaction; must be below jute.maxbuffer")
 }
 

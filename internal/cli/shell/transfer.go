@@ -3,7 +3,7 @@
 package shell
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,16 +11,29 @@ import (
 	"os"
 
 	"paddock/internal/ops/subtree"
-	"paddock/internal/sys/vfs"
 )
 
-var copyOptions = map[string]string{"--dry-run": "-n", "--force": "-f", "--keep": "-k", "--no-acl": "-A"}
+var copyOptions = map[string]string{"--dry-run": "-n", "--force": "-f", "--keep": "-k", "--no-acl": "-A", "--no-counters": "-C", "--max-raise": "-M"}
 
-func checkPolicy(a *arguments) error {
-	if a.has('f') && a.has('k') {
-		return badf("-f cannot be combined with -k")
+func checkCopy(a *arguments) error {
+	_, err := copyOptionsOf(a)
+	return err
+}
+
+func copyOptionsOf(a *arguments) (subtree.CopyOptions, error) {
+	most, err := a.number('M', subtree.DefaultMaxRaise)
+	opt := subtree.CopyOptions{NoACL: a.has('A'), NoCounters: a.has('C'), MaxRaise: int(most)}
+	switch {
+	case err != nil || most < 1:
+		return opt, badf("--max-raise must be a positive number")
+	case a.has('f') && a.has('k'):
+		return opt, badf("-f cannot be combined with -k")
+	case a.has('f'):
+		opt.Policy = subtree.Overwrite
+	case a.has('k'):
+		opt.Policy = subtree.Keep
 	}
-	return nil
+	return opt, nil
 }
 
 func runCopy(ctx context.Context, s *shell, a *arguments) error {
@@ -32,93 +45,62 @@ func runCopy(ctx context.Context, s *shell, a *arguments) error {
 }
 
 func runMove(ctx context.Context, s *shell, a *arguments) error {
-	plan, err := subtree.NewMove(ctx, s.c, a.word(0), a.word(1), s.progress())
-	if err != nil {
+	opt, _ := copyOptionsOf(a)
+	plan, err := subtree.NewMove(ctx, s.c, a.word(0), a.word(1), opt, s.progress())
+	if errors.Is(err, subtree.ErrHiddenACL) { // mv has no --no-acl
 		return err
+	} else if err != nil {
+		return withRemedy(err)
 	}
 	return s.apply(ctx, plan, a.has('n'))
 }
 
-func runExport(ctx context.Context, s *shell, a *arguments) error {
-	file, toFile := a.word(1), len(a.words) > 1 && a.word(1) != "-"
-	if s.json && a.has('z') && !toFile {
-		return badf("--zkui with --json needs a file")
-	}
-	d, err := s.load(ctx, a)
-	if err != nil {
-		return err
-	}
-	write := d.WriteJSON
-	if a.has('z') {
-		write = d.WriteZkui
-	}
-	var text bytes.Buffer
-	switch err = write(&text); {
-	case err != nil:
-		return withRemedy(err)
-	case a.has('n'):
-	case toFile:
-		if err := writeFile(file, text.Bytes()); err != nil {
-			return err
-		}
-	default:
-		_, err := io.WriteString(s.out, s.out.safe(text.String()))
-		return err
-	}
-	return s.summary(object{"znodes": len(d.Znodes), "bytes": text.Len()}, a.has('n'),
-		fmt.Sprintf("%d znodes, %d bytes", len(d.Znodes), text.Len()))
-}
-
-// writeFile keeps an earlier export until the new one is complete. An export may hold secrets.
-func writeFile(name string, data []byte) error {
-	if info, err := os.Lstat(name); err == nil && !info.Mode().IsRegular() {
-		return os.WriteFile(name, data, 0o600) // a rename would replace the link, pipe or device
-	}
-	return vfs.ReplaceFile(vfs.OS, name, data, 0o600)
-}
-
 func runImport(ctx context.Context, s *shell, a *arguments) error {
-	text, err := s.readFile(ctx, a.word(0))
+	d, err := s.parseFile(ctx, a.word(0))
 	if err != nil {
 		return err
 	}
-	d, err := subtree.Parse(text)
-	if err != nil {
-		return badf("Cannot import %s: %v", a.word(0), err)
-	}
-	if a.has('A') {
-		for i := range d.Znodes {
-			d.Znodes[i].ACL = nil
-		}
-	}
+	s.warnOf(d)
 	if len(a.words) > 1 {
 		return s.store(ctx, a, d, a.word(1))
 	}
 	return s.store(ctx, a, d, d.Root)
 }
 
-// readFile reads a file, or stdin for "-". After an interrupt its goroutine may block until the
+// parseFile reads a file, or stdin for "-". After an interrupt its goroutine may block until the
 // process exits.
-func (s *shell) readFile(ctx context.Context, name string) ([]byte, error) {
+func (s *shell) parseFile(ctx context.Context, name string) (*subtree.Dump, error) {
 	if name == "-" && s.fromStdin {
 		return nil, badf("Standard input has the commands. Name a file.")
 	}
-	var text []byte
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		if name == "-" {
-			text, err = io.ReadAll(s.in)
-		} else {
-			text, err = os.ReadFile(name)
+	var d *subtree.Dump
+	parse := func(in io.Reader) (err error) {
+		if name != "-" {
+			f, err := os.Open(name)
+			if err != nil {
+				return err
+			}
+			defer f.Close()
+			in = f
 		}
-		done <- err
-	}()
+		if d, err = subtree.Parse(ctx, in); err != nil {
+			return cmp.Or(ctx.Err(), badf("Cannot import %s: %v", name, err))
+		}
+		return nil
+	}
+	done := make(chan error, 1)
+	go func() { done <- parse(s.in) }()
 	select {
 	case err := <-done:
-		return text, err
+		return d, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
+	}
+}
+
+func (s *shell) warnOf(d *subtree.Dump) {
+	for _, text := range d.Warnings {
+		s.warn("warning: %s", text)
 	}
 }
 
@@ -128,33 +110,33 @@ func (s *shell) load(ctx context.Context, a *arguments) (*subtree.Dump, error) {
 	switch {
 	case err != nil:
 		return nil, withRemedy(err)
-	case len(d.Znodes) == 0:
+	case d.Len() == 0:
 		return nil, badf("%s is ephemeral and cannot be copied", d.Root)
-	case len(d.Ephemerals) > 0:
-		s.warn("Ephemeral znodes left out: %d, first %s", len(d.Ephemerals), d.Ephemerals[0])
+	case d.Ephemerals.Count > 0:
+		s.warn("Ephemeral znodes left out: %d, first %s", d.Ephemerals.Count, d.Ephemerals.First)
 	}
 	return d, nil
 }
 
+// store copies d to target, and closes it.
 func (s *shell) store(ctx context.Context, a *arguments, d *subtree.Dump, target string) error {
-	policy := subtree.Refuse
-	if a.has('f') {
-		policy = subtree.Overwrite
-	} else if a.has('k') {
-		policy = subtree.Keep
-	}
-	plan, err := subtree.NewCopy(ctx, s.c, d, target, policy, s.progress())
-	if err != nil {
+	opt, _ := copyOptionsOf(a)
+	plan, err := subtree.NewCopy(ctx, s.c, d, target, opt, s.progress())
+	if d.Close(); err != nil {
 		return withRemedy(err)
 	}
 	return s.apply(ctx, plan, a.has('n'))
 }
 
-// apply writes a plan, or prints it in a dry run.
+// apply writes a plan, or prints it in a dry run. It closes the plan.
 func (s *shell) apply(ctx context.Context, plan *subtree.Copy, dry bool) error {
+	defer plan.Close()
+	for _, lost := range plan.Lost {
+		s.warn("warning: %v", withRemedy(lost))
+	}
 	if dry {
-		for _, ch := range plan.Changes() {
-			s.answer(object{"action": ch.Action, "path": ch.Path}, string(ch.Action)+" "+ch.Path)
+		if err := plan.Changes(func(ch subtree.Change) error { return s.wouldDo(ctx, ch.Action, ch.Path) }); err != nil {
+			return err
 		}
 	} else if done, err := plan.Apply(ctx, s.progress()); err != nil {
 		return s.stopped(plan, done, err)
@@ -166,29 +148,26 @@ func (s *shell) apply(ctx context.Context, plan *subtree.Copy, dry bool) error {
 
 // stopped describes what a failed plan has left behind, and returns the error to print.
 func (s *shell) stopped(plan *subtree.Copy, done int, err error) error {
-	s.warn("Stopped after %d of %d changes", done, len(plan.Changes()))
+	s.warn("Stopped after %d of %d changes", done, plan.Summary().Total())
 	if subtree.InDoubt(err) {
 		s.warn("The server may have applied one more batch")
 	}
 	if errors.Is(err, subtree.ErrStillGranted) {
 		s.warn("warning: %v. Copy again with -f to remove them.", subtree.ErrStillGranted)
 	}
-	if plan.Move && (done > 0 || subtree.InDoubt(err)) {
+	if plan.IsMove() && (done > 0 || subtree.InDoubt(err)) {
 		s.warn("Keep the target: it may have the only copy of some znodes. To finish, run cp -f and then delete the source.")
 	}
 	return withRemedy(err)
 }
 
-func (s *shell) summary(o object, dry bool, text string) error {
-	if o["dryRun"] = dry; dry {
-		text += " (dry run)"
-	}
-	return s.answer(o, text)
-}
-
 // withRemedy names the option that gets past a refusal.
 func withRemedy(err error) error {
-	switch {
+	switch lost, _ := errors.AsType[*subtree.CounterError](err); {
+	case lost != nil && lost.Rise > 0:
+		return badf("%v. Use --max-raise %d to keep it, or --no-counters to let numbers repeat.", err, lost.Rise)
+	case lost != nil:
+		return badf("%v. Log in with -auth or addauth to keep it, or use --no-counters to let numbers repeat.", err)
 	case errors.Is(err, subtree.ErrDiffers):
 		return badf("%v. Use -f to overwrite it, or -k to keep it.", err)
 	case errors.As(err, new(*subtree.AnonymousError)):

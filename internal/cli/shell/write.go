@@ -5,6 +5,7 @@ package shell
 import (
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -128,6 +129,9 @@ func runDeleteAll(ctx context.Context, s *shell, a *arguments) error {
 	if batch < 1 {
 		return badf("-b argument must be greater than zero")
 	}
+	if a.has('n') {
+		return s.dryRunOnSubtree(ctx, a, subtree.Delete)
+	}
 	deleted, err := subtree.DeleteAll(ctx, s.c, a.word(0), int(batch), s.progress(), s.printError)
 	if err != nil {
 		return err
@@ -144,7 +148,12 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	if a.has('R') {
+	switch {
+	case a.has('n') && !a.has('R'):
+		return badf("--dry-run needs -R")
+	case a.has('n'):
+		return s.dryRunOnSubtree(ctx, a, subtree.SetACL)
+	case a.has('R'):
 		return s.done(a, s.setACLs(ctx, a.word(0), acl, version))
 	}
 	stat, err := s.c.SetACL(ctx, a.word(0), acl, version)
@@ -158,26 +167,32 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 // subtree first, because the new ACL may forbid listing.
 func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version int32) error {
 	paths, unlisted := subtree.Paths(ctx, s.c, path, s.progress(), s.printError)
+	defer paths.Close()
 	if unlisted != nil && unlisted != subtree.ErrUnlisted {
 		return unlisted
 	}
-	line, failed := s.progress(), 0
-	line.Start("setting", int64(len(paths)), "ACLs")
+	line, set := s.progress(), 0
+	line.Start("setting", int64(paths.Len()), "ACLs")
 	defer line.Clear()
-	for i, p := range paths {
-		if _, err := s.c.SetACL(ctx, p, acl, version); err != nil {
+	hopeless := errors.New("all others would fail too")
+	err := paths.Each(func(p *string) error {
+		if _, err := s.c.SetACL(ctx, *p, acl, version); err == nil {
+			set++
+		} else {
 			line.Clear()
 			s.printError(err)
-			if ctx.Err() != nil || s.c.State().Final() { // all others would fail too
-				failed += len(paths) - i
-				break
+			if ctx.Err() != nil || s.c.State().Final() {
+				return hopeless
 			}
-			failed++
 		}
 		line.Add(1)
+		return nil
+	})
+	if err != nil && err != hopeless {
+		s.printError(err)
 	}
-	if failed > 0 {
-		return badf("%d of %d ACLs were not set", failed, len(paths))
+	if set < paths.Len() {
+		return badf("%d of %d ACLs were not set", paths.Len()-set, paths.Len())
 	}
 	return unlisted
 }

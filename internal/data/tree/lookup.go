@@ -114,6 +114,20 @@ func (t *Tree) walk(r Ref, visit func(Ref)) {
 	}
 }
 
+// ComparePaths orders paths as a walk meets them that takes siblings by name: a subtree has no other path within it.
+func ComparePaths(a, b string) int {
+	for i := range min(len(a), len(b)) {
+		switch {
+		case a[i] == b[i]:
+		case a[i] == '/' || b[i] != '/' && a[i] < b[i]:
+			return -1
+		default:
+			return 1
+		}
+	}
+	return len(a) - len(b)
+}
+
 // Split splits a path into its parent's path ("" for the root) and its name.
 func Split(path string) (parent, name string) {
 	i := strings.LastIndexByte(path, '/')

@@ -18,6 +18,7 @@ import (
 // Errors of [Plan.Apply].
 var (
 	ErrReplaced     = errors.New("another client created the znode again or changed its ACL")
+	ErrNewChild     = errors.New("another client created a child meanwhile")
 	ErrStillGranted = errors.New("some new znodes may still have your credentials in their ACL")
 )
 
@@ -38,7 +39,7 @@ func (p *Plan) Apply(ctx context.Context, line progress.Reporter) (int, error) {
 	if p.CountTransactions {
 		line.Start("writing", int64(p.Transactions()), "transactions")
 	} else {
-		line.Start("writing", int64(len(p.Changes())), "changes")
+		line.Start("writing", int64(p.summary.Total()), "changes")
 	}
 	defer line.Clear()
 	s := &sender{Plan: p, line: line}
@@ -61,15 +62,22 @@ func (s *sender) confirm(changes int) {
 	s.line.Add(int64(changes))
 }
 
-func (s *sender) send(ctx context.Context) (err error) {
-	sent := 0 // the batches that the server may have applied
-	for i := 0; i < len(s.batches) && err == nil; i++ {
-		if err = s.sendBatch(ctx, s.batches[i]); err == nil || InDoubt(err) {
-			sent++
+func (s *sender) send(ctx context.Context) error {
+	created := 0 // the new znodes that the server may have
+	err := s.eachBatch(func(*Write) {}, func(batch []piece) error {
+		err := s.sendBatch(ctx, batch)
+		for _, p := range batch {
+			if p.create && (err == nil || InDoubt(err)) {
+				created++
+			}
 		}
+		return err
+	})
+	if !s.setsACLs {
+		return err
 	}
 	if !s.Resumable {
-		if failed := s.narrow(context.WithoutCancel(ctx), slices.Concat(s.batches[:sent]...), InDoubt(err)); failed != nil {
+		if failed := s.narrow(context.WithoutCancel(ctx), created, InDoubt(err)); failed != nil {
 			return errors.Join(err, failed, ErrStillGranted)
 		}
 	}
@@ -77,25 +85,44 @@ func (s *sender) send(ctx context.Context) (err error) {
 		return err
 	}
 	// ACLs come last, because they may lock this session out.
-	acls := slices.DeleteFunc(slices.Clone(s.Writes), func(w *Write) bool { return w.ACLSets == 0 || w.widened && !s.Resumable })
-	if err := s.check(ctx, acls); err != nil {
+	return s.inGroups(func(w *Write) bool { return w.ACLSets > 0 && (!w.widened || s.Resumable) }, func(acls []*Write) error {
+		if err := s.check(ctx, acls); err != nil {
+			return err
+		}
+		return Each(len(acls), func(i int) error { return s.setACLs(ctx, acls[i], false) })
+	})
+}
+
+// inGroups calls do with the writes that pick accepts, as many at a time as may be in memory.
+func (s *sender) inGroups(pick func(*Write) bool, do func([]*Write) error) error {
+	b := batcher[*Write]{maxItems: window, maxBytes: windowBytes, send: do}
+	err := s.each(func(w *Write) error {
+		if !pick(w) {
+			return nil
+		}
+		return b.add(w, len(w.Data))
+	})
+	if err != nil {
 		return err
 	}
-	return Each(len(acls), func(i int) error { return s.setACLs(ctx, acls[i], false) })
+	return b.flush()
 }
 
 func (s *sender) sendBatch(ctx context.Context, batch []piece) error {
 	var writes []*Write
 	var ops []zk.Op
+	changes := 0
 	for _, p := range batch {
-		writes, ops = append(writes, p.w), p.appendOps(ops)
+		if writes, ops = append(writes, p.w), p.appendOps(ops); p.first && (p.w.newData || !p.w.newACL) {
+			changes++
+		}
 	}
 	if err := s.check(ctx, writes); err != nil {
 		return err
 	}
 	err := s.commit(ctx, ops...)
 	if err == nil {
-		s.confirm(len(batch))
+		s.confirm(changes)
 	} else if s.Retry != nil && s.Retry(err) {
 		return s.sendBatch(ctx, batch)
 	}
@@ -103,8 +130,8 @@ func (s *sender) sendBatch(ctx context.Context, batch []piece) error {
 }
 
 // check looks for the changes that a version does not show: a znode that was created again, and
-// a new ACL on one that is to be deleted. A transaction cannot test for them, so one that comes
-// between this check and the transaction is still missed.
+// a new ACL or counter of one that is to be deleted. A transaction cannot test for them, so one that
+// comes between this check and the transaction is still missed.
 func (s *sender) check(ctx context.Context, writes []*Write) error {
 	writes = slices.DeleteFunc(slices.Clone(writes), func(w *Write) bool { return w.Create })
 	if len(writes) == 0 {
@@ -118,6 +145,9 @@ func (s *sender) check(ctx context.Context, writes []*Write) error {
 		stat, exists, err := s.Client.Exists(ctx, w.Path)
 		if exists && (stat.Czxid != w.Seen.Czxid || w.Delete && stat.Aversion != w.Seen.ACL) {
 			return fmt.Errorf("%s: %w", w.Path, ErrReplaced)
+		}
+		if exists && w.counter != nil && *w.counter != Counter(stat) {
+			return fmt.Errorf("%s: %w", w.Path, ErrNewChild)
 		}
 		return err
 	})
@@ -136,18 +166,25 @@ func (s *sender) commit(ctx context.Context, ops ...zk.Op) (err error) {
 	return err
 }
 
-// narrow gives the new znodes their final ACLs. One failure does not stop it.
-func (s *sender) narrow(ctx context.Context, sent []piece, inDoubt bool) error {
-	failures := make([]error, len(sent))
-	Each(len(sent), func(i int) error {
-		if p := sent[i]; p.create && p.w.widened {
-			if err := s.setACLs(ctx, p.w, inDoubt); !errors.Is(err, zk.ErrNoNode) {
+// narrow gives the first created new znodes their final ACLs. One failure does not stop it.
+func (s *sender) narrow(ctx context.Context, created int, inDoubt bool) (failed error) {
+	err := s.inGroups(func(w *Write) bool {
+		if w.Create {
+			created--
+		}
+		return w.widened && created >= 0
+	}, func(widened []*Write) error {
+		failures := make([]error, len(widened))
+		Each(len(widened), func(i int) error {
+			if err := s.setACLs(ctx, widened[i], inDoubt); !errors.Is(err, zk.ErrNoNode) {
 				failures[i] = err
 			}
-		}
+			return nil
+		})
+		failed = cmp.Or(failed, cmp.Or(failures...))
 		return nil
 	})
-	return cmp.Or(failures...)
+	return cmp.Or(failed, err)
 }
 
 // aclTries bounds the attempts on a connection that keeps breaking.

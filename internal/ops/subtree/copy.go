@@ -3,29 +3,30 @@
 package subtree
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"path"
 	"slices"
-	"strings"
 
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/progress"
+	"paddock/internal/sys/spool"
 	"paddock/zk"
 )
 
 // maxZnodes bounds the transactions of a copy.
 const maxZnodes = 1000
 
-// A Copy is a plan for cp, mv or import. It fits into one transaction if it is small, except for its ACLs.
-type Copy struct {
-	Plan
-	Unchanged int  // znodes that are equal, or kept
-	Move      bool // the plan ends by deleting its source
+// DefaultMaxRaise writes about 100 MB of log for a counter.
+const DefaultMaxRaise = 1_000_000
+
+// CopyOptions shape a Copy.
+type CopyOptions struct {
+	Policy     Policy
+	NoACL      bool // new znodes are open, and existing ones keep their ACL
+	NoCounters bool
+	MaxRaise   int // of one counter; 0 is the default
 }
 
 // A Policy says what happens to an existing znode that differs.
@@ -38,46 +39,79 @@ const (
 	Overwrite
 )
 
-// ErrDiffers is the error of the policy Refuse.
-var ErrDiffers = errors.New("the znode exists with other data or another ACL")
+// Errors of the planning.
+var (
+	ErrDiffers  = errors.New("the znode exists with other data or another ACL") // under the policy Refuse
+	ErrReserved = errors.New("/zookeeper belongs to the server")
+)
 
-// NewCopy returns the writes that put d at target, with any missing parents. It only reads.
-func NewCopy(ctx context.Context, c *zk.Client, d *Dump, target string, policy Policy, line progress.Reporter) (*Copy, error) {
-	if err := c.Sync(ctx, target); err != nil {
+// A CounterError says that a copy cannot keep the sequence counters of some znodes.
+type CounterError struct {
+	Paths Some
+	Rise  int // the largest that exceeds CopyOptions.MaxRaise, or 0 if ACLs are the cause
+}
+
+func (e *CounterError) Error() string {
+	why := "the ACL does not let this session create and delete a child"
+	if e.Rise > 0 {
+		why = fmt.Sprintf("it would have to rise by %d", e.Rise)
+	}
+	return fmt.Sprintf("%s: the sequence counter cannot be kept, because %s", e.Paths, why)
+}
+
+// A Copy is a plan for cp, mv or import. It fits into one transaction if it is small, except for its
+// ACLs. The caller must call Close.
+type Copy struct {
+	Unchanged int             // znodes whose data and ACL are equal, or kept
+	Lost      []*CounterError // the counters that stay behind
+
+	plan     Plan
+	opt      CopyOptions
+	deletes  *spool.List[step] // parents first
+	writes   *spool.List[step]
+	children []int32 // how many new ones each of writes gets
+	source   *Dump   // of a move
+}
+
+// A step is what a Copy stores of a Write. Its Seen is of the target, and its Counter is how far that is behind.
+type step struct {
+	Znode
+	Create, NewData, NewACL bool
+	HasACL                  []zk.ACL // of an existing znode whose counter is behind
+	Children                int32    // of a znode that is to be deleted
+}
+
+// NewCopy returns the writes that put d at target, with any missing parents. It only reads, and has
+// then seen every conflict. The Copy does not need d.
+func NewCopy(ctx context.Context, c *zk.Client, d *Dump, target string, opt CopyOptions, line progress.Reporter) (*Copy, error) {
+	return newCopy(ctx, c, d, target, opt, nil, line)
+}
+
+func newCopy(ctx context.Context, c *zk.Client, d *Dump, target string, opt CopyOptions, source *Dump, line progress.Reporter) (*Copy, error) {
+	opt.MaxRaise = cmp.Or(opt.MaxRaise, DefaultMaxRaise)
+	size := func(s *step) int { return s.size() + 2*aclSize(s.HasACL) }
+	p := &Copy{plan: Plan{Client: c, MaxRequest: MaxRequest, MaxZnodes: maxZnodes}, opt: opt, source: source,
+		deletes: spool.NewList(size), writes: spool.NewList(size)}
+	err := c.Sync(ctx, target)
+	if err == nil {
+		err = p.compare(ctx, d, target, line)
+	}
+	if err == nil {
+		err = p.schedule(ctx)
+	}
+	if err == nil && source != nil && len(p.Lost) > 0 {
+		err = p.Lost[0]
+	}
+	if err != nil {
+		p.Close()
 		return nil, err
 	}
-	p := planner{policy: policy, slots: map[string]*slot{}}
-	p.Plan = Plan{Client: c, MaxRequest: MaxRequest, MaxZnodes: maxZnodes}
-	for i, z := range d.Znodes {
-		s := p.slot(d.rebase(z.Path, target))
-		for s.want = &d.Znodes[i]; s != nil && !s.needed; s = s.parent {
-			s.needed = true
-		}
-	}
-	for _, doomed := range d.Deletes {
-		p.slot(d.rebase(doomed, target)).doomed = true
-	}
-	// A path sorts before those below it.
-	slots := slices.SortedFunc(maps.Values(p.slots), func(a, b *slot) int { return strings.Compare(a.path, b.path) })
-	if err := readSlots(ctx, c, slots, line); err != nil {
-		return nil, err
-	}
-	for _, s := range slices.Backward(slots) {
-		if err := p.remove(s); err != nil {
-			return nil, err
-		}
-	}
-	for _, s := range slots {
-		if err := p.write(s); err != nil {
-			return nil, err
-		}
-	}
-	return new(p.Copy), nil
+	return p, nil
 }
 
 // NewMove returns the writes that move the subtree at source to target, which must not exist.
-// The whole copy comes before the first deletion.
-func NewMove(ctx context.Context, c *zk.Client, source, target string, line progress.Reporter) (*Copy, error) {
+// The whole copy comes before the first deletion. It fails with a *CounterError instead of losing a counter.
+func NewMove(ctx context.Context, c *zk.Client, source, target string, opt CopyOptions, line progress.Reporter) (*Copy, error) {
 	switch _, exists, err := c.Exists(ctx, target); {
 	case err != nil:
 		return nil, err
@@ -92,131 +126,96 @@ func NewMove(ctx context.Context, c *zk.Client, source, target string, line prog
 	if err != nil {
 		return nil, err
 	}
-	if len(d.Ephemerals) > 0 {
-		return nil, fmt.Errorf("cannot move %s: an ephemeral znode belongs to its session", d.Ephemerals[0])
+	if d.Ephemerals.Count > 0 {
+		d.Close()
+		return nil, fmt.Errorf("cannot move %s: an ephemeral znode belongs to its session", d.Ephemerals.First)
 	}
-	p, err := NewCopy(ctx, c, d, target, Refuse, line)
-	if err != nil {
-		return nil, err
-	}
-	p.Move = true
-	for _, z := range slices.Backward(d.Znodes) {
-		p.Writes = append(p.Writes, &Write{Path: z.Path, Seen: z.seen, Delete: true})
-	}
-	return p, nil
+	return newCopy(ctx, c, d, target, opt, d, line)
 }
 
-// ErrReserved refuses a write to the server's own znodes.
-var ErrReserved = errors.New("/zookeeper belongs to the server")
-
-// A slot is a path at the target.
-type slot struct {
-	path   string
-	parent *slot
-	want   *Znode // nil for a mere parent
-	needed bool   // it must exist in the end
-	doomed bool   // the dump deletes it
-	have   *Node  // nil if it does not exist
+// Close frees the copy.
+func (p *Copy) Close() {
+	p.deletes.Close()
+	if p.writes.Close(); p.IsMove() {
+		p.source.Close()
+	}
 }
 
-// readSlots reads level by level, so that it asks for nothing below a missing znode.
-func readSlots(ctx context.Context, c *zk.Client, slots []*slot, line progress.Reporter) error {
-	line.Start("comparing", int64(len(slots)), "znodes")
-	defer line.Clear()
-	levels := map[int][]*slot{}
-	for _, s := range slots {
-		if reserved(c, s.path) {
-			return ErrReserved
+// IsMove reports whether the plan ends by deleting its source.
+func (p *Copy) IsMove() bool { return p.source != nil }
+
+// Summary counts the changes.
+func (p *Copy) Summary() Summary { return p.plan.Summary() }
+
+// Apply is like [Plan.Apply].
+func (p *Copy) Apply(ctx context.Context, line progress.Reporter) (int, error) {
+	return p.plan.Apply(ctx, line)
+}
+
+// Changes calls visit for each change, in order.
+func (p *Copy) Changes(visit func(Change) error) error {
+	return p.plan.each(func(w *Write) error {
+		for _, ch := range w.appendChanges(nil) {
+			if err := visit(ch); err != nil {
+				return err
+			}
 		}
-		depth := strings.Count(strings.TrimSuffix(s.path, "/"), "/")
-		levels[depth] = append(levels[depth], s)
-	}
-	for depth := range len(levels) {
-		err := Each(len(levels[depth]), func(i int) error {
-			defer line.Add(1)
-			return levels[depth][i].read(ctx, c)
-		})
-		if err != nil {
+		return nil
+	})
+}
+
+// schedule makes the plan's writes from the steps. Only the first pass asks the server or can be refused.
+func (p *Copy) schedule(ctx context.Context) error {
+	high, denied := &CounterError{}, &CounterError{}
+	p.plan.stream = func(visit func(*Write) error) error {
+		err := p.deletes.Backward(func(s *step) error { return visit(&Write{Path: s.Path, Seen: s.Seen, Delete: true}) })
+		if i := -1; err == nil {
+			err = p.writes.Each(func(s *step) error {
+				i++
+				w, lost, err := p.write(ctx, s, int(p.children[i]))
+				switch {
+				case err != nil:
+					return err
+				case p.plan.scheduled:
+				case lost > p.opt.MaxRaise:
+					high.Paths.add(s.Path)
+					high.Rise = max(high.Rise, lost)
+				case lost > 0:
+					denied.Paths.add(s.Path)
+				}
+				return visit(w)
+			})
+		}
+		if err != nil || !p.IsMove() {
 			return err
 		}
+		return p.source.znodes.Backward(func(z *Znode) error {
+			return visit(&Write{Path: z.Path, Seen: z.Seen, Delete: true, counter: &z.Counter})
+		})
 	}
-	return nil
+	err := p.plan.count()
+	p.Lost = slices.DeleteFunc([]*CounterError{high, denied}, func(e *CounterError) bool { return e.Paths.Count == 0 })
+	return err
 }
 
-func (s *slot) read(ctx context.Context, c *zk.Client) error {
-	if s.parent != nil && s.parent.have == nil {
-		return nil
+// write returns the scheduled Write for s, and by how much it leaves the counter behind. The new
+// children count, so that the counter ends where the source has it.
+func (p *Copy) write(ctx context.Context, s *step, children int) (w *Write, lost int, err error) {
+	w = &Write{Path: s.Path, Data: s.Data, ACL: s.ACL, Seen: s.Seen, Create: s.Create, children: children}
+	w.Replace(s.NewData, s.NewACL)
+	if w.Create {
+		w.Interim = w.ACL
 	}
-	w := walker{c: c, Reading: Reading{Levels: 1, Data: s.want != nil, ACL: s.want != nil && s.want.ACL != nil}}
-	n := &Node{Path: s.path}
-	switch err := w.read(ctx, n); {
-	case errors.Is(err, zk.ErrNoNode):
-		return nil
-	case errors.Is(err, zk.ErrNoAuth) && s.want == nil && !s.doomed: // a parent need not be readable
-	case err != nil:
-		return err
-	}
-	s.have = n
-	return nil
-}
-
-type planner struct {
-	Copy
-	policy Policy
-	slots  map[string]*slot
-}
-
-func (p *planner) slot(at string) *slot {
-	s := p.slots[at]
-	if s == nil {
-		s = &slot{path: at}
-		if p.slots[at] = s; at != "/" {
-			s.parent = p.slot(path.Dir(at))
+	if w.skips = max(0, int(s.Counter)-children); w.skips > 0 && w.skips <= p.opt.MaxRaise {
+		if w.Create {
+			err = p.plan.widen(ctx, w)
+		} else {
+			err = p.plan.admits(ctx, w, s.HasACL)
+		}
+		if !errors.As(err, new(*AnonymousError)) && err != errOldServer {
+			return w, 0, err
 		}
 	}
-	return s
-}
-
-func (p *planner) remove(s *slot) error {
-	switch {
-	case !s.doomed || s.have == nil:
-		return nil
-	case s.have.Stat.NumChildren > 0:
-		return &zk.Error{Op: "delete", Path: s.path, Code: zk.ErrNotEmpty}
-	}
-	p.Writes = append(p.Writes, &Write{Path: s.path, Seen: s.have.Versions(), Delete: true})
-	s.have = nil
-	s.parent.have.Stat.NumChildren--
-	return nil
-}
-
-func (p *planner) write(s *slot) error {
-	switch {
-	case s.needed && s.have == nil:
-		want := cmp.Or(s.want, &Znode{})
-		w := &Write{Path: s.path, Data: want.Data, ACL: want.ACL, Create: true}
-		if w.ACL == nil {
-			w.ACL = zk.OpenACL
-		}
-		p.Writes = append(p.Writes, w)
-	case s.want != nil:
-		return p.update(s)
-	}
-	return nil
-}
-
-func (p *planner) update(s *slot) error {
-	w := &Write{Path: s.path, Data: s.want.Data, ACL: s.want.ACL, Seen: s.have.Versions()}
-	w.Replace(!bytes.Equal(s.want.Data, s.have.Data), !slices.Equal(s.want.ACL, s.have.ACL))
-	switch {
-	case s.have.Stat.EphemeralOwner != 0 && p.policy != Keep:
-		return fmt.Errorf("%s is ephemeral: a copy there would end with its session", s.path)
-	case !w.newData && !w.newACL || p.policy == Keep:
-		p.Unchanged++
-	case p.policy == Refuse:
-		return fmt.Errorf("%s: %w", s.path, ErrDiffers)
-	default:
-		p.Writes = append(p.Writes, w)
-	}
-	return nil
+	lost, w.skips = w.skips, 0
+	return w, lost, p.plan.widen(ctx, w)
 }

@@ -5,7 +5,6 @@ package subtree
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	"paddock/internal/ops/progress"
@@ -20,31 +19,34 @@ var ErrUndeleted = errors.New("some of the subtree could not be deleted")
 // passes to failed. It deletes nothing if it cannot list everything.
 func DeleteAll(ctx context.Context, c *zk.Client, root string, batch int, line progress.Reporter, failed func(error)) (int, error) {
 	paths, err := Paths(ctx, c, root, line, failed)
+	defer paths.Close()
 	if err != nil {
 		return 0, err
 	}
-	slices.Reverse(paths) // children before parents
-	line.Start("deleting", int64(len(paths)), "znodes")
+	line.Start("deleting", int64(paths.Len()), "znodes")
 	defer line.Clear()
 	deleted := 0
-	for _, part := range batches(paths, batch, MaxRequest, func(p string) int { return opBytes + len(c.Chroot()) + len(p) }) {
-		ops := make([]zk.Op, len(part))
-		for i, p := range part {
-			ops[i] = zk.DeleteOp(p, zk.AnyVersion)
-		}
+	b := batcher[zk.Op]{maxItems: batch, maxBytes: MaxRequest, send: func(ops []zk.Op) error {
 		if _, err := c.Multi(ctx, ops...); err == nil {
-			deleted += len(part)
+			deleted += len(ops)
 		} else {
 			line.Clear()
 			failed(err)
 			if e, ok := errors.AsType[*zk.Error](err); !ok || !strings.Contains(e.Op, "[") {
-				break // the error is not about one znode, so the next batch would fail too
+				return ErrUndeleted // the error is not about one znode, so the next batch would fail too
 			}
 		}
-		line.Add(int64(len(part)))
+		line.Add(int64(len(ops)))
+		return nil
+	}}
+	err = paths.Backward(func(p *string) error { // children before parents
+		return b.add(zk.DeleteOp(*p, zk.AnyVersion), opBytes+len(c.Chroot())+len(*p))
+	})
+	if err == nil {
+		err = b.flush()
 	}
-	if deleted < len(paths) {
-		return deleted, ErrUndeleted
+	if err == nil && deleted < paths.Len() {
+		err = ErrUndeleted
 	}
-	return deleted, nil
+	return deleted, err
 }

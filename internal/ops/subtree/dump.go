@@ -3,41 +3,143 @@
 package subtree
 
 import (
-	"bytes"
+	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/progress"
+	"paddock/internal/sys/memlimit"
+	"paddock/internal/sys/spool"
 	"paddock/zk"
 )
 
-// A Dump is the content of a subtree.
+// A Dump is the content of a subtree. The caller must call Close.
 type Dump struct {
 	Root       string
-	Znodes     []Znode
-	Deletes    []string // paths that a file of zkui deletes
-	Ephemerals []string // paths that Load left out
+	Ephemerals Some     // that Load left out
+	Warnings   []string // about a file
+
+	znodes   *spool.List[Znode] // by tree.ComparePaths, once it is finished
+	children []int32            // how many each of them has in the dump
+	last     string             // the path that was added last
+	unsorted bool
 }
 
 // A Znode is what can be copied of a znode.
 type Znode struct {
-	Path string
-	Data []byte
-	ACL  []zk.ACL // nil keeps the ACL of an existing znode, and leaves a new one open
+	Path    string
+	Data    spool.Bytes
+	ACL     []zk.ACL // nil keeps the ACL of an existing znode, and leaves a new one open
+	Counter int32    // the next sequence number is at least this
 
-	seen Versions // at the source
+	Seen   Versions // at the source
+	Line   int      // in a file of zkui
+	Delete bool     // that line deletes the znode
+}
+
+func (z *Znode) size() int { return len(z.Path) + len(z.Data) + 2*aclSize(z.ACL) }
+
+// Some stands for a list of paths in a message.
+type Some struct {
+	Count int
+	First string
+}
+
+func (s *Some) add(path string) { s.Count, s.First = s.Count+1, cmp.Or(s.First, path) }
+
+func (s Some) String() string {
+	if s.Count > 1 {
+		return fmt.Sprintf("%s and %d more", s.First, s.Count-1)
+	}
+	return s.First
+}
+
+// newDump returns the dump that fill adds to, checked and in order.
+func newDump(root string, fill func(*Dump) error) (*Dump, error) {
+	d := &Dump{Root: root, znodes: spool.NewList((*Znode).size)}
+	err := fill(d)
+	if err == nil {
+		err = d.finish()
+	}
+	if err != nil {
+		d.Close()
+		return nil, err
+	}
+	return d, nil
+}
+
+// Close frees the dump.
+func (d *Dump) Close() { d.znodes.Close() }
+
+// Len returns the number of znodes.
+func (d *Dump) Len() int { return d.znodes.Len() }
+
+func (d *Dump) add(z Znode) error {
+	if zk.CheckPath(z.Path) != nil {
+		return fmt.Errorf("%q is not a valid path", z.Path)
+	}
+	d.last, d.unsorted = z.Path, d.unsorted || tree.ComparePaths(d.last, z.Path) > 0
+	return d.znodes.Add(z)
+}
+
+func (d *Dump) finish() error {
+	if err := zk.CheckPath(d.Root); err != nil {
+		return fmt.Errorf("%q is not a valid root", d.Root)
+	}
+	if d.unsorted {
+		if err := d.znodes.Sort(func(a, b *Znode) int { return cmp.Or(tree.ComparePaths(a.Path, b.Path), a.Line-b.Line) }); err != nil {
+			return err
+		}
+	}
+	type place struct {
+		path  string
+		index int
+	}
+	var above []place
+	last := &Znode{}
+	d.children = make([]int32, 0, d.Len())
+	return d.znodes.Each(func(z *Znode) error {
+		switch again := z.Path == last.Path && !last.Delete; {
+		case !tree.Contains(d.Root, z.Path):
+			return fmt.Errorf("%s is outside the root %s", z.Path, d.Root)
+		case again && z.Delete: // a plan deletes first
+			return fmt.Errorf("line %d: %s is deleted after it is written", z.Line, z.Path)
+		case again:
+			return fmt.Errorf("%s appears twice", z.Path)
+		}
+		for len(above) > 0 && !tree.Contains(above[len(above)-1].path, z.Path) {
+			above = above[:len(above)-1]
+		}
+		if n := len(above); n > 0 && above[n-1].path == parentOf(z.Path) {
+			d.children[above[n-1].index]++
+		}
+		above, d.children, last = append(above, place{z.Path, len(d.children)}), append(d.children, 0), z
+		return nil
+	})
+}
+
+func parentOf(path string) string { return path[:max(1, strings.LastIndexByte(path, '/'))] }
+
+func (d *Dump) each(visit func(z *Znode, children int32) error) error {
+	i := -1
+	return d.znodes.Each(func(z *Znode) error {
+		i++
+		return visit(z, d.children[i])
+	})
 }
 
 // ErrHiddenACL means that the server masked a password's hash. A copy with that ACL would lock
 // its owner out.
 var ErrHiddenACL = errors.New("the server shows the whole ACL only to a session with the admin permission")
 
-// Load reads the subtree at root, parents first. It leaves out ephemeral znodes, and
-// /zookeeper unless root lies in it. It fails if it cannot read everything else.
+// Load reads the subtree at root. It leaves out ephemeral znodes, and /zookeeper unless root lies
+// in it. It fails if it cannot read everything else.
 func Load(ctx context.Context, c *zk.Client, root string, withACL bool, line progress.Reporter) (*Dump, error) {
 	if c.State() != zk.ConnectedReadOnly { // a follower may lag
 		if err := c.Sync(ctx, root); err != nil {
@@ -46,64 +148,72 @@ func Load(ctx context.Context, c *zk.Client, root string, withACL bool, line pro
 	}
 	line.Start("reading", 0, "znodes")
 	defer line.Clear()
-	d := &Dump{Root: root}
-	err := Walk(ctx, c, root, Reading{Data: true, ACL: withACL}, func(n *Node) error {
-		line.Add(1)
-		switch {
-		case reserved(c, n.Path) && !reserved(c, root):
-			n.Children = nil
-		case n.Denied != nil:
-			return n.Denied
-		case n.Stat.EphemeralOwner != 0:
-			d.Ephemerals = append(d.Ephemerals, n.Path)
-		case slices.ContainsFunc(n.ACL, masked):
-			return fmt.Errorf("%s: %w", n.Path, ErrHiddenACL)
-		default:
-			d.Znodes = append(d.Znodes, Znode{n.Path, n.Data, n.ACL, n.Versions()})
-		}
-		return nil
+	return newDump(root, func(d *Dump) error {
+		return Walk(ctx, c, root, Reading{Data: true, ACL: withACL}, func(n *Node) error {
+			line.Add(1)
+			switch {
+			case reserved(c, n.Path) && !reserved(c, root):
+				n.Children = nil
+			case n.Denied != nil:
+				return n.Denied
+			case n.Stat.EphemeralOwner != 0:
+				d.Ephemerals.add(n.Path)
+			case slices.ContainsFunc(n.ACL, masked):
+				return fmt.Errorf("%s: %w", n.Path, ErrHiddenACL)
+			default:
+				return d.add(Znode{Path: n.Path, Data: n.Data, ACL: n.ACL, Counter: Counter(n.Stat), Seen: n.Versions()})
+			}
+			return nil
+		})
 	})
-	return d, err
 }
 
 func reserved(c *zk.Client, path string) bool { return tree.Contains("/zookeeper", c.Chroot()+path) }
 
 func masked(a zk.ACL) bool { return a.Scheme == "digest" && strings.HasSuffix(a.ID, ":x") }
 
-// Parse reads and checks a file in either format.
-func Parse(text []byte) (*Dump, error) {
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
-	parse := parseZkui
-	switch start := bytes.TrimSpace(text); {
-	case len(start) == 0: // as from a failed export in a pipe
-		return nil, errors.New("the input is empty")
-	case start[0] == '{':
-		parse = parseJSON
+// Parse reads and checks a whole file in either format. It stops between two reads if ctx ends.
+func Parse(ctx context.Context, r io.Reader) (*Dump, error) {
+	in := bufio.NewReaderSize(&guardedReader{ctx: ctx, r: r}, 64<<10)
+	if mark, _ := in.Peek(len(byteOrderMark)); string(mark) == byteOrderMark {
+		in.Discard(len(mark))
 	}
-	d, err := parse(text)
-	if err != nil {
-		return nil, err
+	var blank strings.Builder
+	for {
+		switch c, err := in.ReadByte(); {
+		case err == io.EOF: // as from a failed export in a pipe
+			return nil, errors.New("the input is empty")
+		case err != nil:
+			return nil, err
+		case strings.IndexByte(" \t\r\n", c) >= 0:
+			blank.WriteByte(c)
+		default:
+			in.UnreadByte()
+			parse := (*Dump).parseZkui
+			if c == '{' || c == '[' {
+				parse = (*Dump).parseJSON
+			}
+			return newDump("", func(d *Dump) error { return parse(d, io.MultiReader(strings.NewReader(blank.String()), in)) })
+		}
 	}
-	return d, d.check()
 }
 
-func (d *Dump) check() error {
-	if err := zk.CheckPath(d.Root); err != nil {
-		return fmt.Errorf("%q is not a valid root", d.Root)
+const byteOrderMark = "\ufeff"
+
+// A guardedReader fails when memory runs low, since one line or value of a wrong file can have any size.
+type guardedReader struct {
+	ctx   context.Context
+	r     io.Reader
+	guard memlimit.Guard
+	err   error // stays, because the parsers look ahead and drop it
+}
+
+func (g *guardedReader) Read(p []byte) (n int, _ error) {
+	if g.err == nil {
+		n, g.err = g.r.Read(p)
+		g.err = cmp.Or(g.ctx.Err(), g.guard.Take(n), g.err)
 	}
-	seen := make(map[string]bool, len(d.Znodes))
-	for _, z := range d.Znodes {
-		switch {
-		case zk.CheckPath(z.Path) != nil:
-			return fmt.Errorf("%q is not a valid path", z.Path)
-		case !tree.Contains(d.Root, z.Path):
-			return fmt.Errorf("%s is outside the root %s", z.Path, d.Root)
-		case seen[z.Path]:
-			return fmt.Errorf("%s appears twice", z.Path)
-		}
-		seen[z.Path] = true
-	}
-	return nil
+	return n, g.err
 }
 
 // rebase returns the place of path after the root has moved to target.

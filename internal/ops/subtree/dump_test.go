@@ -4,9 +4,12 @@ package subtree
 
 import (
 	"bytes"
+	"io"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"paddock/zk"
 )
@@ -24,6 +27,16 @@ var badFiles = []struct{ name, text, want string }{
 	{"permission", document(`{"path":"/a","acl":[{"perms":"rx"}]}`), "permission 'x'"},
 	{"both kinds of data", document(`{"path":"/a","data":"","dataBase64":"AA=="}`), "exclude"},
 	{"Latin-1", document("{\"path\":\"/a\",\"data\":\"\xe4\"}"), "not UTF-8"},
+	{"cut after a znode", `{"format":1,"root":"/a","znodes":[{"path":"/a"},`, "unexpected EOF"},
+	{"cut before the last brace", `{"format":1,"root":"/a","znodes":[{"path":"/a"}]`, "unexpected EOF"},
+	{"another tool's object", `{"/z":{"data":"x"}}`, "no export of paddock"},
+	{"another tool's root", `{"root":{"children":[]}}`, "no export of paddock"},
+	{"another tool's array", ` [{"path":"/z"}]`, "/parent=name=value"},
+	{"empty object", `{}`, "no export of paddock"},
+	{"negative counter", document(`{"path":"/a","counter":-1}`), "negative"},
+	{"counter too high", document(`{"path":"/a","counter":2147483648}`), "int32"},
+	{"twice, far apart", document(`{"path":"/a/b"},{"path":"/a/c"},{"path":"/a/b"}`), "twice"},
+	{"line after CR", "\r\n#\r/a=b", "line 3: expected"},
 	{"outside", document(`{"path":"/ab"}`), "outside"},
 	{"relative", "/a=..=x", "not a valid path"},
 	{"twice", "/a=b=1\n/a=b=2", "twice"},
@@ -34,7 +47,7 @@ var badFiles = []struct{ name, text, want string }{
 
 func TestParseRefuses(t *testing.T) {
 	for _, tc := range badFiles {
-		if _, err := Parse([]byte(tc.text)); err == nil || !strings.Contains(err.Error(), tc.want) {
+		if _, err := Parse(t.Context(), strings.NewReader(tc.text)); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: got %v, want %q", tc.name, err, tc.want)
 		}
 	}
@@ -42,11 +55,44 @@ func TestParseRefuses(t *testing.T) {
 
 const zkuiFile = "\ufeff# a comment\r\n\r\n-/a/old\r\n/a=url=x?y=1\\nz \r\n/=top="
 
+func znodesOf(t *testing.T, d *Dump) (all []Znode) {
+	must(t, d.znodes.Each(func(z *Znode) error {
+		all = append(all, *z)
+		return nil
+	}))
+	return all
+}
+
 func TestParseZkui(t *testing.T) {
-	want := &Dump{Root: "/", Deletes: []string{"/a/old"},
-		Znodes: []Znode{{Path: "/a/url", Data: []byte("x?y=1\nz ")}, {Path: "/top", Data: []byte{}}}}
-	if got, err := Parse([]byte(zkuiFile)); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, %v", got, err)
+	want := []Znode{{Path: "/a/old", Line: 3, Delete: true}, {Path: "/a/url", Line: 4, Data: []byte("x?y=1\nz ")}, {Path: "/top", Line: 5, Data: []byte{}}}
+	for _, end := range []string{"\r\n", "\n", "\r"} {
+		d, err := Parse(t.Context(), iotest.OneByteReader(strings.NewReader(strings.ReplaceAll(zkuiFile, "\r\n", end))))
+		if must(t, err); d.Root != "/" || !reflect.DeepEqual(znodesOf(t, d), want) {
+			t.Errorf("%q: got %+v", end, znodesOf(t, d))
+		}
+	}
+}
+
+func TestBlanksInZkui(t *testing.T) {
+	d, err := Parse(t.Context(), strings.NewReader("/a=k 1=v w\n/a=k2 =w\n/a =k3=w\n/a=k4=w\t\n"+strings.Repeat("-/b \n", 9)))
+	must(t, err)
+	for i, want := range map[int]string{0: `line 2: blanks at the end become part of a name in "/a/k2 "`, 1: "line 3:", 2: `the value of "/a/k4"`, 10: "2 more"} {
+		if len(d.Warnings) != 11 || !strings.Contains(d.Warnings[i], want) {
+			t.Errorf("warnings %q, want %q", d.Warnings, want)
+		}
+	}
+}
+
+func TestParseOfAStream(t *testing.T) {
+	text := `{"znodes":[{"path":"/a/ä","data":"€😀"},{"path":"/a"}],"root":"/a","format":1}`
+	d, err := Parse(t.Context(), iotest.OneByteReader(strings.NewReader(text)))
+	if must(t, err); string(znodesOf(t, d)[1].Data) != "€😀" {
+		t.Errorf("got %+v", znodesOf(t, d))
+	}
+	for _, text := range []string{text, "/a=b=1\n", "/a=b", "{"} {
+		if _, err := Parse(t.Context(), io.MultiReader(strings.NewReader(text), iotest.ErrReader(io.ErrClosedPipe))); err != io.ErrClosedPipe {
+			t.Errorf("a failed read after %q: %v", text, err)
+		}
 	}
 }
 
@@ -59,9 +105,8 @@ func TestWriteZkuiRefuses(t *testing.T) {
 		"escape":      {Path: "/a", Data: []byte(`C:\new`)},
 		"ACL":         {Path: "/a", ACL: zk.ReadACL},
 	} {
-		var out bytes.Buffer
-		if err := (&Dump{Root: "/", Znodes: []Znode{z}}).WriteZkui(&out); err == nil || out.Len() > 0 {
-			t.Errorf("%s: wrote %q, %v", name, &out, err)
+		if dumpOf(t, []Znode{z}).CheckZkui() == nil {
+			t.Errorf("%s: accepted", name)
 		}
 	}
 }
@@ -74,14 +119,20 @@ func FuzzParse(f *testing.F) {
 		f.Add(tc.text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		d, err := Parse([]byte(text))
-		if err != nil {
+		d, err := Parse(t.Context(), strings.NewReader(text))
+		if err != nil || slices.ContainsFunc(znodesOf(t, d), func(z Znode) bool { return z.Delete }) {
 			return
 		}
 		var out bytes.Buffer
 		must(t, d.WriteJSON(&out))
-		if again, err := Parse(out.Bytes()); err != nil || !reflect.DeepEqual(again.Znodes, d.Znodes) {
-			t.Errorf("%+v became %+v, %v", d, again, err)
+		again, err := Parse(t.Context(), &out)
+		must(t, err)
+		same := func(a, b Znode) bool {
+			a.Line, a.Counter = 0, b.Counter // a low counter is left out
+			return reflect.DeepEqual(a, b)
+		}
+		if !slices.EqualFunc(znodesOf(t, d), znodesOf(t, again), same) {
+			t.Errorf("%+v became %+v", znodesOf(t, d), znodesOf(t, again))
 		}
 	})
 }

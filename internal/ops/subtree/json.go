@@ -3,12 +3,13 @@
 package subtree
 
 import (
-	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -16,20 +17,17 @@ import (
 	"paddock/zk"
 )
 
+// An export is one document, so that a truncated file does not parse:
+//
+//	{"format":1,"root":"/a","znodes":[…]}
 const jsonFormat = 1
 
-// jsonDump is one document, so that a truncated file does not parse.
-type jsonDump struct {
-	Format int         `json:"format"`
-	Root   string      `json:"root"`
-	Znodes []jsonZnode `json:"znodes"`
-}
-
 type jsonZnode struct {
-	Path   string    `json:"path"`
-	Text   *string   `json:"data,omitempty"`
-	Binary []byte    `json:"dataBase64,omitempty"`
-	ACL    []jsonACL `json:"acl,omitempty"`
+	Path    string    `json:"path"`
+	Text    *string   `json:"data,omitempty"`
+	Binary  []byte    `json:"dataBase64,omitempty"`
+	ACL     []jsonACL `json:"acl,omitempty"`
+	Counter int32     `json:"counter,omitempty"`
 }
 
 type jsonACL struct {
@@ -38,18 +36,20 @@ type jsonACL struct {
 	Perms  string `json:"perms"`
 }
 
-// WriteJSON writes d with one znode on each line, which suits diff.
+// WriteJSON writes d with one znode on each line, which suits diff. No call of w.Write splits a character.
 func (d *Dump) WriteJSON(w io.Writer) error {
-	out := bufio.NewWriter(w)
-	fmt.Fprintf(out, `{"format":%d,"root":%s,"znodes":[`, jsonFormat, marshal(d.Root))
-	for i, z := range d.Znodes {
-		if i > 0 {
-			out.WriteByte(',')
-		}
-		fmt.Fprintf(out, "\n%s", marshal(z.encode()))
+	_, err := fmt.Fprintf(w, `{"format":%d,"root":%s,"znodes":[`, jsonFormat, marshal(d.Root))
+	if comma := ""; err == nil {
+		err = d.each(func(z *Znode, children int32) error {
+			_, err := fmt.Fprintf(w, "%s\n%s", comma, marshal(z.encode(children)))
+			comma = ","
+			return err
+		})
 	}
-	out.WriteString("\n]}\n")
-	return out.Flush()
+	if err == nil {
+		_, err = io.WriteString(w, "\n]}\n")
+	}
+	return err
 }
 
 // marshal leaves <, > and & readable. It cannot fail for its types.
@@ -68,10 +68,13 @@ func IsText(data []byte) bool {
 	})
 }
 
-func (z *Znode) encode() jsonZnode {
+func (z *Znode) encode(children int32) jsonZnode {
 	j := jsonZnode{Path: z.Path, Binary: z.Data}
 	if z.Data != nil && IsText(z.Data) {
 		j.Text, j.Binary = new(string(z.Data)), nil
+	}
+	if z.Counter > children { // the children alone raise it so far
+		j.Counter = z.Counter
 	}
 	for _, a := range z.ACL {
 		j.ACL = append(j.ACL, jsonACL{a.Scheme, a.ID, acl.PermLetters(a.Perms)})
@@ -79,38 +82,113 @@ func (z *Znode) encode() jsonZnode {
 	return j
 }
 
-func parseJSON(text []byte) (*Dump, error) {
-	var file jsonDump
-	dec := json.NewDecoder(bytes.NewReader(text))
+var errForeignJSON = errors.New(`this JSON is no export of paddock: import takes the {"format":1,"root":…,"znodes":[…]} ` +
+	"of export, or zkui's lines /parent=name=value")
+
+// parseJSON holds one znode at a time.
+func (d *Dump) parseJSON(r io.Reader) (err error) {
+	dec := json.NewDecoder(&utf8Reader{r: r})
 	dec.DisallowUnknownFields() // a misspelled "acl" would leave a znode open
-	switch err := dec.Decode(&file); {
-	case err != nil:
-		return nil, err
-	case !utf8.Valid(text): // the decoder would replace the bytes
-		return nil, errors.New("the JSON is not UTF-8")
-	case len(bytes.TrimSpace(text[dec.InputOffset():])) > 0:
-		return nil, errors.New("text follows the JSON document")
-	case file.Format != jsonFormat:
-		return nil, fmt.Errorf(`"format" must be %d`, jsonFormat)
+	format, hasZnodes := 0, false
+	if t, err := dec.Token(); t != json.Delim('{') {
+		return cmp.Or(err, errForeignJSON)
 	}
-	d := &Dump{Root: file.Root}
-	for _, j := range file.Znodes {
+	for err == nil && dec.More() {
+		var key json.Token
+		key, err = dec.Token()
+		switch name, _ := key.(string); {
+		case err != nil:
+		case strings.EqualFold(name, "format"):
+			if err = dec.Decode(&format); err == nil && format != jsonFormat {
+				err = fmt.Errorf(`"format" must be %d`, jsonFormat)
+			}
+		case strings.EqualFold(name, "root"):
+			err = dec.Decode(&d.Root)
+		case strings.EqualFold(name, "znodes") && !hasZnodes:
+			hasZnodes, err = true, d.parseZnodes(dec)
+		case format == 0:
+			err = errForeignJSON
+		default:
+			err = fmt.Errorf("unknown field %q", name)
+		}
+	}
+	if err == nil {
+		_, err = dec.Token()
+	}
+	switch {
+	case err == io.EOF:
+		return io.ErrUnexpectedEOF
+	case format == 0 && (err == nil || errors.As(err, new(*json.UnmarshalTypeError))):
+		return errForeignJSON
+	case err != nil:
+		return err
+	}
+	if _, err := dec.Token(); err == nil || errors.As(err, new(*json.SyntaxError)) {
+		return errors.New("text follows the JSON document")
+	} else if err != io.EOF {
+		return err
+	}
+	return nil
+}
+
+func (d *Dump) parseZnodes(dec *json.Decoder) error {
+	if t, err := dec.Token(); err != nil || t == nil {
+		return err
+	} else if t != json.Delim('[') {
+		return errForeignJSON
+	}
+	for dec.More() {
+		var j jsonZnode
+		if err := dec.Decode(&j); err != nil {
+			return err
+		}
 		z, err := j.decode()
 		if err != nil {
-			return nil, fmt.Errorf("%q: %w", j.Path, err)
+			return fmt.Errorf("%q: %w", j.Path, err)
 		}
-		d.Znodes = append(d.Znodes, z)
+		if err := d.add(z); err != nil {
+			return err
+		}
 	}
-	return d, nil
+	_, err := dec.Token()
+	return err
+}
+
+// A utf8Reader fails at bytes that the decoder of JSON would replace.
+type utf8Reader struct {
+	r    io.Reader
+	rest []byte // the beginning of a character
+	err  error
+}
+
+func (u *utf8Reader) Read(p []byte) (n int, _ error) {
+	if u.err != nil {
+		return 0, u.err
+	}
+	n, u.err = u.r.Read(p)
+	b := append(u.rest, p[:n]...)
+	end := len(b)
+	for i := max(0, end-utf8.UTFMax+1); i < end; i++ {
+		if !utf8.FullRune(b[i:]) {
+			end = i
+		}
+	}
+	if !utf8.Valid(b[:end]) {
+		n, u.err = 0, errors.New("the JSON is not UTF-8")
+	}
+	u.rest = b[:copy(b, b[end:])]
+	return n, u.err
 }
 
 func (j *jsonZnode) decode() (Znode, error) {
-	z := Znode{Path: j.Path, Data: j.Binary}
+	z := Znode{Path: j.Path, Data: j.Binary, Counter: j.Counter}
 	switch {
 	case j.ACL != nil && len(j.ACL) == 0:
 		return z, errors.New("the ACL is empty")
 	case j.Text != nil && j.Binary != nil:
 		return z, errors.New("data and dataBase64 exclude each other")
+	case j.Counter < 0:
+		return z, errors.New("the counter is negative")
 	case j.Text != nil:
 		z.Data = []byte(*j.Text)
 	}

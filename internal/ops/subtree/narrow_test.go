@@ -26,8 +26,8 @@ func TestZnodeDeletedBeforeItsACLIsNarrowed(t *testing.T) {
 	c := zktest.Start(t).Connect()
 	must(t, c.AddAuth(t.Context(), "digest", []byte("joe:secret")))
 	noCreate := []zk.ACL{{Perms: proto.PermRead | proto.PermDelete, Scheme: "world", ID: "anyone"}}
-	d := &Dump{Root: "/a", Znodes: []Znode{{Path: "/a"}, {Path: "/a/gone", ACL: noCreate}, {Path: "/a/gone/child"},
-		{Path: "/a/stays", ACL: zk.ReadACL}, {Path: "/a/stays/child"}}}
+	d := []Znode{{Path: "/a"}, {Path: "/a/gone", ACL: noCreate}, {Path: "/a/gone/child"},
+		{Path: "/a/stays", ACL: zk.ReadACL}, {Path: "/a/stays/child"}}
 	_, err := plan(t, c, d).Apply(t.Context(), afterFirstWrite{progress.None, sync.OnceFunc(func() {
 		_, err := c.Multi(t.Context(), zk.DeleteOp("/a/gone/child", zk.AnyVersion), zk.DeleteOp("/a/gone", zk.AnyVersion))
 		must(t, err)

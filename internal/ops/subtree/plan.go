@@ -31,8 +31,23 @@ type Plan struct {
 	// Retry, if not nil, may change the interim ACLs after a failed transaction, and have it sent again.
 	Retry func(error) bool
 
-	scheduled bool
-	batches   [][]piece
+	stream       func(visit func(*Write) error) error // if not nil, it replaces Writes, and its writes are scheduled
+	scheduled    bool
+	transactions int
+	setsACLs     bool
+	summary      Summary
+}
+
+func (p *Plan) each(visit func(*Write) error) error {
+	if p.stream != nil {
+		return p.stream(visit)
+	}
+	for _, w := range p.Writes {
+		if err := visit(w); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Schedule widens the ACLs that need it, and divides the writes into transactions. It only reads.
@@ -53,7 +68,6 @@ func (p *Plan) Schedule(ctx context.Context) error {
 		}
 		total += p.whole(w).size()
 	}
-	var all []piece
 	for _, w := range p.Writes {
 		if total > p.MaxRequest {
 			// Clients can see the znode before its children are back, so the counter cannot wait for them.
@@ -62,43 +76,83 @@ func (p *Plan) Schedule(ctx context.Context) error {
 				return err
 			}
 		}
-		pieces := p.whole(w).split(p.MaxRequest)
-		if len(pieces) > 1 && pieces[1].skips > 0 && p.Guard != nil {
+		if pieces := p.whole(w).split(p.MaxRequest); len(pieces) > 1 && pieces[1].skips > 0 && p.Guard != nil {
 			if err := p.Guard(ctx, w); err != nil {
 				return err
 			}
-			pieces = p.whole(w).split(p.MaxRequest) // the ACL may have grown
 		}
-		all = append(all, pieces...)
 	}
-	p.scheduled, p.batches = true, batches(all, p.MaxZnodes, p.MaxRequest, piece.size)
-	return nil
+	return p.count()
+}
+
+// count ends the scheduling.
+func (p *Plan) count() error {
+	n, aclSets := map[Action]int{}, 0
+	err := p.eachBatch(func(w *Write) {
+		aclSets += w.ACLSets
+		for _, a := range w.actions() {
+			n[a]++
+		}
+	}, func([]piece) error {
+		p.transactions++
+		return nil
+	})
+	p.transactions, p.setsACLs = p.transactions+aclSets, aclSets > 0
+	p.scheduled, p.summary = err == nil, Summary{n[Create], n[Set], n[SetACL], n[Delete], n[Raise]}
+	return err
 }
 
 func (p *Plan) whole(w *Write) piece {
-	return piece{w, len(p.Client.Chroot()), w.Create, w.Sets, w.skips, w.Seen.Data}
+	return piece{w, len(p.Client.Chroot()), true, w.Create, w.Sets, w.skips, w.Seen.Data}
 }
 
-// batches splits items into runs of at most maxBytes, unless one item is larger. A maxItems of 0 is no limit.
-func batches[T any](items []T, maxItems, maxBytes int, size func(T) int) (runs [][]T) {
-	for len(items) > 0 {
-		n, total := 1, size(items[0])
-		for ; n < len(items) && n != maxItems && total+size(items[n]) <= maxBytes; n++ {
-			total += size(items[n])
+// eachBatch calls begin for each write, and send for each transaction but those for ACLs.
+func (p *Plan) eachBatch(begin func(*Write), send func([]piece) error) error {
+	b := batcher[piece]{maxItems: p.MaxZnodes, maxBytes: p.MaxRequest, send: send}
+	err := p.each(func(w *Write) error {
+		begin(w)
+		for _, piece := range p.whole(w).split(p.MaxRequest) {
+			if err := b.add(piece, piece.size()); err != nil {
+				return err
+			}
 		}
-		runs, items = append(runs, items[:n]), items[n:]
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	return runs
+	return b.flush()
+}
+
+// A batcher sends items in runs of at most maxBytes, unless one item is larger. A maxItems of 0 is no limit.
+type batcher[T any] struct {
+	maxItems, maxBytes int
+	send               func([]T) error
+
+	items []T
+	bytes int
+}
+
+func (b *batcher[T]) add(item T, size int) error {
+	if len(b.items) == b.maxItems || b.bytes+size > b.maxBytes {
+		if err := b.flush(); err != nil {
+			return err
+		}
+	}
+	b.items, b.bytes = append(b.items, item), b.bytes+size
+	return nil
+}
+
+func (b *batcher[T]) flush() error {
+	items := b.items
+	if b.items, b.bytes = nil, 0; len(items) == 0 {
+		return nil
+	}
+	return b.send(items)
 }
 
 // Transactions returns how many a scheduled plan takes. Each setACL is one, because a multi cannot have it.
-func (p *Plan) Transactions() int {
-	n := len(p.batches)
-	for _, w := range p.Writes {
-		n += w.ACLSets
-	}
-	return n
-}
+func (p *Plan) Transactions() int { return p.transactions }
 
 // An Action is a kind of change, named as the shell's command for it.
 type Action string
@@ -119,23 +173,35 @@ type Change struct {
 	Version int32 // of the data afterwards
 }
 
-// Changes returns the changes in the order of the writes.
+// actions returns the kinds of change that w makes.
+func (w *Write) actions() (actions []Action) {
+	switch {
+	case w.Create:
+		actions = []Action{Create}
+	case w.Delete:
+		actions = []Action{Delete}
+	case w.newData:
+		actions = []Action{Set}
+	case !w.newACL && w.Sets+w.ACLSets+w.skips > 0:
+		actions = []Action{Raise}
+	}
+	if w.newACL {
+		actions = append(actions, SetACL)
+	}
+	return actions
+}
+
+func (w *Write) appendChanges(changes []Change) []Change {
+	for _, a := range w.actions() {
+		changes = append(changes, Change{a, w.Path, w.Seen.Data + int32(w.Sets)})
+	}
+	return changes
+}
+
+// Changes returns the changes in the order of Writes.
 func (p *Plan) Changes() (changes []Change) {
 	for _, w := range p.Writes {
-		add := func(a Action) { changes = append(changes, Change{a, w.Path, w.Seen.Data + int32(w.Sets)}) }
-		switch {
-		case w.Create:
-			add(Create)
-		case w.Delete:
-			add(Delete)
-		case w.newData:
-			add(Set)
-		case !w.newACL && w.Sets+w.ACLSets+w.skips > 0:
-			add(Raise)
-		}
-		if w.newACL {
-			add(SetACL)
-		}
+		changes = w.appendChanges(changes)
 	}
 	return changes
 }
@@ -143,11 +209,8 @@ func (p *Plan) Changes() (changes []Change) {
 // A Summary counts the changes of each kind.
 type Summary struct{ Created, Set, ACLsSet, Deleted, Raised int }
 
-// Summary counts the changes.
-func (p *Plan) Summary() Summary {
-	n := map[Action]int{}
-	for _, ch := range p.Changes() {
-		n[ch.Action]++
-	}
-	return Summary{n[Create], n[Set], n[SetACL], n[Delete], n[Raise]}
-}
+// Total returns the number of all changes.
+func (s Summary) Total() int { return s.Created + s.Set + s.ACLsSet + s.Deleted + s.Raised }
+
+// Summary counts the changes of a scheduled plan.
+func (p *Plan) Summary() Summary { return p.summary }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"paddock/internal/ops/progress"
@@ -21,27 +22,63 @@ func must(t *testing.T, err error) {
 }
 
 // family returns /a with n children of size bytes.
-func family(n, size int) *Dump {
-	d := &Dump{Root: "/a", Znodes: []Znode{{Path: "/a"}}}
+func family(n, size int) []Znode {
+	znodes := []Znode{{Path: "/a"}}
 	for i := range n {
-		d.Znodes = append(d.Znodes, Znode{Path: fmt.Sprintf("/a/%04d", i), Data: make([]byte, size)})
+		znodes = append(znodes, Znode{Path: fmt.Sprintf("/a/%04d", i), Data: make([]byte, size)})
 	}
+	return znodes
+}
+
+// dumpOf returns a dump whose root is the first znode.
+func dumpOf(t *testing.T, znodes []Znode) *Dump {
+	t.Helper()
+	d, err := newDump(znodes[0].Path, func(d *Dump) error {
+		for _, z := range znodes {
+			must(t, d.add(z))
+		}
+		return nil
+	})
+	must(t, err)
+	t.Cleanup(d.Close)
 	return d
 }
 
-func plan(t *testing.T, c *zk.Client, d *Dump) *Copy {
+func plan(t *testing.T, c *zk.Client, znodes []Znode) *Copy {
 	t.Helper()
-	p, err := NewCopy(t.Context(), c, d, d.Root, Overwrite, progress.None)
+	p, err := NewCopy(t.Context(), c, dumpOf(t, znodes), znodes[0].Path, CopyOptions{Policy: Overwrite}, progress.None)
 	must(t, err)
+	t.Cleanup(p.Close)
 	return p
 }
 
-func serverWith(t *testing.T, d *Dump) *zk.Client {
+func serverWith(t *testing.T, znodes []Znode) *zk.Client {
 	t.Helper()
 	c := zktest.Start(t).Connect()
-	_, err := plan(t, c, d).Apply(t.Context(), progress.None)
+	_, err := plan(t, c, znodes).Apply(t.Context(), progress.None)
 	must(t, err)
 	return c
+}
+
+func TestWalkOfLargeZnodes(t *testing.T) {
+	znodes := family(120, 1)
+	for i := 20; i < 100; i++ {
+		znodes[i].Data = make([]byte, windowBytes/10)
+	}
+	w := walker{c: serverWith(t, znodes), Reading: Reading{Data: true}, ahead: window}
+	visited, fewest := 0, window
+	w.visit = func(n *Node) error {
+		if n.Path != znodes[visited].Path || n.Last != (visited == 120) {
+			t.Errorf("visit %d: %s, last %v", visited, n.Path, n.Last)
+		}
+		visited, fewest = visited+1, min(fewest, w.ahead)
+		return nil
+	}
+	root := &Node{Path: "/a"}
+	must(t, w.read(t.Context(), root))
+	if must(t, w.descend(t.Context(), root)); visited != len(znodes) || fewest > 20 {
+		t.Errorf("%d znodes, at least %d at a time", visited, fewest)
+	}
 }
 
 func TestWalkSkipsDeleted(t *testing.T) {
@@ -72,13 +109,13 @@ func TestMoveLosesNoWrite(t *testing.T) {
 		want                   error
 	}{
 		{"one transaction, set", 3, 1, 0, set, "/a/0000", zk.ErrBadVersion},
-		{"one transaction, create", 3, 1, 0, create, "/a/x", zk.ErrNotEmpty},
+		{"one transaction, create", 3, 1, 0, create, "/a/x", ErrNewChild},
 		{"many znodes", 1200, 1, 1200, set, "/a/0000", zk.ErrBadVersion},
-		{"many bytes", 3, 600_000, 2, create, "/a/x", zk.ErrNotEmpty},
+		{"many bytes", 3, 600_000, 2, create, "/a/x", ErrNewChild},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			ctx, c := t.Context(), serverWith(t, family(tc.children, tc.size))
-			p, err := NewMove(ctx, c, "/a", "/b", progress.None)
+			p, err := NewMove(ctx, c, "/a", "/b", CopyOptions{}, progress.None)
 			must(t, err)
 			_, err = c.Multi(ctx, tc.write)
 			must(t, err)
@@ -110,7 +147,7 @@ func TestOverwriteChecksVersion(t *testing.T) {
 func TestFailureLeavesFinalACL(t *testing.T) {
 	c, d := zktest.Start(t).Connect(), family(maxZnodes, 0)
 	must(t, c.AddAuth(t.Context(), "digest", []byte("joe:secret")))
-	d.Znodes[0].ACL, d.Znodes[maxZnodes].ACL = zk.ReadACL, []zk.ACL{{Scheme: "unknown"}}
+	d[0].ACL, d[maxZnodes].ACL = zk.ReadACL, []zk.ACL{{Scheme: "unknown"}}
 	if done, err := plan(t, c, d).Apply(t.Context(), progress.None); done != maxZnodes || !errors.Is(err, zk.ErrInvalidACL) {
 		t.Errorf("%d changes, %v", done, err)
 	}
@@ -123,7 +160,7 @@ func TestMoveSeesMoreThanVersions(t *testing.T) {
 	const child = "/a/0000"
 	for _, change := range []string{"created again", "new ACL"} {
 		ctx, c := t.Context(), serverWith(t, family(1, 1))
-		p, err := NewMove(ctx, c, "/a", "/b", progress.None)
+		p, err := NewMove(ctx, c, "/a", "/b", CopyOptions{}, progress.None)
 		must(t, err)
 		if change == "new ACL" {
 			_, err = c.SetACL(ctx, child, zk.ReadACL, 0)
@@ -131,7 +168,7 @@ func TestMoveSeesMoreThanVersions(t *testing.T) {
 			_, err = c.Multi(ctx, zk.DeleteOp(child, 0), zk.CreateOp(child, []byte("new"), zk.OpenACL, 0))
 		}
 		must(t, err)
-		if done, err := p.Apply(ctx, progress.None); done != 0 || !errors.Is(err, ErrReplaced) {
+		if done, err := p.Apply(ctx, progress.None); done != 0 || !errors.Is(err, ErrReplaced) && !errors.Is(err, ErrNewChild) { // the parent shows it too
 			t.Errorf("%s: %d changes, %v", change, done, err)
 		}
 	}
@@ -140,8 +177,11 @@ func TestMoveSeesMoreThanVersions(t *testing.T) {
 func TestAddressGetsNoGrant(t *testing.T) {
 	for id, want := range map[string]bool{"127.0.0.1": true, "127.0.0.0/8": true, "127.000.000.001": true, "192.0.2.0/24": false} {
 		c, d := zktest.Start(t).Connect(), family(1, 0)
-		d.Znodes[0].ACL = []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: id}}
-		_, err := plan(t, c, d).Apply(t.Context(), progress.None)
+		d[0].ACL = []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: id}}
+		p, err := NewCopy(t.Context(), c, dumpOf(t, d), "/a", CopyOptions{}, progress.None)
+		if err == nil {
+			_, err = p.Apply(t.Context(), progress.None)
+		}
 		if stat, exists, _ := c.Exists(t.Context(), "/a"); errors.As(err, new(*AnonymousError)) == want || exists != want || stat.Aversion != 0 {
 			t.Errorf("%s: %v; exists %v, ACL version %d", id, err, exists, stat.Aversion)
 		}
@@ -151,8 +191,8 @@ func TestAddressGetsNoGrant(t *testing.T) {
 func TestOverwriteSparesARecreatedZnode(t *testing.T) {
 	const child = "/a/0000"
 	newACL := family(1, 1)
-	newACL.Znodes[1].ACL = zk.ReadACL
-	for name, d := range map[string]*Dump{"data": family(1, 2), "ACL": newACL} {
+	newACL[1].ACL = zk.ReadACL
+	for name, d := range map[string][]Znode{"data": family(1, 2), "ACL": newACL} {
 		ctx, c := t.Context(), serverWith(t, family(1, 1))
 		p := plan(t, c, d)
 		_, err := c.Multi(ctx, zk.DeleteOp(child, 0), zk.CreateOp(child, []byte("new"), zk.OpenACL, 0))
@@ -166,8 +206,52 @@ func TestOverwriteSparesARecreatedZnode(t *testing.T) {
 
 func TestCopyOfTheLargestZnode(t *testing.T) {
 	const maxBuffer, rest = 1<<20 - 1, 49 // of a create of /a with an open ACL
-	c := serverWith(t, &Dump{Root: "/a", Znodes: []Znode{{Path: "/a", Data: make([]byte, maxBuffer-rest)}}})
+	c := serverWith(t, []Znode{{Path: "/a", Data: make([]byte, maxBuffer-rest)}})
 	if stat, _, err := c.Exists(t.Context(), "/a"); stat.DataLength != maxBuffer-rest {
 		t.Errorf("%+v, %v", stat, err)
+	}
+}
+
+// The copy is larger than a window, a transaction and the memory of a spool, and its znodes come in any order.
+func TestLargeCopy(t *testing.T) {
+	t.Parallel()
+	ctx, znodes := t.Context(), []Znode{{Path: "/a", ACL: zk.ReadACL, Counter: 20_000}}
+	for i := range 3000 {
+		znodes = append(znodes, Znode{Path: fmt.Sprintf("/a/%d/%d", i*7%13, i), Data: make([]byte, 500), ACL: zk.ReadACL, Counter: int32(i % 2)})
+	}
+	c := zktest.Start(t).Connect()
+	must(t, c.AddAuth(ctx, "digest", []byte("joe:secret")))
+	p := plan(t, c, znodes)
+	if done, err := p.Apply(ctx, progress.None); err != nil || done != 3014 || p.Summary() != (Summary{Created: done}) {
+		t.Fatalf("%d changes, %+v, %v", done, p.Summary(), err)
+	}
+	for _, z := range []Znode{znodes[0], znodes[1], znodes[3000]} {
+		if acl, stat, err := c.GetACL(ctx, z.Path); !slices.Equal(acl, z.ACL) || Counter(stat) != z.Counter {
+			t.Errorf("%s: %v, counter %d, %v", z.Path, acl, Counter(stat), err)
+		}
+	}
+
+	// A conflict at the end is seen before the first write.
+	znodes = append(znodes, Znode{Path: "/a/0/new"}, Znode{Path: "/a/9", Data: []byte("other")})
+	if _, err := NewCopy(ctx, c, dumpOf(t, znodes), "/a", CopyOptions{}, progress.None); !errors.Is(err, ErrDiffers) {
+		t.Errorf("a conflict: %v", err)
+	}
+}
+
+func TestDeletesComeFirst(t *testing.T) {
+	c := serverWith(t, family(2, 1))
+	d, err := Parse(t.Context(), strings.NewReader("/a/0000=x=1\n-/a\n-/a/0001\n-/none/none\n-/a/0000\n/=a-b=2"))
+	must(t, err)
+	p, err := NewCopy(t.Context(), c, d, "/", CopyOptions{}, progress.None)
+	must(t, err)
+	var got []string
+	must(t, p.Changes(func(ch Change) error {
+		got = append(got, string(ch.Action)+" "+ch.Path)
+		return nil
+	}))
+	_, err = p.Apply(t.Context(), progress.None)
+	want := []string{"delete /a/0001", "delete /a/0000", "delete /a", "create /a", "create /a/0000", "create /a/0000/x", "create /a-b"}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("%q, %v", got, err)
 	}
 }

@@ -20,19 +20,23 @@ type Rights struct {
 
 	ids    []zk.ClientInfo
 	hashes []string // of Digests
+	old    bool     // the server cannot name them
 }
+
+var errOldServer = errors.New("ACLs and high sequence counters need a server of version 3.7 or later")
 
 // Identify asks for the session's identities, once. Call it only if an ACL is not open, because
 // servers before 3.7 lack the request.
 func (p *Plan) Identify(ctx context.Context) (err error) {
-	if r := &p.Rights; r.ids == nil {
+	if r := &p.Rights; r.ids == nil && !r.old {
 		for _, login := range r.Digests {
 			r.hashes = append(r.hashes, acl.DigestHashes([]byte(login))...)
 		}
 		r.ids, err = p.Client.WhoAmI(ctx)
+		r.old = errors.Is(err, zk.ErrUnimplemented)
 	}
-	if errors.Is(err, zk.ErrUnimplemented) {
-		return errors.New("ACLs and high sequence counters need a server of version 3.7 or later")
+	if p.Rights.old {
+		return errOldServer
 	}
 	return err
 }
@@ -84,7 +88,7 @@ func (e *AnonymousError) Error() string {
 // widen adds the session's credentials to the ACL of a new znode that might refuse the plan's
 // writes. An address will not do: other programs share it.
 func (p *Plan) widen(ctx context.Context, w *Write) error {
-	if !w.Create || p.Rights.Allow(w.ACL, w.needs()) {
+	if w.interimBytes = aclSize(w.Interim); !w.Create || p.Rights.Allow(w.ACL, w.needs()) {
 		return nil
 	}
 	switch err := p.Identify(ctx); {
@@ -103,7 +107,7 @@ func (p *Plan) widen(ctx context.Context, w *Write) error {
 // BeginWith gives a new znode list, and perms for the session's credentials, until the last setACL.
 func (w *Write) BeginWith(list []zk.ACL, perms int32) {
 	w.Interim = append(slices.Clip(list), zk.ACL{Perms: perms, Scheme: acl.Auth})
-	w.widened, w.ACLSets = true, max(w.ACLSets, 1)
+	w.widened, w.ACLSets, w.interimBytes = true, max(w.ACLSets, 1), aclSize(w.Interim)
 }
 
 // needs returns the permissions that the plan needs on a new znode.
@@ -121,4 +125,25 @@ func (w *Write) needs() (perms int32) {
 		perms |= zk.PermAdmin
 	}
 	return perms
+}
+
+// admits returns an *AnonymousError unless list, the ACL of an existing znode, lets the session raise its
+// counter. An entry with the session's name counts, since the server may hide the hash.
+func (p *Plan) admits(ctx context.Context, w *Write, list []zk.ACL) error {
+	perms := int32(zk.PermCreate | zk.PermDelete)
+	if p.Rights.Allow(list, perms) {
+		return nil
+	}
+	if err := p.Identify(ctx); err != nil {
+		return err
+	}
+	for _, a := range list {
+		if p.Rights.Named(a) {
+			perms &^= a.Perms
+		}
+	}
+	if !p.Rights.Allow(list, perms) {
+		return &AnonymousError{w.Path}
+	}
+	return nil
 }

@@ -3,7 +3,8 @@
 // Package subtree reads, stores and writes whole subtrees through a client.
 //
 // [Walk] visits the znodes. [Load] makes a [Dump] of them, which has two file formats.
-// [NewCopy] compares a Dump with a server, and plans the difference. A [Plan] is the one writer
+// [NewCopy] compares a Dump with a server, and plans the difference. A large Dump or Copy lies in a
+// temporary file until its Close. A [Plan] is the one writer
 // of subtrees, also for other planners. It names the version of each znode that it overwrites or
 // deletes, so it stops at a change by another client. Nothing here is a snapshot: each znode is
 // read at its own time.
@@ -19,12 +20,15 @@ import (
 	"sync/atomic"
 
 	"paddock/internal/ops/progress"
+	"paddock/internal/sys/spool"
 	"paddock/zk"
 )
 
 const (
-	inFlight = 64  // requests; Apache's server throttles all clients at 1000
-	window   = 512 // siblings that a walk reads ahead
+	inFlight    = 64      // requests; Apache's server throttles all clients at 1000
+	window      = 512     // siblings that a walk reads ahead
+	windowBytes = 2 << 20 // of their data and their lists of children
+	nameBytes   = 32      // a guess at what a name in such a list takes
 )
 
 // A Node is a znode as a walk found it.
@@ -48,7 +52,7 @@ type Reading struct {
 // Walk visits root and the znodes below it, depth first and in the order of their names. It
 // skips znodes that are deleted meanwhile. A visit may change Node.Children to prune the walk.
 func Walk(ctx context.Context, c *zk.Client, root string, r Reading, visit func(*Node) error) error {
-	w := walker{c, r, visit}
+	w := walker{c: c, Reading: r, visit: visit, ahead: 4}
 	n := &Node{Path: root, Last: true}
 	if err := w.read(ctx, n); err != nil {
 		return err
@@ -74,42 +78,44 @@ func Survey(ctx context.Context, c *zk.Client, root string, r Reading, visit fun
 	return cmp.Or(err, unlisted)
 }
 
-// Paths returns root and the paths that a [Survey] finds below it, parents first.
-func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporter, skipped func(error)) ([]string, error) {
-	paths := []string{root}
+// Paths returns root and the paths that a [Survey] finds below it, parents first. The caller
+// closes the list, also after an error.
+func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporter, skipped func(error)) (*spool.List[string], error) {
+	paths := spool.NewList(func(path *string) int { return len(*path) })
 	line.Start("listing", 0, "znodes")
 	defer line.Clear()
-	err := Survey(ctx, c, root, Reading{}, func(n *Node) error {
+	return paths, cmp.Or(paths.Add(root), Survey(ctx, c, root, Reading{}, func(n *Node) error {
 		if line.Add(1); n.Denied != nil {
 			line.Clear() // skipped may print
 		}
 		for _, name := range n.Children {
-			paths = append(paths, Join(n.Path, name))
+			if err := paths.Add(Join(n.Path, name)); err != nil {
+				return err
+			}
 		}
 		return nil
-	}, skipped)
-	return paths, err
+	}, skipped))
 }
 
 type walker struct {
 	c *zk.Client
 	Reading
 	visit func(*Node) error
+	ahead int // siblings to read next; it follows the size of the last ones
 }
 
 func (w *walker) descend(ctx context.Context, parent *Node) error {
 	if err := w.visit(parent); err != nil {
 		return err
 	}
-	left := len(parent.Children)
-	for names := range slices.Chunk(parent.Children, window) {
-		nodes, err := w.readChildren(ctx, parent, names)
+	for left := parent.Children; len(left) > 0; {
+		nodes, read, err := w.readChildren(ctx, parent, left[:min(len(left), w.ahead)])
 		if err != nil {
 			return err
 		}
-		left -= len(names)
+		left = left[read:]
 		for i, n := range nodes {
-			n.Last = left == 0 && i == len(nodes)-1
+			n.Last = len(left) == 0 && i == len(nodes)-1
 			if err := w.descend(ctx, n); err != nil {
 				return err
 			}
@@ -119,22 +125,31 @@ func (w *walker) descend(ctx context.Context, parent *Node) error {
 	return nil
 }
 
-func (w *walker) readChildren(ctx context.Context, parent *Node, names []string) ([]*Node, error) {
-	nodes := make([]*Node, len(names))
-	err := Each(len(names), func(i int) error {
+// readChildren returns those of the first read names that still exist.
+func (w *walker) readChildren(ctx context.Context, parent *Node, names []string) (nodes []*Node, read int, err error) {
+	nodes = make([]*Node, len(names))
+	var bytes, done atomic.Int64
+	err = Each(len(names), func(i int) error {
 		n := &Node{Path: Join(parent.Path, names[i]), Depth: parent.Depth + 1}
 		switch err := w.read(ctx, n); {
-		case errors.Is(err, zk.ErrNoNode):
-			return nil
 		case errors.Is(err, zk.ErrNoAuth):
-			n.Denied = err
-		case err != nil:
+			n.Denied, nodes[i] = err, n
+		case err == nil:
+			nodes[i] = n
+		case !errors.Is(err, zk.ErrNoNode):
 			return err
 		}
-		nodes[i] = n
+		if done.Add(1); bytes.Add(int64(len(n.Data)+nameBytes*len(n.Children))) > windowBytes {
+			return errEnough
+		}
 		return nil
 	})
-	return slices.DeleteFunc(nodes, func(n *Node) bool { return n == nil }), err
+	if err != nil {
+		return nil, 0, err
+	}
+	read = int(done.Load())
+	w.ahead = max(1, min(window, 2*w.ahead, int(windowBytes*int64(read)/max(1, bytes.Load()))))
+	return slices.DeleteFunc(nodes, func(n *Node) bool { return n == nil }), read, nil
 }
 
 // read fills n. Its Stat comes with the data, so the version is that of the data.
@@ -161,6 +176,9 @@ func (w *walker) read(ctx context.Context, n *Node) (err error) {
 	return err
 }
 
+// errEnough ends an Each without an error. The calls that have begun end as usual, and have the first indexes.
+var errEnough = errors.New("no more calls are needed")
+
 // Each calls do for 0 to n-1, several at a time, so that their requests share round trips. It
 // stops at the first error.
 func Each(n int, do func(i int) error) error {
@@ -174,8 +192,9 @@ func Each(n int, do func(i int) error) error {
 		group.Go(func() {
 			for i := int(next.Add(1)); i <= n; i = int(next.Add(1)) {
 				if err := do(i - 1); err != nil {
-					once.Do(func() { first = err })
-					next.Store(int64(n))
+					if next.Store(int64(n)); err != errEnough {
+						once.Do(func() { first = err })
+					}
 				}
 			}
 		})

@@ -27,10 +27,12 @@ type Write struct {
 	Interim        []zk.ACL // holds until the last setACL
 	Probe          bool     // the transaction that creates the znode also creates a child, which tests Interim
 
-	newData, newACL bool // of an existing znode
-	widened         bool // Interim has the session's credentials
-	children        int  // new ones; each advances the counter
-	skips           int  // sequence numbers to use up
+	newData, newACL bool   // of an existing znode
+	widened         bool   // Interim has the session's credentials
+	children        int    // new ones; each advances the counter
+	skips           int    // sequence numbers to use up
+	interimBytes    int    // of Interim when it was scheduled, which Plan.Retry must not exceed
+	counter         *int32 // if not nil, the sequence counter that a znode must still have at its deletion
 }
 
 // Replace plans to replace the data or the ACL of an existing znode.
@@ -52,13 +54,16 @@ type Versions struct {
 // Versions returns the state in which n was read.
 func (n *Node) Versions() Versions { return Versions{n.Stat.Czxid, n.Stat.Version, n.Stat.Aversion} }
 
+// Counter returns the next sequence number below a znode (docs/protocol/storage.md#stored-stat).
+func Counter(st zk.Stat) int32 { return int32(uint32(st.Cversion+st.NumChildren) / 2) }
+
 // A piece is the part of a Write that is in one transaction. It never leaves interim data behind.
 type piece struct {
-	w           *Write
-	chroot      int // its length, which every path has on the wire
-	create      bool
-	sets, skips int
-	version     int32 // before the piece
+	w             *Write
+	chroot        int // its length, which every path has on the wire
+	first, create bool
+	sets, skips   int
+	version       int32 // before the piece
 }
 
 // split returns pieces of at most limit bytes, unless one operation is larger. The counter comes first.
@@ -77,7 +82,7 @@ func (p piece) split(limit int) (pieces []piece) {
 		if room -= next.skips * p.skipSize(); !next.create {
 			room -= len(p.w.Data)
 		}
-		next.sets = min(p.sets, max(0, room/p.opSize(nil)))
+		next.sets = min(p.sets, max(0, room/p.opSize()))
 		switch {
 		case next.size() > 0:
 		case p.skips > 0:
@@ -86,7 +91,7 @@ func (p piece) split(limit int) (pieces []piece) {
 			next.sets = 1
 		}
 		pieces = append(pieces, next)
-		p = piece{p.w, p.chroot, false, p.sets - next.sets, p.skips - next.skips, p.version + int32(next.sets)}
+		p = piece{p.w, p.chroot, false, false, p.sets - next.sets, p.skips - next.skips, p.version + int32(next.sets)}
 	}
 	return pieces
 }
@@ -99,9 +104,9 @@ const (
 
 // size returns an upper bound for the bytes of the piece in a request.
 func (p piece) size() int {
-	n := p.sets*p.opSize(nil) + p.skips*p.skipSize()
+	n := p.sets*p.opSize() + p.skips*p.skipSize()
 	if p.create || p.w.Delete {
-		n += p.opSize(p.w.Interim) + ttlBytes
+		n += p.opSize() + p.w.interimBytes + ttlBytes
 	}
 	if p.create || p.sets > 0 {
 		n += len(p.w.Data)
@@ -109,16 +114,17 @@ func (p piece) size() int {
 	return n
 }
 
-// opSize is the size of one operation on the znode, without its data and TTL.
-func (p piece) opSize(acl []zk.ACL) int {
-	n := opBytes + p.chroot + len(p.w.Path)
+// opSize is the size of one operation on the znode, without its data, ACL and TTL.
+func (p piece) opSize() int { return opBytes + p.chroot + len(p.w.Path) }
+
+func aclSize(acl []zk.ACL) (n int) {
 	for _, a := range acl {
 		n += aclBytes + len(a.Scheme) + len(a.ID)
 	}
 	return n
 }
 
-func (p piece) skipSize() int { return p.opSize(zk.OpenACL) + p.opSize(nil) + 2*len("/"+ScratchName) }
+func (p piece) skipSize() int { return 2*(p.opSize()+len("/"+ScratchName)) + aclSize(zk.OpenACL) }
 
 func (p piece) appendOps(ops []zk.Op) []zk.Op {
 	w := p.w

@@ -5,9 +5,11 @@ package subtree
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -22,24 +24,35 @@ import (
 // ErrNoACLs means that a format would drop the protection of a znode.
 var ErrNoACLs = errors.New("the format of zkui has no ACLs")
 
-// WriteZkui writes the leaves, and the other znodes that have data. It writes nothing if the
-// format cannot hold one of them.
-func (d *Dump) WriteZkui(w io.Writer) error {
-	parents := map[string]bool{"/": true}
-	for _, z := range d.Znodes {
+// CheckZkui returns an error if the format cannot hold a znode. It warns of the counters that it drops.
+func (d *Dump) CheckZkui() error {
+	var lost Some
+	err := d.each(func(z *Znode, children int32) error {
 		if err := z.fitsZkui(); err != nil {
 			return fmt.Errorf("%s: %w", z.Path, err)
 		}
-		parents[path.Dir(z.Path)] = true
-	}
-	out := bufio.NewWriter(w)
-	fmt.Fprintf(out, "# export of %s\n", d.Root)
-	for _, z := range d.Znodes {
-		if len(z.Data) > 0 || !parents[z.Path] {
-			fmt.Fprintf(out, "%s=%s=%s\n", path.Dir(z.Path), path.Base(z.Path), strings.ReplaceAll(string(z.Data), "\n", `\n`))
+		if z.Counter > children {
+			lost.add(z.Path)
 		}
+		return nil
+	})
+	if lost.Count > 0 {
+		d.Warnings = append(d.Warnings, "the format of zkui has no sequence counters, so numbers can repeat after an import: "+lost.String())
 	}
-	return out.Flush()
+	return err
+}
+
+// WriteZkui writes the leaves, and the other znodes that have data. Call CheckZkui first.
+func (d *Dump) WriteZkui(w io.Writer) error {
+	if _, err := fmt.Fprintf(w, "# export of %s\n", d.Root); err != nil {
+		return err
+	}
+	return d.each(func(z *Znode, children int32) (err error) {
+		if len(z.Data) > 0 || children == 0 && z.Path != "/" {
+			_, err = fmt.Fprintf(w, "%s=%s=%s\n", path.Dir(z.Path), path.Base(z.Path), strings.ReplaceAll(string(z.Data), "\n", `\n`))
+		}
+		return err
+	})
 }
 
 func (z *Znode) fitsZkui() error {
@@ -56,36 +69,73 @@ func (z *Znode) fitsZkui() error {
 	return nil
 }
 
-func parseZkui(text []byte) (*Dump, error) {
-	d := &Dump{Root: "/"}
-	written := map[string]bool{}
-	for i, line := range strings.Split(string(text), "\n") {
+// maxBlankWarnings is how many lines with blanks get a warning of their own.
+const maxBlankWarnings = 10
+
+func (d *Dump) parseZkui(r io.Reader) error {
+	d.Root = "/"
+	lines, blanks := bufio.NewScanner(r), 0
+	lines.Buffer(nil, math.MaxInt)
+	lines.Split(scanLines)
+	for n := 1; lines.Scan(); n++ {
+		line := lines.Text()
 		if start := strings.TrimSpace(line); start == "" || start[0] == '#' {
 			continue
 		}
-		if err := d.addLine(strings.TrimSuffix(line, "\r"), written); err != nil {
-			return nil, fmt.Errorf("line %d: %w", i+1, err)
+		z, err := parseLine(line)
+		if z.Line = n; err == nil {
+			err = d.add(z)
+		}
+		if err != nil {
+			return cmp.Or(lines.Err(), fmt.Errorf("line %d: %w", n, err)) // a failed read cuts the line
+		}
+		if what := z.blankAtEnd(); what != "" {
+			if blanks++; blanks <= maxBlankWarnings {
+				d.Warnings = append(d.Warnings, fmt.Sprintf("line %d: blanks at the end become part of %s %q", n, what, z.Path))
+			}
 		}
 	}
-	return d, nil
+	if blanks > maxBlankWarnings {
+		d.Warnings = append(d.Warnings, fmt.Sprintf("%d more lines have such blanks", blanks-maxBlankWarnings))
+	}
+	return lines.Err()
 }
 
-func (d *Dump) addLine(line string, written map[string]bool) error {
+// scanLines ends a line at LF, CR or CRLF, as Java's readers do.
+func scanLines(data []byte, atEOF bool) (advance int, line []byte, _ error) {
+	switch i := bytes.IndexAny(data, "\r\n"); {
+	case i < 0 && atEOF && len(data) > 0:
+		return len(data), data, nil
+	case i < 0, !atEOF && string(data[i:]) == "\r":
+		return 0, nil, nil
+	case bytes.HasPrefix(data[i:], []byte("\r\n")):
+		return i + 2, data[:i], nil
+	default:
+		return i + 1, data[:i], nil
+	}
+}
+
+func parseLine(line string) (Znode, error) {
 	if p, ok := strings.CutPrefix(line, "-"); ok {
-		switch {
-		case p == "/" || zk.CheckPath(p) != nil:
-			return fmt.Errorf("cannot delete %q", p)
-		case written[p]: // a plan deletes first
-			return fmt.Errorf("%s is deleted after it is written", p)
+		if p == "/" || zk.CheckPath(p) != nil {
+			return Znode{}, fmt.Errorf("cannot delete %q", p)
 		}
-		d.Deletes = append(d.Deletes, p)
-		return nil
+		return Znode{Path: p, Delete: true}, nil
 	}
 	parts := strings.SplitN(line, "=", 3)
 	if len(parts) < 3 || line[0] != '/' || parts[1] == "" {
-		return errors.New("expected /parent=name=value or -/path")
+		return Znode{}, errors.New("expected /parent=name=value or -/path")
 	}
-	z := Znode{Path: Join(parts[0], parts[1]), Data: []byte(strings.ReplaceAll(parts[2], `\n`, "\n"))}
-	d.Znodes, written[z.Path] = append(d.Znodes, z), true
-	return nil
+	return Znode{Path: Join(parts[0], parts[1]), Data: []byte(strings.ReplaceAll(parts[2], `\n`, "\n"))}, nil
+}
+
+// blankAtEnd says which part of a line has blanks that its writer may not have seen, or returns "".
+func (z *Znode) blankAtEnd() string {
+	switch {
+	case strings.Contains(z.Path+"/", " /"):
+		return "a name in"
+	case len(bytes.TrimRight(z.Data, " \t")) < len(z.Data):
+		return "the value of"
+	}
+	return ""
 }

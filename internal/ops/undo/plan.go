@@ -18,9 +18,6 @@ import (
 	"paddock/zk"
 )
 
-// DefaultMaxRaise writes about 100 MB of log for a counter.
-const DefaultMaxRaise = 1_000_000
-
 // Options shape a plan.
 type Options struct {
 	KeepNew    bool // a Target from At deletes nothing
@@ -66,7 +63,7 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	if c.Chroot() != "" {
 		return nil, errors.New("the files have full paths: name the server without a chroot")
 	}
-	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, DefaultMaxRaise), progress.Or(opt.Progress)
+	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, subtree.DefaultMaxRaise), progress.Or(opt.Progress)
 	p := &Plan{opt: opt, target: t, warnings: map[string][]string{}}
 	p.Plan = subtree.Plan{Client: c, Rights: subtree.Rights{Digests: opt.Digests},
 		MaxRequest: cmp.Or(opt.MaxRequest, subtree.MaxRequest), CountTransactions: true, Resumable: true, Guard: p.guardCounter}
@@ -198,8 +195,7 @@ func (p *Plan) raise(j *job, data, list bool) {
 		j.ACLSets = int(j.aversion) - int(st.Aversion)
 	}
 	if !p.opt.NoCounters {
-		counter := uint32(st.Cversion+st.NumChildren) / 2 // docs/protocol/storage.md#stored-stat
-		j.Behind = max(0, int(j.counter)-int(counter))
+		j.Behind = max(0, int(j.counter)-int(subtree.Counter(st)))
 	}
 }
 

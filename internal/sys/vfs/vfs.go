@@ -96,13 +96,20 @@ func WriteFileAtomic(f FS, name string, data []byte) error {
 
 // ReplaceFile is like WriteFileAtomic but takes the file's permissions.
 func ReplaceFile(f FS, name string, data []byte, perm fs.FileMode) error {
+	return ReplaceFileBy(f, name, perm, func(w io.Writer) error {
+		_, err := w.Write(data)
+		return err
+	})
+}
+
+// ReplaceFileBy is like ReplaceFile, but write makes the content.
+func ReplaceFileBy(f FS, name string, perm fs.FileMode, write func(io.Writer) error) error {
 	tmp := name + ".tmp"
 	h, err := f.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, perm)
 	if err != nil {
 		return err
 	}
-	_, err = h.Write(data)
-	if err == nil {
+	if err = write(h); err == nil {
 		err = h.Sync()
 	}
 	err = cmp.Or(err, h.Close())

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"paddock/internal/ops/subtree"
+)
+
+var dryRunOption = map[string]string{"--dry-run": "-n"}
+
+// wouldDo prints one change of a dry run.
+func (s *shell) wouldDo(ctx context.Context, action subtree.Action, path string) error {
+	return cmp.Or(ctx.Err(), s.answer(object{"action": action, "path": path}, string(action)+" "+path))
+}
+
+// summary prints the last line of a command that has a dry run. Only a terminal also gets the server and
+// the moment of a dry run, because scripts read both outputs.
+func (s *shell) summary(o object, dry bool, text string) error {
+	if o["dryRun"] = dry; dry {
+		text += " (dry run)"
+		if s.err.terminal && !s.json {
+			defer s.warn("Nothing was written to %s. The dry run saw it at %s.", s.login.Servers, s.c.LastZxid())
+		}
+	}
+	return s.answer(o, text)
+}
+
+// dryRunOnSubtree prints what deleteall or setAcl -R would do, in their order.
+func (s *shell) dryRunOnSubtree(ctx context.Context, a *arguments, action subtree.Action) error {
+	paths, unlisted := subtree.Paths(ctx, s.c, a.word(0), s.progress(), s.printError)
+	defer paths.Close()
+	each, field, words := paths.Each, "aclsSet", "ACLs set"
+	if action == subtree.Delete {
+		each, field, words = paths.Backward, "deleted", "deleted"
+	}
+	if unlisted != nil && (unlisted != subtree.ErrUnlisted || action == subtree.Delete) {
+		return unlisted
+	}
+	if err := each(func(path *string) error { return s.wouldDo(ctx, action, *path) }); err != nil {
+		return err
+	}
+	return cmp.Or(s.summary(object{"path": a.word(0), field: paths.Len()}, true, fmt.Sprint(paths.Len(), " ", words)), unlisted)
+}

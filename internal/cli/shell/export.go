@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+
+	"paddock/internal/sys/memlimit"
+	"paddock/internal/sys/vfs"
+)
+
+// runExport writes nothing until it has read the whole subtree. The format of zkui does not show a cut.
+func runExport(ctx context.Context, s *shell, a *arguments) error {
+	file, toFile := a.word(1), len(a.words) > 1 && a.word(1) != "-"
+	if s.json && a.has('z') && !toFile {
+		return badf("--zkui with --json needs a file")
+	}
+	d, err := s.load(ctx, a)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	format := d.WriteJSON
+	if a.has('z') {
+		if err := d.CheckZkui(); err != nil {
+			return withRemedy(err)
+		}
+		s.warnOf(d)
+		format = d.WriteZkui
+	}
+	out := &exportWriter{ctx: ctx}
+	write := func(w io.Writer) error {
+		out.to = bufio.NewWriterSize(w, 64<<10)
+		return cmp.Or(format(out), out.to.Flush())
+	}
+	switch {
+	case a.has('n'):
+		err = write(io.Discard)
+	case toFile:
+		err = writeFile(file, write)
+	default:
+		out.escape = s.out.safe
+		return write(s.out)
+	}
+	if err != nil {
+		return err
+	}
+	return s.summary(object{"znodes": d.Len(), "bytes": out.bytes}, a.has('n'), fmt.Sprintf("%d znodes, %d bytes", d.Len(), out.bytes))
+}
+
+// An exportWriter counts bytes. It stops at an interrupt, and before a file on a tmpfs takes the last memory.
+type exportWriter struct {
+	ctx    context.Context
+	to     *bufio.Writer
+	escape func(string) string // may be nil
+	guard  memlimit.Guard
+	bytes  int
+}
+
+func (w *exportWriter) Write(b []byte) (int, error) {
+	if err := cmp.Or(w.ctx.Err(), w.guard.Take(len(b))); err != nil {
+		return 0, err
+	}
+	if w.bytes += len(b); w.escape == nil {
+		return w.to.Write(b)
+	}
+	_, err := w.to.WriteString(w.escape(string(b)))
+	return len(b), err
+}
+
+// writeFile keeps an earlier export until the new one is complete. An export may hold secrets.
+func writeFile(name string, write func(io.Writer) error) error {
+	if info, err := os.Lstat(name); err != nil || info.Mode().IsRegular() {
+		return vfs.ReplaceFileBy(vfs.OS, name, 0o600, write)
+	}
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600) // a rename would replace the link, pipe or device
+	if err != nil {
+		return err
+	}
+	return cmp.Or(write(f), f.Close())
+}
