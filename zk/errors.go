@@ -125,6 +125,16 @@ func (e *ReplyTooLargeError) Error() string {
 	return fmt.Sprintf("the reply has %d bytes, and at most %d are accepted", e.Size, e.Max)
 }
 
+// RequestTooLargeError is the Cause of an error when a request exceeds the limit
+// of [WithMaxRequest]. The request was not sent.
+type RequestTooLargeError struct {
+	Size, Max int // bytes
+}
+
+func (e *RequestTooLargeError) Error() string {
+	return fmt.Sprintf("the request has %d bytes, and at most %d are accepted", e.Size, e.Max)
+}
+
 // errProtocol means that the server violated the protocol. The client reconnects
 // and keeps its session.
 type errProtocol struct{ what string }

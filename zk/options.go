@@ -22,17 +22,18 @@ const (
 type Option func(*options)
 
 type options struct {
-	timeout  time.Duration // the requested session timeout
-	dial     Dialer
-	tls      func(host string) *tls.Config // nil for plain text
-	sasl     Mechanism                     // or nil
-	log      *slog.Logger
-	readOnly bool
-	session  proto.SessionID
-	passwd   []byte
-	maxReply int
-	rounds   int
-	hooks    Hooks
+	timeout    time.Duration // the requested session timeout
+	dial       Dialer
+	tls        func(host string) *tls.Config // nil for plain text
+	sasl       Mechanism                     // or nil
+	log        *slog.Logger
+	readOnly   bool
+	session    proto.SessionID
+	passwd     []byte
+	maxReply   int
+	maxRequest int // 0 is no limit
+	rounds     int
+	hooks      Hooks
 
 	lookupSRV func(ctx context.Context, name string) ([]string, error) // tests replace it
 }
@@ -77,6 +78,12 @@ func WithSession(id proto.SessionID, passwd []byte) Option {
 // clients call this jute.maxbuffer. A larger reply closes the connection. Calls
 // in flight then fail with [ErrConnectionLoss], caused by a [ReplyTooLargeError].
 func WithMaxReply(bytes int) Option { return func(o *options) { o.maxReply = bytes } }
+
+// WithMaxRequest makes a call fail with a [RequestTooLargeError] if its request
+// has more than so many bytes. Give the servers' jute.maxbuffer: they close the
+// connection at a larger request, which fails the other calls in flight too.
+// By default the client sends every request.
+func WithMaxRequest(bytes int) Option { return func(o *options) { o.maxRequest = bytes } }
 
 // WithConnectRounds makes [Connect] fail after n failed attempts on every server.
 // By default Connect tries until its context is done. The option does not affect

@@ -112,6 +112,9 @@ func (c *Client) start(ctx context.Context, r *request, path string) {
 		c.observe(r)
 	}
 	err := ctx.Err()
+	if size, limit := len(r.frame)-4, c.opts.maxRequest; limit > 0 && size > limit {
+		err = &RequestTooLargeError{size, limit}
+	}
 	c.mu.Lock()
 	defer c.unlock()
 	if err == nil {

@@ -300,3 +300,15 @@ func TestSizesAndText(t *testing.T) {
 		t.Errorf("children: %q", names)
 	}
 }
+
+func TestMaxRequest(t *testing.T) {
+	t.Parallel()
+	c := zktest.Start(t).Connect(zk.WithMaxRequest(100))
+	_, err := c.Set(t.Context(), "/", make([]byte, 80), zk.AnyVersion)
+	if large, ok := errors.AsType[*zk.RequestTooLargeError](err); !ok || large.Size != 101 {
+		t.Errorf("got %v", err)
+	}
+	if stat, err := c.Set(t.Context(), "/", make([]byte, 79), zk.AnyVersion); err != nil || stat.Version != 1 {
+		t.Errorf("got version %d, %v", stat.Version, err)
+	}
+}

@@ -3,64 +3,194 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/past"
+	"paddock/internal/security/certs"
+	"paddock/internal/security/secret"
+	"paddock/internal/security/tlsconf"
 	"paddock/internal/server"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"
+	"paddock/internal/web/console/gateway"
 )
 
+const consoleHelp = `Serve a page on which to see and change znodes, locks and servers, and serve Apache's REST
+gateway. The console is a client, of paddock's servers or of Apache's. It prints its address.
+
+It demands a login if it has credentials or files, or listens beyond loopback. The printed
+address then has a token, which programs send as "Authorization: Bearer TOKEN".
+
+For several ensembles, repeat --server with NAME= before each connect string. NAME= also
+gives one ensemble its --from or its --client-configuration. Other flags hold for all.
+
+The exit status is 0 after an interrupt, 2 if the command line or a file is wrong, and 1 if
+the port cannot be opened.`
+
+// consoleFlags are the flags of "paddock console".
+type consoleFlags struct {
+	console.Options
+	ensembleFlags
+	properties string
+	keyStore   tlsconf.Store
+	tokenFile  string
+	noLogin    bool
+}
+
 func consoleCommand() *cobra.Command {
-	var login dial.Login
-	var from string
-	opt := console.Options{Version: server.Version}
+	o := consoleFlags{Options: console.Options{Version: server.Version}}
 	cmd := &cobra.Command{
 		Use:   "console",
 		Short: "serve a page for browsers, and znodes over HTTP",
-		Args:  cobra.NoArgs,
+		Long:  consoleHelp,
+		Example: `  paddock console --server zk1:2181,zk2:2181 --from /etc/zookeeper/zoo.cfg
+  paddock console --server test=zk1:2181 --server live=zk7:2181/app --read-only
+  paddock console --rest-properties rest.properties --no-login`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := load(&login); err != nil {
-				return err
+			o.Log = slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
+			if err := o.complete(cmd.Flags().Changed("listen")); err != nil {
+				return &exitError{2, err}
 			}
-			if from != "" {
-				if _, err := past.Open(from); err != nil {
-					return err
-				}
-			}
-			opt.Log = slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
-			opt.Ensembles = []*api.Ensemble{{Name: "default", Login: &login, From: from}}
-			addr, err := net.ResolveTCPAddr("tcp", opt.Listen)
-			if err != nil {
-				return err
-			}
-			query := ""
-			if login.Privileged() || from != "" || !addr.IP.IsLoopback() {
-				opt.Token = rand.Text()
-				query = "?token=" + opt.Token
-			}
-			c := console.New(opt)
-			defer c.Close()
-			port, err := c.Listen(c)
-			if err != nil {
-				return err
-			}
-			defer port.Close()
-			fmt.Fprintf(cmd.OutOrStdout(), "http://%s/%s\n", port.Addr(), query)
-			<-cmd.Context().Done()
-			return nil
+			return o.serve(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
-	connectFlags(cmd, &login)
+	o.ensembleFlags.define(cmd)
 	f := cmd.Flags()
-	f.StringVar(&opt.Listen, "listen", "127.0.0.1:9998", "serve HTTP on `HOST:PORT`")
-	f.StringVar(&from, "from", "", "read history from this `SOURCE`: a zoo.cfg, a data directory or DATADIR,DATALOGDIR")
-	f.BoolVar(&opt.ReadOnly, "read-only", false, "refuse every change")
+	f.StringVar(&o.Listen, "listen", "127.0.0.1:9998", "serve HTTP on `HOST:PORT`")
+	f.BoolVar(&o.ReadOnly, "read-only", false, "refuse every change")
+	f.StringVar(&o.properties, "rest-properties", "", "take ensembles, users, the port and HTTPS from this `FILE` of Apache's gateway")
+	f.StringVar(&o.tokenFile, "token-file", "", "demand a login with the token in this `FILE`, not with a new one")
+	f.BoolVar(&o.noLogin, "no-login", false, "demand no token: whoever reaches the port has the console's rights")
+	f.StringVar(&o.Prefix, "path-prefix", "", "serve everything below this `PATH`, such as /zk")
+	f.StringSliceVar(&o.AllowedHosts, "allow-host", nil, "accept this `NAME` in the headers Host and Origin; may be repeated")
+	f.IntVar(&o.MaxSessions, "max-sessions", api.DefaultMaxSessions, "open at most `N` sessions with each ensemble")
+	f.StringVar(&o.keyStore.Location, "https-keystore", "", "serve HTTPS with the key and certificate in this `FILE`: PEM, PKCS#12 or JKS")
+	f.StringVar(&o.keyStore.CertificatePath, "https-cert", "", "the PEM `FILE` with that certificate, if the key store has only the key")
+	f.StringVar(&o.keyStore.PasswordPath, "https-keystore-password-file", "", "the `FILE` with that key store's password")
 	return cmd
+}
+
+// complete checks the flags, reads their files, and fills in the options.
+func (o *consoleFlags) complete(listenGiven bool) (err error) {
+	if o.MaxSessions < 1 {
+		return errors.New("--max-sessions must be positive")
+	}
+	if o.Prefix, err = api.ParsePrefix(o.Prefix); err != nil {
+		return fmt.Errorf("--path-prefix: %w", err)
+	}
+	if i := slices.IndexFunc(o.AllowedHosts, func(name string) bool { return strings.ContainsAny(name, ":/*") }); i >= 0 {
+		return fmt.Errorf("--allow-host %s: give a whole name, without a scheme or a port", o.AllowedHosts[i])
+	}
+	var endpoints []gateway.Endpoint
+	if o.properties != "" {
+		if endpoints, err = o.readProperties(listenGiven); err != nil {
+			return err
+		}
+	}
+	if o.Ensembles, err = o.ensembleFlags.open(endpoints); err != nil {
+		return err
+	}
+	if err := o.loadKeyStore(); err != nil {
+		return fmt.Errorf("HTTPS: %w", err)
+	}
+	return o.chooseLogin()
+}
+
+// readProperties lets the flags win over the file.
+func (o *consoleFlags) readProperties(listenGiven bool) ([]gateway.Endpoint, error) {
+	p, err := gateway.ReadProperties(o.properties)
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range p.Warnings {
+		o.Log.Warn(text, "file", o.properties)
+	}
+	if p.KeyStore.Password != "" || slices.ContainsFunc(p.Endpoints, func(e gateway.Endpoint) bool { return len(e.Users)+len(e.Digests) > 0 }) {
+		secret.Warn(o.Log, o.properties)
+	}
+	if !listenGiven {
+		o.Listen = ":" + strconv.Itoa(p.Port)
+	}
+	o.keyStore = cmp.Or(o.keyStore, p.KeyStore)
+	return p.Endpoints, nil
+}
+
+func (o *consoleFlags) loadKeyStore() error {
+	if o.keyStore == (tlsconf.Store{}) {
+		return nil
+	}
+	if o.keyStore.Location == "" {
+		return errors.New("--https-keystore is missing")
+	}
+	source, err := certs.Load(tlsconf.Settings{Role: tlsconf.ClientPort, KeyStore: o.keyStore, ClientAuth: "none", Reload: true}, o.Log)
+	if err != nil {
+		return err
+	}
+	cobra.OnFinalize(source.Close)
+	o.TLS = source.Server()
+	o.TLS.NextProtos = []string{"h2", "http/1.1"} // a browser has only six connections for HTTP/1.1, and each tab needs a stream
+	return nil
+}
+
+// tokenText needs no escape in a URL or a header. Wrong tokens are not slowed down, so it is long.
+var tokenText = regexp.MustCompile(`^[\w.~-]{16,}$`)
+
+// chooseLogin sets the token, if one is needed.
+func (o *consoleFlags) chooseLogin() error {
+	addr, err := net.ResolveTCPAddr("tcp", o.Listen)
+	if err != nil || o.Listen == "" {
+		return fmt.Errorf("--listen must be HOST:PORT, such as 127.0.0.1:9998: %w", cmp.Or(err, errors.New("it is empty")))
+	}
+	exposed := !addr.IP.IsLoopback()
+	holds := slices.ContainsFunc(o.Ensembles, func(e *api.Ensemble) bool { return e.From != "" || e.Login.Privileged() })
+	needed := (exposed || holds) && slices.ContainsFunc(o.Ensembles, func(e *api.Ensemble) bool { return len(e.Users) == 0 })
+	switch {
+	case o.noLogin && o.tokenFile != "":
+		return errors.New("give only one of --no-login and --token-file")
+	case o.tokenFile != "":
+		text, err := os.ReadFile(o.tokenFile)
+		if o.Token = strings.TrimSpace(string(text)); err != nil || !tokenText.MatchString(o.Token) {
+			return fmt.Errorf("--token-file: %w", cmp.Or(err, errors.New("a token must have at least 16 characters: letters, digits and _.~-")))
+		}
+		secret.Warn(o.Log, o.tokenFile)
+	case needed && o.noLogin:
+		o.Log.Warn("whoever reaches the port has the console's rights, because of --no-login")
+		return nil
+	case needed:
+		if o.Token = rand.Text(); o.properties != "" {
+			o.Log.Warn("an endpoint without users demands the token: name users in rest.http.auth, or give --no-login")
+		}
+	}
+	if exposed && o.TLS == nil {
+		o.Log.Warn("logins cross the network as plain text: give --https-keystore, or put a proxy with TLS in front")
+	}
+	return nil
+}
+
+func (o *consoleFlags) serve(ctx context.Context, stdout io.Writer) error {
+	c := console.New(o.Options)
+	defer c.Close()
+	port, err := c.Listen(c)
+	if err != nil {
+		return fmt.Errorf("%w (--listen names another address)", err)
+	}
+	defer port.Close()
+	fmt.Fprintln(stdout, c.Link(port.Addr()))
+	c.Connect(ctx)
+	<-ctx.Done()
+	return nil
 }

@@ -29,10 +29,11 @@ const (
 type Login struct {
 	Settings
 	sasl
-	Servers  string // a connect string
-	Timeout  time.Duration
-	Auth     []Credential
-	ReadOnly bool // accept a read-only server
+	Servers   string // a connect string
+	Timeout   time.Duration
+	Auth      []Credential
+	ReadOnly  bool // accept a read-only server
+	CheckSize bool // send no request above MaxRequest
 }
 
 // A Credential is what a session adds with addauth.
@@ -107,6 +108,9 @@ func (l *Login) Dial(ctx context.Context, more ...Credential) (*zk.Client, error
 	}
 	if l.ReadOnly {
 		opts = append(opts, zk.WithReadOnly())
+	}
+	if l.CheckSize {
+		opts = append(opts, zk.WithMaxRequest(l.MaxRequest()))
 	}
 	wait, cancel := context.WithTimeout(ctx, l.Timeout)
 	defer cancel()

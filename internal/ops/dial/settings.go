@@ -32,7 +32,7 @@ var storeFlags = []struct{ name, property, usage string }{
 // Settings are the properties of Apache's client, and the TLS configuration that they
 // describe. A command that opens no session needs only these.
 type Settings struct {
-	file  string            // of -client-configuration
+	File  string            // of -client-configuration
 	flags map[string]string // the properties that flags set
 
 	// Load sets these.
@@ -57,7 +57,7 @@ func (f tlsFlag) Set(v string) error {
 // Define adds the flags to fs.
 func (s *Settings) Define(fs *flag.FlagSet) {
 	s.flags = map[string]string{}
-	fs.StringVar(&s.file, "client-configuration", "", "a `FILE` of zkCli's properties")
+	fs.StringVar(&s.File, "client-configuration", "", "a `FILE` of zkCli's properties")
 	fs.Var(tlsFlag(s.flags), "tls", "connect with TLS")
 	for _, f := range storeFlags {
 		fs.Func(f.name, f.usage, func(v string) error {
@@ -71,7 +71,7 @@ func (s *Settings) Define(fs *flag.FlagSet) {
 // to stderr. The caller must call Close.
 func (s *Settings) Load(stderr io.Writer) (err error) {
 	s.log = slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	if s.props, err = config.ClientProperties(os.Getenv, s.file); err != nil {
+	if s.props, err = config.ClientProperties(os.Getenv, s.File); err != nil {
 		return err
 	}
 	maps.Copy(s.props, s.flags)

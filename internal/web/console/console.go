@@ -8,12 +8,19 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
+	"net/url"
+	"os"
+	"strconv"
 	"time"
 
+	"paddock/internal/ops/words"
+	"paddock/internal/security/secret"
 	"paddock/internal/web/console/api"
 	"paddock/internal/web/console/page"
 	"paddock/internal/web/httpport"
@@ -22,7 +29,7 @@ import (
 const (
 	maxConnections = 4096 // leaves room beside the streams
 	maxHeaderBytes = 64 << 10
-	patience       = 30 * time.Second // for a request's head, and for each piece of a body or an answer
+	patience       = 30 * time.Second // for a whole request to arrive, and for each piece of an answer
 )
 
 // Options describe a console.
@@ -44,27 +51,28 @@ type Options struct {
 
 // A Console is a handler of HTTP. Use New.
 type Console struct {
-	opt     Options
-	guard   httpport.Guard
-	routes  []api.Route
-	mux     http.ServeMux
-	page    http.Handler
-	pool    *api.Pool
-	door    door
-	running [len(api.Limits)]chan struct{} // an element for each call of a kind
+	opt      Options
+	guard    httpport.Guard
+	routes   []api.Route
+	mux      http.ServeMux
+	page     http.Handler
+	pool     *api.Pool
+	register register
+	failures secret.Failures
+	running  [len(api.Limits)]chan struct{} // an element for each call of a kind
 }
 
 // New returns a console, which connects when a call needs it. The caller must call Close.
 func New(opt Options) *Console {
 	c := &Console{opt: opt, guard: httpport.NewGuard(opt.Listen, true, opt.AllowedHosts), page: page.Handler(opt.Prefix + "/")}
 	c.pool = api.NewPool(cmp.Or(opt.MaxSessions, api.DefaultMaxSessions))
-	c.door.visits = map[string]*visit{}
+	c.register.visits = map[string]*visit{}
 	for kind, limit := range api.Limits {
 		c.running[kind] = make(chan struct{}, limit.Calls)
 	}
 	c.routes = c.allRoutes()
 	for _, route := range c.routes {
-		c.mux.HandleFunc(route.Pattern, func(w http.ResponseWriter, r *http.Request) { c.serveRoute(route, w, r) })
+		c.mux.HandleFunc(route.Pattern, func(w http.ResponseWriter, r *http.Request) { c.serveRoute(route, w.(*exchange), r) })
 	}
 	return c
 }
@@ -82,6 +90,40 @@ func (c *Console) Listen(h http.Handler) (*httpport.Port, error) {
 		opt.Secure = func(ln net.Listener) net.Listener { return tls.NewListener(ln, c.opt.TLS) }
 	}
 	return httpport.Open(opt)
+}
+
+// Link returns the address of the page on a port of Listen, with the token.
+func (c *Console) Link(port net.Addr) string {
+	host, _, _ := net.SplitHostPort(c.opt.Listen)
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		name, _ := os.Hostname()
+		host = cmp.Or(name, "localhost")
+	}
+	link := url.URL{Scheme: "http", Host: net.JoinHostPort(host, strconv.Itoa(port.(*net.TCPAddr).Port)), Path: c.opt.Prefix + "/"}
+	if c.opt.TLS != nil {
+		link.Scheme = "https"
+	}
+	if c.opt.Token != "" {
+		link.RawQuery = "token=" + c.opt.Token
+	}
+	return link.String()
+}
+
+// Connect opens the common session of each ensemble, and warns of those that cannot be used now.
+func (c *Console) Connect(ctx context.Context) {
+	words.InParallel(len(c.opt.Ensembles), func(i int) {
+		call := api.Call{R: new(http.Request).WithContext(ctx), Ensemble: c.opt.Ensembles[i], Pool: c.pool}
+		defer call.End()
+		client, err := call.Session()
+		if err == nil {
+			if _, found, failed := client.Exists(ctx, "/"); failed == nil && !found {
+				err = fmt.Errorf("the chroot %s does not exist", client.Chroot())
+			}
+		}
+		if err != nil && ctx.Err() == nil {
+			c.opt.Log.Warn("an ensemble cannot be used now", "ensemble", call.Ensemble.Name, "err", err)
+		}
+	})
 }
 
 // Close closes the sessions, which deletes their ephemeral znodes.

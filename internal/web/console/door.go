@@ -4,13 +4,10 @@ package console
 
 import (
 	"context"
-	"crypto/rand"
-	"maps"
 	"net"
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"paddock/internal/ops/dial"
@@ -19,9 +16,7 @@ import (
 )
 
 const (
-	maxVisits      = 1000
-	visitTime      = 12 * time.Hour // without a request, after which a browser must log in again
-	maxCredentials = 8              // of a caller, for one ensemble
+	maxCredentials = 8 // of a caller, for one ensemble
 	maxGuessDelay  = 2 * time.Second
 
 	credentialHeader = "X-ZooKeeper-Auth"
@@ -32,22 +27,6 @@ type caller struct {
 	token       bool   // it knows Options.Token
 	user        string // "user:password", if an ensemble has that user
 	credentials map[*api.Ensemble][]dial.Credential
-}
-
-// A visit is a caller that a cookie stands for.
-type visit struct {
-	caller
-	ctx  context.Context // ends with the visit
-	end  context.CancelFunc
-	last time.Time // of a request; the door's mutex guards it
-}
-
-// door holds the visits.
-type door struct {
-	failures secret.Failures
-
-	mu     sync.Mutex
-	visits map[string]*visit // by the cookie's value
 }
 
 var started = time.Now()
@@ -133,7 +112,7 @@ func (c *Console) hasUsers() bool {
 // identify reads the cookie and the header Authorization. The context ends with the cookie's visit.
 func (c *Console) identify(r *http.Request) (caller, context.Context) {
 	who, valid := caller{}, context.Background()
-	if v := c.door.find(c.cookieOf(r)); v != nil {
+	if v := c.register.find(cookieOf(r)); v != nil {
 		who, valid = v.caller, v.ctx
 	}
 	if user, password, ok := r.BasicAuth(); ok {
@@ -151,7 +130,7 @@ func (c *Console) prove(r *http.Request, who *caller, token, user string) (ok bo
 		return false
 	}
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
-	if delay := c.door.failures.Delay(address, time.Since(started)); delay > 0 && token == "" { // nobody guesses a token
+	if delay := c.failures.Delay(address, time.Since(started)); delay > 0 && token == "" { // nobody guesses a token
 		select {
 		case <-time.After(min(delay, maxGuessDelay)):
 		case <-r.Context().Done():
@@ -168,68 +147,8 @@ func (c *Console) prove(r *http.Request, who *caller, token, user string) (ok bo
 			}
 		}
 	}
-	if !ok && user != "" && !c.door.failures.Add(address, "", time.Since(started)) {
+	if !ok && user != "" && !c.failures.Add(address, "", time.Since(started)) {
 		c.opt.Log.Warn("a login has failed", "address", address)
 	}
 	return ok
-}
-
-// cookieName has the port, because a browser sends a host's cookies to all of its ports.
-func cookieName(r *http.Request) string {
-	_, port, _ := net.SplitHostPort(r.Host)
-	return "paddock-console" + port
-}
-
-func (c *Console) cookieOf(r *http.Request) string {
-	if cookie, err := r.Cookie(cookieName(r)); err == nil {
-		return cookie.Value
-	}
-	return ""
-}
-
-// remember ends the request's visit, and begins one for who unless that is nil.
-func (c *Console) remember(w http.ResponseWriter, r *http.Request, who *caller) {
-	cookie := &http.Cookie{
-		Name: cookieName(r), Path: c.opt.Prefix + "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
-		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https:"),
-	}
-	if cookie.Value = c.door.replace(c.cookieOf(r), who); who == nil {
-		cookie.MaxAge = -1
-	}
-	http.SetCookie(w, cookie)
-}
-
-func (d *door) find(id string) *visit {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	v := d.visits[id]
-	if v == nil || time.Since(v.last) > visitTime {
-		d.drop(id)
-		return nil
-	}
-	v.last = time.Now()
-	return v
-}
-
-func (d *door) replace(old string, who *caller) (id string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.drop(old); who == nil {
-		return ""
-	}
-	if len(d.visits) >= maxVisits {
-		d.drop(slices.MinFunc(slices.Collect(maps.Keys(d.visits)), func(a, b string) int { return d.visits[a].last.Compare(d.visits[b].last) }))
-	}
-	v := &visit{caller: *who, last: time.Now()}
-	v.ctx, v.end = context.WithCancel(context.Background())
-	id = rand.Text()
-	d.visits[id] = v
-	return id
-}
-
-func (d *door) drop(id string) {
-	if v := d.visits[id]; v != nil {
-		v.end()
-		delete(d.visits, id)
-	}
 }

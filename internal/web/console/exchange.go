@@ -3,6 +3,7 @@
 package console
 
 import (
+	"io"
 	"net/http"
 	"time"
 )
@@ -23,6 +24,15 @@ func newExchange(w http.ResponseWriter) *exchange {
 
 func (x *exchange) hurry() { x.control.SetWriteDeadline(time.Now().Add(patience)) }
 func (x *exchange) relax() { x.control.SetWriteDeadline(time.Time{}) }
+
+// drain reads the rest of a refused request for a moment. Many clients read no answer before they have
+// sent everything, and would see only a broken connection.
+func (x *exchange) drain(r *http.Request) {
+	if r.ContentLength != 0 && r.ProtoMajor == 1 && r.Header.Get("Expect") == "" {
+		x.control.SetReadDeadline(time.Now().Add(2 * time.Second))
+		io.Copy(io.Discard, r.Body)
+	}
+}
 
 func (x *exchange) Unwrap() http.ResponseWriter { return x.ResponseWriter }
 

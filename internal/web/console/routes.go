@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"paddock/internal/web/console/api"
+	"paddock/internal/web/console/gateway"
 )
 
 // OpenAPI describes every route.
@@ -21,6 +22,7 @@ func (c *Console) allRoutes() []api.Route {
 		c.loginRoutes(),
 
 		// Apache's gateway
+		new(gateway.Gateway).Routes(),
 
 		// Tree, History and /watch/v1
 

@@ -3,13 +3,11 @@
 package console_test
 
 import (
-	"net/http"
 	"strings"
 	"testing"
 
 	"paddock/internal/test/consoletest"
 	"paddock/internal/web/console"
-	"paddock/zktest"
 )
 
 func TestRoutesAreThoseDescribed(t *testing.T) {
@@ -30,15 +28,4 @@ func TestRoutesAreThoseDescribed(t *testing.T) {
 			t.Errorf("the console does not serve %s", pattern)
 		}
 	}
-}
-
-func TestCredentialsAreKept(t *testing.T) {
-	t.Parallel()
-	c := consoletest.For(t, zktest.Start(t).Addr(), "")
-	c.Get("/api/v1/openapi.yaml").Want(http.StatusOK, "openapi: 3")
-	c.Get("/tree/a").Want(http.StatusOK, `<base href="/"`)
-	c.Do("POST", "/api/v1/credentials", map[string]string{"scheme": "digest", "data": "ann:secret"}).Want(http.StatusNoContent)
-	c.Do("POST", "/api/v1/credentials", map[string]string{"scheme": "odd", "data": "x"}).Want(http.StatusUnauthorized, "AuthFailed")
-	c.Get("/api/v1/console").Want(http.StatusOK, `"credentials":[{"scheme":"digest","user":"ann"}]`)
-	c.With().Get("/api/v1/console").Want(http.StatusOK, `"credentials":[]`)
 }

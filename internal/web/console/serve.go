@@ -3,7 +3,6 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -12,6 +11,7 @@ import (
 	"strings"
 
 	"paddock/internal/web/console/api"
+	"paddock/internal/web/console/gateway"
 	"paddock/internal/web/httpport"
 )
 
@@ -30,7 +30,8 @@ var safeHeaders = map[string]string{
 
 // The first names of the routes' paths. All other paths belong to the page.
 var (
-	gatewayRoots = []string{"znodes", "sessions", "watch", "acls", "children", "multi", "application.wadl"}
+	apacheRoots  = []string{"znodes", "sessions", "application.wadl"}
+	gatewayRoots = append([]string{"watch", "acls", "children", "multi"}, apacheRoots...)
 	routeRoots   = append([]string{"api"}, gatewayRoots...)
 )
 
@@ -48,18 +49,22 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	x := newExchange(w)
 	defer x.hurry() // for what is still in the buffer
-	if err := c.dispatch(x, r); err != nil {
-		e := api.ErrorOf(err)
-		(&api.Call{W: x}).Reply(e.Status, e)
+	inner, root := below(r, c.opt.Prefix), ""
+	if inner != nil {
+		inner = c.atEndpoint(inner)
+		root = rootOf(inner.URL.Path)
+	}
+	if err := c.dispatch(x, r, inner, slices.Contains(routeRoots, root)); err != nil {
+		if call, e := (&api.Call{W: x, R: r}), api.ErrorOf(err); slices.Contains(apacheRoots, root) {
+			gateway.Fail(call, e)
+		} else {
+			call.Reply(e.Status, e)
+		}
 	}
 }
 
-func (c *Console) dispatch(w *exchange, r *http.Request) error {
-	inner, ok := below(r, c.opt.Prefix)
-	if ok {
-		inner = c.atEndpoint(inner)
-	}
-	isRoute := ok && slices.Contains(routeRoots, rootOf(inner.URL.Path))
+// dispatch gets r also without its prefixes, as inner. That is nil if r lacks the console's.
+func (c *Console) dispatch(w *exchange, r, inner *http.Request, isRoute bool) error {
 	if err := c.checkSite(r, isRoute); err != nil {
 		return err
 	}
@@ -68,7 +73,7 @@ func (c *Console) dispatch(w *exchange, r *http.Request) error {
 		return c.findRoute(w, inner)
 	case r.URL.Path == c.opt.Prefix && r.URL.Path != "" && r.Method == http.MethodGet:
 		http.Redirect(w, r, (&url.URL{Path: c.opt.Prefix + "/", RawQuery: r.URL.RawQuery}).String(), http.StatusFound)
-	case !ok || r.Method != http.MethodGet && r.Method != http.MethodHead:
+	case inner == nil || r.Method != http.MethodGet && r.Method != http.MethodHead:
 		return c.noRoute(r)
 	case r.URL.Query().Has("token"):
 		c.followLink(w, r)
@@ -78,21 +83,21 @@ func (c *Console) dispatch(w *exchange, r *http.Request) error {
 	return nil
 }
 
-// below returns r with a path that lacks the prefix.
-func below(r *http.Request, prefix string) (*http.Request, bool) {
+// below returns r with a path that lacks the prefix, or nil if it has another.
+func below(r *http.Request, prefix string) *http.Request {
 	escaped, ok := strings.CutPrefix(r.URL.EscapedPath(), prefix)
 	if !ok || !strings.HasPrefix(escaped, "/") {
-		return nil, false
+		return nil
 	}
 	inner := r.WithContext(r.Context())
 	inner.URL = &url.URL{Path: r.URL.Path[len(prefix):], RawPath: escaped, RawQuery: r.URL.RawQuery}
-	return inner, true
+	return inner
 }
 
 // atEndpoint takes off the prefix of an endpoint of rest.properties.
 func (c *Console) atEndpoint(r *http.Request) *http.Request {
 	for _, e := range c.opt.Ensembles {
-		if inner, ok := below(r, e.Prefix); ok && e.Prefix != "" && slices.Contains(gatewayRoots, rootOf(inner.URL.Path)) {
+		if inner := below(r, e.Prefix); inner != nil && e.Prefix != "" && slices.Contains(gatewayRoots, rootOf(inner.URL.Path)) {
 			return inner.WithContext(context.WithValue(r.Context(), endpointKey{}, e))
 		}
 	}
@@ -132,7 +137,7 @@ func (c *Console) findRoute(w *exchange, r *http.Request) error {
 		return nil
 	}
 	var allowed []string
-	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete} {
+	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodOptions} {
 		if _, pattern := c.mux.Handler(&http.Request{Method: method, URL: r.URL}); pattern != "" && !strings.HasSuffix(pattern, path+"{path...}") {
 			allowed = append(allowed, method)
 		}
@@ -147,63 +152,4 @@ func (c *Console) findRoute(w *exchange, r *http.Request) error {
 func (c *Console) noRoute(r *http.Request) error {
 	return api.Errorf(http.StatusNotFound, "NoRoute", "there is no route %s %s", r.Method, r.URL.Path).
 		WithHint(c.opt.Prefix + "/api/v1/openapi.yaml lists the routes.")
-}
-
-func (c *Console) serveRoute(route api.Route, w http.ResponseWriter, r *http.Request) {
-	call := &api.Call{W: w, R: r, Prefix: c.opt.Prefix, ReadOnly: c.opt.ReadOnly, Log: c.opt.Log, Pool: c.pool}
-	defer call.End()
-	err := c.run(route, call)
-	if err == nil {
-		return
-	}
-	if w.(*exchange).begun { // the caller must not take half of an answer for the whole
-		panic(http.ErrAbortHandler)
-	}
-	e := api.ErrorOf(err)
-	w.Header().Del("Content-Disposition")
-	if e.Status == http.StatusTooManyRequests {
-		w.Header().Set("Retry-After", "1")
-	}
-	if route.Fail != nil {
-		route.Fail(call, e)
-	} else {
-		call.Reply(e.Status, e)
-	}
-}
-
-// run calls the handler if the caller may, within the route's limits.
-func (c *Console) run(route api.Route, call *api.Call) error {
-	ctx, cancel := context.WithCancel(call.Context())
-	defer cancel()
-	if !route.Public {
-		visit, err := c.admit(call)
-		if err != nil {
-			return err
-		}
-		defer context.AfterFunc(visit, cancel)()
-	}
-	if route.Writes && c.opt.ReadOnly {
-		return api.Errorf(http.StatusForbidden, "ReadOnly", "the console runs with --read-only")
-	}
-	maxBody := cmp.Or(route.MaxBody, api.MaxBody)
-	if call.R.ContentLength > maxBody {
-		return &http.MaxBytesError{Limit: maxBody}
-	}
-	limit := api.Limits[route.Kind]
-	select {
-	case c.running[route.Kind] <- struct{}{}:
-		defer func() { <-c.running[route.Kind] }()
-	default:
-		return api.Busy("the console has reached its limit of %d %s", limit.Calls, limit.Name)
-	}
-	if limit.Time > 0 {
-		ctx, cancel = context.WithTimeout(ctx, limit.Time)
-		defer cancel()
-	}
-	if route.Kind != api.Quick {
-		defer httpport.Keep(call.R)()
-	}
-	call.R = call.R.WithContext(ctx)
-	call.R.Body = http.MaxBytesReader(nil, call.R.Body, maxBody)
-	return route.Serve(call)
 }

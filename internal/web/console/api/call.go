@@ -34,7 +34,8 @@ type Call struct {
 	session *Session
 }
 
-// Context ends when the caller leaves, logs out or changes credentials, and at the route's limit.
+// Context ends when the caller leaves, and at the route's limit. Unless the route writes, it also ends
+// when the caller logs out or changes credentials.
 func (c *Call) Context() context.Context { return c.R.Context() }
 
 // Session returns a connected session with the caller's credentials. All calls with the same ensemble

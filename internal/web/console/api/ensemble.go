@@ -4,7 +4,10 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
+	"regexp"
+	"strings"
 	"time"
 
 	"paddock/internal/ops/dial"
@@ -24,6 +27,16 @@ type Ensemble struct {
 	// An endpoint of rest.properties has these.
 	Prefix string   // below which the gateway's routes also reach it, such as "/zk1"
 	Users  []string // "user:password" of those who may use it; none is everyone who has logged in
+}
+
+var prefixText = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`) // it needs no escape in a URL, a cookie or HTML
+
+// ParsePrefix returns a path prefix without a slash at its end. "/" gives "".
+func ParsePrefix(text string) (string, error) {
+	if prefix := strings.TrimSuffix(text, "/"); prefixText.MatchString(prefix) {
+		return prefix, nil
+	}
+	return "", fmt.Errorf("the prefix %q must be like /zk, with names of letters, digits and _.~-", text)
 }
 
 // wordTime is how long a server has for a four-letter word.

@@ -19,6 +19,7 @@ type Error struct {
 	Message string `json:"message"`        // for people
 	Hint    string `json:"hint,omitempty"` // what to do or to switch on, as a sentence
 	Path    string `json:"path,omitempty"` // the znode that a server refused
+	Op      *int   `json:"op,omitempty"`   // its place in a multi
 }
 
 func (e *Error) Error() string { return e.Message }
@@ -83,6 +84,9 @@ func ErrorOf(err error) *Error {
 	}
 	if e, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return TooLarge("the body has more than %d bytes", e.Limit)
+	}
+	if e, ok := errors.AsType[*zk.RequestTooLargeError](err); ok {
+		return TooLarge("%v", e).WithHint("If the servers have a larger jute.maxbuffer, give it to the console too, in CLIENT_JVMFLAGS.")
 	}
 	if _, ok := errors.AsType[*zk.PathError](err); ok {
 		return BadRequest("%v", err)

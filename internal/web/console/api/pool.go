@@ -108,7 +108,9 @@ func (p *Pool) remove(s *Session) {
 
 func (s *Session) run(ctx context.Context) {
 	defer close(s.closed)
-	s.client, s.err = s.ensemble.Login.As(s.credentials...).Dial(ctx)
+	login := s.ensemble.Login.As(s.credentials...)
+	login.CheckSize = true // a large request would cut the connection for all calls that share it
+	s.client, s.err = login.Dial(ctx)
 	close(s.ready)
 	if s.err == nil {
 		select {

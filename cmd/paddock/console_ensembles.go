@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/ops/dial"
+	"paddock/internal/web/console/api"
+	"paddock/internal/web/console/gateway"
+)
+
+// ensembleFlags are the console's flags that describe its ensembles.
+type ensembleFlags struct {
+	login                   dial.Login // what all have in common
+	servers, from, settings []string   // each may begin with NAME=
+}
+
+const defaultEnsemble = "default"
+
+func (o *ensembleFlags) define(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringArrayVar(&o.servers, "server", nil, "the servers of an ensemble, as `HOST:PORT,...` (default "+dial.DefaultServer+")")
+	f.StringArrayVar(&o.from, "from", nil, "read history from this `SOURCE`: a server's zoo.cfg, its data directory or DATADIR,DATALOGDIR")
+	f.StringArrayVar(&o.settings, "client-configuration", nil, "a `FILE` of zkCli's properties")
+	connectFlags(cmd, &o.login) // it skips the flags that cmd has
+}
+
+var namedValue = regexp.MustCompile(`^([^/:,=\s]+)=(.*)$`)
+
+// cutName splits "NAME=VALUE". The name is "" if there is none.
+func cutName(text string) (name, value string) {
+	if m := namedValue.FindStringSubmatch(text); m != nil {
+		return m[1], m[2]
+	}
+	return "", text
+}
+
+// open returns the ensembles of the endpoints and the flags. They stay loaded until the command ends.
+func (o *ensembleFlags) open(endpoints []gateway.Endpoint) ([]*api.Ensemble, error) {
+	list, err := o.list(endpoints)
+	if err != nil {
+		return nil, err
+	}
+	from, err := byEnsemble("from", o.from, list)
+	if err != nil {
+		return nil, err
+	}
+	if _, common := from[""]; common && len(list) > 1 {
+		return nil, fmt.Errorf("--from must name its ensemble, as in --from %s=%s", list[0].Name, from[""])
+	}
+	settings, err := byEnsemble("client-configuration", o.settings, list)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range list {
+		e.From, e.Login.File = cmp.Or(from[e.Name], from[""]), cmp.Or(settings[e.Name], settings[""])
+		err := load(e.Login)
+		if err == nil && e.From != "" {
+			_, err = openFiles(e.From)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("the ensemble %s: %w", e.Name, err)
+		}
+	}
+	return list, nil
+}
+
+func (o *ensembleFlags) list(endpoints []gateway.Endpoint) (list []*api.Ensemble, err error) {
+	add := func(name, servers string) *api.Ensemble {
+		e := &api.Ensemble{Name: cmp.Or(name, defaultEnsemble), Login: o.login.As()}
+		if slices.ContainsFunc(list, func(other *api.Ensemble) bool { return other.Name == e.Name }) {
+			err = fmt.Errorf("two ensembles have the name %s: write --server NAME=HOST:PORT,HOST:PORT for each", e.Name)
+		}
+		e.Login.Servers, list = servers, append(list, e)
+		return e
+	}
+	// The endpoint "/" comes first, because a route without a prefix reaches the default.
+	slices.SortStableFunc(endpoints, func(a, b gateway.Endpoint) int { return min(len(a.Prefix), 1) - min(len(b.Prefix), 1) })
+	for _, endpoint := range endpoints {
+		e := add(strings.ReplaceAll(strings.TrimPrefix(endpoint.Prefix, "/"), "/", "."), endpoint.Servers)
+		e.Prefix, e.Users = endpoint.Prefix, endpoint.Users
+		for _, login := range endpoint.Digests {
+			e.Login.Auth = append(e.Login.Auth, dial.Credential{Scheme: "digest", Data: login})
+		}
+	}
+	for _, text := range o.servers {
+		add(cutName(text))
+	}
+	if list == nil {
+		add("", dial.DefaultServer)
+	}
+	return list, err
+}
+
+// byEnsemble returns the values of a flag by their names.
+func byEnsemble(flag string, texts []string, list []*api.Ensemble) (map[string]string, error) {
+	values := map[string]string{}
+	for _, text := range texts {
+		name, value := cutName(text)
+		switch {
+		case name != "" && !slices.ContainsFunc(list, func(e *api.Ensemble) bool { return e.Name == name }):
+			return nil, fmt.Errorf("--%s: no ensemble has the name %s", flag, name)
+		case value == "":
+			return nil, fmt.Errorf("--%s is empty", flag)
+		case values[name] != "":
+			return nil, fmt.Errorf("--%s is given twice for one ensemble", flag)
+		}
+		values[name] = value
+	}
+	return values, nil
+}

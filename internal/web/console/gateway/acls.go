@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gateway
+
+import (
+	"math"
+
+	"paddock/internal/ops/znode"
+	"paddock/internal/security/acl"
+	"paddock/internal/web/console/api"
+	"paddock/zk"
+)
+
+func (g *Gateway) getACL(c *api.Call) error {
+	client, path, err := g.target(c)
+	if err != nil {
+		return err
+	}
+	list, stat, err := client.GetACL(c.Context(), path)
+	if err != nil {
+		return err
+	}
+	return c.JSON(znode.JSON{ACL: znode.ACLOf(list), Path: path, Stat: znode.StatOf(stat)})
+}
+
+func (g *Gateway) setACL(c *api.Call) error {
+	version, err := c.Int("version", int(zk.AnyVersion), int(zk.AnyVersion), math.MaxInt32)
+	if err != nil {
+		return err
+	}
+	var in struct{ ACL []znode.ACL }
+	if err := c.Decode(&in); err != nil {
+		return err
+	}
+	list, err := parseACL(in.ACL)
+	if err != nil {
+		return err
+	}
+	client, path, err := g.target(c)
+	if err != nil {
+		return err
+	}
+	stat, err := client.SetACL(c.Context(), path, list, int32(version))
+	if err != nil {
+		return err
+	}
+	return c.JSON(znode.JSON{Path: path, Stat: znode.StatOf(stat)})
+}
+
+func parseACL(entries []znode.ACL) (list []zk.ACL, err error) {
+	for _, e := range entries {
+		entry := zk.ACL{Scheme: e.Scheme, ID: e.ID}
+		for _, letter := range e.Perms {
+			if acl.PermBit(letter) == 0 {
+				return nil, api.BadRequest("perms must consist of the letters cdrwa")
+			}
+			entry.Perms |= acl.PermBit(letter)
+		}
+		list = append(list, entry)
+	}
+	if list == nil {
+		return nil, api.BadRequest("an ACL needs at least one entry")
+	}
+	return list, nil
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"paddock/internal/ops/progress"
+	"paddock/internal/ops/subtree"
+	"paddock/internal/web/console/api"
+	"paddock/zk"
+)
+
+const (
+	maxDeleted  = 100_000 // znodes in one call, whose paths the console must hold
+	deleteBatch = 1000    // znodes in one transaction
+)
+
+func kindOfDelete(c *api.Call) api.Kind {
+	if c.Query("recursive") == "true" {
+		return api.Long
+	}
+	return api.Quick
+}
+
+func remove(r request) error {
+	version, err1 := r.version()
+	recursive, err2 := r.Bool("recursive")
+	err := cmp.Or(err1, err2)
+	switch {
+	case err != nil:
+	case !recursive:
+		err = r.client.Delete(r.Context(), r.path, version)
+	case version != zk.AnyVersion:
+		err = api.BadRequest("%s a version cannot guard a recursive delete", r.path)
+	default:
+		err = removeSubtree(r)
+	}
+	if err != nil {
+		return err
+	}
+	return r.Reply(http.StatusNoContent, nil)
+}
+
+func removeSubtree(r request) error {
+	if r.path == "/" || strings.HasPrefix(r.client.Chroot()+r.path+"/", "/zookeeper/") { // an empty variable in a script gives the first
+		return api.BadRequest("%s cannot be deleted", r.path)
+	}
+	below, err := r.client.AllChildrenNumber(r.Context(), r.path)
+	if err != nil {
+		return err
+	}
+	if below >= maxDeleted {
+		return api.TooLarge("%s has %d znodes, and one request deletes at most %d", r.path, below+1, maxDeleted).
+			WithHint("Use deleteall in paddock cli.")
+	}
+	ctx, stop := context.WithCancelCause(r.Context()) // at the first refusal
+	defer stop(nil)
+	deleted, err := subtree.DeleteAll(ctx, r.client, r.path, deleteBatch, progress.None, stop)
+	if err == nil {
+		return nil
+	}
+	e := api.ErrorOf(cmp.Or(context.Cause(ctx), err))
+	if deleted > 0 {
+		e.Hint = fmt.Sprintf("%d other znodes were deleted.", deleted)
+	}
+	return e
+}

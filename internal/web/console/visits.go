@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package console
+
+import (
+	"context"
+	"crypto/rand"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	maxVisits = 1000           // the one that has been idle longest makes room
+	visitTime = 12 * time.Hour // without a request, after which a browser must log in again
+)
+
+// A visit is a caller that a cookie stands for.
+type visit struct {
+	caller
+	ctx  context.Context // ends with the visit
+	end  context.CancelFunc
+	last time.Time // of a request; the register's mutex guards it
+}
+
+// A register holds the visits.
+type register struct {
+	mu     sync.Mutex
+	visits map[string]*visit // by the cookie's value
+}
+
+// cookieName has the port, because a browser sends a host's cookies to all of its ports.
+func cookieName(r *http.Request) string {
+	_, port, _ := net.SplitHostPort(r.Host)
+	return "paddock-console" + port
+}
+
+func cookieOf(r *http.Request) string {
+	if cookie, err := r.Cookie(cookieName(r)); err == nil {
+		return cookie.Value
+	}
+	return ""
+}
+
+// remember ends the request's visit, and begins one for who unless that is nil.
+func (c *Console) remember(w http.ResponseWriter, r *http.Request, who *caller) {
+	cookie := &http.Cookie{
+		Name: cookieName(r), Path: c.opt.Prefix + "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https:"),
+	}
+	if cookie.Value = c.register.replace(cookieOf(r), who); who == nil {
+		cookie.MaxAge = -1
+	}
+	http.SetCookie(w, cookie)
+}
+
+func (d *register) find(id string) *visit {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	v := d.visits[id]
+	if v == nil || time.Since(v.last) > visitTime {
+		d.drop(id)
+		return nil
+	}
+	v.last = time.Now()
+	return v
+}
+
+func (d *register) replace(old string, who *caller) (id string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.drop(old); who == nil {
+		return ""
+	}
+	if len(d.visits) >= maxVisits {
+		d.drop(slices.MinFunc(slices.Collect(maps.Keys(d.visits)), func(a, b string) int { return d.visits[a].last.Compare(d.visits[b].last) }))
+	}
+	v := &visit{caller: *who, last: time.Now()}
+	v.ctx, v.end = context.WithCancel(context.Background())
+	id = rand.Text()
+	d.visits[id] = v
+	return id
+}
+
+func (d *register) drop(id string) {
+	if v := d.visits[id]; v != nil {
+		v.end()
+		delete(d.visits, id)
+	}
+}
