@@ -79,46 +79,26 @@ func New(opt Options) (*Authority, error) {
 		return nil, err
 	}
 	for _, s := range opt.EnforceSchemes {
-		if a.provider(s) == noProvider {
+		if a.provider(s) == "" {
 			return nil, fmt.Errorf("acl: scheme %q is enforced but does not exist on this server", s)
 		}
 	}
 	return a, nil
 }
 
-// provider identifies the implementation of a scheme.
-type provider uint8
+// custom is the provider of all schemes that a program adds.
+const custom = "custom"
 
-const (
-	noProvider provider = iota
-	ipProvider
-	digestProvider
-	saslProvider
-	x509Provider
-	ensembleProvider
-	customProvider
-)
-
-func (a *Authority) provider(scheme string) provider {
-	p, on := noProvider, false
-	switch scheme {
-	case IP:
-		p, on = ipProvider, true
-	case Digest:
-		p, on = digestProvider, a.opt.DigestEnabled
-	case SASL:
-		p, on = saslProvider, a.opt.Providers.SASL
-	case X509:
-		p, on = x509Provider, a.opt.Providers.X509
-	case Ensemble:
-		p, on = ensembleProvider, a.opt.Providers.Ensemble
-	default:
-		p, on = customProvider, a.custom[scheme] != nil
+// provider returns what implements a scheme: its name if it is built in, custom, or "" if it is off or unknown.
+func (a *Authority) provider(scheme string) string {
+	switch {
+	case scheme == IP, scheme == Digest && a.opt.DigestEnabled, scheme == SASL && a.opt.Providers.SASL,
+		scheme == X509 && a.opt.Providers.X509, scheme == Ensemble && a.opt.Providers.Ensemble:
+		return scheme
+	case a.custom[scheme] != nil:
+		return custom
 	}
-	if !on {
-		return noProvider
-	}
-	return p
+	return ""
 }
 
 // Allowed reports whether list grants any bit of perm to a connection with ids
@@ -153,7 +133,7 @@ func (a *Authority) entitled(list []proto.ACL, perm int32, ids []ID) bool {
 			continue
 		}
 		p := a.provider(e.Scheme)
-		if p == noProvider {
+		if p == "" {
 			continue
 		}
 		for j := range ids {
@@ -166,17 +146,17 @@ func (a *Authority) entitled(list []proto.ACL, perm int32, ids []ID) bool {
 }
 
 // matches reports whether a connection's id matches the id of an entry of the same scheme.
-func (a *Authority) matches(p provider, scheme, id, entry string) bool {
-	switch p {
-	case ipProvider:
+func (a *Authority) matches(provider, scheme, id, entry string) bool {
+	switch provider {
+	case IP:
 		return MatchIP(id, entry)
-	case customProvider:
+	case custom:
 		return a.custom[scheme].Matches(id, entry)
-	case digestProvider: // the entry holds the hash of a password; its length is no secret
+	case Digest: // the entry holds the hash of a password; its length is no secret
 		return subtle.ConstantTimeCompare([]byte(id), []byte(entry)) == 1
-	case x509Provider:
+	case X509:
 		return id == entry
-	case saslProvider:
+	case SASL:
 		any := a.opt.LetAnySaslUserDoX
 		return id == entry || id == "super" || any != "" && entry == any
 	}

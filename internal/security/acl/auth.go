@@ -26,9 +26,9 @@ const (
 // the connection's new ids and does not modify has.
 func (a *Authority) Authenticate(scheme string, data []byte, peerIP string, has []ID) ([]ID, Outcome) {
 	switch a.provider(scheme) {
-	case ipProvider:
+	case IP:
 		return with(has, ID{IP, peerIP}), Granted
-	case digestProvider:
+	case Digest:
 		if data == nil {
 			return has, Refused
 		}
@@ -37,14 +37,14 @@ func (a *Authority) Authenticate(scheme string, data []byte, peerIP string, has 
 			has = with(has, ID{Super, ""})
 		}
 		return with(has, ID{Digest, id}), Granted
-	case x509Provider:
+	case X509:
 		// The subject came with the TLS handshake; there is nothing to add.
 		if slices.ContainsFunc(has, func(id ID) bool { return id.Scheme == X509 }) {
 			return has, Granted
 		}
-	case customProvider:
+	case custom:
 		return a.authenticateCustom(scheme, auth.Request{Credentials: data, IP: peerIP}, has)
-	case ensembleProvider:
+	case Ensemble:
 		sent := func(name string) bool { return secret.Equal(name, string(data)) }
 		if len(data) == 0 || len(a.opt.EnsembleNames) == 0 || slices.ContainsFunc(a.opt.EnsembleNames, sent) {
 			return has, Granted
@@ -87,8 +87,8 @@ func (a *Authority) WhoAmI(ids []ID) []proto.ClientInfo {
 	for i, id := range ids {
 		user := ""
 		switch a.provider(id.Scheme) {
-		case noProvider:
-		case digestProvider:
+		case "":
+		case Digest:
 			user, _, _ = strings.Cut(id.ID, ":")
 		default:
 			user = id.ID

@@ -85,7 +85,7 @@ type entryKey struct {
 // observed.
 func (a *Authority) authenticates(scheme string) bool {
 	switch a.provider(scheme) {
-	case digestProvider, saslProvider, x509Provider, customProvider:
+	case Digest, SASL, X509, custom:
 		return true
 	}
 	return false
@@ -99,19 +99,19 @@ func (a *Authority) checkEntry(e proto.ACL) proto.Code {
 	p, null := a.provider(e.Scheme), jute.IsNull(e.ID)
 	ok := false
 	switch {
-	case null && (e.Scheme == World || p != noProvider && p != ensembleProvider):
+	case null && (e.Scheme == World || p != "" && p != Ensemble):
 		return proto.ErrMarshalling
 	case e.Scheme == World:
 		ok = e.ID == anyone
-	case p == customProvider:
+	case p == custom:
 		ok = a.custom[e.Scheme].Valid(e.ID)
-	case p == ipProvider:
+	case p == IP:
 		ok = validIP(e.ID)
-	case p == digestProvider:
+	case p == Digest:
 		ok = validDigestID(e.ID)
-	case p == saslProvider:
+	case p == SASL:
 		ok = validSASLName(e.ID)
-	case p == x509Provider:
+	case p == X509:
 		ok = a.opt.X509SAN != nil || validX500Name(e.ID)
 	}
 	if !ok {
