@@ -32,7 +32,8 @@ func controlCommands() []*cobra.Command {
 			Short: "print the version in the format of zkServer.sh",
 			Args:  cobra.MaximumNArgs(1), // zkServer.sh passes the file: see preferConfigFile
 			Run: func(cmd *cobra.Command, _ []string) {
-				fmt.Fprintln(cmd.OutOrStdout(), "Apache ZooKeeper, version", admin.Release(server.Version))
+				version, built := admin.Release(server.Version)
+				fmt.Fprintln(cmd.OutOrStdout(), "Apache ZooKeeper, version", version, built)
 			},
 		},
 	}

@@ -9,12 +9,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"strings"
 	"syscall"
 	"time"
@@ -25,6 +25,7 @@ import (
 	"paddock/internal/cli/shell"
 	"paddock/internal/observe/logging"
 	"paddock/internal/server"
+	"paddock/internal/server/admin"
 )
 
 // exitError carries an exit status to main, the only function that exits.
@@ -137,13 +138,5 @@ func versionCommand() *cobra.Command {
 
 // version returns the program's version line.
 func version() string {
-	revision := "unknown"
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" {
-				revision = s.Value[:min(12, len(s.Value))]
-			}
-		}
-	}
-	return fmt.Sprintf("paddock %s (revision %s), speaks ZooKeeper 3.9", server.Version, revision)
+	return fmt.Sprintf("paddock %s (revision %.12s), speaks ZooKeeper 3.9", server.Version, cmp.Or(admin.BuildSetting("vcs.revision"), "unknown"))
 }

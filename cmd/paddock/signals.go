@@ -4,12 +4,12 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"os/signal"
 	"runtime"
+	"runtime/pprof"
 	"syscall"
 )
 
@@ -30,18 +30,8 @@ func serverSignals(ctx context.Context, log *slog.Logger, stderr io.Writer) cont
 				continue
 			}
 			log.Info("the stacks of all goroutines, as SIGQUIT asks for them", "goroutines", runtime.NumGoroutine())
-			fmt.Fprintf(stderr, "%s\n", stacks())
+			pprof.Lookup("goroutine").WriteTo(stderr, 2) // as a panic prints them, up to 64 MiB
 		}
 	}()
 	return ctx
-}
-
-// stacks returns the stacks of all goroutines, truncated at 64 MiB.
-func stacks() []byte {
-	for size := 1 << 20; ; size *= 8 {
-		b := make([]byte, size)
-		if n := runtime.Stack(b, true); n < size || size >= 64<<20 {
-			return b[:n]
-		}
-	}
 }

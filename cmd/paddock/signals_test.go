@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -120,27 +119,5 @@ func TestCrashAborts(t *testing.T) {
 			log.Await(t, want)
 			log.Await(t, ".runServer(")
 		})
-	}
-}
-
-func TestDeepStacksAreComplete(t *testing.T) {
-	const goroutines = 300
-	var parked sync.WaitGroup
-	var descend func(int)
-	descend = func(depth int) {
-		if depth > 0 {
-			descend(depth - 1)
-			return
-		}
-		parked.Done()
-		<-t.Context().Done()
-	}
-	parked.Add(goroutines)
-	for range goroutines {
-		go descend(60)
-	}
-	parked.Wait()
-	if n := strings.Count(string(stacks()), t.Name()+" in goroutine"); n < goroutines {
-		t.Errorf("%d stacks, want %d", n, goroutines)
 	}
 }

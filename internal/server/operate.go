@@ -24,18 +24,18 @@ import (
 // The methods of this file must return before Shutdown is called.
 
 // Authority returns what authenticates the server's clients.
-func (s *Server) Authority() *acl.Authority { return s.authority }
+func (s *Server) Authority() *acl.Authority { return s.credentials.Authority }
 
 // Access returns the rule for requests that do not come through a client port.
 func (s *Server) Access() access.Rule {
-	return access.Rule{Authority: s.authority, Tree: s.tree, Operators: s.cfg.Admin.Operators}
+	return access.Rule{Authority: s.credentials.Authority, Tree: s.tree, Operators: s.cfg.Admin.Operators}
 }
 
 // AsClient reports whether a client port would accept a connection from peer, and returns the
 // identities that its certificate would get there. chain is empty, or peer has proved that it holds the key.
 func (s *Server) AsClient(ctx context.Context, chain []*x509.Certificate, peer net.Addr) (ids []acl.ID, connects bool) {
 	if s.credentials.Clients != nil && s.credentials.Clients.AcceptsClient(ctx, chain, peer) {
-		return s.authority.WithCertificate(chain[0], nil), true
+		return s.credentials.Authority.WithCertificate(chain[0], nil), true
 	}
 	optional := strings.EqualFold(s.cfg.TLS.ClientAuth, "want") || strings.EqualFold(s.cfg.TLS.ClientAuth, "none")
 	return nil, s.ports.plain.ln != nil || s.ports.secure.ln != nil && optional

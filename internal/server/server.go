@@ -24,7 +24,6 @@ import (
 	"paddock/internal/observe/audit"
 	"paddock/internal/observe/meter"
 	"paddock/internal/request/pipeline"
-	"paddock/internal/security/acl"
 	"paddock/internal/server/admin"
 	"paddock/internal/server/ensemble"
 	"paddock/internal/server/replica"
@@ -68,7 +67,6 @@ type Network interface {
 type Server struct {
 	Recovered storage.Recovered // what was found in the data directory
 
-	authority   *acl.Authority
 	credentials *credentials.Set
 
 	cfg    *config.Config
@@ -105,10 +103,10 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 		loaded.Close()
 		return nil, refusals[0]
 	}
-	s := &Server{authority: loaded.Authority, credentials: loaded, cfg: cfg, log: log, net: opt.Net, fatal: make(chan error, 1), wired: make(chan struct{})}
+	s := &Server{credentials: loaded, cfg: cfg, log: log, net: opt.Net, fatal: make(chan error, 1), wired: make(chan struct{})}
 	err := s.listen()
 	if err == nil {
-		err = s.start(s.authority, opt)
+		err = s.start(opt)
 	}
 	if err != nil {
 		s.ports.release()
@@ -118,13 +116,13 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 	return s, nil
 }
 
-func (s *Server) start(authority *acl.Authority, opt Options) (err error) {
+func (s *Server) start(opt Options) (err error) {
 	cfg, log := s.cfg, s.log
 	defer close(s.wired)
 	if login := s.credentials.Members.Login; login != nil {
 		login.Start()
 	}
-	pipeOptions := pipelineOptions(cfg, log, authority)
+	pipeOptions := pipelineOptions(cfg, log, s.Authority())
 	pipeOptions.Audit, pipeOptions.ClockOffset = opt.Audit, opt.ClockOffset
 	pipeOptions.ClientLog = opt.ClientLog
 	pipeOptions.SASL = s.credentials.SASL

@@ -102,9 +102,6 @@ func Open(o Options) (*Store, error) {
 // Watcher returns what knows of hanging calls to the store's files. It can watch other files too.
 func (s *Store) Watcher() *vfs.Watcher { return s.watcher }
 
-// SnapshotDir returns the version-2 directory that holds snapshots and epoch files.
-func (s *Store) SnapshotDir() string { return s.snapDir }
-
 // LogDir returns the version-2 directory that holds logs.
 func (s *Store) LogDir() string { return s.logDir }
 

@@ -55,7 +55,7 @@ func TestLoadEpochs(t *testing.T) {
 		s := mustOpen(t, testOptions(m))
 		for file, text := range map[string]string{AcceptedEpoch: c.accepted, CurrentEpoch: c.current, CurrentEpoch + ".tmp": c.tmp} {
 			if text != "-" {
-				putFile(m, filepath.Join(s.SnapshotDir(), file), []byte(text))
+				putFile(m, filepath.Join(s.snapDir, file), []byte(text))
 			}
 		}
 		before := fingerprint(t, m)

@@ -193,7 +193,7 @@ func TestSnapshotBehindALink(t *testing.T) {
 	o.DataDir = dir
 	s := mustOpen(t, o)
 	writeSnapshot(t, s, 5)
-	path := filepath.Join(s.SnapshotDir(), "snapshot.5")
+	path := filepath.Join(s.snapDir, "snapshot.5")
 	if err := errors.Join(os.Rename(path, filepath.Join(dir, "kept")), os.Symlink(filepath.Join("..", "kept"), path)); err != nil {
 		t.Fatal(err)
 	}

@@ -28,13 +28,6 @@ type link struct {
 
 const fewMax = 8
 
-// Armed reports whether the owner has a watch, of any kind.
-func (s *Set) Armed() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return !s.empty()
-}
-
 // Len returns the number of paths that the owner watches.
 func (s *Set) Len() int {
 	s.mu.Lock()

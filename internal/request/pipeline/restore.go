@@ -44,7 +44,7 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 			c.drop("it has a write that may have happened, or be late: " + why)
 		case last > before && !c.session.Local():
 			c.drop("its session may have moved: " + why)
-		case c.watches.Armed():
+		case c.watches.Len() > 0:
 			c.drop("it has watches that may have missed events: " + why)
 		case c.out.Stats().LastZxid > last:
 			c.drop("it has seen zxids after " + last.String() + ": " + why)

@@ -75,8 +75,8 @@ func TestDetach(t *testing.T) {
 	before := r.p.Totals()
 	w.p.Detach(w.c)
 	r.p.EachClient(func(*Client) { t.Error("it is still listed") })
-	if w.c.watches.Armed() || !w.c.out.Idle() || w.c.session.Owner() != nil {
-		t.Errorf("it has watches: %t, nothing to be sent: %t, a session: %v", w.c.watches.Armed(), w.c.out.Idle(), w.c.session.Owner())
+	if w.c.watches.Len() > 0 || !w.c.out.Idle() || w.c.session.Owner() != nil {
+		t.Errorf("it has watches: %t, nothing to be sent: %t, a session: %v", w.c.watches.Len() > 0, w.c.out.Idle(), w.c.session.Owner())
 	}
 	if after := r.p.Totals(); after != before || after.Received != 2 { // the handshake too
 		t.Errorf("the sums are %+v, were %+v", after, before)

@@ -53,8 +53,6 @@ type Source struct {
 	// LastSnapshot returns the newest snapshot. Without one, zxid is -1.
 	LastSnapshot func() (zxid proto.Zxid, path string, err error)
 
-	// The remaining fields may be nil.
-
 	// Replaced returns the histories that the server has given up and still keeps.
 	Replaced func() []storage.Kept
 	// Reach says how far the server's files go back.
@@ -74,8 +72,8 @@ type Source struct {
 
 // Admin answers commands. Use New.
 type Admin struct {
-	src   Source
-	built time.Time
+	src     Source
+	version string // the line that srvr, stat, mntr and envi show
 	*state
 }
 
@@ -90,7 +88,8 @@ type state struct {
 
 // New returns an Admin on src.
 func New(src Source) *Admin {
-	a := &Admin{src: src, built: buildTime(), state: new(state)}
+	version, built := Release(src.Version)
+	a := &Admin{src: src, version: version + ", built on " + built, state: new(state)}
 	a.traceMask.Store(defaultTraceMask)
 	return a
 }

@@ -49,9 +49,7 @@ func (a *Admin) connections() []connection {
 	var clients []*pipeline.Client
 	a.src.Connections(func(c *pipeline.Client) { clients = append(clients, c) })
 	secure := map[*pipeline.Client]bool{}
-	if a.src.SecureConnections != nil {
-		a.src.SecureConnections(func(c *pipeline.Client) { secure[c] = true })
-	}
+	a.src.SecureConnections(func(c *pipeline.Client) { secure[c] = true })
 	slices.SortFunc(clients, func(x, y *pipeline.Client) int {
 		return cmp.Or(x.Since.Compare(y.Since), strings.Compare(x.Peer, y.Peer))
 	})

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"paddock/internal/request/pipeline"
+	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
@@ -29,13 +30,7 @@ func (d dirSizes) appendText(b []byte) []byte {
 func (d dirSizes) fields() Object { return Object{{"datadir_size", d.Data}, {"logdir_size", d.Log}} }
 
 // filesDir returns the absolute path of version-2 in dir.
-func filesDir(dir string) string {
-	dir = filepath.Join(dir, "version-2")
-	if abs, err := filepath.Abs(dir); err == nil {
-		return abs
-	}
-	return dir
-}
+func filesDir(dir string) string { return vfs.Abs(filepath.Join(dir, "version-2")) }
 
 // sizeOf sums the sizes of the files below dir, skipping those that it cannot stat. dir may be
 // a symbolic link.

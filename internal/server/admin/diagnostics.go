@@ -12,7 +12,7 @@ import (
 )
 
 func (a *Admin) diagnostics() answer {
-	d := diag.Diagnostics{MaxBuffer: a.src.Config.JuteMaxBuffer, Replaced: a.replaced(), History: a.reach()}
+	d := diag.Diagnostics{MaxBuffer: a.src.Config.JuteMaxBuffer, Replaced: a.replaced(), History: a.src.Reach()}
 	if h := a.health(); h.Membership != nil {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
@@ -36,7 +36,14 @@ func (a *Admin) diagnostics() answer {
 		d.Lineage = &card
 	}
 	d.Time = time.Now()
-	text, _ := json.Marshal(d) // these types cannot fail
+	return jsonLine(d)
+}
+
+func jsonLine(v any) word {
+	text, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // these types, and every usage.Value, have a form in JSON
+	}
 	return word(append(text, '\n'))
 }
 

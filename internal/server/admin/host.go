@@ -3,12 +3,10 @@
 package admin
 
 import (
-	"fmt"
+	"cmp"
 	"math"
 	"os"
-	"runtime"
 	runmetrics "runtime/metrics"
-	"strings"
 
 	"paddock/internal/sys/memlimit"
 )
@@ -27,50 +25,15 @@ func memory() memoryUse {
 	runmetrics.Read(s)
 	released := s[3].Value.Uint64() // still mapped, but returned to the system
 	m := memoryUse{free: s[1].Value.Uint64() + s[2].Value.Uint64(), total: s[0].Value.Uint64() - released}
+	m.max = cmp.Or(uint64(memlimit.Machine()), m.total)
 	if limit := memlimit.Bytes(); limit < math.MaxInt64 {
 		m.max = uint64(limit)
-	} else if m.max = machineMemory(); m.max == 0 {
-		m.max = m.total
 	}
 	return m
 }
 
-// machineMemory returns 0 if the size is unknown.
-func machineMemory() uint64 {
-	text, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(text)) {
-		var kib uint64
-		if n, _ := fmt.Sscanf(line, "MemTotal: %d kB", &kib); n == 1 {
-			return kib << 10
-		}
-	}
-	return 0
-}
-
-// osName returns Java's name for the operating system.
-func osName() string {
-	switch runtime.GOOS {
-	case "linux":
-		return "Linux"
-	case "darwin":
-		return "Mac OS X"
-	case "windows":
-		return "Windows"
-	}
-	return runtime.GOOS
-}
-
-// osVersion returns the kernel's version, or "" if it is unknown.
-func osVersion() string {
-	text, err := os.ReadFile("/proc/sys/kernel/osrelease")
-	if err != nil {
-		return ""
-	}
-	return strings.TrimSpace(string(text))
-}
+// javaOSNames are Java's names for the operating systems.
+var javaOSNames = map[string]string{"linux": "Linux", "darwin": "Mac OS X", "windows": "Windows"}
 
 // openDescriptors returns the number of open files, or -1 if it is unknown.
 func openDescriptors() int64 {

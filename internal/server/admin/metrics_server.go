@@ -74,7 +74,7 @@ func oneIf(b bool) int64 {
 }
 
 func (a *Admin) tlsMetrics() []Metric {
-	t := a.tls()
+	t := a.src.TLS()
 	left := func(name string, end time.Time, what string) Metric {
 		return gauge(name, end.Unix()-time.Now().Unix(), "with TLS only: seconds until "+what+" expires").
 			alertIf("it is below 2,592,000 (30 days)").onlyIf(!end.IsZero())

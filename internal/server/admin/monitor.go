@@ -111,7 +111,7 @@ func (m metrics) appendText(b []byte) []byte {
 
 // monitor returns the answer to mntr.
 func (a *Admin) monitor() answer {
-	return slices.Concat(metrics{{"version", a.version()}, {"server_state", a.serverState()}}, a.peerState(), a.lines(a.Metrics()))
+	return slices.Concat(metrics{{"version", a.version}, {"server_state", a.serverState()}}, a.peerState(), a.lines(a.Metrics()))
 }
 
 func (a *Admin) lines(rows []Metric) (out metrics) {

@@ -11,21 +11,11 @@ import (
 
 // replaced returns the committed histories that the server has given up and still keeps.
 func (a *Admin) replaced() []storage.Kept {
-	if a.src.Replaced == nil {
-		return nil
-	}
 	return slices.DeleteFunc(slices.Clone(a.src.Replaced()), func(k storage.Kept) bool { return !k.Committed })
 }
 
-func (a *Admin) reach() storage.Reach {
-	if a.src.Reach == nil {
-		return storage.Reach{}
-	}
-	return a.src.Reach()
-}
-
 func (a *Admin) historyMetrics() []Metric {
-	r := a.reach()
+	r := a.src.Reach()
 	return []Metric{
 		gauge("paddock_history_seconds", max(0, int64(time.Since(r.From).Seconds())), "how far the files [reach back](../data/storage.md#retention)").onlyIf(!r.From.IsZero()),
 		gauge("paddock_history_cut", oneIf(r.Cut), "1 if room is too short for all of `autopurge.history`").alertIf("it is 1, and you rely on `undo`"),

@@ -57,18 +57,16 @@ func (s settings) fields() (o Object) {
 func (a *Admin) settings() answer {
 	c := a.src.Config
 	port := c.ClientPort
-	if a.src.ClientAddr != nil {
-		if addr, ok := a.src.ClientAddr().(*net.TCPAddr); ok {
-			port = addr.Port
-		}
+	if addr, ok := a.src.ClientAddr().(*net.TCPAddr); ok {
+		port = addr.Port
 	}
-	if port == 0 && a.tls().Addr != nil {
+	if port == 0 && a.src.TLS().Addr != nil {
 		port = -1 // the TLS port is the only one
 	}
 	data, logs := filesDir(c.DataDir), filesDir(c.DataLogDir)
 	lines := []pair{
 		{"clientPort", port},
-		{"secureClientPort", a.tls().port()},
+		{"secureClientPort", a.src.TLS().port()},
 		{"dataDir", data},
 		{"dataDirSize", sizeOf(data)},
 		{"dataLogDir", logs},
@@ -111,13 +109,14 @@ func (a *Admin) environment() answer {
 	host, _ := os.Hostname()
 	exe, _ := os.Executable()
 	dir, _ := os.Getwd()
+	kernel, _ := os.ReadFile("/proc/sys/kernel/osrelease")
 	name, home := none, none
 	if u, err := user.Current(); err == nil {
 		name, home = u.Username, u.HomeDir
 	}
 	mem := memory()
 	return pairs{"Environment", []pair{
-		{"zookeeper.version", a.version()},
+		{"zookeeper.version", a.version},
 		{"host.name", cmp.Or(host, none)},
 		{"java.version", runtime.Version()},
 		{"java.vendor", none},
@@ -126,9 +125,9 @@ func (a *Admin) environment() answer {
 		{"java.library.path", none},
 		{"java.io.tmpdir", os.TempDir()},
 		{"java.compiler", runtime.Compiler},
-		{"os.name", osName()},
+		{"os.name", cmp.Or(javaOSNames[runtime.GOOS], runtime.GOOS)},
 		{"os.arch", runtime.GOARCH},
-		{"os.version", cmp.Or(osVersion(), none)},
+		{"os.version", cmp.Or(strings.TrimSpace(string(kernel)), none)},
 		{"user.name", name},
 		{"user.home", home},
 		{"user.dir", cmp.Or(dir, none)},

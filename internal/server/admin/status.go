@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,22 +20,26 @@ import (
 // version to learn what a server can do.
 const compatible = "3.9.5"
 
-// version is the line that srvr, stat, mntr and envi show.
-func (a *Admin) version() string {
-	return compatible + "-paddock-" + a.src.Version + ", built on " + a.built.UTC().Format("2006-01-02 15:04 MST")
+// Release returns the version that clients and scripts see, and the time of the build. own is paddock's version.
+func Release(own string) (version, built string) {
+	return compatible + "-paddock-" + own, buildTime().UTC().Format("2006-01-02 15:04 MST")
+}
+
+// BuildSetting returns a fact about this program's build, such as vcs.revision, or "".
+func BuildSetting(key string) string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		if i := slices.IndexFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == key }); i >= 0 {
+			return info.Settings[i].Value
+		}
+	}
+	return ""
 }
 
 // buildTime is the time of the commit this program was built from, or else of
 // the program's file.
 func buildTime() time.Time {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			if s.Key == "vcs.time" {
-				if t, err := time.Parse(time.RFC3339, s.Value); err == nil {
-					return t
-				}
-			}
-		}
+	if t, err := time.Parse(time.RFC3339, BuildSetting("vcs.time")); err == nil {
+		return t
 	}
 	if exe, err := os.Executable(); err == nil {
 		if st, err := os.Stat(exe); err == nil {
@@ -80,7 +85,7 @@ func (a *Admin) currentStatus() serverStatus {
 		responses = sizes{int(s.Last), int(s.Min), int(s.Max)}
 	}
 	return serverStatus{
-		Version: a.version(), Latency: latencyOf(sums),
+		Version: a.version, Latency: latencyOf(sums),
 		Received: sums.Received + words, Sent: sums.Sent + a.answers.Load(),
 		Connections: a.src.OpenConnections(), Outstanding: p.Outstanding(),
 		Zxid: a.shownZxid(zxid), Mode: a.mode(), Proposals: a.proposals(), Nodes: nodes + rootTwice,
@@ -146,7 +151,7 @@ func (s serverStatus) fields() Object {
 }
 
 func (a *Admin) statusDetails() Object {
-	dirs, tls := a.dirSizes(), a.tls()
+	dirs, tls := a.dirSizes(), a.src.TLS()
 	return Object{
 		{"fsync_threshold_exceed_count", a.src.SlowFsyncs()},
 		{"data_dir_size", dirs.Data},

@@ -19,13 +19,6 @@ type TLS struct {
 	ClientTrustNotAfter, QuorumTrustNotAfter time.Time
 }
 
-func (a *Admin) tls() TLS {
-	if a.src.TLS == nil {
-		return TLS{}
-	}
-	return a.src.TLS()
-}
-
 // port returns secureClientPort as conf shows it.
 func (t TLS) port() int {
 	if addr, ok := t.Addr.(*net.TCPAddr); ok {

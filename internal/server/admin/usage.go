@@ -3,7 +3,6 @@
 package admin
 
 import (
-	"encoding/json"
 	"path"
 	"strings"
 	"sync"
@@ -14,9 +13,7 @@ import (
 	"paddock/proto"
 )
 
-// usageReport is the answer to tops, which paddock top reads.
-type usageReport usage.Report
-
+// usageReport answers tops, which paddock top reads.
 func (a *Admin) usageReport() answer {
 	p := a.src.Pipeline
 	r := p.Usage()
@@ -38,18 +35,8 @@ func (a *Admin) usageReport() answer {
 		}
 		r.Paths = public.Rows
 	}
-	return usageReport(r)
+	return jsonLine(r)
 }
-
-func (r usageReport) appendText(b []byte) []byte {
-	text, err := json.Marshal(r)
-	if err != nil {
-		panic(err) // every usage.Value has a form in JSON
-	}
-	return append(append(b, text...), '\n')
-}
-
-func (usageReport) fields() Object { return nil }
 
 // withConnected adds the watches and ephemeral znodes of the connected clients to rows and total.
 func (a *Admin) withConnected(rows []usage.Row, total *usage.Row) []usage.Row {

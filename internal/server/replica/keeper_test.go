@@ -160,7 +160,7 @@ func TestNoRoomForASnapshot(t *testing.T) {
 		t.Helper()
 		left := 0
 		for end := time.Now().Add(10 * time.Second); left != storage.MinRetain; time.Sleep(time.Millisecond) {
-			files, err := disk.ReadDir(store.SnapshotDir())
+			files, err := disk.ReadDir(filepath.Join("/d", "version-2"))
 			if left = len(files); err != nil || time.Now().After(end) {
 				t.Fatalf("%d snapshots are left, %v", left, err)
 			}

@@ -3,11 +3,8 @@
 package memlimit
 
 import (
-	"fmt"
 	"math"
-	"os"
 	"path"
-	"strings"
 )
 
 func available() int64 {
@@ -35,18 +32,4 @@ func availableBelow(file string) int64 {
 	}
 	stat := readTable(dir + "memory.stat")
 	return max(0, limit-readLimit(dir+used)+stat[prefix+"active_file"]+stat[prefix+"inactive_file"])
-}
-
-// readTable reads lines of a name and a number. A missing file is empty.
-func readTable(file string) map[string]int64 {
-	text, _ := os.ReadFile(file)
-	table := map[string]int64{}
-	for line := range strings.Lines(string(text)) {
-		var name string
-		var n int64
-		if _, err := fmt.Sscan(line, &name, &n); err == nil {
-			table[name] = n
-		}
-	}
-	return table
 }

@@ -10,9 +10,11 @@ package memlimit
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"os"
 	"runtime/debug"
+	"strings"
 	"time"
 )
 
@@ -41,6 +43,9 @@ func Bytes() int64 {
 // Available returns how many more bytes the machine and the process's cgroups can give, after what
 // all processes use. It returns math.MaxInt64 except on Linux.
 func Available() int64 { return available() }
+
+// Machine returns the size of the machine's memory, or 0 if it is unknown.
+func Machine() int64 { return readTable("/proc/meminfo")["MemTotal:"] << 10 }
 
 // Follow adjusts the collector's memory limit periodically, until ctx is done.
 func Follow(ctx context.Context) {
@@ -73,4 +78,18 @@ func heap(limits []limit) int64 {
 		}
 	}
 	return least
+}
+
+// readTable reads lines of a name and a number. A missing file is empty.
+func readTable(file string) map[string]int64 {
+	text, _ := os.ReadFile(file)
+	table := map[string]int64{}
+	for line := range strings.Lines(string(text)) {
+		var name string
+		var n int64
+		if _, err := fmt.Sscan(line, &name, &n); err == nil {
+			table[name] = n
+		}
+	}
+	return table
 }
