@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package value
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/aymanbagabas/go-udiff"
+)
+
+// maxDiffLines bounds the lines of a Diff.
+const maxDiffLines = 5000
+
+// A Diff says how two values differ.
+type Diff struct {
+	Same  bool   `json:"same"` // also in null against empty
+	Lines []Line `json:"lines"`
+	Note  string `json:"note,omitempty"` // what the lines do not show
+}
+
+// A Line is one of a unified diff. Its numbers count from 1, and are 0 on the side that lacks it.
+type Line struct {
+	Kind string `json:"kind"` // "same", "removed", "added", or "gap" between two hunks
+	Old  int    `json:"old,omitempty"`
+	New  int    `json:"new,omitempty"`
+	Text string `json:"text"`
+}
+
+// Compare returns the diff of two values' texts. If only one is shown as hex, both are.
+func Compare(a, b *Value) Diff {
+	d := Diff{Same: bytes.Equal(a.Data, b.Data) && (a.Data == nil) == (b.Data == nil), Lines: []Line{}}
+	if d.Same {
+		return d
+	}
+	if a.Format == Hex || b.Format == Hex {
+		a, b = new(*a), new(*b)
+		a.Format, b.Format = Hex, Hex
+	}
+	before, after := a.Text(), b.Text()
+	d.Lines = CompareLines(before, after)
+	switch {
+	case len(d.Lines) > maxDiffLines:
+		d.Lines, d.Note = d.Lines[:maxDiffLines], fmt.Sprintf("The diff has %d more lines.", len(d.Lines)-maxDiffLines)
+	case b.Data == nil:
+		d.Note = "The value becomes null."
+	case a.Data == nil && len(b.Data) == 0:
+		d.Note = "The value was null and becomes empty."
+	case before == after:
+		d.Note = "The values differ only in their line ends, their packing, or bytes that are not text."
+	case before != "" && after != "" && strings.HasSuffix(before, "\n") != strings.HasSuffix(after, "\n"):
+		d.Note = "Only one of the values ends with a line end."
+	}
+	return d
+}
+
+// CompareLines returns the lines that differ between two texts, with three lines around them.
+func CompareLines(before, after string) []Line {
+	lines := []Line{}
+	u, err := udiff.ToUnifiedDiff("", "", before, udiff.Lines(before, after), udiff.DefaultContextLines)
+	if err != nil {
+		panic(err) // the edits were made for this text
+	}
+	shift := 0 // of the new line numbers
+	for i, h := range u.Hunks {
+		if i > 0 {
+			lines = append(lines, Line{Kind: "gap"})
+		}
+		at := h.FromLine
+		for _, l := range h.Lines {
+			switch text := strings.TrimSuffix(l.Content, "\n"); l.Kind {
+			case udiff.Delete:
+				lines = append(lines, Line{"removed", at, 0, text})
+				at, shift = at+1, shift-1
+			case udiff.Insert:
+				lines = append(lines, Line{"added", 0, at + shift, text})
+				shift++
+			default:
+				lines = append(lines, Line{"same", at, at + shift, text})
+				at++
+			}
+		}
+	}
+	return lines
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package value
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/aymanbagabas/go-udiff"
+	"golang.org/x/text/encoding/simplifiedchinese"
+
+	"paddock/internal/ops/subtree"
+)
+
+// next returns the first character of data as an editor shows it, and its length in data.
+// A browser's editor turns every line end into \n. A byte that is no text is utf8.RuneError.
+func next(data []byte, charset string) (r rune, size int) {
+	switch b := data[0]; {
+	case b == '\r' && len(data) > 1 && data[1] == '\n':
+		return '\n', 2
+	case b == '\r':
+		return '\n', 1
+	case b == 0:
+		return utf8.RuneError, 1
+	case b < utf8.RuneSelf || charset != GBK:
+		return utf8.DecodeRune(data)
+	}
+	var out [2 * utf8.UTFMax]byte
+	for size = 1; size <= min(2, len(data)); size++ {
+		n, _, _ := gbkDecoder.Transform(out[:], data[:size], true)
+		if r, _ = utf8.DecodeRune(out[:n]); r != utf8.RuneError {
+			return r, size
+		}
+	}
+	return utf8.RuneError, 1
+}
+
+// gbkDecoder has no state, so goroutines can share it.
+var gbkDecoder = simplifiedchinese.GBK.NewDecoder()
+
+func decode(data []byte, charset string) string {
+	var b strings.Builder
+	b.Grow(len(data))
+	for len(data) > 0 {
+		r, size := next(data, charset)
+		b.WriteRune(r)
+		data = data[size:]
+	}
+	return b.String()
+}
+
+// looksLikeGBK reports whether data is text in GBK and not in UTF-8.
+func looksLikeGBK(data []byte) bool {
+	if utf8.Valid(data) {
+		return false
+	}
+	text := decode(data, GBK)
+	return !strings.ContainsRune(text, utf8.RuneError) && subtree.IsText([]byte(text))
+}
+
+// splice returns data with the edits that turn its decoded form into text.
+func splice(data []byte, charset, text string) (out []byte, err error) {
+	if !utf8.ValidString(text) {
+		return nil, errors.New("the text is not UTF-8")
+	}
+	shown, rest, at := decode(data, charset), data, 0
+	// take returns the bytes that are shown up to an offset.
+	take := func(end int) []byte {
+		from := rest
+		for at < end {
+			r, size := next(rest, charset)
+			rest, at = rest[size:], at+utf8.RuneLen(r)
+		}
+		return from[:len(from)-len(rest)]
+	}
+	lineEnd := []byte("\n")
+	for _, e := range edits(shown, strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)) {
+		out = append(out, take(e.Start)...)
+		if strings.ContainsRune(e.New, utf8.RuneError) && (charset == GBK || !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0) {
+			return nil, errors.New("the edit moves bytes that are not text: edit the value as hex")
+		}
+		added := []byte(e.New)
+		if charset == GBK {
+			if added, err = encodeGBK(e.New); err != nil {
+				return nil, err
+			}
+		}
+		if strings.Contains(e.New, "\n") {
+			lineEnd = lineEndAt(data, len(data)-len(rest))
+		}
+		out = append(out, bytes.ReplaceAll(added, []byte("\n"), lineEnd)...)
+		take(e.End)
+	}
+	if out = append(out, rest...); decode(out, charset) != decode([]byte(text), UTF8) { // as when \r meets \n
+		return nil, errors.New("the edit would join bytes that belong apart: edit the value as hex")
+	}
+	return out, nil
+}
+
+// edits compares lines first and then their characters, because each comparison gives up on many differences.
+func edits(before, after string) (all []udiff.Edit) {
+	for _, lines := range udiff.Lines(before, after) {
+		for _, e := range udiff.Strings(before[lines.Start:lines.End], lines.New) {
+			all = append(all, udiff.Edit{Start: lines.Start + e.Start, End: lines.Start + e.End, New: e.New})
+		}
+	}
+	return all
+}
+
+// lineEndAt returns the end of the line at an offset. For a last line without one, it is that of the line before.
+func lineEndAt(data []byte, offset int) []byte {
+	i := offset + bytes.IndexAny(data[offset:], "\r\n")
+	if i < offset {
+		i = bytes.LastIndexAny(data, "\r\n")
+	}
+	switch {
+	case i < 0:
+		return []byte("\n")
+	case bytes.HasPrefix(data[i:], []byte("\r\n")), i > 0 && bytes.HasPrefix(data[i-1:], []byte("\r\n")):
+		return []byte("\r\n")
+	}
+	return data[i : i+1]
+}
+
+func encodeGBK(text string) (data []byte, err error) {
+	encoder := simplifiedchinese.GBK.NewEncoder()
+	for _, r := range text {
+		b, err := encoder.Bytes([]byte(string(r)))
+		if err != nil {
+			return nil, fmt.Errorf("GBK has no character %q", r)
+		}
+		data = append(data, b...)
+	}
+	return data, nil
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package value shows the data of a znode to a person, and turns their edits back into bytes.
+//
+// [Open] unpacks and decodes data. [Value.Show] highlights it, [Value.Edit] applies a new text, and
+// [Compare] makes a diff. An edit keeps every byte that the person has not touched.
+package value
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode"
+
+	"paddock/internal/ops/subtree"
+)
+
+// The formats, the character sets and the packings.
+const (
+	Text, JSON, XML, Hex = "text", "json", "xml", "hex"
+	UTF8, GBK            = "utf-8", "gbk"
+	Plain, Gzip, Zlib    = "none", "gzip", "zlib"
+)
+
+// A View says how to read data. [Open] guesses the fields that are empty.
+type View struct {
+	Format  string `json:"format"`
+	Charset string `json:"charset"`
+	Packing string `json:"packing"`
+}
+
+// Check returns an error if a field has an unknown value.
+func (v View) Check() error {
+	oneOf := func(name, have string, known ...string) error {
+		if have == "" || slices.Contains(known, have) {
+			return nil
+		}
+		return fmt.Errorf("%s must be one of %s", name, strings.Join(known, ", "))
+	}
+	return cmp.Or(oneOf("format", v.Format, Text, JSON, XML, Hex), oneOf("charset", v.Charset, UTF8, GBK), oneOf("packing", v.Packing, Plain, Gzip, Zlib))
+}
+
+// A Value is data in a view.
+type Value struct {
+	View         // without empty fields
+	Data  []byte // as the server has it; nil is null
+	plain []byte // unpacked
+	note  string // why it is not unpacked
+}
+
+// Open reads data in a view. Data that it cannot unpack stays as it is, and gets a note.
+func Open(data []byte, view View) *Value {
+	v := &Value{View: view, Data: data, plain: data}
+	if v.Packing = cmp.Or(v.Packing, packingOf(data)); v.Packing != Plain && len(data) > 0 {
+		plain, err := unpack(data, v.Packing)
+		if err == nil {
+			v.plain = plain
+		} else {
+			if view.Packing != "" || errors.Is(err, errUnpacksTooLarge) || !subtree.IsText(data) { // text can begin like zlib
+				v.note = fmt.Sprintf("The value is not unpacked with %s: %v.", v.Packing, err)
+			}
+			v.Packing = Plain
+		}
+	}
+	if v.Charset == "" {
+		if v.Charset = UTF8; looksLikeGBK(v.plain) {
+			v.Charset = GBK
+		}
+	}
+	if v.Format == "" {
+		v.Format = v.guessFormat()
+	}
+	return v
+}
+
+func (v *Value) guessFormat() string {
+	if v.Charset == UTF8 && !subtree.IsText(v.plain) {
+		return Hex
+	}
+	switch text := strings.TrimSpace(strings.TrimPrefix(decode(v.plain, v.Charset), bom)); {
+	case (strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[")) && json.Valid([]byte(text)):
+		return JSON
+	case strings.HasPrefix(text, "<") && strings.HasSuffix(text, ">"):
+		return XML
+	}
+	return Text
+}
+
+const bom = "\ufeff"
+
+// Text returns what a person edits: pairs of hexadecimal digits, or text whose lines end in \n.
+func (v *Value) Text() string {
+	if v.Format != Hex {
+		return decode(v.plain, v.Charset)
+	}
+	var b strings.Builder
+	for row := range slices.Chunk(v.plain, 16) {
+		fmt.Fprintf(&b, "% x\n", row)
+	}
+	return b.String()
+}
+
+// Searchable returns the text in which a search looks, also if the value is binary.
+func (v *Value) Searchable() string { return decode(v.plain, v.Charset) }
+
+// Edit returns the value whose Text is text. It is never null.
+func (v *Value) Edit(text string) (*Value, error) {
+	var plain []byte
+	var err error
+	if v.Format != Hex {
+		plain, err = splice(v.plain, v.Charset, text)
+	} else if plain, err = hex.DecodeString(strings.Join(strings.Fields(text), "")); err != nil {
+		err = errors.New("the text must be pairs of hexadecimal digits")
+	}
+	if err != nil {
+		return nil, err
+	}
+	if v.Data != nil && bytes.Equal(plain, v.plain) { // packing it again could give other bytes
+		return v, nil
+	}
+	if len(plain) > MaxUnpacked && v.Packing != Plain {
+		return nil, errUnpacksTooLarge
+	}
+	return &Value{View: v.View, Data: pack(plain, v.Packing, v.Data), plain: plain}, nil
+}
+
+// Label returns a name as a person wants to read it. Dubbo's names are percent-encoded URLs.
+func Label(name string) string {
+	if !strings.Contains(strings.ToUpper(name), "%3A%2F%2F") {
+		return name
+	}
+	label, err := url.QueryUnescape(name)
+	if err != nil || !subtree.IsText([]byte(label)) || strings.ContainsFunc(label, unicode.IsControl) {
+		return name
+	}
+	return label
+}
