@@ -22,12 +22,17 @@ const AnyLength = 1 << 30
 // If badSum is not nil, it receives each entry that is whole but has the wrong checksum, along
 // with that checksum, and the scan continues.
 func ScanLog(fsys vfs.FS, path string, each func(Entry) error, badSum func(Entry, uint64) error) (LogEnd, error) {
+	return ScanLogFrom(fsys, path, 0, each, badSum)
+}
+
+// ScanLogFrom is like ScanLog, but begins at 0 or at the End of an entry of an earlier scan.
+func ScanLogFrom(fsys vfs.FS, path string, offset int64, each func(Entry) error, badSum func(Entry, uint64) error) (LogEnd, error) {
 	h, err := vfs.Open(fsys, path)
 	if err != nil {
 		return LogEnd{}, err
 	}
 	defer h.Close()
-	s := &logScan{path: path, file: h, max: DefaultMaxBuffer}
+	s := &logScan{path: path, file: h, max: DefaultMaxBuffer, done: LogEnd{Offset: offset}}
 	for {
 		end, err := s.resume(each)
 		if s.stopped || err == nil && end.Torn == "" {

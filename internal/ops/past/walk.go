@@ -37,21 +37,31 @@ type walker struct {
 	damaged error          // of a log since the last step
 	newLog  bool           // the next transaction is the first of its log
 	unsure  bool           // a log has begun an epoch, and no digest has shown since that nothing is missing
+
+	// For a Tail, which walks in several goes.
+	limit  proto.Zxid // the last transaction to read; 0 is none
+	log    string     // the last one that was opened
+	offset int64      // after its last entry that was read
 }
 
 // walk calls each for the steps from the zero Point on. It skips the logs that end before
 // start, which shows as a gap before start.
 func (l *listing) walk(start Moment, each func(step) error) error {
 	w := &walker{listing: l, each: each, ahead: l.snapshots}
-	logs := l.logsFrom(start)
-	if w.skipped = len(logs) < len(l.logs); w.skipped {
-		w.ahead = slices.DeleteFunc(slices.Clone(w.ahead), func(f storage.File) bool { return f.Zxid < logs[0].Zxid })
-	}
-	err := w.run(logs)
+	err := w.run(w.skipLogs(start))
 	if err == errStop {
 		err = nil
 	}
 	return cmp.Or(l.ctx.Err(), err)
+}
+
+// skipLogs returns the logs from start on, and drops the snapshots before them.
+func (w *walker) skipLogs(start Moment) []storage.File {
+	logs := w.logsFrom(start)
+	if w.skipped = len(logs) < len(w.logs); w.skipped {
+		w.ahead = slices.DeleteFunc(slices.Clone(w.ahead), func(f storage.File) bool { return f.Zxid < logs[0].Zxid })
+	}
+	return logs
 }
 
 // logsFrom returns the log that has the last transaction of m, and all later ones.
@@ -100,8 +110,14 @@ func (w *walker) run(logs []storage.File) error {
 func (w *walker) readLog(path string) error {
 	var t proto.Txn
 	var stopped error
-	w.newLog = true
-	_, err := storage.ScanLog(w.FS(w.ctx), path, func(e storage.Entry) (err error) {
+	if w.newLog = path != w.log; w.newLog {
+		w.log, w.offset = path, 0
+	}
+	_, err := storage.ScanLogFrom(w.FS(w.ctx), path, w.offset, func(e storage.Entry) (err error) {
+		if w.limit != 0 && e.Zxid > w.limit {
+			return errStop
+		}
+		w.offset = e.End()
 		if e.Zxid <= w.at.Zxid { // Apache's 3.8 can log transactions twice
 			return nil
 		}
