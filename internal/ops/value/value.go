@@ -106,9 +106,6 @@ func (v *Value) Text() string {
 	return b.String()
 }
 
-// Searchable returns the text in which a search looks, also if the value is binary.
-func (v *Value) Searchable() string { return decode(v.plain, v.Charset) }
-
 // Edit returns the value whose Text is text. It is never null.
 func (v *Value) Edit(text string) (*Value, error) {
 	var plain []byte

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recall
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"time"
+
+	"paddock/internal/data/tree"
+	"paddock/internal/ops/past"
+	"paddock/proto"
+)
+
+const (
+	// patience is how long the files may lag behind the session's server. They may be another member's.
+	patience = 2 * time.Second
+	// A batch of steps shares the questions to the server.
+	batchSteps, batchBytes = 256, 1 << 20
+)
+
+// A Step is a change that a Follower has found.
+type Step struct {
+	past.Change
+	Index int  // its place among the changes of its transaction, from 1
+	Last  bool // no step of that transaction follows
+}
+
+// A Follower reads the changes of a znode or a subtree as they are committed. Like a watch, it
+// heeds only the ACL of the znode that has changed, and not those of its ancestors.
+type Follower struct {
+	tracker
+	ctx       context.Context
+	tail      *past.Tail
+	recursive bool
+
+	batch []Step
+	size  int // of the data in batch
+}
+
+// Follow returns a follower of the changes after a transaction. It ends with ctx.
+func (r *Reader) Follow(ctx context.Context, path string, recursive bool, since proto.Zxid) *Follower {
+	return &Follower{tracker: tracker{Reader: r, root: r.abs(path)}, ctx: ctx, tail: r.files.Tail(ctx, since), recursive: recursive}
+}
+
+// Prepare checks that the files reach the start, and loads what the first change would wait for.
+func (f *Follower) Prepare() error {
+	start := f.tail.Zxid()
+	if err := f.Advance(start, nil); err != nil || start.Counter() == 0 { // the start of an epoch is in no log
+		return err
+	}
+	return f.load(f.ctx, past.AtZxid(start))
+}
+
+// Advance calls each with the steps up to z, which a server has reported as committed. It passes
+// whole transactions. After an error the Follower is useless.
+func (f *Follower) Advance(z proto.Zxid, each func([]Step) error) error {
+	take := func(changes []past.Change) error {
+		if err := f.take(changes); err != nil || len(f.batch) < batchSteps && f.size < batchBytes {
+			return err
+		}
+		return f.flush(each)
+	}
+	err := f.tail.Advance(z, take)
+	for pause := time.Millisecond; errors.Is(err, past.ErrBehind) && pause < patience && f.ctx.Err() == nil; pause *= 2 {
+		time.Sleep(pause)
+		err = f.tail.Advance(z, take)
+	}
+	if err != nil {
+		return err
+	}
+	return f.flush(each)
+}
+
+func (f *Follower) take(changes []past.Change) error {
+	index := 0
+	for _, c := range changes {
+		if c.Path != f.root && !(f.recursive && tree.Contains(f.root, c.Path)) {
+			continue
+		}
+		readable, err := f.note(f.ctx, c)
+		if err != nil {
+			return err
+		}
+		if index++; readable {
+			c.Data, c.ACL = bytes.Clone(c.Data), nil
+			f.batch, f.size = append(f.batch, Step{Change: c, Index: index}), f.size+len(c.Data)
+		}
+	}
+	return nil
+}
+
+// flush passes on the steps that the session may read now.
+func (f *Follower) flush(each func([]Step) error) error {
+	batch, paths := f.batch, make([]string, len(f.batch))
+	f.batch, f.size = nil, 0
+	for i, s := range batch {
+		paths[i] = s.Path
+	}
+	refused := map[string]bool{}
+	if err := f.askServer(f.ctx, refused, paths...); err != nil {
+		return err
+	}
+	var steps []Step
+	for _, s := range batch {
+		if refused[s.Path] {
+			continue
+		}
+		if n := len(steps); n > 0 && steps[n-1].Zxid == s.Zxid {
+			steps[n-1].Last = false
+		}
+		s.Path, s.Last = f.rel(s.Path), true
+		steps = append(steps, s)
+	}
+	if len(steps) == 0 {
+		return nil
+	}
+	return each(steps)
+}

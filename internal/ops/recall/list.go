@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recall
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"paddock/internal/ops/past"
+	"paddock/proto"
+)
+
+// maxCandidates bounds the changes that List keeps, and so those about which it asks the server.
+const maxCandidates = 10_000
+
+// An Entry is a change, without its data and ACL, and its author.
+type Entry struct {
+	past.Change
+	Author past.Author
+	Size   int // of the data
+}
+
+// A Page is the last changes in a range.
+type Page struct {
+	Entries []Entry    // the newest first
+	Older   proto.Zxid // if not 0, there may be more changes before this transaction
+	Gaps    []past.Gap
+}
+
+// List returns about limit of the last changes that q selects. It does not split a transaction.
+func (r *Reader) List(ctx context.Context, q past.Query, limit int) (*Page, error) {
+	t, last, page := &tracker{Reader: r, root: r.abs(q.Path)}, lastACLs{}, &Page{}
+	var found []Entry
+	// The ACLs need the changes of all sessions, up to the end.
+	err := r.files.History(ctx, past.Query{Path: t.root, Since: q.Since}, nil, func(c past.Change, by past.Author) error {
+		last.note(c)
+		if !q.HasPoint(c.Point) && t.closed == nil {
+			return nil
+		}
+		readable, err := t.note(ctx, c)
+		if errors.Is(err, past.ErrNotCovered) {
+			r.files.Warnf("some old changes are not shown, because no snapshot has the ACLs of their time")
+		} else if err != nil {
+			return err
+		}
+		if !readable || !q.HasPoint(c.Point) || !q.HasSession(c.Session) ||
+			len(t.closed) > 0 && slices.ContainsFunc(line(t.root, c.Path), func(at string) bool { return t.closed[at] }) {
+			return nil
+		}
+		if n := len(found); n >= 2*maxCandidates && found[n-1].Zxid != c.Zxid {
+			page.Older = found[n-maxCandidates].Zxid
+			found = slices.DeleteFunc(found, func(e Entry) bool { return e.Zxid < page.Older })
+		}
+		e := Entry{c, by, len(c.Data)}
+		e.Data, e.ACL = nil, nil
+		found = append(found, e)
+		return nil
+	}, func(g past.Gap) error {
+		if t.closed = nil; g.After.Zxid != 0 || !q.Since.IsLatest() { // all logs begin somewhere
+			page.Gaps = append(page.Gaps, g)
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, past.ErrIncomplete) {
+		return nil, err
+	}
+	slices.Reverse(found)
+	return page, r.fill(ctx, page, t.root, found, last, limit)
+}
+
+// fill gives page the first entries that the session may read now.
+func (r *Reader) fill(ctx context.Context, page *Page, root string, found []Entry, last lastACLs, limit int) error {
+	refused := map[string]bool{}
+	for part := range slices.Chunk(found, limit) {
+		var paths []string
+		for _, e := range part {
+			paths = append(paths, line(root, e.Path)...)
+		}
+		if err := r.askServer(ctx, refused, paths...); err != nil {
+			return err
+		}
+		for _, e := range part {
+			if slices.ContainsFunc(line(root, e.Path), func(at string) bool { return refused[at] || r.lockedOut(last, at, e.Zxid) }) {
+				continue
+			}
+			if n := len(page.Entries); n >= limit && page.Entries[n-1].Zxid != e.Zxid {
+				page.Older = page.Entries[n-1].Zxid
+				return nil
+			}
+			e.Path = r.rel(e.Path)
+			page.Entries = append(page.Entries, e)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package recall shows the past to one session, and no more of it than that session may read.
+//
+// The files of a server know no permissions. So a znode is shown only if the ACL that it had then
+// lets the session read it, and the server lets the session read it now. For a znode that is gone,
+// its last ACL stands for the one now. A list also needs this of every znode from its root down,
+// because a name belongs to its parent. If an old ACL is unknown or in doubt, the znode is not shown.
+//
+// Paths are those of the session, which may have a chroot.
+package recall
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"paddock/internal/ops/past"
+	"paddock/internal/ops/subtree"
+	"paddock/zk"
+)
+
+// An Archive is the files of one ensemble. It is safe for concurrent use. It has at most one
+// tree in memory, which may be as large as the server's.
+type Archive struct {
+	open func() (*past.Files, error)
+
+	turn  chan struct{} // holds a token while a goroutine loads or uses a tree; guards the fields below
+	scene *scene
+	timer *time.Timer // frees the scene
+}
+
+// NewArchive returns the archive whose files open finds. Each call of open returns new Files.
+func NewArchive(open func() (*past.Files, error)) *Archive {
+	return &Archive{open: open, turn: make(chan struct{}, 1)}
+}
+
+// Close frees the tree.
+func (a *Archive) Close() { a.alone(context.Background(), func() error { return nil }) }
+
+// take waits for the turn. The caller ends it with <-a.turn.
+func (a *Archive) take(ctx context.Context) error {
+	select {
+	case a.turn <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// alone calls load, which may load a tree, while no other tree is in memory.
+func (a *Archive) alone(ctx context.Context, load func() error) error {
+	if err := a.take(ctx); err != nil {
+		return err
+	}
+	defer func() { <-a.turn }()
+	a.dropScene()
+	return load()
+}
+
+// A Reader reads an archive for one session. It belongs to one goroutine.
+type Reader struct {
+	Warnings []string // the limits of the answers so far
+
+	archive *Archive
+	files   *past.Files
+	client  *zk.Client
+	rights  subtree.Rights
+}
+
+// Reader returns a reader for the session of c, which has logged in with digests, each "user:password".
+func (a *Archive) Reader(ctx context.Context, c *zk.Client, digests []string) (*Reader, error) {
+	files, err := a.open()
+	if err != nil {
+		return nil, err
+	}
+	p := subtree.Plan{Client: c, Rights: subtree.Rights{Digests: digests}}
+	r := &Reader{Warnings: []string{}, archive: a, files: files, client: c}
+	files.Warn = func(text string) { r.Warnings = append(r.Warnings, text) }
+	if err := p.Identify(ctx); errors.As(err, new(*zk.Error)) {
+		return nil, err
+	} else if err != nil {
+		files.Warnf("a server before 3.7 does not name a session's logins, so only what everybody may read is shown")
+	}
+	r.rights = p.Rights
+	return r, nil
+}
+
+// abs returns the path in the files.
+func (r *Reader) abs(path string) string {
+	if chroot := r.client.Chroot(); chroot != "" {
+		return strings.TrimSuffix(chroot+path, "/")
+	}
+	return path
+}
+
+// rel is the inverse of abs.
+func (r *Reader) rel(path string) string {
+	return "/" + strings.TrimPrefix(strings.TrimPrefix(path, r.client.Chroot()), "/")
+}
+
+func (r *Reader) allows(list []zk.ACL) bool { return r.rights.Allow(list, zk.PermRead) }
+
+// askServer adds to refused whether the server refuses to read each of the paths, which are those of the files.
+func (r *Reader) askServer(ctx context.Context, refused map[string]bool, paths ...string) error {
+	var unknown []string
+	for _, at := range paths {
+		if _, known := refused[at]; !known {
+			unknown, refused[at] = append(unknown, at), true
+		}
+	}
+	answers := make([]bool, len(unknown))
+	err := subtree.Each(len(unknown), func(i int) error {
+		_, _, err := r.client.Get(ctx, r.rel(unknown[i])) // only recent servers check the ACL for exists
+		if answers[i] = errors.Is(err, zk.ErrNoAuth); answers[i] || errors.Is(err, zk.ErrNoNode) {
+			return nil
+		}
+		return err
+	})
+	for i, at := range unknown {
+		refused[at] = answers[i] || err != nil
+	}
+	return err
+}
+
+func denied(path string) error { return &zk.Error{Op: "getData", Path: path, Code: zk.ErrNoAuth} }

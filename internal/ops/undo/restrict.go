@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package undo
+
+import (
+	"maps"
+	"path"
+	"slices"
+
+	"paddock/internal/data/tree"
+	"paddock/zk"
+)
+
+// Restrict drops the znodes at or below the root that allow refuses, and all below them. It
+// reports whether it has dropped any, and returns ErrNothingDeleted if it has dropped all.
+func (t *Target) Restrict(allow func(path string, acl []zk.ACL) bool) (dropped bool, err error) {
+	paths := slices.Sorted(maps.Keys(t.znodes)) // parents come first
+	for _, at := range paths {
+		if tree.Contains(t.root, at) && (t.znodes[path.Dir(at)] == nil || !allow(at, t.znodes[at].acl)) {
+			delete(t.znodes, at)
+			dropped = true
+		}
+	}
+	needed := map[string]bool{}
+	for _, at := range slices.Backward(paths) {
+		if z := t.znodes[at]; z != nil && (!z.parentOnly || needed[at]) {
+			needed[path.Dir(at)] = true
+		} else {
+			delete(t.znodes, at)
+		}
+	}
+	if len(t.znodes) == 0 {
+		return dropped, ErrNothingDeleted
+	}
+	return dropped, nil
+}
