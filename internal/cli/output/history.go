@@ -8,21 +8,12 @@ import (
 
 	"paddock/internal/data/change"
 	"paddock/internal/ops/past"
-	"paddock/proto"
 )
-
-// changeCauses names the transactions that are more than a client's request for this one change.
-var changeCauses = map[proto.OpCode]string{
-	proto.OpMulti:           "multi",
-	proto.OpCloseSession:    "sessionEnd",
-	proto.OpDeleteContainer: "cleanup",
-	proto.OpReconfig:        "reconfig",
-}
 
 // Change prints a line of paddock history.
 func (r *Records) Change(c past.Change, by past.Author) error {
 	fields := []any{"time", past.Stamp(c.Time.UnixMilli()), "zxid", c.Zxid.String(), "op", c.Op, "path", c.Path}
-	for _, f := range [][2]string{{"cause", changeCauses[c.Txn]}, {"user", by.User}, {"address", by.Address}} {
+	for _, f := range [][2]string{{"cause", c.Cause()}, {"user", by.User}, {"address", by.Address}} {
 		if f[1] != "" {
 			fields = append(fields, f[0], f[1])
 		}

@@ -23,6 +23,17 @@ type Change struct {
 	Txn           proto.OpCode // the type of the transaction, such as a multi or the end of a session
 }
 
+// causes names the transactions that are more than a client's request for this one change.
+var causes = map[proto.OpCode]string{
+	proto.OpMulti:           "multi",
+	proto.OpCloseSession:    "sessionEnd",
+	proto.OpDeleteContainer: "cleanup",
+	proto.OpReconfig:        "reconfig",
+}
+
+// Cause names the kind of transaction, or is "" for a request for this one change.
+func (c Change) Cause() string { return causes[c.Txn] }
+
 // A Gap lies between two Points whose changes the logs do not have. After is zero at the
 // beginning of the files.
 type Gap struct{ After, Before Point }

@@ -67,8 +67,8 @@ func (t *Tail) Advance(z proto.Zxid, each func([]Change) error) error {
 	return nil
 }
 
-// Zxid returns the transaction up to which the changes have been passed on.
-func (t *Tail) Zxid() proto.Zxid { return t.since }
+// Zxid returns the last transaction that Advance has read.
+func (t *Tail) Zxid() proto.Zxid { return t.walker.at.Zxid }
 
 // checkEpoch makes sure that the log has no proposals before z that the ensemble has dropped.
 // A member drops them before it saves the epoch of a new leader.

@@ -32,6 +32,7 @@ type Step struct {
 type Follower struct {
 	tracker
 	ctx       context.Context
+	start     proto.Zxid
 	tail      *past.Tail
 	recursive bool
 
@@ -41,16 +42,30 @@ type Follower struct {
 
 // Follow returns a follower of the changes after a transaction. It ends with ctx.
 func (r *Reader) Follow(ctx context.Context, path string, recursive bool, since proto.Zxid) *Follower {
-	return &Follower{tracker: tracker{Reader: r, root: r.abs(path)}, ctx: ctx, tail: r.files.Tail(ctx, since), recursive: recursive}
+	return &Follower{tracker: tracker{Reader: r, root: r.abs(path)}, ctx: ctx, start: since, tail: r.files.Tail(ctx, since), recursive: recursive}
 }
 
-// Prepare checks that the files reach the start, and loads what the first change would wait for.
+// Prepare checks that the files are the ensemble's and reach the start, which must not be before
+// the session's. It loads what the first change would wait for.
 func (f *Follower) Prepare() error {
-	start := f.tail.Zxid()
-	if err := f.Advance(start, nil); err != nil || start.Counter() == 0 { // the start of an epoch is in no log
+	if err := f.Advance(f.start, nil); err != nil {
 		return err
 	}
-	return f.load(f.ctx, past.AtZxid(start))
+	return f.load(f.ctx, past.AtZxid(f.tail.Zxid()), f.checkOrigin)
+}
+
+// checkOrigin looks for the session in v. A local session is in no file, so a znode may stand in.
+func (f *Follower) checkOrigin(v tree.View) error {
+	if _, ok := v.HasSession(int64(f.client.SessionID())); ok {
+		return nil
+	}
+	if ref := v.Find(f.root); ref != 0 {
+		stat, _, err := f.client.Exists(f.ctx, f.rel(f.root))
+		if err != nil || stat.Ctime != 0 && stat.Ctime == v.Stat(ref).Ctime {
+			return err
+		}
+	}
+	return errors.New("the files do not have the console's session, so they may be those of another ensemble")
 }
 
 // Advance calls each with the steps up to z, which a server has reported as committed. It passes

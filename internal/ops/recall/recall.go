@@ -14,6 +14,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"time"
 
 	"paddock/internal/ops/past"
@@ -21,26 +22,21 @@ import (
 	"paddock/zk"
 )
 
-// An Archive is the files of one ensemble. It is safe for concurrent use. It has at most one
-// tree in memory, which may be as large as the server's.
+// An Archive lets the readers of one ensemble's files take turns, so that at most one tree is in
+// memory. That may be as large as the server's. The zero value is ready for concurrent use.
 type Archive struct {
-	open func() (*past.Files, error)
-
+	once  sync.Once
 	turn  chan struct{} // holds a token while a goroutine loads or uses a tree; guards the fields below
 	scene *scene
 	timer *time.Timer // frees the scene
 }
 
-// NewArchive returns the archive whose files open finds. Each call of open returns new Files.
-func NewArchive(open func() (*past.Files, error)) *Archive {
-	return &Archive{open: open, turn: make(chan struct{}, 1)}
-}
-
-// Close frees the tree.
-func (a *Archive) Close() { a.alone(context.Background(), func() error { return nil }) }
+// free frees the tree.
+func (a *Archive) free() { a.alone(context.Background(), func() error { return nil }) }
 
 // take waits for the turn. The caller ends it with <-a.turn.
 func (a *Archive) take(ctx context.Context) error {
+	a.once.Do(func() { a.turn = make(chan struct{}, 1) })
 	select {
 	case a.turn <- struct{}{}:
 		return nil
@@ -70,11 +66,8 @@ type Reader struct {
 }
 
 // Reader returns a reader for the session of c, which has logged in with digests, each "user:password".
-func (a *Archive) Reader(ctx context.Context, c *zk.Client, digests []string) (*Reader, error) {
-	files, err := a.open()
-	if err != nil {
-		return nil, err
-	}
+// The reader owns files.
+func (a *Archive) Reader(ctx context.Context, files *past.Files, c *zk.Client, digests []string) (*Reader, error) {
 	p := subtree.Plan{Client: c, Rights: subtree.Rights{Digests: digests}}
 	r := &Reader{Warnings: []string{}, archive: a, files: files, client: c}
 	files.Warn = func(text string) { r.Warnings = append(r.Warnings, text) }
@@ -113,6 +106,9 @@ func (r *Reader) askServer(ctx context.Context, refused map[string]bool, paths .
 	answers := make([]bool, len(unknown))
 	err := subtree.Each(len(unknown), func(i int) error {
 		_, _, err := r.client.Get(ctx, r.rel(unknown[i])) // only recent servers check the ACL for exists
+		for errors.Is(err, zk.ErrConnectionLoss) && !errors.As(err, new(*zk.ReplyTooLargeError)) {
+			_, _, err = r.client.Get(ctx, r.rel(unknown[i])) // it waits for a connection
+		}
 		if answers[i] = errors.Is(err, zk.ErrNoAuth); answers[i] || errors.Is(err, zk.ErrNoNode) {
 			return nil
 		}

@@ -53,7 +53,7 @@ func (r *Reader) at(ctx context.Context, m past.Moment, use func(*scene) error) 
 		if err != nil {
 			return err
 		}
-		a.scene, a.timer = &scene{state, lastACLs{}, state.Zxid}, time.AfterFunc(keepScene, a.Close)
+		a.scene, a.timer = &scene{state, lastACLs{}, state.Zxid}, time.AfterFunc(keepScene, a.free)
 	}
 	s := a.scene
 	err := r.files.Changes(ctx, past.Query{Since: past.AtZxid(s.end + 1)}, func(c past.Change) error {

@@ -18,7 +18,7 @@ const maxHighlighted = 256 << 10
 
 // Shown is a value that is ready for a screen.
 type Shown struct {
-	View
+	View View `json:"view"`
 	Null         bool    `json:"null"`
 	Size         int     `json:"size"`
 	UnpackedSize int     `json:"unpackedSize"`
@@ -155,4 +155,21 @@ func showXML(text string) (tokens []Token, err error) {
 			tokens = add(tokens, "comment", source)
 		}
 	}
+}
+
+// Problem says in a sentence why v is not valid in its format, or is "".
+func (v *Value) Problem() string {
+	text := strings.TrimPrefix(v.Text(), bom)
+	var err error
+	switch {
+	case v.Data == nil:
+	case v.Format == JSON:
+		err = json.Unmarshal([]byte(text), new(json.RawMessage))
+	case v.Format == XML && len(text) <= maxHighlighted:
+		_, err = showXML(text)
+	}
+	if err == nil || err == errTooDeep {
+		return ""
+	}
+	return fmt.Sprintf("The value is not valid %s: %v.", strings.ToUpper(v.Format), err)
 }

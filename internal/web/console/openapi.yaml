@@ -301,6 +301,332 @@ paths:
         default: { $ref: "#/components/responses/Error" }
 
   # ---- Tree, History and /watch/v1
+  /api/v1/children:
+    get:
+      summary: A page of a znode's children, sorted by name. A child that the caller may not read is listed too.
+      parameters:
+        - $ref: "#/components/parameters/ensemble"
+        - $ref: "#/components/parameters/path"
+        - $ref: "#/components/parameters/at"
+        - { name: offset, in: query, schema: { type: integer, minimum: 0, default: 0 } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 200 } }
+        - { name: around, in: query, description: "A name, in place of offset: the page that has it or its successor. Its offset is a multiple of limit.", schema: { type: string } }
+        - { name: filter, in: query, description: "Only children whose label has this text, in any case.", schema: { type: string } }
+      responses:
+        "200":
+          description: The page.
+          content: { application/json: { schema: { $ref: "#/components/schemas/TreePage" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/znode:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    get:
+      summary: A znode, ready to show. The status is 403 if the caller may not read it.
+      parameters:
+        - $ref: "#/components/parameters/path"
+        - $ref: "#/components/parameters/at"
+        - $ref: "#/components/parameters/valueFormat"
+        - $ref: "#/components/parameters/charset"
+        - $ref: "#/components/parameters/packing"
+      responses:
+        "200":
+          description: The znode.
+          content: { application/json: { schema: { $ref: "#/components/schemas/TreeZnode" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      summary: Create a znode.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path]
+              properties:
+                path: { type: string }
+                text: { type: string, nullable: true, description: Without it the value is null. }
+                view: { $ref: "#/components/schemas/ValueView" }
+                acl: { type: array, description: The default is open to all., items: { $ref: "#/components/schemas/TreeACL" } }
+                sequential: { type: boolean }
+                container: { type: boolean }
+      responses:
+        "201":
+          description: The new znode.
+          content: { application/json: { schema: { type: object, required: [path], properties: { path: { type: string } } } } }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      summary: Save an edited value, or show its diff. The status is 412 if the znode has changed since it was read.
+      description: The bytes that were not edited stay as they are, and so do line ends. An edit that changes nothing writes nothing.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path, cZxid, dataVersion]
+              properties:
+                path: { type: string }
+                cZxid: { type: string, description: From the Stat that was read. }
+                dataVersion: { type: integer, description: From the Stat that was read. }
+                text: { type: string, description: The edited text of the value. }
+                "null": { type: boolean, description: "In place of text: make the value null." }
+                view: { $ref: "#/components/schemas/ValueView" }
+                dryRun: { type: boolean }
+      responses:
+        "200":
+          description: The diff, and the Stat afterwards.
+          content: { application/json: { schema: { $ref: "#/components/schemas/TreeSaved" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/acl:
+    put:
+      summary: Replace an ACL, or show its diff. The status is 412 if the ACL has changed since it was read.
+      description: An ACL that the caller could not change again is refused with 409 LockOut, unless force is set. A dry run only warns of it.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path, cZxid, aclVersion, acl]
+              properties:
+                path: { type: string }
+                cZxid: { type: string }
+                aclVersion: { type: integer }
+                acl: { type: array, items: { $ref: "#/components/schemas/TreeACL" } }
+                force: { type: boolean }
+                dryRun: { type: boolean }
+      responses:
+        "200":
+          description: The diff, with a line for each entry, and the Stat afterwards.
+          content: { application/json: { schema: { $ref: "#/components/schemas/TreeSaved" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/owner:
+    get:
+      summary: The client that owns an ephemeral znode. It asks each server, so it can take seconds.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }, { $ref: "#/components/parameters/path" }]
+      responses:
+        "200":
+          description: The owner. It has either an address or a hint.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [session]
+                properties:
+                  session: { type: string }
+                  address: { type: string }
+                  server: { type: string, description: The one that it is connected to. }
+                  hint: { type: string, description: "Why the address is unknown, and what to switch on." }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/search:
+    get:
+      summary: Search a subtree. The answer grows while the search runs. Close the connection to stop it.
+      description: Names are also searched as they are shown, and values are unpacked and decoded. A znode matches once.
+      parameters:
+        - $ref: "#/components/parameters/ensemble"
+        - $ref: "#/components/parameters/path"
+        - { name: q, in: query, required: true, schema: { type: string, maxLength: 1000 } }
+        - { name: in, in: query, schema: { type: string, enum: [names, values, both], default: both } }
+        - { name: regexp, in: query, description: q is a regular expression of Go., schema: { type: boolean } }
+        - { name: matchCase, in: query, schema: { type: boolean } }
+        - { name: limit, in: query, description: Of matches., schema: { type: integer, minimum: 1, maximum: 10000, default: 500 } }
+      responses:
+        "200":
+          description: A line of JSON (SearchLine) for each match, some lines of progress, and one for the end.
+          content: { application/x-ndjson: {} }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/delete:
+    post:
+      summary: Delete a subtree, or say what that would take.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path]
+              properties:
+                path: { type: string }
+                dryRun: { type: boolean }
+                fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+      responses:
+        "200": { $ref: "#/components/responses/Plan" }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/copy:
+    post:
+      summary: Copy a subtree, as the shell's cp does. Ephemeral znodes are left out.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path, target]
+              properties:
+                path: { type: string }
+                target: { type: string, description: The path of the copy. }
+                existing: { $ref: "#/components/schemas/Existing" }
+                noAcl: { type: boolean, description: "New znodes are open to all, and others keep their ACL." }
+                noCounters: { type: boolean, description: "Do not keep sequence counters, so numbers may repeat." }
+                dryRun: { type: boolean }
+                fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+      responses:
+        "200": { $ref: "#/components/responses/Plan" }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/move:
+    post:
+      summary: Move a subtree to a path that does not exist, as the shell's mv does.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path, target]
+              properties:
+                path: { type: string }
+                target: { type: string }
+                noCounters: { type: boolean, description: "Do not keep sequence counters, so numbers may repeat." }
+                dryRun: { type: boolean }
+                fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+      responses:
+        "200": { $ref: "#/components/responses/Plan" }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/export:
+    get:
+      summary: A subtree as a file, as the shell's export writes it. Ephemeral znodes are left out.
+      parameters:
+        - $ref: "#/components/parameters/ensemble"
+        - $ref: "#/components/parameters/path"
+        - { name: format, in: query, description: zkui needs noAcl unless all ACLs are open., schema: { type: string, enum: [json, zkui], default: json } }
+        - { name: noAcl, in: query, schema: { type: boolean } }
+      responses:
+        "200":
+          description: The file, as an attachment.
+          headers:
+            X-Warning: { description: What the file lacks. It may be repeated., schema: { type: string } }
+          content: { application/octet-stream: {} }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/import:
+    post:
+      summary: Write a file of export or of zkui, as the shell's import does.
+      parameters:
+        - $ref: "#/components/parameters/ensemble"
+        - { name: target, in: query, description: Where the file's root goes. The default is its own path., schema: { type: string } }
+        - { name: existing, in: query, schema: { $ref: "#/components/schemas/Existing" } }
+        - { name: noAcl, in: query, schema: { type: boolean } }
+        - { name: noCounters, in: query, schema: { type: boolean } }
+        - { name: dryRun, in: query, schema: { type: boolean } }
+        - { name: fingerprint, in: query, schema: { $ref: "#/components/schemas/Fingerprint" } }
+      requestBody:
+        required: true
+        content: { application/octet-stream: {} }
+      responses:
+        "200": { $ref: "#/components/responses/Plan" }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/history:
+    get:
+      summary: The last changes of a subtree, the newest first. It needs --from.
+      description: |
+        This route, the next two and the parameter `at` show a znode only if the caller may read it by its ACL then and
+        its ACL now. They answer 404 NotCovered if the files lack a moment.
+      parameters:
+        - $ref: "#/components/parameters/ensemble"
+        - $ref: "#/components/parameters/path"
+        - { name: since, in: query, schema: { $ref: "#/components/schemas/Moment" } }
+        - { name: until, in: query, schema: { $ref: "#/components/schemas/Moment" } }
+        - { name: session, in: query, description: Only the changes of this session., schema: { type: string } }
+        - { name: limit, in: query, description: A transaction is not split., schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
+      responses:
+        "200":
+          description: The changes.
+          content: { application/json: { schema: { $ref: "#/components/schemas/HistoryPage" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/history/diff:
+    get:
+      summary: What one transaction did to one znode.
+      parameters:
+        - $ref: "#/components/parameters/ensemble"
+        - $ref: "#/components/parameters/path"
+        - { name: zxid, in: query, required: true, schema: { type: string } }
+        - $ref: "#/components/parameters/valueFormat"
+        - $ref: "#/components/parameters/charset"
+        - $ref: "#/components/parameters/packing"
+      responses:
+        "200":
+          description: The diffs. A znode that does not exist counts as one with a null value and no ACL.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [value, acl]
+                properties:
+                  value: { $ref: "#/components/schemas/ValueDiff" }
+                  acl: { $ref: "#/components/schemas/ValueDiff" }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/history/undo:
+    post:
+      summary: Bring back the znodes that clients deleted in a subtree, as paddock undo does. 404 NothingDeleted if there are none.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path, since]
+              properties:
+                path: { type: string }
+                since: { $ref: "#/components/schemas/Moment" }
+                until: { $ref: "#/components/schemas/Moment" }
+                session: { type: string }
+                dryRun: { type: boolean }
+                fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+      responses:
+        "200": { $ref: "#/components/responses/Plan" }
+        default: { $ref: "#/components/responses/Error" }
+  /watch/v1/{path}:
+    get:
+      summary: The state of a znode or a subtree and then its changes, as server-sent events.
+      description: |
+        The data of each event is a WatchEvent.
+
+        - `state`: a znode as it is. `synced` follows the last one.
+        - `create`, `set`, `delete`, and with --from `setAcl`: a change.
+        - `reset`: changes were lost. Forget all znodes; the state follows.
+        - `error`: the stream ends.
+      parameters:
+        - $ref: "#/components/parameters/ensemble"
+        - $ref: "#/components/parameters/pathInURL"
+        - { name: recursive, in: query, schema: { type: boolean } }
+        - { name: Last-Event-ID, in: header, description: The last id of an earlier stream of this address., schema: { type: string } }
+      responses:
+        "200": { description: The stream., content: { text/event-stream: {} } }
+        default: { $ref: "#/components/responses/Error" }
+  /watch/v1:
+    post:
+      summary: One stream that says which of several znodes have changed, without their values. A page watches its screen with it.
+      description: |
+        - `ready`: the watches are set, also after a new connection. Read all the znodes again.
+        - `changed`, with `{"path": …, "data": true, "children": false}`: data stands for a create, a set or a delete.
+          Changes within 0.1 s are merged.
+        - `disconnected`: the console has lost its server, and looks for another.
+        - `error`, with a `message`: the stream ends.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [paths]
+              properties: { paths: { type: array, minItems: 1, maxItems: 500, items: { type: string } } }
+      responses:
+        "200": { description: The stream., content: { text/event-stream: {} } }
+        default: { $ref: "#/components/responses/Error" }
 
   # ---- Locks, Ensemble, and Load and space
 
@@ -315,6 +641,14 @@ components:
     restVersion: { name: version, in: query, description: The version that the data must have., schema: { type: integer, default: -1 } }
     restNull: { name: "null", in: query, description: "The data is null, not the body.", schema: { type: boolean } }
     callback: { name: callback, in: query, description: "For application/javascript: letters, digits and `_`.", schema: { type: string, default: callback } }
+    at:
+      name: at
+      in: query
+      description: Read the past, from the files of --from.
+      schema: { $ref: "#/components/schemas/Moment" }
+    valueFormat: { name: format, in: query, description: The default is a guess., schema: { type: string, enum: [text, json, xml, hex] } }
+    charset: { name: charset, in: query, description: The default is a guess., schema: { type: string, enum: [utf-8, gbk] } }
+    packing: { name: packing, in: query, description: The default is a guess., schema: { type: string, enum: [none, gzip, zlib] } }
     ensemble:
       name: ensemble
       in: query
@@ -341,6 +675,11 @@ components:
           schema: { type: object, required: [request, message], properties: { request: { type: string }, message: { type: string } } }
         application/xml: {}
         application/octet-stream: {}
+    Plan:
+      description: |
+        What was written, or with dryRun what would be. Errors besides the usual ones have the status 409: Changed if the
+        fingerprint differs, Differs if a znode is in the way, Refused before the first write, and Stopped after it.
+      content: { application/json: { schema: { $ref: "#/components/schemas/Plan" } } }
     Error:
       description: The call failed.
       content: { application/json: { schema: { $ref: "#/components/schemas/Error" } } }
@@ -455,5 +794,197 @@ components:
       properties: { path: { type: string }, stat: { $ref: "#/components/schemas/ZnodeStat" } }
 
     # ---- Tree, History and /watch/v1
+    Moment:
+      type: string
+      description: "A zxid such as `0x1f`, a time of RFC 3339, an age such as `90m`, or `now`. With `^` at its end it is just before that."
+    TreePage:
+      type: object
+      required: [total, offset, children]
+      properties:
+        total: { type: integer, description: Of the children that pass the filter. }
+        offset: { type: integer }
+        children:
+          type: array
+          items:
+            type: object
+            required: [name, label, readable, numChildren, dataLength, ephemeral]
+            properties:
+              name: { type: string }
+              label: { type: string, description: "The name to show. Dubbo's URLs are decoded." }
+              readable: { type: boolean, description: "If not, the next three say nothing." }
+              numChildren: { type: integer }
+              dataLength: { type: integer }
+              ephemeral: { type: boolean }
+    TreeZnode:
+      type: object
+      required: [path, label, ephemeral, stat, facts, acl, value]
+      properties:
+        path: { type: string }
+        label: { type: string, description: Of its last name. }
+        ephemeral: { type: boolean, description: /api/v1/owner has its owner's address. }
+        stat: { $ref: "#/components/schemas/TreeStat" }
+        facts:
+          type: array
+          description: The Stat in words. Show a fact's time, if it has one, before its text.
+          items:
+            type: object
+            required: [name, text]
+            properties: { name: { type: string }, time: { type: string, format: date-time }, text: { type: string } }
+        acl: { type: array, items: { $ref: "#/components/schemas/TreeACL" } }
+        value: { $ref: "#/components/schemas/Value" }
+        at:
+          type: object
+          description: The transaction that the parameter at stands for.
+          required: [zxid, time]
+          properties: { zxid: { type: string }, time: { type: string, format: date-time } }
+    TreeStat:
+      type: object
+      description: The names are zkCli's. Times are milliseconds since 1970.
+      required: [aclVersion, cZxid, ctime, cversion, dataLength, dataVersion, ephemeralOwner, mZxid, mtime, numChildren, pZxid]
+      properties:
+        aclVersion: { type: integer }
+        cZxid: { type: string }
+        ctime: { type: integer, format: int64 }
+        cversion: { type: integer }
+        dataLength: { type: integer }
+        dataVersion: { type: integer }
+        ephemeralOwner: { type: string }
+        mZxid: { type: string }
+        mtime: { type: integer, format: int64 }
+        numChildren: { type: integer }
+        pZxid: { type: string }
+    TreeACL:
+      type: object
+      required: [scheme, id, perms]
+      properties:
+        scheme: { type: string }
+        id: { type: string }
+        perms: { type: string, description: Letters of cdrwa. }
+        password: { type: string, description: "In a request with the scheme digest: id is then only the user, and the console adds the hash (SHA-1)." }
+    TreeSaved:
+      type: object
+      required: [diff, stat]
+      properties:
+        diff: { $ref: "#/components/schemas/ValueDiff" }
+        stat: { $ref: "#/components/schemas/TreeStat" }
+        warning: { type: string }
+    ValueView:
+      type: object
+      description: How the bytes are read. Send the view of the Value that was edited. A new znode's default is text in UTF-8.
+      properties:
+        format: { type: string, enum: [text, json, xml, hex] }
+        charset: { type: string, enum: [utf-8, gbk] }
+        packing: { type: string, enum: [none, gzip, zlib] }
+    Value:
+      type: object
+      required: [view, "null", size, unpackedSize, text, tokens]
+      properties:
+        view: { $ref: "#/components/schemas/ValueView" }
+        "null": { type: boolean }
+        size: { type: integer }
+        unpackedSize: { type: integer }
+        text: { type: string, description: "What an editor gets: not indented, with line feeds as line ends. For hex, pairs of digits." }
+        tokens:
+          type: array
+          description: What a reader gets, indented and with its line ends.
+          items:
+            type: object
+            required: [kind, text]
+            properties:
+              kind: { type: string, enum: [plain, key, string, number, keyword, tag, comment] }
+              text: { type: string }
+        note: { type: string, description: Why the value is not shown as asked. }
+    ValueDiff:
+      type: object
+      required: [same, lines]
+      properties:
+        same: { type: boolean }
+        lines:
+          type: array
+          items:
+            type: object
+            required: [kind, text]
+            properties:
+              kind: { type: string, enum: [same, removed, added, gap] }
+              old: { type: integer, description: The line's number before. }
+              new: { type: integer }
+              text: { type: string }
+        note: { type: string, description: What the lines do not show. }
+    SearchLine:
+      type: object
+      required: [visited, unreadable]
+      properties:
+        visited: { type: integer }
+        unreadable: { type: integer }
+        match:
+          type: object
+          required: [path, label, in, before, text, after]
+          properties:
+            path: { type: string }
+            label: { type: string }
+            in: { type: string, enum: [name, value] }
+            line: { type: integer }
+            before: { type: string }
+            text: { type: string }
+            after: { type: string }
+        end: { type: string, enum: [done, limit, failed] }
+        error: { $ref: "#/components/schemas/Error" }
+    Existing:
+      type: string
+      description: What happens to a znode that exists and differs.
+      enum: [refuse, keep, overwrite]
+      default: refuse
+    Fingerprint:
+      type: string
+      description: That of a dry run. With it, nothing is written unless the list of changes is still the same.
+    Plan:
+      type: object
+      required: [dryRun, summary, total, changes, warnings, fingerprint]
+      properties:
+        dryRun: { type: boolean }
+        summary: { type: string, description: "Such as `12 znodes to delete, with 340 bytes`." }
+        total: { type: integer, description: Of the changes. }
+        changes:
+          type: array
+          description: The first 200.
+          items:
+            type: object
+            required: [action, path]
+            properties:
+              action: { type: string, enum: [create, set, setAcl, delete, raise] }
+              path: { type: string }
+        warnings: { type: array, items: { type: string } }
+        fingerprint: { type: string }
+    HistoryPage:
+      type: object
+      required: [changes, warnings]
+      properties:
+        changes:
+          type: array
+          items:
+            type: object
+            required: [zxid, time, op, path, label, size]
+            properties:
+              zxid: { type: string }
+              time: { type: string, format: date-time }
+              op: { type: string, enum: [create, setData, setACL, delete] }
+              path: { type: string }
+              label: { type: string }
+              size: { type: integer, description: Of the new value. }
+              cause: { type: string, enum: [multi, sessionEnd, cleanup, reconfig], description: Undo does not bring back what sessionEnd and cleanup have deleted. }
+              session: { type: string }
+              user: { type: string }
+              address: { type: string }
+        older: { type: string, description: The value of until for the next page. }
+        warnings: { type: array, description: "Gaps in the files, and what else the list lacks.", items: { type: string } }
+    WatchEvent:
+      type: object
+      properties:
+        path: { type: string }
+        data: { type: string, nullable: true, description: "The value, if it is UTF-8 or null." }
+        dataBase64: { type: string, description: Any other value. }
+        zxid: { type: string }
+        resumable: { type: boolean, description: "Of synced: the stream has every change, and Last-Event-ID continues it." }
+        message: { type: string, description: "Of reset and error: the reason." }
 
     # ---- Locks, Ensemble, and Load and space

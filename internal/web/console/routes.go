@@ -8,7 +8,9 @@ import (
 	"slices"
 
 	"paddock/internal/web/console/api"
+	"paddock/internal/web/console/browse"
 	"paddock/internal/web/console/gateway"
+	"paddock/internal/web/console/stream"
 )
 
 // OpenAPI describes every route.
@@ -25,6 +27,8 @@ func (c *Console) allRoutes() []api.Route {
 		new(gateway.Gateway).Routes(),
 
 		// Tree, History and /watch/v1
+		browse.Routes(),
+		stream.Routes(),
 
 		// Locks, Ensemble, and Load and space
 	)

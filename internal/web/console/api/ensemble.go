@@ -12,12 +12,13 @@ import (
 
 	"paddock/internal/ops/dial"
 	"paddock/internal/ops/past"
+	"paddock/internal/ops/recall"
 	"paddock/internal/ops/words"
 	"paddock/zk"
 )
 
-// An Ensemble is a named connect string. It is immutable, so its address can be the key of a
-// handler's own state.
+// An Ensemble is a named connect string. Its exported fields are immutable, and its address can be
+// the key of a handler's own state.
 type Ensemble struct {
 	Name string
 	// Login has the connect string, TLS, and the console's own credentials. Handlers do not dial it.
@@ -27,6 +28,8 @@ type Ensemble struct {
 	// An endpoint of rest.properties has these.
 	Prefix string   // below which the gateway's routes also reach it, such as "/zk1"
 	Users  []string // "user:password" of those who may use it; none is everyone who has logged in
+
+	archive recall.Archive
 }
 
 var prefixText = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`) // it needs no escape in a URL, a cookie or HTML
@@ -65,4 +68,13 @@ func (e *Ensemble) Files() (*past.Files, error) {
 			WithHint("Start the console with --from and a server's zoo.cfg or data directory.")
 	}
 	return past.Locate(e.From)
+}
+
+// History returns a reader of the files that shows no more than the session may read. The digests are its logins.
+func (e *Ensemble) History(ctx context.Context, c *zk.Client, digests []string) (*recall.Reader, error) {
+	files, err := e.Files()
+	if err != nil {
+		return nil, err
+	}
+	return e.archive.Reader(ctx, files, c, digests)
 }

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package browse
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/value"
+	"paddock/internal/ops/znode"
+	"paddock/internal/security/acl"
+	"paddock/internal/web/console/api"
+	"paddock/zk"
+)
+
+type aclEntry struct {
+	znode.ACL
+	Password string `json:"password"`
+}
+
+func parseACL(entries []aclEntry) (list []zk.ACL, err error) {
+	for _, e := range entries {
+		a := zk.ACL{Scheme: e.Scheme, ID: e.ID}
+		for _, letter := range e.Perms {
+			if acl.PermBit(letter) == 0 {
+				return nil, api.BadRequest("%q is not one of the permissions cdrwa", letter)
+			}
+			a.Perms |= acl.PermBit(letter)
+		}
+		switch {
+		case e.Password != "" && (a.Scheme != acl.Digest || strings.Contains(a.ID, ":")):
+			return nil, api.BadRequest("a password needs the scheme digest, and an id that is only the user")
+		case e.Password != "":
+			a.ID += ":" + acl.DigestHashes([]byte(a.ID + ":" + e.Password))[0]
+		case a.Scheme == acl.Digest && !hashed(a.ID): // the server would take a password or a mask, which nobody can match
+			return nil, api.BadRequest("the id of a digest entry must be USER:HASH, or USER with a password")
+		}
+		list = append(list, a)
+	}
+	if list == nil {
+		return nil, api.BadRequest("an ACL needs an entry")
+	}
+	return list, nil
+}
+
+func hashed(id string) bool {
+	_, hash, _ := strings.Cut(id, ":")
+	return slices.ContainsFunc(acl.DigestHashes(nil), func(example string) bool { return len(example) == len(hash) })
+}
+
+type aclEdit struct {
+	basis
+	Version *int32     `json:"aclVersion"`
+	ACL     []aclEntry `json:"acl"`
+	Force   bool       `json:"force"`
+}
+
+const lockOut = "Your credentials may not let you read this znode or change its ACL again."
+
+func saveACL(r request, b *aclEdit) error {
+	list, err := parseACL(b.ACL)
+	if err != nil {
+		return err
+	}
+	before, stat, err := r.client.GetACL(r.Context(), b.Path)
+	if err := cmp.Or(err, b.check(stat, stat.Aversion, b.Version), r.fits(b.Path, nil, list)); err != nil {
+		return err
+	}
+	answer := saved{Diff: compareACLs(before, list)}
+	if !answer.Diff.Same && !r.keepsControl(list) {
+		answer.Warning = lockOut
+	}
+	switch {
+	case b.DryRun || answer.Diff.Same:
+	case answer.Warning != "" && !b.Force:
+		return api.Errorf(http.StatusConflict, "LockOut", "the ACL may lock you out of %s", b.Path).WithHint("Add your credentials, or force the change.")
+	default:
+		if stat, err = r.client.SetACL(r.Context(), b.Path, list, stat.Aversion); err != nil {
+			return err
+		}
+	}
+	answer.Stat = znode.StatOf(stat)
+	return r.JSON(answer)
+}
+
+// keepsControl reports whether the session is sure to read a znode with list, and to change that.
+func (r request) keepsControl(list []zk.ACL) bool {
+	p := subtree.Plan{Client: r.client, Rights: subtree.Rights{Digests: r.Digests()}}
+	p.Identify(r.Context()) // after an error the rights are those of everybody
+	perms := int32(zk.PermRead | zk.PermAdmin)
+	for _, a := range list {
+		if a.Scheme == acl.Auth && p.Rights.LoggedIn() {
+			perms &^= a.Perms
+		}
+	}
+	return p.Rights.Allow(list, perms)
+}
+
+func compareACLs(a, b []zk.ACL) value.Diff {
+	text := func(list []zk.ACL) string {
+		var lines strings.Builder
+		for _, entry := range list {
+			lines.WriteString(acl.EntryText(entry) + "\n")
+		}
+		return lines.String()
+	}
+	return value.Diff{Same: slices.Equal(a, b), Lines: value.CompareLines(text(a), text(b))}
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package browse is the API of the pages Tree and History. Its answers are ready to show. It
+// changes subtrees through the same code as the commands.
+package browse
+
+import (
+	"errors"
+	"net/http"
+
+	"paddock/internal/ops/past"
+	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/undo"
+	"paddock/internal/ops/value"
+	"paddock/internal/sys/memlimit"
+	"paddock/internal/web/console/api"
+	"paddock/zk"
+)
+
+// maxImport bounds a file in bytes. A large one goes to a temporary file.
+const maxImport = 256 << 20
+
+// Routes returns the routes of both pages.
+func Routes() []api.Route {
+	return []api.Route{
+		{Pattern: "GET /api/v1/children", Serve: atPath(listChildren)},
+		{Pattern: "GET /api/v1/znode", Serve: atPath(showZnode)},
+		{Pattern: "GET /api/v1/owner", Serve: atPath(showOwner)},
+		{Pattern: "GET /api/v1/search", Serve: atPath(searchSubtree), Kind: api.Long},
+		{Pattern: "GET /api/v1/export", Serve: atPath(exportSubtree), Kind: api.Long},
+		{Pattern: "GET /api/v1/history", Serve: atPath(listHistory), Kind: api.Long},
+		{Pattern: "GET /api/v1/history/diff", Serve: atPath(showChange), Kind: api.Long},
+		{Pattern: "POST /api/v1/znode", Serve: withBody(create), Writes: true},
+		{Pattern: "PUT /api/v1/znode", Serve: withBody(save), Writes: true, MaxBody: 4 * value.MaxUnpacked},
+		{Pattern: "PUT /api/v1/acl", Serve: withBody(saveACL), Writes: true},
+		{Pattern: "POST /api/v1/delete", Serve: withBody(deleteSubtree), Writes: true, Kind: api.Long},
+		{Pattern: "POST /api/v1/copy", Serve: withBody(copySubtree), Writes: true, Kind: api.Long},
+		{Pattern: "POST /api/v1/move", Serve: withBody(moveSubtree), Writes: true, Kind: api.Long},
+		{Pattern: "POST /api/v1/import", Serve: withSession(importFile), Writes: true, Kind: api.Long, MaxBody: maxImport},
+		{Pattern: "POST /api/v1/history/undo", Serve: withBody(undoDeletions), Writes: true, Kind: api.Long},
+	}
+}
+
+// A request is a call with its session.
+type request struct {
+	*api.Call
+	client *zk.Client
+}
+
+func withSession(serve func(request) error) func(*api.Call) error {
+	return func(call *api.Call) error {
+		c, err := call.Session()
+		if err != nil {
+			return err
+		}
+		return explain(serve(request{call, c}))
+	}
+}
+
+func atPath(serve func(r request, path string) error) func(*api.Call) error {
+	return withSession(func(r request) error {
+		path, err := r.Path()
+		if err != nil {
+			return err
+		}
+		return serve(r, path)
+	})
+}
+
+func withBody[T any](serve func(request, *T) error) func(*api.Call) error {
+	return withSession(func(r request) error {
+		body := new(T)
+		if err := r.Decode(body); err != nil {
+			return err
+		}
+		return serve(r, body)
+	})
+}
+
+// explain gives the errors of the tools a status, and says what gets past them.
+func explain(err error) error {
+	as := func(status int, code, hint string) error { return api.Errorf(status, code, "%v", err).WithHint(hint) }
+	switch {
+	case errors.Is(err, past.ErrNotCovered):
+		return as(http.StatusNotFound, "NotCovered", "")
+	case errors.Is(err, undo.ErrNothingDeleted):
+		return as(http.StatusNotFound, "NothingDeleted", "")
+	case errors.Is(err, memlimit.ErrLow):
+		return as(http.StatusServiceUnavailable, "Unavailable", "Run the console where it has as much memory as a server.")
+	case errors.Is(err, subtree.ErrDiffers):
+		return as(http.StatusConflict, "Differs", "Choose to keep or to overwrite existing znodes.")
+	case errors.Is(err, subtree.ErrHiddenACL), errors.Is(err, subtree.ErrNoACLs):
+		return as(http.StatusConflict, "Refused", "Leave the ACLs out.")
+	case errors.As(err, new(*subtree.CounterError)):
+		return as(http.StatusConflict, "Refused", "Leave the sequence counters out, which lets numbers repeat.")
+	case errors.As(err, new(*subtree.AnonymousError)):
+		return as(http.StatusConflict, "Refused", "Add any credentials.")
+	}
+	return err
+}
+
+// refusal is for the error of a planner, which has written nothing.
+func refusal(err error) error {
+	if err = explain(err); api.ErrorOf(err).Status == http.StatusInternalServerError {
+		return api.Errorf(http.StatusConflict, "Refused", "%v", err)
+	}
+	return err
+}
+
+// view reads the parameters that say how to show a value.
+func (r request) view() (value.View, error) {
+	v := value.View{Format: r.Query("format"), Charset: r.Query("charset"), Packing: r.Query("packing")}
+	return v, badRequest(v.Check())
+}
+
+func badRequest(err error) error {
+	if err != nil {
+		return api.BadRequest("%v", err)
+	}
+	return nil
+}
+
+// moment parses text, where "" is now.
+func moment(name, text string) (m past.Moment, err error) {
+	if text != "" {
+		if err := m.Set(text); err != nil {
+			return m, api.BadRequest("%s: %v", name, err)
+		}
+	}
+	return m, nil
+}

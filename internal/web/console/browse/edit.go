@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package browse
+
+import (
+	"cmp"
+	"net/http"
+
+	"paddock/internal/ops/value"
+	"paddock/internal/ops/znode"
+	"paddock/internal/web/console/api"
+	"paddock/zk"
+)
+
+type creation struct {
+	Path       string     `json:"path"`
+	Text       *string    `json:"text"`
+	View       value.View `json:"view"`
+	ACL        []aclEntry `json:"acl"`
+	Sequential bool       `json:"sequential"`
+	Container  bool       `json:"container"`
+}
+
+func create(r request, b *creation) (err error) {
+	v, list := value.Open(nil, b.View), zk.OpenACL
+	if err := b.View.Check(); err != nil {
+		return badRequest(err)
+	}
+	if b.Text != nil {
+		if v, err = v.Edit(*b.Text); err != nil {
+			return badRequest(err)
+		}
+	}
+	if b.ACL != nil {
+		if list, err = parseACL(b.ACL); err != nil {
+			return err
+		}
+	}
+	op := zk.CreateOp(b.Path, v.Data, list, 0)
+	switch {
+	case b.Sequential && b.Container:
+		return api.BadRequest("a container cannot be sequential")
+	case b.Sequential:
+		op = zk.CreateOp(b.Path, v.Data, list, zk.Sequential)
+	case b.Container:
+		op = zk.CreateContainerOp(b.Path, v.Data, list)
+	}
+	if err := r.fits(b.Path, v.Data, list); err != nil {
+		return err
+	}
+	result, err := r.client.Async(r.Context(), op).Wait()
+	if err != nil {
+		return err
+	}
+	return r.Reply(http.StatusCreated, map[string]string{"path": result.Path})
+}
+
+func (r request) fits(path string, data []byte, list []zk.ACL) error {
+	const entryBytes = 12
+	size := len(r.client.Chroot()) + len(path) + len(data)
+	for _, a := range list {
+		size += entryBytes + len(a.Scheme) + len(a.ID)
+	}
+	return r.Fits(size)
+}
+
+// A basis names the znode that a person has read. A version alone would also fit one that was created again.
+type basis struct {
+	Path   string `json:"path"`
+	Czxid  string `json:"cZxid"`
+	DryRun bool   `json:"dryRun"`
+}
+
+// check returns an error unless the znode is still the same, and has the version that was read.
+func (b *basis) check(now zk.Stat, have int32, read *int32) error {
+	switch {
+	case read == nil || b.Czxid == "":
+		return api.BadRequest("a save needs the cZxid and the version that were read")
+	case b.Czxid != now.Czxid.String():
+		return api.Errorf(http.StatusPreconditionFailed, "BadVersion", "another client has deleted %s and created it again", b.Path)
+	case have != *read:
+		return api.Errorf(http.StatusPreconditionFailed, "BadVersion", "another client has changed %s from version %d to %d", b.Path, *read, have)
+	}
+	return nil
+}
+
+type edit struct {
+	basis
+	Version *int32     `json:"dataVersion"`
+	Text    *string    `json:"text"`
+	Null    bool       `json:"null"`
+	View    value.View `json:"view"`
+}
+
+type saved struct {
+	Diff    value.Diff `json:"diff"`
+	Stat    znode.Stat `json:"stat"`
+	Warning string     `json:"warning,omitempty"`
+}
+
+func save(r request, b *edit) error {
+	if b.Null == (b.Text != nil) {
+		return api.BadRequest("give either text or null")
+	}
+	data, stat, err := r.client.Get(r.Context(), b.Path)
+	if err := cmp.Or(badRequest(b.View.Check()), err, b.check(stat, stat.Version, b.Version)); err != nil {
+		return err
+	}
+	before := value.Open(data, b.View)
+	after := value.Open(nil, before.View)
+	if !b.Null {
+		if after, err = before.Edit(*b.Text); err != nil {
+			return badRequest(err)
+		}
+	}
+	if err := r.fits(b.Path, after.Data, nil); err != nil {
+		return err
+	}
+	answer := saved{Diff: value.Compare(before, after), Warning: after.Problem()}
+	if !b.DryRun && !answer.Diff.Same {
+		if stat, err = r.client.Set(r.Context(), b.Path, after.Data, stat.Version); err != nil {
+			return err
+		}
+	}
+	answer.Stat = znode.StatOf(stat)
+	return r.JSON(answer)
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package browse_test
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"paddock/internal/test/consoletest"
+	"paddock/zk"
+)
+
+// wantHistory follows the pages, and expects "op path" for each change, the newest first.
+func (s *site) wantHistory(c *consoletest.Client, query, want string) {
+	s.t.Helper()
+	var got []string
+	for more := ""; ; {
+		var page struct {
+			Changes []struct{ Op, Path string }
+			Older   string
+		}
+		c.Get("/api/v1/history?limit=2&" + query + more).Into(&page)
+		for _, c := range page.Changes {
+			got = append(got, c.Op+" "+c.Path)
+		}
+		if page.Older == "" {
+			break
+		}
+		more = "&until=" + url.QueryEscape(page.Older)
+	}
+	if text := strings.Join(got, ", "); text != want {
+		s.t.Errorf("%s:\ngot  %s\nwant %s", query, text, want)
+	}
+}
+
+func TestHistory(t *testing.T) {
+	s := newSite(t)
+	first := s.create("/a", "x\ny\n", "/other", "", "/a/b", "1")
+	set := s.set("/a", "x\nz\n")
+	s.must(s.zk.Multi(t.Context(), zk.SetOp("/a/b", []byte("2"), -1), zk.CreateOp("/a/c", nil, zk.OpenACL, 0), zk.DeleteOp("/a/c", -1)))
+	acl := s.setACL("/a/b", zk.ReadACL)
+	gone := s.remove("/a/b")
+	s.wantHistory(s.Client, "path=/a", "delete /a/b, setACL /a/b, delete /a/c, create /a/c, setData /a/b, setData /a, create /a/b, create /a")
+	s.wantHistory(s.Client, "path=/a/b&since="+acl, "delete /a/b, setACL /a/b")
+	s.wantHistory(s.Client, "path=/a&session=0x1", "")
+	s.Get("/api/v1/history?path=/a").Want(http.StatusOK, `"cause":"multi"`, `"session":"`+s.zk.SessionID().String())
+
+	s.Get("/api/v1/history/diff?path=/a&zxid="+set).Want(http.StatusOK, `"removed","old":2,"text":"y"},{"kind":"added","new":2,"text":"z"`)
+	s.Get("/api/v1/history/diff?path=/a/b&zxid="+acl).Want(http.StatusOK, `"text":"world:anyone:r"`, `"value":{"same":true`)
+	s.Get("/api/v1/history/diff?path=/a/b&zxid="+gone).Want(http.StatusOK, `"removed","old":1,"text":"2"`)
+	s.Get("/api/v1/history/diff?path=/a&zxid=0xfff").Want(http.StatusNotFound, "NotCovered")
+
+	s.Get("/api/v1/children?path=/a&at="+first).Want(http.StatusOK, `"name":"b","label":"b","readable":true,"numChildren":0,"dataLength":1`)
+	s.Get("/api/v1/znode?path=/a/b&at="+first).Want(http.StatusOK, `"text":"1"`, `"at":{"zxid":"`+first)
+	s.Get("/api/v1/znode?path=/a/b&at="+gone+"%5E").Want(http.StatusOK, `"text":"2"`)
+	s.Get("/api/v1/znode?path=/a/b&at=now").Want(http.StatusNotFound, "NoNode")
+	s.Get("/api/v1/znode?path=/a&at=yesterday").Want(http.StatusBadRequest)
+
+	s.wantHistory(consoletest.For(t, s.server.Addr()+"/a", s.server.DataDir()), "path=/&since="+acl, "delete /b, setACL /b")
+	consoletest.For(t, s.server.Addr(), "").Get("/api/v1/history?path=/").Want(http.StatusNotImplemented, "--from")
+}
+
+func TestHistoryHeedsACLsThenAndNow(t *testing.T) {
+	s := newSite(t)
+	s.create("/h", "", "/h/then", "", "/h/now", "", "/h/gone", "", "/h/dir", "", "/h/dir/name", "")
+	s.lock("/h/then")
+	s.set("/h/now", "secret")
+	s.set("/h/gone", "secret")
+	moment := s.set("/h/then", "secret")
+	s.Get("/api/v1/znode?path=/h/gone&at="+moment).Want(http.StatusOK, "secret") // the console now has this tree in memory
+	replaced := s.set("/h/then", "public")
+	s.setACL("/h/then", zk.OpenACL)
+	s.set("/h/then", "open")
+	s.lock("/h/now")
+	s.lock("/h/dir")
+	s.lock("/h/gone")
+	s.remove("/h/gone")
+	s.create("/h/gone", "another")
+
+	s.wantHistory(s.Client, "path=/h", "create /h/gone, setData /h/then, create /h/then, create /h")
+	s.wantHistory(s.Client, "path=/h/dir/name", "create /h/dir/name") // the server also gives it to whoever knows its name
+	s.wantHistory(s.ann, "path=/h/gone", "create /h/gone, delete /h/gone, setACL /h/gone, setData /h/gone, create /h/gone")
+	s.wantHistory(s.As("digest:ann:wrong"), "path=/h/gone", "create /h/gone")
+	for _, target := range []string{"znode?path=/h/gone&at=" + moment, "znode?path=/h/then&at=" + moment, "znode?path=/h/now&at=" + moment,
+		"children?path=/h/dir&at=" + moment, "history/diff?path=/h/then&zxid=" + replaced, "history/diff?path=/h/gone&zxid=" + moment} {
+		s.Get("/api/v1/" + target).Want(http.StatusForbidden)
+		s.ann.Get("/api/v1/" + target).Want(http.StatusOK)
+	}
+	s.ann.Get("/api/v1/znode?path=/h/then&at="+moment).Want(http.StatusOK, `"id":"ann:x"`)
+	if body := s.Get("/api/v1/children?path=/h&at=" + moment).Body; strings.Count(body, `"readable":false,"numChildren":0,"dataLength":0`) != 4 {
+		t.Errorf("want four children without details: %s", body)
+	}
+}
+
+func TestUndo(t *testing.T) {
+	s := newSite(t)
+	const route = "/api/v1/history/undo"
+	s.create("/u", "1", "/u/a", "2", "/u/locked", "3", "/u/locked/open", "4")
+	since := s.lock("/u/locked")
+	s.remove("/u/locked/open", "/u/locked", "/u/a", "/u")
+	s.Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusConflict)
+	s.As("digest:bob:b").Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusForbidden)
+	s.Do("POST", route, object{"path": "/u/locked", "since": since}).Want(http.StatusNotFound, "NothingDeleted")
+	body := preview(s.Client, route, object{"path": "/u", "since": since}, "2 znodes to create", "may not read")
+	s.want("/u", missing)
+	s.Do("POST", route, body).Want(http.StatusOK, "2 znodes created")
+	s.want("/u/a", "2")
+	s.want("/u/locked", missing)
+	s.Do("POST", route, body).Want(http.StatusConflict, "Changed")
+	s.ann.Do("POST", route, object{"path": "/u", "since": since}).Want(http.StatusOK)
+	s.want("/u/locked/open", "4")
+	s.Do("POST", route, object{"path": "/u", "since": "now"}).Want(http.StatusBadRequest)
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package browse
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"hash"
+	"net/http"
+	"strings"
+
+	"paddock/internal/ops/subtree"
+	"paddock/internal/web/console/api"
+)
+
+// maxListed bounds the changes that a report names.
+const maxListed = 200
+
+// consent is the part of a request that ties a write to its preview.
+type consent struct {
+	DryRun      bool   `json:"dryRun"`
+	Fingerprint string `json:"fingerprint"`
+}
+
+// A report describes the changes to a subtree.
+type report struct {
+	consent
+	Summary  string   `json:"summary"`
+	Total    int      `json:"total"`
+	Changes  []change `json:"changes"`
+	Warnings []string `json:"warnings"`
+
+	counts map[subtree.Action]int
+	sum    hash.Hash
+}
+
+type change struct {
+	Action subtree.Action `json:"action"`
+	Path   string         `json:"path"`
+}
+
+func newReport(warnings ...string) *report {
+	return &report{Changes: []change{}, Warnings: append([]string{}, warnings...), counts: map[subtree.Action]int{}, sum: sha256.New()}
+}
+
+func (p *report) add(c subtree.Change) {
+	if p.Total++; p.Total <= maxListed {
+		p.Changes = append(p.Changes, change{c.Action, c.Path})
+	}
+	p.counts[c.Action]++
+	fmt.Fprintln(p.sum, c)
+}
+
+var actionWords = []struct {
+	action            subtree.Action
+	noun, to, perfect string
+}{
+	{subtree.Create, "znode", "create", "created"},
+	{subtree.Set, "value", "overwrite", "overwritten"},
+	{subtree.SetACL, "ACL", "replace", "replaced"},
+	{subtree.Raise, "version", "raise", "raised"},
+	{subtree.Delete, "znode", "delete", "deleted"},
+}
+
+// carryOut answers with p. Unless the caller wants a preview, it first calls write, which makes those changes.
+func (r request) carryOut(p *report, asked consent, write func() error) error {
+	p.consent = consent{asked.DryRun, fmt.Sprintf("%.12x", p.sum.Sum(nil))}
+	if asked.Fingerprint != "" && asked.Fingerprint != p.Fingerprint {
+		return api.Errorf(http.StatusConflict, "Changed", "the znodes have changed since the preview, so nothing was written").
+			WithHint("Look at a new preview.")
+	}
+	var parts []string
+	for _, w := range actionWords {
+		if n := p.counts[w.action]; n > 0 && p.DryRun {
+			parts = append(parts, count(n, w.noun)+" to "+w.to)
+		} else if n > 0 {
+			parts = append(parts, count(n, w.noun)+" "+w.perfect)
+		}
+	}
+	if parts == nil {
+		parts = []string{"nothing to change"}
+	}
+	if p.Summary = strings.Join(parts, ", ") + p.Summary; !p.DryRun {
+		if err := write(); err != nil {
+			return err
+		}
+	}
+	return r.JSON(p)
+}
+
+// stopped is the error of a write that may have changed a part of a subtree.
+func stopped(format string, args ...any) *api.Error {
+	return api.Errorf(http.StatusConflict, "Stopped", format, args...)
+}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package browse
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+
+	"paddock/internal/ops/progress"
+	"paddock/internal/ops/subtree"
+	"paddock/internal/web/console/api"
+)
+
+type move struct {
+	consent
+	Path       string `json:"path"`
+	Target     string `json:"target"`
+	NoCounters bool   `json:"noCounters"`
+}
+
+type copying struct {
+	move
+	Existing string `json:"existing"`
+	NoACL    bool   `json:"noAcl"`
+}
+
+var policies = map[string]subtree.Policy{"": subtree.Refuse, "refuse": subtree.Refuse, "keep": subtree.Keep, "overwrite": subtree.Overwrite}
+
+func copySubtree(r request, b *copying) error {
+	d, err := r.load(b.Path, b.NoACL)
+	if err != nil {
+		return err
+	}
+	return r.store(d, b)
+}
+
+func moveSubtree(r request, b *move) error {
+	plan, err := subtree.NewMove(r.Context(), r.client, b.Path, b.Target, subtree.CopyOptions{NoCounters: b.NoCounters}, progress.None)
+	if errors.Is(err, subtree.ErrHiddenACL) { // a move cannot leave the ACLs out
+		return api.Errorf(http.StatusConflict, "Refused", "%v", err)
+	} else if err != nil {
+		return refusal(err)
+	}
+	return r.apply(plan, b.consent, nil)
+}
+
+func exportSubtree(r request, root string) error {
+	noACL, err := r.Bool("noAcl")
+	if err != nil {
+		return err
+	}
+	format := cmp.Or(r.Query("format"), "json")
+	if format != "json" && format != "zkui" {
+		return api.BadRequest("format must be json or zkui")
+	}
+	d, err := r.load(root, noACL)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	write, name := d.WriteJSON, cmp.Or(strings.Trim(path.Base(root), "/"), "root")+"."+format
+	if format == "zkui" {
+		if write, err = d.WriteZkui, d.CheckZkui(); err != nil {
+			return refusal(err)
+		}
+	}
+	for _, w := range d.Warnings {
+		r.W.Header().Add("X-Warning", strings.ReplaceAll((&url.URL{Path: w}).EscapedPath(), "%20", " "))
+	}
+	r.W.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+	r.W.Header().Set("Content-Type", "application/octet-stream")
+	return write(r.W)
+}
+
+func importFile(r request) error {
+	b := &copying{Existing: r.Query("existing")}
+	var errs [3]error
+	b.NoACL, errs[0] = r.Bool("noAcl")
+	b.NoCounters, errs[1] = r.Bool("noCounters")
+	b.DryRun, errs[2] = r.Bool("dryRun")
+	if err := cmp.Or(errs[:]...); err != nil {
+		return err
+	}
+	d, err := subtree.Parse(r.Context(), r.R.Body)
+	if errors.As(err, new(*http.MaxBytesError)) {
+		return err
+	} else if err != nil {
+		return api.BadRequest("cannot import the file: %v", err)
+	}
+	b.Fingerprint, b.Target = r.Query("fingerprint"), cmp.Or(r.Query("target"), d.Root)
+	return r.store(d, b)
+}
+
+func (r request) load(root string, noACL bool) (*subtree.Dump, error) {
+	d, err := subtree.Load(r.Context(), r.client, root, !noACL, progress.None)
+	switch {
+	case err != nil:
+		return nil, refusal(err)
+	case d.Len() == 0:
+		d.Close()
+		return nil, refusal(fmt.Errorf("%s is ephemeral and cannot be copied", root))
+	case d.Ephemerals.Count > 0:
+		d.Warnings = append(d.Warnings, fmt.Sprint("ephemeral znodes are left out: ", d.Ephemerals))
+	}
+	return d, nil
+}
+
+// store copies d, and closes it.
+func (r request) store(d *subtree.Dump, b *copying) error {
+	defer d.Close()
+	policy, ok := policies[b.Existing]
+	if !ok {
+		return api.BadRequest("existing must be refuse, keep or overwrite")
+	}
+	opt := subtree.CopyOptions{Policy: policy, NoACL: b.NoACL, NoCounters: b.NoCounters}
+	plan, err := subtree.NewCopy(r.Context(), r.client, d, b.Target, opt, progress.None)
+	if err != nil {
+		return refusal(err)
+	}
+	return r.apply(plan, b.consent, d.Warnings)
+}
+
+// apply carries out a plan, and closes it.
+func (r request) apply(plan *subtree.Copy, asked consent, warnings []string) error {
+	defer plan.Close()
+	p := newReport(warnings...)
+	for _, lost := range plan.Lost {
+		p.Warnings = append(p.Warnings, lost.Error())
+	}
+	if err := plan.Changes(func(c subtree.Change) error { p.add(c); return nil }); err != nil {
+		return err
+	}
+	return r.carryOut(p, asked, func() error {
+		done, err := plan.Apply(r.steadily(), progress.None)
+		if err == nil {
+			return nil
+		} else if done == 0 && !subtree.InDoubt(err) {
+			return refusal(err)
+		}
+		e := stopped("stopped after %d of %d changes: %v", done, p.Total, err)
+		if plan.IsMove() {
+			e.Hint = "Keep the target: it may have the only copy of some znodes. To finish, copy with overwriting, and then delete the source."
+		} else if errors.Is(err, subtree.ErrStillGranted) {
+			e.Hint = "Copy again with overwriting."
+		}
+		return e
+	})
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package browse
+
+import (
+	"fmt"
+	"path"
+
+	"paddock/internal/ops/past"
+	"paddock/internal/ops/value"
+	"paddock/internal/ops/words"
+	"paddock/internal/ops/znode"
+	"paddock/internal/web/console/api"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+type shownZnode struct {
+	Path      string      `json:"path"`
+	Label     string      `json:"label"`
+	Ephemeral bool        `json:"ephemeral"`
+	Stat      znode.Stat  `json:"stat"`
+	Facts     []fact      `json:"facts"`
+	ACL       []znode.ACL `json:"acl"`
+	Value     value.Shown `json:"value"`
+	At        *point      `json:"at,omitempty"`
+}
+
+type point struct {
+	Zxid string `json:"zxid"`
+	Time string `json:"time"`
+}
+
+func pointOf(p past.Point) point {
+	return point{p.Zxid.String(), past.Stamp(max(0, p.Time.UnixMilli()))}
+}
+
+func showZnode(r request, at string) error {
+	view, err := r.view()
+	if err != nil {
+		return err
+	}
+	z, when := new(past.Znode), (*point)(nil)
+	if r.Query("at") != "" {
+		z, when, err = r.pastZnode(at)
+	} else if z.Data, z.Stat, err = r.client.Get(r.Context(), at); err == nil {
+		var later zk.Stat
+		z.ACL, later, err = r.client.GetACL(r.Context(), at)
+		z.Stat.Aversion = later.Aversion // a save of the ACL names it
+	}
+	if err != nil {
+		return err
+	}
+	return r.JSON(shownZnode{at, value.Label(path.Base(at)), z.Stat.EphemeralOwner != 0, znode.StatOf(z.Stat), factsOf(z.Stat),
+		znode.ACLOf(z.ACL), value.Open(z.Data, view).Show(), when})
+}
+
+func (r request) pastZnode(at string) (*past.Znode, *point, error) {
+	m, history, err := r.at()
+	if err != nil {
+		return nil, nil, err
+	}
+	z, p, err := history.Znode(r.Context(), at, m)
+	return z, new(pointOf(p)), err
+}
+
+// A fact is a part of a Stat in words.
+type fact struct {
+	Name string `json:"name"`
+	Time string `json:"time,omitempty"`
+	Text string `json:"text"`
+}
+
+func factsOf(s zk.Stat) []fact {
+	lifetime := fact{Name: "Kind", Text: "not ephemeral"} // a Stat does not tell a container or a TTL
+	if s.EphemeralOwner != 0 {
+		lifetime.Text = "ephemeral: it ends with session " + proto.SessionID(s.EphemeralOwner).String()
+	}
+	created := fact{"Created", past.Stamp(s.Ctime), "by transaction " + s.Czxid.String()}
+	if s.Czxid == 0 {
+		created = fact{Name: "Created", Text: "by the server"}
+	}
+	changed := fact{Name: "Changed", Text: "never"}
+	if s.Version != 0 && s.Mzxid != 0 {
+		changed = fact{"Changed", past.Stamp(s.Mtime), fmt.Sprintf("by transaction %s, to version %d", s.Mzxid, s.Version)}
+	}
+	children := fact{Name: "Children", Text: "none"}
+	if s.NumChildren > 0 {
+		children.Text = fmt.Sprint(s.NumChildren)
+	}
+	if s.Cversion > 0 {
+		children.Text += fmt.Sprintf(", after %s, last by transaction %s", count(int(s.Cversion), "change"), s.Pzxid)
+	}
+	rights := fact{Name: "ACL", Text: "as created"}
+	if s.Aversion > 0 {
+		rights.Text = "set " + count(int(s.Aversion), "time")
+	}
+	return []fact{lifetime, created, changed, {Name: "Size", Text: count(int(s.DataLength), "byte")}, children, rights}
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}
+
+type owner struct {
+	Session string `json:"session"`
+	Address string `json:"address,omitempty"`
+	Server  string `json:"server,omitempty"`
+	Hint    string `json:"hint,omitempty"`
+}
+
+func showOwner(r request, at string) error {
+	_, stat, err := r.client.Get(r.Context(), at)
+	if err != nil {
+		return err
+	}
+	if stat.EphemeralOwner == 0 {
+		return api.BadRequest("%s is not ephemeral", at)
+	}
+	addrs, err := r.Ensemble.Addrs(r.Context())
+	if err != nil {
+		return err
+	}
+	o := owner{Session: proto.SessionID(stat.EphemeralOwner).String(), Hint: "To see the address, add cons to 4lw.commands.whitelist."}
+	for _, addr := range addrs {
+		text, _ := r.Ensemble.Words().Ask(r.Context(), addr, "cons")
+		for _, conn := range words.Conns(text) {
+			if conn.Session == o.Session {
+				o.Address, o.Server, o.Hint = conn.Addr, addr, ""
+			}
+		}
+	}
+	return r.JSON(o)
+}

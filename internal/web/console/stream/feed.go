@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package stream
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"paddock/internal/ops/recall"
+	"paddock/internal/web/console/api"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+// maxBacklog bounds the bytes that wait for one stream. The streams of a feed share them.
+const maxBacklog = 4 << 20
+
+// A topic is what the streams of a feed have in common.
+type topic struct {
+	client    *zk.Client
+	path      string
+	recursive bool
+}
+
+// A hub holds a feed for each topic that has streams.
+type hub struct {
+	mu    sync.Mutex
+	feeds map[topic]*feed
+}
+
+// A feed finds the changes of a topic, on a goroutine of its own.
+type feed struct {
+	topic
+	ensemble *api.Ensemble
+	digests  []string
+	cancel   context.CancelFunc
+	users    int // the hub's mutex guards it
+
+	begin sync.Once
+	ready chan struct{} // closed at the first restart
+
+	mu      sync.Mutex
+	boxes   map[*box]bool
+	at      proto.Zxid // if the feed is exact, it has passed on the changes up to this one
+	inexact string     // why it does not read the logs, or ""
+	err     error      // that has ended it
+}
+
+// A box holds the frames for one stream. The feed's mutex guards its last three fields.
+type box struct {
+	start   proto.Zxid // those of the feed when the box was made
+	inexact string
+	wake    chan struct{}
+
+	frames []*frame
+	size   int
+	missed string // why frames are missing; the box then gets no more
+}
+
+func (h *hub) join(t topic, call *api.Call) *feed {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	f := h.feeds[t]
+	if f == nil {
+		ctx, cancel := context.WithCancel(context.Background())
+		f = &feed{topic: t, ensemble: call.Ensemble, digests: call.Digests(), cancel: cancel, ready: make(chan struct{}), boxes: map[*box]bool{}}
+		h.feeds[t] = f
+		go func() {
+			err := f.run(ctx)
+			h.mu.Lock()
+			h.forget(f)
+			h.mu.Unlock()
+			f.restart(0, "", err.Error(), err)
+		}()
+	}
+	f.users++
+	return f
+}
+
+func (h *hub) leave(f *feed) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if f.users--; f.users == 0 {
+		f.cancel()
+		h.forget(f)
+	}
+}
+
+// forget lets the next stream start a new feed. The caller holds h.mu.
+func (h *hub) forget(f *feed) {
+	if h.feeds[f.topic] == f {
+		delete(h.feeds, f.topic)
+	}
+}
+
+func (f *feed) history(ctx context.Context) (*recall.Reader, error) {
+	return f.ensemble.History(ctx, f.client, f.digests)
+}
+
+func (f *feed) subscribe(ctx context.Context) (*box, error) {
+	select {
+	case <-f.ready:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	b := &box{start: f.at, inexact: f.inexact, wake: make(chan struct{}, 1)}
+	if f.err == nil {
+		f.boxes[b] = true
+	}
+	return b, f.err
+}
+
+func (f *feed) unsubscribe(b *box) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	delete(f.boxes, b)
+}
+
+// take empties b. If the feed is exact, its stream then has all changes up to upTo.
+func (f *feed) take(b *box) (frames []*frame, upTo proto.Zxid, missed string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	frames, b.frames, b.size = b.frames, nil, 0
+	return frames, f.at, b.missed
+}
+
+// publish passes on the frames up to a transaction.
+func (f *feed) publish(frames []*frame, upTo proto.Zxid) {
+	size := 0
+	for _, fr := range frames {
+		size += len(fr.text)
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.at = max(f.at, upTo); len(frames) == 0 {
+		return
+	}
+	for b := range f.boxes {
+		if b.size > maxBacklog {
+			f.drop(b, fmt.Sprintf("the reader was more than %d MiB behind", maxBacklog>>20))
+		} else {
+			b.frames, b.size = append(b.frames, frames...), b.size+size
+			signal(b.wake)
+		}
+	}
+}
+
+// restart makes the feed go on from another place, or end with err. Its streams must subscribe again.
+func (f *feed) restart(at proto.Zxid, inexact, why string, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.at, f.inexact, f.err = at, inexact, err
+	for b := range f.boxes {
+		f.drop(b, why)
+	}
+	f.begin.Do(func() { close(f.ready) })
+}
+
+func (f *feed) drop(b *box, why string) {
+	b.frames, b.missed = nil, why
+	delete(f.boxes, b)
+	signal(b.wake)
+}
+
+func signal(wake chan struct{}) {
+	select {
+	case wake <- struct{}{}:
+	default:
+	}
+}

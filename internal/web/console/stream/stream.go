@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package stream serves /watch/v1: server-sent events with the state of znodes and their changes.
+//
+// The streams of one session and address share a feed. It has one watch, and reads and encodes each
+// change once. Sessions share nothing, so the server decides what each of them sees. A feed never
+// waits for a stream: one that falls behind catches up by itself.
+package stream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"paddock/internal/ops/recall"
+	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znode"
+	"paddock/internal/web/console/api"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+// heartbeat keeps proxies from closing a silent stream.
+const heartbeat = 15 * time.Second
+
+// Routes returns the routes of /watch/v1.
+func Routes() []api.Route {
+	h := &hub{feeds: map[topic]*feed{}}
+	return []api.Route{
+		{Pattern: "GET /watch/v1/{path...}", Serve: h.serve, Kind: api.Stream},
+		{Pattern: "POST /watch/v1", Serve: new(screens).serve, Kind: api.Stream},
+	}
+}
+
+// A stream is one answer of GET /watch/v1.
+type stream struct {
+	writer
+	feed *feed
+	// The caller has the state at this position. If exact, it moves with each change.
+	at    position
+	exact bool
+	// ahead has the znodes that the state showed after a change that is still to come, with that change.
+	ahead map[string]proto.Zxid
+}
+
+func (h *hub) serve(call *api.Call) error {
+	path, err1 := call.Path()
+	recursive, err2 := call.Bool("recursive")
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	c, err := call.Session()
+	if err != nil {
+		return err
+	}
+	if _, _, err := c.Get(call.Context(), path); err != nil && !errors.Is(err, zk.ErrNoNode) {
+		return err
+	}
+	f := h.join(topic{c, path, recursive}, call)
+	defer h.leave(f)
+	s := &stream{writer: writer{Call: call}, feed: f}
+	lost := ""
+	if id := call.R.Header.Get("Last-Event-ID"); id != "" {
+		if s.at, s.exact = parseID(id); call.Ensemble.From == "" {
+			lost = noHistory
+		} else if !s.exact {
+			lost = "the stream cannot go on from that id"
+		}
+	}
+	for err == nil {
+		lost, err = s.run(lost)
+	}
+	return s.end(err)
+}
+
+// run brings the caller up to date, and passes changes on until it has missed some. Its argument and
+// its result say why the caller needs the state again, if that is known.
+func (s *stream) run(lost string) (string, error) {
+	box, err := s.feed.subscribe(s.Context())
+	if err != nil {
+		return "", err
+	}
+	defer s.feed.unsubscribe(box)
+	if s.exact && box.inexact != "" {
+		s.exact, lost = false, cmp.Or(lost, box.inexact)
+	}
+	if s.exact {
+		if err := s.replay(box.start); err != nil {
+			s.exact, lost = false, err.Error()
+		}
+	}
+	if !s.exact {
+		if err := s.sendState(lost, box.inexact == ""); err != nil {
+			return "", err
+		}
+	}
+	tick := time.NewTicker(heartbeat)
+	defer tick.Stop()
+	for quiet := false; ; {
+		frames, upTo, missed := s.feed.take(box)
+		if missed != "" {
+			return missed, nil
+		}
+		if err := s.sendChanges(frames); err != nil {
+			return "", err
+		}
+		if s.exact && s.at.before(position{zxid: upTo}) {
+			s.at = position{zxid: upTo}
+		}
+		if quiet && s.exact { // so the id of a quiet stream stays within the reach of history
+			s.write(fmt.Appendf(nil, "id: %s\n\n", s.at))
+		} else if quiet {
+			s.write(comment)
+		}
+		if err := s.flush(); err != nil {
+			return "", err
+		}
+		select {
+		case <-box.wake:
+			quiet = false
+		case <-tick.C:
+			quiet = true
+		case <-s.Context().Done():
+			return "", s.Context().Err()
+		}
+	}
+}
+
+// replay sends the changes after s.at, up to where the feed takes over.
+func (s *stream) replay(end proto.Zxid) error {
+	ctx, f := s.Context(), s.feed
+	if !s.at.before(position{zxid: end}) {
+		now, err := f.now(ctx)
+		if err == nil && now < s.at.zxid {
+			err = fmt.Errorf("the ensemble is at %s, before that id", now)
+		}
+		return err
+	}
+	history, err := f.history(ctx)
+	if err != nil {
+		return err
+	}
+	return history.Follow(ctx, f.path, f.recursive, s.at.lastWhole()).Advance(end, func(steps []recall.Step) error {
+		return cmp.Or(s.sendChanges(framesOf(steps)), s.flush())
+	})
+}
+
+func (s *stream) sendChanges(frames []*frame) error {
+	for _, f := range frames {
+		if !s.at.before(f.at) && f.at.zxid > 0 { // a server before 3.9 names no zxid for a deletion
+			continue
+		}
+		if s.exact {
+			s.at = f.at
+		}
+		if f.at.zxid > 0 && f.at.zxid <= s.ahead[f.path] {
+			continue
+		}
+		delete(s.ahead, f.path)
+		s.write(f.text)
+	}
+	return s.err
+}
+
+// sendState reads the znodes one after the other, while the feed collects the changes.
+func (s *stream) sendState(lost string, exact bool) error {
+	ctx, f := s.Context(), s.feed
+	start, err := f.now(ctx)
+	if err != nil {
+		return err
+	}
+	id := inexactID(start) // a caller that leaves before the end needs the state again
+	if lost != "" {
+		s.write(encode("reset", id, message{lost}))
+	}
+	reading := subtree.Reading{Data: true, Levels: 1}
+	if f.recursive {
+		reading.Levels = 0
+	}
+	s.at, s.exact, s.ahead = position{zxid: start}, exact, map[string]proto.Zxid{}
+	err = subtree.Walk(ctx, f.client, f.path, reading, func(n *subtree.Node) error {
+		if n.Denied == nil {
+			s.write(encode("state", id, event{n.Path, znode.DataOf(n.Data), n.Stat.Mzxid.String()}))
+		}
+		if n.Stat.Mzxid > start {
+			s.ahead[n.Path] = n.Stat.Mzxid
+		}
+		return s.err
+	})
+	if err != nil && !errors.Is(err, zk.ErrNoNode) {
+		return err
+	}
+	if exact {
+		id = s.at.String()
+	}
+	s.write(encode("synced", id, synced{start.String(), exact}))
+	return s.err
+}
+
+// now returns a zxid that the session has seen, after all that was committed before the call.
+func (t topic) now(ctx context.Context) (proto.Zxid, error) {
+	for {
+		if err := t.client.Sync(ctx, t.path); !errors.Is(err, zk.ErrConnectionLoss) {
+			return t.client.LastZxid(), err
+		}
+	}
+}
