@@ -29,7 +29,7 @@ import (
 const (
 	maxConnections = 4096 // leaves room beside the streams
 	maxHeaderBytes = 64 << 10
-	patience       = 30 * time.Second // for a whole request to arrive, and for each piece of an answer
+	patience       = 30 * time.Second // for a request's head, and for each piece of a body or an answer
 )
 
 // Options describe a console.

@@ -3,6 +3,8 @@
 package console
 
 import (
+	"cmp"
+	"context"
 	"io"
 	"net/http"
 	"time"
@@ -24,6 +26,22 @@ func newExchange(w http.ResponseWriter) *exchange {
 
 func (x *exchange) hurry() { x.control.SetWriteDeadline(time.Now().Add(patience)) }
 func (x *exchange) relax() { x.control.SetWriteDeadline(time.Time{}) }
+
+// A body may take as long as its call, while it keeps arriving.
+type body struct {
+	io.ReadCloser
+	ctx     context.Context
+	control *http.ResponseController
+	err     error // after the end, a deadline would hit the read by which net/http sees the caller leave
+}
+
+func (b *body) Read(p []byte) (n int, err error) {
+	if b.err = cmp.Or(b.err, b.ctx.Err()); b.err == nil {
+		b.control.SetReadDeadline(time.Now().Add(patience))
+		n, b.err = b.ReadCloser.Read(p)
+	}
+	return n, b.err
+}
 
 // drain reads the rest of a refused request for a moment. Many clients read no answer before they have
 // sent everything, and would see only a broken connection.

@@ -72,6 +72,8 @@ func (c *Console) run(route api.Route, call *api.Call) error {
 		defer httpport.Keep(call.R)()
 	}
 	call.R = call.R.WithContext(ctx)
-	call.R.Body = http.MaxBytesReader(nil, call.R.Body, maxBody)
+	if call.R.ContentLength != 0 {
+		call.R.Body = http.MaxBytesReader(nil, &body{ReadCloser: call.R.Body, ctx: ctx, control: http.NewResponseController(call.W)}, maxBody)
+	}
 	return route.Serve(call)
 }
