@@ -91,7 +91,7 @@ func (c *Console) logIn(call *api.Call) error {
 	if !c.prove(call.R, &who, in.Token, in.User) {
 		return api.Errorf(http.StatusUnauthorized, "LoginFailed", "the token or the password is wrong")
 	}
-	c.remember(call.W, call.R, &who)
+	c.remember(call.W, call.R, &who, true)
 	return call.Reply(http.StatusNoContent, nil)
 }
 
@@ -99,7 +99,7 @@ func (c *Console) logIn(call *api.Call) error {
 func (c *Console) followLink(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	if who, _ := c.identify(r); !who.token && c.prove(r, &who, query.Get("token"), "") {
-		c.remember(w, r, &who)
+		c.remember(w, r, &who, true)
 	}
 	query.Del("token")
 	path := "/" + strings.TrimLeft(r.URL.Path, "/") // two slashes would name another host
@@ -107,7 +107,7 @@ func (c *Console) followLink(w http.ResponseWriter, r *http.Request) {
 }
 
 func (c *Console) logOut(call *api.Call) error {
-	c.remember(call.W, call.R, nil)
+	c.remember(call.W, call.R, nil, true)
 	return call.Reply(http.StatusNoContent, nil)
 }
 
@@ -137,6 +137,6 @@ func (c *Console) keepCredentials(call *api.Call, list []dial.Credential) error 
 	all := map[*api.Ensemble][]dial.Credential{}
 	maps.Copy(all, who.credentials)
 	all[call.Ensemble], who.credentials = list, all
-	c.remember(call.W, call.R, &who)
+	c.remember(call.W, call.R, &who, false)
 	return call.Reply(http.StatusNoContent, nil)
 }

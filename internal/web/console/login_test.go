@@ -113,7 +113,8 @@ func TestToken(t *testing.T) {
 	}
 	c.Get("/znodes/v1/").Want(200)
 	cookie, _, _ = strings.Cut(cookie, ";")
-	c.With("Cookie", cookie).Get("/znodes/v1/").Want(200)
+	keep(c, "digest", "ann:secret").Want(204)
+	c.With("Cookie", cookie).Get("/znodes/v1/ann").Want(200) // another tab
 	c.Do("DELETE", "/api/v1/login", nil).Want(204)
 	c.With("Cookie", cookie).Get("/znodes/v1/").Want(401)
 	c.Do("POST", "/api/v1/login", object{"token": token}).Want(204)

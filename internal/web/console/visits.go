@@ -46,13 +46,14 @@ func cookieOf(r *http.Request) string {
 	return ""
 }
 
-// remember ends the request's visit, and begins one for who unless that is nil.
-func (c *Console) remember(w http.ResponseWriter, r *http.Request, who *caller) {
+// remember ends the request's visit, and begins one for who unless that is nil. A login needs a new
+// cookie. Other changes keep it, because the browser's other tabs are about to send it.
+func (c *Console) remember(w http.ResponseWriter, r *http.Request, who *caller, newCookie bool) {
 	cookie := &http.Cookie{
 		Name: cookieName(r), Path: c.opt.Prefix + "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
 		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https:"),
 	}
-	if cookie.Value = c.register.replace(cookieOf(r), who); who == nil {
+	if cookie.Value = c.register.replace(cookieOf(r), who, newCookie); who == nil {
 		cookie.MaxAge = -1
 	}
 	http.SetCookie(w, cookie)
@@ -70,9 +71,12 @@ func (d *register) find(id string) *visit {
 	return v
 }
 
-func (d *register) replace(old string, who *caller) (id string) {
+func (d *register) replace(old string, who *caller, newID bool) (id string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if id = old; newID || d.visits[old] == nil {
+		id = rand.Text()
+	}
 	if d.drop(old); who == nil {
 		return ""
 	}
@@ -81,7 +85,6 @@ func (d *register) replace(old string, who *caller) (id string) {
 	}
 	v := &visit{caller: *who, last: time.Now()}
 	v.ctx, v.end = context.WithCancel(context.Background())
-	id = rand.Text()
 	d.visits[id] = v
 	return id
 }
