@@ -37,6 +37,9 @@ func (s *server) file(name string) string { return filepath.Join(s.dir, name) }
 // tlsPort returns the port that a member of an ensemble uses for its quorum.
 func (s *server) tlsPort() int { return s.port + 1 }
 
+// adminPort returns the port that a member of an ensemble uses for elections.
+func (s *server) adminPort() int { return s.port + 2 }
+
 func (s *server) addr(secure bool) string {
 	if secure {
 		return tlsPrefix + s.at(s.tlsPort())

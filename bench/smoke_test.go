@@ -189,3 +189,15 @@ func TestTable(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", &out, want)
 	}
 }
+
+func TestTools(t *testing.T) {
+	s, err := newSystem(t.Context(), "paddock", t.TempDir())
+	must(t, err)
+	peaks, err := measureTools(s, 500)
+	must(t, err)
+	var table strings.Builder
+	writePeaks(&table, []int{500}, [][]peak{peaks})
+	if got := table.String(); !strings.Contains(got, "| `cli import` | ") || strings.Contains(got, " 0 |") {
+		t.Error(got)
+	}
+}

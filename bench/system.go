@@ -46,8 +46,9 @@ type system struct {
 	ctx     context.Context // its end kills the servers
 	servers []*server
 
-	hasTLS bool // a single server starts with a TLS port too
-	useTLS bool // addrs returns that port
+	hasAdmin bool // a single server starts with its admin server
+	hasTLS   bool // a single server starts with a TLS port too
+	useTLS   bool // addrs returns that port
 
 	hosts []host                            // of the servers; if nil, they share the loopback address
 	relay func(addr string) (string, error) // if not nil, returns where a server's peers reach addr
@@ -195,6 +196,10 @@ func (s *system) start(n int) error {
 // config returns the zoo.cfg of srv.
 func (s *system) config(srv *server) (string, error) {
 	config := fmt.Sprintf("%sdataDir=%s\nclientPortAddress=%s\nclientPort=%d\n", commonConfig, srv.file("data"), srv.host.ip, srv.port)
+	if s.hasAdmin {
+		config = strings.Replace(config, "enableServer=false", "enableServer=true", 1)
+		config += fmt.Sprintf("admin.serverAddress=%s\nadmin.serverPort=%d\n", srv.host.ip, srv.adminPort())
+	}
 	if s.hasTLS {
 		lines, err := writeStores(s.dir, srv.tlsPort())
 		return config + lines, err

@@ -88,17 +88,15 @@ func getCommand() *cobra.Command {
 }
 
 func (opt *pastFlags) get(ctx context.Context, files *past.Files, out *output.Records) error {
-	s, err := files.Tree(ctx, opt.Until)
+	z, at, err := files.Znode(ctx, opt.Until, opt.Path)
 	if err != nil {
 		return err
 	}
-	defer s.Close()
-	z := s.Znode(opt.Path)
 	if z == nil {
-		return fmt.Errorf("%s: %w at %s", opt.Path, errNoNode, s.Point)
+		return fmt.Errorf("%s: %w at %s", opt.Path, errNoNode, at)
 	}
 	if out.Data = true; opt.stat || opt.json {
-		return out.ZnodeAt(s.Point, z)
+		return out.ZnodeAt(at, z)
 	}
 	if !opt.raw {
 		z.Data = append(z.Data, '\n')

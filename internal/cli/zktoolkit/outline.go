@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"paddock/internal/data/storage"
+	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -20,6 +21,7 @@ type outline struct {
 	sessions []session
 	byPath   map[string]*znode // the root's path is ""
 	keepData bool
+	memory   memlimit.Guard
 }
 
 type session struct {
@@ -41,7 +43,7 @@ type znode struct {
 func readOutline(path string, keepData bool) (*outline, error) {
 	o := &outline{byPath: map[string]*znode{}, keepData: keepData}
 	if _, err := storage.ReadSnapshot(vfs.OS, path, storage.AnyLength, o); err != nil {
-		return nil, err
+		return nil, cmp.Or(o.memory.Err(), err)
 	}
 	if o.root() == nil {
 		return nil, fmt.Errorf("%s holds no root", path)
@@ -62,6 +64,9 @@ func (o *outline) LoadSession(id int64, timeoutMs int32) {
 func (o *outline) LoadACL(int64, []proto.ACL) {}
 
 func (o *outline) LoadNode(path, data []byte, _ int64, st *proto.StatPersisted) error {
+	if err := o.memory.Check(); err != nil {
+		return err
+	}
 	n := &znode{path: string(path), stat: *st, size: len(data)}
 	if o.keepData {
 		n.data = bytes.Clone(data)

@@ -29,6 +29,7 @@ type Change struct {
 	ACL     []proto.ACL // of Create and SetACL
 	Version int32       // the new one, of SetData and SetACL
 	Owner   int64       // of Create: the stored ephemeralOwner
+	Counter int32       // of Create: the parent's stored cversion afterwards, or -1 for one more
 }
 
 // All returns the changes that t names, in order. A failed write has none. Neither has a
@@ -64,13 +65,13 @@ func All(t *proto.Txn) iter.Seq[Change] {
 func Of(body jute.Record, session int64) (c Change, ok bool) {
 	switch b := body.(type) {
 	case *proto.CreateTxn:
-		if c.Op, c.Path, c.Data, c.ACL = Create, b.Path, b.Data, b.ACL; b.Ephemeral {
+		if c.Op, c.Path, c.Data, c.ACL, c.Counter = Create, b.Path, b.Data, b.ACL, b.ParentCversion; b.Ephemeral {
 			c.Owner = session
 		}
 	case *proto.CreateContainerTxn:
-		c.Op, c.Path, c.Data, c.ACL, c.Owner = Create, b.Path, b.Data, b.ACL, proto.ContainerOwner
+		c.Op, c.Path, c.Data, c.ACL, c.Counter, c.Owner = Create, b.Path, b.Data, b.ACL, b.ParentCversion, proto.ContainerOwner
 	case *proto.CreateTTLTxn:
-		c.Op, c.Path, c.Data, c.ACL, c.Owner = Create, b.Path, b.Data, b.ACL, proto.TTLOwner(b.TTL)
+		c.Op, c.Path, c.Data, c.ACL, c.Counter, c.Owner = Create, b.Path, b.Data, b.ACL, b.ParentCversion, proto.TTLOwner(b.TTL)
 	case *proto.SetDataTxn:
 		c.Op, c.Path, c.Data, c.Version = SetData, b.Path, b.Data, b.Version
 	case *proto.SetACLTxn:

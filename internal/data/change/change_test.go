@@ -23,12 +23,12 @@ func TestAll(t *testing.T) {
 		body jute.Record
 		want []Change
 	}{
-		{"create", &proto.CreateTxn{Path: "/a", Data: data, ACL: acl}, []Change{{Create, "/a", data, acl, 0, 0}}},
+		{"create", &proto.CreateTxn{Path: "/a", Data: data, ACL: acl, ParentCversion: 5}, []Change{{Create, "/a", data, acl, 0, 0, 5}}},
 		{"ephemeral", &proto.CreateTxn{Path: "/a", Ephemeral: true}, []Change{{Op: Create, Path: "/a", Owner: session}}},
-		{"container", &proto.CreateContainerTxn{Path: "/a", Data: data, ACL: acl}, []Change{{Create, "/a", data, acl, 0, proto.ContainerOwner}}},
-		{"TTL", &proto.CreateTTLTxn{Path: "/a", Data: data, ACL: acl, TTL: 9}, []Change{{Create, "/a", data, acl, 0, proto.TTLOwner(9)}}},
-		{"setData", &proto.SetDataTxn{Path: "/a", Data: data, Version: 3}, []Change{{SetData, "/a", data, nil, 3, 0}}},
-		{"setACL", &proto.SetACLTxn{Path: "/a", ACL: acl, Version: 3}, []Change{{SetACL, "/a", nil, acl, 3, 0}}},
+		{"container", &proto.CreateContainerTxn{Path: "/a", Data: data, ACL: acl}, []Change{{Create, "/a", data, acl, 0, proto.ContainerOwner, 0}}},
+		{"TTL", &proto.CreateTTLTxn{Path: "/a", Data: data, ACL: acl, TTL: 9}, []Change{{Create, "/a", data, acl, 0, proto.TTLOwner(9), 0}}},
+		{"setData", &proto.SetDataTxn{Path: "/a", Data: data, Version: 3}, []Change{{SetData, "/a", data, nil, 3, 0, 0}}},
+		{"setACL", &proto.SetACLTxn{Path: "/a", ACL: acl, Version: 3}, []Change{{SetACL, "/a", nil, acl, 3, 0, 0}}},
 		{"multi", multi(proto.SubTxn{Type: proto.OpCreate, Body: &proto.CreateTxn{Path: "/b", Ephemeral: true}}),
 			[]Change{{Op: Delete, Path: "/a"}, {Op: Create, Path: "/b", Owner: session}}},
 		{"failed multi", multi(proto.SubTxn{Type: proto.OpError, Body: &proto.ErrorTxn{Err: proto.ErrNoNode}}), nil},

@@ -76,6 +76,9 @@ func (v View) OpenACL(r Ref) bool { return v.t.nodes.node(r).acl == openACL }
 // Path builds a znode's path.
 func (v View) Path(r Ref) string { return v.t.path(r) }
 
+// Name returns the last part of r's path. It is valid as long as the view.
+func (v View) Name(r Ref) []byte { return v.t.name(v.t.nodes.node(r)) }
+
 // ChildrenBytes returns how many bytes AppendChildren appends.
 func (v View) ChildrenBytes(r Ref) int64 {
 	n := v.t.nodes.node(r)

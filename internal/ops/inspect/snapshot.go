@@ -100,81 +100,80 @@ func (a Item) same(b Item) bool {
 	return a.Session == b.Session && past.Compare(a.Znode, b.Znode) == past.Same
 }
 
-// items calls each for what passes the filter in any of the states: for the znodes by path, and
-// then for the sessions. Its argument has an Item for each state.
-func (f *Filter) items(ctx context.Context, states []*past.State, each func([]Item) error) error {
-	var paths []string
-	err := past.Walk(ctx, cmp.Or(f.Path, "/"), states, func(path string) error {
-		if slices.ContainsFunc(states, func(s *past.State) bool {
-			z := s.Znode(path)
-			return z != nil && f.hasChange(z.Stat.Mzxid, z.Stat.Mtime, z.Stat.EphemeralOwner)
-		}) {
-			paths = append(paths, path)
-		}
-		return nil
-	})
-	slices.Sort(paths)
-	for ; err == nil && len(paths) > 0; paths = paths[1:] {
-		row := make([]Item, len(states))
-		for i, s := range states {
-			row[i].Znode = s.Znode(paths[0])
-		}
-		err = cmp.Or(each(row), ctx.Err())
-	}
-	rows := f.sessions(states)
-	for ids := slices.Sorted(maps.Keys(rows)); err == nil && len(ids) > 0; ids = ids[1:] {
-		err = each(rows[ids[0]])
-	}
-	return err
+func (f *Filter) hasZnode(z *past.Znode) bool {
+	return z != nil && f.hasChange(z.Stat.Mzxid, z.Stat.Mtime, z.Stat.EphemeralOwner)
 }
 
-func (f *Filter) sessions(states []*past.State) map[int64][]Item {
-	rows := map[int64][]Item{}
-	for i, s := range states {
-		v := s.Tree.View(0)
-		for id, timeout := range v.Sessions() {
-			if !f.hasOpenSession(id) {
-				continue
-			}
-			if rows[id] == nil {
-				rows[id] = make([]Item, len(states))
-			}
-			rows[id][i].Session = &Session{id, timeout, v.NumEphemerals(id)}
+// sessions returns those that pass the filter.
+func (f *Filter) sessions(s *past.State) map[int64]*Session {
+	v := s.Tree.View(0)
+	defer v.Close()
+	sessions := map[int64]*Session{}
+	for id, timeout := range v.Sessions() {
+		if f.hasOpenSession(id) {
+			sessions[id] = &Session{id, timeout, v.NumEphemerals(id)}
 		}
-		v.Close()
 	}
-	return rows
+	return sessions
 }
 
-// ReadTree calls each for the znodes and sessions at a moment that pass the filter. Of a damaged
-// snapshot file it passes the part before the damage, and then returns the error.
+// ReadTree calls each for the znodes at a moment that pass the filter, by path, and then for the sessions.
+// Of a damaged snapshot file it passes the part before the damage, and then returns the error.
 func ReadTree(ctx context.Context, files *past.Files, at past.Moment, f *Filter, each func(Item) error) error {
 	s, damage := loadAnyway(ctx, files, at, true)
 	if s == nil {
 		return damage
 	}
 	defer s.Close()
-	return cmp.Or(f.items(ctx, []*past.State{s}, func(row []Item) error { return each(row[0]) }), damage)
+	err := s.Walk(ctx, cmp.Or(f.Path, "/"), past.ByPath, func(z *past.Znode) error {
+		if !f.hasZnode(z) {
+			return nil
+		}
+		return each(Item{Znode: z})
+	})
+	sessions := f.sessions(s)
+	for ids := slices.Sorted(maps.Keys(sessions)); err == nil && len(ids) > 0; ids = ids[1:] {
+		err = each(Item{Session: sessions[ids[0]]})
+	}
+	return cmp.Or(err, damage)
 }
 
-// CompareTrees calls differ for the znodes and sessions in which two trees differ at a moment.
+// CompareTrees calls differ for the znodes and sessions in which two trees differ at a moment. It holds one
+// tree at a time.
 func CompareTrees(ctx context.Context, a, b *past.Files, at past.Moment, f *Filter, differ func(a, b Item) error) (n Tally, err error) {
-	var states []*past.State
-	for _, files := range []*past.Files{a, b} {
-		s, err := loadAnyway(ctx, files, at, false)
-		if err != nil {
-			return n, err
-		}
-		defer s.Close()
-		states = append(states, s)
+	s, err := loadAnyway(ctx, a, at, false)
+	if err != nil {
+		return n, err
 	}
-	err = f.items(ctx, states, func(row []Item) error {
-		if row[0].same(row[1]) {
+	ofA := f.sessions(s)
+	saved, err := s.Save(ctx, cmp.Or(f.Path, "/"), past.ByPath)
+	if s.Close(); err != nil {
+		return n, err
+	}
+	defer saved.Close()
+	if s, err = loadAnyway(ctx, b, at, false); err != nil {
+		return n, err
+	}
+	defer s.Close()
+	compare := func(a, b Item) error {
+		if a.same(b) {
 			n.Same++
 			return nil
 		}
 		n.Different++
-		return differ(row[0], row[1])
+		return differ(a, b)
+	}
+	err = saved.Pair(ctx, s, func(a, b *past.Znode) error {
+		if !f.hasZnode(a) && !f.hasZnode(b) {
+			return nil
+		}
+		return compare(Item{Znode: a}, Item{Znode: b})
 	})
+	ofB := f.sessions(s)
+	ids := slices.AppendSeq(slices.Collect(maps.Keys(ofA)), maps.Keys(ofB))
+	slices.Sort(ids)
+	for ids = slices.Compact(ids); err == nil && len(ids) > 0; ids = ids[1:] {
+		err = compare(Item{Session: ofA[ids[0]]}, Item{Session: ofB[ids[0]]})
+	}
 	return n, err
 }

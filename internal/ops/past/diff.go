@@ -4,7 +4,6 @@ package past
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"slices"
 
@@ -30,30 +29,21 @@ func (s *State) Znode(path string) *Znode {
 	if r == 0 {
 		return nil
 	}
-	return &Znode{path, v.Stat(r), v.Persisted(r), v.ACL(r), bytes.Clone(v.Data(r))}
+	return znodeOf(v, r)
 }
 
-// Walk calls each for path, and for its descendants in any of the states. A parent comes
-// before its children, which are sorted.
-func Walk(ctx context.Context, path string, states []*State, each func(path string) error) error {
-	if err := cmp.Or(ctx.Err(), each(path)); err != nil {
-		return err
+func znodeOf(v tree.View, r tree.Ref) *Znode {
+	return &Znode{v.Path(r), v.Stat(r), v.Persisted(r), v.ACL(r), bytes.Clone(v.Data(r))}
+}
+
+func newZnode(path string, st proto.StatPersisted, children int32, acl []proto.ACL, data []byte) *Znode {
+	z := &Znode{Path: path, Stored: st, ACL: acl, Data: data}
+	z.Stat = proto.Stat{Czxid: st.Czxid, Mzxid: st.Mzxid, Pzxid: st.Pzxid, Ctime: st.Ctime, Mtime: st.Mtime, Version: st.Version,
+		Cversion: 2*st.Cversion - children, Aversion: st.Aversion, DataLength: int32(len(data)), NumChildren: children}
+	if proto.IsEphemeral(st.EphemeralOwner) {
+		z.Stat.EphemeralOwner = st.EphemeralOwner
 	}
-	var children []string
-	for _, s := range states {
-		v := s.Tree.View(0)
-		if r := v.Find(path); r != 0 {
-			v.Children(r, func(child tree.Ref) { children = append(children, v.Path(child)) })
-		}
-		v.Close()
-	}
-	slices.Sort(children)
-	for _, child := range slices.Compact(children) {
-		if err := Walk(ctx, child, states, each); err != nil {
-			return err
-		}
-	}
-	return nil
+	return z
 }
 
 // A Kind says how a znode differs between two states.
@@ -99,30 +89,34 @@ type Difference struct {
 }
 
 // Diff calls each for the znodes at and below path that were written between two moments,
-// parents first. It returns the points that it has compared.
+// parents first. It returns the points that it has compared. It holds one tree at a time.
 func (f *Files) Diff(ctx context.Context, path string, since, until Moment, each func(Difference) error) (from, to Point, err error) {
 	a, err := f.Tree(ctx, since)
 	if err != nil {
 		return from, to, err
 	}
-	defer a.Close()
+	existed := a.Znode(path) != nil
+	saved, err := a.Save(ctx, path, ByName)
+	if a.Close(); err != nil {
+		return from, to, err
+	}
+	defer saved.Close()
 	b, err := f.Tree(ctx, until)
 	if err != nil {
 		return from, to, err
 	}
 	defer b.Close()
-	if a.Znode(path) == nil && b.Znode(path) == nil {
+	if !existed && b.Znode(path) == nil {
 		f.Warnf("%s exists neither at %s nor at %s", path, a.Point, b.Point)
 	}
 	line := progress.Or(f.Progress)
 	line.Start("comparing", 0, "znodes")
 	defer line.Clear()
-	return a.Point, b.Point, Walk(ctx, path, []*State{a, b}, func(path string) error {
+	return a.Point, b.Point, saved.Pair(ctx, b, func(old, new *Znode) error {
 		line.Add(1)
-		d := Difference{Old: a.Znode(path), New: b.Znode(path)}
-		if d.Kind = Compare(d.Old, d.New); d.Kind == Same || d.Kind == Touched {
-			return nil
+		if kind := Compare(old, new); kind != Same && kind != Touched {
+			return each(Difference{kind, old, new})
 		}
-		return each(d)
+		return nil
 	})
 }

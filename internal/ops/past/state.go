@@ -66,8 +66,13 @@ func (f *Files) Tree(ctx context.Context, m Moment) (*State, error) {
 	if err != nil {
 		return nil, err
 	}
-	progress.Or(f.Progress).Start("loading "+p.Zxid.String(), 0, "bytes")
-	defer progress.Or(f.Progress).Clear()
+	return l.tree(p, last)
+}
+
+// tree loads a result of resolve.
+func (l *listing) tree(p Point, last bool) (*State, error) {
+	progress.Or(l.Progress).Start("loading "+p.Zxid.String(), 0, "bytes")
+	defer progress.Or(l.Progress).Clear()
 	s, err := l.loadExact(p, last)
 	if _, gap := errors.AsType[*storage.GapError](err); gap || errors.Is(err, storage.ErrNoSnapshot) {
 		err = fmt.Errorf("%w; but %w", l.notCovered(AtZxid(p.Zxid)), err)
@@ -130,9 +135,14 @@ func (f *Files) Replay(ctx context.Context, src *storage.Source, until proto.Zxi
 
 var errDigest = errors.New("the tree differs from its digest")
 
+// source opens the files without the snapshot named hidden.
+func (l *listing) source(hidden string) (*storage.Source, error) {
+	return storage.OpenSource(hidingFS{l.FS(l.ctx), hidden}, l.DataDir, l.LogDir)
+}
+
 // load replays the files up to p, without the snapshot named hidden.
 func (l *listing) load(p Point, hidden string) (*State, error) {
-	src, err := storage.OpenSource(hidingFS{l.FS(l.ctx), hidden}, l.DataDir, l.LogDir)
+	src, err := l.source(hidden)
 	if err != nil {
 		return nil, err
 	}

@@ -168,6 +168,13 @@ func (w *walker) digestShowsGap(t *proto.Txn) bool {
 	if gap, known := w.gaps[key]; known {
 		return gap
 	}
+	if w.gaps == nil {
+		w.gaps = map[[2]Point]bool{}
+	}
+	if w.leadsTo(w.at, t) {
+		w.gaps[key] = false
+		return false
+	}
 	s, err := w.load(w.at, "")
 	if errors.Is(err, memlimit.ErrLow) {
 		w.Warnf("a gap before %s would go unnoticed: %v", t.Zxid, err)
@@ -176,9 +183,6 @@ func (w *walker) digestShowsGap(t *proto.Txn) bool {
 		return false
 	}
 	defer s.Close()
-	if w.gaps == nil {
-		w.gaps = map[[2]Point]bool{}
-	}
 	w.gaps[key] = !s.leadsTo(t)
 	return w.gaps[key]
 }
@@ -217,12 +221,10 @@ func (w *walker) onlyBeginsEpoch(z proto.Zxid) bool {
 	var digests [2]uint64
 	for i, p := range []Point{w.at, {Zxid: z}} {
 		if digests[i] = p.digest; !p.hasDigest {
-			s, err := w.load(p, "")
-			if err != nil {
+			var err error
+			if digests[i], err = w.digestAt(p); err != nil {
 				return false
 			}
-			digests[i] = s.digest
-			s.Close()
 		}
 	}
 	return digests[0] == digests[1]
