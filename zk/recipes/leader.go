@@ -6,9 +6,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 
+	"paddock/internal/data/contender"
 	"paddock/zk"
 )
 
@@ -68,7 +68,7 @@ type LeaderLatch struct {
 func NewLeaderLatch(c *zk.Client, path string, opts ...Option) *LeaderLatch {
 	ctx, stop := context.WithCancel(context.Background())
 	l := &LeaderLatch{stop: stop, done: make(chan struct{}), elected: make(chan struct{})}
-	selector := LeaderSelector{&Lock{[]base{newBase(c, path, opts)}, latchMarker}}
+	selector := LeaderSelector{&Lock{[]base{newBase(c, path, opts)}, contender.Latch}}
 	go func() {
 		defer close(l.done)
 		l.err = selector.Run(ctx, l.lead)
@@ -133,18 +133,11 @@ func Contenders(ctx context.Context, c *zk.Client, path string) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	var all []contender
-	for _, name := range names {
-		if one, ok := parseContender(name); ok {
-			all = append(all, one)
-		}
-	}
-	slices.SortFunc(all, func(a, b contender) int { return cmp.Compare(a.sequence, b.sequence) })
 	var ids []string
-	for _, one := range all {
+	for _, one := range contender.Line(names) {
 		var id []byte
 		err := retry(ctx, func() (err error) {
-			id, _, err = c.Get(ctx, b.child(one.name))
+			id, _, err = c.Get(ctx, b.child(one.Name))
 			return err
 		})
 		if err == nil {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 
+	"paddock/internal/data/contender"
 	"paddock/zk"
 )
 
@@ -18,32 +19,32 @@ var ErrBusy = errors.New("recipes: held or awaited by another caller")
 // the goroutines of one client.
 type Lock struct {
 	dirs   []base // in the order of locking
-	marker marker
+	marker contender.Marker
 }
 
 // NewLock returns the exclusive lock at path. It is Curator's InterProcessMutex
 // or kazoo's Lock.
 func NewLock(c *zk.Client, path string, opts ...Option) *Lock {
-	return &Lock{[]base{newBase(c, path, opts)}, lockMarker}
+	return &Lock{[]base{newBase(c, path, opts)}, contender.Lock}
 }
 
 // NewReadLock returns the shared side of the read/write lock at path. A reader
 // waits only for the writers that arrived before it.
 func NewReadLock(c *zk.Client, path string, opts ...Option) *Lock {
-	return &Lock{[]base{newBase(c, path, opts)}, readMarker}
+	return &Lock{[]base{newBase(c, path, opts)}, contender.Read}
 }
 
 // NewWriteLock returns the exclusive side of the read/write lock at path. The pair
 // is Curator's InterProcessReadWriteLock, or kazoo's ReadLock and WriteLock.
 func NewWriteLock(c *zk.Client, path string, opts ...Option) *Lock {
-	return &Lock{[]base{newBase(c, path, opts)}, writeMarker}
+	return &Lock{[]base{newBase(c, path, opts)}, contender.Write}
 }
 
 // NewMultiLock returns a lock that holds the exclusive locks at all paths, or none.
 // It takes them in sorted order, so two such locks cannot deadlock. Its fencing
 // number is valid for each path.
 func NewMultiLock(c *zk.Client, paths []string, opts ...Option) *Lock {
-	l := &Lock{marker: lockMarker}
+	l := &Lock{marker: contender.Lock}
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
 		l.dirs = append(l.dirs, newBase(c, path, opts))
 	}

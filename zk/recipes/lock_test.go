@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/data/contender"
 	"paddock/zk"
 )
 
@@ -215,18 +216,18 @@ func TestAcquireRefusals(t *testing.T) {
 }
 
 func TestBlocker(t *testing.T) {
-	own, _ := parseContender("x-lock-0000000005")
+	own, _ := contender.Parse("x-lock-0000000005")
 	for _, tt := range []struct{ name, children, want string }{
 		{"the nearest", "z-lock-0000000000 a-lock-0000000003 b-lock-0000000002 c-lock-0000000006", "a-lock-0000000003"},
 		{"another layout", "a__lock__0000000000", "a__lock__0000000000"},
 		{"other znodes", "a 0000000001 order-0000000001 lock-1", ""},
 		{"a counter that has wrapped", "a-lock--2147483648 a-lock--000000001 a__lock__-000000001", ""},
 	} {
-		if got := own.blocker(strings.Fields(tt.children)); got != tt.want {
+		if got := own.Blocker(strings.Fields(tt.children)); got != tt.want {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
 		}
 	}
-	if _, ok := parseContender("x-lock-2147483647"); ok {
+	if _, ok := contender.Parse("x-lock-2147483647"); ok {
 		t.Error("the last number, which a server repeats, is accepted")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"paddock/internal/data/contender"
 	"paddock/zk"
 )
 
@@ -44,7 +45,7 @@ func (s *Semaphore) acquire(ctx context.Context, wait bool) (*Hold, error) {
 		return nil, err
 	}
 	for {
-		guard, err := s.guard.contend(ctx, lockMarker, wait)
+		guard, err := s.guard.contend(ctx, contender.Lock, wait)
 		if err != nil {
 			return nil, err
 		}
