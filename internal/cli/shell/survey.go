@@ -9,6 +9,7 @@ import (
 	"path"
 	"strings"
 
+	"paddock/internal/ops/space"
 	"paddock/internal/ops/subtree"
 	"paddock/internal/ops/znode"
 )
@@ -75,40 +76,22 @@ func (s *shell) label(n *subtree.Node, name string) string {
 	return s.out.safe(name)
 }
 
-// total is a line of du.
-type total struct {
-	Path   string `json:"path"`
-	Bytes  int64  `json:"bytes"`
-	Znodes int64  `json:"znodes"`
-}
-
 // runDu prints children before their parent, as du does.
 func runDu(ctx context.Context, s *shell, a *arguments) error {
 	levels, err := a.levels(2)
 	if err != nil {
 		return err
 	}
-	var open []total // the subtrees that the walk is in
-	leave := func(depth int) error {
-		for ; len(open) > depth; open = open[:len(open)-1] {
-			t := open[len(open)-1]
-			s.answer(t, fmt.Sprintf("%d\t%d\t%s", t.Bytes, t.Znodes, t.Path))
-		}
-		return s.out.err
-	}
+	totals := space.Counter{Levels: levels, Done: func(t space.Total, _ int) {
+		s.answer(t, fmt.Sprintf("%d\t%d\t%s", t.Bytes, t.Znodes, t.Path))
+	}}
 	err = s.survey(ctx, a.root(0), subtree.Reading{}, func(n *subtree.Node) error {
-		err := leave(n.Depth)
-		if n.Depth < levels {
-			open = append(open, total{Path: n.Path})
-		}
-		for i := range open {
-			open[i].Bytes += int64(n.Stat.DataLength)
-			open[i].Znodes++
-		}
-		return err
+		totals.Add(n)
+		return s.out.err
 	})
 	if err != nil && err != subtree.ErrUnlisted {
 		return err
 	}
-	return cmp.Or(leave(0), err)
+	totals.Close()
+	return cmp.Or(s.out.err, err)
 }

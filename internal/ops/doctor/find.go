@@ -18,6 +18,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/ops/members"
 )
 
 // findServers fills e.servers and asks them. If only one is named, it adds the other members.
@@ -126,34 +127,13 @@ func (e *exam) otherMembers(s *server) (others []*server) {
 		if m.ID == id || m.Reach() != quorum.Network && !e.isHere(host) {
 			continue
 		}
-		addr := e.clientAddr(m, s)
+		addr := members.ClientAddr(s.members(), m, e.TLS != nil, s.addr, e.sameHost)
 		known := func(o *server) bool { return e.listensAt(o, addr) }
 		if addr != "" && !known(s) && !slices.ContainsFunc(others, known) {
 			others = append(others, &server{name: addr, addr: addr, listedAs: &m})
 		}
 	}
 	return others
-}
-
-// clientAddr returns the client address in m's line. Without one, a member that has a host to
-// itself probably uses the same port as s.
-func (e *exam) clientAddr(m quorum.Member, s *server) string {
-	host, stated := m.Addrs[0].Host, m.Client
-	if e.TLS != nil {
-		stated = m.Secure
-	}
-	if stated != nil && isWildcard(stated.Host) {
-		return hostPort(host, stated.Port)
-	}
-	if stated != nil {
-		return hostPort(stated.Host, stated.Port)
-	}
-	_, port, err := net.SplitHostPort(s.addr)
-	shares := func(o quorum.Member) bool { return o.ID != m.ID && e.sameHost(o.Addrs[0].Host, host) }
-	if err != nil || slices.ContainsFunc(s.members().Members, shares) {
-		return ""
-	}
-	return net.JoinHostPort(host, port)
 }
 
 func hostPort(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

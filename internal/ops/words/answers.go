@@ -36,9 +36,9 @@ func Number(text string) int64 {
 // Srvr is the answer to srvr.
 type Srvr struct {
 	Paddock               bool // if not, send none of paddock's own words: Apache's server logs a warning for each
-	Mode                  string
+	Version, Mode         string
 	Zxid                  proto.Zxid
-	Znodes                int
+	Znodes, Connections   int
 	Received, MaxProposal int64
 }
 
@@ -54,8 +54,10 @@ func (c Client) Srvr(ctx context.Context, addr string) (Srvr, error) {
 		return Srvr{}, ErrNotServer
 	}
 	sizes := f["Proposal sizes last/min/max"]
-	return Srvr{Paddock: strings.Contains(f["Zookeeper version"], "-paddock-"), Mode: f["Mode"], Zxid: proto.Zxid(zxid),
-		Znodes: int(Number(f["Node count"])), Received: Number(f["Received"]), MaxProposal: Number(sizes[strings.LastIndexByte(sizes, '/')+1:])}, nil
+	version, _, _ := strings.Cut(f["Zookeeper version"], ",") // the date of the build follows
+	return Srvr{Paddock: strings.Contains(version, "-paddock-"), Version: version, Mode: f["Mode"], Zxid: proto.Zxid(zxid),
+		Znodes: int(Number(f["Node count"])), Connections: int(Number(f["Connections"])),
+		Received: Number(f["Received"]), MaxProposal: Number(sizes[strings.LastIndexByte(sizes, '/')+1:])}, nil
 }
 
 // Redy returns the reason why a paddock server is not ready, or "".

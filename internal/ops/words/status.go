@@ -26,16 +26,17 @@ type Status struct {
 // Status asks the servers at the same time, with words that every whitelist allows.
 func (c Client) Status(ctx context.Context, addrs []string) []Status {
 	all := make([]Status, len(addrs))
-	InParallel(len(addrs), func(i int) { all[i] = c.status(ctx, addrs[i]) })
+	InParallel(len(addrs), func(i int) { all[i], _ = c.StatusOf(ctx, addrs[i]) })
 	return all
 }
 
-func (c Client) status(ctx context.Context, addr string) Status {
+// StatusOf asks one server. It also returns the answer to srvr, which is zero unless the server serves.
+func (c Client) StatusOf(ctx context.Context, addr string) (Status, Srvr) {
 	srvr, err := c.Srvr(ctx, addr)
 	if errors.Is(err, ErrNotServing) {
-		return Status{Addr: addr, State: NotReady, Reason: err.Error()}
+		return Status{Addr: addr, State: NotReady, Reason: err.Error()}, srvr
 	} else if err != nil {
-		return Status{Addr: addr, State: Down, Reason: err.Error()}
+		return Status{Addr: addr, State: Down, Reason: err.Error()}, srvr
 	}
 	s := Status{Addr: addr, State: NotReady, Mode: srvr.Mode, Zxid: srvr.Zxid.String()}
 	if srvr.Mode == "read-only" {
@@ -49,5 +50,5 @@ func (c Client) status(ctx context.Context, addr string) Status {
 	if s.Reason == "" {
 		s.State = Ready
 	}
-	return s
+	return s, srvr
 }

@@ -64,8 +64,8 @@ func TestSrvr(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]Srvr{
-		Pairs(string(recorded), "\n> ", "\n")["srvr"]: {Mode: "leader", Zxid: 0x100000197, Znodes: 209, Received: 286, MaxProposal: 103},
-		paddock:                        {Paddock: true, Mode: "follower", Zxid: 7},
+		Pairs(string(recorded), "\n> ", "\n")["srvr"]: {Version: "3.9.5-293c895a8d966a3ecb92872be4a1daf87d725da2", Connections: 2, Mode: "leader", Zxid: 0x100000197, Znodes: 209, Received: 286, MaxProposal: 103},
+		paddock:                        {Paddock: true, Version: "3.9.5-paddock-0.1.0", Mode: "follower", Zxid: 7},
 		"HTTP/1.1 400 Bad Request\r\n": {},
 		"Mode: leader\n":               {}, // a backup would take that for the zxid 0
 		"Zxid: -1\nMode: leader\n":     {},
