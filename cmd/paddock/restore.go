@@ -17,6 +17,7 @@ import (
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/backup"
+	"paddock/internal/ops/control"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/undo"
 	"paddock/internal/sys/vfs"
@@ -154,5 +155,5 @@ func (r *restoreFlags) online(ctx context.Context, files *past.Files) (past.Summ
 	for _, a := range r.login.Auth { // the admin server takes one, so the last wins
 		header = strings.TrimSpace(a.Scheme + " " + a.Data)
 	}
-	return backup.RestoreOnline(ctx, files, r.at, backup.Admin{Servers: r.admin, Authorization: header, TLS: r.login.TLS()})
+	return backup.RestoreOnline(ctx, files, r.at, control.Admin{Servers: r.admin, Authorization: header, TLS: r.login.TLS()})
 }

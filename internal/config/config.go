@@ -118,7 +118,8 @@ type Config struct {
 	Ensemble Ensemble // parsed and validated, but without effect on a standalone server
 
 	// Given maps each key that was set, by its name in the file, to the value that took precedence.
-	Given map[string]Given
+	Given  map[string]Given
+	loaded map[string]Given // Given before the first call of Changed, or nil
 	// Properties holds the settings as Apache's system_properties command shows them: zookeeper.<key> for keys that it
 	// passes through, and each -D unchanged. It includes secrets; see IsSecret.
 	Properties map[string]string

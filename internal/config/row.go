@@ -71,6 +71,8 @@ type row struct {
 	empty string // warning for an empty value, which an unset variable in a template leaves
 	off   string // the value that disables the feature and needs no warning; "false" if that is the default
 	doc   string
+	// live keys may change while the server runs: see Config.Changed.
+	live bool
 	// secret values are masked in messages.
 	secret bool
 	bind   func(*Config) any   // returns a pointer to the field; nil if the key has none

@@ -25,6 +25,7 @@ type AdminServer struct {
 
 	Interval                 time.Duration // between two restores
 	Snapshot, Restore, Pprof bool
+	Control                  bool
 	ForwardedFor             bool
 
 	Operators    []acl.ID // nil if the key is not set
@@ -133,6 +134,8 @@ func adminTable() []section {
 			doc: "Allow the command `snapshot`."},
 		{key: "admin.restore.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Restore },
 			doc: "Allow the command `restore`."},
+		{key: "admin.control.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Control },
+			doc: "Allow the commands `end_session`, `close_connection` and `change_settings`. Only paddock has this key."},
 		{key: "admin.pprof.enabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.Pprof },
 			doc: "Serve Go's profiles below `/debug/pprof/` to those whom the client port would serve. Only paddock has this key."},
 		{key: "IPAuthenticationProvider.usexforwardedfor", kind: boolean, def: "false",

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/test/testport"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"
@@ -285,4 +286,21 @@ func TestObserverMasterJoins(t *testing.T) {
 		}
 		return err == nil
 	})
+}
+
+// The follower does not take the request for a late one, though the session is its own.
+func TestAnObserverEndsASessionOfItsMaster(t *testing.T) {
+	c := newSpread(t, "pppo", "")
+	c.Start()
+	c.Leader()
+	victim := c.connect(c.master(4))
+	if err := c.connect(4).Sync(t.Context(), "/"); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Patience)
+	defer cancel()
+	if _, err := c.Server(4).Local().EndSession(ctx, victim.SessionID()); err != nil {
+		t.Fatal(err)
+	}
+	c.await("the client's expiry", func() bool { return victim.State() == zk.Expired })
 }

@@ -88,6 +88,7 @@ type Server struct {
 	closed sync.Once
 	err    error
 
+	inForce  inForce
 	stopping atomic.Bool // Shutdown has begun
 }
 
@@ -104,6 +105,7 @@ func New(cfg *config.Config, opt Options) (*Server, error) {
 		return nil, refusals[0]
 	}
 	s := &Server{credentials: loaded, cfg: cfg, log: log, net: opt.Net, fatal: make(chan error, 1), wired: make(chan struct{})}
+	s.inForce.current.Store(cfg)
 	err := s.listen()
 	if err == nil {
 		err = s.start(opt)
@@ -193,7 +195,7 @@ func (s *Server) noteFormerMember() error {
 
 func (s *Server) words() *admin.Admin {
 	src := admin.Source{
-		Pipeline: s.pipe, Config: s.cfg, Started: time.Now(), Version: Version,
+		Pipeline: s.pipe, Config: s.cfg, InForce: s.InForce, Started: time.Now(), Version: Version,
 		OpenConnections: s.ports.open, Rejected: s.ports.rejected, Connections: s.ports.each,
 		ClientAddr: s.ClientAddr, TLS: s.tlsStatus, Failure: s.failure,
 		Stopping: s.stopping.Load, LogBlocked: s.store.Log().Blocked, LastSnapshot: s.store.LastSnapshot,

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/control"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
 	"paddock/internal/test/servertest"
@@ -63,7 +64,7 @@ func TestLogsInAnotherDirectory(t *testing.T) {
 
 func TestRestoredServerHasNoLogs(t *testing.T) {
 	s := servertest.Start(t, settings())
-	to := Admin{Authorization: "ip", Servers: []string{startAdmin(t, s)}}
+	to := control.Admin{Authorization: "ip", Servers: []string{startAdmin(t, s)}}
 	for _, from := range []string{early(t), recorded(t, "rolled-standalone")} {
 		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to)
 		must(t, err)

@@ -20,6 +20,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/config/seclibs"
+	"paddock/internal/ops/control"
 	"paddock/internal/ops/past"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/test/certtest"
@@ -107,7 +108,7 @@ func TestEnsemble(t *testing.T) {
 	wantChildren(t, "first second", e.Servers...)
 
 	// A running ensemble: a closed port and the followers come before the leader.
-	to := Admin{Authorization: "ip", Servers: []string{fmt.Sprint("127.0.0.1:", testport.Free(t))}}
+	to := control.Admin{Authorization: "ip", Servers: []string{fmt.Sprint("127.0.0.1:", testport.Free(t))}}
 	for i := range 3 {
 		to.Servers = append(to.Servers, startAdmin(t, e.Server((e.Leader()+i)%3+1)))
 	}
@@ -150,7 +151,7 @@ func TestOnlineRefusesApachesServer(t *testing.T) {
 	s := servertest.Start(t, settings())
 	create(t, s, "/kept")
 	for _, servers := range [][]string{{apache.URL}, {startAdmin(t, s), apache.URL}} {
-		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, Admin{Servers: servers, Authorization: "ip"})
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, control.Admin{Servers: servers, Authorization: "ip"})
 		wantError(t, err, "not paddock")
 	}
 	wantChildren(t, "kept", s)
@@ -168,7 +169,7 @@ func TestOnlineNeedsRights(t *testing.T) {
 	must(t, err)
 	addr := startAdmin(t, s)
 	restore := func(server, auth string) error {
-		to := Admin{[]string{server}, auth, func(string) *tls.Config { return ca.Client(nil) }}
+		to := control.Admin{[]string{server}, auth, func(string) *tls.Config { return ca.Client(nil) }}
 		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to)
 		return err
 	}

@@ -5,10 +5,10 @@ package past
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"time"
 
 	"paddock/internal/data/change"
+	"paddock/internal/data/session"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/proto"
@@ -47,9 +47,9 @@ type Query struct {
 
 // SetSession parses the id of a session, in hexadecimal with 0x or in decimal, and selects it.
 func (q *Query) SetSession(s string) error {
-	id, err := strconv.ParseUint(s, 0, 64)
+	id, err := session.ParseID(s)
 	if err != nil {
-		return errNotHex
+		return err
 	}
 	q.Session = new(int64(id))
 	return nil

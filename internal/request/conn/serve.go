@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paddock/internal/request/pipeline"
@@ -18,6 +19,7 @@ import (
 // service is what the connections of a port share.
 type service struct {
 	opt     Options
+	limited atomic.Pointer[Options] // opt with the values of SetLimits, for new connections
 	log     logger
 	stop    chan struct{}       // closed when the server closes
 	readers sync.Pool           // of *pipeline.Reader, for the plain loop
@@ -27,6 +29,7 @@ type service struct {
 func newService(opt Options) *service {
 	opt.Counts = cmp.Or(opt.Counts, new(Counts))
 	s := &service{opt: opt, log: logger{to: opt.Logger}, stop: make(chan struct{})}
+	s.limited.Store(&s.opt)
 	s.readers.New = func() any { return opt.Pipeline.NewReader(nil) }
 	if !opt.Rounds {
 		return s
@@ -46,7 +49,7 @@ func newService(opt Options) *service {
 
 // serve runs a connection from its first byte to its end.
 func (s *service) serve(c *conn) {
-	if rest, ok := c.handshake(&s.opt, s.stop); ok {
+	if rest, ok := c.handshake(s.limited.Load(), s.stop); ok {
 		s.log.session(c.client, "session attached")
 		err := s.readRequests(c, rest)
 		if disconnected(err) && !c.closing.Load() && !c.client.Gone() {

@@ -69,7 +69,7 @@ func (s *Server) accept(tcp stream) {
 		tcp.Close()
 		return
 	}
-	if limit := s.conns.add(c, &s.opt); limit != "" {
+	if limit := s.conns.add(c, s.limited.Load()); limit != "" {
 		s.rejected.Add(1)
 		tcp.Close()
 		s.log.limited(slog.LevelWarn, "connection refused: too many", "peer", c.client.PeerIP, "limit", limit)
@@ -79,6 +79,13 @@ func (s *Server) accept(tcp stream) {
 		s.serve(c)
 		s.conns.remove(c)
 	})
+}
+
+// SetLimits replaces MaxPerAddress, MaxTotal and HandshakeTimeout. Existing connections stay.
+func (s *Server) SetLimits(perAddress, total int, handshake time.Duration) {
+	opt := s.opt
+	opt.MaxPerAddress, opt.MaxTotal, opt.HandshakeTimeout = perAddress, total, handshake
+	s.limited.Store(&opt)
 }
 
 // Addr returns the address that clients connect to.

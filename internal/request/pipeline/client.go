@@ -28,6 +28,7 @@ import (
 // shared is the part of a Pipeline that its clients use. None of it needs Pipeline.mu.
 type shared struct {
 	opt      Options
+	terms    atomic.Pointer[terms]
 	recorder atomic.Pointer[usage.Recorder] // nil while nobody looks; set under usageMu
 	tree     *tree.Tree
 	sessions *session.Tracker

@@ -22,14 +22,14 @@ func (p *Pipeline) startExpiry() (stop func()) {
 		}
 		if last = now; deaf > p.opt.Tick {
 			// The process was stopped. The clients get as much time again to be heard.
-			dueMs = max(dueMs, (now + min(deaf, p.opt.MaxSessionTimeout)).Milliseconds())
+			dueMs = max(dueMs, (now + min(deaf, p.terms.Load().longestTimeout)).Milliseconds())
 		}
 		if _, leads := role.(*leader); leads && p.leased.Load() {
 			// A session has been silent only for as long as a quorum has been heard.
 			k := p.lastContact()
 			if k.Hold > held {
 				held = k.Hold
-				dueMs = max(dueMs, min(k.Hold, now+p.opt.MaxSessionTimeout).Milliseconds()+1)
+				dueMs = max(dueMs, min(k.Hold, now+p.terms.Load().longestTimeout).Milliseconds()+1)
 			}
 			if now = k.Heard; k.Leads == 0 {
 				return period

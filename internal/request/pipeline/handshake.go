@@ -36,11 +36,12 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 		return false, "connect request cannot be read: " + err.Error()
 	}
 	p.measureHandshake(c, frame)
-	if b := p.opt.ConnectionBucket; b != nil && !b.take(c.hello.SessionID != 0, p.opt.Scheduler.Now(), rand.Float64()) {
+	terms := p.terms.Load()
+	if b := terms.bucket; b != nil && !b.take(c.hello.SessionID != 0, p.opt.Scheduler.Now(), rand.Float64()) {
 		p.counts.Throttled.Add(1)
 		return false, "connection throttled"
 	}
-	timeout := min(max(time.Duration(c.hello.TimeOut)*time.Millisecond, p.opt.MinSessionTimeout), p.opt.MaxSessionTimeout)
+	timeout := min(max(time.Duration(c.hello.TimeOut)*time.Millisecond, terms.minTimeout), terms.maxTimeout)
 	c.timeoutMs = int32(timeout.Milliseconds())
 	p.mu.Lock()
 	role := p.role()

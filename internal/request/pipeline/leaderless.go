@@ -62,7 +62,7 @@ func (e *electing) isolated(k Contact) {
 	if e.p.dropUnreported(); k.Away {
 		e.p.dropAll("this server cannot take part in its ensemble")
 	}
-	if k.Away || e.p.now() >= k.Heard+patience(e.p.opt.MinSessionTimeout) {
+	if k.Away || e.p.now() >= k.Heard+patience(e.p.terms.Load().minTimeout) {
 		e.overdue = true
 		e.refuseHandshakes(whyNoLeader)
 	}

@@ -224,7 +224,7 @@ func (p *Pipeline) Unheard() (left time.Duration) {
 func (p *Pipeline) cutOff() bool {
 	const hiccup = 2 * time.Second
 	k := p.lastContact()
-	return p.leased.Load() && p.now() >= max(k.Heard, k.Since)+max(hiccup, p.opt.Tick, patience(p.opt.MinSessionTimeout))
+	return p.leased.Load() && p.now() >= max(k.Heard, k.Since)+max(hiccup, p.opt.Tick, patience(p.terms.Load().minTimeout))
 }
 
 // leaveAt returns when a server without contact disconnects the client, so that it has a third of

@@ -28,6 +28,7 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 		flight:  flight{opening: map[int64]*request{}},
 		touches: map[int64]int32{},
 	}
+	p.SetLimits(opt)
 	p.applying.age.To = &opt.Meters.Writes.Propagation
 	p.reads.Bytes = &opt.Meters.Reads.Bytes
 	p.outstanding.fallen.L = &p.outstanding.mu

@@ -26,13 +26,13 @@ func (p *Pipeline) Proposals() (made, ended int64) {
 
 // DropProbability returns the share of new connections that the throttle drops at random.
 func (p *Pipeline) DropProbability() float64 {
-	_, drop := p.opt.ConnectionBucket.state()
+	_, drop := p.terms.Load().bucket.state()
 	return drop
 }
 
 func (p *Pipeline) measureHandshake(c *Client, frame []byte) {
 	m := &p.opt.Meters.Clients
-	deficit, _ := p.opt.ConnectionBucket.state()
+	deficit, _ := p.terms.Load().bucket.state()
 	m.TokenDeficit.Add(deficit)
 	m.BytesReceived.Add(int64(4 + len(frame)))
 	if c.hello.SessionID != 0 {

@@ -191,7 +191,7 @@ func (r *Reader) admit(c *Client, q *call) bool {
 		r.viewer.close()
 		r.worker.Yield()
 	}
-	return r.limit(c, q, &o.Limits)
+	return r.limit(c, q, &p.terms.Load().Limits)
 }
 
 // gather decodes a write and keeps it for Propose. It returns an error if it does not.
@@ -200,7 +200,7 @@ func (r *Reader) gather(c *Client, q *call) proto.Code {
 	if code := w.write.Decode(q.row.decode, w.body, p.opt.MaxRecord); code != proto.OK {
 		return code
 	}
-	if w.client, w.large = c, p.opt.largeSize(q); w.large > 0 {
+	if w.client, w.large = c, p.terms.Load().largeSize(q); w.large > 0 {
 		p.largeBytes.Add(int64(w.large))
 	}
 	r.waitForQueue(c)
@@ -216,7 +216,7 @@ func (r *Reader) gather(c *Client, q *call) proto.Code {
 // write of any other client is behind its bytes in the log. Its reads count too, because
 // a write that the role refuses becomes one.
 func (r *Reader) waitForQueue(c *Client) {
-	most := int64(r.p.opt.WritingMax)
+	most := int64(r.p.terms.Load().WritingMax)
 	full := func() bool { return most > 0 && c.writeBytes.Load() > most || c.reads.Load() > readsQueued }
 	if full() {
 		r.wait(c, func() { c.waitWhile(full) })

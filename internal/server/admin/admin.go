@@ -53,6 +53,8 @@ type Source struct {
 	// LastSnapshot returns the newest snapshot. Without one, zxid is -1.
 	LastSnapshot func() (zxid proto.Zxid, path string, err error)
 
+	// InForce returns Config with the changes since the start.
+	InForce func() *config.Config
 	// Replaced returns the histories that the server has given up and still keeps.
 	Replaced func() []storage.Kept
 	// Reach says how far the server's files go back.

@@ -73,6 +73,7 @@ var commands = map[string]command{
 	"orst": {names: "observer_connection_stat_reset orst", query: (*Admin).resetObservers},
 	"sysp": {names: "system_properties sysp", query: (*Admin).properties, leaderless: asJSON},
 
+	"followers":   {names: "followers", query: (*Admin).followers, leaderless: asJSON},
 	"voting_view": {names: "voting_view", query: (*Admin).votingView},
 	"zabstate":    {names: "zabstate", query: (*Admin).zabState, leaderless: asJSON},
 }

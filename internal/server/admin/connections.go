@@ -71,7 +71,7 @@ func (a *Admin) connection(c *pipeline.Client) connection {
 		line.Expires = a.deadlineTime(s.Deadline())
 	} else {
 		tick := max(a.src.Config.TickTime.Milliseconds(), 1)
-		ends := c.Since.Add(a.src.Config.SessionlessTimeout).Sub(a.src.Pipeline.Started()).Milliseconds()
+		ends := c.Since.Add(a.src.InForce().SessionlessTimeout).Sub(a.src.Pipeline.Started()).Milliseconds()
 		line.Expires = a.deadlineTime((ends/tick + 1) * tick)
 	}
 	return line

@@ -55,7 +55,7 @@ func (s settings) fields() (o Object) {
 }
 
 func (a *Admin) settings() answer {
-	c := a.src.Config
+	c := a.src.InForce()
 	port := c.ClientPort
 	if addr, ok := a.src.ClientAddr().(*net.TCPAddr); ok {
 		port = addr.Port

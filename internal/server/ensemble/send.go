@@ -21,6 +21,7 @@ type sender struct {
 func (s *sender) send(list []zab.Sending) {
 	for _, to := range list {
 		if slices.ContainsFunc(to.Packets, needsDriver) {
+			s.view.offer(to.Link, to.Packets)
 			// One call, so that the outbox takes a learner's whole backlog as one burst.
 			items := make([]peernet.Item, len(to.Packets))
 			for i, p := range to.Packets {

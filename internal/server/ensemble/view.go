@@ -41,6 +41,8 @@ type learnerView struct {
 	synced   bool // it was sent UPTODATE
 	syncs    int  // unanswered
 
+	offered, acked proto.Zxid // see offer
+
 	since             time.Time
 	heard             time.Duration // its last packet
 	packets, requests int           // received
@@ -212,8 +214,11 @@ func (v *view) heardFrom(link zab.LinkID, packets []zab.Packet, now time.Duratio
 	if l := v.learners[link]; l != nil {
 		l.heard, l.packets = now, l.packets+len(packets)
 		for i := range packets {
-			if packets[i].Type == proto.PacketRequest {
+			switch packets[i].Type {
+			case proto.PacketRequest:
 				l.requests++
+			case proto.PacketAck:
+				l.ack(packets[i].Zxid)
 			}
 		}
 	}

@@ -22,18 +22,24 @@ import (
 
 // ownCommands are those that package admin does not have.
 var ownCommands = map[string]struct {
-	alias string
-	post  bool
+	alias            string
+	post, leaderless bool
 }{
-	"restore":          {"rest", true},
-	"shed_connections": {"shed", true},
-	"snapshot":         {"snap", false},
+	"restore":          {alias: "rest", post: true},
+	"shed_connections": {alias: "shed", post: true},
+	"snapshot":         {alias: "snap"},
+
+	// Only paddock has these.
+	"change_settings":  {post: true},
+	"close_connection": {post: true},
+	"end_session":      {post: true},
+	"settings":         {leaderless: true},
 }
 
 // primaryName returns the primary name of the command with this name or alias, or "".
 func primaryName(name string) string {
 	for primary, c := range ownCommands {
-		if name == primary || name == c.alias {
+		if name == primary || name == c.alias && name != "" {
 			return primary
 		}
 	}
@@ -49,7 +55,7 @@ type refusal struct {
 func (r refusal) Error() string { return r.text }
 
 // errMethod has the status of Apache's server.
-var errMethod = refusal{http.StatusInternalServerError, "Wrong method: restore and shed_connections take POST, the others GET"}
+var errMethod = refusal{http.StatusInternalServerError, "Wrong method: restore, shed_connections, end_session, close_connection and change_settings take POST, the others GET"}
 
 func statusOf(err error) int {
 	if r, ok := errors.AsType[refusal](err); ok {

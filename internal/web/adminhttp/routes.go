@@ -37,6 +37,11 @@ var routes = map[string]route{
 	"restore":          {access.ChangeAll, (*Server).restore},
 	"shed_connections": {access.Root, (*Server).shed},
 
+	"end_session":      changing((*Server).endSession),
+	"close_connection": changing((*Server).closeConnection),
+	"change_settings":  changing((*Server).changeSettings),
+	"settings":         {access.Nothing, (*Server).settings},
+
 	"dump":            pathsAsIn("dump"),
 	"watches":         pathsAsIn("wchc"),
 	"watches_by_path": pathsAsIn("wchp"),
@@ -45,6 +50,7 @@ var routes = map[string]route{
 	"connections":           public,
 	"dirs":                  public,
 	"environment":           public,
+	"followers":             public,
 	"get_trace_mask":        public,
 	"hash":                  public,
 	"initial_configuration": public,
@@ -88,7 +94,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 // run is the only caller of a route's function. Its checks are in the order of Apache's server.
 func (s *Server) run(x exchange, route route) (err error) {
 	own, isOwn := ownCommands[x.command]
-	if isOwn && !s.zk.Admin().Serving() {
+	if isOwn && !own.leaderless && !s.zk.Admin().Serving() {
 		return refusal{http.StatusOK, admin.ErrNotServing.Error()}
 	}
 	if x.caller, err = s.authorize(x.req, route.need); err != nil {

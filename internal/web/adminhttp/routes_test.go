@@ -25,14 +25,17 @@ var guarded = map[string]struct {
 	"shed_connections": {request{path: "/commands/shed_connections", body: `{"percentage":0}`}, "stranger billing"},
 	snapshotToDisk:     {request{path: "/commands/snapshot?streaming=false"}, "stranger billing"},
 	"snapshot":         {request{path: "/commands/snapshot"}, "billing"},
-	"restore":          {request{path: "/commands/restore", body: "no snapshot"}, "billing"}, // 500 if it is allowed
+	"restore":          {request{path: "/commands/restore", body: "no snapshot"}, "billing"},                   // 500 if it is allowed
+	"end_session":      {request{path: "/commands/end_session", body: `{"session":"0x1"}`}, "billing"},         // 404
+	"close_connection": {request{path: "/commands/close_connection", body: `{"connection":"0x1"}`}, "billing"}, // 404
+	"change_settings":  {request{path: "/commands/change_settings", body: `{"maxCnxns":0}`}, "billing"},
 }
 
 // forAnyone lists the other routes. A new one belongs here only if it shows and changes no znode.
 var forAnyone = strings.Fields(`/livez /readyz /loglevel /commands ruok monitor server_stats stats connections watch_summary
 	configuration initial_configuration environment dirs hash is_read_only last_snapshot leader observers voting_view zabstate
 	get_trace_mask stat_reset connection_stat_reset observer_connection_stat_reset set_trace_mask system_properties
-	dump watches watches_by_path`)
+	dump watches watches_by_path followers settings`)
 
 // requestFor returns a request for a route, and fails if this file does not know the route.
 func requestFor(t *testing.T, name string) request {
@@ -80,7 +83,7 @@ func TestEveryRoute(t *testing.T) {
 				want := 200
 				switch g, ok := guarded[name]; {
 				case !ok || isOperator || admitted && strings.Contains(g.may, caller):
-					want = cmp.Or(map[string]int{"restore": 500}[name], 200)
+					want = cmp.Or(map[string]int{"restore": 500, "end_session": 404, "close_connection": 404}[name], 200)
 				case header == "":
 					want = 401
 				default:

@@ -78,8 +78,10 @@ func compareResponse(t *testing.T, got, want string) {
 		}
 		return
 	}
-	const since310 = "<a href=\"/commands/shed_connections\">shed_connections</a>\n<br/>\n"
-	if body = strings.Replace(body, since310, "", 1); body != wantBody {
+	for _, added := range strings.Fields("shed_connections change_settings close_connection end_session followers settings") {
+		body = strings.Replace(body, fmt.Sprintf("<a href=\"/commands/%s\">%[1]s</a>\n<br/>\n", added), "", 1)
+	}
+	if body != wantBody {
 		t.Errorf("got %q\nwant %q", body, wantBody)
 	}
 }
@@ -88,7 +90,7 @@ func TestDefaults(t *testing.T) {
 	cfg, err := config.Load(config.Embedded(t.TempDir()))
 	must(t, err)
 	want := config.AdminServer{Enabled: true, Host: "127.0.0.1", Port: 8080, CommandURL: "/commands",
-		IdleTimeout: 30 * time.Second, Interval: 5 * time.Minute, Snapshot: true, Restore: true}
+		IdleTimeout: 30 * time.Second, Interval: 5 * time.Minute, Snapshot: true, Restore: true, Control: true}
 	if !reflect.DeepEqual(cfg.Admin, want) || cfg.AdminSnapshotInterval() != 300*time.Millisecond {
 		t.Errorf("%+v, snapshots every %v", cfg.Admin, cfg.AdminSnapshotInterval())
 	}

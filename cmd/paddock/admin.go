@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/cli/output"
+	"paddock/internal/config"
+	"paddock/internal/data/session"
+	"paddock/internal/ops/control"
+	"paddock/internal/ops/dial"
+)
+
+const rightsHelp = `
+It needs the rights of "paddock restore --admin": --auth must give an identity of
+admin.operators, or one that the client port allows everything.`
+
+func adminCommand() *cobra.Command {
+	return commandGroup("admin", "end sessions, list followers, show and change settings",
+		controlCommand("end-session SESSION", "end a session, and delete its ephemeral znodes", `End a session, which frees its locks. Any member can end a session of any other,
+except a local session. The client learns of it a moment later, so stop a holder
+that may still be working.`+rightsHelp, cobra.ExactArgs(1), endSession, authFlag),
+		controlCommand("close-connection SESSION|IP:PORT", "close one connection; its session stays", `Close the connection of a session, or the one from an address. The client connects
+again, perhaps to another member. The address may also be that of a follower's link.
+Name all members, because each knows only its own connections.`+rightsHelp, cobra.ExactArgs(1), closeConnection, authFlag),
+		controlCommand("followers", "list the leader's followers with their lag", `List the other members as the leader sees them. The lag is the number of
+transactions that it has proposed and the follower has not acknowledged.
+Name all members, or the leader.`, cobra.NoArgs, listFollowers),
+		controlCommand("settings [KEY...]", "print the settings in force, and where each came from",
+			`Print the value in force of each key, and its origin. Secrets are masked.`, cobra.ArbitraryArgs, listSettings),
+		controlCommand("set KEY=VALUE...", "change limits and timeouts for clients until the next start", `Change limits and timeouts for clients at each named server. A server takes all of
+the changes or none. They last until its next start, so put them into zoo.cfg too.`+rightsHelp, cobra.MinimumNArgs(1), setSettings, authFlag),
+		controlCommand("reset KEY...", "take back changes of set",
+			`Give keys the values that each named server has started with.`+rightsHelp, cobra.MinimumNArgs(1), resetSettings, authFlag))
+}
+
+// controlFlags are those of a command that calls admin servers.
+type controlFlags struct {
+	control.Admin
+	settings dial.Settings
+	auth     string
+	out      output.Control
+}
+
+func authFlag(cmd *cobra.Command, c *controlFlags) {
+	cmd.Flags().StringVar(&c.auth, "auth", "ip:", "the identity as `SCHEME:DATA`: digest:USER:PASSWORD, x509: or ip:")
+}
+
+func controlCommand(use, short, long string, args cobra.PositionalArgs,
+	run func(context.Context, *controlFlags, []string) error, flags ...func(*cobra.Command, *controlFlags)) *cobra.Command {
+	var c controlFlags
+	cmd := &cobra.Command{
+		Use: use, Short: short, Args: args,
+		Long: long + "\n\nThe exit status is 1 if the command fails, and 2 if the command line is wrong.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := load(&c.settings); err != nil {
+				return err
+			}
+			c.TLS, c.out.To = c.settings.TLS(), cmd.OutOrStdout()
+			c.Authorization = strings.TrimSpace(strings.Replace(c.auth, ":", " ", 1))
+			if _, err := c.URLs(); err != nil {
+				return &exitError{2, fmt.Errorf("--admin: %w", err)}
+			}
+			err := run(cmd.Context(), &c, args)
+			if control.Unauthorized(err) {
+				return fmt.Errorf("%w\n%s", err, control.AdviceOnRights)
+			}
+			return err
+		},
+	}
+	connectFlags(cmd, &c.settings)
+	cmd.Flags().StringSliceVar(&c.Servers, "admin", []string{"127.0.0.1:8080"}, "the admin `SERVERS` of one ensemble: HOST:PORT or URLs")
+	cmd.Flags().BoolVar(&c.out.JSON, "json", false, "print one JSON object a line")
+	for _, define := range flags {
+		define(cmd, &c)
+	}
+	return cmd
+}
+
+func endSession(ctx context.Context, c *controlFlags, args []string) error {
+	id, err := session.ParseID(args[0])
+	if err != nil {
+		return &exitError{2, err}
+	}
+	ended, err := c.EndSession(ctx, id)
+	if err != nil {
+		return err
+	}
+	return c.out.Ended(ended)
+}
+
+func closeConnection(ctx context.Context, c *controlFlags, args []string) error {
+	which := strings.TrimPrefix(args[0], "/") // as cons writes an address
+	_, noID := session.ParseID(which)
+	if _, noAddr := netip.ParseAddrPort(which); noID != nil && noAddr != nil {
+		return &exitError{2, fmt.Errorf("%q is neither a session id nor IP:PORT", args[0])}
+	}
+	closed, err := c.CloseConnection(ctx, which)
+	if err != nil {
+		return err
+	}
+	return c.out.Closed(closed)
+}
+
+func listFollowers(ctx context.Context, c *controlFlags, _ []string) error {
+	leader, err := c.Followers(ctx)
+	if err != nil {
+		return err
+	}
+	return c.out.Followers(leader)
+}
+
+func listSettings(ctx context.Context, c *controlFlags, keys []string) error {
+	all, err := c.Settings(ctx)
+	for i := range all {
+		var named []config.Setting
+		for _, key := range keys {
+			if at := slices.IndexFunc(all[i].Settings, func(s config.Setting) bool { return s.Key == key }); at >= 0 {
+				named = append(named, all[i].Settings[at])
+			} else {
+				err = errors.Join(err, fmt.Errorf("%s: no setting %q is in force", all[i].Server, key))
+			}
+		}
+		if len(keys) > 0 {
+			all[i].Settings = named
+		}
+	}
+	return errors.Join(c.out.Settings(all), err)
+}
+
+func setSettings(ctx context.Context, c *controlFlags, args []string) error {
+	values := map[string]*string{}
+	for _, arg := range args {
+		key, value, ok := strings.Cut(arg, "=")
+		if !ok || values[key] != nil {
+			return &exitError{2, fmt.Errorf("%q: write KEY=VALUE, once for each key", arg)}
+		}
+		values[key] = &value
+	}
+	return c.change(ctx, values)
+}
+
+func resetSettings(ctx context.Context, c *controlFlags, keys []string) error {
+	values := map[string]*string{}
+	for _, key := range keys {
+		values[key] = nil
+	}
+	return c.change(ctx, values)
+}
+
+func (c *controlFlags) change(ctx context.Context, values map[string]*string) error {
+	done, err := c.Change(ctx, values)
+	if err != nil && len(done) > 0 {
+		err = fmt.Errorf("%w\nonly %d of %d servers have confirmed the change: the command is safe to repeat", err, len(done), len(c.Servers))
+	}
+	return errors.Join(c.out.Settings(done), err)
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"log/slog"
+	"regexp"
+	"strings"
+	"testing"
+
+	"paddock/internal/test/servertest"
+	"paddock/internal/web/adminhttp"
+	"paddock/zk"
+)
+
+func TestAdminCommands(t *testing.T) {
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "pp", servertest.Options{Settings: map[string]string{"admin.serverPort": "0", "maxClientCnxns": "70"}})
+	e.Start()
+	e.Leader()
+	var admins []*adminhttp.Server
+	for _, s := range e.Servers {
+		a, err := adminhttp.Start(s.Local(), s.Local().Config(), slog.New(slog.DiscardHandler), new(slog.LevelVar))
+		must(t, err)
+		defer a.Close()
+		admins = append(admins, a)
+	}
+	c, err := zk.Connect(t.Context(), e.Addr(2))
+	must(t, err)
+	defer c.Close()
+	must(t, c.AddAuth(t.Context(), "digest", []byte("ann:a:b")))
+	_, err = c.Create(t.Context(), "/closed", nil, zk.CreatorAllACL, 0)
+	must(t, err)
+	servertest.Await(t, "the znode at both", func() bool {
+		v := e.Server(1).Local().Tree().View(0)
+		defer v.Close()
+		return v.Find("/closed") != 0
+	})
+
+	list := admins[0].URL() + "," + admins[1].URL()
+	want := func(args string, status int, pattern string) {
+		t.Helper()
+		args = strings.NewReplacer("SESSION", c.SessionID().String(), "ANN", "--auth digest:ann:a:b").Replace(args)
+		cmd := paddock(strings.Fields("admin " + args + " --admin " + list)...)
+		out, _ := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != status || !regexp.MustCompile(pattern).Match(out) {
+			t.Errorf("%s: status %d, want %d and %s:\n%s", args, cmd.ProcessState.ExitCode(), status, pattern, out)
+		}
+	}
+	want("followers", 0, `^server \d leads at 0x\w+\nID .*\n\d +follower +synced +127\.0\.0\.1:\d+ +0x\w+ +0 `)
+	want("followers --json", 0, `^{"server":.*"followers":\[{"sid":\d,"role":"follower".*"lag":0,`)
+	want("settings maxClientCnxns server.1", 0, `^(\S+ +maxClientCnxns=70 .*zoo\d.cfg:\d+\n\S+ +server.1=127.* .*\n){2}$`)
+	want("settings maxClientCnxn", 1, `no setting "maxClientCnxn"`)
+	want("set maxClientCnxns=5", 1, "closed to this caller.*\n.*\n--auth must")
+	want("set maxClientCnxns 5 ANN", 2, "KEY=VALUE")
+	want("set maxClientCnxns=5 --json ANN", 0, `^({"server":.*"key":"maxClientCnxns","value":"5","origin":"change_settings at .*\n){2}$`)
+	want("close-connection 127.0.0.1 ANN", 2, "neither")
+	want("close-connection /127.0.0.1:1 ANN", 1, "no such connection\n.*no such connection")
+	want("close-connection SESSION ANN", 0, `^closed the connection from 127.0.0.1:\d+; session 0x\w+ stays\n$`)
+	want("end-session 1f ANN", 2, "no session id")
+	want("end-session SESSION", 1, "--auth must")
+	want("end-session SESSION ANN", 0, `^ended session 0x\w+; ephemeral znodes deleted: 0\n$`)
+	want("end-session 0x1f ANN", 1, "no such session")
+	admins[0].Close()
+	want("reset maxClientCnxns ANN", 1, `(?s)maxClientCnxns=70 .*only 1 of 2 servers`)
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package control is the client for the admin server (docs/reference/admin-server.md). It ends
+// sessions and connections, lists followers, and reads and changes settings.
+//
+// It sends credentials only to a server that has said that it is paddock, and follows no redirect.
+package control
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+const (
+	patience  = 10 * time.Second // for a connection, and for the version
+	maxAnswer = 1 << 20          // bytes
+)
+
+// Admin names the admin servers of one ensemble, or that of a single server.
+type Admin struct {
+	Servers       []string                      // HOST:PORT, or URLs, which may have the path of admin.commandURL
+	Authorization string                        // the header
+	TLS           func(host string) *tls.Config // may be nil
+}
+
+// URLs returns the addresses below which the servers have their commands.
+func (a Admin) URLs() (urls []*url.URL, err error) {
+	scheme := "http"
+	if a.TLS != nil {
+		scheme = "https"
+	}
+	for _, s := range a.Servers {
+		if !strings.Contains(s, "://") {
+			s = scheme + "://" + s
+		}
+		u, err := url.Parse(s)
+		if err != nil || u.Host == "" || u.Scheme != scheme && u.Scheme != "https" {
+			return nil, fmt.Errorf("%q is neither HOST:PORT nor an %s URL", s, scheme)
+		}
+		u.Path = cmp.Or(strings.TrimSuffix(u.Path, "/"), "/commands")
+		urls = append(urls, u)
+	}
+	if urls == nil {
+		return nil, errors.New("no admin server is named")
+	}
+	return urls, nil
+}
+
+// ErrNotPaddock means that a server lacks paddock's own commands.
+var ErrNotPaddock = errors.New("this is Apache's server or an older paddock, and lacks the command")
+
+// A Refusal is the field error of an answer.
+type Refusal struct {
+	Status     int // of HTTP; 200 if the server has no leader
+	Text       string
+	RetryAfter string // seconds, or ""
+}
+
+func (r *Refusal) Error() string { return cmp.Or(r.Text, http.StatusText(r.Status)) }
+
+// Check returns nil if the server at u is paddock and serves clients.
+func (a Admin) Check(ctx context.Context, u *url.URL) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	var stats struct{ Version string }
+	err := a.get(ctx, u, "server_stats", &stats)
+	if err == nil && !strings.Contains(stats.Version, "-paddock-") {
+		return ErrNotPaddock
+	}
+	return err
+}
+
+func (a Admin) get(ctx context.Context, u *url.URL, command string, answer any) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.JoinPath(command).String(), nil)
+	if err != nil {
+		return err
+	}
+	return a.Do(req, command, answer)
+}
+
+// errUnknown marks a change whose answer was lost.
+var errUnknown = errors.New("the command may still take effect")
+
+func (a Admin) post(ctx context.Context, u *url.URL, command string, body, answer any) error {
+	if err := a.Check(ctx, u); err != nil {
+		return err
+	}
+	data, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.JoinPath(command).String(), bytes.NewReader(data))
+	if err != nil {
+		return err
+	}
+	req.Header = http.Header{"Authorization": {a.Authorization}, "Content-Type": {"application/json"}}
+	err = a.Do(req, command, answer)
+	if _, refused := errors.AsType[*Refusal](err); err != nil && !refused && err != ErrNotPaddock {
+		return fmt.Errorf("%w; %w", err, errUnknown)
+	}
+	return err
+}
+
+// Do sends the request for a command, and decodes a success into answer, which may be nil.
+// If the server has answered with an error, that is a *Refusal.
+func (a Admin) Do(req *http.Request, command string, answer any) error {
+	t := &http.Transport{
+		DialContext: (&net.Dialer{Timeout: patience}).DialContext, DisableKeepAlives: true,
+		TLSHandshakeTimeout: patience, ExpectContinueTimeout: patience,
+	}
+	if a.TLS != nil {
+		t.TLSClientConfig = a.TLS(req.URL.Hostname())
+	}
+	res, err := t.RoundTrip(req)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
+	var head struct{ Command, Error string }
+	switch foreign := json.Unmarshal(body, &head) != nil || head.Command != command; {
+	case err != nil:
+		return err
+	case foreign && res.StatusCode == http.StatusForbidden:
+		return fmt.Errorf("%s, but not from an admin server, or its admin.allowedHosts lacks this name", res.Status)
+	case foreign:
+		return fmt.Errorf("%s, but not from an admin server", res.Status)
+	case strings.HasPrefix(head.Error, "Unknown command"):
+		return ErrNotPaddock
+	case res.StatusCode != http.StatusOK || head.Error != "":
+		return &Refusal{res.StatusCode, head.Error, res.Header.Get("Retry-After")}
+	case answer != nil:
+		return json.Unmarshal(body, answer)
+	}
+	return nil
+}
+
+// AdviceOnRights is for the user of a command that was Unauthorized.
+const AdviceOnRights = "--auth must give an identity of admin.operators, or one that the client port allows everything"
+
+// Unauthorized reports whether err says that the credentials do not suffice.
+func Unauthorized(err error) bool {
+	r, ok := errors.AsType[*Refusal](err)
+	return ok && (r.Status == http.StatusUnauthorized || r.Status == http.StatusForbidden)
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"time"
+
+	"paddock/proto"
+)
+
+// This file has what an operator may do to a running pipeline.
+
+// terms are the options that SetLimits replaces. Read them here, not in Options.
+type terms struct {
+	Limits
+	minTimeout, maxTimeout time.Duration // of the sessions that connect from now on
+	longestTimeout         time.Duration // that a client may have got from this server
+	bucket                 *TokenBucket
+}
+
+// SetLimits takes from opt the Limits, the bounds of session timeouts and the ConnectionBucket.
+// A connected client keeps its timeout. Calls must not overlap.
+func (p *Pipeline) SetLimits(opt Options) {
+	next := &terms{opt.Limits, opt.MinSessionTimeout, opt.MaxSessionTimeout, opt.MaxSessionTimeout, opt.ConnectionBucket}
+	if old := p.terms.Load(); old != nil {
+		next.longestTimeout = max(next.longestTimeout, old.longestTimeout)
+	}
+	p.terms.Store(next)
+}
+
+// End asks for the end of a session, as its client could. The request may be lost with a leader,
+// so the caller repeats it until the session is gone.
+func (p *Pipeline) End(id int64) {
+	s := p.sessions.Get(id)
+	if s == nil {
+		return
+	}
+	if s.End() { // a local one
+		p.endSession(s)
+		return
+	}
+	if l, ok := p.role().(*leader); ok && s.SetClosing() {
+		l.submitOwn(proto.OpCloseSession, id, "")
+	}
+	// A leader takes a closeSession from any learner. Its cxid is that of an expiry, so it answers no request.
+	p.asLearner(func(l *learner) { l.up.Forward(id, 0, proto.OpCloseSession, nil, nil) })
+	p.role().flush()
+}

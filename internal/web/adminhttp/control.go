@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package adminhttp
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"paddock/internal/config"
+	"paddock/internal/data/session"
+	"paddock/internal/server"
+	"paddock/internal/server/access"
+	"paddock/internal/server/admin"
+)
+
+// endTime is how long end_session waits for the leader. An election takes less.
+const endTime = 10 * time.Second
+
+// arguments are the fields of a body, as text. Null is nil.
+type arguments map[string]*string
+
+// changing returns the route of a command that changes the running server.
+func changing(run func(*Server, exchange, arguments) (admin.Object, error)) route {
+	return route{access.ChangeAll, func(s *Server, x exchange) error {
+		if !s.cfg.Admin.Control {
+			return refusal{http.StatusServiceUnavailable, "admin.control.enabled is false"}
+		}
+		args, err := readArguments(x)
+		if err != nil {
+			return refusal{http.StatusBadRequest, err.Error()}
+		}
+		byRoot, err := s.zk.Access().Check(x.caller, access.ChangeAll) // again: the caller chooses how long its body takes
+		if err := s.confirm(x, byRoot, err); err != nil {
+			return err
+		}
+		fields, err := run(s, x, args)
+		if errors.Is(err, server.ErrNoSession) || errors.Is(err, server.ErrNoConnection) {
+			return refusal{http.StatusNotFound, err.Error()}
+		} else if err != nil {
+			return err
+		}
+		x.reply(http.StatusOK, admin.Result(x.command, fields, nil))
+		return nil
+	}}
+}
+
+func readArguments(r io.Reader) (arguments, error) {
+	body, err := io.ReadAll(io.LimitReader(r, maxSmallBody))
+	var fields map[string]json.RawMessage
+	if err = cmp.Or(err, json.Unmarshal(body, &fields)); err != nil || len(fields) == 0 {
+		return nil, fmt.Errorf("the body must be a JSON object with fields, of at most %d bytes", maxSmallBody)
+	}
+	args := arguments{}
+	for name, raw := range fields {
+		var text *string
+		if json.Unmarshal(raw, &text) != nil { // a float64 would round a session's id
+			text = new(string(bytes.TrimSpace(raw)))
+		}
+		args[name] = text
+	}
+	return args, nil
+}
+
+// only returns the one argument of a command.
+func (a arguments) only(name string) (string, error) {
+	if len(a) != 1 || a[name] == nil {
+		return "", refusal{http.StatusBadRequest, "the body must have the field " + name + ", and no other"}
+	}
+	return *a[name], nil
+}
+
+// logChange logs a change with its author, at a level that the usual settings do not hide.
+func (s *Server) logChange(x exchange, message string, details ...any) {
+	var names []string
+	for _, id := range s.zk.Authority().PublicNames(x.caller.Claimed) {
+		names = append(names, id.Scheme+":"+id.User)
+	}
+	s.log.Warn(message, append(details, "by", strings.Join(names, ","), "peer", x.req.RemoteAddr)...)
+}
+
+func (s *Server) endSession(x exchange, args arguments) (admin.Object, error) {
+	text, err := args.only("session")
+	if err != nil {
+		return nil, err
+	}
+	id, err := session.ParseID(text)
+	if err != nil {
+		return nil, refusal{http.StatusBadRequest, err.Error()}
+	}
+	ctx, cancel := context.WithTimeout(x.req.Context(), endTime)
+	defer cancel()
+	n, err := s.zk.EndSession(ctx, id)
+	switch {
+	case err == nil:
+		s.logChange(x, "an operator has ended a session", "session", id, "ephemerals", n)
+	case err != server.ErrNoSession:
+		s.logChange(x, "an operator has asked for the end of a session", "session", id)
+	}
+	return admin.Object{{Key: "session", Value: id.String()}, {Key: "ephemerals", Value: n}}, err
+}
+
+func (s *Server) closeConnection(x exchange, args arguments) (admin.Object, error) {
+	text, err := args.only("connection")
+	if err != nil {
+		return nil, err
+	}
+	id, noID := session.ParseID(text)
+	peer, noPeer := netip.ParseAddrPort(text)
+	if noID != nil && noPeer != nil {
+		return nil, refusal{http.StatusBadRequest, fmt.Sprintf("%.60q is neither a session id nor IP:PORT", text)}
+	}
+	addr, id, err := s.zk.CloseConnection(id, peer)
+	if err != nil {
+		return nil, err
+	}
+	var shown any
+	if s.logChange(x, "an operator has closed a connection", "address", addr, "session", id); id != 0 {
+		shown = id.String()
+	}
+	return admin.Object{{Key: "address", Value: addr}, {Key: "session", Value: shown}}, nil
+}
+
+// changeSettings answers with the named settings, and with those that depend on them and have changed.
+func (s *Server) changeSettings(x exchange, args arguments) (admin.Object, error) {
+	const name = "change_settings"
+	before, after, err := s.zk.Change(args, config.Origin{File: name + " at " + time.Now().UTC().Format(time.RFC3339)})
+	if problems, ok := errors.AsType[config.Problems](err); ok {
+		for _, p := range problems {
+			p.Origin = config.Origin{File: "nothing is changed"}
+		}
+		return nil, refusal{http.StatusBadRequest, problems.Error()}
+	}
+	old := map[string]string{}
+	for _, set := range before.Settings() {
+		old[set.Key] = set.Value
+	}
+	changed := slices.DeleteFunc(after.Settings(), func(set config.Setting) bool {
+		_, named := args[set.Key]
+		return !named && set.Value == old[set.Key]
+	})
+	for _, set := range changed {
+		s.logChange(x, "an operator has changed a setting", "key", set.Key, "from", old[set.Key], "to", set.Value)
+	}
+	return settingFields(changed), nil
+}
+
+// settings shows the configuration, and what has replaced a part of it since the start.
+func (s *Server) settings(x exchange) error {
+	all := s.zk.InForce().SettingsWith(s.zk.Health().Membership)
+	if level := s.level.Level(); level != s.cfg.Logs.Level {
+		i := slices.IndexFunc(all, func(set config.Setting) bool { return set.Key == "log.level" })
+		all[i].Value, all[i].Origin = level.String(), "PUT /loglevel"
+	}
+	x.reply(http.StatusOK, admin.Result(x.command, settingFields(all), nil))
+	return nil
+}
+
+func settingFields(all []config.Setting) admin.Object {
+	var list []admin.Object
+	for _, s := range all {
+		list = append(list, admin.Object{{Key: "key", Value: s.Key}, {Key: "value", Value: s.Value}, {Key: "origin", Value: s.Origin},
+			{Key: "changeable", Value: s.Changeable}, {Key: "unused", Value: s.Unused}})
+	}
+	return admin.Object{{Key: "settings", Value: list}}
+}
