@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/ops/control"
 	"paddock/internal/ops/dial"
 	"paddock/internal/web/console/api"
 	"paddock/internal/web/console/gateway"
@@ -18,8 +19,8 @@ import (
 
 // ensembleFlags are the console's flags that describe its ensembles.
 type ensembleFlags struct {
-	login                   dial.Login // what all have in common
-	servers, from, settings []string   // each may begin with NAME=
+	login                          dial.Login // what all have in common
+	servers, from, settings, admin []string   // each may begin with NAME=
 }
 
 const defaultEnsemble = "default"
@@ -29,6 +30,7 @@ func (o *ensembleFlags) define(cmd *cobra.Command) {
 	f.StringArrayVar(&o.servers, "server", nil, "the servers of an ensemble, as `HOST:PORT,...` (default "+dial.DefaultServer+")")
 	f.StringArrayVar(&o.from, "from", nil, "read history from this `SOURCE`: a server's zoo.cfg, its data directory or DATADIR,DATALOGDIR")
 	f.StringArrayVar(&o.settings, "client-configuration", nil, "a `FILE` of zkCli's properties")
+	f.StringArrayVar(&o.admin, "admin", nil, "end sessions through these admin `SERVERS`: HOST:PORT or URLs, with commas")
 	connectFlags(cmd, &o.login) // it skips the flags that cmd has
 }
 
@@ -48,12 +50,13 @@ func (o *ensembleFlags) open(endpoints []gateway.Endpoint) ([]*api.Ensemble, err
 	if err != nil {
 		return nil, err
 	}
-	from, err := byEnsemble("from", o.from, list)
+	from, err := forOneEnsemble("from", o.from, list)
 	if err != nil {
 		return nil, err
 	}
-	if _, common := from[""]; common && len(list) > 1 {
-		return nil, fmt.Errorf("--from must name its ensemble, as in --from %s=%s", list[0].Name, from[""])
+	admin, err := forOneEnsemble("admin", o.admin, list)
+	if err != nil {
+		return nil, err
 	}
 	settings, err := byEnsemble("client-configuration", o.settings, list)
 	if err != nil {
@@ -64,6 +67,10 @@ func (o *ensembleFlags) open(endpoints []gateway.Endpoint) ([]*api.Ensemble, err
 		err := load(e.Login)
 		if err == nil && e.From != "" {
 			_, err = openFiles(e.From)
+		}
+		if servers := cmp.Or(admin[e.Name], admin[""]); err == nil && servers != "" {
+			e.Admin = strings.Split(servers, ",")
+			_, err = control.Admin{Servers: e.Admin, TLS: e.Login.TLS()}.URLs()
 		}
 		if err != nil {
 			return nil, fmt.Errorf("the ensemble %s: %w", e.Name, err)
@@ -97,6 +104,15 @@ func (o *ensembleFlags) list(endpoints []gateway.Endpoint) (list []*api.Ensemble
 		add("", dial.DefaultServer)
 	}
 	return list, err
+}
+
+// forOneEnsemble is byEnsemble for a flag whose value cannot hold for several.
+func forOneEnsemble(flag string, texts []string, list []*api.Ensemble) (map[string]string, error) {
+	values, err := byEnsemble(flag, texts, list)
+	if value, common := values[""]; common && len(list) > 1 {
+		return nil, fmt.Errorf("--%s must name its ensemble, as in --%[1]s %s=%s", flag, list[0].Name, value)
+	}
+	return values, err
 }
 
 // byEnsemble returns the values of a flag by their names.

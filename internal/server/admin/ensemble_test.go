@@ -35,7 +35,7 @@ func asked(t testing.TB, h ensemble.Health) *Admin {
 	h.Own, _ = h.Membership.Member(h.Sid)
 	h.Observer = h.Own.Observer
 	c := &config.Config{LeaderServes: true, Ensemble: config.Ensemble{InitLimit: 10, SyncLimit: 5, ElectionAlg: 3}}
-	return New(Source{Config: c, Ensemble: func() ensemble.Health { return h }})
+	return New(Source{Config: c, InForce: func() *config.Config { return c }, Ensemble: func() ensemble.Health { return h }})
 }
 
 // The end of conf is what an ensemble adds; the rest is a single server's.

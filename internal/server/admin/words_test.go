@@ -30,7 +30,7 @@ func idle(t testing.TB, flags map[string]string) *Admin {
 	zero := func() int64 { return 0 }
 	pipe := pipeline.New(tr, pipeline.Options{Tick: cfg.TickTime})
 	pipe.LeadAlone(nil) // nothing is written
-	return New(Source{Pipeline: pipe, Config: cfg, Started: time.Now(), Version: "1.2.3",
+	return New(Source{Pipeline: pipe, Config: cfg, InForce: func() *config.Config { return cfg }, Started: time.Now(), Version: "1.2.3",
 		OpenConnections: func() int { return 1 }, Rejected: zero,
 		Failure: func() error { return nil }, Stopping: func() bool { return false }, LogBlocked: func() time.Duration { return 0 },
 		ClientAddr: func() net.Addr { return nil }, TLS: func() TLS { return TLS{} }, SecureConnections: func(func(*pipeline.Client)) {},

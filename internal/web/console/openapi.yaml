@@ -629,6 +629,121 @@ paths:
         default: { $ref: "#/components/responses/Error" }
 
   # ---- Locks, Ensemble, and Load and space
+  /api/v1/locks:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    get:
+      summary: Find the locks, elections, semaphores and queues in a subtree. An idle one has no znodes, and is not found.
+      description: One call visits at most 20,000 znodes. While the answer has `next`, call again with it as `after`.
+      parameters:
+        - { $ref: "#/components/parameters/path" }
+        - { name: after, in: query, description: The `next` of the last answer., schema: { type: string } }
+        - { name: limit, in: query, description: The most locks in one answer., schema: { type: integer, minimum: 1, maximum: 200, default: 200 } }
+      responses:
+        "200":
+          description: A part of the search.
+          content: { application/json: { schema: { $ref: "#/components/schemas/Locks" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/locks/read:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    post:
+      summary: Read known locks again, without a search. It changes nothing. Those that are idle or gone are left out.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [paths]
+              properties: { paths: { type: array, maxItems: 200, items: { type: string } } }
+      responses:
+        "200":
+          description: The locks.
+          content: { application/json: { schema: { $ref: "#/components/schemas/Locks" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/sessions/{session}:
+    parameters:
+      - { $ref: "#/components/parameters/ensemble" }
+      - { name: session, in: path, required: true, description: An id such as 0x100000a3f2c0001., schema: { type: string } }
+    delete:
+      summary: End any client's session. That deletes all its ephemeral znodes, and so frees all its locks.
+      description: |
+        The console needs `--admin`, and passes the caller's digest credentials to paddock's admin server, which decides.
+        The errors NoAuth and Unimplemented have a hint. 404 NoSession means that the session has ended already.
+      responses:
+        "200":
+          description: The session has ended.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [server, session, ephemerals]
+                properties:
+                  server: { type: string, description: The admin server that did it. }
+                  session: { type: string }
+                  ephemerals: { type: integer, description: How many ephemeral znodes the session had. }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/ensemble:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    get:
+      summary: The members, with one point of each chart. It needs no session, so it works without a quorum.
+      description: Call it every 1 to 5 s. Callers share an answer for 0.9 s, so drop a point whose `time` repeats. The first has no rates.
+      responses:
+        "200":
+          description: The ensemble.
+          content: { application/json: { schema: { $ref: "#/components/schemas/Ensemble" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/doctor:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    get:
+      summary: What `paddock doctor --json` finds through the client ports. Callers share an answer for 5 s.
+      responses:
+        "200":
+          description: The report.
+          content: { application/json: { schema: { $ref: "#/components/schemas/Doctor" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/handover:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    post:
+      summary: Have the leader hand over to its most advanced follower, as `paddock handover` does.
+      description: The error 409 NoHandOver says why not, and what to switch on.
+      responses:
+        "200":
+          description: Another member leads.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [leader, answer]
+                properties:
+                  leader: { type: string, description: The id of the new leader. }
+                  answer: { type: string, description: The old leader's words. }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/load:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    get:
+      summary: What `paddock top --json` prints for all members. Paths outside the chroot are left out.
+      description: Call it every 1 to 5 s. Callers share an answer for 0.9 s. The first has no rates.
+      parameters:
+        - { name: sort, in: query, schema: { type: string, enum: [requests, latency, bytes, watches, ephemerals], default: requests } }
+        - { name: rows, in: query, description: The most rows of each table., schema: { type: integer, minimum: 1, maximum: 50, default: 20 } }
+      responses:
+        "200":
+          description: One report.
+          content: { application/json: { schema: { $ref: "#/components/schemas/Load" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/space:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    get:
+      summary: Which subtrees hold the znodes and the bytes, as the shell's `du` counts them.
+      description: The walk visits every znode that the caller may list. Close the connection to stop it.
+      parameters:
+        - { $ref: "#/components/parameters/path" }
+        - { name: depth, in: query, description: The levels of children., schema: { type: integer, minimum: 1, maximum: 3, default: 2 } }
+      responses:
+        "200":
+          description: A line of JSON twice a second, each with the whole map so far. The last has `done` or `error`.
+          content: { application/x-ndjson: { schema: { $ref: "#/components/schemas/Space" } } }
+        default: { $ref: "#/components/responses/Error" }
 
 components:
   securitySchemes:
@@ -988,3 +1103,162 @@ components:
         message: { type: string, description: "Of reset and error: the reason." }
 
     # ---- Locks, Ensemble, and Load and space
+    Figure: { type: number, nullable: true, description: Null is unknown. }
+    Notes: { type: array, description: "Sentences that say what is missing, and what to switch on.", items: { type: string } }
+    Locks:
+      type: object
+      required: [locks, visited, unreadable, notes]
+      properties:
+        locks: { type: array, items: { $ref: "#/components/schemas/Lock" } }
+        visited: { type: integer, description: Znodes. }
+        unreadable: { type: integer, description: Those that the caller may not list. They may hide locks. }
+        next: { type: string, description: Where the search has paused. Absent at its end. }
+        notes: { $ref: "#/components/schemas/Notes" }
+        endHint: { type: string, description: "Present if this console cannot end sessions. It says what to switch on." }
+    Lock:
+      type: object
+      description: In a queue, the consumers' claims hold and the unclaimed items wait.
+      required: [path, kind, layout, holders, waiters, holding, waiting]
+      properties:
+        path: { type: string }
+        kind:
+          type: string
+          enum: [lock, read-write-lock, election, semaphore, queue]
+          description: Curator's LeaderSelector and kazoo's Election have the znodes of a lock, and show as one.
+        layout: { type: string, enum: [curator, kazoo], description: The package zk/recipes writes either. }
+        limit: { type: integer, description: "The leases of a semaphore, if its znode says." }
+        note: { type: string }
+        holders: { type: array, description: The first 50 by arrival., items: { $ref: "#/components/schemas/Party" } }
+        waiters: { type: array, description: The first 50 by arrival., items: { $ref: "#/components/schemas/Party" } }
+        holding: { type: integer, description: The number of all holders. }
+        waiting: { type: integer, description: The number of all waiters. }
+    Party:
+      type: object
+      required: [path]
+      properties:
+        path: { type: string, description: Its znode. }
+        id: { type: string, description: "What the caller calls itself, up to 200 bytes. Curator writes its IP address." }
+        shared: { type: boolean, description: It is a reader. }
+        since: { type: string, format: date-time, description: When it arrived. No znode records when a wait has ended. }
+        session: { type: string, description: "Absent for a queue's item, or another znode that is not ephemeral." }
+        client: { type: string, description: "The session's address as IP:PORT. Absent if it has no connection, or if a note says why." }
+        server: { type: string, description: The member that it is connected to. }
+        unreadable: { type: boolean }
+    Ensemble:
+      type: object
+      required: [time, members, notes]
+      properties:
+        time: { type: string, format: date-time }
+        members: { type: array, items: { $ref: "#/components/schemas/Member" } }
+        notes: { $ref: "#/components/schemas/Notes" }
+    Member:
+      type: object
+      description: Rates and means cover the time since the last answer. A mean is null if nothing has happened.
+      required: [address, state, paddock, lag, znodes, connections, requests_per_second, latency_ms, flush_ms]
+      properties:
+        id: { type: string, description: "Absent for a single server, or if a note says why." }
+        host: { type: string, description: Its host in the list of members. }
+        address: { type: string, description: Its client port. Empty if the state is unknown. }
+        state: { type: string, enum: [ready, not-ready, down, unknown] }
+        reason: { type: string, description: Why it is not ready. }
+        mode: { type: string, description: "leader, follower, observer, standalone or read-only. Absent if it serves no clients." }
+        version: { type: string }
+        paddock: { type: boolean, description: It has said that it is paddock. Only paddock can hand over. }
+        zxid: { type: string }
+        lag: { type: number, nullable: true, description: Transactions that the leader has applied and this member has not. }
+        znodes: { $ref: "#/components/schemas/Figure" }
+        connections: { $ref: "#/components/schemas/Figure" }
+        requests_per_second: { $ref: "#/components/schemas/Figure" }
+        latency_ms: { $ref: "#/components/schemas/Figure" }
+        flush_ms: { $ref: "#/components/schemas/Figure" }
+    Doctor:
+      type: object
+      required: [time, servers, findings, unchecked]
+      properties:
+        time: { type: string, format: date-time }
+        servers:
+          type: array
+          items:
+            type: object
+            required: [name, address, state]
+            properties:
+              name: { type: string }
+              address: { type: string }
+              state: { type: string }
+              history_from: { type: string, format: date-time, description: How far its files go back. }
+        findings:
+          type: array
+          description: The worst first.
+          items:
+            type: object
+            required: [level, check, server, problem, advice]
+            properties:
+              level: { type: string, enum: [error, warning, note] }
+              check: { type: string }
+              server: { type: string }
+              problem: { type: string }
+              advice: { type: string }
+        unchecked:
+          type: array
+          description: Checks that lacked facts. The reason says what to switch on.
+          items:
+            type: object
+            required: [server, checks, reason]
+            properties:
+              server: { type: string }
+              checks: { type: array, items: { type: string } }
+              reason: { type: string }
+    Load:
+      type: object
+      required: [time, servers, operations, paths, clients]
+      properties:
+        time: { type: string, format: date-time }
+        servers: { type: array, description: The totals of each member., items: { $ref: "#/components/schemas/LoadRow" } }
+        operations: { type: array, items: { $ref: "#/components/schemas/LoadRow" } }
+        paths:
+          type: array
+          description: A name that has `*` stands for many znodes. One that ends in `(hidden)` stands for names that need credentials.
+          items: { $ref: "#/components/schemas/LoadRow" }
+        clients: { type: array, description: The names are addresses., items: { $ref: "#/components/schemas/LoadRow" } }
+    LoadRow:
+      type: object
+      required: [name, requests_per_second, requests_error, mean_latency_ms, max_latency_ms, bytes_in_per_second, bytes_out_per_second,
+        events_per_second, watches, ephemerals]
+      properties:
+        name: { type: string }
+        session: { type: string, description: Of a client. }
+        server: { type: string, description: Of a client. }
+        mode: { type: string, description: Of a server. }
+        seconds: { type: number, description: "Of a server: the time that the rates cover." }
+        note: { type: string, description: "Of a server: why some figures are missing, and what to switch on." }
+        error: { type: string, description: "Of a server: why all are missing." }
+        requests_per_second: { $ref: "#/components/schemas/Figure" }
+        requests_error: { type: number, nullable: true, description: How far the rate of requests may be off. }
+        mean_latency_ms: { $ref: "#/components/schemas/Figure" }
+        max_latency_ms: { $ref: "#/components/schemas/Figure" }
+        bytes_in_per_second: { $ref: "#/components/schemas/Figure" }
+        bytes_out_per_second: { $ref: "#/components/schemas/Figure" }
+        events_per_second: { $ref: "#/components/schemas/Figure" }
+        watches: { $ref: "#/components/schemas/Figure" }
+        ephemerals: { $ref: "#/components/schemas/Figure" }
+    Space:
+      type: object
+      required: [area, unreadable, done]
+      properties:
+        area: { $ref: "#/components/schemas/Area" }
+        unreadable: { type: integer, description: "Znodes that the caller may not list. Each counts as one znode without bytes." }
+        done: { type: boolean }
+        error: { $ref: "#/components/schemas/Error" }
+    Area:
+      type: object
+      description: A subtree with its root. What the listed children leave of its totals is the root itself, and the others.
+      required: [path, bytes, znodes]
+      properties:
+        path: { type: string }
+        bytes: { type: number, description: Of the data. }
+        znodes: { type: integer }
+        children:
+          type: array
+          description: The 12 with the most bytes, and of the rest the 12 with the most znodes. The most bytes come first.
+          items: { $ref: "#/components/schemas/Area" }
+        others: { type: integer, description: The number of children that are not listed. }

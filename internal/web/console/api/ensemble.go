@@ -23,7 +23,8 @@ type Ensemble struct {
 	Name string
 	// Login has the connect string, TLS, and the console's own credentials. Handlers do not dial it.
 	Login *dial.Login
-	From  string // the value of --from, or ""
+	From  string   // the value of --from, or ""
+	Admin []string // the values of --admin
 
 	// An endpoint of rest.properties has these.
 	Prefix string   // below which the gateway's routes also reach it, such as "/zk1"

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package operate
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"paddock/internal/ops/doctor"
+	"paddock/internal/ops/top"
+	"paddock/internal/ops/words"
+	"paddock/internal/web/console/api"
+)
+
+type overview struct {
+	Time    time.Time `json:"time"`
+	Members []member  `json:"members"`
+	Notes   []string  `json:"notes"`
+}
+
+type member struct {
+	ID   string `json:"id,omitempty"`
+	Host string `json:"host,omitempty"`
+	top.Vitals
+	Paddock bool `json:"paddock"`
+}
+
+func (o *operator) ensemble(c *api.Call) error {
+	s := o.of(c)
+	v, err := s.overview.get(c.Context(), freshFigures, s.takeOverview)
+	if err != nil {
+		return err
+	}
+	return c.JSON(v)
+}
+
+func (s *state) takeOverview(ctx context.Context) (overview, error) {
+	r, err := s.members(ctx)
+	if err != nil {
+		return overview{}, err
+	}
+	v := overview{Time: time.Now().UTC(), Notes: []string{}}
+	if r.note != "" {
+		v.Notes = append(v.Notes, r.note)
+	}
+	vitals := s.vitals.at(s.Ensemble, r.Addrs()).Vitals(ctx)
+	var refusing []string
+	for _, m := range r.List {
+		own := top.NoVitals(words.Status{State: "unknown", Reason: "its line in the list of members has no client address: name it in --server"})
+		if i := slices.IndexFunc(vitals, func(v top.Vitals) bool { return v.Addr == m.Addr }); i >= 0 {
+			own = vitals[i]
+		}
+		if v.Members = append(v.Members, member{m.ID, m.Host, own, own.Srvr.Paddock}); own.NoMntr {
+			refusing = append(refusing, m.Addr)
+		}
+	}
+	if refusing != nil {
+		v.Notes = append(v.Notes, "To see latency and flush time, add mntr to 4lw.commands.whitelist of "+strings.Join(refusing, ", ")+".")
+	}
+	return v, nil
+}
+
+type report struct {
+	Time time.Time `json:"time"`
+	*doctor.Report
+}
+
+// doctor gives the doctor no files, even with --from: their findings are not for every client.
+func (o *operator) doctor(c *api.Call) error {
+	s := o.of(c)
+	v, err := s.report.get(c.Context(), freshDoctor, func(ctx context.Context) (report, error) {
+		r, err := s.members(ctx)
+		if err != nil {
+			return report{}, err
+		}
+		found, err := doctor.Examine(ctx, doctor.Options{Addrs: r.Addrs(), Client: s.Words()})
+		return report{time.Now().UTC(), found}, err
+	})
+	if err != nil {
+		return err
+	}
+	return c.JSON(v)
+}
+
+// handOverTime is longer than a leader tries.
+const handOverTime = 15 * time.Second
+
+func (o *operator) handOver(c *api.Call) error {
+	s := o.of(c)
+	s.overview.forget()
+	v, err := s.overview.get(c.Context(), freshFigures, s.takeOverview)
+	if err != nil {
+		return err
+	}
+	refused := func(message string) *api.Error { return api.Errorf(http.StatusConflict, "NoHandOver", "%s", message) }
+	i := slices.IndexFunc(v.Members, func(m member) bool { return m.Mode == "leader" })
+	var addrs []string
+	for _, m := range v.Members {
+		if m.Mode == "leader" || i < 0 && m.State == words.NotReady { // with leaderServes=no, a leader is not ready
+			addrs = append(addrs, m.Addr)
+		}
+	}
+	switch {
+	case addrs == nil:
+		return refused("none of the servers leads an ensemble")
+	case i >= 0 && !v.Members[i].Paddock:
+		return refused("the leader is Apache's server, which cannot hand over").WithHint("Restart the leader, and the others elect a new one.")
+	}
+	client := s.Words()
+	client.Timeout = handOverTime
+	done, err := client.HandOver(c.Context(), addrs)
+	s.overview.forget()
+	if err != nil {
+		return refused(err.Error()) // it says what to switch on
+	}
+	c.Log.Warn("the lead is handed over", "ensemble", s.Name, "leader", done.Leader, "by", c.Who)
+	return c.JSON(struct {
+		Leader int64  `json:"leader,string"`
+		Answer string `json:"answer"`
+	}{done.Leader, done.Answer})
+}

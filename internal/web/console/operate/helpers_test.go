@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package operate_test
+
+import (
+	"log/slog"
+	"maps"
+	"testing"
+
+	"paddock/internal/config"
+	"paddock/internal/test/consoletest"
+	"paddock/internal/test/servertest"
+	"paddock/internal/web/adminhttp"
+	"paddock/internal/web/console"
+	"paddock/internal/web/console/api"
+	"paddock/zk"
+)
+
+type keys = map[string]string
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func options(more keys) servertest.Options {
+	all := keys{"4lw.commands.whitelist": "*,hand", "admin.enableServer": "true", "admin.serverPort": "0"}
+	maps.Copy(all, more)
+	return servertest.Options{Settings: all}
+}
+
+// startEnsemble starts three members, whose lines have their client addresses.
+func startEnsemble(t *testing.T) *servertest.Ensemble {
+	e := servertest.NewEnsemble(t, "ppp", options(nil))
+	for i, s := range e.Servers {
+		e.Members[i] += ";" + s.Addr()
+	}
+	e.Start()
+	return e
+}
+
+func connect(t *testing.T, addr string) *zk.Client {
+	t.Helper()
+	c, err := zk.Connect(t.Context(), addr)
+	must(t, err)
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func create(t *testing.T, c *zk.Client, path, data string, acl []zk.ACL) {
+	t.Helper()
+	_, err := c.Create(t.Context(), path, []byte(data), acl, 0)
+	must(t, err)
+}
+
+// withAdmin starts the admin server of s, and a console that knows it.
+func withAdmin(t *testing.T, s *servertest.Server, opt console.Options) *consoletest.Client {
+	t.Helper()
+	cfg, err := config.Load(config.Source{File: s.ConfigFile()})
+	must(t, err)
+	admin, err := adminhttp.Start(s.Local(), cfg, slog.New(slog.NewTextHandler(&s.Log, nil)), new(slog.LevelVar))
+	must(t, err)
+	t.Cleanup(admin.Close)
+	e := consoletest.Ensemble(t, "default", s.Addr())
+	e.Admin, opt.Ensembles = []string{admin.URL()}, []*api.Ensemble{e}
+	return consoletest.Start(t, opt)
+}
