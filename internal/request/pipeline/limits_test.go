@@ -117,6 +117,7 @@ func TestLargeRequests(t *testing.T) {
 				t.Errorf("the end of a session: %v", a.code)
 			}
 			r.p.opt.ThrottledOpWait = 0
+			r.p.SetLimits(r.p.opt)
 			w.send(large("/").op, large("/").rec)
 			w.end()
 			if w.hung {
