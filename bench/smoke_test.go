@@ -201,3 +201,7 @@ func TestTools(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestConsole(t *testing.T) {
+	must(t, consoleMain([]string{"-znodes", "2000", "-streams", "10", "-d", "200ms", "paddock"}))
+}
