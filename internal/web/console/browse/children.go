@@ -4,7 +4,6 @@ package browse
 
 import (
 	"cmp"
-	"errors"
 	"math"
 	"path"
 	"slices"
@@ -12,7 +11,6 @@ import (
 
 	"paddock/internal/ops/subtree"
 	"paddock/internal/ops/value"
-	"paddock/zk"
 )
 
 type childPage struct {
@@ -59,7 +57,7 @@ func listChildren(r request, parent string) error {
 // choose returns the names on the page, and sets its offset and total.
 func (p *childPage) choose(sorted []string) []string {
 	if p.filter != "" {
-		sorted = slices.DeleteFunc(slices.Clone(sorted), func(name string) bool { return !strings.Contains(strings.ToLower(value.Label(name)), p.filter) })
+		sorted = slices.DeleteFunc(sorted, func(name string) bool { return !strings.Contains(strings.ToLower(value.Label(name)), p.filter) })
 	}
 	if p.Total = len(sorted); p.around != "" {
 		i, _ := slices.BinarySearch(sorted, p.around)
@@ -78,23 +76,6 @@ func (r request) pastChildren(parent string, choose func([]string) []string) ([]
 }
 
 func (r request) liveChildren(parent string, choose func([]string) []string) ([]subtree.Node, error) {
-	names, err := r.client.Children(r.Context(), parent)
-	if err != nil {
-		return nil, err
-	}
-	slices.Sort(names)
-	names = choose(names)
-	nodes := make([]subtree.Node, len(names))
-	err = subtree.Each(len(names), func(i int) (err error) {
-		n := &nodes[i]
-		n.Path = subtree.Join(parent, names[i])
-		switch _, n.Stat, err = r.client.GetACL(r.Context(), n.Path); {
-		case errors.Is(err, zk.ErrNoAuth):
-			n.Denied = err
-		case !errors.Is(err, zk.ErrNoNode):
-			return err
-		}
-		return nil
-	})
+	_, nodes, err := subtree.Children(r.Context(), r.client, parent, choose)
 	return nodes, err
 }

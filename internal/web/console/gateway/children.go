@@ -3,13 +3,12 @@
 package gateway
 
 import (
-	"errors"
+	"path"
 	"slices"
 
 	"paddock/internal/ops/subtree"
 	"paddock/internal/ops/znode"
 	"paddock/internal/web/console/api"
-	"paddock/zk"
 )
 
 const defaultPage, maxPage = 100, 1000
@@ -32,34 +31,27 @@ func (g *Gateway) listChildren(c *api.Call) error {
 	if err != nil {
 		return err
 	}
-	client, path, err := g.target(c)
+	client, parent, err := g.target(c)
 	if err != nil {
 		return err
 	}
-	names, stat, err := client.ChildrenWithStat(c.Context(), path)
-	if err != nil {
-		return err
-	}
-	after := c.Query("after")
-	names = slices.DeleteFunc(names, func(name string) bool { return name <= after })
-	slices.Sort(names)
-	page := pageJSON{Path: path, Stat: znode.StatOf(stat), Children: []childJSON{}}
-	if len(names) > limit {
-		names, page.Next = names[:limit], names[limit-1]
-	}
-	asked := make([]*zk.Future[zk.OpResult], len(names))
-	for i, name := range names {
-		asked[i] = client.Async(c.Context(), zk.ExistsOp(subtree.Join(path, name)))
-	}
-	for i, name := range names {
-		switch result, err := asked[i].Wait(); {
-		case errors.Is(err, zk.ErrNoAuth):
-			page.Children = append(page.Children, childJSON{Name: name})
-		case err != nil:
-			return err
-		case result.Exists:
-			page.Children = append(page.Children, childJSON{name, new(znode.StatOf(result.Stat))})
+	page, after := pageJSON{Path: parent, Children: []childJSON{}}, c.Query("after")
+	stat, nodes, err := subtree.Children(c.Context(), client, parent, func(names []string) []string {
+		if names = slices.DeleteFunc(names, func(name string) bool { return name <= after }); len(names) > limit {
+			names, page.Next = names[:limit], names[limit-1]
 		}
+		return names
+	})
+	if err != nil {
+		return err
+	}
+	page.Stat = znode.StatOf(stat)
+	for _, n := range nodes {
+		child := childJSON{Name: path.Base(n.Path)}
+		if n.Denied == nil {
+			child.Stat = new(znode.StatOf(n.Stat))
+		}
+		page.Children = append(page.Children, child)
 	}
 	return c.JSON(page)
 }

@@ -40,6 +40,10 @@ type feed struct {
 	begin sync.Once
 	ready chan struct{} // closed at the first restart
 
+	reading   sync.Mutex // lets one stream at a time read the state of a single znode; guards the next two
+	state     *frame     // the last one that was read
+	stateStat zk.Stat
+
 	mu      sync.Mutex
 	boxes   map[*box]bool
 	at      proto.Zxid // if the feed is exact, it has passed on the changes up to this one

@@ -15,8 +15,6 @@ import (
 	"time"
 
 	"paddock/internal/ops/recall"
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/znode"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 	"paddock/zk"
@@ -55,7 +53,7 @@ func (h *hub) serve(call *api.Call) error {
 	if err != nil {
 		return err
 	}
-	if _, _, err := c.Get(call.Context(), path); err != nil && !errors.Is(err, zk.ErrNoNode) {
+	if _, _, err := c.GetACL(call.Context(), path); err != nil && !errors.Is(err, zk.ErrNoNode) {
 		return err
 	}
 	f := h.join(topic{c, path, recursive}, call)
@@ -161,41 +159,6 @@ func (s *stream) sendChanges(frames []*frame) error {
 		delete(s.ahead, f.path)
 		s.write(f.text)
 	}
-	return s.err
-}
-
-// sendState reads the znodes one after the other, while the feed collects the changes.
-func (s *stream) sendState(lost string, exact bool) error {
-	ctx, f := s.Context(), s.feed
-	start, err := f.now(ctx)
-	if err != nil {
-		return err
-	}
-	id := inexactID(start) // a caller that leaves before the end needs the state again
-	if lost != "" {
-		s.write(encode("reset", id, message{lost}))
-	}
-	reading := subtree.Reading{Data: true, Levels: 1}
-	if f.recursive {
-		reading.Levels = 0
-	}
-	s.at, s.exact, s.ahead = position{zxid: start}, exact, map[string]proto.Zxid{}
-	err = subtree.Walk(ctx, f.client, f.path, reading, func(n *subtree.Node) error {
-		if n.Denied == nil {
-			s.write(encode("state", id, event{n.Path, znode.DataOf(n.Data), n.Stat.Mzxid.String()}))
-		}
-		if n.Stat.Mzxid > start {
-			s.ahead[n.Path] = n.Stat.Mzxid
-		}
-		return s.err
-	})
-	if err != nil && !errors.Is(err, zk.ErrNoNode) {
-		return err
-	}
-	if exact {
-		id = s.at.String()
-	}
-	s.write(encode("synced", id, synced{start.String(), exact}))
 	return s.err
 }
 

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package subtree
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"paddock/zk"
+)
+
+// Children returns a znode's Stat and some of its children. It passes their sorted names to choose,
+// and reads the Stat of those that it returns. It skips those that are deleted meanwhile.
+func Children(ctx context.Context, c *zk.Client, parent string, choose func([]string) []string) (zk.Stat, []Node, error) {
+	names, stat, err := c.ChildrenWithStat(ctx, parent)
+	if err != nil {
+		return stat, nil, err
+	}
+	slices.Sort(names)
+	names = choose(names)
+	nodes := make([]Node, len(names))
+	err = Each(len(names), func(i int) (err error) {
+		n := Node{Path: Join(parent, names[i])}
+		switch _, n.Stat, err = c.GetACL(ctx, n.Path); { // only recent servers check the ACL for exists
+		case errors.Is(err, zk.ErrNoNode):
+			return nil
+		case errors.Is(err, zk.ErrNoAuth):
+			n.Denied, err = err, nil
+		}
+		nodes[i] = n
+		return err
+	})
+	return stat, slices.DeleteFunc(nodes, func(n Node) bool { return n.Path == "" }), err
+}
