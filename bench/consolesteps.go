@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -157,12 +156,5 @@ func (c *console) search() ([]metric, error) {
 }
 
 func (c *console) peakMemory() ([]metric, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", c.pid))
-	if err != nil {
-		return nil, err
-	}
-	var kib float64
-	_, line, _ := strings.Cut(string(status), "VmHWM:")
-	_, err = fmt.Sscan(line, &kib)
-	return []metric{{name: "peak resident memory", unit: "MiB", value: kib / 1024}}, err
+	return []metric{{name: "peak resident memory", unit: "MiB", value: peakOfProcess(c.pid)}}, nil
 }

@@ -3,13 +3,10 @@
 package recall
 
 import (
-	"bytes"
 	"context"
-	"path"
 	"slices"
 	"time"
 
-	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/subtree"
@@ -68,13 +65,13 @@ func (r *Reader) at(ctx context.Context, m past.Moment, use func(*scene) error) 
 	return use(s)
 }
 
-// check returns an error unless the session may read the znode that had these ACLs in s.
-func (r *Reader) check(ctx context.Context, s *scene, at string, lists ...[]zk.ACL) error {
+// check returns an error unless the session may read the znode that had these ACLs after transaction z.
+func (r *Reader) check(ctx context.Context, last lastACLs, z proto.Zxid, at string, lists ...[]zk.ACL) error {
 	refused := map[string]bool{}
 	if err := r.askServer(ctx, refused, at); err != nil {
 		return err
 	}
-	if refused[at] || r.lockedOut(s.last, at, s.Zxid+1) || slices.ContainsFunc(lists, func(l []zk.ACL) bool { return !r.allows(l) }) {
+	if refused[at] || r.lockedOut(last, at, z+1) || slices.ContainsFunc(lists, func(l []zk.ACL) bool { return !r.allows(l) }) {
 		return denied(r.rel(at))
 	}
 	return nil
@@ -86,7 +83,7 @@ func (r *Reader) read(ctx context.Context, s *scene, path string) (*past.Znode, 
 	if z == nil {
 		return nil, &zk.Error{Op: "getData", Path: path, Code: zk.ErrNoNode}
 	}
-	if err := r.check(ctx, s, z.Path, z.ACL); err != nil {
+	if err := r.check(ctx, s.last, s.Zxid, z.Path, z.ACL); err != nil {
 		return nil, err
 	}
 	return r.shown(z), nil
@@ -112,7 +109,7 @@ func (r *Reader) Children(ctx context.Context, parent string, m past.Moment, cho
 		v := s.Tree.View(0)
 		defer v.Close()
 		var names, paths []string
-		v.Children(v.Find(r.abs(parent)), func(child tree.Ref) { names = append(names, path.Base(v.Path(child))) })
+		v.Children(v.Find(r.abs(parent)), func(child tree.Ref) { names = append(names, string(v.Name(child))) })
 		slices.Sort(names)
 		for _, name := range choose(names) {
 			paths = append(paths, subtree.Join(r.abs(parent), name))
@@ -133,43 +130,6 @@ func (r *Reader) Children(ctx context.Context, parent string, m past.Moment, cho
 		return nil
 	})
 	return nodes, err
-}
-
-// Change returns the data and the ACL of a znode before and after a transaction. A result is nil
-// if the znode did not exist.
-func (r *Reader) Change(ctx context.Context, path string, z proto.Zxid) (before, after *past.Znode, err error) {
-	at, m := r.abs(path), past.AtZxid(z)
-	err = r.at(ctx, m.Before(), func(s *scene) error {
-		var lists [][]zk.ACL
-		if before = s.Znode(at); before != nil {
-			after, lists = new(*before), append(lists, before.ACL)
-		}
-		err := r.files.Changes(ctx, past.Query{Path: at, Since: m, Until: m}, func(c past.Change) error {
-			switch {
-			case c.Path != at:
-			case c.Op == change.Create:
-				after = &past.Znode{Path: at, Data: bytes.Clone(c.Data), ACL: slices.Clone(c.ACL)}
-			case c.Op == change.Delete || after == nil:
-				after = nil
-			case c.Op == change.SetData:
-				after.Data = bytes.Clone(c.Data)
-			default:
-				after.ACL = slices.Clone(c.ACL)
-			}
-			return nil
-		}, func(past.Gap) error { return past.ErrNotCovered })
-		if err != nil {
-			return err
-		}
-		if after != nil {
-			lists = append(lists, after.ACL)
-		}
-		return r.check(ctx, s, at, lists...)
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	return r.shown(before), r.shown(after), nil
 }
 
 // shown gives z the session's path, and hides the hashes of passwords. The server shows them to an

@@ -14,9 +14,8 @@ import (
 
 // Undo plans to bring back the deleted znodes that q selects and that the session could read at their deletion.
 func (r *Reader) Undo(ctx context.Context, q past.Query) (*undo.Plan, error) {
-	if r.client.Chroot() != "" {
-		return nil, errors.New("undo needs full paths: name the ensemble without a chroot")
-	}
+	root := q.Path
+	q.Path = r.abs(root)
 	var target *undo.Target
 	err := r.archive.alone(ctx, func() (err error) {
 		target, err = undo.Deleted(ctx, r.files, q)
@@ -26,16 +25,17 @@ func (r *Reader) Undo(ctx context.Context, q past.Query) (*undo.Plan, error) {
 		err = r.restrict(ctx, target)
 	}
 	if errors.Is(err, undo.ErrNothingDeleted) {
-		return nil, fmt.Errorf("%w that you may read at or below %s in that time", undo.ErrNothingDeleted, q.Path)
+		return nil, fmt.Errorf("%w that you may read at or below %s in that time", undo.ErrNothingDeleted, root)
 	} else if err != nil {
 		return nil, err
 	}
+	target.Below(r.client.Chroot())
 	plan, err := undo.NewPlan(ctx, r.client, target, undo.Options{Digests: r.rights.Digests})
 	if err != nil {
 		return nil, err
 	}
 	for _, w := range plan.Writes {
-		if w.Create && !r.allows(w.ACL) { // a parent of q.Path
+		if w.Create && !r.allows(w.ACL) { // a parent of the root
 			return nil, denied(w.Path)
 		}
 	}

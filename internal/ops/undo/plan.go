@@ -60,7 +60,7 @@ const (
 
 // NewPlan compares t with the server. It only reads.
 func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, error) {
-	if c.Chroot() != "" {
+	if c.Chroot() != t.chroot {
 		return nil, errors.New("the files have full paths: name the server without a chroot")
 	}
 	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, subtree.DefaultMaxRaise), progress.Or(opt.Progress)
@@ -109,6 +109,8 @@ func (p *Plan) read(ctx context.Context) error {
 			return nil
 		})
 		switch {
+		case errors.Is(err, zk.ErrNoNode) && j.path == "/":
+			return fmt.Errorf("the chroot %s is gone: name the server without it", p.target.chroot)
 		case errors.Is(err, zk.ErrNoNode):
 			j.Create = true
 		case errors.Is(err, zk.ErrNoAuth) && !p.overwrites(j):

@@ -3,9 +3,11 @@
 package undo
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"paddock/internal/data/tree"
 	"paddock/zk"
@@ -33,4 +35,17 @@ func (t *Target) Restrict(allow func(path string, acl []zk.ACL) bool) (dropped b
 		return dropped, ErrNothingDeleted
 	}
 	return dropped, nil
+}
+
+// Below makes t fit a session with a chroot, which must contain its root.
+func (t *Target) Below(chroot string) {
+	rel := func(at string) string { return cmp.Or(strings.TrimPrefix(at, chroot), "/") }
+	all := t.znodes
+	t.chroot, t.root, t.znodes = chroot, rel(t.root), map[string]*wanted{}
+	for at, z := range all {
+		if tree.Contains(chroot, at) {
+			z.path = rel(at)
+			t.znodes[z.path] = z
+		}
+	}
 }

@@ -22,6 +22,7 @@ import (
 // A Target is a set of znodes that should exist, with all their parents.
 type Target struct {
 	root      string
+	chroot    string // that the paths lack
 	znodes    map[string]*wanted
 	overwrite bool       // the znodes replace the subtree at root
 	known     proto.Zxid // the files have every change up to this one

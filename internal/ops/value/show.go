@@ -18,7 +18,7 @@ const maxHighlighted = 256 << 10
 
 // Shown is a value that is ready for a screen.
 type Shown struct {
-	View View `json:"view"`
+	View         View    `json:"view"`
 	Null         bool    `json:"null"`
 	Size         int     `json:"size"`
 	UnpackedSize int     `json:"unpackedSize"`

@@ -37,20 +37,20 @@ func (s *site) wantHistory(c *consoletest.Client, query, want string) {
 
 func TestHistory(t *testing.T) {
 	s := newSite(t)
-	first := s.create("/a", "x\ny\n", "/other", "", "/a/b", "1")
-	set := s.set("/a", "x\nz\n")
-	s.must(s.zk.Multi(t.Context(), zk.SetOp("/a/b", []byte("2"), -1), zk.CreateOp("/a/c", nil, zk.OpenACL, 0), zk.DeleteOp("/a/c", -1)))
-	acl := s.setACL("/a/b", zk.ReadACL)
-	gone := s.remove("/a/b")
+	first := s.Create("/a", "x\ny\n", "/other", "", "/a/b", "1")
+	set := s.Set("/a", "x\nz\n")
+	s.Must(s.ZK.Multi(t.Context(), zk.SetOp("/a/b", []byte("2"), -1), zk.CreateOp("/a/c", nil, zk.OpenACL, 0), zk.DeleteOp("/a/c", -1)))
+	acl := s.SetACL("/a/b", zk.ReadACL)
+	gone := s.Remove("/a/b")
 	s.wantHistory(s.Client, "path=/a", "delete /a/b, setACL /a/b, delete /a/c, create /a/c, setData /a/b, setData /a, create /a/b, create /a")
 	s.wantHistory(s.Client, "path=/a/b&since="+acl, "delete /a/b, setACL /a/b")
 	s.wantHistory(s.Client, "path=/a&session=0x1", "")
-	s.Get("/api/v1/history?path=/a").Want(http.StatusOK, `"cause":"multi"`, `"session":"`+s.zk.SessionID().String())
+	s.Get("/api/v1/history?path=/a").Want(http.StatusOK, `"cause":"multi"`, `"session":"`+s.ZK.SessionID().String())
 
 	s.Get("/api/v1/history/diff?path=/a&zxid="+set).Want(http.StatusOK, `"removed","old":2,"text":"y"},{"kind":"added","new":2,"text":"z"`)
 	s.Get("/api/v1/history/diff?path=/a/b&zxid="+acl).Want(http.StatusOK, `"text":"world:anyone:r"`, `"value":{"same":true`)
 	s.Get("/api/v1/history/diff?path=/a/b&zxid="+gone).Want(http.StatusOK, `"removed","old":1,"text":"2"`)
-	s.Get("/api/v1/history/diff?path=/a&zxid=0xfff").Want(http.StatusNotFound, "NotCovered")
+	s.Get("/api/v1/history/diff?path=/a&zxid=0xffffff").Want(http.StatusNotFound, "NotCovered")
 
 	s.Get("/api/v1/children?path=/a&at="+first).Want(http.StatusOK, `"name":"b","label":"b","readable":true,"numChildren":0,"dataLength":1`)
 	s.Get("/api/v1/znode?path=/a/b&at="+first).Want(http.StatusOK, `"text":"1"`, `"at":{"zxid":"`+first)
@@ -58,26 +58,26 @@ func TestHistory(t *testing.T) {
 	s.Get("/api/v1/znode?path=/a/b&at=now").Want(http.StatusNotFound, "NoNode")
 	s.Get("/api/v1/znode?path=/a&at=yesterday").Want(http.StatusBadRequest)
 
-	s.wantHistory(consoletest.For(t, s.server.Addr()+"/a", s.server.DataDir()), "path=/&since="+acl, "delete /b, setACL /b")
-	consoletest.For(t, s.server.Addr(), "").Get("/api/v1/history?path=/").Want(http.StatusNotImplemented, "--from")
+	s.wantHistory(consoletest.For(t, s.Servers+"/a", s.Dir), "path=/&since="+acl, "delete /b, setACL /b")
+	consoletest.For(t, s.Servers, "").Get("/api/v1/history?path=/").Want(http.StatusNotImplemented, "--from")
 }
 
 func TestHistoryHeedsACLsThenAndNow(t *testing.T) {
 	s := newSite(t)
-	s.create("/h", "", "/h/then", "", "/h/now", "", "/h/gone", "", "/h/dir", "", "/h/dir/name", "")
-	s.lock("/h/then")
-	s.set("/h/now", "secret")
-	s.set("/h/gone", "secret")
-	moment := s.set("/h/then", "secret")
+	s.Create("/h", "", "/h/then", "", "/h/now", "", "/h/gone", "", "/h/dir", "", "/h/dir/name", "")
+	s.Lock("/h/then")
+	s.Set("/h/now", "secret")
+	s.Set("/h/gone", "secret")
+	moment := s.Set("/h/then", "secret")
 	s.Get("/api/v1/znode?path=/h/gone&at="+moment).Want(http.StatusOK, "secret") // the console now has this tree in memory
-	replaced := s.set("/h/then", "public")
-	s.setACL("/h/then", zk.OpenACL)
-	s.set("/h/then", "open")
-	s.lock("/h/now")
-	s.lock("/h/dir")
-	s.lock("/h/gone")
-	s.remove("/h/gone")
-	s.create("/h/gone", "another")
+	replaced := s.Set("/h/then", "public")
+	s.SetACL("/h/then", zk.OpenACL)
+	s.Set("/h/then", "open")
+	s.Lock("/h/now")
+	s.Lock("/h/dir")
+	s.Lock("/h/gone")
+	s.Remove("/h/gone")
+	s.Create("/h/gone", "another")
 
 	s.wantHistory(s.Client, "path=/h", "create /h/gone, setData /h/then, create /h/then, create /h")
 	s.wantHistory(s.Client, "path=/h/dir/name", "create /h/dir/name") // the server also gives it to whoever knows its name
@@ -97,9 +97,9 @@ func TestHistoryHeedsACLsThenAndNow(t *testing.T) {
 func TestUndo(t *testing.T) {
 	s := newSite(t)
 	const route = "/api/v1/history/undo"
-	s.create("/u", "1", "/u/a", "2", "/u/locked", "3", "/u/locked/open", "4")
-	since := s.lock("/u/locked")
-	s.remove("/u/locked/open", "/u/locked", "/u/a", "/u")
+	s.Create("/u", "1", "/u/a", "2", "/u/locked", "3", "/u/locked/open", "4")
+	since := s.Lock("/u/locked")
+	s.Remove("/u/locked/open", "/u/locked", "/u/a", "/u")
 	s.Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusConflict)
 	s.As("digest:bob:b").Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusForbidden)
 	s.Do("POST", route, object{"path": "/u/locked", "since": since}).Want(http.StatusNotFound, "NothingDeleted")
@@ -112,4 +112,16 @@ func TestUndo(t *testing.T) {
 	s.ann.Do("POST", route, object{"path": "/u", "since": since}).Want(http.StatusOK)
 	s.want("/u/locked/open", "4")
 	s.Do("POST", route, object{"path": "/u", "since": "now"}).Want(http.StatusBadRequest)
+}
+
+func TestUndoBelowChroot(t *testing.T) {
+	s := newSite(t)
+	s.Create("/u", "", "/u/a", "1", "/u/a/b", "2", "/other", "")
+	since := s.Remove("/u/a/b")
+	s.Remove("/u/a", "/other")
+	c, body := consoletest.For(t, s.Servers+"/u", s.Dir), object{"path": "/", "since": since}
+	c.Do("POST", "/api/v1/history/undo", body).Want(http.StatusOK, `"changes":[{"action":"create","path":"/a"},{"action":"create","path":"/a/b"}]`)
+	s.want("/u/a/b", "2")
+	s.Remove("/u/a/b", "/u/a", "/u")
+	c.Do("POST", "/api/v1/history/undo", body).Want(http.StatusConflict, "chroot")
 }

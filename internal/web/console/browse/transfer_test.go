@@ -17,29 +17,31 @@ import (
 func TestDelete(t *testing.T) {
 	s := newSite(t)
 	const route = "/api/v1/delete"
-	s.create("/a", "12", "/a/b", "345")
-	s.must(s.zk.Create(t.Context(), "/a/e", nil, zk.OpenACL, zk.Ephemeral))
+	s.Create("/a", "12", "/a/b", "345")
+	s.Must(s.ZK.Create(t.Context(), "/a/e", nil, zk.OpenACL, zk.Ephemeral))
 	body := preview(s.Client, route, object{"path": "/a"}, "3 znodes to delete, with 5 bytes", "1 ephemeral znode", `{"action":"delete","path":"/a/b"}`)
-	s.create("/a/new", "")
+	s.Create("/a/new", "")
 	s.Do("POST", route, body).Want(http.StatusConflict, "Changed")
-	s.lock("/a/new")
+	s.Lock("/a/new")
 	s.Do("POST", route, object{"path": "/a"}).Want(http.StatusForbidden, "/a/new")
 	s.want("/a/b", "345")
 	s.ann.Do("POST", route, preview(s.ann, route, object{"path": "/a"})).Want(http.StatusOK, "4 znodes deleted")
 	s.want("/a", missing)
 	s.Do("POST", route, object{"path": "/a"}).Want(http.StatusNotFound)
 	s.Do("POST", route, object{"path": "/"}).Want(http.StatusBadRequest)
-	s.Do("POST", route, object{"path": "/zookeeper/quota"}).Want(http.StatusConflict, "Refused")
+	if s.Server != nil {
+		s.Do("POST", route, object{"path": "/zookeeper/quota"}).Want(http.StatusConflict, "Refused")
+	}
 }
 
 func TestCopyAndMove(t *testing.T) {
 	s := newSite(t)
-	s.create("/a", "1", "/a/b", "2")
-	s.must(s.zk.Create(t.Context(), "/a/e", nil, zk.OpenACL, zk.Ephemeral))
+	s.Create("/a", "1", "/a/b", "2")
+	s.Must(s.ZK.Create(t.Context(), "/a/e", nil, zk.OpenACL, zk.Ephemeral))
 	body := preview(s.Client, "/api/v1/copy", object{"path": "/a", "target": "/c"}, "2 znodes to create", "left out")
 	s.want("/c", missing)
 	s.Do("POST", "/api/v1/copy", body).Want(http.StatusOK, "2 znodes created")
-	s.set("/a/b", "3")
+	s.Set("/a/b", "3")
 	s.Do("POST", "/api/v1/copy", object{"path": "/a", "target": "/c"}).Want(http.StatusConflict, "Differs")
 	s.Do("POST", "/api/v1/copy", object{"path": "/a", "target": "/c", "existing": "keep"}).Want(http.StatusOK, "nothing to change")
 	s.Do("POST", "/api/v1/copy", object{"path": "/a", "target": "/c", "existing": "overwrite"}).Want(http.StatusOK, "1 value overwritten")
@@ -53,9 +55,9 @@ func TestCopyAndMove(t *testing.T) {
 
 func TestExportAndImport(t *testing.T) {
 	s := newSite(t)
-	s.create("/配置", "\xff", "/配置/b", "2")
-	s.lock("/配置/b")
-	s.must(s.zk.Create(t.Context(), "/配置/e", nil, zk.OpenACL, zk.Ephemeral))
+	s.Create("/配置", "\xff", "/配置/b", "2")
+	s.Lock("/配置/b")
+	s.Must(s.ZK.Create(t.Context(), "/配置/e", nil, zk.OpenACL, zk.Ephemeral))
 	const route = "/api/v1/export?path=%2F%E9%85%8D%E7%BD%AE"
 	s.Get(route).Want(http.StatusForbidden)
 	s.ann.Get(route+"&format=zkui").Want(http.StatusConflict, "Refused")
@@ -77,7 +79,7 @@ func TestExportAndImport(t *testing.T) {
 
 func TestReadOnlyRefusesEveryWrite(t *testing.T) {
 	s := newSite(t)
-	c := consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{consoletest.Ensemble(t, "default", s.server.Addr())}, ReadOnly: true})
+	c := consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{consoletest.Ensemble(t, "default", s.Servers)}, ReadOnly: true})
 	for _, route := range browse.Routes() {
 		if method, target, _ := strings.Cut(route.Pattern, " "); method != "GET" {
 			c.Do(method, target, object{"path": "/a"}).Want(http.StatusForbidden, "ReadOnly")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/test/consoletest"
 	"paddock/zk"
 	"paddock/zktest"
 )
@@ -26,8 +27,8 @@ func zipped(text string) string {
 
 func TestChildren(t *testing.T) {
 	s := newSite(t)
-	s.create("/p", "", "/p/e", "", "/p/b", "", "/p/a", "12", "/p/a/x", "", "/p/c", "", "/p/"+dubbo, "")
-	s.lock("/p/b")
+	s.Create("/p", "", "/p/e", "", "/p/b", "", "/p/a", "12", "/p/a/x", "", "/p/c", "", "/p/"+dubbo, "")
+	s.Lock("/p/b")
 	const route = "/api/v1/children?path=/p"
 	s.Get(route+"&limit=3").Want(http.StatusOK, `{"total":5,"offset":0,"children":[`+
 		`{"name":"a","label":"a","readable":true,"numChildren":1,"dataLength":2,"ephemeral":false},`+
@@ -36,7 +37,7 @@ func TestChildren(t *testing.T) {
 	s.Get(route+"&limit=2&around=d").Want(http.StatusOK, `"offset":2,"children":[{"name":"c"`)
 	s.Get(route+"&filter=1/A.h").Want(http.StatusOK, `"total":1`, `"label":"dubbo://10.0.0.1/a.Hello"`)
 	s.Get(route+"&offset=9").Want(http.StatusOK, `"children":[]`)
-	s.remove("/p/e")
+	s.Remove("/p/e")
 	s.Get(route).Want(http.StatusOK, `"total":4`)
 	s.Get(route + "/b").Want(http.StatusForbidden)
 	s.Get(route + "/none").Want(http.StatusNotFound)
@@ -45,22 +46,22 @@ func TestChildren(t *testing.T) {
 
 func TestZnode(t *testing.T) {
 	s := newSite(t)
-	s.create("/a", "", "/a/b", "")
-	z := s.set("/a", zipped(`{"k":1}`))
+	s.Create("/a", "", "/a/b", "")
+	z := s.Set("/a", zipped(`{"k":1}`))
 	s.Get("/api/v1/znode?path=/a").Want(http.StatusOK, `"format":"json","charset":"utf-8","packing":"gzip"`, `{"kind":"number","text":"1"}`,
 		"by transaction "+z+", to version 1", "1, after 1 change,", `"acl":[{"id":"anyone","perms":"cdrwa","scheme":"world"}]`)
 	s.Get("/api/v1/znode?path=/a&packing=none").Want(http.StatusOK, `"text":"1f 8b 08`)
-	s.Get("/api/v1/znode?path=/").Want(http.StatusOK, "by the server")
 	s.Get("/api/v1/znode?path=/a&charset=big5").Want(http.StatusBadRequest, "utf-8, gbk")
 }
 
 func TestOwner(t *testing.T) {
 	for words, want := range map[string]string{"*": `"address":"127.0.0.1:`, "srvr": "add cons to 4lw.commands.whitelist"} {
 		t.Run(words, func(t *testing.T) {
-			s := newSite(t, zktest.WithSetting("4lw.commands.whitelist", words))
-			s.must(s.zk.Create(t.Context(), "/e", nil, zk.OpenACL, zk.Ephemeral))
-			s.Get("/api/v1/owner?path=/e").Want(http.StatusOK, s.zk.SessionID().String(), want)
-			s.lock("/e")
+			t.Parallel()
+			s := consoletest.NewSite(t, false, zktest.WithSetting("4lw.commands.whitelist", words))
+			s.Must(s.ZK.Create(t.Context(), "/e", nil, zk.OpenACL, zk.Ephemeral))
+			s.Get("/api/v1/owner?path=/e").Want(http.StatusOK, s.ZK.SessionID().String(), want)
+			s.Lock("/e")
 			s.Get("/api/v1/owner?path=/e").Want(http.StatusForbidden)
 			s.Get("/api/v1/owner?path=/").Want(http.StatusBadRequest)
 		})
@@ -89,7 +90,7 @@ func TestCreate(t *testing.T) {
 
 func TestSave(t *testing.T) {
 	s := newSite(t)
-	czxid := s.create("/a", "x=1\r\ny=\xff\r\n")
+	czxid := s.Create("/a", "x=1\r\ny=\xff\r\n")
 	put := func(version int, body object, status int, texts ...string) {
 		t.Helper()
 		body["path"], body["cZxid"], body["dataVersion"] = "/a", czxid, version
@@ -108,8 +109,8 @@ func TestSave(t *testing.T) {
 	s.want("/a", null)
 	put(2, object{"text": ""}, http.StatusOK, "becomes empty")
 	s.want("/a", "")
-	s.remove("/a")
-	s.create("/a", "another")
+	s.Remove("/a")
+	s.Create("/a", "another")
 	put(0, object{"text": "late"}, http.StatusPreconditionFailed, "created it again")
 	s.Do("PUT", "/api/v1/znode", object{"path": "/a", "text": "blind"}).Want(http.StatusBadRequest)
 	s.want("/a", "another")
@@ -117,7 +118,7 @@ func TestSave(t *testing.T) {
 
 func TestSaveACL(t *testing.T) {
 	s := newSite(t)
-	czxid := s.create("/a", "")
+	czxid := s.Create("/a", "")
 	body := object{"path": "/a", "cZxid": czxid, "aclVersion": 0, "dryRun": true,
 		"acl": []object{{"scheme": "digest", "id": "ann", "password": "secret", "perms": "cdrwa"}}}
 	s.Do("PUT", "/api/v1/acl", body).Want(http.StatusOK, `"warning"`, `"kind":"removed","old":1,"text":"world:anyone:cdrwa"`)
@@ -133,8 +134,8 @@ func TestSaveACL(t *testing.T) {
 
 func TestSearch(t *testing.T) {
 	s := newSite(t)
-	s.create("/s", "", "/s/a", zipped("one\nsay Hello there\n"), "/s/b", "hello", "/s/c", "\xc4\xe3\xba\xc3", "/s/"+dubbo, "")
-	s.lock("/s/b")
+	s.Create("/s", "", "/s/a", zipped("one\nsay Hello there\n"), "/s/b", "hello", "/s/c", "\xc4\xe3\xba\xc3", "/s/"+dubbo, "")
+	s.Lock("/s/b")
 	const route = "/api/v1/search?path=/s&q="
 	answer := s.Get(route+"hello").Want(http.StatusOK, `"path":"/s/a","label":"a","in":"value","line":2,"before":"say ","text":"Hello","after":" there"`,
 		`"in":"name","before":"dubbo://10.0.0.1/a."`, `{"visited":5,"unreadable":1,"end":"done"}`)

@@ -14,63 +14,38 @@ import (
 	"paddock/internal/ops/words"
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/testutil"
-	"paddock/zk"
 	"paddock/zktest"
 )
 
-// A site is a console, and a session of ann.
 type site struct {
-	*consoletest.Client
-	t      *testing.T
-	server *zktest.Server
-	zk     *zk.Client
+	*consoletest.Site
+	t *testing.T
+}
+
+// ownSite has a server that the test may stop.
+func ownSite(t *testing.T, withFiles bool) *site {
+	t.Parallel()
+	return &site{consoletest.NewSite(t, withFiles, zktest.WithSetting("4lw.commands.whitelist", "*")), t}
 }
 
 func newSite(t *testing.T, withFiles bool) *site {
-	t.Parallel()
-	server := zktest.Start(t, zktest.WithTempDir(), zktest.WithSetting("4lw.commands.whitelist", "*"))
-	from := ""
-	if withFiles {
-		from = server.DataDir()
+	s := consoletest.AnySite(t, withFiles)
+	if s.Server != nil { // on a shared server, other tests' writes would move the zxids
+		t.Parallel()
 	}
-	s := &site{consoletest.For(t, server.Addr(), from), t, server, server.Connect()}
-	s.must(nil, s.zk.AddAuth(t.Context(), "digest", []byte("ann:secret")))
-	return s
+	return &site{s, t}
 }
 
 // bothWays runs a test with and without --from.
-func bothWays(t *testing.T, test func(t *testing.T, s *site, withFiles bool)) {
-	t.Parallel()
-	t.Run("from the server", func(t *testing.T) { test(t, newSite(t, false), false) })
-	t.Run("from the logs", func(t *testing.T) { test(t, newSite(t, true), true) })
-}
-
-func (s *site) must(_ any, err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
-func (s *site) create(path, value string) {
-	s.t.Helper()
-	s.must(s.zk.Create(s.t.Context(), path, []byte(value), zk.OpenACL, 0))
-}
-
-func (s *site) set(path, value string) {
-	s.t.Helper()
-	s.must(s.zk.Set(s.t.Context(), path, []byte(value), zk.AnyVersion))
-}
-
-func (s *site) setACL(path string, list []zk.ACL) {
-	s.t.Helper()
-	s.must(s.zk.SetACL(s.t.Context(), path, list, zk.AnyVersion))
+func bothWays(t *testing.T, start func(*testing.T, bool) *site, test func(t *testing.T, s *site, withFiles bool)) {
+	t.Run("from the server", func(t *testing.T) { test(t, start(t, false), false) })
+	t.Run("from the logs", func(t *testing.T) { test(t, start(t, true), true) })
 }
 
 func (s *site) awaitWatches(n float64) {
 	s.t.Helper()
 	testutil.Await(s.t, "the number of watches", func() bool {
-		text, err := words.Client{Timeout: testutil.Patience}.Ask(s.t.Context(), s.server.Addr(), "mntr")
+		text, err := words.Client{Timeout: testutil.Patience}.Ask(s.t.Context(), s.Servers, "mntr")
 		return err == nil && words.Metrics(text)["watch_count"] == 2*n // a persistent watch counts for data and for children
 	})
 }

@@ -19,33 +19,33 @@ import (
 const lastID, auth = "Last-Event-ID", "X-ZooKeeper-Auth"
 
 func TestStateThenChanges(t *testing.T) {
-	bothWays(t, func(t *testing.T, s *site, withFiles bool) {
-		s.create("/a", "1")
-		s.create("/a/b", "\xff")
+	bothWays(t, newSite, func(t *testing.T, s *site, withFiles bool) {
+		s.Create("/a", "1")
+		s.Create("/a/b", "\xff")
 		all, one, none := s.watch("/a?recursive=true"), s.watch("/a"), s.watch("/a/c")
 		if e := all.want("state /a 1", "state /a/b /w==", "synced"); e.Resumable != withFiles {
 			t.Errorf("resumable is %v", e.Resumable)
 		}
 		one.want("state /a 1", "synced")
 		none.want("synced")
-		s.create("/ab", "")
-		s.create("/a/c", "x\n\nevent: y")
+		s.Create("/ab", "")
+		s.Create("/a/c", "x\n\nevent: y")
 		all.want("create /a/c x\n\nevent: y")
 		none.want("create /a/c x\n\nevent: y")
-		s.must(nil, s.zk.Delete(t.Context(), "/a/c", zk.AnyVersion))
-		s.set("/a", "2")
+		s.Must(nil, s.ZK.Delete(t.Context(), "/a/c", zk.AnyVersion))
+		zxid := s.Set("/a", "2")
 		all.want("delete /a/c", "set /a 2")
-		if e := one.want("set /a 2"); e.Zxid != s.zk.LastZxid().String() {
-			t.Errorf("the zxid is %s, want %s", e.Zxid, s.zk.LastZxid())
+		if e := one.want("set /a 2"); e.Zxid != zxid {
+			t.Errorf("the zxid is %s, want %s", e.Zxid, zxid)
 		}
 	})
 }
 
 func TestReturnWithoutHistory(t *testing.T) {
 	s := newSite(t, false)
-	s.create("/a", "1")
+	s.Create("/a", "1")
 	id := s.watch("/a").want("state /a 1", "synced").id
-	s.set("/a", "2")
+	s.Set("/a", "2")
 	for _, id := range []string{id, "0x1", "odd"} {
 		r := s.watch("/a", lastID, id)
 		if e := r.want("reset"); !strings.Contains(e.Message, "--from") {
@@ -57,15 +57,15 @@ func TestReturnWithoutHistory(t *testing.T) {
 
 func TestReturnGetsEveryChangeOnce(t *testing.T) {
 	s := newSite(t, true)
-	s.create("/a", "")
+	s.Create("/a", "")
 	r := s.watch("/a?recursive=true")
 	r.want("state /a", "synced")
 	const rounds = 60
 	go func() {
 		for i := range rounds {
 			value := fmt.Append(nil, i)
-			s.zk.Multi(t.Context(), zk.CreateOp("/a/b", value, zk.OpenACL, 0), zk.SetOp("/a", value, -1), zk.DeleteOp("/a/b", -1))
-			s.zk.Set(t.Context(), "/zookeeper/none", nil, -1)
+			s.ZK.Multi(t.Context(), zk.CreateOp("/a/b", value, zk.OpenACL, 0), zk.SetOp("/a", value, -1), zk.DeleteOp("/a/b", -1))
+			s.ZK.Set(t.Context(), "/zookeeper/none", nil, -1)
 		}
 	}()
 	for n := range 3 * rounds {
@@ -75,26 +75,26 @@ func TestReturnGetsEveryChangeOnce(t *testing.T) {
 			r = s.watch("/a?recursive=true", lastID, r.last.id)
 		}
 	}
-	s.set("/a", "end")
+	s.Set("/a", "end")
 	r.want("set /a end")
 }
 
 func TestHistoryDoesNotReach(t *testing.T) {
-	s := newSite(t, true)
-	s.create("/a", "1")
+	s := ownSite(t, true)
+	s.Create("/a", "1")
 	r := s.watch("/a")
 	inState, id := r.want("state /a 1").id, r.want("synced").id
 	r.Close()
-	s.set("/a", "2")
-	old, _ := filepath.Glob(filepath.Join(s.server.DataDir(), "version-2", "log.*"))
-	s.server.Restart()
+	s.Set("/a", "2")
+	old, _ := filepath.Glob(filepath.Join(s.Dir, "version-2", "log.*"))
+	s.Server.Restart()
 	testutil.Await(t, "a new connection", func() bool {
-		_, err := s.zk.Set(t.Context(), "/a", []byte("3"), zk.AnyVersion)
+		_, err := s.ZK.Set(t.Context(), "/a", []byte("3"), zk.AnyVersion)
 		return err == nil
 	})
 	s.watch("/a", lastID, id).want("set /a 2", "set /a 3")
 	for _, path := range old {
-		s.must(nil, os.Remove(path))
+		s.Must(nil, os.Remove(path))
 	}
 	for _, id := range []string{id, inState, "0xffffff", "0x1.x"} {
 		s.watch("/a", lastID, id).want("reset", "state /a 3", "synced")
@@ -102,56 +102,56 @@ func TestHistoryDoesNotReach(t *testing.T) {
 }
 
 func TestFilesOfAnotherServer(t *testing.T) {
-	s, other := newSite(t, false), zktest.Start(t, zktest.WithTempDir())
+	s, other := ownSite(t, false), zktest.Start(t, zktest.WithTempDir())
 	c := other.Connect()
 	for range 10 {
-		s.must(c.Set(t.Context(), "/", []byte("foreign"), zk.AnyVersion))
+		s.Must(c.Set(t.Context(), "/", []byte("foreign"), zk.AnyVersion))
 	}
-	s.Client = consoletest.For(t, s.server.Addr(), other.DataDir())
+	s.Client = consoletest.For(t, s.Servers, other.DataDir())
 	r := s.watch("/")
 	if r.want("state /", "synced").Resumable {
 		t.Error("the stream trusts the files")
 	}
-	s.set("/", "own")
+	s.Set("/", "own")
 	r.want("set / own")
 }
 
 func TestEachSessionSeesItsOwn(t *testing.T) {
-	bothWays(t, func(t *testing.T, s *site, withFiles bool) {
-		s.create("/a", "")
-		s.create("/a/later", "")
-		s.must(s.zk.Create(t.Context(), "/a/ann", []byte("secret"), zk.CreatorAllACL, 0))
-		ann, anyone := s.watch("/a?recursive=true", auth, "digest:ann:secret"), s.watch("/a?recursive=true")
+	bothWays(t, newSite, func(t *testing.T, s *site, withFiles bool) {
+		s.Create("/a", "")
+		s.Create("/a/later", "")
+		s.Must(s.ZK.Create(t.Context(), "/a/ann", []byte("secret"), zk.CreatorAllACL, 0))
+		ann, anyone := s.watch("/a?recursive=true", auth, consoletest.Ann), s.watch("/a?recursive=true")
 		ann.want("state /a", "state /a/ann secret", "state /a/later", "synced")
 		id := anyone.want("state /a", "state /a/later", "synced").id
 		s.Get("/watch/v1/a/ann").Want(http.StatusForbidden)
-		s.set("/a/ann", "more")
+		s.Set("/a/ann", "more")
 		ann.want("set /a/ann more")
-		s.set("/a/later", "open")
+		s.Set("/a/later", "open")
 		anyone.want("set /a/later open")
-		s.setACL("/a/later", zk.CreatorAllACL)
-		s.set("/a/later", "secret")
-		s.must(nil, s.zk.Delete(t.Context(), "/a/ann", zk.AnyVersion))
-		s.set("/a", "end")
+		s.SetACL("/a/later", zk.CreatorAllACL)
+		s.Set("/a/later", "secret")
+		s.Must(nil, s.ZK.Delete(t.Context(), "/a/ann", zk.AnyVersion))
+		s.Set("/a", "end")
 		anyone.want("set /a end")
 		if withFiles {
 			s.watch("/a?recursive=true", lastID, id).want("set /a end") // by the ACL now
-			s.setACL("/a/later", zk.OpenACL)
+			s.SetACL("/a/later", zk.OpenACL)
 			s.watch("/a?recursive=true", lastID, id).want("set /a/later open", "set /a end") // by the ACL then
 		}
 	})
 }
 
 func TestStreamsShareAWatch(t *testing.T) {
-	bothWays(t, func(t *testing.T, s *site, _ bool) {
-		s.create("/a", "1")
+	bothWays(t, ownSite, func(t *testing.T, s *site, _ bool) {
+		s.Create("/a", "1")
 		var all []*reader
 		for range 100 {
 			all = append(all, s.watch("/a"))
 			all[len(all)-1].want("state /a 1", "synced")
 		}
 		s.awaitWatches(1)
-		s.set("/a", "2")
+		s.Set("/a", "2")
 		for _, r := range all {
 			r.want("set /a 2")
 			r.Close()
@@ -161,15 +161,15 @@ func TestStreamsShareAWatch(t *testing.T) {
 }
 
 func TestSlowReaderCostsOnlyItself(t *testing.T) {
-	bothWays(t, func(t *testing.T, s *site, withFiles bool) {
-		s.create("/a", "")
+	bothWays(t, newSite, func(t *testing.T, s *site, withFiles bool) {
+		s.Create("/a", "")
 		slow, quick := s.watch("/a"), s.watch("/a")
 		slow.want("state /a", "synced")
 		quick.want("state /a", "synced")
 		const rounds = 50 // more than the sockets and the backlog hold
 		value := func(i int) string { return fmt.Sprint(i, strings.Repeat("x", 500_000)) }
 		for i := range rounds {
-			s.set("/a", value(i))
+			s.Set("/a", value(i))
 			quick.want("set /a " + value(i))
 		}
 		if withFiles {
@@ -185,28 +185,27 @@ func TestSlowReaderCostsOnlyItself(t *testing.T) {
 }
 
 func TestLostConnection(t *testing.T) {
-	s := newSite(t, false)
-	s.create("/a", "1")
+	s := ownSite(t, false)
+	s.Create("/a", "1")
 	r := s.watch("/a")
 	r.want("state /a 1", "synced")
-	s.server.Restart()
+	s.Server.Restart()
 	r.want("reset", "state /a 1", "synced")
 }
 
 func TestNewLeader(t *testing.T) {
 	t.Parallel()
 	cluster := zktest.Ensemble(t, 3, zktest.WithTempDir())
-	follower := cluster.Followers()[0]
-	s := &site{consoletest.For(t, cluster.Addr(), follower.DataDir()), t, follower, cluster.Connect()}
-	s.create("/a", "1")
+	s := &site{consoletest.SiteOf(t, cluster.Addr(), cluster.Followers()[0].DataDir(), true), t}
+	s.Create("/a", "1")
 	r := s.watch("/a")
 	r.want("state /a 1", "synced")
-	s.set("/a", "2")
+	s.Set("/a", "2")
 	id := r.want("set /a 2").id
 	cluster.Leader().Kill()
 	testutil.Await(t, "a write", func() bool {
-		_, err := s.zk.Set(t.Context(), "/a", []byte("3"), 1)
-		_, stat, _ := s.zk.Get(t.Context(), "/a")
+		_, err := s.ZK.Set(t.Context(), "/a", []byte("3"), 1)
+		_, stat, _ := s.ZK.Get(t.Context(), "/a")
 		return err == nil || stat.Version == 2
 	})
 	r.want("set /a 3")
@@ -214,26 +213,26 @@ func TestNewLeader(t *testing.T) {
 }
 
 func TestScreen(t *testing.T) {
-	s := newSite(t, false)
-	s.create("/a", "")
-	s.create("/off", "")
-	s.must(s.zk.Create(t.Context(), "/ann", nil, zk.CreatorAllACL, 0))
+	s := ownSite(t, false)
+	s.Create("/a", "")
+	s.Create("/off", "")
+	s.Must(s.ZK.Create(t.Context(), "/ann", nil, zk.CreatorAllACL, 0))
 	r := s.read(s.Open("POST", "/watch/v1", map[string]any{"paths": []string{"/a", "/ann", "/new", "/a"}}))
 	r.want("ready")
 	s.awaitWatches(3)
-	s.set("/off", "x")
-	s.set("/ann", "x")
-	s.create("/a/b", "")
+	s.Set("/off", "x")
+	s.Set("/ann", "x")
+	s.Create("/a/b", "")
 	if e := r.want("changed /a"); !e.Children || e.Data != false {
 		t.Errorf("got %+v, want only children", e)
 	}
-	s.create("/new", "")
+	s.Create("/new", "")
 	if e := r.want("changed /new"); e.Children || e.Data != true {
 		t.Errorf("got %+v, want only data", e)
 	}
-	s.server.Stop()
+	s.Server.Stop()
 	r.want("disconnected")
-	s.server.Restart()
+	s.Server.Restart()
 	r.want("ready")
 	r.Close()
 	s.awaitWatches(0)
