@@ -77,6 +77,11 @@ func (t *tracker) note(ctx context.Context, c past.Change) (readable bool, err e
 	return readable, nil
 }
 
+// hides reports whether the session could not read a znode, or one between it and the root.
+func (t *tracker) hides(at string) bool {
+	return len(t.closed) > 0 && slices.ContainsFunc(line(t.root, at), func(at string) bool { return t.closed[at] })
+}
+
 func (t *tracker) nextSnapshot(ctx context.Context, z proto.Zxid) proto.Zxid {
 	var snapshots []storage.File
 	if src, err := t.files.Source(ctx); err == nil {
@@ -117,6 +122,11 @@ func (l lastACLs) note(c past.Change) {
 	case c.Op == change.Delete && alive:
 		all[len(all)-1].end = c.Zxid
 	}
+}
+
+// refusedNow reports whether the server or a last ACL refuses the znode of c, or one between it and root.
+func (r *Reader) refusedNow(refused map[string]bool, l lastACLs, root string, c past.Change) bool {
+	return slices.ContainsFunc(line(root, c.Path), func(at string) bool { return refused[at] || r.lockedOut(l, at, c.Zxid) })
 }
 
 // lockedOut reports whether a znode at that path ended, at or after z, with an ACL that refuses the session.

@@ -27,14 +27,15 @@ type Step struct {
 	Last  bool // no step of that transaction follows
 }
 
-// A Follower reads the changes of a znode or a subtree as they are committed. Like a watch, it
-// heeds only the ACL of the znode that has changed, and not those of its ancestors.
+// A Follower reads the changes of a znode or a subtree as they are committed. It shows
+// what a list would show.
 type Follower struct {
 	tracker
 	ctx       context.Context
 	start     proto.Zxid
 	tail      *past.Tail
 	recursive bool
+	last      lastACLs // nil unless it replays
 
 	batch []Step
 	size  int // of the data in batch
@@ -43,6 +44,21 @@ type Follower struct {
 // Follow returns a follower of the changes after a transaction. It ends with ctx.
 func (r *Reader) Follow(ctx context.Context, path string, recursive bool, since proto.Zxid) *Follower {
 	return &Follower{tracker: tracker{Reader: r, root: r.abs(path)}, ctx: ctx, start: since, tail: r.files.Tail(ctx, since), recursive: recursive}
+}
+
+// Replay calls each with the steps after one transaction and up to another, as a Follower does. It
+// looks ahead, so it also leaves out the znodes that were closed to the session and then deleted.
+func (r *Reader) Replay(ctx context.Context, path string, recursive bool, since, until proto.Zxid, each func([]Step) error) error {
+	f := r.Follow(ctx, path, recursive, since)
+	f.last = lastACLs{}
+	err := r.files.Changes(ctx, past.Query{Path: f.root, Since: past.AtZxid(since + 1)}, func(c past.Change) error {
+		f.last.note(c)
+		return nil
+	}, func(past.Gap) error { return nil }) // Advance reports it
+	if err != nil {
+		return err
+	}
+	return f.Advance(until, each)
 }
 
 // Prepare checks that the files are the ensemble's and reach the start, which must not be before
@@ -98,7 +114,7 @@ func (f *Follower) take(changes []past.Change) error {
 		if err != nil {
 			return err
 		}
-		if index++; readable {
+		if index++; readable && !f.hides(c.Path) {
 			c.Data, c.ACL = bytes.Clone(c.Data), nil
 			f.batch, f.size = append(f.batch, Step{Change: c, Index: index}), f.size+len(c.Data)
 		}
@@ -108,10 +124,10 @@ func (f *Follower) take(changes []past.Change) error {
 
 // flush passes on the steps that the session may read now.
 func (f *Follower) flush(each func([]Step) error) error {
-	batch, paths := f.batch, make([]string, len(f.batch))
+	batch, paths := f.batch, []string(nil)
 	f.batch, f.size = nil, 0
-	for i, s := range batch {
-		paths[i] = s.Path
+	for _, s := range batch {
+		paths = append(paths, line(f.root, s.Path)...)
 	}
 	refused := map[string]bool{}
 	if err := f.askServer(f.ctx, refused, paths...); err != nil {
@@ -119,7 +135,7 @@ func (f *Follower) flush(each func([]Step) error) error {
 	}
 	var steps []Step
 	for _, s := range batch {
-		if refused[s.Path] {
+		if f.refusedNow(refused, f.last, f.root, s.Change) {
 			continue
 		}
 		if n := len(steps); n > 0 && steps[n-1].Zxid == s.Zxid {

@@ -44,8 +44,7 @@ func (r *Reader) List(ctx context.Context, q past.Query, limit int) (*Page, erro
 		} else if err != nil {
 			return err
 		}
-		if !readable || !q.HasPoint(c.Point) || !q.HasSession(c.Session) ||
-			len(t.closed) > 0 && slices.ContainsFunc(line(t.root, c.Path), func(at string) bool { return t.closed[at] }) {
+		if !readable || !q.HasPoint(c.Point) || !q.HasSession(c.Session) || t.hides(c.Path) {
 			return nil
 		}
 		if n := len(found); n >= 2*maxCandidates && found[n-1].Zxid != c.Zxid {
@@ -81,7 +80,7 @@ func (r *Reader) fill(ctx context.Context, page *Page, root string, found []Entr
 			return err
 		}
 		for _, e := range part {
-			if slices.ContainsFunc(line(root, e.Path), func(at string) bool { return refused[at] || r.lockedOut(last, at, e.Zxid) }) {
+			if r.refusedNow(refused, last, root, e.Change) {
 				continue
 			}
 			if n := len(page.Entries); n >= limit && page.Entries[n-1].Zxid != e.Zxid {

@@ -69,9 +69,7 @@ func (all *screens) serve(call *api.Call) error {
 		}
 	}()
 	err = subtree.Each(len(paths), func(i int) (err error) {
-		if err = call.Fits(len(c.Chroot()) + len(paths[i])); err == nil {
-			watchers[i], err = addWatch(call.Context(), c, paths[i], zk.Persistent)
-		}
+		watchers[i], err = addWatch(call.Context(), c, paths[i], zk.Persistent)
 		return err
 	})
 	if err != nil {

@@ -140,7 +140,7 @@ func (s *stream) replay(end proto.Zxid) error {
 	if err != nil {
 		return err
 	}
-	return history.Follow(ctx, f.path, f.recursive, s.at.lastWhole()).Advance(end, func(steps []recall.Step) error {
+	return history.Replay(ctx, f.path, f.recursive, s.at.lastWhole(), end, func(steps []recall.Step) error {
 		return cmp.Or(s.sendChanges(framesOf(steps)), s.flush())
 	})
 }
