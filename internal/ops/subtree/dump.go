@@ -24,6 +24,7 @@ type Dump struct {
 	Root       string
 	Ephemerals Some     // that Load left out
 	Warnings   []string // about a file
+	Largest    int      // the bytes of path, data and ACL in the znode that has most
 
 	znodes   *spool.List[Znode] // by tree.ComparePaths, once it is finished
 	children []int32            // how many each of them has in the dump
@@ -85,6 +86,7 @@ func (d *Dump) add(z Znode) error {
 		return fmt.Errorf("%q is not a valid path", z.Path)
 	}
 	d.last, d.unsorted = z.Path, d.unsorted || tree.ComparePaths(d.last, z.Path) > 0
+	d.Largest = max(d.Largest, len(z.Path)+len(z.Data)+aclSize(z.ACL))
 	return d.znodes.Add(z)
 }
 

@@ -3,9 +3,11 @@
 package console_test
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -93,9 +95,10 @@ func TestPathPrefix(t *testing.T) {
 		t.Error("the page may be cached")
 	}
 	c.URL = strings.TrimSuffix(c.URL, "/ops/zk")
-	for _, target := range []string{"/", "/znodes/v1/", "/ops/zkx/", "/ops/zk/znodes/v1", "/ops/zk/api/v2/console"} {
+	for _, target := range []string{"/", "/znodes/v1/", "/ops/zkx/", "/ops/zk/znodes/v1", "/ops/zk/api/v2/console", "/ops/zk/typo/znodes/v1/a"} {
 		c.Get(target).Want(404)
 	}
+	c.With("Accept", "text/html,application/xhtml+xml").Get("/ops/zk/tree/sessions/v1").Want(200)
 }
 
 func TestLimitOfBodies(t *testing.T) {
@@ -134,4 +137,41 @@ func TestLimitOfSessions(t *testing.T) {
 	c.As("digest:ann:secret").Get("/znodes/v1/ann?ensemble=other").Want(200)
 	c.Do("DELETE", "/sessions/v1/"+first.ID, nil).Want(204)
 	c.As("digest:ann:secret").Get("/znodes/v1/ann").Want(200)
+}
+
+func TestLimitOfStreams(t *testing.T) {
+	c := start(t, protected(t), console.Options{Token: token})
+	c.Get("/?token=" + token)
+	program := c.With("Authorization", "Bearer "+token)
+	own := c.Open("GET", "/watch/v1/", nil)
+	for range api.Limits[api.Stream].Calls - 1 {
+		if r := program.Open("GET", "/watch/v1/", nil); r.StatusCode != 200 {
+			t.Fatal(r.Status)
+		}
+	}
+	program.Get("/watch/v1/").Want(429, "limit of 2000 streams")
+	program.Get("/znodes/v1/").Want(200)
+
+	c.Do("DELETE", "/api/v1/login", nil).Want(204)
+	io.Copy(io.Discard, own.Body) // it ends with its login
+	testutil.Await(t, "room for a stream", func() bool { return program.Open("GET", "/watch/v1/", nil).StatusCode == 200 })
+}
+
+// An import whose file does not arrive stands for long work.
+func TestLimitOfLongRequests(t *testing.T) {
+	c := start(t, protected(t), console.Options{})
+	for range api.Limits[api.Long].Calls {
+		conn, err := net.Dial("tcp", strings.TrimPrefix(c.URL, "http://"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		fmt.Fprint(conn, "POST /api/v1/import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n")
+		if line, err := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(line, "100 Continue") {
+			t.Fatal(line, err)
+		}
+	}
+	c.Get("/api/v1/search?path=/&q=a").Want(429)
+	c.Do("DELETE", "/znodes/v1/a?recursive=true", nil).Want(429, "limit of 8 searches")
+	c.Do("DELETE", "/znodes/v1/a", nil).Want(404)
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -73,7 +74,7 @@ func (c *Console) dispatch(w *exchange, r, inner *http.Request, isRoute bool) er
 		return c.findRoute(w, inner)
 	case r.URL.Path == c.opt.Prefix && r.URL.Path != "" && r.Method == http.MethodGet:
 		http.Redirect(w, r, (&url.URL{Path: c.opt.Prefix + "/", RawQuery: r.URL.RawQuery}).String(), http.StatusFound)
-	case inner == nil || r.Method != http.MethodGet && r.Method != http.MethodHead:
+	case inner == nil || r.Method != http.MethodGet && r.Method != http.MethodHead, misaddressed(r):
 		return c.noRoute(r)
 	case r.URL.Query().Has("token"):
 		c.followLink(w, r)
@@ -81,6 +82,14 @@ func (c *Console) dispatch(w *exchange, r, inner *http.Request, isRoute bool) er
 		c.page.ServeHTTP(w, inner)
 	}
 	return nil
+}
+
+var gatewayPath = regexp.MustCompile(`/(` + strings.Join(gatewayRoots, "|") + `)/v1(/|$)`)
+
+// misaddressed reports whether a program calls the gateway below a wrong prefix. It would take the
+// page for a znode that exists. A browser may mean a znode with such a name; only it asks for XHTML.
+func misaddressed(r *http.Request) bool {
+	return gatewayPath.MatchString(r.URL.Path) && !strings.Contains(r.Header.Get("Accept"), "application/xhtml+xml")
 }
 
 // below returns r with a path that lacks the prefix, or nil if it has another.

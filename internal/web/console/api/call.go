@@ -63,12 +63,11 @@ func (c *Call) End() {
 func (c *Call) Digests() []string { return c.Ensemble.Login.As(c.Credentials...).Digests() }
 
 // Fits returns an error unless the servers take a request with so many bytes of paths, data and ACLs.
-// A larger one would cut the connection, which other calls share.
+// The session refuses a larger one itself, so this is for a preview, or before the first of many writes.
 func (c *Call) Fits(size int) error {
 	const framing = 64
 	if limit := c.Ensemble.Login.MaxRequest() - framing; size > limit {
-		return TooLarge("the request has %d bytes, and a server takes %d", size, limit).
-			WithHint("If the servers have a larger jute.maxbuffer, give it to the console too, in CLIENT_JVMFLAGS.")
+		return &zk.RequestTooLargeError{Size: size, Max: limit}
 	}
 	return nil
 }

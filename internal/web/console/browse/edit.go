@@ -45,9 +45,6 @@ func create(r request, b *creation) (err error) {
 	case b.Container:
 		op = zk.CreateContainerOp(b.Path, v.Data, list)
 	}
-	if err := r.fits(b.Path, v.Data, list); err != nil {
-		return err
-	}
 	result, err := r.client.Async(r.Context(), op).Wait()
 	if err != nil {
 		return err

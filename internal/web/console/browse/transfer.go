@@ -118,6 +118,9 @@ func (r request) store(d *subtree.Dump, b *copying) error {
 	if !ok {
 		return api.BadRequest("existing must be refuse, keep or overwrite")
 	}
+	if err := r.Fits(len(r.client.Chroot()) + len(b.Target) - len(d.Root) + d.Largest); err != nil {
+		return err
+	}
 	opt := subtree.CopyOptions{Policy: policy, NoACL: b.NoACL, NoCounters: b.NoCounters}
 	plan, err := subtree.NewCopy(r.Context(), r.client, d, b.Target, opt, progress.None)
 	if err != nil {

@@ -3,6 +3,7 @@
 package browse_test
 
 import (
+	"bytes"
 	"net/http"
 	"strings"
 	"testing"
@@ -73,6 +74,8 @@ func TestExportAndImport(t *testing.T) {
 	s.Get("/api/v1/znode?path=/x/b").Want(http.StatusForbidden)
 	s.Do("POST", "/api/v1/import?target=/y&noAcl=true", []byte(file.Body)).Want(http.StatusOK)
 	s.Get("/api/v1/znode?path=/y/b").Want(http.StatusOK)
+	s.Do("POST", "/api/v1/import", append([]byte("/z=k="), bytes.Repeat([]byte("v"), 2<<20)...)).Want(http.StatusRequestEntityTooLarge)
+	s.Get("/znodes/v1/z").Want(http.StatusNotFound)
 	s.Do("POST", "/api/v1/import", []byte("/z=k=v\n")).Want(http.StatusOK)
 	s.Get("/api/v1/export?path=/z&format=zkui").Want(http.StatusOK, "/z=k=v")
 }
