@@ -44,6 +44,7 @@ func TestReadOnly(t *testing.T) {
 	c := start(t, protected(t), console.Options{ReadOnly: true})
 	harmless := map[string]bool{
 		"/api/v1/login": true, "/api/v1/credentials": true, "/sessions/v1": true, "/sessions/v1/": true, "/sessions/v1/a": true, "/watch/v1": true,
+		"/api/v1/locks/read": true,
 	}
 	eachRoute(func(_ api.Route, method, target string) {
 		if method != "GET" && method != "OPTIONS" && !harmless[target] {
