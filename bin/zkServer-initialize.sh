@@ -22,7 +22,7 @@ while (($#)); do
 		continue
 		;;
 	--configfile=?*) ZOOCFG=${1#*=} ;;
-	--myid=?* | --force) flags+=("$1") ;;
+	--myid=?* | --force | --dry-run) flags+=("$1") ;;
 	-h | --help) usage ;;
 	?*) echo "Unknown option: $1" && usage ;;
 	esac

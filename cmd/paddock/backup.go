@@ -18,7 +18,6 @@ import (
 	"paddock/internal/ops/dial"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/words"
-	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
@@ -41,7 +40,8 @@ func backupCommand() *cobra.Command {
 transaction. If DIR has a backup already, add what it lacks. With -, write a tar archive
 to standard output, and the report to standard error.
 
-A member of an ensemble must be serving: the command asks it what is committed.
+The command asks the server how far its data goes, and fails if the files fall short. A member
+of an ensemble must answer. The command also reads all of DIR, and tries a restore in memory.
 The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
 		Example: `  paddock backup --from /etc/zookeeper/zoo.cfg /var/backups/zookeeper
   ssh zk1 paddock backup --from /etc/zookeeper/zoo.cfg - | gzip > zookeeper.tar.gz`,
@@ -51,9 +51,10 @@ The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
 	b.from = fromFlag(cmd)
 	connectFlags(cmd, &b.settings)
 	f := cmd.Flags()
-	f.StringVar(&b.server, "server", "", "the client port of the member that has these files, as `HOST:PORT` (default: from zoo.cfg)")
+	f.StringVar(&b.server, "server", "", "the client port of the server that has these files, as `HOST:PORT` (default: from zoo.cfg or the data directory)")
 	f.BoolVar(&b.Uncommitted, "uncommitted", false, "copy a stopped member's whole log, though its end may not be committed")
 	f.BoolVar(&b.Newest, "newest", false, "leave out the history before the server's newest snapshot")
+	f.BoolVar(&b.NoTrial, "no-trial", false, "do not try a restore, which takes the memory of a tree")
 	f.BoolVar(&b.Fast, "fast", false, "do not pause for the server")
 	f.BoolVar(&b.json, "json", false, "print the report as JSON")
 	f.Func("after", "with -: continue an archive that ends at this `ZXID`", func(s string) error {
@@ -61,6 +62,40 @@ The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
 		b.after = &z
 		return err
 	})
+	cmd.AddCommand(verifyBackupCommand())
+	return cmd
+}
+
+func verifyBackupCommand() *cobra.Command {
+	var from string
+	var json bool
+	cmd := &cobra.Command{
+		Use:   "verify SOURCE|-",
+		Short: "prove that a backup can be restored",
+		Long: `Compare a backup with its manifest, and rebuild its trees in memory from each snapshot and the
+logs after it. Print the ranges of moments that can be restored. The command writes nothing.
+
+The exit status is 1 if a part is missing or damaged or the check fails, and 2 if the command line is wrong.`,
+		Example: `  paddock backup verify /var/backups/zookeeper
+  paddock backup verify monday.tar.gz,tuesday.tar.gz`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 || (len(args) == 1) == (from != "") {
+				return errors.New("usage: " + cmd.UseLine())
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			files, err := openFiles(append(args, from)[0])
+			if err != nil {
+				return err
+			}
+			ranges, end, err := files.Verify(cmd.Context())
+			files.Progress.Clear()
+			return cmp.Or(plainInterrupt(err), output.Verified(os.Stdout, json, ranges, end, err == nil))
+		},
+	}
+	cmd.Flags().StringVar(&from, "from", "", "read this `SOURCE`, as if it were the argument")
+	cmd.Flags().BoolVar(&json, "json", false, "print one JSON object a line")
 	return cmd
 }
 
@@ -81,7 +116,9 @@ func (b *backupFlags) run(ctx context.Context, to string) error {
 	if err != nil {
 		return err
 	}
-	b.FS, b.DataDir, b.LogDir, b.Progress = vfs.OS, files.DataDir, files.LogDir, files.Progress
+	if err := b.From(ctx, files); err != nil {
+		return err
+	}
 	if err := load(&b.settings); err != nil {
 		return err
 	}
@@ -114,16 +151,19 @@ func (b *backupFlags) toDir(ctx context.Context, dir string) (backup.Result, err
 }
 
 func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (words.Srvr, error) {
-	addr, secure := b.server, b.settings.TLS()
-	if cfg := files.Config; cfg != nil && secure != nil {
-		addr = cmp.Or(addr, cfg.Secure.Addr, cfg.ClientAddr)
-	} else if cfg != nil {
-		if addr = cmp.Or(addr, cfg.ClientAddr); addr == "" && cfg.Secure.Addr != "" {
-			return words.Srvr{}, errors.New("it has only a TLS port: give --tls-truststore and --tls-keystore")
-		}
+	note, _ := files.Note()
+	if cfg := files.Config; cfg != nil { // its host may be the one in the certificate
+		note.Addr, note.SecureAddr = cfg.ClientAddr, cfg.Secure.Addr
+	}
+	addr, secure := cmp.Or(b.server, note.Addr), b.settings.TLS()
+	switch {
+	case secure != nil:
+		addr = cmp.Or(b.server, note.SecureAddr, note.Addr)
+	case addr == "" && note.SecureAddr != "":
+		return words.Srvr{}, errors.New("it has only a TLS port: give --tls-truststore and --tls-keystore")
 	}
 	if addr == "" {
-		return words.Srvr{}, errors.New("name its client port with --server")
+		return words.Srvr{}, backup.ErrNoAddress
 	}
 	c := words.Client{TLS: secure, Timeout: 10 * time.Second}
 	if addr[0] != ':' {

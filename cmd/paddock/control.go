@@ -143,26 +143,29 @@ func modeCommand() *cobra.Command {
 
 func initializeCommand() *cobra.Command {
 	var id string
-	var force bool
+	var force, dryRun bool
 	cmd := instanceCommand("initialize", "create the directories of a new server", func(_ *cobra.Command, in *zkserver.Instance) error {
-		return in.Initialize(id, force)
+		return in.Initialize(id, force, dryRun)
 	})
 	cmd.Flags().StringVar(&id, "myid", "", "write this `id` to the file myid")
 	cmd.Flags().BoolVar(&force, "force", false, "first delete all snapshots and logs")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print what would be deleted, and change nothing")
 	return cmd
 }
 
 func cleanupCommand() *cobra.Command {
 	var keep int
+	var dryRun bool
 	cmd := instanceCommand("cleanup", "remove old snapshots and logs", func(cmd *cobra.Command, in *zkserver.Instance) error {
 		if dir := cmd.Flags().Arg(1); dir != "" {
 			if err := in.CheckDataDir(dir); err != nil {
 				return err
 			}
 		}
-		return in.Cleanup(keep)
+		return in.Cleanup(keep, dryRun)
 	})
 	cmd.Use, cmd.Args = cmd.Use+" [dataDir] -n COUNT", configFileAnd(1)
 	cmd.Flags().IntVarP(&keep, "keep", "n", 0, "the `number` of snapshots to keep, at least 3")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print what would be removed and where history would begin, and remove nothing")
 	return cmd
 }

@@ -73,7 +73,7 @@ func TestHistoryOfARunningServer(t *testing.T) {
 	wantPast(t, cfg, "get --at 0x5^ /config/db", 0, "two")
 	wantPast(t, cfg, "get --at 0x2 /config/db --json", 0, `{"at":"0x2",*"version":0,*"data":"b25l"}`)
 	wantPast(t, cfg, "get /config", 1, "paddock: /config: no such znode at 0x6 (*)")
-	wantPast(t, s.DataDir, "get /config", 1, "*has no logs*DATALOGDIR)", "*at 0x0")
+	wantPast(t, s.DataDir, "get /config", 1, "*no such znode at 0x6 *") // the server has noted its dataLogDir
 	for _, wrong := range []string{"get config", "get /a --raw --json", "diff 5 now", "diff now", "history / --since 1m --until 2m",
 		"history / --clients missing"} {
 		wantPast(t, cfg, wrong, 2, "paddock: *")

@@ -3,8 +3,13 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
+	"os/signal"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -19,17 +24,37 @@ const momentHelp = `A MOMENT is a zxid (0x1f), a time (2026-01-31T12:00:00Z; loc
 // fromFlag adds the flag that says where the snapshots and logs are.
 func fromFlag(cmd *cobra.Command) *string {
 	return cmd.Flags().String("from", config.DefaultDataDir(os.Getenv),
-		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR or a backup")
+		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, its archives, - or a snapshot of the admin server")
 }
 
 // openFiles opens the value of fromFlag. Progress and warnings go to standard error.
 func openFiles(from string) (*past.Files, error) {
-	files, err := past.Open(from)
+	open := past.Open
+	if from == "-" {
+		open = receiveInput
+	}
+	files, err := open(from)
+	if errors.Is(err, context.Canceled) {
+		return nil, plainInterrupt(err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w (--from names the server's zoo.cfg, its data directory or a backup)", err)
 	}
 	files.Progress, files.Warn = terminal.NewProgress(os.Stderr), printWarning
 	return files, nil
+}
+
+// receiveInput reads archives from standard input.
+func receiveInput(string) (*past.Files, error) {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+	defer stop()
+	in, out := io.Pipe() // unlike standard input, it can be closed during a read
+	defer context.AfterFunc(ctx, func() { in.Close() })()
+	go func() {
+		_, err := io.Copy(out, os.Stdin)
+		out.CloseWithError(err)
+	}()
+	return past.Receive(ctx, in, terminal.NewProgress(os.Stderr))
 }
 
 func printWarning(text string) { fmt.Fprintln(os.Stderr, "paddock: warning:", text) }

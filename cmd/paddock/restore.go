@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -15,12 +14,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"paddock/internal/cli/output"
-	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/control"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/undo"
-	"paddock/internal/sys/vfs"
 )
 
 // restoreFlags are those of paddock restore.
@@ -38,16 +35,16 @@ func restoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore --from SOURCE|- [--at MOMENT] --to TARGET | --admin HOST:PORT,... | --path PATH --server HOST:PORT,...",
 		Short: "bring back the data as it was at a moment",
-		Long: `Rebuild the tree of a moment from a backup, from a server's own files, or from the archives
-of "paddock backup -" on standard input.
+		Long: `Rebuild the tree of a moment from a server's own files, a backup, its archives or a snapshot
+of the admin server. --dry-run prints the moment, the target and what would be given up.
 
---to writes it into the empty directories of a stopped server. In an ensemble, start that
-server first, and then the others, empty. --admin replaces all data of a running server
-or ensemble. Stop the applications before either. With --admin, --auth is
-digest:USER:PASSWORD, x509: or ip: (the default).
+--to writes it into the directories of a stopped server, which are empty or as an earlier
+restore left them. In an ensemble, start that server first, and then the others, empty.
+--admin replaces all data of a running server or ensemble.
+Stop the applications before either. With --admin, --auth is digest:USER:PASSWORD, x509: or ip: (the default).
 
 --path makes one subtree of a running server as it was, by ordinary writes: it creates,
-overwrites and deletes znodes. Versions and sequence counters only rise. Try --dry-run first.
+overwrites and deletes znodes. Versions and sequence counters only rise.
 
 ` + momentHelp + `
 The exit status is 1 if the restore fails, and 2 if the command line is wrong.`,
@@ -82,12 +79,12 @@ func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// checkUnused refuses the flags that a whole restore would ignore. With --dry-run, that would replace all data.
+// checkUnused refuses the flags that a whole restore would ignore.
 func (r *restoreFlags) checkUnused(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
 		forAdmin := f.Name == "auth" || f.Name == "client-configuration" || strings.HasPrefix(f.Name, "tls")
 		switch {
-		case err != nil, slices.Contains([]string{"from", "at", "to", "admin", "json"}, f.Name):
+		case err != nil, slices.Contains([]string{"from", "at", "to", "admin", "json", "dry-run"}, f.Name):
 		case !forAdmin:
 			err = fmt.Errorf("--%s is for a subtree: use --path PATH, without --to, --admin or arguments", f.Name)
 		case r.to != "":
@@ -98,16 +95,7 @@ func (r *restoreFlags) checkUnused(flags *pflag.FlagSet) (err error) {
 }
 
 func (r *restoreFlags) run(ctx context.Context) error {
-	from := *r.from
-	if from == "-" {
-		dir, err := unpackInput(ctx)
-		defer os.RemoveAll(dir)
-		if err != nil {
-			return plainInterrupt(err)
-		}
-		from = dir
-	}
-	files, err := openFiles(from)
+	files, err := openFiles(*r.from)
 	if err != nil {
 		return err
 	}
@@ -122,38 +110,24 @@ func (r *restoreFlags) run(ctx context.Context) error {
 	if err != nil {
 		return plainInterrupt(err)
 	}
-	return output.Restored(os.Stdout, r.json, done)
+	return output.Restored(os.Stdout, r.json, done, r.dryRun)
 }
 
-// unpackInput unpacks standard input into a temporary directory, which the caller removes.
-func unpackInput(ctx context.Context) (dir string, err error) {
-	if dir, err = os.MkdirTemp("", "paddock-backup-"); err != nil {
-		return "", err
-	}
-	in, out := io.Pipe() // unlike standard input, it can be closed during a read
-	defer context.AfterFunc(ctx, func() { in.Close() })()
-	go func() {
-		_, err := io.Copy(out, os.Stdin)
-		out.CloseWithError(err)
-	}()
-	return dir, backup.Unpack(ctx, vfs.OS, in, dir, terminal.NewProgress(os.Stderr))
-}
-
-func (r *restoreFlags) offline(ctx context.Context, files *past.Files) (past.Summary, error) {
+func (r *restoreFlags) offline(ctx context.Context, files *past.Files) (backup.Restore, error) {
 	to, err := past.Locate(r.to)
 	if err != nil {
-		return past.Summary{}, fmt.Errorf("--to: %w", err)
+		return backup.Restore{}, fmt.Errorf("--to: %w", err)
 	}
-	return backup.RestoreDir(ctx, files, r.at, to.DataDir, to.LogDir)
+	return backup.RestoreDir(ctx, files, r.at, to.DataDir, to.LogDir, r.dryRun)
 }
 
-func (r *restoreFlags) online(ctx context.Context, files *past.Files) (past.Summary, error) {
+func (r *restoreFlags) online(ctx context.Context, files *past.Files) (backup.Restore, error) {
 	if err := load(&r.login); err != nil {
-		return past.Summary{}, err
+		return backup.Restore{}, err
 	}
 	header := "ip"
 	for _, a := range r.login.Auth { // the admin server takes one, so the last wins
 		header = strings.TrimSpace(a.Scheme + " " + a.Data)
 	}
-	return backup.RestoreOnline(ctx, files, r.at, control.Admin{Servers: r.admin, Authorization: header, TLS: r.login.TLS()})
+	return backup.RestoreOnline(ctx, files, r.at, control.Admin{Servers: r.admin, Authorization: header, TLS: r.login.TLS()}, r.dryRun)
 }

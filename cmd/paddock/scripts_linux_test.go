@@ -94,6 +94,8 @@ func TestScriptCleanupCountsIntactSnapshots(t *testing.T) {
 	in.expect("paddock server cleanup "+installedConf+"zoo.cfg", 1, "-n must be at least 3")
 	in.expect("zkCleanup.sh -n 08", 0, "--stdout--\n--stderr--")
 	in.expect("printf x | dd bs=1 seek=100 conv=notrunc of="+installedData+"version-2/snapshot.43", 0)
+	in.expect("zkCleanup.sh -n 3 --dry-run", 0, "Would remove file: ", "snapshot.0\n", "would begin at 0x11 (20")
+	in.expect(listData, 0, " snapshot.0 ")
 	in.expect("zkCleanup.sh "+installedData+" -n 3", 0)
 	in.expect(listData, 0, "\nlog.1 log.13 log.20 log.31 log.45 snapshot.11 snapshot.1e snapshot.2f snapshot.43\n")
 }
@@ -107,6 +109,7 @@ func TestScriptInitialize(t *testing.T) {
 	in.expect("zkCleanup.sh -n 3 && zkServer.sh stop", 0)
 	in.expect("zkServer-initialize.sh --force --myid=two", 1, "not a server id")
 	in.expect("zkServer-initialize.sh --force --configfile", 1, "usage:")
+	in.expect("zkServer-initialize.sh --force --dry-run", 0, "Would empty /log/version-2", "the myid 2 ", "All data up to 0x3 (20")
 	in.expect("zkServer.sh start && zkCli.sh -server $ADDR ls / && zkServer.sh stop", 0, "[kept, zookeeper]")
 	in.expect("rm -r var; zkServer-initialize.sh", 1, "txnlog directory already exists at /log")
 	in.expect("zkServer-initialize.sh --force && zkServer.sh start && zkCli.sh -server $ADDR ls /", 0, "[zookeeper]")

@@ -65,7 +65,7 @@ type writeFlags struct {
 func (w *writeFlags) define(cmd *cobra.Command) {
 	connectFlags(cmd, &w.login)
 	f := cmd.Flags()
-	f.BoolVarP(&w.dryRun, "dry-run", "n", false, "list the changes to the subtree, and write nothing")
+	f.BoolVarP(&w.dryRun, "dry-run", "n", false, "print what would change, and write nothing")
 	f.BoolVar(&w.json, "json", false, "print the report as JSON")
 	f.BoolVar(&w.options.NoVersions, "no-versions", false, "do not raise the versions of data and ACLs")
 	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; numbers may then repeat")

@@ -4,6 +4,8 @@ package server
 
 import (
 	"errors"
+	"fmt"
+	"net"
 	"path/filepath"
 	"slices"
 
@@ -27,4 +29,19 @@ func (s *Server) lockDirs(lock func(dir string) (unlock func(), err error)) erro
 		s.unlock = func() { unlock(); before() }
 	}
 	return nil
+}
+
+// postNote tells the tools that get only the data directory where the logs and the server are.
+func (s *Server) postNote() {
+	text := func(addr net.Addr) string {
+		if tcp, ok := addr.(*net.TCPAddr); !ok {
+			return ""
+		} else if tcp.IP.IsUnspecified() {
+			return fmt.Sprint(":", tcp.Port)
+		}
+		return addr.String()
+	}
+	withdraw := dirlock.Note{DataDir: s.cfg.DataDir, LogDir: s.cfg.DataLogDir, Addr: text(s.ClientAddr()), SecureAddr: text(s.SecureClientAddr())}.Post()
+	unlock := s.unlock
+	s.unlock = func() { withdraw(); unlock() }
 }

@@ -177,7 +177,9 @@ func (s *Server) start(opt Options) (err error) {
 		s.tree.Close()
 		return err
 	}
-	s.serveClients()
+	if s.serveClients(); own {
+		s.postNote()
+	}
 	return nil
 }
 

@@ -20,11 +20,41 @@ func Backup(w io.Writer, json bool, b backup.Result) error {
 		"snapshots", b.Snapshots, "transactions", b.Transactions, "bytes", b.Bytes), r.Flush())
 }
 
-// Restored prints the report of a restore of the whole tree.
-func Restored(w io.Writer, json bool, s past.Summary) error {
-	r, fields := NewRecords(w, json), []any{"restored", s.Zxid.String()}
-	if !s.Time.IsZero() {
-		fields = append(fields, "time", past.Stamp(s.Time.UnixMilli()))
+// Restored prints the report of a restore of the whole tree. A dry run also says what it would replace.
+func Restored(w io.Writer, json bool, done backup.Restore, dryRun bool) error {
+	r, fields := NewRecords(w, json), []any{"restored", done.Zxid.String()}
+	if dryRun {
+		fields[0] = "would_restore"
 	}
-	return cmp.Or(r.print(withSummary(s, fields...)...), r.Flush())
+	if !done.Time.IsZero() {
+		fields = append(fields, "time", past.Stamp(done.Time.UnixMilli()))
+	}
+	if fields = withSummary(done.Summary, fields...); dryRun {
+		if fields = append(fields, "target", done.Target); done.Replaced {
+			fields = append(fields, "target_zxid", done.From.String())
+		}
+		if done.HadZnodes > 0 {
+			fields = append(fields, "target_znodes", done.HadZnodes)
+		}
+		fields = append(fields, "transactions_given_up", done.GivenUp)
+	}
+	return cmp.Or(r.print(fields...), r.Flush())
+}
+
+// Verified prints the report of paddock backup verify: the ranges that can be restored, and the last tree if all is well.
+func Verified(w io.Writer, json bool, ranges []past.Range, end past.Summary, ok bool) (err error) {
+	r := NewRecords(w, json)
+	for _, have := range ranges {
+		fields := []any{"first", have.First.Zxid.String(), "last", have.Last.Zxid.String()}
+		for i, p := range []past.Point{have.First, have.Last} {
+			if !p.Time.IsZero() {
+				fields = append(fields, []string{"since", "until"}[i], past.Stamp(p.Time.UnixMilli()))
+			}
+		}
+		err = cmp.Or(err, r.print(fields...))
+	}
+	if ok {
+		err = cmp.Or(err, r.print(withSummary(end, "status", "ok", "last", end.Zxid.String())...))
+	}
+	return cmp.Or(err, r.Flush())
 }

@@ -3,6 +3,8 @@
 package zkserver
 
 import (
+	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +14,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/past"
 	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 )
@@ -47,8 +50,8 @@ func (in *Instance) CheckDirs() error {
 }
 
 // Initialize creates the directories of a new server, and its myid file unless id is "".
-// With force it first deletes the data, but never that of a running server.
-func (in *Instance) Initialize(id string, force bool) error {
+// With force it first deletes the data, but never that of a running server. A dry run only says what would go.
+func (in *Instance) Initialize(id string, force, dryRun bool) error {
 	if _, err := strconv.ParseUint(id, 10, 63); id != "" && err != nil {
 		return fmt.Errorf("--myid: %q is not a server id", id)
 	}
@@ -68,6 +71,10 @@ func (in *Instance) Initialize(id string, force bool) error {
 	if pid, _ := in.readPID(); isServer(pid) { // Apache's server takes no lock
 		return fmt.Errorf("%s is in use by process %d", in.dataDir, pid)
 	}
+	if dryRun {
+		in.sayLosses()
+		return nil
+	}
 	if force {
 		in.say("Force enabled, data/txnlog directories will be re-initialized")
 	}
@@ -81,6 +88,39 @@ func (in *Instance) Initialize(id string, force bool) error {
 	}
 	in.say("Using myid of %s", id)
 	return vfs.WriteFileAtomic(disk, myid, []byte(id+"\n"))
+}
+
+// sayLosses prints what recreate would remove.
+func (in *Instance) sayLosses() {
+	for _, d := range in.dirs() {
+		if entries, _ := os.ReadDir(d.files()); d.exists() {
+			in.say("Would empty %s, which has %d files", d.files(), len(entries))
+		} else {
+			in.say("Would create %s", d.files())
+		}
+		if id, err := os.ReadFile(filepath.Join(d.path, "myid")); err == nil {
+			in.say("Would remove or replace the myid %s in %s", bytes.TrimSpace(id), d.path)
+		}
+	}
+	if end, err := in.files().Resolve(context.Background(), past.Moment{}); err == nil {
+		in.say("All data up to %s would be given up", end)
+	}
+}
+
+func (in *Instance) files() *past.Files {
+	f := &past.Files{DataDir: in.dataDir}
+	if len(in.dirs()) > 1 {
+		f.LogDir = in.dataLogDir
+	}
+	return f
+}
+
+// moment adds the time to a zxid, if the files have it.
+func (in *Instance) moment(m past.Moment) fmt.Stringer {
+	if p, err := in.files().Resolve(context.Background(), m); err == nil {
+		return p
+	}
+	return m
 }
 
 // recreate replaces the directories with empty ones, and marks them as a new database.
@@ -108,8 +148,8 @@ func (in *Instance) CheckDataDir(dir string) error {
 }
 
 // Cleanup removes all but the newest keep intact snapshots and the logs that those need.
-// The server may be running.
-func (in *Instance) Cleanup(keep int) error {
+// The server may be running. A dry run only names them.
+func (in *Instance) Cleanup(keep int, dryRun bool) error {
 	if keep < storage.MinRetain {
 		return fmt.Errorf("-n must be at least %d", storage.MinRetain)
 	}
@@ -130,11 +170,23 @@ func (in *Instance) Cleanup(keep int) error {
 		return err
 	}
 	defer store.Close()
-	removed, err := store.PurgeVerified()
+	plan, err := store.PlanVerified()
+	if err != nil {
+		return err
+	}
+	removed, verb := plan.Remove, "Would remove"
+	if !dryRun {
+		verb = "Removing"
+		removed, err = store.Purge()
+	} else if len(removed) > 0 {
+		defer in.say("The history of %s would begin at %s", in.files(), in.moment(past.AtZxid(plan.Oldest)))
+	} else {
+		in.say("Nothing would be removed from %s", in.files())
+	}
 	for _, pattern := range []string{"log.*", "snapshot.*"} { // the order of Apache's output
 		for _, path := range removed {
 			if ok, _ := filepath.Match(pattern, filepath.Base(path)); ok {
-				in.say("Removing file: %s\t%s", modified[filepath.Base(path)].Format("Jan 2, 2006, 3:04:05 PM"), path)
+				in.say("%s file: %s\t%s", verb, modified[filepath.Base(path)].Format("Jan 2, 2006, 3:04:05 PM"), path)
 			}
 		}
 	}

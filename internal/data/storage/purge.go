@@ -108,12 +108,12 @@ func (s *Store) wasSkipped(f File) bool {
 	return slices.ContainsFunc(s.skipped, func(k SkippedSnapshot) bool { return k.Path == f.Path })
 }
 
-// PurgeVerified is Purge for a Store that has not run Recover, and so does not know which
-// snapshots are damaged. It reads those that it keeps, and counts only the intact ones.
-func (s *Store) PurgeVerified() (removed []string, err error) {
+// PlanVerified returns what Purge would remove, for a Store that has not run Recover and so does not know which
+// snapshots are damaged. It reads those that it keeps. From then on Purge too counts only the intact ones.
+func (s *Store) PlanVerified() (PurgePlan, error) {
 	snapshots, _, err := s.list(s.snapDir, snapPrefix)
 	if err != nil {
-		return nil, err
+		return PurgePlan{}, err
 	}
 	for i, intact := len(snapshots)-1, 0; i >= 0 && intact < max(s.opt.SnapRetain, MinRetain); i-- {
 		_, err := ReadSnapshot(s.fs, snapshots[i].Path, s.opt.MaxBuffer, discard{})
@@ -123,5 +123,6 @@ func (s *Store) PurgeVerified() (removed []string, err error) {
 			s.skipped = append(s.skipped, SkippedSnapshot{Path: snapshots[i].Path, Err: err})
 		}
 	}
-	return s.Purge()
+	logs, snapshots, err := s.purgeable()
+	return PlanPurge(logs, snapshots, s.opt.SnapRetain), err
 }

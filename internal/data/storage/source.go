@@ -146,9 +146,9 @@ func (r *recovery) readOnly() error {
 	err := r.makePlan()
 	switch {
 	case r.plan.Nothing && r.until != Latest:
-		return fmt.Errorf("%w in %s is as old as %s", ErrNoSnapshot, r.store.snapDir, r.until)
+		return fmt.Errorf("%w in %s is as old as %s%s", ErrNoSnapshot, r.store.snapDir, r.until, AdviceWithoutSnapshot(r.plan.Logs))
 	case r.plan.Nothing:
-		return fmt.Errorf("%w in %s", ErrNoSnapshot, r.store.snapDir)
+		return fmt.Errorf("%w in %s%s", ErrNoSnapshot, r.store.snapDir, AdviceWithoutSnapshot(r.plan.Logs))
 	case err != nil:
 		return err
 	}
@@ -166,6 +166,14 @@ func (r *recovery) readOnly() error {
 		}
 		return end, err
 	})
+}
+
+// AdviceWithoutSnapshot returns the end of a message about logs that lack a snapshot, or "" if they need one.
+func AdviceWithoutSnapshot(logs []File) string {
+	if len(logs) == 0 || logs[0].Zxid.Counter() != 1 || logs[0].Zxid.Epoch() > 1 {
+		return ""
+	}
+	return " (the logs begin with the first transaction, so a server can write the snapshot: start one on them with snapshot.trust.empty=true)"
 }
 
 var errAhead = errors.New("the snapshot shows later transactions than the one asked for")

@@ -8,15 +8,21 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"time"
 
+	"paddock/internal/data/storage"
 	"paddock/internal/ops/manifest"
+	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/words"
+	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -26,13 +32,34 @@ type Options struct {
 	FS              vfs.FS // of the server's files and of the backup
 	DataDir, LogDir string // LogDir "" is DataDir
 
-	// Srvr returns the server's answer to srvr. Only a member of an ensemble is asked.
+	// Srvr returns the server's answer to srvr, or ErrNoAddress. It may be nil.
 	Srvr        func() (words.Srvr, error)
-	Uncommitted bool // do not ask: copy a member's whole log
+	Uncommitted bool                        // copy a member's whole log, even if it does not answer
+	Written     func(path string) time.Time // dates the server's files; nil goes by the operating system
 
+	NoTrial  bool              // do not build the tree, which takes as much memory as the server has
+	Memory   memlimit.Guard    // of the trial
 	Newest   bool              // begin at the newest snapshot, and not at the oldest
 	Fast     bool              // do not pause for the server
 	Progress progress.Reporter // may be nil
+}
+
+// From makes files the source. It refuses a backup with a flaw, and a data directory that is known to lack its logs.
+func (o *Options) From(ctx context.Context, files *past.Files) error {
+	o.FS, o.DataDir, o.LogDir, o.Written, o.Progress = cmp.Or(files.Disk, vfs.OS), files.DataDir, files.LogDir, files.Written, files.Progress
+	src, err := storage.OpenSource(o.FS, o.DataDir, o.LogDir)
+	if err != nil {
+		return err
+	}
+	logs, _ := src.Logs() // a run reports the error
+	if note, _ := files.Note(); len(logs) == 0 && o.LogDir == "" && note.LogDir != note.DataDir {
+		return fmt.Errorf("%s has no logs, since its server writes them to %s: write DATADIR,DATALOGDIR", o.DataDir, note.LogDir)
+	}
+	report, err := files.Check(ctx)
+	if err != nil {
+		return err
+	}
+	return report.Err()
 }
 
 // Result describes what a run has added.
@@ -50,11 +77,25 @@ type run struct {
 	Options
 	ctx  context.Context
 	pace vfs.FS // its reads pause, show progress, and fail when ctx ends
+
+	warnings []string
+}
+
+func (r *run) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(r.warnings, text) {
+		r.warnings = append(r.warnings, text)
+	}
 }
 
 func newRun(ctx context.Context, opt Options) *run {
 	opt.Progress = progress.Or(opt.Progress)
-	return &run{opt, ctx, vfs.Counted(ctx, opt.FS, opt.pacer())}
+	if opt.Srvr == nil {
+		opt.Srvr = func() (words.Srvr, error) { return words.Srvr{}, ErrNoAddress }
+	}
+	if opt.Written == nil {
+		opt.Written = new(past.Files).Written
+	}
+	return &run{Options: opt, ctx: ctx, pace: vfs.Counted(ctx, opt.FS, opt.pacer())}
 }
 
 // ToDir adds to the backup in dir what it lacks. The caller holds a Claim on it.
@@ -118,10 +159,11 @@ func (r *run) openPlan(have end) (*plan, error) {
 	for i := 1; ; i++ {
 		p, err := r.plan(have)
 		if err == nil {
-			err = p.open(r.pace, r.Progress)
+			err = r.open(p)
 		}
 		if err == nil {
 			r.Progress.Start("copying", p.toRead, "bytes")
+			p.Warnings = append(p.Warnings, r.warnings...)
 			return p, nil
 		}
 		if i == attempts || !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errNotLogged) {

@@ -3,8 +3,6 @@
 package backup
 
 import (
-	"archive/tar"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,13 +12,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/past"
-	"paddock/internal/ops/progress"
 	"paddock/internal/sys/vfs"
-	"paddock/proto"
 )
 
 func TestApachesFiles(t *testing.T) {
@@ -64,7 +59,7 @@ func TestSecondRun(t *testing.T) {
 			wantState(t, dir, opt.DataDir, storage.Latest)
 			restoreDir(t, dir, past.AtZxid(0x20), t.TempDir())
 			to := t.TempDir()
-			if _, err := RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(0x35), to, to); errors.Is(err, past.ErrNotCovered) != c.gap {
+			if _, err := RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(0x35), to, to, false); errors.Is(err, past.ErrNotCovered) != c.gap {
 				t.Errorf("restoring 0x35: %v", err)
 			}
 			for _, name := range before {
@@ -234,49 +229,4 @@ func TestEveryStepMayBeTheLast(t *testing.T) {
 			}
 		}
 	}
-}
-
-func TestArchives(t *testing.T) {
-	var stream bytes.Buffer
-	source, dir, written := recorded(t, "rolled-standalone"), t.TempDir(), time.UnixMilli(1_700_000_000_123)
-	must(t, os.Chtimes(filepath.Join(source, "snapshot.5c"), written, written))
-	r, err := ToStream(t.Context(), ofDir(early(t)), &stream, nil)
-	must(t, err)
-	firstEnds := stream.Len()
-	if r, err = ToStream(t.Context(), ofDir(source), &stream, &r.Last); err != nil || r.Full || r.First != 0x20 {
-		t.Fatalf("%+v, %v", r, err)
-	}
-	for n := 0; n < stream.Len(); n += 256 {
-		if err := unpackInMemory(t, stream.Bytes()[:n]); (err == nil) != (n == firstEnds) {
-			t.Errorf("the first %d bytes: %v", n, err)
-		}
-	}
-	must(t, Unpack(t.Context(), vfs.OS, &stream, dir, progress.None))
-	wantState(t, dir, source, storage.Latest)
-	if info, err := os.Stat(filepath.Join(dir, "snapshot.5c")); err != nil || !info.ModTime().Equal(written) {
-		t.Errorf("the snapshot has lost its time: %v, %v", info, err)
-	}
-	_, err = ToStream(t.Context(), ofDir(source), &stream, new(proto.Zxid(0x1000)))
-	wantError(t, err, "ends at 0x1000")
-}
-
-// unpackInMemory also checks that only the files of a backup appear, and only in the directory.
-func unpackInMemory(t *testing.T, archive []byte) error {
-	disk := vfs.NewMem()
-	must(t, disk.MkdirAll("/in", 0o700))
-	return Unpack(t.Context(), hooked{disk, func(name string) error {
-		if name = filepath.ToSlash(name); !strings.HasPrefix(name, "/in/backup.") && !strings.HasPrefix(name, "/in/log.") && !strings.HasPrefix(name, "/in/snapshot.") {
-			t.Errorf("it writes %s", name)
-		}
-		return nil
-	}}, bytes.NewReader(archive), "/in", progress.None)
-}
-
-func FuzzUnpack(f *testing.F) {
-	for _, name := range []string{"log.1", "snapshot.2.gz", "../log.1", "log.1/../../x", "myid"} {
-		var b bytes.Buffer
-		must(f, tar.NewWriter(&b).WriteHeader(&tar.Header{Name: name}))
-		f.Add(b.Bytes())
-	}
-	f.Fuzz(func(t *testing.T, archive []byte) { unpackInMemory(t, archive) })
 }

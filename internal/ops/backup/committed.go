@@ -18,35 +18,55 @@ import (
 
 var errNotLogged = errors.New("the files lack the server's last transaction")
 
-// committed returns the zxid up to which the log beside the snapshots in dir is committed. For a single
-// server that is storage.Latest. A member's log may end in proposals, and no file says where they begin.
-func (r *run) committed(dir string) (proto.Zxid, error) {
+// ErrNoAddress is the error of an Options.Srvr that does not know the server.
+var ErrNoAddress = errors.New("name its client port with --server")
+
+// A reach is how far the data of a server goes.
+type reach struct {
+	least proto.Zxid // the files must have this transaction; none if no server has said so
+	limit proto.Zxid // later ones may not be committed; storage.Latest if all count
+}
+
+// ask asks the server of the snapshots in dir. A member must answer, since its log may end in
+// proposals, and no file says where they begin.
+func (r *run) ask(dir string) (reach, error) {
 	text, err := vfs.ReadFile(r.FS, filepath.Join(dir, storage.CurrentEpoch))
-	if r.Uncommitted || errors.Is(err, fs.ErrNotExist) {
-		return storage.Latest, nil
-	}
-	if err != nil {
-		return 0, err
+	member := err == nil && !r.Uncommitted
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return reach{}, err
 	}
 	srvr, err := r.Srvr()
 	if srvr.Mode == "read-only" { // its tree may hold proposals
 		err = errors.New("the server is read-only")
 	}
-	if err != nil {
-		return 0, fmt.Errorf("only a member that serves knows which of its transactions are committed: %w "+
+	switch {
+	case err != nil && member:
+		return reach{}, fmt.Errorf("only a member that serves knows which of its transactions are committed: %w "+
 			"(if the ensemble is down, --uncommitted copies the whole log)", err)
+	case err != nil:
+		if !errors.Is(err, ErrNoAddress) && !r.Uncommitted {
+			r.warn("the server has not said how far its data goes, so the backup ends where the files do: %v", err)
+		}
+		return reach{none, storage.Latest}, nil
 	}
-	z := srvr.Zxid // the last that it has applied; after an election it may be the new epoch with the counter 0
-	// A member saves an epoch after it has dropped the proposals that the new leader lacks.
-	if epoch, _ := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); epoch < int64(z.Epoch()) {
-		return 0, notLogged(z)
+	// The zxid is the last that it has applied. After an election it may be the new epoch with the counter 0.
+	to := reach{srvr.Zxid, storage.Latest}
+	if srvr.Zxid.Counter() == 0 {
+		to.least = none
 	}
-	return z, nil
+	if member {
+		// A member saves an epoch after it has dropped the proposals that the new leader lacks.
+		if epoch, _ := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); epoch < int64(srvr.Zxid.Epoch()) {
+			return to, notLogged(srvr.Zxid)
+		}
+		to.limit = srvr.Zxid
+	}
+	return to, nil
 }
 
 func notLogged(z proto.Zxid) error {
 	return fmt.Errorf("%w, %s: are they those of another server, or of an observer with syncEnabled=false? "+
-		"If the logs are elsewhere, write DATADIR,DATALOGDIR", errNotLogged, z)
+		"If the logs are elsewhere, write DATADIR,DATALOGDIR. If a log was removed, the admin server's snapshot saves the data", errNotLogged, z)
 }
 
 // syncLog makes what was read of a single server's log durable, which commits it. The server may not have got that far.

@@ -47,6 +47,8 @@ func makeDir(dir string) error {
 	return cmp.Or(makeDir(parent), os.Mkdir(dir, 0o700), vfs.WithoutDirSync(vfs.OS, func(string, error) {}).SyncDir(parent))
 }
 
+var errNotEmpty = errors.New("is not empty, and a restore deletes nothing")
+
 // checkTarget returns an error unless a server's directory holds no data.
 func checkTarget(dir string) error {
 	// A server would not find version-2/version-2, and a version-2 in a backup would hide its files.
@@ -63,7 +65,7 @@ func checkTarget(dir string) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case len(entries) > 0:
-		return fmt.Errorf("%s is not empty, and a restore deletes nothing: stop the server and move that directory away", dir)
+		return fmt.Errorf("%s %w: stop the server and move that directory away, or use --admin while it runs", dir, errNotEmpty)
 	}
 	return err
 }

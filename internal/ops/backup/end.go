@@ -113,11 +113,11 @@ func (m marks) readSnapshot(s *survey, z proto.Zxid) error {
 	if i < 0 {
 		return nil
 	}
-	facts, err := readSnapshot(s.fs, s.snapshots[i])
+	facts, err := storage.CheckSnapshot(s.fs, s.snapshots[i])
 	if err != nil {
 		return err
 	}
-	m["znodes"] = fmt.Sprint(facts.sum)
+	m["znodes"] = fmt.Sprint(facts.Sum)
 	// Apache's server writes the zxid 0 for no digest.
 	if d := facts.Digest; d != nil && d.Version == proto.DigestVersion && d.Zxid == z && z != 0 {
 		m["digests"] = fmt.Sprint(d.Tree)

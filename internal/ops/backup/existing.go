@@ -5,12 +5,11 @@ package backup
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
-	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/manifest"
+	"paddock/internal/ops/past"
 	"paddock/internal/sys/vfs"
 )
 
@@ -68,28 +67,25 @@ func (r *run) adopt(dir string, report *manifest.Report) (*manifest.Manifest, er
 		return nil, fmt.Errorf("the backup has lost transactions between %s and %s: %s", base, after+1, adviceNewDir)
 	}
 	m.Last = manifest.Zxid(last)
-	m.Marks, err = s.marksAt(last)
-	return m, err
+	if m.Marks, err = s.marksAt(last); err != nil {
+		return nil, err
+	}
+	return m, r.try(dir, "", nil, last)
 }
 
 // describe checks a file of a backup by its own checksums.
 func describe(fsys vfs.FS, f storage.File) (manifest.File, error) {
-	entry := manifest.File{Name: f.Name, First: manifest.Zxid(f.Zxid), Time: time.Now().UTC()}
+	entry := manifest.File{Name: f.Name, First: manifest.Zxid(f.Zxid), Time: new(past.Files).Written(f.Path).UTC()}
 	if entry.IsLog() {
 		end, err := storage.ScanLog(fsys, f.Path, func(storage.Entry) error { return nil }, nil)
 		if entry.Last = manifest.Zxid(end.Last); err != nil {
 			return entry, err
-		} else if end.Torn != "" || end.Entries == 0 {
-			return entry, fmt.Errorf("%s is cut short: %s", f.Path, adviceNewDir)
 		}
 	} else {
-		facts, err := readSnapshot(fsys, f)
-		if entry.Last = manifest.Zxid(facts.shows); err != nil {
+		facts, err := storage.CheckSnapshot(fsys, f)
+		if entry.Last = manifest.Zxid(facts.Shows); err != nil {
 			return entry, err
 		}
-	}
-	if info, err := os.Stat(f.Path); err == nil {
-		entry.Time = info.ModTime().UTC()
 	}
 	h, err := vfs.Open(fsys, f.Path)
 	if err != nil {

@@ -11,42 +11,37 @@ import (
 	"hash"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/manifest"
-	"paddock/internal/ops/progress"
 	"paddock/internal/sys/vfs"
 )
 
 // A file is one that a run adds: a snapshot, or a part of a log.
 type file struct {
-	manifest.File // plan.open sets Size, SHA256 and Time
+	manifest.File // run.open sets Size, SHA256 and Time
 	source        string
 	from, to      int64 // offsets in source; from is 0 only for a snapshot
 	handle        vfs.File
 }
 
 // open opens all files, and then reads them for their checksums: an archive begins with its manifest.
-func (p *plan) open(fsys vfs.FS, line progress.Reporter) (err error) {
+func (r *run) open(p *plan) (err error) {
 	defer func() {
 		if err != nil {
 			p.close()
 		}
 	}()
 	for _, f := range p.files {
-		if f.handle, err = vfs.Open(fsys, f.source); err != nil {
+		if f.handle, err = vfs.Open(r.pace, f.source); err != nil {
 			return err
 		}
 		p.toRead += f.to - f.from
-		f.Time = time.Now().UTC()
-		if info, err := os.Stat(f.source); err == nil {
-			f.Time = info.ModTime().UTC()
-		}
+		f.Time = r.Written(f.source).UTC()
 	}
-	line.Start("computing checksums", p.toRead, "bytes")
+	r.Progress.Start("computing checksums", p.toRead, "bytes")
 	for _, f := range p.files {
 		content, size := f.content()
 		if f.SHA256, f.Size, err = manifest.Sum(content); err != nil {

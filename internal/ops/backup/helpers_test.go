@@ -4,7 +4,6 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -59,7 +58,7 @@ func early(t *testing.T) string {
 }
 
 func ofDir(dir string) Options {
-	return Options{FS: vfs.OS, DataDir: dir, Srvr: func() (words.Srvr, error) { return words.Srvr{}, errors.New("no answer") }}
+	return Options{FS: vfs.OS, DataDir: dir}
 }
 
 func ofServer(s *servertest.Server) Options {
@@ -138,9 +137,9 @@ func create(t *testing.T, s *servertest.Server, path string) proto.Zxid {
 
 func restoreDir(t *testing.T, from string, at past.Moment, to string) past.Summary {
 	t.Helper()
-	r, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, at, to, to)
+	r, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, at, to, to, false)
 	must(t, err)
-	return r
+	return r.Summary
 }
 
 // answering returns an Options.Srvr for a server that says *text.

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"time"
 
 	"paddock/internal/ops/control"
 	"paddock/internal/ops/past"
@@ -18,52 +19,81 @@ import (
 	"paddock/internal/sys/vfs"
 )
 
-// RestoreOnline replaces the data of running servers by the tree at a moment. It tries them until one leads.
-func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to control.Admin) (past.Summary, error) {
-	urls, err := to.URLs()
-	if err != nil {
-		return past.Summary{}, err
-	}
-	urls, failures := serving(ctx, to, urls)
-	if len(urls) == 0 {
-		return past.Summary{}, failures
-	}
-	dir, err := os.MkdirTemp("", "paddock-restore-")
-	if err != nil {
-		return past.Summary{}, err
-	}
-	defer os.RemoveAll(dir)
-	path, r, err := snapshotAt(ctx, from, at, dir)
+// RestoreOnline replaces the data of running servers by the tree at a moment. It sends it to the one that leads.
+// A dry run builds the tree and asks the servers how far they are, but sends nothing.
+func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to control.Admin, dryRun bool) (r Restore, err error) {
+	all, err := to.URLs()
 	if err != nil {
 		return r, err
 	}
+	leader, now, err := findLeader(ctx, to, all)
+	if err != nil {
+		return r, err
+	}
+	r = Restore{Target: leader.Host, Replaced: true, From: now.Server.Zxid, HadZnodes: now.Znodes - 1} // a server counts the root twice
+	state, z, err := r.load(ctx, from, at, r.From)
+	if err != nil {
+		return r, err
+	}
+	if dryRun {
+		state.Close()
+		return r, nil
+	}
+	var path string
+	dir, err := os.MkdirTemp("", "paddock-restore-")
+	if err == nil {
+		defer os.RemoveAll(dir)
+		path, err = WriteSnapshot(ctx, state.Tree, z, dir, progress.Or(from.Progress))
+	}
+	if state.Close(); err != nil { // the server needs the memory
+		return r, err
+	}
 	defer progress.Or(from.Progress).Clear()
-	for _, u := range urls {
-		tryNext, err := post(ctx, to, from, u, path)
+	for attempt := 1; ; attempt++ {
+		moved, err := post(ctx, to, from, leader, path)
 		if err == nil {
 			return r, nil
 		}
-		if failures = errors.Join(failures, fmt.Errorf("%s: %w", u.Host, err)); !tryNext {
-			break
+		if !moved || attempt == len(all) {
+			return r, fmt.Errorf("%s: %w", leader.Host, err)
+		}
+		if leader, _, err = findLeader(ctx, to, all); err != nil {
+			return r, err
 		}
 	}
-	return r, failures
 }
 
-// serving returns the servers that serve, and the errors of the others. It returns none if one is
-// Apache's: that would replace only its own tree, even as a follower, and report success.
-func serving(ctx context.Context, a control.Admin, all []*url.URL) (urls []*url.URL, failures error) {
-	for _, u := range all {
-		switch err := a.Check(ctx, u); {
-		case err == control.ErrNotPaddock:
-			return nil, fmt.Errorf("%s is not paddock, so nothing was changed: stop the servers and use --to", u.Host)
-		case err != nil:
-			failures = errors.Join(failures, fmt.Errorf("%s: %w", u.Host, err))
-		default:
-			urls = append(urls, u)
+// electionTime bounds the wait for a leader.
+const electionTime = 10 * time.Second
+
+// findLeader returns the server that leads, or is alone. It waits for an election, such as that after a restore. It
+// fails if one server is Apache's: that would replace only its own tree, even as a follower, and report success.
+func findLeader(ctx context.Context, a control.Admin, all []*url.URL) (leader *url.URL, found control.Stats, failures error) {
+	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+		electing := false
+		failures = nil
+		for _, u := range all {
+			stats, err := a.Stats(ctx, u)
+			switch mode := stats.Server.Mode; {
+			case err == control.ErrNotPaddock:
+				return nil, found, fmt.Errorf("%s is not paddock, so nothing was changed: stop the servers and use --to", u.Host)
+			case err == nil && mode != "leader" && mode != "standalone":
+				err = fmt.Errorf("its mode is %s, and only the leader restores: name all members", mode)
+			case err == nil && leader == nil:
+				leader, found = u, stats
+			}
+			if err != nil {
+				electing = electing || errors.As(err, new(*control.Refusal))
+				failures = errors.Join(failures, fmt.Errorf("%s: %w", u.Host, err))
+			}
+		}
+		if leader != nil {
+			return leader, found, nil
+		}
+		if !electing || time.Since(began) > electionTime || ctx.Err() != nil {
+			return nil, found, cmp.Or(ctx.Err(), failures)
 		}
 	}
-	return urls, failures
 }
 
 // post sends a snapshot. tryNext reports that this server has restored nothing, and another may lead.

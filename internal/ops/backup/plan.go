@@ -52,7 +52,9 @@ func (r *run) plan(have end) (*plan, error) {
 	if n := len(snapshots); n > 0 && worthCopying(snapshots[n-1], have, parts) {
 		r.addSnapshot(p, snapshots[n-1])
 	}
-	p.marks, err = s.marksAt(last)
+	if p.marks, err = s.marksAt(last); err == nil && len(p.files) > 0 {
+		err = r.try(r.DataDir, r.LogDir, p.unused(s.snapshots), last)
+	}
 	return p, cmp.Or(r.ctx.Err(), err)
 }
 
@@ -64,9 +66,10 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 	}
 	s = &survey{fs: r.pace}
 	if s.snapshots, err = src.Snapshots(); len(s.snapshots) == 0 || src.IsFile() {
-		return nil, 0, cmp.Or(err, fmt.Errorf("%s is not a directory with snapshots", r.DataDir))
+		logs, _ := src.Logs()
+		return nil, 0, cmp.Or(err, fmt.Errorf("%s is not a directory with snapshots%s", r.DataDir, storage.AdviceWithoutSnapshot(logs)))
 	}
-	limit, err := r.committed(filepath.Dir(s.snapshots[0].Path))
+	to, err := r.ask(filepath.Dir(s.snapshots[0].Path))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -74,6 +77,7 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 	if err != nil {
 		return nil, 0, err
 	}
+	limit := to.limit
 	first = r.earliest(s.snapshots, first, limit)
 	r.Progress.Start("checking logs", 0, "bytes")
 	if err := s.scan(logs, first, limit); err != nil {
@@ -83,10 +87,10 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 		return nil, 0, err
 	}
 	switch last = s.latest(limit); {
+	case last < to.least:
+		err = notLogged(to.least)
 	case limit == storage.Latest && len(s.parts) > 0:
 		err = syncLog(r.FS, s.parts[len(s.parts)-1].path)
-	case limit != storage.Latest && limit.Counter() != 0 && last != limit:
-		err = notLogged(limit)
 	case last != limit && !s.hasLogs && r.LogDir == "" && s.hasLogged():
 		err = fmt.Errorf("%s has no logs, but its snapshots show that the server wrote some: "+
 			"name its zoo.cfg or DATADIR,DATALOGDIR with --from", r.DataDir)
@@ -144,18 +148,33 @@ func (r *run) addBase(p *plan, snapshots []storage.File, have end) (end, error) 
 // addSnapshot checks f, and adds it or a warning to p.
 func (r *run) addSnapshot(p *plan, f storage.File) (shows proto.Zxid, ok bool) {
 	r.Progress.Start("checking "+f.Name, f.Size, "bytes")
-	facts, err := readSnapshot(r.pace, f)
-	if err == nil && facts.shows > p.Last {
-		err = fmt.Errorf("%s shows %s, which is after the last committed transaction in the logs", f.Path, facts.shows)
+	facts, err := storage.CheckSnapshot(r.pace, f)
+	if err == nil && facts.Shows > p.Last {
+		err = fmt.Errorf("%s shows %s, which is after the last committed transaction in the logs", f.Path, facts.Shows)
 	}
 	if err != nil {
 		p.Warnings = append(p.Warnings, "a snapshot is left out: "+err.Error())
 		return 0, false
 	}
 	p.Snapshots++
-	p.files = append(p.files, &file{source: f.Path, to: facts.size,
-		File: manifest.File{Name: f.Name, First: manifest.Zxid(f.Zxid), Last: manifest.Zxid(facts.shows)}})
-	return facts.shows, true
+	p.files = append(p.files, &file{source: f.Path, to: facts.Size,
+		File: manifest.File{Name: f.Name, First: manifest.Zxid(f.Zxid), Last: manifest.Zxid(facts.Shows)}})
+	return facts.Shows, true
+}
+
+// unused returns the server's snapshots that are newer than the one from which a restore will begin.
+func (p *plan) unused(snapshots []storage.File) []storage.File {
+	base := p.First
+	for _, f := range p.files {
+		if !f.IsLog() {
+			base = proto.Zxid(f.First)
+		}
+	}
+	i := len(snapshots)
+	for i > 1 && snapshots[i-1].Zxid > base {
+		i--
+	}
+	return snapshots[i:]
 }
 
 func (p *plan) addLogs(parts []part) {

@@ -3,13 +3,9 @@
 package backup
 
 import (
-	"archive/tar"
-	"bytes"
-	"compress/gzip"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -66,7 +62,7 @@ func TestRestoredServerHasNoLogs(t *testing.T) {
 	s := servertest.Start(t, settings())
 	to := control.Admin{Authorization: "ip", Servers: []string{startAdmin(t, s)}}
 	for _, from := range []string{early(t), recorded(t, "rolled-standalone")} {
-		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to)
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to, false)
 		must(t, err)
 		dir := t.TempDir()
 		backUp(t, ofServer(s), dir)
@@ -101,25 +97,4 @@ func TestLastLogOfAnEpochIsMissing(t *testing.T) {
 	backUp(t, ofDir(source), dir)
 	wantState(t, dir, source, storage.Latest)
 	restoreDir(t, dir, past.Moment{}, t.TempDir())
-}
-
-func TestOddArchives(t *testing.T) {
-	archive := func(name string, kind byte) []byte {
-		var b bytes.Buffer
-		w := tar.NewWriter(&b)
-		must(t, w.WriteHeader(&tar.Header{Name: name, Typeflag: kind}))
-		must(t, w.Close())
-		return b.Bytes()
-	}
-	for _, name := range []string{"../log.1", "/log.1", "log.1/x", `log.1\x`, "log.1\n", "log.", "myid", "log.01", "log.fffffffffffffffff"} {
-		wantError(t, unpackInMemory(t, archive(name, tar.TypeReg)), "not a file of a backup")
-	}
-	wantError(t, unpackInMemory(t, archive("log.1", tar.TypeSymlink)), "not a file of a backup")
-	good := archive("log.1", tar.TypeReg)
-	wantError(t, unpackInMemory(t, slices.Concat(good, good)), "two archives have log.1")
-	var packed bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&packed, gzip.NoCompression)
-	w.Write(good)
-	must(t, w.Close())
-	wantError(t, unpackInMemory(t, packed.Bytes()), "decompress")
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"paddock/internal/data/lineage"
@@ -18,37 +19,100 @@ import (
 	"paddock/internal/data/treefile"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
+	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
 const versionDir = "version-2"
 
-// RestoreDir puts the tree at a moment into the directories of a stopped server, which must hold no data.
-// logDir "" is dataDir. The tree appears by one rename, or not at all.
-func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, logDir string) (past.Summary, error) {
+// A Restore describes a restore of the whole tree.
+type Restore struct {
+	past.Summary        // of the restored tree
+	Target       string // the directories or the leader
+
+	Replaced  bool       // the target had data
+	From      proto.Zxid // its last zxid
+	HadZnodes int        // 0 if that is not known
+	// GivenUp counts the transactions after the moment: those in the files, and the target's later zxids.
+	GivenUp int64
+}
+
+// load returns the tree at a moment, and the zxid for its snapshot. written is the last zxid that clients have written to the target.
+func (r *Restore) load(ctx context.Context, from *past.Files, at past.Moment, written proto.Zxid) (*past.State, proto.Zxid, error) {
+	state, err := from.Tree(ctx, at)
+	if err != nil {
+		return nil, 0, err
+	}
+	r.Summary = state.Summary()
+	last := state.Point
+	if !at.IsLatest() {
+		if r.GivenUp, last, err = from.CountAfter(ctx, state.Zxid); err != nil {
+			state.Close()
+			return nil, 0, err
+		}
+	}
+	end := max(state.Zxid, last.Zxid)
+	if written.Epoch() == end.Epoch() {
+		r.GivenUp += max(0, int64(written-end))
+	} else if written > end {
+		r.GivenUp += int64(written.Counter())
+		from.Warnf("the target has had elections since the files end: it may give up more than %d transactions", r.GivenUp)
+	}
+	return state, nextZxid(state.Zxid, end), nil
+}
+
+// RestoreDir puts the tree at a moment into the directories of a stopped server. They must hold no data, or
+// only the tree of an earlier restore. logDir "" is dataDir. The tree appears by one rename, or not at all.
+// A dry run makes the same checks, and changes nothing.
+func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, logDir string, dryRun bool) (r Restore, err error) {
 	logDir = cmp.Or(logDir, dataDir)
-	for _, dir := range slices.Compact([]string{filepath.Clean(dataDir), filepath.Clean(logDir)}) {
+	dirs := slices.Compact([]string{filepath.Clean(dataDir), filepath.Clean(logDir)})
+	r.Target = strings.Join(dirs, ",")
+	for _, dir := range dirs {
+		if _, err := os.Stat(filepath.Join(dir, dirlock.Name)); dryRun && errors.Is(err, fs.ErrNotExist) {
+			continue // nobody holds it, and a claim would create it
+		}
 		unlock, err := claim(dir)
 		if err != nil {
-			return past.Summary{}, err
+			return r, err
 		}
 		defer unlock()
 	}
-	snapDir, txnDir := filepath.Join(dataDir, versionDir), filepath.Join(logDir, versionDir)
-	if err := cmp.Or(checkTarget(dataDir), checkTarget(logDir)); err != nil {
-		return past.Summary{}, err
+	if err := cmp.Or(checkTarget(dataDir), checkTarget(logDir)); errors.Is(err, errNotEmpty) {
+		earlier := &past.Files{DataDir: dataDir, LogDir: logDir}
+		if r.From, r.Replaced = asRestored(ctx, earlier); !r.Replaced {
+			return r, err
+		}
+	} else if err != nil {
+		return r, err
 	}
-	stage := filepath.Join(dataDir, "tmp-restore")
-	defer os.RemoveAll(stage)
-	path, r, err := snapshotAt(ctx, from, at, stage)
+	state, z, err := r.load(ctx, from, at, 0)
 	if err != nil {
 		return r, err
 	}
+	defer state.Close()
+	if dryRun {
+		return r, nil
+	}
+	stage := filepath.Join(dataDir, "tmp-restore")
+	defer os.RemoveAll(stage)
+	path, err := WriteSnapshot(ctx, state.Tree, z, stage, progress.Or(from.Progress))
+	if err == nil && r.Replaced {
+		err = setAside(from, dataDir, logDir)
+	}
+	if err != nil {
+		return r, err
+	}
+	return r, install(path, r.Summary, filepath.Join(dataDir, versionDir), filepath.Join(logDir, versionDir))
+}
+
+// install makes the snapshot at path the data of a server.
+func install(path string, r past.Summary, snapDir, txnDir string) error {
 	fsys := vfs.WithoutDirSync(vfs.OS, func(string, error) {})
 	for _, dir := range []string{txnDir, snapDir} {
 		if err := makeDir(dir); err != nil {
-			return r, err
+			return err
 		}
 	}
 	origin := lineage.Exact(lineage.Restored, storage.SnapshotZxid(path), r.Digest)
@@ -56,31 +120,13 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 		origin.Time = r.Time.UTC().Format(time.RFC3339)
 	}
 	if err := os.Remove(filepath.Join(snapDir, storage.DigestNote)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return r, err
+		return err
 	}
 	// The note comes first: without data it means nothing.
 	if err := storage.WriteLineage(fsys, snapDir, lineage.Lineage{Origin: origin}); err != nil {
-		return r, err
+		return err
 	}
-	return r, cmp.Or(fsys.Rename(path, filepath.Join(snapDir, filepath.Base(path))), fsys.SyncDir(snapDir))
-}
-
-// snapshotAt writes the tree at a moment as a snapshot below dir, and returns its path.
-func snapshotAt(ctx context.Context, from *past.Files, at past.Moment, dir string) (string, past.Summary, error) {
-	state, err := from.Tree(ctx, at)
-	if err != nil {
-		return "", past.Summary{}, err
-	}
-	defer state.Close()
-	last := state.Point
-	if !at.IsLatest() {
-		// Damage after the moment may be the reason for the restore. The result is then the last point before it.
-		if last, err = from.Resolve(ctx, past.Moment{}); err != nil && !errors.As(err, new(*storage.CorruptError)) {
-			return "", past.Summary{}, err
-		}
-	}
-	path, err := WriteSnapshot(ctx, state.Tree, nextZxid(state.Zxid, max(state.Zxid, last.Zxid)), dir, progress.Or(from.Progress))
-	return path, state.Summary(), err
+	return cmp.Or(fsys.Rename(path, filepath.Join(snapDir, filepath.Base(path))), fsys.SyncDir(snapDir))
 }
 
 // epochsSkipped is more elections than an ensemble is likely to have had since its backup. Zxids

@@ -112,7 +112,7 @@ func TestEnsemble(t *testing.T) {
 	for i := range 3 {
 		to.Servers = append(to.Servers, startAdmin(t, e.Server((e.Leader()+i)%3+1)))
 	}
-	_, err = RestoreOnline(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(first), to)
+	_, err = RestoreOnline(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(first), to, false)
 	must(t, err)
 	e.Leader()
 	wantChildren(t, "first", e.Servers...)
@@ -151,7 +151,7 @@ func TestOnlineRefusesApachesServer(t *testing.T) {
 	s := servertest.Start(t, settings())
 	create(t, s, "/kept")
 	for _, servers := range [][]string{{apache.URL}, {startAdmin(t, s), apache.URL}} {
-		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, control.Admin{Servers: servers, Authorization: "ip"})
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, control.Admin{Servers: servers, Authorization: "ip"}, false)
 		wantError(t, err, "not paddock")
 	}
 	wantChildren(t, "kept", s)
@@ -170,7 +170,7 @@ func TestOnlineNeedsRights(t *testing.T) {
 	addr := startAdmin(t, s)
 	restore := func(server, auth string) error {
 		to := control.Admin{[]string{server}, auth, func(string) *tls.Config { return ca.Client(nil) }}
-		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to)
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to, false)
 		return err
 	}
 	wantError(t, restore(addr, "ip"), "403 Forbidden: --auth")
@@ -182,14 +182,14 @@ func TestOnlineNeedsRights(t *testing.T) {
 
 func TestRestoreOverwritesNothing(t *testing.T) {
 	from, used, fresh := &past.Files{DataDir: early(t)}, t.TempDir(), t.TempDir()
-	restoreDir(t, from.DataDir, past.Moment{}, used)
+	must(t, os.CopyFS(filepath.Join(used, versionDir), os.DirFS(from.DataDir)))
 	for _, c := range []struct{ dataDir, logDir, problem string }{
 		{used, fresh, "is not empty"},
 		{fresh, used, "is not empty"},
 		{from.DataDir, fresh, "is a backup"},
 		{filepath.Join(fresh, versionDir), fresh, "version-2"},
 	} {
-		_, err := RestoreDir(t.Context(), from, past.Moment{}, c.dataDir, c.logDir)
+		_, err := RestoreDir(t.Context(), from, past.Moment{}, c.dataDir, c.logDir, false)
 		wantError(t, err, c.problem)
 	}
 }
@@ -206,7 +206,7 @@ func TestClaim(t *testing.T) {
 	defer unlock()
 	_, err = Claim(dir)
 	wantError(t, err, "the same lock")
-	_, err = RestoreDir(t.Context(), from, past.Moment{}, t.TempDir(), dir)
+	_, err = RestoreDir(t.Context(), from, past.Moment{}, t.TempDir(), dir, false)
 	wantError(t, err, "the same lock")
 }
 
@@ -219,7 +219,7 @@ func TestRestoreBeforeDamage(t *testing.T) {
 func TestRestoreLeavesMemoryForTheServer(t *testing.T) {
 	from, to := &past.Files{DataDir: early(t)}, t.TempDir()
 	from.Memory.Available = func() int64 { return 30 << 20 }
-	if _, err := RestoreDir(t.Context(), from, past.Moment{}, to, to); err != memlimit.ErrLow || names(t, to) != "paddock.lock" {
+	if _, err := RestoreDir(t.Context(), from, past.Moment{}, to, to, false); err != memlimit.ErrLow || names(t, to) != "paddock.lock" {
 		t.Errorf("%v, with %q", err, names(t, to))
 	}
 }
@@ -240,7 +240,7 @@ func (c endsWithFile) Err() error {
 func TestInterruptedRestoreLeavesNothing(t *testing.T) {
 	to := t.TempDir()
 	ctx := endsWithFile{t.Context(), filepath.Join(to, "*", versionDir, "*")}
-	_, err := RestoreDir(ctx, &past.Files{DataDir: early(t)}, past.Moment{}, to, to)
+	_, err := RestoreDir(ctx, &past.Files{DataDir: early(t)}, past.Moment{}, to, to, false)
 	if !errors.Is(err, context.Canceled) || names(t, to) != "paddock.lock" {
 		t.Errorf("%v, with %q", err, names(t, to))
 	}

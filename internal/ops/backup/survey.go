@@ -115,49 +115,9 @@ func (s *survey) hasLogged() bool {
 		if before := s.snapshots[i].Zxid; before.Counter() == 0 || before.Epoch() != f.Zxid.Epoch() || before == f.Zxid {
 			continue
 		}
-		if facts, err := readSnapshot(s.fs, f); err == nil && facts.changed >= f.Zxid {
+		if facts, err := storage.CheckSnapshot(s.fs, f); err == nil && facts.Changed >= f.Zxid {
 			return true
 		}
 	}
 	return false
-}
-
-// snapshotFacts are what reading a snapshot yields without building its tree.
-type snapshotFacts struct {
-	storage.SnapshotInfo
-	size    int64
-	shows   proto.Zxid // the last transaction in it
-	changed proto.Zxid // the last one in the stat of a znode
-	sum     int64      // of the znodes' stats, whatever their order
-}
-
-// readSnapshot checks a snapshot file.
-func readSnapshot(fsys vfs.FS, f storage.File) (snapshotFacts, error) {
-	facts := snapshotFacts{shows: f.Zxid}
-	before, err := fsys.Stat(f.Path)
-	if err != nil {
-		return facts, err
-	}
-	if facts.SnapshotInfo, err = storage.ReadSnapshot(fsys, f.Path, storage.AnyLength, &facts); err != nil {
-		return facts, err
-	}
-	if facts.size, facts.shows = before.Size, max(facts.shows, facts.changed, facts.LastZxid); facts.Digest != nil {
-		facts.shows = max(facts.shows, facts.Digest.Zxid)
-	}
-	after, err := fsys.Stat(f.Path)
-	if err == nil && after.Size != before.Size { // Apache's server writes a snapshot under its final name
-		err = errors.New(f.Path + " is being written")
-	}
-	return facts, err
-}
-
-func (*snapshotFacts) LoadSession(int64, int32)   {}
-func (*snapshotFacts) LoadACL(int64, []proto.ACL) {}
-
-func (f *snapshotFacts) LoadNode(path, _ []byte, _ int64, st *proto.StatPersisted) error {
-	if string(path) != proto.ConfigPath { // it changes without a transaction
-		f.changed = max(f.changed, st.Mzxid, st.Pzxid)
-		f.sum += st.Ctime*int64(st.Czxid) + st.Mtime*int64(st.Mzxid) + int64(st.Pzxid)
-	}
-	return nil
 }

@@ -5,9 +5,6 @@ package backup
 import (
 	"archive/tar"
 	"cmp"
-	"context"
-	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,7 +12,6 @@ import (
 	"time"
 
 	"paddock/internal/ops/manifest"
-	"paddock/internal/ops/progress"
 	"paddock/internal/sys/vfs"
 )
 
@@ -92,71 +88,4 @@ func writeArchive(out io.Writer, files []*file, m *manifest.Manifest) error {
 		}
 	}
 	return w.Close()
-}
-
-// Unpack writes the files of archives from ToStream into dir. The archives follow each other in r.
-func Unpack(ctx context.Context, fsys vfs.FS, r io.Reader, dir string, line progress.Reporter) error {
-	line.Start("receiving", 0, "bytes")
-	defer line.Clear()
-	in := &archiveReader{r: r, ctx: ctx, line: line}
-	for {
-		start := in.offset
-		err := unpackOne(fsys, tar.NewReader(in), dir)
-		if errors.Is(err, errCutShort) && start > 0 && in.offset == start {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("reading the archive: %w", err)
-		}
-	}
-}
-
-func unpackOne(fsys vfs.FS, archive *tar.Reader, dir string) error {
-	for {
-		head, err := archive.Next()
-		switch {
-		case err == io.EOF:
-			return nil
-		case errors.Is(err, tar.ErrHeader):
-			return errors.New("it is damaged or not a tar archive (decompress a compressed one first)")
-		case err != nil:
-			return err
-		case head.Typeflag != tar.TypeReg || !manifest.IsFileName(head.Name) && !manifest.IsName(head.Name):
-			return fmt.Errorf("%q is not a file of a backup", head.Name)
-		}
-		f, err := fsys.OpenFile(filepath.Join(dir, head.Name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, private)
-		if errors.Is(err, os.ErrExist) && manifest.IsName(head.Name) {
-			continue
-		}
-		if errors.Is(err, os.ErrExist) {
-			return fmt.Errorf("two archives have %s: give one full backup, and those that continue it", head.Name)
-		}
-		if err != nil {
-			return err
-		}
-		_, err = io.Copy(f, archive)
-		if err := cmp.Or(err, f.Close()); err != nil {
-			return err
-		}
-		setTime(f.Name(), head.ModTime)
-	}
-}
-
-var errCutShort = errors.New("it is incomplete")
-
-// archiveReader makes the end of its input an error. Package tar accepts an archive that breaks off between two files.
-type archiveReader struct {
-	r      io.Reader
-	ctx    context.Context
-	line   progress.Reporter
-	offset int64
-}
-
-func (a *archiveReader) Read(b []byte) (int, error) {
-	n, err := a.r.Read(b)
-	a.line.Add(int64(n))
-	if a.offset += int64(n); err == io.EOF {
-		err = errCutShort
-	}
-	return n, cmp.Or(a.ctx.Err(), err)
 }

@@ -20,6 +20,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"paddock/proto"
 )
 
 const (
@@ -69,16 +71,24 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return cmp.Or(r.Text, http.StatusText(r.Status)) }
 
-// Check returns nil if the server at u is paddock and serves clients.
-func (a Admin) Check(ctx context.Context, u *url.URL) error {
+// Stats is a part of the answer to server_stats.
+type Stats struct {
+	Version string
+	Znodes  int `json:"node_count"`
+	Server  struct {
+		Mode string     `json:"server_state"`
+		Zxid proto.Zxid `json:"last_processed_zxid"`
+	} `json:"server_stats"`
+}
+
+// Stats fails unless the server at u is paddock and serves clients.
+func (a Admin) Stats(ctx context.Context, u *url.URL) (stats Stats, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	var stats struct{ Version string }
-	err := a.get(ctx, u, "server_stats", &stats)
-	if err == nil && !strings.Contains(stats.Version, "-paddock-") {
-		return ErrNotPaddock
+	if err = a.get(ctx, u, "server_stats", &stats); err == nil && !strings.Contains(stats.Version, "-paddock-") {
+		err = ErrNotPaddock
 	}
-	return err
+	return stats, err
 }
 
 func (a Admin) get(ctx context.Context, u *url.URL, command string, answer any) error {
@@ -93,7 +103,7 @@ func (a Admin) get(ctx context.Context, u *url.URL, command string, answer any) 
 var errUnknown = errors.New("the command may still take effect")
 
 func (a Admin) post(ctx context.Context, u *url.URL, command string, body, answer any) error {
-	if err := a.Check(ctx, u); err != nil {
+	if _, err := a.Stats(ctx, u); err != nil {
 		return err
 	}
 	data, err := json.Marshal(body)

@@ -3,6 +3,7 @@
 package manifest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -30,7 +31,7 @@ func (f *Flaw) Error() string { return f.Text }
 // A Report compares a directory with its manifests. Unpacked archives have one each.
 type Report struct {
 	*Manifest          // all of them together; nil if there is none
-	Flaws     []*Flaw  // empty if all listed files are intact
+	Flaws     []*Flaw  // empty if all is intact
 	Unlisted  []string // snapshots and logs from an earlier version, or from a run that was interrupted
 }
 
@@ -52,12 +53,18 @@ func (r *Report) File(name string) (File, bool) {
 	return File{}, false
 }
 
-// Check reads every listed file in dir. The error says that it could not look; what it has found is in the Report.
+// Check reads the files in dir. The error says that it could not look; what it has found is in the Report.
 func Check(fsys vfs.FS, dir string, line progress.Reporter) (*Report, error) {
 	infos, err := fsys.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
+	var size int64
+	for _, info := range infos {
+		size += info.Size
+	}
+	line.Start("checking the backup", size, "bytes")
+	defer line.Clear()
 	r, all := new(Report), []*Manifest{}
 	for _, info := range infos {
 		if !IsName(info.Name) {
@@ -69,7 +76,7 @@ func Check(fsys vfs.FS, dir string, line progress.Reporter) (*Report, error) {
 			return nil, err
 		}
 		if m, err := Decode(text); err != nil {
-			r.Flaws = append(r.Flaws, &Flaw{Name: info.Name, Text: fmt.Sprintf("%s: %v", path, err)})
+			r.Flaws = append(r.Flaws, &Flaw{Name: info.Name, Text: fmt.Sprintf("%s: %v (without it, the other files count as they are)", path, err)})
 		} else {
 			all = append(all, m)
 			r.merge(m)
@@ -80,16 +87,10 @@ func Check(fsys vfs.FS, dir string, line progress.Reporter) (*Report, error) {
 			r.Unlisted = append(r.Unlisted, info.Name)
 		}
 	}
-	if r.Manifest == nil {
-		return r, nil
+	if err := r.checkUnlisted(fsys, dir); err != nil || r.Manifest == nil {
+		return r, err
 	}
 	r.checkChain(all)
-	var size int64
-	for _, f := range r.Files {
-		size += f.Size
-	}
-	line.Start("checking the backup", size, "bytes")
-	defer line.Clear()
 	for _, f := range r.Files {
 		if err := r.checkFile(fsys, filepath.Join(dir, f.Name), f); err != nil {
 			return nil, err
@@ -167,4 +168,40 @@ func (r *Report) checkFile(fsys vfs.FS, path string, f File) error {
 	}
 	r.Flaws = append(r.Flaws, flaw)
 	return nil
+}
+
+// checkUnlisted finds what the files themselves show. No backup has a log with a torn tail.
+func (r *Report) checkUnlisted(fsys vfs.FS, dir string) error {
+	if len(r.Unlisted) == 0 {
+		return nil
+	}
+	src, err := storage.OpenSource(fsys, dir, "")
+	if err != nil {
+		return err
+	}
+	snapshots, err1 := src.Snapshots()
+	logs, err2 := src.Logs()
+	for _, f := range snapshots {
+		if !f.Usable && slices.Contains(r.Unlisted, f.Name) {
+			r.Flaws = append(r.Flaws, &Flaw{Name: f.Name, Text: f.Path + " is cut short"})
+		}
+	}
+	for _, f := range logs {
+		if !slices.Contains(r.Unlisted, f.Name) {
+			continue
+		}
+		end, err := storage.ScanLog(fsys, f.Path, func(storage.Entry) error { return nil }, nil)
+		next := max(f.Zxid, end.Last+1)
+		flaw := &Flaw{Name: f.Name, Text: f.Path + " is cut short", Intact: end.Offset, From: next, To: next}
+		if damage, ok := errors.AsType[*storage.CorruptError](err); ok {
+			damage.Hint = ""
+			flaw.Text = damage.Error()
+		} else if err != nil {
+			return err
+		} else if end.Torn == "" && end.Entries > 0 {
+			continue
+		}
+		r.Flaws = append(r.Flaws, flaw)
+	}
+	return cmp.Or(err1, err2)
 }

@@ -4,6 +4,7 @@ package past
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"paddock/internal/data/session"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/ops/manifest"
 	"paddock/proto"
 )
 
@@ -84,7 +86,10 @@ func (f *Files) Changes(ctx context.Context, q Query, each func(Change) error, g
 	if s.start.IsLatest() {
 		s.start = AtZxid(0)
 	}
-	if err := l.walk(s.start, s.step); err != nil {
+	if err := l.walk(s.start, s.step); err != nil && !(s.ended && errors.As(err, new(*manifest.Flaw))) {
+		return l.withRanges(err)
+	}
+	if err := l.warnOfFlaws(ctx); err != nil {
 		return err
 	}
 	return s.reportGap()
@@ -99,11 +104,13 @@ type search struct {
 	gap    func(Gap) error
 
 	missing *Gap // not reported yet: the next step may extend it, or show that it is before start
+	ended   bool // the files have reached the end of the range
 	opened  map[int64]time.Time
 }
 
 func (s *search) step(st step) error {
 	early, late := s.start.includes(st.to), !s.Until.includes(st.to)
+	s.ended = late || s.Until == AtZxid(st.to.Zxid)
 	switch {
 	case early, s.Since == AtZxid(st.to.Zxid) && st.txn != nil:
 		s.missing = nil

@@ -24,13 +24,16 @@ import (
 type Files struct {
 	DataDir, LogDir string         // LogDir is "" if the logs are in DataDir
 	Config          *config.Config // nil unless they were named by a zoo.cfg
+	Disk            vfs.FS         // nil is the operating system's
+	Trusted         bool           // they are not compared with a manifest
 
 	Progress progress.Reporter // may be nil
 	Warn     func(string)      // receives the limits of an answer, each once; may be nil
 	Memory   memlimit.Guard    // of all that is loaded from the files
 
-	warned []string
-	gaps   map[[2]Point]bool // the results of digestShowsGap, each of which loads a tree
+	warned  []string
+	checked checked
+	gaps    map[[2]Point]bool // the results of digestShowsGap, each of which loads a tree
 }
 
 // Warnf passes a warning to f.Warn, unless it has had it before.
@@ -49,19 +52,28 @@ type listing struct {
 	snapshots, logs []storage.File // ascending
 }
 
-// Source opens the files for reads that count as progress, and fail when ctx ends.
+// Source opens the files for reads that count as progress, and fail when ctx ends. It shows a
+// backup as it is, and warns of its flaws.
 func (f *Files) Source(ctx context.Context) (*storage.Source, error) {
+	if err := f.warnOfFlaws(ctx); err != nil {
+		return nil, err
+	}
 	return storage.OpenSource(f.FS(ctx), f.DataDir, f.LogDir)
 }
 
 // FS returns the file system of Source.
 func (f *Files) FS(ctx context.Context) vfs.FS {
-	return vfs.Counted(ctx, vfs.OS, progress.Or(f.Progress).Add)
+	return vfs.Counted(ctx, f.disk(), progress.Or(f.Progress).Add)
 }
 
+func (f *Files) disk() vfs.FS { return cmp.Or(f.Disk, vfs.OS) }
+
 func (f *Files) list(ctx context.Context) (*listing, error) {
+	if _, err := f.Check(ctx); err != nil {
+		return nil, err
+	}
 	l := &listing{Files: f, ctx: ctx}
-	src, err := storage.OpenSource(vfs.OS, f.DataDir, f.LogDir) // listing is no progress
+	src, err := storage.OpenSource(f.intact(f.disk(), ""), f.DataDir, f.LogDir) // listing is no progress
 	if err != nil {
 		return nil, err
 	}
@@ -74,21 +86,12 @@ func (f *Files) list(ctx context.Context) (*listing, error) {
 		return nil, err
 	}
 	if len(l.logs)+len(l.snapshots) == 0 {
-		return nil, fmt.Errorf("%s has no snapshots and no logs", f.DataDir)
+		return nil, cmp.Or(f.checked.Err(), f.errEmpty())
 	}
-	if len(l.logs) == 0 {
+	if len(l.logs) == 0 && !f.checked.isBackup {
 		f.Warnf("%s has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)", cmp.Or(f.LogDir, f.DataDir))
 	}
 	return l, nil
 }
 
-// hidingFS leaves one name out of its directories.
-type hidingFS struct {
-	vfs.FS
-	hidden string
-}
-
-func (h hidingFS) ReadDir(dir string) ([]vfs.Info, error) {
-	list, err := h.FS.ReadDir(dir)
-	return slices.DeleteFunc(list, func(i vfs.Info) bool { return i.Name == h.hidden }), err
-}
+func (f *Files) errEmpty() error { return fmt.Errorf("%s has no snapshots and no logs", f.DataDir) }

@@ -6,10 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
-
-	"paddock/internal/data/storage"
 )
 
 // ErrNotCovered means that the files lack a moment. The error's text says what they have.
@@ -42,9 +38,9 @@ func (l *listing) resolve(m Moment) (at Point, last bool, err error) {
 		}
 		return nil
 	})
-	_, damaged := errors.AsType[*storage.CorruptError](err)
+	damaged := IsDamage(err)
 	if reached := next != nil || m == AtZxid(at.Zxid); err != nil && !(damaged && reached) {
-		return at, false, err
+		return at, false, l.withRanges(err)
 	}
 	return at, next == nil && !damaged, l.check(m, at, next)
 }
@@ -66,29 +62,11 @@ func (l *listing) check(m Moment, at Point, next *step) error {
 	if m.kind == byTime && at.byFile {
 		l.Warnf("no log has %s: its time is that of its snapshot's file", at)
 	}
-	return nil
+	return l.warnOfFlaws(l.ctx)
 }
 
-// notCovered lists the ranges that begin with a snapshot and have no gap.
+// notCovered says what the files have instead of m.
 func (l *listing) notCovered(m Moment) error {
-	var ranges [][2]Point
-	open := false
-	add := func(s step) error {
-		if open = open && !s.gap; open {
-			ranges[len(ranges)-1][1] = s.to
-		} else if open = slices.ContainsFunc(l.snapshots, func(f storage.File) bool { return f.Zxid == s.to.Zxid }); open {
-			ranges = append(ranges, [2]Point{s.to, s.to})
-		}
-		return nil
-	}
-	add(step{})
-	damage := l.walk(AtZxid(0), add)
-	var texts []string
-	for _, r := range ranges {
-		texts = append(texts, strings.Join(slices.Compact([]string{r[0].String(), r[1].String()}), " to "))
-	}
-	if texts == nil {
-		texts = []string{"no snapshot"}
-	}
-	return errors.Join(fmt.Errorf("%w %s: they have %s", ErrNotCovered, m, strings.Join(texts, ", and ")), damage)
+	ranges, damage := l.ranges(nil)
+	return errors.Join(fmt.Errorf("%w %s: they have %s", ErrNotCovered, m, l.describe(ranges)), damage)
 }

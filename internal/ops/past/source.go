@@ -7,12 +7,17 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
+	"paddock/internal/ops/manifest"
+	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/vfs"
 )
 
 // Locate parses the name of a data directory, "DATADIR,DATALOGDIR", a backup or a zoo.cfg.
@@ -37,12 +42,51 @@ func Locate(name string) (*Files, error) {
 	return f, nil
 }
 
-// LocateFile is like Locate, but also takes a single log or snapshot, whatever its name is.
+// LocateFile is like Open, but takes a single log or snapshot as it is, whatever its name is.
 func LocateFile(name string) (*Files, error) {
-	if info, err := os.Stat(name); err == nil && !info.IsDir() && !(info.Mode().IsRegular() && isConfig(name)) {
+	if info, err := os.Stat(name); err == nil && !info.IsDir() && !isTar(sniff(name)) && !(info.Mode().IsRegular() && isConfig(name)) {
 		return &Files{DataDir: name}, nil
 	}
-	return Locate(name)
+	return locateSource(name)
+}
+
+// locateSource is like Locate, but also takes archives and a snapshot of the admin server. It finds a server's log directory.
+func locateSource(name string) (*Files, error) {
+	names := []string{name}
+	if _, err := os.Stat(name); err != nil {
+		names = strings.Split(name, ",")
+	}
+	if head := sniff(names[0]); isTar(head) || isSnapshot(head) && len(names) == 1 && !hasSiblings(name) {
+		return openArchives(names...)
+	}
+	f, err := Locate(name)
+	if err != nil || f.LogDir != "" {
+		return f, err
+	}
+	// The note is stale if another program has put logs beside the snapshots.
+	logs, _ := fs.Glob(os.DirFS(f.home()), versionDir+"/log.*")
+	if note, here := f.Note(); here && len(logs) == 0 && note.LogDir != note.DataDir {
+		f.LogDir = note.LogDir
+	}
+	return f, nil
+}
+
+// hasSiblings reports whether a snapshot is a part of a server's files or of a backup. Alone it would be old or fuzzy.
+func hasSiblings(name string) bool {
+	abs, _ := filepath.Abs(name)
+	logs, _ := fs.Glob(os.DirFS(filepath.Dir(abs)), "log.*")
+	return manifest.IsFileName(filepath.Base(abs)) && (filepath.Base(filepath.Dir(abs)) == versionDir || slices.ContainsFunc(logs, manifest.IsFileName))
+}
+
+// Note returns what a paddock server has noted in the data directory. See dirlock.ReadNote.
+func (f *Files) Note() (note dirlock.Note, here bool) { return dirlock.ReadNote(f.home()) }
+
+// home returns the directory that has version-2.
+func (f *Files) home() string {
+	if filepath.Base(f.DataDir) == versionDir {
+		return filepath.Join(f.DataDir, "..")
+	}
+	return f.DataDir
 }
 
 // isConfig tells a zoo.cfg from a log or a snapshot, which may be damaged. Their headers have zeros.
@@ -55,11 +99,15 @@ func isConfig(name string) bool {
 	return !bytes.Contains(head, []byte{0}) && (filepath.Ext(name) == ".cfg" || bytes.Contains(head, []byte("dataDir")))
 }
 
-// Open is like Locate, but the directories must hold snapshots or logs.
+// Open takes what Locate takes, archives of a backup with commas between them, and a snapshot of the admin
+// server. The directories must hold snapshots or logs.
 func Open(name string) (*Files, error) {
-	f, err := Locate(name)
-	if err == nil {
-		_, err = f.list(context.Background())
+	f, err := locateSource(name)
+	if err != nil {
+		return nil, err
+	}
+	if has, _ := vfs.Exists(f.disk(), filepath.Join(f.DataDir, manifest.Name)); !has && f.Disk == nil {
+		_, err = (&Files{DataDir: f.DataDir, LogDir: f.LogDir, Trusted: true}).list(context.Background())
 	}
 	return f, err
 }

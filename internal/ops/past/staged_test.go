@@ -168,7 +168,7 @@ func TestEpochs(t *testing.T) {
 		s.wantChanges(Query{}, "create /a", "0x100000001 0x200000001")
 		s.wantTree(second(25), "do not cover")
 	}
-	if _, err := s.Tree(t.Context(), Moment{}); !errors.Is(err, errDigest) {
+	if _, err := s.Tree(t.Context(), Moment{}); !errors.Is(err, ErrDigest) {
 		t.Errorf("a tree without /b: %v", err)
 	}
 }
@@ -236,8 +236,8 @@ func TestFuzzySnapshotHidesNoZnode(t *testing.T) {
 		s.log(4, 30, "-/a")
 		s.wantTree(AtZxid(2), "[/a /b]")
 		if s.remove("snapshot.0"); digests {
-			s.wantTree(AtZxid(2), errDigest.Error())
-			s.wantTree(AtZxid(3), errDigest.Error())
+			s.wantTree(AtZxid(2), ErrDigest.Error())
+			s.wantTree(AtZxid(3), ErrDigest.Error())
 		} else {
 			s.wantTree(AtZxid(2), "[/b]")
 			s.wantWarning("may show later deletions")

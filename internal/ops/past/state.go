@@ -94,7 +94,7 @@ func (l *listing) loadExact(p Point, last bool) (*State, error) {
 		}
 	}
 	s, err := l.load(p, "")
-	if errors.Is(err, errDigest) && p.hasDigest {
+	if errors.Is(err, ErrDigest) && p.hasDigest {
 		if s, err := l.load(p, newest.Name); err == nil {
 			return s, nil
 		}
@@ -105,11 +105,11 @@ func (l *listing) loadExact(p Point, last bool) (*State, error) {
 	return s, err
 }
 
-// snapshotAt returns the newest snapshot that is not named after p.
+// snapshotAt returns the newest snapshot that is not named after p, unless a backup has lost the way from there.
 func (l *listing) snapshotAt(p Point) (newest storage.File, ok bool) {
 	for _, f := range l.snapshots {
 		if f.Zxid <= p.Zxid {
-			newest, ok = f, true
+			newest, ok = f, !l.lacks(f.Zxid, p.Zxid)
 		}
 	}
 	return newest, ok
@@ -133,11 +133,12 @@ func (f *Files) Replay(ctx context.Context, src *storage.Source, until proto.Zxi
 	return s, cmp.Or(ctx.Err(), err)
 }
 
-var errDigest = errors.New("the tree differs from its digest")
+// ErrDigest means that a log contradicts the snapshot before it, or itself.
+var ErrDigest = errors.New("the tree differs from its digest")
 
 // source opens the files without the snapshot named hidden.
 func (l *listing) source(hidden string) (*storage.Source, error) {
-	return storage.OpenSource(hidingFS{l.FS(l.ctx), hidden}, l.DataDir, l.LogDir)
+	return storage.OpenSource(l.intact(l.Files.FS(l.ctx), hidden), l.DataDir, l.LogDir)
 }
 
 // load replays the files up to p, without the snapshot named hidden.
@@ -152,7 +153,7 @@ func (l *listing) load(p Point, hidden string) (*State, error) {
 	s.digest = digest // the tree's, which p may lack
 	if err == nil && (s.Differs != nil || p.hasDigest && p.digest != s.digest) {
 		err = fmt.Errorf("%w at %s, from %s: a log is missing or foreign (paddock snapshot print --at shows the tree anyway)",
-			errDigest, p.Zxid, filepath.Base(s.From.Snapshot))
+			ErrDigest, p.Zxid, filepath.Base(s.From.Snapshot))
 	}
 	if err != nil {
 		s.Close()

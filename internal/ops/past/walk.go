@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 
 	"paddock/internal/data/storage"
@@ -66,7 +65,7 @@ func (w *walker) skipLogs(start Moment) []storage.File {
 
 // logsFrom returns the log that has the last transaction of m, and all later ones.
 func (l *listing) logsFrom(m Moment) []storage.File {
-	first, quiet := 0, vfs.Counted(l.ctx, vfs.OS, func(int64) {})
+	first, quiet := 0, vfs.Counted(l.ctx, l.intact(l.disk(), ""), func(int64) {})
 	for i, f := range l.logs {
 		var head Point
 		storage.ScanLog(quiet, f.Path, func(e storage.Entry) error { // the walk reports damage that matters
@@ -103,7 +102,7 @@ func (w *walker) run(logs []storage.File) error {
 	if err := w.snapshotsBefore(Point{Zxid: storage.Latest}); err != nil {
 		return err
 	}
-	return w.damaged // the end of history is unknown
+	return cmp.Or(w.damaged, w.checked.Err()) // the end of history is unknown
 }
 
 // readLog notes damage and returns nil, since later files may still answer the question.
@@ -195,14 +194,10 @@ func (w *walker) snapshotsBefore(next Point) error {
 		if f.Zxid <= w.at.Zxid {
 			continue
 		}
-		to, gap := Point{Zxid: f.Zxid, Time: w.at.Time}, !w.onlyBeginsEpoch(f.Zxid)
+		to, gap := Point{Zxid: f.Zxid, Time: w.at.Time}, w.lacks(w.at.Zxid, f.Zxid) || !w.onlyBeginsEpoch(f.Zxid)
 		if gap {
 			// The state is at least as old as its file, even after a copy.
-			info, err := os.Stat(f.Path)
-			if err != nil {
-				return err
-			}
-			if to.Time, to.byFile = info.ModTime(), true; next.logged && next.Time.Before(to.Time) {
+			if to.Time, to.byFile = w.Written(f.Path), true; next.logged && next.Time.Before(to.Time) {
 				to.Time = next.Time
 			}
 		}
@@ -231,7 +226,7 @@ func (w *walker) onlyBeginsEpoch(z proto.Zxid) bool {
 }
 
 func (w *walker) move(to Point, t *proto.Txn, gap bool) error {
-	if w.damaged != nil && gap {
+	if gap = gap || w.lacks(w.at.Zxid, to.Zxid); w.damaged != nil && gap {
 		w.Warnf("%v", w.damaged)
 	}
 	from := w.at

@@ -5,6 +5,7 @@ package replica
 import (
 	"errors"
 	"log/slog"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -137,9 +138,15 @@ func (k *Keeper) take(open func() *tree.Snapshot, covered func(proto.Zxid) error
 		return "", 0, errForeign
 	}
 	start := time.Now()
+	_, last, _ := k.store.LastSnapshot()
+	old, _ := os.Stat(last)
 	path, zxid, err := treefile.Write(k.store, open, k.giveWay, covered)
 	if err != nil {
 		return "", 0, err
+	}
+	// The tree is the same as before. If no log has its zxid, as after a restore, only the file's time dates it.
+	if path == last && old != nil && !k.foreign {
+		os.Chtimes(path, old.ModTime(), old.ModTime())
 	}
 	k.foreign, k.written = false, zxid
 	k.store.Meters().Snapshot.Took(time.Since(start))

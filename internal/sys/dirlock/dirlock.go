@@ -14,10 +14,10 @@ import (
 	"syscall"
 )
 
-// The lock files, which Apache's server ignores. lockName is next to version-2, and
+// The lock files, which Apache's server ignores. Name is next to version-2, and
 // innerLockName is inside it.
 const (
-	lockName      = "paddock.lock"
+	Name          = "paddock.lock"
 	innerLockName = "paddock.inner.lock"
 )
 
@@ -40,7 +40,7 @@ func LockIfPossible(dir string) (unlock func(), err error) {
 // in version-2, and takes a shared lock on the outer one if it exists. A server with more
 // rights then finds one of the two locked.
 func Lock(dir string) (unlock func(), err error) {
-	outer, inner := filepath.Join(dir, lockName), filepath.Join(dir, "version-2", innerLockName)
+	outer, inner := filepath.Join(dir, Name), filepath.Join(dir, "version-2", innerLockName)
 	var l fileLocks
 	switch err = l.take(outer, os.O_RDWR|os.O_CREATE); {
 	case err == nil:
