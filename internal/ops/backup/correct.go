@@ -59,8 +59,8 @@ func setAside(from *past.Files, dataDir, logDir string) error {
 	}
 	from.Warnf("this replaces an earlier restore, which stays for a day in %s", strings.Join(kept.Dirs, ","))
 	// After a crash in between, the files that are left are those of the earlier restore, or none.
-	for _, group := range [][2]string{{store.LogDir(), "log.*"}, {store.SnapshotDir(), "*Epoch"}, {store.SnapshotDir(), "snapshot.*"}} {
-		names, _ := fs.Glob(os.DirFS(group[0]), group[1])
+	for _, group := range [][2]string{{logDir, "/log.*"}, {dataDir, "/*Epoch"}, {dataDir, "/snapshot.*"}} {
+		names, _ := fs.Glob(os.DirFS(group[0]), versionDir+group[1])
 		for _, name := range names {
 			if err := os.Remove(filepath.Join(group[0], name)); err != nil {
 				return err

@@ -12,6 +12,7 @@ import (
 	"os"
 
 	"paddock/internal/sys/memlimit"
+	"paddock/internal/sys/vfs"
 )
 
 // inMemory is how many bytes a File holds before it needs the disk.
@@ -24,7 +25,6 @@ type File struct {
 	disk   *os.File
 	size   int64 // of disk
 	noDisk bool
-	named  bool // Windows does not remove an open file
 }
 
 // A Block is the place of some bytes in a File.
@@ -41,10 +41,8 @@ func (f *File) Put(b []byte) (Block, error) {
 	}
 	if f.disk == nil && !f.noDisk && f.held+len(b) > inMemory {
 		var err error
-		f.disk, err = os.CreateTemp("", "paddock-")
-		if f.noDisk = err != nil; !f.noDisk {
-			f.named = os.Remove(f.disk.Name()) != nil
-		}
+		f.disk, err = vfs.Scratch()
+		f.noDisk = err != nil
 	}
 	if f.disk == nil {
 		f.held += len(b)
@@ -71,10 +69,7 @@ func (f *File) Get(at Block) ([]byte, error) {
 
 // Close frees the file.
 func (f *File) Close() {
-	if f.disk == nil {
-		return
-	}
-	if f.disk.Close(); f.named {
-		os.Remove(f.disk.Name())
+	if f.disk != nil {
+		f.disk.Close()
 	}
 }
