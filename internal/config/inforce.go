@@ -77,8 +77,11 @@ func (c *Config) setting(key string) Setting {
 			s.Origin = Derived
 		}
 	}
-	if key == "log.level" && s.Value == "" {
+	switch {
+	case key == "log.level" && s.Value == "":
 		s.Value, s.Origin = c.Logs.Level.String(), Derived
+	case key == "admin.rateLimiterIntervalInMS" && !given: // Apache's default does not apply
+		s.Value = ""
 	}
 	s.Value = maskUnknown(key, s.Value)
 	return s

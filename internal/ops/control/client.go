@@ -96,7 +96,11 @@ func (a Admin) get(ctx context.Context, u *url.URL, command string, answer any) 
 	if err != nil {
 		return err
 	}
-	return a.Do(req, command, answer)
+	err = a.Do(req, command, answer)
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "read" || errors.Is(err, io.EOF) {
+		return fmt.Errorf("%w: this may be the client port, or a port that requires TLS", err)
+	}
+	return err
 }
 
 // errUnknown marks a change whose answer was lost.

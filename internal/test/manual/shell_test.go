@@ -110,6 +110,9 @@ func (s *shell) adapt(command string) string {
 	if command == "paddock status" {
 		command += " 127.0.0.1:2181"
 	}
+	if strings.HasPrefix(command, "paddock admin ") && !strings.Contains(command, "--admin") {
+		command += " --admin 127.0.0.1:8080"
+	}
 	command = strings.NewReplacer(
 		"paddock cli -server", "paddock cli -server",
 		"paddock cli", "paddock cli -server localhost:2181",

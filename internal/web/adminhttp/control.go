@@ -10,9 +10,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +23,7 @@ import (
 	"paddock/internal/server"
 	"paddock/internal/server/access"
 	"paddock/internal/server/admin"
+	"paddock/internal/web/httpport"
 )
 
 // endTime is how long end_session waits for the leader. An election takes less.
@@ -33,7 +36,7 @@ type arguments map[string]*string
 func changing(run func(*Server, exchange, arguments) (admin.Object, error)) route {
 	return route{access.ChangeAll, func(s *Server, x exchange) error {
 		if !s.cfg.Admin.Control {
-			return refusal{http.StatusServiceUnavailable, "admin.control.enabled is false"}
+			return refusal{http.StatusServiceUnavailable, "the command is switched off: set admin.control.enabled=true"}
 		}
 		args, err := readArguments(x)
 		if err != nil {
@@ -157,10 +160,21 @@ func (s *Server) changeSettings(x exchange, args arguments) (admin.Object, error
 // settings shows the configuration, and what has replaced a part of it since the start.
 func (s *Server) settings(x exchange) error {
 	all := s.zk.InForce().SettingsWith(s.zk.Health().Membership)
-	if level := s.level.Level(); level != s.cfg.Logs.Level {
-		i := slices.IndexFunc(all, func(set config.Setting) bool { return set.Key == "log.level" })
-		all[i].Value, all[i].Origin = level.String(), "PUT /loglevel"
+	replace := func(key, value, origin string) {
+		set := &all[slices.IndexFunc(all, func(set config.Setting) bool { return set.Key == key })]
+		set.Value, set.Origin = value, origin
 	}
+	if level := s.level.Level(); level != s.cfg.Logs.Level {
+		replace("log.level", level.String(), "PUT /loglevel")
+	}
+	port := func(key string, configured int, addr net.Addr) { // a reconfig moves it, and 0 is any
+		if a, ok := addr.(*net.TCPAddr); ok && a.Port != configured {
+			replace(key, strconv.Itoa(a.Port), config.Derived)
+		}
+	}
+	port("clientPort", s.cfg.ClientPort, s.zk.ClientAddr())
+	port("secureClientPort", s.cfg.Secure.Port, s.zk.SecureClientAddr())
+	port("admin.serverPort", s.cfg.Admin.Port, httpport.Conn(x.req).LocalAddr())
 	x.reply(http.StatusOK, admin.Result(x.command, settingFields(all), nil))
 	return nil
 }

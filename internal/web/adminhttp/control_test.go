@@ -3,6 +3,7 @@
 package adminhttp
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -61,6 +62,21 @@ func TestAnyMemberEndsAnySession(t *testing.T) {
 			s.want(request{path: "/commands/end_session", auth: root, body: fmt.Sprintf(`{"session":%d}`, int64(id))}, 404, "no such session")
 		}
 	}
+}
+
+func TestASessionIsEndedThroughAnElection(t *testing.T) {
+	t.Parallel()
+	e, sites := startEnsemble(t, "ppp", nil)
+	leader := e.Leader()
+	at := e.Server(leader%3 + 1)
+	victim := connect(t, at)
+	sites[leader-1].Close()
+	e.Kill(leader)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Patience)
+	defer cancel()
+	_, err := at.Local().EndSession(ctx, victim.SessionID())
+	must(t, err)
+	testutil.Await(t, "the client's expiry", func() bool { return victim.State() == zk.Expired })
 }
 
 func TestALocalSessionIsEndedByItsMember(t *testing.T) {
@@ -184,7 +200,7 @@ func TestChangesTakeEffect(t *testing.T) {
 
 func TestWrongCommandsChangeNothing(t *testing.T) {
 	t.Parallel()
-	s := start(t, keys{"admin.rateLimiterIntervalInMS": "300000", "admin.restore.enabled": "false"})
+	s := start(t, keys{"admin.rateLimiterIntervalInMS": "300000", "admin.restore.enabled": "false", "admin.control.enabled": "true"})
 	before := s.want(request{path: "/commands/settings"}, 200, "")
 	for body, text := range map[string]string{
 		`{"maxCnxns":5,"tickTime":1}`:          "tickTime: changes only with a restart",
@@ -205,17 +221,22 @@ func TestWrongCommandsChangeNothing(t *testing.T) {
 	s.want(request{path: "/commands/end_session", auth: root, body: `{"id":"0x1"}`}, 400, "the field session")
 	s.want(request{path: "/commands/close_connection", auth: root, body: `{"connection":"127.0.0.1"}`}, 400, "IP:PORT")
 	s.want(request{path: "/commands/followers"}, 200, "alone")
+	if _, err := (control.Admin{Servers: []string{s.host.Addr()}}).Followers(t.Context()); err == nil || !strings.Contains(err.Error(), "client port") {
+		t.Errorf("at the client port: %v", err)
+	}
 	if after := s.want(request{path: "/commands/settings"}, 200, ""); after != before {
 		t.Error("the settings have changed")
 	}
 	s.want(change(`{"maxCnxns":5}`), 200, "")
 	s.want(change(`{"maxCnxns":5}`), 200, "") // without the interval of restore
 
-	off := start(t, keys{"admin.control.enabled": "false"})
-	for _, name := range []string{"end_session", "close_connection", "change_settings"} {
-		q := guarded[name].request
-		q.auth = root
-		off.want(q, 503, "admin.control.enabled")
+	for _, key := range []string{"admin.control.enabled", "admin.restore.enabled"} {
+		off := start(t, keys{key: "false"})
+		for _, name := range []string{"end_session", "close_connection", "change_settings"} {
+			q := guarded[name].request
+			q.auth = root
+			off.want(q, 503, "admin.control.enabled")
+		}
 	}
 }
 
@@ -237,6 +258,7 @@ func TestSettingsInForce(t *testing.T) {
 		"snapCount":             "100000 default false false",
 		"syncLimit":             "false true",
 		"ssl.keyStore.password": "**** zoo.cfg:",
+		"admin.serverPort":      s.base[strings.LastIndex(s.base, ":")+1:] + " derived",
 		"log.level":             "DEBUG PUT /loglevel",
 	} {
 		set := all[0].Settings[slices.IndexFunc(all[0].Settings, func(s config.Setting) bool { return s.Key == key })]
