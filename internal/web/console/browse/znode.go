@@ -3,12 +3,14 @@
 package browse
 
 import (
+	"cmp"
 	"fmt"
 	"path"
+	"strings"
 
+	"paddock/internal/ops/members"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/value"
-	"paddock/internal/ops/words"
 	"paddock/internal/ops/znode"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
@@ -124,14 +126,13 @@ func showOwner(r request, at string) error {
 	if err != nil {
 		return err
 	}
-	o := owner{Session: proto.SessionID(stat.EphemeralOwner).String(), Hint: "To see the address, add cons to 4lw.commands.whitelist."}
-	for _, addr := range addrs {
-		text, _ := r.Ensemble.Words().Ask(r.Context(), addr, "cons")
-		for _, conn := range words.Conns(text) {
-			if conn.Session == o.Session {
-				o.Address, o.Server, o.Hint = conn.Addr, addr, ""
-			}
-		}
+	all, _ := members.Find(r.Context(), r.Ensemble.Words(), addrs)
+	seats, notes := all.Sessions(r.Context(), r.Ensemble.Words())
+	o := owner{Session: proto.SessionID(stat.EphemeralOwner).String()}
+	if seat, ok := seats[o.Session]; ok {
+		o.Address, o.Server = seat.Client, seat.Server
+	} else {
+		o.Hint = cmp.Or(strings.Join(notes, " "), "The session has no connection to these servers.")
 	}
 	return r.JSON(o)
 }
