@@ -111,5 +111,8 @@ func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error
 			return err
 		}
 	}
-	return output.UndoPlan(os.Stdout, plan, w.dryRun, w.json)
+	if w.dryRun && !w.json && terminal.Is(os.Stderr) { // scripts read both outputs
+		defer output.UndoScope(os.Stderr, plan, w.login.Servers)
+	}
+	return output.UndoPlan(os.Stdout, plan, w.login.Servers, w.dryRun, w.json)
 }

@@ -26,7 +26,7 @@ func TestDeletedConfigComesBack(t *testing.T) {
 	wantPast(t, from, undo+"/app", 1, "*without a chroot")
 	wantPast(t, from, undo+" --session 0x1", 1, "paddock: no client deleted *")
 	wantPast(t, from, undo+" --until 0x5 --session 0 -n --json", 0, `{"action":"create","path":"/config","version":1}`,
-		`{"action":"create","path":"/config/db","version":1}`, `{*"created":2,*"dryRun":true,*}`)
+		`{"action":"create","path":"/config/db","version":1}`, `{*"created":2,*"dryRun":true,"from":"0x5",*"server":"`+s.Addr()+`",*"to":"0x5",*}`)
 	wantPast(t, from, undo, 0, "2 created, * in 2 transactions")
 	wantPast(t, from, "get /config/db --json", 0, `{*"version":1,*"aversion":1,*"ip:127.0.0.1:r"*"data":"dHdv"}`)
 	wantPast(t, from, "restore --path /config --at 0x2"+server, 1, "paddock: stopped after 0 of 2 *whom the ACL allows*")

@@ -12,7 +12,7 @@ import (
 )
 
 // UndoPlan prints the summary of undo or restore --path, and for a dry run each change before it.
-func UndoPlan(w io.Writer, p *undo.Plan, dryRun, asJSON bool) error {
+func UndoPlan(w io.Writer, p *undo.Plan, server string, dryRun, asJSON bool) error {
 	out := bufio.NewWriter(w) // it keeps the first error
 	line := func(fields map[string]any, text string) {
 		if asJSON {
@@ -28,6 +28,7 @@ func UndoPlan(w io.Writer, p *undo.Plan, dryRun, asJSON bool) error {
 		}
 	}
 	s := p.Summary()
+	from, to := p.Moments()
 	text := fmt.Sprintf("%d created, %d set, %d ACLs set, %d deleted, %d raised, in %d transaction",
 		s.Created, s.Set, s.ACLsSet, s.Deleted, s.Raised, p.Transactions())
 	if p.Transactions() != 1 {
@@ -37,6 +38,16 @@ func UndoPlan(w io.Writer, p *undo.Plan, dryRun, asJSON bool) error {
 		text += " (dry run)"
 	}
 	line(map[string]any{"created": s.Created, "set": s.Set, "aclsSet": s.ACLsSet, "deleted": s.Deleted, "raised": s.Raised,
-		"transactions": p.Transactions(), "warnings": append([]string{}, p.Warnings()...), "dryRun": dryRun}, text)
+		"transactions": p.Transactions(), "warnings": append([]string{}, p.Warnings()...), "dryRun": dryRun,
+		"server": server, "from": from.Zxid.String(), "to": to.Zxid.String()}, text)
 	return out.Flush()
+}
+
+// UndoScope prints the target and the moments of a dry run.
+func UndoScope(w io.Writer, p *undo.Plan, server string) {
+	from, to := p.Moments()
+	if fmt.Fprintf(w, "Nothing was written to %s. The znodes come from %s", server, from); to != from {
+		fmt.Fprintf(w, " to %s", to)
+	}
+	fmt.Fprintln(w, ".")
 }

@@ -59,6 +59,7 @@ type Store struct {
 	uploads atomic.Int64           // see StageUpload
 	reach   atomic.Pointer[Reach]
 	gaps    map[proto.Zxid]bool // snapshots that no log leads to; purging guards it
+	shown   [2]proto.Zxid       // the last snapshot that lastShown has read, and the result; purging guards it
 	moved   atomic.Int64        // see Moved
 }
 

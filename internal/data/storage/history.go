@@ -3,10 +3,13 @@
 package storage
 
 import (
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"slices"
 	"time"
 
+	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
@@ -15,7 +18,7 @@ import (
 
 // Reach says how far the files go back.
 type Reach struct {
-	From time.Time `json:"from"`          // of the first transaction after the oldest snapshot
+	From time.Time `json:"from"`          // of the first transaction after all that the oldest snapshot shows
 	Cut  bool      `json:"cut,omitempty"` // room was too short for all of Options.History
 }
 
@@ -59,11 +62,44 @@ func (s *Store) noteReach(logs, snapshots []File, now time.Time, cut bool) {
 	if i < 0 {
 		return
 	}
-	was, r := s.Reach(), Reach{From: s.timeAfter(logs, snapshots[i].Zxid, now)}
+	was, r := s.Reach(), Reach{From: s.timeAfter(logs, s.lastShown(snapshots[i]), now)}
 	if r.Cut = (cut || was.Cut) && now.Sub(r.From) < s.opt.History; r.Cut && !was.Cut {
-		s.log.Warn("room is short, so history reaches less far than autopurge.history says", "from", r.From.Format(time.RFC3339), "want", s.opt.History)
+		s.log.Warn("room is short, so history reaches less far than autopurge.history says", "from", r.From.UTC().Format(time.RFC3339Nano), "want", s.opt.History)
 	}
 	s.reach.Store(&r)
+}
+
+// lastShown returns the last transaction in a snapshot, before which it gives no exact state. It
+// reads the whole file only if it is compressed or does not record that.
+func (s *Store) lastShown(f File) proto.Zxid {
+	if z, ok := recordedEnd(s.fs, f); ok {
+		return max(z, f.Zxid)
+	}
+	if s.shown[0] != f.Zxid {
+		facts, _ := CheckSnapshot(s.fs, f) // those who need the snapshot report its damage
+		s.shown = [2]proto.Zxid{f.Zxid, facts.Shows}
+	}
+	return s.shown[1]
+}
+
+// recordedEnd returns the zxid of an uncompressed snapshot's last section, if it has one. It checks no seal.
+func recordedEnd(fsys vfs.FS, f File) (proto.Zxid, bool) {
+	h, err := vfs.Open(fsys, f.Path)
+	if err != nil {
+		return 0, false
+	}
+	defer h.Close()
+	const lastZxidSize, digestSize = 8, 20
+	tail := make([]byte, len(slashPath)+digestSize+sealSize)
+	if _, err := h.ReadAt(tail, f.Size-int64(len(tail))); err != nil || f.Ext != "" {
+		return 0, false
+	}
+	for _, size := range []int{lastZxidSize, digestSize} {
+		if at := len(tail) - sealSize - size; bytes.HasSuffix(tail[:at], slashPath) {
+			return proto.Zxid(binary.BigEndian.Uint64(tail[at:])), true
+		}
+	}
+	return 0, false
 }
 
 // Trim is Purge, but spares history as far as there is room for it.

@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"errors"
 	"log/slog"
 	"slices"
 	"strings"
@@ -109,5 +110,23 @@ func TestFullDiskTakesAllHistory(t *testing.T) {
 	s.makeRoom(errFound)
 	if snapshots, first := trimmed(t, s, hour(10)); len(snapshots) != MinRetain || first != 8 {
 		t.Errorf("snapshots %v, logs from %d", snapshots, first)
+	}
+}
+
+// No tool can rebuild a moment within the oldest snapshot.
+func TestReachBeginsAfterAFuzzySnapshot(t *testing.T) {
+	for _, lastZxid := range []bool{false, true} {
+		s, _ := hourly(t, &sizedDisk{}, 5)
+		s.opt.WriteDigest, s.opt.WriteLastZxid = true, lastZxid
+		w, err := s.CreateSnapshot(0)
+		if err == nil {
+			err = newInitialTree().writeTo(w)
+		}
+		if err == nil {
+			_, _, err = w.Finish(3, &SnapDigest{Zxid: 3, Version: proto.DigestVersion})
+		}
+		if err = errors.Join(err, s.NoteReach(hour(9))); err != nil || !s.Reach().From.Equal(hour(4)) {
+			t.Errorf("%+v, %v", s.Reach(), err)
+		}
 	}
 }

@@ -94,7 +94,7 @@ func TestPartialFilesGiveTheSameTreeOrNone(t *testing.T) {
 		{"snapshot-gz", "alltypes-standalone", nil, 0x36, 0x35, "they have 0x36 ("},
 		{"snapshot-snappy", "alltypes-standalone", nil, 0x36, 0x37, "they have 0x36 ("},
 		{"fuzzy-end-state", "alltypes-standalone", nil, 0x36, 0x21, "shows later transactions"},
-		{"fuzzy-mixed", "rolled-standalone", nil, 0x60, 0x10, "they have 0x1f ("},
+		{"fuzzy-mixed", "rolled-standalone", nil, 0x60, 0x10, "they have 0x51 ("},
 		{"ensemble-5/server5", "ensemble-5/server2", nil, 0x10000000c, 0x100000005, "they have 0x0, and 0x10000000c"},
 		{"rolled-standalone", "rolled-standalone", []string{"log.21"}, 0x50, 0x25, "they have 0x0 to 0x20 ("},
 	} {

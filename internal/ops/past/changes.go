@@ -114,6 +114,10 @@ func (s *search) step(st step) error {
 	switch {
 	case early, s.Since == AtZxid(st.to.Zxid) && st.txn != nil:
 		s.missing = nil
+	case s.beginsAt(st):
+		if s.missing = nil; st.gap && st.txn == nil {
+			s.reader.Warnf("the changes begin after %s, which only a snapshot has", st.to)
+		}
 	case s.missing != nil:
 		s.missing.Before = st.to
 	case st.gap:
@@ -132,9 +136,15 @@ func (s *search) step(st step) error {
 	return s.report(st, changes)
 }
 
+// beginsAt reports whether the range begins with the state after st, as a message names it. The gap
+// before that state is then outside the range, unless it is that one transaction.
+func (s *search) beginsAt(st step) bool {
+	return s.start.includes(st.from) && s.Since.order(st.to) == 0 && s.Since != AtZxid(st.from.Zxid+1)
+}
+
 func (s *search) reportGap() error {
 	g := s.missing
-	if s.missing = nil; g == nil || !s.Until.includes(g.After) || s.Until == AtZxid(g.After.Zxid) {
+	if s.missing = nil; g == nil || !s.Until.IsAfter(g.After) {
 		return nil
 	}
 	return s.gap(*g)

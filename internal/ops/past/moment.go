@@ -116,6 +116,9 @@ func (m Moment) includes(p Point) bool {
 	return order < 0 || order == 0 && !m.before
 }
 
+// IsAfter reports whether a transaction that follows p can have happened at m.
+func (m Moment) IsAfter(p Point) bool { return m.order(p) < 0 }
+
 // order is negative if p is before the zxid or time of m, and positive if it is after.
 func (m Moment) order(p Point) int {
 	switch m.kind {

@@ -17,7 +17,10 @@ import (
 )
 
 // A Range is moments that the files cover: a snapshot, and the transactions that follow it without a gap.
-type Range struct{ First, Last Point }
+type Range struct {
+	First, Last Point
+	next        Moment // the time of the first Point after its gap, which names that Point and none of the range
+}
 
 // ranges also calls ends, if it is not nil, for the last Point that needs each snapshot.
 func (l *listing) ranges(ends func(Point)) (ranges []Range, damage error) {
@@ -27,16 +30,18 @@ func (l *listing) ranges(ends func(Point)) (ranges []Range, damage error) {
 		if open && (s.gap || i >= 0) && ends != nil {
 			ends(s.from)
 		}
+		if open && s.gap && s.from.Zxid >= exact {
+			ranges[len(ranges)-1].next = AtTime(s.to.Time)
+		}
 		if open = open && !s.gap; open && s.from.Zxid >= exact {
 			ranges[len(ranges)-1].Last = s.to
 			return nil
 		}
 		if !open && i >= 0 {
-			listed, _ := l.checked.File(l.snapshots[i].Name)
-			open, exact = true, proto.Zxid(listed.Last)
+			exact, open = l.lastShown(l.snapshots[i])
 		}
 		if open && s.to.Zxid >= exact {
-			ranges = append(ranges, Range{s.to, s.to})
+			ranges = append(ranges, Range{First: s.to, Last: s.to})
 		}
 		return nil
 	}
@@ -47,10 +52,45 @@ func (l *listing) ranges(ends func(Point)) (ranges []Range, damage error) {
 	return ranges, damage
 }
 
+// lastShown returns the last transaction in a snapshot, and reports whether the file can be read.
+func (l *listing) lastShown(snapshot storage.File) (proto.Zxid, bool) {
+	if listed, ok := l.checked.File(snapshot.Name); ok {
+		return proto.Zxid(listed.Last), true
+	}
+	facts, err := storage.CheckSnapshot(l.FS(l.ctx), snapshot)
+	return facts.Shows, err == nil
+}
+
+// RangesAfter returns what the files cover from m on. It reads all logs.
+func (f *Files) RangesAfter(ctx context.Context, m Moment) ([]Range, error) {
+	l, err := f.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ranges, damage := l.ranges(nil)
+	if damage != nil {
+		return nil, l.withRanges(damage)
+	}
+	ranges = slices.DeleteFunc(ranges, func(r Range) bool { return m.includes(r.Last) })
+	if len(ranges) > 0 && m.includes(ranges[0].First) {
+		ranges[0].First, _, err = l.resolve(m)
+	}
+	if errors.Is(err, ErrNotCovered) { // m names no transaction, and the result is the one before it
+		err = nil
+	}
+	return ranges, err
+}
+
 func (l *listing) describe(ranges []Range) string {
 	var texts []string
 	for _, r := range ranges {
-		texts = append(texts, strings.Join(slices.Compact([]string{r.First.String(), r.Last.String()}), " to "))
+		name := func(p Point) string {
+			if r.next.order(p) == 0 {
+				return p.Zxid.String()
+			}
+			return p.String()
+		}
+		texts = append(texts, strings.Join(slices.Compact([]string{name(r.First), name(r.Last)}), " to "))
 	}
 	if texts == nil {
 		return "no snapshot" + storage.AdviceWithoutSnapshot(l.logs)

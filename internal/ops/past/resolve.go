@@ -53,6 +53,8 @@ func (l *listing) check(m Moment, at Point, next *step) error {
 		covered = covered && next != nil && next.to.Zxid == m.zxid
 	case m.kind == byZxid:
 		covered = at.Zxid == m.zxid
+	case m.kind == byTime && !covered && !m.before && m.order(at) == 0: // as a message names the last state before a gap
+		covered = true
 	case m.kind == byTime && next == nil:
 		l.Warnf("the files end before %s, at %s", m, at)
 	}

@@ -11,7 +11,9 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"sync"
 
+	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/subtree"
 	"paddock/internal/security/acl"
@@ -78,8 +80,12 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 
 func (p *Plan) warn(text, path string) { p.warnings[text] = append(p.warnings[text], path) }
 
+// Moments returns the first and the last deletion that the plan undoes, or twice the moment that it restores.
+func (p *Plan) Moments() (from, to past.Point) { return p.target.from, p.target.to }
+
 // Warnings says where the result falls short of the target.
 func (p *Plan) Warnings() (texts []string) {
+	texts = slices.Clone(p.target.warnings)
 	for _, text := range slices.Sorted(maps.Keys(p.warnings)) {
 		paths := p.warnings[text]
 		if text += ": " + paths[0]; len(paths) > 1 {
@@ -99,14 +105,20 @@ func (p *Plan) read(ctx context.Context) error {
 		z := p.target.znodes[at]
 		j := &job{wanted: z, Write: subtree.Write{Path: at, Data: z.data, ACL: z.acl, Owner: z.owner}}
 		p.jobs, p.Writes = append(p.jobs, j), append(p.Writes, &j.Write)
+		if err := p.target.memory.Check(); err != nil {
+			return err
+		}
 	}
+	var guarding sync.Mutex
 	p.opt.Progress.Start("comparing", int64(len(p.jobs)), "znodes")
 	return subtree.Each(len(p.jobs), func(i int) error {
 		defer p.opt.Progress.Add(1)
 		j := p.jobs[i]
 		err := subtree.Walk(ctx, p.Client, j.path, subtree.Reading{Data: true, ACL: true, Levels: 1}, func(n *subtree.Node) error {
 			j.have, j.Seen = *n, n.Versions()
-			return nil
+			guarding.Lock()
+			defer guarding.Unlock()
+			return p.target.memory.Check()
 		})
 		switch {
 		case errors.Is(err, zk.ErrNoNode) && j.path == "/":
@@ -217,7 +229,7 @@ func (p *Plan) findNew(ctx context.Context) error {
 		if p.target.znodes[n.Path] == nil {
 			found = append(found, n)
 		}
-		return n.Denied
+		return cmp.Or(n.Denied, p.target.memory.Check())
 	})
 	if err != nil && !errors.Is(err, zk.ErrNoNode) {
 		return err

@@ -33,9 +33,10 @@ type replay struct {
 	files   *past.Files
 	root    string
 	znodes  map[string]*znode
-	deleted map[string]int32 // the highest counter of each path at a deletion
-	known   proto.Zxid       // of the last change before any gap
-	gap     *past.Gap        // the first
+	deleted map[string]int32 // the highest counter of each path at a deletion, or before a gap
+	began   past.Point
+	known   proto.Zxid // of the last change before any gap
+	gap     *past.Gap  // the first
 }
 
 // CheckPath returns an error unless root is a path that clients own.
@@ -48,17 +49,25 @@ func CheckPath(root string) error {
 
 func reserved(at string) bool { return tree.Contains(proto.ZookeeperPath, at) }
 
-func newReplay(ctx context.Context, files *past.Files, root string, m past.Moment) (*replay, error) {
-	state, err := files.Tree(ctx, m)
+func newReplay(files *past.Files, root string) *replay {
+	return &replay{files: files, root: root, deleted: map[string]int32{}}
+}
+
+// begin loads the state at m. Of an earlier run it keeps the counters.
+func (r *replay) begin(ctx context.Context, m past.Moment) error {
+	state, err := r.files.Tree(ctx, m)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer state.Close()
+	for path, z := range r.znodes {
+		r.deleted[path] = max(r.deleted[path], z.counter)
+	}
 	v := state.Tree.View(0)
 	defer v.Close()
-	r := &replay{files: files, root: root, znodes: map[string]*znode{}, deleted: map[string]int32{}, known: state.Zxid}
+	r.znodes, r.began, r.known, r.gap = map[string]*znode{}, state.Point, state.Zxid, nil
 	r.load(v, v.Find("/"), "/", nil)
-	return r, files.Memory.Err()
+	return r.files.Memory.Err()
 }
 
 func (r *replay) follows(at string, owner int64) bool {

@@ -8,14 +8,17 @@
 package undo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/past"
+	"paddock/internal/sys/memlimit"
 	"paddock/proto"
 )
 
@@ -26,6 +29,9 @@ type Target struct {
 	znodes    map[string]*wanted
 	overwrite bool       // the znodes replace the subtree at root
 	known     proto.Zxid // the files have every change up to this one
+	from, to  past.Point // see Plan.Moments
+	warnings  []string
+	memory    *memlimit.Guard
 }
 
 // wanted is a znode of a Target. Its counter is the highest that its path has had.
@@ -39,68 +45,115 @@ type wanted struct {
 var ErrNothingDeleted = errors.New("no client deleted a persistent znode")
 
 // Deleted returns the znodes that clients deleted, each as it was before its last selected deletion.
-func Deleted(ctx context.Context, files *past.Files, s past.Query) (*Target, error) {
-	r, err := newReplay(ctx, files, s.Path, s.Since.Before())
+// It passes over the parts of the range that the files lack. The plan warns of them.
+func Deleted(ctx context.Context, files *past.Files, q past.Query) (*Target, error) {
+	s := &search{replay: newReplay(files, q.Path), Query: q, found: map[string]*znode{}}
+	err := s.from(ctx, q.Since.Before())
+	if errors.Is(err, past.ErrNotCovered) || err == nil && s.gapInRange() {
+		err = s.inRanges(ctx, err)
+	}
 	if err != nil {
 		return nil, err
 	}
-	until, err := files.Resolve(ctx, s.Until)
+	t, err := s.newTarget(s.found)
 	if err != nil {
 		return nil, err
 	}
-	deleted := map[string]*znode{}
-	err = r.run(ctx, func(c past.Change, z *znode) {
-		if c.Txn != proto.OpDeleteContainer && c.Zxid <= until.Zxid && s.HasSession(c.Session) {
-			deleted[z.path] = z
+	if len(t.znodes) == 0 {
+		return nil, fmt.Errorf("%w at or below %s from %s to %s (paddock history lists the changes)%s",
+			ErrNothingDeleted, q.Path, q.Since, cmp.Or(q.Until.String(), "the end of the files"), strings.Join(append([]string{""}, s.warnings...), "; "))
+	}
+	t.from, t.to, t.warnings = s.first, s.last, s.warnings
+	t.takeCounters(s.replay)
+	return t, nil
+}
+
+// A search is one call of Deleted.
+type search struct {
+	*replay
+	past.Query
+	found       map[string]*znode
+	first, last past.Point // of the deletions
+	warnings    []string
+}
+
+// from finds the deletions after m, up to the next gap.
+func (s *search) from(ctx context.Context, m past.Moment) error {
+	if err := s.begin(ctx, m); err != nil {
+		return err
+	}
+	return s.run(ctx, func(c past.Change, z *znode) {
+		if s.gap == nil && c.Txn != proto.OpDeleteContainer && s.HasPoint(c.Point) && s.HasSession(c.Session) {
+			s.found[z.path], s.first, s.last = z, cmp.Or(s.first, c.Point), c.Point
 		}
 	})
+}
+
+func (s *search) gapInRange() bool { return s.gap != nil && s.Until.IsAfter(s.gap.After) }
+
+// inRanges goes on at each snapshot after a gap. early is the error if the files lack the beginning.
+func (s *search) inRanges(ctx context.Context, early error) error {
+	ranges, err := s.files.RangesAfter(ctx, s.Since.Before())
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if r.gap != nil && r.gap.After.Zxid < until.Zxid {
-		return nil, fmt.Errorf("%w the changes between %s and %s: choose --since and --until on one side, or another server's files",
-			past.ErrNotCovered, r.gap.After, r.gap.Before)
+	for _, r := range ranges {
+		switch {
+		case early == nil && r.First.Zxid <= s.known, !s.Until.IsAfter(r.First):
+			continue
+		case early == nil:
+			s.warnf("the files lack the changes between %s and %s", s.gap.After, r.First)
+		case s.HasPoint(r.First):
+			s.warnf("the files begin at %s", r.First)
+		}
+		if early = s.from(ctx, past.AtZxid(r.First.Zxid)); early != nil || s.gap == nil {
+			return early
+		}
 	}
-	t := newTarget(s.Path, deleted)
-	if len(t.znodes) == 0 {
-		return nil, fmt.Errorf("%w at or below %s from %s to %s (paddock history lists the changes)",
-			ErrNothingDeleted, s.Path, s.Since, until)
+	if early == nil && s.gapInRange() {
+		s.warnf("the files lack the changes after %s", s.gap.After)
 	}
-	t.takeCounters(r)
-	return t, nil
+	return early
+}
+
+func (s *search) warnf(format string, args ...any) {
+	s.warnings = append(s.warnings, fmt.Sprintf(format, args...)+", so some deletions may be missed (another member or a backup may have them)")
 }
 
 // At returns the subtree at root as it was at m.
 func At(ctx context.Context, files *past.Files, root string, m past.Moment) (*Target, error) {
-	r, err := newReplay(ctx, files, root, m)
+	r := newReplay(files, root)
+	if err := r.begin(ctx, m); err != nil {
+		return nil, err
+	}
+	t, err := r.newTarget(r.znodes)
 	if err != nil {
 		return nil, err
 	}
-	t := newTarget(root, r.znodes)
 	if len(t.znodes) == 0 {
 		return nil, fmt.Errorf("there was no persistent znode %s at %s (paddock history lists its changes)", root, r.known)
 	}
-	t.overwrite = true
+	t.overwrite, t.from, t.to = true, r.began, r.began
 	// Later logs only add to the counters. If they are damaged, the plan warns of that.
-	if err := r.run(ctx, func(past.Change, *znode) {}); err != nil && ctx.Err() != nil {
+	if err := r.run(ctx, func(past.Change, *znode) {}); err != nil && cmp.Or(ctx.Err(), files.Memory.Err()) != nil {
 		return nil, err
 	}
 	t.takeCounters(r)
 	return t, nil
 }
 
-// newTarget copies the znodes that are at or below root, and adds their parents.
-func newTarget(root string, znodes map[string]*znode) *Target {
-	t := &Target{root: root, znodes: map[string]*wanted{}}
+// newTarget copies the znodes that are at or below the root, and adds their parents.
+func (r *replay) newTarget(znodes map[string]*znode) (*Target, error) {
+	t := &Target{root: r.root, znodes: map[string]*wanted{}, memory: &r.files.Memory}
 	for _, path := range slices.Sorted(maps.Keys(znodes)) { // parents come first
-		if z := znodes[path]; tree.Contains(root, path) {
+		if z := znodes[path]; tree.Contains(r.root, path) && t.memory.Check() == nil {
 			t.znodes[path] = &wanted{znode: *z}
 			for z = z.parent; z != nil && t.znodes[z.path] == nil; z = z.parent {
 				t.znodes[z.path] = &wanted{znode: *z, parentOnly: true}
 			}
 		}
 	}
-	return t
+	return t, t.memory.Err()
 }
 
 // takeCounters adds what a finished replay knows of the time after the znodes' state.

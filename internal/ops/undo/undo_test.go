@@ -369,7 +369,7 @@ func TestIncompleteFiles(t *testing.T) {
 	s.must(os.CopyFS(s.dir, os.DirFS(filepath.Join(server.DataDir(), "version-2"))))
 	s.must(os.Remove(filepath.Join(s.dir, "log.5")))
 	_, err := Deleted(s.ctx, s.files(), past.Query{Path: "/", Since: moments[0]})
-	s.expectError(err, "do not cover the changes between 0x4")
+	s.expectError(err, "the files lack the changes after 0x4")
 	s.apply(s.at("/", moments[0]), Options{}, warnUnknown)
 	s.expectChildren("/", "a", "zookeeper")
 }
