@@ -65,19 +65,11 @@ type Reader struct {
 	rights  subtree.Rights
 }
 
-// Reader returns a reader for the session of c, which has logged in with digests, each "user:password".
-// The reader owns files.
-func (a *Archive) Reader(ctx context.Context, files *past.Files, c *zk.Client, digests []string) (*Reader, error) {
-	p := subtree.Plan{Client: c, Rights: subtree.Rights{Digests: digests}}
-	r := &Reader{Warnings: []string{}, archive: a, files: files, client: c}
+// Reader returns a reader for the session of c, which has these rights. The reader owns files.
+func (a *Archive) Reader(files *past.Files, c *zk.Client, rights subtree.Rights) *Reader {
+	r := &Reader{Warnings: []string{}, archive: a, files: files, client: c, rights: rights}
 	files.Warn = func(text string) { r.Warnings = append(r.Warnings, text) }
-	if err := p.Identify(ctx); errors.As(err, new(*zk.Error)) {
-		return nil, err
-	} else if err != nil {
-		files.Warnf("a server before 3.7 does not name a session's logins, so only what everybody may read is shown")
-	}
-	r.rights = p.Rights
-	return r, nil
+	return r
 }
 
 // abs returns the path in the files.

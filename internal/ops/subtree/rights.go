@@ -41,6 +41,17 @@ func (p *Plan) Identify(ctx context.Context) (err error) {
 	return err
 }
 
+// KnownRights returns the rights of a session with these logins, each "user:password", as far as they
+// can be known without a request.
+func KnownRights(digests []string) Rights {
+	r := Rights{Digests: digests}
+	for _, login := range digests {
+		user, _, _ := strings.Cut(login, ":")
+		r.ids, r.hashes = append(r.ids, zk.ClientInfo{Scheme: acl.Digest, User: user}), append(r.hashes, acl.DigestHashes([]byte(login))...)
+	}
+	return r
+}
+
 // LoggedIn reports whether the session has more than an address.
 func (r *Rights) LoggedIn() bool {
 	return slices.ContainsFunc(r.ids, func(id zk.ClientInfo) bool { return id.Scheme != acl.IP })

@@ -30,7 +30,8 @@ type Ensemble struct {
 	Prefix string   // below which the gateway's routes also reach it, such as "/zk1"
 	Users  []string // "user:password" of those who may use it; none is everyone who has logged in
 
-	archive recall.Archive
+	archive  recall.Archive
+	releases releases
 }
 
 var prefixText = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`) // it needs no escape in a URL, a cookie or HTML
@@ -77,5 +78,9 @@ func (e *Ensemble) History(ctx context.Context, c *zk.Client, digests []string) 
 	if err != nil {
 		return nil, err
 	}
-	return e.archive.Reader(ctx, files, c, digests)
+	rights, err := e.Rights(ctx, c, digests)
+	if err != nil {
+		return nil, err
+	}
+	return e.archive.Reader(files, c, rights), nil
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/ops/subtree"
 	"paddock/internal/ops/value"
 	"paddock/internal/ops/znode"
 	"paddock/internal/security/acl"
@@ -88,15 +87,14 @@ func saveACL(r request, b *aclEdit) error {
 
 // keepsControl reports whether the session is sure to read a znode with list, and to change that.
 func (r request) keepsControl(list []zk.ACL) bool {
-	p := subtree.Plan{Client: r.client, Rights: subtree.Rights{Digests: r.Digests()}}
-	p.Identify(r.Context()) // after an error the rights are those of everybody
+	rights, _ := r.Ensemble.Rights(r.Context(), r.client, r.Digests()) // after an error they are those of everybody
 	perms := int32(zk.PermRead | zk.PermAdmin)
 	for _, a := range list {
-		if a.Scheme == acl.Auth && p.Rights.LoggedIn() {
+		if a.Scheme == acl.Auth && rights.LoggedIn() {
 			perms &^= a.Perms
 		}
 	}
-	return p.Rights.Allow(list, perms)
+	return rights.Allow(list, perms)
 }
 
 func compareACLs(a, b []zk.ACL) value.Diff {

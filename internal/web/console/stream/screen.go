@@ -69,7 +69,7 @@ func (all *screens) serve(call *api.Call) error {
 		}
 	}()
 	err = subtree.Each(len(paths), func(i int) (err error) {
-		watchers[i], err = addWatch(call.Context(), c, paths[i], zk.Persistent)
+		watchers[i], err = addWatch(call.Context(), call.Ensemble, c, paths[i], zk.Persistent)
 		return err
 	})
 	if err != nil {

@@ -27,12 +27,11 @@ const (
 )
 
 // addWatch is like [zk.Client.AddWatch], but says what an old server lacks.
-func addWatch(ctx context.Context, c *zk.Client, path string, mode zk.Mode) (*zk.Watcher, error) {
-	w, err := c.AddWatch(ctx, path, mode)
-	if errors.Is(err, zk.ErrUnimplemented) {
-		err = api.Errorf(http.StatusNotImplemented, "Unimplemented", "the server has no persistent watches").WithHint("Use ZooKeeper 3.6 or later.")
+func addWatch(ctx context.Context, e *api.Ensemble, c *zk.Client, path string, mode zk.Mode) (*zk.Watcher, error) {
+	if e.Before(c, 6) {
+		return nil, api.Errorf(http.StatusNotImplemented, "Unimplemented", "the server has no persistent watches").WithHint("Use ZooKeeper 3.6 or later.")
 	}
-	return w, err
+	return c.AddWatch(ctx, path, mode)
 }
 
 // run feeds from the logs while it can, and otherwise from the server. It ends with an error.
@@ -41,7 +40,7 @@ func (f *feed) run(ctx context.Context) error {
 	if f.recursive {
 		mode = zk.Recursive
 	}
-	w, err := addWatch(ctx, f.client, f.path, mode)
+	w, err := addWatch(ctx, f.ensemble, f.client, f.path, mode)
 	if err != nil {
 		return err
 	}

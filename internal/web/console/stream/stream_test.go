@@ -145,18 +145,18 @@ func TestEachSessionSeesItsOwn(t *testing.T) {
 // Anyone can make up an old id, so a return must show no more than History does.
 func TestReturnShowsNoMoreThanHistory(t *testing.T) {
 	s := newSite(t, true)
-	s.create("/a", "")
+	s.Create("/a", "")
 	id := s.watch("/a?recursive=true").want("state /a", "synced").id
-	s.create("/a/gone", "secret")
-	s.setACL("/a/gone", zk.CreatorAllACL)
-	s.must(nil, s.zk.Delete(t.Context(), "/a/gone", zk.AnyVersion))
-	s.must(s.zk.Create(t.Context(), "/a/then", nil, zk.CreatorAllACL, 0))
-	s.create("/a/then/secret", "")
-	s.setACL("/a/then", zk.OpenACL)
-	s.create("/a/now", "")
-	s.create("/a/now/secret", "")
-	s.setACL("/a/now", zk.CreatorAllACL)
-	s.set("/a", "end")
+	s.Create("/a/gone", "secret")
+	s.SetACL("/a/gone", zk.CreatorAllACL)
+	s.Must(nil, s.ZK.Delete(t.Context(), "/a/gone", zk.AnyVersion))
+	s.Must(s.ZK.Create(t.Context(), "/a/then", nil, zk.CreatorAllACL, 0))
+	s.Create("/a/then/secret", "")
+	s.SetACL("/a/then", zk.OpenACL)
+	s.Create("/a/now", "")
+	s.Create("/a/now/secret", "")
+	s.SetACL("/a/now", zk.CreatorAllACL)
+	s.Set("/a", "end")
 	s.watch("/a?recursive=true", lastID, id).want("set /a end")
 }
 
