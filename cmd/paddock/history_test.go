@@ -108,5 +108,5 @@ func TestHistoryOfApachesFiles(t *testing.T) {
 	wantPast(t, all, "get /e-eph --at 2026-11-21T03:07:06Z --stat", 0, "at=0x2f path=/e-eph *")
 	wantPast(t, purged, "history /none", 0, "* zxid=0xf op=gap after=0x0")
 	wantPast(t, purged, "history /none --since 2020-01-01", 1, "* op=gap *", "paddock: the logs lack *")
-	wantPast(t, purged, "get / --at 2020-01-01", 2, "paddock: the files do not cover *: they have 0x1f (*) to 0x60 (*)")
+	wantPast(t, purged, "get / --at 2020-01-01", 2, "paddock: the files do not cover *: they have 0x51 (*) to 0x60 (*)")
 }
