@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package console
+
+import (
+	"log/slog"
+	"net/http/httptest"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paddock/internal/web/console/api"
+)
+
+func TestVisitsEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := register{visits: map[string]*visit{}}
+		var ids []string
+		for range maxVisits {
+			ids = append(ids, r.replace("made up", &caller{token: true}, false))
+			time.Sleep(time.Second)
+		}
+		idlest := r.visits[ids[1]]
+		r.find(ids[0])
+		r.replace("", &caller{}, true)
+		if r.find(ids[0]) == nil || r.find(ids[1]) != nil || idlest.ctx.Err() == nil || r.find("made up") != nil {
+			t.Error("the idlest visit must make room, and no other")
+		}
+		time.Sleep(visitTime)
+		if r.find(ids[0]) == nil || r.find(ids[2]) != nil {
+			t.Error("a visit must last from its last request")
+		}
+	})
+}
+
+func TestGuessesAreSlowedDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := New(Options{Ensembles: []*api.Ensemble{{Users: []string{"u:right"}}}, Log: slog.New(slog.DiscardHandler)})
+		defer c.Close()
+		try := func(address, login string) (bool, time.Duration) {
+			r, began := httptest.NewRequest("GET", "/", nil), time.Now()
+			r.RemoteAddr = address
+			return c.prove(r, new(caller), "", login), time.Since(began)
+		}
+		for range 20 {
+			try("127.0.0.2:1", "u:wrong")
+		}
+		for address, want := range map[string]time.Duration{"127.0.0.2:2": maxGuessDelay, "127.0.0.3:1": 0} {
+			if ok, took := try(address, "u:right"); !ok || took != want {
+				t.Errorf("%s: %t after %v", address, ok, took)
+			}
+		}
+	})
+}
