@@ -4,11 +4,13 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -31,6 +33,7 @@ that may still be working.`+rightsHelp, cobra.ExactArgs(1), endSession, authFlag
 		controlCommand("close-connection SESSION|IP:PORT", "close one connection; its session stays", `Close the connection of a session, or the one from an address. The client connects
 again, perhaps to another member. The address may also be that of a follower's link.
 Name all members, because each knows only its own connections.`+rightsHelp, cobra.ExactArgs(1), closeConnection, authFlag),
+		keepMembersCommand(),
 		controlCommand("followers", "list the leader's followers with their lag", `List the other members as the leader sees them. The lag is the number of
 transactions that it has proposed and the follower has not acknowledged.
 Name all members, or the leader.`, cobra.NoArgs, listFollowers),
@@ -108,6 +111,31 @@ func closeConnection(ctx context.Context, c *controlFlags, args []string) error 
 		return err
 	}
 	return c.out.Closed(closed)
+}
+
+func keepMembersCommand() *cobra.Command {
+	var dryRun bool
+	var timeout time.Duration
+	run := func(ctx context.Context, c *controlFlags, args []string) error {
+		var ids []int64
+		if json.Unmarshal([]byte("["+args[0]+"]"), &ids) != nil || len(ids) == 0 {
+			return &exitError{2, fmt.Errorf("%q is no list of ids, such as 1,2,3", args[0])}
+		}
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		members, err := c.KeepMembers(ctx, ids, dryRun)
+		if err != nil {
+			return err
+		}
+		return c.out.Members(members)
+	}
+	cmd := controlCommand("keep-members ID,...", "remove all other members of an ensemble of containers", `Remove all members but the named ones from an ensemble with members.managed, so that
+their containers can stop. A named server that was removed and still follows becomes a
+member again. The leader refuses if the named servers would have no quorum.
+Name all members in --admin.`+rightsHelp, cobra.ExactArgs(1), run, authFlag)
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print what would be removed, and change nothing")
+	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to try")
+	return cmd
 }
 
 func listFollowers(ctx context.Context, c *controlFlags, _ []string) error {

@@ -13,13 +13,14 @@ import (
 )
 
 func containerCommand() *cobra.Command {
-	server := serverCommand(image.Defaults(os.Getenv))
+	server := serverCommand(image.Defaults(os.Getenv), recoveryOf(os.Getenv))
 	cmd := &cobra.Command{
 		Use:   "container",
 		Short: "run a server from the ZOO_* variables of the official image",
 		Long: `Write /conf/zoo.cfg and /data/myid from ZOO_MY_ID, ZOO_SERVERS, ZOO_CFG_EXTRA and
 the other variables of the official ZooKeeper image, unless the files exist.
-Then run a server, which listens on every interface.
+Then run a server, which listens on every interface. It keeps the members of its
+ensemble on the volume, and moves them to ZOO_SERVERS by reconfig.
 
 This is the default command of paddock's image.`,
 		Args: cobra.NoArgs,
@@ -35,5 +36,6 @@ This is the default command of paddock's image.`,
 		},
 	}
 	cmd.Flags().AddFlagSet(server.LocalFlags())
+	cmd.AddCommand(recoverCommand())
 	return cmd
 }

@@ -88,7 +88,7 @@ func root() *cobra.Command {
 		}
 		cmd.AddCommand(commands...)
 	}
-	group("Run a server", serverCommand(nil), containerCommand())
+	group("Run a server", serverCommand(nil, ""), containerCommand())
 	group("Work with running servers", cliCommand(), consoleCommand(), readinessCommand(), topCommand(), doctorCommand(), handOverCommand(), adminCommand())
 	group("Back up and bring back", backupCommand(), restoreCommand(), undoCommand())
 	group("Read a server's files", historyCommand(), diffCommand(), getCommand(), logCommand(), snapshotCommand(), toolkitCommand())

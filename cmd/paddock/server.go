@@ -35,14 +35,15 @@ import (
 const drainTime = 10 * time.Second
 
 type serverFlags struct {
-	base    map[string]string // defaults for the keys of a file
-	keys    map[string]string // zoo.cfg keys; the last value given wins
-	noValue bool              // --set without a =
-	verbose bool
+	base     map[string]string // defaults for the keys of a file
+	recovery recovery          // of a container, or ""
+	keys     map[string]string // zoo.cfg keys; the last value given wins
+	noValue  bool              // --set without a =
+	verbose  bool
 }
 
-func serverCommand(base map[string]string) *cobra.Command {
-	f := serverFlags{base: base, keys: map[string]string{}}
+func serverCommand(base map[string]string, r recovery) *cobra.Command {
+	f := serverFlags{base: base, recovery: r, keys: map[string]string{}}
 	cmd := &cobra.Command{
 		Use:   "server [zoo.cfg]",
 		Short: "run a server",
@@ -104,7 +105,7 @@ func preferConfigFile(root *cobra.Command, args []string) {
 	if info, err := os.Stat(sub.Name()); err != nil || info.IsDir() {
 		return
 	}
-	if trial := serverCommand(nil); trial.ParseFlags(rest) == nil && trial.Flags().NArg() == 0 {
+	if trial := serverCommand(nil, ""); trial.ParseFlags(rest) == nil && trial.Flags().NArg() == 0 {
 		sub.Parent().RemoveCommand(sub)
 	}
 }
@@ -147,6 +148,13 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 		return &exitError{2, err}
 	}
 	cfg, invalid := shellenv.LoadConfig(src)
+	survivor := f.recovery != "" && f.recovery.taken()
+	if survivor && invalid == nil {
+		if err := f.recovery.prepare(cfg); err != nil {
+			return &exitError{3, fmt.Errorf("the recovery cannot begin: %w", err)}
+		}
+		cfg, invalid = shellenv.LoadConfig(src)
+	}
 	out, err := openLogs(cfg.Logs, cmd.ErrOrStderr().(*logging.Writer))
 	if err != nil {
 		return &exitError{server.ExitStatus(err), err}
@@ -167,7 +175,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	tuneCollector()
 	go memlimit.Follow(ctx)
 	s, err := startUnlessStopped(ctx, cfg, server.Options{Logger: log, Audit: out.audit, ClientLog: out.clientLog(cfg),
-		Security: seclibs.Libraries{}})
+		Security: seclibs.Libraries{}, Survivor: survivor})
 	out.audit.Started(err)
 	if errors.Is(err, errStopped) {
 		log.Info(err.Error())
@@ -182,7 +190,21 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	stopAdmin := startAdminServer(s, cfg, log, out.level)
 	announce(log, cfg, s, time.Since(began))
 	zkserver.NotifyReady(log)
+	recovers := make(chan struct{})
+	if f.recovery != "" {
+		go func() {
+			if f.recovery.serve(ctx, s, cfg) {
+				close(recovers)
+			}
+		}()
+	}
 	select {
+	case <-recovers:
+		log.Warn("an operator has asked for a recovery: the server starts again")
+		metrics.Close()
+		stopAdmin()
+		s.Close()
+		return f.recovery.take()
 	case err = <-s.Fatal():
 		metrics.Close()
 		stopAdmin()

@@ -4,7 +4,7 @@ metadata:
   name: paddock
 spec:
   serviceName: paddock-peers
-  replicas: 3 # must agree with ZOO_SERVERS
+  replicas: 3 # as many as ZOO_SERVERS has; to shrink, shorten that list first
   ordinals:
     start: 1 # the pod paddock-N is server N
   podManagementPolicy: Parallel # no server is ready before a quorum runs
@@ -47,6 +47,8 @@ spec:
                 server.1=paddock-1.paddock-peers:2888:3888;2181
                 server.2=paddock-2.paddock-peers:2888:3888;2181
                 server.3=paddock-3.paddock-peers:2888:3888;2181
+            - name: ZOO_STANDALONE_ENABLED # or no pod could join a single one
+              value: "false"
             - name: ZOO_DATA_LOG_DIR
               value: /data
             - name: ZOO_AUTOPURGE_PURGEINTERVAL

@@ -47,6 +47,7 @@ func (l *loader) membership() {
 		return // further checks would only repeat the problem
 	}
 	l.checkGroups()
+	l.kept()
 	l.checkRoles()
 	l.checkSelf()
 	l.checkQuorumAuth()
@@ -224,7 +225,7 @@ func (l *loader) checkRoles() {
 		l.refuse(l.memberOrigin(), "", "", "there are observers but no participant")
 	case voters == 1 && observers > 0 && e.StandaloneEnabled:
 		l.refuse(l.memberOrigin(), "", "", "one participant with observers needs standaloneEnabled=false")
-	case voters == 2 && e.OraclePath == "":
+	case voters == 2 && e.OraclePath == "" && (e.Wish == nil || len(e.Wish.List.Voters()) == 2):
 		l.warn("%s: two servers are no safer than one: either failing stops both", l.memberOrigin())
 	}
 	if e.OraclePath != "" && l.cfg.Distributed() && !e.Members.IsPair() {
@@ -281,6 +282,9 @@ func (l *loader) checkSelf() {
 		if c.Secure.Addr != "" {
 			self.Secure = nil
 		}
+	}
+	if wish := c.Ensemble.Wish; !ok && wish != nil {
+		self, ok = wish.List.Member(wish.Self)
 	}
 	peerType, typed := l.given("peerType")
 	c.Ensemble.Observer = strings.EqualFold(peerType, "observer") && len(c.Ensemble.Members.Members) > 0
@@ -359,6 +363,9 @@ func (l *loader) checkDistributed() {
 	if !listed && c.Ensemble.Seen != nil {
 		_, listed = c.Ensemble.Seen.Member(id)
 	}
+	if !listed && c.Ensemble.Wish != nil {
+		_, listed = c.Ensemble.Wish.List.Member(id)
+	}
 	if id < 0 && !listed {
 		reason := "the file is missing; it holds this server's id, the N of its server.N line"
 		if _, err := os.Stat(myid); errors.Is(err, os.ErrPermission) {
@@ -376,7 +383,11 @@ func (l *loader) checkDistributed() {
 // long as the members do not change. A reconfig publishes it to all servers.
 func (l *loader) checkReach() {
 	e := &l.cfg.Ensemble
-	if self, _ := e.Members.Member(e.ServerID); e.ReconfigEnabled && self.Reach() == quorum.Nowhere {
+	self, _ := e.Members.Member(e.ServerID)
+	if e.Wish != nil {
+		self, _ = e.Wish.List.Member(e.ServerID)
+	}
+	if (e.ReconfigEnabled || e.Wish != nil) && self.Reach() == quorum.Nowhere {
 		e.ListenOnAllIPs = true // even after a reconfig puts a host name in the line
 	}
 	if !slices.ContainsFunc(e.Members.Members, func(m quorum.Member) bool { return m.Reach() == quorum.Network }) {

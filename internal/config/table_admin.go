@@ -135,7 +135,7 @@ func adminTable() []section {
 		{key: "admin.restore.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Restore },
 			doc: "Allow the command `restore`."},
 		{key: "admin.control.enabled", kind: boolean, bind: func(c *Config) any { return &c.Admin.Control },
-			doc: "Allow the commands `end_session`, `close_connection` and `change_settings`. Default: `admin.restore.enabled`. Only paddock has this key."},
+			doc: "Allow the commands `end_session`, `close_connection`, `change_settings` and `keep_members`. Default: `admin.restore.enabled`. Only paddock has this key."},
 		{key: "admin.pprof.enabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.Pprof },
 			doc: "Serve Go's profiles below `/debug/pprof/` to those whom the client port would serve. Only paddock has this key."},
 		{key: "IPAuthenticationProvider.usexforwardedfor", kind: boolean, def: "false",

@@ -71,14 +71,11 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 		StallAfter: min(stallAfter, cfg.SyncLimit()*3/4),
 		OnFatal:    s.fail,
 	}
-	dynamic := config.NewDynamic(cfg, s.store.Watcher().Wrap(cmp.Or(opts.ConfigFS, opts.FS, vfs.OS)))
-	if err := dynamic.Begin(); err != nil {
-		log.Warn("the members of the ensemble cannot change while nothing can be written beside the configuration file", "file", cfg.ConfigFile, "err", err)
-		opt.Fixed = true
+	if err := s.keepMembers(&opt, opts); err != nil {
+		return err
 	}
-	opt.Membership, opt.Seen, opt.CheckMembers = dynamic.Committed, dynamic.Seen, cfg.CheckMembers
 	opt.ClientPort, opt.Oracle = s.moveClientPorts, e.OraclePath
-	if opt.MinVoters = 2; !e.StandaloneEnabled {
+	if opt.MinVoters = 2; !e.StandaloneEnabled || e.Wish != nil {
 		opt.MinVoters = 1
 	}
 	if cfg.ReadOnlyMode {
@@ -93,6 +90,25 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	opt.Links.Options, opt.Ballots.Options = ports, ports
 	s.driver, err = ensemble.Start(context.Background(), opt)
 	return err
+}
+
+// keepMembers says where the driver saves the membership: with the data, or beside zoo.cfg.
+func (s *Server) keepMembers(opt *ensemble.Options, opts Options) error {
+	cfg, e := s.cfg, &s.cfg.Ensemble
+	opt.CheckMembers = cfg.CheckMembers
+	if e.Wish != nil {
+		kept, err := config.NewKept(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
+		opt.Membership, opt.Seen = kept.Committed, kept.Seen
+		opt.State.Managed = &zab.Managed{Wish: *e.Wish, Found: e.Found && !s.Recovered.Untrusted, Survivor: opts.Survivor}
+		return err
+	}
+	dynamic := config.NewDynamic(cfg, s.store.Watcher().Wrap(cmp.Or(opts.ConfigFS, opts.FS, vfs.OS)))
+	if err := dynamic.Begin(); err != nil {
+		opt.Logger.Warn("the members of the ensemble cannot change while nothing can be written beside the configuration file", "file", cfg.ConfigFile, "err", err)
+		opt.Fixed = true
+	}
+	opt.Membership, opt.Seen = dynamic.Committed, dynamic.Seen
+	return nil
 }
 
 // peerState returns the peer's initial state.

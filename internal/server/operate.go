@@ -11,6 +11,7 @@ import (
 	"net"
 	"strings"
 
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/tree"
 	"paddock/internal/request/pipeline"
 	"paddock/internal/security/acl"
@@ -75,6 +76,14 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func(configAC
 		return b.Zxid, s.driver.Restore(ctx, b)
 	}
 	return b.Zxid, s.single.Restore(b)
+}
+
+// KeepMembers is ensemble.Driver.KeepMembers.
+func (s *Server) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (before, after *quorum.Config, err error) {
+	if s.driver == nil {
+		return nil, nil, fmt.Errorf("%w: this server runs alone", ensemble.ErrMembersStay)
+	}
+	return s.driver.KeepMembers(ctx, ids, dryRun)
 }
 
 // Shed closes a random share of the clients' connections and returns how many. Their sessions stay.

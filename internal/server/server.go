@@ -45,6 +45,9 @@ type Options struct {
 	// Security is security.Libraries. If it is nil, New refuses the settings that need it.
 	Security credentials.Security
 
+	// Survivor lets the managed members that have lost their data vote for those that have some.
+	Survivor bool
+
 	// CounterMax is the largest zxid counter in an epoch. Tests lower it; 0 means the protocol's
 	// limit.
 	CounterMax uint32

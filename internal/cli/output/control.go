@@ -43,6 +43,15 @@ func (c Control) Closed(k control.Closed) error {
 	return c.line(k, "closed the connection from %s; session %s stays", k.Address, k.Session)
 }
 
+// Members writes the result of keep-members.
+func (c Control) Members(m control.Members) error {
+	verb := "removed"
+	if m.DryRun {
+		verb = "would remove"
+	}
+	return c.line(m, "%s %v; voters %v, observers %v", verb, m.Removed, m.Voters, m.Observers)
+}
+
 // Followers writes a line for the leader, and a table.
 func (c Control) Followers(l control.Leader) error {
 	if err := c.line(l, "server %d leads at %s", l.ID, l.Zxid); err != nil || c.JSON {

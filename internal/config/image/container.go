@@ -53,6 +53,9 @@ func Defaults(env func(string) string) map[string]string {
 	}
 }
 
+// DataDir returns the data directory.
+func DataDir(env func(string) string) string { return cmp.Or(env("ZOO_DATA_DIR"), defaultDataDir) }
+
 // writeID rejects the volume of another server: two servers with one id can break a quorum.
 func writeID(env func(string) string) error {
 	given := env("ZOO_MY_ID")
@@ -60,7 +63,7 @@ func writeID(env func(string) string) error {
 	if err != nil || id < 0 {
 		return fmt.Errorf("ZOO_MY_ID=%q: want the N of this server's server.N line", given)
 	}
-	file := filepath.Join(cmp.Or(env("ZOO_DATA_DIR"), defaultDataDir), "myid")
+	file := filepath.Join(DataDir(env), "myid")
 	if err := create(file, fmt.Sprintln(id), 0o644); err != nil {
 		return err
 	}
@@ -83,6 +86,7 @@ func configuration(env func(string) string) string {
 	if !strings.Contains(env("ZOO_CFG_EXTRA")+env("JVMFLAGS")+env("SERVER_JVMFLAGS"), adminAddress) {
 		lines = append(lines, adminAddress+"0.0.0.0")
 	}
+	lines = append(lines, "members.managed=true")
 	lines = append(lines, strings.Fields(cmp.Or(env("ZOO_SERVERS"), "server.1=localhost:2888:3888;2181"))...)
 	lines = append(lines, strings.Fields(env("ZOO_CFG_EXTRA"))...)
 	return strings.Join(lines, "\n") + "\n"

@@ -22,9 +22,9 @@ func TestConfiguration(t *testing.T) {
 		env  environment
 		want string
 	}{
-		"defaults": {nil, defaults + "admin.serverAddress=0.0.0.0 server.1=localhost:2888:3888;2181"},
+		"defaults": {nil, defaults + "admin.serverAddress=0.0.0.0 members.managed=true server.1=localhost:2888:3888;2181"},
 		"the admin server's address as a property": {
-			environment{"JVMFLAGS": "-Dzookeeper.admin.serverAddress=::1"}, defaults + "server.1=localhost:2888:3888;2181"},
+			environment{"JVMFLAGS": "-Dzookeeper.admin.serverAddress=::1"}, defaults + "members.managed=true server.1=localhost:2888:3888;2181"},
 		"every variable": {environment{
 			"ZOO_DATA_DIR": "/d", "ZOO_DATA_LOG_DIR": "/l", "ZOO_TICK_TIME": "100", "ZOO_INIT_LIMIT": "11", "ZOO_SYNC_LIMIT": "12",
 			"ZOO_AUTOPURGE_SNAPRETAINCOUNT": "13", "ZOO_AUTOPURGE_PURGEINTERVAL": "14", "ZOO_MAX_CLIENT_CNXNS": "15",
@@ -32,7 +32,7 @@ func TestConfiguration(t *testing.T) {
 			"ZOO_SERVERS": " server.1=a:1:2;3\n server.2=b:1:2;3", "ZOO_CFG_EXTRA": "snapCount=16 admin.serverAddress=::1",
 		}, `dataDir=/d dataLogDir=/l tickTime=100 initLimit=11 syncLimit=12 autopurge.snapRetainCount=13 autopurge.purgeInterval=14
 			maxClientCnxns=15 standaloneEnabled=false admin.enableServer=false 4lw.commands.whitelist=*
-			server.1=a:1:2;3 server.2=b:1:2;3 snapCount=16 admin.serverAddress=::1`},
+			members.managed=true server.1=a:1:2;3 server.2=b:1:2;3 snapCount=16 admin.serverAddress=::1`},
 	} {
 		if got, want := configuration(tc.env.get), strings.Join(strings.Fields(tc.want), "\n")+"\n"; got != want {
 			t.Errorf("%s: got\n%swant\n%s", name, got, want)

@@ -13,6 +13,7 @@ type Extra struct {
 	Candidate *lineage.Card `json:"candidate,omitempty"` // of another server that it votes for
 	Renews    int64         `json:"renews,omitempty"`    // see Peer.renews
 	Verdict   *Verdict      `json:"verdict,omitempty"`
+	Plea      *Plea         `json:"plea,omitempty"`
 }
 
 // extra returns what this server adds to its message for another.
@@ -21,5 +22,6 @@ func (p *Peer) extra(to int64) *Extra {
 		Liveness: p.liveness(to),
 		Renews:   p.renews(),
 		Verdict:  p.toldVerdict(),
+		Plea:     p.plea(to),
 	}
 }

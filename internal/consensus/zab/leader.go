@@ -273,7 +273,7 @@ func (l *leader) checkNewLeader() {
 	p.stage = Broadcast
 	p.decide(p.last)
 	p.election.setPeerEpoch(p.epoch)
-	if p.opt.Reconfig && p.seen != nil {
+	if p.seen != nil && p.takesVersion(p.seen) {
 		l.adoptSeen()
 	}
 	p.became()
@@ -324,7 +324,10 @@ func (l *leader) tick() {
 	if p.lead != l {
 		return
 	}
-	if !l.serving || l.halfTicks%2 != 0 {
+	if !l.serving {
+		return
+	}
+	if l.steer(); l.halfTicks%2 != 0 {
 		return
 	}
 	lost := !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked && (p.now < f.deadline || p.health.Busy) })

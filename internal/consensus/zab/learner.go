@@ -148,7 +148,7 @@ func (f *learner) linkUp(id LinkID) {
 	if f.observer {
 		k.Type = proto.PacketObserverInfo
 	}
-	k.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol, ConfigVersion: p.committed.Version})
+	k.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol, ConfigVersion: p.versionFor(f.server)})
 	p.send(id, p.withCard(k))
 }
 

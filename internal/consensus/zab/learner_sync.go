@@ -300,7 +300,7 @@ func (f *learner) upToDate() error {
 		p.window.unseen = p.last
 	}
 	p.decide(p.last)
-	if p.opt.Reconfig && f.membership != nil && f.membership.Version > p.committed.Version {
+	if f.membership != nil && p.takesVersion(f.membership) && f.membership.Version > p.committed.Version {
 		if f.major(f.membership, f.leader) {
 			return fmt.Errorf("the membership has given this server another part")
 		}

@@ -16,6 +16,9 @@ func (p *Peer) adopt(c *quorum.Config) {
 		return
 	}
 	same := p.committed.SameMembers(c)
+	if p.managed != nil {
+		p.managed.Wish.Changed(p.committed, c)
+	}
 	p.committed = c
 	if p.seen != nil && p.seen.Version <= c.Version {
 		p.seen = nil
@@ -36,7 +39,7 @@ func (p *Peer) adopt(c *quorum.Config) {
 
 // proposed records a membership that is proposed and not yet committed.
 func (p *Peer) proposed(c *quorum.Config) {
-	if c == nil || c.Version <= p.committed.Version || !p.opt.Reconfig {
+	if c == nil || c.Version <= p.committed.Version || !p.takesVersion(c) {
 		return
 	}
 	p.seen = c

@@ -85,6 +85,7 @@ type State struct {
 	Verdict       Verdict          // the last Out.Verdict
 	Committed     *quorum.Config
 	Seen          *quorum.Config // proposed and not known to be committed; nil if there is none
+	Managed       *Managed       // nil: the members are fixed, or clients change them
 }
 
 func (o *Options) defaults() {

@@ -51,6 +51,7 @@ type Peer struct {
 	restoring  *restoring
 	renewal    renewal
 	trial      trial
+	managed    *managed       // nil: see State.Managed
 	plain      map[int64]bool // the voters whose last election message had no Extra
 
 	role     proto.PeerState
@@ -111,6 +112,9 @@ func New(opt Options, st State) *Peer {
 	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify, finalize: opt.Finalize})
 	p.election.membership(p.committed, p.seen)
 	p.kin, p.election.rejects = kin{own: st.Lineage, cards: map[int64]lineage.Card{}}, p.rejects
+	if st.Managed != nil {
+		p.manage(*st.Managed)
+	}
 	return p
 }
 
@@ -216,7 +220,7 @@ func (p *Peer) time() {
 	if p.master != nil {
 		p.master.dropOverdue()
 	}
-	own := min(p.tickTrial(), p.tickRenewal())
+	own := min(p.tickTrial(), p.tickRenewal(), p.tickManaged())
 	if p.settling { // a role was left just now
 		p.settle()
 	}

@@ -110,6 +110,8 @@ func (p *Peer) ownVote() vote {
 		v.leader, v.zxid, v.peerEpoch = math.MinInt64, math.MinInt64, math.MinInt64
 	case !p.committed.IsVoter(p.sid), p.abstains():
 		v.leader = math.MinInt64
+	case p.managed != nil && p.managed.floor != nil: // it votes only for a server with that data
+		v.leader, v.zxid, v.peerEpoch = math.MinInt64, p.managed.floor.zxid, p.managed.floor.peerEpoch
 	}
 	if p.heir != 0 {
 		v.leader = p.heir
@@ -136,12 +138,13 @@ func (p *Peer) notified(ev Notified) {
 	if p.hearCards(ev); p.foreign(ev.From) {
 		ev.Config = nil // of another ensemble
 	}
-	if p.opt.Reconfig && ev.Config != nil && p.role == proto.Looking && ev.Config.Version > p.committed.Version {
+	if ev.Config != nil && p.takesVersion(ev.Config) && p.role == proto.Looking && ev.Config.Version > p.committed.Version {
 		p.adopt(ev.Config)
 	}
 	p.compare(ev)
 	p.learnName(ev.Config)
 	p.heardVerdict(ev)
+	p.heardPlea(ev)
 	p.called(ev)
 	if !p.testify(ev) {
 		return

@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/data/session"
 	"paddock/internal/request/prepare"
+	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -173,6 +174,20 @@ func (l *leader) submit(batch []*request, from []member) {
 func (l *leader) submitOwn(op proto.OpCode, session int64, path string) {
 	r := newWrite(&call{op: op, row: lookup(op)}, session)
 	r.write.Path = path
+	l.submit([]*request{r}, nil)
+}
+
+// Reconfigure has a leader propose a membership in place of the one with that version, even if
+// clients may not.
+func (p *Pipeline) Reconfigure(members string, version int64) {
+	l, ok := p.role().(*leader)
+	if !ok {
+		return
+	}
+	const op = proto.OpReconfig
+	r := newWrite(&call{op: op, row: lookup(op), body: jute.Marshal(&proto.Reconfig{NewMembers: members, CurConfigID: version})}, 0)
+	r.write.Own = true
+	r.write.Refusal = r.write.Decode(r.row.decode, r.body, len(r.body))
 	l.submit([]*request{r}, nil)
 }
 

@@ -15,6 +15,7 @@ type Request struct {
 	Session int64
 	Cxid    int32
 	IDs     []acl.ID
+	Own     bool // a reconfig of the server itself
 
 	// The caller knows the sessions, and sets these before Prepare. Each operation
 	// returns them at its own place in the order of its checks.

@@ -240,7 +240,7 @@ func SetACL(p *Preparer, s *Step) (jute.Record, proto.Code) {
 // client without it still learns what else is wrong.
 func Reconfig(p *Preparer, s *Step) (jute.Record, proto.Code) {
 	switch {
-	case !p.opt.Reconfig:
+	case !p.opt.Reconfig && !p.req.Own:
 		return nil, proto.ErrReconfigDisabled
 	case p.opt.Reconfigure == nil:
 		return nil, proto.ErrUnimplemented
@@ -249,7 +249,10 @@ func Reconfig(p *Preparer, s *Step) (jute.Record, proto.Code) {
 	}
 	config, code := p.opt.Reconfigure(s.record.(*proto.Reconfig), p.zxid)
 	node := p.get(proto.ConfigPath)
-	if code = cmp.Or(code, p.allows(&node, proto.PermWrite)); code != proto.OK {
+	if !p.req.Own {
+		code = cmp.Or(code, p.allows(&node, proto.PermWrite))
+	}
+	if code != proto.OK {
 		return nil, code
 	}
 	const version = -1 // of this znode, for ever

@@ -179,6 +179,9 @@ func (l *loop) execute(o *zab.Out) error {
 		l.restore(*o.Restore)
 	}
 	l.role.adopt(before, o.Membership, o.Seen)
+	if o.Steer != nil {
+		l.steer(o.Steer)
+	}
 	if o.Contact != nil {
 		l.role.contact(*o.Contact)
 	}

@@ -52,6 +52,11 @@ func (n *node) own() (quorum.Member, error) {
 	for _, m := range n.view.lookup(n.opt.Sid) {
 		return m, nil
 	}
+	if managed := n.opt.State.Managed; managed != nil {
+		if m, ok := managed.Wish.List.Member(n.opt.Sid); ok {
+			return m, nil
+		}
+	}
 	return quorum.Member{}, fmt.Errorf("server %d is not in the membership", n.opt.Sid)
 }
 

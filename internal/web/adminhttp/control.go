@@ -133,6 +133,30 @@ func (s *Server) closeConnection(x exchange, args arguments) (admin.Object, erro
 	return admin.Object{{Key: "address", Value: addr}, {Key: "session", Value: shown}}, nil
 }
 
+func (s *Server) keepMembers(x exchange, args arguments) (admin.Object, error) {
+	var ids []int64
+	dryRun := args["dry_run"] != nil && *args["dry_run"] != "false"
+	delete(args, "dry_run")
+	text, err := args.only("ids")
+	if err != nil {
+		return nil, err
+	}
+	if json.Unmarshal([]byte(text), &ids) != nil || len(ids) == 0 {
+		return nil, refusal{http.StatusBadRequest, "ids must be a list of numbers"}
+	}
+	ctx, cancel := context.WithTimeout(x.req.Context(), endTime)
+	defer cancel()
+	before, after, err := s.zk.KeepMembers(ctx, ids, dryRun)
+	if err != nil {
+		return nil, err
+	}
+	if !dryRun && before.Roles() != after.Roles() {
+		s.logChange(x, "an operator has changed the members", "from", before.Roles(), "to", after.Roles())
+	}
+	removed := slices.DeleteFunc(append(before.Voters(), before.Observers()...), func(id int64) bool { return slices.Contains(ids, id) })
+	return admin.Object{{Key: "voters", Value: after.Voters()}, {Key: "observers", Value: after.Observers()}, {Key: "removed", Value: removed}}, nil
+}
+
 // changeSettings answers with the named settings, and with those that depend on them and have changed.
 func (s *Server) changeSettings(x exchange, args arguments) (admin.Object, error) {
 	const name = "change_settings"

@@ -38,6 +38,7 @@ var routes = map[string]route{
 	"shed_connections": {access.Root, (*Server).shed},
 
 	"end_session":      changing((*Server).endSession),
+	"keep_members":     changing((*Server).keepMembers),
 	"close_connection": changing((*Server).closeConnection),
 	"change_settings":  changing((*Server).changeSettings),
 	"settings":         {access.Nothing, (*Server).settings},

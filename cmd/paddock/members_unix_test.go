@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testport"
+	"paddock/zk"
+)
+
+// pods runs paddock container as an orchestrator does: only the volumes outlive a restart.
+type pods struct {
+	t     *testing.T
+	all   map[int]*pod
+	size  int    // of ZOO_SERVERS, for the next start
+	extra string // of ZOO_CFG_EXTRA
+}
+
+type pod struct {
+	line, addr, admin, dir string
+	process                *process.Process
+}
+
+func newPods(t *testing.T, size int) *pods {
+	t.Parallel()
+	p := &pods{t: t, all: map[int]*pod{}, size: size}
+	for id := 1; id <= 7; id++ {
+		addr := fmt.Sprint("127.0.0.1:", testport.Free(t))
+		p.all[id] = &pod{addr: addr, admin: fmt.Sprint(testport.Free(t)), dir: t.TempDir(),
+			line: fmt.Sprintf("server.%d=127.0.0.1:%d:%d;%s", id, testport.Free(t), testport.Free(t), addr)}
+	}
+	t.Cleanup(func() {
+		for id := range p.all {
+			if p.kill(id); t.Failed() {
+				t.Logf("server %d:\n%s", id, p.log(id))
+			}
+		}
+	})
+	return p
+}
+
+func (p *pods) command(id int, args ...string) *exec.Cmd {
+	var lines []string
+	for i := 1; i <= p.size; i++ {
+		lines = append(lines, p.all[i].line)
+	}
+	dir := p.all[id].dir
+	cmd := paddock(append([]string{"container"}, args...)...)
+	cmd.Args = slices.Delete(cmd.Args, 1, 2) // a recovery runs the program again, and only the variable lasts
+	cmd.Env = append(os.Environ(), mainVariable+"=1", fmt.Sprint("ZOO_MY_ID=", id), "ZOO_SERVERS="+strings.Join(lines, " "), "ZOO_CONF_DIR="+p.t.TempDir(),
+		"ZOO_DATA_DIR="+dir+"/data", "ZOO_DATA_LOG_DIR="+dir+"/data", "ZOO_LOG_DIR="+dir, "ZOO_TICK_TIME=200", "ZOO_INIT_LIMIT=50",
+		"ZOO_SYNC_LIMIT=10", "ZOO_CFG_EXTRA=admin.serverAddress=127.0.0.1 admin.serverPort="+p.all[id].admin+" "+p.extra)
+	return cmd
+}
+
+func (p *pods) start(ids ...int) {
+	for _, id := range ids {
+		var err error
+		p.all[id].process, err = process.StartLogged(p.command(id), filepath.Join(p.all[id].dir, "log"))
+		must(p.t, err)
+	}
+}
+
+func (p *pods) kill(ids ...int) {
+	for _, id := range ids {
+		if running := p.all[id].process; running != nil {
+			running.Kill()
+			p.all[id].process = nil
+		}
+	}
+}
+
+// lose kills servers, and removes their volumes.
+func (p *pods) lose(ids ...int) {
+	p.kill(ids...)
+	for _, id := range ids {
+		must(p.t, os.RemoveAll(p.all[id].dir+"/data"))
+		must(p.t, os.Remove(p.all[id].dir+"/log"))
+	}
+}
+
+func (p *pods) roll(ids ...int) {
+	for _, id := range ids {
+		p.all[id].process.Stop(p.t, syscall.SIGTERM)
+		p.start(id)
+		p.serve(id)
+	}
+}
+
+func (p *pods) log(id int) string {
+	text, _ := os.ReadFile(filepath.Join(p.all[id].dir, "log"))
+	return string(text)
+}
+
+func (p *pods) serve(ids ...int) {
+	p.t.Helper()
+	for _, id := range ids {
+		must(p.t, p.all[id].process.AwaitServing(p.all[id].addr))
+	}
+}
+
+// waits checks that a server says why it does not serve.
+func (p *pods) waits(id int, why string) {
+	p.t.Helper()
+	servertest.Await(p.t, why, func() bool { return strings.Contains(p.log(id), why) })
+	if mode := process.Mode(p.all[id].addr); mode != "" {
+		p.t.Fatalf("server %d serves as %s", id, mode)
+	}
+}
+
+func (p *pods) client(id int) (context.Context, *zk.Client) {
+	p.t.Helper()
+	ctx, cancel := context.WithTimeout(p.t.Context(), servertest.Patience)
+	p.t.Cleanup(cancel)
+	c, err := zk.Connect(ctx, p.all[id].addr, zk.WithSessionTimeout(4*time.Second))
+	must(p.t, err)
+	return ctx, c
+}
+
+// found starts a new ensemble, and writes a znode.
+func (p *pods) found(ids ...int) {
+	p.t.Helper()
+	p.start(ids...)
+	p.serve(ids...)
+	ctx, c := p.client(ids[0])
+	defer c.Close()
+	_, err := c.Create(ctx, "/kept", nil, zk.OpenACL, 0)
+	must(p.t, err)
+}
+
+// have waits until each server has that many voters, and checks that it has the znode.
+func (p *pods) have(voters int, ids ...int) {
+	p.t.Helper()
+	for _, id := range ids {
+		servertest.Await(p.t, fmt.Sprint(voters, " voters at server ", id), func() bool {
+			ctx, c := p.client(id)
+			defer c.Close()
+			text, _, err := c.Get(ctx, "/zookeeper/config")
+			_, there, lost := c.Exists(ctx, "/kept")
+			if err == nil && lost == nil && !there {
+				p.t.Fatalf("server %d serves without the data", id)
+			}
+			members, _ := quorum.Parse(string(text))
+			return there && members.Version != 0 && len(members.Voters()) == voters
+		})
+	}
+}
+
+func (p *pods) recover(id int, want string, args ...string) {
+	p.t.Helper()
+	out, err := p.command(id, append([]string{"recover", "--timeout=1m"}, args...)...).CombinedOutput()
+	if !strings.Contains(string(out), want) || (err == nil) != strings.HasPrefix(want, "recovered") {
+		p.t.Fatalf("recover at server %d: %v: %s", id, err, out)
+	}
+}
+
+func (p *pods) keep(want string, args ...string) {
+	p.t.Helper()
+	for id := 1; id <= p.size; id++ {
+		args = append(args, "--admin=127.0.0.1:"+p.all[id].admin)
+	}
+	out, err := paddock(append([]string{"admin", "keep-members"}, args...)...).CombinedOutput()
+	if !strings.Contains(string(out), want) || (err == nil) != strings.Contains(want, "voters") {
+		p.t.Fatalf("keep-members %v: %v: %s", args, err, out)
+	}
+}
+
+func TestContainersGrowAndShrink(t *testing.T) {
+	p := newPods(t, 3)
+	p.extra = "admin.control.enabled=true"
+	p.found(1, 2, 3)
+	p.have(3, 1, 2, 3)
+
+	// The new servers are a quorum of their list, and the old ones are silent.
+	p.kill(1, 2, 3)
+	p.size = 7
+	p.start(4, 5, 6, 7)
+	p.waits(7, "the servers [1 2 3] may have data")
+	p.size = 3
+	p.start(1, 2, 3)
+	p.have(3, 4, 5, 6, 7)
+	p.size = 7
+	p.roll(7, 3, 2, 1)
+	p.have(7, 1, 2, 3, 4, 5, 6, 7)
+
+	p.size = 3
+	p.roll(7, 6, 5, 4, 3, 2, 1)
+	p.have(3, 1, 2, 3)
+	p.kill(4, 5, 6, 7, 3)
+	p.have(3, 1, 2)
+
+	// The removed servers return with their old volumes.
+	p.size = 5
+	p.start(3, 4, 5)
+	p.serve(3, 4, 5)
+	p.roll(2, 1)
+	p.have(5, 1, 4, 5)
+
+	// An operator removes members that the list still names, also the leader.
+	p.keep("would remove [1 2]; voters [3 4 5]", "3,4,5", "--dry-run")
+	p.keep("too few of the servers [6 7]", "6,7", "--timeout=1s")
+	p.keep("removed [1 2]; voters [3 4 5]", "3,4,5")
+	p.keep("removed []; voters [3 4 5]", "3,4,5")
+	p.roll(1, 3, 4, 5)
+	p.have(3, 1, 2, 3, 4, 5)
+	p.keep("removed [3 4 5]; voters [1 2]", "1,2")
+	p.kill(3, 4, 5)
+	p.have(2, 1, 2)
+
+	ctx, c := p.client(1)
+	defer c.Close()
+	if _, _, err := c.Reconfig(ctx, zk.Reconfiguration{Leaving: []string{"5"}, Version: -1}); err == nil || !strings.Contains(err.Error(), "disabled") {
+		t.Errorf("a client's reconfig: %v", err)
+	}
+}
+
+// Compose starts all containers again at once.
+func TestSingleContainerGrows(t *testing.T) {
+	p := newPods(t, 1)
+	p.found(1)
+	p.kill(1)
+	p.size = 3
+	p.start(1, 2, 3)
+	p.have(3, 1, 2, 3)
+	p.kill(1, 2, 3)
+	p.size = 7
+	p.start(1, 2, 3, 4, 5, 6, 7)
+	p.have(7, 1, 7)
+}
+
+func TestContainersLoseVolumes(t *testing.T) {
+	p := newPods(t, 3)
+	p.found(1, 2, 3)
+	p.have(3, 1, 2, 3)
+	p.recover(1, "this server has a leader")
+
+	p.lose(3)
+	p.kill(2)
+	p.start(3)
+	p.waits(3, "the servers [2] may have data")
+	p.start(2)
+	p.have(3, 3)
+
+	p.lose(2, 3)
+	p.start(2, 3)
+	p.waits(2, "only the servers [1] have data")
+	p.recover(2, "this server has no data")
+	p.recover(1, "recovered")
+	p.have(3, 1, 2, 3)
+
+	backup := t.TempDir()
+	if out, err := paddock("backup", "--from", p.all[1].dir+"/data", "--uncommitted", backup).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	p.lose(1, 2, 3)
+	p.extra = "members.found=false"
+	p.start(1, 2, 3)
+	p.waits(2, "this is not the first installation")
+	p.recover(2, "recovered", "--from", backup)
+	p.have(3, 1, 2, 3)
+
+	// A list that is cut short changes no member by itself.
+	p.kill(1, 2, 3)
+	p.recover(1, "no server of paddock container runs", "--timeout=1ms")
+	p.size = 1
+	p.start(1)
+	servertest.Await(t, "the client port", func() bool { return strings.Contains(process.Word(p.all[1].addr, "srvr"), "not currently serving") })
+	p.recover(1, "recovered")
+	p.have(1, 1)
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/config"
+	"paddock/internal/config/image"
+	"paddock/internal/server"
+	"paddock/internal/sys/vfs"
+)
+
+// A recovery is a directory on the volume, through which paddock container recover talks to the
+// server beside it. Without a quorum that server could not check a caller's rights, and whoever
+// may write to the volume has them all.
+//
+// The command creates it, with the files of a backup if there is one. The server marks it as
+// taken, starts again, and writes an answer: empty once it serves, or the reason why it refuses.
+type recovery string
+
+const recoveryPoll = 200 * time.Millisecond
+
+func recoveryOf(env func(string) string) recovery {
+	return recovery(filepath.Join(image.DataDir(env), ".paddock.recover"))
+}
+
+func (r recovery) path(name string) string { return filepath.Join(string(r), name) }
+
+func (r recovery) has(name string) bool {
+	_, err := os.Stat(r.path(name))
+	return err == nil
+}
+
+func (r recovery) open() bool  { return r.has(".") && !r.has("answer") }
+func (r recovery) taken() bool { return r.open() && r.has("taken") }
+
+func recoverCommand() *cobra.Command {
+	var timeout time.Duration
+	var from, at string
+	cmd := &cobra.Command{
+		Use:   "recover [--from BACKUP [--at MOMENT]]",
+		Short: "start an ensemble again that has lost most of its volumes",
+		Long: `Start an ensemble again that has lost the data of a majority for good. Run the
+command in a container that still has data. The ensemble goes on with the newest data
+that is left, and with the servers of ZOO_SERVERS. Writes that only the lost servers had
+are gone. If no data is left, run it in an empty container with --from.
+
+The servers without data wait until every voter of ZOO_SERVERS runs. The command ends when
+this server serves. It refuses while this server has a leader. The exit status is then 1.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			var restore []string
+			switch {
+			case cmd.Flags().Changed("from") && at != "":
+				restore = []string{"--from", from, "--at", at}
+			case cmd.Flags().Changed("from"):
+				restore = []string{"--from", from}
+			case at != "":
+				return &exitError{2, errors.New("--at needs --from")}
+			}
+			return recoveryOf(os.Getenv).ask(cmd, restore, timeout)
+		},
+	}
+	cmd.Flags().StringVar(&from, "from", "", "restore this `BACKUP` first")
+	cmd.Flags().StringVar(&at, "at", "", "the `MOMENT` to restore (default: the end of the backup)")
+	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Minute, "how long to wait for the ensemble")
+	return cmd
+}
+
+// ask puts the request on the volume, and waits for the answer. restore has the flags for a backup.
+func (r recovery) ask(cmd *cobra.Command, restore []string, timeout time.Duration) error {
+	draft := string(r) + ".tmp"
+	defer os.RemoveAll(draft)
+	if err := errors.Join(os.RemoveAll(draft), os.Mkdir(draft, 0o700)); err != nil {
+		return fmt.Errorf("run this command in the server's container: %w", err)
+	}
+	if restore != nil {
+		c := restoreCommand()
+		c.SilenceErrors, c.SilenceUsage = true, true
+		c.SetArgs(append(restore, "--to", draft))
+		if err := c.ExecuteContext(cmd.Context()); err != nil {
+			return err
+		}
+	}
+	defer os.RemoveAll(string(r))
+	if err := errors.Join(os.RemoveAll(string(r)), os.Rename(draft, string(r))); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
+	defer cancel()
+	if !poll(ctx, func() bool { return !r.open() }) {
+		if !r.taken() {
+			return errors.New("no server of paddock container runs on this volume: nothing was changed")
+		}
+		return errors.New("the ensemble does not serve yet, and this server goes on waiting. The logs of the empty servers say for what")
+	}
+	switch answer, err := os.ReadFile(r.path("answer")); {
+	case err != nil:
+		return fmt.Errorf("another run of this command has taken over: %w", err)
+	case len(answer) > 0:
+		return fmt.Errorf("nothing was changed: %s", answer)
+	}
+	_, err := fmt.Fprintln(cmd.OutOrStdout(), "recovered: the ensemble serves")
+	return err
+}
+
+// poll reports whether done held before ctx ended.
+func poll(ctx context.Context, done func() bool) bool {
+	for tick := time.Tick(recoveryPoll); !done(); {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-tick:
+		}
+	}
+	return true
+}
+
+// serve answers requests while s runs. It returns true if the server must stop for take.
+func (r recovery) serve(ctx context.Context, s *server.Server, cfg *config.Config) bool {
+	answer := func(text string) {
+		_ = vfs.WriteFileAtomic(vfs.OS, r.path("answer"), []byte(text)) // the next poll tries again
+	}
+	return poll(ctx, func() bool {
+		if !r.open() {
+			return false
+		}
+		switch h, backup := s.Health(), r.has("version-2"); {
+		case r.taken():
+			if h.Serving {
+				answer("")
+			}
+		case cfg.Ensemble.Wish == nil || !cfg.Distributed():
+			answer("this server is no member of an ensemble with members.managed")
+		case h.Mode != "looking":
+			answer(`this server has a leader. "paddock restore --admin" replaces the data of an ensemble that serves`)
+		case backup && h.Standing.Last > 0:
+			answer("this server has data. Run the command without --from, or empty all servers first")
+		case !backup && h.Standing.Last <= 0:
+			answer("this server has no data. Run the command on one that has, or with --from")
+		default:
+			return true
+		}
+		return false
+	})
+}
+
+// take marks the request, and runs this program again. The server has stopped.
+func (r recovery) take() error {
+	self, err := os.Executable()
+	if err = cmp.Or(err, vfs.WriteFileAtomic(vfs.OS, r.path("taken"), nil)); err != nil {
+		return err
+	}
+	return syscall.Exec(self, os.Args, os.Environ())
+}
+
+// prepare changes the volume for a request that is taken, before the server starts. It may be repeated.
+func (r recovery) prepare(cfg *config.Config) error {
+	if !r.has("version-2") {
+		if cfg.Ensemble.Wish == nil {
+			return nil
+		}
+		kept, err := config.NewKept(cfg, vfs.OS)
+		if err != nil {
+			return err
+		}
+		return kept.Force()
+	}
+	// The server was empty. But it may have found a leader while it stopped, so its files stay.
+	for _, dir := range []string{cfg.DataLogDir, cfg.DataDir} {
+		aside := filepath.Join(dir, fmt.Sprint(".paddock.before-recover.", time.Now().Unix()))
+		if err := os.Rename(filepath.Join(dir, "version-2"), aside); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return cmp.Or(os.Rename(r.path("version-2"), filepath.Join(cfg.DataDir, "version-2")), vfs.OS.SyncDir(cfg.DataDir))
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package quorum
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Wish is the membership that a server's configuration asks for, where the actual one is kept with
+// the data (docs/operate/members.md).
+//
+// An ensemble moves to a wish once. If a member is removed after that, it stays removed although
+// the list still names it. So members can go before their hosts do.
+type Wish struct {
+	Self    int64
+	List    *Config
+	Pending bool // the ensemble has yet to move to List
+}
+
+// Roles returns the ids of the voters and the observers as text. Addresses are left out, since each
+// server may have its own for a member.
+func (c *Config) Roles() string { return fmt.Sprint(c.Voters(), c.Observers()) }
+
+// Changed records that a membership has followed another.
+func (w *Wish) Changed(before, now *Config) {
+	leaves := func(m Member) bool { return before.has(m.ID) && !now.has(m.ID) }
+	switch {
+	case now.Roles() == w.List.Roles():
+		w.Pending = false
+	case !before.has(w.Self) && now.has(w.Self):
+		w.Pending = true // it may remember the same list from an earlier time as a member
+	case before.Version != 0 && slices.ContainsFunc(w.List.Members, leaves):
+		w.Pending = false
+	}
+}
+
+func (c *Config) has(id int64) bool { return c.find(id) >= 0 }
+
+// Toward returns the next membership on the way from c to want, with the version of c. A server joins
+// or changes its role only if it follows the leader. The result is nil if there is no step, or if it
+// would leave no quorum of such servers.
+func (c *Config) Toward(want *Config, follows func(id int64) bool) *Config {
+	next := &Config{Version: c.Version}
+	for _, m := range want.Members {
+		switch was, ok := c.Member(m.ID); {
+		case ok && (was.Observer == m.Observer || !follows(m.ID)):
+			next.Members = append(next.Members, was)
+		case follows(m.ID):
+			next.Members = append(next.Members, m)
+		}
+	}
+	acks := func(id int64) bool { m, _ := c.Member(id); return follows(id) && !m.Observer }
+	if next.Roles() == c.Roles() || len(next.Voters()) == 0 || !next.Quorum(acks) {
+		return nil
+	}
+	return next
+}
+
+// Only returns those members of c, or else of other, that have one of the ids.
+func (c *Config) Only(ids []int64, other *Config) *Config {
+	all := append(slices.Clone(c.Members), other.Members...)
+	all = slices.DeleteFunc(all, func(m Member) bool { return !slices.Contains(ids, m.ID) })
+	slices.SortStableFunc(all, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
+	return &Config{Members: slices.CompactFunc(all, func(a, b Member) bool { return a.ID == b.ID })}
+}

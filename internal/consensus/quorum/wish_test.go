@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package quorum
+
+import (
+	"slices"
+	"testing"
+)
+
+// members has a voter for each positive id, and an observer for each negative one.
+func members(version int64, ids ...int64) *Config {
+	c := &Config{Version: version}
+	for _, id := range ids {
+		c.Members = append(c.Members, Member{ID: max(id, -id), Observer: id < 0})
+	}
+	return c
+}
+
+func TestToward(t *testing.T) {
+	for name, c := range map[string]struct {
+		is, want []int64
+		follow   []int64
+		next     string
+	}{
+		"only those that follow join": {[]int64{1}, []int64{1, 2, 3, -4}, []int64{1, 3, 4}, "[1 3] [4]"},
+		"absent ones leave":           {[]int64{1, 2, 3, 4, 5}, []int64{1, 2, 3}, []int64{1, 2, 5}, "[1 2 3] []"},
+		"no quorum would be left":     {[]int64{1, 2, 3, 4, 5}, []int64{1, 2, 3}, []int64{1, 4, 5}, ""},
+		"an absent observer stays":    {[]int64{1, 2, -3}, []int64{1, 2, 3}, []int64{1, 2}, ""},
+		"an observer gets a vote":     {[]int64{1, 2, -3}, []int64{1, 2, 3}, []int64{1, 2, 3}, "[1 2 3] []"},
+		"no voter would be left":      {[]int64{1}, []int64{2}, []int64{1}, ""},
+	} {
+		got := ""
+		if next := members(1, c.is...).Toward(members(0, c.want...), func(id int64) bool { return slices.Contains(c.follow, id) }); next != nil {
+			got = next.Roles()
+		}
+		if got != c.next {
+			t.Errorf("%s: %q, want %q", name, got, c.next)
+		}
+	}
+}
+
+func TestRemovalEndsAWish(t *testing.T) {
+	w := Wish{Self: 4, List: members(0, 1, 2, 3, 4, 5), Pending: true}
+	before := w.List
+	for _, step := range []struct {
+		now     *Config
+		pending bool
+	}{
+		{members(1, 1, 2, 3), true}, // it learns of the ensemble
+		{members(2, 1, 2, 3, 4), true},
+		{members(3, 1, 2, 3), false},
+		{members(4, 1, 2, 3, 4), true},
+		{members(5, 1, 2, 3, 4, 5), false},
+	} {
+		if w.Changed(before, step.now); w.Pending != step.pending {
+			t.Errorf("version %d: pending is %v", step.now.Version, w.Pending)
+		}
+		before = step.now
+	}
+}

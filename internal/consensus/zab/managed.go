@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// Managed is given to a server whose members change only by reconfig, towards the list in its
+// configuration (docs/internals/consensus.md#managed-members).
+type Managed struct {
+	Wish     quorum.Wish
+	Found    bool // an ensemble may begin without data
+	Survivor bool // the operator says that the ensemble goes on with the data that is left
+}
+
+// Plea is what such a server adds to its votes.
+type Plea struct {
+	Roles   string `json:"roles"` // of its list
+	Pending bool   `json:"pending,omitempty"`
+
+	// An election connection repeats its last message, which may be of any age. So a server without
+	// data believes only those that repeat the number that it drew at its start.
+	Asks    int64 `json:"asks,omitempty"`
+	Answers int64 `json:"answers,omitempty"`
+
+	Epoch    int64      `json:"epoch,omitempty"` // current
+	Zxid     proto.Zxid `json:"zxid,omitempty"`
+	Seed     bool       `json:"seed,omitempty"` // no ensemble has served its data
+	Survivor bool       `json:"survivor,omitempty"`
+}
+
+// managed is the state of a peer with State.Managed.
+type managed struct {
+	Managed
+	pleas  map[int64]Plea // the last of each server
+	idle   map[int64]bool // the servers that look for a leader, in answer to this one
+	fixed  map[int64]bool // the servers that have this server's members as a fixed list
+	asks   int64
+	floor  *vote // the best data, if this server began to vote without it
+	warnAt time.Duration
+}
+
+// manage begins managed mode. A server that has never had a leader's history may have lost one. So
+// it does not vote.
+func (p *Peer) manage(m Managed) {
+	p.managed = &managed{Managed: m, pleas: map[int64]Plea{}, idle: map[int64]bool{}, fixed: map[int64]bool{}, asks: p.opt.Rand.Int63() | 1}
+	if p.last <= 0 && p.current == 0 {
+		p.beginAt(untrusted)
+	}
+}
+
+func (p *Peer) beginAt(z proto.Zxid) { p.last, p.logged, p.durable, p.decided = z, z, z, z }
+
+// takesVersion reports whether a membership may replace an older one. In managed mode it must come
+// from a reconfig. A leader with a fixed list also gives that a version, when its epoch begins.
+func (p *Peer) takesVersion(c *quorum.Config) bool {
+	return p.opt.Reconfig || p.managed != nil && proto.Zxid(c.Version).Counter() != 0
+}
+
+// versionFor returns the version of the membership that this server tells a leader. One with a fixed
+// list would refuse a newer version, so a downgrade would stop the ensemble.
+func (p *Peer) versionFor(leader int64) int64 {
+	if p.managed != nil && p.managed.fixed[leader] && p.seen == nil {
+		return 0
+	}
+	return p.committed.Version
+}
+
+// plea returns this server's Plea for another, or nil.
+func (p *Peer) plea(to int64) *Plea {
+	m := p.managed
+	if m == nil {
+		return nil
+	}
+	plea := &Plea{Roles: m.Wish.List.Roles(), Pending: m.Wish.Pending, Answers: m.pleas[to].Asks,
+		Epoch: p.current, Zxid: p.last, Seed: p.kin.own != nil && p.card().Seed(), Survivor: m.Survivor}
+	if p.last == untrusted {
+		plea.Asks = m.asks
+	}
+	return plea
+}
+
+// heardPlea records another server's Plea, and answers a new question.
+func (p *Peer) heardPlea(ev Notified) {
+	m := p.managed
+	if m == nil {
+		return
+	}
+	if _, listed := m.Wish.List.Member(ev.From); !listed && !p.election.isVoter(ev.From) {
+		return
+	}
+	looks := ev.Note.State == proto.Looking
+	other := ev.Extra == nil || ev.Extra.Plea == nil
+	m.fixed[ev.From] = other && ev.Config != nil && ev.Config.Roles() == p.committed.Roles()
+	if other {
+		// Another kind of server votes for data that is at least as new as its own.
+		delete(m.pleas, ev.From)
+		m.idle[ev.From] = looks && ev.Note.Zxid <= 0
+		return
+	}
+	plea, was := *ev.Extra.Plea, m.pleas[ev.From]
+	m.pleas[ev.From], m.idle[ev.From] = plea, looks && plea.Answers == m.asks
+	if plea.Asks != was.Asks && p.election.looking {
+		p.election.send(ev.From, p.election.proposal)
+	}
+}
+
+// tickManaged lets a server without data begin to vote, and returns when to call it again.
+func (p *Peer) tickManaged() time.Duration {
+	m := p.managed
+	if m == nil {
+		return never
+	}
+	if p.stage == Broadcast {
+		m.Survivor, m.floor = false, nil
+	}
+	if p.last != untrusted || !p.election.looking {
+		m.warnAt = 0
+		return never
+	}
+	why := p.found()
+	switch {
+	case why == "":
+		return p.now
+	case m.warnAt == 0:
+		m.warnAt = p.now + p.opt.sync()/2
+	case p.now >= m.warnAt:
+		p.warnOnce("this server has no data, so it does not vote and waits for a leader: " + why)
+		return never
+	}
+	return m.warnAt
+}
+
+// found makes this server a voter if it knows that no data is passed over. Otherwise it returns why
+// not. That takes the word of every voter: one that is silent may have the only copy.
+func (p *Peer) found() (why string) {
+	m := p.managed
+	if !p.committed.IsVoter(p.sid) {
+		return "it is no voter yet"
+	}
+	var best vote
+	var silent, served []int64
+	survivor := false
+	for _, id := range p.election.voters {
+		switch o := m.pleas[id]; {
+		case id == p.sid:
+		case !m.idle[id]:
+			silent = append(silent, id)
+		case o.Zxid > 0:
+			if survivor = survivor || o.Survivor; !o.Seed {
+				served = append(served, id)
+			}
+			if v := (vote{zxid: o.Zxid, peerEpoch: o.Epoch}); v.after(best) {
+				best = v
+			}
+		}
+	}
+	switch {
+	case len(silent) > 0:
+		return fmt.Sprintf("the servers %v may have data. A new ensemble begins when all of its voters run", silent)
+	case len(served) > 0 && !survivor:
+		return fmt.Sprintf("only the servers %v have data. If they are no quorum and the others' data is lost for good, "+
+			"run \"paddock container recover\" on one of them", served)
+	case best.zxid > 0:
+		m.floor = &best
+		p.line(true, "the ensemble starts again from the data that is left", "zxid", best.zxid)
+	case !m.Found:
+		return "no voter has data, and this is not the first installation. To begin with a backup, run " +
+			"\"paddock container recover --from BACKUP\" here. To begin with an empty tree, set members.found=true"
+	default:
+		p.line(false, "no voter has data: a new ensemble begins")
+	}
+	p.beginAt(0)
+	p.election.begin(p.now, p.ownVote())
+	p.elected()
+	return ""
+}
+
+// steer asks for the next step towards the list, once all voters that follow have the same list and
+// a quorum of them has yet to reach it. The first step changes no member. It gives the membership a
+// version, so it needs every voter to be managed.
+func (l *leader) steer() {
+	p, m := l.p, l.p.managed
+	if m == nil || l.mute || l.leaving || p.seen != nil {
+		return
+	}
+	list := m.Wish.List
+	follows := func(id int64) bool {
+		return id == p.sid || slices.ContainsFunc(l.learners, func(f *learnerLink) bool { return f.sid == id && f.stage == isServed })
+	}
+	first := p.committed.Version == 0
+	differs := func(id int64) bool { return id != p.sid && (first || follows(id)) && m.pleas[id].Roles != list.Roles() }
+	switch {
+	case slices.ContainsFunc(p.committed.Voters(), differs):
+	case first:
+		p.out.Steer = p.committed.With(p.self)
+	case m.Wish.Pending && p.committed.Quorum(func(id int64) bool { return id == p.sid || m.pleas[id].Pending }):
+		p.out.Steer = p.committed.Toward(list, follows)
+	}
+}

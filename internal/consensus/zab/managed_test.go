@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"testing"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+func newManaged(t *testing.T, found bool) *bench {
+	list := threeMembers(0)
+	return newBench(t, Options{}, State{Sid: 3, Committed: list, Managed: &Managed{Wish: quorum.Wish{Self: 3, List: list}, Found: found}})
+}
+
+func (b *bench) pleads(from int64, plea Plea) {
+	b.step(Notified{From: from, Note: proto.Notification{State: proto.Looking, Leader: from, Zxid: plea.Zxid, PeerEpoch: plea.Epoch,
+		ElectionEpoch: 2, Version: 2}, Extra: &Extra{Plea: &plea}})
+}
+
+func TestWhenAServerWithoutDataVotes(t *testing.T) {
+	const never = -1
+	empty, served := Plea{Zxid: untrusted}, Plea{Epoch: 4, Zxid: 4<<32 | 7}
+	survivor := Plea{Epoch: 4, Zxid: 4<<32 | 5, Survivor: true}
+	for name, c := range map[string]struct {
+		others       []Plea
+		stale, later bool
+		votesFor     int64
+	}{
+		"all are empty":              {others: []Plea{empty, empty}, votesFor: 3},
+		"one is silent":              {others: []Plea{empty}, votesFor: never},
+		"messages of an earlier day": {others: []Plea{empty, empty}, stale: true, votesFor: never},
+		"a later installation":       {others: []Plea{empty, empty}, later: true, votesFor: never},
+		"one has data":               {others: []Plea{served, empty}, votesFor: never},
+		"a backup":                   {others: []Plea{{Zxid: 9, Seed: true}, empty}, later: true, votesFor: 1},
+		"a backup beside data":       {others: []Plea{{Zxid: 9, Seed: true}, served}, votesFor: never},
+		"a survivor":                 {others: []Plea{survivor, empty}, votesFor: 1},
+		"a survivor beside silence":  {others: []Plea{survivor}, votesFor: never},
+		"a survivor that is behind":  {others: []Plea{survivor, served}, votesFor: 2},
+	} {
+		b := newManaged(t, !c.later)
+		for range 2 {
+			for i, plea := range c.others {
+				if !c.stale {
+					plea.Answers = b.p.managed.asks
+				}
+				b.pleads(int64(i+1), plea)
+			}
+		}
+		got := int64(never)
+		if v, ok := b.p.election.cast[3]; ok {
+			got = v.leader
+		} else if !b.looks() {
+			got = b.status.Leader
+		}
+		if got != c.votesFor {
+			t.Errorf("%s: it votes for %d, want %d", name, got, c.votesFor)
+		}
+	}
+}
+
+// A leader with a fixed list gives it a version too. Its own line may have a wildcard.
+func TestManagedServerTakesOnlyReconfigs(t *testing.T) {
+	b := newManaged(t, true)
+	for _, c := range []struct{ told, want int64 }{{5 << 32, 0}, {5<<32 | 1, 5<<32 | 1}} {
+		b.step(Notified{From: 1, Note: proto.Notification{State: proto.Leading, Leader: 1}, Config: threeMembers(c.told)})
+		if got := b.p.committed.Version; got != c.want {
+			t.Errorf("told of version %x, it has %x", c.told, got)
+		}
+	}
+}
+
+func TestLeaderSteersOnlyAmongManagedVoters(t *testing.T) {
+	b := reigning(t, threeMembers(1<<32), nil)
+	b.p.committed = threeMembers(0)
+	b.p.manage(Managed{Wish: quorum.Wish{Self: 2, List: threeMembers(0)}})
+	steers := func() bool {
+		b.now += time.Second
+		return b.p.Step(b.now, Tick{}).Steer != nil
+	}
+	same := Plea{Roles: threeMembers(0).Roles()}
+	if b.pleads(1, same); steers() {
+		t.Error("it proposes a reconfig beside a voter that may not know them")
+	}
+	if b.pleads(3, same); !steers() {
+		t.Error("it does not give the membership a version")
+	}
+}
+
+func TestManagedServerFollowsAFixedList(t *testing.T) {
+	b := newManaged(t, true)
+	b.p.committed = threeMembers(5<<32 | 1)
+	for list, want := range map[*quorum.Config]int64{threeMembers(0): 0, voters(0, 1, 2, 3, 4): 5<<32 | 1} {
+		b.step(Notified{From: 1, Note: proto.Notification{State: proto.Leading, Leader: 1}, Config: list})
+		if got := b.p.versionFor(1); got != want {
+			t.Errorf("it tells a leader with %s of version %x", list.Roles(), got)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// ErrMembersStay is wrapped by the refusals of KeepMembers.
+var ErrMembersStay = errors.New("the members cannot change")
+
+// steer proposes a membership in this server's own name. It has the version that it replaces.
+func (n *node) steer(next *quorum.Config) {
+	n.helpers.Go(func() { n.opt.Pipeline.Reconfigure(next.String(), next.Version) })
+}
+
+// KeepMembers removes all members but those with the ids, and returns the memberships before and after
+// when that is committed. A server that this leader's list names, and that follows without a vote,
+// becomes a member again. With dryRun nothing changes.
+func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (before, after *quorum.Config, err error) {
+	m := d.opt.State.Managed
+	if m == nil {
+		return nil, nil, fmt.Errorf("%w: they are not managed, so use reconfig", ErrMembersStay)
+	}
+	for before = d.view.membership(); ; {
+		h := d.Health()
+		committed, last := d.view.memberships()
+		surplus := slices.ContainsFunc(committed.Members, func(m quorum.Member) bool { return !slices.Contains(ids, m.ID) })
+		next := committed.Toward(committed.Only(ids, m.Wish.List), d.view.follows(d.opt.Sid))
+		switch {
+		case committed != before && !surplus: // it may have removed itself
+			return before, committed, nil
+		case !h.Serving || h.Mode != modes[proto.Leading]:
+			return nil, nil, ErrNotLeader
+		case last != committed:
+		case next == nil && surplus:
+			return nil, nil, fmt.Errorf("%w: too few of the servers %v follow the leader to be a quorum", ErrMembersStay, ids)
+		case next == nil:
+			return before, committed, nil
+		case committed.Version == 0:
+			return nil, nil, fmt.Errorf("%w before every voter runs this version with members.managed", ErrMembersStay)
+		case dryRun:
+			return before, next, nil
+		default:
+			d.opt.Pipeline.Reconfigure(next.String(), next.Version)
+		}
+		select {
+		case <-ctx.Done():
+			return nil, nil, ctx.Err()
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// follows returns a test for this server and its learners that are up to date.
+func (v *view) follows(self int64) func(sid int64) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	in := map[int64]bool{self: true}
+	for _, l := range v.learners {
+		in[l.sid] = in[l.sid] || l.synced
+	}
+	return func(sid int64) bool { return in[sid] }
+}
