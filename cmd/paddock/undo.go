@@ -111,7 +111,7 @@ func (w *writeFlags) write(ctx context.Context, read func() (*undo.Target, error
 			return err
 		}
 	}
-	if w.dryRun && !w.json && terminal.Is(os.Stderr) { // scripts read both outputs
+	if w.dryRun && !w.json {
 		defer output.UndoScope(os.Stderr, plan, w.login.Servers)
 	}
 	return output.UndoPlan(os.Stdout, plan, w.login.Servers, w.dryRun, w.json)

@@ -17,13 +17,12 @@ func (s *shell) wouldDo(ctx context.Context, action subtree.Action, path string)
 	return cmp.Or(ctx.Err(), s.answer(object{"action": action, "path": path}, string(action)+" "+path))
 }
 
-// summary prints the last line of a command that has a dry run. Only a terminal also gets the server and
-// the moment of a dry run, because scripts read both outputs.
+// summary prints the last line of a command that has a dry run. That also names its server and its moment.
 func (s *shell) summary(o object, dry bool, text string) error {
 	if o["dryRun"] = dry; dry {
 		text += " (dry run)"
-		if s.err.terminal && !s.json {
-			defer s.warn("Nothing was written to %s. The dry run saw it at %s.", s.login.Servers, s.c.LastZxid())
+		if !s.json {
+			defer s.warn("Nothing was written. The dry run saw %s at %s.", s.login.Servers, s.c.LastZxid())
 		}
 	}
 	return s.answer(o, text)

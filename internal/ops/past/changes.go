@@ -45,6 +45,8 @@ type Query struct {
 	Path         string // this znode and its descendants; "" is all
 	Since, Until Moment // both are included; a zero Moment sets no limit
 	Session      *int64 // nil is any
+
+	typed bool // a user has named Since: see search.beginsAt
 }
 
 // SetSession parses the id of a session, in hexadecimal with 0x or in decimal, and selects it.
@@ -137,9 +139,9 @@ func (s *search) step(st step) error {
 }
 
 // beginsAt reports whether the range begins with the state after st, as a message names it. The gap
-// before that state is then outside the range, unless it is that one transaction.
+// before that state is then outside the range. A program that asks for the next zxid must see it.
 func (s *search) beginsAt(st step) bool {
-	return s.start.includes(st.from) && s.Since.order(st.to) == 0 && s.Since != AtZxid(st.from.Zxid+1)
+	return s.typed && s.start.includes(st.from) && s.Since.order(st.to) == 0
 }
 
 func (s *search) reportGap() error {

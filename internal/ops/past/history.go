@@ -30,6 +30,7 @@ func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each 
 		return err
 	}
 	unnamed, incomplete := map[uint64]bool{}, false
+	q.typed = true
 	err = f.Changes(ctx, q, func(c Change) error {
 		a := Author{sessions.Client(c.Session, c.Zxid), uint64(c.Session) >> 56}
 		if c.Session != 0 && a.Client == (audit.Client{}) {

@@ -48,10 +48,21 @@ func TestNamedMomentsCanBeTypedBack(t *testing.T) {
 			if _, err := contents(t, f, m); err != nil {
 				t.Errorf("%s, the tree at %s: %v", name, text, err)
 			}
-			must(t, f.Changes(t.Context(), Query{Since: m, Until: m}, func(Change) error { return nil }, func(g Gap) error {
+			must(t, f.History(t.Context(), Query{Since: m, Until: m}, nil, func(Change, Author) error { return nil }, func(g Gap) error {
 				t.Errorf("%s, the changes at %s: a gap from %s to %s", name, text, g.After, g.Before)
 				return nil
 			}))
 		}
 	}
+}
+
+// A restore on a single server takes the next zxid.
+func TestGapOfOneTransaction(t *testing.T) {
+	s := newStage(t, true)
+	s.log(1, 10, "+/a")
+	s.snapshot(2, 20)
+	s.log(3, 30, "+/b")
+	s.wantChanges(Query{Since: AtZxid(2)}, "0x1 0x3", "create /b")
+	s.wantChanges(Query{Since: AtZxid(2), typed: true}, "create /b")
+	s.wantWarning("the changes begin after 0x2")
 }
