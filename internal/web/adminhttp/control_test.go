@@ -232,7 +232,7 @@ func TestWrongCommandsChangeNothing(t *testing.T) {
 
 	for _, key := range []string{"admin.control.enabled", "admin.restore.enabled"} {
 		off := start(t, keys{key: "false"})
-		for _, name := range []string{"end_session", "close_connection", "change_settings"} {
+		for _, name := range []string{"end_session", "close_connection", "change_settings", "keep_members"} {
 			q := guarded[name].request
 			q.auth = root
 			off.want(q, 503, "admin.control.enabled")

@@ -29,6 +29,7 @@ var guarded = map[string]struct {
 	"end_session":      {request{path: "/commands/end_session", body: `{"session":"0x1"}`}, "billing"},         // 404
 	"close_connection": {request{path: "/commands/close_connection", body: `{"connection":"0x1"}`}, "billing"}, // 404
 	"change_settings":  {request{path: "/commands/change_settings", body: `{"maxCnxns":0}`}, "billing"},
+	"keep_members":     {request{path: "/commands/keep_members", body: `{"ids":[1]}`}, "billing"}, // 409
 }
 
 // forAnyone lists the other routes. A new one belongs here only if it shows and changes no znode.
@@ -83,7 +84,7 @@ func TestEveryRoute(t *testing.T) {
 				want := 200
 				switch g, ok := guarded[name]; {
 				case !ok || isOperator || admitted && strings.Contains(g.may, caller):
-					want = cmp.Or(map[string]int{"restore": 500, "end_session": 404, "close_connection": 404}[name], 200)
+					want = cmp.Or(map[string]int{"restore": 500, "end_session": 404, "close_connection": 404, "keep_members": 409}[name], 200)
 				case header == "":
 					want = 401
 				default:
