@@ -49,6 +49,12 @@ func TestCommandsOnACutBackup(t *testing.T) {
 	deleteConfig(t, s)
 	wantPast(t, s.DataDir, "backup "+dir, 0, "backup=full *")
 	wantPast(t, dir, "backup verify", 0, "first=0x0 last=0x* until=*", "status=ok last=0x*")
+	archive, err := paddock("backup", "--from", dir, "-").Output()
+	name := filepath.Join(t.TempDir(), "backup.tar")
+	must(t, errors.Join(err, os.WriteFile(name, archive, 0o600)))
+	wantPast(t, name, "log verify", 0, "status=ok file=*log.1 *")
+	wantPast(t, name, "snapshot verify", 0, "status=ok file=*snapshot.0 *", "status=ok directory=*")
+
 	log := filepath.Join(dir, "log.1")
 	info, err := os.Stat(log)
 	must(t, errors.Join(err, os.Truncate(log, info.Size()-10)))

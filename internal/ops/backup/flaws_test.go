@@ -251,7 +251,7 @@ func TestLogsWithoutASnapshot(t *testing.T) {
 	src, err := files.Source(t.Context())
 	must(t, err)
 	s, err3 := files.Replay(t.Context(), src, storage.Latest) // as snapshot repair does
-	defer s.Close()
+	s.Close()
 	for _, err := range []error{err1, err2, err3} {
 		wantError(t, err, "snapshot.trust.empty=true")
 	}

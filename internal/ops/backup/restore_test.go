@@ -169,7 +169,7 @@ func TestOnlineNeedsRights(t *testing.T) {
 	must(t, err)
 	addr := startAdmin(t, s)
 	restore := func(server, auth string) error {
-		to := control.Admin{[]string{server}, auth, func(string) *tls.Config { return ca.Client(nil) }}
+		to := control.Admin{Servers: []string{server}, Authorization: auth, TLS: func(string) *tls.Config { return ca.Client(nil) }}
 		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to, false)
 		return err
 	}

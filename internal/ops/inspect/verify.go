@@ -44,7 +44,7 @@ func VerifySnapshots(ctx context.Context, files *past.Files) (checks []TreeCheck
 		return nil, cmp.Or(err, fmt.Errorf("%s has no snapshots", files))
 	}
 	for _, f := range snapshots {
-		if c := checkTree(ctx, &past.Files{DataDir: f.Path}, false); !src.Purged(f, c.Err) {
+		if c := checkTree(ctx, &past.Files{DataDir: f.Path, Disk: files.Disk}, false); !src.Purged(f, c.Err) {
 			checks = append(checks, c)
 		}
 	}
