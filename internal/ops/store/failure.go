@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package store
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/smithy-go"
+)
+
+// silence is how long a connection may move no byte. A slow store takes as long as it needs.
+const silence = 20 * time.Second
+
+func httpClient(silence time.Duration) *awshttp.BuildableClient {
+	return awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
+		t.IdleConnTimeout = silence / 2
+		t.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			c, err := (&net.Dialer{Timeout: silence}).DialContext(ctx, network, addr)
+			if err != nil {
+				return nil, err
+			}
+			return watchedConn{c, silence}, nil
+		}
+	})
+}
+
+// A watchedConn fails after a silence. Each call extends both deadlines, since the read of an
+// answer is already waiting during an upload.
+type watchedConn struct {
+	net.Conn
+	silence time.Duration
+}
+
+func (c watchedConn) Read(b []byte) (int, error) {
+	c.SetDeadline(time.Now().Add(c.silence))
+	return c.Conn.Read(b)
+}
+
+func (c watchedConn) Write(b []byte) (int, error) {
+	c.SetDeadline(time.Now().Add(c.silence))
+	return c.Conn.Write(b)
+}
+
+// explain replaces the library's long error with the cause and the setting to look at. It returns nil for nil.
+func (b *bucket) explain(doing, name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	o := b.client.Options()
+	at := "the store at " + cmp.Or(aws.ToString(o.BaseEndpoint), "Amazon's region "+o.Region)
+	answer, answered := errors.AsType[smithy.APIError](err)
+	request, sent := errors.AsType[*url.Error](err)
+	network, _ := errors.AsType[net.Error](err)
+	_, keys, noKeys := strings.Cut(err.Error(), "get credentials: ") // the library has no type for this
+	switch {
+	case errors.Is(err, context.Canceled):
+		err = context.Canceled
+	case noKeys:
+		err = fmt.Errorf("there are no keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE (%s)", keys)
+	case codeOf(err) == "NoSuchKey":
+		err = fs.ErrNotExist
+	case answered:
+		err = fmt.Errorf("%s answers %s: %s%s", at, answer.ErrorCode(), strings.TrimSuffix(answer.ErrorMessage(), "."), advice(answer.ErrorCode()))
+	case network != nil && network.Timeout():
+		err = fmt.Errorf("%s was silent for %s", at, b.silence)
+	case errors.As(err, new(*tls.CertificateVerificationError)) && sent:
+		err = fmt.Errorf("%s: %w (AWS_CA_BUNDLE names a file of authorities)", at, request.Err)
+	case sent:
+		err = fmt.Errorf("%s: %w", at, request.Err)
+	}
+	return fmt.Errorf("%s %s: %w", doing, b.Path(name), err)
+}
+
+func advice(code string) string {
+	switch code {
+	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "ExpiredToken":
+		return " (check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile)"
+	case "AccessDenied":
+		return " (check the key and its rights)"
+	case "PermanentRedirect", "AuthorizationHeaderMalformed":
+		return " (set AWS_REGION to the bucket's region)"
+	case "NoSuchBucket":
+		return " (paddock creates no bucket)"
+	}
+	return ""
+}
+
+func statusOf(err error) int {
+	if e, ok := errors.AsType[*awshttp.ResponseError](err); ok {
+		return e.HTTPStatusCode()
+	}
+	return 0
+}
+
+func codeOf(err error) string {
+	if e, ok := errors.AsType[smithy.APIError](err); ok {
+		return e.ErrorCode()
+	}
+	return ""
+}

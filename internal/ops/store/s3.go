@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package store
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"path"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go/logging"
+)
+
+// IsURL reports whether name begins like a URL. No such name is taken for a directory, or a mistyped
+// scheme would leave a backup on the machine.
+func IsURL(name string) bool {
+	is, _ := regexp.MatchString(`(?i)^(s3:|[a-z][a-z0-9+]+://)`, name)
+	return is
+}
+
+// A bucket is the Store below a prefix in S3.
+type bucket struct {
+	client       *s3.Client
+	name, prefix string
+	silence      time.Duration
+}
+
+func openS3(ctx context.Context, url string, silence time.Duration) (*bucket, error) {
+	rest, ok := strings.CutPrefix(url, "s3://")
+	name, prefix, _ := strings.Cut(rest, "/")
+	if !ok || name == "" || strings.ContainsAny(name, ":@?") || strings.Contains("/"+prefix+"/", "/../") {
+		return nil, errors.New("the URL of a store is s3://BUCKET/PREFIX; its keys and its endpoint come from the environment, such as AWS_ENDPOINT_URL")
+	}
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(httpClient(silence)), config.WithLogger(logging.Nop{}))
+	if err != nil {
+		return nil, fmt.Errorf("the settings for %s: %w", url, err)
+	}
+	client := s3.NewFromConfig(cfg, func(o *s3.Options) {
+		o.Region = cmp.Or(o.Region, "us-east-1") // what stores without regions expect
+		o.UsePathStyle = o.BaseEndpoint != nil   // few of them have a host name for each bucket
+		// Many lack Amazon's newer checksums. All check Content-MD5.
+		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
+		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
+	})
+	return &bucket{client, name, path.Clean("/" + prefix), silence}, nil
+}
+
+func (b *bucket) key(name string) string { return path.Join(b.prefix, name)[1:] }
+
+func (b *bucket) Path(name string) string { return "s3://" + path.Join(b.name, b.key(name)) }
+
+func (b *bucket) List(ctx context.Context, folder string) (objects []Object, folders []string, err error) {
+	prefix := strings.TrimPrefix(b.key(folder)+"/", "/")
+	pages := s3.NewListObjectsV2Paginator(b.client, &s3.ListObjectsV2Input{Bucket: &b.name, Prefix: &prefix, Delimiter: new("/")})
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, nil, b.explain("listing", folder, err)
+		}
+		for _, o := range page.Contents {
+			if name := strings.TrimPrefix(aws.ToString(o.Key), prefix); name != "" { // not the marker of the folder
+				objects = append(objects, Object{name, aws.ToInt64(o.Size), tagOf(o.ETag), aws.ToTime(o.LastModified)})
+			}
+		}
+		for _, p := range page.CommonPrefixes {
+			folders = append(folders, path.Base(aws.ToString(p.Prefix)))
+		}
+	}
+	return objects, folders, nil
+}
+
+func tagOf(etag *string) string { return strings.Trim(aws.ToString(etag), `"`) }
+
+func (b *bucket) Get(ctx context.Context, name string) (io.ReadCloser, string, error) {
+	if b.key(name) == "" { // the bucket itself
+		return nil, "", fs.ErrNotExist
+	}
+	out, err := b.client.GetObject(ctx, &s3.GetObjectInput{Bucket: &b.name, Key: new(b.key(name))})
+	if err != nil {
+		return nil, "", b.explain("reading", name, err)
+	}
+	return &download{b, ctx, name, out.ETag, out.Body, 0}, tagOf(out.ETag), nil
+}
+
+// A download goes on where it broke off, as long as each try brings something. The library repeats
+// only requests that got no answer.
+type download struct {
+	*bucket
+	ctx    context.Context
+	object string
+	etag   *string
+	io.ReadCloser
+	offset int64
+}
+
+func (d *download) Read(p []byte) (int, error) {
+	n, err := d.ReadCloser.Read(p)
+	if n == 0 && err != nil && err != io.EOF {
+		d.Close()
+		var out *s3.GetObjectOutput
+		if out, err = d.client.GetObject(d.ctx, &s3.GetObjectInput{Bucket: &d.name, Key: new(d.key(d.object)),
+			IfMatch: d.etag, Range: new(fmt.Sprintf("bytes=%d-", d.offset))}); err == nil {
+			d.ReadCloser = out.Body
+			if n, err = out.Body.Read(p); out.ContentRange == nil {
+				n, err = 0, errors.New("the download broke off, and the store cannot continue it")
+			}
+		}
+	}
+	d.offset += int64(n)
+	switch {
+	case err == nil || err == io.EOF:
+		return n, err
+	case n > 0:
+		return n, nil // the next call meets the error again
+	}
+	return 0, d.explain("reading", d.object, err)
+}
+
+func (b *bucket) Put(ctx context.Context, name string, data []byte, replaces string) (string, error) {
+	sum := md5.Sum(data)
+	in := &s3.PutObjectInput{Bucket: &b.name, Key: new(b.key(name)), Body: bytes.NewReader(data),
+		ContentMD5: new(base64.StdEncoding.EncodeToString(sum[:]))}
+	if replaces == Absent {
+		in.IfNoneMatch = new("*")
+	} else if replaces != Any {
+		in.IfMatch = new(`"` + replaces + `"`)
+	}
+	out, err := b.client.PutObject(ctx, in)
+	switch status := statusOf(err); {
+	case err == nil:
+		return tagOf(out.ETag), nil
+	case replaces == Any:
+	case status == http.StatusNotImplemented:
+		return b.Put(ctx, name, data, Any)
+	case status == http.StatusPreconditionFailed, status == http.StatusConflict, codeOf(err) == "NoSuchKey":
+		err = ErrChanged
+	}
+	return "", b.explain("writing", name, err)
+}
+
+func (b *bucket) Delete(ctx context.Context, name string) error {
+	_, err := b.client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &b.name, Key: new(b.key(name))})
+	return unlessMissing(b.explain("removing", name, err))
+}
