@@ -15,6 +15,7 @@ import (
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/backup"
+	"paddock/internal/ops/chains"
 	"paddock/internal/ops/dial"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/words"
@@ -29,27 +30,33 @@ type backupFlags struct {
 	after    *proto.Zxid
 	json     bool
 	settings dial.Settings
+	schedule scheduleFlags
 }
 
 func backupCommand() *cobra.Command {
 	var b backupFlags
 	cmd := &cobra.Command{
-		Use:   "backup DIR|-",
+		Use:   "backup DIR|s3://BUCKET/PREFIX|-",
 		Short: "copy a server's committed data, or what is new since the last backup",
 		Long: `Copy the snapshots and logs of a server, which may be running, up to its last committed
 transaction. If DIR has a backup already, add what it lacks. With -, write a tar archive
 to standard output, and the report to standard error.
 
+In S3, and with --every or --keep-for, the target holds chains: full backups with their increments.
+Keys, region and endpoint come from Amazon's variables and files, such as AWS_ENDPOINT_URL.
+
 The command asks the server how far its data goes, and fails if the files fall short. A member
 of an ensemble must answer. The command also reads all of DIR, and tries a restore in memory.
 The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
 		Example: `  paddock backup --from /etc/zookeeper/zoo.cfg /var/backups/zookeeper
+  paddock backup --from /etc/zookeeper/zoo.cfg s3://backups/zk --every 1h --keep-for 168h
   ssh zk1 paddock backup --from /etc/zookeeper/zoo.cfg - | gzip > zookeeper.tar.gz`,
 		Args: b.check,
 		RunE: func(cmd *cobra.Command, args []string) error { return plainInterrupt(b.run(cmd.Context(), args[0])) },
 	}
 	b.from = fromFlag(cmd)
 	connectFlags(cmd, &b.settings)
+	b.schedule.define(cmd)
 	f := cmd.Flags()
 	f.StringVar(&b.server, "server", "", "the client port of the server that has these files, as `HOST:PORT` (default: from zoo.cfg or the data directory)")
 	f.BoolVar(&b.Uncommitted, "uncommitted", false, "copy a stopped member's whole log, though its end may not be committed")
@@ -85,18 +92,25 @@ The exit status is 1 if a part is missing or damaged or the check fails, and 2 i
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			files, err := openFiles(append(args, from)[0])
-			if err != nil {
-				return err
+			if from = append(args, from)[0]; chains.In(from) {
+				return plainInterrupt(verifyChains(cmd.Context(), from, json))
 			}
-			ranges, end, err := files.Verify(cmd.Context())
-			files.Progress.Clear()
-			return cmp.Or(plainInterrupt(err), output.Verified(os.Stdout, json, ranges, end, err == nil))
+			return verifyBackup(cmd.Context(), from, json)
 		},
 	}
 	cmd.Flags().StringVar(&from, "from", "", "read this `SOURCE`, as if it were the argument")
 	cmd.Flags().BoolVar(&json, "json", false, "print one JSON object a line")
 	return cmd
+}
+
+func verifyBackup(ctx context.Context, from string, json bool) error {
+	files, err := openFiles(from)
+	if err != nil {
+		return err
+	}
+	ranges, end, err := files.Verify(ctx)
+	files.Progress.Clear()
+	return cmp.Or(plainInterrupt(err), output.Verified(os.Stdout, json, ranges, end, err == nil))
 }
 
 func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
@@ -108,10 +122,11 @@ func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
 	case args[0] == "-" && terminal.Is(os.Stdout):
 		return errors.New("standard output is a terminal: redirect the archive")
 	}
-	return nil
+	return b.schedule.check(*b.from, args[0])
 }
 
-func (b *backupFlags) run(ctx context.Context, to string) error {
+// openServer completes b.Options.
+func (b *backupFlags) openServer(ctx context.Context) error {
 	files, err := openFiles(*b.from)
 	if err != nil {
 		return err
@@ -123,6 +138,17 @@ func (b *backupFlags) run(ctx context.Context, to string) error {
 		return err
 	}
 	b.Srvr = func() (words.Srvr, error) { return b.askSrvr(ctx, files) }
+	return nil
+}
+
+func (b *backupFlags) run(ctx context.Context, to string) error {
+	if b.schedule.given() || to != "-" && chains.In(to) {
+		return b.toChains(ctx, to)
+	}
+	err := b.openServer(ctx)
+	if err != nil {
+		return err
+	}
 	var r backup.Result
 	report := os.Stdout
 	if to == "-" {
@@ -136,7 +162,7 @@ func (b *backupFlags) run(ctx context.Context, to string) error {
 		return err
 	}
 	for _, text := range r.Warnings {
-		files.Warn(text)
+		printWarning(text)
 	}
 	return output.Backup(report, b.json, r)
 }

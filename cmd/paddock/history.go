@@ -129,7 +129,11 @@ func pastCommand(opt *pastFlags, run func(context.Context, *past.Files, *output.
 		"The exit status is 1 if %s, and 2 after an error.", cmd.Short, momentHelp, finding)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		endOnSignals() // nothing is written, and a pipe may block
-		files, err := openFiles(*from)
+		since, until := opt.Since, opt.Until
+		if cmd.Name() == "diff" && since.IsLatest() { // there it means now, and not the beginning
+			since, until = until, since
+		}
+		files, err := openPeriod(*from, since, until)
 		if err == nil {
 			out := output.NewRecords(os.Stdout, opt.json)
 			out.Data, out.Progress = opt.data, files.Progress

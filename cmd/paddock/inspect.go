@@ -15,6 +15,7 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/zktoolkit"
+	"paddock/internal/ops/chains"
 	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
 )
@@ -171,7 +172,7 @@ func inspectCommand(use, short string, args cobra.PositionalArgs, run inspectFun
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			endOnSignals()
 			for _, name := range in.from {
-				files, err := past.LocateFile(name)
+				files, err := in.open(name)
 				if err != nil {
 					return &exitError{2, err}
 				}
@@ -193,6 +194,17 @@ func inspectCommand(use, short string, args cobra.PositionalArgs, run inspectFun
 		add(cmd, &in)
 	}
 	return cmd
+}
+
+func (in *inspection) open(name string) (*past.Files, error) {
+	if !chains.In(name) {
+		return past.LocateFile(name)
+	}
+	files, err := openChain(name, in.Since, cmp.Or(in.at, in.Until))
+	if err == nil {
+		files.Progress = nil // these commands print beside it
+	}
+	return files, err
 }
 
 // endOnSignals undoes main's handling of signals, for a command that watches no context.

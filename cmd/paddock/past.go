@@ -15,6 +15,7 @@ import (
 
 	"paddock/internal/cli/terminal"
 	"paddock/internal/config"
+	"paddock/internal/ops/chains"
 	"paddock/internal/ops/past"
 )
 
@@ -24,11 +25,19 @@ const momentHelp = `A MOMENT is a zxid (0x1f), a time (2026-01-31T12:00:00Z; loc
 // fromFlag adds the flag that says where the snapshots and logs are.
 func fromFlag(cmd *cobra.Command) *string {
 	return cmd.Flags().String("from", config.DefaultDataDir(os.Getenv),
-		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, its archives, - or a snapshot of the admin server")
+		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, s3://BUCKET/PREFIX, archives, - or a snapshot of the admin server")
 }
 
 // openFiles opens the value of fromFlag. Progress and warnings go to standard error.
 func openFiles(from string) (*past.Files, error) {
+	return openPeriod(from, past.Moment{}, past.Moment{})
+}
+
+// openPeriod is like openFiles. Among chains it takes the one that has these moments.
+func openPeriod(from string, since, until past.Moment) (*past.Files, error) {
+	if chains.In(from) {
+		return openChain(from, since, until)
+	}
 	open := past.Open
 	if from == "-" {
 		open = receiveInput
@@ -44,6 +53,18 @@ func openFiles(from string) (*past.Files, error) {
 	return files, nil
 }
 
+func openChain(from string, since, until past.Moment) (*past.Files, error) {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+	defer stop()
+	source := chains.Source{Name: from, Warn: printWarning, Progress: terminal.NewProgress(os.Stderr)}
+	files, err := source.Open(ctx, since, until)
+	if err != nil {
+		return nil, plainInterrupt(err)
+	}
+	files.Progress, files.Warn = source.Progress, source.Warn
+	return files, nil
+}
+
 // receiveInput reads archives from standard input.
 func receiveInput(string) (*past.Files, error) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
@@ -54,7 +75,7 @@ func receiveInput(string) (*past.Files, error) {
 		_, err := io.Copy(out, os.Stdin)
 		out.CloseWithError(err)
 	}()
-	return past.Receive(ctx, in, terminal.NewProgress(os.Stderr))
+	return past.Receive(ctx, "stdin", in, terminal.NewProgress(os.Stderr))
 }
 
 func printWarning(text string) { fmt.Fprintln(os.Stderr, "paddock: warning:", text) }

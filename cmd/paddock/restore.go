@@ -17,6 +17,7 @@ import (
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/control"
 	"paddock/internal/ops/past"
+	"paddock/internal/ops/store"
 	"paddock/internal/ops/undo"
 )
 
@@ -72,6 +73,9 @@ func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 	if err := r.checkUnused(cmd.Flags()); err != nil {
 		return err
 	}
+	if store.IsURL(r.to) {
+		return errors.New("--to takes no URL: it names the directories of a server, and --from the backup")
+	}
 	// The default of --from must not replace the data of some other server.
 	if len(args) > 0 || (r.to == "") == (len(r.admin) == 0) || !cmd.Flags().Changed("from") {
 		return errors.New("usage: " + cmd.UseLine())
@@ -95,7 +99,7 @@ func (r *restoreFlags) checkUnused(flags *pflag.FlagSet) (err error) {
 }
 
 func (r *restoreFlags) run(ctx context.Context) error {
-	files, err := openFiles(*r.from)
+	files, err := openPeriod(*r.from, r.at, r.at)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ The exit status is 1 if nothing was deleted or the command fails, and 2 if the c
 		return w.checkWrite(cmd, args[0])
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		files, err := openFiles(*from)
+		files, err := openPeriod(*from, s.Since, s.Until)
 		if err != nil {
 			return err
 		}

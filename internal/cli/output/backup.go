@@ -5,19 +5,41 @@ package output
 import (
 	"cmp"
 	"io"
+	"time"
 
 	"paddock/internal/ops/backup"
+	"paddock/internal/ops/chains"
 	"paddock/internal/ops/past"
 )
 
 // Backup prints the report of paddock backup.
-func Backup(w io.Writer, json bool, b backup.Result) error {
+func Backup(w io.Writer, json bool, b backup.Result) error { return printBackup(w, json, b) }
+
+func printBackup(w io.Writer, json bool, b backup.Result, more ...any) error {
 	r, kind := NewRecords(w, json), "incremental"
 	if b.Full {
 		kind = "full"
 	}
-	return cmp.Or(r.print("backup", kind, "first", b.First.String(), "last", b.Last.String(),
-		"snapshots", b.Snapshots, "transactions", b.Transactions, "bytes", b.Bytes), r.Flush())
+	return cmp.Or(r.print(append([]any{"backup", kind, "first", b.First.String(), "last", b.Last.String(),
+		"snapshots", b.Snapshots, "transactions", b.Transactions, "bytes", b.Bytes}, more...)...), r.Flush())
+}
+
+// Chains prints the report of a run that has just ended.
+func Chains(w io.Writer, json bool, done chains.Report) (err error) {
+	for _, a := range done.Added {
+		err = cmp.Or(err, printBackup(w, json, a.Result, "chain", a.Chain, "time", past.Stamp(time.Now().UnixMilli())))
+	}
+	r := NewRecords(w, json)
+	for _, path := range done.Removed {
+		err = cmp.Or(err, r.print("removed", path))
+	}
+	return cmp.Or(err, r.Flush())
+}
+
+// Chain names the chain that the next lines are about.
+func Chain(w io.Writer, json bool, path string) error {
+	r := NewRecords(w, json)
+	return cmp.Or(r.print("chain", path), r.Flush())
 }
 
 // Restored prints the report of a restore of the whole tree. A dry run also says what it would replace.

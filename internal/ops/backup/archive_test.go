@@ -22,7 +22,7 @@ import (
 )
 
 func receive(t *testing.T, archive []byte) (*past.Files, error) {
-	return past.Receive(t.Context(), bytes.NewReader(archive), progress.None)
+	return past.Receive(t.Context(), "stdin", bytes.NewReader(archive), progress.None)
 }
 
 // digestAt returns the digest of the tree that files have at a moment.

@@ -44,6 +44,8 @@ type File struct {
 	First  Zxid      `json:"first"` // the zxid in its name
 	Last   Zxid      `json:"last"`  // the last transaction that it has or shows
 	Time   time.Time `json:"time"`  // when the server wrote it
+	// Pieces are the tags of the objects into which the file is split in S3.
+	Pieces []string `json:"pieces,omitempty"`
 }
 
 // IsLog reports whether f is a log.

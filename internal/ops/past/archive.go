@@ -107,10 +107,11 @@ func openArchives(names ...string) (*Files, error) {
 }
 
 // Receive reads archives that follow each other, or a snapshot, into a temporary file. They may be compressed with gzip.
-func Receive(ctx context.Context, r io.Reader, line progress.Reporter) (*Files, error) {
+// Messages call their directory name.
+func Receive(ctx context.Context, name string, r io.Reader, line progress.Reporter) (*Files, error) {
 	line.Start("receiving", 0, "bytes")
 	defer line.Clear()
-	a := &archive{FS: vfs.OS, dir: "stdin", entries: map[string]entry{}}
+	a := &archive{FS: vfs.OS, dir: name, entries: map[string]entry{}}
 	plain, _ := gunzip(r)
 	content, err := a.spool(ctx, plain, line)
 	if err == nil {

@@ -64,7 +64,7 @@ func (q *Query) HasSession(id int64) bool { return q.Session == nil || *q.Sessio
 
 // HasPoint reports whether p is in the range.
 func (q *Query) HasPoint(p Point) bool {
-	return (q.Since.IsLatest() || q.Since.order(p) >= 0) && q.Until.includes(p)
+	return (q.Since.IsLatest() || q.Since.order(p) >= 0) && q.Until.Includes(p)
 }
 
 // Zxids returns bounds of the range, as far as it names zxids.
@@ -77,7 +77,7 @@ func (q *Query) Zxids() (first, last proto.Zxid) {
 
 // Changes calls each for the selected changes in order, and gap where some may be missing.
 func (f *Files) Changes(ctx context.Context, q Query, each func(Change) error, gap func(Gap) error) error {
-	if q.Since.kind == q.Until.kind && !q.Until.includes(Point{Zxid: q.Since.zxid, Time: q.Since.time}) {
+	if q.Since.kind == q.Until.kind && !q.Until.Includes(Point{Zxid: q.Since.zxid, Time: q.Since.time}) {
 		return fmt.Errorf("the range from %s to %s ends before it begins", q.Since, q.Until)
 	}
 	l, err := f.list(ctx)
@@ -111,7 +111,7 @@ type search struct {
 }
 
 func (s *search) step(st step) error {
-	early, late := s.start.includes(st.to), !s.Until.includes(st.to)
+	early, late := s.start.Includes(st.to), !s.Until.Includes(st.to)
 	s.ended = late || s.Until == AtZxid(st.to.Zxid)
 	switch {
 	case early, s.Since == AtZxid(st.to.Zxid) && st.txn != nil:
@@ -141,7 +141,7 @@ func (s *search) step(st step) error {
 // beginsAt reports whether the range begins with the state after st, as a message names it. The gap
 // before that state is then outside the range. A program that asks for the next zxid must see it.
 func (s *search) beginsAt(st step) bool {
-	return s.typed && s.start.includes(st.from) && s.Since.order(st.to) == 0
+	return s.typed && s.start.Includes(st.from) && s.Since.order(st.to) == 0
 }
 
 func (s *search) reportGap() error {

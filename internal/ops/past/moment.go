@@ -110,8 +110,8 @@ func (m Moment) String() (s string) {
 // Type names the value in the help of a flag.
 func (m Moment) Type() string { return "MOMENT" }
 
-// includes reports whether p has happened at m.
-func (m Moment) includes(p Point) bool {
+// Includes reports whether p has happened at m.
+func (m Moment) Includes(p Point) bool {
 	order := m.order(p)
 	return order < 0 || order == 0 && !m.before
 }

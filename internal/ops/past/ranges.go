@@ -71,8 +71,8 @@ func (f *Files) RangesAfter(ctx context.Context, m Moment) ([]Range, error) {
 	if damage != nil {
 		return nil, l.withRanges(damage)
 	}
-	ranges = slices.DeleteFunc(ranges, func(r Range) bool { return m.includes(r.Last) })
-	if len(ranges) > 0 && m.includes(ranges[0].First) {
+	ranges = slices.DeleteFunc(ranges, func(r Range) bool { return m.Includes(r.Last) })
+	if len(ranges) > 0 && m.Includes(ranges[0].First) {
 		ranges[0].First, _, err = l.resolve(m)
 	}
 	if errors.Is(err, ErrNotCovered) { // m names no transaction, and the result is the one before it

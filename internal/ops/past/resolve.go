@@ -25,7 +25,7 @@ func (f *Files) Resolve(ctx context.Context, m Moment) (Point, error) {
 func (l *listing) resolve(m Moment) (at Point, last bool, err error) {
 	var next *step // the first that m does not include
 	err = l.walk(m, func(s step) error {
-		switch included := m.includes(s.to); {
+		switch included := m.Includes(s.to); {
 		case included && next != nil && s.to.logged:
 			return fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: name a zxid", m, next.to, s.to)
 		case included && next == nil:

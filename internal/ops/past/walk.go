@@ -77,7 +77,7 @@ func (l *listing) logsFrom(m Moment) []storage.File {
 		if !head.logged {
 			continue
 		}
-		if !m.includes(head) {
+		if !m.Includes(head) {
 			break
 		}
 		if !head.failed { // or its digest is in an earlier log

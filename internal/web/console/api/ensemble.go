@@ -8,8 +8,10 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
+	"paddock/internal/ops/chains"
 	"paddock/internal/ops/dial"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/recall"
@@ -32,6 +34,8 @@ type Ensemble struct {
 
 	archive  recall.Archive
 	releases releases
+	once     sync.Once
+	chains   chains.Source // keeps the last download
 }
 
 var prefixText = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`) // it needs no escape in a URL, a cookie or HTML
@@ -64,17 +68,21 @@ func (e *Ensemble) Chroot() string {
 func (e *Ensemble) Words() words.Client { return words.Client{TLS: e.Login.TLS(), Timeout: wordTime} }
 
 // Files returns the files of --from, for one caller. They ignore ACLs and the chroot.
-func (e *Ensemble) Files() (*past.Files, error) {
+func (e *Ensemble) Files(ctx context.Context) (*past.Files, error) {
 	if e.From == "" {
 		return nil, Errorf(http.StatusNotImplemented, "NoHistory", "the console has no files of the ensemble %s", e.Name).
 			WithHint("Start the console with --from and a server's zoo.cfg or data directory.")
+	}
+	if chains.In(e.From) {
+		e.once.Do(func() { e.chains.Name = e.From })
+		return e.chains.Open(ctx, past.Moment{}, past.Moment{})
 	}
 	return past.Locate(e.From)
 }
 
 // History returns a reader of the files that shows no more than the session may read. The digests are its logins.
 func (e *Ensemble) History(ctx context.Context, c *zk.Client, digests []string) (*recall.Reader, error) {
-	files, err := e.Files()
+	files, err := e.Files(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/cli/output"
+	"paddock/internal/ops/chains"
+	"paddock/internal/ops/store"
+	"paddock/internal/web/exporter"
+)
+
+// scheduleFlags are the flags of paddock backup that make it keep chains.
+type scheduleFlags struct {
+	every, keepFor time.Duration
+	metrics        string
+}
+
+func (s *scheduleFlags) define(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.Func("every", "keep running, and back up at this `INTERVAL`, such as 1h", atLeastASecond(&s.every))
+	f.Func("keep-for", "remove the chains of backups that are older than this `DURATION`, such as 168h (default: none)", atLeastASecond(&s.keepFor))
+	f.StringVar(&s.metrics, "metrics", "", "with --every: serve the age of the last success to Prometheus on `HOST:PORT`")
+}
+
+func atLeastASecond(d *time.Duration) func(string) error {
+	return func(text string) (err error) {
+		if *d, err = time.ParseDuration(text); err != nil || *d < time.Second {
+			return errors.New("want at least 1s, such as 90m; a day is 24h")
+		}
+		return nil
+	}
+}
+
+func (s *scheduleFlags) given() bool { return s.every > 0 || s.keepFor > 0 }
+
+func (s *scheduleFlags) check(from, to string) error {
+	switch {
+	case s.given() && to == "-":
+		return errors.New("--every and --keep-for need a directory or s3://BUCKET/PREFIX")
+	case s.every > 0 && from == "-":
+		return errors.New("--every cannot read standard input again")
+	case s.every == 0 && s.metrics != "":
+		return errors.New("--metrics needs --every")
+	case s.keepFor > 0 && s.keepFor < s.every:
+		return errors.New("--keep-for is shorter than --every")
+	}
+	return nil
+}
+
+// toChains makes one run, or keeps running.
+func (b *backupFlags) toChains(ctx context.Context, to string) error {
+	target, err := store.Open(ctx, to)
+	if err != nil {
+		return err
+	}
+	if b.schedule.every == 0 {
+		r, err := b.runChains(ctx, to)
+		for _, text := range r.Warnings {
+			printWarning(text)
+		}
+		if len(r.Added) > 0 && ctx.Err() != nil {
+			err = errors.New("interrupted after the backup was made")
+		}
+		return cmp.Or(err, output.Chains(os.Stdout, b.json, r))
+	}
+	// Failed runs are repeated, since the server and the store may start later. These faults would stay.
+	if err := load(&b.settings); err != nil {
+		return err
+	}
+	var schedule chains.Schedule
+	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	if b.schedule.metrics != "" {
+		port, err := exporter.ServeBackups(b.schedule.metrics, schedule.Status, log)
+		if err != nil {
+			return fmt.Errorf("--metrics: %w", err)
+		}
+		defer port.Close()
+		log.Info("exporting metrics", "url", "http://"+port.Addr().String()+"/metrics")
+	}
+	schedule.Recall(ctx, target)
+	schedule.Repeat(ctx, b.schedule.every, func() (chains.Report, error) { return b.runChains(ctx, to) }, func(r chains.Report, err error) {
+		for _, text := range r.Warnings {
+			log.Warn(text)
+		}
+		if err = cmp.Or(err, output.Chains(os.Stdout, b.json, r)); err != nil {
+			age := "unknown"
+			if last := schedule.Status().LastSuccess; !last.IsZero() {
+				age = time.Since(last).Round(time.Second).String()
+			}
+			log.Error("a run has failed, and will be repeated", "err", err, "last_success_age", age)
+		}
+		debug.FreeOSMemory() // the process idles beside the server
+	})
+	return nil
+}
+
+// runChains reads all settings anew, since keys and certificates are replaced while a schedule runs.
+func (b *backupFlags) runChains(ctx context.Context, to string) (chains.Report, error) {
+	target, err := store.Open(ctx, to)
+	if err != nil {
+		return chains.Report{}, err
+	}
+	run := *b
+	if err := run.openServer(ctx); err != nil {
+		return chains.Report{}, err
+	}
+	return chains.Run(ctx, target, chains.Options{Options: run.Options, KeepFor: b.schedule.keepFor, Unattended: b.schedule.given()})
+}
+
+// verifyChains goes on after a chain that fails: the others may be what is left.
+func verifyChains(ctx context.Context, from string, json bool) error {
+	paths, all := (&chains.Source{Name: from}).Backups(ctx)
+	for _, path := range paths {
+		if err := cmp.Or(ctx.Err(), output.Chain(os.Stdout, json, path)); err != nil {
+			return err
+		}
+		all = errors.Join(all, verifyBackup(ctx, path, json))
+		runtime.GC() // closes the download, which frees its room
+	}
+	return all
+}

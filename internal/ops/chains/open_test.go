@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package chains
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/ops/manifest"
+	"paddock/internal/ops/past"
+	"paddock/internal/ops/store"
+)
+
+func TestChoiceOfAChain(t *testing.T) {
+	inBoth(t, func(r *rig) {
+		r.runAfter(0, "1")
+		time.Sleep(day)
+		r.serve(purged)
+		r.runAfter(day, "1 2") // begins 48 hours before the end, and the first chain ends 24 hours before it
+		time.Sleep(12 * time.Hour)
+		r.serve(other)
+		r.opt.KeepFor = 0
+		r.runAfter(12*time.Hour, "1 2 3")
+		for _, c := range []struct{ since, until, chain, warning string }{
+			{"now", "now", "3", ""},
+			{"now", "1h", "3", ""},
+			{"now", "18h", "3", ""}, // no chain has it, and the reader of this one says so
+			{"now", "30h", "2", "an earlier one is read"},
+			{"now", "60h", "1", "an earlier one is read"},
+			{"now", "100h", "1", "an earlier one is read"},
+			{"60h", "30h", "1", "an earlier one is read"},
+			{"60h", "now", "3", "earlier moments are in"},
+			{"now", "0x2", "3", ""},
+			{"now", "0x20", "1", "an earlier one is read"},
+			{"now", "0x50", "2", "an earlier one is read"},
+			{"0x10", "0x50", "1", "an earlier one is read"},
+			{"now", "0x999", "3", ""},
+		} {
+			s, warning := r.source(), ""
+			s.Warn = func(text string) { warning = text }
+			files, err := s.Open(r.Context(), r.moment(c.since), r.moment(c.until))
+			must(r.T, err)
+			if !strings.Contains(files.DataDir, "00000"+c.chain+"-") || !strings.Contains(warning, c.warning) || c.warning == "" && warning != "" {
+				r.Errorf("%v: got %s and the warning %q", c, files.DataDir, warning)
+			}
+		}
+		r.spoil(r.chains()[2], manifest.Name, true)
+		_, err := r.restored("now")
+		wantText(r.T, err, "the chain before it is "+r.chains()[1].String())
+		r.wantRestored("0x50", "0x50")
+	})
+}
+
+// Tools such as aws s3 sync copy the objects as they are.
+func TestCopiesCanBeRead(t *testing.T) {
+	inBoth(t, func(r *rig) {
+		r.runAfter(0, "1")
+		c := r.chains()[0]
+		if r.store = store.Dir(r.TempDir()); r.memory == nil {
+			r.store = &memory{data: map[string][]byte{}, written: map[string]time.Time{}}
+		}
+		for name := range c.objects {
+			var b strings.Builder
+			must(r.T, c.read(r.Context(), name, &b))
+			_, err := r.store.Put(r.Context(), c.key(name), []byte(b.String()), store.Any)
+			must(r.T, err)
+		}
+		r.wantRestored("now", "0x20")
+		if r.memory != nil {
+			r.store = store.Dir(r.store.Path(c.name))
+			wantText(r.T, fmt.Sprint(In(r.store.Path("")), In(r.opt.DataDir)), "true false")
+			r.wantRestored("now", "0x20")
+		}
+	})
+}
+
+func TestDownloads(t *testing.T) {
+	inMemory(t, func(r *rig) {
+		_, err := r.restored("now")
+		wantText(r.T, err, "has no finished backup")
+		r.runAfter(0, "1")
+		var failure error
+		r.memory.before = func(call, name string) error {
+			if call == "get" && strings.Contains(name, "log.f") {
+				return failure
+			}
+			return nil
+		}
+		s := r.source()
+		open := func() error {
+			_, err := s.Open(r.Context(), past.Moment{}, past.Moment{})
+			return err
+		}
+		must(r.T, open())
+		failure = errors.New("the store is gone")
+		must(r.T, open()) // it has the chain already
+		r.serve(middle)
+		r.runAfter(time.Hour, "1")
+		wantText(r.T, open(), "the store is gone")
+	})
+}

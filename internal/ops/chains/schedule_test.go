@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package chains
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestRepeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s Schedule
+		var got []string
+		ctx, stop := context.WithCancel(t.Context())
+		start, outcomes := time.Now(), "+----+s+-"
+		minutes := func(t time.Time) int { return int(t.Sub(start) / time.Minute) }
+		s.Repeat(ctx, 5*time.Minute, func() (Report, error) {
+			if len(got) == len(outcomes) {
+				stop()
+				return Report{}, ctx.Err()
+			}
+			switch outcomes[len(got)] {
+			case '-':
+				return Report{}, errors.New("failed")
+			case 's':
+				time.Sleep(12 * time.Minute)
+			}
+			return Report{Added: make([]Added, 1)}, nil
+		}, func(_ Report, err error) {
+			got = append(got, fmt.Sprint(minutes(time.Now()), "/", minutes(s.Status().LastSuccess), "/", s.Status().Failures))
+		})
+		wantText(t, got, "[0/0/0 5/0/1 6/0/2 8/0/3 12/0/4 17/17/4 34/22/4 34/34/4 39/34/5 40/34/5]")
+	})
+}
+
+func TestRestartRecallsTheLastSuccess(t *testing.T) {
+	inBoth(t, func(r *rig) {
+		age := func() time.Duration {
+			var s Schedule
+			s.Recall(r.Context(), r.store)
+			return time.Since(s.Status().LastSuccess)
+		}
+		r.runAfter(0, "1")
+		r.runAfter(day, "1 2")
+		r.runAfter(time.Hour, "1 2")
+		time.Sleep(time.Minute)
+		wantText(r.T, age(), "1m0s")
+		r.spoil(r.chains()[1], "log.1", true)
+		wantText(r.T, age(), "1h1m0s")
+	})
+}
