@@ -6,6 +6,7 @@ package image
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -40,8 +41,22 @@ func Prepare(env func(string) string) (string, error) {
 	if err := writeID(env); err != nil {
 		return "", err
 	}
-	file := filepath.Join(cmp.Or(env("ZOO_CONF_DIR"), "/conf"), "zoo.cfg")
-	return file, create(file, configuration(env), 0o600) // ZOO_CFG_EXTRA may contain passwords
+	dir := cmp.Or(env("ZOO_CONF_DIR"), "/conf")
+	text, err1 := withOperator(configuration(env), env)
+	users, err2 := clientUsers(env)
+	logins, err3 := quorumLogins(env)
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return "", err
+	}
+	if logins != "" {
+		file := filepath.Join(dir, "jaas.conf")
+		if err := create(file, logins, 0o600); err != nil {
+			return "", err
+		}
+		text += "java.security.auth.login.config=" + escape(file) + "\n"
+	}
+	file := filepath.Join(dir, "zoo.cfg")
+	return file, create(file, text+users, 0o600) // it may contain passwords
 }
 
 // Defaults returns the keys that apply even with a mounted zoo.cfg, unless they are set elsewhere.
@@ -62,6 +77,13 @@ func writeID(env func(string) string) error {
 	id, err := strconv.ParseInt(cmp.Or(given, "1"), 10, 64)
 	if err != nil || id < 0 {
 		return fmt.Errorf("ZOO_MY_ID=%q: want the N of this server's server.N line", given)
+	}
+	if text := env("ZOO_MY_ID_OFFSET"); text != "" {
+		offset, err := strconv.ParseUint(text, 10, 31)
+		if err != nil || given == "" {
+			return fmt.Errorf("ZOO_MY_ID_OFFSET=%q: want a number, and it needs ZOO_MY_ID, to which it is added", text)
+		}
+		id += int64(offset)
 	}
 	file := filepath.Join(DataDir(env), "myid")
 	if err := create(file, fmt.Sprintln(id), 0o644); err != nil {

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package image
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"paddock/internal/config"
+	"paddock/internal/security/jaas"
+)
+
+// summary starts with the variables, and returns what the server learns of ids and users.
+func summary(t *testing.T, env environment) string {
+	env["ZOO_CONF_DIR"], env["ZOO_DATA_DIR"] = t.TempDir(), filepath.ToSlash(t.TempDir())
+	file, err := Prepare(env.get)
+	if err != nil {
+		return err.Error()
+	}
+	cfg, err := config.Load(config.Source{File: file, Env: env.get})
+	if err != nil {
+		return err.Error()
+	}
+	id, _ := config.ReadMyID(filepath.Join(cfg.DataDir, "myid"))
+	text := fmt.Sprintf("id=%d clients=%v operators=%v", id, cfg.SASL.Users, cfg.Admin.Operators)
+	if cfg.SASL.JAASFile != "" {
+		logins, err := jaas.LoadWith(cfg.SASL.JAASFile, nil)
+		name, password, _ := logins.Credentials("QuorumLearner")
+		text += fmt.Sprintf(" servers=%v own=%s:%s %v", logins.Users("QuorumServer"), name, password, err)
+	}
+	return text
+}
+
+func TestIDsAndUsers(t *testing.T) {
+	const operator = "{digest operator:7jWRZ6rRChO2XKqMVWLii1hb7YQ=}"
+	for name, tc := range map[string]struct {
+		env  environment
+		want string
+	}{
+		"an ordinal":              {environment{"ZOO_MY_ID": "0", "ZOO_MY_ID_OFFSET": "101"}, "id=101 "},
+		"an offset without an id": {environment{"ZOO_MY_ID_OFFSET": "1"}, "needs ZOO_MY_ID"},
+		"a word for an offset":    {environment{"ZOO_MY_ID": "0", "ZOO_MY_ID_OFFSET": "one"}, `ZOO_MY_ID_OFFSET="one"`},
+		"clients": {environment{"ZOO_SERVER_USERS": "a, b=c;d", "ZOO_SERVER_PASSWORDS": `x\n,ü😀 =:#` + "\n"},
+			`clients=map[a:x\n b=c:ü😀 d:=:#]`},
+		"a password too few": {environment{"ZOO_SERVER_USERS": "a,b", "ZOO_SERVER_PASSWORDS": "x"}, "ZOO_SERVER_PASSWORDS has 1"},
+		"servers": {environment{"ZOO_QUORUM_SERVER_USERS": "a.b,c", "ZOO_QUORUM_SERVER_PASSWORDS": `x"\,y`,
+			"ZOO_QUORUM_LEARNER_USER": "a.b", "ZOO_QUORUM_LEARNER_PASSWORD": `x"\`}, `servers=map[a.b:x"\ c:y] own=a.b:x"\ <nil>`},
+		"servers without a learner": {environment{"ZOO_QUORUM_SERVER_USERS": "a", "ZOO_QUORUM_SERVER_PASSWORDS": "x"}, "needs all of"},
+		"the operator":              {environment{"ZOO_OPERATOR_PASSWORD": "secret\n"}, "operators=[" + operator + "]"},
+		"and nobody":                {environment{"ZOO_OPERATOR_PASSWORD": "secret", "ZOO_CFG_EXTRA": "admin.operators="}, "operators=[" + operator + "]"},
+		"and another": {environment{"ZOO_OPERATOR_PASSWORD": "secret", "ZOO_CFG_EXTRA": "admin.operators=ip:192.0.2.1"},
+			operator + " {ip 192.0.2.1}]"},
+		"another hash": {environment{"ZOO_OPERATOR_PASSWORD": "secret", "JVMFLAGS": "-Dzookeeper.DigestAuthenticationProvider.digestAlg=SHA-256"},
+			"operator:hE52TKGf/55poauLeXjVgkFegvf40/f49aInTb5bEeA="},
+		"a blank in its password": {environment{"ZOO_OPERATOR_PASSWORD": "a b"}, "contains a blank"},
+	} {
+		if got := summary(t, tc.env); !strings.Contains(got, tc.want) {
+			t.Errorf("%s: got %s, want %s", name, got, tc.want)
+		}
+	}
+}
