@@ -30,14 +30,17 @@ func (s *shell) summary(o object, dry bool, text string) error {
 
 // dryRunOnSubtree prints what deleteall or setAcl -R would do, in their order.
 func (s *shell) dryRunOnSubtree(ctx context.Context, a *arguments, action subtree.Action) error {
-	paths, unlisted := subtree.Paths(ctx, s.c, a.word(0), s.progress(), s.printError)
+	paths, unlisted, err := subtree.Paths(ctx, s.c, a.word(0), s.progress(), s.printError)
+	if err != nil {
+		return err
+	}
 	defer paths.Close()
 	each, field, words := paths.Each, "aclsSet", "ACLs set"
 	if action == subtree.Delete {
+		if unlisted != nil { // deleteall would delete nothing
+			return unlisted
+		}
 		each, field, words = paths.Backward, "deleted", "deleted"
-	}
-	if unlisted != nil && (unlisted != subtree.ErrUnlisted || action == subtree.Delete) {
-		return unlisted
 	}
 	if err := each(func(path *string) error { return s.wouldDo(ctx, action, *path) }); err != nil {
 		return err

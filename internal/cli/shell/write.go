@@ -166,16 +166,16 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 // setACLs sets the ACL of every znode in a subtree, and continues after errors. It lists the
 // subtree first, because the new ACL may forbid listing.
 func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version int32) error {
-	paths, unlisted := subtree.Paths(ctx, s.c, path, s.progress(), s.printError)
-	defer paths.Close()
-	if unlisted != nil && unlisted != subtree.ErrUnlisted {
-		return unlisted
+	paths, unlisted, err := subtree.Paths(ctx, s.c, path, s.progress(), s.printError)
+	if err != nil {
+		return err
 	}
+	defer paths.Close()
 	line, set := s.progress(), 0
 	line.Start("setting", int64(paths.Len()), "ACLs")
 	defer line.Clear()
 	hopeless := errors.New("all others would fail too")
-	err := paths.Each(func(p *string) error {
+	err = paths.Each(func(p *string) error {
 		if _, err := s.c.SetACL(ctx, *p, acl, version); err == nil {
 			set++
 		} else {

@@ -18,10 +18,13 @@ var ErrUndeleted = errors.New("some of the subtree could not be deleted")
 // Unlike a [Plan] it takes any version, and goes on after a refused transaction, whose error it
 // passes to failed. It deletes nothing if it cannot list everything.
 func DeleteAll(ctx context.Context, c *zk.Client, root string, batch int, line progress.Reporter, failed func(error)) (int, error) {
-	paths, err := Paths(ctx, c, root, line, failed)
-	defer paths.Close()
+	paths, unlisted, err := Paths(ctx, c, root, line, failed)
 	if err != nil {
 		return 0, err
+	}
+	defer paths.Close()
+	if unlisted != nil {
+		return 0, unlisted
 	}
 	line.Start("deleting", int64(paths.Len()), "znodes")
 	defer line.Clear()

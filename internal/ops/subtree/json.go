@@ -4,17 +4,13 @@ package subtree
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"paddock/internal/security/acl"
-	"paddock/zk"
 )
 
 // An export is one document, so that a truncated file does not parse:
@@ -80,127 +76,4 @@ func (z *Znode) encode(children int32) jsonZnode {
 		j.ACL = append(j.ACL, jsonACL{a.Scheme, a.ID, acl.PermLetters(a.Perms)})
 	}
 	return j
-}
-
-var errForeignJSON = errors.New(`this JSON is no export of paddock: import takes the {"format":1,"root":…,"znodes":[…]} ` +
-	"of export, or zkui's lines /parent=name=value")
-
-// parseJSON holds one znode at a time.
-func (d *Dump) parseJSON(r io.Reader) (err error) {
-	dec := json.NewDecoder(&utf8Reader{r: r})
-	dec.DisallowUnknownFields() // a misspelled "acl" would leave a znode open
-	format, hasZnodes := 0, false
-	if t, err := dec.Token(); t != json.Delim('{') {
-		return cmp.Or(err, errForeignJSON)
-	}
-	for err == nil && dec.More() {
-		var key json.Token
-		key, err = dec.Token()
-		switch name, _ := key.(string); {
-		case err != nil:
-		case strings.EqualFold(name, "format"):
-			if err = dec.Decode(&format); err == nil && format != jsonFormat {
-				err = fmt.Errorf(`"format" must be %d`, jsonFormat)
-			}
-		case strings.EqualFold(name, "root"):
-			err = dec.Decode(&d.Root)
-		case strings.EqualFold(name, "znodes") && !hasZnodes:
-			hasZnodes, err = true, d.parseZnodes(dec)
-		case format == 0:
-			err = errForeignJSON
-		default:
-			err = fmt.Errorf("unknown field %q", name)
-		}
-	}
-	if err == nil {
-		_, err = dec.Token()
-	}
-	switch {
-	case err == io.EOF:
-		return io.ErrUnexpectedEOF
-	case format == 0 && (err == nil || errors.As(err, new(*json.UnmarshalTypeError))):
-		return errForeignJSON
-	case err != nil:
-		return err
-	}
-	if _, err := dec.Token(); err == nil || errors.As(err, new(*json.SyntaxError)) {
-		return errors.New("text follows the JSON document")
-	} else if err != io.EOF {
-		return err
-	}
-	return nil
-}
-
-func (d *Dump) parseZnodes(dec *json.Decoder) error {
-	if t, err := dec.Token(); err != nil || t == nil {
-		return err
-	} else if t != json.Delim('[') {
-		return errForeignJSON
-	}
-	for dec.More() {
-		var j jsonZnode
-		if err := dec.Decode(&j); err != nil {
-			return err
-		}
-		z, err := j.decode()
-		if err != nil {
-			return fmt.Errorf("%q: %w", j.Path, err)
-		}
-		if err := d.add(z); err != nil {
-			return err
-		}
-	}
-	_, err := dec.Token()
-	return err
-}
-
-// A utf8Reader fails at bytes that the decoder of JSON would replace.
-type utf8Reader struct {
-	r    io.Reader
-	rest []byte // the beginning of a character
-	err  error
-}
-
-func (u *utf8Reader) Read(p []byte) (n int, _ error) {
-	if u.err != nil {
-		return 0, u.err
-	}
-	n, u.err = u.r.Read(p)
-	b := append(u.rest, p[:n]...)
-	end := len(b)
-	for i := max(0, end-utf8.UTFMax+1); i < end; i++ {
-		if !utf8.FullRune(b[i:]) {
-			end = i
-		}
-	}
-	if !utf8.Valid(b[:end]) {
-		n, u.err = 0, errors.New("the JSON is not UTF-8")
-	}
-	u.rest = b[:copy(b, b[end:])]
-	return n, u.err
-}
-
-func (j *jsonZnode) decode() (Znode, error) {
-	z := Znode{Path: j.Path, Data: j.Binary, Counter: j.Counter}
-	switch {
-	case j.ACL != nil && len(j.ACL) == 0:
-		return z, errors.New("the ACL is empty")
-	case j.Text != nil && j.Binary != nil:
-		return z, errors.New("data and dataBase64 exclude each other")
-	case j.Counter < 0:
-		return z, errors.New("the counter is negative")
-	case j.Text != nil:
-		z.Data = []byte(*j.Text)
-	}
-	for _, a := range j.ACL {
-		entry := zk.ACL{Scheme: a.Scheme, ID: a.ID}
-		for _, letter := range a.Perms {
-			if acl.PermBit(letter) == 0 {
-				return z, fmt.Errorf("unknown permission %q", letter)
-			}
-			entry.Perms |= acl.PermBit(letter)
-		}
-		z.ACL = append(z.ACL, entry)
-	}
-	return z, nil
 }

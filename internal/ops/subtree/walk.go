@@ -78,13 +78,13 @@ func Survey(ctx context.Context, c *zk.Client, root string, r Reading, visit fun
 	return cmp.Or(err, unlisted)
 }
 
-// Paths returns root and the paths that a [Survey] finds below it, parents first. The caller
-// closes the list, also after an error.
-func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporter, skipped func(error)) (*spool.List[string], error) {
-	paths := spool.NewList(func(path *string) int { return len(*path) })
+// Paths returns root and the paths that a [Survey] finds below it, parents first. unlisted is
+// ErrUnlisted if that has skipped some. The caller closes the list.
+func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporter, skipped func(error)) (paths *spool.List[string], unlisted, err error) {
+	paths = spool.NewList(func(path *string) int { return len(*path) })
 	line.Start("listing", 0, "znodes")
 	defer line.Clear()
-	return paths, cmp.Or(paths.Add(root), Survey(ctx, c, root, Reading{}, func(n *Node) error {
+	err = cmp.Or(paths.Add(root), Survey(ctx, c, root, Reading{}, func(n *Node) error {
 		if line.Add(1); n.Denied != nil {
 			line.Clear() // skipped may print
 		}
@@ -95,6 +95,11 @@ func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporte
 		}
 		return nil
 	}, skipped))
+	if err != nil && err != ErrUnlisted {
+		paths.Close()
+		return nil, nil, err
+	}
+	return paths, err, nil
 }
 
 type walker struct {
