@@ -23,7 +23,7 @@ func consoleMain(args []string) error {
 	fs := flag.NewFlagSet("console", flag.ExitOnError)
 	fs.IntVar(&size.znodes, "znodes", 1_000_000, "znodes in the tree; a tenth of them have one parent")
 	fs.IntVar(&size.streams, "streams", 1000, "streams on one znode")
-	fs.DurationVar(&size.duration, "d", 10*time.Second, "measured time of the writes")
+	fs.DurationVar(&size.duration, "d", 5*time.Second, "measured time of each round of writes")
 	fs.Parse(args)
 	if size.znodes < 1000 || size.streams < 1 || size.duration <= 0 {
 		return errors.New("-znodes must be at least 1000, and -streams and -d positive")

@@ -124,21 +124,25 @@ func (c *console) fanOut() ([]metric, error) {
 	return append(metrics, metric{name: "on the server", unit: "watches", value: c.watches()}), err
 }
 
-// search compares writes at a fixed rate with and without a search that finds nothing.
-func (c *console) search() ([]metric, error) {
+// search compares writes at a fixed rate with and without a search that finds nothing. They take turns.
+func (c *console) search() (metrics []metric, err error) {
 	const target = "/api/v1/search?path=/&q=no+such+text"
 	spec := load.Spec{Workload: "write", Conns: 10, Keys: c.znodes / 2, Rate: 1000, Warmup: c.duration / 10, Duration: c.duration}
-	alone, err := c.load(c.addrs(), spec)
-	if err != nil {
-		return nil, err
-	}
-	running, err := c.open(target, "")
-	if err != nil {
-		return nil, err
-	}
-	beside, err := c.load(c.addrs(), spec)
-	if running.Close(); err != nil {
-		return nil, err
+	for range 3 {
+		alone, err := c.load(c.addrs(), spec)
+		if err != nil {
+			return nil, err
+		}
+		running, err := c.open(target, "")
+		if err != nil {
+			return nil, err
+		}
+		beside, err := c.load(c.addrs(), spec)
+		if running.Close(); err != nil {
+			return nil, err
+		}
+		metrics = append(metrics, millis("p99 of writes without it", alone.Latency.P99/1000), millis("p99 of writes beside it", beside.Latency.P99/1000),
+			metric{name: otherCores, value: alone.Window.Other + alone.Window.Steal})
 	}
 	sleep(c.ctx, 200*time.Millisecond)
 	after := meter.CPU(c.pid)
@@ -148,11 +152,8 @@ func (c *console) search() ([]metric, error) {
 	if err != nil || !strings.HasSuffix(text, `"end":"done"}`+"\n") {
 		return nil, errors.Join(err, fmt.Errorf("the search ends with %q", text[max(0, len(text)-200):]))
 	}
-	return []metric{
-		millis("p99 of writes without it", alone.Latency.P99/1000), millis("p99 of writes beside it", beside.Latency.P99/1000),
-		millis("the console's CPU time in a second after a stop", after*1000), {name: "of the whole tree", unit: "s", value: whole / 1000},
-		{name: otherCores, value: alone.Window.Other + alone.Window.Steal},
-	}, nil
+	return append(metrics, millis("the console's CPU time in a second after a stop", after*1000),
+		metric{name: "of the whole tree", unit: "s", value: whole / 1000}), nil
 }
 
 func (c *console) peakMemory() ([]metric, error) {

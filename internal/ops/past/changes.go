@@ -59,6 +59,14 @@ func (q *Query) SetSession(s string) error {
 	return nil
 }
 
+// Check returns an error if the range is backwards.
+func (q *Query) Check() error {
+	if q.Since.kind == q.Until.kind && !q.Until.Includes(Point{Zxid: q.Since.zxid, Time: q.Since.time}) {
+		return fmt.Errorf("the range from %s to %s ends before it begins", q.Since, q.Until)
+	}
+	return nil
+}
+
 // HasSession reports whether q selects a session.
 func (q *Query) HasSession(id int64) bool { return q.Session == nil || *q.Session == id }
 
@@ -77,8 +85,8 @@ func (q *Query) Zxids() (first, last proto.Zxid) {
 
 // Changes calls each for the selected changes in order, and gap where some may be missing.
 func (f *Files) Changes(ctx context.Context, q Query, each func(Change) error, gap func(Gap) error) error {
-	if q.Since.kind == q.Until.kind && !q.Until.Includes(Point{Zxid: q.Since.zxid, Time: q.Since.time}) {
-		return fmt.Errorf("the range from %s to %s ends before it begins", q.Since, q.Until)
+	if err := q.Check(); err != nil {
+		return err
 	}
 	l, err := f.list(ctx)
 	if err != nil {

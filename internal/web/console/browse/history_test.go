@@ -56,6 +56,7 @@ func TestHistory(t *testing.T) {
 	s.Get("/api/v1/znode?path=/a/b&at="+first).Want(http.StatusOK, `"text":"1"`, `"at":{"zxid":"`+first)
 	s.Get("/api/v1/znode?path=/a/b&at="+gone+"%5E").Want(http.StatusOK, `"text":"2"`)
 	s.Get("/api/v1/znode?path=/a/b&at=now").Want(http.StatusNotFound, "NoNode")
+	s.Get("/api/v1/history?path=/a&since="+gone+"&until="+first).Want(http.StatusBadRequest, "ends before")
 	s.Get("/api/v1/znode?path=/a&at=yesterday").Want(http.StatusBadRequest)
 
 	s.wantHistory(consoletest.For(t, s.Servers+"/a", s.Dir), "path=/&since="+acl, "delete /b, setACL /b")

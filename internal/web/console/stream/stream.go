@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"paddock/internal/ops/recall"
@@ -55,6 +56,9 @@ func (h *hub) serve(call *api.Call) error {
 	}
 	if _, _, err := c.GetACL(call.Context(), path); err != nil && !errors.Is(err, zk.ErrNoNode) {
 		return err
+	}
+	if call.R.Method == http.MethodHead { // it would never end
+		return (&writer{Call: call}).flush()
 	}
 	f := h.join(topic{c, path, recursive}, call)
 	defer h.leave(f)
