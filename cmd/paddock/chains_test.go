@@ -131,12 +131,14 @@ func TestWrongCommandLinesOfSchedules(t *testing.T) {
 }
 
 func TestS3IsASourceOfEveryCommand(t *testing.T) {
-	url, temp := storetest.Real(t, nil), t.TempDir()
+	parent, temp := storetest.Real(t, nil), t.TempDir()
+	url := parent + "/zk"
 	s := startServer(t, paddock("server"))
 	wantPast(t, url, "get /", 2, "paddock: "+url+" has no finished backup*")
 	wantPast(t, s.DataDir, "backup "+url, 0, "*no logs*", "backup=full *last=0x0 *chain="+url+"/000001-*")
 	deleteConfig(t, s)
 	wantPast(t, s.DataDir, "backup "+url, 0, "backup=incremental *last=0x6 *chain="+url+"/000001-*")
+	wantPast(t, parent, "get /", 2, "paddock: "+parent+" has no finished backup*")
 	archive, err := paddock("backup", "--from", s.DataDir, "-").Output()
 	must(t, err)
 	bucket, err := store.Open(t.Context(), url)

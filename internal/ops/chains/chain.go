@@ -37,6 +37,7 @@ type chain struct {
 	number  int
 	begun   time.Time
 	objects map[string]store.Object
+	folders []string
 
 	// load sets these.
 	*manifest.Manifest
@@ -46,12 +47,10 @@ type chain struct {
 // list returns the chains in s, oldest first, and the top of s as if it were one.
 func list(ctx context.Context, s store.Store) (all []*chain, top *chain, err error) {
 	top = &chain{store: s}
-	folders, err := top.list(ctx)
-	if err != nil {
+	if err := top.list(ctx); err != nil {
 		return nil, nil, err
 	}
-	slices.Sort(folders)
-	for _, name := range folders {
+	for _, name := range slices.Sorted(slices.Values(top.folders)) {
 		m := chainName.FindStringSubmatch(name)
 		if m == nil {
 			continue
@@ -61,7 +60,7 @@ func list(ctx context.Context, s store.Store) (all []*chain, top *chain, err err
 		if c.begun, err = time.Parse(timeLayout, m[2]); err != nil {
 			continue
 		}
-		if _, err := c.list(ctx); err != nil {
+		if err := c.list(ctx); err != nil {
 			return nil, nil, err
 		}
 		if len(c.objects) > 0 { // some stores show a folder after its last object is gone
@@ -71,13 +70,13 @@ func list(ctx context.Context, s store.Store) (all []*chain, top *chain, err err
 	return all, top, nil
 }
 
-func (c *chain) list(ctx context.Context) (folders []string, err error) {
+func (c *chain) list(ctx context.Context) error {
 	objects, folders, err := c.store.List(ctx, c.name)
-	c.objects = map[string]store.Object{}
+	c.objects, c.folders = map[string]store.Object{}, folders
 	for _, o := range objects {
 		c.objects[o.Name] = o
 	}
-	return folders, err
+	return err
 }
 
 func (c *chain) String() string { return c.store.Path(c.name) }

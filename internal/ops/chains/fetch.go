@@ -64,7 +64,7 @@ func (s *Source) addFile(ctx context.Context, c *chain, f manifest.File, archive
 
 // openArchive downloads the object that has the name of the store.
 func (s *Source) openArchive(ctx context.Context, top *chain) (*past.Files, error) {
-	if _, local := top.store.(store.Dir); !local && len(top.objects) == 0 {
+	if _, local := top.store.(store.Dir); !local && len(top.objects)+len(top.folders) == 0 { // some stores serve a folder as an empty object
 		files, err := s.receive(ctx, top, func(w io.Writer) error { return top.read(ctx, "", w) })
 		if !isDamage(err) {
 			return files, err

@@ -81,7 +81,7 @@ func (c *chain) upload(ctx context.Context, opt backup.Options) (backup.Result, 
 		replaces = store.Absent
 	}
 	// Another run may have removed the chain while this one was paused.
-	if _, err := c.list(ctx); err != nil {
+	if err := c.list(ctx); err != nil {
 		return r, err
 	}
 	for _, f := range m.Files {
