@@ -16,7 +16,7 @@ import (
 // restoresFile has a line for each restore of a single server: the last zxid before it, and that of
 // its snapshot. No log records a restore, so the gap looks like a lost log. The name has no dot in
 // front, so that the file is copied and removed with version-2/*.
-const restoresFile = "paddock.restores"
+const restoresFile = ".paddock.restores"
 
 // NoteRestore records that the snapshot of z has replaced the history that ends at last.
 func (s *Store) NoteRestore(last, z proto.Zxid) error {
