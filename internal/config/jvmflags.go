@@ -12,10 +12,13 @@ import (
 
 // jvmFlags holds the parsed options of a Java server.
 type jvmFlags struct {
-	props   []jvmProperty // in order; of a name given twice, the last counts, as in a JVM
-	ignored []string      // names of flags that mean nothing outside a JVM, without repetition
+	props    []jvmProperty // in order; of a name given twice, the last counts, as in a JVM
+	ignored  []string      // names of flags that mean nothing outside a JVM, without repetition
+	jmxAgent bool          // a flag loads jmx_exporter
 	findings
 }
+
+var jmxAgent = regexp.MustCompile(`(?i)^-javaagent:[^=]*(jmx|prometheus)`)
 
 // jvmProperty is one -Dname=value.
 type jvmProperty struct {
@@ -76,6 +79,7 @@ func (f *jvmFlags) environmentFile(file string, env func(string) string, shell f
 func (f *jvmFlags) warnUnused(from shellVar, why string) {
 	var other jvmFlags
 	other.add(from)
+	f.jmxAgent = f.jmxAgent || other.jmxAgent
 	var names []string
 	for _, p := range other.props {
 		found := slices.ContainsFunc(f.props, func(q jvmProperty) bool { return p.name == q.name })
@@ -100,6 +104,7 @@ func isSetting(property string) bool {
 func (f *jvmFlags) javaOptions(from shellVar) {
 	var other jvmFlags
 	other.add(from)
+	f.jmxAgent = f.jmxAgent || other.jmxAgent
 	if strings.Contains(from.value, Unread) {
 		f.warnings = append(f.warnings, other.warnings...)
 	}
@@ -146,6 +151,7 @@ func (f *jvmFlags) add(from shellVar) {
 				i++
 			}
 			last = nameOnly(w)
+			f.jmxAgent = f.jmxAgent || jmxAgent.MatchString(w)
 			if !slices.Contains(f.ignored, last) {
 				f.ignored = append(f.ignored, last)
 			}

@@ -85,11 +85,12 @@ type setting struct {
 
 // loader gathers what one Load finds.
 type loader struct {
-	src     Source
-	cfg     *Config
-	chosen  map[string]setting
-	ignored []string // JVM flags
-	ownLine string   // the server line that the client address is from
+	src      Source
+	cfg      *Config
+	chosen   map[string]setting
+	ignored  []string // JVM flags
+	jmxAgent bool     // see jvmFlags
+	ownLine  string   // the server line that the client address is from
 	findings
 }
 
@@ -122,6 +123,9 @@ func Load(src Source) (*Config, error) {
 	}
 	l.cfg.noteOwnHosts()
 	l.warnUnhonoured()
+	if l.jmxAgent && l.cfg.Metrics.JMX == "off" {
+		l.warn("the -javaagent of jmx_exporter is not loaded: set metricsProvider.jmxNames=on for its names, and metricsProvider.httpPort to its port")
+	}
 	if len(l.ignored) > 0 {
 		l.warnings = append(l.warnings, "ignored JVM flags: "+strings.Join(l.ignored, " "))
 	}
@@ -152,7 +156,7 @@ func (l *loader) collectProperties() {
 		dir = filepath.Dir(l.src.File)
 	}
 	flags := readJVMFlags(l.src.Env, l.src.Shell, dir)
-	l.ignored, l.findings = flags.ignored, flags.findings
+	l.ignored, l.jmxAgent, l.findings = flags.ignored, flags.jmxAgent, flags.findings
 	last := map[string]int{}
 	for i, p := range flags.props {
 		last[p.name] = i

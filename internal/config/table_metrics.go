@@ -17,13 +17,16 @@ type Metrics struct {
 	Class, Host            string
 	HTTPPort, HTTPSPort    int              // -1 is none; see MetricsAddrs
 	Runtime                bool             // export the metrics of the process and of Go
+	JMX                    string           // the spelling of jmx_exporter's names, or "off"
 	Window                 time.Duration    // of quantiles
 	Stores                 tlsconf.Settings // see TLS
 	NeedClient, WantClient bool
 }
 
 // Prometheus reports whether the metrics are exported for Prometheus.
-func (m *Metrics) Prometheus() bool { return strings.HasSuffix(m.Class, "PrometheusMetricsProvider") }
+func (m *Metrics) Prometheus() bool {
+	return strings.HasSuffix(m.Class, "PrometheusMetricsProvider") || m.JMX != "" && m.JMX != "off"
+}
 
 // TLS returns the settings of the HTTPS port.
 func (m *Metrics) TLS() tlsconf.Settings {
@@ -68,6 +71,8 @@ func metricsTable() []section {
 			doc: "Its TLS port; -1 is none."},
 		{key: "exportJvmInfo", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Metrics.Runtime },
 			doc: "Export the metrics of the [runtime](metrics.md#runtime)."},
+		{key: "jmxNames", def: "off", oneOf: []string{"off", "on", "lowercase", "confluent"}, bind: func(c *Config) any { return &c.Metrics.JMX },
+			doc: "paddock's own. Start the exporter, and add the [names of jmx_exporter](../operate/monitoring.md#dashboards-and-alerts)."},
 		{key: "prometheusMetricsSummaryRotateIntervalSeconds", kind: span, unit: int64(time.Second), def: "60", lo: 1,
 			bind: func(c *Config) any { return &c.Metrics.Window }, doc: "Quantiles cover one to two such intervals, in s."},
 		{key: "ssl.need.client.auth", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Metrics.NeedClient },

@@ -19,6 +19,7 @@ import (
 type Distribution struct {
 	mu           sync.Mutex
 	totals       Totals
+	last         int64
 	buckets      Buckets
 	older, newer mark
 }
@@ -68,6 +69,7 @@ func (d *Distribution) add(t Totals, typical int64) {
 	i := bucketOf(typical)
 	d.mu.Lock()
 	d.totals.add(t)
+	d.last = typical
 	d.buckets.grow(i + 1)
 	d.buckets[i] += t.Count
 	d.mu.Unlock()
@@ -85,6 +87,7 @@ type Reading struct {
 	Totals
 	All, Recent Buckets
 	Span        time.Duration // that Recent covers
+	Last        int64         // the newest value
 }
 
 // Read returns the current state. now is the time since the server's start. Only Read moves
@@ -95,7 +98,7 @@ func (d *Distribution) Read(now, window time.Duration) Reading {
 	if now-d.newer.at >= window {
 		d.older, d.newer = d.newer, mark{now, slices.Clone(d.buckets)}
 	}
-	r := Reading{d.totals, slices.Clone(d.buckets), slices.Clone(d.buckets), now - d.older.at}
+	r := Reading{d.totals, slices.Clone(d.buckets), slices.Clone(d.buckets), now - d.older.at, d.last}
 	r.Recent.add(d.older.buckets, -1)
 	return r
 }
@@ -105,7 +108,7 @@ func (r *Reading) Merge(o Reading) {
 	r.add(o.Totals)
 	r.All.add(o.All, 1)
 	r.Recent.add(o.Recent, 1)
-	r.Span = max(r.Span, o.Span)
+	r.Span, r.Last = max(r.Span, o.Span), o.Last
 }
 
 // Quantile estimates a quantile of r.All or r.Recent to within 7 %. It is NaN without values.

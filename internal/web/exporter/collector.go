@@ -3,6 +3,7 @@
 package exporter
 
 import (
+	"strings"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -13,6 +14,7 @@ import (
 // collector translates a server's table of metrics for the library.
 type collector struct {
 	runtime bool
+	jmx     string // see config.Metrics
 
 	mu     sync.Mutex // one scrape reads at a time
 	source *admin.Admin
@@ -22,7 +24,11 @@ type collector struct {
 func (*collector) Describe(chan<- *prometheus.Desc) {}
 
 func (c *collector) Collect(out chan<- prometheus.Metric) {
-	for _, m := range c.read() {
+	metrics, attributes := c.read()
+	for _, a := range attributes {
+		out <- prometheus.MustNewConstMetric(c.describe(a), prometheus.UntypedValue, a.Value)
+	}
+	for _, m := range metrics {
 		desc := prometheus.NewDesc(m.Name, m.Help, ifLabelled(&m, m.Label), nil)
 		for _, s := range m.Samples {
 			metric, err := convert(desc, &m, &s)
@@ -34,13 +40,31 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-func (c *collector) read() []admin.Metric {
+func (c *collector) read() (metrics []admin.Metric, attributes []admin.Attribute) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.runtime {
-		return append(c.source.Metrics(), c.source.RuntimeMetrics()...)
+	if metrics = c.source.Metrics(); c.jmx != "off" {
+		attributes = c.source.Attributes(metrics)
 	}
-	return c.source.Metrics()
+	if c.runtime {
+		metrics = append(metrics, c.source.RuntimeMetrics()...)
+	}
+	return metrics, attributes
+}
+
+// describe spells an attribute as the chosen rules of jmx_exporter do.
+func (c *collector) describe(a admin.Attribute) *prometheus.Desc {
+	name, labels := "zookeeper_"+a.Name, a.Labels
+	switch c.jmx {
+	case "lowercase":
+		name = strings.ToLower(name)
+	case "confluent":
+		name, labels = "cp_"+strings.ToLower(name), map[string]string{}
+		for label, value := range a.Labels {
+			labels[strings.ToLower(label)] = value
+		}
+	}
+	return prometheus.NewDesc(name, "as an attribute of Apache's server", nil, labels)
 }
 
 func ifLabelled(m *admin.Metric, s string) []string {

@@ -43,7 +43,7 @@ type Exporter struct {
 // Start opens the ports that cfg asks for, if any. It logs a port that it cannot open and
 // goes on, since the clients matter more. Close the Exporter before the server.
 func Start(cfg *config.Config, source *admin.Admin, stores credentials.HTTPCerts, log *slog.Logger) *Exporter {
-	e := &Exporter{collector: collector{source: source, runtime: cfg.Metrics.Runtime}}
+	e := &Exporter{collector: collector{source: source, runtime: cfg.Metrics.Runtime, jmx: cfg.Metrics.JMX}}
 	if !cfg.Metrics.Prometheus() {
 		return e
 	}

@@ -1,0 +1,56 @@
+# Alert rules for Prometheus. They expect one job for each ensemble, with "paddock" or "zookeeper" in its name.
+groups:
+  - name: paddock
+    rules:
+      - alert: PaddockDown
+        expr: up{job=~".*(paddock|zookeeper).*"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} does not answer."}
+      - alert: PaddockNotReady
+        expr: paddock_ready == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} serves no clients. Its /readyz says why."}
+      - alert: PaddockUnavailable
+        expr: max by (job) (paddock_ready) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations: {summary: "No server of {{ $labels.job }} is ready."}
+      - alert: PaddockVoterMissing
+        expr: synced_followers < quorum_size - 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "A voter does not follow the leader {{ $labels.instance }}."}
+      - alert: PaddockLeadersDoNotLast
+        expr: max by (job) (changes(paddock_epoch[15m])) > 3
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.job }} has had {{ $value }} leaders in 15 minutes."}
+      - alert: PaddockOtherData
+        expr: paddock_tree_differs == 1 or paddock_stays_out == 1 or digest_mismatches_count > 0
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has other data than its ensemble. Run paddock doctor."}
+      - alert: PaddockSlowDisk
+        expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The disk of {{ $labels.instance }} delays every write by {{ $value | humanize }} ms."}
+      - alert: PaddockDiskFillsUp
+        expr: predict_linear(paddock_log_dir_free_bytes[6h], 86400) < 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "The log's disk at {{ $labels.instance }} will be full within a day."}
+      - alert: PaddockHistoryCut
+        expr: paddock_history_cut == 1
+        for: 1h
+        labels: {severity: info}
+        annotations: {summary: "{{ $labels.instance }} lacks room for all of autopurge.history, so undo reaches less far."}
+      - alert: PaddockMemoryRunsOut
+        expr: jvm_memory_bytes_used / jvm_memory_bytes_max > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory."}
+      - alert: PaddockCertificateExpires
+        expr: min by (job, instance) ({__name__=~"paddock_(client|quorum)_(certificate|authority)_seconds_left"}) < 30 * 86400
+        labels: {severity: warning}
+        annotations: {summary: "A certificate or an authority of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."}

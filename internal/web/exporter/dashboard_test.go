@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package exporter
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"paddock/internal/config"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testport"
+	"paddock/zk"
+)
+
+// The names and labels are those of jmx_exporter 0.20.0 with its example rules, on Apache's server.
+func TestJMXNames(t *testing.T) {
+	t.Parallel()
+	has := func(s *servertest.Server, want series) {
+		t.Helper()
+		got := parse(scrape(t, export(t, s)))
+		for name, value := range want {
+			if v, ok := got[name]; !ok || v != value {
+				t.Errorf("%s is %v (exported: %v), want %v", name, v, ok, value)
+			}
+		}
+	}
+	for spelling, name := range map[string]string{"on": "zookeeper_NodeCount", "lowercase": "zookeeper_nodecount", "confluent": "cp_zookeeper_nodecount"} {
+		opt := options(keys{"metricsProvider.jmxNames": spelling})
+		delete(opt.Settings, "metricsProvider.className")
+		has(servertest.Start(t, opt), series{name: 5})
+	}
+
+	e := servertest.NewEnsemble(t, "ppo", options(keys{"metricsProvider.jmxNames": "on", "maxSessionTimeout": "9000"}))
+	e.Start()
+	leader := e.Leader()
+	own := fmt.Sprintf(`replicaId="%d"`, 3-leader)
+	has(e.Server(3-leader), series{
+		"zookeeper_QuorumSize": 3, "zookeeper_Leader{" + own + "}": 0, fmt.Sprintf(`zookeeper_Leader{replicaId="%d"}`, leader): 1,
+		"zookeeper_PartOfEnsemble{" + own + "}":                                   1,
+		`zookeeper_MaxSessionTimeout{memberType="Follower",` + own + "}":          9000,
+		`zookeeper_InMemoryDataTree_NodeCount{memberType="Follower",` + own + "}": 5,
+	})
+}
+
+func TestHintForTheAgent(t *testing.T) {
+	for _, variable := range []string{"SERVER_JVMFLAGS", "KAFKA_OPTS"} {
+		for spelling, hinted := range map[string]bool{"off": true, "on": false} {
+			src := config.Embedded(t.TempDir())
+			src.Flags = keys{"metricsProvider.jmxNames": spelling}
+			src.Env = func(name string) string {
+				return keys{variable: "-javaagent:/opt/jmx_prometheus_javaagent.jar=7071:zookeeper.yaml"}[name]
+			}
+			if warnings := fmt.Sprint(must(config.Load(src)).Warnings); strings.Contains(warnings, "jmxNames=on") != hinted {
+				t.Errorf("%s with jmxNames=%s: %s", variable, spelling, warnings)
+			}
+		}
+	}
+}
+
+// TestDashboardAndAlerts has a real Prometheus scrape an ensemble.
+func TestDashboardAndAlerts(t *testing.T) {
+	program, err := exec.LookPath("prometheus")
+	if err != nil {
+		t.Skip("this needs prometheus: see .ci/alerts")
+	}
+	e := servertest.NewEnsemble(t, "ppp", options(keys{"metricsProvider.jmxNames": "on"}))
+	e.Start()
+	leader := e.Leader()
+	var targets []string
+	var exporters []*Exporter
+	for _, s := range e.Servers {
+		exporters = append(exporters, export(t, s))
+		targets = append(targets, exporters[s.ID-1].Addr.String())
+	}
+	shipped, dir := must(filepath.Abs("../../../deploy/monitoring")), t.TempDir()
+	must(0, os.WriteFile(dir+"/prometheus.yaml", fmt.Appendf(nil, `{"global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+		"rule_files": [%q], "scrape_configs": [{"job_name": "paddock", "static_configs": [{"targets": %s}]}]}`,
+		shipped+"/alerts.yaml", must(json.Marshal(targets))), 0o600))
+	addr := fmt.Sprint("127.0.0.1:", testport.Free(t))
+	p := must(process.StartLogged(exec.Command(program, "--config.file", dir+"/prometheus.yaml", "--storage.tsdb.path", dir, "--web.listen-address", addr), dir+"/log"))
+	t.Cleanup(p.Kill)
+
+	get := func(path string, data any) {
+		if p.Exited() {
+			t.Fatalf("%s", must(os.ReadFile(dir+"/log")))
+		}
+		answer := struct{ Data, Error any }{Data: data}
+		if _, body, err := request("GET", "http://"+addr+"/api/v1/"+path, nil); err == nil && json.Unmarshal([]byte(body), &answer) == nil && answer.Error != nil {
+			t.Fatalf("%s: %v", path, answer.Error)
+		}
+	}
+	finds := func(query string) bool {
+		var data struct{ Result []struct{ Value [2]any } }
+		get("query?query="+url.QueryEscape(query), &data)
+		return slices.ContainsFunc(data.Result, func(r struct{ Value [2]any }) bool { return r.Value[1] != "NaN" })
+	}
+	c := must(zk.Connect(t.Context(), e.Addr(leader)))
+	defer c.Close()
+	await := func(query string) {
+		t.Helper()
+		servertest.Await(t, "a result of "+query, func() bool {
+			must(c.Set(t.Context(), "/", nil, -1))
+			must(0, c.Sync(t.Context(), "/"))
+			must(c.ChildrenCount(t.Context(), "/"))
+			return finds(query)
+		})
+	}
+
+	var dashboard struct {
+		Panels []struct{ Targets []struct{ Expr string } }
+	}
+	must(0, json.Unmarshal(must(os.ReadFile(shipped+"/dashboard.json")), &dashboard))
+	variables := strings.NewReplacer("$job", "paddock", "$instance", ".*", "$__rate_interval", "1m")
+	for _, panel := range dashboard.Panels {
+		for _, target := range panel.Targets {
+			await(variables.Replace(target.Expr))
+		}
+	}
+	await(`sum(zookeeper_Leader) == 3`)
+
+	// Each side of a rule's comparison has series, but for that of TLS, which is off.
+	var rules struct {
+		Groups []struct {
+			Rules []struct{ Name, Query string }
+		}
+	}
+	get("rules", &rules)
+	comparison := regexp.MustCompile(` (?:[<>]|==|or) `)
+	for _, rule := range rules.Groups[0].Rules {
+		for _, side := range comparison.Split(rule.Query, -1) {
+			if strings.ContainsAny(side, "_{") && rule.Name != "PaddockCertificateExpires" {
+				await(side)
+			}
+		}
+	}
+	// The other alerts depend on this machine's disk and memory.
+	const alerts = `ALERTS{alertname=~"Paddock(Down|VoterMissing|OtherData|LeadersDoNotLast)"}`
+	if len(dashboard.Panels) == 0 || finds(alerts) {
+		t.Fatal("there is no panel, or a healthy ensemble has an alert")
+	}
+	gone := leader%3 + 1
+	exporters[gone-1].Close()
+	e.Stop(gone)
+	await("count(" + alerts + ") == 2")
+}
