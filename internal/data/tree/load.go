@@ -133,6 +133,9 @@ func (t *Tree) Shows() proto.Zxid { return proto.Zxid(t.shows.Load()) }
 // Close finishes loading and unlocks the tree.
 func (l *Loader) Close() {
 	l.t.shows.Store(int64(l.shows))
+	if l.t.nodes.live > 0 {
+		l.t.orderChildren()
+	}
 	l.RebuildQuotas()
 	l.Writer.Close()
 }

@@ -42,10 +42,7 @@ func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, 
 		if n.parent = parent; p.flags&flagNoDigest != 0 || path[:len(path)-len(name)] == proto.ZookeeperPath+"/" {
 			n.flags |= flagNoDigest
 		}
-		if n.nextSib = p.firstChild; n.nextSib != 0 {
-			t.nodes.node(n.nextSib).prevSib = r
-		}
-		p.firstChild = r
+		t.link(p, r)
 		p.children++
 		p.childNames.add(int64(len(name)))
 		t.addTotals(parent, 1, int64(len(data)))
@@ -79,15 +76,7 @@ func (t *Tree) remove(r Ref, pathLen int) {
 	t.digest -= uint64(n.sum)
 	t.dataBytes -= int64(pathLen) + int64(max(0, n.dataLen))
 	p := t.nodes.node(n.parent)
-	if n.prevSib != 0 {
-		t.keep(n.prevSib)
-		t.nodes.node(n.prevSib).nextSib = n.nextSib
-	} else {
-		p.firstChild = n.nextSib
-	}
-	if n.nextSib != 0 {
-		t.nodes.node(n.nextSib).prevSib = n.prevSib
-	}
+	t.unlink(p, r)
 	p.children--
 	p.childNames.add(-int64(n.nameLen))
 	t.addTotals(n.parent, -1, -n.totalData.get())
