@@ -115,7 +115,7 @@ func closeConnection(ctx context.Context, c *controlFlags, args []string) error 
 
 func keepMembersCommand() *cobra.Command {
 	var dryRun bool
-	var timeout time.Duration
+	timeout := time.Minute
 	run := func(ctx context.Context, c *controlFlags, args []string) error {
 		var ids []int64
 		if json.Unmarshal([]byte("["+args[0]+"]"), &ids) != nil || len(ids) == 0 {
@@ -133,8 +133,8 @@ func keepMembersCommand() *cobra.Command {
 their containers can stop. A named server that was removed and still follows becomes a
 member again. The leader refuses if the named servers would have no quorum.
 Name all members in --admin.`+rightsHelp, cobra.ExactArgs(1), run, authFlag)
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print what would be removed, and change nothing")
-	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to try")
+	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "print what would be removed, and change nothing")
+	cmd.Flags().Var((*dial.Timeout)(&timeout), "timeout", "how long to try: a `TIME` such as 10s, or milliseconds")
 	return cmd
 }
 

@@ -17,6 +17,8 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/config/image"
+	"paddock/internal/ops/dial"
+	"paddock/internal/ops/past"
 	"paddock/internal/server"
 	"paddock/internal/sys/vfs"
 )
@@ -46,8 +48,9 @@ func (r recovery) open() bool  { return r.has(".") && !r.has("answer") }
 func (r recovery) taken() bool { return r.open() && r.has("taken") }
 
 func recoverCommand() *cobra.Command {
-	var timeout time.Duration
-	var from, at string
+	timeout := 10 * time.Minute
+	var from string
+	var at past.Moment
 	cmd := &cobra.Command{
 		Use:   "recover [--from BACKUP [--at MOMENT]]",
 		Short: "start an ensemble again that has lost most of its volumes",
@@ -61,20 +64,18 @@ this server serves. It refuses while this server has a leader. The exit status i
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var restore []string
-			switch {
-			case cmd.Flags().Changed("from") && at != "":
-				restore = []string{"--from", from, "--at", at}
-			case cmd.Flags().Changed("from"):
-				restore = []string{"--from", from}
-			case at != "":
+			switch f := cmd.Flags(); {
+			case f.Changed("from"):
+				restore = []string{"--from", from, "--at", cmp.Or(at.String(), "now")}
+			case f.Changed("at"):
 				return &exitError{2, errors.New("--at needs --from")}
 			}
 			return recoveryOf(os.Getenv).ask(cmd, restore, timeout)
 		},
 	}
-	cmd.Flags().StringVar(&from, "from", "", "restore this `BACKUP` first")
-	cmd.Flags().StringVar(&at, "at", "", "the `MOMENT` to restore (default: the end of the backup)")
-	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Minute, "how long to wait for the ensemble")
+	cmd.Flags().StringVar(&from, "from", "", "restore this `SOURCE` first, as paddock restore reads it")
+	cmd.Flags().Var(&at, "at", "the moment to restore (default: the end of the files)")
+	cmd.Flags().Var((*dial.Timeout)(&timeout), "timeout", "how long to wait for the ensemble: a `TIME` such as 10s, or milliseconds")
 	return cmd
 }
 

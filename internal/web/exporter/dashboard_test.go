@@ -110,7 +110,7 @@ func TestDashboardAndAlerts(t *testing.T) {
 		servertest.Await(t, "a result of "+query, func() bool {
 			must(c.Set(t.Context(), "/", nil, -1))
 			must(0, c.Sync(t.Context(), "/"))
-			must(c.ChildrenCount(t.Context(), "/"))
+			must(c.Children(t.Context(), "/"))
 			return finds(query)
 		})
 	}
