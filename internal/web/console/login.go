@@ -20,6 +20,7 @@ func (c *Console) loginRoutes() []api.Route {
 		{Pattern: "GET /api/v1/console", Public: true, Serve: c.about},
 		{Pattern: "POST /api/v1/login", Public: true, MaxBody: maxLoginBody, Serve: c.logIn},
 		{Pattern: "DELETE /api/v1/login", Public: true, Serve: c.logOut},
+		{Pattern: "GET /api/v1/connection", Serve: checkConnection},
 		{Pattern: "POST /api/v1/credentials", MaxBody: maxLoginBody, Serve: c.addCredential},
 		{Pattern: "DELETE /api/v1/credentials", Serve: func(call *api.Call) error { return c.keepCredentials(call, nil) }},
 	}
@@ -108,6 +109,13 @@ func (c *Console) followLink(w http.ResponseWriter, r *http.Request) {
 
 func (c *Console) logOut(call *api.Call) error {
 	c.remember(call.W, call.R, nil, true)
+	return call.Reply(http.StatusNoContent, nil)
+}
+
+func checkConnection(call *api.Call) error {
+	if _, err := call.Session(); err != nil {
+		return err
+	}
 	return call.Reply(http.StatusNoContent, nil)
 }
 

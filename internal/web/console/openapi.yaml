@@ -53,6 +53,13 @@ paths:
       responses:
         "204": { description: The cookie is void. }
         default: { $ref: "#/components/responses/Error" }
+  /api/v1/connection:
+    get:
+      summary: Whether the caller's session has a server. It sends no request, and waits a few seconds for a connection.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      responses:
+        "204": { description: The session is connected. }
+        default: { $ref: "#/components/responses/Error" }
   /api/v1/credentials:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     post:

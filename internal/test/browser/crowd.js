@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// A parent of 100,000 children. It comes last, because it would slow every walk of the tree and of the logs.
+
+import assert from 'node:assert/strict';
+import { crowd, populateCrowd } from './fixture.js';
+import { eventually } from './servers.js';
+
+/** @type {import('./console.test.js').Tests} */
+export const tests = {
+  async 'of 100,000 children only those on the screen are drawn and watched'(tab, { address, cli }) {
+    await populateCrowd(address);
+    /** @type {Set<import('playwright-core').Request>} Those that are open. */
+    const streams = new Set();
+    tab.page.on('request', (request) => request.url().includes('/watch/v1') && streams.add(request));
+    tab.page.on('requestfailed', (request) => streams.delete(request));
+
+    await tab.go('');
+    await tab.row('crowd').click();
+    await tab.row('item-000000').waitFor();
+    await tab.page.getByRole('tree').evaluate((tree) => tree.scrollTo(0, tree.scrollHeight / 2));
+    await tab.row('item-050005').click();
+    assert.ok(await tab.page.getByRole('treeitem').count() < 100);
+    await eventually(() => {
+      const watched = [...streams].flatMap((stream) => stream.postDataJSON().paths);
+      assert.ok(streams.size === 1 && watched.includes('/crowd/item-050006') && watched.length < 100, String(watched));
+    });
+    await cli('create', '/crowd/item-050005a');
+    await tab.row('item-050005a').waitFor();
+
+    streams.clear();
+    await tab.go(`tree/crowd/item-0${crowd - 1}`);
+    await tab.row('item-099998').waitFor();
+    await tab.follow('crowd');
+    await tab.press('Next');
+    await tab.shows(tab.card('Children'), '11 to 20 of 100,001');
+    await tab.field('Filter the children').fill('77777');
+    await tab.shows(tab.card('Children'), 'item-077777');
+
+    await tab.field('Search').fill('nowhere');
+    await tab.field('Search').press('Enter');
+    await tab.press('Stop');
+    await tab.shows(tab.card('Results'), 'You have stopped the search');
+    await tab.follow('History');
+    await eventually(() => assert.equal(streams.size, 0));
+  },
+};

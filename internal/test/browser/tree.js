@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Tree page, for a reader.
+
+import assert from 'node:assert/strict';
+import { markup, provider, providerPath, put } from './fixture.js';
+import { session } from './servers.js';
+
+/** @type {import('./console.test.js').Tests} */
+export const tests = {
+  async 'a znode has an address, and Back returns to the last one'(tab) {
+    await tab.go('tree/app/config');
+    await tab.shows(tab.card('Value'), '"greeting": "欢迎光临"');
+    await tab.shows(tab.card('Stat'), /\d{4}-\d\d-\d\d \d\d:\d\d/);
+    await tab.shows(tab.card('ACL'), 'world:anyone', 'admin');
+    assert.equal(await tab.row('config').getAttribute('aria-selected'), 'true');
+    await tab.row('features').locator('.twist').click();
+    await tab.row('gift-cards').waitFor();
+    await tab.inspect('tree');
+
+    await tab.row('配置').click();
+    await tab.row('数据库').click();
+    await tab.shows(tab.card('Value'), '主库=上海');
+    assert.match(decodeURI(tab.page.url()), /\/tree\/app\/配置\/数据库$/);
+    await tab.press('Copy the path');
+    assert.equal(await tab.page.evaluate(() => navigator.clipboard.readText()), '/app/配置/数据库');
+    await tab.press('Fields');
+    await tab.shows(tab.card('Stat'), 'dataVersion');
+    await tab.page.goBack();
+    await tab.shows(tab.card('Children'), '数据库');
+  },
+
+  async 'values are decoded'(tab) {
+    const value = tab.card('Value');
+    await tab.go('tree/data');
+    for (const [name, text] of Object.entries({ gzip: '"packed": "with gzip"', zlib: '"packed": "with zlib"', null: 'Null', empty: 'Empty', binary: 'ff 00 00 00 04', gbk: 'B' })) {
+      await tab.row(name).click();
+      await tab.shows(tab.main.getByRole('heading', { level: 1 }), name);
+      await tab.shows(value, text);
+    }
+    await tab.press('Hex');
+    await tab.shows(value, 'd6 d0 ce c4');
+    await tab.press('Text');
+    await tab.field('Character set').selectOption('GBK');
+    await tab.shows(value, '中文配置');
+    await tab.row('gzip').click();
+    await tab.shows(value, 'unpacked');
+    await tab.field('Packing').selectOption('Not packed');
+    await tab.shows(value, '1f 8b 08');
+    await tab.go('tree/app/routes.xml');
+    await tab.shows(value, /<routes>\n +<route /);
+  },
+
+  async 'names stay text, and Dubbo’s are decoded'(tab) {
+    await tab.go('tree/data');
+    await tab.row(markup).click();
+    await tab.page.reload();
+    await tab.shows(tab.main, markup, '<script>alert(2)</script>');
+    assert.equal(await tab.page.locator('body img, body script').count(), 0);
+
+    await tab.go(`tree${encodeURI(providerPath)}`);
+    await tab.shows(tab.main.getByRole('heading', { level: 1 }), provider);
+    await tab.shows(tab.card('Value'), '10.0.4.17');
+    await tab.inspect('long-name');
+  },
+
+  async 'the tree is live, and an ephemeral znode has its owner'(tab, { address, cli }) {
+    tab.expectFailure(404);
+    await put(address, { '/live/value': 'first' });
+    await tab.go('tree/live/value');
+    await tab.shows(tab.card('Value'), 'first');
+    for (const text of ['second', 'third']) {
+      await cli('set', '/live/value', text);
+      await tab.shows(tab.card('Value'), text);
+    }
+    const worker = await session(address, 'create -e /live/worker here');
+    await tab.row('worker', 'ephemeral').click();
+    await tab.shows(tab.card('Stat'), /Client\s+127\.0\.0\.1:\d+/);
+    await worker.close();
+    await tab.shows(tab.main, 'There is no such znode');
+    await tab.row('worker', 'ephemeral').waitFor({ state: 'detached' });
+    await cli('create', '/live/worker', 'again');
+    await tab.shows(tab.card('Value'), 'again');
+  },
+
+  async 'an unreadable znode breaks no list, and credentials open it'(tab) {
+    tab.expectFailure(403);
+    await tab.go('tree/vault');
+    await tab.row('after').waitFor();
+    await tab.row('account', 'no permission').click();
+    await tab.shows(tab.main, 'You may not read this znode');
+    await tab.inspect('unreadable');
+    await tab.becomeAlice();
+    await tab.shows(tab.card('Value'), 'swordfish');
+    await tab.press('alice');
+    await tab.confirm('Forget them');
+    await tab.shows(tab.main, 'You may not read this znode');
+  },
+
+  async 'the keyboard reaches znodes and the search'(tab) {
+    const { keyboard } = tab.page;
+    await tab.go('');
+    await tab.row('app').waitFor();
+    await tab.page.getByRole('tree').focus();
+    for (const key of ['ArrowDown', 'ArrowRight']) await keyboard.press(key);
+    await tab.row('config').waitFor();
+    for (const key of ['ArrowDown', 'Enter']) await keyboard.press(key);
+    await tab.shows(tab.card('Value'), 'checkout');
+    for (const key of ['ArrowLeft', 'ArrowLeft']) await keyboard.press(key);
+    await tab.row('config').waitFor({ state: 'detached' });
+    await keyboard.press('/');
+    await keyboard.type('/app/features/gift-cards\n');
+    await tab.follow('Go to /app/features/gift-cards');
+    await tab.shows(tab.card('Value'), 'off');
+  },
+
+  async 'the search finds names and values'(tab) {
+    const results = tab.card('Results');
+    await tab.go('tree/kafka');
+    await tab.field('Search').fill('kafka1.EXAMPLE');
+    await tab.field('Only this subtree').check();
+    await tab.field('Search').press('Enter');
+    await tab.shows(results, '1 match in', '/kafka/brokers/ids/1');
+    await results.getByRole('link').click();
+    await tab.shows(tab.card('Value'), '9092');
+    await tab.inspect('search');
+    await tab.field('Match case').check();
+    await tab.shows(results, 'Nothing matches');
+    await tab.press('Close the search');
+
+    await tab.row('app').click();
+    await tab.field('Search').fill('数据.');
+    await tab.field('Regular expression').check();
+    await tab.field('Search in').selectOption('Names');
+    await tab.field('Search').press('Enter');
+    await tab.shows(results, '/app/配置/数据库');
+  },
+};

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The failures of calls, and how the page words them.
+
+import { sentence } from '../lib/format.js';
+
+/** @import { Schemas } from './client.js' */
+
+export class Failure extends Error {
+  /** @param {Schemas['Error']} answer The API's, or one with the code Offline if the console gave none. */
+  constructor(answer) {
+    super(answer.message);
+    this.code = answer.code;
+    this.hint = answer.hint;
+  }
+}
+
+/**
+ * @param {unknown} error
+ * @param {string[]} codes
+ */
+export function hasCode(error, ...codes) {
+  return error instanceof Failure && codes.includes(error.code);
+}
+
+/** @type {Record<string, string>} */
+const titles = {
+  AuthFailed: 'The server refuses the credentials',
+  Busy: 'The console is busy',
+  NoAuth: 'You lack the permission',
+  NoHistory: 'There is no history',
+  NoNode: 'There is no such znode',
+  Offline: 'The console does not answer',
+  Timeout: 'The answer took too long',
+  Unavailable: 'No server answers',
+};
+
+/**
+ * Returns a heading and a few sentences for whatever was thrown.
+ * @param {unknown} error
+ */
+export function describe(error) {
+  if (error instanceof Failure) {
+    return { title: titles[error.code] ?? 'That did not work', text: `${sentence(error.message.replace(/\bzk: /, ''))} ${error.hint ?? ''}`.trim() };
+  }
+  if (!(error instanceof DOMException && error.name === 'AbortError')) reportError(error); // a bug of the page
+  return { title: 'The page has failed', text: String(error) };
+}

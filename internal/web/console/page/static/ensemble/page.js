@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Ensemble page: the members, their charts, and the hand-over.
+
+import { call } from '../api/client.js';
+import { h } from '../lib/dom.js';
+import { count, sentence } from '../lib/format.js';
+import { Chart } from '../ui/chart.js';
+import { badge, button, card, table } from '../ui/controls.js';
+import { openDialog } from '../ui/dialog.js';
+import { live } from '../ui/live.js';
+import { notice } from '../ui/states.js';
+import { toast } from '../ui/toast.js';
+import { doctorCard } from './doctor.js';
+
+/** @import { Schemas } from '../api/client.js' */
+/** @import { Context, View } from '../frame/pages.js' */
+/** @typedef {Schemas['Member']} Member */
+
+const measures = /** @type {const} */ ([
+  ['requests_per_second', 'Requests', 'a second'],
+  ['latency_ms', 'Latency', 'mean, in ms'],
+  ['connections', 'Connections', 'open'],
+  ['flush_ms', 'Flush time', 'mean, in ms'],
+]);
+
+/**
+ * @param {Context} context
+ * @returns {View}
+ */
+export function open({ signal, writable }) {
+  const charts = measures.map(([key, title, unit]) => ({ key, chart: new Chart(title, unit) }));
+  const board = h('div', { class: 'charts', hidden: true }, charts.map(({ chart }) => chart.element));
+  const verdict = h('span');
+  const handOver = button('Hand over the lead', () => confirmHandOver(again), { icon: 'leader' });
+  const body = h('div', { class: 'stack' });
+  let last = '';
+  handOver.hidden = true;
+
+  const again = live(body, signal, 1000, async (visible) => {
+    const { time, members, notes } = await call('get', '/api/v1/ensemble', { signal: visible });
+    const names = members.map(nameOf);
+    for (const { key, chart } of time === last ? [] : charts) {
+      chart.add(names, { time: Date.parse(time), values: members.map((member) => member[key] ?? undefined) });
+    }
+    last = time;
+    board.hidden = false;
+    handOver.hidden = !writable || members.length < 2;
+    const ready = members.filter(({ state }) => state === 'ready').length;
+    verdict.replaceChildren(badge(`${ready} of ${members.length} ready`, ready === members.length ? 'good' : ready > 0 ? 'warning' : 'bad'));
+    return [notes.map((note) => notice('info', note)), card('Members', null, memberTable(members))];
+  });
+
+  return { element: h('div', { class: 'page' }, h('header', {}, h('h1', {}, 'Ensemble'), verdict, h('div', { class: 'tools' }, handOver)), body, board, doctorCard(signal)) };
+}
+
+/** @param {Member} member */
+function nameOf({ id, address }) {
+  return id ? `#${id}` : address;
+}
+
+/** @param {Member[]} members */
+function memberTable(members) {
+  const number = (/** @type {string} */ title, /** @type {'lag' | 'znodes' | 'connections'} */ key) =>
+    ({ title, class: 'number', cell: (/** @type {Member} */ member) => (member[key] === null ? '–' : count(member[key])) });
+  return table('List of members', [
+    { title: 'Member', cell: (member) => h('span', { class: `swatch series-${members.indexOf(member) % 6}` },
+      member.id && h('strong', {}, nameOf(member)), h('span', { class: 'mono' }, member.address || member.host)) },
+    { title: 'Role', cell: ({ state, mode }) => (state === 'ready'
+      ? badge(mode ?? state, mode === 'leader' || mode === 'standalone' ? 'good' : 'plain')
+      : badge(mode ?? state.replace('-', ' '), state === 'down' ? 'bad' : 'warning')) },
+    { title: 'Version', class: 'wide', cell: ({ version, reason }) => [version, reason && h('div', { class: 'muted' }, sentence(reason))] },
+    { title: 'Zxid', class: 'number mono', cell: ({ zxid }) => zxid ?? '–' },
+    number('Lag', 'lag'),
+    number('Znodes', 'znodes'),
+    number('Connections', 'connections'),
+  ], members);
+}
+
+/** @param {() => void} changed */
+function confirmHandOver(changed) {
+  async function run() {
+    const { leader } = await call('post', '/api/v1/handover');
+    toast(`Member ${leader} leads now.`);
+    changed();
+  }
+
+  openDialog('Hand over the lead', {
+    content: h('p', {}, 'The leader hands over to its most advanced follower. Writes pause for a moment. Sessions and their ephemeral znodes stay.'),
+    action: { label: 'Hand over', run },
+  });
+}

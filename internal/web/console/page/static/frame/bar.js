@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The bar at the top: the ensemble, the pages, and who you are.
+
+import { call } from '../api/client.js';
+import { h } from '../lib/dom.js';
+import { badge, button, iconButton, select } from '../ui/controls.js';
+import { icon } from '../ui/icons.js';
+import { switchTheme } from '../ui/theme.js';
+import { addressOf, go, here } from './address.js';
+import { indicator } from './connection.js';
+import { editCredentials } from './login.js';
+import { pages } from './pages.js';
+
+/** @import { Schemas } from '../api/client.js' */
+/** @import { Context } from './pages.js' */
+
+/**
+ * @param {Schemas['Console']} about
+ * @param {Context} context
+ */
+export function bar(about, context) {
+  const { ensemble, restart } = context;
+  const { page, path } = here();
+  const names = Object.fromEntries(about.ensembles.map(({ name }) => [name, name]));
+  const choice = select(names, ensemble.name, {
+    'aria-label': 'Ensemble', title: ensemble.servers, 'data-key': 'ensemble', onchange: () => go(addressOf(here().page, '/', { ensemble: choice.value })),
+  });
+  const who = ensemble.credentials.map(({ scheme, user }) => user || scheme).join(', ');
+
+  // Tree and History show the same znode in two ways, so their links keep it.
+  const kept = (/** @type {string} */ other) => ([page, other].every((name) => name === 'tree' || name === 'history') ? path : '/');
+
+  return [
+    h('div', { class: 'brand', title: `paddock ${about.version}` }, icon('fence'), h('span', {}, 'paddock')),
+    about.ensembles.length > 1 ? choice : h('span', { class: 'ensemble mono muted', title: ensemble.servers }, ensemble.servers),
+    h('nav', { 'aria-label': 'Pages' }, Object.entries(pages).map(([name, { title, icon: picture }]) =>
+      h('a', { href: addressOf(name, kept(name)), 'aria-current': name === page ? 'page' : null, 'data-key': name }, icon(picture), title))),
+    h('div', { class: 'tools' },
+      about.readOnly && badge('Read-only', 'info'),
+      indicator,
+      h('button', { type: 'button', class: 'button quiet who', title: 'Credentials for ZooKeeper', 'data-key': 'who', onclick: () => editCredentials(context) },
+        icon('user'), h('span', {}, who || 'Credentials')),
+      iconButton('theme', 'Switch between light and dark', switchTheme),
+      about.loggedIn && button('Log out', () => call('delete', '/api/v1/login').then(restart, restart), { kind: 'quiet' })),
+  ];
+}

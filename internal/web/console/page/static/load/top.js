@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The tables of paddock top.
+
+import { call } from '../api/client.js';
+import { znodeLink } from '../frame/address.js';
+import { h } from '../lib/dom.js';
+import { bytes, count, figure, sentence } from '../lib/format.js';
+import { badge, card, segments, table } from '../ui/controls.js';
+import { live } from '../ui/live.js';
+import { notice } from '../ui/states.js';
+
+/** @import { Schemas } from '../api/client.js' */
+/** @import { Child } from '../lib/dom.js' */
+/** @typedef {Schemas['LoadRow']} Row */
+
+const orders = { requests: 'Requests', latency: 'Latency', bytes: 'Bytes', watches: 'Watches', ephemerals: 'Ephemerals' };
+const groups = { paths: 'Paths', clients: 'Clients', operations: 'Operations' };
+
+const measures = /** @type {const} */ ([
+  ['requests_per_second', 'Requests/s', figure],
+  ['mean_latency_ms', 'Mean ms', figure],
+  ['max_latency_ms', 'Max ms', figure],
+  ['bytes_in_per_second', 'In/s', bytes],
+  ['bytes_out_per_second', 'Out/s', bytes],
+  ['events_per_second', 'Events/s', figure],
+  ['watches', 'Watches', count],
+  ['ephemerals', 'Ephemerals', count],
+]);
+
+/** @type {Record<keyof groups, {title: string, name: (row: Row) => Child}>} */
+const names = {
+  paths: { title: 'Path', name: ({ name }) => (/^\/[^*]*$/.test(name) && !name.endsWith('(hidden)') ? znodeLink(name) : h('span', { class: 'path' }, name)) },
+  clients: { title: 'Client', name: ({ name, session }) => h('span', { class: 'mono' }, name, ' ', h('span', { class: 'muted' }, session)) },
+  operations: { title: 'Operation', name: ({ name }) => h('span', { class: 'mono' }, name) },
+};
+
+/** @param {AbortSignal} page */
+export function topTables(page) {
+  /** @type {{sort: keyof orders, group: keyof groups}} */
+  const choice = { sort: 'requests', group: 'paths' };
+  const choose = (/** @type {Partial<typeof choice>} */ change) => {
+    Object.assign(choice, change);
+    again();
+  };
+  const element = h('div', { class: 'stack load' });
+
+  const again = live(element, page, 2000, async (signal) => {
+    const report = await call('get', '/api/v1/load', { query: { sort: choice.sort }, signal });
+    const { title, name } = names[choice.group];
+    const rows = report[choice.group];
+    const remarks = new Set(report.servers.flatMap(({ note }) => (note ? sentence(note) : [])));
+    return [
+      [...remarks].map((remark) => notice('info', remark)),
+      card('Servers', null, rates('Server', report.servers, (row) =>
+        [h('span', { class: 'mono' }, row.name), ' ', row.mode && badge(row.mode), row.error && h('div', { class: 'muted' }, sentence(row.error))])),
+      card('The busiest',
+        [segments('Rows', groups, choice.group, (group) => choose({ group })), h('span', { class: 'muted' }, 'by'), segments('Order', orders, choice.sort, (sort) => choose({ sort }))],
+        rows.length > 0 ? rates(title, rows, name) : h('p', { class: 'padded muted' }, 'None so far. Rates need a few seconds.')),
+    ];
+  });
+  return element;
+}
+
+/**
+ * @param {string} title
+ * @param {Row[]} rows
+ * @param {(row: Row) => Child} name
+ */
+function rates(title, rows, name) {
+  return table(`Load of each ${title.toLowerCase()}`, [
+    { title, class: 'wide', cell: name },
+    ...measures.map(([key, heading, format]) => ({
+      title: heading,
+      class: 'number',
+      cell(/** @type {Row} */ row) {
+        const value = row[key];
+        const rough = key === 'requests_per_second' && (row.requests_error ?? 0) > (value ?? 0) / 2;
+        return value ? `${rough ? '~' : ''}${format(value)}` : h('span', { class: 'muted' }, value === null ? '–' : '0');
+      },
+    })),
+  ], rows);
+}

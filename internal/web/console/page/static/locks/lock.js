@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// One lock, election or queue: who holds it and who waits.
+
+import { call } from '../api/client.js';
+import { znodeLink } from '../frame/address.js';
+import { h } from '../lib/dom.js';
+import { count, dateTime, plural, sentence } from '../lib/format.js';
+import { nameOf } from '../lib/paths.js';
+import { age, badge, button, facts, table } from '../ui/controls.js';
+import { openDialog } from '../ui/dialog.js';
+import { icon } from '../ui/icons.js';
+import { notice } from '../ui/states.js';
+import { toast } from '../ui/toast.js';
+
+/** @import { Schemas } from '../api/client.js' */
+/** @import { Context } from '../frame/pages.js' */
+
+const kinds = /** @type {const} */ ({
+  lock: { picture: 'lock', holds: 'holds' },
+  'read-write-lock': { picture: 'lock', holds: 'writes' },
+  semaphore: { picture: 'lock', holds: 'holds' },
+  election: { picture: 'leader', holds: 'leads' },
+  queue: { picture: 'queue', holds: 'claimed' },
+});
+
+/** The most waiters in a card. The Tree page has them all. */
+const mostWaiters = 8;
+
+/**
+ * @param {Context} context
+ * @param {Schemas['Lock']} lock
+ * @param {string | undefined} endHint Why no session can be ended.
+ * @param {() => void} changed
+ */
+export function lockCard({ writable }, lock, endHint, changed) {
+  const { picture, holds } = kinds[lock.kind];
+  const rows = [
+    ...lock.holders.map((party) => ({ party, holder: true, role: badge(party.shared ? 'reads' : holds, 'good') })),
+    ...lock.waiters.slice(0, mostWaiters).map((party) => ({ party, holder: false, role: badge(party.shared ? 'waits to read' : 'waits') })),
+  ];
+  const unlisted = lock.holding + lock.waiting - rows.length;
+  const none = () => h('span', { class: 'absent muted' }, '–');
+  return h('section', { class: 'card lock', 'aria-label': lock.path },
+    h('header', {}, icon(picture), h('h2', {}, znodeLink(lock.path)), badge(lock.kind.replace('-lock', ' lock'), 'info'),
+      h('span', { class: 'tools muted' },
+        `${lock.limit ? `${count(lock.holding)} of ${count(lock.limit)} taken · ` : ''}${count(lock.waiting)} waiting · layout of ${lock.layout === 'curator' ? 'Curator' : 'kazoo'}`)),
+    lock.note && h('div', { class: 'flush' }, notice('warning', sentence(lock.note))),
+    table(`Parties of ${lock.path}`, [
+      { title: 'State', cell: ({ role }) => role },
+      { title: lock.kind === 'queue' ? 'Item' : 'Name', class: 'wide', cell: ({ party }) => [znodeLink(party.path, party.id || nameOf(party.path)), ' ', party.unreadable && badge('no permission')] },
+      { title: 'Host', class: 'mono', cell: ({ party }) => (party.client ? h('span', { title: `Connected to ${party.server}` }, party.client) : none()) },
+      { title: 'Arrived', cell: ({ party }) => (party.since ? [age(party.since), ' ago'] : none()) },
+      { title: 'Session', class: 'mono', cell: ({ party }) => party.session ?? none() },
+      { title: 'Action', class: 'actions', cell: ({ party, holder }) => writable && holder && party.session &&
+        button('End session', () => endSession(lock, party, endHint, changed), { kind: 'danger', key: `end ${party.path}` }) },
+    ], rows),
+    unlisted > 0 && h('footer', {}, `and ${count(unlisted)} more`));
+}
+
+/**
+ * @param {Schemas['Lock']} lock
+ * @param {Schemas['Party']} party
+ * @param {string | undefined} endHint
+ * @param {() => void} changed
+ */
+function endSession(lock, { session = '', id, client, since }, endHint, changed) {
+  async function run() {
+    const { ephemerals } = await call('delete', '/api/v1/sessions/{session}', { params: { session } });
+    toast(`Ended the session ${session}, with ${plural(ephemerals, 'ephemeral znode')}.`);
+    changed();
+  }
+
+  openDialog('End the holder’s session', endHint ? { content: notice('info', endHint) } : {
+    content: [
+      h('div', { class: 'boxed' }, facts([['Holds', lock.path], ['Name', id], ['Host', client], ['Arrived', since && dateTime(since)], ['Session', session]])),
+      notice('warning', 'The session loses all its ephemeral znodes, and so all its locks. If its program still runs, it may go on working for a moment beside the next holder.'),
+    ],
+    action: { label: 'End session', destroys: true, run },
+  });
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Locks page: finds the locks, elections and queues of a subtree, and keeps those on the screen up to date.
+
+import { call } from '../api/client.js';
+import { addressOf, go } from '../frame/address.js';
+import { fill, h } from '../lib/dom.js';
+import { count, plural } from '../lib/format.js';
+import { latest } from '../lib/tasks.js';
+import { button, textInput } from '../ui/controls.js';
+import { live } from '../ui/live.js';
+import { empty, notice } from '../ui/states.js';
+import { lockCard } from './lock.js';
+
+/** @import { Schemas } from '../api/client.js' */
+/** @import { Context, View } from '../frame/pages.js' */
+
+const perScreen = 20;
+
+/** A search of no more znodes than this is repeated, so that new locks appear by themselves. */
+const cheap = 1000;
+
+/**
+ * @param {Context} context
+ * @returns {View}
+ */
+export function open(context) {
+  const next = latest(context.signal);
+  const path = textInput({ required: true, pattern: '/.*', title: 'A path begins with a slash.', 'aria-label': 'Subtree' });
+  const body = h('div', { class: 'stack' });
+  const onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    go(addressOf('locks', path.value));
+  };
+  return {
+    element: h('div', { class: 'page' },
+      h('header', {}, h('h1', {}, 'Locks'), h('form', { class: 'tools', onsubmit }, h('span', { class: 'muted', 'aria-hidden': true }, 'In'), path, h('button', { class: 'button' }, 'Search'))),
+      body),
+    show(address) {
+      path.value = address.path;
+      follow({ ...context, signal: next() }, address.path, fill(body));
+    },
+  };
+}
+
+/**
+ * @param {Context} context
+ * @param {string} path
+ * @param {HTMLElement} body
+ */
+function follow(context, path, body) {
+  /** @type {Schemas['Locks']} All that the search has found so far. */
+  let found = { locks: [], visited: 0, unreadable: 0, notes: [] };
+  let first = 0;
+
+  const again = live(body, context.signal, 2000, async (signal) => {
+    // The search goes only as far as the screen needs.
+    const searching = () => found.next !== undefined && found.locks.length <= first + perScreen;
+    let answer;
+    if (found.next === undefined && found.visited <= cheap) {
+      answer = found = await call('get', '/api/v1/locks', { query: { path }, signal });
+    } else if (searching()) {
+      const part = await call('get', '/api/v1/locks', { query: { path, after: found.next }, signal });
+      found = { ...part, locks: [...found.locks, ...part.locks], visited: found.visited + part.visited, unreadable: found.unreadable + part.unreadable };
+    }
+    if (first >= found.locks.length) first = 0;
+    const paths = found.locks.slice(first, first + perScreen).map((lock) => lock.path);
+    const { locks, notes, endHint } = answer ?? await call('post', '/api/v1/locks/read', { body: { paths }, signal });
+    if (searching()) again();
+
+    const turn = (/** @type {string} */ label, /** @type {number} */ step) => button(label, () => {
+      first += step;
+      again();
+    }, { key: label });
+    const shown = locks.filter((lock) => paths.includes(lock.path));
+    return [
+      h('p', { class: 'row muted' },
+        searching() && h('span', { class: 'spinner' }),
+        `${count(found.locks.length)} found in ${plural(found.visited, 'znode')}${found.next ? ' so far' : ''}.`,
+        found.unreadable > 0 && ` You may not read ${count(found.unreadable)} of those znodes.`,
+        found.visited > cheap && !searching() && ' Search again to find new ones.'),
+      notes.map((note) => notice('info', note)),
+      shown.map((lock) => lockCard(context, lock, endHint, again)),
+      shown.length === 0 && !searching() && empty('lock', 'Nothing is locked', `No lock, election or queue of Curator, kazoo or zk/recipes is in use in ${path}. An idle one has no znodes.`),
+      h('div', { class: 'row' }, first > 0 && turn('Previous', -perScreen), first + perScreen < found.locks.length && turn('Next', perScreen)),
+    ];
+  });
+}

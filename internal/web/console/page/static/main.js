@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Asks the console what it offers, and shows the login or the page that the address names.
+
+import { call, failures } from './api/client.js';
+import { Failure, hasCode } from './api/failure.js';
+import { addressOf, here } from './frame/address.js';
+import { bar } from './frame/bar.js';
+import { banner, monitor } from './frame/connection.js';
+import { loginForm } from './frame/login.js';
+import { pages } from './frame/pages.js';
+import { fill, h, refill } from './lib/dom.js';
+import { latest } from './lib/tasks.js';
+import { button } from './ui/controls.js';
+import { empty, failed, loading } from './ui/states.js';
+import { applyTheme } from './ui/theme.js';
+
+/** @import { Schemas } from './api/client.js' */
+/** @import { Context, View } from './frame/pages.js' */
+
+const header = h('header', { class: 'bar', hidden: true });
+const main = h('main', { tabindex: -1 }, loading());
+const skip = h('div', { class: 'skip' }, button('Skip to the content', () => main.focus()));
+const nextStart = latest(new AbortController().signal);
+
+async function restart() {
+  const signal = nextStart();
+  try {
+    const about = await call('get', '/api/v1/console', { signal });
+    for (const dialog of document.querySelectorAll('dialog')) dialog.close();
+    fill(header).hidden = true;
+    banner.hidden = true;
+    if (about.ensembles.length > 0) return route(about, signal);
+    document.title = 'Log in · paddock';
+    fill(main, loginForm(about.logins, restart)).querySelector('input')?.focus();
+  } catch (error) {
+    if (!signal.aborted) fill(main, failed(error, restart));
+  }
+}
+
+/**
+ * Follows the address until the signal ends.
+ * @param {Schemas['Console']} about
+ * @param {AbortSignal} signal
+ */
+function route(about, signal) {
+  const chosen = here().query.get('ensemble');
+  const ensemble = about.ensembles.find(({ name }) => chosen === null || name === chosen);
+  const nextPage = latest(signal);
+  /** @type {{name: string, context: Context, view: Promise<View>} | undefined} */
+  let current;
+
+  async function follow() {
+    const address = here();
+    if (address.query.get('ensemble') !== chosen) return restart();
+    if (!ensemble) return fill(main, missing(`The console has no ensemble named “${chosen}” for you.`, addressOf('tree', '/', { ensemble: null })));
+    if (current?.name !== address.page) {
+      const context = { ensemble, writable: !about.readOnly, signal: nextPage(), restart };
+      current = { name: address.page, context, view: open(address.page, context) };
+    }
+    const { context, view } = current;
+    header.hidden = false;
+    refill(header, bar(about, context));
+    document.title = [address.path !== '/' && address.path, pages[address.page]?.title, about.ensembles.length > 1 && ensemble.name, 'paddock'].filter(Boolean).join(' · ');
+    const { show } = await view;
+    return context.signal.aborted || show?.(address);
+  }
+
+  window.addEventListener('popstate', follow, { signal });
+  failures.addEventListener('error', (event) => hasCode(/** @type {ErrorEvent} */ (event).error, 'LoginRequired') && restart(), { signal });
+  if (ensemble) monitor(signal);
+  follow();
+}
+
+/**
+ * Puts a page on the screen.
+ * @param {string} name
+ * @param {Context} context
+ * @returns {Promise<View>}
+ */
+async function open(name, context) {
+  fill(main, loading());
+  /** @type {{open: (context: Context) => View} | undefined} */
+  const code = await pages[name]?.load().catch(() => {
+    // A browser does not try a second time to load a module.
+    const error = new Failure({ code: 'Offline', message: 'the page could not be loaded' });
+    return { open: () => ({ element: failed(error, () => location.reload()) }) };
+  });
+  const view = code?.open(context) ?? { element: missing('The console has no page at this address.', addressOf('tree')) };
+  if (!context.signal.aborted) fill(main, view.element);
+  return view;
+}
+
+/**
+ * @param {string} text
+ * @param {string} href
+ */
+function missing(text, href) {
+  return empty('search', 'Not found', text, h('a', { class: 'button', href }, 'Go to the tree'));
+}
+
+applyTheme();
+document.body.prepend(skip, header, banner, main);
+restart();

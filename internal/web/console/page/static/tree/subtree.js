@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The dialogs that work on a whole subtree.
+
+import { call, send, transfer } from '../api/client.js';
+import { addressOf, go } from '../frame/address.js';
+import { h } from '../lib/dom.js';
+import { sentence } from '../lib/format.js';
+import { nameOf, parentOf } from '../lib/paths.js';
+import { checkbox, field, select, textInput } from '../ui/controls.js';
+import { openDialog } from '../ui/dialog.js';
+import { planStep } from '../ui/plan.js';
+import { notice } from '../ui/states.js';
+import { toast } from '../ui/toast.js';
+
+/** @import { Schemas } from '../api/client.js' */
+
+/** @param {string} path */
+function show(path) {
+  go(addressOf('tree', path));
+}
+
+/** Returns the fields that copy and import share. */
+function targetRules() {
+  const existing = select({ refuse: 'Stop before the first write', keep: 'Keep it', overwrite: 'Overwrite it' }, 'refuse');
+  const withACL = checkbox('With the ACLs; otherwise new znodes are open to all', { checked: true });
+  return {
+    fields: [field('If a znode exists and differs', existing), withACL.element],
+    read: () => ({ existing: /** @type {Schemas['Existing']} */ (existing.value), noAcl: !withACL.input.checked }),
+  };
+}
+
+/** @param {string} path */
+export function remove(path) {
+  openDialog(`Delete ${path}`, (open) => planStep({
+    label: 'Delete',
+    send: (mode, signal) => call('post', '/api/v1/delete', { body: { path, ...mode }, signal }),
+    done: () => show(parentOf(path)),
+  }, open));
+}
+
+/** @param {string} path */
+export function copy(path) {
+  const target = textInput({ value: `${path}-copy`, required: true });
+  const rules = targetRules();
+  const run = (/** @type {AbortSignal} */ open) => planStep({
+    label: 'Copy',
+    send: (mode, signal) => call('post', '/api/v1/copy', { body: { path, target: target.value, ...rules.read(), ...mode }, signal }),
+    done: () => show(target.value),
+  }, open);
+  openDialog(`Copy ${path}`, { content: [field('Path of the copy', target, 'Ephemeral znodes are left out.'), rules.fields], action: { label: 'Preview', run } });
+}
+
+/** @param {string} path */
+export function move(path) {
+  const target = textInput({ value: path, required: true });
+  const run = (/** @type {AbortSignal} */ open) => planStep({
+    label: 'Move',
+    send: (mode, signal) => call('post', '/api/v1/move', { body: { path, target: target.value, ...mode }, signal }),
+    done: () => show(target.value),
+  }, open);
+  openDialog(`Move ${path}`, {
+    content: field('New path', target, 'A move is a copy and a delete: times and versions start again, and watches fire.'),
+    action: { label: 'Preview', run },
+  });
+}
+
+/** @param {string} path */
+export function importFile(path) {
+  const file = h('input', { type: 'file', required: true });
+  const target = textInput({ placeholder: path === '/' ? '/imported' : `${path}/imported` });
+  const rules = targetRules();
+  const run = (/** @type {AbortSignal} */ open) => planStep({
+    label: 'Import',
+    send: (mode, signal) => call('post', '/api/v1/import', { query: { target: target.value || undefined, ...rules.read(), ...mode }, body: file.files?.[0], signal }),
+    done: () => target.value && show(target.value),
+  }, open);
+  openDialog('Import', {
+    content: [
+      field('File', file, 'An export of paddock or of zkui.'),
+      field('Path for the top znode of the file', target, 'Leave it empty to use the paths in the file.'),
+      rules.fields,
+    ],
+    action: { label: 'Preview', run },
+  });
+}
+
+/** @param {string} path */
+export function exportFile(path) {
+  const form = select({ json: 'JSON, which keeps all bytes', zkui: 'The lines of zkui' }, 'json');
+  const withACL = checkbox('With the ACLs', { checked: true });
+
+  /** @param {AbortSignal} signal */
+  async function run(signal) {
+    const format = form.value === 'zkui' ? 'zkui' : 'json';
+    const response = await send('get', '/api/v1/export', { query: { path, format, noAcl: !withACL.input.checked }, signal });
+    const href = URL.createObjectURL(await transfer(signal, response.blob()));
+    h('a', { href, download: `${nameOf(path) || 'root'}.${format === 'json' ? 'json' : 'txt'}` }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    const warning = response.headers.get('X-Warning');
+    return warning ? { content: [h('p', {}, 'The file is saved.'), notice('warning', sentence(warning))] } : toast(`Exported ${path}.`);
+  }
+
+  openDialog(`Export ${path}`, { content: [field('Form', form, 'Ephemeral znodes are left out.'), withACL.element], action: { label: 'Export', run } });
+}

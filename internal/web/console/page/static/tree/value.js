@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The value of a znode: the ways to see it, and its editor.
+
+import { fill, h, refill } from '../lib/dom.js';
+import { bytes, sentence } from '../lib/format.js';
+import { code } from '../ui/code.js';
+import { button, card, checkbox, iconButton, segments, select } from '../ui/controls.js';
+import { notice } from '../ui/states.js';
+import { copyText } from '../ui/toast.js';
+import { isOutdated, review } from './save.js';
+
+/** @import { Schemas } from '../api/client.js' */
+/** @import { Context } from '../frame/pages.js' */
+/** @import { Draft } from './save.js' */
+
+export const formats = { text: 'Text', json: 'JSON', xml: 'XML', hex: 'Hex' };
+export const charsets = { 'utf-8': 'UTF-8', gbk: 'GBK' };
+const packings = { none: 'Not packed', gzip: 'gzip', zlib: 'zlib' };
+
+/** @type {Map<string, Draft>} Edits that are not saved, by ensemble and path. They outlast a look at another znode. */
+const drafts = new Map();
+
+window.addEventListener('beforeunload', (event) => {
+  if ([...drafts.values()].some(({ base, text, isNull }) => text !== base.value.text || isNull !== base.value.null)) event.preventDefault();
+});
+
+/**
+ * @param {Context} context
+ * @param {string} path
+ * @param {() => unknown} read Reads the znode again.
+ */
+export function valueCard({ ensemble, writable }, path, read) {
+  const key = JSON.stringify([ensemble.name, path]);
+  const [tools, warning, body, footer] = [h('div', { class: 'tools' }), h('div', { class: 'flush' }), h('div'), h('footer', { class: 'row' })];
+  const element = card('Value', tools, warning, body, footer);
+  /** @type {Schemas['ValueView']} What the user has chosen. The API guesses the rest. */
+  const chosen = {};
+  /** @type {Schemas['TreeZnode'] | undefined} */
+  let znode;
+  /** @type {Draft | undefined} The one in the editor. */
+  let editing;
+
+  function draw() {
+    const draft = writable ? drafts.get(key) : undefined;
+    element.hidden = !draft && !znode;
+    if (draft) {
+      if (draft !== editing) openEditor(draft);
+      const news = znode ? isOutdated(draft, znode) && 'Somebody has changed this znode since you began to edit.' : 'This znode can no longer be read. Your text is still here.';
+      refill(warning, news && notice('warning', news));
+    } else if (znode) {
+      openViewer(znode.value);
+    }
+    editing = draft;
+  }
+
+  /** @param {Schemas['Value']} value */
+  function openViewer(value) {
+    const choose = (/** @type {Record<string, string>} */ choice) => {
+      Object.assign(chosen, choice);
+      read();
+    };
+    const menu = (/** @type {'charset' | 'packing'} */ name, /** @type {string} */ label, /** @type {Record<string, string>} */ labels) =>
+      select(labels, value.view[name] ?? '', {
+        'aria-label': label, 'data-key': name, onchange: (/** @type {{target: HTMLSelectElement}} */ event) => choose({ [name]: event.target.value }),
+      });
+    refill(tools,
+      value.size > 0 && [
+        segments('Format', formats, value.view.format ?? 'text', (format) => choose({ format })),
+        menu('charset', 'Character set', charsets),
+        menu('packing', 'Packing', packings),
+        iconButton('copy', 'Copy the value', () => copyText(znode?.value.text ?? '', 'value')),
+      ],
+      writable && button('Edit', edit, { icon: 'edit', key: 'edit' }));
+    refill(warning, value.note && notice('info', sentence(value.note)));
+    refill(body, value.size > 0 ? code(value) : h('p', { class: 'padded muted' }, value.null ? 'Null: this znode has no value.' : 'Empty: the value has no bytes.'));
+    fill(footer, bytes(value.size), value.view.packing !== 'none' && `, and ${bytes(value.unpackedSize)} unpacked`).hidden = value.size === 0;
+  }
+
+  function edit() {
+    if (znode) drafts.set(key, { base: znode, text: znode.value.text, isNull: znode.value.null });
+    draw();
+    body.querySelector('textarea')?.focus();
+  }
+
+  function closeEditor() {
+    drafts.delete(key);
+    draw();
+    [...tools.querySelectorAll('button')].at(-1)?.focus();
+    read();
+  }
+
+  /** @param {Draft} draft */
+  function openEditor(draft) {
+    const { format = 'text', charset = 'utf-8', packing = 'none' } = draft.base.value.view;
+    const save = () => review(draft, closeEditor);
+    const none = checkbox('Null, which is not the same as empty', { checked: draft.isNull, onchange: () => (draft.isNull = none.input.checked) });
+    const editor = h('textarea', { class: 'editor mono', 'aria-label': 'New value', spellcheck: 'false', autocapitalize: 'off' });
+    editor.value = draft.text;
+    editor.setSelectionRange(0, 0);
+    editor.addEventListener('input', () => Object.assign(draft, { text: editor.value, isNull: (none.input.checked = false) }));
+    editor.addEventListener('keydown', (event) => {
+      if (!(event.ctrlKey || event.metaKey) || (event.key !== 'Enter' && event.key !== 's')) return;
+      event.preventDefault();
+      save();
+    });
+    fill(tools, button('Discard', closeEditor), button('Review and save', save, { kind: 'primary' }));
+    fill(body, editor);
+    fill(footer, h('span', { class: 'grow' }, format === 'hex' ? 'Bytes in hex' : `Text in ${charsets[charset]}`, packing !== 'none' && `, packed with ${packing}`), none.element).hidden = false;
+  }
+
+  element.hidden = true;
+  return {
+    element,
+    view: () => chosen,
+
+    /** @param {Schemas['TreeZnode'] | undefined} latest Absent if the znode cannot be read. */
+    show(latest) {
+      znode = latest;
+      draw();
+    },
+  };
+}

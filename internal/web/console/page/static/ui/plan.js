@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The preview of a job that writes many znodes. The job is refused if it would do anything else than the preview showed.
+
+import { hasCode } from '../api/failure.js';
+import { h } from '../lib/dom.js';
+import { count, sentence } from '../lib/format.js';
+import { badge } from './controls.js';
+import { notice } from './states.js';
+import { toast } from './toast.js';
+
+/** @import { Schemas } from '../api/client.js' */
+/** @import { Step } from './dialog.js' */
+
+const actions = /** @type {const} */ ({
+  create: ['create', 'good'], set: ['overwrite', 'warning'], setAcl: ['set ACL', 'warning'], delete: ['delete', 'bad'], raise: ['raise version', 'plain'],
+});
+
+/**
+ * Returns the step of a dialog that shows a job's plan.
+ * @param {object} job
+ * @param {string} job.label Of the button that starts it.
+ * @param {(mode: {dryRun?: boolean, fingerprint?: string}, signal?: AbortSignal) => Promise<Schemas['Plan']>} job.send
+ * @param {() => unknown} [job.done]
+ * @param {AbortSignal} signal
+ * @param {string} [news] Why there is a second preview.
+ * @returns {Promise<Step>}
+ */
+export async function planStep(job, signal, news) {
+  const { summary, warnings, changes, total, fingerprint } = await job.send({ dryRun: true }, signal);
+
+  /** @param {AbortSignal} open */
+  async function run(open) {
+    try {
+      toast(sentence((await job.send({ fingerprint })).summary));
+      job.done?.();
+      return undefined;
+    } catch (error) {
+      if (!hasCode(error, 'Changed')) throw error;
+      return planStep(job, open, 'The znodes have changed since the preview, so nothing was written. This is the new plan.');
+    }
+  }
+
+  return {
+    content: [
+      news && notice('warning', news),
+      h('p', {}, h('strong', {}, sentence(summary))),
+      warnings.map((warning) => notice('warning', sentence(warning))),
+      total > 0 && h('ul', { class: 'lines boxed', tabindex: 0, 'aria-label': 'Plan' },
+        changes.map(({ action, path }) => h('li', {}, badge(actions[action][0], actions[action][1]), h('span', { class: 'path' }, path))),
+        total > changes.length && h('li', { class: 'muted' }, `and ${count(total - changes.length)} more`)),
+    ].flat(),
+    action: total > 0 ? { label: job.label, destroys: total > changes.length || changes.some(({ action }) => action !== 'create'), run } : undefined,
+  };
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What stands in the place of content that is on its way, absent or out of reach.
+
+import { describe } from '../api/failure.js';
+import { fill, h } from '../lib/dom.js';
+import { button } from './controls.js';
+import { icon } from './icons.js';
+
+/** @import { Child } from '../lib/dom.js' */
+/** @import { IconName } from './icons.js' */
+
+export function loading(text = 'Loading…') {
+  return h('div', { class: 'state loading', role: 'status' }, h('span', { class: 'spinner' }), text);
+}
+
+/**
+ * @param {IconName} name
+ * @param {string} title
+ * @param {Child} [text]
+ * @param {Child} [action]
+ */
+export function empty(name, title, text, action) {
+  return h('div', { class: 'state plain' }, icon(name), h('strong', {}, title), text && h('p', {}, text), action);
+}
+
+/**
+ * @param {unknown} error
+ * @param {() => unknown} retry
+ */
+export function failed(error, retry) {
+  const { title, text } = describe(error);
+  return h('div', { class: 'state bad', role: 'alert' }, icon('alert'), h('strong', {}, title), h('p', {}, text), button('Try again', retry, { key: 'retry' }));
+}
+
+/**
+ * Returns a line in a tinted box.
+ * @param {'info' | 'warning' | 'bad'} tone
+ * @param {Child} text
+ * @param {Child} [action]
+ */
+export function notice(tone, text, action) {
+  return h('div', { class: `notice ${tone}`, role: tone === 'bad' && 'alert' }, icon(tone === 'info' ? 'info' : 'alert'), h('div', {}, text), action);
+}
+
+/**
+ * Fills an element with what a request brings, or with the reason why it failed.
+ * @param {HTMLElement} element
+ * @param {AbortSignal} signal
+ * @param {() => Promise<Child>} content
+ * @param {string} [waiting] What to say meanwhile.
+ */
+export async function load(element, signal, content, waiting) {
+  fill(element, loading(waiting));
+  const result = await content().catch((error) => failed(error, () => load(element, signal, content, waiting)));
+  if (!signal.aborted) fill(element, result);
+}
