@@ -35,7 +35,8 @@ It demands a login if it has credentials or files, or listens beyond loopback. T
 address then has a token, which programs send as "Authorization: Bearer TOKEN".
 
 For several ensembles, repeat --server with NAME= before each connect string. NAME= also
-gives one ensemble its --from, --admin or --client-configuration. Other flags hold for all.
+gives one ensemble its --from, --clients, --admin or --client-configuration. Other flags
+hold for all.
 
 The exit status is 0 after an interrupt, 2 if the command line or a file is wrong, and 1 if
 the port cannot be opened.`

@@ -5,6 +5,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,8 +20,8 @@ import (
 
 // ensembleFlags are the console's flags that describe its ensembles.
 type ensembleFlags struct {
-	login                          dial.Login // what all have in common
-	servers, from, settings, admin []string   // each may begin with NAME=
+	login                                   dial.Login // what all have in common
+	servers, from, clients, settings, admin []string   // each may begin with NAME=
 }
 
 const defaultEnsemble = "default"
@@ -29,6 +30,7 @@ func (o *ensembleFlags) define(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVar(&o.servers, "server", nil, "the servers of an ensemble, as `HOST:PORT,...` (default "+dial.DefaultServer+")")
 	f.StringArrayVar(&o.from, "from", nil, "read history from this `SOURCE`: a server's zoo.cfg, its data directory or DATADIR,DATALOGDIR")
+	f.StringArrayVar(&o.clients, "clients", nil, "name the authors in history from this `FILE` too, as paddock history does; may be repeated")
 	f.StringArrayVar(&o.settings, "client-configuration", nil, "a `FILE` of zkCli's properties")
 	f.StringArrayVar(&o.admin, "admin", nil, "end sessions through these admin `SERVERS`: HOST:PORT or URLs, with commas")
 	connectFlags(cmd, &o.login) // it skips the flags that cmd has
@@ -76,7 +78,28 @@ func (o *ensembleFlags) open(endpoints []gateway.Endpoint) ([]*api.Ensemble, err
 			return nil, fmt.Errorf("the ensemble %s: %w", e.Name, err)
 		}
 	}
-	return list, nil
+	return list, o.addClients(list)
+}
+
+// addClients gives each value of --clients to its ensemble.
+func (o *ensembleFlags) addClients(list []*api.Ensemble) error {
+	for _, text := range o.clients {
+		if _, err := forOneEnsemble("clients", []string{text}, list); err != nil {
+			return err
+		}
+		name, file := cutName(text)
+		e := list[slices.IndexFunc(list, func(e *api.Ensemble) bool { return name == "" || e.Name == name })]
+		if e.From == "" {
+			return fmt.Errorf("--clients needs a --from for the ensemble %s", e.Name)
+		}
+		if info, err := os.Stat(file); err != nil {
+			return fmt.Errorf("--clients: %w", err)
+		} else if !info.IsDir() && !info.Mode().IsRegular() {
+			return fmt.Errorf("--clients: the console reads %s again and again, so it must be a file or a directory", file)
+		}
+		e.Clients = append(e.Clients, file)
+	}
+	return nil
 }
 
 func (o *ensembleFlags) list(endpoints []gateway.Endpoint) (list []*api.Ensemble, err error) {

@@ -176,6 +176,8 @@ func TestConsoleRefusesToStart(t *testing.T) {
 		"--server b":                             "two ensembles have the name default",
 		"--server b=":                            "the ensemble b: ",
 		"--server b=b --from .":                  "--from must name its ensemble",
+		"--clients .":                            "--clients needs a --from",
+		"--clients b=.":                          "no ensemble has the name b",
 		"--from b=.":                             "no ensemble has the name b",
 		"--from . --from ..":                     "twice",
 		"--from=":                                "--from is empty",

@@ -33,7 +33,7 @@ func (r *Reader) List(ctx context.Context, q past.Query, limit int) (*Page, erro
 	t, last, page := &tracker{Reader: r, root: r.abs(q.Path)}, lastACLs{}, &Page{}
 	var found []Entry
 	// The ACLs need the changes of all sessions, up to the end.
-	err := r.files.History(ctx, past.Query{Path: t.root, Since: q.Since}, nil, func(c past.Change, by past.Author) error {
+	err := r.files.History(ctx, past.Query{Path: t.root, Since: q.Since}, r.Clients, func(c past.Change, by past.Author) error {
 		last.note(c)
 		if !q.HasPoint(c.Point) && t.closed == nil {
 			return nil

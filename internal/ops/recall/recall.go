@@ -58,6 +58,7 @@ func (a *Archive) alone(ctx context.Context, load func() error) error {
 // A Reader reads an archive for one session. It belongs to one goroutine.
 type Reader struct {
 	Warnings []string // the limits of the answers so far
+	Clients  []string // more files that name authors, as for past.Files.History
 
 	archive *Archive
 	files   *past.Files

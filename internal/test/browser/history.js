@@ -17,11 +17,10 @@ export const tests = {
 
     await tab.go('tree/shop');
     await tab.follow('Changes');
-    await eventually(async () => { // the files may be a follower's, which lag
+    await eventually(async () => { // the logs of clients are written a moment later
       await tab.press('Show');
-      await change(/deleted\/shop\/rates(?!\/)/).waitFor({ timeout: 2000 });
+      assert.match(await change(/deleted\/shop\/rates(?!\/)/).innerText({ timeout: 5000 }), kind === 'paddock' ? /digest:bob at 127/ : /session 0x/);
     });
-    await tab.shows(changes, kind === 'paddock' ? /session 0x|digest:bob at 127/ : /session 0x/);
     await change(/changed/).locator('summary').click();
     await tab.shows(change(/changed/), /−.*\s.*1500/, /\+.*\s.*2000/);
     await tab.inspect('history');

@@ -24,9 +24,10 @@ import (
 type Ensemble struct {
 	Name string
 	// Login has the connect string, TLS, and the console's own credentials. Handlers do not dial it.
-	Login *dial.Login
-	From  string   // the value of --from, or ""
-	Admin []string // the values of --admin
+	Login   *dial.Login
+	From    string   // the value of --from, or ""
+	Clients []string // the values of --clients
+	Admin   []string // the values of --admin
 
 	// An endpoint of rest.properties has these.
 	Prefix string   // below which the gateway's routes also reach it, such as "/zk1"
@@ -90,5 +91,7 @@ func (e *Ensemble) History(ctx context.Context, c *zk.Client, digests []string) 
 	if err != nil {
 		return nil, err
 	}
-	return e.archive.Reader(files, c, rights), nil
+	r := e.archive.Reader(files, c, rights)
+	r.Clients = e.Clients
+	return r, nil
 }
