@@ -166,6 +166,6 @@ func cleanupCommand() *cobra.Command {
 	})
 	cmd.Use, cmd.Args = cmd.Use+" [dataDir] -n COUNT", configFileAnd(1)
 	cmd.Flags().IntVarP(&keep, "keep", "n", 0, "the `number` of snapshots to keep, at least 3")
-	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "print what would be removed and where history would begin, and remove nothing")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print what would be removed and where history would begin, and remove nothing")
 	return cmd
 }
