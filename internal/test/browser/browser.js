@@ -95,7 +95,7 @@ export class Tab {
    * Types an address into the browser.
    * @param {string} address Below the console's prefix, as in `tree/app`.
    */
-  async go(address) {
+  async visit(address) {
     await this.page.goto(new URL(address, this.link).href);
   }
 

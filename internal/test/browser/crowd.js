@@ -15,7 +15,7 @@ export const tests = {
     tab.page.on('request', (request) => request.url().includes('/watch/v1') && streams.add(request));
     tab.page.on('requestfailed', (request) => streams.delete(request));
 
-    await tab.go('');
+    await tab.visit('');
     await tab.row('crowd').click();
     await tab.row('item-000000').waitFor();
     await tab.page.getByRole('tree').evaluate((tree) => tree.scrollTo(0, tree.scrollHeight / 2));
@@ -29,7 +29,7 @@ export const tests = {
     await tab.row('item-050005a').waitFor();
 
     streams.clear();
-    await tab.go(`tree/crowd/item-0${crowd - 1}`);
+    await tab.visit(`tree/crowd/item-0${crowd - 1}`);
     await tab.row('item-099998').waitFor();
     await tab.follow('crowd');
     await tab.press('Next');

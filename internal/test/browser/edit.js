@@ -41,7 +41,7 @@ export const tests = {
   async 'a save shows its diff, and never overwrites a concurrent change'(tab, site) {
     tab.expectFailure(412);
     await put(site.address, { '/edit/config': config });
-    await tab.go('tree/edit/config');
+    await tab.visit('tree/edit/config');
     await replace(tab, ': 32', ': 64');
     await tab.row('app').click(); // the edit outlasts a look at another znode
     await tab.row('edit').locator('~ [title=config]').click();
@@ -63,7 +63,7 @@ export const tests = {
 
   async 'a save keeps line ends, the character set, the packing, and null apart from empty'(tab, site) {
     await put(site.address, { '/bytes/crlf': 'a=1\r\nb=2\nc=3\r\n', '/bytes/gbk': chineseInGBK, '/bytes/gzip': gzipSync('{"n":1}'), '/bytes/none': null });
-    await tab.go('tree/bytes/crlf');
+    await tab.visit('tree/bytes/crlf');
     await replace(tab, 'a=1', 'a=9');
     await save(tab);
     assert.equal(String(await stored(site, '/bytes/crlf')), 'a=9\r\nb=2\nc=3\r\n');
@@ -93,7 +93,7 @@ export const tests = {
     tab.expectFailure(404); // the znode on the screen is moved away
     tab.expectFailure(409);
     const title = tab.main.getByRole('heading', { level: 1 });
-    await tab.go('');
+    await tab.visit('');
     await tab.press('New child');
     await tab.field('Name').fill('app');
     await tab.dialog.getByLabel('Value', { exact: true }).fill('新的');
@@ -138,7 +138,7 @@ export const tests = {
     tab.expectFailure(404);
     tab.expectFailure(409);
     await put(address, { '/doomed/a/b': 'x', '/doomed/c': 'y' });
-    await tab.go('tree/doomed');
+    await tab.visit('tree/doomed');
     await tab.press('Delete');
     await tab.shows(tab.dialog, '4 znodes', '/doomed/a/b');
     await tab.page.keyboard.press('Enter'); // a slip: the focus is on Cancel
@@ -156,7 +156,7 @@ export const tests = {
 
   async 'an ACL is edited, with a warning if it locks the editor out'(tab, { address, cli }) {
     await put(address, { '/guarded': 'x' });
-    await tab.go('tree/guarded');
+    await tab.visit('tree/guarded');
     await tab.press('Edit ACL');
     for (const name of ['create', 'delete', 'write', 'admin']) await tab.field(name).uncheck();
     await tab.press('Add an entry');

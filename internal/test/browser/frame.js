@@ -17,7 +17,7 @@ export const tests = {
     assert.doesNotMatch(tab.page.url(), /token/);
     await tab.press('Log out');
     await tab.field('Token').waitFor();
-    await tab.go('tree/app/config');
+    await tab.visit('tree/app/config');
     await tab.field('Token').fill('wrong');
     await tab.press('Log in');
     await tab.shows(tab.main.getByRole('alert'), 'wrong');
@@ -41,12 +41,12 @@ export const tests = {
   },
 
   async 'the theme is kept, and a wrong address says so'(tab) {
-    await tab.go('history/nothing');
+    await tab.visit('history/nothing');
     await tab.press('Switch between light and dark');
-    await tab.go('nowhere');
+    await tab.visit('nowhere');
     await tab.shows(tab.main, 'no page at this address');
     assert.equal(await tab.page.evaluate(() => getComputedStyle(document.body).colorScheme), 'dark');
-    await tab.go('tree?ensemble=nowhere');
+    await tab.visit('tree?ensemble=nowhere');
     await tab.follow('Go to the tree');
     await tab.row('app').waitFor();
   },
@@ -57,7 +57,7 @@ export const tests = {
     const other = await startConsole(await freePort(), '--server', address, '--from', servers[0]?.config ?? '', '--read-only');
     await tab.open(other.link);
     for (const [page, text] of Object.entries({ 'tree/app/config': 'world:anyone', 'locks/readonly': 'holder', ensemble: 'ready', 'history/readonly': 'created' })) {
-      await tab.go(page);
+      await tab.visit(page);
       await tab.shows(tab.page.locator('body'), 'Read-only', text);
       assert.deepEqual(await tab.page.getByRole('button', { name: /^(New child|Copy$|Move|Import|Delete|Edit|End|Hand over|Undo)/ }).allInnerTexts(), []);
     }
@@ -84,7 +84,7 @@ export const tests = {
     tab.expectFailure(503);
     tab.expectFailure('net');
     const body = tab.page.locator('body');
-    await tab.go('tree/only-here?ensemble=bare');
+    await tab.visit('tree/only-here?ensemble=bare');
     await tab.shows(tab.card('Value'), 'before');
     await bare.stop();
     await tab.shows(body, 'No server of the ensemble answers', 'before');

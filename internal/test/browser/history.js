@@ -15,7 +15,7 @@ export const tests = {
     const changes = tab.card('Changes');
     const change = (/** @type {RegExp} */ text) => changes.getByRole('listitem').filter({ hasText: text });
 
-    await tab.go('tree/shop');
+    await tab.visit('tree/shop');
     await tab.follow('Changes');
     await eventually(async () => { // the logs of clients are written a moment later
       await tab.press('Show');
@@ -32,7 +32,7 @@ export const tests = {
     await tab.shows(tab.card('Value'), '7.8');
     assert.equal(await tab.page.getByRole('button', { name: /Edit|Delete|New child/ }).count(), 0);
 
-    await tab.go('history/shop');
+    await tab.visit('history/shop');
     await change(/deleted\/shop\/rates(?!\/)/).locator('summary').click();
     await tab.press('Undo');
     await tab.shows(tab.dialog, '/shop/rates/欧元', '/shop/rates/usd');
@@ -47,7 +47,7 @@ export const tests = {
     await put(address, { '/diary/lost': 'found' });
     await put(address, Object.fromEntries(Array.from({ length: 120 }, (_, i) => [`/diary/page-${i}`, ''])));
     await cli('delete', '/diary/lost');
-    await tab.go('history');
+    await tab.visit('history');
     await tab.field('Subtree').fill('/diary');
     await tab.field('Since').fill('yesterday');
     await tab.press('Show');

@@ -10,7 +10,7 @@ import { eventually, session } from './servers.js';
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
   async 'locks show their holders and waiters, and a holder’s session can be ended'(tab, { kind, address }) {
-    await tab.go('locks');
+    await tab.visit('locks');
     await tab.shows(tab.main, 'Nothing is locked');
     await put(address, { '/locks/nightly-report': null, '/locks/库存': null, '/services/scheduler': null, '/queues/mail/queue-0000000000': 'welcome', '/queues/mail/queue-0000000001': 'invoice' });
     const parties = [];
@@ -41,7 +41,7 @@ export const tests = {
 
   async 'the ensemble shows its members, charts and findings, and hands over'(tab, { kind, servers, cli }) {
     const members = tab.card('Members');
-    await tab.go('ensemble');
+    await tab.visit('ensemble');
     await tab.shows(members, ...servers.map(({ address }) => address), kind === 'paddock' ? /leader\s[^]*follower|follower\s[^]*leader/ : /standalone\s+3\.9/);
     await tab.shows(tab.card('Doctor'), /examined \d server/);
     for (const title of ['Requests', 'Latency', 'Connections', 'Flush time']) {
@@ -65,7 +65,7 @@ export const tests = {
 
   async 'load shows the busy paths, and the map shows where the space goes'(tab, { kind, address }) {
     const space = tab.card('Space');
-    await tab.go('load');
+    await tab.visit('load');
     await tab.shows(space.getByRole('row').nth(1), 'solr');
     await eventually(async () => {
       const reader = await session(address, ...Array(200).fill('get /app/config'));

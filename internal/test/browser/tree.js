@@ -9,7 +9,7 @@ import { session } from './servers.js';
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
   async 'a znode has an address, and Back returns to the last one'(tab) {
-    await tab.go('tree/app/config');
+    await tab.visit('tree/app/config');
     await tab.shows(tab.card('Value'), '"greeting": "欢迎光临"');
     await tab.shows(tab.card('Stat'), /\d{4}-\d\d-\d\d \d\d:\d\d/);
     await tab.shows(tab.card('ACL'), 'world:anyone', 'admin');
@@ -32,7 +32,7 @@ export const tests = {
 
   async 'values are decoded'(tab) {
     const value = tab.card('Value');
-    await tab.go('tree/data');
+    await tab.visit('tree/data');
     for (const [name, text] of Object.entries({ gzip: '"packed": "with gzip"', zlib: '"packed": "with zlib"', null: 'Null', empty: 'Empty', binary: 'ff 00 00 00 04', gbk: 'B' })) {
       await tab.row(name).click();
       await tab.shows(tab.main.getByRole('heading', { level: 1 }), name);
@@ -47,18 +47,18 @@ export const tests = {
     await tab.shows(value, 'unpacked');
     await tab.field('Packing').selectOption('Not packed');
     await tab.shows(value, '1f 8b 08');
-    await tab.go('tree/app/routes.xml');
+    await tab.visit('tree/app/routes.xml');
     await tab.shows(value, /<routes>\n +<route /);
   },
 
   async 'names stay text, and Dubbo’s are decoded'(tab) {
-    await tab.go('tree/data');
+    await tab.visit('tree/data');
     await tab.row(markup).click();
     await tab.page.reload();
     await tab.shows(tab.main, markup, '<script>alert(2)</script>');
     assert.equal(await tab.page.locator('body img, body script').count(), 0);
 
-    await tab.go(`tree${encodeURI(providerPath)}`);
+    await tab.visit(`tree${encodeURI(providerPath)}`);
     await tab.shows(tab.main.getByRole('heading', { level: 1 }), provider);
     await tab.shows(tab.card('Value'), '10.0.4.17');
     await tab.inspect('long-name');
@@ -67,7 +67,7 @@ export const tests = {
   async 'the tree is live, and an ephemeral znode has its owner'(tab, { address, cli }) {
     tab.expectFailure(404);
     await put(address, { '/live/value': 'first' });
-    await tab.go('tree/live/value');
+    await tab.visit('tree/live/value');
     await tab.shows(tab.card('Value'), 'first');
     for (const text of ['second', 'third']) {
       await cli('set', '/live/value', text);
@@ -85,7 +85,7 @@ export const tests = {
 
   async 'an unreadable znode breaks no list, and credentials open it'(tab) {
     tab.expectFailure(403);
-    await tab.go('tree/vault');
+    await tab.visit('tree/vault');
     await tab.row('after').waitFor();
     await tab.row('account', 'no permission').click();
     await tab.shows(tab.main, 'You may not read this znode');
@@ -99,7 +99,7 @@ export const tests = {
 
   async 'the keyboard reaches znodes and the search'(tab) {
     const { keyboard } = tab.page;
-    await tab.go('');
+    await tab.visit('');
     await tab.row('app').waitFor();
     await tab.page.getByRole('tree').focus();
     for (const key of ['ArrowDown', 'ArrowRight']) await keyboard.press(key);
@@ -116,7 +116,7 @@ export const tests = {
 
   async 'the search finds names and values'(tab) {
     const results = tab.card('Results');
-    await tab.go('tree/kafka');
+    await tab.visit('tree/kafka');
     await tab.field('Search').fill('kafka1.EXAMPLE');
     await tab.field('Only this subtree').check();
     await tab.field('Search').press('Enter');
