@@ -10,6 +10,7 @@ import { populate } from './fixture.js';
 import * as frame from './frame.js';
 import * as history from './history.js';
 import * as operate from './operate.js';
+import * as outage from './outage.js';
 import { command, ensemble, freePort, standalone, startConsole, stopAll } from './servers.js';
 import * as tree from './tree.js';
 
@@ -48,7 +49,8 @@ for (const kind of /** @type {const} */ (['paddock', 'apache'])) {
       site = { kind, servers, address, cli: (...args) => command(['cli', '-server', address, ...args]) };
     });
 
-    for (const [name, test] of [operate, tree, edit, history, frame, crowd].flatMap(({ tests }) => Object.entries(tests))) {
+    const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame] : []), outage, crowd];
+    for (const [name, test] of files.flatMap(({ tests }) => Object.entries(tests))) {
       it(name, () => Tab.run(browser, link, kind, (tab) => test(tab, site)));
     }
   });

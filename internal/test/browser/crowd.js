@@ -28,18 +28,30 @@ export const tests = {
     await cli('create', '/crowd/item-050005a');
     await tab.row('item-050005a').waitFor();
 
+    const hide = (/** @type {boolean} */ value) => {
+      Object.defineProperty(document, 'hidden', { value, configurable: true });
+      document.dispatchEvent(new Event('visibilitychange'));
+    };
+    await tab.page.evaluate(hide, true);
+    await eventually(() => assert.equal(streams.size, 0));
+    await cli('delete', '/crowd/item-050004');
+    await tab.page.evaluate(hide, false);
+    await tab.row('item-050004').waitFor({ state: 'detached' });
+
     streams.clear();
     await tab.visit(`tree/crowd/item-0${crowd - 1}`);
     await tab.row('item-099998').waitFor();
     await tab.follow('crowd');
     await tab.press('Next');
-    await tab.shows(tab.card('Children'), '11 to 20 of 100,001');
+    await tab.shows(tab.card('Children'), '11 to 20 of 100,000');
     await tab.field('Filter the children').fill('77777');
     await tab.shows(tab.card('Children'), 'item-077777');
 
     await tab.field('Search').fill('nowhere');
-    await tab.field('Search').press('Enter');
-    await tab.press('Stop');
+    await tab.field('Search').evaluate((input) => { // in one step, or a quick search would end first
+      input.closest('form')?.requestSubmit();
+      [...document.querySelectorAll('button')].find((button) => button.textContent === 'Stop')?.click();
+    });
     await tab.shows(tab.card('Results'), 'You have stopped the search');
     await tab.follow('History');
     await eventually(() => assert.equal(streams.size, 0));

@@ -75,6 +75,7 @@ export const tests = {
     assert.equal((await stored(site, '/bytes/gbk'))?.toString('hex'), 'd6d0cec4d6d0');
 
     await tab.row('gzip').click();
+    await tab.shows(tab.card('Value'), 'unpacked');
     await replace(tab, '1', '2');
     await save(tab);
     assert.equal(String(gunzipSync(await stored(site, '/bytes/gzip') ?? '')), '{"n":2}');
@@ -110,6 +111,7 @@ export const tests = {
     await tab.row('job-0000000000').waitFor();
 
     await tab.follow('made');
+    await tab.shows(tab.card('Value'), '新的');
     await tab.press('Copy');
     await tab.press('Preview');
     await tab.shows(tab.dialog, '/made-copy/job-0000000000');

@@ -22,12 +22,12 @@ export default [
     },
   },
   {
-    files: ['internal/web/**/*.js'],
+    files: ['**/page/**/*.js'],
     ignores: ['**/api/client.js'],
     rules: {
       'no-console': 'error',
       'no-restricted-globals': ['error', ...['fetch', 'EventSource', 'XMLHttpRequest'].map((name) => ({ name, message: 'Use api/client.js, which knows the routes.' }))],
     },
   },
-  { files: ['internal/test/**/*.js'], languageOptions: { globals: globals.node } },
+  { files: ['**/browser/*.js'], languageOptions: { globals: globals.node } },
 ];

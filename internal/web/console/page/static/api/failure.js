@@ -23,6 +23,14 @@ export function hasCode(error, ...codes) {
   return error instanceof Failure && codes.includes(error.code);
 }
 
+/**
+ * Reports whether the console or the servers were out of reach. The banner then says so.
+ * @param {unknown} error
+ */
+export function isOutage(error) {
+  return hasCode(error, 'Offline', 'Unavailable', 'Timeout');
+}
+
 /** @type {Record<string, string>} */
 const titles = {
   AuthFailed: 'The server refuses the credentials',

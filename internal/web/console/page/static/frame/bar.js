@@ -33,7 +33,7 @@ export function bar(about, context) {
 
   return [
     h('div', { class: 'brand', title: `paddock ${about.version}` }, icon('fence'), h('span', {}, 'paddock')),
-    about.ensembles.length > 1 ? choice : h('span', { class: 'ensemble mono muted', title: ensemble.servers }, ensemble.servers),
+    about.ensembles.length > 1 ? choice : h('span', { class: 'ensemble mono muted', title: ensemble.servers }, titleOf(ensemble)),
     h('nav', { 'aria-label': 'Pages' }, Object.entries(pages).map(([name, { title, icon: picture }]) =>
       h('a', { href: addressOf(name, kept(name)), 'aria-current': name === page ? 'page' : null, 'data-key': name }, icon(picture), title))),
     h('div', { class: 'tools' },
@@ -44,4 +44,14 @@ export function bar(about, context) {
       iconButton('theme', 'Switch between light and dark', switchTheme),
       about.loggedIn && button('Log out', () => call('delete', '/api/v1/login').then(restart, restart), { kind: 'quiet' })),
   ];
+}
+
+/**
+ * Returns the name of an ensemble, or its first server if the user has given no name.
+ * @param {Context['ensemble']} ensemble
+ */
+function titleOf({ name, servers, chroot }) {
+  const [first = '', ...others] = servers.split(',');
+  if (name !== 'default') return name;
+  return others.length > 0 ? `${first.split('/')[0]} +${others.length} ${chroot}` : first;
 }

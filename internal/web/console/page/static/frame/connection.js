@@ -3,7 +3,7 @@
 // Says whether the console and a server answer. The pages keep what they last saw, below a banner.
 
 import { call, failures } from '../api/client.js';
-import { hasCode } from '../api/failure.js';
+import { hasCode, isOutage } from '../api/failure.js';
 import { assign, h, refill } from '../lib/dom.js';
 import { sleep, whileVisible } from '../lib/tasks.js';
 import { notice } from '../ui/states.js';
@@ -36,7 +36,7 @@ export function monitor(signal) {
 function outageOf(error) {
   if (hasCode(error, 'Offline')) return 'The console does not answer.';
   if (hasCode(error, 'AuthFailed')) return 'The server refuses the credentials.';
-  return hasCode(error, 'Unavailable', 'Timeout') ? 'No server of the ensemble answers.' : '';
+  return isOutage(error) ? 'No server of the ensemble answers.' : '';
 }
 
 /**

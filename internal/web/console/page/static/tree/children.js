@@ -3,7 +3,7 @@
 // The children of a znode as a table, which has room for long names and can be filtered.
 
 import { call } from '../api/client.js';
-import { describe } from '../api/failure.js';
+import { describe, isOutage } from '../api/failure.js';
 import { addressOf } from '../frame/address.js';
 import { h, refill } from '../lib/dom.js';
 import { bytes, count } from '../lib/format.js';
@@ -49,7 +49,7 @@ export function childrenCard(signal, path, at) {
         { title: 'Value', class: 'number', cell: (child) => (child.readable ? bytes(child.dataLength) : '–') },
       ], children));
     } catch (error) {
-      if (!signal.aborted) refill(body, notice('warning', describe(error).text));
+      if (!signal.aborted && !(isOutage(error) && body.hasChildNodes())) refill(body, notice('warning', describe(error).text));
     }
   });
 

@@ -3,7 +3,7 @@
 // One znode: its name, what can be done with it, its value, its Stat, its ACL and its children.
 
 import { call } from '../api/client.js';
-import { hasCode } from '../api/failure.js';
+import { hasCode, isOutage } from '../api/failure.js';
 import { addressOf } from '../frame/address.js';
 import { editCredentials } from '../frame/login.js';
 import { fill, h, refill } from '../lib/dom.js';
@@ -63,7 +63,7 @@ export function detail(context, path, at, aclChanged) {
 
   /** @param {unknown} error */
   function fail(error) {
-    if (!others.hidden && hasCode(error, 'Offline', 'Unavailable', 'Timeout')) return; // the banner says it
+    if (!others.hidden && isOutage(error)) return;
     refill(head, heading(context, path, at));
     value.show(undefined);
     others.hidden = true;

@@ -2,7 +2,7 @@
 
 // The tree at the left, with the keys of a tree view.
 
-import { describe, hasCode } from '../api/failure.js';
+import { describe, hasCode, isOutage } from '../api/failure.js';
 import { assign, h } from '../lib/dom.js';
 import { count } from '../lib/format.js';
 import { lineOf, nameOf, parentOf } from '../lib/paths.js';
@@ -194,7 +194,8 @@ export class Outline {
 function rowElement({ parent, index, depth, entry, branch }, hasCursor) {
   const denied = entry?.readable === false || hasCode(branch?.error, 'NoAuth');
   const children = entry?.numChildren ?? 0;
-  const remark = denied ? 'no permission' : branch?.error ? describe(branch.error).title : entry?.ephemeral && 'ephemeral';
+  const error = branch?.total && isOutage(branch.error) ? undefined : branch?.error;
+  const remark = denied ? 'no permission' : error ? describe(error).title : entry?.ephemeral && 'ephemeral';
   const element = h('div', {
     class: `branch ${entry ? '' : 'pending'} ${hasCursor ? 'cursor' : ''}`,
     role: 'treeitem',
@@ -206,7 +207,7 @@ function rowElement({ parent, index, depth, entry, branch }, hasCursor) {
     'aria-expanded': children > 0 ? Boolean(branch) : null,
   },
   h('span', { class: 'twist' }, branch && !branch.known ? h('span', { class: 'spinner' }) : children > 0 && depth > 0 && icon('chevron')),
-  entry && icon(denied ? 'lock' : branch?.error ? 'alert' : entry.ephemeral ? 'ephemeral' : children > 0 ? 'folder' : 'znode'),
+  entry && icon(denied ? 'lock' : error ? 'alert' : entry.ephemeral ? 'ephemeral' : children > 0 ? 'folder' : 'znode'),
   h('span', { class: 'name' }, entry?.label),
   h('span', { class: 'tally' }, remark || (children > 0 && count(children))));
   element.style.setProperty('--depth', String(Math.max(0, depth - 1)));

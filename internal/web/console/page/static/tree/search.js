@@ -23,6 +23,7 @@ import { empty, notice } from '../ui/states.js';
 export function search(signal, outline) {
   const next = latest(signal);
   let selected = '/';
+  let subtree = '/'; // it stays while the user looks at results
   const input = textInput({ class: null, placeholder: 'Search names and values', 'aria-label': 'Search', 'aria-keyshortcuts': '/', maxlength: 1000, enterkeyhint: 'search' });
   const where = select({ both: 'Names and values', names: 'Names', values: 'Values' }, 'both', { 'aria-label': 'Search in' });
   const below = checkbox('Only this subtree');
@@ -41,6 +42,7 @@ export function search(signal, outline) {
 
   async function run() {
     if (!input.value) return close();
+    if (results.hidden) subtree = selected;
     const running = next();
     const q = input.value;
     const list = h('ul', {}, /^(\/[^/]+)+$/.test(q) && h('li', {}, h('a', { href: addressOf('tree', q), onclick: close }, `Go to ${q}`)));
@@ -55,13 +57,13 @@ export function search(signal, outline) {
     let last = { visited: 0, unreadable: 0 };
     try {
       const scope = /** @type {'both' | 'names' | 'values'} */ (where.value);
-      const query = { q, path: below.input.checked ? selected : '/', in: scope, matchCase: matchCase.input.checked, regexp: regexp.input.checked };
+      const query = { q, path: below.input.checked ? subtree : '/', in: scope, matchCase: matchCase.input.checked, regexp: regexp.input.checked };
       for await (const line of lines(await send('get', '/api/v1/search', { query, signal: running }), running)) {
         last = JSON.parse(line);
         if (last.error) throw new Failure(last.error);
         if (last.match) list.append(result(last.match));
         if (last.match) matches++;
-        tally.textContent = `${plural(matches, 'match', 'matches')} in ${plural(last.visited, 'znode')}${last.unreadable ? `, ${count(last.unreadable)} unreadable` : ''}`;
+        tally.textContent = `${plural(matches, 'match', 'matches')} in ${plural(last.visited, 'znode')} of ${query.path}${last.unreadable ? `, ${count(last.unreadable)} unreadable` : ''}`;
       }
       if (last.end === 'limit') fill(ending, notice('info', 'There may be more. Narrow the search to see them.'));
       else if (matches === 0) fill(ending, empty('search', 'Nothing matches', `No znode that you may read has “${q}”.`));

@@ -41,7 +41,7 @@ export function statCard(signal, at) {
         Object.assign(owner, { session: znode.stat.ephemeralOwner, element: h('span', {}, 'Asking the servers…') });
         findOwner(znode.path);
       }
-      fill(words, facts([
+      refill(words, facts([
         ...znode.facts.map(({ name, time, text }) => /** @type {[string, string]} */ ([name, time ? `${dateTime(time)} ${text}` : text])),
         ['Client', owned && owner.element],
       ]));

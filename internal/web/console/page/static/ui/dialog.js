@@ -80,9 +80,12 @@ export function openDialog(title, first, options = {}) {
     const action = steps.at(-1)?.action;
     if (action && !form.ariaBusy) advance(action.run);
   });
+  // The second half of a double click must not confirm the step that the first has brought.
+  footer.addEventListener('click', (event) => event.detail > 1 && event.preventDefault());
   dialog.addEventListener('close', () => {
     open.abort();
     dialog.remove();
+    if (document.activeElement === document.body) document.querySelector('main')?.focus({ preventScroll: true }); // its button is gone
   });
   window.addEventListener('popstate', () => dialog.close(), { signal: open.signal });
   document.body.append(dialog);

@@ -2,7 +2,7 @@
 
 // Keeps a part of a page up to date by asking again.
 
-import { hasCode } from '../api/failure.js';
+import { isOutage } from '../api/failure.js';
 import { fill, refill } from '../lib/dom.js';
 import { sleep, whileVisible } from '../lib/tasks.js';
 import { failed, loading } from './states.js';
@@ -32,7 +32,7 @@ export function live(element, signal, ms, content) {
         shown = true;
       } catch (error) {
         if (visible.aborted) return;
-        shown &&= hasCode(error, 'Offline', 'Unavailable', 'Timeout');
+        shown &&= isOutage(error);
         if (!shown) refill(element, failed(error, again));
       }
       if (!pause.signal.aborted) await sleep(ms, AbortSignal.any([visible, pause.signal]));

@@ -36,7 +36,7 @@ export async function planStep(job, signal, news) {
       job.done?.();
       return undefined;
     } catch (error) {
-      if (!hasCode(error, 'Changed')) throw error;
+      if (open.aborted || !hasCode(error, 'Changed')) throw error;
       return planStep(job, open, 'The znodes have changed since the preview, so nothing was written. This is the new plan.');
     }
   }
