@@ -38,7 +38,10 @@ func TestAFlagIsTheSameEverywhere(t *testing.T) {
 		}
 		kind, _ := pflag.UnquoteUsage(f)
 		same("type", strings.TrimSuffix(kind, ",...")) // backup asks only one server
-		same("letter", f.Shorthand)
+		// Apache's zkCleanup.sh has given -n another meaning.
+		if other := cmd.Flags().ShorthandLookup(first[f.Name+"letter"].value); other == nil || other == f {
+			same("letter", f.Shorthand)
+		}
 		if strings.HasPrefix(f.Value.Type(), "string") {
 			return
 		}

@@ -244,8 +244,9 @@ var samples = map[kind]string{text: "x", path: "./x", number: "1000", port: "200
 	ratio: "0.5", boolean: "true", yesNo: "no", list: "a,b", words: "stat", hours: "2"}
 
 var sampleOf = map[string]string{
-	"admin.operators": "ip:10.0.0.5",
-	"log.level":       "warn", "log.format": "json", "log.maxfilesize": "1MB", "auditlog.format": "json", "auditlog.maxfilesize": "1MB",
+	"admin.operators":          "ip:10.0.0.5",
+	"metricsProvider.jmxNames": "on",
+	"log.level":                "warn", "log.format": "json", "log.maxfilesize": "1MB", "auditlog.format": "json", "auditlog.maxfilesize": "1MB",
 
 	"dataDir":                                  "./data",
 	"clientPortAddress":                        "", // needs clientPort
