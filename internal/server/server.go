@@ -202,7 +202,7 @@ func (s *Server) words() *admin.Admin {
 	src := admin.Source{
 		Pipeline: s.pipe, Config: s.cfg, InForce: s.InForce, Started: time.Now(), Version: Version,
 		OpenConnections: s.ports.open, Rejected: s.ports.rejected, Connections: s.ports.each,
-		ClientAddr: s.ClientAddr, TLS: s.tlsStatus, Failure: s.failure,
+		ClientAddr: s.ClientAddr, SecureAddr: s.SecureClientAddr, TLS: s.tlsStatus, Failure: s.failure,
 		Stopping: s.stopping.Load, LogBlocked: s.store.Log().Blocked, LastSnapshot: s.store.LastSnapshot,
 		SecureConnections: s.ports.secure.each, SlowFsyncs: s.store.Log().Stats().Slow.Load,
 		Replaced:  s.store.Kept,

@@ -68,6 +68,8 @@ type Source struct {
 	// ClientAddr returns the address of the client port, which the system may have chosen. It
 	// returns nil until the port is open.
 	ClientAddr func() net.Addr
+	// SecureAddr is like ClientAddr, for the TLS port.
+	SecureAddr func() net.Addr
 	// TLS returns the state of TLS.
 	TLS func() TLS
 }

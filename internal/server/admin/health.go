@@ -31,6 +31,8 @@ func (a *Admin) Ready() error {
 		return err
 	case a.src.Stopping():
 		return errors.New("the server is stopping")
+	case a.src.ClientAddr() == nil && a.src.SecureAddr() == nil:
+		return errors.New(`it has no client port: set clientPort, or end its server line with ";2181"`)
 	case a.src.LogBlocked() > limit:
 		return fmt.Errorf("a write to the transaction log has waited more than %v for the disk", limit)
 	case a.src.Peer == nil && a.src.Pipeline.Paused():
