@@ -24,6 +24,7 @@ type file struct {
 	mode  int64
 	owner int
 	data  []byte
+	link  string // the target of a symbolic link
 }
 
 // below returns the files with a prefix before each name.
@@ -91,6 +92,9 @@ func (r *release) writeTar(w io.Writer, files []file) error {
 	t := tar.NewWriter(w)
 	for _, f := range files {
 		header := &tar.Header{Name: f.name, Mode: f.mode, Uid: f.owner, Size: int64(len(f.data)), ModTime: r.time}
+		if f.link != "" {
+			header.Typeflag, header.Linkname = tar.TypeSymlink, f.link
+		}
 		if err := t.WriteHeader(header); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 	"github.com/opencontainers/image-spec/specs-go"
@@ -15,6 +16,28 @@ import (
 
 // imageUser is the user and the group that own the volumes of the official image.
 const imageUser = 1000
+
+// A dockerImage is an oci.Image with a health check, for which that format only reserves the name.
+type dockerImage struct {
+	Created *time.Time `json:"created"`
+	oci.Platform
+	Config dockerConfig `json:"config"`
+	RootFS oci.RootFS   `json:"rootfs"`
+}
+
+type dockerConfig struct {
+	oci.ImageConfig
+	Healthcheck healthCheck
+}
+
+type healthCheck struct {
+	Test                           []string
+	Interval, Timeout, StartPeriod time.Duration
+	Retries                        int
+}
+
+// health allows ten minutes to load the data, as the manifests do.
+var health = healthCheck{[]string{"CMD", "/usr/bin/paddock", "container", "health"}, 10 * time.Second, 10 * time.Second, 10 * time.Minute, 6}
 
 // image writes an OCI image layout with one layer.
 func (r *release) image(w io.Writer, b *binary) error {
@@ -25,8 +48,8 @@ func (r *release) image(w io.Writer, b *binary) error {
 	var l layout
 	platform, schema, tag := oci.Platform{OS: b.os, Architecture: b.arch}, specs.Versioned{SchemaVersion: 2}, "paddock:"+r.version
 	layer := l.blob(oci.MediaTypeImageLayerGzip, gzipped(root.Bytes()))
-	config := l.blob(oci.MediaTypeImageConfig, encode(oci.Image{
-		Created: &r.time, Platform: platform, Config: r.imageConfig(),
+	config := l.blob(oci.MediaTypeImageConfig, encode(dockerImage{
+		Created: &r.time, Platform: platform, Config: dockerConfig{r.imageConfig(), health},
 		RootFS: oci.RootFS{Type: "layers", DiffIDs: []digest.Digest{digest.FromBytes(root.Bytes())}},
 	}))
 	manifest := l.blob(oci.MediaTypeImageManifest, encode(oci.Manifest{
@@ -46,11 +69,18 @@ func (r *release) image(w io.Writer, b *binary) error {
 
 func imageFiles(b *binary) []file {
 	files := []file{{name: "tmp/", mode: 0o1777}}
-	for _, dir := range []string{"conf/", "data/", "datalog/", "logs/"} {
+	for _, dir := range []string{"usr/", "usr/bin/", "usr/share/", "usr/share/doc/", "usr/share/doc/paddock/",
+		"var/", "var/lib/", "opt/", "opt/bitnami/", "opt/bitnami/zookeeper/"} {
+		files = append(files, file{name: dir, mode: 0o755})
+	}
+	// A new volume of Docker gets the owner of its mount point. So those of bitnami's and Confluent's images are here too.
+	for _, dir := range []string{"conf/", "data/", "datalog/", "logs/", "bitnami/", "bitnami/zookeeper/", "bitnami/zookeeper/data/",
+		"var/lib/zookeeper/", "var/lib/zookeeper/data/", "var/lib/zookeeper/log/"} {
 		files = append(files, file{name: dir, mode: 0o775, owner: imageUser}) // group 0 is that of any --user without a group
 	}
-	for _, dir := range []string{"usr/", "usr/bin/", "usr/share/", "usr/share/doc/", "usr/share/doc/paddock/"} {
-		files = append(files, file{name: dir, mode: 0o755})
+	for _, link := range [][2]string{{"usr/bin/zkServer.sh", "paddock"}, {"usr/bin/zkCli.sh", "paddock"},
+		{"bin", "usr/bin"}, {"opt/bitnami/zookeeper/bin", "/usr/bin"}} {
+		files = append(files, file{name: link[0], mode: 0o777, link: link[1]})
 	}
 	return append(files, below("usr/", []file{b.program(), b.copyright()})...)
 }

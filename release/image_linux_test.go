@@ -27,7 +27,7 @@ func unpackImage(t *testing.T) (root, []string) {
 
 func TestImage(t *testing.T) {
 	r, command := unpackImage(t)
-	if files := run(t, "find", r.dir, "!", "-type", "d", "!", "-name", "copyright", "-printf", "%P "); files != "usr/bin/paddock " {
+	if files := run(t, "find", r.dir, "-type", "f", "!", "-name", "copyright", "-printf", "%P "); files != "usr/bin/paddock " {
 		t.Errorf("the image has the files %s", files)
 	}
 	write(t, r.dir+"/etc/hosts", localhost)
@@ -35,8 +35,11 @@ func TestImage(t *testing.T) {
 	awaitStatus(t, "http://127.0.0.1:8080/readyz", http.StatusOK)
 	r.paddock(t, "cli", "create", "/kept", "in the volumes")
 	contains(t, r.paddock(t, "status"), "standalone")
-	if log := stop(); !strings.Contains(log, "msg=serving") {
-		t.Errorf("the container's output lacks the log:\n%s", log)
+	contains(t, succeed(t, r.command(health.Test[1:]...)), "standalone")
+	contains(t, succeed(t, r.command("/opt/bitnami/zookeeper/bin/zkServer.sh", "status")), "Mode: standalone")
+	contains(t, succeed(t, r.command("/bin/zkCli.sh", "get", "/kept")), "in the volumes")
+	if log := stop(); !strings.Contains(log, "msg=serving") || strings.Contains(log, "WARN") {
+		t.Errorf("the container's output lacks the log, or has a warning:\n%s", log)
 	}
 	contains(t, run(t, "stat", "-c", "%u:%g", r.dir+"/data/myid", r.dir+"/datalog/version-2/log.1"), "1000:1000\n1000:1000\n")
 
@@ -48,6 +51,10 @@ func TestImage(t *testing.T) {
 	contains(t, r.paddock(t, "cli", "-server", "127.0.0.1:2182", "get", "/kept"), "in the volumes")
 	stop()
 	contains(t, read(t, r.dir+"/logs/zookeeper.log"), "msg=serving")
+}
+
+func TestImageHasAHealthCheck(t *testing.T) {
+	contains(t, read(t, built(t, native, "oci.tar")), `"Healthcheck":{"Test":["CMD","/usr/bin/paddock","container","health"]`)
 }
 
 func TestImageWithAnotherUser(t *testing.T) {

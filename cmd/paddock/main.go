@@ -45,6 +45,12 @@ func main() {
 	defer stop()
 	stderr := logging.NewWriter(os.Stderr)
 	defer stderr.Flush(flushTime)
+	args, err := scriptArgs(os.Args)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "paddock:", err)
+		os.Exit(2)
+	}
+	os.Args = args
 	cmd, begun := root(), false
 	preferConfigFile(cmd, os.Args[1:])
 	cmd.SetErr(stderr)
@@ -88,7 +94,7 @@ func root() *cobra.Command {
 		}
 		cmd.AddCommand(commands...)
 	}
-	group("Run a server", serverCommand(nil, ""), containerCommand())
+	group("Run a server", serverCommand(&serverFlags{}), containerCommand())
 	group("Work with running servers", cliCommand(), consoleCommand(), readinessCommand(), topCommand(), doctorCommand(), handOverCommand(), adminCommand())
 	group("Back up and bring back", backupCommand(), restoreCommand(), undoCommand())
 	group("Read a server's files", historyCommand(), diffCommand(), getCommand(), logCommand(), snapshotCommand(), toolkitCommand())

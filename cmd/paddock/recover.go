@@ -70,7 +70,11 @@ this server serves. It refuses while this server has a leader. The exit status i
 			case f.Changed("at"):
 				return &exitError{2, errors.New("--at needs --from")}
 			}
-			return recoveryOf(os.Getenv).ask(cmd, restore, timeout)
+			setup, err := image.Read(os.Environ())
+			if err != nil {
+				return err
+			}
+			return recoveryOf(setup.Get).ask(cmd, restore, timeout)
 		},
 	}
 	cmd.Flags().StringVar(&from, "from", "", "restore this `SOURCE` first, as paddock restore reads it")

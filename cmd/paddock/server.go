@@ -37,13 +37,14 @@ const drainTime = 10 * time.Second
 type serverFlags struct {
 	base     map[string]string // defaults for the keys of a file
 	recovery recovery          // of a container, or ""
+	warnings []string          // of a container's variables
 	keys     map[string]string // zoo.cfg keys; the last value given wins
 	noValue  bool              // --set without a =
 	verbose  bool
 }
 
-func serverCommand(base map[string]string, r recovery) *cobra.Command {
-	f := serverFlags{base: base, recovery: r, keys: map[string]string{}}
+func serverCommand(f *serverFlags) *cobra.Command {
+	f.keys = map[string]string{}
 	cmd := &cobra.Command{
 		Use:   "server [zoo.cfg]",
 		Short: "run a server",
@@ -59,7 +60,7 @@ listens on every interface, as Apache's server does.`,
   paddock server /etc/zookeeper/zoo.cfg
   paddock server zoo.cfg --set maxClientCnxns=0 --set snapCount=50000`,
 		Args: cobra.MaximumNArgs(4),
-		RunE: func(cmd *cobra.Command, args []string) error { return runServer(cmd, args, f) },
+		RunE: func(cmd *cobra.Command, args []string) error { return runServer(cmd, args, *f) },
 	}
 	cmd.AddCommand(controlCommands()...)
 	fl := cmd.Flags()
@@ -105,7 +106,7 @@ func preferConfigFile(root *cobra.Command, args []string) {
 	if info, err := os.Stat(sub.Name()); err != nil || info.IsDir() {
 		return
 	}
-	if trial := serverCommand(nil, ""); trial.ParseFlags(rest) == nil && trial.Flags().NArg() == 0 {
+	if trial := serverCommand(&serverFlags{}); trial.ParseFlags(rest) == nil && trial.Flags().NArg() == 0 {
 		sub.Parent().RemoveCommand(sub)
 	}
 }
@@ -147,7 +148,15 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	if err != nil {
 		return &exitError{2, err}
 	}
+	src.Resolve = func(host string) error {
+		ctx, cancel := context.WithTimeout(cmd.Context(), lookupTime)
+		defer cancel()
+		return awaitName(ctx, net.DefaultResolver.LookupHost, host, cmd.ErrOrStderr())
+	}
 	cfg, invalid := shellenv.LoadConfig(src)
+	if invalid != nil && cmd.Context().Err() != nil { // SIGTERM has ended that wait
+		return nil
+	}
 	survivor := f.recovery != "" && f.recovery.taken()
 	if survivor && invalid == nil {
 		if err := f.recovery.prepare(cfg); err != nil {
@@ -162,7 +171,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	defer func() { err = out.finish(err) }()
 	log := out.log
 	ctx := serverSignals(cmd.Context(), log, out.stderr) // ends with SIGTERM
-	for _, w := range cfg.Warnings {
+	for _, w := range slices.Concat(f.warnings, cfg.Warnings) {
 		log.Warn(w)
 	}
 	if invalid != nil {
@@ -235,8 +244,7 @@ func announce(log *slog.Logger, cfg *config.Config, s *server.Server, took time.
 		log.Info("listening for TLS", "address", secure)
 	}
 	addr := cmp.Or(s.ClientAddr(), s.SecureClientAddr())
-	if addr == nil {
-		log.Warn("no clientPort is configured: the server accepts no clients")
+	if addr == nil { // the configuration has warned of it
 		return
 	}
 	if cfg.Distributed() {

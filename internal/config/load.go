@@ -323,6 +323,8 @@ func (l *loader) warnUnhonoured() {
 			head = "accepted without effect (" + r.why + ")"
 		case s.key == l.ownLine || r.fate == ensemble && (l.cfg.Distributed() || l.cfg.Admin.uses(s.key)):
 			continue
+		case r.fate == ensemble && l.cfg.Ensemble.Managed: // the server may grow into an ensemble
+			continue
 		case r.fate != notYet && !l.cfg.Distributed():
 			head = "no effect on a standalone server"
 		}

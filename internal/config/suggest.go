@@ -13,7 +13,7 @@ func suggest(key string) string {
 	if len(key) > 100 {
 		return "" // no key is so long, and the distance below is quadratic
 	}
-	best, bestDist := "", 3 // up to two typos
+	var keys []string
 	word := strings.TrimRight(key, "0123456789")
 	for _, r := range allRows() {
 		if family, ok := strings.CutSuffix(r.key, "N"); ok && r.pattern() && word != key && sameLetters(family, word) {
@@ -25,9 +25,34 @@ func suggest(key string) string {
 		if strings.EqualFold(r.key, key) || sameLetters(r.key, key) {
 			return r.key
 		}
-		// Short keys are close to everything.
-		if d := distance(strings.ToLower(key), strings.ToLower(r.key)); d < bestDist && d*4 < len(key) {
-			best, bestDist = r.key, d
+		keys = append(keys, r.key)
+	}
+	return Nearest(key, keys)
+}
+
+// Supports reports whether a key is known and has an effect.
+func Supports(key string) bool {
+	r := find(key)
+	return r != nil && (r.fate == honoured || r.fate == ensemble) || isProviderKey(key)
+}
+
+// KeyLike returns the supported key that has the letters of a name such as TICK_TIME, or "".
+func KeyLike(name string) string {
+	for _, r := range allRows() {
+		if !r.pattern() && sameLetters(r.key, name) && Supports(r.key) {
+			return r.key
+		}
+	}
+	return ""
+}
+
+// Nearest returns the one of names that word most likely stands for, or "".
+func Nearest(word string, names []string) string {
+	best, bestDist := "", 3 // up to two typos
+	for _, name := range names {
+		// Short names are close to everything.
+		if d := distance(strings.ToLower(word), strings.ToLower(name)); d < bestDist && d*4 < len(word) {
+			best, bestDist = name, d
 		}
 	}
 	return best

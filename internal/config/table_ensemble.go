@@ -18,7 +18,7 @@ func ensembleTable() []section {
 			{key: "reconfigEnabled", kind: boolean, spell: fileOnly, def: "false", bind: func(c *Config) any { return &c.Ensemble.ReconfigEnabled },
 				doc: "Allow [changes of the membership](../operate/ensembles.md#add-and-remove-servers) at run time."},
 			{key: "members.managed", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Ensemble.Managed },
-				doc: "Keep the membership with the data, and [move it to the server lines](../operate/members.md) by `reconfig`. `paddock container` sets it."},
+				doc: "Keep the membership with the data, and [move it to the server lines](../operate/members.md) by `reconfig`. `paddock container` sets it. A standalone server, which may grow, then does not warn of the keys for ensembles."},
 			{key: "members.found", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Ensemble.Found },
 				doc: "With `members.managed`: begin a new ensemble if every voter says that it has no data."},
 			{key: "peerType", kind: text, spell: fileOnly, check: checkPeerType, off: "participant", doc: "`participant` or `observer`; the server's own line wins."},

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package image makes zoo.cfg and myid from the ZOO_* variables of the official ZooKeeper image.
-// As that image does, it keeps the files that exist. It writes each file whole or not at all.
+// Package image makes zoo.cfg and myid from the variables of the official ZooKeeper image, of
+// bitnami's and of Confluent's. As the official image does, it keeps the files that exist. It writes
+// each file whole or not at all. It passes over no data, and no variable of security.
 package image
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -18,13 +18,17 @@ import (
 	"paddock/internal/sys/vfs"
 )
 
-const defaultDataDir = "/data"
+const (
+	defaultDataDir = "/data"
+	defaultLogDir  = "/datalog"
+	onlyServer     = "server.1=localhost:2888:3888"
+)
 
 // settings lists the variables that set one key each, with the defaults of the image zookeeper:3.9.5.
 // Its snapRetainCount of 3 is left out, since a count that is set ends the retention by time.
 var settings = []struct{ variable, key, value string }{
 	{"ZOO_DATA_DIR", "dataDir", defaultDataDir},
-	{"ZOO_DATA_LOG_DIR", "dataLogDir", "/datalog"},
+	{"ZOO_DATA_LOG_DIR", "dataLogDir", defaultLogDir},
 	{"ZOO_TICK_TIME", "tickTime", "2000"},
 	{"ZOO_INIT_LIMIT", "initLimit", "5"},
 	{"ZOO_SYNC_LIMIT", "syncLimit", "2"},
@@ -36,27 +40,23 @@ var settings = []struct{ variable, key, value string }{
 	{"ZOO_4LW_COMMANDS_WHITELIST", "4lw.commands.whitelist", ""},
 }
 
-// Prepare writes zoo.cfg and myid if they are missing, and returns the path of zoo.cfg.
-func Prepare(env func(string) string) (string, error) {
+// Prepare writes zoo.cfg and myid if they are missing, and returns the path of zoo.cfg. That
+// gets more lines than the official image's variables give.
+func Prepare(env func(string) string, more ...string) (string, error) {
 	if err := writeID(env); err != nil {
 		return "", err
 	}
-	dir := cmp.Or(env("ZOO_CONF_DIR"), "/conf")
-	text, err1 := withOperator(configuration(env), env)
-	users, err2 := clientUsers(env)
-	logins, err3 := quorumLogins(env)
-	if err := errors.Join(err1, err2, err3); err != nil {
+	text, err := withOperator(configuration(env, more...), env)
+	if err != nil {
 		return "", err
 	}
-	if logins != "" {
-		file := filepath.Join(dir, "jaas.conf")
-		if err := create(file, logins, 0o600); err != nil {
-			return "", err
-		}
-		text += "java.security.auth.login.config=" + escape(file) + "\n"
-	}
-	file := filepath.Join(dir, "zoo.cfg")
-	return file, create(file, text+users, 0o600) // it may contain passwords
+	file := ConfigFile(env)
+	return file, create(file, text, 0o600) // ZOO_CFG_EXTRA may contain passwords
+}
+
+// ConfigFile returns the path of zoo.cfg.
+func ConfigFile(env func(string) string) string {
+	return filepath.Join(cmp.Or(env("ZOO_CONF_DIR"), "/conf"), "zoo.cfg")
 }
 
 // Defaults returns the keys that apply even with a mounted zoo.cfg, unless they are set elsewhere.
@@ -96,7 +96,7 @@ func writeID(env func(string) string) error {
 	return nil
 }
 
-func configuration(env func(string) string) string {
+func configuration(env func(string) string, more ...string) string {
 	var lines []string
 	for _, s := range settings {
 		if value := cmp.Or(env(s.variable), s.value); value != "" {
@@ -105,11 +105,12 @@ func configuration(env func(string) string) string {
 	}
 	// Neither a published port nor a probe reaches a container's loopback interface.
 	const adminAddress = "admin.serverAddress="
-	if !strings.Contains(env("ZOO_CFG_EXTRA")+env("JVMFLAGS")+env("SERVER_JVMFLAGS"), adminAddress) {
+	if !strings.Contains(strings.Join(more, " ")+env("ZOO_CFG_EXTRA")+env("JVMFLAGS")+env("SERVER_JVMFLAGS"), adminAddress) {
 		lines = append(lines, adminAddress+"0.0.0.0")
 	}
 	lines = append(lines, "members.managed=true")
-	lines = append(lines, strings.Fields(cmp.Or(env("ZOO_SERVERS"), "server.1=localhost:2888:3888;2181"))...)
+	lines = append(lines, strings.Fields(cmp.Or(env("ZOO_SERVERS"), onlyServer+";2181"))...)
+	lines = append(lines, more...)
 	lines = append(lines, strings.Fields(env("ZOO_CFG_EXTRA"))...)
 	return strings.Join(lines, "\n") + "\n"
 }
@@ -119,6 +120,10 @@ func create(file, text string, perm fs.FileMode) error {
 	if exists, err := vfs.Exists(vfs.OS, file); exists || err != nil {
 		return err
 	}
+	return write(file, text, perm)
+}
+
+func write(file, text string, perm fs.FileMode) error {
 	err := os.MkdirAll(filepath.Dir(file), 0o755)
 	if err == nil {
 		err = vfs.ReplaceFile(vfs.OS, file, []byte(text), perm)

@@ -20,8 +20,7 @@ type user struct{ name, password string }
 
 // usersOf returns the users of the variables prefix+"USERS" and prefix+"PASSWORDS".
 func usersOf(env func(string) string, prefix string) (users []user, err error) {
-	separates := func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) }
-	names, passwords := strings.FieldsFunc(env(prefix+"USERS"), separates), strings.FieldsFunc(env(prefix+"PASSWORDS"), separates)
+	names, passwords := split(env(prefix+"USERS")), split(env(prefix+"PASSWORDS"))
 	if len(names) != len(passwords) {
 		return nil, fmt.Errorf("%sUSERS has %d entries, and %[1]sPASSWORDS has %[3]d: each user needs one password", prefix, len(names), len(passwords))
 	}
@@ -29,15 +28,6 @@ func usersOf(env func(string) string, prefix string) (users []user, err error) {
 		users = append(users, user{name, passwords[i]})
 	}
 	return users, nil
-}
-
-// clientUsers returns the lines of zoo.cfg for the SASL users of clients.
-func clientUsers(env func(string) string) (lines string, err error) {
-	users, err := usersOf(env, "ZOO_SERVER_")
-	for _, u := range users {
-		lines += "saslUser." + escape(u.name) + "=" + escape(u.password) + "\n"
-	}
-	return lines, err
 }
 
 // escape returns s as a key or a value of Java's properties.
@@ -63,14 +53,21 @@ func quorumLogins(env func(string) string) (string, error) {
 	case users == nil || own.name == "" || own.password == "":
 		return "", errors.New("SASL between servers needs all of ZOO_QUORUM_SERVER_USERS, ZOO_QUORUM_LEARNER_USER and ZOO_QUORUM_LEARNER_PASSWORD")
 	}
-	const module = " {\n  org.apache.zookeeper.server.auth.DigestLoginModule required"
-	quote := func(s string) string { return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"` }
 	text := "QuorumServer" + module
 	for _, u := range users {
 		text += "\n  " + quote("user_"+u.name) + "=" + quote(u.password)
 	}
-	return text + ";\n};\nQuorumLearner" + module + "\n  username=" + quote(own.name) + " password=" + quote(own.password) + ";\n};\n", nil
+	return text + ";\n};\n" + own.section("QuorumLearner"), nil
 }
+
+const module = " {\n  org.apache.zookeeper.server.auth.DigestLoginModule required"
+
+// section returns a section of a JAAS file with which u logs in.
+func (u user) section(name string) string {
+	return name + module + "\n  username=" + quote(u.name) + " password=" + quote(u.password) + ";\n};\n"
+}
+
+func quote(s string) string { return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"` }
 
 var digestAlg = regexp.MustCompile(`DigestAuthenticationProvider\.digestAlg=([\w/-]+)`)
 

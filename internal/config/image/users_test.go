@@ -14,12 +14,11 @@ import (
 
 // summary starts with the variables, and returns what the server learns of ids and users.
 func summary(t *testing.T, env environment) string {
-	env["ZOO_CONF_DIR"], env["ZOO_DATA_DIR"] = t.TempDir(), filepath.ToSlash(t.TempDir())
-	file, err := Prepare(env.get)
-	if err != nil {
-		return err.Error()
+	var environ []string
+	for name, value := range env {
+		environ = append(environ, name+"="+value)
 	}
-	cfg, err := config.Load(config.Source{File: file, Env: env.get})
+	_, cfg, err := load(t, environ)
 	if err != nil {
 		return err.Error()
 	}

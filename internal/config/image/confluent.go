@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package image
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paddock/internal/config"
+)
+
+// irregular has the variables of Confluent's image whose names are not their keys in capitals.
+var irregular = map[string]string{
+	"SSL_OCPS":            "ssl.ocsp",
+	"SSL_QUORUM_OCPS":     "ssl.quorum.ocsp",
+	"AUTH_PROVIDER_SASL":  "authProvider.sasl",
+	"AUTH_PROVIDER_X509":  "authProvider.x509",
+	"LOG4J_ROOT_LOGLEVEL": "log.level",
+}
+
+// confluent translates the variables of confluentinc/cp-zookeeper.
+func (s *Setup) confluent() {
+	s.id("ZOOKEEPER_SERVER_ID")
+	var lines []string
+	for _, family := range []string{"server", "group", "weight"} {
+		list := s.value("ZOOKEEPER_" + strings.ToUpper(family) + "S")
+		for i, entry := range strings.Split(strings.Join(strings.Fields(list), ""), ";") {
+			if entry != "" {
+				lines = append(lines, fmt.Sprintf("%s.%d=%s", family, i+1, entry))
+			}
+		}
+	}
+	s.alias("ZOO_SERVERS", strings.Join(lines, " "), "ZOOKEEPER_SERVERS")
+	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
+		rest, ok := strings.CutPrefix(name, "ZOOKEEPER_")
+		if !ok || s.known[name] {
+			continue
+		}
+		key := irregular[rest]
+		if key == "" {
+			key = config.KeyLike(rest)
+		}
+		if s.known[name] = key != ""; s.known[name] {
+			s.set(key, s.vars[name], name)
+		}
+	}
+	if lines == nil {
+		return
+	}
+	if s.vars["ZOO_MY_ID"] == "" {
+		s.refuse("ZOOKEEPER_SERVERS needs ZOOKEEPER_SERVER_ID")
+	}
+	s.fill("initLimit", "10", "")
+	s.fill("syncLimit", "5", "")
+	if s.keys["secureClientPort"].value == "" {
+		s.fill("clientPort", "2181", "")
+	}
+}

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package image
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"paddock/internal/config"
+)
+
+// A Setup is a container's environment. The variables of bitnami's and Confluent's images are
+// translated into those of the official image, or into keys.
+type Setup struct {
+	Warnings []string
+
+	root     string            // of the places that volumes.go knows; only tests set it
+	vars     map[string]string // without the empty ones
+	known    map[string]bool   // the names that were asked for
+	keys     map[string]source // what the other images' variables set
+	jaas     string            // the text of a JAAS file
+	problems []error
+}
+
+// A source is a key's value, and the variable that it comes from.
+type source struct{ value, variable string }
+
+// Read interprets an environment in the form of os.Environ. It writes nothing. Its errors name
+// the variables, and no secret.
+func Read(environ []string) (*Setup, error) { return read(environ, "") }
+
+func read(environ []string, root string) (*Setup, error) {
+	s := &Setup{root: root, vars: map[string]string{}, known: map[string]bool{}, keys: map[string]source{}}
+	for _, pair := range environ {
+		if name, value, _ := strings.Cut(pair, "="); value != "" && !link.MatchString(pair) {
+			s.vars[name] = value
+		}
+	}
+	for _, name := range plainVariables {
+		s.value(name)
+	}
+	for _, setting := range settings {
+		s.set(setting.key, s.value(setting.variable), setting.variable)
+	}
+	s.findConf()
+	s.bitnami()
+	s.confluent()
+	s.checkUnknown()
+	if len(s.problems) > 0 {
+		return nil, errors.Join(s.problems...)
+	}
+	for _, setting := range settings {
+		s.vars[setting.variable] = s.keys[setting.key].value
+		delete(s.keys, setting.key)
+	}
+	if _, ok := s.keys["clientPort"]; ok || s.keys["secureClientPort"].value != "" {
+		s.vars["ZOO_SERVERS"] = cmp.Or(s.vars["ZOO_SERVERS"], onlyServer)
+	}
+	return s, s.findVolumes()
+}
+
+// plainVariables are read besides those of settings. The last ones belong to Apache's scripts
+// and to the official image's build, and need no action.
+var plainVariables = []string{"ZOO_MY_ID", "ZOO_MY_ID_OFFSET", "ZOO_OPERATOR_PASSWORD", "ZOO_SERVERS", "ZOO_CFG_EXTRA",
+	"ZOO_CONF_DIR", "ZOO_LOG_DIR", "ZOO_DATADIR_AUTOCREATE_DISABLE", "ZOO_LOG_FILE", "ZOO_LOG4J_PROP", "ZOO_USER"}
+
+// link matches what Kubernetes and Docker set for a service with a name such as zookeeper-client.
+var link = regexp.MustCompile(`^ZOO(KEEPER)?_(\w+_)?(SERVICE_(HOST|PORT\w*)=|PORT_\d+_(TCP|UDP|SCTP)|PORT=(tcp|udp|sctp)://|ENV_|NAME=/)`)
+
+// Get returns the value of a variable of the official image, or of any variable outside ZOO_*.
+func (s *Setup) Get(name string) string { return s.vars[name] }
+
+// Prepare writes the files that are missing, and returns the path of zoo.cfg.
+func (s *Setup) Prepare() (string, error) {
+	if err := s.checkVolumes(); err != nil {
+		return "", err
+	}
+	if s.jaas != "" {
+		if err := write(s.JAASFile(), s.jaas, 0o600); err != nil {
+			return "", err
+		}
+	}
+	var lines []string
+	for _, key := range slices.Sorted(maps.Keys(s.keys)) {
+		if !config.IsSecret(key) {
+			lines = append(lines, key+"="+escape(s.keys[key].value))
+		}
+	}
+	return Prepare(s.Get, lines...)
+}
+
+// Defaults returns the keys that apply unless zoo.cfg sets them. Those of security are among
+// them, so that they hold beside an older or a mounted file. Passwords are only here.
+func (s *Setup) Defaults() map[string]string {
+	defaults := Defaults(s.Get)
+	for key, from := range s.keys {
+		if security.MatchString(from.variable) || config.IsSecret(key) {
+			defaults[key] = from.value
+		}
+	}
+	// Prepare reports a wrong password.
+	if line, _ := withOperator("", s.Get); line != "" {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		defaults[key] = value
+	}
+	return defaults
+}
+
+func (s *Setup) refuse(format string, args ...any) {
+	s.problems = append(s.problems, fmt.Errorf(format, args...))
+}
+
+// value returns a variable, or the content of the file that its _FILE form names.
+func (s *Setup) value(name string) string {
+	first := !s.known[name]
+	s.known[name], s.known[name+"_FILE"] = true, true
+	if file := s.vars[name+"_FILE"]; first && file != "" {
+		data, err := os.ReadFile(file)
+		if s.vars[name] = strings.TrimRight(string(data), "\r\n"); err != nil {
+			s.refuse("%s_FILE: %v", name, err)
+		} else if s.vars[name] == "" {
+			s.refuse("%s_FILE: %s is empty", name, file)
+		}
+	}
+	return s.vars[name]
+}
+
+// set records a key, unless the value is empty.
+func (s *Setup) set(key, value, variable string) {
+	if value == "" {
+		return
+	}
+	if old, ok := s.keys[key]; ok && old.value != value {
+		s.refuse("%s and %s give %s different values: remove one", old.variable, variable, key)
+	}
+	s.keys[key] = source{value, variable}
+}
+
+// fill sets the default of another image, unless any variable sets the key.
+func (s *Setup) fill(key, value, variable string) {
+	if _, ok := s.keys[key]; !ok && s.extra()[key] == "" {
+		s.set(key, value, variable)
+	}
+}
+
+// extra returns the keys of ZOO_CFG_EXTRA.
+func (s *Setup) extra() map[string]string {
+	keys := map[string]string{}
+	for _, line := range strings.Fields(s.vars["ZOO_CFG_EXTRA"]) {
+		key, value, _ := strings.Cut(line, "=")
+		keys[key] = value
+	}
+	return keys
+}
+
+// alias gives a variable of the official image the value that comes from another one.
+func (s *Setup) alias(official, value, variable string) {
+	if old := s.vars[official]; old != "" && value != "" && old != value {
+		s.refuse("%s contradicts %s: remove one", variable, official)
+	}
+	s.vars[official] = cmp.Or(value, s.vars[official])
+}
+
+// id takes the server's id from a variable of another image.
+func (s *Setup) id(variable string) {
+	id := s.value(variable)
+	if strings.Trim(id, "0123456789") != "" {
+		s.refuse("%s=%q: want a number", variable, id)
+	}
+	s.alias("ZOO_MY_ID", id, variable)
+}
+
+// security matches the names of variables that may be meant to close the server.
+var security = regexp.MustCompile(`(?i)AUTH|ANONYMOUS|SASL|JAAS|KERBEROS|KRB|TLS|SSL|SECUR|KEYSTORE|TRUSTSTORE|CERT|FIPS|ACL(S|_|$)|PASSW|USER|DIGEST`)
+
+// checkUnknown refuses the variables of security that nothing has read, and warns of the others.
+func (s *Setup) checkUnknown() {
+	known := slices.Sorted(maps.Keys(s.known))
+	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
+		if s.known[name] || !strings.HasPrefix(name, "ZOO_") && !strings.HasPrefix(name, "ZOOKEEPER_") {
+			continue
+		}
+		hint := ""
+		if meant := config.Nearest(strings.Replace(name, "ZOOKEEPER_", "ZOO_", 1), known); meant != "" {
+			hint = "; did you mean " + meant + "?"
+		}
+		if on, isSwitch := switches[strings.ToLower(s.vars[name])]; security.MatchString(name+hint) && (on || !isSwitch) {
+			s.refuse("%s is not supported, and the server might be open without it: remove it, or set its key in ZOO_CFG_EXTRA%s", name, hint)
+		} else {
+			s.Warnings = append(s.Warnings, name+" is not a known variable and has no effect"+hint)
+		}
+	}
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package image
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"paddock/internal/config"
+)
+
+// ErrVolumes marks the errors about data that the server would pass over.
+var ErrVolumes = errors.New("the server would start without data that is there")
+
+// A layout is where an image keeps its data.
+type layout struct {
+	data    string
+	logs    []string // the usual place comes first
+	volumes []string // a mount at one of these shows that the layout is meant
+}
+
+var layouts = []layout{
+	{defaultDataDir, []string{defaultLogDir}, []string{defaultDataDir, defaultLogDir}},
+	{"/bitnami/zookeeper/data", []string{"/bitnami/zookeeper/data", "/bitnami/zookeeper/dataLog"},
+		[]string{"/bitnami", "/bitnami/zookeeper", "/bitnami/zookeeper/data"}},
+	{"/var/lib/zookeeper/data", []string{"/var/lib/zookeeper/log", "/var/lib/zookeeper/data"},
+		[]string{"/var/lib/zookeeper", "/var/lib/zookeeper/data", "/var/lib/zookeeper/log"}},
+	// The volume of one of those two, mounted where the official image has its own.
+	{"/data/data", []string{"/data/data", "/data/log", "/data/dataLog"}, nil},
+}
+
+// bitnamiConf is where users of that image mount a zoo.cfg.
+const bitnamiConf = "/opt/bitnami/zookeeper/conf"
+
+func (s *Setup) findConf() {
+	if s.exists(bitnamiConf + "/zoo.cfg") {
+		s.vars["ZOO_CONF_DIR"] = cmp.Or(s.vars["ZOO_CONF_DIR"], s.root+bitnamiConf)
+	}
+}
+
+// findVolumes fills in the directories that no variable names.
+func (s *Setup) findVolumes() error {
+	if s.vars["ZOO_DATA_DIR"] == "" {
+		data, err := s.findData()
+		if err != nil {
+			return err
+		}
+		s.vars["ZOO_DATA_DIR"] = data
+	}
+	l, ok := layoutOf(s.vars["ZOO_DATA_DIR"])
+	if !ok || l.data == defaultDataDir || s.vars["ZOO_DATA_LOG_DIR"] != "" {
+		return nil
+	}
+	// Logs stay where they are. New ones go to a volume.
+	dirs := append(slices.Clone(l.logs), defaultLogDir)
+	s.vars["ZOO_DATA_LOG_DIR"] = l.data
+	if i := slices.IndexFunc(dirs, s.hasLogs); i >= 0 {
+		s.vars["ZOO_DATA_LOG_DIR"] = dirs[i]
+	} else if s.mounted(dirs[0], filepath.Dir(dirs[0])) {
+		s.vars["ZOO_DATA_LOG_DIR"] = dirs[0]
+	}
+	return nil
+}
+
+// findData prefers the layout with data, and then another image's volume: Docker always mounts one at /data.
+func (s *Setup) findData() (string, error) {
+	if data := s.ownKeys()["dataDir"]; data != "" {
+		if _, ok := layoutOf(data); ok {
+			return data, nil
+		}
+		return defaultDataDir, nil
+	}
+	var found []string
+	for _, l := range layouts {
+		if s.hasSnapshots(l.data) {
+			found = append(found, l.data)
+		}
+	}
+	if len(found) > 1 {
+		return "", fmt.Errorf("%w: %s each have data; set ZOO_DATA_DIR to the right one", ErrVolumes, strings.Join(found, " and "))
+	}
+	for _, l := range layouts[1:] {
+		if s.mounted(l.volumes...) {
+			found = append(found, l.data)
+		}
+	}
+	return append(found, defaultDataDir)[0], nil
+}
+
+// ownKeys returns the keys that win over the variables for directories.
+func (s *Setup) ownKeys() map[string]string {
+	keys, err := config.ReadKeys(ConfigFile(s.Get))
+	if err != nil { // there is no file yet, or the server will report it
+		return s.extra()
+	}
+	keys["dataLogDir"] = cmp.Or(keys["dataLogDir"], keys["dataDir"])
+	return keys
+}
+
+// checkVolumes returns an error if a directory of the server is empty, and its files are elsewhere.
+func (s *Setup) checkVolumes() error {
+	own := s.ownKeys()
+	data := filepath.Clean(cmp.Or(own["dataDir"], DataDir(s.Get)))
+	logs := filepath.Clean(cmp.Or(own["dataLogDir"], s.vars["ZOO_DATA_LOG_DIR"], defaultLogDir))
+	passedOver := func(what, dir, variable, key string) error {
+		if own[key] != "" {
+			variable = key
+		}
+		return fmt.Errorf("%w: %s has %s; set %s=%[2]s, or take the files away if they are not wanted", ErrVolumes, dir, what, variable)
+	}
+	// The command also runs outside containers, where those places belong to other servers.
+	var dataDirs, logDirs []string
+	_, usual := layoutOf(data)
+	for _, l := range layouts {
+		if usual || s.mounted(l.volumes...) {
+			dataDirs, logDirs = append(dataDirs, l.data, filepath.Dir(l.data)), append(logDirs, l.logs...)
+		}
+	}
+	if !s.exists(filepath.Join(data, "myid")) { // later, a backup may be put there
+		dataDirs = append(dataDirs, s.below(data, 2)...)
+	}
+	if i := slices.IndexFunc(dataDirs, s.hasSnapshots); i >= 0 && !s.hasSnapshots(data) {
+		return passedOver("snapshots", dataDirs[i], "ZOO_DATA_DIR", "dataDir")
+	}
+	logDirs = append(logDirs, data)
+	if i := slices.IndexFunc(logDirs, s.hasLogs); i >= 0 && !s.hasLogs(logs) {
+		return passedOver("transaction logs", logDirs[i], "ZOO_DATA_LOG_DIR", "dataLogDir")
+	}
+	return nil
+}
+
+func layoutOf(data string) (layout, bool) {
+	for _, l := range layouts {
+		if l.data == filepath.ToSlash(filepath.Clean(data)) {
+			return l, true
+		}
+	}
+	return layout{}, false
+}
+
+func (s *Setup) exists(file string) bool {
+	_, err := os.Stat(s.root + file)
+	return err == nil
+}
+
+func (s *Setup) hasSnapshots(dir string) bool { return s.has(dir, "snapshot.") }
+func (s *Setup) hasLogs(dir string) bool      { return s.has(dir, "log.") }
+
+// has reports whether dir has data files with a prefix. What this user may not list counts
+// for the snapshots, so that the server fails there and does not begin anew elsewhere.
+func (s *Setup) has(dir, prefix string) bool {
+	files, err := os.ReadDir(filepath.Join(s.root+dir, "version-2"))
+	if _, known := layoutOf(dir); known && prefix == "snapshot." && errors.Is(err, os.ErrPermission) && s.exists(dir) {
+		return true
+	}
+	return slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), prefix) })
+}
+
+// below returns the directories below dir, without the hidden ones.
+func (s *Setup) below(dir string, depth int) (dirs []string) {
+	files, _ := os.ReadDir(s.root + dir) // the server reports a directory that it cannot read
+	for _, f := range files {
+		if depth > 0 && f.IsDir() && !strings.HasPrefix(f.Name(), ".") {
+			sub := filepath.Join(dir, f.Name())
+			dirs = append(append(dirs, sub), s.below(sub, depth-1)...)
+		}
+	}
+	return dirs
+}
+
+// mounted reports whether one of dirs is a mount point.
+func (s *Setup) mounted(dirs ...string) bool {
+	table, _ := os.ReadFile(s.root + "/proc/self/mountinfo") // only Linux has it
+	for line := range strings.Lines(string(table)) {
+		if fields := strings.Fields(line); len(fields) > 4 && slices.Contains(dirs, fields[4]) {
+			return true
+		}
+	}
+	return false
+}
