@@ -153,7 +153,7 @@ func ToStream(ctx context.Context, opt Options, w io.Writer, after *proto.Zxid) 
 }
 
 // openPlan makes a plan and opens its files, which keeps them from a purge. It starts again if the
-// server purges a file before that, or has not logged a committed transaction yet.
+// server purges a file before that, has not logged a committed transaction yet, or lags.
 func (r *run) openPlan(have end) (*plan, error) {
 	const attempts, delay = 5, 50 * time.Millisecond
 	for i := 1; ; i++ {
@@ -166,7 +166,7 @@ func (r *run) openPlan(have end) (*plan, error) {
 			p.Warnings = append(p.Warnings, r.warnings...)
 			return p, nil
 		}
-		if i == attempts || !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errNotLogged) {
+		if i == attempts || !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errNotLogged) && !errors.Is(err, errLags) {
 			return nil, err
 		}
 		time.Sleep(time.Duration(i) * delay)

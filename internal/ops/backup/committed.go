@@ -16,7 +16,10 @@ import (
 	"paddock/proto"
 )
 
-var errNotLogged = errors.New("the files lack the server's last transaction")
+var (
+	errNotLogged = errors.New("the files lack the server's last transaction")
+	errLags      = errors.New("this member lags behind the one that the last run has copied")
+)
 
 // ErrNoAddress is the error of an Options.Srvr that does not know the server.
 var ErrNoAddress = errors.New("name its client port with --server")

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/manifest"
 	"paddock/internal/sys/vfs"
@@ -53,6 +54,10 @@ func endOf(m *manifest.Manifest) end {
 // does not tell, since a server that was emptied uses it again. The error says that they are known not to.
 func (e end) isIn(s *survey) (bool, error) {
 	if e.zxid == none || s.latest(e.zxid) != e.zxid {
+		// Across a gap only the lineage tells another ensemble from this one. A restore begins a new one.
+		if ours, theirs := e.marks[lineageMark], s.lineage.ID; ours != "" && theirs != "" && ours != theirs && s.lineage.Origin.Kind != lineage.Restored {
+			return false, otherHistory("the backup is of the ensemble with the lineage %s, and the server has %s", ours, theirs)
+		}
 		return false, nil
 	}
 	if e.marks == nil {
@@ -76,6 +81,8 @@ func (e end) isIn(s *survey) (bool, error) {
 
 // marks tell histories apart at one zxid. Which kinds there are depends on the files. Manifests store them.
 type marks map[string]string
+
+const lineageMark = "lineage"
 
 func (s *survey) marksAt(z proto.Zxid) (marks, error) {
 	m := marks{}

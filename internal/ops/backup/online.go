@@ -81,6 +81,8 @@ func findLeader(ctx context.Context, a control.Admin, all []*url.URL) (leader *u
 				err = fmt.Errorf("its mode is %s, and only the leader restores: name all members", mode)
 			case err == nil && leader == nil:
 				leader, found = u, stats
+			case err == nil && stats.Server.Zxid != found.Server.Zxid:
+				return nil, found, fmt.Errorf("%s and %s both lead, so nothing was changed: name the members of one ensemble, each once", leader.Host, u.Host)
 			}
 			if err != nil {
 				electing = electing || errors.As(err, new(*control.Refusal))

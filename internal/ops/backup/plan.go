@@ -28,6 +28,9 @@ func (r *run) plan(have end) (*plan, error) {
 		return nil, err
 	}
 	if last < have.zxid {
+		if id := s.lineage.ID; id != "" && id == have.marks[lineageMark] {
+			return nil, fmt.Errorf("%w: the backup ends at %s, and the member at %s", errLags, have.zxid, last)
+		}
 		return nil, otherHistory("the backup ends at %s, and the server at %s", have.zxid, last)
 	}
 	known, err := have.isIn(s)
@@ -52,7 +55,13 @@ func (r *run) plan(have end) (*plan, error) {
 	if n := len(snapshots); n > 0 && worthCopying(snapshots[n-1], have, parts) {
 		r.addSnapshot(p, snapshots[n-1])
 	}
-	if p.marks, err = s.marksAt(last); err == nil && len(p.files) > 0 {
+	if p.marks, err = s.marksAt(last); err != nil {
+		return nil, cmp.Or(r.ctx.Err(), err)
+	}
+	if s.lineage.ID != "" {
+		p.marks[lineageMark] = s.lineage.ID
+	}
+	if len(p.files) > 0 {
 		err = r.try(r.DataDir, r.LogDir, p.unused(s.snapshots), last)
 	}
 	return p, cmp.Or(r.ctx.Err(), err)
@@ -65,6 +74,9 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 		return nil, 0, err
 	}
 	s = &survey{fs: r.pace}
+	if d, _ := src.ReadLineage(); d.Note != nil && d.Note.Settled { // a backup does not need the note
+		s.lineage = *d.Note
+	}
 	if s.snapshots, err = src.Snapshots(); len(s.snapshots) == 0 || src.IsFile() {
 		logs, _ := src.Logs()
 		return nil, 0, cmp.Or(err, fmt.Errorf("%s is not a directory with snapshots%s", r.DataDir, storage.AdviceWithoutSnapshot(logs)))
@@ -87,6 +99,8 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 		return nil, 0, err
 	}
 	switch last = s.latest(limit); {
+	case last < to.least && to.least < first: // the server is behind the backup, so no log was read
+		last = to.least
 	case last < to.least:
 		err = notLogged(to.least)
 	case limit == storage.Latest && len(s.parts) > 0:

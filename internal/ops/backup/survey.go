@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -20,6 +21,7 @@ type survey struct {
 	snapshots []storage.File // all of them, ascending
 	parts     []part         // ascending
 	hasLogs   bool
+	lineage   lineage.Lineage // of a member, if it is settled
 }
 
 // A part is consecutive transactions in one log. A part ends at each snapshot's zxid, and at the survey's first.
