@@ -25,12 +25,14 @@ import (
 type scheduleFlags struct {
 	every, keepFor time.Duration
 	metrics        string
+	dryRun         bool
 }
 
 func (s *scheduleFlags) define(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.Func("every", "keep running, and back up at this `INTERVAL`, such as 1h", atLeastASecond(&s.every))
 	f.Func("keep-for", "remove the chains of backups that are older than this `DURATION`, such as 168h (default: none)", atLeastASecond(&s.keepFor))
+	f.BoolVarP(&s.dryRun, "dry-run", "n", false, "with --keep-for: print the chains that a run would remove now, and write nothing")
 	f.StringVar(&s.metrics, "metrics", "", "with --every: serve the age of the last success to Prometheus on `HOST:PORT`")
 }
 
@@ -53,6 +55,8 @@ func (s *scheduleFlags) check(from, to string) error {
 		return errors.New("--every cannot read standard input again")
 	case s.every == 0 && s.metrics != "":
 		return errors.New("--metrics needs --every")
+	case s.dryRun && s.keepFor == 0:
+		return errors.New("--dry-run needs --keep-for: without it a backup removes nothing")
 	case s.keepFor > 0 && s.keepFor < s.every:
 		return errors.New("--keep-for is shorter than --every")
 	}
@@ -64,6 +68,14 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 	target, err := store.Open(ctx, to)
 	if err != nil {
 		return err
+	}
+	if b.schedule.dryRun {
+		limit := time.Now().Add(-b.schedule.keepFor)
+		old, err := chains.Expired(ctx, target, limit)
+		if err != nil {
+			return err
+		}
+		return output.Expired(os.Stdout, b.json, to, limit, old)
 	}
 	if b.schedule.every == 0 {
 		r, err := b.runChains(ctx, to)

@@ -111,6 +111,7 @@ func TestVerifyChecksEveryChain(t *testing.T) {
 	snapshots, _ := filepath.Glob(filepath.Join(to, "*", "snapshot.1"))
 	editFile(t, snapshots[0], halve)
 	wantPast(t, dataWithZnodes(t, 20), "backup --keep-for 1h "+to, 0, "*a new chain is needed: *cut short*", "*no logs*", "backup=full *")
+	wantPast(t, "nowhere", "backup --dry-run --keep-for 1h "+to, 0, "target=* keep_since=* chains_given_up=0")
 	wantPast(t, to, "backup verify", 1, "chain=*/000001-*", "chain=*/000002-*", "first=0x1 *", "status=ok *znodes=2*", "paddock: */000001-*cut short*")
 }
 
@@ -122,6 +123,7 @@ func TestWrongCommandLinesOfSchedules(t *testing.T) {
 		"--keep-for 7d " + to:            "a day is 24h",
 		"--every 2h --keep-for 1h " + to: "shorter than --every",
 		"--metrics 127.0.0.1:0 " + to:    "needs --every",
+		"--dry-run " + to:                "needs --keep-for",
 		"--every 1h -":                   "need a directory",
 	} {
 		wantPast(t, to, "backup "+flags, 2, "*"+want+"*")

@@ -36,6 +36,15 @@ func Chains(w io.Writer, json bool, done chains.Report) (err error) {
 	return cmp.Or(err, r.Flush())
 }
 
+// Expired prints the report of a dry run of --keep-for.
+func Expired(w io.Writer, json bool, target string, limit time.Time, old []chains.Old) (err error) {
+	r := NewRecords(w, json)
+	for _, c := range old {
+		err = cmp.Or(err, r.print("would_remove", c.Chain, "last_run", past.Stamp(c.Ended.UnixMilli())))
+	}
+	return cmp.Or(err, r.print("target", target, "keep_since", past.Stamp(limit.UnixMilli()), "chains_given_up", len(old)), r.Flush())
+}
+
 // Chain names the chain that the next lines are about.
 func Chain(w io.Writer, json bool, path string) error {
 	r := NewRecords(w, json)

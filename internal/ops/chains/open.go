@@ -127,7 +127,15 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 	case found < len(all)-1:
 		s.warnf("the newest chain does not have that moment, so an earlier one is read: %s", c)
 	}
+	// The earlier chain is not taken unasked: it may be another history with the same zxids.
+	if found > 0 && slices.ContainsFunc(c.Files, c.lacks) {
+		s.warnf("%s has lost a part; the chain before it is %s", c, all[found-1])
+	}
 	return c, nil
+}
+
+func (c *chain) lacks(f manifest.File) bool {
+	return slices.ContainsFunc(objectsOf(f), func(name string) bool { return !c.has(name) })
 }
 
 func (c *chain) beginsBy(m past.Moment) bool {

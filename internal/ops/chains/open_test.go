@@ -47,6 +47,11 @@ func TestChoiceOfAChain(t *testing.T) {
 				r.Errorf("%v: got %s and the warning %q", c, files.DataDir, warning)
 			}
 		}
+		r.spoil(r.chains()[2], "log.1", true)
+		s, warnings := r.source(), ""
+		s.Warn = func(text string) { warnings += text }
+		s.Open(r.Context(), r.moment("0x2"), r.moment("0x2"))
+		wantText(r.T, warnings, "the chain before it is "+r.chains()[1].String())
 		r.spoil(r.chains()[2], manifest.Name, true)
 		_, err := r.restored("now")
 		wantText(r.T, err, "the chain before it is "+r.chains()[1].String())

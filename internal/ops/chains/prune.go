@@ -6,6 +6,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"paddock/internal/ops/store"
 )
 
 // abandoned is how long nothing is written to an unfinished chain in S3 before it counts as a leftover.
@@ -40,6 +42,25 @@ func (r *run) prune(ctx context.Context, expire bool) error {
 	return nil
 }
 
+// An Old is a chain that a run would remove.
+type Old struct {
+	Chain string    // its path
+	Ended time.Time // its last run
+}
+
+// Expired returns the chains in s that a run removes if it keeps the time after limit. It changes nothing.
+func Expired(ctx context.Context, s store.Store, limit time.Time) (found []Old, err error) {
+	all, _, err := list(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	old, err := expired(ctx, finished(all), limit)
+	for _, c := range old {
+		found = append(found, Old{c.String(), c.ended()})
+	}
+	return found, err
+}
+
 // expired returns the chains whose last run was before limit, and which an intact chain has replaced before limit.
 // So the data as it was at limit stays, even if the runs have failed since then, and the server came back empty.
 func expired(ctx context.Context, all []*chain, limit time.Time) (old []*chain, err error) {
@@ -53,19 +74,24 @@ func expired(ctx context.Context, all []*chain, limit time.Time) (old []*chain, 
 			return nil, err
 		}
 		for _, c := range all[:i] {
-			ended := c.lastWritten()
-			if err := c.load(ctx); err == nil {
-				ended = c.Time
-			} else if !isDamage(err) {
+			if err := c.load(ctx); err != nil && !isDamage(err) {
 				return nil, err
 			}
-			if ended.Before(limit) {
+			if c.ended().Before(limit) {
 				old = append(old, c)
 			}
 		}
 		break
 	}
 	return old, nil
+}
+
+// ended returns the time of the last run, after load.
+func (c *chain) ended() time.Time {
+	if c.Manifest == nil {
+		return c.lastWritten()
+	}
+	return c.Time
 }
 
 // lastWritten goes by the clock of the store.

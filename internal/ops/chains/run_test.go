@@ -40,8 +40,11 @@ func TestOnlyWhollyOldChainsGo(t *testing.T) {
 		r.runAfter(0, "1")
 		r.runAfter(6*day, "1 2")
 		r.runAfter(7*day-time.Second, "1 2 3") // the first was begun long ago, but ends within the week
-		if removed := r.runAfter(2*time.Second, "2 3").Removed; len(removed) != 1 {
-			r.Errorf("the report names %v", removed)
+		old, err := Expired(r.Context(), r.store, time.Now().Add(2*time.Second-r.opt.KeepFor))
+		must(r.T, err)
+		r.wantChains("1 2 3")
+		if removed := r.runAfter(2*time.Second, "2 3").Removed; len(removed) != 1 || len(old) != 1 || old[0].Chain != removed[0] {
+			r.Errorf("the report names %v, and the dry run %v", removed, old)
 		}
 		r.opt.KeepFor = 0
 		r.runAfter(100*day, "2 3 4")
