@@ -29,7 +29,7 @@ func adminCommand() *cobra.Command {
 	return commandGroup("admin", "end sessions, list followers, show and change settings",
 		controlCommand("end-session SESSION", "end a session, and delete its ephemeral znodes", `End a session, which frees its locks. Any member can end a session of any other,
 except a local session. The client learns of it a moment later, so stop a holder
-that may still be working.`+rightsHelp, cobra.ExactArgs(1), endSession, authFlag),
+that may still be working.`+rightsHelp, cobra.ExactArgs(1), endSession, authFlag, dryRunFlag),
 		controlCommand("close-connection SESSION|IP:PORT", "close one connection; its session stays", `Close the connection of a session, or the one from an address. The client connects
 again, perhaps to another member. The address may also be that of a follower's link.
 Name all members, because each knows only its own connections.`+rightsHelp, cobra.ExactArgs(1), closeConnection, authFlag),
@@ -50,11 +50,16 @@ type controlFlags struct {
 	control.Admin
 	settings dial.Settings
 	auth     string
+	dryRun   bool
 	out      output.Control
 }
 
 func authFlag(cmd *cobra.Command, c *controlFlags) {
 	cmd.Flags().StringVar(&c.auth, "auth", "ip:", "the identity as `SCHEME:DATA`: digest:USER:PASSWORD, x509: or ip:")
+}
+
+func dryRunFlag(cmd *cobra.Command, c *controlFlags) {
+	cmd.Flags().BoolVarP(&c.dryRun, "dry-run", "n", false, "print what would be removed, and change nothing")
 }
 
 func controlCommand(use, short, long string, args cobra.PositionalArgs,
@@ -93,7 +98,11 @@ func endSession(ctx context.Context, c *controlFlags, args []string) error {
 	if err != nil {
 		return &exitError{2, err}
 	}
-	ended, err := c.EndSession(ctx, id)
+	end := c.EndSession
+	if c.dryRun {
+		end = c.WouldEnd
+	}
+	ended, err := end(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -114,7 +123,6 @@ func closeConnection(ctx context.Context, c *controlFlags, args []string) error 
 }
 
 func keepMembersCommand() *cobra.Command {
-	var dryRun bool
 	timeout := time.Minute
 	run := func(ctx context.Context, c *controlFlags, args []string) error {
 		var ids []int64
@@ -123,7 +131,7 @@ func keepMembersCommand() *cobra.Command {
 		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		members, err := c.KeepMembers(ctx, ids, dryRun)
+		members, err := c.KeepMembers(ctx, ids, c.dryRun)
 		if err != nil {
 			return err
 		}
@@ -132,8 +140,7 @@ func keepMembersCommand() *cobra.Command {
 	cmd := controlCommand("keep-members ID,...", "remove all other members of an ensemble of containers", `Remove all members but the named ones from an ensemble with members.managed, so that
 their containers can stop. A named server that was removed and still follows becomes a
 member again. The leader refuses if the named servers would have no quorum.
-Name all members in --admin.`+rightsHelp, cobra.ExactArgs(1), run, authFlag)
-	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "print what would be removed, and change nothing")
+Name all members in --admin.`+rightsHelp, cobra.ExactArgs(1), run, authFlag, dryRunFlag)
 	cmd.Flags().Var((*dial.Timeout)(&timeout), "timeout", "how long to try: a `TIME` such as 10s, or milliseconds")
 	return cmd
 }

@@ -59,6 +59,7 @@ func TestAdminCommands(t *testing.T) {
 	want("close-connection SESSION ANN", 0, `^closed the connection from 127.0.0.1:\d+; session 0x\w+ stays\n$`)
 	want("end-session 1f ANN", 2, "no session id")
 	want("end-session SESSION", 1, "--auth must")
+	want("end-session SESSION ANN --dry-run", 0, `^would end session 0x\w+ at 127.*; ephemeral znodes to delete: 0\n$`)
 	want("end-session SESSION ANN", 0, `^ended session 0x\w+; ephemeral znodes deleted: 0\n$`)
 	want("end-session 0x1f ANN", 1, "no such session")
 	admins[0].Close()

@@ -24,15 +24,22 @@ var (
 	ErrNoConnection = errors.New("this server has no such connection")
 )
 
-// EndSession ends a session of any member, or a local session of this one. It returns when this
-// server has deleted the ephemeral znodes, and says how many the session had.
-func (s *Server) EndSession(ctx context.Context, id proto.SessionID) (ephemerals int, err error) {
+// Ephemerals returns how many ephemeral znodes a session has.
+func (s *Server) Ephemerals(id proto.SessionID) (int, error) {
 	if s.pipe.Sessions().Get(int64(id)) == nil {
 		return 0, ErrNoSession
 	}
 	v := s.tree.View(0)
-	ephemerals = v.NumEphemerals(int64(id))
-	v.Close()
+	defer v.Close()
+	return v.NumEphemerals(int64(id)), nil
+}
+
+// EndSession ends a session of any member, or a local session of this one. It returns when this
+// server has deleted the ephemeral znodes, and says how many the session had.
+func (s *Server) EndSession(ctx context.Context, id proto.SessionID) (ephemerals int, err error) {
+	if ephemerals, err = s.Ephemerals(id); err != nil {
+		return 0, err
+	}
 	const look, repeat = 5 * time.Millisecond, time.Second
 	for asked := (time.Time{}); s.pipe.Sessions().Get(int64(id)) != nil; {
 		if time.Since(asked) > repeat {

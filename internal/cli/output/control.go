@@ -32,6 +32,9 @@ func (c Control) line(value any, format string, args ...any) error {
 
 // Ended writes one line.
 func (c Control) Ended(e control.Ended) error {
+	if e.DryRun {
+		return c.line(e, "would end session %s at %s; ephemeral znodes to delete: %d", e.Session, e.Server, e.Ephemerals)
+	}
 	return c.line(e, "ended session %s; ephemeral znodes deleted: %d", e.Session, e.Ephemerals)
 }
 

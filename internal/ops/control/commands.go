@@ -44,12 +44,22 @@ type Ended struct {
 	Server     string `json:"server"` // the admin server that did it
 	Session    string `json:"session"`
 	Ephemerals int    `json:"ephemerals"` // that it had
+	DryRun     bool   `json:"dry_run,omitempty"`
 }
 
 // EndSession ends a session, and returns when one member has deleted its ephemeral znodes.
 func (a Admin) EndSession(ctx context.Context, id proto.SessionID) (e Ended, err error) {
 	e.Server, err = a.first(ctx, func(ctx context.Context, u *url.URL) error {
 		return a.post(ctx, u, "end_session", map[string]string{"session": id.String()}, &e)
+	})
+	return e, err
+}
+
+// WouldEnd is the dry run of EndSession.
+func (a Admin) WouldEnd(ctx context.Context, id proto.SessionID) (e Ended, err error) {
+	e.DryRun = true
+	e.Server, err = a.first(ctx, func(ctx context.Context, u *url.URL) error {
+		return a.post(ctx, u, "end_session", map[string]any{"session": id.String(), "dry_run": true}, &e)
 	})
 	return e, err
 }

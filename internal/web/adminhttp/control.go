@@ -74,6 +74,12 @@ func readArguments(r io.Reader) (arguments, error) {
 	return args, nil
 }
 
+// takeDryRun removes the argument dry_run, and reports whether it was set.
+func (a arguments) takeDryRun() bool {
+	defer delete(a, "dry_run")
+	return a["dry_run"] != nil && *a["dry_run"] != "false"
+}
+
 // only returns the one argument of a command.
 func (a arguments) only(name string) (string, error) {
 	if len(a) != 1 || a[name] == nil {
@@ -92,6 +98,7 @@ func (s *Server) logChange(x exchange, message string, details ...any) {
 }
 
 func (s *Server) endSession(x exchange, args arguments) (admin.Object, error) {
+	dryRun := args.takeDryRun()
 	text, err := args.only("session")
 	if err != nil {
 		return nil, err
@@ -102,8 +109,12 @@ func (s *Server) endSession(x exchange, args arguments) (admin.Object, error) {
 	}
 	ctx, cancel := context.WithTimeout(x.req.Context(), endTime)
 	defer cancel()
-	n, err := s.zk.EndSession(ctx, id)
+	n, err := s.zk.Ephemerals(id)
+	if !dryRun {
+		n, err = s.zk.EndSession(ctx, id)
+	}
 	switch {
+	case dryRun:
 	case err == nil:
 		s.logChange(x, "an operator has ended a session", "session", id, "ephemerals", n)
 	case err != server.ErrNoSession:
@@ -135,8 +146,7 @@ func (s *Server) closeConnection(x exchange, args arguments) (admin.Object, erro
 
 func (s *Server) keepMembers(x exchange, args arguments) (admin.Object, error) {
 	var ids []int64
-	dryRun := args["dry_run"] != nil && *args["dry_run"] != "false"
-	delete(args, "dry_run")
+	dryRun := args.takeDryRun()
 	text, err := args.only("ids")
 	if err != nil {
 		return nil, err
