@@ -26,7 +26,7 @@ if [[ -f $ZOOCFGDIR/java.env ]]; then . "$ZOOCFGDIR/java.env"; fi
 if [[ $ZOOBINDIR != /usr/share/* && $ZOOBINDIR != /usr/bin ]]; then : "${ZOO_LOG_DIR:=$ZOOKEEPER_PREFIX/logs}"; fi
 
 # The two files need not export what they set, and the server must not apply them again.
-export JVMFLAGS SERVER_JVMFLAGS CLIENT_JVMFLAGS ZOOPIDFILE ZOO_LOG_DIR ZOO_DATADIR_AUTOCREATE_DISABLE
+export JAVA_OPTS KAFKA_OPTS JVMFLAGS SERVER_JVMFLAGS CLIENT_JVMFLAGS ZOOPIDFILE ZOO_LOG_DIR ZOO_DATADIR_AUTOCREATE_DISABLE
 export PADDOCK_SOURCED_DIR=$ZOOCFGDIR
 
 if [[ -z ${PADDOCK-} ]] && ! PADDOCK=$(PATH=$ZOOBINDIR:$ZOOKEEPER_PREFIX:$PATH type -P paddock); then

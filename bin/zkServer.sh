@@ -24,7 +24,7 @@ banner() {
 
 # These come first, so that the caller's options win.
 : "${ZOO_LOG_FILE:=zookeeper-${USER-}-server-$HOSTNAME.log}"
-SERVER_JVMFLAGS="-Dzookeeper.log.dir=\"${ZOO_LOG_DIR:-.}\" -Dzookeeper.log.file=\"$ZOO_LOG_FILE\" ${SERVER_JVMFLAGS-}"
+SERVER_JVMFLAGS="\"-Dzookeeper.log.dir=${ZOO_LOG_DIR:-.}\" \"-Dzookeeper.log.file=$ZOO_LOG_FILE\" ${SERVER_JVMFLAGS-}"
 # The server warns that these have no effect.
 SERVER_JVMFLAGS+=${JMXPORT:+ -Dcom.sun.management.jmxremote.port=$JMXPORT}${ZK_SERVER_HEAP:+ -Xmx${ZK_SERVER_HEAP}m}
 

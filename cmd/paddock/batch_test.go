@@ -23,6 +23,7 @@ func TestBatchFiles(t *testing.T) {
 		status     int
 	}{
 		{"zkServer.cmd", "tickTime", 2},
+		{"zkServer.cmd start", `does not take "start"`, 2},
 		{"zkServer.cmd --set snapCount=many", "snapCount", 2},
 		{"zkCli.cmd -client-configuration missing", "missing", 2},
 		{"zkTxnLogToolkit.cmd missing", "File doesn't exist or not readable: missing", 1},

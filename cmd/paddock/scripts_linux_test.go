@@ -18,7 +18,7 @@ var scriptMasks = [][2]string{
 	{`(?m)^(grep|mkdir): .*\n`, ""},
 	{`process \d+`, "process N"},
 	{`(version 3\.9\.5)\S* \d{4}-\d\d-\d\d \d\d:\d\d UTC`, "$1 DATE"},
-	{`(?m)^.* > .*-server-.*\.out. 2>&1 < /dev/null$`, "COMMAND"},
+	{`(?m)^.* >>? .*-server-.*\.out. 2>&1 < /dev/null$`, "COMMAND"},
 	{`(?s)--stdout--\n.*abc.*--stderr--(.*Invalid config)`, "LOG $1"},
 	{` +(ZooKeeper config file)`, " $1"},
 }
@@ -136,6 +136,22 @@ func TestScriptNamesTheLogFiles(t *testing.T) {
 	in.configure(installedConf+"zoo.cfg", "log.toFile=true", "audit.enable=true", "auditlog.file=audit.log")
 	in.expect("zkServer.sh start && ZOO_LOG_FILE=my.log zkServer.sh restart && zkServer.sh stop", 0)
 	in.expect("cd opt/zookeeper/logs && grep -c msg=stopped *", 0, "my.log:1", "zookeeper-me-server-here.log:1", "audit.log:0")
+	in.expect("grep -h JVMFLAGS opt/zookeeper/logs/*", 1)
+}
+
+func TestScriptKeepsTheAuditLog(t *testing.T) {
+	in := install(t)
+	in.configure(installedConf+"zoo.cfg", "audit.enable=true")
+	in.expect("zkServer.sh start && zkCli.sh -server $ADDR create /payroll && zkServer.sh restart", 0)
+	in.expect("cat opt/zookeeper/logs/*.out", 0, "znode=/payroll")
+}
+
+func TestScriptsCreateNoMangledDirectory(t *testing.T) {
+	in := install(t)
+	in.configure(installedConf+"zoo.cfg", `dataDir=.\data`)
+	in.expect("zkServer.sh start", 1, "write dataDir=./data")
+	in.expect("zkServer-initialize.sh", 1, "write dataDir=./data")
+	in.expect("test -e .data", 1)
 }
 
 func TestScriptsPassArgumentsAndStatus(t *testing.T) {

@@ -9,18 +9,6 @@ import (
 
 // The checks of single values that need more than a kind and bounds. Each returns a reason to refuse, or "".
 
-// checkDir rejects a path that looks like a mistake, so that no database is created there. It accepts any directory
-// that exists.
-func checkDir(s string) string {
-	if s == "" {
-		return ""
-	}
-	if hint := hintPath(s); hint != "" && !isDir(s) {
-		return "there is no such directory" + hint
-	}
-	return ""
-}
-
 func checkSuperDigest(s string) string {
 	user, digest, ok := strings.Cut(s, ":")
 	if s != "" && (!ok || user == "" || digest == "") {

@@ -73,8 +73,6 @@ func TestRefused(t *testing.T) {
 		{"comment behind a directory", "dataLogDir=/x # logs", "zoo.cfg:2: dataLogDir=/x # logs: there is no such directory (a comment must stand on a line of its own)"},
 		{"directory in a variable", "dataLogDir=%ZK_HOME%/x", "there is no such directory (nothing replaces a variable here)"},
 		{"home directory", "dataLogDir=~/x", "there is no such directory (nothing replaces a variable here)"},
-		{"backslashes", `dataLogDir=C:\zk\data`, "zoo.cfg:2: dataLogDir=C:zkdata: there is no such directory (a backslash escapes the next character; write / or two of them)"},
-		{"backslash that is a tab", `dataLogDir=C:\temp`, "there is no such directory (a backslash"},
 		{"address at port 0", "clientPort=0\nclientPortAddress=::1", "zoo.cfg:3: clientPortAddress=::1: is set but clientPort is 0"},
 		{"one of", "snapshot.compression.method=lz4", `zoo.cfg:2: snapshot.compression.method=lz4: must be one of "", "gz", "snappy"`},
 		{"election", "electionAlg=1", `zoo.cfg:2: electionAlg=1: must be one of "3"`},

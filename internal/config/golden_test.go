@@ -19,7 +19,7 @@ var differs = map[string]struct{ why, outcome string }{
 	"multi-address enabled":            {"the key counts in the file, too", "ok"},
 	"quorum myid not in list":          {"refused at once rather than later in the start", "no server.9 line"},
 	"server id 300 with extendedTypes": {"refused at once rather than later in the start", "at most 254"},
-	"windows path backslashes":         {"an empty database in C:datazk is never intended", "there is no such directory"},
+	"windows path backslashes":         {"an empty database in C:datazk is never intended", "a backslash escapes"},
 	"BOM first line":                   {"the mark is ignored, so that tickTime counts", "ok"},
 	"multi-address different roles":    {"the key counts in the file, so that the next fault shows", "same role"},
 	"server two semicolons":            {"a second client part is the TLS address of 3.10", "ok"},

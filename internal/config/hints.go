@@ -3,6 +3,7 @@
 package config
 
 import (
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -47,6 +48,19 @@ func hintPath(s string) string {
 		return hintVariable
 	case noSlash.MatchString(s) || strings.ContainsFunc(s, func(r rune) bool { return r < ' ' }):
 		return hintBackslash
+	}
+	return ""
+}
+
+// HintMissing returns a suffix for the message that a configuration file is missing, or "".
+func HintMissing(file string) string {
+	sample := filepath.Join(filepath.Dir(file), "zoo_sample.cfg")
+	switch {
+	case isFile(file):
+	case isFile(file + ".txt"): // Notepad adds it, and Explorer hides it
+		return "; rename " + file + ".txt to " + filepath.Base(file)
+	case isFile(sample):
+		return "; copy " + sample + " to " + filepath.Base(file)
 	}
 	return ""
 }

@@ -15,6 +15,7 @@ type jvmFlags struct {
 	props    []jvmProperty // in order; of a name given twice, the last counts, as in a JVM
 	ignored  []string      // names of flags that mean nothing outside a JVM, without repetition
 	jmxAgent bool          // a flag loads jmx_exporter
+	unread   []jvmProperty // without values: only a shell could tell those
 	findings
 }
 
@@ -35,11 +36,13 @@ func readJVMFlags(env func(string) string, shell func(*Script), dir string) jvmF
 		env = func(string) string { return "" }
 	}
 	v := &shellVars{env: env, shell: shell, set: map[string]shellVar{"ZOOCFGDIR": {value: dir}}}
+	var f jvmFlags
+	f.oldStart(v, dir)
 	if dir != "" && !SameFile(dir, env("PADDOCK_SOURCED_DIR")) { // bin/zkEnv.sh has run those of that directory
 		v.source(filepath.Join(dir, "zookeeper-env.sh"))
 		v.source(filepath.Join(dir, "java.env"))
 	}
-	f := jvmFlags{findings: v.findings}
+	f.take(v)
 	f.javaOptions(v.get("JAVA_TOOL_OPTIONS"))
 	f.javaOptions(v.get("JDK_JAVA_OPTIONS"))
 	if off := v.get("ZOO_DATADIR_AUTOCREATE_DISABLE"); off.value != "" {
@@ -51,28 +54,16 @@ func readJVMFlags(env func(string) string, shell func(*Script), dir string) jvmF
 	f.javaOptions(v.get("_JAVA_OPTIONS"))
 
 	for _, name := range flagVars {
-		f.warnUnused(shellVar{env(name), Origin{File: name}}, fmt.Sprintf("%s overwrites the variable", v.get(name).origin))
-	}
-	// Other packages of the server pass these.
-	for _, name := range []string{"JAVA_OPTS", "KAFKA_OPTS"} {
-		f.warnUnused(v.get(name), "write it into SERVER_JVMFLAGS")
-	}
-	if dir != "" {
-		f.environmentFile(filepath.Join(dir, "environment"), env, shell)
+		f.warnUnused(shellVar{value: env(name), origin: Origin{File: name}}, fmt.Sprintf("%s overwrites the variable", v.get(name).origin))
 	}
 	return f
 }
 
-// environmentFile warns of settings in file that did not reach the environment. The file is meant for systemd or a
-// distribution's scripts.
-func (f *jvmFlags) environmentFile(file string, env func(string) string, shell func(*Script)) {
-	v := &shellVars{env: func(string) string { return "" }, shell: shell, set: map[string]shellVar{}}
-	v.source(file)
-	for _, name := range append([]string{"JAVA_OPTS"}, flagVars...) {
-		if env(name) == "" {
-			f.warnUnused(v.get(name), "the server's environment has no "+name+": systemd leaves out lines that begin with export")
-		}
-	}
+// take adds what the reader of scripts has found.
+func (f *jvmFlags) take(v *shellVars) {
+	f.warnings = append(f.warnings, v.warnings...)
+	f.problems = append(f.problems, v.problems...)
+	f.unread = append(f.unread, v.unread...)
 }
 
 // warnUnused warns of the settings in a variable that have no effect.
@@ -108,6 +99,7 @@ func (f *jvmFlags) javaOptions(from shellVar) {
 	if strings.Contains(from.value, Unread) {
 		f.warnings = append(f.warnings, other.warnings...)
 	}
+	f.unread = append(f.unread, other.unread...)
 	for _, p := range other.props {
 		if isSetting(p.name) {
 			f.props = append(f.props, p)
@@ -125,6 +117,9 @@ var variable = regexp.MustCompile(`^\$(?:(\w+)|\{(\w+)\})$`)
 
 // add reads the flags of a variable. No message repeats a value: it may be a password, or the rest of one.
 func (f *jvmFlags) add(from shellVar) {
+	for _, m := range propertyWithGap.FindAllStringSubmatch(from.marked, -1) {
+		f.warn("%s: %s uses $%s, which is empty or not set", from.origin, m[1], m[2])
+	}
 	last := "" // the previous flag
 	flags := splitFlags(from.value)
 	for i := 0; i < len(flags); i++ {
@@ -140,6 +135,7 @@ func (f *jvmFlags) add(from shellVar) {
 			last = "-D" + nameOnly(name)
 			if strings.Contains(def, Unread) {
 				f.warn("%s: %s is not read: only a shell can evaluate it", from.origin, last)
+				f.unread = append(f.unread, jvmProperty{name: name, origin: from.origin})
 				continue
 			}
 			if flags[i].quotes && isSetting(name) {

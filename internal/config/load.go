@@ -81,6 +81,7 @@ type setting struct {
 	origin     Origin
 	rank       int
 	property   string // its name as a system property, when it came as one
+	mended     string // see property
 }
 
 // loader gathers what one Load finds.
@@ -106,9 +107,10 @@ func Load(src Source) (*Config, error) {
 		QuorumTLS:  tlsconf.Settings{Role: tlsconf.Quorum},
 	}}
 	l.collectBase()
-	l.collectProperties()
+	unread := l.collectProperties()
 	l.collectFile()
 	l.collectFlags()
+	l.refuseUnread(unread)
 	l.applyDefaults()
 	l.applyChosen()
 	l.resolve()
@@ -150,7 +152,8 @@ func (l *loader) collectBase() {
 var clientProperties = []string{"request.timeout", "clientCnxnSocket", "server.principal", "server.realm",
 	"disableAutoWatchReset"}
 
-func (l *loader) collectProperties() {
+// collectProperties returns the properties whose values it could not read.
+func (l *loader) collectProperties() (unread []jvmProperty) {
 	dir := ""
 	if l.src.File != "" {
 		dir = filepath.Dir(l.src.File)
@@ -194,6 +197,7 @@ func (l *loader) collectProperties() {
 			l.ignored = append(l.ignored, "-D"+nameOnly(p.name))
 		}
 	}
+	return flags.unread
 }
 
 func (l *loader) collectFile() {
@@ -202,12 +206,12 @@ func (l *loader) collectFile() {
 	}
 	data, err := readFile(l.src.File)
 	if err != nil {
-		l.refuse(Origin{File: l.src.File}, "", "", plainOS(err))
+		l.refuse(Origin{File: l.src.File}, "", "", plainOS(err)+HintMissing(l.src.File))
 		return
 	}
 	l.cfg.Text = maskedText(data)
 	for _, p := range l.parseProperties(l.src.File, data) {
-		s := setting{key: p.key, value: p.value, origin: Origin{l.src.File, p.line}, rank: rankFile}
+		s := setting{key: p.key, value: p.value, origin: Origin{l.src.File, p.line}, rank: rankFile, mended: p.mended}
 		l.noteSecret(s.key, s.value, s.origin)
 		if old, ok := l.chosen[p.key]; ok && old.rank == rankBareProperty && old.value != s.value {
 			l.warn("%s: %s=%s is overridden by -D%s=%s of %s", s.origin, p.key, printable(mask(p.key, s.value)),
@@ -270,7 +274,10 @@ func (l *loader) applyChosen() {
 			continue
 		}
 		l.cfg.Given[s.key] = Given{Value: s.value, Origin: s.origin}
-		reason, note := r.store(l.cfg, s.value)
+		reason, note := checkDataDir(s.key, s.value, s.mended), ""
+		if reason == "" {
+			reason, note = r.store(l.cfg, s.value)
+		}
 		if reason != "" {
 			l.refuse(s.origin, s.key, s.value, reason)
 		}

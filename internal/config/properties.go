@@ -18,7 +18,8 @@ const fileMax = 1 << 20
 // A property is one key of a file, trimmed at both ends as Apache's server does.
 type property struct {
 	key, value string
-	line       int // of the first character of the key, counted from 1
+	line       int    // of the first character of the key, counted from 1
+	mended     string // the value as a path with /, if the format has consumed a backslash that was meant as one
 }
 
 // readProperties reads a file of at most fileMax bytes and parses it.
@@ -49,10 +50,19 @@ func (f *findings) parseProperties(file string, data []byte) (props []property) 
 		key, err := unescape(rawKey)
 		value, err2 := unescape(rawValue)
 		if err := cmp.Or(err, err2); err != nil {
-			f.refuse(Origin{file, s.line}, nameOnly(string(rawKey)), "", err.Error())
+			hint := hintBackslash
+			if slices.Contains(dataDirKeys, key) {
+				hint = "; " + adviseSlashes(key, withSlashes(rawValue))
+			}
+			f.refuse(Origin{file, s.line}, nameOnly(string(rawKey)), "", err.Error()+hint)
 			continue
 		}
 		p := property{key: trimJava(key), value: trimJava(value), line: s.line}
+		if s.swallowed > 0 {
+			p.mended = withSlashes(rawValue[:max(0, len(rawValue)-s.swallowed)]) + "/"
+		} else if manglesPath(rawValue) {
+			p.mended = withSlashes(rawValue)
+		}
 		if slices.ContainsFunc(s.text, func(c byte) bool { return c >= 0x80 }) {
 			f.warn(`%s:%d: %s: bytes above 0x7f are read as ISO-8859-1, as Apache ZooKeeper does; write \uXXXX for other characters`,
 				file, s.line, nameOnly(p.key))
@@ -84,10 +94,12 @@ type lineScanner struct {
 	text []byte
 	line int // natural line the text starts on
 	from int // where that line starts; the text ends before pos
+
+	swallowed int // bytes at the end of text that look like a line of their own
 }
 
 func (s *lineScanner) next() bool {
-	s.text = nil
+	s.text, s.swallowed = nil, 0
 	for s.pos < len(s.data) {
 		s.from = s.pos
 		nat := trimLeft(s.natural())
@@ -102,6 +114,9 @@ func (s *lineScanner) next() bool {
 				break
 			}
 			nat = trimLeft(s.natural())
+		}
+		if len(s.text) > 0 && bytes.ContainsAny(nat, "=#") {
+			s.swallowed = len(nat)
 		}
 		s.text = append(s.text, nat...)
 		if len(s.text) > 0 { // a lone backslash is nothing

@@ -63,11 +63,11 @@ func (l *loader) failed(key string) bool {
 
 func (l *loader) resolveDirs() {
 	c := l.cfg
-	if _, ok := l.given("dataDir"); !ok && !l.unreadable() {
+	if _, ok := l.given("dataDir"); !ok && !l.unreadable() && !l.failed("dataDir") {
 		l.refuseGiven("dataDir", "is not set")
 	}
 	c.DataLogDir = cmp.Or(c.DataLogDir, c.DataDir)
-	for _, key := range []string{"dataDir", "dataLogDir"} {
+	for _, key := range dataDirKeys {
 		dir, ok := l.given(key)
 		ok = ok && !l.failed(key)
 		if ok && dir != "" && !filepath.IsAbs(dir) && !strings.HasPrefix(dir, "./") && l.cfg.Given[key].Origin.File != l.src.BaseName {

@@ -4,10 +4,12 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -15,33 +17,43 @@ import (
 // shellVars is the environment after the plain assignments of shell scripts. The scripts are parsed, never run.
 // Values that need a shell are marked as unread.
 type shellVars struct {
-	env   func(string) string
-	set   map[string]shellVar // by the scripts
-	shell func(*Script)       // may be nil
+	env    func(string) string
+	set    map[string]shellVar // by the scripts
+	shell  func(*Script)       // may be nil
+	unread []jvmProperty       // named in statements that were skipped
 	findings
 }
 
 type shellVar struct {
 	value  string
 	origin Origin
+	marked string // value with its gaps; get fills it in
 }
 
 // Unread replaces a part of a value that only a shell could evaluate. No environment variable can contain it.
 const Unread = "\x00"
 
+// A gap stands in a script's value where a variable was empty. It has the variable's name between two marks.
+const gapMark = "\x01"
+
+var (
+	gap             = regexp.MustCompile(gapMark + `\w+` + gapMark)
+	propertyWithGap = regexp.MustCompile(`(-D[\w.-]+)=[^\s` + gapMark + `]*` + gapMark + `(\w+)` + gapMark)
+)
+
 func (v *shellVars) get(name string) shellVar {
 	if s, ok := v.set[name]; ok {
-		return s
+		return shellVar{gap.ReplaceAllString(s.value, ""), s.origin, s.value}
 	}
-	return shellVar{v.env(name), Origin{File: name}}
+	return shellVar{value: v.env(name), origin: Origin{File: name}}
 }
 
-// flagVars are the variables whose flags reach Apache's server by way of its scripts.
-var flagVars = []string{"SERVER_JVMFLAGS", "JVMFLAGS"}
+// flagVars are the variables whose flags reach the server by way of the scripts of Debian, Kafka and Apache.
+var flagVars = []string{"JAVA_OPTS", "KAFKA_OPTS", "SERVER_JVMFLAGS", "JVMFLAGS"}
 
 // optionVars are all variables that are searched for settings.
-var optionVars = append([]string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "JAVA_OPTS", "KAFKA_OPTS",
-	"ZOO_DATADIR_AUTOCREATE_DISABLE"}, flagVars...)
+var optionVars = append([]string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "ZOO_DATADIR_AUTOCREATE_DISABLE"},
+	flagVars...)
 
 // source reads a script if there is one, as a shell's "." does. It warns of a statement that is not a plain
 // assignment only if the statement may change one of optionVars.
@@ -81,12 +93,44 @@ type Script struct {
 	vars  *shellVars
 }
 
-// Get returns the value of a variable.
-func (s *Script) Get(name string) string { return s.vars.get(name).value }
+// Get returns the value of a variable, for use in Set, and reports whether it has any.
+func (s *Script) Get(name string) (value string, ok bool) {
+	v := s.vars.get(name)
+	if _, assigned := s.vars.set[name]; !assigned && v.value == "" {
+		if v.value = s.ofBash(name); v.value == "" && !slices.Contains(optionVars, name) {
+			return gapMark + name + gapMark, false
+		}
+	}
+	return cmp.Or(v.marked, v.value), v.value != ""
+}
+
+// bashVariable matches the names that bash, or zkEnv.sh, sets by itself.
+var bashVariable = regexp.MustCompile(`^(\W|0|BASH\w*|S?RANDOM|PPID|GROUPS|SECONDS|EPOCH\w+|LINENO|(OS|HOST|MACH)TYPE|ZOOBINDIR|ZOOKEEPER_PREFIX)$`)
+
+// ofBash returns the value that a variable would have in bash without being in the environment.
+func (s *Script) ofBash(name string) (value string) {
+	switch name {
+	case "HOSTNAME":
+		value, _ = os.Hostname()
+	case "PWD":
+		value, _ = os.Getwd()
+	case "UID":
+		value = strconv.Itoa(os.Getuid())
+	case "EUID":
+		value = strconv.Itoa(os.Geteuid())
+	case "BASH_SOURCE":
+		value = s.file
+	default:
+		if bashVariable.MatchString(name) {
+			value = Unread
+		}
+	}
+	return value
+}
 
 // Set applies an assignment in a line.
 func (s *Script) Set(name, value string, line uint) {
-	s.vars.set[name] = shellVar{value, Origin{s.file, int(line)}}
+	s.vars.set[name] = shellVar{value: value, origin: Origin{s.file, int(line)}}
 }
 
 // MayChange notes that a skipped statement may change a variable, and reports whether that may be one of optionVars.
@@ -104,16 +148,20 @@ func (s *Script) MayChange(name string) (hasOptions bool) {
 	return false
 }
 
-// WarnSkipped warns that the statement in these lines is not read.
-func (s *Script) WarnSkipped(from, to uint) {
+// Skipped notes that the statement in these lines is not read. It warns if the statement sets options.
+func (s *Script) Skipped(from, to uint, setsOptions bool) {
+	names := s.passOver(from, to)
+	if !setsOptions {
+		return
+	}
 	s.vars.warn(`%s: is not read, because only plain assignments are, such as JVMFLAGS="-Dname=value"%s`,
-		Origin{s.file, int(from)}, namesOfProperties(s.between(from, to)))
+		Origin{s.file, int(from)}, names)
 }
 
 // WarnSyntax warns that a syntax error ends the script at a line, which is 0 if it is unknown.
 func (s *Script) WarnSyntax(line uint, why string) {
 	s.vars.warn("%s: is not read from here on: %s%s",
-		Origin{s.file, int(line)}, printable(why), namesOfProperties(s.between(line, math.MaxUint)))
+		Origin{s.file, int(line)}, printable(why), s.passOver(line, math.MaxUint))
 }
 
 // between returns the text of these lines, counted from 1.
@@ -122,14 +170,19 @@ func (s *Script) between(from, to uint) []byte {
 	return bytes.Join(s.lines[min(max(from, 1)-1, to):to], nil)
 }
 
-var propertyName = regexp.MustCompile(`-D[\w.-]+`)
+var (
+	propertyName = regexp.MustCompile(`-D[\w.-]+`)
+	commentLine  = regexp.MustCompile(`(?m)^\s*#.*`)
+)
 
-// namesOfProperties returns a message suffix with the names, never the values, of the properties in text.
-func namesOfProperties(text []byte) string {
+// passOver notes the properties in these lines as unread. It returns a message suffix with their names, never
+// their values.
+func (s *Script) passOver(from, to uint) string {
 	var names []string
-	for _, name := range propertyName.FindAllString(string(text), -1) {
+	for _, name := range propertyName.FindAllString(string(commentLine.ReplaceAll(s.between(from, to), nil)), -1) {
 		if !slices.Contains(names, name) {
 			names = append(names, name)
+			s.vars.unread = append(s.vars.unread, jvmProperty{name: name[2:], origin: Origin{s.file, int(from)}})
 		}
 	}
 	if names == nil {

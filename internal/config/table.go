@@ -93,9 +93,9 @@ func mask(key, value string) string {
 func standaloneTable() []section {
 	return []section{
 		{title: "Data directories", rows: []row{
-			{key: "dataDir", kind: path, spell: fileOnly, check: checkDir, bind: func(c *Config) any { return &c.DataDir },
+			{key: "dataDir", kind: path, spell: fileOnly, bind: func(c *Config) any { return &c.DataDir },
 				doc: "Directory for snapshots and `myid`, and for the logs unless `dataLogDir` is set. Required in a file."},
-			{key: "dataLogDir", kind: path, spell: fileOnly, check: checkDir, bind: func(c *Config) any { return &c.DataLogDir },
+			{key: "dataLogDir", kind: path, spell: fileOnly, bind: func(c *Config) any { return &c.DataLogDir },
 				doc: "Directory for the transaction logs. Default: `dataDir`. The server does not create it if `dataDir` has snapshots, because its disk may not be mounted."},
 			{key: "datadir.autocreate", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DatadirAutocreate },
 				doc: "Create a missing data directory. With `false` the server refuses to start without it. The variable ZOO_DATADIR_AUTOCREATE_DISABLE sets `false`."},

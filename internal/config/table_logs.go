@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -104,10 +105,29 @@ func (l *loader) resolveLogs() {
 		c.File.Path = inDir(cmp.Or(k.file, find("log.file").def))
 	}
 	c.AuditFile.Path = inDir(k.auditFile)
+	l.checkLogPath(c.File.Path, "log.file")
+	if c.Audit {
+		l.checkLogPath(c.AuditFile.Path, "auditlog.file")
+		l.warnOfLogback()
+	}
 	c.File.MaxSize, c.AuditFile.MaxSize = fileSize(k.size), fileSize(k.auditSize)
 	c.Format, c.AuditFormat = logging.Format(k.format), logging.Format(cmp.Or(k.auditFormat, k.format))
 	var err error
 	if c.Level, err = logging.ParseLevel(cmp.Or(k.level, threshold, "INFO")); err != nil {
 		l.warn("%s %v: the level is INFO", key, err)
+	}
+}
+
+var xmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
+
+// warnOfLogback warns if the audit events go elsewhere than Apache's server would have put them.
+func (l *loader) warnOfLogback() {
+	if l.src.File == "" || l.cfg.Logs.AuditFile.Path != "" {
+		return
+	}
+	file := filepath.Join(filepath.Dir(l.src.File), "logback.xml")
+	text, _ := readFile(file) // most installations have none
+	if strings.Contains(xmlComment.ReplaceAllString(string(text), ""), "org.apache.zookeeper.audit") {
+		l.warn("%s is not read, so audit events go into the server's log; set auditlog.file for a file of their own", file)
 	}
 }

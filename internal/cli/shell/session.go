@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"strings"
 
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/dial"
@@ -48,8 +49,11 @@ func (s *shell) runLines(ctx context.Context) (status int) {
 		return exitFailed
 	}
 	in := bufio.NewReader(s.in)
-	for {
+	for first := true; ; first = false {
 		l := s.readLine(ctx, in)
+		if first {
+			l.text = strings.TrimPrefix(l.text, "\ufeff") // the byte order mark of Windows's editors
+		}
 		if words := splitLine(l.text); len(words) > 0 {
 			s.remember(l.text)
 			now := s.do(ctx, s.expand(words))

@@ -33,6 +33,7 @@ func TestLines(t *testing.T) {
 		status             int
 	}{
 		{"create /in x\nget /in\nquit\n", "x\n", "Created /in\n", 0},
+		{"\ufeffget /in\n", "x\n", "", 0},
 		{"get /in", "x\n", "", 0},
 		{"get /in\r\n\r\n", "x\n", "", 0},
 		{"# a comment\n   \nget /in\n", "x\n", "", 0},

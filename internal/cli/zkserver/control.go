@@ -37,7 +37,7 @@ func Open(file string, out io.Writer) (*Instance, error) {
 	in := &Instance{file: file, out: out}
 	_, err := os.Stat(file)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, in.fail("Unable to find config file at %s", file)
+		return nil, in.fail("Unable to find config file at %s%s", file, config.HintMissing(file))
 	}
 	if in.keys, err = config.ReadKeys(file); err != nil {
 		return nil, err

@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"paddock/internal/config"
 )
 
 const (
@@ -26,7 +30,7 @@ const (
 // loaded its data and opened its ports. One that is still loading after startTime counts
 // as started.
 func (in *Instance) Start(ctx context.Context, program string) error {
-	if err := in.CheckDirs(); err != nil {
+	if err := cmp.Or(config.CheckDataDirs(in.file), in.CheckDirs()); err != nil { // the pid file would create dataDir
 		return err
 	}
 	ready, childEnd, err := os.Pipe()
@@ -36,6 +40,10 @@ func (in *Instance) Start(ctx context.Context, program string) error {
 	defer ready.Close()
 	cmd := exec.Command(program, "server", in.file)
 	cmd.ExtraFiles, cmd.Env = []*os.File{childEnd}, append(os.Environ(), readyVariable+"=3")
+	var earlier int64 // bytes of earlier starts
+	if info, err := os.Stat(in.outFile()); err == nil {
+		earlier = info.Size()
+	}
 	fmt.Fprint(in.out, "Starting zookeeper ... ")
 	err = in.launch(cmd)
 	childEnd.Close()
@@ -54,7 +62,7 @@ func (in *Instance) Start(ctx context.Context, program string) error {
 	}
 	cmd.Wait() // the pipe has closed, so the process is ending
 	in.say("FAILED TO START")
-	return errors.Join(fmt.Errorf("the server ended with %v; %s ends with:\n%s", cmd.ProcessState, in.outFile(), tail(in.outFile())),
+	return errors.Join(fmt.Errorf("the server ended with %v; %s ends with:\n%s", cmd.ProcessState, in.outFile(), tail(in.outFile(), earlier)),
 		in.removePID(cmd.Process.Pid))
 }
 
@@ -87,7 +95,7 @@ func (in *Instance) launch(cmd *exec.Cmd) error {
 }
 
 func (in *Instance) spawn(cmd *exec.Cmd) error {
-	out, err := create(in.outFile(), os.O_TRUNC|os.O_APPEND) // O_APPEND allows logrotate's copytruncate
+	out, err := create(in.outFile(), os.O_APPEND) // it may have the only record of audit events, or of a crash
 	if err != nil {
 		return err
 	}
@@ -137,12 +145,12 @@ func terminate(ctx context.Context, pid int) error {
 
 // PrintCommand prints a line of shell that runs the server as Start does.
 func (in *Instance) PrintCommand(program string) {
-	for _, name := range []string{"PADDOCK_SOURCED_DIR", "ZOO_DATADIR_AUTOCREATE_DISABLE", "SERVER_JVMFLAGS", "JVMFLAGS"} {
+	for _, name := range []string{"PADDOCK_SOURCED_DIR", "ZOO_DATADIR_AUTOCREATE_DISABLE", "JAVA_OPTS", "KAFKA_OPTS", "SERVER_JVMFLAGS", "JVMFLAGS"} {
 		if value := os.Getenv(name); value != "" {
 			fmt.Fprintf(in.out, "%s=%s ", name, quote(value))
 		}
 	}
-	in.say("%s server %s > %s 2>&1 < /dev/null", quote(program), quote(in.file), quote(in.outFile()))
+	in.say("%s server %s >> %s 2>&1 < /dev/null", quote(program), quote(in.file), quote(in.outFile()))
 }
 
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
@@ -181,9 +189,14 @@ func create(name string, flag int) (*os.File, error) {
 	return os.OpenFile(name, os.O_WRONLY|os.O_CREATE|flag, 0o644)
 }
 
-// tail returns the last five lines of a file.
-func tail(name string) string {
-	text, _ := os.ReadFile(name)
+// tail returns the last five lines of a file that come after an offset.
+func tail(name string, offset int64) string {
+	file, err := os.Open(name)
+	if err != nil {
+		return err.Error()
+	}
+	defer file.Close()
+	text, _ := io.ReadAll(io.NewSectionReader(file, offset, math.MaxInt64-offset))
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	return strings.Join(lines[max(len(lines)-5, 0):], "\n")
 }

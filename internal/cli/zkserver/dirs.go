@@ -55,6 +55,9 @@ func (in *Instance) Initialize(id string, force, dryRun bool) error {
 	if _, err := strconv.ParseUint(id, 10, 63); id != "" && err != nil {
 		return fmt.Errorf("--myid: %q is not a server id", id)
 	}
+	if err := config.CheckDataDirs(in.file); err != nil {
+		return err
+	}
 	for _, d := range in.dirs() {
 		if !d.exists() {
 			continue

@@ -32,8 +32,8 @@ func (s script) read() {
 			s.WarnSyntax(e.Pos.Line(), e.Text)
 			return
 		}
-		if !s.assign(stmt) && s.skip(stmt) {
-			s.WarnSkipped(stmt.Pos().Line(), stmt.End().Line())
+		if !s.assign(stmt) {
+			s.Skipped(stmt.Pos().Line(), stmt.End().Line(), s.skip(stmt))
 		}
 	}
 }
@@ -70,7 +70,9 @@ func (s script) assign(stmt *syntax.Stmt) bool {
 			value = s.expand(a.Value.Parts, false)
 		}
 		if a.Append {
-			value = s.Get(a.Name.Value) + value
+			if before, ok := s.Get(a.Name.Value); ok {
+				value = before + value
+			}
 		}
 		s.Set(a.Name.Value, value, a.Pos().Line())
 	}
@@ -122,12 +124,14 @@ func (s script) param(p *syntax.ParamExp, quoted bool) string {
 	if p.Param == nil || p.Excl || p.Length || p.Width || p.Index != nil || p.Slice != nil || p.Repl != nil || p.Names != 0 {
 		return config.Unread
 	}
-	value := s.Get(p.Param.Value)
+	value, ok := s.Get(p.Param.Value)
 	switch {
 	case p.Exp == nil:
 	case p.Exp.Op != syntax.DefaultUnset && p.Exp.Op != syntax.DefaultUnsetOrNull:
 		return config.Unread
-	case value == "" && p.Exp.Word != nil:
+	case !ok && p.Exp.Word == nil:
+		return ""
+	case !ok:
 		return s.expand(p.Exp.Word.Parts, quoted)
 	}
 	return value

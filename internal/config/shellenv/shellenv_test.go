@@ -3,6 +3,8 @@
 package shellenv
 
 import (
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -77,11 +79,14 @@ func TestSourcedFiles(t *testing.T) {
 
 		{"Java's own variables", nil, map[string]string{"JAVA_TOOL_OPTIONS": "-Djute.maxbuffer=5 -Dfile.encoding=x -Xmx5m"}, 5, ""},
 		{"of which one wins over all", nil, map[string]string{"_JAVA_OPTIONS": "-Djute.maxbuffer=6", "JAVA_TOOL_OPTIONS": "-Djute.maxbuffer=4", "JVMFLAGS": "-Djute.maxbuffer=5"}, 6, ""},
-		{"variables of other packages", nil, map[string]string{"JAVA_OPTS": "-Djute.maxbuffer=5 -Dx=y"}, 1048575,
-			"JAVA_OPTS: no effect: -Djute.maxbuffer (write it into SERVER_JVMFLAGS)"},
-		{"which pass them on", nil, map[string]string{"JAVA_OPTS": "-Djute.maxbuffer=5", "JVMFLAGS": "-Djute.maxbuffer=5"}, 5, ""},
-		{"systemd's file", map[string]string{"environment": "JAVA_HOME=/x\nexport JVMFLAGS=-Djute.maxbuffer=5"}, nil, 1048575,
-			"environment:2: no effect: -Djute.maxbuffer (the server's environment has no JVMFLAGS"},
+		{"Debian's variable", nil, map[string]string{"JAVA_OPTS": "-Djute.maxbuffer=5 -Dx=y"}, 5, ""},
+		{"Kafka's variable", nil, map[string]string{"KAFKA_OPTS": "-Djute.maxbuffer=5"}, 5, ""},
+		{"Apache's wins over them", nil, map[string]string{"JAVA_OPTS": "-Djute.maxbuffer=4", "JVMFLAGS": "-Djute.maxbuffer=5"}, 5, ""},
+		{"a line that systemd skips", map[string]string{"environment": "JAVA_HOME=/x\nexport JVMFLAGS=-Djute.maxbuffer=5"}, nil, 5, ""},
+		{"an unknown variable in a value", map[string]string{"java.env": `N=5$ZEROS; JVMFLAGS="$MORE -Djute.maxbuffer=$N"`}, nil, 5,
+			"java.env:1: -Djute.maxbuffer uses $ZEROS, which is empty or not set"},
+		{"an unknown variable of flags", map[string]string{"java.env": `A=$B; JVMFLAGS="$MORE -Djute.maxbuffer=${A:-5}${C:-} $MORE"`}, nil, 5, ""},
+		{"a variable that only bash knows", map[string]string{"java.env": `JVMFLAGS=-Djute.maxbuffer=5$RANDOM`}, nil, 1048575, "-Djute.maxbuffer is not read"},
 		{"which arrived", map[string]string{"environment": "JVMFLAGS=-Djute.maxbuffer=5"}, map[string]string{"JVMFLAGS": "-Djute.maxbuffer=5"}, 5, ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -95,6 +100,47 @@ func TestSourcedFiles(t *testing.T) {
 			}), "\n"), filepath.Dir(file)+"/", "")
 			if c.JuteMaxBuffer != tc.jute || !strings.Contains(said, tc.warn) || (said == "") != (tc.warn == "") {
 				t.Errorf("jute.maxbuffer %d, want %d; warnings %q, want %q", c.JuteMaxBuffer, tc.jute, said, tc.warn)
+			}
+		})
+	}
+}
+
+func TestVariablesOfBash(t *testing.T) {
+	file := folder(t, map[string]string{"java.env": `JVMFLAGS="-Dzookeeper.auditlog.file=$HOSTNAME-${UID}"`})
+	host, _ := os.Hostname()
+	c, err := LoadConfig(config.Source{File: file})
+	if want := fmt.Sprint(host, "-", os.Getuid()); err != nil || c.Logs.AuditFile.Path != want || len(c.Warnings) > 0 {
+		t.Errorf("got %q, %v, %q; want %q", c.Logs.AuditFile.Path, err, c.Warnings, want)
+	}
+}
+
+func TestOptionFiles(t *testing.T) {
+	const five, closed = "-Djute.maxbuffer=5", "-Dzookeeper.admin.enableServer=false"
+	for _, tc := range []struct {
+		name, environment, defaults string
+		env                         map[string]string
+		refusal                     string
+	}{
+		{"exported", "", "export JAVA_OPTS='" + five + " " + closed + "'", nil, ""},
+		{"added to", "JAVA_OPTS=" + five, `JAVA_OPTS="$JAVA_OPTS ` + closed + `"`, map[string]string{"JAVA_OPTS": five}, ""},
+		{"replaced", "JAVA_OPTS=-Djute.maxbuffer=4", "JAVA_OPTS='" + five + " " + closed + "'", map[string]string{"JAVA_OPTS": "-Djute.maxbuffer=4"}, ""},
+		{"the environment wins", "", "JVMFLAGS='-Djute.maxbuffer=4 " + closed + "'", map[string]string{"JVMFLAGS": five}, ""},
+		{"in a condition", "", "if true; then JAVA_OPTS=" + closed + "; fi", nil, "set admin.enableServer in the configuration file"},
+		{"by way of a variable", "", "true && A=" + closed + "\nJAVA_OPTS=$A", nil, "may close the server"},
+		{"from a command", "", "JAVA_OPTS=" + closed + "$(true)", nil, "may close the server"},
+		{"known all the same", "", "true && JAVA_OPTS=" + closed, map[string]string{"JVMFLAGS": five + " " + closed}, ""},
+		{"unreadable", "", strings.Repeat("#\n", 1<<20), nil, "cannot be read"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			file := folder(t, map[string]string{"environment": tc.environment})
+			env := map[string]string{"PADDOCK_OPTION_FILES": file + ".none" + string(os.PathListSeparator) + write(t, file+".defaults", tc.defaults)}
+			maps.Copy(env, tc.env)
+			c, err := LoadConfig(config.Source{File: file, Env: func(name string) string { return env[name] }})
+			if (err == nil) != (tc.refusal == "") || err != nil && !strings.Contains(err.Error(), tc.refusal) {
+				t.Fatalf("got %v, want %q", err, tc.refusal)
+			}
+			if err == nil && (c.JuteMaxBuffer != 5 || c.Properties["zookeeper.admin.enableServer"] != "false") {
+				t.Errorf("properties %v", c.Properties)
 			}
 		})
 	}
