@@ -12,11 +12,21 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 )
 
-//go:embed files/zoo.cfg
+//go:embed files/zoo_sample.cfg
 var sampleConfig []byte
+
+// sampleFor returns the sample with a dataDir that a plain user of the system can create.
+func sampleFor(system string) []byte {
+	if system != "windows" {
+		return sampleConfig
+	}
+	return regexp.MustCompile(`#.*\ndataDir=.*`).ReplaceAll(sampleConfig,
+		[]byte("# Write paths with /. In this file a backslash escapes the next character.\ndataDir=C:/zookeeper/data"))
+}
 
 // A file is an entry of an archive. The name of a directory ends in a slash.
 type file struct {
@@ -60,7 +70,7 @@ func (r *release) scriptsFor(system string) []file {
 
 // archived returns the content of an archive. It has bin and conf where Apache's has them.
 func (r *release) archived(b *binary) []file {
-	files := append(r.scriptsFor(b.os), file{name: "conf/zoo_sample.cfg", mode: 0o644, data: sampleConfig})
+	files := append(r.scriptsFor(b.os), file{name: "conf/zoo_sample.cfg", mode: 0o644, data: sampleFor(b.os)})
 	return below("paddock-"+r.version+"/", append(files, r.installation(b)...))
 }
 

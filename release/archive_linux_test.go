@@ -33,11 +33,13 @@ func TestArchives(t *testing.T) {
 			dir := unpack(t, target)
 			system, arch, _ := strings.Cut(target, "/")
 			program, script := dir+"/bin/paddock", dir+"/bin/zkServer.sh"
+			dataDir := "/tmp/zookeeper"
 			if system == "windows" {
+				dataDir = "C:/zookeeper/data"
 				program, script = program+".exe", dir+"/bin/zkServer.cmd"
 			}
 			only(t, script)
-			only(t, dir+"/conf/zoo_sample.cfg")
+			contains(t, read(t, dir+"/conf/zoo_sample.cfg"), "\ndataDir="+dataDir+"\n", "\ninitLimit=", "\nsyncLimit=")
 			contains(t, run(t, "go", "version", "-m", program), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0")
 			if system == "linux" || system == "freebsd" {
 				f, err := elf.Open(program)
@@ -96,5 +98,17 @@ func TestManPages(t *testing.T) {
 		if warnings := run(t, "sh", "-c", `zcat "$0" | groff -K utf8 -man -Tutf8 -ww -z`, page); warnings != "" {
 			t.Errorf("%s: %s", page, warnings)
 		}
+	}
+}
+
+func TestSampleServesAPlainUser(t *testing.T) {
+	r := freshDebian(t)
+	run(t, "cp", "-a", unpack(t, native), r.dir+"/tmp/zk")
+	r.shell(t, "chown -R 4321 /tmp/zk")
+	r.uid, r.gid = 4321, 4321
+	out := r.shell(t, "cd /tmp/zk; cp conf/zoo_sample.cfg conf/zoo.cfg; for c in start status stop; do bin/zkServer.sh $c; done; cat logs/*")
+	contains(t, out, "Mode: standalone")
+	if strings.Contains(out, "level=WARN") {
+		t.Errorf("the sample causes a warning:\n%s", out)
 	}
 }

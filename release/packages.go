@@ -35,7 +35,7 @@ func (r *release) rpm(w io.Writer, b *binary) error {
 	if err != nil {
 		return err
 	}
-	info.Depends = []string{"/usr/sbin/useradd", "coreutils", "grep"}
+	info.Depends = []string{"/usr/sbin/useradd", "coreutils", "grep", "sed"}
 	info.RPM.BuildHost = "localhost" // the default differs between machines
 	// rpm removes only the directories that a package lists.
 	listed := map[string]bool{}
@@ -58,6 +58,8 @@ func (r *release) describe(b *binary) (*nfpm.Info, error) {
 	info.Contents = files.Contents{
 		r.content("files/paddock.service", "/usr/lib/systemd/system/paddock.service", 0o644),
 		r.content("files/zoo.cfg", "/usr/share/paddock/zoo.cfg", 0o644),
+		r.content("files/old-zookeeper.sh", "/usr/share/paddock/old-zookeeper.sh", 0o644),
+		r.content("files/switch-unit", "/usr/share/paddock/switch-unit", 0o755),
 		// The scripts look for the program beside them.
 		{Source: "../../../bin/paddock", Destination: "/usr/share/paddock/bin/paddock", Type: files.TypeSymlink},
 	}

@@ -50,13 +50,14 @@ func (r root) remove(t *testing.T, format string) {
 func (r root) startUnit(t *testing.T) (stop func() string) {
 	const socket = "@paddock-notify"
 	var command string
-	for line := range strings.Lines(read(t, r.dir+unitFile)) {
+	admin := root{dir: r.dir, env: r.env}
+	for line := range strings.Lines(r.shell(t, "shopt -s nullglob; cat "+unitFile+" /etc/systemd/system/paddock.service.d/*.conf")) {
 		switch key, value, _ := strings.Cut(strings.TrimSpace(line), "="); key {
 		case "User":
-			_, err := fmt.Sscan(r.shell(t, "id -u "+value+"; id -g "+value), &r.uid, &r.gid)
+			_, err := fmt.Sscan(admin.shell(t, "id -u "+value+"; id -g "+value), &r.uid, &r.gid)
 			must(t, err)
 		case "Environment":
-			r.env = append(r.env, value)
+			r.env = append(r.env, strings.Trim(value, `"`))
 		case "EnvironmentFile":
 			text, _ := os.ReadFile(r.dir + strings.TrimPrefix(value, "-"))
 			r.env = append(r.env, strings.Fields(string(text))...)

@@ -30,7 +30,7 @@ func ReadMembers(file string) (members *quorum.Config, warnings []string, err er
 func ClientProperties(env func(string) string, file string) (map[string]string, error) {
 	var f jvmFlags
 	for _, v := range []string{"CLIENT_JVMFLAGS", "JVMFLAGS"} {
-		f.add(shellVar{env(v), Origin{File: v}})
+		f.add(shellVar{value: env(v), origin: Origin{File: v}})
 	}
 	props := map[string]string{}
 	for _, p := range f.props {

@@ -166,7 +166,7 @@ func TestWarned(t *testing.T) {
 		{"empty address", "clientPort=1\nclientPortAddress=", "zoo.cfg:3: clientPortAddress is empty: only clients on this machine are served"},
 		{"empty name", "ensembleAuthName=", "zoo.cfg:2: ensembleAuthName= is empty: every name is accepted"},
 		{"duplicate", "snapCount=5\nsnapCount=6", "zoo.cfg:3: snapCount is given twice; this line wins over line 2"},
-		{"ensemble", "initLimit=10\nsyncLimit=5", "no effect on a standalone server: initLimit (zoo.cfg:2), syncLimit (zoo.cfg:3)"},
+		{"ensemble", "initLimit=10\nsyncLimit=5\ncnxTimeout=5\nelectionPortBindRetry=5", "no effect on a standalone server: cnxTimeout (zoo.cfg:4), electionPortBindRetry (zoo.cfg:5)"},
 		{"eager", "enableEagerACLCheck=true", "no effect on a standalone server: enableEagerACLCheck (zoo.cfg:2)"},
 		{"no key store", "secureClientPort=2281", "ssl.keyStore.location is not set: secureClientPort"},
 		{"tuning", "nio.numWorkerThreads=8", "accepted without effect (there are no such threads, buffers or caches here): nio.numWorkerThreads (zoo.cfg:2)"},

@@ -328,6 +328,8 @@ func (l *loader) warnUnhonoured() {
 		switch {
 		case r.fate == noEffect:
 			head = "accepted without effect (" + r.why + ")"
+		case s.key == "initLimit" || s.key == "syncLimit": // every sample has them
+			continue
 		case s.key == l.ownLine || r.fate == ensemble && (l.cfg.Distributed() || l.cfg.Admin.uses(s.key)):
 			continue
 		case r.fate == ensemble && l.cfg.Ensemble.Managed: // the server may grow into an ensemble

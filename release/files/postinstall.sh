@@ -4,6 +4,8 @@
 # Runs after an installation or an upgrade. It neither starts nor restarts the server:
 # the servers of an ensemble must restart one at a time.
 set -e
+# shellcheck source=release/files/old-zookeeper.sh
+. /usr/share/paddock/old-zookeeper.sh
 
 # Apache's packages have the same user, so both servers can use one data directory.
 if ! getent passwd zookeeper >/dev/null; then
@@ -12,14 +14,80 @@ if ! getent passwd zookeeper >/dev/null; then
 fi
 [ -e /var/lib/paddock ] || install -d -m 750 -o zookeeper -g "$(id -g zookeeper)" /var/lib/paddock
 
+# A paddock that may be in use keeps its configuration and its user.
+case $1:${2-} in
+configure: | 1:) first=true ;; # dpkg passes the earlier version, and rpm the number of versions
+*) first=false ;;
+esac
+[ ! -e /var/lib/paddock/version-2 ] || first=false
+
+# drop_in UNIT prints the settings that paddock.service takes over from an older unit.
+drop_in() {
+	printf '# Copied from %s when paddock was installed. To do without it, empty this file.\n[Unit]\n' "$1"
+	[ "$1" = zookeeper.service ] || printf 'Conflicts=%s\nAfter=%s\n' "$1" "$1"
+	unit_text "$1" | grep '^RequiresMountsFor=' || :
+	echo '[Service]'
+	keys='Environment|EnvironmentFile|IPAddressAllow|IPAddressDeny'
+	if $first; then keys="$keys|User|Group|SupplementaryGroups|WorkingDirectory|UMask"; fi
+	unit_text "$1" | grep -E "^($keys)=" || :
+	# The old unit may have reset these lists.
+	grep '^Environment=PADDOCK_' /usr/lib/systemd/system/paddock.service
+	echo 'EnvironmentFile=-/etc/default/paddock'
+	dir=$(old_config_dir "$1")
+	if [ -n "$dir" ] && [ "$dir" != "$(dirname "$(old_config "$1")")" ]; then
+		echo "Environment=PADDOCK_OPTION_FILES=$(echo "$option_files" | tr ' ' :):$dir/zookeeper-env.sh:$dir/java.env"
+	fi
+	# Options on the command line, and variables that stand for some. Kafka's script passes on EXTRA_ARGS.
+	options=$({
+		setting "$1" ExecStart | grep -oE " (-D([^ \"']|\"[^\"]*\")+|[$][{]?[A-Za-z_0-9]*(OPTS|FLAGS|ARGS|OPTIONS)[}]?)" || :
+		if [ -n "$(variable "$1" EXTRA_ARGS)" ]; then echo " \$EXTRA_ARGS"; fi
+	} | sed 's/^ [$]\([A-Za-z_0-9]*\)$/ ${\1}/' | tr '"' "'" | tr -d '\n')
+	if [ -n "$options" ]; then
+		echo 'ExecStart='
+		echo "ExecStart=/usr/bin/env \"JDK_JAVA_OPTIONS=\${JDK_JAVA_OPTIONS}$options\" /usr/bin/paddock server \${PADDOCK_CONFIG}"
+	fi
+}
+
+old=$(old_units)
+count=$(echo "$old" | grep -c . || :)
+copied=$units/paddock.service.d/10-zookeeper.conf
+if [ "$count" = 1 ] && [ ! -e $copied ]; then
+	mkdir -p "${copied%/*}"
+	drop_in "$old" >$copied.new
+	mv $copied.new $copied
+fi
+
+use() {
+	mkdir -p /etc/default
+	printf '\nPADDOCK_CONFIG=%s\n' "$1" >>/etc/default/paddock
+	echo "paddock: uses $1"
+}
+
 # The package does not own zoo.cfg, so no upgrade replaces it and no removal deletes it.
-if [ -e /etc/zookeeper/zoo.cfg ] || [ -L /etc/zookeeper/zoo.cfg ] || grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock; then
+named=
+if $first && [ "$count" -le 1 ]; then named=$(old_config "${old:-zookeeper.service}"); fi
+if grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock; then
+	:
+elif [ -f "$named" ] && [ "$named" != /etc/zookeeper/zoo.cfg ]; then
+	use "$named"
+elif [ -e /etc/zookeeper/zoo.cfg ] || [ -L /etc/zookeeper/zoo.cfg ]; then
 	:
 elif [ -e /etc/zookeeper/conf/zoo.cfg ]; then
-	mkdir -p /etc/default
-	printf '\nPADDOCK_CONFIG=/etc/zookeeper/conf/zoo.cfg\n' >>/etc/default/paddock
+	use /etc/zookeeper/conf/zoo.cfg
+elif found=$(traces) && [ -n "$found" ]; then
+	echo "paddock: has written no zoo.cfg and cannot start yet, because this machine has an older ZooKeeper:"
+	echo "$found" | sed 's/^/  /'
+	echo "paddock: set PADDOCK_CONFIG in /etc/default/paddock to that server's configuration file."
+	echo "paddock: for a new, empty server, copy /usr/share/paddock/zoo.cfg to /etc/zookeeper instead."
 else
 	install -D -m 644 /usr/share/paddock/zoo.cfg /etc/zookeeper/zoo.cfg
+fi
+
+if [ "$count" = 1 ]; then
+	echo "paddock: run /usr/share/paddock/switch-unit to replace $old. Units with Requires=$old then keep working."
+elif [ "$count" != 0 ]; then
+	echo "paddock: has copied no options, because several units run ZooKeeper: $(echo "$old" | tr '\n' ' ')"
+	echo "paddock: put those of one into /etc/default/paddock, and run /usr/share/paddock/switch-unit with its name."
 fi
 
 if [ -d /run/systemd/system ]; then

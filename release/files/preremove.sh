@@ -8,6 +8,9 @@ case $1 in
 remove | 0) ;; # dpkg passes a word, and rpm the number of versions that remain
 *) exit 0 ;;
 esac
+if [ -d /etc/systemd/system/before-paddock ]; then
+	/usr/share/paddock/switch-unit --back
+fi
 if [ -d /run/systemd/system ]; then
 	systemctl stop paddock.service
 fi

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=sh
+#
+# Finds out how an older ZooKeeper starts on this machine. postinstall.sh and switch-unit source this file.
+# It reads the old files, and runs none of them.
+
+units=/etc/systemd/system
+unit_dirs="$units /run/systemd/system /usr/local/lib/systemd/system /usr/lib/systemd/system /lib/systemd/system"
+option_files="/etc/default/zookeeper /etc/sysconfig/zookeeper"
+server_words='zkServer[.]sh|zookeeper-server-start|bin/zookeeper-server |Quorum[P]eerMain|ZooKeeper[S]erverMain'
+
+# unit_text NAME prints a unit and its drop-ins as systemd merges them, one setting to a line.
+unit_text() {
+	{
+		for dir in $unit_dirs; do
+			if [ -f "$dir/$1" ]; then cat "$dir/$1" && echo && break; fi
+		done
+		for dir in $unit_dirs; do
+			for file in "$dir/$1.d"/*.conf; do echo "${file##*/}"; done
+		done | LC_ALL=C sort -u | while read -r name; do
+			for dir in $unit_dirs; do
+				if [ -e "$dir/$1.d/$name" ]; then cat "$dir/$1.d/$name" && echo && break; fi
+			done
+		done
+	} | sed '/^[[:space:]]*[#;]/d' | sed -e :a -e '/\\$/{N;s/\\\n/ /;ba' -e '}' -e 's/^[[:space:]]*\([A-Za-z]*\)[[:space:]]*=[[:space:]]*/\1=/'
+}
+
+# old_units prints the services that run ZooKeeper, also those that systemd makes from init scripts.
+old_units() {
+	{
+		for dir in $unit_dirs; do
+			if [ -f "$dir/zookeeper.service" ]; then echo zookeeper.service; fi
+			grep -lsE "^[^#]*($server_words)" "$dir"/*.service || :
+		done
+		if [ -f /etc/init.d/zookeeper ]; then echo zookeeper; fi
+		grep -lsE "^[^#]*($server_words)" /etc/init.d/* || :
+	} | sed 's|.*/||; s/\.service$//; s/$/.service/' | sort -u | while read -r name; do
+		# A link to paddock's unit, or one that masks, is no older server. Nor is a unit that only asks for the status.
+		case $(readlink "$units/$name") in */paddock.service | /dev/null) continue ;; esac
+		if [ "$name" = zookeeper.service ] || [ -f "/etc/init.d/${name%.service}" ] ||
+			unit_text "$name" | grep -qE "^ExecStart=.*($server_words)"; then echo "$name"; fi
+	done
+}
+
+# setting UNIT KEY prints the last value of a key.
+setting() { unit_text "$1" | sed -n "s/^$2=//p" | tail -n 1; }
+
+# variable UNIT NAME prints the last plain value that the old start gives to a variable.
+variable() {
+	{
+		unit_text "$1" | sed -n 's/^Environment=//p' | tr ' ' '\n'
+		for file in /etc/zookeeper/conf/environment $option_files $(unit_text "$1" | sed -n 's/^EnvironmentFile=-\{0,1\}//p'); do
+			if [ -f "$file" ]; then cat "$file" && echo; fi
+		done
+	} | tr -d "\"'{}" | sed -n "s/^\(export \)\{0,1\}$2=\([^ ]*\).*/\2/p" | tail -n 1
+}
+
+# old_config_dir UNIT prints the directory in which the old start looks for its configuration, if it names one.
+old_config_dir() {
+	start=$(setting "$1" ExecStart | tr -d "\"'")
+	{
+		echo "$start" | sed -n 's|.* --config  *\([^ ]*\).*|\1|p'
+		variable "$1" ZOOCFGDIR
+		echo " $start" | sed -n 's|.*[ +!@-]\(/[^ ]*\)/bin/zkServer[.]sh.*|\1/conf|p'
+	} | grep . | head -n 1
+}
+
+# old_config UNIT prints the configuration file that the old start names. It need not exist.
+old_config() {
+	dir=$(old_config_dir "$1")
+	file=$(setting "$1" ExecStart | tr -d "\"'{}" | tr ' ' '\n' | grep -E '^[^-].*[.](cfg|properties)$' | tail -n 1)
+	[ -n "$file" ] || file=$(variable "$1" ZOOCFG)
+	case $file in
+	/*) echo "$file" ;;
+	\$ZOOCFGDIR/*) echo "$dir/${file#*/}" ;;
+	*/*) echo "$(setting "$1" WorkingDirectory)/$file" ;;
+	*) [ -z "$dir" ] || echo "$dir/${file:-zoo.cfg}" ;;
+	esac
+}
+
+# traces prints what shows that this machine has, or had, a ZooKeeper.
+traces() {
+	old_units
+	for path in $option_files /etc/zookeeper*/* /etc/kafka/zookeeper.properties /var/lib/paddock/version-2; do
+		if [ -e "$path" ]; then echo "$path"; fi
+	done
+	for top in /opt /usr/local /usr/lib /usr/share /srv /data /mnt /var /var/lib /tmp /root /home/*; do
+		for path in "$top"/*/conf/zoo*.cfg "$top"/*/config/zookeeper.properties "$top"/*/etc/kafka/zookeeper.properties \
+			"$top"/*zookeeper*/version-2 "$top"/*zookeeper*/*/version-2 "$top"/*/*zookeeper*/version-2 "$top"/zk*/version-2; do
+			case $path in
+			*/zoo_sample.cfg) ;;
+			*) if [ -e "$path" ]; then echo "$path"; fi ;;
+			esac
+		done
+	done
+	grep -lsaE 'org[.]apache[.]zookeeper[.]server[.]' /proc/[0-9]*/cmdline | sed 's|/proc/\(.*\)/cmdline|process \1|'
+}
