@@ -50,6 +50,7 @@ func (r root) remove(t *testing.T, format string) {
 func (r root) startUnit(t *testing.T) (stop func() string) {
 	const socket = "@paddock-notify"
 	var command string
+	var fromFiles []string // they win over Environment=
 	admin := root{dir: r.dir, env: r.env}
 	for line := range strings.Lines(r.shell(t, "shopt -s nullglob; cat "+unitFile+" /etc/systemd/system/paddock.service.d/*.conf")) {
 		switch key, value, _ := strings.Cut(strings.TrimSpace(line), "="); key {
@@ -60,12 +61,14 @@ func (r root) startUnit(t *testing.T) (stop func() string) {
 			r.env = append(r.env, strings.Trim(value, `"`))
 		case "EnvironmentFile":
 			text, _ := os.ReadFile(r.dir + strings.TrimPrefix(value, "-"))
-			r.env = append(r.env, strings.Fields(string(text))...)
+			if fromFiles = append(fromFiles, strings.Fields(string(text))...); value == "" {
+				fromFiles = nil
+			}
 		case "ExecStart":
 			command = value
 		}
 	}
-	r.env = append(r.env, "NOTIFY_SOCKET="+socket)
+	r.env = append(append(r.env, fromFiles...), "NOTIFY_SOCKET="+socket)
 	notify, err := net.ListenPacket("unixgram", socket)
 	must(t, err)
 	defer notify.Close()

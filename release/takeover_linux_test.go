@@ -24,7 +24,9 @@ func TestOldStartIsObeyed(t *testing.T) {
 		{"Debian's defaults", "deb", "/srv/my.cfg", map[string]string{"/etc/init.d/zookeeper": "",
 			"/etc/default/zookeeper": "ZOOCFG=/srv/my.cfg\nexport JAVA_OPTS=\"$JAVA_OPTS " + option + "\"\n"}},
 		{"sysconfig", "rpm", "/opt/zk/conf/zoo.cfg", map[string]string{oldUnit: script, "/etc/sysconfig/zookeeper": "JVMFLAGS=" + option}},
-		{"drop-in", "deb", "/opt/zk/conf/zoo.cfg", map[string]string{oldUnit: script, oldUnit + ".d/a.conf": "[Service]\nEnvironment=JVMFLAGS=" + option}},
+		{"drop-in, beside what Debian's package has left", "deb", "/opt/zk/conf/zoo.cfg", map[string]string{
+			oldUnit: script, oldUnit + ".d/a.conf": "[Service]\nEnvironment=JVMFLAGS=" + option,
+			"/etc/zookeeper/conf/zoo.cfg": "", "/etc/zookeeper/conf/environment": "ZOOCFG=/etc/zookeeper/conf/zoo.cfg\nJVMFLAGS=\n"}},
 		{"java.env elsewhere", "deb", "/srv/my.cfg", map[string]string{"/opt/zk/conf/java.env": "JVMFLAGS=" + option,
 			oldUnit: "[Service]\nExecStart=/opt/zk/bin/zkServer.sh start /srv/my.cfg"}},
 		{"Kafka's script", "deb", "/etc/kafka/zookeeper.properties", map[string]string{
@@ -74,8 +76,10 @@ func TestRequiredNameMeansPaddock(t *testing.T) {
 	jobs := func() string {
 		return root{r.dir, 65534, 65534, r.env}.shell(t, "/lib/systemd/systemd --test --system --no-pager --unit=kafka.service 2>&1 | grep -E 'Action: |older'")
 	}
+	const refuses = "grep -rq RefuseManualStart=yes /etc/systemd/system/paddock.service.d"
+	r.shell(t, refuses)
 	for range 2 {
-		r.shell(t, switchUnit+"; systemctl is-enabled paddock")
+		r.shell(t, switchUnit+"; systemctl is-enabled paddock; ! "+refuses)
 		r.install(t, "deb")
 		if got := jobs(); !strings.Contains(got, "paddock.service -> start") || strings.Contains(got, "older") {
 			t.Errorf("after the switch:\n%s", got)

@@ -230,6 +230,7 @@ func TestEveryKeyIsHandled(t *testing.T) {
 			})
 			switch {
 			case key == "members.managed": // it ends the warnings of a standalone server
+			case key == "initLimit" || key == "syncLimit": // every sample has them, so they get no warning
 			case r.fate != honoured && r.off != line && !warned:
 				t.Errorf("not honoured, and no warning: %q", c.Warnings)
 			case r.fate == honoured && r.bind == nil && r.key != "authProvider.N" && len(c.SASL.Users)+len(c.SASL.SuperUsers)+len(c.Admin.Operators) == 0:

@@ -11,7 +11,7 @@ import (
 
 func TestMangledPaths(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := os.Mkdir(".data", 0o755); err != nil {
+	if err := os.Mkdir(".old", 0o755); err != nil {
 		t.Fatal(err)
 	}
 	for _, tc := range []struct{ name, lines, write string }{
@@ -25,7 +25,7 @@ func TestMangledPaths(t *testing.T) {
 		{"directory of the log", "log.toFile=true\n" + `log.dir=.\logs`, "log.dir=./logs"},
 		{"audit log", "audit.enable=true\n" + `auditlog.file=logs\audit.log`, "auditlog.file=logs/audit.log"},
 		{"a log that is off", `log.dir=.\logs`, ""},
-		{"it exists", `dataDir=.\data`, ""},
+		{"it exists", `dataDir=.\old`, ""},
 		{"as Java writes it", `dataDir=C\:\\my\ zk\\d\u00e4ta`, ""},
 		{"continued", "dataDir=/var/\\\n  lib/zk", ""},
 	} {

@@ -7,6 +7,8 @@
 units=/etc/systemd/system
 unit_dirs="$units /run/systemd/system /usr/local/lib/systemd/system /usr/lib/systemd/system /lib/systemd/system"
 option_files="/etc/default/zookeeper /etc/sysconfig/zookeeper"
+# shellcheck disable=SC2034 # for the scripts that source this one
+guard=$units/paddock.service.d/run-switch-unit-first.conf
 server_words='zkServer[.]sh|zookeeper-server-start|bin/zookeeper-server |Quorum[P]eerMain|ZooKeeper[S]erverMain'
 
 # unit_text NAME prints a unit and its drop-ins as systemd merges them, one setting to a line.
@@ -47,9 +49,13 @@ setting() { unit_text "$1" | sed -n "s/^$2=//p" | tail -n 1; }
 
 # variable UNIT NAME prints the last plain value that the old start gives to a variable.
 variable() {
+	case $(setting "$1" ExecStart) in
+	'' | */usr/share/zookeeper/* | */usr/lib/zookeeper/* | */init.d/*) files="/etc/zookeeper/conf/environment $option_files" ;;
+	*) files= ;; # a distribution's files may be left over beside another installation
+	esac
 	{
 		unit_text "$1" | sed -n 's/^Environment=//p' | tr ' ' '\n'
-		for file in /etc/zookeeper/conf/environment $option_files $(unit_text "$1" | sed -n 's/^EnvironmentFile=-\{0,1\}//p'); do
+		for file in $files $(unit_text "$1" | sed -n 's/^EnvironmentFile=-\{0,1\}//p'); do
 			if [ -f "$file" ]; then cat "$file" && echo; fi
 		done
 	} | tr -d "\"'{}" | sed -n "s/^\(export \)\{0,1\}$2=\([^ ]*\).*/\2/p" | tail -n 1

@@ -29,6 +29,8 @@ drop_in() {
 	echo '[Service]'
 	keys='Environment|EnvironmentFile|IPAddressAllow|IPAddressDeny'
 	if $first; then keys="$keys|User|Group|SupplementaryGroups|WorkingDirectory|UMask"; fi
+	# A file wins over Environment=, and Debian's has an empty JAVA_OPTS.
+	if $first && [ -n "$(setting "$1" Environment)" ]; then echo 'EnvironmentFile='; fi
 	unit_text "$1" | grep -E "^($keys)=" || :
 	# The old unit may have reset these lists.
 	grep '^Environment=PADDOCK_' /usr/lib/systemd/system/paddock.service
@@ -65,6 +67,7 @@ use() {
 
 # The package does not own zoo.cfg, so no upgrade replaces it and no removal deletes it.
 named=
+found=
 if $first && [ "$count" -le 1 ]; then named=$(old_config "${old:-zookeeper.service}"); fi
 if grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock; then
 	:
@@ -81,6 +84,18 @@ elif found=$(traces) && [ -n "$found" ]; then
 	echo "paddock: for a new, empty server, copy /usr/share/paddock/zoo.cfg to /etc/zookeeper instead."
 else
 	install -D -m 644 /usr/share/paddock/zoo.cfg /etc/zookeeper/zoo.cfg
+fi
+
+# A plain start would stop the old server. That must not happen if paddock cannot take its place, or if others would stop too.
+is_required() {
+	for dir in $unit_dirs; do
+		if grep -rqsE "^(Requires|Requisite|BindsTo|Wants)=(.* )?$1( |\$)" "$dir"; then return 0; fi
+	done
+	return 1
+}
+if $first && [ "$count" != 0 ] && { [ "$count" != 1 ] || [ -n "$found" ] || is_required "$old"; }; then
+	mkdir -p "${guard%/*}"
+	printf '# /usr/share/paddock/switch-unit removes this file.\n[Unit]\nRefuseManualStart=yes\n' >"$guard"
 fi
 
 if [ "$count" = 1 ]; then
