@@ -74,18 +74,19 @@ func TestRequiredNameMeansPaddock(t *testing.T) {
 	r.shell(t, "systemctl enable zookeeper")
 	r.install(t, "deb")
 	jobs := func() string {
-		return root{r.dir, 65534, 65534, r.env}.shell(t, "/lib/systemd/systemd --test --system --no-pager --unit=kafka.service 2>&1 | grep -E 'Action: |older'")
+		return r.shell(t, "SYSTEMD_LOG_LEVEL=debug systemd-analyze verify --man=no kafka.service 2>&1 | grep 'Installed new job'") +
+			r.shell(t, "systemd-analyze verify --man=no zookeeper.service 2>&1 || true")
 	}
 	const refuses = "grep -rq RefuseManualStart=yes /etc/systemd/system/paddock.service.d"
 	r.shell(t, refuses)
 	for range 2 {
 		r.shell(t, switchUnit+"; systemctl is-enabled paddock; ! "+refuses)
 		r.install(t, "deb")
-		if got := jobs(); !strings.Contains(got, "paddock.service -> start") || strings.Contains(got, "older") {
+		if got := jobs(); !strings.Contains(got, "job paddock.service/start") || strings.Contains(got, "older") {
 			t.Errorf("after the switch:\n%s", got)
 		}
 	}
 	r.remove(t, "deb")
-	contains(t, jobs(), "zookeeper.service -> start", "/bin/older")
+	contains(t, jobs(), "job zookeeper.service/start", "/bin/older")
 	contains(t, read(t, r.dir+oldUnit), old)
 }
