@@ -48,7 +48,7 @@ func asRestored(ctx context.Context, files *past.Files) (last proto.Zxid, ok boo
 
 // setAside empties a stopped server. Its tree stays for a day, as that of a running server does.
 func setAside(from *past.Files, dataDir, logDir string) error {
-	store, err := storage.Open(storage.Options{DataDir: dataDir, LogDir: logDir, FS: vfs.WithoutDirSync(vfs.OS, func(string, error) {}), AutocreateDir: true})
+	store, err := storage.Open(storage.Options{DataDir: dataDir, LogDir: logDir, FS: disk, AutocreateDir: true})
 	if err != nil {
 		return err
 	}

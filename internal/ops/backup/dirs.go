@@ -17,6 +17,9 @@ import (
 	"paddock/internal/sys/vfs"
 )
 
+// disk puts up with a file system that cannot sync a directory.
+var disk = vfs.WithoutDirSync(vfs.OS, func(string, error) {})
+
 // Claim creates the directory of a backup, and keeps servers, backups and restores off it until
 // unlock is called. It refuses a server's directory.
 func Claim(dir string) (unlock func(), err error) {
@@ -44,7 +47,7 @@ func makeDir(dir string) error {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
 		return err
 	}
-	return cmp.Or(makeDir(parent), os.Mkdir(dir, 0o700), vfs.WithoutDirSync(vfs.OS, func(string, error) {}).SyncDir(parent))
+	return cmp.Or(makeDir(parent), os.Mkdir(dir, 0o700), disk.SyncDir(parent))
 }
 
 var errNotEmpty = errors.New("is not empty, and a restore deletes nothing")

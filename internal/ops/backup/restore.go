@@ -20,7 +20,6 @@ import (
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
 	"paddock/internal/sys/dirlock"
-	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
@@ -109,7 +108,6 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 
 // install makes the snapshot at path the data of a server.
 func install(path string, r past.Summary, snapDir, txnDir string) error {
-	fsys := vfs.WithoutDirSync(vfs.OS, func(string, error) {})
 	for _, dir := range []string{txnDir, snapDir} {
 		if err := makeDir(dir); err != nil {
 			return err
@@ -123,10 +121,10 @@ func install(path string, r past.Summary, snapDir, txnDir string) error {
 		return err
 	}
 	// The note comes first: without data it means nothing.
-	if err := storage.WriteLineage(fsys, snapDir, lineage.Lineage{Origin: origin}); err != nil {
+	if err := storage.WriteLineage(disk, snapDir, lineage.Lineage{Origin: origin}); err != nil {
 		return err
 	}
-	return cmp.Or(fsys.Rename(path, filepath.Join(snapDir, filepath.Base(path))), fsys.SyncDir(snapDir))
+	return cmp.Or(disk.Rename(path, filepath.Join(snapDir, filepath.Base(path))), disk.SyncDir(snapDir))
 }
 
 // epochsSkipped is more elections than an ensemble is likely to have had since its backup. Zxids
@@ -150,7 +148,7 @@ func WriteSnapshot(ctx context.Context, t *tree.Tree, z proto.Zxid, dir string, 
 		return "", err
 	}
 	store, err := storage.Open(storage.Options{
-		DataDir: dir, FS: vfs.WithoutDirSync(vfs.OS, func(string, error) {}),
+		DataDir: dir, FS: disk,
 		AutocreateDir: true, ForceSync: true, WriteDigest: true, WriteLastZxid: true,
 	})
 	if err != nil {
