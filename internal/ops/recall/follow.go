@@ -8,6 +8,7 @@ import (
 	"errors"
 	"time"
 
+	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/past"
 	"paddock/proto"
@@ -28,7 +29,7 @@ type Step struct {
 }
 
 // A Follower reads the changes of a znode or a subtree as they are committed. It shows
-// what a list would show.
+// what a list would show, and the setACL that lets the session read a znode.
 type Follower struct {
 	tracker
 	ctx       context.Context
@@ -114,6 +115,7 @@ func (f *Follower) take(changes []past.Change) error {
 		if err != nil {
 			return err
 		}
+		readable = readable || c.Op == change.SetACL // one that opens a znode is the only news of it
 		if index++; readable && !f.hides(c.Path) {
 			c.Data, c.ACL = bytes.Clone(c.Data), nil
 			f.batch, f.size = append(f.batch, Step{Change: c, Index: index}), f.size+len(c.Data)

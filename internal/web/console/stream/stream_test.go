@@ -137,7 +137,8 @@ func TestEachSessionSeesItsOwn(t *testing.T) {
 		if withFiles {
 			s.watch("/a?recursive=true", lastID, id).want("set /a end") // by the ACL now
 			s.SetACL("/a/later", zk.OpenACL)
-			s.watch("/a?recursive=true", lastID, id).want("set /a/later open", "set /a end") // by the ACL then
+			anyone.want("setAcl /a/later")                                                                      // or it would never learn that it may read the znode again
+			s.watch("/a?recursive=true", lastID, id).want("set /a/later open", "set /a end", "setAcl /a/later") // by the ACL then
 		}
 	})
 }
@@ -157,7 +158,7 @@ func TestReturnShowsNoMoreThanHistory(t *testing.T) {
 	s.Create("/a/now/secret", "")
 	s.SetACL("/a/now", zk.CreatorAllACL)
 	s.Set("/a", "end")
-	s.watch("/a?recursive=true", lastID, id).want("set /a end")
+	s.watch("/a?recursive=true", lastID, id).want("setAcl /a/then", "set /a end")
 }
 
 func TestStreamsShareAWatch(t *testing.T) {
