@@ -8,6 +8,8 @@ info:
     A parameter `path` at the end of a route is a znode's path without its first slash. It may be empty, and keeps its
     other slashes. All paths are below the ensemble's chroot.
 
+    A write refuses a parameter that is not described here, unless Apache's gateway has that request too.
+
     A caller adds ZooKeeper credentials with the header `X-ZooKeeper-Auth: SCHEME:DATA`, which may be repeated, or keeps
     them with its cookie through /api/v1/credentials.
   license: { name: Apache-2.0 }
@@ -909,7 +911,11 @@ components:
       items:
         type: object
         required: [scheme, perms]
-        properties: { scheme: { type: string }, id: { type: string }, perms: { type: string, pattern: "^[cdrwa]*$" } }
+        properties:
+          scheme: { type: string }
+          id: { type: string }
+          perms: { type: string, pattern: "^[cdrwa]*$" }
+          password: { type: string, description: As in TreeACL. }
     WriteResult:
       type: object
       required: [path]

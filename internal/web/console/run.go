@@ -50,6 +50,11 @@ func (c *Console) run(route api.Route, call *api.Call) error {
 		if route.Writes && c.opt.ReadOnly {
 			return api.Errorf(http.StatusForbidden, "ReadOnly", "the console runs with --read-only")
 		}
+		if route.Writes && !route.Lenient {
+			if err := call.Only(route.Params...); err != nil {
+				return err
+			}
+		}
 		if !route.Writes { // a login in another tab must not leave an import half done
 			defer context.AfterFunc(visit, cancel)()
 		}

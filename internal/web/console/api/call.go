@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -74,6 +75,21 @@ func (c *Call) Fits(size int) error {
 
 // Query returns a parameter of the URL, or "".
 func (c *Call) Query(name string) string { return c.R.URL.Query().Get(name) }
+
+// Only returns an error for a parameter that is repeated, or is neither "ensemble" nor one of names.
+// A write must not ignore a misspelled ensemble, or a dryRun in the wrong place.
+func (c *Call) Only(names ...string) error {
+	names = append([]string{"ensemble"}, names...)
+	for name, values := range c.R.URL.Query() {
+		if !slices.Contains(names, name) {
+			return BadRequest("this request has no parameter %q: its URL takes only %s", name, strings.Join(names, ", "))
+		}
+		if len(values) > 1 {
+			return BadRequest("the parameter %s is repeated", name)
+		}
+	}
+	return nil
+}
 
 // Path returns the znode that the wildcard {path...} names, or else the parameter "path".
 func (c *Call) Path() (string, error) {

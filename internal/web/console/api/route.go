@@ -21,6 +21,10 @@ type Route struct {
 	Kind    Kind  // how long it may take, and how many may run
 	MaxBody int64 // in bytes; 0 is the constant
 
+	// A route that writes refuses all parameters but "ensemble" and Params, unless it is Lenient.
+	Params  []string
+	Lenient bool
+
 	// KindOf, if not nil, replaces Kind for a route whose work depends on a parameter.
 	KindOf func(*Call) Kind
 	// Fail, if not nil, writes the route's errors in another form than JSON.

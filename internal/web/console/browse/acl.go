@@ -15,52 +15,17 @@ import (
 	"paddock/zk"
 )
 
-type aclEntry struct {
-	znode.ACL
-	Password string `json:"password"`
-}
-
-func parseACL(entries []aclEntry) (list []zk.ACL, err error) {
-	for _, e := range entries {
-		a := zk.ACL{Scheme: e.Scheme, ID: e.ID}
-		for _, letter := range e.Perms {
-			if acl.PermBit(letter) == 0 {
-				return nil, api.BadRequest("%q is not one of the permissions cdrwa", letter)
-			}
-			a.Perms |= acl.PermBit(letter)
-		}
-		switch {
-		case e.Password != "" && (a.Scheme != acl.Digest || strings.Contains(a.ID, ":")):
-			return nil, api.BadRequest("a password needs the scheme digest, and an id that is only the user")
-		case e.Password != "":
-			a.ID += ":" + acl.DigestHashes([]byte(a.ID + ":" + e.Password))[0]
-		case a.Scheme == acl.Digest && !hashed(a.ID): // the server would take a password or a mask, which nobody can match
-			return nil, api.BadRequest("the id of a digest entry must be USER:HASH, or USER with a password")
-		}
-		list = append(list, a)
-	}
-	if list == nil {
-		return nil, api.BadRequest("an ACL needs an entry")
-	}
-	return list, nil
-}
-
-func hashed(id string) bool {
-	_, hash, _ := strings.Cut(id, ":")
-	return slices.ContainsFunc(acl.DigestHashes(nil), func(example string) bool { return len(example) == len(hash) })
-}
-
 type aclEdit struct {
 	basis
-	Version *int32     `json:"aclVersion"`
-	ACL     []aclEntry `json:"acl"`
-	Force   bool       `json:"force"`
+	Version *int32         `json:"aclVersion"`
+	ACL     []api.ACLEntry `json:"acl"`
+	Force   bool           `json:"force"`
 }
 
 const lockOut = "Your credentials may not let you read this znode or change its ACL again."
 
 func saveACL(r request, b *aclEdit) error {
-	list, err := parseACL(b.ACL)
+	list, err := api.ParseACL(b.ACL)
 	if err != nil {
 		return err
 	}

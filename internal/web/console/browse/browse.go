@@ -36,7 +36,8 @@ func Routes() []api.Route {
 		{Pattern: "POST /api/v1/delete", Serve: withBody(deleteSubtree), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/copy", Serve: withBody(copySubtree), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/move", Serve: withBody(moveSubtree), Writes: true, Kind: api.Long},
-		{Pattern: "POST /api/v1/import", Serve: withSession(importFile), Writes: true, Kind: api.Long, MaxBody: maxImport},
+		{Pattern: "POST /api/v1/import", Serve: withSession(importFile), Writes: true, Kind: api.Long, MaxBody: maxImport,
+			Params: []string{"target", "existing", "noAcl", "noCounters", "dryRun", "fingerprint"}},
 		{Pattern: "POST /api/v1/history/undo", Serve: withBody(undoDeletions), Writes: true, Kind: api.Long},
 	}
 }

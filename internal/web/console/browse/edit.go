@@ -13,12 +13,12 @@ import (
 )
 
 type creation struct {
-	Path       string     `json:"path"`
-	Text       *string    `json:"text"`
-	View       value.View `json:"view"`
-	ACL        []aclEntry `json:"acl"`
-	Sequential bool       `json:"sequential"`
-	Container  bool       `json:"container"`
+	Path       string         `json:"path"`
+	Text       *string        `json:"text"`
+	View       value.View     `json:"view"`
+	ACL        []api.ACLEntry `json:"acl"`
+	Sequential bool           `json:"sequential"`
+	Container  bool           `json:"container"`
 }
 
 func create(r request, b *creation) (err error) {
@@ -32,7 +32,7 @@ func create(r request, b *creation) (err error) {
 		}
 	}
 	if b.ACL != nil {
-		if list, err = parseACL(b.ACL); err != nil {
+		if list, err = api.ParseACL(b.ACL); err != nil {
 			return err
 		}
 	}

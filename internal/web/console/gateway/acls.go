@@ -6,7 +6,6 @@ import (
 	"math"
 
 	"paddock/internal/ops/znode"
-	"paddock/internal/security/acl"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )
@@ -28,11 +27,11 @@ func (g *Gateway) setACL(c *api.Call) error {
 	if err != nil {
 		return err
 	}
-	var in struct{ ACL []znode.ACL }
+	var in struct{ ACL []api.ACLEntry }
 	if err := c.Decode(&in); err != nil {
 		return err
 	}
-	list, err := parseACL(in.ACL)
+	list, err := api.ParseACL(in.ACL)
 	if err != nil {
 		return err
 	}
@@ -45,21 +44,4 @@ func (g *Gateway) setACL(c *api.Call) error {
 		return err
 	}
 	return c.JSON(znode.JSON{Path: path, Stat: znode.StatOf(stat)})
-}
-
-func parseACL(entries []znode.ACL) (list []zk.ACL, err error) {
-	for _, e := range entries {
-		entry := zk.ACL{Scheme: e.Scheme, ID: e.ID}
-		for _, letter := range e.Perms {
-			if acl.PermBit(letter) == 0 {
-				return nil, api.BadRequest("perms must consist of the letters cdrwa")
-			}
-			entry.Perms |= acl.PermBit(letter)
-		}
-		list = append(list, entry)
-	}
-	if list == nil {
-		return nil, api.BadRequest("an ACL needs at least one entry")
-	}
-	return list, nil
 }

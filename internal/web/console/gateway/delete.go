@@ -47,8 +47,15 @@ func remove(r request) error {
 }
 
 func removeSubtree(r request) error {
+	if err := r.Only("recursive", "session", "version", "callback"); err != nil { // no program for Apache's gateway gets here
+		return err
+	}
 	if r.path == "/" || strings.HasPrefix(r.client.Chroot()+r.path+"/", "/zookeeper/") { // an empty variable in a script gives the first
 		return api.BadRequest("%s cannot be deleted", r.path)
+	}
+	if r.Ensemble.Before(r.client, 6) {
+		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%s cannot be counted by this server", r.path).
+			WithHint("Use ZooKeeper 3.6 or later, or deleteall in paddock cli.")
 	}
 	below, err := r.client.AllChildrenNumber(r.Context(), r.path)
 	if err != nil {

@@ -37,12 +37,12 @@ func (g *Gateway) Routes() []api.Route {
 		{Pattern: "OPTIONS /sessions/v1/{id}", Serve: options("DELETE, OPTIONS, PUT")},
 	}
 	for i := range apache {
-		apache[i].Fail = Fail
+		apache[i].Fail, apache[i].Lenient = Fail, true
 	}
 	return append(apache,
 		api.Route{Pattern: "GET /children/v1/{path...}", Serve: g.listChildren},
 		api.Route{Pattern: "GET /acls/v1/{path...}", Serve: g.getACL},
-		api.Route{Pattern: "PUT /acls/v1/{path...}", Serve: g.setACL, Writes: true},
-		api.Route{Pattern: "POST /multi/v1", Serve: g.multi, Writes: true},
+		api.Route{Pattern: "PUT /acls/v1/{path...}", Serve: g.setACL, Writes: true, Params: []string{"session", "version"}},
+		api.Route{Pattern: "POST /multi/v1", Serve: g.multi, Writes: true, Params: []string{"session"}},
 	)
 }

@@ -221,6 +221,14 @@ func TestACLs(t *testing.T) {
 	c.As(ann).Do("PUT", "/acls/v1/app?version=1", list).Want(412)
 	c.As(ann).Do("PUT", "/acls/v1/app", op{"acl": []op{}}).Want(400)
 	c.As(ann).Do("PUT", "/acls/v1/app", op{"acl": []op{{"scheme": "auth", "perms": "all"}}}).Want(400, "cdrwa")
+	c.Do("PUT", "/acls/v1/app", op{"acl": []op{{"scheme": "world", "id": "anyone"}}}).Want(400, "needs perms")
+	for _, id := range []string{"ann:secret", "ann:x"} { // a password, and the mask that a reader gets
+		locking := []op{{"scheme": "digest", "id": id, "perms": "cdrwa"}}
+		c.Do("PUT", "/acls/v1/app", op{"acl": locking}).Want(400, "USER:HASH")
+		c.Do("POST", "/multi/v1", op{"ops": []op{{"op": "create", "path": "/b", "acl": locking}}}).Want(400, "USER:HASH")
+	}
+	c.Do("POST", "/multi/v1", op{"ops": []op{{"op": "create", "path": "/b", "acl": []op{{"scheme": "digest", "id": "ann", "password": "secret", "perms": "r"}}}}}).Want(200)
+	c.As(ann).Get("/znodes/v1/b").Want(200)
 	c.As(ann).Do("PUT", "/acls/v1/app?version=0", list).Want(200, `"aclVersion":1`)
 	c.Get("/acls/v1/app").Want(200, `"id":"ann:x"`, `"perms":"r"`)
 	c.Do("PUT", "/znodes/v1/app", nil).Want(403)
@@ -294,6 +302,17 @@ func TestRecursiveDelete(t *testing.T) {
 	c.As(ann).Do("DELETE", "/znodes/v1/app?recursive=true", nil).Want(404)
 	fill(t, direct, "/closed", 100_000)
 	c.As(ann).Do("DELETE", "/znodes/v1/closed?recursive=true", nil).Want(413, "100001 znodes")
+}
+
+func TestWritesIgnoreNoParameter(t *testing.T) {
+	c, direct, _ := start(t)
+	for _, query := range []string{"dryRun=true", "ensembel=test", "ensemble=default&ensemble=test"} {
+		c.Do("DELETE", "/znodes/v1/app?recursive=true&"+query, nil).Want(400, "parameter")
+		c.Do("POST", "/multi/v1?"+query, op{"ops": []op{{"op": "delete", "path": "/app"}}}).Want(400, "parameter")
+		c.Do("POST", "/api/v1/delete?"+query, op{"path": "/app"}).Want(400, "parameter")
+	}
+	wantChildren(t, direct, "/", "app", "closed", "zookeeper")
+	c.Do("DELETE", "/znodes/v1/none?dataformat=utf8", nil).Want(404) // Apache's gateway ignores it
 }
 
 func TestChildrenInPages(t *testing.T) {

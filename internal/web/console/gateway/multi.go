@@ -16,7 +16,7 @@ type opJSON struct {
 	Data                *string
 	DataBase64          []byte
 	Version             *int32
-	ACL                 []znode.ACL
+	ACL                 []api.ACLEntry
 	Ephemeral, Sequence bool
 }
 
@@ -97,7 +97,7 @@ func (o opJSON) parse(c *api.Call) (op zk.Op, err error) {
 	}
 	list := zk.OpenACL
 	if o.ACL != nil {
-		if list, err = parseACL(o.ACL); err != nil {
+		if list, err = api.ParseACL(o.ACL); err != nil {
 			return op, err
 		}
 	}

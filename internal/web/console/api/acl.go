@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package api
+
+import (
+	"slices"
+	"strings"
+
+	"paddock/internal/security/acl"
+	"paddock/zk"
+)
+
+// An ACLEntry is one as a caller sends it.
+type ACLEntry struct {
+	Scheme   string  `json:"scheme"`
+	ID       string  `json:"id"`
+	Perms    *string `json:"perms"`
+	Password string  `json:"password"`
+}
+
+// ParseACL refuses the slips that a server would take, and that lock everybody out.
+func ParseACL(entries []ACLEntry) (list []zk.ACL, err error) {
+	for _, e := range entries {
+		if e.Perms == nil {
+			return nil, BadRequest("an entry of an ACL needs perms")
+		}
+		a := zk.ACL{Scheme: e.Scheme, ID: e.ID}
+		for _, letter := range *e.Perms {
+			if acl.PermBit(letter) == 0 {
+				return nil, BadRequest("%q is not one of the permissions cdrwa", letter)
+			}
+			a.Perms |= acl.PermBit(letter)
+		}
+		switch {
+		case e.Password != "" && (a.Scheme != acl.Digest || strings.Contains(a.ID, ":")):
+			return nil, BadRequest("a password needs the scheme digest, and an id that is only the user")
+		case e.Password != "":
+			a.ID += ":" + acl.DigestHashes([]byte(a.ID + ":" + e.Password))[0]
+		case a.Scheme == acl.Digest && !hashed(a.ID): // the server would take a password or a mask, which nobody can match
+			return nil, BadRequest("the id of a digest entry must be USER:HASH, or USER with a password")
+		}
+		list = append(list, a)
+	}
+	if list == nil {
+		return nil, BadRequest("an ACL needs at least one entry")
+	}
+	return list, nil
+}
+
+func hashed(id string) bool {
+	_, hash, _ := strings.Cut(id, ":")
+	return slices.ContainsFunc(acl.DigestHashes(nil), func(example string) bool { return len(example) == len(hash) })
+}
