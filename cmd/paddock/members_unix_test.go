@@ -29,6 +29,7 @@ type pods struct {
 	all   map[int]*pod
 	size  int    // of ZOO_SERVERS, for the next start
 	extra string // of ZOO_CFG_EXTRA
+	plain []int  // the servers that start with a fixed list
 }
 
 type pod struct {
@@ -63,8 +64,9 @@ func (p *pods) command(id int, args ...string) *exec.Cmd {
 	cmd := paddock(append([]string{"container"}, args...)...)
 	cmd.Args = slices.Delete(cmd.Args, 1, 2) // a recovery runs the program again, and only the variable lasts
 	cmd.Env = append(os.Environ(), mainVariable+"=1", fmt.Sprint("ZOO_MY_ID=", id), "ZOO_SERVERS="+strings.Join(lines, " "), "ZOO_CONF_DIR="+p.t.TempDir(),
-		"ZOO_DATA_DIR="+dir+"/data", "ZOO_DATA_LOG_DIR="+dir+"/data", "ZOO_LOG_DIR="+dir, "ZOO_TICK_TIME=200", "ZOO_INIT_LIMIT=50",
-		"ZOO_SYNC_LIMIT=10", "ZOO_CFG_EXTRA=admin.serverAddress=127.0.0.1 admin.serverPort="+p.all[id].admin+" "+p.extra)
+		"ZOO_DATA_DIR="+dir+"/data", "ZOO_DATA_LOG_DIR="+dir+"/data/log", "ZOO_LOG_DIR="+dir, "ZOO_TICK_TIME=200", "ZOO_INIT_LIMIT=50",
+		"ZOO_SYNC_LIMIT=10", "ZOO_CFG_EXTRA=admin.serverAddress=127.0.0.1 admin.serverPort="+p.all[id].admin+" "+p.extra+
+			fmt.Sprint(" members.managed=", !slices.Contains(p.plain, id)))
 	return cmd
 }
 
@@ -263,15 +265,15 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.recover(1, "recovered")
 	p.have(3, 1, 2, 3)
 
-	backup := t.TempDir()
-	if out, err := paddock("backup", "--from", p.all[1].dir+"/data", "--uncommitted", backup).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	backup := p.backup(1)
 	p.lose(1, 2, 3)
-	p.extra = "members.found=false"
+	p.extra = "members.found=false readonlymode.enabled=true"
 	p.start(1, 2, 3)
 	p.waits(2, "this is not the first installation")
 	p.recover(2, "recovered", "--from", backup)
+	if strings.Contains(p.log(1), "are served reads") {
+		t.Error("a server without data has served read-only clients")
+	}
 	p.have(3, 1, 2, 3)
 
 	// A list that is cut short changes no member by itself.

@@ -29,9 +29,13 @@ import (
 //
 // The command creates it, with the files of a backup if there is one. The server marks it as
 // taken, starts again, and writes an answer: empty once it serves, or the reason why it refuses.
+// The command touches the directory while it waits. So no server obeys one that was killed.
 type recovery string
 
-const recoveryPoll = 200 * time.Millisecond
+const (
+	recoveryPoll  = 200 * time.Millisecond
+	recoveryStale = 3 * time.Second // some volumes keep whole seconds
+)
 
 func recoveryOf(env func(string) string) recovery {
 	return recovery(filepath.Join(image.DataDir(env), ".paddock.recover"))
@@ -47,6 +51,12 @@ func (r recovery) has(name string) bool {
 func (r recovery) open() bool  { return r.has(".") && !r.has("answer") }
 func (r recovery) taken() bool { return r.open() && r.has("taken") }
 
+// awaited reports whether the command still runs.
+func (r recovery) awaited() bool {
+	info, err := os.Stat(string(r))
+	return err == nil && time.Since(info.ModTime()).Abs() < recoveryStale
+}
+
 func recoverCommand() *cobra.Command {
 	timeout := 10 * time.Minute
 	var from string
@@ -60,7 +70,8 @@ that is left, and with the servers of ZOO_SERVERS. Writes that only the lost ser
 are gone. If no data is left, run it in an empty container with --from.
 
 The servers without data wait until every voter of ZOO_SERVERS runs. The command ends when
-this server serves. It refuses while this server has a leader. The exit status is then 1.`,
+this server serves. It begins after syncLimit without a leader. It refuses on a server that
+has one, or is no voter. The exit status is then 1.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var restore []string
@@ -104,9 +115,13 @@ func (r recovery) ask(cmd *cobra.Command, restore []string, timeout time.Duratio
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 	defer cancel()
-	if !poll(ctx, func() bool { return !r.open() }) {
+	answered := func() bool {
+		_ = os.Chtimes(string(r), time.Time{}, time.Now()) // without it, the request times out
+		return !r.open()
+	}
+	if !poll(ctx, answered) {
 		if !r.taken() {
-			return errors.New("no server of paddock container runs on this volume: nothing was changed")
+			return errors.New("no server of paddock container runs on this volume, or it has only just lost its leader: nothing was changed")
 		}
 		return errors.New("the ensemble does not serve yet, and this server goes on waiting. The logs of the empty servers say for what")
 	}
@@ -137,25 +152,37 @@ func (r recovery) serve(ctx context.Context, s *server.Server, cfg *config.Confi
 	answer := func(text string) {
 		_ = vfs.WriteFileAtomic(vfs.OS, r.path("answer"), []byte(text)) // the next poll tries again
 	}
+	led := time.Now()
 	return poll(ctx, func() bool {
+		h := s.Health()
+		if h.Serving {
+			led = time.Now()
+		}
 		if !r.open() {
 			return false
 		}
-		switch h, backup := s.Health(), r.has("version-2"); {
+		switch wish, backup := cfg.Ensemble.Wish, r.has("version-2"); {
 		case r.taken():
 			if h.Serving {
 				answer("")
 			}
-		case cfg.Ensemble.Wish == nil || !cfg.Distributed():
+		case !r.awaited():
+		case wish == nil || !cfg.Distributed():
 			answer("this server is no member of an ensemble with members.managed")
 		case h.Mode != "looking":
 			answer(`this server has a leader. "paddock restore --admin" replaces the data of an ensemble that serves`)
+		case !wish.List.IsVoter(wish.Self):
+			answer("this server is no voter in ZOO_SERVERS. Run the command on one that is")
 		case backup && h.Standing.Last > 0:
 			answer("this server has data. Run the command without --from, or empty all servers first")
 		case !backup && h.Standing.Last <= 0:
 			answer("this server has no data. Run the command on one that has, or with --from")
+		case h.Standing.Outside != "":
+			answer("the other servers have another history: " + h.Standing.Outside + ". " + h.Standing.Remedy)
+		case h.Standing.LeftOut != 0:
+			answer(fmt.Sprintf("server %d has newer data, and is no voter in ZOO_SERVERS. Add it there, or stop it to give up its writes", h.Standing.LeftOut))
 		default:
-			return true
+			return time.Since(led) > cfg.SyncLimit() // a start or an election is no loss
 		}
 		return false
 	})
@@ -173,19 +200,32 @@ func (r recovery) take() error {
 // prepare changes the volume for a request that is taken, before the server starts. It may be repeated.
 func (r recovery) prepare(cfg *config.Config) error {
 	if !r.has("version-2") {
-		if cfg.Ensemble.Wish == nil {
+		if cfg.Ensemble.Wish == nil || r.has("forced") { // a later start may have another list
 			return nil
 		}
 		kept, err := config.NewKept(cfg, vfs.OS)
+		if err == nil {
+			err = kept.Force()
+		}
 		if err != nil {
 			return err
 		}
-		return kept.Force()
+		return vfs.WriteFileAtomic(vfs.OS, r.path("forced"), nil)
 	}
 	// The server was empty. But it may have found a leader while it stopped, so its files stay.
 	for _, dir := range []string{cfg.DataLogDir, cfg.DataDir} {
-		aside := filepath.Join(dir, fmt.Sprint(".paddock.before-recover.", time.Now().Unix()))
+		aside := filepath.Join(dir, fmt.Sprint(".paddock.before-recover.", time.Now().UnixNano()))
 		if err := os.Rename(filepath.Join(dir, "version-2"), aside); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	logs, err1 := os.Stat(cfg.DataLogDir)
+	data, err2 := os.Stat(cfg.DataDir)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	if !os.SameFile(logs, data) { // without this directory, the server takes its disk for missing
+		if err := cmp.Or(os.Mkdir(filepath.Join(cfg.DataLogDir, "version-2"), 0o755), vfs.OS.SyncDir(cfg.DataLogDir)); err != nil {
 			return err
 		}
 	}

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"path/filepath"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/storage"
 	"paddock/internal/sys/vfs"
 )
 
@@ -40,9 +42,16 @@ func (l *loader) kept() {
 	}
 	list := e.Members
 	e.Wish = &quorum.Wish{Self: e.ServerID, List: list, Pending: true}
+	if !e.Found {
+		e.StandaloneEnabled = false // a standalone server cannot wait for its data
+	}
 	file := keptFile(l.cfg.DataDir)
 	data, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	if storage.JoinedWithoutLineage(vfs.OS, filepath.Dir(file)) {
+		l.warn("%s: Apache's server or an earlier paddock has served this data since, so the server lines are the members", file)
 		return
 	}
 	var note keptNote
@@ -78,7 +87,20 @@ func (l *loader) kept() {
 func NewKept(c *Config, files vfs.FS) (*Kept, error) {
 	e := &c.Ensemble
 	k := &Kept{fs: files, file: keptFile(c.DataDir), wish: *e.Wish, committed: e.Members, seen: e.Seen}
+	if e.Members.Version == 0 && e.Seen == nil {
+		return k, ForgetKept(c, files)
+	}
 	return k, k.write()
+}
+
+// ForgetKept removes the members from the volume. A server that does not update them calls it, since
+// old members may be a quorum of their own.
+func ForgetKept(c *Config, files vfs.FS) error {
+	file := keptFile(c.DataDir)
+	if there, err := vfs.Exists(files, file); !there {
+		return err
+	}
+	return cmp.Or(files.Remove(file), files.SyncDir(filepath.Dir(file)))
 }
 
 // Seen is like Dynamic.Seen.
@@ -104,7 +126,12 @@ func (k *Kept) Force() error {
 	if k.seen != nil {
 		last = k.seen.Version
 	}
-	return k.Committed(k.wish.List.WithVersion((last>>32+1)<<32 | 1))
+	next := k.wish.List
+	for _, m := range next.Members { // the others take this over, and cannot dial a wildcard
+		was, _ := k.committed.Member(m.ID)
+		next = next.With(m.Known(was.Addrs))
+	}
+	return k.Committed(next.WithVersion((last>>32+1)<<32 | 1))
 }
 
 func (k *Kept) write() error {

@@ -20,7 +20,7 @@ func ensembleTable() []section {
 			{key: "members.managed", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Ensemble.Managed },
 				doc: "Keep the membership with the data, and [move it to the server lines](../operate/members.md) by `reconfig`. `paddock container` sets it. A standalone server, which may grow, then does not warn of the keys for ensembles."},
 			{key: "members.found", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Ensemble.Found },
-				doc: "With `members.managed`: begin a new ensemble if every voter says that it has no data."},
+				doc: "With `members.managed`: begin a new ensemble if every listed server says that it has no data."},
 			{key: "peerType", kind: text, spell: fileOnly, check: checkPeerType, off: "participant", doc: "`participant` or `observer`; the server's own line wins."},
 			{key: "oraclePath", kind: path, spell: fileOnly, bind: func(c *Config) any { return &c.Ensemble.OraclePath },
 				doc: "File of the [oracle](../operate/ensembles.md#two-servers-and-an-oracle) that lets one of two voters continue alone."},

@@ -108,7 +108,7 @@ func (s *Server) keepMembers(opt *ensemble.Options, opts Options) error {
 		opt.Fixed = true
 	}
 	opt.Membership, opt.Seen = dynamic.Committed, dynamic.Seen
-	return nil
+	return config.ForgetKept(cfg, cmp.Or(opts.FS, vfs.OS))
 }
 
 // peerState returns the peer's initial state.

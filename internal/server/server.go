@@ -189,6 +189,11 @@ func (s *Server) start(opt Options) (err error) {
 // noteFormerMember warns if a single server runs on the directory of an ensemble's member. It
 // will use zxids that the other members give to different transactions.
 func (s *Server) noteFormerMember() error {
+	if s.cfg.Ensemble.Wish != nil { // members that are still on the volume are stale
+		if err := config.ForgetKept(s.cfg, vfs.OS); err != nil {
+			return err
+		}
+	}
 	was, err := treefile.NoteAlone(s.store, s.tree, s.Recovered.LastZxid)
 	if was && err == nil {
 		s.log.Warn("this server was a member of an ensemble and serves alone now: with its first write its history diverges from that of the others, "+

@@ -40,7 +40,7 @@ func (c *Config) has(id int64) bool { return c.find(id) >= 0 }
 
 // Toward returns the next membership on the way from c to want, with the version of c. A server joins
 // or changes its role only if it follows the leader. The result is nil if there is no step, or if it
-// would leave no quorum of such servers.
+// would leave no quorum of such servers. Voters that are replaced stay until their successors follow.
 func (c *Config) Toward(want *Config, follows func(id int64) bool) *Config {
 	next := &Config{Version: c.Version}
 	for _, m := range want.Members {
@@ -52,7 +52,7 @@ func (c *Config) Toward(want *Config, follows func(id int64) bool) *Config {
 		}
 	}
 	acks := func(id int64) bool { m, _ := c.Member(id); return follows(id) && !m.Observer }
-	if next.Roles() == c.Roles() || len(next.Voters()) == 0 || !next.Quorum(acks) {
+	if next.Roles() == c.Roles() || len(next.Voters()) < max(1, min(len(c.Voters()), len(want.Voters()))) || !next.Quorum(acks) {
 		return nil
 	}
 	return next

@@ -27,6 +27,8 @@ func TestToward(t *testing.T) {
 		"no quorum would be left":     {[]int64{1, 2, 3, 4, 5}, []int64{1, 2, 3}, []int64{1, 4, 5}, ""},
 		"an absent observer stays":    {[]int64{1, 2, -3}, []int64{1, 2, 3}, []int64{1, 2}, ""},
 		"an observer gets a vote":     {[]int64{1, 2, -3}, []int64{1, 2, 3}, []int64{1, 2, 3}, "[1 2 3] []"},
+		"the successors are late":     {[]int64{1, 2, 3}, []int64{1, 4, 5}, []int64{1, 2, 3}, ""},
+		"the successors follow":       {[]int64{1, 2, 3}, []int64{1, 4, 5}, []int64{1, 4, 5}, "[1 4 5] []"},
 		"no voter would be left":      {[]int64{1}, []int64{2}, []int64{1}, ""},
 	} {
 		got := ""

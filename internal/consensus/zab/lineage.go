@@ -26,12 +26,17 @@ type Standing struct {
 	Last    proto.Zxid // logged; only while the server looks for a leader
 	Outside string     // why the server stays out of its ensemble, or ""
 	Remedy  string     // what ends that
+	Empty   bool       // it has managed members, and waits for its first data
+
+	// With managed members, the servers that stand in the way of a change; 0: none.
+	Fixed   int64 // of a reconfig: see fixedVoter
+	LeftOut int64 // of a recovery: see leftOut
 }
 
 // Hides reports whether the server must not show its tree to read-only clients, since it may be
 // another history than theirs. A single server's data has been served, and is not ahead of them.
 func (s Standing) Hides() bool {
-	return s.Outside != "" || s.Lineage != nil && s.Lineage.Seed() && s.Lineage.Origin.Kind != lineage.Single
+	return s.Empty || s.Outside != "" || s.Lineage != nil && s.Lineage.Seed() && s.Lineage.Origin.Kind != lineage.Single
 }
 
 // card returns what this server says of its data. kin.own is not nil.
@@ -117,9 +122,9 @@ func (p *Peer) stand() {
 	if k.own == nil {
 		return
 	}
-	s := Standing{Lineage: k.own}
+	s := Standing{Lineage: k.own, Fixed: p.fixedVoter(), LeftOut: p.leftOut()}
 	if p.role == proto.Looking {
-		s.Last = p.last
+		s.Last, s.Empty = p.last, p.managed != nil && p.last <= 0 && p.current == 0
 	}
 	if sid, out, ok := p.conflict(); ok {
 		own, other, name := p.card(), k.cards[sid], fmt.Sprint("server ", sid)

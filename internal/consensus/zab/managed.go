@@ -35,12 +35,21 @@ type Plea struct {
 	Survivor bool       `json:"survivor,omitempty"`
 }
 
+// orBetter returns a vote for the sender's data, or v if that is better.
+func (o Plea) orBetter(v vote) vote {
+	if own := (vote{zxid: o.Zxid, peerEpoch: o.Epoch}); own.after(v) {
+		return own
+	}
+	return v
+}
+
 // managed is the state of a peer with State.Managed.
 type managed struct {
 	Managed
 	pleas  map[int64]Plea // the last of each server
 	idle   map[int64]bool // the servers that look for a leader, in answer to this one
 	fixed  map[int64]bool // the servers that have this server's members as a fixed list
+	others map[int64]bool // the servers that are not managed
 	asks   int64
 	floor  *vote // the best data, if this server began to vote without it
 	warnAt time.Duration
@@ -49,7 +58,8 @@ type managed struct {
 // manage begins managed mode. A server that has never had a leader's history may have lost one. So
 // it does not vote.
 func (p *Peer) manage(m Managed) {
-	p.managed = &managed{Managed: m, pleas: map[int64]Plea{}, idle: map[int64]bool{}, fixed: map[int64]bool{}, asks: p.opt.Rand.Int63() | 1}
+	p.managed = &managed{Managed: m, pleas: map[int64]Plea{}, idle: map[int64]bool{}, fixed: map[int64]bool{}, others: map[int64]bool{},
+		asks: p.opt.Rand.Int63() | 1}
 	if p.last <= 0 && p.current == 0 {
 		p.beginAt(untrusted)
 	}
@@ -101,9 +111,11 @@ func (p *Peer) heardPlea(ev Notified) {
 	if other {
 		// Another kind of server votes for data that is at least as new as its own.
 		delete(m.pleas, ev.From)
+		m.others[ev.From] = true
 		m.idle[ev.From] = looks && ev.Note.Zxid <= 0
 		return
 	}
+	delete(m.others, ev.From)
 	plea, was := *ev.Extra.Plea, m.pleas[ev.From]
 	m.pleas[ev.From], m.idle[ev.From] = plea, looks && plea.Answers == m.asks
 	if plea.Asks != was.Asks && p.election.looking {
@@ -111,7 +123,8 @@ func (p *Peer) heardPlea(ev Notified) {
 	}
 }
 
-// tickManaged lets a server without data begin to vote, and returns when to call it again.
+// tickManaged lets a server without data begin to vote, and returns when to call it again. A server
+// that waits for long says why.
 func (p *Peer) tickManaged() time.Duration {
 	m := p.managed
 	if m == nil {
@@ -120,18 +133,25 @@ func (p *Peer) tickManaged() time.Duration {
 	if p.stage == Broadcast {
 		m.Survivor, m.floor = false, nil
 	}
-	if p.last != untrusted || !p.election.looking {
+	var why string
+	switch {
+	case p.election.looking && p.last == untrusted:
+		if why = p.found(); why == "" {
+			return p.now
+		}
+		why = "this server has no data, so it does not vote and waits for a leader: " + why
+	case p.election.looking && p.committed.Roles() != m.Wish.List.Roles():
+		why = fmt.Sprintf("there is no leader, and the members on the volume are not those of the configuration. A leader needs "+
+			"a quorum of the servers %v. Start them, or if they are lost for good, run \"paddock container recover\"", p.committed.Voters())
+	default:
 		m.warnAt = 0
 		return never
 	}
-	why := p.found()
 	switch {
-	case why == "":
-		return p.now
 	case m.warnAt == 0:
 		m.warnAt = p.now + p.opt.sync()/2
 	case p.now >= m.warnAt:
-		p.warnOnce("this server has no data, so it does not vote and waits for a leader: " + why)
+		p.warnOnce(why)
 		return never
 	}
 	return m.warnAt
@@ -145,31 +165,42 @@ func (p *Peer) found() (why string) {
 		return "it is no voter yet"
 	}
 	var best vote
-	var silent, served []int64
+	var silent, served, seeds, observed []int64
 	survivor := false
 	for _, id := range p.election.voters {
 		switch o := m.pleas[id]; {
 		case id == p.sid:
 		case !m.idle[id]:
 			silent = append(silent, id)
+		case o.Zxid > 0 && o.Seed:
+			best, seeds = o.orBetter(best), append(seeds, id)
 		case o.Zxid > 0:
-			if survivor = survivor || o.Survivor; !o.Seed {
-				served = append(served, id)
-			}
-			if v := (vote{zxid: o.Zxid, peerEpoch: o.Epoch}); v.after(best) {
-				best = v
-			}
+			best, served, survivor = o.orBetter(best), append(served, id), survivor || o.Survivor
+		}
+	}
+	for _, listed := range m.Wish.List.Members {
+		switch id := listed.ID; {
+		case best.zxid > 0 || id == p.sid || p.election.isVoter(id):
+		case !m.idle[id]:
+			silent = append(silent, id)
+		case m.pleas[id].Zxid > 0:
+			observed = append(observed, id)
 		}
 	}
 	switch {
 	case len(silent) > 0:
-		return fmt.Sprintf("the servers %v may have data. A new ensemble begins when all of its voters run", silent)
+		return fmt.Sprintf("the servers %v may have data. A new ensemble begins when all of its servers run", silent)
+	case len(served) > 0 && len(seeds) > 0: // the backup would win
+		return fmt.Sprintf("the servers %v have the ensemble's data, and the servers %v a backup or a single server's. Empty one side", served, seeds)
 	case len(served) > 0 && !survivor:
 		return fmt.Sprintf("only the servers %v have data. If they are no quorum and the others' data is lost for good, "+
 			"run \"paddock container recover\" on one of them", served)
 	case best.zxid > 0:
 		m.floor = &best
 		p.line(true, "the ensemble starts again from the data that is left", "zxid", best.zxid)
+	case len(observed) > 0:
+		return fmt.Sprintf("only the servers %v have data, and they have no vote. If the voters' data is lost for good, make one "+
+			"of them a participant in all lists, and run \"paddock container recover\" there", observed)
 	case !m.Found:
 		return "no voter has data, and this is not the first installation. To begin with a backup, run " +
 			"\"paddock container recover --from BACKUP\" here. To begin with an empty tree, set members.found=true"
@@ -180,6 +211,36 @@ func (p *Peer) found() (why string) {
 	p.election.begin(p.now, p.ownVote())
 	p.elected()
 	return ""
+}
+
+// fixedVoter returns a voter with a fixed list that is linked to this leader, or 0. It would go on
+// counting the members that a reconfig removes.
+func (p *Peer) fixedVoter() (sid int64) {
+	if p.managed == nil || p.lead == nil {
+		return 0
+	}
+	for id := range p.managed.others {
+		if p.committed.IsVoter(id) && p.lead.linked(id) {
+			sid = max(sid, id)
+		}
+	}
+	return sid
+}
+
+// leftOut returns a voter that runs with newer data than this server, and that the list gives no
+// vote, or 0. A recovery would lose its writes.
+func (p *Peer) leftOut() int64 {
+	m := p.managed
+	if m == nil || p.role != proto.Looking {
+		return 0
+	}
+	own := vote{zxid: p.last, peerEpoch: p.current}
+	for _, id := range p.election.voters {
+		if o := m.pleas[id]; o.Zxid > 0 && !o.Seed && o.orBetter(own) != own && !m.Wish.List.IsVoter(id) && !p.election.lost[id] {
+			return id
+		}
+	}
+	return 0
 }
 
 // steer asks for the next step towards the list, once all voters that follow have the same list and

@@ -36,6 +36,8 @@ func TestWhenAServerWithoutDataVotes(t *testing.T) {
 		"one has data":               {others: []Plea{served, empty}, votesFor: never},
 		"a backup":                   {others: []Plea{{Zxid: 9, Seed: true}, empty}, later: true, votesFor: 1},
 		"a backup beside data":       {others: []Plea{{Zxid: 9, Seed: true}, served}, votesFor: never},
+		"a backup in a recovery":     {others: []Plea{{Zxid: 9 << 32, Epoch: 9, Seed: true, Survivor: true}, served}, votesFor: never},
+		"a survivor beside a backup": {others: []Plea{{Zxid: 9 << 32, Epoch: 9, Seed: true}, survivor}, votesFor: never},
 		"a survivor":                 {others: []Plea{survivor, empty}, votesFor: 1},
 		"a survivor beside silence":  {others: []Plea{survivor}, votesFor: never},
 		"a survivor that is behind":  {others: []Plea{survivor, served}, votesFor: 2},
@@ -86,6 +88,22 @@ func TestLeaderSteersOnlyAmongManagedVoters(t *testing.T) {
 	}
 	if b.pleads(3, same); !steers() {
 		t.Error("it does not give the membership a version")
+	}
+}
+
+func TestNewerDataOutsideTheList(t *testing.T) {
+	b := newBench(t, Options{}, State{Sid: 1, Committed: voters(1<<32|1, 1, 2, 3, 4, 5), LastZxid: 4<<32 | 5, CurrentEpoch: 4, AcceptedEpoch: 4,
+		Managed: &Managed{Wish: quorum.Wish{Self: 1, List: voters(0, 1)}}})
+	b.pleads(4, Plea{Epoch: 4, Zxid: 4<<32 | 5})
+	if got := b.p.leftOut(); got != 0 {
+		t.Errorf("server %d has nothing newer", got)
+	}
+	b.step(Reachable{Sid: 4})
+	if b.pleads(5, Plea{Epoch: 4, Zxid: 4<<32 | 6}); b.p.leftOut() != 5 {
+		t.Error("it passes over server 5")
+	}
+	if b.step(Reachable{Sid: 5}); b.p.leftOut() != 0 {
+		t.Error("server 5 has stopped, and still counts")
 	}
 }
 

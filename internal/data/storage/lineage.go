@@ -53,6 +53,13 @@ func (s *Store) ReadLineage() (d lineage.Dir, err error) {
 	return d, nil
 }
 
+// JoinedWithoutLineage reports whether a server without lineages was the last to lead or join a leader
+// with the version-2 directory dir.
+func JoinedWithoutLineage(fsys vfs.FS, dir string) bool {
+	text, err := vfs.ReadFile(fsys, filepath.Join(dir, CurrentEpoch))
+	return err == nil && !strings.Contains(string(text), epochMark)
+}
+
 // readEpochRest returns what follows the first line of an epoch file, and whether that line is ended.
 func (s *Store) readEpochRest(file string) (rest string, ended bool, err error) {
 	text, err := vfs.ReadFile(s.fs, filepath.Join(s.snapDir, file))

@@ -41,11 +41,13 @@ func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (bef
 			return nil, nil, ErrNotLeader
 		case last != committed:
 		case next == nil && surplus:
-			return nil, nil, fmt.Errorf("%w: too few of the servers %v follow the leader to be a quorum", ErrMembersStay, ids)
+			return nil, nil, fmt.Errorf("%w: too few of the servers %v follow the leader", ErrMembersStay, ids)
 		case next == nil:
 			return before, committed, nil
 		case committed.Version == 0:
 			return nil, nil, fmt.Errorf("%w before every voter runs this version with members.managed", ErrMembersStay)
+		case h.Standing.Fixed != 0:
+			return nil, nil, fmt.Errorf("%w while server %d has a fixed list: run this version with members.managed there, or stop it", ErrMembersStay, h.Standing.Fixed)
 		case dryRun:
 			return before, next, nil
 		default:

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build unix
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func (p *pods) backup(id int) string {
+	p.t.Helper()
+	dir := p.t.TempDir()
+	if out, err := paddock("backup", "--from", p.all[id].dir+"/data,"+p.all[id].dir+"/data/log", "--uncommitted", dir).CombinedOutput(); err != nil {
+		p.t.Fatalf("%v: %s", err, out)
+	}
+	return dir
+}
+
+func TestSingleContainerWaitsForItsBackup(t *testing.T) {
+	p := newPods(t, 1)
+	p.found(1)
+	backup := p.backup(1)
+	p.extra = "members.found=false"
+	p.roll(1)
+	p.have(1, 1)
+	p.lose(1)
+	p.start(1)
+	p.waits(1, "this is not the first installation")
+	p.recover(1, "recovered", "--from", backup)
+	p.have(1, 1)
+}
+
+func TestOnlyAnObserverHasData(t *testing.T) {
+	p := newPods(t, 3)
+	voter := p.all[3].line
+	p.all[3].line = strings.Replace(voter, ";", ":observer;", 1)
+	p.found(1, 2, 3)
+	p.have(2, 3)
+	p.kill(3)
+	p.lose(1, 2)
+	p.start(1, 2)
+	p.waits(1, "the servers [3] may have data")
+	p.start(3)
+	p.waits(1, "only the servers [3] have data, and they have no vote")
+	p.recover(3, "this server is no voter")
+	p.kill(1, 2, 3)
+	p.all[3].line = voter
+	p.start(1, 2, 3)
+	p.waits(3, "are not those of the configuration")
+	p.recover(3, "recovered")
+	p.have(3, 1, 2, 3)
+}
+
+// A server with a fixed list would count the removed members in its quorums.
+func TestMembersStayBesideAFixedList(t *testing.T) {
+	p := newPods(t, 3)
+	p.extra = "admin.control.enabled=true"
+	p.found(1, 2, 3)
+	p.have(3, 1, 2, 3)
+	p.plain = []int{1}
+	p.roll(1)
+	p.keep("server 1 has a fixed list", "3", "--timeout=2s")
+	if _, err := os.Stat(p.all[1].dir + "/data/version-2/.paddock.members"); err == nil {
+		t.Error("a server with a fixed list keeps members that it does not update")
+	}
+	p.plain = nil
+	p.roll(1)
+	p.keep("removed [1 2]; voters [3]", "3")
+}
+
+func TestRecoverySlips(t *testing.T) {
+	p := newPods(t, 3)
+	p.found(1, 2, 3)
+	p.have(3, 1, 2, 3)
+
+	// The command was killed while no server ran. Its request must not make this list the members.
+	p.kill(1, 2, 3)
+	request := filepath.Join(p.all[1].dir, "data", ".paddock.recover")
+	must(t, os.Mkdir(request, 0o700))
+	must(t, os.Chtimes(request, time.Time{}, time.Now().Add(-time.Minute)))
+	p.size = 1
+	p.start(1)
+	p.waits(1, "are not those of the configuration")
+	p.size = 3
+	p.start(2, 3)
+	p.have(3, 1, 2, 3)
+}
