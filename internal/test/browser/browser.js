@@ -9,18 +9,22 @@ import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 import { eventually, out, patience } from './servers.js';
 
-/** @import { Browser, Locator, Page } from 'playwright-core' */
+/** @import { Locator, Page } from 'playwright-core' */
 
 const wide = { width: 1280, height: 760 };
 const narrow = { width: 390, height: 760 };
 const looks = /** @type {const} */ ([['dark', 'dark', wide], ['narrow', 'light', narrow], ['light', 'light', wide]]);
 
-export function launch() {
-  return chromium.launch({
+/** Starts Chromium with one window. All tests share it, because a new one costs more than most tests. */
+export async function launch() {
+  const browser = await chromium.launch({
     executablePath: process.env['CHROMIUM'] ?? execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim(),
     args: ['--disable-gpu', '--disable-quic'],
     ignoreDefaultArgs: ['--hide-scrollbars'],
   });
+  const page = await browser.newPage({ timezoneId: 'Asia/Shanghai', permissions: ['clipboard-read', 'clipboard-write'] });
+  page.setDefaultTimeout(patience);
+  return { browser, page };
 }
 
 /** One person's window. */
@@ -53,25 +57,27 @@ export class Tab {
   }
 
   /**
-   * Runs a test in a new window, which is logged in and empty.
-   * @param {Browser} browser
+   * Runs a test in an empty window, with a new login.
+   * @param {Page} page
    * @param {string} link
    * @param {string} label
    * @param {(tab: Tab) => Promise<void>} test
    */
-  static async run(browser, link, label, test) {
-    const context = await browser.newContext({ viewport: wide, timezoneId: 'Asia/Shanghai', permissions: ['clipboard-read', 'clipboard-write'] });
-    context.setDefaultTimeout(patience);
-    const tab = new Tab(await context.newPage(), link, label);
+  static async run(page, link, label, test) {
+    const tab = new Tab(page, link, label);
     try {
-      await context.request.get(link);
+      await page.setViewportSize(wide);
+      await page.context().clearCookies();
+      await page.request.get(link);
       await test(tab);
       assert.deepEqual(tab.#errors, []);
     } catch (error) {
       console.error(...tab.#errors, await tab.#shoot(`failed-${Date.now()}`));
       throw error;
     } finally {
-      await context.close();
+      await page.evaluate(() => localStorage.clear());
+      await page.goto('about:blank');
+      for (const event of ['pageerror', 'console', 'request', 'requestfailed']) page.removeAllListeners(event);
     }
   }
 

@@ -25,7 +25,7 @@ import * as tree from './tree.js';
  */
 /** @typedef {Record<string, (tab: Tab, site: Site) => Promise<void>>} Tests By name. */
 
-const browser = await launch();
+const { browser, page } = await launch();
 after(async () => {
   await browser.close();
   stopAll();
@@ -51,7 +51,7 @@ for (const kind of /** @type {const} */ (['paddock', 'apache'])) {
 
     const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame] : []), outage, crowd];
     for (const [name, test] of files.flatMap(({ tests }) => Object.entries(tests))) {
-      it(name, () => Tab.run(browser, link, kind, (tab) => test(tab, site)));
+      it(name, () => Tab.run(page, link, kind, (tab) => test(tab, site)));
     }
   });
 }

@@ -42,6 +42,7 @@ export function stopAll() {
   for (const child of running) child.kill('SIGKILL');
 }
 process.on('exit', stopAll);
+process.on('SIGTERM', () => process.exit(1));
 
 /**
  * @template {ChildProcess} Child

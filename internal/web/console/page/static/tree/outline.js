@@ -53,7 +53,15 @@ export class Outline {
    * @param {string} path
    */
   select(path) {
-    this.#selected = this.#target = path;
+    this.#selected = path;
+    // A row that is known is selected at once, so that no late answer undoes the user's next key.
+    this.#target = this.#root.rowOf(path) === undefined ? path : undefined;
+    if (!this.#target) {
+      this.#root.find(parentOf(path))?.expand(nameOf(path));
+      this.#cursorPath = path;
+      this.#redraw();
+      this.#rows.reveal(this.#cursor);
+    }
     this.#read();
   }
 
