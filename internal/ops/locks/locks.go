@@ -57,6 +57,7 @@ type Search struct {
 	Root          string
 	After         string // the Next of an earlier Result
 	Znodes, Locks int    // the search pauses when it has seen so many
+	Old           bool   // the server is before 3.6, and would close the connection at a request to count znodes
 }
 
 // A Result is what one part of a search has found.
@@ -86,7 +87,7 @@ func Find(ctx context.Context, c *zk.Client, s Search) (Result, error) {
 		if lock != nil {
 			n.Children = slices.DeleteFunc(n.Children, lock.owns)
 		}
-		if len(n.Children) >= manyChildren && allLeaves(ctx, c, n) {
+		if len(n.Children) >= manyChildren && !s.Old && allLeaves(ctx, c, n) {
 			n.Children = nil
 		}
 		if rest, ok := strings.CutPrefix(subtree.Join(s.After, ""), subtree.Join(n.Path, "")); ok && s.After != "" {

@@ -42,7 +42,10 @@ func (o *operator) findLocks(c *api.Call) error {
 	if err := zk.CheckPath(search.After); err != nil && search.After != "" {
 		return err
 	}
-	return o.answerLocks(c, func(client *zk.Client) (locks.Result, error) { return locks.Find(c.Context(), client, search) })
+	return o.answerLocks(c, func(client *zk.Client) (locks.Result, error) {
+		search.Old = c.Ensemble.Before(client, 6)
+		return locks.Find(c.Context(), client, search)
+	})
 }
 
 func (o *operator) readLocks(c *api.Call) error {

@@ -20,13 +20,18 @@ function show(path) {
   go(addressOf('tree', path));
 }
 
+function countersBox() {
+  return checkbox('With the sequence counters; otherwise numbers may repeat', { checked: true });
+}
+
 /** Returns the fields that copy and import share. */
 function targetRules() {
   const existing = select({ refuse: 'Stop before the first write', keep: 'Keep it', overwrite: 'Overwrite it' }, 'refuse');
   const withACL = checkbox('With the ACLs; otherwise new znodes are open to all', { checked: true });
+  const counters = countersBox();
   return {
-    fields: [field('If a znode exists and differs', existing), withACL.element],
-    read: () => ({ existing: /** @type {Schemas['Existing']} */ (existing.value), noAcl: !withACL.input.checked }),
+    fields: [field('If a znode exists and differs', existing), withACL.element, counters.element],
+    read: () => ({ existing: /** @type {Schemas['Existing']} */ (existing.value), noAcl: !withACL.input.checked, noCounters: !counters.input.checked }),
   };
 }
 
@@ -54,13 +59,14 @@ export function copy(path) {
 /** @param {string} path */
 export function move(path) {
   const target = textInput({ value: path, required: true });
+  const counters = countersBox();
   const run = (/** @type {AbortSignal} */ open) => planStep({
     label: 'Move',
-    send: (mode, signal) => call('post', '/api/v1/move', { body: { path, target: target.value, ...mode }, signal }),
+    send: (mode, signal) => call('post', '/api/v1/move', { body: { path, target: target.value, noCounters: !counters.input.checked, ...mode }, signal }),
     done: () => show(target.value),
   }, open);
   openDialog(`Move ${path}`, {
-    content: field('New path', target, 'A move is a copy and a delete: times and versions start again, and watches fire.'),
+    content: [field('New path', target, 'A move is a copy and a delete: times and versions start again, and watches fire.'), counters.element],
     action: { label: 'Preview', run },
   });
 }
