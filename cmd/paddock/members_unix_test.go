@@ -166,7 +166,7 @@ func (p *pods) have(voters int, ids ...int) {
 func (p *pods) recover(id int, want string, args ...string) {
 	p.t.Helper()
 	out, err := p.command(id, append([]string{"recover", "--timeout=1m"}, args...)...).CombinedOutput()
-	if !strings.Contains(string(out), want) || (err == nil) != strings.HasPrefix(want, "recovered") {
+	if !strings.Contains(string(out), want) || (err == nil) != (strings.HasPrefix(want, "recovered") || strings.HasPrefix(want, "would")) {
 		p.t.Fatalf("recover at server %d: %v: %s", id, err, out)
 	}
 }
@@ -216,6 +216,7 @@ func TestContainersGrowAndShrink(t *testing.T) {
 	// An operator removes members that the list still names, also the leader.
 	p.keep("would remove [1 2]; voters [3 4 5]", "3,4,5", "--dry-run")
 	p.keep("too few of the servers [6 7]", "6,7", "--timeout=1s")
+	p.keep("names a server that the leader does not know", "3,4,55", "--timeout=1s")
 	p.keep("removed [1 2]; voters [3 4 5]", "3,4,5")
 	p.keep("removed []; voters [3 4 5]", "3,4,5")
 	p.roll(1, 3, 4, 5)
@@ -262,6 +263,8 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.start(2, 3)
 	p.waits(2, "only the servers [1] have data")
 	p.recover(2, "this server has no data")
+	p.recover(1, "would go on with the voters [1 2 3]", "--dry-run")
+	p.waits(2, "only the servers [1] have data")
 	p.recover(1, "recovered")
 	p.have(3, 1, 2, 3)
 
@@ -270,6 +273,7 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.extra = "members.found=false readonlymode.enabled=true"
 	p.start(1, 2, 3)
 	p.waits(2, "this is not the first installation")
+	p.recover(2, "would go on", "--from", backup, "--dry-run")
 	p.recover(2, "recovered", "--from", backup)
 	if strings.Contains(p.log(1), "are served reads") {
 		t.Error("a server without data has served read-only clients")

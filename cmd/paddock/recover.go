@@ -30,6 +30,7 @@ import (
 // The command creates it, with the files of a backup if there is one. The server marks it as
 // taken, starts again, and writes an answer: empty once it serves, or the reason why it refuses.
 // The command touches the directory while it waits. So no server obeys one that was killed.
+// For a dry run, the server only fills the file plan before it answers.
 type recovery string
 
 const (
@@ -60,6 +61,7 @@ func (r recovery) awaited() bool {
 func recoverCommand() *cobra.Command {
 	timeout := 10 * time.Minute
 	var from string
+	var dryRun bool
 	var at past.Moment
 	cmd := &cobra.Command{
 		Use:   "recover [--from BACKUP [--at MOMENT]]",
@@ -85,27 +87,33 @@ has one, or is no voter. The exit status is then 1.`,
 			if err != nil {
 				return err
 			}
-			return recoveryOf(setup.Get).ask(cmd, restore, timeout)
+			return recoveryOf(setup.Get).ask(cmd, restore, dryRun, timeout)
 		},
 	}
 	cmd.Flags().StringVar(&from, "from", "", "restore this `SOURCE` first, as paddock restore reads it")
 	cmd.Flags().Var(&at, "at", "the moment to restore (default: the end of the files)")
 	cmd.Flags().Var((*dial.Timeout)(&timeout), "timeout", "how long to wait for the ensemble: a `TIME` such as 10s, or milliseconds")
+	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "print the data and the members to go on with, and change nothing")
 	return cmd
 }
 
 // ask puts the request on the volume, and waits for the answer. restore has the flags for a backup.
-func (r recovery) ask(cmd *cobra.Command, restore []string, timeout time.Duration) error {
+func (r recovery) ask(cmd *cobra.Command, restore []string, dryRun bool, timeout time.Duration) error {
 	draft := string(r) + ".tmp"
 	defer os.RemoveAll(draft)
 	if err := errors.Join(os.RemoveAll(draft), os.Mkdir(draft, 0o700)); err != nil {
 		return fmt.Errorf("run this command in the server's container: %w", err)
 	}
+	if dryRun {
+		if err := os.WriteFile(filepath.Join(draft, "plan"), nil, 0o600); err != nil {
+			return err
+		}
+	}
 	if restore != nil {
 		c := restoreCommand()
 		c.SilenceErrors, c.SilenceUsage = true, true
-		c.SetArgs(append(restore, "--to", draft))
-		if err := c.ExecuteContext(cmd.Context()); err != nil {
+		c.SetArgs(append(restore, "--to", draft, fmt.Sprint("--dry-run=", dryRun)))
+		if err := cmp.Or(c.ExecuteContext(cmd.Context()), os.MkdirAll(filepath.Join(draft, "version-2"), 0o700)); err != nil {
 			return err
 		}
 	}
@@ -131,7 +139,8 @@ func (r recovery) ask(cmd *cobra.Command, restore []string, timeout time.Duratio
 	case len(answer) > 0:
 		return fmt.Errorf("nothing was changed: %s", answer)
 	}
-	_, err := fmt.Fprintln(cmd.OutOrStdout(), "recovered: the ensemble serves")
+	plan, _ := os.ReadFile(r.path("plan")) // only a dry run has one
+	_, err := fmt.Fprintln(cmd.OutOrStdout(), cmp.Or(string(plan), "recovered: the ensemble serves"))
 	return err
 }
 
@@ -181,6 +190,15 @@ func (r recovery) serve(ctx context.Context, s *server.Server, cfg *config.Confi
 			answer("the other servers have another history: " + h.Standing.Outside + ". " + h.Standing.Remedy)
 		case h.Standing.LeftOut != 0:
 			answer(fmt.Sprintf("server %d has newer data, and is no voter in ZOO_SERVERS. Add it there, or stop it to give up its writes", h.Standing.LeftOut))
+		case r.has("plan"):
+			data := fmt.Sprintf("the newest data that is left. This server's ends at %s; writes that only lost servers had are given up", h.Standing.Last)
+			if backup {
+				data = "the backup. Later writes are given up"
+			}
+			plan := fmt.Sprintf("would go on with the voters %v in place of %v, and with %s", wish.List.Voters(), h.Membership.Voters(), data)
+			if os.WriteFile(r.path("plan"), []byte(plan), 0o600) == nil {
+				answer("")
+			}
 		default:
 			return time.Since(led) > cfg.SyncLimit() // a start or an election is no loss
 		}

@@ -33,7 +33,9 @@ func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (bef
 		h := d.Health()
 		committed, last := d.view.memberships()
 		surplus := slices.ContainsFunc(committed.Members, func(m quorum.Member) bool { return !slices.Contains(ids, m.ID) })
-		next := committed.Toward(committed.Only(ids, m.Wish.List), d.view.follows(d.opt.Sid))
+		want := committed.Only(ids, m.Wish.List)
+		unknown := slices.ContainsFunc(ids, func(id int64) bool { _, ok := want.Member(id); return !ok })
+		next := committed.Toward(want, d.view.follows(d.opt.Sid))
 		switch {
 		case committed != before && !surplus: // it may have removed itself
 			return before, committed, nil
@@ -44,6 +46,8 @@ func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (bef
 			return nil, nil, fmt.Errorf("%w: too few of the servers %v follow the leader", ErrMembersStay, ids)
 		case next == nil:
 			return before, committed, nil
+		case surplus && unknown: // probably a typing error for the one that would be removed
+			return nil, nil, fmt.Errorf("%w: %v names a server that the leader does not know", ErrMembersStay, ids)
 		case committed.Version == 0:
 			return nil, nil, fmt.Errorf("%w before every voter runs this version with members.managed", ErrMembersStay)
 		case h.Standing.Fixed != 0:
