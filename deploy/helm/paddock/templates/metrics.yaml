@@ -1,0 +1,35 @@
+{{- $v := .Values -}}
+{{- if $v.metrics.enabled }}
+{{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString $v.containerPorts.metrics) "prometheus.io/path" "/metrics" }}
+apiVersion: v1
+kind: Service
+{{ include "paddock.metadata" (dict "root" . "suffix" "-metrics" "component" "metrics" "annotations" (merge dict $v.metrics.service.annotations $scrape)) }}
+spec:
+  publishNotReadyAddresses: true # a server without a quorum is the one to watch
+  selector: # of these pods, only the servers have the ports
+    {{- include "paddock.selector" (list . "") | nindent 4 }}
+  ports:
+    - {name: http-metrics, port: {{ $v.metrics.service.port }}, targetPort: metrics}
+    {{- if $v.backup.enabled }}
+    - {name: http-backup, port: 9142, targetPort: backup-metrics}
+    {{- end }}
+{{- with $v.metrics.serviceMonitor }}{{ if .enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+{{ include "paddock.metadata" (dict "root" $ "component" "metrics" "namespace" .namespace "labels" .additionalLabels) }}
+spec:
+  namespaceSelector:
+    matchNames: [{{ quote $.Release.Namespace }}]
+  selector:
+    matchLabels:
+      {{- include "paddock.selector" (list $ "metrics") | nindent 6 }}
+  endpoints:
+    {{- range $port := $v.backup.enabled | ternary (list "http-metrics" "http-backup") (list "http-metrics") }}
+    - port: {{ $port }}
+      {{- range $key, $value := pick $v.metrics.serviceMonitor "interval" "scrapeTimeout" "relabelings" "metricRelabelings" }}{{ if $value }}
+      {{ $key }}: {{ toJson $value }}
+      {{- end }}{{ end }}
+    {{- end }}
+{{- end }}{{ end }}
+{{- end }}

@@ -1,0 +1,70 @@
+{{- $v := .Values -}}
+{{- if $v.serviceAccount.create }}
+apiVersion: v1
+kind: ServiceAccount
+{{ include "paddock.metadata" (dict "root" . "name" (include "paddock.serviceAccount" .) "annotations" $v.serviceAccount.annotations) }}
+automountServiceAccountToken: {{ $v.serviceAccount.automountServiceAccountToken }}
+{{- end }}
+{{- if $v.pdb.create }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+{{ include "paddock.metadata" (dict "root" .) }}
+spec:
+  {{- if toString $v.pdb.minAvailable }}
+  minAvailable: {{ $v.pdb.minAvailable }}
+  {{- else }}
+  maxUnavailable: {{ toString $v.pdb.maxUnavailable | default 1 }}
+  {{- end }}
+  selector:
+    matchLabels:
+      {{- include "paddock.selector" (list . "zookeeper") | nindent 6 }}
+{{- end }}
+{{- if $v.networkPolicy.enabled }}
+{{- $release := dict "matchLabels" (include "paddock.selector" (list . "") | fromYaml) }}
+{{- $servers := merge (dict "matchExpressions" (list (dict "key" "app.kubernetes.io/component" "operator" "In" "values" (list "zookeeper" "observer")))) $release }}
+---
+# Probes come from the node, which no policy blocks.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+{{ include "paddock.metadata" (dict "root" .) }}
+spec:
+  podSelector: {{ toJson $servers }}
+  {{- if (include "paddock.plan" . | fromJson).inherited }}
+  policyTypes: [Ingress, Egress]
+  egress: [{}] # as in bitnami's policy, on which a namespace that denies by default relies
+  {{- else }}
+  policyTypes: [Ingress]
+  {{- end }}
+  ingress:
+    - ports:
+        - port: {{ $v.containerPorts.client }}
+        {{- if $v.tls.client.enabled }}
+        - port: {{ $v.containerPorts.tls }}
+        {{- end }}
+      {{- if not $v.networkPolicy.allowExternal }}
+      from:
+        - podSelector: {{ toJson $release }}
+        - podSelector:
+            matchLabels: { {{- include "paddock.fullname" . }}-client: "true"}
+      {{- end }}
+    - ports:
+        - port: {{ $v.containerPorts.follower }}
+        - port: {{ $v.containerPorts.election }}
+      from:
+        - podSelector: {{ toJson $servers }}
+    - ports:
+        - port: {{ $v.containerPorts.adminServer }}
+      from:
+        - podSelector: {{ toJson $release }}
+    {{- if $v.metrics.enabled }}
+    - ports:
+        - port: {{ $v.containerPorts.metrics }}
+        {{- if $v.backup.enabled }}
+        - port: 9142
+        {{- end }}
+    {{- end }}
+    {{- with $v.networkPolicy.extraIngress }}
+    {{- tpl (toYaml .) $ | nindent 4 }}
+    {{- end }}
+{{- end }}

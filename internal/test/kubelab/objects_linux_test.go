@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubelab
+
+// These types have the fields of Kubernetes' objects that the lab acts on.
+
+type object = map[string]any
+
+type metadata struct {
+	Name, Namespace, UID string
+	DeletionTimestamp    string
+	Generation           int
+	Labels               map[string]string
+}
+
+type podObject struct {
+	Metadata metadata
+	Spec     struct {
+		Hostname, Subdomain, RestartPolicy string
+		TerminationGracePeriodSeconds      int
+		SecurityContext                    struct{ FSGroup int }
+		Containers                         []containerSpec
+		Volumes                            []volume
+	}
+}
+
+type containerSpec struct {
+	Name, Image string
+	Args        []string
+	Env         []struct {
+		Name, Value string
+		ValueFrom   struct {
+			FieldRef                      *struct{ FieldPath string }
+			SecretKeyRef, ConfigMapKeyRef *struct{ Name, Key string }
+		}
+	}
+	EnvFrom []struct{ SecretRef struct{ Name string } }
+	Ports   []struct {
+		Name          string
+		ContainerPort int
+	}
+	VolumeMounts []struct {
+		Name, MountPath string
+		ReadOnly        bool
+	}
+	SecurityContext struct {
+		RunAsUser, RunAsGroup  *int
+		ReadOnlyRootFilesystem bool
+	}
+	StartupProbe, LivenessProbe, ReadinessProbe *probe
+	Lifecycle                                   struct {
+		PreStop struct{ Sleep struct{ Seconds int } }
+	}
+}
+
+type probe struct {
+	HTTPGet, TCPSocket *struct{ Path, Port string }
+}
+
+type volume struct {
+	Name                  string
+	EmptyDir              *struct{}
+	PersistentVolumeClaim *struct{ ClaimName string }
+	Projected             *struct {
+		DefaultMode uint32
+		Sources     []struct {
+			Secret struct {
+				Name  string
+				Items []struct{ Key, Path string }
+			}
+		}
+	}
+}
+
+type service struct {
+	Metadata metadata
+	Spec     struct {
+		ClusterIP                string
+		Selector                 map[string]string
+		PublishNotReadyAddresses bool
+		Ports                    []struct {
+			Name       string
+			TargetPort any // a name or a number
+		}
+	}
+}
+
+// selects reports whether a selector matches the labels.
+func selects(selector, labels map[string]string) bool {
+	for key, value := range selector {
+		if labels[key] != value {
+			return false
+		}
+	}
+	return true
+}
+
+func core(namespace, kind, name string) string {
+	return "/api/v1/namespaces/" + namespace + "/" + kind + "/" + name
+}
+
+func secret(namespace, name string) (map[string][]byte, error) {
+	var s struct{ Data map[string][]byte }
+	err := api("GET", core(namespace, "secrets", name), nil, &s)
+	return s.Data, err
+}
