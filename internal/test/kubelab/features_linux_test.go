@@ -28,15 +28,16 @@ func (r *release) console(path string) (answer string) {
 	data, err := secret(r.namespace, r.name+"-console")
 	must(r.t, err)
 	await(r.t, "the console", func() (err error) {
-		for _, p := range lab.find(r.namespace, func(p *pod) bool { return p.port("http") != "" }) {
-			url := "http://" + p.port("http") + path
-			if _, err := get(url, ""); !errors.Is(err, status(401)) {
-				return unless(false, "without the token: %v", err)
-			}
-			answer, err = get(url, "Bearer "+string(data["token"]))
-			return err
+		pods := lab.find(r.namespace, func(p *pod) bool { return p.port("http") != "" })
+		if pods == nil {
+			return errors.New("it has no pod")
 		}
-		return errors.New("it has no pod")
+		url := "http://" + pods[0].port("http") + path
+		if _, err := get(url, ""); !errors.Is(err, status(401)) {
+			return fmt.Errorf("without the token: %v", err)
+		}
+		answer, err = get(url, "Bearer "+string(data["token"]))
+		return err
 	})
 	return answer
 }
