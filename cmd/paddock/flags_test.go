@@ -122,7 +122,7 @@ func TestZeroIsAnAgeInEveryCommand(t *testing.T) {
 func TestHelpGroupsTheCommands(t *testing.T) {
 	out, err := paddock("--help").Output()
 	must(t, err)
-	want := `(?s)running servers:\n  cli .*files:\n  diff .*\nAdditional Commands:\n  completion [^\n]*\n  help [^\n]*\n  version [^\n]*\n\n`
+	want := `(?s)running servers:\n  admin .*files:\n  diff .*\nAdditional Commands:\n  completion [^\n]*\n  help [^\n]*\n  version [^\n]*\n\n`
 	if !regexp.MustCompile(want).Match(out) {
 		t.Errorf("%s", out)
 	}
