@@ -27,12 +27,10 @@ func (c *Config) Roles() string { return fmt.Sprint(c.Voters(), c.Observers()) }
 func (w *Wish) Changed(before, now *Config) {
 	leaves := func(m Member) bool { return before.has(m.ID) && !now.has(m.ID) }
 	switch {
-	case now.Roles() == w.List.Roles():
+	case now.Roles() == w.List.Roles(), before.Version != 0 && slices.ContainsFunc(w.List.Members, leaves):
 		w.Pending = false
 	case !before.has(w.Self) && now.has(w.Self):
 		w.Pending = true // it may remember the same list from an earlier time as a member
-	case before.Version != 0 && slices.ContainsFunc(w.List.Members, leaves):
-		w.Pending = false
 	}
 }
 

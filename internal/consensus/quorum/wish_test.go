@@ -53,6 +53,8 @@ func TestRemovalEndsAWish(t *testing.T) {
 		{members(3, 1, 2, 3), false},
 		{members(4, 1, 2, 3, 4), true},
 		{members(5, 1, 2, 3, 4, 5), false},
+		{members(6, 1, 2, 3), false},
+		{members(7, 4, 5), false}, // it comes back while others are removed
 	} {
 		if w.Changed(before, step.now); w.Pending != step.pending {
 			t.Errorf("version %d: pending is %v", step.now.Version, w.Pending)
