@@ -53,8 +53,7 @@ type feed struct {
 
 // A box holds the frames for one stream. The feed's mutex guards its last three fields.
 type box struct {
-	start   proto.Zxid // those of the feed when the box was made
-	inexact string
+	inexact string // that of the feed when the box was made
 	wake    chan struct{}
 
 	frames []*frame
@@ -110,7 +109,7 @@ func (f *feed) subscribe(ctx context.Context) (*box, error) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	b := &box{start: f.at, inexact: f.inexact, wake: make(chan struct{}, 1)}
+	b := &box{inexact: f.inexact, wake: make(chan struct{}, 1)}
 	if f.err == nil {
 		f.boxes[b] = true
 	}

@@ -89,7 +89,7 @@ func (s *stream) run(lost string) (string, error) {
 		s.exact, lost = false, cmp.Or(lost, box.inexact)
 	}
 	if s.exact {
-		if err := s.replay(box.start); err != nil {
+		if err := s.replay(); err != nil {
 			s.exact, lost = false, err.Error()
 		}
 	}
@@ -130,23 +130,31 @@ func (s *stream) run(lost string) (string, error) {
 	}
 }
 
-// replay sends the changes after s.at, up to where the feed takes over.
-func (s *stream) replay(end proto.Zxid) error {
+// replay sends the changes after s.at, up to the present. A feed that lags has judged some of them
+// by ACLs that are gone, so those must not come from the feed.
+func (s *stream) replay() error {
 	ctx, f := s.Context(), s.feed
-	if !s.at.before(position{zxid: end}) {
-		now, err := f.now(ctx)
-		if err == nil && now < s.at.zxid {
-			err = fmt.Errorf("the ensemble is at %s, before that id", now)
-		}
+	now, err := f.now(ctx)
+	end := position{zxid: now}
+	switch {
+	case err != nil:
 		return err
+	case now < s.at.zxid:
+		return fmt.Errorf("the ensemble is at %s, before that id", now)
+	case !s.at.before(end):
+		return nil
 	}
 	history, err := f.history(ctx)
 	if err != nil {
 		return err
 	}
-	return history.Replay(ctx, f.path, f.recursive, s.at.lastWhole(), end, func(steps []recall.Step) error {
+	err = history.Replay(ctx, f.path, f.recursive, s.at.lastWhole(), now, func(steps []recall.Step) error {
 		return cmp.Or(s.sendChanges(framesOf(steps)), s.flush())
 	})
+	if err == nil {
+		s.at = end
+	}
+	return err
 }
 
 func (s *stream) sendChanges(frames []*frame) error {
