@@ -12,7 +12,9 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -31,7 +33,7 @@ func httpClient(silence time.Duration) *awshttp.BuildableClient {
 			if err != nil {
 				return nil, err
 			}
-			return watchedConn{c, silence}, nil
+			return &watchedConn{Conn: c, silence: silence}, nil
 		}
 	})
 }
@@ -41,16 +43,23 @@ func httpClient(silence time.Duration) *awshttp.BuildableClient {
 type watchedConn struct {
 	net.Conn
 	silence time.Duration
+	expired atomic.Bool
 }
 
-func (c watchedConn) Read(b []byte) (int, error) {
-	c.SetDeadline(time.Now().Add(c.silence))
-	return c.Conn.Read(b)
-}
+func (c *watchedConn) Read(b []byte) (int, error)  { return c.watch(c.Conn.Read, b) }
+func (c *watchedConn) Write(b []byte) (int, error) { return c.watch(c.Conn.Write, b) }
 
-func (c watchedConn) Write(b []byte) (int, error) {
+// watch gives both directions the same error. The first timeout closes the connection, which the
+// other direction may notice before its own.
+func (c *watchedConn) watch(call func([]byte) (int, error), b []byte) (int, error) {
 	c.SetDeadline(time.Now().Add(c.silence))
-	return c.Conn.Write(b)
+	n, err := call(b)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		c.expired.Store(true)
+	} else if err != nil && c.expired.Load() {
+		err = os.ErrDeadlineExceeded
+	}
+	return n, err
 }
 
 // explain replaces the library's long error with the cause and the setting to look at. It returns nil for nil.
