@@ -173,7 +173,7 @@ func (w *writer) hold(c *zk.Client, s *lease) bool {
 }
 
 // shortTimeout is the minimum session timeout at a tickTime of 20 ms. It is also the
-// client's connect timeout.
+// client's connect timeout, so a writer on a busy machine doubles it until it gets a session.
 const shortTimeout = 40 * time.Millisecond
 
 // maxGuests is how many sessions stay open besides the writers' own.
@@ -196,10 +196,11 @@ func (w *writer) guest() {
 	doomed := w.rng.IntN(3) == 0
 	timeout := HeldTimeout
 	if doomed {
-		timeout = shortTimeout
+		timeout = shortTimeout << min(w.tooShort, 4)
 	}
 	c, err := w.connect(timeout, nil)
 	if err != nil {
+		w.tooShort++
 		return
 	}
 	defer c.Detach()
@@ -272,7 +273,7 @@ func (w *writer) connect(timeout time.Duration, s *lease) (*zk.Client, error) {
 	defer cancel()
 	var dials atomic.Int32
 	stop := w.stop
-	if timeout == shortTimeout {
+	if timeout < HeldTimeout {
 		stop = func() {}
 	}
 	opts := []zk.Option{zk.WithSessionTimeout(timeout), zk.WithConnectRounds(1), zk.WithDialer(func(ctx context.Context, addr string) (net.Conn, error) {

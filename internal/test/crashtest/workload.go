@@ -49,10 +49,11 @@ type writer struct {
 	pairs     []*pair
 
 	// Of the current life.
-	ctx  context.Context
-	stop context.CancelFunc
-	c    *zk.Client
-	over bool
+	ctx      context.Context
+	stop     context.CancelFunc
+	c        *zk.Client
+	over     bool
+	tooShort int // sessions that could not be opened in this life
 }
 
 // NewWorkload makes n writers, which draw from rng.
@@ -97,7 +98,7 @@ func (w *Workload) Run(ctx context.Context, addr string) {
 func (w *writer) run(ctx context.Context) {
 	w.ctx, w.stop = context.WithCancel(ctx)
 	defer w.stop()
-	w.over = false
+	w.over, w.tooShort = false, 0
 	c, err := w.connect(HeldTimeout, w.lease)
 	if err != nil {
 		if w.lease != nil && errors.Is(err, zk.ErrSessionExpired) {
