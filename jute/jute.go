@@ -210,6 +210,20 @@ func (c *Coder) Bool(v *bool) {
 	}
 }
 
+// Byte encodes or decodes one byte.
+func (c *Coder) Byte(v *byte) {
+	switch c.dir {
+	case encoding:
+		c.buf = append(c.buf, *v)
+	case sizing:
+		c.pos++
+	default:
+		if b := c.take(1); b != nil {
+			*v = b[0]
+		}
+	}
+}
+
 // length reads the length of a buffer or string; -1 is null.
 func (c *Coder) length(what string) int {
 	at := c.pos

@@ -203,6 +203,7 @@ func newRecord(t *testing.T, name string) any {
 		&proto.TxnDigest{}, &proto.CreateTxn{}, &proto.CreateContainerTxn{}, &proto.CreateTTLTxn{},
 		&proto.DeleteTxn{}, &proto.SetDataTxn{}, &proto.SetACLTxn{}, &proto.CheckTxn{}, &proto.ErrorTxn{},
 		&proto.CreateSessionTxn{}, &proto.CloseSessionTxn{}, &proto.SubTxn{}, &proto.MultiTxn{},
+		&proto.FilteredList{}, &proto.ListWithStats{}, &proto.PathLimit{}, &proto.CheckStat{}, &proto.NamesStats{},
 	} {
 		if reflect.TypeOf(r).Elem().Name() == name {
 			return r
@@ -228,7 +229,9 @@ func wireFields(typ reflect.Type) (fields []reflect.StructField) {
 // wireType returns the name that the pages use for a Go type.
 func wireType(typ reflect.Type) string {
 	switch typ.Kind() {
-	case reflect.Int32:
+	case reflect.Uint8:
+		return "byte"
+	case reflect.Int32, reflect.Uint32:
 		return "int"
 	case reflect.Int64, reflect.Uint64:
 		return "long"

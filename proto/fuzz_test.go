@@ -40,6 +40,7 @@ func records() []jute.Record {
 		new(SASLToken), new(ACL), new(Stat), new(StatPersisted), new(Create), new(CreateTTL), new(PathVersion), new(PathWatch),
 		new(Path), new(SetData), new(SetACL), new(Reconfig), new(PathType), new(SetWatches), new(PathStat), new(DataStat),
 		new(ACLStat), new(Names), new(NamesStat), new(Number), new(ClientInfo), new(WhoAmI), new(MultiHeader),
+		new(FilteredList), new(ListWithStats), new(PathLimit), new(CheckStat), new(NamesStats),
 	}
 }
 

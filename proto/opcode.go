@@ -7,7 +7,7 @@ import "strconv"
 // OpCode is the type of a request and of a transaction.
 type OpCode int32
 
-// Operation codes (docs/protocol/requests.md#opcodes). No others exist.
+// Operation codes (docs/protocol/requests.md#opcodes).
 const (
 	OpCloseSession         OpCode = -11
 	OpCreateSession        OpCode = -10
@@ -44,6 +44,19 @@ const (
 	OpWhoAmI               OpCode = 107
 )
 
+// The operation codes that ClickHouse Keeper adds (docs/protocol/keeper.md#operations). A server
+// has them only if its [Features] say so.
+const (
+	OpFilteredList      OpCode = 500
+	OpCheckNotExists    OpCode = 501
+	OpCreateIfNotExists OpCode = 502
+	OpRemoveRecursive   OpCode = 503
+	OpCheckStat         OpCode = 504
+	OpTryRemove         OpCode = 505
+	OpListWithStats     OpCode = 506
+	OpListRecursive     OpCode = 507
+)
+
 var opNames = map[OpCode]string{
 	OpCloseSession: "closeSession", OpCreateSession: "createSession", OpError: "error",
 	OpNotification: "notification", OpCreate: "create", OpDelete: "delete", OpExists: "exists",
@@ -55,6 +68,9 @@ var opNames = map[OpCode]string{
 	OpCreateTTL: "createTTL", OpMultiRead: "multiRead", OpAuth: "auth", OpSetWatches: "setWatches",
 	OpSASL: "sasl", OpGetEphemerals: "getEphemerals", OpGetAllChildrenNumber: "getAllChildrenNumber",
 	OpSetWatches2: "setWatches2", OpAddWatch: "addWatch", OpWhoAmI: "whoAmI",
+	OpFilteredList: "filteredList", OpCheckNotExists: "checkNotExists", OpCreateIfNotExists: "createIfNotExists",
+	OpRemoveRecursive: "removeRecursive", OpCheckStat: "checkStat", OpTryRemove: "tryRemove",
+	OpListWithStats: "listWithStats", OpListRecursive: "listRecursive",
 }
 
 func (o OpCode) String() string {
