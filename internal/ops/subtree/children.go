@@ -22,7 +22,7 @@ func Children(ctx context.Context, c *zk.Client, parent string, choose func([]st
 	nodes := make([]Node, len(names))
 	err = Each(len(names), func(i int) (err error) {
 		n := Node{Path: Join(parent, names[i])}
-		switch _, n.Stat, err = c.GetACL(ctx, n.Path); { // only recent servers check the ACL for exists
+		switch n.Stat, err = readableStat(ctx, c, n.Path); {
 		case errors.Is(err, zk.ErrNoNode):
 			return nil
 		case errors.Is(err, zk.ErrNoAuth):
@@ -32,4 +32,19 @@ func Children(ctx context.Context, c *zk.Client, parent string, choose func([]st
 		return err
 	})
 	return stat, slices.DeleteFunc(nodes, func(n Node) bool { return n.Path == "" }), err
+}
+
+// readableStat fails with ErrNoAuth unless the session may read the znode. Only recent servers check
+// that for exists, and getACL also answers those who have only the admin permission.
+func readableStat(ctx context.Context, c *zk.Client, path string) (zk.Stat, error) {
+	list, stat, err := c.GetACL(ctx, path)
+	adminOnly := func(a zk.ACL) bool { return a.Perms&(zk.PermRead|zk.PermAdmin) == zk.PermAdmin }
+	switch {
+	case err != nil || !slices.ContainsFunc(list, adminOnly):
+	case int(stat.DataLength) < nameBytes*int(stat.NumChildren): // the shorter answer will do
+		_, stat, err = c.Get(ctx, path)
+	default:
+		_, stat, err = c.ChildrenWithStat(ctx, path)
+	}
+	return stat, err
 }

@@ -37,6 +37,11 @@ func TestChildren(t *testing.T) {
 	s.Get(route+"&limit=2&around=d").Want(http.StatusOK, `"offset":2,"children":[{"name":"c"`)
 	s.Get(route+"&filter=1/A.h").Want(http.StatusOK, `"total":1`, `"label":"dubbo://10.0.0.1/a.Hello"`)
 	s.Get(route+"&offset=9").Want(http.StatusOK, `"children":[]`)
+	for _, name := range []string{"a", "c"} { // with children, and without
+		s.SetACL("/p/"+name, []zk.ACL{{Perms: zk.PermAdmin, Scheme: "world", ID: "anyone"}, {Perms: zk.PermRead, Scheme: "auth"}})
+		s.Get(route).Want(http.StatusOK, `"label":"`+name+`","readable":false,"numChildren":0,"dataLength":0`)
+		s.ann.Get(route).Want(http.StatusOK, `"label":"`+name+`","readable":true`)
+	}
 	s.Remove("/p/e")
 	s.Get(route).Want(http.StatusOK, `"total":4`)
 	s.Get(route + "/b").Want(http.StatusForbidden)
