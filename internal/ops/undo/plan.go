@@ -28,6 +28,7 @@ type Options struct {
 	MaxRaise   int               // of one version or counter; 0 is the default
 	MaxRequest int               // bytes in one transaction; 0 is the default
 	Progress   progress.Reporter // may be nil
+	NoFlags    bool              // the caller has no command line, so errors must not tell it to add a flag
 
 	// One of these guards a high counter against clients that share the session's login.
 	Digests        []string // "user:password" of the session's logins
@@ -52,7 +53,7 @@ type job struct {
 
 // The warnings of a plan.
 const (
-	warnDiffers   = "znodes that exist again with other data or another ACL stay as they are (restore --path overwrites them)"
+	warnDiffers   = "znodes that exist again with other data or another ACL stay as they are (paddock restore --path overwrites them)"
 	warnDenied    = "znodes that exist and that this session may not read stay as they are"
 	warnEphemeral = "ephemeral znodes are in the way and stay as they are"
 	warnHiddenACL = "ACLs may differ in a password, which only a session with the admin permission can see"
@@ -72,7 +73,7 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	defer opt.Progress.Clear()
 	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.findNew, p.Schedule} {
 		if err := step(ctx); err != nil {
-			return nil, withRemedy(err)
+			return nil, p.withRemedy(err)
 		}
 	}
 	return p, nil
@@ -170,7 +171,7 @@ func (p *Plan) compare(context.Context) error {
 		}
 		if most := max(j.Sets, j.ACLSets, j.Behind); most > p.opt.MaxRaise {
 			return fmt.Errorf("%s needs %d writes to reach its version and %d to reach its sequence counter: "+
-				"use --max-raise %d, --no-versions or --no-counters", j.path, max(j.Sets, j.ACLSets), j.Behind, most)
+				"%s --max-raise %d, --no-versions or --no-counters", j.path, max(j.Sets, j.ACLSets), j.Behind, p.advise("use", "run paddock undo with"), most)
 		}
 	}
 	return nil

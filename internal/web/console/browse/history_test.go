@@ -101,7 +101,7 @@ func TestUndo(t *testing.T) {
 	s.Create("/u", "1", "/u/a", "2", "/u/locked", "3", "/u/locked/open", "4")
 	since := s.Lock("/u/locked")
 	s.Remove("/u/locked/open", "/u/locked", "/u/a", "/u")
-	s.Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusConflict)
+	s.Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusConflict, "rebuild it: add credentials")
 	s.As("digest:bob:b").Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusForbidden)
 	s.Do("POST", route, object{"path": "/u/locked", "since": since}).Want(http.StatusNotFound, "NothingDeleted")
 	body := preview(s.Client, route, object{"path": "/u", "since": since}, "2 znodes to create", "may not read")
@@ -125,4 +125,15 @@ func TestUndoBelowChroot(t *testing.T) {
 	s.want("/u/a/b", "2")
 	s.Remove("/u/a/b", "/u/a", "/u")
 	c.Do("POST", "/api/v1/history/undo", body).Want(http.StatusConflict, "chroot")
+}
+
+func TestRefusedUndoNamesNoFlag(t *testing.T) {
+	s := newSite(t)
+	s.Create("/u", "", "/u/a", "")
+	since := s.Remove("/u/a")
+	s.SetACL("/u", zk.ReadACL)
+	a := s.Do("POST", "/api/v1/history/undo", object{"path": "/u/a", "since": since}).Want(http.StatusConflict, "add the credentials of a user")
+	if strings.Contains(a.Body, "--") || strings.Contains(a.Body, "command") {
+		t.Error(a.Body)
+	}
 }
