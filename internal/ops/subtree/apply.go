@@ -27,6 +27,12 @@ func InDoubt(err error) bool {
 	return errors.Is(err, zk.ErrConnectionLoss) || errors.Is(err, zk.ErrSessionExpired)
 }
 
+// Overtaken reports whether a plan has failed with err because another client changed its znodes.
+func Overtaken(err error) bool {
+	causes := []error{ErrReplaced, ErrNewChild, zk.ErrNodeExists, zk.ErrNoNode, zk.ErrNotEmpty, zk.ErrBadVersion}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+}
+
 // Apply writes the plan, and schedules it first if need be. It stops at the first failure, or
 // between two transactions if ctx ends. It returns how many changes the server has confirmed, or
 // with CountTransactions how many of those.

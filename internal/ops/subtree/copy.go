@@ -59,7 +59,7 @@ func (e *CounterError) Error() string {
 	return fmt.Sprintf("%s: the sequence counter cannot be kept, because %s", e.Paths, why)
 }
 
-// A Copy is a plan for cp, mv or import. It fits into one transaction if it is small, except for its
+// A Copy is a plan for cp, mv, import or a deletion. It fits into one transaction if it is small, except for its
 // ACLs. The caller must call Close.
 type Copy struct {
 	Unchanged int             // znodes whose data and ACL are equal, or kept
@@ -87,11 +87,16 @@ func NewCopy(ctx context.Context, c *zk.Client, d *Dump, target string, opt Copy
 	return newCopy(ctx, c, d, target, opt, nil, line)
 }
 
-func newCopy(ctx context.Context, c *zk.Client, d *Dump, target string, opt CopyOptions, source *Dump, line progress.Reporter) (*Copy, error) {
+func emptyCopy(c *zk.Client, opt CopyOptions) *Copy {
 	opt.MaxRaise = cmp.Or(opt.MaxRaise, DefaultMaxRaise)
 	size := func(s *step) int { return s.size() + 2*aclSize(s.HasACL) }
-	p := &Copy{plan: Plan{Client: c, MaxRequest: MaxRequest, MaxZnodes: maxZnodes}, opt: opt, source: source,
+	return &Copy{plan: Plan{Client: c, MaxRequest: MaxRequest, MaxZnodes: maxZnodes}, opt: opt,
 		deletes: spool.NewList(size), writes: spool.NewList(size)}
+}
+
+func newCopy(ctx context.Context, c *zk.Client, d *Dump, target string, opt CopyOptions, source *Dump, line progress.Reporter) (*Copy, error) {
+	p := emptyCopy(c, opt)
+	p.source = source
 	err := c.Sync(ctx, target)
 	if err == nil {
 		err = p.compare(ctx, d, target, line)

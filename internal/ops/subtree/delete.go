@@ -11,6 +11,34 @@ import (
 	"paddock/zk"
 )
 
+// NewDeletion returns the writes that delete the znodes that are now at and below root, and passes
+// each of those to visit, parents first. The plan takes no other: it stops at a new child, and at a
+// znode that was created again. It takes any value, or a busy subtree could never go.
+func NewDeletion(ctx context.Context, c *zk.Client, root string, visit func(*Node)) (*Copy, error) {
+	if reserved(c, root) {
+		return nil, ErrReserved
+	}
+	p := emptyCopy(c, CopyOptions{})
+	err := c.Sync(ctx, root)
+	if err == nil {
+		err = Walk(ctx, c, root, Reading{}, func(n *Node) error {
+			if n.Denied != nil {
+				return n.Denied // nobody can say what the deletion would take
+			}
+			visit(n)
+			return p.deletes.Add(step{Znode: Znode{Path: n.Path, Seen: Versions{n.Stat.Czxid, zk.AnyVersion, n.Stat.Aversion}}})
+		})
+	}
+	if err == nil {
+		err = p.schedule(ctx)
+	}
+	if err != nil {
+		p.Close()
+		return nil, err
+	}
+	return p, nil
+}
+
 // ErrUndeleted means that DeleteAll left some znodes.
 var ErrUndeleted = errors.New("some of the subtree could not be deleted")
 

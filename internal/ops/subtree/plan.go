@@ -170,7 +170,8 @@ const (
 type Change struct {
 	Action  Action
 	Path    string
-	Version int32 // of the data afterwards
+	Version int32    // of the data afterwards
+	Seen    Versions // of an existing znode
 }
 
 // actions returns the kinds of change that w makes.
@@ -193,7 +194,7 @@ func (w *Write) actions() (actions []Action) {
 
 func (w *Write) appendChanges(changes []Change) []Change {
 	for _, a := range w.actions() {
-		changes = append(changes, Change{a, w.Path, w.Seen.Data + int32(w.Sets)})
+		changes = append(changes, Change{a, w.Path, w.Seen.Data + int32(w.Sets), w.Seen})
 	}
 	return changes
 }

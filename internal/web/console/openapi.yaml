@@ -802,7 +802,7 @@ components:
     Plan:
       description: |
         What was written, or with dryRun what would be. Errors besides the usual ones have the status 409: Changed if the
-        fingerprint differs, Differs if a znode is in the way, Refused before the first write, and Stopped after it.
+        fingerprint differs or another client came first, Differs if a znode is in the way, Refused before the first write, and Stopped after it.
       content: { application/json: { schema: { $ref: "#/components/schemas/Plan" } } }
     Error:
       description: The call failed.
@@ -1064,7 +1064,7 @@ components:
       default: refuse
     Fingerprint:
       type: string
-      description: That of a dry run. With it, nothing is written unless the list of changes is still the same.
+      description: That of a dry run. With it, nothing is written unless the changes are still the same, and hit the same znodes.
     Plan:
       type: object
       required: [dryRun, summary, total, changes, warnings, fingerprint]

@@ -48,7 +48,7 @@ func (p *report) add(c subtree.Change) {
 		p.Changes = append(p.Changes, change{c.Action, c.Path})
 	}
 	p.counts[c.Action]++
-	fmt.Fprintln(p.sum, c)
+	fmt.Fprintln(p.sum, c) // with its versions: a znode that was created again is another one
 }
 
 var actionWords = []struct {
@@ -66,8 +66,7 @@ var actionWords = []struct {
 func (r request) carryOut(p *report, asked consent, write func() error) error {
 	p.consent = consent{asked.DryRun, fmt.Sprintf("%.12x", p.sum.Sum(nil))}
 	if asked.Fingerprint != "" && asked.Fingerprint != p.Fingerprint {
-		return api.Errorf(http.StatusConflict, "Changed", "the znodes have changed since the preview, so nothing was written").
-			WithHint("Look at a new preview.")
+		return changed(nil)
 	}
 	var parts []string
 	for _, w := range actionWords {
@@ -86,6 +85,15 @@ func (r request) carryOut(p *report, asked consent, write func() error) error {
 		}
 	}
 	return r.JSON(p)
+}
+
+// changed is the error of a job whose preview no longer holds. The cause is nil unless a server has noticed it.
+func changed(cause error) error {
+	e := api.Errorf(http.StatusConflict, "Changed", "the znodes have changed since the preview, so nothing was written")
+	if cause != nil {
+		e.Message += ": " + cause.Error()
+	}
+	return e.WithHint("Look at a new preview.")
 }
 
 // stopped is the error of a write that may have changed a part of a subtree.

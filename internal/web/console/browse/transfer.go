@@ -139,19 +139,28 @@ func (r request) apply(plan *subtree.Copy, asked consent, warnings []string) err
 	if err := plan.Changes(func(c subtree.Change) error { p.add(c); return nil }); err != nil {
 		return err
 	}
-	return r.carryOut(p, asked, func() error {
-		done, err := plan.Apply(r.steadily(), progress.None)
-		if err == nil {
-			return nil
-		} else if done == 0 && !subtree.InDoubt(err) {
-			return refusal(err)
-		}
-		e := stopped("stopped after %d of %d changes: %v", done, p.Total, err)
-		if plan.IsMove() {
-			e.Hint = "Keep the target: it may have the only copy of some znodes. To finish, copy with overwriting, and then delete the source."
-		} else if errors.Is(err, subtree.ErrStillGranted) {
-			e.Hint = "Copy again with overwriting."
-		}
-		return e
-	})
+	hint := ""
+	if plan.IsMove() {
+		hint = "Keep the target: it may have the only copy of some znodes. To finish, copy with overwriting, and then delete the source."
+	}
+	return r.carryOut(p, asked, func() error { return r.write(plan, hint) })
+}
+
+// write applies a plan. The hint is for one that stops halfway.
+func (r request) write(plan *subtree.Copy, hint string) error {
+	done, err := plan.Apply(r.steadily(), progress.None)
+	switch untouched := done == 0 && !subtree.InDoubt(err); {
+	case err == nil:
+		return nil
+	case untouched && subtree.Overtaken(err):
+		return changed(err)
+	case untouched:
+		return refusal(err)
+	case subtree.Overtaken(err):
+		err = fmt.Errorf("another client has changed the znodes since the preview: %w", err)
+	}
+	if hint == "" && errors.Is(err, subtree.ErrStillGranted) {
+		hint = "Copy again with overwriting."
+	}
+	return stopped("stopped after %d of %d changes: %v", done, plan.Summary().Total(), err).WithHint(hint)
 }

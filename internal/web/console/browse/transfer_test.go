@@ -89,3 +89,23 @@ func TestReadOnlyRefusesEveryWrite(t *testing.T) {
 		}
 	}
 }
+
+// The preview has named a znode, and not only its path.
+func TestPreviewIsOfTheseZnodes(t *testing.T) {
+	s := newSite(t)
+	s.Create("/a", "1", "/b", "2")
+	for route, body := range map[string]object{
+		"/api/v1/delete": {"path": "/b"},
+		"/api/v1/move":   {"path": "/b", "target": "/c"},
+		"/api/v1/copy":   {"path": "/a", "target": "/b", "existing": "overwrite"},
+	} {
+		preview(s.Client, route, body)
+		s.Remove("/b")
+		s.Create("/b", "another")
+		s.Do("POST", route, body).Want(http.StatusConflict, "Changed")
+		s.want("/b", "another")
+	}
+	body := preview(s.Client, "/api/v1/delete", object{"path": "/b"})
+	s.Set("/b", "a heartbeat")
+	s.Do("POST", "/api/v1/delete", body).Want(http.StatusOK)
+}
