@@ -5,8 +5,10 @@ package zk
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"paddock/proto"
 )
@@ -17,6 +19,10 @@ type auth struct {
 	data   []byte
 	done   chan struct{} // closed when a server has answered
 	err    error
+}
+
+func newAuth(scheme string, data []byte) *auth {
+	return &auth{scheme: scheme, data: append([]byte{}, data...), done: make(chan struct{})}
 }
 
 func (a *auth) request() *request {
@@ -35,6 +41,25 @@ func (a *auth) settle(err error) {
 	}
 }
 
+type digest struct{ user, password string }
+
+// WithDigest adds a credential of the scheme "digest", as [Client.AddAuth] does. It
+// precedes the first request on every connection. The option may be repeated.
+func WithDigest(user, password string) Option {
+	return func(o *options) { o.digests = append(o.digests, digest{user, password}) }
+}
+
+// firstAuths returns the credentials of the options.
+func (o *options) firstAuths() (auths []*auth, err error) {
+	for _, d := range o.digests {
+		if strings.Contains(d.user, ":") { // the message must not show it: it may hold the password
+			return nil, errors.New("zk: the user of WithDigest has a colon")
+		}
+		auths = append(auths, newAuth("digest", []byte(d.user+":"+d.password)))
+	}
+	return auths, nil
+}
+
 // AddAuth sends a credential to the server, and again after each reconnect. For
 // the scheme "digest", data is "user:password". If a server refuses the
 // credential, the client stops with [ErrAuthFailed]. A wrong digest password is
@@ -42,7 +67,7 @@ func (a *auth) settle(err error) {
 //
 // The client sends the credential even if ctx is done first.
 func (c *Client) AddAuth(ctx context.Context, scheme string, data []byte) error {
-	a := &auth{scheme: scheme, data: append([]byte{}, data...), done: make(chan struct{})}
+	a := newAuth(scheme, data)
 	c.mu.Lock()
 	err := c.stopped()
 	if err == nil {

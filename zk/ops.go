@@ -32,7 +32,7 @@ const (
 var (
 	OpenACL       = []ACL{{Perms: PermAll, Scheme: "world", ID: "anyone"}}
 	ReadACL       = []ACL{{Perms: PermRead, Scheme: "world", ID: "anyone"}}
-	CreatorAllACL = []ACL{{Perms: PermAll, Scheme: "auth", ID: ""}} // the identities added by AddAuth
+	CreatorAllACL = []ACL{{Perms: PermAll, Scheme: "auth", ID: ""}} // the identities that the session has shown
 )
 
 // CreateFlags select the kind of znode to create. Zero means persistent.

@@ -26,6 +26,7 @@ type options struct {
 	dial       Dialer
 	tls        func(host string) *tls.Config // nil for plain text
 	sasl       Mechanism                     // or nil
+	digests    []digest
 	log        *slog.Logger
 	readOnly   bool
 	session    proto.SessionID

@@ -3,6 +3,7 @@
 package zk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -261,8 +262,9 @@ func (c *Client) failInFlight(why error) {
 // die moves the client to a final state and fails all remaining calls.
 func (c *Client) die(why error) {
 	state := Closed
+	why = cmp.Or(context.Cause(c.life), why)
 	switch {
-	case c.life.Err() != nil || c.isClosing():
+	case c.isClosing():
 		why = ErrClosed
 	case errors.Is(why, ErrSessionExpired):
 		state = Expired

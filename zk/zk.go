@@ -42,8 +42,8 @@
 // # Security
 //
 // [WithTLS] encrypts the connections and can present a certificate. [WithSASL]
-// authenticates with a password or with Kerberos. [Client.AddAuth] adds other
-// credentials. The client repeats all three on every connection.
+// authenticates with a password or with Kerberos. [WithDigest] and [Client.AddAuth]
+// add other credentials. The client repeats all of them on every connection.
 //
 // # Watches
 //
@@ -143,8 +143,12 @@ func Connect(ctx context.Context, servers string, opts ...Option) (*Client, erro
 	if o.timeout < time.Millisecond {
 		return nil, fmt.Errorf("zk: session timeout %v is less than a millisecond", o.timeout)
 	}
+	auths, err := o.firstAuths()
+	if err != nil {
+		return nil, err
+	}
 	c := &Client{
-		opts: o, log: o.log, chroot: chroot, born: time.Now(),
+		auths: auths, opts: o, log: o.log, chroot: chroot, born: time.Now(),
 		up: make(chan struct{}), done: make(chan struct{}), kick: make(chan struct{}, 1),
 		srv: srvName(list), timeout: o.timeout,
 		session: o.session, passwd: o.passwd, readWrite: o.session != 0,
@@ -236,6 +240,13 @@ func (c *Client) Close() error {
 // the session with [WithSession] until it expires.
 func (c *Client) Detach() {
 	c.kill(ErrClosed)
+	<-c.done
+}
+
+// Expire is like [Client.Detach], but the client stops with [ErrSessionExpired]. It is for
+// a caller that gives up a session which no server resumes.
+func (c *Client) Expire() {
+	c.kill(fmt.Errorf("%w: the client has given it up", ErrSessionExpired))
 	<-c.done
 }
 
