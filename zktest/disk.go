@@ -3,6 +3,7 @@
 package zktest
 
 import (
+	"errors"
 	"io/fs"
 	"path/filepath"
 	"strings"
@@ -39,6 +40,20 @@ func (d *disk) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, erro
 		d.wait()
 		return f.Sync()
 	}}, nil
+}
+
+// wipe deletes the files below dir, except those that an operator writes.
+func (d *disk) wipe(dir string) error {
+	files, err := d.ReadDir(dir)
+	for _, f := range files {
+		switch name := filepath.Join(dir, f.Name); {
+		case f.Dir:
+			err = errors.Join(err, d.wipe(name))
+		case f.Name != "myid" && !strings.HasPrefix(f.Name, "zoo.cfg"):
+			err = errors.Join(err, d.Remove(name))
+		}
+	}
+	return err
 }
 
 func (d *disk) setDelay(delay time.Duration) { d.update(func() { d.delay = delay }) }

@@ -110,6 +110,17 @@ func (s *Server) Restart() {
 	s.unwatch = s.watch()
 }
 
+// Wipe kills the server and deletes its data, as the loss of its disk does. [Server.Restart]
+// starts it again. A single server is then empty, and a member copies the data of its leader.
+func (s *Server) Wipe() {
+	s.t.Helper()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unwatch()
+	s.kill()
+	s.must(s.disk.wipe(s.inner.DataDir))
+}
+
 // watch kills the server after a fatal error, since its process would exit.
 func (s *Server) watch() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())

@@ -14,13 +14,26 @@ import (
 
 // Host is the network as one run of a server sees it.
 type Host struct {
-	net    *Network
-	id     int
-	closed bool // guarded by net.mu
+	net *Network
+	id  int
+
+	closed, cut bool // guarded by net.mu
 }
 
 // Host returns a new host. Partitions refer to it by id, which must not be negative.
 func (n *Network) Host(id int) *Host { return &Host{net: n, id: id} }
+
+// clientID is the id of every host of clients.
+const clientID = -1
+
+// Client returns a new host for clients. No partition affects it.
+func (n *Network) Client() *Host { return n.Host(clientID) }
+
+// SetCut separates the host from all others, as a partition does, or ends that.
+func (h *Host) SetCut(cut bool) { h.net.rewire(func() { h.cut = cut }) }
+
+// apart reports whether no bytes pass between two hosts. net.mu is held.
+func (h *Host) apart(other *Host) bool { return h.cut || other.cut || h.net.separates(h.id, other.id) }
 
 // Close ends the host's connections and allows no new ones, as the end of a process does.
 func (h *Host) Close() {
@@ -102,10 +115,13 @@ func (h *Host) connect(from net.Addr, port int) (*Conn, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := n.listeners[port]
+	if h.cut { // not even a refusal arrives
+		return nil, n.rewired
+	}
 	if l == nil || l.host.closed || h.closed {
 		return nil, nil
 	}
-	if n.separates(h.id, l.host.id) {
+	if h.apart(l.host) {
 		return nil, n.rewired
 	}
 	if n.dials++; from == nil {

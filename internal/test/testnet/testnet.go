@@ -28,7 +28,7 @@ type Network struct {
 	listeners map[int]*listener
 	conns     map[*Conn]struct{} // the open ends
 	side      []int              // ids of the hosts on one side of the partition
-	rewired   chan struct{}      // closed and replaced when side changes
+	rewired   chan struct{}      // closed and replaced by rewire
 	ports     int                // calls of Port
 	dials     int
 }
@@ -37,7 +37,7 @@ type Network struct {
 func New(withSockets bool) *Network {
 	n := &Network{withSockets: withSockets, listeners: map[int]*listener{},
 		conns: map[*Conn]struct{}{}, rewired: make(chan struct{})}
-	n.clients = n.Host(-1)
+	n.clients = n.Client()
 	n.open, n.cancel = context.WithCancel(context.Background())
 	return n
 }
@@ -77,7 +77,7 @@ func (n *Network) Dial(ctx context.Context, addr string) (net.Conn, error) {
 func (n *Network) Clients(id int) map[string]*Conn {
 	found := map[string]*Conn{}
 	for _, c := range n.allConns() {
-		if c.host.id == id && c.peer.host == n.clients {
+		if c.host.id == id && c.peer.host.id == clientID {
 			found[c.peer.addr.String()] = c
 		}
 	}
@@ -87,12 +87,14 @@ func (n *Network) Clients(id int) map[string]*Conn {
 // Partition separates these hosts from the others, as a broken switch does: neither side
 // gets an error, and the bytes arrive when the partition ends. It replaces an earlier
 // partition, so a call without ids heals the network.
-func (n *Network) Partition(ids ...int) {
+func (n *Network) Partition(ids ...int) { n.rewire(func() { n.side = slices.Clone(ids) }) }
+
+func (n *Network) rewire(change func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.side = slices.Clone(ids)
+	change()
 	for c := range n.conns {
-		c.update(func() { c.parted = n.separates(c.host.id, c.peer.host.id) })
+		c.update(func() { c.parted = c.host.apart(c.peer.host) })
 	}
 	close(n.rewired)
 	n.rewired = make(chan struct{})
@@ -106,7 +108,7 @@ func (n *Network) Separates(a, b int) bool {
 }
 
 func (n *Network) separates(a, b int) bool {
-	return a != n.clients.id && b != n.clients.id && slices.Contains(n.side, a) != slices.Contains(n.side, b)
+	return a != clientID && b != clientID && slices.Contains(n.side, a) != slices.Contains(n.side, b)
 }
 
 func (n *Network) allConns() []*Conn {
