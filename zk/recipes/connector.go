@@ -6,13 +6,17 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"paddock/zk"
 )
 
 // A Connector replaces a client whose session has ended. Caches, groups and other
-// recipes that outlast a session take one in place of a [zk.Client]. It is safe
-// for concurrent use.
+// recipes that outlast a session take one in place of a [zk.Client], and [Connector.Run]
+// serves the others. It is safe for concurrent use.
+//
+// A server that was wiped or restored refuses its old clients without saying why. So a
+// Connector gives up a session after 4/3 of its timeout without a connection.
 type Connector struct {
 	connect func(context.Context) (*zk.Client, error)
 	life    context.Context
@@ -48,11 +52,53 @@ func (conn *Connector) Client(ctx context.Context) (*zk.Client, error) {
 	defer cancel()
 	defer context.AfterFunc(conn.life, cancel)()
 	c, err := conn.connect(ctx)
+	if err != nil && conn.life.Err() != nil {
+		return nil, zk.ErrClosed
+	}
 	if err != nil {
 		return nil, err
 	}
 	conn.c = c
+	go expireIfStranded(c)
 	return c, nil
+}
+
+// expireIfStranded runs until c stops. The client itself waits for as long as something
+// accepts its connections.
+func expireIfStranded(c *zk.Client) {
+	var stranded <-chan time.Time
+	for events := c.SessionEvents(); ; {
+		select {
+		case ev, ok := <-events:
+			if !ok {
+				return
+			}
+			if stranded = nil; ev.State == zk.Disconnected {
+				stranded = time.After(c.SessionTimeout() * 4 / 3)
+			}
+		case <-stranded:
+			c.Expire()
+		}
+	}
+}
+
+// Run calls f with the current client, and returns its result. If f fails and its session
+// has expired, Run calls it again with a new client. It also calls f again after
+// [zk.ErrLeaseExpired] and [ErrLost], the causes of a lost [Hold] or [Item].
+//
+// So a lock, an election or a worker that f builds on c goes on through lost sessions.
+// The work of f must be safe to repeat. Run ends when ctx is done or the Connector is closed.
+func (conn *Connector) Run(ctx context.Context, f func(c *zk.Client) error) error {
+	again := false
+	return retryIf(ctx, func(error) bool { return again }, func() error {
+		c, err := conn.Client(ctx)
+		if again = recoverable(err); err != nil {
+			return err
+		}
+		err = f(c)
+		again = c.State() == zk.Expired || errors.Is(err, zk.ErrLeaseExpired) || errors.Is(err, ErrLost)
+		return err
+	})
 }
 
 // Close stops the recipes that use the Connector, and closes its client.

@@ -41,7 +41,11 @@ var errOccupied = fmt.Errorf("recipes: another session owns the znode: %w", zk.E
 // session owns the znode, as after the crash of an earlier process, it waits for
 // the znode to be deleted. After it returns, ctx has no effect.
 func KeepEphemeral(ctx context.Context, conn *Connector, path string, data []byte, opts ...Option) (*EphemeralNode, error) {
-	n := &EphemeralNode{b: newBase(nil, path, opts), updates: make(chan *nodeUpdate), pending: newNodeUpdate(data)}
+	return keepEphemeral(ctx, conn, newBase(nil, path, opts), data)
+}
+
+func keepEphemeral(ctx context.Context, conn *Connector, b base, data []byte) (*EphemeralNode, error) {
+	n := &EphemeralNode{b: b, updates: make(chan *nodeUpdate), pending: newNodeUpdate(data)}
 	if err := n.task.start(ctx, conn, n.keep); err != nil {
 		cleanUp(func(ctx context.Context) { n.remove(ctx) })
 		return nil, err

@@ -42,7 +42,7 @@ func JoinGroup(ctx context.Context, conn *Connector, path string, m Member, opts
 	if err := checkNames(name); err != nil {
 		return nil, err
 	}
-	return KeepEphemeral(ctx, conn, b.child(name), data, opts...)
+	return keepEphemeral(ctx, conn, b.at(b.child(name)), data)
 }
 
 // WatchGroup follows the group at path. If onChange is not nil, it receives each

@@ -5,6 +5,7 @@ package recipes
 import (
 	"context"
 	"errors"
+	"time"
 
 	"paddock/zk"
 )
@@ -49,9 +50,14 @@ func (h *Hold) Checks() []zk.Op {
 // Release ends the context and lets the next caller in. Call it even if the context
 // has ended, because the session may have survived. If ctx is done first, the release
 // continues in the background. It is no error to release a Hold that is gone.
+//
+// The Hold's own context, or one derived from it, will do for ctx. Release then waits
+// until the deadline of ctx, and for at most the session timeout.
 func (h *Hold) Release(ctx context.Context) error {
 	h.cancel(nil)
 	h.endLease()
+	ctx, cancel := h.ctx.outlive(ctx, h.b.c.SessionTimeout())
+	defer cancel()
 	for i, g := range h.grants {
 		if err := h.b.remove(ctx, g.path); err != nil && !sessionOver(err) {
 			h.b.discardGrants(h.grants[i:])
@@ -114,4 +120,24 @@ func (c holdContext) Err() error {
 func (c holdContext) Done() <-chan struct{} {
 	c.Err()
 	return c.Context.Done()
+}
+
+// Value answers for the key c.lease, which lets outlive recognize the descendants of c.
+func (c holdContext) Value(key any) any {
+	if key == c.lease {
+		return true
+	}
+	return c.Context.Value(key)
+}
+
+// outlive returns the context for a call that has ended c. If ctx has ended with c, the
+// result lasts until the deadline of ctx, and for at most limit. Otherwise it is ctx.
+func (c holdContext) outlive(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	if ctx.Value(c.lease) == nil || !errors.Is(context.Cause(ctx), context.Cause(c)) {
+		return ctx, func() {}
+	}
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline))
+	}
+	return context.WithTimeout(context.WithoutCancel(ctx), limit)
 }

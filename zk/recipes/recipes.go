@@ -25,8 +25,8 @@ type Layout int
 
 // The layouts.
 const (
-	Curator Layout = iota // Apache Curator's, the default; parents are containers
-	Kazoo                 // kazoo's; parents are persistent
+	Curator Layout = iota // Apache Curator's, the default; a recipe's own directory is a container
+	Kazoo                 // kazoo's; it has no containers
 )
 
 // An Option configures a recipe.
@@ -35,6 +35,7 @@ type Option func(*options)
 type options struct {
 	layout Layout
 	acl    []zk.ACL
+	dirACL []zk.ACL // of parents; nil means acl
 	id     string
 
 	lockPath string // of a queue
@@ -43,9 +44,13 @@ type options struct {
 // WithLayout selects the layout. The default is [Curator].
 func WithLayout(l Layout) Option { return func(o *options) { o.layout = l } }
 
-// WithACL sets the access control list of the znodes that a recipe creates,
-// including parents. The default is [zk.OpenACL].
+// WithACL sets the access control list of the znodes that a recipe creates. The
+// default is [zk.OpenACL].
 func WithACL(acl []zk.ACL) Option { return func(o *options) { o.acl = acl } }
+
+// WithParentACL sets the access control list of the parents that a recipe creates, including
+// its own directory. It must let the caller create children. The default is that of [WithACL].
+func WithParentACL(acl []zk.ACL) Option { return func(o *options) { o.dirACL = acl } }
 
 // WithID names the caller in a lock, a semaphore, an election or a barrier. The
 // id is the data of the caller's znode, and is empty by default.
@@ -55,13 +60,17 @@ func WithID(id string) Option { return func(o *options) { o.id = id } }
 type base struct {
 	c    *zk.Client
 	path string
+	home string // the recipe's own directory, which holds no data of others
 	options
 }
 
 func newBase(c *zk.Client, path string, opts []Option) base {
-	b := base{c: c, path: path, options: options{acl: zk.OpenACL}}
+	b := base{c: c, path: path, home: path, options: options{acl: zk.OpenACL}}
 	for _, opt := range opts {
 		opt(&b.options)
+	}
+	if b.dirACL == nil {
+		b.dirACL = b.acl
 	}
 	return b
 }

@@ -35,7 +35,7 @@ func (r *Registry) Register(ctx context.Context, in Instance) (*Registration, er
 	if err != nil {
 		return nil, err
 	}
-	node, err := KeepEphemeral(ctx, r.conn, path, data, r.opts...)
+	node, err := keepEphemeral(ctx, r.conn, r.service(nil, in.Name).at(path), data)
 	if err != nil {
 		return nil, err
 	}
@@ -49,8 +49,8 @@ func (r *Registry) RegisterPermanent(ctx context.Context, in Instance) error {
 	if err != nil {
 		return err
 	}
-	return r.do(ctx, func(b base) error {
-		for {
+	return r.conn.do(ctx, func(c *zk.Client) error {
+		for b := r.service(c, in.Name); ; {
 			if _, err := b.create(ctx, path, data, 0); !errors.Is(err, zk.ErrNodeExists) {
 				return checkSize(err, len(data))
 			}
@@ -94,6 +94,11 @@ func (r *Registry) Instances(ctx context.Context, service string) ([]Instance, e
 	}
 	defer p.Close()
 	return p.Instances(), nil
+}
+
+// service returns the directory of a service.
+func (r *Registry) service(c *zk.Client, name string) base {
+	return newBase(c, r.root.child(name), r.opts)
 }
 
 func (r *Registry) do(ctx context.Context, f func(base) error) error {

@@ -5,35 +5,44 @@ package recipes
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"paddock/zk"
 )
 
-// makePath creates dir and its parents, if they are missing. The server may
-// delete an empty container again at any time.
-func (b base) makePath(ctx context.Context, dir string) error {
-	return b.withParents(ctx, dir, func() error {
-		return retry(ctx, func() (err error) {
-			if b.layout == Kazoo {
-				_, err = b.c.Create(ctx, dir, []byte{}, b.acl, 0)
-			} else {
-				_, _, err = b.c.CreateContainer(ctx, dir, []byte{}, b.acl)
-			}
-			return ignore(err, zk.ErrNodeExists)
+// makeDir creates dir and its parents, and reports whether dir was missing. The server
+// deletes an empty container with its data, so only the recipe's own directories are containers.
+func (b base) makeDir(ctx context.Context, dir string) (made bool, err error) {
+	op := zk.CreateOp(dir, []byte{}, b.dirACL, 0)
+	if b.layout == Curator && strings.HasPrefix(dir+"/", b.home+"/") {
+		op = zk.CreateContainerOp(dir, []byte{}, b.dirACL)
+	}
+	err = b.withParents(ctx, dir, func() error {
+		return retry(ctx, func() error {
+			_, err := b.c.Async(ctx, op).Wait()
+			return err
 		})
 	})
+	return err == nil, ignore(err, zk.ErrNodeExists)
 }
 
 // withParents calls create until the parent of path is not missing. It does not
-// create the client's chroot.
+// create the client's chroot. Unlike [zk.Client.CreateWithParents] it takes any
+// transaction, makes containers, and continues after a lost connection.
 func (b base) withParents(ctx context.Context, path string, create func() error) error {
 	dir, _ := split(path)
-	for {
-		if err := create(); !errors.Is(err, zk.ErrNoNode) || dir == "/" {
+	for made := false; ; {
+		err := create()
+		if made && errors.Is(err, zk.ErrNoAuth) {
+			b.c.Delete(ctx, dir, 0) // it would refuse a call with a better ACL too
+			return fmt.Errorf("%w (the ACL for parents must let the caller create children: see recipes.WithParentACL)", err)
+		}
+		if !errors.Is(err, zk.ErrNoNode) || dir == "/" {
 			return err
 		}
-		if err := b.makePath(ctx, dir); err != nil {
+		if made, err = b.makeDir(ctx, dir); err != nil {
 			return err
 		}
 	}

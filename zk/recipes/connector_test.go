@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"paddock/zk"
+	"paddock/zktest"
+)
+
+// routed returns a Connector whose only faults are those of its route.
+func (w *world) routed(opts ...zk.Option) (*Connector, *zktest.Route) {
+	route := w.server.Route()
+	conn := NewConnector(func(ctx context.Context) (*zk.Client, error) {
+		return zk.Connect(ctx, w.server.Addr(), append(opts, zk.WithDialer(route.Dial), zk.WithSessionTimeout(sessionTimeout))...)
+	})
+	w.t.Cleanup(func() { conn.Close() })
+	return conn, route
+}
+
+// wipe replaces the server with an empty one.
+func (w *world) wipe() {
+	w.admin.Detach()
+	w.server.Wipe()
+	w.server.Restart()
+	w.admin = w.server.Connect()
+}
+
+// The new server accepts the connections of a client that has seen a later zxid, and closes them.
+func TestConnectorLeavesAWipedServer(t *testing.T) {
+	calm(t, func(w *world) {
+		conn, _ := w.routed()
+		for range 100 {
+			w.store("/services", "")
+		}
+		reg, err := NewRegistry(conn, "/services").Register(w.ctx, Instance{Name: "billing", ID: "one"})
+		w.must(err)
+		old := w.current(conn)
+		w.wipe()
+		time.Sleep(2 * sessionTimeout)
+		w.shows(results(len(w.dump("/services/billing")), reg.Err()), "[1 <nil>]")
+		w.failsWith(old.Sync(w.ctx, "/"), zk.ErrSessionExpired)
+	})
+}
+
+func TestConnectorKeepsASessionThatReturns(t *testing.T) {
+	calm(t, func(w *world) {
+		conn, _ := w.routed()
+		c := w.current(conn)
+		for range 10 {
+			w.server.Drop(c.SessionID())
+			time.Sleep(sessionTimeout)
+		}
+		w.shows(w.current(conn) == c, "true")
+	})
+}
+
+func TestRunTakesALockAgain(t *testing.T) {
+	for name, lose := range map[string]func(*world, *zk.Client, *zktest.Route){
+		"expired": func(w *world, c *zk.Client, _ *zktest.Route) { w.expire(c) },
+		"deleted": func(w *world, _ *zk.Client, _ *zktest.Route) { w.must(w.admin.DeleteAll(w.ctx, "/l")) },
+		"wiped":   func(w *world, _ *zk.Client, _ *zktest.Route) { w.wipe() },
+		"cut off": func(_ *world, _ *zk.Client, route *zktest.Route) {
+			route.Cut()
+			time.AfterFunc(time.Minute, route.Heal)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			calm(t, func(w *world) {
+				conn, route := w.routed()
+				calls := 0
+				w.must(conn.Run(w.ctx, func(c *zk.Client) error {
+					h, err := NewLock(c, "/l").Acquire(w.ctx)
+					if err != nil {
+						return err
+					}
+					defer h.Release(w.ctx)
+					if calls++; calls == 1 {
+						lose(w, c, route)
+						<-h.Context().Done()
+					}
+					return context.Cause(h.Context())
+				}))
+				w.shows(results(calls, w.dump("/l")), "[2 []]")
+			})
+		})
+	}
+}
+
+func TestRunEnds(t *testing.T) {
+	calm(t, func(w *world) {
+		conn, route := w.routed()
+		for _, own := range []error{errors.New("the work failed"), zk.ErrConnectionLoss} {
+			w.failsWith(conn.Run(w.ctx, func(*zk.Client) error { return own }), own)
+		}
+		wait := func(c *zk.Client) error {
+			<-c.Done()
+			return c.Sync(w.ctx, "/")
+		}
+		route.Cut()
+		w.failsWith(conn.Run(w.within(time.Minute), wait), context.DeadlineExceeded)
+		time.AfterFunc(time.Minute, func() { conn.Close() })
+		w.failsWith(conn.Run(w.ctx, wait), zk.ErrClosed)
+	})
+}
