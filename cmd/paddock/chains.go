@@ -133,12 +133,17 @@ func (b *backupFlags) runChains(ctx context.Context, to string) (chains.Report, 
 
 // verifyChains goes on after a chain that fails: the others may be what is left.
 func verifyChains(ctx context.Context, from string, json bool) error {
-	paths, all := (&chains.Source{Name: from}).Backups(ctx)
+	source := chains.Source{Name: from}
+	paths, all := source.Backups(ctx)
 	for _, path := range paths {
 		if err := cmp.Or(ctx.Err(), output.Chain(os.Stdout, json, path)); err != nil {
 			return err
 		}
-		all = errors.Join(all, verifyBackup(ctx, path, json))
+		if err := verifyBackup(ctx, path, json); err != nil && path != paths[len(paths)-1] && source.Gone(ctx, path) {
+			printWarning(path + " was removed during the check")
+		} else {
+			all = errors.Join(all, err)
+		}
 		runtime.GC() // closes the download, which frees its room
 	}
 	return all

@@ -106,7 +106,7 @@ func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	p, err := r.openPlan(endOf(old))
+	p, err := r.openPlan(endOf(old, func() (*past.Files, error) { return &past.Files{DataDir: dir, Disk: opt.FS}, nil }))
 	if err != nil {
 		return Result{}, err
 	}
@@ -114,13 +114,13 @@ func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
 	return p.Result, writeDir(opt.FS, dir, p.files, p.manifest(old))
 }
 
-// ToStore continues a backup that is elsewhere, of which it needs only the manifest; nil begins a new one.
-// It calls put for each new file, and returns the manifest that the caller stores last, as manifest.Name.
-// A read of content fails at its end if the server's file has changed.
-func ToStore(ctx context.Context, opt Options, old *manifest.Manifest,
+// ToStore continues a backup that is elsewhere, and has the manifest old; nil begins a new one. It calls fetch for
+// the backup's files only after a gap in the logs. It calls put for each new file, and returns the manifest that the
+// caller stores last, as manifest.Name. A read of content fails at its end if the server's file has changed.
+func ToStore(ctx context.Context, opt Options, old *manifest.Manifest, fetch func() (*past.Files, error),
 	put func(f manifest.File, content io.Reader) error) (Result, *manifest.Manifest, error) {
 	defer progress.Or(opt.Progress).Clear()
-	p, err := newRun(ctx, opt).openPlan(endOf(old))
+	p, err := newRun(ctx, opt).openPlan(endOf(old, fetch))
 	if err != nil {
 		return Result{}, nil, err
 	}

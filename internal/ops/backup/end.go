@@ -11,6 +11,7 @@ import (
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/manifest"
+	"paddock/internal/ops/past"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -28,14 +29,16 @@ type end struct {
 	zxid     proto.Zxid // none if the backup is empty
 	marks    marks      // nil if they are unknown
 	logBytes int64      // after its newest snapshot
+
+	open func() (*past.Files, error) // returns its files; nil if they are out of reach
 }
 
 // endOf returns the end of the backup with the manifest m, which is nil if it is empty.
-func endOf(m *manifest.Manifest) end {
+func endOf(m *manifest.Manifest, open func() (*past.Files, error)) end {
 	if m == nil {
 		return end{zxid: none}
 	}
-	e, base := end{zxid: proto.Zxid(m.Last), marks: marks{}}, manifest.Zxid(none)
+	e, base := end{zxid: proto.Zxid(m.Last), marks: marks{}, open: open}, manifest.Zxid(none)
 	maps.Copy(e.marks, m.Marks)
 	for _, f := range m.Files {
 		if !f.IsLog() {
@@ -54,7 +57,7 @@ func endOf(m *manifest.Manifest) end {
 // does not tell, since a server that was emptied uses it again. The error says that they are known not to.
 func (e end) isIn(s *survey) (bool, error) {
 	if e.zxid == none || s.latest(e.zxid) != e.zxid {
-		// Across a gap only the lineage tells another ensemble from this one. A restore begins a new one.
+		// A restore begins a new lineage, so then checkAcrossGap decides.
 		if ours, theirs := e.marks[lineageMark], s.lineage.ID; ours != "" && theirs != "" && ours != theirs && s.lineage.Origin.Kind != lineage.Restored {
 			return false, otherHistory("the backup is of the ensemble with the lineage %s, and the server has %s", ours, theirs)
 		}
@@ -77,6 +80,11 @@ func (e end) isIn(s *survey) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// sharesLineage reports whether the server's files s are known to be of the backup's ensemble.
+func (e end) sharesLineage(s *survey) bool {
+	return s.lineage.ID != "" && s.lineage.ID == e.marks[lineageMark]
 }
 
 // marks tell histories apart at one zxid. Which kinds there are depends on the files. Manifests store them.

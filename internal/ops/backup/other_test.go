@@ -4,6 +4,9 @@ package backup
 
 import (
 	"errors"
+	"maps"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"paddock/internal/data/lineage"
@@ -12,6 +15,7 @@ import (
 	"paddock/internal/ops/past"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/proto"
 )
 
 // A schedule begins a new chain only after ErrOtherHistory.
@@ -48,6 +52,56 @@ func TestServerThatDoesNotContinueTheBackup(t *testing.T) {
 			opt.Srvr = answering(t, new("Mode: standalone\nZxid: "+c.zxid))
 			if _, err := ToDir(t.Context(), opt, dir); !errors.Is(err, c.want) {
 				t.Errorf("got %v, want %v", err, c.want)
+			}
+		})
+	}
+}
+
+// Single servers and Apache's have no lineage.
+func TestGapNeedsAZnodeInCommon(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		backedUp      string // a znode of the server that is backed up
+		other, remove bool   // the second run reads another server; the znode is removed before it
+		want          error
+	}{
+		{name: "the same server", backedUp: "/a"},
+		{name: "another server with the same znode at the same zxid", backedUp: "/a", other: true, want: ErrOtherHistory},
+		{name: "all is gone", backedUp: "/a", remove: true, want: ErrOtherHistory},
+		{name: "the backup is empty", other: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			first, dir := t.TempDir(), t.TempDir()
+			write := func(dir string, z proto.Zxid, path string, czxid proto.Zxid, ctime int64) {
+				store, err := storage.Open(storage.Options{FS: vfs.OS, DataDir: dir, AutocreateDir: true})
+				must(t, err)
+				defer store.Close()
+				s, err := store.CreateSnapshot(z)
+				must(t, err)
+				s.Sessions(0, maps.All(map[int64]int32{}))
+				s.ACLs(0, maps.All(map[int64][]proto.ACL{}))
+				must(t, s.Node(nil, nil, -1, &proto.StatPersisted{}))
+				if path != "" {
+					must(t, s.Node([]byte(path), nil, -1, &proto.StatPersisted{Czxid: czxid, Mzxid: czxid, Pzxid: czxid, Ctime: ctime}))
+				}
+				_, _, err = s.Finish(z, nil)
+				must(t, err)
+			}
+			write(first, 5, c.backedUp, 2, 1000)
+			backUp(t, ofDir(first), dir)
+			second := t.TempDir()
+			switch {
+			case c.other:
+				write(second, 9, "/a", 2, 1001)
+			case c.remove:
+				write(second, 9, "/b", 7, 2000)
+			default:
+				write(second, 9, "/a", 2, 1000)
+			}
+			_, err := ToDir(t.Context(), ofDir(second), dir)
+			if _, missing := os.Stat(filepath.Join(dir, "snapshot.9")); !errors.Is(err, c.want) || (missing == nil) != (err == nil) {
+				t.Errorf("got %v, want %v; the new snapshot: %v", err, c.want, missing)
 			}
 		})
 	}

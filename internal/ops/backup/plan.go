@@ -28,7 +28,7 @@ func (r *run) plan(have end) (*plan, error) {
 		return nil, err
 	}
 	if last < have.zxid {
-		if id := s.lineage.ID; id != "" && id == have.marks[lineageMark] {
+		if have.sharesLineage(s) {
 			return nil, fmt.Errorf("%w: the backup ends at %s, and the member at %s", errLags, have.zxid, last)
 		}
 		return nil, otherHistory("the backup ends at %s, and the server at %s", have.zxid, last)
@@ -46,9 +46,14 @@ func (r *run) plan(have end) (*plan, error) {
 		p.Warnings = append(p.Warnings, "the source has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)")
 	}
 	if p.Full {
-		if have, err = r.addBase(p, snapshots, have); err != nil {
+		base, err := r.addBase(p, snapshots, have)
+		if err == nil && !known && have.zxid != none && have.open != nil && !have.sharesLineage(s) {
+			err = r.checkAcrossGap(p.files[0].source, have)
+		}
+		if err != nil {
 			return nil, cmp.Or(r.ctx.Err(), err)
 		}
+		have = base
 	}
 	parts = slices.DeleteFunc(parts, func(q part) bool { return q.last <= have.zxid })
 	p.addLogs(parts)

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"regexp"
 	"slices"
@@ -30,6 +31,9 @@ const timeLayout = "20060102T150405Z"
 // marker is an object in a chain that is being begun or removed. Any other chain without a manifest has lost it.
 const marker = "unfinished"
 
+// follows and the name of a chain make the name of an object in the next one, if that has the same history.
+const follows = "follows-"
+
 // A chain is a folder as it was listed.
 type chain struct {
 	store   store.Store
@@ -38,6 +42,7 @@ type chain struct {
 	begun   time.Time
 	objects map[string]store.Object
 	folders []string
+	follows string // of a new chain: the name of the one whose history it has
 
 	// load sets these.
 	*manifest.Manifest
@@ -90,6 +95,12 @@ func (c *chain) has(object string) bool {
 
 func (c *chain) unfinished() bool { return c.has(marker) && !c.has(manifest.Name) }
 
+// gone reports whether a run has removed c since it was listed, or is at it.
+func (c *chain) gone(ctx context.Context) bool {
+	now := &chain{store: c.store, name: c.name}
+	return c.name != "" && now.list(ctx) == nil && (len(now.objects) == 0 || now.unfinished())
+}
+
 func finished(all []*chain) []*chain {
 	return slices.DeleteFunc(slices.Clone(all), (*chain).unfinished)
 }
@@ -108,7 +119,9 @@ func (c *chain) load(ctx context.Context) error {
 		return c.missing(manifest.Name)
 	}
 	r, tag, err := c.store.Get(ctx, name)
-	if err != nil {
+	if errors.Is(err, fs.ErrNotExist) {
+		return c.missing(manifest.Name)
+	} else if err != nil {
 		return err
 	}
 	defer r.Close()
@@ -133,6 +146,15 @@ func (c *chain) mark(ctx context.Context) error {
 	return err
 }
 
+// begin makes the folder of a new chain.
+func (c *chain) begin(ctx context.Context) error {
+	err := c.mark(ctx)
+	if err == nil && c.follows != "" {
+		_, err = c.store.Put(ctx, c.key(follows+c.follows), []byte("This chain has the same history as that one.\n"), store.Any)
+	}
+	return err
+}
+
 // remove deletes the manifest first and the marker last, so that no reader takes a half for a backup.
 func (c *chain) remove(ctx context.Context) error {
 	if !c.has(marker) {
@@ -140,7 +162,13 @@ func (c *chain) remove(ctx context.Context) error {
 			return err
 		}
 	}
-	names := []string{manifest.Name}
+	if err := c.store.Delete(ctx, c.key(manifest.Name)); err != nil {
+		return err
+	}
+	if err := c.list(ctx); err != nil { // a run may have added to it
+		return err
+	}
+	var names []string
 	for name := range c.objects {
 		if name != manifest.Name && name != marker {
 			names = append(names, name)

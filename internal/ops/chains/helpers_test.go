@@ -4,6 +4,7 @@ package chains
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/md5"
 	"errors"
@@ -85,10 +86,10 @@ func (m *memory) List(_ context.Context, folder string) (objects []store.Object,
 }
 
 func (m *memory) Get(_ context.Context, name string) (io.ReadCloser, string, error) {
-	if m.data[name] == nil {
-		return nil, "", fs.ErrNotExist
+	if err := m.call("get", name); err != nil || m.data[name] == nil {
+		return nil, "", cmp.Or(err, fs.ErrNotExist)
 	}
-	return io.NopCloser(bytes.NewReader(m.data[name])), m.tag(name), m.call("get", name)
+	return io.NopCloser(bytes.NewReader(m.data[name])), m.tag(name), nil
 }
 
 func (m *memory) Put(_ context.Context, name string, data []byte, replaces string) (string, error) {

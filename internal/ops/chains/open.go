@@ -49,6 +49,12 @@ func (s *Source) Backups(ctx context.Context) (paths []string, err error) {
 	return paths, err
 }
 
+// Gone reports whether a schedule has removed a chain that Backups has returned.
+func (s *Source) Gone(ctx context.Context, path string) bool {
+	paths, err := s.Backups(ctx)
+	return err == nil && !slices.Contains(paths, path)
+}
+
 // chains returns at least one. The top of a store may be a chain, or the name of an archive.
 func (s *Source) chains(ctx context.Context) ([]*chain, error) {
 	if s.store == nil {
@@ -80,10 +86,54 @@ func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.File
 	if since.IsLatest() {
 		since = until
 	}
-	c, err := s.choose(ctx, all, since, until)
+	i, err := s.choose(ctx, all, since, until)
 	if err != nil {
 		return nil, err
 	}
+	files, err := s.open(ctx, all[i])
+	if err != nil || i == 0 {
+		return files, err
+	}
+	if report, err := files.Check(ctx); err != nil || report.Err() == nil {
+		return files, err
+	}
+	if !until.IsLatest() && !files.Covers(ctx, until) {
+		if earlier, err := s.inPredecessors(ctx, all[:i+1], until); earlier != nil || err != nil {
+			return earlier, err
+		}
+	}
+	s.warnf("%s has lost a part; the chain before it is %s", all[i], all[i-1])
+	return files, nil
+}
+
+// inPredecessors returns the files of a chain that has m, and the same history as the last of all, or nil.
+// No other chain is taken unasked: it may be another history with the same zxids.
+func (s *Source) inPredecessors(ctx context.Context, all []*chain, m past.Moment) (*past.Files, error) {
+	damaged := all[len(all)-1]
+	next := damaged
+	for _, c := range slices.Backward(all) {
+		if !next.has(follows + c.name) {
+			continue
+		}
+		next = c
+		if err := c.load(ctx); isDamage(err) {
+			continue
+		} else if err != nil || c.endsBefore(m) {
+			return nil, err
+		}
+		files, err := s.open(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		if files.Covers(ctx, m) {
+			s.warnf("%s has lost that moment, so an earlier chain is read: %s", damaged, c)
+			return files, nil
+		}
+	}
+	return nil, nil
+}
+
+func (s *Source) open(ctx context.Context, c *chain) (*past.Files, error) {
 	if _, local := c.store.(store.Dir); local && len(c.Files[0].Pieces) == 0 {
 		return past.Open(c.String())
 	}
@@ -97,7 +147,8 @@ func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.File
 	return &past.Files{DataDir: s.fetched.DataDir, Disk: s.fetched.Disk}, nil
 }
 
-func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Moment) (*chain, error) {
+// choose returns the index of a loaded chain.
+func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Moment) (int, error) {
 	found := len(all) - 1
 	for i, c := range slices.Backward(all) {
 		if until.IsLatest() {
@@ -107,10 +158,10 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 			s.warnf("a chain is left out: %v", err)
 			continue
 		} else if err != nil {
-			return nil, err
+			return 0, err
 		}
-		if until.Includes(past.Point{Zxid: proto.Zxid(c.Last) + 1, Time: c.Time.Add(time.Millisecond)}) {
-			continue // it ends too early
+		if c.endsBefore(until) {
+			continue
 		}
 		if found = i; c.beginsBy(since) {
 			break
@@ -119,23 +170,19 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 	c := all[found]
 	switch err := c.load(ctx); {
 	case isDamage(err) && found > 0:
-		return nil, fmt.Errorf("%w (the chain before it is %s)", err, all[found-1])
+		return 0, fmt.Errorf("%w (the chain before it is %s)", err, all[found-1])
 	case err != nil:
-		return nil, err
+		return 0, err
 	case found > 0 && since != until && !c.beginsBy(since):
 		s.warnf("no chain reaches from %s to %s: earlier moments are in %s", since, cmp.Or(until.String(), "now"), all[found-1])
 	case found < len(all)-1:
 		s.warnf("the newest chain does not have that moment, so an earlier one is read: %s", c)
 	}
-	// The earlier chain is not taken unasked: it may be another history with the same zxids.
-	if found > 0 && slices.ContainsFunc(c.Files, c.lacks) {
-		s.warnf("%s has lost a part; the chain before it is %s", c, all[found-1])
-	}
-	return c, nil
+	return found, nil
 }
 
-func (c *chain) lacks(f manifest.File) bool {
-	return slices.ContainsFunc(objectsOf(f), func(name string) bool { return !c.has(name) })
+func (c *chain) endsBefore(m past.Moment) bool {
+	return m.Includes(past.Point{Zxid: proto.Zxid(c.Last) + 1, Time: c.Time.Add(time.Millisecond)})
 }
 
 func (c *chain) beginsBy(m past.Moment) bool {

@@ -59,6 +59,32 @@ func TestChoiceOfAChain(t *testing.T) {
 	})
 }
 
+func TestEarlierChainMakesUpForDamage(t *testing.T) {
+	for _, prefix := range []string{"snapshot.0", "log.1"} {
+		for _, remove := range []bool{false, true} {
+			t.Run(fmt.Sprint(prefix, " removed ", remove), func(t *testing.T) {
+				inBoth(t, func(r *rig) {
+					r.runAfter(0, "1")
+					r.runAfter(day, "1 2")
+					r.serve(middle)
+					r.runAfter(day, "1 2 3")
+					r.spoil(r.chains()[2], prefix, remove)
+					r.spoil(r.chains()[1], prefix, remove)
+					r.wantRestored("0x5", "0x5")
+					r.wantRestored("0x30", "0x30")
+
+					r.serve(other)
+					r.runAfter(0, "1 2 3 4")
+					r.spoil(r.chains()[3], prefix, remove)
+					if got, err := r.restored("0x5"); err == nil {
+						r.Errorf("a chain of another history has given %s", got)
+					}
+				})
+			})
+		}
+	}
+}
+
 // Tools such as aws s3 sync copy the objects as they are.
 func TestCopiesCanBeRead(t *testing.T) {
 	inBoth(t, func(r *rig) {

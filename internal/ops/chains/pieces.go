@@ -15,6 +15,7 @@ import (
 
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/manifest"
+	"paddock/internal/ops/past"
 	"paddock/internal/ops/store"
 )
 
@@ -42,13 +43,16 @@ func objectsOf(f manifest.File) []string {
 	return names
 }
 
+var errVanished = errors.New("has vanished during the backup")
+
 // upload adds to c what it lacks.
 func (c *chain) upload(ctx context.Context, opt backup.Options) (backup.Result, error) {
 	var buf []byte
 	tags := map[string][]string{}
-	r, m, err := backup.ToStore(ctx, opt, c.Manifest, func(f manifest.File, content io.Reader) error {
+	fetch := func() (*past.Files, error) { return (&Source{Progress: opt.Progress}).fetch(ctx, c) }
+	r, m, err := backup.ToStore(ctx, opt, c.Manifest, fetch, func(f manifest.File, content io.Reader) error {
 		if c.Manifest == nil && len(tags) == 0 {
-			if err := c.mark(ctx); err != nil {
+			if err := c.begin(ctx); err != nil {
 				return err
 			}
 		}
@@ -76,23 +80,39 @@ func (c *chain) upload(ctx context.Context, opt backup.Options) (backup.Result, 
 			m.Files[i].Pieces = t
 		}
 	}
-	replaces := c.tag
-	if c.Manifest == nil {
-		replaces = store.Absent
-	}
-	// Another run may have removed the chain while this one was paused.
-	if err := c.list(ctx); err != nil {
-		return r, err
-	}
-	for _, f := range m.Files {
-		for _, name := range objectsOf(f) {
-			if !c.has(name) {
-				return r, fmt.Errorf("%s has vanished during the backup", c.store.Path(c.key(name)))
+	err = c.commit(ctx, m)
+	if (errors.Is(err, errVanished) || errors.Is(err, store.ErrChanged)) && c.list(ctx) == nil && !c.has(manifest.Name) {
+		// Left in a removed chain, the new objects would look like a chain that has lost its manifest.
+		c.store.Delete(ctx, c.key(follows+c.follows))
+		for _, f := range m.Files {
+			for i := range tags[f.Name] {
+				c.store.Delete(ctx, c.key(pieceName(f, i)))
 			}
 		}
 	}
-	_, err = c.store.Put(ctx, c.key(manifest.Name), m.Encode(), replaces)
 	return r, err
+}
+
+// commit stores the manifest, unless another run has changed or removed the chain while this one was paused.
+func (c *chain) commit(ctx context.Context, m *manifest.Manifest) error {
+	replaces, needs := c.tag, manifest.Name
+	if c.Manifest == nil {
+		replaces, needs = store.Absent, marker
+	}
+	if err := c.list(ctx); err != nil {
+		return err
+	}
+	names := []string{needs}
+	for _, f := range m.Files {
+		names = append(names, objectsOf(f)...)
+	}
+	for _, name := range names {
+		if !c.has(name) {
+			return fmt.Errorf("%s %w", c.store.Path(c.key(name)), errVanished)
+		}
+	}
+	_, err := c.store.Put(ctx, c.key(manifest.Name), m.Encode(), replaces)
+	return err
 }
 
 // check returns a damage unless c has all of its files. It reads a file only if the store's tags

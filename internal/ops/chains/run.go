@@ -78,7 +78,7 @@ func (r *run) addPatiently(ctx context.Context) error {
 			if waited = true; !sleep(ctx, lag) {
 				return ctx.Err()
 			}
-		case !errors.Is(err, store.ErrChanged) || i >= attempts:
+		case !errors.Is(err, store.ErrChanged) && !errors.Is(err, errVanished) || i >= attempts:
 			return err
 		}
 	}
@@ -94,6 +94,7 @@ func (r *run) add(ctx context.Context, anyHistory bool) error {
 			return fmt.Errorf("%s is a single backup, and chains need a place of their own: name another", top)
 		}
 	}
+	next := &chain{store: r.store, number: 1}
 	if done := finished(all); len(done) > 0 {
 		last := done[len(done)-1]
 		if err = last.load(ctx); err == nil && !r.dir { // ToDir checks a directory, and pauses for the server
@@ -107,6 +108,8 @@ func (r *run) add(ctx context.Context, anyHistory bool) error {
 			err = damage{flaw}
 		}
 		switch {
+		case isDamage(err) && last.gone(ctx):
+			return fmt.Errorf("%s %w", last, errVanished)
 		case isDamage(err):
 			r.Warnings = append(r.Warnings, fmt.Sprintf("a new chain is needed: %v", err))
 		case anyHistory && errors.Is(err, backup.ErrOtherHistory):
@@ -114,9 +117,10 @@ func (r *run) add(ctx context.Context, anyHistory bool) error {
 				"the server was restored or emptied, or is another one", last))
 		case err != nil || time.Since(last.begun).Abs() < r.span():
 			return err
+		default:
+			next.follows = last.name
 		}
 	}
-	next := &chain{store: r.store, number: 1}
 	if len(all) > 0 {
 		next.number += all[len(all)-1].number
 	}
@@ -140,7 +144,7 @@ func (r *run) extend(ctx context.Context, c *chain) (err error) {
 		added.Result, err = c.upload(ctx, r.Options.Options)
 	} else if c.Manifest != nil {
 		added.Result, err = backup.ToDir(ctx, r.Options.Options, c.String())
-	} else if err = c.mark(ctx); err == nil {
+	} else if err = c.begin(ctx); err == nil {
 		added.Result, err = backup.ToDir(ctx, r.Options.Options, c.String())
 	}
 	if err != nil {

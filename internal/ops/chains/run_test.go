@@ -132,6 +132,19 @@ func TestGapKeepsWhatIsBeforeIt(t *testing.T) {
 	})
 }
 
+func TestGapAdmitsNoOtherServer(t *testing.T) {
+	inBoth(t, func(r *rig) {
+		r.serve(other)
+		r.runAfter(0, "1")
+		r.serve(purged)
+		r.opt.Unattended = false
+		_, err := r.try()
+		wantText(r.T, err, "none of the backup's znodes")
+		r.opt.Unattended = true
+		r.runAfter(0, "1 2")
+	})
+}
+
 func TestSingleBackupIsLeftAlone(t *testing.T) {
 	r := newRig(t, store.Dir(t.TempDir()), nil)
 	_, err := backup.ToDir(t.Context(), r.opt.Options, r.store.Path(""))
@@ -226,6 +239,40 @@ func TestRunsMayOverlap(t *testing.T) {
 	}
 }
 
+// The first run pauses before each call in turn, while others begin chains and remove all that it has seen.
+func TestRunsMayRemoveEachOthersChains(t *testing.T) {
+	t.Parallel()
+	for _, pauses := range []int{1, 3} {
+		for at, reached := 0, true; reached; at++ {
+			inMemory(t, func(r *rig) {
+				r.runAfter(0, "1")
+				r.runAfter(day, "1 2")
+				r.serve(middle)
+				time.Sleep(8 * day)
+				calls := 0
+				r.memory.before = func(string, string) error {
+					if calls++; calls == at+1 {
+						for i := range pauses {
+							time.Sleep(time.Duration(i) * 8 * day)
+							_, err := r.try()
+							must(r.T, err)
+						}
+					}
+					return nil
+				}
+				if report, err := r.try(); err != nil || strings.Contains(fmt.Sprint(report.Warnings), "new chain") {
+					r.Errorf("a pause before call %d: %v, %v", at, err, report.Warnings)
+				}
+				r.memory.before, reached = nil, calls > at
+				for _, c := range finished(r.chains()) {
+					must(r.T, c.check(r.Context()))
+				}
+				r.wantRestored("now", "0x30")
+			})
+		}
+	}
+}
+
 func TestManifestIsNotSetBack(t *testing.T) {
 	inMemory(t, func(r *rig) {
 		r.runAfter(0, "1")
@@ -253,9 +300,9 @@ func TestPausedRunNoticesThatItsChainIsGone(t *testing.T) {
 			}
 			return nil
 		}
-		_, err := r.try()
-		wantText(r.T, err, "has vanished")
-		r.runAfter(0, "1 2")
+		if added := r.runAfter(0, "2").Added; len(added) != 1 || !strings.Contains(added[0].Chain, "000002-") {
+			r.Errorf("the run has added %+v", added)
+		}
 		r.wantRestored("now", "0x20")
 	})
 }

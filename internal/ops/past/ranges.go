@@ -61,6 +61,17 @@ func (l *listing) lastShown(snapshot storage.File) (proto.Zxid, bool) {
 	return facts.Shows, err == nil
 }
 
+// Covers reports whether the intact parts of the files lead to m. It reads all logs.
+func (f *Files) Covers(ctx context.Context, m Moment) bool {
+	l, err := f.list(ctx)
+	if err != nil {
+		return false
+	}
+	p, _, err := l.resolve(m)
+	ranges, _ := l.ranges(nil)
+	return err == nil && slices.ContainsFunc(ranges, func(r Range) bool { return r.First.Zxid <= p.Zxid && p.Zxid <= r.Last.Zxid })
+}
+
 // RangesAfter returns what the files cover from m on. It reads all logs.
 func (f *Files) RangesAfter(ctx context.Context, m Moment) ([]Range, error) {
 	l, err := f.list(ctx)
