@@ -94,6 +94,35 @@ func TestEnsembleServesAWipedServer(t *testing.T) {
 	c.agree()
 }
 
+// A server that has missed more than the leader keeps in memory gets the log or the tree,
+// whichever the size of the present tree favours. The leader's only snapshot is of an empty tree.
+func TestEnsembleChoosesByThePresentTree(t *testing.T) {
+	c := newCluster(t, "ppp", "")
+	c.Start()
+	lead := c.Leader()
+	cl, away := c.connect(lead), others(lead)[0]
+	large := make([]byte, 900_000)
+	for _, tc := range []struct {
+		data []byte
+		want string
+	}{{large, "diff"}, {nil, "snap"}} {
+		c.create(cl, "/"+tc.want)
+		_, err := cl.Set(t.Context(), "/diff", tc.data, -1)
+		c.must(err)
+		c.agree()
+		c.Stop(away)
+		before := len(c.Server(away).Log.String())
+		paths := c.fill(cl, tc.want, 600)
+		c.Start(away)
+		c.Leader()
+		c.has(away, paths[len(paths)-1])
+		c.agree()
+		if log := c.Server(away).Log.String()[before:]; !strings.Contains(log, "synchronization - "+tc.want) {
+			t.Errorf("want a %s:\n%s", tc.want, log)
+		}
+	}
+}
+
 // A server truncates a transaction that was never committed from its log.
 func TestEnsembleTruncates(t *testing.T) {
 	c := newCluster(t, "ppp", "")

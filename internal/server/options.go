@@ -38,8 +38,8 @@ func flushOptions(cfg *config.Config) replica.Flush {
 	return replica.Flush{Delay: cfg.FlushDelay, Poll: cfg.MaxWriteQueuePollTime, MaxBatch: cfg.MaxBatchSize}
 }
 
-func keeperOptions(cfg *config.Config, log *slog.Logger, found storage.Recovered) replica.KeeperOptions {
-	return replica.KeeperOptions{Logger: log, SnapExact: exactSnapshots(cfg), SinceSnapshot: found.Txns,
+func keeperOptions(cfg *config.Config, log *slog.Logger) replica.KeeperOptions {
+	return replica.KeeperOptions{Logger: log, SnapExact: exactSnapshots(cfg),
 		PurgeInterval: cfg.PurgeInterval, PurgeAtSnapshots: cfg.History > 0, Proof: storage.Proof{Within: 2*cfg.SyncLimit() + cfg.TickTime, Sessions: !cfg.LocalSessions}}
 }
 

@@ -168,7 +168,7 @@ func (s *Server) start(opt Options) (err error) {
 		return err
 	}
 	s.pipe = pipeline.New(s.tree, pipeOptions)
-	s.keeper = replica.NewKeeper(s.store, s.tree, keeperOptions(cfg, log, s.Recovered))
+	s.keeper = replica.NewKeeper(s.store, s.tree, keeperOptions(cfg, log))
 	if cfg.Distributed() {
 		err = s.startEnsemble(log, opt)
 	} else if err = s.noteFormerMember(); err == nil {

@@ -25,7 +25,8 @@ type Batch struct {
 	First, Last proto.Zxid
 	Count       int
 
-	enc jute.Coder // reused, to avoid an allocation
+	backlog Backlog
+	enc     jute.Coder // reused, to avoid an allocation
 }
 
 // Add appends t.
@@ -56,6 +57,7 @@ func (b *Batch) seal(start int, zxid proto.Zxid) {
 	}
 	b.Last = zxid
 	b.Count++
+	b.backlog.count(payload)
 }
 
 // Reset empties b and keeps its memory, unless one huge batch made it huge.

@@ -36,10 +36,10 @@ type Log struct {
 	dirtySince time.Time // of the first write since the last sync; zero if there is none
 	unlisted   bool      // the file's name is not yet durable
 
-	txns, limitTxns   int64 // since the last snapshot, and when to take one; 0 = never
-	bytes, limitBytes int64
-	files             int // created since the last snapshot
-	syncs             SyncStats
+	backlog               Backlog // since the last snapshot
+	limitTxns, limitBytes int64   // when to take one; 0 = never
+	files                 int     // created since the last snapshot
+	syncs                 SyncStats
 
 	opened    time.Time
 	busySince atomic.Int64 // ns from opened to the Append or Sync in progress; 0 if there is none
@@ -149,8 +149,7 @@ func (l *Log) Append(b *Batch) error {
 		}
 	}
 	f.end, l.last = end, b.Last
-	l.txns += int64(b.Count)
-	l.bytes += int64(len(b.Buf))
+	l.backlog.add(b.backlog)
 	return nil
 }
 
@@ -232,13 +231,18 @@ func (l *Log) countSync(d time.Duration) {
 // calls Roll and starts a snapshot. Each limit is random, between half and all of
 // SnapCount or SnapSizeLimit, so that an ensemble's servers do not write snapshots at the
 // same time.
-func (l *Log) WantsSnapshot() bool {
-	return l.limitTxns > 0 && l.txns > l.limitTxns || l.limitBytes > 0 && l.bytes > l.limitBytes
+func (l *Log) WantsSnapshot() bool { return l.exceeds(l.backlog.Txns) }
+
+// Long is like WantsSnapshot, but counts steps in place of transactions.
+func (l *Log) Long() bool { return l.exceeds(l.backlog.Steps) }
+
+func (l *Log) exceeds(count int64) bool {
+	return l.limitTxns > 0 && count > l.limitTxns || l.limitBytes > 0 && l.backlog.Bytes > l.limitBytes
 }
 
-// SinceSnapshot returns the bytes logged since the last Roll, including those that
-// recovery found after the last snapshot.
-func (l *Log) SinceSnapshot() int64 { return l.bytes }
+// SinceSnapshot returns what was logged since the last Roll, including what recovery found
+// after the last snapshot.
+func (l *Log) SinceSnapshot() Backlog { return l.backlog }
 
 // Scattered reports whether the log since the last snapshot has so many files that a start
 // would be slow. That happens with many restarts or elections and few writes.
@@ -247,7 +251,7 @@ func (l *Log) Scattered() bool { return l.files > manyFiles }
 const manyFiles = 100
 
 func (l *Log) drawLimits() {
-	l.txns, l.bytes, l.files = 0, 0, 0
+	l.backlog, l.files = Backlog{}, 0
 	draw := func(limit int64) int64 {
 		if limit <= 0 {
 			return 0

@@ -105,9 +105,9 @@ func (l *Log) closeFiles() error {
 }
 
 // resume continues after a recovery, or a truncation, in a new file.
-func (l *Log) resume(last proto.Zxid, txns int, bytes int64, files int) {
+func (l *Log) resume(last proto.Zxid, backlog Backlog, files int) {
 	l.last, l.resumed = max(last, 0), true
-	l.txns, l.bytes, l.files = int64(txns), bytes, files
+	l.backlog, l.files = backlog, files
 	l.publish(flushed{last: l.last})
 }
 

@@ -20,24 +20,18 @@ type LogProbe struct {
 	Next   proto.Zxid // the first logged zxid after it, or 0
 }
 
-// ProbeLog checks whether the log can supply the transactions after z. The files from the
-// one that holds z onward, without padding, may be at most sizeFactor times as large as
-// the newest snapshot. Zero means no limit, and a negative factor disables the log
-// (docs/protocol/quorum.md#diff-trunc-or-snap).
+// ProbeLog checks whether the log can supply the transactions after z. Their entries may
+// have at most limit bytes; zero means no limit (docs/protocol/quorum.md#diff-trunc-or-snap).
 //
-// It reads durable entries from that file on, and may run concurrently with the Log's
+// It reads durable entries from the file that holds z on, and may run concurrently with the Log's
 // goroutine and Purge.
-func (s *Store) ProbeLog(z proto.Zxid, sizeFactor float64) (LogProbe, error) {
+func (s *Store) ProbeLog(z proto.Zxid, limit int64) (LogProbe, error) {
 	var p LogProbe
-	if sizeFactor < 0 {
-		return p, nil
-	}
-	holes, newest, err := s.holes() // read first, so that no snapshot is newer than the durable end
+	holes, err := s.holes() // read first, so that no snapshot is newer than the durable end
 	if err != nil {
 		return p, err
 	}
-	limit := int64(sizeFactor * float64(newest))
-	var before int64 // bytes in the files already read
+	var missed Backlog
 	last := proto.Zxid(0)
 	errUnusable := errors.New("unusable")
 	found, err := s.readDurable(z, func(e Entry) error {
@@ -50,16 +44,13 @@ func (s *Store) ProbeLog(z proto.Zxid, sizeFactor float64) (LogProbe, error) {
 			if p.Next == 0 {
 				p.Next = e.Zxid
 			}
-			if !holes.follows(last, e.Zxid) {
+			if missed.count(e.Payload); !holes.follows(last, e.Zxid) || limit > 0 && missed.Bytes > limit {
 				return errUnusable
 			}
 		}
 		last = e.Zxid
-		if sizeFactor > 0 && before+e.End() > limit {
-			return errUnusable
-		}
 		return nil
-	}, func(end LogEnd) { before += end.Offset })
+	})
 	switch {
 	case errors.Is(err, errUnusable), errors.Is(err, fs.ErrNotExist):
 		return p, nil
@@ -79,7 +70,7 @@ func (s *Store) ReadRange(after, upTo proto.Zxid, fn func(zxid proto.Zxid, paylo
 	if upTo <= after {
 		return nil
 	}
-	holes, _, err := s.holes()
+	holes, err := s.holes()
 	if err != nil {
 		return err
 	}
@@ -96,7 +87,7 @@ func (s *Store) ReadRange(after, upTo proto.Zxid, fn func(zxid proto.Zxid, paylo
 		}
 		last = e.Zxid
 		return fn(e.Zxid, e.Payload)
-	}, nil)
+	})
 	switch {
 	case errors.Is(err, errEnough):
 		return nil
@@ -115,9 +106,8 @@ func (s *Store) ReadRange(after, upTo proto.Zxid, fn func(zxid proto.Zxid, paylo
 const hintRange = "the learner needs the tree"
 
 // readDurable calls each for the durable entries of the log that holds z and of all later
-// logs. It calls done, if not nil, after each file. It returns false if no log begins at
-// or before z.
-func (s *Store) readDurable(z proto.Zxid, each func(Entry) error, done func(LogEnd)) (found bool, err error) {
+// logs. It returns false if no log begins at or before z.
+func (s *Store) readDurable(z proto.Zxid, each func(Entry) error) (found bool, err error) {
 	d := s.txns.durable()
 	logs, _, err := s.logs()
 	if err != nil {
@@ -134,12 +124,8 @@ func (s *Store) readDurable(z proto.Zxid, each func(Entry) error, done func(LogE
 		if f.Path == d.path {
 			limit = d.end
 		}
-		end, err := readSynced(s.fs, f.Path, s.opt.MaxBuffer, limit, each)
-		if err != nil {
+		if _, err := readSynced(s.fs, f.Path, s.opt.MaxBuffer, limit, each); err != nil {
 			return true, err
-		}
-		if done != nil {
-			done(end)
 		}
 		if f.Path == d.path {
 			break
@@ -152,19 +138,16 @@ func (s *Store) readDurable(z proto.Zxid, each func(Entry) error, done func(LogE
 // may have gaps: it lacks the transactions that led to a snapshot received from a leader.
 type snapshotZxids []proto.Zxid
 
-// holes returns the zxids of all snapshots, and the size of the newest usable one.
-func (s *Store) holes() (names snapshotZxids, newest int64, err error) {
+// holes returns the zxids of all snapshots.
+func (s *Store) holes() (names snapshotZxids, err error) {
 	files, _, err := s.snapshots()
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	for _, f := range files {
 		names = append(names, f.Zxid)
-		if f.Usable {
-			newest = f.Size
-		}
 	}
-	return names, newest, nil
+	return names, nil
 }
 
 // follows reports whether z directly follows last in this server's history. It does if it

@@ -65,10 +65,10 @@ var (
 
 func TestProbeLog(t *testing.T) {
 	for _, c := range []struct {
-		past   past
-		factor float64
-		z      proto.Zxid
-		want   LogProbe
+		past  past
+		limit int64
+		z     proto.Zxid
+		want  LogProbe
 	}{
 		{plainPast, 0, at(1, 2), LogProbe{true, at(1, 2), at(1, 3)}},
 		{plainPast, 0, at(1, 5), LogProbe{true, at(1, 5), at(1, 6)}},
@@ -80,9 +80,8 @@ func TestProbeLog(t *testing.T) {
 		{plainPast, 0, at(4, 6), LogProbe{true, at(3, 6), 0}},
 		{plainPast, 0, at(1, 0), LogProbe{}},
 		{plainPast, 0, 0, LogProbe{}},
-		{plainPast, -1, at(1, 2), LogProbe{}},
-		{plainPast, 1000, at(1, 2), LogProbe{true, at(1, 2), at(1, 3)}},
-		{plainPast, 1e-3, at(1, 2), LogProbe{}},
+		{plainPast, 1 << 20, at(1, 2), LogProbe{true, at(1, 2), at(1, 3)}},
+		{plainPast, 1, at(1, 2), LogProbe{false, at(1, 2), at(1, 3)}},
 		{purgedPast, 0, at(1, 5), LogProbe{}},
 		{purgedPast, 0, at(1, 6), LogProbe{true, at(1, 6), at(1, 7)}},
 		{jumpPast, 0, at(1, 5), LogProbe{false, at(1, 5), at(1, 21)}},
@@ -93,49 +92,27 @@ func TestProbeLog(t *testing.T) {
 		{bareJump, 0, at(1, 2), LogProbe{false, at(1, 2), at(1, 3)}},
 	} {
 		s := recovered(t, c.past.build(t))
-		got, err := s.ProbeLog(c.z, c.factor)
-		if c.factor == 1e-3 {
-			got.Prev, got.Next = 0, 0 // it ended early
-		}
+		got, err := s.ProbeLog(c.z, c.limit)
 		if err != nil || got != c.want {
-			t.Errorf("%v, factor %g, %s: %+v, %v; want %+v", c.past.logs, c.factor, c.z, got, err, c.want)
+			t.Errorf("%v, limit %d, %s: %+v, %v; want %+v", c.past.logs, c.limit, c.z, got, err, c.want)
 		}
 	}
 }
 
-// TestProbeLogSize: the files from the one that holds the zxid on count, as far
-// as there are entries in them.
+// TestProbeLogSize: only the entries after the zxid count, wherever their file begins.
 func TestProbeLogSize(t *testing.T) {
-	m := plainPast.build(t)
-	s := recovered(t, m, func(o *Options) { o.PreAlloc = 1 << 20 })
+	s := recovered(t, plainPast.build(t), func(o *Options) { o.PreAlloc = 1 << 20 })
 	appendTxns(t, s, at(3, 7), 4)
 	defer s.Close()
-	size := func(names ...string) (n int64) {
-		for _, name := range names {
-			end, err := ReadLog(m, "/d/version-2/"+name, 0, func(Entry) error { return nil })
-			if err != nil {
-				t.Fatal(err)
-			}
-			n += end.Offset
+	for _, z := range []proto.Zxid{at(1, 1), at(1, 9), at(3, 8)} {
+		var sent Batch
+		if err := s.ReadRange(z, at(3, 10), func(z proto.Zxid, payload []byte) error { sent.AddPayload(z, payload); return nil }); err != nil {
+			t.Fatal(err)
 		}
-		return n
-	}
-	snapshot, err := m.Stat("/d/version-2/snapshot.100000003")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
-		z     proto.Zxid
-		bytes int64
-	}{
-		{at(1, 1), size("log.100000001", "log.100000006", "log.200000001", "log.300000001", "log.300000007")},
-		{at(1, 9), size("log.100000006", "log.200000001", "log.300000001", "log.300000007")},
-		{at(3, 8), size("log.300000007")},
-	} {
-		exact := float64(c.bytes) / float64(snapshot.Size)
-		for factor, want := range map[float64]bool{exact * 1.001: true, exact * 0.999: false, 0: true} {
-			if p, err := s.ProbeLog(c.z, factor); err != nil || p.Usable != want {
-				t.Errorf("%s, factor %g of %d, log of %d: %+v, %v", c.z, factor, snapshot.Size, c.bytes, p, err)
+		exact := int64(len(sent.Buf))
+		for limit, want := range map[int64]bool{exact: true, exact - 1: false, 0: true} {
+			if p, err := s.ProbeLog(z, limit); err != nil || p.Usable != want {
+				t.Errorf("%s, limit %d, log of %d: %+v, %v", z, limit, exact, p, err)
 			}
 		}
 	}

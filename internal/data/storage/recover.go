@@ -31,7 +31,7 @@ func (s *Store) Recover(sink Sink) (Recovered, error) {
 		return r.out, err
 	}
 	s.Meters().Recovery.Took(r.out.Took)
-	s.txns.resume(r.out.LastZxid, r.out.Txns, r.out.BytesSinceSnapshot, len(r.check.files()))
+	s.txns.resume(r.out.LastZxid, r.check.backlog, len(r.check.files()))
 	return r.out, nil
 }
 
@@ -267,7 +267,6 @@ func (r *recovery) entry(path string, e Entry) error {
 	if err := r.sink.Replay(&r.txn); err != nil {
 		return fmt.Errorf("%s: replaying transaction %s at offset %d: %w", path, e.Zxid, e.Offset, err)
 	}
-	r.out.LastZxid, r.out.Txns = c.last, c.txns
-	r.out.BytesSinceSnapshot = c.bytes
+	r.out.LastZxid, r.out.Txns = c.last, int(c.backlog.Txns)
 	return nil
 }

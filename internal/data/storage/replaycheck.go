@@ -26,9 +26,8 @@ type replayCheck struct {
 	skipped []SkippedSnapshot   // unreadable; the log must make up for them
 	met     map[proto.Zxid]bool // skipped snapshots whose transaction was accepted
 
-	last  proto.Zxid // the last transaction accepted, or from
-	txns  int        // accepted
-	bytes int64      // of their entries
+	last    proto.Zxid // the last transaction accepted, or from
+	backlog Backlog    // of those accepted
 
 	heads map[proto.Zxid]string // headers of earlier entries; see duplicate
 }
@@ -56,7 +55,7 @@ func (c *replayCheck) setBase(z, content proto.Zxid) {
 func (c *replayCheck) files() []File { return Plan{Logs: c.logs}.From(c.from) }
 
 // inBase reports whether e precedes the replay.
-func (c *replayCheck) inBase(e Entry) bool { return e.Zxid <= c.from && c.txns == 0 }
+func (c *replayCheck) inBase(e Entry) bool { return e.Zxid <= c.from && c.backlog.Txns == 0 }
 
 // accept decodes and counts the next transaction. e is neither a duplicate nor in the base.
 func (c *replayCheck) accept(path string, e Entry) (proto.Txn, error) {
@@ -73,8 +72,7 @@ func (c *replayCheck) accept(path string, e Entry) (proto.Txn, error) {
 		}
 	}
 	c.last = e.Zxid
-	c.txns++
-	c.bytes += int64(entryHead + len(e.Payload) + entryTail)
+	c.backlog.count(e.Payload)
 	return t, nil
 }
 
@@ -85,7 +83,7 @@ func (c *replayCheck) order(path string, e Entry) error {
 	switch {
 	case e.Zxid == last+1:
 		return nil
-	case c.txns == 0 && e.Zxid > last && e.Zxid <= c.first:
+	case c.backlog.Txns == 0 && e.Zxid > last && e.Zxid <= c.first:
 		return nil
 	case e.Zxid.Epoch() > last.Epoch() && (len(c.skipped) == 0 || e.Zxid.Counter() <= 1):
 		return nil
@@ -101,7 +99,7 @@ func (c *replayCheck) order(path string, e Entry) error {
 // loses its leader during synchronisation logs the same transactions again. Only headers
 // are compared: the body of a failed transaction may differ.
 func (c *replayCheck) duplicate(path string, e Entry) (bool, error) {
-	if c.txns == 0 || e.Zxid > c.last {
+	if c.backlog.Txns == 0 || e.Zxid > c.last {
 		return false, nil
 	}
 	head := func(e Entry) string { return string(e.Payload[:txnHeaderSize]) }

@@ -134,6 +134,5 @@ type Recovered struct {
 	Ignored []string // paths of files with foreign names
 	Removed []string // empty newest log
 
-	BytesSinceSnapshot int64
-	Took               time.Duration
+	Took time.Duration
 }

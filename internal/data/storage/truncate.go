@@ -46,7 +46,7 @@ func (s *Store) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
 		return 0, s.txns.fail(fmt.Errorf("storage: truncating the log after %s failed, nothing more is acknowledged: %w", z, err))
 	}
 	s.log.Info("truncated the log", "after", z, "last", t.last, "logs", len(t.logs), "snapshots", len(t.snapshots))
-	s.txns.resume(t.last, t.txns, t.bytes, s.txns.files)
+	s.txns.resume(t.last, t.backlog, s.txns.files)
 	return t.last, nil
 }
 
@@ -83,7 +83,7 @@ func (s *Store) Supersede(z proto.Zxid) error {
 		return s.txns.fail(fmt.Errorf("storage: removing the history after %s failed, nothing more is acknowledged: %w", z, err))
 	}
 	s.log.Info("a snapshot has replaced the log", "zxid", z)
-	s.txns.resume(z, 0, 0, 0)
+	s.txns.resume(z, Backlog{}, 0)
 	return nil
 }
 
@@ -124,9 +124,8 @@ func (s *Store) supersede(z proto.Zxid) error {
 //     tree before it was brought up to date. No server has a reason to truncate
 //     what such a snapshot holds: its transactions were committed.
 type truncation struct {
-	last  proto.Zxid // the last zxid that remains
-	txns  int        // transactions that remain after base
-	bytes int64      // their size
+	last    proto.Zxid // the last zxid that remains
+	backlog Backlog    // what remains after base
 
 	logsFirst bool
 	snapshots []File // to be removed, in this order

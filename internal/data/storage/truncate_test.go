@@ -316,8 +316,8 @@ func TestTruncateLive(t *testing.T) {
 	if got, want := logNames(t, m), []string{"log.1", "log.1f"}; !slices.Equal(got, want) {
 		t.Errorf("files %v, want %v", got, want)
 	}
-	if s.Log().txns != 31 {
-		t.Errorf("%d transactions count towards the next snapshot", s.Log().txns)
+	if s.Log().backlog.Txns != 31 {
+		t.Errorf("%d transactions count towards the next snapshot", s.Log().backlog.Txns)
 	}
 }
 
@@ -362,7 +362,7 @@ func TestRecoverAgain(t *testing.T) {
 		appendTxns(t, s, z, 3)
 		tree := newInitialTree()
 		r, err := s.Recover(tree)
-		if err != nil || r.LastZxid != z+2 || r.Txns != int(z)+2 || s.Log().LastZxid() != z+2 || s.Log().txns != int64(z)+2 {
+		if err != nil || r.LastZxid != z+2 || r.Txns != int(z)+2 || s.Log().LastZxid() != z+2 || s.Log().backlog.Txns != int64(z)+2 {
 			t.Fatalf("%+v, %v", r, err)
 		}
 		if want := fmt.Sprintf("/n%d", z+2); tree.nodes[want] == nil {

@@ -122,8 +122,8 @@ func (p *truncationPlan) readLogs() error {
 		}
 	}
 	slices.Reverse(p.logs)
-	p.last, p.txns, p.bytes = p.check.last, p.check.txns, p.check.bytes
-	if !p.found && (p.txns == 0 || p.first.Counter() != 1 || p.first.Epoch() > 1) {
+	p.last, p.backlog = p.check.last, p.check.backlog
+	if !p.found && (p.backlog.Txns == 0 || p.first.Counter() != 1 || p.first.Epoch() > 1) {
 		return ErrTooFarBack
 	}
 	if err := p.check.covered(); err != nil {

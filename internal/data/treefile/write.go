@@ -14,6 +14,12 @@ import (
 	"paddock/proto"
 )
 
+// Size estimates the bytes of a snapshot of v, without compression.
+func Size(v tree.View) int64 {
+	const znodeBytes = 76 // besides path and data
+	return v.DataSize() + znodeBytes*int64(v.Nodes())
+}
+
 // Snapshot writes a snapshot of the current tree.
 func Snapshot(store *storage.Store, t *tree.Tree) error {
 	_, _, err := Write(store, t.Snapshot, nil, nil)

@@ -147,7 +147,7 @@ func (d *disk) append(tasks []diskTask) (n int, err error) {
 	d.batch.Reset()
 	d.budget.add(-bytes)
 	d.store.Meters().Logged(total, tasks[0].queued, began, time.Now())
-	d.keeper.Logged(total)
+	d.keeper.Logged()
 	return n, nil
 }
 

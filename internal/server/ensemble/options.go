@@ -34,8 +34,8 @@ type Options struct {
 	Ballots peernet.BallotOptions
 	Links   peernet.LinkOptions
 
-	// SizeFactor bounds the log sent to a learner, as a multiple of the newest snapshot's
-	// size. 0 is no bound; below 0 the log is never sent.
+	// SizeFactor bounds the log sent to a learner, as a multiple of the size of the
+	// tree, which it would get otherwise. 0 is no bound.
 	SizeFactor float64
 
 	// StallAfter is the time after which a call to the disk counts as hanging; 0 is never.

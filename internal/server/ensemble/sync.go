@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"errors"
 	"io"
+	"math"
 	"time"
 
 	"paddock/internal/consensus/peernet"
@@ -148,7 +149,10 @@ func (n *node) reload() error {
 // loop.
 func (n *node) probe(p zab.Probe) {
 	n.helpers.Go(func() {
-		got, err := n.opt.Store.ProbeLog(p.Zxid, n.opt.SizeFactor)
+		v := n.opt.Tree.View(0)
+		limit := math.Ceil(n.opt.SizeFactor * float64(treefile.Size(v)))
+		v.Close()
+		got, err := n.opt.Store.ProbeLog(p.Zxid, int64(limit))
 		if err != nil {
 			n.log.Warn("the log cannot be read for a learner: it is sent the tree", "zxid", p.Zxid, "err", err)
 		}

@@ -19,11 +19,8 @@ import (
 // KeeperOptions of a Keeper.
 type KeeperOptions struct {
 	Logger *slog.Logger
-	// SnapExact takes a snapshot whenever the log asks for one. Otherwise a large tree waits
-	// until the log holds half as many transactions as the tree has znodes, or as many bytes
-	// as the tree. A snapshot then costs about as much as replaying them.
+	// SnapExact also takes a snapshot whenever Apache's server would, however large the tree is.
 	SnapExact     bool
-	SinceSnapshot int           // transactions that recovery replayed
 	PurgeInterval time.Duration // 0 is never
 	// PurgeAtSnapshots also purges after each snapshot, so that history stays within its room.
 	PurgeAtSnapshots bool
@@ -36,11 +33,10 @@ type Keeper struct {
 	store *storage.Store
 	tree  *tree.Tree
 
-	since int           // transactions since the last snapshot; the log's goroutine only
-	due   chan struct{} // capacity 1: a snapshot is due
-	owed  atomic.Int32  // snapshots that Logged has asked for and that are not finished
-	stop  chan struct{}
-	wg    sync.WaitGroup
+	due  chan struct{} // capacity 1: a snapshot is due
+	owed atomic.Int32  // snapshots that Logged has asked for and that are not finished
+	stop chan struct{}
+	wg   sync.WaitGroup
 
 	// busy is held while a snapshot is written or old files are removed, and by
 	// Hold.
@@ -62,7 +58,7 @@ type Keeper struct {
 
 // NewKeeper begins to keep the snapshots of t in store, until Close.
 func NewKeeper(store *storage.Store, t *tree.Tree, opt KeeperOptions) *Keeper {
-	k := &Keeper{opt: opt, store: store, tree: t, since: opt.SinceSnapshot, due: make(chan struct{}, 1), stop: make(chan struct{})}
+	k := &Keeper{opt: opt, store: store, tree: t, due: make(chan struct{}, 1), stop: make(chan struct{})}
 	store.Log().OnFull(k.awaitOwed)
 	k.expire()
 	k.wg.Add(2)
@@ -71,15 +67,13 @@ func NewKeeper(store *storage.Store, t *tree.Tree, opt KeeperOptions) *Keeper {
 	return k
 }
 
-// Logged records n more transactions in the log. When there are enough, it rolls the log and
-// starts a snapshot. Only the log's goroutine may call it.
-func (k *Keeper) Logged(n int) {
-	k.since += n
+// Logged rolls the log and starts a snapshot, if one is due. The log's goroutine calls it after
+// each batch.
+func (k *Keeper) Logged() {
 	log := k.store.Log()
-	if !log.Scattered() && (!log.WantsSnapshot() || !k.worthIt()) {
+	if due := log.Scattered() || k.opt.SnapExact && log.WantsSnapshot() || log.Long() && k.worthIt(); !due {
 		return
 	}
-	k.since = 0
 	log.Roll()
 	k.owed.Add(1)
 	select {
@@ -108,19 +102,17 @@ func (k *Keeper) awaitOwed() bool {
 	return true
 }
 
-// worthIt reports whether to take the snapshot that the log asks for. It returns false while
-// the tree is locked, since the log must not wait and will ask again.
+// worthIt reports whether a snapshot costs no more than a replay of the log since the last one:
+// that has half as many steps as the tree has znodes, or as many bytes as the tree. It returns
+// false while the tree is locked, since the log must not wait and will ask again.
 func (k *Keeper) worthIt() bool {
-	if k.opt.SnapExact {
-		return true
-	}
 	v, ok := k.tree.TryView(0)
 	if !ok {
 		return false
 	}
 	defer v.Close()
-	const znodeBytes = 76 // in a snapshot, besides path and data
-	return k.since >= v.Nodes()/2 || k.store.Log().SinceSnapshot() >= v.DataSize()+znodeBytes*int64(v.Nodes())
+	log := k.store.Log().SinceSnapshot()
+	return log.Steps >= int64(v.Nodes()/2) || log.Bytes >= treefile.Size(v)
 }
 
 // Snapshot writes a snapshot of the current tree and logs that.

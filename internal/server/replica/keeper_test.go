@@ -108,7 +108,7 @@ func TestManyShortLogs(t *testing.T) {
 			if err := errors.Join(store.Log().Append(&b), store.Log().Sync()); err != nil {
 				t.Fatal(err)
 			}
-			k.Logged(1)
+			k.Logged()
 		}
 		then(k)
 	}
@@ -209,7 +209,7 @@ func TestSnapshotOfALargeTree(t *testing.T) {
 				if err := errors.Join(store.Log().Append(&b), store.Log().Sync()); err != nil {
 					t.Fatal(err)
 				}
-				k.Logged(1)
+				k.Logged()
 			}
 			if n < c.least || n > c.most {
 				t.Errorf("a snapshot is due after %d transactions, want %d to %d", n, c.least, c.most)
@@ -320,7 +320,7 @@ func TestTheLogDoesNotWaitForTheTree(t *testing.T) {
 		if err := errors.Join(store.Log().Append(&b), store.Log().Sync()); err != nil {
 			t.Fatal(err)
 		}
-		k.Logged(1)
+		k.Logged()
 	}
 	w := tr.Write(nil)
 	for z := range proto.Zxid(10) {
