@@ -54,8 +54,6 @@ func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 
 // do runs one command, prints its error and returns its status.
 func (s *shell) do(ctx context.Context, words []string) int {
-	ctx, cancel := s.interruptible(ctx)
-	defer cancel()
 	defer func(before bool) { s.json = before }(s.json)
 	err := s.execute(ctx, words)
 	if err = cmp.Or(err, s.out.err); err == nil {

@@ -26,7 +26,7 @@ var lastWord = regexp.MustCompile(`(?s)^(\s*(?:(?:` + word.String() + `)\s+)*)(.
 
 // complete is a terminal.Completer. c is nil without a session.
 func complete(ctx context.Context, c *zk.Client, text string) (begun string, endings []string) {
-	parts := lastWord.FindStringSubmatch(text)
+	parts := lastWord.FindStringSubmatch(lastCommand(text))
 	before, begun, quote := splitLine(parts[1]), parts[2], ""
 	if strings.IndexAny(begun, `"'`) == 0 {
 		quote, begun = begun[:1], begun[1:]

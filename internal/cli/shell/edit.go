@@ -83,6 +83,7 @@ func (s *shell) runEditor(file string) error {
 	if s.interactive || !s.fromStdin { // otherwise stdin has the next commands
 		cmd.Stdin = s.in
 	}
+	s.lendTerminal()
 	if err := cmd.Run(); err != nil {
 		return badf("The editor failed: %v", err)
 	}

@@ -28,7 +28,7 @@ func (s *shell) openTerminal() {
 	s.historyFile = historyFile()
 	earlier, err := s.historyFile.Load()
 	s.checkHistory(err)
-	if s.editor, err = terminal.NewEditor(s.in.(*os.File), screen.w.(*os.File), earlier); err != nil {
+	if s.editor, err = terminal.NewEditor(s.in.(*os.File), screen.w.(*os.File), earlier, hasOpenQuote); err != nil {
 		s.warn("warning: no line editing: %v", err)
 	}
 }
@@ -38,6 +38,13 @@ func (s *shell) closeEditor() {
 	if s.editor != nil {
 		s.editor.Close()
 		s.editor = nil
+	}
+}
+
+// lendTerminal must be called before another program gets the terminal.
+func (s *shell) lendTerminal() {
+	if s.editor != nil {
+		s.editor.Lend()
 	}
 }
 

@@ -34,10 +34,11 @@ func TestTerminalEditsAndCompletes(t *testing.T) {
 	p.types(ctrlR+"betx\x7fa\r").sees("Node already exists: /beta\n", " 5] ")
 	p.types("delete /beta"+ctrlC).sees("^C", "\n", " 5] ")
 	p.types("get --j\t/be\t\r").sees(`{"data":"v","path":"/beta"`, " 6] ")
-	p.types("get /alpha\rget /alphabet\rget /none\r").sees("one\n", "two\n", " 9] ") // pasted
-	p.types("set /alpha "+strings.Repeat("x", 4096)+"\r").sees("The line is ignored", " 9] ")
+	p.types("get /alpha\rget /alphabet\rget /none\r").sees("one\n", "two\n", " 9] ") // typed ahead
 	p.types(ctrlR+"/alpha"+ctrlR+"\r").sees("one\n", " 10] ")
-	p.types("get /none\r").sees(" 11] ").types(ctrlD).sees("state:Closed").exits(exitFailed)
+	long := strings.Repeat("x", 10_000)
+	p.types("set /alpha "+long+"y\rget /alpha\r").sees(" 11] ", long+"y\n", " 12] ")
+	p.types("get /none\r").sees(" 13] ").types(ctrlD).sees("state:Closed").exits(exitFailed)
 }
 
 func TestTerminalPrintsEventsWhileOneTypes(t *testing.T) {
@@ -152,4 +153,30 @@ func TestTerminalRecording(t *testing.T) {
 		p.types(keys).sees(answers[i]...)
 	}
 	p.exits(exitOK)
+}
+
+func pasted(text string) string { return "\x1b[200~" + text + "\x1b[201~" }
+
+func TestTerminalRunsAPasteAfterEnter(t *testing.T) {
+	addr, history := serverWith(t, "create /a old"), "PADDOCK_HISTORY="+filepath.Join(t.TempDir(), "history")
+	p := sitDown(t, "-server "+addr, history).sees(" 0] ")
+	p.types(pasted("delete /a\rls /\r")).sees("> ls /").types(ctrlC).sees("^C", " 0] ")
+	p.types(pasted("get /a\r# it's\rset /a '{\r\t1\r}'\r")+"\r").sees("old\n", " 2] ").types(ctrlD).exits(exitOK)
+
+	p = sitDown(t, "-server "+addr, history).sees(" 0] ")
+	p.types("get /a\r").sees("{\n\t1\n}\n", " 1] ").types("set /a x\r").sees(" 2] ")
+	p.types(up+up+up+"\r").sees(" 3] ").types("get /a\r").sees("{\n\t1\n}\n", " 4] ")
+	p.types(pasted("watch -f /a\rdelete /a") + "\r").sees("Watching").types(ctrlC).sees(" 5] ")
+	p.types("ls /\r").sees("[a, zookeeper]")
+}
+
+func TestOpenQuote(t *testing.T) {
+	addr := serverWith(t, "create /a old")
+	p := sitDown(t, "-server "+addr).sees(" 0] ")
+	p.types("set /a '{\r").sees("\n> ").types(ctrlC).sees(" 0] ").types("get /a\r").sees("old\n")
+	p = sitDown(t, "-server "+addr, "TERM=dumb").sees(" 0] ")
+	p.types("set /a '{\r").sees("A quote is not closed", " 0] ").types("get /a\r").sees("old\n")
+	if stdout, _, _ := lines(t.Context(), "set /a '{\nget /a", "-server", addr); stdout != "{\n" {
+		t.Errorf("a script for zkCli stores %q", stdout)
+	}
 }

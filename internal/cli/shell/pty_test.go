@@ -64,7 +64,7 @@ func sitDownAt(t *testing.T, parent []string, args string, env ...string) *perso
 	return p
 }
 
-var drawing = regexp.MustCompile(`\x1b(\[[0-9;]*[A-Za-z]?)?|[\r\a\x08]`)
+var drawing = regexp.MustCompile(`\x1b(\[[?0-9;]*[A-Za-z]?)?|[\r\a\x08]`)
 
 // text is all output without the control sequences.
 func (p *person) text() string { return drawing.ReplaceAllString(p.screen.String(), "") }

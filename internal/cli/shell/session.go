@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 
 	"paddock/internal/cli/terminal"
@@ -19,7 +18,7 @@ import (
 type session struct {
 	fromStdin bool
 	closed    bool              // by the command close
-	ended     bool              // by the command quit
+	ended     bool              // by the command quit, or by -stop-on-error
 	added     []dial.Credential // by addauth; they end with the session
 	watches   []<-chan zk.Event // their events are printed
 	muted     bool              // by printwatches off
@@ -54,21 +53,45 @@ func (s *shell) runLines(ctx context.Context) (status int) {
 		if first {
 			l.text = strings.TrimPrefix(l.text, "\ufeff") // the byte order mark of Windows's editors
 		}
-		if words := splitLine(l.text); len(words) > 0 {
-			s.remember(l.text)
-			now := s.do(ctx, s.expand(words))
-			s.printEvents(&eventBatch{})
-			if s.ended {
-				return status
-			}
-			if status = now; s.strict && status != exitOK {
-				return status
-			}
+		if status = s.runText(ctx, l.text, status); s.ended {
+			return status
 		}
 		if l.err != nil {
 			return s.endOfInput(l.err, status)
 		}
 	}
+}
+
+// runText runs a line, or the commands of a paste. It returns the new status.
+func (s *shell) runText(ctx context.Context, text string, status int) int {
+	commands, open := []string{text}, false
+	if s.interactive {
+		commands, open = splitCommands(text)
+	}
+	if open { // only without the editor, which waits for the end of the quote
+		s.printError(badf("A quote is not closed. The line is ignored."))
+		s.ended = s.strict
+		return exitFailed
+	}
+	ctx, cancel := s.interruptible(ctx) // Ctrl-C also drops the rest of a paste
+	defer cancel()
+	for _, command := range commands {
+		words := splitLine(command)
+		if len(words) == 0 {
+			continue
+		}
+		s.remember(command)
+		now := s.do(ctx, s.expand(words))
+		s.printEvents(&eventBatch{})
+		if s.ended {
+			return status
+		}
+		status = now
+		if s.ended = s.strict && status != exitOK; s.ended || ctx.Err() != nil {
+			break
+		}
+	}
+	return status
 }
 
 // connectFirst connects before the first command, and reports whether it could.
@@ -117,28 +140,6 @@ func (s *shell) endOfInput(err error, status int) int {
 		return exitUsage
 	}
 	return status
-}
-
-var (
-	escaped = regexp.MustCompile(`\\(.?)`)
-	word    = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']\S*`)
-)
-
-// splitLine splits a line into words as zkCli does, whose users put JSON in single quotes.
-// First it removes each backslash and keeps the next character. Quotes then group a whole
-// word; inside a word, or unmatched, they have no special meaning. A line that begins with
-// '#' is a comment.
-func splitLine(text string) []string {
-	words := word.FindAllString(escaped.ReplaceAllString(text, "$1"), -1)
-	if len(words) > 0 && words[0][0] == '#' {
-		return nil
-	}
-	for i, w := range words {
-		if w[0] == '"' || w[0] == '\'' {
-			words[i] = w[1 : len(w)-1]
-		}
-	}
-	return words
 }
 
 func runAddAuth(ctx context.Context, s *shell, a *arguments) error {

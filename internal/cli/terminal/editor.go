@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package terminal reads lines from a person. golang.org/x/term edits and draws them; this
-// package binds Tab, Ctrl-R, Ctrl-C and Ctrl-Z, and keeps a history. Between two lines it leaves the
-// terminal in its usual mode and reads nothing, so another program can use the terminal.
+// Package terminal reads lines from a person, with the keys of bash. Between two lines an Editor
+// leaves the terminal in its usual mode and reads nothing, so another program can use the terminal.
 // It never returns part of a line. A Screen is for programs that draw on the whole terminal.
+//
+// The editor is our own, because no library that we tried does all that a shell with events needs.
+// golang.org/x/term gives each character one column. It ends the line at each newline of a paste, and
+// so do peterh/liner and nyaosorg/go-readline-ny. reeflective/readline loses the typed line when
+// another goroutine prints, damages a line when it completes wide characters, and draws only on
+// standard output. The widths and the bounds of characters come from rivo/uniseg.
 package terminal
 
 import (
-	"fmt"
+	"cmp"
 	"io"
 	"os"
 	"sync"
@@ -15,30 +20,26 @@ import (
 	"golang.org/x/term"
 )
 
-// maxLine is the library's limit, in characters. It drops further ones silently.
-const maxLine = 4096
+// With bracketed paste, a terminal marks the beginning and the end of pasted text.
+const bracketsOn, bracketsOff = "\x1b[?2004h", "\x1b[?2004l"
 
 // An Editor reads lines from a terminal. Its other methods may be called during ReadLine.
 type Editor struct {
-	keyboard, screen *os.File
-	lib              *term.Terminal
-	usual            *term.State
+	keyboard *os.File
+	usual    *term.State
+	in       input // owned by the goroutine in ReadLine
 
-	// The goroutine in ReadLine owns these.
-	history   recall
-	search    *search // nil unless Ctrl-R has begun one
-	discarded bool    // by Ctrl-C
-	truncated bool
-
-	mu       sync.Mutex
-	prompt   string
-	complete Completer
-	closed   bool
-	reading  bool // the cursor is after a prompt
+	mu      sync.Mutex
+	state   state
+	display display
+	closed  bool
+	reading bool // the terminal is raw, and shows the line
+	lent    bool // another program has written since the last line
 }
 
-// NewEditor returns an editor. history has earlier lines, oldest first.
-func NewEditor(keyboard, screen *os.File, history []string) (*Editor, error) {
+// NewEditor returns an editor. history has earlier lines, oldest first. While unfinished reports
+// true for the text, Enter adds a newline to it.
+func NewEditor(keyboard, screen *os.File, history []string, unfinished func(text string) bool) (*Editor, error) {
 	usual, err := term.GetState(int(keyboard.Fd()))
 	if err == nil {
 		err = enableEscapes(screen)
@@ -46,70 +47,118 @@ func NewEditor(keyboard, screen *os.File, history []string) (*Editor, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Editor{keyboard: keyboard, screen: screen, usual: usual, history: history}
-	e.lib = term.NewTerminal(device{e}, "")
-	e.lib.History, e.lib.AutoCompleteCallback = &e.history, e.onKey
+	e := &Editor{keyboard: keyboard, usual: usual, in: input{source: tty{keyboard}}}
+	e.state = state{history: history, unfinished: unfinished}
+	e.display = display{w: screen, size: func() (int, int) { return sizeOf(screen) }}
+	// The brackets stay on between lines. Text that is pasted during a command must not run either.
+	e.display.write(bracketsOn)
 	return e, nil
+}
+
+// sizeOf returns the size of a terminal, or 80 by 24 if it has none, as is common in a container.
+func sizeOf(screen *os.File) (columns, rows int) {
+	columns, rows, _ = term.GetSize(int(screen.Fd()))
+	return cmp.Or(max(columns, 0), 80), cmp.Or(max(rows, 0), 24)
 }
 
 // SetPrompt sets the prompt and the completer. It redraws a line that is being read.
 func (e *Editor) SetPrompt(prompt string, complete Completer) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.prompt, e.complete = prompt, complete
-	e.redraw(prompt)
+	e.state.prompt, e.state.complete = prompt, complete
+	e.draw()
 }
 
-func (e *Editor) redraw(prompt string) {
-	e.lib.SetPrompt(prompt)
-	e.lib.Write(nil)
-}
-
-// ReadLine reads a line. Ctrl-C gives an empty line, and Ctrl-D gives io.EOF.
+// ReadLine reads text up to Enter. A paste can put newlines into it. Ctrl-C gives an empty line,
+// and Ctrl-D gives io.EOF.
 func (e *Editor) ReadLine() (string, error) {
-	if err := e.setReading(true); err != nil {
-		return "", err
-	}
-	e.discarded, e.truncated = false, false
-	e.resize()
-	line, err := e.lib.ReadLine()
-	switch {
-	case err != nil && err != term.ErrPasteIndicator:
-		return "", err
-	case e.discarded:
-		line = ""
-	case e.truncated:
-		fmt.Fprintf(e, "The line is ignored: it has more than %d characters. Pass it as arguments or through a pipe.\n", maxLine)
-		line = ""
-	case line != "":
-		e.history = append(e.history, line)
-	}
-	return line, e.setReading(false)
-}
-
-// setReading switches between the raw mode and the usual one.
-func (e *Editor) setReading(on bool) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.state.begin()
+	e.in.afterReturn = false
+	if err := e.takeTerminal(); err != nil {
+		return "", err
+	}
+	for {
+		if !e.in.waiting(0) { // a burst of keys is drawn once
+			e.draw()
+		}
+		e.mu.Unlock()
+		k, err := e.in.key()
+		e.mu.Lock()
+		if e.closed {
+			return "", io.EOF
+		} else if err != nil {
+			return "", err
+		}
+		switch e.state.press(k) {
+		case accepted:
+			return e.state.text, e.leaveTerminal("")
+		case discarded:
+			return "", e.leaveTerminal("^C")
+		case ended:
+			return "", cmp.Or(e.leaveTerminal(""), io.EOF)
+		case listed:
+			e.display.print(e.state.list + "\n")
+		case cleared:
+			e.display.clear()
+		case suspended:
+			if err := e.suspend(); err != nil {
+				return "", err
+			}
+		}
+	}
+}
+
+func (e *Editor) draw() {
+	if e.reading {
+		e.display.draw(e.state.view())
+	}
+}
+
+// takeTerminal switches to the raw mode.
+func (e *Editor) takeTerminal() error {
 	if e.closed {
 		return io.EOF
 	}
-	if e.reading = on; on {
-		_, err := term.MakeRaw(int(e.keyboard.Fd()))
+	if _, err := term.MakeRaw(int(e.keyboard.Fd())); err != nil {
 		return err
 	}
+	if e.lent {
+		e.display.freshRow()
+	}
+	e.reading, e.lent = true, false
+	e.display.write(bracketsOn)
+	return nil
+}
+
+// leaveTerminal leaves the whole line on the screen with a mark after it, and restores the usual mode.
+func (e *Editor) leaveTerminal(mark string) error {
+	e.reading = false
+	v := e.state.view()
+	e.display.finish(v.prompt, v.text+mark)
 	return term.Restore(int(e.keyboard.Fd()), e.usual)
 }
 
-// resize passes the screen's size to the library. A container's terminal often has none.
-func (e *Editor) resize() {
-	if columns, rows, err := term.GetSize(int(e.screen.Fd())); err == nil && columns > 0 {
-		e.lib.SetSize(columns, rows)
+// Write prints whole lines above the line that is being read.
+func (e *Editor) Write(b []byte) (int, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !e.reading {
+		return e.display.w.Write(b)
 	}
+	err := e.display.print(string(b))
+	e.draw()
+	return len(b), err
 }
 
-// Write prints whole lines above the line that is being read.
-func (e *Editor) Write(b []byte) (int, error) { return e.lib.Write(b) }
+// Lend prepares the terminal for another program, which can use it until the next ReadLine.
+func (e *Editor) Lend() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.lent = true
+	e.display.write(bracketsOff)
+}
 
 // Close restores the terminal.
 func (e *Editor) Close() {
@@ -117,7 +166,7 @@ func (e *Editor) Close() {
 	defer e.mu.Unlock()
 	e.closed = true
 	if e.reading {
-		term.Restore(int(e.keyboard.Fd()), e.usual)
-		fmt.Fprintln(e.screen)
+		e.leaveTerminal("")
 	}
+	e.display.write(bracketsOff)
 }

@@ -13,7 +13,7 @@ import (
 const historyLines = 1000
 
 // HistoryFile is the path of a file of entered lines, or "" for none. Several processes can
-// append to it. Only its owner can read it.
+// append to it. Only its owner can read it. A carriage return stands for a newline within an entry.
 type HistoryFile string
 
 // Load returns the latest lines. It shortens a file that has grown to twice their number.
@@ -27,6 +27,9 @@ func (h HistoryFile) Load() ([]string, error) {
 	if err == nil && len(lines) >= 2*historyLines {
 		err = os.WriteFile(string(h), []byte(strings.Join(latest, "\n")+"\n"), 0o600)
 	}
+	for i, entry := range latest {
+		latest[i] = strings.ReplaceAll(entry, "\r", "\n")
+	}
 	return latest, err
 }
 
@@ -39,15 +42,6 @@ func (h HistoryFile) Append(line string) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteString(line + "\n")
+	_, err = f.WriteString(strings.ReplaceAll(line, "\n", "\r") + "\n")
 	return errors.Join(err, f.Close())
 }
-
-// recall is the library's history, oldest line first.
-type recall []string
-
-// Add ignores the line. ReadLine adds those that were not discarded.
-func (r *recall) Add(string) {}
-
-func (r *recall) Len() int          { return len(*r) }
-func (r *recall) At(age int) string { return (*r)[len(*r)-1-age] }

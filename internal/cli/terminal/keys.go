@@ -3,140 +3,197 @@
 package terminal
 
 import (
-	"fmt"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 )
+
+// An outcome is what a key asks of the terminal.
+type outcome int
 
 const (
-	ctrlC     = 0x03
-	ctrlR     = 0x12
-	ctrlZ     = 0x1a
-	backspace = 0x7f
-	shorten   = 0x1f // Backspace in a search. The library passes this key on.
+	edited    outcome = iota // only the line may have changed
+	accepted                 // Enter
+	discarded                // Ctrl-C
+	ended                    // Ctrl-D
+	listed                   // Tab: print state.list
+	cleared                  // Ctrl-L
+	suspended                // Ctrl-Z
 )
 
-// device is the terminal as the library sees it.
-type device struct{ e *Editor }
+// state is what keys change. It knows nothing of terminals.
+type state struct {
+	prompt     string
+	complete   Completer
+	unfinished func(text string) bool
+	history    []string // oldest first
+	killed     string   // for Ctrl-Y
 
-func (d device) Write(b []byte) (int, error) { return d.e.screen.Write(b) }
-
-// Read reads one byte, and translates the keys that the library does not pass to onKey.
-func (d device) Read(b []byte) (int, error) {
-	e := d.e
-	if len(b) == 0 {
-		return 0, fmt.Errorf("the terminal sent an escape sequence without an end")
-	}
-	if n, err := e.keyboard.Read(b[:1]); n == 0 {
-		return 0, err
-	}
-	e.resize()
-	switch key := b[0]; {
-	case e.search == nil:
-	case key == backspace || key == '\b':
-		b[0] = shorten
-	case key < ' ' && key != ctrlR:
-		e.endSearch()
-	}
-	if b[0] == ctrlZ {
-		return 0, e.suspend()
-	}
-	if b[0] == ctrlC { // the library would take it for the end of input
-		e.discarded = true
-		return copy(b, "\x05^C\r"), nil // End, a mark, Enter
-	}
-	return 1, nil
+	edit
 }
 
-// onKey gets the keys that do not edit. If it handles one, it returns the new line and cursor.
-func (e *Editor) onKey(line string, cursor int, key rune) (string, int, bool) {
-	switch {
-	case key == ctrlR || e.search != nil:
-		line = e.searchKey(line, key)
-		return line, len(line), true
-	case key == '\t':
-		ending := e.completion(line[:cursor])
-		return line[:cursor] + ending + line[cursor:], cursor + len(ending), true
-	case utf8.RuneCountInString(line) == maxLine:
-		e.truncated = true
-	}
-	return "", 0, false
+// edit is the part of the state that begins again with each line.
+type edit struct {
+	line
+	age       int            // of the line in the history; 0 is the new line, and 1 the latest
+	drafts    map[int]string // by age: the lines as Up and Down left them
+	undo      []line
+	search    *search                 // nil unless Ctrl-R has begun one
+	list      string                  // of completions
+	argument  struct{ age, from int } // the line whose last word Alt-. inserted, and where
+	last, now deed                    // of the key before, and of this one
 }
 
-// A Completer gets the text before the cursor. It returns the word at the end of that text,
-// and the ways in which the word can continue.
-type Completer func(text string) (word string, endings []string)
+// A deed is something that the next key can continue.
+type deed int
 
-// maxListed is how many completions Tab lists.
-const maxListed = 100
+const (
+	other     deed = iota
+	typing         // one undo takes back the whole run
+	killing        // Ctrl-Y brings back the whole run
+	quoting        // Ctrl-V: the next key is text
+	borrowing      // Alt-.: the next one takes an older line
+	leaping        // to another line or an earlier state, which is no edit to undo
+)
 
-// completion returns what all completions of text begin with. If that is nothing, it lists them.
-func (e *Editor) completion(text string) string {
-	e.mu.Lock()
-	complete := e.complete
-	e.mu.Unlock()
-	word, endings := complete(text)
-	if len(endings) == 0 {
-		return ""
-	}
-	common := endings[0]
-	var list []string
-	for _, ending := range endings {
-		for !strings.HasPrefix(ending, common) {
-			common = dropLast(common)
-		}
-		list = append(list, strings.TrimSpace(word+ending))
-	}
-	if more := len(list) - maxListed; more > 0 {
-		list = append(list[:maxListed], fmt.Sprintf("(%d more)", more))
-	}
-	if common == "" {
-		fmt.Fprintln(e, strings.Join(list, "  "))
-	}
-	return common
-}
+func (s *state) begin() { s.edit = edit{drafts: map[int]string{}} }
 
-func dropLast(text string) string {
-	_, n := utf8.DecodeLastRuneInString(text)
-	return text[:len(text)-n]
-}
+// bindings has the keys that edit. They are those of bash.
+var bindings = map[string]func(*state){}
 
-// search is the state of Ctrl-R.
-type search struct {
-	text string
-	age  int // of the line that matched last; 0 is the latest line
-}
-
-// searchKey continues a search, and returns the line to show.
-func (e *Editor) searchKey(line string, key rune) string {
-	s, skip := e.search, 0
-	switch {
-	case s == nil:
-		e.search = &search{}
-		e.redraw("(search: ) ")
-		return line
-	case key == ctrlR:
-		skip = 1
-	case key == shorten:
-		s.text, s.age = dropLast(s.text), 0
-	case unicode.IsPrint(key):
-		s.text += string(key)
-	}
-	for age := s.age + skip; age < e.history.Len(); age++ {
-		if strings.Contains(e.history.At(age), s.text) {
-			s.age = age
-			e.redraw("(search: " + s.text + ") ")
-			return e.history.At(age)
+func init() {
+	for names, do := range map[string]func(*state){
+		"left ctrl-b":       func(s *state) { s.cursor = s.before(s.cursor) },
+		"right ctrl-f":      func(s *state) { s.cursor = s.after(s.cursor) },
+		"home ctrl-a":       func(s *state) { s.cursor = 0 },
+		"end ctrl-e":        func(s *state) { s.cursor = len(s.text) },
+		"ctrl-left alt-b":   func(s *state) { s.cursor = s.wordStart(alphanumeric) },
+		"ctrl-right alt-f":  func(s *state) { s.cursor = s.wordEnd() },
+		"backspace":         func(s *state) { s.replace(s.before(s.cursor), s.cursor, "") },
+		"delete ctrl-d":     func(s *state) { s.replace(s.cursor, s.after(s.cursor), "") },
+		"ctrl-u":            func(s *state) { s.kill(0, s.cursor) },
+		"ctrl-k":            func(s *state) { s.kill(s.cursor, len(s.text)) },
+		"ctrl-w":            func(s *state) { s.kill(s.wordStart(notSpace), s.cursor) },
+		"alt-backspace":     func(s *state) { s.kill(s.wordStart(alphanumeric), s.cursor) },
+		"ctrl-delete alt-d": func(s *state) { s.kill(s.cursor, s.wordEnd()) },
+		"ctrl-y":            func(s *state) { s.insert(s.killed) },
+		"ctrl-t":            (*state).transpose,
+		"alt-u":             func(s *state) { s.changeWord(strings.ToUpper) },
+		"alt-l":             func(s *state) { s.changeWord(strings.ToLower) },
+		"alt-c":             func(s *state) { s.changeWord(capitalize) },
+		"ctrl-v":            func(s *state) { s.now = quoting },
+		"ctrl-_":            (*state).takeBack,
+		"up ctrl-p":         func(s *state) { s.recall(s.age + 1) },
+		"down ctrl-n":       func(s *state) { s.recall(s.age - 1) },
+		"alt-<":             func(s *state) { s.recall(len(s.history)) },
+		"alt->":             func(s *state) { s.recall(0) },
+		"alt-. alt-_":       (*state).lastArgument,
+		"ctrl-r ctrl-s":     func(s *state) { s.search = &search{origin: s.age, line: s.line, found: true} },
+	} {
+		for name := range strings.FieldsSeq(names) {
+			bindings[name] = do
 		}
 	}
-	e.redraw("(not found: " + s.text + ") ")
-	return line
 }
 
-func (e *Editor) endSearch() {
-	e.search = nil
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.redraw(e.prompt)
+// press handles a key.
+func (s *state) press(k key) outcome {
+	s.last, s.now = s.now, other
+	if s.search != nil && s.searchKey(k) {
+		return edited
+	}
+	if s.last == quoting {
+		k = literal(k)
+	}
+	before := s.line
+	result := s.dispatch(k)
+	if s.text != before.text && s.now != leaping && (s.now != typing || s.last != typing) {
+		s.undo = append(s.undo, before)
+	}
+	return result
+}
+
+func (s *state) dispatch(k key) outcome {
+	switch {
+	case k.name == "enter":
+		return s.enter()
+	case k.name == "tab":
+		return s.tab()
+	case k.name == "ctrl-c":
+		return discarded
+	case k.name == "ctrl-d" && s.text == "":
+		return ended
+	case k.name == "ctrl-l":
+		return cleared
+	case k.name == "ctrl-z":
+		return suspended
+	case bindings[k.name] != nil:
+		bindings[k.name](s)
+	case k.name == "":
+		s.now = typing
+		s.insert(k.text)
+	case k.name == "paste":
+		s.insert(k.text)
+	}
+	return edited
+}
+
+// literal returns the character that a control key sends.
+func literal(k key) key {
+	if letter, ok := strings.CutPrefix(k.name, "ctrl-"); ok && len(letter) == 1 {
+		return key{text: string(rune(letter[0] & 0x1f))}
+	}
+	if text, ok := map[string]string{"tab": "\t", "enter": "\n", "esc": "\x1b", "backspace": "\x7f"}[k.name]; ok {
+		return key{text: text}
+	}
+	return k
+}
+
+func (s *state) enter() outcome {
+	if s.cursor = len(s.text); s.unfinished(s.text) {
+		s.insert("\n")
+		return edited
+	}
+	entry := strings.TrimRight(s.text, "\n") // a paste often ends with a newline
+	if strings.TrimSpace(entry) != "" {
+		s.history = append(s.history, entry)
+	}
+	return accepted
+}
+
+func (s *state) kill(from, to int) {
+	if from == to {
+		return
+	}
+	if s.last != killing {
+		s.killed = ""
+	}
+	if from < s.cursor {
+		s.killed = s.text[from:to] + s.killed
+	} else {
+		s.killed += s.text[from:to]
+	}
+	s.replace(from, to, "")
+	s.now = killing
+}
+
+func (s *state) changeWord(change func(string) string) {
+	end := s.wordEnd()
+	s.replace(s.cursor, end, change(s.text[s.cursor:end]))
+}
+
+func capitalize(word string) string {
+	begun := false
+	return strings.Map(func(r rune) rune {
+		if begun {
+			return unicode.ToLower(r)
+		}
+		begun = alphanumeric(r)
+		return unicode.ToTitle(r)
+	}, word)
+}
+
+func (s *state) takeBack() {
+	if n := len(s.undo) - 1; n >= 0 {
+		s.line, s.undo, s.now = s.undo[n], s.undo[:n], leaping
+	}
 }

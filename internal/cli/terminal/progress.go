@@ -3,7 +3,6 @@
 package terminal
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -19,7 +18,6 @@ import (
 const (
 	drawInterval = 100 * time.Millisecond // between two drawings
 	barWidth     = 20
-	defaultWidth = 80 // of a terminal that reports no size
 )
 
 // A progressLine shows the stages of a task on one line, and starts no goroutine:
@@ -42,8 +40,8 @@ func NewProgress(w io.Writer) progress.Reporter {
 		return progress.None
 	}
 	return &progressLine{w: w, width: func() int {
-		width, _, _ := term.GetSize(int(w.(*os.File).Fd()))
-		return cmp.Or(max(width, 0), defaultWidth)
+		width, _ := sizeOf(w.(*os.File))
+		return width
 	}}
 }
 

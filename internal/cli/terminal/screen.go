@@ -46,13 +46,7 @@ func (s *Screen) readKeys() {
 func (s *Screen) Keys() <-chan byte { return s.keys }
 
 // Size returns the present size, or 80 by 24 if the terminal has none.
-func (s *Screen) Size() (columns, lines int) {
-	columns, lines, err := term.GetSize(int(s.screen.Fd()))
-	if err != nil || columns == 0 || lines == 0 {
-		return 80, 24
-	}
-	return columns, lines
-}
+func (s *Screen) Size() (columns, lines int) { return sizeOf(s.screen) }
 
 // Draw replaces the content by as much of lines as fits.
 func (s *Screen) Draw(lines []string) error {

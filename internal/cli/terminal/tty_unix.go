@@ -9,16 +9,31 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
+
+// ready uses select, because macOS cannot poll a terminal.
+func (t tty) ready(d time.Duration) bool {
+	for fd := int(t.Fd()); ; {
+		var readable unix.FdSet
+		readable.Set(fd)
+		timeout := unix.NsecToTimeval(int64(d))
+		if n, err := unix.Select(fd+1, &readable, nil, nil, &timeout); err != unix.EINTR {
+			return n > 0
+		}
+	}
+}
 
 // stopWait bounds the wait for the stop. Without job control the system discards the signal.
 const stopWait = 500 * time.Millisecond
 
-// suspend stops the job, as Ctrl-Z does in the usual mode. It redraws the line afterwards.
+// suspend stops the job, as Ctrl-Z does in the usual mode. The caller must hold e.mu.
 func (e *Editor) suspend() error {
-	if err := e.setReading(false); err != nil {
+	if err := e.leaveTerminal(""); err != nil {
 		return err
 	}
+	e.display.write(bracketsOff)
 	continued := make(chan os.Signal, 1)
 	signal.Notify(continued, syscall.SIGCONT)
 	defer signal.Stop(continued)
@@ -27,9 +42,5 @@ func (e *Editor) suspend() error {
 	case <-continued:
 	case <-time.After(stopWait):
 	}
-	if err := e.setReading(true); err != nil {
-		return err
-	}
-	_, err := e.Write(nil)
-	return err
+	return e.takeTerminal()
 }
