@@ -33,9 +33,12 @@ func (c *Client) GetConfig(ctx context.Context) ([]byte, Stat, error) {
 // GetConfigWatch is like [Client.GetConfig], but also watches for the next
 // change.
 func (c *Client) GetConfigWatch(ctx context.Context) ([]byte, Stat, <-chan Event, error) {
-	events, arm := c.oneShot(proto.OpGetData, proto.ConfigPath)
+	r := newRequest(proto.OpGetData, &proto.PathWatch{Path: proto.ConfigPath, Watch: true})
+	events := c.oneShot(r, proto.ConfigPath)
+	c.start(ctx, r, proto.ConfigPath)
+	c.wait(r)
 	var resp proto.DataStat
-	if err := c.call(ctx, proto.OpGetData, proto.ConfigPath, &proto.PathWatch{Path: proto.ConfigPath, Watch: true}, &resp, arm); err != nil {
+	if err := r.decode(&resp); err != nil {
 		return nil, Stat{}, nil, err
 	}
 	return resp.Data, resp.Stat, events, nil

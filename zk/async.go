@@ -87,7 +87,7 @@ func (c *Client) begin(ctx context.Context, op *Op) (r *request, events <-chan E
 		rec = &proto.PathVersion{Path: "/", Version: op.version} // the server refuses it, even under a chroot
 	}
 	if r = newRequest(op.code, rec); op.watch {
-		events, r.arm = c.oneShot(op.code, joinChroot(c.chroot, op.path))
+		events = c.oneShot(r, joinChroot(c.chroot, op.path))
 	}
 	c.start(ctx, r, op.path)
 	return r, events, nil

@@ -73,8 +73,7 @@ func (c *Client) AddAuth(ctx context.Context, scheme string, data []byte) error 
 	if err == nil {
 		c.auths = append(c.auths, a)
 		if c.state.connected() {
-			c.control = append(c.control, a.request())
-			c.wake()
+			c.sendFirst(a.request())
 		}
 	}
 	c.mu.Unlock()

@@ -85,6 +85,7 @@ type leases struct {
 	touches touches
 	probeAt time.Duration // when the next probe is due
 	probing bool          // a probe is unanswered on this connection
+	path    int           // index in probePaths
 	timer   *time.Timer   // runs updateLeases
 }
 
@@ -153,22 +154,30 @@ func (c *Client) updateLeases() {
 	}
 }
 
+// probePaths are the znodes that a probe may check. The audit log shows a refused check as a
+// failed write, so the client moves on after one. Anyone may read the first by default. An
+// empty multi would not do, because Apache's server checks the session only for each operation.
+var probePaths = [...]string{proto.ConfigPath, "/"}
+
 // sendProbe asks the ensemble to confirm the session, ahead of the queued calls.
 //
 // Only a write needs a quorum. A follower without a leader still answers pings. A
 // leader that has been replaced still resumes sessions, and Apache's answers sync.
 func (c *Client) sendProbe() {
-	check := []subRequest{{code: proto.OpCheck, rec: &proto.PathVersion{Path: "/", Version: AnyVersion}}}
+	check := []subRequest{{code: proto.OpCheck, rec: &proto.PathVersion{Path: probePaths[c.leases.path], Version: AnyVersion}}}
 	r := newRequest(proto.OpMulti, &multiRequest{check})
 	r.arm = func(proto.Code) error {
 		c.leases.probing, c.leases.probeAt = false, c.clock.now()+c.probeInterval()
 		_, err := c.results(r, check)
-		c.renewLeases(r.sentAt, err == nil || errors.Is(err, ErrNoAuth)) // a quorum commits a refusal too
+		refused := errors.Is(err, ErrNoAuth) || errors.Is(err, ErrNoNode)
+		if refused {
+			c.leases.path = (c.leases.path + 1) % len(probePaths)
+		}
+		c.renewLeases(r.sentAt, err == nil || refused) // a quorum commits a refusal too
 		return nil
 	}
 	c.leases.probing = true
-	c.control = append(c.control, r)
-	c.wake()
+	c.sendFirst(r)
 }
 
 func (c *Client) probeInterval() time.Duration { return c.timeout / 8 }

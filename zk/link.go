@@ -168,6 +168,7 @@ func (c *Client) received(h *proto.ReplyHeader, body []byte) error {
 		// Do not record an event's zxid as seen: more events of the same transaction may
 		// be in flight (docs/protocol/libraries.md#watchers).
 		fired := c.watches.fire(&ev, h.Zxid)
+		c.watches.childChanged(&ev, h.Zxid)
 		queueHook(c, c.opts.hooks.Event, fired)
 		return nil
 	case proto.XidAuth:
@@ -197,6 +198,9 @@ func (c *Client) reply(h *proto.ReplyHeader, body []byte) error {
 		if r.arm != nil {
 			err = r.arm(h.Err)
 		}
+	}
+	if r.watch != "" { // also if the caller has given up
+		c.mendWatchers(r.watch, Persistent, Recursive)
 	}
 	if c.unset == 0 {
 		c.watchZxid = c.lastZxid

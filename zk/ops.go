@@ -78,10 +78,11 @@ func (c *Client) GetWatch(ctx context.Context, path string) ([]byte, Stat, <-cha
 	return r.Data, r.Stat, r.Events, err
 }
 
-// oneShot returns a watch that is registered when the read op succeeds.
-func (c *Client) oneShot(op proto.OpCode, abs string) (<-chan Event, func(proto.Code) error) {
-	ch := make(chan Event, 1)
-	return ch, func(code proto.Code) error {
+// oneShot returns a watch that is registered when the read r succeeds.
+func (c *Client) oneShot(r *request, abs string) <-chan Event {
+	ch, op := make(chan Event, 1), r.op
+	r.watch = abs
+	r.arm = func(code proto.Code) error {
 		table := c.watches.data
 		switch {
 		case op == proto.OpExists && code == proto.ErrNoNode:
@@ -94,6 +95,7 @@ func (c *Client) oneShot(op proto.OpCode, abs string) (<-chan Event, func(proto.
 		table[abs] = append(table[abs], ch)
 		return nil
 	}
+	return ch
 }
 
 // Set replaces a znode's data. The version must be the znode's or [AnyVersion].
@@ -168,6 +170,7 @@ func (c *Client) RemoveWatches(ctx context.Context, path string, kind WatchKind)
 	return c.call(ctx, proto.OpRemoveWatches, path, &proto.PathType{Path: abs, Type: int32(kind)}, nil, func(code proto.Code) error {
 		if code == proto.OK {
 			c.watches.remove(abs, kind)
+			c.mendWatchers(abs, Persistent, Recursive)
 		}
 		return nil
 	})

@@ -22,6 +22,7 @@ type request struct {
 	path  string // the caller's, for errors and hooks
 	frame []byte // length, xid (filled in when sent), opcode, record
 	auth  *auth  // set for an auth packet, whose reply has a special xid
+	watch string // the server path on which the request sets a one-shot watch, or ""
 	// arm runs under Client.mu after the reply arrives and before the next frame is
 	// read, unless the request was abandoned. An error closes the connection.
 	arm    func(proto.Code) error
@@ -138,6 +139,12 @@ func (c *Client) stopped() error {
 
 func (c *Client) enqueue(r *request) {
 	c.pending = append(c.pending, r)
+	c.wake()
+}
+
+// sendFirst queues r ahead of the calls, and only for the current connection.
+func (c *Client) sendFirst(r *request) {
+	c.control = append(c.control, r)
 	c.wake()
 }
 

@@ -225,7 +225,7 @@ func (c *Client) established(server string, resp *proto.ConnectResponse, dialed 
 	for _, rec := range again {
 		c.control = append(c.control, c.setWatchesRequest(rec))
 	}
-	c.unset = len(again)
+	c.unset, c.kinds = len(again), kindsUnknown
 	c.log.Info("zk: connected", "server", server, "session", c.session, "timeout", c.timeout, "readOnly", resp.ReadOnly)
 	c.setState(state, server, nil)
 	c.reconnectLeases(dialed, created)

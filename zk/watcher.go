@@ -25,7 +25,8 @@ const (
 //
 // It also receives an [EventSession] when the client disconnects and when it
 // reconnects. Changes between the two are not reported, so a caller that caches
-// znodes must read them again.
+// znodes must read them again. On Apache's servers before 3.9 it also receives one
+// after the client has set another kind of watch on the same path.
 type Watcher struct {
 	c      *Client
 	path   string // on the server
@@ -80,6 +81,9 @@ func (c *Client) AddWatch(ctx context.Context, path string, mode Mode) (*Watcher
 	if !answered { // the server may have set the watch anyway
 		c.unwatch(key)
 	}
+	if mode == Persistent {
+		c.mendWatchers(abs, Recursive)
+	}
 	if err != nil && !errors.Is(err, ErrNoNode) {
 		return nil, err
 	}
@@ -113,8 +117,14 @@ func (w *Watcher) Close() {
 // hold c.mu.
 func (c *Client) unwatch(key watchKey) {
 	// A new connection will not have the watch anyway.
-	if len(c.watches.table(key.mode)[key.path]) > 0 || c.adding[key] > 0 || !c.state.connected() || c.closing {
+	if c.needs(key) || !c.state.connected() || c.closing {
 		return
 	}
-	c.enqueue(newRequest(proto.OpRemoveWatches, &proto.PathType{Path: key.path, Type: int32(key.mode.kind())}))
+	seen := c.watchZxid
+	c.askKinds(proto.OpRemoveWatches, key, c.enqueue, func() { c.unwatchOld(key, seen) })
+}
+
+// needs reports whether a Watcher has this watch, or is about to. The caller must hold c.mu.
+func (c *Client) needs(key watchKey) bool {
+	return len(c.watches.table(key.mode)[key.path]) > 0 || c.adding[key] > 0
 }

@@ -121,6 +121,7 @@ type Client struct {
 	auths     []*auth    // sent on every connection
 	watches   watches
 	adding    map[watchKey]int // addWatch requests in progress
+	kinds     watchKinds       // of the connected server
 	listeners []*queue[SessionEvent]
 	pings     []time.Duration // when the unanswered pings were sent
 	leases    leases
