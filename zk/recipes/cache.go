@@ -3,6 +3,7 @@
 package recipes
 
 import (
+	"bytes"
 	"context"
 	"maps"
 	"slices"
@@ -29,15 +30,21 @@ type Change struct {
 
 // A Cache is a local copy of znodes that follows their changes, also across lost
 // connections and sessions. It may skip states of a znode, but never returns to an
-// older one. It may show one change of a multi before another.
+// older one unless the servers do, as after a restore. It may show one change of a
+// multi before another.
 //
-// A Cache creates no znodes, and omits descendants that it may not read. It needs
-// ZooKeeper 3.6 or later, and is safe for concurrent use.
+// A Cache creates no znodes, and omits descendants that it may not read. No event
+// tells of a new ACL, so it reads everything again from time to time: once a minute
+// if it is small, and at an average of ten znodes a second if it is large.
+//
+// A Cache needs ZooKeeper 3.6 or later, and is safe for concurrent use.
 type Cache struct {
 	root   string
 	scope  scope
 	notify func([]Change)
 	task   task
+
+	complete bool // an unreadable descendant is an error
 
 	mu    sync.RWMutex
 	nodes map[string]map[string]Node // by parent, then by path
@@ -84,11 +91,16 @@ func oneByOne(onChange func(Change)) func([]Change) {
 }
 
 func startCache(ctx context.Context, conn *Connector, path string, s scope, notify func([]Change)) (*Cache, error) {
-	ca := &Cache{root: path, scope: s, notify: notify, nodes: map[string]map[string]Node{}}
-	if err := ca.task.start(ctx, conn, ca.follow); err != nil {
+	ca := &Cache{root: path, scope: s, notify: notify}
+	if err := ca.start(ctx, conn); err != nil {
 		return nil, err
 	}
 	return ca, nil
+}
+
+func (ca *Cache) start(ctx context.Context, conn *Connector) error {
+	ca.nodes = map[string]map[string]Node{}
+	return ca.task.start(ctx, conn, ca.follow)
 }
 
 // Get returns the cached znode with the given full path.
@@ -119,8 +131,13 @@ func (ca *Cache) Nodes() []Node {
 }
 
 // Err returns nil while the cache follows the server. Otherwise it returns why,
-// and the cache keeps its last contents.
+// and the cache keeps its last contents. A cache can be loaded from a read-only
+// server; the error is then [zk.ErrNotReadOnly] until there is a quorum.
 func (ca *Cache) Err() error { return ca.task.lastErr() }
+
+// Done returns a channel that is closed when the cache has stopped. Only Close and the
+// Close of its Connector stop it. After any other error it tries again.
+func (ca *Cache) Done() <-chan struct{} { return ca.task.done }
 
 // Close stops the cache, and waits for a running call of onChange.
 func (ca *Cache) Close() { ca.task.stop() }
@@ -131,7 +148,7 @@ func (ca *Cache) apply(read []Change) {
 	ca.mu.Lock()
 	for _, ch := range read {
 		ch.Old = ca.swap(ch.Path, ch.New)
-		if (ch.Old == nil) != (ch.New == nil) || ch.Old != nil && ch.Old.Stat.Mzxid != ch.New.Stat.Mzxid {
+		if differ(ch.Old, ch.New) {
 			changes = append(changes, ch)
 		}
 	}
@@ -139,6 +156,14 @@ func (ca *Cache) apply(read []Change) {
 	if len(changes) > 0 {
 		ca.notify(changes)
 	}
+}
+
+// differ also compares the data, since a server that was wiped or restored uses zxids again.
+func differ(a, b *Node) bool {
+	if a == nil || b == nil {
+		return a != b
+	}
+	return a.Stat.Mzxid != b.Stat.Mzxid || !bytes.Equal(a.Data, b.Data)
 }
 
 // swap stores n, or deletes the znode if n is nil. The caller must hold ca.mu.

@@ -67,5 +67,8 @@ func (cfg *Config[T]) Get() T { return cfg.state.Load().value }
 // Err returns why the value may differ from the znode, or nil.
 func (cfg *Config[T]) Err() error { return errors.Join(cfg.state.Load().err, cfg.cache.Err()) }
 
+// Done is like [Cache.Done].
+func (cfg *Config[T]) Done() <-chan struct{} { return cfg.cache.Done() }
+
 // Close stops the reloading.
 func (cfg *Config[T]) Close() { cfg.cache.Close() }

@@ -107,3 +107,46 @@ func TestRunEnds(t *testing.T) {
 		w.failsWith(conn.Run(w.ctx, wait), zk.ErrClosed)
 	})
 }
+
+func TestEveryBackgroundRecipeHasDoneAndErr(t *testing.T) {
+	type background interface {
+		Done() <-chan struct{}
+		Err() error
+	}
+	calm(t, func(w *world) {
+		conn, route := w.routed()
+		var all []background
+		add := func(b background, err error) {
+			w.must(err)
+			all = append(all, b)
+		}
+		w.store("/c", "")
+		add(KeepEphemeral(w.ctx, conn, "/n", nil))
+		add(WatchTree(w.ctx, conn, "/t", nil))
+		add(WatchConfig(w.ctx, conn, "/c", text, nil))
+		add(WatchGroup(w.ctx, conn, "/g", nil))
+		add(NewRegistry(conn, "/s").Register(w.ctx, Instance{Name: "a"}))
+		add(NewRegistry(conn, "/s").Provider(w.ctx, "a", nil))
+		add(JoinElection(w.ctx, conn, "/e"))
+		add(WatchLeader(w.ctx, conn, "/e", nil))
+		route.Cut()
+		time.Sleep(time.Minute)
+		for _, b := range all {
+			select {
+			case <-b.Done():
+				t.Errorf("%T has stopped", b)
+			default:
+				w.shows(b.Err() != nil, "true")
+			}
+		}
+		route.Heal()
+		for _, b := range all {
+			w.converges(func() any { return b.Err() }, "<nil>")
+		}
+		w.must(conn.Close())
+		for _, b := range all {
+			<-b.Done()
+			w.failsWith(b.Err(), zk.ErrClosed)
+		}
+	})
+}

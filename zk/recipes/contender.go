@@ -68,6 +68,10 @@ func (b base) awaitTurn(ctx context.Context, path string, wait bool) (grant, err
 			return grant{}, err
 		case !slices.Contains(names, name):
 			return grant{}, errRemoved
+		case b.inLine != nil:
+			b.inLine()
+		}
+		switch {
 		case blocker == "":
 			return grant{path, int64(stat.Pzxid)}, nil
 		case !wait:

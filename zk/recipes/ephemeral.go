@@ -73,6 +73,9 @@ func (n *EphemeralNode) Set(ctx context.Context, data []byte) error {
 // Err returns why the znode may be missing, or nil.
 func (n *EphemeralNode) Err() error { return n.task.lastErr() }
 
+// Done is like [Cache.Done].
+func (n *EphemeralNode) Done() <-chan struct{} { return n.task.done }
+
 // Close deletes the znode. If ctx ends first, that continues in the background.
 func (n *EphemeralNode) Close(ctx context.Context) error {
 	if n.closed.Swap(true) {

@@ -85,6 +85,9 @@ func (g *Group) Members() []Member {
 // Err is like [Cache.Err].
 func (g *Group) Err() error { return g.cache.Err() }
 
+// Done is like [Cache.Done].
+func (g *Group) Done() <-chan struct{} { return g.cache.Done() }
+
 // Close stops following the group.
 func (g *Group) Close() { g.cache.Close() }
 

@@ -25,8 +25,11 @@ type Instance struct {
 	Disabled   bool // a Provider does not pick it
 }
 
-// HostPort returns Address and Port in the form that net.Dial takes.
-func (in Instance) HostPort() string { return net.JoinHostPort(in.Address, strconv.Itoa(in.Port)) }
+// HostPort returns Address and Port in the form that net.Dial takes. If there is no
+// Port, it uses SSLPort.
+func (in Instance) HostPort() string {
+	return net.JoinHostPort(in.Address, strconv.Itoa(cmp.Or(in.Port, in.SSLPort)))
+}
 
 // instanceJSON is the data of an instance's znode, with the members in Curator's order.
 type instanceJSON struct {

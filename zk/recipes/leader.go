@@ -25,8 +25,8 @@ func NewLeaderSelector(c *zk.Client, path string, opts ...Option) *LeaderSelecto
 // leadership may be lost or ctx is done; lead must then return.
 //
 // When lead returns, Run gives up the leadership and stands again. Run ends when ctx
-// is done, the client stops, or lead fails before its context has ended. Its error
-// is never nil.
+// is done, the client stops, the server refuses a call, or lead fails before its
+// context has ended. Its error is never nil. [Connector.Run] continues in a new session.
 func (s *LeaderSelector) Run(ctx context.Context, lead func(context.Context, *Hold) error) error {
 	for {
 		if err := s.term(ctx, lead); err != nil {
@@ -45,6 +45,9 @@ func (s *LeaderSelector) term(ctx context.Context, lead func(context.Context, *H
 	if err := lead(h.Context(), h); h.Context().Err() == nil {
 		return err
 	}
+	if cause := context.Cause(h.Context()); errors.Is(cause, zk.ErrNoAuth) {
+		return cause // the leader may not watch its znode, so each term would end at once
+	}
 	return nil
 }
 
@@ -54,9 +57,7 @@ func (s *LeaderSelector) term(ctx context.Context, lead func(context.Context, *H
 // The latch gives up a leadership as soon as it may be lost, and stands again. Use
 // a [LeaderSelector] if the next leader should wait for your work to stop.
 type LeaderLatch struct {
-	stop context.CancelFunc
-	done chan struct{} // closed when the latch has stopped
-	err  error         // why; set before done is closed
+	task task
 
 	mu      sync.Mutex
 	hold    *Hold         // the latest leadership, or nil
@@ -64,16 +65,30 @@ type LeaderLatch struct {
 }
 
 // NewLeaderLatch joins the election at path. [WithID] names the candidate. The
-// caller must close the latch.
+// caller must close the latch. It stops with its client, and if the server refuses
+// it: see [LeaderLatch.Done]. The latch of [JoinElection] goes on after both.
 func NewLeaderLatch(c *zk.Client, path string, opts ...Option) *LeaderLatch {
-	ctx, stop := context.WithCancel(context.Background())
-	l := &LeaderLatch{stop: stop, done: make(chan struct{}), elected: make(chan struct{})}
-	selector := LeaderSelector{&Lock{[]base{newBase(c, path, opts)}, contender.Latch}}
-	go func() {
-		defer close(l.done)
-		l.err = selector.Run(ctx, l.lead)
-	}()
+	l := &LeaderLatch{elected: make(chan struct{})}
+	b := newBase(c, path, opts)
+	go l.task.prepare(context.Background(), func(ctx context.Context) error { return l.stand(ctx, b) })()
 	return l
+}
+
+// JoinElection is like [NewLeaderLatch], but the latch stands again in each new session and
+// after each error. It returns when the candidate is in line. After that ctx has no effect.
+func JoinElection(ctx context.Context, conn *Connector, path string, opts ...Option) (*LeaderLatch, error) {
+	l := &LeaderLatch{elected: make(chan struct{})}
+	err := l.task.start(ctx, conn, func(ctx context.Context, c *zk.Client) error { return l.stand(ctx, newBase(c, path, opts)) })
+	if err != nil {
+		return nil, err
+	}
+	return l, nil
+}
+
+func (l *LeaderLatch) stand(ctx context.Context, b base) error {
+	b.inLine = func() { l.task.report(nil) }
+	selector := LeaderSelector{&Lock{[]base{b}, contender.Latch}}
+	return selector.Run(ctx, l.lead)
 }
 
 func (l *LeaderLatch) lead(ctx context.Context, h *Hold) error {
@@ -102,7 +117,7 @@ func (l *LeaderLatch) IsLeader() bool {
 }
 
 // Await waits until the latch leads. The caller need not release the Hold, but may
-// do so to step down and stand again. After Close the error is context.Canceled.
+// do so to step down and stand again. If the latch has stopped, Await returns its Err.
 func (l *LeaderLatch) Await(ctx context.Context) (*Hold, error) {
 	for {
 		h, elected := l.current()
@@ -111,40 +126,23 @@ func (l *LeaderLatch) Await(ctx context.Context) (*Hold, error) {
 		}
 		select {
 		case <-elected:
-		case <-l.done:
-			return nil, l.err
+		case <-l.Done():
+			return nil, l.Err()
 		case <-ctx.Done():
+			if err := l.Err(); err != nil {
+				return nil, errors.Join(ctx.Err(), err)
+			}
 			return nil, ctx.Err()
 		}
 	}
 }
 
-// Close leaves the election. Without a connection, the znode is deleted later.
-func (l *LeaderLatch) Close() {
-	l.stop()
-	<-l.done
-}
+// Err returns why the latch is not a candidate, or nil. After Close it is context.Canceled,
+// or [zk.ErrClosed] for the latch of [JoinElection].
+func (l *LeaderLatch) Err() error { return l.task.lastErr() }
 
-// Contenders returns the ids of the callers in the election or the lock at path, in
-// the order of their arrival. The first one leads, or holds the lock.
-func Contenders(ctx context.Context, c *zk.Client, path string) ([]string, error) {
-	b := newBase(c, path, nil)
-	names, err := b.children(ctx, path)
-	if err != nil {
-		return nil, err
-	}
-	var ids []string
-	for _, one := range contender.Line(names) {
-		var id []byte
-		err := retry(ctx, func() (err error) {
-			id, _, err = c.Get(ctx, b.child(one.Name))
-			return err
-		})
-		if err == nil {
-			ids = append(ids, string(id))
-		} else if !errors.Is(err, zk.ErrNoNode) {
-			return nil, err
-		}
-	}
-	return ids, nil
-}
+// Done returns a channel that is closed when the latch has stopped. Err then says why.
+func (l *LeaderLatch) Done() <-chan struct{} { return l.task.done }
+
+// Close leaves the election. Without a connection, the znode is deleted later.
+func (l *LeaderLatch) Close() { l.task.stop() }

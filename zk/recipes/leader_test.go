@@ -77,3 +77,123 @@ func TestLatchOutlastsTheLargeReplyOfAnotherCall(t *testing.T) {
 		w.must(err)
 	})
 }
+
+func TestLatchSaysWhyItHasStopped(t *testing.T) {
+	calm(t, func(w *world) {
+		c, err := zk.Connect(w.ctx, w.server.Addr()+"/team", zk.WithDialer(w.server.Dial))
+		w.must(err)
+		defer c.Close()
+		latch := NewLeaderLatch(c, "/e")
+		<-latch.Done()
+		w.failsWith(latch.Err(), zk.ErrNoNode)
+	})
+}
+
+func TestJoinElectionOutlastsSessionsAndRefusals(t *testing.T) {
+	calm(t, func(w *world) {
+		conn := NewConnector(func(ctx context.Context) (*zk.Client, error) {
+			return zk.Connect(ctx, w.server.Addr()+"/team", zk.WithDialer(w.server.Dial), zk.WithSessionTimeout(sessionTimeout))
+		})
+		defer conn.Close()
+		_, err := JoinElection(w.ctx, conn, "/e")
+		w.failsWith(err, zk.ErrNoNode)
+
+		w.store("/team", "")
+		latch, err := JoinElection(w.ctx, conn, "/e", WithID("a"))
+		w.must(err)
+		w.shows(len(w.dump("/team/e")), "1")
+		first, err := latch.Await(w.ctx)
+		w.must(err)
+		w.expire(w.current(conn))
+		<-first.Context().Done()
+		second, err := latch.Await(w.ctx)
+		w.must(err)
+		w.shows(results(second.Fence() > first.Fence(), latch.Err()), "[true <nil>]")
+
+		w.wipe()
+		<-second.Context().Done()
+		_, err = latch.Await(w.within(time.Minute))
+		w.failsWith(err, zk.ErrNoNode)
+		w.store("/team", "")
+		w.converges(func() any { return results(latch.IsLeader(), latch.Err()) }, "[true <nil>]")
+	})
+}
+
+func TestJoinElectionUnderFaults(t *testing.T) {
+	explore(t, func(w *world) {
+		watcher, err := WatchLeader(w.ctx, w.connector(), "/e", nil)
+		w.must(err)
+		a, err := JoinElection(w.ctx, w.connector(), "/e", WithID("a"))
+		w.must(err)
+		b, err := JoinElection(w.ctx, w.connector(), "/e", WithID("b"))
+		w.must(err)
+		a.Close()
+		w.converges(func() any { return results(b.IsLeader(), results(watcher.Leader())) }, "[true [b true]]")
+	})
+}
+
+func TestWatchLeader(t *testing.T) {
+	for _, layout := range []Layout{Curator, Kazoo} {
+		calm(t, func(w *world) {
+			join := func(id string, opts ...Option) *LeaderLatch {
+				latch, err := JoinElection(w.ctx, w.connector(), "/e", append(opts, WithID(id), WithLayout(layout))...)
+				w.must(err)
+				return latch
+			}
+			a := join("a")
+			news := make(chan any, 10)
+			watcher, err := WatchLeader(w.ctx, w.connector(), "/e", func(id string, present bool) { news <- results(id, present) })
+			w.must(err)
+			w.shows(<-news, "[a true]")
+			b, c := join("b"), join("c")
+			b.Close()
+			a.Close()
+			w.shows(<-news, "[c true]")
+			c.Close()
+			w.shows(<-news, "[ false]")
+
+			w.store("/e/other", "")
+			_, err = w.admin.Create(w.ctx, "/e/lock-", nil, adminOnly, zk.Sequential)
+			w.must(err)
+			time.Sleep(time.Minute)
+			w.failsWith(watcher.Err(), zk.ErrNoAuth)
+			w.shows(len(news), "0")
+		})
+	}
+}
+
+func TestContendersOfASemaphore(t *testing.T) {
+	for _, layout := range []Layout{Curator, Kazoo} {
+		calm(t, func(w *world) {
+			holds := make(chan *Hold, 4)
+			for _, id := range []string{"a", "b", "c", "d"} {
+				s := NewSemaphore(w.connect(), "/s", 2, WithID(id), WithLayout(layout))
+				w.processes.Go(func() {
+					h, _ := s.Acquire(w.ctx)
+					holds <- h
+				})
+				w.settle()
+			}
+			w.wantContenders("/s", "a", "b")
+			w.must((<-holds).Release(w.ctx))
+			w.wantContenders("/s", "b", "c")
+		})
+	}
+}
+
+func TestRefusedLatchesDoNotSpin(t *testing.T) {
+	calm(t, func(w *world) {
+		unreadable := []Option{WithACL(adminOnly), WithParentACL(zk.OpenACL)}
+		plain := NewLeaderLatch(w.connect(), "/e", unreadable...)
+		<-plain.Done()
+		w.failsWith(plain.Err(), zk.ErrNoAuth)
+
+		conn, _ := w.routed()
+		_, err := JoinElection(w.ctx, conn, "/e", unreadable...)
+		w.must(err)
+		time.Sleep(time.Minute)
+		if writes := w.current(conn).LastZxid(); writes > 300 {
+			t.Errorf("%d writes in a minute", writes)
+		}
+	})
+}

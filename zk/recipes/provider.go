@@ -113,6 +113,9 @@ func (p *Provider) Instances() []Instance {
 // Err is like [Cache.Err].
 func (p *Provider) Err() error { return p.cache.Err() }
 
+// Done is like [Cache.Done].
+func (p *Provider) Done() <-chan struct{} { return p.cache.Done() }
+
 // Close stops following the service.
 func (p *Provider) Close() { p.cache.Close() }
 

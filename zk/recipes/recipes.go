@@ -62,6 +62,8 @@ type base struct {
 	path string
 	home string // the recipe's own directory, which holds no data of others
 	options
+
+	inLine func() // if set, is called whenever a contender has seen its znode in the line
 }
 
 func newBase(c *zk.Client, path string, opts []Option) base {

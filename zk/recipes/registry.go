@@ -138,5 +138,8 @@ func (reg *Registration) Update(ctx context.Context, in Instance) error {
 // Err returns why the instance may be missing from the registry, or nil.
 func (reg *Registration) Err() error { return reg.node.Err() }
 
+// Done is like [Cache.Done].
+func (reg *Registration) Done() <-chan struct{} { return reg.node.Done() }
+
 // Close removes the instance. If ctx ends first, that continues in the background.
 func (reg *Registration) Close(ctx context.Context) error { return reg.node.Close(ctx) }

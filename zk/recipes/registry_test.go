@@ -101,3 +101,11 @@ func TestStrategies(t *testing.T) {
 		w.failsWith(err, ErrNoInstance)
 	})
 }
+
+func TestHostPortFallsBackOnSSLPort(t *testing.T) {
+	for want, in := range map[string]Instance{"h:80": {Address: "h", Port: 80, SSLPort: 443}, "h:443": {Address: "h", SSLPort: 443}} {
+		if got := in.HostPort(); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

@@ -22,6 +22,12 @@ type Semaphore struct {
 	limit  int
 }
 
+// The directories of Curator's semaphore.
+const (
+	guardName  = "locks"
+	leasesName = "leases"
+)
+
 // NewSemaphore returns the semaphore at path. All its users must have the same
 // limit. Only the layout [Kazoo] stores the limit, and refuses a different one.
 func NewSemaphore(c *zk.Client, path string, limit int, opts ...Option) *Semaphore {
@@ -29,7 +35,7 @@ func NewSemaphore(c *zk.Client, path string, limit int, opts ...Option) *Semapho
 	if b.layout == Kazoo {
 		return &Semaphore{b.at(path + "-__lock__"), b, limit}
 	}
-	return &Semaphore{b.at(b.child("locks")), b.at(b.child("leases")), limit}
+	return &Semaphore{b.at(b.child(guardName)), b.at(b.child(leasesName)), limit}
 }
 
 // Acquire waits for one lease. The caller must release the Hold. After Acquire

@@ -19,9 +19,7 @@ type task struct {
 	ready  chan struct{} // closed by the first report of success
 	done   chan struct{} // closed when the goroutine ends
 
-	// Owned by the goroutine.
-	started bool // ready is closed
-	pause   time.Duration
+	started bool // ready is closed; owned by the goroutine
 
 	mu  sync.Mutex
 	err error // the last report
@@ -30,18 +28,12 @@ type task struct {
 // start runs serve in the background, and waits until it reports success. Until
 // then an error that is not recoverable ends the task.
 func (t *task) start(ctx context.Context, conn *Connector, serve func(context.Context, *zk.Client) error) error {
-	life, cancel := context.WithCancel(conn.life)
-	t.cancel, t.ready, t.done, t.pause = cancel, make(chan struct{}), make(chan struct{}), minPause
 	conn.mu.Lock()
-	if life.Err() != nil {
+	if conn.life.Err() != nil {
 		conn.mu.Unlock()
 		return zk.ErrClosed
 	}
-	conn.tasks.Go(func() {
-		defer close(t.done)
-		defer cancel()
-		t.report(t.run(life, conn, serve))
-	})
+	conn.tasks.Go(t.prepare(conn.life, func(life context.Context) error { return t.run(life, conn, serve) }))
 	conn.mu.Unlock()
 	select {
 	case <-t.ready:
@@ -54,8 +46,24 @@ func (t *task) start(ctx context.Context, conn *Connector, serve func(context.Co
 	}
 }
 
+// prepare returns the body of the goroutine, which calls f once.
+func (t *task) prepare(ctx context.Context, f func(context.Context) error) func() {
+	ctx, t.cancel = context.WithCancel(ctx)
+	t.ready, t.done = make(chan struct{}), make(chan struct{})
+	return func() {
+		defer close(t.done)
+		defer t.cancel()
+		t.report(f(ctx))
+	}
+}
+
+// largeReplyPause follows a reply that is too large. Each such reply breaks the connection,
+// which the other recipes of the Connector share.
+const largeReplyPause = time.Minute
+
 func (t *task) run(ctx context.Context, conn *Connector, serve func(context.Context, *zk.Client) error) error {
-	for {
+	for pause := minPause; ; pause = min(2*pause, maxPause) {
+		begun := time.Now()
 		c, err := conn.Client(ctx)
 		if err == nil {
 			err = serve(ctx, c)
@@ -67,23 +75,29 @@ func (t *task) run(ctx context.Context, conn *Connector, serve func(context.Cont
 			return err
 		}
 		t.report(err)
+		if large, ok := errors.AsType[*zk.ReplyTooLargeError](err); ok && !large.OtherCall {
+			pause = largeReplyPause
+		} else if time.Since(begun) > maxPause { // a brief success must not end the back-off
+			pause = minPause
+		}
 		select {
-		case <-time.After(t.pause):
-			t.pause = min(2*t.pause, maxPause)
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return zk.ErrClosed
 		}
 	}
 }
 
+// errReadOnly is the report of a recipe that works, but on a server without a quorum.
+var errReadOnly = fmt.Errorf("recipes: the server has no quorum, so its data may be old: %w", zk.ErrNotReadOnly)
+
 // report records why the recipe is not working, or nil. Only the goroutine calls it.
 func (t *task) report(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.err = err; err != nil {
+	if t.err = err; err != nil && err != errReadOnly {
 		return
 	}
-	t.pause = minPause
 	if !t.started {
 		t.started = true
 		close(t.ready)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,7 +96,7 @@ func (b base) createProtected(ctx context.Context, prefix string, data []byte, f
 }
 
 // find returns the path of the session's ephemeral znode that begins with prefix, or
-// "". It does not list the parent, since that reply may be too large.
+// "". It lists the parent only on a server before 3.6, since that reply may be too large.
 func (b base) find(ctx context.Context, prefix string) (string, error) {
 	var paths []string
 	err := retry(ctx, func() (err error) {
@@ -105,10 +106,29 @@ func (b base) find(ctx context.Context, prefix string) (string, error) {
 		}
 		return err
 	})
+	if errors.Is(err, zk.ErrUnimplemented) {
+		return b.findByList(ctx, prefix)
+	}
 	if len(paths) == 0 {
 		return "", err
 	}
 	return paths[0], nil
+}
+
+func (b base) findByList(ctx context.Context, prefix string) (string, error) {
+	dir, start := split(prefix)
+	var names []string
+	err := retry(ctx, func() (err error) {
+		// The old server has closed the connection, so the client may have moved again.
+		if err = b.c.Sync(ctx, "/"); err == nil {
+			names, err = b.c.Children(ctx, dir)
+		}
+		return ignore(err, zk.ErrNoNode)
+	})
+	if i := slices.IndexFunc(names, func(name string) bool { return strings.HasPrefix(name, start) }); i >= 0 {
+		return b.at(dir).child(names[i]), nil
+	}
+	return "", err
 }
 
 // children lists dir. A missing dir has no children.
