@@ -16,35 +16,41 @@ import (
 // concurrent use.
 //
 // Set and Remove take effect once, even if a reply is lost. For that each briefly
-// creates a znode beside the barrier, and needs the permissions to create and delete it.
-type Barrier struct{ base }
+// creates a znode beside the barrier. Where that is not allowed, a lost reply gives
+// [ErrUnknownOutcome].
+type Barrier struct {
+	base
+	receipts *receipts
+}
 
 // NewBarrier returns the barrier at path.
 func NewBarrier(c *zk.Client, path string, opts ...Option) *Barrier {
-	return &Barrier{newBase(c, path, opts)}
+	b := newBase(c, path, opts)
+	return &Barrier{b, &receipts{base: b.at(parentOf(path))}}
 }
 
 // Set sets the barrier, unless it is set.
 func (b *Barrier) Set(ctx context.Context) error {
 	return b.withParents(ctx, b.path, func() error {
 		create := zk.CreateOp(b.path, []byte(b.id), b.acl, 0)
-		return ignore(b.commit(ctx, parentOf(b.path), create, len(b.id)), zk.ErrNodeExists)
+		return ignore(b.receipts.commit(ctx, change{op: create, size: len(b.id)}), zk.ErrNodeExists)
 	})
 }
 
 // Remove removes the barrier, if it is set.
 func (b *Barrier) Remove(ctx context.Context) error {
-	return ignore(b.commit(ctx, parentOf(b.path), zk.DeleteOp(b.path, zk.AnyVersion), 0), zk.ErrNoNode)
+	return ignore(b.receipts.commit(ctx, change{op: zk.DeleteOp(b.path, zk.AnyVersion)}), zk.ErrNoNode)
 }
 
-// Wait waits until the barrier is removed, even if it is set again at once.
+// Wait waits until the barrier is removed, even if it is set again at once. A client
+// that is connected to a read-only server goes by what that server has last heard.
 func (b *Barrier) Wait(ctx context.Context) error {
 	var first, stat zk.Stat
 	var watch <-chan zk.Event
 	defer func() { b.c.CancelWatch(b.path, watch) }()
 	return retry(ctx, func() (err error) {
 		// This server may lag behind the one that set the barrier.
-		if err := b.c.Sync(ctx, b.path); err != nil {
+		if err := ignore(b.c.Sync(ctx, b.path), zk.ErrNotReadOnly); err != nil {
 			return err
 		}
 		for {

@@ -195,8 +195,8 @@ func (ca *Cache) missingFrom(read []Change) (paths []string) {
 func (ca *Cache) get(ctx context.Context, c *zk.Client, paths []string) (read []Change, err error) {
 	err = ca.readAll(ctx, c, paths, zk.GetOp, func(path string, r zk.OpResult, found bool) {
 		ch := Change{Path: path}
-		if found {
-			ch.New = &Node{path, r.Data, r.Stat}
+		if n := (Node{path, r.Data, r.Stat}); found && !isBookkeeping(n) {
+			ch.New = &n
 		}
 		read = append(read, ch)
 	})

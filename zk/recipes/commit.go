@@ -6,6 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
+	"sync/atomic"
+	"time"
 
 	"paddock/zk"
 )
@@ -13,33 +16,111 @@ import (
 // ErrMalformed means that the data of a znode does not have the recipe's format.
 var ErrMalformed = errors.New("recipes: malformed data")
 
-// commit applies op exactly once, even if replies are lost. The transaction also
-// creates a receipt: an ephemeral znode in dir. That makes a repetition fail, and
-// shows that an earlier attempt succeeded. Size is the length of op's data.
-func (b base) commit(ctx context.Context, dir string, op zk.Op, size int) error {
+// ErrUnknownOutcome means that the reply to a write was lost, and that the recipe cannot
+// find out whether the server applied it. The write was applied at most once.
+var ErrUnknownOutcome = errors.New("recipes: the outcome of the write is unknown")
+
+// A change is a write that must not be applied twice.
+type change struct {
+	op        zk.Op
+	size      int  // of op's data
+	versioned bool // op fails if it has been applied before
+}
+
+// receipts apply changes exactly once, even if replies are lost. The transaction of a change
+// also creates a receipt: an ephemeral znode in the directory at path. That makes a
+// repetition fail, and shows that an earlier attempt succeeded.
+type receipts struct {
+	base
+	deletable atomic.Bool               // the directory has let a receipt be deleted
+	refused   atomic.Pointer[time.Time] // when it last refused one
+}
+
+const (
+	receiptPrefix = "receipt-"
+	// refusalLife is how long changes go without a receipt after one was refused.
+	refusalLife = time.Minute
+)
+
+// commit applies ch. Where no receipt is allowed, a lost reply may give ErrUnknownOutcome.
+func (r *receipts) commit(ctx context.Context, ch change) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	receipt := b.at(dir).child("receipt-" + b.layout.uuid())
+	if at := r.refused.Load(); at == nil || time.Since(*at) > refusalLife {
+		if refused, err := r.commitWith(ctx, ch); !refused {
+			return err
+		}
+		r.refuse()
+	}
+	return r.commitWithout(ctx, ch)
+}
+
+func (r *receipts) refuse() { r.refused.Store(new(time.Now())) }
+
+// commitWith applies ch with a receipt, or reports that only the receipt was refused.
+func (r *receipts) commitWith(ctx context.Context, ch change) (refused bool, err error) {
+	create := func() (string, zk.Op) {
+		path := r.child(receiptPrefix + r.layout.uuid())
+		return path, zk.CreateOp(path, nil, zk.ReadACL, zk.Ephemeral)
+	}
+	ops := []zk.Op{ch.op}
+	if !r.deletable.Load() { // receipts that cannot be deleted would pile up
+		trial, op := create()
+		ops = append(ops, op, zk.DeleteOp(trial, zk.AnyVersion))
+	}
+	receipt, op := create()
+	ops = append(ops, op)
 	unknown := false // whether a failed attempt may have been applied
-	err := retry(ctx, func() error {
-		_, err := b.c.Multi(ctx, op, zk.CreateOp(receipt, nil, zk.ReadACL, zk.Ephemeral))
+	err = retry(ctx, func() error {
+		results, err := r.c.Multi(ctx, ops...)
 		if transient(err) || ctx.Err() != nil {
 			unknown = true
-			return checkSize(err, size)
+			return checkSize(err, ch.size)
 		}
 		if err != nil && unknown {
 			// The refusal came after the earlier attempts, so this read sees them.
-			if _, applied, err := b.c.Exists(ctx, receipt); applied || err != nil {
+			if _, applied, err := r.c.Exists(ctx, receipt); applied || err != nil {
 				return err
 			}
 		}
+		refused = len(results) > 0 && results[0].Err == nil && forbidden(err)
 		return err
 	})
-	if err == nil || unknown {
-		b.discard(receipt)
+	if err == nil || unknown && !refused {
+		applied := err == nil
+		cleanUp(func(ctx context.Context) { r.deletable.Store(r.remove(ctx, receipt) == nil && applied) })
 	}
-	return err
+	return refused, err
+}
+
+func (r *receipts) commitWithout(ctx context.Context, ch change) error {
+	var lost error // of an attempt that may have been applied
+	return retry(ctx, func() error {
+		results, err := r.c.Multi(ctx, ch.op)
+		if transient(err) && !errors.Is(err, zk.ErrNotReadOnly) && !errors.Is(err, zk.ErrThrottled) {
+			if lost = err; ch.versioned {
+				return checkSize(err, ch.size)
+			}
+		} else if err == nil || lost == nil || len(results) == 0 {
+			return err
+		}
+		return fmt.Errorf("%w: %s takes no receipts: %v", ErrUnknownOutcome, r.path, lost)
+	})
+}
+
+// forbidden reports whether err means that a directory has no room for an ephemeral znode
+// of this client.
+func forbidden(err error) bool {
+	return errors.Is(err, zk.ErrNoAuth) || errors.Is(err, zk.ErrQuotaExceeded) ||
+		errors.Is(err, zk.ErrNoChildrenForEphemeral) || errors.Is(err, zk.ErrEphemeralOnLocal)
+}
+
+var bookkeepingName = regexp.MustCompile(`/(` + receiptPrefix + `[0-9a-f-]{32,36}|` + placePrefix + `[0-9a-f-]{32,36}-+\d+)$`)
+
+// isBookkeeping reports whether n is a receipt, or a place in the line of a queue's consumers.
+func isBookkeeping(n Node) bool {
+	return n.Stat.EphemeralOwner != 0 && len(n.Data) == 0 && bookkeepingName.MatchString(n.Path)
 }
 
 // safeSize is the default of jute.maxbuffer, less some room for paths and ACLs.
@@ -49,14 +130,19 @@ const safeSize = 1<<20 - 4096
 // server refuses such a request by closing the connection, on every attempt.
 func checkSize(err error, size int) error {
 	if size > safeSize && errors.Is(err, zk.ErrConnectionLoss) {
-		return fmt.Errorf("recipes: %d bytes may exceed the server's jute.maxbuffer: %v", size, err)
+		return fmt.Errorf("%w: %d bytes may exceed the server's jute.maxbuffer: %v", ErrUnknownOutcome, size, err)
 	}
 	return err
 }
 
 // removeOwn deletes a znode whose name others may use next, if own accepts it. It
-// applies ops in the same transaction, and reports whether it found the znode.
-func (b base) removeOwn(ctx context.Context, path string, own func([]byte, zk.Stat) bool, ops ...zk.Op) (found bool, err error) {
+// applies changes in the same transaction, and reports whether it found the znode.
+func (b base) removeOwn(ctx context.Context, path string, own func([]byte, zk.Stat) bool, changes ...change) (found bool, err error) {
+	var ops []zk.Op
+	size := 0
+	for _, ch := range changes {
+		ops, size = append(ops, ch.op), size+ch.size
+	}
 	err = retry(ctx, func() error {
 		data, stat, err := b.latest(ctx, path)
 		if err != nil || !own(data, stat) {
@@ -64,7 +150,7 @@ func (b base) removeOwn(ctx context.Context, path string, own func([]byte, zk.St
 		}
 		found = true
 		_, err = b.c.Multi(ctx, append(ops, zk.DeleteOp(path, zk.AnyVersion))...)
-		return err
+		return checkSize(err, size)
 	})
 	return found, err
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"paddock/zk"
 	"paddock/zk/recipes"
 )
 
@@ -31,6 +32,57 @@ func ExampleQueue() {
 	// Output:
 	// failed: resize cat.png
 	// done: resize cat.png
+}
+
+// A job that fails makes way for the others.
+func ExampleItem_Requeue() {
+	ctx := context.Background()
+	c, stop := exampleClient()
+	defer stop()
+
+	jobs := recipes.NewQueue(c, "/jobs")
+	check(jobs.Put(ctx, []byte("resize broken.png")))
+	check(jobs.Put(ctx, []byte("resize cat.png")))
+
+	item, err := jobs.Take(ctx)
+	check(err)
+	check(item.Requeue(ctx))
+
+	item, err = jobs.Take(ctx)
+	check(err)
+	fmt.Printf("%s\n", item.Data)
+	check(item.Ack(item.Context()))
+	// Output: resize cat.png
+}
+
+// A worker outlasts a job that fails, and the end of its session.
+func ExampleQueue_Consume() {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	c, stop := exampleClient()
+	defer stop()
+	for _, job := range []string{"broken.png", "cat.png"} {
+		check(recipes.NewQueue(c, "/jobs").Put(ctx, []byte(job)))
+	}
+
+	resize := func(_ context.Context, item *recipes.Item) error {
+		if string(item.Data) == "broken.png" {
+			return fmt.Errorf("%s is not an image", item.Data)
+		}
+		fmt.Printf("resized %s\n", item.Data)
+		cancel() // this worker needs only one job
+		return nil
+	}
+	conn := recipes.NewConnector(func(ctx context.Context) (*zk.Client, error) { return zk.Connect(ctx, c.Server()) })
+	defer conn.Close()
+	err := conn.Run(ctx, func(c *zk.Client) error {
+		return recipes.NewQueue(c, "/jobs").Consume(ctx, resize, func(err error) { fmt.Println(err) })
+	})
+	fmt.Println(err)
+	// Output:
+	// broken.png is not an image
+	// resized cat.png
+	// context canceled
 }
 
 // An urgent alert overtakes an earlier one.

@@ -3,12 +3,10 @@
 package recipes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
-	"time"
 
 	"paddock/zk"
 )
@@ -22,7 +20,10 @@ type queue struct {
 	kind    queueKind
 	prefix  string // of the items' names
 	invalid error  // the error of every call, if the options do not fit the kind
-	backlog backlog
+
+	backlog  *backlog
+	receipts *receipts
+	spare    chan string // offers the place in line of a Take that has timed out
 }
 
 func newQueue(b base, kind queueKind) *queue {
@@ -42,210 +43,181 @@ func newQueue(b base, kind queueKind) *queue {
 	case b.lockPath == b.path:
 		q.invalid = fmt.Errorf("recipes: the queue %s is its own lock path: %w", b.path, zk.ErrBadArguments)
 	}
+	q.backlog, q.receipts, q.spare = newBacklog(q), &receipts{base: q.at(q.lockPath)}, make(chan string)
 	return q
 }
 
-// Take waits for an item and claims it. The caller must then call [Item.Ack] or
-// [Item.Release].
+// Take waits for an item and claims it. The caller must then call [Item.Ack],
+// [Item.Release] or [Item.Requeue].
 //
-// If a znode is not a valid item, Take fails with [ErrMalformed]. The znode
-// remains, and later calls skip it.
+// If a znode is not a valid item or cannot be read, Take fails with [ErrMalformed].
+// The znode remains, and later calls skip it until it is mended.
 func (q *queue) Take(ctx context.Context) (*Item, error) {
-	item, err := q.TryTake(ctx)
-	if errors.Is(err, ErrEmpty) {
-		err = retry(ctx, func() error {
-			item, err = q.wait(ctx)
-			return err
-		})
+	defer q.backlog.use()()
+	item, err := q.look(ctx)
+	if err == ErrEmpty || err == errMissed {
+		return (&waiter{q: q}).wait(ctx)
 	}
 	return item, err
 }
 
 // TryTake is like Take, but fails with [ErrEmpty] if no item is available.
 func (q *queue) TryTake(ctx context.Context) (*Item, error) {
-	item, _, err := q.next(ctx)
-	return item, err
+	defer q.backlog.use()()
+	for pace := newBackoff(); ; {
+		if item, err := q.look(ctx); err != errMissed {
+			return item, err
+		}
+		if err := pace.wait(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Consume takes one item after another and calls work. The context of work ends when
+// the item may be lost or ctx is done; work must then return. If work succeeds, Consume
+// acknowledges the item. If it fails before its context has ended, Consume requeues the
+// item, and pauses for up to a second.
+//
+// Consume goes on after a failure of work, an item that it has lost, and [ErrMalformed].
+// It passes these errors to report, which may be nil. It ends when ctx is done, the
+// client stops, or the server refuses the consumer. Its error is never nil. Call it in
+// [Connector.Run] to go on in a new session.
+func (q *queue) Consume(ctx context.Context, work func(context.Context, *Item) error, report func(error)) error {
+	if report == nil {
+		report = func(error) {}
+	}
+	failed := false
+	for {
+		err := retryIf(ctx, func(error) bool { return failed }, func() error {
+			failed = false
+			item, err := q.Take(ctx)
+			if errors.Is(err, ErrMalformed) {
+				report(err)
+				return nil
+			}
+			if err != nil {
+				return err
+			}
+			failure, err := item.process(ctx, work)
+			if failure != nil {
+				report(failure)
+			}
+			if errors.Is(err, ErrLost) {
+				report(err)
+			} else if err != nil {
+				return err
+			}
+			failed = failure != nil
+			return failure
+		})
+		if err != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+	}
 }
 
 // Len returns the number of items, including those that are held or not due. The
 // items of one putMulti of Curator count as one.
 func (q *queue) Len(ctx context.Context) (int, error) {
-	entries, _, err := q.entries(ctx)
+	entries, err := q.entries(ctx)
 	return len(entries), err
+}
+
+// entries lists the items in no particular order.
+func (q *queue) entries(ctx context.Context) (entries []entry, err error) {
+	if q.invalid != nil {
+		return nil, q.invalid
+	}
+	names, err := q.children(ctx, q.path)
+	for _, name := range names {
+		if e, ok := q.parse(name); ok {
+			entries = append(entries, e)
+		}
+	}
+	return entries, err
+}
+
+// look brings the backlog up to date, and makes one attempt at its first item.
+func (q *queue) look(ctx context.Context) (*Item, error) {
+	if q.invalid != nil {
+		return nil, q.invalid
+	}
+	for {
+		if err := q.backlog.update(ctx, false); err != nil {
+			return nil, err
+		}
+		if item, err := q.first(ctx); item != nil || err != nil {
+			return item, err
+		}
+	}
+}
+
+// first opens the first available item of the backlog.
+func (q *queue) first(ctx context.Context, with ...zk.Op) (*Item, error) {
+	e, ok := q.backlog.pick()
+	if !ok {
+		return nil, ErrEmpty
+	}
+	item, err := q.open(ctx, e, with...)
+	q.backlog.tried(e, err)
+	return item, err
 }
 
 func (q *queue) put(ctx context.Context, label string, data []byte) error {
 	if q.invalid != nil {
 		return q.invalid
 	}
+	for ch := q.addition(label, data, q.acl); ; {
+		if err := q.receipts.commit(ctx, ch); !errors.Is(err, zk.ErrNoNode) {
+			return q.explain(err)
+		}
+		if err := q.ensureDir(ctx, q.path); err != nil {
+			return err
+		}
+		if err := q.ensureDir(ctx, q.lockPath); forbidden(err) {
+			q.receipts.refuse()
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// addition returns the change that adds an item.
+func (q *queue) addition(label string, data []byte, acl []zk.ACL) change {
 	if q.layout == Curator {
 		data = encodeItems(data)
 	} else if data == nil {
 		data = []byte{} // kazoo reads null as "no item"
 	}
-	op := zk.CreateOp(q.child(q.prefix+label), data, q.acl, zk.Sequential)
-	for {
-		if err := q.commit(ctx, q.lockPath, op, len(data)); !errors.Is(err, zk.ErrNoNode) {
-			return err
-		}
-		// These are not containers: the numbers must not restart, and other clients
-		// create the two only once.
-		for _, dir := range []string{q.path, q.lockPath} {
-			if err := q.ensure(ctx, dir, []byte{}); err != nil {
-				return err
-			}
-		}
-	}
+	return change{op: zk.CreateOp(q.child(q.prefix+label), data, acl, zk.Sequential), size: len(data)}
 }
 
-// wait looks for an item whenever one may have been added, released or become due.
-func (q *queue) wait(ctx context.Context) (*Item, error) {
-	var events [2]<-chan zk.Event
-	for i, dir := range []string{q.path, q.lockPath} {
-		w, err := q.c.AddWatch(ctx, dir, zk.Persistent)
-		if err != nil {
-			return nil, err
-		}
-		defer w.Close()
-		events[i] = w.Events()
+// explain adds advice to the error of an addition.
+func (q *queue) explain(err error) error {
+	if errors.Is(err, zk.ErrNodeExists) {
+		return fmt.Errorf("recipes: %s has used up its sequence numbers: delete it when it is empty: %w", q.path, err)
 	}
-	var due <-chan time.Time
-	for {
-		if len(events[0])+len(events[1]) == 0 { // one look serves a burst of events
-			item, nextDue, err := q.next(ctx)
-			if !errors.Is(err, ErrEmpty) {
-				return item, err
-			}
-			if due = nil; !nextDue.IsZero() {
-				due = time.After(time.Until(nextDue))
-			}
-		}
-		var err error
-		select {
-		case ev := <-events[0]:
-			err = gap(ev)
-		case ev := <-events[1]:
-			err = gap(ev)
-		case <-due:
-		case <-ctx.Done():
-			err = ctx.Err()
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
+	return err
 }
 
-// maxMisses is how many items a consumer loses to others before it updates its backlog.
-const maxMisses = 8
-
-// next claims the first available item. With ErrEmpty it returns when the next
-// item is due, or the zero time.
-func (q *queue) next(ctx context.Context) (*Item, time.Time, error) {
-	if err := q.checkBacklog(ctx); err != nil {
-		return nil, time.Time{}, err
-	}
-	for {
-		for range maxMisses {
-			e, ok := q.backlog.pop()
-			if !ok {
-				break
-			}
-			item, err := q.open(ctx, e)
-			if err != nil {
-				q.backlog.clear() // e keeps its place
-			}
-			if item != nil || err != nil {
-				return item, time.Time{}, err
-			}
-		}
-		if q.trimBacklog(ctx) {
-			continue
-		}
-		if due, err := q.fillBacklog(ctx); err != nil {
-			return nil, due, err
-		}
-	}
-}
-
-// checkBacklog clears the backlog if a new item may belong before it.
-func (q *queue) checkBacklog(ctx context.Context) error {
-	if q.kind == plainQueue || q.kind == idQueue {
-		return nil
-	}
+// ensureDir creates one of the queue's directories. It looks first, because a server checks
+// the permission to create a znode before it checks whether the znode exists.
+func (q *queue) ensureDir(ctx context.Context, dir string) error {
 	return retry(ctx, func() error {
-		stat, _, err := q.c.Exists(ctx, q.path)
-		q.backlog.clearIfGrown(stat)
+		_, exists, err := q.c.Exists(ctx, dir)
+		if exists || err != nil {
+			return ignore(err, zk.ErrNoAuth)
+		}
+		_, err = q.lasting().makeDir(ctx, dir)
 		return err
 	})
 }
 
-// trimBacklog drops the first entries of a long backlog that others have taken, and reports
-// whether it has reached an available one. Without it, each of many consumers would list the
-// queue for each item. After an error the caller lists, and that retries or reports it.
-func (q *queue) trimBacklog(ctx context.Context) bool {
-	head := q.backlog.head()
-	if len(head) == 0 {
-		return false
-	}
-	claims := q.c.Async(ctx, zk.ChildrenOp(q.lockPath))
-	items := make([]*zk.Future[zk.OpResult], len(head))
-	for i, e := range head {
-		items[i] = q.c.Async(ctx, zk.ExistsOp(q.child(e.name)))
-	}
-	claimed, err := claims.Wait()
-	if err != nil {
-		return false
-	}
-	for i, e := range head {
-		if item, err := items[i].Wait(); err != nil || item.Exists && !slices.Contains(claimed.Names, e.name) {
-			return err == nil
-		}
-		q.backlog.drop(e)
-	}
-	return false
-}
-
-// fillBacklog lists the available items. If there are none, its results are those of next.
-func (q *queue) fillBacklog(ctx context.Context) (due time.Time, err error) {
-	entries, stat, err := q.entries(ctx)
-	if err != nil {
-		return due, err
-	}
-	claims, err := q.children(ctx, q.lockPath)
-	if err != nil {
-		return due, err
-	}
-	slices.Sort(claims)
-	entries = slices.DeleteFunc(entries, func(e entry) bool {
-		_, claimed := slices.BinarySearch(claims, e.name)
-		return claimed
-	})
-	slices.SortFunc(entries, entry.compare)
-	now := time.Now().UnixMilli()
-	if i := slices.IndexFunc(entries, func(e entry) bool { return e.due > now }); i >= 0 {
-		entries, due = entries[:i], time.UnixMilli(entries[i].due)
-	}
-	if q.backlog.fill(entries, stat) == 0 {
-		return due, ErrEmpty
-	}
-	return due, nil
-}
-
-// entries lists the items in no particular order, with the Stat of their parent.
-func (q *queue) entries(ctx context.Context) (entries []entry, stat zk.Stat, err error) {
-	if q.invalid != nil {
-		return nil, stat, q.invalid
-	}
-	var names []string
-	err = retry(ctx, func() error {
-		names, stat, err = q.c.ChildrenWithStat(ctx, q.path)
-		return ignore(err, zk.ErrNoNode)
-	})
-	for _, name := range names {
-		if strings.HasPrefix(name, q.prefix) {
-			entries = append(entries, q.kind.parse(name))
-		}
-	}
-	return entries, stat, err
+// lasting returns a base that makes no containers. The numbers of the items must not
+// restart, and other clients create the directories only once.
+func (q *queue) lasting() base {
+	b := q.base
+	b.layout = Kazoo
+	return b
 }

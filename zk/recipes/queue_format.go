@@ -6,8 +6,10 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"fmt"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // A queueKind says what the name of an item has between its prefix and its number.
@@ -28,21 +30,32 @@ type entry struct {
 	rank string // orders entries that are due together
 }
 
-func (k queueKind) parse(name string) entry {
+// parse reports whether name is that of an item.
+func (q *queue) parse(name string) (entry, bool) {
 	e := entry{name: name, rank: name}
 	_, rest, _ := strings.Cut(name, "|")
 	label, number, ok := strings.Cut(rest, "|")
 	switch {
-	case ok && k == idQueue:
+	case ok && q.kind == idQueue:
 		e.id, e.rank = label, number
-	case ok && k == delayQueue:
+	case ok && q.kind == delayQueue:
 		e.due, _ = strconv.ParseInt(label, 16, 64) // without a time, the item is due
 	}
-	return e
+	return e, strings.HasPrefix(name, q.prefix)
 }
 
+// numberLength is the length of the number that ends a sequential name.
+const numberLength = 10
+
+// label returns what the name of an item has between its prefix and its number.
+func (q *queue) label(name string) string {
+	return name[len(q.prefix):max(len(name)-numberLength, len(q.prefix))]
+}
+
+func dueLabel(due time.Time) string { return fmt.Sprintf("|%08X|", max(due.UnixMilli(), 0)) }
+
 func (e entry) compare(other entry) int {
-	return cmp.Or(cmp.Compare(e.due, other.due), strings.Compare(e.rank, other.rank))
+	return cmp.Or(cmp.Compare(e.due, other.due), strings.Compare(e.rank, other.rank), strings.Compare(e.name, other.name))
 }
 
 // A znode of Curator holds any number of items: a header, then for each item a

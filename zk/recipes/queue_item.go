@@ -6,7 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync/atomic"
+	"time"
 
 	"paddock/zk"
 )
@@ -17,137 +20,169 @@ type Item struct {
 	ID   string // only in an [IDQueue]
 
 	claim    *claim
-	ack      zk.Op
-	lease    context.Context
+	stored   []byte // a copy of Data, which the caller may modify
+	ack      change
+	ctx      holdContext
+	cancel   context.CancelCauseFunc
 	endLease context.CancelFunc
 	ended    atomic.Bool
 }
 
 // Context returns a context that ends before the session can expire and another
-// consumer can receive the item. It also ends with Ack or Release, and the caller
-// must call one of these in any case.
-func (it *Item) Context() context.Context { return it.lease }
+// consumer can receive the item. Its causes are those of [Hold.Context]. It also ends
+// with Ack, Release or Requeue, and the caller must call one of these in any case.
+//
+// These three accept the item's own context, or one derived from it. They then wait until
+// its deadline, and for at most the session timeout.
+func (it *Item) Context() context.Context { return it.ctx }
 
 // Ack removes the item from the queue. It succeeds at most once among all
 // consumers. The error is [ErrLost] if the claim or the item is gone. If ctx ends
 // first, the removal continues in the background.
-func (it *Item) Ack(ctx context.Context) error { return it.end(ctx, it.ack) }
+func (it *Item) Ack(ctx context.Context) error {
+	return it.end(ctx, func(ctx context.Context) error { return it.claim.end(ctx, it.ack) })
+}
 
 // Release returns the item to its place in the queue. If ctx ends first, that
-// continues in the background. After Ack it does nothing, so it can be deferred.
-func (it *Item) Release(ctx context.Context) error { return ignore(it.end(ctx), ErrLost) }
+// continues in the background. After Ack or Requeue it does nothing, so it can be deferred.
+func (it *Item) Release(ctx context.Context) error {
+	return ignore(it.end(ctx, func(ctx context.Context) error { return it.claim.end(ctx) }), ErrLost)
+}
 
-func (it *Item) end(ctx context.Context, ops ...zk.Op) error {
+// Requeue moves the item to the end of the queue, so that a job that fails does not block
+// the others. In a [DelayQueue] the item becomes due now. Where there are priorities, it
+// gets that of the last item. It keeps its id and its ACL; if the consumer may not see
+// all of that ACL, the item gets the one of [WithACL].
+//
+// Requeue is one transaction, and otherwise like Ack. If the server refuses it, the item
+// returns to its place.
+func (it *Item) Requeue(ctx context.Context) error {
+	return it.end(ctx, func(ctx context.Context) error {
+		add, err := it.successor(ctx)
+		if err != nil {
+			it.claim.abandon()
+			return err
+		}
+		return it.claim.q.explain(it.claim.end(ctx, it.ack, add))
+	})
+}
+
+// end ends the context before f lets the next consumer in.
+func (it *Item) end(ctx context.Context, f func(context.Context) error) error {
 	if it.ended.Swap(true) {
 		return ErrLost
 	}
+	it.cancel(nil)
 	it.endLease()
-	return it.claim.end(ctx, ops...)
+	ctx, cancel := it.ctx.outlive(ctx, it.claim.q.c.SessionTimeout())
+	defer cancel()
+	return complete(ctx, f)
 }
 
-// open claims and reads an item. It returns nil if the item is held or gone.
-func (q *queue) open(ctx context.Context, e entry) (*Item, error) {
-	cl, err := q.claim(ctx, e.name)
-	if cl == nil {
+// successor returns the change that adds a copy of the item behind all others.
+func (it *Item) successor(ctx context.Context) (change, error) {
+	q, name := it.claim.q, it.claim.name
+	var acl []zk.ACL
+	err := retry(ctx, func() (err error) {
+		acl, _, err = q.c.GetACL(ctx, q.child(name))
+		return err
+	})
+	if errors.Is(err, zk.ErrNoNode) {
+		return change{}, ErrLost
+	}
+	if slices.ContainsFunc(acl, func(a zk.ACL) bool { return a.Scheme == "digest" && strings.HasSuffix(a.ID, ":x") }) {
+		acl = q.acl // the server has hidden a password's hash
+	}
+	label := q.label(name)
+	switch {
+	case q.kind == delayQueue:
+		label = dueLabel(time.Now())
+	case q.kind == priorityQueue && err == nil:
+		defer q.backlog.use()()
+		err = q.backlog.update(ctx, false)
+		label = q.label(max(name, q.backlog.last()))
+	}
+	return q.addition(label, it.stored, acl), err
+}
+
+// process calls work, and ends the item as [Queue.Consume] says. It returns the failure of
+// work and the error of the end.
+func (it *Item) process(ctx context.Context, work func(context.Context, *Item) error) (failure, err error) {
+	defer it.Release(it.ctx) // after a panic
+	defer context.AfterFunc(ctx, func() { it.cancel(context.Cause(ctx)) })()
+	switch failure = work(it.ctx, it); {
+	case it.ended.Load():
+		return failure, nil
+	case failure == nil:
+		err = it.Ack(it.ctx)
+	case it.ctx.Err() == nil:
+		err = it.Requeue(it.ctx)
+	default:
+		if failure = context.Cause(it.ctx); ctx.Err() != nil {
+			failure = nil
+		}
+		err = it.Release(it.ctx)
+	}
+	if errors.Is(err, context.DeadlineExceeded) { // the end continues in the background
+		return errors.Join(failure, fmt.Errorf("%w: no server has confirmed the end of an item", ErrUnknownOutcome)), nil
+	}
+	return failure, err
+}
+
+// open claims and reads an item, and applies with in the transaction of the claim. It
+// returns nil and no error if the claimed znode has no item.
+func (q *queue) open(ctx context.Context, e entry, with ...zk.Op) (*Item, error) {
+	cl, err := q.claim(ctx, e.name, with...)
+	if err != nil {
 		return nil, err
 	}
 	path := q.child(e.name)
-	it := &Item{ID: e.id, claim: cl, ack: zk.DeleteOp(path, zk.AnyVersion)}
-	items, err := q.read(ctx, e.name)
+	it := &Item{ID: e.id, claim: cl, ack: change{op: zk.DeleteOp(path, zk.AnyVersion)}}
+	items, err := q.read(ctx, path)
 	if err == nil && len(items) == 0 {
-		return nil, ignore(cl.end(ctx, it.ack), ErrLost)
+		return nil, ignore(complete(ctx, func(ctx context.Context) error { return cl.end(ctx, it.ack) }), ErrLost)
 	}
+	var lease context.Context
 	if err == nil {
-		it.lease, it.endLease, err = q.c.Lease(ctx)
+		lease, it.endLease, err = q.c.Lease(ctx)
 	}
 	if err != nil {
 		cl.abandon()
 		return nil, ignore(err, zk.ErrNoNode)
 	}
-	if it.Data = items[0]; len(items) > 1 {
-		it.ack, cl.hasMore = zk.SetOp(path, encodeItems(items[1:]...), zk.AnyVersion), true
+	if it.Data, it.stored = items[0], slices.Clone(items[0]); len(items) > 1 {
+		it.ack.op = zk.SetOp(path, encodeItems(items[1:]...), zk.AnyVersion)
 	}
+	held, cancel := context.WithCancelCause(lease)
+	it.ctx, it.cancel = holdContext{held, lease}, cancel
+	go func() { cancel(cl.awaitLoss(held)) }()
 	return it, nil
 }
 
 // read returns the items of one znode.
-func (q *queue) read(ctx context.Context, name string) ([][]byte, error) {
+func (q *queue) read(ctx context.Context, path string) ([][]byte, error) {
 	var data []byte
+	var stat zk.Stat
 	err := retry(ctx, func() (err error) {
-		data, _, err = q.c.Get(ctx, q.child(name))
+		data, stat, err = q.c.Get(ctx, path)
 		return err
 	})
+	if large, ok := errors.AsType[*zk.ReplyTooLargeError](err); ok && !large.OtherCall || errors.Is(err, zk.ErrNoAuth) {
+		return nil, unreadable(err)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if q.layout == Kazoo {
-		return [][]byte{data}, nil
+	items, ok := [][]byte{data}, true
+	if q.layout == Curator {
+		items, ok = decodeItems(data)
 	}
-	items, ok := decodeItems(data)
-	if !ok {
-		q.backlog.skip(name)
-		return nil, fmt.Errorf("%w: %s is not an item of a queue", ErrMalformed, q.child(name))
+	if !ok || stat.NumChildren > 0 { // Ack could not delete a parent
+		return nil, fmt.Errorf("%w: %s is not an item of a queue", ErrMalformed, path)
 	}
 	return items, nil
 }
 
-// A claim is an ephemeral znode that keeps other consumers from an item.
-type claim struct {
-	q       *queue
-	path    string
-	token   string // the znode's data, which tells the consumers of one session apart
-	hasMore bool   // the item's znode remains after Ack
+func unreadable(err error) error {
+	return fmt.Errorf("%w: an item cannot be read: %w", ErrMalformed, err)
 }
-
-// claim claims the named item. It returns nil if the item is held or gone.
-func (q *queue) claim(ctx context.Context, name string) (*claim, error) {
-	cl := &claim{q: q, path: q.at(q.lockPath).child(name), token: q.layout.uuid()}
-	check, create := zk.CheckOp(q.child(name), zk.AnyVersion), zk.CreateOp(cl.path, []byte(cl.token), q.acl, zk.Ephemeral)
-	unknown := false // whether a failed attempt may have been applied
-	err := retry(ctx, func() error {
-		if unknown {
-			if data, stat, err := q.latest(ctx, cl.path); ignore(err, zk.ErrNoNode) != nil || cl.owns(data, stat) {
-				return err
-			}
-		}
-		for {
-			results, err := q.c.Multi(ctx, check, create)
-			unknown = unknown || transient(err) || ctx.Err() != nil
-			if len(results) == 0 || !errors.Is(results[1].Err, zk.ErrNoNode) {
-				return err
-			}
-			if err := q.ensure(ctx, q.lockPath, []byte{}); err != nil {
-				return err
-			}
-		}
-	})
-	if err == nil {
-		return cl, nil
-	}
-	if unknown {
-		cl.abandon()
-	}
-	return nil, ignore(ignore(err, zk.ErrNoNode), zk.ErrNodeExists)
-}
-
-func (cl *claim) owns(data []byte, _ zk.Stat) bool { return string(data) == cl.token }
-
-// end deletes the claim and applies ops with it. It deletes the claim even if they fail.
-func (cl *claim) end(ctx context.Context, ops ...zk.Op) error {
-	return complete(ctx, func(ctx context.Context) error {
-		found, err := cl.q.removeOwn(ctx, cl.path, cl.owns, ops...)
-		if err != nil && len(ops) > 0 {
-			cl.abandon()
-		}
-		if len(ops) == 0 || cl.hasMore {
-			cl.q.backlog.clear()
-		}
-		if err == nil && !found || errors.Is(err, zk.ErrNoNode) {
-			return ErrLost
-		}
-		return err
-	})
-}
-
-// abandon deletes the claim of a call that has failed.
-func (cl *claim) abandon() { cleanUp(func(ctx context.Context) { cl.end(ctx) }) }

@@ -6,12 +6,10 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -109,37 +107,6 @@ func TestUrgentItemOvertakesTheBacklog(t *testing.T) {
 		w.must(takeItem(w, q.queue, "min").Ack(w.ctx))
 		w.must(NewPriorityQueue(w.admin, "/q").Put(w.ctx, []byte("-2"), -2))
 		w.shows(drain(w, q.queue), "-2 -1 0 max")
-	})
-}
-
-// One of many consumers finds at each turn that the others have passed it.
-func TestOvertakenConsumerDoesNotListALongQueueAgain(t *testing.T) {
-	calm(t, func(w *world) {
-		for i := range 1500 {
-			w.store(fmt.Sprintf("/q/queue-%010d", i), string(encodeItems(fmt.Append(nil, i))))
-		}
-		lists := 0
-		c := w.server.Connect(zk.WithHooks(zk.Hooks{Call: func(_ context.Context, _ proto.OpCode, path string) func(zk.CallInfo) {
-			if path == "/q" {
-				lists++
-			}
-			return nil
-		}}))
-		slow, others, next := NewQueue(c, "/q"), NewQueue(w.admin, "/q"), 0
-		take := func(q *Queue) *Item {
-			next++
-			return takeItem(w, q.queue, fmt.Sprint(next-1))
-		}
-		for _, turn := range []struct{ acked, held, lists int }{{0, 0, 1}, {30, 0, 1}, {0, 30, 1}, {30, 30, 1}, {200, 0, 2}} {
-			for range turn.acked {
-				w.must(take(others).Ack(w.ctx))
-			}
-			for range turn.held {
-				take(others)
-			}
-			w.must(take(slow).Ack(w.ctx))
-			w.shows(lists, fmt.Sprint(turn.lists))
-		}
 	})
 }
 

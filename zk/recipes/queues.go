@@ -22,7 +22,8 @@ func WithLockPath(path string) Option { return func(o *options) { o.lockPath = p
 // An item stays in the queue until a consumer acknowledges it. If the consumer's
 // session ends first, another consumer receives the item again.
 //
-// All queues are safe for concurrent use.
+// All queues are safe for concurrent use. A consumer should keep its queue: from the
+// second item on, that follows the changes instead of listing the items.
 type Queue struct{ *queue }
 
 // NewQueue returns the queue at path.
@@ -31,7 +32,8 @@ func NewQueue(c *zk.Client, path string, opts ...Option) *Queue {
 }
 
 // Put adds an item, exactly once if it succeeds. If ctx or the session ends first,
-// the item was added at most once.
+// the item was added at most once. Without the permissions to create and delete a
+// receipt in the lock path, a lost reply gives [ErrUnknownOutcome].
 func (q *Queue) Put(ctx context.Context, data []byte) error {
 	if q.layout == Kazoo {
 		return q.put(ctx, "100-", data) // kazoo's default priority
@@ -72,7 +74,7 @@ func NewDelayQueue(c *zk.Client, path string, opts ...Option) *DelayQueue {
 
 // Put is like [Queue.Put]. It rounds due up to a millisecond.
 func (q *DelayQueue) Put(ctx context.Context, data []byte, due time.Time) error {
-	return q.put(ctx, fmt.Sprintf("|%08X|", max(due.Add(time.Millisecond-1).UnixMilli(), 0)), data)
+	return q.put(ctx, dueLabel(due.Add(time.Millisecond-1)), data)
 }
 
 // An IDQueue is like a [Queue], but an item has an id by which it can be removed.
@@ -94,7 +96,7 @@ func (q *IDQueue) Put(ctx context.Context, data []byte, id string) error {
 // Remove deletes the items with the given id, except those that consumers hold.
 // It returns how many it deleted.
 func (q *IDQueue) Remove(ctx context.Context, id string) (removed int, err error) {
-	entries, _, err := q.entries(ctx)
+	entries, err := q.entries(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -104,13 +106,14 @@ func (q *IDQueue) Remove(ctx context.Context, id string) (removed int, err error
 			continue
 		}
 		cl, err := q.claim(ctx, e.name)
+		if err == errMissed {
+			continue
+		}
 		if err != nil {
 			return removed, err
 		}
-		if cl == nil {
-			continue
-		}
-		if err := cl.end(ctx, zk.DeleteOp(q.child(e.name), zk.AnyVersion)); err != nil {
+		drop := change{op: zk.DeleteOp(q.child(e.name), zk.AnyVersion)}
+		if err := complete(ctx, func(ctx context.Context) error { return cl.end(ctx, drop) }); err != nil {
 			return removed, err
 		}
 		removed++

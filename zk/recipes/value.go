@@ -15,18 +15,29 @@ import (
 // [WatchNode] to follow its changes. A Value is safe for concurrent use.
 //
 // A change that succeeds was applied exactly once. If the context or the session
-// ends first, it was applied at most once. Each change briefly creates a child of
-// the znode, and needs the permissions to create and delete it.
-type Value struct{ base }
+// ends first, it was applied at most once. A change needs only the permissions to read
+// and write. Without those to create and delete a child, which serves as a receipt, a
+// lost reply may give [ErrUnknownOutcome].
+type Value struct {
+	base
+	receipts *receipts
+}
 
 // NewValue returns the value at path.
 func NewValue(c *zk.Client, path string, opts ...Option) *Value {
-	return &Value{newBase(c, path, opts)}
+	b := newBase(c, path, opts)
+	return &Value{b, &receipts{base: b}}
 }
 
-// Get returns the value. It sees every change that was complete before the call.
-func (v *Value) Get(ctx context.Context) ([]byte, error) {
-	data, _, err := v.read(ctx)
+// Get returns the value. It sees every change that was complete before the call, unless
+// the client is connected to a read-only server.
+func (v *Value) Get(ctx context.Context) (data []byte, err error) {
+	err = retry(ctx, func() error {
+		if err = ignore(v.c.Sync(ctx, v.path), zk.ErrNotReadOnly); err == nil {
+			data, _, err = v.c.Get(ctx, v.path)
+		}
+		return err
+	})
 	return data, ignore(err, zk.ErrNoNode)
 }
 
@@ -50,9 +61,10 @@ func (v *Value) CompareAndSwap(ctx context.Context, old, data []byte) (bool, err
 }
 
 // Update replaces the value with the result of f. It calls f again if another
-// change comes first. If f fails, Update changes nothing and returns that error.
+// change comes first, after a pause that grows. If f fails, Update changes nothing and
+// returns that error.
 func (v *Value) Update(ctx context.Context, f func(old []byte) ([]byte, error)) error {
-	for {
+	for pace := newBackoff(); ; {
 		old, stat, err := v.read(ctx)
 		missing := errors.Is(err, zk.ErrNoNode)
 		if err != nil && !missing {
@@ -63,6 +75,9 @@ func (v *Value) Update(ctx context.Context, f func(old []byte) ([]byte, error)) 
 			return err
 		}
 		if conflict, err := v.write(ctx, data, stat.Version, missing); !conflict {
+			return err
+		}
+		if err := pace.wait(ctx); err != nil {
 			return err
 		}
 	}
@@ -83,10 +98,10 @@ func (v *Value) write(ctx context.Context, data []byte, version int32, missing b
 	}
 	if missing {
 		err = v.withParents(ctx, v.path, func() error {
-			return v.commit(ctx, v.path, zk.CreateOp(v.path, data, v.acl, 0), len(data))
+			return v.receipts.commit(ctx, change{op: zk.CreateOp(v.path, data, v.acl, 0), size: len(data)})
 		})
 		return errors.Is(err, zk.ErrNodeExists), err
 	}
-	err = v.commit(ctx, v.path, zk.SetOp(v.path, data, version), len(data))
+	err = v.receipts.commit(ctx, change{op: zk.SetOp(v.path, data, version), size: len(data), versioned: true})
 	return errors.Is(err, zk.ErrBadVersion) || errors.Is(err, zk.ErrNoNode), err
 }

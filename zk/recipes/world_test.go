@@ -138,9 +138,11 @@ func (w *world) heal() {
 }
 
 // connect opens a session through a proxy.
-func (w *world) connect() *zk.Client {
+func (w *world) connect() *zk.Client { return w.connectFor(sessionTimeout) }
+
+func (w *world) connectFor(timeout time.Duration) *zk.Client {
 	p := &proxy{w: w}
-	c, err := zk.Connect(w.life, w.server.Addr(), zk.WithDialer(p.dial), zk.WithSessionTimeout(sessionTimeout))
+	c, err := zk.Connect(w.life, w.server.Addr(), zk.WithDialer(p.dial), zk.WithSessionTimeout(timeout))
 	w.must(err)
 	w.mu.Lock()
 	defer w.mu.Unlock()

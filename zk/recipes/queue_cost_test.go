@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recipes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"paddock/proto"
+	"paddock/zk"
+	"paddock/zktest"
+)
+
+// writes returns the number of transactions so far, including the refused ones.
+func writes(tb testing.TB, c *zk.Client) int64 {
+	if _, _, err := c.Exists(tb.Context(), "/"); err != nil {
+		tb.Fatal(err)
+	}
+	return int64(c.LastZxid())
+}
+
+// A crowd is the consumers of /q.
+type crowd struct {
+	w    *world
+	ctx  context.Context
+	done chan string
+}
+
+func newCrowd(w *world) *crowd {
+	ctx, cancel := context.WithCancel(w.ctx)
+	w.t.Cleanup(cancel)
+	w.server.SlowDisk(2 * time.Millisecond) // so that claims overlap
+	return &crowd{w, ctx, make(chan string, 1000)}
+}
+
+// add starts a consumer that acknowledges what take returns, and lets it join the line.
+func (cr *crowd) add(take func(context.Context) (*Item, error)) {
+	cr.w.processes.Go(func() {
+		for cr.ctx.Err() == nil {
+			item, err := take(cr.ctx)
+			if sessionOver(err) {
+				return
+			}
+			if err == nil && item.Ack(cr.ctx) == nil {
+				cr.done <- string(item.Data)
+			}
+		}
+	})
+	time.Sleep(20 * time.Millisecond)
+}
+
+// costs puts rounds of jobs, and checks the writes for each job and how long a round takes.
+func (cr *crowd) costs(q *queue, rounds, jobs int, limit int64, wait time.Duration) {
+	w := cr.w
+	w.t.Helper()
+	for round := range rounds {
+		before, start := writes(w.t, w.admin), time.Now()
+		for range jobs {
+			w.processes.Go(func() { w.must(putAny(w.ctx, q, []byte("job"))) })
+		}
+		for range jobs {
+			select {
+			case <-cr.done:
+			case <-w.ctx.Done():
+				w.t.Fatal("a job was not done")
+			}
+		}
+		took := time.Since(start)
+		time.Sleep(3 * time.Second)
+		if n := (writes(w.t, w.admin) - before) / int64(jobs); n > limit || took > wait {
+			w.t.Errorf("round %d: %d writes for a job, in %v; want at most %d in %v", round, n, took, limit, wait)
+		}
+	}
+}
+
+// queueKinds are all queues in all layouts.
+var queueKinds = map[string]func(*zk.Client) *queue{
+	"plain":    func(c *zk.Client) *queue { return NewQueue(c, "/q").queue },
+	"priority": func(c *zk.Client) *queue { return NewPriorityQueue(c, "/q").queue },
+	"delay":    func(c *zk.Client) *queue { return NewDelayQueue(c, "/q").queue },
+	"id":       func(c *zk.Client) *queue { return NewIDQueue(c, "/q").queue },
+	"kazoo":    func(c *zk.Client) *queue { return NewQueue(c, "/q", WithLayout(Kazoo)).queue },
+}
+
+func eachQueue(t *testing.T, scenario func(w *world, open func(*zk.Client) *queue)) {
+	for name, open := range queueKinds {
+		t.Run(name, func(t *testing.T) { calm(t, func(w *world) { scenario(w, open) }) })
+	}
+}
+
+func TestJobCostsFewWritesWithIdleConsumers(t *testing.T) {
+	eachQueue(t, func(w *world, open func(*zk.Client) *queue) {
+		cr, q := newCrowd(w), open(w.admin)
+		w.must(q.ensureDir(w.ctx, q.path))
+		for range 100 {
+			cr.add(open(w.server.Connect()).Take)
+		}
+		cr.costs(q, 3, 1, 6, patience)
+		cr.costs(q, 1, 30, 10, time.Second)
+	})
+}
+
+func TestLinePassesConsumersThatDoNotAct(t *testing.T) {
+	pause := func(w *world, c *zk.Client) { w.stop(c, 3*time.Second) }
+	crash := func(_ *world, c *zk.Client) { c.Detach() }
+	for name, tc := range map[string]struct {
+		absent int
+		how    func(*world, *zk.Client)
+		wait   time.Duration
+	}{
+		"one is paused":    {1, pause, 2 * patience},
+		"one is slow":      {1, func(w *world, c *zk.Client) { w.stop(c, patience) }, 2 * patience},
+		"one is gone":      {1, crash, 2 * patience},
+		"half are paused":  {50, pause, 2 * time.Second},
+		"all but one gone": {99, crash, 3 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			calm(t, func(w *world) {
+				cr, q := newCrowd(w), NewQueue(w.admin, "/q").queue
+				w.must(q.ensureDir(w.ctx, q.path))
+				var clients []*zk.Client
+				for range 100 {
+					c := w.connectFor(40 * time.Second)
+					cr.add(NewQueue(c, "/q").Take)
+					clients = append(clients, c)
+				}
+				for _, c := range clients[:tc.absent] {
+					tc.how(w, c)
+				}
+				cr.costs(q, 1, 1, 10, tc.wait)
+				cr.costs(q, 2, 1, 6, patience)
+			})
+		})
+	}
+}
+
+func TestPassedConsumerStillGetsItems(t *testing.T) {
+	calm(t, func(w *world) {
+		cr, q, slow := newCrowd(w), NewQueue(w.admin, "/q"), w.connect()
+		cr.add(NewQueue(slow, "/q").Take)
+		w.processes.Go(func() { takeItem(w, NewQueue(w.admin, "/q").queue, "first") })
+		w.settle()
+		w.stop(slow, time.Second)
+		w.must(q.Put(w.ctx, []byte("first")))
+		time.Sleep(2 * time.Second)
+		w.must(q.Put(w.ctx, []byte("second")))
+		w.shows(<-cr.done, "second")
+	})
+}
+
+func TestSlowEnsembleStartsNoRace(t *testing.T) {
+	calm(t, func(w *world) {
+		e := w.patientEnsemble()
+		w.admin = e.Connect()
+		cr, q := newCrowd(w), NewQueue(w.admin, "/q").queue
+		w.must(q.ensureDir(w.ctx, q.path))
+		for range 30 {
+			cr.add(NewQueue(e.Connect(), "/q").Take)
+		}
+		for _, s := range e.Servers() {
+			s.SlowDisk(700 * time.Millisecond)
+		}
+		cr.costs(q, 2, 1, 10, time.Minute)
+	})
+}
+
+// Curator, kazoo and earlier versions of this package claim without looking at the line.
+func TestLineBesideAConsumerThatIgnoresIt(t *testing.T) {
+	calm(t, func(w *world) {
+		cr, q, c := newCrowd(w), NewQueue(w.admin, "/q"), w.server.Connect()
+		w.must(q.ensureDir(w.ctx, q.path))
+		for range 100 {
+			cr.add(NewQueue(w.server.Connect(), "/q").Take)
+		}
+		cr.add(func(ctx context.Context) (*Item, error) {
+			names, _, watch, err := c.ChildrenWatch(ctx, "/q")
+			if err == nil && await(ctx, watch) == nil && len(names) == 0 {
+				return NewQueue(c, "/q").TryTake(ctx)
+			}
+			return nil, ErrEmpty
+		})
+		cr.costs(q.queue, 5, 1, 10, patience)
+	})
+}
+
+func TestConsumerThatPollsKeepsItsPlace(t *testing.T) {
+	calm(t, func(w *world) {
+		q := NewQueue(w.server.Connect(), "/q")
+		poll := func() {
+			_, err := q.Take(w.within(100 * time.Millisecond))
+			w.failsWith(err, context.DeadlineExceeded)
+			time.Sleep(10 * time.Millisecond)
+		}
+		poll()
+		before := writes(w.t, w.admin)
+		for range 20 {
+			poll()
+		}
+		w.shows(writes(w.t, w.admin)-before, "0")
+		w.lists("/q-locks", "[]")
+		time.Sleep(backlogLife + time.Second)
+		w.failsWith(q.c.CheckWatches(w.ctx, "/q", zk.WatchAny), zk.ErrNoWatcher)
+	})
+}
+
+func TestBusyQueueIsNotListedForEachItem(t *testing.T) {
+	eachQueue(t, func(w *world, open func(*zk.Client) *queue) {
+		producer := open(w.admin)
+		var lists atomic.Int32
+		consumer := open(w.server.Connect(zk.WithHooks(zk.Hooks{Call: func(_ context.Context, op proto.OpCode, path string) func(zk.CallInfo) {
+			if path == producer.path && (op == proto.OpGetChildren || op == proto.OpGetChildren2) {
+				lists.Add(1)
+			}
+			return nil
+		}})))
+		for i := range 150 {
+			w.must(putAny(w.ctx, producer, fmt.Append(nil, i)))
+			time.Sleep(time.Second)
+			if i >= 50 { // another consumer takes every second item
+				w.must(takeItem(w, []*queue{consumer, producer}[i%2], fmt.Sprint(i-50)).Ack(w.ctx))
+			}
+		}
+		w.shows(lists.Load(), "2")
+	})
+}
+
+// addTogether lets each client add n times, and returns the writes for each addition.
+func addTogether(tb testing.TB, clients []*zk.Client, n int) float64 {
+	before := writes(tb, clients[0])
+	failures := make([]error, len(clients))
+	var running sync.WaitGroup
+	for i, c := range clients {
+		running.Go(func() {
+			for range n {
+				_, err := NewCounter(c, "/n").Add(tb.Context(), 1)
+				failures[i] = errors.Join(failures[i], err)
+			}
+		})
+	}
+	if running.Wait(); errors.Join(failures...) != nil {
+		tb.Fatal(errors.Join(failures...))
+	}
+	return float64(writes(tb, clients[0])-before) / float64(n*len(clients))
+}
+
+func connectMany(s *zktest.Server, n int) (clients []*zk.Client) {
+	for range n {
+		clients = append(clients, s.Connect())
+	}
+	return clients
+}
+
+func TestAddCostsFewWritesWithBusyClients(t *testing.T) {
+	calm(t, func(w *world) {
+		w.server.SlowDisk(2 * time.Millisecond)
+		clients := connectMany(w.server, 100)
+		for _, adds := range []int{1, 5} {
+			if n := addTogether(w.t, clients, adds); n > 10 {
+				w.t.Errorf("each of %d additions of a client costs %.1f writes", adds, n)
+			}
+		}
+		w.shows(results(NewCounter(w.admin, "/n").Get(w.ctx)), "[600 <nil>]")
+	})
+}
+
+// BenchmarkCrowd counts the transactions of a server whose disk takes 2 ms.
+func BenchmarkCrowd(b *testing.B) {
+	for _, size := range []int{10, 100} {
+		start := func(b *testing.B) []*zk.Client {
+			s := zktest.Start(b, zktest.WithSetting("maxClientCnxns", "0"))
+			s.SlowDisk(2 * time.Millisecond)
+			return connectMany(s, size)
+		}
+		b.Run(fmt.Sprint("counter/", size), func(b *testing.B) {
+			b.ReportMetric(addTogether(b, start(b), (b.N+size-1)/size), "writes/op")
+		})
+		b.Run(fmt.Sprint("idle/", size), func(b *testing.B) { benchmarkJobs(b, start(b), 1) })
+		b.Run(fmt.Sprint("busy/", size), func(b *testing.B) { benchmarkJobs(b, start(b), b.N) })
+	}
+}
+
+// benchmarkJobs keeps up to window jobs in a queue, which each client consumes.
+func benchmarkJobs(b *testing.B, clients []*zk.Client, window int) {
+	ctx, cancel := context.WithCancel(b.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	slots, c := make(chan struct{}, window), clients[0]
+	for _, c := range clients {
+		running.Go(func() {
+			NewQueue(c, "/q").Consume(ctx, func(ctx context.Context, it *Item) error {
+				defer func() { <-slots }()
+				return it.Ack(ctx)
+			}, func(err error) { b.Error(err) })
+		})
+	}
+	for line := []string{}; len(line) < len(clients); time.Sleep(10 * time.Millisecond) {
+		line, _ = c.Children(ctx, "/q-locks")
+	}
+	q, before := NewQueue(c, "/q"), writes(b, c)
+	b.ResetTimer()
+	for range b.N {
+		slots <- struct{}{}
+		running.Go(func() {
+			if err := q.Put(context.WithoutCancel(ctx), nil); err != nil {
+				b.Error(err)
+				<-slots
+			}
+		})
+	}
+	for range window {
+		slots <- struct{}{}
+	}
+	b.ReportMetric(float64(writes(b, c)-before)/float64(b.N), "writes/op")
+}
