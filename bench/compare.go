@@ -49,12 +49,18 @@ func compareMain(args []string) error {
 func tableMain(args []string) error {
 	var c comparison
 	fs := c.flags("table")
+	chart := fs.String("chart", "", "draw the headline figures into this SVG `file`")
 	fs.Parse(args)
 	if fs.NArg() > 0 {
 		return errors.New("table takes no servers; compare does")
 	}
-	err := c.run("table", []string{"paddock", "apache", "echo"})
+	err := c.run("table", []string{"paddock", "apache", "echo", "etcd"})
 	c.results.writeTable(os.Stdout)
+	c.results.writeEtcd(os.Stdout)
+	if *chart != "" && len(c.results.rows) > 0 {
+		err = errors.Join(err, os.WriteFile(*chart, c.results.chart(), 0o644))
+	}
+	c.results.writeOthers(os.Stdout)
 	return err
 }
 
@@ -114,7 +120,7 @@ func (c *comparison) runPhase(ctx context.Context, p phase) {
 		kinds |= sc.kinds
 	}
 	if p.servers > 1 {
-		kinds &= zooKeeper | echo
+		kinds &^= echoC
 	}
 	var running []*system
 	for _, s := range c.systems {

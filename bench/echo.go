@@ -104,9 +104,13 @@ func echoReply(out buffer, request []byte) (_ buffer, write bool) {
 	case opExists:
 		b = b.zeros(statSize)
 	case opGetChildren2:
-		b = b.int(listChildren)
-		for i := range byte(listChildren) {
-			b = b.bytes([]byte{'0' + i})
+		children, nameSize := listChildren, 1
+		if bytes.HasSuffix(getBytes(body), []byte(partsDir)) {
+			children, nameSize = tableParts, partNameSize
+		}
+		b = b.int(int32(children))
+		for range children {
+			b = b.int(int32(nameSize)).zeros(nameSize)
 		}
 		b = b.zeros(statSize)
 	case opSetData:
@@ -114,12 +118,25 @@ func echoReply(out buffer, request []byte) (_ buffer, write bool) {
 	case opCreate:
 		b, write = b.bytes(getBytes(body)), true
 	case opMulti:
-		for range multiSets {
-			b = b.multiPart(opSetData).zeros(statSize)
-		}
-		b, write = b.multiEnd(), true
+		b, write = echoMulti(b, body), true
 	case opDelete, opClose:
 		write = true
 	}
 	return b.end(len(out)), write
+}
+
+// echoMulti appends the results of the steps that the workloads have.
+func echoMulti(b buffer, steps []byte) buffer {
+	for len(steps) > multiHeaderSize {
+		op, path := getInt(steps), getBytes(steps[multiHeaderSize:])
+		b, steps = b.multiPart(op), steps[multiHeaderSize+4+len(path):]
+		switch op {
+		case opSetData:
+			b, steps = b.zeros(statSize), steps[4+getInt(steps):]
+		case opCreate:
+			b, steps = b.bytes(path), steps[4+int(getInt(steps))+len(openACL):]
+		}
+		steps = steps[4:] // the version or the flags
+	}
+	return b.multiEnd()
 }

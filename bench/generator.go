@@ -20,7 +20,8 @@ type generator struct {
 	harmless code // an error code that does not fail the load
 	rand     *rand.Rand
 	value    []byte
-	path     [64]byte // scratch space
+	path     [256]byte // scratch space
+	id       int       // tells the znodes of this load from those of earlier ones; not 0
 
 	began             time.Duration
 	sent, answered    int
@@ -31,7 +32,7 @@ type generator struct {
 
 func newGenerator(w workload, spec load.Spec) *generator {
 	g := &generator{
-		loop: newLoop(), workload: w, spec: spec, rand: rand.New(rand.NewPCG(1, 2)), value: load.Value(spec.Size),
+		loop: newLoop(), id: 1 + rand.IntN(999_999), workload: w, spec: spec, rand: rand.New(rand.NewPCG(1, 2)), value: load.Value(spec.Size),
 		latency: meter.NewHistogram(), lateness: meter.NewHistogram(),
 	}
 	g.onReply = g.reply
@@ -117,11 +118,12 @@ func (g *generator) reply(c *conn, r request, err code, body []byte) {
 	if g.recording {
 		g.latency.Add(g.now - r.due)
 	}
+	if r.op == opMulti && err == 0 {
+		err = multiError(body)
+	}
 	switch {
 	case err != 0 && err != g.harmless:
 		g.fail(fmt.Errorf("operation %d: %w", r.op, err))
-	case r.op == opMulti && len(body) > 0 && getInt(body) != opSetData: // its error is not in the header
-		g.fail(errors.New("a multi failed"))
 	case r.op == opCreate && g.workload.deletes: // also at the end, to leave nothing behind
 		c.out = c.out.delete(c.track(opDelete, g.now), getBytes(body))
 		g.sent++

@@ -59,6 +59,14 @@ func (r *row) of(system string) float64 {
 	return median(r.rounds[system])
 }
 
+// title names a headline.
+func (r *row) title() string {
+	if r.name == throughput {
+		return r.scenario
+	}
+	return r.scenario + ": " + r.name
+}
+
 // writeComparison writes every metric of every system, with its ratio to the first system.
 func (r *results) writeComparison(w io.Writer) {
 	header := []string{"scenario", "metric"}
@@ -80,6 +88,7 @@ func (r *results) writeComparison(w io.Writer) {
 		}
 		return cells
 	})
+	r.writeOthers(w)
 }
 
 // writeTable writes the table of docs/reference/performance.md.
@@ -92,14 +101,29 @@ func (r *results) writeTable(w io.Writer) {
 		if !first.headline {
 			return nil
 		}
-		cells := []string{first.scenario}
-		if first.name != throughput {
-			cells[0] += ": " + first.name
-		}
+		cells := []string{first.title()}
 		for _, name := range []string{first.name, serverCPU, p99} {
 			row := r.find(first.servers, first.scenario, name)
 			v := row.of("paddock")
 			cells = append(cells, number(v), number(v/row.of("apache")), number(v/row.of("echo")))
+		}
+		cells[1] += " " + first.unit
+		return cells
+	})
+}
+
+// writeEtcd writes the rows of that table that etcd has, with its figures and paddock's ratios to them.
+func (r *results) writeEtcd(w io.Writer) {
+	header := []string{"scenario", "etcd", "paddock ÷ etcd", "CPU, µs/op", "paddock ÷ etcd", "p99, ms", "paddock ÷ etcd"}
+	fmt.Fprintln(w)
+	r.write(w, header, func(first *row) []string {
+		if !first.headline || first.rounds["etcd"] == nil {
+			return nil
+		}
+		cells := []string{first.title()}
+		for _, name := range []string{first.name, serverCPU, p99} {
+			row := r.find(first.servers, first.scenario, name)
+			cells = append(cells, number(row.of("etcd")), number(row.of("paddock")/row.of("etcd")))
 		}
 		cells[1] += " " + first.unit
 		return cells
@@ -123,6 +147,10 @@ func (r *results) write(w io.Writer, header []string, format func(*row) []string
 			fmt.Fprintf(w, "| %s |\n", strings.Join(cells, " | "))
 		}
 	}
+}
+
+// writeOthers says how busy the machine was.
+func (r *results) writeOthers(w io.Writer) {
 	if len(r.others) > 0 {
 		fmt.Fprintf(w, "\nOther programs used %.2f of the %d cores during the median load, and %.2f at most.\n",
 			median(r.others), runtime.NumCPU(), slices.Max(r.others))

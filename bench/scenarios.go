@@ -66,6 +66,9 @@ func measureLoad(s *system, addrs []string, spec load.Spec, d time.Duration) ([]
 // onAll spreads the connections of a load over all servers.
 func onAll(name string, spec load.Spec) scenario {
 	kinds := zooKeeper | echo | echoC
+	if spec.Workload == "clickhouse" {
+		kinds &^= echoC // its replies have fixed forms
+	}
 	if workloads[spec.Workload].etcd {
 		kinds |= etcd
 	}
@@ -76,7 +79,7 @@ func onAll(name string, spec load.Spec) scenario {
 
 // onSome spreads them over the servers that pick returns.
 func onSome(name string, pick func(addrs []string, leader int) []string, spec load.Spec) scenario {
-	return scenario{name, zooKeeper | echo, func(s *system, d time.Duration) ([]metric, error) {
+	return scenario{name, zooKeeper | echo | etcd, func(s *system, d time.Duration) ([]metric, error) {
 		leader, err := s.leader()
 		if err != nil {
 			return nil, err

@@ -2,7 +2,12 @@
 
 package main
 
-import "zkbench/internal/load"
+import (
+	"slices"
+	"time"
+
+	"zkbench/internal/load"
+)
 
 // A phase is a list of scenarios that share running servers.
 type phase struct {
@@ -21,6 +26,8 @@ var (
 	mixed        = onAll("70 % reads 50×4", load.Spec{Workload: "mixed", InFlight: 4})
 	createDelete = onAll("create+delete 50×4", load.Spec{Workload: "createdelete", InFlight: 4})
 	multi        = onAll("multi of 4 writes 50×4", load.Spec{Workload: "multi", InFlight: 4})
+	clickHouse   = onAll("ClickHouse's shape 50×4", clickHouseSpec(1_000_000))
+	million      = recovery(1_000_000)
 
 	ensembleLoads = []scenario{
 		onAll("read 50×4", load.Spec{Workload: "read", InFlight: 4}),
@@ -28,6 +35,7 @@ var (
 		onSome("write at the leader 50×1", theLeader, load.Spec{Workload: "write"}),
 		onSome("write at the followers 50×1", followers, load.Spec{Workload: "write"}),
 		mixed,
+		multi,
 		atRate("write", 500),
 	}
 )
@@ -54,10 +62,10 @@ func series(of func(workload string, n int) scenario, sizes ...int) (all []scena
 
 var sets = map[string][]phase{
 	"table": {
-		{1, 3, []scenario{read, readDeep, writeAlone, write, writeDeep, mixed, createDelete, multi, atRate("write", 2000), churn, fanOut(1000)}},
+		{1, 3, []scenario{read, readDeep, writeAlone, write, writeDeep, mixed, createDelete, multi, atRate("write", 2000), churn, fanOut(1000), clickHouse}},
 		{0, 3, []scenario{startup}},
-		{0, 1, []scenario{recovery(1_000_000)}},
-		{3, 3, ensembleLoads},
+		{0, 1, []scenario{million}},
+		{3, 3, slices.Concat(ensembleLoads, []scenario{clickHouse, away(1_000_000, 3*time.Second)})},
 		{3, 3, []scenario{failover(10_000)}},
 	},
 	"quick": {
@@ -96,5 +104,10 @@ var sets = map[string][]phase{
 		{1, 3, []scenario{overTLS(read), read, overTLS(readDeep), overTLS(write), write, overTLS(writeDeep), overTLS(churn)}},
 		{1, 1, []scenario{overTLS(idleSessions(2000))}},
 	},
-	"recovery": {{0, 1, []scenario{recovery(100_000), recovery(1_000_000)}}},
+	"recovery": {{0, 1, []scenario{recovery(100_000), million}}},
+	"multi": {
+		{1, 3, []scenario{writeDeep, multi, clickHouse}},
+		{3, 3, []scenario{writeDeep, multi, clickHouse}},
+	},
+	"away": {{3, 3, []scenario{away(1_000_000, 3*time.Second), away(4_000_000, 3*time.Second)}}},
 }

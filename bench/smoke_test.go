@@ -95,7 +95,7 @@ func TestScenarios(t *testing.T) {
 	for _, p := range []phase{
 		{servers: 0, scenarios: []scenario{startup, recovery(2000)}},
 		{servers: 1, scenarios: []scenario{churn, fanOut(50), idleSessions(50), amongSiblings(10), besideWatches(1000)}},
-		{servers: 3, scenarios: []scenario{onSome("followers", followers, load.Spec{Workload: "read"}), failover(10)}},
+		{servers: 3, scenarios: []scenario{onSome("followers", followers, load.Spec{Workload: "read"}), failover(10), away(1000, time.Second/2)}},
 	} {
 		s := started(t, "paddock", p.servers)
 		for _, sc := range p.scenarios {

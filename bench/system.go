@@ -289,7 +289,7 @@ func (s *system) prepare(spec load.Spec) error {
 		return prepare(s.addrs()[0], spec)
 	}
 	spec.Workload = "fill"
-	_, err := s.etcdLoad(spec)
+	_, err := s.etcdLoad(s.addrs(), spec)
 	return err
 }
 
@@ -300,13 +300,13 @@ func (s *system) load(addrs []string, spec load.Spec) (meter.Result, error) {
 		return meter.Result{}, err
 	}
 	if s.kind == etcd {
-		return s.etcdLoad(spec)
+		return s.etcdLoad(addrs, spec)
 	}
 	return runLoad(addrs, s.pids(), spec)
 }
 
-func (s *system) etcdLoad(spec load.Spec) (r meter.Result, err error) {
-	job, err := json.Marshal(load.Job{Spec: spec, Addr: s.addrs()[0], PIDs: s.pids()})
+func (s *system) etcdLoad(addrs []string, spec load.Spec) (r meter.Result, err error) {
+	job, err := json.Marshal(load.Job{Spec: spec, Addrs: addrs, PIDs: s.pids()})
 	if err != nil {
 		return r, err
 	}

@@ -18,7 +18,9 @@ const (
 	opSetData      = 5
 	opPing         = 11
 	opGetChildren2 = 12
+	opCheck        = 13
 	opMulti        = 14
+	opError        = -1
 	opClose        = -11
 
 	xidEvent = -1
@@ -30,6 +32,7 @@ const (
 	anyVersion = -1
 
 	replyHeaderSize = 16 // xid, zxid, error code
+	multiHeaderSize = 9  // type, done, error code
 	statSize        = 68
 	maxFrame        = 2 << 20
 )
@@ -113,7 +116,12 @@ func (b buffer) set(xid int32, path, data []byte) buffer {
 var openACL = buffer{}.int(1).int(31).bytes([]byte("world")).bytes([]byte("anyone"))
 
 func (b buffer) create(xid int32, path, data []byte, flags int32) buffer {
-	return append(b.request(xid, opCreate).bytes(path).bytes(data), openACL...).int(flags).end(len(b))
+	return b.request(xid, opCreate).znode(path, data, flags).end(len(b))
+}
+
+// znode appends the body of a create.
+func (b buffer) znode(path, data []byte, flags int32) buffer {
+	return append(b.bytes(path).bytes(data), openACL...).int(flags)
 }
 
 func (b buffer) delete(xid int32, path []byte) buffer {
@@ -122,3 +130,13 @@ func (b buffer) delete(xid int32, path []byte) buffer {
 
 func (b buffer) multiPart(op int32) buffer { return b.int(op).bool(false).int(-1) }
 func (b buffer) multiEnd() buffer          { return b.int(-1).bool(true).int(-1) }
+
+// multiError returns the error of a multi, which is in the results of its steps and not in the header.
+func multiError(body []byte) code {
+	for ; len(body) > multiHeaderSize && getInt(body) == opError; body = body[multiHeaderSize+4:] {
+		if err := code(getInt(body[multiHeaderSize:])); err != 0 {
+			return err
+		}
+	}
+	return 0
+}

@@ -25,7 +25,8 @@ var workloads = map[string]workload{
 	"watch":        {send: (*generator).watch, keys: true},
 	"write":        {send: (*generator).set, keys: true, etcd: true},
 	"mixed":        {send: (*generator).mixed, keys: true, etcd: true},
-	"multi":        {send: (*generator).multi, keys: true},
+	"multi":        {send: (*generator).multi, keys: true, etcd: true},
+	"clickhouse":   {send: (*generator).clickHouse},
 	"createdelete": {send: (*generator).create, deletes: true, etcd: true},
 	"sequential":   {send: (*generator).sequential, deletes: true},
 }
@@ -34,10 +35,10 @@ var workloads = map[string]workload{
 var (
 	fillKeys     = workload{send: (*generator).createKey}
 	fillSiblings = workload{send: (*generator).createSibling}
+	fillTables   = workload{send: (*generator).createTable}
 )
 
 const (
-	multiSets    = 4   // in one multi
 	listParents  = 100 // that the workload "children" lists
 	listChildren = 10  // of each
 )
@@ -82,7 +83,7 @@ func (g *generator) mixed(c *conn, due time.Duration) {
 
 func (g *generator) multi(c *conn, due time.Duration) {
 	b := c.out.request(c.track(opMulti, due), opMulti)
-	for range multiSets {
+	for range load.MultiSets {
 		b = b.multiPart(opSetData).bytes(g.randomKey()).bytes(g.value).int(anyVersion)
 	}
 	c.out = b.multiEnd().end(len(c.out))
@@ -112,6 +113,9 @@ func prepare(addr string, spec load.Spec) error {
 		return err
 	}
 	defer c.close()
+	if spec.Workload == "clickhouse" {
+		return prepareTables(c, addr, spec)
+	}
 	paths := []string{"/zkb", spec.Dir}
 	if spec.Workload == "children" {
 		paths = append(paths, "/zkb/c")

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command etcdload runs the workloads that etcd and ZooKeeper have in common on an etcd
-// server, with etcd's own client. It reads a load.Job and prints a meter.Result, as JSON.
+// Command etcdload runs the workloads that etcd and ZooKeeper have in common on etcd
+// servers, with etcd's own client. It reads a load.Job and prints a meter.Result, as JSON.
 package main
 
 import (
@@ -51,7 +51,7 @@ func dial(addr string) *etcd.Client {
 // fill creates the keys, unless they exist.
 func fill(ctx context.Context, job load.Job) {
 	const writers, batch = 16, 100
-	c, value := dial(job.Addr), string(load.Value(job.Size))
+	c, value := dial(job.Addrs[0]), string(load.Value(job.Size))
 	last, err := c.Get(ctx, job.Key(job.Keys-1))
 	check(err)
 	if last.Count > 0 {
@@ -80,6 +80,13 @@ func request(ctx context.Context, c *etcd.Client, job *load.Job, value string, w
 		_, err = c.Get(ctx, job.Key(rand.N(job.Keys)), etcd.WithSerializable()) // ZooKeeper's reads are local too
 	case job.Workload == "write", job.Workload == "mixed":
 		_, err = c.Put(ctx, job.Key(rand.N(job.Keys)), value)
+	case job.Workload == "multi":
+		var puts [load.MultiSets]etcd.Op
+		first := rand.N(job.Keys)
+		for i := range puts { // etcd refuses a transaction that has a key twice
+			puts[i] = etcd.OpPut(job.Key((first+i*job.Keys/len(puts))%job.Keys), value)
+		}
+		_, err = c.Txn(ctx).Then(puts[:]...).Commit()
 	case job.Workload == "createdelete":
 		key := fmt.Sprintf("%s/%d", job.Dir, worker)
 		if n%2 == 0 {
@@ -96,7 +103,7 @@ func request(ctx context.Context, c *etcd.Client, job *load.Job, value string, w
 func measure(ctx context.Context, job load.Job) meter.Result {
 	clients := make([]*etcd.Client, job.Conns)
 	for i := range clients {
-		clients[i] = dial(job.Addr)
+		clients[i] = dial(job.Addrs[i%len(job.Addrs)])
 	}
 	workers := job.Conns * job.InFlight
 	if job.Rate > 0 {

@@ -14,6 +14,9 @@ import (
 // KeysPerDir is how many keys share a parent.
 const KeysPerDir = 1000
 
+// MultiSets is how many writes the workload "multi" has in one request.
+const MultiSets = 4
+
 // A Spec describes one load.
 type Spec struct {
 	Workload    string
@@ -76,6 +79,6 @@ func Value(size int) []byte {
 // A Job is the input of the generator for etcd.
 type Job struct {
 	Spec
-	Addr string
-	PIDs []int // of the server
+	Addrs []string
+	PIDs  []int // of the servers
 }
