@@ -269,8 +269,8 @@ func (c *Coder) Buffer(v *[]byte) {
 	}
 }
 
-// Nested encodes r inside a buffer. It cannot decode: call [Coder.Buffer] and
-// decode the result instead.
+// Nested encodes or decodes r inside a buffer. A decoder ignores any bytes of the
+// buffer after the record.
 func (c *Coder) Nested(r Record) {
 	switch c.dir {
 	case encoding:
@@ -282,7 +282,14 @@ func (c *Coder) Nested(r Record) {
 		c.pos += 4
 		r.Fields(c)
 	default:
-		c.Fail(errors.New("jute: Nested does not decode"))
+		n := max(0, c.length("buffer"))
+		if c.err != nil {
+			return
+		}
+		whole, end := c.buf, c.pos+n
+		c.buf = whole[:end]
+		r.Fields(c)
+		c.buf, c.pos = whole, end
 	}
 }
 

@@ -163,9 +163,15 @@ func TestNested(t *testing.T) {
 	if size.Nested(&inner); size.pos != len(want.Bytes()) {
 		t.Errorf("size %d, want %d", size.pos, len(want.Bytes()))
 	}
-	d := Decoder(want.Bytes())
-	if d.Nested(&inner); d.Err() == nil {
-		t.Error("Nested decodes")
+	// The record ends with its buffer, whatever follows that.
+	for extra, wantErr := range map[int]error{0: nil, 2: nil, -1: ErrShort, -len(b) - 1: ErrShort} {
+		e, n := Encoder(nil), int32(len(b)+extra)
+		e.Int(&n)
+		d := Decoder(append(append(e.Bytes(), b...), 1, 2, 3))
+		var back all
+		if d.Nested(&back); d.Err() != wantErr || wantErr == nil && (back.S != inner.S || len(d.Rest()) != 3-extra) {
+			t.Errorf("a buffer of %d bytes: %+v, %v, then %x", n, back, d.Err(), d.Rest())
+		}
 	}
 }
 

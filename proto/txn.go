@@ -175,24 +175,13 @@ func (t *MultiTxn) Failed() bool {
 func (t *MultiTxn) Fields(c *jute.Coder) {
 	jute.Vector(c, &t.Ops, 8, func(c *jute.Coder, s *SubTxn) {
 		c.Int((*int32)(&s.Type))
-		if !c.Decoding() {
-			c.Nested(s.Body)
-			return
+		if c.Decoding() {
+			if s.Body = newTxnBody(s.Type); s.Body == nil || s.Type == OpMulti || s.Type == OpCreateSession || s.Type == OpCloseSession {
+				c.Fail(fmt.Errorf("multi holds a transaction of type %d", int32(s.Type)))
+				return
+			}
 		}
-		var b []byte
-		c.Buffer(&b)
-		if c.Err() != nil {
-			return
-		}
-		if s.Body = newTxnBody(s.Type); s.Body == nil || s.Type == OpMulti || s.Type == OpCreateSession || s.Type == OpCloseSession {
-			c.Fail(fmt.Errorf("multi holds a transaction of type %d", int32(s.Type)))
-			return
-		}
-		d := jute.RawDecoder(b)
-		s.Body.Fields(&d)
-		if d.Err() != nil {
-			c.Fail(fmt.Errorf("%s inside multi: %w", s.Type, d.Err()))
-		}
+		c.Nested(s.Body)
 	})
 }
 

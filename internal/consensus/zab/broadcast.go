@@ -37,7 +37,7 @@ func (l *leader) proposeAll(entries []Entry) {
 	p := l.p
 	l.proposed = entries[len(entries)-1].Zxid
 	p.append(entries)
-	var packets []Packet
+	packets := make([]Packet, 0, len(entries))
 	for _, e := range entries {
 		packets = append(packets, proposal(proto.PacketProposal, e))
 		if e.Config != nil {
@@ -171,10 +171,11 @@ func (l *leader) quorumZxid() proto.Zxid {
 // commit decides everything up to z and announces it to the learners.
 func (l *leader) commit(z proto.Zxid) {
 	p := l.p
-	var commits, informs []Packet
+	decided := p.pending[:p.pendingAfter(z)]
+	commits, informs := make([]Packet, 0, len(decided)), []Packet(nil)
 	activated := false
 	informing := slices.ContainsFunc(l.learners, func(f *learnerLink) bool { return f.forward && f.observer })
-	for _, e := range p.pending[:p.pendingAfter(z)] {
+	for _, e := range decided {
 		if e.Config != nil && e.Zxid == l.reconfig {
 			activated = true
 			heir := l.heirOf(e)

@@ -2,43 +2,56 @@
 
 package tree
 
-import "hash/maphash"
-
 // Len returns the number of znodes as of the last change, the root included. It needs
 // no View.
 func (t *Tree) Len() int { return int(t.size.Load()) }
 
-// WarmMost is the maximum number of paths that one call of Warm handles.
+// WarmMost is the number of paths that a Warmer prefetches together.
 const WarmMost = 16
 
-// Warm prefetches the memory that lookups of these paths will read. In a large tree each
-// lookup has four dependent cache misses; Warm overlaps those of all paths. The result
-// only keeps the compiler from removing the loads.
-func (v View) Warm(paths [][]byte) (sum uint32) {
-	var (
-		t      = v.t
-		hashes [WarmMost]uint32
-		refs   [WarmMost]Ref
-	)
-	paths = paths[:min(len(paths), WarmMost)]
-	for i, path := range paths {
-		hashes[i] = fold(maphash.Bytes(t.seed, path))
-		refs[i] = *t.index.bucket(hashes[i])
+// A Warmer prefetches the memory that lookups of some paths will read. In a large tree each
+// lookup has four dependent cache misses; a Warmer overlaps those of several paths.
+type Warmer struct {
+	t      *Tree
+	n      int
+	hashes [WarmMost]uint32
+	sum    uint32 // keeps the compiler from removing the loads
+}
+
+// Warmer returns a Warmer for use while v is open.
+func (v View) Warmer() Warmer { return Warmer{t: v.t} }
+
+// Add adds a path, which need not exist or be valid.
+func (w *Warmer) Add(path string) {
+	w.hashes[w.n] = w.t.hash(path)
+	if w.n++; w.n == WarmMost {
+		w.Flush()
 	}
-	for i := range paths {
+}
+
+// Flush prefetches the paths that are left.
+func (w *Warmer) Flush() {
+	t, hashes := w.t, w.hashes[:w.n]
+	if w.n = 0; len(hashes) < 2 {
+		return
+	}
+	var refs [WarmMost]Ref
+	for i, h := range hashes {
+		refs[i] = *t.index.bucket(h)
+	}
+	for i, h := range hashes {
 		if r := refs[i]; r != 0 {
-			if n := t.nodes.node(r); n.hash != hashes[i] {
+			if n := t.nodes.node(r); n.hash != h {
 				refs[i] = n.hnext // collisions are rare, so one step is enough
 			}
 		}
 	}
-	for i := range paths {
-		if r := refs[i]; r != 0 {
+	for _, r := range refs[:len(hashes)] {
+		if r != 0 {
 			n := t.nodes.node(r)
 			if b := t.arena.bytes(n.block, n.bytes()); len(b) > 0 {
-				sum += uint32(b[0]) + uint32(b[len(b)-1]) + uint32(n.flags)
+				w.sum += uint32(b[0]) + uint32(b[len(b)-1]) + uint32(n.flags)
 			}
 		}
 	}
-	return sum
 }

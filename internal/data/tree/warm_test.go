@@ -10,7 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// Warm changes nothing and finds its way through any paths: there, not there,
+// A Warmer changes nothing and finds its way through any paths: there, not there,
 // without data, with much, sharing a bucket, none at all.
 func TestWarm(t *testing.T) {
 	tr := New()
@@ -33,15 +33,15 @@ func TestWarm(t *testing.T) {
 		t.Errorf("%d znodes, want %d", tr.Len(), v.Nodes())
 	}
 	digest := v.Digest()
-	v.Warm(nil)
-	var paths [][]byte
+	warmer := v.Warmer()
+	warmer.Flush()
 	for i := range 3000 {
-		if paths = append(paths, fmt.Appendf(nil, "/n%d", i)); len(paths) > 2*WarmMost {
-			v.Warm(paths)
-			paths = paths[:0]
-		}
+		warmer.Add(fmt.Sprint("/n", i))
 	}
-	v.Warm([][]byte{nil, []byte("/"), []byte("no path"), []byte("/zookeeper"), []byte("/\xff\x00")})
+	for _, path := range []string{"", "/", "no path", "/zookeeper", "/\xff\x00"} {
+		warmer.Add(path)
+	}
+	warmer.Flush()
 	if v.Digest() != digest || v.Find("/n1999") == 0 {
 		t.Error("Warm has changed the tree")
 	}

@@ -47,6 +47,7 @@ func (p *Pipeline) Commit(batch []Entry) (err error) {
 	locked := p.now()
 	a.nowMs = p.wallMs()
 	a.viewer.View, a.viewer.open, a.viewer.pinned = w.View(), true, true
+	warmChanges(w.View(), a.items)
 	for i := range a.items {
 		p.apply(w, &a.items[i], now)
 	}

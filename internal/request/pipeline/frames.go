@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"unsafe"
 
-	"paddock/internal/data/tree"
 	"paddock/internal/request/prepare"
 	"paddock/jute"
 	"paddock/proto"
@@ -45,28 +44,4 @@ func (q *call) appendPaths(paths []string, limit int) []string {
 		paths = append(paths, unsafe.String(&path[0], len(path)))
 	}
 	return paths
-}
-
-// warmFrom is the number of znodes from which a tree does not fit into a processor's cache.
-const warmFrom = 50_000
-
-// warm prefetches the znodes of the next tree.WarmMost frames, so that their lookups wait
-// for memory together and not one after the other.
-func (c *Client) warm(v *viewer, frames []byte) {
-	paths := make([][]byte, 0, tree.WarmMost)
-	for n := 0; n < tree.WarmMost && len(frames) > 0; n++ {
-		var frame []byte
-		if frame, frames = cutFrame(frames); len(frame) < headerLen {
-			break
-		}
-		if path := firstPath(frame[headerLen:]); path != nil && lookup(opOf(frame)).paths == lookedUp {
-			paths = append(paths, path)
-		}
-	}
-	if len(paths) > 1 && !c.srv.loading.Load() {
-		if !v.open {
-			defer v.close()
-		}
-		v.enter(c).Warm(paths)
-	}
 }

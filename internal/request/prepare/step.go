@@ -120,6 +120,20 @@ func DecodeReadStep(s *Step, d *jute.Coder) {
 	s.Path = q.Path
 }
 
+// Warm adds the paths that preparing s will look up.
+func (s *Step) Warm(w *tree.Warmer) {
+	for i := range s.Steps {
+		s.Steps[i].Warm(w)
+	}
+	if s.perm == proto.PermCreate || s.perm == proto.PermDelete {
+		parent, _ := tree.Split(s.Path)
+		w.Add(parent)
+	}
+	if s.Path != "" {
+		w.Add(s.Path)
+	}
+}
+
 // Flags returns the flags of a create.
 func (s *Step) Flags() int32 { return s.flags }
 

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"unsafe"
+
+	"paddock/internal/data/change"
+	"paddock/internal/data/tree"
+)
+
+// The functions of this file prefetch the znodes of requests that come together, so that their
+// lookups wait for memory together and not one after the other.
+
+// warmFrom is the number of znodes from which reads find too few of them in a processor's cache.
+// Writes use so much other memory that they gain in a smaller tree too.
+const warmFrom = 50_000
+
+// warm prefetches the znodes of the reads among the next tree.WarmMost frames.
+func (c *Client) warm(v *viewer, frames []byte) {
+	paths := make([][]byte, 0, tree.WarmMost)
+	for n := 0; n < tree.WarmMost && len(frames) > 0; n++ {
+		var frame []byte
+		if frame, frames = cutFrame(frames); len(frame) < headerLen {
+			break
+		}
+		if path, row := firstPath(frame[headerLen:]), lookup(opOf(frame)); path != nil && row.paths == lookedUp && row.kind == kindRead {
+			paths = append(paths, path)
+		}
+	}
+	if len(paths) > 1 && !c.srv.loading.Load() {
+		if !v.open {
+			defer v.close()
+		}
+		w := v.enter(c).Warmer()
+		for _, path := range paths {
+			w.Add(unsafe.String(&path[0], len(path)))
+		}
+		w.Flush()
+	}
+}
+
+// warmWrites prefetches the znodes of writes that are about to be prepared.
+func warmWrites(v tree.View, batch []*request) {
+	w := v.Warmer()
+	for _, r := range batch {
+		if r.write != nil {
+			r.write.Warm(&w)
+		}
+	}
+	w.Flush()
+}
+
+// warmChanges prefetches the znodes of transactions that are about to be applied.
+func warmChanges(v tree.View, items []item) {
+	w := v.Warmer()
+	for i := range items {
+		t := &items[i].txn
+		if own := items[i].own; own != nil {
+			t = &own.write.Txn
+		}
+		for c := range change.All(t) {
+			w.Add(c.Path)
+		}
+	}
+	w.Flush()
+}
