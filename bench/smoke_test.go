@@ -3,6 +3,7 @@
 package main
 
 import (
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"log"
@@ -10,6 +11,7 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -187,6 +189,51 @@ func TestTable(t *testing.T) {
 	const want = "| **Three servers** | | | | | | | | | |\n| read | 123,000 ops/s | 2.00 | 0.25 | 8.10 | 0.50 | 4.00 | – | – | – |\n"
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+}
+
+func TestEtcdTableAndChart(t *testing.T) {
+	var r results
+	for system, v := range map[string]float64{"paddock": 800_000, "apache": 200_000, "echo": 900_000, "etcd": 20_000} {
+		r.add(1, readDeep.name, system, []metric{{throughput, "ops/s", v, true}})
+	}
+	r.add(1, writeDeep.name, "paddock", []metric{{throughput, "ops/s", 1000, true}})
+	var out strings.Builder
+	if r.writeEtcd(&out); !strings.HasSuffix(out.String(), "| read 50×16 | 20,000 ops/s | 40.0 | – | – | – | – |\n") {
+		t.Error(&out)
+	}
+	var chart struct {
+		Bars []struct {
+			Class string `xml:"class,attr"`
+			Width string `xml:"width,attr"`
+		} `xml:"rect"`
+	}
+	must(t, xml.Unmarshal(r.chart(), &chart))
+	if got := fmt.Sprint(chart.Bars[1:]); got != "[{paddock 124} {apache 31} {etcd 4} {paddock 124}]" {
+		t.Errorf("the bars are %s", got)
+	}
+}
+
+// ClickHouse's load has paths of 115 bytes, and deletes all that it creates but its last parts.
+func TestClickHouse(t *testing.T) {
+	for _, path := range new(generator).paths(part{}) {
+		if len(path) != 115 {
+			t.Errorf("%s has %d bytes", path, len(path))
+		}
+	}
+	s := started(t, "paddock", 1)
+	spec := load.Spec{Workload: "clickhouse", Conns: 1, InFlight: 4, Keys: 1000, Ops: 3 * partLife}
+	must(t, s.prepare(spec.WithDefaults()))
+	znodes := func() int {
+		n, err := strconv.Atoi(s.servers[0].field("srvr", "Node count: "))
+		must(t, err)
+		return n
+	}
+	before := znodes()
+	_, err := s.load(s.addrs(), spec)
+	must(t, err)
+	if grown, want := znodes()-before, 2*(partLife-partLife/listEvery); before < spec.Keys || grown != want {
+		t.Errorf("%d znodes and then %d more, want %d more", before, grown, want)
 	}
 }
 
