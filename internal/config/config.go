@@ -89,6 +89,7 @@ type Config struct {
 	ExtendedTypes          bool // TTL znodes
 	EnforceQuota           bool // hard quotas refuse
 	MaxEphemerals          int  // maxEphemeralsPerSession
+	KeeperFeatures         bool // the operations of ClickHouse Keeper
 	SkipACL                bool // no permission is checked
 	EagerACLCheck          bool // ensembles only
 	Container              Container

@@ -217,6 +217,8 @@ func standaloneTable() []section {
 				doc: "Hard quotas refuse writes; otherwise every quota only warns."},
 			{key: "maxEphemeralsPerSession", kind: number, def: "200000", bind: func(c *Config) any { return &c.MaxEphemerals },
 				doc: "paddock only. Ephemeral znodes of one session; their paths may take 256 times as many bytes. 0 means no limit."},
+			{key: "keeper.features", kind: boolean, def: "false", bind: func(c *Config) any { return &c.KeeperFeatures },
+				doc: "paddock only. Offer [ClickHouse Keeper's operations](../protocol/keeper.md), while every voter has this key."},
 			{key: "znode.container.checkIntervalMs", kind: span, unit: ms, spell: bare, def: "60000", lo: 1, bind: func(c *Config) any { return &c.Container.CheckInterval },
 				doc: "Time between sweeps for empty containers and expired TTL znodes."},
 			{key: "znode.container.maxPerMinute", kind: number, spell: bare, def: "10000", lo: 1, bind: func(c *Config) any { return &c.Container.MaxPerMinute },

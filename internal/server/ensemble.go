@@ -48,7 +48,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 			Tick: cfg.TickTime, InitLimit: e.InitLimit, SyncLimit: e.SyncLimit, ConnectLimit: e.ConnectToLearnerMasterLimit,
 			MinNotify: ms("fastleader.minNotificationInterval", 200), MaxNotify: ms("fastleader.maxNotificationInterval", 2000),
 			Heartbeat: min(heartbeat, cfg.TickTime/4), Suspect: suspectAfter,
-			Quick:  given(cfg, "quickFailover", "true") == "true" && e.OraclePath == "",
+			Quick: given(cfg, "quickFailover", "true") == "true" && e.OraclePath == "", Keeper: cfg.KeeperFeatures,
 			Window: cfg.CommitLogCount, ForceSnap: given(cfg, "forceSnapshotSync", "false") == "true", DiskSync: sizeFactor(cfg) >= 0,
 			Reconfig: e.ReconfigEnabled, Rand: rand.New(rand.NewSource(rand.Int63())),
 			MasterPort: e.ObserverMasterPort, NoLog: !e.SyncEnabled, CounterMax: opts.CounterMax,

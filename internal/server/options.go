@@ -73,6 +73,7 @@ func pipelineOptions(cfg *config.Config, log *slog.Logger, authority *acl.Author
 		MinSessionTimeout: cfg.MinSessionTimeout, MaxSessionTimeout: cfg.MaxSessionTimeout,
 		ExtendedTypes: cfg.ExtendedTypes, EnforceQuota: cfg.EnforceQuota, MaxEphemerals: cfg.MaxEphemerals, Digest: cfg.DigestEnabled,
 		Reconfig: cfg.Ensemble.ReconfigEnabled, LeaderAlone: cfg.Distributed() && !cfg.LeaderServes, MaxRecord: int(cfg.JuteMaxBuffer + cfg.JuteMaxBufferExtra),
+		Keeper: cfg.KeeperFeatures, MaxRequest: int(cfg.JuteMaxBuffer),
 		OutLimit: outLimit(cfg), OutSum: outShares * outLimit(cfg),
 		Limits: pipeline.Limits{OutstandingMax: cfg.GlobalOutstandingLimit, WritingMax: writingMax, ThrottleMax: cfg.RequestThrottle.MaxRequests,
 			ThrottleStale:   cfg.RequestThrottle.DropStale && cfg.RequestThrottle.StaleConnectionCheck,

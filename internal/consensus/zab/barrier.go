@@ -8,6 +8,9 @@ import "paddock/proto"
 func (l *leader) ping() {
 	l.round++
 	l.p.contact.Quick = l.serving && l.p.allQuick()
+	if l.serving {
+		l.p.decideKeeper()
+	}
 	b := beat{quick: l.p.contact.Quick, deaf: l.deaf()}
 	for _, f := range l.learners {
 		if f.stage < inSync {

@@ -29,6 +29,8 @@ type Contact struct {
 
 	Away  bool // other servers may well serve, and this one cannot: its clients should move
 	Quick bool // the voters replace a silent leader without waiting for SyncLimit
+
+	Keeper bool // every voter has Options.Keeper; an election does not change it
 }
 
 // Respite is the least number of ticks for which a leader expires no session after a quorum has
@@ -43,6 +45,7 @@ type beat struct {
 	lag     time.Duration // by how much the last of them came after the leader's Contact.Heard
 	deaf    time.Duration // for how long no packets of a quorum have reached the leader
 	slack   time.Duration // the round trip, with its spread
+	keeper  bool          // Contact.Keeper; left out if false
 }
 
 func (b *beat) Fields(c *jute.Coder) {
@@ -51,6 +54,9 @@ func (b *beat) Fields(c *jute.Coder) {
 	c.Long((*int64)(&b.lag))
 	c.Long((*int64)(&b.deaf))
 	c.Long((*int64)(&b.slack))
+	if b.keeper || c.Decoding() && len(c.Rest()) > 0 {
+		c.Bool(&b.keeper)
+	}
 }
 
 // A paddock answers a beat with these bits, inverted, in place of the zxid. Other learners
@@ -59,6 +65,7 @@ const (
 	answerQuick   proto.Zxid = 1 << iota // it has Options.Quick
 	answerLapsed                         // it may have told others that the leader is silent
 	answerStalled                        // its disk hangs
+	answerKeeper                         // it has Options.Keeper
 )
 
 // period is the time between two rounds of pings.
@@ -111,6 +118,7 @@ func (r *roster) sendPing(f *learnerLink, z proto.Zxid, b beat, received time.Du
 	f.arrivals, f.answers = slices.Delete(f.arrivals, 0, n), f.answers+int64(n)
 	b.answers, b.lag = f.answers, max(0, f.lastArrival-r.p.contact.Heard)
 	b.slack += f.trip + 4*f.spread
+	b.keeper = r.p.contact.Keeper
 	k := packet(proto.PacketPing, z)
 	if r.p.opt.Heartbeat > 0 && (r.p.learn == nil || r.p.learn.beats) {
 		k.Data = jute.Marshal(&b)
@@ -169,6 +177,7 @@ func (f *learner) ping(k *Packet) {
 	if f.state != serving {
 		return
 	}
+	p.followKeeper(f.beats && b.keeper)
 	reply := Packet{Packet: proto.Packet{Type: proto.PacketPing, Zxid: k.Zxid, Data: k.Data, Auth: k.Auth}, Body: Body{Report: p.now}}
 	if !f.beats {
 		// Such a leader answers nothing, so the time of arrival has to do.
@@ -205,6 +214,9 @@ func (f *learner) ping(k *Packet) {
 func (p *Peer) answerBits() (bits proto.Zxid) {
 	if p.opt.Quick {
 		bits |= answerQuick
+	}
+	if p.opt.Keeper {
+		bits |= answerKeeper
 	}
 	if p.lapsed {
 		bits |= answerLapsed

@@ -170,6 +170,7 @@ func TestPauseIsNoHangingDisk(t *testing.T) {
 
 func FuzzBeat(f *testing.F) {
 	f.Add(beatPacket(beat{quick: true, answers: 1, lag: ms}).Data)
+	f.Add(beatPacket(beat{keeper: true}).Data)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		b := servingLearner(t)
 		k := packet(proto.PacketPing, 0)

@@ -276,6 +276,7 @@ func (l *leader) checkNewLeader() {
 	if p.seen != nil && p.takesVersion(p.seen) {
 		l.adoptSeen()
 	}
+	p.decideKeeper()
 	p.became()
 	p.line(false, "leading", "epoch", p.epoch, "history", p.last)
 	l.nextPing, l.nextCheck, l.renewed = p.now+p.opt.period(), p.now+p.opt.Tick/2, p.now

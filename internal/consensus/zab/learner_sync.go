@@ -148,7 +148,7 @@ func (f *learner) synchronise(k *Packet) error {
 	case proto.PacketNewLeader:
 		return f.newLeader(k)
 	case proto.PacketUpToDate:
-		return f.upToDate()
+		return f.upToDate(k)
 	case proto.PacketRevalidate, proto.PacketSync:
 		return nil // answers to an earlier role
 	}
@@ -289,7 +289,7 @@ func follows(last, z proto.Zxid) bool {
 
 // upToDate begins to serve: all that was acknowledged with NEWLEADER is
 // committed.
-func (f *learner) upToDate() error {
+func (f *learner) upToDate(k *Packet) error {
 	p := f.p
 	if f.state != ackedHistory {
 		return fmt.Errorf("the leader sent UPTODATE before NEWLEADER was acknowledged")
@@ -307,6 +307,7 @@ func (f *learner) upToDate() error {
 		p.adopt(f.membership)
 	}
 	p.forgetSeen(p.committed.Version, f.epoch)
+	p.followKeeper(offersKeeper(k))
 	p.send(f.link, packet(proto.PacketAck, epochZxid(f.epoch)))
 	p.election.setPeerEpoch(f.epoch)
 	buffered, decided := f.buffered, f.decided

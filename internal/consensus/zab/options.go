@@ -26,6 +26,8 @@ type Options struct {
 	Heartbeat, Suspect time.Duration
 	// Quick lets a quorum replace a leader that it suspects, if all voters have it.
 	Quick bool
+	// Keeper says that this server can serve the operations of ClickHouse Keeper.
+	Keeper bool
 
 	Window      int   // committed transactions kept for learners that missed a few
 	WindowBytes int64 // bytes of them, at most; 0 is 64 MiB

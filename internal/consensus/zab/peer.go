@@ -72,6 +72,7 @@ type Peer struct {
 	tookRole time.Duration
 
 	contact, told Contact // now, and in the last Out
+	keepers       keepers
 	doubts
 	stall
 }
@@ -104,6 +105,7 @@ func New(opt Options, st State) *Peer {
 		p.window.clear()
 	}
 	p.window.trim(p.durable)
+	p.keepers.able = map[int64]bool{}
 	if p.witnesses = map[int64]*witness{}; opt.Heartbeat > 0 {
 		p.stamps = opt.Rand.Int63n(1 << 62)
 	}

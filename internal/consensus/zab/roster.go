@@ -209,7 +209,7 @@ func (r *roster) upToDate(f *learnerLink) {
 	f.stage = isServed
 	f.since, f.deadline = r.p.now, r.p.now+r.p.opt.sync()
 	delete(r.p.failedSync, f.sid)
-	r.p.send(f.link, packet(proto.PacketUpToDate, -1))
+	r.p.send(f.link, r.p.upToDatePacket())
 	r.p.line(false, "a learner is up to date", "sid", f.sid, "observer", f.observer)
 }
 

@@ -19,6 +19,8 @@ import (
 // Liveness is the part of Extra in which servers ask and answer.
 type Liveness struct {
 	Quick  bool `json:"quick,omitempty"`  // the sender has Options.Quick
+	Keeper bool `json:"keeper,omitempty"` // the sender has Options.Keeper
+	Offers bool `json:"offers,omitempty"` // and Contact.Keeper
 	NoVote bool `json:"noVote,omitempty"` // the sender cannot vote now: only Extra counts
 
 	Ask  int64 `json:"ask,omitempty"`  // a new value asks for a message
@@ -64,7 +66,7 @@ func (p *Peer) liveness(to int64) *Liveness {
 	if p.opt.Heartbeat == 0 {
 		return nil
 	}
-	n := &Liveness{Quick: p.opt.Quick, NoVote: p.settling, Suspects: p.suspects(), Grace: max(0, p.ownGrace-p.now)}
+	n := &Liveness{Quick: p.opt.Quick, Keeper: p.opt.Keeper, Offers: p.contact.Keeper, NoVote: p.settling, Suspects: p.suspects(), Grace: max(0, p.ownGrace-p.now)}
 	if p.asked != 0 {
 		n.Ask = p.stamps + int64(p.asked)
 	}
@@ -81,6 +83,7 @@ func (p *Peer) liveness(to int64) *Liveness {
 // testify records what a message says of its sender, and answers a question. It reports whether
 // the message is a vote as well.
 func (p *Peer) testify(ev Notified) (votes bool) {
+	p.saysKeeper(ev.From, false)
 	if p.opt.Heartbeat == 0 || ev.Extra == nil || ev.Extra.Liveness == nil {
 		delete(p.witnesses, ev.From)
 		delete(p.election.shunned, ev.From)
@@ -93,11 +96,14 @@ func (p *Peer) testify(ev Notified) (votes bool) {
 	n, was := *ev.Extra.Liveness, p.witnesses[ev.From]
 	w := &witness{Liveness: n, quiet: p.now, follows: ev.Note.State == proto.Following && ev.Note.Leader == p.sid}
 	p.witnesses[ev.From] = w
+	p.saysKeeper(ev.From, n.Keeper)
 	if at := time.Duration(n.Echo - p.stamps); at > 0 && at <= p.asked {
 		w.asked = at
 	}
 	if ev.Config != nil && ev.Config.Version == p.committed.Version {
-		w.quiet -= n.Silent
+		if w.quiet -= n.Silent; n.Offers {
+			p.assumeKeeper()
+		}
 	}
 	if n.Grace > 0 {
 		p.grace = max(p.grace, p.now+min(n.Grace, p.opt.sync()))
@@ -135,6 +141,7 @@ func (p *Peer) allQuick() bool {
 
 // announced records what a learner's answer to a PING says of it. That is newer than its votes.
 func (p *Peer) announced(sid int64, z proto.Zxid) {
+	p.saysKeeper(sid, z < 0 && ^z&answerKeeper != 0)
 	if z >= 0 {
 		delete(p.witnesses, sid)
 		return

@@ -80,16 +80,23 @@ func (m *Moment) pause() bool {
 
 // node returns r as of the moment. The result is valid while the lock is held.
 func (m *Moment) node(r Ref) *node {
-	n := m.t.nodes.node(r)
+	if c := m.saved(r); c != nil {
+		return &c.was
+	}
+	return m.t.nodes.node(r)
+}
+
+// saved returns the state of r at the moment, or nil if r has not changed since.
+func (m *Moment) saved(r Ref) (oldest *change) {
 	p := &m.t.past
 	for i := p.latest[r]; i > p.gone; {
 		c := &p.changes[i-p.gone-1]
 		if c.needed < m.number {
 			break
 		}
-		n, i = &c.was, c.before
+		oldest, i = c, c.before
 	}
-	return n
+	return oldest
 }
 
 // Stat is like View.Stat.
@@ -133,6 +140,42 @@ func (m *Moment) AppendChildren(b []byte, r Ref) ([]byte, bool) {
 	}
 	m.unlock()
 	return b, true
+}
+
+// A Child is a znode as of a moment.
+type Child struct {
+	Ref        Ref
+	Name, Data []byte // Data is nil if it is null
+	Stat       proto.Stat
+	ACL        []proto.ACL
+}
+
+// Children calls yield with each child of r, until it returns false. yield runs under the read
+// lock. It must not keep the Child or its bytes.
+func (m *Moment) Children(r Ref, yield func(*Child) bool) bool {
+	if !m.lock() {
+		return false
+	}
+	var c Child
+	for next, nodes, size := m.node(r).firstChild, 0, 0; next != 0; nodes++ {
+		if nodes == m.piece || size > pieceBytes {
+			if nodes, size = 0, 0; !m.pause() {
+				return false
+			}
+		}
+		n := m.t.nodes.node(next)
+		if s := m.saved(next); s != nil {
+			n, c.ACL = &s.was, s.acl
+		} else {
+			c.ACL = m.t.aclOf(next)
+		}
+		c.Ref, c.Name, c.Data, c.Stat = next, m.t.name(n), m.t.data(n), n.stat()
+		if next, size = n.nextSib, size+n.bytes()+16*len(c.ACL); !yield(&c) {
+			break
+		}
+	}
+	m.unlock()
+	return true
 }
 
 // Paths returns the paths of znodes.
@@ -189,6 +232,7 @@ type change struct {
 	ref    Ref
 	before uint64 // the number of this znode's previous change
 	was    node
+	acl    []proto.ACL // of was; its id may stand for another list by now
 }
 
 type oldBlock struct {
@@ -210,7 +254,7 @@ func (t *Tree) keep(r Ref) {
 	if p.latest == nil {
 		p.latest = map[Ref]uint64{}
 	}
-	p.changes = append(p.changes, change{needed: p.opened, ref: r, before: last, was: *t.nodes.node(r)})
+	p.changes = append(p.changes, change{needed: p.opened, ref: r, before: last, was: *t.nodes.node(r), acl: t.aclOf(r)})
 	p.latest[r] = p.gone + uint64(len(p.changes))
 }
 

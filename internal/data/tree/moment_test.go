@@ -17,8 +17,9 @@ type shown struct {
 	ref      Ref
 	path     string
 	stat     proto.Stat
-	data     []byte // as AppendData has it
-	children []byte // as AppendChildren has it
+	data     []byte   // as AppendData has it
+	children []byte   // as AppendChildren has it
+	each     []string // what Children tells of each child
 }
 
 func look(v View) (all []shown) {
@@ -26,7 +27,11 @@ func look(v View) (all []shown) {
 		c := jute.Encoder(nil)
 		data := slices.Clone(v.Data(r))
 		c.Buffer(&data)
-		all = append(all, shown{r, v.Path(r), v.Stat(r), c.Bytes(), v.AppendChildren(nil, r)})
+		var each []string
+		for k := range v.EachChild(r) {
+			each = append(each, fmt.Sprint(Child{k, v.Name(k), v.Data(k), v.Stat(k), v.ACL(k)}))
+		}
+		all = append(all, shown{r, v.Path(r), v.Stat(r), c.Bytes(), v.AppendChildren(nil, r), each})
 	})
 	return all
 }
@@ -42,6 +47,10 @@ func (s *shown) check(m *Moment) error {
 	}
 	if names, ok := m.AppendChildren(nil, s.ref); !ok || !bytes.Equal(names, s.children) {
 		return fmt.Errorf("%s: children %q, %t, want %q", s.path, names, ok, s.children)
+	}
+	var each []string
+	if !m.Children(s.ref, func(c *Child) bool { each = append(each, fmt.Sprint(*c)); return true }) || !slices.Equal(each, s.each) {
+		return fmt.Errorf("%s: its children are %s, want %s", s.path, each, s.each)
 	}
 	if p, ok := m.Paths([]Ref{s.ref}); !ok || p[0] != s.path {
 		return fmt.Errorf("%s: path %q, %t", s.path, p, ok)

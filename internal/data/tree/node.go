@@ -118,6 +118,13 @@ func (n *node) setPersisted(st *proto.StatPersisted) {
 	n.version, n.cversion, n.aversion = st.Version, st.Cversion, st.Aversion
 }
 
+// StatOf returns the stat that clients see of a znode that is stored as st.
+func StatOf(st *proto.StatPersisted, children, dataLen int32) proto.Stat {
+	n := node{children: children, dataLen: dataLen}
+	n.setPersisted(st)
+	return n.stat()
+}
+
 func (n *node) stat() proto.Stat {
 	owner := n.owner
 	if !proto.IsEphemeral(owner) {

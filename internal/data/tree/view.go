@@ -4,6 +4,7 @@ package tree
 
 import (
 	"encoding/binary"
+	"iter"
 	"maps"
 	"slices"
 
@@ -105,6 +106,18 @@ func (v View) Children(r Ref, yield func(Ref)) {
 		yield(c)
 	}
 }
+
+// EachChild is Children for a caller that may stop early. r may be 0.
+func (v View) EachChild(r Ref) iter.Seq[Ref] {
+	return func(yield func(Ref) bool) {
+		for c := v.t.nodes.node(r).firstChild; c != 0 && yield(c); {
+			c = v.t.nodes.node(c).nextSib
+		}
+	}
+}
+
+// DataBelow returns the number of bytes in the data of the znodes below r.
+func (v View) DataBelow(r Ref) int64 { return v.t.nodes.node(r).totalData.get() - int64(v.DataLen(r)) }
 
 // Descendants returns the number of znodes below r.
 func (v View) Descendants(r Ref) int { return int(v.t.nodes.node(r).descendants) }

@@ -34,9 +34,15 @@ func (s *shared) auditTxn(v tree.View, t *proto.Txn, r *request) {
 		s.auditStep(r.client.auditEvent(r.write, audit.Failure), &r.write.Step, r.write.Path)
 	case r.row.paths == inSteps:
 		e := r.client.auditEvent(r.write, audit.Success)
-		for i, op := range t.Body.(*proto.MultiTxn).Ops {
-			c, _ := change.Of(op.Body, t.Session)
-			s.auditStep(e, &r.write.Steps[i], c.Path)
+		var own []proto.SubTxn
+		rest := t.Body.(*proto.MultiTxn).Ops
+		for i := range r.write.Steps {
+			own, rest = r.write.Steps[i].Effect(rest)
+			for _, op := range own {
+				if c, ok := change.Of(op.Body, t.Session); ok {
+					s.auditStep(e, &r.write.Steps[i], c.Path)
+				}
+			}
 		}
 	default:
 		// The request lacks the number of a sequential znode, and the path of a reconfig.

@@ -46,6 +46,8 @@ type shared struct {
 	closed  atomic.Bool // no more writes are taken; set under Pipeline.mu
 	stopped atomic.Bool // closed, and nothing waits for the requests in flight any more
 
+	offered atomic.Bool // clients get Keeper's operations; set under Pipeline.mu
+
 	leased atomic.Bool  // clients have leases
 	led    atomic.Int64 // Contact.Heard of the epoch that the pipeline leads, or led last
 
@@ -115,6 +117,11 @@ type Client struct {
 	readOnly  bool // a server without a quorum accepted it
 	ready     chan struct{}
 
+	// See keeper.go.
+	relies     atomic.Bool // it was told of Keeper's operations, or has sent one
+	spoke      bool        // it has sent a request; the reader's
+	keeperForm bool        // its multiReads have Keeper's form; the reader's
+
 	// A connection ends in up to three steps.
 	gone     bool        // no more frames are served; the reader's
 	revoked  atomic.Bool // its session has ended or moved, so no more writes are taken
@@ -180,6 +187,7 @@ type request struct {
 	dropped bool // it was taken out of its queue without an answer
 	sent    bool // a write was forwarded, or a createSession was forwarded or proposed
 	counted bool // it is part of shared.outstanding
+	weight  int  // what it counts for beyond its body, in batches and in Client.writeBytes
 	large   int  // its part of shared.largeBytes
 }
 

@@ -15,9 +15,9 @@ import (
 type outcome interface {
 	// is reports whether the leader can have made t from s.
 	is(s *prepare.Step, t *proto.Txn) bool
-	// execute changes the tree by t, and appends the record of the reply to out. prepared is the
-	// write that t was made from, or an empty one if another server made t.
-	execute(w tree.Writer, t *proto.Txn, prepared *prepare.Step, out []byte) ([]byte, proto.Code)
+	// execute changes the tree by t, and appends the record of the reply to out. asked is the
+	// write that t was made from. prepared is the same, or an empty one if another server made t.
+	execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code)
 }
 
 // execute applies t, and returns the reply to the request r, which may be nil.
@@ -30,7 +30,7 @@ func execute(w tree.Writer, t *proto.Txn, r *request, prepared *prepare.Step, ou
 		w.Apply(t)
 		return out, proto.OK
 	}
-	return r.row.reply.execute(w, t, prepared, out)
+	return r.row.reply.execute(w, t, &r.write.Step, prepared, out)
 }
 
 // A result is the outcome of a write that becomes a transaction of its own type. It appends the
@@ -40,7 +40,7 @@ type result func(out []byte, v tree.View, body jute.Record, n tree.Ref) []byte
 
 func (result) is(s *prepare.Step, t *proto.Txn) bool { return t.Type == s.Op }
 
-func (f result) execute(w tree.Writer, t *proto.Txn, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+func (f result) execute(w tree.Writer, t *proto.Txn, _, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
 	return f(out, w.View(), t.Body, w.ApplyFound(t, proto.SubTxn{Type: t.Type, Body: t.Body}, prepared.Found)), proto.OK
 }
 
@@ -79,19 +79,35 @@ type results struct{}
 
 func (results) is(s *prepare.Step, t *proto.Txn) bool {
 	m, ok := t.Body.(*proto.MultiTxn)
-	return ok && len(m.Ops) == len(s.Steps)
+	if !ok || !s.Keeper || m.Failed() {
+		return ok && len(m.Ops) == len(s.Steps)
+	}
+	own, rest := m.Ops, m.Ops
+	for i := 0; i < len(s.Steps) && len(own) > 0; i++ {
+		own, rest = s.Steps[i].Effect(rest)
+	}
+	return len(own) > 0 && len(rest) == 0
 }
 
-func (results) execute(w tree.Writer, t *proto.Txn, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+func (results) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
 	body := t.Body.(*proto.MultiTxn)
 	if body.Failed() {
 		return appendFailedMulti(out, body)
 	}
-	for i, op := range body.Ops {
+	rest := body.Ops
+	for i := range asked.Steps {
 		var found tree.Found
 		if i < len(prepared.Steps) {
 			found = prepared.Steps[i].Found
 		}
+		if s := &asked.Steps[i]; s.Keeper {
+			var own []proto.SubTxn
+			own, rest = s.Effect(rest)
+			out = lookupKeeper(s.Op).reply.(effect).apply(w, t, own, s, found, reply.AppendMultiHeader(out, proto.MultiHeader{Type: s.Op}))
+			continue
+		}
+		op := rest[0]
+		rest = rest[1:]
 		h := proto.MultiHeader{Type: op.Type}
 		if op.Type == proto.OpCreateContainer || op.Type == proto.OpCreateTTL {
 			h.Type = proto.OpCreate2

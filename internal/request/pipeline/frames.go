@@ -38,8 +38,14 @@ func (q *call) appendPaths(paths []string, limit int) []string {
 	switch path := firstPath(q.body); {
 	case q.row.paths == inSteps:
 		d := jute.AliasDecoder(q.body)
-		d.Limit(limit)
-		eachStep(&d, q.row.kind == kindRead, func(_ *operation, s *prepare.Step) { paths = append(paths, s.Path) })
+		if d.Limit(limit); q.row == keeperMultiRead {
+			asks, _ := decodeMembers(&d)
+			for i := range asks {
+				paths = append(paths, asks[i].Path)
+			}
+			break
+		}
+		eachStep(&d, q.row.kind == kindRead, lookupKeeper, func(_ *operation, s *prepare.Step) { paths = append(paths, s.Path) })
 	case path != nil && (q.row.paths == named || q.row.paths == lookedUp):
 		paths = append(paths, unsafe.String(&path[0], len(path)))
 	}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -119,6 +120,10 @@ func FuzzServe(f *testing.F) {
 		all = append(all, q...)
 	}
 	f.Add(all)
+	f.Add(append(slices.Concat(keeperRequests()...), all...))
+	for _, q := range keeperRequests() {
+		f.Add(append(keeperRequests()[0], q...))
+	}
 	f.Add(append(append([]byte(nil), all...), all...))
 	authority, err := acl.New(acl.Options{DigestEnabled: true, DigestAlg: "SHA1"})
 	if err != nil {
@@ -128,7 +133,7 @@ func FuzzServe(f *testing.F) {
 		tr := tree.New()
 		defer tr.Close()
 		p := pipeline.New(tr, pipeline.Options{Logger: slog.New(slog.DiscardHandler), ACL: authority, Tick: time.Second,
-			MinSessionTimeout: time.Minute, MaxSessionTimeout: time.Minute, ExtendedTypes: true, EnforceQuota: true, Digest: true,
+			MinSessionTimeout: time.Minute, MaxSessionTimeout: time.Minute, ExtendedTypes: true, EnforceQuota: true, Digest: true, Keeper: true,
 			MaxRecord: 1 << 20, Limits: pipeline.Limits{OutstandingMax: 1000}, OutLimit: 8 << 20, ContainerPeriod: time.Hour, ContainerMax: 1})
 		l := newLog(t, p)
 		p.Start(l)
@@ -215,14 +220,45 @@ func replay(t *testing.T, live *tree.Tree, txns [][]byte) {
 	}
 }
 
-// requests is one of each operation, and some that hurt other servers.
-func requests() [][]byte {
+// numbered returns a function that encodes one request after the other for serve.
+func numbered() func(proto.OpCode, jute.Record) []byte {
 	xid := int32(0)
-	request := func(op proto.OpCode, r jute.Record) []byte {
+	return func(op proto.OpCode, r jute.Record) []byte {
 		xid++
 		b := jute.Append(jute.Marshal(&proto.RequestHeader{Xid: xid, Type: op}), r)
 		return append(binary.BigEndian.AppendUint16(nil, uint16(len(b))), b...)
 	}
+}
+
+// keeperRequests is a discovery, a small tree, and then each of Keeper's operations: alone and in a list.
+func keeperRequests() [][]byte {
+	create := func(path string) consistency.MultiOp {
+		return consistency.MultiOp{Type: proto.OpCreateIfNotExists, Body: &proto.Create{Path: path, Data: []byte("x"), ACL: consistency.OpenACL}}
+	}
+	reads := consistency.Multi{
+		{Type: proto.OpFilteredList, Body: &proto.FilteredList{Path: "/k", Watch: true, Kind: proto.ListPersistent}},
+		{Type: proto.OpListWithStats, Body: &proto.ListWithStats{Path: "/k", WithStat: true, WithData: true}},
+		{Type: proto.OpListRecursive, Body: &proto.PathLimit{Path: "/", Limit: 9}},
+		{Type: proto.OpExists, Body: &proto.PathWatch{Path: "/none", Watch: true}},
+	}
+	writes := consistency.Multi{create("/k"), create("/k/a"), create("/k/a/b"),
+		{Type: proto.OpCheckNotExists, Body: &proto.PathVersion{Path: "/none", Version: -1}},
+		{Type: proto.OpTryRemove, Body: &proto.PathVersion{Path: "/k/a/b", Version: -1}},
+		{Type: proto.OpRemoveRecursive, Body: &proto.PathLimit{Path: "/k", Limit: 9}},
+		{Type: proto.OpCheckStat, Body: &proto.CheckStat{Path: "/", Version: -1}},
+	}
+	request := numbered()
+	list := [][]byte{append(request(proto.OpGetData, &proto.PathWatch{Path: proto.FeaturesPath}), request(proto.OpMulti, writes[:3])...),
+		request(proto.OpMultiRead, reads), request(proto.OpMulti, writes), request(proto.OpMulti, writes[:6])}
+	for _, q := range slices.Concat(reads, writes) {
+		list = append(list, request(q.Type, q.Body))
+	}
+	return list
+}
+
+// requests is one of each operation, and some that hurt other servers.
+func requests() [][]byte {
+	request := numbered()
 	open, list := consistency.OpenACL, []string{"/", "/a", "/none"}
 	create := func(path, data string, flags int32) []byte {
 		return request(proto.OpCreate, &proto.Create{Path: path, Data: []byte(data), ACL: open, Flags: flags})

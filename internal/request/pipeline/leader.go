@@ -38,8 +38,8 @@ type leader struct {
 func newLeader(p *Pipeline, log Replicator, after proto.Zxid) *leader {
 	o := &p.opt
 	opt := prepare.Options{Logger: o.Logger, ACL: o.ACL, ExtendedTypes: o.ExtendedTypes, EnforceQuota: o.EnforceQuota,
-		MaxEphemerals: o.MaxEphemerals,
-		Digest:        o.Digest, MaxRecord: o.MaxRecord, ContainerUnused: o.ContainerUnused, Reconfig: o.Reconfig}
+		MaxEphemerals: o.MaxEphemerals, MaxRequest: o.MaxRequest,
+		Digest: o.Digest, MaxRecord: o.MaxRecord, ContainerUnused: o.ContainerUnused, Reconfig: o.Reconfig}
 	opt.OverQuota = p.overQuota
 	if r, ok := log.(Reconfigurer); ok {
 		opt.Reconfigure = r.Reconfigure

@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 
 	"paddock/internal/data/session"
@@ -21,10 +22,11 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 	if opt.Meters == nil {
 		opt.Meters = new(meter.Set)
 	}
+	opt.MaxRequest = cmp.Or(opt.MaxRequest, opt.MaxRecord)
 	p := &Pipeline{
 		shared: shared{opt: opt, tree: t, started: opt.Scheduler.Now(), clients: map[*Client]struct{}{},
 			sessions: session.NewTracker(opt.Tick.Milliseconds()), budget: reply.NewBudget(int64(opt.OutSum)),
-			reads: query.Server{ACL: opt.ACL, Watches: watch.New(), MaxRecord: opt.MaxRecord, MaxMulti: int64(opt.OutLimit)}},
+			reads: query.Server{ACL: opt.ACL, Watches: watch.New(), MaxRecord: opt.MaxRecord, MaxRequest: opt.MaxRequest, MaxMulti: int64(opt.OutLimit)}},
 		flight:  flight{opening: map[int64]*request{}},
 		touches: map[int64]int32{},
 	}
@@ -42,6 +44,7 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 // Start serves as a single server, which has no local sessions.
 func (p *Pipeline) Start(log Replicator) {
 	p.opt.LocalSessions = false
+	p.OfferKeeper(true)
 	p.LeadAlone(log)
 	p.stops = []func(){p.startExpiry(), p.startReaper()}
 }

@@ -20,14 +20,14 @@ var stepPool = sync.Pool{New: func() any { return new(prepare.Step) }}
 
 // eachStep calls yield for each step of a multi, or of a multiRead if reads is set. yield must
 // not keep the pointer. After an error the steps that were yielded are void.
-func eachStep(d *jute.Coder, reads bool, yield func(*operation, *prepare.Step)) proto.Code {
+func eachStep(d *jute.Coder, reads bool, rows func(proto.OpCode) *operation, yield func(*operation, *prepare.Step)) proto.Code {
 	s, firstReads := stepPool.Get().(*prepare.Step), reads
 	defer stepPool.Put(s)
 	for n := 0; ; n++ {
 		*s = prepare.Step{}
 		var h proto.MultiHeader
 		h.Fields(d)
-		row := lookup(h.Type)
+		row := rows(h.Type)
 		switch {
 		case d.Err() != nil, h.Done && firstReads && !reads, !h.Done && row.step == nil:
 			return proto.ErrMarshalling
@@ -49,8 +49,12 @@ func eachStep(d *jute.Coder, reads bool, yield func(*operation, *prepare.Step)) 
 	}
 }
 
-func decodeMulti(multi *prepare.Step, d *jute.Coder) {
-	multi.Refusal = eachStep(d, false, func(_ *operation, s *prepare.Step) { multi.Steps = append(multi.Steps, *s) })
+func decodeMulti(multi *prepare.Step, d *jute.Coder) { decodeSteps(multi, d, lookup) }
+
+func decodeSteps(multi *prepare.Step, d *jute.Coder, rows func(proto.OpCode) *operation) {
+	multi.Refusal = eachStep(d, false, rows, func(_ *operation, s *prepare.Step) {
+		multi.Steps, multi.Keeper = append(multi.Steps, *s), multi.Keeper || s.Keeper
+	})
 	if multi.Refusal != proto.OK {
 		multi.Steps = nil
 	}
@@ -58,7 +62,7 @@ func decodeMulti(multi *prepare.Step, d *jute.Coder) {
 
 func queryMulti(r *query.Read, out []byte) ([]byte, proto.Code) {
 	var steps []query.Step
-	code := eachStep(r.Decoder(), true, func(row *operation, s *prepare.Step) {
+	code := eachStep(r.Decoder(), true, lookup, func(row *operation, s *prepare.Step) {
 		steps = append(steps, query.Step{Op: s.Op, Path: s.Path, Part: row.part})
 	})
 	switch code {

@@ -30,6 +30,9 @@ type operation struct {
 
 	step func(*prepare.Step, *jute.Coder) // decodes it within a multi or multiRead; nil if it is allowed in neither
 	part *query.Part                      // answers it within a multiRead; nil if it belongs into a multi
+
+	feature proto.Features // the flag that advertises it, if it is one of Keeper's: see keeper.go
+	member  *query.Member  // answers it within a multiRead in Keeper's form
 }
 
 type kind uint8
@@ -68,9 +71,9 @@ const unaudited = "-"
 
 // operations has a row for each operation that a client may send.
 var operations = map[proto.OpCode]*operation{
-	proto.OpExists:               {short: "EXIS", kind: kindRead, paths: lookedUp, query: query.Exists, cost: light},
+	proto.OpExists:               {short: "EXIS", kind: kindRead, paths: lookedUp, query: query.Exists, cost: light, member: query.ExistsMember},
 	proto.OpGetACL:               {short: "GETA", kind: kindRead, paths: lookedUp, query: query.ACL, cost: light},
-	proto.OpGetChildren2:         {short: "GETC", kind: kindRead, paths: lookedUp, query: query.Children2},
+	proto.OpGetChildren2:         {short: "GETC", kind: kindRead, paths: lookedUp, query: query.Children2, member: query.Children2Member},
 	proto.OpGetEphemerals:        {short: "GETE", kind: kindRead, paths: named, query: query.Ephemerals, cost: slow},
 	proto.OpGetAllChildrenNumber: {short: "GETACN", kind: kindRead, paths: named, query: query.AllChildrenNumber, cost: light},
 	proto.OpMultiRead:            {short: "MLTR", kind: kindRead, paths: inSteps, query: queryMulti, cost: slow},
@@ -86,9 +89,9 @@ var operations = map[proto.OpCode]*operation{
 	proto.OpSASL:                 {short: "NA", kind: kindSASL, paths: noPath},
 
 	proto.OpGetData: {short: "GETD", kind: kindRead, paths: lookedUp, query: query.Data, cost: light,
-		step: prepare.DecodeReadStep, part: query.DataPart},
+		step: prepare.DecodeReadStep, part: query.DataPart, member: query.DataMember},
 	proto.OpGetChildren: {short: "GETC", kind: kindRead, paths: lookedUp, query: query.Children,
-		step: prepare.DecodeReadStep, part: query.ChildrenPart},
+		step: prepare.DecodeReadStep, part: query.ChildrenPart, member: query.ChildrenMember},
 
 	proto.OpCreate: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
 		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, reply: result(appendPath)},
@@ -114,6 +117,23 @@ var operations = map[proto.OpCode]*operation{
 		prepare: prepare.CloseSession, reply: noRecord},
 	proto.OpCheck: {short: "CHEC", kind: kindUnknown, paths: named, audit: unaudited, // it changes nothing, and is only a step
 		step: prepare.DecodeDelete, prepare: prepare.Check, reply: noRecord},
+
+	proto.OpFilteredList: {feature: proto.FeatureFilteredList, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow,
+		query: query.FilteredMember.Alone, member: query.FilteredMember},
+	proto.OpListWithStats: {feature: proto.FeatureListWithStats, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow,
+		query: query.StatsMember.Alone, member: query.StatsMember},
+	proto.OpListRecursive: {feature: proto.FeatureListRecursive, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow,
+		query: query.RecursiveMember.Alone, member: query.RecursiveMember},
+	proto.OpCheckNotExists: {feature: proto.FeatureCheckNotExists, short: "CHEC", kind: kindWrite, paths: lookedUp, audit: unaudited,
+		decode: prepare.DecodeCheckNotExists, step: prepare.DecodeCheckNotExists, prepare: prepare.CheckNotExists, reply: noReply},
+	proto.OpCheckStat: {feature: proto.FeatureCheckStat, short: "CHEC", kind: kindWrite, paths: lookedUp, audit: unaudited,
+		decode: prepare.DecodeCheckStat, step: prepare.DecodeCheckStat, prepare: prepare.CheckStat, reply: noReply},
+	proto.OpCreateIfNotExists: {feature: proto.FeatureCreateIfNotExists, short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
+		decode: prepare.DecodeCreateIfNotExists, step: prepare.DecodeCreateIfNotExists, prepare: prepare.CreateIfNotExists, reply: pathReply},
+	proto.OpTryRemove: {feature: proto.FeatureTryRemove, short: "DELE", kind: kindWrite, paths: lookedUp, audit: "delete",
+		decode: prepare.DecodeTryRemove, step: prepare.DecodeTryRemove, prepare: prepare.TryRemove, reply: noReply},
+	proto.OpRemoveRecursive: {feature: proto.FeatureRemoveRecursive, short: "DELE", kind: kindWrite, paths: lookedUp, audit: "delete",
+		decode: prepare.DecodeRemoveRecursive, step: prepare.DecodeRemoveRecursive, prepare: prepare.RemoveRecursive, reply: noReply},
 }
 
 // No opcode of a client selects these rows.
@@ -140,20 +160,28 @@ func index(rows map[proto.OpCode]*operation) []*operation {
 	return list
 }
 
-// lookup returns the row of an opcode that a client has sent.
+// lookup returns the row of an opcode that a client has sent, as Apache's server has it.
 func lookup(op proto.OpCode) *operation {
+	if op >= proto.OpFilteredList {
+		return unknown
+	}
+	return lookupKeeper(op)
+}
+
+// lookupKeeper is lookup with Keeper's operations.
+func lookupKeeper(op proto.OpCode) *operation {
 	if i := uint(op - lowestCode); i < uint(len(byCode)) {
 		return byCode[i]
 	}
 	return unknown
 }
 
-// lookupAny is lookup for an opcode that may also be a server's.
+// lookupAny is lookupKeeper for an opcode that may also be a server's.
 func lookupAny(op proto.OpCode) *operation {
 	if op == proto.OpCreateSession {
 		return createSession
 	}
-	return lookup(op)
+	return lookupKeeper(op)
 }
 
 // ShortName returns the name of an operation in the answer to cons.

@@ -22,17 +22,17 @@ import (
 
 // No number but its own leads to an operation, though 501 has the low byte of closeSession.
 func TestLookup(t *testing.T) {
-	rows := maps.Clone(operations)
-	rows[501] = &operation{}
-	defer func(old []*operation) { byCode = old }(byCode)
-	byCode = index(rows)
 	ops := []proto.OpCode{math.MinInt32, math.MaxInt32, math.MaxInt32 + lowestCode + 1}
 	for op := proto.OpCode(-1000); op < 1000; op++ {
 		ops = append(ops, op)
 	}
 	for _, op := range ops {
-		if got := lookup(op); got != cmp.Or(rows[op], unknown) {
+		row := cmp.Or(operations[op], unknown)
+		if got := lookupKeeper(op); got != row {
 			t.Errorf("%d leads to %+v", op, got)
+		}
+		if got := lookup(op); row.feature == 0 && got != row || row.feature != 0 && got != unknown {
+			t.Errorf("without Keeper's operations, %d leads to %+v", op, got)
 		}
 	}
 }
@@ -43,6 +43,8 @@ type example struct {
 	code    proto.Code
 	paths   string   // in top
 	audited []string // the operation and znode of each line
+
+	keeperForm bool // its connection begins with a discovery
 }
 
 var noFields = &proto.SetWatches{} // for the operations that ignore their record
@@ -82,6 +84,15 @@ var examples = map[proto.OpCode]example{
 	proto.OpReconfig:     {rec: &proto.Reconfig{}, code: proto.ErrReconfigDisabled, audited: []string{"reconfig "}},
 	proto.OpCloseSession: {rec: noFields},
 	proto.OpCheck:        {rec: check("/a", -1).rec, code: proto.ErrUnimplemented, paths: "/a"},
+
+	proto.OpFilteredList:      {rec: &proto.FilteredList{Path: "/a"}, paths: "/a"},
+	proto.OpListWithStats:     {rec: &proto.ListWithStats{Path: "/a"}, paths: "/a"},
+	proto.OpListRecursive:     {rec: &proto.PathLimit{Path: "/a"}, paths: "/a"},
+	proto.OpCheckNotExists:    {rec: absent("/c", -1).rec, paths: "/c"},
+	proto.OpCheckStat:         {rec: checkStat("/a", -1, anyStat).rec, paths: "/a"},
+	proto.OpCreateIfNotExists: {rec: ensure("/c", 0).rec, paths: "/c", audited: []string{"create /c"}},
+	proto.OpTryRemove:         {rec: tryRm("/a", -1).rec, paths: "/a", audited: []string{"delete /a"}},
+	proto.OpRemoveRecursive:   {rec: rmr("/a", 1).rec, paths: "/a", audited: []string{"delete /a"}},
 }
 
 // Each row is complete, and its example is decoded, audited, counted and named: alone, and as a
@@ -98,6 +109,9 @@ func TestRows(t *testing.T) {
 				t.Errorf("its name in the audit log is %q, and its example leaves %q", row.audit, e.audited)
 			}
 			e.play(t, op)
+			if row.member != nil {
+				example{rec: steps{{op, e.rec}}, paths: e.paths, keeperForm: true}.play(t, proto.OpMultiRead)
+			}
 			switch inList := (example{rec: steps{{op, e.rec}}, paths: e.paths, audited: e.audited}); {
 			case row.part != nil:
 				inList.play(t, proto.OpMultiRead)
@@ -123,6 +137,8 @@ func checkFields(t *testing.T, op proto.OpCode, row *operation) {
 		"prepare":               row.prepare != nil == writes,
 		"reply":                 row.reply != nil == writes,
 		"audit":                 row.audit != "" == writes,
+		"member":                row.member == nil || reads,
+		"feature":               row.feature != 0 == (op >= proto.OpFilteredList),
 		"part":                  row.part != nil == (row.step != nil && reads),
 	} {
 		if !ok {
@@ -134,7 +150,10 @@ func checkFields(t *testing.T, op proto.OpCode, row *operation) {
 func (e example) play(t *testing.T, op proto.OpCode) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		w := newRig(t, func(o *Options) { o.Audit = audit.New(&log, logging.JSON) }).connect()
+		w := newRig(t, func(o *Options) { o.Audit, o.Keeper = audit.New(&log, logging.JSON), true }).connect()
+		if e.keeperForm {
+			w.discover()
+		}
 		w.ask(proto.OpMulti, steps{mk("/a", 0), mk("/b", 0)})
 		clear(w.replies)
 		log.Reset()

@@ -50,6 +50,8 @@ type Options struct {
 	EagerACL      bool // forbidden writes are refused before they are proposed
 	LeaderAlone   bool // a leader serves no clients
 	Reconfig      bool // reconfig is enabled; a single server then answers "unimplemented"
+	Keeper        bool // the operations of ClickHouse Keeper are offered; in an ensemble, see OfferKeeper
+	MaxRequest    int  // bytes of the largest request, which those operations advertise and heed; 0 is MaxRecord
 	MaxRecord     int  // bytes of the largest buffer or string in a request
 
 	Limits

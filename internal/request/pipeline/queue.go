@@ -41,7 +41,7 @@ func (c *Client) enqueue(r *request) (reads int) {
 	c.tail = r
 	c.queued.Add(1)
 	if r.client != nil {
-		c.writeBytes.Add(int64(len(r.body)))
+		c.writeBytes.Add(int64(r.size()))
 	}
 	if !r.pending {
 		c.reads.Add(1)
@@ -54,7 +54,7 @@ func (c *Client) enqueue(r *request) (reads int) {
 // queue empty answers at once. c.mu is held.
 func (c *Client) pop() {
 	if c.head.client != nil {
-		c.writeBytes.Add(-int64(len(c.head.body)))
+		c.writeBytes.Add(-int64(c.head.size()))
 	}
 	if !c.head.pending {
 		c.reads.Add(-1)

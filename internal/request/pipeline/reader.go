@@ -120,6 +120,10 @@ func (r *Reader) dispatch(c *Client, q *call) {
 		r.authenticate(c, q)
 		return
 	}
+	if r.p.opt.Keeper {
+		c.extend(q)
+		kind = q.row.kind
+	}
 	if !r.admit(c, q) {
 		return
 	}
@@ -197,14 +201,17 @@ func (r *Reader) admit(c *Client, q *call) bool {
 // gather decodes a write and keeps it for Propose. It returns an error if it does not.
 func (r *Reader) gather(c *Client, q *call) proto.Code {
 	p, w := r.p, newWrite(q, c.session.ID())
-	if code := w.write.Decode(q.row.decode, w.body, p.opt.MaxRecord); code != proto.OK {
+	if code := w.decode(&p.opt); code != proto.OK {
 		return code
+	}
+	if w.write.Keeper && !c.rely() { // the offer has ended just now
+		return proto.ErrUnimplemented
 	}
 	if w.client, w.large = c, p.terms.Load().largeSize(q); w.large > 0 {
 		p.largeBytes.Add(int64(w.large))
 	}
 	r.waitForQueue(c)
-	r.writes, r.bytes = append(r.writes, w), r.bytes+len(q.body)
+	r.writes, r.bytes = append(r.writes, w), r.bytes+w.size()
 	c.gone = c.gone || q.op == proto.OpCloseSession
 	if c.gone || len(r.writes) >= batchWrites || r.bytes > batchBytes {
 		r.Propose()

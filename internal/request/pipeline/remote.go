@@ -36,7 +36,8 @@ func (p *Pipeline) Remote(list []Asked) {
 	batch, from, size := make([]*request, 0, batchWrites), make([]member, 0, batchWrites), 0
 	for i := range list {
 		if q := &list[i]; q.Op != proto.OpSync {
-			batch, from, size = append(batch, p.decodeRemote(q)), append(from, member(q.From)), size+len(q.Body)
+			r := p.decodeRemote(q)
+			batch, from, size = append(batch, r), append(from, member(q.From)), size+r.size()
 		}
 		if len(batch) == batchWrites || size > batchBytes || i == len(list)-1 {
 			l.submit(batch, from)
@@ -50,9 +51,16 @@ func (p *Pipeline) decodeRemote(q *Asked) *request {
 	for i, id := range q.IDs {
 		ids[i] = acl.ID{Scheme: id.Scheme, ID: id.User}
 	}
-	r := newWrite(&call{xid: q.Cxid, op: q.Op, row: lookupAny(q.Op), body: q.Body, ids: ids}, q.Session)
+	row := lookupAny(q.Op)
+	switch {
+	case p.opt.Keeper && q.Op == proto.OpMulti: // also just after the end of the offer
+		row = keeperMulti
+	case !p.opt.Keeper && row.feature != 0:
+		row = unknown
+	}
+	r := newWrite(&call{xid: q.Cxid, op: q.Op, row: row, body: q.Body, ids: ids}, q.Session)
 	if r.refusal = proto.ErrUnimplemented; r.row.kind == kindWrite {
-		r.refusal = r.write.Decode(r.row.decode, r.body, p.opt.MaxRecord)
+		r.refusal = r.decode(&p.opt)
 	}
 	if r.refusal != proto.OK {
 		p.opt.Logger.Warn("a learner's request is declined", "from", q.From, "session", proto.SessionID(q.Session), "op", q.Op, "why", r.refusal)

@@ -48,6 +48,16 @@ func newRead(q *call) *request {
 // isWrite reports whether r waits for a transaction.
 func (r *request) isWrite() bool { return r.pending && r.write != nil }
 
+// decode reads the record of a write.
+func (r *request) decode(o *Options) proto.Code {
+	code := r.write.Decode(r.row.decode, r.body, o.MaxRecord)
+	r.weight = r.write.Weight(o.MaxRequest)
+	return code
+}
+
+// size returns the bytes that a write or a sync counts for.
+func (r *request) size() int { return len(r.body) + r.weight }
+
 // free recycles an answered request.
 func (r *request) free() {
 	switch {

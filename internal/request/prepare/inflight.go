@@ -19,6 +19,9 @@ type inflight struct {
 	spare  []*state
 	grown  int64 // by how much all of it adds to the tree's Room.Used
 	sums   tree.Digester
+
+	below   map[string][]string // the paths in queue[:indexed] by their parent, or nil: see touchedBelow
+	indexed int
 }
 
 type touch struct {
@@ -43,6 +46,7 @@ func (f *inflight) init() { f.states.init(); f.owned = map[int64]*owned{} }
 
 // forget drops what the tree shows by now.
 func (f *inflight) forget(applied proto.Zxid) {
+	f.below = nil
 	for ; f.from < len(f.queue) && f.queue[f.from].zxid <= applied; f.from++ {
 		t := &f.queue[f.from]
 		if s := t.state; s.zxid == t.zxid { // its last touch

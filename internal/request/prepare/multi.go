@@ -33,6 +33,9 @@ func Multi(p *Preparer, multi *Step) (jute.Record, proto.Code) {
 			t.Type, t.Body = proto.OpError, &proto.ErrorTxn{Err: code}
 		}
 	}
+	if multi.Keeper {
+		body.Ops = asApache(steps, body.Ops, failed != proto.OK)
+	}
 	if p.expanded > 0 && jute.Size(body) > p.maxBody() {
 		failed = proto.ErrMarshalling
 	}

@@ -32,6 +32,7 @@ type Options struct {
 	EnforceQuota    bool
 	Digest          bool          // transactions carry the tree's digest
 	MaxRecord       int           // bytes of the largest transaction
+	MaxRequest      int           // bytes of the largest request
 	MaxEphemerals   int           // of one session; 0 means no limit
 	ContainerUnused time.Duration // see Expired
 
@@ -83,7 +84,12 @@ func (p *Preparer) Prepare(r *Request) {
 	code := r.Refusal
 	if code == proto.OK {
 		p.req, p.expanded = r, 0
-		r.Txn.Body, code = r.Prepare(p, &r.Step)
+		if r.Keeper && r.Op != proto.OpMulti {
+			r.Txn.Type = proto.OpMulti
+			r.Txn.Body, code = p.alone(&r.Step)
+		} else {
+			r.Txn.Body, code = r.Prepare(p, &r.Step)
+		}
 	}
 	if code != proto.OK {
 		r.Txn.Type, r.Txn.Body = proto.OpError, &proto.ErrorTxn{Err: code}

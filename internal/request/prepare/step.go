@@ -18,6 +18,7 @@ type Step struct {
 
 	Prepare Func
 	Refusal proto.Code // if not OK, the transaction is this error
+	Keeper  bool       // it is one of Keeper's writes, or a multi with one
 
 	data    []byte
 	acl     []proto.ACL
@@ -25,7 +26,8 @@ type Step struct {
 	version int32
 	ttl     int64       // of a create; -1 if the request has none
 	perm    int32       // the permission that it needs
-	record  jute.Record // of a reconfig or a createSession
+	limit   uint32      // of a removeRecursive
+	record  jute.Record // of a reconfig, a createSession or a checkStat
 
 	// The bodies of the commonest transactions, kept here to save an allocation.
 	createTxn proto.CreateTxn
@@ -151,5 +153,5 @@ func (s *Step) Ephemeral() bool {
 			return true
 		}
 	}
-	return (s.Op == proto.OpCreate || s.Op == proto.OpCreate2) && s.ephemeralFlag()
+	return (s.Op == proto.OpCreate || s.Op == proto.OpCreate2 || s.Op == proto.OpCreateIfNotExists) && s.ephemeralFlag()
 }

@@ -33,11 +33,12 @@ const (
 
 // Server is what all reads of a server share.
 type Server struct {
-	ACL       *acl.Authority
-	Watches   *watch.Table
-	MaxRecord int          // bytes of a buffer or string in a request
-	MaxMulti  int64        // bytes of the reply to a multiRead; 0 means no limit
-	Bytes     *meter.Keyed // read, by top znode; may be nil
+	ACL        *acl.Authority
+	Watches    *watch.Table
+	MaxRecord  int          // bytes of a buffer or string in a request
+	MaxRequest int          // bytes of a request
+	MaxMulti   int64        // bytes of the reply to a multiRead or to one of Keeper's lists; 0 means no limit
+	Bytes      *meter.Keyed // read, by top znode; may be nil
 }
 
 // Read is one read and its context.
@@ -92,9 +93,10 @@ func (r *Read) find(path string) (tree.Ref, proto.Code) {
 	return n, proto.OK
 }
 
+const statLen = 68
+
 // count records a successful read of so many bytes, besides the path and a Stat.
 func (r *Read) count(path string, bytes int) {
-	const statLen = 68
 	r.Traffic.Add(r.Bytes, path, bytes+statLen)
 }
 

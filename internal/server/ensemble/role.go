@@ -25,6 +25,7 @@ type role struct {
 	listener   listener
 	clientPort clientPort
 	restoring  bool // between Out.Restore and Restored
+	offered    bool // see zab.Contact.Keeper
 
 	readOnly   bool          // reads are served without a leader
 	readOnlyAt time.Duration // when that begins
@@ -135,6 +136,10 @@ func (r *role) runTimers(now time.Duration) time.Duration {
 // contact passes on what the peer knows of its leader or quorum.
 func (r *role) contact(c zab.Contact) {
 	r.quick.Store(c.Quick)
+	if c.Keeper != r.offered {
+		r.offered = c.Keeper
+		r.applier.then(0, func() { r.opt.Pipeline.OfferKeeper(c.Keeper) })
+	}
 	r.opt.Pipeline.Contact(pipeline.Contact{Heard: c.Heard, Leads: c.Leads, Hold: c.Hold, Since: c.Since, Received: c.Received,
 		Vouched: c.Vouched, Respite: zab.Respite * r.opt.Zab.Tick, Away: c.Away})
 	if c.Away {

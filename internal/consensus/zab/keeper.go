@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"fmt"
+	"slices"
+
+	"paddock/proto"
+)
+
+// A learner forwards the writes of ClickHouse Keeper as they are, and any voter may be the next
+// leader. So servers offer those operations only while every voter has Options.Keeper
+// (docs/protocol/keeper.md#ensembles). A voter says so wherever it says Options.Quick. The leader
+// decides, and tells its learners with UPTODATE and in each beat.
+
+// keeperScheme marks the UPTODATE of a server that offers them. Other learners ignore it.
+const keeperScheme = "paddock-keeper"
+
+// keepers is a peer's part in that.
+type keepers struct {
+	able    map[int64]bool // the last word of a server, or about it
+	lacking string         // why this server does not offer them, as last logged
+}
+
+// saysKeeper records whether a server has Options.Keeper.
+func (p *Peer) saysKeeper(sid int64, able bool) {
+	if able || p.election.isVoter(sid) {
+		p.keepers.able[sid] = able
+	} else {
+		delete(p.keepers.able, sid)
+	}
+}
+
+// assumeKeeper takes a yes for the voters that this server has not heard since its start, on the
+// word of a server that offers the operations. So a restart forgets no voter that is down.
+func (p *Peer) assumeKeeper() {
+	for _, id := range p.committed.Voters() {
+		if _, heard := p.keepers.able[id]; !heard {
+			p.keepers.able[id] = true
+		}
+	}
+}
+
+// decideKeeper makes a leader's decision. A voter that is down counts as it was.
+func (p *Peer) decideKeeper() {
+	why, voters := "", p.election.voters
+	if i := slices.IndexFunc(voters, func(id int64) bool { return id != p.sid && !p.keepers.able[id] }); i >= 0 {
+		why = fmt.Sprintf("server %d lacks keeper.features, or has not been heard yet", voters[i])
+	}
+	p.offerKeeper(why)
+}
+
+// followKeeper takes the leader's decision. A learner remembers a yes for each voter, in case it
+// becomes the leader while one of them is down.
+func (p *Peer) followKeeper(offered bool) {
+	if !offered {
+		p.offerKeeper("the leader does not know that every voter has keeper.features")
+		return
+	}
+	for _, id := range p.committed.Voters() {
+		p.saysKeeper(id, true)
+	}
+	p.offerKeeper("")
+}
+
+func (p *Peer) offerKeeper(lacking string) {
+	offered := lacking == ""
+	if !p.opt.Keeper || offered == p.contact.Keeper && lacking == p.keepers.lacking {
+		return
+	}
+	if p.contact.Keeper, p.keepers.lacking = offered, lacking; offered {
+		p.line(false, "Keeper's operations are offered")
+	} else {
+		p.line(true, "Keeper's operations are not offered", "because", lacking)
+	}
+}
+
+// upToDatePacket returns this server's UPTODATE.
+func (p *Peer) upToDatePacket() Packet {
+	k := packet(proto.PacketUpToDate, -1)
+	if p.contact.Keeper {
+		k.Auth = []proto.ClientInfo{{Scheme: keeperScheme}}
+	}
+	return k
+}
+
+func offersKeeper(upToDate *Packet) bool {
+	return len(upToDate.Auth) > 0 && upToDate.Auth[0].Scheme == keeperScheme
+}

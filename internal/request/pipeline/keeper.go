@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"strconv"
+
+	"paddock/internal/data/tree"
+	"paddock/internal/request/prepare"
+	"paddock/internal/request/query"
+	"paddock/internal/request/reply"
+	"paddock/jute"
+	"paddock/proto"
+)
+
+// This file decides who gets ClickHouse Keeper's operations (docs/protocol/keeper.md). lookup knows
+// only Apache's rows, and extend replaces its result. A learner forwards a write as it is, so in
+// an ensemble they are offered only while the driver says that every voter can serve them.
+
+// These rows take the place of Apache's.
+var discovery, keeperMulti, keeperMultiRead *operation
+
+// offeredFeatures is what discovery advertises: what the rows have, and what this file adds.
+var offeredFeatures = proto.FeatureMultiRead | proto.FeatureMultiWatches | proto.FeatureMaxRequestSize
+
+func init() {
+	like := func(op proto.OpCode) *operation {
+		row := *operations[op]
+		return &row
+	}
+	discovery, keeperMulti, keeperMultiRead = like(proto.OpGetData), like(proto.OpMulti), like(proto.OpMultiRead)
+	discovery.query, keeperMultiRead.query = discover, queryKeeperMulti
+	keeperMulti.decode = func(multi *prepare.Step, d *jute.Coder) { decodeSteps(multi, d, lookupKeeper) }
+	for _, row := range operations {
+		offeredFeatures |= row.feature
+	}
+}
+
+// OfferKeeper starts or ends the offer in an ensemble. At its end the clients that rely on it are
+// disconnected, since they ask only once on a connection. The driver calls it before the role
+// whose leader may not know the operations.
+func (p *Pipeline) OfferKeeper(on bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.offered.Store(on && p.opt.Keeper); on {
+		return
+	}
+	for _, c := range p.allClients() {
+		if c.relies.Load() {
+			c.drop("it uses Keeper's operations, and not every voter can serve them any more")
+		}
+	}
+}
+
+// OffersKeeper reports whether clients get Keeper's operations now.
+func (p *Pipeline) OffersKeeper() bool { return p.offered.Load() }
+
+// rely reports whether the client may use Keeper's operations. If so, OfferKeeper knows that it does.
+func (c *Client) rely() bool {
+	if !c.srv.offered.Load() {
+		return false
+	}
+	c.relies.Store(true)
+	return c.srv.offered.Load() // again, or the offer could end unnoticed between the two
+}
+
+// extend gives a call Keeper's row, if that is the one for it.
+func (c *Client) extend(q *call) {
+	first := !c.spoke
+	c.spoke = c.spoke || q.row.kind != kindPing
+	switch q.op {
+	case proto.OpGetData:
+		switch path := firstPath(q.body); string(path) {
+		case proto.FeaturesPath, proto.APIVersionPath, proto.MaxRequestSizePath:
+			if q.row = discovery; !c.rely() {
+				q.refusal = proto.ErrNoNode // whatever a client has stored there
+			} else if first && string(path) != proto.MaxRequestSizePath {
+				c.keeperForm = true
+			}
+		}
+	case proto.OpMultiRead:
+		if c.keeperForm {
+			q.row = keeperMultiRead
+		}
+	case proto.OpMulti:
+		if c.srv.offered.Load() { // gather calls rely if a step needs it
+			q.row = keeperMulti
+		}
+	default:
+		if q.row == unknown && lookupKeeper(q.op) != unknown && c.rely() {
+			q.row = lookupKeeper(q.op)
+		}
+	}
+}
+
+// discover answers a getData of a znode that describes the server. No tree has these, so that
+// Apache's server does not advertise them from the same files.
+func discover(r *query.Read, out []byte) ([]byte, proto.Code) {
+	var q proto.PathWatch
+	d := r.Decoder()
+	if q.Fields(d); d.Err() != nil {
+		return out, proto.ErrMarshalling
+	}
+	data := offeredFeatures.Bytes()
+	switch q.Path {
+	case proto.APIVersionPath:
+		data = []byte("2") // filteredList and multiRead
+	case proto.MaxRequestSizePath:
+		data = strconv.AppendInt(nil, int64(r.MaxRequest), 10)
+	}
+	return jute.Append(out, &proto.DataStat{Data: data, Stat: proto.Stat{DataLength: int32(len(data))}}), proto.OK
+}
+
+// decodeMembers reads a multiRead in Keeper's form.
+func decodeMembers(d *jute.Coder) (asks []query.Ask, ok bool) {
+	for {
+		var h proto.MultiHeader
+		h.Fields(d)
+		member := lookupKeeper(h.Type).member
+		if d.Err() != nil || h.Done || member == nil {
+			return asks, d.Err() == nil && h.Done
+		}
+		asks = append(asks, query.Ask{})
+		member.Decode(h.Type, d, &asks[len(asks)-1])
+	}
+}
+
+func queryKeeperMulti(r *query.Read, out []byte) ([]byte, proto.Code) {
+	asks, ok := decodeMembers(r.OwnDecoder())
+	if !ok {
+		return out, proto.ErrMarshalling
+	}
+	return query.KeeperMulti(r, asks, out)
+}
+
+// An effect is the outcome of one of Keeper's writes, which is logged as a multi of what it has
+// changed. It is true if the reply has the request's path.
+type effect bool
+
+const (
+	noReply   effect = false
+	pathReply effect = true
+)
+
+func (effect) is(s *prepare.Step, t *proto.Txn) bool {
+	m, ok := t.Body.(*proto.MultiTxn)
+	if !ok {
+		return false
+	}
+	own, rest := s.Effect(m.Ops)
+	return len(own) > 0 && len(rest) == 0
+}
+
+func (e effect) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+	return e.apply(w, t, t.Body.(*proto.MultiTxn).Ops, asked, prepared.Found, out), proto.OK
+}
+
+// apply changes the tree by the operations that s has become, and appends its record.
+func (e effect) apply(w tree.Writer, t *proto.Txn, ops []proto.SubTxn, s *prepare.Step, found tree.Found, out []byte) []byte {
+	for _, op := range ops {
+		w.ApplyFound(t, op, found) // a step that becomes several has found nothing
+	}
+	if e == pathReply {
+		out = reply.AppendString(out, s.Path)
+	}
+	return out
+}
