@@ -62,6 +62,22 @@ func TestLeaseLasts(t *testing.T) {
 		time.Sleep(10 * fakeTimeout)
 		wantErr(t, "lease", context.Cause(lease), nil)
 	})
+	// The audit log shows each refused probe as a failed write.
+	bubble(t, "and a refused probe is not repeated", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
+		lease := mustLease(t, c)
+		for _, step := range []struct {
+			path string
+			code proto.Code
+		}{{proto.ConfigPath, proto.OK}, {proto.ConfigPath, ErrNoAuth}, {"/", proto.OK}, {"/", ErrNoAuth}, {proto.ConfigPath, ErrNoNode}, {"/", proto.OK}} {
+			var check proto.PathVersion
+			xid := fc.request(proto.OpMulti, &multiRequest{[]subRequest{{rec: &check}}})
+			if check.Path != step.path {
+				t.Errorf("the probe checks %s, want %s", check.Path, step.path)
+			}
+			fc.reply(xid, 1, 0, checkResult(step.code))
+		}
+		wantErr(t, "lease", context.Cause(lease), nil)
+	})
 	bubble(t, "no probe after its release", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
 		lease, release, _ := c.Lease(t.Context())
 		release()

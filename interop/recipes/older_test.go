@@ -31,7 +31,8 @@ func TestOlderApache(t *testing.T) {
 				command = "REFERENCE"
 				t.Setenv("APACHE_VERSION", release)
 			}
-			server, addr := startServer(t, command, 1, "4lw.commands.whitelist=*\n")
+			server, addr := startServer(t, command, 1, "")
+			defer func() { ports-- }() // the suite has only ten
 			defer server.Kill()
 			must(t, server.AwaitServing(addr))
 			o := older{t, addr, nil}

@@ -8,6 +8,7 @@ package contender
 import (
 	"cmp"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,6 +27,9 @@ var (
 	Write = Marker{Curator: "__WRIT__", Kazoo: "__lock__"}
 	Read  = Marker{Curator: "__READ__", Kazoo: "__rlock__", Shared: true}
 )
+
+// KazooLease matches the name of a holder of kazoo's semaphore.
+var KazooLease = regexp.MustCompile(`^[0-9a-f]{32}$`)
 
 // A Contender is the znode of a caller that holds a lock or waits for it.
 type Contender struct {

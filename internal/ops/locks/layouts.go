@@ -22,7 +22,6 @@ const (
 
 var (
 	curatorLease = regexp.MustCompile(`lease-\d{10}$`)
-	kazooLease   = regexp.MustCompile(`^[0-9a-f]{32}$`)
 	queueItem    = regexp.MustCompile(`^(queue-.*|qn-|entry-\d{3}-)\d{10}$`)
 )
 
@@ -33,7 +32,7 @@ func (r reader) recognize(dir string, names []string) (*Lock, error) {
 	case len(names) == 0:
 		return nil, nil
 	case len(line) > 0:
-		if isPart, err := r.isBeside(dir, guardSuffix, kazooLease); isPart || err != nil {
+		if isPart, err := r.isBeside(dir, guardSuffix, contender.KazooLease); isPart || err != nil {
 			return nil, err
 		}
 		return r.lock(dir, line)
@@ -45,7 +44,7 @@ func (r reader) recognize(dir string, names []string) (*Lock, error) {
 			return nil, err
 		}
 		return r.queue(&Lock{Path: dir, Layout: kazoo}, subtree.Join(dir, "entries"), itemsAmong(items), subtree.Join(dir, "taken"))
-	case kazooLease.MatchString(names[0]):
+	case contender.KazooLease.MatchString(names[0]):
 		return r.kazooSemaphore(dir, names)
 	}
 	if items := itemsAmong(names); len(items) > 0 {
