@@ -51,6 +51,13 @@ func (c *Client) Lease(ctx context.Context) (lease context.Context, release cont
 	return nil, nil, newError("lease", "", err)
 }
 
+// LeaseLeft returns how long the client's leases last unless a probe extends them. It is for
+// a holder that hands its work to another process, which must stop in time even if the holder
+// is paused. The result means nothing for a lease that has ended.
+func (c *Client) LeaseLeft() time.Duration {
+	return time.Duration(c.leases.until.Load()) - c.clock.now()
+}
+
 // A leaseContext is the context that Lease returns.
 type leaseContext struct {
 	context.Context
@@ -71,7 +78,7 @@ func (l *leaseContext) Done() <-chan struct{} {
 
 // check must not lock Client.mu, because the writer checks contexts under it.
 func (l *leaseContext) check() {
-	if l.c.leaseLeft() <= 0 {
+	if l.c.LeaseLeft() <= 0 {
 		l.cancel(ErrLeaseExpired)
 	}
 }
@@ -102,20 +109,16 @@ func (c *Client) addLease(l *leaseContext) {
 
 // offerLease grants l if it would last until the next probe extends it. Otherwise l waits.
 func (c *Client) offerLease(l *leaseContext) {
-	granted := c.leaseLeft() > c.timeout/6
+	granted := c.LeaseLeft() > c.timeout/6
 	if c.leases.all[l] = granted; granted {
 		close(l.granted)
 	}
 }
 
-func (c *Client) leaseLeft() time.Duration {
-	return time.Duration(c.leases.until.Load()) - c.clock.now()
-}
-
 // updateLeases ends and grants leases, sends a probe if one is due, and sets the
 // timer for the next of these steps. The caller must hold c.mu.
 func (c *Client) updateLeases() {
-	ls, left, stopped := &c.leases, c.leaseLeft(), c.stopped()
+	ls, left, stopped := &c.leases, c.LeaseLeft(), c.stopped()
 	for l, granted := range ls.all {
 		switch {
 		case l.Context.Err() != nil:

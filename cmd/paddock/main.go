@@ -26,6 +26,7 @@ import (
 	"paddock/internal/observe/logging"
 	"paddock/internal/server"
 	"paddock/internal/server/admin"
+	"paddock/internal/sys/guard"
 )
 
 // exitError carries an exit status to main, the only function that exits.
@@ -41,6 +42,7 @@ func (e *exitError) Unwrap() error { return e.err }
 const flushTime = time.Second
 
 func main() {
+	guard.Main()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	stderr := logging.NewWriter(os.Stderr)

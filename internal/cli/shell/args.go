@@ -19,6 +19,8 @@ func badf(format string, args ...any) error { return fmt.Errorf(format, args...)
 type arguments struct {
 	words  []string
 	values map[byte]string // options given; "" for those without a value
+
+	beforeDashes int // words before "--"; 0 without it
 }
 
 // parseArgs extracts options from anywhere in args. spec has a letter for each option,
@@ -30,7 +32,7 @@ func parseArgs(spec string, args []string) (*arguments, error) {
 	for i := 0; i < len(args); i++ {
 		w := args[i]
 		if w == "--" {
-			a.words = append(a.words, args[i+1:]...)
+			a.beforeDashes, a.words = len(a.words), append(a.words, args[i+1:]...)
 			break
 		}
 		if len(w) < 2 || w[0] != '-' || w[1] >= '0' && w[1] <= '9' {

@@ -7,7 +7,7 @@
 //
 // Data and lists go to stdout; "Created", errors and warnings to stderr. The exit status is 0
 // on success, 1 if the command failed, 2 if it was not understood and 127 if it does not
-// exist. With several commands the last one sets the status.
+// exist; lock and elect pass on the status of their program. With several commands the last one sets the status.
 package shell
 
 import (
@@ -30,6 +30,11 @@ const (
 	exitFailed  = 1
 	exitUsage   = 2
 	exitUnknown = 127
+
+	// lock and elect also have these, and the statuses of their program.
+	exitBusy      = 124 // as timeout(1)
+	exitLost      = 125
+	exitCannotRun = 126 // as sh
 )
 
 // Run runs the command line "[options] CMD [arguments]" and returns the exit status. Without
@@ -59,6 +64,12 @@ func (s *shell) do(ctx context.Context, words []string) int {
 	if err = cmp.Or(err, s.out.err); err == nil {
 		return exitOK
 	}
+	if e, ok := errors.AsType[statusError](err); ok {
+		if e.err != nil {
+			s.printError(e.err)
+		}
+		return e.status
+	}
 	s.printError(err)
 	if errors.Is(err, errNoCommand) {
 		return exitUnknown
@@ -66,7 +77,10 @@ func (s *shell) do(ctx context.Context, words []string) int {
 	return exitFailed
 }
 
-var errNoCommand = badf("Command not found")
+var (
+	errNoCommand    = badf("Command not found")
+	errNotConnected = badf("Not connected")
+)
 
 // execute finds and runs the command words[0].
 func (s *shell) execute(ctx context.Context, words []string) error {
@@ -124,6 +138,9 @@ func (s *shell) options(args []string) ([]string, error) {
 // run parses the arguments of cmd, connects if necessary and runs it.
 func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 	for i, w := range words {
+		if w == "--" {
+			break
+		}
 		if short, ok := cmd.long[w]; ok {
 			words[i] = short
 		}
@@ -135,11 +152,20 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 	if cmd.watchWord {
 		s.oldWatch(cmd, a)
 	}
+	readsValue := cmd.value && (a.has('i') || a.has('f'))
+	if readsValue && len(a.words) > 0 {
+		a.words = slices.Insert(a.words, 1, "") // the place of the value
+	}
 	if len(a.words) < cmd.min || len(a.words) > cmd.max {
 		return errUsage
 	}
 	if cmd.check != nil {
 		if err := cmd.check(a); err != nil {
+			return err
+		}
+	}
+	if readsValue {
+		if err := s.takeValue(ctx, a); err != nil {
 			return err
 		}
 	}
@@ -169,7 +195,7 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 func (s *shell) connect(ctx context.Context) (err error) {
 	switch {
 	case s.closed, s.interactive && s.c != nil && s.c.State().Final():
-		return badf("Not connected")
+		return errNotConnected
 	case s.c != nil:
 		return nil
 	}

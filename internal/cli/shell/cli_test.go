@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/sys/guard"
 	"paddock/zk"
 	"paddock/zktest"
 )
@@ -34,6 +35,7 @@ var rewrite = flag.Bool("rewrite", false, "write what the commands print into te
 const beShell = "PADDOCK_TEST_SHELL"
 
 func TestMain(m *testing.M) {
+	guard.Main()
 	time.Local = time.UTC
 	if args, ok := os.LookupEnv(beShell); ok {
 		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)

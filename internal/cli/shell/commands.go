@@ -13,12 +13,14 @@ import (
 type command struct {
 	name      string
 	form      string            // what follows the name
+	more      string            // a second form, with what zkCli lacks
 	options   string            // see parseArgs
 	long      map[string]string // options by their long names
 	after     map[string]string // for completion: the words that can follow a word
 	min, max  int               // words
 	watchWord bool              // a word after the path means -w: see shell.oldWatch
-	offline   bool              // needs no server
+	value     bool              // -i and -f can give the word after the path: see shell.takeValue
+	offline   bool              // needs no session of the shell
 	wholeTree bool              // works outside the chroot: see shell.base
 	// check, if not nil, validates the arguments before the shell connects.
 	check func(a *arguments) error
@@ -26,6 +28,14 @@ type command struct {
 }
 
 func (c *command) synopsis() string { return strings.TrimSpace(c.name + " " + c.form) }
+
+// forms returns the synopsis, which scripts know from zkCli, and any second form.
+func (c *command) forms() []string {
+	if c.more == "" {
+		return []string{c.synopsis()}
+	}
+	return []string{c.synopsis(), c.name + " " + c.more}
+}
 
 // commands are in the order of the usage text.
 var commands []command
@@ -38,7 +48,8 @@ func init() {
 		{name: "close", offline: true, run: runClose},
 		{name: "config", form: "[-c] [-w] [-s]", options: "cws", run: runConfig},
 		{name: "connect", form: "[host:port]", max: 1, offline: true, run: runConnect},
-		{name: "create", form: "[-s] [-e] [-c] [-t ttl] path [data] [acl]", options: "sect:", min: 1, max: 3, check: checkCreate, run: runCreate},
+		{name: "create", form: "[-s] [-e] [-c] [-t ttl] path [data] [acl]", options: "sect:pif:", min: 1, max: 3, check: checkCreate, run: runCreate,
+			more: "[-p] ... path [data|-i|-f file] [acl]", value: true, long: createOptions},
 		{name: "delete", form: "[-v version] path", options: "v:", min: 1, max: 2, run: runDelete},
 		{name: "deleteall", form: "path [-b batch size]", options: "b:n", min: 1, max: 1, run: runDeleteAll, long: dryRunOption},
 		{name: "delquota", form: "[-n|-b|-N|-B] path", options: "nbNB", min: 1, max: 1, wholeTree: true, run: runDelQuota},
@@ -57,7 +68,8 @@ func init() {
 			long: map[string]string{"-file": "-f", "-members": "-m", "-add": "-a", "-remove": "-r"}, check: checkReconfig, run: runReconfig},
 		{name: "redo", form: "cmdno", max: 1, offline: true, run: runRedo},
 		{name: "removewatches", form: "path [-c|-d|-p|-r|-a] [-l]", options: "cdpral", min: 1, max: 1, run: runRemoveWatches},
-		{name: "set", form: "path data [-s] [-v version] [-b]", options: "sv:b", min: 2, max: 2, run: runSet},
+		{name: "set", form: "path data [-s] [-v version] [-b]", options: "sv:bif:", min: 2, max: 2, run: runSet,
+			more: "path -i|-f file ...", value: true, long: valueOptions},
 		{name: "setAcl", form: "[-s] [-v version] [-R] path acl", options: "sv:Rn", min: 2, max: 2, run: runSetACL, long: dryRunOption},
 		{name: "setquota", form: "-n|-b|-N|-B val path", options: "n:b:N:B:", min: 1, max: 1, wholeTree: true, run: runSetQuota},
 		{name: "stat", form: "[-w] path", options: "w", min: 1, max: 1, watchWord: true, run: runStat},
@@ -70,6 +82,7 @@ func init() {
 			long: copyOptions, check: checkCopy},
 		{name: "du", form: "[-d depth] [path]", options: "d:", max: 1, run: runDu},
 		{name: "edit", form: "[-b] path", options: "b", min: 1, max: 1, run: runEdit},
+		{name: "elect", form: "path -- program [arguments]", min: 2, max: math.MaxInt, offline: true, check: checkProgram, run: runElect},
 		{name: "export", form: "[-n] [--zkui] [--no-acl] path [file]", options: "nzA", min: 1, max: 2, run: runExport,
 			long: map[string]string{"--dry-run": "-n", "--zkui": "-z", "--no-acl": "-A"}},
 		{name: "find", form: "[path] [-name glob] [-type ephemeral|persistent] [-size [+|-]bytes] [-mtime +|-age] [-maxdepth depth]",
@@ -78,6 +91,7 @@ func init() {
 		{name: "grep", form: "[-i] [-l] [-F] pattern [path]", options: "ilF", min: 1, max: 2, run: runGrep},
 		{name: "import", form: "[-n] [-f|-k] [--no-acl] [--no-counters|--max-raise n] file|- [target]", options: "nfkACM:", min: 1, max: 2, run: runImport,
 			long: copyOptions, check: checkCopy},
+		{name: "lock", form: "[-t time] path -- program [arguments]", options: "t:", min: 2, max: math.MaxInt, check: checkProgram, run: runLock},
 		{name: "mv", form: "[-n] [--no-counters|--max-raise n] source target", options: "nCM:", min: 2, max: 2, run: runMove,
 			long: map[string]string{"--dry-run": "-n", "--no-counters": "-C", "--max-raise": "-M"}, check: checkCopy},
 		{name: "tree", form: "[-d depth] [path]", options: "d:", max: 1, run: runTree},

@@ -76,12 +76,9 @@ func (s *shell) runEditor(file string) error {
 		}
 	}
 	cmd := exec.Command(words[0], append(words[1:], file)...)
-	cmd.Stdout, cmd.Stderr = s.out.w, s.err.w
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = s.programInput(), s.out.w, s.err.w
 	if !s.out.terminal { // a script reads stdout
 		cmd.Stdout = s.err.w
-	}
-	if s.interactive || !s.fromStdin { // otherwise stdin has the next commands
-		cmd.Stdin = s.in
 	}
 	s.lendTerminal()
 	if err := cmd.Run(); err != nil {

@@ -45,7 +45,9 @@ SASL:
 commands:
 `)
 	for _, c := range commands {
-		fmt.Fprintf(w, "\t%s\n", c.synopsis())
+		for _, form := range c.forms() {
+			fmt.Fprintf(w, "\t%s\n", form)
+		}
 	}
 }
 
@@ -101,7 +103,7 @@ func runHelp(_ context.Context, s *shell, a *arguments) error {
 	if cmd == nil {
 		return badf("Command not found: %s", a.word(0))
 	}
-	return s.answer(helpJSON(*cmd), cmd.synopsis())
+	return s.answer(helpJSON(*cmd), cmd.forms()...)
 }
 
 func runVersion(_ context.Context, s *shell, _ *arguments) error {

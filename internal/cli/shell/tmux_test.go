@@ -187,3 +187,9 @@ func TestTmuxPaste(t *testing.T) {
 		t.Errorf("the terminal has kept\n%s", all)
 	}
 }
+
+// The prompt keeps what a program has printed without a newline.
+func TestTmuxAfterAProgram(t *testing.T) {
+	p := openPane(t, "create /a")
+	p.types("lock /a -- printf 好").press("Enter").shows("tf 好", "好", "1] |")
+}

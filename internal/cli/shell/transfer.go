@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 
 	"paddock/internal/ops/subtree"
 )
@@ -67,35 +66,15 @@ func runImport(ctx context.Context, s *shell, a *arguments) error {
 	return s.store(ctx, a, d, d.Root)
 }
 
-// parseFile reads a file, or stdin for "-". After an interrupt its goroutine may block until the
-// process exits.
+// parseFile reads a file, or stdin for "-".
 func (s *shell) parseFile(ctx context.Context, name string) (*subtree.Dump, error) {
-	if name == "-" && s.fromStdin {
-		return nil, badf("Standard input has the commands. Name a file.")
-	}
-	var d *subtree.Dump
-	parse := func(in io.Reader) (err error) {
-		if name != "-" {
-			f, err := os.Open(name)
-			if err != nil {
-				return err
-			}
-			defer f.Close()
-			in = f
+	return readFile(ctx, s, name, func(in io.Reader) (*subtree.Dump, error) {
+		d, err := subtree.Parse(ctx, in)
+		if err != nil {
+			return nil, cmp.Or(ctx.Err(), badf("Cannot import %s: %v", name, err))
 		}
-		if d, err = subtree.Parse(ctx, in); err != nil {
-			return cmp.Or(ctx.Err(), badf("Cannot import %s: %v", name, err))
-		}
-		return nil
-	}
-	done := make(chan error, 1)
-	go func() { done <- parse(s.in) }()
-	select {
-	case err := <-done:
-		return d, err
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
+		return d, nil
+	})
 }
 
 func (s *shell) warnOf(d *subtree.Dump) {

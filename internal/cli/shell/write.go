@@ -16,6 +16,8 @@ import (
 	"paddock/zk"
 )
 
+var createOptions = map[string]string{"--parents": "-p", "--stdin": "-i", "--file": "-f"}
+
 func checkCreate(a *arguments) error {
 	switch {
 	case a.has('c') && (a.has('s') || a.has('e')):
@@ -62,18 +64,24 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	if a.has('e') {
 		flags |= zk.Ephemeral
 	}
+	op := zk.CreateOp(path, data, acl, flags)
 	switch {
 	case a.has('c'):
-		path, _, err = s.c.CreateContainer(ctx, path, data, acl)
+		op = zk.CreateContainerOp(path, data, acl)
 	case a.has('t'):
 		ttl, _ := ttlOf(a)
-		path, _, err = s.c.CreateTTL(ctx, path, data, acl, flags, ttl)
-	default:
-		path, err = s.c.Create(ctx, path, data, acl, flags)
+		op = zk.CreateTTLOp(path, data, acl, flags, ttl)
+	}
+	var created zk.OpResult
+	if a.has('p') {
+		created, err = s.c.CreateWithParents(ctx, op, zk.OpenACL)
+	} else {
+		created, err = s.c.Async(ctx, op).Wait()
 	}
 	if err != nil {
 		return err
 	}
+	path = created.Path
 	if !s.json {
 		fmt.Fprintf(s.err, "Created %s\n", s.err.safe(path))
 	}

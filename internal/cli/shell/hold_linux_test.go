@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	"paddock/internal/test/servertest"
+	"paddock/proto"
+	"paddock/zk"
+	"paddock/zk/recipes"
+	"paddock/zktest"
+)
+
+// stubborn ignores SIGTERM, and so do its child and its daemon. It prints the ids of all three, and of its guard.
+const stubborn = `trap '' TERM; sleep 600 & d=$(setsid sh -c 'sleep 600 >/dev/null 2>&1 & echo $!'); echo "runs $PADDOCK_FENCE $PPID $$ $! $d"; wait`
+
+// willing ends at SIGTERM.
+const willing = `trap 'echo cleans up; exit 3' TERM; sleep 600 & echo "runs $PADDOCK_FENCE $PPID $$ $!"; wait`
+
+// A holder is a process of the shell that runs lock or elect.
+type holder struct {
+	t   *testing.T
+	cmd *exec.Cmd
+	out servertest.Log
+}
+
+func startHolder(t *testing.T, addr, command, script string) *holder {
+	file := filepath.Join(t.TempDir(), "script")
+	if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 3*servertest.Patience)
+	h := &holder{t: t, cmd: exec.CommandContext(ctx, os.Args[0])}
+	h.cmd.Env = append(os.Environ(), fmt.Sprintf("%s=-server %s %s /l -- sh %s", beShell, addr, command, file), "GORACE=atexit_sleep_ms=0")
+	h.cmd.Stdout, h.cmd.Stderr, h.cmd.SysProcAttr = &h.out, &h.out, &syscall.SysProcAttr{Setsid: true}
+	if err := h.cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		cancel()
+		h.cmd.Wait()
+		if t.Failed() {
+			t.Logf("the holder printed:\n%s", h.out.String())
+		}
+	})
+	return h
+}
+
+// A programRun is one run of the script.
+type programRun struct {
+	fence, guard int
+	pids         []int
+}
+
+// runs waits for the nth run of the script.
+func (h *holder) runs(nth int) (r programRun) {
+	h.t.Helper()
+	var found [][]string
+	servertest.Await(h.t, "the program", func() bool {
+		found = regexp.MustCompile(`runs (.*)\n`).FindAllStringSubmatch(h.out.String(), -1)
+		return len(found) >= nth
+	})
+	var numbers []int
+	for field := range strings.FieldsSeq(found[nth-1][1]) {
+		n, _ := strconv.Atoi(field)
+		numbers = append(numbers, n)
+	}
+	return programRun{numbers[0], numbers[1], numbers[2:]}
+}
+
+func (h *holder) exits(status int, text string) {
+	h.t.Helper()
+	if h.cmd.Wait(); h.cmd.ProcessState.ExitCode() != status || !strings.Contains(h.out.String(), text) {
+		h.t.Errorf("exit status %d, want %d and %q", h.cmd.ProcessState.ExitCode(), status, text)
+	}
+}
+
+// gone reports whether none of the processes can run again.
+func (r programRun) gone() bool {
+	for _, pid := range r.pids {
+		if stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)); err == nil && !strings.Contains(string(stat), ") Z ") {
+			return false
+		}
+	}
+	return true
+}
+
+func mustAcquire(t *testing.T, c *zk.Client) *recipes.Hold {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
+	defer cancel()
+	h, err := recipes.NewLock(c, "/l").Acquire(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func TestLockStatuses(t *testing.T) {
+	t.Parallel()
+	server, text := zktest.Start(t), filepath.Join(t.TempDir(), "text")
+	if err := os.WriteFile(text, []byte("no program"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	mustAcquire(t, server.Connect())
+	for _, tc := range []struct {
+		args           string
+		status         int
+		stdout, stderr string
+	}{
+		{"lock /a/b -- cat", 0, "input", ""},
+		{"lock -t 0 /a/b -- echo --json -t -?", 0, "--json -t -?\n", ""},
+		{`lock /a/b -t 1m -- sh -c "exit 7"`, 7, "", ""},
+		{`elect /a/b -- sh -c "exit 125"`, 125, "", ""},
+		{`elect /a/b -- sh -c "kill -9 $$"`, 137, "", ""},
+		{"lock -t 0 /l -- echo ran", exitBusy, "", "Did not get /l in time"},
+		{"lock -t 50ms /l -- echo ran", exitBusy, "", "Did not get /l in time"},
+		{"lock /l -- no-such-program", exitUnknown, "", "Program not found: no-such-program"},
+		{"elect /l -- /etc/passwd", exitCannotRun, "", "permission denied"},
+		{"lock /a -- " + text, exitCannotRun, "", "exec format error"},
+		{"lock /l echo ran", exitFailed, "", "path -- program"},
+		{"lock /l --", exitFailed, "", "path -- program"},
+		{"lock -t 5 /l -- true", exitFailed, "", "such as 30s"},
+		{"elect l -- true", exitFailed, "", "must start with /"},
+		{"-server 127.0.0.1:1 elect /l -- true", exitFailed, "", "connection refused"},
+	} {
+		stdout, stderr, status := lines(t.Context(), "input", split("-server "+server.Addr()+" "+tc.args)...)
+		if status != tc.status || stdout != tc.stdout || !strings.Contains(stderr, tc.stderr) || tc.stderr == "" && stderr != "" {
+			t.Errorf("%s: status %d, %q, %q", tc.args, status, stdout, stderr)
+		}
+	}
+	// The program does not get the next commands, and the session does not keep the lock.
+	if stdout, stderr, _ := lines(t.Context(), "lock /a/b -- cat\ngetEphemerals", "-server", server.Addr()); stdout != "[]\n" {
+		t.Errorf("among commands: %q, %q", stdout, stderr)
+	}
+}
+
+// Whatever happens to the holder, its processes are gone when the next one holds.
+func TestLockStopsTheProgramInTime(t *testing.T) {
+	t.Parallel()
+	var cases sync.WaitGroup // they only wait, so they need not take turns as parallel tests do
+	defer cases.Wait()
+	for _, tc := range []struct {
+		name, script string
+		mishap       func(*holder, programRun, *zktest.Server)
+		status       int
+		text         string
+	}{
+		{"killed", stubborn, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Kill() }, -1, ""},
+		{"paused", stubborn, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Signal(syscall.SIGSTOP) }, exitLost, "not confirmed in time"},
+		{"guard killed", stubborn, func(_ *holder, r programRun, _ *zktest.Server) { syscall.Kill(r.guard, syscall.SIGKILL) }, exitFailed, "guard"},
+		{"guard paused without a server", stubborn, func(h *holder, r programRun, s *zktest.Server) {
+			syscall.Kill(r.guard, syscall.SIGSTOP)
+			s.Kill()
+			servertest.Await(h.t, "the end of the program", r.gone)
+			s.Restart()
+		}, exitLost, "not confirmed in time"},
+		{"terminated", willing, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Signal(syscall.SIGTERM) }, 3, "cleans up"},
+		{"interrupted", willing, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Signal(syscall.SIGINT) }, 3, "cleans up"},
+		{"terminated in vain", stubborn, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Signal(syscall.SIGTERM) }, 137, ""},
+		{"a child is left", willing, func(_ *holder, r programRun, _ *zktest.Server) { syscall.Kill(r.pids[0], syscall.SIGKILL) }, 137, ""},
+	} {
+		test := func(t *testing.T) {
+			server, command := zktest.Start(t), "lock"
+			if tc.status == exitLost || tc.status < 0 { // these wait for the timeout
+				command = "-timeout 12s lock"
+			}
+			h := startHolder(t, server.Addr(), command, tc.script)
+			r := h.runs(1)
+			tc.mishap(h, r, server)
+			next := mustAcquire(t, server.Connect())
+			if !r.gone() || r.fence <= 0 || next.Fence() <= int64(r.fence) {
+				t.Errorf("the next holder has the fence %d beside %+v; gone: %t", next.Fence(), r, r.gone())
+			}
+			h.cmd.Process.Signal(syscall.SIGCONT)
+			h.exits(tc.status, tc.text)
+		}
+		cases.Go(func() { t.Run(tc.name, test) })
+	}
+}
+
+func TestLockIsBroken(t *testing.T) {
+	t.Parallel()
+	addr := zktest.Start(t).Addr()
+	h := startHolder(t, addr, "lock", stubborn)
+	r := h.runs(1)
+	succeed(t, addr, "deleteall", "/l")
+	if h.exits(exitLost, "deleted the holder's znode"); !r.gone() {
+		t.Error("the program runs on")
+	}
+}
+
+func TestElectStandsAgain(t *testing.T) {
+	t.Parallel()
+	server := zktest.Start(t)
+	c := server.Connect()
+	first := mustAcquire(t, c)
+	h := startHolder(t, server.Addr(), "elect", willing)
+	servertest.Await(t, "the candidate", func() bool {
+		ids, _ := recipes.Contenders(t.Context(), c, "/l")
+		return len(ids) == 2 && strings.HasSuffix(ids[1], fmt.Sprint(":", h.cmd.Process.Pid))
+	})
+	if h.out.String() != "" {
+		t.Fatal("the program runs before its turn")
+	}
+	first.Release(t.Context())
+	before := h.runs(1)
+	for i, lose := range []func(znode string){
+		func(znode string) { c.Delete(t.Context(), znode, zk.AnyVersion) },
+		func(znode string) {
+			stat, _, _ := c.Exists(t.Context(), znode)
+			server.Expire(proto.SessionID(stat.EphemeralOwner))
+		},
+	} {
+		names, err := c.Children(t.Context(), "/l")
+		if err != nil || len(names) != 1 {
+			t.Fatal(names, err)
+		}
+		lose("/l/" + names[0])
+		now := h.runs(i + 2)
+		if !before.gone() || now.fence <= before.fence {
+			t.Errorf("%+v runs after %+v; gone: %t", now, before, before.gone())
+		}
+		before = now
+	}
+	h.cmd.Process.Signal(syscall.SIGTERM)
+	h.exits(3, "Standing for election again")
+}
+
+// The program has the terminal, and Ctrl-C is its own to handle.
+func TestLockOnATerminal(t *testing.T) {
+	t.Parallel()
+	server := zktest.Start(t)
+	other := mustAcquire(t, server.Connect())
+	p := sitDown(t, "-server "+server.Addr()).sees(" 0] ")
+	p.types("lock /l -- true\r").sees("Waiting for /l").types(ctrlC).sees("interrupted", " 1] ")
+	other.Release(t.Context())
+	p.types(`lock /l -- sh -c 'trap "sleep 0.3 && echo clean$?; exit 4" INT; read x; echo "got $x"; while :; do sleep 0.05; done'` + "\r")
+	p.sees("done'\n").types("this\r").sees("got this").types(ctrlC).sees("clean0", " 2] ")
+	p.types("getEphemerals\r").sees("[]", " 3] ")
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package guard runs a command for as long as a lease lasts. When the lease ends, neither the command
+// nor a process that it started is left.
+//
+// On Unix a second process of this program, the guard, starts the command and keeps the time. So the
+// promise also holds if the caller is killed or paused, and the caller takes over if the guard is. On
+// Windows a job object ends the processes with the caller, but a pause of the caller goes unnoticed.
+package guard
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/signal"
+	"time"
+)
+
+const (
+	// stopWait is the time between SIGTERM and SIGKILL while the lease lasts.
+	stopWait = 10 * time.Second
+	// interruptWait is the time that a command has to itself after Ctrl-C, before SIGTERM.
+	interruptWait = 5 * time.Second
+)
+
+// ErrExpired means that the command was stopped, or never started, because the lease was ending.
+var ErrExpired = errors.New("the lease has ended")
+
+// A Command is a program with its lease.
+type Command struct {
+	Path           string   // as from exec.LookPath
+	Args, Env      []string // Args begins with the program's name
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+
+	// Left returns how long the lease lasts from now, at least. Only one goroutine calls it at a time.
+	Left func() time.Duration
+	// Notice is how long before the end of the lease the processes get SIGTERM. At the end they get SIGKILL.
+	Notice time.Duration
+}
+
+// Run runs the command, and returns when all its processes are gone. It stops them when ctx is done, and
+// when the first one ends. The status is that of the first process, or 128 plus the number of its signal.
+// The program must call [Main].
+func (c Command) Run(ctx context.Context) (status int, err error) {
+	interrupts := make(chan os.Signal, 1)
+	signal.Notify(interrupts, os.Interrupt)
+	defer signal.Stop(interrupts)
+	if err := ctx.Err(); err != nil {
+		return 0, err
+	}
+	return c.run(ctx, func() bool {
+		signal.Stop(interrupts) // waits until the signal that ended ctx has reached all receivers
+		return len(interrupts) > 0
+	})
+}
+
+// tick returns the time between two looks at the lease.
+func tick(notice time.Duration) time.Duration {
+	return max(min(notice/8, 100*time.Millisecond), time.Millisecond)
+}
