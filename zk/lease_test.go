@@ -90,7 +90,11 @@ func TestLeaseEnds(t *testing.T) {
 	const length = fakeTimeout * 2 / 3
 	bubble(t, "the server has lost its leader", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
 		go fc.answer(proto.OpPing)
-		wantLeaseEnd(t, mustLease(t, c), time.Now().Add(length))
+		lease := mustLease(t, c)
+		if left := c.LeaseLeft(); left != length {
+			t.Errorf("%v are left", left)
+		}
+		wantLeaseEnd(t, lease, time.Now().Add(length))
 		ctx, cancel := context.WithTimeout(t.Context(), fakeTimeout)
 		defer cancel()
 		_, _, err := c.Lease(ctx)

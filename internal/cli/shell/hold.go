@@ -3,6 +3,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"os/exec"
 	"time"
 
+	"paddock/internal/ops/dial"
 	"paddock/internal/sys/guard"
 	"paddock/zk"
 	"paddock/zk/recipes"
@@ -74,9 +76,21 @@ func runElect(ctx context.Context, s *shell, a *arguments) error {
 	if s.closed {
 		return errNotConnected
 	}
-	conn := recipes.NewConnector(func(ctx context.Context) (*zk.Client, error) { return s.login.Dial(ctx, s.added...) })
+	connected, warned := false, false
+	conn := recipes.NewConnector(func(ctx context.Context) (*zk.Client, error) {
+		c, err := s.login.Dial(ctx, s.added...)
+		if connected && errors.As(err, new(dial.Unreachable)) { // at first it is more likely a wrong address
+			if !warned {
+				s.warn("warning: still trying: %v", err)
+			}
+			warned = true
+			return nil, zk.ErrConnectionLoss // makes Run try again
+		}
+		connected, warned = err == nil || connected, false
+		return c, err
+	})
 	defer conn.Close()
-	if _, err := conn.Client(ctx); err != nil { // a wrong address must not look like a long wait
+	if _, err := conn.Client(ctx); err != nil {
 		return err
 	}
 	var result error
@@ -94,7 +108,7 @@ func runElect(ctx context.Context, s *shell, a *arguments) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return cmp.Or(ctx.Err(), err)
 	}
 	return result
 }
@@ -108,7 +122,8 @@ func (s *shell) runHolding(ctx context.Context, c *zk.Client, a *arguments) erro
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseWait)
 		defer cancel()
-		if err := h.Release(ctx); err != nil {
+		lost := h.Context().Err() != nil
+		if err := h.Release(ctx); err != nil && !lost {
 			s.warn("warning: %s may stay held until the session ends: %v", a.word(0), err)
 		}
 	}()

@@ -238,6 +238,21 @@ func TestElectStandsAgain(t *testing.T) {
 	h.exits(3, "Standing for election again")
 }
 
+func TestElectOutlastsTheServer(t *testing.T) {
+	t.Parallel()
+	server := zktest.Start(t)
+	h := startHolder(t, server.Addr(), "-timeout 8s elect", willing)
+	before := h.runs(1)
+	server.Wipe()
+	if h.out.Await(t, "still trying"); !before.gone() {
+		t.Error("the program runs without a server")
+	}
+	server.Restart()
+	h.runs(2)
+	h.cmd.Process.Signal(syscall.SIGTERM)
+	h.exits(3, "")
+}
+
 // The program has the terminal, and Ctrl-C is its own to handle.
 func TestLockOnATerminal(t *testing.T) {
 	t.Parallel()

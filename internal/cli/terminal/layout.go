@@ -51,12 +51,16 @@ func layOut(v view, columns int) *layout {
 	for at := 0; at < len(v.text); {
 		end := v.after(at)
 		char := v.text[at:end]
-		switch char {
-		case "\n":
+		switch {
+		case len(char) == 1 && char >= " " && char <= "~": // saves most of the time for a long paste
+			l.fit(1)
+			l.mark(at == v.cursor)
+			l.add(char, 1, false)
+		case char == "\n":
 			l.mark(at == v.cursor)
 			l.rows = append(l.rows, row{})
 			l.addText(continuation)
-		case "\t":
+		case char == "\t":
 			l.fit(1)
 			l.mark(at == v.cursor)
 			l.addText(strings.Repeat(" ", tabWidth-l.last().width%tabWidth))
@@ -100,18 +104,25 @@ func (l *layout) addText(text string) {
 		char, text, _, _ = uniseg.FirstGraphemeClusterInString(text, -1)
 		width, doubt := widthOf(char)
 		l.fit(width)
-		r := l.last()
-		if doubt && r.width == 0 && len(l.rows) > 1 { // the terminal may find room in the row above
-			l.rows[len(l.rows)-2].wraps = false
-		}
-		r.text, r.width, r.doubt = append(r.text, char...), r.width+width, r.doubt || doubt
+		l.add(char, width, doubt)
 	}
+}
+
+func (l *layout) add(char string, width int, doubt bool) {
+	r := l.last()
+	if doubt && r.width == 0 && len(l.rows) > 1 { // the terminal may find room in the row above
+		l.rows[len(l.rows)-2].wraps = false
+	}
+	r.text, r.width, r.doubt = append(r.text, char...), r.width+width, r.doubt || doubt
 }
 
 // widthOf returns the columns of a character. Some terminals draw a sequence such as a family of emoji as
 // one picture, and others draw its parts. The result is then the greater width, and doubt is true.
 func widthOf(char string) (width int, doubt bool) {
 	whole, parts := uniseg.StringWidth(char), 0
+	if utf8.RuneCountInString(char) == 1 {
+		return whole, false
+	}
 	for _, r := range char {
 		parts += uniseg.StringWidth(string(r))
 		if unicode.Is(unicode.Sk, r) && r > 0xffff { // a skin tone can be a picture of its own
