@@ -94,6 +94,11 @@ func (c *Client) rewatch(path string, seen proto.Zxid, done func()) {
 		arm := r.arm
 		r.arm = func(code proto.Code) error {
 			done()
+			for _, mode := range []Mode{Persistent, Recursive} {
+				if len(w.table(mode)[path]) > 0 && own.table(mode) == nil && own.recursive == nil { // r has replaced what was added meanwhile
+					c.mendWatchers(path, mode)
+				}
+			}
 			return arm(code)
 		}
 		c.unset++
