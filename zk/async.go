@@ -107,6 +107,11 @@ func (c *Client) result(r *request, events <-chan Event) (OpResult, error) {
 		return OpResult{}, err
 	}
 	res.Path = c.rel(res.Path)
+	if r.op == proto.OpListRecursive {
+		for i, path := range res.Names {
+			res.Names[i] = c.rel(path)
+		}
+	}
 	return res, nil
 }
 

@@ -91,6 +91,8 @@ func newError(op, path string, err error) error {
 	switch {
 	case errors.As(err, &lost):
 		e.Code, e.Cause = ErrConnectionLoss, lost.why
+	case err == errNotOffered:
+		e.Code, e.Cause = ErrUnimplemented, err
 	case errors.As(err, &code):
 		e.Code = code
 	default:

@@ -44,6 +44,9 @@ func (c *Client) multi(ctx context.Context, code proto.OpCode, ops []Op) *Future
 		}
 	}
 	r := newRequest(code, &req)
+	for i := range ops {
+		r.needs |= featuresOf(ops[i].code)
+	}
 	c.start(ctx, r, "")
 	return &Future[[]OpResult]{c: c, r: r, decode: func() ([]OpResult, error) { return c.results(r, req.ops) }}
 }
@@ -111,7 +114,11 @@ func (r *multiResponse) Fields(c *jute.Coder) {
 			return
 		}
 		var res OpResult
-		res.decode(c, h.Type)
+		if h.Type != proto.OpError && h.Err != proto.OK { // Keeper's form of a failed read has no body
+			res.Err = h.Err
+		} else {
+			res.decode(c, h.Type)
+		}
 		if c.Err() != nil {
 			return
 		}

@@ -22,6 +22,9 @@ type Op struct {
 	ttl     time.Duration
 	version int32
 	watch   bool
+	list    ListOptions
+	limit   int
+	stat    *Stat
 }
 
 // CreateOp returns the Op for [Client.Create]. Its result has a Path.
@@ -84,7 +87,7 @@ func SetACLOp(path string, acl []ACL, version int32) Op {
 // SyncOp returns the Op for [Client.Sync]. It is valid only for Async.
 func SyncOp(path string) Op { return Op{code: proto.OpSync, path: path} }
 
-// Watch returns a copy of a GetOp, ExistsOp, ChildrenOp or ChildrenWithStatOp that
+// Watch returns a copy of a GetOp, ExistsOp, ChildrenOp, ChildrenWithStatOp or ListOp that
 // also sets a watch, as [Client.GetWatch] does. The copy is valid only for Async.
 func (o Op) Watch() Op {
 	o.watch = true
@@ -92,12 +95,18 @@ func (o Op) Watch() Op {
 }
 
 func (o *Op) watchable() bool {
-	return o.reads() || o.code == proto.OpExists || o.code == proto.OpGetChildren2
+	return o.code == proto.OpGetData || o.code == proto.OpExists || lists(o.code)
+}
+
+// lists reports whether the watch of an operation is one on children.
+func lists(op proto.OpCode) bool {
+	return op == proto.OpGetChildren || op == proto.OpGetChildren2 || op == proto.OpFilteredList || op == proto.OpListWithStats
 }
 
 func (o *Op) asyncOnly() bool {
 	switch o.code {
-	case proto.OpGetChildren2, proto.OpExists, proto.OpGetACL, proto.OpSetACL, proto.OpSync:
+	case proto.OpGetChildren2, proto.OpExists, proto.OpGetACL, proto.OpSetACL, proto.OpSync,
+		proto.OpFilteredList, proto.OpListWithStats, proto.OpListRecursive:
 		return true
 	}
 	return o.watch
@@ -114,7 +123,7 @@ type OpResult struct {
 	Path  string   // the path of a created znode
 	Stat  Stat     // set if the Op's method of Client returns a Stat
 	Data  []byte   // set by GetOp
-	Names []string // set by ChildrenOp and ChildrenWithStatOp
+	Names []string // set by ChildrenOp, ChildrenWithStatOp, ListOp and DescendantsOp
 	// Err is nil or a proto.Code. In a failed Multi, the operations before the
 	// failure have nil, although they were not applied. Those after it have
 	// ErrNotTried. Async does not set it.
@@ -123,17 +132,19 @@ type OpResult struct {
 	Exists bool         // set by ExistsOp
 	ACL    []ACL        // set by GetACLOp
 	Events <-chan Event // set after Op.Watch
+	Stats  []Stat       // of the children in Names; see ListOptions
+	Values [][]byte     // likewise, their data
 }
 
 // decode reads the result of an operation of the type op.
 func (res *OpResult) decode(c *jute.Coder, op proto.OpCode) {
 	switch op {
-	case proto.OpCreate:
+	case proto.OpCreate, proto.OpCreateIfNotExists:
 		c.String(&res.Path)
 	case proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL:
 		c.String(&res.Path)
 		res.Stat.Fields(c)
-	case proto.OpDelete, proto.OpCheck, proto.OpSync:
+	case proto.OpDelete, proto.OpCheck, proto.OpSync, proto.OpCheckNotExists, proto.OpCheckStat, proto.OpTryRemove, proto.OpRemoveRecursive:
 	case proto.OpExists:
 		res.Exists = true
 		res.Stat.Fields(c)
@@ -146,9 +157,11 @@ func (res *OpResult) decode(c *jute.Coder, op proto.OpCode) {
 	case proto.OpGetData:
 		c.Buffer(&res.Data)
 		res.Stat.Fields(c)
-	case proto.OpGetChildren:
+	case proto.OpGetChildren, proto.OpListRecursive:
 		c.Strings(&res.Names)
-	case proto.OpGetChildren2:
+	case proto.OpListWithStats:
+		res.decodeList(c)
+	case proto.OpGetChildren2, proto.OpFilteredList:
 		c.Strings(&res.Names)
 		res.Stat.Fields(c)
 	case proto.OpError:
@@ -166,6 +179,9 @@ func (res *OpResult) decode(c *jute.Coder, op proto.OpCode) {
 func (c *Client) record(o *Op) (jute.Record, error) {
 	if o.watch && !o.watchable() {
 		return nil, o.invalid(errors.New("the operation cannot set a watch"))
+	}
+	if featuresOf(o.code) != 0 {
+		return c.keeperRecord(o)
 	}
 	switch o.code {
 	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL:

@@ -89,7 +89,7 @@ func (c *Client) oneShot(r *request, abs string) <-chan Event {
 			table = c.watches.exist
 		case code != proto.OK:
 			return nil
-		case op == proto.OpGetChildren || op == proto.OpGetChildren2:
+		case lists(op):
 			table = c.watches.child
 		}
 		table[abs] = append(table[abs], ch)

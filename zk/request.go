@@ -29,6 +29,8 @@ type request struct {
 	report func()      // if set, runs the hook and closes done
 	stop   func() bool // if set, ends the wait for ctx that Future.Done began
 
+	needs proto.Features // what the server must offer; see Client.take
+
 	sent     int // bytes; 0 while the request is queued
 	sentAt   time.Duration
 	finished bool // answered, failed or abandoned
@@ -47,7 +49,7 @@ type request struct {
 const frameHeader = 12
 
 func newRequest(op proto.OpCode, rec jute.Record) *request {
-	r := &request{ctx: context.Background(), op: op, done: make(chan struct{})}
+	r := &request{ctx: context.Background(), op: op, needs: featuresOf(op), done: make(chan struct{})}
 	r.coder = jute.Encoder(r.small[:frameHeader])
 	if rec != nil {
 		rec.Fields(&r.coder)

@@ -45,6 +45,18 @@ func (c *Client) take(b []byte) ([]byte, error) {
 			c.finish(r, err)
 			continue
 		}
+		if !c.offer.features.Has(r.needs) { // Apache's server would close the connection
+			if c.now() < c.offer.until {
+				c.finish(r, errNotOffered)
+				continue
+			}
+			if n--; !c.offer.asked { // r and the requests behind it wait for the answer
+				q := c.ask(r)
+				c.markSent(q, now)
+				b = append(b, q.frame...)
+			}
+			break
+		}
 		c.markSent(r, now)
 		b = append(b, r.frame...)
 		r.frame = nil

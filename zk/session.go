@@ -246,6 +246,7 @@ func (c *Client) lost(server string, why error) {
 	c.control = nil
 	c.authSent = nil
 	c.pings = nil
+	c.offer = offer{}
 	c.failInFlight(why)
 }
 

@@ -119,6 +119,7 @@ type Client struct {
 	inFlight  fifo       // sent, in the order of their replies
 	authSent  []*auth    // sent; their replies may overtake those of inFlight
 	auths     []*auth    // sent on every connection
+	offer     offer
 	watches   watches
 	adding    map[watchKey]int // addWatch requests in progress
 	kinds     watchKinds       // of the connected server
