@@ -110,11 +110,16 @@ type walker struct {
 }
 
 func (w *walker) descend(ctx context.Context, parent *Node) error {
+	size := listBytes(parent.Children) // before the visit prunes them
 	if err := w.visit(parent); err != nil {
 		return err
 	}
+	var stats map[string]zk.Stat
+	if !w.Data && !w.ACL {
+		stats = childStats(ctx, w.c, parent.Path, len(parent.Children), parent.Stat.NumChildren, size)
+	}
 	for left := parent.Children; len(left) > 0; {
-		nodes, read, err := w.readChildren(ctx, parent, left[:min(len(left), w.ahead)])
+		nodes, read, err := w.readChildren(ctx, parent, left[:min(len(left), w.ahead)], stats)
 		if err != nil {
 			return err
 		}
@@ -130,13 +135,20 @@ func (w *walker) descend(ctx context.Context, parent *Node) error {
 	return nil
 }
 
-// readChildren returns those of the first read names that still exist.
-func (w *walker) readChildren(ctx context.Context, parent *Node, names []string) (nodes []*Node, read int, err error) {
+// readChildren returns those of the first read names that still exist. A child with an entry in
+// stats needs no request, unless it has children to list.
+func (w *walker) readChildren(ctx context.Context, parent *Node, names []string, stats map[string]zk.Stat) (nodes []*Node, read int, err error) {
 	nodes = make([]*Node, len(names))
 	var bytes, done atomic.Int64
 	err = Each(len(names), func(i int) error {
 		n := &Node{Path: Join(parent.Path, names[i]), Depth: parent.Depth + 1}
-		switch err := w.read(ctx, n); {
+		var err error
+		if stat, ok := stats[names[i]]; ok && (stat.NumChildren == 0 || n.Depth+1 == w.Levels) {
+			n.Stat = stat
+		} else {
+			err = w.read(ctx, n)
+		}
+		switch {
 		case errors.Is(err, zk.ErrNoAuth):
 			n.Denied, nodes[i] = err, n
 		case err == nil:
