@@ -28,10 +28,10 @@ type processes struct {
 }
 
 // startThree starts an ensemble with the usual ticks and limits.
-func startThree(t *testing.T) *processes {
+func startThree(t *testing.T, flags ...string) *processes {
 	t.Helper()
 	e := servertest.NewEnsemble(t, "ppp", servertest.Options{
-		Command:  paddock("server").Args,
+		Command:  append(paddock("server").Args, flags...),
 		Settings: map[string]string{"4lw.commands.whitelist": "srvr,hand"},
 	})
 	e.Start()

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"slices"
@@ -33,11 +34,12 @@ func TestNeighbour(t *testing.T) {
 	alone := limits{worst: 250 * time.Millisecond, p99: 50 * time.Millisecond, large: 100 * time.Millisecond}
 	ensemble := alone
 	ensemble.large = 200 * time.Millisecond // three servers share the processors and the disk here
+	const keeper = "--set=keeper.features=true"
 	t.Run("one server", func(t *testing.T) {
-		neighbours(t, startServer(t, paddock("server")).Addr(), znodes, alone)
+		neighbours(t, startServer(t, paddock("server", keeper)).Addr(), znodes, alone)
 	})
 	t.Run("a leader", func(t *testing.T) {
-		p := startThree(t)
+		p := startThree(t, keeper)
 		lead := p.Leader()
 		neighbours(t, p.Addr(lead), znodes, ensemble)
 		if now := p.Leader(); now != lead {
@@ -54,6 +56,10 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 		{Path: proto.QuotaPath + "/many", ACL: zk.OpenACL},
 	} {
 		call(t, setUp, proto.OpCreate, c)
+	}
+	fill(t, setUp, "/wide", 0, 0)
+	for i := range 20 { // a recursive remove finds out late that it is too large
+		fill(t, setUp, fmt.Sprint("/wide/", i), 1000, 0)
 	}
 	var deep consistency.Multi
 	for end := 2; end <= len(deepPath); end += 2 {
@@ -165,7 +171,7 @@ func badNeighbours(znodes int) []badNeighbour {
 	}
 	resizes := slices.Repeat(consistency.Multi{set("/many", []byte("x")), set("/many", nil)}, 500)
 	recursive := one(proto.OpAddWatch, &proto.PathType{Path: "/large", Type: 1})
-	return []badNeighbour{
+	return append([]badNeighbour{
 		{"pings", one(proto.OpPing, consistency.Multi{}), 1, false},
 		{"lists of all names", list, 16, false},
 		{"lists of its ephemerals", one(proto.OpGetEphemerals, &proto.Path{Path: "/"}), 16, false},
@@ -187,6 +193,45 @@ func badNeighbours(znodes int) []badNeighbour {
 		{"small writes", consistency.Multi{set("/many/n0000001", nil)}, 1000, false},
 		{"watches armed again", one(proto.OpSetWatches, watches), 16, false},
 		{"new long ACLs", consistency.Multi{setACL(1), setACL(2)}, 16, true},
+	}, keeperNeighbours(znodes)...)
+}
+
+// keeperNeighbours have each of ClickHouse Keeper's operations. Some share a row, to save time.
+func keeperNeighbours(znodes int) []badNeighbour {
+	op := func(op proto.OpCode, r jute.Record) consistency.MultiOp {
+		return consistency.MultiOp{Type: op, Body: r}
+	}
+	ensure := func(path string) consistency.MultiOp {
+		return op(proto.OpCreateIfNotExists, &proto.Create{Path: path, ACL: zk.OpenACL})
+	}
+	removeAll := func(path string) consistency.MultiOp {
+		return op(proto.OpRemoveRecursive, &proto.PathLimit{Path: path, Limit: math.MaxUint32})
+	}
+	anyStat := proto.Stat{Czxid: -1, Mzxid: -1, Pzxid: -1, Ctime: -1, Mtime: -1, Version: -1, Cversion: -1, NumChildren: -1}
+	var reads, writes, grow consistency.Multi
+	for i := range 10000 {
+		reads = append(reads, op(proto.OpExists, &proto.PathWatch{Path: fmt.Sprintf("/many/n%07d", i*7%znodes), Watch: true}))
+	}
+	reads = append(reads, slices.Repeat(consistency.Multi{op(proto.OpListWithStats, &proto.ListWithStats{Path: "/wide/0", WithStat: true})}, 200)...)
+	for range 1500 {
+		writes = append(writes, op(proto.OpCheckNotExists, &proto.PathVersion{Path: "/k", Version: -1}), ensure("/k"), ensure("/k/a"), ensure("/k/b"),
+			op(proto.OpCheckStat, &proto.CheckStat{Path: "/k", Stat: anyStat}), op(proto.OpTryRemove, &proto.PathVersion{Path: "/k/a"}), removeAll("/k"))
+	}
+	for i := range 16000 {
+		grow = append(grow, ensure(fmt.Sprint("/r/", i)))
+	}
+	subtree := consistency.Multi{ensure("/r")}
+	for part := range slices.Chunk(grow, 2000) {
+		subtree = append(subtree, op(proto.OpMulti, part))
+	}
+	return []badNeighbour{
+		{"Keeper's lists of all", consistency.Multi{op(proto.OpFilteredList, &proto.FilteredList{Path: "/many", Kind: proto.ListEphemeral}),
+			op(proto.OpListWithStats, &proto.ListWithStats{Path: "/many", WithData: true}),
+			op(proto.OpListRecursive, &proto.PathLimit{Path: "/many", Limit: math.MaxUint32})}, 3, false},
+		{"Keeper's multiReads with watches", consistency.Multi{op(proto.OpGetData, &proto.PathWatch{Path: proto.FeaturesPath}), op(proto.OpMultiRead, reads)}, 16, false},
+		{"Keeper's multis of many writes", consistency.Multi{op(proto.OpMulti, writes)}, 16, true},
+		{"Keeper's largest recursive removes", append(subtree, removeAll("/r")), 2, true},
+		{"Keeper's recursive removes that fail late", consistency.Multi{removeAll("/wide")}, 16, true},
 	}
 }
 

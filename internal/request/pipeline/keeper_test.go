@@ -205,10 +205,10 @@ func TestRemoveRecursiveTooLarge(t *testing.T) {
 			w.ask(proto.OpCreate, mk(fmt.Sprintf("%s/child-%02d", dir, i), 0).rec)
 		}
 	}
-	fill("/a", 30)
-	fill("/b", 30)
-	fill("/large", 40)
-	for path := "/deep"; len(path) < 100; path += "/d" {
+	fill("/a", 10)
+	fill("/b", 10)
+	fill("/large", 15)
+	for path := "/deep"; len(path) < 500; path += "/" + strings.Repeat("d", 100) {
 		fill(path, 0)
 	}
 	before := len(r.paths())
@@ -217,7 +217,7 @@ func TestRemoveRecursiveTooLarge(t *testing.T) {
 			t.Errorf("%v: %v, and %d of %d znodes are left", s.rec, got, len(r.paths()), before)
 		}
 	}
-	if got := w.ask(proto.OpRemoveRecursive, rmr("/a", 1000).rec); got.code != proto.OK || len(r.paths()) != before-31 {
+	if got := w.ask(proto.OpRemoveRecursive, rmr("/a", 1000).rec); got.code != proto.OK || len(r.paths()) != before-11 {
 		t.Errorf("one that fits: %v", got.code)
 	}
 	r.small()

@@ -112,15 +112,10 @@ func TryRemove(p *Preparer, s *Step) (jute.Record, proto.Code) {
 // alone prepares one of Keeper's writes outside a multi. It becomes a multi all the same,
 // because no server reads a check by itself.
 func (p *Preparer) alone(s *Step) (jute.Record, proto.Code) {
-	digest := p.digest
-	p.inflight.begin()
 	body, code := s.Prepare(p, s)
 	if code != proto.OK {
-		p.inflight.rollback()
-		p.digest = digest
 		return nil, code
 	}
-	p.inflight.commit()
 	return &proto.MultiTxn{Ops: appendEffect(nil, body)}, proto.OK
 }
 

@@ -55,6 +55,7 @@ type Preparer struct {
 	now      int64 // ms since 1970
 	req      *Request
 	expanded int // a lower bound of the transaction's size, if it has grown beyond its request; else 0
+	removed  int // what its recursive removes count for, in bytes
 }
 
 // Func prepares one operation. It returns the body of the transaction, or an error.
@@ -83,7 +84,7 @@ func (p *Preparer) Prepare(r *Request) {
 	r.Txn = proto.Txn{Session: r.Session, Cxid: r.Cxid, Zxid: p.zxid, Time: p.now, Type: r.Op}
 	code := r.Refusal
 	if code == proto.OK {
-		p.req, p.expanded = r, 0
+		p.req, p.expanded, p.removed = r, 0, 0
 		if r.Keeper && r.Op != proto.OpMulti {
 			r.Txn.Type = proto.OpMulti
 			r.Txn.Body, code = p.alone(&r.Step)

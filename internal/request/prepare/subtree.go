@@ -10,8 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// RemoveRecursive prepares a removeRecursive as a multi of deletes, children first. After an
-// error the caller rolls back what it has removed so far.
+// RemoveRecursive prepares a removeRecursive as a multi of deletes, children first.
 //
 // The transaction may not grow larger than a request. So it costs no more than a multi of deletes,
 // and every server can read it. Beyond that the answer is the same as beyond the request's own
@@ -24,77 +23,83 @@ func RemoveRecursive(p *Preparer, s *Step) (jute.Record, proto.Code) {
 		return nil, proto.ErrBadArguments
 	}
 	up, _ := tree.Split(s.Path)
-	parent := p.get(up)
+	parent, top := p.get(up), p.get(s.Path)
 	switch code := p.allows(&parent, proto.PermDelete); {
 	case code == proto.ErrNoAuth:
 		return nil, code
-	case !p.get(s.Path).exists:
+	case !top.exists:
 		return noEffect(s)
 	}
-	r := removal{Preparer: p, left: int64(s.limit), room: min(p.opt.MaxRequest, p.maxBody()) - p.req.dec.Pos()}
-	if code := r.subtree(s.Path); code != proto.OK {
-		return nil, code
+	room := min(p.opt.MaxRequest, p.maxBody()) - p.req.dec.Pos() // the request has paid for the top
+	expected := 0
+	if top.zxid == 0 { // else the tree may count what is removed already
+		expected = int(min(int64(p.view.Descendants(p.view.Find(s.Path))), int64(s.limit), int64(max(0, room-p.removed)/deleteCost(""))))
 	}
-	return &proto.MultiTxn{Ops: r.deletes}, proto.OK
+	found := append(make([]located, 0, 1+expected), located{s.Path, top})
+	for i := 0; i < len(found); i++ {
+		if code := p.allows(&found[i].state, proto.PermDelete); code != proto.OK {
+			return nil, code
+		}
+		path, n, before := found[i].path, int(found[i].children), len(found)
+		if int64(before)+int64(n) > int64(s.limit) || int64(n)*int64(deleteCost(path)) > int64(room-p.removed) {
+			return nil, proto.ErrNotEmpty
+		}
+		found = p.appendChildren(found, path, n)
+		for _, child := range found[before:] {
+			p.removed, p.expanded = p.removed+deleteCost(child.path), p.expanded+deleteBytes+len(child.path)
+		}
+		if p.removed > room {
+			return nil, proto.ErrNotEmpty
+		}
+	}
+	ops, deletes := make([]proto.SubTxn, 0, len(found)), make([]proto.DeleteTxn, len(found))
+	for i := len(found) - 1; i >= 0; i-- {
+		deletes[i].Path = found[i].path
+		if ops = append(ops, proto.SubTxn{Type: proto.OpDelete, Body: &deletes[i]}); i > 0 {
+			p.put(found[i].path, &found[i].state, &state{}) // its parent goes too
+		}
+	}
+	p.remove(s.Path, up, &parent, &top)
+	return &proto.MultiTxn{Ops: ops}, proto.OK
 }
 
-// A removal is the state of one RemoveRecursive.
-type removal struct {
-	*Preparer
-	left    int64 // znodes that the request still allows
-	room    int   // bytes by which the transaction may be larger than its request
-	deletes []proto.SubTxn
+// located is a znode with its whole path.
+type located struct {
+	path string
+	state
 }
 
 // deleteBytes is what a delete takes in a multi, besides its path.
 const deleteBytes = 12
 
-// subtree removes a znode that exists, and all below it.
-func (r *removal) subtree(path string) proto.Code {
-	node := r.get(path)
-	if code := r.allows(&node, proto.PermDelete); code != proto.OK {
-		return code
-	}
-	if r.left--; r.left < int64(node.children) || int(node.children)*(deleteBytes+len(path)) > r.room {
-		return proto.ErrNotEmpty
-	}
-	if node.children > 0 {
-		if code := r.children(path, node.children); code != proto.OK {
-			return code
-		}
-		node = r.get(path)
-	}
-	up, _ := tree.Split(path)
-	parent := r.get(up)
-	r.remove(path, up, &parent, &node)
-	r.deletes = append(r.deletes, proto.SubTxn{Type: proto.OpDelete, Body: &proto.DeleteTxn{Path: path}})
-	return proto.OK
-}
+// deleteCost returns the bytes that a znode counts for. Short paths count for more, since other
+// writes wait for as long whatever their length.
+func deleteCost(path string) int { return max(64, deleteBytes+len(path)) }
 
-// children removes the n children of a znode. Each is in the tree, or in flight, or both.
-func (r *removal) children(path string, n int32) (code proto.Code) {
-	try := func(child string) (more bool) {
-		if r.get(child).exists {
-			if r.expanded += deleteBytes + len(child); r.expanded > r.room {
-				code = proto.ErrNotEmpty
-			} else {
-				n, code = n-1, r.subtree(child)
+// appendChildren appends the n children of a znode. Each is in flight, or in the tree, or both.
+func (p *Preparer) appendChildren(list []located, path string, n int) []located {
+	if n == 0 {
+		return list
+	}
+	end, seen := len(list)+n, map[string]bool{}
+	list = slices.Grow(list, n)
+	// The newest come first, so the search ends before those that an earlier removal has taken.
+	for _, child := range slices.Backward(p.inflight.touchedBelow(path)) {
+		if node := p.get(child); node.exists && !seen[child] {
+			if list, seen[child] = append(list, located{child, node}), true; len(list) == end {
+				return list
 			}
 		}
-		return code == proto.OK && n > 0
 	}
-	// The newest come first, so the search ends before those that an earlier removal has taken.
-	for _, child := range slices.Backward(r.inflight.touchedBelow(path)) {
-		if !try(child) {
-			return code
+	for c := range p.view.EachChild(p.view.Find(path)) {
+		child := path + "/" + string(p.view.Name(c))
+		if node := p.get(child); node.exists && !seen[child] {
+			if list = append(list, located{child, node}); len(list) == end {
+				break
+			}
 		}
 	}
-	for c := range r.view.EachChild(r.view.Find(path)) {
-		if !try(path + "/" + string(r.view.Name(c))) {
-			break
-		}
-	}
-	return code
+	return list
 }
 
 // touchedBelow returns the children of path that transactions in flight change, oldest first and
