@@ -18,7 +18,7 @@ const keeperKey = "keeper.features"
 // withKeeper switches Keeper's operations on, before the first start.
 func withKeeper(c *cluster) *cluster {
 	for _, s := range c.Servers {
-		s.Settings[keeperKey] = "true"
+		s.Settings[keeperKey], s.Settings["maxSessionTimeout"] = "true", "60000" // raw connections send no pings
 	}
 	return c
 }
@@ -29,7 +29,7 @@ func (c *cluster) discover(sid int) (conn *consistency.Conn, offered bool) {
 	var f consistency.Frame
 	c.await(fmt.Sprint("a discovery at server ", sid), func() bool {
 		var err error
-		if conn, err = consistency.Dial(c.Addr(sid), proto.ConnectRequest{TimeOut: 30000}); err != nil {
+		if conn, err = consistency.Dial(c.Addr(sid), proto.ConnectRequest{TimeOut: 60000}); err != nil {
 			return false
 		}
 		opened := conn
