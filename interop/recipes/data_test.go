@@ -37,6 +37,9 @@ func openQueue(ctx context.Context, c *zk.Client, kind, path string, layout reci
 	return q, func(data []byte, _ int) error { return q.Put(ctx, data) }
 }
 
+// claims leads from the path of a queue to its lock path.
+var claims = map[recipes.Layout]string{recipes.Curator: "-locks", recipes.Kazoo: "/taken"}
+
 func TestQueues(t *testing.T) {
 	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
 		shareQueue(t, c, p, "plain", path+"/plain", "a b c d")
@@ -82,11 +85,75 @@ func shareQueue(t *testing.T, c *zk.Client, p *peer, kind, path, order string) {
 		}
 		handed <- err
 	}()
-	claims := map[recipes.Layout]string{recipes.Curator: "-locks", recipes.Kazoo: "/taken"}
-	becomes(t, func() any { return c.CheckWatches(ctx, path+claims[p.layout], zk.WatchAny) }, "<nil>") // Take waits
+	becomes(t, func() any { // Take waits: there are its place and the peer's claim
+		names, _ := c.Children(ctx, path+claims[p.layout])
+		return len(names)
+	}, "2")
 	p.do("connect", c.Server())
 	must(t, <-handed)
 	same(t, fmt.Sprint(q.Len(ctx)), "0 <nil>")
+}
+
+// The peer waits beside a line of Go consumers, and each consumer gets one item.
+func TestQueueWithALine(t *testing.T) {
+	const size = 20
+	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
+		ctx, open := deadline(t), func() *recipes.Queue { return recipes.NewQueue(c, path, recipes.WithLayout(p.layout)) }
+		done := make(chan error, size+1)
+		for range size {
+			go func() {
+				item, err := open().Take(ctx)
+				if err == nil {
+					err = item.Ack(item.Context())
+				}
+				done <- err
+			}()
+		}
+		becomes(t, func() any {
+			line, _ := c.Children(ctx, path+claims[p.layout])
+			return len(line)
+		}, fmt.Sprint(size))
+		p.do("consume", "plain", path)
+		before := c.LastZxid()
+		go func() {
+			var err error
+			for q, i := open(), 0; i <= size && err == nil; i++ {
+				err = q.Put(ctx, []byte("job"))
+			}
+			done <- err
+		}()
+		same(t, p.do("take"), "job")
+		for range size + 1 {
+			must(t, <-done)
+		}
+		t.Logf("%d writes for each job", (c.LastZxid()-before)/(size+1))
+		p.do("ack")
+		becomes(t, func() any { return fmt.Sprint(open().Len(ctx)) }, "0 <nil>")
+
+		p.do("connect", c.Server())
+		p.do("put", "plain", path, "a", "100")
+		p.do("put", "plain", path, "b", "100")
+		item, err := open().Take(ctx)
+		must(t, err)
+		must(t, item.Requeue(ctx))
+		p.do("consume", "plain", path)
+		same(t, p.do("take"), "b")
+		p.do("ack")
+		same(t, p.do("take"), "a")
+	})
+}
+
+func TestCounterWithoutReceipts(t *testing.T) {
+	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
+		for name, perms := range map[string]int32{"/rw": 0, "/crw": zk.PermCreate} {
+			acl := []zk.ACL{{Perms: zk.PermRead | zk.PermWrite | perms, Scheme: "world", ID: "anyone"}}
+			counter := recipes.NewCounter(c, path+name, recipes.WithLayout(p.layout), recipes.WithACL(acl), recipes.WithParentACL(zk.OpenACL))
+			must(t, counter.Set(deadline(t), 1))
+			same(t, p.do("increment", "64", path+name), "2")
+			same(t, fmt.Sprint(counter.Add(deadline(t), 1)), "3 <nil>")
+			same(t, fmt.Sprint(c.Children(deadline(t), path+name)), "[] <nil>")
+		}
+	})
 }
 
 func TestCounters(t *testing.T) {

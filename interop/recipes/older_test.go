@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"paddock/internal/test/testutil"
 	"paddock/zk"
@@ -38,7 +39,9 @@ func TestOlderApache(t *testing.T) {
 			o := older{t, addr, nil}
 			o.writer = o.connect()
 			o.lostReplyOfAcquire()
+			o.queueIsDrained()
 			if !strings.HasPrefix(release, "3.5.") { // it has no persistent watches
+				o.consumerWaits()
 				o.cachesShareAPath()
 				o.oneShotsOutliveAWatcher()
 			}
@@ -172,5 +175,33 @@ func (o older) oneShotsOutliveAWatcher() {
 		o.store("/dir", "")
 		o.wantEvent(data, zk.EventDataChanged)
 		must(t, c.DeleteAll(ctx, "/dir"))
+	}
+}
+
+func (o older) queueIsDrained() {
+	ctx, q := deadline(o.t), recipes.NewPriorityQueue(o.connect(), "/drained")
+	for _, job := range []string{"c", "b", "a"} {
+		must(o.t, q.Put(ctx, []byte(job), int32(job[0])))
+	}
+	for _, job := range []string{"a", "b", "c"} {
+		item, err := q.Take(ctx)
+		must(o.t, err)
+		same(o.t, string(item.Data), job)
+		must(o.t, item.Ack(ctx))
+	}
+	_, err := q.TryTake(ctx)
+	same(o.t, err, recipes.ErrEmpty)
+}
+
+func (o older) consumerWaits() {
+	ctx, q := deadline(o.t), recipes.NewDelayQueue(o.connect(), "/awaited")
+	for range 3 {
+		put := make(chan error, 1)
+		go func() {
+			put <- recipes.NewDelayQueue(o.writer, "/awaited").Put(ctx, nil, time.Now().Add(50*time.Millisecond))
+		}()
+		item, err := q.Take(ctx)
+		must(o.t, errors.Join(err, <-put))
+		must(o.t, item.Ack(ctx))
 	}
 }
