@@ -15,6 +15,14 @@ import (
 
 const readWrite = zk.PermRead | zk.PermWrite
 
+// limitChildren moves the admin to a server that allows n children of the new znode at path.
+func (w *world) limitChildren(path string, n int) {
+	w.admin = zktest.Start(w.t, zktest.WithoutSockets(), zktest.WithSetting("enforceQuota", "true")).Connect()
+	w.store(path, "")
+	w.store("/zookeeper/quota"+path+"/zookeeper_limits", fmt.Sprint("count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=", n+1))
+	w.store("/zookeeper/quota"+path+"/zookeeper_stats", "count=1,bytes=0")
+}
+
 func TestCounterNeedsNoRoomForReceipts(t *testing.T) {
 	for name, prepare := range map[string]func(*world){
 		"rw":  func(w *world) { w.restrict("/n", allowing(readWrite)) },
@@ -24,14 +32,7 @@ func TestCounterNeedsNoRoomForReceipts(t *testing.T) {
 			_, err := w.admin.Create(w.ctx, "/n", nil, zk.OpenACL, zk.Ephemeral)
 			w.must(err)
 		},
-		"quota": func(w *world) {
-			w.admin = zktest.Start(w.t, zktest.WithoutSockets(), zktest.WithSetting("enforceQuota", "true")).Connect()
-			w.store("/n", "")
-			w.store("/zookeeper/quota/n/zookeeper_limits", "count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=1")
-			w.store("/zookeeper/quota/n/zookeeper_stats", "count=1,bytes=0")
-			_, err := w.admin.Create(w.ctx, "/n/child", nil, zk.OpenACL, 0)
-			w.failsWith(err, zk.ErrQuotaExceeded)
-		},
+		"quota": func(w *world) { w.limitChildren("/n", 0) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			calm(t, func(w *world) {

@@ -55,7 +55,7 @@ func newQueue(b base, kind queueKind) *queue {
 func (q *queue) Take(ctx context.Context) (*Item, error) {
 	defer q.backlog.use()()
 	item, err := q.look(ctx)
-	if err == ErrEmpty || err == errMissed {
+	if err == ErrEmpty || err == errMissed || errors.Is(err, zk.ErrQuotaExceeded) { // the line may fill a quota
 		return (&waiter{q: q}).wait(ctx)
 	}
 	return item, err

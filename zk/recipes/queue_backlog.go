@@ -5,6 +5,7 @@ package recipes
 import (
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -27,7 +28,7 @@ type backlog struct {
 	trying    map[string]bool  // the items that this process is claiming
 	missed    string           // the last item whose claim failed
 	bad       map[string]error // the items to skip, and why
-	rechecked time.Time        // when the unreadable ones were last tried
+	rechecked time.Time        // when bad items were last read
 
 	calls, users int         // ever, and now
 	unused       int         // the events since the last user left
@@ -114,12 +115,12 @@ func (b *backlog) tried(e entry, err error) {
 	b.notify()
 }
 
-// last returns the name of the last item that is not known to be bad, or "".
+// last returns the name of the last item that has a sequence number, or "".
 func (b *backlog) last() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, e := range slices.Backward(b.items.sorted) {
-		if b.bad[e.name] == nil {
+		if len(e.name)-len(strings.TrimRight(e.name, "0123456789")) >= numberLength {
 			return e.name
 		}
 	}

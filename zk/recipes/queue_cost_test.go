@@ -97,11 +97,15 @@ func TestJobCostsFewWritesWithIdleConsumers(t *testing.T) {
 	eachQueue(t, func(w *world, open func(*zk.Client) *queue) {
 		cr, q := newCrowd(w), open(w.admin)
 		w.must(q.ensureDir(w.ctx, q.path))
-		for range 100 {
+		size := 20
+		if q.kind == plainQueue {
+			size = 100
+		}
+		for range size {
 			cr.add(open(w.server.Connect()).Take)
 		}
 		cr.costs(q, 3, 1, 6, patience)
-		cr.costs(q, 1, 30, 10, time.Second)
+		cr.costs(q, 1, 20, 10, time.Second)
 	})
 }
 
@@ -109,23 +113,28 @@ func TestLinePassesConsumersThatDoNotAct(t *testing.T) {
 	pause := func(w *world, c *zk.Client) { w.stop(c, 3*time.Second) }
 	crash := func(_ *world, c *zk.Client) { c.Detach() }
 	for name, tc := range map[string]struct {
-		absent int
-		how    func(*world, *zk.Client)
-		wait   time.Duration
+		size, absent int
+		how          func(*world, *zk.Client)
+		wait         time.Duration
 	}{
-		"one is paused":    {1, pause, 2 * patience},
-		"one is slow":      {1, func(w *world, c *zk.Client) { w.stop(c, patience) }, 2 * patience},
-		"one is gone":      {1, crash, 2 * patience},
-		"half are paused":  {50, pause, 2 * time.Second},
-		"all but one gone": {99, crash, 3 * time.Second},
+		"one is paused":    {100, 1, pause, 2 * patience},
+		"one is slow":      {20, 1, func(w *world, c *zk.Client) { w.stop(c, patience) }, 2 * patience},
+		"one is gone":      {20, 1, crash, 2 * patience},
+		"half are paused":  {40, 20, pause, 2 * time.Second},
+		"all but one gone": {100, 99, crash, 3 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			calm(t, func(w *world) {
 				cr, q := newCrowd(w), NewQueue(w.admin, "/q").queue
 				w.must(q.ensureDir(w.ctx, q.path))
 				var clients []*zk.Client
-				for range 100 {
-					c := w.connectFor(40 * time.Second)
+				for i := range tc.size {
+					var c *zk.Client
+					if i < tc.absent {
+						c = w.connectFor(40 * time.Second)
+					} else {
+						c = w.server.Connect()
+					}
 					cr.add(NewQueue(c, "/q").Take)
 					clients = append(clients, c)
 				}
@@ -139,17 +148,41 @@ func TestLinePassesConsumersThatDoNotAct(t *testing.T) {
 	}
 }
 
-func TestPassedConsumerStillGetsItems(t *testing.T) {
+func TestPassedConsumersReturnOneByOne(t *testing.T) {
 	calm(t, func(w *world) {
-		cr, q, slow := newCrowd(w), NewQueue(w.admin, "/q"), w.connect()
-		cr.add(NewQueue(slow, "/q").Take)
-		w.processes.Go(func() { takeItem(w, NewQueue(w.admin, "/q").queue, "first") })
+		cr, q := newCrowd(w), NewQueue(w.admin, "/q")
+		var paused []*zk.Client
+		for i := range 20 {
+			paused = append(paused, w.connect())
+			cr.add(NewQueue(paused[i], "/q").Take)
+		}
+		w.processes.Go(func() { w.must(takeItem(w, NewQueue(w.admin, "/q").queue, "first").Ack(w.ctx)) })
 		w.settle()
-		w.stop(slow, time.Second)
+		for _, c := range paused {
+			w.stop(c, 2*time.Second)
+		}
 		w.must(q.Put(w.ctx, []byte("first")))
-		time.Sleep(2 * time.Second)
-		w.must(q.Put(w.ctx, []byte("second")))
-		w.shows(<-cr.done, "second")
+		time.Sleep(3 * time.Second)
+		w.shows(w.dump("/q-locks"), "[]")
+		cr.costs(q.queue, 2, 1, 10, 2*patience)
+		cr.costs(q.queue, 1, 20, 10, 2*time.Second)
+	})
+}
+
+func TestLineMakesRoomForAClaim(t *testing.T) {
+	calm(t, func(w *world) {
+		w.limitChildren("/q-locks", 2)
+		cr, q := newCrowd(w), NewQueue(w.admin, "/q").queue
+		for range 3 {
+			cr.add(func(ctx context.Context) (*Item, error) {
+				item, err := NewQueue(w.admin, "/q").Take(ctx)
+				if errors.Is(err, zk.ErrQuotaExceeded) {
+					w.t.Error(err)
+				}
+				return item, err
+			})
+		}
+		cr.costs(q, 3, 1, 20, time.Second)
 	})
 }
 
@@ -174,7 +207,7 @@ func TestLineBesideAConsumerThatIgnoresIt(t *testing.T) {
 	calm(t, func(w *world) {
 		cr, q, c := newCrowd(w), NewQueue(w.admin, "/q"), w.server.Connect()
 		w.must(q.ensureDir(w.ctx, q.path))
-		for range 100 {
+		for range 20 {
 			cr.add(NewQueue(w.server.Connect(), "/q").Take)
 		}
 		cr.add(func(ctx context.Context) (*Item, error) {

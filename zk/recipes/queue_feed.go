@@ -19,6 +19,9 @@ type feed struct {
 	done         chan struct{}      // closed when the feed's goroutine has ended
 }
 
+// listCost is about how many events cost as much as a new feed of an empty queue.
+const listCost = 100
+
 // update makes the backlog at least as new as the server is now. Only a backlog that will be
 // used again gets a feed, unless watch asks for one.
 func (b *backlog) update(ctx context.Context, watch bool) error {
@@ -123,32 +126,36 @@ func (b *backlog) watch(ctx context.Context) (f *feed, err error) {
 	return nil, err
 }
 
-// recheck ends the skipping of items that have become readable. No event tells of a new ACL.
+// maxRechecks bounds the bad items that one recheck reads.
+const maxRechecks = 16
+
+// recheck ends the skipping of items that have been mended, since no event tells of a new ACL.
 func (b *backlog) recheck(ctx context.Context) error {
-	var denied []string
+	var sample []string
 	b.mu.Lock()
 	if time.Since(b.rechecked) >= auditInterval {
 		b.rechecked = time.Now()
-		for name, why := range b.bad {
-			if errors.Is(why, zk.ErrNoAuth) && len(denied) < readWindow { // a random sample
-				denied = append(denied, name)
+		for name, why := range b.bad { // in random order
+			// A reply that is too large would cut the connection again.
+			if _, large := errors.AsType[*zk.ReplyTooLargeError](why); !large && len(sample) < maxRechecks {
+				sample = append(sample, name)
 			}
 		}
 	}
 	b.mu.Unlock()
-	reads := make([]*zk.Future[zk.OpResult], len(denied))
-	for i, name := range denied {
-		reads[i] = b.q.c.Async(ctx, zk.ChildrenOp(b.q.child(name))) // it needs the same permission as a get
-	}
-	for i, name := range denied {
-		if _, err := reads[i].Wait(); ignore(err, zk.ErrNoNode) == nil {
-			b.mu.Lock()
-			delete(b.bad, name)
-			b.notify()
-			b.mu.Unlock()
-		} else if !errors.Is(err, zk.ErrNoAuth) {
+	for _, name := range sample {
+		_, err := b.q.read(ctx, b.q.child(name))
+		if ignore(ignore(err, ErrMalformed), zk.ErrNoNode) != nil {
 			return err
 		}
+		b.mu.Lock()
+		if errors.Is(err, ErrMalformed) {
+			b.bad[name] = err
+		} else {
+			delete(b.bad, name)
+			b.notify()
+		}
+		b.mu.Unlock()
 	}
 	return nil
 }
@@ -174,7 +181,7 @@ func (b *backlog) follow(f *feed) {
 		if b.users == 0 {
 			b.unused += len(items) + len(locks)
 		}
-		if !live || b.unused > len(b.items.names)+readWindow { // a new list would be cheaper
+		if !live || b.unused > len(b.items.names)+listCost { // a new list would be cheaper
 			b.stop(f)
 		}
 		if len(items)+len(locks) > 0 {

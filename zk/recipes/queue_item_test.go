@@ -91,7 +91,8 @@ func TestBadItemBlocksNoQueue(t *testing.T) {
 			_, err = take(q, w.ctx)
 			w.failsWith(err, ErrMalformed)
 			w.shows(drain(w, q), "b")
-			w.must(w.admin.DeleteAll(w.ctx, first))
+			w.erase(first + "/child")
+			w.must(takeItem(w, q, "a").Ack(w.ctx))
 
 			q = open(w.server.Connect(zk.WithMaxReply(2000)))
 			fill(w, admin, strings.Repeat("a", 3000), "b")
@@ -142,8 +143,10 @@ func TestRequeueMovesAnItemToTheEnd(t *testing.T) {
 		calm(t, func(w *world) {
 			q := NewPriorityQueue(w.admin, "/q", WithLayout(layout))
 			w.must(errors.Join(q.Put(w.ctx, []byte("urgent"), 1), q.Put(w.ctx, []byte("idle"), 900)))
+			w.store(q.child(q.prefix+"rubbish"), "")
 			w.must(takeItem(w, q.queue, "urgent").Requeue(w.ctx))
-			w.shows(drain(w, q.queue), "idle urgent")
+			w.must(takeItem(w, q.queue, "idle").Ack(w.ctx))
+			w.must(takeItem(w, q.queue, "urgent").Ack(w.ctx))
 		})
 	}
 }

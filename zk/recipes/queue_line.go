@@ -62,8 +62,14 @@ func (w *waiter) wait(ctx context.Context) (item *Item, err error) {
 	defer audit.Stop()
 	var last outlook
 	var since time.Time // an item has waited for the same first waiter since then
+	rank := 0           // when the waiter last had a place
 	for item == nil && err == nil {
 		o := backlog.outlook(w.place)
+		if o.placed {
+			rank = o.rank
+		} else {
+			o.rank += rank // those that were passed together must not return together
+		}
 		if !last.ready || o.head != last.head {
 			since = time.Now()
 		}
@@ -169,6 +175,10 @@ func (w *waiter) claim(ctx context.Context) (*Item, error) {
 	item, err := w.q.first(ctx, leave...)
 	if err == nil {
 		w.place = ""
+	}
+	if errors.Is(err, zk.ErrQuotaExceeded) && w.place != "" { // the claim needs the room
+		w.q.discard(w.path(w.place))
+		w.place, w.refused, err = "", true, nil
 	}
 	if item == nil && (err == nil || err == errMissed || err == ErrEmpty) {
 		return nil, w.q.backlog.update(ctx, true)
