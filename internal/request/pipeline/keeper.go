@@ -45,10 +45,15 @@ func (p *Pipeline) OfferKeeper(on bool) {
 	if p.offered.Store(on && p.opt.Keeper); on {
 		return
 	}
+	closed := 0
 	for _, c := range p.allClients() {
 		if c.relies.Load() {
-			c.drop("it uses Keeper's operations, and not every voter can serve them any more")
+			c.drop("")
+			closed++
 		}
+	}
+	if closed > 0 { // one line, since those of single connections may be left out
+		p.opt.Logger.Warn("connections that use Keeper's operations are closed: not every voter can serve them any more", "connections", closed)
 	}
 }
 
