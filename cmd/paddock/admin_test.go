@@ -31,10 +31,14 @@ func TestAdminCommands(t *testing.T) {
 	must(t, c.AddAuth(t.Context(), "digest", []byte("ann:a:b")))
 	_, err = c.Create(t.Context(), "/closed", nil, zk.CreatorAllACL, 0)
 	must(t, err)
-	servertest.Await(t, "the znode at both", func() bool {
+	for range 102 {
+		_, err = c.Create(t.Context(), "/lock-", nil, zk.OpenACL, zk.Ephemeral|zk.Sequential)
+		must(t, err)
+	}
+	servertest.Await(t, "the znodes at both", func() bool {
 		v := e.Server(1).Local().Tree().View(0)
 		defer v.Close()
-		return v.Find("/closed") != 0
+		return v.EphemeralCount() == 102
 	})
 
 	list := admins[0].URL() + "," + admins[1].URL()
@@ -59,8 +63,8 @@ func TestAdminCommands(t *testing.T) {
 	want("close-connection SESSION ANN", 0, `^closed the connection from 127.0.0.1:\d+; session 0x\w+ stays\n$`)
 	want("end-session 1f ANN", 2, "no session id")
 	want("end-session SESSION", 1, "--auth must")
-	want("end-session SESSION ANN --dry-run", 0, `^would end session 0x\w+ at 127.*; ephemeral znodes to delete: 0\n$`)
-	want("end-session SESSION ANN", 0, `^ended session 0x\w+; ephemeral znodes deleted: 0\n$`)
+	want("end-session SESSION ANN --dry-run", 0, `^would end session 0x\w+ at 127.*; ephemeral znodes to delete: 102\n  /lock-0000000001\n(  /lock-\d+\n){98}  /lock-0000000100\n  and 2 more\n$`)
+	want("end-session SESSION ANN", 0, `^ended session 0x\w+; ephemeral znodes deleted: 102\n$`)
 	want("end-session 0x1f ANN", 1, "no such session")
 	admins[0].Close()
 	want("reset maxClientCnxns ANN", 1, `(?s)maxClientCnxns=70 .*only 1 of 2 servers`)

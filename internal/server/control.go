@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,6 +33,18 @@ func (s *Server) Ephemerals(id proto.SessionID) (int, error) {
 	v := s.tree.View(0)
 	defer v.Close()
 	return v.NumEphemerals(int64(id)), nil
+}
+
+// EphemeralPaths returns the first paths of a session's ephemeral znodes, in the order of their names.
+func (s *Server) EphemeralPaths(id proto.SessionID, limit int) []string {
+	first := []string{}
+	s.tree.EachEphemeral(int64(id), func(paths []string) {
+		first = append(first, paths...)
+		slices.Sort(first)
+		first = slices.Compact(first)
+		first = first[:min(len(first), limit)]
+	})
+	return first
 }
 
 // EndSession ends a session of any member, or a local session of this one. It returns when this

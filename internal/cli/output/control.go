@@ -30,10 +30,17 @@ func (c Control) line(value any, format string, args ...any) error {
 	return err
 }
 
-// Ended writes one line.
+// Ended writes one line, and after a dry run one more for each znode.
 func (c Control) Ended(e control.Ended) error {
 	if e.DryRun {
-		return c.line(e, "would end session %s at %s; ephemeral znodes to delete: %d", e.Session, e.Server, e.Ephemerals)
+		var znodes strings.Builder
+		for _, path := range e.Paths {
+			znodes.WriteString("\n  " + path)
+		}
+		if more := e.Ephemerals - len(e.Paths); more > 0 && len(e.Paths) > 0 {
+			fmt.Fprintf(&znodes, "\n  and %d more", more)
+		}
+		return c.line(e, "would end session %s at %s; ephemeral znodes to delete: %d%s", e.Session, e.Server, e.Ephemerals, &znodes)
 	}
 	return c.line(e, "ended session %s; ephemeral znodes deleted: %d", e.Session, e.Ephemerals)
 }

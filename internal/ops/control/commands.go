@@ -45,6 +45,8 @@ type Ended struct {
 	Session    string `json:"session"`
 	Ephemerals int    `json:"ephemerals"` // that it had
 	DryRun     bool   `json:"dry_run,omitempty"`
+
+	Paths []string `json:"paths,omitempty"` // of the first ephemeral znodes, after a dry run
 }
 
 // EndSession ends a session, and returns when one member has deleted its ephemeral znodes.

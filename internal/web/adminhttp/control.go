@@ -29,6 +29,9 @@ import (
 // endTime is how long end_session waits for the leader. An election takes less.
 const endTime = 10 * time.Second
 
+// maxNamed bounds the znodes that a dry run of end_session names.
+const maxNamed = 100
+
 // arguments are the fields of a body, as text. Null is nil.
 type arguments map[string]*string
 
@@ -107,14 +110,14 @@ func (s *Server) endSession(x exchange, args arguments) (admin.Object, error) {
 	if err != nil {
 		return nil, refusal{http.StatusBadRequest, err.Error()}
 	}
+	if dryRun {
+		n, err := s.zk.Ephemerals(id)
+		return admin.Object{{Key: "session", Value: id.String()}, {Key: "ephemerals", Value: n}, {Key: "paths", Value: s.zk.EphemeralPaths(id, maxNamed)}}, err
+	}
 	ctx, cancel := context.WithTimeout(x.req.Context(), endTime)
 	defer cancel()
-	n, err := s.zk.Ephemerals(id)
-	if !dryRun {
-		n, err = s.zk.EndSession(ctx, id)
-	}
+	n, err := s.zk.EndSession(ctx, id)
 	switch {
-	case dryRun:
 	case err == nil:
 		s.logChange(x, "an operator has ended a session", "session", id, "ephemerals", n)
 	case err != server.ErrNoSession:
