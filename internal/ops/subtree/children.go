@@ -20,9 +20,14 @@ func Children(ctx context.Context, c *zk.Client, parent string, choose func([]st
 	slices.Sort(names)
 	size := listBytes(names)
 	names = choose(names)
-	stats := childStats(ctx, c, parent, len(names), stat.NumChildren, size)
+	nodes, err := describe(ctx, c, parent, names, childStats(ctx, c, parent, len(names), stat.NumChildren, size))
+	return stat, nodes, err
+}
+
+// describe returns these children. It reads the Stat of those that stats lacks.
+func describe(ctx context.Context, c *zk.Client, parent string, names []string, stats map[string]zk.Stat) ([]Node, error) {
 	nodes := make([]Node, len(names))
-	err = Each(len(names), func(i int) (err error) {
+	err := Each(len(names), func(i int) (err error) {
 		n := Node{Path: Join(parent, names[i])}
 		if known, ok := stats[names[i]]; ok {
 			nodes[i] = Node{Path: n.Path, Stat: known}
@@ -37,7 +42,7 @@ func Children(ctx context.Context, c *zk.Client, parent string, choose func([]st
 		nodes[i] = n
 		return err
 	})
-	return stat, slices.DeleteFunc(nodes, func(n Node) bool { return n.Path == "" }), err
+	return slices.DeleteFunc(nodes, func(n Node) bool { return n.Path == "" }), err
 }
 
 // readableStat fails with ErrNoAuth unless the session may read the znode. Only recent servers check

@@ -23,7 +23,7 @@ const maxImport = 256 << 20
 // Routes returns the routes of both pages.
 func Routes() []api.Route {
 	return []api.Route{
-		{Pattern: "GET /api/v1/children", Serve: atPath(listChildren)},
+		{Pattern: "GET /api/v1/children", Serve: atPath(new(lister).listChildren)},
 		{Pattern: "GET /api/v1/znode", Serve: atPath(showZnode)},
 		{Pattern: "GET /api/v1/owner", Serve: atPath(showOwner)},
 		{Pattern: "GET /api/v1/search", Serve: atPath(searchSubtree), Kind: api.Long},

@@ -31,18 +31,23 @@ type child struct {
 	Ephemeral   bool   `json:"ephemeral"`
 }
 
-func listChildren(r request, parent string) error {
+// A lister serves the pages of children.
+type lister struct{ pager subtree.Pager }
+
+func (l *lister) listChildren(r request, parent string) error {
 	offset, err1 := r.Int("offset", 0, 0, math.MaxInt32)
 	limit, err2 := r.Int("limit", 200, 1, 1000)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
 	page := childPage{Offset: offset, Children: []child{}, limit: limit, around: r.Query("around"), filter: strings.ToLower(r.Query("filter"))}
-	read := r.liveChildren
+	var nodes []subtree.Node
+	var err error
 	if r.Query("at") != "" {
-		read = r.pastChildren
+		nodes, err = r.pastChildren(parent, page.choose)
+	} else {
+		_, nodes, err = l.pager.Children(r.Context(), r.client, parent, page.choose)
 	}
-	nodes, err := read(parent, page.choose)
 	if err != nil {
 		return err
 	}
@@ -57,7 +62,7 @@ func listChildren(r request, parent string) error {
 // choose returns the names on the page, and sets its offset and total.
 func (p *childPage) choose(sorted []string) []string {
 	if p.filter != "" {
-		sorted = slices.DeleteFunc(sorted, func(name string) bool { return !strings.Contains(strings.ToLower(value.Label(name)), p.filter) })
+		sorted = slices.DeleteFunc(slices.Clone(sorted), func(name string) bool { return !strings.Contains(strings.ToLower(value.Label(name)), p.filter) })
 	}
 	if p.Total = len(sorted); p.around != "" {
 		i, _ := slices.BinarySearch(sorted, p.around)
@@ -73,9 +78,4 @@ func (r request) pastChildren(parent string, choose func([]string) []string) ([]
 		return nil, err
 	}
 	return history.Children(r.Context(), parent, m, choose)
-}
-
-func (r request) liveChildren(parent string, choose func([]string) []string) ([]subtree.Node, error) {
-	_, nodes, err := subtree.Children(r.Context(), r.client, parent, choose)
-	return nodes, err
 }
