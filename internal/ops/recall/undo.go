@@ -30,7 +30,7 @@ func (r *Reader) Undo(ctx context.Context, q past.Query) (*undo.Plan, error) {
 		return nil, err
 	}
 	target.Below(r.client.Chroot())
-	plan, err := undo.NewPlan(ctx, r.client, target, undo.Options{Digests: r.rights.Digests, NoFlags: true})
+	plan, err := undo.NewPlan(ctx, r.client, target, undo.Options{Digests: r.rights.Digests, Old: r.rights.Old, NoFlags: true})
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,8 @@ type CopyOptions struct {
 	Policy     Policy
 	NoACL      bool // new znodes are open, and existing ones keep their ACL
 	NoCounters bool
-	MaxRaise   int // of one counter; 0 is the default
+	MaxRaise   int  // of one counter; 0 is the default
+	Old        bool // as in Rights
 }
 
 // A Policy says what happens to an existing znode that differs.
@@ -90,7 +91,7 @@ func NewCopy(ctx context.Context, c *zk.Client, d *Dump, target string, opt Copy
 func emptyCopy(c *zk.Client, opt CopyOptions) *Copy {
 	opt.MaxRaise = cmp.Or(opt.MaxRaise, DefaultMaxRaise)
 	size := func(s *step) int { return s.size() + 2*aclSize(s.HasACL) }
-	return &Copy{plan: Plan{Client: c, MaxRequest: MaxRequest, MaxZnodes: maxZnodes}, opt: opt,
+	return &Copy{plan: Plan{Client: c, Rights: Rights{Old: opt.Old}, MaxRequest: MaxRequest, MaxZnodes: maxZnodes}, opt: opt,
 		deletes: spool.NewList(size), writes: spool.NewList(size)}
 }
 

@@ -17,10 +17,11 @@ type Rights struct {
 	// Digests are the session's logins as "user:password". The server names only the user, so without
 	// the password no entry of the scheme digest is sure to match.
 	Digests []string
+	// Old says that the server is before 3.7. It cannot name identities, and closes the connection if it is asked.
+	Old bool
 
 	ids    []zk.ClientInfo
 	hashes []string // of Digests
-	old    bool     // the server cannot name them
 }
 
 var errOldServer = errors.New("ACLs and high sequence counters need a server of version 3.7 or later")
@@ -28,14 +29,14 @@ var errOldServer = errors.New("ACLs and high sequence counters need a server of 
 // Identify asks for the session's identities, once. Call it only if an ACL is not open, because
 // servers before 3.7 lack the request.
 func (p *Plan) Identify(ctx context.Context) (err error) {
-	if r := &p.Rights; r.ids == nil && !r.old {
+	if r := &p.Rights; r.ids == nil && !r.Old {
 		for _, login := range r.Digests {
 			r.hashes = append(r.hashes, acl.DigestHashes([]byte(login))...)
 		}
 		r.ids, err = p.Client.WhoAmI(ctx)
-		r.old = errors.Is(err, zk.ErrUnimplemented)
+		r.Old = errors.Is(err, zk.ErrUnimplemented)
 	}
-	if p.Rights.old {
+	if p.Rights.Old {
 		return errOldServer
 	}
 	return err

@@ -29,6 +29,7 @@ type Options struct {
 	MaxRequest int               // bytes in one transaction; 0 is the default
 	Progress   progress.Reporter // may be nil
 	NoFlags    bool              // the caller has no command line, so errors must not tell it to add a flag
+	Old        bool              // as in subtree.Rights
 
 	// One of these guards a high counter against clients that share the session's login.
 	Digests        []string // "user:password" of the session's logins
@@ -68,7 +69,7 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	}
 	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, subtree.DefaultMaxRaise), progress.Or(opt.Progress)
 	p := &Plan{opt: opt, target: t, warnings: map[string][]string{}}
-	p.Plan = subtree.Plan{Client: c, Rights: subtree.Rights{Digests: opt.Digests},
+	p.Plan = subtree.Plan{Client: c, Rights: subtree.Rights{Digests: opt.Digests, Old: opt.Old},
 		MaxRequest: cmp.Or(opt.MaxRequest, subtree.MaxRequest), CountTransactions: true, Resumable: true, Guard: p.guardCounter}
 	defer opt.Progress.Clear()
 	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.findNew, p.Schedule} {

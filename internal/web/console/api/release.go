@@ -49,5 +49,7 @@ func (e *Ensemble) Rights(ctx context.Context, c *zk.Client, digests []string) (
 			return p.Rights, err
 		}
 	}
-	return subtree.KnownRights(digests), nil
+	rights := subtree.KnownRights(digests)
+	rights.Old = true
+	return rights, nil
 }

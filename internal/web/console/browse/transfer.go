@@ -41,7 +41,8 @@ func copySubtree(r request, b *copying) error {
 }
 
 func moveSubtree(r request, b *move) error {
-	plan, err := subtree.NewMove(r.Context(), r.client, b.Path, b.Target, subtree.CopyOptions{NoCounters: b.NoCounters}, progress.None)
+	opt := subtree.CopyOptions{NoCounters: b.NoCounters, Old: r.Ensemble.Before(r.client, 7)}
+	plan, err := subtree.NewMove(r.Context(), r.client, b.Path, b.Target, opt, progress.None)
 	if errors.Is(err, subtree.ErrHiddenACL) { // a move cannot leave the ACLs out
 		return api.Errorf(http.StatusConflict, "Refused", "%v", err)
 	} else if err != nil {
@@ -121,7 +122,7 @@ func (r request) store(d *subtree.Dump, b *copying) error {
 	if err := r.Fits(len(r.client.Chroot()) + len(b.Target) - len(d.Root) + d.Largest); err != nil {
 		return err
 	}
-	opt := subtree.CopyOptions{Policy: policy, NoACL: b.NoACL, NoCounters: b.NoCounters}
+	opt := subtree.CopyOptions{Policy: policy, NoACL: b.NoACL, NoCounters: b.NoCounters, Old: r.Ensemble.Before(r.client, 7)}
 	plan, err := subtree.NewCopy(r.Context(), r.client, d, b.Target, opt, progress.None)
 	if err != nil {
 		return refusal(err)
