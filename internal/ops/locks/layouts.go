@@ -3,6 +3,7 @@
 package locks
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -91,7 +92,10 @@ func (r reader) lock(dir string, line []contender.Contender) (*Lock, error) {
 			waiters = append(waiters, c.Name)
 		}
 	}
-	return l, r.fill(l, group{dir, holders, true}, group{dir, waiters, true})
+	if err := r.fill(l, group{dir, holders, true}, group{dir, waiters, true}); err != nil {
+		return nil, err
+	}
+	return l, r.markUnwaited(l, dir)
 }
 
 // waiters returns the callers at a semaphore's guard. Only the first may add a lease.
@@ -121,7 +125,7 @@ func (r reader) curatorSemaphore(dir string) (*Lock, error) {
 		l.Holders[last].Session == l.Waiters[0].Session && l.Holders[last].created > l.Waiters[0].created {
 		l.Holders, l.Holding = l.Holders[:last], last
 	}
-	return l, err
+	return l, cmp.Or(err, r.markUnwaited(l, leases))
 }
 
 func (r reader) kazooSemaphore(dir string, names []string) (*Lock, error) {
@@ -136,7 +140,9 @@ func (r reader) kazooSemaphore(dir string, names []string) (*Lock, error) {
 	if limit, _, err := r.c.Get(r.ctx, dir); err == nil {
 		l.Limit, _ = strconv.Atoi(string(limit))
 	}
-	return l, r.fill(l, group{dir, names, true}, waiters)
+	err = r.fill(l, group{dir, names, true}, waiters)
+	l.heldFromCreation()
+	return l, err
 }
 
 // plainQueue reads a directory whose children have the names of items. Claims have those names
@@ -171,7 +177,9 @@ func (r reader) queue(l *Lock, dir string, items []string, claimsDir string) (*L
 		return claimed
 	})
 	l.Kind = "queue"
-	return l, r.fill(l, group{dir: claimsDir, names: byArrival(claims)}, group{dir: dir, names: byArrival(items)})
+	err = r.fill(l, group{dir: claimsDir, names: byArrival(claims)}, group{dir: dir, names: byArrival(items)})
+	l.heldFromCreation()
+	return l, err
 }
 
 func itemsAmong(names []string) (items []string) {

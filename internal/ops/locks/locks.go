@@ -38,7 +38,8 @@ type Party struct {
 	Path       string    `json:"path"`
 	ID         string    `json:"id,omitempty"` // what the caller calls itself; Curator writes its IP address
 	Shared     bool      `json:"shared,omitempty"`
-	Since      time.Time `json:"since,omitzero"` // its arrival: no znode records when a wait has ended
+	Since      time.Time `json:"since,omitzero"` // its arrival
+	Held       time.Time `json:"held,omitzero"`  // of a holder that cannot have waited; see HeldSince for the others
 	Session    string    `json:"session,omitempty"`
 	Unreadable bool      `json:"unreadable,omitempty"`
 

@@ -669,6 +669,16 @@ paths:
           description: The locks.
           content: { application/json: { schema: { $ref: "#/components/schemas/Locks" } } }
         default: { $ref: "#/components/responses/Error" }
+  /api/v1/locks/held:
+    get:
+      summary: Since when a znode has held its lock or led its election, by the files of `--from`.
+      description: 404 NotCovered means that the files lack a part of its time, and 409 NoHolder that it holds no lock.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }, { name: path, in: query, required: true, description: The holder's znode., schema: { type: string } }]
+      responses:
+        "200":
+          description: The time at which the last one before it left, or at which it arrived if it did not wait.
+          content: { application/json: { schema: { type: object, required: [held], properties: { held: { type: string, format: date-time } } } } }
+        default: { $ref: "#/components/responses/Error" }
   /api/v1/sessions/{session}:
     parameters:
       - { $ref: "#/components/parameters/ensemble" }
@@ -678,9 +688,10 @@ paths:
       description: |
         The console needs `--admin`, and passes the caller's digest credentials to paddock's admin server, which decides.
         The errors NoAuth and Unimplemented have a hint. 404 NoSession means that the session has ended already.
+      parameters: [{ name: dryRun, in: query, description: Only say what the session would lose., schema: { type: boolean } }]
       responses:
         "200":
-          description: The session has ended.
+          description: The session has ended, or with dryRun it could be.
           content:
             application/json:
               schema:
@@ -690,6 +701,8 @@ paths:
                   server: { type: string, description: The admin server that did it. }
                   session: { type: string }
                   ephemerals: { type: integer, description: How many ephemeral znodes the session had. }
+                  dry_run: { type: boolean }
+                  paths: { type: array, items: { type: string }, description: "After a dry run, the first 100 of them. They include the chroot." }
         default: { $ref: "#/components/responses/Error" }
   /api/v1/ensemble:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
@@ -1152,7 +1165,8 @@ components:
         path: { type: string, description: Its znode. }
         id: { type: string, description: "What the caller calls itself, up to 200 bytes. Curator writes its IP address." }
         shared: { type: boolean, description: It is a reader. }
-        since: { type: string, format: date-time, description: When it arrived. No znode records when a wait has ended. }
+        since: { type: string, format: date-time, description: When it arrived. }
+        held: { type: string, format: date-time, description: "Since when it holds. Absent if it may have waited, because no znode records the end of a wait." }
         session: { type: string, description: "Absent for a queue's item, or another znode that is not ephemeral." }
         client: { type: string, description: "The session's address as IP:PORT. Absent if it has no connection, or if a note says why." }
         server: { type: string, description: The member that it is connected to. }

@@ -8,11 +8,13 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"paddock/internal/data/session"
 	"paddock/internal/ops/control"
 	"paddock/internal/ops/locks"
 	"paddock/internal/ops/members"
+	"paddock/internal/ops/past"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )
@@ -64,6 +66,31 @@ func (o *operator) readLocks(c *api.Call) error {
 	return o.answerLocks(c, func(client *zk.Client) (locks.Result, error) { return locks.Read(c.Context(), client, body.Paths) })
 }
 
+func heldSince(c *api.Call) error {
+	path, err := c.Path()
+	if err != nil {
+		return err
+	}
+	client, err := c.Session()
+	if err != nil {
+		return err
+	}
+	history, err := c.Ensemble.History(c.Context(), client, c.Digests())
+	if err != nil {
+		return err
+	}
+	switch held, err := locks.HeldSince(c.Context(), client, history, path); {
+	case errors.Is(err, locks.ErrNoHolder):
+		return api.Errorf(http.StatusConflict, "NoHolder", "%v", err)
+	case errors.Is(err, past.ErrNotCovered):
+		return api.Errorf(http.StatusNotFound, "NotCovered", "%v", err)
+	case err != nil:
+		return err
+	default:
+		return c.JSON(map[string]time.Time{"held": held})
+	}
+}
+
 // answerLocks adds the clients' addresses to what read finds.
 func (o *operator) answerLocks(c *api.Call, read func(*zk.Client) (locks.Result, error)) error {
 	client, err := c.Session()
@@ -109,6 +136,10 @@ func (o *operator) answerLocks(c *api.Call, read func(*zk.Client) (locks.Result,
 // console's address or certificate, which may be an operator's. Without digests it claims one that no
 // ACL has, which any client could send too. An open ensemble takes it.
 func endSession(c *api.Call) error {
+	dryRun, err := c.Bool("dryRun")
+	if err != nil {
+		return err
+	}
 	id, err := session.ParseID(c.R.PathValue("session"))
 	if err != nil {
 		return api.BadRequest("%v", err)
@@ -122,9 +153,15 @@ func endSession(c *api.Call) error {
 	}
 	for _, digest := range digests {
 		admin := control.Admin{Servers: c.Ensemble.Admin, Authorization: "digest " + digest, TLS: c.Ensemble.Login.TLS()}
+		end := admin.EndSession
+		if dryRun {
+			end = admin.WouldEnd
+		}
 		var ended control.Ended
-		if ended, err = admin.EndSession(c.Context(), id); err == nil {
-			c.Log.Warn("a session is ended", "ensemble", c.Ensemble.Name, "session", id, "by", c.Who)
+		if ended, err = end(c.Context(), id); err == nil {
+			if !dryRun {
+				c.Log.Warn("a session is ended", "ensemble", c.Ensemble.Name, "session", id, "by", c.Who)
+			}
 			return c.JSON(ended)
 		} else if !control.Unauthorized(err) {
 			break

@@ -5,6 +5,9 @@ package operate_test
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/url"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -52,6 +55,7 @@ func TestAStuckHolderIsFoundAndEnded(t *testing.T) {
 		t.Errorf("the holder: %+v", h)
 	}
 
+	c.Do("DELETE", sessionURL(holder)+"?dryRun=true", nil).Want(http.StatusOK, `"paths":["`+h.Path+`"]`)
 	c.Do("DELETE", sessionURL(holder), nil).Want(http.StatusOK, `"ephemerals":1`)
 	must(t, <-got)
 	<-holder.Done()
@@ -112,4 +116,82 @@ func TestLocksSayWhatToSwitchOn(t *testing.T) {
 	c.Do("DELETE", "/api/v1/sessions/1f", nil).Want(http.StatusBadRequest)
 	c.Do("POST", "/api/v1/locks/read", map[string]any{"paths": []string{"x"}}).Want(http.StatusBadRequest)
 	c.Do("POST", "/api/v1/locks/read", map[string]any{"paths": make([]string, 201)}).Want(http.StatusRequestEntityTooLarge)
+}
+
+func TestSinceWhenALockIsHeld(t *testing.T) {
+	t.Parallel()
+	s := consoletest.NewSite(t, true)
+	holder := func() locks.Party {
+		var found locks.Result
+		s.Get("/api/v1/locks?path=/l").Into(&found)
+		return found.Locks[0].Holders[0]
+	}
+	lookUp := func(path string) time.Time {
+		var answer struct{ Held time.Time }
+		s.Get("/api/v1/locks/held?path=" + path).Into(&answer)
+		return answer.Held
+	}
+	later := func() time.Time { // than all before, by the server's clock, which has only milliseconds
+		now := time.Now().UnixMilli()
+		testutil.Await(t, "the next millisecond", func() bool { return time.Now().UnixMilli() > now })
+		return time.UnixMilli(now + 1)
+	}
+	const a, b, c, d = "/l/a-lock-0000000000", "/l/b-lock-0000000001", "/l/c-lock-0000000002", "/l/d-lock-0000000003"
+	s.Create("/l", "", a, "", b, "", c, "")
+	later()
+	s.Remove(c)
+	if h := holder(); !h.Held.Equal(h.Since) || !lookUp(a).Equal(h.Since) {
+		t.Errorf("the first has never waited: %+v", h)
+	}
+	s.Get("/api/v1/locks/held?path="+b).Want(http.StatusConflict, "NoHolder")
+	s.Get("/api/v1/locks/held?path=/l").Want(http.StatusConflict, "NoHolder")
+
+	stale := t.TempDir()
+	must(t, os.CopyFS(stale, os.DirFS(s.Dir)))
+	from := later()
+	s.Remove(a)
+	to := later()
+	s.Create(c, "")
+	s.Remove(c) // it was no reason to wait
+	if h, held := holder(), lookUp(b); !h.Held.IsZero() || held.Before(from) || !held.Before(to) {
+		t.Errorf("the second holds since %v, want %v to %v: %+v", held, from, to, h)
+	}
+	consoletest.For(t, s.Servers, stale).Get("/api/v1/locks/held?path="+b).Want(http.StatusNotFound, "NotCovered")
+	consoletest.For(t, s.Servers, "").Get("/api/v1/locks/held?path="+b).Want(http.StatusNotImplemented, "--from")
+
+	s.Remove(b)
+	s.Create(d, "")
+	if h := holder(); !h.Held.Equal(h.Since) {
+		t.Errorf("the last has found the lock free: %+v", h)
+	}
+}
+
+func TestLocksInPages(t *testing.T) {
+	t.Parallel()
+	s := consoletest.NewSite(t, false)
+	want := []string{"/a", "/a/b", "/a-b", "/c", "/c/锁"}
+	for _, dir := range want {
+		s.Create(dir, "", dir+"/x-lock-0000000001", "")
+	}
+	var got []string
+	for page := (locks.Result{}); len(got) < 2*len(want); {
+		query := url.Values{"path": {"/"}, "limit": {"2"}}
+		if page.Next != "" {
+			query.Set("after", page.Next)
+		}
+		page = locks.Result{}
+		s.Get("/api/v1/locks?" + query.Encode()).Into(&page)
+		for _, l := range page.Locks {
+			got = append(got, l.Path)
+		}
+		if len(page.Locks) > 2 || page.Next == "" {
+			break
+		} else if page.Next == "/a/b" { // the place of a pause may go away
+			s.Remove("/a/b/x-lock-0000000001", "/a/b")
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	s.Get("/api/v1/locks?path=/&limit=201").Want(http.StatusBadRequest)
 }

@@ -32,7 +32,8 @@ func Routes() []api.Route {
 	return []api.Route{
 		{Pattern: "GET /api/v1/locks", Kind: api.Long, Serve: o.findLocks},
 		{Pattern: "POST /api/v1/locks/read", Serve: o.readLocks},
-		{Pattern: "DELETE /api/v1/sessions/{session}", Writes: true, Serve: endSession},
+		{Pattern: "GET /api/v1/locks/held", Kind: api.Long, Serve: heldSince},
+		{Pattern: "DELETE /api/v1/sessions/{session}", Writes: true, Serve: endSession, Params: []string{"dryRun"}},
 		{Pattern: "GET /api/v1/ensemble", Serve: o.ensemble},
 		{Pattern: "GET /api/v1/doctor", Kind: api.Long, Serve: o.doctor},
 		{Pattern: "POST /api/v1/handover", Writes: true, Serve: o.handOver},

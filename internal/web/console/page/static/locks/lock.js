@@ -7,9 +7,10 @@ import { znodeLink } from '../frame/address.js';
 import { h } from '../lib/dom.js';
 import { count, dateTime, plural, sentence } from '../lib/format.js';
 import { nameOf } from '../lib/paths.js';
-import { age, badge, button, facts, table } from '../ui/controls.js';
+import { age, badge, button, facts, iconButton, table } from '../ui/controls.js';
 import { openDialog } from '../ui/dialog.js';
 import { icon } from '../ui/icons.js';
+import { changeList } from '../ui/plan.js';
 import { notice } from '../ui/states.js';
 import { toast } from '../ui/toast.js';
 
@@ -32,8 +33,9 @@ const mostWaiters = 8;
  * @param {Schemas['Lock']} lock
  * @param {string | undefined} endHint Why no session can be ended.
  * @param {() => void} changed
+ * @param {Map<string, string>} known Since when each holder holds, by its key. A later answer may no longer prove it.
  */
-export function lockCard({ writable }, lock, endHint, changed) {
+export function lockCard({ writable, ensemble }, lock, endHint, changed, known) {
   const { picture, holds } = kinds[lock.kind];
   const rows = [
     ...lock.holders.map((party) => ({ party, holder: true, role: badge(party.shared ? 'reads' : holds, 'good') })),
@@ -41,6 +43,21 @@ export function lockCard({ writable }, lock, endHint, changed) {
   ];
   const unlisted = lock.holding + lock.waiting - rows.length;
   const none = () => h('span', { class: 'absent muted' }, '–');
+
+  /** @param {(typeof rows)[number]} row */
+  function howLong({ party, holder }) {
+    if (!party.since) return none();
+    const key = `${party.path} ${party.since}`;
+    const held = party.held ?? known.get(key);
+    if (held) known.set(key, held);
+    if (held || !holder) return age(held ?? party.since);
+    const found = (/** @type {string} */ time) => [known.set(key, time), changed()];
+    return [
+      h('span', { title: 'It arrived then, and may have waited. No znode records the end of a wait.' }, 'at most '), age(party.since),
+      ensemble.history && lock.kind !== 'semaphore' && iconButton('history', 'Look up since when', () => lookUp(party, found)),
+    ];
+  }
+
   return h('section', { class: 'card lock', 'aria-label': lock.path },
     h('header', {}, icon(picture), h('h2', {}, znodeLink(lock.path)), badge(lock.kind.replace('-lock', ' lock'), 'info'),
       h('span', { class: 'tools muted' },
@@ -50,12 +67,25 @@ export function lockCard({ writable }, lock, endHint, changed) {
       { title: 'State', cell: ({ role }) => role },
       { title: lock.kind === 'queue' ? 'Item' : 'Name', class: 'wide', cell: ({ party }) => [znodeLink(party.path, party.id || nameOf(party.path)), ' ', party.unreadable && badge('no permission')] },
       { title: 'Host', class: 'mono', cell: ({ party }) => (party.client ? h('span', { title: `Connected to ${party.server}` }, party.client) : none()) },
-      { title: 'Arrived', cell: ({ party }) => (party.since ? [age(party.since), ' ago'] : none()) },
+      { title: 'For', cell: howLong },
       { title: 'Session', class: 'mono', cell: ({ party }) => party.session ?? none() },
       { title: 'Action', class: 'actions', cell: ({ party, holder }) => writable && holder && party.session &&
         button('End session', () => endSession(lock, party, endHint, changed), { kind: 'danger', key: `end ${party.path}` }) },
     ], rows),
     unlisted > 0 && h('footer', {}, `and ${count(unlisted)} more`));
+}
+
+/**
+ * Asks the files since when a holder holds. That may load a snapshot, so the user must want it.
+ * @param {Schemas['Party']} party
+ * @param {(time: string) => unknown} found
+ */
+function lookUp({ path, id, since }, found) {
+  openDialog('The holder’s times', async (signal) => {
+    const { held } = await call('get', '/api/v1/locks/held', { query: { path }, signal });
+    found(held);
+    return { content: h('div', { class: 'boxed' }, facts([['Name', id || nameOf(path)], ['Arrived', since && dateTime(since)], ['Holds since', dateTime(held)]])) };
+  });
 }
 
 /**
@@ -71,11 +101,15 @@ function endSession(lock, { session = '', id, client, since }, endHint, changed)
     changed();
   }
 
-  openDialog('End the holder’s session', endHint ? { content: notice('info', endHint) } : {
-    content: [
-      h('div', { class: 'boxed' }, facts([['Holds', lock.path], ['Name', id], ['Host', client], ['Arrived', since && dateTime(since)], ['Session', session]])),
-      notice('warning', 'The session loses all its ephemeral znodes, and so all its locks. If its program still runs, it may go on working for a moment beside the next holder.'),
-    ],
-    action: { label: 'End session', destroys: true, run },
+  openDialog('End the holder’s session', endHint ? { content: notice('info', endHint) } : async (signal) => {
+    const { ephemerals, paths = [] } = await call('delete', '/api/v1/sessions/{session}', { params: { session }, query: { dryRun: true }, signal });
+    return {
+      content: [
+        h('div', { class: 'boxed' }, facts([['Holds', lock.path], ['Name', id], ['Host', client], ['Arrived', since && dateTime(since)], ['Session', session]])),
+        notice('warning', `The session loses ${plural(ephemerals, 'ephemeral znode')}, and so all its locks. If its program still runs, it may go on working for a moment beside the next holder.`),
+        paths.length > 0 && changeList(paths.map((path) => ({ action: 'delete', path })), ephemerals),
+      ],
+      action: { label: 'End session', destroys: true, run },
+    };
   });
 }

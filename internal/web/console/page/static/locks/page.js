@@ -52,18 +52,22 @@ function follow(context, path, body) {
   /** @type {Schemas['Locks']} All that the search has found so far. */
   let found = { locks: [], visited: 0, unreadable: 0, notes: [] };
   let first = 0;
+  let repeated = true; // only a search that one answer ends: another would lose the later pages
+  /** @type {Map<string, string>} */
+  const known = new Map();
 
   const again = live(body, context.signal, 2000, async (signal) => {
     // The search goes only as far as the screen needs.
     const searching = () => found.next !== undefined && found.locks.length <= first + perScreen;
     let answer;
-    if (found.next === undefined && found.visited <= cheap) {
+    if (repeated) {
       answer = found = await call('get', '/api/v1/locks', { query: { path }, signal });
+      repeated = found.next === undefined && found.visited <= cheap;
     } else if (searching()) {
       const part = await call('get', '/api/v1/locks', { query: { path, after: found.next }, signal });
       found = { ...part, locks: [...found.locks, ...part.locks], visited: found.visited + part.visited, unreadable: found.unreadable + part.unreadable };
     }
-    if (first >= found.locks.length) first = 0;
+    if (first >= found.locks.length && !searching()) first = 0;
     const paths = found.locks.slice(first, first + perScreen).map((lock) => lock.path);
     const { locks, notes, endHint } = answer ?? await call('post', '/api/v1/locks/read', { body: { paths }, signal });
     if (searching()) again();
@@ -78,9 +82,9 @@ function follow(context, path, body) {
         searching() && h('span', { class: 'spinner' }),
         `${count(found.locks.length)} found in ${plural(found.visited, 'znode')}${found.next ? ' so far' : ''}.`,
         found.unreadable > 0 && ` You may not read ${count(found.unreadable)} of those znodes.`,
-        found.visited > cheap && !searching() && ' Search again to find new ones.'),
+        !repeated && !searching() && ' Search again to find new ones.'),
       notes.map((note) => notice('info', note)),
-      shown.map((lock) => lockCard(context, lock, endHint, again)),
+      shown.map((lock) => lockCard(context, lock, endHint, again, known)),
       shown.length === 0 && !searching() && empty('lock', 'Nothing is locked', `No lock, election or queue of Curator, kazoo or zk/recipes is in use in ${path}. An idle one has no znodes.`),
       h('div', { class: 'row' }, first > 0 && turn('Previous', -perScreen), first + perScreen < found.locks.length && turn('Next', perScreen)),
     ];

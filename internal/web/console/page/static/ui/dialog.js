@@ -13,6 +13,7 @@ import { loading, notice } from './states.js';
  * @typedef {object} Step
  * @property {Child} content
  * @property {Action} [action] Without one, the dialog can only be closed.
+ * @property {boolean} [replaces] The step before it is out of date, so Back does not lead there.
  */
 
 /**
@@ -64,6 +65,7 @@ export function openDialog(title, first, options = {}) {
     try {
       const next = await run(open.signal);
       if (!next) return dialog.close();
+      if (next.replaces) steps.pop();
       steps.push(next);
       show();
     } catch (error) {

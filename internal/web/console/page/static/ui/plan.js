@@ -46,10 +46,19 @@ export async function planStep(job, signal, news) {
       news && notice('warning', news),
       h('p', {}, h('strong', {}, sentence(summary))),
       warnings.map((warning) => notice('warning', sentence(warning))),
-      total > 0 && h('ul', { class: 'lines boxed', tabindex: 0, 'aria-label': 'Plan' },
-        changes.map(({ action, path }) => h('li', {}, badge(actions[action][0], actions[action][1]), h('span', { class: 'path' }, path))),
-        total > changes.length && h('li', { class: 'muted' }, `and ${count(total - changes.length)} more`)),
+      total > 0 && changeList(changes, total),
     ].flat(),
+    replaces: Boolean(news),
     action: total > 0 ? { label: job.label, destroys: total > changes.length || changes.some(({ action }) => action !== 'create'), run } : undefined,
   };
+}
+
+/**
+ * @param {Schemas['Plan']['changes']} changes The first ones.
+ * @param {number} total
+ */
+export function changeList(changes, total) {
+  return h('ul', { class: 'lines boxed', tabindex: 0, 'aria-label': 'Plan' },
+    changes.map(({ action, path }) => h('li', {}, badge(actions[action][0], actions[action][1]), h('span', { class: 'path' }, path))),
+    total > changes.length && h('li', { class: 'muted' }, `and ${count(total - changes.length)} more`));
 }
