@@ -60,11 +60,15 @@ type Console struct {
 	register register
 	failures secret.Failures
 	running  [len(api.Limits)]chan struct{} // an element for each call of a kind
+
+	patience    time.Duration // the constants, except in tests
+	connections int
 }
 
 // New returns a console, which connects when a call needs it. The caller must call Close.
 func New(opt Options) *Console {
 	c := &Console{opt: opt, guard: httpport.NewGuard(opt.Listen, true, opt.AllowedHosts), page: page.Handler(opt.Prefix + "/")}
+	c.patience, c.connections = patience, maxConnections
 	c.pool = api.NewPool(cmp.Or(opt.MaxSessions, api.DefaultMaxSessions))
 	c.register.visits = map[string]*visit{}
 	for kind, limit := range api.Limits {
@@ -84,7 +88,7 @@ func (c *Console) Routes() []api.Route { return c.routes }
 func (c *Console) Listen(h http.Handler) (*httpport.Port, error) {
 	opt := httpport.Options{
 		Addr: c.opt.Listen, Handler: h, Logger: c.opt.Log, OwnGuard: true,
-		Timeout: patience, MaxHeaderBytes: maxHeaderBytes, MaxConnections: maxConnections,
+		Timeout: c.patience, MaxHeaderBytes: maxHeaderBytes, MaxConnections: c.connections,
 	}
 	if c.opt.TLS != nil {
 		opt.Secure = func(ln net.Listener) net.Listener { return tls.NewListener(ln, c.opt.TLS) }

@@ -12,6 +12,7 @@ import (
 	"paddock/internal/web/console/api"
 )
 
+// The sleeps move the clock of synctest, and take no time.
 func TestVisitsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := register{visits: map[string]*visit{}}

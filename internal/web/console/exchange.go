@@ -14,30 +14,32 @@ import (
 // for any time, and a caller that stops reading is dropped.
 type exchange struct {
 	http.ResponseWriter
-	control *http.ResponseController
-	begun   bool
+	control  *http.ResponseController
+	patience time.Duration
+	begun    bool
 }
 
-func newExchange(w http.ResponseWriter) *exchange {
-	x := &exchange{ResponseWriter: w, control: http.NewResponseController(w)}
+func newExchange(w http.ResponseWriter, patience time.Duration) *exchange {
+	x := &exchange{ResponseWriter: w, control: http.NewResponseController(w), patience: patience}
 	x.relax()
 	return x
 }
 
-func (x *exchange) hurry() { x.control.SetWriteDeadline(time.Now().Add(patience)) }
+func (x *exchange) hurry() { x.control.SetWriteDeadline(time.Now().Add(x.patience)) }
 func (x *exchange) relax() { x.control.SetWriteDeadline(time.Time{}) }
 
 // A body may take as long as its call, while it keeps arriving.
 type body struct {
 	io.ReadCloser
-	ctx     context.Context
-	control *http.ResponseController
-	err     error // after the end, a deadline would hit the read by which net/http sees the caller leave
+	ctx      context.Context
+	control  *http.ResponseController
+	patience time.Duration
+	err      error // after the end, a deadline would hit the read by which net/http sees the caller leave
 }
 
 func (b *body) Read(p []byte) (n int, err error) {
 	if b.err = cmp.Or(b.err, b.ctx.Err()); b.err == nil {
-		b.control.SetReadDeadline(time.Now().Add(patience))
+		b.control.SetReadDeadline(time.Now().Add(b.patience))
 		n, b.err = b.ReadCloser.Read(p)
 	}
 	return n, b.err

@@ -5,10 +5,13 @@ package console_test
 import (
 	"encoding/base64"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"paddock/internal/test/consoletest"
+	"paddock/internal/test/kdctest"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
@@ -87,6 +90,35 @@ func TestOwnLoginBySASL(t *testing.T) {
 	c.Do("POST", "/multi/v1", object{"ops": []object{{"op": "create", "path": "/eve", "acl": []object{{"scheme": "auth", "perms": "ra"}}}}}).Want(200)
 	c.Get("/acls/v1/eve").Want(200, `{"id":"eve","perms":"ra","scheme":"sasl"}`)
 	c.With().Get("/znodes/v1/eve").Want(403)
+}
+
+func TestKerberosConsole(t *testing.T) {
+	k := kdctest.Start(t)
+	jaas := filepath.Join(t.TempDir(), "jaas.conf")
+	if err := os.WriteFile(jaas, []byte(k.Section("Server", "zookeeper/localhost")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := zktest.Start(t, secure.Enable(), zktest.WithSettings(map[string]string{
+		"authProvider.sasl":               "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+		"java.security.auth.login.config": jaas,
+		"java.security.krb5.conf":         k.Conf,
+	}))
+	t.Setenv("CLIENT_JVMFLAGS", "-Djava.security.krb5.conf="+k.Conf)
+	as := func(name, user, server string) *api.Ensemble {
+		return consoletest.Ensemble(t, name, s.Addr(), "-principal", user, "-keytab", k.Keytab(user), "-server-principal", server)
+	}
+	ensembles := []*api.Ensemble{as("bob", "bob", "zookeeper/localhost"), as("eve", "eve", "zookeeper/localhost"),
+		as("lost", "ann", "zookeeper/elsewhere"), consoletest.Ensemble(t, "plain", s.Addr())}
+	if !ensembles[0].Login.Privileged() {
+		t.Error("a console with a keytab must demand a login")
+	}
+	c := consoletest.Start(t, console.Options{Ensembles: ensembles})
+	c.Do("POST", "/multi/v1", object{"ops": []object{{"op": "create", "path": "/bob", "acl": []object{{"scheme": "auth", "perms": "ra"}}}}}).Want(200)
+	c.Get("/acls/v1/bob").Want(200, `{"id":"bob@`+k.Realm+`","perms":"ra","scheme":"sasl"}`)
+	c.As("digest:ann:secret").Get("/znodes/v1/bob").Want(200) // a second session logs in too
+	c.Get("/znodes/v1/bob?ensemble=eve").Want(403)
+	c.Get("/znodes/v1/bob?ensemble=plain").Want(403)
+	c.Get("/api/v1/znode?path=/&ensemble=lost").Want(503, "ticket of ann@", "zookeeper/elsewhere")
 }
 
 func TestToken(t *testing.T) {
