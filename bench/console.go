@@ -24,6 +24,8 @@ func consoleMain(args []string) error {
 	fs.IntVar(&size.znodes, "znodes", 1_000_000, "znodes in the tree; a tenth of them have one parent")
 	fs.IntVar(&size.streams, "streams", 1000, "streams on one znode")
 	fs.DurationVar(&size.duration, "d", 5*time.Second, "measured time of each round of writes")
+	fs.BoolVar(&size.whole, "whole", true, "also time a search of the whole tree, which takes minutes")
+	fs.StringVar(&size.browser, "browser", "", "the `SCRIPT` that times the page in Chromium; bench/run names it, and \"\" leaves that out")
 	fs.Parse(args)
 	if size.znodes < 1000 || size.streams < 1 || size.duration <= 0 {
 		return errors.New("-znodes must be at least 1000, and -streams and -d positive")
@@ -47,6 +49,8 @@ func consoleMain(args []string) error {
 type consoleSize struct {
 	znodes, streams int
 	duration        time.Duration
+	whole           bool
+	browser         string
 }
 
 // A console is a running paddock console, with its server.

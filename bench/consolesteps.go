@@ -3,10 +3,12 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +27,7 @@ var consoleSteps = []struct {
 	{"the parent of a tenth", (*console).scroll},
 	{"a change on a screen", (*console).change},
 	{"streams on one znode", (*console).fanOut},
+	{"in Chromium", (*console).inBrowser},
 	{"search", (*console).search},
 	{"the console", (*console).peakMemory},
 }
@@ -96,6 +99,34 @@ func (c *console) change() ([]metric, error) {
 	})
 }
 
+// inBrowser times the page itself. See internal/test/browser/measure.js.
+func (c *console) inBrowser() (metrics []metric, err error) {
+	if c.browser == "" {
+		return nil, nil
+	}
+	cmd := child(c.ctx, c.browser, "measure", c.url+"/", wideParent)
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	var figures []struct {
+		Name, Unit string
+		Values     []float64
+	}
+	if err := cmp.Or(err, json.Unmarshal(out, &figures)); err != nil {
+		return nil, fmt.Errorf("%w (-browser '' leaves this step out)", err)
+	}
+	for _, f := range figures {
+		if f.Unit != "ms" {
+			metrics = append(metrics, metric{name: f.Name, unit: f.Unit, value: median(f.Values)})
+			continue
+		}
+		metrics = append(metrics, spread(f.Name, f.Values)...)
+		if n := len(f.Values); n >= 100 {
+			metrics = append(metrics, millis(f.Name+", p99", slices.Sorted(slices.Values(f.Values))[n*99/100]))
+		}
+	}
+	return metrics, nil
+}
+
 // watches returns the server's persistent watches. It counts each for data and for children.
 func (c *console) watches() float64 {
 	n, _ := strconv.ParseFloat(c.servers[0].field("mntr", "zk_watch_count\t"), 64)
@@ -148,12 +179,14 @@ func (c *console) search() (metrics []metric, err error) {
 	after := meter.CPU(c.pid)
 	sleep(c.ctx, time.Second)
 	after = meter.CPU(c.pid) - after
+	if metrics = append(metrics, millis("the console's CPU time in a second after a stop", after*1000)); !c.whole {
+		return metrics, nil
+	}
 	text, whole, err := c.get(target)
 	if err != nil || !strings.HasSuffix(text, `"end":"done"}`+"\n") {
 		return nil, errors.Join(err, fmt.Errorf("the search ends with %q", text[max(0, len(text)-200):]))
 	}
-	return append(metrics, millis("the console's CPU time in a second after a stop", after*1000),
-		metric{name: "of the whole tree", unit: "s", value: whole / 1000}), nil
+	return append(metrics, metric{name: "of the whole tree", unit: "s", value: whole / 1000}), nil
 }
 
 func (c *console) peakMemory() ([]metric, error) {

@@ -11,7 +11,7 @@ import { eventually, out, patience } from './servers.js';
 
 /** @import { Locator, Page } from 'playwright-core' */
 
-const wide = { width: 1280, height: 760 };
+export const wide = { width: 1280, height: 760 };
 const narrow = { width: 390, height: 760 };
 const looks = /** @type {const} */ ([['dark', 'dark', wide], ['narrow', 'light', narrow], ['light', 'light', wide]]);
 
@@ -19,10 +19,10 @@ const looks = /** @type {const} */ ([['dark', 'dark', wide], ['narrow', 'light',
 export async function launch() {
   const browser = await chromium.launch({
     executablePath: process.env['CHROMIUM'] ?? execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim(),
-    args: ['--disable-gpu', '--disable-quic'],
+    args: ['--disable-gpu', '--disable-quic', '--no-proxy-server'],
     ignoreDefaultArgs: ['--hide-scrollbars'],
   });
-  const page = await browser.newPage({ timezoneId: 'Asia/Shanghai', permissions: ['clipboard-read', 'clipboard-write'] });
+  const page = await browser.newPage({ locale: 'en-US', timezoneId: 'Asia/Shanghai', permissions: ['clipboard-read', 'clipboard-write'] });
   page.setDefaultTimeout(patience);
   return { browser, page };
 }
@@ -67,6 +67,7 @@ export class Tab {
     const tab = new Tab(page, link, label);
     try {
       await page.setViewportSize(wide);
+      await page.emulateMedia({ colorScheme: 'light' });
       await page.context().clearCookies();
       await page.request.get(link);
       await test(tab);
@@ -75,9 +76,9 @@ export class Tab {
       console.error(...tab.#errors, await tab.#shoot(`failed-${Date.now()}`));
       throw error;
     } finally {
-      await page.evaluate(() => localStorage.clear());
+      await page.evaluate(() => location.protocol === 'http:' && localStorage.clear());
       await page.goto('about:blank');
-      for (const event of ['pageerror', 'console', 'request', 'requestfailed']) page.removeAllListeners(event);
+      for (const event of ['pageerror', 'console', 'request', 'requestfailed', 'requestfinished']) page.removeAllListeners(event);
     }
   }
 
@@ -172,10 +173,10 @@ export class Tab {
    * With Apache's server one look is enough.
    * @param {string} name
    */
-  async inspect(name) {
+  async inspect(name, allLooks = this.label !== 'apache') {
     const { page } = this;
     if (!(await page.evaluate('"axe" in window'))) await page.evaluate(axe.source); // the policy admits no script element
-    for (const [look, colorScheme, size] of this.label === 'apache' ? looks.slice(-1) : looks) {
+    for (const [look, colorScheme, size] of allLooks ? looks : looks.slice(-1)) {
       await page.emulateMedia({ colorScheme });
       await page.setViewportSize(size);
       const file = await this.#shoot(`${name}-${look}`);
@@ -187,6 +188,14 @@ export class Tab {
       const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
       assert.deepEqual(serious.map(({ id, nodes: [first] }) => `${id}: ${first?.html}: ${first?.failureSummary}`), [], file);
     }
+  }
+
+  /**
+   * Like inspect, but only in one look and with one kind of server, because each takes a second.
+   * @param {string} name
+   */
+  async glance(name) {
+    if (this.label !== 'apache') await this.inspect(name, process.env['BROWSER_LOOKS'] === 'all');
   }
 
   /** @param {string} name */

@@ -11,7 +11,7 @@ import * as frame from './frame.js';
 import * as history from './history.js';
 import * as operate from './operate.js';
 import * as outage from './outage.js';
-import { command, ensemble, freePort, standalone, startConsole, stopAll } from './servers.js';
+import { ensemble, freePort, patience, shell, standalone, startConsole, stopAll } from './servers.js';
 import * as tree from './tree.js';
 
 /** @import { Server } from './servers.js' */
@@ -46,12 +46,12 @@ for (const kind of /** @type {const} */ (['paddock', 'apache'])) {
       const clients = servers.slice(1).flatMap((server) => ['--clients', `${server.dir}/data`]);
       const flags = kind === 'paddock' ? ['--path-prefix', '/zk', '--admin', servers.map((server) => server.admin).join(), ...clients] : [];
       ({ link } = await startConsole(await freePort(), '--server', address, '--from', servers[0]?.config ?? '', ...flags));
-      site = { kind, servers, address, cli: (...args) => command(['cli', '-server', address, ...args]) };
+      site = { kind, servers, address, cli: (...args) => shell(address, args) };
     });
 
     const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame] : []), outage, crowd];
     for (const [name, test] of files.flatMap(({ tests }) => Object.entries(tests))) {
-      it(name, () => Tab.run(page, link, kind, (tab) => test(tab, site)));
+      it(name, { timeout: 10 * patience }, () => Tab.run(page, link, kind, (tab) => test(tab, site)));
     }
   });
 }

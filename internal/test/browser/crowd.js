@@ -4,16 +4,18 @@
 
 import assert from 'node:assert/strict';
 import { crowd, populateCrowd } from './fixture.js';
+import { measure } from './measure.js';
 import { eventually } from './servers.js';
 
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
-  async 'of 100,000 children only those on the screen are drawn and watched'(tab, { address, cli }) {
+  async 'of 100,000 children only those on the screen are drawn and watched'(tab, { kind, address, cli }) {
     await populateCrowd(address);
     /** @type {Set<import('playwright-core').Request>} Those that are open. */
     const streams = new Set();
     tab.page.on('request', (request) => request.url().includes('/watch/v1') && streams.add(request));
     tab.page.on('requestfailed', (request) => streams.delete(request));
+    tab.page.on('requestfinished', (request) => streams.delete(request));
 
     await tab.visit('');
     await tab.row('crowd').click();
@@ -55,5 +57,10 @@ export const tests = {
     await tab.shows(tab.card('Results'), 'You have stopped the search');
     await tab.follow('History');
     await eventually(() => assert.equal(streams.size, 0));
+
+    if (kind === 'paddock') { // so that the benchmark keeps working
+      const figures = await measure(tab.page, tab.link.href, '/crowd', { samples: 1, frames: 5 });
+      assert.ok(figures.every(({ values }) => values.length > 0 && values.every((value) => value >= 0)), JSON.stringify(figures));
+    }
   },
 };

@@ -113,12 +113,14 @@ export const tests = {
     await tab.follow('made');
     await tab.shows(tab.card('Value'), '新的');
     await tab.press('Copy');
+    await tab.glance('copy');
     await tab.press('Preview');
     await tab.shows(tab.dialog, '/made-copy/job-0000000000');
     await tab.confirm('Copy');
     await tab.shows(title, 'made-copy');
     await tab.press('Move');
     await tab.field('New path').fill('/moved');
+    await tab.glance('move');
     await tab.press('Preview');
     await tab.confirm('Move');
     await tab.shows(title, 'moved');
@@ -126,14 +128,37 @@ export const tests = {
 
     const download = tab.page.waitForEvent('download');
     await tab.press('Export');
+    await tab.glance('export');
     await tab.confirm('Export');
     await tab.press('Import');
     await tab.field('File').setInputFiles(await (await download).path());
     await tab.field('Path for the top znode of the file').fill('/imported');
+    await tab.glance('import');
     await tab.press('Preview');
     await tab.confirm('Import');
     assert.equal(String(await stored(site, '/imported')), '新的');
     await site.cli('stat', '/imported/job-0000000000');
+  },
+
+  async 'a copy, a move and an import keep the sequence counters, unless their box is cleared'(tab, { address, cli }) {
+    tab.expectFailure(404); // the znode on the screen is moved away
+    await put(address, { '/counted/a/gone': '', '/counted/b/gone': '' });
+    for (const name of ['a', 'b']) await cli('delete', `/counted/${name}/gone`);
+    const file = { name: 'a.json', mimeType: 'application/json', buffer: await cli('export', '/counted/a', '-') };
+    const targets = { Import: 'Path for the top znode of the file', Copy: 'Path of the copy', Move: 'New path' };
+    for (const [action, label] of Object.entries(targets)) {
+      for (const [source, keep] of /** @type {const} */ ([['a', true], ['b', false]])) {
+        const target = `/counted/${action}-${source}`;
+        await tab.visit(`tree/counted/${source}`);
+        await tab.press(action);
+        if (action === 'Import') await tab.field('File').setInputFiles(file);
+        await tab.field(label).fill(target);
+        if (!keep) await tab.dialog.getByLabel('With the sequence counters').uncheck();
+        await tab.press('Preview');
+        await tab.confirm(action);
+        assert.match(String(await cli('create', '--json', '-s', `${target}/n-`)), keep ? /n-0000000001/ : /n-0000000000/, target);
+      }
+    }
   },
 
   async 'a delete says what it will take, and takes no more'(tab, { address, cli }) {
@@ -150,6 +175,7 @@ export const tests = {
     await cli('create', '/doomed/late');
     await tab.press('Delete');
     await tab.shows(tab.dialog, 'nothing was written', '5 znodes', '/doomed/late');
+    assert.equal(await tab.dialog.getByRole('button', { name: 'Back' }).count(), 0); // to the old plan
     await tab.inspect('delete');
     await tab.confirm('Delete');
     await tab.row('doomed').waitFor({ state: 'detached' });
@@ -167,6 +193,8 @@ export const tests = {
     await tab.field('admin').last().check();
     await tab.inspect('acl');
     await tab.press('Review');
+    await tab.shows(tab.dialog, 'Save anyway');
+    await tab.glance('lock-out');
     await tab.confirm('Save anyway');
     await tab.shows(tab.card('ACL'), 'digest:bob');
     assert.match(String(await cli('-auth', 'digest:bob:password', 'getAcl', '/guarded')), /'world,'anyone\n: r\n'digest,'bob:\S+=\n: ra\n/);

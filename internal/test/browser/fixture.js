@@ -4,7 +4,7 @@
 
 import { createHash } from 'node:crypto';
 import { deflateSync, gzipSync } from 'node:zlib';
-import { command, session } from './servers.js';
+import { session, shell } from './servers.js';
 
 /** @typedef {Record<string, string | Buffer | null>} Znodes Data by path. */
 
@@ -44,7 +44,7 @@ export async function put(address, znodes) {
   }
   const acl = [{ scheme: 'world', id: 'anyone', perms: 'cdrwa' }];
   const list = [...all].map(([path, data]) => ({ path, acl, dataBase64: data === null ? undefined : Buffer.from(data).toString('base64') }));
-  await command(['cli', '-server', address, 'import', '--keep', '-'], JSON.stringify({ format: 1, root: '/', znodes: [{ path: '/', acl }, ...list] }));
+  await shell(address, ['import', '--keep', '-'], JSON.stringify({ format: 1, root: '/', znodes: [{ path: '/', acl }, ...list] }));
 }
 
 /**
@@ -77,7 +77,7 @@ export async function populate(address) {
     ...many(4, (i) => [`/solr/collections/products-${i}/state.json`, JSON.stringify({ shards: 'x'.repeat(3000) })]),
   });
   const digest = createHash('sha1').update('alice:secret').digest('base64');
-  await command(['cli', '-server', address, 'create', '/vault/account', 'swordfish', `digest:alice:${digest}:cdrwa`]);
+  await shell(address, ['create', '/vault/account', 'swordfish', `digest:alice:${digest}:cdrwa`]);
 }
 
 /**

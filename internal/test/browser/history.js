@@ -36,6 +36,7 @@ export const tests = {
     await change(/deleted\/shop\/rates(?!\/)/).locator('summary').click();
     await tab.press('Undo');
     await tab.shows(tab.dialog, '/shop/rates/欧元', '/shop/rates/usd');
+    await tab.glance('undo');
     await assert.rejects(cli('stat', '/shop/rates'));
     await tab.confirm('Bring back');
     await tab.shows(tab.card('Children'), '欧元');
@@ -64,8 +65,9 @@ export const tests = {
     await tab.follow('History');
     await tab.press('View at a moment');
     await tab.field('Moment').fill('now');
+    await tab.glance('moment');
     await tab.confirm('View');
-    assert.match(tab.page.url(), /\/tree\/diary\?at=0x/);
+    await tab.page.waitForURL(/\/tree\/diary\?at=0x/);
     await tab.follow('Back to now');
     await tab.page.getByRole('button', { name: 'New child' }).waitFor();
   },

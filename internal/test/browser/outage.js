@@ -25,6 +25,7 @@ export const tests = {
     await tab.inspect('switch-on');
 
     tab.expectFailure(503);
+    tab.expectFailure(504);
     tab.expectFailure('net');
     const body = tab.page.locator('body');
     await tab.visit('tree/only-here?ensemble=bare');

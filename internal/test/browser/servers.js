@@ -6,8 +6,9 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, openSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
+import { text as readAll } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
@@ -81,6 +82,28 @@ export function command(args, input = '') {
     execFile(paddock, args, { encoding: 'buffer', maxBuffer: Infinity }, (error, stdout) => (error ? reject(error) : resolve(stdout)))
       .stdin?.on('error', () => undefined).end(input); // a command need not read its input
   });
+}
+
+/**
+ * Runs a command of the shell, and waits until all members have applied its writes. The console may be connected to any of them.
+ * @param {string} address
+ * @param {string[]} args
+ */
+export async function shell(address, args, input = '') {
+  const output = await command(['cli', '-server', address, ...args], input);
+  await settle(address);
+  return output;
+}
+
+/** @param {string} address */
+async function settle(address) {
+  const zxids = () => Promise.all(address.split(',').map(async (member) => {
+    const socket = connect(Number(member.split(':')[1]), '127.0.0.1');
+    socket.write('srvr');
+    return BigInt(/^Zxid: (\w+)/m.exec(await readAll(socket))?.[1] ?? assert.fail(`${member} does not serve`));
+  }));
+  const before = await eventually(zxids);
+  await eventually(async () => assert.ok((await zxids()).every((now) => before.every((then) => now >= then))));
 }
 
 export class Server {
@@ -165,15 +188,17 @@ export async function startConsole(port, ...flags) {
  */
 export async function session(address, ...lines) {
   const child = own(spawn(paddock, ['cli', '-server', address, '--json']));
+  const exited = once(child, 'exit');
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
-  child.stdin.write([...lines, 'whoami', ''].join('\n'));
+  child.stdin.on('error', () => undefined).write([...lines, 'whoami', ''].join('\n'));
   await eventually(() => assert.match(output, /"ids"/));
   assert.doesNotMatch(output, /"error"/);
+  await settle(address);
   return {
     async close() {
       child.stdin.end();
-      await once(child, 'exit');
+      await exited; // it may have ended with its session
     },
   };
 }

@@ -93,6 +93,7 @@ export const tests = {
     await tab.becomeAlice();
     await tab.shows(tab.card('Value'), 'swordfish');
     await tab.press('alice');
+    await tab.glance('credentials');
     await tab.confirm('Forget them');
     await tab.shows(tab.main, 'You may not read this znode');
   },
