@@ -9,6 +9,9 @@ func (t *Tree) Len() int { return int(t.size.Load()) }
 // WarmMost is the number of paths that a Warmer prefetches together.
 const WarmMost = 16
 
+// warmLevels counts a znode and its nearest ancestors. Higher ones are few, and so in the cache.
+const warmLevels = 5
+
 // A Warmer prefetches the memory that lookups of some paths will read. In a large tree each
 // lookup has four dependent cache misses; a Warmer overlaps those of several paths.
 type Warmer struct {
@@ -46,11 +49,15 @@ func (w *Warmer) Flush() {
 			}
 		}
 	}
-	for _, r := range refs[:len(hashes)] {
-		if r != 0 {
-			n := t.nodes.node(r)
-			if b := t.arena.bytes(n.block, n.bytes()); len(b) > 0 {
-				w.sum += uint32(b[0]) + uint32(b[len(b)-1]) + uint32(n.flags)
+	// A lookup compares the names of the ancestors too.
+	for range warmLevels {
+		for i, r := range refs[:len(hashes)] {
+			if r > rootRef {
+				n := t.nodes.node(r)
+				if b := t.arena.bytes(n.block, n.bytes()); len(b) > 0 {
+					w.sum += uint32(b[0]) + uint32(b[len(b)-1]) + uint32(n.flags)
+				}
+				refs[i] = n.parent
 			}
 		}
 	}

@@ -127,7 +127,7 @@ func (s *Step) Warm(w *tree.Warmer) {
 	for i := range s.Steps {
 		s.Steps[i].Warm(w)
 	}
-	if s.perm == proto.PermCreate || s.perm == proto.PermDelete {
+	if s.perm == proto.PermCreate {
 		parent, _ := tree.Split(s.Path)
 		w.Add(parent)
 	}
