@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"path/filepath"
 
+	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/proto"
@@ -85,6 +86,13 @@ func (s *sink) LoadDone(zxid proto.Zxid, digest *storage.SnapDigest) error {
 }
 
 func (s *sink) Replay(t *proto.Txn) error {
+	if t.Type == proto.OpMulti {
+		w := s.View().Warmer()
+		for c := range change.All(t) {
+			w.Add(c.Path)
+		}
+		w.Flush()
+	}
 	s.Apply(t)
 	if t.Digest.Version == proto.DigestVersion && t.Zxid >= s.from {
 		s.compare(t.Zxid, t.Digest.Tree)
