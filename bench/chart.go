@@ -17,12 +17,12 @@ type panel struct {
 }
 
 var panels = []panel{
-	{"Reads a second", 1, readDeep.name, throughput},
-	{"Writes a second", 1, writeDeep.name, throughput},
-	{"Writes a second, three servers", ensembleSize, writeDeep.name, throughput},
-	{"Multis of four writes a second", 1, multi.name, throughput},
-	{"MiB for a million znodes or keys", 1, million.name, "memory"},
-	{"ms to restart with a million", 1, million.name, "restart after kill -9"},
+	{"Pipelined reads/s", 1, readDeep.name, throughput},
+	{"Pipelined writes/s", 1, writeDeep.name, throughput},
+	{"Pipelined writes/s, three servers", ensembleSize, writeDeep.name, throughput},
+	{"Multis/s, of four writes each", 1, multi.name, throughput},
+	{"Memory for a million keys, MiB", 1, million.name, "memory"},
+	{"Restart with a million keys, ms", 1, million.name, "restart after kill -9"},
 }
 
 var charted = []struct{ system, label string }{{"paddock", "paddock"}, {"apache", "Apache"}, {"etcd", "etcd"}}
@@ -37,7 +37,7 @@ svg { font: 13px system-ui, sans-serif }
 
 // chart draws the headline figures as SVG. The bars of a panel begin at zero and share a scale.
 func (r *results) chart() []byte {
-	const columns, margin, width, height, labelWidth, barWidth, line = 3, 12, 260, 96, 60, 124, 19
+	const columns, margin, width, height, labelWidth, barWidth, line = 3, 12, 260, 96, 64, 108, 19
 	var b bytes.Buffer
 	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" role="img">`+"\n",
 		columns*width+margin, (len(panels)+columns-1)/columns*height+margin)

@@ -209,7 +209,7 @@ func TestEtcdTableAndChart(t *testing.T) {
 		} `xml:"rect"`
 	}
 	must(t, xml.Unmarshal(r.chart(), &chart))
-	if got := fmt.Sprint(chart.Bars[1:]); got != "[{paddock 124} {apache 31} {etcd 4} {paddock 124}]" {
+	if got := fmt.Sprint(chart.Bars[1:]); got != "[{paddock 108} {apache 27} {etcd 3} {paddock 108}]" {
 		t.Errorf("the bars are %s", got)
 	}
 }
