@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build !unix
+
+package secret
+
+import "io/fs"
+
+func throughGroup(fs.FileInfo) bool { return false }
