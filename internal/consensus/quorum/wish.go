@@ -17,6 +17,11 @@ type Wish struct {
 	Self    int64
 	List    *Config
 	Pending bool // the ensemble has yet to move to List
+
+	// Returned says that this server has become a member again after its wish had ended. It cannot
+	// tell whether the ensemble grows to the same list once more, or an operator has named it. So it
+	// supports the wish of others, and has none of its own.
+	Returned bool
 }
 
 // Roles returns the ids of the voters and the observers as text. Addresses are left out, since each
@@ -26,11 +31,13 @@ func (c *Config) Roles() string { return fmt.Sprint(c.Voters(), c.Observers()) }
 // Changed records that a membership has followed another.
 func (w *Wish) Changed(before, now *Config) {
 	leaves := func(m Member) bool { return before.has(m.ID) && !now.has(m.ID) }
+	// A reconfig that changes nothing is how an operator says that the members are to stay.
+	stays := now.Version > before.Version && now.has(w.Self) && now.Roles() == before.Roles()
 	switch {
-	case now.Roles() == w.List.Roles(), before.Version != 0 && slices.ContainsFunc(w.List.Members, leaves):
-		w.Pending = false
+	case now.Roles() == w.List.Roles(), before.Version != 0 && (stays || slices.ContainsFunc(w.List.Members, leaves)):
+		w.Pending, w.Returned = false, false
 	case !before.has(w.Self) && now.has(w.Self):
-		w.Pending = true // it may remember the same list from an earlier time as a member
+		w.Returned = !w.Pending
 	}
 }
 

@@ -45,19 +45,22 @@ func TestRemovalEndsAWish(t *testing.T) {
 	w := Wish{Self: 4, List: members(0, 1, 2, 3, 4, 5), Pending: true}
 	before := w.List
 	for _, step := range []struct {
-		now     *Config
-		pending bool
+		now               *Config
+		pending, returned bool
 	}{
-		{members(1, 1, 2, 3), true}, // it learns of the ensemble
-		{members(2, 1, 2, 3, 4), true},
-		{members(3, 1, 2, 3), false},
-		{members(4, 1, 2, 3, 4), true},
-		{members(5, 1, 2, 3, 4, 5), false},
-		{members(6, 1, 2, 3), false},
-		{members(7, 4, 5), false}, // it comes back while others are removed
+		{members(1, 1, 2, 3), true, false}, // it learns of the ensemble
+		{members(2, 1, 2, 3, 4), true, false},
+		{members(3, 1, 2, 3), false, false},
+		{members(4, 1, 2, 3, 4), false, true},
+		{members(5, 1, 2, 3, 4, 5), false, false},
+		{members(6, 1, 2, 3), false, false},
+		{members(7, 4, 5), false, false}, // it comes back while others are removed
+		{members(8, 5), false, false},
+		{members(9, 4, 5), false, true},
+		{members(10, 4, 5), false, false},
 	} {
-		if w.Changed(before, step.now); w.Pending != step.pending {
-			t.Errorf("version %d: pending is %v", step.now.Version, w.Pending)
+		if w.Changed(before, step.now); w.Pending != step.pending || w.Returned != step.returned {
+			t.Errorf("version %d: pending is %v, and returned %v", step.now.Version, w.Pending, w.Returned)
 		}
 		before = step.now
 	}

@@ -27,6 +27,7 @@ type Standing struct {
 	Outside string     // why the server stays out of its ensemble, or ""
 	Remedy  string     // what ends that
 	Empty   bool       // it has managed members, and waits for its first data
+	Wishes  bool       // it has managed members, and may still move them to its list
 
 	// With managed members, the servers that stand in the way of a change; 0: none.
 	Fixed   int64 // of a reconfig: see fixedVoter
@@ -123,6 +124,9 @@ func (p *Peer) stand() {
 		return
 	}
 	s := Standing{Lineage: k.own, Fixed: p.fixedVoter(), LeftOut: p.leftOut()}
+	if m := p.managed; m != nil {
+		s.Wishes = m.Wish.Pending || m.Wish.Returned
+	}
 	if p.role == proto.Looking {
 		s.Last, s.Empty = p.last, p.managed != nil && p.last <= 0 && p.current == 0
 	}

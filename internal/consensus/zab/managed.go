@@ -21,8 +21,9 @@ type Managed struct {
 
 // Plea is what such a server adds to its votes.
 type Plea struct {
-	Roles   string `json:"roles"` // of its list
-	Pending bool   `json:"pending,omitempty"`
+	Roles    string `json:"roles"` // of its list
+	Pending  bool   `json:"pending,omitempty"`
+	Returned bool   `json:"returned,omitempty"`
 
 	// An election connection repeats its last message, which may be of any age. So a server without
 	// data believes only those that repeat the number that it drew at its start.
@@ -88,7 +89,7 @@ func (p *Peer) plea(to int64) *Plea {
 	if m == nil {
 		return nil
 	}
-	plea := &Plea{Roles: m.Wish.List.Roles(), Pending: m.Wish.Pending, Answers: m.pleas[to].Asks,
+	plea := &Plea{Roles: m.Wish.List.Roles(), Pending: m.Wish.Pending, Returned: m.Wish.Returned, Answers: m.pleas[to].Asks,
 		Epoch: p.current, Zxid: p.last, Seed: p.kin.own != nil && p.card().Seed(), Survivor: m.Survivor}
 	if p.last == untrusted {
 		plea.Asks = m.asks
@@ -203,7 +204,7 @@ func (p *Peer) found() (why string) {
 			"of them a participant in all lists, and run \"paddock container recover\" there", observed)
 	case !m.Found:
 		return "no voter has data, and this is not the first installation. To begin with a backup, run " +
-			"\"paddock container recover --from BACKUP\" here. To begin with an empty tree, set members.found=true"
+			"\"paddock container recover --from BACKUP\" here. To begin with an empty tree, remove the installation and install anew"
 	default:
 		p.line(false, "no voter has data: a new ensemble begins")
 	}
@@ -227,6 +228,13 @@ func (p *Peer) fixedVoter() (sid int64) {
 	return sid
 }
 
+// overtaken reports whether this leader hears of a reconfig that it has never seen. Then a recovery has
+// gone on without its quorum, or it was replaced.
+func (p *Peer) overtaken(c *quorum.Config) bool {
+	return p.managed != nil && p.lead != nil && c != nil && proto.Zxid(c.Version).Counter() != 0 &&
+		c.Version > p.committed.Version && (p.seen == nil || c.Version > p.seen.Version)
+}
+
 // leftOut returns a voter that runs with newer data than this server, and that the list gives no
 // vote, or 0. A recovery would lose its writes.
 func (p *Peer) leftOut() int64 {
@@ -244,8 +252,8 @@ func (p *Peer) leftOut() int64 {
 }
 
 // steer asks for the next step towards the list, once all voters that follow have the same list and
-// a quorum of them has yet to reach it. The first step changes no member. It gives the membership a
-// version, so it needs every voter to be managed.
+// a quorum of them has yet to reach it or has returned. The first step changes no member. It gives the
+// membership a version, so it needs every voter to be managed.
 func (l *leader) steer() {
 	p, m := l.p, l.p.managed
 	if m == nil || l.mute || l.leaving || p.seen != nil {
@@ -257,11 +265,19 @@ func (l *leader) steer() {
 	}
 	first := p.committed.Version == 0
 	differs := func(id int64) bool { return id != p.sid && (first || follows(id)) && m.pleas[id].Roles != list.Roles() }
+	of := func(id int64) Plea {
+		if id == p.sid {
+			return Plea{Pending: m.Wish.Pending, Returned: m.Wish.Returned}
+		}
+		return m.pleas[id]
+	}
+	wishes := func(id int64) bool { return of(id).Pending && follows(id) }
+	agrees := func(id int64) bool { return of(id).Pending || of(id).Returned }
 	switch {
-	case slices.ContainsFunc(p.committed.Voters(), differs):
+	case !first && !agrees(p.sid), slices.ContainsFunc(p.committed.Voters(), differs):
 	case first:
 		p.out.Steer = p.committed.With(p.self)
-	case m.Wish.Pending && p.committed.Quorum(func(id int64) bool { return id == p.sid || m.pleas[id].Pending }):
+	case slices.ContainsFunc(p.committed.Voters(), wishes) && p.committed.Quorum(agrees):
 		p.out.Steer = p.committed.Toward(list, follows)
 	}
 }

@@ -117,3 +117,29 @@ func TestManagedServerFollowsAFixedList(t *testing.T) {
 		}
 	}
 }
+
+// The servers that a recovery gave up have returned, and elected before they heard the survivor.
+func TestLeaderYieldsToARecovery(t *testing.T) {
+	b := reigning(t, threeMembers(1<<32), nil)
+	b.p.manage(Managed{Wish: quorum.Wish{Self: 2, List: threeMembers(0)}})
+	b.step(Notified{From: 1, Note: proto.Notification{State: proto.Leading, Leader: 1}, Config: voters(2<<32|1, 1)})
+	if b.p.lead != nil || b.p.committed.IsVoter(2) {
+		t.Errorf("it is %v, with the members %s", b.p.role, b.p.committed.Roles())
+	}
+}
+
+func TestReturnedServersHaveNoWishOfTheirOwn(t *testing.T) {
+	list := threeMembers(0)
+	for _, pending := range []bool{false, true} {
+		b := reigning(t, threeMembers(1<<32), nil)
+		b.p.committed = voters(1<<32|1, 1, 2, 3, 4)
+		b.p.manage(Managed{Wish: quorum.Wish{Self: 2, List: list, Returned: true}})
+		for _, id := range []int64{1, 3} {
+			b.pleads(id, Plea{Roles: list.Roles(), Pending: pending, Returned: !pending})
+		}
+		b.now += time.Second
+		if steers := b.p.Step(b.now, Tick{}).Steer != nil; steers != pending {
+			t.Errorf("the others' wish is pending: %v; it steers: %v", pending, steers)
+		}
+	}
+}

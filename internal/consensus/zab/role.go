@@ -138,6 +138,9 @@ func (p *Peer) notified(ev Notified) {
 	if p.hearCards(ev); p.foreign(ev.From) {
 		ev.Config = nil // of another ensemble
 	}
+	if p.overtaken(ev.Config) {
+		p.look("the ensemble has gone on with other members", "sid", ev.From)
+	}
 	if ev.Config != nil && p.takesVersion(ev.Config) && p.role == proto.Looking && ev.Config.Version > p.committed.Version {
 		p.adopt(ev.Config)
 	}

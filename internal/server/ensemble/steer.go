@@ -23,7 +23,8 @@ func (n *node) steer(next *quorum.Config) {
 
 // KeepMembers removes all members but those with the ids, and returns the memberships before and after
 // when that is committed. A server that this leader's list names, and that follows without a vote,
-// becomes a member again. With dryRun nothing changes.
+// becomes a member again. A growth that is under way ends, so that no other server gets a vote later.
+// With dryRun nothing changes.
 func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (before, after *quorum.Config, err error) {
 	m := d.opt.State.Managed
 	if m == nil {
@@ -36,10 +37,16 @@ func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (bef
 		want := committed.Only(ids, m.Wish.List)
 		unknown := slices.ContainsFunc(ids, func(id int64) bool { _, ok := want.Member(id); return !ok })
 		next := committed.Toward(want, d.view.follows(d.opt.Sid))
+		leads := h.Serving && h.Mode == modes[proto.Leading]
+		grows := leads && h.Standing.Wishes && committed.Version != 0 && h.Standing.Fixed == 0 && !unknown &&
+			slices.ContainsFunc(m.Wish.List.Members, func(m quorum.Member) bool { return !slices.Contains(ids, m.ID) })
+		if grows && next == nil && !surplus {
+			next = committed // see Wish.Changed
+		}
 		switch {
-		case committed != before && !surplus: // it may have removed itself
+		case committed != before && !surplus && !grows: // it may have removed itself
 			return before, committed, nil
-		case !h.Serving || h.Mode != modes[proto.Leading]:
+		case !leads:
 			return nil, nil, ErrNotLeader
 		case last != committed:
 		case next == nil && surplus:
