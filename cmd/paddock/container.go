@@ -3,9 +3,12 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -42,10 +45,34 @@ This is the default command of paddock's image.`,
 				return &exitError{2, err}
 			}
 			f.base, f.recovery, f.warnings = setup.Defaults(), recoveryOf(setup.Get), setup.Warnings
+			if f.founded = setup.RecordFounded; setup.Founded() {
+				f.keys["members.found"] = "false"
+			}
 			return server.RunE(cmd, []string{file})
 		},
 	}
 	cmd.Flags().AddFlagSet(server.LocalFlags())
 	cmd.AddCommand(recoverCommand(), healthCommand())
 	return cmd
+}
+
+// recordFounding calls record once the ensemble serves, until that has worked.
+func recordFounding(ctx context.Context, serves func() bool, record func(context.Context) error, log *slog.Logger) {
+	for pause, warned := time.Second, false; poll(ctx, serves); pause = min(2*pause, time.Minute) {
+		try, cancel := context.WithTimeout(ctx, 10*time.Second)
+		err := record(try)
+		if cancel(); err == nil || ctx.Err() != nil {
+			return
+		}
+		if !warned {
+			log.Warn("there is no record that this ensemble has served, so it would begin empty after a loss of all volumes: "+
+				"remove the cause, or set members.found=false", "err", err)
+		}
+		warned = true
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+	}
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paddock/internal/test/servertest"
 )
 
 func (p *pods) backup(id int) string {
@@ -89,4 +91,63 @@ func TestRecoverySlips(t *testing.T) {
 	p.size = 3
 	p.start(2, 3)
 	p.have(3, 1, 2, 3)
+}
+
+// The disks of all containers have not come back after a reboot.
+func TestContainersRememberTheirEnsemble(t *testing.T) {
+	p := newPods(t, 2)
+	p.stay = true
+	p.found(1, 2)
+	for id := 1; id <= 2; id++ {
+		servertest.Await(t, "the record", func() bool { _, err := os.Stat(p.all[id].dir + "/conf/.paddock.founded"); return err == nil })
+	}
+	p.lose(1, 2)
+	p.start(1, 2)
+	p.waits(1, "this is not the first installation")
+	p.waits(2, "this is not the first installation")
+}
+
+// Removed servers that take their list for the members could be a quorum of it.
+func TestNoFixedListAfterKeepMembers(t *testing.T) {
+	p := newPods(t, 3)
+	p.extra = "admin.control.enabled=true"
+	myid := func(id int, want string) {
+		t.Helper()
+		servertest.Await(t, "myid to be "+want, func() bool { text, _ := os.ReadFile(p.all[id].dir + "/data/myid"); return string(text) == want+"\n" })
+	}
+	p.found(1, 2, 3)
+	p.have(3, 1, 2, 3)
+	p.keep("removed [2 3]; voters [1]", "1")
+	myid(3, "3 needs members.managed: the members are [1] []")
+	p.kill(3)
+	p.plain = []int{3}
+	if out, err := p.command(3).CombinedOutput(); err == nil || !strings.Contains(string(out), "may form a second ensemble") {
+		t.Errorf("a start with a fixed list: %v: %s", err, out)
+	}
+	p.plain = nil
+	p.kill(2)
+	p.start(3)
+	p.serve(3)
+
+	// The lists and the members agree again.
+	p.size = 1
+	p.roll(1)
+	myid(1, "1")
+}
+
+// keep-members names the present members while the ensemble waits for new ones.
+func TestKeepMembersEndsAGrowth(t *testing.T) {
+	p := newPods(t, 1)
+	p.extra = "admin.control.enabled=true standaloneEnabled=false"
+	p.found(1)
+	p.have(1, 1)
+	p.size = 2
+	p.roll(1)
+	p.keep("removed []; voters [1]", "1")
+	servertest.Await(t, "the end of the wish", func() bool {
+		text, _ := os.ReadFile(p.all[1].dir + "/data/version-2/.paddock.members")
+		return strings.Contains(string(text), `"reached":"[1 2] []"`)
+	})
+	p.start(2)
+	p.have(1, 2, 1)
 }

@@ -30,6 +30,7 @@ type pods struct {
 	size  int    // of ZOO_SERVERS, for the next start
 	extra string // of ZOO_CFG_EXTRA
 	plain []int  // the servers that start with a fixed list
+	stay  bool   // the containers are restarted, and keep their own files
 }
 
 type pod struct {
@@ -61,9 +62,13 @@ func (p *pods) command(id int, args ...string) *exec.Cmd {
 		lines = append(lines, p.all[i].line)
 	}
 	dir := p.all[id].dir
+	conf := p.t.TempDir()
+	if p.stay {
+		conf = dir + "/conf"
+	}
 	cmd := paddock(append([]string{"container"}, args...)...)
 	cmd.Args = slices.Delete(cmd.Args, 1, 2) // a recovery runs the program again, and only the variable lasts
-	cmd.Env = append(os.Environ(), mainVariable+"=1", fmt.Sprint("ZOO_MY_ID=", id), "ZOO_SERVERS="+strings.Join(lines, " "), "ZOO_CONF_DIR="+p.t.TempDir(),
+	cmd.Env = append(os.Environ(), mainVariable+"=1", fmt.Sprint("ZOO_MY_ID=", id), "ZOO_SERVERS="+strings.Join(lines, " "), "ZOO_CONF_DIR="+conf,
 		"ZOO_DATA_DIR="+dir+"/data", "ZOO_DATA_LOG_DIR="+dir+"/data/log", "ZOO_LOG_DIR="+dir, "ZOO_TICK_TIME=200", "ZOO_INIT_LIMIT=50",
 		"ZOO_SYNC_LIMIT=10", "ZOO_CFG_EXTRA=admin.serverAddress=127.0.0.1 admin.serverPort="+p.all[id].admin+" "+p.extra+
 			fmt.Sprint(" members.managed=", !slices.Contains(p.plain, id)))
@@ -286,6 +291,13 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.size = 1
 	p.start(1)
 	servertest.Await(t, "the client port", func() bool { return strings.Contains(process.Word(p.all[1].addr, "srvr"), "not currently serving") })
-	p.recover(1, "recovered")
+	p.recover(1, "leaves out the voters [2,3]")
+	p.recover(1, "add --gone=2,3", "--gone=2", "--dry-run")
+	p.recover(1, "recovered", "--gone=2,3")
 	p.have(1, 1)
+
+	// The others return after all, and are a quorum of their own members.
+	p.size = 3
+	p.start(2, 3)
+	p.have(1, 2, 3)
 }

@@ -3,13 +3,16 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -17,6 +20,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/config/image"
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/ops/dial"
 	"paddock/internal/ops/past"
 	"paddock/internal/server"
@@ -30,7 +34,7 @@ import (
 // The command creates it, with the files of a backup if there is one. The server marks it as
 // taken, starts again, and writes an answer: empty once it serves, or the reason why it refuses.
 // The command touches the directory while it waits. So no server obeys one that was killed.
-// For a dry run, the server only fills the file plan before it answers.
+// The file gone has the ids of --gone. For a dry run, the server only fills the file plan before it answers.
 type recovery string
 
 const (
@@ -62,14 +66,19 @@ func recoverCommand() *cobra.Command {
 	timeout := 10 * time.Minute
 	var from string
 	var dryRun bool
+	var gone []int64
 	var at past.Moment
 	cmd := &cobra.Command{
-		Use:   "recover [--from BACKUP [--at MOMENT]]",
+		Use:   "recover [--gone ID,...] [--from BACKUP [--at MOMENT]]",
 		Short: "start an ensemble again that has lost most of its volumes",
 		Long: `Start an ensemble again that has lost the data of a majority for good. Run the
 command in a container that still has data. The ensemble goes on with the newest data
 that is left, and with the servers of ZOO_SERVERS. Writes that only the lost servers had
 are gone. If no data is left, run it in an empty container with --from.
+
+Voters that are only stopped or cut off could go on as a second ensemble. So the command
+refuses to leave a voter out of ZOO_SERVERS, unless --gone says that it will not return
+with its data.
 
 The servers without data wait until every voter of ZOO_SERVERS runs. The command ends when
 this server serves. It begins after syncLimit without a leader. It refuses on a server that
@@ -87,10 +96,11 @@ has one, or is no voter. The exit status is then 1.`,
 			if err != nil {
 				return err
 			}
-			return recoveryOf(setup.Get).ask(cmd, restore, dryRun, timeout)
+			return recoveryOf(setup.Get).ask(cmd, restore, gone, dryRun, timeout)
 		},
 	}
 	cmd.Flags().StringVar(&from, "from", "", "restore this `SOURCE` first, as paddock restore reads it")
+	cmd.Flags().Int64SliceVar(&gone, "gone", nil, "the `IDS` of the voters that ZOO_SERVERS leaves out, and whose volumes are lost or deleted")
 	cmd.Flags().Var(&at, "at", "the moment to restore (default: the end of the files)")
 	cmd.Flags().Var((*dial.Timeout)(&timeout), "timeout", "how long to wait for the ensemble: a `TIME` such as 10s, or milliseconds")
 	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "print the data and the members to go on with, and change nothing")
@@ -98,11 +108,15 @@ has one, or is no voter. The exit status is then 1.`,
 }
 
 // ask puts the request on the volume, and waits for the answer. restore has the flags for a backup.
-func (r recovery) ask(cmd *cobra.Command, restore []string, dryRun bool, timeout time.Duration) error {
+func (r recovery) ask(cmd *cobra.Command, restore []string, gone []int64, dryRun bool, timeout time.Duration) error {
 	draft := string(r) + ".tmp"
 	defer os.RemoveAll(draft)
 	if err := errors.Join(os.RemoveAll(draft), os.Mkdir(draft, 0o700)); err != nil {
 		return fmt.Errorf("run this command in the server's container: %w", err)
+	}
+	ids, _ := json.Marshal(gone) // numbers cannot fail
+	if err := os.WriteFile(filepath.Join(draft, "gone"), ids, 0o600); err != nil {
+		return err
 	}
 	if dryRun {
 		if err := os.WriteFile(filepath.Join(draft, "plan"), nil, 0o600); err != nil {
@@ -190,6 +204,11 @@ func (r recovery) serve(ctx context.Context, s *server.Server, cfg *config.Confi
 			answer("the other servers have another history: " + h.Standing.Outside + ". " + h.Standing.Remedy)
 		case h.Standing.LeftOut != 0:
 			answer(fmt.Sprintf("server %d has newer data, and is no voter in ZOO_SERVERS. Add it there, or stop it to give up its writes", h.Standing.LeftOut))
+		case !r.givesUp(h.Membership, wish.List):
+			ids, _ := json.Marshal(leftOut(h.Membership, wish.List))
+			answer(fmt.Sprintf("ZOO_SERVERS leaves out the voters %s. If they are only stopped or cut off, they have writes that would be lost, "+
+				"and may go on as a second ensemble. List them and start them, if need be empty. "+
+				"Or make sure that their volumes are gone, and add --gone=%s", ids, bytes.Trim(ids, "[]")))
 		case r.has("plan"):
 			data := fmt.Sprintf("the newest data that is left. This server's ends at %s; writes that only lost servers had are given up", h.Standing.Last)
 			if backup {
@@ -204,6 +223,18 @@ func (r recovery) serve(ctx context.Context, s *server.Server, cfg *config.Confi
 		}
 		return false
 	})
+}
+
+func leftOut(members, list *quorum.Config) []int64 {
+	return slices.DeleteFunc(members.Voters(), list.IsVoter)
+}
+
+// givesUp reports whether the operator has named each voter that the list leaves out.
+func (r recovery) givesUp(members, list *quorum.Config) bool {
+	var gone []int64
+	text, _ := os.ReadFile(r.path("gone"))
+	_ = json.Unmarshal(text, &gone) // a file that cannot be read names nobody
+	return !slices.ContainsFunc(leftOut(members, list), func(id int64) bool { return !slices.Contains(gone, id) })
 }
 
 // take marks the request, and runs this program again. The server has stopped.

@@ -35,11 +35,12 @@ import (
 const drainTime = 10 * time.Second
 
 type serverFlags struct {
-	base     map[string]string // defaults for the keys of a file
-	recovery recovery          // of a container, or ""
-	warnings []string          // of a container's variables
-	keys     map[string]string // zoo.cfg keys; the last value given wins
-	noValue  bool              // --set without a =
+	base     map[string]string           // defaults for the keys of a file
+	recovery recovery                    // of a container, or ""
+	founded  func(context.Context) error // records that a container's ensemble has served
+	warnings []string                    // of a container's variables
+	keys     map[string]string           // zoo.cfg keys; the last value given wins
+	noValue  bool                        // --set without a =
 	verbose  bool
 }
 
@@ -199,6 +200,9 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	stopAdmin := startAdminServer(s, cfg, log, out.level)
 	announce(log, cfg, s, time.Since(began))
 	zkserver.NotifyReady(log)
+	if e := &cfg.Ensemble; f.founded != nil && e.Wish != nil && e.Found && cfg.Distributed() {
+		go recordFounding(ctx, func() bool { return s.Health().Serving }, f.founded, log)
+	}
 	recovers := make(chan struct{})
 	if f.recovery != "" {
 		go func() {

@@ -20,7 +20,7 @@ import (
 // (docs/protocol/membership.md#the-members-file). It is not safe for concurrent use.
 type Kept struct {
 	fs              vfs.FS
-	file            string
+	file, myid      string
 	wish            quorum.Wish
 	committed, seen *quorum.Config
 }
@@ -30,6 +30,7 @@ type keptNote struct {
 	Committed string `json:"committed"`
 	Seen      string `json:"seen,omitempty"`
 	Reached   string `json:"reached,omitempty"` // the roles of a list that is not pending
+	Returned  bool   `json:"returned,omitempty"`
 }
 
 func keptFile(dataDir string) string { return filepath.Join(dataDir, "version-2", ".paddock.members") }
@@ -38,6 +39,7 @@ func keptFile(dataDir string) string { return filepath.Join(dataDir, "version-2"
 func (l *loader) kept() {
 	e := &l.cfg.Ensemble
 	if !e.Managed || e.DynamicConfigFile != "" || e.Members.Groups != nil {
+		l.checkFence()
 		return
 	}
 	list := e.Members
@@ -80,13 +82,14 @@ func (l *loader) kept() {
 		e.Seen = seen
 	}
 	e.Wish.Pending = note.Reached != list.Roles() && committed.Roles() != list.Roles()
+	e.Wish.Returned = note.Returned && note.Reached == list.Roles()
 }
 
 // NewKept returns the Kept of a server that was started with c, whose Ensemble.Wish is not nil. It
 // records whether the present list has been reached.
 func NewKept(c *Config, files vfs.FS) (*Kept, error) {
 	e := &c.Ensemble
-	k := &Kept{fs: files, file: keptFile(c.DataDir), wish: *e.Wish, committed: e.Members, seen: e.Seen}
+	k := &Kept{fs: files, file: keptFile(c.DataDir), myid: myIDFile(c.DataDir), wish: *e.Wish, committed: e.Members, seen: e.Seen}
 	if e.Members.Version == 0 && e.Seen == nil {
 		return k, ForgetKept(c, files)
 	}
@@ -97,10 +100,14 @@ func NewKept(c *Config, files vfs.FS) (*Kept, error) {
 // old members may be a quorum of their own.
 func ForgetKept(c *Config, files vfs.FS) error {
 	file := keptFile(c.DataDir)
-	if there, err := vfs.Exists(files, file); !there {
-		return err
+	there, err := vfs.Exists(files, file)
+	if there {
+		err = cmp.Or(files.Remove(file), files.SyncDir(filepath.Dir(file)))
 	}
-	return cmp.Or(files.Remove(file), files.SyncDir(filepath.Dir(file)))
+	if err == nil {
+		setFence(files, myIDFile(c.DataDir), "")
+	}
+	return err
 }
 
 // Seen is like Dynamic.Seen.
@@ -146,8 +153,17 @@ func (k *Kept) write() error {
 		note.Seen = k.seen.String()
 	}
 	if !k.wish.Pending {
-		note.Reached = k.wish.List.Roles()
+		note.Reached, note.Returned = k.wish.List.Roles(), k.wish.Returned
 	}
 	data, _ := json.Marshal(note) // strings cannot fail
-	return vfs.WriteFileAtomic(k.fs, k.file, append(data, '\n'))
+	list := k.wish.List.Roles()
+	agree := k.committed.Roles() == list && (k.seen == nil || k.seen.Roles() == list)
+	if !agree {
+		setFence(k.fs, k.myid, fence(k.committed))
+	}
+	err := vfs.WriteFileAtomic(k.fs, k.file, append(data, '\n'))
+	if agree && err == nil {
+		setFence(k.fs, k.myid, "")
+	}
+	return err
 }

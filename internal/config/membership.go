@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -238,7 +237,7 @@ func (l *loader) readMyID() {
 	if l.cfg.DataDir == "" {
 		return
 	}
-	file := filepath.Join(l.cfg.DataDir, "myid")
+	file := myIDFile(l.cfg.DataDir)
 	if !isFile(file) {
 		return
 	}
@@ -259,7 +258,7 @@ func ReadMyID(file string) (int64, error) {
 	if isUTF16(data) {
 		return 0, errors.New(inUTF16)
 	}
-	line := string((&lineScanner{data: data}).natural())
+	line, _, _ := strings.Cut(string((&lineScanner{data: data}).natural()), fenceStart)
 	id, err := strconv.ParseInt(line, 10, 64)
 	if _, marked := strings.CutPrefix(line, bom); marked {
 		return 0, errors.New("begins with a UTF-8 byte order mark: save it without one")
@@ -357,7 +356,7 @@ func (l *loader) checkDistributed() {
 		l.refuseGiven("syncLimit", "is not set, and an ensemble needs it")
 	}
 	c.Ensemble.ConnectToLearnerMasterLimit = cmp.Or(c.Ensemble.ConnectToLearnerMasterLimit, c.Ensemble.InitLimit)
-	myid := filepath.Join(c.DataDir, "myid")
+	myid := myIDFile(c.DataDir)
 	id := c.Ensemble.ServerID
 	_, listed := c.Ensemble.Members.Member(id)
 	if !listed && c.Ensemble.Seen != nil {
