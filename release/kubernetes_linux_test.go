@@ -24,8 +24,8 @@ func TestManifestsMatchSchema(t *testing.T) {
 	}
 	files, _ := filepath.Glob(manifests + "*")
 	out := succeed(t, validate(files...))
-	if strings.Count(out, " passed ") != 5 { // an unknown kind is only a warning
-		t.Errorf("want five valid objects:\n%s", out)
+	if strings.Count(out, " passed ") != 9 { // an unknown kind is only a warning
+		t.Errorf("want nine valid objects:\n%s", out)
 	}
 	misspelt := t.TempDir() + "/misspelt.yaml"
 	write(t, misspelt, strings.Replace(read(t, manifests+"statefulset.yaml"), "preStop", "prestop", 1))
@@ -91,6 +91,7 @@ func (s *statefulSet) newPod(t *testing.T, ordinal int) *pod {
 		hosts += fmt.Sprintf("%s %s-%d.%s\n", podAddress(n), s.Metadata.Name, n, s.Spec.ServiceName)
 	}
 	write(t, p.dir+"/etc/hosts", hosts)
+	run(t, "mkdir", p.dir+"/record")
 	run(t, "chmod", "-R", "a-w", p.dir)
 	for _, m := range p.VolumeMounts {
 		run(t, "chmod", "u+w", p.dir+m.MountPath)

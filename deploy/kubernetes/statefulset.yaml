@@ -17,6 +17,7 @@ spec:
       labels:
         app.kubernetes.io/name: paddock
     spec:
+      serviceAccountName: paddock
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
@@ -49,6 +50,8 @@ spec:
                 server.3=paddock-3.paddock-peers:2888:3888;2181
             - name: ZOO_STANDALONE_ENABLED # or no pod could join a single one
               value: "false"
+            - name: ZOO_FOUNDED_CONFIGMAP
+              value: paddock-founded
             - name: ZOO_DATA_LOG_DIR
               value: /data
             - name: ZOO_AUTOPURGE_PURGEINTERVAL
@@ -91,9 +94,17 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: conf, mountPath: /conf}
+            - {name: record, mountPath: /record, readOnly: true}
       volumes:
         - name: conf
           emptyDir: {}
+        - name: record
+          projected:
+            sources:
+              - configMap: {name: paddock-founded}
+              - configMap: {name: kube-root-ca.crt}
+              - serviceAccountToken: {path: token}
+              - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -9,7 +9,10 @@ observers:
   replicaCount: 0
 members:
   # Whether servers that are all empty begin a new ensemble. null is true until the first upgrade.
+  # Once the ensemble has served, the record below makes it false.
   found: null
+  # The servers note in the ConfigMap NAME-founded that they have served. A Role allows them only that.
+  record: true
   # How long the hook tries to remove members.
   timeout: 2m
 
@@ -123,6 +126,9 @@ networkPolicy:
   # false admits only clients with the label NAME-client=true.
   allowExternal: true
   extraIngress: []
+  # false lets the pods reach only each other, DNS and, for members.record, the ports 443 and 6443.
+  allowExternalEgress: true
+  extraEgress: []
 
 metrics:
   enabled: false

@@ -31,7 +31,8 @@ type container struct {
 }
 
 func newContainer(p *pod, spec containerSpec, volumes map[string]string) (*container, error) {
-	c := &container{containerSpec: spec, pod: p, root: p.dir + "/" + spec.Name, env: map[string]string{"PATH": "/usr/bin"}}
+	c := &container{containerSpec: spec, pod: p, root: p.dir + "/" + spec.Name, env: map[string]string{"PATH": "/usr/bin",
+		"KUBERNETES_SERVICE_HOST": node, "KUBERNETES_SERVICE_PORT": "6443"}}
 	namespace := p.Metadata.Namespace
 	err := errors.Join(c.readVariables(),
 		c.write("/etc/hosts", fmt.Sprintf("127.0.0.1 localhost\n%s %s %s\n", p.address, p.host(), p.Metadata.Name)),
@@ -75,9 +76,9 @@ func (c *container) readVariables() error {
 			data, err = secret(meta.Namespace, from.SecretKeyRef.Name)
 			value = string(data[from.SecretKeyRef.Key])
 		case from.ConfigMapKeyRef != nil:
-			var m struct{ Data map[string]string }
-			err = api("GET", core(meta.Namespace, "configmaps", from.ConfigMapKeyRef.Name), nil, &m)
-			value = m.Data[from.ConfigMapKeyRef.Key]
+			var data map[string]string
+			data, err = configMap(meta.Namespace, from.ConfigMapKeyRef.Name)
+			value = data[from.ConfigMapKeyRef.Key]
 		default:
 			c.env[e.Name] = c.expand(e.Value)
 			continue

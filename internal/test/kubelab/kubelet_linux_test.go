@@ -3,9 +3,11 @@
 package kubelab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
@@ -108,16 +110,17 @@ func (p *pod) note(format string, args ...any) {
 
 // live is the life of a pod, up to its removal from the API.
 func (p *pod) live() {
-	for last := ""; p.deleted.Err() == nil; time.Sleep(300 * time.Millisecond) {
+	var last string
+	prepared := func() bool {
 		err := p.prepare()
-		if err == nil {
-			p.run()
-			break
-		}
-		if err.Error() != last {
+		if err != nil && err.Error() != last {
 			last = err.Error()
 			p.note("waits: %s", last)
 		}
+		return err == nil
+	}
+	if until(p.deleted, prepared) {
+		p.run()
 	}
 	<-p.deleted.Done()
 	api("DELETE", p.path(), object{"gracePeriodSeconds": 0, "preconditions": object{"uid": p.Metadata.UID}}, nil)
@@ -171,19 +174,8 @@ func (p *pod) volume(v volume) (string, error) {
 		dir = work + "/claims/" + claim.Metadata.UID
 	case v.Projected != nil:
 		for _, source := range v.Projected.Sources {
-			data, err := secret(namespace, source.Secret.Name)
-			if err != nil {
+			if err := p.project(source, files); err != nil {
 				return "", err
-			}
-			for key, value := range data {
-				if source.Secret.Items == nil {
-					files[key] = value
-				}
-			}
-			for _, item := range source.Secret.Items {
-				if files[item.Path] = data[item.Key]; data[item.Key] == nil {
-					return "", fmt.Errorf("the Secret %s has no key %s", source.Secret.Name, item.Key)
-				}
 			}
 		}
 	case v.EmptyDir == nil:
@@ -196,6 +188,36 @@ func (p *pod) volume(v volume) (string, error) {
 		err = errors.Join(err, os.WriteFile(dir+"/"+name, data, os.FileMode(v.Projected.DefaultMode)))
 	}
 	return dir, err
+}
+
+// project adds the files of one source of a projected volume.
+func (p *pod) project(s source, files map[string][]byte) error {
+	namespace := p.Metadata.Namespace
+	switch {
+	case s.ConfigMap != nil:
+		data, err := configMap(namespace, s.ConfigMap.Name)
+		for key, value := range data {
+			files[key] = []byte(value)
+		}
+		return err
+	case s.ServiceAccountToken != nil:
+		var answer struct{ Status struct{ Token string } }
+		err := api("POST", core(namespace, "serviceaccounts", p.Spec.ServiceAccountName)+"/token", object{}, &answer)
+		files[s.ServiceAccountToken.Path] = []byte(answer.Status.Token)
+		return err
+	case s.DownwardAPI != nil:
+		files[s.DownwardAPI.Items[0].Path] = []byte(namespace)
+		return nil
+	}
+	data, err := secret(namespace, s.Secret.Name)
+	if s.Secret.Items == nil {
+		maps.Copy(files, data)
+	}
+	for _, item := range s.Secret.Items {
+		files[item.Path] = data[item.Key]
+		err = cmp.Or(err, unless(data[item.Key] != nil, "the Secret %s has no key %s", s.Secret.Name, item.Key))
+	}
+	return err
 }
 
 // run starts the containers and reports their state, until all have ended for good.

@@ -4,6 +4,7 @@ package kubelab
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -68,7 +69,7 @@ func startLab(t *testing.T) {
 	must(t, shell(`mount -t tmpfs -o mode=755 tmpfs /run; mkdir $1; ip link set lo up
 		ip link add name pods up address 02:00:00:00:00:01 type bridge; ip address add $2/16 dev pods`, work, node))
 	ca := certtest.NewCA(t)
-	cert := ca.Issue("lab", certtest.Hosts("localhost", "127.0.0.1"))
+	cert := ca.Issue("lab", certtest.Hosts("localhost", "127.0.0.1", node))
 	key, chain := cert.Pair()
 	must(t, shell(`cp "$2" $1/tls.key; cp "$3" $1/tls.crt; cp "$4" $1/ca.crt`, work, key, chain, ca.TrustStore(certtest.PEM)))
 	lab.token = rand.Text()
@@ -95,14 +96,14 @@ func startLab(t *testing.T) {
 	}()
 	lab.client = &http.Client{Transport: &http.Transport{TLSClientConfig: ca.Client(nil), ForceAttemptHTTP2: true}}
 	daemon("etcd --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379")
-	daemon("kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=" + node +
+	daemon("kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=0.0.0.0 --advertise-address=" + node +
 		" --endpoint-reconciler-type=none --tls-cert-file=tls.crt --tls-private-key-file=tls.key --token-auth-file=tokens" +
 		" --watch-cache=false --enable-priority-and-fairness=false" + // the cache needs a newer etcd than conda-forge has
 		" --authorization-mode=RBAC --service-cluster-ip-range=198.51.100.0/24 --service-account-issuer=lab" +
 		" --service-account-key-file=tls.crt --service-account-signing-key-file=tls.key")
 	await(t, "the API server", func() error { return api("GET", "/readyz", nil, nil) })
-	daemon("kube-controller-manager --kubeconfig=kubeconfig --secure-port=0 --leader-elect=false" +
-		" --controllers=statefulset,deployment,replicaset,job,disruption,garbagecollector,serviceaccount,pvc-protection")
+	daemon("kube-controller-manager --kubeconfig=kubeconfig --secure-port=0 --leader-elect=false --root-ca-file=ca.crt" +
+		" --controllers=statefulset,deployment,replicaset,job,disruption,garbagecollector,serviceaccount,pvc-protection,root-ca-cert-publisher")
 	await(t, "the controllers", func() error { return api("GET", "/api/v1/namespaces/default/serviceaccounts/default", nil, nil) })
 	must(t, lab.kubelet.start())
 }
@@ -152,7 +153,7 @@ func api(method, path string, body, answer any) error {
 
 // watch calls changed for each object at the path, now and whenever it changes.
 func watch[T any](path string, changed func(object *T, gone bool)) {
-	for {
+	until(context.Background(), func() bool {
 		r, err := request("GET", path+"?watch=1&resourceVersion=0&timeoutSeconds=7200", nil)
 		for events := json.NewDecoder(r); err == nil; {
 			var e struct {
@@ -164,8 +165,8 @@ func watch[T any](path string, changed func(object *T, gone bool)) {
 			}
 		}
 		log.Printf("the watch of %s begins again: %v", path, err)
-		time.Sleep(time.Second)
-	}
+		return false
+	})
 }
 
 // command runs a program, and returns its output. An error has the output too.
@@ -197,15 +198,26 @@ func must(t *testing.T, err error) {
 // await is like testutil.Await, for conditions that take long and cost a request. It reports the last error.
 func await(t *testing.T, what string, try func() error) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(500 * time.Millisecond) {
-		err := try()
-		if err == nil {
-			return
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	var err error
+	if !until(ctx, func() bool { err = try(); return err == nil }) {
+		t.Fatalf("waited %v for %s: %v", patience, what, err)
+	}
+}
+
+// until reports whether done held before ctx ended. It is the lab's one way to wait and to repeat.
+func until(ctx context.Context, done func() bool) bool {
+	for ctx.Err() == nil {
+		if done() {
+			return true
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %v for %s: %v", patience, what, err)
+		select {
+		case <-ctx.Done():
+		case <-time.After(400 * time.Millisecond):
 		}
 	}
+	return false
 }
 
 // unless returns an error unless ok is true.

@@ -82,16 +82,39 @@ func TestPlainManifests(t *testing.T) {
 	apply := func(dir, image string) {
 		set, err := os.ReadFile(dir + "/statefulset.yaml")
 		must(t, err)
-		file := t.TempDir() + "/statefulset.yaml"
+		copied := t.TempDir()
+		must(t, os.CopyFS(copied, os.DirFS(dir)))
 		edit := strings.NewReplacer(thisImage, image, "minReadySeconds: 5", "minReadySeconds: 0", "{seconds: 5}", "{seconds: 1}")
-		must(t, os.WriteFile(file, []byte(edit.Replace(string(set))), 0o644))
-		r.do("kubectl", "apply", "-f", dir+"/services.yaml", "-f", dir+"/policies.yaml", "-f", file)
+		must(t, os.WriteFile(copied+"/statefulset.yaml", []byte(edit.Replace(string(set))), 0o644))
+		r.do("kubectl", "apply", "-f", copied)
 	}
-	defer r.startWriters()()
+	stop := r.startWriters()
+	defer stop()
 	apply(programs+"/manifests", earlierImage)
 	r.settles("the old manifests", 3, 0)
 	apply(programs+"/manifests", thisImage)
 	r.settles("the new image", 3, 0)
 	apply(repository+"/deploy/kubernetes", thisImage)
 	r.settles("the new manifests", 3, 0)
+	stop()
+	apply(repository+"/deploy/kubernetes", thisImage) // it must keep the record
+	r.foundsOnce()
+}
+
+// No second step is needed to end the first installation.
+func TestFoundsOnce(t *testing.T) {
+	r := newRelease(t)
+	r.do(upgrade(chart, quick+",syncLimit=2")...)
+	r.foundsOnce()
+	r.do(upgrade(chart, "maxClientCnxns=70", "--wait=hookOnly")...)
+	r.do("helm", "rollback", "shop", "1", "--no-hooks")
+	r.foundsOnce()
+
+	// A new installation may begin, here as Argo CD makes it.
+	r.do("helm", "uninstall", "shop", "--wait")
+	await(t, "the end of the pods", func() error { return unless(r.servers() == nil, "some run") })
+	file := t.TempDir() + "/objects.yaml"
+	must(t, os.WriteFile(file, []byte(r.do("helm", "template", "shop", chart, "--no-hooks", "--set="+quick+",syncLimit=2")), 0o644))
+	r.do("kubectl", "apply", "-f", file)
+	r.foundsOnce()
 }

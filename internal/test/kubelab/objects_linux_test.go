@@ -17,6 +17,7 @@ type podObject struct {
 	Metadata metadata
 	Spec     struct {
 		Hostname, Subdomain, RestartPolicy string
+		ServiceAccountName                 string
 		TerminationGracePeriodSeconds      int
 		SecurityContext                    struct{ FSGroup int }
 		Containers                         []containerSpec
@@ -63,13 +64,18 @@ type volume struct {
 	PersistentVolumeClaim *struct{ ClaimName string }
 	Projected             *struct {
 		DefaultMode uint32
-		Sources     []struct {
-			Secret struct {
-				Name  string
-				Items []struct{ Key, Path string }
-			}
-		}
+		Sources     []source
 	}
+}
+
+type source struct {
+	Secret *struct {
+		Name  string
+		Items []struct{ Key, Path string }
+	}
+	ConfigMap           *struct{ Name string }
+	ServiceAccountToken *struct{ Path string }
+	DownwardAPI         *struct{ Items []struct{ Path string } } // the lab knows only the namespace
 }
 
 type service struct {
@@ -103,4 +109,10 @@ func secret(namespace, name string) (map[string][]byte, error) {
 	var s struct{ Data map[string][]byte }
 	err := api("GET", core(namespace, "secrets", name), nil, &s)
 	return s.Data, err
+}
+
+func configMap(namespace, name string) (map[string]string, error) {
+	var m struct{ Data map[string]string }
+	err := api("GET", core(namespace, "configmaps", name), nil, &m)
+	return m.Data, err
 }

@@ -158,7 +158,7 @@ func (r *release) loseVolumes(ordinals ...int) {
 	r.t.Helper()
 	before, args := r.servers(), []string{"kubectl", "delete", "--wait=false", "--ignore-not-found"}
 	for _, n := range ordinals {
-		args = append(args, fmt.Sprintf("pvc/data-%s-%d", r.name, n), fmt.Sprintf("pvc/data-log-%s-%d", r.name, n))
+		args = append(args, "pvc/data-"+before[n].Metadata.Name, "pvc/data-log-"+before[n].Metadata.Name)
 	}
 	r.do(args...)
 	for _, n := range ordinals {
@@ -168,6 +168,17 @@ func (r *release) loseVolumes(ordinals ...int) {
 		now := r.servers()
 		return unless(len(now) == len(before) && !slices.ContainsFunc(ordinals, func(n int) bool { return now[n] == before[n] }), "none")
 	})
+}
+
+// foundsOnce loses all volumes of three servers. They must not begin anew.
+func (r *release) foundsOnce() {
+	r.t.Helper()
+	await(r.t, "the record", func() error {
+		data, err := configMap(r.namespace, r.name+"-founded")
+		return cmp.Or(err, unless(data["founded"] != "", "there is none"))
+	})
+	r.loseVolumes(0, 1, 2)
+	r.logs(r.servers()[0], "this is not the first installation")
 }
 
 // exec is like "kubectl exec POD -- paddock ARG...".

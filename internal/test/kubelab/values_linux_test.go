@@ -30,6 +30,7 @@ func TestWrongValues(t *testing.T) {
 		"pdb.minAvailable=2,pdb.maxUnavailable=1":     "pdb.minAvailable",
 		"configuration=server.4=a:1:2":                "configuration: the chart decides on server.4",
 		"fullnameOverride=" + strings.Repeat("a", 53): "fullnameOverride",
+		"networkPolicy.allowExternalEgress=false,backup.enabled=true,backup.target=s3://a/b": "networkPolicy.extraEgress",
 		"auth.quorum.enabled=true,auth.quorum.serverUsers=a,auth.quorum.learnerUser=b":       "auth.quorum.learnerUser",
 		"auth.client.enabled=true,auth.client.serverUsers=a,auth.client.serverPasswords=b c": "auth.client.serverPasswords",
 	} {
@@ -48,6 +49,8 @@ func TestObjects(t *testing.T) {
 			"requiredDuringScheduling", "minAvailable: 60%", `shop-zk-client: "true"`, "type: NodePort"},
 		"replicaCount=1,persistence.existingClaim=mine,fullnameOverride=zk,global.imageRegistry=registry.example,image.pullSecrets={key}": {
 			"claimName: mine", "zk-0.zk-headless.objects.svc.cluster.local", "registry.example/paddock:0.1.0", "- name: key"},
+		"networkPolicy.allowExternalEgress=false,networkPolicy.extraEgress[0].ports[0].port=88": {"{port: 53, protocol: UDP}", "{port: 6443}", "port: 88"},
+		"members.record=false":                          {"Egress]\n  egress:\n    - {}"},
 		"admin.existingSecret=mine,members.found=false": {"name: mine, key: operator-password", `found: "false"`, "pre-upgrade"},
 		"backup.enabled=true,backup.target=s3://bucket/zk,backup.existingSecret=keys,console.enabled=true,console.readOnly=false," +
 			"persistence.enabled=false,commonLabels.team=a,commonAnnotations.b=c,serviceAccount.create=false,tolerations[0].operator=Exists": {

@@ -68,7 +68,8 @@ func (r *release) startWriters() func() {
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
 	all.Go(func() {
-		for known := map[*pod]bool{}; ctx.Err() == nil; time.Sleep(500 * time.Millisecond) {
+		known := map[*pod]bool{}
+		until(ctx, func() bool {
 			for _, p := range r.servers() {
 				if !known[p] {
 					known[p] = true
@@ -76,34 +77,38 @@ func (r *release) startWriters() func() {
 				}
 			}
 			r.checkLeaders()
-		}
+			return false
+		})
 	})
 	return sync.OnceFunc(func() { cancel(); all.Wait() })
 }
 
 // write creates znodes while the pod runs. After each, the server must have the last one that any server acknowledged before.
 func (r *release) write(ctx context.Context, p *pod) {
-	for n := 0; ctx.Err() == nil && p.running.Load(); time.Sleep(500 * time.Millisecond) {
-		r.session(ctx, p, r.sasl, func(c *zk.Client) error {
-			for ; ; time.Sleep(250 * time.Millisecond) {
-				n++
-				before, name := r.acknowledged.all(), fmt.Sprintf("%s-%d", p.address, n)
-				ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-				_, err := c.Create(ctx, "/"+name, nil, zk.OpenACL, 0)
-				if err == nil {
-					r.acknowledged.add(name)
-				}
-				if err == nil && len(before) > 0 {
-					if _, _, err = c.Get(ctx, "/"+before[len(before)-1]); errors.Is(err, zk.ErrNoNode) {
-						r.t.Errorf("%s serves without the acknowledged write %s", p.Metadata.Name, before[len(before)-1])
-					}
-				}
-				if cancel(); err != nil {
-					return err
-				}
+	n := 0
+	fails := func(c *zk.Client) bool {
+		n++
+		before, name := r.acknowledged.all(), fmt.Sprintf("%s-%d", p.address, n)
+		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+		defer cancel()
+		_, err := c.Create(ctx, "/"+name, nil, zk.OpenACL, 0)
+		if err == nil {
+			r.acknowledged.add(name)
+		}
+		if err == nil && len(before) > 0 {
+			if _, _, err = c.Get(ctx, "/"+before[len(before)-1]); errors.Is(err, zk.ErrNoNode) {
+				r.t.Errorf("%s serves without the acknowledged write %s", p.Metadata.Name, before[len(before)-1])
 			}
-		})
+		}
+		return err != nil
 	}
+	until(ctx, func() bool {
+		r.session(ctx, p, r.sasl, func(c *zk.Client) error {
+			until(ctx, func() bool { return fails(c) })
+			return nil
+		})
+		return !p.running.Load()
+	})
 }
 
 var leads = regexp.MustCompile(`Zxid: 0x(\w*?)\w{1,8}\nMode: (leader|standalone)`)

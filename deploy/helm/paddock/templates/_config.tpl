@@ -122,6 +122,9 @@ auth: {{ $n }}
 - name: MEMBERS_FOUND
   valueFrom:
     configMapKeyRef: {name: {{ include "paddock.fullname" $ }}-members, key: found}
+{{- if $plan.record }}
+- {name: ZOO_FOUNDED_CONFIGMAP, value: {{ include "paddock.fullname" $ }}-founded}
+{{- end }}
 - name: ZOO_CFG_EXTRA
   value: >-
     members.found=$(MEMBERS_FOUND)

@@ -3,6 +3,7 @@ The plan is what follows from the values and from the release that runs. Templat
 
   size, voters, observers   the number of voters, and the servers as {id, host}
   found                     see members.found in values.yaml
+  record                    see members.record
   inherited                 the release once was one of bitnami's chart
   present                   the data of the ConfigMap NAME-members; empty if this chart has not written it yet
   old                       the variables of bitnami's StatefulSet, while that is still in place
@@ -53,6 +54,7 @@ Without a cluster, as in "helm template", the plan is that of a new release.
 
 {{- $_ := set $plan "size" $size -}}
 {{- $_ := set $plan "found" $found -}}
+{{- $_ := set $plan "record" (and $v.members.record $v.persistence.enabled) -}}
 {{- $_ := set $plan "inherited" (or (hasKey $plan "oldSize") (eq (get $present "inherited") "true")) -}}
 {{- $_ := set $plan "whole" (and (gt $ready 0) (eq $ready (int $set.spec.replicas)) (eq $ready (dig "status" "updatedReplicas" 0 $set | int))) -}}
 {{- toJson $plan -}}

@@ -40,6 +40,9 @@
 {{- if and $v.backup.enabled (eq (empty $v.backup.target) (empty $v.backup.existingClaim)) -}}
   {{- fail "backup.target, backup.existingClaim: set one of the two" -}}
 {{- end -}}
+{{- with $v.networkPolicy }}{{ if and .enabled (not .allowExternalEgress) (not .extraEgress) $v.backup.enabled $v.backup.target -}}
+  {{- fail "networkPolicy.extraEgress: without a rule for backup.target, no backup would get there" -}}
+{{- end }}{{ end -}}
 {{- if and (toString $v.pdb.minAvailable) (toString $v.pdb.maxUnavailable) }}{{ fail "pdb.minAvailable, pdb.maxUnavailable: set only one" }}{{ end -}}
 
 {{- /* The rest compares the values with the release that runs. */ -}}

@@ -30,12 +30,7 @@ kind: NetworkPolicy
 {{ include "paddock.metadata" (dict "root" .) }}
 spec:
   podSelector: {{ toJson $servers }}
-  {{- if (include "paddock.plan" . | fromJson).inherited }}
-  policyTypes: [Ingress, Egress]
-  egress: [{}] # as in bitnami's policy, on which a namespace that denies by default relies
-  {{- else }}
   policyTypes: [Ingress]
-  {{- end }}
   ingress:
     - ports:
         - port: {{ $v.containerPorts.client }}
@@ -65,6 +60,28 @@ spec:
         {{- end }}
     {{- end }}
     {{- with $v.networkPolicy.extraIngress }}
+    {{- tpl (toYaml .) $ | nindent 4 }}
+    {{- end }}
+---
+# A namespace that denies by default relies on this. It covers the hook and the console too.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+{{ include "paddock.metadata" (dict "root" . "suffix" "-egress") }}
+spec:
+  podSelector: {{ toJson $release }}
+  policyTypes: [Egress]
+  egress:
+    {{- if $v.networkPolicy.allowExternalEgress }}
+    - {}
+    {{- else }}
+    - to:
+        - podSelector: {{ toJson $release }}
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    {{- with include "paddock.plan" . | fromJson }}{{ if and .record .found }}
+    - ports: [{port: 443}, {port: 6443}] # a policy cannot name the API server
+    {{- end }}{{ end }}
+    {{- end }}
+    {{- with $v.networkPolicy.extraEgress }}
     {{- tpl (toYaml .) $ | nindent 4 }}
     {{- end }}
 {{- end }}

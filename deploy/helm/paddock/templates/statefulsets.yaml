@@ -89,6 +89,9 @@ spec:
             - {name: data-log, mountPath: {{ quote . }}}
             {{- end }}
             - {name: conf, mountPath: /conf}
+            {{- if $plan.record }}
+            - {name: record, mountPath: /record, readOnly: true}
+            {{- end }}
             - {name: tmp, mountPath: /tmp}
             {{- range $side, $t := $v.tls }}{{ if $t.enabled }}
             - {name: tls-{{ $side }}, mountPath: /tls/{{ $side }}, readOnly: true}
@@ -136,6 +139,15 @@ spec:
       volumes:
         - {name: conf, emptyDir: {}}
         - {name: tmp, emptyDir: {}}
+        {{- if $plan.record }}
+        - name: record
+          projected:
+            sources:
+              - configMap: {name: {{ $name }}-founded}
+              - configMap: {name: kube-root-ca.crt}
+              - serviceAccountToken: {path: token}
+              - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
+        {{- end }}
         {{- $claims := dict }}
         {{- range $volume, $p := $volumes }}
         {{- if not $v.persistence.enabled }}

@@ -1,0 +1,26 @@
+# The servers add the key "founded" here once they serve. From then on, servers that have lost all of
+# their volumes wait for a backup, and do not begin with an empty tree.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: paddock-founded
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: paddock
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: paddock-founded
+rules:
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [paddock-founded], verbs: [patch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: paddock-founded
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: paddock-founded}
+subjects:
+  - {kind: ServiceAccount, name: paddock}
