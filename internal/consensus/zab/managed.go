@@ -51,6 +51,7 @@ type managed struct {
 	idle   map[int64]bool // the servers that look for a leader, in answer to this one
 	fixed  map[int64]bool // the servers that have this server's members as a fixed list
 	others map[int64]bool // the servers that are not managed
+	joined map[int64]bool // the servers that have become members since this one started; their pleas are older
 	asks   int64
 	floor  *vote // the best data, if this server began to vote without it
 	warnAt time.Duration
@@ -60,9 +61,19 @@ type managed struct {
 // it does not vote.
 func (p *Peer) manage(m Managed) {
 	p.managed = &managed{Managed: m, pleas: map[int64]Plea{}, idle: map[int64]bool{}, fixed: map[int64]bool{}, others: map[int64]bool{},
-		asks: p.opt.Rand.Int63() | 1}
+		joined: map[int64]bool{}, asks: p.opt.Rand.Int63() | 1}
 	if p.last <= 0 && p.current == 0 {
 		p.beginAt(untrusted)
+	}
+}
+
+// changed records that a membership has followed another.
+func (m *managed) changed(before, now *quorum.Config) {
+	m.Wish.Changed(before, now)
+	for _, member := range now.Members {
+		if _, was := before.Member(member.ID); !was {
+			m.joined[member.ID] = true
+		}
 	}
 }
 
@@ -272,7 +283,7 @@ func (l *leader) steer() {
 		return m.pleas[id]
 	}
 	wishes := func(id int64) bool { return of(id).Pending && follows(id) }
-	agrees := func(id int64) bool { return of(id).Pending || of(id).Returned }
+	agrees := func(id int64) bool { return of(id).Pending || of(id).Returned || id != p.sid && m.joined[id] }
 	switch {
 	case !first && !agrees(p.sid), slices.ContainsFunc(p.committed.Voters(), differs):
 	case first:

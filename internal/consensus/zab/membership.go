@@ -17,7 +17,7 @@ func (p *Peer) adopt(c *quorum.Config) {
 	}
 	same := p.committed.SameMembers(c)
 	if p.managed != nil {
-		p.managed.Wish.Changed(p.committed, c)
+		p.managed.changed(p.committed, c)
 	}
 	p.committed = c
 	if p.seen != nil && p.seen.Version <= c.Version {

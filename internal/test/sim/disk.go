@@ -210,7 +210,7 @@ func (d *disk) keep(s snap) error {
 // is left. It returns errTruncate and changes nothing if a part of the history up to z
 // exists only in a later snapshot.
 func (d *disk) truncate(z proto.Zxid) (proto.Zxid, error) {
-	if d.wiped {
+	if d.wiped || z < 0 { // a managed server takes an empty disk for wiped
 		return -1, nil
 	}
 	left := disk{snaps: slices.DeleteFunc(slices.Clone(d.snaps), func(s snap) bool { return s.at.zxid > z }),

@@ -40,11 +40,11 @@ func (r *run) changeMembers() {
 }
 
 // Reconfigure makes leadership a pipeline.Reconfigurer. A reconfig counts as a fault,
-// so none is accepted after healing.
+// so none of a client is accepted after healing.
 func (l leadership) Reconfigure(q *proto.Reconfig, z proto.Zxid) ([]byte, proto.Code) {
 	s := l.v.s
-	next, err := quorum.Next(s.disk.committed, s.proposed(), quorum.Ask{From: q.CurConfigID, Full: true, Members: q.NewMembers}, 2, s.synced)
-	if err != nil || s.r.healed {
+	next, err := quorum.Next(s.disk.committed, s.proposed(), quorum.Ask{From: q.CurConfigID, Full: true, Members: q.NewMembers}, 1, s.synced)
+	if err != nil || s.r.healed && !s.r.set.managed {
 		s.r.trace("no reconfig", s.id)
 		return nil, proto.ErrBadArguments
 	}

@@ -48,6 +48,7 @@ type run struct {
 	cuts      int
 	votesPass bool // the cut spares the election port
 	links     zab.LinkID
+	list      *quorum.Config // that managed servers start with
 	parsed    map[string]*quorum.Config
 
 	clients      []*client
@@ -157,6 +158,7 @@ const stepsMax = 2_000_000
 
 func (r *run) begin() {
 	first := r.set.members()
+	r.list = first
 	root := &moment{}
 	r.judge.begin(root, first)
 	r.empty = emptySnap(root)
@@ -226,7 +228,9 @@ func (s *setup) bound() time.Duration {
 func (r *run) settle() {
 	why := r.unsettled()
 	if why == "" && (r.quiet || !r.idle) {
-		why = r.mendSlip()
+		if why = r.reachList(); why == "" {
+			why = r.mendSlip()
+		}
 	}
 	switch {
 	case why != "" && r.now >= r.settleBy:

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
 	"paddock/proto"
 )
@@ -25,6 +26,7 @@ type server struct {
 	gen     int  // counts processes; the events of an earlier one are dropped
 	peer    *zab.Peer
 	disk    disk
+	wish    quorum.Wish // of a managed server; it is kept with the members
 	service *service
 	decided *moment // what the peer has committed; the tree may lag behind
 	half    bool    // a leader's tree broke off, and the tree is unusable
@@ -91,7 +93,7 @@ func (s *server) resume() {
 
 // start boots a process on what the disk has.
 func (s *server) start() {
-	if s.lost || s.waits {
+	if s.lost || s.waits || s.r.set.managed && !s.takeList() {
 		return
 	}
 	r := s.r
@@ -116,6 +118,7 @@ func (s *server) start() {
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
 		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(), Verdict: s.disk.verdict,
+		Managed: s.managed(),
 	})
 	s.step(zab.Tick{})
 	if s.id == r.set.oracle {
@@ -269,6 +272,9 @@ func (s *server) execute(o *zab.Out) {
 		s.restore(*o.Restore)
 	}
 	if o.Membership != nil {
+		if r.set.managed {
+			s.wish.Changed(s.disk.committed, o.Membership)
+		}
 		s.disk.committed = o.Membership
 		r.changes(o.Membership)
 		if s.disk.seen != nil && s.disk.seen.Version <= o.Membership.Version {
@@ -280,6 +286,9 @@ func (s *server) execute(o *zab.Out) {
 		if s.disk.seen = o.Seen; o.Seen.Version <= s.disk.committed.Version {
 			s.disk.seen = nil
 		}
+	}
+	if next := o.Steer; next != nil {
+		s.service.soon(func() { s.service.pipe.Reconfigure(next.String(), next.Version) })
 	}
 	if o.Contact != nil {
 		s.service.contact(*o.Contact)

@@ -15,6 +15,7 @@ import (
 type setup struct {
 	voters, observers, spare int // spare servers run, and are members only by a reconfig
 	weighted                 bool
+	managed                  bool  // the members follow a list: see aimAtManagedMembers
 	oracle                   int64 // the one of two voters that may continue alone; 0 is none
 	changes                  int   // servers that one reconfig may change; above 1, removed servers are switched off
 

@@ -50,6 +50,29 @@ func TestRestoresBesideEarlierPaddocks(t *testing.T) {
 	}
 }
 
+func TestManagedMembers(t *testing.T) {
+	t.Parallel()
+	from, n := uint64(0x56), 6 // 0x59 has stalled a growth once
+	if os.Getenv("PADDOCK_SIM_SEEDS") != "" {
+		from, n = freshSeeds(t, n)
+	}
+	want := map[string]bool{"list": false, "wiped": false, "reconfig": false}
+	left := len(want)
+	for seed := from; seed < from+uint64(n); seed++ {
+		aim := func(s *setup) {
+			if aimAtManagedMembers(s); seed%3 == 0 { // disks are rarely wiped while the list changes
+				s.faults = append(pickFaults("crash-leader"), fault{"wipe", (*run).wipeManaged})
+			}
+		}
+		if r := Run(seed, Options{Aim: aim, Trace: func(line string) { left -= mark(want, line) }}); r.Failure != nil {
+			t.Errorf("%v\n%s", r.Failure, r.Setup)
+		}
+	}
+	if left > 0 {
+		t.Errorf("the runs have reached only %v", want)
+	}
+}
+
 // Each of these seeds has failed once. A seed keeps its setup when the code changes, but
 // not its exact events, so each defect also has a test in its own package.
 func TestSeedsThatFoundSomething(t *testing.T) {

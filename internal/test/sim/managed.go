@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package sim
+
+import (
+	"slices"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/consensus/zab"
+)
+
+// aimAtManagedMembers runs the servers as pods. An operator changes their list, and each takes the
+// present one when it starts.
+func aimAtManagedMembers(s *setup) {
+	s.managed, s.options.Reconfig, s.changes, s.weighted, s.loses, s.plain = true, false, 0, false, false, 0
+	s.voters, s.observers, s.spare, s.options.MasterPort, s.options.NoLog = 3, 0, 4, 0, false
+	s.faults = append(pickFaults("crash", "crash-leader", "power", "partition", "pause"),
+		fault{"resize", (*run).resize}, fault{"roll", (*run).roll}, fault{"wipe", (*run).wipeManaged})
+}
+
+// resize gives the list another length. It waits for the first reconfig, before which the list is all
+// that a server knows.
+func (r *run) resize() {
+	if slices.ContainsFunc(r.servers, func(s *server) bool { return s.disk.wiped || s.disk.current != 0 && s.disk.committed.Version == 0 }) ||
+		r.members.Version == 0 {
+		return
+	}
+	r.list = setup{voters: 1 + r.rng.Intn(len(r.servers))}.members()
+	r.trace("list", 0, int64(len(r.list.Members)))
+	r.roll()
+}
+
+// roll restarts the servers that have another list, each at a time of its own.
+func (r *run) roll() {
+	for _, s := range r.servers {
+		r.after(r.outage(), func() {
+			if !r.healed {
+				s.relist()
+			}
+		})
+	}
+}
+
+// relist reports whether the server had to start for the present list.
+func (s *server) relist() bool {
+	if s.alive && s.wish.List.Roles() == s.r.list.Roles() {
+		return false
+	}
+	s.crash()
+	s.start()
+	return s.alive
+}
+
+// wipeManaged erases a disk with its members, unless they are changing: the next ones may need it.
+func (r *run) wipeManaged() {
+	changes := func(s *server) bool {
+		return s.proposed() != nil || s.alive && s.wish.List.Roles() != r.members.Roles()
+	}
+	if r.list.Roles() != r.members.Roles() || slices.ContainsFunc(r.servers, changes) {
+		return
+	}
+	r.wipeOne()
+	for _, s := range r.servers {
+		if s.disk.wiped && !s.alive && s.disk.current == 0 {
+			s.disk.committed, s.wish = r.list, quorum.Wish{}
+		}
+	}
+}
+
+// takeList prepares a start as package config does. It returns false if the server is in no membership.
+func (s *server) takeList() bool {
+	list, d := s.r.list, &s.disk
+	if d.committed.Version == 0 && d.seen == nil {
+		d.committed = list
+	}
+	has := func(c *quorum.Config) bool { return c != nil && c.IsVoter(s.id) }
+	if !has(list) && !has(d.committed) && !has(d.seen) {
+		return false
+	}
+	if was := s.wish; was.List == nil || was.List.Roles() != list.Roles() {
+		s.wish = quorum.Wish{Self: s.id, List: list, Pending: true}
+	}
+	if d.committed.Version != 0 && d.committed.Roles() == list.Roles() {
+		s.wish.Pending = false
+	}
+	return true
+}
+
+func (s *server) managed() *zab.Managed {
+	if !s.r.set.managed {
+		return nil
+	}
+	return &zab.Managed{Wish: s.wish, Found: true}
+}
+
+// reachList ends the rollout once the servers agree. It returns what is still to happen, or "".
+func (r *run) reachList() string {
+	if !r.set.managed {
+		return ""
+	}
+	if slices.ContainsFunc(r.servers, (*server).relist) {
+		r.settleBy = r.now + r.set.bound()
+		return "a server has just been restarted"
+	}
+	if r.members.Roles() != r.list.Roles() {
+		return "the members are " + r.members.Roles() + ", and the list is " + r.list.Roles()
+	}
+	return ""
+}
