@@ -143,6 +143,9 @@ func TestKeepMembersEndsAGrowth(t *testing.T) {
 	p.have(1, 1)
 	p.size = 2
 	p.roll(1)
+	if strings.Contains(p.log(1), "not handed over") {
+		t.Error("the only voter warns that it has no successor")
+	}
 	p.keep("removed []; voters [1]", "1")
 	servertest.Await(t, "the end of the wish", func() bool {
 		text, _ := os.ReadFile(p.all[1].dir + "/data/version-2/.paddock.members")

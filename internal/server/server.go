@@ -318,6 +318,7 @@ func (s *Server) handOver(ctx context.Context) {
 	case err == nil:
 		s.log.Info("handed over", "leader", h.Leader, "epoch", h.Epoch, "took", h.Took.Round(100*time.Microsecond))
 	case errors.Is(err, ensemble.ErrNotLeader) || errors.Is(err, ensemble.ErrNoLeader):
+	case len(s.driver.Health().Membership.Voters()) == 1: // nobody could take it
 	default:
 		s.log.Warn("the lead is not handed over: the other servers must detect that the leader is gone", "err", err)
 	}

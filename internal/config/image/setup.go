@@ -181,7 +181,7 @@ var security = regexp.MustCompile(`(?i)AUTH|ANONYMOUS|SASL|JAAS|KERBEROS|KRB|TLS
 
 // checkUnknown refuses the variables of security that nothing has read, and warns of the others.
 func (s *Setup) checkUnknown() {
-	known := slices.Sorted(maps.Keys(s.known))
+	known := slices.DeleteFunc(slices.Sorted(maps.Keys(s.known)), func(name string) bool { return !s.known[name] })
 	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
 		if s.known[name] || !strings.HasPrefix(name, "ZOO_") && !strings.HasPrefix(name, "ZOOKEEPER_") {
 			continue

@@ -116,6 +116,7 @@ func TestVariablesAreNotDropped(t *testing.T) {
 		"ZOO_TICK_TIME=1 ZOOKEEPER_TICK_TIME=2":          "refused: ZOO_TICK_TIME and ZOOKEEPER_TICK_TIME",
 		"ZOO_SERVERS=a:2181,b:2181":                      `refused: ZOO_SERVERS has "a:2181"`,
 		"ZOOKEEPER_SERVERS=a:1:2;b:1:2":                  "refused: ZOOKEEPER_SERVERS needs ZOOKEEPER_SERVER_ID",
+		"ZOO_CFG_tick_tock=5":                            "warned: ZOO_CFG_tick_tock is not a known variable and has no effect",
 		"ZOO_TICKTIME=5":                                 "warned: ZOO_TICKTIME is not a known variable and has no effect; did you mean ZOO_TICK_TIME?",
 		"ZOOKEEPER_SASL_ENABLED=false":                   "warned: ZOOKEEPER_SASL_ENABLED",
 		"ZOO_TLS_QUORUM_KEYSTORE_FILE=/k":                "warned: ZOO_TLS_QUORUM_KEYSTORE_FILE has no effect without",
@@ -126,7 +127,8 @@ func TestVariablesAreNotDropped(t *testing.T) {
 		if err == nil {
 			got = "warned: " + strings.Join(s.Warnings, "\n")
 		}
-		if !strings.Contains(got, want) || strings.Contains(got, "hush") {
+		name, _, _ := strings.Cut(env, "=")
+		if !strings.Contains(got, want) || strings.Contains(got, "hush") || strings.Contains(got, "mean "+name+"?") {
 			t.Errorf("%s: got %s, want %s", env, got, want)
 		}
 	}
