@@ -63,6 +63,25 @@ func TestNoNewConfigurationBesideAnOlderServer(t *testing.T) {
 	}
 }
 
+// Only a shell could tell what a script passes to the server.
+func TestOptionsInScriptsAreNotLost(t *testing.T) {
+	r := freshDebian(t)
+	write(t, r.dir+"/etc/zookeeper/zoo.cfg", "dataDir=/var/lib/paddock\n")
+	write(t, r.dir+"/etc/systemd/system/coordinator.service", "[Service]\nExecStart=/bin/sh /srv/start\n")
+	write(t, r.dir+"/etc/systemd/system/check.service", "[Service]\nExecStart=/srv/check\n")
+	write(t, r.dir+"/srv/check", "/opt/zk/bin/zkServer.sh status\n")
+	write(t, r.dir+"/srv/start", ". \"$(dirname $0)/site.sh\"\n# -Dzookeeper.skipACL=yes\n"+
+		"JVMFLAGS=\"$SITE -Dzookeeper.sessionRequireClientSASLAuth=true\" exec /opt/zk/bin/zkServer.sh start-foreground >>/srv/zk.out\n")
+	write(t, r.dir+"/srv/site.sh", "SITE=-Djava.security.auth.login.config=/srv/jaas\n")
+	write(t, r.dir+"/srv/zk.out", "-Dzookeeper.superUser=earlier\n")
+	write(t, r.dir+"/opt/zk/bin/zkServer.sh", "java -Dzookeeper.log.dir=x -Dcom.sun.management.jmxremote.ssl=false\n")
+	r.install(t, "deb")
+	contains(t, r.shell(t, "if systemctl enable paddock || "+switchUnit+"; then exit 1; fi"),
+		"-Dzookeeper.sessionRequireClientSASLAuth in /srv/start", "-Djava.security.auth.login.config in /srv/site.sh")
+	r.shell(t, "echo JVMFLAGS=-Dzookeeper.sessionRequireClientSASLAuth=true >>/etc/default/paddock; ! "+switchUnit)
+	r.shell(t, "echo '# not java.security.auth.login.config' >>/etc/default/paddock; "+switchUnit+"; systemctl is-enabled paddock")
+}
+
 // systemd says which jobs a start of Kafka has, without running them.
 func TestRequiredNameMeansPaddock(t *testing.T) {
 	const old = "[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n"
@@ -78,7 +97,7 @@ func TestRequiredNameMeansPaddock(t *testing.T) {
 			r.shell(t, "systemd-analyze verify --man=no zookeeper.service 2>&1 || true")
 	}
 	const refuses = "grep -rq RefuseManualStart=yes /etc/systemd/system/paddock.service.d"
-	r.shell(t, refuses)
+	contains(t, r.shell(t, refuses+"; if systemctl enable paddock || systemctl is-enabled paddock; then exit 1; fi"), switchUnit)
 	for range 2 {
 		r.shell(t, switchUnit+"; systemctl is-enabled paddock; ! "+refuses)
 		r.install(t, "deb")

@@ -27,6 +27,36 @@ unit_text() {
 	} | sed '/^[[:space:]]*[#;]/d' | sed -e :a -e '/\\$/{N;s/\\\n/ /;ba' -e '}' -e 's/^[[:space:]]*\([A-Za-z]*\)[[:space:]]*=[[:space:]]*/\1=/'
 }
 
+# texts passes on those of the paths in its input that may be scripts. A log may quote a command line.
+texts() {
+	while read -r path; do
+		case $path in *.log | *.out | /proc/* | /sys/*) continue ;; esac
+		if [ -f "$path" ] && [ "$(wc -c <"$path")" -lt 200000 ] && grep -qsI . "$path"; then echo "$path"; fi
+	done
+}
+
+# code FILE prints a script without its lines of comment.
+code() { sed '/^[[:space:]]*#/d' "$1"; }
+
+# scripts UNIT prints the scripts that its start runs, and those that they name, three levels deep.
+scripts() {
+	list=$(setting "$1" ExecStart | tr -s "\"' ;" '\n' | sed -n 's|^[+!@:-]*/|/|p')
+	[ -n "$list" ] || list=/etc/init.d/${1%.service}
+	for _ in 1 2 3; do
+		list=$(for file in $(echo "$list" | texts); do
+			echo "$file"
+			code "$file" | grep -oE '[A-Za-z0-9_.-]*[./][A-Za-z0-9_./-]*' | sed "s|^[.]*/||; h; s|^|/|p; g; s|^|${file%/*}/|"
+		done | sort -u)
+	done
+	echo "$list" | texts
+}
+
+# wraps UNIT reports whether the unit runs a script that starts a server.
+wraps() {
+	setting "$1" ExecStart | tr -s "\"' ;" '\n' | sed -n 's|^[+!@:-]*/|/|p' | texts | while read -r script; do code "$script"; done |
+		grep -E "$server_words" | grep -qvE 'zkServer[.]sh"? +(status|stop|restart|version)'
+}
+
 # old_units prints the services that run ZooKeeper, also those that systemd makes from init scripts.
 old_units() {
 	{
@@ -34,12 +64,15 @@ old_units() {
 			if [ -f "$dir/zookeeper.service" ]; then echo zookeeper.service; fi
 			grep -lsE "^[^#]*($server_words)" "$dir"/*.service || :
 		done
+		for file in "$units"/*.service; do
+			if [ ! -L "$file" ] && wraps "${file##*/}"; then echo "$file"; fi
+		done
 		if [ -f /etc/init.d/zookeeper ]; then echo zookeeper; fi
 		grep -lsE "^[^#]*($server_words)" /etc/init.d/* || :
 	} | sed 's|.*/||; s/\.service$//; s/$/.service/' | sort -u | while read -r name; do
 		# A link to paddock's unit, or one that masks, is no older server. Nor is a unit that only asks for the status.
 		case $(readlink "$units/$name") in */paddock.service | /dev/null) continue ;; esac
-		if [ "$name" = zookeeper.service ] || [ -f "/etc/init.d/${name%.service}" ] ||
+		if [ "$name" = zookeeper.service ] || [ -f "/etc/init.d/${name%.service}" ] || wraps "$name" ||
 			unit_text "$name" | grep -qE "^ExecStart=.*($server_words)"; then echo "$name"; fi
 	done
 }
@@ -82,6 +115,32 @@ old_config() {
 	*/*) echo "$(setting "$1" WorkingDirectory)/$file" ;;
 	*) [ -z "$dir" ] || echo "$dir/${file:-zoo.cfg}" ;;
 	esac
+}
+
+# config prints the file that paddock.service reads.
+config() {
+	file=$(sed -n 's/^PADDOCK_CONFIG=//p' /etc/default/paddock 2>/dev/null | tr -d "\"'" | tail -n 1)
+	echo "${file:-/etc/zookeeper/zoo.cfg}"
+}
+
+# uncopied UNIT prints the options of security in the unit's scripts that paddock would go without.
+# Only a shell could tell their values. In /etc/default/paddock, a comment with the name is enough.
+uncopied() {
+	cfg=$(config)
+	dir=$(old_config_dir "$1")
+	known=$({
+		for file in $option_files "$units"/paddock.service.d/*.conf $(unit_text paddock.service | sed -n 's/^EnvironmentFile=-\{0,1\}//p') \
+			"${cfg%/*}/environment" "${cfg%/*}/java.env" "${cfg%/*}/zookeeper-env.sh" "$dir/java.env" "$dir/zookeeper-env.sh"; do
+			if [ -f "$file" ]; then code "$file" && echo; fi
+		done
+		cat /etc/default/paddock 2>/dev/null || :
+	} | tr -cs 'A-Za-z0-9_.-' '\n' | sed 's/^-D//')
+	for script in $(scripts "$1"); do
+		code "$script" | grep -oE -e '-D(zookeeper|java[.]security)[.][A-Za-z0-9_.-]*' | sed 's/^-D//' | sort -u |
+			grep -iE 'auth|sasl|ssl|secure|acl|super|kerberos|krb5|x509|4lw|admin[.]' | while read -r option; do
+			echo "$known" | grep -qxF "$option" || echo "  -D$option in $script"
+		done
+	done
 }
 
 # traces prints what shows that this machine has, or had, a ZooKeeper.

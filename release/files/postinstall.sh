@@ -86,16 +86,28 @@ else
 	install -D -m 644 /usr/share/paddock/zoo.cfg /etc/zookeeper/zoo.cfg
 fi
 
-# A plain start would stop the old server. That must not happen if paddock cannot take its place, or if others would stop too.
+# A plain start would stop the old server, and so would a boot after "systemctl enable". That must not happen if paddock
+# cannot take its place, or if others would stop too.
 is_required() {
 	for dir in $unit_dirs; do
-		if grep -rqsE "^(Requires|Requisite|BindsTo|Wants)=(.* )?$1( |\$)" "$dir"; then return 0; fi
+		if grep -rqsE "^(Requires|Requisite|BindsTo|PartOf|Wants) *=(.* )?$1( |\$)" "$dir"; then return 0; fi
+		for link in "$dir"/*.service.requires/"$1" "$dir"/*.service.wants/"$1"; do
+			if [ -L "$link" ]; then return 0; fi
+		done
 	done
 	return 1
 }
-if $first && [ "$count" != 0 ] && { [ "$count" != 1 ] || [ -n "$found" ] || is_required "$old"; }; then
+if $first && [ "$count" != 0 ] && { [ "$count" != 1 ] || [ -n "$found" ] || is_required "$old" || [ -n "$(uncopied "$old")" ]; }; then
 	mkdir -p "${guard%/*}"
-	printf '# /usr/share/paddock/switch-unit removes this file.\n[Unit]\nRefuseManualStart=yes\n' >"$guard"
+	cat >"$guard" <<-EOF
+		# /usr/share/paddock/switch-unit removes this file.
+		[Unit]
+		RefuseManualStart=yes
+		[Install]
+		# This is no unit. So "systemctl enable" fails, and prints it.
+		WantedBy=
+		WantedBy=first-run:/usr/share/paddock/switch-unit
+	EOF
 fi
 
 if [ "$count" = 1 ]; then
