@@ -74,12 +74,24 @@ func TestOptionsInScriptsAreNotLost(t *testing.T) {
 		"JVMFLAGS=\"$SITE -Dzookeeper.sessionRequireClientSASLAuth=true\" exec /opt/zk/bin/zkServer.sh start-foreground >>/srv/zk.out\n")
 	write(t, r.dir+"/srv/site.sh", "SITE=-Djava.security.auth.login.config=/srv/jaas\n")
 	write(t, r.dir+"/srv/zk.out", "-Dzookeeper.superUser=earlier\n")
-	write(t, r.dir+"/opt/zk/bin/zkServer.sh", "java -Dzookeeper.log.dir=x -Dcom.sun.management.jmxremote.ssl=false\n")
+	write(t, r.dir+"/opt/zk/bin/zkServer.sh", "java -Dzookeeper.log.dir=x -Dcom.sun.management.jmxremote.ssl=false\n"+
+		"  echo -Dzookeeper.client.secure=true\n")
 	r.install(t, "deb")
 	contains(t, r.shell(t, "if systemctl enable paddock || "+switchUnit+"; then exit 1; fi"),
 		"-Dzookeeper.sessionRequireClientSASLAuth in /srv/start", "-Djava.security.auth.login.config in /srv/site.sh")
-	r.shell(t, "echo JVMFLAGS=-Dzookeeper.sessionRequireClientSASLAuth=true >>/etc/default/paddock; ! "+switchUnit)
+	r.shell(t, "echo JDK_JAVA_OPTIONS=-Dzookeeper.sessionRequireClientSASLAuth=true >>/etc/default/paddock; ! "+switchUnit)
 	r.shell(t, "echo '# not java.security.auth.login.config' >>/etc/default/paddock; "+switchUnit+"; systemctl is-enabled paddock")
+}
+
+// With several units the package copies nothing.
+func TestOptionsOfOneOfTwoUnitsAreNotLost(t *testing.T) {
+	const unit = "[Service]\nEnvironment=JVMFLAGS=-Dzookeeper.ssl.clientAuth=need\nExecStart=/opt/zk/bin/zkServer.sh start\n"
+	r := freshDebian(t)
+	write(t, r.dir+"/etc/zookeeper/zoo.cfg", "dataDir=/var/lib/paddock\n")
+	write(t, r.dir+oldUnit, unit)
+	write(t, r.dir+"/etc/systemd/system/other.service", unit)
+	r.install(t, "deb")
+	contains(t, r.shell(t, "! "+switchUnit+" other"), "-Dzookeeper.ssl.clientAuth in other.service")
 }
 
 // systemd says which jobs a start of Kafka has, without running them.

@@ -38,9 +38,12 @@ texts() {
 # code FILE prints a script without its lines of comment.
 code() { sed '/^[[:space:]]*#/d' "$1"; }
 
+# paths UNIT prints the absolute paths in its command.
+paths() { setting "$1" ExecStart | tr -s "\"' ;" '\n' | sed -n 's|^[+!@:-]*/|/|p'; }
+
 # scripts UNIT prints the scripts that its start runs, and those that they name, three levels deep.
 scripts() {
-	list=$(setting "$1" ExecStart | tr -s "\"' ;" '\n' | sed -n 's|^[+!@:-]*/|/|p')
+	list=$(paths "$1")
 	[ -n "$list" ] || list=/etc/init.d/${1%.service}
 	for _ in 1 2 3; do
 		list=$(for file in $(echo "$list" | texts); do
@@ -53,8 +56,9 @@ scripts() {
 
 # wraps UNIT reports whether the unit runs a script that starts a server.
 wraps() {
-	setting "$1" ExecStart | tr -s "\"' ;" '\n' | sed -n 's|^[+!@:-]*/|/|p' | texts | while read -r script; do code "$script"; done |
-		grep -E "$server_words" | grep -qvE 'zkServer[.]sh"? +(status|stop|restart|version)'
+	text=$(paths "$1" | texts | while read -r script; do code "$script"; done)
+	case $text in *kafka-server-start*) return 1 ;; esac # paddock cannot take the place of both
+	echo "$text" | grep -E "$server_words" | grep -qvE 'zkServer[.]sh"? +(status|stop|restart|version)'
 }
 
 # old_units prints the services that run ZooKeeper, also those that systemd makes from init scripts.
@@ -123,7 +127,7 @@ config() {
 	echo "${file:-/etc/zookeeper/zoo.cfg}"
 }
 
-# uncopied UNIT prints the options of security in the unit's scripts that paddock would go without.
+# uncopied UNIT prints the options of security in the unit and its scripts that paddock would go without.
 # Only a shell could tell their values. In /etc/default/paddock, a comment with the name is enough.
 uncopied() {
 	cfg=$(config)
@@ -135,8 +139,10 @@ uncopied() {
 		done
 		cat /etc/default/paddock 2>/dev/null || :
 	} | tr -cs 'A-Za-z0-9_.-' '\n' | sed 's/^-D//')
-	for script in $(scripts "$1"); do
-		code "$script" | grep -oE -e '-D(zookeeper|java[.]security)[.][A-Za-z0-9_.-]*' | sed 's/^-D//' | sort -u |
+	for script in "$1" $(unit_text "$1" | sed -n 's/^EnvironmentFile=-\{0,1\}//p' | texts) $(scripts "$1"); do
+		# Apache's zkServer.sh prints an example for clients.
+		if [ "$script" = "$1" ]; then unit_text "$1"; else code "$script"; fi | grep -v '^[[:space:]]*echo ' |
+			grep -oE -e '-D(zookeeper|java[.]security)[.][A-Za-z0-9_.-]*' | sed 's/^-D//' | sort -u |
 			grep -iE 'auth|sasl|ssl|secure|acl|super|kerberos|krb5|x509|4lw|admin[.]' | while read -r option; do
 			echo "$known" | grep -qxF "$option" || echo "  -D$option in $script"
 		done
