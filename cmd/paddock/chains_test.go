@@ -115,6 +115,16 @@ func TestVerifyChecksEveryChain(t *testing.T) {
 	wantPast(t, to, "backup verify", 1, "chain=*/000001-*", "chain=*/000002-*", "first=0x1 *", "status=ok *znodes=2*", "paddock: */000001-*cut short*")
 }
 
+// A restore refuses such a chain.
+func TestVerifyMissesTheManifestOfAChain(t *testing.T) {
+	t.Parallel()
+	to := t.TempDir()
+	wantPast(t, dataWithZnodes(t, 10), "backup --keep-for 1h "+to, 0, "*no logs*", "backup=full *")
+	manifests, _ := filepath.Glob(filepath.Join(to, "*", "backup.json"))
+	must(t, os.Remove(manifests[0]))
+	wantPast(t, to, "backup verify", 1, "chain=*", "*no logs*", "first=*", "status=*", "paddock: */backup.json is missing")
+}
+
 func TestWrongCommandLinesOfSchedules(t *testing.T) {
 	t.Parallel()
 	to := t.TempDir()

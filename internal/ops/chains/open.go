@@ -5,6 +5,7 @@ package chains
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -39,12 +40,15 @@ type Source struct {
 }
 
 // Backups returns the path of each chain, oldest first, or just Name if that is a single backup.
+// It also returns an error for each chain that has lost its manifest: by its path alone, that passes for an old backup.
 func (s *Source) Backups(ctx context.Context) (paths []string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all, err := s.chains(ctx)
 	for _, c := range all {
-		paths = append(paths, c.String())
+		if paths = append(paths, c.String()); c.name != "" && !c.has(manifest.Name) {
+			err = errors.Join(err, c.missing(manifest.Name))
+		}
 	}
 	return paths, err
 }
@@ -52,7 +56,7 @@ func (s *Source) Backups(ctx context.Context) (paths []string, err error) {
 // Gone reports whether a schedule has removed a chain that Backups has returned.
 func (s *Source) Gone(ctx context.Context, path string) bool {
 	paths, err := s.Backups(ctx)
-	return err == nil && !slices.Contains(paths, path)
+	return (err == nil || isDamage(err)) && !slices.Contains(paths, path)
 }
 
 // chains returns at least one. The top of a store may be a chain, or the name of an archive.
@@ -102,8 +106,16 @@ func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.File
 			return earlier, err
 		}
 	}
-	s.warnf("%s has lost a part; the chain before it is %s", all[i], all[i-1])
+	s.warnf("%s has lost a part; %s", all[i], all[i].nameEarlier(all[i-1]))
 	return files, nil
+}
+
+// nameEarlier points to the chain before c, for a person who must choose another.
+func (c *chain) nameEarlier(before *chain) string {
+	if c.has(follows + before.name) {
+		return "the chain before it is " + before.String()
+	}
+	return "the chain before it is " + before.String() + ", and may have another history"
 }
 
 // inPredecessors returns the files of a chain that has m, and the same history as the last of all, or nil.
@@ -170,7 +182,7 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 	c := all[found]
 	switch err := c.load(ctx); {
 	case isDamage(err) && found > 0:
-		return 0, fmt.Errorf("%w (the chain before it is %s)", err, all[found-1])
+		return 0, fmt.Errorf("%w (%s)", err, c.nameEarlier(all[found-1]))
 	case err != nil:
 		return 0, err
 	case found > 0 && since != until && !c.beginsBy(since):

@@ -54,7 +54,7 @@ func TestChoiceOfAChain(t *testing.T) {
 		wantText(r.T, warnings, "the chain before it is "+r.chains()[1].String())
 		r.spoil(r.chains()[2], manifest.Name, true)
 		_, err := r.restored("now")
-		wantText(r.T, err, "the chain before it is "+r.chains()[1].String())
+		wantText(r.T, err, "the chain before it is "+r.chains()[1].String()+", and may have another history")
 		r.wantRestored("0x50", "0x50")
 	})
 }
