@@ -39,6 +39,9 @@ func checkProgram(a *arguments) error {
 	if a.beforeDashes != 1 {
 		return errUsage
 	}
+	if err := zk.CheckPath(a.word(0)); err != nil {
+		return err
+	}
 	if _, err := waitOf(a); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -133,6 +134,7 @@ func TestLockStatuses(t *testing.T) {
 		{"lock /l --", exitFailed, "", "path -- program"},
 		{"lock -t 5 /l -- true", exitFailed, "", "such as 30s"},
 		{"elect l -- true", exitFailed, "", "must start with /"},
+		{"lock /l/ -- true", exitFailed, "", "must not end with /"},
 		{"-server 127.0.0.1:1 elect /l -- true", exitFailed, "", "connection refused"},
 	} {
 		stdout, stderr, status := lines(t.Context(), "input", split("-server "+server.Addr()+" "+tc.args)...)
@@ -261,7 +263,24 @@ func TestLockOnATerminal(t *testing.T) {
 	p := sitDown(t, "-server "+server.Addr()).sees(" 0] ")
 	p.types("lock /l -- true\r").sees("Waiting for /l").types(ctrlC).sees("interrupted", " 1] ")
 	other.Release(t.Context())
-	p.types(`lock /l -- sh -c 'trap "sleep 0.3 && echo clean$?; exit 4" INT; read x; echo "got $x"; while :; do sleep 0.05; done'` + "\r")
-	p.sees("done'\n").types("this\r").sees("got this").types(ctrlC).sees("clean0", " 2] ")
+	p.types(`lock /l -- sh -c 'trap "sleep 0.3 && echo clean$?; exit 4" INT; echo "asks$?"; read x; echo "got $x"; while :; do sleep 0.05; done'` + "\r")
+	p.sees("asks0").types("this\r").sees("got this").types(ctrlC).sees("clean0", " 2] ")
 	p.types("getEphemerals\r").sees("[]", " 3] ")
+}
+
+// A program with job control takes the terminal, and cannot give it back when it is killed.
+func TestLockGetsTheTerminalBack(t *testing.T) {
+	t.Parallel()
+	p := sitDown(t, "-server "+zktest.Start(t).Addr()).sees(" 0] ")
+	p.types(`lock /l -- sh -mc 'kill -9 $$'` + "\r").sees(" 1] ")
+	p.types("getEphemerals\r").sees("[]", " 2] ")
+}
+
+// On macOS the program always has a process group of its own, and a read of the terminal gives it this signal.
+func TestLockEndsAProgramThatWaitsForTheTerminal(t *testing.T) {
+	t.Parallel()
+	caught := make(chan os.Signal, 1)
+	signal.Notify(caught, syscall.SIGTTIN) // if it were ignored, the program would inherit that
+	defer signal.Stop(caught)
+	startHolder(t, zktest.Start(t).Addr(), "lock", "kill -TTIN $$").exits(exitCannotRun, "cannot use the terminal")
 }

@@ -25,7 +25,7 @@ type report struct {
 	Last    bool // all processes are gone; only then are the next fields set
 	Status  int
 	Expired bool
-	Error   string // why the command did not start
+	Error   string // why the command could not run
 }
 
 type permit struct {
@@ -65,7 +65,7 @@ func (c Command) run(ctx context.Context, interrupted func() bool) (int, error) 
 					<-ticks
 				}
 				return 0, errors.New("the guard of the command has died, so the command was killed")
-			case r.Error != "":
+			case r.Last && r.Error != "":
 				return 0, &exec.Error{Name: c.Args[0], Err: errors.New(r.Error)}
 			case r.Last && (r.Expired || expired):
 				return r.Status, ErrExpired

@@ -5,6 +5,7 @@ package guard
 import (
 	"bytes"
 	"os"
+	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,6 +43,18 @@ func foreground() (group int, ok bool) {
 	defer tty.Close()
 	id, err := unix.IoctlGetUint32(int(tty.Fd()), unix.TIOCGPGRP)
 	return int(id), err == nil
+}
+
+// returnTerminal gives the terminal back to group if the command has ended with it, as a killed bash does.
+func returnTerminal(group int) {
+	if holder, ok := foreground(); !ok || syscall.Kill(-holder, 0) != syscall.ESRCH {
+		return
+	}
+	if tty, err := os.Open("/dev/tty"); err == nil {
+		defer tty.Close()
+		signal.Ignore(syscall.SIGTTOU) // the guard is in the background
+		unix.IoctlSetPointerInt(int(tty.Fd()), unix.TIOCSPGRP, group)
+	}
 }
 
 // signal sends sig to the guard's descendants and to the processes with the mark, parents first.

@@ -17,6 +17,8 @@ func adopt(int) (*syscall.SysProcAttr, error) { return &syscall.SysProcAttr{Setp
 
 func sharesInterrupts() bool { return false }
 
+func returnTerminal(int) {}
+
 // signal sends sig to the command's process group, and reports whether that has members.
 func (f family) signal(sig syscall.Signal) bool {
 	return f.first != 0 && syscall.Kill(-f.first, sig) == nil

@@ -64,6 +64,7 @@ func (w *watcher) watch(path string, args []string, group int) error {
 	if err != nil {
 		return err
 	}
+	defer returnTerminal(group)
 	first, err := os.StartProcess(path, args, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr}, Sys: attr})
 	if err != nil {
 		return errors.Unwrap(err)
@@ -76,10 +77,16 @@ func (w *watcher) watch(path string, args []string, group int) error {
 		case p, ok := <-w.permits:
 			w.take(p, ok)
 		case status, ok := <-statuses:
-			if running = false; ok {
-				w.Status, w.stopAt = status, time.Now()
-			} else {
-				statuses = nil
+			switch {
+			case !ok:
+				running, statuses = false, nil
+			case status.Signaled():
+				running, w.Status, w.stopAt = false, 128+int(status.Signal()), time.Now()
+			case status.Exited():
+				running, w.Status, w.stopAt = false, status.ExitStatus(), time.Now()
+			case attr.Pgid == 0 && (status.StopSignal() == syscall.SIGTTIN || status.StopSignal() == syscall.SIGTTOU):
+				// Nobody would give its process group the terminal, so it would stay stopped and keep the lease.
+				w.Error, w.stopAt = "it cannot use the terminal here, and was stopped; redirect its input", time.Now()
 			}
 		case <-ticks:
 			w.ask()
@@ -124,20 +131,18 @@ func (w *watcher) enforce(f family, running bool) {
 	}
 }
 
-// reap waits for all children. It sends the status of the first, and closes the channel after the last.
-func reap(first int) <-chan int {
-	statuses := make(chan int)
+// reap waits for all children. It sends the stops and the end of the first, and closes the channel after the last.
+func reap(first int) <-chan syscall.WaitStatus {
+	statuses := make(chan syscall.WaitStatus)
 	go func() {
 		defer close(statuses)
 		for {
 			var status syscall.WaitStatus
-			switch pid, err := syscall.Wait4(-1, &status, 0, nil); {
+			switch pid, err := syscall.Wait4(-1, &status, syscall.WUNTRACED, nil); {
 			case err == syscall.ECHILD:
 				return
-			case pid == first && status.Signaled():
-				statuses <- 128 + int(status.Signal())
 			case pid == first:
-				statuses <- status.ExitStatus()
+				statuses <- status
 			}
 		}
 	}()
