@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
+	"strings"
 
 	"paddock/internal/ops/dial"
 )
@@ -76,7 +77,7 @@ func (c *command) usage() string {
 // explain answers the option -?. In zkCli only ls has it.
 func (s *shell) explain(c *command) error {
 	if c.name != "ls" || s.json {
-		return s.answer(helpJSON(*c), c.synopsis()+optionTables[c.name])
+		return s.answer(helpJSON(*c), strings.Join(c.forms(), "\n")+optionTables[c.name])
 	}
 	fmt.Fprint(s.out, "usage: ls [options] path\n -?   help\n -R   recurse\n -s   stat\n -w   watch\n")
 	fmt.Fprintln(s.err, c.synopsis())

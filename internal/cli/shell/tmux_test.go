@@ -193,3 +193,11 @@ func TestTmuxAfterAProgram(t *testing.T) {
 	p := openPane(t, "create /a")
 	p.types("lock /a -- printf 好").press("Enter").shows("tf 好", "好", "1] |")
 }
+
+// A program turns the brackets off, and may leave the paste unread.
+func TestTmuxPasteDuringAProgram(t *testing.T) {
+	p := openPane(t, "create /a old")
+	p.types("lock /l -- sh -c 'echo runs; read x'").press("Enter").shows("runs", "|")
+	p.pastes("x\nset /a 1\nset /a 2\n").shows("1] set /a 1", "> set /a 2", "> |").stores("/a", "old")
+	p.press("Enter").shows("3] |").stores("/a", "2")
+}

@@ -66,3 +66,11 @@ func TestValueFromInputOrFile(t *testing.T) {
 		t.Errorf("among commands: %q, %q", stdout, stderr)
 	}
 }
+
+func TestUsageNamesTheOptionsForValues(t *testing.T) {
+	for _, command := range []string{"create", "set"} {
+		if stdout, _, _ := paddock(t.Context(), command, "-?"); !strings.Contains(stdout, "-i|-f file") {
+			t.Errorf("%s -? prints %q", command, stdout)
+		}
+	}
+}

@@ -125,6 +125,7 @@ func (e *Editor) takeTerminal() error {
 		return err
 	}
 	if e.lent {
+		e.in.unmarked = e.in.waiting(0)
 		e.display.freshRow()
 	}
 	e.reading, e.lent = true, false

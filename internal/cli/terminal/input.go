@@ -36,11 +36,12 @@ type source interface {
 // tty is the source for a real terminal.
 type tty struct{ *os.File }
 
-// input decodes keys. It reads single bytes, so the keys after Enter stay for the next reader.
+// input decodes keys. Outside a paste it reads single bytes, so the keys after Enter stay for the next reader.
 type input struct {
 	source      source
 	unread      []byte // what turned out not to belong to the last key
 	afterReturn bool   // the last key was a carriage return
+	unmarked    bool   // what is waiting came while the terminal did not mark pastes
 }
 
 func (in *input) waiting(d time.Duration) bool { return len(in.unread) > 0 || in.source.ready(d) }
@@ -59,6 +60,9 @@ func (in *input) putBack(b ...byte) { in.unread = append(b, in.unread...) }
 
 // key waits for the next key.
 func (in *input) key() (key, error) {
+	if in.unmarked {
+		return in.backlog()
+	}
 	b, err := in.byte()
 	if err == nil && b == '\n' && in.afterReturn { // CR LF is one Enter
 		b, err = in.byte()
@@ -157,11 +161,11 @@ func sequenceName(params string, final byte) string {
 	return name
 }
 
-// paste reads up to the end of a paste. Terminals send its newlines as carriage returns.
+// paste reads up to the end of a paste.
 func (in *input) paste() (key, error) {
 	var text []byte
 	for !bytes.HasSuffix(text, []byte(pasteEnd)) {
-		b, err := in.byte()
+		b, err := in.byteOfMany()
 		if err != nil {
 			return key{}, err
 		}
@@ -170,6 +174,40 @@ func (in *input) paste() (key, error) {
 		}
 		text = append(text, b)
 	}
-	newlines := strings.NewReplacer("\r\n", "\n", "\r", "\n")
-	return key{name: "paste", text: newlines.Replace(string(text[:len(text)-len(pasteEnd)]))}, nil
+	return pasteOf(text[:len(text)-len(pasteEnd)]), nil
+}
+
+// backlog reads what may be a paste without marks. It is one if it has a whole line of text, and otherwise keys.
+func (in *input) backlog() (key, error) {
+	in.unmarked = false
+	var text []byte
+	for in.waiting(escapeWait) { // the rest of a long paste comes only as room is made for it
+		b, err := in.byteOfMany()
+		if err != nil {
+			return key{}, err
+		}
+		text = append(text, b)
+	}
+	if bytes.ContainsAny(bytes.TrimLeft(text, "\r\n"), "\r\n") && !bytes.Contains(text, []byte(pasteEnd)) {
+		return pasteOf(text), nil
+	}
+	in.putBack(text...)
+	return in.key()
+}
+
+// byteOfMany is like byte, but reads ahead.
+func (in *input) byteOfMany() (byte, error) {
+	if len(in.unread) == 0 {
+		block := make([]byte, 4096)
+		n, err := io.ReadAtLeast(in.source, block, 1)
+		if in.unread = block[:n]; err != nil {
+			return 0, err
+		}
+	}
+	return in.byte()
+}
+
+// pasteOf returns the key for pasted text. Terminals send its newlines as carriage returns.
+func pasteOf(text []byte) key {
+	return key{name: "paste", text: strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text))}
 }

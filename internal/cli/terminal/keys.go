@@ -20,13 +20,16 @@ const (
 	suspended                // Ctrl-Z
 )
 
+// keptCuts is how many cuts Alt-Y reaches, as in bash.
+const keptCuts = 10
+
 // state is what keys change. It knows nothing of terminals.
 type state struct {
 	prompt     string
 	complete   Completer
 	unfinished func(text string) bool
 	history    []string // oldest first
-	killed     string   // for Ctrl-Y
+	killed     []string // for Ctrl-Y, latest first
 
 	edit
 }
@@ -37,6 +40,7 @@ type edit struct {
 	age       int            // of the line in the history; 0 is the new line, and 1 the latest
 	drafts    map[int]string // by age: the lines as Up and Down left them
 	undo      []line
+	unyanked  line                    // as it was before Ctrl-Y
 	search    *search                 // nil unless Ctrl-R has begun one
 	list      string                  // of completions
 	argument  struct{ age, from int } // the line whose last word Alt-. inserted, and where
@@ -51,6 +55,8 @@ const (
 	typing         // one undo takes back the whole run
 	killing        // Ctrl-Y brings back the whole run
 	quoting        // Ctrl-V: the next key is text
+	yanking        // Ctrl-Y: Alt-Y takes an earlier cut instead
+	prefixing      // Ctrl-X: Ctrl-U is undo
 	borrowing      // Alt-.: the next one takes an older line
 	leaping        // to another line or an earlier state, which is no edit to undo
 )
@@ -75,7 +81,10 @@ func init() {
 		"ctrl-w":            func(s *state) { s.kill(s.wordStart(notSpace), s.cursor) },
 		"alt-backspace":     func(s *state) { s.kill(s.wordStart(alphanumeric), s.cursor) },
 		"ctrl-delete alt-d": func(s *state) { s.kill(s.cursor, s.wordEnd()) },
-		"ctrl-y":            func(s *state) { s.insert(s.killed) },
+		"ctrl-y":            (*state).yank,
+		"alt-y":             (*state).yankEarlier,
+		"alt-t":             func(s *state) { s.transposeWords() },
+		"ctrl-x":            func(s *state) { s.now = prefixing },
 		"ctrl-t":            (*state).transpose,
 		"alt-u":             func(s *state) { s.changeWord(strings.ToUpper) },
 		"alt-l":             func(s *state) { s.changeWord(strings.ToLower) },
@@ -103,6 +112,8 @@ func (s *state) press(k key) outcome {
 	}
 	if s.last == quoting {
 		k = literal(k)
+	} else if s.last == prefixing && k.name == "ctrl-u" {
+		k.name = "ctrl-_"
 	}
 	before := s.line
 	result := s.dispatch(k)
@@ -165,15 +176,29 @@ func (s *state) kill(from, to int) {
 		return
 	}
 	if s.last != killing {
-		s.killed = ""
+		s.killed = append([]string{""}, s.killed[:min(len(s.killed), keptCuts-1)]...)
 	}
 	if from < s.cursor {
-		s.killed = s.text[from:to] + s.killed
+		s.killed[0] = s.text[from:to] + s.killed[0]
 	} else {
-		s.killed += s.text[from:to]
+		s.killed[0] += s.text[from:to]
 	}
 	s.replace(from, to, "")
 	s.now = killing
+}
+
+func (s *state) yank() {
+	if len(s.killed) > 0 {
+		s.unyanked, s.now = s.line, yanking
+		s.insert(s.killed[0])
+	}
+}
+
+func (s *state) yankEarlier() {
+	if s.last == yanking {
+		s.line, s.killed = s.unyanked, append(s.killed[1:], s.killed[0])
+		s.yank()
+	}
 }
 
 func (s *state) changeWord(change func(string) string) {

@@ -13,13 +13,18 @@ import (
 const pause = "\x00"
 
 // script is a keyboard for tests.
-type script struct{ keys string }
+type script struct {
+	keys  string
+	reads int
+}
 
 func (s *script) Read(b []byte) (int, error) {
 	if s.keys = strings.TrimLeft(s.keys, pause); s.keys == "" {
 		return 0, io.EOF
 	}
-	n := copy(b[:1], s.keys)
+	burst, _, _ := strings.Cut(s.keys, pause)
+	n := copy(b, burst)
+	s.reads++
 	s.keys = s.keys[n:]
 	return n, nil
 }
@@ -45,7 +50,7 @@ func typeKeys(keys string, each func(*state)) (s *state, last outcome) {
 		},
 	}
 	s.begin()
-	for in := (input{source: &script{keys}}); ; {
+	for in := (input{source: &script{keys: keys}}); ; {
 		k, err := in.key()
 		if err != nil {
 			return s, last
@@ -84,6 +89,13 @@ func TestKeys(t *testing.T) {
 		{"kills add up", "a b c d" + left + "\x17\x17\x0b\x19\x19", "$ a b c db c d|", edited},
 		{"Ctrl-T", "a好e\u0301\x14", "$ ae\u0301好|", edited},
 		{"Ctrl-T within", "abc" + home + "\x14" + right + "\x14", "$ ba|c", edited},
+		{"Alt-Y", "a\x17b\x17好\x17x\x19\x1by\x1by", "$ xa|", edited},
+		{"Alt-Y goes round", "a\x17b\x17\x19\x1by\x1by\x19", "$ bb|", edited},
+		{"Alt-Y without Ctrl-Y", "\x19\x1bya\x17b\x1by", "$ b|", edited},
+		{"Alt-T", "mv /配置 /e\u0301b \x1bt", "$ mv /e\u0301b /配置| ", edited},
+		{"Alt-T within", "a b c" + home + "\x1bt" + right + "\x1bt", "$ b a| c", edited},
+		{"Alt-T with one word", "\x1bt /a\x1bt", "$  /a|", edited},
+		{"Ctrl-X Ctrl-U", "ab cd\x17\x18\x15\x18e", "$ ab cde|", edited},
 		{"case", "ab CD éF" + home + "\x1bu\x1bl\x1bc", "$ AB cd Éf|", edited},
 		{"undo", "ab cd\x17x" + undo + undo, "$ ab cd|", edited},
 		{"undo all", "ab" + undo + undo, "$ |", edited},
@@ -134,6 +146,33 @@ func TestKeys(t *testing.T) {
 		v := s.view()
 		if got := v.prompt + v.text[:v.cursor] + "|" + v.text[v.cursor:]; got != tc.want || outcome != tc.outcome {
 			t.Errorf("%s: %q and outcome %d, want %q and %d", tc.name, got, outcome, tc.want, tc.outcome)
+		}
+	}
+}
+
+func TestPasteIsReadInBlocks(t *testing.T) {
+	text := strings.Repeat("好", 100_000)
+	keys := &script{keys: pasted(text) + "a"}
+	in := input{source: keys}
+	paste, _ := in.key()
+	if next, _ := in.key(); paste.text != text || next.text != "a" || keys.reads > 100 {
+		t.Errorf("%d bytes and then %q, in %d reads", len(paste.text), next.text, keys.reads)
+	}
+}
+
+func TestBacklog(t *testing.T) {
+	for _, tc := range []struct {
+		name, keys string
+		want       key
+	}{
+		{"lines", "a\n\tb\r" + pause + "c", key{"paste", "a\n\tb\n"}},
+		{"keys", older + "a", key{name: "up"}},
+		{"only Enter", "\n\n", key{name: "enter"}},
+		{"a marked paste", pasted("a\r"), key{"paste", "a\n"}},
+	} {
+		in := input{source: &script{keys: tc.keys}, unmarked: true}
+		if got, err := in.key(); got != tc.want || err != nil {
+			t.Errorf("%s: %q, %v", tc.name, got, err)
 		}
 	}
 }

@@ -81,6 +81,16 @@ func (l *line) transpose() {
 	}
 }
 
+// transposeWords drags the word before the cursor over the next one. At the end it swaps the last two.
+func (l *line) transposeWords() {
+	second := (&line{l.text, l.wordEnd()}).wordStart(alphanumeric)
+	first := (&line{l.text, second}).wordStart(alphanumeric)
+	firstEnd, secondEnd := (&line{l.text, first}).wordEnd(), (&line{l.text, second}).wordEnd()
+	if firstEnd <= second {
+		l.replace(first, secondEnd, l.text[second:secondEnd]+l.text[firstEnd:second]+l.text[first:firstEnd])
+	}
+}
+
 // dropLast returns text without its last character.
 func dropLast(text string) string {
 	l := line{text: text}
