@@ -4,8 +4,8 @@
 // recorded requests, replies and events, so tests can show that it rejects wrong
 // histories.
 //
-//	Linearizable   a concurrent history of znodes with versions, sessions and     znodes.go, history.go
-//	               multi, restarts in between: is there one order that explains
+//	Linearizable   a concurrent history of znodes with versions, sessions and     znodes.go, keeper.go,
+//	               multi, restarts in between: is there one order that explains   linear.go, history.go
 //	               every reply, in real time and by zxid?
 //	Order          the replies of one connection: in the order of its requests,   order.go
 //	               zxids never falling
@@ -14,5 +14,6 @@
 //	               the change it waited for, once, before anything newer is shown
 //
 // Conn (wire.go) is the tests' client. Unlike a client library, it exposes frames in the
-// order of arrival. Only tests use this package.
+// order of arrival. frames.go turns operations into requests, and replies into results. Only
+// tests use this package.
 package consistency

@@ -17,7 +17,6 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"paddock/internal/test/servertest"
-	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -50,7 +49,7 @@ func TestHistoriesOverKills(t *testing.T) {
 // that is restarted in between, and judges each round by itself.
 func histories(t *testing.T, srv *servertest.Server) {
 	seed := seedOf(t)
-	unknown, total := 0, 0
+	unknown, total, sent := 0, 0, map[proto.OpCode]int{}
 	for round, begun := uint64(0), time.Now(); round < 3 || time.Since(begun) < checkTime(); round++ {
 		r := &rounds{t: t, srv: srv, rng: rand.New(rand.NewPCG(seed, round)), parent: fmt.Sprintf("/round%d", round), h: NewHistory()}
 		h := r.run()
@@ -62,6 +61,7 @@ func histories(t *testing.T, srv *servertest.Server) {
 			if e.Result.Unknown {
 				unknown++
 			}
+			sent[e.Op.Type]++
 		}
 		if err := interrupt(srv); err != nil {
 			t.Fatal(err)
@@ -81,7 +81,12 @@ func histories(t *testing.T, srv *servertest.Server) {
 			return
 		}
 	}
-	t.Logf("%d operations, %d of them without an answer", total, unknown)
+	t.Logf("%d operations, %d of them without an answer: %v", total, unknown, sent)
+	for op := proto.OpCheckNotExists; op <= proto.OpTryRemove; op++ {
+		if sent[op] == 0 {
+			t.Errorf("no client has sent %v", op)
+		}
+	}
 }
 
 // rounds is one round: clients on znodes of their own below parent.
@@ -148,13 +153,14 @@ func (r *rounds) once(f func(*Conn) error) {
 // client is one concurrent client. It keeps its session over lost connections,
 // and now and then ends it or leaves it to expire.
 type client struct {
-	r     *rounds
-	id    int
-	rng   *rand.Rand
-	c     *Conn // nil: not connected
-	ses   proto.ConnectRequest
-	xid   int32
-	order Order
+	r      *rounds
+	id     int
+	rng    *rand.Rand
+	c      *Conn // nil: not connected
+	ses    proto.ConnectRequest
+	xid    int32
+	order  Order
+	keeper Keeper
 }
 
 func (c *client) fail(format string, args ...any) {
@@ -210,7 +216,30 @@ func (c *client) connect() bool {
 	c.c, conn.Xid = conn, c.xid
 	c.ses.SessionID, c.ses.Passwd = int64(conn.Session), conn.Passwd
 	c.order.Drop()
-	return true
+	return !c.keepers() || c.discover()
+}
+
+// keepers reports whether the client also sends Keeper's operations.
+func (c *client) keepers() bool { return c.id%3 != 0 }
+
+// discover begins a connection as ClickHouse does.
+func (c *client) discover() bool {
+	f, err := c.c.Call(proto.OpGetData, &proto.PathWatch{Path: proto.FeaturesPath})
+	switch {
+	case err != nil:
+		c.drop()
+	case !Offers(f):
+		c.fail("the server does not offer Keeper's operations: %+v", f)
+	}
+	return err == nil
+}
+
+// drop ends the connection and keeps the session.
+func (c *client) drop() {
+	c.xid = c.c.Xid
+	c.c.Close()
+	c.c = nil
+	c.order.Drop()
 }
 
 // forget drops connection and session.
@@ -235,6 +264,9 @@ func (c *client) abandon() {
 }
 
 func (c *client) random() Op {
+	if c.keepers() && c.rng.IntN(4) > 0 {
+		return c.keeper.Random(c.rng.IntN, func() int32 { return c.r.value.Add(1) }, c.c.Session)
+	}
 	n := c.rng.IntN(Nodes)
 	version := int32(-1)
 	if c.rng.IntN(2) == 0 {
@@ -294,7 +326,7 @@ func (c *client) batch(ops []Op) {
 	at := make([]int, len(ops))
 	for i := range ops {
 		at[i] = c.r.h.Call(c.id, c.c.Session, c.c.Xid+1, ops[i])
-		c.order.Sent(c.c.Send(ops[i].Type, c.record(ops[i])))
+		c.order.Sent(c.c.Send(ops[i].Type, ops[i].Record(c.r.parent)))
 	}
 	err := c.c.Flush()
 	for i := 0; i < len(ops) && err == nil; i++ {
@@ -305,100 +337,14 @@ func (c *client) batch(ops []Op) {
 		if err := c.order.Received(f); err != nil {
 			c.fail("%v", err)
 		}
-		res, err := result(ops[i], f)
+		res, err := ops[i].Result(c.r.parent, f)
 		if err != nil {
 			c.fail("%v: %v", ops[i], err)
 		}
 		c.r.h.Return(at[i], res)
+		c.keeper.Note(ops[i], f)
 	}
 	if err != nil {
-		c.xid = c.c.Xid
-		c.c.Close()
-		c.c = nil
-		c.order.Drop()
+		c.drop()
 	}
-}
-
-func (c *client) path(n int) string { return c.r.parent + "/" + strconv.Itoa(n) }
-
-func (c *client) record(op Op) jute.Record {
-	switch op.Type {
-	case proto.OpCreate:
-		r := &proto.Create{Path: c.path(op.Node), Data: data(op.Value), ACL: OpenACL}
-		if op.Session != 0 {
-			r.Flags = proto.FlagEphemeral
-		}
-		return r
-	case proto.OpSetData:
-		return &proto.SetData{Path: c.path(op.Node), Data: data(op.Value), Version: op.Version}
-	case proto.OpDelete, proto.OpCheck:
-		return &proto.PathVersion{Path: c.path(op.Node), Version: op.Version}
-	case proto.OpGetData, proto.OpExists:
-		return &proto.PathWatch{Path: c.path(op.Node)}
-	case proto.OpGetChildren:
-		return &proto.PathWatch{Path: c.r.parent}
-	case proto.OpMulti, proto.OpMultiRead:
-		var m Multi
-		for _, s := range op.Steps {
-			m = append(m, MultiOp{s.Type, c.record(s)})
-		}
-		return m
-	}
-	return nil // closeSession
-}
-
-func data(v int32) []byte { return strconv.AppendInt(nil, int64(v), 10) }
-
-func valueOf(b []byte) (int32, error) {
-	v, err := strconv.ParseInt(string(b), 10, 32)
-	return int32(v), err
-}
-
-// result converts a reply to the model's form.
-func result(op Op, f Frame) (Result, error) {
-	res := Result{Zxid: f.Zxid, Code: f.Err}
-	if f.Err != proto.OK {
-		return res, nil
-	}
-	var err error
-	switch op.Type {
-	case proto.OpGetData:
-		var r proto.DataStat
-		if err = f.Decode(&r); err == nil {
-			res.Value, err = valueOf(r.Data)
-		}
-		res.Version, res.Owner = r.Stat.Version, proto.SessionID(r.Stat.EphemeralOwner)
-	case proto.OpExists, proto.OpSetData:
-		var s proto.Stat
-		err = f.Decode(&s)
-		res.Version = s.Version
-		if op.Type == proto.OpExists {
-			res.Owner = proto.SessionID(s.EphemeralOwner)
-		}
-	case proto.OpGetChildren:
-		var r proto.Names
-		err = f.Decode(&r)
-		for _, name := range r.Names {
-			n, bad := strconv.Atoi(name)
-			if bad != nil || res.Present[n] {
-				return res, fmt.Errorf("children %q", r.Names)
-			}
-			res.Present[n] = true
-		}
-	case proto.OpMulti, proto.OpMultiRead:
-		var parts []MultiResult
-		parts, err = DecodeMulti(f.Body)
-		for _, p := range parts {
-			s := Result{Code: p.Err}
-			switch p.Type {
-			case proto.OpGetData:
-				s.Value, err = valueOf(p.Data)
-				s.Version, s.Owner = p.Stat.Version, proto.SessionID(p.Stat.EphemeralOwner)
-			case proto.OpSetData:
-				s.Version = p.Stat.Version
-			}
-			res.Steps = append(res.Steps, s)
-		}
-	}
-	return res, err
 }

@@ -17,7 +17,7 @@ import (
 // sessions to expire while one looks, snapshots often enough for several.
 var settings = map[string]string{
 	"tickTime": "100", "maxSessionTimeout": "30000", "snapCount": "500", "preAllocSize": "256",
-	"maxClientCnxns": "0", "autopurge.purgeInterval": "0",
+	"maxClientCnxns": "0", "autopurge.purgeInterval": "0", "keeper.features": "true",
 }
 
 func TestMain(m *testing.M) { servertest.Main(m) }

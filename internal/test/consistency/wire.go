@@ -209,7 +209,7 @@ type MultiResult struct {
 	Stat proto.Stat
 }
 
-// DecodeMulti reads the results of create, setData, delete, check and getData.
+// DecodeMulti reads the results of create, setData, delete, check and getData, and of Keeper's writes.
 func DecodeMulti(body []byte) ([]MultiResult, error) {
 	c := jute.Decoder(body)
 	var out []MultiResult
@@ -220,19 +220,24 @@ func DecodeMulti(body []byte) ([]MultiResult, error) {
 			return out, c.Err()
 		}
 		r := MultiResult{Type: h.Type}
+		if h.Type != proto.OpError && h.Err != proto.OK { // Keeper's form of a failed read has no body
+			r.Err = h.Err
+			out = append(out, r)
+			continue
+		}
 		switch h.Type {
 		case proto.OpError:
 			var code int32
 			c.Int(&code)
 			r.Err = proto.Code(code)
-		case proto.OpCreate:
+		case proto.OpCreate, proto.OpCreateIfNotExists:
 			c.String(&r.Path)
 		case proto.OpSetData:
 			r.Stat.Fields(&c)
 		case proto.OpGetData:
 			c.Buffer(&r.Data)
 			r.Stat.Fields(&c)
-		case proto.OpDelete, proto.OpCheck:
+		case proto.OpDelete, proto.OpCheck, proto.OpCheckNotExists, proto.OpCheckStat, proto.OpTryRemove, proto.OpRemoveRecursive:
 		default:
 			return nil, fmt.Errorf("a multi's result of type %v", h.Type)
 		}

@@ -99,7 +99,7 @@ func TestLinearizable(t *testing.T) {
 		{"ephemeral goes though nothing ended", porcupine.Illegal, []Entry{
 			at(0, 1, 2, ephemeral(0, 1), done), at(1, 4, 5, get(0), none)}},
 		{"children as they are", porcupine.Ok, []Entry{
-			at(0, 1, 2, create(1, 1), done), at(0, 3, 4, Op{Type: proto.OpGetChildren}, Result{Present: [Nodes]bool{1: true}})}},
+			at(0, 1, 2, create(1, 1), done), at(0, 3, 4, Op{Type: proto.OpGetChildren}, Result{Present: [AllNodes]bool{1: true}})}},
 		{"a child left out", porcupine.Illegal, []Entry{
 			at(0, 1, 2, create(1, 1), done), at(0, 3, 4, Op{Type: proto.OpGetChildren}, done)}},
 		{"zxids in order", porcupine.Ok, []Entry{

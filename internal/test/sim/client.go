@@ -19,6 +19,8 @@ type client struct {
 	frozen time.Duration // it does nothing until then
 	last   *server       // of the previous connection
 
+	keeper consistency.Keeper
+
 	sessionState
 	connState
 }
@@ -33,6 +35,7 @@ type sessionState struct {
 type connState struct {
 	conn              *conn // nil: none
 	welcomed          bool
+	offered           bool // the server has Keeper's operations
 	readOnly, closing bool
 	giveUp            time.Duration // when to stop waiting for the handshake
 	spoke             time.Duration // when the last frame was sent
@@ -194,4 +197,7 @@ func (c *client) welcome(a *proto.ConnectResponse, history *moment) {
 	r.trace(what, s.id, c.conn.id, a.SessionID)
 	c.session, c.passwd, c.home = a.SessionID, a.Passwd, s
 	c.welcomed, c.readOnly = true, a.ReadOnly
+	if c.usesKeeper() {
+		c.discover()
+	}
 }

@@ -15,7 +15,7 @@ import (
 
 // state is what the clients' znodes must be after a history. The judge computes it
 // without internal/data/tree, and compares trees and replies with it.
-type state [consistency.Nodes]znode
+type state [consistency.AllNodes]znode
 
 type znode struct {
 	exists         bool
@@ -24,9 +24,9 @@ type znode struct {
 	owner          int64 // the session of an ephemeral znode
 }
 
-func pathOf(n int) string { return "/" + strconv.Itoa(n) }
+func pathOf(n int) string { return consistency.Paths[n] }
 
-func nodeOf(path string) int { return int(valueOf([]byte(path[1:]))) }
+func nodeOf(path string) int { return slices.Index(consistency.Paths[:], path) }
 
 func valueOf(b []byte) int32 {
 	v, err := strconv.ParseInt(string(b), 10, 32)
@@ -79,18 +79,29 @@ func (m *moment) apply(t *proto.Txn) {
 	if t.Digest.Version != 0 {
 		m.digest = t.Digest
 	}
-	switch t.Type {
+	m.applyStep(t, proto.SubTxn{Type: t.Type, Body: t.Body})
+}
+
+// applyStep applies t, or a step of it.
+func (m *moment) applyStep(t *proto.Txn, step proto.SubTxn) {
+	switch step.Type {
+	case proto.OpMulti:
+		if firstError(step.Body) == proto.OK {
+			for _, s := range step.Body.(*proto.MultiTxn).Ops {
+				m.applyStep(t, s)
+			}
+		}
 	case proto.OpCreate:
-		b := t.Body.(*proto.CreateTxn)
+		b := step.Body.(*proto.CreateTxn)
 		n := znode{exists: true, value: valueOf(b.Data), mzxid: t.Zxid}
 		if b.Ephemeral {
 			n.owner = t.Session
 		}
 		m.state[nodeOf(b.Path)] = n
 	case proto.OpDelete:
-		m.state[nodeOf(t.Body.(*proto.DeleteTxn).Path)] = znode{}
+		m.state[nodeOf(step.Body.(*proto.DeleteTxn).Path)] = znode{}
 	case proto.OpSetData:
-		b := t.Body.(*proto.SetDataTxn)
+		b := step.Body.(*proto.SetDataTxn)
 		n := &m.state[nodeOf(b.Path)]
 		n.version, n.value, n.mzxid = b.Version, valueOf(b.Data), t.Zxid
 	case proto.OpCreateSession:
@@ -111,9 +122,19 @@ func (m *moment) apply(t *proto.Txn) {
 func (m *moment) has(session int64) bool { return slices.Contains(m.sessions, session) }
 
 // code returns the outcome of m's last transaction.
-func (m *moment) code() proto.Code {
-	if e, ok := m.txn.Body.(*proto.ErrorTxn); ok {
-		return e.Err
+func (m *moment) code() proto.Code { return firstError(m.txn.Body) }
+
+// firstError returns the code of an error transaction, or of the step that has failed a multi.
+func firstError(body any) proto.Code {
+	switch b := body.(type) {
+	case *proto.ErrorTxn:
+		return b.Err
+	case *proto.MultiTxn:
+		for _, s := range b.Ops {
+			if code := firstError(s.Body); code != proto.OK {
+				return code
+			}
+		}
 	}
 	return proto.OK
 }

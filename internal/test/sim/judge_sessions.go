@@ -27,7 +27,7 @@ func newSessionJudge() sessionJudge {
 func (r *run) checkLifetime(m *moment) {
 	id := m.txn.Session
 	switch {
-	case m.txn.Type == proto.OpError:
+	case m.txn.Type == proto.OpError, refusal(m.code()): // a refused multi keeps its type
 		if m.code() == proto.ErrSessionMoved {
 			r.trace("late-write", id)
 		}

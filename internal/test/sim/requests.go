@@ -21,6 +21,7 @@ type request struct {
 	xid           int32
 	op            consistency.Op
 	synced, watch bool // of a read: it follows a sync; it sets a watch
+	discovery     bool // it reads the server's features
 	result        consistency.Result
 	call, back    time.Duration
 }
@@ -32,6 +33,9 @@ func (q *request) String() string {
 // askSomething sends a random operation.
 func (c *client) askSomething() {
 	r := c.r
+	if c.usesKeeper() && r.chance(0.7) && c.askKeeper() {
+		return
+	}
 	op := consistency.Op{Node: r.rng.Intn(consistency.Nodes), Version: -1, Value: int32(len(r.requests) + 1)}
 	if r.chance(0.3) {
 		op.Version = int32(r.rng.Intn(4))
@@ -139,15 +143,18 @@ func (c *client) event(f consistency.Frame, shown *moment) {
 func (c *client) reply(q *request, f consistency.Frame, shown *moment) {
 	r := c.r
 	switch t := q.op.Type; {
+	case q.discovery:
+		c.discovered(f)
 	case t == proto.OpGetData:
 		c.read(q, f, shown)
+		c.keeper.Note(q.op, f)
 	case t == proto.OpCloseSession:
 		if f.Err == proto.OK && shown.has(q.session) {
 			c.fail("has closed its session, which still exists at %s", short(f.Zxid))
 		}
 		r.trace("session-closed", q.session)
 	case c.readOnly != (f.Err == proto.ErrNotReadOnly), t == proto.OpSync && !c.readOnly && f.Err != proto.OK,
-		f.Err == proto.ErrEphemeralOnLocal && (q.op.Session == 0 || !r.set.local || r.set.upgrades):
+		f.Err == proto.ErrEphemeralOnLocal && (!ephemeral(q.op) || !r.set.local || r.set.upgrades):
 		c.fail("gets %q for %v (read-only: %v)", f.Err, t, c.readOnly)
 	case f.Err == proto.ErrSessionExpired:
 		c.checkExpired()
@@ -155,12 +162,19 @@ func (c *client) reply(q *request, f consistency.Frame, shown *moment) {
 		r.trace("write-refused", q.session)
 	case t != proto.OpSync && !refusal(f.Err):
 		r.acknowledged++
-		if t == proto.OpSetData && f.Err == proto.OK {
-			var st proto.Stat
-			c.decode(f.Body, &st)
-			q.result.Version = st.Version
+		if t != proto.OpReconfig {
+			c.record(q, f)
 		}
 	}
+}
+
+// record keeps what a reply says, for the verdict.
+func (c *client) record(q *request, f consistency.Frame) {
+	var err error
+	if q.result, err = q.op.Result("", f); err != nil {
+		c.fail("gets a reply to %v that it cannot read: %v", q.op.Type, err)
+	}
+	c.traceKeeper(q)
 }
 
 // read checks that a getData shows the znode as it was at the reply's zxid.

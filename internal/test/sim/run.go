@@ -113,6 +113,7 @@ func Run(seed uint64, o Options) Result {
 		o.Aim(&r.set)
 	} else {
 		r.drawSlip()
+		r.drawKeeper()
 	}
 	r.play()
 	res := Result{Seed: seed, Steps: r.steps, Writes: len(r.chain) - 1, Hash: r.hash.Sum64(), Setup: r.set.String()}

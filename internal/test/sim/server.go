@@ -112,6 +112,7 @@ func (s *server) start() {
 	r.trace("start", s.id, int64(m.zxid), s.disk.current)
 	opt := r.set.options
 	opt.Rand = rand.New(rand.NewSource(r.rng.Int63()))
+	opt.Keeper = s.hasKeeper()
 	if s.health = (zab.Health{}); s.id == r.set.plain {
 		opt.Heartbeat, opt.Quick = 0, false
 	}

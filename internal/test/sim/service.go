@@ -36,6 +36,7 @@ type service struct {
 	readOnly   bool // ReadOnly is queued or in force
 	readOnlyAt time.Duration
 	letting    bool // Isolated is queued
+	offered    bool // the last zab.Contact.Keeper
 
 	mail     []letter
 	barriers map[uint64]bool // tokens without an answer
@@ -82,7 +83,7 @@ func (s *server) startService(at *moment) {
 	v.pipe = pipeline.New(v.tree, pipeline.Options{
 		Scheduler: clock, Logger: slog.New(logHandler{slog.DiscardHandler, clock}), ACL: authority, Tick: set.tick, ServerID: s.id,
 		MinSessionTimeout: 2 * set.tick, MaxSessionTimeout: set.timeout,
-		LocalSessions: set.local, LocalUpgrades: set.local && set.upgrades, Digest: true, Reconfig: set.options.Reconfig,
+		LocalSessions: set.local, LocalUpgrades: set.local && set.upgrades, Digest: true, Reconfig: set.options.Reconfig, Keeper: s.hasKeeper(),
 		MaxRecord: 1 << 20, Limits: pipeline.Limits{OutstandingMax: 1 << 20}, OutLimit: 1 << 20, ContainerPeriod: time.Minute, ContainerMax: 1,
 	})
 	v.reader = v.pipe.NewReader(nil)
@@ -216,6 +217,10 @@ func (v *service) became(st zab.Status, ends, begins bool) {
 func (v *service) clock(t time.Duration) time.Duration { return max(0, t-v.s.base) }
 
 func (v *service) contact(c zab.Contact) {
+	if c.Keeper != v.offered {
+		v.offered = c.Keeper
+		v.then(func() { v.pipe.OfferKeeper(c.Keeper) })
+	}
 	v.pipe.Contact(pipeline.Contact{Heard: v.clock(c.Heard), Leads: c.Leads, Hold: v.clock(c.Hold), Since: v.clock(c.Since), Received: v.clock(c.Received),
 		Vouched: v.clock(c.Vouched), Respite: zab.Respite * v.s.r.set.tick, Away: c.Away})
 }

@@ -44,6 +44,8 @@ type setup struct {
 	think, patience    time.Duration
 	idle               bool // they wait until all agree: servers must do so without a write
 
+	keeper bool // the servers offer Keeper's operations, and most clients use them
+
 	// The sessions.
 	timeout         time.Duration
 	restless        float64       // chance that a client misbehaves in a turn
@@ -205,8 +207,8 @@ func (s setup) String() string {
 		"delay %v, tears %v, loss %v, again %v, turn %v, flush %v, batch %d, snapshots %v, purge %v, trees late by %v and sent in %v, broken log %d; %d clients, %d at once, every %v, idle %v; until %v (one lost: %v):%s, every %v, ambush %v, drift %v",
 		s.voters, s.observers, s.options.MasterPort, s.options.NoLog, s.spare, s.changes, s.weighted, s.tick, s.options.InitLimit, s.options.SyncLimit, s.options.Window, s.options.SnapSyncs, s.options.ForceSnap, s.options.DiskSync, s.options.CounterMax,
 		s.delay, s.tears, s.loss, s.again, s.turn, s.flush, s.batch, s.snapshot, s.purge, s.late, s.length, s.broken, s.clients, s.pipelined, s.think, s.idle, s.calm, s.loses, names, s.every, s.ambush, s.drift) +
-		fmt.Sprintf("; session timeout %v, restless %v, watches %v, local %v, upgrades %v, read-only after %v, applier lag %v, stalls %v, clockless %v; suspect %v, quick %v, plain %d; slip %d",
-			s.timeout, s.restless, s.watches, s.local, s.upgrades, s.readOnlyAfter, s.lag, s.stalls, s.clockless, s.options.Suspect, s.options.Quick, s.plain, s.slip)
+		fmt.Sprintf("; session timeout %v, restless %v, watches %v, local %v, upgrades %v, read-only after %v, applier lag %v, stalls %v, clockless %v; suspect %v, quick %v, plain %d; slip %d; keeper %v",
+			s.timeout, s.restless, s.watches, s.local, s.upgrades, s.readOnlyAfter, s.lag, s.stalls, s.clockless, s.options.Suspect, s.options.Quick, s.plain, s.slip, s.keeper)
 }
 
 // members is the first membership.

@@ -121,7 +121,8 @@ func TestRunsReachWhatTheyAreFor(t *testing.T) {
 	for _, what := range []string{"TRUNC", "DIFF", "SNAP", "INFORM", "COMMITANDACTIVATE", "INFORMANDACTIVATE", "UPTODATE", "SYNC", "breaks-off", "restore-kept",
 		"REQUEST", "REVALIDATE", "relays", "stale-proposal", "late-write", "requests-held", "handshake-held", "timer-stalls",
 		"session-opened", "session-resumed", "session-moved", "session-closed", "told-expired", "ephemerals-expired",
-		"session-local", "session-upgraded", "session-read-only", "write-refused", "watch-fired"} {
+		"session-local", "session-upgraded", "session-read-only", "write-refused", "watch-fired",
+		"did-checkNotExists", "did-createIfNotExists", "did-removeRecursive", "did-checkStat", "did-tryRemove", "did-multi"} {
 		want[what] = false
 	}
 	for _, f := range faults {

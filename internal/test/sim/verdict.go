@@ -29,6 +29,11 @@ func (r *run) verdict() {
 		r.fail("no order explains what clients saw: %v", err)
 		return
 	}
+	if r.set.keeper {
+		// Explain has found an order. A search beside it would try every subset of the
+		// concurrent reads of a subtree, and they are too many.
+		return
+	}
 	// A history is linearizable if it is so for each znode. Explain has compared the
 	// order between znodes with real time.
 	for node := range consistency.Nodes {
@@ -84,14 +89,14 @@ func (r *run) resolve(logged map[int32]*moment) (h []consistency.Entry) {
 		e := consistency.Entry{Client: q.client, Session: proto.SessionID(q.session), Xid: q.xid, Op: q.op, Result: q.result, Call: q.call, Return: q.back}
 		m, answered := logged[q.xid], !q.result.Unknown
 		switch t := q.op.Type; {
-		case t == proto.OpGetData && q.synced && answered:
+		case q.synced && answered:
 			h = append(h, e)
 		case t == proto.OpGetData, t == proto.OpSync, t == proto.OpCloseSession:
-		case m == nil && (!answered || refusal(q.result.Code)):
+		case m == nil && (!answered || refusal(q.code())):
 		case m == nil || answered && m.zxid != q.result.Zxid:
 			r.fail("an acknowledged write is lost: %v, %v", q, e)
-		case answered && m.code() != q.result.Code:
-			r.fail("%v was answered with %q and committed with %q", q, q.result.Code, m.code())
+		case answered && m.code() != q.code():
+			r.fail("%v was answered with %q and committed with %q", q, q.code(), m.code())
 		case t != proto.OpReconfig && !refusal(m.code()):
 			e.Result.Zxid = m.zxid
 			h = append(h, e)
@@ -100,7 +105,8 @@ func (r *run) resolve(logged map[int32]*moment) (h []consistency.Entry) {
 	for _, m := range r.chain[1:] {
 		for node, was := range m.prev.state {
 			if m.txn.Type == proto.OpCloseSession && was.owner == m.txn.Session || m.restore && was.exists {
-				h = append(h, consistency.Entry{Op: consistency.Op{Type: proto.OpDelete, Node: node, Version: -1}, Result: consistency.Result{Unknown: true, Zxid: m.zxid}})
+				op := consistency.Op{Type: proto.OpRemoveRecursive, Node: node, Limit: consistency.AllNodes}
+				h = append(h, consistency.Entry{Op: op, Result: consistency.Result{Unknown: true, Zxid: m.zxid}})
 			}
 		}
 	}
