@@ -99,3 +99,12 @@ func TestClientExpire(t *testing.T) {
 		t.Errorf("the state is %v", c.State())
 	}
 }
+
+func TestCreateWithParentsIfNotExists(t *testing.T) {
+	t.Parallel()
+	c, ctx := zktest.Start(t, zktest.WithSetting("keeper.features", "true")).Connect(), testContext(t)
+	for range 2 {
+		must(c.CreateWithParents(ctx, zk.CreateIfNotExistsOp("/a/b/c", nil, zk.OpenACL, 0), zk.OpenACL))(t)
+	}
+	must(c.Children(ctx, "/a/b/c"))(t)
+}

@@ -18,7 +18,7 @@ import (
 // one whose ACL has refused the next step, since that would refuse a second call too.
 func (c *Client) CreateWithParents(ctx context.Context, create Op, parentACL []ACL) (OpResult, error) {
 	switch create.code {
-	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL:
+	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL, proto.OpCreateIfNotExists:
 	default:
 		return OpResult{}, create.invalid(errors.New("the operation is not a create"))
 	}
