@@ -15,7 +15,7 @@ import (
 
 func ExampleClient_Features() {
 	ctx := context.Background()
-	c, stop := connectToKeeper() // a server with keeper.features=true
+	c, stop := connectToExample() // a server with keeper.features=true
 	defer stop()
 	features, err := c.Features(ctx)
 	if err != nil {
@@ -28,7 +28,7 @@ func ExampleClient_Features() {
 // Replace a subtree in one transaction, whether or not it exists.
 func ExampleDeleteRecursiveOp() {
 	ctx := context.Background()
-	c, stop := connectToKeeper() // a server with keeper.features=true
+	c, stop := connectToExample() // a server with keeper.features=true
 	defer stop()
 	for _, member := range []string{"old", "new"} {
 		_, err := c.Multi(ctx,
@@ -50,15 +50,15 @@ func ExampleDeleteRecursiveOp() {
 	// Output: new at 10.0.0.1
 }
 
-// connectToKeeper starts a server for an example, which has no testing.T for zktest.
-func connectToKeeper() (c *zk.Client, stop func()) {
+// connectToExample starts a server for an example, which has no testing.T for zktest.
+func connectToExample(opts ...zk.Option) (c *zk.Client, stop func()) {
 	dir, err := os.MkdirTemp("", "example")
 	if err != nil {
 		log.Fatal(err)
 	}
 	s, err := servertest.Open(servertest.Options{DataDir: dir, Settings: map[string]string{"keeper.features": "true"}})
 	if err == nil {
-		c, err = zk.Connect(context.Background(), s.ClientAddr().String())
+		c, err = zk.Connect(context.Background(), s.ClientAddr().String(), opts...)
 	}
 	if err != nil {
 		log.Fatal(err)
