@@ -5,7 +5,10 @@ package recipes
 import (
 	"context"
 	"errors"
+	"io"
+	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paddock/zk"
@@ -23,7 +26,8 @@ type Connector struct {
 	end     context.CancelFunc
 
 	turn gate
-	c    *zk.Client // nil before the first session
+	c    *zk.Client  // nil before the first session
+	used atomic.Bool // c is not nil
 
 	mu    sync.Mutex // orders the start of a task and the end of life
 	tasks sync.WaitGroup
@@ -59,6 +63,7 @@ func (conn *Connector) Client(ctx context.Context) (*zk.Client, error) {
 		return nil, err
 	}
 	conn.c = c
+	conn.used.Store(true)
 	go expireIfStranded(c)
 	return c, nil
 }
@@ -88,11 +93,12 @@ func expireIfStranded(c *zk.Client) {
 //
 // So a lock, an election or a worker that f builds on c goes on through lost sessions.
 // The work of f must be safe to repeat. Run ends when ctx is done or the Connector is closed.
+// After the Connector's first session, it also waits for servers that connect has given up on.
 func (conn *Connector) Run(ctx context.Context, f func(c *zk.Client) error) error {
 	again := false
 	return retryIf(ctx, func(error) bool { return again }, func() error {
 		c, err := conn.Client(ctx)
-		if again = recoverable(err); err != nil {
+		if again = recoverable(err) || conn.used.Load() && unreachable(err); err != nil {
 			return err
 		}
 		err = f(c)
@@ -128,6 +134,13 @@ func (conn *Connector) do(ctx context.Context, f func(*zk.Client) error) error {
 
 // recoverable reports whether another attempt may succeed, perhaps in a new session.
 func recoverable(err error) bool { return transient(err) || errors.Is(err, zk.ErrSessionExpired) }
+
+// unreachable reports whether [zk.Connect] has failed because no server answered within its limits.
+func unreachable(err error) bool {
+	_, op := errors.AsType[*net.OpError](err)
+	_, dns := errors.AsType[*net.DNSError](err)
+	return op || dns || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, io.EOF)
+}
 
 // A gate is a mutex whose wait ends with a context.
 type gate chan struct{}

@@ -150,3 +150,36 @@ func TestEveryBackgroundRecipeHasDoneAndErr(t *testing.T) {
 		}
 	})
 }
+
+func TestRunOutlastsTheLimitsOfConnect(t *testing.T) {
+	for name, outage := range map[string]func(*world, *zktest.Route) (end func()){
+		"cut off": func(_ *world, route *zktest.Route) func() { route.Cut(); return route.Heal },
+		"killed":  func(w *world, _ *zktest.Route) func() { w.server.Kill(); return w.server.Restart },
+	} {
+		for _, rounds := range []int{1, 1000} {
+			t.Run(name, func(t *testing.T) {
+				calm(t, func(w *world) {
+					route := w.server.Route()
+					conn := NewConnector(func(ctx context.Context) (*zk.Client, error) {
+						ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+						defer cancel()
+						return zk.Connect(ctx, w.server.Addr(), zk.WithDialer(route.Dial), zk.WithSessionTimeout(sessionTimeout), zk.WithConnectRounds(rounds))
+					})
+					defer conn.Close()
+					sync := func(c *zk.Client) error { return c.Sync(w.ctx, "/") }
+					end := outage(w, route)
+					if err := conn.Run(w.ctx, sync); err == nil || w.ctx.Err() != nil {
+						t.Errorf("without a first session Run has returned %v", err)
+					}
+					end()
+					c := w.current(conn)
+					end = outage(w, route)
+					c.Expire()
+					w.processes.Go(func() { time.Sleep(time.Minute); end() })
+					w.shows(conn.Run(w.ctx, sync), "<nil>")
+					w.wait()
+				})
+			})
+		}
+	}
+}
