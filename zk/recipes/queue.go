@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"paddock/zk"
 )
@@ -77,7 +78,8 @@ func (q *queue) TryTake(ctx context.Context) (*Item, error) {
 // Consume takes one item after another and calls work. The context of work ends when
 // the item may be lost or ctx is done; work must then return. If work succeeds, Consume
 // acknowledges the item. If it fails before its context has ended, Consume requeues the
-// item, and pauses for up to a second.
+// item, and pauses for up to a second. If an ACL or a quota refuses that, the item keeps its
+// place, and this queue skips it for five seconds.
 //
 // Consume goes on after a failure of work, an item that it has lost, and [ErrMalformed].
 // It passes these errors to report, which may be nil. It ends when ctx is done, the
@@ -209,8 +211,17 @@ func (q *queue) ensureDir(ctx context.Context, dir string) error {
 		if exists || err != nil {
 			return ignore(err, zk.ErrNoAuth)
 		}
-		_, err = q.lasting().makeDir(ctx, dir)
-		return err
+		made, err := q.lasting().makeDir(ctx, dir)
+		if !made || slices.Equal(q.dirACL, zk.OpenACL) {
+			return err
+		}
+		// A directory that takes no children would stop every user of the queue.
+		trial := q.at(dir).child(receiptPrefix + q.layout.uuid())
+		results, err := q.c.Multi(ctx, zk.CreateOp(trial, nil, zk.ReadACL, zk.Ephemeral), zk.DeleteOp(trial, zk.AnyVersion))
+		if len(results) > 0 && errors.Is(results[0].Err, zk.ErrNoAuth) {
+			return q.unmakeDir(ctx, dir, err)
+		}
+		return nil
 	})
 }
 

@@ -115,6 +115,13 @@ func (b *backlog) tried(e entry, err error) {
 	b.notify()
 }
 
+// skip hides an item until the next recheck, which it puts off.
+func (b *backlog) skip(name string, why error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.bad[name], b.rechecked = why, time.Now()
+}
+
 // last returns the name of the last item that has a sequence number, or "".
 func (b *backlog) last() string {
 	b.mu.Lock()

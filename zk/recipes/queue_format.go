@@ -41,7 +41,7 @@ func (q *queue) parse(name string) (entry, bool) {
 	case ok && q.kind == delayQueue:
 		e.due, _ = strconv.ParseInt(label, 16, 64) // without a time, the item is due
 	}
-	return e, strings.HasPrefix(name, q.prefix)
+	return e, strings.HasPrefix(name, q.prefix) && q.child(name) != q.lockPath
 }
 
 // numberLength is the length of the number that ends a sequential name.

@@ -52,7 +52,8 @@ func (it *Item) Release(ctx context.Context) error {
 // Requeue moves the item to the end of the queue, so that a job that fails does not block
 // the others. In a [DelayQueue] the item becomes due now. Where there are priorities, it
 // gets that of the last item. It keeps its id and its ACL; if the consumer may not see
-// all of that ACL, the item gets the one of [WithACL].
+// all of that ACL, the item gets the one of [WithACL]. If that is the open ACL, Requeue
+// fails with [zk.ErrNoAuth] instead.
 //
 // Requeue is one transaction, and otherwise like Ack. If the server refuses it, the item
 // returns to its place.
@@ -91,7 +92,10 @@ func (it *Item) successor(ctx context.Context) (change, error) {
 		return change{}, ErrLost
 	}
 	if slices.ContainsFunc(acl, func(a zk.ACL) bool { return a.Scheme == "digest" && strings.HasSuffix(a.ID, ":x") }) {
-		acl = q.acl // the server has hidden a password's hash
+		// The server has hidden a password's hash.
+		if acl = q.acl; slices.Equal(acl, zk.OpenACL) {
+			return change{}, fmt.Errorf("recipes: the ACL of %s is hidden, and its copy would be open to all (see recipes.WithACL): %w", q.child(name), zk.ErrNoAuth)
+		}
 	}
 	label := q.label(name)
 	switch {
@@ -116,7 +120,10 @@ func (it *Item) process(ctx context.Context, work func(context.Context, *Item) e
 	case failure == nil:
 		err = it.Ack(it.ctx)
 	case it.ctx.Err() == nil:
-		err = it.Requeue(it.ctx)
+		if err = it.Requeue(it.ctx); forbidden(err) { // the job must not stop every worker in turn
+			it.claim.q.backlog.skip(it.claim.name, err)
+			return errors.Join(failure, err), nil
+		}
 	default:
 		if failure = context.Cause(it.ctx); ctx.Err() != nil {
 			failure = nil

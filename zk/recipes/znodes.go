@@ -37,8 +37,7 @@ func (b base) withParents(ctx context.Context, path string, create func() error)
 	for made := false; ; {
 		err := create()
 		if made && errors.Is(err, zk.ErrNoAuth) {
-			b.c.Delete(ctx, dir, 0) // it would refuse a call with a better ACL too
-			return fmt.Errorf("%w (the ACL for parents must let the caller create children: see recipes.WithParentACL)", err)
+			return b.unmakeDir(ctx, dir, err)
 		}
 		if !errors.Is(err, zk.ErrNoNode) || dir == "/" {
 			return err
@@ -47,6 +46,13 @@ func (b base) withParents(ctx context.Context, path string, create func() error)
 			return err
 		}
 	}
+}
+
+// unmakeDir deletes a new directory whose ACL has refused a child, since it would refuse a call
+// with a better ACL too. It adds advice to the refusal.
+func (b base) unmakeDir(ctx context.Context, dir string, refusal error) error {
+	b.c.Delete(ctx, dir, 0)
+	return fmt.Errorf("%w (the ACL for parents must let the caller create children: see recipes.WithParentACL)", refusal)
 }
 
 // create creates a znode and its parents. It does not retry: after a transient
