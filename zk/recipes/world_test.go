@@ -109,7 +109,8 @@ func play(t *testing.T, s schedule, scenario func(*world)) (messages int) {
 			}
 			end()
 			w.pumps.Wait()
-			time.Sleep(maxPause) // a clean-up notices the end at its next attempt
+			// A place in line is deleted late, and a clean-up notices the end at its next attempt.
+			time.Sleep(spareLife + maxPause)
 			if messages = w.messages; t.Failed() {
 				t.Logf("schedule: %+v", s)
 			}
