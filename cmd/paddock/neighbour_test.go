@@ -208,30 +208,40 @@ func keeperNeighbours(znodes int) []badNeighbour {
 		return op(proto.OpRemoveRecursive, &proto.PathLimit{Path: path, Limit: math.MaxUint32})
 	}
 	anyStat := proto.Stat{Czxid: -1, Mzxid: -1, Pzxid: -1, Ctime: -1, Mtime: -1, Version: -1, Cversion: -1, NumChildren: -1}
-	var reads, writes, grow consistency.Multi
-	for i := range 10000 {
-		reads = append(reads, op(proto.OpExists, &proto.PathWatch{Path: fmt.Sprintf("/many/n%07d", i*7%znodes), Watch: true}))
+	exists := func(path string, watch bool) consistency.MultiOp {
+		return op(proto.OpExists, &proto.PathWatch{Path: path, Watch: watch})
 	}
-	reads = append(reads, slices.Repeat(consistency.Multi{op(proto.OpListWithStats, &proto.ListWithStats{Path: "/wide/0", WithStat: true})}, 200)...)
-	for range 1500 {
-		writes = append(writes, op(proto.OpCheckNotExists, &proto.PathVersion{Path: "/k", Version: -1}), ensure("/k"), ensure("/k/a"), ensure("/k/b"),
-			op(proto.OpCheckStat, &proto.CheckStat{Path: "/k", Stat: anyStat}), op(proto.OpTryRemove, &proto.PathVersion{Path: "/k/a"}), removeAll("/k"))
-	}
-	for i := range 16000 {
+	const most = 10000 // watches of a multiRead, and steps of a multi
+	discover := op(proto.OpGetData, &proto.PathWatch{Path: proto.FeaturesPath})
+	spread := fullest(func(i int) consistency.MultiOp { return exists(fmt.Sprintf("/many/n%07d", i*7919%znodes), i < most) })
+	short := fullest(func(i int) consistency.MultiOp { return exists("/"+strconv.FormatInt(int64(i), 36), i < most) })
+	lists := slices.Repeat(consistency.Multi{op(proto.OpListWithStats, &proto.ListWithStats{Path: "/wide/0", WithStat: true})}, 700)
+	writes := slices.Repeat(consistency.Multi{op(proto.OpCheckNotExists, &proto.PathVersion{Path: "/k", Version: -1}), ensure("/k"), ensure("/k/a"), ensure("/k/b"),
+		op(proto.OpCheckStat, &proto.CheckStat{Path: "/k", Stat: anyStat}), op(proto.OpTryRemove, &proto.PathVersion{Path: "/k/a"}), removeAll("/k/b"), removeAll("/k")}, most/8)
+	refused := fullest(func(int) consistency.MultiOp { return removeAll("/k") })
+	var grow consistency.Multi
+	for i := range 0xfffff/100 - 1 { // as many as one removeRecursive takes
 		grow = append(grow, ensure(fmt.Sprint("/r/", i)))
 	}
-	subtree := consistency.Multi{ensure("/r")}
-	for part := range slices.Chunk(grow, 2000) {
-		subtree = append(subtree, op(proto.OpMulti, part))
-	}
 	return []badNeighbour{
-		{"Keeper's lists of all", consistency.Multi{op(proto.OpFilteredList, &proto.FilteredList{Path: "/many", Kind: proto.ListEphemeral}),
+		{"Keeper's lists of all", consistency.Multi{discover, op(proto.OpFilteredList, &proto.FilteredList{Path: "/many", Kind: proto.ListEphemeral}),
 			op(proto.OpListWithStats, &proto.ListWithStats{Path: "/many", WithData: true}),
-			op(proto.OpListRecursive, &proto.PathLimit{Path: "/many", Limit: math.MaxUint32})}, 3, false},
-		{"Keeper's multiReads with watches", consistency.Multi{op(proto.OpGetData, &proto.PathWatch{Path: proto.FeaturesPath}), op(proto.OpMultiRead, reads)}, 16, false},
-		{"Keeper's multis of many writes", consistency.Multi{op(proto.OpMulti, writes)}, 16, true},
-		{"Keeper's largest recursive removes", append(subtree, removeAll("/r")), 2, true},
-		{"Keeper's recursive removes that fail late", consistency.Multi{removeAll("/wide")}, 16, true},
+			op(proto.OpListRecursive, &proto.PathLimit{Path: "/many", Limit: math.MaxUint32}), op(proto.OpMultiRead, lists)}, 5, false},
+		{"Keeper's multiReads with watches", consistency.Multi{discover, op(proto.OpMultiRead, spread), op(proto.OpMultiRead, short)}, 16, false},
+		{"Keeper's multis of many writes", consistency.Multi{op(proto.OpMulti, writes), op(proto.OpMulti, refused)}, 64, true},
+		{"Keeper's largest recursive removes", consistency.Multi{ensure("/r"), op(proto.OpMulti, grow[most:]), op(proto.OpMulti, grow[:most]), removeAll("/r")}, 64, true},
+		{"Keeper's recursive removes that fail late", consistency.Multi{removeAll("/wide")}, 64, true},
+	}
+}
+
+// fullest returns as many steps as a request has room for.
+func fullest(step func(i int) consistency.MultiOp) (all consistency.Multi) {
+	for room := 0xfffff - 32; ; {
+		next := step(len(all))
+		if room -= 9 + jute.Size(next.Body); room < 0 {
+			return all
+		}
+		all = append(all, next)
 	}
 }
 

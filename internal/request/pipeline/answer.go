@@ -135,8 +135,10 @@ func (c *Client) answer(v *viewer, q *call, rest *leftover) {
 		v.time(srv, q)
 		return
 	}
+	v.Asks = q.asks
 	start := c.out.Begin()
 	out, code := q.row.query(&v.Read, start)
+	v.Asks = nil
 	if h.Code = code; code == query.ErrMemory || code == query.ErrLong {
 		switch c.out.Cancel(); {
 		case c.out.Closed(): // the reply would be dropped

@@ -171,7 +171,8 @@ type call struct {
 	body     []byte   // what follows the header
 	ids      []acl.ID // of its client when it was received
 	received time.Duration
-	refusal  proto.Code // if not OK, this is the answer
+	refusal  proto.Code   // if not OK, this is the answer
+	asks     *[]query.Ask // the members of a multiRead in Keeper's form
 }
 
 // request is a call that has to wait: a write, a sync, or a read behind one of these.

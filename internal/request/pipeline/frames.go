@@ -36,15 +36,13 @@ func firstPath(body []byte) []byte {
 // appendPaths appends the paths that a call names. They point into its body.
 func (q *call) appendPaths(paths []string, limit int) []string {
 	switch path := firstPath(q.body); {
+	case q.asks != nil:
+		for i := range *q.asks {
+			paths = append(paths, (*q.asks)[i].Path)
+		}
 	case q.row.paths == inSteps:
 		d := jute.AliasDecoder(q.body)
-		if d.Limit(limit); q.row == keeperMultiRead {
-			asks, _ := decodeMembers(&d)
-			for i := range asks {
-				paths = append(paths, asks[i].Path)
-			}
-			break
-		}
+		d.Limit(limit)
 		eachStep(&d, q.row.kind == kindRead, lookupKeeper, func(_ *operation, s *prepare.Step) { paths = append(paths, s.Path) })
 	case path != nil && (q.row.paths == named || q.row.paths == lookedUp):
 		paths = append(paths, unsafe.String(&path[0], len(path)))

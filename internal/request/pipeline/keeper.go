@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"bytes"
 	"strconv"
 
 	"paddock/internal/data/tree"
@@ -29,7 +30,7 @@ func init() {
 		return &row
 	}
 	discovery, keeperMulti, keeperMultiRead = like(proto.OpGetData), like(proto.OpMulti), like(proto.OpMultiRead)
-	discovery.query, keeperMultiRead.query = discover, queryKeeperMulti
+	discovery.query, keeperMultiRead.query = discover, query.KeeperMulti
 	keeperMulti.decode = func(multi *prepare.Step, d *jute.Coder) { decodeSteps(multi, d, lookupKeeper) }
 	for _, row := range operations {
 		offeredFeatures |= row.feature
@@ -116,26 +117,36 @@ func discover(r *query.Read, out []byte) ([]byte, proto.Code) {
 	return jute.Append(out, &proto.DataStat{Data: data, Stat: proto.Stat{DataLength: int32(len(data))}}), proto.OK
 }
 
-// decodeMembers reads a multiRead in Keeper's form.
-func decodeMembers(d *jute.Coder) (asks []query.Ask, ok bool) {
-	for {
-		var h proto.MultiHeader
-		h.Fields(d)
-		member := lookupKeeper(h.Type).member
-		if d.Err() != nil || h.Done || member == nil {
-			return asks, d.Err() == nil && h.Done
-		}
-		asks = append(asks, query.Ask{})
-		member.Decode(h.Type, d, &asks[len(asks)-1])
-	}
-}
+// A request is served at one zxid, and other clients' writes wait meanwhile. These bound that time.
+const (
+	mostWatches = 10_000 // members of a multiRead that ask for a watch
+	mostSteps   = 10_000 // of a multi that has one of Keeper's writes
+)
 
-func queryKeeperMulti(r *query.Read, out []byte) ([]byte, proto.Code) {
-	asks, ok := decodeMembers(r.OwnDecoder())
-	if !ok {
-		return out, proto.ErrMarshalling
+// decodeMembers sets the asks of a multiRead in Keeper's form. That takes too long for a view.
+func (q *call) decodeMembers(limit int) proto.Code {
+	d := jute.AliasDecoder(bytes.Clone(q.body)) // the asks outlive the frame
+	d.Limit(limit)
+	var asks []query.Ask
+	for watches := 0; ; {
+		var h proto.MultiHeader
+		h.Fields(&d)
+		member := lookupKeeper(h.Type).member
+		switch {
+		case d.Err() != nil, !h.Done && member == nil:
+			return proto.ErrMarshalling
+		case watches > mostWatches:
+			return proto.ErrBadArguments
+		case h.Done:
+			q.asks = &asks
+			return proto.OK
+		}
+		asks = append(doubled(asks), query.Ask{})
+		a := &asks[len(asks)-1]
+		if member.Decode(h.Type, &d, a); a.Watch {
+			watches++
+		}
 	}
-	return query.KeeperMulti(r, asks, out)
 }
 
 // An effect is the outcome of one of Keeper's writes, which is logged as a multi of what it has

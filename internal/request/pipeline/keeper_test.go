@@ -205,23 +205,71 @@ func TestRemoveRecursiveTooLarge(t *testing.T) {
 			w.ask(proto.OpCreate, mk(fmt.Sprintf("%s/child-%02d", dir, i), 0).rec)
 		}
 	}
-	fill("/a", 10)
-	fill("/b", 10)
-	fill("/large", 15)
+	fill("/a", 6)
+	fill("/b", 6)
+	fill("/large", 10)
 	for path := "/deep"; len(path) < 500; path += "/" + strings.Repeat("d", 100) {
 		fill(path, 0)
 	}
 	before := len(r.paths())
-	for _, s := range []step{rmr("/large", 1000), rmr("/deep", 1000), all(rmr("/a", 1000), rmr("/b", 1000)), all(rmr("/a", 1000), set("/b", strings.Repeat("x", 400), -1))} {
+	for _, s := range []step{rmr("/large", 1000), rmr("/deep", 1000), all(rmr("/a", 1000), rmr("/b", 1000)), all(rmr("/a", 1000), set("/b", strings.Repeat("x", 400), -1)),
+		all(rmr("/a", 1000), check("/", -1), check("/", -1), check("/", -1))} {
 		if got := w.ask(s.op, s.rec).outcome(s.op); got != proto.ErrNotEmpty || len(r.paths()) != before {
 			t.Errorf("%v: %v, and %d of %d znodes are left", s.rec, got, len(r.paths()), before)
 		}
 	}
-	if got := w.ask(proto.OpRemoveRecursive, rmr("/a", 1000).rec); got.code != proto.OK || len(r.paths()) != before-11 {
+	if got := w.ask(proto.OpRemoveRecursive, rmr("/a", 1000).rec); got.code != proto.OK || len(r.paths()) != before-7 {
 		t.Errorf("one that fits: %v", got.code)
+	}
+	if got := w.ask(proto.OpMulti, slices.Repeat(steps{rmr("/b/child-00", 1)}, 20)).outcome(proto.OpMulti); got != proto.OK {
+		t.Errorf("a znode without children, where no room is left: %v", got)
 	}
 	r.small()
 	r.nothingInFlight()
+}
+
+// Requests that would hold up other clients are refused, and do nothing.
+func TestKeeperTooMany(t *testing.T) {
+	r := keeperRig(t)
+	w := r.connect()
+	w.discover()
+	checks := slices.Repeat(steps{check("/", -1)}, mostSteps)
+	watches := slices.Repeat(steps{get("/", true), get("/", false)}, mostWatches)
+	for _, tc := range []struct {
+		op   proto.OpCode
+		list steps
+		want proto.Code
+	}{
+		{proto.OpMulti, append(steps{ensure("/refused", 0)}, checks...), proto.ErrBadArguments},
+		{proto.OpMulti, append(steps{ensure("/keeper", 0)}, checks[1:]...), proto.OK},
+		{proto.OpMulti, append(steps{mk("/apache", 0)}, checks...), proto.OK},
+		{proto.OpMultiRead, append(steps{get("/apache", true)}, watches...), proto.ErrBadArguments},
+		{proto.OpMultiRead, append(steps{get("/apache", false)}, watches...), proto.OK},
+	} {
+		if got := w.ask(tc.op, tc.list); got.outcome(tc.op) != tc.want || tc.want != proto.OK && len(got.body) > 0 {
+			t.Errorf("%v of %d: %v with %d bytes, want %v", tc.op, len(tc.list), got.outcome(tc.op), len(got.body), tc.want)
+		}
+	}
+	if got, watched := strings.Join(r.paths(), " "), w.p.reads.Watches.Has("/apache", w.c, proto.WatcherAny); got != "/apache /keeper" || watched {
+		t.Errorf("the tree has %s; the refused watch is set: %t", got, watched)
+	}
+}
+
+// A removeRecursive gives up at the first child that has no room, and copies no further names.
+func TestRemoveRecursiveLongNames(t *testing.T) {
+	r := keeperRig(t)
+	w := r.connect()
+	w.ask(proto.OpCreate, mk("/a", 0).rec)
+	for i := range 100 {
+		w.ask(proto.OpCreate, mk(fmt.Sprint("/a/", i, strings.Repeat("n", 200_000)), 0).rec)
+	}
+	if n := testing.AllocsPerRun(1, func() {
+		if got := w.ask(proto.OpRemoveRecursive, rmr("/a", 1000).rec); got.code != proto.ErrNotEmpty {
+			t.Error(got.code)
+		}
+	}); n >= 100 {
+		t.Errorf("%v allocations, which is one for each child", n)
+	}
 }
 
 // A short request for much work is proposed at once, and counts as large while it is in flight.

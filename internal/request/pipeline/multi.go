@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"slices"
 	"sync"
 
 	"paddock/internal/request/prepare"
@@ -53,11 +54,20 @@ func decodeMulti(multi *prepare.Step, d *jute.Coder) { decodeSteps(multi, d, loo
 
 func decodeSteps(multi *prepare.Step, d *jute.Coder, rows func(proto.OpCode) *operation) {
 	multi.Refusal = eachStep(d, false, rows, func(_ *operation, s *prepare.Step) {
-		multi.Steps, multi.Keeper = append(multi.Steps, *s), multi.Keeper || s.Keeper
+		multi.Steps, multi.Keeper = append(doubled(multi.Steps), *s), multi.Keeper || s.Keeper
 	})
 	if multi.Refusal != proto.OK {
 		multi.Steps = nil
 	}
+}
+
+// doubled returns list with room for one more. append alone grows a long list by a quarter, and so
+// allocates five times its size in the end. Other clients would wait for those copies.
+func doubled[T any](list []T) []T {
+	if len(list) < cap(list) {
+		return list
+	}
+	return slices.Grow(list, len(list))
 }
 
 func queryMulti(r *query.Read, out []byte) ([]byte, proto.Code) {

@@ -144,6 +144,8 @@ func (r *Reader) dispatch(c *Client, q *call) {
 		if q.refusal = r.sync(c, q); q.refusal == proto.OK {
 			return
 		}
+	case q.row == keeperMultiRead: // admit has closed the view
+		q.refusal = q.decodeMembers(r.p.opt.MaxRecord)
 	case kind == kindPing:
 		q.xid = proto.XidPing
 	}

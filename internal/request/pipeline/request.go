@@ -51,6 +51,10 @@ func (r *request) isWrite() bool { return r.pending && r.write != nil }
 // decode reads the record of a write.
 func (r *request) decode(o *Options) proto.Code {
 	code := r.write.Decode(r.row.decode, r.body, o.MaxRecord)
+	if code == proto.OK && r.write.Keeper && len(r.write.Steps) > mostSteps {
+		r.write.Steps = nil
+		return proto.ErrBadArguments
+	}
 	r.weight = r.write.Weight(o.MaxRequest)
 	return code
 }

@@ -3,6 +3,7 @@
 package prepare
 
 import (
+	"iter"
 	"slices"
 
 	"paddock/internal/data/tree"
@@ -30,26 +31,27 @@ func RemoveRecursive(p *Preparer, s *Step) (jute.Record, proto.Code) {
 	case !top.exists:
 		return noEffect(s)
 	}
-	room := min(p.opt.MaxRequest, p.maxBody()) - p.req.dec.Pos() // the request has paid for the top
+	paid := max(p.req.dec.Pos(), len(p.req.Steps)*deleteCost("")) // also for the top
+	room := max(0, min(p.opt.MaxRequest, p.maxBody())-paid)
 	expected := 0
 	if top.zxid == 0 { // else the tree may count what is removed already
-		expected = int(min(int64(p.view.Descendants(p.view.Find(s.Path))), int64(s.limit), int64(max(0, room-p.removed)/deleteCost(""))))
+		expected = int(min(int64(p.view.Descendants(p.view.Find(s.Path))), int64(s.limit), int64((room-p.removed)/deleteCost(""))))
 	}
 	found := append(make([]located, 0, 1+expected), located{s.Path, top})
 	for i := 0; i < len(found); i++ {
 		if code := p.allows(&found[i].state, proto.PermDelete); code != proto.OK {
 			return nil, code
 		}
-		path, n, before := found[i].path, int(found[i].children), len(found)
-		if int64(before)+int64(n) > int64(s.limit) || int64(n)*int64(deleteCost(path)) > int64(room-p.removed) {
+		path, n := found[i].path, int(found[i].children)
+		if int64(len(found))+int64(n) > int64(s.limit) || int64(n)*int64(deleteCost(path)) > int64(room-p.removed) {
 			return nil, proto.ErrNotEmpty
 		}
-		found = p.appendChildren(found, path, n)
-		for _, child := range found[before:] {
-			p.removed, p.expanded = p.removed+deleteCost(child.path), p.expanded+deleteBytes+len(child.path)
-		}
-		if p.removed > room {
-			return nil, proto.ErrNotEmpty
+		found = slices.Grow(found, n)
+		for child := range p.children(path, n) {
+			if p.removed += deleteCost(child.path); p.removed > room { // at once: the names may be long
+				return nil, proto.ErrNotEmpty
+			}
+			found, p.expanded = append(found, child), p.expanded+deleteBytes+len(child.path)
 		}
 	}
 	ops, deletes := make([]proto.SubTxn, 0, len(found)), make([]proto.DeleteTxn, len(found))
@@ -74,32 +76,32 @@ const deleteBytes = 12
 
 // deleteCost returns the bytes that a znode counts for. Short paths count for more, since other
 // writes wait for as long whatever their length.
-func deleteCost(path string) int { return max(64, deleteBytes+len(path)) }
+func deleteCost(path string) int { return max(100, deleteBytes+len(path)) }
 
-// appendChildren appends the n children of a znode. Each is in flight, or in the tree, or both.
-func (p *Preparer) appendChildren(list []located, path string, n int) []located {
-	if n == 0 {
-		return list
-	}
-	end, seen := len(list)+n, map[string]bool{}
-	list = slices.Grow(list, n)
-	// The newest come first, so the search ends before those that an earlier removal has taken.
-	for _, child := range slices.Backward(p.inflight.touchedBelow(path)) {
-		if node := p.get(child); node.exists && !seen[child] {
-			if list, seen[child] = append(list, located{child, node}), true; len(list) == end {
-				return list
+// children yields the n children of a znode. Each is in flight, or in the tree, or both.
+func (p *Preparer) children(path string, n int) iter.Seq[located] {
+	return func(yield func(located) bool) {
+		if n == 0 {
+			return
+		}
+		seen := map[string]bool{}
+		// The newest come first, so the search ends before those that an earlier removal has taken.
+		for _, child := range slices.Backward(p.inflight.touchedBelow(path)) {
+			if node := p.get(child); node.exists && !seen[child] {
+				if seen[child], n = true, n-1; !yield(located{child, node}) || n == 0 {
+					return
+				}
+			}
+		}
+		for c := range p.view.EachChild(p.view.Find(path)) {
+			child := path + "/" + string(p.view.Name(c))
+			if node := p.get(child); node.exists && !seen[child] {
+				if n--; !yield(located{child, node}) || n == 0 {
+					return
+				}
 			}
 		}
 	}
-	for c := range p.view.EachChild(p.view.Find(path)) {
-		child := path + "/" + string(p.view.Name(c))
-		if node := p.get(child); node.exists && !seen[child] {
-			if list = append(list, located{child, node}); len(list) == end {
-				break
-			}
-		}
-	}
-	return list
 }
 
 // touchedBelow returns the children of path that transactions in flight change, oldest first and

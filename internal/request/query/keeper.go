@@ -67,23 +67,19 @@ func decodePathWatch(a *Ask, d *jute.Coder) {
 	a.Path, a.Watch = q.Path, q.Watch
 }
 
-// OwnDecoder is like Decoder, but what it decodes is still valid in Build.
-func (r *Read) OwnDecoder() *jute.Coder {
-	r.Body = bytes.Clone(r.Body)
-	return r.Decoder()
-}
-
 // Alone answers the member outside a multiRead.
 func (m *Member) Alone(r *Read, out []byte) ([]byte, proto.Code) {
 	asks := make([]Ask, 1)
-	if m.Decode(0, r.OwnDecoder(), &asks[0]); r.dec.Err() != nil {
+	r.Body = bytes.Clone(r.Body) // Build uses the path
+	if m.Decode(0, r.Decoder(), &asks[0]); r.dec.Err() != nil {
 		return out, proto.ErrMarshalling
 	}
 	return out, r.later(asks, func(b *building, out []byte) ([]byte, proto.Code) { return b.answer(&asks[0], out) })
 }
 
 // KeeperMulti answers a multiRead. A member that fails has its own type and no record.
-func KeeperMulti(r *Read, asks []Ask, out []byte) ([]byte, proto.Code) {
+func KeeperMulti(r *Read, out []byte) ([]byte, proto.Code) {
+	asks := *r.Asks
 	return out, r.later(asks, func(b *building, out []byte) ([]byte, proto.Code) {
 		for i := range asks {
 			a, start, code := &asks[i], len(out), proto.OK
@@ -104,6 +100,9 @@ func (r *Read) later(asks []Ask, build func(*building, []byte) ([]byte, proto.Co
 	least := int64(len(asks)) * statBytes
 	most := least
 	for i := range asks {
+		if i%tree.WarmMost == 0 {
+			warm(v, asks[i:min(i+tree.WarmMost, len(asks))])
+		}
 		a := &asks[i]
 		if jute.IsNull(a.Path) {
 			return proto.ErrMarshalling
@@ -138,6 +137,15 @@ func (r *Read) later(asks []Ask, build func(*building, []byte) ([]byte, proto.Co
 		return record, code, !b.ended
 	}
 	return ErrLong
+}
+
+// warm prefetches the znodes of asks.
+func warm(v tree.View, asks []Ask) {
+	w := v.Warmer()
+	for i := range asks {
+		w.Add(asks[i].Path)
+	}
+	w.Flush()
 }
 
 // building is the state of a reply that is built from a moment.

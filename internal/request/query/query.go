@@ -49,6 +49,7 @@ type Read struct {
 	Session int64
 	IDs     []acl.ID
 	Body    []byte // the request's record; Build does not use it
+	Asks    *[]Ask // the record of a multiRead in Keeper's form, decoded
 	Memory  int64  // bytes that the reply may take
 
 	Size  int64 // of the reply's record, roughly
