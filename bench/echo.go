@@ -68,7 +68,7 @@ func (c *echoConn) serve(log *echoLog) {
 			in = slices.Grow(in, len(in))
 		}
 		if !greeted && string(in) == "srvr" {
-			fmt.Fprintln(c, "Mode:", log.mode())
+			fmt.Fprintln(c, "echo\nMode:", log.mode())
 			return
 		}
 		logged := 0

@@ -152,6 +152,9 @@ func TestTLS(t *testing.T) {
 
 func TestEchoNeedsAMajority(t *testing.T) {
 	s := started(t, "echo", 3)
+	if i, err := s.leader(); i != 0 || err != nil {
+		t.Errorf("server %d leads: %v", i, err)
+	}
 	c, err := dial(s.addrs()[0], session{}, patience)
 	must(t, err)
 	defer c.conn.Close()
