@@ -54,7 +54,7 @@ func TestImportFromGitURL(t *testing.T) {
 		[protocol "file"] allow = always`), 0o644))
 	script.Env = append(os.Environ(), "GIT_CONFIG_GLOBAL="+config, "GOPRIVATE=git.example.com", "GONOPROXY=", "GONOSUMDB=*",
 		"GOFLAGS=-modcacherw "+os.Getenv("GOFLAGS"))
-	if out, err := script.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), "blue (version 0)\nNodeDataChanged /colour\n") {
+	if out, err := script.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), "blue (version 0)\nNodeDataChanged /theme/colour\n") {
 		t.Fatalf("%v\n%s", err, out)
 	}
 }
