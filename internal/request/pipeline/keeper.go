@@ -141,7 +141,7 @@ func (q *call) decodeMembers(limit int) proto.Code {
 			q.asks = &asks
 			return proto.OK
 		}
-		asks = append(doubled(asks), query.Ask{})
+		asks = append(withRoom(asks, &d), query.Ask{})
 		a := &asks[len(asks)-1]
 		if member.Decode(h.Type, &d, a); a.Watch {
 			watches++

@@ -54,20 +54,24 @@ func decodeMulti(multi *prepare.Step, d *jute.Coder) { decodeSteps(multi, d, loo
 
 func decodeSteps(multi *prepare.Step, d *jute.Coder, rows func(proto.OpCode) *operation) {
 	multi.Refusal = eachStep(d, false, rows, func(_ *operation, s *prepare.Step) {
-		multi.Steps, multi.Keeper = append(doubled(multi.Steps), *s), multi.Keeper || s.Keeper
+		multi.Steps, multi.Keeper = append(withRoom(multi.Steps, d), *s), multi.Keeper || s.Keeper
 	})
 	if multi.Refusal != proto.OK {
 		multi.Steps = nil
 	}
 }
 
-// doubled returns list with room for one more. append alone grows a long list by a quarter, and so
-// allocates five times its size in the end. Other clients would wait for those copies.
-func doubled[T any](list []T) []T {
-	if len(list) < cap(list) {
+// withRoom returns list with room for one more of what d decodes. append alone grows a long list by a
+// quarter, and so allocates five times its size in the end. Other clients would wait for those
+// copies. So it expects the rest of the request to be like its beginning.
+func withRoom[T any](list []T, d *jute.Coder) []T {
+	const few, mostGrowth = 16, 64
+	n := len(list)
+	if n < few || n < cap(list) {
 		return list
 	}
-	return slices.Grow(list, len(list))
+	expected := int64(n+1) * int64(len(d.Rest())) / int64(d.Pos())
+	return slices.Grow(list, int(min(expected, int64(n)*mostGrowth))+n/4)
 }
 
 func queryMulti(r *query.Read, out []byte) ([]byte, proto.Code) {
