@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -150,7 +151,7 @@ func (p *pods) found(ids ...int) {
 	must(p.t, err)
 }
 
-// have waits until each server has that many voters, and checks that it has the znode.
+// have waits until each server has that many voters, also on its volume, and checks that it has the znode.
 func (p *pods) have(voters int, ids ...int) {
 	p.t.Helper()
 	for _, id := range ids {
@@ -163,7 +164,10 @@ func (p *pods) have(voters int, ids ...int) {
 				p.t.Fatalf("server %d serves without the data", id)
 			}
 			members, _ := quorum.Parse(string(text))
-			return there && members.Version != 0 && len(members.Voters()) == voters
+			var kept struct{ Committed string }
+			note, _ := os.ReadFile(p.all[id].dir + "/data/version-2/.paddock.members")
+			saved := json.Unmarshal(note, &kept) == nil && strings.HasSuffix(kept.Committed, fmt.Sprintf("version=%x", members.Version))
+			return there && saved && members.Version != 0 && len(members.Voters()) == voters
 		})
 	}
 }

@@ -126,7 +126,7 @@ func (k *Kept) Committed(c *quorum.Config) error {
 // Force makes the list the membership without a reconfig, for an ensemble that has lost its quorum
 // for good. The server must not run.
 func (k *Kept) Force() error {
-	if k.committed.Version == 0 || k.seen == nil && k.committed.Roles() == k.wish.List.Roles() {
+	if k.seen == nil && k.committed.Roles() == k.wish.List.Roles() {
 		return nil
 	}
 	last := k.committed.Version

@@ -56,3 +56,19 @@ func TestForcedMembersCanBeDialled(t *testing.T) {
 		t.Errorf("the members are %s", c.Ensemble.Members)
 	}
 }
+
+// The server was killed while it saved the first reconfig.
+func TestForcedMembersReplaceAProposal(t *testing.T) {
+	start := keptVolume(t, "3\n")
+	c, _ := start()
+	note, _ := json.Marshal(keptNote{Committed: c.Ensemble.Members.WithVersion(0).String(), Seen: c.Ensemble.Members.String()})
+	if err := os.WriteFile(keptFile(c.DataDir), note, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, k := start(); k.Force() != nil {
+		t.Fatal("the list is not forced")
+	}
+	if c, _ = start(); c.Voters() != 3 || c.Ensemble.Seen != nil {
+		t.Errorf("the members are %s, and %v are proposed", c.Ensemble.Members, c.Ensemble.Seen)
+	}
+}
