@@ -68,7 +68,7 @@ func (r *release) image(w io.Writer, b *binary) error {
 }
 
 func imageFiles(b *binary) []file {
-	files := []file{{name: "tmp/", mode: 0o1777}}
+	files := []file{{name: "tmp/", mode: 0o1777}, {name: "record/", mode: 0o1777}} // for any --user
 	for _, dir := range []string{"usr/", "usr/bin/", "usr/share/", "usr/share/doc/", "usr/share/doc/paddock/",
 		"var/", "var/lib/", "opt/", "opt/bitnami/", "opt/bitnami/zookeeper/"} {
 		files = append(files, file{name: dir, mode: 0o755})
@@ -93,7 +93,7 @@ func (r *release) imageConfig() oci.ImageConfig {
 		Env:          []string{"PATH=/usr/bin", "ZOOCFGDIR=/conf", "ZOO_LOG_DIR=/logs"},
 		WorkingDir:   "/",
 		ExposedPorts: map[string]struct{}{"2181/tcp": {}, "2888/tcp": {}, "3888/tcp": {}, "8080/tcp": {}},
-		Volumes:      map[string]struct{}{"/data": {}, "/datalog": {}, "/logs": {}},
+		Volumes:      map[string]struct{}{"/data": {}, "/datalog": {}, "/logs": {}, "/record": {}},
 		Labels: map[string]string{
 			oci.AnnotationTitle: "paddock", oci.AnnotationDescription: summary,
 			oci.AnnotationVersion: r.version, oci.AnnotationLicenses: license,

@@ -91,12 +91,16 @@ func (s *statefulSet) newPod(t *testing.T, ordinal int) *pod {
 		hosts += fmt.Sprintf("%s %s-%d.%s\n", podAddress(n), s.Metadata.Name, n, s.Spec.ServiceName)
 	}
 	write(t, p.dir+"/etc/hosts", hosts)
-	run(t, "mkdir", p.dir+"/record")
 	run(t, "chmod", "-R", "a-w", p.dir)
 	for _, m := range p.VolumeMounts {
 		run(t, "chmod", "u+w", p.dir+m.MountPath)
 	}
 	return p
+}
+
+func addBridge(t *testing.T) {
+	run(t, "sh", "-ec", "ip link add name pods up address 02:00:00:00:00:01 type bridge; ip address add 192.0.2.1/24 dev pods")
+	t.Cleanup(func() { run(t, "ip", "link", "delete", "pods") })
 }
 
 // start runs the pod in a network namespace, which it connects to the bridge.
@@ -123,7 +127,7 @@ func (p *pod) await(t *testing.T, probe probe, status int) {
 func TestPodsFormEnsemble(t *testing.T) {
 	var set statefulSet
 	must(t, yaml.Unmarshal([]byte(read(t, manifests+"statefulset.yaml")), &set))
-	run(t, "sh", "-ec", "ip link add name pods up address 02:00:00:00:00:01 type bridge; ip address add 192.0.2.1/24 dev pods")
+	addBridge(t)
 	var pods []*pod
 	for i := range set.Spec.Replicas {
 		p := set.newPod(t, set.Spec.Ordinals.Start+i)

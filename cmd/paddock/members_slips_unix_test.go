@@ -5,6 +5,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/test/servertest"
+	"paddock/zk"
 )
 
 func (p *pods) backup(id int) string {
@@ -153,4 +155,49 @@ func TestKeepMembersEndsAGrowth(t *testing.T) {
 	})
 	p.start(2)
 	p.have(1, 2, 1)
+}
+
+// A myid that is mounted by itself cannot keep an older server from taking its list for the members.
+func TestMembersStayWithoutAFence(t *testing.T) {
+	p := newPods(t, 3)
+	p.extra = "admin.control.enabled=true"
+	p.found(1, 2, 3)
+	p.have(3, 1, 2, 3)
+	blocker := p.all[2].dir + "/data/myid.tmp"
+	must(t, os.Mkdir(blocker, 0o700))
+	p.roll(2)
+	p.keep("server 2 cannot replace its file myid", "1,2", "--timeout=2s")
+
+	p.kill(2)
+	for _, c := range []struct {
+		size  int
+		extra string
+	}{{5, ""}, {3, "reconfigEnabled=true"}} {
+		p.size, p.extra = c.size, c.extra
+		if out, err := p.command(2).CombinedOutput(); err == nil || !strings.Contains(string(out), "do not mount that file") {
+			t.Errorf("a start with %v: %v: %s", c, err, out)
+		}
+	}
+	p.extra = "admin.control.enabled=true"
+	must(t, os.Remove(blocker))
+	p.start(2)
+	p.serve(2)
+	p.keep("removed [3]; voters [1 2]", "1,2")
+}
+
+func TestClientsChangeTheMembersWithoutAFence(t *testing.T) {
+	p := newPods(t, 3)
+	p.extra = "reconfigEnabled=true skipACL=yes"
+	for id := 1; id <= 3; id++ {
+		must(t, os.MkdirAll(p.all[id].dir+"/data/myid.tmp", 0o700))
+		must(t, os.WriteFile(p.all[id].dir+"/data/myid", fmt.Append(nil, id), 0o600))
+	}
+	p.found(1, 2, 3)
+	ctx, c := p.client(1)
+	defer c.Close()
+	servertest.Await(t, "two voters", func() bool {
+		_, _, _ = c.Reconfig(ctx, zk.Reconfiguration{Leaving: []string{"3"}, Version: -1}) // the reply may be lost
+		text, _, err := c.Get(ctx, "/zookeeper/config")
+		return err == nil && !strings.Contains(string(text), "server.3")
+	})
 }

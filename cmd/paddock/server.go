@@ -35,12 +35,12 @@ import (
 const drainTime = 10 * time.Second
 
 type serverFlags struct {
-	base     map[string]string           // defaults for the keys of a file
-	recovery recovery                    // of a container, or ""
-	founded  func(context.Context) error // records that a container's ensemble has served
-	warnings []string                    // of a container's variables
-	keys     map[string]string           // zoo.cfg keys; the last value given wins
-	noValue  bool                        // --set without a =
+	base     map[string]string // defaults for the keys of a file
+	recovery recovery          // of a container, or ""
+	record   record            // of a container, or nil
+	warnings []string          // of a container's variables
+	keys     map[string]string // zoo.cfg keys; the last value given wins
+	noValue  bool              // --set without a =
 	verbose  bool
 }
 
@@ -181,6 +181,17 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	for _, file := range cfg.SecretFiles {
 		secret.Warn(log, file)
 	}
+	e := &cfg.Ensemble
+	founds := f.record != nil && e.Wish != nil && e.Found && cfg.Distributed()
+	if founds {
+		wait, cancel := context.WithTimeout(ctx, lookupTime)
+		e.Found, err = mayFound(wait, f.record, cfg.DataDir, log)
+		if cancel(); ctx.Err() != nil {
+			return nil
+		} else if err != nil {
+			return &exitError{3, err}
+		}
+	}
 	abortOnCrash()
 	tuneCollector()
 	go memlimit.Follow(ctx)
@@ -200,8 +211,8 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	stopAdmin := startAdminServer(s, cfg, log, out.level)
 	announce(log, cfg, s, time.Since(began))
 	zkserver.NotifyReady(log)
-	if e := &cfg.Ensemble; f.founded != nil && e.Wish != nil && e.Found && cfg.Distributed() {
-		go recordFounding(ctx, func() bool { return s.Health().Serving }, f.founded, log)
+	if founds {
+		go recordFounding(ctx, func() bool { return s.Health().Serving }, f.record, log)
 	}
 	recovers := make(chan struct{})
 	if f.recovery != "" {

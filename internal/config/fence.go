@@ -22,14 +22,32 @@ func fence(members *quorum.Config) string {
 	return fmt.Sprintf("%s: the members are %s", fenceStart, members.Roles())
 }
 
-// setFence puts a fence, or "", behind the id. A myid that is mounted read-only stays as it is.
-func setFence(files vfs.FS, myid, fence string) {
+// setFence puts a fence, or "", behind the id.
+func setFence(files vfs.FS, myid, fence string) error {
 	data, err := vfs.ReadFile(files, myid)
 	line, _, _ := strings.Cut(string(data), "\n")
 	line = strings.TrimSpace(line)
-	if id, _, _ := strings.Cut(line, fenceStart); err == nil && line != id+fence {
-		_ = vfs.WriteFileAtomic(files, myid, []byte(id+fence+"\n"))
+	id, _, _ := strings.Cut(line, fenceStart)
+	if err != nil || line == id+fence { // no member starts without the file
+		return nil
 	}
+	return replaceMyID(files, myid, []byte(id+fence+"\n"))
+}
+
+// CanFence returns an error if myid could not get a fence, such as a file that is mounted by itself.
+func CanFence(c *Config, files vfs.FS) error {
+	myid := myIDFile(c.DataDir)
+	if data, err := vfs.ReadFile(files, myid); err == nil {
+		return replaceMyID(files, myid, data)
+	}
+	return nil
+}
+
+func replaceMyID(files vfs.FS, myid string, data []byte) error {
+	if err := vfs.WriteFileAtomic(files, myid, data); err != nil {
+		return fmt.Errorf("the members can change only while myid can be replaced, so do not mount that file, and set ZOO_MY_ID: %w", err)
+	}
+	return nil
 }
 
 // checkFence refuses a fixed list that differs from the members behind a fence.

@@ -105,7 +105,7 @@ func ForgetKept(c *Config, files vfs.FS) error {
 		err = cmp.Or(files.Remove(file), files.SyncDir(filepath.Dir(file)))
 	}
 	if err == nil {
-		setFence(files, myIDFile(c.DataDir), "")
+		_ = setFence(files, myIDFile(c.DataDir), "") // a fence that stays does no harm
 	}
 	return err
 }
@@ -159,11 +159,13 @@ func (k *Kept) write() error {
 	list := k.wish.List.Roles()
 	agree := k.committed.Roles() == list && (k.seen == nil || k.seen.Roles() == list)
 	if !agree {
-		setFence(k.fs, k.myid, fence(k.committed))
+		if err := setFence(k.fs, k.myid, fence(k.committed)); err != nil {
+			return err
+		}
 	}
 	err := vfs.WriteFileAtomic(k.fs, k.file, append(data, '\n'))
 	if agree && err == nil {
-		setFence(k.fs, k.myid, "")
+		_ = setFence(k.fs, k.myid, "") // as in ForgetKept
 	}
 	return err
 }

@@ -96,10 +96,25 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 func (s *Server) keepMembers(opt *ensemble.Options, opts Options) error {
 	cfg, e := s.cfg, &s.cfg.Ensemble
 	opt.CheckMembers = cfg.CheckMembers
+	var unfenced error
+	if e.Wish != nil {
+		unfenced = config.CanFence(cfg, cmp.Or(opts.FS, vfs.OS))
+	}
+	switch {
+	case unfenced == nil:
+	case !e.ReconfigEnabled:
+		opt.Logger.Warn(unfenced.Error())
+	case e.Members.Version == 0 && e.Seen == nil:
+		opt.Logger.Warn("members.managed has no effect: clients change the members, and they are kept beside the configuration file", "err", unfenced)
+		e.Wish = nil
+	default: // a client's reconfig would stop this server
+		return unfenced
+	}
 	if e.Wish != nil {
 		kept, err := config.NewKept(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
 		opt.Membership, opt.Seen = kept.Committed, kept.Seen
-		opt.State.Managed = &zab.Managed{Wish: *e.Wish, Found: e.Found && !s.Recovered.Untrusted, Survivor: opts.Survivor}
+		opt.State.Managed = &zab.Managed{Wish: *e.Wish, Found: e.Found && !s.Recovered.Untrusted, Survivor: opts.Survivor,
+			Unfenced: unfenced != nil}
 		return err
 	}
 	dynamic := config.NewDynamic(cfg, s.store.Watcher().Wrap(cmp.Or(opts.ConfigFS, opts.FS, vfs.OS)))

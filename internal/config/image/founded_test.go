@@ -4,11 +4,14 @@ package image
 
 import (
 	"encoding/pem"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 )
 
@@ -19,13 +22,17 @@ func TestFoundingIsRecordedInTheConfigMap(t *testing.T) {
 			t.Error(err)
 		}
 	}
+	var founded atomic.Bool
 	api := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		if r.Header.Get("Authorization") != "Bearer right" {
 			http.Error(w, "no such account", http.StatusForbidden)
-		} else if r.Method+r.URL.Path+string(body) == `PATCH/api/v1/namespaces/shop/configmaps/zk{"data": {"founded": "true"}}` {
-			put("founded", "true")
+			return
 		}
+		if r.Method+r.URL.Path+string(body) == `PATCH/api/v1/namespaces/shop/configmaps/zk{"data": {"founded": "true"}}` {
+			founded.Store(true)
+		}
+		fmt.Fprint(w, map[bool]string{false: `{"kind": "ConfigMap"}`, true: `{"data": {"founded": "true"}}`}[founded.Load()])
 	}))
 	defer api.Close()
 	put("ca.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: api.Certificate().Raw})))
@@ -43,8 +50,51 @@ func TestFoundingIsRecordedInTheConfigMap(t *testing.T) {
 	if err := newPod().RecordFounded(t.Context()); err == nil || !strings.Contains(err.Error(), "no such account") || newPod().Founded() {
 		t.Errorf("with a wrong token: %v", err)
 	}
+	if _, err := newPod().MayFound(t.Context(), "/data"); err == nil || !strings.Contains(err.Error(), "no such account") {
+		t.Errorf("a first start with a wrong token: %v", err)
+	}
+	put("../old/version-2/snapshot.0", "")
+	if _, err := newPod().MayFound(t.Context(), "/old"); err != nil {
+		t.Errorf("a start with data depends on the API server: %v", err)
+	}
 	put("token", "right")
-	if err := newPod().RecordFounded(t.Context()); err != nil || !newPod().Founded() {
+	if may, err := newPod().MayFound(t.Context(), "/data"); err != nil || !may {
+		t.Errorf("the first start: %v, %v", may, err)
+	}
+	if err := newPod().RecordFounded(t.Context()); err != nil {
+		t.Error(err)
+	}
+	if may, err := newPod().MayFound(t.Context(), "/data"); err != nil || may {
+		t.Errorf("before the kubelet has brought the record: %v, %v", may, err)
+	}
+	if put("founded", "true"); !newPod().Founded() {
+		t.Error("there is no record")
+	}
+}
+
+// Compose creates its containers anew for each change of the file.
+func TestFoundingIsRecordedOnAVolume(t *testing.T) {
+	root := t.TempDir()
+	if err := write(root+"/proc/self/mountinfo", "1 1 8:1 /volumes/record /record rw\n", 0o600); err != nil {
+		t.Fatal(err)
+	}
+	newContainer := func() *Setup {
+		s, err := read([]string{"ZOO_CONF_DIR=" + t.TempDir()}, root)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	if _, err := newContainer().MayFound(t.Context(), "/data"); err == nil {
+		t.Error("an ensemble may begin although its record cannot be written")
+	}
+	if err := os.Mkdir(root+recordDir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if may, err := newContainer().MayFound(t.Context(), "/data"); err != nil || !may || newContainer().Founded() {
+		t.Errorf("the first start: %v, %v", may, err)
+	}
+	if err := newContainer().RecordFounded(t.Context()); err != nil || !newContainer().Founded() {
 		t.Errorf("there is no record: %v", err)
 	}
 }

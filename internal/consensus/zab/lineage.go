@@ -30,8 +30,9 @@ type Standing struct {
 	Wishes  bool       // it has managed members, and may still move them to its list
 
 	// With managed members, the servers that stand in the way of a change; 0: none.
-	Fixed   int64 // of a reconfig: see fixedVoter
-	LeftOut int64 // of a recovery: see leftOut
+	Fixed    int64 // of a reconfig: see fixedVoter
+	Unfenced int64 // likewise: see Managed
+	LeftOut  int64 // of a recovery: see leftOut
 }
 
 // Hides reports whether the server must not show its tree to read-only clients, since it may be
@@ -123,7 +124,7 @@ func (p *Peer) stand() {
 	if k.own == nil {
 		return
 	}
-	s := Standing{Lineage: k.own, Fixed: p.fixedVoter(), LeftOut: p.leftOut()}
+	s := Standing{Lineage: k.own, Fixed: p.fixedVoter(), Unfenced: p.unfenced(), LeftOut: p.leftOut()}
 	if m := p.managed; m != nil {
 		s.Wishes = m.Wish.Pending || m.Wish.Returned
 	}

@@ -17,6 +17,7 @@ type Managed struct {
 	Wish     quorum.Wish
 	Found    bool // an ensemble may begin without data
 	Survivor bool // the operator says that the ensemble goes on with the data that is left
+	Unfenced bool // this server stops when the members differ from its list, since it could not prevent a downgrade
 }
 
 // Plea is what such a server adds to its votes.
@@ -24,6 +25,7 @@ type Plea struct {
 	Roles    string `json:"roles"` // of its list
 	Pending  bool   `json:"pending,omitempty"`
 	Returned bool   `json:"returned,omitempty"`
+	Unfenced bool   `json:"unfenced,omitempty"`
 
 	// An election connection repeats its last message, which may be of any age. So a server without
 	// data believes only those that repeat the number that it drew at its start.
@@ -47,11 +49,12 @@ func (o Plea) orBetter(v vote) vote {
 // managed is the state of a peer with State.Managed.
 type managed struct {
 	Managed
-	pleas  map[int64]Plea // the last of each server
-	idle   map[int64]bool // the servers that look for a leader, in answer to this one
-	fixed  map[int64]bool // the servers that have this server's members as a fixed list
-	others map[int64]bool // the servers that are not managed
-	joined map[int64]bool // the servers that have become members since this one started; their pleas are older
+	pleas  map[int64]Plea  // the last of each server
+	idle   map[int64]bool  // the servers that look for a leader, in answer to this one
+	fixed  map[int64]bool  // the servers that have this server's members as a fixed list
+	others map[int64]bool  // the servers that are not managed
+	joined map[int64]bool  // the servers that have become members since this one started; their pleas are older
+	urged  map[int64]int64 // the version of the membership with which each server last said that its list is pending
 	asks   int64
 	floor  *vote // the best data, if this server began to vote without it
 	warnAt time.Duration
@@ -61,7 +64,7 @@ type managed struct {
 // it does not vote.
 func (p *Peer) manage(m Managed) {
 	p.managed = &managed{Managed: m, pleas: map[int64]Plea{}, idle: map[int64]bool{}, fixed: map[int64]bool{}, others: map[int64]bool{},
-		joined: map[int64]bool{}, asks: p.opt.Rand.Int63() | 1}
+		joined: map[int64]bool{}, urged: map[int64]int64{}, asks: p.opt.Rand.Int63() | 1}
 	if p.last <= 0 && p.current == 0 {
 		p.beginAt(untrusted)
 	}
@@ -100,7 +103,7 @@ func (p *Peer) plea(to int64) *Plea {
 	if m == nil {
 		return nil
 	}
-	plea := &Plea{Roles: m.Wish.List.Roles(), Pending: m.Wish.Pending, Returned: m.Wish.Returned, Answers: m.pleas[to].Asks,
+	plea := &Plea{Roles: m.Wish.List.Roles(), Pending: m.Wish.Pending, Returned: m.Wish.Returned, Unfenced: m.Unfenced, Answers: m.pleas[to].Asks,
 		Epoch: p.current, Zxid: p.last, Seed: p.kin.own != nil && p.card().Seed(), Survivor: m.Survivor}
 	if p.last == untrusted {
 		plea.Asks = m.asks
@@ -120,6 +123,7 @@ func (p *Peer) heardPlea(ev Notified) {
 	looks := ev.Note.State == proto.Looking
 	other := ev.Extra == nil || ev.Extra.Plea == nil
 	m.fixed[ev.From] = other && ev.Config != nil && ev.Config.Roles() == p.committed.Roles()
+	delete(m.urged, ev.From)
 	if other {
 		// Another kind of server votes for data that is at least as new as its own.
 		delete(m.pleas, ev.From)
@@ -130,6 +134,9 @@ func (p *Peer) heardPlea(ev Notified) {
 	delete(m.others, ev.From)
 	plea, was := *ev.Extra.Plea, m.pleas[ev.From]
 	m.pleas[ev.From], m.idle[ev.From] = plea, looks && plea.Answers == m.asks
+	if plea.Pending && ev.Config != nil {
+		m.urged[ev.From] = ev.Config.Version
+	}
 	if plea.Asks != was.Asks && p.election.looking {
 		p.election.send(ev.From, p.election.proposal)
 	}
@@ -239,6 +246,22 @@ func (p *Peer) fixedVoter() (sid int64) {
 	return sid
 }
 
+// unfenced returns this leader or one of its learners if other members would stop it, or 0.
+func (p *Peer) unfenced() (sid int64) {
+	if p.managed == nil || p.lead == nil {
+		return 0
+	}
+	if p.managed.Unfenced {
+		return p.sid
+	}
+	for id, plea := range p.managed.pleas {
+		if plea.Unfenced && p.lead.linked(id) {
+			sid = max(sid, id)
+		}
+	}
+	return sid
+}
+
 // overtaken reports whether this leader hears of a reconfig that it has never seen. Then a recovery has
 // gone on without its quorum, or it was replaced.
 func (p *Peer) overtaken(c *quorum.Config) bool {
@@ -284,6 +307,11 @@ func (l *leader) steer() {
 	}
 	wishes := func(id int64) bool { return of(id).Pending && follows(id) }
 	agrees := func(id int64) bool { return of(id).Pending || of(id).Returned || id != p.sid && m.joined[id] }
+	// This server was down while the list was another, so its own wish did not begin again.
+	urges := func(id int64) bool { return m.urged[id] == p.committed.Version && follows(id) && !differs(id) }
+	if !first && !agrees(p.sid) && p.committed.Quorum(urges) {
+		m.Wish.Returned = true
+	}
 	switch {
 	case !first && !agrees(p.sid), slices.ContainsFunc(p.committed.Voters(), differs):
 	case first:

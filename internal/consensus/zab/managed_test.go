@@ -143,3 +143,30 @@ func TestReturnedServersHaveNoWishOfTheirOwn(t *testing.T) {
 		}
 	}
 }
+
+// The leader was down while the ensemble shrank, and until all lists were those of before.
+func TestLeaderJoinsTheWishOfAQuorum(t *testing.T) {
+	const version = 1<<32 | 2
+	list := voters(0, 1, 2)
+	for name, c := range map[string]struct {
+		pending map[int64]int64 // by server, the version that it has
+		steers  bool
+	}{
+		"a quorum":                   {map[int64]int64{1: version, 3: version}, true},
+		"one that lost its volume":   {map[int64]int64{1: version}, false},
+		"before the last removal":    {map[int64]int64{1: version - 1, 3: version - 1}, false},
+		"one of them before it, too": {map[int64]int64{1: version, 3: version - 1}, false},
+	} {
+		b := reigning(t, threeMembers(1<<32), nil)
+		b.p.committed = threeMembers(version)
+		b.p.manage(Managed{Wish: quorum.Wish{Self: 2, List: list}})
+		for _, id := range []int64{1, 3} {
+			b.step(Notified{From: id, Note: proto.Notification{State: proto.Following, Leader: 2}, Config: threeMembers(c.pending[id]),
+				Extra: &Extra{Plea: &Plea{Roles: list.Roles(), Pending: c.pending[id] != 0}}})
+		}
+		b.now += time.Second
+		if steers := b.p.Step(b.now, Tick{}).Steer != nil; steers != c.steers {
+			t.Errorf("%s: it steers: %v", name, steers)
+		}
+	}
+}

@@ -59,6 +59,8 @@ func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (bef
 			return nil, nil, fmt.Errorf("%w before every voter runs this version with members.managed", ErrMembersStay)
 		case h.Standing.Fixed != 0:
 			return nil, nil, fmt.Errorf("%w while server %d has a fixed list: run this version with members.managed there, or stop it", ErrMembersStay, h.Standing.Fixed)
+		case h.Standing.Unfenced != 0 && next != committed:
+			return nil, nil, fmt.Errorf("%w while server %d cannot replace its file myid: see its log, or stop it", ErrMembersStay, h.Standing.Unfenced)
 		case dryRun:
 			return before, next, nil
 		default:
