@@ -199,7 +199,9 @@ func (r recovery) serve(ctx context.Context, s *server.Server, cfg *config.Confi
 		case backup && h.Standing.Last > 0:
 			answer("this server has data. Run the command without --from, or empty all servers first")
 		case !backup && h.Standing.Last <= 0:
-			answer("this server has no data. Run the command on one that has, or with --from")
+			if h.Standing.Empty || time.Since(led) > cfg.SyncLimit() { // Last is also 0 as a search begins
+				answer("this server has no data. Run the command on one that has, or with --from")
+			}
 		case h.Standing.Outside != "":
 			answer("the other servers have another history: " + h.Standing.Outside + ". " + h.Standing.Remedy)
 		case h.Standing.LeftOut != 0:
