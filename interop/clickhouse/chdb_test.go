@@ -33,6 +33,7 @@ type house struct {
 	t   *testing.T
 	in  io.Writer
 	out *json.Decoder
+	log string // its file
 }
 
 const config = `<clickhouse>
@@ -40,6 +41,7 @@ const config = `<clickhouse>
 		<node><host>%s</host><port>%s</port></node>
 		<operation_timeout_ms>30000</operation_timeout_ms>
 	</zookeeper>
+	<logger><level>debug</level><log>%s</log><async>false</async></logger>
 	<keeper_map_path_prefix>/maps</keeper_map_path_prefix>
 	<allow_experimental_transactions>1</allow_experimental_transactions>
 	<send_crash_reports><enabled>false</enabled></send_crash_reports>
@@ -48,10 +50,10 @@ const config = `<clickhouse>
 // startHouse starts a ClickHouse that knows only the server at addr.
 func startHouse(t *testing.T, addr string) *house {
 	dir := t.TempDir()
-	file := filepath.Join(dir, "config.xml")
+	file, log := filepath.Join(dir, "config.xml"), filepath.Join(dir, "log")
 	host, port, err := net.SplitHostPort(addr)
 	must(t, err)
-	must(t, os.WriteFile(file, fmt.Appendf(nil, config, host, port), 0o600))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, config, host, port, log), 0o600))
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute) // also ends a query that hangs
 	cmd := exec.CommandContext(ctx, os.Getenv("CHDB_PYTHON"), "queries.py", filepath.Join(dir, "data"), file)
 	cmd.Env = append(os.Environ(), "AWS_EC2_METADATA_DISABLED=true") // it must talk only to the server
@@ -65,7 +67,7 @@ func startHouse(t *testing.T, addr string) *house {
 		cancel()
 		cmd.Wait()
 	})
-	h := &house{t, in, json.NewDecoder(out)}
+	h := &house{t, in, json.NewDecoder(out), log}
 	h.do("CREATE DATABASE d")
 	return h
 }

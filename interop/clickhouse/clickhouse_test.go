@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,10 +19,7 @@ import (
 // missing, and then after another change of the leader.
 func TestOnAFollower(t *testing.T) {
 	opt := options(t, map[string]string{"keeper.features": "true", "4lw.commands.whitelist": "*,hand"})
-	program, isPaddock := strings.CutSuffix(os.Getenv("SUT"), " server")
-	if !isPaddock {
-		t.Skip("the server under test is not paddock")
-	}
+	program := paddockProgram(t)
 	e := servertest.NewEnsemble(t, "ppp", opt)
 	e.Start()
 	e.Leader()
@@ -91,6 +90,54 @@ func TestWithoutTheKey(t *testing.T) {
 	if _, err := h.try("BEGIN TRANSACTION"); err == nil || !strings.Contains(err.Error(), "feature flags") {
 		t.Errorf("a transaction begins with the error %v", err)
 	}
+}
+
+// ClickHouse names the flags that it has read. So their numbers are checked also where the library
+// cannot be made to send the operation.
+func TestFlags(t *testing.T) {
+	h := startHouse(t, startWithKey(t).Addr())
+	h.fillMap("map")
+	log, err := os.ReadFile(h.log)
+	must(t, err)
+	var enabled []string
+	for _, m := range regexp.MustCompile(`feature flag (\w+): enabled`).FindAllSubmatch(log, -1) {
+		enabled = append(enabled, string(m[1]))
+	}
+	want := strings.Fields(`CHECK_NOT_EXISTS CHECK_STAT CREATE_IF_NOT_EXISTS FILTERED_LIST GET_CHILDREN_RECURSIVE
+		LIST_WITH_STAT_AND_DATA MAX_REQUEST_SIZE MULTI_READ MULTI_WATCHES REMOVE_RECURSIVE TRY_REMOVE`)
+	if slices.Sort(enabled); !slices.Equal(slices.Compact(enabled), want) {
+		t.Errorf("ClickHouse has found %s, want %s", enabled, want)
+	}
+}
+
+// ClickHouse names a request that is too large, and the server takes the largest that it sends.
+func TestLargestRequest(t *testing.T) {
+	h := startHouse(t, startWithKey(t).Addr())
+	h.do("CREATE TABLE d.map (k UInt64, v String) ENGINE = KeeperMap('/map') PRIMARY KEY k")
+	const insert, tooLarge = "INSERT INTO d.map SELECT 1, randomString(%d)", 1 << 20
+	_, err := h.try(fmt.Sprintf(insert, tooLarge))
+	_, text, _ := strings.Cut(fmt.Sprint(err), "Request size ")
+	var size, limit int
+	if fmt.Sscanf(text, "%d exceeds limit %d", &size, &limit); limit != 0xfffff {
+		t.Fatalf("a value of %d bytes: %v", tooLarge, err)
+	}
+	fits := tooLarge - (size - limit) - 4 // just before it sends, ClickHouse counts the frame's length too
+	h.do(fmt.Sprintf(insert, fits))
+	h.want("SELECT length(v) FROM d.map", fmt.Sprint(fits))
+}
+
+func startWithKey(t *testing.T) *servertest.Server {
+	opt := options(t, map[string]string{"keeper.features": "true"})
+	paddockProgram(t)
+	return servertest.Start(t, opt)
+}
+
+func paddockProgram(t *testing.T) string {
+	program, isPaddock := strings.CutSuffix(os.Getenv("SUT"), " server")
+	if !isPaddock {
+		t.Skip("the server under test is not paddock")
+	}
+	return program
 }
 
 // fillMap creates a KeeperMap of 1,000 rows, and returns the number of requests for the insert.
