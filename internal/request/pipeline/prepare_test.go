@@ -227,6 +227,28 @@ func TestCloseInFlight(t *testing.T) {
 	}
 }
 
+// Writes behind the end of a session see each parent without its children, in whatever order those came.
+func TestCloseChangesParents(t *testing.T) {
+	r := keeperRig(t)
+	ends, other := r.connect(), r.connect()
+	other.ask(proto.OpMulti, steps{mk("/a", 0), mk("/b", 0), mk("/b/stays", 0)})
+	for _, path := range []string{"/a/1", "/a/2", "/b/1", "/top", "/a/3", "/b/2", "/b/3"} {
+		ends.ask(proto.OpCreate, mk(path, proto.FlagEphemeral).rec)
+	}
+	ends.send(proto.OpCloseSession, &proto.CloseSessionTxn{})
+	ends.end()
+	var checks steps
+	for path, children := range map[string]int32{"/": 3, "/a": 0, "/b": 1} {
+		want := anyStat
+		want.NumChildren, want.Pzxid = children, r.p.LastProposed()
+		checks = append(checks, checkStat(path, -1, want))
+	}
+	if code := other.ask(proto.OpMulti, checks).outcome(proto.OpMulti); code != proto.OK {
+		t.Errorf("the parents give %v", code)
+	}
+	r.nothingInFlight()
+}
+
 // TestManyEphemeralsInFlight: a session may end with very many of them.
 func TestManyEphemeralsInFlight(t *testing.T) {
 	const count = 20_000

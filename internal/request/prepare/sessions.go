@@ -3,6 +3,8 @@
 package prepare
 
 import (
+	"slices"
+
 	"paddock/internal/data/tree"
 	"paddock/jute"
 	"paddock/proto"
@@ -14,20 +16,34 @@ func CreateSession(_ *Preparer, s *Step) (jute.Record, proto.Code) { return s.re
 // CloseSession prepares the end of a session and of its ephemeral znodes, including
 // those in flight.
 func CloseSession(p *Preparer, _ *Step) (jute.Record, proto.Code) {
-	id, paths := p.req.Session, []string{}
+	id := p.req.Session
 	candidates := p.view.Ephemerals(id)
 	if o := p.inflight.owned[id]; o != nil {
 		candidates = append(candidates, o.paths...)
 	}
+	paths := make([]string, 0, len(candidates))
+	p.inflight.queue = slices.Grow(p.inflight.queue, len(candidates))
+	up, gone := "", int32(0) // siblings tend to come together, and then change their parent once
 	for _, path := range candidates {
 		if node := p.get(path); node.exists && node.st.EphemeralOwner == id {
-			up, _ := tree.Split(path)
-			parent := p.get(up)
-			p.remove(path, up, &parent, &node)
-			paths = append(paths, path)
+			if dir, _ := tree.Split(path); dir != up {
+				p.disown(up, gone)
+				up, gone = dir, 0
+			}
+			p.put(path, &node, &state{})
+			paths, gone = append(paths, path), gone+1
 		}
 	}
+	p.disown(up, gone)
 	return &proto.CloseSessionTxn{Paths: nameable(paths, p.maxBody())}, proto.OK
+}
+
+// disown takes n children from the znode at path.
+func (p *Preparer) disown(path string, n int32) {
+	if n > 0 {
+		parent := p.get(path)
+		p.loseChildren(path, &parent, n)
+	}
 }
 
 // nameable returns as many of a session's paths as fit into room bytes. The applier
@@ -43,7 +59,7 @@ func nameable(paths []string, room int) []string {
 		return paths
 	}
 	seen := map[string]bool{}
-	var named, more []string
+	named, more := make([]string, 0, len(paths)), make([]string, 0, len(paths))
 	for _, p := range paths {
 		if up, _ := tree.Split(p); !seen[up] {
 			seen[up] = true

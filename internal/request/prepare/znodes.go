@@ -134,11 +134,15 @@ func Delete(p *Preparer, s *Step) (jute.Record, proto.Code) {
 
 // remove records that the znode at path, a child of up, is deleted.
 func (p *Preparer) remove(path, up string, parent, node *state) {
-	next := *parent
-	next.children--
-	next.st.Pzxid = max(next.st.Pzxid, p.zxid)
-	p.put(up, parent, &next)
+	p.loseChildren(up, parent, 1)
 	p.put(path, node, &state{})
+}
+
+func (p *Preparer) loseChildren(path string, parent *state, n int32) {
+	next := *parent
+	next.children -= n
+	next.st.Pzxid = max(next.st.Pzxid, p.zxid)
+	p.put(path, parent, &next)
 }
 
 // DeleteContainer prepares the removal of an empty container or an expired TTL znode.
