@@ -115,6 +115,7 @@ type Client struct {
 	timeoutMs int32
 	session   *session.Session
 	readOnly  bool // a server without a quorum accepted it
+	wroteMuch bool // its last write was above WritingMax; the reader's
 	ready     chan struct{}
 
 	// See keeper.go.

@@ -213,6 +213,7 @@ func (r *Reader) gather(c *Client, q *call) proto.Code {
 		p.largeBytes.Add(int64(w.large))
 	}
 	r.waitForQueue(c)
+	r.letOthersPass(c, w)
 	r.writes, r.bytes = append(r.writes, w), r.bytes+w.size()
 	c.gone = c.gone || q.op == proto.OpCloseSession
 	if c.gone || len(r.writes) >= batchWrites || r.bytes > batchBytes {
@@ -229,6 +230,20 @@ func (r *Reader) waitForQueue(c *Client) {
 	full := func() bool { return most > 0 && c.writeBytes.Load() > most || c.reads.Load() > readsQueued }
 	if full() {
 		r.wait(c, func() { c.waitWhile(full) })
+	}
+}
+
+// letOthersPass holds back a large write that follows another, until the writes in flight are
+// applied. They have waited behind the first. They would wait for this one too, since nothing can
+// be applied while it is prepared.
+func (r *Reader) letOthersPass(c *Client, w *request) {
+	most, again := r.p.terms.Load().WritingMax, c.wroteMuch
+	if c.wroteMuch = most > 0 && w.size() > most; c.wroteMuch && again && r.p.outstanding.reached(1) {
+		r.wait(c, func() {
+			c.blocked.Store(true)
+			r.p.outstanding.waitTurn(r.p.stopped.Load)
+			c.blocked.Store(false)
+		})
 	}
 }
 

@@ -58,6 +58,45 @@ func TestDrainReleasesReaders(t *testing.T) {
 	}
 }
 
+// A small write waits for one large write, not for the next one too.
+func TestSmallWritesPassBetweenLargeOnes(t *testing.T) {
+	r := newRig(t, func(o *Options) { o.WritingMax = 1000 })
+	much, little := r.connect(), r.connect()
+	large, small := set("/", strings.Repeat("x", 1001), -1), set("/", "", -1)
+	for _, s := range []struct {
+		*peer
+		step
+	}{{little, small}, {much, large}, {little, small}} { // a single large write does not wait
+		s.send(s.op, s.rec)
+		s.end()
+	}
+	r.commit(2)
+	done := much.sendInBackground(large)
+	testutil.Await(t, "the reader to wait", func() bool { return done() || r.p.outstanding.waiters.Load() > 0 && much.c.blocked.Load() })
+	if done() {
+		t.Fatal("the second large write is prepared before the small one is applied")
+	}
+	r.commit(1)
+	testutil.Await(t, "the second large write", done)
+	r.commitAll()
+	r.nothingInFlight()
+}
+
+func TestTurnIgnoresLaterRequests(t *testing.T) {
+	var g gauge
+	g.fallen.L = &g.mu
+	g.n.Add(2)
+	var done atomic.Bool
+	go func() {
+		g.waitTurn(func() bool { return false })
+		done.Store(true)
+	}()
+	testutil.Await(t, "the wait", func() bool { return g.waiters.Load() > 0 })
+	g.n.Add(5)
+	g.sub(2)
+	testutil.Await(t, "its end", done.Load)
+}
+
 // No later role sends the writes of a pipeline that drains, so Drain does not wait for one.
 func TestElectionEndsDrain(t *testing.T) {
 	t.Parallel()
