@@ -30,6 +30,7 @@ type state struct {
 	unfinished func(text string) bool
 	history    []string // oldest first
 	killed     []string // for Ctrl-Y, latest first
+	searched   string   // the text of the last search that was not given up
 
 	edit
 }

@@ -126,6 +126,9 @@ func TestKeys(t *testing.T) {
 		{"search ended by a key", "\x12one\x05!", "$ get /配置 one!|", edited},
 		{"search ended by Esc", "\x12one\x1b" + pause + "b", "$ get /配置 b|one", edited},
 		{"search given up", "new\x12one\x07", "$ new|", edited},
+		{"search repeated", "\x12配置\x05\x12\x12", "(search: 配置) get /|配置 one", edited},
+		{"search repeated forwards", "\x12配置\x12\x05\x13\x13", "(search: 配置) set /|配置 two", edited},
+		{"search not repeated once given up", "\x12ls\x05\x1b>\x12one\x07\x12\x05\x12\x12", "(search: ls) |ls /a", edited},
 		{"search run", "\x12one\r", "$ get /配置 one|", accepted},
 
 		{"Tab", "get /配 x" + left + left + "\t", "$ get /配置| x", edited},
@@ -147,6 +150,17 @@ func TestKeys(t *testing.T) {
 		if got := v.prompt + v.text[:v.cursor] + "|" + v.text[v.cursor:]; got != tc.want || outcome != tc.outcome {
 			t.Errorf("%s: %q and outcome %d, want %q and %d", tc.name, got, outcome, tc.want, tc.outcome)
 		}
+	}
+}
+
+func TestSearchIsRepeatedOnALaterLine(t *testing.T) {
+	s, _ := typeKeys("\x12one\r", func(*state) {})
+	s.history = append(s.history, "ls /b")
+	s.begin()
+	s.press(key{name: "ctrl-r"})
+	s.press(key{name: "ctrl-r"})
+	if v := s.view(); v.prompt+v.text != "(search: one) get /配置 one" {
+		t.Error(v)
 	}
 }
 

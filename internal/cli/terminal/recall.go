@@ -2,7 +2,10 @@
 
 package terminal
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // textAt returns the line of that age, with the edits that it has had since the last Enter.
 func (s *state) textAt(age int) string {
@@ -58,17 +61,23 @@ func (s *state) searchKey(k key) bool {
 		f.text = dropLast(f.text)
 		s.find(f.origin, 1)
 	case "ctrl-r":
-		s.find(s.age+1, 1)
+		s.findNext(1)
 	case "ctrl-s":
-		s.find(s.age-1, -1)
+		s.findNext(-1)
 	case "ctrl-g":
 		s.recall(f.origin)
 		s.line, s.search = f.line, nil
 	default:
-		s.search = nil
+		s.searched, s.search = cmp.Or(f.text, s.searched), nil
 		return false
 	}
 	return true
+}
+
+// findNext goes to the next line with the text of the search. Without a text it repeats the last search.
+func (s *state) findNext(step int) {
+	s.search.text = cmp.Or(s.search.text, s.searched)
+	s.find(s.age+step, step)
 }
 
 // find goes to the first line with the text of the search, from an age on.
