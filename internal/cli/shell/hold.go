@@ -139,10 +139,15 @@ func (s *shell) runHolding(ctx context.Context, c *zk.Client, a *arguments) erro
 		Path: program, Args: a.words[1:], Env: append(os.Environ(), fmt.Sprint("PADDOCK_FENCE=", h.Fence())),
 		Stdin: s.programInput(), Stdout: s.out.w, Stderr: s.err.w,
 		Left: timeLeft(c, h, min(goneWait, notice)), Notice: notice,
+		Resists: func(pid int) {
+			s.warn("warning: process %d of the program runs as another user and cannot be stopped, even if %s is lost. Waiting for its end.", pid, a.word(0))
+		},
 	}
 	s.lendTerminal()
 	status, err := cmd.Run(ctx)
 	switch cause := context.Cause(h.Context()); {
+	case err == guard.ErrEscaped:
+		return statusError{exitFailed, badf("The program has left a daemon behind that cannot be found. It runs on without %s.", a.word(0))}
 	case err == guard.ErrExpired && errors.Is(cause, recipes.ErrLost):
 		return statusError{exitLost, badf("Lost %s: another client has deleted the holder's znode. The program was stopped.", a.word(0))}
 	case err == guard.ErrExpired:

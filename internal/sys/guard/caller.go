@@ -1,30 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
-
 package guard
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"os/exec"
-	"slices"
-	"strconv"
-	"syscall"
 	"time"
 )
 
-// The guard sends reports over a socket. The caller answers each with a permit, but for the last.
+var errGuardDied = errors.New("the guard of the command has died, so the command was killed")
+
+// The guard sends reports over a link. The caller answers each with a permit, but for the last.
 type report struct {
-	First int // the command's process id, once it runs
+	First   int // the command's process id, once it runs
+	Resists int // a process that may not be killed, or 0
 
 	Last    bool // all processes are gone; only then are the next fields set
 	Status  int
 	Expired bool
+	Escaped bool
 	Error   string // why the command could not run
 }
 
@@ -36,14 +34,14 @@ type permit struct {
 
 // run starts the guard and answers it. interrupted reports whether SIGINT has ended ctx.
 func (c Command) run(ctx context.Context, interrupted func() bool) (int, error) {
-	f := family{mark: "PADDOCK_GUARD_" + rand.Text() + "=1"}
-	guard, link, err := c.startGuard(f.mark)
+	guard := &exec.Cmd{Env: c.Env, Stdin: c.Stdin, Stdout: c.Stdout, Stderr: c.Stderr}
+	f, link, err := startGuard(guard, append([]string{c.Path}, c.Args...))
 	if err != nil {
 		return 0, fmt.Errorf("cannot start the guard of the command: %w", err)
 	}
 	defer guard.Wait()
+	defer f.close()
 	defer link.Close()
-	f.guard = guard.Process.Pid
 	reports, answers := receive[report](link), json.NewEncoder(link)
 	ticks, done := time.Tick(tick(c.Notice)), ctx.Done()
 	p, expired := permit{Notice: c.Notice}, false
@@ -55,16 +53,19 @@ func (c Command) run(ctx context.Context, interrupted func() bool) (int, error) 
 			}
 		case <-ticks:
 			if c.Left() <= 0 { // the guard should have done this, but may be paused
-				expired = f.signal(syscall.SIGKILL) || expired
-				guard.Process.Signal(syscall.SIGCONT)
+				expired = f.kill() || expired
+				resume(guard.Process)
 			}
 		case r, ok := <-reports:
 			switch {
 			case !ok:
-				for f.guard = 0; f.signal(syscall.SIGKILL); {
+				for f.guard = 0; f.kill(); {
 					<-ticks
 				}
-				return 0, errors.New("the guard of the command has died, so the command was killed")
+				return 0, errGuardDied
+			case r.Last && r.Escaped:
+				guard.WaitDelay = time.Second // that process may keep a pipe of the output open
+				return r.Status, ErrEscaped
 			case r.Last && r.Error != "":
 				return 0, &exec.Error{Name: c.Args[0], Err: errors.New(r.Error)}
 			case r.Last && (r.Expired || expired):
@@ -72,42 +73,18 @@ func (c Command) run(ctx context.Context, interrupted func() bool) (int, error) 
 			case r.Last:
 				return r.Status, nil
 			}
+			if r.Resists != 0 && c.Resists != nil {
+				c.Resists(r.Resists)
+				c.Resists = nil
+			}
 			f.first, p.Left = r.First, c.Left()
 			answers.Encode(p) // if the guard is gone, the reports end
 		}
 	}
 }
 
-// startGuard starts the guard in a process group of its own, which Ctrl-C and Ctrl-Z do not reach.
-func (c Command) startGuard(mark string) (*exec.Cmd, *os.File, error) {
-	program, err := executable()
-	if err != nil {
-		return nil, nil, err
-	}
-	// The guard inherits its end under this number. ExtraFiles would take the user's descriptor 3 from the command.
-	ends, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer syscall.Close(ends[1])
-	syscall.CloseOnExec(ends[0])
-	guard := &exec.Cmd{
-		Path:  program,
-		Args:  append([]string{guardName, strconv.Itoa(ends[1]), strconv.Itoa(syscall.Getpgrp()), c.Path}, c.Args...),
-		Env:   append(slices.Clip(c.Env), mark),
-		Stdin: c.Stdin, Stdout: c.Stdout, Stderr: c.Stderr,
-
-		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
-	}
-	if err := guard.Start(); err != nil {
-		syscall.Close(ends[0])
-		return nil, nil, err
-	}
-	return guard, os.NewFile(uintptr(ends[0]), "guard"), nil
-}
-
 // receive returns the messages of the other process. It closes the channel when that is gone.
-func receive[T any](link *os.File) <-chan T {
+func receive[T any](link io.Reader) <-chan T {
 	messages := make(chan T)
 	go func() {
 		defer close(messages)
@@ -122,9 +99,9 @@ func receive[T any](link *os.File) <-chan T {
 	return messages
 }
 
-// A family is the processes of a command.
-type family struct {
-	guard int    // their ancestor; 0 if it has died
-	first int    // the command itself; 0 before it runs
-	mark  string // an entry of their environment, which finds them without the guard; or ""
+// kin is what a family knows on every system.
+type kin struct {
+	guard   int // the ancestor of the processes; 0 if it has died
+	first   int // the command itself; 0 before it runs
+	resists int // one that may not be killed, or 0
 }

@@ -3,9 +3,11 @@
 // Package guard runs a command for as long as a lease lasts. When the lease ends, neither the command
 // nor a process that it started is left.
 //
-// On Unix a second process of this program, the guard, starts the command and keeps the time. So the
-// promise also holds if the caller is killed or paused, and the caller takes over if the guard is. On
-// Windows a job object ends the processes with the caller, but a pause of the caller goes unnoticed.
+// A second process of this program, the guard, starts the command and keeps the time. So the promise
+// also holds if the caller is killed or paused, and the caller takes over if the guard is.
+//
+// The systems differ in type family, which finds and stops the processes. Linux and FreeBSD make the guard
+// the parent of their orphans, and Windows keeps them in a job. On macOS one can hide: see [ErrEscaped].
 package guard
 
 import (
@@ -27,6 +29,9 @@ const (
 // ErrExpired means that the command was stopped, or never started, because the lease was ending.
 var ErrExpired = errors.New("the lease has ended")
 
+// ErrEscaped means that a process of the command still runs, and that the guard cannot find it.
+var ErrEscaped = errors.New("a process has escaped")
+
 // A Command is a program with its lease.
 type Command struct {
 	Path           string   // as from exec.LookPath
@@ -37,7 +42,10 @@ type Command struct {
 	// Left returns how long the lease lasts from now, at least. Only one goroutine calls it at a time.
 	Left func() time.Duration
 	// Notice is how long before the end of the lease the processes get SIGTERM. At the end they get SIGKILL.
+	// Windows has no SIGTERM, so there they are killed at the notice.
 	Notice time.Duration
+	// Resists, if set, is told once of a process that may not be killed. Run waits for its end.
+	Resists func(pid int)
 }
 
 // Run runs the command, and returns when all its processes are gone. It stops them when ctx is done, and

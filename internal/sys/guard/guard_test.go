@@ -3,6 +3,7 @@
 package guard
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -10,29 +11,53 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
+	"strconv"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 )
 
-// With the first variable the test binary is a parent or a child. The second has the test's address.
-const roleVariable, addressVariable = "GUARD_TEST_ROLE", "GUARD_TEST_ADDRESS"
+// The first variable gives the test binary a role. The second has the test's address.
+// The third has words that change how the roles behave.
+const roleVariable, addressVariable, traitsVariable = "GUARD_TEST_ROLE", "GUARD_TEST_ADDRESS", "GUARD_TEST_TRAITS"
 
+func has(trait string) bool { return slices.Contains(strings.Fields(os.Getenv(traitsVariable)), trait) }
+
+// prepareChild may change how the parent starts its child.
+var prepareChild = func(*exec.Cmd) {}
+
+// A caller runs a parent, which starts a child. Those two live as long as their connections to the test.
+// They ignore SIGTERM, unless the child is willing.
 func TestMain(m *testing.M) {
 	Main()
 	role := os.Getenv(roleVariable)
-	if role == "" {
+	switch role {
+	case "":
 		os.Exit(m.Run())
+	case "caller":
+		c := command(os.Environ(), func() time.Duration { return 6 * time.Second })
+		fmt.Print(c.Run(context.Background()))
+		os.Exit(0)
+	case "echo":
+		input, _ := io.ReadAll(os.Stdin)
+		fmt.Printf("%s %q", input, os.Args[1:])
+		os.Exit(3)
 	}
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM)
-	if role == "child" && os.Getenv("GUARD_TEST_WILLING") != "" {
-		signal.Reset(syscall.SIGTERM)
+	if role == "parent" || !has("willing") {
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM)
 	}
 	conn, err := net.Dial("tcp", os.Getenv(addressVariable))
+	if err == nil {
+		_, err = fmt.Fprintln(conn, os.Getppid())
+	}
 	if err == nil && role == "parent" {
 		child := exec.Command(os.Args[0])
 		child.Env = append(os.Environ(), roleVariable+"=child")
+		child.Stdout = os.Stdout
+		prepareChild(child)
 		err = child.Start()
 	}
 	if err != nil {
@@ -43,58 +68,152 @@ func TestMain(m *testing.M) {
 	os.Exit(7)
 }
 
-// The command is a parent that ignores SIGTERM, and its child. Each lives as long as its connection to the test.
-func TestRun(t *testing.T) {
-	self, err := os.Executable()
+var self, _ = os.Executable()
+
+func command(env []string, left func() time.Duration) Command {
+	return Command{Path: self, Args: []string{self}, Env: append(env, roleVariable+"=parent"), Left: left, Notice: time.Second}
+}
+
+// A scene is the test's side of a parent and its child.
+type scene struct {
+	t             *testing.T
+	listener      *net.TCPListener
+	env           []string
+	left          atomic.Int64
+	parent, child net.Conn
+	guard         *os.Process
+}
+
+func newScene(t *testing.T, traits string) *scene {
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { l.Close() })
+	s := &scene{t: t, listener: l}
+	s.env = append(os.Environ(), addressVariable+"="+l.Addr().String(), traitsVariable+"="+traits, "GORACE=atexit_sleep_ms=0")
+	s.left.Store(int64(time.Hour))
+	return s
+}
+
+func (s *scene) command() Command {
+	return command(s.env, func() time.Duration { return time.Duration(s.left.Load()) })
+}
+
+// run starts c, and returns a function that checks its result.
+func (s *scene) run(c Command) (ends func(status int, err error)) {
+	result := make(chan string, 1)
+	go func() { result <- fmt.Sprint(c.Run(s.t.Context())) }()
+	s.meet()
+	return func(status int, err error) {
+		s.t.Helper()
+		select {
+		case got := <-result:
+			if want := fmt.Sprint(status, err); got != want {
+				s.t.Errorf("got %s, want %s", got, want)
+			}
+		case <-time.After(time.Minute):
+			s.t.Error("Run does not return")
+		}
+	}
+}
+
+// meet waits until both processes run.
+func (s *scene) meet() {
+	deadline := time.Now().Add(time.Minute)
+	s.listener.SetDeadline(deadline)
+	accept := func() (conn net.Conn, parent int) {
+		conn, err := s.listener.Accept()
+		s.must(err)
+		s.t.Cleanup(func() { conn.Close() })
+		conn.SetDeadline(deadline)
+		line, err := bufio.NewReader(conn).ReadString('\n')
+		s.must(err)
+		parent, err = strconv.Atoi(strings.TrimSpace(line))
+		s.must(err)
+		return conn, parent
+	}
+	var guard int
+	var err error
+	s.parent, guard = accept()
+	s.child, _ = accept()
+	s.guard, err = os.FindProcess(guard)
+	s.must(err)
+}
+
+func (s *scene) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *scene) endLease()  { s.left.Store(0) }
+func (s *scene) endParent() { s.parent.Write([]byte{0}) }
+
+// awaitEnd waits until both processes are gone.
+func (s *scene) awaitEnd() {
+	s.t.Helper()
+	for i, conn := range []net.Conn{s.parent, s.child} {
+		if _, err := io.ReadAll(conn); os.IsTimeout(err) {
+			s.t.Fatalf("process %d runs on", i)
+		}
+	}
+}
+
+func TestRun(t *testing.T) {
 	for _, tc := range []struct {
-		name, env string
-		end       func(left *atomic.Int64, parent net.Conn)
-		status    int
-		err       error
+		name, traits string
+		end          func(*scene)
+		status       int
+		err          error
 	}{
-		{"the lease ends", "", func(left *atomic.Int64, _ net.Conn) { left.Store(0) }, 137, ErrExpired},
-		{"the parent ends", "GUARD_TEST_WILLING=1", func(_ *atomic.Int64, parent net.Conn) { parent.Write([]byte{0}) }, 7, nil},
+		{"the lease ends", "", (*scene).endLease, 137, ErrExpired},
+		{"the parent ends", "willing", (*scene).endParent, 7, nil},
+		{"the guard is paused", "", func(s *scene) { s.must(pause(s.guard)); s.endLease() }, 137, ErrExpired},
+		{"the guard is killed", "", func(s *scene) { s.must(s.guard.Kill()) }, 0, errGuardDied},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer l.Close()
-			deadline := time.Now().Add(time.Minute)
-			l.SetDeadline(deadline)
-			var left atomic.Int64
-			left.Store(int64(time.Hour))
-			c := Command{
-				Path: self, Args: []string{self}, Env: append(os.Environ(), roleVariable+"=parent", addressVariable+"="+l.Addr().String()),
-				Left: func() time.Duration { return time.Duration(left.Load()) }, Notice: time.Second,
-			}
-			if tc.env != "" {
-				c.Env = append(c.Env, tc.env)
-			}
-			result := make(chan string, 1)
-			go func() { result <- fmt.Sprint(c.Run(context.Background())) }()
-			var conns [2]net.Conn
-			for i := range conns {
-				if conns[i], err = l.Accept(); err != nil {
-					t.Fatal(err)
-				}
-				defer conns[i].Close()
-				conns[i].SetDeadline(deadline)
-			}
-			tc.end(&left, conns[0])
-			for i, conn := range conns {
-				if _, err := io.ReadAll(conn); os.IsTimeout(err) {
-					t.Fatalf("process %d runs on", i)
-				}
-			}
-			if got, want := <-result, fmt.Sprint(tc.status, tc.err); got != want {
-				t.Errorf("got %s, want %s", got, want)
+			s := newScene(t, tc.traits)
+			ends := s.run(s.command())
+			tc.end(s)
+			s.awaitEnd()
+			ends(tc.status, tc.err)
+		})
+	}
+}
+
+// The caller's lease would never end.
+func TestCallerFails(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		mishap func(*os.Process) error
+		want   string
+	}{
+		{"paused", pause, fmt.Sprint(137, ErrExpired)},
+		{"killed", (*os.Process).Kill, ""},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			s, caller, out := newScene(t, ""), exec.CommandContext(t.Context(), self), new(strings.Builder)
+			caller.Env, caller.Stdout = append(s.env, roleVariable+"=caller"), out
+			s.must(caller.Start())
+			s.meet()
+			s.must(tc.mishap(caller.Process))
+			s.awaitEnd()
+			resume(caller.Process)
+			if caller.Wait(); out.String() != tc.want {
+				t.Errorf("got %q, want %q", out, tc.want)
 			}
 		})
+	}
+}
+
+func TestArgumentsAndStreamsPassTheGuard(t *testing.T) {
+	c, out, args := newScene(t, "").command(), new(strings.Builder), []string{"", "a b", `"c" d\`, "好"}
+	c.Args, c.Env, c.Stdin, c.Stdout = append(c.Args, args...), append(c.Env, roleVariable+"=echo"), strings.NewReader("input"), out
+	if status, err := c.Run(t.Context()); status != 3 || err != nil || out.String() != fmt.Sprintf("input %q", args) {
+		t.Error(status, err, out)
 	}
 }
 

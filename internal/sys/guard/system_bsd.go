@@ -11,15 +11,10 @@ import (
 
 func executable() (string, error) { return os.Executable() }
 
-// adopt returns the attributes of the command. Its own process group is the only portable way to find
-// its processes. The price is that they cannot read the terminal.
-func adopt(int) (*syscall.SysProcAttr, error) { return &syscall.SysProcAttr{Setpgid: true}, nil }
+// attributes gives the command a process group of its own, which helps to find its processes. The price is
+// that they cannot read the terminal.
+func attributes(int) *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 func sharesInterrupts() bool { return false }
 
 func returnTerminal(int) {}
-
-// signal sends sig to the command's process group, and reports whether that has members.
-func (f family) signal(sig syscall.Signal) bool {
-	return f.first != 0 && syscall.Kill(-f.first, sig) == nil
-}

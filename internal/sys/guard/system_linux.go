@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"os"
 	"os/signal"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -17,15 +16,16 @@ import (
 // executable returns a path that works even after an upgrade has replaced the file.
 func executable() (string, error) { return "/proc/self/exe", nil }
 
-// adopt makes the guard the parent of the command's orphans, so that no daemon escapes. It returns the
-// attributes of the command. On a terminal that joins the caller's process group, so that it can read there.
+// adopt makes the guard the parent of the command's orphans, so that no daemon escapes.
+func adopt() error { return unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) }
+
+// attributes returns those of the command. On a terminal that joins the caller's process group, so that it can read there.
 // Elsewhere it does not: Linux sends SIGHUP to a paused daemon when such a member of its group ends.
-func adopt(group int) (*syscall.SysProcAttr, error) {
+func attributes(group int) *syscall.SysProcAttr {
 	if _, ok := foreground(); !ok {
 		group = 0
 	}
-	err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
-	return &syscall.SysProcAttr{Setpgid: true, Pgid: group, Pdeathsig: syscall.SIGKILL}, err
+	return &syscall.SysProcAttr{Setpgid: true, Pgid: group, Pdeathsig: syscall.SIGKILL}
 }
 
 // sharesInterrupts reports whether Ctrl-C reaches the command as well as the caller.
@@ -57,46 +57,28 @@ func returnTerminal(group int) {
 	}
 }
 
-// signal sends sig to the guard's descendants and to the processes with the mark, parents first.
-// It reports whether there are any.
-func (f family) signal(sig syscall.Signal) (found bool) {
-	var members []int
-	children := map[int][]int{}
-	entries, _ := os.ReadDir("/proc")
+// processes reads each /proc/PID/stat, as in proc(5). A zombie is alive only while it has other threads.
+func processes() (table []process, err error) {
+	const state, ppid, pgrp, threads, start = 0, 1, 2, 17, 19 // of the fields after the name
+	entries, err := os.ReadDir("/proc")
 	for _, entry := range entries {
 		pid, err := strconv.Atoi(entry.Name())
-		if err != nil || pid == f.guard {
+		if err != nil {
 			continue
 		}
-		parent, alive := parentOf(pid)
-		switch {
-		case !alive:
-		case f.guard != 0 && parent == f.guard, f.guard == 0 && hasVariable(pid, f.mark):
-			members = append(members, pid)
-		default:
-			children[parent] = append(children[parent], pid)
+		stat, _ := os.ReadFile("/proc/" + entry.Name() + "/stat")
+		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+		if len(fields) <= start || fields[state] == "Z" && fields[threads] == "1" {
+			continue
 		}
+		parent, _ := strconv.Atoi(fields[ppid])
+		group, _ := strconv.Atoi(fields[pgrp])
+		born, _ := strconv.ParseInt(fields[start], 10, 64)
+		table = append(table, process{pid, parent, group, born})
 	}
-	for i := 0; i < len(members); i++ {
-		syscall.Kill(members[i], sig)
-		members = append(members, children[members[i]]...)
-	}
-	return len(members) > 0
+	return table, err
 }
 
-// parentOf reads /proc/PID/stat, as in proc(5). A zombie is alive only while it has other threads.
-func parentOf(pid int) (parent int, alive bool) {
-	const state, ppid, threads = 0, 1, 17 // of the fields after the name
-	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	if len(fields) <= threads {
-		return 0, false
-	}
-	parent, _ = strconv.Atoi(fields[ppid])
-	return parent, fields[state] != "Z" || fields[threads] != "1"
-}
-
-func hasVariable(pid int, entry string) bool {
-	environment, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
-	return entry != "" && slices.Contains(strings.Split(string(environment), "\x00"), entry)
+func environment(pid int) ([]byte, error) {
+	return os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
 }

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
-
 package guard
 
 import (
 	"encoding/json"
-	"errors"
+	"fmt"
 	"os"
 	"os/signal"
 	"runtime"
-	"strconv"
 	"syscall"
 	"time"
 )
@@ -23,19 +20,18 @@ func Main() {
 	if len(os.Args) < 5 || os.Args[0] != guardName {
 		return
 	}
-	fd, _ := strconv.Atoi(os.Args[1])
-	group, _ := strconv.Atoi(os.Args[2])
-	syscall.CloseOnExec(fd)
-	link := os.NewFile(uintptr(fd), "caller")
+	f, link := inherit(os.Args[1], os.Args[2])
 	// A service manager signals all processes at once. The command would inherit signal.Ignore.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM, os.Interrupt)
 	runtime.LockOSThread() // the signal for the parent's death belongs to the thread
 	w := &watcher{reports: json.NewEncoder(link), permits: receive[permit](link)}
-	if err := w.watch(os.Args[3], os.Args[4:], group); err != nil {
+	if err := w.watch(f, os.Args[3], os.Args[4:]); err != nil {
 		w.Error = err.Error()
 	}
 	w.Last = true
-	w.reports.Encode(w.report)
+	if w.reports.Encode(w.report) != nil && w.Escaped { // the caller is gone, and cannot say it
+		fmt.Fprintf(os.Stderr, "%s: %s has left a daemon behind that cannot be found\n", guardName, os.Args[4])
+	}
 	os.Exit(0)
 }
 
@@ -53,48 +49,52 @@ type watcher struct {
 }
 
 // watch starts the command, and returns when its last process is gone.
-func (w *watcher) watch(path string, args []string, group int) error {
+func (w *watcher) watch(f *family, path string, args []string) error {
 	w.ask()
 	p, ok := <-w.permits
 	if w.take(p, ok); time.Until(w.until) <= w.notice {
 		w.Expired = true
 		return nil
 	}
-	attr, err := adopt(group)
+	defer f.close()
+	endings, err := f.start(path, args)
 	if err != nil {
 		return err
 	}
-	defer returnTerminal(group)
-	first, err := os.StartProcess(path, args, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr}, Sys: attr})
-	if err != nil {
-		return errors.Unwrap(err)
-	}
-	w.First = first.Pid
-	f := family{guard: os.Getpid(), first: first.Pid}
-	statuses, ticks, running := reap(first.Pid), time.Tick(tick(w.notice)), true
+	w.First = f.first
+	ticks, running := time.Tick(tick(w.notice)), true
 	for w.ask(); ; w.enforce(f, running) {
 		select {
 		case p, ok := <-w.permits:
 			w.take(p, ok)
-		case status, ok := <-statuses:
+		case e, ok := <-endings:
 			switch {
 			case !ok:
-				running, statuses = false, nil
-			case status.Signaled():
-				running, w.Status, w.stopAt = false, 128+int(status.Signal()), time.Now()
-			case status.Exited():
-				running, w.Status, w.stopAt = false, status.ExitStatus(), time.Now()
-			case attr.Pgid == 0 && (status.StopSignal() == syscall.SIGTTIN || status.StopSignal() == syscall.SIGTTOU):
-				// Nobody would give its process group the terminal, so it would stay stopped and keep the lease.
-				w.Error, w.stopAt = "it cannot use the terminal here, and was stopped; redirect its input", time.Now()
+				running, endings = false, nil
+			case e.stuck != "":
+				w.Error, w.stopAt = e.stuck, time.Now()
+			default:
+				running, w.Status, w.stopAt = false, e.status, time.Now()
 			}
 		case <-ticks:
+			w.Resists = f.resists
 			w.ask()
+			f.track()
 		}
-		if statuses == nil && !f.signal(0) {
+		if endings != nil {
+			continue
+		}
+		if over, escaped := f.over(); over {
+			w.Escaped = escaped
 			return nil
 		}
 	}
+}
+
+// An ending says that the command's first process has ended, or that it cannot go on.
+type ending struct {
+	status int
+	stuck  string // why it cannot go on
 }
 
 func (w *watcher) ask() {
@@ -117,34 +117,15 @@ func (w *watcher) take(p permit, ok bool) {
 }
 
 // enforce sends the signals that are due. It repeats SIGKILL, because a process may fork meanwhile.
-func (w *watcher) enforce(f family, running bool) {
+func (w *watcher) enforce(f *family, running bool) {
 	now := time.Now()
 	ending := w.until.Sub(now) <= w.notice
 	w.Expired = w.Expired || ending && running
 	switch {
 	case !now.Before(w.until), !w.termed.IsZero() && now.Sub(w.termed) >= stopWait:
-		f.signal(syscall.SIGKILL)
+		f.kill()
 	case w.termed.IsZero() && (ending || !w.stopAt.IsZero() && !now.Before(w.stopAt)):
 		w.termed = now
-		f.signal(syscall.SIGTERM)
-		f.signal(syscall.SIGCONT) // a stopped process handles no signal
+		f.terminate()
 	}
-}
-
-// reap waits for all children. It sends the stops and the end of the first, and closes the channel after the last.
-func reap(first int) <-chan syscall.WaitStatus {
-	statuses := make(chan syscall.WaitStatus)
-	go func() {
-		defer close(statuses)
-		for {
-			var status syscall.WaitStatus
-			switch pid, err := syscall.Wait4(-1, &status, syscall.WUNTRACED, nil); {
-			case err == syscall.ECHILD:
-				return
-			case pid == first:
-				statuses <- status
-			}
-		}
-	}()
-	return statuses
 }
