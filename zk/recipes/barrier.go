@@ -31,10 +31,8 @@ func NewBarrier(c *zk.Client, path string, opts ...Option) *Barrier {
 
 // Set sets the barrier, unless it is set.
 func (b *Barrier) Set(ctx context.Context) error {
-	return b.withParents(ctx, b.path, func() error {
-		create := zk.CreateOp(b.path, []byte(b.id), b.acl, 0)
-		return ignore(b.receipts.commit(ctx, change{op: create, size: len(b.id)}), zk.ErrNodeExists)
-	})
+	create := change{op: zk.CreateOp(b.path, []byte(b.id), b.acl, 0), size: len(b.id)}
+	return ignore(b.withParents(ctx, b.path, func() error { return b.receipts.commit(ctx, create) }), zk.ErrNodeExists)
 }
 
 // Remove removes the barrier, if it is set.

@@ -4,6 +4,8 @@ package recipes
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -72,4 +74,45 @@ func TestParentACL(t *testing.T) {
 		_, err = w.admin.Set(w.ctx, "/services/billing/one", nil, zk.AnyVersion)
 		w.failsWith(err, zk.ErrNoAuth)
 	})
+}
+
+// A missing chroot is more often a wrong address or a wiped server than a wish.
+func TestNoRecipeCreatesTheChroot(t *testing.T) {
+	failure := func(_ any, err error) error { return err }
+	for _, path := range []string{"/", "/a", "/a/b"} {
+		for _, layout := range []Layout{Curator, Kazoo} {
+			calm(t, func(w *world) {
+				conn := NewConnector(func(ctx context.Context) (*zk.Client, error) {
+					return zk.Connect(ctx, w.server.Addr()+"/app", zk.WithDialer(w.server.Dial))
+				})
+				defer conn.Close()
+				c, in := w.current(conn), WithLayout(layout)
+				for name, err := range map[string]error{
+					"put":             NewQueue(c, path, in).Put(w.ctx, nil),
+					"put, lock path":  NewQueue(c, "/q", in, WithLockPath(path)).Put(w.ctx, nil),
+					"take":            failure(NewQueue(c, path, in).Take(w.ctx)),
+					"take, lock path": failure(NewQueue(c, "/q", in, WithLockPath(path)).Take(w.ctx)),
+					"value":           NewValue(c, path, in).Set(w.ctx, nil),
+					"counter":         failure(NewCounter(c, path, in).Add(w.ctx, 1)),
+					"barrier":         NewBarrier(c, path, in).Set(w.ctx),
+					"double barrier":  NewDoubleBarrier(c, path, 1, in).Enter(w.ctx),
+					"lock":            failure(NewLock(c, path, in).Acquire(w.ctx)),
+					"semaphore":       failure(NewSemaphore(c, path, 1, in).Acquire(w.ctx)),
+					"election":        failure(JoinElection(w.ctx, conn, path, in)),
+					"ephemeral":       failure(KeepEphemeral(w.ctx, conn, path, nil, in)),
+					"group":           failure(JoinGroup(w.ctx, conn, path, Member{ID: "a"}, in)),
+					"registry":        NewRegistry(conn, path).RegisterPermanent(w.ctx, Instance{Name: "a", ID: "a"}),
+				} {
+					if !errors.Is(err, zk.ErrNoNode) || strings.Count(fmt.Sprint(err), "the chroot /app does not exist") != 1 {
+						w.t.Errorf("%s at %s in layout %d: %v", name, path, layout, err)
+					}
+				}
+				w.shows(results(w.admin.Children(w.ctx, "/")), "[[zookeeper] <nil>]")
+
+				w.store("/app", "")
+				w.must(NewQueue(c, path, in).Put(w.ctx, nil))
+				w.must(NewBarrier(c, path, in).Set(w.ctx))
+			})
+		}
+	}
 }

@@ -33,19 +33,42 @@ func (b base) makeDir(ctx context.Context, dir string) (made bool, err error) {
 // create the client's chroot. Unlike [zk.Client.CreateWithParents] it takes any
 // transaction, makes containers, and continues after a lost connection.
 func (b base) withParents(ctx context.Context, path string, create func() error) error {
+	if path == "/" {
+		return b.refuseRoot(ctx)
+	}
 	dir, _ := split(path)
 	for made := false; ; {
 		err := create()
 		if made && errors.Is(err, zk.ErrNoAuth) {
 			return b.unmakeDir(ctx, dir, err)
 		}
-		if !errors.Is(err, zk.ErrNoNode) || dir == "/" {
+		if !errors.Is(err, zk.ErrNoNode) {
 			return err
+		}
+		if dir == "/" {
+			return b.noChroot(err)
 		}
 		if made, err = b.makeDir(ctx, dir); err != nil {
 			return err
 		}
 	}
+}
+
+// refuseRoot returns the error of a create of "/", without one. It would create a missing chroot.
+func (b base) refuseRoot(ctx context.Context) error {
+	return retry(ctx, func() error {
+		switch _, exists, err := b.c.Exists(ctx, "/"); {
+		case exists, errors.Is(err, zk.ErrNoAuth):
+			return &zk.Error{Op: "create", Path: "/", Code: zk.ErrNodeExists}
+		case err != nil:
+			return err
+		}
+		return b.noChroot(&zk.Error{Op: "create", Path: "/", Code: zk.ErrNoNode})
+	})
+}
+
+func (b base) noChroot(err error) error {
+	return fmt.Errorf("%w (the chroot %s does not exist, and recipes do not create it)", err, b.c.Chroot())
 }
 
 // unmakeDir deletes a new directory whose ACL has refused a child, since it would refuse a call
