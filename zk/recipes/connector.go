@@ -24,6 +24,7 @@ type Connector struct {
 	connect func(context.Context) (*zk.Client, error)
 	life    context.Context
 	end     context.CancelFunc
+	losses  *losses
 
 	turn gate
 	c    *zk.Client  // nil before the first session
@@ -37,7 +38,7 @@ type Connector struct {
 // session. That function calls [zk.Connect] and adds any credentials.
 func NewConnector(connect func(context.Context) (*zk.Client, error)) *Connector {
 	life, end := context.WithCancel(context.Background())
-	return &Connector{connect: connect, life: life, end: end, turn: newGate()}
+	return &Connector{connect: connect, life: life, end: end, losses: &losses{held: map[context.Context]bool{}}, turn: newGate()}
 }
 
 // Client returns the current client, or a new one if that has stopped.
@@ -64,7 +65,11 @@ func (conn *Connector) Client(ctx context.Context) (*zk.Client, error) {
 	}
 	conn.c = c
 	conn.used.Store(true)
-	go expireIfStranded(c)
+	lossesOf.Store(c, conn.losses)
+	go func() {
+		defer lossesOf.Delete(c)
+		expireIfStranded(c)
+	}()
 	return c, nil
 }
 
@@ -89,7 +94,8 @@ func expireIfStranded(c *zk.Client) {
 
 // Run calls f with the current client, and returns its result. If f fails and its session
 // has expired, Run calls it again with a new client. It also calls f again after
-// [zk.ErrLeaseExpired] and [ErrLost], the causes of a lost [Hold] or [Item].
+// [zk.ErrLeaseExpired] and [ErrLost], the causes of a lost [Hold] or [Item], and after
+// context.Canceled if one of those was lost during the call.
 //
 // So a lock, an election or a worker that f builds on c goes on through lost sessions.
 // The work of f must be safe to repeat. Run ends when ctx is done or the Connector is closed.
@@ -101,8 +107,9 @@ func (conn *Connector) Run(ctx context.Context, f func(c *zk.Client) error) erro
 		if again = recoverable(err) || conn.used.Load() && unreachable(err); err != nil {
 			return err
 		}
+		before := conn.losses.count()
 		err = f(c)
-		again = c.State() == zk.Expired || errors.Is(err, zk.ErrLeaseExpired) || errors.Is(err, ErrLost)
+		again = c.State() == zk.Expired || lost(err) || errors.Is(err, context.Canceled) && conn.losses.count() > before
 		return err
 	})
 }

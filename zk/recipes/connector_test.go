@@ -5,6 +5,7 @@ package recipes
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -59,7 +60,13 @@ func TestConnectorKeepsASessionThatReturns(t *testing.T) {
 	})
 }
 
+// The work may return the cause of its context, or the error.
 func TestRunTakesALockAgain(t *testing.T) {
+	t.Run("cause", func(t *testing.T) { testRunTakesALockAgain(t, context.Cause) })
+	t.Run("error", func(t *testing.T) { testRunTakesALockAgain(t, context.Context.Err) })
+}
+
+func testRunTakesALockAgain(t *testing.T, result func(context.Context) error) {
 	for name, lose := range map[string]func(*world, *zk.Client, *zktest.Route){
 		"expired": func(w *world, c *zk.Client, _ *zktest.Route) { w.expire(c) },
 		"deleted": func(w *world, _ *zk.Client, _ *zktest.Route) { w.must(w.admin.DeleteAll(w.ctx, "/l")) },
@@ -83,12 +90,59 @@ func TestRunTakesALockAgain(t *testing.T) {
 						lose(w, c, route)
 						<-h.Context().Done()
 					}
-					return context.Cause(h.Context())
+					return result(h.Context())
 				}))
 				w.shows(results(calls, w.dump("/l")), "[2 []]")
 			})
 		})
 	}
+}
+
+// This work also derives a context, wraps its error, and forgets to release the item.
+func TestRunTakesAnItemAgain(t *testing.T) {
+	calm(t, func(w *world) {
+		conn, _ := w.routed()
+		w.must(NewQueue(w.admin, "/q").Put(w.ctx, nil))
+		calls := 0
+		w.must(conn.Run(w.ctx, func(c *zk.Client) error {
+			item, err := NewQueue(c, "/q").Take(w.ctx)
+			if err != nil {
+				return err
+			}
+			if calls++; calls > 1 {
+				return item.Ack(w.ctx)
+			}
+			ctx, cancel := context.WithTimeout(item.Context(), time.Minute)
+			defer cancel()
+			w.must(w.admin.DeleteAll(w.ctx, "/q-locks"))
+			<-ctx.Done()
+			return fmt.Errorf("the job failed: %w", ctx.Err())
+		}))
+		w.shows(results(calls, w.dump("/q")), "[2 []]")
+	})
+}
+
+// An earlier loss does not explain a later cancellation, and no loss explains an error of the work's own.
+func TestRunEndsAfterALoss(t *testing.T) {
+	calm(t, func(w *world) {
+		conn, _ := w.routed()
+		own := errors.New("the work is done")
+		for _, want := range []error{own, context.Canceled} {
+			calls := 0
+			w.failsWith(conn.Run(w.ctx, func(c *zk.Client) error {
+				calls++
+				h, err := NewLock(c, "/l").Acquire(w.ctx)
+				w.must(err)
+				if want == own {
+					w.must(w.admin.DeleteAll(w.ctx, "/l"))
+					<-h.Context().Done()
+				}
+				w.must(h.Release(w.ctx))
+				return want
+			}), want)
+			w.shows(calls, "1")
+		}
+	})
 }
 
 func TestRunEnds(t *testing.T) {

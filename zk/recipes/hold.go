@@ -75,8 +75,8 @@ func (b base) hold(ctx context.Context, grants ...grant) (*Hold, error) {
 		b.discardGrants(grants)
 		return nil, err
 	}
-	held, cancel := context.WithCancelCause(lease)
-	h := &Hold{b, grants, holdContext{held, lease}, cancel, endLease}
+	held, cancel := newHoldContext(b.c, lease)
+	h := &Hold{b, grants, held, cancel, endLease}
 	for _, g := range grants {
 		go h.watch(g.path)
 	}
@@ -108,6 +108,14 @@ func (b base) discardGrants(grants []grant) {
 type holdContext struct {
 	context.Context
 	lease context.Context
+}
+
+func newHoldContext(c *zk.Client, lease context.Context) (holdContext, context.CancelCauseFunc) {
+	held, cancel := context.WithCancelCause(lease)
+	if l, ok := lossesOf.Load(c); ok {
+		l.(*losses).follow(held)
+	}
+	return holdContext{held, lease}, cancel
 }
 
 func (c holdContext) Err() error {

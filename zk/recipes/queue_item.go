@@ -160,9 +160,8 @@ func (q *queue) open(ctx context.Context, e entry, with ...zk.Op) (*Item, error)
 	if it.Data, it.stored = items[0], slices.Clone(items[0]); len(items) > 1 {
 		it.ack.op = zk.SetOp(path, encodeItems(items[1:]...), zk.AnyVersion)
 	}
-	held, cancel := context.WithCancelCause(lease)
-	it.ctx, it.cancel = holdContext{held, lease}, cancel
-	go func() { cancel(cl.awaitLoss(held)) }()
+	it.ctx, it.cancel = newHoldContext(q.c, lease)
+	go func() { it.cancel(cl.awaitLoss(it.ctx.Context)) }()
 	return it, nil
 }
 
