@@ -72,11 +72,12 @@ func (r *receipts) commitWith(ctx context.Context, ch change) (refused bool, err
 	receipt, op := create()
 	ops = append(ops, op)
 	unknown := false // whether a failed attempt may have been applied
+	size := sizeCheck{size: ch.size}
 	err = retry(ctx, func() error {
 		results, err := r.c.Multi(ctx, ops...)
 		if transient(err) || ctx.Err() != nil {
 			unknown = true
-			return checkSize(err, ch.size)
+			return size.check(err)
 		}
 		if err != nil && unknown {
 			// The refusal came after the earlier attempts, so this read sees them.
@@ -96,11 +97,12 @@ func (r *receipts) commitWith(ctx context.Context, ch change) (refused bool, err
 
 func (r *receipts) commitWithout(ctx context.Context, ch change) error {
 	var lost error // of an attempt that may have been applied
+	size := sizeCheck{size: ch.size}
 	return retry(ctx, func() error {
 		results, err := r.c.Multi(ctx, ch.op)
 		if transient(err) && !errors.Is(err, zk.ErrNotReadOnly) && !errors.Is(err, zk.ErrThrottled) {
 			if lost = err; ch.versioned {
-				return checkSize(err, ch.size)
+				return size.check(err)
 			}
 		} else if err == nil || lost == nil || len(results) == 0 {
 			return err
@@ -123,14 +125,24 @@ func isBookkeeping(n Node) bool {
 	return n.Stat.EphemeralOwner != 0 && len(n.Data) == 0 && bookkeepingName.MatchString(n.Path)
 }
 
-// safeSize is the default of jute.maxbuffer, less some room for paths and ACLs.
-const safeSize = 1<<20 - 4096
+const (
+	// safeSize is the default of jute.maxbuffer, less some room for paths and ACLs.
+	safeSize = 1<<20 - 4096
+	// A write above smallSize is given up after lossesMax lost connections, since a server may have a lower limit.
+	smallSize, lossesMax = 1 << 10, 10
+)
 
-// checkSize makes the loss of a connection final if it followed a large write. A
-// server refuses such a request by closing the connection, on every attempt.
-func checkSize(err error, size int) error {
-	if size > safeSize && errors.Is(err, zk.ErrConnectionLoss) {
-		return fmt.Errorf("%w: %d bytes may exceed the server's jute.maxbuffer: %v", ErrUnknownOutcome, size, err)
+// A sizeCheck follows the attempts at one write. A server refuses a request that is too
+// large by closing the connection, on every attempt.
+type sizeCheck struct{ size, losses int }
+
+// check makes the loss of a connection final if the size is its likely cause.
+func (s *sizeCheck) check(err error) error {
+	if !errors.Is(err, zk.ErrConnectionLoss) {
+		return err
+	}
+	if s.losses++; s.size > safeSize || s.size > smallSize && s.losses >= lossesMax {
+		return fmt.Errorf("%w: %d bytes may exceed the server's jute.maxbuffer: %v", ErrUnknownOutcome, s.size, err)
 	}
 	return err
 }
@@ -139,9 +151,9 @@ func checkSize(err error, size int) error {
 // applies changes in the same transaction, and reports whether it found the znode.
 func (b base) removeOwn(ctx context.Context, path string, own func([]byte, zk.Stat) bool, changes ...change) (found bool, err error) {
 	var ops []zk.Op
-	size := 0
+	var size sizeCheck
 	for _, ch := range changes {
-		ops, size = append(ops, ch.op), size+ch.size
+		ops, size.size = append(ops, ch.op), size.size+ch.size
 	}
 	err = retry(ctx, func() error {
 		data, stat, err := b.latest(ctx, path)
@@ -150,7 +162,7 @@ func (b base) removeOwn(ctx context.Context, path string, own func([]byte, zk.St
 		}
 		found = true
 		_, err = b.c.Multi(ctx, append(ops, zk.DeleteOp(path, zk.AnyVersion))...)
-		return checkSize(err, size)
+		return size.check(err)
 	})
 	return found, err
 }

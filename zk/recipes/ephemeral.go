@@ -27,11 +27,12 @@ type EphemeralNode struct {
 
 type nodeUpdate struct {
 	data []byte
+	size sizeCheck
 	done chan error
 }
 
 func newNodeUpdate(data []byte) *nodeUpdate {
-	return &nodeUpdate{append([]byte{}, data...), make(chan error, 1)}
+	return &nodeUpdate{append([]byte{}, data...), sizeCheck{size: len(data)}, make(chan error, 1)}
 }
 
 // errOccupied means that the znode will be free when another session ends.
@@ -136,7 +137,7 @@ func (n *EphemeralNode) restore(ctx context.Context) error {
 	if u == nil {
 		return n.write(ctx, n.data)
 	}
-	err := checkSize(n.write(ctx, u.data), len(u.data))
+	err := u.size.check(n.write(ctx, u.data))
 	if recoverable(err) || sessionOver(err) || err == errOccupied || ctx.Err() != nil {
 		return err
 	}

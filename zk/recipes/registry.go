@@ -49,10 +49,11 @@ func (r *Registry) RegisterPermanent(ctx context.Context, in Instance) error {
 	if err != nil {
 		return err
 	}
+	size := sizeCheck{size: len(data)}
 	return r.conn.do(ctx, func(c *zk.Client) error {
 		for b := r.service(c, in.Name); ; {
 			if _, err := b.create(ctx, path, data, 0); !errors.Is(err, zk.ErrNodeExists) {
-				return checkSize(err, len(data))
+				return size.check(err)
 			}
 			stat, _, err := b.c.Exists(ctx, path)
 			if err != nil {
@@ -62,7 +63,7 @@ func (r *Registry) RegisterPermanent(ctx context.Context, in Instance) error {
 				return fmt.Errorf("recipes: the instance %s is not permanent: %w", path, zk.ErrNodeExists)
 			}
 			if _, err := b.c.Set(ctx, path, data, zk.AnyVersion); !errors.Is(err, zk.ErrNoNode) {
-				return err
+				return size.check(err)
 			}
 		}
 	})

@@ -104,6 +104,7 @@ func (b base) createProtected(ctx context.Context, prefix string, data []byte, f
 		return "", err
 	}
 	unknown := false // whether an attempt may have succeeded
+	size := sizeCheck{size: len(data)}
 	err = retry(ctx, func() error {
 		if unknown {
 			if path, err = b.find(ctx, prefix); path != "" || err != nil {
@@ -112,7 +113,7 @@ func (b base) createProtected(ctx context.Context, prefix string, data []byte, f
 		}
 		path, err = b.create(ctx, prefix, data, flags)
 		unknown = transient(err) || ctx.Err() != nil
-		return err
+		return size.check(err)
 	})
 	if err != nil && unknown {
 		cleanUp(func(ctx context.Context) {
