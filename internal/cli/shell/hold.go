@@ -187,6 +187,7 @@ func (s *shell) acquire(ctx context.Context, c *zk.Client, a *arguments) (*recip
 	case errors.Is(err, recipes.ErrBusy), limited.Err() != nil:
 		return nil, statusError{exitBusy, badf("Did not get %s in time. The program has not run.", path)}
 	}
+	s.warnOfChroot(err)
 	return nil, err
 }
 

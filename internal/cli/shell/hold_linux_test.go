@@ -135,6 +135,8 @@ func TestLockStatuses(t *testing.T) {
 		{"lock -t 5 /l -- true", exitFailed, "", "such as 30s"},
 		{"elect l -- true", exitFailed, "", "must start with /"},
 		{"lock /l/ -- true", exitFailed, "", "must not end with /"},
+		{"-server " + server.Addr() + "/none lock / -- true", exitFailed, "", "the chroot does not exist"},
+		{"-server " + server.Addr() + "/none elect /a/b -- true", exitFailed, "", "the chroot does not exist"},
 		{"-server 127.0.0.1:1 elect /l -- true", exitFailed, "", "connection refused"},
 	} {
 		stdout, stderr, status := lines(t.Context(), "input", split("-server "+server.Addr()+" "+tc.args)...)

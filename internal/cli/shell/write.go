@@ -75,6 +75,7 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	var created zk.OpResult
 	if a.has('p') {
 		created, err = s.c.CreateWithParents(ctx, op, zk.OpenACL)
+		s.warnOfChroot(err)
 	} else {
 		created, err = s.c.Async(ctx, op).Wait()
 	}
@@ -89,6 +90,13 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 		s.warn("warning: %s is ephemeral and ends with this command's session, now", path)
 	}
 	return s.answer(object{"path": path})
+}
+
+// warnOfChroot explains an error of a command that creates parents. Only the chroot can be missing then.
+func (s *shell) warnOfChroot(err error) {
+	if errors.Is(err, zk.ErrNoNode) {
+		s.warn("warning: the chroot does not exist; connect without it, and create it")
+	}
 }
 
 func runSet(ctx context.Context, s *shell, a *arguments) error {
