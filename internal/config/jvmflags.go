@@ -43,15 +43,16 @@ func readJVMFlags(env func(string) string, shell func(*Script), dir string) jvmF
 		v.source(filepath.Join(dir, "java.env"))
 	}
 	f.take(v)
-	f.javaOptions(v.get("JAVA_TOOL_OPTIONS"))
-	f.javaOptions(v.get("JDK_JAVA_OPTIONS"))
-	if off := v.get("ZOO_DATADIR_AUTOCREATE_DISABLE"); off.value != "" {
-		f.props = append(f.props, jvmProperty{"zookeeper.datadir.autocreate", "false", off.origin})
+	for _, name := range commandLine {
+		if off := v.get("ZOO_DATADIR_AUTOCREATE_DISABLE"); name == flagVars[0] && off.value != "" {
+			f.props = append(f.props, jvmProperty{"zookeeper.datadir.autocreate", "false", off.origin})
+		}
+		if slices.Contains(flagVars, name) {
+			f.add(v.get(name))
+		} else {
+			f.javaOptions(v.get(name))
+		}
 	}
-	for _, name := range flagVars {
-		f.add(v.get(name))
-	}
-	f.javaOptions(v.get("_JAVA_OPTIONS"))
 
 	for _, name := range flagVars {
 		f.warnUnused(shellVar{value: env(name), origin: Origin{File: name}}, fmt.Sprintf("%s overwrites the variable", v.get(name).origin))
@@ -90,8 +91,8 @@ func isSetting(property string) bool {
 	return r != nil && (prefixed || r.spell == bare || r.spell == bareAlso)
 }
 
-// javaOptions reads a variable that the JVM itself reads. Such a variable often applies to all programs on a
-// machine, so only its ZooKeeper settings are kept.
+// javaOptions reads a variable that is meant for the JVM or for Kafka's scripts. Such a variable often applies to
+// other programs too, so only its ZooKeeper settings are kept.
 func (f *jvmFlags) javaOptions(from shellVar) {
 	var other jvmFlags
 	other.add(from)

@@ -112,3 +112,20 @@ func TestBlankAfterD(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestVariablesOfKafkasScripts(t *testing.T) {
+	const others = "-name zookeeper -loggc -Xmx1g -Dcom.sun.management.jmxremote=true "
+	for name, wins := range map[string]bool{"KAFKA_HEAP_OPTS": false, "KAFKA_JVM_PERFORMANCE_OPTS": false, "KAFKA_GC_LOG_OPTS": false,
+		"KAFKA_JMX_OPTS": false, "KAFKA_LOG4J_OPTS": false, "EXTRA_ARGS": true} {
+		vars := map[string]string{"KAFKA_OPTS": "-Dzookeeper.snapCount=5",
+			name: others + "-Dzookeeper.snapCount=6 -Dzookeeper.sessionRequireClientSASLAuth=true -javaagent:jmx_prometheus_javaagent.jar=7071:zk.yaml"}
+		c, _, err := load(t, "clientPort=2181\nsaslUser.a=b\n", func(s *Source) { s.Env = func(name string) string { return vars[name] } })
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c.Given["sessionRequireClientSASLAuth"].Value != "true" || (c.SnapCount == 6) != wins ||
+			len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "jmxNames=on") {
+			t.Errorf("%s: got %v, and the warnings %q", name, c.Given, c.Warnings)
+		}
+	}
+}

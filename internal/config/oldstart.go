@@ -39,8 +39,8 @@ func (f *jvmFlags) oldStart(now *shellVars, dir string) {
 		old.source(file)
 	}
 	f.take(old)
-	for _, name := range []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"} {
-		if _, ok := old.set[name]; ok {
+	for _, name := range commandLine {
+		if _, ok := old.set[name]; ok && !slices.Contains(flagVars, name) {
 			f.javaOptions(old.get(name))
 		}
 	}

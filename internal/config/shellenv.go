@@ -51,9 +51,13 @@ func (v *shellVars) get(name string) shellVar {
 // flagVars are the variables whose flags reach the server by way of the scripts of Debian, Kafka and Apache.
 var flagVars = []string{"JAVA_OPTS", "KAFKA_OPTS", "SERVER_JVMFLAGS", "JVMFLAGS"}
 
+// commandLine has flagVars, the JVM's own variables and the others of Kafka's scripts, in the order in which Java gets them.
+var commandLine = []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS",
+	"KAFKA_GC_LOG_OPTS", "KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "JAVA_OPTS", "KAFKA_OPTS", "EXTRA_ARGS", "SERVER_JVMFLAGS",
+	"JVMFLAGS", "_JAVA_OPTIONS"}
+
 // optionVars are all variables that are searched for settings.
-var optionVars = append([]string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "ZOO_DATADIR_AUTOCREATE_DISABLE"},
-	flagVars...)
+var optionVars = append([]string{"ZOO_DATADIR_AUTOCREATE_DISABLE"}, commandLine...)
 
 // source reads a script if there is one, as a shell's "." does. It warns of a statement that is not a plain
 // assignment only if the statement may change one of optionVars.
