@@ -52,6 +52,15 @@ func hintPath(s string) string {
 	return ""
 }
 
+// hintFileOnly returns a hint if a system property seems to mean a key that no property sets, or "".
+func hintFileOnly(property string) string {
+	key := suggest(property)
+	if r := find(key); r != nil && r.spell == fileOnly {
+		return "; set " + printable(key) + " in the configuration file"
+	}
+	return ""
+}
+
 // HintMissing returns a suffix for the message that a configuration file is missing, or "".
 func HintMissing(file string) string {
 	sample := filepath.Join(filepath.Dir(file), "zoo_sample.cfg")

@@ -48,6 +48,9 @@ func TestQuotedFlags(t *testing.T) {
 		{"apostrophe", `-Dnote=it's -Dzookeeper.snapCount=5`, 5, ""},
 		{"another variable", `$SERVER_JVMFLAGS $MORE -Dzookeeper.snapCount=5`, 5, "JVMFLAGS: $MORE is not replaced by its value here"},
 		{"blank in a value", `-Dzookeeper.4lw.commands.whitelist=stat, ruok -Dzookeeper.snapCount=5`, 5, "-Dzookeeper.4lw.commands.whitelist ends at the first blank"},
+		{"file only", `-DmetricsProvider.jmxNames=on`, 100000, "-DmetricsProvider.jmxNames has no effect; set metricsProvider.jmxNames in the configuration file"},
+		{"file only, misspelt", `-Dticktime=5`, 100000, "-Dticktime has no effect; set tickTime in the configuration file"},
+		{"file only, with the prefix", `-Dzookeeper.ticktime=5`, 100000, "has no effect; set tickTime in the configuration file"},
 		{"other letters", `-Djute.maxBuffer=5 -Dsnapcount=5`, 100000, "JVMFLAGS: -Djute.maxBuffer has no effect; did you mean -Djute.maxbuffer?\nJVMFLAGS: -Dsnapcount has no effect; did you mean -Dzookeeper.snapCount?"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -191,6 +191,8 @@ func (l *loader) collectProperties() (unread []jvmProperty) {
 			l.pick(s)
 		case r != nil && r.spell == prefixed:
 			l.warn("%s: -D%s has no effect; write -Dzookeeper.%s", p.origin, p.name, p.name)
+		case hintFileOnly(p.name) != "":
+			l.warn("%s: -D%s has no effect%s", p.origin, nameOnly(p.name), hintFileOnly(p.name))
 		case suggest(p.name) != "":
 			l.warn("%s: -D%s has no effect; did you mean %s?", p.origin, nameOnly(p.name), find(suggest(p.name)).option(suggest(p.name)))
 		default:
@@ -312,7 +314,11 @@ func (l *loader) unknown(s setting) {
 		l.warn("%s: %s has no effect, as in Apache ZooKeeper: write %s", s.origin, name, printable(rest))
 		return
 	}
-	l.warn("%s: %s is not a known key and has no effect%s", s.origin, name, didYouMean(s.key))
+	hint := didYouMean(s.key)
+	if s.property != "" {
+		hint = cmp.Or(hintFileOnly(s.key), hint)
+	}
+	l.warn("%s: %s is not a known key and has no effect%s", s.origin, name, hint)
 }
 
 // warnUnhonoured warns of the settings that are not honoured, in one line for each reason.
