@@ -28,6 +28,7 @@ type BallotOptions struct {
 	Own       []quorum.Addr
 	BindRetry int           // attempts to listen; 0: for ever
 	BindDelay time.Duration // between them; 0: 1 s
+	NameWait  time.Duration // for so long, attempts do not count if a name does not resolve; 0: 1 min
 
 	ConnectTimeout   time.Duration // per address, after its name is resolved; 0: the system's
 	HandshakeTimeout time.Duration // for the whole handshake and for each write; 0: none
@@ -83,6 +84,7 @@ const (
 // ends.
 func OpenBallots(ctx context.Context, opt BallotOptions) (*Ballots, error) {
 	opt.BindDelay = cmp.Or(opt.BindDelay, time.Second)
+	opt.NameWait = cmp.Or(opt.NameWait, time.Minute)
 	opt.BackWithin = cmp.Or(opt.BackWithin, 5*time.Second)
 	b := &Ballots{opt: opt, port: port{shared: opt.Options, maxStrangers: electionStrangers}}
 	b.begin(opt.Own)
@@ -111,19 +113,27 @@ type bindError struct{ why error }
 func (e *bindError) Error() string   { return e.why.Error() }
 func (e *bindError) Unwrap() []error { return []error{ErrElectionPort, e.why} }
 
-// bind opens the port, in up to BindRetry attempts.
+// bind opens the port, in up to BindRetry attempts. It first waits for its own name, which
+// a container often gets only after its start.
 func (b *Ballots) bind(ctx context.Context, own []quorum.Addr) error {
 	const name = "election port"
-	for try := 1; ; try++ {
+	began, warned := time.Now(), false
+	for try := 0; ; {
 		lns, err := b.listenAll(name, b.listenAddrs(own, electionPort))
 		if len(lns) > 0 {
 			b.warnLoopback(own[0].Host, lns[0].Addr())
 			return b.serve(ctx, name, lns, b.greet)
 		}
-		if try == b.opt.BindRetry {
+		if _, unresolved := errors.AsType[*net.DNSError](err); unresolved && time.Since(began) < b.opt.NameWait {
+			if !warned {
+				b.opt.Logger.Warn("this server's own name does not resolve yet", "err", err, "waits_up_to", b.opt.NameWait)
+			}
+			warned = true
+		} else if try++; try == b.opt.BindRetry {
 			return &bindError{fmt.Errorf("%d attempts to listen failed: %w", try, err)}
+		} else {
+			b.opt.Logger.Warn("the election port could not be opened", "err", err, "attempt", try, "again_in", b.opt.BindDelay)
 		}
-		b.opt.Logger.Warn("the election port could not be opened", "err", err, "attempt", try, "again_in", b.opt.BindDelay)
 		if !sleep(ctx, b.opt.BindDelay) {
 			return fmt.Errorf("%w; the last attempt: %w", ctx.Err(), err)
 		}

@@ -485,6 +485,32 @@ func TestBindIsRetried(t *testing.T) {
 	b.Close()
 }
 
+func TestOwnNameIsWaitedFor(t *testing.T) {
+	tries, late := 0, 10
+	opt := BallotOptions{Sid: 5, Options: Options{Logger: quietLog()}, Own: []quorum.Addr{elsewhere}, BindRetry: 3, BindDelay: time.Millisecond}
+	then := func(string) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
+	opt.Listen = func(a string) (net.Listener, error) {
+		if tries++; tries <= late {
+			return nil, &net.OpError{Op: "listen", Err: &net.DNSError{Err: "no such host", Name: "zoo5", IsNotFound: true}}
+		}
+		return then(a)
+	}
+	b, err := OpenBallots(t.Context(), opt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.Close()
+
+	tries, then = 0, refuse
+	if _, err := OpenBallots(t.Context(), opt); !errors.Is(err, ErrElectionPort) || tries != late+3 {
+		t.Errorf("a late name and a port in use: %v after %d tries", err, tries)
+	}
+	late, opt.NameWait = 1<<30, 20*time.Millisecond
+	if _, err := OpenBallots(t.Context(), opt); !errors.Is(err, ErrElectionPort) || !strings.Contains(err.Error(), "zoo5") {
+		t.Errorf("a name that never comes: %v", err)
+	}
+}
+
 func TestCloseEndsEverything(t *testing.T) {
 	noLeak(t)
 	dir := newDirectory()
