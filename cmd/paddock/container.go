@@ -3,13 +3,9 @@
 package main
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"io/fs"
-	"log/slog"
 	"os"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -46,6 +42,7 @@ This is the default command of paddock's image.`,
 				return &exitError{2, err}
 			}
 			f.base, f.recovery, f.warnings = setup.Defaults(), recoveryOf(setup.Get), setup.Warnings
+			f.base["members.managed"] = "true" // also beside a mounted zoo.cfg
 			if f.record = setup; setup.Founded() {
 				f.keys["members.found"] = "false"
 			}
@@ -55,45 +52,4 @@ This is the default command of paddock's image.`,
 	cmd.Flags().AddFlagSet(server.LocalFlags())
 	cmd.AddCommand(recoverCommand(), healthCommand())
 	return cmd
-}
-
-// A record says whether an ensemble of a container's installation has served.
-type record interface {
-	MayFound(ctx context.Context, dataDir string) (bool, error)
-	RecordFounded(context.Context) error
-}
-
-// mayFound asks the record until it answers, or until ctx ends. A pod's rights may come after the pod.
-func mayFound(ctx context.Context, r record, dataDir string, log *slog.Logger) (may bool, err error) {
-	poll(ctx, func() bool {
-		var failure error
-		if may, failure = r.MayFound(ctx, dataDir); failure == nil {
-			err = nil
-		} else if err == nil {
-			err = fmt.Errorf("this server has no data, and could not record the start of a new ensemble: "+
-				"remove the cause, or set members.found=false if the ensemble exists: %w", failure)
-			log.Warn(err.Error())
-		}
-		return err == nil
-	})
-	return may, err
-}
-
-// recordFounding writes the record once the ensemble serves, until that has worked.
-func recordFounding(ctx context.Context, serves func() bool, r record, log *slog.Logger) {
-	for pause, warned := time.Second, false; poll(ctx, serves); pause = min(2*pause, time.Minute) {
-		err := r.RecordFounded(ctx)
-		if err == nil || ctx.Err() != nil {
-			return
-		}
-		if !warned {
-			log.Warn("there is no record yet that this ensemble has served: remove the cause, or set members.found=false", "err", err)
-		}
-		warned = true
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
-	}
 }

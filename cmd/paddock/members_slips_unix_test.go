@@ -180,6 +180,7 @@ func TestMembersStayWithoutAFence(t *testing.T) {
 	}
 	p.extra = "admin.control.enabled=true"
 	must(t, os.Remove(blocker))
+	must(t, os.Truncate(p.all[2].dir+"/data/myid", 0)) // the mount point stays
 	p.start(2)
 	p.serve(2)
 	p.keep("removed [3]; voters [1 2]", "1,2")
@@ -188,10 +189,13 @@ func TestMembersStayWithoutAFence(t *testing.T) {
 func TestClientsChangeTheMembersWithoutAFence(t *testing.T) {
 	p := newPods(t, 3)
 	p.extra = "reconfigEnabled=true skipACL=yes"
-	for id := 1; id <= 3; id++ {
-		must(t, os.MkdirAll(p.all[id].dir+"/data/myid.tmp", 0o700))
-		must(t, os.WriteFile(p.all[id].dir+"/data/myid", fmt.Append(nil, id), 0o600))
+	block := func(ids ...int) {
+		for _, id := range ids {
+			must(t, os.MkdirAll(p.all[id].dir+"/data/myid.tmp", 0o700))
+			must(t, os.WriteFile(p.all[id].dir+"/data/myid", fmt.Append(nil, id), 0o600))
+		}
 	}
+	block(1, 2, 3)
 	p.found(1, 2, 3)
 	ctx, c := p.client(1)
 	defer c.Close()
@@ -200,4 +204,25 @@ func TestClientsChangeTheMembersWithoutAFence(t *testing.T) {
 		text, _, err := c.Get(ctx, "/zookeeper/config")
 		return err == nil && !strings.Contains(string(text), "server.3")
 	})
+
+	// They are not managed, and still begin only once.
+	p.lose(1, 2)
+	p.extra += " members.found=false"
+	block(1, 2)
+	p.start(1, 2)
+	p.waits(1, "does not vote until it has copied a leader's")
+	p.waits(2, "does not vote until it has copied a leader's")
+}
+
+func TestMountedConfigurationIsManaged(t *testing.T) {
+	p := newPods(t, 2)
+	p.stay = true
+	for id := 1; id <= 2; id++ {
+		dir := p.all[id].dir
+		must(t, os.Mkdir(dir+"/conf", 0o700))
+		must(t, os.WriteFile(dir+"/conf/zoo.cfg", fmt.Appendf(nil, "dataDir=%s/data\ntickTime=200\ninitLimit=50\nsyncLimit=10\n"+
+			"admin.enableServer=false\n%s\n%s\n", dir, p.all[1].line, p.all[2].line), 0o600))
+	}
+	p.found(1, 2)
+	p.have(2, 1, 2)
 }

@@ -24,6 +24,7 @@ import (
 	"paddock/internal/ops/dial"
 	"paddock/internal/ops/past"
 	"paddock/internal/server"
+	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 )
 
@@ -131,6 +132,9 @@ func (r recovery) ask(cmd *cobra.Command, restore []string, gone []int64, dryRun
 			return err
 		}
 	}
+	if err := vfs.ChownLike(draft, dirlock.NoteFile(filepath.Dir(draft))); err != nil {
+		return fmt.Errorf("run this command as the server's user: %w", err)
+	}
 	defer os.RemoveAll(string(r))
 	if err := errors.Join(os.RemoveAll(string(r)), os.Rename(draft, string(r))); err != nil {
 		return err
@@ -170,7 +174,7 @@ func poll(ctx context.Context, done func() bool) bool {
 	return true
 }
 
-// serve answers requests while s runs. It returns true if the server must stop for take.
+// serve answers requests while s runs. It returns true if it has marked one as taken, and the server must stop for take.
 func (r recovery) serve(ctx context.Context, s *server.Server, cfg *config.Config) bool {
 	answer := func(text string) {
 		_ = vfs.WriteFileAtomic(vfs.OS, r.path("answer"), []byte(text)) // the next poll tries again
@@ -221,7 +225,8 @@ func (r recovery) serve(ctx context.Context, s *server.Server, cfg *config.Confi
 				answer("")
 			}
 		default:
-			return time.Since(led) > cfg.SyncLimit() // a start or an election is no loss
+			// A start or an election is no loss. A server that cannot mark the request must not stop.
+			return time.Since(led) > cfg.SyncLimit() && vfs.WriteFileAtomic(vfs.OS, r.path("taken"), nil) == nil
 		}
 		return false
 	})
@@ -239,10 +244,10 @@ func (r recovery) givesUp(members, list *quorum.Config) bool {
 	return !slices.ContainsFunc(leftOut(members, list), func(id int64) bool { return !slices.Contains(gone, id) })
 }
 
-// take marks the request, and runs this program again. The server has stopped.
-func (r recovery) take() error {
+// take runs this program again. The server has stopped.
+func (recovery) take() error {
 	self, err := os.Executable()
-	if err = cmp.Or(err, vfs.WriteFileAtomic(vfs.OS, r.path("taken"), nil)); err != nil {
+	if err != nil {
 		return err
 	}
 	return syscall.Exec(self, os.Args, os.Environ())

@@ -181,16 +181,11 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	for _, file := range cfg.SecretFiles {
 		secret.Warn(log, file)
 	}
-	e := &cfg.Ensemble
-	founds := f.record != nil && e.Wish != nil && e.Found && cfg.Distributed()
-	if founds {
-		wait, cancel := context.WithTimeout(ctx, lookupTime)
-		e.Found, err = mayFound(wait, f.record, cfg.DataDir, log)
-		if cancel(); ctx.Err() != nil {
-			return nil
-		} else if err != nil {
-			return &exitError{3, err}
-		}
+	unrecorded, err := settleMembers(ctx, cfg, f.record, log)
+	if ctx.Err() != nil {
+		return nil
+	} else if err != nil {
+		return &exitError{3, err}
 	}
 	abortOnCrash()
 	tuneCollector()
@@ -211,7 +206,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	stopAdmin := startAdminServer(s, cfg, log, out.level)
 	announce(log, cfg, s, time.Since(began))
 	zkserver.NotifyReady(log)
-	if founds {
+	if unrecorded {
 		go recordFounding(ctx, func() bool { return s.Health().Serving }, f.record, log)
 	}
 	recovers := make(chan struct{})

@@ -4,6 +4,7 @@ package config
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -34,18 +35,39 @@ func setFence(files vfs.FS, myid, fence string) error {
 	return replaceMyID(files, myid, []byte(id+fence+"\n"))
 }
 
-// CanFence returns an error if myid could not get a fence, such as a file that is mounted by itself.
-func CanFence(c *Config, files vfs.FS) error {
-	myid := myIDFile(c.DataDir)
-	if data, err := vfs.ReadFile(files, myid); err == nil {
-		return replaceMyID(files, myid, data)
+// SettleMembers decides how a server that is about to start keeps its members. That depends on whether
+// myid could get a fence, which a file that is mounted by itself cannot.
+func (c *Config) SettleMembers(files vfs.FS) (warning string, err error) {
+	e := &c.Ensemble
+	if myid := myIDFile(c.DataDir); e.Wish != nil && c.Distributed() && !isLink(myid) {
+		if data, unread := vfs.ReadFile(files, myid); unread == nil {
+			err = replaceMyID(files, myid, data)
+		}
 	}
-	return nil
+	switch {
+	case err == nil:
+	case !e.ReconfigEnabled:
+		e.Unfenced, warning = true, err.Error()
+	case e.Members.Version == 0 && e.Seen == nil:
+		e.Wish, warning = nil, "members.managed has no effect, so only clients change the members: "+err.Error()
+	default: // a client's reconfig would stop this server
+		return "", err
+	}
+	if e.Wish == nil && !e.Found {
+		c.DBAutocreate = false // how a server with a fixed list waits for its data
+	}
+	return warning, nil
+}
+
+// isLink reports a symbolic link, which can always be replaced.
+func isLink(file string) bool {
+	_, err := os.Readlink(file)
+	return err == nil
 }
 
 func replaceMyID(files vfs.FS, myid string, data []byte) error {
 	if err := vfs.WriteFileAtomic(files, myid, data); err != nil {
-		return fmt.Errorf("the members can change only while myid can be replaced, so do not mount that file, and set ZOO_MY_ID: %w", err)
+		return fmt.Errorf("managed members need a myid that can be replaced, so do not mount that file, and set ZOO_MY_ID: %w", err)
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func keptFile(dataDir string) string { return filepath.Join(dataDir, "version-2"
 // kept makes the server lines a wish, and reads the actual membership if there is one.
 func (l *loader) kept() {
 	e := &l.cfg.Ensemble
-	if !e.Managed || e.DynamicConfigFile != "" || e.Members.Groups != nil {
+	if !e.Managed || e.DynamicConfigFile != "" || e.Members.Groups != nil || len(e.Members.Members) == 0 {
 		l.checkFence()
 		return
 	}

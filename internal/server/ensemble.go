@@ -96,26 +96,16 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 func (s *Server) keepMembers(opt *ensemble.Options, opts Options) error {
 	cfg, e := s.cfg, &s.cfg.Ensemble
 	opt.CheckMembers = cfg.CheckMembers
-	var unfenced error
-	if e.Wish != nil {
-		unfenced = config.CanFence(cfg, cmp.Or(opts.FS, vfs.OS))
-	}
-	switch {
-	case unfenced == nil:
-	case !e.ReconfigEnabled:
-		opt.Logger.Warn(unfenced.Error())
-	case e.Members.Version == 0 && e.Seen == nil:
-		opt.Logger.Warn("members.managed has no effect: clients change the members, and they are kept beside the configuration file", "err", unfenced)
-		e.Wish = nil
-	default: // a client's reconfig would stop this server
-		return unfenced
-	}
 	if e.Wish != nil {
 		kept, err := config.NewKept(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
 		opt.Membership, opt.Seen = kept.Committed, kept.Seen
 		opt.State.Managed = &zab.Managed{Wish: *e.Wish, Found: e.Found && !s.Recovered.Untrusted, Survivor: opts.Survivor,
-			Unfenced: unfenced != nil}
+			Unfenced: e.Unfenced}
 		return err
+	}
+	if s.Recovered.Untrusted {
+		opt.Logger.Warn("this server has no data, so it does not vote until it has copied a leader's. If all servers are empty, "+
+			"restore a backup. To begin with an empty tree, create this file on each, and restart them", "file", s.store.InitializePath())
 	}
 	dynamic := config.NewDynamic(cfg, s.store.Watcher().Wrap(cmp.Or(opts.ConfigFS, opts.FS, vfs.OS)))
 	if err := dynamic.Begin(); err != nil {

@@ -86,6 +86,9 @@ func writeID(env func(string) string) error {
 		id += int64(offset)
 	}
 	file := filepath.Join(DataDir(env), "myid")
+	if info, err := os.Stat(file); err == nil && info.Size() == 0 && given != "" {
+		_ = os.Remove(file) // what a mount of that file leaves behind; if it stays, the server reports it
+	}
 	if err := create(file, fmt.Sprintln(id), 0o644); err != nil {
 		return err
 	}

@@ -46,25 +46,26 @@ func TestFoundingIsRecordedInTheConfigMap(t *testing.T) {
 		}
 		return s
 	}
+	put("../data/version-2/snapshot.0", "") // the server has waited before
 	put("token", "wrong")
 	if err := newPod().RecordFounded(t.Context()); err == nil || !strings.Contains(err.Error(), "no such account") || newPod().Founded() {
 		t.Errorf("with a wrong token: %v", err)
 	}
-	if _, err := newPod().MayFound(t.Context(), "/data"); err == nil || !strings.Contains(err.Error(), "no such account") {
+	if _, err := newPod().MayFound(t.Context(), "/data", "/datalog"); err == nil || !strings.Contains(err.Error(), "no such account") {
 		t.Errorf("a first start with a wrong token: %v", err)
 	}
-	put("../old/version-2/snapshot.0", "")
-	if _, err := newPod().MayFound(t.Context(), "/old"); err != nil {
+	put("../old/version-2/snapshot.a0", "")
+	if _, err := newPod().MayFound(t.Context(), "/old", "/datalog"); err != nil {
 		t.Errorf("a start with data depends on the API server: %v", err)
 	}
 	put("token", "right")
-	if may, err := newPod().MayFound(t.Context(), "/data"); err != nil || !may {
+	if may, err := newPod().MayFound(t.Context(), "/data", "/datalog"); err != nil || !may {
 		t.Errorf("the first start: %v, %v", may, err)
 	}
 	if err := newPod().RecordFounded(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if may, err := newPod().MayFound(t.Context(), "/data"); err != nil || may {
+	if may, err := newPod().MayFound(t.Context(), "/data", "/datalog"); err != nil || may {
 		t.Errorf("before the kubelet has brought the record: %v, %v", may, err)
 	}
 	if put("founded", "true"); !newPod().Founded() {
@@ -85,13 +86,13 @@ func TestFoundingIsRecordedOnAVolume(t *testing.T) {
 		}
 		return s
 	}
-	if _, err := newContainer().MayFound(t.Context(), "/data"); err == nil {
+	if _, err := newContainer().MayFound(t.Context(), "/data", "/datalog"); err == nil {
 		t.Error("an ensemble may begin although its record cannot be written")
 	}
 	if err := os.Mkdir(root+recordDir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if may, err := newContainer().MayFound(t.Context(), "/data"); err != nil || !may || newContainer().Founded() {
+	if may, err := newContainer().MayFound(t.Context(), "/data", "/datalog"); err != nil || !may || newContainer().Founded() {
 		t.Errorf("the first start: %v, %v", may, err)
 	}
 	if err := newContainer().RecordFounded(t.Context()); err != nil || !newContainer().Founded() {

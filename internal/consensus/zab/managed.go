@@ -36,6 +36,7 @@ type Plea struct {
 	Zxid     proto.Zxid `json:"zxid,omitempty"`
 	Seed     bool       `json:"seed,omitempty"` // no ensemble has served its data
 	Survivor bool       `json:"survivor,omitempty"`
+	Founded  bool       `json:"founded,omitempty"` // it knows of an earlier ensemble
 }
 
 // orBetter returns a vote for the sender's data, or v if that is better.
@@ -104,7 +105,7 @@ func (p *Peer) plea(to int64) *Plea {
 		return nil
 	}
 	plea := &Plea{Roles: m.Wish.List.Roles(), Pending: m.Wish.Pending, Returned: m.Wish.Returned, Unfenced: m.Unfenced, Answers: m.pleas[to].Asks,
-		Epoch: p.current, Zxid: p.last, Seed: p.kin.own != nil && p.card().Seed(), Survivor: m.Survivor}
+		Epoch: p.current, Zxid: p.last, Seed: p.kin.own != nil && p.card().Seed(), Survivor: m.Survivor, Founded: !m.Found}
 	if p.last == untrusted {
 		plea.Asks = m.asks
 	}
@@ -220,9 +221,10 @@ func (p *Peer) found() (why string) {
 	case len(observed) > 0:
 		return fmt.Sprintf("only the servers %v have data, and they have no vote. If the voters' data is lost for good, make one "+
 			"of them a participant in all lists, and run \"paddock container recover\" there", observed)
-	case !m.Found:
+	case !m.Found || slices.ContainsFunc(m.Wish.List.Members, func(o quorum.Member) bool { return m.pleas[o.ID].Founded }):
 		return "no voter has data, and this is not the first installation. To begin with a backup, run " +
-			"\"paddock container recover --from BACKUP\" here. To begin with an empty tree, remove the installation and install anew"
+			"\"paddock container recover --from BACKUP\" here. To begin with an empty tree, install anew: " +
+			"the record of the first start ends with \"helm uninstall\" or \"docker compose down --volumes\""
 	default:
 		p.line(false, "no voter has data: a new ensemble begins")
 	}

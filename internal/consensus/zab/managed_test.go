@@ -33,6 +33,7 @@ func TestWhenAServerWithoutDataVotes(t *testing.T) {
 		"one is silent":              {others: []Plea{empty}, votesFor: never},
 		"messages of an earlier day": {others: []Plea{empty, empty}, stale: true, votesFor: never},
 		"a later installation":       {others: []Plea{empty, empty}, later: true, votesFor: never},
+		"another has the record":     {others: []Plea{empty, {Zxid: untrusted, Founded: true}}, votesFor: never},
 		"one has data":               {others: []Plea{served, empty}, votesFor: never},
 		"a backup":                   {others: []Plea{{Zxid: 9, Seed: true}, empty}, later: true, votesFor: 1},
 		"a backup beside data":       {others: []Plea{{Zxid: 9, Seed: true}, served}, votesFor: never},

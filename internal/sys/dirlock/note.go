@@ -12,6 +12,9 @@ import (
 // noteName is the file next to version-2 in which a server tells tools what only its configuration says.
 const noteName = ".paddock.server"
 
+// NoteFile returns the path of that file.
+func NoteFile(dataDir string) string { return filepath.Join(dataDir, noteName) }
+
 // A Note says where the server of a data directory keeps its logs, and where it listens.
 type Note struct {
 	DataDir    string `json:"dataDir"`
@@ -27,7 +30,7 @@ func (n Note) Post() (withdraw func()) {
 	n.LogDir, _ = filepath.Abs(n.LogDir)
 	text, _ := json.Marshal(n)
 	var l fileLocks
-	if path := filepath.Join(n.DataDir, noteName); os.WriteFile(path, append(text, '\n'), 0o644) == nil {
+	if path := NoteFile(n.DataDir); os.WriteFile(path, append(text, '\n'), 0o644) == nil {
 		l.lock(path, os.O_RDWR, lockExclusive)
 	}
 	return l.release

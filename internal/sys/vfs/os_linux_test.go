@@ -3,6 +3,7 @@
 package vfs
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"math"
@@ -42,5 +43,22 @@ func TestDatasyncErrors(t *testing.T) {
 			t.Errorf("got %v, want %v with operation and path", err, want)
 		}
 		f.Close()
+	}
+}
+
+func TestChownLike(t *testing.T) {
+	model, tree := t.TempDir(), t.TempDir()
+	if os.Chown(model, 4321, 4322) != nil {
+		t.Skip("it needs root")
+	}
+	file := tree + "/file"
+	if err := cmp.Or(os.WriteFile(file, nil, 0o600), ChownLike(tree, model)); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{tree, file} {
+		var stat syscall.Stat_t
+		if err := syscall.Stat(name, &stat); err != nil || stat.Uid != 4321 || stat.Gid != 4322 {
+			t.Errorf("%s belongs to %d:%d: %v", name, stat.Uid, stat.Gid, err)
+		}
 	}
 }

@@ -18,6 +18,9 @@ import (
 // ForSync is the least access with which an open file can be synced. FlushFileBuffers needs the right to write.
 const ForSync = os.O_RDWR
 
+// ChownLike does nothing: new files get their rights from their directory.
+func ChownLike(_, _ string) error { return nil }
+
 // NoRoom reports whether err means a full disk or an exceeded disk quota.
 func NoRoom(err error) bool {
 	switch code, _ := errors.AsType[syscall.Errno](err); code {
