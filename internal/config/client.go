@@ -54,9 +54,18 @@ func ReadKeys(file string) (map[string]string, error) {
 	if len(found.problems) > 0 {
 		return nil, found.problems
 	}
+	return byKey(lines), nil
+}
+
+// ParseKeys is like ReadKeys for the text of a file. It leaves the report of a fault to Load.
+func ParseKeys(text string) map[string]string {
+	return byKey(new(findings).parseProperties("", []byte(text)))
+}
+
+func byKey(lines []property) map[string]string {
 	props := map[string]string{}
 	for _, p := range lines {
 		props[p.key] = p.value
 	}
-	return props, nil
+	return props
 }

@@ -68,8 +68,8 @@ func (s *Setup) bitnami() {
 		}
 	}
 	if port := s.value("ZOO_PROMETHEUS_METRICS_PORT_NUMBER"); s.on("ZOO_ENABLE_PROMETHEUS_METRICS") {
-		s.fill("metricsProvider.className", "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider", "")
-		s.fill("metricsProvider.httpPort", port, "")
+		s.fill("metricsProvider.className", "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider", "ZOO_ENABLE_PROMETHEUS_METRICS")
+		s.fill("metricsProvider.httpPort", port, "ZOO_PROMETHEUS_METRICS_PORT_NUMBER")
 	}
 	if s.tls("ZOO_TLS_QUORUM", "ssl.quorum.", "ZOO_TLS_QUORUM_CLIENT_AUTH") {
 		s.fill("sslQuorum", "true", "ZOO_TLS_QUORUM_ENABLE")

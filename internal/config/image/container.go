@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	defaultDataDir = "/data"
-	defaultLogDir  = "/datalog"
-	onlyServer     = "server.1=localhost:2888:3888"
+	defaultDataDir   = "/data"
+	defaultLogDir    = "/datalog"
+	defaultOutputDir = "/logs"
+	onlyServer       = "server.1=localhost:2888:3888"
 )
 
 // settings lists the variables that set one key each, with the defaults of the image zookeeper:3.9.5.
@@ -62,7 +63,7 @@ func ConfigFile(env func(string) string) string {
 // Defaults returns the keys that apply even with a mounted zoo.cfg, unless they are set elsewhere.
 func Defaults(env func(string) string) map[string]string {
 	return map[string]string{
-		"log.dir": cmp.Or(env("ZOO_LOG_DIR"), "/logs"),
+		"log.dir": cmp.Or(env("ZOO_LOG_DIR"), defaultOutputDir),
 		// The admin server listens on every interface, and accepts any credentials while the root znode is open.
 		"admin.restore.enabled": "false",
 	}

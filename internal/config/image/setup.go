@@ -24,6 +24,8 @@ type Setup struct {
 	vars     map[string]string // without the empty ones
 	known    map[string]bool   // the names that were asked for
 	keys     map[string]source // what the other images' variables set
+	given    map[string]source // those and the keys of settings, without any image's defaults
+	servers  source            // the server lines, if a variable has any
 	jaas     string            // the text of a JAAS file
 	problems []error
 }
@@ -55,6 +57,13 @@ func read(environ []string, root string) (*Setup, error) {
 	if len(s.problems) > 0 {
 		return nil, errors.Join(s.problems...)
 	}
+	s.given = maps.Clone(s.keys)
+	maps.DeleteFunc(s.given, func(_ string, from source) bool { return from.variable == "" })
+	if s.vars["ZOOKEEPER_SERVERS"] != "" {
+		s.servers = source{s.vars["ZOO_SERVERS"], "ZOOKEEPER_SERVERS"}
+	} else if s.vars["ZOO_SERVERS"] != "" {
+		s.servers = source{s.vars["ZOO_SERVERS"], "ZOO_SERVERS"}
+	}
 	for _, setting := range settings {
 		s.vars[setting.variable] = s.keys[setting.key].value
 		delete(s.keys, setting.key)
@@ -76,9 +85,15 @@ var link = regexp.MustCompile(`^ZOO(KEEPER)?_(\w+_)?(SERVICE_(HOST|PORT\w*)=|POR
 // Get returns the value of a variable of the official image, or of any variable outside ZOO_*.
 func (s *Setup) Get(name string) string { return s.vars[name] }
 
-// Prepare writes the files that are missing, and returns the path of zoo.cfg.
+// Prepare writes the files that are missing, and returns the path of zoo.cfg. It adds to Warnings.
 func (s *Setup) Prepare() (string, error) {
 	if err := s.checkVolumes(); err != nil {
+		return "", err
+	}
+	if _, err := withOperator("", s.Get); err != nil {
+		return "", err
+	}
+	if err := s.checkExisting(); err != nil {
 		return "", err
 	}
 	if s.jaas != "" {
@@ -92,22 +107,17 @@ func (s *Setup) Prepare() (string, error) {
 			lines = append(lines, key+"="+escape(s.keys[key].value))
 		}
 	}
-	return Prepare(s.Get, lines...)
+	return Prepare(s.lasting, lines...)
 }
 
 // Defaults returns the keys that apply unless zoo.cfg sets them. Those of security are among
 // them, so that they hold beside an older or a mounted file. Passwords are only here.
 func (s *Setup) Defaults() map[string]string {
 	defaults := Defaults(s.Get)
-	for key, from := range s.keys {
-		if security.MatchString(from.variable) || config.IsSecret(key) {
+	for key, from := range s.asked() {
+		if applies(key, from) {
 			defaults[key] = from.value
 		}
-	}
-	// Prepare reports a wrong password.
-	if line, _ := withOperator("", s.Get); line != "" {
-		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		defaults[key] = value
 	}
 	return defaults
 }

@@ -88,6 +88,9 @@ func TestVariablesAreObeyed(t *testing.T) {
 					t.Errorf("%s is missing from %s", want, got)
 				}
 			}
+			if strings.Contains(tc.env, mounted) { // load's variables for the directories differ from that file
+				s.Warnings = slices.DeleteFunc(s.Warnings, func(w string) bool { return strings.HasPrefix(w, "ZOO_DATA_") })
+			}
 			if warnings := append(s.Warnings, cfg.Warnings...); len(warnings) > 0 {
 				t.Errorf("warnings: %q", warnings)
 			}
