@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -102,6 +103,9 @@ func (s *Setup) ownKeys() map[string]string {
 	return keys
 }
 
+// usualName matches the paths at which the images have their files within a volume.
+var usualName = regexp.MustCompile(`^(/zookeeper)?(/(data|log|data[lL]og))?$`)
+
 // checkVolumes returns an error if a directory of the server is empty, and its files are elsewhere.
 func (s *Setup) checkVolumes() error {
 	own := s.ownKeys()
@@ -114,20 +118,33 @@ func (s *Setup) checkVolumes() error {
 		return fmt.Errorf("%w: %s has %s; set %s=%[2]s, or take the files away if they are not wanted", ErrVolumes, dir, what, variable)
 	}
 	// The command also runs outside containers, where those places belong to other servers.
-	var dataDirs, logDirs []string
+	var dataDirs, logDirs, volumes []string
 	_, usual := layoutOf(data)
 	for _, l := range layouts {
 		if usual || s.mounted(l.volumes...) {
 			dataDirs, logDirs = append(dataDirs, l.data, filepath.Dir(l.data)), append(logDirs, l.logs...)
+			volumes = append(volumes, l.volumes...)
 		}
 	}
-	if !s.exists(filepath.Join(data, "myid")) { // later, a backup may be put there
-		dataDirs = append(dataDirs, s.below(data, 2)...)
+	if usual {
+		volumes = append(volumes, filepath.Dir(bitnamiConf))
 	}
+	// A volume may be mounted a level too high or too low, or in the place of another.
+	near := slices.Clone(volumes)
+	first := !s.exists(filepath.Join(data, "myid"))
+	for _, volume := range append(volumes, data, logs) {
+		for _, dir := range s.below(volume, 2) {
+			if first || usualName.MatchString(filepath.ToSlash(dir[len(volume):])) { // later, a backup may be put there
+				near = append(near, dir)
+			}
+		}
+	}
+	dataDirs = append(dataDirs, near...)
 	if i := slices.IndexFunc(dataDirs, s.hasSnapshots); i >= 0 && !s.hasSnapshots(data) {
 		return passedOver("snapshots", dataDirs[i], "ZOO_DATA_DIR", "dataDir")
 	}
 	logDirs = append(logDirs, data)
+	logDirs = append(logDirs, slices.DeleteFunc(near, s.hasSnapshots)...) // logs beside snapshots are another tree's
 	if i := slices.IndexFunc(logDirs, s.hasLogs); i >= 0 && !s.hasLogs(logs) {
 		return passedOver("transaction logs", logDirs[i], "ZOO_DATA_LOG_DIR", "dataLogDir")
 	}
