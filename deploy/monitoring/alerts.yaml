@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. They expect one job for each ensemble, with "paddock" or "zookeeper" in its name.
+# Other programs have series of the same names, so some rules ask for paddock_ready beside them.
 groups:
   - name: paddock
     rules:
@@ -13,12 +14,15 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} serves no clients. Its /readyz says why."}
       - alert: PaddockUnavailable
-        expr: max by (job) (paddock_ready) == 0
+        # A server that is down has no paddock_ready, and a pod that is gone has not even up.
+        expr: >-
+          max by (job) (up{job=~".*(paddock|zookeeper).*"}) == 0
+          or (group by (job) (last_over_time(paddock_ready[1h])) unless on (job) paddock_ready == 1)
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "No server of {{ $labels.job }} is ready."}
       - alert: PaddockVoterMissing
-        expr: synced_followers < quorum_size - 1
+        expr: synced_followers < quorum_size - 1 and on (job, instance) paddock_ready
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "A voter does not follow the leader {{ $labels.instance }}."}
@@ -27,11 +31,11 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.job }} has had {{ $value }} leaders in 15 minutes."}
       - alert: PaddockOtherData
-        expr: paddock_tree_differs == 1 or paddock_stays_out == 1 or digest_mismatches_count > 0
+        expr: paddock_tree_differs == 1 or paddock_stays_out == 1 or digest_mismatches_count > 0 and on (job, instance) paddock_ready
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} has other data than its ensemble. Run paddock doctor."}
       - alert: PaddockSlowDisk
-        expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100
+        expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100 and on (job, instance) paddock_ready
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The disk of {{ $labels.instance }} delays every write by {{ $value | humanize }} ms."}
@@ -46,7 +50,7 @@ groups:
         labels: {severity: info}
         annotations: {summary: "{{ $labels.instance }} lacks room for all of autopurge.history, so undo reaches less far."}
       - alert: PaddockMemoryRunsOut
-        expr: jvm_memory_bytes_used / jvm_memory_bytes_max > 0.8
+        expr: jvm_memory_bytes_used / jvm_memory_bytes_max > 0.8 and on (job, instance) paddock_ready
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory."}

@@ -5,6 +5,8 @@ package exporter
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"os/exec"
@@ -13,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/config"
 	"paddock/internal/test/servertest"
@@ -81,10 +84,26 @@ func TestDashboardAndAlerts(t *testing.T) {
 		exporters = append(exporters, export(t, s))
 		targets = append(targets, exporters[s.ID-1].Addr.String())
 	}
+	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		now := time.Now().Unix()
+		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
+		fmt.Fprintf(w, "jvm_memory_bytes_used 9\njvm_memory_bytes_max 10\nsynced_followers 0\nquorum_size 3\n"+
+			"digest_mismatches_count 1\nfsynctime_sum %d\nfsynctime_count %d\n", now*1000, now)
+	}))
+	defer other.Close()
 	shipped, dir := must(filepath.Abs("../../../deploy/monitoring")), t.TempDir()
+	// This job loses its targets, as when pods are deleted.
+	discover := func(targets ...string) {
+		must(0, os.WriteFile(dir+"/next", fmt.Appendf(nil, `[{"targets": %s}]`, must(json.Marshal(targets))), 0o600))
+		must(0, os.Rename(dir+"/next", dir+"/pods.json"))
+	}
+	discover(targets[leader-1])
 	must(0, os.WriteFile(dir+"/prometheus.yaml", fmt.Appendf(nil, `{"global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
-		"rule_files": [%q], "scrape_configs": [{"job_name": "paddock", "static_configs": [{"targets": %s}]}]}`,
-		shipped+"/alerts.yaml", must(json.Marshal(targets))), 0o600))
+		"rule_files": [%q], "scrape_configs": [{"job_name": "paddock", "static_configs": [{"targets": %s}]},
+		{"job_name": "pods", "file_sd_configs": [{"files": [%q], "refresh_interval": "1s"}]},
+		{"job_name": "paddock-never-up", "static_configs": [{"targets": [%q]}], "scheme": "https"},
+		{"job_name": "zookeeper-of-apache", "static_configs": [{"targets": [%q]}]}]}`,
+		shipped+"/alerts.yaml", must(json.Marshal(targets)), dir+"/pods.json", targets[0], other.Listener.Addr()), 0o600))
 	addr := fmt.Sprint("127.0.0.1:", testport.Free(t))
 	p := must(process.StartLogged(exec.Command(program, "--config.file", dir+"/prometheus.yaml", "--storage.tsdb.path", dir, "--web.listen-address", addr), dir+"/log"))
 	t.Cleanup(p.Kill)
@@ -125,7 +144,7 @@ func TestDashboardAndAlerts(t *testing.T) {
 			await(variables.Replace(target.Expr))
 		}
 	}
-	await(`sum(zookeeper_Leader) == 3`)
+	await(`sum(zookeeper_Leader{job="paddock"}) == 3`)
 
 	// Each side of a rule's comparison has series, but for that of TLS, which is off.
 	var rules struct {
@@ -134,16 +153,22 @@ func TestDashboardAndAlerts(t *testing.T) {
 		}
 	}
 	get("rules", &rules)
-	comparison := regexp.MustCompile(` (?:[<>]|==|or) `)
+	comparison := regexp.MustCompile(` (?:[<>]|==|or|and on ?\(.*?\)) `)
 	for _, rule := range rules.Groups[0].Rules {
 		for _, side := range comparison.Split(rule.Query, -1) {
-			if strings.ContainsAny(side, "_{") && rule.Name != "PaddockCertificateExpires" {
+			if strings.ContainsAny(side, "_{") && rule.Name != "PaddockCertificateExpires" && rule.Name != "PaddockUnavailable" {
 				await(side)
 			}
 		}
 	}
+	await(`rate(fsynctime_count{job="zookeeper-of-apache"}[5m]) > 0`)
+	for _, rule := range rules.Groups[0].Rules {
+		if finds("(" + rule.Query + `) and on (job) up{job="zookeeper-of-apache"}`) {
+			t.Errorf("%s fires for another program", rule.Name)
+		}
+	}
 	// The other alerts depend on this machine's disk and memory.
-	const alerts = `ALERTS{alertname=~"Paddock(Down|VoterMissing|OtherData|LeadersDoNotLast)"}`
+	const alerts = `ALERTS{job="paddock",alertname=~"Paddock(Down|Unavailable|VoterMissing|OtherData|LeadersDoNotLast)"}`
 	if len(dashboard.Panels) == 0 || finds(alerts) {
 		t.Fatal("there is no panel, or a healthy ensemble has an alert")
 	}
@@ -151,4 +176,18 @@ func TestDashboardAndAlerts(t *testing.T) {
 	exporters[gone-1].Close()
 	e.Stop(gone)
 	await("count(" + alerts + ") == 2")
+
+	unavailable := func(job string) {
+		await(`ALERTS{alertname="PaddockUnavailable",severity="critical",job="` + job + `"}`)
+	}
+	unavailable("paddock-never-up")
+	await(`paddock_ready{job="pods"} == 1`)
+	discover()
+	unavailable("pods")
+	for i, x := range exporters {
+		if i != int(gone-1) {
+			x.Close()
+		}
+	}
+	unavailable("paddock")
 }
