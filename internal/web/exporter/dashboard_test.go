@@ -98,7 +98,8 @@ func TestDashboardAndAlerts(t *testing.T) {
 		must(0, os.Rename(dir+"/next", dir+"/pods.json"))
 	}
 	discover(targets[leader-1])
-	must(0, os.WriteFile(dir+"/prometheus.yaml", fmt.Appendf(nil, `{"global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+	// The interval is also a scrape's timeout, and a scrape that fails takes its series away.
+	must(0, os.WriteFile(dir+"/prometheus.yaml", fmt.Appendf(nil, `{"global": {"scrape_interval": "4s", "evaluation_interval": "1s"},
 		"rule_files": [%q], "scrape_configs": [{"job_name": "paddock", "static_configs": [{"targets": %s}]},
 		{"job_name": "pods", "file_sd_configs": [{"files": [%q], "refresh_interval": "1s"}]},
 		{"job_name": "paddock-never-up", "static_configs": [{"targets": [%q]}], "scheme": "https"},
@@ -117,6 +118,12 @@ func TestDashboardAndAlerts(t *testing.T) {
 			t.Fatalf("%s: %v", path, answer.Error)
 		}
 	}
+	defer func() {
+		if t.Failed() {
+			_, body, _ := request("GET", "http://"+addr+"/api/v1/targets", nil)
+			t.Log(regexp.MustCompile(`"lastError":"[^,]*`).FindAllString(body, -1))
+		}
+	}()
 	finds := func(query string) bool {
 		var data struct{ Result []struct{ Value [2]any } }
 		get("query?query="+url.QueryEscape(query), &data)
