@@ -99,6 +99,12 @@ type snapNode struct {
 	st         proto.StatPersisted
 }
 
+// placed says where the bytes of a batch have a znode's path.
+type placed struct {
+	ref        Ref
+	start, len int
+}
+
 // Nodes calls yield for each znode, parents first; the root's path is "". The
 // bytes are valid during the call. No lock is held while yield runs.
 func (s *Snapshot) Nodes(yield func(path, data []byte, aclKey int64, st *proto.StatPersisted) error) error {
@@ -115,6 +121,7 @@ func (s *Snapshot) Nodes(yield func(path, data []byte, aclKey int64, st *proto.S
 		batch, bytes = batch[:0], bytes[:0]
 		t.lock.rlock(uint32(at))
 		slot := uint32(at)
+		var last, up placed // the previous znode and its parent
 		for ; at < s.limit && len(batch) < snapshotBatch && len(bytes) < 1<<20; at++ {
 			chain = chain[:0]
 			for r := at; r != 0 && s.wanted(r); r = t.nodes.node(r).parent {
@@ -129,8 +136,16 @@ func (s *Snapshot) Nodes(yield func(path, data []byte, aclKey int64, st *proto.S
 					k.acl = old
 				}
 				start := len(bytes)
-				bytes = t.appendPath(bytes, r)
+				if n.parent == last.ref {
+					up = last
+				}
+				if r != rootRef && n.parent == up.ref { // saves a walk to the root, for which writers would wait
+					bytes = append(append(append(bytes, bytes[up.start:][:up.len]...), '/'), t.name(n)...)
+				} else {
+					bytes = t.appendPath(bytes, r)
+				}
 				k.path = len(bytes) - start
+				last, up = placed{r, start, k.path}, placed{n.parent, start, k.path - 1 - int(n.nameLen)}
 				data := t.data(n)
 				bytes = append(bytes, data...)
 				k.data = len(data)
