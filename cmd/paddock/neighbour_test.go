@@ -68,11 +68,16 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 	for part := range slices.Chunk(deep, 50) {
 		call(t, setUp, proto.OpMulti, part)
 	}
+	var trials []*trial
 	for _, tc := range badNeighbours(znodes) {
 		if !strings.Contains(tc.name, os.Getenv("PADDOCK_NEIGHBOUR")) {
 			continue
 		}
-		limits.try(t, addr, tc.name, tc.large, func() string {
+		l := limits
+		if tc.large {
+			l.p99 = l.large
+		}
+		trials = append(trials, &trial{what: tc.name, limits: l, press: func() string {
 			neighbour := exec.Command(os.Args[0]) // a process of its own: it is to have its own share of the machine
 			neighbour.Env = append(os.Environ(), "PADDOCK_TEST_NEIGHBOUR="+addr, "PADDOCK_NEIGHBOUR="+tc.name, "PADDOCK_NEIGHBOUR_ZNODES="+strconv.Itoa(znodes))
 			said, err := neighbour.Output()
@@ -80,7 +85,7 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 				t.Errorf("%s: the client that asks for much: %v, %s", tc.name, err, said)
 			}
 			return string(said) + " answers"
-		})
+		}})
 	}
 	// The end of a session is one transaction, and writes wait behind it. That is the one exception
 	// to the limits: at the default of maxEphemeralsPerSession it may take a second.
@@ -90,12 +95,16 @@ func neighbours(t *testing.T, addr string, znodes int, limits limits) {
 	}{{50_000, limits.worst}, {200_000, time.Second}} {
 		l, count := limits, min(znodes, end.ephemerals)
 		l.worst, l.p99 = end.worst, end.worst // it happens once
-		l.try(t, addr, fmt.Sprintf("the end of a session with %d znodes", count), false, func() string {
+		trials = append(trials, &trial{what: fmt.Sprintf("the end of a session with %d znodes", count), limits: l, press: func() string {
 			ends := dialRaw(t, addr)
 			fill(t, ends, "/gone", count, proto.FlagEphemeral)
 			call(t, ends, proto.OpCloseSession, consistency.Multi{})
 			return ""
-		})
+		}})
+	}
+	// The trials take turns, so that a disturbance of some seconds does not meet all tries of one.
+	for len(trials) > 0 {
+		trials = slices.DeleteFunc(trials, func(tr *trial) bool { return tr.try(t, addr) })
 	}
 }
 
@@ -105,27 +114,31 @@ type limits struct {
 	large      time.Duration // p99 beside requests that change much
 }
 
-// try measures small writes while press does its worst, and holds the median try to the limits.
-// Other things on the machine may disturb a try. So if one of two tries misses, there are five.
-func (l limits) try(t *testing.T, addr, what string, large bool, press func() string) {
+// A trial holds the median try to its limits. Other things on the machine may disturb a try. So if
+// one of two tries misses, there are five.
+type trial struct {
+	limits
+	what        string
+	press       func() string
+	met, missed int
+}
+
+// try measures small writes while press does its worst, and reports whether the trial is decided.
+func (tr *trial) try(t *testing.T, addr string) bool {
 	t.Helper()
-	if large {
-		l.p99 = l.large
+	took, stop := smallWrites(t, addr)
+	said := tr.press()
+	stop()
+	all := <-took
+	slices.Sort(all)
+	p99, worst := all[len(all)*99/100], all[len(all)-1]
+	t.Logf("%-50s %5d small writes: median %5.1f ms, p99 %5.1f ms, worst %5.1f ms; %s", tr.what, len(all), ms(all[len(all)/2]), ms(p99), ms(worst), said)
+	if worst <= tr.worst && p99 <= tr.p99 {
+		tr.met++
+	} else if tr.missed++; tr.missed == 3 {
+		t.Errorf("%s: in most tries, writes of another client have a p99 above %v, or one takes more than %v", tr.what, tr.p99, tr.worst)
 	}
-	for met, missed := 0, 0; met < 2+min(missed, 1) && missed < 3; {
-		took, stop := smallWrites(t, addr)
-		said := press()
-		stop()
-		all := <-took
-		slices.Sort(all)
-		p99, worst := all[len(all)*99/100], all[len(all)-1]
-		t.Logf("%-50s %5d small writes: median %5.1f ms, p99 %5.1f ms, worst %5.1f ms; %s", what, len(all), ms(all[len(all)/2]), ms(p99), ms(worst), said)
-		if worst <= l.worst && p99 <= l.p99 {
-			met++
-		} else if missed++; missed == 3 {
-			t.Errorf("%s: in most tries, writes of another client have a p99 above %v, or one takes more than %v", what, l.p99, l.worst)
-		}
-	}
+	return tr.met == 2+min(tr.missed, 1) || tr.missed == 3
 }
 
 var deepPath = strings.Repeat("/d", 5000)
