@@ -9,6 +9,7 @@ import (
 	"paddock/internal/request/reply"
 	"paddock/jute"
 	"paddock/proto"
+	"slices"
 )
 
 // An outcome connects a write with the transaction that it becomes if it does not fail.
@@ -94,8 +95,11 @@ func (results) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Ste
 	if body.Failed() {
 		return appendFailedMulti(out, body)
 	}
-	rest := body.Ops
+	rest, start := body.Ops, len(out)
 	for i := range asked.Steps {
+		if i == prepare.WarmSteps { // the other results tend to be as long, and append would copy them often
+			out = slices.Grow(out, (len(out)-start)/i*(len(asked.Steps)-i+1))
+		}
 		var found tree.Found
 		if i < len(prepared.Steps) {
 			found = prepared.Steps[i].Found

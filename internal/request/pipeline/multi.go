@@ -54,6 +54,7 @@ func decodeMulti(multi *prepare.Step, d *jute.Coder) { decodeSteps(multi, d, loo
 
 func decodeSteps(multi *prepare.Step, d *jute.Coder, rows func(proto.OpCode) *operation) {
 	multi.Refusal = eachStep(d, false, rows, func(_ *operation, s *prepare.Step) {
+		multi.Extend()
 		multi.Steps, multi.Keeper = append(withRoom(multi.Steps, d), *s), multi.Keeper || s.Keeper
 	})
 	if multi.Refusal != proto.OK {

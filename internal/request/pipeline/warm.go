@@ -7,6 +7,7 @@ import (
 
 	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
+	"paddock/internal/request/prepare"
 	"paddock/proto"
 )
 
@@ -16,10 +17,6 @@ import (
 // warmFrom is the number of znodes from which reads find too few of them in a processor's cache.
 // Writes use so much other memory that they gain in a smaller tree too.
 const warmFrom = 50_000
-
-// warmSteps is the size of the largest multi that is prefetched. The znodes of a larger one would
-// have left the cache before their turn.
-const warmSteps = 1000
 
 // warm prefetches the znodes of the reads among the next tree.WarmMost frames.
 func (c *Client) warm(v *viewer, frames []byte) {
@@ -49,7 +46,7 @@ func (c *Client) warm(v *viewer, frames []byte) {
 func warmWrites(v tree.View, batch []*request) {
 	w := v.Warmer()
 	for _, r := range batch {
-		if r.write != nil && len(r.write.Steps) <= warmSteps {
+		if r.write != nil && len(r.write.Steps) <= prepare.WarmSteps {
 			r.write.Warm(&w)
 		}
 	}
@@ -64,7 +61,7 @@ func warmChanges(v tree.View, items []item) {
 		if own := items[i].own; own != nil {
 			t = &own.write.Txn
 		}
-		if m, ok := t.Body.(*proto.MultiTxn); ok && len(m.Ops) > warmSteps {
+		if m, ok := t.Body.(*proto.MultiTxn); ok && len(m.Ops) > prepare.WarmSteps {
 			continue
 		}
 		for c := range change.All(t) {

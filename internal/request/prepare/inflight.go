@@ -3,6 +3,8 @@
 package prepare
 
 import (
+	"sync"
+
 	"paddock/internal/data/tree"
 	"paddock/proto"
 )
@@ -15,6 +17,7 @@ type inflight struct {
 	from   int              // first of queue not forgotten
 	owned  map[int64]*owned // sessions with ephemeral znodes in flight
 	undo   []undo           // while a multi may still fail
+	before []state
 	multi  bool
 	spare  []*state
 	grown  int64 // by how much all of it adds to the tree's Room.Used
@@ -38,9 +41,11 @@ type owned struct{ paths []string }
 
 type undo struct {
 	state *state
-	was   state
-	had   bool
+	had   bool // then inflight.before has what it was
 }
+
+// surplus has the states that inflight.spare has no room for, until the collector takes them.
+var surplus = sync.Pool{New: func() any { return new(state) }}
 
 func (f *inflight) init() { f.states.init(); f.owned = map[int64]*owned{} }
 
@@ -54,6 +59,8 @@ func (f *inflight) forget(applied proto.Zxid) {
 			*s = state{}
 			if len(f.spare) < 1024 {
 				f.spare = append(f.spare, s)
+			} else {
+				surplus.Put(s)
 			}
 		}
 		t.state = nil
@@ -88,17 +95,14 @@ func (f *inflight) lookup(path string, hash uint32) (s state, ok bool) {
 // set makes s the state of path. old is its state until now, with its hash.
 func (f *inflight) set(path string, old, s *state) {
 	kept, hash := old.kept, old.hash
-	if f.multi {
-		f.undo = append(f.undo, undo{had: kept != nil})
-		if kept != nil {
-			f.undo[len(f.undo)-1].was = *kept
-		}
+	if f.multi && kept != nil {
+		f.before = append(f.before, *kept)
 	}
 	if kept == nil {
 		if k := len(f.spare); k > 0 {
 			kept, f.spare = f.spare[k-1], f.spare[:k-1]
 		} else {
-			kept = new(state)
+			kept = surplus.Get().(*state)
 		}
 		kept.path, kept.hash = path, hash
 		f.states.add(kept)
@@ -106,7 +110,7 @@ func (f *inflight) set(path string, old, s *state) {
 		path = kept.path
 	}
 	if f.multi {
-		f.undo[len(f.undo)-1].state = kept
+		f.undo = append(f.undo, undo{kept, old.kept != nil})
 	}
 	grown := footprint(path, s) - footprint(path, old)
 	next := kept.next
@@ -127,7 +131,7 @@ func (f *inflight) set(path string, old, s *state) {
 }
 
 // begin starts a multi: what is set from here on can be rolled back.
-func (f *inflight) begin() { f.multi, f.undo = true, f.undo[:0] }
+func (f *inflight) begin() { f.multi, f.undo, f.before = true, f.undo[:0], f.before[:0] }
 
 func (f *inflight) commit() { f.multi = false }
 
@@ -142,8 +146,8 @@ func (f *inflight) rollback() {
 	for i := len(f.undo) - 1; i >= 0; i-- {
 		u := &f.undo[i]
 		if u.had {
-			next := u.state.next
-			*u.state = u.was
+			next, last := u.state.next, len(f.before)-1
+			*u.state, f.before = f.before[last], f.before[:last]
 			u.state.next = next
 		} else {
 			f.states.remove(u.state)

@@ -3,9 +3,14 @@
 package prepare
 
 import (
+	"paddock/internal/data/tree"
 	"paddock/jute"
 	"paddock/proto"
 )
+
+// WarmSteps is the size of the largest multi that is worth a prefetch as a whole. The znodes of a larger
+// one would have left the cache before their turn, so Multi prefetches them in parts.
+const WarmSteps = 1000
 
 // Multi prepares each step against what the steps before it leave. If one fails, the
 // transaction changes nothing and holds the result of each step.
@@ -25,6 +30,11 @@ func Multi(p *Preparer, multi *Step) (jute.Record, proto.Code) {
 	for i := range steps {
 		t, code := &body.Ops[i], proto.ErrRuntimeInconsistency
 		if failed == proto.OK {
+			if len(steps) > WarmSteps && i%tree.WarmMost == 0 {
+				w := p.view.Warmer()
+				(&Step{Steps: steps[i:min(i+tree.WarmMost, len(steps))]}).Warm(&w)
+				w.Flush()
+			}
 			t.Type = steps[i].Op
 			t.Body, code = steps[i].Prepare(p, &steps[i])
 			failed = code

@@ -3,6 +3,8 @@
 package prepare
 
 import (
+	"sync"
+
 	"paddock/internal/data/tree"
 	"paddock/internal/security/acl"
 	"paddock/jute"
@@ -45,10 +47,28 @@ func (r *Request) Decode(decode func(*Step, *jute.Coder), body []byte, limit int
 	return proto.OK
 }
 
-// Reset empties the request for reuse. It keeps the memory of a short multi.
+// shortMulti is the most steps whose memory a Request keeps.
+const shortMulti = 32
+
+// longSteps has the memory of longer multis, until the collector takes it. Without it they would make
+// collections frequent, and other clients' writes would wait for those.
+var longSteps sync.Pool
+
+// Extend gives a multi whose memory is full that of an earlier long one, if there is any.
+func (s *Step) Extend() {
+	if n := len(s.Steps); n >= shortMulti/2 && n == cap(s.Steps) {
+		if long, ok := longSteps.Get().(*[]Step); ok && cap(*long) > n {
+			s.Steps = append((*long)[:0], s.Steps...)
+		}
+	}
+}
+
+// Reset empties the request for reuse.
 func (r *Request) Reset() {
 	steps := r.Steps
-	if cap(steps) > 32 {
+	if cap(steps) > shortMulti {
+		long := steps
+		longSteps.Put(&long)
 		steps = nil
 	}
 	clear(steps)
