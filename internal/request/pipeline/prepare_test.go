@@ -249,6 +249,32 @@ func TestCloseChangesParents(t *testing.T) {
 	r.nothingInFlight()
 }
 
+// Long multis share their memory. None sees the steps of an earlier one, or what one that failed has left.
+func TestLongMultisInTurn(t *testing.T) {
+	r := newRig(t, nil)
+	w := r.connect()
+	total := 0
+	for round, n := range []int{1500, 10, 700, 2000, 17, 1100} {
+		dir := fmt.Sprint("/d", round)
+		list := steps{mk(dir, 0)}
+		for i := range n {
+			path := fmt.Sprint(dir, "/", i)
+			list = append(list, mk(path, 0), set(path, path, 0))
+		}
+		if code := w.ask(proto.OpMulti, append(list, check(dir, 7))).outcome(proto.OpMulti); code == proto.OK {
+			t.Fatalf("a multi of %d znodes passes a wrong check", n)
+		}
+		if code := w.ask(proto.OpMulti, list).outcome(proto.OpMulti); code != proto.OK {
+			t.Fatalf("a multi of %d znodes gives %v", n, code)
+		}
+		last := fmt.Sprint(dir, "/", n-1)
+		if total += n + 1; len(r.paths()) != total || w.ask(proto.OpGetData, get(last, false).rec).data(t) != last {
+			t.Fatalf("after a multi of %d znodes there are %d, want %d", n, len(r.paths()), total)
+		}
+	}
+	r.nothingInFlight()
+}
+
 // TestManyEphemeralsInFlight: a session may end with very many of them.
 func TestManyEphemeralsInFlight(t *testing.T) {
 	const count = 20_000
