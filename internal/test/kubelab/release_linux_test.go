@@ -156,14 +156,17 @@ func (r *release) settles(step string, voters, observers int) {
 // loseVolumes deletes pods with their claims, and waits for their successors.
 func (r *release) loseVolumes(ordinals ...int) {
 	r.t.Helper()
-	before, args := r.servers(), []string{"kubectl", "delete", "--wait=false", "--ignore-not-found"}
+	var before []*pod
+	await(r.t, "the pods", func() error { // a rollout may be replacing the last one
+		before = r.servers()
+		return unless(len(before) > slices.Max(ordinals), "%d run", len(before))
+	})
+	var claims, pods []string
 	for _, n := range ordinals {
-		args = append(args, "pvc/data-"+before[n].Metadata.Name, "pvc/data-log-"+before[n].Metadata.Name)
+		name := before[n].Metadata.Name
+		claims, pods = append(claims, "pvc/data-"+name, "pvc/data-log-"+name), append(pods, "pod/"+name)
 	}
-	r.do(args...)
-	for _, n := range ordinals {
-		must(r.t, api("DELETE", before[n].path(), nil, nil))
-	}
+	r.do(slices.Concat([]string{"kubectl", "delete", "--wait=false", "--ignore-not-found"}, claims, pods)...)
 	await(r.t, "new pods", func() error {
 		now := r.servers()
 		return unless(len(now) == len(before) && !slices.ContainsFunc(ordinals, func(n int) bool { return now[n] == before[n] }), "none")
