@@ -48,6 +48,10 @@ func newRead(q *call) *request {
 // isWrite reports whether r waits for a transaction.
 func (r *request) isWrite() bool { return r.pending && r.write != nil }
 
+// A long multi takes more time than its bytes say, and other clients' writes wait for those in flight.
+// So each step beyond freeSteps counts for stepBytes more.
+const freeSteps, stepBytes = 100, 256
+
 // decode reads the record of a write.
 func (r *request) decode(o *Options) proto.Code {
 	code := r.write.Decode(r.row.decode, r.body, o.MaxRecord)
@@ -55,7 +59,7 @@ func (r *request) decode(o *Options) proto.Code {
 		r.write.Steps = nil
 		return proto.ErrBadArguments
 	}
-	r.weight = r.write.Weight(o.MaxRequest)
+	r.weight = r.write.Weight(o.MaxRequest) + stepBytes*max(0, len(r.write.Steps)-freeSteps)
 	return code
 }
 
