@@ -36,9 +36,10 @@ type renewal struct {
 
 	// Afterwards the voters' links of the old epoch stay open. Followers that all lose their leader
 	// would elect another without waiting for its vote.
-	held  []*learnerLink
-	epoch int64         // whose followers are called
-	at    time.Duration // the next call
+	held     []*learnerLink
+	followed []int64       // the voters that were held at first
+	epoch    int64         // whose followers are called
+	at       time.Duration // the next call
 }
 
 // callEvery is the time between two calls to the followers of the old epoch.
@@ -97,7 +98,7 @@ func (l *leader) succeed() {
 		l.learners = slices.DeleteFunc(l.learners, func(f *learnerLink) bool {
 			hold := p.committed.IsVoter(f.sid)
 			if hold {
-				r.held = append(r.held, f)
+				r.held, r.followed = append(r.held, f), append(r.followed, f.sid)
 			}
 			return hold
 		})
@@ -132,10 +133,15 @@ func (p *Peer) tickRenewal() time.Duration {
 // it gets pings, so it waits however slow the others are.
 func (l *leader) call() {
 	p, r := l.p, &l.p.renewal
+	follows := func(id int64) bool {
+		alive := func(f *learnerLink) bool { return f.sid == id && p.now < f.heard+p.opt.sync() }
+		return id == p.sid || l.linked(id) || slices.ContainsFunc(r.held, alive)
+	}
+	// A voter that missed the old epoch may name this leader with an earlier one. Its vote then
+	// makes no quorum with those of the others.
 	namedWithout := func(sid int64) bool {
 		return p.committed.Quorum(func(id int64) bool {
-			alive := func(f *learnerLink) bool { return f.sid == id && p.now < f.heard+p.opt.sync() }
-			return id == p.sid || id != sid && (l.linked(id) || slices.ContainsFunc(r.held, alive))
+			return id == p.sid || id != sid && follows(id) && slices.Contains(r.followed, id)
 		})
 	}
 	for _, f := range slices.Clone(r.held) {
@@ -145,7 +151,7 @@ func (l *leader) call() {
 		case !l.frozen && namedWithout(f.sid):
 			p.close(f.link, whyRestored)
 			r.held = slices.DeleteFunc(r.held, func(h *learnerLink) bool { return h == f })
-		case namedWithout(p.sid):
+		case p.committed.Quorum(follows):
 			p.send(f.link, packet(proto.PacketPing, p.last))
 		default:
 			// The others may elect a leader now, and this voter would keep its clients' sessions alive.

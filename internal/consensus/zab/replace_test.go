@@ -51,3 +51,21 @@ func TestRestoreBesideTwoEarlierPaddocks(t *testing.T) {
 		}
 	}
 }
+
+// Voter 4 has missed the old epoch, so its vote may name an earlier one. Two voters that are let go
+// would find no quorum that names the leader.
+func TestRestoreDoesNotCountOnALateVoter(t *testing.T) {
+	b := reigning(t, voters(1<<32, 1, 2, 3, 4, 5), nil)
+	b.joins(5, false)
+	for _, id := range []int64{4, 5} {
+		b.step(Notified{From: id, Note: proto.Notification{State: proto.Following, Leader: 2, ElectionEpoch: 1, Version: 2}})
+	}
+	b.step(Replace{})
+	b.pass(func() bool { return len(b.closed) > 0 })
+	b.step(LinkUp{Link: 4})
+	b.says(4, info(4, 0))
+	b.idle(time.Second)
+	if len(b.closed) != 1 || b.status.Role != proto.Leading {
+		t.Errorf("it has closed %v, and is %+v", b.closed, b.status)
+	}
+}

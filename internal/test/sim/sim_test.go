@@ -43,7 +43,7 @@ func TestFreshSeeds(t *testing.T) {
 
 func TestRestoresBesideEarlierPaddocks(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(10) {
+	for _, seed := range []uint64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 0xdb9a1f80665d} { // the last has failed once
 		if r := Run(seed, Options{Aim: aimAtBackupsBesideOlder}); r.Failure != nil {
 			t.Errorf("%v\n%s", r.Failure, r.Setup)
 		}
