@@ -181,6 +181,20 @@ func TestContendersOfASemaphore(t *testing.T) {
 	}
 }
 
+func TestSemaphoreRefusesAnotherLayout(t *testing.T) {
+	for first, second := range map[Layout]Layout{Curator: Kazoo, Kazoo: Curator} {
+		for _, limit := range []int{1, 5} {
+			calm(t, func(w *world) {
+				h := w.acquire(NewSemaphore(w.admin, "/s", limit, WithLayout(first)))
+				_, err := NewSemaphore(w.connect(), "/s", limit, WithLayout(second)).Acquire(w.within(time.Minute))
+				w.failsWith(err, ErrMalformed)
+				w.must(h.Release(w.ctx))
+				w.must(w.acquire(NewSemaphore(w.admin, "/s", limit, WithLayout(first))).Release(w.ctx))
+			})
+		}
+	}
+}
+
 func TestRefusedLatchesDoNotSpin(t *testing.T) {
 	calm(t, func(w *world) {
 		unreadable := []Option{WithACL(adminOnly), WithParentACL(zk.OpenACL)}

@@ -28,9 +28,9 @@ type queue struct {
 }
 
 func newQueue(b base, kind queueKind) *queue {
-	q := &queue{base: b, kind: kind, prefix: "queue-"}
+	q := &queue{base: b, kind: kind, prefix: curatorItem}
 	if b.layout == Kazoo {
-		q.prefix = "entry-"
+		q.prefix = kazooItem
 		if kind == delayQueue || kind == idQueue {
 			q.invalid = fmt.Errorf("recipes: kazoo has no such queue: %w", errors.ErrUnsupported)
 		}
@@ -38,7 +38,7 @@ func newQueue(b base, kind queueKind) *queue {
 	}
 	switch {
 	case b.lockPath == "" && b.layout == Kazoo:
-		q.path, q.lockPath = b.child("entries"), b.child("taken")
+		q.path, q.lockPath = b.child(kazooItems), b.child("taken")
 	case b.lockPath == "":
 		q.lockPath = b.path + "-locks"
 	case b.lockPath == b.path:
@@ -52,7 +52,8 @@ func newQueue(b base, kind queueKind) *queue {
 // [Item.Release] or [Item.Requeue].
 //
 // If a znode is not a valid item or cannot be read, Take fails with [ErrMalformed].
-// The znode remains, and later calls skip it until it is mended.
+// The znode remains, and later calls skip it until it is mended. Take also fails so,
+// once, if it finds only items of another [Layout].
 func (q *queue) Take(ctx context.Context) (*Item, error) {
 	defer q.backlog.use()()
 	item, err := q.look(ctx)
@@ -149,7 +150,11 @@ func (q *queue) look(ctx context.Context) (*Item, error) {
 		if err := q.backlog.update(ctx, false); err != nil {
 			return nil, err
 		}
-		if item, err := q.first(ctx); item != nil || err != nil {
+		item, err := q.first(ctx)
+		if err == ErrEmpty {
+			return nil, cmp.Or(q.backlog.reportStray(ctx), err)
+		}
+		if item != nil || err != nil {
 			return item, err
 		}
 	}

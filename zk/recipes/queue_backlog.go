@@ -30,6 +30,9 @@ type backlog struct {
 	bad       map[string]error // the items to skip, and why
 	rechecked time.Time        // when bad items were last read
 
+	straySought time.Time // when reportStray last looked
+	strayTold   bool
+
 	calls, users int         // ever, and now
 	unused       int         // the events since the last user left
 	idle         *time.Timer // ends the feed

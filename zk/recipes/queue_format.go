@@ -22,6 +22,13 @@ const (
 	idQueue                 // "|", the id, "|"
 )
 
+// The prefixes of the items' names, and the directory in which kazoo's LockingQueue has its items.
+const (
+	curatorItem = "queue-"
+	kazooItem   = "entry-"
+	kazooItems  = "entries"
+)
+
 // An entry is the parsed name of an item.
 type entry struct {
 	name string

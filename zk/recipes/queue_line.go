@@ -107,7 +107,10 @@ func (w *waiter) sleep(ctx context.Context, changed <-chan struct{}, next time.T
 	case <-changed:
 	case <-timer:
 	case <-audit:
-		return w.q.backlog.update(ctx, true)
+		if err := w.q.backlog.update(ctx, true); err != nil {
+			return err
+		}
+		return w.q.backlog.reportStray(ctx)
 	case <-ctx.Done():
 		return ctx.Err()
 	}

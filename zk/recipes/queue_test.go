@@ -155,6 +155,41 @@ func TestQueueReadsBatchesAndSkipsRubbish(t *testing.T) {
 	})
 }
 
+func TestQueueReportsAnotherLayout(t *testing.T) {
+	layouts := map[string][]Option{
+		"WithLayout(Curator)":                   nil,
+		"WithLayout(Kazoo) and no WithLockPath": {WithLayout(Kazoo)},
+		"WithLayout(Kazoo) and WithLockPath":    {WithLayout(Kazoo), WithLockPath("/claims")},
+	}
+	for advice, producer := range layouts {
+		for name, consumer := range layouts {
+			if name == advice {
+				continue
+			}
+			calm(t, func(w *world) {
+				waiting, ended := NewQueue(w.admin, "/q", consumer...), make(chan error, 1)
+				w.processes.Go(func() {
+					_, err := waiting.Take(w.within(3 * auditInterval))
+					ended <- err
+				})
+				w.settle()
+				right := NewQueue(w.admin, "/q", producer...)
+				w.must(right.Put(w.ctx, []byte("job")))
+				_, err := NewQueue(w.admin, "/q", consumer...).TryTake(w.ctx)
+				for _, err := range []error{err, <-ended} {
+					if !errors.Is(err, ErrMalformed) || !strings.HasSuffix(err.Error(), advice) {
+						w.t.Errorf("a consumer with %s, a producer with %s: %v", name, advice, err)
+					}
+				}
+				_, err = waiting.Take(w.within(3 * auditInterval))
+				w.failsWith(err, context.DeadlineExceeded)
+				w.shows(drain(w, right.queue), "job")
+				w.shows(drain(w, NewQueue(w.admin, "/q", consumer...).queue), "")
+			})
+		}
+	}
+}
+
 func TestQueueRefusals(t *testing.T) {
 	calm(t, func(w *world) {
 		c, kazoo := w.admin, WithLayout(Kazoo)

@@ -30,6 +30,7 @@ const (
 
 // NewSemaphore returns the semaphore at path. All its users must have the same
 // limit. Only the layout [Kazoo] stores the limit, and refuses a different one.
+// A caller that meets one of the other layout fails with [ErrMalformed].
 func NewSemaphore(c *zk.Client, path string, limit int, opts ...Option) *Semaphore {
 	b := newBase(c, path, opts)
 	if b.layout == Kazoo {
@@ -103,6 +104,10 @@ func (s *Semaphore) lease(ctx context.Context, wait bool) (grant, error) {
 		if _, _, err := s.awaitAtMost(ctx, s.limit-1, wait); err != nil {
 			return grant{}, err
 		}
+	} else if names, err := b.children(ctx, b.home); ignore(err, zk.ErrNoAuth) != nil {
+		return grant{}, err
+	} else if slices.ContainsFunc(names, contender.KazooLease.MatchString) {
+		return grant{}, s.usedAs("Kazoo")
 	}
 	path, err := b.createProtected(ctx, b.child(name), []byte(b.id), flags)
 	if err != nil {
@@ -123,13 +128,19 @@ func (s *Semaphore) lease(ctx context.Context, wait bool) (grant, error) {
 func (s *Semaphore) awaitAtMost(ctx context.Context, n int, wait bool) (names []string, stat zk.Stat, err error) {
 	b := s.leases
 	err = retry(ctx, func() error {
-		if names, stat, err = b.c.ChildrenWithStat(ctx, b.path); err != nil || len(names) <= n {
+		if names, stat, err = b.c.ChildrenWithStat(ctx, b.path); err != nil {
+			return err
+		}
+		if names, err = s.onlyLeases(ctx, names); err != nil || len(names) <= n {
 			return err
 		}
 		var watch <-chan zk.Event
 		defer func() { b.c.CancelWatch(b.path, watch) }()
 		for wait {
-			if names, stat, watch, err = b.c.ChildrenWatch(ctx, b.path); err != nil || len(names) <= n {
+			if names, stat, watch, err = b.c.ChildrenWatch(ctx, b.path); err != nil {
+				return err
+			}
+			if names, err = s.onlyLeases(ctx, names); err != nil || len(names) <= n {
 				return err
 			}
 			if err := await(ctx, watch); err != nil {
@@ -139,4 +150,26 @@ func (s *Semaphore) awaitAtMost(ctx context.Context, n int, wait bool) (names []
 		return ErrBusy
 	})
 	return names, stat, ignore(err, zk.ErrNoNode)
+}
+
+// onlyLeases takes Curator's directories out of kazoo's leases, and fails if they are in use.
+// Each layout looks for the other after it has made a znode, so one of two callers sees the other.
+func (s *Semaphore) onlyLeases(ctx context.Context, names []string) ([]string, error) {
+	for _, dir := range []string{guardName, leasesName} { // a caller has a znode in the first, then in the second
+		if i := slices.Index(names, dir); i >= 0 && s.leases.layout == Kazoo {
+			stat, _, err := s.leases.c.Exists(ctx, s.leases.child(dir))
+			if err == nil && stat.NumChildren > 0 {
+				err = s.usedAs("Curator")
+			}
+			if err != nil {
+				return nil, err
+			}
+			names = slices.Delete(names, i, i+1)
+		}
+	}
+	return names, nil
+}
+
+func (s *Semaphore) usedAs(layout string) error {
+	return fmt.Errorf("%w: semaphore %s is in use with the layout %s", ErrMalformed, s.leases.home, layout)
 }
