@@ -114,8 +114,8 @@ type Client struct {
 	hello     proto.ConnectRequest
 	timeoutMs int32
 	session   *session.Session
-	readOnly  bool // a server without a quorum accepted it
-	wroteMuch bool // its last write was above WritingMax; the reader's
+	readOnly  bool  // a server without a quorum accepted it
+	wroteMuch int64 // if its last write was above WritingMax, gauge.begun with that write; the reader's
 	ready     chan struct{}
 
 	// See keeper.go.

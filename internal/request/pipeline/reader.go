@@ -212,8 +212,12 @@ func (r *Reader) gather(c *Client, q *call) proto.Code {
 	if w.client, w.large = c, p.terms.Load().largeSize(q); w.large > 0 {
 		p.largeBytes.Add(int64(w.large))
 	}
-	r.waitForQueue(c)
-	r.letOthersPass(c, w)
+	if most := p.terms.Load().WritingMax; most > 0 && w.size() > most {
+		r.letOthersPass(c)
+	} else {
+		c.wroteMuch = 0
+		r.waitForQueue(c)
+	}
 	r.writes, r.bytes = append(r.writes, w), r.bytes+w.size()
 	c.gone = c.gone || q.op == proto.OpCloseSession
 	if c.gone || len(r.writes) >= batchWrites || r.bytes > batchBytes {
@@ -233,18 +237,27 @@ func (r *Reader) waitForQueue(c *Client) {
 	}
 }
 
-// letOthersPass holds back a large write that follows another, until the writes in flight are
-// applied. They have waited behind the first. They would wait for this one too, since nothing can
-// be applied while it is prepared.
-func (r *Reader) letOthersPass(c *Client, w *request) {
-	most, again := r.p.terms.Load().WritingMax, c.wroteMuch
-	if c.wroteMuch = most > 0 && w.size() > most; c.wroteMuch && again && r.p.outstanding.reached(1) {
+// longestGap bounds the time that letOthersPass leaves to other clients.
+const longestGap = 50 * time.Millisecond
+
+// letOthersPass is waitForQueue for a large write. If that follows another, and other clients have
+// written meanwhile, it waits until their writes are applied: nothing can be while it is prepared.
+// Then it leaves them as much time as it has waited for its queue. Otherwise a client that sends one
+// write after the other would get only one for each large one.
+func (r *Reader) letOthersPass(c *Client) {
+	p, began := r.p, r.p.now()
+	r.waitForQueue(c)
+	if gap := min(p.now()-began, longestGap); c.wroteMuch > 0 && p.outstanding.begun() > c.wroteMuch {
 		r.wait(c, func() {
 			c.blocked.Store(true)
-			r.p.outstanding.waitTurn(r.p.stopped.Load)
+			p.outstanding.waitTurn(p.stopped.Load)
 			c.blocked.Store(false)
+			if gap > 0 {
+				c.sleep(gap)
+			}
 		})
 	}
+	c.wroteMuch = p.outstanding.begun() + 1
 }
 
 // sync submits a sync, which is pending like a write until the leader has answered. It

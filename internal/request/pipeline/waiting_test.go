@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paddock/internal/request/query"
@@ -80,6 +81,44 @@ func TestSmallWritesPassBetweenLargeOnes(t *testing.T) {
 	testutil.Await(t, "the second large write", done)
 	r.commitAll()
 	r.nothingInFlight()
+}
+
+// Between two large writes of a client, the others get as much time as it has waited for the first.
+func TestLargeWritesLeaveAGap(t *testing.T) {
+	value := set("/", strings.Repeat("x", 10_001), -1)
+	long := all(slices.Repeat([]step{set("/", "", -1)}, freeSteps+40)...) // far fewer bytes
+	for _, tc := range []struct {
+		name      string
+		large     step
+		others    bool
+		took, gap time.Duration
+	}{
+		{"alone", value, false, 20 * time.Millisecond, 0},
+		{"beside others", value, true, 20 * time.Millisecond, 20 * time.Millisecond},
+		{"a long multi", long, true, 20 * time.Millisecond, 20 * time.Millisecond},
+		{"a slow disk", value, true, 2 * time.Second, longestGap},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t, func(o *Options) { o.WritingMax = 10_000 })
+			much, little := r.connect(), r.connect()
+			done := much.sendInBackground(tc.large, tc.large)
+			if synctest.Wait(); tc.others {
+				little.send(proto.OpSetData, set("/", "", -1).rec)
+				little.end()
+			}
+			time.Sleep(tc.took)
+			r.commitAll()
+			began := time.Now()
+			for synctest.Wait(); !done() && time.Since(began) < time.Minute; synctest.Wait() {
+				time.Sleep(time.Millisecond)
+			}
+			if gap := time.Since(began); gap != tc.gap {
+				t.Errorf("%s: the second write follows after %v, want %v", tc.name, gap, tc.gap)
+			}
+			r.commitAll()
+			r.nothingInFlight()
+		})
+	}
 }
 
 func TestTurnIgnoresLaterRequests(t *testing.T) {
