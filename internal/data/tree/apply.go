@@ -230,7 +230,8 @@ func (w Writer) closeSession(txn *proto.Txn, paths []string) {
 	for _, p := range paths {
 		w.remove(txn.Zxid, p, Found{})
 	}
-	for _, p := range w.View().Ephemerals(txn.Session) {
-		w.remove(txn.Zxid, p, Found{})
+	refs, rest := w.View().ephemerals(txn.Session)
+	for i, p := range rest {
+		w.remove(txn.Zxid, p, w.View().Found(refs[i]))
 	}
 }

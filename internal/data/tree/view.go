@@ -7,6 +7,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"unsafe"
 
 	"paddock/proto"
 )
@@ -130,15 +131,24 @@ func (v View) DataSize() int64 { return v.t.dataBytes }
 
 // Ephemerals returns the paths of a session's ephemeral znodes.
 func (v View) Ephemerals(session int64) []string {
-	set := v.t.ephemerals[session]
-	if len(set) == 0 {
-		return nil
-	}
-	paths := make([]string, 0, len(set))
-	for _, r := range slices.Sorted(maps.Keys(set)) { // the same history gives the same closeSession
-		paths = append(paths, v.t.path(r))
-	}
+	_, paths := v.ephemerals(session)
 	return paths
+}
+
+// ephemerals returns a session's ephemeral znodes and their paths. The paths share their memory.
+func (v View) ephemerals(session int64) ([]Ref, []string) {
+	if v.NumEphemerals(session) == 0 {
+		return nil, nil
+	}
+	refs := v.EphemeralRefs(session)
+	slices.Sort(refs) // the same history gives the same closeSession
+	paths, all := make([]string, len(refs)), make([]byte, 0, v.t.ephBytes[session])
+	for i, r := range refs {
+		start := len(all)
+		all = v.t.appendPath(all, r)
+		paths[i] = unsafe.String(unsafe.SliceData(all[start:]), len(all)-start)
+	}
+	return refs, paths
 }
 
 // NumEphemerals returns the number of a session's ephemeral znodes.

@@ -58,11 +58,11 @@ func nameable(paths []string, room int) []string {
 	if total <= room {
 		return paths
 	}
-	seen := map[string]bool{}
+	seen, last := map[string]bool{}, "/" // no parent has that path
 	named, more := make([]string, 0, len(paths)), make([]string, 0, len(paths))
 	for _, p := range paths {
-		if up, _ := tree.Split(p); !seen[up] {
-			seen[up] = true
+		if up, _ := tree.Split(p); up != last && !seen[up] {
+			seen[up], last = true, up
 			named = append(named, p)
 		} else {
 			more = append(more, p)
