@@ -82,8 +82,19 @@ func (g *Group) Members() []Member {
 	return members
 }
 
-// Err is like [Cache.Err].
-func (g *Group) Err() error { return g.cache.Err() }
+// Err is like [Cache.Err]. In the [Kazoo] layout it returns [ErrMalformed] while the
+// group has only members of the other.
+func (g *Group) Err() error {
+	if err := g.cache.Err(); err != nil || g.layout != Kazoo || len(g.Members()) > 0 {
+		return err
+	}
+	for _, n := range g.cache.Nodes() {
+		if _, member := g.layout.member(&n); !member && n.Stat.EphemeralOwner != 0 {
+			return fmt.Errorf("%w: %s is no member of a group with the layout Kazoo", ErrMalformed, n.Path)
+		}
+	}
+	return nil
+}
 
 // Done is like [Cache.Done].
 func (g *Group) Done() <-chan struct{} { return g.cache.Done() }

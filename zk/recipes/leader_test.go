@@ -186,13 +186,40 @@ func TestSemaphoreRefusesAnotherLayout(t *testing.T) {
 		for _, limit := range []int{1, 5} {
 			calm(t, func(w *world) {
 				h := w.acquire(NewSemaphore(w.admin, "/s", limit, WithLayout(first)))
+				next := NewSemaphore(w.connect(), "/s", limit, WithLayout(first))
+				w.processes.Go(func() { w.must(w.acquire(next).Release(w.ctx)) })
+				w.settle()
 				_, err := NewSemaphore(w.connect(), "/s", limit, WithLayout(second)).Acquire(w.within(time.Minute))
 				w.failsWith(err, ErrMalformed)
 				w.must(h.Release(w.ctx))
-				w.must(w.acquire(NewSemaphore(w.admin, "/s", limit, WithLayout(first))).Release(w.ctx))
+				w.wait()
 			})
 		}
 	}
+}
+
+func TestSemaphoreIgnoresOtherChildren(t *testing.T) {
+	for layout, child := range map[Layout]string{Curator: "/s/d41d8cd98f00b204e9800998ecf8427e", Kazoo: "/s/config"} {
+		calm(t, func(w *world) {
+			w.store(child, "")
+			_, err := NewSemaphore(w.admin, "/s", 1, WithLayout(layout)).TryAcquire(w.ctx)
+			w.must(err)
+		})
+	}
+}
+
+func TestGroupReportsAnotherLayout(t *testing.T) {
+	calm(t, func(w *world) {
+		conn := NewConnector(func(context.Context) (*zk.Client, error) { return w.connect(), nil })
+		defer conn.Close()
+		w.store("/g/config", "")
+		g, err := WatchGroup(w.ctx, conn, "/g", nil, WithLayout(Kazoo))
+		w.must(errors.Join(err, g.Err()))
+		_, err = JoinGroup(w.ctx, conn, "/g", Member{ID: "a"})
+		w.must(err)
+		w.settle()
+		w.failsWith(g.Err(), ErrMalformed)
+	})
 }
 
 func TestRefusedLatchesDoNotSpin(t *testing.T) {

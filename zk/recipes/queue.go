@@ -38,7 +38,7 @@ func newQueue(b base, kind queueKind) *queue {
 	}
 	switch {
 	case b.lockPath == "" && b.layout == Kazoo:
-		q.path, q.lockPath = b.child(kazooItems), b.child("taken")
+		q.path, q.lockPath = b.child(kazooItems), b.child(kazooClaims)
 	case b.lockPath == "":
 		q.lockPath = b.path + "-locks"
 	case b.lockPath == b.path:
@@ -53,7 +53,7 @@ func newQueue(b base, kind queueKind) *queue {
 //
 // If a znode is not a valid item or cannot be read, Take fails with [ErrMalformed].
 // The znode remains, and later calls skip it until it is mended. Take also fails so,
-// once, if it finds only items of another [Layout].
+// once, if no item is available and those of another [Layout] wait.
 func (q *queue) Take(ctx context.Context) (*Item, error) {
 	defer q.backlog.use()()
 	item, err := q.look(ctx)

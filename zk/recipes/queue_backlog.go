@@ -31,7 +31,8 @@ type backlog struct {
 	rechecked time.Time        // when bad items were last read
 
 	straySought time.Time // when reportStray last looked
-	strayTold   bool
+	strayTold   bool      // it found one then
+	crowded     bool      // it looks no more, since each list of the queue's znode would cut the connection
 
 	calls, users int         // ever, and now
 	unused       int         // the events since the last user left

@@ -22,11 +22,12 @@ const (
 	idQueue                 // "|", the id, "|"
 )
 
-// The prefixes of the items' names, and the directory in which kazoo's LockingQueue has its items.
+// The prefixes of the items' names, and the directories of kazoo's LockingQueue.
 const (
 	curatorItem = "queue-"
 	kazooItem   = "entry-"
 	kazooItems  = "entries"
+	kazooClaims = "taken"
 )
 
 // An entry is the parsed name of an item.

@@ -4,7 +4,9 @@ package recipes
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,11 +16,14 @@ import (
 
 // A stray is an item that a producer of another layout has put. The queue never takes it.
 
-// reportStray fails once if a stray waits. Consumers call it when they find no item.
+// strayName matches the name of an item of either layout.
+var strayName = regexp.MustCompile(`^(` + curatorItem + `|` + kazooItem + `).*[0-9]{10}$`)
+
+// reportStray fails if strays have begun to wait. Consumers call it when they find no item.
 func (b *backlog) reportStray(ctx context.Context) error {
 	var others []string
 	b.mu.Lock()
-	due := !b.strayTold && time.Since(b.straySought) >= auditInterval
+	due := !b.crowded && time.Since(b.straySought) >= auditInterval
 	if due {
 		b.straySought = time.Now()
 		for name := range b.items.names {
@@ -32,12 +37,18 @@ func (b *backlog) reportStray(ctx context.Context) error {
 		return nil
 	}
 	path, options, err := b.q.findStray(ctx, others)
-	if path == "" {
-		return ignore(ignore(err, zk.ErrNoNode), zk.ErrNoAuth)
-	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.strayTold = true
+	if _, b.crowded = errors.AsType[*zk.ReplyTooLargeError](err); b.crowded {
+		return nil
+	}
+	if err != nil {
+		return ignore(err, zk.ErrNoAuth)
+	}
+	told := b.strayTold
+	if b.strayTold = path != ""; told || path == "" {
+		return nil
+	}
 	return fmt.Errorf("%w: %s belongs to another layout: a consumer needs %s", ErrMalformed, path, options)
 }
 
@@ -49,24 +60,22 @@ func (q *queue) findStray(ctx context.Context, others []string) (path, options s
 		if others, err = q.children(ctx, q.home); err != nil {
 			return "", "", err
 		}
-	}
-	others = slices.DeleteFunc(others, func(name string) bool { return home.child(name) == q.path || home.child(name) == q.lockPath })
-	for _, name := range others {
-		switch path := home.child(name); {
-		case strings.HasPrefix(name, curatorItem):
-			return path, "WithLayout(Curator)", nil
-		case strings.HasPrefix(name, kazooItem):
-			return path, "WithLayout(Kazoo) and WithLockPath", nil
-		case name == kazooItems:
-			var stat zk.Stat
-			err = retry(ctx, func() (err error) {
-				stat, _, err = q.c.Exists(ctx, path)
-				return err
-			})
-			if stat.NumChildren > 0 {
-				return path, "WithLayout(Kazoo) and no WithLockPath", nil
-			}
+	} else if slices.Contains(others, kazooItems) && slices.Contains(others, kazooClaims) {
+		var stat zk.Stat
+		err = retry(ctx, func() (err error) {
+			stat, _, err = q.c.Exists(ctx, home.child(kazooItems))
+			return err
+		})
+		if err != nil || stat.NumChildren > 0 {
+			return home.child(kazooItems), "WithLayout(Kazoo) and no WithLockPath", err
 		}
 	}
-	return "", "", err
+	switch i := slices.IndexFunc(others, strayName.MatchString); {
+	case i < 0:
+		return "", "", nil
+	case strings.HasPrefix(others[i], curatorItem):
+		return home.child(others[i]), "WithLayout(Curator)", nil
+	default:
+		return home.child(others[i]), "WithLayout(Kazoo) and WithLockPath", nil
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -184,10 +185,45 @@ func TestQueueReportsAnotherLayout(t *testing.T) {
 				_, err = waiting.Take(w.within(3 * auditInterval))
 				w.failsWith(err, context.DeadlineExceeded)
 				w.shows(drain(w, right.queue), "job")
-				w.shows(drain(w, NewQueue(w.admin, "/q", consumer...).queue), "")
+				_, err = waiting.Take(w.within(3 * auditInterval))
+				w.failsWith(err, context.DeadlineExceeded)
+				w.must(right.Put(w.ctx, []byte("a later job")))
+				_, err = waiting.Take(w.within(3 * auditInterval))
+				w.failsWith(err, ErrMalformed)
 			})
 		}
 	}
+}
+
+func TestQueueTakesNoOtherChildForAStray(t *testing.T) {
+	for _, layout := range []Layout{Curator, Kazoo} {
+		calm(t, func(w *world) {
+			w.store("/q/entry-points", "")
+			if layout == Kazoo {
+				w.must(NewQueue(w.admin, "/q/queue-dead", WithLayout(Kazoo)).Put(w.ctx, nil))
+			} else {
+				w.must(NewQueue(w.admin, "/q/entries").Put(w.ctx, nil))
+			}
+			_, err := NewQueue(w.admin, "/q", WithLayout(layout)).TryTake(w.ctx)
+			w.failsWith(err, ErrEmpty)
+		})
+	}
+}
+
+// A queue of kazoo's layout need not be able to list its own znode.
+func TestQueueWorksWithoutAListOfItsZnode(t *testing.T) {
+	calm(t, func(w *world) {
+		_, err := w.admin.Create(w.ctx, "/closed", nil, adminOnly, 0)
+		w.must(err)
+		for i := range 50 {
+			w.store(fmt.Sprintf("/large/%0100d", i), "")
+		}
+		c := w.server.Connect(zk.WithMaxReply(4096))
+		for _, path := range []string{"/closed", "/large"} {
+			_, err := NewQueue(c, path, WithLayout(Kazoo)).TryTake(w.ctx)
+			w.failsWith(err, ErrEmpty)
+		}
+	})
 }
 
 func TestQueueRefusals(t *testing.T) {

@@ -28,13 +28,16 @@ const (
 	leasesName = "leases"
 )
 
+// kazooGuard follows the path of kazoo's semaphore in that of its lock.
+const kazooGuard = "-__lock__"
+
 // NewSemaphore returns the semaphore at path. All its users must have the same
 // limit. Only the layout [Kazoo] stores the limit, and refuses a different one.
-// A caller that meets one of the other layout fails with [ErrMalformed].
+// A caller that meets a holder of the other layout fails with [ErrMalformed].
 func NewSemaphore(c *zk.Client, path string, limit int, opts ...Option) *Semaphore {
 	b := newBase(c, path, opts)
 	if b.layout == Kazoo {
-		return &Semaphore{b.at(path + "-__lock__"), b, limit}
+		return &Semaphore{b.at(path + kazooGuard), b, limit}
 	}
 	return &Semaphore{b.at(b.child(guardName)), b.at(b.child(leasesName)), limit}
 }
@@ -104,16 +107,15 @@ func (s *Semaphore) lease(ctx context.Context, wait bool) (grant, error) {
 		if _, _, err := s.awaitAtMost(ctx, s.limit-1, wait); err != nil {
 			return grant{}, err
 		}
-	} else if names, err := b.children(ctx, b.home); ignore(err, zk.ErrNoAuth) != nil {
-		return grant{}, err
-	} else if slices.ContainsFunc(names, contender.KazooLease.MatchString) {
-		return grant{}, s.usedAs("Kazoo")
 	}
 	path, err := b.createProtected(ctx, b.child(name), []byte(b.id), flags)
 	if err != nil {
 		return grant{}, err
 	}
 	names, stat, err := s.awaitAtMost(ctx, s.limit, wait)
+	if err == nil {
+		err = s.checkLayout(ctx)
+	}
 	if err != nil {
 		b.discard(path)
 		return grant{}, err
@@ -127,20 +129,20 @@ func (s *Semaphore) lease(ctx context.Context, wait bool) (grant, error) {
 // awaitAtMost waits until there are at most n leases, and lists them.
 func (s *Semaphore) awaitAtMost(ctx context.Context, n int, wait bool) (names []string, stat zk.Stat, err error) {
 	b := s.leases
-	err = retry(ctx, func() error {
-		if names, stat, err = b.c.ChildrenWithStat(ctx, b.path); err != nil {
-			return err
+	few := func() bool {
+		if b.layout == Kazoo { // its leases are in the semaphore's own znode, which may have other children
+			names = slices.DeleteFunc(names, func(name string) bool { return !contender.KazooLease.MatchString(name) })
 		}
-		if names, err = s.onlyLeases(ctx, names); err != nil || len(names) <= n {
+		return len(names) <= n
+	}
+	err = retry(ctx, func() error {
+		if names, stat, err = b.c.ChildrenWithStat(ctx, b.path); err != nil || few() {
 			return err
 		}
 		var watch <-chan zk.Event
 		defer func() { b.c.CancelWatch(b.path, watch) }()
 		for wait {
-			if names, stat, watch, err = b.c.ChildrenWatch(ctx, b.path); err != nil {
-				return err
-			}
-			if names, err = s.onlyLeases(ctx, names); err != nil || len(names) <= n {
+			if names, stat, watch, err = b.c.ChildrenWatch(ctx, b.path); err != nil || few() {
 				return err
 			}
 			if err := await(ctx, watch); err != nil {
@@ -152,24 +154,26 @@ func (s *Semaphore) awaitAtMost(ctx context.Context, n int, wait bool) (names []
 	return names, stat, ignore(err, zk.ErrNoNode)
 }
 
-// onlyLeases takes Curator's directories out of kazoo's leases, and fails if they are in use.
-// Each layout looks for the other after it has made a znode, so one of two callers sees the other.
-func (s *Semaphore) onlyLeases(ctx context.Context, names []string) ([]string, error) {
-	for _, dir := range []string{guardName, leasesName} { // a caller has a znode in the first, then in the second
-		if i := slices.Index(names, dir); i >= 0 && s.leases.layout == Kazoo {
-			stat, _, err := s.leases.c.Exists(ctx, s.leases.child(dir))
-			if err == nil && stat.NumChildren > 0 {
-				err = s.usedAs("Curator")
+// checkLayout fails if the other layout has leases, which this one does not count. The caller has
+// made its lease, so of two callers at least one sees the other.
+func (s *Semaphore) checkLayout(ctx context.Context) error {
+	b := s.leases
+	err := retry(ctx, func() error {
+		if b.layout == Kazoo {
+			stat, _, err := b.c.Exists(ctx, b.child(leasesName))
+			if stat.NumChildren > 0 {
+				return fmt.Errorf("%w: semaphore %s has holders with the layout Curator", ErrMalformed, b.home)
 			}
-			if err != nil {
-				return nil, err
-			}
-			names = slices.Delete(names, i, i+1)
+			return err
 		}
-	}
-	return names, nil
-}
-
-func (s *Semaphore) usedAs(layout string) error {
-	return fmt.Errorf("%w: semaphore %s is in use with the layout %s", ErrMalformed, s.leases.home, layout)
+		if _, used, err := b.c.Exists(ctx, b.home+kazooGuard); !used {
+			return err
+		}
+		names, err := b.c.Children(ctx, b.home)
+		if slices.ContainsFunc(names, contender.KazooLease.MatchString) {
+			return fmt.Errorf("%w: semaphore %s has holders with the layout Kazoo", ErrMalformed, b.home)
+		}
+		return err
+	})
+	return ignore(err, zk.ErrNoAuth)
 }

@@ -40,16 +40,11 @@ func (g *gauge) waitBelow(limit int, stop func() bool) {
 	g.waitWhile(func() bool { return g.reached(limit) && !stop() })
 }
 
-// begun returns how many requests have ever been in flight.
-func (g *gauge) begun() int64 {
-	done := g.done.Load() // first, or a request that ends now could count twice
-	return done + g.n.Load()
-}
-
 // waitTurn is like waitBelow, but blocks until as many requests have ended as are in flight now.
 // So later requests cannot make it longer.
 func (g *gauge) waitTurn(stop func() bool) {
-	turn := g.begun()
+	turn := g.done.Load() // first, or a request that ends now could count twice
+	turn += g.n.Load()
 	g.waitWhile(func() bool { return g.done.Load() < turn && !stop() })
 }
 
