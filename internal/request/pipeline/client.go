@@ -114,8 +114,8 @@ type Client struct {
 	hello     proto.ConnectRequest
 	timeoutMs int32
 	session   *session.Session
-	readOnly  bool  // a server without a quorum accepted it
-	wroteMuch int64 // if its last write was above WritingMax, gauge.begun with that write; the reader's
+	readOnly  bool // a server without a quorum accepted it
+	wroteMuch bool // its last write was above WritingMax; the reader's
 	ready     chan struct{}
 
 	// See keeper.go.
@@ -141,6 +141,9 @@ type Client struct {
 	reported, touchSent time.Duration
 
 	receivedBefore atomic.Int64 // received at the last ResetStats
+
+	overtaken atomic.Bool // a transaction of another came between two of its own; letOthersPass clears it
+	wrote     proto.Zxid  // its last transaction; the applier's
 
 	logged audit.Mark // in the client log; the applier's
 

@@ -266,6 +266,10 @@ func (c *Client) complete(r *request, v *viewer, z proto.Zxid, code proto.Code, 
 			c.link.Last("")
 		}
 	}
+	if c.wrote != 0 && z != c.wrote+1 && !c.overtaken.Load() {
+		c.overtaken.Store(true)
+	}
+	c.wrote = z
 	c.pop()
 	for range readsWithWrite {
 		if !c.readable() || c.head.row.cost != light || c.out.Crowded() || !c.answerForApplier(v, 0) {

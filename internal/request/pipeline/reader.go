@@ -212,10 +212,11 @@ func (r *Reader) gather(c *Client, q *call) proto.Code {
 	if w.client, w.large = c, p.terms.Load().largeSize(q); w.large > 0 {
 		p.largeBytes.Add(int64(w.large))
 	}
-	if most := p.terms.Load().WritingMax; most > 0 && w.size() > most {
+	most, again := p.terms.Load().WritingMax, c.wroteMuch
+	c.wroteMuch = most > 0 && w.size() > most
+	if again && (c.wroteMuch || c.queued.Load() > 0) {
 		r.letOthersPass(c)
 	} else {
-		c.wroteMuch = 0
 		r.waitForQueue(c)
 	}
 	r.writes, r.bytes = append(r.writes, w), r.bytes+w.size()
@@ -240,24 +241,22 @@ func (r *Reader) waitForQueue(c *Client) {
 // longestGap bounds the time that letOthersPass leaves to other clients.
 const longestGap = 50 * time.Millisecond
 
-// letOthersPass is waitForQueue for a large write. If that follows another, and other clients have
-// written meanwhile, it waits until their writes are applied: nothing can be while it is prepared.
-// Then it leaves them as much time as it has waited for its queue. Otherwise a client that sends one
-// write after the other would get only one for each large one.
+// letOthersPass is waitForQueue for a write right behind a large one. It also waits until the writes in
+// flight are applied, since nothing can be while a large one is prepared. If other clients have written
+// lately, it then leaves them as much time as it has waited for its queue. Otherwise a client that
+// sends one write after the other would get only one for each large one.
 func (r *Reader) letOthersPass(c *Client) {
 	p, began := r.p, r.p.now()
 	r.waitForQueue(c)
-	if gap := min(p.now()-began, longestGap); c.wroteMuch > 0 && p.outstanding.begun() > c.wroteMuch {
-		r.wait(c, func() {
-			c.blocked.Store(true)
-			p.outstanding.waitTurn(p.stopped.Load)
-			c.blocked.Store(false)
-			if gap > 0 {
-				c.sleep(gap)
-			}
-		})
-	}
-	c.wroteMuch = p.outstanding.begun() + 1
+	gap := min(p.now()-began, longestGap)
+	r.wait(c, func() {
+		c.blocked.Store(true)
+		p.outstanding.waitTurn(p.stopped.Load)
+		c.blocked.Store(false)
+		if c.overtaken.Swap(false) && gap > 0 {
+			c.sleep(gap)
+		}
+	})
 }
 
 // sync submits a sync, which is pending like a write until the leader has answered. It

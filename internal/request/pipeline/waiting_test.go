@@ -83,10 +83,10 @@ func TestSmallWritesPassBetweenLargeOnes(t *testing.T) {
 	r.nothingInFlight()
 }
 
-// Between two large writes of a client, the others get as much time as it has waited for the first.
+// After a large write of a client, the others get as much time as it has waited for that.
 func TestLargeWritesLeaveAGap(t *testing.T) {
-	value := set("/", strings.Repeat("x", 10_001), -1)
-	long := all(slices.Repeat([]step{set("/", "", -1)}, freeSteps+40)...) // far fewer bytes
+	value, small := set("/", strings.Repeat("x", 10_001), -1), set("/", "", -1)
+	long := all(slices.Repeat([]step{small}, freeSteps+40)...) // far fewer bytes
 	for _, tc := range []struct {
 		name      string
 		large     step
@@ -101,11 +101,10 @@ func TestLargeWritesLeaveAGap(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := newRig(t, func(o *Options) { o.WritingMax = 10_000 })
 			much, little := r.connect(), r.connect()
-			done := much.sendInBackground(tc.large, tc.large)
-			if synctest.Wait(); tc.others {
-				little.send(proto.OpSetData, set("/", "", -1).rec)
-				little.end()
+			if much.ask(small.op, small.rec); tc.others {
+				little.ask(small.op, small.rec)
 			}
+			done := much.sendInBackground(tc.large, small)
 			time.Sleep(tc.took)
 			r.commitAll()
 			began := time.Now()
