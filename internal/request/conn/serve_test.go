@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/test/consistency"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -189,6 +190,7 @@ func testManyAtOnce(t *testing.T, m mode) {
 	for round := range 3 {
 		for _, part := range [][]byte{q[:5+round], q[5+round:]} {
 			for _, c := range conns {
+				c.Raw().SetWriteDeadline(time.Now().Add(testutil.Patience)) // that of the handshake may have passed
 				if _, err := c.Raw().Write(part); err != nil {
 					t.Fatal(err)
 				}

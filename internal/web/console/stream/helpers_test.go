@@ -70,8 +70,6 @@ func (s *site) read(r *http.Response) *reader {
 	if r.StatusCode != http.StatusOK || r.Header.Get("Content-Type") != "text/event-stream" {
 		s.t.Fatalf("got %s of the type %s", r.Status, r.Header.Get("Content-Type"))
 	}
-	timer := time.AfterFunc(testutil.Patience, func() { r.Body.Close() })
-	s.t.Cleanup(func() { timer.Stop() })
 	return &reader{Closer: r.Body, t: s.t, lines: bufio.NewReader(r.Body)}
 }
 
@@ -83,6 +81,7 @@ func (s *site) watch(target string, header ...string) *reader {
 
 func (r *reader) next() event {
 	r.t.Helper()
+	defer time.AfterFunc(testutil.Patience, func() { r.Close() }).Stop()
 	for e := (event{id: r.last.id}); ; {
 		line, err := r.lines.ReadString('\n')
 		switch field, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), ": "); {
