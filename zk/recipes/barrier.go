@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"paddock/zk"
@@ -133,7 +134,7 @@ func (b *DoubleBarrier) watchReady(ctx context.Context) (open bool, watch <-chan
 // awaitGroup opens the barrier if the group is complete, and otherwise waits for
 // another member to open it.
 func (b *DoubleBarrier) awaitGroup(ctx context.Context, ready <-chan zk.Event) error {
-	names, err := b.children(ctx, b.path)
+	names, err := b.list(ctx)
 	if err != nil {
 		return err
 	}
@@ -168,7 +169,7 @@ func (b *DoubleBarrier) Leave(ctx context.Context) error {
 func (b *DoubleBarrier) awaitEmpty(ctx context.Context, own string) error {
 	var group []string
 	for {
-		names, err := b.children(ctx, b.path)
+		names, err := b.list(ctx)
 		if err != nil {
 			return err
 		}
@@ -192,4 +193,25 @@ func (b *DoubleBarrier) awaitEmpty(ctx context.Context, own string) error {
 			return err
 		}
 	}
+}
+
+// memberName matches the UUID of a member in either layout.
+var memberName = regexp.MustCompile(`^[0-9a-f-]{32,36}$`)
+
+// list returns the barrier's children. It refuses a persistent one that is not the barrier's own:
+// every library would count it as a member, which never leaves.
+func (b *DoubleBarrier) list(ctx context.Context) ([]string, error) {
+	names, err := b.children(ctx, b.path)
+	if err != nil {
+		return nil, err
+	}
+	others, err := b.readChildren(ctx, slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return name == readyName || memberName.MatchString(name)
+	}))
+	for _, n := range others {
+		if n.Stat.EphemeralOwner == 0 {
+			return nil, fmt.Errorf("%w: %s is no member of the barrier: move it elsewhere", ErrMalformed, n.Path)
+		}
+	}
+	return names, ignore(err, zk.ErrNoAuth)
 }

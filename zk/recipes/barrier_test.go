@@ -155,3 +155,16 @@ func TestBarrierChangesOnceUnderFaults(t *testing.T) {
 		})
 	}
 }
+
+func TestDoubleBarrierRefusesAPersistentChild(t *testing.T) {
+	calm(t, func(w *world) {
+		early := NewDoubleBarrier(w.admin, "/b", 1)
+		w.must(early.Enter(w.ctx))
+		w.store("/b/config", "")
+		w.failsWith(early.Leave(w.within(time.Minute)), ErrMalformed)
+
+		w.store("/c/config", "")
+		w.failsWith(NewDoubleBarrier(w.admin, "/c", 2).Enter(w.within(time.Minute)), ErrMalformed)
+		w.shows(w.dump("/c"), "[config=]")
+	})
+}
