@@ -123,11 +123,11 @@ func (c *Client) updateLeases() {
 		switch {
 		case l.Context.Err() != nil:
 			delete(ls.all, l)
+		case granted && left <= 0: // first, because a process that was stopped may hear later news before its timer runs
+			l.cancel(ErrLeaseExpired)
+			delete(ls.all, l)
 		case stopped != nil:
 			l.cancel(stopped)
-			delete(ls.all, l)
-		case granted && left <= 0:
-			l.cancel(ErrLeaseExpired)
 			delete(ls.all, l)
 		case !granted:
 			c.offerLease(l)

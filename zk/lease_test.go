@@ -149,6 +149,16 @@ func TestLeaseEnds(t *testing.T) {
 		wantErr(t, "a new lease", mustLease(t, c).Err(), nil)
 		wantErr(t, "after the reconnect", unasked.Err(), context.Canceled)
 	})
+	bubble(t, "the timer is later than the news of the expiry", func(t *testing.T, f *fake, c *Client, fc *fakeConn) {
+		lease := mustLease(t, c)
+		fc.Close()
+		fc = f.accept()
+		moveWallClock(c, length)
+		fc.record(&proto.ConnectResponse{})
+		<-c.Done()
+		synctest.Wait()
+		wantErr(t, "lease", context.Cause(lease), ErrLeaseExpired)
+	})
 	bubble(t, "before Close reaches the server", func(t *testing.T, _ *fake, c *Client, fc *fakeConn) {
 		lease := mustLease(t, c)
 		go c.Close()

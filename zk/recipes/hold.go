@@ -115,7 +115,12 @@ func newHoldContext(c *zk.Client, lease context.Context) (holdContext, context.C
 	if l, ok := lossesOf.Load(c); ok {
 		l.(*losses).follow(held)
 	}
-	return holdContext{held, lease}, cancel
+	ctx := holdContext{held, lease}
+	return ctx, func(cause error) {
+		if ctx.Err() == nil { // a lease that has run out is the earlier cause
+			cancel(cause)
+		}
+	}
 }
 
 func (c holdContext) Err() error {

@@ -6,6 +6,8 @@ import (
 	"context"
 	"testing"
 	"time"
+
+	"paddock/zk"
 )
 
 func TestReleaseWithTheContextThatItEnds(t *testing.T) {
@@ -56,4 +58,26 @@ func TestReleaseKeepsTheCallersLimits(t *testing.T) {
 		route.Heal()
 		w.lists("/l", "[]")
 	})
+}
+
+// A lateLease has run out, and its timer has not run yet.
+type lateLease struct {
+	context.Context
+	cancel context.CancelCauseFunc
+}
+
+func (l lateLease) Err() error {
+	l.cancel(zk.ErrLeaseExpired)
+	return l.Context.Err()
+}
+
+// A process that continues after a stop can hear first that its znode went with the session.
+func TestTheLeaseEndsBeforeLaterNews(t *testing.T) {
+	var lease lateLease
+	lease.Context, lease.cancel = context.WithCancelCause(t.Context())
+	held, cancel := newHoldContext(nil, &lease)
+	cancel(ErrLost)
+	if cause := context.Cause(held); cause != zk.ErrLeaseExpired {
+		t.Errorf("the cause is %v, want %v", cause, zk.ErrLeaseExpired)
+	}
 }

@@ -115,11 +115,13 @@ func beStopped(w *world, addr string) {
 	go NewDoubleBarrier(c, "/step", 2).Enter(w.ctx) // the stop may come before it returns
 	fmt.Scanln()
 
+	// The znodes went with the session. The leases had ended before, and nobody has broken a lock.
 	for _, h := range holds {
-		w.shows(h.Context().Err() != nil, "true")
+		w.failsWith(context.Cause(h.Context()), zk.ErrLeaseExpired)
 	}
 	for _, it := range items {
-		w.shows(results(it.Context().Err() != nil, it.Ack(w.ctx) != nil), "[true true]")
+		w.failsWith(context.Cause(it.Context()), zk.ErrLeaseExpired)
+		w.shows(it.Ack(w.ctx) != nil, "true")
 	}
 	w.failsWith(<-failures, zk.ErrSessionExpired)
 	w.failsWith(<-failures, zk.ErrSessionExpired)
