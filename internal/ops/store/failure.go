@@ -82,7 +82,7 @@ func (b *bucket) explain(doing, name string, err error) error {
 		err = fs.ErrNotExist
 	case answered:
 		err = fmt.Errorf("%s answers %s: %s%s", at, answer.ErrorCode(), strings.TrimSuffix(answer.ErrorMessage(), "."), advice(answer.ErrorCode()))
-	case network != nil && network.Timeout():
+	case errors.Is(err, os.ErrDeadlineExceeded), network != nil && network.Timeout():
 		err = fmt.Errorf("%s was silent for %s", at, b.silence)
 	case errors.As(err, new(*tls.CertificateVerificationError)) && sent:
 		err = fmt.Errorf("%s: %w (AWS_CA_BUNDLE names a file of authorities)", at, request.Err)

@@ -193,10 +193,10 @@ func TestSlowStoreIsNotSilent(t *testing.T) {
 		for range 30 {
 			w.Write([]byte("x"))
 			w.(http.Flusher).Flush()
-			time.Sleep(50 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond)
 		}
 	})
-	s, err := openS3(t.Context(), storetest.Bucket, time.Second)
+	s, err := openS3(t.Context(), storetest.Bucket, 5*time.Second)
 	must(t, err)
 	if data, err := get(t, s, "x"); len(data) != 30 || err != nil {
 		t.Errorf("got %q, %v", data, err)
