@@ -15,6 +15,7 @@ import (
 	"net/http/cookiejar"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/ops/dial"
 	"paddock/internal/web/console"
@@ -54,6 +55,7 @@ func For(t testing.TB, servers, from string) *Client {
 func Start(t testing.TB, opt console.Options) *Client {
 	t.Helper()
 	opt.Listen, opt.Log = "127.0.0.1:0", cmp.Or(opt.Log, slog.New(slog.NewTextHandler(t.Output(), nil)))
+	opt.Patience = cmp.Or(opt.Patience, time.Hour) // a test may leave an answer unread for all its time
 	c := console.New(opt)
 	t.Cleanup(c.Close)
 	port, err := c.Listen(newChecker(t, c, opt))

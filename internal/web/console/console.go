@@ -29,7 +29,7 @@ import (
 const (
 	maxConnections = 4096 // leaves room beside the streams
 	maxHeaderBytes = 64 << 10
-	patience       = 30 * time.Second // for a request's head, and for each piece of a body or an answer
+	patience       = 30 * time.Second
 )
 
 // Options describe a console.
@@ -44,6 +44,10 @@ type Options struct {
 	AllowedHosts []string // names in Host and Origin besides this machine's
 	ReadOnly     bool
 	MaxSessions  int // for each ensemble; 0 is api.DefaultMaxSessions
+
+	// Patience limits the wait for a request's head, and for each piece of a body or an answer.
+	Patience       time.Duration // 0 is 30 seconds
+	MaxConnections int           // 0 is 4096
 
 	Version string
 	Log     *slog.Logger
@@ -60,15 +64,12 @@ type Console struct {
 	register register
 	failures secret.Failures
 	running  [len(api.Limits)]chan struct{} // an element for each call of a kind
-
-	patience    time.Duration // the constants, except in tests
-	connections int
 }
 
 // New returns a console, which connects when a call needs it. The caller must call Close.
 func New(opt Options) *Console {
+	opt.Patience, opt.MaxConnections = cmp.Or(opt.Patience, patience), cmp.Or(opt.MaxConnections, maxConnections)
 	c := &Console{opt: opt, guard: httpport.NewGuard(opt.Listen, true, opt.AllowedHosts), page: page.Handler(opt.Prefix + "/")}
-	c.patience, c.connections = patience, maxConnections
 	c.pool = api.NewPool(cmp.Or(opt.MaxSessions, api.DefaultMaxSessions))
 	c.register.visits = map[string]*visit{}
 	for kind, limit := range api.Limits {
@@ -88,7 +89,7 @@ func (c *Console) Routes() []api.Route { return c.routes }
 func (c *Console) Listen(h http.Handler) (*httpport.Port, error) {
 	opt := httpport.Options{
 		Addr: c.opt.Listen, Handler: h, Logger: c.opt.Log, OwnGuard: true,
-		Timeout: c.patience, MaxHeaderBytes: maxHeaderBytes, MaxConnections: c.connections,
+		Timeout: c.opt.Patience, MaxHeaderBytes: maxHeaderBytes, MaxConnections: c.opt.MaxConnections,
 	}
 	if c.opt.TLS != nil {
 		opt.Secure = func(ln net.Listener) net.Listener { return tls.NewListener(ln, c.opt.TLS) }

@@ -37,9 +37,9 @@ func limitedSite(t *testing.T, patience time.Duration, connections int) site {
 	server := zktest.Start(t)
 	login := &dial.Login{Servers: server.Addr()}
 	login.Timeout = time.Minute
-	c := New(Options{Ensembles: []*api.Ensemble{{Login: login}}, Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler)})
+	c := New(Options{Ensembles: []*api.Ensemble{{Login: login}}, Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler),
+		Patience: patience, MaxConnections: connections})
 	t.Cleanup(c.Close)
-	c.patience, c.connections = patience, connections
 	port, err := c.Listen(c)
 	if err != nil {
 		t.Fatal(err)

@@ -78,7 +78,7 @@ func (c *Console) run(route api.Route, call *api.Call) error {
 	}
 	call.R = call.R.WithContext(ctx)
 	if call.R.ContentLength != 0 {
-		call.R.Body = http.MaxBytesReader(nil, &body{ReadCloser: call.R.Body, ctx: ctx, control: http.NewResponseController(call.W), patience: c.patience}, maxBody)
+		call.R.Body = http.MaxBytesReader(nil, &body{ReadCloser: call.R.Body, ctx: ctx, control: http.NewResponseController(call.W), patience: c.opt.Patience}, maxBody)
 	}
 	return route.Serve(call)
 }

@@ -48,7 +48,7 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, value := range safeHeaders {
 		w.Header().Set(name, value)
 	}
-	x := newExchange(w, c.patience)
+	x := newExchange(w, c.opt.Patience)
 	defer x.hurry() // for what is still in the buffer
 	inner, root := below(r, c.opt.Prefix), ""
 	if inner != nil {
