@@ -29,10 +29,10 @@ type box struct {
 }
 
 func newBox(t *testing.T, env ...string) *box {
-	t.Parallel()
 	dir, admin := t.TempDir(), fmt.Sprint(testport.Free(t))
 	return &box{t, dir, "http://127.0.0.1:" + admin, append(env, mainVariable+"=1", "ZOO_CONF_DIR="+dir, "ZOO_DATA_DIR="+dir+"/data",
-		"ZOO_DATA_LOG_DIR="+dir+"/data", "ZOO_ADMIN_SERVER_PORT_NUMBER="+admin, "ZOO_CFG_admin_serverAddress=127.0.0.1")}
+		"ZOO_DATA_LOG_DIR="+dir+"/data", "ZOO_ADMIN_SERVER_PORT_NUMBER="+admin, "ZOO_CFG_admin_serverAddress=127.0.0.1",
+		"ZOO_CFG_fsync_warningthresholdms=600000")} // the tests count warnings, and the disk may be busy
 }
 
 // command runs the program under the name args[0], as a link does.
@@ -63,6 +63,7 @@ func (b *box) expect(status int, text string, args ...string) {
 }
 
 func TestContainerWithBitnamisVariables(t *testing.T) {
+	t.Parallel()
 	port := fmt.Sprint(testport.Free(t))
 	addr := "127.0.0.1:" + port
 	b := newBox(t, "ZOO_PORT_NUMBER="+port, "ZOO_CFG_clientPortAddress=127.0.0.1", "ZOO_ENABLE_AUTH=yes",
@@ -89,6 +90,7 @@ func TestContainerWithBitnamisVariables(t *testing.T) {
 }
 
 func TestMemberWithoutALeaderIsHealthy(t *testing.T) {
+	t.Parallel()
 	var servers []string
 	for range 3 {
 		servers = append(servers, fmt.Sprintf("127.0.0.1:%d:%d", testport.Free(t), testport.Free(t)))
@@ -101,6 +103,7 @@ func TestMemberWithoutALeaderIsHealthy(t *testing.T) {
 }
 
 func TestNotReadyWithoutAClientPort(t *testing.T) {
+	t.Parallel()
 	b := newBox(t, "ZOO_SERVERS=server.1=localhost:2888:3888")
 	b.start("paddock", "container")
 	var answer *http.Response

@@ -13,7 +13,8 @@ import (
 )
 
 // Systems do not give these ports to outgoing connections. Each process claims a part
-// of the range, since the tests of several packages run at once.
+// of the range, since the tests of several packages run at once. It claims a second part
+// when the first is used up: a port looks free while the server that it belongs to is down.
 const (
 	first = 10_000
 	parts = 30
@@ -21,9 +22,9 @@ const (
 )
 
 var (
-	mu    sync.Mutex
-	claim net.Listener // holds the first port of this process's part until it exits
-	next  int
+	mu     sync.Mutex
+	claims []net.Listener // hold the first ports of this process's parts until it exits
+	next   int            // counts the ports that Free has tried
 )
 
 func listen(port int) (net.Listener, error) {
@@ -35,21 +36,32 @@ func Free(t testing.TB) int {
 	t.Helper()
 	mu.Lock()
 	defer mu.Unlock()
-	for i := 0; claim == nil; i++ {
-		if i == parts {
+	for range each {
+		if next == len(claims)*(each-1) && (len(claims) == 2 || !claim()) {
+			next = 0
+		}
+		if claims == nil {
 			t.Fatal("no free range of ports")
 		}
-		claim, _ = listen(first + (os.Getpid()+i)%parts*each)
-	}
-	for range each {
-		next = next%(each-1) + 1
-		port := claim.Addr().(*net.TCPAddr).Port + next
+		port := claims[next/(each-1)].Addr().(*net.TCPAddr).Port + 1 + next%(each-1)
+		next++
 		if isFree(port) {
 			return port
 		}
 	}
 	t.Fatal("no free port")
 	return 0
+}
+
+// claim adds a part to claims, and reports whether one was left.
+func claim() bool {
+	for i := range parts {
+		if ln, err := listen(first + (os.Getpid()+i)%parts*each); err == nil {
+			claims = append(claims, ln)
+			return true
+		}
+	}
+	return false
 }
 
 func isFree(port int) bool {
