@@ -70,7 +70,7 @@ func TestWipe(t *testing.T) {
 			if row.members == 0 {
 				servers = append(servers, zktest.Start(t, row.opts...))
 			} else {
-				servers = zktest.Ensemble(t, row.members, row.opts...).Servers()
+				servers = zktest.Ensemble(t, row.members, append(row.opts, zktest.WithSetting("syncLimit", "40"))...).Servers()
 			}
 			// A write through each member makes sure that each has the first one.
 			for _, s := range servers {

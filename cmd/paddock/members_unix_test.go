@@ -185,7 +185,12 @@ func (p *pods) keep(want string, args ...string) {
 	for id := 1; id <= p.size; id++ {
 		args = append(args, "--admin=127.0.0.1:"+p.all[id].admin)
 	}
-	out, err := paddock(append([]string{"admin", "keep-members"}, args...)...).CombinedOutput()
+	var out []byte
+	var err error
+	servertest.Await(p.t, "the leader's answer", func() bool { // a short --timeout may end before it
+		out, err = paddock(append([]string{"admin", "keep-members"}, args...)...).CombinedOutput()
+		return err == nil || strings.Contains(want, "voters") || strings.Contains(string(out), want) || !strings.Contains(string(out), "deadline exceeded")
+	})
 	if !strings.Contains(string(out), want) || (err == nil) != strings.Contains(want, "voters") {
 		p.t.Fatalf("keep-members %v: %v: %s", args, err, out)
 	}

@@ -44,6 +44,7 @@ export const tests = {
     await tab.visit('tree/edit/config');
     await replace(tab, ': 32', ': 64');
     await tab.row('app').click(); // the edit outlasts a look at another znode
+    await tab.row('features').waitFor(); // these rows move the next one
     await tab.row('edit').locator('~ [title=config]').click();
     await tab.field('New value').press('Control+Enter');
     await tab.shows(tab.dialog, /−\s+"poolSize": 32/, /\+\s+"poolSize": 64/);

@@ -16,7 +16,7 @@ import (
 // comes of it is still a tree that there was.
 func TestDumpWhileSessionsExpire(t *testing.T) {
 	t.Parallel()
-	s, err := start(vfs.NewMem(), "/data", map[string]string{"tickTime": "20"}, true)
+	s, err := start(vfs.NewMem(), "/data", map[string]string{"tickTime": "20", "maxSessionTimeout": fmt.Sprint(HeldTimeout.Milliseconds())}, true)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -35,6 +35,7 @@ func TestRollBack(t *testing.T) {
 
 	// The hook removes members, and then the API server refuses the rest.
 	r.refuses("Forbidden", upgrade(chart, "replicaCount=1,persistence.size=9Gi")...)
+	r.rollsOut("the refused shrink", 3, 0) // the lead may have moved, and an upgrade has its hook only if all pods are ready
 	r.do(upgrade(chart, "replicaCount=3,persistence.size=8Gi")...)
 	r.settles("an abandoned shrink", 3, 0)
 }
@@ -53,8 +54,12 @@ func TestUpgradeAndLoseVolumes(t *testing.T) {
 	r.disturbed(upgrade(chart, "maxClientCnxns=70")...)
 	r.settles("upgrade", 3, 0)
 
-	before = r.servers()
-	leader := slices.IndexFunc(before, func(p *pod) bool { return r.term(p) != "" })
+	var leader int
+	await(t, "a leader", func() error {
+		before = r.servers()
+		leader = slices.IndexFunc(before, func(p *pod) bool { return r.term(p) != "" })
+		return unless(leader >= 0, "none")
+	})
 	r.loseVolumes(leader)
 	r.logs(before[leader], "handed over")
 	r.settles("a lost volume", 3, 0)

@@ -124,6 +124,21 @@ func (r *release) disturbed(args ...string) {
 // settles waits for the end of a rollout. Then writes must go on, and each server must have all of them.
 func (r *release) settles(step string, voters, observers int) {
 	r.t.Helper()
+	r.rollsOut(step, voters, observers)
+	written := len(r.acknowledged.all())
+	await(r.t, "writes after "+step, func() error { return unless(len(r.acknowledged.all()) > written+voters, "none") })
+	await(r.t, "the members after "+step, func() (err error) {
+		for _, p := range r.servers() {
+			err = errors.Join(err, r.hasAll(p, voters, observers))
+		}
+		return err
+	})
+	r.t.Logf("%s: done after %v, with %d writes", step, time.Since(r.began).Round(time.Second), written)
+}
+
+// rollsOut waits until that many pods are new and ready.
+func (r *release) rollsOut(step string, voters, observers int) {
+	r.t.Helper()
 	await(r.t, "the rollout of "+step, func() error {
 		var sets struct {
 			Items []struct {
@@ -142,15 +157,6 @@ func (r *release) settles(step string, voters, observers int) {
 		}
 		return cmp.Or(err, unless(len(r.servers()) == voters+observers, "%d servers run", len(r.servers())))
 	})
-	written := len(r.acknowledged.all())
-	await(r.t, "writes after "+step, func() error { return unless(len(r.acknowledged.all()) > written+voters, "none") })
-	await(r.t, "the members after "+step, func() (err error) {
-		for _, p := range r.servers() {
-			err = errors.Join(err, r.hasAll(p, voters, observers))
-		}
-		return err
-	})
-	r.t.Logf("%s: done after %v, with %d writes", step, time.Since(r.began).Round(time.Second), written)
 }
 
 // loseVolumes deletes pods with their claims, and waits for their successors.

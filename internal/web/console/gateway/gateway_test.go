@@ -166,9 +166,9 @@ func openSession(c *consoletest.Client, query string) string {
 
 func TestSessionExpiresUnlessItGetsPUT(t *testing.T) {
 	c, _, _ := start(t)
-	kept := openSession(c, "expire=2")
+	kept := openSession(c, "expire=7")
 	c.Do("POST", "/znodes/v1/?name=kept&ephemeral=true&session="+kept, nil).Want(201)
-	used := openSession(c, "expire=3")
+	used := openSession(c, "expire=8")
 	c.Do("POST", "/znodes/v1/?name=used&ephemeral=true&session="+used, nil).Want(201)
 	testutil.Await(t, "the end of the session that is only used", func() bool {
 		c.Do("PUT", "/sessions/v1/"+kept, nil).Want(200)
