@@ -198,8 +198,8 @@ func (b *DoubleBarrier) awaitEmpty(ctx context.Context, own string) error {
 // memberName matches the UUID of a member in either layout.
 var memberName = regexp.MustCompile(`^[0-9a-f-]{32,36}$`)
 
-// list returns the barrier's children. It refuses a persistent one that is not the barrier's own:
-// every library would count it as a member, which never leaves.
+// list returns the barrier's children. It refuses a persistent or unreadable one that is not
+// the barrier's own: every library would count it as a member, which never leaves.
 func (b *DoubleBarrier) list(ctx context.Context) ([]string, error) {
 	names, err := b.children(ctx, b.path)
 	if err != nil {
@@ -208,10 +208,13 @@ func (b *DoubleBarrier) list(ctx context.Context) ([]string, error) {
 	others, err := b.readChildren(ctx, slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return name == readyName || memberName.MatchString(name)
 	}))
+	if errors.Is(err, zk.ErrNoAuth) {
+		return nil, fmt.Errorf("%w: a child of %s is no member of the barrier, and cannot be read: %w", ErrMalformed, b.path, err)
+	}
 	for _, n := range others {
 		if n.Stat.EphemeralOwner == 0 {
 			return nil, fmt.Errorf("%w: %s is no member of the barrier: move it elsewhere", ErrMalformed, n.Path)
 		}
 	}
-	return names, ignore(err, zk.ErrNoAuth)
+	return names, err
 }

@@ -166,5 +166,10 @@ func TestDoubleBarrierRefusesAPersistentChild(t *testing.T) {
 		w.store("/c/config", "")
 		w.failsWith(NewDoubleBarrier(w.admin, "/c", 2).Enter(w.within(time.Minute)), ErrMalformed)
 		w.shows(w.dump("/c"), "[config=]")
+
+		w.store("/d", "")
+		_, err := w.admin.Create(w.ctx, "/d/secret", nil, []zk.ACL{{Perms: zk.PermAdmin, Scheme: "world", ID: "anyone"}}, 0)
+		w.must(err)
+		w.failsWith(NewDoubleBarrier(w.connect(), "/d", 2).Enter(w.within(time.Minute)), ErrMalformed)
 	})
 }
