@@ -63,7 +63,7 @@ func (g *generator) run(addrs []string, pids []int) (meter.Result, error) {
 	sample, before := meter.Start(pids), g.answered
 	g.recording = true
 	g.runFor(g.spec.Duration)
-	for g.err == nil && g.answered < g.spec.Ops {
+	for g.err == nil && (g.answered < g.spec.Ops || g.answered == before && g.sent > before) { // a stall may outlast a short window
 		seen := g.answered
 		g.await(func() bool { return g.answered > seen })
 	}

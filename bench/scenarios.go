@@ -193,6 +193,7 @@ var churn = scenario{"open+close a session 32×1", zooKeeper | echo, func(s *sys
 	latency, closed = meter.NewHistogram(), 0
 	sample := meter.Start(pids)
 	l.runUntil(clock() + d)
+	l.await(func() bool { return closed > clients }) // a stall may outlast a short window
 	r, err := sample.Stop().Result(closed, latency)
 	l.fail(err)
 	l.onReply = func(*conn, request, code, []byte) { clients-- }
