@@ -121,6 +121,7 @@ func TestWarningsBesideAnError(t *testing.T) {
 // What sends two signals at once, as a supervisor to the process and to its group, is
 // not impatient.
 func TestTwoSignalsAtOnce(t *testing.T) {
+	t.Setenv("GORACE", "atexit_sleep_ms=0") // a late second signal would kill the process in that sleep
 	s := startServer(t, paddock("server"))
 	slow, err := net.Dial("tcp", s.Addr()) // stays open, which delays the shutdown
 	must(t, err)

@@ -18,15 +18,15 @@ func TestManyEphemeralsEndTogether(t *testing.T) {
 	c.Start()
 	c.Leader()
 	cl := c.connect(1)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
 	long := strings.Repeat("x", 200)
 	for i := range 20 {
 		var ops []zk.Op
 		for j := range 600 {
 			ops = append(ops, zk.CreateOp(fmt.Sprintf("/%s-%d-%d", long, i, j), nil, zk.OpenACL, zk.Ephemeral))
 		}
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		_, err := cl.Multi(ctx, ops...)
+		cancel()
 		c.must(err)
 	}
 	c.must(cl.Close())

@@ -29,7 +29,7 @@ func (c *cluster) awaitReadiness(sid int, reason string) {
 // A partition shows long before syncLimit ends the servers' roles.
 func TestNotReadyInAPartition(t *testing.T) {
 	t.Parallel()
-	c, n := newPartitionable(t, "ppp", "tickTime=500\nsyncLimit=100\n")
+	c, n := newPartitionable(t, "ppp", "tickTime=500\nsyncLimit=100\nquickFailover=false\n") // or the followers elect another
 	c.Start(1)
 	c.awaitReadiness(1, "not in sync with a leader (looking)")
 	c.Start(2, 3)

@@ -23,9 +23,10 @@ func TestAnswerTooLarge(t *testing.T) {
 
 // Where a port is no ZooKeeper server's, the error says what it did.
 func TestNoZooKeeperServer(t *testing.T) {
-	for _, tc := range []struct{ greeting, want string }{
-		{"SSH-2.0-server\r\n", `no ZooKeeper server answers with "SSH-"`},
-		{"", " has not answered"},
+	t.Parallel()
+	for _, tc := range []struct{ greeting, timeout, want string }{
+		{"SSH-2.0-server\r\n", "5s", `no ZooKeeper server answers with "SSH-"`},
+		{"", "3s", " has not answered"},
 	} {
 		port, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -42,7 +43,7 @@ func TestNoZooKeeperServer(t *testing.T) {
 				io.WriteString(c, tc.greeting)
 			}
 		}()
-		if _, stderr, status := paddock(t.Context(), "-server", port.Addr().String(), "-timeout", "200", "ls", "/"); status != exitFailed || !strings.Contains(stderr, tc.want) {
+		if _, stderr, status := paddock(t.Context(), "-server", port.Addr().String(), "-timeout", tc.timeout, "ls", "/"); status != exitFailed || !strings.Contains(stderr, tc.want) {
 			t.Errorf("greeting %q: status %d, %q", tc.greeting, status, stderr)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,7 +43,7 @@ func send(b []byte) func(net.Conn) { return func(nc net.Conn) { nc.Write(b) } }
 func TestHostileConnections(t *testing.T) {
 	addrs, logs := map[mode]string{}, map[mode]*servertest.Log{}
 	for _, m := range modes {
-		addrs[m], logs[m] = m.start(t, nil)
+		addrs[m], logs[m] = m.start(t, hasty)
 	}
 	before := heap()
 	inAllModesAtOnce(t, func(t *testing.T, m mode) { testHostileConnections(t, addrs[m], logs[m]) })
@@ -134,6 +135,10 @@ func testHostileConnections(t *testing.T, addr string, log *servertest.Log) {
 				nc   net.Conn
 				whom string // as the line names it
 			)
+			earlier := len(log.Lines()) // an earlier peer may have had the same port
+			own := func() []string {
+				return slices.DeleteFunc(log.Lines()[earlier:], func(line string) bool { return !strings.Contains(line, whom) })
+			}
 			if tc.session > 0 {
 				c := dial(t, addr, tc.session)
 				nc, whom = c.Raw(), "session="+c.Session.String()
@@ -144,8 +149,8 @@ func testHostileConnections(t *testing.T, addr string, log *servertest.Log) {
 			}
 			tc.do(nc)
 			ended(t, nc)
-			testutil.Eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
-			lines := log.Lines(whom)
+			testutil.Eventually(t, "a line in the log", func() bool { return len(own()) > 0 })
+			lines := own()
 			if len(lines) != 1 || !strings.Contains(lines[0], tc.msg) || !strings.Contains(lines[0], tc.why) {
 				t.Errorf("want one line about %q, %q; have %q", tc.msg, tc.why, lines)
 			}

@@ -46,7 +46,7 @@ func TestASlowRequestHoldsUpItsOwnOnly(t *testing.T) {
 	slow, other := dial(t, addr, 60000), dial(t, addr, 60000)
 	fill(t, slow, "/slow", 10_000, proto.FlagEphemeral)
 
-	const times, together = 20, 20 // requests that take a millisecond or two each
+	const times, together = 60, 20 // requests that take a millisecond or two each
 	var over atomic.Bool
 	var wg sync.WaitGroup
 	wg.Go(func() {

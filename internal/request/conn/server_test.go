@@ -19,8 +19,11 @@ import (
 // settings make time pass fast: a session lives 1 s at least.
 var settings = map[string]string{
 	"tickTime": "500", "maxSessionTimeout": "60000", "maxClientCnxns": "0",
-	"nio.sessionlessCnxnTimeout": "500", "forceSync": "no", "preAllocSize": "1024", "autopurge.purgeInterval": "0",
+	"nio.sessionlessCnxnTimeout": "60000", "forceSync": "no", "preAllocSize": "1024", "autopurge.purgeInterval": "0",
 }
+
+// hasty is for the tests of a handshake that does not end.
+var hasty = map[string]string{"nio.sessionlessCnxnTimeout": "500"}
 
 func TestMain(m *testing.M) { servertest.MainWith(m, server.Options{Security: seclibs.Libraries{}}) }
 

@@ -25,8 +25,6 @@ import (
 var (
 	halfHello    = []byte{0x16, 3, 1, 2, 0, 1}
 	connectFrame = frame(jute.Marshal(&proto.ConnectRequest{TimeOut: 60000, Passwd: make([]byte, 16)}))
-	// patient is for tests in which no handshake may time out.
-	patient = map[string]string{"nio.sessionlessCnxnTimeout": "60000"}
 )
 
 // closedFor checks that the server ends nc, with one line in the log.
@@ -57,7 +55,7 @@ func showing(cert tls.Certificate) func(*testing.T, net.Conn) {
 // TestFaultsOfTLS: a peer that fails beneath the frames is disconnected, with one
 // line in the log.
 func TestFaultsOfTLS(t *testing.T) {
-	addr, log := overTLS.start(t, patient)
+	addr, log := overTLS.start(t, nil)
 	neighbour := dial(t, addr, 60000)
 	long := tlsConfig.Certificates[0]
 	long.Certificate = slices.Repeat(long.Certificate, 70<<10/len(long.Certificate[0]))
@@ -118,8 +116,8 @@ func (c *trickling) Write(b []byte) (int, error) {
 func TestSlowTLSHandshake(t *testing.T) {
 	t.Parallel()
 	for why, flags := range map[string]map[string]string{
-		"TLS handshake not finished":             nil,
-		"TLS handshake not finished after 100ms": {"ssl.handshakeDetectionTimeoutMillis": "100", "nio.sessionlessCnxnTimeout": "60000"},
+		"TLS handshake not finished":             hasty,
+		"TLS handshake not finished after 100ms": {"ssl.handshakeDetectionTimeoutMillis": "100"},
 	} {
 		addr, log := overTLS.start(t, flags)
 		nc := socketOf(connect(t, addr))
@@ -131,7 +129,7 @@ func TestSlowTLSHandshake(t *testing.T) {
 
 // TestRecordsInPieces: a record may arrive over many rounds.
 func TestRecordsInPieces(t *testing.T) {
-	addr, _ := overTLS.start(t, patient)
+	addr, _ := overTLS.start(t, nil)
 	nc := &trickling{Conn: socketOf(connect(t, addr))}
 	c, err := consistency.Open(tls.Client(nc, tlsConfig), proto.ConnectRequest{TimeOut: 60000})
 	if err != nil {
@@ -143,7 +141,7 @@ func TestRecordsInPieces(t *testing.T) {
 
 // TestKeyUpdates: Java updates its keys on a connection that has carried much.
 func TestKeyUpdates(t *testing.T) {
-	addr, _ := overTLS.start(t, patient)
+	addr, _ := overTLS.start(t, nil)
 	c := withKeyUpdates(t, socketOf(connect(t, addr)), []byte("ruok"))
 	if answer, err := io.ReadAll(c); string(answer) != "imok" || err != nil {
 		t.Errorf("%q, %v", answer, err)
@@ -159,7 +157,7 @@ func TestTLSWithoutRounds(t *testing.T) {
 // TestEventsFillTheSocket: the applier's small writes fill the socket in the middle of
 // a record, and the peer still gets every event.
 func TestEventsFillTheSocket(t *testing.T) {
-	addr, _ := overTLS.start(t, patient)
+	addr, _ := overTLS.start(t, nil)
 	writer, late := dial(t, addr, 60000), dial(t, addr, 60000)
 	socketOf(late.Raw()).SetReadBuffer(64 << 10)
 	path := "/" + strings.Repeat("x", 40<<10)
@@ -186,7 +184,7 @@ func TestLimitsOfHandshakes(t *testing.T) {
 	} {
 		t.Run(key, func(t *testing.T) {
 			opt := overTLS.options(t)
-			opt.Settings[key], opt.Settings["nio.sessionlessCnxnTimeout"] = "2", "60000"
+			opt.Settings[key] = "2"
 			s := servertest.Start(t, opt)
 			first := connect(t, s.SecureAddr())
 			first.Write(halfHello)
@@ -209,7 +207,7 @@ func TestLimitsOfHandshakes(t *testing.T) {
 // TestCostOfStalledHandshakes: peers send nearly all that they may, and then nothing.
 func TestCostOfStalledHandshakes(t *testing.T) {
 	const peers = 100
-	addr, _ := overTLS.start(t, patient)
+	addr, _ := overTLS.start(t, nil)
 	neighbour := dial(t, addr, 60000)
 	record := append([]byte{0x16, 3, 1, 0x3f, 0, 1, 0, 0xff, 0xff}, make([]byte, 0x3f00-4)...)
 	before, goroutines := heap(), runtime.NumGoroutine()

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
+	"time"
 
 	"paddock/internal/test/servertest"
 	"paddock/jute"
@@ -122,6 +123,7 @@ func four(c *Conn, order *Order, v, id, version int32) error {
 func (c *Conn) flushInPieces(rng *rand.Rand) error {
 	for len(c.out) > 0 {
 		n := min(len(c.out), 1+rng.IntN(400))
+		c.nc.SetWriteDeadline(time.Now().Add(ioTimeout))
 		if _, err := c.nc.Write(c.out[:n]); err != nil {
 			return err
 		}

@@ -302,7 +302,7 @@ type tricklingFile struct {
 
 func (f tricklingFile) Read(b []byte) (int, error) {
 	if time.Now().Before(f.until) {
-		time.Sleep(20 * time.Millisecond) // the disk's speed
+		time.Sleep(40 * time.Millisecond) // the disk's speed
 		b = b[:min(1, len(b))]
 	}
 	return f.File.Read(b)
@@ -311,7 +311,7 @@ func (f tricklingFile) Read(b []byte) (int, error) {
 // The leader needs longer than syncLimit to load the backup, but makes progress.
 func TestSlowRestoreKeepsTheLead(t *testing.T) {
 	t.Parallel()
-	disk, opt := &tricklingFS{FS: vfs.OS}, options(keys{"tickTime": "250", "initLimit": "40", "syncLimit": "8"})
+	disk, opt := &tricklingFS{FS: vfs.OS}, options(keys{"tickTime": "500", "initLimit": "40", "syncLimit": "8"})
 	opt.Hooks.FS = disk
 	e := servertest.NewEnsemble(t, "ppp", opt)
 	e.Start()
@@ -319,7 +319,7 @@ func TestSlowRestoreKeepsTheLead(t *testing.T) {
 	create(t, leader.host, "/kept")
 	file := leader.want(snapshot, 200, "")
 	create(t, leader.host, "/late")
-	until := time.Now().Add(3 * time.Second)
+	until := time.Now().Add(6 * time.Second)
 	disk.until.Store(&until)
 	if leader.want(restore(file), 200, ""); time.Now().Before(until) {
 		t.Error("the restore was not slow")

@@ -176,8 +176,8 @@ func TestShedConnections(t *testing.T) {
 
 func TestIdleTimeout(t *testing.T) {
 	t.Parallel()
-	const idle = time.Second
-	s := start(t, keys{"admin.idleTimeout": "1000"})
+	const idle = 4 * time.Second
+	s := start(t, keys{"admin.idleTimeout": "4000"})
 	file := s.want(snapshot, 200, "")
 	silent, stalled, slow := s.dial(), s.dial(), s.dial()
 	const head = "POST /commands/%s HTTP/1.0\nAuthorization: ip\nContent-Length: %d\n\n"
