@@ -200,10 +200,7 @@ func testLengthsCostNothing(t *testing.T, m mode) {
 	const peers = 300
 	addr, _ := m.start(t, nil)
 	n := moveIn(t, addr)
-	conns := make([]*consistency.Conn, peers)
-	for i := range conns {
-		conns[i] = dial(t, addr, 60000)
-	}
+	conns := dialMany(t, addr, peers)
 	before := heap()
 	for _, c := range conns {
 		if _, err := c.Raw().Write(append(length(1048575), make([]byte, 100)...)); err != nil {

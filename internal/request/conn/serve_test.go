@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"paddock/internal/test/consistency"
-	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -181,16 +180,11 @@ func TestManyAtOnce(t *testing.T) { inEachMode(t, testManyAtOnce) }
 
 func testManyAtOnce(t *testing.T, m mode) {
 	addr, log := m.start(t, nil)
-	const clients = 600
-	conns := make([]*consistency.Conn, clients)
-	for i := range conns {
-		conns[i] = dial(t, addr, 60000)
-	}
+	conns := dialMany(t, addr, 600)
 	q := request(proto.OpExists, &proto.PathWatch{Path: "/"})
 	for round := range 3 {
 		for _, part := range [][]byte{q[:5+round], q[5+round:]} {
 			for _, c := range conns {
-				c.Raw().SetWriteDeadline(time.Now().Add(testutil.Patience)) // that of the handshake may have passed
 				if _, err := c.Raw().Write(part); err != nil {
 					t.Fatal(err)
 				}

@@ -18,7 +18,7 @@ import (
 
 // settings make time pass fast: a session lives 1 s at least.
 var settings = map[string]string{
-	"tickTime": "500", "maxSessionTimeout": "60000", "maxClientCnxns": "0",
+	"tickTime": "500", "maxSessionTimeout": "600000", "maxClientCnxns": "0",
 	"nio.sessionlessCnxnTimeout": "60000", "forceSync": "no", "preAllocSize": "1024", "autopurge.purgeInterval": "0",
 }
 
@@ -44,6 +44,16 @@ func dial(t testing.TB, addr string, timeoutMs int32) *consistency.Conn {
 	}
 	t.Cleanup(func() { c.Close() })
 	return c
+}
+
+// dialMany opens n sessions. With TLS and the race detector that can take a minute, and nobody pings meanwhile.
+func dialMany(t testing.TB, addr string, n int) []*consistency.Conn {
+	t.Helper()
+	conns := make([]*consistency.Conn, n)
+	for i := range conns {
+		conns[i] = dial(t, addr, 600000)
+	}
+	return conns
 }
 
 func call(t testing.TB, c *consistency.Conn, op proto.OpCode, r jute.Record) consistency.Frame {

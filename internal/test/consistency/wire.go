@@ -170,8 +170,11 @@ func (c *Conn) Call(op proto.OpCode, body jute.Record) (Frame, error) {
 	}
 }
 
-// Raw returns the underlying connection.
-func (c *Conn) Raw() net.Conn { return c.nc }
+// Raw returns the underlying connection. It renews the deadlines, since those of the last call may have passed.
+func (c *Conn) Raw() net.Conn {
+	c.nc.SetDeadline(time.Now().Add(ioTimeout))
+	return c.nc
+}
 
 // Close drops the connection without closing the session.
 func (c *Conn) Close() error { return c.nc.Close() }
