@@ -230,7 +230,8 @@ func (w Writer) closeSession(txn *proto.Txn, paths []string) {
 	for _, p := range paths {
 		w.remove(txn.Zxid, p, Found{})
 	}
-	refs, rest := w.View().ephemerals(txn.Session)
+	refs, rest := w.View().EphemeralNodes(txn.Session)
+	w.t.forgetOwner(txn.Session) // at once, which is much cheaper than znode by znode
 	for i, p := range rest {
 		w.remove(txn.Zxid, p, w.View().Found(refs[i]))
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -132,4 +133,31 @@ func BenchmarkApply(b *testing.B) {
 			z++
 		}
 	})
+}
+
+// BenchmarkCloseSession ends a session with the most znodes that it may have by default, in a large tree.
+func BenchmarkCloseSession(b *testing.B) {
+	t := New()
+	defer t.Close()
+	w, z := t.Write(nil), proto.Zxid(0)
+	defer w.Close()
+	apply := func(op proto.OpCode, body jute.Record) {
+		z++
+		w.Apply(&proto.Txn{Zxid: z, Session: 1, Type: op, Body: body})
+	}
+	fill := func(dir string, n int, ephemeral bool) (paths []string) {
+		apply(proto.OpCreate, &proto.CreateTxn{Path: dir, ACL: openList, ParentCversion: -1})
+		for i := range n {
+			paths = append(paths, fmt.Sprintf("%s/n%07d", dir, i))
+			apply(proto.OpCreate, &proto.CreateTxn{Path: paths[i], ACL: openList, Ephemeral: ephemeral, ParentCversion: -1})
+		}
+		return paths
+	}
+	fill("/many", 1_000_000, false)
+	for b.Loop() {
+		b.StopTimer()
+		named := fill("/gone", 200_000, true)[:55_000] // what fits into a transaction
+		b.StartTimer()
+		apply(proto.OpCloseSession, &proto.CloseSessionTxn{Paths: named})
+	}
 }

@@ -84,11 +84,11 @@ func (t *Tree) remove(r Ref, pathLen int) {
 	switch {
 	case n.owner == 0:
 	case proto.IsEphemeral(n.owner):
-		set := t.ephemerals[n.owner]
-		t.ephBytes[n.owner] -= int64(pathLen)
-		if delete(set, r); len(set) == 0 {
-			delete(t.ephBytes, n.owner)
-			delete(t.ephemerals, n.owner)
+		if set := t.ephemerals[n.owner]; len(set) > 1 {
+			delete(set, r)
+			t.ephBytes[n.owner] -= int64(pathLen)
+		} else if set != nil {
+			t.forgetOwner(n.owner)
 		}
 		t.ephCount--
 	default:
@@ -97,6 +97,13 @@ func (t *Tree) remove(r Ref, pathLen int) {
 	t.acls.drop(n.acl)
 	t.release(n.block, n.bytes())
 	t.nodes.release(r)
+}
+
+// forgetOwner drops the list of a session's ephemeral znodes. The caller removes all that are in it.
+func (t *Tree) forgetOwner(session int64) {
+	clear(t.ephemerals[session]) // EachEphemeral may be in the middle of it
+	delete(t.ephemerals, session)
+	delete(t.ephBytes, session)
 }
 
 // setData replaces a znode's data without updating its stat.

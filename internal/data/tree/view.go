@@ -131,12 +131,12 @@ func (v View) DataSize() int64 { return v.t.dataBytes }
 
 // Ephemerals returns the paths of a session's ephemeral znodes.
 func (v View) Ephemerals(session int64) []string {
-	_, paths := v.ephemerals(session)
+	_, paths := v.EphemeralNodes(session)
 	return paths
 }
 
-// ephemerals returns a session's ephemeral znodes and their paths. The paths share their memory.
-func (v View) ephemerals(session int64) ([]Ref, []string) {
+// EphemeralNodes returns a session's ephemeral znodes and their paths. The paths share their memory.
+func (v View) EphemeralNodes(session int64) ([]Ref, []string) {
 	if v.NumEphemerals(session) == 0 {
 		return nil, nil
 	}
