@@ -249,6 +249,59 @@ func TestCloseChangesParents(t *testing.T) {
 	r.nothingInFlight()
 }
 
+// The end of a session takes znodes that nothing in flight has changed. Later writes do not see them.
+func TestWritesBehindAClose(t *testing.T) {
+	r := keeperRig(t)
+	ends, other := r.connect(), r.connect()
+	other.ask(proto.OpMulti, steps{mk("/dir", 0), mk("/dir/stays", 0)})
+	owned := []string{"/again", "/dir/e", "/failed", "/plain"}
+	for _, path := range owned {
+		ends.ask(proto.OpCreate, mk(path, proto.FlagEphemeral).rec)
+	}
+	before := len(r.txns)
+	ends.send(proto.OpMulti, steps{set("/failed", "x", -1), check("/none", -1)})
+	ends.end()
+	ends.c.Session().SetClosing()
+	r.p.ProposeExpiry(ends.c.Session().ID())
+	writes := []struct {
+		step
+		want proto.Code
+	}{
+		{set("/plain", "x", -1), proto.ErrNoNode},
+		{rm("/failed", -1), proto.ErrNoNode},
+		{mk("/plain/child", 0), proto.ErrNoNode},
+		{mk("/again", proto.FlagEphemeral), proto.OK},
+		{set("/again", "x", 0), proto.OK},
+		{rmr("/dir", 2), proto.OK},
+	}
+	var xids []int32
+	for _, w := range writes {
+		xids = append(xids, other.send(w.op, w.rec))
+		other.end()
+		r.p.ProposeExpiry(ends.c.Session().ID()) // a second end finds nothing
+	}
+	r.commitAll()
+	got := other.read()
+	for i, w := range writes {
+		if code := got[xids[i]].code; code != w.want {
+			t.Errorf("write %d gives %v, want %v", i, code, w.want)
+		}
+	}
+	var named []string
+	for _, txn := range r.txns[before:] {
+		if c, ok := txn.Body.(*proto.CloseSessionTxn); ok {
+			named = append(named, c.Paths...)
+		}
+	}
+	if slices.Sort(named); !slices.Equal(named, owned) {
+		t.Errorf("the ends name %q, want %q", named, owned)
+	}
+	if left := r.paths(); !slices.Equal(left, []string{"/again"}) {
+		t.Errorf("left is %q", left)
+	}
+	r.nothingInFlight()
+}
+
 // Long multis share their memory. None sees the steps of an earlier one, or what one that failed has left.
 func TestLongMultisInTurn(t *testing.T) {
 	r := newRig(t, nil)

@@ -16,6 +16,7 @@ type inflight struct {
 	queue  []touch          // in zxid order; what to forget when
 	from   int              // first of queue not forgotten
 	owned  map[int64]*owned // sessions with ephemeral znodes in flight
+	ended  map[int64]bool   // sessions whose end is in flight: their znodes in the tree are gone
 	undo   []undo           // while a multi may still fail
 	before []state
 	multi  bool
@@ -31,6 +32,7 @@ type touch struct {
 	zxid  proto.Zxid
 	state *state // a later transaction has changed it again if its zxid differs
 	owner int64  // session of an ephemeral znode that is made or changed
+	ended int64  // session that ends; then the state is nobody's
 	grown int64  // its part of inflight.grown
 }
 
@@ -47,7 +49,10 @@ type undo struct {
 // surplus has the states that inflight.spare has no room for, until the collector takes them.
 var surplus = sync.Pool{New: func() any { return new(state) }}
 
-func (f *inflight) init() { f.states.init(); f.owned = map[int64]*owned{} }
+func (f *inflight) init() {
+	f.states.init()
+	f.owned, f.ended = map[int64]*owned{}, map[int64]bool{}
+}
 
 // forget drops what the tree shows by now.
 func (f *inflight) forget(applied proto.Zxid) {
@@ -65,6 +70,9 @@ func (f *inflight) forget(applied proto.Zxid) {
 		}
 		t.state = nil
 		f.grown -= t.grown
+		if t.ended != 0 {
+			delete(f.ended, t.ended)
+		}
 		if s := t.owner; s != 0 {
 			o := f.owned[s]
 			o.paths[0] = ""
@@ -128,6 +136,14 @@ func (f *inflight) set(path string, old, s *state) {
 		o.paths = append(o.paths, path)
 	}
 	f.queue = append(f.queue, t)
+}
+
+// end records that the transaction zxid ends a session, and frees that much of the tree's room
+// by the znodes that have no state.
+func (f *inflight) end(session int64, zxid proto.Zxid, freed int64) {
+	f.ended[session] = true
+	f.grown -= freed
+	f.queue = append(f.queue, touch{zxid: zxid, state: new(state), ended: session, grown: -freed})
 }
 
 // begin starts a multi: what is set from here on can be rolled back.

@@ -103,7 +103,7 @@ func (p *Preparer) Prepare(r *Request) {
 // view did not show, and how many bytes these add to the tree.
 func (p *Preparer) InFlight() (records int, bytes int64) {
 	f := &p.inflight
-	return f.states.n + len(f.owned) + len(f.queue), f.grown
+	return f.states.n + len(f.owned) + len(f.ended) + len(f.queue), f.grown
 }
 
 // get returns the state of path after the transactions in flight.
@@ -118,6 +118,9 @@ func (p *Preparer) get(path string) state {
 		return state{hash: hash}
 	}
 	s := state{hash: hash, exists: true, st: v.Persisted(r), children: v.NumChildren(r), acl: v.ACL(r), dataLen: int32(v.DataLen(r)), at: v.Found(r)}
+	if owner := s.st.EphemeralOwner; owner != 0 && p.inflight.ended[owner] {
+		return state{hash: hash}
+	}
 	s.crc, s.sum, s.digested = v.Digests(r)
 	return s
 }

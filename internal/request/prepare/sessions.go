@@ -3,8 +3,6 @@
 package prepare
 
 import (
-	"slices"
-
 	"paddock/internal/data/tree"
 	"paddock/jute"
 	"paddock/proto"
@@ -16,22 +14,41 @@ func CreateSession(_ *Preparer, s *Step) (jute.Record, proto.Code) { return s.re
 // CloseSession prepares the end of a session and of its ephemeral znodes, including
 // those in flight.
 func CloseSession(p *Preparer, _ *Step) (jute.Record, proto.Code) {
-	id := p.req.Session
-	candidates := p.view.Ephemerals(id)
-	if o := p.inflight.owned[id]; o != nil {
-		candidates = append(candidates, o.paths...)
-	}
-	paths := make([]string, 0, len(candidates))
-	p.inflight.queue = slices.Grow(p.inflight.queue, len(candidates))
+	id, v, f := p.req.Session, p.view, &p.inflight
+	refs, stored := v.EphemeralNodes(id)
+	paths := make([]string, 0, len(stored))
 	up, gone := "", int32(0) // siblings tend to come together, and then change their parent once
-	for _, path := range candidates {
+	take := func(path string) {
+		if dir, _ := tree.Split(path); dir != up {
+			p.disown(up, gone)
+			up, gone = dir, 0
+		}
+		paths, gone = append(paths, path), gone+1
+	}
+	takeChanged := func(path string) {
 		if node := p.get(path); node.exists && node.st.EphemeralOwner == id {
-			if dir, _ := tree.Split(path); dir != up {
-				p.disown(up, gone)
-				up, gone = dir, 0
-			}
+			take(path)
 			p.put(path, &node, &state{})
-			paths, gone = append(paths, path), gone+1
+		}
+	}
+	// All other writes wait for this loop, so a znode that has no state yet gets none.
+	freed, again := int64(0), f.ended[id]
+	for i, path := range stored {
+		if again || f.states.get(path, v.Hash(path)) != nil {
+			takeChanged(path)
+			continue
+		}
+		take(path)
+		_, sum, _ := v.Digests(refs[i])
+		p.digest -= uint64(sum)
+		freed += footprint(path, &state{exists: true, dataLen: int32(v.DataLen(refs[i]))})
+	}
+	if len(stored) > 0 && !again {
+		f.end(id, p.zxid, freed)
+	}
+	if o := f.owned[id]; o != nil {
+		for _, path := range o.paths {
+			takeChanged(path)
 		}
 	}
 	p.disown(up, gone)
