@@ -302,6 +302,23 @@ func TestWritesBehindAClose(t *testing.T) {
 	r.nothingInFlight()
 }
 
+func TestWriteBehindNothingButAClose(t *testing.T) {
+	r := newRig(t, nil)
+	ends, other := r.connect(), r.connect()
+	id := ends.c.Session().ID()
+	ends.ask(proto.OpCreate, mk("/e", proto.FlagEphemeral).rec)
+	ends.send(proto.OpCloseSession, &proto.CloseSessionTxn{})
+	ends.end()
+	if code := other.ask(proto.OpSetData, set("/e", "x", -1).rec).code; code != proto.ErrNoNode {
+		t.Errorf("the write gives %v", code)
+	}
+	v := r.p.tree.View(0)
+	defer v.Close()
+	if n, size := v.NumEphemerals(id), v.EphemeralBytes(id); n != 0 || size != 4 {
+		t.Errorf("the session keeps %d znodes in a list of %d bytes", n, size)
+	}
+}
+
 // Long multis share their memory. None sees the steps of an earlier one, or what one that failed has left.
 func TestLongMultisInTurn(t *testing.T) {
 	r := newRig(t, nil)

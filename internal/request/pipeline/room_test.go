@@ -141,7 +141,8 @@ func TestRoomIsForeseen(t *testing.T) {
 	for _, s := range []step{
 		mk("/a", 0), piece("/a/b", 100), set("/a/b", "short", -1), set("/", "of the root", -1), mk("/a/s-", proto.FlagSequential),
 		all(piece("/c", 300), set("/c", "less", -1), rm("/a/b", -1)), all(piece("/d", 5000), rm("/none", -1)), piece("/large", 100_000),
-		set("/large", "no longer", -1), mk("/e", proto.FlagEphemeral), rm("/c", -1), piece("/c", 40),
+		set("/large", "no longer", -1), mk("/e", proto.FlagEphemeral), set("/e", strings.Repeat("x", 500), -1),
+		rm("/c", -1), piece("/c", 40),
 	} {
 		w.send(s.op, s.rec)
 	}
