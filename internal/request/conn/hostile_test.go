@@ -226,18 +226,21 @@ func testSlowReader(t *testing.T, m mode) {
 	addr, log := m.start(t, map[string]string{"snapCount": "1000000"})
 	n := moveIn(t, addr)
 	before := heap()
-	writer := dial(t, addr, 60000)
+	writer := dial(t, addr, lasting)
 	long := "/" + strings.Repeat("x", 200<<10) // makes an event of 200 KiB
 	call(t, writer, proto.OpCreate, &proto.Create{Path: long, ACL: consistency.OpenACL})
 
 	t.Run("events", func(t *testing.T) {
-		c := dial(t, addr, 60000)
+		c := dial(t, addr, lasting)
 		call(t, c, proto.OpAddWatch, &proto.PathType{Path: long, Type: proto.AddWatchPersistent})
 		whom, most := "session="+c.Session.String(), int64(0)
 		for i := range 2 * outLimit / len(long) {
 			call(t, writer, proto.OpSetData, &proto.SetData{Path: long, Version: -1})
 			if i%50 == 0 {
 				most = max(most, heap()-before)
+			}
+			if len(log.Lines(whom)) > 0 {
+				break
 			}
 		}
 		testutil.Eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
@@ -274,7 +277,7 @@ func testSlowReader(t *testing.T, m mode) {
 
 	for _, behindWrite := range []bool{false, true} {
 		t.Run(fmt.Sprintf("late reader, behind a write: %v", behindWrite), func(t *testing.T) {
-			c := dial(t, addr, 60000)
+			c := dial(t, addr, lasting)
 			const asked = 300
 			if behindWrite {
 				c.Send(proto.OpSetData, &proto.SetData{Path: "/large", Data: large, Version: -1})

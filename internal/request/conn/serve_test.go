@@ -45,7 +45,10 @@ func TestASlowRequestHoldsUpItsOwnOnly(t *testing.T) {
 	slow, other := dial(t, addr, 60000), dial(t, addr, 60000)
 	fill(t, slow, "/slow", 10_000, proto.FlagEphemeral)
 
-	const times, together = 60, 20 // requests that take a millisecond or two each
+	times, together := 60, 20 // requests that take a millisecond or two each
+	if raceDetector {
+		times = 20 // each takes fifty times as long
+	}
 	var over atomic.Bool
 	var wg sync.WaitGroup
 	wg.Go(func() {

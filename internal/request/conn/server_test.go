@@ -46,12 +46,15 @@ func dial(t testing.TB, addr string, timeoutMs int32) *consistency.Conn {
 	return c
 }
 
-// dialMany opens n sessions. With TLS and the race detector that can take a minute, and nobody pings meanwhile.
+// lasting is the timeout of a session that is silent for much of a test. With TLS and the race
+// detector, that can be more than a minute.
+const lasting = 600_000
+
 func dialMany(t testing.TB, addr string, n int) []*consistency.Conn {
 	t.Helper()
 	conns := make([]*consistency.Conn, n)
 	for i := range conns {
-		conns[i] = dial(t, addr, 600000)
+		conns[i] = dial(t, addr, lasting)
 	}
 	return conns
 }
