@@ -101,15 +101,12 @@ func TestManPages(t *testing.T) {
 	}
 }
 
-// busyDisk is for the tests that want no warning. Other tests share the disk.
-const busyDisk = "-Dzookeeper.fsync.warningthresholdms=600000"
-
 func TestSampleServesAPlainUser(t *testing.T) {
 	r := freshDebian(t)
 	run(t, "cp", "-a", unpack(t, native), r.dir+"/tmp/zk")
 	r.shell(t, "chown -R 4321 /tmp/zk")
 	r.uid, r.gid = 4321, 4321
-	out := r.shell(t, "export JVMFLAGS="+busyDisk+"; cd /tmp/zk; cp conf/zoo_sample.cfg conf/zoo.cfg; for c in start status stop; do bin/zkServer.sh $c; done; cat logs/*")
+	out := r.shell(t, "cd /tmp/zk; cp conf/zoo_sample.cfg conf/zoo.cfg; for c in start status stop; do bin/zkServer.sh $c; done; cat logs/*")
 	contains(t, out, "Mode: standalone")
 	if strings.Contains(out, "level=WARN") {
 		t.Errorf("the sample causes a warning:\n%s", out)

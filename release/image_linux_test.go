@@ -31,7 +31,6 @@ func TestImage(t *testing.T) {
 		t.Errorf("the image has the files %s", files)
 	}
 	write(t, r.dir+"/etc/hosts", localhost)
-	r.env = append(r.env, "JVMFLAGS="+busyDisk)
 	stop := start(t, r.command(command...))
 	awaitStatus(t, "http://127.0.0.1:8080/readyz", http.StatusOK)
 	r.paddock(t, "cli", "create", "/kept", "in the volumes")

@@ -31,8 +31,7 @@ type box struct {
 func newBox(t *testing.T, env ...string) *box {
 	dir, admin := t.TempDir(), fmt.Sprint(testport.Free(t))
 	return &box{t, dir, "http://127.0.0.1:" + admin, append(env, mainVariable+"=1", "ZOO_CONF_DIR="+dir, "ZOO_DATA_DIR="+dir+"/data",
-		"ZOO_DATA_LOG_DIR="+dir+"/data", "ZOO_ADMIN_SERVER_PORT_NUMBER="+admin, "ZOO_CFG_admin_serverAddress=127.0.0.1",
-		"ZOO_CFG_fsync_warningthresholdms=600000")} // the tests count warnings, and the disk may be busy
+		"ZOO_DATA_LOG_DIR="+dir+"/data", "ZOO_ADMIN_SERVER_PORT_NUMBER="+admin, "ZOO_CFG_admin_serverAddress=127.0.0.1")}
 }
 
 // command runs the program under the name args[0], as a link does.

@@ -249,7 +249,7 @@ func TestGapOfHandOver(t *testing.T) {
 
 // What cannot be handed over is refused, with the reason, and nothing changes.
 func TestHandOverIsRefused(t *testing.T) {
-	p := startThree(t, "--set=quickFailover=false") // the leader must stay, also if its process is held up
+	p := startThree(t)
 	lead := p.Leader()
 	refused := func(reason string, addrs ...string) {
 		t.Helper()

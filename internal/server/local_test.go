@@ -15,12 +15,12 @@ import (
 
 const localSessions = "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true\n"
 
-// brief opens a session of 4 s at one server.
+// brief opens a session of 1 s at one server.
 func (c *cluster) brief(sid int, opts ...zk.Option) *zk.Client {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	cl, err := zk.Connect(ctx, c.Addr(sid), append(opts, zk.WithSessionTimeout(4*time.Second))...)
+	cl, err := zk.Connect(ctx, c.Addr(sid), append(opts, zk.WithSessionTimeout(time.Second))...)
 	c.must(err)
 	c.t.Cleanup(func() { cl.Detach() })
 	return cl
@@ -50,9 +50,9 @@ func TestLocalSessions(t *testing.T) {
 	c := newCluster(t, "pppo", localSessions)
 	c.Start()
 	lead := c.Leader()
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
 	for i, sid := range []int{lead, others(lead)[0], 4} {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
-		defer cancel()
 		if sid == lead && i > 0 {
 			sid = others(lead)[1]
 		}

@@ -135,7 +135,7 @@ func TestSessionsBehindAFollower(t *testing.T) {
 	c.Leader()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	const timeout = 4 * time.Second
+	const timeout = 600 * time.Millisecond
 	addr := func(sid int) string { return c.Addr(sid) }
 	idle, err := zk.Connect(ctx, addr(3), zk.WithSessionTimeout(timeout))
 	c.must(err)
@@ -151,7 +151,7 @@ func TestSessionsBehindAFollower(t *testing.T) {
 	c.must(err)
 	begun := time.Now()
 	id, passwd := mover.SessionID(), mover.Passwd()
-	for i := 0; time.Since(begun) < 2*timeout || i < 8; i++ {
+	for i := 0; time.Since(begun) < 4*timeout || i < 8; i++ {
 		to := []int{4, c.master(4), 3}[i%3]
 		mover.Detach() // or it would take its session back
 		next, err := zk.Connect(ctx, addr(to), zk.WithSession(id, passwd), zk.WithSessionTimeout(5*time.Second))

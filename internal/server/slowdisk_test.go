@@ -140,11 +140,11 @@ func TestDiskHangsInAReconfig(t *testing.T) {
 // is not read because it has too many in flight, and one is idle.
 func TestStallOfAllDisksCostsNoSession(t *testing.T) {
 	t.Parallel()
-	const timeout = 7 * time.Second
+	const timeout = 4 * time.Second
 	for name, sids := range map[string][]int{"ensemble": {1, 2, 3}, "standalone": {1}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := newCluster(t, "ppp"[:len(sids)], "syncLimit=20\nglobalOutstandingLimit=10\nmaxSessionTimeout=7000")
+			c := newCluster(t, "ppp"[:len(sids)], "syncLimit=20\nglobalOutstandingLimit=10")
 			hang := c.gated()
 			c.Start()
 			ctx, cancel := context.WithTimeout(context.Background(), patience)

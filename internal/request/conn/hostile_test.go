@@ -239,9 +239,6 @@ func testSlowReader(t *testing.T, m mode) {
 			if i%50 == 0 {
 				most = max(most, heap()-before)
 			}
-			if len(log.Lines(whom)) > 0 {
-				break
-			}
 		}
 		testutil.Eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
 		t.Logf("the heap grew by %d MiB at most", most>>20)
