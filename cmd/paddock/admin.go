@@ -4,13 +4,11 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -120,29 +118,6 @@ func closeConnection(ctx context.Context, c *controlFlags, args []string) error 
 		return err
 	}
 	return c.out.Closed(closed)
-}
-
-func keepMembersCommand() *cobra.Command {
-	timeout := time.Minute
-	run := func(ctx context.Context, c *controlFlags, args []string) error {
-		var ids []int64
-		if json.Unmarshal([]byte("["+args[0]+"]"), &ids) != nil || len(ids) == 0 {
-			return &exitError{2, fmt.Errorf("%q is no list of ids, such as 1,2,3", args[0])}
-		}
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		members, err := c.KeepMembers(ctx, ids, c.dryRun)
-		if err != nil {
-			return err
-		}
-		return c.out.Members(members)
-	}
-	cmd := controlCommand("keep-members ID,...", "remove all other members of an ensemble of containers", `Remove all members but the named ones from an ensemble with members.managed, so that
-their containers can stop. A named server that was removed and still follows becomes a
-member again. The leader refuses if the named servers would have no quorum.
-Name all members in --admin.`+rightsHelp, cobra.ExactArgs(1), run, authFlag, dryRunFlag)
-	cmd.Flags().Var((*dial.Timeout)(&timeout), "timeout", "how long to try: a `TIME` such as 10s, or milliseconds")
-	return cmd
 }
 
 func listFollowers(ctx context.Context, c *controlFlags, _ []string) error {

@@ -246,6 +246,45 @@ func TestContainersGrowAndShrink(t *testing.T) {
 	}
 }
 
+func TestKeepMembersWaits(t *testing.T) {
+	p := newPods(t, 3)
+	p.extra = "admin.control.enabled=true"
+	p.found(1, 2, 3)
+	p.have(3, 1, 2, 3)
+	p.keep("removed [3]; voters [1 2]", "1,2", "--wait")
+	p.kill(3)
+	p.have(2, 1, 2)
+	p.keep("the servers [3] are not members", "1,2,3", "--wait", "--timeout=2s")
+	p.start(3)
+	p.keep("removed []; voters [1 2 3]", "1,2,3", "--wait")
+}
+
+// No server listens. The chart's Job gets its flags from variables.
+func TestKeepMembersWithoutLeader(t *testing.T) {
+	t.Parallel()
+	admin := fmt.Sprint("--admin=127.0.0.1:", testport.Free(t))
+	for _, c := range []struct {
+		env, flags string
+		status     int
+		text       string
+	}{
+		{"", "", 1, "127.0.0.1:"},
+		{"", "--voters=1,2 --timeout=1h", 0, "no voter has to go"},
+		{"PADDOCK_KEEP_VOTERS=1,2,3", "", 0, "no voter has to go"},
+		{"PADDOCK_KEEP_VOTERS=1,2,3,4", "", 1, "127.0.0.1:"},
+		{"PADDOCK_KEEP_VOTERS=1", "--voters=4", 1, "127.0.0.1:"},
+		{"PADDOCK_KEEP_WAIT=true", "--voters=1", 1, "127.0.0.1:"},
+		{"PADDOCK_KEEP_WAIT=soon", "", 2, "PADDOCK_KEEP_WAIT"},
+		{"", "--voters=all", 2, "no list of ids"},
+	} {
+		cmd := paddock(append([]string{"admin", "keep-members", "1,2,3", admin, "--timeout=500ms"}, strings.Fields(c.flags)...)...)
+		cmd.Env = append(cmd.Environ(), strings.Fields(c.env)...)
+		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != c.status || !strings.Contains(string(out), c.text) {
+			t.Errorf("%s %s: %v, want status %d with %q: %s", c.env, c.flags, cmd.ProcessState, c.status, c.text, out)
+		}
+	}
+}
+
 // Compose starts all containers again at once.
 func TestSingleContainerGrows(t *testing.T) {
 	p := newPods(t, 1)

@@ -82,36 +82,6 @@ func (a Admin) CloseConnection(ctx context.Context, which string) (c Closed, err
 	return c, err
 }
 
-// Members is the answer to keep_members.
-type Members struct {
-	Server    string  `json:"server"` // the admin server that did it
-	Voters    []int64 `json:"voters"`
-	Observers []int64 `json:"observers"`
-	Removed   []int64 `json:"removed"`
-	DryRun    bool    `json:"dry_run,omitempty"`
-}
-
-// KeepMembers removes all members of a managed ensemble but those with the ids. That is safe to repeat,
-// so it tries until a leader has done it or ctx ends.
-func (a Admin) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (m Members, err error) {
-	for m.DryRun = dryRun; ; {
-		server, failed := a.first(ctx, func(ctx context.Context, u *url.URL) error {
-			return a.post(ctx, u, "keep_members", map[string]any{"ids": ids, "dry_run": dryRun}, &m)
-		})
-		if m.Server = server; failed == nil || Unauthorized(failed) {
-			return m, failed
-		}
-		if err == nil || ctx.Err() == nil {
-			err = failed
-		}
-		select {
-		case <-ctx.Done():
-			return m, err
-		case <-time.After(250 * time.Millisecond):
-		}
-	}
-}
-
 // Leader is the answer to followers.
 type Leader struct {
 	Server    string     `json:"server"`

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/ops/control"
+	"paddock/internal/ops/dial"
+)
+
+const keepMembersHelp = `Remove all members but the named ones from an ensemble with members.managed, so that
+their containers can stop. A named server that was removed and still follows becomes a
+member again. The leader refuses if the named servers would have no quorum.
+Name all members in --admin.` + rightsHelp + `
+
+The variables PADDOCK_KEEP_WAIT and PADDOCK_KEEP_VOTERS give the defaults of two flags.`
+
+// keepFlags are the flags of keep-members.
+type keepFlags struct {
+	timeout time.Duration
+	wait    bool
+	voters  string
+}
+
+func keepMembersCommand() *cobra.Command {
+	f := keepFlags{timeout: time.Minute}
+	cmd := controlCommand("keep-members ID,...", "remove all other members of an ensemble of containers", keepMembersHelp,
+		cobra.ExactArgs(1), f.run, authFlag, dryRunFlag)
+	cmd.Flags().Var((*dial.Timeout)(&f.timeout), "timeout", "how long to try: a `TIME` such as 10s, or milliseconds")
+	cmd.Flags().BoolVar(&f.wait, "wait", false, "succeed only when each named server is a member")
+	cmd.Flags().StringVar(&f.voters, "voters", "", "the present voters as `ID,...`; if all stay, a failure without --wait is a warning")
+	// Kubernetes can make a variable depend on a key of a ConfigMap, but not an argument.
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		for flag, variable := range map[string]string{"wait": "PADDOCK_KEEP_WAIT", "voters": "PADDOCK_KEEP_VOTERS"} {
+			if value := os.Getenv(variable); value != "" && !cmd.Flags().Changed(flag) {
+				if err := cmd.Flags().Set(flag, value); err != nil {
+					return &exitError{2, fmt.Errorf("%s: %w", variable, err)}
+				}
+			}
+		}
+		return nil
+	}
+	return cmd
+}
+
+func (f *keepFlags) run(ctx context.Context, c *controlFlags, args []string) error {
+	ids, err := parseIDs(args[0])
+	if err != nil {
+		return err
+	}
+	keep := control.Keep{IDs: ids, DryRun: c.dryRun, Wait: f.wait}
+	if f.voters != "" {
+		voters, err := parseIDs(f.voters)
+		if err != nil {
+			return err
+		}
+		keep.Once = !f.wait && !slices.ContainsFunc(voters, func(id int64) bool { return !slices.Contains(ids, id) })
+	}
+	limited, cancel := context.WithTimeout(ctx, f.timeout)
+	defer cancel()
+	members, err := c.KeepMembers(limited, keep)
+	switch {
+	case err == nil:
+		return c.out.Members(members)
+	case keep.Once && ctx.Err() == nil:
+		printWarning(fmt.Sprintf("no voter has to go, so the command does not wait for a leader: %v", err))
+		return nil
+	}
+	return err
+}
+
+func parseIDs(list string) (ids []int64, err error) {
+	if json.Unmarshal([]byte("["+list+"]"), &ids) != nil || len(ids) == 0 {
+		return nil, &exitError{2, fmt.Errorf("%q is no list of ids, such as 1,2,3", list)}
+	}
+	return ids, nil
+}
