@@ -26,6 +26,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "A voter does not follow the leader {{ $labels.instance }}."}
+      - alert: PaddockServerWithoutVote
+        expr: synced_non_voting_followers > 0 and on (job, instance) paddock_ready
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "A server that is no member follows {{ $labels.instance }}. A growth or a shrink has not ended."}
       - alert: PaddockLeadersDoNotLast
         expr: max by (job) (changes(paddock_epoch[15m])) > 3
         labels: {severity: warning}

@@ -175,7 +175,7 @@ func TestDashboardAndAlerts(t *testing.T) {
 		}
 	}
 	// The other alerts depend on this machine's disk and memory.
-	const alerts = `ALERTS{job="paddock",alertname=~"Paddock(Down|Unavailable|VoterMissing|OtherData|LeadersDoNotLast)"}`
+	const alerts = `ALERTS{job="paddock",alertname=~"Paddock(Down|Unavailable|VoterMissing|ServerWithoutVote|OtherData|LeadersDoNotLast)"}`
 	if len(dashboard.Panels) == 0 || finds(alerts) {
 		t.Fatal("there is no panel, or a healthy ensemble has an alert")
 	}
