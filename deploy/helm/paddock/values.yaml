@@ -13,7 +13,7 @@ members:
   found: null
   # The servers note in the ConfigMap NAME-founded that they have served. A Role allows them only that.
   record: true
-  # How long the hook tries to remove members.
+  # How long the Job tries to remove members, or to bring them back.
   timeout: 2m
 
 image:

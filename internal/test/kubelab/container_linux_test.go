@@ -78,7 +78,9 @@ func (c *container) readVariables() error {
 		case from.ConfigMapKeyRef != nil:
 			var data map[string]string
 			data, err = configMap(meta.Namespace, from.ConfigMapKeyRef.Name)
-			value = data[from.ConfigMapKeyRef.Key]
+			if value = data[from.ConfigMapKeyRef.Key]; value == "" && err == nil && from.ConfigMapKeyRef.Optional {
+				continue
+			}
 		default:
 			c.env[e.Name] = c.expand(e.Value)
 			continue

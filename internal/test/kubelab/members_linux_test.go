@@ -32,12 +32,6 @@ func TestRollBack(t *testing.T) {
 	r.settles("back to 1", 1, 0)
 	r.do("helm", "rollback", "shop", "2")
 	r.settles("back to 3", 3, 0)
-
-	// The hook removes members, and then the API server refuses the rest.
-	r.refuses("Forbidden", upgrade(chart, "replicaCount=1,persistence.size=9Gi")...)
-	r.rollsOut("the refused shrink", 3, 0) // the lead may have moved, and an upgrade has its hook only if all pods are ready
-	r.do(upgrade(chart, "replicaCount=3,persistence.size=8Gi")...)
-	r.settles("an abandoned shrink", 3, 0)
 }
 
 func TestUpgradeAndLoseVolumes(t *testing.T) {
@@ -111,7 +105,7 @@ func TestFoundsOnce(t *testing.T) {
 	r := newRelease(t)
 	r.do(upgrade(chart, quick+",syncLimit=2")...)
 	r.foundsOnce()
-	r.do(upgrade(chart, "maxClientCnxns=70", "--wait=hookOnly")...)
+	r.do(upgrade(chart, "maxClientCnxns=70", noWait)...)
 	r.do("helm", "rollback", "shop", "1", "--no-hooks")
 	r.foundsOnce()
 

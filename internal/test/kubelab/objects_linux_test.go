@@ -31,8 +31,12 @@ type containerSpec struct {
 	Env         []struct {
 		Name, Value string
 		ValueFrom   struct {
-			FieldRef                      *struct{ FieldPath string }
-			SecretKeyRef, ConfigMapKeyRef *struct{ Name, Key string }
+			FieldRef        *struct{ FieldPath string }
+			SecretKeyRef    *struct{ Name, Key string }
+			ConfigMapKeyRef *struct {
+				Name, Key string
+				Optional  bool
+			}
 		}
 	}
 	EnvFrom []struct{ SecretRef struct{ Name string } }

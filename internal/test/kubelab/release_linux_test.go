@@ -37,7 +37,8 @@ type release struct {
 // newRelease makes a namespace that admits only pods without root and without privileges.
 func newRelease(t *testing.T) *release {
 	useLab(t)
-	r := &release{t: t, namespace: strings.ToLower(strings.TrimPrefix(t.Name(), "Test")), name: "shop-zookeeper", began: time.Now()}
+	namespace := strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(t.Name(), "Test"), "/", "-"))
+	r := &release{t: t, namespace: namespace, name: "shop-zookeeper", began: time.Now()}
 	must(t, api("POST", "/api/v1/namespaces", object{"metadata": object{"name": r.namespace,
 		"labels": object{"pod-security.kubernetes.io/enforce": "restricted"}}}, nil))
 	t.Cleanup(func() {

@@ -51,7 +51,7 @@ func TestObjects(t *testing.T) {
 			"claimName: mine", "zk-0.zk-headless.objects.svc.cluster.local", "registry.example/paddock:0.1.0", "- name: key"},
 		"networkPolicy.allowExternalEgress=false,networkPolicy.extraEgress[0].ports[0].port=88": {"{port: 53, protocol: UDP}", "{port: 6443}", "port: 88"},
 		"members.record=false":                          {"Egress]\n  egress:\n    - {}"},
-		"admin.existingSecret=mine,members.found=false": {"name: mine, key: operator-password", `found: "false"`, "pre-upgrade"},
+		"admin.existingSecret=mine,members.found=false": {"name: mine, key: operator-password", `found: "false"`, "pre-upgrade,post-upgrade"},
 		"backup.enabled=true,backup.target=s3://bucket/zk,backup.existingSecret=keys,console.enabled=true,console.readOnly=false," +
 			"persistence.enabled=false,commonLabels.team=a,commonAnnotations.b=c,serviceAccount.create=false,tolerations[0].operator=Exists": {
 			`"s3://bucket/zk"`, "secretRef: {name: keys}", "--admin=http://shop-zookeeper-0.", "{name: data, emptyDir: {}}", `"team":"a"`,

@@ -146,6 +146,8 @@ func (r *release) checkLeaders() {
 	}
 }
 
+var errOtherMembers = errors.New("other members")
+
 // hasAll fails unless the server has every acknowledged write, and these numbers of members.
 func (r *release) hasAll(p *pod, voters, observers int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
@@ -166,6 +168,6 @@ func (r *release) hasAll(p *pod, voters, observers int) error {
 		}
 		count := func(role string) int { return len(regexp.MustCompile(`\d:`+role).FindAll(config, -1)) }
 		standalone := voters == 1 && len(config) == 0
-		return unless(standalone || count("participant") == voters && count("observer") == observers, "%s has the members\n%s", p.Metadata.Name, config)
+		return unless(standalone || count("participant") == voters && count("observer") == observers, "%s has %w:\n%s", p.Metadata.Name, errOtherMembers, config)
 	})
 }

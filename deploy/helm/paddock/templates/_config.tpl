@@ -79,12 +79,12 @@ trustStore.location: {{ $dir }}ca.crt
 {{/* How far TLS and SASL between servers are switched on, from 0 to 3. Servers talk only across one step: KEYS. */}}
 {{- define "paddock.steps" -}}
 {{- $both := eq (get . "portUnification") "true" -}}
-tls: {{ eq (get . "sslQuorum") "true" | ternary ($both | ternary 2 3) ($both | ternary 1 0) }}
+tls: "{{ eq (get . "sslQuorum") "true" | ternary ($both | ternary 2 3) ($both | ternary 1 0) }}"
 {{- $n := 0 }}
 {{- range $key := list "enableSasl" "learnerRequireSasl" "serverRequireSasl" }}
 {{- if eq (get $ (print "quorum.auth." $key)) "true" }}{{ $n = add1 $n }}{{ end }}
 {{- end }}
-auth: {{ $n }}
+auth: "{{ $n }}"
 {{- end }}
 
 {{/* The variables of a server: (list $ PLAN FIRST_ID). */}}

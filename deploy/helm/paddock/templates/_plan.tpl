@@ -5,11 +5,13 @@ The plan is what follows from the values and from the release that runs. Templat
   found                     see members.found in values.yaml
   record                    see members.record
   inherited                 the release once was one of bitnami's chart
-  present                   the data of the ConfigMap NAME-members; empty if this chart has not written it yet
+  present                   the data of the ConfigMap NAME-members; empty if this chart has not written it yet.
+                            Helm also writes it in an upgrade that fails, so the StatefulSet overrules it.
+  candidates                the voters of this revision or of the present one, whichever are more
   old                       the variables of bitnami's StatefulSet, while that is still in place
   oldSize                   its number of servers
   oldConfig, oldTLSOnly     it mounts a zoo.cfg; it has no plain port
-  whole                     all voters run the present template, and are ready
+  serves, whole             a voter is ready; all are, and run the present template
 
 Without a cluster, as in "helm template", the plan is that of a new release.
 */}}
@@ -19,10 +21,12 @@ Without a cluster, as in "helm template", the plan is that of a new release.
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
 {{- $present := (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-members")).data | default dict -}}
 {{- $ready := dig "status" "readyReplicas" 0 $set | int -}}
-{{- $plan := dict "present" $present "old" dict "voters" list "observers" list -}}
+{{- $ours := dig "spec" "template" "metadata" "annotations" "paddock/secrets" "" $set -}}
+{{- if and $ours $present }}{{ $present = include "paddock.running" $set.spec.template | fromYaml | mergeOverwrite $present }}{{ end -}}
+{{- $plan := dict "present" $present "old" dict "candidates" list "observers" list -}}
 {{- $size := $present.voters | default 3 -}}
 
-{{- if and $set (not (dig "spec" "template" "metadata" "annotations" "paddock/secrets" "" $set)) -}}
+{{- if and $set (not $ours) -}}
   {{- range (first $set.spec.template.spec.containers).env -}}
     {{- $_ := set $plan.old .name (.value | default "") -}}
   {{- end -}}
@@ -44,8 +48,8 @@ Without a cluster, as in "helm template", the plan is that of a new release.
 {{- if kindIs "bool" $v.members.found }}{{ $found = $v.members.found }}{{ end -}}
 
 {{- $domain := printf "%s.svc.%s" .Release.Namespace $v.clusterDomain -}}
-{{- range until $size -}}
-  {{- $_ := set $plan "voters" (append $plan.voters (dict "id" (add $v.minServerId .) "host" (printf "%s-%d.%s-headless.%s" $name . $name $domain))) -}}
+{{- range until (max $size ($present.voters | default 0) | int) -}}
+  {{- $_ := set $plan "candidates" (append $plan.candidates (dict "id" (add $v.minServerId .) "host" (printf "%s-%d.%s-headless.%s" $name . $name $domain))) -}}
 {{- end -}}
 {{- range until (int $v.observers.replicaCount) -}}
   {{- $host := printf "%s-observer-%d.%s-observer-headless.%s" $name . $name $domain -}}
@@ -53,11 +57,43 @@ Without a cluster, as in "helm template", the plan is that of a new release.
 {{- end -}}
 
 {{- $_ := set $plan "size" $size -}}
+{{- $_ := set $plan "voters" (slice $plan.candidates 0 $size) -}}
 {{- $_ := set $plan "found" $found -}}
 {{- $_ := set $plan "record" (and $v.members.record $v.persistence.enabled) -}}
 {{- $_ := set $plan "inherited" (or (hasKey $plan "oldSize") (eq (get $present "inherited") "true")) -}}
-{{- $_ := set $plan "whole" (and (gt $ready 0) (eq $ready (int $set.spec.replicas)) (eq $ready (dig "status" "updatedReplicas" 0 $set | int))) -}}
+{{- $_ := set $plan "serves" (gt $ready 0) -}}
+{{- $_ := set $plan "whole" (and $plan.serves (eq $set.metadata.generation $set.status.observedGeneration)
+    (eq $ready (int $set.spec.replicas)) (eq $ready (dig "status" "updatedReplicas" 0 $set | int))) -}}
 {{- toJson $plan -}}
+{{- end }}
+
+{{/* What a pod of this chart, or a template for one, has of the keys in NAME-members, as YAML. */}}
+{{- define "paddock.running" -}}
+{{- $server := dict -}}
+{{- range .spec.containers }}{{ if eq .name "zookeeper" }}{{ $server = . }}{{ end }}{{ end -}}
+{{- $env := dict -}}
+{{- /* The chart's variables come before extraEnvVars. */ -}}
+{{- range reverse $server.env }}{{ $_ := set $env .name . }}{{ end -}}
+{{- $keys := dict -}}
+{{- range regexFindAll `\S+` $env.ZOO_CFG_EXTRA.value -1 }}{{ $pair := splitn "=" 2 . }}{{ $_ := set $keys $pair._0 $pair._1 }}{{ end -}}
+{{- $observers := regexFindAll ":observer" $env.ZOO_SERVERS.value -1 | len -}}
+voters: "{{ sub (regexFindAll `\S+` $env.ZOO_SERVERS.value -1 | len) $observers }}"
+observers: "{{ $observers }}"
+operator: {{ dig "ZOO_OPERATOR_PASSWORD" "valueFrom" "secretKeyRef" "name" "" $env | quote }}
+clientAuth: "{{ hasKey $env "ZOO_SERVER_USERS" }}"
+clientTLS: "{{ contains `"client-tls"` (toJson $server.ports) }}"
+{{ include "paddock.steps" $keys }}
+{{- end }}
+
+{{/* Not empty until a take-over has replaced pod 0, which is the last: (list $ PLAN). */}}
+{{- define "paddock.takesOver" -}}
+{{- $pod := lookup "v1" "Pod" (first .).Release.Namespace (print (include "paddock.fullname" (first .)) "-0") -}}
+{{- if or (last .).oldSize (and $pod (not (dig "metadata" "annotations" "paddock/secrets" "" $pod))) }}true{{ end -}}
+{{- end }}
+
+{{/* The id of each server, with commas: SERVERS. */}}
+{{- define "paddock.ids" -}}
+{{- range $i, $s := . }}{{ if $i }},{{ end }}{{ $s.id }}{{ end -}}
 {{- end }}
 
 {{/* HOST:PORT of each server, with commas: (list SERVERS PORT). */}}

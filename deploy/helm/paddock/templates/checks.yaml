@@ -51,9 +51,7 @@
   {{- fail (printf "minServerId: the volumes belong to the servers from %s on" $firstID) -}}
 {{- end -}}
 
-{{- /* Pod 0 is the last that a rollout replaces. */ -}}
-{{- $pod := lookup "v1" "Pod" .Release.Namespace (print $name "-0") -}}
-{{- if or $plan.oldSize (and $pod (not (dig "metadata" "annotations" "paddock/secrets" "" $pod))) -}}
+{{- if include "paddock.takesOver" (list . $plan) -}}
   {{- $now := $plan.oldSize | default $plan.present.voters | default $size | int -}}
   {{- if or (ne $size $now) $plan.observers -}}
     {{- fail (printf "replicaCount, observers.replicaCount: a take-over keeps the size, which is %d. Change it in a second upgrade, when all pods run paddock" $now) -}}
@@ -78,13 +76,19 @@
 {{- end -}}
 
 {{- if gt (add ($plan.oldSize | default $plan.present.voters | default 0) ($plan.present.observers | default 0)) 1 -}}
-  {{- $was := $plan.present -}}
+  {{- $running := list $plan.present -}}
+  {{- $last := lookup "v1" "Pod" .Release.Namespace (print $name "-0") -}}
   {{- if $plan.oldSize -}}
-    {{- $was = dict "tls" (hasKey $plan.old "ZOO_TLS_QUORUM_ENABLE" | ternary 3 0) "auth" (eq (get $plan.old "ZOO_ENABLE_QUORUM_AUTH") "yes" | ternary 3 0) -}}
+    {{- $running = list (dict "tls" (hasKey $plan.old "ZOO_TLS_QUORUM_ENABLE" | ternary 3 0) "auth" (eq (get $plan.old "ZOO_ENABLE_QUORUM_AUTH") "yes" | ternary 3 0)) -}}
+  {{- else if dig "metadata" "annotations" "paddock/secrets" "" $last -}}
+    {{- /* The rollout of the step before may not have ended. */ -}}
+    {{- $running = append $running (include "paddock.running" $last | fromYaml) -}}
   {{- end -}}
   {{- range $kind, $step := include "paddock.keys" (list . $plan) | fromJson | include "paddock.steps" | fromYaml -}}
-    {{- if not (has (sub $step (get $was $kind) | int) (list -1 0 1)) -}}
-      {{- fail (printf "%s.quorum.enabled: a restarted server could not talk to the others. Switch in three upgrades: see \"Between the servers\" in docs/operate/helm.md" $kind) -}}
+    {{- range $was := $running -}}
+      {{- if not (has (sub $step (get $was $kind) | int) (list -1 0 1)) -}}
+        {{- fail (printf "%s.quorum.enabled: a restarted server could not talk to the others. Switch in three upgrades, and let each rollout end: see \"Between the servers\" in docs/operate/helm.md" $kind) -}}
+      {{- end -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}
