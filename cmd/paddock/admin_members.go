@@ -69,6 +69,9 @@ func (f *keepFlags) run(ctx context.Context, c *controlFlags, args []string) err
 	members, err := c.KeepMembers(limited, keep)
 	switch {
 	case err == nil:
+		if lack := members.Lacks(ids); lack != nil { // no failure: before a growth, the chart names servers that do not exist yet
+			printWarning(lack.Error())
+		}
 		return c.out.Members(members)
 	case keep.Once && ctx.Err() == nil:
 		printWarning(fmt.Sprintf("no voter has to go, so the command does not wait for a leader: %v", err))

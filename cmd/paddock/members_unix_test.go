@@ -254,6 +254,7 @@ func TestKeepMembersWaits(t *testing.T) {
 	p.keep("removed [3]; voters [1 2]", "1,2", "--wait")
 	p.kill(3)
 	p.have(2, 1, 2)
+	p.keep("its list names them\nremoved []; voters [1 2]", "1,2,3")
 	p.keep("the servers [3] are not members", "1,2,3", "--wait", "--timeout=2s")
 	p.start(3)
 	p.keep("removed []; voters [1 2 3]", "1,2,3", "--wait")

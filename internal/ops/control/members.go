@@ -36,7 +36,7 @@ func (a Admin) KeepMembers(ctx context.Context, k Keep) (m Members, err error) {
 		})
 		if m.Server = server; failed == nil && k.Wait {
 			removed = slices.Compact(slices.Sorted(slices.Values(append(removed, m.Removed...))))
-			m.Removed, failed = append([]int64{}, removed...), m.lacks(k.IDs)
+			m.Removed, failed = append([]int64{}, removed...), m.Lacks(k.IDs)
 		}
 		if failed == nil || k.Once || Unauthorized(failed) {
 			return m, failed
@@ -52,8 +52,8 @@ func (a Admin) KeepMembers(ctx context.Context, k Keep) (m Members, err error) {
 	}
 }
 
-// lacks returns an error unless each id is that of a member.
-func (m Members) lacks(ids []int64) error {
+// Lacks returns an error unless each id is that of a member.
+func (m Members) Lacks(ids []int64) error {
 	missing := slices.DeleteFunc(slices.Clone(ids), func(id int64) bool {
 		return slices.Contains(m.Voters, id) || slices.Contains(m.Observers, id)
 	})
