@@ -1,10 +1,10 @@
-# Alert rules for Prometheus. They expect one job for each ensemble, with "paddock" or "zookeeper" in its name.
+# Alert rules for Prometheus. They expect one job for each ensemble.
 # Other programs have series of the same names, so some rules ask for paddock_ready beside them.
 groups:
   - name: paddock
     rules:
       - alert: PaddockDown
-        expr: up{job=~".*(paddock|zookeeper).*"} == 0
+        expr: up{job=~".*(paddock|zookeeper).*"} == 0 or up == 0 and on (job, instance) last_over_time(paddock_ready[1h])
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} does not answer."}
@@ -54,6 +54,11 @@ groups:
         for: 1h
         labels: {severity: info}
         annotations: {summary: "{{ $labels.instance }} lacks room for all of autopurge.history, so undo reaches less far."}
+      - alert: PaddockBackupIsOld
+        expr: min by (job) (paddock_backup_last_success_age_seconds) > 26 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.job }} has had no backup for more than a day."}
       - alert: PaddockMemoryRunsOut
         expr: jvm_memory_bytes_used / jvm_memory_bytes_max > 0.8 and on (job, instance) paddock_ready
         for: 10m

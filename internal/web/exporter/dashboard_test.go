@@ -5,6 +5,7 @@ package exporter
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -18,6 +19,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/ops/chains"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
 	"paddock/internal/test/testport"
@@ -91,6 +93,9 @@ func TestDashboardAndAlerts(t *testing.T) {
 			"digest_mismatches_count 1\nfsynctime_sum %d\nfsynctime_count %d\n", now*1000, now)
 	}))
 	defer other.Close()
+	backups := must(ServeBackups("127.0.0.1:0", func() chains.Status { return chains.Status{} }, slog.New(slog.DiscardHandler)))
+	defer backups.Close()
+	gone := leader%3 + 1
 	shipped, dir := must(filepath.Abs("../../../deploy/monitoring")), t.TempDir()
 	// This job loses its targets, as when pods are deleted.
 	discover := func(targets ...string) {
@@ -102,9 +107,10 @@ func TestDashboardAndAlerts(t *testing.T) {
 	must(0, os.WriteFile(dir+"/prometheus.yaml", fmt.Appendf(nil, `{"global": {"scrape_interval": "4s", "evaluation_interval": "1s"},
 		"rule_files": [%q], "scrape_configs": [{"job_name": "paddock", "static_configs": [{"targets": %s}]},
 		{"job_name": "pods", "file_sd_configs": [{"files": [%q], "refresh_interval": "1s"}]},
+		{"job_name": "zk", "static_configs": [{"targets": [%q, %q]}]},
 		{"job_name": "paddock-never-up", "static_configs": [{"targets": [%q]}], "scheme": "https"},
 		{"job_name": "zookeeper-of-apache", "static_configs": [{"targets": [%q]}]}]}`,
-		shipped+"/alerts.yaml", must(json.Marshal(targets)), dir+"/pods.json", targets[0], other.Listener.Addr()), 0o600))
+		shipped+"/alerts.yaml", must(json.Marshal(targets)), dir+"/pods.json", targets[gone-1], backups.Addr(), targets[0], other.Listener.Addr()), 0o600))
 	addr := fmt.Sprint("127.0.0.1:", testport.Free(t))
 	p := must(process.StartLogged(exec.Command(program, "--config.file", dir+"/prometheus.yaml", "--storage.tsdb.path", dir, "--web.listen-address", addr), dir+"/log"))
 	t.Cleanup(p.Kill)
@@ -179,10 +185,12 @@ func TestDashboardAndAlerts(t *testing.T) {
 	if len(dashboard.Panels) == 0 || finds(alerts) {
 		t.Fatal("there is no panel, or a healthy ensemble has an alert")
 	}
-	gone := leader%3 + 1
+	await(`ALERTS{alertname="PaddockBackupIsOld",job="zk"}`)
+	await(`paddock_ready{job="zk"}`)
 	exporters[gone-1].Close()
 	e.Stop(gone)
 	await("count(" + alerts + ") == 2")
+	await(`ALERTS{alertname="PaddockDown",job="zk"}`)
 
 	unavailable := func(job string) {
 		await(`ALERTS{alertname="PaddockUnavailable",severity="critical",job="` + job + `"}`)
