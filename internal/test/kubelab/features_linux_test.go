@@ -124,7 +124,7 @@ func TestEverythingOn(t *testing.T) {
 		return cmp.Or(err, unless(servers == 4 && backups == 3, "%d and %d", servers, backups))
 	})
 
-	r.refuses("auth.client.enabled, tls.client.enabled: the running servers have this", "helm", "upgrade", "shop", chart, "--set=replicaCount=5")
+	r.refuses("auth.client.enabled, networkPolicy.allowExternal, tls.client.enabled: the running servers have this", "helm", "upgrade", "shop", chart, "--set=replicaCount=5")
 	r.refuses("tls.quorum.enabled: a restarted server could not talk", upgrade(chart, "tls.quorum.enabled=false")...)
 	r.do(upgrade(chart, "observers.replicaCount=0")...)
 	r.settles("without the observer", 3, 0)

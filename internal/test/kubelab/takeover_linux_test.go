@@ -59,6 +59,7 @@ func TestTakeOverSingleServer(t *testing.T) {
 	r.do(upgrade("testdata/bitnami", "heapSize=256")...)
 	r.settles("bitnami's chart", 1, 0)
 	r.refuses("a take-over keeps the size, which is 1", upgrade(chart, "replicaCount=3")...)
+	r.refuses("the release's servers are named shop-zookeeper", upgrade(chart, "nameOverride=zk")...)
 	r.refuses("minServerId: the volumes belong", upgrade(chart, "minServerId=2")...)
 	r.do(upgrade(chart, quick)...)
 	r.settles("take-over", 1, 0)

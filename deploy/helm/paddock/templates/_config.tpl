@@ -51,7 +51,7 @@ trustStore.location: {{ $dir }}ca.crt
 {{- range $side, $prefix := dict "client" "ssl." "quorum" "ssl.quorum." -}}
   {{- if (get $v.tls $side).enabled -}}
     {{- range $key, $file := include "paddock.stores" (list $ $side) | fromYaml }}{{ $_ := set $keys (print $prefix $key) $file }}{{ end -}}
-    {{- $_ := set $keys (print $prefix "clientAuth") (get $v.tls $side).auth -}}
+    {{- $_ := set $keys (print $prefix "clientAuth") ((get $v.tls $side).auth | default (eq $side "client" | ternary "none" "need")) -}}
   {{- end -}}
 {{- end -}}
 {{- if $v.tls.client.enabled -}}
@@ -93,7 +93,7 @@ auth: "{{ $n }}"
 {{- $v := $.Values -}}
 {{- $plan := index . 1 -}}
 {{- $ports := printf "%d:%d" (int $v.containerPorts.follower) (int $v.containerPorts.election) -}}
-{{- $client := print ($v.service.disableBaseClientPort | ternary "127.0.0.1:" "") (int $v.containerPorts.client) -}}
+{{- $client := print (not $v.service.disableBaseClientPort | ternary "" "127.0.0.1:") (int $v.containerPorts.client) -}}
 - name: ZOO_MY_ID
   valueFrom:
     fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}

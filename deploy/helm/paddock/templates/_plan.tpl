@@ -67,7 +67,7 @@ Without a cluster, as in "helm template", the plan is that of a new release.
 {{- toJson $plan -}}
 {{- end }}
 
-{{/* What a pod of this chart, or a template for one, has of the keys in NAME-members, as YAML. */}}
+{{/* What a pod of this chart, or a template for one, has of the keys in NAME-members, and how it is closed. The result is YAML. */}}
 {{- define "paddock.running" -}}
 {{- $server := dict -}}
 {{- range .spec.containers }}{{ if eq .name "zookeeper" }}{{ $server = . }}{{ end }}{{ end -}}
@@ -82,7 +82,15 @@ observers: "{{ $observers }}"
 operator: {{ dig "ZOO_OPERATOR_PASSWORD" "valueFrom" "secretKeyRef" "name" "" $env | quote }}
 clientAuth: "{{ hasKey $env "ZOO_SERVER_USERS" }}"
 clientTLS: "{{ contains `"client-tls"` (toJson $server.ports) }}"
+tlsOnly: {{ not (contains `"client"` (toJson $server.ports)) }}
 {{ include "paddock.steps" $keys }}
+{{ include "paddock.demands" (toJson $server.env) }}
+{{- end }}
+
+{{/* What a server demands of clients, whichever value says so, as YAML: TEXT_OF_ITS_VARIABLES. */}}
+{{- define "paddock.demands" -}}
+login: {{ regexMatch `(sessionRequireClientSASLAuth|enforce\.auth\.enabled)=true` . }}
+certificate: {{ contains "ssl.clientAuth=need" . }}
 {{- end }}
 
 {{/* Not empty until a take-over has replaced pod 0, which is the last: (list $ PLAN). */}}

@@ -42,7 +42,7 @@ spec:
             {{- end }}
             {{- if $tls }}
             {{- $flags := dict "trustStore.location" "truststore" "trustStore.passwordPath" "truststore-password-file" }}
-            {{- if eq $v.tls.client.auth "need" }}
+            {{- if eq (toString $v.tls.client.auth) "need" }}
             {{- $flags = merge $flags (dict "keyStore.location" "keystore" "keyStore.certificatePath" "cert" "keyStore.passwordPath" "keystore-password-file") }}
             {{- end }}
             {{- range $key, $file := include "paddock.stores" (list . "client") | fromYaml }}{{ with get $flags $key }}

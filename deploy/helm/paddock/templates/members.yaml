@@ -18,6 +18,7 @@ data:
   candidates: {{ include "paddock.ids" $plan.candidates | quote }}
   admins: {{ include "paddock.addresses" (list $plan.candidates $v.containerPorts.adminServer) }}
   operator: {{ $operator }}
+  allowExternal: "{{ ne (toString $v.networkPolicy.allowExternal) "false" | or (not $v.networkPolicy.enabled) }}"
   clientAuth: "{{ $v.auth.client.enabled | default false }}"
   clientTLS: "{{ $v.tls.client.enabled | default false }}"
   {{- range $kind, $step := include "paddock.keys" (list . $plan) | fromJson | include "paddock.steps" | fromYaml }}

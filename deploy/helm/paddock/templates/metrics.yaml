@@ -25,7 +25,7 @@ spec:
     matchLabels:
       {{- include "paddock.selector" (list $ "metrics") | nindent 6 }}
   endpoints:
-    {{- range $port := $v.backup.enabled | ternary (list "http-metrics" "http-backup") (list "http-metrics") }}
+    {{- range $port := not $v.backup.enabled | ternary (list "http-metrics") (list "http-metrics" "http-backup") }}
     - port: {{ $port }}
       {{- range $key, $value := pick $v.metrics.serviceMonitor "interval" "scrapeTimeout" "relabelings" "metricRelabelings" }}{{ if $value }}
       {{ $key }}: {{ toJson $value }}

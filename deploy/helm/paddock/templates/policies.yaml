@@ -37,7 +37,7 @@ spec:
         {{- if $v.tls.client.enabled }}
         - port: {{ $v.containerPorts.tls }}
         {{- end }}
-      {{- if not $v.networkPolicy.allowExternal }}
+      {{- if eq (toString $v.networkPolicy.allowExternal) "false" }}
       from:
         - podSelector: {{ toJson $release }}
         - podSelector:
