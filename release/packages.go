@@ -27,6 +27,10 @@ func (r *release) deb(w io.Writer, b *binary) error {
 	for _, c := range info.Contents {
 		c.Destination = strings.Replace(c.Destination, "zsh/site-functions", "zsh/vendor-completions", 1)
 	}
+	// The hook's setting is no conffile: if it outlived the hook, apt would fail.
+	info.Contents = append(info.Contents,
+		r.content("files/apt-hook", "/usr/share/paddock/apt-hook", 0o755),
+		r.content("files/apt.conf", "/etc/apt/apt.conf.d/50paddock", 0o644))
 	return deb.Default.Package(info, w)
 }
 

@@ -121,3 +121,137 @@ func TestRequiredNameMeansPaddock(t *testing.T) {
 	contains(t, jobs(), "job zookeeper.service/start", "/bin/older")
 	contains(t, read(t, r.dir+oldUnit), old)
 }
+
+const (
+	wrapperUnit = "[Service]\nExecStart=/opt/zk/start.sh\n"
+	guardFile   = "/etc/systemd/system/paddock.service.d/run-switch-unit-first.conf"
+)
+
+// recordSystemctl stands in for a systemd in which every unit is active.
+func (r root) recordSystemctl(t *testing.T) {
+	r.shell(t, `mkdir -p /run/systemd/system; printf '#!/bin/sh\necho "$*" >>/calls\n' >/usr/bin/systemctl; : >/calls`)
+}
+
+// refusal returns the words of a switch-unit that must fail before it stops anything.
+func (r root) refusal(t *testing.T, args string) string {
+	t.Helper()
+	return r.shell(t, "if "+switchUnit+" "+args+" || grep -E '^(stop|disable)' /calls; then exit 1; fi")
+}
+
+func TestLeftoverConfigurationIsNotChosen(t *testing.T) {
+	const debian, data = "/etc/zookeeper/conf/zoo.cfg", "/opt/zk/data/version-2"
+	for _, tc := range []struct {
+		name, leftover, sign string
+		files                map[string]string
+	}{
+		{"wrapper", debian, data, map[string]string{oldUnit: wrapperUnit, data + "/snapshot.0": ""}},
+		{"default file", "/etc/zookeeper/zoo.cfg", data, map[string]string{oldUnit: wrapperUnit, data + "/snapshot.0": ""}},
+		{"named in the wrapper", debian, "/srv/my.cfg", map[string]string{oldUnit: wrapperUnit,
+			"/opt/zk/start.sh": "zkServer.sh start /srv/my.cfg\n", "/srv/my.cfg": "dataDir=/srv/d\n"}},
+		{"two units", debian, "/srv/my.cfg", map[string]string{"/etc/init.d/zookeeper": "",
+			"/etc/systemd/system/zk.service": "[Service]\nExecStart=/opt/zk/bin/zkServer.sh start /srv/my.cfg\n"}},
+		{"no unit", debian, data, map[string]string{"/etc/zookeeper/conf/environment": "ZOOCFG=" + debian, data + "/snapshot.0": ""}},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			r := freshDebian(t)
+			r.recordSystemctl(t)
+			write(t, r.dir+tc.leftover, "dataDir=/var/lib/zookeeper\n")
+			write(t, r.dir+"/var/lib/zookeeper/version-2/snapshot.0", "") // Debian's server starts at its installation
+			for name, text := range tc.files {
+				write(t, r.dir+name, text)
+			}
+			r.install(t, "deb")
+			r.shell(t, "chown -R zookeeper /var/lib/zookeeper")
+			contains(t, r.shell(t, "/var/lib/dpkg/info/paddock.postinst configure"), "  "+tc.sign, "PADDOCK_CONFIG")
+			r.install(t, "deb") // nor does an upgrade choose
+			r.shell(t, "test ! -e /etc/default/paddock")
+			unit := ""
+			if tc.name != "no unit" {
+				unit = "zookeeper"
+				r.shell(t, "test -e "+guardFile)
+			}
+			contains(t, r.refusal(t, unit), "PADDOCK_CONFIG")
+			r.shell(t, "echo PADDOCK_CONFIG="+tc.leftover+" >/etc/default/paddock; "+switchUnit+" "+unit)
+		})
+	}
+}
+
+func TestNoEmptyTreeInPlaceOfRunningServer(t *testing.T) {
+	r := freshDebian(t)
+	r.recordSystemctl(t)
+	write(t, r.dir+oldUnit, wrapperUnit)
+	write(t, r.dir+"/etc/zookeeper/conf/zoo.cfg", "dataDir=/srv/earlier\r\n dataDir : /tmp/d \r\n")
+	r.install(t, "deb")
+	r.shell(t, "test -e "+guardFile)
+	contains(t, r.refusal(t, ""), "has no snapshot")
+
+	// Without systemd, the process shows.
+	must(t, os.Remove(r.dir+"/run/systemd/system"))
+	server := r.command("/bin/sleep", "600")
+	server.Args[0] = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
+	start(t, server)
+	contains(t, r.refusal(t, ""), "has no snapshot")
+	write(t, r.dir+"/tmp/d/version-2/snapshot.0", "")
+	r.shell(t, "chown -R zookeeper /tmp/d; "+switchUnit)
+}
+
+func TestFilesOfRootAreRefusedBeforeTheStop(t *testing.T) {
+	for _, format := range []string{"deb", "rpm"} {
+		t.Run(format, func(t *testing.T) {
+			r := freshDebian(t)
+			r.recordSystemctl(t)
+			write(t, r.dir+oldUnit, "[Service]\nSupplementaryGroups=daemon\nExecStart=/opt/zk/bin/zkServer.sh start-foreground\n")
+			write(t, r.dir+"/opt/zk/conf/zoo.cfg", "dataDir=/srv/d\ndataLogDir=/srv/l\nssl.keyStore.location=/srv/key\n")
+			write(t, r.dir+"/opt/zk/conf/java.env", "JVMFLAGS=-Djava.security.auth.login.config=/srv/jaas\n")
+			r.shell(t, "cd /srv; mkdir -p {d,l}/version-2; touch d/version-2/snapshot.0 l/version-2/log.1 d/myid key jaas")
+			r.install(t, format)
+			r.shell(t, "test -e "+guardFile+"; chown -R zookeeper /srv/[dl]")
+			for spoil, remedy := range map[string]string{
+				"chown root /srv/d":                   `chown zookeeper "/srv/d"`,
+				"chown root /srv/d/version-2":         `chown -RH zookeeper "/srv/d/version-2"`,
+				"chown root /srv/l/version-2/log.1":   `chown -RH zookeeper "/srv/l/version-2"`,
+				"install -m 600 /srv/key /srv/d/myid": `chown zookeeper "/srv/d/myid"`,
+				"chmod 600 /srv/key":                  `chown zookeeper "/srv/key"`,
+				"chmod 600 /srv/jaas":                 `chown zookeeper "/srv/jaas"`,
+				"chmod 600 /opt/zk/conf/zoo.cfg":      `chown zookeeper "/opt/zk/conf/zoo.cfg"`,
+				"chmod 700 /opt/zk":                   `chmod o+x "/opt/zk"`,
+			} {
+				r.shell(t, spoil)
+				contains(t, r.refusal(t, ""), remedy)
+				r.shell(t, remedy)
+			}
+			r.shell(t, "chown root:daemon /srv/key; chmod 640 /srv/key; "+switchUnit+"; grep '^stop.* zookeeper.service' /calls")
+		})
+	}
+}
+
+// The two packages have the files of Debian's, and the purge deletes the data as that one's does.
+func TestAptKeepsWhatPaddockUses(t *testing.T) {
+	r := freshDebian(t)
+	for _, name := range []string{"zookeeper", "zookeeperd"} {
+		write(t, r.dir+"/tmp/"+name+"/DEBIAN/control", "Package: "+name+"\nVersion: 1\nArchitecture: all\nMaintainer: m\nDescription: d\n")
+	}
+	write(t, r.dir+"/tmp/zookeeper/DEBIAN/postrm", "#!/bin/sh\n[ $1 != purge ] || rm -rf /var/lib/zookeeper\n")
+	write(t, r.dir+"/tmp/zookeeper/etc/zookeeper/conf_example/zoo.cfg", "dataDir=/var/lib/zookeeper\n")
+	write(t, r.dir+"/tmp/zookeeper/etc/zookeeper/conf_example/myid", "1\n")
+	write(t, r.dir+"/tmp/zookeeperd/DEBIAN/conffiles", "/etc/default/zookeeper\n")
+	write(t, r.dir+"/tmp/zookeeperd/etc/default/zookeeper", "JAVA_OPTS=-Dzookeeper.sessionRequireClientSASLAuth=true\n")
+	r.shell(t, `cd /tmp; chmod +x zookeeper/DEBIAN/postrm; useradd --system zookeeper
+		for p in zookeeper zookeeperd; do dpkg-deb --build $p; dpkg --install $p.deb; done
+		ln -s conf_example /etc/zookeeper/conf
+		install -d -o zookeeper /var/lib/zookeeper; ln -s /etc/zookeeper/conf/myid /var/lib/zookeeper`)
+	r.install(t, "deb")
+	contains(t, r.shell(t, switchUnit), "dpkg itself", "  /var/lib/zookeeper\n", "  /etc/default/zookeeper\n", "the user zookeeper")
+	refused := func(args string) string { return r.shell(t, "! apt-get --yes "+args) }
+	contains(t, refused("remove zookeeper"), "  /etc/zookeeper/conf/zoo.cfg\n", "  /var/lib/zookeeper/myid\n")
+	contains(t, refused("purge zookeeper"), "  /var/lib/zookeeper\n")
+	r.shell(t, "dpkg --remove zookeeperd")
+	contains(t, refused("purge zookeeperd"), "  /etc/default/zookeeper\n")
+	r.shell(t, "apt-get --yes install --reinstall /tmp/zookeeper.deb")
+
+	r.shell(t, switchUnit+" --back; apt-get --yes purge zookeeperd; "+switchUnit)
+	r.shell(t, "cp -a /var/lib/zookeeper/. /var/lib/paddock; echo dataDir=/var/lib/paddock >/etc/zookeeper/zoo.cfg; rm /etc/default/paddock")
+	contains(t, refused("purge zookeeper"), "  /var/lib/paddock/myid\n")
+	r.shell(t, "rm /var/lib/paddock/myid; echo 1 >/var/lib/paddock/myid; apt-get --yes purge zookeeper")
+	r.shell(t, "apt-get --yes remove paddock; apt-get --yes install /tmp/zookeeper.deb")
+}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
 #
-# Finds out how an older ZooKeeper starts on this machine. postinstall.sh and switch-unit source this file.
+# Finds out how an older ZooKeeper starts on this machine. The package's other scripts source this file.
 # It reads the old files, and runs none of them.
 
 units=/etc/systemd/system
@@ -157,12 +157,145 @@ traces() {
 	done
 	for top in /opt /usr/local /usr/lib /usr/share /srv /data /mnt /var /var/lib /tmp /root /home/*; do
 		for path in "$top"/*/conf/zoo*.cfg "$top"/*/config/zookeeper.properties "$top"/*/etc/kafka/zookeeper.properties \
-			"$top"/*zookeeper*/version-2 "$top"/*zookeeper*/*/version-2 "$top"/*/*zookeeper*/version-2 "$top"/zk*/version-2; do
+			"$top"/*zookeeper*/version-2 "$top"/*zookeeper*/*/version-2 "$top"/*/*zookeeper*/version-2 "$top"/zk*/version-2 \
+			"$top"/zk*/*/version-2; do
 			case $path in
 			*/zoo_sample.cfg) ;;
 			*) if [ -e "$path" ]; then echo "$path"; fi ;;
 			esac
 		done
 	done
-	grep -lsaE 'org[.]apache[.]zookeeper[.]server[.]' /proc/[0-9]*/cmdline | sed 's|/proc/\(.*\)/cmdline|process \1|'
+	processes | sed 's/^/process /'
+}
+
+processes() { grep -lsaE 'org[.]apache[.]zookeeper[.]server[.]' /proc/[0-9]*/cmdline | cut -d / -f 3; }
+
+# own_processes leaves out those of containers.
+own_processes() {
+	for pid in $(processes); do
+		if [ "$(stat -Lc %d:%i "/proc/$pid/root" 2>/dev/null)" = "$(stat -c %d:%i /)" ]; then echo "$pid"; fi
+	done
+}
+
+# paths_in FILE KEYS prints the paths that a zoo.cfg gives to these keys.
+paths_in() {
+	[ -f "$1" ] || return 0
+	sed -nE "s/[[:space:]]+\$//; s/^[[:space:]]*($2)[[:space:]=:]+//p" "$1" | while read -r path; do
+		case $path in /*) echo "$path" ;; *) echo "$(setting paddock.service WorkingDirectory)/$path" ;; esac
+	done
+}
+
+# data_dirs FILE prints dataDir, and then dataLogDir if there is one.
+data_dirs() { for key in dataDir dataLogDir; do paths_in "$1" $key | tail -n 1; done; }
+
+# rivals FILE UNIT... prints the configurations and data, other than FILE's, that may be the old server's.
+rivals() {
+	cfg=$1
+	shift
+	own=$({ echo "$cfg" && data_dirs "$cfg" | sed 's|$|/version-2|'; } | while read -r path; do readlink -m "$path"; done)
+	{
+		traces | grep -E '/(version-2|zoo[^/]*[.]cfg|zookeeper[.]properties)$' | grep -v /zoo_sample.cfg || :
+		if [ -f /etc/zookeeper/conf/zoo.cfg ]; then echo /etc/zookeeper/conf/zoo.cfg; fi
+		for name; do
+			old_config "$name"
+			for script in $(scripts "$name"); do code "$script"; done | grep -oE '/[A-Za-z0-9_./-]*[.](cfg|properties)' |
+				while read -r path; do if grep -qs dataDir "$path"; then echo "$path"; fi; done
+		done
+		for pid in $(own_processes); do tr '\0' '\n' <"/proc/$pid/cmdline" | grep -E '^/.*[.](cfg|properties)$' || :; done
+	} | sort -u | while read -r path; do
+		echo "$own" | grep -qxF "$(readlink -m "$path")" || echo "  $path"
+	done
+}
+
+# inputs prints the files that paddock reads besides its data: settings, members, keys and passwords.
+inputs() {
+	cfg=$(config)
+	for file in "$cfg" $option_files "${cfg%/*}/environment" "${cfg%/*}/java.env" "${cfg%/*}/zookeeper-env.sh"; do
+		if [ -f "$file" ]; then echo "$file"; fi
+	done
+	{
+		paths_in "$cfg" 'dynamicConfigFile|ssl[.][A-Za-z.]*(location|passwordPath)'
+		data_dirs "$cfg" | sed 's|$|/myid|; q'
+		{
+			unit_text paddock.service
+			for file in $option_files /etc/default/paddock "${cfg%/*}/environment" "${cfg%/*}/java.env" "${cfg%/*}/zookeeper-env.sh"; do
+				if [ -f "$file" ]; then code "$file" && echo; fi
+			done
+		} | grep -oE -e "-D[A-Za-z.]*(login[.]config|location|passwordPath)=/[^ \"']*" | cut -d = -f 2-
+	} | while read -r file; do if [ -f "$file" ]; then echo "$file"; fi; done
+}
+
+# denied prints the commands that give paddock's user the access that it lacks.
+denied() {
+	user=$(setting paddock.service User)
+	user=${user:-root}
+	group=$(setting paddock.service Group)
+	groups=$({ id -G "$user" && unit_text paddock.service | sed -n 's/^SupplementaryGroups=//p'; } | tr -s ' \n' ,)
+	# Only the kernel knows what modes, ACLs and mounts allow. So the user itself tries.
+	# shellcheck disable=SC2016 # for the inner shell
+	{
+		inputs | sed 's/^/r /'
+		data_dirs "$(config)" | while read -r dir; do
+			if [ -e "$dir" ]; then echo "w $dir"; else echo "new $dir"; fi
+			for file in "$dir/version-2" "$dir"/version-2/*; do
+				if [ -e "$file" ]; then
+					case ${file##*/} in version-2 | log.*) echo "w $file" ;; *) echo "r $file" ;; esac
+				fi
+			done
+		done
+	} | PATH=$PATH:/usr/sbin chroot --userspec="$user:${group:-$(id -g "$user")}" --groups="${groups%,}" / sh -c '
+		while read -r need path; do
+			above=$path
+			while [ -n "$above" ] && [ ! -e "$above" ]; do above=${above%/*}; done
+			if [ "$above" != "$path" ] && [ ! -x "$above/" ]; then
+				echo "chmod o+x \"$above\""
+			elif [ "$need" = new ]; then
+				[ -w "$above/" ] || echo "install -d -o $0 \"$path\""
+			elif [ ! -r "$path" ] || { [ "$need" = w ] && [ ! -w "$path" ]; }; then
+				case $path in
+				*/version-2 | */version-2/*) echo "chown -RH $0 \"${path%/version-2*}/version-2\"" ;;
+				*) echo "chown $0 \"$path\"" ;;
+				esac
+			fi
+		done' "$user" 2>&1 | sort -u | sed 's/^/  /'
+}
+
+# obstacles UNIT prints why paddock cannot take the old server's place. UNIT is empty if there is none.
+obstacles() {
+	cfg=$(config)
+	say() { [ -z "$2" ] || printf '%s\n' "$@"; }
+	if [ ! -f "$cfg" ]; then
+		echo "there is no $cfg; set PADDOCK_CONFIG in /etc/default/paddock"
+		return
+	fi
+	if [ -n "$1" ]; then
+		if ! grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock && [ "$(old_config "$1")" != "$cfg" ]; then
+			say "$cfg may not be the configuration of $1, because there is also:" "$(rivals "$cfg" "$1")" \
+				"Set PADDOCK_CONFIG in /etc/default/paddock to the right file."
+		fi
+		say "the server may be open without these options of the old start:" "$(uncopied "$1")" \
+			"Add them to JDK_JAVA_OPTIONS in /etc/default/paddock. To go without one, name it in a comment there."
+	fi
+	if [ -n "$(own_processes)" ] || { [ -n "$1" ] && [ -d /run/systemd/system ] && systemctl is-active --quiet "$1"; }; then
+		ls "$(paths_in "$cfg" dataDir | tail -n 1)"/version-2/snapshot.* >/dev/null 2>&1 ||
+			say "an older server runs, but the dataDir of $cfg has no snapshot, so paddock may serve an empty tree." \
+				"Set PADDOCK_CONFIG in /etc/default/paddock to that server's file. If this one is right, stop that server first."
+	fi
+	say "paddock's user cannot use the server's files. Run this, and try again:" "$(denied)"
+}
+
+# is_installed PACKAGE reports whether dpkg has anything of it left to purge.
+is_installed() { dpkg-query --status "$1" 2>/dev/null | grep '^Status:' | grep -qv not-installed; }
+
+# endangered PACKAGE prints what paddock uses and would lose with Debian's package zookeeper or zookeeperd.
+endangered() {
+	is_installed "$1" || return 0
+	case $1 in
+	zookeeper) lost='^(/etc/zookeeper/conf(_example)?|/var/(lib|log)/zookeeper)(/|$)' ;;
+	zookeeperd) lost='^/etc/default/zookeeper$' ;;
+	esac
+	{ inputs && data_dirs "$(config)"; } | sort -u | while read -r path; do
+		if [ "$path" = /etc/default/zookeeper ] && ! code "$path" | grep -q -e -D; then continue; fi
+		if printf '%s\n' "$path" "$(readlink "$path")" "$(readlink -m "$path")" | grep -qE "$lost"; then echo "  $path"; fi
+	done
 }

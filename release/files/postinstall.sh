@@ -67,16 +67,24 @@ use() {
 
 # The package does not own zoo.cfg, so no upgrade replaces it and no removal deletes it.
 named=
-found=
 if $first && [ "$count" -le 1 ]; then named=$(old_config "${old:-zookeeper.service}"); fi
+debian=/etc/zookeeper/conf/zoo.cfg
+# Debian's files may be left over. They are the answer only if a unit names them, or if nothing else is.
+# shellcheck disable=SC2086 # one argument for each unit
+others=$(rivals $debian $old)
+if [ "$count" = 0 ] && [ "$named" = $debian ] && [ -n "$others" ]; then named=; fi
 if grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock; then
 	:
 elif [ -f "$named" ] && [ "$named" != /etc/zookeeper/zoo.cfg ]; then
 	use "$named"
 elif [ -e /etc/zookeeper/zoo.cfg ] || [ -L /etc/zookeeper/zoo.cfg ]; then
 	:
-elif [ -e /etc/zookeeper/conf/zoo.cfg ]; then
-	use /etc/zookeeper/conf/zoo.cfg
+elif [ -e $debian ] && [ -z "$others" ]; then
+	use $debian
+elif [ -e $debian ]; then
+	echo "paddock: cannot start yet, because it cannot tell which is the older ZooKeeper's:"
+	printf '%s\n' "  $debian" "$others"
+	echo "paddock: set PADDOCK_CONFIG in /etc/default/paddock to that server's configuration file."
 elif found=$(traces) && [ -n "$found" ]; then
 	echo "paddock: has written no zoo.cfg and cannot start yet, because this machine has an older ZooKeeper:"
 	echo "$found" | sed 's/^/  /'
@@ -97,7 +105,10 @@ is_required() {
 	done
 	return 1
 }
-if $first && [ "$count" != 0 ] && { [ "$count" != 1 ] || [ -n "$found" ] || is_required "$old" || [ -n "$(uncopied "$old")" ]; }; then
+why=
+if $first && [ "$count" = 1 ]; then why=$(obstacles "$old"); fi
+[ -z "$why" ] || echo "paddock: $why"
+if $first && [ "$count" != 0 ] && { [ "$count" != 1 ] || [ -n "$why" ] || is_required "$old"; }; then
 	mkdir -p "${guard%/*}"
 	cat >"$guard" <<-EOF
 		# /usr/share/paddock/switch-unit removes this file.
