@@ -22,7 +22,6 @@ const (
 	defaultDataDir   = "/data"
 	defaultLogDir    = "/datalog"
 	defaultOutputDir = "/logs"
-	onlyServer       = "server.1=localhost:2888:3888"
 )
 
 // settings lists the variables that set one key each, with the defaults of the image zookeeper:3.9.5.
@@ -113,10 +112,23 @@ func configuration(env func(string) string, more ...string) string {
 		lines = append(lines, adminAddress+"0.0.0.0")
 	}
 	lines = append(lines, "members.managed=true")
-	lines = append(lines, strings.Fields(cmp.Or(env("ZOO_SERVERS"), onlyServer+";2181"))...)
+	lines = append(lines, strings.Fields(cmp.Or(env("ZOO_SERVERS"), onlyServer(env, more)))...)
 	lines = append(lines, more...)
 	lines = append(lines, strings.Fields(env("ZOO_CFG_EXTRA"))...)
 	return strings.Join(lines, "\n") + "\n"
+}
+
+// onlyServer returns the line of a server without a list. It has the default client port, unless lines have a port.
+func onlyServer(env func(string) string, lines []string) string {
+	id, err := config.ReadMyID(filepath.Join(DataDir(env), "myid"))
+	if err != nil { // the server reports it
+		id = 1
+	}
+	line := fmt.Sprintf("server.%d=localhost:2888:3888", id)
+	if keys := config.ParseKeys(strings.Join(lines, "\n")); keys["clientPort"]+keys["secureClientPort"] == "" {
+		line += ";2181"
+	}
+	return line
 }
 
 // create writes a file unless it exists.

@@ -68,9 +68,6 @@ func read(environ []string, root string) (*Setup, error) {
 		s.vars[setting.variable] = s.keys[setting.key].value
 		delete(s.keys, setting.key)
 	}
-	if _, ok := s.keys["clientPort"]; ok || s.keys["secureClientPort"].value != "" {
-		s.vars["ZOO_SERVERS"] = cmp.Or(s.vars["ZOO_SERVERS"], onlyServer)
-	}
 	return s, s.findVolumes()
 }
 

@@ -50,6 +50,8 @@ func TestVariablesAreObeyed(t *testing.T) {
 			"id=2 address=:7 ensemble=true server.1=a:1:2;7 server.3=c:1:2;7 initLimit=10 4lw.commands.whitelist=srvr,mntr"},
 		"with ids": {"ZOO_SERVER_ID=9 ZOO_SERVERS=a:1:2::4,[2001:db8::1]:1:2::5,c:1:2::6,d:1:2:observer::9 ZOO_PEER_TYPE=observer",
 			"server.5=[2001:db8::1]:1:2;2181 server.9=d:1:2:observer;2181"},
+		"only an id":   {"ZOO_SERVER_ID=2", "id=2 address=:2181 ensemble=false"},
+		"one of one":   {"ZOO_MY_ID=2 ZOO_MY_ID_OFFSET=1 ZOO_PORT_NUMBER=7 ZOO_STANDALONE_ENABLED=false", "id=3 address=:7 ensemble=true"},
 		"one entry":    {"ZOO_SERVERS=a:1:2", "ensemble=false address=:2181"},
 		"another port": {"ALLOW_ANONYMOUS_LOGIN=yes ZOO_PORT_NUMBER=7 ZOO_HEAP_SIZE=9 ZOO_INIT_LIMIT=3", "address=:7 initLimit=3"},
 		"switches": {"ZOO_ENABLE_ADMIN_SERVER=no ZOO_RECONFIG_ENABLED=YES ZOO_AUTOPURGE_INTERVAL=2 ZOO_SNAPCOUNT=50 ZOO_CFG_snapCount=60 " +
