@@ -9,7 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/config"
 	"paddock/internal/config/image"
+	"paddock/internal/config/shellenv"
 )
 
 func containerCommand() *cobra.Command {
@@ -35,16 +37,18 @@ This is the default command of paddock's image.`,
 			if err == nil {
 				file, err = setup.Prepare()
 			}
-			if _, onDisk := errors.AsType[*fs.PathError](err); onDisk || errors.Is(err, image.ErrVolumes) {
-				return &exitError{3, err}
-			}
 			if err != nil {
-				return &exitError{2, err}
+				return refusal(err)
 			}
 			f.base, f.recovery, f.warnings = setup.Defaults(), recoveryOf(setup.Get), setup.Warnings
 			f.base["members.managed"] = "true" // also beside a mounted zoo.cfg
 			if f.record = setup; setup.Founded() {
 				f.keys["members.found"] = "false"
+			}
+			if cfg := preview(f, file); cfg != nil {
+				if err := setup.Check(cfg); err != nil {
+					return refusal(err)
+				}
 			}
 			return server.RunE(cmd, []string{file})
 		},
@@ -52,4 +56,26 @@ This is the default command of paddock's image.`,
 	cmd.Flags().AddFlagSet(server.LocalFlags())
 	cmd.AddCommand(recoverCommand(), healthCommand())
 	return cmd
+}
+
+// refusal gives an error of package image its exit status.
+func refusal(err error) error {
+	if _, onDisk := errors.AsType[*fs.PathError](err); onDisk || errors.Is(err, image.ErrVolumes) {
+		return &exitError{3, err}
+	}
+	return &exitError{2, err}
+}
+
+// preview returns the configuration that the server will load, or nil if the server will refuse it.
+func preview(f serverFlags, file string) *config.Config {
+	src, err := f.source([]string{file})
+	if err != nil {
+		return nil
+	}
+	src.Resolve = func(string) error { return nil } // the server waits for its name
+	cfg, err := shellenv.LoadConfig(src)
+	if err != nil {
+		return nil
+	}
+	return cfg
 }

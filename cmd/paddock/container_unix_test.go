@@ -88,6 +88,12 @@ func TestContainerWithBitnamisVariables(t *testing.T) {
 	b.expect(2, "ZOO_ENABLE_KERBEROS", "paddock", "container")
 }
 
+func TestContainerRefusesAMisspeltKey(t *testing.T) {
+	t.Parallel()
+	b := newBox(t, "KAFKA_OPTS=-Dzookeeper.sessionRequireClientSASLAuht=true", "ZOO_CFG_clientPortAddress=127.0.0.1", fmt.Sprint("ZOO_PORT_NUMBER=", testport.Free(t)))
+	b.expect(2, "the key sessionRequireClientSASLAuth", "paddock", "container")
+}
+
 func TestMemberWithoutALeaderIsHealthy(t *testing.T) {
 	t.Parallel()
 	var servers []string

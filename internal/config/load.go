@@ -241,6 +241,37 @@ func didYouMean(key string) string {
 	return ""
 }
 
+// Meant returns the supported key that a key, a property or the end of a variable's name most likely stands
+// for, or "". Case, separators and the prefix zookeeper do not count. A provider's key stands for no other.
+func Meant(name string) string {
+	const prefix = "zookeeper"
+	head, rest, dotted := strings.Cut(name, ".")
+	switch r := find(name); {
+	case len(name) > 200, isProviderKey(name), r != nil && !r.pattern() && !Supports(name):
+		return ""
+	case Supports(name):
+		return name
+	case dotted && Nearest(head, []string{prefix}) != "":
+		return Meant(rest)
+	}
+	letters := strings.NewReplacer(".", "", "-", "", "_", "").Replace
+	var names, keys []string
+	for _, r := range allRows() {
+		if !r.pattern() && Supports(r.key) {
+			names, keys = append(names, letters(r.key)), append(keys, r.key)
+		} else if family, _, _ := strings.Cut(r.key, "."); r.pattern() && Supports(family+"."+rest) && Nearest(head, []string{family}) != "" {
+			return family + "." + rest
+		}
+	}
+	if i := slices.Index(names, Nearest(letters(name), names)); i >= 0 {
+		return keys[i]
+	}
+	return ""
+}
+
+// OptionVariables returns the names of the variables from which Load reads Java options.
+func OptionVariables() []string { return slices.Clone(commandLine) }
+
 func (l *loader) applyDefaults() {
 	for _, r := range allRows() {
 		if r.def == "" || r.bind == nil {

@@ -27,6 +27,7 @@ type Setup struct {
 	given    map[string]source // those and the keys of settings, without any image's defaults
 	servers  source            // the server lines, if a variable has any
 	jaas     string            // the text of a JAAS file
+	wrote    bool              // zoo.cfg is from this start
 	problems []error
 }
 
@@ -104,7 +105,19 @@ func (s *Setup) Prepare() (string, error) {
 			lines = append(lines, key+"="+escape(s.keys[key].value))
 		}
 	}
+	_, err := os.Stat(ConfigFile(s.Get))
+	s.wrote = errors.Is(err, os.ErrNotExist)
 	return Prepare(s.lasting, lines...)
+}
+
+// Check returns an error if the server of cfg, which is loaded from Prepare's file, would be more open than
+// it is meant to be. A zoo.cfg of this start is then removed, since it would win over the corrected variables.
+func (s *Setup) Check(cfg *config.Config) error {
+	err := s.checkKeys(cfg)
+	if err != nil && s.wrote {
+		err = errors.Join(err, os.Remove(ConfigFile(s.Get)))
+	}
+	return err
 }
 
 // Defaults returns the keys that apply unless zoo.cfg sets them. Those of security are among
@@ -181,26 +194,4 @@ func (s *Setup) id(variable string) {
 		s.refuse("%s=%q: want a number", variable, id)
 	}
 	s.alias("ZOO_MY_ID", id, variable)
-}
-
-// security matches the names of variables that may be meant to close the server.
-var security = regexp.MustCompile(`(?i)AUTH|ANONYMOUS|SASL|JAAS|KERBEROS|KRB|TLS|SSL|SECUR|KEYSTORE|TRUSTSTORE|CERT|FIPS|ACL(S|_|$)|PASSW|USER|DIGEST`)
-
-// checkUnknown refuses the variables of security that nothing has read, and warns of the others.
-func (s *Setup) checkUnknown() {
-	known := slices.DeleteFunc(slices.Sorted(maps.Keys(s.known)), func(name string) bool { return !s.known[name] })
-	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
-		if s.known[name] || !strings.HasPrefix(name, "ZOO_") && !strings.HasPrefix(name, "ZOOKEEPER_") {
-			continue
-		}
-		hint := ""
-		if meant := config.Nearest(strings.Replace(name, "ZOOKEEPER_", "ZOO_", 1), known); meant != "" {
-			hint = "; did you mean " + meant + "?"
-		}
-		if on, isSwitch := switches[strings.ToLower(s.vars[name])]; security.MatchString(name+hint) && (on || !isSwitch) {
-			s.refuse("%s is not supported, and the server might be open without it: remove it, or set its key in ZOO_CFG_EXTRA%s", name, hint)
-		} else {
-			s.Warnings = append(s.Warnings, name+" is not a known variable and has no effect"+hint)
-		}
-	}
 }

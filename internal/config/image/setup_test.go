@@ -36,6 +36,9 @@ func load(t *testing.T, environ []string) (*Setup, *config.Config, error) {
 		return nil, nil, err
 	}
 	cfg, err := config.Load(config.Source{File: file, Base: s.Defaults(), Env: s.Get})
+	if err == nil {
+		err = s.Check(cfg)
+	}
 	return s, cfg, err
 }
 

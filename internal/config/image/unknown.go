@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package image
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"paddock/internal/config"
+)
+
+var (
+	// security matches the names of variables that may be meant to close the server.
+	security = regexp.MustCompile(`(?i)AUTH|ANONYMOUS|SASL|JAAS|KERBEROS|KRB|TLS|SSL|SECUR|KEYSTORE|TRUSTSTORE|CERT|FIPS|ACL(S|_|$)|PASSW|USER|DIGEST|PLAINTEXT`)
+	// opening matches the switches among them that close it when they are off.
+	opening = regexp.MustCompile(`(?i)ALLOW|ANONYMOUS|SKIP|DISABLE|INSECURE|UNAUTH|PLAINTEXT|_NO_`)
+	// twisted matches those of opening whose sense a second word may turn.
+	twisted = regexp.MustCompile(`(?i)DISALLOW|DENY|REJECT|FORBID|BLOCK|ONLY|(SKIP|DISABLE|_NO_).*(ANONYMOUS|INSECURE|UNAUTH|PLAINTEXT)|(ANONYMOUS|INSECURE|UNAUTH|PLAINTEXT).*DISABLE`)
+
+	property = regexp.MustCompile(`(?:^|[\s"'])-D([^\s="']+)=?["']?([^\s"']*)`)
+)
+
+// Many guides have folkKey. No version of Apache's server reads it.
+const folkKey, loginKey = "requireClientAuthScheme", "sessionRequireClientSASLAuth"
+
+// meantKey returns the key that a name stands for, or "".
+func meantKey(name string) string {
+	letters := strings.NewReplacer("zookeeper.", "", ".", "", "_", "").Replace(name)
+	if config.Nearest(letters, []string{folkKey}) != "" {
+		return folkKey
+	}
+	return config.Meant(name)
+}
+
+// advice says how a key, which is not empty, takes effect when it is written to place.
+func advice(key, place string) string {
+	if key == folkKey {
+		return fmt.Sprintf("to make every client log in, set %s=true in %s instead", loginKey, place)
+	}
+	return fmt.Sprintf("if you mean the key %s, set that in %s instead", key, place)
+}
+
+// asksNothing reports whether a variable is a switch in the position that leaves a server open.
+func asksNothing(name, value string) bool {
+	on, isSwitch := switches[strings.ToLower(value)]
+	opens := opening.MatchString(name)
+	return isSwitch && on == opens && !(opens && twisted.MatchString(name))
+}
+
+// checkUnknown refuses the variables of security that nothing has read, and warns of the others.
+func (s *Setup) checkUnknown() {
+	known := slices.DeleteFunc(slices.Sorted(maps.Keys(s.known)), func(name string) bool { return !s.known[name] })
+	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
+		if s.known[name] || !strings.HasPrefix(name, "ZOO_") && !strings.HasPrefix(name, "ZOOKEEPER_") {
+			continue
+		}
+		_, rest, _ := strings.Cut(name, "_")
+		key, value := meantKey(strings.ReplaceAll(strings.TrimPrefix(rest, "CFG_"), "_", ".")), s.vars[name]
+		meant, hint := config.Nearest("ZOO_"+rest, known), ""
+		if meant != "" {
+			key, hint = keyOf(meant), "; did you mean "+meant+"?"
+		} else if key != "" {
+			hint = "; " + advice(key, "ZOO_CFG_EXTRA")
+		}
+		if on, isSwitch := switches[strings.ToLower(value)]; isSwitch {
+			value = fmt.Sprint(on)
+		}
+		names := name + " " + meant + " " + key
+		if closing.MatchString(key+"="+value) && closes(key, value) || security.MatchString(names) && !asksNothing(names, value) {
+			s.refuse("%s is not supported, and the server might be open without it: remove it%s", name, hint)
+		} else {
+			s.Warnings = append(s.Warnings, name+" is not a known variable and has no effect"+hint)
+		}
+	}
+}
+
+// keyOf returns the one key that a variable sets, or "".
+func keyOf(variable string) string {
+	for _, s := range settings {
+		if s.variable == variable {
+			return s.key
+		}
+	}
+	for _, k := range bitnamiKeys {
+		if k.variable == variable {
+			return k.key
+		}
+	}
+	return ""
+}
+
+// checkKeys refuses the keys and properties that stand for a key of security, and do not set it.
+func (s *Setup) checkKeys(cfg *config.Config) error {
+	all := map[string]string{}
+	for _, variable := range config.OptionVariables() { // of some, cfg has only the known properties
+		for _, m := range property.FindAllStringSubmatch(s.vars[variable], -1) {
+			all[m[1]] = m[2]
+		}
+	}
+	for key, value := range s.extra() { // an existing zoo.cfg may lack them
+		if meantKey(key) != key || key == folkKey {
+			all["zookeeper."+key] = value
+		}
+	}
+	maps.Copy(all, cfg.Properties)
+	var problems []error
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		key, value := meantKey(name), all[name]
+		given, isSet := cfg.Given[key]
+		switch {
+		case key == "" || !closes(key, value):
+		case isSet && (name == "zookeeper."+key || same(key, given.Value, value)):
+		case key == folkKey && cfg.Given[loginKey].Value+cfg.Given["enforce.auth.enabled"].Value != "":
+		default:
+			problems = append(problems, fmt.Errorf("%s has no effect as it is written, and the server might be open without it: remove it; %s",
+				strings.TrimPrefix(name, "zookeeper."), advice(key, "ZOO_CFG_EXTRA or zoo.cfg")))
+		}
+	}
+	return errors.Join(problems...)
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package image
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestNearMissesOfSecurity(t *testing.T) {
+	const (
+		extra = "ZOO_CFG_EXTRA="
+		typo  = "sessionRequireClientSASLAuht=true"
+		right = "sessionRequireClientSASLAuth=true"
+		users = " ZOO_SERVER_USERS=a ZOO_SERVER_PASSWORDS=hush"
+		meant = "the key sessionRequireClientSASLAuth,"
+	)
+	for env, want := range map[string]string{ // "" for a start
+		extra + typo:                                  meant,
+		"ZOO_CFG_" + typo:                             meant,
+		"KAFKA_OPTS=-Dzookeeper." + typo:              meant,
+		"JVMFLAGS=-Dzookeeper." + typo:                meant,
+		"EXTRA_ARGS=-Xmx1g+-Dzookeeper." + typo:       meant,
+		"KAFKA_OPTS=-Dzookeper." + right:              meant,
+		"JVMFLAGS=-D" + right:                         meant,
+		extra + "zookeeper." + right:                  meant,
+		"JVMFLAGS=-Dzookeeper.sslQuorum=true":         "the key sslQuorum,",
+		extra + "ssl.keystore.pasword=hush":           "the key ssl.keyStore.password,",
+		extra + "authProvder.1=x":                     "the key authProvider.1,",
+		extra + "admin.enableServr=false":             "the key admin.enableServer,",
+		extra + "metricsProvider.ssl.need.client.aut": "the key metricsProvider.ssl.need.client.auth,",
+		"ZOO_CFG_admin_enableServr=false":             "the key admin.enableServer,",
+		"ZOO_ADMIN_OPERATORS=ip:192.0.2.1":            "the key admin.operators,",
+		"ZOO_ENABLE_ADMINSERVER=no":                   "did you mean ZOO_ENABLE_ADMIN_SERVER?",
+		"ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME=sasl":   "set " + right,
+		extra + "requireClientAuthScheme=sasl":        "set " + right,
+		"KAFKA_OPTS=-DrequireClientAuthScheme=sasl":   "set " + right,
+		"ZOO_ALLOW_ANONYMOUS_LOGIN=no":                "ZOO_ALLOW_ANONYMOUS_LOGIN is not supported",
+		"ZOO_SKIP_ACL=false":                          "the key skipACL,",
+		"ZOO_DISABLE_AUTH=0":                          "ZOO_DISABLE_AUTH is not supported",
+		"ZOO_DISABLE_ANONYMOUS=yes":                   "ZOO_DISABLE_ANONYMOUS is not supported",
+
+		"ZOO_ALLOW_ANONYMOUS_LOGIN=yes ZOO_ENABLE_ADMINSERVER=yes ZOO_ENABLE_KERBEROS=no":                         "",
+		extra + right + "+requireClientAuthScheme=sasl+zookeeper." + right + users:                                "",
+		extra + "sessionRequireClientSASLAuth=false JVMFLAGS=-Dzookeeper." + right:                                "",
+		extra + "tickTme=5+digest.enabld=false+myplugin.auth.url=x+jaasLoginRenew=1+metricsProvider.authToken=x":  "",
+		extra + "ssl.context.supplier.class=x+ssl.sslProvider=JDK+ssl.handshakeDetectionTimeoutMillis=1":          "",
+		"KAFKA_OPTS=-Dzookeeper.sasl.client=false+-Dzookeeper.sasl.clientconfig=C+-Dzookeeper.client.secure=true": "",
+		"KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.ssl=false+-Dsun.security.krb5.debug=true":                  "",
+	} {
+		start := restarts(t, t.TempDir())
+		if cfg, said := start(env); (cfg != nil) != (want == "") || !strings.Contains(said, want) || strings.Contains(said, "hush") {
+			t.Errorf("%s: got %q, want %q", env, said, want)
+		} else if cfg == nil {
+			if _, said := start(extra + "snapCount=50"); said != "" {
+				t.Errorf("%s: the refused start has left its settings: %s", env, said)
+			}
+			if cfg, said := start(env); cfg != nil {
+				t.Errorf("%s: it starts beside an existing zoo.cfg: %s", env, said)
+			}
+		}
+	}
+}
+
+func TestNearMissInAMountedFile(t *testing.T) {
+	file := put(t, filepath.Join(t.TempDir(), "zoo.cfg"), "dataDir=./unused\nclientPort=2181\nenforce.auth.enable=true\n")
+	for range 2 { // the file stays
+		if _, _, err := load(t, []string{"ZOO_CONF_DIR=" + filepath.Dir(file)}); !strings.Contains(fmt.Sprint(err), "the key enforce.auth.enabled,") {
+			t.Errorf("got %v", err)
+		}
+	}
+}
