@@ -3,9 +3,11 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -26,8 +28,8 @@ Then run a server, which listens on every interface. It keeps the members of its
 ensemble on the volume, and moves them to ZOO_SERVERS by reconfig.
 
 The variables and volumes of bitnami's and Confluent's images work too. The server
-does not start with a variable of security that it does not support (status 2), or
-beside data that it would pass over (status 3).
+does not start with a variable or a key of security that would have no effect (status 2),
+beside data that it would pass over, or without data that it has had (status 3).
 
 This is the default command of paddock's image.`,
 		Args: cobra.NoArgs,
@@ -49,6 +51,14 @@ This is the default command of paddock's image.`,
 				if err := setup.Check(cfg); err != nil {
 					return refusal(err)
 				}
+				if setup.Bereft(cfg) { // a longer list does not bring the data back
+					f.keys["members.found"] = "false"
+				}
+				var recorder sync.WaitGroup
+				ctx, stop := context.WithCancel(context.WithoutCancel(cmd.Context())) // a stop still answers writes
+				recorder.Go(func() { setup.RecordServed(ctx, cfg) })
+				defer recorder.Wait()
+				defer stop()
 			}
 			return server.RunE(cmd, []string{file})
 		},
@@ -60,7 +70,7 @@ This is the default command of paddock's image.`,
 
 // refusal gives an error of package image its exit status.
 func refusal(err error) error {
-	if _, onDisk := errors.AsType[*fs.PathError](err); onDisk || errors.Is(err, image.ErrVolumes) {
+	if _, onDisk := errors.AsType[*fs.PathError](err); onDisk || errors.Is(err, image.ErrVolumes) || errors.Is(err, image.ErrLost) {
 		return &exitError{3, err}
 	}
 	return &exitError{2, err}

@@ -58,9 +58,8 @@ func (s *Setup) Founded() bool {
 // MayFound reports whether the server of those directories may help to begin an ensemble. It returns an error
 // if that could not be recorded, since the ensemble would then begin again after each loss.
 func (s *Setup) MayFound(ctx context.Context, dataDir, logDir string) (bool, error) {
-	written := func(zxid rune) bool { return s.has(dataDir, "snapshot."+string(zxid)) } // an empty server has snapshot.0
 	switch {
-	case strings.ContainsFunc("123456789abcdef", written) || s.hasLogs(logDir) || !s.hasRecordDir():
+	case s.hasWrites(dataDir, logDir) || !s.hasRecordDir():
 		return true, nil
 	case s.configMap() != "":
 		founded, err := s.patchConfigMap(ctx, `{}`) // the kubelet's copy may be old

@@ -13,6 +13,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"paddock/internal/config"
+	"paddock/internal/consensus/quorum"
 )
 
 func TestFoundingIsRecordedInTheConfigMap(t *testing.T) {
@@ -31,6 +34,9 @@ func TestFoundingIsRecordedInTheConfigMap(t *testing.T) {
 		}
 		if r.Method+r.URL.Path+string(body) == `PATCH/api/v1/namespaces/shop/configmaps/zk{"data": {"founded": "true"}}` {
 			founded.Store(true)
+		}
+		if string(body) == `{"data": {"served": "true"}}` {
+			put("served", "true")
 		}
 		fmt.Fprint(w, map[bool]string{false: `{"kind": "ConfigMap"}`, true: `{"data": {"founded": "true"}}`}[founded.Load()])
 	}))
@@ -70,6 +76,11 @@ func TestFoundingIsRecordedInTheConfigMap(t *testing.T) {
 	}
 	if put("founded", "true"); !newPod().Founded() {
 		t.Error("there is no record")
+	}
+	dirs := &config.Config{DataDir: "/old", DataLogDir: "/old", Ensemble: config.Ensemble{Members: &quorum.Config{}}}
+	newPod().RecordServed(t.Context(), dirs)
+	if dirs.DataDir = "/data"; !newPod().Bereft(dirs) {
+		t.Error("there is no record of a standalone server")
 	}
 }
 

@@ -28,6 +28,7 @@ type Setup struct {
 	servers  source            // the server lines, if a variable has any
 	jaas     string            // the text of a JAAS file
 	wrote    bool              // zoo.cfg is from this start
+	noLogs   string            // the layout's place for logs, if it has none and no volume
 	problems []error
 }
 
@@ -111,9 +112,10 @@ func (s *Setup) Prepare() (string, error) {
 }
 
 // Check returns an error if the server of cfg, which is loaded from Prepare's file, would be more open than
-// it is meant to be. A zoo.cfg of this start is then removed, since it would win over the corrected variables.
+// it is meant to be, or has lost data. A zoo.cfg of this start is then removed, since it would win over the
+// corrected variables.
 func (s *Setup) Check(cfg *config.Config) error {
-	err := s.checkKeys(cfg)
+	err := cmp.Or(s.checkKeys(cfg), s.checkLogs(cfg.DataDir, cfg.DataLogDir), s.checkServed(cfg))
 	if err != nil && s.wrote {
 		err = errors.Join(err, os.Remove(ConfigFile(s.Get)))
 	}

@@ -65,6 +65,8 @@ func (s *Setup) checkUnknown() {
 			key, hint = keyOf(meant), "; did you mean "+meant+"?"
 		} else if key != "" {
 			hint = "; " + advice(key, "ZOO_CFG_EXTRA")
+		} else if strings.Contains(name, "ANONYMOUS") {
+			hint = "; " + advice(folkKey, "ZOO_CFG_EXTRA")
 		}
 		if on, isSwitch := switches[strings.ToLower(value)]; isSwitch {
 			value = fmt.Sprint(on)

@@ -37,7 +37,7 @@ func TestNearMissesOfSecurity(t *testing.T) {
 		"ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME=sasl":   "set " + right,
 		extra + "requireClientAuthScheme=sasl":        "set " + right,
 		"KAFKA_OPTS=-DrequireClientAuthScheme=sasl":   "set " + right,
-		"ZOO_ALLOW_ANONYMOUS_LOGIN=no":                "ZOO_ALLOW_ANONYMOUS_LOGIN is not supported",
+		"ZOO_ALLOW_ANONYMOUS_LOGIN=no":                "set " + right,
 		"ZOO_SKIP_ACL=false":                          "the key skipACL,",
 		"ZOO_DISABLE_AUTH=0":                          "ZOO_DISABLE_AUTH is not supported",
 		"ZOO_DISABLE_ANONYMOUS=yes":                   "ZOO_DISABLE_ANONYMOUS is not supported",

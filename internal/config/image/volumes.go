@@ -13,10 +13,16 @@ import (
 	"strings"
 
 	"paddock/internal/config"
+	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/vfs"
 )
 
-// ErrVolumes marks the errors about data that the server would pass over.
-var ErrVolumes = errors.New("the server would start without data that is there")
+var (
+	// ErrVolumes marks the errors about data that the server would pass over.
+	ErrVolumes = errors.New("the server would start without data that is there")
+	// ErrLost marks the errors about data that the server has had, and that is nowhere to be seen.
+	ErrLost = errors.New("the server would start without data that it has had")
+)
 
 // A layout is where an image keeps its data.
 type layout struct {
@@ -64,6 +70,8 @@ func (s *Setup) findVolumes() error {
 		s.vars["ZOO_DATA_LOG_DIR"] = dirs[i]
 	} else if s.mounted(dirs[0], filepath.Dir(dirs[0])) {
 		s.vars["ZOO_DATA_LOG_DIR"] = dirs[0]
+	} else if dirs[0] != l.data && s.ownKeys()["dataLogDir"] == "" {
+		s.noLogs = dirs[0]
 	}
 	return nil
 }
@@ -151,6 +159,36 @@ func (s *Setup) checkVolumes() error {
 	return nil
 }
 
+// checkLogs returns an error if there are snapshots and no logs, and the last server had its logs in a directory
+// that is gone. Storage notices that only if the new directory is unused, which that of the snapshots never is.
+func (s *Setup) checkLogs(data, logs string) error {
+	used := func(dir string) bool { return s.exists(filepath.Join(dir, "version-2")) }
+	if !s.hasSnapshots(data) || s.hasLogs(logs) || !used(logs) {
+		return nil
+	}
+	lost := func(was, step string) error {
+		return fmt.Errorf("%w: %s has snapshots, but the transaction logs were in %s; mount their volume there, and let dataLogDir (ZOO_DATA_LOG_DIR) name it; "+
+			"to start without the writes since the last snapshot, %sset ZOO_DATA_LOG_DIR=%s", ErrLost, data, was, step, logs)
+	}
+	note, _ := dirlock.ReadNote(s.root + data)
+	if note.LogDir == "" {
+		// Apache's server leaves no note. But it leaves more than the one snapshot that somebody would put there.
+		if snapshots := s.files(data, "snapshot."); s.noLogs != "" && (len(snapshots) > 1 || !s.hasWrites(data, logs)) {
+			return lost(s.noLogs, "")
+		}
+		return nil
+	}
+	// The volume of both directories may have another mount point now.
+	places := []string{note.LogDir}
+	if step, err := filepath.Rel(note.DataDir, note.LogDir); err == nil {
+		places = append(places, filepath.Join(data, step))
+	}
+	if slices.ContainsFunc(places, func(dir string) bool { return used(dir) && !s.hasLogs(dir) }) {
+		return nil
+	}
+	return lost(note.LogDir, "remove "+dirlock.NoteFile(data)+" and ")
+}
+
 func layoutOf(data string) (layout, bool) {
 	for _, l := range layouts {
 		if l.data == filepath.ToSlash(filepath.Clean(data)) {
@@ -167,6 +205,22 @@ func (s *Setup) exists(file string) bool {
 
 func (s *Setup) hasSnapshots(dir string) bool { return s.has(dir, "snapshot.") }
 func (s *Setup) hasLogs(dir string) bool      { return s.has(dir, "log.") }
+
+// hasWrites reports whether the directories have more than an empty tree, which is snapshot.0.
+func (s *Setup) hasWrites(data, logs string) bool {
+	return s.hasLogs(logs) || slices.ContainsFunc(s.files(data, "snapshot."), func(name string) bool { return !strings.HasPrefix(name, "snapshot.0") })
+}
+
+// files returns the names of the data files in dir with a prefix.
+func (s *Setup) files(dir, prefix string) (names []string) {
+	files, _ := os.ReadDir(filepath.Join(s.root+dir, "version-2")) // the server reports a directory that it cannot read
+	for _, f := range files {
+		if strings.HasPrefix(f.Name(), prefix) {
+			names = append(names, f.Name())
+		}
+	}
+	return names
+}
 
 // has reports whether dir has data files with a prefix. What this user may not list counts
 // for the snapshots, so that the server fails there and does not begin anew elsewhere.
@@ -190,13 +244,34 @@ func (s *Setup) below(dir string, depth int) (dirs []string) {
 	return dirs
 }
 
-// mounted reports whether one of dirs is a mount point.
-func (s *Setup) mounted(dirs ...string) bool {
+// mounts returns the type of file system at each mount point.
+func (s *Setup) mounts() map[string]string {
+	types := map[string]string{}
 	table, _ := os.ReadFile(s.root + "/proc/self/mountinfo") // only Linux has it
 	for line := range strings.Lines(string(table)) {
-		if fields := strings.Fields(line); len(fields) > 4 && slices.Contains(dirs, fields[4]) {
-			return true
+		if fields := strings.Fields(line); len(fields) > 4 {
+			_, rest, _ := strings.Cut(line, " - ")
+			types[strings.ReplaceAll(fields[4], `\040`, " ")], _, _ = strings.Cut(rest, " ")
 		}
 	}
-	return false
+	return types
+}
+
+// mounted reports whether one of dirs is a mount point.
+func (s *Setup) mounted(dirs ...string) bool {
+	types := s.mounts()
+	return slices.ContainsFunc(dirs, func(dir string) bool { _, ok := types[dir]; return ok })
+}
+
+// inMemory reports whether dir is on a file system that is meant to be lost.
+func (s *Setup) inMemory(dir string) bool {
+	dir = vfs.Abs(dir)
+	if target, err := filepath.EvalSymlinks(dir); err == nil && s.root == "" {
+		dir = target
+	}
+	for types := s.mounts(); ; dir = filepath.Dir(dir) {
+		if kind, ok := types[dir]; ok || dir == filepath.Dir(dir) {
+			return kind == "tmpfs" || kind == "ramfs"
+		}
+	}
 }
