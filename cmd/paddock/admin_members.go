@@ -21,7 +21,10 @@ their containers can stop. A named server that was removed and still follows bec
 member again. The leader refuses if the named servers would have no quorum.
 Name all members in --admin.` + rightsHelp + `
 
-The variables PADDOCK_KEEP_WAIT and PADDOCK_KEEP_VOTERS give the defaults of two flags.`
+A script can run it twice around a change of the containers. Before the change, --voters
+gives the voters of the present list. The command then only removes members. If all of
+those voters stay, it tries once, and a failure is only a warning. After the change, --wait
+overrules that. PADDOCK_KEEP_VOTERS and PADDOCK_KEEP_WAIT give the defaults of these flags.`
 
 // keepFlags are the flags of keep-members.
 type keepFlags struct {
@@ -36,7 +39,7 @@ func keepMembersCommand() *cobra.Command {
 		cobra.ExactArgs(1), f.run, authFlag, dryRunFlag)
 	cmd.Flags().Var((*dial.Timeout)(&f.timeout), "timeout", "how long to try: a `TIME` such as 10s, or milliseconds")
 	cmd.Flags().BoolVar(&f.wait, "wait", false, "succeed only when each named server is a member")
-	cmd.Flags().StringVar(&f.voters, "voters", "", "the present voters as `ID,...`; if all stay, a failure without --wait is a warning")
+	cmd.Flags().StringVar(&f.voters, "voters", "", "only remove members; `ID,...` are the present voters")
 	// Kubernetes can make a variable depend on a key of a ConfigMap, but not an argument.
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
 		for flag, variable := range map[string]string{"wait": "PADDOCK_KEEP_WAIT", "voters": "PADDOCK_KEEP_VOTERS"} {
@@ -62,14 +65,15 @@ func (f *keepFlags) run(ctx context.Context, c *controlFlags, args []string) err
 		if err != nil {
 			return err
 		}
-		keep.Once = !f.wait && !slices.ContainsFunc(voters, func(id int64) bool { return !slices.Contains(ids, id) })
+		keep.RemoveOnly = !f.wait
+		keep.Once = keep.RemoveOnly && !slices.ContainsFunc(voters, func(id int64) bool { return !slices.Contains(ids, id) })
 	}
 	limited, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
 	members, err := c.KeepMembers(limited, keep)
 	switch {
 	case err == nil:
-		if lack := members.Lacks(ids); lack != nil { // no failure: before a growth, the chart names servers that do not exist yet
+		if lack := members.Lacks(ids); lack != nil && !keep.RemoveOnly { // no failure: they may be about to start
 			printWarning(lack.Error())
 		}
 		return c.out.Members(members)

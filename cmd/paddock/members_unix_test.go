@@ -257,7 +257,10 @@ func TestKeepMembersWaits(t *testing.T) {
 	p.keep("its list names them\nremoved []; voters [1 2]", "1,2,3")
 	p.keep("the servers [3] are not members", "1,2,3", "--wait", "--timeout=2s")
 	p.start(3)
+	p.have(2, 3)
+	p.keep("removed []; voters [1 2],", "1,2,3", "--voters=1,2,3,4")
 	p.keep("removed []; voters [1 2 3]", "1,2,3", "--wait")
+	p.keep("removed [3]; voters [1 2],", "1,2,101", "--voters=1,2,3")
 }
 
 // No server listens. The chart's Job gets its flags from variables.

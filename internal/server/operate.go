@@ -79,11 +79,11 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func(configAC
 }
 
 // KeepMembers is ensemble.Driver.KeepMembers.
-func (s *Server) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (before, after *quorum.Config, err error) {
+func (s *Server) KeepMembers(ctx context.Context, k ensemble.Keep) (before, after *quorum.Config, err error) {
 	if s.driver == nil {
 		return nil, nil, fmt.Errorf("%w: this server runs alone", ensemble.ErrMembersStay)
 	}
-	return s.driver.KeepMembers(ctx, ids, dryRun)
+	return s.driver.KeepMembers(ctx, k)
 }
 
 // Shed closes a random share of the clients' connections and returns how many. Their sessions stay.

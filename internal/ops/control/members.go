@@ -12,10 +12,11 @@ import (
 
 // Keep says which members of a managed ensemble stay.
 type Keep struct {
-	IDs    []int64
-	DryRun bool
-	Wait   bool // until each of them is a member
-	Once   bool // do not try again after a failure
+	IDs        []int64
+	DryRun     bool
+	RemoveOnly bool // bring no server back
+	Wait       bool // until each of them is a member
+	Once       bool // do not try again after a failure
 }
 
 // Members is the answer to keep_members.
@@ -29,16 +30,21 @@ type Members struct {
 
 // KeepMembers removes all other members. That is safe to repeat, so it tries until a leader has done it or ctx ends.
 func (a Admin) KeepMembers(ctx context.Context, k Keep) (m Members, err error) {
+	body := map[string]any{"ids": k.IDs, "dry_run": k.DryRun}
+	if k.RemoveOnly { // an older server refuses the field
+		body["remove_only"] = true
+	}
 	var removed []int64 // by all attempts
 	for m.DryRun = k.DryRun; ; {
 		server, failed := a.first(ctx, func(ctx context.Context, u *url.URL) error {
-			return a.post(ctx, u, "keep_members", map[string]any{"ids": k.IDs, "dry_run": k.DryRun}, &m)
+			return a.post(ctx, u, "keep_members", body, &m)
 		})
 		if m.Server = server; failed == nil && k.Wait {
 			removed = slices.Compact(slices.Sorted(slices.Values(append(removed, m.Removed...))))
 			m.Removed, failed = append([]int64{}, removed...), m.Lacks(k.IDs)
 		}
-		if failed == nil || k.Once || Unauthorized(failed) {
+		// The rollout that a caller waits for may bring the password.
+		if failed == nil || k.Once || Unauthorized(failed) && !k.Wait {
 			return m, failed
 		}
 		if err == nil || ctx.Err() == nil {

@@ -21,12 +21,18 @@ func (n *node) steer(next *quorum.Config) {
 	n.helpers.Go(func() { n.opt.Pipeline.Reconfigure(next.String(), next.Version) })
 }
 
+// Keep is a request to KeepMembers.
+type Keep struct {
+	IDs        []int64
+	RemoveOnly bool // no server becomes a member, and ids that the leader does not know are allowed
+	DryRun     bool // nothing changes
+}
+
 // KeepMembers removes all members but those with the ids, and returns the memberships before and after
 // when that is committed. A server that this leader's list names, and that follows without a vote,
 // becomes a member again. A growth that is under way ends, so that no other server gets a vote later.
-// With dryRun nothing changes.
-func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (before, after *quorum.Config, err error) {
-	m := d.opt.State.Managed
+func (d *Driver) KeepMembers(ctx context.Context, k Keep) (before, after *quorum.Config, err error) {
+	m, ids := d.opt.State.Managed, k.IDs
 	if m == nil {
 		return nil, nil, fmt.Errorf("%w: they are not managed, so use reconfig", ErrMembersStay)
 	}
@@ -36,6 +42,9 @@ func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (bef
 		surplus := slices.ContainsFunc(committed.Members, func(m quorum.Member) bool { return !slices.Contains(ids, m.ID) })
 		want := committed.Only(ids, m.Wish.List)
 		unknown := slices.ContainsFunc(ids, func(id int64) bool { _, ok := want.Member(id); return !ok })
+		if k.RemoveOnly {
+			want, unknown = committed.Only(ids, committed), false
+		}
 		next := committed.Toward(want, d.view.follows(d.opt.Sid))
 		leads := h.Serving && h.Mode == modes[proto.Leading]
 		grows := leads && h.Standing.Wishes && committed.Version != 0 && h.Standing.Fixed == 0 && !unknown &&
@@ -61,7 +70,7 @@ func (d *Driver) KeepMembers(ctx context.Context, ids []int64, dryRun bool) (bef
 			return nil, nil, fmt.Errorf("%w while server %d has a fixed list: run this version with members.managed there, or stop it", ErrMembersStay, h.Standing.Fixed)
 		case h.Standing.Unfenced != 0 && next != committed:
 			return nil, nil, fmt.Errorf("%w while server %d cannot replace its file myid: see its log, or stop it", ErrMembersStay, h.Standing.Unfenced)
-		case dryRun:
+		case k.DryRun:
 			return before, next, nil
 		default:
 			d.opt.Pipeline.Reconfigure(next.String(), next.Version)

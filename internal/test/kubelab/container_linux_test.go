@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -57,6 +58,13 @@ func (c *container) expand(text string) string {
 func (c *container) readVariables() error {
 	meta := c.pod.Metadata
 	for _, from := range c.EnvFrom {
+		if from.ConfigMapRef != nil { // the lab knows only optional ones
+			data, err := configMap(meta.Namespace, from.ConfigMapRef.Name)
+			if maps.Copy(c.env, data); err != nil && !errors.Is(err, status(http.StatusNotFound)) {
+				return err
+			}
+			continue
+		}
 		data, err := secret(meta.Namespace, from.SecretRef.Name)
 		if err != nil {
 			return err

@@ -39,7 +39,7 @@ type containerSpec struct {
 			}
 		}
 	}
-	EnvFrom []struct{ SecretRef struct{ Name string } }
+	EnvFrom []struct{ SecretRef, ConfigMapRef *struct{ Name string } }
 	Ports   []struct {
 		Name          string
 		ContainerPort int

@@ -5,6 +5,8 @@ package kubelab
 import (
 	"cmp"
 	"errors"
+	"os"
+	"os/exec"
 	"strconv"
 	"syscall"
 	"testing"
@@ -109,13 +111,17 @@ func TestRollBackStuckShrink(t *testing.T) {
 	r.settles("the rollback", 5, 0)
 }
 
-// Helm gives up while its Job waits for a server. That Job must not bring back what the next one removes.
+// Helm is interrupted while its Job waits for a server. That Job must not bring back what the next one removes.
 func TestJobOutlivesHelm(t *testing.T) {
 	r := newRelease(t)
 	defer r.startWriters()()
 	r.failToShrink()
 	resume := r.pause(2, 2)
-	r.refuses("post-upgrade hooks failed", upgrade(chart, "replicaCount=3", noWait, "--timeout=5s")...)
+	helm := exec.Command("helm", upgrade(chart, "replicaCount=3", noWait, "--namespace="+r.namespace)[1:]...)
+	must(t, helm.Start())
+	await(t, "the Job", func() error { _, err := r.run("kubectl", "get", "job", r.name+"-members"); return err })
+	must(t, helm.Process.Signal(os.Interrupt))
+	must(t, unless(helm.Wait() != nil, "the upgrade has succeeded without a server"))
 	succeeds := r.start(upgrade(chart, "replicaCount=1")...)
 	r.awaitField("{.spec.replicas}", 1)
 	resume()
@@ -124,6 +130,55 @@ func TestJobOutlivesHelm(t *testing.T) {
 	if jobs := r.do("kubectl", "get", "jobs", "--output=name"); jobs != "" {
 		t.Errorf("these are left: %s", jobs)
 	}
+}
+
+// No server gets its vote back before Helm has applied the objects, since its pod may be about to go.
+func TestFailedRollBack(t *testing.T) {
+	r := newRelease(t)
+	defer r.startWriters()()
+	r.failToShrink()
+	r.do("kubectl", "patch", "statefulset", r.name, `--patch={"spec": {"minReadySeconds": 1}}`)      // now Helm meets a conflict
+	r.do("kubectl", "create", "configmap", r.name+"-after", "--from-literal=PADDOCK_KEEP_WAIT=true") // as an interrupted Helm leaves it
+	r.refuses("conflict", "helm", "rollback", "shop", "1")
+	r.hasVoters(0, 1)
+	r.do("helm", "rollback", "shop", "1", "--force-conflicts")
+	r.hasVoters(0, 3)
+	r.settles("the second rollback", 3, 0)
+}
+
+func TestFailedShrinkAndNewInstallation(t *testing.T) {
+	r := newRelease(t)
+	defer r.startWriters()()
+	r.failToShrink()
+	r.do("helm", "uninstall", "shop", "--wait")
+	await(t, "the end of the pods", func() error { return unless(r.servers() == nil, "some run") })
+	r.do(upgrade(chart, quick, noWait)...)
+	r.hasVoters(0, 3)
+	r.settles("the new installation", 3, 0)
+}
+
+// Helm's records do not show the shrink, as after the usual clean-up of a killed command. Its Job does.
+func TestShrinkWithoutRecord(t *testing.T) {
+	r := newRelease(t)
+	defer r.startWriters()()
+	r.do(upgrade(chart, quick)...)
+	file := t.TempDir() + "/hooks.yaml"
+	hooks := r.do("helm", "template", "shop", chart, "--set=replicaCount=1", "--show-only=templates/hooks.yaml")
+	must(t, os.WriteFile(file, []byte(hooks), 0o644))
+	r.do("kubectl", "apply", "-f", file)
+	r.do("kubectl", "wait", "job/"+r.name+"-members", "--for=condition=complete", "--timeout="+patience.String())
+	resume := r.pause(0, 0)
+	r.refuses("post-upgrade hooks failed", upgrade(chart, "members.timeout=2s", noWait)...)
+	resume()
+}
+
+// Servers with SASL admit only the operator. They learn the new password in the rollout.
+func TestRollBackPassword(t *testing.T) {
+	r := newRelease(t)
+	r.do("kubectl", "create", "secret", "generic", "other", "--from-literal=operator-password=another")
+	r.do(upgrade(chart, quick+",replicaCount=1,auth.client.enabled=true,auth.client.serverUsers=app,admin.existingSecret=other")...)
+	r.do(upgrade(chart, "admin.existingSecret=")...)
+	r.do("helm", "rollback", "shop", "1")
 }
 
 // A step towards TLS counts only when the servers have it.

@@ -63,7 +63,7 @@ func TestObjects(t *testing.T) {
 		"networkPolicy.allowExternalEgress=false,networkPolicy.extraEgress[0].ports[0].port=88":      {"{port: 53, protocol: UDP}", "{port: 6443}", "port: 88"},
 		"backup.enabled=false,backup.target=s3://a/b,containerPorts.tls=2181,persistence.size=500Mi": {`storage: "500Mi"`},
 		"members.record=false":                          {"Egress]\n  egress:\n    - {}"},
-		"admin.existingSecret=mine,members.found=false": {"name: mine, key: operator-password", `found: "false"`, "pre-upgrade,post-upgrade"},
+		"admin.existingSecret=mine,members.found=false": {"name: mine, key: operator-password", `found: "false"`, "pre-upgrade,post-rollback,post-upgrade"},
 		"backup.enabled=true,backup.target=s3://bucket/zk,backup.existingSecret=keys,console.enabled=true,console.readOnly=false," +
 			"persistence.enabled=false,commonLabels.team=a,commonAnnotations.b=c,serviceAccount.create=false,tolerations[0].operator=Exists": {
 			`"s3://bucket/zk"`, "secretRef: {name: keys}", "--admin=http://shop-zookeeper-0.", "{name: data, emptyDir: {}}", `"team":"a"`,

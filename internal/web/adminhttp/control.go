@@ -23,6 +23,7 @@ import (
 	"paddock/internal/server"
 	"paddock/internal/server/access"
 	"paddock/internal/server/admin"
+	"paddock/internal/server/ensemble"
 	"paddock/internal/web/httpport"
 )
 
@@ -77,10 +78,10 @@ func readArguments(r io.Reader) (arguments, error) {
 	return args, nil
 }
 
-// takeDryRun removes the argument dry_run, and reports whether it was set.
-func (a arguments) takeDryRun() bool {
-	defer delete(a, "dry_run")
-	return a["dry_run"] != nil && *a["dry_run"] != "false"
+// take removes a switch from the arguments, and reports whether it is on. A value that is not false counts, as the safer side.
+func (a arguments) take(name string) bool {
+	defer delete(a, name)
+	return a[name] != nil && *a[name] != "false"
 }
 
 // only returns the one argument of a command.
@@ -101,7 +102,7 @@ func (s *Server) logChange(x exchange, message string, details ...any) {
 }
 
 func (s *Server) endSession(x exchange, args arguments) (admin.Object, error) {
-	dryRun := args.takeDryRun()
+	dryRun := args.take("dry_run")
 	text, err := args.only("session")
 	if err != nil {
 		return nil, err
@@ -149,7 +150,7 @@ func (s *Server) closeConnection(x exchange, args arguments) (admin.Object, erro
 
 func (s *Server) keepMembers(x exchange, args arguments) (admin.Object, error) {
 	var ids []int64
-	dryRun := args.takeDryRun()
+	dryRun, removeOnly := args.take("dry_run"), args.take("remove_only")
 	text, err := args.only("ids")
 	if err != nil {
 		return nil, err
@@ -159,7 +160,7 @@ func (s *Server) keepMembers(x exchange, args arguments) (admin.Object, error) {
 	}
 	ctx, cancel := context.WithTimeout(x.req.Context(), endTime)
 	defer cancel()
-	before, after, err := s.zk.KeepMembers(ctx, ids, dryRun)
+	before, after, err := s.zk.KeepMembers(ctx, ensemble.Keep{IDs: ids, RemoveOnly: removeOnly, DryRun: dryRun})
 	if err != nil {
 		return nil, err
 	}

@@ -113,12 +113,12 @@
   {{- if $plan.oldSize -}}
     {{- $running = list (dict "tls" (hasKey $plan.old "ZOO_TLS_QUORUM_ENABLE" | ternary 3 0) "auth" (eq (get $plan.old "ZOO_ENABLE_QUORUM_AUTH") "yes" | ternary 3 0)) -}}
   {{- else if dig "metadata" "annotations" "paddock/secrets" "" $last -}}
-    {{- /* The rollout of the step before may not have ended. */ -}}
+    {{- /* The last rollout may not have ended. The way back to the step of its last pod stays open. */ -}}
     {{- $running = append $running (include "paddock.running" $last | fromYaml) -}}
   {{- end -}}
   {{- range $kind, $step := include "paddock.steps" $keys | fromYaml -}}
     {{- range $was := $running -}}
-      {{- if not (has (sub $step (get $was $kind) | int) (list -1 0 1)) -}}
+      {{- if not (or (has (sub $step (get $was $kind) | int) (list -1 0 1)) (eq $step (get (last $running) $kind | toString))) -}}
         {{- fail (printf "%s.quorum.enabled: a restarted server could not talk to the others. Switch in three upgrades, and let each rollout end: see \"Between the servers\" in docs/operate/helm.md" $kind) -}}
       {{- end -}}
     {{- end -}}
