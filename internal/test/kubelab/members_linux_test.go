@@ -32,6 +32,11 @@ func TestRollBack(t *testing.T) {
 	r.settles("back to 1", 1, 0)
 	r.do("helm", "rollback", "shop", "2")
 	r.settles("back to 3", 3, 0)
+
+	// The hook removes members, and then the API server refuses the rest.
+	r.refuses("Forbidden", upgrade(chart, "replicaCount=1,persistence.size=9Gi")...)
+	r.do(upgrade(chart, "replicaCount=3,persistence.size=8Gi")...)
+	r.settles("an abandoned shrink", 3, 0)
 }
 
 func TestUpgradeAndLoseVolumes(t *testing.T) {

@@ -33,7 +33,11 @@ func (r *release) hasVoters(ordinal, voters int) {
 	r.t.Helper()
 	var err error
 	await(r.t, "the members", func() error {
-		err = r.hasAll(r.servers()[ordinal], voters, 0)
+		servers := r.servers()
+		if len(servers) <= ordinal {
+			return errors.New("the pod does not run")
+		}
+		err = r.hasAll(servers[ordinal], voters, 0)
 		return unless(err == nil || errors.Is(err, errOtherMembers), "%v", err)
 	})
 	must(r.t, err)
@@ -147,14 +151,18 @@ func TestFailedRollBack(t *testing.T) {
 }
 
 func TestFailedShrinkAndNewInstallation(t *testing.T) {
-	r := newRelease(t)
-	defer r.startWriters()()
-	r.failToShrink()
-	r.do("helm", "uninstall", "shop", "--wait")
-	await(t, "the end of the pods", func() error { return unless(r.servers() == nil, "some run") })
-	r.do(upgrade(chart, quick, noWait)...)
-	r.hasVoters(0, 3)
-	r.settles("the new installation", 3, 0)
+	for _, found := range []string{"null", "false"} {
+		t.Run(found, func(t *testing.T) {
+			r := newRelease(t)
+			defer r.startWriters()()
+			r.failToShrink()
+			r.do("helm", "uninstall", "shop", "--wait")
+			await(t, "the end of the pods", func() error { return unless(r.servers() == nil, "some run") })
+			r.do(upgrade(chart, quick+",members.found="+found, noWait)...)
+			r.hasVoters(0, 3)
+			r.settles("the new installation", 3, 0)
+		})
+	}
 }
 
 // Helm's records do not show the shrink, as after the usual clean-up of a killed command. Its Job does.

@@ -30,7 +30,7 @@ An upgrade without a leader may be the repair, so it waits for one only if membe
 {{- /* A healthy ensemble grows by itself, and that may take long. */ -}}
 {{- if or $blind (and $steady (or (not $finished) ($grows | ternary (not $plan.whole) $answers))) }}{{ $after = append $after "post-upgrade" }}{{ end -}}
 {{- /* The claims of an earlier release have its members. */ -}}
-{{- if and .Release.IsInstall $plan.found (lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-0" $name)) -}}
+{{- if and .Release.IsInstall (lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-0" $name)) -}}
   {{- $after = append $after "post-install" -}}
 {{- end -}}
 
