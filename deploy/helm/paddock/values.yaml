@@ -1,5 +1,5 @@
 # The manual's page is docs/operate/helm.md. A value that bitnami's chart has too has the same name here.
-# A switch with the default null is off. The chart refuses null where that would pass over other values, or open running servers.
+# A null switch is off, unless its comment says otherwise. The chart refuses null where that would pass over other values, or open running servers.
 
 # The voters, at most 9. null is the present number, or 3 for a new release.
 replicaCount: null

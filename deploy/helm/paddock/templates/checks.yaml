@@ -104,7 +104,8 @@
 {{- $dropped := list -}}
 {{- range $value, $ok := $kept }}{{ if not $ok }}{{ $dropped = append $dropped $value }}{{ end }}{{ end -}}
 {{- with $dropped -}}
-  {{- fail (printf "%s: the running servers have this, and the values leave it out. --reset-then-reuse-values keeps the earlier values. To open the servers, give the value" (join ", " .)) -}}
+  {{- fail (printf "%s: the running servers have this, and the values leave it out. --reset-then-reuse-values keeps the earlier values%s"
+      (join ", " .) (empty $plan.oldSize | ternary ". To open the servers, give the value" "")) -}}
 {{- end -}}
 
 {{- if gt (add ($plan.oldSize | default $plan.present.voters | default 0) ($plan.present.observers | default 0)) 1 -}}
