@@ -117,11 +117,14 @@ func TestKerberosRenewsBeforeTheTicketEnds(t *testing.T) {
 	k := kdctest.Start(t)
 	a, keys := acceptorOf(k), k.Keytab("alice")
 	k.Admin("modprinc", "-maxlife", "10s", "alice")
-	replaced := k.Cache("alice", "-l", "10s", "-r", "10s")
+	renewable := k.Cache("alice", "-r", "1h")
+	// A short -r is not enough. The KDC's clock can be a second behind that of kinit, which leaves a second to renew.
+	k.Admin("modprinc", "-allow_renewable", "alice")
+	replaced, last := k.Cache("alice"), k.Cache("alice")
+	k.Admin("modprinc", "+allow_renewable", "alice")
 	logins, logs, ends := map[string]*Login{}, map[string]journal{}, map[string]time.Time{}
 	for name, e := range map[string]jaas.Entry{
-		"keytab": withKeytab(alice, keys), "renewable": withCache(k.Cache("alice", "-r", "1h")), "kinit": withCache(replaced),
-		"not renewable": withCache(k.Cache("alice", "-l", "10s", "-r", "1s")),
+		"keytab": withKeytab(alice, keys), "renewable": withCache(renewable), "kinit": withCache(replaced), "not renewable": withCache(last),
 	} {
 		logins[name], logs[name] = startLogin(t, e, k.Conf)
 		_, ends[name] = logs[name].next(t, "logged in")
