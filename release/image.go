@@ -17,6 +17,9 @@ import (
 // imageUser is the user and the group that own the volumes of the official image.
 const imageUser = 1000
 
+// newVolumeMark tells paddock container that a volume at /var/lib/zookeeper has its directories from this image, not from Confluent's.
+const newVolumeMark = "var/lib/zookeeper/.paddock.new/"
+
 // A dockerImage is an oci.Image with a health check, for which that format only reserves the name.
 type dockerImage struct {
 	Created *time.Time `json:"created"`
@@ -75,7 +78,7 @@ func imageFiles(b *binary) []file {
 	}
 	// A new volume of Docker gets the owner of its mount point. So those of bitnami's and Confluent's images are here too.
 	for _, dir := range []string{"conf/", "data/", "datalog/", "logs/", "bitnami/", "bitnami/zookeeper/", "bitnami/zookeeper/data/",
-		"var/lib/zookeeper/", "var/lib/zookeeper/data/", "var/lib/zookeeper/log/"} {
+		"var/lib/zookeeper/", "var/lib/zookeeper/data/", "var/lib/zookeeper/log/", newVolumeMark} {
 		files = append(files, file{name: dir, mode: 0o775, owner: imageUser}) // group 0 is that of any --user without a group
 	}
 	for _, link := range [][2]string{{"usr/bin/zkServer.sh", "paddock"}, {"usr/bin/zkCli.sh", "paddock"},

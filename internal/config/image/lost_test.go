@@ -109,3 +109,34 @@ func TestStandaloneRecord(t *testing.T) {
 		}
 	}
 }
+
+func TestAnonymousVolumes(t *testing.T) {
+	const port, points = "ZOOKEEPER_CLIENT_PORT=2181", confluentData + " " + confluentLogs
+	for name, tc := range map[string]struct{ env, mounts, dirs, want string }{
+		"below a mount":          {port, confluentDir, points, "refusal"},
+		"with other variables":   {"", confluentDir, points, "refusal"},
+		"as advised":             {port + " ZOO_DATA_DIR=" + confluentData, confluentDir, points, ""},
+		"they are passed on":     {port, confluentDir + " " + points, points, ""},
+		"a new directory":        {port, confluentDir, "", ""},
+		"a new volume":           {port, confluentDir, points + " " + newVolumeMark, ""},
+		"a second start":         {port, confluentDir, points + " " + confluentData + "/version-2", ""},
+		"in a pod":               {port + " KUBERNETES_SERVICE_HOST=k", confluentDir, points, ""},
+		"no mount":               {port, "/data", points, "warning"},
+		"only TLS":               {"ZOOKEEPER_SECURE_CLIENT_PORT=2182", "/data", points, "warning"},
+		"no mount, second start": {port, "/data", points + " /data/myid", ""},
+		"a named directory":      {port + " ZOO_DATA_DIR=/data", "/data", points, ""},
+		"a default start":        {"", "/data", points, ""},
+	} {
+		root := withMounts(t, tc.mounts)
+		for _, dir := range strings.Fields(tc.dirs) {
+			if err := os.MkdirAll(root+dir, 0o755); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s, _ := standalone(t, root, tc.env)
+		err := s.checkAnonymous()
+		if errors.Is(err, ErrLost) != (tc.want == "refusal") || (len(s.Warnings) > 0) != (tc.want == "warning") {
+			t.Errorf("%s: got %v and the warnings %q, want %q", name, err, s.Warnings, tc.want)
+		}
+	}
+}

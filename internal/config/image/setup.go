@@ -28,6 +28,7 @@ type Setup struct {
 	servers  source            // the server lines, if a variable has any
 	jaas     string            // the text of a JAAS file
 	wrote    bool              // zoo.cfg is from this start
+	searched bool              // no variable or key names the data directory
 	noLogs   string            // the layout's place for logs, if it has none and no volume
 	problems []error
 }
@@ -86,7 +87,7 @@ func (s *Setup) Get(name string) string { return s.vars[name] }
 
 // Prepare writes the files that are missing, and returns the path of zoo.cfg. It adds to Warnings.
 func (s *Setup) Prepare() (string, error) {
-	if err := s.checkVolumes(); err != nil {
+	if err := cmp.Or(s.checkVolumes(), s.checkAnonymous()); err != nil {
 		return "", err
 	}
 	if _, err := withOperator("", s.Get); err != nil {

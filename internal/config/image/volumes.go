@@ -35,8 +35,7 @@ var layouts = []layout{
 	{defaultDataDir, []string{defaultLogDir}, []string{defaultDataDir, defaultLogDir}},
 	{"/bitnami/zookeeper/data", []string{"/bitnami/zookeeper/data", "/bitnami/zookeeper/dataLog"},
 		[]string{"/bitnami", "/bitnami/zookeeper", "/bitnami/zookeeper/data"}},
-	{"/var/lib/zookeeper/data", []string{"/var/lib/zookeeper/log", "/var/lib/zookeeper/data"},
-		[]string{"/var/lib/zookeeper", "/var/lib/zookeeper/data", "/var/lib/zookeeper/log"}},
+	{confluentData, []string{confluentLogs, confluentData}, []string{confluentDir, confluentData, confluentLogs}},
 	// The volume of one of those two, mounted where the official image has its own.
 	{"/data/data", []string{"/data/data", "/data/log", "/data/dataLog"}, nil},
 }
@@ -84,6 +83,7 @@ func (s *Setup) findData() (string, error) {
 		}
 		return defaultDataDir, nil
 	}
+	s.searched = true
 	var found []string
 	for _, l := range layouts {
 		if s.hasSnapshots(l.data) {
