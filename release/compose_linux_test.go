@@ -4,80 +4,134 @@ package main
 
 import (
 	"fmt"
-	"net/http"
 	"os"
+	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
-
-	"sigs.k8s.io/yaml"
 )
 
-type composeFile struct {
-	Services map[string]struct {
-		Image       string
-		Environment map[string]string
-		Volumes     []string
+// startDocker starts an engine that has the image, and makes it that of the commands docker and docker-compose.
+// It has its own processes, mounts and network, so an engine of this machine does not notice it.
+func startDocker(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("DOCKER_HOST", "unix://"+dir+"/socket")
+	t.Setenv("DOCKER_CONTEXT", "")
+	t.Setenv("DOCKER_CONFIG", dir)
+	write(t, dir+"/daemon.json", fmt.Sprintf(`{"data-root": "%s/data", "deprecated-key-path": "%[1]s/key", "iptables": false, "dns": ["127.0.0.1"]}`, dir))
+	engine := exec.Command("sh", "-ec", `mount -t proc proc /proc; mount -t tmpfs run /run; mount -t tmpfs opt /opt; ip link set lo up
+		exec dockerd -H "$DOCKER_HOST" --config-file "$0"`, dir+"/daemon.json")
+	engine.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Unshareflags: syscall.CLONE_NEWNS}
+	start(t, engine)
+	awaitOutput(t, "Server Version", "docker", "info")
+	run(t, "docker", "load", "-i", built(t, native, "oci.tar"))
+}
+
+// awaitOutput repeats a command until it prints text.
+func awaitOutput(t *testing.T, text, program string, args ...string) {
+	t.Helper()
+	for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
+		if out, err := exec.Command(program, args...).CombinedOutput(); strings.Contains(string(out), text) {
+			return
+		} else if time.Now().After(deadline) {
+			t.Fatalf("%s %q: %v, and %q is missing from:\n%s", program, args, err, text, out)
+		}
 	}
 }
 
-// up creates and starts the containers zoo1 to zoo3, as Docker does. Their volumes are in a directory.
-func (f *composeFile) up(t *testing.T, volumes string) (all []*pod) {
-	hosts := localhost
-	for n := 1; n <= len(f.Services); n++ {
-		hosts += fmt.Sprintf("%s zoo%d\n", podAddress(n), n)
-	}
-	for n := 1; n <= len(f.Services); n++ {
-		service, c := f.Services[fmt.Sprint("zoo", n)], &pod{address: podAddress(n)}
-		contains(t, service.Image, "paddock:"+version(t))
-		c.root, c.args = unpackImage(t)
-		for name, value := range service.Environment {
-			c.env = append(c.env, name+"="+value)
-		}
-		c.env = append(c.env, "ZOO_CFG_EXTRA=log.toFile=true")
-		write(t, c.dir+"/etc/hosts", hosts)
-		for _, volume := range append(service.Volumes, "/proc:/proc") {
-			from, to, _ := strings.Cut(volume, ":")
-			if from != "/proc" {
-				from = volumes + "/" + from
-			}
-			run(t, "sh", "-ec", `mkdir -p "$1"; [ -d "$0" ] || cp -a "$1" "$0"; mount --bind "$0" "$1"`, from, c.dir+to)
-			t.Cleanup(func() { run(t, "umount", "--lazy", c.dir+to) })
-		}
-		c.start(t)
-		all = append(all, c)
-	}
-	return all
+// A project is the path of a Compose file.
+type project string
+
+func newProject(t *testing.T, file string) project {
+	p := project(file)
+	t.Cleanup(func() { p.run(t, "down --volumes --timeout 0") })
+	return p
+}
+
+func (p project) args(command string) []string {
+	return append([]string{"-f", string(p)}, strings.Fields(command)...)
+}
+
+func (p project) run(t *testing.T, command string) string {
+	t.Helper()
+	return run(t, "docker-compose", p.args(command)...)
+}
+
+func (p project) await(t *testing.T, command, text string) {
+	t.Helper()
+	awaitOutput(t, text, "docker-compose", p.args(command)...)
 }
 
 func TestComposeFoundsOnce(t *testing.T) {
-	var file composeFile
-	must(t, yaml.Unmarshal([]byte(read(t, repository+"/deploy/compose/compose.yaml")), &file))
-	addBridge(t)
-	awaitText := func(file, text string) {
-		t.Helper()
-		for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
-			if data, _ := os.ReadFile(file); strings.Contains(string(data), text) {
-				return
-			} else if time.Now().After(deadline) {
-				t.Fatalf("%s lacks %q:\n%s", file, text, data)
-			}
+	startDocker(t)
+	p, services := newProject(t, repository+"/deploy/compose/compose.yaml"), []string{"zoo1", "zoo2", "zoo3"}
+	p.run(t, "up --wait") // for the image's health check
+	for _, service := range services {
+		p.await(t, "exec "+service+" zkServer.sh status", "Mode: ")
+	}
+	p.await(t, "exec zoo1 zkCli.sh create /kept precious", "/kept")
+	p.run(t, "down")
+	p.run(t, "up --detach")
+	p.await(t, "exec zoo2 zkCli.sh get /kept", "precious")
+
+	// Only the record is left.
+	p.run(t, "down")
+	for n := range len(services) {
+		run(t, "docker", "volume", "rm", fmt.Sprint("paddock_data", n+1), fmt.Sprint("paddock_datalog", n+1))
+	}
+	p.run(t, "up --detach")
+	for _, service := range services {
+		p.await(t, "logs "+service, "this is not the first installation")
+		if out, err := exec.Command("docker-compose", p.args("exec "+service+" paddock status")...).CombinedOutput(); err == nil {
+			t.Errorf("%s is ready without data:\n%s", service, out)
 		}
 	}
-	first, second := t.TempDir(), t.TempDir()
-	all := file.up(t, first)
-	for _, c := range all {
-		awaitStatus(t, "http://"+c.address+":8080/readyz", http.StatusOK)
-	}
-	awaitText(first+"/record/founded", "has served")
-	for _, c := range all {
-		c.stop()
-	}
+}
 
-	// The containers are new, and the volumes for data are empty.
-	run(t, "cp", "-a", first+"/record", second)
-	for _, c := range file.up(t, second) {
-		awaitText(c.dir+"/logs/zookeeper.log", "this is not the first installation")
-		awaitStatus(t, "http://"+c.address+":8080/readyz", http.StatusServiceUnavailable)
+// importConfluent makes the image confluent. It has the user, the directories and the volumes of
+// confluentinc/cp-zookeeper, and paddock as its server.
+func importConfluent(t *testing.T) {
+	r, _ := unpackImage(t)
+	must(t, os.Remove(r.dir+"/"+newVolumeMark))
+	write(t, r.dir+"/zoo.cfg", "dataDir=/var/lib/zookeeper/data\ndataLogDir=/var/lib/zookeeper/log\nclientPort=2181\n")
+	run(t, "sh", "-ec", `tar -C "$0" -c . | docker import -c "USER 1000" -c 'CMD ["/usr/bin/paddock", "server", "/zoo.cfg"]' \
+		-c "VOLUME /var/lib/zookeeper/data /var/lib/zookeeper/log /etc/zookeeper/secrets" - confluent`, r.dir)
+}
+
+func TestComposeFromConfluent(t *testing.T) {
+	startDocker(t)
+	importConfluent(t)
+	const none, parent, listed = "", "data:/var/lib/zookeeper,", "/var/lib/zookeeper/data, /var/lib/zookeeper/log"
+	const named = "data:/var/lib/zookeeper/data,"
+	const cli, kept = "exec zk paddock cli ", "[kept, zookeeper]"
+	for name, tc := range map[string]struct {
+		first                        bool
+		before, after, command, want string
+	}{
+		"named volumes":        {false, named + "log:/var/lib/zookeeper/log", named + "log:/var/lib/zookeeper/log", cli + "ls /", kept},
+		"listed paths":         {false, none, listed, cli + "ls /", kept},
+		"listed below a mount": {false, parent, parent + listed, cli + "ls /", kept},
+		"below a volume":       {false, parent, parent, "logs", "only the empty directories"},
+		"below a directory":    {false, "./zk:/var/lib/zookeeper", "./zk:/var/lib/zookeeper", "logs", "only the empty directories"},
+		"anonymous logs":       {false, named, named, "logs", "the transaction logs were in /var/lib/zookeeper/log"},
+		"no mount":             {false, none, none, "logs", "the data is on that one's anonymous volumes"},
+		"a first start":        {true, none, none, cli + "ls /", "[zookeeper]"},
+		"on a new volume":      {true, none, parent, cli + "ls /", "[zookeeper]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newProject(t, t.TempDir()+"/compose.yaml")
+			up := func(image, volumes string) {
+				write(t, string(p), fmt.Sprintf(`{name: old, volumes: {data: {}, log: {}},
+  services: {zk: {image: %q, environment: {ZOOKEEPER_CLIENT_PORT: 2181}, volumes: [%s]}}}`, image, volumes))
+				p.run(t, "up --detach")
+			}
+			if !tc.first {
+				up("confluent", tc.before)
+				p.await(t, cli+"create /kept", "Created /kept")
+			}
+			up("paddock:"+version(t), tc.after)
+			p.await(t, tc.command, tc.want)
+		})
 	}
 }
