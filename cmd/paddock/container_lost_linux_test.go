@@ -25,6 +25,8 @@ func TestContainerLosesItsLogs(t *testing.T) {
 	must(t, server.AwaitServing(addr))
 	b.expect(0, "Created /keep", "paddock", "cli", "-server", addr, "create", "/keep")
 	server.Stop(t, syscall.SIGTERM)
+	backup := b.dir + "/backup"
+	b.expect(0, "", "paddock", "backup", "--from", data, backup)
 	must(t, os.RemoveAll(logs))
 	must(t, os.Mkdir(logs, 0o700))
 
@@ -32,8 +34,19 @@ func TestContainerLosesItsLogs(t *testing.T) {
 	b.expect(3, "is the disk of dataLogDir mounted?", "paddock", "container")
 	b.env = append(b.env, "ZOO_CONF_DIR="+t.TempDir(), "ZOO_DATA_LOG_DIR="+data)
 	b.expect(3, "remove "+data+"/.paddock.server", "paddock", "container")
+	note, err := os.ReadFile(data + "/.paddock.server")
+	must(t, err)
 	must(t, os.Remove(data+"/.paddock.server"))
+	server = b.start("paddock", "container")
+	must(t, server.AwaitServing(addr))
+	server.Kill()
+
+	// A restored tree misses no logs.
+	must(t, os.WriteFile(data+"/.paddock.server", note, 0o600))
+	must(t, os.RemoveAll(data+"/version-2"))
+	b.expect(0, "", "paddock", "restore", "--from", backup, "--to", data)
 	must(t, b.start("paddock", "container").AwaitServing(addr))
+	b.expect(0, "[keep, zookeeper]", "paddock", "cli", "-server", addr, "ls", "/")
 }
 
 // recordedSingle returns a standalone server that has data and a record, and is stopped.

@@ -103,7 +103,11 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 	if err != nil {
 		return r, err
 	}
-	return r, install(path, r.Summary, filepath.Join(dataDir, versionDir), filepath.Join(logDir, versionDir))
+	if err := install(path, r.Summary, filepath.Join(dataDir, versionDir), filepath.Join(logDir, versionDir)); err != nil {
+		return r, err
+	}
+	_ = os.Remove(dirlock.NoteFile(dataDir)) // it names the logs of the earlier data, which a start would miss
+	return r, nil
 }
 
 // install makes the snapshot at path the data of a server.
