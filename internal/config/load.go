@@ -269,6 +269,12 @@ func Meant(name string) string {
 	return ""
 }
 
+// IsDefault reports whether value is what a key has if nothing sets it.
+func IsDefault(key, value string) bool {
+	r := find(key)
+	return r != nil && value != "" && (strings.EqualFold(value, r.def) || r.kind == boolean && r.def == "" && strings.EqualFold(value, "false"))
+}
+
 // OptionVariables returns the names of the variables from which Load reads Java options.
 func OptionVariables() []string { return slices.Clone(commandLine) }
 

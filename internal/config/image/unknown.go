@@ -3,6 +3,7 @@
 package image
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -22,6 +23,8 @@ var (
 	twisted = regexp.MustCompile(`(?i)DISALLOW|DENY|REJECT|FORBID|BLOCK|ONLY|(SKIP|DISABLE|_NO_).*(ANONYMOUS|INSECURE|UNAUTH|PLAINTEXT)|(ANONYMOUS|INSECURE|UNAUTH|PLAINTEXT).*DISABLE`)
 
 	property = regexp.MustCompile(`(?:^|[\s"'])-D([^\s="']+)=?["']?([^\s"']*)`)
+	// options matches the names of variables that may be meant for the server's Java options.
+	options = regexp.MustCompile(`^(SERVER|ZK|JVM|JAVA)\w*(FLAGS|OPTS|OPTIONS|ARGS)$`)
 )
 
 // Many guides have folkKey. No version of Apache's server reads it.
@@ -51,11 +54,16 @@ func asksNothing(name, value string) bool {
 	return isSwitch && on == opens && !(opens && twisted.MatchString(name))
 }
 
+// unknown reports whether a variable is named for the server, and nothing has read it.
+func (s *Setup) unknown(name string) bool {
+	return !s.known[name] && (strings.HasPrefix(name, "ZOO_") || strings.HasPrefix(name, "ZOOKEEPER_"))
+}
+
 // checkUnknown refuses the variables of security that nothing has read, and warns of the others.
 func (s *Setup) checkUnknown() {
 	known := slices.DeleteFunc(slices.Sorted(maps.Keys(s.known)), func(name string) bool { return !s.known[name] })
 	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
-		if s.known[name] || !strings.HasPrefix(name, "ZOO_") && !strings.HasPrefix(name, "ZOOKEEPER_") {
+		if !s.unknown(name) {
 			continue
 		}
 		_, rest, _ := strings.Cut(name, "_")
@@ -97,29 +105,42 @@ func keyOf(variable string) string {
 
 // checkKeys refuses the keys and properties that stand for a key of security, and do not set it.
 func (s *Setup) checkKeys(cfg *config.Config) error {
-	all := map[string]string{}
-	for _, variable := range config.OptionVariables() { // of some, cfg has only the known properties
-		for _, m := range property.FindAllStringSubmatch(s.vars[variable], -1) {
-			all[m[1]] = m[2]
-		}
-	}
+	all := map[string]source{}          // each with the words that name it to the user
 	for key, value := range s.extra() { // an existing zoo.cfg may lack them
 		if meantKey(key) != key || key == folkKey {
-			all["zookeeper."+key] = value
+			all["zookeeper."+key] = source{value, key + " in ZOO_CFG_EXTRA"}
 		}
 	}
-	maps.Copy(all, cfg.Properties)
+	for _, variable := range slices.Sorted(maps.Keys(s.vars)) { // of some, cfg has only the known properties
+		text := s.vars[variable]
+		if s.unknown(variable) {
+			for _, word := range strings.Fields(text) {
+				if key, value, ok := strings.Cut(word, "="); ok && !strings.Contains(key, "-D") {
+					all["zookeeper."+key] = source{value, key + " in " + variable}
+				}
+			}
+		} else if !slices.Contains(config.OptionVariables(), variable) && (!options.MatchString(variable) || strings.Contains(variable, "CLI")) {
+			continue
+		}
+		for _, m := range property.FindAllStringSubmatch(text, -1) {
+			all[m[1]] = source{m[2], "-D" + m[1] + " in " + variable}
+		}
+	}
+	for name, value := range cfg.Properties {
+		all[name] = source{value, cmp.Or(all[name].variable, strings.TrimPrefix(name, "zookeeper."))}
+	}
 	var problems []error
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		key, value := meantKey(name), all[name]
+		key, value := meantKey(name), all[name].value
 		given, isSet := cfg.Given[key]
 		switch {
 		case key == "" || !closes(key, value):
 		case isSet && (name == "zookeeper."+key || same(key, given.Value, value)):
+		case !isSet && config.IsDefault(key, value):
 		case key == folkKey && cfg.Given[loginKey].Value+cfg.Given["enforce.auth.enabled"].Value != "":
 		default:
 			problems = append(problems, fmt.Errorf("%s has no effect as it is written, and the server might be open without it: remove it; %s",
-				strings.TrimPrefix(name, "zookeeper."), advice(key, "ZOO_CFG_EXTRA or zoo.cfg")))
+				all[name].variable, advice(key, "ZOO_CFG_EXTRA or zoo.cfg")))
 		}
 	}
 	return errors.Join(problems...)
