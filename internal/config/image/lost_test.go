@@ -46,6 +46,8 @@ func TestLostLogs(t *testing.T) {
 		"Confluent's log volume":   {dir: data, snapshots: "0", note: data + " " + logs, want: "were in " + logs},
 		"with a later snapshot":    {dir: data, snapshots: "5", note: data + " " + logs, want: "remove " + data + "/.paddock.server and set ZOO_DATA_LOG_DIR=" + data},
 		"after Apache's server":    {dir: data, snapshots: "0", want: "snapshot, set ZOO_DATA_LOG_DIR=" + data},
+		"bitnami's log volume":     {dir: "/bitnami/zookeeper/data", snapshots: "0", want: "were in /bitnami/zookeeper/dataLog"},
+		"a volume at /data":        {dir: "/data/data", snapshots: "0 5", want: "set ZOO_DATA_LOG_DIR=/data/data"},
 		"that has purged":          {dir: data, snapshots: "5 9", want: "were in " + logs},
 		"a changed variable":       {env: "ZOO_DATA_LOG_DIR=/data", dir: "/data", snapshots: "0", note: "/data /datalog", want: "were in /datalog"},
 		"logs at an unusual place": {env: "ZOO_DATA_LOG_DIR=/data", dir: "/data", snapshots: "0", note: "/data /wal", other: "/wal:log.1", want: "were in /wal"},
@@ -54,7 +56,7 @@ func TestLostLogs(t *testing.T) {
 		"as advised":            {env: "ZOO_DATA_LOG_DIR=" + data, dir: data, snapshots: "0"},
 		"a lone snapshot":       {dir: data, snapshots: "5"},
 		"never a write":         {dir: data, snapshots: "0", note: data + " " + data},
-		"nor at bitnami's":      {dir: "/bitnami/zookeeper/data", snapshots: "0"},
+		"nor at bitnami's":      {dir: "/bitnami/zookeeper/data", snapshots: "0", note: "/bitnami/zookeeper/data /bitnami/zookeeper/data"},
 		"a leader's snapshot":   {dir: "/data", snapshots: "0 100000005", note: "/data /datalog", other: "/datalog:.x"},
 		"no logs to take along": {env: "ZOO_DATA_LOG_DIR=/data", dir: "/data", snapshots: "5", note: "/data /datalog", other: "/datalog:.x"},
 		"the logs were moved":   {env: "ZOO_DATA_LOG_DIR=/data", dir: "/data", snapshots: "0", note: "/data /datalog", other: "/data:log.1"},
@@ -85,12 +87,13 @@ func TestStandaloneRecord(t *testing.T) {
 		mounts, file      string
 		writable, refused bool
 	}{
-		"a log":             {"/record /data", "/datalog/version-2/log.1", true, true},
-		"a restored backup": {"/:tmpfs /record /data", "/data/version-2/snapshot.5", true, true},
-		"never a write":     {"/record /data", "/data/version-2/snapshot.0", true, false},
-		"data in memory":    {"/record /data:tmpfs", "/datalog/version-2/log.1", true, false},
-		"below such a one":  {"/:tmpfs /record", "/datalog/version-2/log.1", true, false},
-		"no place":          {"/record /data", "/datalog/version-2/log.1", false, false},
+		"a log":                 {"/record /data", "/datalog/version-2/log.1", true, true},
+		"a restored backup":     {"/:tmpfs /record /data", "/data/version-2/snapshot.5", true, true},
+		"never a write":         {"/record /data", "/data/version-2/snapshot.0", true, false},
+		"data in memory":        {"/record /data:tmpfs", "/datalog/version-2/log.1", true, false},
+		"below such a one":      {"/:tmpfs /record", "/datalog/version-2/log.1", true, false},
+		"the container's layer": {"/:overlay /record", "/datalog/version-2/log.1", true, false},
+		"no place":              {"/record /data", "/datalog/version-2/log.1", false, false},
 	} {
 		root := withMounts(t, tc.mounts)
 		if put(t, root+tc.file, ""); tc.writable {
@@ -98,13 +101,16 @@ func TestStandaloneRecord(t *testing.T) {
 		}
 		s, cfg := standalone(t, root, "")
 		s.RecordServed(ended, cfg)
+		if _, err := os.Stat(s.servedFile()); (err == nil) == tc.writable {
+			t.Errorf("%s: the record beside zoo.cfg: %v", name, err)
+		}
 		if s, cfg = standalone(t, root, ""); s.Check(cfg) != nil || s.Founded() || s.Bereft(cfg) {
 			t.Errorf("%s: the record changes a start with data", name)
 		}
 		if err := os.Remove(root + tc.file); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Check(cfg); errors.Is(err, ErrLost) != tc.refused || tc.refused && !strings.HasSuffix(err.Error(), "remove "+root+"/record/served") {
+		if err := s.Check(cfg); errors.Is(err, ErrLost) != tc.refused || tc.refused && !strings.HasSuffix(err.Error(), "remove "+root+"/record/served, or the container together with that volume") {
 			t.Errorf("%s: without data: %v", name, err)
 		}
 	}

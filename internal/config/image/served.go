@@ -45,6 +45,8 @@ func (s *Setup) checkServed(cfg *config.Config) error {
 	records := strings.Join(s.servedRecords(), " and ")
 	if s.configMap() != "" {
 		records = "the key served of the ConfigMap " + s.configMap() + ", and the pod"
+	} else if s.hasRecordDir() {
+		records += ", or the container together with that volume"
 	}
 	return fmt.Errorf("%w: %s and %s have no writes; mount the volumes that had them, or fill these with "+
 		"paddock restore --from BACKUP --to %[2]s,%[3]s; to begin anew with an empty tree, remove %[4]s", ErrLost, cfg.DataDir, cfg.DataLogDir, records)
@@ -53,7 +55,8 @@ func (s *Setup) checkServed(cfg *config.Config) error {
 // RecordServed writes the record as soon as the standalone server of cfg has something to lose. It looks
 // a last time when ctx ends. The server can do without a record, so failures are ignored.
 func (s *Setup) RecordServed(ctx context.Context, cfg *config.Config) {
-	if cfg.Distributed() || s.inMemory(cfg.DataDir) {
+	kind := s.fileSystem(cfg.DataDir)
+	if cfg.Distributed() || kind == "tmpfs" || kind == "ramfs" || kind == "overlay" && s.hasRecordDir() { // such data is meant to be lost
 		return
 	}
 	for tick := time.Tick(50 * time.Millisecond); ; {
@@ -68,12 +71,14 @@ func (s *Setup) RecordServed(ctx context.Context, cfg *config.Config) {
 		case <-tick:
 		}
 	}
-	_ = create(s.servedFile(), servedText, 0o644)
-	switch {
-	case !s.hasRecordDir() || s.exists(recordDir+"served"):
-	case s.configMap() != "":
-		_, _ = s.patchConfigMap(ctx, `{"data": {"served": "true"}}`)
-	case os.WriteFile(s.root+recordDir+"served", []byte(servedText), 0o644) == nil:
+	// In Docker, a mount at /conf may be shared by servers that are thrown away. So the volume is the only place.
+	if s.hasRecordDir() && s.configMap() == "" &&
+		(s.exists(recordDir+"served") || os.WriteFile(s.root+recordDir+"served", []byte(servedText), 0o644) == nil) {
 		_ = vfs.OS.SyncDir(s.root + recordDir)
+		return
+	}
+	_ = create(s.servedFile(), servedText, 0o644)
+	if s.configMap() != "" && !s.exists(recordDir+"served") {
+		_, _ = s.patchConfigMap(context.WithoutCancel(ctx), `{"data": {"served": "true"}}`)
 	}
 }

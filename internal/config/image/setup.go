@@ -29,7 +29,7 @@ type Setup struct {
 	jaas     string            // the text of a JAAS file
 	wrote    bool              // zoo.cfg is from this start
 	searched bool              // no variable or key names the data directory
-	noLogs   string            // the layout's place for logs, if it has none and no volume
+	noLogs   string            // the layout's separate place for logs, if none were found and nothing names one
 	problems []error
 }
 

@@ -67,10 +67,13 @@ func (s *Setup) findVolumes() error {
 	s.vars["ZOO_DATA_LOG_DIR"] = l.data
 	if i := slices.IndexFunc(dirs, s.hasLogs); i >= 0 {
 		s.vars["ZOO_DATA_LOG_DIR"] = dirs[i]
-	} else if s.mounted(dirs[0], filepath.Dir(dirs[0])) {
+		return nil
+	}
+	if s.mounted(dirs[0], filepath.Dir(dirs[0])) {
 		s.vars["ZOO_DATA_LOG_DIR"] = dirs[0]
-	} else if dirs[0] != l.data && s.ownKeys()["dataLogDir"] == "" {
-		s.noLogs = dirs[0]
+	}
+	if s.vars["ZOO_DATA_LOG_DIR"] == l.data && s.ownKeys()["dataLogDir"] == "" {
+		s.noLogs = dirs[slices.IndexFunc(dirs, func(dir string) bool { return dir != l.data })]
 	}
 	return nil
 }
@@ -174,7 +177,7 @@ func (s *Setup) checkLogs(data, logs string) error {
 	if note.LogDir == "" {
 		// Apache's server leaves no note. But it leaves more than the one snapshot that somebody would put there.
 		if snapshots := s.files(data, "snapshot."); s.noLogs != "" && (len(snapshots) > 1 || !s.hasWrites(data, logs)) {
-			return lost(s.noLogs, "")
+			return lost(s.noLogs+" or another directory", "")
 		}
 		return nil
 	}
@@ -263,15 +266,15 @@ func (s *Setup) mounted(dirs ...string) bool {
 	return slices.ContainsFunc(dirs, func(dir string) bool { _, ok := types[dir]; return ok })
 }
 
-// inMemory reports whether dir is on a file system that is meant to be lost.
-func (s *Setup) inMemory(dir string) bool {
+// fileSystem returns the type of the file system that has dir.
+func (s *Setup) fileSystem(dir string) string {
 	dir = vfs.Abs(dir)
 	if target, err := filepath.EvalSymlinks(dir); err == nil && s.root == "" {
 		dir = target
 	}
 	for types := s.mounts(); ; dir = filepath.Dir(dir) {
 		if kind, ok := types[dir]; ok || dir == filepath.Dir(dir) {
-			return kind == "tmpfs" || kind == "ramfs"
+			return kind
 		}
 	}
 }
