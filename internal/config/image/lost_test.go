@@ -54,6 +54,7 @@ func TestLostLogs(t *testing.T) {
 		"another used directory":   {dir: "/data", snapshots: "0", note: "/data /wal", other: "/datalog:.x", want: "were in /wal"},
 
 		"as advised":            {env: "ZOO_DATA_LOG_DIR=" + data, dir: data, snapshots: "0"},
+		"a failed first start":  {dir: data, snapshots: "0", other: data + ":../paddock.lock"},
 		"a lone snapshot":       {dir: data, snapshots: "5"},
 		"never a write":         {dir: data, snapshots: "0", note: data + " " + data},
 		"nor at bitnami's":      {dir: "/bitnami/zookeeper/data", snapshots: "0", note: "/bitnami/zookeeper/data /bitnami/zookeeper/data"},

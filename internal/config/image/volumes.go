@@ -176,7 +176,9 @@ func (s *Setup) checkLogs(data, logs string) error {
 	note, _ := dirlock.ReadNote(s.root + data)
 	if note.LogDir == "" {
 		// Apache's server leaves no note. But it leaves more than the one snapshot that somebody would put there.
-		if snapshots := s.files(data, "snapshot."); s.noLogs != "" && (len(snapshots) > 1 || !s.hasWrites(data, logs)) {
+		// A first start of ours that has failed leaves none either, but its lock file.
+		apache := len(s.files(data, "snapshot.")) > 1 || !s.hasWrites(data, logs) && !s.exists(filepath.Join(data, dirlock.Name))
+		if apache && s.noLogs != "" {
 			return lost(s.noLogs+" or another directory", "")
 		}
 		return nil
