@@ -86,6 +86,16 @@ func TestDashboardAndAlerts(t *testing.T) {
 		exporters = append(exporters, export(t, s))
 		targets = append(targets, exporters[s.ID-1].Addr.String())
 	}
+	shrunk := servertest.NewEnsemble(t, "ppp", options(keys{"reconfigEnabled": "true", "skipACL": "yes"}))
+	shrunk.Start()
+	var shrunkTargets []string
+	for _, s := range shrunk.Servers {
+		shrunkTargets = append(shrunkTargets, export(t, s).Addr.String())
+	}
+	operator := must(zk.Connect(t.Context(), shrunk.Addr(shrunk.Leader())))
+	_, _, err = operator.Reconfig(t.Context(), zk.Reconfiguration{Leaving: []string{fmt.Sprint(shrunk.Leader()%3 + 1)}, Version: -1})
+	operator.Close()
+	must(0, err)
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		now := time.Now().Unix()
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
@@ -106,11 +116,13 @@ func TestDashboardAndAlerts(t *testing.T) {
 	// The interval is also a scrape's timeout, and a scrape that fails takes its series away.
 	must(0, os.WriteFile(dir+"/prometheus.yaml", fmt.Appendf(nil, `{"global": {"scrape_interval": "4s", "evaluation_interval": "1s"},
 		"rule_files": [%q], "scrape_configs": [{"job_name": "paddock", "static_configs": [{"targets": %s}]},
+		{"job_name": "shrunk", "static_configs": [{"targets": %s}]},
 		{"job_name": "pods", "file_sd_configs": [{"files": [%q], "refresh_interval": "1s"}]},
 		{"job_name": "zk", "static_configs": [{"targets": [%q, %q]}]},
 		{"job_name": "paddock-never-up", "static_configs": [{"targets": [%q]}], "scheme": "https"},
 		{"job_name": "zookeeper-of-apache", "static_configs": [{"targets": [%q]}]}]}`,
-		shipped+"/alerts.yaml", must(json.Marshal(targets)), dir+"/pods.json", targets[gone-1], backups.Addr(), targets[0], other.Listener.Addr()), 0o600))
+		shipped+"/alerts.yaml", must(json.Marshal(targets)), must(json.Marshal(shrunkTargets)), dir+"/pods.json",
+		targets[gone-1], backups.Addr(), targets[0], other.Listener.Addr()), 0o600))
 	addr := fmt.Sprint("127.0.0.1:", testport.Free(t))
 	p := must(process.StartLogged(exec.Command(program, "--config.file", dir+"/prometheus.yaml", "--storage.tsdb.path", dir, "--web.listen-address", addr), dir+"/log"))
 	t.Cleanup(p.Kill)
@@ -186,6 +198,7 @@ func TestDashboardAndAlerts(t *testing.T) {
 		t.Fatal("there is no panel, or a healthy ensemble has an alert")
 	}
 	await(`ALERTS{alertname="PaddockBackupIsOld",job="zk"}`)
+	await(`ALERTS{alertname="PaddockServerWithoutVote",job="shrunk"}`)
 	await(`paddock_ready{job="zk"}`)
 	exporters[gone-1].Close()
 	e.Stop(gone)
