@@ -195,6 +195,102 @@ func TestNoEmptyTreeInPlaceOfRunningServer(t *testing.T) {
 	r.shell(t, "chown -R zookeeper /tmp/d; "+switchUnit)
 }
 
+// oldServer starts a process with the command line of Apache's server.
+func (r root) oldServer(t *testing.T, dir string, args ...string) {
+	server := r.command(append([]string{"/bin/sh", "-c", "read line", "-Dlog4j.configuration=file:log4j.properties",
+		"org.apache.zookeeper.server.quorum.QuorumPeerMain"}, args...)...)
+	server.Dir = dir
+	_, err := server.StdinPipe()
+	must(t, err)
+	start(t, server)
+}
+
+// The leftover server ran once, so it has a snapshot. The real one has no unit.
+func TestIdleServerIsNotChosen(t *testing.T) {
+	const debian, real = "/etc/zookeeper/conf/zoo.cfg", "/srv/site/my.conf"
+	setUp := func(t *testing.T, leftover string, unit bool) root {
+		r := freshDebian(t)
+		r.recordSystemctl(t)
+		write(t, r.dir+leftover, "dataDir=/var/lib/zookeeper\n")
+		write(t, r.dir+real, "dataDir=/srv/d\n")
+		if unit {
+			write(t, r.dir+oldUnit, "[Service]\nExecStart=/usr/share/zookeeper/bin/zkServer.sh start "+leftover)
+		}
+		r.shell(t, `useradd --system zookeeper; ln -s site /srv/link
+			for d in /var/lib/zookeeper /srv/d; do mkdir -p $d/version-2; touch $d/version-2/snapshot.0; chown -R zookeeper $d; done`)
+		return r
+	}
+	for _, tc := range []struct {
+		name, leftover string
+		unit           bool
+	}{{"Debian's unit", debian, true}, {"another unit", "/srv/idle.cfg", true}, {"no unit", "/etc/zookeeper/zoo.cfg", false}} {
+		t.Run(tc.name, func(t *testing.T) {
+			r := setUp(t, tc.leftover, tc.unit)
+			r.oldServer(t, "/srv", "link/my.conf")
+			r.install(t, "deb")
+			r.shell(t, "test ! -e /etc/default/paddock; test -e "+guardFile)
+			contains(t, r.refusal(t, ""), "PADDOCK_CONFIG")
+			r.shell(t, "echo PADDOCK_CONFIG=/srv/link/my.conf >/etc/default/paddock; "+switchUnit)
+		})
+	}
+	t.Run("started later", func(t *testing.T) {
+		r := setUp(t, debian, true)
+		r.install(t, "deb")
+		r.oldServer(t, "/", real)
+		contains(t, r.refusal(t, ""), "runs from:\n  "+real+"\n", "# checked PATH")
+		r.shell(t, "echo '# checked "+real+"' >>/etc/default/paddock; "+switchUnit)
+	})
+	t.Run("stopped", func(t *testing.T) {
+		r := setUp(t, debian, true)
+		write(t, r.dir+"/opt/zk/conf/zoo.cfg", "dataDir=/srv/d\n")
+		r.install(t, "deb")
+		r.shell(t, "test ! -e /etc/default/paddock; test -e "+guardFile)
+		contains(t, r.refusal(t, ""), "PADDOCK_CONFIG")
+	})
+	t.Run("beside a Kafka that never ran one", func(t *testing.T) {
+		r := setUp(t, debian, true)
+		write(t, r.dir+"/opt/kafka/config/zookeeper.properties", "dataDir=/tmp/zookeeper\n")
+		r.oldServer(t, "/", debian)
+		r.install(t, "deb")
+		r.shell(t, "test ! -e "+guardFile+"; "+switchUnit)
+	})
+}
+
+// The old server is stopped, and its data is not where paddock would look.
+func TestNoAdviceLeadsToAnEmptyTree(t *testing.T) {
+	const accept = "echo '# checked /srv/new' >>/etc/default/paddock; install -d -o zookeeper /srv/new"
+	const mount = "mkdir -p /srv/new; cp -a /opt/zk/data/. /srv/new"
+	const absolute = "sed -i s,=data,=/opt/zk/data, /opt/zk/conf/zoo.cfg"
+	for _, tc := range []struct{ name, config, before, words, remedy string }{
+		{"relative", "dataDir=data", "install -d -o zookeeper /data", "Make it absolute", absolute},
+		{"relative log", "dataDir=/opt/zk/data\ndataLogDir=data", ":", "Make it absolute", absolute},
+		{"wrong working directory", "dataDir=data", "echo WorkingDirectory=/srv >>" + oldUnit, "data in:\n  /opt/zk/data/version-2",
+			"sed -i s,=/srv,=/opt/zk, /etc/systemd/system/paddock.service.d/10-zookeeper.conf"},
+		{"no disk", "dataDir=/srv/new", ":", "disk mounted", mount},
+		{"no disk for the log", "dataDir=/opt/zk/data\ndataLogDir=/srv/new", "install -d -o zookeeper /srv/new", "disk mounted", mount},
+		{"mount point without a unit", "dataDir=/srv/new", "rm -r /opt/zk/data " + oldUnit + "; mkdir /srv/new", "disk mounted", accept},
+		{"new server", "dataDir=/srv/new", "rm -r /opt/zk/data", `"# checked /srv/new"`, accept},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			r := freshDebian(t)
+			write(t, r.dir+oldUnit, wrapperUnit)
+			write(t, r.dir+"/opt/zk/start.sh", "cd /opt/zk; bin/zkServer.sh start-foreground\n")
+			write(t, r.dir+"/opt/zk/conf/zoo.cfg", tc.config+"\n")
+			write(t, r.dir+"/etc/default/paddock", "PADDOCK_CONFIG=/opt/zk/conf/zoo.cfg\n")
+			r.recordSystemctl(t)
+			r.shell(t, `rmdir /run/systemd/system; useradd --system zookeeper; cd /opt/zk
+				mkdir -p data/version-2; touch data/version-2/{snapshot.0,log.1}; chown -R zookeeper data; `+tc.before)
+			r.install(t, "deb")
+			said := r.refusal(t, "")
+			contains(t, said, tc.words)
+			if strings.Contains(said, "Run this") {
+				t.Errorf("the advice leads to an empty tree:\n%s", said)
+			}
+			r.shell(t, tc.remedy+"; "+switchUnit)
+		})
+	}
+}
+
 func TestFilesOfRootAreRefusedBeforeTheStop(t *testing.T) {
 	for _, format := range []string{"deb", "rpm"} {
 		t.Run(format, func(t *testing.T) {
@@ -245,6 +341,11 @@ func TestAptKeepsWhatPaddockUses(t *testing.T) {
 	refused := func(args string) string { return r.shell(t, "! apt-get --yes "+args) }
 	contains(t, refused("remove zookeeper"), "  /etc/zookeeper/conf/zoo.cfg\n", "  /var/lib/zookeeper/myid\n")
 	contains(t, refused("purge zookeeper"), "  /var/lib/zookeeper\n")
+	r.shell(t, `cd /tmp; cp -r zookeeperd unused; sed -i s/zookeeperd/unused/ unused/DEBIAN/control; rm -r unused/etc unused/DEBIAN/conffiles
+		dpkg-deb --build unused; dpkg --install unused.deb; apt-mark auto unused zookeeper zookeeperd
+		apt-get --yes autoremove; test -e /etc/zookeeper/conf/zoo.cfg`)
+	r.shell(t, "! dpkg --status unused")
+	r.shell(t, "apt-get --yes remove paddock zookeeper; dpkg --install /tmp/zookeeper.deb /tmp/paddock.deb; "+switchUnit)
 	r.shell(t, "dpkg --remove zookeeperd")
 	contains(t, refused("purge zookeeperd"), "  /etc/default/zookeeper\n")
 	r.shell(t, "apt-get --yes install --reinstall /tmp/zookeeper.deb")

@@ -177,10 +177,26 @@ own_processes() {
 	done
 }
 
-# paths_in FILE KEYS prints the paths that a zoo.cfg gives to these keys.
+# running prints the configuration that each server names after its class, or its data if the command line has no file.
+running() {
+	for pid in $(own_processes); do
+		tr '\0' '\n' <"/proc/$pid/cmdline" | sed -n '/^org[.]apache[.]zookeeper[.]server[.].*Main$/{n;/^[0-9]*$/n;p;}' |
+			sed "s|^[^/]|/proc/$pid/cwd/&|"
+	done | while read -r path; do readlink -m "$path"; done | sort -u
+}
+
+# checked PATH reports whether the operator has answered a doubt about it.
+checked() { grep -qsxF "# checked $1" /etc/default/paddock; }
+
+# strangers FILE prints what servers run from, other than FILE.
+strangers() { running | grep -vxF "$(readlink -m "$1")" | while read -r path; do checked "$path" || echo "  $path"; done; }
+
+# values FILE KEYS prints what a zoo.cfg gives to these keys.
+values() { [ ! -f "$1" ] || sed -nE "s/[[:space:]]+\$//; s/^[[:space:]]*($2)[[:space:]=:]+//p" "$1"; }
+
+# paths_in FILE KEYS prints these values as the paths that they are for paddock.
 paths_in() {
-	[ -f "$1" ] || return 0
-	sed -nE "s/[[:space:]]+\$//; s/^[[:space:]]*($2)[[:space:]=:]+//p" "$1" | while read -r path; do
+	values "$1" "$2" | while read -r path; do
 		case $path in /*) echo "$path" ;; *) echo "$(setting paddock.service WorkingDirectory)/$path" ;; esac
 	done
 }
@@ -201,8 +217,11 @@ rivals() {
 			for script in $(scripts "$name"); do code "$script"; done | grep -oE '/[A-Za-z0-9_./-]*[.](cfg|properties)' |
 				while read -r path; do if grep -qs dataDir "$path"; then echo "$path"; fi; done
 		done
-		for pid in $(own_processes); do tr '\0' '\n' <"/proc/$pid/cmdline" | grep -E '^/.*[.](cfg|properties)$' || :; done
-	} | sort -u | while read -r path; do
+		running
+	} | while read -r path; do
+		echo "$path"
+		values "$path" dataDir | sed "s|^[^/]|${path%/*/*}/&|; s|\$|/version-2|" | while read -r dir; do [ ! -d "$dir" ] || echo "$dir"; done
+	done | sort -u | while read -r path; do
 		echo "$own" | grep -qxF "$(readlink -m "$path")" || echo "  $path"
 	done
 }
@@ -260,10 +279,36 @@ denied() {
 		done' "$user" 2>&1 | sort -u | sed 's/^/  /'
 }
 
+say() { [ -z "$2" ] || printf '%s\n' "$@"; }
+
+# hollow UNIT prints why the directories of paddock's configuration may not hold the old server's data.
+hollow() {
+	cfg=$(config)
+	[ -n "$(values "$cfg" dataDir)" ] || echo "$cfg has no dataDir"
+	for pair in dataDir:snapshot dataLogDir:log; do
+		key=${pair%:*}
+		dir=$(paths_in "$cfg" "$key" | tail -n 1)
+		if values "$cfg" "$key" | tail -n 1 | grep -q '^[^/]' && [ -z "$(setting paddock.service WorkingDirectory)" ]; then
+			echo "the $key of $cfg is relative, and the old server may have started in any directory. Make it absolute."
+			continue
+		fi
+		if [ -z "$dir" ] || checked "$dir" || ls "$dir/version-2/${pair#*:}".* >/dev/null 2>&1; then continue; fi
+		data=$(rivals "$cfg" ${1:+"$1"} | grep '/version-2$' || :)
+		# An empty directory is fine where it was plainly made for a new server. A bare mount point belongs to root.
+		if [ -d "$dir" ] && [ -z "$data$(own_processes)$(denied | grep -F "\"$dir\"")" ]; then
+			[ -n "$1" ] || continue
+			[ "$dir" != /var/lib/paddock ] || { [ -d /run/systemd/system ] && systemctl is-active --quiet "$1"; } || continue
+		fi
+		echo "$dir, the $key of $cfg, has no ${pair#*:}, so paddock may serve an empty tree."
+		say "There is data in:" "$data"
+		echo "Is its disk mounted? Does PADDOCK_CONFIG in /etc/default/paddock name the old server's file?"
+		echo "Only if no server has written a ${pair#*:} yet, add the line \"# checked $dir\" to /etc/default/paddock."
+	done
+}
+
 # obstacles UNIT prints why paddock cannot take the old server's place. UNIT is empty if there is none.
 obstacles() {
 	cfg=$(config)
-	say() { [ -z "$2" ] || printf '%s\n' "$@"; }
 	if [ ! -f "$cfg" ]; then
 		echo "there is no $cfg; set PADDOCK_CONFIG in /etc/default/paddock"
 		return
@@ -276,12 +321,11 @@ obstacles() {
 		say "the server may be open without these options of the old start:" "$(uncopied "$1")" \
 			"Add them to JDK_JAVA_OPTIONS in /etc/default/paddock. To go without one, name it in a comment there."
 	fi
-	if [ -n "$(own_processes)" ] || { [ -n "$1" ] && [ -d /run/systemd/system ] && systemctl is-active --quiet "$1"; }; then
-		ls "$(paths_in "$cfg" dataDir | tail -n 1)"/version-2/snapshot.* >/dev/null 2>&1 ||
-			say "an older server runs, but the dataDir of $cfg has no snapshot, so paddock may serve an empty tree." \
-				"Set PADDOCK_CONFIG in /etc/default/paddock to that server's file. If this one is right, stop that server first."
-	fi
-	say "paddock's user cannot use the server's files. Run this, and try again:" "$(denied)"
+	say "paddock would use $cfg, but an older server runs from:" "$(strangers "$cfg")" \
+		"Set PADDOCK_CONFIG in /etc/default/paddock to that server's file." \
+		"If it is a second server, or you have moved its configuration, add the line \"# checked PATH\" there, with the path above."
+	# A directory that is made or handed over on this advice would hide the lack of data.
+	hollow "$1" | grep . || say "paddock's user cannot use the server's files. Run this, and try again:" "$(denied)"
 }
 
 # is_installed PACKAGE reports whether dpkg has anything of it left to purge.

@@ -69,10 +69,11 @@ use() {
 named=
 if $first && [ "$count" -le 1 ]; then named=$(old_config "${old:-zookeeper.service}"); fi
 debian=/etc/zookeeper/conf/zoo.cfg
-# Debian's files may be left over. They are the answer only if a unit names them, or if nothing else is.
+# Debian's files may be left over, and so may its unit. With a unit they yield to other data, and without one to anything.
 # shellcheck disable=SC2086 # one argument for each unit
 others=$(rivals $debian $old)
-if [ "$count" = 0 ] && [ "$named" = $debian ] && [ -n "$others" ]; then named=; fi
+case $count:$named:$others in 0:$debian:?* | 1:$debian:*/version-2*) named= ;; esac
+[ -z "$named" ] || [ -z "$(strangers "$named")" ] || named=
 if grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock; then
 	:
 elif [ -f "$named" ] && [ "$named" != /etc/zookeeper/zoo.cfg ]; then
@@ -107,8 +108,11 @@ is_required() {
 }
 why=
 if $first && [ "$count" = 1 ]; then why=$(obstacles "$old"); fi
+if $first && [ "$count" = 0 ] && [ -f "$(config)" ] && [ -n "$(strangers "$(config)")" ]; then
+	why=$(obstacles '' && echo "Then run /usr/share/paddock/switch-unit.")
+fi
 [ -z "$why" ] || echo "paddock: $why"
-if $first && [ "$count" != 0 ] && { [ "$count" != 1 ] || [ -n "$why" ] || is_required "$old"; }; then
+if $first && { [ -n "$why" ] || [ "$count" -gt 1 ] || { [ "$count" = 1 ] && is_required "$old"; }; }; then
 	mkdir -p "${guard%/*}"
 	cat >"$guard" <<-EOF
 		# /usr/share/paddock/switch-unit removes this file.
