@@ -97,6 +97,23 @@ func TestLeaderChecksTheLineageOfALearner(t *testing.T) {
 	}
 }
 
+// A learner does not answer the proposal of an id that it has settled. Its card counts instead, also
+// if it has no transaction yet and so cannot give the leader its id.
+func TestSettledLearnerWithoutDataCountsForItsID(t *testing.T) {
+	for id, settles := range map[string]bool{"x": true, "y": false} {
+		learner := newBench(t, Options{}, State{Sid: 1, AcceptedEpoch: 4, CurrentEpoch: 4, Lineage: ofLineage(id), Committed: threeVoters()})
+		learner.elect(2, 4)
+		learner.step(LinkUp{Link: 1, Dialed: true})
+
+		b := discovering(t, State{Lineage: &lineage.Lineage{ID: "x", Served: true}, Committed: threeVoters()})
+		b.step(LinkUp{Link: 1})
+		b.says(1, learner.take(1)[0], ackEpoch(4, 0), packet(proto.PacketAck, epochZxid(5)))
+		if own := b.p.kin.own; !b.p.lead.serving || own.ID != "x" || own.Settled != settles {
+			t.Errorf("beside a learner of %s: serving %v, with %s", id, b.p.lead.serving, own.Encode())
+		}
+	}
+}
+
 // Earlier paddocks accept 1,024 bytes of identities in a first packet.
 func TestCardFitsIntoAFirstPacket(t *testing.T) {
 	l := ofLineage(strings.Repeat("f", 16))

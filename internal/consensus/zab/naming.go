@@ -30,7 +30,7 @@ const (
 // learnerKin is a learner's lineage as its leader knows it.
 type learnerKin struct {
 	card *lineage.Card // nil: it knows no lineages
-	has  string        // the id that it has saved in this epoch
+	has  string        // the id that it came with as settled, or has saved in this epoch
 }
 
 // withCard adds this server's card to its first packet.
@@ -59,7 +59,9 @@ func (r *roster) admit(f *learnerLink, k *Packet) (why string) {
 	if !c.Accepts(f.sid, p.card()) {
 		return "it has another history: " + lineage.Conflict(p.card(), fmt.Sprint("server ", f.sid), *c)
 	}
-	f.kin.card = c
+	if f.kin.card = c; c.Settled {
+		f.kin.has = c.ID // it will not answer a proposal of this id
+	}
 	if l := p.lead; l != nil && c.Settled && !c.Blank() && !p.card().Settled {
 		p.keep(c.Lineage, p.current, l.tell) // the ensemble has agreed without this leader
 	}
