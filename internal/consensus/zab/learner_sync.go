@@ -22,9 +22,10 @@ func (f *learner) leaderInfo(k *Packet) error {
 	f.confirm()
 	ack := func(current int64) {
 		last := p.last
-		if u := p.refusedTruncation; u.epoch != 0 && (u.epoch == epoch || u.server == f.server) {
+		if u := p.refusedTruncation; u.epoch != 0 && (u.epoch == epoch || u.server == f.server && p.current < u.epoch) {
 			// A learner that claims a later epoch gets a SNAP. So does an empty one, but that
-			// would not count for a new leader's quorum.
+			// would not count for a new leader's quorum. A new leader would drop one that makes
+			// the claim and has the same currentEpoch; that server's is at least u.epoch.
 			last = epochZxid(epoch + 1)
 		}
 		a := packet(proto.PacketAckEpoch, last)

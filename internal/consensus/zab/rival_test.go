@@ -138,6 +138,39 @@ func TestTruncBehindATree(t *testing.T) {
 	}
 }
 
+// A new leader drops a learner that has its current epoch and claims a later zxid. If it needs
+// that learner, nobody would ever lead. So a server that may have that epoch says where it stands.
+func TestAskingForATreeNeverBlocksALeader(t *testing.T) {
+	info := func(epoch uint32) Packet { return withZxid(proto.PacketLeaderInfo, epoch, 0, 0, 1, 0, 0) }
+	refused := func(current int64) *bench {
+		b := newBench(t, Options{}, State{Sid: 1, AcceptedEpoch: current, CurrentEpoch: current, LastZxid: proto.NewZxid(1, 9), Committed: threeVoters()})
+		b.kept = true
+		b.elect(3, 2)
+		b.step(LinkUp{Link: 1, Dialed: true})
+		b.says(1, info(2), withZxid(proto.PacketTrunc, 1, 5))
+		return b
+	}
+	cut := refused(1)
+	cut.elect(3, 2)
+	cut.step(LinkUp{Link: 2, Dialed: true})
+	cut.says(2, info(2), withZxid(proto.PacketSnap, 1, 5))
+	cut.manual = true
+	cut.says(2, packet(proto.PacketNewLeader, epochZxid(2)))
+	cut.step(LinkDown{Link: 2})
+	cut.manual = false
+	cut.step(Saved{cut.ops})
+
+	for name, b := range map[string]*bench{"cut off while it saved the tree": cut, "refused in its own epoch": refused(2)} {
+		b.elect(3, 2)
+		b.step(LinkUp{Link: 3, Dialed: true})
+		b.take(3)
+		b.says(3, info(3))
+		if sent, want := b.take(3), ackEpoch(2, b.p.last); len(sent) != 1 || !slices.Equal(wire(sent[0]), wire(want)) {
+			t.Errorf("%s: sent %+v, want %+v", name, sent, want)
+		}
+	}
+}
+
 // TestDiffThatEndsEarly: a history that does not reach what DIFF said is not
 // acknowledged; the leader would count on what is missing.
 func TestDiffThatEndsEarly(t *testing.T) {
