@@ -256,6 +256,37 @@ func TestIdleServerIsNotChosen(t *testing.T) {
 	})
 }
 
+// No unit starts the real server, so only its command line shows its options.
+func TestOptionsOfAProcessAreNotLost(t *testing.T) {
+	const option, real = "-Dzookeeper.sessionRequireClientSASLAuth", "/srv/site/my.cfg"
+	for _, tc := range []struct {
+		name          string
+		unit, stopped bool
+	}{{"beside an idle unit", true, false}, {"stopped after the installation", true, true}, {"no unit", false, true}} {
+		t.Run(tc.name, func(t *testing.T) {
+			r := freshDebian(t)
+			r.recordSystemctl(t)
+			if tc.unit {
+				write(t, r.dir+"/etc/init.d/zookeeper", "")
+			}
+			write(t, r.dir+real, "dataDir=/srv/d\n")
+			write(t, r.dir+"/srv/site/java.env", "JVMFLAGS=-Dzookeeper.ssl.clientAuth=need\n")
+			write(t, r.dir+"/srv/d/version-2/snapshot.0", "")
+			r.shell(t, "useradd --system zookeeper; chown -R zookeeper /srv/d")
+			server := r.command("/bin/sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.1; done", option+"=true",
+				"-Dzookeeper.ssl.clientAuth=need", "-Dzookeeper.log.dir=.", "org.apache.zookeeper.server.quorum.QuorumPeerMain", real)
+			stop := start(t, server)
+			r.install(t, "deb")
+			if tc.stopped {
+				stop()
+			}
+			r.shell(t, "echo PADDOCK_CONFIG="+real+" >/etc/default/paddock")
+			contains(t, r.refusal(t, ""), "old start:\n  "+option+" on the command line of a server\nAdd them")
+			r.shell(t, "test -e "+guardFile+"; echo JDK_JAVA_OPTIONS="+option+"=true >>/etc/default/paddock; "+switchUnit)
+		})
+	}
+}
+
 // The old server is stopped, and its data is not where paddock would look.
 func TestNoAdviceLeadsToAnEmptyTree(t *testing.T) {
 	const accept = "echo '# checked /srv/new' >>/etc/default/paddock; install -d -o zookeeper /srv/new"

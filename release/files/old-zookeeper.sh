@@ -127,11 +127,25 @@ config() {
 	echo "${file:-/etc/zookeeper/zoo.cfg}"
 }
 
-# uncopied UNIT prints the options of security in the unit and its scripts that paddock would go without.
+# of_security prints the names of the options of security in its input.
+of_security() {
+	grep -oE -e '-D(zookeeper|java[.]security)[.][A-Za-z0-9_.-]*' | sed 's/^-D//' | sort -u |
+		grep -iE 'auth|sasl|ssl|secure|acl|super|kerberos|krb5|x509|4lw|admin[.]' || :
+}
+
+# seen prints those on the command lines of servers. The guard remembers them for a server that has stopped since the installation.
+seen() {
+	{
+		cat "$guard" || :
+		for pid in $(own_processes); do tr '\0' '\n' <"/proc/$pid/cmdline" || :; done
+	} 2>/dev/null | of_security
+}
+
+# uncopied UNIT prints the options of security in the unit, its scripts and the servers' command lines that paddock would go without.
 # Only a shell could tell their values. In /etc/default/paddock, a comment with the name is enough.
 uncopied() {
 	cfg=$(config)
-	dir=$(old_config_dir "$1")
+	dir=${1:+$(old_config_dir "$1")}
 	known=$({
 		for file in $option_files "$units"/paddock.service.d/*.conf $(unit_text paddock.service | sed -n 's/^EnvironmentFile=-\{0,1\}//p') \
 			"${cfg%/*}/environment" "${cfg%/*}/java.env" "${cfg%/*}/zookeeper-env.sh" "$dir/java.env" "$dir/zookeeper-env.sh"; do
@@ -142,11 +156,11 @@ uncopied() {
 	for script in "$1" $(unit_text "$1" | sed -n 's/^EnvironmentFile=-\{0,1\}//p' | texts) $(scripts "$1"); do
 		# Apache's zkServer.sh prints an example for clients.
 		if [ "$script" = "$1" ]; then unit_text "$1"; else code "$script"; fi | grep -v '^[[:space:]]*echo ' |
-			grep -oE -e '-D(zookeeper|java[.]security)[.][A-Za-z0-9_.-]*' | sed 's/^-D//' | sort -u |
-			grep -iE 'auth|sasl|ssl|secure|acl|super|kerberos|krb5|x509|4lw|admin[.]' | while read -r option; do
+			of_security | while read -r option; do
 			echo "$known" | grep -qxF "$option" || echo "  -D$option in $script"
 		done
 	done
+	for option in $(seen); do echo "$known" | grep -qxF "$option" || echo "  -D$option on the command line of a server"; done
 }
 
 # traces prints what shows that this machine has, or had, a ZooKeeper.
@@ -313,14 +327,12 @@ obstacles() {
 		echo "there is no $cfg; set PADDOCK_CONFIG in /etc/default/paddock"
 		return
 	fi
-	if [ -n "$1" ]; then
-		if ! grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock && [ "$(old_config "$1")" != "$cfg" ]; then
-			say "$cfg may not be the configuration of $1, because there is also:" "$(rivals "$cfg" "$1")" \
-				"Set PADDOCK_CONFIG in /etc/default/paddock to the right file."
-		fi
-		say "the server may be open without these options of the old start:" "$(uncopied "$1")" \
-			"Add them to JDK_JAVA_OPTIONS in /etc/default/paddock. To go without one, name it in a comment there."
+	if [ -n "$1" ] && ! grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock && [ "$(old_config "$1")" != "$cfg" ]; then
+		say "$cfg may not be the configuration of $1, because there is also:" "$(rivals "$cfg" "$1")" \
+			"Set PADDOCK_CONFIG in /etc/default/paddock to the right file."
 	fi
+	say "the server may be open without these options of the old start:" "$(uncopied "$1")" \
+		"Add them to JDK_JAVA_OPTIONS in /etc/default/paddock. To go without one, name it in a comment there."
 	say "paddock would use $cfg, but an older server runs from:" "$(strangers "$cfg")" \
 		"Set PADDOCK_CONFIG in /etc/default/paddock to that server's file." \
 		"If it is a second server, or you have moved its configuration, add the line \"# checked PATH\" there, with the path above."

@@ -108,14 +108,15 @@ is_required() {
 }
 why=
 if $first && [ "$count" = 1 ]; then why=$(obstacles "$old"); fi
-if $first && [ "$count" = 0 ] && [ -f "$(config)" ] && [ -n "$(strangers "$(config)")" ]; then
+if $first && [ "$count" = 0 ] && [ -n "$(uncopied '' && [ -f "$(config)" ] && strangers "$(config)")" ]; then
 	why=$(obstacles '' && echo "Then run /usr/share/paddock/switch-unit.")
 fi
 [ -z "$why" ] || echo "paddock: $why"
 if $first && { [ -n "$why" ] || [ "$count" -gt 1 ] || { [ "$count" = 1 ] && is_required "$old"; }; }; then
 	mkdir -p "${guard%/*}"
+	options=$(seen | sed 's/^/ -D/' | tr -d '\n')
 	cat >"$guard" <<-EOF
-		# /usr/share/paddock/switch-unit removes this file.
+		# /usr/share/paddock/switch-unit removes this file.${options:+ It asks for these options of an older server:$options}
 		[Unit]
 		RefuseManualStart=yes
 		[Install]
