@@ -247,6 +247,24 @@ func TestIdleServerIsNotChosen(t *testing.T) {
 		r.shell(t, "test ! -e /etc/default/paddock; test -e "+guardFile)
 		contains(t, r.refusal(t, ""), "PADDOCK_CONFIG")
 	})
+	t.Run("stopped before an upgrade", func(t *testing.T) {
+		r := setUp(t, debian, true)
+		stop := start(t, r.command("/bin/sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.1; done",
+			"org.apache.zookeeper.server.quorum.QuorumPeerMain", real))
+		r.install(t, "deb")
+		stop()
+		r.install(t, "deb")
+		r.shell(t, "test ! -e /etc/default/paddock")
+		contains(t, r.refusal(t, ""), "PADDOCK_CONFIG")
+	})
+	t.Run("stopped, without a unit", func(t *testing.T) {
+		r := setUp(t, "/etc/zookeeper/zoo.cfg", false)
+		write(t, r.dir+"/opt/zk/conf/zoo.cfg", "dataDir=/srv/d\n")
+		r.install(t, "deb")
+		r.shell(t, "test -e "+guardFile)
+		contains(t, r.refusal(t, ""), "  /srv/d/version-2\n", "PADDOCK_CONFIG")
+		r.shell(t, "echo PADDOCK_CONFIG=/opt/zk/conf/zoo.cfg >/etc/default/paddock; "+switchUnit)
+	})
 	t.Run("beside a Kafka that never ran one", func(t *testing.T) {
 		r := setUp(t, debian, true)
 		write(t, r.dir+"/opt/kafka/config/zookeeper.properties", "dataDir=/tmp/zookeeper\n")

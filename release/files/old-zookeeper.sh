@@ -320,6 +320,17 @@ hollow() {
 	done
 }
 
+# doubts UNIT prints the rivals of a configuration that nobody has named. Without a unit, only other data counts.
+doubts() {
+	if grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock; then
+		:
+	elif [ -z "$1" ]; then
+		rivals "$(config)" | grep '/version-2$' || :
+	elif [ "$(old_config "$1")" != "$(config)" ]; then
+		rivals "$(config)" "$1"
+	fi
+}
+
 # obstacles UNIT prints why paddock cannot take the old server's place. UNIT is empty if there is none.
 obstacles() {
 	cfg=$(config)
@@ -327,10 +338,8 @@ obstacles() {
 		echo "there is no $cfg; set PADDOCK_CONFIG in /etc/default/paddock"
 		return
 	fi
-	if [ -n "$1" ] && ! grep -qs '^PADDOCK_CONFIG=' /etc/default/paddock && [ "$(old_config "$1")" != "$cfg" ]; then
-		say "$cfg may not be the configuration of $1, because there is also:" "$(rivals "$cfg" "$1")" \
-			"Set PADDOCK_CONFIG in /etc/default/paddock to the right file."
-	fi
+	say "$cfg may not be the configuration of ${1:-the old server}, because there is also:" "$(doubts "$1")" \
+		"Set PADDOCK_CONFIG in /etc/default/paddock to the right file."
 	say "the server may be open without these options of the old start:" "$(uncopied "$1")" \
 		"Add them to JDK_JAVA_OPTIONS in /etc/default/paddock. To go without one, name it in a comment there."
 	say "paddock would use $cfg, but an older server runs from:" "$(strangers "$cfg")" \

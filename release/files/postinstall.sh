@@ -80,7 +80,7 @@ elif [ -f "$named" ] && [ "$named" != /etc/zookeeper/zoo.cfg ]; then
 	use "$named"
 elif [ -e /etc/zookeeper/zoo.cfg ] || [ -L /etc/zookeeper/zoo.cfg ]; then
 	:
-elif [ -e $debian ] && [ -z "$others" ]; then
+elif $first && [ -e $debian ] && [ -z "$others" ]; then # by an upgrade, the server that caused a doubt may have stopped
 	use $debian
 elif [ -e $debian ]; then
 	echo "paddock: cannot start yet, because it cannot tell which is the older ZooKeeper's:"
@@ -108,7 +108,7 @@ is_required() {
 }
 why=
 if $first && [ "$count" = 1 ]; then why=$(obstacles "$old"); fi
-if $first && [ "$count" = 0 ] && [ -n "$(uncopied '' && [ -f "$(config)" ] && strangers "$(config)")" ]; then
+if $first && [ "$count" = 0 ] && [ -n "$(uncopied '' && [ -f "$(config)" ] && strangers "$(config)" && doubts '')" ]; then
 	why=$(obstacles '' && echo "Then run /usr/share/paddock/switch-unit.")
 fi
 [ -z "$why" ] || echo "paddock: $why"
