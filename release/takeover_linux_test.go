@@ -274,13 +274,16 @@ func TestIdleServerIsNotChosen(t *testing.T) {
 	})
 }
 
-// No unit starts the real server, so only its command line shows its options.
+// No unit starts the real server, so only its process shows its options.
 func TestOptionsOfAProcessAreNotLost(t *testing.T) {
 	const option, real = "-Dzookeeper.sessionRequireClientSASLAuth", "/srv/site/my.cfg"
 	for _, tc := range []struct {
-		name          string
-		unit, stopped bool
-	}{{"beside an idle unit", true, false}, {"stopped after the installation", true, true}, {"no unit", false, true}} {
+		name, variable string
+		unit, stopped  bool
+	}{
+		{"beside an idle unit", "", true, false}, {"stopped after the installation", "", true, true}, {"no unit", "", false, true},
+		{"in a variable of Java", "JAVA_TOOL_OPTIONS", false, true},
+	} {
 		t.Run(tc.name, func(t *testing.T) {
 			r := freshDebian(t)
 			r.recordSystemctl(t)
@@ -291,15 +294,19 @@ func TestOptionsOfAProcessAreNotLost(t *testing.T) {
 			write(t, r.dir+"/srv/site/java.env", "JVMFLAGS=-Dzookeeper.ssl.clientAuth=need\n")
 			write(t, r.dir+"/srv/d/version-2/snapshot.0", "")
 			r.shell(t, "useradd --system zookeeper; chown -R zookeeper /srv/d")
-			server := r.command("/bin/sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.1; done", option+"=true",
+			variable, argument := "UNREAD=-Dzookeeper.skipACL=yes", option+"=true"
+			if tc.variable != "" {
+				variable, argument = tc.variable+"=-Xmx1g "+argument, "java"
+			}
+			server := r.command("/usr/bin/env", variable, "/bin/sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.1; done", argument,
 				"-Dzookeeper.ssl.clientAuth=need", "-Dzookeeper.log.dir=.", "org.apache.zookeeper.server.quorum.QuorumPeerMain", real)
 			stop := start(t, server)
 			r.install(t, "deb")
 			if tc.stopped {
 				stop()
 			}
-			r.shell(t, "echo PADDOCK_CONFIG="+real+" >/etc/default/paddock")
-			contains(t, r.refusal(t, ""), "old start:\n  "+option+" on the command line of a server\nAdd them")
+			write(t, r.dir+"/etc/default/paddock", "PADDOCK_CONFIG="+real+" \r\n")
+			contains(t, r.refusal(t, ""), "old start:\n  "+option+" of a server's process\nAdd them")
 			r.shell(t, "test -e "+guardFile+"; echo JDK_JAVA_OPTIONS="+option+"=true >>/etc/default/paddock; "+switchUnit)
 		})
 	}
@@ -307,7 +314,7 @@ func TestOptionsOfAProcessAreNotLost(t *testing.T) {
 
 // The old server is stopped, and its data is not where paddock would look.
 func TestNoAdviceLeadsToAnEmptyTree(t *testing.T) {
-	const accept = "echo '# checked /srv/new' >>/etc/default/paddock; install -d -o zookeeper /srv/new"
+	const accept = "echo '# checked /srv/new \r' >>/etc/default/paddock; install -d -o zookeeper /srv/new"
 	const mount = "mkdir -p /srv/new; cp -a /opt/zk/data/. /srv/new"
 	const absolute = "sed -i s,=data,=/opt/zk/data, /opt/zk/conf/zoo.cfg"
 	for _, tc := range []struct{ name, config, before, words, remedy string }{

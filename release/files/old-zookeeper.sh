@@ -123,7 +123,7 @@ old_config() {
 
 # config prints the file that paddock.service reads.
 config() {
-	file=$(sed -n 's/^PADDOCK_CONFIG=//p' /etc/default/paddock 2>/dev/null | tr -d "\"'" | tail -n 1)
+	file=$(sed -n 's/[[:space:]]*$//; s/^PADDOCK_CONFIG=//p' /etc/default/paddock 2>/dev/null | tr -d "\"'" | tail -n 1)
 	echo "${file:-/etc/zookeeper/zoo.cfg}"
 }
 
@@ -133,15 +133,18 @@ of_security() {
 		grep -iE 'auth|sasl|ssl|secure|acl|super|kerberos|krb5|x509|4lw|admin[.]' || :
 }
 
-# seen prints those on the command lines of servers. The guard remembers them for a server that has stopped since the installation.
+# seen prints those of the servers' processes. The guard remembers them for a server that has stopped since the installation.
 seen() {
 	{
 		cat "$guard" || :
-		for pid in $(own_processes); do tr '\0' '\n' <"/proc/$pid/cmdline" || :; done
+		for pid in $(own_processes); do
+			tr '\0' '\n' <"/proc/$pid/cmdline" || :
+			tr '\0\n' '\n ' <"/proc/$pid/environ" | grep -E '^(JAVA_TOOL|JDK_JAVA|_JAVA)_OPTIONS=' || :
+		done
 	} 2>/dev/null | of_security
 }
 
-# uncopied UNIT prints the options of security in the unit, its scripts and the servers' command lines that paddock would go without.
+# uncopied UNIT prints the options of security in the unit, its scripts and the servers' processes that paddock would go without.
 # Only a shell could tell their values. In /etc/default/paddock, a comment with the name is enough.
 uncopied() {
 	cfg=$(config)
@@ -160,7 +163,7 @@ uncopied() {
 			echo "$known" | grep -qxF "$option" || echo "  -D$option in $script"
 		done
 	done
-	for option in $(seen); do echo "$known" | grep -qxF "$option" || echo "  -D$option on the command line of a server"; done
+	for option in $(seen); do echo "$known" | grep -qxF "$option" || echo "  -D$option of a server's process"; done
 }
 
 # traces prints what shows that this machine has, or had, a ZooKeeper.
@@ -200,7 +203,7 @@ running() {
 }
 
 # checked PATH reports whether the operator has answered a doubt about it.
-checked() { grep -qsxF "# checked $1" /etc/default/paddock; }
+checked() { sed 's/[[:space:]]*$//' /etc/default/paddock 2>/dev/null | grep -qxF "# checked $1"; }
 
 # strangers FILE prints what servers run from, other than FILE.
 strangers() { running | grep -vxF "$(readlink -m "$1")" | while read -r path; do checked "$path" || echo "  $path"; done; }
