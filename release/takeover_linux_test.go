@@ -312,6 +312,30 @@ func TestOptionsOfAProcessAreNotLost(t *testing.T) {
 	}
 }
 
+// Apache's server does not lock its data, so paddock must not start beside it.
+func TestServerThatNoUnitStopsIsRefused(t *testing.T) {
+	const cfg = "/etc/zookeeper/zoo.cfg"
+	for name, unit := range map[string]bool{"no unit": false, "idle unit": true} {
+		t.Run(name, func(t *testing.T) {
+			r := freshDebian(t)
+			r.recordSystemctl(t)
+			r.shell(t, `echo '[ "$1" != is-active ]' >>/usr/bin/systemctl`)
+			if unit {
+				write(t, r.dir+"/etc/init.d/zookeeper", "")
+			}
+			write(t, r.dir+cfg, "dataDir=/srv/d\n")
+			write(t, r.dir+"/srv/d/version-2/snapshot.0", "")
+			r.shell(t, "useradd --system zookeeper; chown -R zookeeper /srv/d")
+			stop := start(t, r.command("/bin/sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.1; done",
+				"org.apache.zookeeper.server.quorum.QuorumPeerMain", cfg))
+			r.install(t, "deb")
+			contains(t, r.refusal(t, ""), "runs from "+cfg+", and no unit would stop it")
+			stop()
+			r.shell(t, switchUnit)
+		})
+	}
+}
+
 // The old server is stopped, and its data is not where paddock would look.
 func TestNoAdviceLeadsToAnEmptyTree(t *testing.T) {
 	const accept = "echo '# checked /srv/new \r' >>/etc/default/paddock; install -d -o zookeeper /srv/new"
