@@ -24,8 +24,9 @@ func (f *learner) leaderInfo(k *Packet) error {
 		last := p.last
 		if u := p.refusedTruncation; u.epoch != 0 && (u.epoch == epoch || u.server == f.server && p.current < u.epoch) {
 			// A learner that claims a later epoch gets a SNAP. So does an empty one, but that
-			// would not count for a new leader's quorum. A new leader would drop one that makes
-			// the claim and has the same currentEpoch; that server's is at least u.epoch.
+			// would not count for a new leader's quorum. A new leader drops a learner that has its
+			// currentEpoch and makes this claim. u.server has reached u.epoch, so the claim is
+			// safe while this server has not.
 			last = epochZxid(epoch + 1)
 		}
 		a := packet(proto.PacketAckEpoch, last)

@@ -78,7 +78,7 @@ type Peer struct {
 }
 
 // refusedTruncation names the server and epoch that asked for a truncation which this server
-// could not do. It asks for a SNAP next time. The zero value means none.
+// could not do. It asks for a SNAP next time: see leaderInfo. The zero value means none.
 type refusedTruncation struct{ server, epoch int64 }
 
 // mark is work that waits for a disk operation.

@@ -160,12 +160,16 @@ func TestAskingForATreeNeverBlocksALeader(t *testing.T) {
 	cut.manual = false
 	cut.step(Saved{cut.ops})
 
-	for name, b := range map[string]*bench{"cut off while it saved the tree": cut, "refused in its own epoch": refused(2)} {
+	for name, tc := range map[string]struct {
+		b    *bench
+		says proto.Zxid
+	}{"cut off while it saved the tree": {cut, proto.NewZxid(1, 5)}, "refused in its own epoch": {refused(2), proto.NewZxid(1, 9)}} {
+		b := tc.b
 		b.elect(3, 2)
 		b.step(LinkUp{Link: 3, Dialed: true})
 		b.take(3)
 		b.says(3, info(3))
-		if sent, want := b.take(3), ackEpoch(2, b.p.last); len(sent) != 1 || !slices.Equal(wire(sent[0]), wire(want)) {
+		if sent, want := b.take(3), ackEpoch(2, tc.says); len(sent) != 1 || !slices.Equal(wire(sent[0]), wire(want)) {
 			t.Errorf("%s: sent %+v, want %+v", name, sent, want)
 		}
 	}
