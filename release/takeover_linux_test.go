@@ -196,14 +196,17 @@ func TestNoEmptyTreeInPlaceOfRunningServer(t *testing.T) {
 }
 
 // oldServer starts a process with the command line of Apache's server.
-func (r root) oldServer(t *testing.T, dir string, args ...string) {
-	server := r.command(append([]string{"/bin/sh", "-c", "read line", "-Dlog4j.configuration=file:log4j.properties",
+func (r root) oldServer(t *testing.T, dir string, args ...string) (stop func() string) {
+	server := r.command(append([]string{"/bin/sh", "-c", "trap 'exit 0' TERM; read line", "-Dlog4j.configuration=file:log4j.properties",
 		"org.apache.zookeeper.server.quorum.QuorumPeerMain"}, args...)...)
 	server.Dir = dir
 	_, err := server.StdinPipe()
 	must(t, err)
-	start(t, server)
+	return start(t, server)
 }
+
+// idleUnits makes the recording systemctl say that no unit is active.
+const idleUnits = `echo '[ "$1" != is-active ]' >>/usr/bin/systemctl`
 
 // The leftover server ran once, so it has a snapshot. The real one has no unit.
 func TestIdleServerIsNotChosen(t *testing.T) {
@@ -226,11 +229,15 @@ func TestIdleServerIsNotChosen(t *testing.T) {
 	}{{"Debian's unit", debian, true}, {"another unit", "/srv/idle.cfg", true}, {"no unit", "/etc/zookeeper/zoo.cfg", false}} {
 		t.Run(tc.name, func(t *testing.T) {
 			r := setUp(t, tc.leftover, tc.unit)
-			r.oldServer(t, "/srv", "link/my.conf")
+			r.shell(t, idleUnits)
+			stop := r.oldServer(t, "/srv", "link/my.conf")
 			r.install(t, "deb")
 			r.shell(t, "test ! -e /etc/default/paddock; test -e "+guardFile)
 			contains(t, r.refusal(t, ""), "PADDOCK_CONFIG")
-			r.shell(t, "echo PADDOCK_CONFIG=/srv/link/my.conf >/etc/default/paddock; "+switchUnit)
+			r.shell(t, "echo PADDOCK_CONFIG=/srv/link/my.conf >/etc/default/paddock")
+			contains(t, r.refusal(t, ""), "no unit would stop it")
+			stop()
+			r.shell(t, switchUnit)
 		})
 	}
 	t.Run("started later", func(t *testing.T) {
@@ -249,8 +256,7 @@ func TestIdleServerIsNotChosen(t *testing.T) {
 	})
 	t.Run("stopped before an upgrade", func(t *testing.T) {
 		r := setUp(t, debian, true)
-		stop := start(t, r.command("/bin/sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.1; done",
-			"org.apache.zookeeper.server.quorum.QuorumPeerMain", real))
+		stop := r.oldServer(t, "/", real)
 		r.install(t, "deb")
 		stop()
 		r.install(t, "deb")
@@ -319,15 +325,14 @@ func TestServerThatNoUnitStopsIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := freshDebian(t)
 			r.recordSystemctl(t)
-			r.shell(t, `echo '[ "$1" != is-active ]' >>/usr/bin/systemctl`)
+			r.shell(t, idleUnits)
 			if unit {
 				write(t, r.dir+"/etc/init.d/zookeeper", "")
 			}
 			write(t, r.dir+cfg, "dataDir=/srv/d\n")
 			write(t, r.dir+"/srv/d/version-2/snapshot.0", "")
 			r.shell(t, "useradd --system zookeeper; chown -R zookeeper /srv/d")
-			stop := start(t, r.command("/bin/sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.1; done",
-				"org.apache.zookeeper.server.quorum.QuorumPeerMain", cfg))
+			stop := r.oldServer(t, "/", cfg)
 			r.install(t, "deb")
 			contains(t, r.refusal(t, ""), "runs from "+cfg+", and no unit would stop it")
 			stop()
