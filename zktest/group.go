@@ -37,7 +37,11 @@ func newGroup(t testing.TB, opt setup.Options) *group {
 			t.Log("zktest:", key, "has no effect inside a test")
 		}
 	}
-	return &group{t: t, opt: opt, net: servertest.NewNetwork(t, !opt.WithoutSockets)}
+	network := testnet.Of(t) // paddock's own tests connect other parts to the same network
+	if network == nil {
+		network = servertest.NewNetwork(t, !opt.WithoutSockets)
+	}
+	return &group{t: t, opt: opt, net: network}
 }
 
 func (g *group) serverOptions() servertest.Options {

@@ -33,7 +33,7 @@ func NewEnsemble(t testing.TB, roles string, opt Options) *Ensemble {
 	if opt.DataDir != "" {
 		t.Fatal("servertest: the members of an ensemble cannot share a DataDir")
 	}
-	e := &Ensemble{Dir: t.TempDir(), t: t, opt: opt}
+	e := &Ensemble{Dir: t.TempDir(), t: t, opt: opt.forTest(t)}
 	for _, role := range roles {
 		e.Members = append(e.Members, e.Add(role))
 	}

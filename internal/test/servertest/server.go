@@ -24,6 +24,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/server"
 	"paddock/internal/sys/sock"
+	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest/process"
 	"paddock/internal/test/testnet"
 )
@@ -58,11 +59,16 @@ func (m Mutex) Lock()   { m <- struct{}{} }
 func (m Mutex) Unlock() { <-m }
 
 func newServer(t testing.TB, opt Options, file string) *Server {
+	if opt.inMemory && opt.Hooks.FS == nil {
+		opt.Hooks.FS = vfs.NewMem()
+		opt.Hooks.ConfigFS = vfs.OS // zoo.cfg stays a real file
+	}
 	return &Server{Options: opt, t: t, file: file, port: opt.clientPort(t), mu: NewMutex()}
 }
 
 // New returns a single server that is not running yet.
 func New(t testing.TB, opt Options) *Server {
+	opt = opt.forTest(t)
 	dir := t.TempDir()
 	opt.DataDir = cmp.Or(opt.DataDir, filepath.Join(dir, "data"))
 	s := newServer(t, opt, filepath.Join(dir, "zoo.cfg"))
@@ -73,6 +79,7 @@ func New(t testing.TB, opt Options) *Server {
 // NewWithoutFiles is like New, but makes no directory and no zoo.cfg. The server must run in this
 // process, with a Hooks.FS in memory.
 func NewWithoutFiles(t testing.TB, opt Options) *Server {
+	opt = opt.forTest(t)
 	opt.DataDir, _ = filepath.Abs("/in-memory") // Windows needs a drive
 	s := newServer(t, opt, "")
 	t.Cleanup(s.cleanUp)
@@ -263,6 +270,14 @@ func (s *Server) Mode() string {
 		return h.Mode
 	}
 	return ""
+}
+
+// Disk returns the file system that holds DataDir.
+func (s *Server) Disk() vfs.FS {
+	if s.Hooks.FS == nil {
+		return vfs.OS
+	}
+	return s.Hooks.FS
 }
 
 // Local returns the server if it runs in this process, or nil.

@@ -1,26 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package servertest starts servers and ensembles for tests, in the test's process or
-// in child processes. They listen on loopback and end with the test. A test that fails
-// shows their logs. Package zktest is its public form.
+// Package servertest starts servers and ensembles for tests. They end with the test, and a test
+// that fails shows their logs. Package zktest is its public form.
 //
-//	s := servertest.Start(t, servertest.Options{Settings: map[string]string{"tickTime": "100"}})
-//	c, err := zk.Connect(ctx, s.Addr())
+// Inside a Bubble the servers run on virtual time, with the network and the disk in memory:
 //
-//	e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
-//	e.Start()
-//	e.Kill(e.Leader())
+//	servertest.Bubble(t, func(t *testing.T) {
+//		e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
+//		e.Start()
+//		e.Kill(e.Leader())
+//		c := servertest.Connect(t, e.Addr())
+//	})
+//
+// Outside, they listen on loopback and write to a temporary directory, in the test's process or
+// in child processes.
 package servertest
 
 import (
+	"context"
 	"maps"
 	"testing"
+	"time"
 
 	"paddock/internal/config"
 	"paddock/internal/server"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testport"
 	"paddock/internal/test/testutil"
+	"paddock/zk"
 )
 
 // Patience, Await and Log are those of testutil, so that the test of a server needs one import.
@@ -30,12 +37,22 @@ var Await = testutil.Await
 
 type Log = testutil.Log
 
+// Bubble runs a test on virtual time. See testnet.Bubble.
+var Bubble = testnet.Bubble
+
+// SessionTimeout is that of Connect. A session on real time outlasts the stalls of a busy machine with it.
+const SessionTimeout = 30 * time.Second
+
 // Options describe a server. The zero value is a server in this process with a fresh
 // data directory, a tick of two seconds and all four-letter words.
 type Options struct {
 	Settings map[string]string // keys and values of zoo.cfg; "" leaves a key out
 	JVMFlags string            // -D properties, as in SERVER_JVMFLAGS
 	DataDir  string            // "" is a temporary directory
+
+	// OnDisk keeps the data of a server in a Bubble in real files, for a test that gives them to
+	// a tool. A DataDir has the same effect.
+	OnDisk bool
 
 	// Command runs the server in a child process, as "Command... zoo.cfg". See Self.
 	Command []string
@@ -45,7 +62,26 @@ type Options struct {
 	Hooks server.Options
 
 	// Net, if not nil, carries the connections of servers in this process. See NewNetwork.
+	// In a Bubble, nil stands for the bubble's network.
 	Net *testnet.Network
+
+	inMemory bool // each server without a Hooks.FS gets a disk in memory
+}
+
+// forTest adds the defaults of a test in a Bubble.
+func (o Options) forTest(t testing.TB) Options {
+	n := testnet.Of(t)
+	if n == nil {
+		return o
+	}
+	if len(o.Command) > 0 {
+		t.Fatal("servertest: a child process cannot run on virtual time")
+	}
+	if o.Net == nil {
+		o.Net = n
+	}
+	o.inMemory = !o.OnDisk && o.DataDir == ""
+	return o
 }
 
 // NewNetwork returns a network that closes with the test, after its servers.
@@ -75,6 +111,9 @@ func (o Options) peerPort(t testing.TB) int {
 func (o Options) settings() map[string]string {
 	all := config.Embedded(o.DataDir).Base
 	all["admin.enableServer"] = "false" // child processes would compete for its port
+	if o.inMemory {
+		all["preAllocSize"] = "0" // the zeros would only fill the memory
+	}
 	maps.Copy(all, o.Settings)
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	return all
@@ -93,6 +132,19 @@ func Start(t testing.TB, opt Options) *Server {
 	s := New(t, opt)
 	must(t, s.Start())
 	return s
+}
+
+// Connect opens a session, which the end of the test leaves to the servers. The options
+// override SessionTimeout and the test's dialer.
+func Connect(t testing.TB, servers string, opts ...zk.Option) *zk.Client {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), Patience)
+	defer cancel()
+	defaults := []zk.Option{zk.WithSessionTimeout(SessionTimeout), zk.WithDialer(testnet.Dialer(t))}
+	c, err := zk.Connect(ctx, servers, append(defaults, opts...)...)
+	must(t, err)
+	t.Cleanup(func() { c.Detach() }) // Close would wait for a server that the test may have stopped
+	return c
 }
 
 // Open starts a single server in this process, which the caller must close. It writes

@@ -3,16 +3,16 @@
 package servertest
 
 import (
-	"context"
 	"strings"
 	"testing"
-
-	"paddock/zk"
 )
 
 func TestMain(m *testing.M) { Main(m) }
 
-func bothWays(t *testing.T, test func(*testing.T, Options)) {
+func everyWay(t *testing.T, test func(*testing.T, Options)) {
+	t.Run("in a bubble", func(t *testing.T) {
+		Bubble(t, func(t *testing.T) { test(t, Options{}) })
+	})
 	t.Run("in this process", func(t *testing.T) { test(t, Options{}) })
 	t.Run("in a child", func(t *testing.T) { test(t, Options{Command: Self()}) })
 }
@@ -20,17 +20,14 @@ func bothWays(t *testing.T, test func(*testing.T, Options)) {
 // setRoot writes the root, which must have the given version.
 func setRoot(t *testing.T, addr string, version int32) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), Patience)
-	defer cancel()
-	c, err := zk.Connect(ctx, addr)
-	must(t, err)
+	c := Connect(t, addr)
 	defer c.Close()
-	_, err = c.Set(ctx, "/", nil, version)
+	_, err := c.Set(t.Context(), "/", nil, version)
 	must(t, err)
 }
 
 func TestRestartKeepsDataAndAddress(t *testing.T) {
-	bothWays(t, func(t *testing.T, opt Options) {
+	everyWay(t, func(t *testing.T, opt Options) {
 		s := Start(t, opt)
 		addr := s.Addr()
 		setRoot(t, addr, 0)
@@ -47,7 +44,7 @@ func TestRestartKeepsDataAndAddress(t *testing.T) {
 }
 
 func TestFailedStartNamesTheCause(t *testing.T) {
-	bothWays(t, func(t *testing.T, opt Options) {
+	everyWay(t, func(t *testing.T, opt Options) {
 		opt.Settings = map[string]string{"tickTime": "soon"}
 		s := New(t, opt)
 		if err := s.Start(); err == nil || !strings.Contains(err.Error()+s.Log.String(), "tickTime") {
@@ -57,7 +54,7 @@ func TestFailedStartNamesTheCause(t *testing.T) {
 }
 
 func TestEnsembleFailsOver(t *testing.T) {
-	bothWays(t, func(t *testing.T, opt Options) {
+	everyWay(t, func(t *testing.T, opt Options) {
 		e := NewEnsemble(t, "pppo", opt)
 		e.Start()
 		first := e.Leader()

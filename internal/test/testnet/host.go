@@ -52,11 +52,14 @@ func (h *Host) Close() {
 	}
 }
 
-// Listen opens a port in memory.
+// Listen opens a port in memory. The port 0 stands for a free port.
 func (h *Host) Listen(addr string) (net.Listener, error) {
 	port, err := portOf(addr)
 	if err != nil {
 		return nil, err
+	}
+	if port == 0 {
+		port = h.net.Port()
 	}
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
