@@ -34,6 +34,9 @@ type Admin struct {
 	Servers       []string                      // HOST:PORT, or URLs, which may have the path of admin.commandURL
 	Authorization string                        // the header
 	TLS           func(host string) *tls.Config // may be nil
+
+	// Dial, if not nil, replaces net.Dial.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
 // URLs returns the addresses below which the servers have their commands.
@@ -132,6 +135,9 @@ func (a Admin) Do(req *http.Request, command string, answer any) error {
 	t := &http.Transport{
 		DialContext: (&net.Dialer{Timeout: patience}).DialContext, DisableKeepAlives: true,
 		TLSHandshakeTimeout: patience, ExpectContinueTimeout: patience,
+	}
+	if a.Dial != nil {
+		t.DialContext = a.Dial
 	}
 	if a.TLS != nil {
 		t.TLSClientConfig = a.TLS(req.URL.Hostname())

@@ -106,6 +106,9 @@ func (l *Login) Dial(ctx context.Context, more ...Credential) (*zk.Client, error
 		zk.WithSessionTimeout(l.Timeout), zk.WithConnectRounds(connectRounds), zk.WithMaxReply(l.maxReply()),
 		zk.WithTLSFunc(l.TLS()), zk.WithSASL(l.mechanism),
 	}
+	if l.Dialer != nil {
+		opts = append(opts, zk.WithDialer(l.Dialer))
+	}
 	if l.ReadOnly {
 		opts = append(opts, zk.WithReadOnly())
 	}

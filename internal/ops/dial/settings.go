@@ -3,18 +3,21 @@
 package dial
 
 import (
+	"context"
 	"crypto/tls"
 	"flag"
 	"fmt"
 	"io"
 	"log/slog"
 	"maps"
+	"net"
 	"os"
 	"strconv"
 	"strings"
 
 	"paddock/internal/config"
 	"paddock/internal/security/certs"
+	"paddock/zk"
 )
 
 const secureProperty = "zookeeper.client.secure"
@@ -32,8 +35,9 @@ var storeFlags = []struct{ name, property, usage string }{
 // Settings are the properties of Apache's client, and the TLS configuration that they
 // describe. A command that opens no session needs only these.
 type Settings struct {
-	File  string            // of -client-configuration
-	flags map[string]string // the properties that flags set
+	File   string            // of -client-configuration
+	Dialer zk.Dialer         // opens every connection to a server; nil means TCP
+	flags  map[string]string // the properties that flags set
 
 	// Load sets these.
 	props  map[string]string
@@ -106,6 +110,14 @@ func (s *Settings) TLS() func(host string) *tls.Config {
 		return nil
 	}
 	return s.source.Client
+}
+
+// NetDial returns Dialer in the form that words.Client and control.Admin take, or nil if Dialer is nil.
+func (s *Settings) NetDial() func(ctx context.Context, network, addr string) (net.Conn, error) {
+	if s.Dialer == nil {
+		return nil
+	}
+	return func(ctx context.Context, _, addr string) (net.Conn, error) { return s.Dialer(ctx, addr) }
 }
 
 // Close releases what Load opened.

@@ -66,7 +66,9 @@ func (e *Ensemble) Chroot() string {
 }
 
 // Words returns a client for four-letter words.
-func (e *Ensemble) Words() words.Client { return words.Client{TLS: e.Login.TLS(), Timeout: wordTime} }
+func (e *Ensemble) Words() words.Client {
+	return words.Client{TLS: e.Login.TLS(), Timeout: wordTime, Dial: e.Login.NetDial()}
+}
 
 // Files returns the files of --from, for one caller. They ignore ACLs and the chroot.
 func (e *Ensemble) Files(ctx context.Context) (*past.Files, error) {

@@ -152,7 +152,7 @@ func endSession(c *api.Call) error {
 		digests = []string{"console:" + rand.Text()}
 	}
 	for _, digest := range digests {
-		admin := control.Admin{Servers: c.Ensemble.Admin, Authorization: "digest " + digest, TLS: c.Ensemble.Login.TLS()}
+		admin := control.Admin{Servers: c.Ensemble.Admin, Authorization: "digest " + digest, TLS: c.Ensemble.Login.TLS(), Dial: c.Ensemble.Login.NetDial()}
 		end := admin.EndSession
 		if dryRun {
 			end = admin.WouldEnd
