@@ -13,6 +13,10 @@ import (
 // bubbles maps each test that runs in a Bubble to its network.
 var bubbles sync.Map
 
+// readyResolver makes the first lookup of a name. Package net creates channels in it that every
+// later lookup uses, so they must not belong to a bubble.
+var readyResolver = sync.OnceFunc(func() { net.LookupHost("localhost") })
+
 // Bubble runs a test on the virtual time of package synctest, with a network of its own in memory.
 // Time passes only while every goroutine of the test waits, so a timeout costs nothing and a slow
 // machine changes no result. A goroutine that works in a loop must therefore sleep between its steps.
@@ -20,6 +24,7 @@ var bubbles sync.Map
 // The test cannot call t.Run or t.Parallel. Give each row of a table its own Bubble.
 func Bubble(t *testing.T, test func(*testing.T)) {
 	t.Helper()
+	readyResolver()
 	synctest.Test(t, func(t *testing.T) {
 		n := New(false)
 		bubbles.Store(t, n)

@@ -5,6 +5,7 @@ package testnet
 import (
 	"context"
 	"net"
+	"net/netip"
 	"strconv"
 	"sync"
 	"syscall"
@@ -16,18 +17,22 @@ import (
 type Host struct {
 	net *Network
 	id  int
+	ip  netip.Addr // the source of the connections that it dials
 
 	closed, cut bool // guarded by net.mu
 }
 
 // Host returns a new host. Partitions refer to it by id, which must not be negative.
-func (n *Network) Host(id int) *Host { return &Host{net: n, id: id} }
+func (n *Network) Host(id int) *Host { return &Host{net: n, id: id, ip: localhost} }
 
 // clientID is the id of every host of clients.
 const clientID = -1
 
 // Client returns a new host for clients. No partition affects it.
 func (n *Network) Client() *Host { return n.Host(clientID) }
+
+// ClientAt is like Client, but servers see its connections come from ip.
+func (n *Network) ClientAt(ip netip.Addr) *Host { return &Host{net: n, id: clientID, ip: ip} }
 
 // SetCut separates the host from all others, as a partition does, or ends that.
 func (h *Host) SetCut(cut bool) { h.net.rewire(func() { h.cut = cut }) }
@@ -54,20 +59,20 @@ func (h *Host) Close() {
 
 // Listen opens a port in memory. The port 0 stands for a free port.
 func (h *Host) Listen(addr string) (net.Listener, error) {
-	port, err := portOf(addr)
+	at, err := placeOf(addr)
 	if err != nil {
 		return nil, err
 	}
-	if port == 0 {
-		port = h.net.Port()
+	if at.port == 0 {
+		at.port = h.net.Port()
 	}
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
-	if h.net.listeners[port] != nil {
-		return nil, &net.OpError{Op: "listen", Net: "tcp", Addr: loopback(port), Err: sock.ErrAddrInUse}
+	if h.net.listeners[at] != nil {
+		return nil, &net.OpError{Op: "listen", Net: "tcp", Addr: at.addr(), Err: sock.ErrAddrInUse}
 	}
-	l := &listener{host: h, port: port, changed: sync.NewCond(&h.net.mu)}
-	h.net.listeners[port] = l
+	l := &listener{host: h, place: at, changed: sync.NewCond(&h.net.mu)}
+	h.net.listeners[at] = l
 	return l, nil
 }
 
@@ -91,33 +96,33 @@ func (h *Host) ListenForClients(addr string) (net.Listener, error) {
 
 // Dial connects to a port. It waits while a partition is in the way.
 func (h *Host) Dial(ctx context.Context, addr string) (net.Conn, error) {
-	port, err := portOf(addr)
+	at, err := placeOf(addr)
 	if err != nil {
 		return nil, err
 	}
 	for ctx.Err() == nil {
-		c, retry := h.connect(nil, port)
+		c, retry := h.connect(nil, at)
 		if c != nil {
 			return c, nil
 		}
 		if retry == nil {
-			return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: loopback(port), Err: syscall.ECONNREFUSED}
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: at.addr(), Err: syscall.ECONNREFUSED}
 		}
 		select {
 		case <-retry:
 		case <-ctx.Done():
 		}
 	}
-	return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: loopback(port), Err: ctx.Err()}
+	return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: at.addr(), Err: ctx.Err()}
 }
 
 // connect returns a connection, or a channel that reports a change of the partition, or
 // neither if the port is closed. It chooses the local address if from is nil.
-func (h *Host) connect(from net.Addr, port int) (*Conn, <-chan struct{}) {
+func (h *Host) connect(from net.Addr, to place) (*Conn, <-chan struct{}) {
 	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	l := n.listeners[port]
+	l := n.listeners[to]
 	if h.cut { // not even a refusal arrives
 		return nil, n.rewired
 	}
@@ -128,7 +133,7 @@ func (h *Host) connect(from net.Addr, port int) (*Conn, <-chan struct{}) {
 		return nil, n.rewired
 	}
 	if n.dials++; from == nil {
-		from = loopback(10_000 + n.dials%50_000)
+		from = place{h.ip, 10_000 + n.dials%50_000}.addr()
 	}
 	shared := new(link)
 	shared.changed.L = &shared.mu
@@ -142,20 +147,20 @@ func (h *Host) connect(from net.Addr, port int) (*Conn, <-chan struct{}) {
 
 // listener is an open port. The network's mutex guards it.
 type listener struct {
+	place
 	host    *Host
-	port    int
 	changed *sync.Cond
 	backlog []*Conn
 	socket  net.Listener // may be nil
 }
 
-func (l *listener) Addr() net.Addr { return loopback(l.port) }
+func (l *listener) Addr() net.Addr { return l.addr() }
 
 func (l *listener) Accept() (net.Conn, error) {
 	n := l.host.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for ; n.listeners[l.port] == l; l.changed.Wait() {
+	for ; n.listeners[l.place] == l; l.changed.Wait() {
 		if len(l.backlog) > 0 {
 			c := l.backlog[0]
 			l.backlog = l.backlog[1:]
@@ -169,10 +174,10 @@ func (l *listener) Close() error {
 	n := l.host.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.listeners[l.port] != l {
+	if n.listeners[l.place] != l {
 		return net.ErrClosed
 	}
-	delete(n.listeners, l.port)
+	delete(n.listeners, l.place)
 	if l.socket != nil {
 		l.socket.Close()
 	}
@@ -186,10 +191,28 @@ func (l *listener) Close() error {
 
 func loopback(port int) *net.TCPAddr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port} }
 
-func portOf(addr string) (int, error) {
-	_, port, err := net.SplitHostPort(addr)
+var localhost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+
+// place is a port of one loopback address.
+type place struct {
+	ip   netip.Addr
+	port int
+}
+
+func (p place) addr() *net.TCPAddr {
+	b := p.ip.As4()
+	return &net.TCPAddr{IP: net.IPv4(b[0], b[1], b[2], b[3]), Port: p.port}
+}
+
+func placeOf(addr string) (place, error) {
+	host, number, err := net.SplitHostPort(addr)
 	if err != nil {
-		return 0, err
+		return place{}, err
 	}
-	return strconv.Atoi(port)
+	ip, _ := netip.ParseAddr(host)
+	if !ip.Is4() || !ip.IsLoopback() {
+		ip = localhost
+	}
+	port, err := strconv.Atoi(number)
+	return place{ip, port}, err
 }

@@ -70,7 +70,7 @@ func (n *Network) accept(ln *net.TCPListener, port int) {
 func (n *Network) relay(tcp *net.TCPConn, port int) {
 	defer tcp.Close()
 	reset := func() { resetSocket(tcp) }
-	c, _ := n.clients.connect(tcp.RemoteAddr(), port)
+	c, _ := n.clients.connect(tcp.RemoteAddr(), place{localhost, port})
 	if c == nil {
 		reset()
 		return

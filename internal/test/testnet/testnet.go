@@ -3,9 +3,10 @@
 // Package testnet is a network in memory for the servers of a test. A test can
 // partition it, and freeze or reset a connection.
 //
-// All addresses are ports of 127.0.0.1. With sockets, each client port also has a socket
-// of that address, whose connections are relayed into the network. Without them the
-// network works in a testing/synctest bubble.
+// Every host name and address stands for 127.0.0.1, except the other addresses of 127.0.0.0/8, which
+// have their own ports, as on Linux. With sockets, each client port also has a socket of 127.0.0.1,
+// whose connections are relayed into the network. Without them the network works in a
+// testing/synctest bubble.
 package testnet
 
 import (
@@ -25,7 +26,7 @@ type Network struct {
 	relays      sync.WaitGroup
 
 	mu        sync.Mutex // taken before that of a link
-	listeners map[int]*listener
+	listeners map[place]*listener
 	conns     map[*Conn]struct{} // the open ends
 	side      []int              // ids of the hosts on one side of the partition
 	rewired   chan struct{}      // closed and replaced by rewire
@@ -35,7 +36,7 @@ type Network struct {
 
 // New returns an empty network, which the caller must close.
 func New(withSockets bool) *Network {
-	n := &Network{withSockets: withSockets, listeners: map[int]*listener{},
+	n := &Network{withSockets: withSockets, listeners: map[place]*listener{},
 		conns: map[*Conn]struct{}{}, rewired: make(chan struct{})}
 	n.clients = n.Client()
 	n.open, n.cancel = context.WithCancel(context.Background())
