@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/dial"
+	"paddock/internal/test/testnet"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"
 )
@@ -28,6 +29,9 @@ func Ensemble(t testing.TB, name, servers string, flags ...string) *api.Ensemble
 	login := new(dial.Login)
 	var fs flag.FlagSet
 	login.Define(&fs)
+	if n := testnet.Of(t); n != nil {
+		login.Dialer = n.Dial
+	}
 	if err := cmp.Or(fs.Parse(append(flags, "-server", servers)), login.Load(t.Output())); err != nil {
 		t.Fatal(err)
 	}
@@ -51,11 +55,13 @@ func For(t testing.TB, servers, from string) *Client {
 	return Start(t, console.Options{Ensembles: []*api.Ensemble{e}})
 }
 
-// Start starts a console on loopback, which ends with the test. The client has not logged in.
+// Start starts a console on loopback, or on the network of a Bubble. It ends with the test.
+// The client has not logged in.
 func Start(t testing.TB, opt console.Options) *Client {
 	t.Helper()
 	opt.Listen, opt.Log = "127.0.0.1:0", cmp.Or(opt.Log, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	opt.Patience = cmp.Or(opt.Patience, time.Hour) // a test may leave an answer unread for all its time
+	opt.OpenPort = testnet.ListenFunc(t)
 	c := console.New(opt)
 	t.Cleanup(c.Close)
 	port, err := c.Listen(newChecker(t, c, opt))
@@ -63,7 +69,8 @@ func Start(t testing.TB, opt console.Options) *Client {
 		t.Fatal(err)
 	}
 	t.Cleanup(port.Close)
-	client := &Client{URL: "http://" + port.Addr().String() + opt.Prefix, HTTP: &http.Client{Transport: new(http.Transport)}, Header: http.Header{}, t: t}
+	transport := &http.Transport{DialContext: testnet.NetDial(t)}
+	client := &Client{URL: "http://" + port.Addr().String() + opt.Prefix, HTTP: &http.Client{Transport: transport}, Header: http.Header{}, t: t}
 	return client.With()
 }
 

@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"paddock/internal/test/testnet"
 	"paddock/zk"
 	"paddock/zktest"
 )
@@ -30,6 +31,16 @@ func NewSite(t testing.TB, withFiles bool, opts ...zktest.Option) *Site {
 	return s
 }
 
+// OnAnyServer runs a test that calls AnySite: in a Bubble, or on real time with ZK_TEST_SERVER and ZK_TEST_DATA.
+func OnAnyServer(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	if os.Getenv("ZK_TEST_DATA") != "" {
+		test(t)
+		return
+	}
+	testnet.Bubble(t, test)
+}
+
 // AnySite is like NewSite. With ZK_TEST_SERVER and ZK_TEST_DATA, it uses a new chroot on that server.
 func AnySite(t testing.TB, withFiles bool) *Site {
 	addr, dir := os.Getenv("ZK_TEST_SERVER"), os.Getenv("ZK_TEST_DATA")
@@ -48,7 +59,7 @@ func SiteOf(t testing.TB, servers, dir string, withFiles bool) *Site {
 	if withFiles {
 		from = dir
 	}
-	c, err := zk.Connect(t.Context(), servers)
+	c, err := zk.Connect(t.Context(), servers, zk.WithDialer(testnet.Dialer(t)))
 	s := &Site{Client: For(t, servers, from), Servers: servers, Dir: dir, ZK: c}
 	s.Must(nil, err)
 	t.Cleanup(func() { c.Close() })

@@ -40,6 +40,11 @@ type Server struct {
 // Start serves zk on the address in cfg. level is that of log. The caller must call Close before
 // it shuts zk down.
 func Start(zk *server.Server, cfg *config.Config, log *slog.Logger, level *slog.LevelVar) (*Server, error) {
+	return StartOn(nil, zk, cfg, log, level)
+}
+
+// StartOn is like Start, but opens the port with listen unless that is nil.
+func StartOn(listen httpport.ListenFunc, zk *server.Server, cfg *config.Config, log *slog.Logger, level *slog.LevelVar) (*Server, error) {
 	set, meters := cfg.Admin, &zk.Meters().Admin
 	s := &Server{zk: zk, cfg: cfg, log: log, level: level, started: time.Now(),
 		prefix:    strings.TrimSuffix("/"+strings.Trim(set.CommandURL, "/"), "/"),
@@ -52,7 +57,7 @@ func Start(zk *server.Server, cfg *config.Config, log *slog.Logger, level *slog.
 	}
 	s.port, err = httpport.Open(httpport.Options{
 		Addr: net.JoinHostPort(host, strconv.Itoa(set.Port)), Handler: http.HandlerFunc(s.serveHTTP), Logger: log,
-		Secure: secure, Timeout: set.IdleTimeout, MaxHeaderBytes: 16 << 10,
+		Listen: listen, Secure: secure, Timeout: set.IdleTimeout, MaxHeaderBytes: 16 << 10,
 		AllowedHosts: set.AllowedHosts, Probes: []string{livez, readyz},
 	})
 	if err != nil {

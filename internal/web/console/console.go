@@ -34,10 +34,11 @@ const (
 
 // Options describe a console.
 type Options struct {
-	Ensembles []*api.Ensemble // at least one; the first is the default
-	Listen    string          // HOST:PORT
-	TLS       *tls.Config     // nil is plain HTTP
-	Prefix    string          // such as "/zk", or ""
+	Ensembles []*api.Ensemble     // at least one; the first is the default
+	Listen    string              // HOST:PORT
+	OpenPort  httpport.ListenFunc // opens Listen; nil means TCP
+	TLS       *tls.Config         // nil is plain HTTP
+	Prefix    string              // such as "/zk", or ""
 
 	// Token logs in whoever shows it. Without it, an ensemble without Users needs no login.
 	Token        string
@@ -88,7 +89,7 @@ func (c *Console) Routes() []api.Route { return c.routes }
 // Listen opens the port and serves h, which is c or passes its requests to c. Close the port before c.
 func (c *Console) Listen(h http.Handler) (*httpport.Port, error) {
 	opt := httpport.Options{
-		Addr: c.opt.Listen, Handler: h, Logger: c.opt.Log, OwnGuard: true,
+		Addr: c.opt.Listen, Listen: c.opt.OpenPort, Handler: h, Logger: c.opt.Log, OwnGuard: true,
 		Timeout: c.opt.Patience, MaxHeaderBytes: maxHeaderBytes, MaxConnections: c.opt.MaxConnections,
 	}
 	if c.opt.TLS != nil {

@@ -43,12 +43,17 @@ type Exporter struct {
 // Start opens the ports that cfg asks for, if any. It logs a port that it cannot open and
 // goes on, since the clients matter more. Close the Exporter before the server.
 func Start(cfg *config.Config, source *admin.Admin, stores credentials.HTTPCerts, log *slog.Logger) *Exporter {
+	return startOn(nil, cfg, source, stores, log)
+}
+
+// startOn is like Start, but opens the ports with listen unless that is nil.
+func startOn(listen httpport.ListenFunc, cfg *config.Config, source *admin.Admin, stores credentials.HTTPCerts, log *slog.Logger) *Exporter {
 	e := &Exporter{collector: collector{source: source, runtime: cfg.Metrics.Runtime, jmx: cfg.Metrics.JMX}}
 	if !cfg.Metrics.Prometheus() {
 		return e
 	}
 	e.options = httpport.Options{Handler: e.handler(), Logger: log, Timeout: timeout, MaxHeaderBytes: 64 << 10,
-		AllowedHosts: cfg.Admin.AllowedHosts}
+		AllowedHosts: cfg.Admin.AllowedHosts, Listen: listen}
 	plain, secure := cfg.MetricsAddrs()
 	var plainErr, secureErr error
 	if plain != "" {

@@ -16,7 +16,7 @@ import (
 // matter what it waits for: its first byte, the rest of a request, a delay, or a client that does
 // not read. A new connection is safe until nearly limit others have been active.
 type listener struct {
-	*net.TCPListener
+	net.Listener
 	limit int
 	clock atomic.Int64 // counts activities
 
@@ -24,9 +24,16 @@ type listener struct {
 	open []*socket
 }
 
+// duplex is a connection whose directions end separately. Package http ends its own first, so that
+// a client that is still sending gets the answer.
+type duplex interface {
+	net.Conn
+	CloseWrite() error
+}
+
 // socket is an accepted connection.
 type socket struct {
-	*net.TCPConn
+	duplex
 	owner  *listener
 	ctx    context.Context // of its requests; Close ends it
 	cancel context.CancelFunc
@@ -35,11 +42,11 @@ type socket struct {
 }
 
 func (l *listener) Accept() (net.Conn, error) {
-	c, err := l.AcceptTCP()
+	c, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	s := &socket{TCPConn: c, owner: l}
+	s := &socket{duplex: c.(duplex), owner: l}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.touch()
 	if idlest := l.add(s); idlest != nil {
@@ -86,11 +93,11 @@ func (s *socket) touch() { s.active.Store(s.owner.clock.Add(1)) }
 
 func (s *socket) Write(b []byte) (int, error) {
 	s.touch()
-	return s.TCPConn.Write(b)
+	return s.duplex.Write(b)
 }
 
 func (s *socket) Close() error {
 	s.owner.remove(s)
 	defer s.cancel() // last, so that a handler that it wakes can send nothing
-	return s.TCPConn.Close()
+	return s.duplex.Close()
 }

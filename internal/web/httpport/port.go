@@ -23,11 +23,16 @@ import (
 // cannot open its log stops.
 const MaxConnections = 128
 
+// A ListenFunc opens a port in place of TCP. Its addresses must be of the type *net.TCPAddr, and its
+// connections need a method CloseWrite.
+type ListenFunc func(addr string) (net.Listener, error)
+
 // Options describe a port.
 type Options struct {
 	Addr    string
 	Handler http.Handler
 	Logger  *slog.Logger
+	Listen  ListenFunc // nil means TCP
 
 	Secure         func(net.Listener) net.Listener // adds TLS; may be nil. Its connections need a method NetConn.
 	Timeout        time.Duration                   // of a request, a response and a pause between requests; 0 is none
@@ -53,12 +58,15 @@ type Port struct {
 
 // Open listens and serves. The caller must call Close.
 func Open(opt Options) (*Port, error) {
-	ln, err := net.Listen("tcp", opt.Addr)
+	if opt.Listen == nil {
+		opt.Listen = func(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
+	}
+	ln, err := opt.Listen(opt.Addr)
 	if err != nil {
 		return nil, err
 	}
 	limit := cmp.Or(opt.MaxConnections, MaxConnections)
-	p := &Port{opt: opt, listener: &listener{TCPListener: ln.(*net.TCPListener), limit: limit}, turns: make(chan struct{}, limit)}
+	p := &Port{opt: opt, listener: &listener{Listener: ln, limit: limit}, turns: make(chan struct{}, limit)}
 	p.guard = NewGuard(opt.Addr, ln.Addr().(*net.TCPAddr).IP.IsLoopback(), opt.AllowedHosts)
 	p.http = http.Server{
 		Handler: http.HandlerFunc(p.serve), ConnState: p.track,

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package testnet
+
+import (
+	"context"
+	"net"
+	"testing"
+)
+
+// NetDial is Dialer in the form of net.Dialer.DialContext, as an http.Transport takes it.
+func NetDial(t testing.TB) func(ctx context.Context, network, addr string) (net.Conn, error) {
+	dial := Dialer(t)
+	return func(ctx context.Context, _, addr string) (net.Conn, error) { return dial(ctx, addr) }
+}
+
+// ListenFunc returns the function with which an HTTP port opens in a Bubble. Outside it returns nil,
+// which leaves the port its own way to listen.
+func ListenFunc(t testing.TB) func(addr string) (net.Listener, error) {
+	if n := Of(t); n != nil {
+		return n.clients.Listen
+	}
+	return nil
+}
