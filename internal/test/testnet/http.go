@@ -5,6 +5,8 @@ package testnet
 import (
 	"context"
 	"net"
+	"net/http"
+	"sync"
 	"testing"
 )
 
@@ -21,4 +23,21 @@ func ListenFunc(t testing.TB) func(addr string) (net.Listener, error) {
 		return n.clients.Listen
 	}
 	return nil
+}
+
+// ServeHTTP plays an HTTP server until the test ends, and returns its URL.
+func ServeHTTP(t testing.TB, handler http.HandlerFunc) string {
+	t.Helper()
+	ln, err := Listen(t, "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: handler}
+	var serving sync.WaitGroup
+	serving.Go(func() { server.Serve(ln) })
+	t.Cleanup(func() {
+		server.Close()
+		serving.Wait()
+	})
+	return "http://" + ln.Addr().String()
 }
