@@ -57,6 +57,7 @@ type Options struct {
 	ConfigFS    vfs.FS               // where a reconfig rewrites zoo.cfg; nil: FS
 	ClockOffset func() time.Duration // added to the time of transactions; may be nil
 	TreeOnHeap  bool                 // see tree.NewOnHeap
+	OutLimit    int                  // bytes that may wait for one client; 0: see outLimit
 }
 
 // Network replaces the sockets of a server. Listen and Dial connect the members of an ensemble.
@@ -130,6 +131,9 @@ func (s *Server) start(opt Options) (err error) {
 	pipeOptions := pipelineOptions(cfg, log, s.Authority())
 	pipeOptions.Audit, pipeOptions.ClockOffset = opt.Audit, opt.ClockOffset
 	pipeOptions.ClientLog = opt.ClientLog
+	if opt.OutLimit > 0 {
+		pipeOptions.OutLimit, pipeOptions.OutSum = opt.OutLimit, outShares*opt.OutLimit
+	}
 	pipeOptions.SASL = s.credentials.SASL
 	own := opt.FS == nil // a test's file system needs no lock
 	if own {
