@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/test/testnet"
 )
 
 // ballotEvent is one callback of Ballots.
@@ -52,7 +53,7 @@ func (d *directory) lookup(sid int64) []quorum.Member {
 // freeAddr opens a port for a server, and returns what hands it over.
 func freeAddr(t testing.TB) (quorum.Addr, func(string) (net.Listener, error)) {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := testnet.Listen(t, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +66,7 @@ func freeAddr(t testing.TB) (quorum.Addr, func(string) (net.Listener, error)) {
 			first = nil
 			return out, nil
 		}
-		return net.Listen("tcp", addr)
+		return testnet.Listen(t, addr)
 	}
 }
 
@@ -75,7 +76,7 @@ func newBallotRig(t testing.TB, dir *directory, sid int64, change func(*BallotOp
 	addr, listen := freeAddr(t)
 	opt := BallotOptions{
 		Sid: sid, Options: Options{Logger: quietLog(), Listen: listen}, Own: []quorum.Addr{addr}, BindRetry: 3, BindDelay: time.Millisecond,
-		ConnectTimeout: patience, HandshakeTimeout: patience, Lookup: dir.lookup,
+		ConnectTimeout: patience, HandshakeTimeout: 2 * patience, Lookup: dir.lookup,
 		Received: func(from int64, body []byte) { r.add(ballotEvent{"got", from, string(body)}) },
 		Up:       func(sid int64) { r.add(ballotEvent{what: "up", sid: sid}) },
 		Down:     func(sid int64) { r.add(ballotEvent{what: "down", sid: sid}) },
@@ -84,6 +85,7 @@ func newBallotRig(t testing.TB, dir *directory, sid int64, change func(*BallotOp
 	if change != nil {
 		change(&opt)
 	}
+	useNetwork(t, &opt.Options)
 	dir.set(sid, quorum.Member{ID: sid, Addrs: opt.Own})
 	b, err := OpenBallots(context.Background(), opt)
 	if err != nil {

@@ -5,6 +5,7 @@ package peernet
 import (
 	"bytes"
 	"context"
+	"errors"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 )
 
@@ -51,9 +53,9 @@ func nameServer(t *testing.T, after time.Duration) {
 
 // Where the first name server is down a name takes 5 s, as long as a connection may.
 func TestANameMayTakeLongerThanAConnection(t *testing.T) {
-	nameServer(t, 300*time.Millisecond)
+	nameServer(t, 100*time.Millisecond)
 	dir := newDirectory()
-	five := newBallotRig(t, dir, 5, func(o *BallotOptions) { o.ConnectTimeout = 200 * time.Millisecond })
+	five := newBallotRig(t, dir, 5, func(o *BallotOptions) { o.ConnectTimeout = 50 * time.Millisecond })
 	_, at := rawListen(t)
 	dir.set(3, quorum.Member{ID: 3, Addrs: []quorum.Addr{{Host: "zoo3.example", ElectionPort: at.Addrs[0].ElectionPort}}})
 	testutil.Await(t, "a connection", func() bool {
@@ -62,26 +64,38 @@ func TestANameMayTakeLongerThanAConnection(t *testing.T) {
 	})
 }
 
+// The end of a dial also ends its wait for a name.
+func TestDialGivesUpAName(t *testing.T) {
+	nameServer(t, 2*patience)
+	ctx, cancel := context.WithCancel(t.Context())
+	time.AfterFunc(10*time.Millisecond, cancel)
+	_, err := new(Options).dial(ctx, hostPort(silentHost, 3888), time.Hour)
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("the dial ends with %v", err)
+	}
+}
+
 // A server that is not there yet is dialled again before long, though one of its
 // addresses is silent.
 func TestASilentAddressHoldsUpNoElection(t *testing.T) {
-	nameServer(t, 2*patience)
-	dir := newDirectory()
-	var dials atomic.Int32
-	five := newBallotRig(t, dir, 5, func(o *BallotOptions) {
-		o.Lookup = func(sid int64) []quorum.Member { dials.Add(1); return dir.lookup(sid) }
+	testnet.Bubble(t, func(t *testing.T) {
+		dir := newDirectory()
+		var dials atomic.Int32
+		five := newBallotRig(t, dir, 5, func(o *BallotOptions) {
+			o.Lookup = func(sid int64) []quorum.Member { dials.Add(1); return dir.lookup(sid) }
+		})
+		ln, at := rawListen(t)
+		ln.Close()
+		dir.set(3, quorum.Member{ID: 3, Addrs: append(at.Addrs, quorum.Addr{Host: silentHost, ElectionPort: 3888})})
+		began := time.Now()
+		testutil.Await(t, "another dial", func() bool {
+			five.Send(3, []byte("vote"))
+			return dials.Load() > 1
+		})
+		if took := time.Since(began); took > dialGrace+10*time.Millisecond {
+			t.Errorf("it took %v", took)
+		}
 	})
-	ln, at := rawListen(t)
-	ln.Close()
-	dir.set(3, quorum.Member{ID: 3, Addrs: append(at.Addrs, quorum.Addr{Host: "silent.example", ElectionPort: 3888})})
-	began := time.Now()
-	testutil.Await(t, "another dial", func() bool {
-		five.Send(3, []byte("vote"))
-		return dials.Load() > 1
-	})
-	if took := time.Since(began); took > patience/4 {
-		t.Errorf("it took %v", took)
-	}
 }
 
 // A name that the system knows from elsewhere is not found: the error says where it was

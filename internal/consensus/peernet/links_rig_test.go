@@ -3,6 +3,7 @@
 package peernet
 
 import (
+	"context"
 	"io"
 	"log/slog"
 	"net"
@@ -14,11 +15,38 @@ import (
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
+	"paddock/internal/test/testnet"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
+// The rigs work in a testnet.Bubble and on real sockets. A test stays on sockets if it is about
+// their buffers, their errors or their names, and no timer of the product can run out in it.
+
 // patience is how long a test waits for what must happen.
-const patience = 20 * time.Second
+const patience = testutil.Patience
+
+// silentHost answers no dial in a Bubble.
+const silentHost = "silent.example"
+
+// useNetwork puts a port on the network of its test, if that runs in a Bubble.
+func useNetwork(t testing.TB, opt *Options) {
+	network := testnet.Of(t)
+	if network == nil {
+		return
+	}
+	if opt.Listen == nil {
+		opt.Listen = func(addr string) (net.Listener, error) { return testnet.Listen(t, addr) }
+	}
+	opt.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+		if hostOf(addr) == silentHost {
+			<-ctx.Done()
+		}
+		return network.Dial(ctx, addr)
+	}
+}
+
+type halfCloser interface{ CloseWrite() error }
 
 // recorder collects what callbacks say, in order, and lets a test wait for it.
 type recorder[T any] struct {
@@ -98,6 +126,7 @@ func newLinkRig(t testing.TB, change func(*LinkOptions)) *linkRig {
 	if change != nil {
 		change(&opt)
 	}
+	useNetwork(t, &opt.Options)
 	r.Links = NewLinks(opt)
 	t.Cleanup(func() { r.Shutdown("the test is over") })
 	return r
@@ -175,7 +204,7 @@ func pair(t testing.TB, leader, learner *linkRig, at quorum.Member) (to, from za
 // rawDial connects without Links.
 func rawDial(t testing.TB, at quorum.Member) net.Conn {
 	t.Helper()
-	c, err := net.Dial("tcp", hostPort(at.Addrs[0].Host, at.Addrs[0].QuorumPort))
+	c, err := testnet.Dialer(t)(t.Context(), hostPort(at.Addrs[0].Host, at.Addrs[0].QuorumPort))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +216,7 @@ func rawDial(t testing.TB, at quorum.Member) net.Conn {
 // rawListen is a port of a server that the test plays.
 func rawListen(t testing.TB) (net.Listener, quorum.Member) {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := testnet.Listen(t, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +226,8 @@ func rawListen(t testing.TB) (net.Listener, quorum.Member) {
 
 func rawAccept(t testing.TB, ln net.Listener) net.Conn {
 	t.Helper()
-	ln.(*net.TCPListener).SetDeadline(time.Now().Add(patience))
+	giveUp := time.AfterFunc(patience, func() { ln.Close() })
+	defer giveUp.Stop()
 	c, err := ln.Accept()
 	if err != nil {
 		t.Fatal(err)
@@ -215,7 +245,7 @@ func closed(t testing.TB, c net.Conn) {
 	}
 }
 
-// noLeak fails the test if goroutines stay.
+// noLeak fails the test if goroutines stay. A Bubble does that by itself.
 func noLeak(t testing.TB) {
 	t.Helper()
 	before := runtime.NumGoroutine()

@@ -17,6 +17,7 @@ import (
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 )
 
@@ -173,72 +174,80 @@ func TestBodiesAreSentInTheirTurn(t *testing.T) {
 }
 
 func TestSnapOfALearnerIsAPacket(t *testing.T) {
-	leader, learner := newLinkRig(t, nil), newLinkRig(t, nil)
-	to, from := pair(t, leader, learner, leader.listen())
-	learner.Send(from, Item{Frame: Encode(&proto.Packet{Type: proto.PacketSnap})}, Item{Frame: Encode(&proto.Packet{Type: proto.PacketPing})})
-	leader.packets(to, 3)
+	testnet.Bubble(t, func(t *testing.T) {
+		leader, learner := newLinkRig(t, nil), newLinkRig(t, nil)
+		to, from := pair(t, leader, learner, leader.listen())
+		learner.Send(from, Item{Frame: Encode(&proto.Packet{Type: proto.PacketSnap})}, Item{Frame: Encode(&proto.Packet{Type: proto.PacketPing})})
+		leader.packets(to, 3)
+	})
 }
 
 func TestABodyThatFailsEndsTheLink(t *testing.T) {
-	leader, learner := newLinkRig(t, nil), newLinkRig(t, nil)
-	to, from := pair(t, leader, learner, leader.listen())
-	leader.Send(to, Item{Body: func(io.Writer) error { return errors.New("the log has a hole") }})
-	leader.down(to, "the log has a hole")
-	learner.down(from, "the peer has closed it")
+	testnet.Bubble(t, func(t *testing.T) {
+		leader, learner := newLinkRig(t, nil), newLinkRig(t, nil)
+		to, from := pair(t, leader, learner, leader.listen())
+		leader.Send(to, Item{Body: func(io.Writer) error { return errors.New("the log has a hole") }})
+		leader.down(to, "the log has a hole")
+		learner.down(from, "the peer has closed it")
+	})
 }
 
 func TestATreeThatCannotBeLoadedEndsTheLink(t *testing.T) {
-	leader, learner := newLinkRig(t, nil), newLinkRig(t, nil)
-	to, from := pair(t, leader, learner, leader.listen())
-	leader.Send(to, Item{Frame: Encode(&proto.Packet{Type: proto.PacketSnap})}, Item{Frame: Frame("no tree")})
-	learner.LoadBody(from, func(r *bufio.Reader) error { return errors.New("no tree at all") })
-	if e := learner.event("loaded", from); e.err == nil {
-		t.Error("Loaded has no error")
-	}
-	learner.down(from, "the tree that follows SNAP: no tree at all")
+	testnet.Bubble(t, func(t *testing.T) {
+		leader, learner := newLinkRig(t, nil), newLinkRig(t, nil)
+		to, from := pair(t, leader, learner, leader.listen())
+		leader.Send(to, Item{Frame: Encode(&proto.Packet{Type: proto.PacketSnap})}, Item{Frame: Frame("no tree")})
+		learner.LoadBody(from, func(r *bufio.Reader) error { return errors.New("no tree at all") })
+		if e := learner.event("loaded", from); e.err == nil {
+			t.Error("Loaded has no error")
+		}
+		learner.down(from, "the tree that follows SNAP: no tree at all")
+	})
 }
 
 func TestLoadedComesForEveryLoadBody(t *testing.T) {
-	ln, at := rawListen(t)
-	learner := newLinkRig(t, nil)
+	testnet.Bubble(t, func(t *testing.T) {
+		ln, at := rawListen(t)
+		learner := newLinkRig(t, nil)
 
-	// Asked for, but no SNAP comes.
-	id := learner.Dial(at, patience)
-	rawAccept(t, ln)
-	learner.event("up", id)
-	if !learner.LoadBody(id, func(*bufio.Reader) error { return nil }) {
-		t.Fatal("LoadBody is refused")
-	}
-	if learner.LoadBody(id, func(*bufio.Reader) error { return nil }) {
-		t.Error("a second LoadBody is taken while one waits")
-	}
-	learner.Close(id, "enough")
-	if e := learner.event("loaded", id); e.err == nil || e.err.Error() != "enough" {
-		t.Errorf("Loaded says %v", e.err)
-	}
-	learner.down(id, "enough")
-	if learner.LoadBody(id, func(*bufio.Reader) error { return nil }) {
-		t.Error("LoadBody is taken after the end")
-	}
+		// Asked for, but no SNAP comes.
+		id := learner.Dial(at, patience)
+		rawAccept(t, ln)
+		learner.event("up", id)
+		if !learner.LoadBody(id, func(*bufio.Reader) error { return nil }) {
+			t.Fatal("LoadBody is refused")
+		}
+		if learner.LoadBody(id, func(*bufio.Reader) error { return nil }) {
+			t.Error("a second LoadBody is taken while one waits")
+		}
+		learner.Close(id, "enough")
+		if e := learner.event("loaded", id); e.err == nil || e.err.Error() != "enough" {
+			t.Errorf("Loaded says %v", e.err)
+		}
+		learner.down(id, "enough")
+		if learner.LoadBody(id, func(*bufio.Reader) error { return nil }) {
+			t.Error("LoadBody is taken after the end")
+		}
 
-	// SNAP has come, and nothing was asked for.
-	id = learner.Dial(at, patience)
-	c := rawAccept(t, ln)
-	c.Write(Encode(&proto.Packet{Type: proto.PacketSnap}))
-	learner.packets(id, 1)
-	learner.Close(id, "enough of that")
-	learner.down(id, "enough of that")
+		// SNAP has come, and nothing was asked for.
+		id = learner.Dial(at, patience)
+		c := rawAccept(t, ln)
+		c.Write(Encode(&proto.Packet{Type: proto.PacketSnap}))
+		learner.packets(id, 1)
+		learner.Close(id, "enough of that")
+		learner.down(id, "enough of that")
 
-	// The tree ends early.
-	id = learner.Dial(at, patience)
-	c = rawAccept(t, ln)
-	c.Write(append(Encode(&proto.Packet{Type: proto.PacketSnap}), "half a tre"...))
-	c.Close()
-	learner.LoadBody(id, func(r *bufio.Reader) error { _, err := io.ReadFull(r, make([]byte, 11)); return err })
-	if e := learner.event("loaded", id); !errors.Is(e.err, io.ErrUnexpectedEOF) {
-		t.Errorf("Loaded says %v", e.err)
-	}
-	learner.down(id, "unexpected EOF")
+		// The tree ends early.
+		id = learner.Dial(at, patience)
+		c = rawAccept(t, ln)
+		c.Write(append(Encode(&proto.Packet{Type: proto.PacketSnap}), "half a tre"...))
+		c.Close()
+		learner.LoadBody(id, func(r *bufio.Reader) error { _, err := io.ReadFull(r, make([]byte, 11)); return err })
+		if e := learner.event("loaded", id); !errors.Is(e.err, io.ErrUnexpectedEOF) {
+			t.Errorf("Loaded says %v", e.err)
+		}
+		learner.down(id, "unexpected EOF")
+	})
 }
 
 func TestMalformedPacketsEndTheLink(t *testing.T) {
@@ -255,7 +264,7 @@ func TestMalformedPacketsEndTheLink(t *testing.T) {
 		n := len(leader.snapshot())
 		raw := rawDial(t, at)
 		raw.Write(append(Encode(&hello), c.frame...))
-		raw.(*net.TCPConn).CloseWrite()
+		raw.(halfCloser).CloseWrite()
 		e, _ := leader.wait(t, "the end", n, func(e linkEvent) bool { return e.what == "down" })
 		if !strings.Contains(e.err.Error(), c.why) || !strings.Contains(e.err.Error(), raw.LocalAddr().String()) {
 			t.Errorf("%q does not name %q and the peer %v", e.err, c.why, raw.LocalAddr())
@@ -265,41 +274,45 @@ func TestMalformedPacketsEndTheLink(t *testing.T) {
 }
 
 func TestStrangersAreRefused(t *testing.T) {
-	leader := newLinkRig(t, func(o *LinkOptions) { o.FirstPacket = 50 * time.Millisecond })
-	at := leader.listen()
-	for name, b := range map[string][]byte{
-		"an ack first":     Encode(&proto.Packet{Type: proto.PacketAck}),
-		"a client":         unhex(t, "0000002d 00000000 0000000000000000 00007530 0000000000000000 00000010 00000000000000000000000000000000 00"),
-		"much data":        Encode(&proto.Packet{Type: proto.PacketFollowerInfo, Data: make([]byte, strangerData+1)}),
-		"a word":           []byte("ruok"), // and then silence
-		"silence":          nil,
-		"half a packet":    Encode(&hello)[:30],
-		"many identities":  Encode(&proto.Packet{Type: proto.PacketFollowerInfo, Auth: make([]proto.ClientInfo, 1000)}),
-		"http":             []byte("GET / HTTP/1.1\r\nHost: here\r\n\r\n"),
-		"a leader's words": Encode(&proto.Packet{Type: proto.PacketLeaderInfo}),
-	} {
-		c := rawDial(t, at)
-		c.Write(b)
-		closed(t, c)
-		if all := leader.snapshot(); len(all) > 0 {
-			t.Errorf("%s: %v", name, all)
+	testnet.Bubble(t, func(t *testing.T) {
+		leader := newLinkRig(t, func(o *LinkOptions) { o.FirstPacket = 50 * time.Millisecond })
+		at := leader.listen()
+		for name, b := range map[string][]byte{
+			"an ack first":     Encode(&proto.Packet{Type: proto.PacketAck}),
+			"a client":         unhex(t, "0000002d 00000000 0000000000000000 00007530 0000000000000000 00000010 00000000000000000000000000000000 00"),
+			"much data":        Encode(&proto.Packet{Type: proto.PacketFollowerInfo, Data: make([]byte, strangerData+1)}),
+			"a word":           []byte("ruok"), // and then silence
+			"silence":          nil,
+			"half a packet":    Encode(&hello)[:30],
+			"many identities":  Encode(&proto.Packet{Type: proto.PacketFollowerInfo, Auth: make([]proto.ClientInfo, 1000)}),
+			"http":             []byte("GET / HTTP/1.1\r\nHost: here\r\n\r\n"),
+			"a leader's words": Encode(&proto.Packet{Type: proto.PacketLeaderInfo}),
+		} {
+			c := rawDial(t, at)
+			c.Write(b)
+			closed(t, c)
+			if all := leader.snapshot(); len(all) > 0 {
+				t.Errorf("%s: %v", name, all)
+			}
 		}
-	}
+	})
 }
 
 func TestAFloodOfStrangersDoesNotKeepLearnersOut(t *testing.T) {
-	leader := newLinkRig(t, func(o *LinkOptions) { o.Strangers = 3 })
-	at := leader.listen()
-	var silent []net.Conn
-	for range 4 {
-		silent = append(silent, rawDial(t, at))
-	}
-	closed(t, silent[0])
-	learner := newLinkRig(t, nil)
-	pair(t, leader, learner, at)
-	closed(t, silent[1])
-	silent[3].Write(Encode(&hello))
-	leader.wait(t, "the last stranger's link", 0, func(e linkEvent) bool { return e.what == "up" && e.link == 2 })
+	testnet.Bubble(t, func(t *testing.T) {
+		leader := newLinkRig(t, func(o *LinkOptions) { o.Strangers = 3 })
+		at := leader.listen()
+		var silent []net.Conn
+		for range 4 {
+			silent = append(silent, rawDial(t, at))
+		}
+		closed(t, silent[0])
+		learner := newLinkRig(t, nil)
+		pair(t, leader, learner, at)
+		closed(t, silent[1])
+		silent[3].Write(Encode(&hello))
+		leader.wait(t, "the last stranger's link", 0, func(e linkEvent) bool { return e.what == "up" && e.link == 2 })
+	})
 }
 
 func TestASlowReaderIsDisconnected(t *testing.T) {
@@ -350,116 +363,127 @@ func TestCloseWhileWriting(t *testing.T) {
 
 // Only a dialled link has a timeout. A learner is silent while it saves a tree.
 func TestSilenceEndsALink(t *testing.T) {
-	leader, learner := newLinkRig(t, func(o *LinkOptions) { o.ReadTimeout = time.Hour }), newLinkRig(t, nil)
-	to, from := pair(t, leader, learner, leader.listen())
-	if d := leader.link(to).timeout; d != 0 {
-		t.Errorf("a learner's link ends after %v of silence", d)
-	}
-	leader.Close(to, "it is silent")
-	learner.down(from, "the peer has closed it")
+	testnet.Bubble(t, func(t *testing.T) {
+		leader, learner := newLinkRig(t, func(o *LinkOptions) { o.ReadTimeout = time.Hour }), newLinkRig(t, nil)
+		to, from := pair(t, leader, learner, leader.listen())
+		if d := leader.link(to).timeout; d != 0 {
+			t.Errorf("a learner's link ends after %v of silence", d)
+		}
+		leader.Close(to, "it is silent")
+		learner.down(from, "the peer has closed it")
 
-	strict := newLinkRig(t, func(o *LinkOptions) { o.ReadTimeout = 30 * time.Millisecond })
-	ln, at := rawListen(t)
-	id := strict.Dial(at, patience)
-	c := rawAccept(t, ln)
-	strict.down(id, "nothing was heard for 30ms")
-	closed(t, c)
+		strict := newLinkRig(t, func(o *LinkOptions) { o.ReadTimeout = 30 * time.Millisecond })
+		ln, at := rawListen(t)
+		id := strict.Dial(at, patience)
+		c := rawAccept(t, ln)
+		strict.down(id, "nothing was heard for 30ms")
+		closed(t, c)
+	})
 }
 
 func TestDialTriesAgainForAWhile(t *testing.T) {
-	ln, at := rawListen(t)
-	ln.Close()
-	learner := newLinkRig(t, nil)
-	began := time.Now()
-	id := learner.Dial(at, patience)
-	learner.down(id, "leader 9: ")
-	if took := time.Since(began); took < 300*time.Millisecond {
-		t.Errorf("given up after %v", took)
-	}
-	if err := learner.event("down", id).err; !strings.Contains(err.Error(), "refused") {
-		t.Errorf("%v does not say what went wrong", err)
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		ln, at := rawListen(t)
+		ln.Close()
+		learner := newLinkRig(t, nil)
+		began := time.Now()
+		id := learner.Dial(at, patience)
+		learner.down(id, "leader 9: ")
+		if took := time.Since(began); took < 500*time.Millisecond || took > 520*time.Millisecond {
+			t.Errorf("given up after %v", took)
+		}
+		if err := learner.event("down", id).err; !strings.Contains(err.Error(), "refused") {
+			t.Errorf("%v does not say what went wrong", err)
+		}
+	})
 }
 
 func TestDialFindsALeaderThatIsLate(t *testing.T) {
-	ln, at := rawListen(t)
-	addr := ln.Addr().String()
-	ln.Close()
-	learner := newLinkRig(t, nil)
-	id := learner.Dial(at, patience)
-	late, err := net.Listen("tcp", addr)
-	if err != nil {
-		t.Skip("another process has taken the port:", err)
-	}
-	defer late.Close()
-	learner.event("up", id)
+	testnet.Bubble(t, func(t *testing.T) {
+		ln, at := rawListen(t)
+		addr := ln.Addr().String()
+		ln.Close()
+		learner := newLinkRig(t, nil)
+		id := learner.Dial(at, patience)
+		time.Sleep(200 * time.Millisecond)
+		late, err := testnet.Listen(t, addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer late.Close()
+		learner.event("up", id)
+	})
 }
 
 // One network is down, and on the other the leader is late, or does not lead.
 func TestDialDoesNotWaitForASilentAddress(t *testing.T) {
-	nameServer(t, 2*patience)
-	ln, at := rawListen(t)
-	addr := ln.Addr().String()
-	ln.Close()
-	at.Addrs = append(at.Addrs, quorum.Addr{Host: "silent.example", QuorumPort: 2888, ElectionPort: 3888})
-	learner := newLinkRig(t, nil)
-	learner.event("down", learner.Dial(at, time.Hour))
-	id := learner.Dial(at, time.Hour)
-	late, err := net.Listen("tcp", addr)
-	if err != nil {
-		t.Skip("another process has taken the port:", err)
-	}
-	defer late.Close()
-	learner.event("up", id)
+	testnet.Bubble(t, func(t *testing.T) {
+		ln, at := rawListen(t)
+		addr := ln.Addr().String()
+		ln.Close()
+		at.Addrs = append(at.Addrs, quorum.Addr{Host: silentHost, QuorumPort: 2888, ElectionPort: 3888})
+		learner := newLinkRig(t, nil)
+		learner.event("down", learner.Dial(at, time.Hour))
+		id := learner.Dial(at, time.Hour)
+		time.Sleep(200 * time.Millisecond)
+		late, err := testnet.Listen(t, addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer late.Close()
+		learner.event("up", id)
+	})
 }
 
 func TestDialIsGivenUp(t *testing.T) {
-	noLeak(t)
-	ln, at := rawListen(t)
-	ln.Close()
-	learner := newLinkRig(t, nil)
-	id := learner.Dial(at, patience)
-	learner.Close(id, "the leader is another")
-	learner.down(id, "the leader is another")
-	id = learner.Dial(quorum.Member{ID: 3}, patience)
-	learner.down(id, "leader 3: no address is known")
-	learner.Dial(at, patience) // is left to Shutdown
+	testnet.Bubble(t, func(t *testing.T) {
+		ln, at := rawListen(t)
+		ln.Close()
+		learner := newLinkRig(t, nil)
+		id := learner.Dial(at, patience)
+		learner.Close(id, "the leader is another")
+		learner.down(id, "the leader is another")
+		id = learner.Dial(quorum.Member{ID: 3}, patience)
+		learner.down(id, "leader 3: no address is known")
+		learner.Dial(at, patience) // is left to Shutdown
+	})
 }
 
 func TestAllAddressesAreTried(t *testing.T) {
-	dead, _ := rawListen(t)
-	ln, _ := rawListen(t)
-	dead.Close()
-	learner := newLinkRig(t, nil)
-	id := learner.Dial(memberAt(dead.Addr(), ln.Addr(), dead.Addr()), patience)
-	rawAccept(t, ln)
-	learner.event("up", id)
-	// Of two that answer one is kept.
-	other, _ := rawListen(t)
-	id = learner.Dial(memberAt(other.Addr(), ln.Addr()), patience)
-	learner.event("up", id)
-	learner.Send(id, Item{Frame: Encode(&hello)})
-	heard := make(chan int, 2)
-	for _, l := range []net.Listener{other, ln} {
-		go func() {
-			l.(*net.TCPListener).SetDeadline(time.Now().Add(patience))
-			c, err := l.Accept()
-			if err != nil {
-				return // it lost before it was asked
-			}
-			defer c.Close()
-			c.SetDeadline(time.Now().Add(patience))
-			n, _ := io.ReadFull(c, make([]byte, len(Encode(&hello))))
-			heard <- n
-		}()
-	}
-	n := <-heard
-	if n == 0 {
-		n = <-heard // the first was the one that lost
-	}
-	if n != len(Encode(&hello)) {
-		t.Errorf("%d bytes were heard", n)
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		dead, _ := rawListen(t)
+		ln, _ := rawListen(t)
+		dead.Close()
+		learner := newLinkRig(t, nil)
+		id := learner.Dial(memberAt(dead.Addr(), ln.Addr(), dead.Addr()), patience)
+		rawAccept(t, ln)
+		learner.event("up", id)
+		// Of two that answer one is kept.
+		other, _ := rawListen(t)
+		id = learner.Dial(memberAt(other.Addr(), ln.Addr()), patience)
+		learner.event("up", id)
+		learner.Send(id, Item{Frame: Encode(&hello)})
+		heard := make(chan int, 2)
+		for _, l := range []net.Listener{other, ln} {
+			go func() {
+				c, err := l.Accept()
+				if err != nil {
+					return // it lost before it was asked
+				}
+				defer c.Close()
+				c.SetDeadline(time.Now().Add(patience))
+				n, _ := io.ReadFull(c, make([]byte, len(Encode(&hello))))
+				heard <- n
+			}()
+		}
+		n := <-heard
+		if n == 0 {
+			n = <-heard // the first was the one that lost
+		}
+		if n != len(Encode(&hello)) {
+			t.Errorf("%d bytes were heard", n)
+		}
+	})
 }
 
 func TestListenSaysWhatIsTaken(t *testing.T) {
@@ -479,17 +503,19 @@ func TestListenSaysWhatIsTaken(t *testing.T) {
 }
 
 func TestStopListeningKeepsLinks(t *testing.T) {
-	leader, learner := newLinkRig(t, nil), newLinkRig(t, nil)
-	at := leader.listen()
-	stranger := rawDial(t, at)
-	to, from := pair(t, leader, learner, at)
-	leader.StopListening()
-	closed(t, stranger)
-	leader.Send(to, Item{Frame: Encode(proposal(1, 1))})
-	learner.packets(from, 1)
-	again := leader.listen()
-	other := newLinkRig(t, nil)
-	pair(t, leader, other, again)
+	testnet.Bubble(t, func(t *testing.T) {
+		leader, learner := newLinkRig(t, nil), newLinkRig(t, nil)
+		at := leader.listen()
+		stranger := rawDial(t, at)
+		to, from := pair(t, leader, learner, at)
+		leader.StopListening()
+		closed(t, stranger)
+		leader.Send(to, Item{Frame: Encode(proposal(1, 1))})
+		learner.packets(from, 1)
+		again := leader.listen()
+		other := newLinkRig(t, nil)
+		pair(t, leader, other, again)
+	})
 }
 
 func TestShutdownEndsEverything(t *testing.T) {
@@ -518,44 +544,47 @@ func TestShutdownEndsEverything(t *testing.T) {
 }
 
 func TestWrapSeesEveryConnection(t *testing.T) {
-	var sides recorder[bool]
-	sides.change.L = &sides.mu
-	wrap := func(o *LinkOptions) {
-		o.Wrap = func(c net.Conn, dialed bool) (net.Conn, error) { sides.add(dialed); return c, nil }
-	}
-	leader, learner := newLinkRig(t, wrap), newLinkRig(t, wrap)
-	pair(t, leader, learner, leader.listen())
-	if got := fmt.Sprint(sides.snapshot()); got != "[true false]" && got != "[false true]" {
-		t.Error(got)
-	}
-	refusing := newLinkRig(t, func(o *LinkOptions) {
-		o.Wrap = func(net.Conn, bool) (net.Conn, error) { return nil, errors.New("no certificate") }
+	testnet.Bubble(t, func(t *testing.T) {
+		var sides recorder[bool]
+		sides.change.L = &sides.mu
+		wrap := func(o *LinkOptions) {
+			o.Wrap = func(c net.Conn, dialed bool) (net.Conn, error) { sides.add(dialed); return c, nil }
+		}
+		leader, learner := newLinkRig(t, wrap), newLinkRig(t, wrap)
+		pair(t, leader, learner, leader.listen())
+		if got := fmt.Sprint(sides.snapshot()); got != "[true false]" && got != "[false true]" {
+			t.Error(got)
+		}
+		refusing := newLinkRig(t, func(o *LinkOptions) {
+			o.Wrap = func(net.Conn, bool) (net.Conn, error) { return nil, errors.New("no certificate") }
+		})
+		at := refusing.listen()
+		closed(t, rawDial(t, at))
+		refusing.down(refusing.Dial(at, patience), "no certificate")
 	})
-	at := refusing.listen()
-	closed(t, rawDial(t, at))
-	refusing.down(refusing.Dial(at, patience), "no certificate")
 }
 
 // A peer that is silent during Wrap holds up neither a dial nor Shutdown.
 func TestASilentPeerInWrap(t *testing.T) {
-	noLeak(t)
-	wrapping := make(chan struct{}, 1)
-	wrap := func(o *LinkOptions) {
-		o.Wrap = func(c net.Conn, _ bool) (net.Conn, error) {
-			wrapping <- struct{}{}
-			secure := tls.Client(c, &tls.Config{ServerName: "leader.example"})
-			return secure, secure.Handshake()
+	testnet.Bubble(t, func(t *testing.T) {
+		wrapping := make(chan struct{}, 1)
+		wrap := func(o *LinkOptions) {
+			o.Wrap = func(c net.Conn, _ bool) (net.Conn, error) {
+				wrapping <- struct{}{}
+				secure := tls.Client(c, &tls.Config{ServerName: "leader.example"})
+				return secure, secure.Handshake()
+			}
 		}
-	}
-	_, at := rawListen(t)
-	learner := newLinkRig(t, wrap)
-	id := learner.Dial(at, time.Hour)
-	<-wrapping
-	go learner.Shutdown("the server ends")
-	learner.down(id, "the server ends")
+		_, at := rawListen(t)
+		learner := newLinkRig(t, wrap)
+		id := learner.Dial(at, time.Hour)
+		<-wrapping
+		go learner.Shutdown("the server ends")
+		learner.down(id, "the server ends")
 
-	learner = newLinkRig(t, wrap)
-	learner.event("down", learner.Dial(at, 100*time.Millisecond))
+		learner = newLinkRig(t, wrap)
+		learner.event("down", learner.Dial(at, 100*time.Millisecond))
+	})
 }
 
 // BenchmarkBroadcast sends proposals to four learners on the loopback.
@@ -591,15 +620,17 @@ func BenchmarkBroadcast(b *testing.B) {
 // A learner tries for longer where RetryDelay says so: one with the default has given
 // up when the leader's port opens.
 func TestRetryDelay(t *testing.T) {
-	ln, at := rawListen(t)
-	ln.Close()
-	usual, patient := newLinkRig(t, nil), newLinkRig(t, func(o *LinkOptions) { o.RetryDelay = patience })
-	tries := patient.Dial(at, patience)
-	usual.down(usual.Dial(at, patience), "refused")
-	ln, err := net.Listen("tcp", ln.Addr().String())
-	if err != nil {
-		t.Skip("another process has the port by now:", err)
-	}
-	defer ln.Close()
-	patient.event("up", tries)
+	testnet.Bubble(t, func(t *testing.T) {
+		ln, at := rawListen(t)
+		ln.Close()
+		usual, patient := newLinkRig(t, nil), newLinkRig(t, func(o *LinkOptions) { o.RetryDelay = patience })
+		tries := patient.Dial(at, patience)
+		usual.down(usual.Dial(at, patience), "refused")
+		ln, err := testnet.Listen(t, ln.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer ln.Close()
+		patient.event("up", tries)
+	})
 }

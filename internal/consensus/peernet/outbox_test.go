@@ -28,7 +28,7 @@ func TestWriteSegments(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	in.SetReadDeadline(time.Now().Add(30 * time.Second))
+	in.SetReadDeadline(time.Now().Add(patience))
 
 	fill := func(c byte, n int) []byte { return bytes.Repeat([]byte{c}, n) }
 	const large = 16 << 20 // more than any socket takes

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/security/sasl"
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 )
 
@@ -118,73 +119,79 @@ func TestSASLExchangeIsBounded(t *testing.T) {
 // CVE-2018-8012: any endpoint could join a quorum. Here a peer goes on although it has not
 // authenticated. Nothing reaches the callbacks, and the server it poses as stays connected.
 func TestNoMessageCountsBeforeSASL(t *testing.T) {
-	dir := newDirectory()
-	secure := func(o *BallotOptions) { o.SASL = digest("right", true) }
-	one, two := newBallotRig(t, dir, 1, secure), newBallotRig(t, dir, 2, secure)
-	two.Send(1, []byte("real"))
-	one.got(2, "real")
-	one.Send(2, []byte("real"))
-	two.got(1, "real")
-	leader := newLinkRig(t, func(o *LinkOptions) { o.SASL = digest("right", true) })
-	at := leader.listen()
-	for name, begin := range map[string]func(net.Conn){
-		"no SASL":            func(net.Conn) {},
-		"a claim of success": func(c net.Conn) { c.Write(token(saslSuccess, "")) },
-		"a wrong password":   func(c net.Conn) { runClient(c, digest("wrong", true).Client(t.Context(), "")) },
-	} {
-		for _, c := range []net.Conn{introduce(t, own(one.Ballots), 2, own(two.Ballots).Addrs...), introduce(t, own(two.Ballots), 1, own(one.Ballots).Addrs...)} {
+	testnet.Bubble(t, func(t *testing.T) {
+		dir := newDirectory()
+		secure := func(o *BallotOptions) { o.SASL = digest("right", true) }
+		one, two := newBallotRig(t, dir, 1, secure), newBallotRig(t, dir, 2, secure)
+		two.Send(1, []byte("real"))
+		one.got(2, "real")
+		one.Send(2, []byte("real"))
+		two.got(1, "real")
+		leader := newLinkRig(t, func(o *LinkOptions) { o.SASL = digest("right", true) })
+		at := leader.listen()
+		for name, begin := range map[string]func(net.Conn){
+			"no SASL":            func(net.Conn) {},
+			"a claim of success": func(c net.Conn) { c.Write(token(saslSuccess, "")) },
+			"a wrong password":   func(c net.Conn) { runClient(c, digest("wrong", true).Client(t.Context(), "")) },
+		} {
+			for _, c := range []net.Conn{introduce(t, own(one.Ballots), 2, own(two.Ballots).Addrs...), introduce(t, own(two.Ballots), 1, own(one.Ballots).Addrs...)} {
+				begin(c)
+				c.Write(ballotFrame([]byte("a vote that must not count")))
+				closed(t, c)
+			}
+			c := rawDial(t, at)
 			begin(c)
-			c.Write(ballotFrame([]byte("a vote that must not count")))
+			c.Write(Encode(&hello))
 			closed(t, c)
+			if len(one.snapshot()) != 2 || len(two.snapshot()) != 2 || len(leader.snapshot()) != 0 {
+				t.Fatalf("%s: %v, %v, %v", name, one.snapshot(), two.snapshot(), leader.snapshot())
+			}
 		}
-		c := rawDial(t, at)
-		begin(c)
-		c.Write(Encode(&hello))
-		closed(t, c)
-		if len(one.snapshot()) != 2 || len(two.snapshot()) != 2 || len(leader.snapshot()) != 0 {
-			t.Fatalf("%s: %v, %v, %v", name, one.snapshot(), two.snapshot(), leader.snapshot())
-		}
-	}
+	})
 }
 
 func TestOptionalSASL(t *testing.T) {
-	one := newBallotRig(t, newDirectory(), 1, func(o *BallotOptions) { o.SASL, o.HandshakeTimeout = digest("", false), time.Second })
-	failed := introduce(t, own(one.Ballots), 2, own(one.Ballots).Addrs...)
-	if runClient(failed, digest("wrong", false).Client(t.Context(), "")) == nil {
-		t.Error("a wrong password is reported as right")
-	}
-	failed.send("after a failure")
-	one.got(2, "after a failure")
+	testnet.Bubble(t, func(t *testing.T) {
+		one := newBallotRig(t, newDirectory(), 1, func(o *BallotOptions) { o.SASL, o.HandshakeTimeout = digest("", false), time.Second })
+		failed := introduce(t, own(one.Ballots), 2, own(one.Ballots).Addrs...)
+		if runClient(failed, digest("wrong", false).Client(t.Context(), "")) == nil {
+			t.Error("a wrong password is reported as right")
+		}
+		failed.send("after a failure")
+		one.got(2, "after a failure")
 
-	silent := introduce(t, own(one.Ballots), 3, own(one.Ballots).Addrs...)
-	one.event("up", 3, 1)
-	silent.send("late")
-	one.got(3, "late")
+		silent := introduce(t, own(one.Ballots), 3, own(one.Ballots).Addrs...)
+		one.event("up", 3, 1)
+		silent.send("late")
+		one.got(3, "late")
+	})
 }
 
 func TestFailuresAreCountedLoggedOnceAndSlowed(t *testing.T) {
-	said, log := newLogged()
-	var failed atomic.Int64
-	leader := newLinkRig(t, func(o *LinkOptions) {
-		o.Logger, o.SASL, o.AuthFailed = log, digest("", true), func() { failed.Add(1) }
-		o.SASL.MaxDelay = time.Second
+	testnet.Bubble(t, func(t *testing.T) {
+		said, log := newLogged()
+		var failed atomic.Int64
+		leader := newLinkRig(t, func(o *LinkOptions) {
+			o.Logger, o.SASL, o.AuthFailed = log, digest("", true), func() { failed.Add(1) }
+			o.SASL.MaxDelay = time.Second
+		})
+		at := leader.listen()
+		for i := range int64(9) {
+			runClient(rawDial(t, at), digest("wrong", true).Client(t.Context(), ""))
+			testutil.Await(t, "the count", func() bool { return failed.Load() == i+1 })
+		}
+		began := time.Now()
+		pair(t, leader, newLinkRig(t, func(o *LinkOptions) { o.SASL = digest("right", true) }), at)
+		if took := time.Since(began); took < 160*time.Millisecond {
+			t.Errorf("the attempt after 9 failures took %v", took)
+		}
+		said.Await(t, "SASL")
+		if lines := said.Lines(); len(lines) != 1 {
+			t.Errorf("logged %q", lines)
+		}
+		rawDial(t, at).Write(bytes.Repeat(token(saslContinue, ""), 2))
+		said.Await(t, "does not wait")
 	})
-	at := leader.listen()
-	for i := range int64(9) {
-		runClient(rawDial(t, at), digest("wrong", true).Client(t.Context(), ""))
-		testutil.Await(t, "the count", func() bool { return failed.Load() == i+1 })
-	}
-	began := time.Now()
-	pair(t, leader, newLinkRig(t, func(o *LinkOptions) { o.SASL = digest("right", true) }), at)
-	if took := time.Since(began); took < 160*time.Millisecond {
-		t.Errorf("the attempt after 9 failures took %v", took)
-	}
-	said.Await(t, "SASL")
-	if lines := said.Lines(); len(lines) != 1 {
-		t.Errorf("logged %q", lines)
-	}
-	rawDial(t, at).Write(bytes.Repeat(token(saslContinue, ""), 2))
-	said.Await(t, "does not wait")
 }
 
 func FuzzReadToken(f *testing.F) {

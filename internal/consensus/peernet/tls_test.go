@@ -16,6 +16,7 @@ import (
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 )
 
@@ -89,31 +90,35 @@ func TestARefusalIsAShortLine(t *testing.T) {
 
 // The lower sid only sends its opening message, but still learns why it gets no connection.
 func TestARejectedCertificateIsLoggedByItsOwner(t *testing.T) {
-	ca, dir := certtest.NewCA(t), newDirectory()
-	said, log := newLogged()
-	newBallotRig(t, dir, 2, func(o *BallotOptions) { o.TLS = onlyTLS(ca, ca.Issue("two")) })
-	one := newBallotRig(t, dir, 1, func(o *BallotOptions) { o.TLS, o.Logger = onlyTLS(ca, certtest.NewCA(t).Issue("one")), log })
-	testutil.Await(t, "a log line", func() bool {
-		one.Send(2, []byte("vote"))
-		return len(said.Lines()) > 0
+	testnet.Bubble(t, func(t *testing.T) {
+		ca, dir := certtest.NewCA(t), newDirectory()
+		said, log := newLogged()
+		newBallotRig(t, dir, 2, func(o *BallotOptions) { o.TLS = onlyTLS(ca, ca.Issue("two")) })
+		one := newBallotRig(t, dir, 1, func(o *BallotOptions) { o.TLS, o.Logger = onlyTLS(ca, certtest.NewCA(t).Issue("one")), log })
+		testutil.Await(t, "a log line", func() bool {
+			one.Send(2, []byte("vote"))
+			return len(said.Lines()) > 0
+		})
+		said.Await(t, "unknown certificate authority")
 	})
-	said.Await(t, "unknown certificate authority")
 }
 
 // A pipe has no buffer, so it stands for a peer that has stopped reading.
 func TestATLSLinkClosesWithoutBlocking(t *testing.T) {
-	p := port{shared: Options{TLS: newTLS(t)}}
-	near, far := net.Pipe()
-	defer far.Close()
-	go tls.Server(far, p.shared.TLS.Server).Handshake()
-	c, err := p.handshake(t.Context(), near, "localhost", patience, func(*opening) error { return nil })
-	if err != nil {
-		t.Fatal(err)
-	}
-	began := time.Now()
-	if err := c.Close(); err != nil || time.Since(began) > 4*time.Second {
-		t.Errorf("Close took %v: %v", time.Since(began), err)
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		p := port{shared: Options{TLS: newTLS(t)}}
+		near, far := net.Pipe()
+		defer far.Close()
+		go tls.Server(far, p.shared.TLS.Server).Handshake()
+		c, err := p.handshake(t.Context(), near, "localhost", patience, func(*opening) error { return nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		if err := c.Close(); err != nil || time.Since(began) > 0 {
+			t.Errorf("Close took %v: %v", time.Since(began), err)
+		}
+	})
 }
 
 // stalls lists handshakes that a peer begins and never ends.
@@ -145,25 +150,27 @@ func TestOneDeadlineCoversAHandshake(t *testing.T) {
 	const limit = 100 * time.Millisecond
 	for name, s := range stalls(t) {
 		t.Run(name, func(t *testing.T) {
-			links := newLinkRig(t, func(o *LinkOptions) { o.Options, o.FirstPacket = s.Options, limit })
-			s.drip(t, rawDial(t, links.listen()))
-			ln, at := rawListen(t)
-			id := links.Dial(at, 3*limit)
-			s.drip(t, rawAccept(t, ln))
-			if err := links.event("down", id).err; !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, context.DeadlineExceeded) {
-				t.Error(err)
-			}
+			testnet.Bubble(t, func(t *testing.T) {
+				links := newLinkRig(t, func(o *LinkOptions) { o.Options, o.FirstPacket = s.Options, limit })
+				s.drip(t, rawDial(t, links.listen()))
+				ln, at := rawListen(t)
+				id := links.Dial(at, 3*limit)
+				s.drip(t, rawAccept(t, ln))
+				if err := links.event("down", id).err; !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, context.DeadlineExceeded) {
+					t.Error(err)
+				}
 
-			dir := newDirectory()
-			dir.set(1, at)
-			two := newBallotRig(t, dir, 2, func(o *BallotOptions) { o.TLS, o.SASL, o.HandshakeTimeout = s.TLS, s.SASL, limit })
-			two.Send(1, []byte("vote"))
-			s.drip(t, rawAccept(t, ln))
-			c := rawDial(t, own(two.Ballots))
-			if s.TLS.Server == nil {
-				c.Write(appendHello(nil, 3, []quorum.Addr{at.Addrs[0]}, false))
-			}
-			s.drip(t, c)
+				dir := newDirectory()
+				dir.set(1, at)
+				two := newBallotRig(t, dir, 2, func(o *BallotOptions) { o.TLS, o.SASL, o.HandshakeTimeout = s.TLS, s.SASL, limit })
+				two.Send(1, []byte("vote"))
+				s.drip(t, rawAccept(t, ln))
+				c := rawDial(t, own(two.Ballots))
+				if s.TLS.Server == nil {
+					c.Write(appendHello(nil, 3, []quorum.Addr{at.Addrs[0]}, false))
+				}
+				s.drip(t, c)
+			})
 		})
 	}
 }
@@ -190,10 +197,12 @@ func TestUnfinishedHandshakesAreBounded(t *testing.T) {
 }
 
 func TestTLSBeginsWithinItsTimeout(t *testing.T) {
-	only := newTLS(t)
-	only.DetectWithin = 10 * time.Millisecond
-	c := rawDial(t, newLinkRig(t, func(o *LinkOptions) { o.TLS = only }).listen())
-	if _, err := c.Read(make([]byte, 1)); err != io.EOF {
-		t.Errorf("a silent connection: %v", err)
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		only := newTLS(t)
+		only.DetectWithin = 10 * time.Millisecond
+		c := rawDial(t, newLinkRig(t, func(o *LinkOptions) { o.TLS = only }).listen())
+		if _, err := c.Read(make([]byte, 1)); err != io.EOF {
+			t.Errorf("a silent connection: %v", err)
+		}
+	})
 }
