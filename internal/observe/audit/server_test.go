@@ -4,6 +4,7 @@ package audit_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -52,16 +53,7 @@ func single(t *testing.T, settings map[string]string) (*zk.Client, *servertest.L
 	if err := s.Start(); err != nil {
 		t.Fatal(err)
 	}
-	return connect(t, s.Addr()), log
-}
-
-func connect(t *testing.T, addr string) *zk.Client {
-	c, err := zk.Connect(t.Context(), addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Detach)
-	return c
+	return servertest.Connect(t, s.Addr()), log
 }
 
 // playRecording sends the requests for which Apache's server 3.9 wrote the events in testdata/apache.txt.
@@ -101,65 +93,78 @@ func playRecording(t *testing.T, c *zk.Client, log *servertest.Log) {
 }
 
 func TestEventsOfASingleServer(t *testing.T) {
-	c, log := single(t, map[string]string{"extendedTypesEnabled": "true"})
-	playRecording(t, c, log)
+	servertest.Bubble(t, func(t *testing.T) {
+		c, log := single(t, map[string]string{"extendedTypesEnabled": "true"})
+		playRecording(t, c, log)
+	})
 }
 
 func TestEventsOfAnEnsemble(t *testing.T) {
-	e, all := ensemble(t, map[string]string{"extendedTypesEnabled": "true"})
-	follower := e.Leader()%3 + 1
-	playRecording(t, connect(t, e.Addr(follower)), all[follower])
-	delete(all, follower)
-	for id, log := range all {
-		if log.Await(t, "OrExpire\tznode=/a/es-"); len(log.Lines()) != 2 {
-			t.Errorf("server %d has more than the end of the ephemeral znodes:\n%s", id, log)
+	servertest.Bubble(t, func(t *testing.T) {
+		e, all := ensemble(t, map[string]string{"extendedTypesEnabled": "true"})
+		follower := e.Leader()%3 + 1
+		playRecording(t, servertest.Connect(t, e.Addr(follower)), all[follower])
+		delete(all, follower)
+		for id, log := range all {
+			if log.Await(t, "OrExpire\tznode=/a/es-"); len(log.Lines()) != 2 {
+				t.Errorf("server %d has more than the end of the ephemeral znodes:\n%s", id, log)
+			}
 		}
-	}
+	})
 }
 
 func TestReconfig(t *testing.T) {
-	e, all := ensemble(t, map[string]string{"reconfigEnabled": "true", "skipACL": "yes"})
-	leader := e.Leader()
-	change := zk.Reconfiguration{Leaving: []string{fmt.Sprint(leader%3 + 1)}, Version: -1}
-	if _, _, err := connect(t, e.Addr(leader)).Reconfig(t.Context(), change); err != nil {
-		t.Fatal(err)
-	}
-	all[leader].Await(t, "operation=reconfig\tznode=/zookeeper/config\tresult=success")
+	servertest.Bubble(t, func(t *testing.T) {
+		e, all := ensemble(t, map[string]string{"reconfigEnabled": "true", "skipACL": "yes"})
+		leader := e.Leader()
+		change := zk.Reconfiguration{Leaving: []string{fmt.Sprint(leader%3 + 1)}, Version: -1}
+		if _, _, err := servertest.Connect(t, e.Addr(leader)).Reconfig(t.Context(), change); err != nil {
+			t.Fatal(err)
+		}
+		all[leader].Await(t, "operation=reconfig\tznode=/zookeeper/config\tresult=success")
+	})
 }
 
 func TestRefusalWithoutATransaction(t *testing.T) {
-	e, all := ensemble(t, map[string]string{"enableEagerACLCheck": "true", "localSessionsEnabled": "true"})
-	follower := e.Leader()%3 + 1
-	c := connect(t, e.Addr(follower))
-	c.Create(t.Context(), "/a", nil, readOnly, 0)
-	c.Set(t.Context(), "/a", nil, -1)
-	c.Create(t.Context(), "/b", nil, open, zk.Ephemeral)
-	if log := all[follower]; len(log.Lines("znode=/", "result=failure")) != 2 {
-		t.Error(log)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		e, all := ensemble(t, map[string]string{"enableEagerACLCheck": "true", "localSessionsEnabled": "true"})
+		follower := e.Leader()%3 + 1
+		c := servertest.Connect(t, e.Addr(follower))
+		c.Create(t.Context(), "/a", nil, readOnly, 0)
+		c.Set(t.Context(), "/a", nil, -1)
+		c.Create(t.Context(), "/b", nil, open, zk.Ephemeral)
+		if log := all[follower]; len(log.Lines("znode=/", "result=failure")) != 2 {
+			t.Error(log)
+		}
+	})
 }
 
 // A client cannot avoid the log by leaving a follower before its write is committed.
 func TestClientLeavesEarly(t *testing.T) {
-	e, all := ensemble(t, map[string]string{"flushDelay": "500", "maxWriteQueuePollTime": "500"})
-	follower := e.Leader()%3 + 1
-	servertest.Await(t, "a write that is in flight when its client leaves", func() bool {
-		c := connect(t, e.Addr(follower))
-		defer c.Detach()
+	servertest.Bubble(t, func(t *testing.T) {
+		e, all := ensemble(t, map[string]string{"flushDelay": "500", "maxWriteQueuePollTime": "500"})
+		follower := e.Leader()%3 + 1
+		c := servertest.Connect(t, e.Addr(follower))
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 		defer cancel()
-		c.Multi(ctx, zk.SetOp("/", nil, -1))
-		return len(all[follower].Lines("ip=127.0.0.1\toperation=setData\tznode=/\tresult=invoked")) > 0
+		_, err := c.Multi(ctx, zk.SetOp("/", nil, -1))
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("the write is not in flight when its client leaves: %v", err)
+		}
+		c.Detach()
+		all[follower].Await(t, "ip=127.0.0.1\toperation=setData\tznode=/\tresult=invoked")
 	})
 }
 
 func TestClientsCannotForgeAuditEvents(t *testing.T) {
-	c, log := single(t, nil)
-	c.AddAuth(t.Context(), "digest", []byte("eve\tip=elsewhere:secret"))
-	c.SetACL(t.Context(), "/", []zk.ACL{{Perms: proto.PermRead, Scheme: "digest", ID: "a\nb:hash"}, open[0]}, -1)
-	want := `INFO session=0x|user=eve\u0009ip=elsewhere,127.0.0.1|ip=127.0.0.1|operation=setAcl|znode=/|` +
-		`acl=digest:a\u000ab:x:rworld:anyone:cdrwa|result=success` + "\n"
-	if got := strings.ReplaceAll(masked(log.String()), "\t", "|"); got != want {
-		t.Errorf("got\n%swant\n%s", got, want)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		c, log := single(t, nil)
+		c.AddAuth(t.Context(), "digest", []byte("eve\tip=elsewhere:secret"))
+		c.SetACL(t.Context(), "/", []zk.ACL{{Perms: proto.PermRead, Scheme: "digest", ID: "a\nb:hash"}, open[0]}, -1)
+		want := `INFO session=0x|user=eve\u0009ip=elsewhere,127.0.0.1|ip=127.0.0.1|operation=setAcl|znode=/|` +
+			`acl=digest:a\u000ab:x:rworld:anyone:cdrwa|result=success` + "\n"
+		if got := strings.ReplaceAll(masked(log.String()), "\t", "|"); got != want {
+			t.Errorf("got\n%swant\n%s", got, want)
+		}
+	})
 }

@@ -128,69 +128,69 @@ func checkRole(t *testing.T, role string, s *servertest.Server) {
 
 // use gives s a session with ephemeral znodes and a watch.
 func use(t testing.TB, s *servertest.Server, writes int) *zk.Client {
-	c, err := zk.Connect(t.Context(), s.Addr())
-	must(t, err)
-	t.Cleanup(func() { c.Close() })
+	c := servertest.Connect(t, s.Addr())
 	for i := range writes {
-		_, err = c.Create(t.Context(), fmt.Sprintf("/app%d-%d", s.ID, i), nil, zk.OpenACL, zk.Ephemeral)
+		_, err := c.Create(t.Context(), fmt.Sprintf("/app%d-%d", s.ID, i), nil, zk.OpenACL, zk.Ephemeral)
 		must(t, err)
 	}
-	_, _, _, err = c.ExistsWatch(t.Context(), "/nope")
+	_, _, _, err := c.ExistsWatch(t.Context(), "/nope")
 	must(t, err)
 	return c
 }
 
 func TestEveryRoleAsRecorded(t *testing.T) {
-	t.Parallel()
-	opt := servertest.Options{Settings: map[string]string{"forceSync": "no"}}
-	single := servertest.Start(t, opt)
-	use(t, single, 128)
-	checkRole(t, "standalone", single)
+	servertest.Bubble(t, func(t *testing.T) {
+		opt := servertest.Options{Settings: map[string]string{"forceSync": "no"}}
+		single := servertest.Start(t, opt)
+		use(t, single, 128)
+		checkRole(t, "standalone", single)
 
-	e := servertest.NewEnsemble(t, "pppo", opt)
-	e.Start(1)
-	checkRole(t, "notserving", e.Server(1))
-	e.Server(2).JVMFlags = "-Dreadonlymode.enabled=true"
-	e.Start(2, 3, 4)
-	leader := e.Server(e.Leader())
-	for role, s := range map[string]*servertest.Server{"leader": leader, "follower": e.Server(leader.ID%3 + 1), "observer": e.Server(4)} {
-		c := use(t, s, 128)
-		checkRole(t, role, s)
-		has(t, run(s, "leader"), fmt.Sprintf(`"leader_id" : %d,`, leader.ID), `"leader_ip" : "127.0.0.1"`)
-		must(t, c.Close())
-	}
-	servertest.Await(t, "the same digests", func() bool { return ask(t, e.Addr(4), "hash") == ask(t, leader.Addr(), "hash") })
-	has(t, ask(t, leader.Addr(), "hash"), "^100000080: [1-9].*\n100000100: .*\n100000180: .*\n$")
-	has(t, run(leader, "observers"), `"sid" : 4,`, `"requests" : 13\d,`, `"packets_sent" : [3-9]\d\d,`, `"last_zxid" : 42949\d{5}\n`)
-	run(leader, "orst")
-	has(t, run(leader, "observers"), `"requests" : 0,`, `"packets_sent" : \d,`, `"packets_received" : \d,`, `"queued_packets" : \d,`)
-	run(leader, "srst")
-	has(t, ask(t, leader.Addr(), "srvr"), "Proposal sizes last/min/max: -1/-1/-1\n")
+		e := servertest.NewEnsemble(t, "pppo", opt)
+		e.Start(1)
+		checkRole(t, "notserving", e.Server(1))
+		e.Server(2).JVMFlags = "-Dreadonlymode.enabled=true"
+		e.Start(2, 3, 4)
+		leader := e.Server(e.Leader())
+		for role, s := range map[string]*servertest.Server{"leader": leader, "follower": e.Server(leader.ID%3 + 1), "observer": e.Server(4)} {
+			c := use(t, s, 128)
+			checkRole(t, role, s)
+			has(t, run(s, "leader"), fmt.Sprintf(`"leader_id" : %d,`, leader.ID), `"leader_ip" : "127.0.0.1"`)
+			must(t, c.Close())
+		}
+		servertest.Await(t, "the same digests", func() bool { return ask(t, e.Addr(4), "hash") == ask(t, leader.Addr(), "hash") })
+		has(t, ask(t, leader.Addr(), "hash"), "^100000080: [1-9].*\n100000100: .*\n100000180: .*\n$")
+		has(t, run(leader, "observers"), `"sid" : 4,`, `"requests" : 13\d,`, `"packets_sent" : [3-9]\d\d,`, `"last_zxid" : 42949\d{5}\n`)
+		run(leader, "orst")
+		has(t, run(leader, "observers"), `"requests" : 0,`, `"packets_sent" : \d,`, `"packets_received" : \d,`, `"queued_packets" : \d,`)
+		run(leader, "srst")
+		has(t, ask(t, leader.Addr(), "srvr"), "Proposal sizes last/min/max: -1/-1/-1\n")
 
-	// The leader ends last. Otherwise server 2 may win an election and wait initLimit for its voter.
-	order := []int{4, 1, 3}
-	if leader.ID == 1 {
-		order = []int{4, 3, 1}
-	}
-	for _, id := range order {
-		e.Kill(id)
-	}
-	servertest.Await(t, "read-only mode", func() bool { return ask(t, e.Addr(2), "isro") == "ro" })
-	checkRole(t, "readonly", e.Server(2))
-	has(t, ask(t, e.Addr(2), "redy"), "^not ready: it is not in sync with a leader")
+		// The leader ends last. Otherwise server 2 may win an election and wait initLimit for its voter.
+		order := []int{4, 1, 3}
+		if leader.ID == 1 {
+			order = []int{4, 3, 1}
+		}
+		for _, id := range order {
+			e.Kill(id)
+		}
+		servertest.Await(t, "read-only mode", func() bool { return ask(t, e.Addr(2), "isro") == "ro" })
+		checkRole(t, "readonly", e.Server(2))
+		has(t, ask(t, e.Addr(2), "redy"), "^not ready: it is not in sync with a leader")
+	})
 }
 
 // Apache's 3.9.5 shows these zxids before the first write. Tools read the leader's epoch from them.
 func TestZxidOfNewLeader(t *testing.T) {
-	t.Parallel()
-	e := servertest.NewEnsemble(t, "p", servertest.Options{Settings: map[string]string{"standaloneEnabled": "false"}})
-	for _, zxid := range []int64{0x100000000, 0x200000000} {
-		e.Start()
-		s := e.Server(e.Leader())
-		has(t, ask(t, s.Addr(), "srvr"), fmt.Sprintf("Zxid: %#x\n", zxid))
-		has(t, run(s, "zabstate"), fmt.Sprintf(`"last_zxid" : "%#x"`, zxid))
-		must(t, use(t, s, 1).Close())
-		has(t, ask(t, s.Addr(), "srvr"), fmt.Sprintf("Zxid: %#x\n", zxid+3))
-		e.Stop(1)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "p", servertest.Options{Settings: map[string]string{"standaloneEnabled": "false"}})
+		for _, zxid := range []int64{0x100000000, 0x200000000} {
+			e.Start()
+			s := e.Server(e.Leader())
+			has(t, ask(t, s.Addr(), "srvr"), fmt.Sprintf("Zxid: %#x\n", zxid))
+			has(t, run(s, "zabstate"), fmt.Sprintf(`"last_zxid" : "%#x"`, zxid))
+			must(t, use(t, s, 1).Close())
+			has(t, ask(t, s.Addr(), "srvr"), fmt.Sprintf("Zxid: %#x\n", zxid+3))
+			e.Stop(1)
+		}
+	})
 }
