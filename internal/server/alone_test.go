@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paddock/internal/test/servertest"
 )
 
 // What a server acknowledged while it served alone is not thrown away when others,
@@ -17,7 +19,7 @@ func TestDataOfAServerAloneStay(t *testing.T) {
 		name   string
 		writes int // of the others, before it comes
 	}{{"empty ensemble", 0}, {"ensemble with data", 3}} {
-		t.Run(tc.name, func(t *testing.T) {
+		runInBubble(t, tc.name, func(t *testing.T) {
 			c := newCluster(t, "ppp", "")
 			paths := c.servedAlone()
 
@@ -32,56 +34,61 @@ func TestDataOfAServerAloneStay(t *testing.T) {
 // Three servers with copies of what one had when it served alone are an ensemble
 // like any other, though one comes late or is sent the whole tree.
 func TestCopiesOfAServerAlone(t *testing.T) {
-	c := newCluster(t, "ppp", "forceSnapshotSync=true")
-	paths := c.servedAlone()
-	for _, sid := range []int{2, 3} {
-		c.must(os.CopyFS(filepath.Join(c.data(sid), "version-2"), os.DirFS(filepath.Join(c.data(1), "version-2"))))
-	}
-	c.Start(2, 3)
-	c.Leader()
-	paths = append(paths, c.fill(c.connect(2), "later", 3)...)
-	c.Start(1)
-	c.Leader()
-	c.has(1, paths...)
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newClusterWithFiles(t, "ppp", "forceSnapshotSync=true")
+		paths := c.servedAlone()
+		for _, sid := range []int{2, 3} {
+			c.must(os.CopyFS(filepath.Join(c.data(sid), "version-2"), os.DirFS(filepath.Join(c.data(1), "version-2"))))
+		}
+		c.Start(2, 3)
+		c.Leader()
+		paths = append(paths, c.fill(c.connect(2), "later", 3)...)
+		c.Start(1)
+		c.Leader()
+		c.has(1, paths...)
+	})
 }
 
 // Two of three have lost their disks and are started first: the last one does not
 // let them have its data removed.
 func TestDataOfTheLastServerStay(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, "ppp", "")
-	var paths []string
-	for i := range 3 { // elections
-		c.Start()
-		c.Leader()
-		paths = append(paths, c.fill(c.connect(1), fmt.Sprint("before-", i), 2)...)
-		c.agree()
-		for sid := 1; sid <= 3; sid++ {
-			c.Kill(sid)
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "ppp", "")
+		var paths []string
+		for i := range 3 { // elections
+			c.Start()
+			c.Leader()
+			paths = append(paths, c.fill(c.connect(1), fmt.Sprint("before-", i), 2)...)
+			c.agree()
+			for sid := 1; sid <= 3; sid++ {
+				c.Kill(sid)
+			}
 		}
-	}
-	c.wipe(2)
-	c.wipe(3)
-	c.Start(2, 3)
-	c.Leader()
-	c.refuses("began with an empty tree", paths)
+		c.wipe(2)
+		c.wipe(3)
+		c.Start(2, 3)
+		c.Leader()
+		c.refuses("began with an empty tree", paths)
+	})
 }
 
 // A member that is started without the others' lines says what becomes of its writes;
 // a server that never was one does not.
 func TestMemberServesAlone(t *testing.T) {
-	const warning = "was a member of an ensemble"
-	c := newCluster(t, "ppp", "")
-	c.servedAlone()
-	if text := c.Server(1).Log.String(); strings.Contains(text, warning) {
-		t.Error(text)
-	}
-	c.Start()
-	c.Leader()
-	c.Stop(1)
-	c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
-	c.servedAlone()
-	c.said(1, warning)
+	servertest.Bubble(t, func(t *testing.T) {
+		const warning = "was a member of an ensemble"
+		c := newCluster(t, "ppp", "")
+		c.servedAlone()
+		if text := c.Server(1).Log.String(); strings.Contains(text, warning) {
+			t.Error(text)
+		}
+		c.Start()
+		c.Leader()
+		c.Stop(1)
+		c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
+		c.servedAlone()
+		c.said(1, warning)
+	})
 }
 
 // servedAlone returns what server 1 has from before it was one of three.

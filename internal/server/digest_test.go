@@ -7,19 +7,17 @@ import (
 	"encoding/binary"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
 	"paddock/internal/request/pipeline"
-	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/servertest"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"
@@ -27,8 +25,7 @@ import (
 
 // newDigestCluster returns a stopped ensemble whose members have the same history, with /good in it.
 func newDigestCluster(t *testing.T, roles, extra string) *cluster {
-	t.Parallel()
-	c := newCluster(t, roles, "4lw.commands.whitelist=*\n"+extra)
+	c := newClusterWithFiles(t, roles, "4lw.commands.whitelist=*\n"+extra)
 	c.Start()
 	c.create(c.connect(c.Leader()), "/good")
 	c.agree()
@@ -79,7 +76,7 @@ func (c *cluster) wantShut(sid int, problem string) {
 	c.await(fmt.Sprintf("server %d to say %q", sid, problem), func() bool {
 		return strings.Contains(fmt.Sprint(s.Local().Admin().Ready()), problem)
 	})
-	mntr := process.Word(s.Addr(), "mntr")
+	mntr := wordOn(mustDial(c.t, s.Addr()), "mntr")
 	if s.Mode() != "" || !strings.Contains(mntr, "zk_server_state\tdiverged\n") || !strings.Contains(mntr, "zk_paddock_tree_differs\t1\n") {
 		c.t.Errorf("the mode is %q, and mntr says %.200s", s.Mode(), mntr)
 	}
@@ -90,11 +87,9 @@ func (c *cluster) wantShut(sid int, problem string) {
 
 // admits reports whether a server answers a handshake.
 func (c *cluster) admits(sid int) bool {
-	conn, err := net.Dial("tcp", c.Addr(sid))
-	c.must(err)
+	conn := mustDial(c.t, c.Addr(sid))
 	defer conn.Close()
 	hello := jute.Marshal(&proto.ConnectRequest{TimeOut: 5000, Passwd: make([]byte, 16)})
-	conn.SetDeadline(time.Now().Add(patience))
 	conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(hello))), hello...))
 	n, _ := conn.Read(make([]byte, 1))
 	return n > 0
@@ -124,70 +119,74 @@ func (c *cluster) keptDirs(sid int) []string {
 
 // No transaction follows the synchronisation, and the member has the highest id.
 func TestDivergedMemberCopiesOnce(t *testing.T) {
-	c := newDigestCluster(t, "ppp", "")
-	c.Start(1, 2)
-	c.Leader()
-	c.spoil(3, "/stray")
-	c.Start(3)
-	c.wantCopy(3, "/stray")
-	if dirs := c.keptDirs(3); len(dirs) != 1 || len(c.keptDirs(1))+len(c.keptDirs(2)) > 0 {
-		t.Errorf("kept: %q, %q, %q", c.keptDirs(1), c.keptDirs(2), dirs)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newDigestCluster(t, "ppp", "")
+		c.Start(1, 2)
+		c.Leader()
+		c.spoil(3, "/stray")
+		c.Start(3)
+		c.wantCopy(3, "/stray")
+		if dirs := c.keptDirs(3); len(dirs) != 1 || len(c.keptDirs(1))+len(c.keptDirs(2)) > 0 {
+			t.Errorf("kept: %q, %q, %q", c.keptDirs(1), c.keptDirs(2), dirs)
+		}
 
-	client := c.connect(3)
-	plant(c.Server(3).Local().Tree(), "/again")
-	c.create(c.connect(1), "/more")
-	c.wantShut(3, "stays out")
-	c.await("its client to be disconnected", func() (gone bool) {
-		gone = true
-		c.Server(3).Local().EachClient(func(cl *pipeline.Client) { gone = gone && cl.Session() == nil })
-		return gone
+		client := c.connect(3)
+		plant(c.Server(3).Local().Tree(), "/again")
+		c.create(c.connect(1), "/more")
+		c.wantShut(3, "stays out")
+		c.await("its client to be disconnected", func() (gone bool) {
+			gone = true
+			c.Server(3).Local().EachClient(func(cl *pipeline.Client) { gone = gone && cl.Session() == nil })
+			return gone
+		})
+		client.Detach()
+
+		// It is no candidate after a restart, though it is as far as any.
+		c.Kill(3)
+		c.spoil(3, "/again")
+		c.Kill(1)
+		c.Kill(2)
+		ledBefore := len(c.Server(3).Log.Lines("Peer state changed: leading"))
+		c.Start(3, 1, 2)
+		c.create(c.connect(1, 2), "/last")
+		c.wantShut(3, "stays out")
+		if dirs, led := c.keptDirs(3), c.Server(3).Log.Lines("Peer state changed: leading"); len(dirs) != 1 || len(led) > ledBefore {
+			t.Errorf("kept: %q; it has led: %q", dirs, led[ledBefore:])
+		}
+
+		c.Kill(3)
+		c.wipe(3)
+		c.Start(3)
+		c.has(3, "/good", "/more")
 	})
-	client.Detach()
-
-	// It is no candidate after a restart, though it is as far as any.
-	c.Kill(3)
-	c.spoil(3, "/again")
-	c.Kill(1)
-	c.Kill(2)
-	ledBefore := len(c.Server(3).Log.Lines("Peer state changed: leading"))
-	c.Start(3, 1, 2)
-	c.create(c.connect(1, 2), "/last")
-	c.wantShut(3, "stays out")
-	if dirs, led := c.keptDirs(3), c.Server(3).Log.Lines("Peer state changed: leading"); len(dirs) != 1 || len(led) > ledBefore {
-		t.Errorf("kept: %q; it has led: %q", dirs, led[ledBefore:])
-	}
-
-	c.Kill(3)
-	c.wipe(3)
-	c.Start(3)
-	c.has(3, "/good", "/more")
 }
 
 // One against one, nobody knows who is right. The member still makes the leader's quorum.
 func TestDivergedMemberWaitsForAQuorum(t *testing.T) {
-	c := newDigestCluster(t, "ppp", "")
-	c.Start()
-	leader := c.Leader()
-	odd, absent := leader%3+1, (leader+1)%3+1
-	c.Kill(absent)
-	plant(c.Server(odd).Local().Tree(), "/stray")
-	c.create(c.connect(leader), "/one")
-	c.wantShut(odd, "no quorum says")
-	c.create(c.connect(leader), "/two")
-	if dirs := c.keptDirs(odd); len(dirs) > 0 || !c.holds(odd, "/stray") {
-		t.Errorf("it has copied the tree: %q", dirs)
-	}
-	c.Start(absent)
-	c.wantCopy(odd, "/stray")
-	c.Kill(odd)
-	c.Start(odd)
-	c.has(odd, "/good", "/one", "/two")
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newDigestCluster(t, "ppp", "")
+		c.Start()
+		leader := c.Leader()
+		odd, absent := leader%3+1, (leader+1)%3+1
+		c.Kill(absent)
+		plant(c.Server(odd).Local().Tree(), "/stray")
+		c.create(c.connect(leader), "/one")
+		c.wantShut(odd, "no quorum says")
+		c.create(c.connect(leader), "/two")
+		if dirs := c.keptDirs(odd); len(dirs) > 0 || !c.holds(odd, "/stray") {
+			t.Errorf("it has copied the tree: %q", dirs)
+		}
+		c.Start(absent)
+		c.wantCopy(odd, "/stray")
+		c.Kill(odd)
+		c.Start(odd)
+		c.has(odd, "/good", "/one", "/two")
+	})
 }
 
 func TestDivergedLeaderStepsDown(t *testing.T) {
 	for name, atStart := range map[string]bool{"in its files": true, "while it leads": false} {
-		t.Run(name, func(t *testing.T) {
+		runInBubble(t, name, func(t *testing.T) {
 			c := newDigestCluster(t, "ppp", "")
 			odd := 3
 			if atStart {
@@ -213,60 +212,68 @@ func TestDivergedLeaderStepsDown(t *testing.T) {
 
 // No two trees are alike. Each leader is a suspect once, and then one stays.
 func TestThreeTreesLeaveALeader(t *testing.T) {
-	c := newDigestCluster(t, "ppp", "")
-	for sid := 1; sid <= 3; sid++ {
-		c.spoil(sid, fmt.Sprint("/stray", sid))
-	}
-	c.Start()
-	c.await("a leader that stays", func() bool {
-		leaders, excused := 0, 0
-		for _, s := range c.Servers {
-			switch h := s.Local().Health(); {
-			case h.Serving && h.Mode == "leader" && len(s.Log.Lines("gave up the lead")) > 0:
-				leaders++
-			case h.Shut && h.Verdict.Excused:
-				excused++
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newDigestCluster(t, "ppp", "")
+		for sid := 1; sid <= 3; sid++ {
+			c.spoil(sid, fmt.Sprint("/stray", sid))
+		}
+		c.Start()
+		c.await("a leader that stays", func() bool {
+			leaders, excused := 0, 0
+			for _, s := range c.Servers {
+				switch h := s.Local().Health(); {
+				case h.Serving && h.Mode == "leader" && len(s.Log.Lines("gave up the lead")) > 0:
+					leaders++
+				case h.Shut && h.Verdict.Excused:
+					excused++
+				}
+			}
+			return leaders == 1 && excused == 2
+		})
+		c.create(c.connect(), "/one")
+		for sid := 1; sid <= 3; sid++ {
+			if !c.holds(sid, fmt.Sprint("/stray", sid)) {
+				t.Errorf("server %d has copied a tree", sid)
 			}
 		}
-		return leaders == 1 && excused == 2
 	})
-	c.create(c.connect(), "/one")
-	for sid := 1; sid <= 3; sid++ {
-		if !c.holds(sid, fmt.Sprint("/stray", sid)) {
-			t.Errorf("server %d has copied a tree", sid)
-		}
-	}
 }
 
 func TestDivergedObserverCopies(t *testing.T) {
-	c := newDigestCluster(t, "ppo", "")
-	c.spoil(3, "/stray")
-	c.Start()
-	c.create(c.connect(1), "/one")
-	c.wantCopy(3, "/stray")
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newDigestCluster(t, "ppo", "")
+		c.spoil(3, "/stray")
+		c.Start()
+		c.create(c.connect(1), "/one")
+		c.wantCopy(3, "/stray")
+	})
 }
 
 // The switch also frees a member that was out.
 func TestDigestSwitchOnlyWarns(t *testing.T) {
-	c := newDigestCluster(t, "ppp", "digest.enforce=false")
-	c.Start(2, 3)
-	c.Leader()
-	c.spoil(1, "/stray")
-	note := filepath.Join(c.data(1), "version-2", ".paddock.digest")
-	c.must(os.WriteFile(note, []byte(`{"epoch":1,"differs":true,"outvoted":true}`), 0o644))
-	c.Start(1)
-	c.said(1, "the tree differs from the leader's")
-	c.has(1, "/good", "/stray")
-	c.must(c.Server(1).Local().Admin().Ready())
-	c.await("the note to go", func() bool { _, err := os.Stat(note); return err != nil })
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newDigestCluster(t, "ppp", "digest.enforce=false")
+		c.Start(2, 3)
+		c.Leader()
+		c.spoil(1, "/stray")
+		note := filepath.Join(c.data(1), "version-2", ".paddock.digest")
+		c.must(os.WriteFile(note, []byte(`{"epoch":1,"differs":true,"outvoted":true}`), 0o644))
+		c.Start(1)
+		c.said(1, "the tree differs from the leader's")
+		c.has(1, "/good", "/stray")
+		c.must(c.Server(1).Local().Admin().Ready())
+		c.await("the note to go", func() bool { _, err := os.Stat(note); return err != nil })
+	})
 }
 
 func TestDamagedDigestNotesStopNobody(t *testing.T) {
-	c := newDigestCluster(t, "ppp", "")
-	for sid := 1; sid <= 3; sid++ {
-		c.must(os.WriteFile(filepath.Join(c.data(sid), "version-2", ".paddock.digest"), []byte("{"), 0o644))
-	}
-	c.Start()
-	c.create(c.connect(), "/one")
-	c.Leader()
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newDigestCluster(t, "ppp", "")
+		for sid := 1; sid <= 3; sid++ {
+			c.must(os.WriteFile(filepath.Join(c.data(sid), "version-2", ".paddock.digest"), []byte("{"), 0o644))
+		}
+		c.Start()
+		c.create(c.connect(), "/one")
+		c.Leader()
+	})
 }

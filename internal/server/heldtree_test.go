@@ -8,19 +8,40 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 // A tree that is locked, as by a read that takes long, costs its server neither the
 // lead nor its leader: pings, votes and acks go on, and writes when it is free again.
+//
+// This test runs on real time, so its limits are long. It waits until the other server has
+// heard of the locked one well after the lock was taken.
 func TestALockedTreeCostsNoLink(t *testing.T) {
+	t.Parallel()
+	const tick = 250 * time.Millisecond
+	lockTrees(t, "pp", "tickTime=250", func(c *cluster, at int) {
+		locked, other := time.Now(), c.Server(3-at).Local().Driver()
+		c.await("a sign of life", func() bool { return time.Since(locked) > 3*tick && other.Behind(tick) == nil })
+	})
+}
+
+// Here the lock outlasts syncLimit, and the silence after which quick failover suspects a leader.
+func TestTimedLockedTreeOutlastsTheLimits(t *testing.T) {
+	testutil.Timed(t)
+	lockTrees(t, "ppp", "tickTime=250\nsyncLimit=8\nquickFailover=true", func(*cluster, int) { time.Sleep(10 * 250 * time.Millisecond) })
+}
+
+// lockTrees locks the tree of a leader, and that of a follower, while clients write and hold runs.
+func lockTrees(t *testing.T, roles, extra string, hold func(c *cluster, at int)) {
 	for _, role := range []string{"leader", "follower"} {
 		t.Run(role, func(t *testing.T) {
 			t.Parallel()
-			c := newCluster(t, "ppp", "")
+			c := newClusterOnRealTime(t, roles, extra)
 			c.Start()
 			at := c.Leader()
 			if role == "follower" {
-				at = at%3 + 1
+				at = at%len(roles) + 1
 			}
 			epoch := c.Server(at).Local().Health().Epoch
 			changes := func() (n int) {
@@ -32,7 +53,7 @@ func TestALockedTreeCostsNoLink(t *testing.T) {
 			before := changes()
 
 			var writers sync.WaitGroup
-			for sid := 1; sid <= 3; sid++ {
+			for sid := 1; sid <= len(roles); sid++ {
 				cl := c.connect(sid)
 				c.create(cl, fmt.Sprintf("/from%d", sid))
 				writers.Go(func() {
@@ -41,9 +62,10 @@ func TestALockedTreeCostsNoLink(t *testing.T) {
 					}
 				})
 			}
-			tree := c.Server(at).Local().Tree().Write(nil)
-			time.Sleep(10 * 250 * time.Millisecond) // ticks; after 8 a silent server is given up
-			tree.Close()
+			func() {
+				defer c.Server(at).Local().Tree().Write(nil).Close()
+				hold(c, at)
+			}()
 			writers.Wait()
 
 			if now := c.Server(c.Leader()).Local().Health().Epoch; now != epoch {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"paddock/internal/test/consistency"
+	"paddock/internal/test/servertest"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -29,11 +30,10 @@ func (c *cluster) discover(sid int) (conn *consistency.Conn, offered bool) {
 	var f consistency.Frame
 	c.await(fmt.Sprint("a discovery at server ", sid), func() bool {
 		var err error
-		if conn, err = consistency.Dial(c.Addr(sid), proto.ConnectRequest{TimeOut: 60000}); err != nil {
+		conn, err = consistency.Open(mustDial(c.t, c.Addr(sid)), proto.ConnectRequest{TimeOut: 60000})
+		if err != nil {
 			return false
 		}
-		opened := conn
-		c.t.Cleanup(func() { opened.Close() })
 		f, err = conn.Call(proto.OpGetData, &proto.PathWatch{Path: proto.FeaturesPath})
 		return err == nil
 	})
@@ -85,13 +85,11 @@ func (c *cluster) closed(conn *consistency.Conn) {
 // Every kind of member serves the operations. Neither a new leader nor a voter that is down ends
 // the offer, even if the new leader has never heard that voter.
 func TestKeeperOnEveryMember(t *testing.T) {
-	t.Parallel()
 	for name, build := range map[string]func(*testing.T) *cluster{
 		"observer of the leader":    func(t *testing.T) *cluster { return newCluster(t, "pppo", "") },
 		"observer behind followers": func(t *testing.T) *cluster { return newSpread(t, "pppo", "") },
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, name, func(t *testing.T) {
 			c := withKeeper(build(t))
 			c.Start()
 			c.offer(true, 1, 2, 3, 4)
@@ -117,71 +115,73 @@ func TestKeeperOnEveryMember(t *testing.T) {
 
 // A voter without the key ends the offer on every member. An observer without it does not.
 func TestKeeperNeedsEveryVoter(t *testing.T) {
-	t.Parallel()
-	c := withKeeper(newCluster(t, "pppoo", ""))
-	c.Server(5).Settings[keeperKey] = "false"
-	c.Start(1, 2, 4, 5)
-	if _, offered := c.discover(1); offered {
-		t.Error("offered before the third voter was heard")
-	}
-	c.said(c.Leader(), "server 3 lacks keeper.features, or has not been heard yet")
-	c.Start(3)
-	c.offer(true, 1, 2, 3, 4)
-	if _, offered := c.discover(5); offered {
-		t.Error("offered by the observer without the key")
-	}
-
-	c.Stop(3)
-	var relying []*consistency.Conn
-	for _, sid := range []int{1, 2, 4} {
-		conn, _ := c.discover(sid)
-		relying = append(relying, conn)
-	}
-	text, err := os.ReadFile(c.Server(3).ConfigFile())
-	c.must(err)
-	c.must(os.WriteFile(c.Server(3).ConfigFile(), bytes.Replace(text, []byte(keeperKey), []byte("#"), 1), 0o644))
-	c.Start(3)
-	for i, sid := range []int{1, 2, 4} {
-		c.closed(relying[i])
-		c.said(sid, "not every voter can serve them any more")
-		if _, offered := c.discover(sid); offered {
-			t.Errorf("server %d goes on offering", sid)
+	servertest.Bubble(t, func(t *testing.T) {
+		c := withKeeper(newCluster(t, "pppoo", ""))
+		c.Server(5).Settings[keeperKey] = "false"
+		c.Start(1, 2, 4, 5)
+		if _, offered := c.discover(1); offered {
+			t.Error("offered before the third voter was heard")
 		}
-	}
+		c.said(c.Leader(), "server 3 lacks keeper.features, or has not been heard yet")
+		c.Start(3)
+		c.offer(true, 1, 2, 3, 4)
+		if _, offered := c.discover(5); offered {
+			t.Error("offered by the observer without the key")
+		}
+
+		c.Stop(3)
+		var relying []*consistency.Conn
+		for _, sid := range []int{1, 2, 4} {
+			conn, _ := c.discover(sid)
+			relying = append(relying, conn)
+		}
+		text, err := os.ReadFile(c.Server(3).ConfigFile())
+		c.must(err)
+		c.must(os.WriteFile(c.Server(3).ConfigFile(), bytes.Replace(text, []byte(keeperKey), []byte("#"), 1), 0o644))
+		c.Start(3)
+		for i, sid := range []int{1, 2, 4} {
+			c.closed(relying[i])
+			c.said(sid, "not every voter can serve them any more")
+			if _, offered := c.discover(sid); offered {
+				t.Errorf("server %d goes on offering", sid)
+			}
+		}
+	})
 }
 
 // A reconfig keeps the offer and its clients if the new voter has the key, and ends it if not. It
 // begins again when that voter leaves.
 func TestKeeperThroughReconfig(t *testing.T) {
-	t.Parallel()
-	c := withKeeper(newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes"))
-	c.Start()
-	c.offer(true, 1, 2, 3)
-	change := func(joining, leaving string) {
-		t.Helper()
-		c.await("a reconfig", func() bool {
-			_, code := c.reconfig(c.Leader(), proto.Reconfig{Joining: joining, Leaving: leaving, NewMembers: jute.Null(), CurConfigID: -1})
-			return code == proto.OK
-		})
-	}
-	join := func(key string) {
-		t.Helper()
-		line, id := c.Add('p'), len(c.Servers)
-		c.Members, c.Server(id).Settings[keeperKey] = append(c.Members, line), key
-		c.Start(id)
-		change(fmt.Sprintf("%s;127.0.0.1:%d", line, c.Server(id).Port()), jute.Null())
-	}
-	before := len(c.Server(1).Log.Lines("operations are not offered"))
-	join("true")
-	c.offer(true, 4)
-	conn, _ := c.discover(4)
-	c.useKeeper(conn, "/four")
-	if ended := c.Server(1).Log.Lines("operations are not offered")[before:]; len(ended) > 0 {
-		t.Errorf("an able voter has joined: %s", ended)
-	}
-	join("false")
-	c.closed(conn)
-	c.offer(false, 1, 2, 3, 4)
-	change(jute.Null(), "5")
-	c.offer(true, 1, 2, 3, 4)
+	servertest.Bubble(t, func(t *testing.T) {
+		c := withKeeper(newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes"))
+		c.Start()
+		c.offer(true, 1, 2, 3)
+		change := func(joining, leaving string) {
+			t.Helper()
+			c.await("a reconfig", func() bool {
+				_, code := c.reconfig(c.Leader(), proto.Reconfig{Joining: joining, Leaving: leaving, NewMembers: jute.Null(), CurConfigID: -1})
+				return code == proto.OK
+			})
+		}
+		join := func(key string) {
+			t.Helper()
+			line, id := c.Add('p'), len(c.Servers)
+			c.Members, c.Server(id).Settings[keeperKey] = append(c.Members, line), key
+			c.Start(id)
+			change(fmt.Sprintf("%s;127.0.0.1:%d", line, c.Server(id).Port()), jute.Null())
+		}
+		before := len(c.Server(1).Log.Lines("operations are not offered"))
+		join("true")
+		c.offer(true, 4)
+		conn, _ := c.discover(4)
+		c.useKeeper(conn, "/four")
+		if ended := c.Server(1).Log.Lines("operations are not offered")[before:]; len(ended) > 0 {
+			t.Errorf("an able voter has joined: %s", ended)
+		}
+		join("false")
+		c.closed(conn)
+		c.offer(false, 1, 2, 3, 4)
+		change(jute.Null(), "5")
+		c.offer(true, 1, 2, 3, 4)
+	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/past"
+	"paddock/internal/test/servertest"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -64,9 +65,8 @@ func (c *cluster) rollBack(write func()) {
 
 func TestRolledBackMemberKeepsItsFiles(t *testing.T) {
 	for name, extra := range map[string]string{"TRUNC": "", "SNAP": "forceSnapshotSync=true"} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c := newCluster(t, "ppp", extra)
+		runInBubble(t, name, func(t *testing.T) {
+			c := newClusterWithFiles(t, "ppp", extra)
 			c.Start()
 			c.create(c.connect(c.Leader()), "/early")
 			c.rollBack(func() {
@@ -81,25 +81,25 @@ func TestRolledBackMemberKeepsItsFiles(t *testing.T) {
 
 // Later writes can hide a loss: the leader's tree then looks like a continuation.
 func TestHiddenLossIsKeptToo(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, "ppp", "forceSnapshotSync=true")
-	c.Start()
-	c.create(c.connect(c.Leader()), "/early")
-	c.rollBack(func() { c.create(c.connect(3), "/early/lost") })
-	c.create(c.connect(1), "/early/other")
-	c.Start(3)
-	c.has(3, "/early/other")
-	lines := c.Server(3).Log.Lines("paddock restore --from")
-	if len(lines) == 0 || !c.namesFilesWith(lines[len(lines)-1], "/early/lost") {
-		t.Errorf("the log names no files with the lost znode: %q", lines)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newClusterWithFiles(t, "ppp", "forceSnapshotSync=true")
+		c.Start()
+		c.create(c.connect(c.Leader()), "/early")
+		c.rollBack(func() { c.create(c.connect(3), "/early/lost") })
+		c.create(c.connect(1), "/early/other")
+		c.Start(3)
+		c.has(3, "/early/other")
+		lines := c.Server(3).Log.Lines("paddock restore --from")
+		if len(lines) == 0 || !c.namesFilesWith(lines[len(lines)-1], "/early/lost") {
+			t.Errorf("the log names no files with the lost znode: %q", lines)
+		}
+	})
 }
 
 func TestCatchingUpAlarmsNobody(t *testing.T) {
 	for name, extra := range map[string]string{"log": "", "tree": "forceSnapshotSync=true"} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c := newCluster(t, "ppp", extra)
+		runInBubble(t, name, func(t *testing.T) {
+			c := newClusterWithFiles(t, "ppp", extra)
 			c.Start()
 			for round := range 3 {
 				cl, path := c.connect(c.Leader()), fmt.Sprint("/n", round)

@@ -14,19 +14,15 @@ import (
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/inspect"
 	"paddock/internal/ops/past"
+	"paddock/internal/test/servertest"
 )
 
 const staysOut = "stays out of its ensemble"
 
-func (c *cluster) file(sid int, name string) string {
-	return filepath.Join(c.data(sid), "version-2", name)
-}
-
 // served returns a stopped ensemble that has served, a copy of its files from early on, and the
 // znodes of then and of later.
 func served(t *testing.T, roles, extra string) (c *cluster, early string, before, after []string) {
-	t.Parallel()
-	c, early = newCluster(t, roles, "4lw.commands.whitelist=*\n"+extra), t.TempDir()
+	c, early = newClusterWithFiles(t, roles, "4lw.commands.whitelist=*\n"+extra), t.TempDir()
 	c.Start()
 	c.Leader()
 	before = c.fill(c.connect(1), "before", 2)
@@ -105,7 +101,7 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 			c.must(os.Remove(c.file(3, storage.LineageFile)))
 		}},
 		{"a single server's backup", "restored", func(c *cluster, _ string) {
-			other := newCluster(c.t, "p", "")
+			other := newClusterWithFiles(c.t, "p", "")
 			other.servedAlone()
 			c.restore(other.data(1), 1)
 		}},
@@ -129,7 +125,7 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 			c.servedAlone()
 		}},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
+		runInBubble(t, tc.name, func(t *testing.T) {
 			c, early, _, after := served(t, "ppp", "readonlymode.enabled=true")
 			tc.slip(c, early)
 			c.Start(1, 2) // no quorum without it
@@ -149,103 +145,112 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 }
 
 func TestForgottenMembersStayOut(t *testing.T) {
-	c, early, before, _ := served(t, "pppo", "")
-	var first []string
-	for _, emptied := range [][]int{{2, 3, 4}, {2}} {
-		c.stopAll()
-		for _, sid := range emptied {
-			c.wipe(sid)
-		}
-		c.restore(early, 1)
-		c.Start(1, 2)
-		c.Leader()
-		if first == nil {
-			c.Start(3, 4)
+	servertest.Bubble(t, func(t *testing.T) {
+		c, early, before, _ := served(t, "pppo", "")
+		var first []string
+		for _, emptied := range [][]int{{2, 3, 4}, {2}} {
+			c.stopAll()
+			for _, sid := range emptied {
+				c.wipe(sid)
+			}
+			c.restore(early, 1)
+			c.Start(1, 2)
 			c.Leader()
-			first = c.fill(c.connect(3), "first", 2)
-			c.agree()
+			if first == nil {
+				c.Start(3, 4)
+				c.Leader()
+				first = c.fill(c.connect(3), "first", 2)
+				c.agree()
+			}
 		}
-	}
-	second := c.fill(c.connect(1), "second", 5)
-	c.Start(3, 4)
-	c.staysOut(3, "which began with data restored")
-	c.staysOut(4, "which began with data restored")
-	c.has(2, append(before, second...)...)
+		second := c.fill(c.connect(1), "second", 5)
+		c.Start(3, 4)
+		c.staysOut(3, "which began with data restored")
+		c.staysOut(4, "which began with data restored")
+		c.has(2, append(before, second...)...)
 
-	// Its files are whole, and the other remedy works too.
-	c.Stop(1)
-	c.Stop(2)
-	c.wipe(1)
-	c.wipe(2)
-	c.Start(1)
-	c.Leader()
-	c.has(1, first...)
-	c.has(4, first...)
+		// Its files are whole, and the other remedy works too.
+		c.Stop(1)
+		c.Stop(2)
+		c.wipe(1)
+		c.wipe(2)
+		c.Start(1)
+		c.Leader()
+		c.has(1, first...)
+		c.has(4, first...)
+	})
 }
 
 // The new servers reach the same epoch as the old ones, so their zxids give nothing away.
 func TestEmptyMembersThatOutnumberReplaceNothing(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, "ppp", "4lw.commands.whitelist=*")
-	c.Start()
-	c.Leader()
-	paths := c.fill(c.connect(1), "old", 2)
-	c.agree()
-	c.stopAll()
-	c.wipe(2)
-	c.wipe(3)
-	c.Start(2, 3)
-	c.Leader()
-	c.fill(c.connect(2), "new", 5)
-	c.refuses("began with an empty tree", paths)
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "ppp", "4lw.commands.whitelist=*")
+		c.Start()
+		c.Leader()
+		paths := c.fill(c.connect(1), "old", 2)
+		c.agree()
+		c.stopAll()
+		c.wipe(2)
+		c.wipe(3)
+		c.Start(2, 3)
+		c.Leader()
+		c.fill(c.connect(2), "new", 5)
+		c.refuses("began with an empty tree", paths)
+	})
 }
 
 func TestEarlierDataGetsOneLineage(t *testing.T) {
-	c, _, _, after := served(t, "pppo", "")
-	for sid := 1; sid <= 4; sid++ {
-		c.must(os.Remove(c.file(sid, storage.LineageFile)))
-		c.servedByOther(sid)
-	}
-	c.Start()
-	id := c.oneLineage()
-	c.stopAll()
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _, _, after := served(t, "pppo", "")
+		for sid := 1; sid <= 4; sid++ {
+			c.must(os.Remove(c.file(sid, storage.LineageFile)))
+			c.servedByOther(sid)
+		}
+		c.Start()
+		id := c.oneLineage()
+		c.stopAll()
 
-	// Server 1 is away during a downgrade, in which server 3 has lost its note.
-	c.servedByOther(2)
-	c.servedByOther(3)
-	c.must(os.Remove(c.file(3, storage.LineageFile)))
-	c.Start(2, 3)
-	c.Leader()
-	c.Start(1, 4)
-	c.Leader()
-	c.has(1, after...)
-	if again := c.oneLineage(); again != id {
-		t.Errorf("the lineage was %s and is %s", id, again)
-	}
+		// Server 1 is away during a downgrade, in which server 3 has lost its note.
+		c.servedByOther(2)
+		c.servedByOther(3)
+		c.must(os.Remove(c.file(3, storage.LineageFile)))
+		c.Start(2, 3)
+		c.Leader()
+		c.Start(1, 4)
+		c.Leader()
+		c.has(1, after...)
+		if again := c.oneLineage(); again != id {
+			t.Errorf("the lineage was %s and is %s", id, again)
+		}
+	})
 }
 
 func TestStaleNoteLocksNobodyOut(t *testing.T) {
-	c, _, _, after := served(t, "ppp", "")
-	c.must(os.WriteFile(c.file(1, storage.LineageFile), lineage.Lineage{ID: "other", Settled: true, Served: true}.Encode(), 0o600))
-	epoch, err := os.ReadFile(c.file(1, storage.AcceptedEpoch))
-	c.must(err)
-	c.must(os.WriteFile(c.file(1, storage.AcceptedEpoch), append(bytes.Fields(epoch)[0], "\nother\n"...), 0o600))
-	c.Start()
-	c.staysOut(1, "lineage other")
-	c.Stop(1)
-	c.servedByOther(1)
-	c.Start(1)
-	c.Leader()
-	c.has(1, after...)
-	c.oneLineage()
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _, _, after := served(t, "ppp", "")
+		c.must(os.WriteFile(c.file(1, storage.LineageFile), lineage.Lineage{ID: "other", Settled: true, Served: true}.Encode(), 0o600))
+		epoch, err := os.ReadFile(c.file(1, storage.AcceptedEpoch))
+		c.must(err)
+		c.must(os.WriteFile(c.file(1, storage.AcceptedEpoch), append(bytes.Fields(epoch)[0], "\nother\n"...), 0o600))
+		c.Start()
+		c.staysOut(1, "lineage other")
+		c.Stop(1)
+		c.servedByOther(1)
+		c.Start(1)
+		c.Leader()
+		c.has(1, after...)
+		c.oneLineage()
+	})
 }
 
 func TestDamagedNoteIsRefused(t *testing.T) {
-	c, _, _, _ := served(t, "pp", "")
-	c.must(os.WriteFile(c.file(1, storage.LineageFile), []byte(`{"id":`), 0o600))
-	if err := c.Server(1).Start(); err == nil || !strings.Contains(err.Error(), storage.LineageFile) {
-		t.Errorf("the start ends with %v", err)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _, _, _ := served(t, "pp", "")
+		c.must(os.WriteFile(c.file(1, storage.LineageFile), []byte(`{"id":`), 0o600))
+		if err := c.Server(1).Start(); err == nil || !strings.Contains(err.Error(), storage.LineageFile) {
+			t.Errorf("the start ends with %v", err)
+		}
+	})
 }
 
 // copyVisible replaces the files of a server as rm and cp do with version-2/*.
@@ -263,48 +268,52 @@ func (c *cluster) copyVisible(from string, sid int) {
 }
 
 func TestCopyWithoutTheNoteKeepsItsLineage(t *testing.T) {
-	c, _, _, after := served(t, "ppp", "")
-	other := newCluster(t, "pp", "")
-	other.Start()
-	other.fill(other.connect(other.Leader()), "other", 9)
-	id := other.oneLineage()
-	other.stopAll()
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _, _, after := served(t, "ppp", "")
+		other := newClusterWithFiles(t, "pp", "")
+		other.Start()
+		other.fill(other.connect(other.Leader()), "other", 9)
+		id := other.oneLineage()
+		other.stopAll()
 
-	c.must(os.Remove(c.file(3, storage.LineageFile)))
-	c.copyVisible(c.file(2, ""), 3)
-	c.Start(2, 3)
-	c.Leader()
-	for _, oldNote := range []bool{true, false} {
-		if c.copyVisible(other.file(1, ""), 1); !oldNote {
-			c.must(os.Remove(c.file(1, storage.LineageFile)))
+		c.must(os.Remove(c.file(3, storage.LineageFile)))
+		c.copyVisible(c.file(2, ""), 3)
+		c.Start(2, 3)
+		c.Leader()
+		for _, oldNote := range []bool{true, false} {
+			if c.copyVisible(other.file(1, ""), 1); !oldNote {
+				c.must(os.Remove(c.file(1, storage.LineageFile)))
+			}
+			c.Start(1)
+			c.staysOut(1, id)
+			c.Stop(1)
 		}
-		c.Start(1)
-		c.staysOut(1, id)
-		c.Stop(1)
-	}
-	c.has(3, after...)
+		c.has(3, after...)
+	})
 }
 
 // Removing version-2/* leaves the hidden notes.
 func TestNoteOutlivesItsData(t *testing.T) {
-	c, early, before, _ := served(t, "ppp", "")
-	for sid := 1; sid <= 3; sid++ {
-		c.must(os.WriteFile(c.file(sid, storage.DigestNote), []byte(`{"differs":true,"outvoted":true,"copied":true}`), 0o600))
-		files, _ := filepath.Glob(c.file(sid, "[^.]*"))
-		for _, f := range files {
-			c.must(os.Remove(f))
+	servertest.Bubble(t, func(t *testing.T) {
+		c, early, before, _ := served(t, "ppp", "")
+		for sid := 1; sid <= 3; sid++ {
+			c.must(os.WriteFile(c.file(sid, storage.DigestNote), []byte(`{"differs":true,"outvoted":true,"copied":true}`), 0o600))
+			files, _ := filepath.Glob(c.file(sid, "[^.]*"))
+			for _, f := range files {
+				c.must(os.Remove(f))
+			}
 		}
-	}
-	_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: early}, past.Moment{}, c.data(1), c.data(1), false)
-	c.must(err)
-	c.Start(1, 2)
-	c.Leader()
-	c.Start(3)
-	c.Leader()
-	c.has(3, before...)
-	for _, s := range c.Servers {
-		if verdict, kept := s.Local().Health().Verdict, c.keptDirs(s.ID); verdict.Copied || len(kept) > 0 {
-			t.Errorf("server %d has the verdict %+v, and keeps %q", s.ID, verdict, kept)
+		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: early}, past.Moment{}, c.data(1), c.data(1), false)
+		c.must(err)
+		c.Start(1, 2)
+		c.Leader()
+		c.Start(3)
+		c.Leader()
+		c.has(3, before...)
+		for _, s := range c.Servers {
+			if verdict, kept := s.Local().Health().Verdict, c.keptDirs(s.ID); verdict.Copied || len(kept) > 0 {
+				t.Errorf("server %d has the verdict %+v, and keeps %q", s.ID, verdict, kept)
+			}
 		}
-	}
+	})
 }

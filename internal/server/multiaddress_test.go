@@ -3,6 +3,7 @@
 package server_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -12,7 +13,8 @@ import (
 	"sync"
 	"testing"
 
-	"paddock/internal/test/testport"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 )
 
 // way is a network between servers that may fail: a forwarder in front of each
@@ -35,7 +37,7 @@ func (w *way) up(t *testing.T) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for at, to := range w.to {
-		ln, err := net.Listen("tcp", at)
+		ln, err := testnet.Listen(t, at)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +48,7 @@ func (w *way) up(t *testing.T) {
 				if err != nil {
 					return
 				}
-				go w.forward(c, to)
+				go w.forward(t, c, to)
 			}
 		}()
 	}
@@ -68,8 +70,8 @@ func (w *way) down() (conns int) {
 	return conns
 }
 
-func (w *way) forward(c net.Conn, to string) {
-	far, err := net.Dial("tcp", to)
+func (w *way) forward(t *testing.T, c net.Conn, to string) {
+	far, err := testnet.Dialer(t)(context.Background(), to)
 	if err != nil {
 		c.Close()
 		return
@@ -97,65 +99,67 @@ func (w *way) forward(c net.Conn, to string) {
 // Each server has two addresses. Whichever network between them fails, they go
 // on by the other.
 func TestTwoAddressesEach(t *testing.T) {
-	c := newCluster(t, "ppp", "")
-	ways := []*way{newWay(), newWay()}
-	defer func() {
-		for _, w := range ways {
-			w.down()
-		}
-	}()
-	// A server knows the others by the forwarders, and itself by its own addresses.
-	direct, forwarded := make([]string, 4), make([]string, 4)
-	for sid := 1; sid <= 3; sid++ {
-		var own, seen []string
-		for _, w := range ways {
-			var a, b [2]int
-			for i := range a {
-				a[i], b[i] = testport.Free(t), testport.Free(t)
-				w.add(fmt.Sprintf("127.0.0.1:%d", b[i]), fmt.Sprintf("127.0.0.1:%d", a[i]))
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "ppp", "")
+		ways := []*way{newWay(), newWay()}
+		defer func() {
+			for _, w := range ways {
+				w.down()
 			}
-			own = append(own, fmt.Sprintf("127.0.0.1:%d:%d", a[0], a[1]))
-			seen = append(seen, fmt.Sprintf("127.0.0.1:%d:%d", b[0], b[1]))
+		}()
+		// A server knows the others by the forwarders, and itself by its own addresses.
+		direct, forwarded := make([]string, 4), make([]string, 4)
+		for sid := 1; sid <= 3; sid++ {
+			var own, seen []string
+			for _, w := range ways {
+				var a, b [2]int
+				for i := range a {
+					a[i], b[i] = freePort(t), freePort(t)
+					w.add(fmt.Sprintf("127.0.0.1:%d", b[i]), fmt.Sprintf("127.0.0.1:%d", a[i]))
+				}
+				own = append(own, fmt.Sprintf("127.0.0.1:%d:%d", a[0], a[1]))
+				seen = append(seen, fmt.Sprintf("127.0.0.1:%d:%d", b[0], b[1]))
+			}
+			direct[sid] = fmt.Sprintf("server.%d=%s", sid, strings.Join(own, "|"))
+			forwarded[sid] = fmt.Sprintf("server.%d=%s", sid, strings.Join(seen, "|"))
 		}
-		direct[sid] = fmt.Sprintf("server.%d=%s", sid, strings.Join(own, "|"))
-		forwarded[sid] = fmt.Sprintf("server.%d=%s", sid, strings.Join(seen, "|"))
-	}
-	for sid := 1; sid <= 3; sid++ {
-		lines := append([]string{"multiAddress.enabled=true"}, forwarded[1:]...)
-		lines[sid] = direct[sid]
-		c.Members = lines
-		if err := os.Remove(filepath.Join(c.Dir, fmt.Sprintf("zoo%d.cfg", sid))); err != nil && !os.IsNotExist(err) {
-			t.Fatal(err)
+		for sid := 1; sid <= 3; sid++ {
+			lines := append([]string{"multiAddress.enabled=true"}, forwarded[1:]...)
+			lines[sid] = direct[sid]
+			c.Members = lines
+			if err := os.Remove(filepath.Join(c.Dir, fmt.Sprintf("zoo%d.cfg", sid))); err != nil && !os.IsNotExist(err) {
+				t.Fatal(err)
+			}
+			c.load(sid)
 		}
-		c.load(sid)
-	}
-	for _, w := range ways {
-		w.up(t)
-	}
-	c.Start()
-	c.Leader()
-	cl := c.connect()
-	paths := c.fill(cl, "both", 5)
-	broken := 0
-	for i, w := range []*way{ways[0], ways[1], ways[0]} {
-		broken += w.down()
+		for _, w := range ways {
+			w.up(t)
+		}
+		c.Start()
 		c.Leader()
-		paths = append(paths, c.fill(cl, fmt.Sprintf("one-%d", i), 5)...)
-		c.agree()
-		// A whole election, and a join, by one network.
-		lead := c.Leader()
-		c.Kill(lead)
-		c.Leader()
-		c.Start(lead)
-		c.Leader()
-		paths = append(paths, c.fill(cl, fmt.Sprintf("election-%d", i), 5)...)
-		c.agree()
-		w.up(t)
-	}
-	if broken == 0 {
-		t.Error("no connection was on a network that failed: nothing was tested")
-	}
-	for sid := 1; sid <= 3; sid++ {
-		c.has(sid, paths...)
-	}
+		cl := c.connect()
+		paths := c.fill(cl, "both", 5)
+		broken := 0
+		for i, w := range []*way{ways[0], ways[1], ways[0]} {
+			broken += w.down()
+			c.Leader()
+			paths = append(paths, c.fill(cl, fmt.Sprintf("one-%d", i), 5)...)
+			c.agree()
+			// A whole election, and a join, by one network.
+			lead := c.Leader()
+			c.Kill(lead)
+			c.Leader()
+			c.Start(lead)
+			c.Leader()
+			paths = append(paths, c.fill(cl, fmt.Sprintf("election-%d", i), 5)...)
+			c.agree()
+			w.up(t)
+		}
+		if broken == 0 {
+			t.Error("no connection was on a network that failed: nothing was tested")
+		}
+		for sid := 1; sid <= 3; sid++ {
+			c.has(sid, paths...)
+		}
+	})
 }

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paddock/internal/test/servertest"
 )
 
 // newPair is two voters, each with an oracle's file that begins with what says has for it.
@@ -31,7 +33,7 @@ func newPair(t *testing.T, says ...string) (c *cluster, oracle func(sid int, say
 // no longer; the killed one comes back and gets what it missed.
 func TestOracleLetsOneOfTwoGoOn(t *testing.T) {
 	for _, killed := range []string{"leader", "follower"} {
-		t.Run(killed+" killed", func(t *testing.T) {
+		runInBubble(t, killed+" killed", func(t *testing.T) {
 			c, oracle := newPair(t, "0", "0")
 			c.Start()
 			gone := c.Leader()
@@ -67,22 +69,24 @@ func TestOracleLetsOneOfTwoGoOn(t *testing.T) {
 // If the oracle says yes to both servers from the start, one still follows the other. The
 // leader continues without an election when it is left alone.
 func TestOracleThatSaidYesBefore(t *testing.T) {
-	c, _ := newPair(t, "1", "1")
-	c.Start(1)
-	c.Leader()
-	c.Start(2)
-	if lead := c.Leader(); lead != 1 {
-		t.Errorf("server %d leads, and not the one that did", lead)
-	}
-	cl := c.connect(1)
-	paths := c.fill(cl, "both", 5)
-	elections := strings.Count(c.Server(1).Log.String(), "looking for a leader")
-	c.Kill(2)
-	paths = append(paths, c.fill(cl, "alone", 5)...)
-	c.Start(2)
-	c.Leader()
-	c.has(2, append(paths, c.fill(cl, "again", 5)...)...)
-	if n := strings.Count(c.Server(1).Log.String(), "looking for a leader"); n != elections {
-		t.Errorf("%d elections, %d when there were two servers", n, elections)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _ := newPair(t, "1", "1")
+		c.Start(1)
+		c.Leader()
+		c.Start(2)
+		if lead := c.Leader(); lead != 1 {
+			t.Errorf("server %d leads, and not the one that did", lead)
+		}
+		cl := c.connect(1)
+		paths := c.fill(cl, "both", 5)
+		elections := strings.Count(c.Server(1).Log.String(), "looking for a leader")
+		c.Kill(2)
+		paths = append(paths, c.fill(cl, "alone", 5)...)
+		c.Start(2)
+		c.Leader()
+		c.has(2, append(paths, c.fill(cl, "again", 5)...)...)
+		if n := strings.Count(c.Server(1).Log.String(), "looking for a leader"); n != elections {
+			t.Errorf("%d elections, %d when there were two servers", n, elections)
+		}
+	})
 }

@@ -113,9 +113,9 @@ func TestRollingSwitch(t *testing.T) {
 			[]string{"portUnification=true", tlsRequired + "portUnification=true", tlsRequired}},
 		{"SASL", peerDigest(t, "right"), "does not begin SASL", []string{saslEnabled, saslLearners, saslRequired}},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
-			t.Parallel()
+		runToday(t, tc.name, func(t *testing.T) {
 			c := newCluster(t, "ppp", "maxSessionTimeout=60000")
+			c.slowDisks()
 			c.Start()
 			c.Leader()
 			load := c.startWriters(3)
@@ -140,97 +140,105 @@ func TestRollingSwitch(t *testing.T) {
 // CVE-2018-8012: any endpoint could join a quorum.
 // CVE-2026-59969: with the default fips-mode, a certificate for another host was accepted.
 func TestAServerMustProveItself(t *testing.T) {
-	t.Parallel()
-	ca := certtest.NewCA(t)
-	goodTLS, goodSASL := tlsRequired+peerStores(ca, ca.Issue("peer")), saslRequired+peerDigest(t, "right-password")
-	c := newCluster(t, "ppp", "")
-	c.restartWith(1, goodTLS+goodSASL)
-	c.restartWith(2, goodTLS+goodSASL)
-	c.Leader()
-	for why, lines := range map[string]string{
-		"does not speak TLS":  goodSASL,
-		"unknown authority":   goodSASL + tlsRequired + peerStores(ca, certtest.NewCA(t).Issue("peer")),
-		"other.invalid":       goodSASL + tlsRequired + peerStores(ca, ca.Issue("other.invalid", certtest.Hosts("other.invalid"))),
-		"does not begin SASL": goodTLS,
-		"SASL: ":              goodTLS + saslRequired + peerDigest(t, "wrong-password"),
-	} {
-		c.restartWith(3, lines)
-		c.keepsOut(3, why)
-	}
-	servertest.Await(t, "the server's own warning of its host", func() bool {
-		return c.Server(3).Log.Lines("a handshake with the own stores fails", "other.invalid") != nil
-	})
-	c.restartWith(3, goodTLS+goodSASL)
-	c.Leader()
-	if n := c.Server(1).Local().Pipe().Counts().AuthFailed.Load(); n < 5 {
-		t.Errorf("%d failures are counted, want at least 5", n)
-	}
-	for _, s := range c.Servers {
-		if lines := s.Log.Lines("-password"); lines != nil {
-			t.Errorf("server %d logs a password: %s", s.ID, lines)
+	servertest.Bubble(t, func(t *testing.T) {
+		ca := certtest.NewCA(t)
+		goodTLS, goodSASL := tlsRequired+peerStores(ca, ca.Issue("peer")), saslRequired+peerDigest(t, "right-password")
+		c := newCluster(t, "ppp", "")
+		c.restartWith(1, goodTLS+goodSASL)
+		c.restartWith(2, goodTLS+goodSASL)
+		c.Leader()
+		for why, lines := range map[string]string{
+			"does not speak TLS":  goodSASL,
+			"unknown authority":   goodSASL + tlsRequired + peerStores(ca, certtest.NewCA(t).Issue("peer")),
+			"other.invalid":       goodSASL + tlsRequired + peerStores(ca, ca.Issue("other.invalid", certtest.Hosts("other.invalid"))),
+			"does not begin SASL": goodTLS,
+			"SASL: ":              goodTLS + saslRequired + peerDigest(t, "wrong-password"),
+		} {
+			c.restartWith(3, lines)
+			c.keepsOut(3, why)
 		}
-	}
+		servertest.Await(t, "the server's own warning of its host", func() bool {
+			return c.Server(3).Log.Lines("a handshake with the own stores fails", "other.invalid") != nil
+		})
+		c.restartWith(3, goodTLS+goodSASL)
+		c.Leader()
+		if n := c.Server(1).Local().Pipe().Counts().AuthFailed.Load(); n < 5 {
+			t.Errorf("%d failures are counted, want at least 5", n)
+		}
+		for _, s := range c.Servers {
+			if lines := s.Log.Lines("-password"); lines != nil {
+				t.Errorf("server %d logs a password: %s", s.ID, lines)
+			}
+		}
+	})
 }
 
 // An observer gets a snapshot and sends writes through a follower, under TLS and SASL.
 func TestSecuredObserverMaster(t *testing.T) {
-	t.Parallel()
-	ca := certtest.NewCA(t)
-	own := ca.Issue("peer", certtest.Hosts("127.0.0.1", "127.0.0.2", "127.0.0.3"))
-	c := newSpread(t, "ppo", tlsRequired+peerStores(ca, own)+saslRequired+peerDigest(t, "right")+"forceSnapshotSync=true")
-	c.Start(1, 2)
-	c.Leader()
-	paths := c.fill(c.connect(1), "a", 20)
-	c.Start(3)
-	if lead := c.Leader(); c.master(3) != 3-lead {
-		t.Errorf("%d leads, and the observer learns from %d", lead, c.master(3))
-	}
-	c.create(c.connect(3), "/through")
-	c.has(3, append(paths, "/through")...)
-	c.agree()
+	servertest.Bubble(t, func(t *testing.T) {
+		ca := certtest.NewCA(t)
+		own := ca.Issue("peer", certtest.Hosts("127.0.0.1", "127.0.0.2", "127.0.0.3"))
+		c := newSpread(t, "ppo", tlsRequired+peerStores(ca, own)+saslRequired+peerDigest(t, "right")+"forceSnapshotSync=true")
+		c.Start(1, 2)
+		c.Leader()
+		paths := c.fill(c.connect(1), "a", 20)
+		c.Start(3)
+		if lead := c.Leader(); c.master(3) != 3-lead {
+			t.Errorf("%d leads, and the observer learns from %d", lead, c.master(3))
+		}
+		c.create(c.connect(3), "/through")
+		c.has(3, append(paths, "/through")...)
+		c.agree()
+	})
 }
 
 func TestQuorumCertificateIsReloaded(t *testing.T) {
-	t.Parallel()
-	ca := certtest.NewCA(t)
-	c := newCluster(t, "pp", tlsRequired+"sslQuorumReloadCertFiles=true\n"+
-		peerStores(ca, ca.Issue("peer", certtest.Expires(time.Now().Add(time.Hour)))))
-	c.Start()
-	c.Leader()
-	secondsLeft := func() (n int) {
-		_, rest, _ := strings.Cut(c.ask(1, "mntr"), "paddock_quorum_certificate_seconds_left")
-		fmt.Sscan(rest, &n)
-		return n
-	}
-	if n := secondsLeft(); n <= 0 || n > 3600 {
-		t.Fatalf("%d seconds left of an hour", n)
-	}
-	epoch := c.Server(1).Local().Health().Epoch
-	c.must(os.Rename(ca.Issue("peer").KeyStore(certtest.PEM), c.load(1).QuorumTLS.KeyStore.Location))
-	c.await("the new certificate", func() bool { return secondsLeft() > 3600 })
-	c.create(c.connect(), "/a")
-	if now := c.Server(1).Local().Health().Epoch; now != epoch {
-		t.Errorf("the epoch went from %d to %d", epoch, now)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		ca := certtest.NewCA(t)
+		c := newCluster(t, "pp", tlsRequired+"sslQuorumReloadCertFiles=true\n"+
+			peerStores(ca, ca.Issue("peer", certtest.Expires(time.Now().Add(time.Hour)))))
+		c.Start()
+		c.Leader()
+		secondsLeft := func() (n int) {
+			_, rest, _ := strings.Cut(c.ask(1, "mntr"), "paddock_quorum_certificate_seconds_left")
+			fmt.Sscan(rest, &n)
+			return n
+		}
+		if n := secondsLeft(); n <= 0 || n > 3600 {
+			t.Fatalf("%d seconds left of an hour", n)
+		}
+		epoch := c.Server(1).Local().Health().Epoch
+		c.must(os.Rename(ca.Issue("peer").KeyStore(certtest.PEM), c.load(1).QuorumTLS.KeyStore.Location))
+		time.Sleep(reloadTime)
+		if n := secondsLeft(); n <= 3600 {
+			t.Errorf("%d seconds left of the new certificate", n)
+		}
+		c.create(c.connect(), "/a")
+		if now := c.Server(1).Local().Health().Epoch; now != epoch {
+			t.Errorf("the epoch went from %d to %d", epoch, now)
+		}
+	})
 }
 
 func TestQuorumSecurityMistakesEndTheStart(t *testing.T) {
-	missing := filepath.Join(t.TempDir(), "missing.conf")
-	for _, tc := range []struct{ lines, want string }{
-		{tlsRequired, "ssl.quorum.keyStore.location"},
-		{"portUnification=true", "ssl.quorum.keyStore.location"},
-		{saslEnabled, "set java.security.auth.login.config"},
-		{saslEnabled + "java.security.auth.login.config=" + missing, missing},
-		{saslEnabled + peerDigest(t, "x") + "quorum.auth.server.saslLoginContext=Leader", "no section Leader"},
-		{saslEnabled + peerDigest(t, "x") + "quorum.auth.learner.saslLoginContext=Learner", "no section Learner"},
-		{saslEnabled + peerDigest(t, "x") + "quorum.auth.server.saslLoginContext=QuorumLearner", "user_NAME"},
-		{saslEnabled + peerDigest(t, "x") + "quorum.auth.learner.saslLoginContext=QuorumServer", "username and password"},
-	} {
-		err := newCluster(t, "ppp", tc.lines).Server(1).Start()
-		if err == nil || !strings.Contains(err.Error(), tc.want) || server.ExitStatus(err) != 1 {
-			t.Errorf("%q: %v; want %q and status 1", tc.lines, err, tc.want)
+	servertest.Bubble(t, func(t *testing.T) {
+		missing := filepath.Join(t.TempDir(), "missing.conf")
+		for _, tc := range []struct{ lines, want string }{
+			{tlsRequired, "ssl.quorum.keyStore.location"},
+			{"portUnification=true", "ssl.quorum.keyStore.location"},
+			{saslEnabled, "set java.security.auth.login.config"},
+			{saslEnabled + "java.security.auth.login.config=" + missing, missing},
+			{saslEnabled + peerDigest(t, "x") + "quorum.auth.server.saslLoginContext=Leader", "no section Leader"},
+			{saslEnabled + peerDigest(t, "x") + "quorum.auth.learner.saslLoginContext=Learner", "no section Learner"},
+			{saslEnabled + peerDigest(t, "x") + "quorum.auth.server.saslLoginContext=QuorumLearner", "user_NAME"},
+			{saslEnabled + peerDigest(t, "x") + "quorum.auth.learner.saslLoginContext=QuorumServer", "username and password"},
+		} {
+			err := newCluster(t, "ppp", tc.lines).Server(1).Start()
+			if err == nil || !strings.Contains(err.Error(), tc.want) || server.ExitStatus(err) != 1 {
+				t.Errorf("%q: %v; want %q and status 1", tc.lines, err, tc.want)
+			}
 		}
-	}
+	})
 }
 
 func peerKerberos(kdc *kdctest.KDC) string {
@@ -305,16 +313,17 @@ func TestKerberosCanonicalHosts(t *testing.T) {
 
 // As in Apache's guide, each server has a certificate that signs itself, and keytool's 90 days are over.
 func TestPinnedCertificatesAfterTheirEnd(t *testing.T) {
-	t.Parallel()
-	pinned := certtest.NewCA(t, certtest.Hosts("127.0.0.1"), endsIn(-10))
-	key, chain := pinned.Pair()
-	c := newCluster(t, "pp", "")
-	for id := range 2 {
-		c.restartWith(1+id, tlsRequired+"ssl.quorum.keyStore.location="+filepath.ToSlash(key)+
-			"\nssl.quorum.keyStore.certificatePath="+filepath.ToSlash(chain)+"\nssl.quorum.trustStore.location="+filepath.ToSlash(chain)+"\n")
-	}
-	c.Leader()
-	if lines := c.Server(1).Log.Lines("level=WARN", "has expired"); len(lines) != 1 {
-		t.Errorf("want one warning, got %q", lines)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		pinned := certtest.NewCA(t, certtest.Hosts("127.0.0.1"), endsIn(-10))
+		key, chain := pinned.Pair()
+		c := newCluster(t, "pp", "")
+		for id := range 2 {
+			c.restartWith(1+id, tlsRequired+"ssl.quorum.keyStore.location="+filepath.ToSlash(key)+
+				"\nssl.quorum.keyStore.certificatePath="+filepath.ToSlash(chain)+"\nssl.quorum.trustStore.location="+filepath.ToSlash(chain)+"\n")
+		}
+		c.Leader()
+		if lines := c.Server(1).Log.Lines("level=WARN", "has expired"); len(lines) != 1 {
+			t.Errorf("want one warning, got %q", lines)
+		}
+	})
 }

@@ -13,9 +13,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/servertest"
 	"paddock/internal/test/testport"
 	"paddock/jute"
 	"paddock/proto"
@@ -25,10 +25,8 @@ import (
 // new one's text.
 func (c *cluster) reconfig(sid int, q proto.Reconfig) (string, proto.Code) {
 	c.t.Helper()
-	nc, err := net.Dial("tcp", c.Addr(sid))
-	c.must(err)
+	nc := mustDial(c.t, c.Addr(sid))
 	defer nc.Close()
-	nc.SetDeadline(time.Now().Add(patience))
 	send := func(b []byte) {
 		_, err := nc.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...))
 		c.must(err)
@@ -42,7 +40,7 @@ func (c *cluster) reconfig(sid int, q proto.Reconfig) (string, proto.Code) {
 		c.must(err)
 		return b
 	}
-	send(jute.Marshal(&proto.ConnectRequest{TimeOut: 5000, Passwd: make([]byte, 16)}))
+	send(jute.Marshal(&proto.ConnectRequest{TimeOut: 30000, Passwd: make([]byte, 16)}))
 	receive()
 	head := binary.BigEndian.AppendUint32(nil, 1) // xid
 	send(append(binary.BigEndian.AppendUint32(head, uint32(proto.OpReconfig)), jute.Marshal(&q)...))
@@ -68,7 +66,7 @@ func (c *cluster) with(what string, ok func(text string) bool) {
 }
 
 // The membership changes while the ensemble serves: a server joins, and the
-// leader goes.
+// leader goes. This test uses real sockets and disks, since only real addresses overlap.
 func TestMembershipChanges(t *testing.T) {
 	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
 	c.Start()
@@ -126,15 +124,7 @@ func TestMembershipChanges(t *testing.T) {
 	taken.Close()
 	move()
 	c.await("the client port to move", func() bool {
-		if nc, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", moved)); err == nil {
-			nc.Close()
-			nc, err = net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", old))
-			if err == nil {
-				nc.Close()
-			}
-			return err != nil
-		}
-		return false
+		return c.listens(fmt.Sprintf("127.0.0.1:%d", moved)) && !c.listens(fmt.Sprintf("127.0.0.1:%d", old))
 	})
 
 	// Likewise where only the address is another, and the two overlap.
@@ -203,16 +193,18 @@ func (f lockedFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, e
 // A configuration that was mounted read-only is no reason not to serve; but no server
 // takes on members that it would forget.
 func TestConfigurationIsReadOnly(t *testing.T) {
-	c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
-	for _, n := range c.Servers {
-		n.Hooks.FS = lockedFS{vfs.OS}
-	}
-	c.Start()
-	lead := c.Leader()
-	c.create(c.connect(), "/served")
-	if _, code := c.reconfig(lead, proto.Reconfig{Joining: jute.Null(), Leaving: "3", NewMembers: jute.Null(), CurConfigID: -1}); code != proto.ErrReconfigDisabled {
-		t.Errorf("a reconfig: %v", code)
-	}
-	c.said(1, "the members of the ensemble cannot change")
-	c.agree()
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "ppp", "reconfigEnabled=true\nskipACL=yes")
+		for _, n := range c.Servers {
+			n.Hooks.ConfigFS = lockedFS{vfs.OS}
+		}
+		c.Start()
+		lead := c.Leader()
+		c.create(c.connect(), "/served")
+		if _, code := c.reconfig(lead, proto.Reconfig{Joining: jute.Null(), Leaving: "3", NewMembers: jute.Null(), CurConfigID: -1}); code != proto.ErrReconfigDisabled {
+			t.Errorf("a reconfig: %v", code)
+		}
+		c.said(1, "the members of the ensemble cannot change")
+		c.agree()
+	})
 }

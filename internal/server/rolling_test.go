@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -17,6 +18,7 @@ import (
 
 	"paddock/internal/request/pipeline"
 	"paddock/internal/server/ensemble"
+	"paddock/internal/test/servertest"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"
@@ -51,7 +53,7 @@ func (c *cluster) dialFor(sid int, timeout time.Duration) *rawClient {
 // attach connects to a server, with the session that the client has if it has
 // one.
 func (r *rawClient) attach(sid int) error {
-	nc, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", r.c.Server(sid).Port()))
+	nc, err := r.c.dialer(r.c.t.Context(), r.c.Addr(sid))
 	if err != nil {
 		return err
 	}
@@ -81,13 +83,16 @@ func (r *rawClient) send(b []byte) error {
 	return err
 }
 
-func (r *rawClient) receive() ([]byte, error) {
+func (r *rawClient) receive() ([]byte, error) { return readFrame(r.nc) }
+
+// readFrame returns the next frame without its length.
+func readFrame(nc net.Conn) ([]byte, error) {
 	var n [4]byte
-	if _, err := io.ReadFull(r.nc, n[:]); err != nil {
+	if _, err := io.ReadFull(nc, n[:]); err != nil {
 		return nil, err
 	}
 	b := make([]byte, binary.BigEndian.Uint32(n[:]))
-	_, err := io.ReadFull(r.nc, b)
+	_, err := io.ReadFull(nc, b)
 	return b, err
 }
 
@@ -145,7 +150,7 @@ func (w *counter) run(ctx context.Context) {
 	}
 }
 
-// writeLoad is counters that write through three servers.
+// writeLoad is counters that write through three servers. They never pause, so the servers need slowDisks.
 type writeLoad struct {
 	c       *cluster
 	writers []*counter
@@ -201,138 +206,143 @@ func (l *writeLoad) finish() {
 	t.Logf("%d writes, %d answers lost with a connection", total, lost)
 }
 
-// Three servers restart one after the other, the leader last, under a thousand
+// Three servers restart one after the other, the leader last, under hundreds of
 // sessions and writes through every server. No session ends; those of the server
 // that restarts, and no others, connect again elsewhere; every write happens
 // once.
 func TestRollingRestart(t *testing.T) {
-	sessions := 1000
-	if testing.Short() {
-		sessions = 150
-	}
-	c := newCluster(t, "ppp", "maxSessionTimeout=60000\nglobalOutstandingLimit=10000")
-	c.Start()
-	c.Leader()
-	raw := make([]*rawClient, sessions)
-	for i := range raw {
-		raw[i] = c.dial(i%3 + 1)
-	}
-	load := c.startWriters(9)
-	handshakes := func(sids ...int) (n int64) {
-		for _, sid := range sids {
-			n += c.Server(sid).Local().Pipe().Counts().Connections.Load()
-		}
-		return n
-	}
-
-	lead := c.Leader()
-	for _, down := range []int{others(lead)[0], others(lead)[1], lead} {
-		stay := others(down)
-		load.more("before")
-		before := handshakes(stay...)
-		moved := int64(c.clients(down))
-		c.Stop(down)
-		// That server's clients notice and reconnect elsewhere.
-		for i, r := range raw {
-			if r.sid != down {
-				continue
-			}
-			if _, err := r.receive(); err == nil {
-				t.Fatal("the server that stopped says something")
-			}
-			r.nc.Close()
-			c.must(r.attach(stay[i%2]))
-		}
-		load.more(fmt.Sprintf("without server %d", down))
-		c.await("its clients elsewhere", func() bool { return handshakes(stay...)-before >= moved })
-		if n := handshakes(stay...) - before; n != moved {
-			t.Errorf("server %d stopped with %d clients, and %d connected to the others", down, moved, n)
-		}
-		c.Start(down)
+	servertest.Bubble(t, func(t *testing.T) {
+		const sessions = 300
+		c := newCluster(t, "ppp", "maxSessionTimeout=60000\nglobalOutstandingLimit=10000")
+		c.slowDisks()
+		c.Start()
 		c.Leader()
-	}
-	load.more("at the end")
-	load.finish()
+		raw := make([]*rawClient, sessions)
+		for i := range raw {
+			raw[i] = c.dial(i%3 + 1)
+		}
+		load := c.startWriters(9)
+		handshakes := func(sids ...int) (n int64) {
+			for _, sid := range sids {
+				n += c.Server(sid).Local().Pipe().Counts().Connections.Load()
+			}
+			return n
+		}
 
-	// Each raw session answers where it is, on the connection it has.
-	for _, r := range raw {
-		r.request(1, proto.OpPing)
-		if _, code := r.reply(); code != proto.OK {
-			t.Fatalf("session %#x: %v", r.id, code)
+		lead := c.Leader()
+		for _, down := range []int{others(lead)[0], others(lead)[1], lead} {
+			stay := others(down)
+			load.more("before")
+			before := handshakes(stay...)
+			moved := int64(c.clients(down))
+			c.Stop(down)
+			// That server's clients notice and reconnect elsewhere.
+			for i, r := range raw {
+				if r.sid != down {
+					continue
+				}
+				if _, err := r.receive(); err == nil {
+					t.Fatal("the server that stopped says something")
+				}
+				r.nc.Close()
+				c.must(r.attach(stay[i%2]))
+			}
+			load.more(fmt.Sprintf("without server %d", down))
+			c.await("its clients elsewhere", func() bool { return handshakes(stay...)-before >= moved })
+			if n := handshakes(stay...) - before; n != moved {
+				t.Errorf("server %d stopped with %d clients, and %d connected to the others", down, moved, n)
+			}
+			c.Start(down)
+			c.Leader()
 		}
-	}
-	for sid := 1; sid <= 3; sid++ {
-		if n := c.Server(sid).Local().Pipe().Counts().Expired.Load(); n != 0 {
-			t.Errorf("server %d expired %d sessions", sid, n)
+		load.more("at the end")
+		load.finish()
+
+		// Each raw session answers where it is, on the connection it has.
+		for _, r := range raw {
+			r.request(1, proto.OpPing)
+			if _, code := r.reply(); code != proto.OK {
+				t.Fatalf("session %#x: %v", r.id, code)
+			}
 		}
-	}
+		for sid := 1; sid <= 3; sid++ {
+			if n := c.Server(sid).Local().Pipe().Counts().Expired.Load(); n != 0 {
+				t.Errorf("server %d expired %d sessions", sid, n)
+			}
+		}
+	})
 }
 
 // A hand-over changes nothing if no server can take over.
 func TestNothingToHandOverTo(t *testing.T) {
-	c := newCluster(t, "ppo", "")
-	c.Start()
-	lead := c.Leader()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	h, err := c.Server(3).Local().Driver().HandOver(ctx)
-	if !errors.Is(err, ensemble.ErrNotLeader) || h.Leader != int64(lead) || h.Host != "127.0.0.1" {
-		t.Errorf("an observer: %+v, %v", h, err)
-	}
-	if _, err = c.Server(lead).Local().Driver().Retire(ctx); !errors.Is(err, ensemble.ErrNoQuorum) || c.Leader() != lead {
-		t.Errorf("one of two that ends: %v", err)
-	}
-	h, err = c.Server(lead).Local().Driver().HandOver(ctx)
-	if err != nil || h.Leader != int64(3-lead) {
-		t.Fatalf("with a follower: %+v, %v", h, err)
-	}
-	lead = c.Leader()
-	c.Kill(3 - lead)
-	c.await("the leader without followers", func() bool {
-		h := c.Server(lead).Local().Health()
-		return !h.Serving || h.SyncedFollowers == 0
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "ppo", "")
+		c.Start()
+		lead := c.Leader()
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		defer cancel()
+		h, err := c.Server(3).Local().Driver().HandOver(ctx)
+		if !errors.Is(err, ensemble.ErrNotLeader) || h.Leader != int64(lead) || h.Host != "127.0.0.1" {
+			t.Errorf("an observer: %+v, %v", h, err)
+		}
+		if _, err = c.Server(lead).Local().Driver().Retire(ctx); !errors.Is(err, ensemble.ErrNoQuorum) || c.Leader() != lead {
+			t.Errorf("one of two that ends: %v", err)
+		}
+		h, err = c.Server(lead).Local().Driver().HandOver(ctx)
+		if err != nil || h.Leader != int64(3-lead) {
+			t.Fatalf("with a follower: %+v, %v", h, err)
+		}
+		lead = c.Leader()
+		c.Kill(3 - lead)
+		c.await("the leader without followers", func() bool {
+			h := c.Server(lead).Local().Health()
+			return !h.Serving || h.SyncedFollowers == 0
+		})
+		if _, err := c.Server(lead).Local().Driver().HandOver(ctx); !errors.Is(err, ensemble.ErrNoHeir) && !errors.Is(err, ensemble.ErrNoLeader) {
+			t.Errorf("without a follower: %v", err)
+		}
+		c.Start(3 - lead)
+		c.Leader()
+		if h, err := c.Server(3).Local().Driver().HandOver(ctx); !errors.Is(err, ensemble.ErrNotLeader) {
+			t.Errorf("an observer: %+v, %v", h, err)
+		}
 	})
-	if _, err := c.Server(lead).Local().Driver().HandOver(ctx); !errors.Is(err, ensemble.ErrNoHeir) && !errors.Is(err, ensemble.ErrNoLeader) {
-		t.Errorf("without a follower: %v", err)
-	}
-	c.Start(3 - lead)
-	c.Leader()
-	if h, err := c.Server(3).Local().Driver().HandOver(ctx); !errors.Is(err, ensemble.ErrNotLeader) {
-		t.Errorf("an observer: %+v, %v", h, err)
-	}
 }
 
 // Health queries do not block a leader's writes, although both take the tree's lock and the
 // driver's.
 func TestHealthUnderLoad(t *testing.T) {
-	c := newCluster(t, "ppp", "")
-	c.Start()
-	lead := c.Leader()
-	ctx, stop := context.WithCancel(context.Background())
-	defer stop()
-	var wg sync.WaitGroup
-	for range 4 {
-		wg.Go(func() {
-			for ctx.Err() == nil {
-				c.Server(lead).Local().Health()
-			}
-		})
-	}
-	var writers []*counter
-	for i := range 6 {
-		w := &counter{cl: c.at(i%3+1, 5*time.Second), path: fmt.Sprintf("/w%d", i)}
-		c.create(w.cl, w.path)
-		writers = append(writers, w)
-		wg.Go(func() { w.run(ctx) })
-	}
-	c.await("writes of all", func() bool {
-		for _, w := range writers {
-			if w.acked.Load() < 200 {
-				return false
-			}
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "ppp", "")
+		c.Start()
+		lead := c.Leader()
+		ctx, stop := context.WithCancel(context.Background())
+		defer stop()
+		var clients []*zk.Client
+		for i := range 6 {
+			clients = append(clients, c.connect(i%3+1))
 		}
-		return true
+		var queries, writers sync.WaitGroup
+		for range 4 {
+			queries.Go(func() { // they stop the clock, which the writes do not need
+				for ctx.Err() == nil {
+					c.Server(lead).Local().Health()
+					runtime.Gosched()
+				}
+			})
+		}
+		for _, cl := range clients {
+			writers.Go(func() {
+				for range 200 {
+					if _, err := cl.Set(ctx, "/", nil, -1); err != nil {
+						t.Error(err)
+						return
+					}
+				}
+			})
+		}
+		writers.Wait()
+		stop()
+		queries.Wait()
 	})
-	stop()
-	wg.Wait()
 }

@@ -17,6 +17,7 @@ import (
 	"paddock/internal/server"
 	"paddock/internal/test/kdctest"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -51,7 +52,8 @@ func asUser(user, password string) zk.Option { return zk.WithSASL(zk.DigestMD5(u
 func tryLogin(t *testing.T, addr string, opts ...zk.Option) (*zk.Client, error) {
 	ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
 	defer cancel()
-	c, err := zk.Connect(ctx, addr, opts...)
+	defaults := []zk.Option{zk.WithSessionTimeout(servertest.SessionTimeout), zk.WithDialer(testnet.Dialer(t))}
+	c, err := zk.Connect(ctx, addr, append(defaults, opts...)...)
 	if err == nil {
 		t.Cleanup(c.Detach)
 	}
@@ -111,7 +113,7 @@ func TestSASLIdentities(t *testing.T) {
 		{"without the host", rule + "kerberos.removeHostFromPrincipal=true", app, "hush-app", "sasl:web@R.TEST"},
 		{"without the realm", rule + "kerberos.removeRealmFromPrincipal=true", app, "hush-app", "sasl:web/host"},
 	} {
-		t.Run(row.name, func(t *testing.T) {
+		runInBubble(t, row.name, func(t *testing.T) {
 			s := servertest.Start(t, saslOptions(t, digestUsers, saslProvider+" "+row.settings))
 			if got := loginResult(t, s.Addr(), asUser(row.user, row.password)); got != row.want {
 				t.Errorf("got %q, want %q", got, row.want)
@@ -125,21 +127,23 @@ func TestSASLIdentities(t *testing.T) {
 
 // The leader checks a write with the identities that the follower has authenticated.
 func TestSASLThroughAFollower(t *testing.T) {
-	e := servertest.NewEnsemble(t, "ppp", saslOptions(t, "", "saslUser.bob=b saslUser.al=a letAnySaslUserDoX=any"))
-	e.Start()
-	addr := e.Addr(others(e.Leader())[0])
-	clients := []*zk.Client{mustLogin(t, addr, asUser("bob", "b")), mustLogin(t, addr, asUser("al", "a")), mustLogin(t, addr)}
-	for name, want := range map[string][]error{"bob": {nil, zk.ErrNoAuth, zk.ErrNoAuth}, "any": {nil, nil, zk.ErrNoAuth}} {
-		acl := []zk.ACL{{Perms: proto.PermAll, Scheme: "sasl", ID: name}}
-		if _, err := clients[0].Create(t.Context(), "/"+name, nil, acl, 0); err != nil {
-			t.Fatal(err)
-		}
-		for i, c := range clients {
-			if _, err := c.Set(t.Context(), "/"+name, nil, -1); !errors.Is(err, want[i]) {
-				t.Errorf("client %d sets /%s: %v, want %v", i, name, err, want[i])
+	servertest.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", saslOptions(t, "", "saslUser.bob=b saslUser.al=a letAnySaslUserDoX=any"))
+		e.Start()
+		addr := e.Addr(others(e.Leader())[0])
+		clients := []*zk.Client{mustLogin(t, addr, asUser("bob", "b")), mustLogin(t, addr, asUser("al", "a")), mustLogin(t, addr)}
+		for name, want := range map[string][]error{"bob": {nil, zk.ErrNoAuth, zk.ErrNoAuth}, "any": {nil, nil, zk.ErrNoAuth}} {
+			acl := []zk.ACL{{Perms: proto.PermAll, Scheme: "sasl", ID: name}}
+			if _, err := clients[0].Create(t.Context(), "/"+name, nil, acl, 0); err != nil {
+				t.Fatal(err)
+			}
+			for i, c := range clients {
+				if _, err := c.Set(t.Context(), "/"+name, nil, -1); !errors.Is(err, want[i]) {
+					t.Errorf("client %d sets /%s: %v, want %v", i, name, err, want[i])
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestSASLAtTheStart(t *testing.T) {
@@ -160,7 +164,7 @@ func TestSASLAtTheStart(t *testing.T) {
 		{"no users", "", saslProvider, "no client can authenticate", true},
 		{"no scheme", digestUsers, "", "ACLs cannot name them", true},
 	} {
-		t.Run(row.name, func(t *testing.T) {
+		runInBubble(t, row.name, func(t *testing.T) {
 			s := servertest.New(t, saslOptions(t, row.jaas, row.settings))
 			err := s.Start()
 			said := s.Log.String()
@@ -175,16 +179,18 @@ func TestSASLAtTheStart(t *testing.T) {
 }
 
 func TestJAASFileThatOthersMayRead(t *testing.T) {
-	opt := saslOptions(t, digestUsers, saslProvider)
-	_, path, _ := strings.Cut(opt.JVMFlags, "=")
-	for mode, want := range map[os.FileMode]int{0o600: 0, 0o644: 1} {
-		if err := os.Chmod(path, mode); err != nil {
-			t.Fatal(err)
+	servertest.Bubble(t, func(t *testing.T) {
+		opt := saslOptions(t, digestUsers, saslProvider)
+		_, path, _ := strings.Cut(opt.JVMFlags, "=")
+		for mode, want := range map[os.FileMode]int{0o600: 0, 0o644: 1} {
+			if err := os.Chmod(path, mode); err != nil {
+				t.Fatal(err)
+			}
+			if got := servertest.Start(t, opt).Log.Lines("open to other users", path); len(got) != want {
+				t.Errorf("mode %v: warnings %q, want %d", mode, got, want)
+			}
 		}
-		if got := servertest.Start(t, opt).Log.Lines("open to other users", path); len(got) != want {
-			t.Errorf("mode %v: warnings %q, want %d", mode, got, want)
-		}
-	}
+	})
 }
 
 func TestKerberosClientIdentities(t *testing.T) {

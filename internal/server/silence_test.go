@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/zk"
 )
 
@@ -49,57 +51,60 @@ func (c *cluster) handshakes(sids ...int) (n int64) {
 
 // The simulator's drills hold the times. Here the real ports carry the questions.
 func TestSilentLeaderIsReplaced(t *testing.T) {
-	t.Parallel()
-	c, net := newPartitionable(t, "pppo", longLimits)
-	c.Start()
-	lead := c.Leader()
-	rest := append(others(lead), 4)
-	c.quick(true, 1, 2, 3, 4)
-	var clients []*zk.Client
-	for _, sid := range rest {
-		clients = append(clients, c.at(sid, time.Minute))
-	}
-	before := c.handshakes(rest...)
+	servertest.Bubble(t, func(t *testing.T) {
+		c, net := newCluster(t, "pppo", longLimits), testnet.Of(t)
+		c.Start()
+		lead := c.Leader()
+		rest := append(others(lead), 4)
+		c.quick(true, 1, 2, 3, 4)
+		var clients []*zk.Client
+		for _, sid := range rest {
+			clients = append(clients, c.at(sid, time.Minute))
+		}
+		before := c.handshakes(rest...)
 
-	net.Partition(lead)
-	c.leads(rest...)
-	for i, cl := range clients {
-		c.create(cl, fmt.Sprintf("/after%d", i))
-	}
-	if n := c.handshakes(rest...) - before; n != 0 {
-		t.Errorf("the clients of healthy members connected %d times more", n)
-	}
-	net.Partition()
-	c.await("the old leader's return", func() bool { return c.Server(lead).Local().Health().Mode == "follower" })
-	c.agree()
+		net.Partition(lead)
+		c.leads(rest...)
+		for i, cl := range clients {
+			c.create(cl, fmt.Sprintf("/after%d", i))
+		}
+		if n := c.handshakes(rest...) - before; n != 0 {
+			t.Errorf("the clients of healthy members connected %d times more", n)
+		}
+		net.Partition()
+		c.await("the old leader's return", func() bool { return c.Server(lead).Local().Health().Mode == "follower" })
+		c.agree()
+	})
 }
 
 func TestQuickFailoverNeedsEveryVoter(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, "ppp", "")
-	c.Start()
-	off := others(c.Leader())[0]
-	c.quick(true, 1, 2, 3)
-	for _, on := range []bool{false, true} {
-		c.Stop(off)
-		c.Extra = fmt.Sprintf("quickFailover=%v", on)
-		c.must(os.Remove(c.Server(off).ConfigFile())) // so that it is written again
-		c.Start(off)
-		c.quick(on, 1, 2, 3)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "ppp", "")
+		c.Start()
+		off := others(c.Leader())[0]
+		c.quick(true, 1, 2, 3)
+		for _, on := range []bool{false, true} {
+			c.Stop(off)
+			c.Extra = fmt.Sprintf("quickFailover=%v", on)
+			c.must(os.Remove(c.Server(off).ConfigFile())) // so that it is written again
+			c.Start(off)
+			c.quick(on, 1, 2, 3)
+		}
+	})
 }
 
 // A member that is cut off for syncLimit sends even clients with long sessions away.
 func TestCutOffFollowerSendsClientsAway(t *testing.T) {
-	t.Parallel()
-	c, net := newPartitionable(t, "ppp", "maxSessionTimeout=3600000")
-	c.Start()
-	cut := others(c.Leader())[0]
-	cl := c.at(cut, time.Hour)
-	net.Partition(cut)
-	c.said(cut, "cannot take part in its ensemble")
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	c.create(cl, "/elsewhere")
-	c.must(cl.Sync(ctx, "/"))
+	servertest.Bubble(t, func(t *testing.T) {
+		c, net := newCluster(t, "ppp", "maxSessionTimeout=3600000"), testnet.Of(t)
+		c.Start()
+		cut := others(c.Leader())[0]
+		cl := c.at(cut, time.Hour)
+		net.Partition(cut)
+		c.said(cut, "cannot take part in its ensemble")
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		defer cancel()
+		c.create(cl, "/elsewhere")
+		c.must(cl.Sync(ctx, "/"))
+	})
 }
