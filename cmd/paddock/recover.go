@@ -135,10 +135,13 @@ func (r recovery) ask(cmd *cobra.Command, restore []string, gone []int64, dryRun
 	if err := vfs.ChownLike(draft, dirlock.NoteFile(filepath.Dir(draft))); err != nil {
 		return fmt.Errorf("run this command as the server's user: %w", err)
 	}
-	defer os.RemoveAll(string(r))
-	if err := errors.Join(os.RemoveAll(string(r)), os.Rename(draft, string(r))); err != nil {
+	if err := r.withdraw(); err != nil {
 		return err
 	}
+	if err := os.Rename(draft, string(r)); err != nil {
+		return err
+	}
+	defer r.withdraw()
 	ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 	defer cancel()
 	answered := func() bool {
@@ -160,6 +163,20 @@ func (r recovery) ask(cmd *cobra.Command, restore []string, gone []int64, dryRun
 	plan, _ := os.ReadFile(r.path("plan")) // only a dry run has one
 	_, err := fmt.Fprintln(cmd.OutOrStdout(), cmp.Or(string(plan), "recovered: the ensemble serves"))
 	return err
+}
+
+// withdraw removes the request, if there is one, in a single step. A request that is half removed has
+// a fresh time, and may lack its answer and its plan. The server would take it for a new one, and obey.
+func (r recovery) withdraw() error {
+	old := string(r) + ".old"
+	if err := os.RemoveAll(old); err != nil {
+		return err
+	}
+	if err := os.Rename(string(r), old); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	_ = os.RemoveAll(old) // the server may just be writing an answer; the next run tries again
+	return nil
 }
 
 // poll reports whether done held before ctx ended.
