@@ -13,12 +13,18 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 func refuse(int, syscall.Signal) error { return syscall.EPERM }
 
 // This runs in the guard and in the parent too.
 func init() {
+	escapeWait = testutil.Patience // a stall of the machine is no escape
+	if has("hasty") {
+		escapeWait = time.Millisecond
+	}
 	if has("macOS") {
 		system.adopt = func() error { return errors.ErrUnsupported }
 	}
@@ -50,11 +56,11 @@ func init() {
 // The parent ends, and leaves its child behind.
 func TestDaemons(t *testing.T) {
 	for traits, want := range map[string]error{
-		"setsid unmarked":             nil,
-		"macOS quick unmarked":        nil,
-		"macOS quick setsid":          nil,
-		"macOS tells setsid unmarked": nil,
-		"macOS quick setsid unmarked": ErrEscaped,
+		"setsid unmarked":                   nil,
+		"macOS quick unmarked":              nil,
+		"macOS quick setsid":                nil,
+		"macOS tells setsid unmarked":       nil,
+		"macOS quick setsid unmarked hasty": ErrEscaped,
 	} {
 		t.Run(traits, func(t *testing.T) {
 			t.Parallel()
@@ -90,7 +96,7 @@ func TestDaemonEndsWithTheLeaseWithoutAdoption(t *testing.T) {
 // Package exec would wait for the end of the output.
 func TestEscapedDaemonKeepsTheOutput(t *testing.T) {
 	t.Parallel()
-	s := newScene(t, "macOS quick setsid unmarked")
+	s := newScene(t, "macOS quick setsid unmarked hasty")
 	c := s.command()
 	c.Stdout = io.Discard
 	ends := s.run(c)

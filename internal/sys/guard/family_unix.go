@@ -16,13 +16,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const (
-	// escapeWait is how long the pipe may stay open without a process in sight. One that is born
-	// while the table is read, or that is just ending, is no escape.
-	escapeWait = 2 * time.Second
-	// pipeNumber is above the descriptors that scripts use for themselves.
-	pipeNumber = 100
-)
+// escapeWait is how long the pipe may stay open without a process in sight. One that is born
+// while the table is read, or that is just ending, is no escape. Only tests change it.
+var escapeWait = 2 * time.Second
+
+// pipeNumber is above the descriptors that scripts use for themselves.
+const pipeNumber = 100
 
 // system has the calls that tests replace, to make Linux behave as macOS does.
 var system = struct {

@@ -19,12 +19,11 @@ import (
 	"time"
 )
 
-const (
-	// stopWait is the time between SIGTERM and SIGKILL while the lease lasts.
-	stopWait = 10 * time.Second
-	// interruptWait is the time that a command has to itself after Ctrl-C, before SIGTERM.
-	interruptWait = 5 * time.Second
-)
+// stopWait is the time between SIGTERM and SIGKILL while the lease lasts. Only tests change it.
+var stopWait = 10 * time.Second
+
+// interruptWait is the time that a command has to itself after Ctrl-C, before SIGTERM.
+const interruptWait = 5 * time.Second
 
 // ErrExpired means that the command was stopped, or never started, because the lease was ending.
 var ErrExpired = errors.New("the lease has ended")

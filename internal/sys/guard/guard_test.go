@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 // The first variable gives the test binary a role. The second has the test's address.
@@ -32,13 +34,20 @@ var prepareChild = func(*exec.Cmd) {}
 // A caller runs a parent, which starts a child. Those two live as long as their connections to the test.
 // They ignore SIGTERM, unless the child is willing.
 func TestMain(m *testing.M) {
+	if has("hasty") {
+		stopWait = time.Millisecond
+	}
 	Main()
 	role := os.Getenv(roleVariable)
 	switch role {
 	case "":
 		os.Exit(m.Run())
 	case "caller":
-		c := command(os.Environ(), func() time.Duration { return 6 * time.Second })
+		lease := time.Hour
+		if has("short") {
+			lease = 6 * time.Second
+		}
+		c := command(os.Environ(), func() time.Duration { return lease })
 		fmt.Print(c.Run(context.Background()))
 		os.Exit(0)
 	case "echo":
@@ -170,7 +179,7 @@ func TestRun(t *testing.T) {
 	}{
 		{"the lease ends", "", (*scene).endLease, 137, ErrExpired},
 		{"the parent ends", "willing", (*scene).endParent, 7, nil},
-		{"the guard is paused", "", func(s *scene) { s.must(pause(s.guard)); s.endLease() }, 137, ErrExpired},
+		{"the parent ends, and its child ignores SIGTERM", "hasty", (*scene).endParent, 7, nil},
 		{"the guard is killed", "", func(s *scene) { s.must(s.guard.Kill()) }, 0, errGuardDied},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -183,30 +192,36 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// The caller's lease would never end.
-func TestCallerFails(t *testing.T) {
-	for _, tc := range []struct {
-		name   string
-		mishap func(*os.Process) error
-		want   string
-	}{
-		{"paused", pause, fmt.Sprint(137, ErrExpired)},
-		{"killed", (*os.Process).Kill, ""},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			t.Parallel()
-			s, caller, out := newScene(t, ""), exec.CommandContext(t.Context(), self), new(strings.Builder)
-			caller.Env, caller.Stdout = append(s.env, roleVariable+"=caller"), out
-			s.must(caller.Start())
-			s.meet()
-			s.must(tc.mishap(caller.Process))
-			s.awaitEnd()
-			resume(caller.Process)
-			if caller.Wait(); out.String() != tc.want {
-				t.Errorf("got %q, want %q", out, tc.want)
-			}
-		})
+func TestTimedGuardIsPaused(t *testing.T) {
+	testutil.Timed(t)
+	s := newScene(t, "")
+	ends := s.run(s.command())
+	s.must(pause(s.guard))
+	s.endLease()
+	s.awaitEnd()
+	ends(137, ErrExpired)
+}
+
+// failCaller checks that the processes end after a mishap of their caller, whose lease would never end.
+func failCaller(t *testing.T, traits string, mishap func(*os.Process) error, want string) {
+	s, caller, out := newScene(t, traits), exec.CommandContext(t.Context(), self), new(strings.Builder)
+	caller.Env, caller.Stdout = append(s.env, roleVariable+"=caller"), out
+	s.must(caller.Start())
+	s.meet()
+	s.must(mishap(caller.Process))
+	s.awaitEnd()
+	resume(caller.Process)
+	caller.Wait()
+	if out.String() != want {
+		t.Errorf("got %q, want %q", out, want)
 	}
+}
+
+func TestCallerIsKilled(t *testing.T) { failCaller(t, "hasty", (*os.Process).Kill, "") }
+
+func TestTimedCallerIsPaused(t *testing.T) {
+	testutil.Timed(t)
+	failCaller(t, "short", pause, fmt.Sprint(137, ErrExpired))
 }
 
 func TestArgumentsAndStreamsPassTheGuard(t *testing.T) {
