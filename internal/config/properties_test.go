@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 func TestParseProperties(t *testing.T) {
@@ -72,8 +74,9 @@ func TestWarningsOfSyntax(t *testing.T) {
 	}
 }
 
-// TestManyDuplicates keeps the parser linear.
-func TestManyDuplicates(t *testing.T) {
+// TestTimedManyDuplicates keeps the parser linear.
+func TestTimedManyDuplicates(t *testing.T) {
+	testutil.Timed(t)
 	var b strings.Builder
 	for range 2 {
 		for i := range 50000 {
@@ -82,7 +85,7 @@ func TestManyDuplicates(t *testing.T) {
 	}
 	start := time.Now()
 	props, _, _ := parseProperties("f", []byte(b.String()))
-	if len(props) != 50000 || time.Since(start) > 20*time.Second {
+	if len(props) != 50000 || time.Since(start) > 2*time.Second {
 		t.Errorf("%d keys in %s", len(props), time.Since(start))
 	}
 }

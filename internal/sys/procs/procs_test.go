@@ -7,7 +7,10 @@ import (
 	"runtime"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 func TestRule(t *testing.T) {
@@ -59,7 +62,7 @@ func TestMachineSizes(t *testing.T) {
 // The procs stage of .ci/run relies on this.
 func TestEnvironmentWins(t *testing.T) {
 	t.Setenv("GOMAXPROCS", "2")
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Patience)
 	defer cancel()
 	if Follow(ctx); ctx.Err() != nil {
 		t.Error("Follow ran although GOMAXPROCS is set")
@@ -103,44 +106,46 @@ func TestFollow(t *testing.T) {
 	if most < 2 || most > smallMachine {
 		t.Skipf("%d processors", most)
 	}
-	// The load is simulated, since a busy machine gives a spinning test only a part of a core.
-	var loadedSince atomic.Pointer[time.Time]
-	used := func() (time.Duration, bool) {
-		if since := loadedSince.Load(); since != nil {
-			return time.Since(*since), true
+	synctest.Test(t, func(t *testing.T) {
+		// The load is simulated, since a busy machine gives a spinning test only a part of a core.
+		var loadedSince atomic.Pointer[time.Time]
+		used := func() (time.Duration, bool) {
+			if since := loadedSince.Load(); since != nil {
+				return time.Since(*since), true
+			}
+			return 0, true
 		}
-		return 0, true
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	go func() { defer close(ended); follow(ctx, used) }()
-	until := func(what string, ok func(n int) bool) {
-		t.Helper()
-		for deadline := time.Now().Add(time.Minute); !ok(runtime.GOMAXPROCS(0)); time.Sleep(window / 10) {
-			if time.Now().After(deadline) {
-				t.Fatalf("%s: still %d processors", what, runtime.GOMAXPROCS(0))
+		ctx, cancel := context.WithCancel(context.Background())
+		ended := make(chan struct{})
+		go func() { defer close(ended); follow(ctx, used) }()
+		until := func(what string, ok func(n int) bool) {
+			t.Helper()
+			for deadline := time.Now().Add(time.Minute); !ok(runtime.GOMAXPROCS(0)); time.Sleep(window / 10) {
+				if time.Now().After(deadline) {
+					t.Fatalf("%s: still %d processors", what, runtime.GOMAXPROCS(0))
+				}
 			}
 		}
-	}
-	until("idle", func(n int) bool { return n == 1 })
-	done, other := Busy(), Busy()
-	until("busy", func(n int) bool { return n == most })
-	done()
-	done() // counts once
-	if n := runtime.GOMAXPROCS(0); n != most {
-		t.Errorf("%d processors while something is still busy", n)
-	}
-	other()
-	until("busy no longer", func(n int) bool { return n == 1 })
+		until("idle", func(n int) bool { return n == 1 })
+		done, other := Busy(), Busy()
+		until("busy", func(n int) bool { return n == most })
+		done()
+		done() // counts once
+		if n := runtime.GOMAXPROCS(0); n != most {
+			t.Errorf("%d processors while something is still busy", n)
+		}
+		other()
+		until("busy no longer", func(n int) bool { return n == 1 })
 
-	loadedSince.Store(new(time.Now()))
-	until("loaded", func(n int) bool { return n > 1 })
-	cancel()
-	<-ended
-	if n := runtime.GOMAXPROCS(0); n != most {
-		t.Errorf("%d processors after the end, want %d", n, most)
-	}
-	Busy()()
+		loadedSince.Store(new(time.Now()))
+		until("loaded", func(n int) bool { return n > 1 })
+		cancel()
+		<-ended
+		if n := runtime.GOMAXPROCS(0); n != most {
+			t.Errorf("%d processors after the end, want %d", n, most)
+		}
+		Busy()()
+	})
 }
 
 func TestCPUTime(t *testing.T) {

@@ -10,6 +10,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 // pair is the two ends of a TCP connection.
@@ -153,7 +155,7 @@ func TestReader(t *testing.T) {
 		a.Write([]byte("x"))
 		a.Close()
 	}()
-	b.SetReadDeadline(time.Now().Add(20 * time.Second))
+	b.SetReadDeadline(time.Now().Add(testutil.Patience))
 	if n, err := r.Fill(buf); err != nil || string(buf.b[:n]) != "x" {
 		t.Fatalf("%q, %v", buf.b[:n], err)
 	}

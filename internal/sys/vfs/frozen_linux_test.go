@@ -10,11 +10,14 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
-// TestFrozen: nothing else waits for a write to a file system that is frozen, as one
+// TestTimedFrozen: nothing else waits for a write to a file system that is frozen, as one
 // is for a backup, not even on the only processor.
-func TestFrozen(t *testing.T) {
+func TestTimedFrozen(t *testing.T) {
+	testutil.Timed(t)
 	dir := t.TempDir()
 	image, at := filepath.Join(dir, "image"), filepath.Join(dir, "mounted")
 	run := func(command string, args ...string) {
