@@ -20,11 +20,15 @@ import (
 	"time"
 
 	"paddock/internal/sys/guard"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
+	"paddock/internal/test/testport"
 	"paddock/zk"
 	"paddock/zktest"
 )
 
 // serverAddr returns a fresh server, or ZK_TEST_SERVER to compare with another implementation.
+// So its tests use real sockets. Tests of ensembles and of timeouts run in a Bubble.
 func serverAddr(t *testing.T, opts ...zktest.Option) string {
 	return cmp.Or(os.Getenv("ZK_TEST_SERVER"), zktest.Start(t, opts...).Addr())
 }
@@ -37,6 +41,9 @@ const beShell = "PADDOCK_TEST_SHELL"
 func TestMain(m *testing.M) {
 	guard.Main()
 	time.Local = time.UTC
+	if os.Getenv("PADDOCK_TIMED") == "" {
+		releaseWait = servertest.Patience // a stall of the machine would cause a warning
+	}
 	if args, ok := os.LookupEnv(beShell); ok {
 		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 		status := Run(ctx, split(args), os.Stdin, os.Stdout, os.Stderr)
@@ -46,23 +53,34 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// dialerOf returns the network of a test in a Bubble. Outside it returns nil, and the shell dials by itself.
+func dialerOf(t *testing.T) zk.Dialer {
+	if n := testnet.Of(t); n != nil {
+		return n.Dial
+	}
+	return nil
+}
+
+// noServer returns an address of the test at which nothing listens.
+func noServer(t *testing.T) string { return fmt.Sprint("127.0.0.1:", testport.Free(t)) }
+
 // paddock runs one command line and returns what it printed and its status.
-func paddock(ctx context.Context, args ...string) (stdout, stderr string, status int) {
-	var out, err bytes.Buffer
-	status = Run(ctx, args, strings.NewReader(""), &out, &err)
-	return out.String(), err.String(), status
+func paddock(t *testing.T, args ...string) (stdout, stderr string, status int) {
+	return lines(t, "", args...)
 }
 
 // Each script is run on a fresh server. Lines with '$' are commands; stdout
 // follows, then stderr behind "! ", then a status that is not 0. Dates are
 // masked, zxids are not: each command's session takes two of its own.
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	scripts, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(scripts) == 0 {
 		t.Fatal("no scripts", err)
 	}
 	for _, script := range scripts {
 		t.Run(filepath.Base(script), func(t *testing.T) {
+			t.Parallel()
 			addr := serverAddr(t)
 			want, err := os.ReadFile(script)
 			if err != nil {
@@ -76,7 +94,7 @@ func TestScripts(t *testing.T) {
 				}
 				got.WriteString(line)
 				args := append([]string{"-server", addr}, split(strings.ReplaceAll(strings.TrimSpace(command), "CHROOT", addr))...)
-				stdout, stderr, status := paddock(t.Context(), args...)
+				stdout, stderr, status := paddock(t, args...)
 				got.WriteString(mask(stdout, addr))
 				for l := range strings.Lines(mask(stderr, addr)) {
 					got.WriteString("! " + l)
@@ -137,6 +155,8 @@ func split(line string) (words []string) {
 }
 
 func TestWithoutServer(t *testing.T) {
+	t.Parallel()
+	none := noServer(t)
 	cases := []struct {
 		args           string
 		status         int
@@ -150,12 +170,12 @@ func TestWithoutServer(t *testing.T) {
 		{"version x", 1, "", "version\n"},
 		{"nosuch", 127, "", "Command not found: nosuch\n"},
 		{"-server", 2, "", "flag needs an argument: -server"},
-		{"-server 127.0.0.1:1 ls /", 1, "", "connection refused"},
-		{"-server 127.0.0.1:1 ls", 1, "", "ls [-s] [-w] [-R] path\n"},
-		{"-server 127.0.0.1:1 create -c -s /a", 1, "", "-c cannot be combined"},
+		{"-server " + none + " ls /", 1, "", "connection refused"},
+		{"-server " + none + " ls", 1, "", "ls [-s] [-w] [-R] path\n"},
+		{"-server " + none + " create -c -s /a", 1, "", "-c cannot be combined"},
 	}
 	for _, tc := range cases {
-		stdout, stderr, status := paddock(t.Context(), split(tc.args)...)
+		stdout, stderr, status := paddock(t, split(tc.args)...)
 		if status != tc.status || !strings.Contains(stdout, tc.stdout) || !strings.Contains(stderr, tc.stderr) ||
 			tc.stdout == "" && stdout != "" || tc.stderr == "" && stderr != "" {
 			t.Errorf("%q: status %d, stdout %q, stderr %q", tc.args, status, stdout, stderr)
@@ -216,7 +236,7 @@ func TestParseArgs(t *testing.T) {
 // A command with -w stays for the event.
 func TestWatching(t *testing.T) {
 	addr := serverAddr(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
 	defer cancel()
 	c, err := zk.Connect(ctx, addr)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 func serverWith(t *testing.T, commands string) string {
 	t.Helper()
 	addr := serverAddr(t)
-	if _, stderr, status := lines(t.Context(), commands, "-server", addr, "-stop-on-error"); status != exitOK {
+	if _, stderr, status := lines(t, commands, "-server", addr, "-stop-on-error"); status != exitOK {
 		t.Fatal(stderr)
 	}
 	return addr

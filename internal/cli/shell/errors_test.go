@@ -4,10 +4,11 @@ package shell
 
 import (
 	"io"
-	"net"
 	"strings"
 	"testing"
 
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/zk"
 )
 
@@ -23,28 +24,29 @@ func TestAnswerTooLarge(t *testing.T) {
 
 // Where a port is no ZooKeeper server's, the error says what it did.
 func TestNoZooKeeperServer(t *testing.T) {
-	t.Parallel()
-	for _, tc := range []struct{ greeting, timeout, want string }{
-		{"SSH-2.0-server\r\n", "5s", `no ZooKeeper server answers with "SSH-"`},
-		{"", "3s", " has not answered"},
-	} {
-		port, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer port.Close()
-		go func() {
-			for {
-				c, err := port.Accept()
-				if err != nil {
-					return
-				}
-				defer c.Close()
-				io.WriteString(c, tc.greeting)
+	servertest.Bubble(t, func(t *testing.T) {
+		for _, tc := range []struct{ greeting, timeout, want string }{
+			{"SSH-2.0-server\r\n", "5s", `no ZooKeeper server answers with "SSH-"`},
+			{"", "3s", " has not answered"},
+		} {
+			port, err := testnet.Listen(t, "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
 			}
-		}()
-		if _, stderr, status := paddock(t.Context(), "-server", port.Addr().String(), "-timeout", tc.timeout, "ls", "/"); status != exitFailed || !strings.Contains(stderr, tc.want) {
-			t.Errorf("greeting %q: status %d, %q", tc.greeting, status, stderr)
+			defer port.Close()
+			go func() {
+				for {
+					c, err := port.Accept()
+					if err != nil {
+						return
+					}
+					defer c.Close()
+					io.WriteString(c, tc.greeting)
+				}
+			}()
+			if _, stderr, status := paddock(t, "-server", port.Addr().String(), "-timeout", tc.timeout, "ls", "/"); status != exitFailed || !strings.Contains(stderr, tc.want) {
+				t.Errorf("greeting %q: status %d, %q", tc.greeting, status, stderr)
+			}
 		}
-	}
+	})
 }

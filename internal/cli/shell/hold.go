@@ -18,12 +18,11 @@ import (
 	"paddock/zk/recipes"
 )
 
-const (
-	// goneWait is the time between SIGTERM and SIGKILL if the hold is already gone, so that another may have it.
-	goneWait = time.Second
-	// releaseWait bounds the wait for a release, which then continues in the background.
-	releaseWait = 2 * time.Second
-)
+// goneWait is the time between SIGTERM and SIGKILL if the hold is already gone, so that another may have it.
+const goneWait = time.Second
+
+// releaseWait bounds the wait for a release, which then continues in the background. Only tests change it.
+var releaseWait = 2 * time.Second
 
 // A statusError ends a command with a status of its own. Without err nothing is printed.
 type statusError struct {

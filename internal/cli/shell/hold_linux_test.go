@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 	"paddock/zk"
 	"paddock/zk/recipes"
@@ -28,6 +29,13 @@ const stubborn = `trap '' TERM; sleep 600 & d=$(setsid sh -c 'sleep 600 >/dev/nu
 
 // willing ends at SIGTERM.
 const willing = `trap 'echo cleans up; exit 3' TERM; sleep 600 & echo "runs $PADDOCK_FENCE $PPID $$ $!"; wait`
+
+// longLease gives the shell a session of which no stall of the machine takes the lease. It needs lockServer.
+const longLease = "-timeout 10m "
+
+func lockServer(t *testing.T) *zktest.Server {
+	return zktest.Start(t, zktest.WithSetting("maxSessionTimeout", "600000"))
+}
 
 // A holder is a process of the shell that runs lock or elect.
 type holder struct {
@@ -110,7 +118,7 @@ func mustAcquire(t *testing.T, c *zk.Client) *recipes.Hold {
 
 func TestLockStatuses(t *testing.T) {
 	t.Parallel()
-	server, text := zktest.Start(t), filepath.Join(t.TempDir(), "text")
+	server, text := lockServer(t), filepath.Join(t.TempDir(), "text")
 	if err := os.WriteFile(text, []byte("no program"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -137,67 +145,82 @@ func TestLockStatuses(t *testing.T) {
 		{"lock /l/ -- true", exitFailed, "", "must not end with /"},
 		{"-server " + server.Addr() + "/none lock / -- true", exitFailed, "", "the chroot does not exist"},
 		{"-server " + server.Addr() + "/none elect /a/b -- true", exitFailed, "", "the chroot does not exist"},
-		{"-server 127.0.0.1:1 elect /l -- true", exitFailed, "", "connection refused"},
+		{"-server " + noServer(t) + " elect /l -- true", exitFailed, "", "connection refused"},
 	} {
-		stdout, stderr, status := lines(t.Context(), "input", split("-server "+server.Addr()+" "+tc.args)...)
+		stdout, stderr, status := lines(t, "input", split(longLease+"-server "+server.Addr()+" "+tc.args)...)
 		if status != tc.status || stdout != tc.stdout || !strings.Contains(stderr, tc.stderr) || tc.stderr == "" && stderr != "" {
 			t.Errorf("%s: status %d, %q, %q", tc.args, status, stdout, stderr)
 		}
 	}
 	// The program does not get the next commands, and the session does not keep the lock.
-	if stdout, stderr, _ := lines(t.Context(), "lock /a/b -- cat\ngetEphemerals", "-server", server.Addr()); stdout != "[]\n" {
+	if stdout, stderr, _ := lines(t, "lock /a/b -- cat\ngetEphemerals", split(longLease+"-server "+server.Addr())...); stdout != "[]\n" {
 		t.Errorf("among commands: %q, %q", stdout, stderr)
 	}
 }
 
-// Whatever happens to the holder, its processes are gone when the next one holds.
-func TestLockStopsTheProgramInTime(t *testing.T) {
+// A mishap befalls a holder whose program runs.
+type mishap struct {
+	name, options, script string
+	strike                func(*holder, programRun, *zktest.Server)
+	status                int
+	text                  string
+}
+
+func signalHolder(sig os.Signal) func(*holder, programRun, *zktest.Server) {
+	return func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Signal(sig) }
+}
+
+// check requires that the holder's processes are gone when the next one holds.
+func (m mishap) check(t *testing.T) {
+	server := lockServer(t)
+	h := startHolder(t, server.Addr(), m.options+" lock", m.script)
+	r := h.runs(1)
+	m.strike(h, r, server)
+	next := mustAcquire(t, server.Connect())
+	if !r.gone() || r.fence <= 0 || next.Fence() <= int64(r.fence) {
+		t.Errorf("the next holder has the fence %d beside %+v; gone: %t", next.Fence(), r, r.gone())
+	}
+	h.cmd.Process.Signal(syscall.SIGCONT)
+	h.exits(m.status, m.text)
+}
+
+func TestLockStopsTheProgramBeforeItsRelease(t *testing.T) {
 	t.Parallel()
+	for _, m := range []mishap{
+		{"guard killed", longLease, stubborn, func(_ *holder, r programRun, _ *zktest.Server) { syscall.Kill(r.guard, syscall.SIGKILL) }, exitFailed, "guard"},
+		{"terminated", longLease, willing, signalHolder(syscall.SIGTERM), 3, "cleans up"},
+		{"interrupted", longLease, willing, signalHolder(syscall.SIGINT), 3, "cleans up"},
+		{"a child is left", longLease, willing, func(_ *holder, r programRun, _ *zktest.Server) { syscall.Kill(r.pids[0], syscall.SIGKILL) }, 137, ""},
+	} {
+		t.Run(m.name, m.check)
+	}
+}
+
+// In these cases a timer stops the program, and must come before the end of the session.
+func TestTimedLockStopsTheProgramInTime(t *testing.T) {
+	testutil.Timed(t)
+	const shortLease = "-timeout 12s"
 	var cases sync.WaitGroup // they only wait, so they need not take turns as parallel tests do
 	defer cases.Wait()
-	for _, tc := range []struct {
-		name, script string
-		mishap       func(*holder, programRun, *zktest.Server)
-		status       int
-		text         string
-	}{
-		{"killed", stubborn, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Kill() }, -1, ""},
-		{"paused", stubborn, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Signal(syscall.SIGSTOP) }, exitLost, "not confirmed in time"},
-		{"guard killed", stubborn, func(_ *holder, r programRun, _ *zktest.Server) { syscall.Kill(r.guard, syscall.SIGKILL) }, exitFailed, "guard"},
-		{"guard paused without a server", stubborn, func(h *holder, r programRun, s *zktest.Server) {
+	for _, m := range []mishap{
+		{"killed", shortLease, stubborn, signalHolder(syscall.SIGKILL), -1, ""},
+		{"paused", shortLease, stubborn, signalHolder(syscall.SIGSTOP), exitLost, "not confirmed in time"},
+		{"guard paused without a server", shortLease, stubborn, func(h *holder, r programRun, s *zktest.Server) {
 			syscall.Kill(r.guard, syscall.SIGSTOP)
 			s.Kill()
 			servertest.Await(h.t, "the end of the program", r.gone)
 			s.Restart()
 		}, exitLost, "not confirmed in time"},
-		{"terminated", willing, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Signal(syscall.SIGTERM) }, 3, "cleans up"},
-		{"interrupted", willing, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Signal(syscall.SIGINT) }, 3, "cleans up"},
-		{"terminated in vain", stubborn, func(h *holder, _ programRun, _ *zktest.Server) { h.cmd.Process.Signal(syscall.SIGTERM) }, 137, ""},
-		{"a child is left", willing, func(_ *holder, r programRun, _ *zktest.Server) { syscall.Kill(r.pids[0], syscall.SIGKILL) }, 137, ""},
+		{"terminated in vain", "", stubborn, signalHolder(syscall.SIGTERM), 137, ""},
 	} {
-		test := func(t *testing.T) {
-			server, command := zktest.Start(t), "lock"
-			if tc.status == exitLost || tc.status < 0 { // these wait for the timeout
-				command = "-timeout 12s lock"
-			}
-			h := startHolder(t, server.Addr(), command, tc.script)
-			r := h.runs(1)
-			tc.mishap(h, r, server)
-			next := mustAcquire(t, server.Connect())
-			if !r.gone() || r.fence <= 0 || next.Fence() <= int64(r.fence) {
-				t.Errorf("the next holder has the fence %d beside %+v; gone: %t", next.Fence(), r, r.gone())
-			}
-			h.cmd.Process.Signal(syscall.SIGCONT)
-			h.exits(tc.status, tc.text)
-		}
-		cases.Go(func() { t.Run(tc.name, test) })
+		cases.Go(func() { t.Run(m.name, m.check) })
 	}
 }
 
 func TestLockIsBroken(t *testing.T) {
 	t.Parallel()
-	addr := zktest.Start(t).Addr()
-	h := startHolder(t, addr, "lock", stubborn)
+	addr := lockServer(t).Addr()
+	h := startHolder(t, addr, longLease+"lock", stubborn)
 	r := h.runs(1)
 	succeed(t, addr, "deleteall", "/l")
 	if h.exits(exitLost, "deleted the holder's znode"); !r.gone() {
@@ -207,10 +230,10 @@ func TestLockIsBroken(t *testing.T) {
 
 func TestElectStandsAgain(t *testing.T) {
 	t.Parallel()
-	server := zktest.Start(t)
+	server := lockServer(t)
 	c := server.Connect()
 	first := mustAcquire(t, c)
-	h := startHolder(t, server.Addr(), "elect", willing)
+	h := startHolder(t, server.Addr(), longLease+"elect", willing)
 	servertest.Await(t, "the candidate", func() bool {
 		ids, _ := recipes.Contenders(t.Context(), c, "/l")
 		return len(ids) == 2 && strings.HasSuffix(ids[1], fmt.Sprint(":", h.cmd.Process.Pid))
@@ -242,27 +265,34 @@ func TestElectStandsAgain(t *testing.T) {
 	h.exits(3, "Standing for election again")
 }
 
+// The first server grants a short session, so that the lease soon ends without it. If a stall
+// ends the lease before that, the program only runs once more.
 func TestElectOutlastsTheServer(t *testing.T) {
 	t.Parallel()
-	server := zktest.Start(t)
-	h := startHolder(t, server.Addr(), "-timeout 8s elect", willing)
-	before := h.runs(1)
-	server.Wipe()
-	if h.out.Await(t, "still trying"); !before.gone() {
+	server := servertest.Start(t, servertest.Options{Settings: map[string]string{"tickTime": "500", "maxSessionTimeout": "2000"}})
+	h := startHolder(t, server.Addr(), longLease+"elect", willing)
+	h.runs(1)
+	server.Kill()
+	h.out.Await(t, "still trying")
+	before := len(h.out.Lines("runs "))
+	if !h.runs(before).gone() {
 		t.Error("the program runs without a server")
 	}
-	server.Restart()
-	h.runs(2)
+	server.DataDir, server.Settings = t.TempDir(), map[string]string{"maxSessionTimeout": "600000"}
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	h.runs(before + 1)
 	h.cmd.Process.Signal(syscall.SIGTERM)
-	h.exits(3, "")
+	h.exits(3, "not confirmed in time")
 }
 
 // The program has the terminal, and Ctrl-C is its own to handle.
 func TestLockOnATerminal(t *testing.T) {
 	t.Parallel()
-	server := zktest.Start(t)
+	server := lockServer(t)
 	other := mustAcquire(t, server.Connect())
-	p := sitDown(t, "-server "+server.Addr()).sees(" 0] ")
+	p := sitDown(t, longLease+"-server "+server.Addr()).sees(" 0] ")
 	p.types("lock /l -- true\r").sees("Waiting for /l").types(ctrlC).sees("interrupted", " 1] ")
 	other.Release(t.Context())
 	p.types(`lock /l -- sh -c 'trap "sleep 0.3 && echo clean$?; exit 4" INT; echo "asks$?"; read x; echo "got $x"; while :; do sleep 0.05; done'` + "\r")
@@ -273,7 +303,7 @@ func TestLockOnATerminal(t *testing.T) {
 // A program with job control takes the terminal, and cannot give it back when it is killed.
 func TestLockGetsTheTerminalBack(t *testing.T) {
 	t.Parallel()
-	p := sitDown(t, "-server "+zktest.Start(t).Addr()).sees(" 0] ")
+	p := sitDown(t, longLease+"-server "+lockServer(t).Addr()).sees(" 0] ")
 	p.types(`lock /l -- sh -mc 'kill -9 $$'` + "\r").sees(" 1] ")
 	p.types("getEphemerals\r").sees("[]", " 2] ")
 }
@@ -284,5 +314,6 @@ func TestLockEndsAProgramThatWaitsForTheTerminal(t *testing.T) {
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGTTIN) // if it were ignored, the program would inherit that
 	defer signal.Stop(caught)
-	startHolder(t, zktest.Start(t).Addr(), "lock", "kill -TTIN $$").exits(exitCannotRun, "cannot use the terminal")
+	const reads = "while :; do kill -TTIN $$; done" // as a read does, it stops again after a SIGCONT
+	startHolder(t, lockServer(t).Addr(), longLease+"lock", reads).exits(exitCannotRun, "cannot use the terminal")
 }

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/term"
 
+	"paddock/internal/test/testutil"
 	"paddock/zktest"
 )
 
@@ -22,9 +23,11 @@ import (
 const (
 	up, left                   = "\x1b[A", "\x1b[D"
 	ctrlA, ctrlC, ctrlD, ctrlR = "\x01", "\x03", "\x04", "\x12"
+	ctrlZ                      = "\x1a"
 )
 
 func TestTerminalEditsAndCompletes(t *testing.T) {
+	t.Parallel()
 	addr := serverWith(t, "create /alpha one\ncreate /alphabet two\ncreate /alphabet/漢字 three")
 	p := sitDown(t, "-server "+addr).sees("Connecting to "+addr, "state:SyncConnected type:None", "[zk: "+addr+"(CONNECTED) 0] ")
 	p.types("cre\t/beta v\r").sees("Created /beta\n", " 1] ")
@@ -42,15 +45,17 @@ func TestTerminalEditsAndCompletes(t *testing.T) {
 }
 
 func TestTerminalPrintsEventsWhileOneTypes(t *testing.T) {
+	t.Parallel()
 	addr := serverWith(t, "create /watched old")
 	p := sitDown(t, "-server "+addr).sees(" 0] ")
 	p.types("get -w /watched\r").sees("old\n", " 1] ").types("get /wat").sees("get /wat")
-	paddock(t.Context(), "-server", addr, "set", "/watched", "new")
+	paddock(t, "-server", addr, "set", "/watched", "new")
 	p.sees("WATCHER::", "type:NodeDataChanged path:/watched", " 1] get /wat")
 	p.types("ched\r").sees("new\n", " 2] ").types("quit\r").exits(exitOK)
 }
 
 func TestTerminalFollowsTheSession(t *testing.T) {
+	t.Parallel()
 	server := zktest.Start(t)
 	p := sitDown(t, "-server "+server.Addr()).sees(" 0] ")
 	p.types("addWatch /\r").sees(" 1] ")
@@ -74,6 +79,7 @@ func TestTerminalFollowsTheSession(t *testing.T) {
 }
 
 func TestTerminalKeepsHistory(t *testing.T) {
+	t.Parallel()
 	args, home := "-server "+serverWith(t, "create /a kept"), t.TempDir()
 	p := sitDown(t, args, "HOME="+home).sees(" 0] ")
 	p.types("get /a\raddauth digest joe:secret\r create /b hidden\r").sees(" 3] ").types(ctrlD).exits(exitOK)
@@ -101,7 +107,7 @@ func TestColoursAndBinaryData(t *testing.T) {
 		}
 	}
 	t.Setenv("TERM", "xterm")
-	stdout, stderr, _ := lines(t.Context(), "get /bin\nget /none", "-server", addr)
+	stdout, stderr, _ := lines(t, "get /bin\nget /none", "-server", addr)
 	if stdout != "\x1b[2J\xff\x00\u009bé\n" || stderr != "Node does not exist: /none\n" {
 		t.Errorf("without a terminal: %q, %q", stdout, stderr)
 	}
@@ -109,6 +115,7 @@ func TestColoursAndBinaryData(t *testing.T) {
 
 // SIGTERM ends the session and restores the terminal. A half-typed line does not run.
 func TestTerminalAfterSIGTERM(t *testing.T) {
+	t.Parallel()
 	addr := serverWith(t, "create /a")
 	p := sitDown(t, "-server "+addr).sees(" 0] ")
 	p.types("create -e /e\r").sees(" 1] ").types("delete /a").sees("delete /a")
@@ -121,25 +128,31 @@ func TestTerminalAfterSIGTERM(t *testing.T) {
 	if now, err := term.GetState(int(p.tty.Fd())); err != nil || *now == *raw {
 		t.Errorf("the terminal is still raw (%v)", err)
 	}
-	if stdout, _, _ := paddock(t.Context(), "-server", addr, "ls", "/"); stdout != "[a, zookeeper]\n" {
+	if stdout, _, _ := paddock(t, "-server", addr, "ls", "/"); stdout != "[a, zookeeper]\n" {
 		t.Errorf("ls: %q", stdout)
 	}
 }
 
-func TestTerminalSuspends(t *testing.T) {
-	const ctrlZ = "\x1a"
+func TestTimedTerminalSuspends(t *testing.T) {
+	testutil.Timed(t) // sh would take a stop from outside for that of Ctrl-Z
 	args := "-server " + serverWith(t, "create /alpha one")
 	p := sitDownAt(t, []string{"sh", "-mc", `"$@"; echo suspended; read word; echo "read $word"; fg`, "sh"}, args)
 	p.sees(" 0] ").types("get /al" + ctrlZ).sees("suspended")
 	p.types("this\r").sees("read this", " 0] get /al") // a raw terminal would not end the line at \r
 	p.types("\t").sees("pha").types("\r").sees("one\n", " 1] ").types(ctrlD).exits(exitOK)
-	// Without job control, as in a container, the shell continues.
+}
+
+// Without job control, as in a container, the shell continues after Ctrl-Z.
+func TestTerminalWithoutJobControl(t *testing.T) {
+	t.Parallel()
+	args := "-server " + serverWith(t, "create /alpha one")
 	sitDown(t, args).sees(" 0] ").types("get /al" + ctrlZ + "pha\r").sees("one\n")
 }
 
 // The keys of a recording of zkCli. There a second Tab opens a menu that takes the next Enter, and
 // Up arrived as text. Here each Enter runs a line.
 func TestTerminalRecording(t *testing.T) {
+	t.Parallel()
 	answers := [][]string{
 		{"Created /alpha\n", " 1] "}, {"Created /alphabet\n", " 2] "}, {"ls /alpha"}, {"alpha  alphabet"}, {"[]\n", " 3] "},
 		{"get  getAcl  getAllChildrenNumber  getEphemerals"}, {"getEphemerals"}, {"/zookeeper"}, {" 4] "},
@@ -158,6 +171,7 @@ func TestTerminalRecording(t *testing.T) {
 func pasted(text string) string { return "\x1b[200~" + text + "\x1b[201~" }
 
 func TestTerminalRunsAPasteAfterEnter(t *testing.T) {
+	t.Parallel()
 	addr, history := serverWith(t, "create /a old"), "PADDOCK_HISTORY="+filepath.Join(t.TempDir(), "history")
 	p := sitDown(t, "-server "+addr, history).sees(" 0] ")
 	p.types(pasted("delete /a\rls /\r")).sees("> ls /").types(ctrlC).sees("^C", " 0] ")
@@ -171,12 +185,13 @@ func TestTerminalRunsAPasteAfterEnter(t *testing.T) {
 }
 
 func TestOpenQuote(t *testing.T) {
+	t.Parallel()
 	addr := serverWith(t, "create /a old")
 	p := sitDown(t, "-server "+addr).sees(" 0] ")
 	p.types("set /a '{\r").sees("\n> ").types(ctrlC).sees(" 0] ").types("get /a\r").sees("old\n")
 	p = sitDown(t, "-server "+addr, "TERM=dumb").sees(" 0] ")
 	p.types("set /a '{\r").sees("A quote is not closed", " 0] ").types("get /a\r").sees("old\n")
-	if stdout, _, _ := lines(t.Context(), "set /a '{\nget /a", "-server", addr); stdout != "{\n" {
+	if stdout, _, _ := lines(t, "set /a '{\nget /a", "-server", addr); stdout != "{\n" {
 		t.Errorf("a script for zkCli stores %q", stdout)
 	}
 }

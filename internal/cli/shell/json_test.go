@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/test/servertest"
 	"paddock/zktest"
 )
 
@@ -41,7 +42,7 @@ func TestJSON(t *testing.T) {
 		{"history\nversion", `{"history":[{"line":"history","number":0}]} {version}`, ""},
 		{"help close", `{"commands":[{"name":"close","usage":"close"}]}`, ""},
 	} {
-		stdout, stderr, _ := lines(t.Context(), tc.in, "-server", addr, "--json")
+		stdout, stderr, _ := lines(t, tc.in, "-server", addr, "--json")
 		stdout = varying.ReplaceAllString(strings.TrimSpace(stdout), "$1")
 		if stdout != strings.ReplaceAll(tc.stdout, " ", "\n") || strings.TrimSpace(stderr) != tc.stderr {
 			t.Errorf("%q: stdout %s, stderr %s", tc.in, stdout, stderr)
@@ -49,18 +50,20 @@ func TestJSON(t *testing.T) {
 	}
 	const want = `{"path":"/zookeeper","stat":{"aclVersion":0,"cZxid":"0x0","ctime":0,"cversion":-2,"dataLength":0,"dataVersion":0,` +
 		`"ephemeralOwner":"0x0","mZxid":"0x0","mtime":0,"numChildren":2,"pZxid":"0x0"}}` + "\n--json\n"
-	if stdout, _, _ := lines(t.Context(), "stat --json /zookeeper\nset /a -- --json\nget /a", "-server", addr); stdout != want {
+	if stdout, _, _ := lines(t, "stat --json /zookeeper\nset /a -- --json\nget /a", "-server", addr); stdout != want {
 		t.Errorf("--json for one command: %s", stdout)
 	}
 }
 
 func TestReconfigJSON(t *testing.T) {
-	e := zktest.Ensemble(t, 3, zktest.WithSetting("reconfigEnabled", "true"), zktest.WithSetting("skipACL", "yes"))
-	e.Server(3).Kill()
-	e.Leader().Restart() // the next leader has never counted server 3
-	stdout, stderr, _ := lines(t.Context(), "reconfig -remove 1\nreconfig -remove 3", "--json", "-server", e.Leader().Addr())
-	if !strings.HasPrefix(stdout, `{"config":"server.1=`) || strings.Contains(stdout, "server.3") ||
-		!strings.Contains(stderr, "No quorum of new config is connected") {
-		t.Errorf("stdout %s, stderr %s", stdout, stderr)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		e := zktest.Ensemble(t, 3, zktest.WithSetting("reconfigEnabled", "true"), zktest.WithSetting("skipACL", "yes"))
+		e.Server(3).Kill()
+		e.Leader().Restart() // the next leader has never counted server 3
+		stdout, stderr, _ := lines(t, "reconfig -remove 1\nreconfig -remove 3", "--json", "-server", e.Leader().Addr())
+		if !strings.HasPrefix(stdout, `{"config":"server.1=`) || strings.Contains(stdout, "server.3") ||
+			!strings.Contains(stderr, "No quorum of new config is connected") {
+			t.Errorf("stdout %s, stderr %s", stdout, stderr)
+		}
+	})
 }

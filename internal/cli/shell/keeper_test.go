@@ -15,7 +15,7 @@ import (
 func TestListWithStatSavesRequests(t *testing.T) {
 	t.Parallel()
 	const children = 200
-	s := servertest.Start(t, servertest.Options{})
+	s := servertest.Start(t, servertest.Options{Settings: map[string]string{"forceSync": "no"}})
 	script := "create /a\ncreate /b\ncreate /b/secret x world:anyone:w\n"
 	for i := range children {
 		script += fmt.Sprintf("create /a/n%d %d\ncreate /b/n%[1]d\n", i, i*i)
@@ -26,7 +26,7 @@ func TestListWithStatSavesRequests(t *testing.T) {
 	}
 	run := func(command string) (printed string, requests int) {
 		before := received(t, s)
-		stdout, stderr, status := paddock(t.Context(), append([]string{"-server", s.Addr()}, split(command)...)...)
+		stdout, stderr, status := paddock(t, append([]string{"-server", s.Addr()}, split(command)...)...)
 		return fmt.Sprint(stdout, stderr, status), received(t, s) - before
 	}
 	rows := []struct {

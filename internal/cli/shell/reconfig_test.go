@@ -29,7 +29,7 @@ func TestReconfigFile(t *testing.T) {
 		if err := os.WriteFile(file, []byte(tc.text), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		if stdout, stderr, status := paddock(t.Context(), "-server", addr, "reconfig", "-file", file); status != exitFailed || stdout != "" || !strings.Contains(stderr, tc.says) {
+		if stdout, stderr, status := paddock(t, "-server", addr, "reconfig", "-file", file); status != exitFailed || stdout != "" || !strings.Contains(stderr, tc.says) {
 			t.Errorf("%s: status %d, %q, %q", tc.name, status, stdout, stderr)
 		}
 	}

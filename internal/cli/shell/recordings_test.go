@@ -19,6 +19,7 @@ import (
 // testdata/zkcli has sessions of zkCli 3.9.5: ">>> " is a typed line, "out| " and "err| " are
 // the answers. deviations.txt has the shell's answers where they differ on purpose.
 func TestRecordings(t *testing.T) {
+	t.Parallel()
 	addr := serverAddr(t, zktest.WithSetting("reconfigEnabled", "true"), zktest.WithSetting("enforceQuota", "true"))
 	replay(t, "session-1-znodes.txt", addr)
 	replay(t, "session-2-everything-else.txt", addr)
@@ -28,37 +29,41 @@ func TestRecordings(t *testing.T) {
 }
 
 func TestRecordingsReadOnly(t *testing.T) {
-	e := zktest.Ensemble(t, 3, zktest.WithSetting("readonlymode.enabled", "true"))
-	e.Server(2).Kill()
-	e.Server(3).Kill()
-	servertest.Await(t, "a read-only server", func() bool { return strings.Contains(e.Server(1).Log(), "are served reads") })
-	replay(t, "readonly-r.txt", e.Server(1).Addr(), "-r")
-	replay(t, "readonly-without-r.txt", e.Server(1).Addr())
+	servertest.Bubble(t, func(t *testing.T) {
+		e := zktest.Ensemble(t, 3, zktest.WithSetting("readonlymode.enabled", "true"))
+		e.Server(2).Kill()
+		e.Server(3).Kill()
+		servertest.Await(t, "a read-only server", func() bool { return strings.Contains(e.Server(1).Log(), "are served reads") })
+		replay(t, "readonly-r.txt", e.Server(1).Addr(), "-r")
+		replay(t, "readonly-without-r.txt", e.Server(1).Addr())
+	})
 }
 
 func TestRecordingsReconfig(t *testing.T) {
-	e := zktest.Ensemble(t, 3, zktest.WithSetting("reconfigEnabled", "true"), zktest.WithSetting("skipACL", "yes"))
-	e.Server(3).Kill() // it must not lead, or its removal may break the connection
-	addr := e.Leader().Addr()
-	e.Server(3).Restart()
-	e.Followers()
-	var ports []string
-	members := strings.Fields(succeed(t, addr, "config"))[:3]
-	for i, s := range e.Servers() {
-		members[i] += ";" + s.Addr()
-		own := strings.Split(members[i], ":")
-		ports = append(ports, fmt.Sprint(24021+i), own[1], fmt.Sprint(24031+i), own[2], fmt.Sprint(24011+i), own[4])
-	}
-	succeed(t, addr, "reconfig", "-members", strings.Join(members, ","))
-	longer := len(strings.TrimSpace(succeed(t, addr, "config"))) - 194 // than in the recording, by the digits of the ports
-	ports = append(ports, "= 194", fmt.Sprint("= ", 194+longer), "= 250", fmt.Sprint("= ", 250+longer))
-	// The recording adds servers that do not run, so server 3 must have joined again by then.
-	settle := func(typed string) {
-		if strings.HasPrefix(typed, "reconfig -members") || strings.Contains(typed, "-add server.9") {
-			e.Followers()
+	servertest.Bubble(t, func(t *testing.T) {
+		e := zktest.Ensemble(t, 3, zktest.WithSetting("reconfigEnabled", "true"), zktest.WithSetting("skipACL", "yes"))
+		e.Server(3).Kill() // it must not lead, or its removal may break the connection
+		addr := e.Leader().Addr()
+		e.Server(3).Restart()
+		e.Followers()
+		var ports []string
+		members := strings.Fields(succeed(t, addr, "config"))[:3]
+		for i, s := range e.Servers() {
+			members[i] += ";" + s.Addr()
+			own := strings.Split(members[i], ":")
+			ports = append(ports, fmt.Sprint(24021+i), own[1], fmt.Sprint(24031+i), own[2], fmt.Sprint(24011+i), own[4])
 		}
-	}
-	replayWith(t, "session-4-config-reconfig.txt", strings.NewReplacer(ports...), settle, "-server", addr)
+		succeed(t, addr, "reconfig", "-members", strings.Join(members, ","))
+		longer := len(strings.TrimSpace(succeed(t, addr, "config"))) - 194 // than in the recording, by the digits of the ports
+		ports = append(ports, "= 194", fmt.Sprint("= ", 194+longer), "= 250", fmt.Sprint("= ", 250+longer))
+		// The recording adds servers that do not run, so server 3 must have joined again by then.
+		settle := func(typed string) {
+			if strings.HasPrefix(typed, "reconfig -members") || strings.Contains(typed, "-add server.9") {
+				e.Followers()
+			}
+		}
+		replayWith(t, "session-4-config-reconfig.txt", strings.NewReplacer(ports...), settle, "-server", addr)
+	})
 }
 
 // guesses are lines that zkCli does not run as they are typed, and what it runs instead. The
@@ -129,7 +134,7 @@ func replaySingle(t *testing.T, addr string) {
 		if strings.Contains(run[1], "get -w") { // it waits for the event: see TestWatching
 			continue
 		}
-		stdout, stderr, status := paddock(t.Context(), split(quoted.Replace(run[1]))...)
+		stdout, stderr, status := paddock(t, split(quoted.Replace(run[1]))...)
 		compare(exchange{run[1], transcript(run[2], run[3])}, stdout, fmt.Sprint(stderr, "exit status: ", status))
 	}
 }
@@ -148,7 +153,7 @@ func replayWith(t *testing.T, name string, ports *strings.Replacer, settle func(
 		switch {
 		case strings.HasPrefix(x.typed, "<start"):
 			s = &shell{out: newOutput(&stdout), err: newOutput(&stderr)}
-			s.fromStdin, s.interactive = true, true
+			s.fromStdin, s.interactive, s.login.Dialer = true, true, dialerOf(t)
 			if _, err := s.options(options); err != nil {
 				t.Fatal(err)
 			}

@@ -41,7 +41,7 @@ func checkIdentities(t *testing.T, addr string, runs []whoAmI) {
 	for _, tt := range runs {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Setenv("CLIENT_JVMFLAGS", tt.env)
-			stdout, stderr, status := paddock(t.Context(), strings.Fields("-server "+addr+" "+tt.flags+" whoami")...)
+			stdout, stderr, status := paddock(t, strings.Fields("-server "+addr+" "+tt.flags+" whoami")...)
 			identity := strings.NewReplacer("Auth scheme: User", "", "ip: 127.0.0.1", "", "\n", "").Replace(stdout)
 			if status != tt.status || identity != tt.identity || !strings.Contains(stderr, tt.stderr) || tt.stderr == "" && stderr != "" {
 				t.Errorf("got %d, %q, %q; want %d, %q, %q", status, identity, stderr, tt.status, tt.identity, tt.stderr)

@@ -16,9 +16,9 @@ import (
 )
 
 // lines runs the commands of stdin and returns what they printed and the status.
-func lines(ctx context.Context, stdin string, options ...string) (stdout, stderr string, status int) {
+func lines(t *testing.T, stdin string, options ...string) (stdout, stderr string, status int) {
 	var out, err bytes.Buffer
-	status = Run(ctx, options, strings.NewReader(stdin), &out, &err)
+	status = runWith(t.Context(), dialerOf(t), options, strings.NewReader(stdin), &out, &err)
 	return out.String(), err.String(), status
 }
 
@@ -64,7 +64,7 @@ func TestLines(t *testing.T) {
 		{"removewatches /in\n", "", "KeeperErrorCode = No such watcher for /in\n", 1},
 		{"printwatches off\nprintwatches\nget -w /in\nset /in 4\nget /in\n", "printwatches is off\n3\n4\n", "", 0},
 	} {
-		stdout, stderr, status := lines(t.Context(), tc.in, "-server", addr)
+		stdout, stderr, status := lines(t, tc.in, "-server", addr)
 		stdout = zxid.ReplaceAllString(stdout, "zxid: N")
 		if status == exitUnknown { // the usage text stands before
 			stderr = stderr[strings.LastIndex(stderr, "Command not found"):]
@@ -88,7 +88,7 @@ func TestRedoAndOldNames(t *testing.T) {
 		{"ls2 /a", "[b]\ncZxid = ", "'ls2' has been deprecated. Please use 'ls [-s] path' instead.\n", 0},
 		{"rmr /a\nls /", "[zookeeper]\n", "The command 'rmr' has been deprecated. Please use 'deleteall' instead.\n", 0},
 	} {
-		stdout, stderr, status := lines(t.Context(), tc.in, "-server", addr)
+		stdout, stderr, status := lines(t, tc.in, "-server", addr)
 		if !strings.HasPrefix(stdout, tc.stdout) || stderr != tc.stderr || status != tc.status {
 			t.Errorf("%q: status %d, stdout %q, stderr %q", tc.in, status, stdout, stderr)
 		}
@@ -97,13 +97,13 @@ func TestRedoAndOldNames(t *testing.T) {
 
 func TestQuotaUnderRepeatedChroot(t *testing.T) {
 	server := serverWith(t, "create /app\ncreate /app/q\nsetquota -n 7 /app/q") + "/app"
-	if stdout, stderr, _ := paddock(t.Context(), "-server", server+","+server, "listquota", "/q"); !strings.Contains(stdout, "count=7") {
+	if stdout, stderr, _ := paddock(t, "-server", server+","+server, "listquota", "/q"); !strings.Contains(stdout, "count=7") {
 		t.Errorf("stdout %q, stderr %q", stdout, stderr)
 	}
 }
 
 func TestStopOnError(t *testing.T) {
-	if stdout, _, status := lines(t.Context(), "help close\nnosuch\nversion", "-stop-on-error"); stdout != "close\n" || status != exitUnknown {
+	if stdout, _, status := lines(t, "help close\nnosuch\nversion", "-stop-on-error"); stdout != "close\n" || status != exitUnknown {
 		t.Errorf("status %d, stdout %q", status, stdout)
 	}
 }
@@ -137,7 +137,8 @@ func TestSplitLine(t *testing.T) {
 // With -waitforconnection no line runs without a connection. Otherwise each command reports
 // the missing connection.
 func TestLinesWithoutServer(t *testing.T) {
-	const none = "127.0.0.1:1"
+	t.Parallel()
+	none := noServer(t)
 	for _, tc := range []struct {
 		in      string
 		options []string
@@ -148,7 +149,7 @@ func TestLinesWithoutServer(t *testing.T) {
 		{"ls /\nls /\n", nil, 2, 1},
 		{"version\n", []string{"-waitforconnection"}, 1, 1},
 	} {
-		stdout, stderr, status := lines(t.Context(), tc.in, append([]string{"-server", none}, tc.options...)...)
+		stdout, stderr, status := lines(t, tc.in, append([]string{"-server", none}, tc.options...)...)
 		if n := strings.Count(stderr, "connection refused"); n != tc.refused || status != tc.status || tc.options != nil && stdout != "" {
 			t.Errorf("%q %q: status %d, stdout %q, stderr %q", tc.options, tc.in, status, stdout, stderr)
 		}
@@ -181,7 +182,7 @@ func TestAddWatchAlone(t *testing.T) {
 	status := make(chan int)
 	go func() { status <- Run(ctx, []string{"-server", addr, "addWatch", "/"}, nil, out, &errOut) }()
 	for seen := false; !seen; { // whether the watch is set shows only in what it sees
-		if _, stderr, s := paddock(t.Context(), "-server", addr, "set", "/", "x"); s != 0 {
+		if _, stderr, s := paddock(t, "-server", addr, "set", "/", "x"); s != 0 {
 			t.Fatal(stderr)
 		}
 		select {

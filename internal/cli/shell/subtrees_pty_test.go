@@ -10,6 +10,7 @@ import (
 )
 
 func TestSubtreesOnTerminal(t *testing.T) {
+	t.Parallel()
 	addr := serverAddr(t)
 	p := sitDown(t, "-server "+addr, `EDITOR=e() { test -t 0 && test -t 1 && echo editing && read text && echo "$text" >"$1"; }; e`)
 	p.sees(" 0] ").types("import testdata/app.json\r").sees("comparing [", "writing [", "100% 6/6 changes", "6 created")

@@ -22,7 +22,7 @@ import (
 // succeed runs a command that must not fail, and returns its stdout.
 func succeed(t *testing.T, addr string, words ...string) string {
 	t.Helper()
-	stdout, stderr, status := paddock(t.Context(), append([]string{"-server", addr}, words...)...)
+	stdout, stderr, status := paddock(t, append([]string{"-server", addr}, words...)...)
 	if status != exitOK {
 		t.Fatalf("%q: status %d, %s", words, status, stderr)
 	}
@@ -30,25 +30,25 @@ func succeed(t *testing.T, addr string, words ...string) string {
 }
 
 func TestExportBetweenEnsembles(t *testing.T) {
-	from, to := zktest.Ensemble(t, 3).Addr(), zktest.Ensemble(t, 3).Addr()
-	succeed(t, from, "import", "testdata/app.json")
-	var out strings.Builder
-	all := strings.NewReader(succeed(t, from, "export", "/"))
-	if Run(t.Context(), []string{"-server", to, "import", "-"}, all, &out, &out) != exitOK {
-		t.Fatal(out.String())
-	}
-	file := filepath.Join(t.TempDir(), "app.json")
-	succeed(t, to, "export", "/app", file)
-	succeed(t, to, "export", "-n", "/app/db", file)
-	if _, _, status := paddock(t.Context(), "-server", to, "export", "--zkui", "/app", file); status != exitFailed {
-		t.Errorf("binary data for zkui: status %d", status)
-	}
-	got, _ := os.ReadFile(file)
-	want, _ := os.ReadFile("testdata/app.json")
-	diff(t, string(got), string(want))
-	if info, _ := os.Stat(file); runtime.GOOS != "windows" && info.Mode() != 0o600 {
-		t.Errorf("mode %v", info.Mode())
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		from, to := zktest.Ensemble(t, 3).Addr(), zktest.Ensemble(t, 3).Addr()
+		succeed(t, from, "import", "testdata/app.json")
+		if _, stderr, status := lines(t, succeed(t, from, "export", "/"), "-server", to, "import", "-"); status != exitOK {
+			t.Fatal(stderr)
+		}
+		file := filepath.Join(t.TempDir(), "app.json")
+		succeed(t, to, "export", "/app", file)
+		succeed(t, to, "export", "-n", "/app/db", file)
+		if _, _, status := paddock(t, "-server", to, "export", "--zkui", "/app", file); status != exitFailed {
+			t.Errorf("binary data for zkui: status %d", status)
+		}
+		got, _ := os.ReadFile(file)
+		want, _ := os.ReadFile("testdata/app.json")
+		diff(t, string(got), string(want))
+		if info, _ := os.Stat(file); runtime.GOOS != "windows" && info.Mode() != 0o600 {
+			t.Errorf("mode %v", info.Mode())
+		}
+	})
 }
 
 func TestSubtreeWithEphemeral(t *testing.T) {
@@ -74,6 +74,7 @@ func TestSubtreeWithEphemeral(t *testing.T) {
 
 // The list exceeds zk.DefaultMaxReply. With the long names, 1000 deletions also exceed jute.maxbuffer.
 func TestManyChildren(t *testing.T) {
+	t.Parallel()
 	t.Run("long names", func(t *testing.T) {
 		if testing.Short() {
 			t.Skip("slow with the race detector")
@@ -135,7 +136,7 @@ func inBackground(t *testing.T, stdin *os.File, addr, command string) *backgroun
 	ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
 	b := &background{t: t, status: make(chan int, 1), interrupt: cancel}
 	go func() {
-		b.status <- Run(ctx, append([]string{"-server", addr}, split(command)...), stdin, &b.log, &b.log)
+		b.status <- runWith(ctx, dialerOf(t), append([]string{"-server", addr}, split(command)...), stdin, &b.log, &b.log)
 	}()
 	return b
 }
@@ -153,28 +154,30 @@ func (b *background) ends(status int, text string) {
 }
 
 func TestWatchStream(t *testing.T) {
-	s := zktest.Start(t)
-	watch := func(args string) *background {
-		b := inBackground(t, nil, s.Addr(), "watch "+args)
-		b.await("Watching /")
-		return b
-	}
-	once, idle, flat, deep := watch("-d /a --json"), watch("/idle"), watch("-f /a"), watch("-fRd /a")
-	succeed(t, s.Addr(), "create", "/a", "1")
-	once.ends(exitOK, `{"data":"1","event":"NodeCreated","path":"/a",`)
-	succeed(t, s.Addr(), "create", "/a/b", "\x1b\n")
-	flat.await(" NodeChildrenChanged /a\n")
-	flat.interrupt()
-	flat.ends(exitOK, " NodeCreated /a\n")
-	deep.await(` NodeCreated /a/b "\x1b\n"`)
-	s.Stop()
-	s.Restart()
-	idle.ends(exitFailed, "ConnectionLoss")
-	deep.await("are not shown")
-	servertest.Await(t, "an event after the restart", func() bool {
-		succeed(t, s.Addr(), "set", "/a/b", "2")
-		return strings.Contains(deep.log.String(), ` NodeDataChanged /a/b "2"`)
+	servertest.Bubble(t, func(t *testing.T) {
+		s := zktest.Start(t)
+		watch := func(args string) *background {
+			b := inBackground(t, nil, s.Addr(), "watch "+args)
+			b.await("Watching /")
+			return b
+		}
+		once, idle, flat, deep := watch("-d /a --json"), watch("/idle"), watch("-f /a"), watch("-fRd /a")
+		succeed(t, s.Addr(), "create", "/a", "1")
+		once.ends(exitOK, `{"data":"1","event":"NodeCreated","path":"/a",`)
+		succeed(t, s.Addr(), "create", "/a/b", "\x1b\n")
+		flat.await(" NodeChildrenChanged /a\n")
+		flat.interrupt()
+		flat.ends(exitOK, " NodeCreated /a\n")
+		deep.await(` NodeCreated /a/b "\x1b\n"`)
+		s.Stop()
+		s.Restart()
+		idle.ends(exitFailed, "ConnectionLoss")
+		deep.await("are not shown")
+		servertest.Await(t, "an event after the restart", func() bool {
+			succeed(t, s.Addr(), "set", "/a/b", "2")
+			return strings.Contains(deep.log.String(), ` NodeDataChanged /a/b "2"`)
+		})
+		deep.interrupt()
+		deep.ends(exitOK, " Disconnected\n")
 	})
-	deep.interrupt()
-	deep.ends(exitOK, " Disconnected\n")
 }

@@ -120,7 +120,7 @@ func (p *pane) showsOnly(rows ...string) *pane {
 
 func (p *pane) stores(path, want string) *pane {
 	p.t.Helper()
-	if got, _, _ := paddock(p.t.Context(), "-server", p.addr, "get", path); got != want+"\n" {
+	if got, _, _ := paddock(p.t, "-server", p.addr, "get", path); got != want+"\n" {
 		p.t.Fatalf("%s has %q, want %q", path, got, want)
 	}
 	return p

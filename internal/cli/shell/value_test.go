@@ -10,7 +10,7 @@ import (
 )
 
 func TestCreateWithParents(t *testing.T) {
-	stdout, stderr, _ := lines(t.Context(), `create /a/b
+	stdout, stderr, _ := lines(t, `create /a/b
 create -p /a/b/c one world:anyone:r
 getAcl /a/b
 getAcl /a/b/c
@@ -54,22 +54,22 @@ func TestValueFromInputOrFile(t *testing.T) {
 		{"set /a -f FILE.none", "", "/a", "kept", "value.none"},
 		{"set /a -i", strings.Repeat("x", 2<<20), "/a", "kept", "jute.maxbuffer"},
 	} {
-		_, stderr, status := lines(t.Context(), tc.stdin, split("-server "+addr+" "+strings.ReplaceAll(tc.args, "FILE", file))...)
+		_, stderr, status := lines(t, tc.stdin, split("-server "+addr+" "+strings.ReplaceAll(tc.args, "FILE", file))...)
 		if works := tc.stderr == "" || tc.stderr == "Created"; works != (status == exitOK) || !strings.Contains(stderr, tc.stderr) {
 			t.Errorf("%s: status %d, %q", tc.args, status, stderr)
 		}
-		if got, _, _ := paddock(t.Context(), "-server", addr, "get", tc.path); got != tc.want+"\n" {
+		if got, _, _ := paddock(t, "-server", addr, "get", tc.path); got != tc.want+"\n" {
 			t.Errorf("%s: the znode has %q, want %q", tc.args, got, tc.want)
 		}
 	}
-	if stdout, stderr, _ := lines(t.Context(), "set /a -i\nget /a", "-server", addr); stdout != "kept\n" || !strings.Contains(stderr, "Name a file") {
+	if stdout, stderr, _ := lines(t, "set /a -i\nget /a", "-server", addr); stdout != "kept\n" || !strings.Contains(stderr, "Name a file") {
 		t.Errorf("among commands: %q, %q", stdout, stderr)
 	}
 }
 
 func TestUsageNamesTheOptionsForValues(t *testing.T) {
 	for _, command := range []string{"create", "set"} {
-		if stdout, _, _ := paddock(t.Context(), command, "-?"); !strings.Contains(stdout, "-i|-f file") {
+		if stdout, _, _ := paddock(t, command, "-?"); !strings.Contains(stdout, "-i|-f file") {
 			t.Errorf("%s -? prints %q", command, stdout)
 		}
 	}
