@@ -68,21 +68,29 @@ func (cr *crew) replace(s *server, sig syscall.Signal, p program) {
 }
 
 // awaitTiming waits until all voters that know quick failover agree on it. It is on only if every
-// voter is the server under test.
+// voter knows it.
 func (c *cluster) awaitTiming() {
 	c.t.Helper()
 	if sutIsApache() {
 		return
 	}
-	want := 1
-	if slices.ContainsFunc(c.voters(), func(s *server) bool { return s.program() != current }) {
-		want = 0
+	knowing := slices.DeleteFunc(slices.Clone(c.voters()), (*server).lacksQuickFailover)
+	want := 0
+	if len(knowing) == len(c.voters()) {
+		want = 1
 	}
-	for _, s := range c.voters() {
-		if s.program() == current {
-			c.until(fmt.Sprintf("%v shows zk_paddock_quick_failover %d", s, want), func() bool { return s.metric("paddock_quick_failover") == want })
-		}
+	for _, s := range knowing {
+		c.until(fmt.Sprintf("%v shows zk_paddock_quick_failover %d", s, want), func() bool { return s.metric("paddock_quick_failover") == want })
 	}
+}
+
+// lacksQuickFailover reports whether the program of a server that serves has no quick failover.
+// An earlier paddock is asked, since e7dcb21 has it and be64646 does not.
+func (s *server) lacksQuickFailover() bool {
+	if s.program() == earlier {
+		return s.metric("paddock_quick_failover") < 0
+	}
+	return s.program() != current
 }
 
 // promote makes one of three voters the leader, under load. It lets the third fall behind, so that
