@@ -15,7 +15,9 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/config/seclibs"
 	"paddock/internal/server"
+	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -34,9 +36,16 @@ func must(t testing.TB, err error) {
 }
 
 func options(more keys) servertest.Options {
-	all := keys{"admin.enableServer": "true", "admin.serverPort": "0", "admin.rateLimiterIntervalInMS": "0", "preAllocSize": "64"}
+	all := keys{"admin.enableServer": "true", "admin.serverPort": "0", "admin.rateLimiterIntervalInMS": "0"}
 	maps.Copy(all, more)
 	return servertest.Options{Settings: all, Hooks: server.Options{Security: seclibs.Libraries{}}}
+}
+
+// optionsOn is like options, for a test that has its own disk in memory.
+func optionsOn(disk vfs.FS, more keys) servertest.Options {
+	opt := options(more)
+	opt.Hooks.FS, opt.Hooks.ConfigFS = disk, vfs.OS
+	return opt
 }
 
 // site is a server with its admin server, and a client of that.
@@ -55,15 +64,19 @@ func attach(t *testing.T, host *servertest.Server) *site {
 	cfg, err := config.Load(config.Source{File: host.ConfigFile()})
 	must(t, err)
 	level := new(slog.LevelVar)
-	s, err := Start(host.Local(), cfg, slog.New(slog.NewTextHandler(&host.Log, &slog.HandlerOptions{Level: level})), level)
+	s, err := StartOn(testnet.ListenFunc(t), host.Local(), cfg, slog.New(slog.NewTextHandler(&host.Log, &slog.HandlerOptions{Level: level})), level)
 	must(t, err)
 	t.Cleanup(s.Close)
-	return &site{s, t, host, "http://" + s.port.Addr().String(), &http.Client{Transport: &http.Transport{}}}
+	return &site{s, t, host, "http://" + s.port.Addr().String(), httpClient(t, nil)}
+}
+
+func httpClient(t *testing.T, secure *tls.Config) *http.Client {
+	return &http.Client{Transport: &http.Transport{DialContext: testnet.NetDial(t), TLSClientConfig: secure}}
 }
 
 func (s site) withTLS(client *tls.Config) *site {
 	s.base = strings.Replace(s.base, "http:", "https:", 1)
-	s.client = &http.Client{Transport: &http.Transport{TLSClientConfig: client}}
+	s.client = httpClient(s.t, client)
 	return &s
 }
 
@@ -106,10 +119,7 @@ func restore(file string) request { return request{path: "/commands/restore", au
 
 func connect(t *testing.T, host *servertest.Server) *zk.Client {
 	t.Helper()
-	c, err := zk.Connect(t.Context(), host.Addr())
-	must(t, err)
-	t.Cleanup(c.Detach)
-	return c
+	return servertest.Connect(t, host.Addr())
 }
 
 // protect sets the ACL of the root. The scheme auth stands for the constant root.

@@ -23,7 +23,7 @@ import (
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
-	"paddock/internal/test/testport"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -69,11 +69,9 @@ func (s *site) restartWith(more keys) *site {
 // put creates a znode as the super user, and returns the client.
 func (s *site) put(path string, flags zk.CreateFlags, list ...zk.ACL) *zk.Client {
 	s.t.Helper()
-	c, err := zk.Connect(s.t.Context(), s.host.Addr(), zk.WithSessionTimeout(servertest.Patience))
-	must(s.t, err)
-	s.t.Cleanup(c.Detach)
+	c := connect(s.t, s.host)
 	must(s.t, c.AddAuth(s.t.Context(), "digest", []byte("super:test")))
-	_, err = c.Create(s.t.Context(), path, []byte("closed-value"), list, flags)
+	_, err := c.Create(s.t.Context(), path, []byte("closed-value"), list, flags)
 	must(s.t, err)
 	return c
 }
@@ -127,14 +125,16 @@ func TestSnapshotAndRestoreFollowEveryACL(t *testing.T) {
 		"all but read":               {[]zk.ACL{world(all &^ read)}, 403, 403},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := startSecured(t, nil)
-			c := s.put("/a", 0, row.list...)
-			file := s.want(request{path: snapshot.path, auth: super}, 200, "closed-value")
-			s.want(request{path: snapshot.path, auth: billing}, row.snapshot, "")
-			if s.want(request{path: "/commands/restore", auth: billing, body: file}, row.restore, ""); row.restore != 200 {
-				must(t, c.Delete(t.Context(), "/a", -1)) // its ACL is no longer in use
-				s.want(request{path: snapshot.path, auth: billing}, 200, "ZKSN")
-			}
+			testnet.Bubble(t, func(t *testing.T) {
+				s := startSecured(t, nil)
+				c := s.put("/a", 0, row.list...)
+				file := s.want(request{path: snapshot.path, auth: super}, 200, "closed-value")
+				s.want(request{path: snapshot.path, auth: billing}, row.snapshot, "")
+				if s.want(request{path: "/commands/restore", auth: billing, body: file}, row.restore, ""); row.restore != 200 {
+					must(t, c.Delete(t.Context(), "/a", -1)) // its ACL is no longer in use
+					s.want(request{path: snapshot.path, auth: billing}, 200, "ZKSN")
+				}
+			})
 		})
 	}
 }
@@ -161,20 +161,22 @@ func TestOperators(t *testing.T) {
 		"the enforced scheme admits it": {keys{"skipACL": "yes", "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"}, stranger, 200, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := startSecured(t, nil)
-			s.closeBilling(proto.PermAll)
-			s.protect(proto.PermAll, "auth", "")
-			file := s.want(request{path: snapshot.path, auth: super}, 200, "")
-			s = s.restartWith(row.keys)
-			dump := s.want(request{path: "/commands/dump", auth: row.header}, 200, "")
-			if strings.Contains(dump, "closed-name") != (row.status == 200) {
-				t.Errorf("dump: %s", dump)
-			}
-			s.want(request{path: snapshot.path, auth: row.header}, row.status, "")
-			s.want(request{path: "/commands/restore", auth: row.header, body: file}, row.status, "")
-			if got := s.host.Log.Lines(warning); len(got) != row.warnings || len(s.host.Log.Lines(string(digestOf(root)))) > 0 {
-				t.Errorf("want %d warnings without a hash: %q", row.warnings, got)
-			}
+			testnet.Bubble(t, func(t *testing.T) {
+				s := startSecured(t, nil)
+				s.closeBilling(proto.PermAll)
+				s.protect(proto.PermAll, "auth", "")
+				file := s.want(request{path: snapshot.path, auth: super}, 200, "")
+				s = s.restartWith(row.keys)
+				dump := s.want(request{path: "/commands/dump", auth: row.header}, 200, "")
+				if strings.Contains(dump, "closed-name") != (row.status == 200) {
+					t.Errorf("dump: %s", dump)
+				}
+				s.want(request{path: snapshot.path, auth: row.header}, row.status, "")
+				s.want(request{path: "/commands/restore", auth: row.header, body: file}, row.status, "")
+				if got := s.host.Log.Lines(warning); len(got) != row.warnings || len(s.host.Log.Lines(string(digestOf(root)))) > 0 {
+					t.Errorf("want %d warnings without a hash: %q", row.warnings, got)
+				}
+			})
 		})
 	}
 }
@@ -195,147 +197,160 @@ func TestRestoreCannotOpenTheConfig(t *testing.T) {
 		"an operator does, too": {readOnly, its, operator, 200},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := startSecured(t, keys{"admin.operators": digestOf(operator).String()})
-			set := func(path string, list []zk.ACL) *zk.Client {
-				c := s.put(path, 0, open...)
-				_, err := c.SetACL(t.Context(), proto.ConfigPath, list, -1)
-				must(t, err)
-				return c
-			}
-			set("/a", row.inFile)
-			file := s.want(request{path: snapshot.path, auth: super}, 200, "")
-			c := set("/b", row.now)
-			body := s.want(request{path: "/commands/restore", auth: row.header, body: file}, row.status, "")
-			if row.status == 200 {
-				wantTop(t, "/a", s.host)
-				return
-			}
-			list, _, err := c.GetACL(t.Context(), proto.ConfigPath)
-			if err != nil || !slices.Equal(list, row.now) || !strings.Contains(body, proto.ConfigPath) {
-				t.Errorf("the ACL is %v, %v, after %s", list, err, body)
-			}
+			testnet.Bubble(t, func(t *testing.T) {
+				s := startSecured(t, keys{"admin.operators": digestOf(operator).String()})
+				set := func(path string, list []zk.ACL) *zk.Client {
+					c := s.put(path, 0, open...)
+					_, err := c.SetACL(t.Context(), proto.ConfigPath, list, -1)
+					must(t, err)
+					return c
+				}
+				set("/a", row.inFile)
+				file := s.want(request{path: snapshot.path, auth: super}, 200, "")
+				c := set("/b", row.now)
+				body := s.want(request{path: "/commands/restore", auth: row.header, body: file}, row.status, "")
+				if row.status == 200 {
+					wantTop(t, "/a", s.host)
+					return
+				}
+				list, _, err := c.GetACL(t.Context(), proto.ConfigPath)
+				if err != nil || !slices.Equal(list, row.now) || !strings.Contains(body, proto.ConfigPath) {
+					t.Errorf("the ACL is %v, %v, after %s", list, err, body)
+				}
+			})
 		})
 	}
 }
 
 func TestZnodeClosedDuringARestore(t *testing.T) {
-	s := startSecured(t, nil)
-	finish := s.beginRestore(s.want(snapshot, 200, ""))
-	s.put("/a", 0, digestOf(billing).with(proto.PermAll))
-	if status := finish(); status != 403 {
-		t.Errorf("status %d", status)
-	}
-	wantTop(t, "/a", s.host)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := startSecured(t, nil)
+		finish := s.beginRestore(s.want(snapshot, 200, ""))
+		s.put("/a", 0, digestOf(billing).with(proto.PermAll))
+		if status := finish(); status != 403 {
+			t.Errorf("status %d", status)
+		}
+		wantTop(t, "/a", s.host)
+	})
 }
 
 func TestZnodeClosedWhileASnapshotWaits(t *testing.T) {
-	disk, opt := &hookedFS{FS: vfs.OS}, options(nil)
-	opt.Hooks.FS = disk
-	s := attach(t, servertest.Start(t, opt))
-	create(t, s.host, "/open")
-	stall, resume := context.WithCancel(t.Context())
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer resume()
-	disk.hook.Store(new(func() { disk.hook.Store(nil); <-stall.Done() }))
-	running.Go(func() {
-		if file, _, _, err := s.zk.Backup(); err == nil {
-			file.Close()
+	testnet.Bubble(t, func(t *testing.T) {
+		disk := &hookedFS{FS: vfs.NewMem()}
+		opt := optionsOn(disk, nil)
+		s := attach(t, servertest.Start(t, opt))
+		create(t, s.host, "/open")
+		stall, resume := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer resume()
+		disk.hook.Store(new(func() { disk.hook.Store(nil); <-stall.Done() }))
+		running.Go(func() {
+			if file, _, _, err := s.zk.Backup(); err == nil {
+				file.Close()
+			}
+		})
+		servertest.Await(t, "an earlier snapshot to stall", func() bool { return disk.hook.Load() == nil })
+		running.Go(func() {
+			if _, body, err := s.try(snapshot); !strings.Contains(body, "closed to this caller") {
+				t.Errorf("%.40q, %v", body, err)
+			}
+		})
+		stacks := make([]byte, 8<<20)
+		// The request then waits for a mutex, which stops the clock. So this loop cannot sleep.
+		for !bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("sendSnapshot")) && !t.Failed() {
+			runtime.Gosched()
 		}
+		s.put("/a", 0, digestOf(billing).with(proto.PermAll))
 	})
-	servertest.Await(t, "an earlier snapshot to stall", func() bool { return disk.hook.Load() == nil })
-	running.Go(func() {
-		if _, body, err := s.try(snapshot); !strings.Contains(body, "closed to this caller") {
-			t.Errorf("%.40q, %v", body, err)
-		}
-	})
-	stacks := make([]byte, 8<<20)
-	servertest.Await(t, "the request to pass the first check", func() bool {
-		return bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("sendSnapshot"))
-	})
-	s.put("/a", 0, digestOf(billing).with(proto.PermAll))
 }
 
 func TestListsLeaveOutClosedPaths(t *testing.T) {
-	s := startSecured(t, nil)
-	c := s.closeBilling(proto.PermRead)
-	s.put("/shown", zk.Ephemeral, digestOf(billing).with(proto.PermAll)) // the parent's ACL counts
-	s.watch(c, "/shown", "/missing/a/b")
-	for command, leftOut := range map[string]int{"dump": 1, "watches": 2, "watches_by_path": 2} {
-		for _, header := range []string{"", "Basic YTpi", stranger} {
-			body := s.want(request{path: "/commands/" + command, auth: header}, 200, fmt.Sprintf(`"paths_left_out" : %d,`, leftOut))
-			if strings.Contains(body, "closed-") || !strings.Contains(body, "/shown") || strings.Contains(body, "/missing/a/b") == (command == "dump") {
-				t.Errorf("%s as %q: %s", command, header, body)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := startSecured(t, nil)
+		c := s.closeBilling(proto.PermRead)
+		s.put("/shown", zk.Ephemeral, digestOf(billing).with(proto.PermAll)) // the parent's ACL counts
+		s.watch(c, "/shown", "/missing/a/b")
+		for command, leftOut := range map[string]int{"dump": 1, "watches": 2, "watches_by_path": 2} {
+			for _, header := range []string{"", "Basic YTpi", stranger} {
+				body := s.want(request{path: "/commands/" + command, auth: header}, 200, fmt.Sprintf(`"paths_left_out" : %d,`, leftOut))
+				if strings.Contains(body, "closed-") || !strings.Contains(body, "/shown") || strings.Contains(body, "/missing/a/b") == (command == "dump") {
+					t.Errorf("%s as %q: %s", command, header, body)
+				}
+			}
+			if body := s.want(request{path: "/commands/" + command, auth: billing}, 200, "closed-name"); strings.Contains(body, "left_out") {
+				t.Errorf("%s: %s", command, body)
 			}
 		}
-		if body := s.want(request{path: "/commands/" + command, auth: billing}, 200, "closed-name"); strings.Contains(body, "left_out") {
-			t.Errorf("%s: %s", command, body)
+		for range 2 {
+			s.want(request{path: "/commands/dump", auth: "digest billing:guess"}, 200, "")
 		}
-	}
-	for range 2 {
-		s.want(request{path: "/commands/dump", auth: "digest billing:guess"}, 200, "")
-	}
-	if s.failures.Delay("127.0.0.1", time.Since(s.started)) == 0 {
-		t.Error("five wrong passwords are not slowed down")
-	}
-	s.restartWith(requiredSASL).want(request{path: "/commands/dump"}, 200, `"paths_left_out" : 2,`)
+		if s.failures.Delay("127.0.0.1", time.Since(s.started)) == 0 {
+			t.Error("five wrong passwords are not slowed down")
+		}
+		s.restartWith(requiredSASL).want(request{path: "/commands/dump"}, 200, `"paths_left_out" : 2,`)
+	})
 }
 
 func TestWhitelistedWordShowsAllPaths(t *testing.T) {
-	commands := map[string]string{"dump": "dump", "wchc": "watches", "wchp": "watches_by_path"}
-	for allowed := range commands {
-		s := startSecured(t, keys{"4lw.commands.whitelist": allowed})
-		s.closeBilling(proto.PermAll)
-		for word, command := range commands {
-			if body := s.want(request{path: "/commands/" + command}, 200, ""); strings.Contains(body, "closed-name") != (word == allowed) {
-				t.Errorf("%s with %s in the whitelist: %s", command, allowed, body)
+	testnet.Bubble(t, func(t *testing.T) {
+		commands := map[string]string{"dump": "dump", "wchc": "watches", "wchp": "watches_by_path"}
+		for allowed := range commands {
+			s := startSecured(t, keys{"4lw.commands.whitelist": allowed})
+			s.closeBilling(proto.PermAll)
+			for word, command := range commands {
+				if body := s.want(request{path: "/commands/" + command}, 200, ""); strings.Contains(body, "closed-name") != (word == allowed) {
+					t.Errorf("%s with %s in the whitelist: %s", command, allowed, body)
+				}
 			}
 		}
-	}
+	})
 }
 
 // The only client port has TLS. The admin server trusts a root, and that port only an authority below it.
 func TestClientPortsCertificateCounts(t *testing.T) {
-	servers := certtest.NewCA(t)
-	clients := servers.Intermediate("clients")
-	own := servers.Issue("server")
 	for clientAuth, withoutOne := range map[string]int{"need": 403, "want": 200} {
 		t.Run(clientAuth, func(t *testing.T) {
-			opt := options(keys{"clientPort": "0", "secureClientPort": strconv.Itoa(testport.Free(t)), "secureClientPortAddress": "127.0.0.1",
-				"ssl.clientAuth": clientAuth, "admin.operators": "x509:CN=backup", "authFailureMaxDelay": "0",
-				"admin.portUnification": "true", "admin.needClientAuth": "true", "admin.pprof.enabled": "true"})
-			maps.Copy(opt.Settings, servers.Keys("ssl.quorum.", own))
-			maps.Copy(opt.Settings, clients.Keys("ssl.", own))
-			opt.DataDir = t.TempDir()
-			host, err := servertest.Open(opt)
-			must(t, err)
-			defer host.Close()
-			web, err := Start(host, host.Config(), slog.New(slog.DiscardHandler), new(slog.LevelVar))
-			must(t, err)
-			defer web.Close()
-			plain := &site{Server: web, t: t, base: "http://" + web.port.Addr().String(), client: &http.Client{Transport: &http.Transport{}}}
-			as := func(issuer *certtest.CA, name string) *site { return plain.withTLS(servers.Client(issuer.Issue(name))) }
+			testnet.Bubble(t, func(t *testing.T) {
+				servers := certtest.NewCA(t)
+				clients := servers.Intermediate("clients")
+				own := servers.Issue("server")
+				opt := options(keys{"clientPort": "0", "secureClientPort": strconv.Itoa(testnet.Of(t).Port()), "secureClientPortAddress": "127.0.0.1",
+					"ssl.clientAuth": clientAuth, "admin.operators": "x509:CN=backup", "authFailureMaxDelay": "0",
+					"admin.portUnification": "true", "admin.needClientAuth": "true", "admin.pprof.enabled": "true"})
+				maps.Copy(opt.Settings, servers.Keys("ssl.quorum.", own))
+				maps.Copy(opt.Settings, clients.Keys("ssl.", own))
+				opt.DataDir, opt.Settings["preAllocSize"] = t.TempDir(), "0"
+				opt.Hooks.FS, opt.Hooks.Net = vfs.NewMem(), testnet.Of(t).Host(0)
+				host, err := servertest.Open(opt)
+				must(t, err)
+				defer host.Close()
+				web, err := StartOn(testnet.ListenFunc(t), host, host.Config(), slog.New(slog.DiscardHandler), new(slog.LevelVar))
+				must(t, err)
+				defer web.Close()
+				plain := &site{Server: web, t: t, base: "http://" + web.port.Addr().String(), client: httpClient(t, nil)}
+				as := func(issuer *certtest.CA, name string) *site { return plain.withTLS(servers.Client(issuer.Issue(name))) }
 
-			c, err := zk.Connect(t.Context(), host.SecureClientAddr().String(), zk.WithTLS(servers.Client(clients.Issue("billing"))))
-			must(t, err)
-			defer c.Detach()
-			_, err = c.Create(t.Context(), "/name", nil, open, zk.Ephemeral)
-			must(t, err)
-			for s, want := range map[*site]int{plain: withoutOne, as(servers, "shop"): withoutOne, as(clients, "shop"): 200} {
-				s.want(snapshot, want, "")
-				s.want(request{path: "/debug/pprof/", auth: root}, want, "")
-				if dump := s.want(request{path: "/commands/dump"}, 200, ""); strings.Contains(dump, "/name") != (want == 200) {
-					t.Errorf("the whitelist has dump, and a snapshot gets %d: %s", want, dump)
+				c := servertest.Connect(t, host.SecureClientAddr().String(), zk.WithTLS(servers.Client(clients.Issue("billing"))))
+				defer c.Detach()
+				_, err = c.Create(t.Context(), "/name", nil, open, zk.Ephemeral)
+				must(t, err)
+				for s, want := range map[*site]int{plain: withoutOne, as(servers, "shop"): withoutOne, as(clients, "shop"): 200} {
+					s.want(snapshot, want, "")
+					s.want(request{path: "/debug/pprof/", auth: root}, want, "")
+					if dump := s.want(request{path: "/commands/dump"}, 200, ""); strings.Contains(dump, "/name") != (want == 200) {
+						t.Errorf("the whitelist has dump, and a snapshot gets %d: %s", want, dump)
+					}
 				}
-			}
-			as(clients, "shop").want(request{path: "/debug/pprof/"}, 200, "")
+				as(clients, "shop").want(request{path: "/debug/pprof/"}, 200, "")
 
-			_, err = c.Create(t.Context(), "/billing", nil, []zk.ACL{{Perms: proto.PermAll, Scheme: "auth"}}, 0)
-			must(t, err)
-			byCertificate := request{path: snapshot.path, auth: "x509"}
-			as(clients, "billing").want(byCertificate, 200, "ZKSN")
-			as(servers, "billing").want(byCertificate, 403, "")
-			as(servers, "backup").want(byCertificate, 200, "ZKSN")
+				_, err = c.Create(t.Context(), "/billing", nil, []zk.ACL{{Perms: proto.PermAll, Scheme: "auth"}}, 0)
+				must(t, err)
+				byCertificate := request{path: snapshot.path, auth: "x509"}
+				as(clients, "billing").want(byCertificate, 200, "ZKSN")
+				as(servers, "billing").want(byCertificate, 403, "")
+				as(servers, "backup").want(byCertificate, 200, "ZKSN")
+			})
 		})
 	}
 }

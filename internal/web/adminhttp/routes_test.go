@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/server/access"
 	"paddock/internal/server/admin"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 )
 
@@ -67,62 +68,68 @@ func TestEveryCommandHasARoute(t *testing.T) {
 
 // The root is open, and billing has closed its znodes.
 func TestEveryRoute(t *testing.T) {
-	callers := map[string]string{"anonymous": "", "stranger": stranger, "billing": billing, "operator": operator, "super": super}
-	for _, admitted := range []bool{true, false} {
-		s := startSecured(t, keys{"admin.pprof.enabled": "true", "admin.operators": digestOf(operator).String()})
-		s.closeBilling(proto.PermAll)
-		if !admitted {
-			s = s.restartWith(requiredSASL)
-		}
-		for name := range routes {
-			for caller, header := range callers {
-				q := requestFor(t, name)
-				q.auth = header
-				res, body, err := s.try(q)
-				must(t, err)
-				isOperator := caller == "operator" || caller == "super"
-				want := 200
-				switch g, ok := guarded[name]; {
-				case !ok || isOperator || admitted && strings.Contains(g.may, caller):
-					want = cmp.Or(map[string]int{"restore": 500, "end_session": 404, "close_connection": 404, "keep_members": 409}[name], 200)
-				case header == "":
-					want = 401
-				default:
-					want = 403
-				}
-				if res.StatusCode != want {
-					t.Errorf("%s as %s, admitted=%t: status %d, want %d: %.200s", name, caller, admitted, res.StatusCode, want, body)
-				}
-				if mayRead := isOperator || admitted && caller == "billing"; !mayRead && strings.Contains(body, "closed-") {
-					t.Errorf("%s shows a closed znode to %s, admitted=%t", name, caller, admitted)
+	testnet.Bubble(t, func(t *testing.T) {
+		callers := map[string]string{"anonymous": "", "stranger": stranger, "billing": billing, "operator": operator, "super": super}
+		for _, admitted := range []bool{true, false} {
+			s := startSecured(t, keys{"admin.pprof.enabled": "true", "admin.operators": digestOf(operator).String()})
+			s.closeBilling(proto.PermAll)
+			if !admitted {
+				s = s.restartWith(requiredSASL)
+			}
+			for name := range routes {
+				for caller, header := range callers {
+					q := requestFor(t, name)
+					q.auth = header
+					res, body, err := s.try(q)
+					must(t, err)
+					isOperator := caller == "operator" || caller == "super"
+					want := 200
+					switch g, ok := guarded[name]; {
+					case !ok || isOperator || admitted && strings.Contains(g.may, caller):
+						want = cmp.Or(map[string]int{"restore": 500, "end_session": 404, "close_connection": 404, "keep_members": 409}[name], 200)
+					case header == "":
+						want = 401
+					default:
+						want = 403
+					}
+					if res.StatusCode != want {
+						t.Errorf("%s as %s, admitted=%t: status %d, want %d: %.200s", name, caller, admitted, res.StatusCode, want, body)
+					}
+					if mayRead := isOperator || admitted && caller == "billing"; !mayRead && strings.Contains(body, "closed-") {
+						t.Errorf("%s shows a closed znode to %s, admitted=%t", name, caller, admitted)
+					}
 				}
 			}
 		}
-	}
+	})
 }
 
 func TestNoRouteServesAForeignSite(t *testing.T) {
-	s := startSecured(t, keys{"admin.pprof.enabled": "true", "admin.allowedHosts": "zk.example"})
-	for name := range routes {
-		want := cmp.Or(map[string]int{livez: 200, readyz: 200}[name], 403)
-		q := requestFor(t, name)
-		q.auth, q.host = super, "pages.example"
-		s.want(q, want, "")
-		q.host, q.origin = "localhost", "http://pages.example"
-		s.want(q, want, "")
-	}
-	s.want(request{path: snapshot.path, auth: super, host: "zk.example", origin: "https://zk.example:8443"}, 200, "ZKSN")
+	testnet.Bubble(t, func(t *testing.T) {
+		s := startSecured(t, keys{"admin.pprof.enabled": "true", "admin.allowedHosts": "zk.example"})
+		for name := range routes {
+			want := cmp.Or(map[string]int{livez: 200, readyz: 200}[name], 403)
+			q := requestFor(t, name)
+			q.auth, q.host = super, "pages.example"
+			s.want(q, want, "")
+			q.host, q.origin = "localhost", "http://pages.example"
+			s.want(q, want, "")
+		}
+		s.want(request{path: snapshot.path, auth: super, host: "zk.example", origin: "https://zk.example:8443"}, 200, "ZKSN")
+	})
 }
 
 func TestOtherSpellingsNeedTheSame(t *testing.T) {
-	s := startSecured(t, nil)
-	s.closeBilling(proto.PermAll)
-	for _, path := range []string{"snap", "snapshot?streaming=TRUE", "snapshot?streaming=true&streaming=false", "%73napshot"} {
-		s.want(request{path: "/commands/" + path, auth: stranger}, 403, "closed to this caller")
-	}
-	s.want(request{path: "/commands/rest", auth: stranger, body: "x"}, 403, "closed to this caller")
-	s.want(request{path: "/commands/snapshot?streaming=false&streaming=true", auth: stranger}, 200, `"error" : null`)
-	for _, alias := range []string{"wchc", "wchp"} {
-		s.want(request{path: "/commands/" + alias}, 200, "paths_left_out")
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		s := startSecured(t, nil)
+		s.closeBilling(proto.PermAll)
+		for _, path := range []string{"snap", "snapshot?streaming=TRUE", "snapshot?streaming=true&streaming=false", "%73napshot"} {
+			s.want(request{path: "/commands/" + path, auth: stranger}, 403, "closed to this caller")
+		}
+		s.want(request{path: "/commands/rest", auth: stranger, body: "x"}, 403, "closed to this caller")
+		s.want(request{path: "/commands/snapshot?streaming=false&streaming=true", auth: stranger}, 200, `"error" : null`)
+		for _, alias := range []string{"wchc", "wchp"} {
+			s.want(request{path: "/commands/" + alias}, 200, "paths_left_out")
+		}
+	})
 }

@@ -16,12 +16,13 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/internal/web/httpport"
 	"paddock/proto"
 )
 
 func (s *site) dial() net.Conn {
-	c, err := net.Dial("tcp", s.port.Addr().String())
+	c, err := testnet.Dialer(s.t)(s.t.Context(), s.port.Addr().String())
 	must(s.t, err)
 	s.t.Cleanup(func() { c.Close() })
 	c.SetDeadline(time.Now().Add(servertest.Patience))
@@ -36,18 +37,20 @@ func TestRecordedExchanges(t *testing.T) {
 	}
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) {
-			s := start(t, nil)
-			if strings.Contains(file, "authorized") {
-				s.protect(proto.PermAll, "auth", "")
-			}
-			text, err := os.ReadFile(file)
-			must(t, err)
-			sent, want, _ := strings.Cut(string(text), "\nHTTP ")
-			c := s.dial()
-			fmt.Fprint(c, strings.Replace(strings.TrimSpace(sent)+"\n\n", "\n", " HTTP/1.0\nContent-Length: 0\n", 1))
-			got, err := io.ReadAll(c)
-			must(t, err)
-			compareResponse(t, string(got), want)
+			testnet.Bubble(t, func(t *testing.T) {
+				s := start(t, nil)
+				if strings.Contains(file, "authorized") {
+					s.protect(proto.PermAll, "auth", "")
+				}
+				text, err := os.ReadFile(file)
+				must(t, err)
+				sent, want, _ := strings.Cut(string(text), "\nHTTP ")
+				c := s.dial()
+				fmt.Fprint(c, strings.Replace(strings.TrimSpace(sent)+"\n\n", "\n", " HTTP/1.0\nContent-Length: 0\n", 1))
+				got, err := io.ReadAll(c)
+				must(t, err)
+				compareResponse(t, string(got), want)
+			})
 		})
 	}
 }
@@ -94,9 +97,23 @@ func TestDefaults(t *testing.T) {
 	if !reflect.DeepEqual(cfg.Admin, want) || cfg.AdminSnapshotInterval() != 300*time.Millisecond {
 		t.Errorf("%+v, snapshots every %v", cfg.Admin, cfg.AdminSnapshotInterval())
 	}
-	if url := start(t, nil).URL(); !strings.HasPrefix(url, "http://127.0.0.1:") {
-		t.Error(url)
+}
+
+// This is the admin server's only test on real sockets and files, for the wiring.
+func TestOnRealSockets(t *testing.T) {
+	host := servertest.Start(t, options(keys{"preAllocSize": "64"}))
+	web, err := Start(host.Local(), host.Local().Config(), slog.New(slog.DiscardHandler), new(slog.LevelVar))
+	must(t, err)
+	defer web.Close()
+	if !strings.HasPrefix(web.URL(), "http://127.0.0.1:") {
+		t.Error(web.URL())
 	}
+	s := &site{web, t, host, strings.TrimSuffix(web.URL(), "/commands"), httpClient(t, nil)}
+	create(t, host, "/kept")
+	file := s.want(snapshot, 200, "ZKSN")
+	create(t, host, "/late")
+	s.want(restore(file), 200, "")
+	wantTop(t, "/kept", host)
 }
 
 func TestSettings(t *testing.T) {
@@ -118,82 +135,98 @@ func TestSettings(t *testing.T) {
 		{"admin.pprof.enabled", "true", request{path: "/debug/pprof/goroutine?debug=1"}, 200, "adminhttp"},
 		{"admin.pprof.enabled", "true", request{path: "/debug/pprof/cmdline"}, 404, ""},
 	} {
-		t.Run(row.key+"="+row.value, func(t *testing.T) { start(t, keys{row.key: row.value}).want(row.request, row.status, row.text) })
+		t.Run(row.key+"="+row.value, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				start(t, keys{row.key: row.value}).want(row.request, row.status, row.text)
+			})
+		})
 	}
 }
 
 func TestHealth(t *testing.T) {
-	e := servertest.NewEnsemble(t, "ppp", options(nil))
-	e.Start(1)
-	s := attach(t, e.Server(1))
-	s.want(request{path: "/livez"}, 200, "ok\n")
-	s.want(request{path: "/readyz"}, 503, "leader")
-	s.want(snapshot, 200, "not currently serving requests")
-	e.Start(2)
-	servertest.Await(t, "readiness", func() bool {
-		res, body, _ := s.try(request{path: "/readyz"})
-		return body == "ok\n" && res.StatusCode == 200
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options(nil))
+		e.Start(1)
+		s := attach(t, e.Server(1))
+		s.want(request{path: "/livez"}, 200, "ok\n")
+		s.want(request{path: "/readyz"}, 503, "leader")
+		s.want(snapshot, 200, "not currently serving requests")
+		e.Start(2)
+		servertest.Await(t, "readiness", func() bool {
+			res, body, _ := s.try(request{path: "/readyz"})
+			return body == "ok\n" && res.StatusCode == 200
+		})
 	})
 }
 
 func TestLogLevel(t *testing.T) {
-	s := start(t, nil)
-	s.want(request{method: "PUT", path: "/loglevel", body: "debug"}, 401, "")
-	s.want(request{method: "PUT", path: "/loglevel", body: "loud", auth: root}, 400, "")
-	s.want(request{path: "/loglevel"}, 200, "INFO")
-	s.want(request{method: "PUT", path: "/loglevel", body: "debug\n", auth: root}, 200, "DEBUG")
-	if !s.log.Enabled(t.Context(), slog.LevelDebug) {
-		t.Error("the log has not changed")
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		s := start(t, nil)
+		s.want(request{method: "PUT", path: "/loglevel", body: "debug"}, 401, "")
+		s.want(request{method: "PUT", path: "/loglevel", body: "loud", auth: root}, 400, "")
+		s.want(request{path: "/loglevel"}, 200, "INFO")
+		s.want(request{method: "PUT", path: "/loglevel", body: "debug\n", auth: root}, 200, "DEBUG")
+		if !s.log.Enabled(t.Context(), slog.LevelDebug) {
+			t.Error("the log has not changed")
+		}
+	})
 }
 
 func TestShedConnections(t *testing.T) {
-	s := start(t, nil)
-	shed := func(body string) request { return request{path: "/commands/shed", auth: root, body: body} }
-	for range 4 {
-		c, err := net.Dial("tcp", s.host.Addr())
-		must(t, err)
-		go func() { io.Copy(io.Discard, c); c.Close() }()
-	}
-	await := func(n int) {
-		servertest.Await(t, fmt.Sprint(n, " connections"), func() bool {
-			return strings.Count(s.want(request{path: "/commands/cons"}, 200, ""), "remote_socket_address") == n
-		})
-	}
-	await(4)
-	s.want(shed(`{`), 400, "Invalid JSON")
-	s.want(shed(`{}`), 400, "Missing required field: percentage")
-	s.want(shed(`{"percentage":101}`), 400, "between 0 and 100")
-	s.want(shed(`{"percentage":-1}`), 400, "between 0 and 100")
-	s.want(shed(`{"percentage":0}`), 200, `"connections_shed" : 0,`)
-	s.want(shed(`{"percentage":75}`), 200, "\"connections_shed\" : 3,\n  \"percentage_requested\" : 75,")
-	await(1)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := start(t, nil)
+		shed := func(body string) request { return request{path: "/commands/shed", auth: root, body: body} }
+		for range 4 {
+			c, err := testnet.Dialer(t)(t.Context(), s.host.Addr())
+			must(t, err)
+			go func() { io.Copy(io.Discard, c); c.Close() }()
+		}
+		await := func(n int) {
+			servertest.Await(t, fmt.Sprint(n, " connections"), func() bool {
+				return strings.Count(s.want(request{path: "/commands/cons"}, 200, ""), "remote_socket_address") == n
+			})
+		}
+		await(4)
+		s.want(shed(`{`), 400, "Invalid JSON")
+		s.want(shed(`{}`), 400, "Missing required field: percentage")
+		s.want(shed(`{"percentage":101}`), 400, "between 0 and 100")
+		s.want(shed(`{"percentage":-1}`), 400, "between 0 and 100")
+		s.want(shed(`{"percentage":0}`), 200, `"connections_shed" : 0,`)
+		s.want(shed(`{"percentage":75}`), 200, "\"connections_shed\" : 3,\n  \"percentage_requested\" : 75,")
+		await(1)
 
-	c := connect(t, s.host)
-	s.want(shed(`{"percentage":100}`), 200, `"connections_shed" : 2,`)
-	servertest.Await(t, "the session to go on", func() bool { return c.Sync(t.Context(), "/") == nil })
+		c := connect(t, s.host)
+		s.want(shed(`{"percentage":100}`), 200, `"connections_shed" : 2,`)
+		servertest.Await(t, "the session to go on", func() bool { return c.Sync(t.Context(), "/") == nil })
+	})
 }
 
 func TestIdleTimeout(t *testing.T) {
-	t.Parallel()
-	const idle = 4 * time.Second
-	s := start(t, keys{"admin.idleTimeout": "4000"})
-	file := s.want(snapshot, 200, "")
-	silent, stalled, slow := s.dial(), s.dial(), s.dial()
-	const head = "POST /commands/%s HTTP/1.0\nAuthorization: ip\nContent-Length: %d\n\n"
-	fmt.Fprintf(stalled, head, "shed", 10)
-	fmt.Fprintf(slow, head, "restore", len(file))
-	for range 15 { // longer than the timeout, but never idle
-		time.Sleep(idle / 10)
-		io.WriteString(slow, file[:1])
-		file = file[1:]
-	}
-	io.WriteString(slow, file)
-	for c, want := range map[net.Conn]string{silent: "", stalled: "", slow: "200 OK"} {
-		if got, err := io.ReadAll(c); err != nil || !strings.Contains(string(got), want) {
-			t.Errorf("%q, %v; want %q and the end", got, err, want)
+	testnet.Bubble(t, func(t *testing.T) {
+		const idle = 4 * time.Second
+		s := start(t, keys{"admin.idleTimeout": "4000"})
+		file := s.want(snapshot, 200, "")
+		began := time.Now()
+		io.Copy(io.Discard, s.dial())
+		if lasted := time.Since(began); lasted != idle {
+			t.Errorf("a silent connection has lasted %v", lasted)
 		}
-	}
+		stalled, slow := s.dial(), s.dial()
+		const head = "POST /commands/%s HTTP/1.0\nAuthorization: ip\nContent-Length: %d\n\n"
+		fmt.Fprintf(stalled, head, "shed", 10)
+		fmt.Fprintf(slow, head, "restore", len(file))
+		for range 15 { // longer than the timeout, but never idle
+			time.Sleep(idle / 10)
+			io.WriteString(slow, file[:1])
+			file = file[1:]
+		}
+		io.WriteString(slow, file)
+		for c, want := range map[net.Conn]string{stalled: "", slow: "200 OK"} {
+			if got, err := io.ReadAll(c); err != nil || !strings.Contains(string(got), want) {
+				t.Errorf("%q, %v; want %q and the end", got, err, want)
+			}
+		}
+	})
 }
 
 func TestProbesPassAFullPort(t *testing.T) {
@@ -205,30 +238,34 @@ func TestProbesPassAFullPort(t *testing.T) {
 		"delayed":        "GET /commands/snapshot HTTP/1.0\nAuthorization: digest a:guess\n\n",
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := start(t, keys{"admin.idleTimeout": "0", "authFailureMaxDelay": "3600000"})
-			if name == "delayed" {
-				for range 40 {
-					s.failures.Add("127.0.0.1", "refused", time.Since(s.started))
+			testnet.Bubble(t, func(t *testing.T) {
+				s := start(t, keys{"admin.idleTimeout": "0", "authFailureMaxDelay": "3600000"})
+				if name == "delayed" {
+					for range 40 {
+						s.failures.Add("127.0.0.1", "refused", time.Since(s.started))
+					}
 				}
-			}
-			for range httpport.MaxConnections + 20 {
-				io.WriteString(s.dial(), sent)
-			}
-			for _, path := range []string{"/livez", "/readyz", "/commands/ruok"} {
-				s.want(request{path: path}, 200, "")
-			}
+				for range httpport.MaxConnections + 20 {
+					io.WriteString(s.dial(), sent)
+				}
+				for _, path := range []string{"/livez", "/readyz", "/commands/ruok"} {
+					s.want(request{path: path}, 200, "")
+				}
+			})
 		})
 	}
 }
 
 func TestFullPortKeepsARestore(t *testing.T) {
-	s := start(t, nil)
-	finish := s.beginRestore(s.want(snapshot, 200, ""))
-	for range httpport.MaxConnections {
-		s.dial()
-	}
-	s.want(request{path: "/livez"}, 200, "ok") // so all others are accepted
-	if status := finish(); status != 200 {
-		t.Errorf("status %d", status)
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		s := start(t, nil)
+		finish := s.beginRestore(s.want(snapshot, 200, ""))
+		for range httpport.MaxConnections {
+			s.dial()
+		}
+		s.want(request{path: "/livez"}, 200, "ok") // so all others are accepted
+		if status := finish(); status != 200 {
+			t.Errorf("status %d", status)
+		}
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 )
 
 func testdata(name string) []string {
@@ -19,29 +20,31 @@ func testdata(name string) []string {
 }
 
 func TestLikeApache(t *testing.T) {
-	servers, id := startEnsemble(t, nil)
-	alone := servertest.Start(t, options(nil))
-	all := series{}
-	checkNames(t, "standalone", scrape(t, export(t, alone)), string(alone.Local().Admin().FourLetter("mntr")))
-	for role := range id {
-		s := servers.Server(id[role])
-		e := export(t, s)
-		if role == "follower" {
-			await(t, e, nil, `read_per_namespace_count{key="app"}`)
+	testnet.Bubble(t, func(t *testing.T) {
+		servers, id := startEnsemble(t, nil)
+		alone := servertest.Start(t, options(nil))
+		all := series{}
+		checkNames(t, "standalone", scrape(t, export(t, alone)), string(alone.Local().Admin().FourLetter("mntr")))
+		for role := range id {
+			s := servers.Server(id[role])
+			e := export(t, s)
+			if role == "follower" {
+				await(t, e, nil, `read_per_namespace_count{key="app"}`)
+			}
+			text := scrape(t, e)
+			checkNames(t, role, text, string(s.Local().Admin().FourLetter("mntr")))
+			maps.Copy(all, parse(text))
 		}
-		text := scrape(t, e)
-		checkNames(t, role, text, string(s.Local().Admin().FourLetter("mntr")))
-		maps.Copy(all, parse(text))
-	}
-	for name := range maps.Clone(all) {
-		bare, _, _ := strings.Cut(name, "{")
-		all[bare] = 0
-	}
-	for _, name := range append(testdata("queried.txt"), queriedSeries(t)...) {
-		if _, ok := all[name]; !ok {
-			t.Errorf("a query asks for %s, which no server has", name)
+		for name := range maps.Clone(all) {
+			bare, _, _ := strings.Cut(name, "{")
+			all[bare] = 0
 		}
-	}
+		for _, name := range append(testdata("queried.txt"), queriedSeries(t)...) {
+			if _, ok := all[name]; !ok {
+				t.Errorf("a query asks for %s, which no server has", name)
+			}
+		}
+	})
 }
 
 // checkNames compares a server's metrics with those recorded from Apache's server in that role.

@@ -22,37 +22,39 @@ import (
 	"paddock/internal/ops/chains"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/testport"
 	"paddock/zk"
 )
 
 // The names and labels are those of jmx_exporter 0.20.0 with its example rules, on Apache's server.
 func TestJMXNames(t *testing.T) {
-	t.Parallel()
-	has := func(s *servertest.Server, want series) {
-		t.Helper()
-		got := parse(scrape(t, export(t, s)))
-		for name, value := range want {
-			if v, ok := got[name]; !ok || v != value {
-				t.Errorf("%s is %v (exported: %v), want %v", name, v, ok, value)
+	testnet.Bubble(t, func(t *testing.T) {
+		has := func(s *servertest.Server, want series) {
+			t.Helper()
+			got := parse(scrape(t, export(t, s)))
+			for name, value := range want {
+				if v, ok := got[name]; !ok || v != value {
+					t.Errorf("%s is %v (exported: %v), want %v", name, v, ok, value)
+				}
 			}
 		}
-	}
-	for spelling, name := range map[string]string{"on": "zookeeper_NodeCount", "lowercase": "zookeeper_nodecount", "confluent": "cp_zookeeper_nodecount"} {
-		opt := options(keys{"metricsProvider.jmxNames": spelling})
-		delete(opt.Settings, "metricsProvider.className")
-		has(servertest.Start(t, opt), series{name: 5})
-	}
+		for spelling, name := range map[string]string{"on": "zookeeper_NodeCount", "lowercase": "zookeeper_nodecount", "confluent": "cp_zookeeper_nodecount"} {
+			opt := options(keys{"metricsProvider.jmxNames": spelling})
+			delete(opt.Settings, "metricsProvider.className")
+			has(servertest.Start(t, opt), series{name: 5})
+		}
 
-	e := servertest.NewEnsemble(t, "ppo", options(keys{"metricsProvider.jmxNames": "on", "maxSessionTimeout": "9000"}))
-	e.Start()
-	leader := e.Leader()
-	own := fmt.Sprintf(`replicaId="%d"`, 3-leader)
-	has(e.Server(3-leader), series{
-		"zookeeper_QuorumSize": 3, "zookeeper_Leader{" + own + "}": 0, fmt.Sprintf(`zookeeper_Leader{replicaId="%d"}`, leader): 1,
-		"zookeeper_PartOfEnsemble{" + own + "}":                                   1,
-		`zookeeper_MaxSessionTimeout{memberType="Follower",` + own + "}":          9000,
-		`zookeeper_InMemoryDataTree_NodeCount{memberType="Follower",` + own + "}": 5,
+		e := servertest.NewEnsemble(t, "ppo", options(keys{"metricsProvider.jmxNames": "on", "maxSessionTimeout": "9000"}))
+		e.Start()
+		leader := e.Leader()
+		own := fmt.Sprintf(`replicaId="%d"`, 3-leader)
+		has(e.Server(3-leader), series{
+			"zookeeper_QuorumSize": 3, "zookeeper_Leader{" + own + "}": 0, fmt.Sprintf(`zookeeper_Leader{replicaId="%d"}`, leader): 1,
+			"zookeeper_PartOfEnsemble{" + own + "}":                                   1,
+			`zookeeper_MaxSessionTimeout{memberType="Follower",` + own + "}":          9000,
+			`zookeeper_InMemoryDataTree_NodeCount{memberType="Follower",` + own + "}": 5,
+		})
 	})
 }
 
@@ -132,13 +134,13 @@ func TestDashboardAndAlerts(t *testing.T) {
 			t.Fatalf("%s", must(os.ReadFile(dir+"/log")))
 		}
 		answer := struct{ Data, Error any }{Data: data}
-		if _, body, err := request("GET", "http://"+addr+"/api/v1/"+path, nil); err == nil && json.Unmarshal([]byte(body), &answer) == nil && answer.Error != nil {
+		if _, body, err := request(t, "GET", "http://"+addr+"/api/v1/"+path, nil); err == nil && json.Unmarshal([]byte(body), &answer) == nil && answer.Error != nil {
 			t.Fatalf("%s: %v", path, answer.Error)
 		}
 	}
 	defer func() {
 		if t.Failed() {
-			_, body, _ := request("GET", "http://"+addr+"/api/v1/targets", nil)
+			_, body, _ := request(t, "GET", "http://"+addr+"/api/v1/targets", nil)
 			t.Log(regexp.MustCompile(`"lastError":"[^,]*`).FindAllString(body, -1))
 		}
 	}()
