@@ -15,7 +15,7 @@ import (
 
 func TestAdminCommands(t *testing.T) {
 	t.Parallel()
-	e := servertest.NewEnsemble(t, "pp", servertest.Options{Settings: map[string]string{"admin.serverPort": "0", "maxClientCnxns": "70"}})
+	e := servertest.NewEnsemble(t, "pp", servertest.Options{Settings: steady(map[string]string{"admin.serverPort": "0", "maxClientCnxns": "70"})})
 	e.Start()
 	e.Leader()
 	var admins []*adminhttp.Server

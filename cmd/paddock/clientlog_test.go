@@ -61,7 +61,7 @@ func TestServerDoesWithoutItsClientLog(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			auditFile := filepath.Join(t.TempDir(), "audit.log")
-			s := servertest.Start(t, servertest.Options{Command: paddock("server").Args,
+			s := servertest.Start(t, servertest.Options{Command: impatient(paddock("server")).Args,
 				Settings: map[string]string{"audit.enable": "true", "auditlog.file": auditFile}})
 			main, _ := audit.ClientFiles(s.DataDir)
 			must(t, spoil(main.Path))
@@ -70,6 +70,7 @@ func TestServerDoesWithoutItsClientLog(t *testing.T) {
 			if name == "fails" {
 				s.Log.Await(t, "the client log cannot be written")
 			}
+			awaitInFile(t, auditFile, "znode=/b\t") // the stop waits only a second for it
 			must(t, s.Stop())
 			wantPast(t, s.ConfigFile(), "history /b", 0, "* user=bob,127.0.0.1 address=127.0.0.1 *")
 		})

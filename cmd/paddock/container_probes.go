@@ -21,7 +21,8 @@ import (
 	"paddock/internal/ops/words"
 )
 
-const healthTime = 3 * time.Second
+// healthTime bounds the wait for an answer. Only tests change it.
+var healthTime = 3 * time.Second
 
 func healthCommand() *cobra.Command {
 	return &cobra.Command{

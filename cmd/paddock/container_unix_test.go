@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
@@ -31,7 +32,8 @@ type box struct {
 func newBox(t *testing.T, env ...string) *box {
 	dir, admin := t.TempDir(), fmt.Sprint(testport.Free(t))
 	return &box{t, dir, "http://127.0.0.1:" + admin, append(env, mainVariable+"=1", "ZOO_CONF_DIR="+dir, "ZOO_DATA_DIR="+dir+"/data",
-		"ZOO_DATA_LOG_DIR="+dir+"/data", "ZOO_ADMIN_SERVER_PORT_NUMBER="+admin, "ZOO_CFG_admin_serverAddress=127.0.0.1")}
+		"ZOO_DATA_LOG_DIR="+dir+"/data", "ZOO_ADMIN_SERVER_PORT_NUMBER="+admin, "ZOO_CFG_admin_serverAddress=127.0.0.1",
+		"ZOO_CFG_fsync_warningthresholdms=60000")} // some tests count the warnings
 }
 
 // command runs the program under the name args[0], as a link does.
@@ -128,25 +130,26 @@ func TestNotReadyWithoutAClientPort(t *testing.T) {
 }
 
 func TestAwaitName(t *testing.T) {
-	t.Parallel()
-	silent, unknown := &net.DNSError{Err: "i/o timeout", IsTimeout: true}, &net.DNSError{Err: "no such host", IsNotFound: true}
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	for name, tc := range map[string]struct {
-		ctx     context.Context
-		answers []error // the last one counts
-	}{
-		"a late name server": {t.Context(), []error{silent, nil}},
-		"a wrong name":       {t.Context(), []error{unknown}},
-		"no time is left":    {ended, []error{silent}},
-	} {
-		left := tc.answers
-		err := awaitName(tc.ctx, func(context.Context, string) (_ []string, err error) {
-			err, left = left[0], left[1:]
-			return nil, err
-		}, "zk1", io.Discard)
-		if len(left) > 0 || err != tc.answers[len(tc.answers)-1] {
-			t.Errorf("%s: got %v, with %d answers left", name, err, len(left))
+	synctest.Test(t, func(t *testing.T) {
+		silent, unknown := &net.DNSError{Err: "i/o timeout", IsTimeout: true}, &net.DNSError{Err: "no such host", IsNotFound: true}
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		for name, tc := range map[string]struct {
+			ctx     context.Context
+			answers []error // the last one counts
+		}{
+			"a late name server": {t.Context(), []error{silent, nil}},
+			"a wrong name":       {t.Context(), []error{unknown}},
+			"no time is left":    {ended, []error{silent}},
+		} {
+			left := tc.answers
+			err := awaitName(tc.ctx, func(context.Context, string) (_ []string, err error) {
+				err, left = left[0], left[1:]
+				return nil, err
+			}, "zk1", io.Discard)
+			if len(left) > 0 || err != tc.answers[len(tc.answers)-1] {
+				t.Errorf("%s: got %v, with %d answers left", name, err, len(left))
+			}
 		}
-	}
+	})
 }

@@ -116,8 +116,8 @@ func foregroundCommand() *cobra.Command {
 	}
 }
 
-// modeTime bounds the wait for an answer, as in Apache's script.
-const modeTime = 5 * time.Second
+// modeTime bounds the wait for an answer, as in Apache's script. Only tests change it.
+var modeTime = 5 * time.Second
 
 func modeCommand() *cobra.Command {
 	var settings dial.Settings

@@ -26,6 +26,7 @@ func (in *installation) background(cmd *exec.Cmd) *process.Process {
 }
 
 func TestControlReportsAFailedStart(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.write("file", "")
 	in.expect("ZOOPIDFILE=file/pid zkServer.sh start", 1, "... FAILED TO WRITE PID\n")
@@ -37,6 +38,7 @@ func TestControlReportsAFailedStart(t *testing.T) {
 }
 
 func TestControlStartsOneOfMany(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	got := in.run("for i in 1 2 3 4; do zkServer.sh start & done; wait")
 	if strings.Count(got, "STARTED") != 1 || strings.Count(got, "already running") != 3 {
@@ -58,6 +60,7 @@ func (in *installation) impostor(arg string) *process.Process {
 }
 
 func TestControlWithAStalePIDFile(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	other := in.impostor("unrelated")
 	for _, text := range []string{fmt.Sprint(other.Pid()), "", "junk"} {
@@ -72,6 +75,7 @@ func TestControlWithAStalePIDFile(t *testing.T) {
 }
 
 func TestControlRecognisesApachesServer(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	apache := in.impostor("org.apache.zookeeper.server.quorum.QuorumPeerMain")
 	in.expect("zkServer.sh start", 1, fmt.Sprint("already running as process ", apache.Pid()))
@@ -81,6 +85,7 @@ func TestControlRecognisesApachesServer(t *testing.T) {
 }
 
 func TestControlInTheForeground(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.write(installedConf+"java.env", `SERVER_JVMFLAGS="-Dzookeeper.4lw.commands.whitelist='ruok'"`)
 	for log, line := range map[string]string{
@@ -97,6 +102,7 @@ func TestControlInTheForeground(t *testing.T) {
 }
 
 func TestControlStatusOverTLS(t *testing.T) {
+	t.Parallel()
 	in, ca := install(t), certtest.NewCA(t)
 	lines, flags := []string{"clientPort=0", "secureClientPortAddress=127.0.0.1", fmt.Sprint("secureClientPort=", in.port)}, ""
 	for key, value := range ca.Keys("ssl.", ca.Issue("one", certtest.Hosts("127.0.0.1"))) {
@@ -142,6 +148,7 @@ func TestControlNotifiesSystemd(t *testing.T) {
 }
 
 func TestFileWithTheNameOfASubcommand(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for _, sub := range controlCommands() {
 		in.configure(sub.Name(), "tickTime=abc")

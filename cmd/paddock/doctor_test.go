@@ -22,6 +22,7 @@ import (
 )
 
 func TestDoctor(t *testing.T) {
+	t.Parallel()
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server", certtest.Expires(time.Now().Add(time.Hour))))
 	settings["client.portUnification"], settings["4lw.commands.whitelist"] = "true", ""
@@ -50,6 +51,7 @@ func TestDoctor(t *testing.T) {
 }
 
 func TestDoctorShowsProgressUntilInterrupted(t *testing.T) {
+	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

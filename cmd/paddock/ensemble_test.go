@@ -4,10 +4,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +15,6 @@ import (
 	"time"
 
 	"paddock/internal/test/servertest"
-	"paddock/internal/test/testport"
 	"paddock/zk"
 )
 
@@ -146,10 +143,13 @@ func (w *pen) first(from time.Time) time.Time {
 	return time.Time{}
 }
 
-// rounds is how often a gap is measured: PADDOCK_GAP_ROUNDS, or once.
-func rounds() int {
+// gapRounds returns how often a gap is measured, which is PADDOCK_GAP_ROUNDS. Without it the test is skipped.
+func gapRounds(t *testing.T) int {
 	n, _ := strconv.Atoi(os.Getenv("PADDOCK_GAP_ROUNDS"))
-	return max(n, 1)
+	if n <= 0 {
+		t.Skip("needs a quiet machine: run .ci/run gaps")
+	}
+	return n
 }
 
 // figures prints gaps and holds their median to what is promised, where there are
@@ -175,13 +175,14 @@ func figures(t *testing.T, what string, gaps []time.Duration, promised time.Dura
 // one of the writes after that takes, for which both servers that are left are
 // needed.
 func TestGapAfterKill(t *testing.T) {
+	rounds := gapRounds(t)
 	p := startThree(t)
 	after := int64(20)
-	if rounds() >= 5 {
+	if rounds >= 5 {
 		after = 2000
 	}
 	var gaps, later []time.Duration
-	for range rounds() {
+	for range rounds {
 		lead := p.Leader()
 		all, stop := p.pens()
 		p.more(all, 100)
@@ -215,10 +216,11 @@ func TestGapAfterKill(t *testing.T) {
 // The lead goes from server to server by command, and no client notices but by
 // the time its write takes.
 func TestGapOfHandOver(t *testing.T) {
+	rounds := gapRounds(t)
 	p := startThree(t)
 	all, stop := p.pens()
 	var gaps []time.Duration
-	for range rounds() {
+	for range rounds {
 		lead := p.Leader()
 		p.more(all, 100)
 		began := time.Now()
@@ -247,38 +249,13 @@ func TestGapOfHandOver(t *testing.T) {
 	figures(t, "hand-over by command, longest gap of any client", gaps, 100*time.Millisecond)
 }
 
-// What cannot be handed over is refused, with the reason, and nothing changes.
-func TestHandOverIsRefused(t *testing.T) {
-	p := startThree(t)
-	lead := p.Leader()
-	refused := func(reason string, addrs ...string) {
-		t.Helper()
-		said, err := paddock(append([]string{"handover"}, addrs...)...).CombinedOutput()
-		var exit *exec.ExitError
-		if !errors.As(err, &exit) || exit.ExitCode() != 1 || !strings.Contains(string(said), reason) {
-			t.Errorf("%v, %s, want %q", err, said, reason)
-		}
-	}
-	other := lead%3 + 1
-	refused(fmt.Sprintf("%s: refused: this server does not lead, server %d (127.0.0.1) does", p.Addr(other), lead), p.Addr(other))
-	refused("connection refused", fmt.Sprintf("127.0.0.1:%d", testport.Free(t)))
-	if now := p.Leader(); now != lead {
-		t.Errorf("server %d leads, it was %d", now, lead)
-	}
-	p.Kill(other)
-	p.Kill(other%3 + 1)
-	for deadline := time.Now().Add(patience); p.Server(lead).Mode() != "" && time.Now().Before(deadline); {
-		time.Sleep(5 * time.Millisecond)
-	}
-	refused("refused: there is no leader now", p.Addr(lead))
-}
-
 // SIGTERM of the leader: it hands over, ends with status 0, and no request of a
 // client of another server fails.
 func TestGapAtSIGTERM(t *testing.T) {
+	rounds := gapRounds(t)
 	p := startThree(t)
 	var gaps []time.Duration
-	for range rounds() {
+	for range rounds {
 		lead := p.Leader()
 		all, stop := p.pens()
 		p.more(all, 100)

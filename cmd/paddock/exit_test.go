@@ -16,10 +16,12 @@ import (
 
 	"paddock/internal/server"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
 )
 
 // A command line that cannot be understood has a status of its own.
 func TestExitStatusOfACommand(t *testing.T) {
+	t.Parallel()
 	said, err := paddock("sevrer").CombinedOutput()
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) || exit.ExitCode() != 2 || !strings.Contains(string(said), `unknown command "sevrer"`) {
@@ -29,6 +31,7 @@ func TestExitStatusOfACommand(t *testing.T) {
 
 // The version is to be had in every form that people try.
 func TestVersion(t *testing.T) {
+	t.Parallel()
 	for _, arg := range []string{"version", "--version", "-v"} {
 		if said, err := paddock(arg).Output(); err != nil || !strings.HasPrefix(string(said), "paddock "+server.Version+" (revision ") || strings.Count(string(said), "\n") != 1 {
 			t.Errorf("%s: %v, %q", arg, err, said)
@@ -39,6 +42,7 @@ func TestVersion(t *testing.T) {
 // Scripts tell why a server did not start by its exit status: each is that of
 // Apache's, and the last line says what was wrong.
 func TestExitStatus(t *testing.T) {
+	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer taken.Close()
@@ -88,6 +92,7 @@ func TestExitStatus(t *testing.T) {
 // Of arguments that are no configuration file the message says what is wanted, and
 // it does not repeat what may be a password.
 func TestArgumentsOfServer(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		args []string
 		says string
@@ -110,6 +115,7 @@ func TestArgumentsOfServer(t *testing.T) {
 // Of a file that is refused the warnings are shown too: here they say why dataDir is
 // missing.
 func TestWarningsBesideAnError(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "zoo.cfg")
 	must(t, os.WriteFile(file, []byte("datadir=/data\n"), 0o644))
 	said, _ := paddock("server", file).CombinedOutput()
@@ -120,7 +126,8 @@ func TestWarningsBesideAnError(t *testing.T) {
 
 // What sends two signals at once, as a supervisor to the process and to its group, is
 // not impatient.
-func TestTwoSignalsAtOnce(t *testing.T) {
+func TestTimedTwoSignalsAtOnce(t *testing.T) {
+	testutil.Timed(t)                       // the second signal must come within a second
 	t.Setenv("GORACE", "atexit_sleep_ms=0") // a late second signal would kill the process in that sleep
 	s := startServer(t, paddock("server"))
 	slow, err := net.Dial("tcp", s.Addr()) // stays open, which delays the shutdown
@@ -136,6 +143,7 @@ func TestTwoSignalsAtOnce(t *testing.T) {
 
 // A whitelist of "*" does not allow a hand-over, and the error names the setting that does.
 func TestHandOverIsNotNamed(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, paddock("server", "--set", "4lw.commands.whitelist=*"))
 	if out, err := paddock("handover", s.Addr()).CombinedOutput(); err == nil || !strings.Contains(string(out), "4lw.commands.whitelist=*,hand") {
 		t.Errorf("%v, %s", err, out)
@@ -144,6 +152,7 @@ func TestHandOverIsNotNamed(t *testing.T) {
 
 // The servers of a hand-over may be written as in the connect string of a client.
 func TestHandOverTakesConnectStrings(t *testing.T) {
+	t.Parallel()
 	leader, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer leader.Close()
@@ -179,22 +188,24 @@ func TestHandOverTakesConnectStrings(t *testing.T) {
 // A server whose members change opens its election port anew. Where it cannot, it
 // stops as it would have at the start, and its log blames nothing else.
 func TestExitStatusWhenTheElectionPortIsLost(t *testing.T) {
+	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer taken.Close()
-	e := servertest.NewEnsemble(t, "p", servertest.Options{Command: paddock("server").Args})
+	e := servertest.NewEnsemble(t, "p", servertest.Options{Command: paddock("server").Args, Settings: steady(nil)})
 	e.Extra = "skipACL=yes\nreconfigEnabled=true\nstandaloneEnabled=false\nelectionPortBindRetry=1"
 	e.Start()
 	s := e.Server(e.Leader())
 	line := e.Members[0]
 	line = fmt.Sprintf("%s:%d;%s", line[:strings.LastIndex(line, ":")], taken.Addr().(*net.TCPAddr).Port, s.Addr())
-	paddock("cli", "-server", s.Addr(), "-timeout", "5s", "reconfig", "-add", line).Run() // the reply may be lost with the server
+	paddock("cli", "-server", s.Addr(), "reconfig", "-add", line).Run() // the reply may be lost with the server
 	if status := s.Process().Wait(t); status != 14 || len(s.Log.Lines("transaction log")) > 0 {
 		t.Errorf("status %d, want 14 and no word of the transaction log", status)
 	}
 }
 
 func TestFileToolsShowTheirUsage(t *testing.T) {
+	t.Parallel()
 	cmd := paddock("log", "compare", "one")
 	said, err := cmd.CombinedOutput()
 	if cmd.ProcessState.ExitCode() != 2 || !strings.Contains(string(said), "usage: paddock log compare SOURCE SOURCE") {

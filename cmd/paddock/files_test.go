@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net"
 	"testing"
-	"time"
 
 	"paddock/zk"
 )
@@ -17,12 +16,13 @@ import (
 // However many clients connect, the server can create logs and snapshots, and serves its
 // existing clients.
 func TestMoreClientsThanFiles(t *testing.T) {
+	t.Parallel()
 	const files, writes = 100, 500
 	server := paddock("server", "--set", "snapCount=100", "--set", "maxClientCnxns=0")
 	addr := startServer(t, afterShell(fmt.Sprint("ulimit -n ", files), server)).Addr()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	c, err := zk.Connect(ctx, addr, zk.WithSessionTimeout(20*time.Second))
+	c, err := zk.Connect(ctx, addr)
 	must(t, err)
 	defer c.Detach()
 	for range 2 * files {

@@ -72,6 +72,7 @@ func TestEveryTimeoutTakesBothForms(t *testing.T) {
 }
 
 func TestLongFlagWithOneDash(t *testing.T) {
+	t.Parallel()
 	eachFlag(func(cmd *cobra.Command, f *pflag.Flag) {
 		for _, arg := range []string{"-" + f.Name, "-" + f.Name + "=x"} {
 			if hint := dashHint(cmd, []string{"--json", arg}); hint != "; write --"+f.Name+" with two dashes" {
@@ -111,6 +112,7 @@ func TestShortFlagsAndValuesAreNoLongFlags(t *testing.T) {
 }
 
 func TestZeroIsAnAgeInEveryCommand(t *testing.T) {
+	t.Parallel()
 	for _, command := range []string{"history /", "log print"} {
 		out, _ := paddock(append(strings.Fields(command), "--from", t.TempDir(), "--since", "0")...).CombinedOutput()
 		if !strings.HasPrefix(string(out), "paddock: warning: --since 0 is an age") || strings.Contains(string(out), "invalid") {
@@ -120,6 +122,7 @@ func TestZeroIsAnAgeInEveryCommand(t *testing.T) {
 }
 
 func TestHelpGroupsTheCommands(t *testing.T) {
+	t.Parallel()
 	out, err := paddock("--help").Output()
 	must(t, err)
 	want := `(?s)running servers:\n  admin .*files:\n  diff .*\nAdditional Commands:\n  completion [^\n]*\n  help [^\n]*\n  version [^\n]*\n\n`
@@ -129,6 +132,7 @@ func TestHelpGroupsTheCommands(t *testing.T) {
 }
 
 func TestServerFlagIsLikeAnArgument(t *testing.T) {
+	t.Parallel()
 	addr := servertest.Start(t, servertest.Options{Settings: map[string]string{"4lw.commands.whitelist": "*,hand"}}).Addr()
 	for _, tt := range []struct {
 		line, want string

@@ -14,6 +14,7 @@ import (
 
 // Go reads the godebug lines only of the module that it builds from.
 func TestGodebugHoldsWhenAnotherModuleBuilds(t *testing.T) {
+	t.Parallel()
 	line, dir := regexp.MustCompile(`(?m)^godebug (\S+)`), t.TempDir()
 	var settings [][]string
 	for _, name := range []string{"go.mod", "go.sum"} {

@@ -10,15 +10,17 @@ import (
 
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testport"
 	"paddock/zktest"
 	"paddock/zktest/secure"
 )
 
 func TestHandOverWithTLS(t *testing.T) {
+	t.Parallel()
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server"))
 	settings["client.portUnification"], settings["4lw.commands.whitelist"] = "true", "*,hand"
-	e := zktest.Ensemble(t, 3, secure.Enable(), zktest.WithSettings(settings))
+	e := zktest.Ensemble(t, 3, secure.Enable(), zktest.WithSettings(steady(settings)))
 	leader, keys := e.Leader(), ca.Issue("operator").KeyStore(certtest.PEM)
 
 	out, err := paddock("handover", "--tls", "--tls-keystore", keys, e.Addr()).CombinedOutput()
@@ -34,7 +36,8 @@ func TestHandOverWithTLS(t *testing.T) {
 }
 
 func TestHandOverAsJSON(t *testing.T) {
-	e := zktest.Ensemble(t, 3, zktest.WithSettings(map[string]string{"4lw.commands.whitelist": "hand"}))
+	t.Parallel()
+	e := zktest.Ensemble(t, 3, zktest.WithSettings(steady(map[string]string{"4lw.commands.whitelist": "hand"})))
 	old := e.Leader()
 	out, err := paddock("handover", "--json", "--server", e.Addr()).Output()
 	must(t, err)
@@ -43,4 +46,38 @@ func TestHandOverAsJSON(t *testing.T) {
 	if !regexp.MustCompile(want).Match(out) {
 		t.Errorf("%s, want %s", out, want)
 	}
+}
+
+// What cannot be handed over is refused, with the reason, and nothing changes. A leader
+// that gets SIGTERM hands over by itself.
+func TestHandOverBetweenProcesses(t *testing.T) {
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{
+		Command:  paddock("server").Args,
+		Settings: steady(map[string]string{"4lw.commands.whitelist": "srvr,hand"}),
+	})
+	handOver := func(status int, text string, addrs ...string) {
+		t.Helper()
+		cmd := paddock(append([]string{"handover", "--timeout=40s"}, addrs...)...)
+		said, _ := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != status || !strings.Contains(string(said), text) {
+			t.Fatalf("%v, %s, want status %d and %q", cmd.ProcessState, said, status, text)
+		}
+	}
+	e.Start(1)
+	e.Server(1).Log.Await(t, "clients are served when")
+	handOver(1, "refused: there is no leader now", e.Addr(1))
+
+	e.Start(2, 3)
+	lead := e.Leader()
+	other := lead%3 + 1
+	handOver(1, fmt.Sprintf("%s: refused: this server does not lead, server %d (127.0.0.1) does", e.Addr(other), lead), e.Addr(other))
+	handOver(1, "connection refused", fmt.Sprintf("127.0.0.1:%d", testport.Free(t)))
+	if now := e.Leader(); now != lead {
+		t.Fatalf("server %d leads, it was %d", now, lead)
+	}
+
+	e.Stop(lead)
+	e.Server(lead).Log.Await(t, "handing over")
+	e.Leader()
 }

@@ -83,7 +83,7 @@ func TestHistoryOfARunningServer(t *testing.T) {
 
 func TestHistoryNamesTheClientOfAnotherMember(t *testing.T) {
 	t.Parallel()
-	e := servertest.NewEnsemble(t, "pp", servertest.Options{Command: paddock("server").Args})
+	e := servertest.NewEnsemble(t, "pp", servertest.Options{Command: paddock("server").Args, Settings: steady(nil)})
 	e.Start()
 	leader, follower := e.Server(e.Leader()), e.Server(3-e.Leader())
 	deleteConfig(t, follower)

@@ -16,8 +16,9 @@ import (
 
 // A restore goes to the wrong moment. The command in a follower's log undoes it.
 func TestLoggedCommandBringsReplacedDataBack(t *testing.T) {
+	t.Parallel()
 	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Command: paddock("server").Args,
-		Settings: map[string]string{"admin.enableServer": "true", "admin.rateLimiterIntervalInMS": "0", "preAllocSize": "64"}})
+		Settings: steady(map[string]string{"admin.enableServer": "true", "admin.rateLimiterIntervalInMS": "0", "preAllocSize": "64"})})
 	var admins []string
 	for _, s := range e.Servers {
 		s.Settings["admin.serverPort"] = fmt.Sprint(testport.Free(t))
@@ -25,8 +26,8 @@ func TestLoggedCommandBringsReplacedDataBack(t *testing.T) {
 		admins = append(admins, "127.0.0.1:"+s.Settings["admin.serverPort"])
 	}
 	e.Start()
-	p, follower := &processes{e, t}, e.Server(e.Leader()%3+1)
-	c := p.connect(follower.ID)
+	follower := e.Server(e.Leader()%3 + 1)
+	c := servertest.Connect(t, follower.Addr())
 	_, early, err := c.CreateWithStat(t.Context(), "/early", nil, zk.OpenACL, 0)
 	must(t, err)
 	_, err = c.Create(t.Context(), "/late", nil, zk.OpenACL, 0)
@@ -37,7 +38,7 @@ func TestLoggedCommandBringsReplacedDataBack(t *testing.T) {
 			t.Fatalf("%q: %v: %s", args, err, out)
 		}
 		servertest.Await(t, "the restored tree", func() bool {
-			_, there, err := p.connect(follower.ID).Exists(t.Context(), "/late")
+			_, there, err := servertest.Connect(t, follower.Addr()).Exists(t.Context(), "/late")
 			return err == nil && there == late
 		})
 	}

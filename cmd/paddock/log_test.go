@@ -22,6 +22,7 @@ import (
 
 // A server starts, serves and stops even if its log is never read.
 func TestNobodyReadsTheLog(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name string
 		gone bool // the other end of the pipe is closed, or else the pipe is full
@@ -38,7 +39,7 @@ func TestNobodyReadsTheLog(t *testing.T) {
 				reader.Close()
 			}
 			port := testport.Free(t)
-			server := paddock("server", "--data-dir", t.TempDir(), "--port", fmt.Sprint(port))
+			server := impatient(paddock("server", "--data-dir", t.TempDir(), "--port", fmt.Sprint(port)))
 			server.Stderr = log
 			p, err := process.Start(server)
 			must(t, err)
@@ -54,14 +55,16 @@ func TestNobodyReadsTheLog(t *testing.T) {
 
 // A file that blocks, here a named pipe without a reader, holds up neither a write nor the shutdown.
 func TestNobodyReadsTheAuditLog(t *testing.T) {
+	t.Parallel()
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	must(t, exec.Command("mkfifo", pipe).Run())
-	s := startServer(t, paddock("server", "--set", "audit.enable=true", "--set", "auditlog.file="+pipe))
+	s := startServer(t, impatient(paddock("server", "--set", "audit.enable=true", "--set", "auditlog.file="+pipe)))
 	createAndLeave(t, s, zk.Ephemeral)
 	must(t, s.Stop())
 }
 
 func TestAuditOfTheStop(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "audit")
 	s := servertest.Start(t, servertest.Options{Command: paddock("server").Args,
 		JVMFlags: "-Dzookeeper.audit.enable=true -Dzookeeper.auditlog.file=" + file})

@@ -32,6 +32,7 @@ func awaitInFile(t *testing.T, file, text string) {
 }
 
 func TestLogAsJSON(t *testing.T) {
+	t.Parallel()
 	args := []string{"server", "--log-format", "json", "--log-level", "debug", "--set", "audit.enable=true"}
 	s := servertest.Start(t, servertest.Options{Command: paddock(args...).Args})
 	createAndLeave(t, s, 0)
@@ -54,6 +55,7 @@ func TestLogAsJSON(t *testing.T) {
 }
 
 func TestLogsInFiles(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "new")
 	s := servertest.Start(t, servertest.Options{Command: paddock("server", "--log-file", "log").Args, Settings: map[string]string{
 		"log.dir": dir, "audit.enable": "true", "auditlog.file": "audit", "auditlog.maxfilesize": "1"}})
@@ -71,6 +73,7 @@ func TestLogsInFiles(t *testing.T) {
 }
 
 func TestAuditIgnoresTheLevel(t *testing.T) {
+	t.Parallel()
 	s := servertest.Start(t, servertest.Options{Command: paddock("server", "--log-level", "error", "--set", "audit.enable=true").Args})
 	createAndLeave(t, s, 0)
 	s.Log.Await(t, "\toperation=create\t")

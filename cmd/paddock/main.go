@@ -38,8 +38,8 @@ type exitError struct {
 func (e *exitError) Error() string { return e.err.Error() }
 func (e *exitError) Unwrap() error { return e.err }
 
-// flushTime is how long the process waits for the log's reader before it exits.
-const flushTime = time.Second
+// flushTime is how long the process waits for the log's reader before it exits. Only tests change it.
+var flushTime = time.Second
 
 func main() {
 	guard.Main()

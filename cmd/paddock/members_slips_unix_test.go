@@ -33,6 +33,7 @@ func TestSingleContainerWaitsForItsBackup(t *testing.T) {
 	p.roll(1)
 	p.have(1, 1)
 	p.lose(1)
+	p.hasty = true
 	p.start(1)
 	p.waits(1, "this is not the first installation")
 	p.recover(1, "recovered", "--from", backup)
@@ -54,6 +55,7 @@ func TestOnlyAnObserverHasData(t *testing.T) {
 	p.recover(3, "this server is no voter")
 	p.kill(1, 2, 3)
 	p.all[3].line = voter
+	p.hasty = true
 	p.start(1, 2, 3)
 	p.waits(3, "are not those of the configuration")
 	p.recover(3, "recovered")
@@ -68,7 +70,7 @@ func TestMembersStayBesideAFixedList(t *testing.T) {
 	p.have(3, 1, 2, 3)
 	p.plain = []int{1}
 	p.roll(1)
-	p.keep("server 1 has a fixed list", "3", "--timeout=2s")
+	p.cannotKeep("server 1 has a fixed list", "3")
 	if _, err := os.Stat(p.all[1].dir + "/data/version-2/.paddock.members"); err == nil {
 		t.Error("a server with a fixed list keeps members that it does not update")
 	}
@@ -166,7 +168,7 @@ func TestMembersStayWithoutAFence(t *testing.T) {
 	blocker := p.all[2].dir + "/data/myid.tmp"
 	must(t, os.Mkdir(blocker, 0o700))
 	p.roll(2)
-	p.keep("server 2 cannot replace its file myid", "1,2", "--timeout=2s")
+	p.cannotKeep("server 2 cannot replace its file myid", "1,2")
 
 	p.kill(2)
 	for _, c := range []struct {
@@ -220,8 +222,8 @@ func TestMountedConfigurationIsManaged(t *testing.T) {
 	for id := 1; id <= 2; id++ {
 		dir := p.all[id].dir
 		must(t, os.Mkdir(dir+"/conf", 0o700))
-		must(t, os.WriteFile(dir+"/conf/zoo.cfg", fmt.Appendf(nil, "dataDir=%s/data\ntickTime=200\ninitLimit=50\nsyncLimit=10\n"+
-			"admin.enableServer=false\n%s\n%s\n", dir, p.all[1].line, p.all[2].line), 0o600))
+		must(t, os.WriteFile(dir+"/conf/zoo.cfg", fmt.Appendf(nil, "dataDir=%s/data\ntickTime=200\ninitLimit=200\nsyncLimit=200\n"+
+			"quickFailover=false\nmaxSessionTimeout=40000\nadmin.enableServer=false\n%s\n%s\n", dir, p.all[1].line, p.all[2].line), 0o600))
 	}
 	p.found(1, 2)
 	p.have(2, 1, 2)

@@ -32,6 +32,7 @@ type pods struct {
 	extra string // of ZOO_CFG_EXTRA
 	plain []int  // the servers that start with a fixed list
 	stay  bool   // the containers are restarted, and keep their own files
+	hasty bool   // the servers start with a syncLimit of a second, which a recovery waits out
 }
 
 type pod struct {
@@ -67,11 +68,16 @@ func (p *pods) command(id int, args ...string) *exec.Cmd {
 	if p.stay {
 		conf = dir + "/conf"
 	}
+	syncLimit := 200 // ticks; with it and without quick failover, a stall of the machine costs no leader
+	if p.hasty {
+		syncLimit = 5
+	}
 	cmd := paddock(append([]string{"container"}, args...)...)
 	cmd.Args = slices.Delete(cmd.Args, 1, 2) // a recovery runs the program again, and only the variable lasts
 	cmd.Env = append(os.Environ(), mainVariable+"=1", fmt.Sprint("ZOO_MY_ID=", id), "ZOO_SERVERS="+strings.Join(lines, " "), "ZOO_CONF_DIR="+conf,
-		"ZOO_DATA_DIR="+dir+"/data", "ZOO_DATA_LOG_DIR="+dir+"/data/log", "ZOO_LOG_DIR="+dir, "ZOO_TICK_TIME=200", "ZOO_INIT_LIMIT=50",
-		"ZOO_SYNC_LIMIT=10", "ZOO_CFG_EXTRA=admin.serverAddress=127.0.0.1 admin.serverPort="+p.all[id].admin+" "+p.extra+
+		"ZOO_DATA_DIR="+dir+"/data", "ZOO_DATA_LOG_DIR="+dir+"/data/log", "ZOO_LOG_DIR="+dir, "ZOO_TICK_TIME=200", "ZOO_INIT_LIMIT=200",
+		fmt.Sprint("ZOO_SYNC_LIMIT=", syncLimit), "ZOO_CFG_EXTRA=quickFailover=false maxSessionTimeout=40000 forceSync=no preAllocSize=0 "+
+			"admin.serverAddress=127.0.0.1 admin.serverPort="+p.all[id].admin+" "+p.extra+
 			fmt.Sprint(" members.managed=", !slices.Contains(p.plain, id)))
 	return cmd
 }
@@ -122,10 +128,22 @@ func (p *pods) serve(ids ...int) {
 	}
 }
 
+// await is servertest.Await for a condition that is costly, and often takes a second to come true.
+func (p *pods) await(what string, ok func() bool) {
+	p.t.Helper()
+	servertest.Await(p.t, what, func() bool {
+		if ok() {
+			return true
+		}
+		time.Sleep(20 * time.Millisecond)
+		return false
+	})
+}
+
 // waits checks that a server says why it does not serve.
 func (p *pods) waits(id int, why string) {
 	p.t.Helper()
-	servertest.Await(p.t, why, func() bool { return strings.Contains(p.log(id), why) })
+	p.await(why, func() bool { return strings.Contains(p.log(id), why) })
 	if mode := process.Mode(p.all[id].addr); mode != "" {
 		p.t.Fatalf("server %d serves as %s", id, mode)
 	}
@@ -135,7 +153,7 @@ func (p *pods) client(id int) (context.Context, *zk.Client) {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.t.Context(), servertest.Patience)
 	p.t.Cleanup(cancel)
-	c, err := zk.Connect(ctx, p.all[id].addr, zk.WithSessionTimeout(4*time.Second))
+	c, err := zk.Connect(ctx, p.all[id].addr)
 	must(p.t, err)
 	return ctx, c
 }
@@ -155,7 +173,7 @@ func (p *pods) found(ids ...int) {
 func (p *pods) have(voters int, ids ...int) {
 	p.t.Helper()
 	for _, id := range ids {
-		servertest.Await(p.t, fmt.Sprint(voters, " voters at server ", id), func() bool {
+		p.await(fmt.Sprint(voters, " voters at server ", id), func() bool {
 			ctx, c := p.client(id)
 			defer c.Close()
 			text, _, err := c.Get(ctx, "/zookeeper/config")
@@ -180,44 +198,58 @@ func (p *pods) recover(id int, want string, args ...string) {
 	}
 }
 
-func (p *pods) keep(want string, args ...string) {
-	p.t.Helper()
+func (p *pods) keepCommand(args ...string) *exec.Cmd {
 	for id := 1; id <= p.size; id++ {
 		args = append(args, "--admin=127.0.0.1:"+p.all[id].admin)
 	}
-	var out []byte
-	var err error
-	servertest.Await(p.t, "the leader's answer", func() bool { // a short --timeout may end before it
-		out, err = paddock(append([]string{"admin", "keep-members"}, args...)...).CombinedOutput()
-		return err == nil || strings.Contains(want, "voters") || strings.Contains(string(out), want) || !strings.Contains(string(out), "deadline exceeded")
-	})
-	if !strings.Contains(string(out), want) || (err == nil) != strings.Contains(want, "voters") {
+	return paddock(append([]string{"admin", "keep-members"}, args...)...)
+}
+
+func (p *pods) keep(want string, args ...string) {
+	p.t.Helper()
+	out, err := p.keepCommand(args...).CombinedOutput()
+	if err != nil || !strings.Contains(string(out), want) {
 		p.t.Fatalf("keep-members %v: %v: %s", args, err, out)
 	}
 }
 
+// cannotKeep checks that keep-members fails for a reason. The command tries until its timeout.
+// So that begins short, and grows until the leader's answer comes in time.
+func (p *pods) cannotKeep(why string, args ...string) {
+	p.t.Helper()
+	for timeout := 200 * time.Millisecond; ; timeout *= 2 {
+		out, err := p.keepCommand(append(args, fmt.Sprint("--timeout=", timeout))...).CombinedOutput()
+		if err != nil && strings.Contains(string(out), why) {
+			return
+		}
+		if err == nil || timeout > patience/2 {
+			p.t.Fatalf("keep-members %v: %v: %s", args, err, out)
+		}
+	}
+}
+
 func TestContainersGrowAndShrink(t *testing.T) {
-	p := newPods(t, 3)
+	p := newPods(t, 2)
 	p.extra = "admin.control.enabled=true"
-	p.found(1, 2, 3)
-	p.have(3, 1, 2, 3)
+	p.found(1, 2)
+	p.have(2, 1, 2)
 
 	// The new servers are a quorum of their list, and the old ones are silent.
-	p.kill(1, 2, 3)
-	p.size = 7
-	p.start(4, 5, 6, 7)
-	p.waits(7, "the servers [1 2 3] may have data")
-	p.size = 3
-	p.start(1, 2, 3)
-	p.have(3, 4, 5, 6, 7)
-	p.size = 7
-	p.roll(7, 3, 2, 1)
-	p.have(7, 1, 2, 3, 4, 5, 6, 7)
+	p.kill(1, 2)
+	p.size = 5
+	p.start(3, 4, 5)
+	p.waits(5, "the servers [1 2] may have data")
+	p.size = 2
+	p.start(1, 2)
+	p.have(2, 3, 4, 5)
+	p.size = 5
+	p.roll(2, 1)
+	p.have(5, 1, 2, 3, 4, 5)
 
 	p.size = 3
-	p.roll(7, 6, 5, 4, 3, 2, 1)
+	p.roll(5, 4, 3, 2, 1)
 	p.have(3, 1, 2, 3)
-	p.kill(4, 5, 6, 7, 3)
+	p.kill(4, 5, 3)
 	p.have(3, 1, 2)
 
 	// The removed servers return with their old volumes.
@@ -229,8 +261,8 @@ func TestContainersGrowAndShrink(t *testing.T) {
 
 	// An operator removes members that the list still names, also the leader.
 	p.keep("would remove [1 2]; voters [3 4 5]", "3,4,5", "--dry-run")
-	p.keep("too few of the servers [6 7]", "6,7", "--timeout=1s")
-	p.keep("names a server that the leader does not know", "3,4,55", "--timeout=1s")
+	p.cannotKeep("too few of the servers [6 7]", "6,7")
+	p.cannotKeep("names a server that the leader does not know", "3,4,55")
 	p.keep("removed [1 2]; voters [3 4 5]", "3,4,5")
 	p.keep("removed []; voters [3 4 5]", "3,4,5")
 	p.roll(1, 3, 4, 5)
@@ -255,7 +287,7 @@ func TestKeepMembersWaits(t *testing.T) {
 	p.kill(3)
 	p.have(2, 1, 2)
 	p.keep("its list names them\nremoved []; voters [1 2]", "1,2,3")
-	p.keep("the servers [3] are not members", "1,2,3", "--wait", "--timeout=2s")
+	p.cannotKeep("the servers [3] are not members", "1,2,3", "--wait")
 	p.start(3)
 	p.have(2, 3)
 	p.keep("removed []; voters [1 2],", "1,2,3", "--voters=1,2,3,4")
@@ -281,7 +313,7 @@ func TestKeepMembersWithoutLeader(t *testing.T) {
 		{"PADDOCK_KEEP_WAIT=soon", "", 2, "PADDOCK_KEEP_WAIT"},
 		{"", "--voters=all", 2, "no list of ids"},
 	} {
-		cmd := paddock(append([]string{"admin", "keep-members", "1,2,3", admin, "--timeout=500ms"}, strings.Fields(c.flags)...)...)
+		cmd := paddock(append([]string{"admin", "keep-members", "1,2,3", admin, "--timeout=1ms"}, strings.Fields(c.flags)...)...)
 		cmd.Env = append(cmd.Environ(), strings.Fields(c.env)...)
 		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != c.status || !strings.Contains(string(out), c.text) {
 			t.Errorf("%s %s: %v, want status %d with %q: %s", c.env, c.flags, cmd.ProcessState, c.status, c.text, out)
@@ -308,6 +340,8 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.found(1, 2, 3)
 	p.have(3, 1, 2, 3)
 	p.recover(1, "this server has a leader")
+	p.hasty = true
+	p.roll(1)
 
 	p.lose(3)
 	p.kill(2)

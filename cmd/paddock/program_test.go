@@ -3,7 +3,9 @@
 package main
 
 import (
+	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"slices"
@@ -21,9 +23,16 @@ const mainFlag = "-paddock.main"
 // mainVariable does the same for the scripts, and for the processes that the program starts.
 const mainVariable = "PADDOCK_TEST_MAIN"
 
-// TestMain makes the test binary the program itself where a test asks for that.
+// impatientVariable keeps the program's short waits, for a test that needs one to end.
+const impatientVariable = "PADDOCK_TEST_IMPATIENT"
+
+// TestMain makes the test binary the program itself where a test asks for that. The tests of this
+// package check the wiring of the program, so they use real processes, sockets and disks.
 func TestMain(m *testing.M) {
 	useTestSRV()
+	if os.Getenv(impatientVariable) == "" { // a stall of the machine would end these waits
+		flushTime, healthTime, modeTime = patience, patience, patience
+	}
 	if os.Getenv(mainVariable) != "" {
 		main()
 		os.Exit(0)
@@ -40,6 +49,10 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(0)
 	}
+	// The tests mostly wait for their processes. The command line is parsed later, and overrides this.
+	if err := flag.Set("test.parallel", "12"); err != nil {
+		panic(err)
+	}
 	os.Exit(m.Run())
 }
 
@@ -55,6 +68,16 @@ func paddock(args ...string) *exec.Cmd {
 // afterShell returns a command that runs a line of shell and then becomes cmd.
 func afterShell(line string, cmd *exec.Cmd) *exec.Cmd {
 	return exec.Command("sh", append([]string{"-c", line + `; exec "$0" "$@"`}, cmd.Args...)...)
+}
+
+// impatient returns cmd with impatientVariable.
+func impatient(cmd *exec.Cmd) *exec.Cmd { return afterShell("export "+impatientVariable+"=1", cmd) }
+
+// steady adds the settings with which an ensemble keeps its leader while the machine stalls.
+func steady(settings map[string]string) map[string]string {
+	all := map[string]string{"quickFailover": "false", "tickTime": "2000", "initLimit": "20", "syncLimit": "20"}
+	maps.Copy(all, settings)
+	return all
 }
 
 // startServer runs a server's command line, with a zoo.cfg as its last argument.

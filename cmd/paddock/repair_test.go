@@ -72,6 +72,7 @@ func TestChopAtAMoment(t *testing.T) {
 
 // Three of the snapshots show a transaction after the one in their name.
 func TestChopAroundSnapshots(t *testing.T) {
+	t.Parallel()
 	replayed := copyOf(t, rolled)
 	snapshots := []int{0xd, 0x1f, 0x2f, 0x42, 0x51, 0x5c}
 	for _, z := range snapshots {
@@ -127,6 +128,7 @@ func connectTo(t *testing.T, s *servertest.Server) *zk.Client {
 
 // The commands see every acknowledged write while the server appends, begins logs and writes snapshots.
 func TestFilesOfARunningServer(t *testing.T) {
+	t.Parallel()
 	logDir := t.TempDir()
 	s := servertest.Start(t, servertest.Options{Settings: map[string]string{"snapCount": "60", "dataLogDir": logDir}})
 	source, c := s.DataDir+","+logDir, connectTo(t, s)

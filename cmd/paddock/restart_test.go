@@ -15,7 +15,9 @@ import (
 // The life of a server, with nothing that Windows lacks: it serves, takes snapshots, keeps a
 // second server off its directory, and has all writes after a kill.
 func TestServeSnapshotRestart(t *testing.T) {
-	s := servertest.Start(t, servertest.Options{Command: paddock("server").Args, Settings: map[string]string{"snapCount": "10"}})
+	t.Parallel()
+	s := servertest.Start(t, servertest.Options{Command: paddock("server").Args,
+		Settings: map[string]string{"snapCount": "10", "fsync.warningthresholdms": "60000"}})
 	createAndLeave(t, s, 0)
 	version := int32(0)
 	for range 3 {

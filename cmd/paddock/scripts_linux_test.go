@@ -49,6 +49,7 @@ func (in *installation) replay(file string, n int, before func(command string)) 
 }
 
 func TestScriptsAsRecorded(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for name, lines := range map[string]string{"zoo": "", "zoo2": "", "zoo3": "", "zoo_noport": "clientPort=",
 		"zoo_secure": fmt.Sprint("clientPort=\nsecureClientPort=", in.port), "zoo_nodir2": "tickTime=abc"} {
@@ -83,12 +84,14 @@ func installWithFiles(t *testing.T) *installation {
 const listData = "cd " + installedData + "; echo $(ls -A log/version-2) $(ls -A version-2)"
 
 func TestScriptCleanupAsRecorded(t *testing.T) {
+	t.Parallel()
 	in := installWithFiles(t)
 	in.replay("zkCleanup.txt", 6, func(string) {})
 	in.expect(listData, 0, "\nlog.13 log.20 log.31 log.45 snapshot.1e snapshot.2f snapshot.43\n")
 }
 
 func TestScriptCleanupCountsIntactSnapshots(t *testing.T) {
+	t.Parallel()
 	in := installWithFiles(t)
 	in.expect("zkCleanup.sh opt -n 3", 1, "opt is not the dataDir")
 	in.expect("paddock server cleanup "+installedConf+"zoo.cfg", 1, "-n must be at least 3")
@@ -101,6 +104,7 @@ func TestScriptCleanupCountsIntactSnapshots(t *testing.T) {
 }
 
 func TestScriptInitialize(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.configure(installedConf+"zoo.cfg", "dataLogDir="+in.path("log"), "db.autocreate=false", "datadir.autocreate=false")
 	in.expect("zkServer.sh start-foreground", 3, "Unable to access datadir")
@@ -117,6 +121,7 @@ func TestScriptInitialize(t *testing.T) {
 
 // A shell runs the two files once, in Apache's order, and they need not export anything.
 func TestScriptEnvironmentFiles(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.configure("other/my.cfg")
 	in.write("other/zookeeper-env.sh", "ZOOCFG=my.cfg; ZOO_LOG_DIR=out; ZOOPIDFILE=run/pid; WORD=$(echo ruok); JMXPORT=1; ZK_SERVER_HEAP=7")
@@ -132,6 +137,7 @@ func TestScriptEnvironmentFiles(t *testing.T) {
 }
 
 func TestScriptNamesTheLogFiles(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.configure(installedConf+"zoo.cfg", "log.toFile=true", "audit.enable=true", "auditlog.file=audit.log")
 	in.expect("zkServer.sh start && ZOO_LOG_FILE=my.log zkServer.sh restart && zkServer.sh stop", 0)
@@ -140,6 +146,7 @@ func TestScriptNamesTheLogFiles(t *testing.T) {
 }
 
 func TestScriptKeepsTheAuditLog(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.configure(installedConf+"zoo.cfg", "audit.enable=true")
 	in.expect("zkServer.sh start && zkCli.sh -server $ADDR create /payroll && zkServer.sh restart", 0)
@@ -147,6 +154,7 @@ func TestScriptKeepsTheAuditLog(t *testing.T) {
 }
 
 func TestScriptsCreateNoMangledDirectory(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.configure(installedConf+"zoo.cfg", `dataDir=.\data`)
 	in.expect("zkServer.sh start", 1, "write dataDir=./data")
@@ -155,6 +163,7 @@ func TestScriptsCreateNoMangledDirectory(t *testing.T) {
 }
 
 func TestScriptsPassArgumentsAndStatus(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.expect(`echo 'printf "[%s]" "$@"; exit 7' > fake; chmod +x fake`, 0)
 	for script, args := range map[string]string{"zkCli": "[cli]", "zkTxnLogToolkit": "[toolkit][txnlog]",

@@ -43,6 +43,7 @@ func withSecrets(t *testing.T, jaas, extra string) (e *servertest.Ensemble, file
 		JVMFlags: "-Dzookeeper.ensembleAuthName=" + canary + " -Djavax.net.ssl.keyStorePassword=" + canary +
 			" -Djava.security.auth.login.config=" + write(dir, "jaas.conf", jaas),
 		Settings: map[string]string{
+			"quickFailover":                    "false",
 			"standaloneEnabled":                "false",
 			"authProvider.1":                   "EnsembleAuthenticationProvider",
 			"saslUser.al":                      canary,
@@ -110,6 +111,7 @@ func TestRunningServerShowsNoSecret(t *testing.T) {
 }
 
 func TestRefusedStartShowsNoSecret(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct{ jaas, extra, want string }{
 		"wrong password":   {jaasWithSecrets, "ssl.keyStore.password=x" + canary, "password"},
 		"no closing quote": {`Server { M required user_bob="` + canary, "", "jaas.conf"},
@@ -132,6 +134,7 @@ func TestRefusedStartShowsNoSecret(t *testing.T) {
 }
 
 func TestOpenFilesWithSecretsAreNamed(t *testing.T) {
+	t.Parallel()
 	for mode, want := range map[os.FileMode]int{0o600: 0, 0o644: 1} {
 		e, files := withSecrets(t, jaasWithSecrets, "")
 		for _, file := range files {

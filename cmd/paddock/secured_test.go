@@ -18,7 +18,7 @@ import (
 )
 
 func securedOptions(ca *certtest.CA, own *certtest.Cert) servertest.Options {
-	return servertest.Options{Settings: ca.Keys("ssl.", own), Hooks: server.Options{Security: seclibs.Libraries{}}}
+	return servertest.Options{Settings: steady(ca.Keys("ssl.", own)), Hooks: server.Options{Security: seclibs.Libraries{}}}
 }
 
 func tlsFlagsOf(ca *certtest.CA, name string) string {
@@ -27,6 +27,7 @@ func tlsFlagsOf(ca *certtest.CA, name string) string {
 
 // The port is open on every interface. The certificate has one name: that in the member's line, or localhost.
 func TestBackupOfAMemberWithOnlyTLS(t *testing.T) {
+	t.Parallel()
 	for _, host := range []string{"127.0.0.1", "localhost"} {
 		t.Run(host, func(t *testing.T) {
 			t.Parallel()

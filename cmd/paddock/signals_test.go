@@ -19,10 +19,12 @@ import (
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
 	"paddock/internal/test/testport"
+	"paddock/internal/test/testutil"
 )
 
 // SIGQUIT asks for the stacks, and SIGHUP ends a server as SIGTERM does.
 func TestQuitAndHangup(t *testing.T) {
+	t.Parallel()
 	// A child inherits an ignored signal, as under nohup, but not one that its parent handles.
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
@@ -40,6 +42,7 @@ func TestQuitAndHangup(t *testing.T) {
 
 // SIGTERM also ends a server that waits for its election port without a limit.
 func TestStopDuringTheStart(t *testing.T) {
+	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer taken.Close()
@@ -63,6 +66,7 @@ func TestStopDuringTheStart(t *testing.T) {
 
 // Under nohup a server ignores SIGHUP.
 func TestNohup(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, afterShell(`trap "" HUP`, paddock("server")))
 	s.Process().Signal(syscall.SIGHUP)
 	s.Process().Signal(syscall.SIGQUIT) // arrives after the other
@@ -84,8 +88,21 @@ func init() {
 	}
 }
 
-// A crash ends the server at once, with all stacks, and not with the status of a wrong configuration.
+// A crash ends the server with all stacks, and not with the status of a wrong configuration.
 func TestCrashAborts(t *testing.T) {
+	t.Parallel()
+	crashServers(t)
+}
+
+func TestTimedCrashEndsAtOnce(t *testing.T) {
+	testutil.Timed(t)
+	if took := crashServers(t); took > 8*time.Second { // the runtime's own way takes at least 10
+		t.Errorf("a server ended after %v", took)
+	}
+}
+
+// crashServers crashes a server in each way, and returns the longest time that one took to end.
+func crashServers(t *testing.T) (longest time.Duration) {
 	for _, sig := range []syscall.Signal{0, syscall.SIGABRT, syscall.SIGSEGV, syscall.SIGILL} {
 		want := "panic: signal: " + sig.String()
 		if sig == 0 {
@@ -110,9 +127,7 @@ func TestCrashAborts(t *testing.T) {
 				stdin.Close()
 			}
 			p.Wait(t)
-			if took := time.Since(began); took > 8*time.Second { // the runtime's own way takes at least 10
-				t.Fatalf("the server ended after %v", took)
-			}
+			longest = max(longest, time.Since(began))
 			if server.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGABRT {
 				t.Errorf("the server ended with %v, want SIGABRT", server.ProcessState)
 			}
@@ -120,4 +135,5 @@ func TestCrashAborts(t *testing.T) {
 			log.Await(t, ".runServer(")
 		})
 	}
+	return longest
 }

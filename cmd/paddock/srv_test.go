@@ -22,13 +22,14 @@ func useTestSRV() {
 }
 
 func TestCommandsTakeSRVRecords(t *testing.T) {
-	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: map[string]string{"4lw.commands.whitelist": "*,hand"}})
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: steady(map[string]string{"4lw.commands.whitelist": "*,hand"})})
 	e.Start()
 	leader, targets := e.Leader(), strings.ReplaceAll(e.Addr(), "127.0.0.1", "localhost")
 	for _, step := range []struct{ line, want string }{
 		{"cli -server dns-srv://zk.test. create /app blue", "Created /app"},
 		{"cli -server dns-srv://zk.test./app get /", "blue"},
-		{"status dns-srv://zk.test./app", "leader"},
+		{"status --timeout=40s dns-srv://zk.test./app", "leader"},
 		{"handover dns-srv://zk.test./app", "handed "},
 	} {
 		cmd := paddock(strings.Fields(step.line)...)

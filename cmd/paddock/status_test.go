@@ -14,6 +14,7 @@ import (
 )
 
 func TestStatusOfServers(t *testing.T) {
+	t.Parallel()
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server"))
 	settings["client.portUnification"], settings["4lw.commands.whitelist"] = "true", ""
@@ -41,7 +42,7 @@ func TestStatusOfServers(t *testing.T) {
 		{"bad address", []string{"127.0.0.1:port"}, 2, `paddock: .*\n`},
 		{"bad timeout", []string{"--timeout=0", single}, 2, `paddock: .*\n`},
 	} {
-		cmd := paddock(append([]string{"status"}, tt.args...)...)
+		cmd := paddock(append([]string{"status", "--timeout=40s"}, tt.args...)...)
 		out, _ := cmd.CombinedOutput()
 		if code := cmd.ProcessState.ExitCode(); code != tt.code || !regexp.MustCompile("^"+tt.want+"$").Match(out) {
 			t.Errorf("%s: status %d and %q, want %d and %q", tt.name, code, out, tt.code, tt.want)

@@ -18,6 +18,7 @@ import (
 )
 
 func TestTopOnATerminal(t *testing.T) {
+	t.Parallel()
 	for name, key := range map[string]string{"q": "q", "Ctrl-C": "\x03", "SIGTERM": ""} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -29,25 +30,28 @@ func TestTopOnATerminal(t *testing.T) {
 			defer tty.Close()
 			usual, err := term.GetState(int(tty.Fd()))
 			must(t, err)
-			cmd := paddock("top", "--interval=100ms", addr)
+			cmd := paddock("top", "--interval=100ms", "--timeout=40s", addr)
 			cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.Env = tty, tty, tty, append(os.Environ(), "TERM=xterm")
 			p, err := process.Start(cmd)
 			must(t, err)
 			defer p.Kill()
 			var screen servertest.Log
 			go io.Copy(&screen, keyboard)
+			shows := func(pattern string) bool {
+				drawn := strings.Split(screen.String(), "\x1b[H")
+				return regexp.MustCompile(pattern).MatchString(drawn[len(drawn)-1])
+			}
 			sees := func(pattern string) {
 				t.Helper()
-				servertest.Await(t, pattern, func() bool {
-					drawn := strings.Split(screen.String(), "\x1b[H")
-					return regexp.MustCompile(pattern).MatchString(drawn[len(drawn)-1])
-				})
+				servertest.Await(t, pattern, func() bool { return shows(pattern) })
 			}
 
 			sees(`by requests`)
-			_, _, err = c.Exists(t.Context(), "/hot")
-			must(t, err)
-			sees(`PATH.*\n.* /hot`)
+			servertest.Await(t, "the path that is read", func() bool { // one read shows only until the next report
+				_, _, err := c.Exists(t.Context(), "/hot")
+				must(t, err)
+				return shows(`PATH.*\n.* /hot`)
+			})
 			keyboard.WriteString("w")
 			sees(`PATH.*\n.* /config`)
 			must(t, pty.Setsize(tty, &pty.Winsize{Rows: 40, Cols: 120}))

@@ -31,6 +31,7 @@ func watchingClient(t *testing.T, addr string) *zk.Client {
 }
 
 func TestTopCommandLine(t *testing.T) {
+	t.Parallel()
 	ca := certtest.NewCA(t)
 	settings := ca.Keys("ssl.", ca.Issue("server"))
 	settings["secureClientPort"] = fmt.Sprint(testport.Free(t))
@@ -56,7 +57,7 @@ func TestTopCommandLine(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			cmd := paddock(append([]string{"top", "--interval=100ms"}, tt.args...)...)
+			cmd := paddock(append([]string{"top", "--interval=100ms", "--timeout=40s"}, tt.args...)...)
 			out, _ := cmd.CombinedOutput()
 			if code := cmd.ProcessState.ExitCode(); code != tt.code || !regexp.MustCompile(tt.want).Match(out) {
 				t.Errorf("want status %d and %q, got %d and\n%s", tt.code, tt.want, code, out)
@@ -66,11 +67,12 @@ func TestTopCommandLine(t *testing.T) {
 }
 
 func TestTopOfAnEnsemble(t *testing.T) {
-	e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: steady(nil)})
 	e.Start()
 	e.Leader()
 	clients := []*zk.Client{watchingClient(t, e.Addr(1)), watchingClient(t, e.Addr(2)), watchingClient(t, e.Addr(3))}
-	cmd := paddock("top", "--json", "--count=0", "--interval=100ms", e.Addr())
+	cmd := paddock("top", "--json", "--count=0", "--interval=100ms", "--timeout=40s", e.Addr())
 	out, err := cmd.StdoutPipe()
 	must(t, err)
 	p, err := process.Start(cmd)
@@ -79,11 +81,11 @@ func TestTopOfAnEnsemble(t *testing.T) {
 	reports := json.NewDecoder(out)
 	var r struct{ Servers, Paths, Clients []usage.Row }
 	must(t, reports.Decode(&r))
-	for _, c := range clients {
-		_, err := c.Set(t.Context(), "/", nil, -1)
-		must(t, err)
-	}
 	servertest.Await(t, "a write on each server", func() bool {
+		for _, c := range clients { // again each time, since a report may fall between two writes
+			_, err := c.Set(t.Context(), "/", nil, -1)
+			must(t, err)
+		}
 		must(t, reports.Decode(&r))
 		return len(r.Clients) == 3 && r.Clients[2].Requests > 0 && r.Paths[0].Requests > 0
 	})

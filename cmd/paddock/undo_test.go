@@ -60,7 +60,7 @@ func TestSubtreeFromABackupOverTLS(t *testing.T) {
 func TestUndoOnATerminal(t *testing.T) {
 	t.Parallel()
 	const version = 20_000
-	e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
+	e := servertest.NewEnsemble(t, "pp", servertest.Options{Settings: steady(nil)})
 	e.Start()
 	leader := e.Server(e.Leader())
 	c, err := zk.Connect(t.Context(), leader.Addr())
@@ -73,7 +73,7 @@ func TestUndoOnATerminal(t *testing.T) {
 		return paddock("get", "/", "--at", c.LastZxid().String(), "--from", leader.DataDir).Run() == nil
 	})
 
-	undo := "undo /a --since 1h --server " + e.Addr(leader.ID%3+1)
+	undo := "undo /a --since 1h --server " + e.Addr(3-leader.ID)
 	cmd := paddock(append(strings.Fields(undo), "--from", leader.DataDir, "--max-request", "1")...)
 	p, screen := showingProgress(t, cmd, "writing [")
 	servertest.Await(t, "the first write", func() bool { _, exists, _ := c.Exists(t.Context(), "/a"); return exists })
