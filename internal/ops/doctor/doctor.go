@@ -71,8 +71,11 @@ type server struct {
 
 // Examine runs the checks. It fails only if opt is invalid or ctx ends.
 func Examine(ctx context.Context, opt Options) (*Report, error) {
+	if opt.Dial == nil {
+		opt.Dial = new(net.Dialer).DialContext
+	}
 	return examine(ctx, opt, machine{
-		vfs.OS, time.Now, new(net.Dialer).DialContext, net.DefaultResolver.LookupNetIP, net.DefaultResolver.LookupAddr,
+		vfs.OS, time.Now, opt.Dial, net.DefaultResolver.LookupNetIP, net.DefaultResolver.LookupAddr,
 		net.InterfaceAddrs, memlimit.Available})
 }
 
