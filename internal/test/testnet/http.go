@@ -32,8 +32,15 @@ func ServeHTTP(t testing.TB, handler http.HandlerFunc) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := &http.Server{Handler: handler}
-	var serving sync.WaitGroup
+	var serving sync.WaitGroup // the listener and each connection
+	server := &http.Server{Handler: handler, ConnState: func(_ net.Conn, state http.ConnState) {
+		switch state {
+		case http.StateNew:
+			serving.Add(1)
+		case http.StateClosed, http.StateHijacked:
+			serving.Done()
+		}
+	}}
 	serving.Go(func() { server.Serve(ln) })
 	t.Cleanup(func() {
 		server.Close()
