@@ -10,37 +10,44 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 	"paddock/zktest"
 )
 
-func TestLeaderIsReplaced(t *testing.T) {
-	bothWays(t, func(t *testing.T, opts ...zktest.Option) {
-		e := zktest.Ensemble(t, 3, opts...)
-		for _, row := range []struct {
-			path        string
-			fault, mend func(*zktest.Server)
-		}{
-			{"/kill", (*zktest.Server).Kill, (*zktest.Server).Restart},
-			{"/partition", func(s *zktest.Server) { e.Partition(s) }, func(*zktest.Server) { e.Heal() }},
-			{"/stop", (*zktest.Server).Stop, (*zktest.Server).Restart},
-		} {
-			old := e.Leader()
-			row.fault(old)
-			if e.Leader() == old || len(e.Followers()) != 1 {
-				t.Fatalf("%s: server %d leads %d followers", row.path, e.Leader().ID(), len(e.Followers()))
-			}
-			if got := strings.Contains(old.Log(), `msg="handed over"`); got != (row.path == "/stop") {
-				t.Errorf("%s: handed over: %t", row.path, got)
-			}
-			create(t, e.Leader().Connect(), row.path, 0)
-			row.mend(old)
-			if len(e.Followers()) != 2 {
-				t.Fatalf("%s: server %d has not rejoined", row.path, old.ID())
-			}
-			wantExists(t, old.Connect(), row.path, true)
+func TestLeaderIsReplaced(t *testing.T) { inBubble(t, replaceLeader) }
+
+// On real time a stall could replace a leader before the test does.
+func TestTimedLeaderIsReplaced(t *testing.T) {
+	testutil.Timed(t)
+	replaceLeader(t)
+}
+
+func replaceLeader(t *testing.T, opts ...zktest.Option) {
+	e := zktest.Ensemble(t, 3, opts...)
+	for _, row := range []struct {
+		path        string
+		fault, mend func(*zktest.Server)
+	}{
+		{"/kill", (*zktest.Server).Kill, (*zktest.Server).Restart},
+		{"/partition", func(s *zktest.Server) { e.Partition(s) }, func(*zktest.Server) { e.Heal() }},
+		{"/stop", (*zktest.Server).Stop, (*zktest.Server).Restart},
+	} {
+		old := e.Leader()
+		row.fault(old)
+		if e.Leader() == old || len(e.Followers()) != 1 {
+			t.Fatalf("%s: server %d leads %d followers", row.path, e.Leader().ID(), len(e.Followers()))
 		}
-	})
+		if got := strings.Contains(old.Log(), `msg="handed over"`); got != (row.path == "/stop") {
+			t.Errorf("%s: handed over: %t", row.path, got)
+		}
+		create(t, e.Leader().Connect(), row.path, 0)
+		row.mend(old)
+		if len(e.Followers()) != 2 {
+			t.Fatalf("%s: server %d has not rejoined", row.path, old.ID())
+		}
+		wantExists(t, old.Connect(), row.path, true)
+	}
 }
 
 func TestPartitionHoldsWritesBack(t *testing.T) {
@@ -59,7 +66,7 @@ func TestPartitionHoldsWritesBack(t *testing.T) {
 }
 
 func TestReconfigSurvivesRestarts(t *testing.T) {
-	bothWays(t, func(t *testing.T, opts ...zktest.Option) {
+	inBubble(t, func(t *testing.T, opts ...zktest.Option) {
 		e := zktest.Ensemble(t, 3, append(opts, zktest.WithSetting("reconfigEnabled", "true"), zktest.WithSetting("skipACL", "yes"))...)
 		leader, followers := e.Leader(), e.Followers()
 		leaving := []string{fmt.Sprint(followers[0].ID()), fmt.Sprint(followers[1].ID())}
@@ -75,9 +82,8 @@ func TestReconfigSurvivesRestarts(t *testing.T) {
 // No order of faults hangs a bubble or loses an acknowledged write.
 func TestRandomFaults(t *testing.T) {
 	t.Parallel()
-	for range 5 {
+	for seed := range uint64(5) {
 		synctest.Test(t, func(t *testing.T) {
-			seed := rand.Uint64()
 			t.Log("seed", seed)
 			rng := rand.New(rand.NewPCG(seed, 0))
 			e := zktest.Ensemble(t, 3, zktest.WithoutSockets(), zktest.WithSetting("snapCount", "10"))

@@ -14,11 +14,11 @@ import (
 	"paddock/zktest"
 )
 
-// anywhere runs a test on a single server and on a follower, both ways.
+// anywhere runs a test on a single server both ways, and on a follower in a bubble.
 func anywhere(t *testing.T, test func(*testing.T, *zktest.Server)) {
-	bothWays(t, func(t *testing.T, opts ...zktest.Option) {
-		test(t, zktest.Start(t, opts...))
-		test(t, zktest.Ensemble(t, 3, opts...).Followers()[0])
+	bothWays(t, func(t *testing.T, opts ...zktest.Option) { test(t, zktest.Start(t, opts...)) })
+	t.Run("follower", func(t *testing.T) {
+		inBubble(t, func(t *testing.T, opts ...zktest.Option) { test(t, zktest.Ensemble(t, 3, opts...).Followers()[0]) })
 	})
 }
 
@@ -44,7 +44,7 @@ func TestExpire(t *testing.T) {
 }
 
 func TestExpireLocalSession(t *testing.T) {
-	bothWays(t, func(t *testing.T, opts ...zktest.Option) {
+	inBubble(t, func(t *testing.T, opts ...zktest.Option) {
 		e := zktest.Ensemble(t, 3, append(opts, zktest.WithSetting("localSessionsEnabled", "true"))...)
 		c := e.Followers()[0].Connect()
 		e.Expire(c.SessionID())

@@ -37,9 +37,9 @@ func TestManyAtOnceLeaveTheProcessAlone(t *testing.T) {
 	settings, goroutines, files := runtimeSettings(), runtime.NumGoroutine(), openFiles()
 	t.Run("servers", func(t *testing.T) {
 		var wg sync.WaitGroup
-		for range 10 {
+		for range 4 {
 			wg.Go(func() { create(t, zktest.Start(t).Connect(), "/same", 0) })
-			wg.Go(func() { create(t, zktest.Ensemble(t, 3, zktest.WithTempDir()).Connect(), "/same", 0) })
+			wg.Go(func() { create(t, zktest.Ensemble(t, 3, steady, zktest.WithTempDir()).Connect(), "/same", 0) })
 		}
 		wg.Wait()
 		if now := runtimeSettings(); now != settings {

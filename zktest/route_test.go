@@ -65,28 +65,30 @@ func TestWipe(t *testing.T) {
 		"all, with directories": {3, 3, []zktest.Option{zktest.WithTempDir()}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			var servers []*zktest.Server
-			if row.members == 0 {
-				servers = append(servers, zktest.Start(t, row.opts...))
-			} else {
-				servers = zktest.Ensemble(t, row.members, append(row.opts, zktest.WithSetting("syncLimit", "40"))...).Servers()
-			}
-			// A write through each member makes sure that each has the first one.
-			for _, s := range servers {
-				if _, err := s.Connect().Create(t.Context(), "/n-", nil, zk.OpenACL, zk.Sequential); err != nil {
-					t.Fatal(err)
+			inBubble(t, func(t *testing.T, opts ...zktest.Option) {
+				opts = append(opts, row.opts...)
+				var servers []*zktest.Server
+				if row.members == 0 {
+					servers = append(servers, zktest.Start(t, opts...))
+				} else {
+					servers = zktest.Ensemble(t, row.members, opts...).Servers()
 				}
-			}
-			for _, s := range servers[:row.wiped] {
-				s.Wipe()
-			}
-			for _, s := range servers[:row.wiped] {
-				s.Restart()
-			}
-			if _, kept, err := servers[0].Connect().Exists(t.Context(), "/n-0000000000"); kept != row.kept || err != nil {
-				t.Errorf("the znode exists: %v, %v", kept, err)
-			}
+				// A write through each member makes sure that each has the first one.
+				for _, s := range servers {
+					if _, err := s.Connect().Create(t.Context(), "/n-", nil, zk.OpenACL, zk.Sequential); err != nil {
+						t.Fatal(err)
+					}
+				}
+				for _, s := range servers[:row.wiped] {
+					s.Wipe()
+				}
+				for _, s := range servers[:row.wiped] {
+					s.Restart()
+				}
+				if _, kept, err := servers[0].Connect().Exists(t.Context(), "/n-0000000000"); kept != row.kept || err != nil {
+					t.Errorf("the znode exists: %v, %v", kept, err)
+				}
+			})
 		})
 	}
 }

@@ -31,7 +31,7 @@ func TestSecurityIsNeverIgnored(t *testing.T) {
 		"saslUser.bob=secret", "sasl.serverconfig=Digest", "sasl.serverconfig=Tickets",
 		fmt.Sprintf(members, "Tickets", "Digest"), fmt.Sprintf(members, "Digest", "Tickets"),
 	} {
-		opts := []zktest.Option{zktest.WithSettings(stores), zktest.WithSetting("java.security.auth.login.config", jaas)}
+		opts := []zktest.Option{steady, zktest.WithSettings(stores), zktest.WithSetting("java.security.auth.login.config", jaas)}
 		for setting := range strings.FieldsSeq(settings) {
 			key, value, _ := strings.Cut(setting, "=")
 			opts = append(opts, zktest.WithSetting(key, value))
@@ -50,7 +50,7 @@ func TestSecurityIsNeverIgnored(t *testing.T) {
 func TestValuesArriveUnchanged(t *testing.T) {
 	const password = `a\u ü`
 	t.Run("größer", func(t *testing.T) {
-		e := zktest.Ensemble(t, 1, secure.Enable(), zktest.WithSetting("saslUser.bob", password))
+		e := zktest.Ensemble(t, 1, steady, secure.Enable(), zktest.WithSetting("saslUser.bob", password))
 		create(t, e.Connect(zk.WithSASL(zk.DigestMD5("bob", password))), "/a", 0)
 	})
 }

@@ -17,12 +17,20 @@ import (
 	"paddock/zktest"
 )
 
-// bothWays runs a test with sockets, and without them on virtual time. The bubble also
-// fails the test if a goroutine outlives it.
+// steady are the settings of an ensemble on real time. It keeps its leader through the stalls of a busy machine.
+var steady = zktest.WithSettings(map[string]string{"quickFailover": "false", "initLimit": "80", "syncLimit": "80"})
+
+// inBubble runs a test without sockets on virtual time. The bubble also fails the test if a
+// goroutine outlives it.
+func inBubble(t *testing.T, test func(t *testing.T, opts ...zktest.Option)) {
+	synctest.Test(t, func(t *testing.T) { test(t, zktest.WithoutSockets()) })
+}
+
+// bothWays runs a test of single servers with sockets, which are the package's default, and in a bubble.
 func bothWays(t *testing.T, test func(t *testing.T, opts ...zktest.Option)) {
 	t.Parallel()
 	t.Run("sockets", func(t *testing.T) { test(t) })
-	t.Run("bubble", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { test(t, zktest.WithoutSockets()) }) })
+	t.Run("bubble", func(t *testing.T) { inBubble(t, test) })
 }
 
 func must(t testing.TB, err error) {
