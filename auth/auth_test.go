@@ -16,7 +16,8 @@ import (
 // byAddress gives each client its address as id. The credentials "wait" stop twice at gate.
 type byAddress string
 
-var gate = make(chan struct{})
+// gate is made by its test, since a bubble cannot wait for a channel from outside.
+var gate chan struct{}
 
 func (s byAddress) Name() string                { return string(s) }
 func (byAddress) Valid(string) bool             { return true }
@@ -44,51 +45,49 @@ func options(name, enforced string) servertest.Options {
 	}}
 }
 
-func connect(t *testing.T, s *servertest.Server) *zk.Client {
-	c, err := zk.Connect(t.Context(), s.Addr())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Detach)
-	return c
-}
-
 func TestSchemeIsEnforcedAndMayBlock(t *testing.T) {
-	s, ctx := servertest.Start(t, options("mine", "mine")), t.Context()
-	slow, done := connect(t, s), make(chan error)
-	go func() { done <- slow.AddAuth(ctx, "mine", []byte("wait")) }()
-	gate <- struct{}{}
+	servertest.Bubble(t, func(t *testing.T) {
+		gate = make(chan struct{})
+		s, ctx := servertest.Start(t, options("mine", "mine")), t.Context()
+		slow, done := servertest.Connect(t, s.Addr()), make(chan error)
+		go func() { done <- slow.AddAuth(ctx, "mine", []byte("wait")) }()
+		gate <- struct{}{}
 
-	if _, _, err := connect(t, s).Get(ctx, "/"); err == nil {
-		t.Error("a client without an id is served")
-	}
-	c := connect(t, s)
-	errAuth := c.AddAuth(ctx, "mine", nil)
-	_, errCreate := c.Create(ctx, "/a", nil, []zk.ACL{{Perms: zk.PermRead, Scheme: "mine", ID: "127.0.0.1"}}, 0)
-	_, _, errGet := c.Get(ctx, "/a")
-	gate <- struct{}{}
-	if err := errors.Join(errAuth, errCreate, errGet, <-done); err != nil {
-		t.Error(err)
-	}
+		if _, _, err := servertest.Connect(t, s.Addr()).Get(ctx, "/"); err == nil {
+			t.Error("a client without an id is served")
+		}
+		c := servertest.Connect(t, s.Addr())
+		errAuth := c.AddAuth(ctx, "mine", nil)
+		_, errCreate := c.Create(ctx, "/a", nil, []zk.ACL{{Perms: zk.PermRead, Scheme: "mine", ID: "127.0.0.1"}}, 0)
+		_, _, errGet := c.Get(ctx, "/a")
+		gate <- struct{}{}
+		if err := errors.Join(errAuth, errCreate, errGet, <-done); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestSchemeIsOffUnlessNamed(t *testing.T) {
-	s := servertest.Start(t, servertest.Options{JVMFlags: "-Dzookeeper.example.name=mine"})
-	if err := connect(t, s).AddAuth(t.Context(), "mine", nil); !errors.Is(err, zk.ErrAuthFailed) {
-		t.Errorf("AddAuth: %v", err)
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, servertest.Options{JVMFlags: "-Dzookeeper.example.name=mine"})
+		if err := servertest.Connect(t, s.Addr()).AddAuth(t.Context(), "mine", nil); !errors.Is(err, zk.ErrAuthFailed) {
+			t.Errorf("AddAuth: %v", err)
+		}
+	})
 }
 
 func TestWrongNamesEndTheStart(t *testing.T) {
-	for _, tt := range []struct{ name, enforced, want string }{
-		{"super", "ip", "is taken"},
-		{"sasl", "ip", "is taken"},
-		{"mine", "other", `"other" is enforced`},
-	} {
-		if err := servertest.New(t, options(tt.name, tt.enforced)).Start(); err == nil || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%+v: %v", tt, err)
+	servertest.Bubble(t, func(t *testing.T) {
+		for _, tt := range []struct{ name, enforced, want string }{
+			{"super", "ip", "is taken"},
+			{"sasl", "ip", "is taken"},
+			{"mine", "other", `"other" is enforced`},
+		} {
+			if err := servertest.New(t, options(tt.name, tt.enforced)).Start(); err == nil || !strings.Contains(err.Error(), tt.want) {
+				t.Errorf("%+v: %v", tt, err)
+			}
 		}
-	}
+	})
 }
 
 func TestRegisterPanics(t *testing.T) {

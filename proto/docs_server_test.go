@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/test/testnet"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zktest"
@@ -25,7 +26,7 @@ type docConn struct {
 
 func dialServer(t *testing.T) docConn {
 	t.Helper()
-	conn, err := net.Dial("tcp", zktest.Start(t).Addr())
+	conn, err := testnet.Dialer(t)(t.Context(), zktest.Start(t).Addr())
 	c := docConn{t, conn}
 	c.must(err)
 	t.Cleanup(func() { conn.Close() })
@@ -74,59 +75,63 @@ func (c docConn) call(op proto.OpCode, body []byte) []byte {
 }
 
 func TestDocWalkthrough(t *testing.T) {
-	varies := []string{"sessionId", "passwd", "ctime", "mtime"}
-	c := dialServer(t)
-	for i, e := range docExamples(t, "../docs/protocol/walkthrough.md") {
-		if e.kind == "client" {
-			c.write(join(e.fields))
-			continue
-		}
-		for _, f := range e.fields {
-			if got := c.read(len(f.bytes)); !bytes.Equal(got, f.bytes) && !slices.Contains(varies, f.name) {
-				t.Fatalf("frame %d: the server sent %s %x, the page shows %x", i+1, f.name, got, f.bytes)
+	testnet.Bubble(t, func(t *testing.T) {
+		varies := []string{"sessionId", "passwd", "ctime", "mtime"}
+		c := dialServer(t)
+		for i, e := range docExamples(t, "../docs/protocol/walkthrough.md") {
+			if e.kind == "client" {
+				c.write(join(e.fields))
+				continue
+			}
+			for _, f := range e.fields {
+				if got := c.read(len(f.bytes)); !bytes.Equal(got, f.bytes) && !slices.Contains(varies, f.name) {
+					t.Fatalf("frame %d: the server sent %s %x, the page shows %x", i+1, f.name, got, f.bytes)
+				}
 			}
 		}
-	}
-	if rest, err := io.ReadAll(c.conn); len(rest) > 0 || err != nil {
-		t.Errorf("after the last frame: %x, %v; want the end of the connection", rest, err)
-	}
+		if rest, err := io.ReadAll(c.conn); len(rest) > 0 || err != nil {
+			t.Errorf("after the last frame: %x, %v; want the end of the connection", rest, err)
+		}
+	})
 }
 
 // TestDocRequests sends each opcode with the request record that its row names,
 // and decodes the reply as the row's response record.
 func TestDocRequests(t *testing.T) {
-	// These are not for clients, are lists, or need an ensemble.
-	skip := []proto.OpCode{proto.OpCheck, proto.OpDeleteContainer, proto.OpCreateSession, proto.OpError,
-		proto.OpNotification, proto.OpMulti, proto.OpMultiRead, proto.OpReconfig}
-	open := []proto.ACL{{Perms: proto.PermAll, Scheme: "world", ID: "anyone"}}
-	c := dialServer(t)
-	c.exchange(jute.Marshal(&proto.ConnectRequest{TimeOut: 30000}))
-	for _, row := range docRows(t, "Opcode | Name | Request | Response") {
-		op, path := proto.OpCode(docNumber(t, row[0])), "/"+row[1]
-		if slices.Contains(skip, op) {
-			continue
+	testnet.Bubble(t, func(t *testing.T) {
+		// These are not for clients, are lists, or need an ensemble.
+		skip := []proto.OpCode{proto.OpCheck, proto.OpDeleteContainer, proto.OpCreateSession, proto.OpError,
+			proto.OpNotification, proto.OpMulti, proto.OpMultiRead, proto.OpReconfig}
+		open := []proto.ACL{{Perms: proto.PermAll, Scheme: "world", ID: "anyone"}}
+		c := dialServer(t)
+		c.exchange(jute.Marshal(&proto.ConnectRequest{TimeOut: 30000}))
+		for _, row := range docRows(t, "Opcode | Name | Request | Response") {
+			op, path := proto.OpCode(docNumber(t, row[0])), "/"+row[1]
+			if slices.Contains(skip, op) {
+				continue
+			}
+			c.call(proto.OpCreate, jute.Marshal(&proto.Create{Path: path, ACL: open}))
+			values := map[string]any{"Path": path, "ACL": open, "Scheme": "digest", "WithPersistent": op == proto.OpSetWatches2}
+			switch op {
+			case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer:
+				values["Path"] = path + "/child"
+			case proto.OpCreateTTL:
+				values["Path"], values["Flags"], values["TTL"] = path+"/child", proto.FlagTTL, proto.MaxTTL
+			case proto.OpCheckWatches, proto.OpRemoveWatches:
+				c.call(proto.OpExists, jute.Marshal(&proto.PathWatch{Path: path, Watch: true}))
+				values["Type"] = proto.WatcherData
+			}
+			var request []byte
+			if row[2] != "–" {
+				request = encodeWith(newRecord(t, row[2]).(jute.Record), values)
+			}
+			var response []string
+			if row[3] != "–" {
+				response = row[3:4]
+			}
+			decodeFields(t, c.call(op, request), response)
 		}
-		c.call(proto.OpCreate, jute.Marshal(&proto.Create{Path: path, ACL: open}))
-		values := map[string]any{"Path": path, "ACL": open, "Scheme": "digest", "WithPersistent": op == proto.OpSetWatches2}
-		switch op {
-		case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer:
-			values["Path"] = path + "/child"
-		case proto.OpCreateTTL:
-			values["Path"], values["Flags"], values["TTL"] = path+"/child", proto.FlagTTL, proto.MaxTTL
-		case proto.OpCheckWatches, proto.OpRemoveWatches:
-			c.call(proto.OpExists, jute.Marshal(&proto.PathWatch{Path: path, Watch: true}))
-			values["Type"] = proto.WatcherData
-		}
-		var request []byte
-		if row[2] != "–" {
-			request = encodeWith(newRecord(t, row[2]).(jute.Record), values)
-		}
-		var response []string
-		if row[3] != "–" {
-			response = row[3:4]
-		}
-		decodeFields(t, c.call(op, request), response)
-	}
+	})
 }
 
 // encodeWith encodes r with the given values of fields. Other slices are empty
