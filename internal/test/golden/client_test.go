@@ -48,7 +48,7 @@ type reply struct {
 // connect opens a session with a timeout of 30 s, or takes an existing one up when id is not 0.
 func (s *target) connect(t testing.TB, id int64, passwd []byte) *client {
 	t.Helper()
-	c, err := Dial(s.Addr())
+	c, err := s.dial()
 	must(t, err)
 	t.Cleanup(c.Close)
 	c.Send(connectRequest(id, passwd))

@@ -62,27 +62,29 @@ func TestExchanges(t *testing.T) {
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			t.Parallel()
-			s := start(t, Meta{Server: ServerMeta{Properties: map[string]string{
-				"zookeeper.extendedTypesEnabled": "true", "zookeeper.enforceQuota": "true"}}})
-			c := s.connect(t, 0, nil)
-			for _, b := range x.before {
-				c.must(opCreate, b)
-			}
-			zxid := int64(1 + len(x.before))
-			r := c.call(x.op, x.body)
-			if r.err != x.err || r.zxid != zxid+x.zxids {
-				t.Errorf("error %d at zxid %d, want %d at %d", r.err, r.zxid, x.err, zxid+x.zxids)
-			}
-			if x.want != nil && (!bytes.HasPrefix(r.body, x.want) || len(x.want) == 0 && len(r.body) > 0) {
-				t.Errorf("body %x, want %x", r.body, x.want)
-			}
-			var events strings.Builder
-			for len(c.events) > 0 {
-				fmt.Fprintf(&events, "%s; ", c.event())
-			}
-			if events.String() != x.events {
-				t.Errorf("events %q, want %q", events.String(), x.events)
-			}
+			withTarget(t, func(t *testing.T) {
+				s := start(t, Meta{Server: ServerMeta{Properties: map[string]string{
+					"zookeeper.extendedTypesEnabled": "true", "zookeeper.enforceQuota": "true"}}})
+				c := s.connect(t, 0, nil)
+				for _, b := range x.before {
+					c.must(opCreate, b)
+				}
+				zxid := int64(1 + len(x.before))
+				r := c.call(x.op, x.body)
+				if r.err != x.err || r.zxid != zxid+x.zxids {
+					t.Errorf("error %d at zxid %d, want %d at %d", r.err, r.zxid, x.err, zxid+x.zxids)
+				}
+				if x.want != nil && (!bytes.HasPrefix(r.body, x.want) || len(x.want) == 0 && len(r.body) > 0) {
+					t.Errorf("body %x, want %x", r.body, x.want)
+				}
+				var events strings.Builder
+				for len(c.events) > 0 {
+					fmt.Fprintf(&events, "%s; ", c.event())
+				}
+				if events.String() != x.events {
+					t.Errorf("events %q, want %q", events.String(), x.events)
+				}
+			})
 		})
 	}
 }
@@ -122,43 +124,47 @@ func failed(code int32) []byte { return join(i32(-1), []byte{0}, i32(code), i32(
 // TestQuotaStats: what the reply to a create says of a quota's stats, and what they hold then.
 func TestQuotaStats(t *testing.T) {
 	t.Parallel()
-	s := start(t, Meta{})
-	c := s.connect(t, 0, nil)
-	stats := func(of string) string { return "/zookeeper/quota" + of + "/zookeeper_stats" }
-	for _, p := range []string{"/q", "/r", "/zookeeper/quota/q", "/zookeeper/quota/r"} {
-		c.must(opCreate, create(p, nil, 0))
-	}
-	c.must(opCreate, create("/zookeeper/quota/q/zookeeper_limits", []byte("count=5,bytes=5"), 0))
-	for _, of := range []string{"/q", "/r", ""} {
-		r := c.must(opCreate2, create(stats(of), []byte("abc"), 0))
-		if n := binary.BigEndian.Uint32(r.body[4+len(stats(of))+52:]); n != 3 {
-			t.Errorf("create %s: data length %d, want that of the request, 3", stats(of), n)
+	withTarget(t, func(t *testing.T) {
+		s := start(t, Meta{})
+		c := s.connect(t, 0, nil)
+		stats := func(of string) string { return "/zookeeper/quota" + of + "/zookeeper_stats" }
+		for _, p := range []string{"/q", "/r", "/zookeeper/quota/q", "/zookeeper/quota/r"} {
+			c.must(opCreate, create(p, nil, 0))
 		}
-	}
-	check := func(of, want string) {
-		t.Helper()
-		if got := dataOf(c.must(opGetData, read(stats(of), 0)).body); got != want {
-			t.Errorf("%s holds %q, want %q", stats(of), got, want)
+		c.must(opCreate, create("/zookeeper/quota/q/zookeeper_limits", []byte("count=5,bytes=5"), 0))
+		for _, of := range []string{"/q", "/r", ""} {
+			r := c.must(opCreate2, create(stats(of), []byte("abc"), 0))
+			if n := binary.BigEndian.Uint32(r.body[4+len(stats(of))+52:]); n != 3 {
+				t.Errorf("create %s: data length %d, want that of the request, 3", stats(of), n)
+			}
 		}
-	}
-	for _, p := range []string{"/q/1", "/r/1"} {
-		c.must(opCreate, create(p, []byte("x"), 0))
-	}
-	check("/q", "count=2,bytes=1")
-	check("/r", "count=1,bytes=0")
-	check("", "count=12,bytes=48")
+		check := func(of, want string) {
+			t.Helper()
+			if got := dataOf(c.must(opGetData, read(stats(of), 0)).body); got != want {
+				t.Errorf("%s holds %q, want %q", stats(of), got, want)
+			}
+		}
+		for _, p := range []string{"/q/1", "/r/1"} {
+			c.must(opCreate, create(p, []byte("x"), 0))
+		}
+		check("/q", "count=2,bytes=1")
+		check("/r", "count=1,bytes=0")
+		check("", "count=12,bytes=48")
+	})
 }
 
 // TestNullSASLToken: it ends the connection without a reply, and the session goes on.
 func TestNullSASLToken(t *testing.T) {
 	t.Parallel()
-	s := start(t, Meta{})
-	c := s.connect(t, 0, nil)
-	c.Send(frame(i32(1), i32(102), null))
-	if rest := c.AwaitEnd(time.Now().Add(closeWait)); len(rest) > 0 || c.Ended() == stillOpen {
-		t.Errorf("%x and %q, want the connection closed without a byte", rest, c.Ended())
-	}
-	if again := s.connect(t, c.SessionID, c.Passwd); again.SessionID != c.SessionID {
-		t.Errorf("the session is 0x%x afterwards, want 0x%x", again.SessionID, c.SessionID)
-	}
+	withTarget(t, func(t *testing.T) {
+		s := start(t, Meta{})
+		c := s.connect(t, 0, nil)
+		c.Send(frame(i32(1), i32(102), null))
+		if rest := c.AwaitEnd(time.Now().Add(closeWait)); len(rest) > 0 || c.Ended() == stillOpen {
+			t.Errorf("%x and %q, want the connection closed without a byte", rest, c.Ended())
+		}
+		if again := s.connect(t, c.SessionID, c.Passwd); again.SessionID != c.SessionID {
+			t.Errorf("the session is 0x%x afterwards, want 0x%x", again.SessionID, c.SessionID)
+		}
+	})
 }

@@ -7,10 +7,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paddock/internal/test/testutil"
 )
 
-// TestRecordings replays every recording that can be replayed, each against a server of its own.
-func TestRecordings(t *testing.T) {
+func TestRecordings(t *testing.T) { playAll(t, withTarget) }
+
+// On real sockets other code reads the requests. Some recorded sessions are too short to outlast a stall.
+func TestTimedRecordingsOnSockets(t *testing.T) {
+	testutil.Timed(t)
+	playAll(t, func(t *testing.T, test func(*testing.T)) { test(t) })
+}
+
+// playAll replays every recording that can be replayed, each against a server of its own.
+func playAll(t *testing.T, run func(*testing.T, func(*testing.T))) {
 	files, err := filepath.Glob("testdata/client/*.jsonl")
 	must(t, err)
 	var played []string
@@ -26,10 +36,7 @@ func TestRecordings(t *testing.T) {
 				deviate(t, rec)
 			}
 			readOn(rec)
-			s := start(t, rec.Meta)
-			for _, d := range Play(rec, s.Addr(), Options{LooseEnd: againstApache()}) {
-				t.Errorf("%v", d)
-			}
+			run(t, func(t *testing.T) { start(t, rec.Meta).play(t, rec, Options{}) })
 		})
 	}
 	if len(played) != 24 {

@@ -21,6 +21,7 @@ type hazard struct {
 
 // TestHazards runs each hazard against a server of its own, with a second session that must not notice: it keeps its
 // connection, its watches and its ephemeral node. Then the server restarts on the data directory the hazard left.
+// The test uses real sockets and files, since they are what a hazard meets. Its sessions last 30 s.
 func TestHazards(t *testing.T) {
 	if againstApache() {
 		t.Skip("the recorded server does not survive these")

@@ -16,32 +16,35 @@ func TestConnectionLimits(t *testing.T) {
 	for file, answered := range map[string]int{"18b_max_client_cnxns.jsonl": 3, "18c_max_cnxns.jsonl": 2, "18d_connection_throttle.jsonl": 2} {
 		t.Run(file, func(t *testing.T) {
 			t.Parallel()
-			s := start(t, load(t, file).Meta)
-			for i := range 5 {
-				c, err := Dial(s.Addr())
-				if err != nil && i >= answered {
-					continue // closed before connect returned
-				}
-				must(t, err)
-				defer c.Close()
-				c.Send(connectRequest(0, nil))
-				if i < answered {
-					f := c.Frame(time.Now().Add(replyWait))
-					if c.learn(f); c.SessionID == 0 {
-						t.Errorf("connection %d: %x (ended %q), want a session", i+1, f, c.Ended())
+			withTarget(t, func(t *testing.T) {
+				s := start(t, load(t, file).Meta)
+				for i := range 5 {
+					c, err := s.dial()
+					if err != nil && i >= answered {
+						continue // closed before connect returned
 					}
-					continue
+					must(t, err)
+					defer c.Close()
+					c.Send(connectRequest(0, nil))
+					if i < answered {
+						f := c.Frame(time.Now().Add(replyWait))
+						if c.learn(f); c.SessionID == 0 {
+							t.Errorf("connection %d: %x (ended %q), want a session", i+1, f, c.Ended())
+						}
+						continue
+					}
+					if rest := c.AwaitEnd(time.Now().Add(closeWait)); len(rest) > 0 || c.Ended() == stillOpen {
+						t.Errorf("connection %d: %x (ended %q), want it closed without a byte", i+1, rest, c.Ended())
+					}
 				}
-				if rest := c.AwaitEnd(time.Now().Add(closeWait)); len(rest) > 0 || c.Ended() == stillOpen {
-					t.Errorf("connection %d: %x (ended %q), want it closed without a byte", i+1, rest, c.Ended())
-				}
-			}
+			})
 		})
 	}
 }
 
 // TestThrottledOps holds what 18 noted: under throttled_op_wait_time replies stay in the order of the requests; one
 // that waited too long is refused with a bare header and not executed; a ping is never refused.
+// It runs on real time, which passes while the server works. A slower machine only refuses more.
 func TestThrottledOps(t *testing.T) {
 	t.Parallel()
 	s := start(t, load(t, "18_throttled_ops.jsonl").Meta)

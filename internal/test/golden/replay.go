@@ -30,6 +30,9 @@ type Options struct {
 	// it: it occasionally answers -112 to a request after a closeSession.
 	LooseEnd bool
 
+	// Dial opens every connection without TLS.
+	Dial func() (*Conn, error)
+
 	// DialTLS opens the connection of a step that uses TLS.
 	DialTLS func(Step) (net.Conn, error)
 
@@ -48,11 +51,11 @@ func (d Diff) String() string {
 	return fmt.Sprintf("%s seq %d %q (%s %s, conn %s): %s", d.File, d.Step.Seq, d.Step.Name, d.Step.Action, d.Step.Op, d.Step.Conn, d.What)
 }
 
-// Play runs the steps of rec against the server at addr and returns the differences. The
+// Play runs the steps of rec against a server and returns the differences. The
 // server must have started with the settings of rec.Meta and no data except
 // rec.Meta.DataFiles. Play closes its connections.
-func Play(rec *Recording, addr string, opt Options) []Diff {
-	p := &player{rec: rec, addr: addr, opt: opt, conns: map[string]*Conn{}}
+func Play(rec *Recording, opt Options) []Diff {
+	p := &player{rec: rec, opt: opt, conns: map[string]*Conn{}}
 	defer p.closeAll()
 	for _, s := range rec.Steps {
 		if c := p.conns[s.Conn]; c != nil && opt.Adapt != nil {
@@ -69,7 +72,6 @@ func Play(rec *Recording, addr string, opt Options) []Diff {
 
 type player struct {
 	rec   *Recording
-	addr  string
 	opt   Options
 	conns map[string]*Conn
 	step  Step
@@ -88,11 +90,7 @@ func (p *player) play(s Step) error {
 		time.Sleep(s.wait())
 		return nil
 	case "4lw":
-		text, err := FourLetterWord(p.addr, s.Request)
-		if text != s.Text {
-			p.differ("answer %q, want %q", text, s.Text)
-		}
-		return err
+		return p.word(s)
 	case "open":
 		return p.open(s)
 	}
@@ -131,6 +129,18 @@ func (p *player) play(s Step) error {
 
 func (s Step) wait() time.Duration { return time.Duration(s.WaitMs) * time.Millisecond }
 
+func (p *player) word(s Step) error {
+	c, err := p.opt.Dial()
+	if err != nil {
+		return err
+	}
+	text, err := c.Word(s.Request)
+	if text != s.Text {
+		p.differ("answer %q, want %q", text, s.Text)
+	}
+	return err
+}
+
 func (p *player) open(s Step) error {
 	req, err := p.request(s)
 	if err != nil {
@@ -153,10 +163,10 @@ func (p *player) open(s Step) error {
 
 func (p *player) dial(s Step) (*Conn, error) {
 	if s.TLS == "" {
-		return Dial(p.addr)
+		return p.opt.Dial()
 	}
 	c, err := p.opt.DialTLS(s)
-	return &Conn{c: c}, err
+	return NewConn(c), err
 }
 
 // request fills the values of this run into the recorded bytes.

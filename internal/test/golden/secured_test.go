@@ -4,6 +4,8 @@ package golden
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"crypto/md5"
 	"crypto/tls"
 	"crypto/x509"
@@ -27,9 +29,7 @@ func TestRecordingsWithSASL(t *testing.T) {
 			must(t, os.WriteFile(file, []byte(rec.Meta.JAAS), 0o600))
 			rec.Meta.Server.Properties["java.security.auth.login.config"] = file
 			adapt := func(s *Step, received []byte) { renewNonce(s, received, rec.Meta.JAAS) }
-			for _, d := range Play(rec, start(t, rec.Meta).Addr(), Options{LooseEnd: againstApache(), Adapt: adapt}) {
-				t.Errorf("%v", d)
-			}
+			withTarget(t, func(t *testing.T) { start(t, rec.Meta).play(t, rec, Options{Adapt: adapt}) })
 		})
 	}
 }
@@ -78,27 +78,38 @@ func TestRecordingsWithTLS(t *testing.T) {
 	for _, name := range []string{"14_tls_x509", "14b_port_unification", "14c_tls_want_superuser"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			rec, ca := load(t, name+".jsonl"), certtest.NewCA(t)
-			secureAddr := renewStores(t, rec.Meta.Server, ca)
-			const superUser = "X509AuthenticationProvider.superUser" // has a blank, which SERVER_JVMFLAGS cannot carry
-			rec.Meta.Server.Cfg[superUser] = Scalar(rec.Meta.Server.Properties["zookeeper."+superUser])
-			delete(rec.Meta.Server.Properties, "zookeeper."+superUser)
-			plainAddr := start(t, rec.Meta).Addr()
-			dial := func(s Step) (net.Conn, error) {
-				addr, own := plainAddr, ca.Issue("client", recordedSubject)
-				if s.Port != 0 {
-					addr = secureAddr
-				}
-				if s.Conn == "N" { // has no certificate in these recordings
-					own = nil
-				}
-				return tls.DialWithDialer(&net.Dialer{Timeout: replyWait}, "tcp", addr, ca.Client(own))
-			}
-			for _, d := range Play(rec, plainAddr, Options{LooseEnd: againstApache(), DialTLS: dial}) {
-				t.Errorf("%v", d)
-			}
+			withTarget(t, func(t *testing.T) { playWithTLS(t, load(t, name+".jsonl")) })
 		})
 	}
+}
+
+func playWithTLS(t *testing.T, rec *Recording) {
+	ca := certtest.NewCA(t)
+	secureAddr := renewStores(t, rec.Meta.Server, ca)
+	const superUser = "X509AuthenticationProvider.superUser" // has a blank, which SERVER_JVMFLAGS cannot carry
+	rec.Meta.Server.Cfg[superUser] = Scalar(rec.Meta.Server.Properties["zookeeper."+superUser])
+	delete(rec.Meta.Server.Properties, "zookeeper."+superUser)
+	s := start(t, rec.Meta)
+	dial := func(step Step) (net.Conn, error) {
+		addr, own := s.Addr(), ca.Issue("client", recordedSubject)
+		if step.Port != 0 {
+			addr = secureAddr
+		}
+		if step.Conn == "N" { // has no certificate in these recordings
+			own = nil
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), replyWait)
+		defer cancel()
+		plain, err := s.dialer(ctx, addr)
+		if err != nil {
+			return nil, err
+		}
+		config := ca.Client(own)
+		config.ServerName = cmp.Or(config.ServerName, "127.0.0.1")
+		secure := tls.Client(plain, config)
+		return secure, secure.HandshakeContext(ctx)
+	}
+	s.play(t, rec, Options{DialTLS: dial})
 }
 
 func recordedSubject(c *x509.Certificate) {

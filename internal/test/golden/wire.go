@@ -39,8 +39,11 @@ func Dial(addr string) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Conn{c: c}, nil
+	return NewConn(c), nil
 }
+
+// NewConn takes over a connection that is open already.
+func NewConn(c net.Conn) *Conn { return &Conn{c: c} }
 
 // Send writes b unchanged. If the server has closed the connection, b is dropped; see
 // Ended.
@@ -127,6 +130,11 @@ func FourLetterWord(addr string, word []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	return c.Word(word)
+}
+
+// Word sends a four-letter word, returns everything that the server answers, and closes the connection.
+func (c *Conn) Word(word []byte) (string, error) {
 	defer c.Close()
 	c.Send(word)
 	text := c.AwaitEnd(time.Now().Add(10 * time.Second))
