@@ -12,6 +12,8 @@ import (
 
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/kdctest"
+	"paddock/internal/test/testnet"
+	"paddock/internal/test/testutil"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
@@ -25,7 +27,6 @@ type object = map[string]any
 
 // protected starts a server on which only ann may use /ann, and only bob /bob.
 func protected(t *testing.T, opts ...zktest.Option) *zktest.Server {
-	t.Parallel()
 	s := zktest.Start(t, opts...)
 	for _, user := range []string{"ann", "bob"} {
 		c := s.Connect()
@@ -56,40 +57,44 @@ func keep(c *consoletest.Client, scheme, data string) consoletest.Answer {
 }
 
 func TestEachPersonHasASession(t *testing.T) {
-	s := protected(t)
-	nobody := start(t, s, console.Options{Ensembles: []*api.Ensemble{consoletest.Ensemble(t, "other", s.Addr())}})
-	ann, bob := nobody.With(), nobody.As("digest:bob:secret")
-	keep(ann, "digest", "ann:wrong").Want(204)
-	ann.Get("/znodes/v1/ann").Want(403)
-	keep(ann, "digest", "ann:secret").Want(204)
-	keep(ann, "odd", "x").Want(401, "AuthFailed")
-	keep(ann, "digest", "ann").Want(400)
-	for _, row := range []struct {
-		who      *consoletest.Client
-		ann, bob int
-	}{{ann, 200, 403}, {bob, 403, 200}, {nobody, 403, 403}, {bob.As("digest:ann:secret"), 200, 200}, {bob, 403, 200}} {
-		row.who.Get("/znodes/v1/ann").Want(row.ann)
-		row.who.Get("/znodes/v1/bob").Want(row.bob)
-	}
-	ann.Get("/znodes/v1/ann?ensemble=other").Want(403) // that ensemble never sees her password
-	ann.Get("/znodes/v1/ann?ensemble=none").Want(404)
-	ann.Get("/znodes/v1/ann?ensemble=").Want(404)
-	if a := ann.Get("/api/v1/console").Want(200, `"credentials":[{"scheme":"digest","user":"ann"}]`); strings.Contains(a.Body, "secret") {
-		t.Error(a.Body)
-	}
-	ann.Do("DELETE", "/api/v1/credentials", nil).Want(204)
-	ann.Get("/znodes/v1/ann").Want(403)
-	nobody.As("ann").Get("/znodes/v1/").Want(400, "SCHEME:DATA")
+	testnet.Bubble(t, func(t *testing.T) {
+		s := protected(t)
+		nobody := start(t, s, console.Options{Ensembles: []*api.Ensemble{consoletest.Ensemble(t, "other", s.Addr())}})
+		ann, bob := nobody.With(), nobody.As("digest:bob:secret")
+		keep(ann, "digest", "ann:wrong").Want(204)
+		ann.Get("/znodes/v1/ann").Want(403)
+		keep(ann, "digest", "ann:secret").Want(204)
+		keep(ann, "odd", "x").Want(401, "AuthFailed")
+		keep(ann, "digest", "ann").Want(400)
+		for _, row := range []struct {
+			who      *consoletest.Client
+			ann, bob int
+		}{{ann, 200, 403}, {bob, 403, 200}, {nobody, 403, 403}, {bob.As("digest:ann:secret"), 200, 200}, {bob, 403, 200}} {
+			row.who.Get("/znodes/v1/ann").Want(row.ann)
+			row.who.Get("/znodes/v1/bob").Want(row.bob)
+		}
+		ann.Get("/znodes/v1/ann?ensemble=other").Want(403) // that ensemble never sees her password
+		ann.Get("/znodes/v1/ann?ensemble=none").Want(404)
+		ann.Get("/znodes/v1/ann?ensemble=").Want(404)
+		if a := ann.Get("/api/v1/console").Want(200, `"credentials":[{"scheme":"digest","user":"ann"}]`); strings.Contains(a.Body, "secret") {
+			t.Error(a.Body)
+		}
+		ann.Do("DELETE", "/api/v1/credentials", nil).Want(204)
+		ann.Get("/znodes/v1/ann").Want(403)
+		nobody.As("ann").Get("/znodes/v1/").Want(400, "SCHEME:DATA")
+	})
 }
 
 func TestOwnLoginBySASL(t *testing.T) {
-	s := protected(t, secure.Enable(), zktest.WithSetting("saslUser.eve", "apple"))
-	c := start(t, s, console.Options{})
-	keep(c, "sasl", "eve:pear").Want(401, "AuthFailed")
-	keep(c, "sasl", "eve:apple").Want(204)
-	c.Do("POST", "/multi/v1", object{"ops": []object{{"op": "create", "path": "/eve", "acl": []object{{"scheme": "auth", "perms": "ra"}}}}}).Want(200)
-	c.Get("/acls/v1/eve").Want(200, `{"id":"eve","perms":"ra","scheme":"sasl"}`)
-	c.With().Get("/znodes/v1/eve").Want(403)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := protected(t, secure.Enable(), zktest.WithSetting("saslUser.eve", "apple"))
+		c := start(t, s, console.Options{})
+		keep(c, "sasl", "eve:pear").Want(401, "AuthFailed")
+		keep(c, "sasl", "eve:apple").Want(204)
+		c.Do("POST", "/multi/v1", object{"ops": []object{{"op": "create", "path": "/eve", "acl": []object{{"scheme": "auth", "perms": "ra"}}}}}).Want(200)
+		c.Get("/acls/v1/eve").Want(200, `{"id":"eve","perms":"ra","scheme":"sasl"}`)
+		c.With().Get("/znodes/v1/eve").Want(403)
+	})
 }
 
 func TestKerberosConsole(t *testing.T) {
@@ -122,65 +127,77 @@ func TestKerberosConsole(t *testing.T) {
 }
 
 func TestToken(t *testing.T) {
-	c := start(t, protected(t), console.Options{Token: token})
-	c.Get("/api/v1/console").Want(200, `"logins":["token"],"loggedIn":false,"ensembles":[]`)
-	for _, wrong := range []*consoletest.Client{c, c.With("Authorization", "Bearer x"+token), c.With("Authorization", "Bearer "), basic(c, ":")} {
-		wrong.Get("/znodes/v1/").Want(401, "Bearer TOKEN")
-	}
-	c.Get("/znodes/v1/?ensemble=none").Want(401)
-	c.Get("/znodes/v1/?token=" + token).Want(401)
-	c.With("Authorization", "bearer "+token).Get("/znodes/v1/").Want(200)
-	c.Do("POST", "/api/v1/login", object{}).Want(401, "LoginFailed")
-	c.Get("/?token=wrong").Want(200)
-	c.Get("/znodes/v1/").Want(401)
+	testnet.Bubble(t, func(t *testing.T) {
+		c := start(t, protected(t), console.Options{Token: token})
+		c.Get("/api/v1/console").Want(200, `"logins":["token"],"loggedIn":false,"ensembles":[]`)
+		for _, wrong := range []*consoletest.Client{c, c.With("Authorization", "Bearer x"+token), c.With("Authorization", "Bearer "), basic(c, ":")} {
+			wrong.Get("/znodes/v1/").Want(401, "Bearer TOKEN")
+		}
+		c.Get("/znodes/v1/?ensemble=none").Want(401)
+		c.Get("/znodes/v1/?token=" + token).Want(401)
+		c.With("Authorization", "bearer "+token).Get("/znodes/v1/").Want(200)
+		c.Do("POST", "/api/v1/login", object{}).Want(401, "LoginFailed")
+		c.Get("/?token=wrong").Want(200)
+		c.Get("/znodes/v1/").Want(401)
 
-	c.HTTP.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	link := c.Get("/tree/a%3Fb?ensemble=default&token=" + token).Want(303).Header
-	cookie := link.Get("Set-Cookie")
-	if link.Get("Location") != "/tree/a%3Fb?ensemble=default" || !strings.Contains(cookie, "HttpOnly; SameSite=Strict") || strings.Contains(cookie, token) {
-		t.Error(link)
-	}
-	if to := c.Get("//pages.example/?token=x").Header.Get("Location"); to != "/pages.example/" {
-		t.Errorf("the link leads to %s", to)
-	}
-	c.Get("/znodes/v1/").Want(200)
-	cookie, _, _ = strings.Cut(cookie, ";")
-	keep(c, "digest", "ann:secret").Want(204)
-	c.With("Cookie", cookie).Get("/znodes/v1/ann").Want(200) // another tab
-	c.Do("DELETE", "/api/v1/login", nil).Want(204)
-	c.With("Cookie", cookie).Get("/znodes/v1/").Want(401)
-	c.Do("POST", "/api/v1/login", object{"token": token}).Want(204)
-	c.Get("/api/v1/console").Want(200, `"loggedIn":true`, `"name":"default"`)
+		c.HTTP.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+		link := c.Get("/tree/a%3Fb?ensemble=default&token=" + token).Want(303).Header
+		cookie := link.Get("Set-Cookie")
+		if link.Get("Location") != "/tree/a%3Fb?ensemble=default" || !strings.Contains(cookie, "HttpOnly; SameSite=Strict") || strings.Contains(cookie, token) {
+			t.Error(link)
+		}
+		if to := c.Get("//pages.example/?token=x").Header.Get("Location"); to != "/pages.example/" {
+			t.Errorf("the link leads to %s", to)
+		}
+		c.Get("/znodes/v1/").Want(200)
+		cookie, _, _ = strings.Cut(cookie, ";")
+		keep(c, "digest", "ann:secret").Want(204)
+		c.With("Cookie", cookie).Get("/znodes/v1/ann").Want(200) // another tab
+		c.Do("DELETE", "/api/v1/login", nil).Want(204)
+		c.With("Cookie", cookie).Get("/znodes/v1/").Want(401)
+		c.Do("POST", "/api/v1/login", object{"token": token}).Want(204)
+		c.Get("/api/v1/console").Want(200, `"loggedIn":true`, `"name":"default"`)
+	})
 }
 
 func TestUsersOfEndpoints(t *testing.T) {
-	s := protected(t)
-	one, two := consoletest.Ensemble(t, "one", s.Addr(), "-auth", "digest:ann:secret"), consoletest.Ensemble(t, "two", s.Addr())
-	one.Prefix, one.Users, two.Prefix, two.Users = "/one", []string{"u:1", "all:3"}, "/two", []string{"v:2", "all:3"}
-	c := start(t, s, console.Options{Ensembles: []*api.Ensemble{one, two}, Token: token})
-	for target, want := range map[string][3]int{ // for u, v and all
-		"/one/znodes/v1/ann":              {200, 401, 200},
-		"/znodes/v1/ann?ensemble=one":     {200, 401, 200},
-		"/two/children/v1/ann":            {401, 403, 403},
-		"/two/znodes/v1/ann?ensemble=one": {400, 400, 400},
-		"/znodes/v1/":                     {401, 401, 401},
-	} {
-		for i, login := range []string{"u:1", "v:2", "all:3"} {
-			basic(c, login).Get(target).Want(want[i])
+	testnet.Bubble(t, func(t *testing.T) {
+		s := protected(t)
+		one, two := consoletest.Ensemble(t, "one", s.Addr(), "-auth", "digest:ann:secret"), consoletest.Ensemble(t, "two", s.Addr())
+		one.Prefix, one.Users, two.Prefix, two.Users = "/one", []string{"u:1", "all:3"}, "/two", []string{"v:2", "all:3"}
+		c := start(t, s, console.Options{Ensembles: []*api.Ensemble{one, two}, Token: token})
+		for target, want := range map[string][3]int{ // for u, v and all
+			"/one/znodes/v1/ann":              {200, 401, 200},
+			"/znodes/v1/ann?ensemble=one":     {200, 401, 200},
+			"/two/children/v1/ann":            {401, 403, 403},
+			"/two/znodes/v1/ann?ensemble=one": {400, 400, 400},
+			"/znodes/v1/":                     {401, 401, 401},
+		} {
+			for i, login := range []string{"u:1", "v:2", "all:3"} {
+				basic(c, login).Get(target).Want(want[i])
+			}
 		}
-	}
-	basic(c, "u:2").Get("/one/znodes/v1/").Want(401)
-	if got := c.With("Sec-Fetch-Mode", "cors").Get("/one/znodes/v1/").Header.Get("WWW-Authenticate"); strings.Contains(got, "Basic") {
-		t.Error("the browser would cover the page's form with its own")
-	}
-	c.Do("POST", "/api/v1/login", object{"user": "v", "password": "2"}).Want(204)
-	if a := c.Get("/api/v1/console").Want(200, `"user":"v"`, `"name":"two"`); strings.Contains(a.Body, `"one"`) {
-		t.Error(a.Body)
-	}
+		basic(c, "u:2").Get("/one/znodes/v1/").Want(401)
+		if got := c.With("Sec-Fetch-Mode", "cors").Get("/one/znodes/v1/").Header.Get("WWW-Authenticate"); strings.Contains(got, "Basic") {
+			t.Error("the browser would cover the page's form with its own")
+		}
+		c.Do("POST", "/api/v1/login", object{"user": "v", "password": "2"}).Want(204)
+		if a := c.Get("/api/v1/console").Want(200, `"user":"v"`, `"name":"two"`); strings.Contains(a.Body, `"one"`) {
+			t.Error(a.Body)
+		}
 
-	// The next person at this browser gets neither the credentials nor the ensemble.
-	c.Do("POST", "/api/v1/credentials?ensemble=two", object{"scheme": "digest", "data": "bob:secret"}).Want(204)
-	c.Get("/two/znodes/v1/bob").Want(200)
-	c.Do("POST", "/api/v1/login", object{"user": "all", "password": "3"}).Want(204)
-	c.Get("/two/znodes/v1/bob").Want(403)
+		// The next person at this browser gets neither the credentials nor the ensemble.
+		c.Do("POST", "/api/v1/credentials?ensemble=two", object{"scheme": "digest", "data": "bob:secret"}).Want(204)
+		c.Get("/two/znodes/v1/bob").Want(200)
+		c.Do("POST", "/api/v1/login", object{"user": "all", "password": "3"}).Want(204)
+		c.Get("/two/znodes/v1/bob").Want(403)
+	})
+}
+
+// This is the console's only test on real sockets in go test, for the wiring. A call waits only a few
+// seconds for its session, so the test may have to repeat it.
+func TestOnRealSockets(t *testing.T) {
+	s := protected(t)
+	ann := start(t, s, console.Options{}).As(consoletest.Ann)
+	testutil.Await(t, "a znode", func() bool { return ann.Get("/znodes/v1/ann").Status == http.StatusOK })
 }

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/dial"
-	"paddock/internal/test/testutil"
+	"paddock/internal/test/testnet"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 	"paddock/zktest"
@@ -25,20 +25,19 @@ const (
 	getStream      = "GET /watch/v1/?recursive=true HTTP/1.1\r\nHost: localhost\r\n\r\n"
 )
 
-// A site is a console with small limits, and a client of its server.
+// A site is a console with a limit of connections, and a client of its server.
 type site struct {
 	t    *testing.T
 	addr string
 	zk   *zk.Client
 }
 
-func limitedSite(t *testing.T, patience time.Duration, connections int) site {
-	t.Parallel()
+func limitedSite(t *testing.T, connections int) site {
 	server := zktest.Start(t)
 	login := &dial.Login{Servers: server.Addr()}
-	login.Timeout = time.Minute
+	login.Timeout, login.Dialer = time.Minute, testnet.Dialer(t)
 	c := New(Options{Ensembles: []*api.Ensemble{{Login: login}}, Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler),
-		Patience: patience, MaxConnections: connections})
+		OpenPort: testnet.ListenFunc(t), MaxConnections: connections})
 	t.Cleanup(c.Close)
 	port, err := c.Listen(c)
 	if err != nil {
@@ -49,12 +48,12 @@ func limitedSite(t *testing.T, patience time.Duration, connections int) site {
 }
 
 func (s site) send(request string) net.Conn {
-	conn, err := net.Dial("tcp", s.addr)
+	conn, err := testnet.Dialer(s.t)(s.t.Context(), s.addr)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() { conn.Close() })
-	conn.SetDeadline(time.Now().Add(time.Minute))
+	conn.SetDeadline(time.Now().Add(10 * patience))
 	io.WriteString(conn, request)
 	return conn
 }
@@ -85,36 +84,47 @@ func (s site) streamOutlasts(meanwhile func()) bool {
 }
 
 func TestPausesEndAConnection(t *testing.T) {
-	s := limitedSite(t, 200*time.Millisecond, maxConnections)
-	for what, request := range map[string]string{
-		"before a request": "",
-		"in the head":      "GET / HTTP/1.1\r\n",
-		"in the body":      "POST /api/v1/import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n/a",
-		"after an answer":  getDescription,
-	} {
-		s.wantEnd(what, s.send(request))
-	}
-	var err error
-	for deaf := s.send(""); err == nil; {
-		_, err = io.WriteString(deaf, getDescription)
-	}
-	if errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Error("the connection of a caller that does not read stays open")
-	}
-	// A slow machine may make this test pause too, so it has several tries.
-	testutil.Await(t, "a stream that outlasts its silence", func() bool {
-		return s.streamOutlasts(func() { s.wantEnd("beside a stream", s.send("")) })
+	testnet.Bubble(t, func(t *testing.T) {
+		s := limitedSite(t, maxConnections)
+		for what, request := range map[string]string{
+			"before a request": "",
+			"in the head":      "GET / HTTP/1.1\r\n",
+			"in the body":      "POST /api/v1/import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n/a",
+			"after an answer":  getDescription,
+		} {
+			began := time.Now()
+			s.wantEnd(what, s.send(request))
+			if lasted := time.Since(began); lasted < patience || lasted > patience+3*time.Second { // the rest of a body gets 2 s more
+				t.Errorf("a pause %s has lasted %v", what, lasted)
+			}
+		}
+		var err error
+		for deaf := s.send(""); err == nil; {
+			_, err = io.WriteString(deaf, getDescription)
+		}
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Error("the connection of a caller that does not read stays open")
+		}
+		if !s.streamOutlasts(func() { time.Sleep(3 * patience) }) {
+			t.Error("a stream has not outlasted its silence")
+		}
 	})
 }
 
 func TestLimitOfConnections(t *testing.T) {
-	s := limitedSite(t, time.Hour, 3)
-	if !s.streamOutlasts(func() {
-		idlest := s.send("")
-		s.send("")
-		s.send("")
-		s.wantEnd("at a full port", idlest)
-	}) {
-		t.Error("a stream has made room for an idle connection")
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		s := limitedSite(t, 3)
+		began := time.Now()
+		if !s.streamOutlasts(func() {
+			idlest := s.send("")
+			s.send("")
+			s.send("")
+			s.wantEnd("at a full port", idlest)
+		}) {
+			t.Error("a stream has made room for an idle connection")
+		}
+		if time.Since(began) >= patience {
+			t.Error("the idlest connection has only timed out")
+		}
+	})
 }

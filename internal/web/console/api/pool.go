@@ -24,8 +24,7 @@ const (
 
 // A Pool holds the console's ZooKeeper sessions, and limits their number. Use NewPool.
 type Pool struct {
-	limit   int           // for each ensemble
-	idle    time.Duration // idleTime, except in tests
+	limit   int // for each ensemble
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
@@ -54,7 +53,7 @@ type Session struct {
 
 // NewPool returns a pool with at most limit sessions for each ensemble.
 func NewPool(limit int) *Pool {
-	p := &Pool{limit: limit, idle: idleTime, sessions: map[*Ensemble][]*Session{}}
+	p := &Pool{limit: limit, sessions: map[*Ensemble][]*Session{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p
 }
@@ -187,7 +186,7 @@ func (s *Session) Release() {
 	if s.idle != nil {
 		s.idle.Stop()
 	}
-	s.idle = time.AfterFunc(p.idle, func() {
+	s.idle = time.AfterFunc(idleTime, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if s.users == 0 {

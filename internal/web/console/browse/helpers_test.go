@@ -19,9 +19,6 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	s := consoletest.AnySite(t, true)
-	if s.Server != nil { // on a shared server, other tests' writes would move the zxids
-		t.Parallel()
-	}
 	return &site{s, t, s.As(consoletest.Ann)}
 }
 

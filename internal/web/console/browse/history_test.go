@@ -36,104 +36,114 @@ func (s *site) wantHistory(c *consoletest.Client, query, want string) {
 }
 
 func TestHistory(t *testing.T) {
-	s := newSite(t)
-	first := s.Create("/a", "x\ny\n", "/other", "", "/a/b", "1")
-	set := s.Set("/a", "x\nz\n")
-	s.Must(s.ZK.Multi(t.Context(), zk.SetOp("/a/b", []byte("2"), -1), zk.CreateOp("/a/c", nil, zk.OpenACL, 0), zk.DeleteOp("/a/c", -1)))
-	acl := s.SetACL("/a/b", zk.ReadACL)
-	gone := s.Remove("/a/b")
-	s.wantHistory(s.Client, "path=/a", "delete /a/b, setACL /a/b, delete /a/c, create /a/c, setData /a/b, setData /a, create /a/b, create /a")
-	s.wantHistory(s.Client, "path=/a/b&since="+acl, "delete /a/b, setACL /a/b")
-	s.wantHistory(s.Client, "path=/a&session=0x1", "")
-	s.Get("/api/v1/history?path=/a").Want(http.StatusOK, `"cause":"multi"`, `"session":"`+s.ZK.SessionID().String())
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		first := s.Create("/a", "x\ny\n", "/other", "", "/a/b", "1")
+		set := s.Set("/a", "x\nz\n")
+		s.Must(s.ZK.Multi(t.Context(), zk.SetOp("/a/b", []byte("2"), -1), zk.CreateOp("/a/c", nil, zk.OpenACL, 0), zk.DeleteOp("/a/c", -1)))
+		acl := s.SetACL("/a/b", zk.ReadACL)
+		gone := s.Remove("/a/b")
+		s.wantHistory(s.Client, "path=/a", "delete /a/b, setACL /a/b, delete /a/c, create /a/c, setData /a/b, setData /a, create /a/b, create /a")
+		s.wantHistory(s.Client, "path=/a/b&since="+acl, "delete /a/b, setACL /a/b")
+		s.wantHistory(s.Client, "path=/a&session=0x1", "")
+		s.Get("/api/v1/history?path=/a").Want(http.StatusOK, `"cause":"multi"`, `"session":"`+s.ZK.SessionID().String())
 
-	s.Get("/api/v1/history/diff?path=/a&zxid="+set).Want(http.StatusOK, `"removed","old":2,"text":"y"},{"kind":"added","new":2,"text":"z"`)
-	s.Get("/api/v1/history/diff?path=/a/b&zxid="+acl).Want(http.StatusOK, `"text":"world:anyone:r"`, `"value":{"same":true`)
-	s.Get("/api/v1/history/diff?path=/a/b&zxid="+gone).Want(http.StatusOK, `"removed","old":1,"text":"2"`)
-	s.Get("/api/v1/history/diff?path=/a&zxid=0xffffff").Want(http.StatusNotFound, "NotCovered")
+		s.Get("/api/v1/history/diff?path=/a&zxid="+set).Want(http.StatusOK, `"removed","old":2,"text":"y"},{"kind":"added","new":2,"text":"z"`)
+		s.Get("/api/v1/history/diff?path=/a/b&zxid="+acl).Want(http.StatusOK, `"text":"world:anyone:r"`, `"value":{"same":true`)
+		s.Get("/api/v1/history/diff?path=/a/b&zxid="+gone).Want(http.StatusOK, `"removed","old":1,"text":"2"`)
+		s.Get("/api/v1/history/diff?path=/a&zxid=0xffffff").Want(http.StatusNotFound, "NotCovered")
 
-	s.Get("/api/v1/children?path=/a&at="+first).Want(http.StatusOK, `"name":"b","label":"b","readable":true,"numChildren":0,"dataLength":1`)
-	s.Get("/api/v1/znode?path=/a/b&at="+first).Want(http.StatusOK, `"text":"1"`, `"at":{"zxid":"`+first)
-	s.Get("/api/v1/znode?path=/a/b&at="+gone+"%5E").Want(http.StatusOK, `"text":"2"`)
-	s.Get("/api/v1/znode?path=/a/b&at=now").Want(http.StatusNotFound, "NoNode")
-	s.Get("/api/v1/history?path=/a&since="+gone+"&until="+first).Want(http.StatusBadRequest, "ends before")
-	s.Get("/api/v1/znode?path=/a&at=yesterday").Want(http.StatusBadRequest)
+		s.Get("/api/v1/children?path=/a&at="+first).Want(http.StatusOK, `"name":"b","label":"b","readable":true,"numChildren":0,"dataLength":1`)
+		s.Get("/api/v1/znode?path=/a/b&at="+first).Want(http.StatusOK, `"text":"1"`, `"at":{"zxid":"`+first)
+		s.Get("/api/v1/znode?path=/a/b&at="+gone+"%5E").Want(http.StatusOK, `"text":"2"`)
+		s.Get("/api/v1/znode?path=/a/b&at=now").Want(http.StatusNotFound, "NoNode")
+		s.Get("/api/v1/history?path=/a&since="+gone+"&until="+first).Want(http.StatusBadRequest, "ends before")
+		s.Get("/api/v1/znode?path=/a&at=yesterday").Want(http.StatusBadRequest)
 
-	s.wantHistory(consoletest.For(t, s.Servers+"/a", s.Dir), "path=/&since="+acl, "delete /b, setACL /b")
-	consoletest.For(t, s.Servers, "").Get("/api/v1/history?path=/").Want(http.StatusNotImplemented, "--from")
+		s.wantHistory(consoletest.For(t, s.Servers+"/a", s.Dir), "path=/&since="+acl, "delete /b, setACL /b")
+		consoletest.For(t, s.Servers, "").Get("/api/v1/history?path=/").Want(http.StatusNotImplemented, "--from")
+	})
 }
 
 func TestHistoryHeedsACLsThenAndNow(t *testing.T) {
-	s := newSite(t)
-	s.Create("/h", "", "/h/then", "", "/h/now", "", "/h/gone", "", "/h/dir", "", "/h/dir/name", "")
-	s.Lock("/h/then")
-	s.Set("/h/now", "secret")
-	s.Set("/h/gone", "secret")
-	moment := s.Set("/h/then", "secret")
-	s.Get("/api/v1/znode?path=/h/gone&at="+moment).Want(http.StatusOK, "secret") // the console now has this tree in memory
-	replaced := s.Set("/h/then", "public")
-	s.SetACL("/h/then", zk.OpenACL)
-	s.Set("/h/then", "open")
-	s.Lock("/h/now")
-	s.Lock("/h/dir")
-	s.Lock("/h/gone")
-	s.Remove("/h/gone")
-	s.Create("/h/gone", "another")
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/h", "", "/h/then", "", "/h/now", "", "/h/gone", "", "/h/dir", "", "/h/dir/name", "")
+		s.Lock("/h/then")
+		s.Set("/h/now", "secret")
+		s.Set("/h/gone", "secret")
+		moment := s.Set("/h/then", "secret")
+		s.Get("/api/v1/znode?path=/h/gone&at="+moment).Want(http.StatusOK, "secret") // the console now has this tree in memory
+		replaced := s.Set("/h/then", "public")
+		s.SetACL("/h/then", zk.OpenACL)
+		s.Set("/h/then", "open")
+		s.Lock("/h/now")
+		s.Lock("/h/dir")
+		s.Lock("/h/gone")
+		s.Remove("/h/gone")
+		s.Create("/h/gone", "another")
 
-	s.wantHistory(s.Client, "path=/h", "create /h/gone, setData /h/then, create /h/then, create /h")
-	s.wantHistory(s.Client, "path=/h/dir/name", "create /h/dir/name") // the server also gives it to whoever knows its name
-	s.wantHistory(s.ann, "path=/h/gone", "create /h/gone, delete /h/gone, setACL /h/gone, setData /h/gone, create /h/gone")
-	s.wantHistory(s.As("digest:ann:wrong"), "path=/h/gone", "create /h/gone")
-	for _, target := range []string{"znode?path=/h/gone&at=" + moment, "znode?path=/h/then&at=" + moment, "znode?path=/h/now&at=" + moment,
-		"children?path=/h/dir&at=" + moment, "history/diff?path=/h/then&zxid=" + replaced, "history/diff?path=/h/gone&zxid=" + moment} {
-		s.Get("/api/v1/" + target).Want(http.StatusForbidden)
-		s.ann.Get("/api/v1/" + target).Want(http.StatusOK)
-	}
-	s.ann.Get("/api/v1/znode?path=/h/then&at="+moment).Want(http.StatusOK, `"id":"ann:x"`)
-	if body := s.Get("/api/v1/children?path=/h&at=" + moment).Body; strings.Count(body, `"readable":false,"numChildren":0,"dataLength":0`) != 4 {
-		t.Errorf("want four children without details: %s", body)
-	}
+		s.wantHistory(s.Client, "path=/h", "create /h/gone, setData /h/then, create /h/then, create /h")
+		s.wantHistory(s.Client, "path=/h/dir/name", "create /h/dir/name") // the server also gives it to whoever knows its name
+		s.wantHistory(s.ann, "path=/h/gone", "create /h/gone, delete /h/gone, setACL /h/gone, setData /h/gone, create /h/gone")
+		s.wantHistory(s.As("digest:ann:wrong"), "path=/h/gone", "create /h/gone")
+		for _, target := range []string{"znode?path=/h/gone&at=" + moment, "znode?path=/h/then&at=" + moment, "znode?path=/h/now&at=" + moment,
+			"children?path=/h/dir&at=" + moment, "history/diff?path=/h/then&zxid=" + replaced, "history/diff?path=/h/gone&zxid=" + moment} {
+			s.Get("/api/v1/" + target).Want(http.StatusForbidden)
+			s.ann.Get("/api/v1/" + target).Want(http.StatusOK)
+		}
+		s.ann.Get("/api/v1/znode?path=/h/then&at="+moment).Want(http.StatusOK, `"id":"ann:x"`)
+		if body := s.Get("/api/v1/children?path=/h&at=" + moment).Body; strings.Count(body, `"readable":false,"numChildren":0,"dataLength":0`) != 4 {
+			t.Errorf("want four children without details: %s", body)
+		}
+	})
 }
 
 func TestUndo(t *testing.T) {
-	s := newSite(t)
-	const route = "/api/v1/history/undo"
-	s.Create("/u", "1", "/u/a", "2", "/u/locked", "3", "/u/locked/open", "4")
-	since := s.Lock("/u/locked")
-	s.Remove("/u/locked/open", "/u/locked", "/u/a", "/u")
-	s.Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusConflict, "rebuild it: add credentials")
-	s.As("digest:bob:b").Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusForbidden)
-	s.Do("POST", route, object{"path": "/u/locked", "since": since}).Want(http.StatusNotFound, "NothingDeleted")
-	body := preview(s.Client, route, object{"path": "/u", "since": since}, "2 znodes to create", "may not read")
-	s.want("/u", missing)
-	s.Do("POST", route, body).Want(http.StatusOK, "2 znodes created")
-	s.want("/u/a", "2")
-	s.want("/u/locked", missing)
-	s.Do("POST", route, body).Want(http.StatusConflict, "Changed")
-	s.ann.Do("POST", route, object{"path": "/u", "since": since}).Want(http.StatusOK)
-	s.want("/u/locked/open", "4")
-	s.Do("POST", route, object{"path": "/u", "since": "now"}).Want(http.StatusBadRequest)
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		const route = "/api/v1/history/undo"
+		s.Create("/u", "1", "/u/a", "2", "/u/locked", "3", "/u/locked/open", "4")
+		since := s.Lock("/u/locked")
+		s.Remove("/u/locked/open", "/u/locked", "/u/a", "/u")
+		s.Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusConflict, "rebuild it: add credentials")
+		s.As("digest:bob:b").Do("POST", route, object{"path": "/u/locked/open", "since": since}).Want(http.StatusForbidden)
+		s.Do("POST", route, object{"path": "/u/locked", "since": since}).Want(http.StatusNotFound, "NothingDeleted")
+		body := preview(s.Client, route, object{"path": "/u", "since": since}, "2 znodes to create", "may not read")
+		s.want("/u", missing)
+		s.Do("POST", route, body).Want(http.StatusOK, "2 znodes created")
+		s.want("/u/a", "2")
+		s.want("/u/locked", missing)
+		s.Do("POST", route, body).Want(http.StatusConflict, "Changed")
+		s.ann.Do("POST", route, object{"path": "/u", "since": since}).Want(http.StatusOK)
+		s.want("/u/locked/open", "4")
+		s.Do("POST", route, object{"path": "/u", "since": "now"}).Want(http.StatusBadRequest)
+	})
 }
 
 func TestUndoBelowChroot(t *testing.T) {
-	s := newSite(t)
-	s.Create("/u", "", "/u/a", "1", "/u/a/b", "2", "/other", "")
-	since := s.Remove("/u/a/b")
-	s.Remove("/u/a", "/other")
-	c, body := consoletest.For(t, s.Servers+"/u", s.Dir), object{"path": "/", "since": since}
-	c.Do("POST", "/api/v1/history/undo", body).Want(http.StatusOK, `"changes":[{"action":"create","path":"/a"},{"action":"create","path":"/a/b"}]`)
-	s.want("/u/a/b", "2")
-	s.Remove("/u/a/b", "/u/a", "/u")
-	c.Do("POST", "/api/v1/history/undo", body).Want(http.StatusConflict, "chroot")
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/u", "", "/u/a", "1", "/u/a/b", "2", "/other", "")
+		since := s.Remove("/u/a/b")
+		s.Remove("/u/a", "/other")
+		c, body := consoletest.For(t, s.Servers+"/u", s.Dir), object{"path": "/", "since": since}
+		c.Do("POST", "/api/v1/history/undo", body).Want(http.StatusOK, `"changes":[{"action":"create","path":"/a"},{"action":"create","path":"/a/b"}]`)
+		s.want("/u/a/b", "2")
+		s.Remove("/u/a/b", "/u/a", "/u")
+		c.Do("POST", "/api/v1/history/undo", body).Want(http.StatusConflict, "chroot")
+	})
 }
 
 func TestRefusedUndoNamesNoFlag(t *testing.T) {
-	s := newSite(t)
-	s.Create("/u", "", "/u/a", "")
-	since := s.Remove("/u/a")
-	s.SetACL("/u", zk.ReadACL)
-	a := s.Do("POST", "/api/v1/history/undo", object{"path": "/u/a", "since": since}).Want(http.StatusConflict, "add the credentials of a user")
-	if strings.Contains(a.Body, "--") || strings.Contains(a.Body, "command") {
-		t.Error(a.Body)
-	}
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/u", "", "/u/a", "")
+		since := s.Remove("/u/a")
+		s.SetACL("/u", zk.ReadACL)
+		a := s.Do("POST", "/api/v1/history/undo", object{"path": "/u/a", "since": since}).Want(http.StatusConflict, "add the credentials of a user")
+		if strings.Contains(a.Body, "--") || strings.Contains(a.Body, "command") {
+			t.Error(a.Body)
+		}
+	})
 }

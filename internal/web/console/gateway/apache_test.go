@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"paddock/internal/test/consoletest"
+	"paddock/internal/test/testnet"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
@@ -34,51 +35,52 @@ var mended = strings.NewReplacer(
 // TestRecording sends what Apache's gateway was sent. Where its container refused a request without a
 // body, only the status must be the same.
 func TestRecording(t *testing.T) {
-	t.Parallel()
-	text, err := os.ReadFile("testdata/apache.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := zktest.Start(t)
-	create(t, s.Connect(), "/app", "hello", zk.OpenACL)
-	restricted := consoletest.Ensemble(t, "restricted", s.Addr()+"/app")
-	restricted.Prefix, restricted.Users = "/restricted", []string{"admin:pass"}
-	c := consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{consoletest.Ensemble(t, "default", s.Addr()), restricted}})
+	testnet.Bubble(t, func(t *testing.T) {
+		text, err := os.ReadFile("testdata/apache.txt")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := zktest.Start(t)
+		create(t, s.Connect(), "/app", "hello", zk.OpenACL)
+		restricted := consoletest.Ensemble(t, "restricted", s.Addr()+"/app")
+		restricted.Prefix, restricted.Users = "/restricted", []string{"admin:pass"}
+		c := consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{consoletest.Ensemble(t, "default", s.Addr()), restricted}})
 
-	recorded := strings.ReplaceAll(mended.Replace(string(text)), "http://127.0.0.1:24151", c.URL)
-	ids := map[string]string{} // from Apache's to ours
-	own := func(s string) string { return uuid.ReplaceAllStringFunc(s, func(id string) string { return ids[id] }) }
-	exchanges := exchange.FindAllStringSubmatch(recorded, -1)
-	if want := strings.Count(recorded, "\n-> "); len(exchanges) != want {
-		t.Fatalf("read %d of %d exchanges", len(exchanges), want)
-	}
-	for _, x := range exchanges {
-		caller := c.With()
-		for _, h := range pair.FindAllStringSubmatch(x[3], -1) {
-			caller.Header.Set(h[1], h[2])
+		recorded := strings.ReplaceAll(mended.Replace(string(text)), "http://127.0.0.1:24151", c.URL)
+		ids := map[string]string{} // from Apache's to ours
+		own := func(s string) string { return uuid.ReplaceAllStringFunc(s, func(id string) string { return ids[id] }) }
+		exchanges := exchange.FindAllStringSubmatch(recorded, -1)
+		if want := strings.Count(recorded, "\n-> "); len(exchanges) != want {
+			t.Fatalf("read %d of %d exchanges", len(exchanges), want)
 		}
-		if caller.Header.Get("Accept") == "" {
-			caller.Header.Set("Accept", "*/*")
-		}
-		var body any
-		if x[4] != "" {
-			body = []byte(x[4])
-		}
-		status, _ := strconv.Atoi(x[5])
-		got := caller.Do(x[1], own(x[2]), body).Want(status)
-		if id := uuid.FindString(x[7]); id != "" && ids[id] == "" {
-			ids[id] = uuid.FindString(got.Body)
-		}
-		bare := strings.Contains(x[6], "text/plain")
-		for _, h := range pair.FindAllStringSubmatch(x[6], -1) {
-			if h[1] != "Content-Length" && (!bare || h[1] == "WWW-Authenticate") && got.Header.Get(h[1]) != own(h[2]) {
-				t.Errorf("%s %s: %s is %q, want %q", x[1], x[2], h[1], got.Header.Get(h[1]), own(h[2]))
+		for _, x := range exchanges {
+			caller := c.With()
+			for _, h := range pair.FindAllStringSubmatch(x[3], -1) {
+				caller.Header.Set(h[1], h[2])
+			}
+			if caller.Header.Get("Accept") == "" {
+				caller.Header.Set("Accept", "*/*")
+			}
+			var body any
+			if x[4] != "" {
+				body = []byte(x[4])
+			}
+			status, _ := strconv.Atoi(x[5])
+			got := caller.Do(x[1], own(x[2]), body).Want(status)
+			if id := uuid.FindString(x[7]); id != "" && ids[id] == "" {
+				ids[id] = uuid.FindString(got.Body)
+			}
+			bare := strings.Contains(x[6], "text/plain")
+			for _, h := range pair.FindAllStringSubmatch(x[6], -1) {
+				if h[1] != "Content-Length" && (!bare || h[1] == "WWW-Authenticate") && got.Header.Get(h[1]) != own(h[2]) {
+					t.Errorf("%s %s: %s is %q, want %q", x[1], x[2], h[1], got.Header.Get(h[1]), own(h[2]))
+				}
+			}
+			if got, want := varying.ReplaceAllString(got.Body, "${1}N"), varying.ReplaceAllString(own(x[7]), "${1}N"); got != want && !bare {
+				t.Errorf("%s %s %s:\n got %s\nwant %s", x[1], x[2], x[3], got, want)
 			}
 		}
-		if got, want := varying.ReplaceAllString(got.Body, "${1}N"), varying.ReplaceAllString(own(x[7]), "${1}N"); got != want && !bare {
-			t.Errorf("%s %s %s:\n got %s\nwant %s", x[1], x[2], x[3], got, want)
-		}
-	}
+	})
 }
 
 func create(t *testing.T, c *zk.Client, path, data string, acl []zk.ACL) {

@@ -15,10 +15,10 @@ import (
 	"paddock/zk"
 )
 
-const (
-	maxDeleted  = 100_000 // znodes in one call, whose paths the console must hold
-	deleteBatch = 1000    // znodes in one transaction
-)
+const deleteBatch = 1000 // znodes in one transaction
+
+// maxDeleted limits the znodes of one call, whose paths the console must hold. Only tests change it.
+var maxDeleted = 100_000
 
 func kindOfDelete(c *api.Call) api.Kind {
 	if c.Query("recursive") == "true" {

@@ -9,12 +9,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/observe/usage"
 	"paddock/internal/ops/space"
 	"paddock/internal/ops/top"
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"
@@ -33,73 +35,81 @@ func members(c *consoletest.Client) []member {
 }
 
 func TestEnsemble(t *testing.T) {
-	t.Parallel()
-	e := startEnsemble(t)
-	old := e.Leader()
-	c, writer := consoletest.For(t, e.Addr(old), ""), connect(t, e.Addr(old))
-	create(t, writer, "/a", "", zk.OpenACL)
-	var all []member
-	testutil.Await(t, "rates", func() bool {
-		_, err := writer.Set(t.Context(), "/a", nil, -1)
-		must(t, err)
-		all = members(c)
-		return all[0].Requests > 0 && all[0].FlushMs.Known() && all[0].LatencyMs > 0
+	testnet.Bubble(t, func(t *testing.T) {
+		e := startEnsemble(t)
+		old := e.Leader()
+		c, writer := consoletest.For(t, e.Addr(old), ""), servertest.Connect(t, e.Addr(old))
+		create(t, writer, "/a", "", zk.OpenACL)
+		var all []member
+		testutil.Await(t, "rates", func() bool {
+			time.Sleep(time.Second) // the console keeps its figures for a while
+			_, err := writer.Set(t.Context(), "/a", nil, -1)
+			must(t, err)
+			all = members(c)
+			return all[0].Requests > 0 && all[0].FlushMs.Known() && all[0].LatencyMs > 0
+		})
+		if m := all[0]; len(all) != 3 || m.ID != fmt.Sprint(old) || m.Mode != "leader" || m.Connections != 1 || !strings.Contains(m.Version, "paddock") ||
+			all[1].Mode != "follower" || !all[1].Lag.Known() {
+			t.Errorf("%+v", all)
+		}
+
+		readOnly := consoletest.Start(t, console.Options{ReadOnly: true, Ensembles: []*api.Ensemble{consoletest.Ensemble(t, "e", e.Addr())}})
+		readOnly.Do("POST", "/api/v1/handover", nil).Want(http.StatusForbidden, "ReadOnly")
+		c.Do("POST", "/api/v1/handover", nil).Want(http.StatusOK, "handed over")
+		if e.Leader() == old || members(c)[0].Mode == "leader" {
+			t.Errorf("server %d still leads", old)
+		}
+
+		e.Stop(old)
+		testutil.Await(t, "a member that is down", func() bool {
+			time.Sleep(time.Second)
+			return members(c)[0].State == "down"
+		})
+		c.Get("/api/v1/doctor").Want(http.StatusOK, `"level":"error"`, `"state":"down"`)
 	})
-	if m := all[0]; len(all) != 3 || m.ID != fmt.Sprint(old) || m.Mode != "leader" || m.Connections != 1 || !strings.Contains(m.Version, "paddock") ||
-		all[1].Mode != "follower" || !all[1].Lag.Known() {
-		t.Errorf("%+v", all)
-	}
-
-	readOnly := consoletest.Start(t, console.Options{ReadOnly: true, Ensembles: []*api.Ensemble{consoletest.Ensemble(t, "e", e.Addr())}})
-	readOnly.Do("POST", "/api/v1/handover", nil).Want(http.StatusForbidden, "ReadOnly")
-	c.Do("POST", "/api/v1/handover", nil).Want(http.StatusOK, "handed over")
-	if e.Leader() == old || members(c)[0].Mode == "leader" {
-		t.Errorf("server %d still leads", old)
-	}
-
-	e.Stop(old)
-	testutil.Await(t, "a member that is down", func() bool { return members(c)[0].State == "down" })
-	c.Get("/api/v1/doctor").Want(http.StatusOK, `"level":"error"`, `"state":"down"`)
 }
 
 func TestFiguresSayWhatToSwitchOn(t *testing.T) {
-	t.Parallel()
-	e := servertest.NewEnsemble(t, "pp", options(keys{"4lw.commands.whitelist": "srvr"}))
-	e.Start()
-	e.Leader()
-	c := consoletest.For(t, e.Addr(), "")
-	c.Get("/api/v1/ensemble").Want(http.StatusOK, "add conf to 4lw", "add mntr to 4lw", `"mode":"leader"`, `"flush_ms":null`)
-	c.Get("/api/v1/load").Want(http.StatusOK, "add tops to 4lw")
-	c.Get("/api/v1/doctor").Want(http.StatusOK, "4lw.commands.whitelist")
-	c.Do("POST", "/api/v1/handover", nil).Want(http.StatusConflict, "4lw.commands.whitelist=*,hand")
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "pp", options(keys{"4lw.commands.whitelist": "srvr"}))
+		e.Start()
+		e.Leader()
+		c := consoletest.For(t, e.Addr(), "")
+		c.Get("/api/v1/ensemble").Want(http.StatusOK, "add conf to 4lw", "add mntr to 4lw", `"mode":"leader"`, `"flush_ms":null`)
+		c.Get("/api/v1/load").Want(http.StatusOK, "add tops to 4lw")
+		c.Get("/api/v1/doctor").Want(http.StatusOK, "4lw.commands.whitelist")
+		c.Do("POST", "/api/v1/handover", nil).Want(http.StatusConflict, "4lw.commands.whitelist=*,hand")
+	})
 }
 
 func TestLoadAndSpaceInAChroot(t *testing.T) {
-	t.Parallel()
-	s := servertest.Start(t, options(nil))
-	writer := connect(t, s.Addr())
-	for _, path := range []string{"/app", "/app/hot", "/app/hot/deep", "/apple"} {
-		create(t, writer, path, "12345", zk.OpenACL)
-	}
-	c := consoletest.For(t, s.Addr()+"/app", "")
-	var frame top.Frame
-	testutil.Await(t, "a busy path", func() bool {
-		writer.Get(t.Context(), "/app/hot")
-		writer.Get(t.Context(), "/apple")
-		c.Get("/api/v1/load?sort=bytes&rows=5").Into(&frame)
-		return slices.ContainsFunc(frame.Paths, func(r usage.Row) bool { return r.Name == "/hot" && r.Requests > 0 })
-	})
-	if len(frame.Paths) != 1 || len(frame.Clients) == 0 || len(frame.Operations) == 0 {
-		t.Errorf("%+v", frame)
-	}
-	c.Get("/api/v1/load?sort=size").Want(http.StatusBadRequest)
-	c.Do("POST", "/api/v1/handover", nil).Want(http.StatusConflict, "NoHandOver")
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options(nil))
+		writer := servertest.Connect(t, s.Addr())
+		for _, path := range []string{"/app", "/app/hot", "/app/hot/deep", "/apple"} {
+			create(t, writer, path, "12345", zk.OpenACL)
+		}
+		c := consoletest.For(t, s.Addr()+"/app", "")
+		var frame top.Frame
+		testutil.Await(t, "a busy path", func() bool {
+			time.Sleep(time.Second)
+			writer.Get(t.Context(), "/app/hot")
+			writer.Get(t.Context(), "/apple")
+			c.Get("/api/v1/load?sort=bytes&rows=5").Into(&frame)
+			return slices.ContainsFunc(frame.Paths, func(r usage.Row) bool { return r.Name == "/hot" && r.Requests > 0 })
+		})
+		if len(frame.Paths) != 1 || len(frame.Clients) == 0 || len(frame.Operations) == 0 {
+			t.Errorf("%+v", frame)
+		}
+		c.Get("/api/v1/load?sort=size").Want(http.StatusBadRequest)
+		c.Do("POST", "/api/v1/handover", nil).Want(http.StatusConflict, "NoHandOver")
 
-	lines := strings.Split(strings.TrimSpace(c.Get("/api/v1/space?path=/&depth=1").Want(http.StatusOK, `"done":true`).Body), "\n")
-	var last struct{ Area space.Area }
-	must(t, json.Unmarshal([]byte(lines[len(lines)-1]), &last))
-	if got := fmt.Sprint(last.Area); got != "{{/ 15 3} [{{/hot 10 2} [] 0}] 0}" {
-		t.Errorf("the map is %s", got)
-	}
-	c.Get("/api/v1/space?path=/apple").Want(http.StatusNotFound)
+		lines := strings.Split(strings.TrimSpace(c.Get("/api/v1/space?path=/&depth=1").Want(http.StatusOK, `"done":true`).Body), "\n")
+		var last struct{ Area space.Area }
+		must(t, json.Unmarshal([]byte(lines[len(lines)-1]), &last))
+		if got := fmt.Sprint(last.Area); got != "{{/ 15 3} [{{/hot 10 2} [] 0}] 0}" {
+			t.Errorf("the map is %s", got)
+		}
+		c.Get("/api/v1/space?path=/apple").Want(http.StatusNotFound)
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/internal/web/adminhttp"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"
@@ -33,20 +34,12 @@ func options(more keys) servertest.Options {
 
 // startEnsemble starts three members, whose lines have their client addresses.
 func startEnsemble(t *testing.T) *servertest.Ensemble {
-	e := servertest.NewEnsemble(t, "ppp", options(nil))
+	e := servertest.NewEnsemble(t, "ppp", options(keys{"flushDelay": "1"})) // without a delay, a write takes no virtual time
 	for i, s := range e.Servers {
 		e.Members[i] += ";" + s.Addr()
 	}
 	e.Start()
 	return e
-}
-
-func connect(t *testing.T, addr string) *zk.Client {
-	t.Helper()
-	c, err := zk.Connect(t.Context(), addr)
-	must(t, err)
-	t.Cleanup(func() { c.Close() })
-	return c
 }
 
 func create(t *testing.T, c *zk.Client, path, data string, acl []zk.ACL) {
@@ -60,7 +53,7 @@ func withAdmin(t *testing.T, s *servertest.Server, opt console.Options) *console
 	t.Helper()
 	cfg, err := config.Load(config.Source{File: s.ConfigFile()})
 	must(t, err)
-	admin, err := adminhttp.Start(s.Local(), cfg, slog.New(slog.NewTextHandler(&s.Log, nil)), new(slog.LevelVar))
+	admin, err := adminhttp.StartOn(testnet.ListenFunc(t), s.Local(), cfg, slog.New(slog.NewTextHandler(&s.Log, nil)), new(slog.LevelVar))
 	must(t, err)
 	t.Cleanup(admin.Close)
 	e := consoletest.Ensemble(t, "default", s.Addr())

@@ -13,6 +13,7 @@ import (
 
 	"paddock/internal/ops/words"
 	"paddock/internal/test/consoletest"
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 	"paddock/zktest"
 )
@@ -24,28 +25,26 @@ type site struct {
 
 // ownSite has a server that the test may stop.
 func ownSite(t *testing.T, withFiles bool) *site {
-	t.Parallel()
 	return &site{consoletest.NewSite(t, withFiles, zktest.WithSetting("4lw.commands.whitelist", "*")), t}
 }
 
 func newSite(t *testing.T, withFiles bool) *site {
-	s := consoletest.AnySite(t, withFiles)
-	if s.Server != nil { // on a shared server, other tests' writes would move the zxids
-		t.Parallel()
-	}
-	return &site{s, t}
+	return &site{consoletest.AnySite(t, withFiles), t}
 }
 
-// bothWays runs a test with and without --from.
-func bothWays(t *testing.T, start func(*testing.T, bool) *site, test func(t *testing.T, s *site, withFiles bool)) {
-	t.Run("from the server", func(t *testing.T) { test(t, start(t, false), false) })
-	t.Run("from the logs", func(t *testing.T) { test(t, start(t, true), true) })
+// bothWays runs a test with and without --from. within is testnet.Bubble or consoletest.OnAnyServer.
+func bothWays(t *testing.T, within func(*testing.T, func(*testing.T)), test func(t *testing.T, withFiles bool)) {
+	for name, withFiles := range map[string]bool{"from the server": false, "from the logs": true} {
+		t.Run(name, func(t *testing.T) {
+			within(t, func(t *testing.T) { test(t, withFiles) })
+		})
+	}
 }
 
 func (s *site) awaitWatches(n float64) {
 	s.t.Helper()
 	testutil.Await(s.t, "the number of watches", func() bool {
-		text, err := words.Client{Timeout: testutil.Patience}.Ask(s.t.Context(), s.Servers, "mntr")
+		text, err := words.Client{Timeout: testutil.Patience, Dial: testnet.NetDial(s.t)}.Ask(s.t.Context(), s.Servers, "mntr")
 		return err == nil && words.Metrics(text)["watch_count"] == 2*n // a persistent watch counts for data and for children
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paddock/internal/test/consoletest"
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 	"paddock/zk"
 	"paddock/zktest"
@@ -19,7 +20,8 @@ import (
 const lastID, auth = "Last-Event-ID", "X-ZooKeeper-Auth"
 
 func TestStateThenChanges(t *testing.T) {
-	bothWays(t, newSite, func(t *testing.T, s *site, withFiles bool) {
+	bothWays(t, consoletest.OnAnyServer, func(t *testing.T, withFiles bool) {
+		s := newSite(t, withFiles)
 		s.Create("/a", "1")
 		s.Create("/a/b", "\xff")
 		all, one, none := s.watch("/a?recursive=true"), s.watch("/a"), s.watch("/a/c")
@@ -42,82 +44,91 @@ func TestStateThenChanges(t *testing.T) {
 }
 
 func TestReturnWithoutHistory(t *testing.T) {
-	s := newSite(t, false)
-	s.Create("/a", "1")
-	id := s.watch("/a").want("state /a 1", "synced").id
-	s.Set("/a", "2")
-	for _, id := range []string{id, "0x1", "odd"} {
-		r := s.watch("/a", lastID, id)
-		if e := r.want("reset"); !strings.Contains(e.Message, "--from") {
-			t.Errorf("the reason is %q", e.Message)
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t, false)
+		s.Create("/a", "1")
+		id := s.watch("/a").want("state /a 1", "synced").id
+		s.Set("/a", "2")
+		for _, id := range []string{id, "0x1", "odd"} {
+			r := s.watch("/a", lastID, id)
+			if e := r.want("reset"); !strings.Contains(e.Message, "--from") {
+				t.Errorf("the reason is %q", e.Message)
+			}
+			r.want("state /a 2", "synced")
 		}
-		r.want("state /a 2", "synced")
-	}
+	})
 }
 
 func TestReturnGetsEveryChangeOnce(t *testing.T) {
-	s := newSite(t, true)
-	s.Create("/a", "")
-	r := s.watch("/a?recursive=true")
-	r.want("state /a", "synced")
-	const rounds = 60
-	go func() {
-		for i := range rounds {
-			value := fmt.Append(nil, i)
-			s.ZK.Multi(t.Context(), zk.CreateOp("/a/b", value, zk.OpenACL, 0), zk.SetOp("/a", value, -1), zk.DeleteOp("/a/b", -1))
-			s.ZK.Set(t.Context(), "/zookeeper/none", nil, -1)
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t, true)
+		s.Create("/a", "")
+		r := s.watch("/a?recursive=true")
+		r.want("state /a", "synced")
+		const rounds = 60
+		go func() {
+			for i := range rounds {
+				value := fmt.Append(nil, i)
+				s.ZK.Multi(t.Context(), zk.CreateOp("/a/b", value, zk.OpenACL, 0), zk.SetOp("/a", value, -1), zk.DeleteOp("/a/b", -1))
+				s.ZK.Set(t.Context(), "/zookeeper/none", nil, -1)
+			}
+		}()
+		for n := range 3 * rounds {
+			r.want([]string{fmt.Sprint("create /a/b ", n/3), fmt.Sprint("set /a ", n/3), "delete /a/b"}[n%3])
+			if n%7 == 0 { // also inside a transaction
+				r.Close()
+				r = s.watch("/a?recursive=true", lastID, r.last.id)
+			}
 		}
-	}()
-	for n := range 3 * rounds {
-		r.want([]string{fmt.Sprint("create /a/b ", n/3), fmt.Sprint("set /a ", n/3), "delete /a/b"}[n%3])
-		if n%7 == 0 { // also inside a transaction
-			r.Close()
-			r = s.watch("/a?recursive=true", lastID, r.last.id)
-		}
-	}
-	s.Set("/a", "end")
-	r.want("set /a end")
+		s.Set("/a", "end")
+		r.want("set /a end")
+	})
 }
 
 func TestHistoryDoesNotReach(t *testing.T) {
-	s := ownSite(t, true)
-	s.Create("/a", "1")
-	r := s.watch("/a")
-	inState, id := r.want("state /a 1").id, r.want("synced").id
-	r.Close()
-	s.Set("/a", "2")
-	old, _ := filepath.Glob(filepath.Join(s.Dir, "version-2", "log.*"))
-	s.Server.Restart()
-	testutil.Await(t, "a new connection", func() bool {
-		_, err := s.ZK.Set(t.Context(), "/a", []byte("3"), zk.AnyVersion)
-		return err == nil
+	testnet.Bubble(t, func(t *testing.T) {
+		s := ownSite(t, true)
+		s.Create("/a", "1")
+		r := s.watch("/a")
+		inState, id := r.want("state /a 1").id, r.want("synced").id
+		r.Close()
+		s.Set("/a", "2")
+		old, _ := filepath.Glob(filepath.Join(s.Dir, "version-2", "log.*"))
+		s.Server.Restart()
+		testutil.Await(t, "a new connection", func() bool {
+			_, err := s.ZK.Set(t.Context(), "/a", []byte("3"), zk.AnyVersion)
+			return err == nil
+		})
+		s.watch("/a", lastID, id).want("set /a 2", "set /a 3")
+		for _, path := range old {
+			s.Must(nil, os.Remove(path))
+		}
+		for _, id := range []string{id, inState, "0xffffff", "0x1.x"} {
+			s.watch("/a", lastID, id).want("reset", "state /a 3", "synced")
+		}
 	})
-	s.watch("/a", lastID, id).want("set /a 2", "set /a 3")
-	for _, path := range old {
-		s.Must(nil, os.Remove(path))
-	}
-	for _, id := range []string{id, inState, "0xffffff", "0x1.x"} {
-		s.watch("/a", lastID, id).want("reset", "state /a 3", "synced")
-	}
 }
 
 func TestFilesOfAnotherServer(t *testing.T) {
-	s, other := ownSite(t, false), zktest.Start(t, zktest.WithTempDir())
-	c := other.Connect()
-	for range 10 {
-		s.Must(c.Set(t.Context(), "/", []byte("foreign"), zk.AnyVersion))
-	}
-	s.Client = consoletest.For(t, s.Servers, other.DataDir())
-	r := s.watch("/")
-	if r.want("state /", "synced").Resumable {
-		t.Error("the stream trusts the files")
-	}
-	s.Set("/", "own")
-	r.want("set / own")
+	testnet.Bubble(t, func(t *testing.T) {
+		s, other := ownSite(t, false), zktest.Start(t, zktest.WithTempDir())
+		c := other.Connect()
+		for range 10 {
+			s.Must(c.Set(t.Context(), "/", []byte("foreign"), zk.AnyVersion))
+		}
+		s.Client = consoletest.For(t, s.Servers, other.DataDir())
+		r := s.watch("/")
+		if r.want("state /", "synced").Resumable {
+			t.Error("the stream trusts the files")
+		}
+		s.Set("/", "own")
+		r.want("set / own")
+	})
 }
 
 func TestEachSessionSeesItsOwn(t *testing.T) {
-	bothWays(t, newSite, func(t *testing.T, s *site, withFiles bool) {
+	bothWays(t, consoletest.OnAnyServer, func(t *testing.T, withFiles bool) {
+		s := newSite(t, withFiles)
 		s.Create("/a", "")
 		s.Create("/a/later", "")
 		s.Must(s.ZK.Create(t.Context(), "/a/ann", []byte("secret"), zk.CreatorAllACL, 0))
@@ -145,24 +156,27 @@ func TestEachSessionSeesItsOwn(t *testing.T) {
 
 // Anyone can make up an old id, so a return must show no more than History does.
 func TestReturnShowsNoMoreThanHistory(t *testing.T) {
-	s := newSite(t, true)
-	s.Create("/a", "")
-	id := s.watch("/a?recursive=true").want("state /a", "synced").id
-	s.Create("/a/gone", "secret")
-	s.SetACL("/a/gone", zk.CreatorAllACL)
-	s.Must(nil, s.ZK.Delete(t.Context(), "/a/gone", zk.AnyVersion))
-	s.Must(s.ZK.Create(t.Context(), "/a/then", nil, zk.CreatorAllACL, 0))
-	s.Create("/a/then/secret", "")
-	s.SetACL("/a/then", zk.OpenACL)
-	s.Create("/a/now", "")
-	s.Create("/a/now/secret", "")
-	s.SetACL("/a/now", zk.CreatorAllACL)
-	s.Set("/a", "end")
-	s.watch("/a?recursive=true", lastID, id).want("setAcl /a/then", "set /a end")
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t, true)
+		s.Create("/a", "")
+		id := s.watch("/a?recursive=true").want("state /a", "synced").id
+		s.Create("/a/gone", "secret")
+		s.SetACL("/a/gone", zk.CreatorAllACL)
+		s.Must(nil, s.ZK.Delete(t.Context(), "/a/gone", zk.AnyVersion))
+		s.Must(s.ZK.Create(t.Context(), "/a/then", nil, zk.CreatorAllACL, 0))
+		s.Create("/a/then/secret", "")
+		s.SetACL("/a/then", zk.OpenACL)
+		s.Create("/a/now", "")
+		s.Create("/a/now/secret", "")
+		s.SetACL("/a/now", zk.CreatorAllACL)
+		s.Set("/a", "end")
+		s.watch("/a?recursive=true", lastID, id).want("setAcl /a/then", "set /a end")
+	})
 }
 
 func TestStreamsShareAWatch(t *testing.T) {
-	bothWays(t, ownSite, func(t *testing.T, s *site, _ bool) {
+	bothWays(t, testnet.Bubble, func(t *testing.T, withFiles bool) {
+		s := ownSite(t, withFiles)
 		s.Create("/a", "1")
 		var all []*reader
 		for range 100 {
@@ -180,12 +194,16 @@ func TestStreamsShareAWatch(t *testing.T) {
 }
 
 func TestSlowReaderCostsOnlyItself(t *testing.T) {
-	bothWays(t, newSite, func(t *testing.T, s *site, withFiles bool) {
+	bothWays(t, consoletest.OnAnyServer, func(t *testing.T, withFiles bool) {
+		s := newSite(t, withFiles)
 		s.Create("/a", "")
 		slow, quick := s.watch("/a"), s.watch("/a")
 		slow.want("state /a", "synced")
 		quick.want("state /a", "synced")
-		const rounds = 50 // more than the sockets and the backlog hold
+		rounds := 14 // more than the backlog and a connection in memory hold
+		if s.Server == nil {
+			rounds = 50 // sockets hold much more
+		}
 		value := func(i int) string { return fmt.Sprint(i, strings.Repeat("x", 500_000)) }
 		for i := range rounds {
 			s.Set("/a", value(i))
@@ -204,57 +222,62 @@ func TestSlowReaderCostsOnlyItself(t *testing.T) {
 }
 
 func TestLostConnection(t *testing.T) {
-	s := ownSite(t, false)
-	s.Create("/a", "1")
-	r := s.watch("/a")
-	r.want("state /a 1", "synced")
-	s.Server.Restart()
-	r.want("reset", "state /a 1", "synced")
+	testnet.Bubble(t, func(t *testing.T) {
+		s := ownSite(t, false)
+		s.Create("/a", "1")
+		r := s.watch("/a")
+		r.want("state /a 1", "synced")
+		s.Server.Restart()
+		r.want("reset", "state /a 1", "synced")
+	})
 }
 
 func TestNewLeader(t *testing.T) {
-	t.Parallel()
-	cluster := zktest.Ensemble(t, 3, zktest.WithTempDir())
-	s := &site{consoletest.SiteOf(t, cluster.Addr(), cluster.Followers()[0].DataDir(), true), t}
-	s.Create("/a", "1")
-	r := s.watch("/a")
-	r.want("state /a 1", "synced")
-	s.Set("/a", "2")
-	id := r.want("set /a 2").id
-	cluster.Leader().Kill()
-	testutil.Await(t, "a write", func() bool {
-		_, err := s.ZK.Set(t.Context(), "/a", []byte("3"), 1)
-		_, stat, _ := s.ZK.Get(t.Context(), "/a")
-		return err == nil || stat.Version == 2
+	testnet.Bubble(t, func(t *testing.T) {
+		cluster := zktest.Ensemble(t, 3, zktest.WithTempDir())
+		s := &site{consoletest.SiteOf(t, cluster.Addr(), cluster.Followers()[0].DataDir(), true), t}
+		s.Create("/a", "1")
+		r := s.watch("/a")
+		r.want("state /a 1", "synced")
+		s.Set("/a", "2")
+		id := r.want("set /a 2").id
+		cluster.Leader().Kill()
+		testutil.Await(t, "a write", func() bool {
+			_, err := s.ZK.Set(t.Context(), "/a", []byte("3"), 1)
+			_, stat, _ := s.ZK.Get(t.Context(), "/a")
+			return err == nil || stat.Version == 2
+		})
+		r.want("set /a 3")
+		s.watch("/a", lastID, id).want("set /a 3")
 	})
-	r.want("set /a 3")
-	s.watch("/a", lastID, id).want("set /a 3")
 }
 
 func TestScreen(t *testing.T) {
-	s := ownSite(t, false)
-	s.Create("/a", "")
-	s.Create("/off", "")
-	s.Must(s.ZK.Create(t.Context(), "/ann", nil, zk.CreatorAllACL, 0))
-	r := s.read(s.Open("POST", "/watch/v1", map[string]any{"paths": []string{"/a", "/ann", "/new", "/a"}}))
-	r.want("ready")
-	s.awaitWatches(3)
-	s.Set("/off", "x")
-	s.Set("/ann", "x")
-	s.Create("/a/b", "")
-	if e := r.want("changed /a"); !e.Children || e.Data != false {
-		t.Errorf("got %+v, want only children", e)
-	}
-	s.Create("/new", "")
-	if e := r.want("changed /new"); e.Children || e.Data != true {
-		t.Errorf("got %+v, want only data", e)
-	}
-	s.Server.Stop()
-	r.want("disconnected")
-	s.Server.Restart()
-	r.want("ready")
-	r.Close()
-	s.awaitWatches(0)
-	s.Do("POST", "/watch/v1", map[string]any{"paths": []string{"/a", "b"}}).Want(http.StatusBadRequest)
-	s.awaitWatches(0)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := ownSite(t, false)
+		s.Create("/a", "")
+		s.Create("/off", "")
+		s.Must(s.ZK.Create(t.Context(), "/ann", nil, zk.CreatorAllACL, 0))
+		r := s.read(s.Open("POST", "/watch/v1", map[string]any{"paths": []string{"/a", "/ann", "/new", "/a"}}))
+		r.want("ready")
+		s.awaitWatches(3)
+		s.Set("/off", "x")
+		s.Set("/ann", "x")
+		s.Create("/a/b", "")
+		if e := r.want("changed /a"); !e.Children || e.Data != false {
+			t.Errorf("got %+v, want only children", e)
+		}
+		s.Create("/new", "")
+		if e := r.want("changed /new"); e.Children || e.Data != true {
+			t.Errorf("got %+v, want only data", e)
+		}
+		s.Server.Stop()
+		r.want("disconnected")
+		s.Server.Restart()
+		r.want("ready")
+		r.Close()
+		s.awaitWatches(0)
+		s.Do("POST", "/watch/v1", map[string]any{"paths": []string{"/a", "b"}}).Want(http.StatusBadRequest)
+		s.awaitWatches(0)
+	})
 }
