@@ -13,6 +13,7 @@ import (
 	"paddock/internal/config/seclibs"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 )
 
 func TestStoresOfAMember(t *testing.T) {
@@ -60,10 +61,11 @@ func TestStoresOfAMember(t *testing.T) {
 }
 
 func TestAuthorityOfARunningServer(t *testing.T) {
-	t.Parallel()
-	opt := options("client.portUnification=true")
-	clients := certtest.NewCA(t, certtest.Expires(time.Now().Add(9*day+time.Hour)))
-	maps.Copy(opt.Settings, clients.PairKeys("ssl.", certtest.NewCA(t).Issue("server")))
-	opt.Hooks.Security = seclibs.Libraries{}
-	newClinic(t).finds(servertest.Start(t, opt).Addr(), "warning certificates .*an authority .* in use on the client port.* 9 days")
+	testnet.Bubble(t, func(t *testing.T) {
+		opt := options("client.portUnification=true")
+		clients := certtest.NewCA(t, certtest.Expires(time.Now().Add(9*day+time.Hour)))
+		maps.Copy(opt.Settings, clients.PairKeys("ssl.", certtest.NewCA(t).Issue("server")))
+		opt.Hooks.Security = seclibs.Libraries{}
+		newClinic(t).finds(servertest.Start(t, opt).Addr(), "warning certificates .*an authority .* in use on the client port.* 9 days")
+	})
 }

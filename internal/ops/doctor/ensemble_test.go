@@ -4,7 +4,6 @@ package doctor
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 )
 
 const (
@@ -54,136 +54,143 @@ func TestConfiguration(t *testing.T) {
 }
 
 func TestHealthyEnsembleAndLostPeer(t *testing.T) {
-	t.Parallel()
-	e := servertest.NewEnsemble(t, "pppo", options("snapCount=50"))
-	for i, s := range e.Servers {
-		e.Members[i] += ";" + s.Addr()
-	}
-	e.Start()
-	leader := e.Leader()
-	c := newClinic(t)
-	c.finds(files(e))
-	create(t, connect(t, e.Addr(leader)), 140, "/n", 10, 0)
-	for _, s := range e.Servers {
-		must(t, connect(t, s.Addr()).Sync(t.Context(), "/"))
-	}
-	has(t, c.finds(files(e)+","+e.Addr()), `^(examined .*\n){4}(history of .*\n){4}0 errors, 0 warnings\n$`)
-	has(t, c.finds(e.Addr(4)), `^(examined .*\n){4}(history of .*\n){4}not checked \[config, ports, logs\] .*\n0 errors`)
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "pppo", options("snapCount=50"))
+		for i, s := range e.Servers {
+			e.Members[i] += ";" + s.Addr()
+		}
+		e.Start()
+		leader := e.Leader()
+		c := newClinic(t)
+		c.finds(files(e))
+		create(t, connect(t, e.Addr(leader)), 140, "/n", 10, 0)
+		for _, s := range e.Servers {
+			must(t, connect(t, s.Addr()).Sync(t.Context(), "/"))
+		}
+		has(t, c.finds(files(e)+","+e.Addr()), `^(examined .*\n){4}(history of .*\n){4}0 errors, 0 warnings\n$`)
+		has(t, c.finds(e.Addr(4)), `^(examined .*\n){4}(history of .*\n){4}not checked \[config, ports, logs\] .*\n0 errors`)
 
-	lost := leader%3 + 1
-	e.Stop(lost)
-	servertest.Await(t, "the leader's notice", func() bool { return e.Server(leader).Local().Health().SyncedFollowers == 1 })
-	const short = "error peers .* only 2 of the 3 voters"
-	c.finds(e.Server(leader).ConfigFile(), fmt.Sprintf("error peers .* election port of server.%d is unreachable", lost), short)
-	has(t, c.finds(e.Addr(4), short), fmt.Sprintf("nothing is known of server.%d:", lost))
+		lost := leader%3 + 1
+		e.Stop(lost)
+		servertest.Await(t, "the leader's notice", func() bool { return e.Server(leader).Local().Health().SyncedFollowers == 1 })
+		const short = "error peers .* only 2 of the 3 voters"
+		c.finds(e.Server(leader).ConfigFile(), fmt.Sprintf("error peers .* election port of server.%d is unreachable", lost), short)
+		has(t, c.finds(e.Addr(4), short), fmt.Sprintf("nothing is known of server.%d:", lost))
 
-	ln, err := net.Listen("tcp", "127.0.0.1:"+strings.Split(e.Members[lost-1], ":")[1])
-	must(t, err)
-	defer ln.Close()
-	c.finds(e.Server(lost).ConfigFile(), "error ports .* a process listens on the quorum port", short, "error server .* does not answer")
+		ln, err := testnet.Listen(t, "127.0.0.1:"+strings.Split(e.Members[lost-1], ":")[1])
+		must(t, err)
+		defer ln.Close()
+		c.finds(e.Server(lost).ConfigFile(), "error ports .* a process listens on the quorum port", short, "error server .* does not answer")
+	})
 }
 
 func TestLeaderThatServesNoClients(t *testing.T) {
-	t.Parallel()
-	for _, words := range []string{"", apachesWords} {
-		e := servertest.NewEnsemble(t, "ppp", options("leaderServes=no", words))
-		e.Start()
-		e.Leader()
-		newClinic(t).finds(files(e))
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		for _, words := range []string{"", apachesWords} {
+			e := servertest.NewEnsemble(t, "ppp", options("leaderServes=no", words))
+			e.Start()
+			e.Leader()
+			newClinic(t).finds(files(e))
+		}
+	})
 }
 
 const noLeader = "error server .* not in sync with a leader"
 
 func TestMemberListsThatDiffer(t *testing.T) {
-	t.Parallel()
-	e := servertest.NewEnsemble(t, "ppppp", options())
-	e.Start(1)
-	e.Members, e.Extra = e.Members[:4], "jute.maxbuffer=2000000"
-	e.Start(2)
-	c := newClinic(t, "peers")
-	c.finds(e.Addr(1, 2), "error members "+e.Addr(2)+": .* it has server.5, which this server lacks", noLeader, noLeader,
-		"warning maxbuffer .* 2000000 here and 1048575 on "+e.Addr(1))
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppppp", options())
+		e.Start(1)
+		e.Members, e.Extra = e.Members[:4], "jute.maxbuffer=2000000"
+		e.Start(2)
+		c := newClinic(t, "peers")
+		c.finds(e.Addr(1, 2), "error members "+e.Addr(2)+": .* it has server.5, which this server lacks", noLeader, noLeader,
+			"warning maxbuffer .* 2000000 here and 1048575 on "+e.Addr(1))
 
-	file := e.Server(1).ConfigFile()
-	write(t, file, strings.Replace(read(t, file), e.Members[2], "server.3=127.0.0.1:1:2", 1))
-	c.finds(file, noLeader, "warning members .* the file has other members .* server.3 is 127.0.0.1:1:2")
-	c.finds(e.Addr(1)+","+servertest.Start(t, options()).Addr(), "error members .* runs alone", noLeader)
+		file := e.Server(1).ConfigFile()
+		write(t, file, strings.Replace(read(t, file), e.Members[2], "server.3=127.0.0.1:1:2", 1))
+		c.finds(file, noLeader, "warning members .* the file has other members .* server.3 is 127.0.0.1:1:2")
+		c.finds(e.Addr(1)+","+servertest.Start(t, options()).Addr(), "error members .* runs alone", noLeader)
+	})
 }
 
 func TestWrongIDOfRunningServer(t *testing.T) {
-	t.Parallel()
-	e := servertest.NewEnsemble(t, "ppp", options())
-	e.Members[1] += ";" + e.Addr(2)
-	e.Start(1)
-	// Server 2 takes itself for server 1, on its own ports.
-	e.Members[0], e.Members[1] = "server.2"+e.Members[0][8:], "server.1"+e.Members[1][8:]
-	myid := filepath.Join(e.Server(2).DataDir, "myid")
-	write(t, myid, "1")
-	e.Start(2)
-	c := newClinic(t, "peers", "server", "members")
-	c.finds(e.Addr(1), "error myid .* address of server.2, but the server has the id 1", "error myid .* same id as "+e.Addr(1))
-	write(t, myid, "3")
-	c.finds(e.Server(2).ConfigFile(), "error myid .* myid is 3, but .* runs with the id 1")
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		e.Members[1] += ";" + e.Addr(2)
+		e.Start(1)
+		// Server 2 takes itself for server 1, on its own ports.
+		e.Members[0], e.Members[1] = "server.2"+e.Members[0][8:], "server.1"+e.Members[1][8:]
+		myid := filepath.Join(e.Server(2).DataDir, "myid")
+		write(t, myid, "1")
+		e.Start(2)
+		c := newClinic(t, "peers", "server", "members")
+		c.finds(e.Addr(1), "error myid .* address of server.2, but the server has the id 1", "error myid .* same id as "+e.Addr(1))
+		write(t, myid, "3")
+		c.finds(e.Server(2).ConfigFile(), "error myid .* myid is 3, but .* runs with the id 1")
+	})
 }
 
 func TestEpochAheadOfLeader(t *testing.T) {
-	t.Parallel()
-	for _, words := range []string{"", "4lw.commands.whitelist=srvr"} {
-		e := servertest.NewEnsemble(t, "ppp", options(words))
-		e.Start(1, 2)
-		e.Leader()
-		write(t, filepath.Join(e.Server(3).DataDir, "version-2", storage.AcceptedEpoch), "70")
-		newClinic(t, "peers", "server").finds(e.Addr(1, 2)+","+e.Server(3).ConfigFile(),
-			"error epochs .*zoo3.cfg: it has accepted epoch 70, so it cannot follow")
-		if words == "" {
-			// It must not reach the leader, which would begin a later epoch.
-			e.Members = []string{"server.3" + e.Add('p')[8:], e.Add('p'), e.Add('p')}
-			must(t, os.Remove(e.Server(3).ConfigFile()))
-			e.Start(3)
-			newClinic(t, "peers", "members").finds(e.Addr(1, 2, 3), "error epochs "+e.Addr(3)+": it has accepted epoch 70", noLeader)
+	testnet.Bubble(t, func(t *testing.T) {
+		for _, words := range []string{"", "4lw.commands.whitelist=srvr"} {
+			e := servertest.NewEnsemble(t, "ppp", options(words))
+			e.Start(1, 2)
+			e.Leader()
+			write(t, filepath.Join(e.Server(3).DataDir, "version-2", storage.AcceptedEpoch), "70")
+			newClinic(t, "peers", "server").finds(e.Addr(1, 2)+","+e.Server(3).ConfigFile(),
+				"error epochs .*zoo3.cfg: it has accepted epoch 70, so it cannot follow")
+			if words == "" {
+				// It must not reach the leader, which would begin a later epoch.
+				e.Members = []string{"server.3" + e.Add('p')[8:], e.Add('p'), e.Add('p')}
+				must(t, os.Remove(e.Server(3).ConfigFile()))
+				e.Start(3)
+				newClinic(t, "peers", "members").finds(e.Addr(1, 2, 3), "error epochs "+e.Addr(3)+": it has accepted epoch 70", noLeader)
+			}
 		}
-	}
+	})
 }
 
 func TestTwoLeaders(t *testing.T) {
-	t.Parallel()
-	var addrs []string
-	for range 2 {
-		e := servertest.NewEnsemble(t, "p", options("standaloneEnabled=false", "4lw.commands.whitelist=srvr"))
-		e.Start()
-		addrs = append(addrs, e.Addr(e.Leader()))
-	}
-	newClinic(t).finds(strings.Join(addrs, ","), "error epochs .* it leads at .* while "+addrs[0]+" leads")
+	testnet.Bubble(t, func(t *testing.T) {
+		var addrs []string
+		for range 2 {
+			e := servertest.NewEnsemble(t, "p", options("standaloneEnabled=false", "4lw.commands.whitelist=srvr"))
+			e.Start()
+			addrs = append(addrs, e.Addr(e.Leader()))
+		}
+		newClinic(t).finds(strings.Join(addrs, ","), "error epochs .* it leads at .* while "+addrs[0]+" leads")
+	})
 }
 
 // Server 1 begins with other data than the rest, at the same zxid, and only logs that.
 func TestDigestsThatDiffer(t *testing.T) {
-	t.Parallel()
-	var histories []string
-	for _, prefix := range []string{"/odd", "/even"} {
-		e := servertest.NewEnsemble(t, "p", options("standaloneEnabled=false"))
-		e.Start()
-		create(t, connect(t, e.Addr(e.Leader())), 3, prefix, 1, 0)
-		e.Stop(1)
-		for _, name := range []string{storage.CurrentEpoch, storage.AcceptedEpoch} { // as of an earlier version
-			must(t, os.WriteFile(filepath.Join(e.Server(1).DataDir, "version-2", name), []byte("1"), 0o600))
+	testnet.Bubble(t, func(t *testing.T) {
+		var histories []string
+		for _, prefix := range []string{"/odd", "/even"} {
+			e := servertest.NewEnsemble(t, "p", options("standaloneEnabled=false"))
+			e.Start()
+			create(t, connect(t, e.Addr(e.Leader())), 3, prefix, 1, 0)
+			e.Stop(1)
+			for _, name := range []string{storage.CurrentEpoch, storage.AcceptedEpoch} { // as of an earlier version
+				must(t, os.WriteFile(filepath.Join(e.Server(1).DataDir, "version-2", name), []byte("1"), 0o600))
+			}
+			must(t, os.Remove(filepath.Join(e.Server(1).DataDir, "version-2", storage.LineageFile)))
+			histories = append(histories, filepath.Join(e.Server(1).DataDir, "version-2"))
 		}
-		must(t, os.Remove(filepath.Join(e.Server(1).DataDir, "version-2", storage.LineageFile)))
-		histories = append(histories, filepath.Join(e.Server(1).DataDir, "version-2"))
-	}
-	e := servertest.NewEnsemble(t, "ppp", options("digest.enforce=false"))
-	for i, s := range e.Servers {
-		must(t, os.CopyFS(filepath.Join(s.DataDir, "version-2"), os.DirFS(histories[min(i, 1)])))
-	}
-	offline(t).finds(files(e), "error digests .*zoo1.cfg: its tree differs from that of .*zoo2.cfg .* and .*zoo3.cfg")
+		e := servertest.NewEnsemble(t, "ppp", options("digest.enforce=false"))
+		for i, s := range e.Servers {
+			must(t, os.CopyFS(filepath.Join(s.DataDir, "version-2"), os.DirFS(histories[min(i, 1)])))
+		}
+		offline(t).finds(files(e), "error digests .*zoo1.cfg: its tree differs from that of .*zoo2.cfg .* and .*zoo3.cfg")
 
-	e.Start(2, 3)
-	e.Leader()
-	e.Start(1)
-	e.Leader()
-	create(t, connect(t, e.Addr(1)), 130, "/n", 1, 0)
-	connect(t, e.Addr(2)) // each has then applied those
-	connect(t, e.Addr(3))
-	newClinic(t).finds(e.Addr(), "error digests "+e.Addr(1)+": after .* differed", "error digests "+e.Addr(1)+": its tree differs")
+		e.Start(2, 3)
+		e.Leader()
+		e.Start(1)
+		e.Leader()
+		create(t, connect(t, e.Addr(1)), 130, "/n", 1, 0)
+		connect(t, e.Addr(2)) // each has then applied those
+		connect(t, e.Addr(3))
+		newClinic(t).finds(e.Addr(), "error digests "+e.Addr(1)+": after .* differed", "error digests "+e.Addr(1)+": its tree differs")
+	})
 }

@@ -17,6 +17,7 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 )
 
 const recorded = "../../data/storage/testdata/"
@@ -102,40 +103,42 @@ func TestDamagedFiles(t *testing.T) {
 }
 
 func TestLogOfAnotherServer(t *testing.T) {
-	t.Parallel()
-	var servers []*servertest.Server
-	for _, name := range []string{"/ours", "/theirs"} {
-		s := servertest.New(t, options())
-		for _, run := range []string{"a", "b"} { // log.1 and log.4
-			must(t, s.Start())
-			create(t, connect(t, s.Addr()), 2, name+run, 1, 0)
-			must(t, s.Stop())
+	testnet.Bubble(t, func(t *testing.T) {
+		var servers []*servertest.Server
+		for _, name := range []string{"/ours", "/theirs"} {
+			s := servertest.New(t, options())
+			for _, run := range []string{"a", "b"} { // log.1 and log.4
+				must(t, s.Start())
+				create(t, connect(t, s.Addr()), 2, name+run, 1, 0)
+				must(t, s.Stop())
+			}
+			servers = append(servers, s)
 		}
-		servers = append(servers, s)
-	}
-	write(t, servers[0].DataDir+"/version-2/log.4", read(t, servers[1].DataDir+"/version-2/log.4"))
-	offline(t).finds(servers[0].ConfigFile(), "error digests .* at zxid 0x4: a log or snapshot is foreign")
+		write(t, servers[0].DataDir+"/version-2/log.4", read(t, servers[1].DataDir+"/version-2/log.4"))
+		offline(t).finds(servers[0].ConfigFile(), "error digests .* at zxid 0x4: a log or snapshot is foreign")
+	})
 }
 
 func TestLostLogs(t *testing.T) {
-	t.Parallel()
-	logs := t.TempDir()
-	s := servertest.Start(t, options("dataLogDir="+logs))
-	create(t, connect(t, s.Addr()), 2, "/n", 1, 0)
-	c := newClinic(t)
-	s.Settings["dataLogDir"] = t.TempDir() // like a disk that is mounted over the logs
-	c.finds(s.ConfigFile(), "error logs .* is the disk of dataLogDir mounted")
-	must(t, os.Mkdir(s.Settings["dataLogDir"]+"/version-2", 0o755))
-	c.finds(s.ConfigFile(), "error logs .* the server is at zxid 0x3, but its files end at 0x0")
-	s.DataDir, s.Settings["dataLogDir"] = logs, s.DataDir
-	c.finds(s.ConfigFile(), "error logs .* mixed up")
-	s.Settings["dataLogDir"] = ""
-	c.finds(s.ConfigFile(), "error logs .* no readable snapshot")
-	s.DataDir = t.TempDir()
-	c.finds(s.ConfigFile(), "error logs .* has no snapshot and no log")
-	has(t, offline(t).finds(s.ConfigFile()), `not checked \[logs\] .* has no data: unless the server is new`)
-	s.DataDir = "elsewhere"
-	has(t, newClinic(t, "disk").finds(s.ConfigFile()), `not checked \[logs\] .* dataDir is relative`)
+	testnet.Bubble(t, func(t *testing.T) {
+		logs := t.TempDir()
+		s := servertest.Start(t, options("dataLogDir="+logs))
+		create(t, connect(t, s.Addr()), 2, "/n", 1, 0)
+		c := newClinic(t)
+		s.Settings["dataLogDir"] = t.TempDir() // like a disk that is mounted over the logs
+		c.finds(s.ConfigFile(), "error logs .* is the disk of dataLogDir mounted")
+		must(t, os.Mkdir(s.Settings["dataLogDir"]+"/version-2", 0o755))
+		c.finds(s.ConfigFile(), "error logs .* the server is at zxid 0x3, but its files end at 0x0")
+		s.DataDir, s.Settings["dataLogDir"] = logs, s.DataDir
+		c.finds(s.ConfigFile(), "error logs .* mixed up")
+		s.Settings["dataLogDir"] = ""
+		c.finds(s.ConfigFile(), "error logs .* no readable snapshot")
+		s.DataDir = t.TempDir()
+		c.finds(s.ConfigFile(), "error logs .* has no snapshot and no log")
+		has(t, offline(t).finds(s.ConfigFile()), `not checked \[logs\] .* has no data: unless the server is new`)
+		s.DataDir = "elsewhere"
+		has(t, newClinic(t, "disk").finds(s.ConfigFile()), `not checked \[logs\] .* dataDir is relative`)
+	})
 }
 
 func TestEpochFiles(t *testing.T) {
@@ -218,12 +221,13 @@ func TestOnlyAMinorityIsAdvisedToDropItsData(t *testing.T) {
 }
 
 func TestDiskOfRemoteServer(t *testing.T) {
-	t.Parallel()
-	opt := options()
-	opt.Hooks.FS = disk{vfs.OS, 500 << 20, func() error { time.Sleep(slowFlush + 5*time.Millisecond); return nil }}
-	s := servertest.Start(t, opt)
-	create(t, connect(t, s.Addr()), flushes, "/n", 1, 0)
-	newClinic(t).finds(s.Addr(), "warning disk .* dataDir is nearly full", "warning disk .* dataLogDir is nearly", "warning disk .* slow")
+	testnet.Bubble(t, func(t *testing.T) {
+		opt := options()
+		opt.Hooks.FS = disk{vfs.OS, 500 << 20, func() error { time.Sleep(slowFlush + 5*time.Millisecond); return nil }}
+		s := servertest.Start(t, opt)
+		create(t, connect(t, s.Addr()), flushes, "/n", 1, 0)
+		newClinic(t).finds(s.Addr(), "warning disk .* dataDir is nearly full", "warning disk .* dataLogDir is nearly", "warning disk .* slow")
+	})
 }
 
 func TestInterruptLeavesNothing(t *testing.T) {

@@ -20,6 +20,7 @@ import (
 	"paddock/internal/ops/words"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/zk"
 )
 
@@ -68,7 +69,7 @@ func newClinic(t *testing.T, skip ...string) *clinic {
 			if !strings.HasPrefix(addr, "127.0.0.1:") {
 				return nil, errNoRoute
 			}
-			return new(net.Dialer).DialContext(ctx, network, addr)
+			return testnet.NetDial(t)(ctx, network, addr)
 		},
 		lookup: func(_ context.Context, _, host string) ([]netip.Addr, error) {
 			ip, err := netip.ParseAddr(strings.NewReplacer("zk", "192.0.2.", "debian", "127.0.1.1").Replace(host))
@@ -156,10 +157,7 @@ func files(e *servertest.Ensemble) string {
 
 func connect(t *testing.T, addr string) *zk.Client {
 	t.Helper()
-	c, err := zk.Connect(t.Context(), addr, zk.WithSessionTimeout(servertest.Patience))
-	must(t, err)
-	t.Cleanup(c.Detach)
-	return c
+	return servertest.Connect(t, addr, zk.WithSessionTimeout(servertest.Patience))
 }
 
 func create(t *testing.T, c *zk.Client, n int, prefix string, size int, flags zk.CreateFlags) {

@@ -11,28 +11,30 @@ import (
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/past"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 )
 
 func TestRestoredMemberAmongLiveOnes(t *testing.T) {
-	t.Parallel()
-	e := servertest.NewEnsemble(t, "ppp", options())
-	e.Start(2, 3)
-	create(t, connect(t, e.Addr(e.Leader())), 3, "/n", 1, 0)
-	e.Kill(2)
-	e.Kill(3)
-	dir := e.Server(1).DataDir
-	_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: e.Server(3).DataDir}, past.Moment{}, dir, dir, false)
-	must(t, err)
-	e.Start(1) // writes its zoo.cfg
-	e.Stop(1)
-	text := offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble with .*zoo2.cfg: this server has data restored")
-	has(t, text, `\n\s+To go on with the data of .*zoo2.cfg`)
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		e.Start(2, 3)
+		create(t, connect(t, e.Addr(e.Leader())), 3, "/n", 1, 0)
+		e.Kill(2)
+		e.Kill(3)
+		dir := e.Server(1).DataDir
+		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: e.Server(3).DataDir}, past.Moment{}, dir, dir, false)
+		must(t, err)
+		e.Start(1) // writes its zoo.cfg
+		e.Stop(1)
+		text := offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble with .*zoo2.cfg: this server has data restored")
+		has(t, text, `\n\s+To go on with the data of .*zoo2.cfg`)
 
-	e.Start()
-	e.Server(1).Log.Await(t, "stays out")
-	newClinic(t, "server", "peers").finds(e.Addr(1), "error lineage .*: it stays out of its ensemble: this server has data restored")
+		e.Start()
+		e.Server(1).Log.Await(t, "stays out")
+		newClinic(t, "server", "peers").finds(e.Addr(1), "error lineage .*: it stays out of its ensemble: this server has data restored")
 
-	e.Stop(1)
-	must(t, os.WriteFile(filepath.Join(dir, "version-2", storage.LineageFile), []byte("?"), 0o600))
-	offline(t).finds(e.Server(1).ConfigFile(), "error lineage .*not a lineage")
+		e.Stop(1)
+		must(t, os.WriteFile(filepath.Join(dir, "version-2", storage.LineageFile), []byte("?"), 0o600))
+		offline(t).finds(e.Server(1).ConfigFile(), "error lineage .*not a lineage")
+	})
 }

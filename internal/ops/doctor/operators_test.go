@@ -7,28 +7,31 @@ import (
 	"testing"
 
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 	"paddock/zk"
 )
 
 func TestOpenRootWithoutOperators(t *testing.T) {
-	s := servertest.Start(t, options())
-	client, c := connect(t, s.Addr()), offline(t)
-	finds := func(lines string, want ...string) {
-		t.Helper()
-		file := writeConfig(t, s.DataDir, "")
-		write(t, file, strings.Replace(read(t, file), "admin.operators=", lines, 1))
-		c.finds(file, want...)
-	}
-	finds("")
-	closed := []zk.ACL{{Perms: proto.PermAll, Scheme: "ip", ID: "192.0.2.1"}}
-	_, err := client.Create(t.Context(), "/closed", nil, closed, 0)
-	must(t, err)
-	finds("", "warning config .*the root is open, other znodes are closed, and admin.operators is not set")
-	finds("admin.operators=")
-	finds("admin.operators=ip:192.0.2.1")
-	finds("admin.enableServer=false")
-	_, err = client.SetACL(t.Context(), "/", []zk.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}}, -1)
-	must(t, err)
-	finds("")
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options())
+		client, c := connect(t, s.Addr()), offline(t)
+		finds := func(lines string, want ...string) {
+			t.Helper()
+			file := writeConfig(t, s.DataDir, "")
+			write(t, file, strings.Replace(read(t, file), "admin.operators=", lines, 1))
+			c.finds(file, want...)
+		}
+		finds("")
+		closed := []zk.ACL{{Perms: proto.PermAll, Scheme: "ip", ID: "192.0.2.1"}}
+		_, err := client.Create(t.Context(), "/closed", nil, closed, 0)
+		must(t, err)
+		finds("", "warning config .*the root is open, other znodes are closed, and admin.operators is not set")
+		finds("admin.operators=")
+		finds("admin.operators=ip:192.0.2.1")
+		finds("admin.enableServer=false")
+		_, err = client.SetACL(t.Context(), "/", []zk.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}}, -1)
+		must(t, err)
+		finds("")
+	})
 }

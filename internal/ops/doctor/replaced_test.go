@@ -13,6 +13,7 @@ import (
 	"paddock/internal/consensus/diag"
 	"paddock/internal/data/storage"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -25,71 +26,73 @@ func plant(s *servertest.Server, name string) {
 }
 
 func TestTreeThatDiffersAndReplacedData(t *testing.T) {
-	t.Parallel()
-	e := servertest.NewEnsemble(t, "ppp", options())
-	e.Start()
-	leader := e.Leader()
-	odd := e.Server(leader%3 + 1)
-	spoil := func(name string, until func() bool) {
-		plant(odd, name)
-		connect(t, e.Addr(leader))
-		servertest.Await(t, "the verdict", until)
-	}
-	const gaveUp = "warning logs .*: at .* the server gave up its data up to zxid 0x.*: this server's tree differed"
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		e.Start()
+		leader := e.Leader()
+		odd := e.Server(leader%3 + 1)
+		spoil := func(name string, until func() bool) {
+			plant(odd, name)
+			connect(t, e.Addr(leader))
+			servertest.Await(t, "the verdict", until)
+		}
+		const gaveUp = "warning logs .*: at .* the server gave up its data up to zxid 0x.*: this server's tree differed"
 
-	spoil("/stray", func() bool { h := odd.Local().Health(); return h.Serving && h.Verdict.Copied })
-	e.Leader()
-	newClinic(t).finds(e.Addr(), gaveUp, "note digests .* it has copied the leader's")
+		spoil("/stray", func() bool { h := odd.Local().Health(); return h.Serving && h.Verdict.Copied })
+		e.Leader()
+		newClinic(t).finds(e.Addr(), gaveUp, "note digests .* it has copied the leader's")
 
-	spoil("/again", func() bool { return odd.Local().Health().Verdict.Out() })
-	has(t, newClinic(t, "peers").finds(odd.Addr(), "error digests .* so it stays out", gaveUp), "move its version-2")
+		spoil("/again", func() bool { return odd.Local().Health().Verdict.Out() })
+		has(t, newClinic(t, "peers").finds(odd.Addr(), "error digests .* so it stays out", gaveUp), "move its version-2")
 
-	odd.Kill()
-	text := offline(t).finds(odd.ConfigFile(), "error digests .* so it stays out", gaveUp)
-	has(t, text, "run: paddock restore --from .*paddock.kept.* --admin")
+		odd.Kill()
+		text := offline(t).finds(odd.ConfigFile(), "error digests .* so it stays out", gaveUp)
+		has(t, text, "run: paddock restore --from .*paddock.kept.* --admin")
 
-	for note, want := range map[string]string{
-		`{"differs":true}`:                "no quorum says",
-		`{"differs":true,"led":true}`:     "gave up the lead",
-		`{"differs":true,"excused":true}`: "as those of most members do",
-	} {
-		write(t, filepath.Join(odd.DataDir, "version-2", ".paddock.digest"), note)
-		offline(t).finds(odd.ConfigFile(), "error digests .*"+want, gaveUp)
-	}
+		for note, want := range map[string]string{
+			`{"differs":true}`:                "no quorum says",
+			`{"differs":true,"led":true}`:     "gave up the lead",
+			`{"differs":true,"excused":true}`: "as those of most members do",
+		} {
+			write(t, filepath.Join(odd.DataDir, "version-2", ".paddock.digest"), note)
+			offline(t).finds(odd.ConfigFile(), "error digests .*"+want, gaveUp)
+		}
+	})
 }
 
 // The members that outvote a leader have counted differences, and are no suspects for that.
 func TestMembersThatOutvotedTheirLeader(t *testing.T) {
-	t.Parallel()
-	e := servertest.NewEnsemble(t, "ppp", options())
-	e.Start()
-	odd := e.Server(e.Leader())
-	applied := func(s *servertest.Server) proto.Zxid {
-		v := s.Local().Tree().View(0)
-		defer v.Close()
-		return v.Zxid()
-	}
-	var last proto.Zxid
-	for _, s := range e.Servers {
-		connect(t, s.Addr()) // a member counts no differences until its first snapshot has proved exact
-		last = applied(s)
-	}
-	for _, s := range e.Servers { // or one would differ before the other, and be outvoted
-		servertest.Await(t, "the sessions", func() bool { return applied(s) >= last })
-	}
-	for _, s := range e.Servers {
-		if s != odd {
-			plant(s, "/stray")
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		e.Start()
+		odd := e.Server(e.Leader())
+		applied := func(s *servertest.Server) proto.Zxid {
+			v := s.Local().Tree().View(0)
+			defer v.Close()
+			return v.Zxid()
 		}
-	}
-	connect(t, odd.Addr())
-	servertest.Await(t, "the copy", func() bool { h := odd.Local().Health(); return h.Serving && h.Verdict.Copied })
-	for _, s := range e.Servers {
-		servertest.Await(t, "agreement", func() bool { h := s.Local().Health(); return h.Serving && !h.Verdict.Differs })
-	}
-	e.Leader()
-	const sound = "note digests .* (it has copied the leader's|differed from an earlier leader's)"
-	newClinic(t).finds(e.Addr(), "warning logs .* gave up its data", sound, sound, sound)
+		var last proto.Zxid
+		for _, s := range e.Servers {
+			connect(t, s.Addr()) // a member counts no differences until its first snapshot has proved exact
+			last = applied(s)
+		}
+		for _, s := range e.Servers { // or one would differ before the other, and be outvoted
+			servertest.Await(t, "the sessions", func() bool { return applied(s) >= last })
+		}
+		for _, s := range e.Servers {
+			if s != odd {
+				plant(s, "/stray")
+			}
+		}
+		connect(t, odd.Addr())
+		servertest.Await(t, "the copy", func() bool { h := odd.Local().Health(); return h.Serving && h.Verdict.Copied })
+		for _, s := range e.Servers {
+			servertest.Await(t, "agreement", func() bool { h := s.Local().Health(); return h.Serving && !h.Verdict.Differs })
+		}
+		e.Leader()
+		const sound = "note digests .* (it has copied the leader's|differed from an earlier leader's)"
+		newClinic(t).finds(e.Addr(), "warning logs .* gave up its data", sound, sound, sound)
+	})
 }
 
 // backUpAndRestore takes a backup of s, makes a change through it, and restores the backup.
@@ -105,38 +108,40 @@ func backUpAndRestore(t *testing.T, s *servertest.Server, changed func()) {
 }
 
 func TestRestoreIsNoMissingLog(t *testing.T) {
-	t.Parallel()
-	s := servertest.Start(t, options())
-	for range 3 {
-		backUpAndRestore(t, s, func() {})
-	}
-	connect(t, s.Addr())
-	must(t, os.RemoveAll(filepath.Join(s.DataDir, ".paddock.kept"))) // as after a day
-	newClinic(t, "disk").finds(s.ConfigFile())
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options())
+		for range 3 {
+			backUpAndRestore(t, s, func() {})
+		}
+		connect(t, s.Addr())
+		must(t, os.RemoveAll(filepath.Join(s.DataDir, ".paddock.kept"))) // as after a day
+		newClinic(t, "disk").finds(s.ConfigFile())
 
-	logs, _ := filepath.Glob(filepath.Join(s.DataDir, "version-2", "log.*"))
-	slices.SortFunc(logs, func(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) })
-	must(t, os.Remove(logs[1])) // between two restores
-	newClinic(t, "disk").finds(s.ConfigFile(), "warning logs .* a log is missing")
+		logs, _ := filepath.Glob(filepath.Join(s.DataDir, "version-2", "log.*"))
+		slices.SortFunc(logs, func(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) })
+		must(t, os.Remove(logs[1])) // between two restores
+		newClinic(t, "disk").finds(s.ConfigFile(), "warning logs .* a log is missing")
+	})
 }
 
 func TestRestoreExplainsWhatFollowersGaveUp(t *testing.T) {
-	t.Parallel()
-	e := servertest.NewEnsemble(t, "ppp", options())
-	e.Start()
-	leader := e.Server(e.Leader())
-	backUpAndRestore(t, leader, func() {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		e.Start()
+		leader := e.Server(e.Leader())
+		backUpAndRestore(t, leader, func() {
+			for _, s := range e.Servers {
+				must(t, connect(t, s.Addr()).Sync(t.Context(), "/"))
+			}
+		})
 		for _, s := range e.Servers {
-			must(t, connect(t, s.Addr()).Sync(t.Context(), "/"))
+			servertest.Await(t, "the loss", func() bool { l, _ := filepath.Glob(s.DataDir + "/.paddock.kept/*/note.json"); return len(l) > 0 })
 		}
+		follower := e.Server(e.Leader()%3 + 1)
+		const restored = "note logs .* a backup was restored"
+		newClinic(t).finds(e.Addr(), restored, restored, restored)
+		newClinic(t, "disk").finds(follower.ConfigFile()+","+e.Addr(), restored, restored, restored)
 	})
-	for _, s := range e.Servers {
-		servertest.Await(t, "the loss", func() bool { l, _ := filepath.Glob(s.DataDir + "/.paddock.kept/*/note.json"); return len(l) > 0 })
-	}
-	follower := e.Server(e.Leader()%3 + 1)
-	const restored = "note logs .* a backup was restored"
-	newClinic(t).finds(e.Addr(), restored, restored, restored)
-	newClinic(t, "disk").finds(follower.ConfigFile()+","+e.Addr(), restored, restored, restored)
 }
 
 func TestWhatARestoreExplains(t *testing.T) {

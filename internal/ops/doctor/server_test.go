@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -19,57 +18,63 @@ import (
 	"paddock/internal/ops/words"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/jute"
 	"paddock/proto"
 	"paddock/zk"
 )
 
 func TestHealthyServerUnderLoad(t *testing.T) {
-	t.Parallel()
-	s := servertest.Start(t, options("snapCount=200"))
-	writer, file := connect(t, s.Addr()), s.ConfigFile()
-	var done atomic.Bool
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for i := 0; i < 5000 && !done.Load(); i++ {
-			if _, err := writer.Set(t.Context(), "/", make([]byte, 500), -1); err != nil {
-				t.Error(err)
-				return
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options("snapCount=200"))
+		writer, file := connect(t, s.Addr()), s.ConfigFile()
+		var done atomic.Bool
+		var wg sync.WaitGroup
+		wg.Go(func() {
+			for i := 0; i < 5000 && !done.Load(); i++ {
+				if _, err := writer.Set(t.Context(), "/", make([]byte, 500), -1); err != nil {
+					t.Error(err)
+					return
+				}
 			}
+		})
+		for range 10 {
+			has(t, newClinic(t).finds(file), `^examined .*: standalone\nhistory of .* reaches back to 20.*Z\n0 errors, 0 warnings\n$`)
 		}
+		done.Store(true)
+		wg.Wait()
 	})
-	for range 10 {
-		has(t, newClinic(t).finds(file), `^examined .*: standalone\nhistory of .* reaches back to 20.*Z\n0 errors, 0 warnings\n$`)
-	}
-	done.Store(true)
-	wg.Wait()
 }
 
 func TestDefaultWhitelist(t *testing.T) {
-	s := servertest.Start(t, options("4lw.commands.whitelist="))
-	has(t, newClinic(t).finds(s.ConfigFile()), `not checked \[.*clock, watches, connections, library\] .*: add conf,cons,diag,mntr,wchs to`)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options("4lw.commands.whitelist="))
+		has(t, newClinic(t).finds(s.ConfigFile()), `not checked \[.*clock, watches, connections, library\] .*: add conf,cons,diag,mntr,wchs to`)
+	})
 }
 
 func TestMaxBuffer(t *testing.T) {
-	t.Parallel()
-	s := servertest.Start(t, options("jute.maxbuffer=10000"))
-	client, c := connect(t, s.Addr()), newClinic(t)
-	create(t, client, 1, "/fits", 7900, 0)
-	c.finds(s.ConfigFile())
-	create(t, client, 1, "/large", 9000, 0)
-	create(t, client, 9, "/fits0/"+strings.Repeat("x", 900), 0, zk.Ephemeral)
-	c.finds(s.ConfigFile(), "warning maxbuffer .* data of /large0 has 9000 bytes, 90% of jute.maxbuffer",
-		"warning maxbuffer .* children of /fits0 has 8149 bytes", "warning maxbuffer .* list of ephemeral znodes")
-	_, _, err := client.Get(t.Context(), "/large0")
-	must(t, err)
-	c.finds(s.Addr(), "warning maxbuffer .* largest reply so far .* 90% of jute.maxbuffer")
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options("jute.maxbuffer=10000"))
+		client, c := connect(t, s.Addr()), newClinic(t)
+		create(t, client, 1, "/fits", 7900, 0)
+		c.finds(s.ConfigFile())
+		create(t, client, 1, "/large", 9000, 0)
+		create(t, client, 9, "/fits0/"+strings.Repeat("x", 900), 0, zk.Ephemeral)
+		c.finds(s.ConfigFile(), "warning maxbuffer .* data of /large0 has 9000 bytes, 90% of jute.maxbuffer",
+			"warning maxbuffer .* children of /fits0 has 8149 bytes", "warning maxbuffer .* list of ephemeral znodes")
+		_, _, err := client.Get(t.Context(), "/large0")
+		must(t, err)
+		c.finds(s.Addr(), "warning maxbuffer .* largest reply so far .* 90% of jute.maxbuffer")
+	})
 }
 
 // bothWays runs a test with the word diag, and with Apache's words alone.
 func bothWays(t *testing.T, setting string, test func(*testing.T, *servertest.Server, *clinic)) {
-	t.Parallel()
 	for name, words := range map[string]string{"diag": "", "apache": apachesWords} {
-		t.Run(name, func(t *testing.T) { test(t, servertest.Start(t, options(words, setting)), newClinic(t)) })
+		t.Run(name, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) { test(t, servertest.Start(t, options(words, setting)), newClinic(t)) })
+		})
 	}
 }
 
@@ -85,30 +90,31 @@ func TestClock(t *testing.T) {
 }
 
 func TestCertificates(t *testing.T) {
-	t.Parallel()
-	ca := certtest.NewCA(t, certtest.Expires(time.Now().Add(900*day)))
-	ends := func(days time.Duration) *certtest.Cert {
-		return ca.Issue("server", certtest.Expires(time.Now().Add(days*day+time.Hour)))
-	}
-	start := func(days time.Duration, words string) *servertest.Server {
-		opt := options("client.portUnification=true", "ssl.clientAuth=none", words)
-		maps.Copy(opt.Settings, ca.Keys("ssl.", ends(days)))
-		opt.Hooks.Security = seclibs.Libraries{}
-		return servertest.Start(t, opt)
-	}
-	c := newClinic(t)
-	c.finds(start(31, "").ConfigFile())
-	c.finds(start(9, "").ConfigFile(), "warning certificates .* or its issuer, expires in 9 days", "warning certificates .* in use .* 9 days")
+	testnet.Bubble(t, func(t *testing.T) {
+		ca := certtest.NewCA(t, certtest.Expires(time.Now().Add(900*day)))
+		ends := func(days time.Duration) *certtest.Cert {
+			return ca.Issue("server", certtest.Expires(time.Now().Add(days*day+time.Hour)))
+		}
+		start := func(days time.Duration, words string) *servertest.Server {
+			opt := options("client.portUnification=true", "ssl.clientAuth=none", words)
+			maps.Copy(opt.Settings, ca.Keys("ssl.", ends(days)))
+			opt.Hooks.Security = seclibs.Libraries{}
+			return servertest.Start(t, opt)
+		}
+		c := newClinic(t)
+		c.finds(start(31, "").ConfigFile())
+		c.finds(start(9, "").ConfigFile(), "warning certificates .* or its issuer, expires in 9 days", "warning certificates .* in use .* 9 days")
 
-	closed := start(9, "4lw.commands.whitelist=srvr")
-	c.TLS = func(host string) *tls.Config { return &tls.Config{ServerName: host, RootCAs: ca.Pool(), Time: c.now} }
-	c.finds(closed.Addr(), `warning certificates .*CN=server.* expires in 9 days`)
-	c.now = func() time.Time { return time.Now().Add(10 * day) }
-	c.finds(closed.Addr(), `error certificates .*CN=server.* expired on`, "error server .* TLS")
+		closed := start(9, "4lw.commands.whitelist=srvr")
+		c.TLS = func(host string) *tls.Config { return &tls.Config{ServerName: host, RootCAs: ca.Pool(), Time: c.now} }
+		c.finds(closed.Addr(), `warning certificates .*CN=server.* expires in 9 days`)
+		c.now = func() time.Time { return time.Now().Add(10 * day) }
+		c.finds(closed.Addr(), `error certificates .*CN=server.* expired on`, "error server .* TLS")
 
-	opt := options("sslQuorum=true")
-	maps.Copy(opt.Settings, ca.Keys("ssl.quorum.", ends(-1)))
-	offline(t).finds(servertest.NewEnsemble(t, "ppp", opt).Server(1).ConfigFile(), "error certificates .* ssl.quorum.keyStore .* expired")
+		opt := options("sslQuorum=true")
+		maps.Copy(opt.Settings, ca.Keys("ssl.quorum.", ends(-1)))
+		offline(t).finds(servertest.NewEnsemble(t, "ppp", opt).Server(1).ConfigFile(), "error certificates .* ssl.quorum.keyStore .* expired")
+	})
 }
 
 func TestLeakedConnections(t *testing.T) {
@@ -125,7 +131,7 @@ func TestLeakedConnections(t *testing.T) {
 
 // watcher opens a session as another library would, and watches n paths that do not exist. It returns its own address.
 func watcher(t *testing.T, addr string, oldHandshake bool, xid int32, n int) string {
-	c, err := net.Dial("tcp", addr)
+	c, err := testnet.Dialer(t)(t.Context(), addr)
 	must(t, err)
 	t.Cleanup(func() { c.Close() })
 	c.SetDeadline(time.Now().Add(servertest.Patience))
@@ -174,28 +180,34 @@ func TestWatchesOfCLibrary(t *testing.T) {
 }
 
 func TestHandshakeOfGoZookeeper(t *testing.T) {
-	s := servertest.Start(t, options())
-	watcher(t, s.Addr(), true, 1, 1)
-	watcher(t, s.Addr(), true, 1, 1)
-	newClinic(t).finds(s.Addr(), "note library .* like 1 other, has the handshake of go-zookeeper/zk")
-	newClinic(t, "library").finds(s.Addr())
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options())
+		watcher(t, s.Addr(), true, 1, 1)
+		watcher(t, s.Addr(), true, 1, 1)
+		newClinic(t).finds(s.Addr(), "note library .* like 1 other, has the handshake of go-zookeeper/zk")
+		newClinic(t, "library").finds(s.Addr())
+	})
 }
 
 func TestWatchesOnChildrenCount(t *testing.T) {
-	s := servertest.Start(t, options())
-	client := connect(t, s.Addr())
-	_, _, _, err := client.ChildrenWatch(t.Context(), "/")
-	must(t, err)
-	_, _, _, err = client.ChildrenWatch(t.Context(), "/zookeeper")
-	must(t, err)
-	_, _, _, err = client.ExistsWatch(t.Context(), "/zookeeper")
-	must(t, err)
-	text, err := words.Client{Timeout: servertest.Patience}.Ask(t.Context(), s.Addr(), "diag")
-	must(t, err)
-	has(t, text, `"watches":3,"watched_bytes":21}`)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options())
+		client := connect(t, s.Addr())
+		_, _, _, err := client.ChildrenWatch(t.Context(), "/")
+		must(t, err)
+		_, _, _, err = client.ChildrenWatch(t.Context(), "/zookeeper")
+		must(t, err)
+		_, _, _, err = client.ExistsWatch(t.Context(), "/zookeeper")
+		must(t, err)
+		text, err := words.Client{Timeout: servertest.Patience, Dial: testnet.NetDial(t)}.Ask(t.Context(), s.Addr(), "diag")
+		must(t, err)
+		has(t, text, `"watches":3,"watched_bytes":21}`)
+	})
 }
 
 func TestSeveralSingleServers(t *testing.T) {
-	a, b := servertest.Start(t, options()).Addr(), servertest.Start(t, options()).Addr()
-	newClinic(t).finds(a+","+b, "warning members "+b+": it runs alone, and so does "+a)
+	testnet.Bubble(t, func(t *testing.T) {
+		a, b := servertest.Start(t, options()).Addr(), servertest.Start(t, options()).Addr()
+		newClinic(t).finds(a+","+b, "warning members "+b+": it runs alone, and so does "+a)
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 	"paddock/zk"
 	"paddock/zk/recipes"
@@ -65,66 +66,66 @@ func plant(t *testing.T, c *zk.Client, paths ...string) {
 }
 
 func TestRecipes(t *testing.T) {
-	t.Parallel()
-	server := zktest.Start(t)
-	for layout, name := range map[recipes.Layout]string{recipes.Curator: curator, recipes.Kazoo: kazoo} {
-		plant(t, server.Connect(), "/"+name)
-		c, err := zk.Connect(t.Context(), server.Addr()+"/"+name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close()
-		ctx, parties := t.Context(), 0
-		join := func(id string, enter func(opts ...recipes.Option)) { // one after the other, so that the order is known
-			go enter(recipes.WithLayout(layout), recipes.WithID(id))
-			parties++
-			testutil.Await(t, id, func() bool {
-				n, last := 0, false
-				for _, l := range findAll(t, c, whole).Locks {
-					n += l.Holding + l.Waiting
-					last = last || id != "s1" && id != "s2" || l.Kind == "semaphore" && l.Waiting == 0 && strings.Contains(describe([]*Lock{l}), id)
-				}
-				return n == parties && last
-			})
-		}
-		for _, id := range []string{"a", "b"} {
-			join(id, func(o ...recipes.Option) { recipes.NewLock(c, "/lock", o...).Acquire(ctx) })
-			join(id, func(o ...recipes.Option) { recipes.NewLeaderLatch(c, "/elect", o...) })
-			join("r"+id, func(o ...recipes.Option) { recipes.NewReadLock(c, "/rw", o...).Acquire(ctx) })
-		}
-		join("w", func(o ...recipes.Option) { recipes.NewWriteLock(c, "/rw", o...).Acquire(ctx) })
-		join("rc", func(o ...recipes.Option) { recipes.NewReadLock(c, "/rw", o...).Acquire(ctx) })
-		for _, id := range []string{"s1", "s2", "s3", "s4"} {
-			join(id, func(o ...recipes.Option) { recipes.NewSemaphore(c, "/sem", 2, o...).Acquire(ctx) })
-		}
-		q := recipes.NewQueue(c, "/q", recipes.WithLayout(layout))
-		err = errors.Join(q.Put(ctx, nil), q.Put(ctx, nil), q.Put(ctx, nil))
-		if _, taking := q.Take(ctx); errors.Join(err, taking) != nil {
-			t.Fatal(err, taking)
-		}
+	testnet.Bubble(t, func(t *testing.T) {
+		server := zktest.Start(t)
+		for layout, name := range map[recipes.Layout]string{recipes.Curator: curator, recipes.Kazoo: kazoo} {
+			plant(t, server.Connect(), "/"+name)
+			c, err := zk.Connect(t.Context(), server.Addr()+"/"+name, zk.WithDialer(server.Dial))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			ctx, parties := t.Context(), 0
+			join := func(id string, enter func(opts ...recipes.Option)) { // one after the other, so that the order is known
+				go enter(recipes.WithLayout(layout), recipes.WithID(id))
+				parties++
+				testutil.Await(t, id, func() bool {
+					n, last := 0, false
+					for _, l := range findAll(t, c, whole).Locks {
+						n += l.Holding + l.Waiting
+						last = last || id != "s1" && id != "s2" || l.Kind == "semaphore" && l.Waiting == 0 && strings.Contains(describe([]*Lock{l}), id)
+					}
+					return n == parties && last
+				})
+			}
+			for _, id := range []string{"a", "b"} {
+				join(id, func(o ...recipes.Option) { recipes.NewLock(c, "/lock", o...).Acquire(ctx) })
+				join(id, func(o ...recipes.Option) { recipes.NewLeaderLatch(c, "/elect", o...) })
+				join("r"+id, func(o ...recipes.Option) { recipes.NewReadLock(c, "/rw", o...).Acquire(ctx) })
+			}
+			join("w", func(o ...recipes.Option) { recipes.NewWriteLock(c, "/rw", o...).Acquire(ctx) })
+			join("rc", func(o ...recipes.Option) { recipes.NewReadLock(c, "/rw", o...).Acquire(ctx) })
+			for _, id := range []string{"s1", "s2", "s3", "s4"} {
+				join(id, func(o ...recipes.Option) { recipes.NewSemaphore(c, "/sem", 2, o...).Acquire(ctx) })
+			}
+			q := recipes.NewQueue(c, "/q", recipes.WithLayout(layout))
+			err = errors.Join(q.Put(ctx, nil), q.Put(ctx, nil), q.Put(ctx, nil))
+			if _, taking := q.Take(ctx); errors.Join(err, taking) != nil {
+				t.Fatal(err, taking)
+			}
 
-		election, limit := "election", 0
-		if layout == recipes.Kazoo {
-			election, limit = "lock", 2
-		}
-		want := fmt.Sprintf(`/elect %[1]s %[2]s [a] [b] 1 1 0 false
+			election, limit := "election", 0
+			if layout == recipes.Kazoo {
+				election, limit = "lock", 2
+			}
+			want := fmt.Sprintf(`/elect %[1]s %[2]s [a] [b] 1 1 0 false
 /lock %[1]s lock [a] [b] 1 1 0 false
 /q %[1]s queue [00] [01 02] 1 2 0 false
 /rw %[1]s read-write-lock [ra rb] [w rc] 2 2 0 false
 /sem %[1]s semaphore [s1 s2] [s3 s4] 2 2 %[3]d false`, name, election, limit)
-		found := findAll(t, c, whole)
-		inParts := findAll(t, c, Search{Root: "/", Znodes: 1, Locks: 1})
-		again, err := Read(ctx, c, strings.Fields("/elect /gone /lock /q /rw /sem"))
-		for _, r := range []Result{found, inParts, again} {
-			if got := describe(r.Locks); got != want || err != nil || inParts.Visited != found.Visited {
-				t.Errorf("after %d znodes, %v:\n%s\nwant\n%s", r.Visited, err, got, want)
+			found := findAll(t, c, whole)
+			inParts := findAll(t, c, Search{Root: "/", Znodes: 1, Locks: 1})
+			again, err := Read(ctx, c, strings.Fields("/elect /gone /lock /q /rw /sem"))
+			for _, r := range []Result{found, inParts, again} {
+				if got := describe(r.Locks); got != want || err != nil || inParts.Visited != found.Visited {
+					t.Errorf("after %d znodes, %v:\n%s\nwant\n%s", r.Visited, err, got, want)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestOddTrees(t *testing.T) {
-	t.Parallel()
 	const hex = "0123456789abcdef0123456789abcdef"
 	for name, tt := range map[string]struct{ znodes, want string }{
 		"go-zookeeper":       {"/l/_c_f00d-lock-0000000012! /l/_c_beef-lock-0000000013!", "/l curator lock [12] [13] 1 1 0 false"},
@@ -137,35 +138,37 @@ func TestOddTrees(t *testing.T) {
 		"names that mislead": {"/a/leases/x /a/locks/x-lock-0000000003! /b/" + hex + " /c/entries/x /c/taken /d/block-1", "/a/locks curator lock [03] [] 1 0 0 false"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c := zktest.Start(t).Connect()
-			plant(t, c, strings.Fields(tt.znodes)...)
-			for _, s := range []Search{whole, {Root: "/", Znodes: 1, Locks: 1}} {
-				if got := describe(findAll(t, c, s).Locks); got != tt.want {
-					t.Errorf("got\n%s\nwant\n%s", got, tt.want)
+			testnet.Bubble(t, func(t *testing.T) {
+				c := zktest.Start(t).Connect()
+				plant(t, c, strings.Fields(tt.znodes)...)
+				for _, s := range []Search{whole, {Root: "/", Znodes: 1, Locks: 1}} {
+					if got := describe(findAll(t, c, s).Locks); got != tt.want {
+						t.Errorf("got\n%s\nwant\n%s", got, tt.want)
+					}
 				}
-			}
+			})
 		})
 	}
 }
 
 func TestLargeDirectories(t *testing.T) {
-	t.Parallel()
-	c := zktest.Start(t).Connect()
-	plant(t, c, "/leaves", "/q", "/z/x-lock-0000000001!")
-	var ops []zk.Op
-	for range manyChildren {
-		ops = append(ops, zk.CreateOp("/leaves/n", nil, zk.OpenACL, zk.Sequential), zk.CreateOp("/q/queue-", nil, zk.OpenACL, zk.Sequential))
-	}
-	if _, err := c.Multi(t.Context(), ops...); err != nil {
-		t.Fatal(err)
-	}
-	r := findAll(t, c, whole)
-	if q := r.Locks[0]; r.Visited > 10 || len(r.Locks) != 2 || q.Waiting != manyChildren || len(q.Waiters) != Listed {
-		t.Errorf("after %d znodes: %s", r.Visited, describe(r.Locks))
-	}
-	plant(t, c, "/leaves/n0000000500/x-lock-0000000001!")
-	if r := findAll(t, c, whole); len(r.Locks) != 3 {
-		t.Errorf("a lock among leaves is missed: %s", describe(r.Locks))
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		c := zktest.Start(t).Connect()
+		plant(t, c, "/leaves", "/q", "/z/x-lock-0000000001!")
+		var ops []zk.Op
+		for range manyChildren {
+			ops = append(ops, zk.CreateOp("/leaves/n", nil, zk.OpenACL, zk.Sequential), zk.CreateOp("/q/queue-", nil, zk.OpenACL, zk.Sequential))
+		}
+		if _, err := c.Multi(t.Context(), ops...); err != nil {
+			t.Fatal(err)
+		}
+		r := findAll(t, c, whole)
+		if q := r.Locks[0]; r.Visited > 10 || len(r.Locks) != 2 || q.Waiting != manyChildren || len(q.Waiters) != Listed {
+			t.Errorf("after %d znodes: %s", r.Visited, describe(r.Locks))
+		}
+		plant(t, c, "/leaves/n0000000500/x-lock-0000000001!")
+		if r := findAll(t, c, whole); len(r.Locks) != 3 {
+			t.Errorf("a lock among leaves is missed: %s", describe(r.Locks))
+		}
+	})
 }

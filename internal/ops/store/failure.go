@@ -25,15 +25,18 @@ import (
 // silence is how long a connection may move no byte. A slow store takes as long as it needs.
 const silence = 20 * time.Second
 
-func httpClient(silence time.Duration) *awshttp.BuildableClient {
+// A dialFunc opens a connection, as net.Dialer.DialContext does.
+type dialFunc func(ctx context.Context, network, addr string) (net.Conn, error)
+
+func httpClient(dial dialFunc) *awshttp.BuildableClient {
 	return awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
 		t.IdleConnTimeout = silence / 2
 		t.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
-			c, err := (&net.Dialer{Timeout: silence}).DialContext(ctx, network, addr)
+			c, err := dial(ctx, network, addr)
 			if err != nil {
 				return nil, err
 			}
-			return &watchedConn{Conn: c, silence: silence}, nil
+			return &watchedConn{Conn: c}, nil
 		}
 	})
 }
@@ -42,7 +45,6 @@ func httpClient(silence time.Duration) *awshttp.BuildableClient {
 // answer is already waiting during an upload.
 type watchedConn struct {
 	net.Conn
-	silence time.Duration
 	expired atomic.Bool
 }
 
@@ -52,7 +54,7 @@ func (c *watchedConn) Write(b []byte) (int, error) { return c.watch(c.Conn.Write
 // watch gives both directions the same error. The first timeout closes the connection, which the
 // other direction may notice before its own.
 func (c *watchedConn) watch(call func([]byte) (int, error), b []byte) (int, error) {
-	c.SetDeadline(time.Now().Add(c.silence))
+	c.SetDeadline(time.Now().Add(silence))
 	n, err := call(b)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		c.expired.Store(true)
@@ -83,7 +85,7 @@ func (b *bucket) explain(doing, name string, err error) error {
 	case answered:
 		err = fmt.Errorf("%s answers %s: %s%s", at, answer.ErrorCode(), strings.TrimSuffix(answer.ErrorMessage(), "."), advice(answer.ErrorCode()))
 	case errors.Is(err, os.ErrDeadlineExceeded), network != nil && network.Timeout():
-		err = fmt.Errorf("%s was silent for %s", at, b.silence)
+		err = fmt.Errorf("%s was silent for %s", at, silence)
 	case errors.As(err, new(*tls.CertificateVerificationError)) && sent:
 		err = fmt.Errorf("%s: %w (AWS_CA_BUNDLE names a file of authorities)", at, request.Err)
 	case sent:

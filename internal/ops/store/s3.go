@@ -16,7 +16,6 @@ import (
 	"path"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
@@ -35,16 +34,15 @@ func IsURL(name string) bool {
 type bucket struct {
 	client       *s3.Client
 	name, prefix string
-	silence      time.Duration
 }
 
-func openS3(ctx context.Context, url string, silence time.Duration) (*bucket, error) {
+func openS3(ctx context.Context, url string, dial dialFunc) (*bucket, error) {
 	rest, ok := strings.CutPrefix(url, "s3://")
 	name, prefix, _ := strings.Cut(rest, "/")
 	if !ok || name == "" || strings.ContainsAny(name, ":@?") || strings.Contains("/"+prefix+"/", "/../") {
 		return nil, errors.New("the URL of a store is s3://BUCKET/PREFIX; its keys and its endpoint come from the environment, such as AWS_ENDPOINT_URL")
 	}
-	cfg, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(httpClient(silence)), config.WithLogger(logging.Nop{}))
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(httpClient(dial)), config.WithLogger(logging.Nop{}))
 	if err != nil {
 		return nil, fmt.Errorf("the settings for %s: %w", url, err)
 	}
@@ -55,7 +53,7 @@ func openS3(ctx context.Context, url string, silence time.Duration) (*bucket, er
 		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
 		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
 	})
-	return &bucket{client, name, path.Clean("/" + prefix), silence}, nil
+	return &bucket{client, name, path.Clean("/" + prefix)}, nil
 }
 
 func (b *bucket) key(name string) string { return path.Join(b.prefix, name)[1:] }

@@ -11,6 +11,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"time"
 )
 
@@ -50,7 +51,7 @@ var ErrChanged = errors.New("another backup has written it meanwhile")
 // Open returns the store at s3://BUCKET/PREFIX, or that in a directory.
 func Open(ctx context.Context, name string) (Store, error) {
 	if IsURL(name) {
-		return openS3(ctx, name, silence)
+		return openS3(ctx, name, (&net.Dialer{Timeout: silence}).DialContext)
 	}
 	return Dir(name), nil
 }

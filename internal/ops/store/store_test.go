@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"paddock/internal/test/storetest"
+	"paddock/internal/test/testnet"
 )
 
 func must(t *testing.T, err error) {
@@ -167,40 +168,52 @@ func TestUnknownAuthority(t *testing.T) {
 	wantError(t, err, "AWS_CA_BUNDLE")
 }
 
-func TestSilentStore(t *testing.T) {
-	end := make(chan struct{})
-	defer close(end)
-	storetest.Mock(t, func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, "half") && r.Header.Get("Range") == "" {
-			w.Write([]byte("half"))
-			w.(http.Flusher).Flush()
-		}
-		<-end
-	})
-	s, err := openS3(t.Context(), storetest.Bucket, 100*time.Millisecond)
+// inMemory returns a store that h plays on the network of a Bubble.
+func inMemory(t *testing.T, h http.HandlerFunc) Store {
+	storetest.Setenv(t, testnet.ServeHTTP(t, h))
+	s, err := openS3(t.Context(), storetest.Bucket, testnet.NetDial(t))
 	must(t, err)
-	_, _, err = s.List(t.Context(), "")
-	wantError(t, err, "was silent for 100ms")
-	_, err = s.Put(t.Context(), "x", make([]byte, 8<<20), Any)
-	wantError(t, err, "writing s3://backups/x: the store at http://127.0.0.1:")
-	wantError(t, err, "was silent")
-	_, err = get(t, s, "half")
-	wantError(t, err, "was silent")
+	return s
+}
+
+func TestSilentStore(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		end := make(chan struct{})
+		defer close(end)
+		s := inMemory(t, func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, "half") && r.Header.Get("Range") == "" {
+				w.Write([]byte("half"))
+				w.(http.Flusher).Flush()
+			}
+			<-end
+		})
+		began := time.Now()
+		_, _, err := s.List(t.Context(), "")
+		if waited := time.Since(began); waited != silence {
+			t.Errorf("the call has waited %v", waited)
+		}
+		wantError(t, err, "was silent for 20s")
+		_, err = s.Put(t.Context(), "x", make([]byte, 1<<20), Any)
+		wantError(t, err, "writing s3://backups/x: the store at http://127.0.0.1:")
+		wantError(t, err, "was silent")
+		_, err = get(t, s, "half")
+		wantError(t, err, "was silent")
+	})
 }
 
 func TestSlowStoreIsNotSilent(t *testing.T) {
-	storetest.Mock(t, func(w http.ResponseWriter, _ *http.Request) {
-		for range 30 {
-			w.Write([]byte("x"))
-			w.(http.Flusher).Flush()
-			time.Sleep(200 * time.Millisecond)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := inMemory(t, func(w http.ResponseWriter, _ *http.Request) {
+			for range 30 {
+				w.Write([]byte("x"))
+				w.(http.Flusher).Flush()
+				time.Sleep(silence - time.Second)
+			}
+		})
+		if data, err := get(t, s, "x"); len(data) != 30 || err != nil {
+			t.Errorf("got %q, %v", data, err)
 		}
 	})
-	s, err := openS3(t.Context(), storetest.Bucket, 5*time.Second)
-	must(t, err)
-	if data, err := get(t, s, "x"); len(data) != 30 || err != nil {
-		t.Errorf("got %q, %v", data, err)
-	}
 }
 
 // cutWriter breaks the connection after three bytes.

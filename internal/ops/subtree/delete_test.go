@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"paddock/internal/ops/progress"
+	"paddock/internal/test/testnet"
 	"paddock/zk"
 	"paddock/zktest"
 )
 
 func TestDeletionTakesOnlyWhatItListed(t *testing.T) {
-	t.Parallel()
 	create := func(path string) zk.Op { return zk.CreateOp(path, nil, zk.OpenACL, 0) }
 	for name, tt := range map[string]struct {
 		more      int // children of /a/b
@@ -26,23 +26,24 @@ func TestDeletionTakesOnlyWhatItListed(t *testing.T) {
 		"a new child in a large deletion": {maxZnodes, []zk.Op{create("/a/new")}, maxZnodes, zk.ErrNotEmpty},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			ctx, c := t.Context(), zktest.Start(t).Connect()
-			ops := []zk.Op{create("/a"), create("/a/b")}
-			for range tt.more {
-				ops = append(ops, zk.CreateOp("/a/b/", nil, zk.OpenACL, zk.Sequential))
-			}
-			_, err1 := c.Multi(ctx, ops...)
-			plan, err2 := NewDeletion(ctx, c, "/a", func(*Node) {})
-			_, err3 := c.Multi(ctx, tt.meanwhile...)
-			if err := errors.Join(err1, err2, err3); err != nil {
-				t.Fatal(err)
-			}
-			defer plan.Close()
-			done, err := plan.Apply(ctx, progress.None)
-			if _, stays, _ := c.Exists(ctx, "/a/b"); done != tt.done || !errors.Is(err, tt.want) || Overtaken(err) != stays {
-				t.Errorf("deleted %d: %v; /a/b stays: %t", done, err, stays)
-			}
+			testnet.Bubble(t, func(t *testing.T) {
+				ctx, c := t.Context(), zktest.Start(t).Connect()
+				ops := []zk.Op{create("/a"), create("/a/b")}
+				for range tt.more {
+					ops = append(ops, zk.CreateOp("/a/b/", nil, zk.OpenACL, zk.Sequential))
+				}
+				_, err1 := c.Multi(ctx, ops...)
+				plan, err2 := NewDeletion(ctx, c, "/a", func(*Node) {})
+				_, err3 := c.Multi(ctx, tt.meanwhile...)
+				if err := errors.Join(err1, err2, err3); err != nil {
+					t.Fatal(err)
+				}
+				defer plan.Close()
+				done, err := plan.Apply(ctx, progress.None)
+				if _, stays, _ := c.Exists(ctx, "/a/b"); done != tt.done || !errors.Is(err, tt.want) || Overtaken(err) != stays {
+					t.Errorf("deleted %d: %v; /a/b stays: %t", done, err, stays)
+				}
+			})
 		})
 	}
 }

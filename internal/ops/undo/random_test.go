@@ -156,25 +156,27 @@ func TestRandomHistories(t *testing.T) {
 	for round := range uint64(8) {
 		command := []string{"undo", "restore"}[round%2]
 		t.Run(command, func(t *testing.T) {
-			w := &witness{newSite(t), rand.New(rand.NewPCG(seed, round)), nil,
-				map[string]subtree.Node{}, map[string]int32{}, map[string]bool{}}
-			w.look()
-			w.change(w.rng.IntN(60))
-			w.do(create(w.root+"/first", ""))
-			clear(w.last)
-			clear(w.counters)
-			w.look()
-			moment, then := w.now(), w.live
-			w.do(remove(w.root + "/first"))
-			w.look()
-			w.change(60)
-			if command == "undo" {
-				w.finish(func() *Target { return w.deleted(w.root, moment) })
-				w.compare(maps.Clone(w.last))
-			} else {
-				w.finish(func() *Target { return w.at(w.root, moment) })
-				w.compare(then)
-			}
+			onAnyServer(t, func(t *testing.T) {
+				w := &witness{newSite(t), rand.New(rand.NewPCG(seed, round)), nil,
+					map[string]subtree.Node{}, map[string]int32{}, map[string]bool{}}
+				w.look()
+				w.change(w.rng.IntN(60))
+				w.do(create(w.root+"/first", ""))
+				clear(w.last)
+				clear(w.counters)
+				w.look()
+				moment, then := w.now(), w.live
+				w.do(remove(w.root + "/first"))
+				w.look()
+				w.change(60)
+				if command == "undo" {
+					w.finish(func() *Target { return w.deleted(w.root, moment) })
+					w.compare(maps.Clone(w.last))
+				} else {
+					w.finish(func() *Target { return w.at(w.root, moment) })
+					w.compare(then)
+				}
+			})
 		})
 	}
 }

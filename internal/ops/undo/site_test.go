@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/subtree"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 	"paddock/zk"
 	"paddock/zktest"
@@ -23,6 +24,16 @@ type site struct {
 	ctx             context.Context
 	addr, dir, root string
 	c               *zk.Client
+}
+
+// onAnyServer runs a test that calls newSite: in a Bubble, or on real time with ZK_TEST_SERVER and ZK_TEST_DATA.
+func onAnyServer(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	if os.Getenv("ZK_TEST_DATA") != "" {
+		test(t)
+		return
+	}
+	testnet.Bubble(t, test)
 }
 
 func newSite(t *testing.T, opts ...zktest.Option) *site {
@@ -47,7 +58,8 @@ func (s *site) must(err error) {
 }
 
 func (s *site) connect(login string, opts ...zk.Option) *zk.Client {
-	c, err := zk.Connect(s.ctx, s.addr, opts...)
+	defaults := []zk.Option{zk.WithDialer(testnet.Dialer(s.T))}
+	c, err := zk.Connect(s.ctx, s.addr, append(defaults, opts...)...)
 	s.must(err)
 	s.Cleanup(func() { c.Close() })
 	if login != "" {
