@@ -126,6 +126,7 @@ func TestEpochsEndUnnoticed(t *testing.T) {
 		for _, s := range c.Servers {
 			s.Hooks.CounterMax = last
 		}
+		c.slowDisks() // or so many epochs pass during one election that a follower needs the tree
 		c.Start()
 		first := c.Server(c.Leader()).Local().Health().Epoch
 		connections := func() (n int64) {
