@@ -5,10 +5,13 @@ package ensemble
 import (
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 // Without the alarm nearly every one of these sleeps takes more than a millisecond.
-func TestAlarm(t *testing.T) {
+func TestTimedAlarm(t *testing.T) {
+	testutil.Timed(t)
 	a := newAlarm()
 	defer a.close()
 	const d = 200 * time.Microsecond

@@ -71,7 +71,7 @@ func newDiskRig(t *testing.T, fs vfs.FS) *diskRig {
 // await waits until n operations are durable.
 func (r *diskRig) await(t *testing.T, n uint64) {
 	t.Helper()
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(patience)
 	for r.ops.Load() < n {
 		select {
 		case <-r.told:
@@ -154,7 +154,7 @@ func TestDiskFailsOnce(t *testing.T) {
 		if err == nil {
 			t.Error("failed without a reason")
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(patience):
 		t.Fatal("no failure is reported")
 	}
 	r.disk.close()

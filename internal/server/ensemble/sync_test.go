@@ -28,7 +28,7 @@ func TestALearnerThatTakesATreeIsNotSilent(t *testing.T) {
 func TestTreesGoToSeveralLearnersAtATime(t *testing.T) {
 	r := newDriverRig(t)
 	w := r.opt.Tree.Write(nil)
-	for i := range 16 { // more than a socket takes of a peer that reads nothing
+	for i := range 4 { // more than a connection takes of a peer that reads nothing
 		z := proto.Zxid(i + 1)
 		w.Apply(&proto.Txn{Zxid: z, Type: proto.OpCreate, Body: &proto.CreateTxn{Path: fmt.Sprintf("/%d", i), Data: make([]byte, 1<<20)}})
 		w.Done(z)
@@ -43,7 +43,7 @@ func TestTreesGoToSeveralLearnersAtATime(t *testing.T) {
 		await(t, r, func(e zab.Takes) bool { return e.Link == up.Link })
 		if len(links) == 2 {
 			c.SetDeadline(time.Now().Add(patience))
-			if n, err := io.CopyN(io.Discard, c, 16<<20); err != nil {
+			if n, err := io.CopyN(io.Discard, c, 4<<20); err != nil {
 				t.Errorf("%d bytes came: %v", n, err)
 			}
 		}

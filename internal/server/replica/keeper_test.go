@@ -18,6 +18,7 @@ import (
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -120,7 +121,7 @@ func TestManyShortLogs(t *testing.T) {
 	serve(60, early)
 	serve(40, early)
 	serve(1, func(k *Keeper) {
-		for end := time.Now().Add(10 * time.Second); k.store.Meters().Snapshot.Read(0, time.Minute).Count == 0; time.Sleep(time.Millisecond) {
+		for end := time.Now().Add(testutil.Patience); k.store.Meters().Snapshot.Read(0, time.Minute).Count == 0; time.Sleep(time.Millisecond) {
 			if time.Now().After(end) {
 				t.Fatalf("no snapshot after %d logs", epoch)
 			}
@@ -159,7 +160,7 @@ func TestNoRoomForASnapshot(t *testing.T) {
 	purged := func() {
 		t.Helper()
 		left := 0
-		for end := time.Now().Add(10 * time.Second); left != storage.MinRetain; time.Sleep(time.Millisecond) {
+		for end := time.Now().Add(testutil.Patience); left != storage.MinRetain; time.Sleep(time.Millisecond) {
 			files, err := disk.ReadDir(filepath.Join("/d", "version-2"))
 			if left = len(files); err != nil || time.Now().After(end) {
 				t.Fatalf("%d snapshots are left, %v", left, err)
