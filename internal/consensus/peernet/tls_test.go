@@ -88,6 +88,22 @@ func TestARefusalIsAShortLine(t *testing.T) {
 	}
 }
 
+// A flood of refusals costs linesPerSecond lines, and a later line counts the rest.
+func TestRefusalsAreLimited(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		said, log := newLogged()
+		var limited logLimiter
+		for range linesPerSecond + 5 {
+			limited.warn(log, "refused")
+		}
+		time.Sleep(2 * time.Second)
+		limited.warn(log, "refused")
+		if len(said.Lines()) != linesPerSecond+1 || len(said.Lines("similar_lines_left_out=5")) != 1 {
+			t.Errorf("the log is\n%s", said)
+		}
+	})
+}
+
 // The lower sid only sends its opening message, but still learns why it gets no connection.
 func TestARejectedCertificateIsLoggedByItsOwner(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -407,12 +408,7 @@ func (q *simQueue) Pop() any {
 }
 
 // electionSeeds is how many ensembles each test plays.
-func electionSeeds() int64 {
-	if testing.Short() {
-		return 300
-	}
-	return 3000
-}
+func electionSeeds() int64 { return int64(testutil.Sample(300, 3000)) }
 
 // TestElectionSimFaults: crashes, restarts, lost links and messages. Whatever
 // is decided is checked at once (decided); when the faults stop the ensemble

@@ -9,16 +9,16 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
 // TestCrashLosesNothingSynced crashes at random moments, in every way that the
 // memory file system knows, and looks for what was promised.
 func TestCrashLosesNothingSynced(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range uint64(testutil.Sample(10, 40)) {
 		rng := rand.New(rand.NewPCG(seed, 7))
 		m := vfs.NewMem()
 		promised := proto.Zxid(0)
@@ -211,13 +211,7 @@ func TestFailedSyncOfZeros(t *testing.T) {
 	b.Add(testTxn(1))
 	err := s.Log().Append(&b) // may already return the error
 	pad := s.Log().file.pad
-	deadline := time.Now().Add(10 * time.Second)
-	for pad.failure() == nil {
-		if time.Now().After(deadline) {
-			t.Fatal("the padder met no error")
-		}
-		time.Sleep(time.Millisecond)
-	}
+	testutil.Await(t, "the padder to meet the error", func() bool { return pad.failure() != nil })
 	f.FailSyncs("", nil)
 	if err == nil {
 		err = s.Log().Sync()

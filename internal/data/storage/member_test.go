@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -239,7 +240,8 @@ func (m *member) damage() (recovered bool) {
 // without a hole.
 func TestMember(t *testing.T) {
 	cuts, superseded, usable, probes, healed, damaged := 0, 0, 0, 0, 0, 0
-	for seed := range uint64(60) {
+	seeds := testutil.Sample(20, 60)
+	for seed := range uint64(seeds) {
 		m := &member{t: t, where: fmt.Sprintf("seed %d", seed), rng: rand.New(rand.NewPCG(seed, 1)), m: vfs.NewMem(), used: map[proto.Zxid]bool{}}
 		m.s = mustOpen(t, m.options(m.m))
 		if _, err := m.s.Recover(newInitialTree()); err != nil {
@@ -284,7 +286,7 @@ func TestMember(t *testing.T) {
 		m.s.Close()
 	}
 	t.Logf("%d truncations, %d logs superseded, %d of %d probes usable, %d of %d damaged snapshots made up for", cuts, superseded, usable, probes, healed, damaged)
-	if cuts < 100 || superseded < 10 || usable < probes/4 || healed < damaged/8 {
+	if cuts < seeds*5/3 || superseded < seeds/6 || usable < probes/4 || healed < damaged/8 {
 		t.Error("too few")
 	}
 }

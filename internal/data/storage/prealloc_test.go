@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -32,7 +33,7 @@ func TestPadding(t *testing.T) {
 		z += 2
 	}
 	path, entries := s.Log().file.path, s.Log().file.end
-	deadline := time.Now().Add(20 * time.Second)
+	deadline := time.Now().Add(testutil.Patience)
 	for {
 		st, err := vfs.OS.Stat(path)
 		if err != nil {

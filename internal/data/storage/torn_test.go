@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -245,7 +246,7 @@ func TestCutAtEveryByte(t *testing.T) {
 		t.Fatal(err)
 	}
 	padded := memDirOf(t, dir)
-	const lastEntries = 6
+	lastEntries := testutil.Sample(2, 6)
 	for cut := ends[len(ends)-1-lastEntries]; cut <= end.Offset; cut++ {
 		m := padded.CrashClone(nil)
 		editDirectory(t, m, [][]any{{"truncate", "log.1", float64(cut)}})

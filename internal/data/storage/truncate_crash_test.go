@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -70,6 +71,7 @@ func (h *stepFile) WriteAt(p []byte, off int64) (n int, err error) {
 func TestTruncateCrash(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	crashes := 0
+	stride := testutil.Sample(4, 1) // between the zxids to truncate after
 	for name, p := range map[string]past{
 		"one log":       {snapshots: []proto.Zxid{0}, logs: [][2]proto.Zxid{{1, 9}}},
 		"many":          {snapshots: []proto.Zxid{0, 3, 5, 8, 12, 14}, logs: [][2]proto.Zxid{{1, 4}, {5, 1}, {6, 4}, {10, 5}}},
@@ -87,7 +89,8 @@ func TestTruncateCrash(t *testing.T) {
 			}
 		}
 		ends = append(ends, p.snapshots...)
-		for _, z := range ends {
+		for i := 0; i < len(ends); i += stride {
+			z := ends[i]
 			m := old.CrashClone(nil)
 			var left []*vfs.Mem
 			hook := &stepFS{m, func() {}}
@@ -123,7 +126,7 @@ func TestTruncateCrash(t *testing.T) {
 			crashes += len(left)
 		}
 	}
-	if crashes < 500 {
+	if crashes < 500/stride {
 		t.Errorf("only %d crashes", crashes)
 	}
 }

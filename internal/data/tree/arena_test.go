@@ -10,6 +10,8 @@ import (
 	"runtime/debug"
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 func TestSizeClasses(t *testing.T) {
@@ -87,7 +89,7 @@ func TestArena(t *testing.T) {
 			t.Fatalf("block %x of %d bytes was overwritten", b.r, b.n)
 		}
 	}
-	for i := range 30000 {
+	for i := range testutil.Sample(8000, 30000) {
 		if len(live) > 2000 || len(live) > 0 && rng.IntN(3) == 0 {
 			k := rng.IntN(len(live))
 			check(live[k])
@@ -216,7 +218,7 @@ func TestLargeValuesAreCollected(t *testing.T) {
 		}
 	}
 	var heap runtime.MemStats
-	for end := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(testutil.Patience); ; time.Sleep(time.Millisecond) {
 		if runtime.ReadMemStats(&heap); heap.HeapAlloc < 3*values*size {
 			break
 		}

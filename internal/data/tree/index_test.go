@@ -6,18 +6,20 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"paddock/internal/test/testutil"
 )
 
 // TestIndex grows an index far beyond its first size, with collisions, and
 // removes at random, beside a map.
 func TestIndex(t *testing.T) {
+	inserts := testutil.Sample(50_000, 200_000)
 	for _, tc := range []struct {
 		room   int
 		onHeap bool
-	}{{0, false}, {300_000, false}, {0, true}} {
+	}{{0, false}, {inserts * 3 / 2, false}, {0, true}} {
 		room := tc.room
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
-			const inserts = 200_000
 			rng := rand.New(rand.NewPCG(5, 6))
 			mem := memory{onHeap: tc.onHeap}
 			defer mem.close()

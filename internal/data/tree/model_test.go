@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -488,7 +489,7 @@ func TestModel(t *testing.T) {
 		{"settled", func(h *history) *proto.Txn { return h.settled(150) }},
 		{"as in a replay", (*history).replayed},
 	} {
-		for seed := range uint64(4) {
+		for seed := range uint64(testutil.Sample(1, 4)) {
 			t.Run(fmt.Sprintf("%s, seed %d", tc.name, seed), func(t *testing.T) {
 				t.Parallel()
 				h, tr := newHistory(seed, 4, 4), New()

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -61,7 +62,8 @@ func (s *shown) check(m *Moment) error {
 // TestMomentStays: a moment shows the same however the tree changes meanwhile,
 // also between the pieces of one read, and what it kept goes with it.
 func TestMomentStays(t *testing.T) {
-	const moments, txns = 60, 400
+	const txns = 400
+	moments := testutil.Sample(20, 60)
 	tr, h := New(), newHistory(7, 6, 3)
 	defer tr.Close()
 	for range 300 {

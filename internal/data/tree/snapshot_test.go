@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -112,7 +113,7 @@ func withQuotas(h *history, tr *Tree) (log []*proto.Txn) {
 // its znodes, and loads it: the log from the snapshot's zxid on brings the
 // loaded tree to the same end, and so does the log when it is applied twice.
 func TestSnapshotWhileApplying(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range uint64(testutil.Sample(2, 6)) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			t.Parallel()
 			h, tr := newHistory(seed, 6, 5), New()

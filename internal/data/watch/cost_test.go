@@ -7,25 +7,26 @@ import (
 	"runtime"
 	"testing"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
-// TestBytesPerWatch holds a million watches to what the package comment says:
+// TestBytesPerWatch holds up to a million watches to what the package comment says:
 // memory of the table and of what the Sets point to, paths of 30 bytes
 // included; the Set itself is the connection's.
 func TestBytesPerWatch(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a million watches")
-	}
+	// Maps and slices grow by doubling, so a sixteenth leaves them about as full.
+	side := testutil.Sample(250, 1000)
+	watches := side * side
 	for _, tc := range []struct {
 		name         string
 		paths, conns int // each connection watches each path
 		budget       float64
 	}{
-		{"a million paths, one connection", 1_000_000, 1, 135},
-		{"one path, a million connections", 1, 1_000_000, 45},
-		{"a thousand paths, a thousand connections", 1000, 1000, 55},
-		{"half a million paths, two connections", 500_000, 2, 135},
+		{"many paths, one connection", watches, 1, 135},
+		{"one path, many connections", 1, watches, 45},
+		{"as many paths as connections", side, side, 55},
+		{"many paths, two connections", watches / 2, 2, 135},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			paths := make([]string, tc.paths)

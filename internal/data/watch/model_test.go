@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -152,11 +153,7 @@ func (m *model) counts() (watches, paths, watchers int) {
 // failure prints the seed of its history.
 func TestAgainstModel(t *testing.T) {
 	base := rand.Uint64()
-	histories := 150
-	if testing.Short() {
-		histories = 20
-	}
-	for i := range histories {
+	for i := range testutil.Sample(20, 150) {
 		runHistory(t, base+uint64(i))
 		if t.Failed() {
 			return
