@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"paddock/internal/request/query"
 	"paddock/internal/test/testutil"
@@ -149,29 +150,31 @@ func TestMultiReadLimit(t *testing.T) {
 // TestLargeAnswersWait: a client that asks for much gets it when another has taken
 // what it asked for.
 func TestLargeAnswersWait(t *testing.T) {
-	r := newRig(t, func(o *Options) { o.OutSum = 600_000 })
-	a, b := r.connect(), r.connect()
-	a.ask(proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 500_000), ACL: everyone})
-	for _, w := range []*peer{a, b} { // each counts for half of the room
-		w.send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
-		w.end()
-	}
-	c := r.connect()
-	done := make(chan int32)
-	go func() {
-		x := c.send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
-		c.end()
-		done <- x
-	}()
-	testutil.Await(t, "the third to wait", func() bool { return c.yields.Load() == 1 })
-	a.read()
-	if got := len(c.awaitAnswer(t, <-done).body); got < 500_000 {
-		t.Errorf("%d bytes", got)
-	}
-	b.read()
-	if n := r.p.budget.Used(); n != 0 {
-		t.Errorf("%d bytes are still counted", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(o *Options) { o.OutSum = 600_000 })
+		a, b := r.connect(), r.connect()
+		a.ask(proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 500_000), ACL: everyone})
+		for _, w := range []*peer{a, b} { // each counts for half of the room
+			w.send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
+			w.end()
+		}
+		c := r.connect()
+		done := make(chan int32)
+		go func() {
+			x := c.send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
+			c.end()
+			done <- x
+		}()
+		testutil.Await(t, "the third to wait", func() bool { return c.yields.Load() == 1 })
+		a.read()
+		if got := len(c.awaitAnswer(t, <-done).body); got < 500_000 {
+			t.Errorf("%d bytes", got)
+		}
+		b.read()
+		if n := r.p.budget.Used(); n != 0 {
+			t.Errorf("%d bytes are still counted", n)
+		}
+	})
 }
 
 // TestWritesOnTheirWayAreBounded: a client with many bytes of writes in flight is

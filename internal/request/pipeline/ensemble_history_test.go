@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/request/pipeline"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -19,7 +20,7 @@ import (
 // are delayed, elections lose proposals, links break, servers load snapshots.
 // ensemble_verdict_test.go has what must hold at the end. A seed repeats its history.
 func TestEnsembleHistory(t *testing.T) {
-	for range 4 {
+	for range testutil.Sample(1, 4) {
 		seed := rand.Uint64()
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()

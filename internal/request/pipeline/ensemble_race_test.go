@@ -61,8 +61,8 @@ func TestConcurrentClients(t *testing.T) {
 	}
 	e.checkConsistent()
 	e.checkExecutedOnce()
-	if replies.Load() < 1000 {
-		t.Error("want at least 1000 replies")
+	if least := testutil.Sample(334, 1000); int(replies.Load()) < least {
+		t.Errorf("want at least %d replies", least)
 	}
 	t.Logf("%d replies, %d transactions, %d epochs", replies.Load(), e.proposed(), e.epoch>>32)
 }
@@ -73,7 +73,7 @@ func runBusyClient(t *testing.T, s *server, i int) (replies int32) {
 	write, sync := parse("setData "+path+` "data"`), parse("sync "+path)
 	mix := []request{parse("getData " + path), parse("getData " + path + " watch"), sync, sync, write, write, write, write}
 	var c *client
-	for range 300 {
+	for range testutil.Sample(100, 300) {
 		for c == nil || c.disconnected.Load() {
 			if c != nil {
 				c.close()
@@ -114,7 +114,7 @@ func TestTouchesDoNotBlock(t *testing.T) {
 			go func() { result <- follower.p.Touches(follower.p.Now()) }()
 			select {
 			case got = <-result:
-			case <-time.After(10 * time.Second):
+			case <-time.After(testutil.Patience):
 				t.Error("Touches waits for a request")
 			}
 		})
@@ -229,7 +229,7 @@ func TestDrainDoesNotWaitForALeader(t *testing.T) {
 	c := e.servers[1].openSession()
 	e.beginElection(all)
 	c.send(parse("create /a"))
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Patience)
 	defer cancel()
 	c.server.p.Drain(ctx)
 	if n := c.server.p.Outstanding(); n != 0 || !c.disconnected.Load() || ctx.Err() != nil {

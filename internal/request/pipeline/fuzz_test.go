@@ -16,6 +16,7 @@ import (
 	"paddock/internal/request/pipeline"
 	"paddock/internal/security/acl"
 	"paddock/internal/test/consistency"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -173,7 +174,7 @@ func serve(p *pipeline.Pipeline, c *pipeline.Client, b []byte) (asked int) {
 }
 
 func settled(t *testing.T, p *pipeline.Pipeline, c *pipeline.Client) {
-	for until := time.Now().Add(20 * time.Second); c.Waiting() > 0 || p.Outstanding() > 0; runtime.Gosched() {
+	for until := time.Now().Add(testutil.Patience); c.Waiting() > 0 || p.Outstanding() > 0; runtime.Gosched() {
 		if time.Now().After(until) {
 			t.Fatalf("%d requests are never answered, %d never committed", c.Waiting(), p.Outstanding())
 		}

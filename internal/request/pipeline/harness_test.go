@@ -46,7 +46,6 @@ type followerSync struct {
 
 type option func(*pipeline.Options)
 
-func realTime(o *pipeline.Options)        { o.Scheduler = nil }
 func reconfigEnabled(o *pipeline.Options) { o.Reconfig = true }
 
 // newEnsemble returns an ensemble that server 1 leads.
@@ -257,3 +256,6 @@ func (e *ensemble) checkExecutedOnce() {
 		seen[key] = true
 	}
 }
+
+// realTime uses the system's clock. Sessions then outlast any stall of the machine.
+func realTime(o *pipeline.Options) { o.Scheduler, o.MinSessionTimeout = nil, time.Hour }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paddock/internal/data/tree"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -21,7 +22,7 @@ import (
 // all answers are the same, and so are the trees. On both the digest that
 // prepare predicts is the tree's after each batch (rig.commit).
 func TestHistory(t *testing.T) {
-	for range 4 {
+	for range testutil.Sample(1, 4) {
 		seed := uint64(time.Now().UnixNano())
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()

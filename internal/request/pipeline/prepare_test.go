@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/data/tree"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -346,8 +347,20 @@ func TestLongMultisInTurn(t *testing.T) {
 }
 
 // TestManyEphemeralsInFlight: a session may end with very many of them.
-func TestManyEphemeralsInFlight(t *testing.T) {
+func TestManyEphemeralsInFlight(t *testing.T) { endWithEphemerals(t, 2000) }
+
+// Every other writer is shut out while a session ends.
+func TestTimedEndWithManyEphemerals(t *testing.T) {
+	testutil.Timed(t)
 	const count = 20_000
+	took := endWithEphemerals(t, count)
+	if took > 2*time.Second {
+		t.Errorf("the end of a session with %d znodes in flight took %v", count, took)
+	}
+}
+
+// endWithEphemerals ends a session that has count of them in flight, and returns how long that took.
+func endWithEphemerals(t *testing.T, count int) time.Duration {
 	r := newRig(t, nil)
 	w := r.connect()
 	for i := range count {
@@ -361,10 +374,8 @@ func TestManyEphemeralsInFlight(t *testing.T) {
 	if left := r.paths(); len(left) != 0 {
 		t.Errorf("%d are left", len(left))
 	}
-	if took > 2*time.Second {
-		t.Errorf("the end of a session with %d znodes in flight took %v, with every other writer shut out", count, took)
-	}
 	r.nothingInFlight()
+	return took
 }
 
 // TestReap: which containers and TTL znodes a sweep removes, at a time.
