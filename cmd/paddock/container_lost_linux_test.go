@@ -106,6 +106,7 @@ func TestRecordedContainerGrowsOnlyWithItsData(t *testing.T) {
 	}
 	must(t, os.Rename(first+"/data", first+"/away"))
 	p.size = 3
+	p.hasty = true
 	p.start(1, 2, 3)
 	p.waits(1, "this is not the first installation")
 	p.lose(1)

@@ -48,6 +48,7 @@ func TestOnlyAnObserverHasData(t *testing.T) {
 	p.have(2, 3)
 	p.kill(3)
 	p.lose(1, 2)
+	p.hasty = true
 	p.start(1, 2)
 	p.waits(1, "the servers [3] may have data")
 	p.start(3)
@@ -55,7 +56,6 @@ func TestOnlyAnObserverHasData(t *testing.T) {
 	p.recover(3, "this server is no voter")
 	p.kill(1, 2, 3)
 	p.all[3].line = voter
-	p.hasty = true
 	p.start(1, 2, 3)
 	p.waits(3, "are not those of the configuration")
 	p.recover(3, "recovered")
@@ -90,6 +90,7 @@ func TestRecoverySlips(t *testing.T) {
 	must(t, os.Mkdir(request, 0o700))
 	must(t, os.Chtimes(request, time.Time{}, time.Now().Add(-time.Minute)))
 	p.size = 1
+	p.hasty = true
 	p.start(1)
 	p.waits(1, "are not those of the configuration")
 	p.size = 3
@@ -100,7 +101,7 @@ func TestRecoverySlips(t *testing.T) {
 // The disks of all containers have not come back after a reboot.
 func TestContainersRememberTheirEnsemble(t *testing.T) {
 	p := newPods(t, 2)
-	p.stay = true
+	p.stay, p.hasty = true, true // the first zoo.cfg stays too
 	p.found(1, 2)
 	for id := 1; id <= 2; id++ {
 		servertest.Await(t, "the record", func() bool { _, err := os.Stat(p.all[id].dir + "/conf/.paddock.founded"); return err == nil })

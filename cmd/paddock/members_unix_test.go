@@ -7,6 +7,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -32,7 +33,10 @@ type pods struct {
 	extra string // of ZOO_CFG_EXTRA
 	plain []int  // the servers that start with a fixed list
 	stay  bool   // the containers are restarted, and keep their own files
-	hasty bool   // the servers start with a syncLimit of a second, which a recovery waits out
+
+	// hasty starts the servers with a syncLimit of a second. A server says why it waits after half of it, and
+	// recovers after all of it. A stall of the machine may then cost the leader, which the test must tolerate.
+	hasty bool
 }
 
 type pod struct {
@@ -140,7 +144,7 @@ func (p *pods) await(what string, ok func() bool) {
 	})
 }
 
-// waits checks that a server says why it does not serve.
+// waits checks that a server says why it does not serve. See hasty.
 func (p *pods) waits(id int, why string) {
 	p.t.Helper()
 	p.await(why, func() bool { return strings.Contains(p.log(id), why) })
@@ -165,8 +169,10 @@ func (p *pods) found(ids ...int) {
 	p.serve(ids...)
 	ctx, c := p.client(ids[0])
 	defer c.Close()
-	_, err := c.Create(ctx, "/kept", nil, zk.OpenACL, 0)
-	must(p.t, err)
+	p.await("the first znode", func() bool { // a hasty server may lose its leader meanwhile
+		_, err := c.Create(ctx, "/kept", nil, zk.OpenACL, 0)
+		return err == nil || errors.Is(err, zk.ErrNodeExists)
+	})
 }
 
 // have waits until each server has that many voters, also on its volume, and checks that it has the znode.
@@ -237,8 +243,10 @@ func TestContainersGrowAndShrink(t *testing.T) {
 	// The new servers are a quorum of their list, and the old ones are silent.
 	p.kill(1, 2)
 	p.size = 5
+	p.hasty = true
 	p.start(3, 4, 5)
 	p.waits(5, "the servers [1 2] may have data")
+	p.hasty = false
 	p.size = 2
 	p.start(1, 2)
 	p.have(2, 3, 4, 5)
