@@ -16,14 +16,15 @@ import (
 	"time"
 
 	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 	"paddock/zktest"
 )
 
 // Virtual time cannot stop the timers of one client, so this test stops a real process. That
 // process uses every recipe, and stays stopped until its session has expired.
-func TestStoppedProcess(t *testing.T) {
-	t.Parallel()
+func TestTimedStoppedProcess(t *testing.T) {
+	testutil.Timed(t)
 	const variable = "RECIPES_HOLDER_OF"
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

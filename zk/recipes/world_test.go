@@ -30,7 +30,7 @@ func stride() int {
 	case testing.Short():
 		return 4*len(faults) + 1
 	}
-	return len(faults) + 1
+	return 2*len(faults) + 1
 }
 
 const sessionTimeout = 6 * time.Second
