@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testnet"
 	"paddock/zk"
 	"paddock/zktest"
 )
@@ -40,23 +41,25 @@ func TestLeaseOnCutOffFollower(t *testing.T) {
 }
 
 func TestMoveUnderLoad(t *testing.T) {
-	ctx, e := testContext(t), zktest.Ensemble(t, 3)
-	c := e.Server(1).Connect()
-	must(c.Create(ctx, "/a", nil, zk.OpenACL, zk.Ephemeral))(t)
-	var writes []*zk.Future[zk.OpResult]
-	for _, id := range []int{2, 3, 1} {
-		for i := range 200 {
-			writes = append(writes, c.Async(ctx, zk.SetOp("/a", nil, int32(len(writes)))))
-			if i == 100 {
-				writes[len(writes)-100].Wait() // the later ones are in flight
-				want(t, "SetServers", c.SetServers(e.Server(id).Addr()), nil)
+	testnet.Bubble(t, func(t *testing.T) {
+		ctx, e := testContext(t), zktest.Ensemble(t, 3)
+		c := e.Server(1).Connect()
+		must(c.Create(ctx, "/a", nil, zk.OpenACL, zk.Ephemeral))(t)
+		var writes []*zk.Future[zk.OpResult]
+		for _, id := range []int{2, 3, 1} {
+			for i := range 200 {
+				writes = append(writes, c.Async(ctx, zk.SetOp("/a", nil, int32(len(writes)))))
+				if i == 100 {
+					writes[len(writes)-100].Wait() // the later ones are in flight
+					want(t, "SetServers", c.SetServers(e.Server(id).Addr()), nil)
+				}
+			}
+			for _, w := range writes {
+				must(w.Wait())(t)
+			}
+			if c.Server() != e.Server(id).Addr() {
+				t.Errorf("connected to %s, want server %d", c.Server(), id)
 			}
 		}
-		for _, w := range writes {
-			must(w.Wait())(t)
-		}
-		if c.Server() != e.Server(id).Addr() {
-			t.Errorf("connected to %s, want server %d", c.Server(), id)
-		}
-	}
+	})
 }

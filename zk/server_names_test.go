@@ -12,6 +12,8 @@ import (
 	"paddock/zk"
 )
 
+// The tests of this file use real sockets, since only the default dialer resolves names.
+
 // A name may resolve to several servers. A server without a quorum accepts
 // connections and closes them. The client must reach the others even if the
 // resolver always lists that server first.

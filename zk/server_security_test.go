@@ -16,6 +16,8 @@ import (
 	"paddock/zktest/secure"
 )
 
+// The tests of this file use real sockets, since the client's messages depend on how a socket fails.
+
 // securedServer starts a server that requires SASL, and returns its two addresses.
 func securedServer(t *testing.T, ca *certtest.CA) (plain, withTLS string) {
 	port := strconv.Itoa(testport.Free(t))
@@ -29,7 +31,7 @@ func TestIdentitiesAndWatchesSurviveAReconnect(t *testing.T) {
 	ctx, ca := testContext(t), certtest.NewCA(t)
 	_, addr := securedServer(t, ca)
 	config := &tls.Config{RootCAs: ca.Pool(), Certificates: []tls.Certificate{ca.Issue("app").TLS()}}
-	var k cutter
+	k := &cutter{t: t}
 	c := connect(t, addr, zk.WithDialer(k.dial), zk.WithTLS(config), zk.WithSASL(zk.DigestMD5("bob", "secret")))
 	acl := []proto.ACL{{Perms: proto.PermRead, Scheme: "sasl", ID: "bob"}, {Perms: proto.PermWrite, Scheme: "x509", ID: "CN=app"}}
 	must(c.Create(ctx, "/a", nil, acl, 0))(t)

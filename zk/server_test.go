@@ -6,29 +6,52 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"paddock/internal/test/testnet"
+	"paddock/internal/test/testutil"
 	"paddock/zk"
+	"paddock/zktest"
 )
 
+// withServer runs a test that calls serverAddr: on virtual time, or on real time if ZK_TEST_SERVER
+// names another implementation to compare with.
+func withServer(t *testing.T, test func(*testing.T)) {
+	if os.Getenv("ZK_TEST_SERVER") != "" {
+		test(t)
+		return
+	}
+	testnet.Bubble(t, test)
+}
+
+// serverAddr returns ZK_TEST_SERVER, or else a fresh server.
+func serverAddr(t *testing.T) string {
+	if addr := os.Getenv("ZK_TEST_SERVER"); addr != "" {
+		return addr
+	}
+	return zktest.Start(t).Addr()
+}
+
 func testContext(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Patience)
 	t.Cleanup(cancel)
 	return ctx
 }
 
 // cutter is a Dialer whose connections the test can break.
 type cutter struct {
+	t testing.TB
+
 	mu    sync.Mutex
 	conns []net.Conn
 }
 
 func (k *cutter) dial(ctx context.Context, server string) (net.Conn, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", server)
+	conn, err := testnet.Dialer(k.t)(ctx, server)
 	if err == nil {
 		k.mu.Lock()
 		k.conns = append(k.conns, conn)
@@ -48,7 +71,7 @@ func (k *cutter) cut() {
 
 func connect(t testing.TB, servers string, opts ...zk.Option) *zk.Client {
 	t.Helper()
-	opts = append([]zk.Option{zk.WithSessionTimeout(10 * time.Second)}, opts...)
+	opts = append([]zk.Option{zk.WithDialer(testnet.Dialer(t))}, opts...)
 	c, err := zk.Connect(testContext(t), servers, opts...)
 	if err != nil {
 		t.Fatal(err)
@@ -92,8 +115,8 @@ func nextEvent(t testing.TB, ch <-chan zk.Event) zk.Event {
 			t.Fatal("channel closed, an event is due")
 		}
 		return ev
-	case <-time.After(10 * time.Second):
-		t.Fatal("no event in 10 s")
+	case <-time.After(testutil.Patience):
+		t.Fatalf("no event in %v", testutil.Patience)
 	}
 	panic("not reached")
 }

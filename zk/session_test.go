@@ -4,6 +4,7 @@ package zk
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -371,6 +372,20 @@ func TestBrokenServers(t *testing.T) {
 				t.Error("one unreadable body cost the connection")
 			}
 		})
+	})
+}
+
+func TestRepliesAreLimitedByDefault(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, fc := newFake(t).open("one")
+		defer c.Detach()
+		call := c.Async(t.Context(), GetOp("/a"))
+		fc.request(proto.OpGetData, nil)
+		fc.Write(binary.BigEndian.AppendUint32(nil, DefaultMaxReply+1))
+		_, err := call.Wait()
+		if large, ok := errors.AsType[*ReplyTooLargeError](err); !ok || large.Size != DefaultMaxReply+1 {
+			t.Errorf("error %v", err)
+		}
 	})
 }
 

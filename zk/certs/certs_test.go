@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/zk/certs"
 )
 
@@ -37,10 +37,10 @@ func load(t *testing.T, o certs.Options) *certs.Stores {
 
 // shake returns the common name that a server with the certificate own has seen, or the client's error.
 func shake(t *testing.T, s *certs.Stores, own *certtest.Cert) (name string, err error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := testnet.Listen(t, "127.0.0.1:0")
 	must(t, err)
 	defer l.Close()
-	near, err := net.Dial("tcp", l.Addr().String())
+	near, err := testnet.Dialer(t)(t.Context(), l.Addr().String())
 	must(t, err)
 	defer near.Close()
 	far, err := l.Accept()
@@ -88,22 +88,24 @@ func TestStoresWithPasswords(t *testing.T) {
 }
 
 func TestPairIsReloadedWhole(t *testing.T) {
-	ca := certtest.NewCA(t)
-	server := ca.Issue("server", certtest.Hosts("zk.test"))
-	key, chain := ca.Issue("old").Pair()
-	newKey, newChain := ca.Issue("new").Pair()
-	var log servertest.Log
-	s := load(t, certs.Options{KeyStore: key, Certificate: chain, TrustStore: ca.TrustStore(certtest.PEM), Logger: slog.New(slog.NewTextHandler(&log, nil))})
-	for _, step := range []struct{ from, to, line, want string }{
-		{newKey, key, "cannot reload", "old"},
-		{newChain, chain, "reloaded", "new"},
-	} {
-		data, err := os.ReadFile(step.from)
-		must(t, err)
-		must(t, os.WriteFile(step.to, data, 0o600))
-		servertest.Await(t, step.line, func() bool { return len(log.Lines(step.line)) > 0 })
-		if name, err := shake(t, s, server); name != step.want {
-			t.Errorf("after %q the server has seen %q: %v", step.line, name, err)
+	testnet.Bubble(t, func(t *testing.T) {
+		ca := certtest.NewCA(t)
+		server := ca.Issue("server", certtest.Hosts("zk.test"))
+		key, chain := ca.Issue("old").Pair()
+		newKey, newChain := ca.Issue("new").Pair()
+		var log servertest.Log
+		s := load(t, certs.Options{KeyStore: key, Certificate: chain, TrustStore: ca.TrustStore(certtest.PEM), Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		for _, step := range []struct{ from, to, line, want string }{
+			{newKey, key, "cannot reload", "old"},
+			{newChain, chain, "reloaded", "new"},
+		} {
+			data, err := os.ReadFile(step.from)
+			must(t, err)
+			must(t, os.WriteFile(step.to, data, 0o600))
+			servertest.Await(t, step.line, func() bool { return len(log.Lines(step.line)) > 0 })
+			if name, err := shake(t, s, server); name != step.want {
+				t.Errorf("after %q the server has seen %q: %v", step.line, name, err)
+			}
 		}
-	}
+	})
 }
