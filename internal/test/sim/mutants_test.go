@@ -131,7 +131,7 @@ func must(t *testing.T, err error) {
 }
 
 // The setups that catch mutants are harder on sessions than ordinary ones. The real code
-// passes them with fresh seeds.
+// passes them with other seeds too.
 func TestAimedSeeds(t *testing.T) {
 	t.Parallel()
 	from, n := freshSeeds(t, len(mutants))

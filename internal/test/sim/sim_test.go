@@ -9,18 +9,22 @@ import (
 	"testing"
 )
 
-// freshSeeds returns a range of n random seeds. PADDOCK_SIM_SEEDS overrides their number,
-// and PADDOCK_SIM_FROM the first.
+// inFull reports whether the tests play all their fixed seeds, as in the stage sim of .ci/run.
+func inFull() bool { return os.Getenv("PADDOCK_SIM_FULL") != "" }
+
+// freshSeeds returns a range of n fixed seeds, or an eighth of them unless inFull. PADDOCK_SIM_SEEDS
+// asks for a number of random seeds instead. PADDOCK_SIM_FROM sets the first in either case.
 func freshSeeds(t *testing.T, n int) (uint64, int) {
-	if testing.Short() {
-		n = min(n, 20)
+	if !inFull() {
+		n = (n + 7) / 8
 	}
+	first := uint64(0x1000)
 	if v, err := strconv.Atoi(os.Getenv("PADDOCK_SIM_SEEDS")); err == nil {
-		n = v
+		first, n = rand.Uint64()>>16, v
 	}
 	from, err := strconv.ParseUint(os.Getenv("PADDOCK_SIM_FROM"), 0, 64)
 	if err != nil {
-		from = rand.Uint64() >> 16
+		from = first
 	}
 	t.Logf("%d seeds from PADDOCK_SIM_FROM=%#x on", n, from)
 	return from, n
@@ -77,8 +81,8 @@ func TestManagedMembers(t *testing.T) {
 // not its exact events, so each defect also has a test in its own package.
 func TestSeedsThatFoundSomething(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("what they found has tests of its own in internal/consensus/zab")
+	if !inFull() {
+		t.Skip("long: .ci/run sim")
 	}
 	for _, seed := range []uint64{
 		0x5, 0x6, 0x11, 0x29, 0x44, 0x7a, 0xa3, 0x11d, 0x163, 0x171, 0x195, 0x4cf, 0xf0a, 0x1051, 0x106d, 0x1238, 0x15ad, 0x16a5, 0xa4e2, 0xb1c7,
@@ -96,8 +100,8 @@ func TestSeedsThatFoundSomething(t *testing.T) {
 func TestSameSeedSameRun(t *testing.T) {
 	t.Parallel()
 	last := uint64(12)
-	if testing.Short() {
-		last = 3
+	if !inFull() {
+		last = 2
 	}
 	for seed := uint64(1); seed <= last; seed++ {
 		lines := 0

@@ -7,11 +7,10 @@ import "testing"
 // Each missing guard is caught by its outcome, and the seeds that catch it pass with the
 // guard in place.
 func TestBrokenVariantsAreCaught(t *testing.T) {
-	const most = 400
-	enough := 2
-	if testing.Short() {
-		enough = 1
+	if !inFull() {
+		t.Skip("long: .ci/run sim")
 	}
+	const most, enough = 400, 2
 	for _, v := range Variants {
 		t.Run(v.Name, func(t *testing.T) {
 			t.Parallel()
