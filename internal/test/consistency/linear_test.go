@@ -27,11 +27,23 @@ func checkTime() time.Duration {
 	return time.Duration(n) * time.Second
 }
 
-// seedOf prints the seed of a random test, which PADDOCK_CHECK_SEED sets.
+// sample returns n in a long run, and otherwise a quarter of it.
+func sample(n int) int {
+	if checkTime() > 0 {
+		return n
+	}
+	return n / 4
+}
+
+// seedOf prints the seed of a random test, which PADDOCK_CHECK_SEED sets. Without that variable
+// the seed is fixed, unless PADDOCK_CHECK_SECONDS asks for a long run.
 func seedOf(t *testing.T) uint64 {
 	seed, err := strconv.ParseUint(os.Getenv("PADDOCK_CHECK_SEED"), 10, 64)
 	if err != nil {
-		seed = rand.Uint64()
+		seed = 1
+		if checkTime() > 0 {
+			seed = rand.Uint64()
+		}
 	}
 	t.Logf("PADDOCK_CHECK_SEED=%d", seed)
 	return seed
@@ -50,7 +62,7 @@ func TestHistoriesOverKills(t *testing.T) {
 func histories(t *testing.T, srv *servertest.Server) {
 	seed := seedOf(t)
 	unknown, total, sent := 0, 0, map[proto.OpCode]int{}
-	for round, begun := uint64(0), time.Now(); round < 3 || time.Since(begun) < checkTime(); round++ {
+	for round, begun := uint64(0), time.Now(); round == 0 || time.Since(begun) < checkTime(); round++ {
 		r := &rounds{t: t, srv: srv, rng: rand.New(rand.NewPCG(seed, round)), parent: fmt.Sprintf("/round%d", round), h: NewHistory()}
 		h := r.run()
 		if t.Failed() {

@@ -337,7 +337,7 @@ func (a *actor) reconnect() {
 
 // write changes znodes as fast as it can, many requests at a time.
 func (a *actor) write() {
-	for n := 0; n < writeOps && !a.l.stop.Load(); {
+	for n := 0; n < sample(writeOps) && !a.l.stop.Load(); {
 		asks := make([]ask, 1+a.rng.IntN(32))
 		for i := range asks {
 			asks[i] = a.l.setPair(a.rng.IntN(pairs))

@@ -20,6 +20,8 @@ var settings = map[string]string{
 	"maxClientCnxns": "0", "autopurge.purgeInterval": "0", "keeper.features": "true",
 }
 
+// The servers of these tests use real sockets and files, since the races between their readers
+// and writers are the subject. Sessions that must survive last 30 s.
 func TestMain(m *testing.M) { servertest.Main(m) }
 
 func startLocal(t *testing.T) *servertest.Server {

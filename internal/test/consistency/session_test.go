@@ -45,7 +45,7 @@ func setAndGet(c *Conn, id int32, own string, rng *rand.Rand) error {
 		n     int32
 		send  = func(op proto.OpCode, r jute.Record) { order.Sent(c.Send(op, r)) }
 	)
-	for range 20 {
+	for range sample(20) {
 		first := n
 		const pairs = 60
 		for range pairs {

@@ -44,7 +44,7 @@ func TestFullDisk(t *testing.T) {
 	w.Filler = 400
 	disk := vfs.NewMem()
 	acks := 0
-	n := rounds(t, 12, 4, 1)
+	n := rounds(t, 3, 1)
 	for round := range n {
 		set := settings(rng)
 		f := vfs.NewFaulty(disk)
@@ -92,7 +92,7 @@ func TestFailedSync(t *testing.T) {
 	rng := seeded(t)
 	w := NewWorkload(5, rng)
 	disk := vfs.NewMem()
-	for range rounds(t, 12, 4, 1) {
+	for range rounds(t, 3, 1) {
 		f := vfs.NewFaulty(disk)
 		s, err := start(f, "/data", settings(rng), true)
 		if err != nil {

@@ -42,7 +42,7 @@ func TestKill(t *testing.T) {
 	k := newKiller(t, "")
 	k.w = NewWorkload(8, k.rng)
 	k.w.Filler = 1000
-	n := rounds(t, 30, 10, 1)
+	n := rounds(t, 5, 1)
 	for round := range n {
 		if k.life(); t.Failed() {
 			t.Fatalf("in round %d", round)

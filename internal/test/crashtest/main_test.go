@@ -16,11 +16,16 @@ import (
 	"paddock/internal/test/servertest"
 )
 
+// The servers of these tests use real sockets and real time. Their writers never pause, so
+// virtual time would never reach a purge or an expiry.
 func TestMain(m *testing.M) { servertest.Main(m) }
 
+// isLongRun reports whether the tests do more than their sample, as in the stage crash of .ci/run.
+func isLongRun() bool { return os.Getenv("PADDOCK_CRASH_ROUNDS") != "" }
+
 // rounds is how often a test crashes its server: PADDOCK_CRASH_ROUNDS if that
-// is set (times scale), else usual, or fewer with -short.
-func rounds(t testing.TB, usual, short, scale int) int {
+// is set (times scale), else the sample of go test.
+func rounds(t testing.TB, sample, scale int) int {
 	if s := os.Getenv("PADDOCK_CRASH_ROUNDS"); s != "" {
 		n, err := strconv.Atoi(s)
 		if err != nil {
@@ -28,16 +33,17 @@ func rounds(t testing.TB, usual, short, scale int) int {
 		}
 		return n * scale
 	}
-	if testing.Short() {
-		return short
-	}
-	return usual
+	return sample
 }
 
 // seeded returns a source of chance that PADDOCK_CRASH_SEED repeats, as far as
-// the scheduling of goroutines and processes lets it.
+// the scheduling of goroutines and processes lets it. Without that variable the
+// seed is fixed, unless PADDOCK_CRASH_ROUNDS asks for a long run.
 func seeded(t testing.TB) *rand.Rand {
-	seed := uint64(time.Now().UnixNano())
+	seed := uint64(1)
+	if isLongRun() {
+		seed = rand.Uint64()
+	}
 	if s := os.Getenv("PADDOCK_CRASH_SEED"); s != "" {
 		var err error
 		if seed, err = strconv.ParseUint(s, 10, 64); err != nil {

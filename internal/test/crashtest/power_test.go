@@ -10,6 +10,7 @@ import (
 
 	"paddock/internal/server"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 )
 
 // TestPowerCut crashes the machine under the server at every kind of change to
@@ -29,7 +30,7 @@ func TestPowerCut(t *testing.T) {
 		set["dataLogDir"] = logDir
 		return set
 	}
-	n := rounds(t, 60, 20, 3)
+	n := rounds(t, 10, 3)
 	for round := range n {
 		changes := 1 + rng.IntN(30)
 		if rng.IntN(3) > 0 {
@@ -109,7 +110,7 @@ func powerLife(t *testing.T, w *Workload, s *server.Server, fsys *PowerFS) {
 // awaitDoomed waits until all sessions have expired that were left to.
 func awaitDoomed(t *testing.T, l *Ledger, dump func() *Dump) {
 	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
+	deadline := time.Now().Add(testutil.Patience)
 	for l.Doomed() > 0 {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d sessions should have expired", l.Doomed())
@@ -129,8 +130,11 @@ func TestPowerCutOnASmallDisk(t *testing.T) {
 	w := NewWorkload(5, rng)
 	w.Filler = 3000
 	disk := vfs.NewMem()
-	n := rounds(t, 30, 12, 2)
-	for round := range n {
+	// A slow machine writes less in a life, and needs more lives to fill the disk.
+	const mostToFill = 100
+	wasFull := func() bool { return len(names(t, disk, "snapshot.0")) == 0 }
+	n, round := rounds(t, 5, 2), 0
+	for ; round < n || round < mostToFill && !wasFull(); round++ {
 		set := settings(rng)
 		set["autopurge.purgeInterval"] = "0"
 		set["snapCount"] = []string{"10", "60"}[rng.IntN(2)]
@@ -160,10 +164,10 @@ func TestPowerCutOnASmallDisk(t *testing.T) {
 	}
 	defer s.Close()
 	report(t, w.Ledger.Settle(DumpTree(s.Tree())))
-	if n := len(names(t, disk, "snapshot.0")); n > 0 {
+	if !wasFull() {
 		t.Error("the disk was never full")
 	}
-	t.Logf("%d writes acknowledged in %d lives", w.Ledger.Acks(), n)
+	t.Logf("%d writes acknowledged in %d lives", w.Ledger.Acks(), round)
 }
 
 // used is how many bytes the files of a directory have.

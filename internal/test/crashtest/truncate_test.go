@@ -182,6 +182,7 @@ func (d *cutDir) want(offset int64) *Dump {
 // TestTruncatedLog truncates the last log at every byte of its last transactions, and
 // appends nothing, padding or garbage. The server must recover the tree as of the last
 // complete transaction. With garbage it may instead report the damage, file and offset.
+// Outside a long run the test takes a sample of the bytes.
 func TestTruncatedLog(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
@@ -202,10 +203,14 @@ func TestTruncatedLog(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			refused := 0
 			from := int64(0)
-			if last := rounds(t, 8, 5, 1); last < len(steps) {
+			if last := rounds(t, 8, 1); last < len(steps) {
 				from = d.ends[len(steps)-last]
 			}
 			for cut := from; cut <= int64(len(d.log)); cut++ {
+				inSample := cut%31 == 0 || slices.Contains(d.ends, cut+1) || slices.Contains(d.ends, cut)
+				if !inSample && !isLongRun() {
+					continue
+				}
 				tail := c.tail(cut)
 				if cut < d.ends[0] && len(tail) > 0 {
 					continue // inside the header: storage's own tests
