@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 // notRun matches the pages whose blocks are tests, benchmarks, syntax or bytes on the wire. The
@@ -49,20 +51,57 @@ func TestNoPageIsOverlooked(t *testing.T) {
 	}
 }
 
+var (
+	// timedPages cannot outlast a stall of the machine. An ensemble would replace its leader in the
+	// middle of an example, and top would find no requests in its interval.
+	timedPages = []string{"docs/operate/ensembles.md", "docs/operate/production.md", "docs/operate/top.md", "docs/security/security.md"}
+
+	// buildingPages compile programs of their own.
+	buildingPages = []string{"docs/develop/clients.md", "docs/develop/zktest.md", "docs/security/schemes.md", "docs/start/tutorial.md"}
+)
+
+// The examples run the program, so they use real sockets, files and time.
 func TestExamples(t *testing.T) {
+	bin := buildProgram(t)
+	elsewhere := slices.Concat(timedPages, buildingPages)
+	followPages(t, bin, slices.DeleteFunc(pagesWithExamples(t), func(page string) bool { return slices.Contains(elsewhere, page) }))
+	t.Run("metrics", func(t *testing.T) { checkMetrics(t, newShell(t, bin)) })
+}
+
+func TestTimedExamples(t *testing.T) {
+	testutil.Timed(t)
+	followPages(t, buildProgram(t), timedPages)
+}
+
+func TestExamplesThatBuild(t *testing.T) {
+	needLongBuilds(t)
+	followPages(t, buildProgram(t), buildingPages)
+}
+
+func needLongBuilds(t *testing.T) {
+	if os.Getenv("PADDOCK_MANUAL_BUILDS") == "" {
+		t.Skip("compiles for long: .ci/run manual")
+	}
+}
+
+// buildProgram returns a directory that holds paddock. It leaves CGO_ENABLED as it is, so that it
+// can use the packages that go test has compiled.
+func buildProgram(t *testing.T) (bin string) {
 	if testing.Short() {
 		t.Skip("builds the program")
 	}
 	needBash(t)
 	literals(t) // go test caches a result until a file changes that the test itself has read
-	bin := t.TempDir()
-	build := exec.Command("go", "build", "-C", root, "-o", bin, "./cmd/paddock")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
+	bin = t.TempDir()
+	out, err := exec.Command("go", "build", "-C", root, "-ldflags=-w", "-o", bin, "./cmd/paddock").CombinedOutput()
+	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	return bin
+}
 
-	for _, page := range pagesWithExamples(t) {
+func followPages(t *testing.T, bin string, pages []string) {
+	for _, page := range pages {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
 			s := newShell(t, bin)
@@ -72,7 +111,6 @@ func TestExamples(t *testing.T) {
 			}
 		})
 	}
-	t.Run("metrics", func(t *testing.T) { checkMetrics(t, newShell(t, bin)) })
 }
 
 func needBash(t *testing.T) {

@@ -21,8 +21,9 @@ import (
 // the directive of docs/install.md. Git maps that URL to a local repository, and
 // other modules come from the module cache, so the test needs no network.
 func TestImportFromGitURL(t *testing.T) {
-	if _, err := exec.LookPath("git"); err != nil || testing.Short() {
-		t.Skip("needs git, and builds a program")
+	needLongBuilds(t)
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip(err)
 	}
 	host, app := t.TempDir(), t.TempDir()
 	repository := filepath.Join(host, "team", "paddock.git")
