@@ -23,6 +23,7 @@ import (
 	"golang.org/x/crypto/ocsp"
 
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/testutil"
 )
 
 // revocationList returns a list that ends after life.
@@ -47,6 +48,8 @@ func scope(url string) pkix.Extension {
 }
 
 func TestRevocation(t *testing.T) {
+	web.Timeout = testutil.Patience // the site is on real time
+	defer func() { web.Timeout = checkTimeout }()
 	var bodies sync.Map
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := bodies.Load(r.URL.Path)

@@ -5,6 +5,8 @@ package servertest
 import (
 	"strings"
 	"testing"
+
+	"paddock/internal/test/testnet"
 )
 
 func TestMain(m *testing.M) { Main(m) }
@@ -55,6 +57,9 @@ func TestFailedStartNamesTheCause(t *testing.T) {
 
 func TestEnsembleFailsOver(t *testing.T) {
 	everyWay(t, func(t *testing.T, opt Options) {
+		if testnet.Of(t) == nil { // a stall of the machine must not replace the leader
+			opt.Settings = map[string]string{"quickFailover": "false", "syncLimit": "20"}
+		}
 		e := NewEnsemble(t, "pppo", opt)
 		e.Start()
 		first := e.Leader()
