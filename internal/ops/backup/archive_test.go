@@ -18,6 +18,7 @@ import (
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 )
 
@@ -165,19 +166,21 @@ func FuzzReceive(f *testing.F) {
 }
 
 func TestSnapshotOfTheAdminServerAsSource(t *testing.T) {
-	for _, method := range []string{"", "gz", "snappy"} {
-		opt := settings()
-		opt.Settings["snapshot.compression.method"] = method
-		s, name := servertest.Start(t, opt), filepath.Join(t.TempDir(), "snapshot.bin")
-		last := create(t, s, "/kept")
-		f, _, _, err := s.Local().Backup()
-		must(t, err)
-		content, err := io.ReadAll(f)
-		must(t, errors.Join(err, f.Close(), os.WriteFile(name, content, private)))
-		files, err := past.Open(name)
-		must(t, err)
-		wantTree(t, files, s.DataDir, past.AtZxid(last))
-		_, err = past.Open(f.Name())
-		wantError(t, err, "name its directory")
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		for _, method := range []string{"", "gz", "snappy"} {
+			opt := settings()
+			opt.Settings["snapshot.compression.method"] = method
+			s, name := servertest.Start(t, opt), filepath.Join(t.TempDir(), "snapshot.bin")
+			last := create(t, s, "/kept")
+			f, _, _, err := s.Local().Backup()
+			must(t, err)
+			content, err := io.ReadAll(f)
+			must(t, errors.Join(err, f.Close(), os.WriteFile(name, content, private)))
+			files, err := past.Open(name)
+			must(t, err)
+			wantTree(t, files, s.DataDir, past.AtZxid(last))
+			_, err = past.Open(f.Name())
+			wantError(t, err, "name its directory")
+		}
+	})
 }

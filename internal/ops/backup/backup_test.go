@@ -16,6 +16,7 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/past"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testnet"
 )
 
 func TestApachesFiles(t *testing.T) {
@@ -82,31 +83,34 @@ func TestOnlyCommitted(t *testing.T) {
 		{"another member that is ahead", "Zxid: 0x100000020\nMode: leader\n", "another server"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			opt, dir := ofDir(recorded(t, "trunc-before")), t.TempDir()
-			opt.Srvr = answering(t, &c.srvr)
-			_, err := ToDir(t.Context(), opt, dir)
-			if c.problem != "" {
-				wantError(t, err, c.problem)
-				return
-			}
-			must(t, err)
-			wantState(t, dir, recorded(t, "trunc-after"), 0x10000000f)
+			testnet.Bubble(t, func(t *testing.T) {
+				opt, dir := ofDir(recorded(t, "trunc-before")), t.TempDir()
+				opt.Srvr = answering(t, &c.srvr)
+				_, err := ToDir(t.Context(), opt, dir)
+				if c.problem != "" {
+					wantError(t, err, c.problem)
+					return
+				}
+				must(t, err)
+				wantState(t, dir, recorded(t, "trunc-after"), 0x10000000f)
+			})
 		})
 	}
 }
 
 // Apache's server keeps its proposals in the old log when it gets a snapshot from the next leader.
 func TestProposalsBeforeALeadersSnapshot(t *testing.T) {
-	opt, dir, applied := ofDir(recorded(t, "trunc-before")), t.TempDir(), "Mode: follower\nZxid: 0x10000000e"
-	opt.Srvr = answering(t, &applied)
-	backUp(t, opt, dir)
-	must(t, os.Rename(filepath.Join(recorded(t, "trunc-after"), "snapshot.10000000f"), filepath.Join(opt.DataDir, "snapshot.200000000")))
-	must(t, os.WriteFile(filepath.Join(opt.DataDir, storage.CurrentEpoch), []byte("2"), private))
-	applied = "Mode: follower\nZxid: 0x200000000"
-	if r := backUp(t, opt, dir); !r.Full || r.Transactions != 0 || r.Last != 0x200000000 {
-		t.Errorf("%+v", r)
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		opt, dir, applied := ofDir(recorded(t, "trunc-before")), t.TempDir(), "Mode: follower\nZxid: 0x10000000e"
+		opt.Srvr = answering(t, &applied)
+		backUp(t, opt, dir)
+		must(t, os.Rename(filepath.Join(recorded(t, "trunc-after"), "snapshot.10000000f"), filepath.Join(opt.DataDir, "snapshot.200000000")))
+		must(t, os.WriteFile(filepath.Join(opt.DataDir, storage.CurrentEpoch), []byte("2"), private))
+		applied = "Mode: follower\nZxid: 0x200000000"
+		if r := backUp(t, opt, dir); !r.Full || r.Transactions != 0 || r.Last != 0x200000000 {
+			t.Errorf("%+v", r)
+		}
+	})
 }
 
 func TestSingleServersLogIsSyncedFirst(t *testing.T) {
@@ -215,6 +219,7 @@ func TestEveryStepMayBeTheLast(t *testing.T) {
 				}
 				return nil
 			}}}
+			opt.Memory.Available = plenty
 			_, err := ToDir(ctx, opt, "/backup")
 			cancel()
 			got := stateOf(t, disk, "/backup", storage.Latest)

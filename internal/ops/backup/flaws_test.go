@@ -21,6 +21,7 @@ import (
 	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 )
 
@@ -106,27 +107,29 @@ func TestAnyPartMayBeLost(t *testing.T) {
 
 // Zxids do not show that the end of an epoch is missing, and here no digests do.
 func TestEndOfAnEpochIsLost(t *testing.T) {
-	opt := settings()
-	opt.Settings["digest.enabled"] = "false"
-	e, dir := servertest.NewEnsemble(t, "ppp", opt), t.TempDir()
-	e.Start(1, 2)
-	s := e.Server(e.Leader())
-	first := create(t, s, "/first")
-	backUp(t, ofServer(s), dir)
-	create(t, s, "/lost")
-	backUp(t, ofServer(s), dir)
-	e.Stop(1)
-	e.Stop(2)
-	e.Start(1, 2)
-	e.Leader()
-	last := create(t, s, "/last")
-	backUp(t, ofServer(s), dir)
-	must(t, os.Remove(filepath.Join(dir, fmt.Sprintf("log.%x", int64(first+1)))))
-	files := &past.Files{DataDir: dir}
-	wantTree(t, files, s.DataDir, past.AtZxid(first))
-	if state, err := files.Tree(t.Context(), past.AtZxid(last)); err == nil && state.Znode("/lost") == nil {
-		t.Errorf("%s is restored without /lost, from %s", last, names(t, dir))
-	}
+	testnet.Bubble(t, func(t *testing.T) {
+		opt := settings()
+		opt.Settings["digest.enabled"] = "false"
+		e, dir := servertest.NewEnsemble(t, "ppp", opt), t.TempDir()
+		e.Start(1, 2)
+		s := e.Server(e.Leader())
+		first := create(t, s, "/first")
+		backUp(t, ofServer(t, s), dir)
+		create(t, s, "/lost")
+		backUp(t, ofServer(t, s), dir)
+		e.Stop(1)
+		e.Stop(2)
+		e.Start(1, 2)
+		e.Leader()
+		last := create(t, s, "/last")
+		backUp(t, ofServer(t, s), dir)
+		must(t, os.Remove(filepath.Join(dir, fmt.Sprintf("log.%x", int64(first+1)))))
+		files := &past.Files{DataDir: dir}
+		wantTree(t, files, s.DataDir, past.AtZxid(first))
+		if state, err := files.Tree(t.Context(), past.AtZxid(last)); err == nil && state.Znode("/lost") == nil {
+			t.Errorf("%s is restored without /lost, from %s", last, names(t, dir))
+		}
+	})
 }
 
 func TestLogOfAnotherBackup(t *testing.T) {
@@ -228,14 +231,15 @@ func TestFilesFallShortOfTheServer(t *testing.T) {
 		{"silent", "", "", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			opt := ofDir(early(t))
-			opt.Srvr = answering(t, &c.srvr)
-			if r, err := ToDir(t.Context(), opt, t.TempDir()); c.problem != "" {
-				wantError(t, err, c.problem)
-			} else if err != nil || r.Last != 0x20 || len(r.Warnings) != c.warnings {
-				t.Errorf("%+v, %v", r, err)
-			}
+			testnet.Bubble(t, func(t *testing.T) {
+				opt := ofDir(early(t))
+				opt.Srvr = answering(t, &c.srvr)
+				if r, err := ToDir(t.Context(), opt, t.TempDir()); c.problem != "" {
+					wantError(t, err, c.problem)
+				} else if err != nil || r.Last != 0x20 || len(r.Warnings) != c.warnings {
+					t.Errorf("%+v, %v", r, err)
+				}
+			})
 		})
 	}
 }

@@ -3,10 +3,10 @@
 package backup
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -19,12 +19,18 @@ import (
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/wordstest"
 	"paddock/proto"
 	"paddock/zk"
 )
 
 var open = []zk.ACL{{Perms: proto.PermAll, Scheme: "world", ID: "anyone"}}
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // each read of a file takes a large buffer, so the small heap would be collected all the time
+	os.Exit(m.Run())
+}
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -58,13 +64,16 @@ func early(t *testing.T) string {
 }
 
 func ofDir(dir string) Options {
-	return Options{FS: vfs.OS, DataDir: dir}
+	return Options{FS: vfs.OS, DataDir: dir, Memory: memlimit.Guard{Available: plenty}}
 }
 
-func ofServer(s *servertest.Server) Options {
+// plenty is the memory that is available. Asking the system takes longer than a small backup.
+func plenty() int64 { return 1 << 40 }
+
+func ofServer(t *testing.T, s *servertest.Server) Options {
 	opt := ofDir(s.DataDir)
 	opt.Srvr = func() (words.Srvr, error) {
-		return words.Client{Timeout: servertest.Patience}.Srvr(context.Background(), s.Addr())
+		return words.Client{Timeout: servertest.Patience, Dial: testnet.NetDial(t)}.Srvr(t.Context(), s.Addr())
 	}
 	return opt
 }
@@ -96,7 +105,7 @@ func stateOf(t *testing.T, fsys vfs.FS, dir string, z proto.Zxid) string {
 	must(t, err)
 	loaded := tree.New()
 	defer loaded.Close()
-	_, _, err = treefile.Inspect(src, z, loaded, new(memlimit.Guard))
+	_, _, err = treefile.Inspect(src, z, loaded, &memlimit.Guard{Available: plenty})
 	must(t, err)
 	v := loaded.View(0)
 	defer v.Close()
@@ -112,7 +121,7 @@ func wantState(t *testing.T, dir, source string, z proto.Zxid) {
 }
 
 func settings() servertest.Options {
-	return servertest.Options{Settings: map[string]string{
+	return servertest.Options{OnDisk: true, Settings: map[string]string{
 		"snapCount": "60", "preAllocSize": "64", "forceSync": "no", "autopurge.purgeInterval": "0", "extendedTypesEnabled": "true",
 		"admin.serverPort": "0", "admin.rateLimiterIntervalInMS": "0",
 	}}
@@ -120,10 +129,7 @@ func settings() servertest.Options {
 
 func connect(t *testing.T, s *servertest.Server) *zk.Client {
 	t.Helper()
-	c, err := zk.Connect(t.Context(), s.Addr())
-	must(t, err)
-	t.Cleanup(c.Detach)
-	return c
+	return servertest.Connect(t, s.Addr())
 }
 
 func create(t *testing.T, s *servertest.Server, path string) proto.Zxid {

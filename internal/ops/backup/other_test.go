@@ -15,6 +15,7 @@ import (
 	"paddock/internal/ops/past"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 )
 
@@ -43,16 +44,17 @@ func TestServerThatDoesNotContinueTheBackup(t *testing.T) {
 		{"no lineage", purged(), "0x52", lineage.Lineage{}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			first, dir := early(t), t.TempDir()
-			must(t, storage.WriteLineage(vfs.OS, first, ours))
-			backUp(t, ofDir(first), dir)
-			must(t, storage.WriteLineage(vfs.OS, c.dir, c.note))
-			opt := ofDir(c.dir)
-			opt.Srvr = answering(t, new("Mode: standalone\nZxid: "+c.zxid))
-			if _, err := ToDir(t.Context(), opt, dir); !errors.Is(err, c.want) {
-				t.Errorf("got %v, want %v", err, c.want)
-			}
+			testnet.Bubble(t, func(t *testing.T) {
+				first, dir := early(t), t.TempDir()
+				must(t, storage.WriteLineage(vfs.OS, first, ours))
+				backUp(t, ofDir(first), dir)
+				must(t, storage.WriteLineage(vfs.OS, c.dir, c.note))
+				opt := ofDir(c.dir)
+				opt.Srvr = answering(t, new("Mode: standalone\nZxid: "+c.zxid))
+				if _, err := ToDir(t.Context(), opt, dir); !errors.Is(err, c.want) {
+					t.Errorf("got %v, want %v", err, c.want)
+				}
+			})
 		})
 	}
 }
@@ -108,11 +110,12 @@ func TestGapNeedsAZnodeInCommon(t *testing.T) {
 }
 
 func TestOnlineRefusesTwoLeaders(t *testing.T) {
-	t.Parallel()
-	a, b := servertest.Start(t, settings()), servertest.Start(t, settings())
-	create(t, a, "/kept")
-	both := control.Admin{Servers: []string{startAdmin(t, a), startAdmin(t, b)}, Authorization: "ip"}
-	_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, both, false)
-	wantError(t, err, "both lead")
-	wantChildren(t, "kept", a)
+	testnet.Bubble(t, func(t *testing.T) {
+		a, b := servertest.Start(t, settings()), servertest.Start(t, settings())
+		create(t, a, "/kept")
+		both := control.Admin{Dial: testnet.NetDial(t), Servers: []string{startAdmin(t, a), startAdmin(t, b)}, Authorization: "ip"}
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, both, false)
+		wantError(t, err, "both lead")
+		wantChildren(t, "kept", a)
+	})
 }

@@ -24,7 +24,8 @@ import (
 )
 
 // Backups run during a random history. A restore to a random zxid or time has the digest that the server
-// had then, and a server that starts from it shows a client what the first one did.
+// had then, and a server that starts from it shows a client what the first one did. The test runs on real
+// time and sockets, because a restore to a time compares the times of transactions with those of files.
 func TestRestoreToRandomMoments(t *testing.T) {
 	t.Parallel()
 	seed, err := strconv.ParseUint(os.Getenv("PADDOCK_CHECK_SEED"), 10, 64)
@@ -40,7 +41,7 @@ func TestRestoreToRandomMoments(t *testing.T) {
 		c := connect(t, s)
 		var wg sync.WaitGroup
 		wg.Go(func() { writeAtRandom(t, c, rng, 60) })
-		r, err := ToDir(t.Context(), ofServer(s), dir)
+		r, err := ToDir(t.Context(), ofServer(t, s), dir)
 		if wg.Wait(); err != nil || r.Full != (round == 0) {
 			t.Fatalf("round %d: %+v, %v", round, r, err)
 		}
@@ -49,7 +50,7 @@ func TestRestoreToRandomMoments(t *testing.T) {
 			c.Close()
 		}
 	}
-	backUp(t, ofServer(s), dir)
+	backUp(t, ofServer(t, s), dir)
 	must(t, s.Stop())
 	logged := transactions(t, s.DataDir)
 	zxids := slices.Sorted(maps.Keys(seen))

@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path"
 	"path/filepath"
@@ -25,7 +24,7 @@ import (
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
-	"paddock/internal/test/testport"
+	"paddock/internal/test/testnet"
 	"paddock/internal/web/adminhttp"
 	"paddock/proto"
 	"paddock/zk"
@@ -48,136 +47,147 @@ func empty(t *testing.T, s *servertest.Server) {
 func startAdmin(t *testing.T, s *servertest.Server) (addr string) {
 	cfg, err := config.Load(config.Source{File: s.ConfigFile()})
 	must(t, err)
-	cfg.Admin.Port = testport.Free(t)
-	a, err := adminhttp.Start(s.Local(), cfg, slog.New(slog.DiscardHandler), new(slog.LevelVar))
+	cfg.Admin.Port = testnet.Of(t).Port()
+	a, err := adminhttp.StartOn(testnet.ListenFunc(t), s.Local(), cfg, slog.New(slog.DiscardHandler), new(slog.LevelVar))
 	must(t, err)
 	t.Cleanup(a.Close)
 	return fmt.Sprint("127.0.0.1:", cfg.Admin.Port)
 }
 
 func TestBackupContinuesAfterARestore(t *testing.T) {
-	s, dir := servertest.Start(t, settings()), t.TempDir()
-	kept, undone := create(t, s, "/kept"), create(t, s, "/undone")
-	backUp(t, ofServer(s), dir)
-	empty(t, s)
-	restoreDir(t, dir, past.AtZxid(kept), s.DataDir)
-	must(t, s.Start())
-	later := create(t, s, "/later")
-	if r := backUp(t, ofServer(s), dir); later <= undone || !r.Full {
-		t.Errorf("%s follows %s; %+v", later, undone, r)
-	}
-	for z, want := range map[proto.Zxid]string{undone: "kept undone", later: "kept later"} {
+	testnet.Bubble(t, func(t *testing.T) {
+		s, dir := servertest.Start(t, settings()), t.TempDir()
+		kept, undone := create(t, s, "/kept"), create(t, s, "/undone")
+		backUp(t, ofServer(t, s), dir)
 		empty(t, s)
-		restoreDir(t, dir, past.AtZxid(z), s.DataDir)
+		restoreDir(t, dir, past.AtZxid(kept), s.DataDir)
 		must(t, s.Start())
-		wantChildren(t, want, s)
-	}
+		later := create(t, s, "/later")
+		if r := backUp(t, ofServer(t, s), dir); later <= undone || !r.Full {
+			t.Errorf("%s follows %s; %+v", later, undone, r)
+		}
+		for z, want := range map[proto.Zxid]string{undone: "kept undone", later: "kept later"} {
+			empty(t, s)
+			restoreDir(t, dir, past.AtZxid(z), s.DataDir)
+			must(t, s.Start())
+			wantChildren(t, want, s)
+		}
+	})
 }
 
 func TestEnsemble(t *testing.T) {
-	e, dir := servertest.NewEnsemble(t, "ppp", settings()), t.TempDir()
-	e.Start()
-	old := e.Leader()
-	first := create(t, e.Server(old), "/first")
-	backUp(t, ofServer(e.Server(old)), dir)
+	testnet.Bubble(t, func(t *testing.T) {
+		e, dir := servertest.NewEnsemble(t, "ppp", settings()), t.TempDir()
+		e.Start()
+		old := e.Leader()
+		first := create(t, e.Server(old), "/first")
+		backUp(t, ofServer(t, e.Server(old)), dir)
 
-	// Another member continues the backup in the next epoch, before and after its first write.
-	e.Stop(old)
-	leader := e.Server(e.Leader())
-	backUp(t, ofServer(leader), dir)
-	second, third := create(t, leader, "/second"), create(t, leader, "/third")
-	if r := backUp(t, ofServer(leader), dir); r.Full || r.First != first || r.Last != third {
-		t.Fatalf("%+v, want %s to %s", r, first, third)
-	}
-	_, err := ToDir(t.Context(), ofServer(e.Server(old)), t.TempDir())
-	wantError(t, err, "--uncommitted")
+		// Another member continues the backup in the next epoch, before and after its first write.
+		e.Stop(old)
+		leader := e.Server(e.Leader())
+		backUp(t, ofServer(t, leader), dir)
+		second, third := create(t, leader, "/second"), create(t, leader, "/third")
+		if r := backUp(t, ofServer(t, leader), dir); r.Full || r.First != first || r.Last != third {
+			t.Fatalf("%+v, want %s to %s", r, first, third)
+		}
+		_, err := ToDir(t.Context(), ofServer(t, e.Server(old)), t.TempDir())
+		wantError(t, err, "--uncommitted")
 
-	// One member is restored, one is empty, and one was forgotten.
-	forgotten := 6 - old - leader.ID
-	e.Stop(forgotten)
-	empty(t, leader)
-	empty(t, e.Server(old))
-	restoreDir(t, dir, past.AtZxid(second), e.Server(old).DataDir)
-	e.Start(old, leader.ID)
-	e.Leader()
-	e.Start(forgotten)
-	e.Server(forgotten).Log.Await(t, "stays out")
-	empty(t, e.Server(forgotten))
-	e.Start(forgotten)
-	e.Leader()
-	wantChildren(t, "first second", e.Servers...)
+		// One member is restored, one is empty, and one was forgotten.
+		forgotten := 6 - old - leader.ID
+		e.Stop(forgotten)
+		empty(t, leader)
+		empty(t, e.Server(old))
+		restoreDir(t, dir, past.AtZxid(second), e.Server(old).DataDir)
+		e.Start(old, leader.ID)
+		e.Leader()
+		e.Start(forgotten)
+		e.Server(forgotten).Log.Await(t, "stays out")
+		empty(t, e.Server(forgotten))
+		e.Start(forgotten)
+		e.Leader()
+		wantChildren(t, "first second", e.Servers...)
 
-	// A running ensemble: a closed port and the followers come before the leader.
-	to := control.Admin{Authorization: "ip", Servers: []string{fmt.Sprint("127.0.0.1:", testport.Free(t))}}
-	for i := range 3 {
-		to.Servers = append(to.Servers, startAdmin(t, e.Server((e.Leader()+i)%3+1)))
-	}
-	_, err = RestoreOnline(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(first), to, false)
-	must(t, err)
-	e.Leader()
-	wantChildren(t, "first", e.Servers...)
+		// A running ensemble: a closed port and the followers come before the leader.
+		to := control.Admin{Dial: testnet.NetDial(t), Authorization: "ip", Servers: []string{fmt.Sprint("127.0.0.1:", testnet.Of(t).Port())}}
+		for i := range 3 {
+			to.Servers = append(to.Servers, startAdmin(t, e.Server((e.Leader()+i)%3+1)))
+		}
+		_, err = RestoreOnline(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(first), to, false)
+		must(t, err)
+		e.Leader()
+		wantChildren(t, "first", e.Servers...)
+	})
 }
 
 func TestSingleServersBackupFillsAnEnsemble(t *testing.T) {
-	s, e := servertest.Start(t, settings()), servertest.NewEnsemble(t, "ppp", settings())
-	restoreDir(t, s.DataDir, past.AtZxid(create(t, s, "/kept")), e.Server(1).DataDir)
-	e.Start(1, 2)
-	e.Leader()
-	wantChildren(t, "kept", e.Servers[:2]...)
+	testnet.Bubble(t, func(t *testing.T) {
+		s, e := servertest.Start(t, settings()), servertest.NewEnsemble(t, "ppp", settings())
+		restoreDir(t, s.DataDir, past.AtZxid(create(t, s, "/kept")), e.Server(1).DataDir)
+		e.Start(1, 2)
+		e.Leader()
+		wantChildren(t, "kept", e.Servers[:2]...)
+	})
 }
 
 func TestRestoredMembersStartInAnyOrder(t *testing.T) {
-	e, from := servertest.NewEnsemble(t, "ppp", settings()), recorded(t, "trunc-after")
-	for _, s := range e.Servers {
-		restoreDir(t, from, past.AtZxid(0x100000001), s.DataDir)
-	}
-	e.Start(2, 3)
-	if z := create(t, e.Server(e.Leader()), "/new"); z.Epoch() <= epochsSkipped {
-		t.Errorf("the first write is %s", z)
-	}
-	e.Start(1)
-	e.Leader()
-	wantChildren(t, "new", e.Servers...)
+	testnet.Bubble(t, func(t *testing.T) {
+		e, from := servertest.NewEnsemble(t, "ppp", settings()), recorded(t, "trunc-after")
+		for _, s := range e.Servers {
+			restoreDir(t, from, past.AtZxid(0x100000001), s.DataDir)
+		}
+		e.Start(2, 3)
+		if z := create(t, e.Server(e.Leader()), "/new"); z.Epoch() <= epochsSkipped {
+			t.Errorf("the first write is %s", z)
+		}
+		e.Start(1)
+		e.Leader()
+		wantChildren(t, "new", e.Servers...)
+	})
 }
 
 func TestOnlineRefusesApachesServer(t *testing.T) {
-	apache := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodGet {
-			t.Error("Apache's server got the snapshot")
+	testnet.Bubble(t, func(t *testing.T) {
+		apache := testnet.ServeHTTP(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.Method != http.MethodGet {
+				t.Error("Apache's server got the snapshot")
+			}
+			fmt.Fprintf(w, `{"version": "3.9.5-0, built on 2026-01-01 00:00 UTC", "command": %q, "error": null}`, path.Base(r.URL.Path))
+		})
+		s := servertest.Start(t, settings())
+		create(t, s, "/kept")
+		for _, servers := range [][]string{{apache}, {startAdmin(t, s), apache}} {
+			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, control.Admin{Dial: testnet.NetDial(t), Servers: servers, Authorization: "ip"}, false)
+			wantError(t, err, "not paddock")
 		}
-		fmt.Fprintf(w, `{"version": "3.9.5-0, built on 2026-01-01 00:00 UTC", "command": %q, "error": null}`, path.Base(r.URL.Path))
-	}))
-	defer apache.Close()
-	s := servertest.Start(t, settings())
-	create(t, s, "/kept")
-	for _, servers := range [][]string{{apache.URL}, {startAdmin(t, s), apache.URL}} {
-		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, control.Admin{Servers: servers, Authorization: "ip"}, false)
-		wantError(t, err, "not paddock")
-	}
-	wantChildren(t, "kept", s)
+		wantChildren(t, "kept", s)
+	})
 }
 
 func TestOnlineNeedsRights(t *testing.T) {
-	ca, opt := certtest.NewCA(t), settings()
-	maps.Copy(opt.Settings, ca.Keys("ssl.quorum.", ca.Issue("server", certtest.Hosts("localhost"))))
-	opt.Settings["admin.enableServer"], opt.Settings["admin.forceHttps"] = "true", "true"
-	opt.Hooks.Security = seclibs.Libraries{}
-	s := servertest.Start(t, opt)
-	at, _, c := past.AtZxid(create(t, s, "/kept")), create(t, s, "/undone"), connect(t, s)
-	must(t, c.AddAuth(t.Context(), "digest", []byte("root:secret")))
-	_, err := c.SetACL(t.Context(), "/", []zk.ACL{{Perms: proto.PermAll, Scheme: "auth"}}, -1)
-	must(t, err)
-	addr := startAdmin(t, s)
-	restore := func(server, auth string) error {
-		to := control.Admin{Servers: []string{server}, Authorization: auth, TLS: func(string) *tls.Config { return ca.Client(nil) }}
-		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to, false)
-		return err
-	}
-	wantError(t, restore(addr, "ip"), "403 Forbidden: --auth")
-	wantError(t, restore("http://"+addr, "ip"), "nor an https URL")
-	wantError(t, restore(addr+"/elsewhere", "ip"), "not from an admin server")
-	must(t, restore(addr, "digest root:secret"))
-	wantChildren(t, "kept", s)
+	testnet.Bubble(t, func(t *testing.T) {
+		ca, opt := certtest.NewCA(t), settings()
+		maps.Copy(opt.Settings, ca.Keys("ssl.quorum.", ca.Issue("server", certtest.Hosts("localhost"))))
+		opt.Settings["admin.enableServer"], opt.Settings["admin.forceHttps"] = "true", "true"
+		opt.Hooks.Security = seclibs.Libraries{}
+		s := servertest.Start(t, opt)
+		at, _, c := past.AtZxid(create(t, s, "/kept")), create(t, s, "/undone"), connect(t, s)
+		must(t, c.AddAuth(t.Context(), "digest", []byte("root:secret")))
+		_, err := c.SetACL(t.Context(), "/", []zk.ACL{{Perms: proto.PermAll, Scheme: "auth"}}, -1)
+		must(t, err)
+		addr := startAdmin(t, s)
+		restore := func(server, auth string) error {
+			to := control.Admin{Dial: testnet.NetDial(t), Servers: []string{server}, Authorization: auth, TLS: func(string) *tls.Config { return ca.Client(nil) }}
+			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to, false)
+			return err
+		}
+		wantError(t, restore(addr, "ip"), "403 Forbidden: --auth")
+		wantError(t, restore("http://"+addr, "ip"), "nor an https URL")
+		wantError(t, restore(addr+"/elsewhere", "ip"), "not from an admin server")
+		must(t, restore(addr, "digest root:secret"))
+		wantChildren(t, "kept", s)
+	})
 }
 
 func TestRestoreOverwritesNothing(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +33,7 @@ const day = 24 * time.Hour
 
 func TestMain(m *testing.M) {
 	pieceSize = 1500
+	debug.SetGCPercent(400) // each read of a file takes a large buffer, so the small heap would be collected all the time
 	os.Exit(m.Run())
 }
 
@@ -55,6 +57,11 @@ type memory struct {
 	written map[string]time.Time
 	lax     bool                          // it ignores conditions
 	before  func(call, name string) error // may be nil
+}
+
+func (m *memory) copyFrom(other *memory) {
+	maps.Copy(m.data, other.data)
+	maps.Copy(m.written, other.written)
 }
 
 func (m *memory) call(call, name string) error {
@@ -137,6 +144,7 @@ func inBoth(t *testing.T, test func(*rig)) {
 func newRig(t *testing.T, s store.Store, m *memory) *rig {
 	r := &rig{t, s, m, Options{KeepFor: 7 * day, Unattended: true, Options: backup.Options{FS: vfs.OS, Fast: true,
 		Srvr: func() (words.Srvr, error) { return words.Srvr{}, errors.New("no answer") }}}}
+	r.opt.Memory.Available = func() int64 { return 1 << 40 } // asking the system takes longer than a small backup
 	r.serve(early)
 	return r
 }

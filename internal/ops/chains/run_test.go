@@ -166,13 +166,24 @@ func TestForeignFilesStay(t *testing.T) {
 	})
 }
 
+// twoChains returns a store as it is after the runs of the first two days, for tests that begin there many times.
+func twoChains(t *testing.T) (m *memory) {
+	inMemory(t, func(r *rig) {
+		r.runAfter(0, "1")
+		r.runAfter(day, "1 2")
+		m = r.memory
+	})
+	return m
+}
+
 // The run continues a chain, begins one, and removes one. The store fails from each call on in turn.
 func TestEveryCallMayBeTheLast(t *testing.T) {
 	t.Parallel()
+	start := twoChains(t)
 	for last, failed := 0, true; failed; last++ {
 		inMemory(t, func(r *rig) {
-			r.runAfter(0, "1")
-			r.runAfter(day, "1 2")
+			r.memory.copyFrom(start)
+			time.Sleep(day)
 			r.serve(middle)
 			time.Sleep(8 * day)
 			calls := 0
@@ -242,11 +253,12 @@ func TestRunsMayOverlap(t *testing.T) {
 // The first run pauses before each call in turn, while others begin chains and remove all that it has seen.
 func TestRunsMayRemoveEachOthersChains(t *testing.T) {
 	t.Parallel()
+	start := twoChains(t)
 	for _, pauses := range []int{1, 3} {
 		for at, reached := 0, true; reached; at++ {
 			inMemory(t, func(r *rig) {
-				r.runAfter(0, "1")
-				r.runAfter(day, "1 2")
+				r.memory.copyFrom(start)
+				time.Sleep(day)
 				r.serve(middle)
 				time.Sleep(8 * day)
 				calls := 0

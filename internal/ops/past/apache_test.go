@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -15,6 +16,11 @@ import (
 	"paddock/internal/data/tree"
 	"paddock/proto"
 )
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // each read of a file takes a large buffer, so the small heap would be collected all the time
+	os.Exit(m.Run())
+}
 
 func must(t *testing.T, err error) {
 	t.Helper()

@@ -13,6 +13,7 @@ import (
 
 	"paddock/internal/data/tree"
 	"paddock/internal/sys/memlimit"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 	"paddock/zk"
 	"paddock/zktest"
@@ -68,25 +69,26 @@ func TestZnodeIsThatOfTheTree(t *testing.T) {
 
 // The events fill blocks, and the snapshots are written meanwhile.
 func TestZnodeOfALargeTree(t *testing.T) {
-	t.Parallel()
-	server := zktest.Start(t, zktest.WithTempDir(), zktest.WithSetting("snapCount", "100"))
-	c := server.Connect()
-	for i := range 120 {
-		dir := fmt.Sprint("/", i)
-		ops := []zk.Op{zk.CreateOp(dir, nil, zk.OpenACL, 0)}
-		for k := range 600 {
-			ops = append(ops, zk.CreateOp(fmt.Sprint(dir, "/", k), []byte(dir), zk.ReadACL, 0))
+	testnet.Bubble(t, func(t *testing.T) {
+		server := zktest.Start(t, zktest.WithTempDir(), zktest.WithSetting("snapCount", "100"))
+		c := server.Connect()
+		for i := range 120 {
+			dir := fmt.Sprint("/", i)
+			ops := []zk.Op{zk.CreateOp(dir, nil, zk.OpenACL, 0)}
+			for k := range 600 {
+				ops = append(ops, zk.CreateOp(fmt.Sprint(dir, "/", k), []byte(dir), zk.ReadACL, 0))
+			}
+			_, err := c.Multi(t.Context(), append(ops, zk.DeleteOp(dir+"/7", 0), zk.SetOp("/0", []byte(dir), zk.AnyVersion))...)
+			must(t, err)
 		}
-		_, err := c.Multi(t.Context(), append(ops, zk.DeleteOp(dir+"/7", 0), zk.SetOp("/0", []byte(dir), zk.AnyVersion))...)
+		f := &Files{DataDir: server.DataDir()}
+		s, err := f.Tree(t.Context(), Moment{})
 		must(t, err)
-	}
-	f := &Files{DataDir: server.DataDir()}
-	s, err := f.Tree(t.Context(), Moment{})
-	must(t, err)
-	defer s.Close()
-	for _, path := range []string{"/0", "/119/599", "/5/7"} {
-		wantZnode(t, withoutTrees(f), s, path)
-	}
+		defer s.Close()
+		for _, path := range []string{"/0", "/119/599", "/5/7"} {
+			wantZnode(t, withoutTrees(f), s, path)
+		}
+	})
 }
 
 func TestZnodeAcrossEpochs(t *testing.T) {

@@ -11,32 +11,35 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"paddock/internal/test/testnet"
 	"paddock/zktest"
 )
 
 func TestRunPausesAndStops(t *testing.T) {
-	c := zktest.Start(t).Connect()
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	var worked time.Time
-	err := Run(ctx, c, Query{Root: "/", Pattern: regexp.MustCompile("a"), Names: true}, func(_ *Match, n Counts) error {
-		switch n.Visited {
-		case 1:
-			time.Sleep(burst) // stands for work
-			worked = time.Now()
-		case 2:
-			if pause := time.Since(worked); pause < burst {
-				t.Errorf("the search paused for only %v", pause)
+	testnet.Bubble(t, func(t *testing.T) {
+		c := zktest.Start(t).Connect()
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		var worked time.Time
+		err := Run(ctx, c, Query{Root: "/", Pattern: regexp.MustCompile("a"), Names: true}, func(_ *Match, n Counts) error {
+			switch n.Visited {
+			case 1:
+				time.Sleep(burst) // stands for work
+				worked = time.Now()
+			case 2:
+				if pause := time.Since(worked); pause != burst {
+					t.Errorf("the search paused for %v", pause)
+				}
+				stop()
+			default:
+				t.Error("the search goes on")
 			}
-			stop()
-		default:
-			t.Error("the search goes on")
+			return nil
+		})
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v, want the context's error", err)
 		}
-		return nil
 	})
-	if !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v, want the context's error", err)
-	}
 }
 
 func TestExcerptHasWholeCharacters(t *testing.T) {

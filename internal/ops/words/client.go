@@ -24,10 +24,10 @@ var (
 	ErrNotServer  = errors.New("no answer to srvr: this is not a client port, or it requires TLS, or it has too many connections")
 )
 
-const (
-	notAllowed = " is not executed because it is not in the whitelist."
-	maxAnswer  = 64 << 20 // bytes
-)
+const notAllowed = " is not executed because it is not in the whitelist."
+
+// maxAnswer limits an answer, in bytes. Only tests change it.
+var maxAnswer = 64 << 20
 
 // Refused reports whether err means that a server does not allow a word, or does not know it.
 func Refused(err error) bool { return err == ErrNotAllowed || err == ErrNoAnswer }
@@ -56,7 +56,7 @@ func (c Client) Ask(ctx context.Context, addr, word string) (string, error) {
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	var b []byte
 	if _, err = io.WriteString(conn, word); err == nil {
-		b, err = io.ReadAll(io.LimitReader(conn, maxAnswer))
+		b, err = io.ReadAll(io.LimitReader(conn, int64(maxAnswer)))
 	}
 	switch text := string(b); {
 	case err != nil && ctx.Err() == context.DeadlineExceeded:

@@ -52,6 +52,9 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%q: %v, want %v", text, err, want)
 		}
 	}
+	usual := maxAnswer
+	defer func() { maxAnswer = usual }()
+	maxAnswer = 1 << 10
 	endless := answers{"wchc": strings.Repeat("x", maxAnswer+1)}
 	if _, err := endless.client(t).Ask(t.Context(), "a:1", "wchc"); fmt.Sprint(err) != "a:1: the answer is too long" {
 		t.Error(err)
