@@ -32,8 +32,8 @@ type conn struct {
 	nClosing *atomic.Int64 // the port's count of connections that are past open
 }
 
-// closeTimeout bounds the writing of a closing connection's last replies.
-const closeTimeout = 3 * time.Second
+// closeTimeout bounds the writing of a closing connection's last replies. Only tests change it.
+var closeTimeout = 3 * time.Second
 
 func newConn(tcp stream, opt *Options, nClosing *atomic.Int64) *conn {
 	c := &conn{tcp: tcp, in: input{limit: opt.MaxFrame}, shut: make(chan struct{}), nClosing: nClosing}

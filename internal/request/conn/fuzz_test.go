@@ -46,14 +46,20 @@ func FuzzConnection(f *testing.F) {
 
 	addr, _ := inRounds.start(f, map[string]string{"tickTime": "50", "maxSessionTimeout": "500", "jute.maxbuffer": "65536"})
 	var good *consistency.Conn
+	servesOthers := func() bool {
+		if good == nil {
+			good, _ = consistency.Dial(addr, proto.ConnectRequest{TimeOut: 500})
+			return false
+		}
+		_, err := good.Call(proto.OpExists, &proto.PathWatch{Path: "/"})
+		if err != nil { // a pause of the fuzzer or the machine may outlast the session
+			good.Close()
+			good = nil
+		}
+		return err == nil
+	}
 	runs, before, routines := 0, heap(), runtime.NumGoroutine()
 	f.Fuzz(func(t *testing.T, shakeHands bool, b []byte) {
-		if good == nil {
-			var err error
-			if good, err = consistency.Dial(addr, proto.ConnectRequest{TimeOut: 500}); err != nil {
-				t.Fatal(err)
-			}
-		}
 		nc, err := net.Dial("tcp", addr)
 		if err != nil {
 			t.Fatal(err)
@@ -64,17 +70,11 @@ func FuzzConnection(f *testing.F) {
 		}
 		nc.Write(b) // an error is the server's right
 		nc.(*net.TCPConn).CloseWrite()
-		nc.SetReadDeadline(time.Now().Add(10 * time.Second))
+		nc.SetReadDeadline(time.Now().Add(testutil.Patience))
 		if _, err := io.Copy(io.Discard, nc); errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatal("the server does not end the connection")
 		}
-		if _, err := good.Call(proto.OpExists, &proto.PathWatch{Path: "/"}); err != nil {
-			// Between two runs the fuzzer may take longer than a session lives.
-			good.Close()
-			if good, err = consistency.Dial(addr, proto.ConnectRequest{TimeOut: 500}); err != nil {
-				t.Fatalf("the server does not serve others any more: %v", err)
-			}
-		}
+		testutil.Await(t, "the server to serve others", servesOthers)
 		if runs++; runs%500 == 0 {
 			if grown := heap() - before; grown > 64<<20 {
 				t.Errorf("the heap has grown by %d MiB in %d connections", grown>>20, runs)

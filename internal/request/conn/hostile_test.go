@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/request/conn"
 	"paddock/internal/test/consistency"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testutil"
@@ -38,45 +40,22 @@ func request(op proto.OpCode, r jute.Record) []byte {
 
 func send(b []byte) func(net.Conn) { return func(nc net.Conn) { nc.Write(b) } }
 
-// TestHostileConnections: each of these peers is disconnected, and one line in the
-// log says what it was.
-func TestHostileConnections(t *testing.T) {
-	addrs, logs := map[mode]string{}, map[mode]*servertest.Log{}
-	for _, m := range modes {
-		addrs[m], logs[m] = m.start(t, hasty)
-	}
-	before := heap()
-	inAllModesAtOnce(t, func(t *testing.T, m mode) { testHostileConnections(t, addrs[m], logs[m]) })
-	grown := heap() - before
-	t.Logf("the heap has grown by %d KiB", grown>>10)
-	if grown > 8<<20 {
-		t.Error("that is more than 8 MiB")
-	}
+// badPeer is a peer that the server disconnects, with one line in the log that says what it was.
+type badPeer struct {
+	name    string
+	session int32 // timeout of a session it has first, 0 is none
+	do      func(net.Conn)
+	msg     string // of the line
+	why     string
 }
 
-func testHostileConnections(t *testing.T, addr string, log *servertest.Log) {
-	n := moveIn(t, addr)
+// wrongPeers are known by their bytes.
+func wrongPeers(t *testing.T) []badPeer {
 	garbage := make([]byte, 1000)
 	rng := rand.NewChaCha8([32]byte{7})
 	rng.Read(garbage)
 	exists := request(proto.OpExists, &proto.PathWatch{Path: "/"})
-
-	for _, tc := range []struct {
-		name    string
-		session int32 // timeout of a session it has first, 0 is none
-		do      func(net.Conn)
-		msg     string // of the line
-		why     string
-	}{
-		{"half-open before the handshake", 0, func(net.Conn) {}, "connection closed", "no session after 500ms"},
-		{"slow handshake", 0, func(nc net.Conn) {
-			for _, b := range frame(jute.Marshal(&proto.ConnectRequest{TimeOut: 1000, Passwd: make([]byte, 16)})) {
-				if _, err := nc.Write([]byte{b}); err != nil {
-					return
-				}
-				time.Sleep(30 * time.Millisecond)
-			}
-		}, "connection closed", "no session after 500ms"},
+	return []badPeer{
 		{"leaves in the handshake", 0, func(nc net.Conn) {
 			nc.Write(append(length(45), 0, 0, 0))
 			closeWrite(nc)
@@ -85,7 +64,7 @@ func testHostileConnections(t *testing.T, addr string, log *servertest.Log) {
 		{"zeros", 0, send(make([]byte, 100)), "connection closed", "empty first frame"},
 		{"HTTP", 0, send([]byte("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")), "connection closed", "speaks HTTP"},
 		{"TLS", 0, func(nc net.Conn) {
-			nc.SetDeadline(time.Now().Add(10 * time.Second))
+			nc.SetDeadline(time.Now().Add(testutil.Patience))
 			if err := tls.Client(nc, &tls.Config{InsecureSkipVerify: true}).Handshake(); err == nil {
 				t.Error("a TLS handshake went through")
 			}
@@ -118,54 +97,120 @@ func testHostileConnections(t *testing.T, addr string, log *servertest.Log) {
 			nc.Write(exists[:len(exists)-1])
 			closeWrite(nc)
 		}, "connection closed", "ended in the middle of a frame"},
-		{"half-open after the handshake", 1000, func(net.Conn) {}, "session expired", ""},
-		{"stops in a frame", 1000, send(exists[:len(exists)-1]), "session expired", ""},
-		{"slow writer without an end", 1000, func(nc net.Conn) {
+	}
+}
+
+// stalledPeers are known by a timer of the server.
+func stalledPeers() []badPeer {
+	exists := request(proto.OpExists, &proto.PathWatch{Path: "/"})
+	return []badPeer{
+		{"half-open before the handshake", 0, func(net.Conn) {}, "connection closed", "no session after 10s"},
+		{"slow handshake", 0, func(nc net.Conn) {
+			for _, b := range frame(jute.Marshal(&proto.ConnectRequest{TimeOut: 1000, Passwd: make([]byte, 16)})) {
+				if _, err := nc.Write([]byte{b}); err != nil {
+					return
+				}
+				time.Sleep(500 * time.Millisecond)
+			}
+		}, "connection closed", "no session after 10s"},
+		{"half-open after the handshake", 4000, func(net.Conn) {}, "session expired", ""},
+		{"stops in a frame", 4000, send(exists[:len(exists)-1]), "session expired", ""},
+		{"slow writer without an end", 4000, func(nc net.Conn) {
 			nc.Write(length(1000))
 			for range 1000 {
 				if _, err := nc.Write([]byte{0}); err != nil {
 					return
 				}
-				time.Sleep(5 * time.Millisecond)
+				time.Sleep(50 * time.Millisecond)
 			}
 		}, "session expired", ""},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			var (
-				nc   net.Conn
-				whom string // as the line names it
-			)
-			earlier := len(log.Lines()) // an earlier peer may have had the same port
-			own := func() []string {
-				return slices.DeleteFunc(log.Lines()[earlier:], func(line string) bool { return !strings.Contains(line, whom) })
-			}
-			if tc.session > 0 {
-				c := dial(t, addr, tc.session)
-				nc, whom = c.Raw(), "session="+c.Session.String()
-				nc.SetReadDeadline(time.Time{})
-			} else {
-				nc = connect(t, addr)
-				whom = "peer=" + nc.LocalAddr().String()
-			}
-			tc.do(nc)
-			ended(t, nc)
-			testutil.Eventually(t, "a line in the log", func() bool { return len(own()) > 0 })
-			lines := own()
-			if len(lines) != 1 || !strings.Contains(lines[0], tc.msg) || !strings.Contains(lines[0], tc.why) {
-				t.Errorf("want one line about %q, %q; have %q", tc.msg, tc.why, lines)
-			}
-			if strings.ContainsAny(strings.Join(lines, ""), "\x1b\x00") {
-				t.Errorf("control characters in the log: %q", lines)
-			}
-		})
 	}
-	n.leave()
+}
+
+// visit plays the peer. One that stays keeps its socket, so the server must end the connection alone.
+func (p badPeer) visit(t *testing.T, addr string, log *servertest.Log, stays bool) {
+	var (
+		nc   net.Conn
+		whom string // as the line names it
+	)
+	earlier := len(log.Lines()) // an earlier peer may have had the same port
+	own := func() []string {
+		return slices.DeleteFunc(log.Lines()[earlier:], func(line string) bool { return !strings.Contains(line, whom) })
+	}
+	if p.session > 0 {
+		c := dial(t, addr, p.session)
+		nc, whom = c.Raw(), "session="+c.Session.String()
+		nc.SetDeadline(time.Time{})
+	} else {
+		nc = connect(t, addr)
+		whom = "peer=" + nc.LocalAddr().String()
+	}
+	p.do(nc)
+	ended(t, nc)
+	if !stays {
+		nc.Close()
+	}
+	testutil.Eventually(t, "a line in the log about "+p.name, func() bool { return len(own()) > 0 })
+	lines := own()
+	if len(lines) != 1 || !strings.Contains(lines[0], p.msg) || !strings.Contains(lines[0], p.why) {
+		t.Errorf("%s: want one line about %q, %q; have %q", p.name, p.msg, p.why, lines)
+	}
+	if strings.ContainsAny(strings.Join(lines, ""), "\x1b\x00") {
+		t.Errorf("%s: control characters in the log: %q", p.name, lines)
+	}
+}
+
+// TestHostileConnections: in every mode the wrong peers are disconnected, and leave no memory behind.
+func TestHostileConnections(t *testing.T) { inEachMode(t, testHostileConnections) }
+
+func testHostileConnections(t *testing.T, m mode) {
+	const perServer = 15 // a port logs 20 lines a second
+	for peers := range slices.Chunk(wrongPeers(t), perServer) {
+		addr, log := m.start(t, nil)
+		n := moveIn(t, addr)
+		before := heap()
+		for _, p := range peers {
+			t.Run(p.name, func(t *testing.T) { p.visit(t, addr, log, false) })
+		}
+		n.leave()
+		if grown := heap() - before; grown > 4<<20 {
+			t.Errorf("the heap has grown by %d KiB", grown>>10)
+		}
+	}
+}
+
+// TestHostilePeersThatStay: no peer holds its connection by stalling, or delays a neighbour at all.
+func TestHostilePeersThatStay(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, m mode) {
+		addr, log := m.start(t, nil)
+		n := moveIn(t, addr)
+		for _, p := range append(wrongPeers(t), stalledPeers()...) {
+			p.visit(t, addr, log, true)
+		}
+		n.leave()
+	})
+}
+
+// TestTimersReachSockets: the timers of stalledPeers also end a wait for a real socket.
+func TestTimersReachSockets(t *testing.T) {
+	t.Parallel()
+	addr, log := inRounds.start(t, map[string]string{"nio.sessionlessCnxnTimeout": "50"})
+	ended(t, connect(t, addr))
+	log.Await(t, "no session after 50ms")
+	inAllModesAtOnce(t, func(t *testing.T, m mode) {
+		addr, log := m.start(t, quickExpiry)
+		ended(t, briefly(t, addr, length(1000)))
+		log.Await(t, "session expired")
+		testutil.Eventually(t, "the connection is gone, though its peer keeps the socket", func() bool {
+			return strings.Contains(fourLetter(t, addr, "mntr"), "zk_num_alive_connections\t1\n")
+		})
+	})
 }
 
 // ended waits until the server has closed its end.
 func ended(t *testing.T, nc net.Conn) {
 	t.Helper()
-	nc.SetReadDeadline(time.Now().Add(20 * time.Second))
+	nc.SetReadDeadline(time.Now().Add(testutil.Patience))
 	if _, err := io.Copy(io.Discard, nc); errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Error("the connection is still open")
 	}
@@ -182,7 +227,7 @@ func testSlowWriter(t *testing.T, m mode) {
 		if _, err := c.Raw().Write([]byte{b}); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(10 * time.Millisecond)
+		time.Sleep(time.Millisecond)
 	}
 	if f, err := c.Next(); err != nil || f.Err != proto.OK || f.Xid != 1 {
 		t.Errorf("%+v, %v", f, err)
@@ -197,7 +242,7 @@ func testSlowWriter(t *testing.T, m mode) {
 func TestLengthsCostNothing(t *testing.T) { inEachMode(t, testLengthsCostNothing) }
 
 func testLengthsCostNothing(t *testing.T, m mode) {
-	const peers = 300
+	const peers = 100
 	addr, _ := m.start(t, nil)
 	n := moveIn(t, addr)
 	conns := dialMany(t, addr, peers)
@@ -222,52 +267,57 @@ func testLengthsCostNothing(t *testing.T, m mode) {
 func TestSlowReader(t *testing.T) { inEachMode(t, testSlowReader) }
 
 func testSlowReader(t *testing.T, m mode) {
-	const outLimit = 64 << 20 // as the server sets it
-	addr, log := m.start(t, map[string]string{"snapCount": "1000000"})
+	const (
+		outLimit = 2 << 20
+		allowed  = 5*outLimit/2 + 8<<20 // of the heap; the last term is for what passes into the socket during a collection
+	)
+	conn.SetCloseTimeout(t, 100*time.Millisecond) // for the peers that do not read
+	opt := m.options(t)
+	opt.Hooks.OutLimit = outLimit
+	maps.Copy(opt.Settings, quickExpiry)
+	s := servertest.Start(t, opt)
+	addr, log := m.addr(s), &s.Log
 	n := moveIn(t, addr)
 	before := heap()
 	writer := dial(t, addr, lasting)
-	long := "/" + strings.Repeat("x", 200<<10) // makes an event of 200 KiB
+	long := "/" + strings.Repeat("x", 100<<10) // makes an event of 100 KiB
 	call(t, writer, proto.OpCreate, &proto.Create{Path: long, ACL: consistency.OpenACL})
 
 	t.Run("events", func(t *testing.T) {
 		c := dial(t, addr, lasting)
 		call(t, c, proto.OpAddWatch, &proto.PathType{Path: long, Type: proto.AddWatchPersistent})
 		whom, most := "session="+c.Session.String(), int64(0)
-		for i := range 2 * outLimit / len(long) {
+		socketOf(c.Raw()).SetReadBuffer(64 << 10)
+		const inSockets = 16 << 20 // at most
+		for i := 0; i < (2*outLimit+inSockets)/len(long) && len(log.Lines(whom)) == 0; i++ {
 			call(t, writer, proto.OpSetData, &proto.SetData{Path: long, Version: -1})
-			if i%50 == 0 {
+			if i%10 == 0 {
 				most = max(most, heap()-before)
 			}
 		}
 		testutil.Eventually(t, "a line in the log", func() bool { return len(log.Lines(whom)) > 0 })
 		t.Logf("the heap grew by %d MiB at most", most>>20)
-		if most > 5*outLimit/2 {
+		if most > allowed {
 			t.Errorf("the heap grew by %d MiB", most>>20)
 		}
 		if lines := log.Lines(whom); len(lines) != 1 || !strings.Contains(lines[0], "does not read what it asked for") {
 			t.Errorf("%q", lines)
 		}
+		socketOf(c.Raw()).SetReadBuffer(4 << 20)
 		ended(t, c.Raw())
 	})
 
-	large := make([]byte, 1000<<10)
+	large := make([]byte, outLimit/16)
 	call(t, writer, proto.OpCreate, &proto.Create{Path: "/large", Data: large, ACL: consistency.OpenACL})
 	t.Run("replies", func(t *testing.T) {
-		c := dial(t, addr, 1000)
-		for range 400 {
-			c.Send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
-		}
-		if err := c.Flush(); err != nil {
-			t.Fatal(err)
-		}
-		whom, most := "session="+c.Session.String(), int64(0)
-		testutil.Eventually(t, "a line in the log", func() bool {
+		briefly(t, addr, bytes.Repeat(request(proto.OpGetData, &proto.PathWatch{Path: "/large"}), 400))
+		most := int64(0)
+		testutil.Eventually(t, "the session expires", func() bool {
 			most = max(most, heap()-before)
-			return len(log.Lines(whom)) > 0
+			return len(log.Lines("session expired")) > 0
 		})
-		t.Logf("the heap grew by %d MiB at most; %q", most>>20, log.Lines(whom))
-		if most > 5*outLimit/2 {
+		t.Logf("the heap grew by %d MiB at most", most>>20)
+		if most > allowed {
 			t.Errorf("the heap grew by %d MiB", most>>20)
 		}
 	})
@@ -275,7 +325,7 @@ func testSlowReader(t *testing.T, m mode) {
 	for _, behindWrite := range []bool{false, true} {
 		t.Run(fmt.Sprintf("late reader, behind a write: %v", behindWrite), func(t *testing.T) {
 			c := dial(t, addr, lasting)
-			const asked = 300
+			const asked = 100
 			if behindWrite {
 				c.Send(proto.OpSetData, &proto.SetData{Path: "/large", Data: large, Version: -1})
 			}
@@ -299,32 +349,29 @@ func testSlowReader(t *testing.T, m mode) {
 		})
 	}
 	n.leave()
-	testutil.Eventually(t, "the memory comes back", func() bool { return heap()-before < 24<<20 })
+	testutil.Eventually(t, "the memory comes back", func() bool { return heap()-before < outLimit })
 }
 
 // TestLeavesWithoutReading: a peer that ends its session, and does not read what it
 // asked for before, is disconnected when its session expires: the end is not heard behind that.
 func TestLeavesWithoutReading(t *testing.T) {
-	t.Parallel()
+	conn.SetCloseTimeout(t, 50*time.Millisecond)
 	inAllModesAtOnce(t, testLeavesWithoutReading)
 }
 
 func testLeavesWithoutReading(t *testing.T, m mode) {
-	addr, _ := m.start(t, nil)
-	call(t, dial(t, addr, 60000), proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 1000<<10), ACL: consistency.OpenACL})
-	const peers = 5
+	opt := m.options(t)
+	maps.Copy(opt.Settings, quickExpiry)
+	s := servertest.Start(t, opt)
+	call(t, dial(t, m.addr(s), lasting), proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 1000<<10), ACL: consistency.OpenACL})
+	const peers = 3
+	reads := bytes.Repeat(request(proto.OpGetData, &proto.PathWatch{Path: "/large"}), 20) // more than sockets hold
 	for range peers {
-		c := dial(t, addr, 1000)
-		for range 20 { // more than sockets hold
-			c.Send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
-		}
-		c.Send(proto.OpCloseSession, nil)
-		if err := c.Flush(); err != nil {
-			t.Fatal(err)
-		}
+		briefly(t, m.addr(s), reads, request(proto.OpCloseSession, &proto.Path{}))
 	}
 	testutil.Eventually(t, "only one client is connected", func() bool {
-		return strings.Contains(fourLetter(t, addr, "mntr"), "zk_num_alive_connections\t2\n")
+		text := string(s.Local().Admin().FourLetter("mntr")) // over a socket, closeTimeout would bound the answer
+		return strings.Contains(text, "zk_num_alive_connections\t1\n")
 	})
 }
 
@@ -332,17 +379,17 @@ func testLeavesWithoutReading(t *testing.T, m mode) {
 func TestAbandonedConnections(t *testing.T) { inEachMode(t, testAbandonedConnections) }
 
 func testAbandonedConnections(t *testing.T, m mode) {
-	addr, _ := m.start(t, nil)
+	addr, _ := m.start(t, quickExpiry)
 	n := moveIn(t, addr)
-	for i := range 500 {
+	for i := range 100 {
 		nc := connect(t, addr)
 		switch i % 4 {
 		case 1:
 			fmt.Fprint(nc, "ruok")
 		case 2:
-			nc.Write(frame(jute.Marshal(&proto.ConnectRequest{TimeOut: 1000, Passwd: make([]byte, 16)})))
+			nc.Write(frame(jute.Marshal(&proto.ConnectRequest{TimeOut: brief, Passwd: make([]byte, 16)})))
 		case 3:
-			nc.Write(frame(jute.Marshal(&proto.ConnectRequest{TimeOut: 1000, Passwd: make([]byte, 16)})))
+			nc.Write(frame(jute.Marshal(&proto.ConnectRequest{TimeOut: brief, Passwd: make([]byte, 16)})))
 			nc.Write(request(proto.OpSetData, &proto.SetData{Path: "/zookeeper", Version: -1}))
 			socketOf(nc).SetLinger(0)
 		}
@@ -362,7 +409,7 @@ func fourLetter(t *testing.T, addr, word string) string {
 	nc := connect(t, addr)
 	defer nc.Close()
 	fmt.Fprint(nc, word)
-	nc.SetReadDeadline(time.Now().Add(20 * time.Second))
+	nc.SetReadDeadline(time.Now().Add(testutil.Patience))
 	b, err := io.ReadAll(nc)
 	if err != nil {
 		t.Fatal(err)

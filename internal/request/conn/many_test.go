@@ -9,23 +9,23 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"paddock/internal/test/consistency"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
-// TestTenThousandConnections has idle clients with a session each on a server
+// TestTimedTenThousandConnections has idle clients with a session each on a server
 // in a process of its own, whose memory is measured.
-func TestTenThousandConnections(t *testing.T) {
+func TestTimedTenThousandConnections(t *testing.T) {
+	testutil.Timed(t)
 	for _, m := range []mode{inRounds, plainLoop} {
 		t.Run(string(m), func(t *testing.T) { testTenThousandConnections(t, m) })
 	}
 }
 
 func testTenThousandConnections(t *testing.T, m mode) {
-	if testing.Short() {
-		t.Skip("10,000 connections")
-	}
 	want := 10_000
 	var lim syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &lim); err == nil {
@@ -37,7 +37,7 @@ func testTenThousandConnections(t *testing.T, m mode) {
 			want = room
 		}
 	}
-	srv := m.startChild(t)
+	srv := m.startChild(t, nil)
 	n := moveIn(t, srv.Addr())
 	rss0, go0 := srv.Usage()
 	conns := make([]*consistency.Conn, want)
@@ -79,6 +79,9 @@ func testTenThousandConnections(t *testing.T, m mode) {
 		call(t, conns[i], proto.OpExists, &proto.PathWatch{Path: "/"})
 	}
 	n.leave()
+	if n.slowest > 3*time.Second {
+		t.Errorf("a neighbour waited %v", n.slowest)
+	}
 	if lines := srv.Log.Lines("connection"); len(lines) > 0 {
 		t.Errorf("%d lines about connections, the first: %s", len(lines), lines[0])
 	}

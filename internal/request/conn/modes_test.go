@@ -23,12 +23,15 @@ import (
 	"paddock/internal/config/seclibs"
 	"paddock/internal/server"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
 	"paddock/internal/test/testport"
 	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
-// mode is a way in which a server reads its clients.
+// mode is a way in which a server reads its clients. The rounds and the direct transport need real
+// sockets, so most tests here run on real time. What needs a timer to run out, or not to, is tested
+// by onVirtualTime.
 type mode string
 
 const (
@@ -56,6 +59,15 @@ func inAllModesAtOnce(t *testing.T, test func(*testing.T, mode)) {
 	wg.Wait()
 }
 
+// onVirtualTime runs a test in a Bubble, without TLS and with it.
+func onVirtualTime(t *testing.T, test func(*testing.T, mode)) {
+	for _, m := range []mode{plainLoop, loopTLS} {
+		t.Run(string(m), func(t *testing.T) {
+			servertest.Bubble(t, func(t *testing.T) { test(t, m) })
+		})
+	}
+}
+
 // tlsScheme marks the address of a server that speaks TLS.
 const tlsScheme = "tls://"
 
@@ -65,22 +77,36 @@ func (m mode) start(t testing.TB, flags map[string]string) (addr string, log *se
 	opt := m.options(t)
 	maps.Copy(opt.Settings, flags)
 	s := servertest.Start(t, opt)
+	return m.addr(s), &s.Log
+}
+
+func (m mode) addr(s *servertest.Server) string {
 	if m.secure() {
-		return tlsScheme + s.SecureAddr(), &s.Log
+		return tlsScheme + s.SecureAddr()
 	}
-	return s.Addr(), &s.Log
+	return s.Addr()
+}
+
+func freePort(t testing.TB) int {
+	if network := testnet.Of(t); network != nil {
+		return network.Port()
+	}
+	return testport.Free(t)
 }
 
 func (m mode) secure() bool { return m == overTLS || m == loopTLS }
 
 func (m mode) options(t testing.TB) servertest.Options {
 	set := maps.Clone(settings)
+	if testnet.Of(t) == nil {
+		maps.Copy(set, patient)
+	}
 	if m == plainLoop || m == loopTLS {
 		set["clientReadInRounds"] = "false"
 	}
 	if m.secure() {
 		store := writeStore(t)
-		set["secureClientPort"], set["secureClientPortAddress"] = strconv.Itoa(testport.Free(t)), "127.0.0.1"
+		set["secureClientPort"], set["secureClientPortAddress"] = strconv.Itoa(freePort(t)), "127.0.0.1"
 		set["ssl.keyStore.location"], set["ssl.trustStore.location"] = store, store
 	}
 	return servertest.Options{Settings: set, Hooks: server.Options{Security: seclibs.Libraries{}}}
@@ -114,14 +140,14 @@ var tlsConfig = func() *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AddCert(cert)
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}},
-		ServerName: "localhost", RootCAs: roots}
+		ServerName: "localhost", RootCAs: roots, CurvePreferences: []tls.CurveID{tls.X25519}}
 }()
 
 // connect opens a connection without a session.
 func connect(t testing.TB, addr string) net.Conn {
 	t.Helper()
 	addr, secure := strings.CutPrefix(addr, tlsScheme)
-	nc, err := net.Dial("tcp", addr)
+	nc, err := testnet.Dialer(t)(t.Context(), addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,13 +158,16 @@ func connect(t testing.TB, addr string) net.Conn {
 	return nc
 }
 
-// socketOf returns the socket beneath a result of connect.
-func socketOf(nc net.Conn) *net.TCPConn {
+// beneath returns a result of connect without its TLS.
+func beneath(nc net.Conn) net.Conn {
 	if c, ok := nc.(*tls.Conn); ok {
-		nc = c.NetConn()
+		return c.NetConn()
 	}
-	return nc.(*net.TCPConn)
+	return nc
 }
+
+// socketOf is beneath for a real socket.
+func socketOf(nc net.Conn) *net.TCPConn { return beneath(nc).(*net.TCPConn) }
 
 func closeWrite(nc net.Conn) { nc.(interface{ CloseWrite() error }).CloseWrite() }
 

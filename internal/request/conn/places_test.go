@@ -17,10 +17,13 @@ import (
 
 // TestPlaces: a connection that has ended, in whatever way, has no place under
 // maxClientCnxns any more, also while its peer keeps the socket.
-func TestPlaces(t *testing.T) { inEachMode(t, testPlaces) }
+func TestPlaces(t *testing.T) {
+	t.Parallel()
+	inAllModesAtOnce(t, testPlaces)
+}
 
 func testPlaces(t *testing.T, m mode) {
-	addr, log := m.start(t, map[string]string{"maxClientCnxns": "1", "tickTime": "50"})
+	addr, log := m.start(t, map[string]string{"maxClientCnxns": "1", "tickTime": quickExpiry["tickTime"]})
 	raw := func(t *testing.T, b []byte) net.Conn {
 		nc := connect(t, addr)
 		t.Cleanup(func() { nc.Close() })
@@ -30,7 +33,7 @@ func testPlaces(t *testing.T, m mode) {
 		return nc
 	}
 	untilEnd := func(t *testing.T, nc net.Conn) {
-		nc.SetReadDeadline(time.Now().Add(20 * time.Second))
+		nc.SetReadDeadline(time.Now().Add(testutil.Patience))
 		if _, err := io.Copy(io.Discard, nc); err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +45,7 @@ func testPlaces(t *testing.T, m mode) {
 		{"the peer leaves", func(t *testing.T) { dial(t, addr, 60000).Close() }},
 		{"the peer leaves before the handshake", func(t *testing.T) { raw(t, nil).Close() }},
 		{"the session is closed", func(t *testing.T) { call(t, dial(t, addr, 60000), proto.OpCloseSession, nil) }},
-		{"the session expires", func(t *testing.T) { untilEnd(t, dial(t, addr, 100).Raw()) }},
+		{"the session expires", func(t *testing.T) { untilEnd(t, briefly(t, addr)) }},
 		{"an unknown session", func(t *testing.T) {
 			hello := frame(jute.Marshal(&proto.ConnectRequest{SessionID: 1, Passwd: make([]byte, 16)}))
 			if _, err := io.ReadFull(raw(t, hello), make([]byte, 4+36)); err != nil {
@@ -78,7 +81,7 @@ func testPlaces(t *testing.T, m mode) {
 // leader, and comes again, does not use up its places.
 func TestPlaceOfHeldHandshake(t *testing.T) {
 	srv, _ := leaderless(t, 1)
-	hello := frame(jute.Marshal(&proto.ConnectRequest{TimeOut: 10000}))
+	hello := frame(jute.Marshal(&proto.ConnectRequest{TimeOut: lasting}))
 	for n := 1; n <= 5; n++ {
 		c, err := net.Dial("tcp", srv.Addr().String())
 		if err != nil {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 // TestPortableTransport runs the transport of other systems. A single byte must come
@@ -24,7 +26,7 @@ func TestPortableTransport(t *testing.T) {
 	end := func(nc net.Conn, err error) *portable {
 		must(err)
 		t.Cleanup(func() { nc.Close() })
-		nc.SetDeadline(time.Now().Add(20 * time.Second))
+		nc.SetDeadline(time.Now().Add(testutil.Patience))
 		return &portable{socket: socket{stream: nc.(*net.TCPConn), progress: func() {}}}
 	}
 	from, to := end(net.Dial("tcp", ln.Addr().String())), end(ln.Accept())

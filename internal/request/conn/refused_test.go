@@ -13,6 +13,7 @@ import (
 	"paddock/internal/request/conn"
 	"paddock/internal/request/pipeline"
 	"paddock/internal/security/acl"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -26,7 +27,7 @@ func leaderless(t *testing.T, maxPerAddress int) (*conn.Server, *pipeline.Pipeli
 	}
 	tr := tree.New()
 	t.Cleanup(tr.Close)
-	p := pipeline.New(tr, pipeline.Options{Logger: slog.New(slog.DiscardHandler), ACL: authority, Tick: time.Second, ServerID: 1,
+	p := pipeline.New(tr, pipeline.Options{Logger: slog.New(slog.DiscardHandler), ACL: authority, Tick: time.Minute, ServerID: 1,
 		MinSessionTimeout: time.Second, MaxSessionTimeout: time.Minute, MaxRecord: 1 << 20, OutLimit: 1 << 20, ContainerPeriod: time.Hour})
 	p.StartEnsemble()
 	t.Cleanup(p.Stop)
@@ -44,7 +45,7 @@ func leaderless(t *testing.T, maxPerAddress int) (*conn.Server, *pipeline.Pipeli
 // that do not close, are disconnected.
 func TestRefusedHandshake(t *testing.T) {
 	srv, p := leaderless(t, 0)
-	hello := jute.Marshal(&proto.ConnectRequest{TimeOut: 10000})
+	hello := jute.Marshal(&proto.ConnectRequest{TimeOut: lasting})
 	frame := append([]byte{0, 0, 0, byte(len(hello))}, hello...)
 	const clients = 50 // which of two goroutines comes first is chance
 	for range clients {
@@ -57,18 +58,18 @@ func TestRefusedHandshake(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer func() {
-			c.SetReadDeadline(time.Now().Add(10 * time.Second))
+			c.SetReadDeadline(time.Now().Add(testutil.Patience))
 			if b, err := io.ReadAll(c); len(b) > 0 || err != nil {
 				t.Errorf("a client that is refused reads %x, %v", b, err)
 			}
 		}()
 	}
-	for end := time.Now().Add(20 * time.Second); srv.Open() < clients; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(testutil.Patience); srv.Open() < clients; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("%d of %d connections", srv.Open(), clients)
 		}
 	}
-	for end := time.Now().Add(20 * time.Second); srv.Open() > 0; time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(testutil.Patience); srv.Open() > 0; time.Sleep(5 * time.Millisecond) {
 		p.Contact(pipeline.Contact{Away: true})
 		p.Isolated()
 		if time.Now().After(end) {

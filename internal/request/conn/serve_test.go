@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/test/consistency"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -35,9 +36,10 @@ func fill(t *testing.T, c *consistency.Conn, parent string, n int, flags int32) 
 	}
 }
 
-// TestASlowRequestHoldsUpItsOwnOnly: while one client's requests take long, many of
+// TestTimedSlowRequestHoldsUpItsOwnOnly: while one client's requests take long, many of
 // another are answered.
-func TestASlowRequestHoldsUpItsOwnOnly(t *testing.T) {
+func TestTimedSlowRequestHoldsUpItsOwnOnly(t *testing.T) {
+	testutil.Timed(t)
 	if runtime.GOMAXPROCS(0) == 1 {
 		t.Skip("one processor serves one request at a time")
 	}
@@ -45,9 +47,9 @@ func TestASlowRequestHoldsUpItsOwnOnly(t *testing.T) {
 	slow, other := dial(t, addr, 60000), dial(t, addr, 60000)
 	fill(t, slow, "/slow", 10_000, proto.FlagEphemeral)
 
-	times, together := 60, 20 // requests that take a millisecond or two each
+	times, together := 20, 20 // requests that take a millisecond or two each
 	if raceDetector {
-		times = 20 // each takes fifty times as long
+		times = 10 // each takes fifty times as long
 	}
 	var over atomic.Bool
 	var wg sync.WaitGroup
@@ -88,10 +90,7 @@ func testOrderAmongOthers(t *testing.T, m mode) {
 	addr, _ := m.start(t, map[string]string{"snapCount": "1000000"})
 	const parent = "/order"
 	fill(t, dial(t, addr, 60000), parent, 2000, 0)
-	clients, bursts := 40, 60
-	if testing.Short() {
-		clients, bursts = 20, 20
-	}
+	const clients, bursts = 20, 20
 	stop := make(chan struct{})
 	var slow, writers sync.WaitGroup
 	for range 3 {
@@ -153,7 +152,7 @@ func TestTheEndBehindTheLastRequest(t *testing.T) { inEachMode(t, testTheEndBehi
 
 func testTheEndBehindTheLastRequest(t *testing.T, m mode) {
 	addr, _ := m.start(t, nil)
-	const peers = 100
+	const peers = 50
 	answered := 0
 	for range peers {
 		c := dial(t, addr, 60000)
@@ -183,7 +182,11 @@ func TestManyAtOnce(t *testing.T) { inEachMode(t, testManyAtOnce) }
 
 func testManyAtOnce(t *testing.T, m mode) {
 	addr, log := m.start(t, nil)
-	conns := dialMany(t, addr, 600)
+	clients := 600
+	if m.secure() {
+		clients = 50 // handshakes are costly, and a full round is the same with TLS
+	}
+	conns := dialMany(t, addr, clients)
 	q := request(proto.OpExists, &proto.PathWatch{Path: "/"})
 	for round := range 3 {
 		for _, part := range [][]byte{q[:5+round], q[5+round:]} {

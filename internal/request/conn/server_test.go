@@ -3,8 +3,13 @@
 package conn_test
 
 import (
+	"bytes"
 	"fmt"
+	"io"
+	"maps"
+	"net"
 	"runtime"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -12,25 +17,53 @@ import (
 	"paddock/internal/server"
 	"paddock/internal/test/consistency"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
 
-// settings make time pass fast: a session lives 1 s at least.
+// settings leave room for many clients, and for lasting sessions.
 var settings = map[string]string{
-	"tickTime": "500", "maxSessionTimeout": "600000", "maxClientCnxns": "0",
-	"nio.sessionlessCnxnTimeout": "60000", "forceSync": "no", "preAllocSize": "1024", "autopurge.purgeInterval": "0",
+	"maxSessionTimeout": "600000", "maxClientCnxns": "0", "forceSync": "no", "preAllocSize": "1024", "autopurge.purgeInterval": "0",
 }
 
-// hasty is for the tests of a handshake that does not end.
-var hasty = map[string]string{"nio.sessionlessCnxnTimeout": "500"}
+// patient is added on real time, where no handshake may run out because the machine is slow.
+var patient = map[string]string{"nio.sessionlessCnxnTimeout": "600000", "ssl.handshakeDetectionTimeoutMillis": "600000"}
+
+// quickExpiry allows a brief session. A timer that is late by a tick counts as a pause and postpones
+// expiry, so the tick must be well above the delays of a busy machine.
+var quickExpiry = map[string]string{"tickTime": "100"}
+
+// brief is the timeout of a session that is to expire on real time.
+const brief = 200
+
+// briefly opens a brief session and sends requests. It ignores errors after the first write,
+// because on a slow machine the session may expire at any step.
+func briefly(t testing.TB, addr string, requests ...[]byte) net.Conn {
+	t.Helper()
+	nc := connect(t, addr)
+	hello := frame(jute.Marshal(&proto.ConnectRequest{TimeOut: brief, Passwd: make([]byte, 16)}))
+	_, err := nc.Write(hello)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Requests that came with the handshake would not be read in a round.
+	const welcome = 4 + 37
+	nc.SetReadDeadline(time.Now().Add(testutil.Patience))
+	io.CopyN(io.Discard, nc, welcome)
+	nc.Write(bytes.Join(requests, nil))
+	return nc
+}
 
 func TestMain(m *testing.M) { servertest.MainWith(m, server.Options{Security: seclibs.Libraries{}}) }
 
 // startChild starts a server in a process of its own, to be measured or stopped.
-func (m mode) startChild(t *testing.T) *servertest.Server {
+func (m mode) startChild(t *testing.T, flags map[string]string) *servertest.Server {
 	t.Helper()
-	return servertest.Start(t, servertest.Options{Settings: m.options(t).Settings, Command: servertest.Self()})
+	set := m.options(t).Settings
+	maps.Copy(set, flags)
+	return servertest.Start(t, servertest.Options{Settings: set, Command: servertest.Self()})
 }
 
 // raceDetector is set under the race detector, which distorts memory use.
@@ -76,23 +109,23 @@ type neighbour struct {
 	t       testing.TB
 	stop    chan struct{}
 	done    chan struct{}
-	calls   int
+	calls   atomic.Int64
 	slowest time.Duration
 }
-
-// patience is how long a neighbour waits for any one answer, on a machine that
-// is busy with other things too.
-const patience = 3 * time.Second
 
 func moveIn(t testing.TB, addr string) *neighbour {
 	t.Helper()
 	n := &neighbour{t: t, stop: make(chan struct{}), done: make(chan struct{})}
-	c := dial(t, addr, 60000)
+	pause := 5 * time.Millisecond
+	if testnet.Of(t) != nil {
+		pause = 250 * time.Millisecond // such a test lasts for many virtual seconds
+	}
+	c := dial(t, addr, lasting)
 	path := fmt.Sprintf("/neighbour-%v", c.Session)
 	call(t, c, proto.OpCreate, &proto.Create{Path: path, ACL: consistency.OpenACL})
 	go func() {
 		defer close(n.done)
-		tick := time.NewTicker(5 * time.Millisecond)
+		tick := time.NewTicker(pause)
 		defer tick.Stop()
 		for {
 			select {
@@ -111,24 +144,22 @@ func moveIn(t testing.TB, addr string) *neighbour {
 					return
 				}
 			}
-			n.calls++
+			n.calls.Add(1)
 			n.slowest = max(n.slowest, time.Since(begun))
 		}
 	}()
 	return n
 }
 
-// leave ends the neighbour's stay and says how it was.
+// leave ends the neighbour's stay, after one more round. On virtual time it must never have waited.
 func (n *neighbour) leave() {
 	n.t.Helper()
+	before := n.calls.Load()
+	testutil.Eventually(n.t, "the neighbour is served", func() bool { return n.calls.Load() > before || n.t.Failed() })
 	close(n.stop)
 	<-n.done
-	n.t.Logf("neighbour: %d rounds, the slowest took %v", n.calls, n.slowest)
-	if n.slowest > patience {
+	if testnet.Of(n.t) != nil && n.slowest > 0 {
 		n.t.Errorf("a neighbour waited %v", n.slowest)
-	}
-	if n.calls == 0 {
-		n.t.Error("a neighbour was never served")
 	}
 }
 

@@ -20,7 +20,7 @@ func TestReadsSlowly(t *testing.T) {
 }
 
 func testReadsSlowly(t *testing.T, m mode) {
-	addr, _ := m.start(t, nil)
+	addr, _ := m.start(t, quickExpiry)
 	c := dial(t, addr, 60000)
 	call(t, c, proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 1000<<10), ACL: consistency.OpenACL})
 	if err := socketOf(c.Raw()).SetReadBuffer(64 << 10); err != nil {

@@ -10,15 +10,16 @@ import (
 	"time"
 
 	"paddock/internal/test/consistency"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
-// TestSessionsOutliveAStop: a server that was stopped for longer than sessions last,
+// TestTimedSessionsOutliveAStop: a server that was stopped for longer than sessions last,
 // as a virtual machine is when it moves, hears its clients before it ends any.
-func TestSessionsOutliveAStop(t *testing.T) {
-	t.Parallel()
+func TestTimedSessionsOutliveAStop(t *testing.T) {
+	testutil.Timed(t)
 	const clients, timeout = 10, 2 * time.Second
-	srv := inRounds.startChild(t)
+	srv := inRounds.startChild(t, map[string]string{"tickTime": "500"})
 	var all []*consistency.Conn
 	for range clients {
 		all = append(all, dial(t, srv.Addr(), int32(timeout.Milliseconds())))

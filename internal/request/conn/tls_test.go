@@ -114,16 +114,18 @@ func (c *trickling) Write(b []byte) (int, error) {
 
 // TestSlowTLSHandshake: progress does not extend the time for a handshake.
 func TestSlowTLSHandshake(t *testing.T) {
-	t.Parallel()
 	for why, flags := range map[string]map[string]string{
-		"TLS handshake not finished":             hasty,
+		"TLS handshake not finished after 10s":   nil,
+		"TLS handshake not finished after 2s":    {"nio.sessionlessCnxnTimeout": "2000"},
 		"TLS handshake not finished after 100ms": {"ssl.handshakeDetectionTimeoutMillis": "100"},
 	} {
-		addr, log := overTLS.start(t, flags)
-		nc := socketOf(connect(t, addr))
-		nc.Write(halfHello)
-		go (&trickling{nc, 10 * time.Millisecond}).Write(make([]byte, 511))
-		closedFor(t, log, nc, why)
+		servertest.Bubble(t, func(t *testing.T) {
+			addr, log := loopTLS.start(t, flags)
+			nc := beneath(connect(t, addr))
+			nc.Write(halfHello)
+			(&trickling{nc, 50 * time.Millisecond}).Write(make([]byte, 511))
+			closedFor(t, log, nc, why)
+		})
 	}
 }
 
@@ -183,23 +185,25 @@ func TestLimitsOfHandshakes(t *testing.T) {
 		"maxCnxns":       "connection_rejected",
 	} {
 		t.Run(key, func(t *testing.T) {
-			opt := overTLS.options(t)
-			opt.Settings[key] = "2"
-			s := servertest.Start(t, opt)
-			first := connect(t, s.SecureAddr())
-			first.Write(halfHello)
-			connect(t, s.SecureAddr()).Write(halfHello)
-			awaitMetric(t, s.Addr(), "outstanding_tls_handshake\t2")
-			third := connect(t, tlsScheme+s.SecureAddr())
-			if third.(*tls.Conn).Handshake() == nil {
-				t.Error("a third handshake went through")
-			}
-			third.Close()
-			awaitMetric(t, s.Addr(), counter+"\t1")
-			testutil.Eventually(t, "the log names the limit", func() bool { return len(s.Log.Lines(key+"=2")) == 1 })
-			closeWrite(first)
-			ended(t, first)
-			dial(t, tlsScheme+s.SecureAddr(), 60000)
+			servertest.Bubble(t, func(t *testing.T) {
+				opt := loopTLS.options(t)
+				opt.Settings[key] = "2"
+				s := servertest.Start(t, opt)
+				first := connect(t, s.SecureAddr())
+				first.Write(halfHello)
+				connect(t, s.SecureAddr()).Write(halfHello)
+				awaitMetric(t, s.Addr(), "outstanding_tls_handshake\t2")
+				third := connect(t, tlsScheme+s.SecureAddr())
+				if third.(*tls.Conn).Handshake() == nil {
+					t.Error("a third handshake went through")
+				}
+				third.Close()
+				awaitMetric(t, s.Addr(), counter+"\t1")
+				testutil.Eventually(t, "the log names the limit", func() bool { return len(s.Log.Lines(key+"=2")) == 1 })
+				closeWrite(first)
+				ended(t, first)
+				dial(t, tlsScheme+s.SecureAddr(), 60000)
+			})
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"paddock/internal/request/conn"
 	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
@@ -42,7 +43,7 @@ func TestRequestsWithTheHandshake(t *testing.T) { inEachMode(t, testRequestsWith
 func testRequestsWithTheHandshake(t *testing.T, m mode) {
 	addr, _ := m.start(t, nil)
 	nc := connect(t, addr)
-	hello := frame(jute.Marshal(&proto.ConnectRequest{TimeOut: 10000, Passwd: make([]byte, 16)}))
+	hello := frame(jute.Marshal(&proto.ConnectRequest{TimeOut: lasting, Passwd: make([]byte, 16)}))
 	q := request(proto.OpExists, &proto.PathWatch{Path: "/none"})
 	const welcome, reply = 4 + 37, 4 + 16
 	nc.Write(bytes.Join([][]byte{hello, q, q[:2]}, nil))
@@ -60,6 +61,7 @@ func testRequestsWithTheHandshake(t *testing.T, m mode) {
 func TestHalfClose(t *testing.T) { inEachMode(t, testHalfClose) }
 
 func testHalfClose(t *testing.T, m mode) {
+	conn.SetCloseTimeout(t, testutil.Patience)
 	addr, _ := m.start(t, nil)
 	c := dial(t, addr, 60000)
 	socketOf(c.Raw()).SetReadBuffer(64 << 10)
@@ -82,11 +84,13 @@ func TestEventsKeepNoSessionAlive(t *testing.T) {
 }
 
 func testEventsKeepNoSessionAlive(t *testing.T, m mode) {
-	addr, log := m.start(t, nil)
-	writer, silent := dial(t, addr, 60000), dial(t, addr, 1000)
-	call(t, silent, proto.OpAddWatch, &proto.PathType{Path: "/", Type: proto.AddWatchPersistent})
+	addr, log := m.start(t, quickExpiry)
+	writer := dial(t, addr, lasting)
+	silent := briefly(t, addr, request(proto.OpAddWatch, &proto.PathType{Path: "/", Type: proto.AddWatchPersistent}))
+	go io.Copy(io.Discard, silent) // so the socket always has room
 	testutil.Eventually(t, "the silent session expires", func() bool {
 		call(t, writer, proto.OpSetData, &proto.SetData{Path: "/", Version: -1})
-		return len(log.Lines("session expired", silent.Session.String())) > 0
+		return len(log.Lines("session expired")) > 0
 	})
+	call(t, writer, proto.OpPing, nil)
 }

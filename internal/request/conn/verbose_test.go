@@ -3,14 +3,12 @@
 package conn_test
 
 import (
-	"context"
 	"log/slog"
 	"testing"
 	"time"
 
 	"paddock/internal/server"
 	"paddock/internal/test/servertest"
-	"paddock/zk"
 )
 
 // TestVerbose: verbose logging reports each client.
@@ -18,15 +16,10 @@ func TestVerbose(t *testing.T) {
 	for _, level := range []slog.Level{slog.LevelInfo, slog.LevelDebug} {
 		log := new(servertest.Log)
 		logger := slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: level}))
-		srv := servertest.Start(t, servertest.Options{Settings: settings, Hooks: server.Options{Logger: logger}})
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-		c, err := zk.Connect(ctx, srv.Addr())
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.Close()
-		srv.Kill()
-		cancel()
+		servertest.Bubble(t, func(t *testing.T) {
+			srv := servertest.Start(t, servertest.Options{Hooks: server.Options{Logger: logger}})
+			servertest.Connect(t, srv.Addr()).Close()
+		})
 		want := 0
 		if level == slog.LevelDebug {
 			want = 1
@@ -37,4 +30,26 @@ func TestVerbose(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestLinesAreLimited: a flood of wrong peers costs 20 lines a second, and a later line counts the rest.
+func TestLinesAreLimited(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr, log := plainLoop.start(t, nil)
+		refused := func() {
+			nc := connect(t, addr)
+			nc.Write(length(0))
+			ended(t, nc)
+			nc.Close()
+		}
+		for range 25 {
+			refused()
+		}
+		time.Sleep(2 * time.Second)
+		refused()
+		log.Await(t, "similar_lines_left_out=5")
+		if n := len(log.Lines("connection closed")); n != 21 {
+			t.Errorf("%d lines, want 21", n)
+		}
+	})
 }
