@@ -64,13 +64,14 @@ type Console struct {
 	pool     *api.Pool
 	register register
 	failures secret.Failures
+	started  time.Time                      // failures counts its times from here
 	running  [len(api.Limits)]chan struct{} // an element for each call of a kind
 }
 
 // New returns a console, which connects when a call needs it. The caller must call Close.
 func New(opt Options) *Console {
 	opt.Patience, opt.MaxConnections = cmp.Or(opt.Patience, patience), cmp.Or(opt.MaxConnections, maxConnections)
-	c := &Console{opt: opt, guard: httpport.NewGuard(opt.Listen, true, opt.AllowedHosts), page: page.Handler(opt.Prefix + "/")}
+	c := &Console{opt: opt, started: time.Now(), guard: httpport.NewGuard(opt.Listen, true, opt.AllowedHosts), page: page.Handler(opt.Prefix + "/")}
 	c.pool = api.NewPool(cmp.Or(opt.MaxSessions, api.DefaultMaxSessions))
 	c.register.visits = map[string]*visit{}
 	for kind, limit := range api.Limits {

@@ -29,8 +29,6 @@ type caller struct {
 	credentials map[*api.Ensemble][]dial.Credential
 }
 
-var started = time.Now()
-
 // mayUse reports whether who has the login that e demands.
 func (c *Console) mayUse(who caller, e *api.Ensemble) bool {
 	return who.token || slices.Contains(e.Users, who.user) || len(e.Users) == 0 && c.opt.Token == ""
@@ -130,7 +128,7 @@ func (c *Console) prove(r *http.Request, who *caller, token, user string) (ok bo
 		return false
 	}
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
-	if delay := c.failures.Delay(address, time.Since(started)); delay > 0 && token == "" { // nobody guesses a token
+	if delay := c.failures.Delay(address, time.Since(c.started)); delay > 0 && token == "" { // nobody guesses a token
 		select {
 		case <-time.After(min(delay, maxGuessDelay)):
 		case <-r.Context().Done():
@@ -147,7 +145,7 @@ func (c *Console) prove(r *http.Request, who *caller, token, user string) (ok bo
 			}
 		}
 	}
-	if !ok && user != "" && !c.failures.Add(address, "", time.Since(started)) {
+	if !ok && user != "" && !c.failures.Add(address, "", time.Since(c.started)) {
 		c.opt.Log.Warn("a login has failed", "address", address)
 	}
 	return ok

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/testnet"
@@ -189,5 +190,20 @@ func TestLimitOfLongRequests(t *testing.T) {
 		c.Get("/api/v1/search?path=/&q=a").Want(429)
 		c.Do("DELETE", "/znodes/v1/a?recursive=true", nil).Want(429, "limit of 8 searches")
 		c.Do("DELETE", "/znodes/v1/a", nil).Want(404)
+	})
+}
+
+func TestCallWaitsOnlyAWhileForASilentServer(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		silent, err := testnet.Listen(t, "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer silent.Close()
+		began := time.Now()
+		consoletest.For(t, silent.Addr().String(), "").Get("/api/v1/znode?path=/").Want(503, "no server of the ensemble default answers")
+		if waited := time.Since(began); waited != 5*time.Second {
+			t.Errorf("the call has waited %v", waited)
+		}
 	})
 }

@@ -3,8 +3,10 @@
 package operate_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -111,5 +113,29 @@ func TestLoadAndSpaceInAChroot(t *testing.T) {
 			t.Errorf("the map is %s", got)
 		}
 		c.Get("/api/v1/space?path=/apple").Want(http.StatusNotFound)
+	})
+}
+
+// slowConn takes a second for each read.
+type slowConn struct{ net.Conn }
+
+func (c slowConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	time.Sleep(time.Second)
+	return n, err
+}
+
+func TestSlowMapOfSpaceArrivesInSteps(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := consoletest.Ensemble(t, "default", servertest.Start(t, options(nil)).Addr())
+		e.Login.Dialer = func(ctx context.Context, addr string) (net.Conn, error) {
+			conn, err := testnet.Dialer(t)(ctx, addr)
+			return slowConn{conn}, err
+		}
+		c := consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{e}})
+		body := c.Get("/api/v1/space?path=/").Want(http.StatusOK, `"done":true`).Body
+		if first, _, _ := strings.Cut(body, "\n"); strings.Contains(first, `"done":true`) {
+			t.Errorf("no map has come before the last: %s", body)
+		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/testnet"
@@ -121,6 +122,7 @@ func TestFilesOfAnotherServer(t *testing.T) {
 		if r.want("state /", "synced").Resumable {
 			t.Error("the stream trusts the files")
 		}
+		time.Sleep(time.Minute) // the console tries the files again meanwhile
 		s.Set("/", "own")
 		r.want("set / own")
 	})
@@ -279,5 +281,27 @@ func TestScreen(t *testing.T) {
 		s.awaitWatches(0)
 		s.Do("POST", "/watch/v1", map[string]any{"paths": []string{"/a", "b"}}).Want(http.StatusBadRequest)
 		s.awaitWatches(0)
+	})
+}
+
+// A proxy would close a stream that is silent for long.
+func TestQuietStreamHasAHeartbeat(t *testing.T) {
+	bothWays(t, testnet.Bubble, func(t *testing.T, withFiles bool) {
+		s := ownSite(t, withFiles)
+		s.Create("/a", "")
+		watch, screen := s.watch("/a"), s.read(s.Open("POST", "/watch/v1", map[string]any{"paths": []string{"/a"}}))
+		watch.want("state /a", "synced")
+		screen.want("ready")
+		began, zxid := time.Now(), s.Create("/elsewhere", "")
+		beats := map[*reader]string{watch: ":\n", screen: ":\n"}
+		if withFiles {
+			beats[watch] = "id: " + zxid + "\n"
+		}
+		for r, want := range beats {
+			got, err := r.lines.ReadString('\n')
+			if waited := time.Since(began); got != want || waited != 15*time.Second {
+				t.Errorf("got %q, %v after %v; want %q", got, err, waited, want)
+			}
+		}
 	})
 }
