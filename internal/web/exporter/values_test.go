@@ -209,7 +209,10 @@ func TestObserverMaster(t *testing.T) {
 // startEnsemble starts a server in each role, and writes and reads through the follower.
 func startEnsemble(t *testing.T, settings keys) (*servertest.Ensemble, map[string]int) {
 	servers := servertest.NewEnsemble(t, "ppo", options(settings))
+	testnet.Of(t).Partition(1) // without a delay, the first election may take no virtual time
 	servers.Start(1, 2, 3)
+	time.Sleep(time.Second)
+	testnet.Of(t).Partition()
 	id := map[string]int{"leader": servers.Leader(), "follower": 3 - servers.Leader(), "observer": 3}
 	for role := range id {
 		servertest.Await(t, role, func() bool { return servers.Server(id[role]).Mode() == role })
