@@ -30,14 +30,17 @@ func (l *leader) pong(f *learnerLink, k *Packet) {
 		l.drop(f, "it answered a ping that was not sent")
 		return
 	}
+	first := f.answered == 0
 	f.answer(l.p.now)
 	f.arrivals = append(f.arrivals, l.p.now)
 	l.p.announced(f.sid, k.Zxid)
-	bits := max(0, ^k.Zxid)
+	bits := bitsOf(k.Zxid)
 	if bits&answerStalled != 0 && l.p.stuck() {
 		f.since = l.p.now // no quorum of disks is faster, and an election would need them all the same
 	}
-	l.renew(bits&answerLapsed != 0)
+	if l.p.election.isVoter(f.sid) { // an observer is in no quorum, and vouches for nothing
+		l.renew(reportOf(bits, first))
+	}
 	if len(k.Data) > 0 {
 		l.p.out.Requests = append(l.p.out.Requests, Forwarded{f.link, f.sid, k.Packet})
 	}

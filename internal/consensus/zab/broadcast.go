@@ -80,12 +80,14 @@ func (l *leader) ack(f *learnerLink, z proto.Zxid) {
 			}
 			return
 		}
-		f.stage, f.answered = hasAcked, f.offered
+		f.stage = hasAcked
+		if !l.serving { // a later follower counts from its first answer to a ping, which reports its silence
+			f.answered = f.offered
+		}
 		f.deadline = l.p.now + l.p.opt.sync()
 		if f.tracked != 0 {
 			f.since = l.p.now
 		}
-		l.renew(true)
 		l.checkNewLeader()
 		if l.serving && f.stage == hasAcked {
 			l.upToDate(f)

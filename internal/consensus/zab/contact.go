@@ -17,25 +17,26 @@ type Contact struct {
 	// Heard is a time at which no later leader had begun.
 	Heard time.Duration
 	// Leads is the epoch that this server leads, or 0. It may expire the sessions that were due
-	// at Heard, but none before Hold.
+	// at Heard.
 	Leads int64
-	Hold  time.Duration
+	// Paused is the length of all pauses that this server has counted as a leader (pause.go).
+	// What it grows by is added to the timeouts of the sessions.
+	Paused time.Duration
+	// Hold is a time before which the leader expires no session at all, because paddock e7dcb21
+	// may have renewed any lease until then.
+	Hold time.Duration
 	// A learner's leader has all the reports of active sessions that were sent from Since to
 	// Received.
 	Since, Received time.Duration
-	// Vouched is a time at which a quorum had no leader. No session expires within Respite ticks
-	// after it, unless it was due before the silence began.
-	Vouched time.Duration
+	// A quorum had no word from a leader from VouchedSince to Vouched. Every leader counts that
+	// as a pause.
+	VouchedSince, Vouched time.Duration
 
 	Away  bool // other servers may well serve, and this one cannot: its clients should move
 	Quick bool // the voters replace a silent leader without waiting for SyncLimit
 
 	Keeper bool // every voter has Options.Keeper; an election does not change it
 }
-
-// Respite is the least number of ticks for which a leader expires no session after a quorum has
-// not heard from it.
-const Respite = 2
 
 // beat is the data of a paddock's PING to a learner (docs/protocol/quorum.md#heartbeats). Other
 // learners ignore it.
@@ -59,14 +60,20 @@ func (b *beat) Fields(c *jute.Coder) {
 	}
 }
 
-// A paddock answers a beat with these bits, inverted, in place of the zxid. Other learners
+// answerBits is what a paddock answers to a beat, inverted, in place of the zxid. Other learners
 // repeat the leader's zxid, which is not negative.
+type answerBits int64
+
 const (
-	answerQuick   proto.Zxid = 1 << iota // it has Options.Quick
-	answerLapsed                         // it may have told others that the leader is silent
-	answerStalled                        // its disk hangs
-	answerKeeper                         // it has Options.Keeper
+	answerQuick      answerBits = 1 << iota // it has Options.Quick
+	answerLapsed                            // it may have told others that the leader is silent
+	answerStalled                           // its disk hangs
+	answerKeeper                            // it has Options.Keeper
+	answerOneRespite                        // see Peer.vouchesOnce
 )
+
+// bitsOf returns the bits in the zxid of an answer. The answers of other learners have none.
+func bitsOf(z proto.Zxid) answerBits { return answerBits(max(0, ^z)) }
 
 // period is the time between two rounds of pings.
 func (o *Options) period() time.Duration {
@@ -91,7 +98,7 @@ type pulse struct {
 	rounds    []round       // not answered yet
 	confirmed uint64        // the last round that is
 	answered  time.Duration // when the last message that it has answered was sent
-	offered   time.Duration // when NEWLEADER was
+	offered   time.Duration // when NEWLEADER was sent
 
 	arrivals    []time.Duration // of its PINGs whose reports the leader may not have yet
 	answers     int64           // how many others it has sent
@@ -139,23 +146,6 @@ func (l *leader) since(at func(*learnerLink) time.Duration) (t time.Duration) {
 	return t
 }
 
-// renew advances Contact.Heard after an answer. If that ends a silence, the sessions get as much
-// time again to be heard of: their learners have kept them on the word of other voters.
-func (l *leader) renew(lapsed bool) {
-	p, c := l.p, &l.p.contact
-	if !l.serving {
-		return
-	}
-	heard := l.since(func(f *learnerLink) time.Duration { return f.answered })
-	silence := p.now - c.Heard
-	if c.Leads != 0 && (lapsed && p.opt.Heartbeat > 0 && silence >= p.opt.lapse() || heard > c.Heard && p.now-l.renewed > p.opt.Tick) {
-		c.Hold = max(c.Hold, p.now+max(silence, Respite*p.opt.Tick))
-	}
-	if c.Leads = p.epoch; heard > c.Heard {
-		c.Heard, l.renewed = heard, p.now
-	}
-}
-
 // deaf returns for how long this leader has listened in vain for a quorum.
 func (l *leader) deaf() time.Duration {
 	return l.p.now - max(l.p.awake, l.since(func(f *learnerLink) time.Duration { return f.heard }))
@@ -201,7 +191,7 @@ func (f *learner) ping(k *Packet) {
 		f.beat.deaf = max(0, min(b.deaf-p.opt.Heartbeat, p.now-f.unconfirmed[0].sent))
 	}
 
-	reply.Zxid, reply.Data = ^p.answerBits(), []byte{}
+	reply.Zxid, reply.Data = ^proto.Zxid(p.answerBits()), []byte{}
 	if p.now < f.reportAt { // a report walks all clients
 		reply.Body.Report = 0
 	} else {
@@ -211,7 +201,7 @@ func (f *learner) ping(k *Packet) {
 	p.send(f.link, reply)
 }
 
-func (p *Peer) answerBits() (bits proto.Zxid) {
+func (p *Peer) answerBits() (bits answerBits) {
 	if p.opt.Quick {
 		bits |= answerQuick
 	}
@@ -220,6 +210,9 @@ func (p *Peer) answerBits() (bits proto.Zxid) {
 	}
 	if p.lapsed {
 		bits |= answerLapsed
+	}
+	if p.vouchesOnce() {
+		bits |= answerOneRespite
 	}
 	if p.health.Stalled {
 		bits |= answerStalled

@@ -36,6 +36,8 @@ func beatPacket(k beat) Packet {
 	return p
 }
 
+func pong(bits answerBits) Packet { return packet(proto.PacketPing, ^proto.Zxid(bits)) }
+
 // idle lets time pass, and steps the peer whenever it has asked for that.
 func (b *bench) idle(d time.Duration) {
 	end := b.now + d
@@ -49,26 +51,14 @@ func (b *bench) idle(d time.Duration) {
 func TestLeaderDatesContactByItsPing(t *testing.T) {
 	b := beating(served(t))
 	sent := b.now
-	answer := func(bits proto.Zxid) { b.hearFrom(1, packet(proto.PacketPing, ^bits)) }
-	b.hearFrom(4, packet(proto.PacketPing, ^answerQuick))
+	b.hearFrom(4, pong(answerQuick))
 	if b.contact.Heard >= sent {
 		t.Errorf("an observer's answer counts: %+v", b.contact)
 	}
 	b.now += 3 * time.Second // the answer waits in the socket of a paused process
-	answer(answerLapsed)
-	if c := b.contact; c.Heard != sent || c.Hold < b.now+3*time.Second {
+	b.hearFrom(1, pong(answerLapsed))
+	if c := b.contact; c.Heard != sent || c.Paused < 3*time.Second {
 		t.Errorf("ping sent at %v, answer read at %v: %+v", sent, b.now, c)
-	}
-}
-
-// One follower with a bad link must not keep dead sessions alive.
-func TestLapseOfOneFollowerHoldsNothing(t *testing.T) {
-	b := beating(served(t))
-	b.pass(func() bool { return b.now > 3*time.Second }, 1)
-	hold := b.contact.Hold
-	b.hearFrom(3, packet(proto.PacketPing, ^answerLapsed))
-	if b.contact.Hold != hold {
-		t.Errorf("expiry is held until %v, at %v", b.contact.Hold, b.now)
 	}
 }
 

@@ -13,13 +13,13 @@ import (
 func TestLeaderOffersKeeper(t *testing.T) {
 	for name, tc := range map[string]struct {
 		link   LinkID
-		answer proto.Zxid
+		answer Packet
 		want   bool
 	}{
-		"an able voter":      {3, ^(answerQuick | answerKeeper), true},
-		"an earlier paddock": {3, ^answerQuick, false},
-		"Apache's voter":     {3, proto.NewZxid(1, 0), false},
-		"Apache's observer":  {4, proto.NewZxid(1, 0), true},
+		"an able voter":      {3, pong(answerQuick | answerKeeper), true},
+		"an earlier paddock": {3, pong(answerQuick), false},
+		"Apache's voter":     {3, withZxid(proto.PacketPing, 1, 0), false},
+		"Apache's observer":  {4, withZxid(proto.PacketPing, 1, 0), true},
 	} {
 		b := served(t)
 		b.p.opt.Keeper = true
@@ -27,12 +27,12 @@ func TestLeaderOffersKeeper(t *testing.T) {
 			t.Fatal("offered before a voter has answered")
 		}
 		for _, link := range []LinkID{1, 3, 4} {
-			b.hearFrom(link, packet(proto.PacketPing, ^answerKeeper))
+			b.hearFrom(link, pong(answerKeeper))
 		}
 		if b.idle(100 * ms); !b.contact.Keeper {
 			t.Fatal("not offered, though all are able")
 		}
-		b.hearFrom(tc.link, packet(proto.PacketPing, tc.answer))
+		b.hearFrom(tc.link, tc.answer)
 		b.take(1)
 		b.idle(100 * ms)
 		told := slices.ContainsFunc(b.take(1), func(k Packet) bool { return len(k.Data) == len(beatPacket(beat{keeper: true}).Data) })

@@ -49,6 +49,7 @@ type leader struct {
 	nextCheck time.Duration // of the quorum and the epoch's end, each half tick
 	nextPing  time.Duration
 	renewed   time.Duration // when Contact.Heard last advanced
+	countedTo time.Duration // the end of the last pause in Contact.Paused
 
 	round    uint64 // of pings
 	barriers []barrier
@@ -280,7 +281,8 @@ func (l *leader) checkNewLeader() {
 	p.became()
 	p.line(false, "leading", "epoch", p.epoch, "history", p.last)
 	l.nextPing, l.nextCheck, l.renewed = p.now+p.opt.period(), p.now+p.opt.Tick/2, p.now
-	l.renew(false)
+	l.countedTo = p.now // the sessions' timeouts start again now
+	l.renew(noSilence)
 	for _, f := range l.learners {
 		if f.stage == hasAcked {
 			l.upToDate(f)
@@ -312,7 +314,7 @@ func (l *leader) tick() {
 	}
 	if p.now >= l.nextPing {
 		l.nextPing = p.now + p.opt.period()
-		l.renew(false)
+		l.renew(noSilence)
 		l.ping()
 	}
 	if p.now < l.nextCheck {

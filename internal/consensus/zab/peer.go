@@ -24,6 +24,8 @@ type Peer struct {
 	now time.Duration
 	out Out
 
+	started time.Duration // the time of the first step
+
 	committed, seen *quorum.Config // seen is nil unless newer than committed
 
 	accepted, current int64
@@ -92,7 +94,7 @@ type mark struct {
 // New returns a peer that has not begun: the first Step, of any event, does.
 func New(opt Options, st State) *Peer {
 	opt.defaults()
-	p := &Peer{opt: opt, sid: st.Sid, accepted: st.AcceptedEpoch, current: st.CurrentEpoch,
+	p := &Peer{opt: opt, sid: st.Sid, started: never, accepted: st.AcceptedEpoch, current: st.CurrentEpoch,
 		last: st.LastZxid, logged: st.LastZxid, durable: st.LastZxid, decided: st.LastZxid, shows: st.Shows,
 		failedSync: map[int64]failedSync{}, warned: map[string]bool{}, plain: map[int64]bool{}, committed: st.Committed, window: window{max: opt.Window, maxBytes: opt.WindowBytes}, settling: true}
 	if st.Seen != nil && st.Seen.Version > st.Committed.Version {
@@ -124,6 +126,9 @@ func New(opt Options, st State) *Peer {
 // must follow a disk write is returned only by the Step that reports that write.
 func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	p.now = max(p.now, now)
+	if p.started == never {
+		p.started = p.now
+	}
 	p.begin()
 	p.wakes()
 	switch ev := ev.(type) {

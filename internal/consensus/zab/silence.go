@@ -23,6 +23,9 @@ type Liveness struct {
 	Offers bool `json:"offers,omitempty"` // and Contact.Keeper
 	NoVote bool `json:"noVote,omitempty"` // the sender cannot vote now: only Extra counts
 
+	// OneRespite says that the sender gives a session one respite, however many pauses follow.
+	OneRespite bool `json:"oneRespite,omitempty"`
+
 	Ask  int64 `json:"ask,omitempty"`  // a new value asks for a message
 	Echo int64 `json:"echo,omitempty"` // the last Ask that the sender has from the receiver
 
@@ -46,8 +49,8 @@ type doubts struct {
 
 	word   time.Duration // when this server last led, or had word from a leader that may commit
 	lapsed bool          // a silence has ended, and the leader does not know yet
-	// trusts is set if that leader sends beats. No other holds expiry back after a silence, so no
-	// other's silence keeps a session alive.
+	// trusts is set if that leader sends beats. A leader without beats counts no pauses, so this
+	// server must not vouch for its silence.
 	trusts bool
 
 	stamps       int64         // added to the time of a question, so that those of an earlier process do not fit
@@ -67,13 +70,18 @@ func (p *Peer) liveness(to int64) *Liveness {
 		return nil
 	}
 	n := &Liveness{Quick: p.opt.Quick, Keeper: p.opt.Keeper, Offers: p.contact.Keeper, NoVote: p.settling, Suspects: p.suspects(), Grace: max(0, p.ownGrace-p.now)}
+	n.OneRespite = true
 	if p.asked != 0 {
 		n.Ask = p.stamps + int64(p.asked)
 	}
-	if w := p.witnesses[to]; w != nil {
+	w := p.witnesses[to]
+	if w != nil {
 		n.Echo = w.Ask
 	}
-	n.Silent = p.silent()
+	// With this server's word, paddock e7dcb21 would renew leases that the leader no longer extends.
+	if w != nil && w.OneRespite {
+		n.Silent = p.silent()
+	}
 	if p.stage == Broadcast && !n.Suspects {
 		n.Serves = p.epoch
 	}
@@ -141,7 +149,7 @@ func (p *Peer) allQuick() bool {
 
 // announced records what a learner's answer to a PING says of it. That is newer than its votes.
 func (p *Peer) announced(sid int64, z proto.Zxid) {
-	p.saysKeeper(sid, z < 0 && ^z&answerKeeper != 0)
+	p.saysKeeper(sid, bitsOf(z)&answerKeeper != 0)
 	if z >= 0 {
 		delete(p.witnesses, sid)
 		return
@@ -149,7 +157,7 @@ func (p *Peer) announced(sid int64, z proto.Zxid) {
 	if p.witnesses[sid] == nil {
 		p.witnesses[sid] = &witness{quiet: p.now}
 	}
-	p.witnesses[sid].Quick = ^z&answerQuick != 0
+	p.witnesses[sid].Quick = bitsOf(z)&answerQuick != 0
 }
 
 // silent returns the silence for which this server vouches.
@@ -266,10 +274,7 @@ func (p *Peer) weigh() {
 		if w == nil || w.asked < p.askingSince {
 			continue
 		}
-		at := w.asked
-		if at > c.Vouched && p.silent() > 0 && p.agree(at, p.word <= at-o.Suspect, func(w *witness) bool { return w.quiet <= at-o.Suspect }) {
-			c.Vouched, c.Heard = at, max(c.Heard, at)
-		}
+		p.vouch(w.asked)
 		if p.stage == Broadcast && w.Serves > p.epoch {
 			p.look("the others have a later leader", "epoch", w.Serves)
 			return

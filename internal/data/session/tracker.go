@@ -13,7 +13,7 @@ import (
 
 // Tracker knows the sessions of a server and when each expires: at the end of
 // the tick in which its timeout passes after its last touch, so between timeout
-// and timeout + tick after it (docs/protocol/sessions.md#expiry).
+// and timeout + tick after it (docs/protocol/sessions.md#expiry). Pause postpones that.
 //
 // Sessions wait in buckets, one for each tick. A touch only stores the new deadline, and
 // the session moves when its bucket is due. So a touch takes no lock, and Expire visits
@@ -21,21 +21,23 @@ import (
 type Tracker struct {
 	tick int64 // ms
 
-	mu      sync.RWMutex
-	byID    map[int64]*Session
-	buckets map[int64]*Session // tick's end to the first of a ring of sessions
+	mu       sync.RWMutex
+	byID     map[int64]*Session
+	buckets  map[int64]*Session // from a deadline to the first of a ring of sessions
+	pausedAt int64              // ms, of the last call of Pause
 }
 
 // Session is one session of a Tracker.
 type Session struct {
-	id       int64
-	tracker  *Tracker
-	deadline atomic.Int64 // ms, the end of a tick
-	bucket   atomic.Int64 // its key in buckets, or nowhere; changed under tracker.mu
-	owner    atomic.Pointer[any]
-	timeout  int32 // ms
-	closing  atomic.Bool
-	scope    atomic.Int32 // scope.go
+	id        int64
+	tracker   *Tracker
+	deadline  atomic.Int64 // ms, the end of a tick
+	extension atomic.Int64 // ms that pauses have added to deadline; changed under tracker.mu
+	bucket    atomic.Int64 // its key in buckets, or nowhere; changed under tracker.mu
+	owner     atomic.Pointer[any]
+	timeout   int32 // ms
+	closing   atomic.Bool
+	scope     atomic.Int32 // scope.go
 
 	// Wrote is the zxid of the session's last write. The lock that orders its writes guards
 	// it.
@@ -109,6 +111,7 @@ func (t *Tracker) Reset(known map[int64]int32, now int64) (gone []*Session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, s := range t.byID {
+		s.extension.Store(0)
 		if _, ok := known[id]; ok {
 			continue
 		}
@@ -190,7 +193,7 @@ func (t *Tracker) due(now int64, end func(*Session) bool) (due []*Session) {
 		// a bucket later than now, and so not into this one.
 		for s := first; s != nil; s = t.buckets[at] {
 			t.unlink(s)
-			if s.deadline.Load() > now {
+			if s.Deadline() > now {
 				t.place(s)
 			} else if end(s) {
 				due = append(due, s)
@@ -206,18 +209,28 @@ func sorted(list []*Session) []*Session {
 	return list
 }
 
-// Next is when Expire must be called next, after a call at now: at the end of
-// the current tick.
-func (t *Tracker) Next(now int64) (at int64) { return t.end(now) }
+// Next is when Expire must be called next, after a call at now: at the end of the current tick,
+// or at an earlier deadline that a pause has left between two ticks.
+func (t *Tracker) Next(now int64) (at int64) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	at = t.end(now)
+	for deadline := range t.buckets {
+		if deadline > now {
+			at = min(at, deadline)
+		}
+	}
+	return at
+}
 
 // place puts a session that is nowhere into the bucket of its deadline.
 func (t *Tracker) place(s *Session) {
-	end := s.deadline.Load()
+	end := s.Deadline()
 	for {
 		s.bucket.Store(end)
 		// A touch stores the deadline, then looks at the bucket; here it is the
 		// other way round, so one of the two sees an earlier deadline.
-		again := s.deadline.Load()
+		again := s.Deadline()
 		if again >= end {
 			break
 		}
@@ -256,14 +269,20 @@ func (t *Tracker) unlink(s *Session) {
 func (t *Tracker) hasten(s *Session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if at := s.bucket.Load(); at != nowhere && s.deadline.Load() < at {
+	t.moveForward(s)
+}
+
+// moveForward is hasten for a caller that holds mu.
+func (t *Tracker) moveForward(s *Session) {
+	if at := s.bucket.Load(); at != nowhere && s.Deadline() < at {
 		t.unlink(s)
 		t.place(s)
 	}
 }
 
 // Touch records activity on a connection with this timeout, which may differ from the
-// session's first. It takes a lock only if a shorter timeout moves the deadline forward.
+// session's first. It takes a lock only if a shorter timeout moves the deadline forward, and
+// once after a pause.
 func (s *Session) Touch(now int64, timeoutMs int32) {
 	end := s.tracker.end(now + int64(timeoutMs))
 	if s.deadline.Load() != end { // most touches are in the tick of the one before
@@ -272,11 +291,16 @@ func (s *Session) Touch(now int64, timeoutMs int32) {
 	if end < s.bucket.Load() {
 		s.tracker.hasten(s)
 	}
+	s.endExtension(now)
 }
 
-// Prolong is like Touch, but never makes the deadline earlier.
+// Prolong is like Touch, but a shorter timeout does not make the deadline earlier.
 func (s *Session) Prolong(now int64, timeoutMs int32) {
-	end := s.tracker.end(now + int64(timeoutMs))
+	s.extendTo(s.tracker.end(now + int64(timeoutMs)))
+	s.endExtension(now)
+}
+
+func (s *Session) extendTo(end int64) {
 	for at := s.deadline.Load(); at < end && !s.deadline.CompareAndSwap(at, end); {
 		at = s.deadline.Load()
 	}
@@ -295,7 +319,7 @@ func (s *Session) ID() int64 { return s.id }
 func (s *Session) Timeout() int32 { return s.timeout }
 
 // Deadline is when the session expires unless it is touched before.
-func (s *Session) Deadline() (at int64) { return s.deadline.Load() }
+func (s *Session) Deadline() (at int64) { return s.deadline.Load() + s.extension.Load() }
 
 // Closing reports whether the end of the session is decided.
 func (s *Session) Closing() bool { return s.closing.Load() }

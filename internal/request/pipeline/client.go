@@ -64,6 +64,7 @@ type Counts struct {
 	SessionsOpened   atomic.Int64
 	SessionsClosed   atomic.Int64
 	Expired          atomic.Int64
+	ExpiryPausedMs   atomic.Int64 // the pauses that were added to the timeouts of sessions
 	SlowReaders      atomic.Int64
 	Throttled        atomic.Int64
 	LargeRejected    atomic.Int64
@@ -139,6 +140,7 @@ type Client struct {
 	// The last Touches with its session that the leader has, and the first that it may not have
 	// yet, or 0. Guarded by clientsMu.
 	reported, touchSent time.Duration
+	timer               leaseTimer // guarded by clientsMu
 
 	receivedBefore atomic.Int64 // received at the last ResetStats
 

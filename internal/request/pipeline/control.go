@@ -14,18 +14,13 @@ import (
 type terms struct {
 	Limits
 	minTimeout, maxTimeout time.Duration // of the sessions that connect from now on
-	longestTimeout         time.Duration // that a client may have got from this server
 	bucket                 *TokenBucket
 }
 
 // SetLimits takes from opt the Limits, the bounds of session timeouts and the ConnectionBucket.
 // A connected client keeps its timeout. Calls must not overlap.
 func (p *Pipeline) SetLimits(opt Options) {
-	next := &terms{opt.Limits, opt.MinSessionTimeout, opt.MaxSessionTimeout, opt.MaxSessionTimeout, opt.ConnectionBucket}
-	if old := p.terms.Load(); old != nil {
-		next.longestTimeout = max(next.longestTimeout, old.longestTimeout)
-	}
-	p.terms.Store(next)
+	p.terms.Store(&terms{opt.Limits, opt.MinSessionTimeout, opt.MaxSessionTimeout, opt.ConnectionBucket})
 }
 
 // End asks for the end of a session, as its client could. The request may be lost with a leader,

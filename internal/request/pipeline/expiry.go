@@ -9,38 +9,89 @@ import (
 	"paddock/proto"
 )
 
-// startExpiry has the role expire sessions at the end of each tick.
+// expiry is the timer that has the role expire sessions. Its goroutine owns the fields.
+type expiry struct {
+	p      *Pipeline
+	period time.Duration
+	ran    time.Duration // when it last ran
+	paused time.Duration // the last Contact.Paused
+	dueMs  int64         // no session expires earlier
+}
+
 func (p *Pipeline) startExpiry() (stop func()) {
-	period := max(p.opt.Tick/10, 5*time.Millisecond)
-	last, held := p.now(), time.Duration(0)
-	dueMs := p.sessions.Next(last.Milliseconds())
-	return repeat(p.opt.Scheduler, period, func() time.Duration {
-		role, now := p.role(), p.now()
-		deaf := now - last
-		if late := deaf - period; late > time.Second {
-			p.opt.Meters.Pauses.Took(late)
-		}
-		if last = now; deaf > p.opt.Tick {
-			// The process was stopped. The clients get as much time again to be heard.
-			dueMs = max(dueMs, (now + min(deaf, p.terms.Load().longestTimeout)).Milliseconds())
-		}
-		if _, leads := role.(*leader); leads && p.leased.Load() {
-			// A session has been silent only for as long as a quorum has been heard.
-			k := p.lastContact()
-			if k.Hold > held {
-				held = k.Hold
-				dueMs = max(dueMs, min(k.Hold, now+p.terms.Load().longestTimeout).Milliseconds()+1)
-			}
-			if now = k.Heard; k.Leads == 0 {
-				return period
-			}
-		}
-		if now.Milliseconds() >= dueMs {
-			dueMs = p.sessions.Next(now.Milliseconds())
-			role.expire(now.Milliseconds())
-		}
-		return period
+	e := &expiry{p: p, period: max(p.opt.Tick/10, 5*time.Millisecond), ran: p.now()}
+	e.dueMs = p.sessions.Next(e.ran.Milliseconds())
+	return repeat(p.opt.Scheduler, e.period, func() time.Duration {
+		e.run()
+		return e.period
 	})
+}
+
+func (e *expiry) run() {
+	p := e.p
+	// The contact is read first. A term that begins afterwards starts all timeouts again, so it needs
+	// none of the pauses that are dropped below.
+	k := p.lastContact()
+	role, now := p.role(), p.now()
+	stopped, counted := e.ownPause(now), k.Paused-e.paused
+	e.paused = k.Paused
+
+	if _, leads := role.(*leader); !leads || !p.leased.Load() {
+		e.addPause(now, stopped, 2*p.opt.Tick)
+		e.expire(role, now)
+		return
+	}
+	// The pauses of an ensemble include those of its leader's process. A session has been silent
+	// only for as long as a quorum has been heard.
+	e.addPause(now, counted, k.Respite)
+	if k.Leads != 0 && k.Heard >= k.Hold {
+		e.expire(role, k.Heard)
+	}
+}
+
+// ownPause returns for how long the process was stopped since the last run, or 0 if the run is not
+// a tick late.
+func (e *expiry) ownPause(now time.Duration) time.Duration {
+	gap := now - e.ran
+	e.ran = now
+	late := gap - e.period
+	if late > time.Second {
+		e.p.opt.Meters.Pauses.Took(late)
+	}
+	if gap <= e.p.opt.Tick {
+		return 0
+	}
+	return max(0, late)
+}
+
+// addPause adds a pause to the timeouts of the sessions. The respite gives their clients the time to
+// be heard again.
+func (e *expiry) addPause(now, length, respite time.Duration) {
+	if length <= 0 {
+		return
+	}
+	lengthMs := length.Milliseconds() + 1 // rounded up, since a lease may rest on every part of it
+	e.p.counts.ExpiryPausedMs.Add(lengthMs)
+	e.p.sessions.Pause(now.Milliseconds(), lengthMs, respite.Milliseconds())
+}
+
+func (e *expiry) expire(role role, at time.Duration) {
+	atMs := at.Milliseconds()
+	if atMs < e.dueMs {
+		return
+	}
+	role.expire(atMs)
+	e.dueMs = e.p.sessions.Next(atMs)
+}
+
+// HeldSessions returns the number of sessions that this server would have expired by now, but for
+// a pause. Only a leader or a single server has any.
+func (p *Pipeline) HeldSessions() int {
+	if _, leads := p.role().(*leader); !leads {
+		return 0
+	}
+	usualDelay := p.opt.Tick / 2 // of the timer, and of a quorum's answer
+	return p.sessions.Overdue((p.now() - usualDelay).Milliseconds())
 }
 
 // startReaper has a leader remove empty containers and expired TTL znodes. It sweeps the

@@ -267,7 +267,9 @@ func (l *leader) end() {
 		if s != nil && s.Closing() { // the next leader may commit its end
 			c.lease.Store(0)
 		} else {
-			c.lease.Store(int64(c.leaseEnd(s)))
+			end := c.leaseEnd(s)
+			c.lease.Store(int64(end))
+			c.timer = leaseTimer{end: end, countedTo: l.p.now()}
 		}
 	})
 	for _, r := range l.syncs {

@@ -54,7 +54,40 @@ const whyLapsed = "this server has no word of its session from a leader, so it m
 // beginLease is called when a handshake is sent to the leader. The leader starts the session's
 // timeout later.
 func (p *Pipeline) beginLease(c *Client) {
-	c.lease.Store(int64(p.now() + term(c.leastTimeout(p.sessions.Get(c.hello.SessionID)))))
+	now := p.now()
+	end := now + term(c.leastTimeout(p.sessions.Get(c.hello.SessionID)))
+	p.clientsMu.Lock()
+	defer p.clientsMu.Unlock()
+	c.lease.Store(int64(end))
+	c.timer = leaseTimer{end: end, countedTo: now}
+}
+
+// leaseTimer follows the timeout of a session as its leader counts it, so that a learner can keep a
+// client through a pause. The leader adds every pause to the timeout, but the respite only once
+// (session.Tracker.Pause). A lease that got more would outlast its session.
+type leaseTimer struct {
+	end       time.Duration // the session lives until then, even without the respite
+	countedTo time.Duration // end includes the pauses before this time
+}
+
+// restart records that the session lives until end, as is known at now.
+func (t *leaseTimer) restart(end, now time.Duration) {
+	if end > t.end {
+		t.end = end
+		t.countedTo = now
+	}
+}
+
+// addPause counts the span for which a quorum has vouched, and returns the end of the lease that
+// rests on the quorum's word. least is as from Client.leastTimeout.
+func (t *leaseTimer) addPause(k *Contact, least time.Duration) time.Duration {
+	if uncounted := k.Vouched - max(k.VouchedSince, t.countedTo); uncounted > 0 {
+		t.end += term(uncounted)
+		t.countedTo = k.Vouched
+	}
+	underThisLeader := t.end + term(k.Respite)
+	underAnother := k.Vouched + term(min(least, k.Respite)) // which starts the timeout again
+	return min(underThisLeader, underAnother)
 }
 
 // Now is the clock of Contact and Touches.
@@ -102,8 +135,9 @@ func (p *Pipeline) renewLeases() {
 		default: // it went to an earlier leader, or was lost with its link
 			next = 0
 		}
+		c.timer.restart(next, now)
 		if k.Vouched != 0 {
-			next = max(next, k.Vouched+term(min(least, k.Respite)))
+			next = max(next, c.timer.addPause(k, least))
 		}
 		if next > end {
 			c.lease.CompareAndSwap(int64(end), int64(next))

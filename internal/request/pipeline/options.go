@@ -115,12 +115,15 @@ type Reconfigurer interface {
 type Contact struct {
 	Heard time.Duration // no later leader had begun by then
 
-	Leads int64         // the epoch that this server leads, or 0
-	Hold  time.Duration // it expires no session before
+	Leads  int64         // the epoch that this server leads, or 0
+	Paused time.Duration // the sum of the pauses that it has counted as a leader
+	Hold   time.Duration // it expires no session before
 
 	Since, Received time.Duration // the leader has the Touches of that span
 
-	Vouched, Respite time.Duration // no session that is not yet due expires within Respite after Vouched
+	// Every leader counts the span from VouchedSince to Vouched as a pause, and adds Respite to the
+	// timeout of a session for which that is the first pause.
+	VouchedSince, Vouched, Respite time.Duration
 
 	Away bool // all clients should look for another server
 }

@@ -19,6 +19,9 @@ func (a *Admin) clientMetrics() []Metric {
 		counter("paddock_sessions_opened", n.SessionsOpened.Load(), "sessions opened"),
 		counter("paddock_sessions_closed", n.SessionsClosed.Load(), "sessions closed"),
 		counter("stale_sessions_expired", n.Expired.Load(), "sessions expired").alertIf("many expire"),
+		gauge("paddock_sessions_held", p.HeldSessions(), "sessions past their timeout whose expiry a [pause](../develop/guarantees.md#pauses) holds up; only a leader has any").
+			alertIf("it is above 0 for a minute"),
+		counter("paddock_expiry_paused_ms", n.ExpiryPausedMs.Load(), "ms of pauses that were added to the timeouts of sessions"),
 		gauge("auth_failed_count", n.AuthFailed.Load(), "failed authentications").alertIf("it grows fast"),
 		counter("ensemble_auth_success", m.EnsembleRight.Load(), "clients that named this ensemble"),
 		counter("ensemble_auth_fail", m.EnsembleWrong.Load(), "clients that named another ensemble").alertIf("it grows"),

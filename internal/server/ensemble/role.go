@@ -140,8 +140,10 @@ func (r *role) contact(c zab.Contact) {
 		r.offered = c.Keeper
 		r.applier.then(0, func() { r.opt.Pipeline.OfferKeeper(c.Keeper) })
 	}
-	r.opt.Pipeline.Contact(pipeline.Contact{Heard: c.Heard, Leads: c.Leads, Hold: c.Hold, Since: c.Since, Received: c.Received,
-		Vouched: c.Vouched, Respite: zab.Respite * r.opt.Zab.Tick, Away: c.Away})
+	r.opt.Pipeline.Contact(pipeline.Contact{
+		Heard: c.Heard, Leads: c.Leads, Paused: c.Paused, Hold: c.Hold, Since: c.Since, Received: c.Received,
+		VouchedSince: c.VouchedSince, Vouched: c.Vouched, Respite: zab.Respite * r.opt.Zab.Tick, Away: c.Away,
+	})
 	if c.Away {
 		r.silenceAt = 0
 	}

@@ -46,6 +46,7 @@ func (r *run) post(b *ballots, v zab.Vote) {
 	if r.set.bareVotes {
 		v.Extra = nil
 	}
+	v.Extra = b.from.asItsVersionSays(b.to, v.Extra)
 	if b.from == r.restorer && r.set.slowRestorer > 0 {
 		b.arrives = max(b.arrives, r.now+r.between(0, r.set.slowRestorer))
 	}

@@ -216,6 +216,24 @@ func (r *run) pauseAll() {
 	}
 }
 
+// recurringPauses stops the same servers again and again, each time for about as long as it takes
+// to suspect a leader.
+func (r *run) recurringPauses() {
+	servers := slices.DeleteFunc(slices.Clone(r.servers), func(*server) bool { return r.chance(0.3) })
+	suspect := r.set.options.Suspect
+	length := r.between(suspect*3/4, 2*suspect)
+	period := length + r.between(suspect, 2*r.set.tick)
+	for i := range 20 {
+		r.after(time.Duration(i)*period, func() {
+			for _, s := range servers {
+				if !r.healed {
+					r.pauseFor(s, length)
+				}
+			}
+		})
+	}
+}
+
 // pauseAndCut pauses a server, often the leader, and then isolates it. When it wakes, it reads
 // old packets.
 func (r *run) pauseAndCut() {

@@ -154,6 +154,7 @@ func (v *service) serveLearners(list []zab.Forwarded) {
 		if p := f.Packet; p.Type == proto.PacketRevalidate {
 			propose()
 			valid := byte(0)
+			v.expiry.noteSign(sessionOf(p))
 			if v.pipe.RevalidateRemote(f.Sid, sessionOf(p), int32(be.Uint32(p.Data[8:]))) {
 				valid = 1
 			}
@@ -225,6 +226,10 @@ func (v *service) outgoing(x zab.Sending) []zab.Packet {
 			packets = slices.Clone(packets)
 			packets[i].Data = v.pipe.Proof()
 		}
+		if k := packets[i]; v.s.renewsRespites() && k.Type == proto.PacketPing && k.Zxid < 0 {
+			packets = slices.Clone(packets)
+			packets[i].Zxid |= oneRespiteBit // the bits are inverted
+		}
 		if at := packets[i].Body.Report; at != 0 {
 			packets = slices.Clone(packets)
 			packets[i].Data = be.AppendUint32(nil, uint32(len(r.reports)))
@@ -244,6 +249,9 @@ func (v *service) takeReport(f zab.Forwarded) {
 	if v.s.status.Role == proto.Leading {
 		as = leading
 		v.pipe.TouchRemote(f.Sid, got.touches)
+		for _, t := range got.touches {
+			v.expiry.noteSign(t.Session)
+		}
 	} else {
 		v.pipe.RelayTouches(got.touches)
 	}

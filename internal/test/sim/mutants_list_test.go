@@ -121,7 +121,7 @@ var mutants = []mutant{
 	}, aimAtRelays(true), "was committed after"},
 
 	{"silent-leader-locks-clients-out", "consensus/zab", []string{
-		"if at > c.Vouched &&", "if !BUG && at > c.Vouched &&",
+		"if at <= c.Vouched ||", "if BUG || at <= c.Vouched ||",
 	}, aimAtDrill("switched-off"), "the client of a healthy member"},
 
 	{"plain-leader-vouched-for", "consensus/zab", []string{
@@ -129,8 +129,32 @@ var mutants = []mutant{
 	}, aimAtDrill("plain-leader-loses-a-follower"), "the end of a connection"},
 
 	{"leader-vouched-for-itself", "consensus/zab", []string{
-		"p.silent() > 0 &&", "(BUG || p.silent() > 0) &&",
+		"p.silent() == 0 ||", "!BUG && p.silent() == 0 ||",
 	}, aimAtDrill("quorum-port-fails"), "the client of a healthy member"},
+
+	{"respite-in-every-pause", "data/session", []string{
+		"max(s.extension.Load(), respite) + length", "max(s.extension.Load(), respite) + length\nif BUG { added += respite }",
+	}, aimAtDrill("all-pause-again"), "of silence without a pause"},
+
+	{"expiry-held-in-every-pause", "consensus/zab", []string{
+		"report == silenceEndedRenewing {", "(BUG || report == silenceEndedRenewing) {",
+	}, aimAtDrill("followers-pause-again"), "the expiry of a session"},
+
+	{"pause-not-counted", "consensus/zab", []string{
+		"if reported || noticed {", "if reported && !BUG || noticed {",
+	}, aimAtDrill("lease-out-of-reach"), "after its expiry"},
+
+	{"lease-renewed-in-every-pause", "request/pipeline", []string{
+		"	return min(underThisLeader,", "if BUG { return underAnother }\nreturn min(underThisLeader,",
+	}, aimAtDrill("lease-out-of-reach"), "after its expiry"},
+
+	{"vouches-to-e7dcb21", "consensus/zab", []string{
+		"w != nil && w.OneRespite {", "w != nil && (BUG || w.OneRespite) {",
+	}, aimAtDrill("lease-of-one-e7dcb21"), "after its expiry"},
+
+	{"leases-of-e7dcb21-ignored", "request/pipeline", []string{
+		"&& k.Heard >= k.Hold {", "&& (BUG || k.Heard >= k.Hold) {",
+	}, aimAtDrill("lease-of-two-e7dcb21"), "after its expiry"},
 
 	{"silent-leader-stops-writes", "consensus/zab", []string{
 		"f != nil && c.Quick &&", "f != nil && !BUG && c.Quick &&",

@@ -47,6 +47,7 @@ type service struct {
 	newest map[int64]*conn // the last handshake of each session
 	heard  witness
 	doomed map[int64]bool // its expiry was decided before a stall, so the proposal comes late
+	expiry expiryJudge
 }
 
 type mode int
@@ -177,6 +178,7 @@ func (v *service) enter(m mode, change func()) {
 		v.s.r.trace("mode", v.s.id, int64(m))
 		v.mode, v.since = m, v.s.r.now
 		clear(v.heard)
+		v.expiry.lastSign = map[int64]time.Duration{}
 		for _, c := range v.conns {
 			c.poll()
 			c.noteRole()
@@ -207,6 +209,7 @@ func (v *service) became(st zab.Status, ends, begins bool) {
 			r.strayLed = true
 			v.then(v.stray)
 		}
+		v.expiry.grace = st.Grace
 		v.enter(leading, func() { v.pipe.Lead(leadership{v, st.Epoch}, epoch, v.clock(st.Grace)) })
 	default:
 		v.enter(learning, func() { v.pipe.Learn(uplink{v, st.Link}, epoch, st.Relayed) })
@@ -221,8 +224,15 @@ func (v *service) contact(c zab.Contact) {
 		v.offered = c.Keeper
 		v.then(func() { v.pipe.OfferKeeper(c.Keeper) })
 	}
-	v.pipe.Contact(pipeline.Contact{Heard: v.clock(c.Heard), Leads: c.Leads, Hold: v.clock(c.Hold), Since: v.clock(c.Since), Received: v.clock(c.Received),
-		Vouched: v.clock(c.Vouched), Respite: zab.Respite * v.s.r.set.tick, Away: c.Away})
+	v.expiry.noteContact(c, v.s)
+	k := pipeline.Contact{
+		Heard: v.clock(c.Heard), Leads: c.Leads, Paused: c.Paused, Hold: v.clock(c.Hold), Since: v.clock(c.Since), Received: v.clock(c.Received),
+		VouchedSince: v.clock(c.VouchedSince), Vouched: v.clock(c.Vouched), Respite: zab.Respite * v.s.r.set.tick, Away: c.Away,
+	}
+	if v.s.renewsRespites() && c.Leads == 0 {
+		k.Respite = forever // so only the session's timeout bounds what each pause adds
+	}
+	v.pipe.Contact(k)
 }
 
 // chores does what a server without a leader does for its clients: it disconnects
@@ -237,6 +247,7 @@ func (v *service) chores() {
 		v.readOnlyAt, v.readOnly = 0, true
 		v.enter(readOnly, v.pipe.ReadOnly)
 	}
+	v.checkExpiryIsBounded()
 	if v.pipe.Unheard() == 0 && !v.letting {
 		v.letting = true
 		v.then(func() {

@@ -65,6 +65,7 @@ type setup struct {
 	ambush  float64 // crash of a server in the middle of something
 	healthy bool    // no fault may cost a leader its role
 
+	renewing     []int64       // these servers renew the respite of a lease in every pause, as paddock e7dcb21 does
 	bareVotes    bool          // votes lack zab.Extra, as those of earlier paddocks do
 	slowRestorer time.Duration // the longest that a vote of a restoring leader takes
 	asserts      bool          // judge each step, and not only outcomes
@@ -153,6 +154,9 @@ func (r *run) newSetup() setup {
 	}
 	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x72657374)); own.Intn(4) == 0 {
 		s.faults, s.loading = append(s.faults, fault{"restore", (*run).restoreBackup}), time.Duration(own.Intn(12))*s.tick
+	}
+	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x68696363)); own.Intn(4) == 0 {
+		s.faults = append(s.faults, fault{"hiccups", (*run).recurringPauses})
 	}
 	s.drawSessions(rand.New(rand.NewSource(int64(r.seed) ^ 0x73657373)))
 	s.drawTiming(rand.New(rand.NewSource(int64(r.seed) ^ 0x62656174)))

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"paddock/internal/consensus/zab"
+	"paddock/internal/data/session"
+	"paddock/proto"
+)
+
+// expiryJudge checks that a leader ends the session of a dead client in bounded time, also during
+// faults. Its clock is contact, which runs only while a quorum answers the leader promptly.
+type expiryJudge struct {
+	contact   time.Duration
+	heard     time.Duration // the last zab.Contact.Heard
+	excusedTo time.Duration // the end of the last pause
+	grace     time.Duration // zab.Status.Grace
+
+	lastSign map[int64]time.Duration // by session, the value of contact when its client may last have been alive
+}
+
+func (j *expiryJudge) noteContact(c zab.Contact, s *server) {
+	if c.Heard <= j.heard {
+		return
+	}
+	o := &s.r.set.options
+	prompt := s.local()-j.heard < min(o.Suspect*9/10, o.Tick)
+	if !prompt {
+		j.excusedTo = s.local()
+	}
+	if c.Leads != 0 {
+		j.contact += max(0, c.Heard-max(j.heard, j.excusedTo, j.grace, c.Hold))
+	}
+	j.heard = c.Heard
+}
+
+func (j *expiryJudge) noteSign(session int64) {
+	if j.lastSign != nil {
+		j.lastSign[session] = j.contact
+	}
+}
+
+// checkExpiryIsBounded fails if a session has outlived its timeout and one respite on the judge's clock.
+func (v *service) checkExpiryIsBounded() {
+	j, set := &v.expiry, &v.s.r.set
+	if v.mode != leading || set.lasting() {
+		return
+	}
+	for _, c := range v.conns {
+		j.noteSign(c.hello.SessionID)
+		if c.pc != nil && c.pc.Session() != nil {
+			j.noteSign(c.pc.Session().ID())
+		}
+	}
+	// A deadline lies at the end of a tick. The timer and this check each run some time later.
+	bound := set.timeout + zab.Respite*set.tick + 2*set.tick
+	v.pipe.Sessions().Each(func(s *session.Session) {
+		last, known := j.lastSign[s.ID()]
+		switch {
+		case !known, s.Closing(), !s.Global(), v.s.r.stalled:
+			j.noteSign(s.ID())
+		case j.contact-last > bound:
+			v.s.fail("keeps session %v after %v of silence without a pause; its timeout is %v", proto.SessionID(s.ID()), j.contact-last, set.timeout)
+		}
+	})
+}
+
+// oneRespiteBit is missing in the answers of paddock e7dcb21 (docs/protocol/quorum.md#heartbeats).
+const oneRespiteBit = 16
+
+func (s *server) renewsRespites() bool { return slices.Contains(s.r.set.renewing, s.id) }
+
+// asItsVersionSays returns what a vote of s says if s stands for paddock e7dcb21. That version does
+// not promise one respite. Between two such servers the promise stays, so that they vouch to each other.
+func (s *server) asItsVersionSays(to *server, extra *zab.Extra) *zab.Extra {
+	if !s.renewsRespites() || to.renewsRespites() || extra == nil || extra.Liveness == nil {
+		return extra
+	}
+	earlier, liveness := *extra, *extra.Liveness
+	liveness.OneRespite = false
+	earlier.Liveness = &liveness
+	return &earlier
+}
