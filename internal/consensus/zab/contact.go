@@ -185,11 +185,8 @@ func (f *learner) ping(k *Packet) {
 		}
 	}
 	c.Heard, c.Quick = max(c.Heard, f.confirmedAt-b.lag), b.quick && p.opt.Quick
-	// The leader is not deaf to what was never sent.
-	f.beat, f.beat.deaf = b, 0
-	if len(f.unconfirmed) > 0 {
-		f.beat.deaf = max(0, min(b.deaf-p.opt.Heartbeat, p.now-f.unconfirmed[0].sent))
-	}
+	f.beat = b
+	f.beat.deaf = f.countedDeafness(b.deaf)
 
 	reply.Zxid, reply.Data = ^proto.Zxid(p.answerBits()), []byte{}
 	if p.now < f.reportAt { // a report walks all clients
@@ -199,6 +196,17 @@ func (f *learner) ping(k *Packet) {
 	}
 	f.unconfirmed = append(f.unconfirmed, answer{p.now, reply.Body.Report != 0})
 	p.send(f.link, reply)
+}
+
+// countedDeafness returns how much of the time in which the leader has heard no quorum counts as its
+// silence. That is the time in which this learner has been answering it. Pings that an outage has
+// held back report a deafness that the answers to them will end, and must not cause an election.
+func (f *learner) countedDeafness(deaf time.Duration) time.Duration {
+	answeringSince := f.steadySince
+	if len(f.unconfirmed) > 0 {
+		answeringSince = min(answeringSince, f.unconfirmed[0].sent)
+	}
+	return max(0, min(deaf-f.p.opt.Heartbeat, f.p.now-answeringSince))
 }
 
 func (p *Peer) answerBits() (bits answerBits) {

@@ -60,6 +60,7 @@ type learner struct {
 	unconfirmed []answer
 	answers     int64         // confirmed
 	confirmedAt time.Duration // when the last of those was sent
+	steadySince time.Duration // since when the leader's packets have come without a gap
 	reportAt    time.Duration // the next answer from then on has the active sessions
 
 	wary, waryUntil time.Duration // the least silence to suspect after a false alarm, and until when

@@ -199,7 +199,11 @@ func (f *learner) reassured() {
 	if silence := p.now - f.heard; silence < 2*p.opt.Suspect && f.beat.deaf == 0 && p.suspects() {
 		f.wary, f.waryUntil = min(silence*3/2, 2*p.opt.Suspect), p.now+30*p.opt.Tick
 	}
-	if f.heard = p.now; f.state >= ackedHistory {
+	if p.now-f.heard > 2*p.opt.Heartbeat {
+		f.steadySince = p.now
+	}
+	f.heard = p.now
+	if f.state >= ackedHistory {
 		p.hasWord()
 	}
 }

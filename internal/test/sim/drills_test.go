@@ -99,6 +99,15 @@ var drills = []drill{
 		d.cutFor(time.Hour, func(from, to int) bool { return in(from) != in(to) })
 		d.sendsAway(d.boss, d.rest[0])
 	}},
+	// The leader's own follower still reaches all the others, which elect another.
+	{name: "deposed-leader-keeps-a-follower", voters: 5, play: func(d *scene) {
+		loyal := d.rest[0]
+		d.cutFor(time.Hour, func(from, to int) bool {
+			withLeader := from == d.boss.index || to == d.boss.index
+			return withLeader && from != loyal.index && to != loyal.index
+		})
+		d.by(2*second, "the last follower", func() bool { return loyal.serving && loyal.status.Epoch > d.boss.status.Epoch })
+	}},
 	{name: "cut-off-follower", adjust: longSessions, play: func(d *scene) {
 		d.cutOff(d.rest[0], true, true)
 		d.stays(12 * second)

@@ -105,7 +105,7 @@ var mutants = []mutant{
 	}, aimAtPauses, "after its expiry"},
 
 	{"learner-dates-by-arrival", "consensus/zab", []string{
-		"	// The leader is not deaf to", "if BUG { c.Heard, c.Received = p.now, p.now }\n// The leader is not deaf to",
+		"	f.beat = b\n", "if BUG { c.Heard, c.Received = p.now, p.now }\nf.beat = b\n",
 	}, aimAtDrill("minority-with-leader"), "the end of a connection"},
 
 	{"lease-checked-by-timer", "request/pipeline", []string{
@@ -163,6 +163,10 @@ var mutants = []mutant{
 	{"deaf-leader-stays", "consensus/zab", []string{
 		"deaf: l.deaf()}", "deaf: l.deaf()}\nif BUG { b.deaf = 0 }",
 	}, aimAtDrill("deaf-leader"), "for another leader"},
+
+	{"follower-stays-with-a-deposed-leader", "consensus/zab", []string{
+		"answeringSince := f.steadySince", "answeringSince := f.steadySince\nif BUG { answeringSince = f.p.now }",
+	}, aimAtDrill("deposed-leader-keeps-a-follower"), "the last follower"},
 
 	{"deaf-leader-wins-again", "consensus/zab", []string{
 		"_, ok := e.shunned[id]\n", "_, ok := e.shunned[id]\nok = ok && !BUG\n",
