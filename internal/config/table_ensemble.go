@@ -62,7 +62,7 @@ func ensembleTable() []section {
 			{key: "electionPortBindRetry", kind: number, def: "3", doc: "Attempts to bind the election port; 0 is for ever."},
 			{key: "fastleader.minNotificationInterval", kind: number, def: "200", doc: "The shortest wait before votes are sent again, in ms."},
 			{key: "fastleader.maxNotificationInterval", kind: number, def: "2000", doc: "The longest such wait, in ms."},
-			{key: "tcpKeepAlive", kind: boolean, def: "false", doc: "TCP keep-alive on election connections."},
+			{key: "tcpKeepAlive", kind: boolean, def: "true", doc: "TCP keep-alive between servers, every 15 s. A firewall may otherwise forget the idle election connections, which slows the next election."},
 			{key: "observer.reconnectDelayMs", kind: number, def: "0", doc: "Delay before an observer reconnects."},
 			{key: "observer.election.DelayMs", kind: number, def: "200", doc: "Delay before an observer asks for the leader again."},
 			{key: "observerMaster.sizeLimit", kind: number, def: "33554432", lo: any32, doc: "Bytes that a follower queues for an observer before it disconnects the observer; at least 65536."},

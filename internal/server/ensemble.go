@@ -81,7 +81,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	if cfg.ReadOnlyMode {
 		opt.ReadOnlyAfter = max(2*time.Second, cfg.TickTime)
 	}
-	ports := peernet.Options{ListenOnAllIPs: e.ListenOnAllIPs, KeepAlive: given(cfg, "tcpKeepAlive", "false") == "true"}
+	ports := peernet.Options{ListenOnAllIPs: e.ListenOnAllIPs, KeepAlive: given(cfg, "tcpKeepAlive", "true") == "true"}
 	if s.net != nil {
 		ports.Listen, ports.Dial = s.net.Listen, s.net.Dial
 	}
