@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"paddock/internal/test/testutil"
 )
 
 func expired(t *Tracker, now int64) (ids []int64) {
@@ -156,7 +158,7 @@ func TestOwner(t *testing.T) {
 // TestAgainstModel holds random histories against "deadline of the last touch".
 // A failure prints the seed of its history.
 func TestAgainstModel(t *testing.T) {
-	base := rand.Uint64()
+	base := testutil.Seed(t)
 	for i := range uint64(100) {
 		seed := base + i
 		rng := rand.New(rand.NewPCG(seed, 0))

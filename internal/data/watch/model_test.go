@@ -152,7 +152,7 @@ func (m *model) counts() (watches, paths, watchers int) {
 // TestAgainstModel runs random histories on the table and on the model. A
 // failure prints the seed of its history.
 func TestAgainstModel(t *testing.T) {
-	base := rand.Uint64()
+	base := testutil.Seed(t)
 	for i := range testutil.Sample(20, 150) {
 		runHistory(t, base+uint64(i))
 		if t.Failed() {

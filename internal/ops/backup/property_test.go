@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"paddock/internal/ops/past"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -28,11 +28,7 @@ import (
 // time and sockets, because a restore to a time compares the times of transactions with those of files.
 func TestRestoreToRandomMoments(t *testing.T) {
 	t.Parallel()
-	seed, err := strconv.ParseUint(os.Getenv("PADDOCK_CHECK_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("PADDOCK_CHECK_SEED=%d", seed)
+	seed := testutil.Seed(t)
 	rng, opt := rand.New(rand.NewPCG(seed, 0)), settings()
 	opt.Settings["snapshot.compression.method"] = []string{"", "gz", "snappy"}[rng.IntN(3)]
 	s, dir := servertest.Start(t, opt), t.TempDir()

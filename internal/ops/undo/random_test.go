@@ -5,7 +5,6 @@ package undo
 import (
 	"bytes"
 	"context"
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -15,11 +14,10 @@ import (
 
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/subtree"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 	"paddock/zk"
 )
-
-var seedFlag = flag.Uint64("seed", 0, "the seed of TestRandomHistories; 0 picks one")
 
 // A witness makes random changes, and notes what a client sees after each. It reads no files.
 type witness struct {
@@ -148,11 +146,7 @@ func (w *witness) compare(want map[string]subtree.Node) {
 }
 
 func TestRandomHistories(t *testing.T) {
-	seed := *seedFlag
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	t.Logf("-seed %d", seed)
+	seed := testutil.Seed(t)
 	for round := range uint64(8) {
 		command := []string{"undo", "restore"}[round%2]
 		t.Run(command, func(t *testing.T) {

@@ -20,8 +20,9 @@ import (
 // are delayed, elections lose proposals, links break, servers load snapshots.
 // ensemble_verdict_test.go has what must hold at the end. A seed repeats its history.
 func TestEnsembleHistory(t *testing.T) {
-	for range testutil.Sample(1, 4) {
-		seed := rand.Uint64()
+	first := testutil.Seed(t)
+	for i := range testutil.Sample(1, 4) {
+		seed := first + uint64(i)
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			playHistory(t, seed, 4000)

@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"time"
 
 	"paddock/internal/data/tree"
 	"paddock/internal/test/testutil"
@@ -22,8 +21,9 @@ import (
 // all answers are the same, and so are the trees. On both the digest that
 // prepare predicts is the tree's after each batch (rig.commit).
 func TestHistory(t *testing.T) {
-	for range testutil.Sample(1, 4) {
-		seed := uint64(time.Now().UnixNano())
+	first := testutil.Seed(t)
+	for i := range testutil.Sample(1, 4) {
+		seed := first + uint64(i)
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			playHistory(t, seed, 3000)
@@ -220,8 +220,7 @@ func (h *histories) request(multis int) step {
 // TestPredictedDigests has the digest of each transaction checked after it, and
 // not after its batch alone.
 func TestPredictedDigests(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testutil.Seed(t)
 	h := &histories{rand.New(rand.NewPCG(seed, 3))}
 	r := newRig(t, nil)
 	var w *peer

@@ -79,8 +79,8 @@ func TestExamplesThatBuild(t *testing.T) {
 }
 
 func needLongBuilds(t *testing.T) {
-	if os.Getenv("PADDOCK_MANUAL_BUILDS") == "" {
-		t.Skip("compiles for long: .ci/run manual")
+	if !testutil.Full() {
+		t.Skip("compiles for long: .ci/run full")
 	}
 }
 

@@ -7,15 +7,14 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"paddock/internal/test/testutil"
 )
 
-// inFull reports whether the tests play all their fixed seeds, as in the stage sim of .ci/run.
-func inFull() bool { return os.Getenv("PADDOCK_SIM_FULL") != "" }
-
-// freshSeeds returns a range of n fixed seeds, or an eighth of them unless inFull. PADDOCK_SIM_SEEDS
+// freshSeeds returns a range of n fixed seeds, or an eighth of them unless testutil.Full. PADDOCK_SIM_SEEDS
 // asks for a number of random seeds instead. PADDOCK_SIM_FROM sets the first in either case.
 func freshSeeds(t *testing.T, n int) (uint64, int) {
-	if !inFull() {
+	if !testutil.Full() {
 		n = (n + 7) / 8
 	}
 	first := uint64(0x1000)
@@ -81,8 +80,8 @@ func TestManagedMembers(t *testing.T) {
 // not its exact events, so each defect also has a test in its own package.
 func TestSeedsThatFoundSomething(t *testing.T) {
 	t.Parallel()
-	if !inFull() {
-		t.Skip("long: .ci/run sim")
+	if !testutil.Full() {
+		t.Skip("long: .ci/run full")
 	}
 	for _, seed := range []uint64{
 		0x5, 0x6, 0x11, 0x29, 0x44, 0x7a, 0xa3, 0x11d, 0x163, 0x171, 0x195, 0x4cf, 0xf0a, 0x1051, 0x106d, 0x1238, 0x15ad, 0x16a5, 0xa4e2, 0xb1c7,
@@ -100,7 +99,7 @@ func TestSeedsThatFoundSomething(t *testing.T) {
 func TestSameSeedSameRun(t *testing.T) {
 	t.Parallel()
 	last := uint64(12)
-	if !inFull() {
+	if !testutil.Full() {
 		last = 2
 	}
 	for seed := uint64(1); seed <= last; seed++ {

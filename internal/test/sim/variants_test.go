@@ -2,13 +2,17 @@
 
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"paddock/internal/test/testutil"
+)
 
 // Each missing guard is caught by its outcome, and the seeds that catch it pass with the
 // guard in place.
 func TestBrokenVariantsAreCaught(t *testing.T) {
-	if !inFull() {
-		t.Skip("long: .ci/run sim")
+	if !testutil.Full() {
+		t.Skip("long: .ci/run full")
 	}
 	const most, enough = 400, 2
 	for _, v := range Variants {

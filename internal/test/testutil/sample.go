@@ -2,13 +2,39 @@
 
 package testutil
 
-import "os"
+import (
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"testing"
+)
 
-// Sample returns how many seeds or steps a random test plays: small in go test, and full if
-// PADDOCK_FULL is set, as a stage of .ci/run does.
+// Full reports whether tests run in their long form, as in the stage "full" of .ci/run.
+func Full() bool { return os.Getenv("PADDOCK_FULL") != "" }
+
+// Sample returns how many seeds or steps a random test plays: small in go test, and full if Full.
 func Sample(small, full int) int {
-	if os.Getenv("PADDOCK_FULL") != "" {
+	if Full() {
 		return full
 	}
 	return small
+}
+
+// Seed returns and prints the seed of a random test. It is fixed in go test, which therefore refuses
+// only what a change has broken. The long form draws a fresh seed if PADDOCK_SEEDS is "fresh".
+// PADDOCK_SEED repeats a run.
+func Seed(t testing.TB) uint64 {
+	t.Helper()
+	seed := uint64(1)
+	if given := os.Getenv("PADDOCK_SEED"); given != "" {
+		var err error
+		seed, err = strconv.ParseUint(given, 0, 64)
+		if err != nil {
+			t.Fatalf("PADDOCK_SEED: %v", err)
+		}
+	} else if Full() && os.Getenv("PADDOCK_SEEDS") == "fresh" {
+		seed = rand.Uint64()
+	}
+	t.Logf("PADDOCK_SEED=%d", seed)
+	return seed
 }
