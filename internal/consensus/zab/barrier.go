@@ -39,7 +39,7 @@ func (l *leader) pong(f *learnerLink, k *Packet) {
 		f.since = l.p.now // no quorum of disks is faster, and an election would need them all the same
 	}
 	if l.p.election.isVoter(f.sid) { // an observer is in no quorum, and vouches for nothing
-		l.renew(reportOf(bits, first))
+		l.advanceHeard(reportOf(bits, first))
 	}
 	if len(k.Data) > 0 {
 		l.p.out.Requests = append(l.p.out.Requests, Forwarded{f.link, f.sid, k.Packet})

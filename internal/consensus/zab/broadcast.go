@@ -211,6 +211,9 @@ func (l *leader) commit(z proto.Zxid) {
 	}
 	if activated {
 		l.reconfig = 0
+		// A quorum of the old members may have vouched for a pause. From now on the new members can
+		// answer without it, so its report could come too late.
+		l.advanceHeard(silenceEndedMaybeOld)
 		if p.seen != nil {
 			p.adopt(p.seen)
 		}

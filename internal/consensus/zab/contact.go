@@ -22,9 +22,8 @@ type Contact struct {
 	// Paused is the length of all pauses that this server has counted as a leader (pause.go).
 	// What it grows by is added to the timeouts of the sessions.
 	Paused time.Duration
-	// Hold is a time before which the leader expires no session at all, because paddock e7dcb21
-	// may have renewed any lease until then.
-	Hold time.Duration
+	// NoExpiryBefore stops all expiry, because paddock e7dcb21 may have renewed any lease until then.
+	NoExpiryBefore time.Duration
 	// A learner's leader has all the reports of active sessions that were sent from Since to
 	// Received.
 	Since, Received time.Duration
@@ -69,7 +68,7 @@ const (
 	answerLapsed                            // it may have told others that the leader is silent
 	answerStalled                           // its disk hangs
 	answerKeeper                            // it has Options.Keeper
-	answerOneRespite                        // see Peer.vouchesOnce
+	answerOneRespite                        // see Peer.noOldLeasesRemain
 )
 
 // bitsOf returns the bits in the zxid of an answer. The answers of other learners have none.
@@ -186,6 +185,7 @@ func (f *learner) ping(k *Packet) {
 	}
 	c.Heard, c.Quick = max(c.Heard, f.confirmedAt-b.lag), b.quick && p.opt.Quick
 	f.beat = b
+	f.noQuorum = b.deaf >= p.opt.Suspect
 	f.beat.deaf = f.countedDeafness(b.deaf)
 
 	reply.Zxid, reply.Data = ^proto.Zxid(p.answerBits()), []byte{}
@@ -219,7 +219,7 @@ func (p *Peer) answerBits() (bits answerBits) {
 	if p.lapsed {
 		bits |= answerLapsed
 	}
-	if p.vouchesOnce() {
+	if p.noOldLeasesRemain() {
 		bits |= answerOneRespite
 	}
 	if p.health.Stalled {

@@ -130,6 +130,16 @@ func TestWhenALearnerSuspects(t *testing.T) {
 	}
 }
 
+func TestLearnerAsksAtOnceIfItsLeaderHasNoQuorum(t *testing.T) {
+	b := servingLearner(t)
+	b.hear(beatPacket(beat{}))
+	b.votes = nil
+	b.hear(beatPacket(beat{deaf: time.Second, answers: 1}))
+	if len(b.votes) == 0 || b.p.suspects() {
+		t.Errorf("it has sent %d questions; it suspects the leader: %t", len(b.votes), b.p.suspects())
+	}
+}
+
 func TestLearnerLeavesOnlyOnFreshAnswers(t *testing.T) {
 	b := servingLearner(t)
 	b.hear(beatPacket(beat{quick: true}))

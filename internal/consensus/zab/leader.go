@@ -282,7 +282,7 @@ func (l *leader) checkNewLeader() {
 	p.line(false, "leading", "epoch", p.epoch, "history", p.last)
 	l.nextPing, l.nextCheck, l.renewed = p.now+p.opt.period(), p.now+p.opt.Tick/2, p.now
 	l.countedTo = p.now // the sessions' timeouts start again now
-	l.renew(noSilence)
+	l.advanceHeard(noSilence)
 	for _, f := range l.learners {
 		if f.stage == hasAcked {
 			l.upToDate(f)
@@ -314,7 +314,7 @@ func (l *leader) tick() {
 	}
 	if p.now >= l.nextPing {
 		l.nextPing = p.now + p.opt.period()
-		l.renew(noSilence)
+		l.advanceHeard(noSilence)
 		l.ping()
 	}
 	if p.now < l.nextCheck {

@@ -9,10 +9,10 @@ import "time"
 // the timeouts of the sessions. Otherwise it would expire a session whose client still gets answers,
 // and a lock would have two holders (docs/internals/consensus.md#leases).
 //
-// Invariant: each span for which a quorum has vouched lies within the pauses that the leader has
-// counted by the time that Contact.Heard passes the start of the span. That holds because the vouching
-// quorum shares a voter with every quorum that answers the leader, and that voter reports the
-// silence in its next answer.
+// Invariant: the leader counts a vouched pause before it expires any session that was due during or
+// after that pause. The leader expires sessions only up to Contact.Heard, which needs the answers of a
+// quorum. That quorum shares a voter with the one that has vouched, and this voter reports its silence
+// in its next answer.
 
 // Respite is the number of ticks that a session gets after its first pause, so that its client can be
 // heard again. Later pauses add only their length, until the client has been heard.
@@ -27,9 +27,9 @@ const (
 	// silenceEnded says that the voter had no word from a leader, and may have vouched for that.
 	silenceEnded
 
-	// silenceEndedRenewing says the same of a voter that may have vouched to paddock e7dcb21. That
+	// silenceEndedMaybeOld says the same of a voter that may have vouched to paddock e7dcb21. That
 	// version renews the respite of its clients in every pause, not only in the first.
-	silenceEndedRenewing
+	silenceEndedMaybeOld
 )
 
 // reportOf returns what an answer with these bits says. The first answer on a link reports a
@@ -41,11 +41,11 @@ func reportOf(bits answerBits, first bool) silenceReport {
 	case bits&answerOneRespite != 0:
 		return silenceEnded
 	}
-	return silenceEndedRenewing
+	return silenceEndedMaybeOld
 }
 
-// renew advances Contact.Heard, and counts the pause that has ended, if there was one.
-func (l *leader) renew(report silenceReport) {
+// advanceHeard advances Contact.Heard, and counts the pause that has ended, if there was one.
+func (l *leader) advanceHeard(report silenceReport) {
 	if !l.serving {
 		return
 	}
@@ -53,16 +53,16 @@ func (l *leader) renew(report silenceReport) {
 	heard := l.since(func(f *learnerLink) time.Duration { return f.answered })
 	advances := heard > c.Heard
 
-	// One follower's silence is no pause while a quorum of others answers.
-	reported := report != noSilence && p.opt.Heartbeat > 0 && p.now-c.Heard >= p.opt.lapse()
-	// Apache's server reports nothing, and no voter notices a pause that it shares with the leader.
-	noticed := advances && p.now-l.renewed > p.opt.Tick
-	if reported || noticed {
+	// No quorum can have vouched while the leader's contact was fresh.
+	voterReported := report != noSilence && p.opt.Heartbeat > 0 && p.now-c.Heard >= p.opt.lapse()
+	// Apache's followers report no silence, and a leader that is a quorum by itself needs no answer.
+	leaderSawGap := advances && p.now-l.renewed > p.opt.Tick
+	if voterReported || leaderSawGap {
 		c.Paused += p.now - max(c.Heard, l.countedTo)
 		l.countedTo = p.now
 	}
-	if reported && report == silenceEndedRenewing {
-		c.Hold = p.now + p.opt.respite()
+	if voterReported && report == silenceEndedMaybeOld {
+		c.NoExpiryBefore = p.now + p.opt.respite()
 	}
 
 	c.Leads = p.epoch
@@ -92,9 +92,9 @@ func (p *Peer) quorumSilent(since, until time.Duration) bool {
 	return p.agree(until, p.word <= since, func(w *witness) bool { return w.quiet <= since })
 }
 
-// vouchesOnce reports whether every lease that rests on this server's word has at most one
+// noOldLeasesRemain reports whether every lease that rests on this server's word has at most one
 // respite. This process vouches to no other kind of learner. But the process before it may have been
 // paddock e7dcb21, and the leases that it vouched for last for a respite.
-func (p *Peer) vouchesOnce() bool { return p.now-p.started >= p.opt.respite() }
+func (p *Peer) noOldLeasesRemain() bool { return p.now-p.started >= p.opt.respite() }
 
 func (o *Options) respite() time.Duration { return Respite * o.Tick }

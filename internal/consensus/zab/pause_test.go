@@ -39,8 +39,8 @@ func TestLeaderCountsPauses(t *testing.T) {
 		if tt.held {
 			wantHold = b.now + 2*time.Second
 		}
-		if got := b.contact.Paused - before.Paused; got != wantPaused || b.contact.Hold != wantHold {
-			t.Errorf("%s: a pause of %v and a hold until %v, want %v and %v", tt.name, got, b.contact.Hold, wantPaused, wantHold)
+		if got := b.contact.Paused - before.Paused; got != wantPaused || b.contact.NoExpiryBefore != wantHold {
+			t.Errorf("%s: a pause of %v and a hold until %v, want %v and %v", tt.name, got, b.contact.NoExpiryBefore, wantPaused, wantHold)
 		}
 	}
 }
@@ -57,12 +57,28 @@ func TestTwoReportsOfOnePauseCountOnce(t *testing.T) {
 	}
 }
 
+func TestReconfigCountsThePauseOfTheOldMembers(t *testing.T) {
+	b := beating(reigning(t, voters(1<<32, 1, 2, 3), nil))
+	b.joins(4, false)
+	b.joins(5, false)
+	b.pass(func() bool { return b.now > 3*time.Second }, 1)
+	z := proto.NewZxid(1, 1)
+	b.step(Propose{[]Entry{{Zxid: z, Config: voters(z, 2, 4, 5)}}})
+	before := b.contact
+	b.idle(800 * ms)
+	b.acked(4, 1)
+	b.acked(1, 1)
+	if b.p.decided != z || b.contact.Paused-before.Paused < 800*ms {
+		t.Errorf("%s is committed, and the contact has gone from %+v to %+v", short(b.p.decided), before, b.contact)
+	}
+}
+
 // A voter that has restarted no longer knows that it has vouched for a silence.
 func TestFirstAnswerReportsASilence(t *testing.T) {
 	if got := reportOf(answerOneRespite, true); got != silenceEnded {
 		t.Errorf("the first answer of this version reports %d", got)
 	}
-	if got := reportOf(0, true); got != silenceEndedRenewing {
+	if got := reportOf(0, true); got != silenceEndedMaybeOld {
 		t.Errorf("the first answer of another server reports %d", got)
 	}
 }

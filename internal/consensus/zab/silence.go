@@ -217,6 +217,8 @@ func (p *Peer) inDoubt() bool {
 		return p.now-p.tookRole >= 2*p.opt.Heartbeat
 	case p.lead != nil:
 		return p.now-p.lead.renewed >= p.opt.Suspect
+	case p.learn != nil && p.learn.noQuorum: // the others may have a later leader
+		return true
 	}
 	return p.suspects()
 }

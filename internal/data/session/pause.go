@@ -14,9 +14,9 @@ func (t *Tracker) Pause(now, length, respite int64) {
 	t.pausedAt = now
 	for _, s := range t.byID {
 		added := max(s.extension.Load(), respite) + length
-		// A session that was touched during the pause needs no more than a whole timeout.
-		enough := respite + max(0, t.end(now+int64(s.timeout))-s.deadline.Load())
-		s.extension.Store(min(added, enough))
+		// No session gets more than a whole timeout from now on, and the respite.
+		limit := respite + max(0, t.end(now+int64(s.timeout))-s.deadline.Load())
+		s.extension.Store(min(added, limit))
 	}
 }
 
@@ -44,7 +44,7 @@ func (s *Session) endExtension(now int64) {
 	if now < t.pausedAt { // the touch comes from before the pause, which therefore still counts
 		return
 	}
-	// The touch may have a shorter timeout than another connection, whose lease the pause has extended.
+	// An older connection may still have an extended lease, so the session keeps at least its own timeout.
 	s.extendTo(t.end(now + int64(s.timeout)))
 	s.extension.Store(0)
 	t.moveForward(s)

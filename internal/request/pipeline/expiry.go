@@ -29,8 +29,8 @@ func (p *Pipeline) startExpiry() (stop func()) {
 
 func (e *expiry) run() {
 	p := e.p
-	// The contact is read first. A term that begins afterwards starts all timeouts again, so it needs
-	// none of the pauses that are dropped below.
+	// A server that does not lead discards the counted pauses, since becoming the leader starts all
+	// timeouts again. So the contact is read before the role, or a new leader could discard a pause.
 	k := p.lastContact()
 	role, now := p.role(), p.now()
 	stopped, counted := e.ownPause(now), k.Paused-e.paused
@@ -41,10 +41,10 @@ func (e *expiry) run() {
 		e.expire(role, now)
 		return
 	}
-	// The pauses of an ensemble include those of its leader's process. A session has been silent
-	// only for as long as a quorum has been heard.
+	// The counted pauses include those of the leader's own process. Sessions expire as of Heard, and
+	// not as of now, since later touches may not have arrived.
 	e.addPause(now, counted, k.Respite)
-	if k.Leads != 0 && k.Heard >= k.Hold {
+	if k.Leads != 0 && k.Heard >= k.NoExpiryBefore {
 		e.expire(role, k.Heard)
 	}
 }

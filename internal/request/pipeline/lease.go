@@ -70,24 +70,28 @@ type leaseTimer struct {
 	countedTo time.Duration // end includes the pauses before this time
 }
 
-// restart records that the session lives until end, as is known at now.
-func (t *leaseTimer) restart(end, now time.Duration) {
+// advance records that the session lives until end, as is known at now.
+func (t *leaseTimer) advance(end, now time.Duration) {
 	if end > t.end {
 		t.end = end
 		t.countedTo = now
 	}
 }
 
-// addPause counts the span for which a quorum has vouched, and returns the end of the lease that
-// rests on the quorum's word. least is as from Client.leastTimeout.
-func (t *leaseTimer) addPause(k *Contact, least time.Duration) time.Duration {
+// addPause counts the span for which a quorum has vouched.
+func (t *leaseTimer) addPause(k *Contact) {
 	if uncounted := k.Vouched - max(k.VouchedSince, t.countedTo); uncounted > 0 {
 		t.end += term(uncounted)
 		t.countedTo = k.Vouched
 	}
+}
+
+// vouchedEnd returns the end of the lease that rests on a quorum's word. least is as from
+// Client.leastTimeout.
+func (t *leaseTimer) vouchedEnd(k *Contact, least time.Duration) time.Duration {
 	underThisLeader := t.end + term(k.Respite)
-	underAnother := k.Vouched + term(min(least, k.Respite)) // which starts the timeout again
-	return min(underThisLeader, underAnother)
+	afterAnElection := k.Vouched + term(min(least, k.Respite)) // the next leader starts the timeout again
+	return min(underThisLeader, afterAnElection)
 }
 
 // Now is the clock of Contact and Touches.
@@ -135,9 +139,10 @@ func (p *Pipeline) renewLeases() {
 		default: // it went to an earlier leader, or was lost with its link
 			next = 0
 		}
-		c.timer.restart(next, now)
+		c.timer.advance(next, now)
 		if k.Vouched != 0 {
-			next = max(next, c.timer.addPause(k, least))
+			c.timer.addPause(k)
+			next = max(next, c.timer.vouchedEnd(k, least))
 		}
 		if next > end {
 			c.lease.CompareAndSwap(int64(end), int64(next))

@@ -117,7 +117,8 @@ type Contact struct {
 
 	Leads  int64         // the epoch that this server leads, or 0
 	Paused time.Duration // the sum of the pauses that it has counted as a leader
-	Hold   time.Duration // it expires no session before
+
+	NoExpiryBefore time.Duration // the leader expires no session before this time
 
 	Since, Received time.Duration // the leader has the Touches of that span
 

@@ -154,7 +154,7 @@ func (v *service) serveLearners(list []zab.Forwarded) {
 		if p := f.Packet; p.Type == proto.PacketRevalidate {
 			propose()
 			valid := byte(0)
-			v.expiry.noteSign(sessionOf(p))
+			v.noteSign(sessionOf(p))
 			if v.pipe.RevalidateRemote(f.Sid, sessionOf(p), int32(be.Uint32(p.Data[8:]))) {
 				valid = 1
 			}
@@ -250,7 +250,7 @@ func (v *service) takeReport(f zab.Forwarded) {
 		as = leading
 		v.pipe.TouchRemote(f.Sid, got.touches)
 		for _, t := range got.touches {
-			v.expiry.noteSign(t.Session)
+			v.noteSign(t.Session)
 		}
 	} else {
 		v.pipe.RelayTouches(got.touches)

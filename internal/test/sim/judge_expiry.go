@@ -32,14 +32,17 @@ func (j *expiryJudge) noteContact(c zab.Contact, s *server) {
 		j.excusedTo = s.local()
 	}
 	if c.Leads != 0 {
-		j.contact += max(0, c.Heard-max(j.heard, j.excusedTo, j.grace, c.Hold))
+		j.contact += max(0, c.Heard-max(j.heard, j.excusedTo, j.grace, c.NoExpiryBefore))
 	}
 	j.heard = c.Heard
 }
 
-func (j *expiryJudge) noteSign(session int64) {
+// noteSign records that a session's client may be alive. The judge's clock trails the present by
+// the time since the leader's last contact.
+func (v *service) noteSign(session int64) {
+	j := &v.expiry
 	if j.lastSign != nil {
-		j.lastSign[session] = j.contact
+		j.lastSign[session] = j.contact + min(v.s.local()-j.heard, v.s.r.set.tick)
 	}
 }
 
@@ -50,9 +53,9 @@ func (v *service) checkExpiryIsBounded() {
 		return
 	}
 	for _, c := range v.conns {
-		j.noteSign(c.hello.SessionID)
+		v.noteSign(c.hello.SessionID)
 		if c.pc != nil && c.pc.Session() != nil {
-			j.noteSign(c.pc.Session().ID())
+			v.noteSign(c.pc.Session().ID())
 		}
 	}
 	// A deadline lies at the end of a tick. The timer and this check each run some time later.
@@ -61,7 +64,7 @@ func (v *service) checkExpiryIsBounded() {
 		last, known := j.lastSign[s.ID()]
 		switch {
 		case !known, s.Closing(), !s.Global(), v.s.r.stalled:
-			j.noteSign(s.ID())
+			v.noteSign(s.ID())
 		case j.contact-last > bound:
 			v.s.fail("keeps session %v after %v of silence without a pause; its timeout is %v", proto.SessionID(s.ID()), j.contact-last, set.timeout)
 		}

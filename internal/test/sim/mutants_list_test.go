@@ -137,15 +137,15 @@ var mutants = []mutant{
 	}, aimAtDrill("all-pause-again"), "of silence without a pause"},
 
 	{"expiry-held-in-every-pause", "consensus/zab", []string{
-		"report == silenceEndedRenewing {", "(BUG || report == silenceEndedRenewing) {",
+		"report == silenceEndedMaybeOld {", "(BUG || report == silenceEndedMaybeOld) {",
 	}, aimAtDrill("followers-pause-again"), "the expiry of a session"},
 
 	{"pause-not-counted", "consensus/zab", []string{
-		"if reported || noticed {", "if reported && !BUG || noticed {",
+		"if voterReported || leaderSawGap {", "if voterReported && !BUG || leaderSawGap {",
 	}, aimAtDrill("lease-out-of-reach"), "after its expiry"},
 
 	{"lease-renewed-in-every-pause", "request/pipeline", []string{
-		"	return min(underThisLeader,", "if BUG { return underAnother }\nreturn min(underThisLeader,",
+		"	return min(underThisLeader,", "if BUG { return afterAnElection }\nreturn min(underThisLeader,",
 	}, aimAtDrill("lease-out-of-reach"), "after its expiry"},
 
 	{"vouches-to-e7dcb21", "consensus/zab", []string{
@@ -153,7 +153,7 @@ var mutants = []mutant{
 	}, aimAtDrill("lease-of-one-e7dcb21"), "after its expiry"},
 
 	{"leases-of-e7dcb21-ignored", "request/pipeline", []string{
-		"&& k.Heard >= k.Hold {", "&& (BUG || k.Heard >= k.Hold) {",
+		"&& k.Heard >= k.NoExpiryBefore {", "&& (BUG || k.Heard >= k.NoExpiryBefore) {",
 	}, aimAtDrill("lease-of-two-e7dcb21"), "after its expiry"},
 
 	{"silent-leader-stops-writes", "consensus/zab", []string{
