@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"time"
 
 	"paddock/internal/config"
 	"paddock/internal/consensus/quorum"
@@ -100,7 +101,7 @@ func (s *Server) openPort(addr string) (net.Listener, error) {
 }
 
 // serveClients begins to accept connections.
-func (s *Server) serveClients() {
+func (s *Server) serveClients(closeTimeout time.Duration) {
 	s.admin = s.words()
 	cfg, words := s.cfg, s.admin
 	for _, p := range s.ports.all() {
@@ -110,6 +111,7 @@ func (s *Server) serveClients() {
 			FourLetter:   words.OnPort(p.each).FourLetter,
 			WordArgument: words.WordArgument,
 			TLS:          s.portTLS(p == &s.ports.secure), Counts: &s.ports.counts,
+			CloseTimeout: closeTimeout,
 		})
 	}
 	for _, p := range s.ports.all() { // only now, because a word on one port reads the other

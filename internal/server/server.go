@@ -53,11 +53,12 @@ type Options struct {
 	CounterMax uint32
 
 	// These are for a server inside a test.
-	Net         Network              // nil: the operating system's
-	ConfigFS    vfs.FS               // where a reconfig rewrites zoo.cfg; nil: FS
-	ClockOffset func() time.Duration // added to the time of transactions; may be nil
-	TreeOnHeap  bool                 // see tree.NewOnHeap
-	OutLimit    int                  // bytes that may wait for one client; 0: see outLimit
+	Net          Network              // nil: the operating system's
+	ConfigFS     vfs.FS               // where a reconfig rewrites zoo.cfg; nil: FS
+	ClockOffset  func() time.Duration // added to the time of transactions; may be nil
+	TreeOnHeap   bool                 // see tree.NewOnHeap
+	OutLimit     int                  // bytes that may wait for one client; 0: see outLimit
+	CloseTimeout time.Duration        // see conn.Options
 }
 
 // Network replaces the sockets of a server. Listen and Dial connect the members of an ensemble.
@@ -184,7 +185,8 @@ func (s *Server) start(opt Options) (err error) {
 		s.tree.Close()
 		return err
 	}
-	if s.serveClients(); own {
+	s.serveClients(opt.CloseTimeout)
+	if own {
 		s.postNote()
 	}
 	return nil

@@ -3,6 +3,7 @@
 package conn
 
 import (
+	"cmp"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -30,13 +31,16 @@ type conn struct {
 	closing  atomic.Bool
 	shut     chan struct{} // closed when the connection is shut
 	nClosing *atomic.Int64 // the port's count of connections that are past open
+
+	closeTimeout time.Duration // see Options.CloseTimeout
 }
 
-// closeTimeout bounds the writing of a closing connection's last replies. Only tests change it.
-var closeTimeout = 3 * time.Second
+// defaultCloseTimeout is the usual Options.CloseTimeout.
+const defaultCloseTimeout = 3 * time.Second
 
 func newConn(tcp stream, opt *Options, nClosing *atomic.Int64) *conn {
 	c := &conn{tcp: tcp, in: input{limit: opt.MaxFrame}, shut: make(chan struct{}), nClosing: nClosing}
+	c.closeTimeout = cmp.Or(opt.CloseTimeout, defaultCloseTimeout)
 	peer := tcp.RemoteAddr()
 	c.client = opt.Pipeline.NewClient(c, peer.String(), acl.PeerIP(peer))
 	// A client that reads its replies is alive, though its pings may go unread.
@@ -129,7 +133,7 @@ func (c *conn) beginClose(why string) bool {
 		return false
 	}
 	c.nClosing.Add(1)
-	c.tcp.SetWriteDeadline(time.Now().Add(closeTimeout))
+	c.tcp.SetWriteDeadline(time.Now().Add(c.closeTimeout))
 	return true
 }
 

@@ -66,7 +66,7 @@ func (c *conn) answerWord(word string, opt *Options) {
 	c.beginClose("") // first, so that a peer with the answer finds its place free
 	// The timeout is for each piece, because a list of watches may have hundreds of megabytes.
 	for piece := range slices.Chunk(text, 1<<20) {
-		c.tcp.SetWriteDeadline(time.Now().Add(closeTimeout))
+		c.tcp.SetWriteDeadline(time.Now().Add(c.closeTimeout))
 		if _, err := c.transport.Write(piece); err != nil {
 			break
 		}

@@ -18,7 +18,6 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/request/conn"
 	"paddock/internal/test/consistency"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testutil"
@@ -271,8 +270,8 @@ func testSlowReader(t *testing.T, m mode) {
 		outLimit = 2 << 20
 		allowed  = 5*outLimit/2 + 8<<20 // of the heap; the last term is for what passes into the socket during a collection
 	)
-	conn.SetCloseTimeout(t, 100*time.Millisecond) // for the peers that do not read
 	opt := m.options(t)
+	opt.Hooks.CloseTimeout = 100 * time.Millisecond // for the peers that do not read
 	opt.Hooks.OutLimit = outLimit
 	maps.Copy(opt.Settings, quickExpiry)
 	s := servertest.Start(t, opt)
@@ -355,12 +354,12 @@ func testSlowReader(t *testing.T, m mode) {
 // TestLeavesWithoutReading: a peer that ends its session, and does not read what it
 // asked for before, is disconnected when its session expires: the end is not heard behind that.
 func TestLeavesWithoutReading(t *testing.T) {
-	conn.SetCloseTimeout(t, 50*time.Millisecond)
 	inAllModesAtOnce(t, testLeavesWithoutReading)
 }
 
 func testLeavesWithoutReading(t *testing.T, m mode) {
 	opt := m.options(t)
+	opt.Hooks.CloseTimeout = 50 * time.Millisecond
 	maps.Copy(opt.Settings, quickExpiry)
 	s := servertest.Start(t, opt)
 	call(t, dial(t, m.addr(s), lasting), proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 1000<<10), ACL: consistency.OpenACL})
@@ -370,7 +369,7 @@ func testLeavesWithoutReading(t *testing.T, m mode) {
 		briefly(t, m.addr(s), reads, request(proto.OpCloseSession, &proto.Path{}))
 	}
 	testutil.Eventually(t, "only one client is connected", func() bool {
-		text := string(s.Local().Admin().FourLetter("mntr")) // over a socket, closeTimeout would bound the answer
+		text := string(s.Local().Admin().FourLetter("mntr")) // over a socket, CloseTimeout would bound the answer
 		return strings.Contains(text, "zk_num_alive_connections\t1\n")
 	})
 }

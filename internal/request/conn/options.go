@@ -19,6 +19,7 @@ type Options struct {
 	MaxPerAddress    int           // connections from one address; 0 is unlimited
 	MaxTotal         int           // connections; 0 is unlimited
 	HandshakeTimeout time.Duration // for the first frame, and the TLS handshake before it
+	CloseTimeout     time.Duration // for writing the last replies of a closing connection; 0: 3 s
 	KeepAlive        bool
 	Rounds           bool                     // read connections in rounds, if the system can
 	FourLetter       func(word string) []byte // answers a four-letter word; if nil, words are not recognized

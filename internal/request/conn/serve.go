@@ -117,7 +117,7 @@ func (c *conn) inputEnded(err error) {
 		c.Flush()
 		select {
 		case <-c.shut:
-		case <-time.After(closeTimeout):
+		case <-time.After(c.closeTimeout):
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"paddock/internal/request/conn"
+	"paddock/internal/test/servertest"
 	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
@@ -61,9 +61,9 @@ func testRequestsWithTheHandshake(t *testing.T, m mode) {
 func TestHalfClose(t *testing.T) { inEachMode(t, testHalfClose) }
 
 func testHalfClose(t *testing.T, m mode) {
-	conn.SetCloseTimeout(t, testutil.Patience)
-	addr, _ := m.start(t, nil)
-	c := dial(t, addr, 60000)
+	opt := m.options(t)
+	opt.Hooks.CloseTimeout = testutil.Patience
+	c := dial(t, m.addr(servertest.Start(t, opt)), 60000)
 	socketOf(c.Raw()).SetReadBuffer(64 << 10)
 	call(t, c, proto.OpSetData, &proto.SetData{Path: "/", Data: make([]byte, 1000<<10), Version: -1})
 	const asked = 10
