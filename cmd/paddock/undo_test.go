@@ -6,10 +6,13 @@ package main
 
 import (
 	"bytes"
+	"io"
+	"net"
 	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
@@ -57,9 +60,46 @@ func TestSubtreeFromABackupOverTLS(t *testing.T) {
 		`* op=create *x509:*operator* data="one"`, `* op=setData *x509:*operator* version=1 * data="two"`)
 }
 
+// slowRelay returns an address that leads to addr, and holds each request up for 20 ms.
+func slowRelay(t *testing.T, addr string) string {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { ln.Close() })
+	relay := func(client net.Conn) {
+		defer client.Close()
+		server, err := net.Dial("tcp", addr)
+		if err != nil {
+			return
+		}
+		defer server.Close()
+		go func() {
+			io.Copy(client, server)
+			client.Close()
+		}()
+		for request := make([]byte, 64<<10); ; {
+			n, err := client.Read(request)
+			if err != nil {
+				return
+			}
+			time.Sleep(20 * time.Millisecond)
+			server.Write(request[:n])
+		}
+	}
+	go func() {
+		for {
+			client, err := ln.Accept()
+			if err != nil {
+				return
+			}
+			go relay(client)
+		}
+	}()
+	return ln.Addr().String()
+}
+
 func TestUndoOnATerminal(t *testing.T) {
 	t.Parallel()
-	const version = 20_000
+	const version = 2000 // so many requests take as long as patience lasts, through slowRelay
 	e := servertest.NewEnsemble(t, "pp", servertest.Options{Settings: steady(nil)})
 	e.Start()
 	leader := e.Server(e.Leader())
@@ -73,8 +113,9 @@ func TestUndoOnATerminal(t *testing.T) {
 		return paddock("get", "/", "--at", c.LastZxid().String(), "--from", leader.DataDir).Run() == nil
 	})
 
-	undo := "undo /a --since 1h --server " + e.Addr(3-leader.ID)
-	cmd := paddock(append(strings.Fields(undo), "--from", leader.DataDir, "--max-request", "1")...)
+	const undo = "undo /a --since 1h --server "
+	follower := e.Addr(3 - leader.ID)
+	cmd := paddock(append(strings.Fields(undo+slowRelay(t, follower)), "--from", leader.DataDir, "--max-request", "1")...)
 	p, screen := showingProgress(t, cmd, "writing [")
 	servertest.Await(t, "the first write", func() bool { _, exists, _ := c.Exists(t.Context(), "/a"); return exists })
 	status := p.Stop(t, os.Interrupt)
@@ -82,7 +123,7 @@ func TestUndoOnATerminal(t *testing.T) {
 	if data, _, err := c.Get(t.Context(), "/a"); string(data) != "x" || status != 1 {
 		t.Errorf("status %d; /a has %q, %v", status, data, err)
 	}
-	wantPast(t, leader.DataDir, undo, 0, "0 created, * 1 raised, in 1 transaction")
+	wantPast(t, leader.DataDir, undo+follower, 0, "0 created, * 1 raised, in 1 transaction")
 	must(t, c.Delete(t.Context(), "/a", version))
 }
 
