@@ -3,7 +3,6 @@
 package config
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -101,13 +100,19 @@ func NewKept(c *Config, files vfs.FS) (*Kept, error) {
 func ForgetKept(c *Config, files vfs.FS) error {
 	file := keptFile(c.DataDir)
 	there, err := vfs.Exists(files, file)
+	if err != nil {
+		return err
+	}
 	if there {
-		err = cmp.Or(files.Remove(file), files.SyncDir(filepath.Dir(file)))
+		if err := files.Remove(file); err != nil {
+			return err
+		}
+		if err := files.SyncDir(filepath.Dir(file)); err != nil {
+			return err
+		}
 	}
-	if err == nil {
-		_ = setFence(files, myIDFile(c.DataDir), "") // a fence that stays does no harm
-	}
-	return err
+	_ = setFence(files, myIDFile(c.DataDir), "") // a fence that stays does no harm
+	return nil
 }
 
 // Seen is like Dynamic.Seen.

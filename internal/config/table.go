@@ -59,14 +59,15 @@ var rowsByKey = sync.OnceValue(func() map[string]*row {
 
 // find returns the row of a key or of its family, or nil.
 func find(key string) *row {
-	if r := rowsByKey()[key]; r != nil && !r.pattern() {
+	byKey := rowsByKey()
+	if r := byKey[key]; r != nil && !r.pattern() {
 		return r
 	}
 	dot := strings.IndexByte(key, '.')
 	if dot < 0 || dot == len(key)-1 {
 		return nil
 	}
-	return cmp.Or(rowsByKey()[key[:dot]+".N"], rowsByKey()[key[:dot]+".*"])
+	return cmp.Or(byKey[key[:dot]+".N"], byKey[key[:dot]+".*"])
 }
 
 // IsSecret reports whether the value of a key, with or without the zookeeper. prefix, is not for display.

@@ -102,7 +102,8 @@ func (l *loader) resolveLogs() {
 	key, threshold := "console.threshold", k.consoleLevel
 	if k.toFile {
 		key, threshold = "log.threshold", k.fileLevel
-		c.File.Path = inDir(cmp.Or(k.file, find("log.file").def))
+		defaultFile := find("log.file").def
+		c.File.Path = inDir(cmp.Or(k.file, defaultFile))
 	}
 	c.AuditFile.Path = inDir(k.auditFile)
 	l.checkLogPath(c.File.Path, "log.file")

@@ -76,7 +76,8 @@ func securePortTable() []section {
 }
 
 func checkRegexp(s string) string {
-	return cmp.Or(checkNotEmpty(s), parsedBy(regexp.Compile)(s))
+	checkSyntax := parsedBy(regexp.Compile)
+	return cmp.Or(checkNotEmpty(s), checkSyntax(s))
 }
 
 func (l *loader) resolveSecurePort() {

@@ -112,7 +112,11 @@ func configuration(env func(string) string, more ...string) string {
 		lines = append(lines, adminAddress+"0.0.0.0")
 	}
 	lines = append(lines, "members.managed=true")
-	lines = append(lines, strings.Fields(cmp.Or(env("ZOO_SERVERS"), onlyServer(env, more)))...)
+	servers := env("ZOO_SERVERS")
+	if servers == "" {
+		servers = onlyServer(env, more)
+	}
+	lines = append(lines, strings.Fields(servers)...)
 	lines = append(lines, more...)
 	lines = append(lines, strings.Fields(env("ZOO_CFG_EXTRA"))...)
 	return strings.Join(lines, "\n") + "\n"

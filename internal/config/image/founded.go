@@ -69,7 +69,9 @@ func (s *Setup) MayFound(ctx context.Context, dataDir, logDir string) (bool, err
 	if err != nil {
 		return false, err
 	}
-	return true, cmp.Or(probe.Close(), os.Remove(probe.Name()))
+	closeErr := probe.Close()
+	removeErr := os.Remove(probe.Name())
+	return true, cmp.Or(closeErr, removeErr)
 }
 
 // RecordFounded makes Founded true for later starts. It may be repeated.
@@ -81,7 +83,10 @@ func (s *Setup) RecordFounded(ctx context.Context) error {
 	case s.configMap() != "":
 		_, err = s.patchConfigMap(ctx, `{"data": {"founded": "true"}}`)
 	case s.hasRecordDir(): // the servers may share it, so there is no temporary file
-		err = cmp.Or(os.WriteFile(s.root+recordDir+"founded", []byte(foundedText), 0o644), vfs.OS.SyncDir(s.root+recordDir))
+		if err := os.WriteFile(s.root+recordDir+"founded", []byte(foundedText), 0o644); err != nil {
+			return err
+		}
+		return vfs.OS.SyncDir(s.root + recordDir)
 	}
 	return err
 }

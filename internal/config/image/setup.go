@@ -87,7 +87,10 @@ func (s *Setup) Get(name string) string { return s.vars[name] }
 
 // Prepare writes the files that are missing, and returns the path of zoo.cfg. It adds to Warnings.
 func (s *Setup) Prepare() (string, error) {
-	if err := cmp.Or(s.checkVolumes(), s.checkAnonymous()); err != nil {
+	if err := s.checkVolumes(); err != nil {
+		return "", err
+	}
+	if err := s.checkAnonymous(); err != nil {
 		return "", err
 	}
 	if _, err := withOperator("", s.Get); err != nil {

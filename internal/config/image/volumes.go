@@ -120,7 +120,8 @@ var usualName = regexp.MustCompile(`^(/zookeeper)?(/(data|log|data[lL]og))?$`)
 // checkVolumes returns an error if a directory of the server is empty, and its files are elsewhere.
 func (s *Setup) checkVolumes() error {
 	own := s.ownKeys()
-	data := filepath.Clean(cmp.Or(own["dataDir"], DataDir(s.Get)))
+	fromEnv := DataDir(s.Get)
+	data := filepath.Clean(cmp.Or(own["dataDir"], fromEnv))
 	logs := filepath.Clean(cmp.Or(own["dataLogDir"], s.vars["ZOO_DATA_LOG_DIR"], defaultLogDir))
 	passedOver := func(what, dir, variable, key string) error {
 		if own[key] != "" {

@@ -125,11 +125,24 @@ func (s *Store) KeepTree(k *Kept, z proto.Zxid) error {
 	dir, f := filepath.Join(k.Dirs[0], keptTree), File{Name: hexName(snapPrefix, z) + extension(s.opt.Compression)}
 	f.Path = filepath.Join(s.snapDir, f.Name)
 	info, err := s.fs.Stat(f.Path)
-	if f.Size = info.Size; err == nil {
-		err = cmp.Or(s.fs.MkdirAll(dir, 0o755), s.share(f, dir, true), s.fs.SyncDir(dir), s.fs.SyncDir(k.Dirs[0]))
+	if err != nil {
+		return err
 	}
-	k.tree = err == nil
-	return err
+	f.Size = info.Size
+	if err := s.fs.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	if err := s.share(f, dir, true); err != nil {
+		return err
+	}
+	if err := s.fs.SyncDir(dir); err != nil {
+		return err
+	}
+	if err := s.fs.SyncDir(k.Dirs[0]); err != nil {
+		return err
+	}
+	k.tree = true
+	return nil
 }
 
 func (s *Store) keptDirs(name string) (dirs []string) {
@@ -157,7 +170,13 @@ func (s *Store) fill(k Kept, cut proto.Zxid) error {
 	}
 	for _, dir := range k.Dirs {
 		parent := filepath.Dir(dir)
-		if err := cmp.Or(s.fs.MkdirAll(dir, live.Perm), s.fs.SyncDir(parent), s.fs.SyncDir(filepath.Dir(parent))); err != nil {
+		if err := s.fs.MkdirAll(dir, live.Perm); err != nil {
+			return err
+		}
+		if err := s.fs.SyncDir(parent); err != nil {
+			return err
+		}
+		if err := s.fs.SyncDir(filepath.Dir(parent)); err != nil {
 			return err
 		}
 	}
@@ -197,7 +216,10 @@ func (s *Store) share(f File, dir string, mayLink bool) error {
 		return err
 	}
 	_, err = io.Copy(out, in)
-	return cmp.Or(err, out.Sync(), out.Close())
+	if err == nil {
+		err = out.Sync()
+	}
+	return cmp.Or(err, out.Close())
 }
 
 // Kept returns the kept histories, oldest first. It reads no file, and knows those of earlier
@@ -293,7 +315,8 @@ func (s *Store) removeKept(k Kept) error {
 		files, err := s.fs.ReadDir(dir)
 		for _, f := range files {
 			if !f.Dir {
-				err = cmp.Or(err, s.fs.Remove(filepath.Join(dir, f.Name)))
+				removeErr := s.fs.Remove(filepath.Join(dir, f.Name)) // also after a failure, since each file frees room
+				err = cmp.Or(err, removeErr)
 			}
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

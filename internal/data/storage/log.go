@@ -162,7 +162,10 @@ func (l *Log) Sync() error {
 	defer l.busySince.Store(0)
 	f, s := l.file, l.store
 	if s.opt.ForceSync {
-		err := cmp.Or(f.Datasync(), f.pad.failure())
+		err := f.Datasync()
+		if err == nil {
+			err = f.pad.failure()
+		}
 		if err == nil && l.unlisted {
 			err = s.fs.SyncDir(s.logDir)
 		}

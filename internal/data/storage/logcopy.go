@@ -39,8 +39,12 @@ func CopyLog(fsys vfs.FS, original, path string, fill func(*LogCopy) error) erro
 	}
 	c := &LogCopy{out: bufio.NewWriterSize(h, scanBuffer)}
 	c.out.Write(logHeader) // Flush reports an error
-	if err = fill(c); err == nil {
-		err = cmp.Or(c.out.Flush(), h.Sync())
+	err = fill(c)
+	if err == nil {
+		err = c.out.Flush()
+	}
+	if err == nil {
+		err = h.Sync()
 	}
 	if err = cmp.Or(err, h.Close()); err == nil {
 		err = fsys.Rename(tmp, path)

@@ -97,7 +97,12 @@ func (k *Keeper) keepLost(cut proto.Zxid) (wrong bool) {
 	}
 	kept := k.keep(lost.why, lost.from != storage.Latest && k.committed(lost.from), cut)
 	if lost.tree != nil && kept.Dirs != nil { // the old history is still the one on disk, so its snapshot may join it
-		kept.err = cmp.Or(kept.err, lost.tree.Publish(lost.zxid), k.store.KeepTree(&kept.Kept, lost.zxid))
+		// With Dirs, kept.err is only about the removal of older histories, so it must not cost the tree.
+		err := lost.tree.Publish(lost.zxid)
+		if err == nil {
+			err = k.store.KeepTree(&kept.Kept, lost.zxid)
+		}
+		kept.err = cmp.Or(kept.err, err)
 		kept.Zxid = lost.zxid
 	}
 	k.report(kept)

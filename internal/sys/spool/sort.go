@@ -3,7 +3,6 @@
 package spool
 
 import (
-	"cmp"
 	"slices"
 )
 
@@ -51,7 +50,10 @@ func (l *List[T]) Sort(compare func(a, b *T) int) error {
 	for len(heads) > 0 {
 		c := heads[0]
 		heads = slices.Delete(heads, 0, 1)
-		if err := cmp.Or(l.Add(*c.Item), advance(c)); err != nil {
+		if err := l.Add(*c.Item); err != nil {
+			return err
+		}
+		if err := advance(c); err != nil {
 			return err
 		}
 	}

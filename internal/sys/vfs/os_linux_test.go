@@ -3,7 +3,6 @@
 package vfs
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"math"
@@ -52,7 +51,10 @@ func TestChownLike(t *testing.T) {
 		t.Skip("it needs root")
 	}
 	file := tree + "/file"
-	if err := cmp.Or(os.WriteFile(file, nil, 0o600), ChownLike(tree, model)); err != nil {
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := ChownLike(tree, model); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{tree, file} {

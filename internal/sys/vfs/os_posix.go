@@ -33,7 +33,10 @@ func ChownLike(root, model string) error {
 		return nil
 	}
 	return filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
-		return cmp.Or(err, os.Lchown(name, int(owner.Uid), int(owner.Gid)))
+		if err != nil {
+			return err
+		}
+		return os.Lchown(name, int(owner.Uid), int(owner.Gid))
 	})
 }
 
