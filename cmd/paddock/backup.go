@@ -110,7 +110,8 @@ func verifyBackup(ctx context.Context, from string, json bool) error {
 	}
 	ranges, end, err := files.Verify(ctx)
 	files.Progress.Clear()
-	return cmp.Or(plainInterrupt(err), output.Verified(os.Stdout, json, ranges, end, err == nil))
+	printErr := output.Verified(os.Stdout, json, ranges, end, err == nil) // a damaged backup may have sound ranges
+	return cmp.Or(plainInterrupt(err), printErr)
 }
 
 func (b *backupFlags) check(cmd *cobra.Command, args []string) error {

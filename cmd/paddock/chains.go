@@ -85,7 +85,8 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 		if len(r.Added) > 0 && ctx.Err() != nil {
 			err = errors.New("interrupted after the backup was made")
 		}
-		return cmp.Or(err, output.Chains(os.Stdout, b.json, r))
+		printErr := output.Chains(os.Stdout, b.json, r) // a run that fails may have added or removed something
+		return cmp.Or(err, printErr)
 	}
 	// Failed runs are repeated, since the server and the store may start later. These faults would stay.
 	if err := load(&b.settings); err != nil {
@@ -106,7 +107,8 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 		for _, text := range r.Warnings {
 			log.Warn(text)
 		}
-		if err = cmp.Or(err, output.Chains(os.Stdout, b.json, r)); err != nil {
+		printErr := output.Chains(os.Stdout, b.json, r)
+		if err := cmp.Or(err, printErr); err != nil {
 			age := "unknown"
 			if last := schedule.Status().LastSuccess; !last.IsZero() {
 				age = time.Since(last).Round(time.Second).String()
@@ -136,7 +138,10 @@ func verifyChains(ctx context.Context, from string, json bool) error {
 	source := chains.Source{Name: from}
 	paths, all := source.Backups(ctx)
 	for _, path := range paths {
-		if err := cmp.Or(ctx.Err(), output.Chain(os.Stdout, json, path)); err != nil {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := output.Chain(os.Stdout, json, path); err != nil {
 			return err
 		}
 		if err := verifyBackup(ctx, path, json); err != nil && path != paths[len(paths)-1] && source.Gone(ctx, path) {

@@ -117,7 +117,10 @@ func pastArgs(opt *pastFlags, required int, moments ...*past.Moment) cobra.Posit
 			}
 		}
 		opt.Path = append(args[len(moments):], "/")[0]
-		return cmp.Or(zk.CheckPath(opt.Path), cmd.ValidateFlagGroups()) // cobra's own check comes too late for status 2
+		if err := zk.CheckPath(opt.Path); err != nil {
+			return err
+		}
+		return cmd.ValidateFlagGroups() // cobra's own check comes too late for status 2
 	}
 }
 

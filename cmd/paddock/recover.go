@@ -128,7 +128,10 @@ func (r recovery) ask(cmd *cobra.Command, restore []string, gone []int64, dryRun
 		c := restoreCommand()
 		c.SilenceErrors, c.SilenceUsage = true, true
 		c.SetArgs(append(restore, "--to", draft, fmt.Sprint("--dry-run=", dryRun)))
-		if err := cmp.Or(c.ExecuteContext(cmd.Context()), os.MkdirAll(filepath.Join(draft, "version-2"), 0o700)); err != nil {
+		if err := c.ExecuteContext(cmd.Context()); err != nil {
+			return err
+		}
+		if err := os.MkdirAll(filepath.Join(draft, "version-2"), 0o700); err != nil {
 			return err
 		}
 	}
@@ -298,9 +301,15 @@ func (r recovery) prepare(cfg *config.Config) error {
 		return err
 	}
 	if !os.SameFile(logs, data) { // without this directory, the server takes its disk for missing
-		if err := cmp.Or(os.Mkdir(filepath.Join(cfg.DataLogDir, "version-2"), 0o755), vfs.OS.SyncDir(cfg.DataLogDir)); err != nil {
+		if err := os.Mkdir(filepath.Join(cfg.DataLogDir, "version-2"), 0o755); err != nil {
+			return err
+		}
+		if err := vfs.OS.SyncDir(cfg.DataLogDir); err != nil {
 			return err
 		}
 	}
-	return cmp.Or(os.Rename(r.path("version-2"), filepath.Join(cfg.DataDir, "version-2")), vfs.OS.SyncDir(cfg.DataDir))
+	if err := os.Rename(r.path("version-2"), filepath.Join(cfg.DataDir, "version-2")); err != nil {
+		return err
+	}
+	return vfs.OS.SyncDir(cfg.DataDir)
 }

@@ -123,7 +123,8 @@ func (f serverFlags) source(args []string) (config.Source, error) {
 	}
 	switch len(args) {
 	case 0:
-		src = config.Embedded(cmp.Or(f.keys["dataDir"], config.DefaultDataDir(os.Getenv)))
+		defaultDir := config.DefaultDataDir(os.Getenv)
+		src = config.Embedded(cmp.Or(f.keys["dataDir"], defaultDir))
 	case 1:
 		src.File, src.Base, src.BaseName = args[0], f.base, "environment"
 	default: // port datadir [ticktime] [maxcnxns], as Apache's server takes it
@@ -250,10 +251,11 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 func announce(log *slog.Logger, cfg *config.Config, s *server.Server, took time.Duration) {
 	r := s.Recovered
 	log.Info("data loaded", "dataDir", cfg.DataDir, "dataLogDir", cfg.DataLogDir, "zxid", r.LastZxid, "transactions", r.Txns, "took", r.Took.Round(time.Microsecond))
-	if secure := s.SecureClientAddr(); secure != nil {
+	secure := s.SecureClientAddr()
+	if secure != nil {
 		log.Info("listening for TLS", "address", secure)
 	}
-	addr := cmp.Or(s.ClientAddr(), s.SecureClientAddr())
+	addr := cmp.Or(s.ClientAddr(), secure)
 	if addr == nil { // the configuration has warned of it
 		return
 	}

@@ -3,7 +3,6 @@
 package output
 
 import (
-	"cmp"
 	"io"
 	"time"
 
@@ -20,35 +19,50 @@ func printBackup(w io.Writer, json bool, b backup.Result, more ...any) error {
 	if b.Full {
 		kind = "full"
 	}
-	return cmp.Or(r.print(append([]any{"backup", kind, "first", b.First.String(), "last", b.Last.String(),
-		"snapshots", b.Snapshots, "transactions", b.Transactions, "bytes", b.Bytes}, more...)...), r.Flush())
+	if err := r.print(append([]any{"backup", kind, "first", b.First.String(), "last", b.Last.String(),
+		"snapshots", b.Snapshots, "transactions", b.Transactions, "bytes", b.Bytes}, more...)...); err != nil {
+		return err
+	}
+	return r.Flush()
 }
 
 // Chains prints the report of a run that has just ended.
-func Chains(w io.Writer, json bool, done chains.Report) (err error) {
+func Chains(w io.Writer, json bool, done chains.Report) error {
 	for _, a := range done.Added {
-		err = cmp.Or(err, printBackup(w, json, a.Result, "chain", a.Chain, "time", past.Stamp(time.Now().UnixMilli())))
+		if err := printBackup(w, json, a.Result, "chain", a.Chain, "time", past.Stamp(time.Now().UnixMilli())); err != nil {
+			return err
+		}
 	}
 	r := NewRecords(w, json)
 	for _, path := range done.Removed {
-		err = cmp.Or(err, r.print("removed", path))
+		if err := r.print("removed", path); err != nil {
+			return err
+		}
 	}
-	return cmp.Or(err, r.Flush())
+	return r.Flush()
 }
 
 // Expired prints the report of a dry run of --keep-for.
-func Expired(w io.Writer, json bool, target string, limit time.Time, old []chains.Old) (err error) {
+func Expired(w io.Writer, json bool, target string, limit time.Time, old []chains.Old) error {
 	r := NewRecords(w, json)
 	for _, c := range old {
-		err = cmp.Or(err, r.print("would_remove", c.Chain, "last_run", past.Stamp(c.Ended.UnixMilli())))
+		if err := r.print("would_remove", c.Chain, "last_run", past.Stamp(c.Ended.UnixMilli())); err != nil {
+			return err
+		}
 	}
-	return cmp.Or(err, r.print("target", target, "keep_since", past.Stamp(limit.UnixMilli()), "chains_given_up", len(old)), r.Flush())
+	if err := r.print("target", target, "keep_since", past.Stamp(limit.UnixMilli()), "chains_given_up", len(old)); err != nil {
+		return err
+	}
+	return r.Flush()
 }
 
 // Chain names the chain that the next lines are about.
 func Chain(w io.Writer, json bool, path string) error {
 	r := NewRecords(w, json)
-	return cmp.Or(r.print("chain", path), r.Flush())
+	if err := r.print("chain", path); err != nil {
+		return err
+	}
+	return r.Flush()
 }
 
 // Restored prints the report of a restore of the whole tree. A dry run also says what it would replace.
@@ -69,11 +83,14 @@ func Restored(w io.Writer, json bool, done backup.Restore, dryRun bool) error {
 		}
 		fields = append(fields, "transactions_given_up", done.GivenUp)
 	}
-	return cmp.Or(r.print(fields...), r.Flush())
+	if err := r.print(fields...); err != nil {
+		return err
+	}
+	return r.Flush()
 }
 
 // Verified prints the report of paddock backup verify: the ranges that can be restored, and the last tree if all is well.
-func Verified(w io.Writer, json bool, ranges []past.Range, end past.Summary, ok bool) (err error) {
+func Verified(w io.Writer, json bool, ranges []past.Range, end past.Summary, ok bool) error {
 	r := NewRecords(w, json)
 	for _, have := range ranges {
 		fields := []any{"first", have.First.Zxid.String(), "last", have.Last.Zxid.String()}
@@ -82,10 +99,14 @@ func Verified(w io.Writer, json bool, ranges []past.Range, end past.Summary, ok 
 				fields = append(fields, []string{"since", "until"}[i], past.Stamp(p.Time.UnixMilli()))
 			}
 		}
-		err = cmp.Or(err, r.print(fields...))
+		if err := r.print(fields...); err != nil {
+			return err
+		}
 	}
 	if ok {
-		err = cmp.Or(err, r.print(withSummary(end, "status", "ok", "last", end.Zxid.String())...))
+		if err := r.print(withSummary(end, "status", "ok", "last", end.Zxid.String())...); err != nil {
+			return err
+		}
 	}
-	return cmp.Or(err, r.Flush())
+	return r.Flush()
 }

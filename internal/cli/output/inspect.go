@@ -3,7 +3,6 @@
 package output
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -91,7 +90,10 @@ func (r *Records) Item(item inspect.Item, first ...any) error {
 
 // Items prints the two sides of a znode or a session that differs.
 func (r *Records) Items(left, right inspect.Item) error {
-	return cmp.Or(r.Item(left, "side", "left"), r.Item(right, "side", "right"))
+	if err := r.Item(left, "side", "left"); err != nil {
+		return err
+	}
+	return r.Item(right, "side", "right")
 }
 
 // Tally prints the last line of a comparison, unless that has failed with err.

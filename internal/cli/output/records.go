@@ -4,7 +4,6 @@ package output
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -52,7 +51,10 @@ func (r *Records) print(fields ...any) error {
 		return r.handler.Handle(context.Background(), record)
 	}
 	r.Progress.Clear()
-	return cmp.Or(r.handler.Handle(context.Background(), record), r.Flush())
+	if err := r.handler.Handle(context.Background(), record); err != nil {
+		return err
+	}
+	return r.Flush()
 }
 
 func (r *Records) withData(fields []any, key string, data []byte) []any {

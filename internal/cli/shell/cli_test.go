@@ -4,7 +4,6 @@ package shell
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -30,7 +29,10 @@ import (
 // serverAddr returns a fresh server, or ZK_TEST_SERVER to compare with another implementation.
 // So its tests use real sockets. Tests of ensembles and of timeouts run in a Bubble.
 func serverAddr(t *testing.T, opts ...zktest.Option) string {
-	return cmp.Or(os.Getenv("ZK_TEST_SERVER"), zktest.Start(t, opts...).Addr())
+	if addr := os.Getenv("ZK_TEST_SERVER"); addr != "" {
+		return addr
+	}
+	return zktest.Start(t, opts...).Addr()
 }
 
 var rewrite = flag.Bool("rewrite", false, "write what the commands print into testdata")

@@ -14,7 +14,10 @@ var dryRunOption = map[string]string{"--dry-run": "-n"}
 
 // wouldDo prints one change of a dry run.
 func (s *shell) wouldDo(ctx context.Context, action subtree.Action, path string) error {
-	return cmp.Or(ctx.Err(), s.answer(object{"action": action, "path": path}, string(action)+" "+path))
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return s.answer(object{"action": action, "path": path}, string(action)+" "+path)
 }
 
 // summary prints the last line of a command that has a dry run. That also names its server and its moment.

@@ -36,7 +36,9 @@ func runExport(ctx context.Context, s *shell, a *arguments) error {
 	out := &exportWriter{ctx: ctx}
 	write := func(w io.Writer) error {
 		out.to = bufio.NewWriterSize(w, 64<<10)
-		return cmp.Or(format(out), out.to.Flush())
+		err := format(out)
+		flushErr := out.to.Flush()
+		return cmp.Or(err, flushErr)
 	}
 	switch {
 	case a.has('n'):
@@ -63,7 +65,10 @@ type exportWriter struct {
 }
 
 func (w *exportWriter) Write(b []byte) (int, error) {
-	if err := cmp.Or(w.ctx.Err(), w.guard.Take(len(b))); err != nil {
+	if err := w.ctx.Err(); err != nil {
+		return 0, err
+	}
+	if err := w.guard.Take(len(b)); err != nil {
 		return 0, err
 	}
 	if w.bytes += len(b); w.escape == nil {

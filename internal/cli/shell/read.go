@@ -3,7 +3,6 @@
 package shell
 
 import (
-	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -74,23 +73,38 @@ func runLs(ctx context.Context, s *shell, a *arguments) error {
 func (s *shell) listSubtree(ctx context.Context, root string, watch bool) error {
 	if watch {
 		_, _, data, err := s.c.GetWatch(ctx, root)
-		if err = cmp.Or(err, s.waitFor(ctx, data), s.watchChildren(ctx, root)); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := s.waitFor(ctx, data); err != nil {
+			return err
+		}
+		if err := s.watchChildren(ctx, root); err != nil {
 			return err
 		}
 	}
 	// zkCli's order is the children of a znode, sorted, and then what is below each of them.
-	return s.survey(ctx, root, subtree.Reading{}, func(n *subtree.Node) (err error) {
+	return s.survey(ctx, root, subtree.Reading{}, func(n *subtree.Node) error {
 		if n.Depth == 0 {
-			err = s.answer(object{"path": root}, root)
-		}
-		for i := 0; i < len(n.Children) && err == nil; i++ {
-			path := subtree.Join(n.Path, n.Children[i])
-			if watch { // the walk has not yet read its children
-				err = s.watchChildren(ctx, path)
+			if err := s.answer(object{"path": root}, root); err != nil {
+				return err
 			}
-			err = cmp.Or(err, s.answer(object{"path": path}, path), ctx.Err())
 		}
-		return err
+		for _, name := range n.Children {
+			path := subtree.Join(n.Path, name)
+			if watch { // the walk has not yet read its children
+				if err := s.watchChildren(ctx, path); err != nil {
+					return err
+				}
+			}
+			if err := s.answer(object{"path": path}, path); err != nil {
+				return err
+			}
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }
 
@@ -99,7 +113,10 @@ func (s *shell) watchChildren(ctx context.Context, path string) error {
 	if errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrNoAuth) {
 		return nil // the walk skips or reports the znode
 	}
-	return cmp.Or(err, s.waitFor(ctx, watch))
+	if err != nil {
+		return err
+	}
+	return s.waitFor(ctx, watch)
 }
 
 func runGet(ctx context.Context, s *shell, a *arguments) error {

@@ -71,7 +71,8 @@ func (s *shell) parseFile(ctx context.Context, name string) (*subtree.Dump, erro
 	return readFile(ctx, s, name, func(in io.Reader) (*subtree.Dump, error) {
 		d, err := subtree.Parse(ctx, in)
 		if err != nil {
-			return nil, cmp.Or(ctx.Err(), badf("Cannot import %s: %v", name, err))
+			refusal := badf("Cannot import %s: %v", name, err)
+			return nil, cmp.Or(ctx.Err(), refusal)
 		}
 		return d, nil
 	})

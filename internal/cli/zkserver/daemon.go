@@ -30,7 +30,11 @@ const (
 // loaded its data and opened its ports. One that is still loading after startTime counts
 // as started.
 func (in *Instance) Start(ctx context.Context, program string) error {
-	if err := cmp.Or(config.CheckDataDirs(in.file), in.CheckDirs()); err != nil { // the pid file would create dataDir
+	// The checks come first, since the pid file would create dataDir.
+	if err := config.CheckDataDirs(in.file); err != nil {
+		return err
+	}
+	if err := in.CheckDirs(); err != nil {
 		return err
 	}
 	ready, childEnd, err := os.Pipe()

@@ -54,7 +54,8 @@ func (in *Instance) findPort() (at address, secure bool) {
 		return address{cmp.Or(ownPlain.host, at.host), ownPlain.port}, false
 	}
 	in.say("Client port not found. Looking for secureClientPort in the static config.")
-	return cmp.Or(ownSecure, in.portOfKey("secureClientPort")), true
+	static := in.portOfKey("secureClientPort")
+	return cmp.Or(ownSecure, static), true
 }
 
 func (in *Instance) portOfKey(key string) address {

@@ -3,7 +3,6 @@
 package backup
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -47,7 +46,13 @@ func makeDir(dir string) error {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
 		return err
 	}
-	return cmp.Or(makeDir(parent), os.Mkdir(dir, 0o700), disk.SyncDir(parent))
+	if err := makeDir(parent); err != nil {
+		return err
+	}
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return err
+	}
+	return disk.SyncDir(parent)
 }
 
 var errNotEmpty = errors.New("is not empty, and a restore deletes nothing")

@@ -4,7 +4,6 @@ package backup
 
 import (
 	"bufio"
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -89,8 +88,10 @@ func (f *file) changed() error {
 
 func (f *file) copyTo(w io.Writer) error {
 	steps := bufio.NewWriterSize(w, int(min(f.Size, step)))
-	_, err := io.Copy(struct{ io.Writer }{steps}, f.checked())
-	return cmp.Or(err, steps.Flush())
+	if _, err := io.Copy(struct{ io.Writer }{steps}, f.checked()); err != nil {
+		return err
+	}
+	return steps.Flush()
 }
 
 // checked returns the content. The read of its last bytes fails unless it has the checksum.

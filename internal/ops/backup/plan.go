@@ -84,7 +84,8 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 	}
 	if s.snapshots, err = src.Snapshots(); len(s.snapshots) == 0 || src.IsFile() {
 		logs, _ := src.Logs()
-		return nil, 0, cmp.Or(err, fmt.Errorf("%s is not a directory with snapshots%s", r.DataDir, storage.AdviceWithoutSnapshot(logs)))
+		advice := storage.AdviceWithoutSnapshot(logs)
+		return nil, 0, cmp.Or(err, fmt.Errorf("%s is not a directory with snapshots%s", r.DataDir, advice))
 	}
 	to, err := r.ask(filepath.Dir(s.snapshots[0].Path))
 	if err != nil {

@@ -128,7 +128,10 @@ func install(path string, r past.Summary, snapDir, txnDir string) error {
 	if err := storage.WriteLineage(disk, snapDir, lineage.Lineage{Origin: origin}); err != nil {
 		return err
 	}
-	return cmp.Or(disk.Rename(path, filepath.Join(snapDir, filepath.Base(path))), disk.SyncDir(snapDir))
+	if err := disk.Rename(path, filepath.Join(snapDir, filepath.Base(path))); err != nil {
+		return err
+	}
+	return disk.SyncDir(snapDir)
 }
 
 // epochsSkipped is more elections than an ensemble is likely to have had since its backup. Zxids
@@ -185,5 +188,8 @@ type watchedWriter struct {
 
 func (w watchedWriter) Node(path, data []byte, aclKey int64, st *proto.StatPersisted) error {
 	w.line.Add(1)
-	return cmp.Or(w.ctx.Err(), w.TreeWriter.Node(path, data, aclKey, st))
+	if err := w.ctx.Err(); err != nil {
+		return err
+	}
+	return w.TreeWriter.Node(path, data, aclKey, st)
 }

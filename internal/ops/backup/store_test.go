@@ -3,7 +3,6 @@
 package backup
 
 import (
-	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -20,7 +19,10 @@ func TestStoreIsContinuedByItsManifest(t *testing.T) {
 	dir, source := t.TempDir(), recorded(t, "rolled-standalone")
 	put := func(f manifest.File, content io.Reader) error {
 		b, err := io.ReadAll(content)
-		return cmp.Or(err, os.WriteFile(filepath.Join(dir, f.Name), b, private))
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(dir, f.Name), b, private)
 	}
 	_, m, err := ToStore(t.Context(), ofDir(early(t)), nil, nil, put)
 	must(t, err)

@@ -31,13 +31,21 @@ func writeDir(fsys vfs.FS, dir string, files []*file, m *manifest.Manifest) erro
 		if err != nil {
 			return err
 		}
-		if err := cmp.Or(f.copyTo(synced{h}), h.Sync(), h.Close()); err != nil {
+		err = f.copyTo(synced{h})
+		if err == nil {
+			err = h.Sync()
+		}
+		closeErr := h.Close()
+		if err := cmp.Or(err, closeErr); err != nil {
 			return err
 		}
 		setTime(h.Name(), f.Time)
 	}
 	for _, f := range files {
-		if err := cmp.Or(fsys.Rename(filepath.Join(dir, stagePrefix+f.Name), filepath.Join(dir, f.Name)), fsys.SyncDir(dir)); err != nil {
+		if err := fsys.Rename(filepath.Join(dir, stagePrefix+f.Name), filepath.Join(dir, f.Name)); err != nil {
+			return err
+		}
+		if err := fsys.SyncDir(dir); err != nil {
 			return err
 		}
 	}

@@ -80,7 +80,8 @@ func (s *Source) receive(ctx context.Context, c *chain, write func(io.Writer) er
 		written <- write(out)
 		out.Close()
 	}()
-	files, err := past.Receive(ctx, cmp.Or(c.name, path.Base(s.Name)), in, progress.Or(s.Progress))
+	base := path.Base(s.Name)
+	files, err := past.Receive(ctx, cmp.Or(c.name, base), in, progress.Or(s.Progress))
 	in.CloseWithError(fs.ErrClosed)
 	if cause := <-written; cause != nil && !errors.Is(cause, fs.ErrClosed) {
 		return nil, cause

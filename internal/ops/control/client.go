@@ -72,7 +72,12 @@ type Refusal struct {
 	RetryAfter string // seconds, or ""
 }
 
-func (r *Refusal) Error() string { return cmp.Or(r.Text, http.StatusText(r.Status)) }
+func (r *Refusal) Error() string {
+	if r.Text != "" {
+		return r.Text
+	}
+	return http.StatusText(r.Status)
+}
 
 // Stats is a part of the answer to server_stats.
 type Stats struct {

@@ -3,7 +3,6 @@
 package doctor
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -87,7 +86,10 @@ func byCheck(a, b string) int { return slices.Index(Checks, a) - slices.Index(Ch
 func (r *Report) sort() {
 	levels := []string{failure, warning, note}
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
-		return cmp.Or(slices.Index(levels, a.Level)-slices.Index(levels, b.Level), byCheck(a.Check, b.Check))
+		if byLevel := slices.Index(levels, a.Level) - slices.Index(levels, b.Level); byLevel != 0 {
+			return byLevel
+		}
+		return byCheck(a.Check, b.Check)
 	})
 }
 

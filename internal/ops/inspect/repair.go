@@ -145,7 +145,10 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 		return past.Summary{}, err
 	}
 	_, err = backup.WriteSnapshot(ctx, s.Tree, s.Zxid, dir, progress.Or(files.Progress))
-	if err = cmp.Or(err, vfs.WithoutDirSync(vfs.OS, func(string, error) {}).SyncDir(filepath.Join(dir, ".."))); err != nil {
+	if err == nil {
+		err = vfs.WithoutDirSync(vfs.OS, func(string, error) {}).SyncDir(filepath.Join(dir, ".."))
+	}
+	if err != nil {
 		os.RemoveAll(dir)
 	}
 	return s.Summary(), err

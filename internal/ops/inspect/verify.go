@@ -19,7 +19,8 @@ func VerifyLogs(ctx context.Context, files *past.Files) ([]storage.LogCheck, err
 	}
 	checks, err := src.CheckLogs()
 	if len(checks) == 0 || ctx.Err() != nil {
-		return nil, cmp.Or(ctx.Err(), err, noLogs(files))
+		none := noLogs(files)
+		return nil, cmp.Or(ctx.Err(), err, none)
 	}
 	return checks, nil
 }

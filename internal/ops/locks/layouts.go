@@ -3,7 +3,6 @@
 package locks
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -125,7 +124,10 @@ func (r reader) curatorSemaphore(dir string) (*Lock, error) {
 		l.Holders[last].Session == l.Waiters[0].Session && l.Holders[last].created > l.Waiters[0].created {
 		l.Holders, l.Holding = l.Holders[:last], last
 	}
-	return l, cmp.Or(err, r.markUnwaited(l, leases))
+	if err != nil {
+		return l, err
+	}
+	return l, r.markUnwaited(l, leases)
 }
 
 func (r reader) kazooSemaphore(dir string, names []string) (*Lock, error) {

@@ -133,7 +133,11 @@ func (a *archive) spool(ctx context.Context, r io.Reader, line progress.Reporter
 	for buf, size := make([]byte, 256<<10), int64(0); ; {
 		n, broke := r.Read(buf)
 		_, err := f.Write(buf[:n])
-		if err = cmp.Or(ctx.Err(), err, memory.Take(n)); err != nil {
+		err = cmp.Or(ctx.Err(), err)
+		if err == nil {
+			err = memory.Take(n)
+		}
+		if err != nil {
 			f.Close()
 			return nil, err
 		}

@@ -86,7 +86,10 @@ func (f *Files) list(ctx context.Context) (*listing, error) {
 		return nil, err
 	}
 	if len(l.logs)+len(l.snapshots) == 0 {
-		return nil, cmp.Or(f.checked.Err(), f.errEmpty())
+		if err := f.checked.Err(); err != nil {
+			return nil, err
+		}
+		return nil, f.errEmpty()
 	}
 	if len(l.logs) == 0 && !f.checked.isBackup {
 		f.Warnf("%s has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)", cmp.Or(f.LogDir, f.DataDir))

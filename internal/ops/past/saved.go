@@ -103,7 +103,13 @@ func (old *Saved) Pair(ctx context.Context, s *State, each func(old, new *Znode)
 	}
 	take := func(new *Znode) error {
 		z := c.Item
-		return cmp.Or(each(newZnode(z.Path, z.Stored, z.Children, z.ACL, z.Data), new), ctx.Err(), c.Next())
+		if err := each(newZnode(z.Path, z.Stored, z.Children, z.ACL, z.Data), new); err != nil {
+			return err
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		return c.Next()
 	}
 	err = s.Walk(ctx, old.path, old.order, func(new *Znode) error {
 		for c.Item != nil && old.order.compare(c.Item.Path, new.Path) < 0 {

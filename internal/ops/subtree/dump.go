@@ -213,7 +213,8 @@ type guardedReader struct {
 func (g *guardedReader) Read(p []byte) (n int, _ error) {
 	if g.err == nil {
 		n, g.err = g.r.Read(p)
-		g.err = cmp.Or(g.ctx.Err(), g.guard.Take(n), g.err)
+		fullErr := g.guard.Take(n) // a read may return bytes beside an error
+		g.err = cmp.Or(g.ctx.Err(), fullErr, g.err)
 	}
 	return n, g.err
 }

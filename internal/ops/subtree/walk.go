@@ -84,7 +84,11 @@ func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporte
 	paths = spool.NewList(func(path *string) int { return len(*path) })
 	line.Start("listing", 0, "znodes")
 	defer line.Clear()
-	err = cmp.Or(paths.Add(root), Survey(ctx, c, root, Reading{}, func(n *Node) error {
+	if err := paths.Add(root); err != nil {
+		paths.Close()
+		return nil, nil, err
+	}
+	err = Survey(ctx, c, root, Reading{}, func(n *Node) error {
 		if line.Add(1); n.Denied != nil {
 			line.Clear() // skipped may print
 		}
@@ -94,7 +98,7 @@ func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporte
 			}
 		}
 		return nil
-	}, skipped))
+	}, skipped)
 	if err != nil && err != ErrUnlisted {
 		paths.Close()
 		return nil, nil, err

@@ -231,7 +231,10 @@ func (p *Plan) findNew(ctx context.Context) error {
 		if p.target.znodes[n.Path] == nil {
 			found = append(found, n)
 		}
-		return cmp.Or(n.Denied, p.target.memory.Check())
+		if n.Denied != nil {
+			return n.Denied
+		}
+		return p.target.memory.Check()
 	})
 	if err != nil && !errors.Is(err, zk.ErrNoNode) {
 		return err

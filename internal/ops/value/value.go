@@ -37,13 +37,13 @@ type View struct {
 
 // Check returns an error if a field has an unknown value.
 func (v View) Check() error {
-	oneOf := func(name, have string, known ...string) error {
+	check := func(name, have string, known ...string) error {
 		if have == "" || slices.Contains(known, have) {
 			return nil
 		}
 		return fmt.Errorf("%s must be one of %s", name, strings.Join(known, ", "))
 	}
-	return cmp.Or(oneOf("format", v.Format, Text, JSON, XML, Hex), oneOf("charset", v.Charset, UTF8, GBK), oneOf("packing", v.Packing, Plain, Gzip, Zlib))
+	return cmp.Or(check("format", v.Format, Text, JSON, XML, Hex), check("charset", v.Charset, UTF8, GBK), check("packing", v.Packing, Plain, Gzip, Zlib))
 }
 
 // A Value is data in a view.
@@ -57,7 +57,10 @@ type Value struct {
 // Open reads data in a view. Data that it cannot unpack stays as it is, and gets a note.
 func Open(data []byte, view View) *Value {
 	v := &Value{View: view, Data: data, plain: data}
-	if v.Packing = cmp.Or(v.Packing, packingOf(data)); v.Packing != Plain && len(data) > 0 {
+	if v.Packing == "" {
+		v.Packing = packingOf(data)
+	}
+	if v.Packing != Plain && len(data) > 0 {
 		plain, err := unpack(data, v.Packing)
 		if err == nil {
 			v.plain = plain
