@@ -95,7 +95,10 @@ func calmMain(args []string) error {
 	}
 	return withSystems(fs.Args(), func(_ context.Context, systems []*system) error {
 		for _, name := range chosen {
-			if err := cmp.Or(need(conditions[name].tools...), canTry(systems, zooKeeper)); err != nil {
+			if err := need(conditions[name].tools...); err != nil {
+				return err
+			}
+			if err := canTry(systems, zooKeeper); err != nil {
 				return err
 			}
 		}

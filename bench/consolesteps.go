@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -111,7 +110,10 @@ func (c *console) inBrowser() (metrics []metric, err error) {
 		Name, Unit string
 		Values     []float64
 	}
-	if err := cmp.Or(err, json.Unmarshal(out, &figures)); err != nil {
+	if err == nil {
+		err = json.Unmarshal(out, &figures)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%w (-browser '' leaves this step out)", err)
 	}
 	for _, f := range figures {

@@ -70,7 +70,10 @@ func failoverMain(args []string) error {
 	}
 	return withSystems(fs.Args(), func(ctx context.Context, systems []*system) error {
 		for _, name := range chosen {
-			if err := cmp.Or(need(faults[name].tools...), canTry(systems, zooKeeper|etcd)); err != nil {
+			if err := need(faults[name].tools...); err != nil {
+				return err
+			}
+			if err := canTry(systems, zooKeeper|etcd); err != nil {
 				return err
 			}
 		}
@@ -143,7 +146,8 @@ func (t *failoverTrial) run(f fault, leader *server, w *witnesses) (pause, heali
 		err = w.awaitService()
 	}
 	pause, healed := w.pause(struck), clock()
-	if err := cmp.Or(err, heal()); err != nil {
+	healErr := heal() // also after a failure, or the fault would last
+	if err := cmp.Or(err, healErr); err != nil {
 		return 0, 0, err
 	}
 	if _, err = s.settle(); err == nil {

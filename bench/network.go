@@ -34,12 +34,18 @@ func isolate() error {
 	if os.Getenv(mark) == pid {
 		return nil
 	}
-	if err := cmp.Or(need("unshare", "nsenter", "ip", "nft"), needRoot()); err != nil {
+	if err := need("unshare", "nsenter", "ip", "nft"); err != nil {
+		return err
+	}
+	if err := needRoot(); err != nil {
 		return err
 	}
 	self, err1 := os.Executable()
 	unshare, err2 := exec.LookPath("unshare")
-	if err := cmp.Or(err1, err2, os.Setenv(mark, pid)); err != nil {
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	if err := os.Setenv(mark, pid); err != nil {
 		return err
 	}
 	return syscall.Exec(unshare, append([]string{"unshare", "-n", self}, os.Args[1:]...), os.Environ())
@@ -55,10 +61,13 @@ func needRoot() error {
 // newNetwork returns a network of n hosts. isolate must have been called.
 func newNetwork(ctx context.Context, n int) (*network, error) {
 	w := &network{}
-	err := cmp.Or(
-		script("link set lo up\n", "ip", "-b", "-"),
-		os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0),
-		script("add table ip bench\nadd chain ip bench loss { type filter hook forward priority 0; }\n", "nft", "-f", "-"))
+	err := script("link set lo up\n", "ip", "-b", "-")
+	if err == nil {
+		err = os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0)
+	}
+	if err == nil {
+		err = script("add table ip bench\nadd chain ip bench loss { type filter hook forward priority 0; }\n", "nft", "-f", "-")
+	}
 	for i := 1; i <= n && err == nil; i++ {
 		err = w.add(ctx, i)
 	}
@@ -80,7 +89,10 @@ func (w *network) add(ctx context.Context, i int) error {
 	w.hosts, w.holders = append(w.hosts, h), append(w.holders, holder)
 	outside := fmt.Sprintf("link add v%d type veth peer name eth0 netns %s\naddr add %s/24 dev v%[1]d\nlink set v%[1]d up\n", i, pid, router)
 	inside := fmt.Sprintf("link set lo up\naddr add %s/24 dev eth0\nlink set eth0 up\nroute add 10.77.0.0/16 via %s\n", h.ip, router)
-	return cmp.Or(script(outside, "ip", "-b", "-"), script(inside, slices.Concat(h.enter, []string{"ip", "-b", "-"})...))
+	if err := script(outside, "ip", "-b", "-"); err != nil {
+		return err
+	}
+	return script(inside, slices.Concat(h.enter, []string{"ip", "-b", "-"})...)
 }
 
 // The directions of a host's packets, as nftables matches them.

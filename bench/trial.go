@@ -85,7 +85,10 @@ func (t *trial) keepLogs(s *system, name string) error {
 	}
 	for i, srv := range s.servers {
 		log, err := os.ReadFile(srv.file("log"))
-		if err := cmp.Or(err, os.WriteFile(filepath.Join(t.logs, fmt.Sprintf("%s-%s-%d.log", s.name, name, i+1)), log, 0o644)); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(t.logs, fmt.Sprintf("%s-%s-%d.log", s.name, name, i+1)), log, 0o644); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@
 package zk_test
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"testing"
@@ -14,7 +13,11 @@ import (
 
 // BenchmarkGet measures reads by few and by many callers on one connection.
 func BenchmarkGet(b *testing.B) {
-	c := connect(b, cmp.Or(os.Getenv("ZK_TEST_SERVER"), servertest.Start(b, servertest.Options{}).Addr()))
+	addr := os.Getenv("ZK_TEST_SERVER")
+	if addr == "" {
+		addr = servertest.Start(b, servertest.Options{}).Addr()
+	}
+	c := connect(b, addr)
 	path := home(b, c)
 	if _, err := c.Set(b.Context(), path, make([]byte, 100), zk.AnyVersion); err != nil {
 		b.Fatal(err)

@@ -40,7 +40,10 @@ func (s *LeaderSelector) term(ctx context.Context, lead func(context.Context, *H
 	if err != nil {
 		return err
 	}
-	defer func() { err = cmp.Or(err, h.Release(ctx)) }()
+	defer func() {
+		releaseErr := h.Release(ctx)
+		err = cmp.Or(err, releaseErr)
+	}()
 	defer context.AfterFunc(ctx, func() { h.cancel(context.Cause(ctx)) })()
 	if err := lead(h.Context(), h); h.Context().Err() == nil {
 		return err

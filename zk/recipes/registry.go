@@ -30,7 +30,9 @@ func NewRegistry(conn *Connector, path string, opts ...Option) *Registry {
 // an expiry it registers again; see [KeepEphemeral]. By default the ID is a random
 // UUID, and Registered is the current time.
 func (r *Registry) Register(ctx context.Context, in Instance) (*Registration, error) {
-	in.ID = cmp.Or(in.ID, Curator.uuid())
+	if in.ID == "" {
+		in.ID = Curator.uuid()
+	}
 	path, data, err := r.encode(&in, dynamicService)
 	if err != nil {
 		return nil, err

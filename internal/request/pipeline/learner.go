@@ -3,7 +3,6 @@
 package pipeline
 
 import (
-	"cmp"
 	"slices"
 
 	"paddock/internal/security/acl"
@@ -19,7 +18,10 @@ type learner struct {
 }
 
 func (l *learner) screen(r *request) proto.Code {
-	return cmp.Or(l.p.forbidden(r), l.p.unforwardable(r))
+	if code := l.p.forbidden(r); code != proto.OK {
+		return code
+	}
+	return l.p.unforwardable(r)
 }
 
 func (l *learner) send(batch []*request) {

@@ -3,7 +3,6 @@
 package prepare
 
 import (
-	"cmp"
 	"strings"
 	"time"
 
@@ -253,8 +252,8 @@ func Reconfig(p *Preparer, s *Step) (jute.Record, proto.Code) {
 	}
 	config, code := p.opt.Reconfigure(s.record.(*proto.Reconfig), p.zxid)
 	node := p.get(proto.ConfigPath)
-	if !p.req.Own {
-		code = cmp.Or(code, p.allows(&node, proto.PermWrite))
+	if code == proto.OK && !p.req.Own {
+		code = p.allows(&node, proto.PermWrite)
 	}
 	if code != proto.OK {
 		return nil, code

@@ -35,8 +35,11 @@ func newEpoll() (*epoll, error) {
 	}
 	e := &epoll{file: os.NewFile(uintptr(fd), "epoll")}
 	e.raw, err = e.file.SyscallConn()
-	// Setting a deadline fails if Go's poller had no room for the file.
-	if err = cmp.Or(err, e.file.SetDeadline(time.Time{})); err != nil {
+	if err == nil {
+		// Setting a deadline fails if Go's poller had no room for the file.
+		err = e.file.SetDeadline(time.Time{})
+	}
+	if err != nil {
 		e.close()
 		return nil, err
 	}

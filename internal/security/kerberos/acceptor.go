@@ -103,9 +103,10 @@ func (a *Acceptor) decrypt(t *messages.Ticket) error {
 			return nil
 		}
 	}
+	service := fullName(t.SName, t.Realm)
 	return cmp.Or(unreadable, fmt.Errorf("no key in %s of %s decrypts the ticket for %.200q (key version %d, encryption type %d): "+
 		"correct the name that the client asks for, or export the keytab again",
-		a.path, a.principal, fullName(t.SName, t.Realm), t.EncPart.KVNO, t.EncPart.EType))
+		a.path, a.principal, service, t.EncPart.KVNO, t.EncPart.EType))
 }
 
 func (a *Acceptor) checkAuthenticator(r *messages.APReq) error {

@@ -114,7 +114,9 @@ func (s *source) service(ctx context.Context, granting ticket, service string) (
 	name, realm := types.ParseSPNString(service)
 	_, host, _ := Split(service)
 	_, _, ours := Split(s.principal)
-	if realm = cmp.Or(realm, s.conf.ResolveRealm(strings.ToLower(host)), ours); realm != ours {
+	ofDomain := s.conf.ResolveRealm(strings.ToLower(host))
+	realm = cmp.Or(realm, ofDomain, ours)
+	if realm != ours {
 		if granting, err = s.kdcs.exchange(ctx, s.principal, granting, grantingService(realm), ours, false); err != nil {
 			return t, err
 		}

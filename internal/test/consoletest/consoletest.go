@@ -32,7 +32,10 @@ func Ensemble(t testing.TB, name, servers string, flags ...string) *api.Ensemble
 	if n := testnet.Of(t); n != nil {
 		login.Dialer = n.Dial
 	}
-	if err := cmp.Or(fs.Parse(append(flags, "-server", servers)), login.Load(t.Output())); err != nil {
+	if err := fs.Parse(append(flags, "-server", servers)); err != nil {
+		t.Fatal(err)
+	}
+	if err := login.Load(t.Output()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(login.Close)
@@ -59,7 +62,10 @@ func For(t testing.TB, servers, from string) *Client {
 // The client has not logged in.
 func Start(t testing.TB, opt console.Options) *Client {
 	t.Helper()
-	opt.Listen, opt.Log = "127.0.0.1:0", cmp.Or(opt.Log, slog.New(slog.NewTextHandler(t.Output(), nil)))
+	opt.Listen = "127.0.0.1:0"
+	if opt.Log == nil {
+		opt.Log = slog.New(slog.NewTextHandler(t.Output(), nil))
+	}
 	opt.Patience = cmp.Or(opt.Patience, time.Hour) // a test may leave an answer unread for all its time
 	opt.OpenPort = testnet.ListenFunc(t)
 	c := console.New(opt)

@@ -45,7 +45,10 @@ func newContainer(p *pod, spec containerSpec, volumes map[string]string) (*conta
 	if images[c.Image] == nil {
 		return nil, fmt.Errorf("the lab has no image %s", c.Image)
 	}
-	return c, cmp.Or(err, images[c.Image](c))
+	if err != nil {
+		return c, err
+	}
+	return c, images[c.Image](c)
 }
 
 var reference = regexp.MustCompile(`\$\(\w+\)`)
@@ -110,8 +113,12 @@ func (c *container) mount(source, target string, readOnly bool) error {
 		options += ",ro"
 	}
 	c.mounts += fmt.Sprintf("mount -n -o %s '%s' '%s'\n", options, source, c.root+target)
-	if info, err := os.Stat(source); err != nil || info.IsDir() {
-		return cmp.Or(err, os.MkdirAll(c.root+target, 0o755))
+	info, err := os.Stat(source)
+	if err != nil {
+		return err
+	}
+	if info.IsDir() {
+		return os.MkdirAll(c.root+target, 0o755)
 	}
 	return c.write(target, "")
 }
@@ -219,5 +226,8 @@ func get(url, authorization string) (string, error) {
 	}
 	defer res.Body.Close()
 	body, err := io.ReadAll(res.Body)
-	return string(body), cmp.Or(err, unless(res.StatusCode == http.StatusOK, "%s: %w: %s", url, status(res.StatusCode), body))
+	if err != nil {
+		return string(body), err
+	}
+	return string(body), unless(res.StatusCode == http.StatusOK, "%s: %w: %s", url, status(res.StatusCode), body)
 }

@@ -3,7 +3,6 @@
 package kubelab
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -120,8 +119,11 @@ func TestEverythingOn(t *testing.T) {
 	}
 	await(t, "metrics of four servers and three backups", func() error {
 		text, err := r.scrape()
+		if err != nil {
+			return err
+		}
 		servers, backups := strings.Count(text, "\nznode_count "), strings.Count(text, "\npaddock_backup_last_success_age_seconds ")
-		return cmp.Or(err, unless(servers == 4 && backups == 3, "%d and %d", servers, backups))
+		return unless(servers == 4 && backups == 3, "%d and %d", servers, backups)
 	})
 
 	r.refuses("auth.client.enabled, networkPolicy.allowExternal, tls.client.enabled: the running servers have this", "helm", "upgrade", "shop", chart, "--set=replicaCount=5")

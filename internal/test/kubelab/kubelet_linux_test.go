@@ -215,7 +215,8 @@ func (p *pod) project(s source, files map[string][]byte) error {
 	}
 	for _, item := range s.Secret.Items {
 		files[item.Path] = data[item.Key]
-		err = cmp.Or(err, unless(data[item.Key] != nil, "the Secret %s has no key %s", s.Secret.Name, item.Key))
+		missing := unless(data[item.Key] != nil, "the Secret %s has no key %s", s.Secret.Name, item.Key)
+		err = cmp.Or(err, missing)
 	}
 	return err
 }

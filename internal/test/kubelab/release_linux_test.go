@@ -3,7 +3,6 @@
 package kubelab
 
 import (
-	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -156,7 +155,10 @@ func (r *release) rollsOut(step string, voters, observers int) {
 			err = errors.Join(err, unless(s.ObservedGeneration == set.Metadata.Generation && s.Replicas == want && s.UpdatedReplicas == want && s.ReadyReplicas == want,
 				"%s has %+v", set.Metadata.Name, s))
 		}
-		return cmp.Or(err, unless(len(r.servers()) == voters+observers, "%d servers run", len(r.servers())))
+		if err != nil {
+			return err
+		}
+		return unless(len(r.servers()) == voters+observers, "%d servers run", len(r.servers()))
 	})
 }
 
@@ -185,7 +187,10 @@ func (r *release) foundsOnce() {
 	r.t.Helper()
 	await(r.t, "the record", func() error {
 		data, err := configMap(r.namespace, r.name+"-founded")
-		return cmp.Or(err, unless(data["founded"] != "", "there is none"))
+		if err != nil {
+			return err
+		}
+		return unless(data["founded"] != "", "there is none")
 	})
 	r.loseVolumes(0, 1, 2)
 	r.logs(r.servers()[0], "this is not the first installation")
@@ -202,7 +207,10 @@ func (r *release) logs(p *pod, text string) {
 	r.t.Helper()
 	await(r.t, p.Metadata.Name+" to log", func() error {
 		all, err := os.ReadFile(p.logFile())
+		if err != nil {
+			return err
+		}
 		_, own, _ := strings.Cut(string(all), fmt.Sprintln("starts at", p.address))
-		return cmp.Or(err, unless(strings.Contains(own, text), "no %q", text))
+		return unless(strings.Contains(own, text), "no %q", text)
 	})
 }

@@ -57,7 +57,10 @@ func (r *release) awaitField(path string, want int) {
 	r.t.Helper()
 	await(r.t, path, func() error {
 		out, err := r.run("kubectl", "get", "statefulset", r.name, "--output=jsonpath="+path)
-		return cmp.Or(err, unless(cmp.Or(out, "0") == strconv.Itoa(want), "it is %s", out))
+		if err != nil {
+			return err
+		}
+		return unless(cmp.Or(out, "0") == strconv.Itoa(want), "it is %s", out)
 	})
 }
 

@@ -4,7 +4,6 @@ package adminhttp
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -64,7 +63,10 @@ func changing(run func(*Server, exchange, arguments) (admin.Object, error)) rout
 func readArguments(r io.Reader) (arguments, error) {
 	body, err := io.ReadAll(io.LimitReader(r, maxSmallBody))
 	var fields map[string]json.RawMessage
-	if err = cmp.Or(err, json.Unmarshal(body, &fields)); err != nil || len(fields) == 0 {
+	if err == nil {
+		err = json.Unmarshal(body, &fields)
+	}
+	if err != nil || len(fields) == 0 {
 		return nil, fmt.Errorf("the body must be a JSON object with fields, of at most %d bytes", maxSmallBody)
 	}
 	args := arguments{}

@@ -3,7 +3,6 @@
 package browse
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -30,7 +29,13 @@ func saveACL(r request, b *aclEdit) error {
 		return err
 	}
 	before, stat, err := r.client.GetACL(r.Context(), b.Path)
-	if err := cmp.Or(err, b.check(stat, stat.Aversion, b.Version), r.fits(b.Path, nil, list)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := b.check(stat, stat.Aversion, b.Version); err != nil {
+		return err
+	}
+	if err := r.fits(b.Path, nil, list); err != nil {
 		return err
 	}
 	answer := saved{Diff: compareACLs(before, list)}

@@ -45,7 +45,10 @@ func (s selection) parse() (past.Query, error) {
 	if s.Session != "" && q.SetSession(s.Session) != nil {
 		return q, api.BadRequest("session must be an id such as 0x1000a2b")
 	}
-	return q, cmp.Or(err1, err2, badRequest(q.Check()))
+	if err := cmp.Or(err1, err2); err != nil {
+		return q, err
+	}
+	return q, badRequest(q.Check())
 }
 
 type historyPage struct {

@@ -47,7 +47,10 @@ func searchSubtree(r request, root string) error {
 			}
 		}
 		sent = time.Now()
-		return cmp.Or(json.NewEncoder(r.W).Encode(searchLine{Counts: counts, Match: m}), r.Flush())
+		if err := json.NewEncoder(r.W).Encode(searchLine{Counts: counts, Match: m}); err != nil {
+			return err
+		}
+		return r.Flush()
 	})
 	switch {
 	case err == nil:

@@ -85,7 +85,10 @@ func measureSpace(c *api.Call) error {
 	send := func() error {
 		c.W.Header().Set("Content-Type", "application/x-ndjson")
 		line.Area, sent = m.Area(), time.Now()
-		return cmp.Or(json.NewEncoder(c.W).Encode(line), c.Flush())
+		if err := json.NewEncoder(c.W).Encode(line); err != nil {
+			return err
+		}
+		return c.Flush()
 	}
 	err = subtree.Walk(c.Context(), session, root, subtree.Reading{}, func(n *subtree.Node) error {
 		if begun = true; n.Denied != nil {

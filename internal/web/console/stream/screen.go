@@ -117,7 +117,8 @@ func (s *screen) send(w *writer) error {
 		for _, path := range slices.Sorted(maps.Keys(news)) {
 			w.write(encode("changed", "", news[path]))
 		}
-		if err := cmp.Or(err, w.flush()); err != nil {
+		flushErr := w.flush() // the last news go out before the error
+		if err := cmp.Or(err, flushErr); err != nil {
 			return err
 		}
 		if len(news) > 0 {

@@ -149,7 +149,10 @@ func (s *stream) replay() error {
 		return err
 	}
 	err = history.Replay(ctx, f.path, f.recursive, s.at.lastWhole(), now, func(steps []recall.Step) error {
-		return cmp.Or(s.sendChanges(framesOf(steps)), s.flush())
+		if err := s.sendChanges(framesOf(steps)); err != nil {
+			return err
+		}
+		return s.flush()
 	})
 	if err == nil {
 		s.at = end
