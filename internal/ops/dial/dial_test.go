@@ -54,3 +54,10 @@ func TestMaxReply(t *testing.T) {
 		}
 	}
 }
+
+func TestConnectionsUseTCPByDefault(t *testing.T) {
+	l, err := login(t)
+	if err != nil || l.NetDial() != nil {
+		t.Errorf("a login without a Dialer has a dial function, or fails: %v", err)
+	}
+}
