@@ -199,14 +199,13 @@ func (f *learner) ping(k *Packet) {
 }
 
 // countedDeafness returns how much of the time in which the leader has heard no quorum counts as its
-// silence. That is the time in which this learner has been answering it. Pings that an outage has
-// held back report a deafness that the answers to them will end, and must not cause an election.
+// silence. That is the time for which this learner's own answers have gone unconfirmed. Otherwise one
+// slow follower that the quorum needs would make all the others elect.
 func (f *learner) countedDeafness(deaf time.Duration) time.Duration {
-	answeringSince := f.steadySince
-	if len(f.unconfirmed) > 0 {
-		answeringSince = min(answeringSince, f.unconfirmed[0].sent)
+	if len(f.unconfirmed) == 0 {
+		return 0
 	}
-	return max(0, min(deaf-f.p.opt.Heartbeat, f.p.now-answeringSince))
+	return max(0, min(deaf-f.p.opt.Heartbeat, f.p.now-f.unconfirmed[0].sent))
 }
 
 func (p *Peer) answerBits() (bits answerBits) {

@@ -48,14 +48,6 @@ func (b *bench) idle(d time.Duration) {
 	b.now = end
 }
 
-// beatFor has the leader ping for a time.
-func (b *bench) beatFor(d time.Duration) {
-	for range d / b.p.opt.Heartbeat {
-		b.idle(b.p.opt.Heartbeat)
-		b.hear(beatPacket(beat{}))
-	}
-}
-
 func TestLeaderDatesContactByItsPing(t *testing.T) {
 	b := beating(served(t))
 	sent := b.now
@@ -116,8 +108,7 @@ func TestWhenALearnerSuspects(t *testing.T) {
 		{"after an outage", func(b *bench) { b.idle(4 * time.Second) }, beat{}, 700 * ms},
 		{"after a pause of its own", func(b *bench) { b.now += time.Second }, beat{}, 700 * ms},
 		{"a deaf leader", func(b *bench) { b.idle(500 * ms) }, beat{deaf: 500 * ms}, 300 * ms},
-		{"a leader that hears only this learner", func(b *bench) { b.beatFor(500 * ms) }, beat{deaf: 500 * ms, answers: 6}, 300 * ms},
-		{"a leader whose pings were held back", func(b *bench) { b.idle(500 * ms) }, beat{deaf: 500 * ms, answers: 1}, 700 * ms},
+		{"a leader that has all its answers", func(b *bench) { b.idle(500 * ms) }, beat{deaf: 500 * ms, answers: 1}, 700 * ms},
 	} {
 		b := servingLearner(t)
 		b.hear(beatPacket(beat{}))

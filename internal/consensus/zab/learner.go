@@ -61,7 +61,6 @@ type learner struct {
 	answers     int64         // confirmed
 	confirmedAt time.Duration // when the last of those was sent
 	noQuorum    bool          // the last beat says that the leader has heard no quorum for Options.Suspect
-	steadySince time.Duration // since when the leader's packets have come without a gap
 	reportAt    time.Duration // the next answer from then on has the active sessions
 
 	wary, waryUntil time.Duration // the least silence to suspect after a false alarm, and until when

@@ -199,9 +199,6 @@ func (f *learner) reassured() {
 	if silence := p.now - f.heard; silence < 2*p.opt.Suspect && f.beat.deaf == 0 && p.suspects() {
 		f.wary, f.waryUntil = min(silence*3/2, 2*p.opt.Suspect), p.now+30*p.opt.Tick
 	}
-	if p.now-f.heard > 2*p.opt.Heartbeat {
-		f.steadySince = p.now
-	}
 	f.heard = p.now
 	if f.state >= ackedHistory {
 		p.hasWord()

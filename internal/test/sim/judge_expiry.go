@@ -58,8 +58,9 @@ func (v *service) checkExpiryIsBounded() {
 			v.noteSign(c.pc.Session().ID())
 		}
 	}
-	// A deadline lies at the end of a tick. The timer and this check each run some time later.
-	bound := set.timeout + zab.Respite*set.tick + 2*set.tick
+	// A deadline lies at the end of a tick, and the judge's clock moves in steps of up to a tick.
+	// The leader's timer and this check together lag by less than half a tick.
+	bound := set.timeout + zab.Respite*set.tick + 2*set.tick + set.tick/2
 	v.pipe.Sessions().Each(func(s *session.Session) {
 		last, known := j.lastSign[s.ID()]
 		switch {

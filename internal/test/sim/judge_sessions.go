@@ -57,6 +57,7 @@ func (r *run) checkLifetime(m *moment) {
 type witness map[int64]time.Duration
 
 func (v *service) hear(session int64) {
+	v.noteSign(session)
 	if v.serves() && v.applied.has(session) {
 		v.heard[session] = v.s.r.now
 	}

@@ -134,7 +134,7 @@ var mutants = []mutant{
 
 	{"respite-in-every-pause", "data/session", []string{
 		"max(s.extension.Load(), respite) + length", "max(s.extension.Load(), respite) + length\nif BUG { added += respite }",
-	}, aimAtDrill("all-pause-again"), "of silence without a pause"},
+	}, aimAtDrill("lease-out-of-reach"), "of silence without a pause"},
 
 	{"expiry-held-in-every-pause", "consensus/zab", []string{
 		"report == silenceEndedMaybeOld {", "(BUG || report == silenceEndedMaybeOld) {",
@@ -165,7 +165,7 @@ var mutants = []mutant{
 	}, aimAtDrill("deaf-leader"), "for another leader"},
 
 	{"follower-stays-with-a-deposed-leader", "consensus/zab", []string{
-		"answeringSince := f.steadySince", "answeringSince := f.steadySince\nif BUG { answeringSince = f.p.now }",
+		"&& p.learn.noQuorum:", "&& p.learn.noQuorum && !BUG:",
 	}, aimAtDrill("deposed-leader-keeps-a-follower"), "the last follower"},
 
 	{"deaf-leader-wins-again", "consensus/zab", []string{
@@ -290,6 +290,7 @@ func aimAtClock(s *setup) {
 func aimAtRestores(s *setup) {
 	aimAtMoves("isolate-leader", "partition", "hand-over")(s)
 	s.options.ForceSnap, s.options.SyncLimit = true, 2
+	s.clients, s.restless, s.every = 10, 0.6, 3*s.tick
 }
 
 func aimAtSlowTrees(s *setup) {

@@ -148,6 +148,9 @@ func (v *service) work(n int) {
 			t.call()
 			continue
 		}
+		if t.commit.txn.Type == proto.OpCreateSession { // its timeout starts again when it is applied
+			v.noteSign(t.commit.txn.Session)
+		}
 		batch = append(batch, pipeline.Entry{Zxid: t.commit.zxid, Data: t.commit.data})
 		if i+1 == n || tasks[i+1].call != nil {
 			v.apply(batch, t.commit)
