@@ -15,6 +15,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -186,6 +187,25 @@ func TestHostilePeersThatStay(t *testing.T) {
 		for _, p := range append(wrongPeers(t), stalledPeers()...) {
 			p.visit(t, addr, log, true)
 		}
+		n.leave()
+	})
+}
+
+// TestTimedHostilePeersDelayNobody: in the rounds, one goroutine serves many sockets. So a hostile peer
+// could hold the others up there, which virtual time cannot show.
+func TestTimedHostilePeersDelayNobody(t *testing.T) {
+	testutil.Timed(t)
+	t.Run("wrong", func(t *testing.T) { inEachMode(t, testHostileConnections) })
+	t.Run("long frames", func(t *testing.T) { inEachMode(t, testLengthsCostNothing) })
+	t.Run("slow readers", func(t *testing.T) { inEachMode(t, testSlowReader) })
+	t.Run("stalled", func(t *testing.T) {
+		addr, log := inRounds.start(t, map[string]string{"nio.sessionlessCnxnTimeout": "10000"})
+		n := moveIn(t, addr)
+		var peers sync.WaitGroup
+		for _, p := range stalledPeers() {
+			peers.Go(func() { t.Run(p.name, func(t *testing.T) { p.visit(t, addr, log, true) }) })
+		}
+		peers.Wait()
 		n.leave()
 	})
 }

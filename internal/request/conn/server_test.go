@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net"
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -152,13 +153,16 @@ func moveIn(t testing.TB, addr string) *neighbour {
 }
 
 // leave ends the neighbour's stay, after one more round. On virtual time it must never have waited.
+// On real time, only a test on a quiet machine can bound its waits.
 func (n *neighbour) leave() {
 	n.t.Helper()
 	before := n.calls.Load()
 	testutil.Eventually(n.t, "the neighbour is served", func() bool { return n.calls.Load() > before || n.t.Failed() })
 	close(n.stop)
 	<-n.done
-	if testnet.Of(n.t) != nil && n.slowest > 0 {
+	waitedInBubble := testnet.Of(n.t) != nil && n.slowest > 0
+	waitedInTimedTest := strings.HasPrefix(n.t.Name(), "TestTimed") && n.slowest > 3*time.Second
+	if waitedInBubble || waitedInTimedTest {
 		n.t.Errorf("a neighbour waited %v", n.slowest)
 	}
 }

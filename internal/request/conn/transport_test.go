@@ -86,11 +86,21 @@ func TestEventsKeepNoSessionAlive(t *testing.T) {
 func testEventsKeepNoSessionAlive(t *testing.T, m mode) {
 	addr, log := m.start(t, quickExpiry)
 	writer := dial(t, addr, lasting)
-	silent := briefly(t, addr, request(proto.OpAddWatch, &proto.PathType{Path: "/", Type: proto.AddWatchPersistent}))
-	go io.Copy(io.Discard, silent) // so the socket always has room
-	testutil.Eventually(t, "the silent session expires", func() bool {
-		call(t, writer, proto.OpSetData, &proto.SetData{Path: "/", Version: -1})
-		return len(log.Lines("session expired")) > 0
+	// On a slow machine the session may expire before its first event. Such a try shows nothing.
+	testutil.Eventually(t, "a session that gets events", func() bool {
+		expired := len(log.Lines("session expired"))
+		silent := briefly(t, addr, request(proto.OpAddWatch, &proto.PathType{Path: "/", Type: proto.AddWatchPersistent}))
+		received := make(chan int64, 1)
+		go func() {
+			n, _ := io.Copy(io.Discard, silent) // so the socket always has room
+			received <- n
+		}()
+		testutil.Eventually(t, "the silent session expires", func() bool {
+			call(t, writer, proto.OpSetData, &proto.SetData{Path: "/", Version: -1})
+			return len(log.Lines("session expired")) > expired
+		})
+		const replyToAddWatch = 24 // bytes
+		return <-received > replyToAddWatch
 	})
 	call(t, writer, proto.OpPing, nil)
 }
