@@ -52,9 +52,6 @@ func (l *leader) proposeAll(entries []Entry) {
 			l.track(f, l.proposed)
 		}
 	}
-	if p.opt.Unsafe.AckBeforeFlush {
-		l.advance()
-	}
 }
 
 func (r *roster) track(f *learnerLink, z proto.Zxid) {
@@ -141,9 +138,6 @@ func (l *leader) quorumZxid() proto.Zxid {
 	p := l.p
 	at := func(sid int64) int64 {
 		if sid == p.sid {
-			if p.opt.Unsafe.AckBeforeFlush {
-				return int64(p.last)
-			}
 			return int64(p.durable)
 		}
 		best := int64(-1 << 63)

@@ -12,13 +12,12 @@ import (
 )
 
 // TestDefectsOfTheReference shows each known defect
-// (docs/protocol/quorum.md#known-defects) in the fewest steps: what happens is
-// right with its guard in place, and is not without. What comes of it in an
-// ensemble is the simulator's to see.
+// (docs/protocol/quorum.md#known-defects) in the fewest steps, with what the peer does instead.
+// The simulator's mutants show what each defect would cost an ensemble.
 func TestDefectsOfTheReference(t *testing.T) {
 	// joined is a learner whose disk waits for save.
-	joined := func(t *testing.T, u Unsafe, last proto.Zxid) *bench {
-		b := newBench(t, Options{Unsafe: u}, State{Sid: 1, AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: last, Committed: threeMembers(0)})
+	joined := func(t *testing.T, last proto.Zxid) *bench {
+		b := newBench(t, Options{}, State{Sid: 1, AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: last, Committed: threeMembers(0)})
 		b.elect(2, 1)
 		b.step(LinkUp{Link: 7, Dialed: true})
 		b.hear(withZxid(proto.PacketLeaderInfo, 2, 0, 0, 1, 0, 0))
@@ -38,24 +37,20 @@ func TestDefectsOfTheReference(t *testing.T) {
 		}
 		return strings.Join(b.did, ", ")
 	}
-	history := func(t *testing.T, u Unsafe) string {
-		b := joined(t, u, 0)
+	history := func(t *testing.T) string {
+		b := joined(t, 0)
 		b.hear(append(diff(2), newLeader)...)
 		return done(b)
 	}
 	const right = "log 1:1..1:2, currentEpoch 2, saved, saved, send 3"
 	for _, tt := range []struct {
-		name   string
-		unsafe Unsafe
-		play   func(t *testing.T, u Unsafe) string
-		want   string
+		name string
+		play func(t *testing.T) string
+		want string
 	}{
-		{"3911: NEWLEADER is acknowledged before the history is logged", Unsafe{AckNewLeaderBeforeLog: true}, history, right},
-		{"4646: before it is flushed", Unsafe{AckBeforeSync: true}, history, right},
-		{"4643: currentEpoch is written before the history", Unsafe{EpochBeforeLog: true}, history, right},
-		{"4785: both", Unsafe{AckBeforeSync: true, EpochBeforeLog: true}, history, right},
-		{"a proposal is acknowledged before it is flushed", Unsafe{AckBeforeFlush: true}, func(t *testing.T, u Unsafe) string {
-			b := joined(t, u, 0)
+		{"3911, 4643, 4646 and 4785: the history, currentEpoch and the ACK of NEWLEADER come in another order", history, right},
+		{"a proposal is acknowledged before it is flushed", func(t *testing.T) string {
+			b := joined(t, 0)
 			b.hear(packet(proto.PacketDiff, 0), newLeader)
 			b.step(Saved{b.ops})
 			b.hear(upToDate)
@@ -63,24 +58,24 @@ func TestDefectsOfTheReference(t *testing.T) {
 			b.hear(withZxid(proto.PacketProposal, 2, 1, 't'))
 			return done(b)
 		}, "log 2:1..2:1, saved, send 3"},
-		{"4394: a commit between NEWLEADER and UPTODATE is lost", Unsafe{DropEarlyCommit: true}, func(t *testing.T, u Unsafe) string {
-			b := joined(t, u, 0)
+		{"4394: a commit between NEWLEADER and UPTODATE is lost", func(t *testing.T) string {
+			b := joined(t, 0)
 			b.hear(packet(proto.PacketDiff, 0), withZxid(proto.PacketProposal, 2, 1, 't'), newLeader)
 			b.step(Saved{b.ops})
 			b.hear(withZxid(proto.PacketCommit, 2, 1))
 			b.hear(upToDate)
 			return fmt.Sprint(b.commit)
 		}, "[0x200000001]"},
-		{"4925: what came by DIFF is not handed on", Unsafe{HolesInWindow: true}, func(t *testing.T, u Unsafe) string {
-			b := joined(t, u, proto.NewZxid(1, 1))
+		{"4925: what came by DIFF is not handed on", func(t *testing.T) string {
+			b := joined(t, proto.NewZxid(1, 1))
 			b.p.window.add(Entry{Zxid: proto.NewZxid(1, 1)})
 			b.hear(append(diff(3), newLeader)...)
 			b.step(Saved{b.ops})
 			b.hear(upToDate)
 			return fmt.Sprint(len(b.p.window.entries))
 		}, "3"},
-		{"4712: it votes before its log has settled", Unsafe{StaleVote: true}, func(t *testing.T, u Unsafe) string {
-			b := joined(t, u, 0)
+		{"4712: it votes before its log has settled", func(t *testing.T) string {
+			b := joined(t, 0)
 			b.hear(append(diff(2), newLeader)...)
 			b.votes = nil
 			b.step(LinkDown{Link: 7})
@@ -88,24 +83,21 @@ func TestDefectsOfTheReference(t *testing.T) {
 			b.step(Saved{b.ops})
 			return fmt.Sprint(early, " ", b.votes[0].Note.Zxid)
 		}, "0 0x100000002"},
-		{"2845: the tree keeps what was truncated from the log", Unsafe{KeepTruncated: true}, func(t *testing.T, u Unsafe) string {
-			b := joined(t, u, proto.NewZxid(1, 5))
+		{"2845: the tree keeps what was truncated from the log", func(t *testing.T) string {
+			b := joined(t, proto.NewZxid(1, 5))
 			out := b.p.Step(b.now, Received{Link: 7, Packets: []Packet{packet(proto.PacketTrunc, proto.NewZxid(1, 3))}})
 			return fmt.Sprint(out.Restore.Reload)
 		}, "true"},
-		{"3642: half a tree stays in the place of its own", Unsafe{KeepHalfTree: true}, func(t *testing.T, u Unsafe) string {
-			b := joined(t, u, proto.NewZxid(1, 5))
+		{"3642: half a tree stays in the place of its own", func(t *testing.T) string {
+			b := joined(t, proto.NewZxid(1, 5))
 			b.p.Step(b.now, Received{Link: 7, Packets: []Packet{packet(proto.PacketSnap, proto.NewZxid(1, 9))}})
 			out := b.p.Step(b.now, Restored{Err: errors.New("broken off")})
 			return fmt.Sprint(out.Restore != nil && out.Restore.Reload && out.Restore.Zxid == proto.NewZxid(1, 5), " ", len(out.Votes))
 		}, "true 0"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := tt.play(t, Unsafe{}); got != tt.want {
+			if got := tt.play(t); got != tt.want {
 				t.Errorf("it does   %s\nit should %s", got, tt.want)
-			}
-			if got := tt.play(t, tt.unsafe); got == tt.want {
-				t.Errorf("without the guard it does the same: %s", got)
 			}
 		})
 	}

@@ -17,27 +17,30 @@ import (
 // keeperScheme marks the UPTODATE of a server that offers them. Other learners ignore it.
 const keeperScheme = "paddock-keeper"
 
-// keepers is a peer's part in that.
-type keepers struct {
-	able    map[int64]bool // the last word of a server, or about it
-	lacking string         // why this server does not offer them, as last logged
-}
+// keeperSupport says whether another server has Options.Keeper, by its own word or by a leader's.
+type keeperSupport uint8
+
+const (
+	keeperUnknown keeperSupport = iota
+	keeperOff
+	keeperOn
+)
 
 // saysKeeper records whether a server has Options.Keeper.
-func (p *Peer) saysKeeper(sid int64, able bool) {
-	if able || p.election.isVoter(sid) {
-		p.keepers.able[sid] = able
-	} else {
-		delete(p.keepers.able, sid)
+func (p *Peer) saysKeeper(sid int64, on bool) {
+	support := keeperOff
+	if on {
+		support = keeperOn
 	}
+	p.remote(sid).keeper = support
 }
 
 // assumeKeeper takes a yes for the voters that this server has not heard since its start, on the
 // word of a server that offers the operations. So a restart forgets no voter that is down.
 func (p *Peer) assumeKeeper() {
 	for _, id := range p.committed.Voters() {
-		if _, heard := p.keepers.able[id]; !heard {
-			p.keepers.able[id] = true
+		if r := p.remote(id); r.keeper == keeperUnknown {
+			r.keeper = keeperOn
 		}
 	}
 }
@@ -45,7 +48,7 @@ func (p *Peer) assumeKeeper() {
 // decideKeeper makes a leader's decision. A voter that is down counts as it was.
 func (p *Peer) decideKeeper() {
 	why, voters := "", p.election.voters
-	if i := slices.IndexFunc(voters, func(id int64) bool { return id != p.sid && !p.keepers.able[id] }); i >= 0 {
+	if i := slices.IndexFunc(voters, func(id int64) bool { return id != p.sid && p.remote(id).keeper != keeperOn }); i >= 0 {
 		why = fmt.Sprintf("server %d lacks keeper.features, or has not been heard yet", voters[i])
 	}
 	p.offerKeeper(why)
@@ -66,10 +69,12 @@ func (p *Peer) followKeeper(offered bool) {
 
 func (p *Peer) offerKeeper(lacking string) {
 	offered := lacking == ""
-	if !p.opt.Keeper || offered == p.contact.Keeper && lacking == p.keepers.lacking {
+	if !p.opt.Keeper || offered == p.contact.Keeper && lacking == p.keeperLacking {
 		return
 	}
-	if p.contact.Keeper, p.keepers.lacking = offered, lacking; offered {
+	p.contact.Keeper = offered
+	p.keeperLacking = lacking
+	if offered {
 		p.line(false, "Keeper's operations are offered")
 	} else {
 		p.line(true, "Keeper's operations are not offered", "because", lacking)

@@ -93,11 +93,7 @@ func (f *learner) logProposal(e Entry) error {
 		p.append([]Entry{e})
 	}
 	if !f.observer {
-		if p.opt.Unsafe.AckBeforeFlush {
-			p.send(f.link, packet(proto.PacketAck, e.Zxid))
-		} else {
-			f.unacked = append(f.unacked, e.Zxid)
-		}
+		f.unacked = append(f.unacked, e.Zxid) // an ACK before the flush would count a write that a crash loses
 	}
 	return nil
 }

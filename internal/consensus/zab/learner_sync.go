@@ -73,10 +73,7 @@ func (f *learner) first(k *Packet) error {
 	case proto.PacketTrunc:
 		f.via = "TRUNC"
 		z := k.Zxid
-		reload := p.decided > z
-		if p.opt.Unsafe.KeepTruncated {
-			reload = false
-		}
+		reload := p.decided > z // or the tree would keep what the log drops (ZOOKEEPER-2845)
 		if p.volatile && !reload && z >= p.logged {
 			p.truncate(z) // the rest was never on disk
 			break
@@ -120,7 +117,6 @@ func (f *learner) resume() {
 }
 
 func (f *learner) synchronise(k *Packet) error {
-	p := f.p
 	e := Entry{Zxid: k.Zxid, Data: k.Data, Config: k.Config}
 	switch k.Type {
 	case proto.PacketProposal:
@@ -137,10 +133,7 @@ func (f *learner) synchronise(k *Packet) error {
 		}
 		return f.activate(k.Zxid, k.Config, k.Data)
 	case proto.PacketCommit:
-		if p.opt.Unsafe.DropEarlyCommit && f.state != history {
-			return nil
-		}
-		return f.decide(k.Zxid)
+		return f.decide(k.Zxid) // also after NEWLEADER, or the transaction is never applied (ZOOKEEPER-4394)
 	case proto.PacketCommitAndActivate:
 		c := f.configOf(k.Zxid)
 		if err := f.decide(k.Zxid); err != nil {
@@ -195,7 +188,9 @@ func (f *learner) decide(z proto.Zxid) error {
 	return nil
 }
 
-// newLeader makes the history durable, then acknowledges it.
+// newLeader saves the history, then currentEpoch, and then acknowledges both. With currentEpoch
+// first, a crash would leave a server that wins elections without the history (ZOOKEEPER-4643). With
+// the ACK first, the leader would commit a history that a crash loses (ZOOKEEPER-3911, -4646).
 func (f *learner) newLeader(k *Packet) error {
 	p := f.p
 	if f.state != history {
@@ -204,67 +199,53 @@ func (f *learner) newLeader(k *Packet) error {
 	if k.Zxid != epochZxid(f.epoch) {
 		return fmt.Errorf("the leader sent NEWLEADER %s in epoch %d", k.Zxid, f.epoch)
 	}
-	f.state, f.signalAt = saving, p.now+p.opt.init()/4
+	f.state = saving
+	f.signalAt = p.now + p.opt.init()/4
 	f.unnamed()
 	if k.Config != nil {
 		f.membership = k.Config
 		p.proposed(k.Config)
 	}
-	epoch := f.epoch
-	ack := func() {
-		f.state = ackedHistory
-		p.refusedTruncation = refusedTruncation{}
-		f.heard = p.now
-		p.hasWord()
-		p.trusts = false // until its first beat
-		p.send(f.link, packet(proto.PacketAck, epochZxid(epoch)))
+	if err := f.saveHistory(); err != nil {
+		return err
 	}
-	saveEpoch := func(then func()) {
-		p.current = epoch
-		p.disk(DiskOp{CurrentEpoch: &epoch}, 0, then)
-	}
-	unsafe := p.opt.Unsafe
-	if f.snap { // the defects were those of a DIFF
-		unsafe.AckNewLeaderBeforeLog, unsafe.AckBeforeSync = false, false
-	}
-	if unsafe.EpochBeforeLog {
-		saveEpoch(nil)
-	}
-	switch {
-	case f.snap:
+	p.current = f.epoch
+	p.disk(DiskOp{CurrentEpoch: new(f.epoch)}, 0, f.ackNewLeader)
+	return nil
+}
+
+// saveHistory queues the leader's history for the disk: as a snapshot after a SNAP, and otherwise
+// for the log.
+func (f *learner) saveHistory() error {
+	p := f.p
+	if f.snap {
 		f.snap = false
-		z := f.tree
 		op := DiskOp{Snapshot: true}
-		if p.last > z { // the log has what the leader never had
-			op.Truncate = &z
+		if p.last > f.tree { // the log has what the leader never had
+			op.Truncate = new(f.tree)
 		}
 		p.disk(op, 0, nil)
-		p.marks = append(p.marks, mark{op: p.ops, zxid: z, snap: true})
-	case unsafe.AckNewLeaderBeforeLog: // it is logged after UPTODATE, with the rest
-	default:
-		if err := f.log(f.decided); err != nil {
-			return err
-		}
-		if p.last < f.upTo {
-			return fmt.Errorf("the leader's history was to reach %s and ends with %s", f.upTo, p.last)
-		}
+		p.marks = append(p.marks, mark{op: p.ops, zxid: f.tree, snap: true})
+		return nil
 	}
-	switch {
-	case unsafe.AckNewLeaderBeforeLog || unsafe.AckBeforeSync:
-		ack()
-		if !unsafe.EpochBeforeLog {
-			saveEpoch(nil)
-		}
-	case unsafe.EpochBeforeLog:
-		if n := len(p.marks); n > 0 {
-			p.marks[n-1].then = ack
-		} else {
-			ack()
-		}
-	default:
-		saveEpoch(ack)
+	if err := f.log(f.decided); err != nil {
+		return err
+	}
+	if p.last < f.upTo {
+		return fmt.Errorf("the leader's history was to reach %s and ends with %s", f.upTo, p.last)
 	}
 	return nil
+}
+
+// ackNewLeader tells the leader that its history and its epoch are on this server's disk.
+func (f *learner) ackNewLeader() {
+	p := f.p
+	f.state = ackedHistory
+	p.refusedTruncation = refusedTruncation{}
+	f.heard = p.now
+	p.hasWord()
+	p.trusts = false // until its first beat
+	p.send(f.link, packet(proto.PacketAck, epochZxid(f.epoch)))
 }
 
 // log appends the first n buffered transactions. It skips those that the log already has: a
@@ -298,9 +279,6 @@ func (f *learner) upToDate(k *Packet) error {
 	}
 	f.state = serving
 	p.stage, p.contact.Since = Broadcast, p.now
-	if p.opt.Unsafe.HolesInWindow {
-		p.window.unseen = p.last
-	}
 	p.decide(p.last)
 	if f.membership != nil && p.takesVersion(f.membership) && f.membership.Version > p.committed.Version {
 		if f.major(f.membership, f.leader) {

@@ -169,3 +169,11 @@ func (p *Peer) conflict() (sid int64, out, ok bool) {
 	}
 	return sid, ok && !p.committed.Quorum(func(id int64) bool { return !against(id) }), ok
 }
+
+// remoteLineage is a part of remote.
+type remoteLineage struct{}
+
+func (p *Peer) initLineage(st State) {
+	p.kin = kin{own: st.Lineage, cards: map[int64]lineage.Card{}}
+	p.election.rejects = p.rejects
+}

@@ -322,3 +322,12 @@ func (l *leader) steer() {
 		p.out.Steer = p.committed.Toward(list, follows)
 	}
 }
+
+// remoteManaged is a part of remote.
+type remoteManaged struct{}
+
+func (p *Peer) initManaged(st State) {
+	if st.Managed != nil {
+		p.manage(*st.Managed)
+	}
+}

@@ -57,22 +57,6 @@ type Options struct {
 	// An observer waits a random time below LookDelay before it looks for a leader again. It
 	// waits below DialDelay before it dials the leader, or starts over with its masters.
 	LookDelay, DialDelay time.Duration
-
-	// Unsafe removes guards, to show that the simulator notices. A server never sets it.
-	Unsafe Unsafe
-}
-
-// Unsafe lists guards to remove, with the Apache issue that each one prevents.
-type Unsafe struct {
-	AckBeforeFlush        bool // a proposal is acknowledged when it is received
-	EpochBeforeLog        bool // ZOOKEEPER-4643: currentEpoch is durable before the history it stands for
-	AckNewLeaderBeforeLog bool // ZOOKEEPER-3911: NEWLEADER is acknowledged before the history is logged
-	AckBeforeSync         bool // ZOOKEEPER-4646: and before what was logged is flushed; with EpochBeforeLog -4785
-	DropEarlyCommit       bool // ZOOKEEPER-4394: a COMMIT between NEWLEADER and UPTODATE is lost
-	HolesInWindow         bool // ZOOKEEPER-4925: what came by DIFF is missing from the window
-	StaleVote             bool // ZOOKEEPER-4712: an election begins before the log has settled
-	KeepTruncated         bool // ZOOKEEPER-2845: the tree keeps transactions that were truncated from the log
-	KeepHalfTree          bool // a partly received tree is not replaced by the one on disk
 }
 
 // State is what a peer begins with: what recovery found on disk.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
-	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
 
@@ -31,9 +30,9 @@ type Peer struct {
 	accepted, current int64
 	promised          int64 // the latest epoch that another voter is known to have accepted
 	refusedTruncation refusedTruncation
-	failedSync        map[int64]failedSync // by sid
-	warned            map[string]bool      // see warnOnce
-	self              quorum.Member        // this server, as others know it: see learnName
+	remotes           map[int64]*remote // by sid
+	warned            map[string]bool   // see warnOnce
+	self              quorum.Member     // this server, as others know it: see learnName
 	kin               kin
 
 	last    proto.Zxid // last logged or queued for the log
@@ -53,8 +52,7 @@ type Peer struct {
 	restoring  *restoring
 	renewal    renewal
 	trial      trial
-	managed    *managed       // nil: see State.Managed
-	plain      map[int64]bool // the voters whose last election message had no Extra
+	managed    *managed // nil: see State.Managed
 
 	role     proto.PeerState
 	stage    Stage
@@ -74,7 +72,7 @@ type Peer struct {
 	tookRole time.Duration
 
 	contact, told Contact // now, and in the last Out
-	keepers       keepers
+	keeperLacking string  // why Keeper's operations are not offered, as last logged
 	doubts
 	stall
 }
@@ -94,9 +92,23 @@ type mark struct {
 // New returns a peer that has not begun: the first Step, of any event, does.
 func New(opt Options, st State) *Peer {
 	opt.defaults()
-	p := &Peer{opt: opt, sid: st.Sid, started: never, accepted: st.AcceptedEpoch, current: st.CurrentEpoch,
-		last: st.LastZxid, logged: st.LastZxid, durable: st.LastZxid, decided: st.LastZxid, shows: st.Shows,
-		failedSync: map[int64]failedSync{}, warned: map[string]bool{}, plain: map[int64]bool{}, committed: st.Committed, window: window{max: opt.Window, maxBytes: opt.WindowBytes}, settling: true}
+	p := &Peer{
+		opt:       opt,
+		sid:       st.Sid,
+		started:   never,
+		committed: st.Committed,
+		accepted:  st.AcceptedEpoch,
+		current:   st.CurrentEpoch,
+		remotes:   map[int64]*remote{},
+		warned:    map[string]bool{},
+		last:      st.LastZxid,
+		logged:    st.LastZxid,
+		durable:   st.LastZxid,
+		decided:   st.LastZxid,
+		shows:     st.Shows,
+		window:    window{max: opt.Window, maxBytes: opt.WindowBytes},
+		settling:  true,
+	}
 	if st.Seen != nil && st.Seen.Version > st.Committed.Version {
 		p.seen = st.Seen
 	}
@@ -107,18 +119,17 @@ func New(opt Options, st State) *Peer {
 		p.window.clear()
 	}
 	p.window.trim(p.durable)
-	p.keepers.able = map[int64]bool{}
-	if p.witnesses = map[int64]*witness{}; opt.Heartbeat > 0 {
-		p.stamps = opt.Rand.Int63n(1 << 62)
-	}
-	p.trial = trial{verdict: st.Verdict, others: map[int64]Verdict{}}
 	p.self, _ = p.committed.Member(p.sid)
 	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify, finalize: opt.Finalize})
 	p.election.membership(p.committed, p.seen)
-	p.kin, p.election.rejects = kin{own: st.Lineage, cards: map[int64]lineage.Card{}}, p.rejects
-	if st.Managed != nil {
-		p.manage(*st.Managed)
-	}
+
+	p.initDetector()
+
+	p.initDigestCheck(st)
+
+	p.initLineage(st)
+
+	p.initManaged(st)
 	return p
 }
 

@@ -68,7 +68,7 @@ func (l *leader) replacing() bool { return l.p.restoring != nil }
 // also expects those that it has never heard.
 func (l *leader) reaches(id int64) bool {
 	p := l.p
-	_, heard := p.plain[id]
+	heard := p.remote(id).voted
 	return id != p.sid && (l.linked(id) || !p.election.lost[id] && (heard || p.now < l.began+p.opt.sync()))
 }
 
@@ -85,7 +85,7 @@ func (l *leader) canRenew() bool {
 		served[f.sid] = f.stage == isServed
 	}
 	return !slices.ContainsFunc(p.election.voters, func(sid int64) bool {
-		return p.plain[sid] && !p.committed.Quorum(func(id int64) bool { return id != sid && served[id] })
+		return p.remote(sid).plain && !p.committed.Quorum(func(id int64) bool { return id != sid && served[id] })
 	})
 }
 
@@ -146,7 +146,7 @@ func (l *leader) call() {
 	}
 	for _, f := range slices.Clone(r.held) {
 		switch {
-		case !p.plain[f.sid]:
+		case !p.remote(f.sid).plain:
 			p.election.send(f.sid, p.election.current)
 		case !l.frozen && namedWithout(f.sid):
 			p.close(f.link, whyRestored)
@@ -205,9 +205,6 @@ func (p *Peer) renews() int64 {
 
 // called follows this server's leader into its next epoch. A stale call names an earlier epoch.
 func (p *Peer) called(ev Notified) {
-	if p.committed.IsVoter(ev.From) {
-		p.plain[ev.From] = ev.Extra == nil
-	}
 	if f := p.learn; f != nil && !f.observer && ev.From == f.leader && ev.Extra != nil && f.epoch != 0 && ev.Extra.Renews == f.epoch {
 		p.next = &vote{leader: f.leader, zxid: p.last, round: p.election.round, peerEpoch: f.epoch}
 		p.look(whyRestored, "leader", f.leader)

@@ -29,7 +29,7 @@ func (p *Peer) wasRestored(ev Restored) {
 	case r == nil:
 		panic("zab: a restore that nobody asked for")
 	case r.snap:
-		p.treeDirty = ev.Err == nil || !p.opt.Unsafe.KeepHalfTree
+		p.treeDirty = true // also after an error, which leaves half a tree (ZOOKEEPER-3642)
 		p.window.clear()
 		if ev.Err != nil {
 			p.look("the leader's tree could not be loaded", "err", ev.Err)

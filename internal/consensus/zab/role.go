@@ -65,13 +65,11 @@ func (p *Peer) dropMarks() {
 	}
 }
 
-// settle begins the election once all disk operations are done.
+// settle begins the election once all disk operations are done. An earlier vote would name another
+// zxid than the one at which the log ends (ZOOKEEPER-4712).
 func (p *Peer) settle() {
-	if p.restoring != nil || p.saved != p.ops && !p.opt.Unsafe.StaleVote {
+	if p.restoring != nil || p.saved != p.ops {
 		return
-	}
-	if p.opt.Unsafe.StaleVote {
-		p.truncate(p.durable) // though more is queued for the log
 	}
 	if p.treeDirty {
 		// What was loaded from the old leader is nowhere on disk.
@@ -135,7 +133,11 @@ func (p *Peer) observer() bool {
 }
 
 func (p *Peer) notified(ev Notified) {
-	if p.hearCards(ev); p.foreign(ev.From) {
+	sender := p.remote(ev.From)
+	sender.voted = true
+	sender.plain = ev.Extra == nil
+	p.hearCards(ev)
+	if p.foreign(ev.From) {
 		ev.Config = nil // of another ensemble
 	}
 	if p.overtaken(ev.Config) {

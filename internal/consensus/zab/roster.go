@@ -208,7 +208,7 @@ func (r *roster) upToDate(f *learnerLink) {
 	}
 	f.stage = isServed
 	f.since, f.deadline = r.p.now, r.p.now+r.p.opt.sync()
-	delete(r.p.failedSync, f.sid)
+	r.p.remote(f.sid).failedSync = failedSync{}
 	r.p.send(f.link, r.p.upToDatePacket())
 	r.p.line(false, "a learner is up to date", "sid", f.sid, "observer", f.observer)
 }

@@ -292,3 +292,13 @@ func (p *Peer) weigh() {
 		p.look(why, "leader", f.leader)
 	}
 }
+
+// remoteLiveness is a part of remote.
+type remoteLiveness struct{}
+
+func (p *Peer) initDetector() {
+	p.witnesses = map[int64]*witness{}
+	if p.opt.Heartbeat > 0 {
+		p.stamps = p.opt.Rand.Int63n(1 << 62)
+	}
+}

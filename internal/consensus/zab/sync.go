@@ -54,7 +54,7 @@ func (l *leader) probed(ev Probed) {
 // bringTo synchronises a learner, or first probes the log. log is the result of that probe.
 func (r *roster) bringTo(f *learnerLink, h History, log *Probed) {
 	o := &r.p.opt
-	r.execute(f, h, PlanSync(f.last, h, o.ForceSnap || r.p.failedSync[f.sid].again(f.last), o.DiskSync, log))
+	r.execute(f, h, PlanSync(f.last, h, o.ForceSnap || r.p.remote(f.sid).failedSync.again(f.last), o.DiskSync, log))
 }
 
 // failedSync counts how often a learner left during synchronisation from the same zxid.
@@ -69,12 +69,11 @@ func (v failedSync) again(last proto.Zxid) bool { return v.last == last && v.tim
 
 // syncFailed records that a learner left before it acknowledged NEWLEADER.
 func (p *Peer) syncFailed(f *learnerLink) {
-	v := p.failedSync[f.sid]
+	v := &p.remote(f.sid).failedSync
 	if v.last != f.last || v.again(f.last) {
-		v = failedSync{last: f.last}
+		*v = failedSync{last: f.last}
 	}
 	v.times++
-	p.failedSync[f.sid] = v
 }
 
 // execute sends what the plan says, and from then on all that is proposed and

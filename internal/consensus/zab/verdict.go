@@ -84,7 +84,7 @@ const (
 // decision, and Apache's digests may be wrong. Unlike allQuick it is true while a voter has not
 // been heard: a member that is down must not let a wrong tree serve.
 func (p *Peer) guards() bool {
-	return p.opt.Guard && !slices.ContainsFunc(p.election.voters, func(id int64) bool { return p.plain[id] })
+	return p.opt.Guard && !slices.ContainsFunc(p.election.voters, func(id int64) bool { return p.remote(id).plain })
 }
 
 // unfit reports whether a server with verdict s must not lead.
@@ -290,4 +290,11 @@ func ParseVerdict(note []byte, err error) (s Verdict, _ error) {
 		s = Verdict{Differs: true}
 	}
 	return s, err
+}
+
+// remoteDigest is a part of remote.
+type remoteDigest struct{}
+
+func (p *Peer) initDigestCheck(st State) {
+	p.trial = trial{verdict: st.Verdict, others: map[int64]Verdict{}}
 }

@@ -16,10 +16,6 @@ type window struct {
 	bytes    int64
 	max      int
 	maxBytes int64
-
-	// unseen is 0 except with Unsafe.HolesInWindow, which leaves out the transactions up to
-	// here and ignores the gap.
-	unseen proto.Zxid
 }
 
 func (w *window) empty() bool { return len(w.entries) == 0 }
@@ -44,10 +40,10 @@ func (w *window) last() proto.Zxid {
 // lose transactions for good.
 func (w *window) add(e Entry) {
 	if last := w.last(); !w.empty() {
-		if e.Zxid <= last || e.Zxid <= w.unseen {
+		if e.Zxid <= last {
 			return
 		}
-		if e.Zxid != last+1 && e.Zxid.Epoch() == last.Epoch() && w.unseen == 0 {
+		if e.Zxid != last+1 && e.Zxid.Epoch() == last.Epoch() {
 			w.clear()
 		}
 	}

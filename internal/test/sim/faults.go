@@ -381,3 +381,15 @@ func (r *run) handOver() {
 		s.step(zab.HandOver{})
 	}
 }
+
+// pickFaults returns the faults with these names.
+func pickFaults(names ...string) (out []fault) {
+	for _, f := range faults {
+		for _, n := range names {
+			if f.name == n {
+				out = append(out, f)
+			}
+		}
+	}
+	return out
+}

@@ -3,6 +3,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"paddock/internal/consensus/zab"
@@ -18,7 +19,10 @@ import (
 //   - Copies of a standalone server's data form no ensemble (c8e246d). No run has
 //     such a server. server.TestCopiesOfAServerAlone holds it.
 //   - Those of internal/server/ensemble, which the simulator replaces. Its own tests hold them.
-var mutants = []mutant{
+var mutants = slices.Concat(sessionMutants, livenessMutants, digestMutants, memberMutants, lineageMutants, zabMutants)
+
+// sessionMutants are defects of sessions, elections and restores.
+var sessionMutants = []mutant{
 	{"restore-holds-an-election", "consensus/zab", []string{
 		"	p.renewal = r\n", "	if p.renewal = r; BUG {\np.next = nil\np.release()\n}\n",
 	}, aimAtBackups, "takes the lead from the restore"},
@@ -27,14 +31,6 @@ var mutants = []mutant{
 	{"restore-loses-election", "consensus/zab", []string{
 		"!l.frozen && namedWithout(f.sid):", "!l.frozen && (BUG || namedWithout(f.sid)):",
 	}, aimAtBackupsBesideOlder, "takes the lead from the restore"},
-
-	{"difference-only-logged", "request/pipeline", []string{
-		"return m.wrong.Load() &&", "return !BUG && m.wrong.Load() &&",
-	}, aimAtStrays, "serves a tree that differs"},
-
-	{"copy-on-the-leaders-word", "consensus/zab", []string{
-		"if !p.most(agrees) ||", "if !BUG && !p.most(agrees) ||",
-	}, aimAtStrays, "has copied the wrong tree"},
 
 	{"write-after-end-b87bcaf", "request/pipeline", []string{
 		"!p.ended.has(w.Session)", "(BUG || !p.ended.has(w.Session))",
@@ -100,18 +96,6 @@ var mutants = []mutant{
 		`p.look("the leader's epoch is before`, "if BUG { p.futile = max(p.futile, futileAtOnce) }\n" + `p.look("the leader's epoch is before`,
 	}, aimAtLateFollowers, "without the znodes"},
 
-	{"leader-dates-by-arrival", "consensus/zab", []string{
-		"r.number, r.sent\n", "r.number, r.sent\nif BUG { u.answered = now }\n",
-	}, aimAtPauses, "after its expiry"},
-
-	{"learner-dates-by-arrival", "consensus/zab", []string{
-		"	f.beat = b\n", "if BUG { c.Heard, c.Received = p.now, p.now }\nf.beat = b\n",
-	}, aimAtDrill("minority-with-leader"), "the end of a connection"},
-
-	{"lease-checked-by-timer", "request/pipeline", []string{
-		"if c.lapsed(c.session, q.received) {", "if !BUG && c.lapsed(c.session, q.received) {",
-	}, aimAtPauses, "after its expiry"},
-
 	{"late-write-behind-an-observer", "request/pipeline", []string{
 		"!s.Claim(member(from)); late {", "!s.Claim(member(from)) && !BUG; late {",
 	}, aimAtRelays(false), "was committed after"},
@@ -119,94 +103,6 @@ var mutants = []mutant{
 	{"late-write-of-a-local-session", "request/pipeline", []string{
 		"if s.Adrift.Load() &&", "if !BUG && s.Adrift.Load() &&",
 	}, aimAtRelays(true), "was committed after"},
-
-	{"silent-leader-locks-clients-out", "consensus/zab", []string{
-		"if at <= c.Vouched ||", "if BUG || at <= c.Vouched ||",
-	}, aimAtDrill("switched-off"), "the client of a healthy member"},
-
-	{"plain-leader-vouched-for", "consensus/zab", []string{
-		"if !p.trusts ||", "if !p.trusts && !BUG ||",
-	}, aimAtDrill("plain-leader-loses-a-follower"), "the end of a connection"},
-
-	{"leader-vouched-for-itself", "consensus/zab", []string{
-		"p.silent() == 0 ||", "!BUG && p.silent() == 0 ||",
-	}, aimAtDrill("quorum-port-fails"), "the client of a healthy member"},
-
-	{"respite-in-every-pause", "data/session", []string{
-		"max(s.extension.Load(), respite) + length", "max(s.extension.Load(), respite) + length\nif BUG { added += respite }",
-	}, aimAtDrill("lease-out-of-reach"), "of silence without a pause"},
-
-	{"expiry-held-in-every-pause", "consensus/zab", []string{
-		"report == silenceEndedMaybeOld {", "(BUG || report == silenceEndedMaybeOld) {",
-	}, aimAtDrill("followers-pause-again"), "the expiry of a session"},
-
-	{"pause-not-counted", "consensus/zab", []string{
-		"if voterReported || leaderSawGap {", "if voterReported && !BUG || leaderSawGap {",
-	}, aimAtDrill("lease-out-of-reach"), "after its expiry"},
-
-	{"lease-renewed-in-every-pause", "request/pipeline", []string{
-		"	return min(underThisLeader,", "if BUG { return afterAnElection }\nreturn min(underThisLeader,",
-	}, aimAtDrill("lease-out-of-reach"), "after its expiry"},
-
-	{"vouches-to-e7dcb21", "consensus/zab", []string{
-		"w != nil && w.OneRespite {", "w != nil && (BUG || w.OneRespite) {",
-	}, aimAtDrill("lease-of-one-e7dcb21"), "after its expiry"},
-
-	{"leases-of-e7dcb21-ignored", "request/pipeline", []string{
-		"&& k.Heard >= k.NoExpiryBefore {", "&& (BUG || k.Heard >= k.NoExpiryBefore) {",
-	}, aimAtDrill("lease-of-two-e7dcb21"), "after its expiry"},
-
-	{"silent-leader-stops-writes", "consensus/zab", []string{
-		"f != nil && c.Quick &&", "f != nil && !BUG && c.Quick &&",
-	}, aimAtDrill("vanished-leader"), "for another leader"},
-
-	{"deaf-leader-stays", "consensus/zab", []string{
-		"deaf: l.deaf()}", "deaf: l.deaf()}\nif BUG { b.deaf = 0 }",
-	}, aimAtDrill("deaf-leader"), "for another leader"},
-
-	{"follower-stays-with-a-deposed-leader", "consensus/zab", []string{
-		"&& p.learn.noQuorum:", "&& p.learn.noQuorum && !BUG:",
-	}, aimAtDrill("deposed-leader-keeps-a-follower"), "the last follower"},
-
-	{"deaf-leader-wins-again", "consensus/zab", []string{
-		"_, ok := e.shunned[id]\n", "_, ok := e.shunned[id]\nok = ok && !BUG\n",
-	}, aimAtDrill("deaf-leader-is-heard"), "the deaf leader again"},
-
-	{"expiry-as-early-as-the-election", "consensus/zab", []string{
-		"s.Leader, s.Grace = p.sid, p.grace", "s.Leader, s.Grace = p.sid, p.grace\nif BUG { s.Grace = 0 }",
-	}, aimAtDrill("vanished-leader"), "earlier than Apache's"},
-
-	{"own-pause-taken-for-silence", "consensus/zab", []string{
-		"case p.due != 0 &&", "case !BUG && p.due != 0 &&",
-	}, aimAtDrill("all-paused"), "needless election"},
-
-	{"cut-off-follower-holds-clients", "consensus/zab", []string{
-		"p.retreats || p.cutOff &&", "p.retreats || !BUG && p.cutOff &&",
-	}, aimAtDrill("cut-off-follower"), "the end of its connections"},
-
-	{"hanging-follower-holds-clients", "consensus/zab", []string{
-		"p.stage == Broadcast && outpaced &&", "p.stage == Broadcast && outpaced && !(BUG && p.lead == nil) &&",
-	}, aimAtDrill("follower-disk-hangs"), "the end of its connections"},
-
-	{"hanging-leader-stays", "consensus/zab", []string{
-		"|| p.lead.dispensable()):", "|| !BUG && p.lead.dispensable()):",
-	}, aimAtDrill("leader-disk-hangs"), "for another leader"},
-
-	{"hanging-disks-blamed", "consensus/zab", []string{
-		"if bits&answerStalled != 0 &&", "if !BUG && bits&answerStalled != 0 &&",
-	}, aimAtDrill("all-disks-hang"), "needless election"},
-
-	{"hanging-winner-stops-all", "consensus/zab", []string{
-		"case p.lead != nil && !p.lead.serving &&", "case !BUG && p.lead != nil && !p.lead.serving &&",
-	}, aimAtDrill("elected-disk-hangs"), "for another leader"},
-
-	{"paused-winner-stops-all", "consensus/zab", []string{
-		"if f.giveUp() {", "if !BUG && f.giveUp() {",
-	}, aimAtDrill("elected-and-paused"), "for another leader"},
-
-	{"elected-alone-waits", "consensus/zab", []string{
-		"if l.giveUp() ||", "if !BUG && l.giveUp() ||",
-	}, aimAtDrill("elected-alone"), "the wait for a quorum"},
 }
 
 // aimAtMoves has three voters, the given faults, and clients that move all the time.
@@ -220,13 +116,6 @@ func aimAtMoves(faults ...string) func(*setup) {
 		s.clients, s.think, s.restless, s.watches = 5, s.tick/4, 0.2, 0
 		s.timeout, s.readOnlyAfter, s.local, s.clockless = 20*s.tick, 0, false, false
 	}
-}
-
-// aimAtPauses has idle clients that stay with a server while it is paused and cut off.
-func aimAtPauses(s *setup) {
-	aimAtMoves("pause-and-cut")(s)
-	s.plain, s.drift, s.restless, s.lag, s.stalls, s.options.SyncLimit = 0, 0.005, 0, 0, 0, 2
-	s.timeout, s.patience, s.every, s.calm = 10*s.tick, 60*s.tick, 60*s.tick, 120*s.tick
 }
 
 // aimAtRelays has observers whose links to their masters stall and break.
@@ -348,12 +237,4 @@ func aimAtBackups(s *setup) {
 func aimAtBackupsBesideOlder(s *setup) {
 	aimAtBackups(s)
 	s.bareVotes, s.slowRestorer = true, 3*s.tick
-}
-
-// aimAtStrays has one wrong tree. Nobody is sent a tree to catch up, since no digest could tell that
-// it is wrong.
-func aimAtStrays(s *setup) {
-	aimAtHealth(s, fault{"stray", (*run).strayOne})
-	s.options.ForceSnap, s.options.Window, s.idle = false, 500, false
-	s.weighted = false // or every quorum needs some of the servers, and none can outvote them
 }

@@ -16,10 +16,8 @@ import (
 
 // Options adjust a run beyond what its seed picks.
 type Options struct {
-	Unsafe  zab.Unsafe   // guards of the core that are left out
-	Trace   func(string) // receives a line for each event; may be nil
-	Aim     func(*setup) // changes what the seed picked; may be nil
-	Outcome bool         // judge only outcomes, and not each step
+	Trace func(string) // receives a line for each event; may be nil
+	Aim   func(*setup) // changes what the seed picked; may be nil
 }
 
 // Result is how a run ended.
@@ -105,10 +103,6 @@ func Run(seed uint64, o Options) Result {
 	r := &run{seed: seed, rng: rand.New(rand.NewSource(int64(seed))), parsed: map[string]*quorum.Config{}}
 	r.tracer = tracer{hash: fnv.New64a(), out: o.Trace}
 	r.set = r.newSetup()
-	r.set.options.Unsafe = o.Unsafe
-	if o.Outcome {
-		r.set.asserts = false
-	}
 	if o.Aim != nil {
 		o.Aim(&r.set)
 	} else {

@@ -40,10 +40,9 @@
 //	judge_sessions.go  handshakes, expiry, ephemeral znodes
 //	wire.go            what the quorum protocol demands of each packet
 //	verdict.go         at the end: lost writes, session order, linearizability
-//	variants.go        the core without a guard, which the judges must catch
 //
-// mutants_list_test.go puts defects of earlier versions back, and lists those that no
-// run can reach.
+// The mutants put known defects back, which the judges must catch. mutants_list_test.go names their
+// lists, and the defects that no run can reach.
 //
 // Only tests and the command in cmd use this package.
 package sim

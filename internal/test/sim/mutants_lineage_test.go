@@ -28,7 +28,6 @@ var lineageMutants = []mutant{
 	}, aimAtAbsence, "after the last fault"},
 }
 
-func init() { mutants = append(mutants, lineageMutants...) }
 
 // aimAtSlip has three voters with many elections.
 func aimAtSlip(kind slip) func(*setup) {
