@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 
 	"paddock/internal/consensus/quorum"
-	"paddock/internal/data/storage"
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -51,7 +51,7 @@ func (l *loader) kept() {
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	if storage.JoinedWithoutLineage(vfs.OS, filepath.Dir(file)) {
+	if datadir.InspectMembers(vfs.OS, l.cfg.DataDir).ServedByOthers {
 		l.warn("%s: Apache's server or an earlier paddock has served this data since, so the server lines are the members", file)
 		return
 	}

@@ -16,6 +16,7 @@ import (
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
+	"paddock/internal/data/lineage"
 	"paddock/internal/data/treefile"
 	"paddock/internal/server/ensemble"
 	"paddock/internal/sys/vfs"
@@ -120,7 +121,11 @@ func (s *Server) keepMembers(opt *ensemble.Options, opts Options) error {
 func (s *Server) peerState() (zab.State, error) {
 	e := &s.cfg.Ensemble
 	st := zab.State{Sid: e.ServerID, LastZxid: s.Recovered.LastZxid, Shows: s.tree.Shows(), Committed: e.Members, Seen: e.Seen}
-	kin, err := treefile.MemberLineage(s.store, s.tree, st.LastZxid)
+	dir, err := s.readLineage()
+	if err != nil {
+		return st, err
+	}
+	kin, err := s.store.StartMember(dir)
 	if err != nil {
 		return st, err
 	}
@@ -128,10 +133,8 @@ func (s *Server) peerState() (zab.State, error) {
 	if st.AcceptedEpoch, st.CurrentEpoch, err = s.store.LoadEpochs(max(st.LastZxid, 0)); err != nil {
 		return st, err
 	}
-	if st.LastZxid <= 0 && st.CurrentEpoch == 0 { // the hidden note outlives a removal of version-2/*
-		if err := s.store.WriteDigestNote(nil); err != nil {
-			return st, err
-		}
+	if err := s.store.DropStaleDigestNote(st.LastZxid, st.CurrentEpoch); err != nil {
+		return st, err
 	}
 	if st.Verdict, err = zab.ParseVerdict(s.store.ReadDigestNote()); err != nil {
 		return st, err
@@ -146,6 +149,15 @@ func (s *Server) peerState() (zab.State, error) {
 		st.Tail = append(st.Tail, zab.Entry{Zxid: e.Zxid, Data: e.Payload})
 	}
 	return st, nil
+}
+
+// readLineage returns what the markers and the loaded tree say about the history of the data.
+func (s *Server) readLineage() (lineage.Dir, error) {
+	dir, err := s.store.ReadLineage()
+	if err != nil {
+		return dir, err
+	}
+	return treefile.WithTree(dir, s.tree, s.Recovered.LastZxid), nil
 }
 
 // given returns a validated setting in lower case, or otherwise if it is not set.

@@ -200,7 +200,11 @@ func (s *Server) noteFormerMember() error {
 			return err
 		}
 	}
-	was, err := treefile.NoteAlone(s.store, s.tree, s.Recovered.LastZxid)
+	dir, err := s.readLineage()
+	if err != nil {
+		return err
+	}
+	was, err := s.store.StartAlone(dir)
 	if was && err == nil {
 		s.log.Warn("this server was a member of an ensemble and serves alone now: with its first write its history diverges from that of the others, "+
 			"and as a member it would stay out until one side is emptied. If it stays alone, remove its epoch files",

@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"time"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/observe/meter"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -39,6 +40,8 @@ const DefaultMaxBuffer = 2 * proto.DefaultMaxBuffer
 
 // A Store is one server's data directory. It is safe for concurrent use, but its Log is not.
 type Store struct {
+	*datadir.Notes // the markers beside the snapshots
+
 	opt     Options
 	fs      vfs.FS
 	watcher *vfs.Watcher // of a server's fs
@@ -51,9 +54,6 @@ type Store struct {
 
 	purging  sync.Mutex   // one Purge at a time
 	removals atomic.Int64 // files removed by Purge
-	marks    atomic.Bool  // see AdoptLineage
-
-	name atomic.Pointer[string] // see setName
 
 	kept    atomic.Pointer[[]Kept] // see Kept
 	uploads atomic.Int64           // see StageUpload
@@ -84,6 +84,7 @@ func Open(o Options) (*Store, error) {
 		snapDir: filepath.Join(o.DataDir, versionDir),
 		logDir:  filepath.Join(o.LogDir, versionDir),
 	}
+	s.Notes = datadir.NewNotes(s.fs, s.snapDir, s)
 	if err := s.checkLogDir(); err != nil {
 		return nil, err
 	}

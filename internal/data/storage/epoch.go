@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -17,8 +18,8 @@ import (
 // Names of the epoch files, which only members of an ensemble write. A
 // standalone server leaves those of an ensemble's directory as they are.
 const (
-	AcceptedEpoch = "acceptedEpoch"
-	CurrentEpoch  = "currentEpoch"
+	AcceptedEpoch = datadir.AcceptedEpoch
+	CurrentEpoch  = datadir.CurrentEpoch
 )
 
 // ReadEpoch returns the number in an epoch file; the error is fs.ErrNotExist if
@@ -39,13 +40,7 @@ func (s *Store) ReadEpoch(name string) (int64, error) {
 
 // WriteEpoch makes epoch the durable content of an epoch file.
 func (s *Store) WriteEpoch(name string, epoch int64) error {
-	text := strconv.AppendInt(nil, epoch, 10)
-	if name == CurrentEpoch && s.marks.Load() {
-		text = append(text, epochMark...)
-	}
-	if id := s.name.Load(); name == AcceptedEpoch && id != nil && *id != "" {
-		text = fmt.Appendf(text, "\n%s\n", *id)
-	}
+	text := s.EpochText(name, epoch)
 	err := s.WithRoom(func() error {
 		return vfs.WriteFileAtomic(s.fs, filepath.Join(s.snapDir, name), text)
 	})

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/past"
@@ -22,7 +23,7 @@ func asRestored(ctx context.Context, files *past.Files) (last proto.Zxid, ok boo
 	if err != nil {
 		return 0, false
 	}
-	d, err := src.ReadLineage()
+	d, err := src.Notes().ReadLineage()
 	if err != nil || d.Note == nil || d.Note.Origin.Kind != lineage.Restored {
 		return 0, false
 	}
@@ -30,7 +31,7 @@ func asRestored(ctx context.Context, files *past.Files) (last proto.Zxid, ok boo
 	began, dir := d.Note.Origin.Zxid, filepath.Join(files.DataDir, versionDir)
 	snapshots, _ := src.Snapshots()
 	if len(snapshots) == 0 || snapshots[0].Zxid != began || d.Current >= 0 && !d.Marked ||
-		files.Written(snapshots[0].Path).After(files.Written(filepath.Join(dir, storage.LineageFile))) {
+		files.Written(snapshots[0].Path).After(files.Written(filepath.Join(dir, datadir.LineageFile))) {
 		return 0, false
 	}
 	if newest, err := storage.CheckSnapshot(vfs.OS, snapshots[len(snapshots)-1]); err != nil || newest.Changed > began {

@@ -9,9 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
-	"paddock/internal/data/storage"
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 )
@@ -65,10 +64,7 @@ func checkTarget(dir string) error {
 	}
 	dir = filepath.Join(dir, versionDir)
 	entries, err := os.ReadDir(dir)
-	// The notes outlive a removal of version-2/*, and a restore that was interrupted.
-	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
-		return strings.HasPrefix(e.Name(), storage.LineageFile) || e.Name() == storage.DigestNote
-	})
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return datadir.BeginHistoryReplaces(e.Name()) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/control"
@@ -46,9 +47,9 @@ func TestServerThatDoesNotContinueTheBackup(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
 				first, dir := early(t), t.TempDir()
-				must(t, storage.WriteLineage(vfs.OS, first, ours))
+				must(t, datadir.WriteLineage(vfs.OS, first, ours))
 				backUp(t, ofDir(first), dir)
-				must(t, storage.WriteLineage(vfs.OS, c.dir, c.note))
+				must(t, datadir.WriteLineage(vfs.OS, c.dir, c.note))
 				opt := ofDir(c.dir)
 				opt.Srvr = answering(t, new("Mode: standalone\nZxid: "+c.zxid))
 				if _, err := ToDir(t.Context(), opt, dir); !errors.Is(err, c.want) {

@@ -79,7 +79,7 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 		return nil, 0, err
 	}
 	s = &survey{fs: r.pace}
-	if d, _ := src.ReadLineage(); d.Note != nil && d.Note.Settled { // a backup does not need the note
+	if d, _ := src.Notes().ReadLineage(); d.Note != nil && d.Note.Settled { // a backup does not need the note
 		s.lineage = *d.Note
 	}
 	if s.snapshots, err = src.Snapshots(); len(s.snapshots) == 0 || src.IsFile() {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
@@ -121,11 +122,8 @@ func install(path string, r past.Summary, snapDir, txnDir string) error {
 	if origin.At = r.Zxid; !r.Time.IsZero() {
 		origin.Time = r.Time.UTC().Format(time.RFC3339)
 	}
-	if err := os.Remove(filepath.Join(snapDir, storage.DigestNote)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
 	// The note comes first: without data it means nothing.
-	if err := storage.WriteLineage(disk, snapDir, lineage.Lineage{Origin: origin}); err != nil {
+	if err := datadir.BeginHistory(disk, snapDir, origin); err != nil {
 		return err
 	}
 	if err := disk.Rename(path, filepath.Join(snapDir, filepath.Base(path))); err != nil {

@@ -96,7 +96,7 @@ func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) pr
 				advise("Give it its old name, or move it away if it is another server's. Servers select logs by name.")
 		case c.Err != nil:
 			e.fileError(s, level, "logs", c.Err)
-		case c.Gap != "" && i > 0 && src.RestoredBetween(checks[i-1].Last, c.First):
+		case c.Gap != "" && i > 0 && src.Notes().RestoredBetween(checks[i-1].Last, c.First):
 		case c.Gap != "" && !s.cfg.Distributed(): // a member has a gap after it has copied the leader's tree
 			e.find(warning, "logs", s, "a log is missing before %s: %s", c.Path, c.Gap).
 				advise("A later snapshot covers the gap. Unless a restore explains it, put the log back or make a backup.")

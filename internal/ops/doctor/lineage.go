@@ -5,6 +5,7 @@ package doctor
 import (
 	"errors"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
@@ -17,7 +18,7 @@ func (e *exam) readLineage(s *server, src *storage.Source, t *tree.Tree, last pr
 	if !s.cfg.Distributed() {
 		return
 	}
-	d, err := src.ReadLineage()
+	d, err := src.Notes().ReadLineage()
 	if err != nil {
 		if _, unread := src.ReadEpoch(storage.CurrentEpoch); unread == nil || d.Current < 0 { // checkEpochFiles reports that file
 			e.noteError(s, err)
@@ -29,7 +30,7 @@ func (e *exam) readLineage(s *server, src *storage.Source, t *tree.Tree, last pr
 }
 
 func (e *exam) noteError(s *server, err error) {
-	if errors.As(err, new(*storage.CorruptError)) {
+	if errors.Is(err, datadir.ErrDamagedLineage) {
 		e.find(failure, "lineage", s, "%s", plain(err)).advise("If the data is this ensemble's, remove that file. The server takes the lineage of its leader.")
 	} else {
 		e.fileError(s, failure, "lineage", err)

@@ -32,7 +32,7 @@ func (e *exam) checkGivenUp(s *server) {
 	if err != nil {
 		return // checkFiles reports it
 	}
-	if verdict, err := zab.ParseVerdict(src.ReadDigestNote()); err != nil {
+	if verdict, err := zab.ParseVerdict(src.Notes().ReadDigestNote()); err != nil {
 		e.unchecked(s, plain(err), "digests")
 	} else if s.diag == nil && s.cfg.Distributed() && s.cfg.DigestEnforced {
 		e.checkVerdict(s, verdict)

@@ -21,6 +21,9 @@ const (
 	innerLockName = "paddock.inner.lock"
 )
 
+// InnerDir is the directory of the inner lock. Other packages know it as datadir.Version2.
+const InnerDir = "version-2"
+
 // ErrNoLocks means that the system or file system has no locks that end with the process.
 var ErrNoLocks = errors.New("no locks")
 
@@ -40,7 +43,7 @@ func LockIfPossible(dir string) (unlock func(), err error) {
 // in version-2, and takes a shared lock on the outer one if it exists. A server with more
 // rights then finds one of the two locked.
 func Lock(dir string) (unlock func(), err error) {
-	outer, inner := filepath.Join(dir, Name), filepath.Join(dir, "version-2", innerLockName)
+	outer, inner := filepath.Join(dir, Name), filepath.Join(dir, InnerDir, innerLockName)
 	var l fileLocks
 	switch err = l.take(outer, os.O_RDWR|os.O_CREATE); {
 	case err == nil:

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"paddock/internal/data/lineage"
+	"paddock/internal/sys/vfs"
+)
+
+// ErrDamagedLineage marks the error about a lineage note that cannot be decoded.
+var ErrDamagedLineage = errors.New("damaged at offset 0: not a lineage")
+
+// ReadLineage returns what the note (docs/protocol/storage.md#the-lineage-file) and the epoch files say.
+// The caller adds the facts of the tree.
+func (n *Notes) ReadLineage() (d lineage.Dir, err error) {
+	d.Current, err = n.store.ReadEpoch(CurrentEpoch)
+	if errors.Is(err, fs.ErrNotExist) {
+		d.Current = -1
+	} else if err != nil {
+		return d, fmt.Errorf("storage: %w", err)
+	}
+	if d.Current >= 0 {
+		if _, d.Marked, err = n.readEpochRest(CurrentEpoch); err != nil {
+			return d, err
+		}
+	}
+	if d.Marked {
+		if d.Named, _, err = n.readEpochRest(AcceptedEpoch); err != nil {
+			return d, err
+		}
+	}
+	path := n.path(LineageFile)
+	text, err := vfs.ReadFile(n.fs, path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return d, nil
+	} else if err != nil {
+		return d, fmt.Errorf("storage: %w", err)
+	}
+	note, err := lineage.Decode(text)
+	if err != nil {
+		return d, fmt.Errorf("storage: %s: %w: %w (nothing was changed; if the data is this ensemble's, remove this file)", path, ErrDamagedLineage, err)
+	}
+	d.Note = &note
+	return d, nil
+}
+
+// StartMember returns the lineage of a member's data, and corrects the note. d is the result of ReadLineage with
+// the facts of the tree. Read d before storage.Store.LoadEpochs, which creates the epoch files whose absence counts.
+func (n *Notes) StartMember(d lineage.Dir) (lineage.Lineage, error) {
+	l := d.Lineage()
+	return l, n.adopt(d, l)
+}
+
+// StartAlone is StartMember for a single server. If the directory is a member's, StartAlone records where
+// the single server begins, so that the member later knows whether the single server has written.
+func (n *Notes) StartAlone(d lineage.Dir) (wasMember bool, err error) {
+	wasMember = d.Current > 0
+	if !wasMember && d.Note == nil {
+		return false, nil
+	}
+	l := d.Lineage()
+	if !wasMember { // a note that outlived its data must not be taken for the new data's
+		if l.Served { // a member's data without its epoch files
+			l.AloneFrom = &d.Last
+		}
+		return false, n.adopt(d, l)
+	}
+	if !l.Seed() {
+		l.Served = true
+	}
+	l.AloneFrom = &d.Last
+	if err := n.adopt(d, l); err != nil {
+		return true, err
+	}
+	if d.Marked {
+		return true, nil
+	}
+	return true, n.store.WriteEpoch(CurrentEpoch, d.Current) // the note counts only with the mark
+}
+
+// adopt makes l the note in place of the one in d. From then on currentEpoch is written with the mark.
+func (n *Notes) adopt(d lineage.Dir, l lineage.Lineage) error {
+	n.marks.Store(true)
+	n.name.Store(&d.Named)
+	needsNoNote := d.Note == nil && l.ID == "" && !l.Seed() && l.AloneFrom == nil // the next start comes to the same result
+	unchanged := d.Note != nil && d.Note.Equal(l)
+	if needsNoNote || unchanged {
+		return n.setName(l.Name())
+	}
+	return n.WriteLineage(l)
+}
+
+// WriteLineage makes l the durable note. No crash leaves an id in acceptedEpoch that the note lacks.
+func (n *Notes) WriteLineage(l lineage.Lineage) error {
+	if was := n.name.Load(); was != nil && *was != l.Name() {
+		if err := n.setName(""); err != nil {
+			return err
+		}
+	}
+	err := n.store.WithRoom(func() error { return WriteLineage(n.fs, n.dir, l) })
+	if err != nil {
+		return fmt.Errorf("storage: %s: %w", LineageFile, err)
+	}
+	return n.setName(l.Name())
+}
+
+// WriteLineage makes l the durable note beside the snapshots in dir, on which no server runs.
+func WriteLineage(fsys vfs.FS, dir string, l lineage.Lineage) error {
+	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, LineageFile), l.Encode())
+}
+
+// BeginHistory replaces the notes in dir, which has no data yet, by those of a history that begins with origin.
+func BeginHistory(fsys vfs.FS, dir string, origin lineage.Origin) error {
+	if err := removeIfThere(fsys, filepath.Join(dir, DigestNote)); err != nil {
+		return err
+	}
+	return WriteLineage(fsys, dir, lineage.Lineage{Origin: origin})
+}
+
+// BeginHistoryReplaces reports whether BeginHistory replaces a file of this name. Such files outlive
+// a removal of version-2/*, and a restore that was interrupted.
+func BeginHistoryReplaces(name string) bool {
+	return strings.HasPrefix(name, LineageFile) || name == DigestNote
+}
+
+// EpochText returns the content of an epoch file: the number, and the markers that belong behind it.
+func (n *Notes) EpochText(file string, epoch int64) []byte {
+	text := strconv.AppendInt(nil, epoch, 10)
+	if file == CurrentEpoch && n.marks.Load() {
+		text = append(text, epochMark...)
+	}
+	if id := n.name.Load(); file == AcceptedEpoch && id != nil && *id != "" {
+		text = append(text, epochMark+*id+"\n"...)
+	}
+	return text
+}
+
+// setName puts the settled id, or "", on the second line of acceptedEpoch. A copy of version-2/*
+// lacks the note, but has that file. Earlier backup commands allow no such line in currentEpoch.
+func (n *Notes) setName(name string) error {
+	n.name.Store(&name)
+	was, _, err := n.readEpochRest(AcceptedEpoch)
+	if err != nil || was == name {
+		return err
+	}
+	epoch, err := n.store.ReadEpoch(AcceptedEpoch)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	return n.store.WriteEpoch(AcceptedEpoch, epoch)
+}
+
+// readEpochRest returns what follows the first line of an epoch file, and whether that line is ended.
+func (n *Notes) readEpochRest(file string) (rest string, ended bool, err error) {
+	text, err := vfs.ReadFile(n.fs, n.path(file))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", false, fmt.Errorf("storage: %w", err)
+	}
+	_, rest, ended = strings.Cut(string(text), epochMark)
+	return strings.TrimSpace(rest), ended, nil
+}
