@@ -34,6 +34,9 @@ const (
 // startEnsemble joins the ensemble. The server serves clients once there is a leader.
 func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 	cfg := s.cfg
+	if err := s.undoVisit(); err != nil {
+		return err
+	}
 	st, err := s.peerState()
 	if err != nil {
 		return err
@@ -125,11 +128,13 @@ func (s *Server) peerState() (zab.State, error) {
 	if err != nil {
 		return st, err
 	}
-	kin, err := s.store.StartMember(dir)
+	dir.Server = &e.ServerID
+	st.Eldest = dir.Eldest
+	note, err := s.store.StartMember(dir)
 	if err != nil {
 		return st, err
 	}
-	st.Lineage = &kin
+	st.Lineage = &note
 	if st.AcceptedEpoch, st.CurrentEpoch, err = s.store.LoadEpochs(max(st.LastZxid, 0)); err != nil {
 		return st, err
 	}

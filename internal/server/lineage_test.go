@@ -4,6 +4,7 @@ package server_test
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -105,24 +106,15 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 			other.servedAlone()
 			c.restore(other.data(1), 1)
 		}},
-		{"chopped", "copied or chopped", func(c *cluster, early string) {
-			files, chopped := &past.Files{DataDir: early}, filepath.Join(c.t.TempDir(), "chopped")
-			end, err := files.Resolve(c.t.Context(), past.Moment{})
-			c.must(err)
-			_, err = inspect.Rebuild(c.t.Context(), files, past.AtZxid(end.Zxid-1), chopped)
-			c.must(err)
-			c.wipe(1)
-			c.must(os.Rename(filepath.Join(chopped, "version-2"), c.file(1, "")))
-		}},
-		{"ran alone", "former member", func(c *cluster, _ string) {
-			c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
-			c.servedAlone()
-		}},
-		{"ran alone without its epoch files", "former member", func(c *cluster, _ string) {
-			c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
-			c.must(os.Remove(c.file(1, storage.CurrentEpoch)))
-			c.must(os.Remove(c.file(1, storage.AcceptedEpoch)))
-			c.servedAlone()
+		{"another ensemble's files under its own note", "copied or chopped", func(c *cluster, _ string) {
+			other := newClusterWithFiles(c.t, "pp", "")
+			for i := range 3 { // so that its epoch would win
+				other.Start()
+				other.fill(other.connect(other.Leader()), fmt.Sprint("other-", i), 2)
+				other.stopAll()
+			}
+			c.copyVisible(other.file(1, ""), 1)
+			c.removeEpochFiles(1)
 		}},
 	} {
 		runInBubble(t, tc.name, func(t *testing.T) {
@@ -142,6 +134,114 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 			c.has(1, after...)
 		})
 	}
+}
+
+func (c *cluster) removeEpochFiles(sid int) {
+	c.must(os.Remove(c.file(sid, storage.CurrentEpoch)))
+	c.must(os.Remove(c.file(sid, storage.AcceptedEpoch)))
+}
+
+// runAlone runs server 1 as a single server, and returns the znodes that it creates.
+func (c *cluster) runAlone() []string {
+	c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
+	return c.servedAlone()
+}
+
+// Each row does to server 1 what operators do on Apache's server, and returns the znodes that this adds.
+func TestMemberOfTheSameHistoryJoins(t *testing.T) {
+	for name, runbook := range map[string]func(c *cluster, early string) []string{
+		"chopped": func(c *cluster, early string) []string {
+			files, chopped := &past.Files{DataDir: early}, filepath.Join(c.t.TempDir(), "chopped")
+			end, err := files.Resolve(c.t.Context(), past.Moment{})
+			c.must(err)
+			_, err = inspect.Rebuild(c.t.Context(), files, past.AtZxid(end.Zxid-1), chopped)
+			c.must(err)
+			c.wipe(1)
+			c.must(os.Rename(filepath.Join(chopped, "version-2"), c.file(1, "")))
+			return nil
+		},
+		"seeded from earlier files": func(c *cluster, early string) []string {
+			c.wipe(1)
+			c.must(os.MkdirAll(c.file(1, ""), 0o700))
+			c.copyVisible(filepath.Join(early, "version-2"), 1)
+			c.removeEpochFiles(1)
+			return nil
+		},
+		"ran alone": func(c *cluster, _ string) []string { return c.runAlone() },
+		"ran alone without its epoch files": func(c *cluster, _ string) []string {
+			c.removeEpochFiles(1)
+			return c.runAlone()
+		},
+	} {
+		runInBubble(t, name, func(t *testing.T) {
+			c, early, _, after := served(t, "ppp", "digest.enabled=false\ncommitLogCount=500")
+			id := c.oneLineage()
+			after = append(after, runbook(c, early)...)
+			c.Start(1, 2) // no quorum without it
+			c.Leader()
+			c.Start(3)
+			c.Leader()
+			for sid := 1; sid <= 3; sid++ {
+				c.has(sid, after...)
+			}
+			if again := c.oneLineage(); again != id {
+				t.Errorf("the lineage was %s and is %s", id, again)
+			}
+		})
+	}
+}
+
+func TestWritesMadeAloneAreNotTruncated(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _, _, _ := served(t, "ppp", "")
+		alone := c.runAlone()
+		c.Start(2, 3)
+		c.fill(c.connect(c.Leader()), "others", 5)
+		c.refuses("former member", alone)
+	})
+}
+
+func TestMemberThatWasOnlyLookedAtJoins(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _, _, _ := served(t, "ppp", "")
+		members := c.Members
+		c.Members = nil
+		c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
+		c.Start(1)
+		c.connect(1).Close()
+		c.Stop(1)
+		c.must(os.Remove(filepath.Join(c.Dir, "zoo1.cfg")))
+		c.Members = members
+
+		c.Start(2, 3)
+		later := c.fill(c.connect(c.Leader()), "later", 5)
+		c.Start(1)
+		c.Leader()
+		c.has(1, later...)
+	})
+}
+
+// Server 2 acknowledged writes that only server 3 has too. Then it is seeded from server 1, which lacks them.
+func TestMemberThatReturnsToSeededVotersKeepsItsFiles(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _, _, after := served(t, "ppp", "")
+		c.Start(2, 3)
+		c.fill(c.connect(c.Leader()), "lost", 2)
+		c.stopAll()
+		c.copyVisible(c.file(1, ""), 2)
+		c.removeEpochFiles(2)
+		c.Start(1, 2)
+		after = append(after, c.fill(c.connect(c.Leader()), "new", 1)...)
+		c.said(2, "votes without the voters that have not answered")
+
+		c.Start(3)
+		c.Leader()
+		c.has(3, after...)
+		c.said(3, "The old files stay for a day")
+		if kept := c.keptDirs(3); len(kept) == 0 {
+			t.Error("server 3 has not kept its files")
+		}
+	})
 }
 
 func TestForgottenMembersStayOut(t *testing.T) {
@@ -233,10 +333,6 @@ func TestStaleNoteLocksNobodyOut(t *testing.T) {
 		c.must(err)
 		c.must(os.WriteFile(c.file(1, storage.AcceptedEpoch), append(bytes.Fields(epoch)[0], "\nother\n"...), 0o600))
 		c.Start()
-		c.staysOut(1, "lineage other")
-		c.Stop(1)
-		c.servedByOther(1)
-		c.Start(1)
 		c.Leader()
 		c.has(1, after...)
 		c.oneLineage()

@@ -206,8 +206,8 @@ func (s *Server) noteFormerMember() error {
 	}
 	was, err := s.store.StartAlone(dir)
 	if was && err == nil {
-		s.log.Warn("this server was a member of an ensemble and serves alone now: with its first write its history diverges from that of the others, "+
-			"and as a member it would stay out until one side is emptied. If it stays alone, remove its epoch files",
+		s.log.Warn("this server was a member of an ensemble and serves alone now: if the others go on without its writes, "+
+			"it will stay out of the ensemble until one side is emptied. If it stays alone, remove its epoch files",
 			"dir", filepath.Join(s.cfg.DataDir, "version-2"), "files", storage.CurrentEpoch+" "+storage.AcceptedEpoch)
 	}
 	return err

@@ -12,6 +12,7 @@ package zab
 import (
 	"time"
 
+	"paddock/internal/consensus/descent"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/lineage"
 	"paddock/proto"
@@ -126,6 +127,8 @@ type Probed struct {
 	Usable bool       // it begins at or before that zxid, and is not too long to be sent
 	Prev   proto.Zxid // the last logged zxid <= that asked for; 0 if there is none
 	Next   proto.Zxid // the first > that asked for
+
+	PrevTxn lineage.Txn // the transaction Prev
 }
 
 // Located answers Out.Locate.
@@ -231,6 +234,9 @@ type Out struct {
 
 	// Probe asks what the log on disk has.
 	Probe []Probe
+
+	// Lookup asks for transactions of this server's history, to compare them with another server's.
+	Lookup []descent.Lookup
 
 	// Locate asks whether a proposed membership moves this leader.
 	Locate *Locate

@@ -2,18 +2,22 @@
 
 package zab
 
-import "paddock/internal/data/lineage"
+import (
+	"paddock/internal/consensus/descent"
+	"paddock/internal/data/lineage"
+)
 
 // Extra is what a paddock adds to an election message
 // (docs/protocol/election.md#paddocks-addition). Apache's server and earlier paddocks ignore
 // it and send none. A field that the sender does not know has its zero value.
 type Extra struct {
-	Liveness  *Liveness     `json:"liveness,omitempty"`
-	Card      *lineage.Card `json:"card,omitempty"`      // of the sender
-	Candidate *lineage.Card `json:"candidate,omitempty"` // of another server that it votes for
-	Renews    int64         `json:"renews,omitempty"`    // see Peer.renews
-	Verdict   *Verdict      `json:"verdict,omitempty"`
-	Plea      *Plea         `json:"plea,omitempty"`
+	Liveness  *Liveness       `json:"liveness,omitempty"`
+	Card      *lineage.Card   `json:"card,omitempty"`      // of the sender
+	Candidate *lineage.Card   `json:"candidate,omitempty"` // of another server that it votes for
+	Descent   *descent.Answer `json:"descent,omitempty"`   // to the sample in the receiver's card
+	Renews    int64           `json:"renews,omitempty"`    // see Peer.renews
+	Verdict   *Verdict        `json:"verdict,omitempty"`
+	Plea      *Plea           `json:"plea,omitempty"`
 }
 
 // extra returns what this server adds to its message for another.

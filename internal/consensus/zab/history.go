@@ -53,6 +53,7 @@ func (p *Peer) save(ops uint64) {
 			p.last, p.durable, p.decided, p.pending = m.zxid, m.zxid, m.zxid, nil
 			p.logged, p.treeDirty, p.volatile = m.zxid, false, false
 			p.savedTree()
+			p.descent.replaced()
 		case m.zxid != 0:
 			p.durable = min(m.zxid, p.last)
 		}

@@ -23,20 +23,19 @@ type leader struct {
 	began    time.Duration
 	phaseEnd time.Duration // deadline of the current step of discovery or synchronisation
 
-	candidate     int64 // the new epoch so far
-	frozen        bool  // a quorum has reported its accepted epochs, so candidate is the new epoch
-	epochSaved    bool  // acceptedEpoch is durable
-	ackFrozen     bool  // a quorum has accepted the new epoch
-	synchronise   bool  // currentEpoch is durable: learners may be brought up to date
-	serving       bool
-	naming, named bool       // a lineage is proposed; it is on this server's disk
-	alone         bool       // without the other of two voters, as an oracle allows
-	mute          bool       // the new membership ends this leadership: nothing more is committed
-	heir          int64      // the next leader then; 0: an election decides
-	leaving       bool       // handing over: nothing more is proposed
-	rolling       bool       // leaving because the epoch ends, even without an heir
-	ending        bool       // leaving because this server stops
-	lastRound     proto.Zxid // proposed, as of the last round of pings
+	candidate   int64 // the new epoch so far
+	frozen      bool  // a quorum has reported its accepted epochs, so candidate is the new epoch
+	epochSaved  bool  // acceptedEpoch is durable
+	ackFrozen   bool  // a quorum has accepted the new epoch
+	synchronise bool  // currentEpoch is durable: learners may be brought up to date
+	serving     bool
+	alone       bool       // without the other of two voters, as an oracle allows
+	mute        bool       // the new membership ends this leadership: nothing more is committed
+	heir        int64      // the next leader then; 0: an election decides
+	leaving     bool       // handing over: nothing more is proposed
+	rolling     bool       // leaving because the epoch ends, even without an heir
+	ending      bool       // leaving because this server stops
+	lastRound   proto.Zxid // proposed, as of the last round of pings
 
 	history  proto.Zxid // the last transaction before this epoch
 	proposed proto.Zxid // the last of this epoch; epoch:0 before the first
@@ -219,7 +218,8 @@ func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
 		return
 	}
 	if !l.ackFrozen {
-		if current > l.p.current || current == l.p.current && f.last > l.p.last {
+		own := vote{peerEpoch: max(l.p.current, l.p.descent.restraint.Epoch), zxid: l.p.last}
+		if (vote{peerEpoch: current, zxid: f.last}).after(own) {
 			l.drop(f, fmt.Sprintf("it is ahead of this leader: epoch %d, zxid %s", current, f.last))
 			return
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/lineage"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -29,8 +30,8 @@ type learner struct {
 	via    string
 
 	observer bool
-	told     bool  // the leader has given its lineage
-	epoch    int64 // offered, and accepted
+	offered  *lineage.Lineage // by the leader; nil if it has given none
+	epoch    int64            // offered, and accepted
 	state    learnerState
 	snap     bool       // the tree is ahead of the log until NEWLEADER
 	tree     proto.Zxid // where the tree is, while snap
@@ -106,7 +107,7 @@ func (f *learner) start() {
 // behind handles a leader whose epoch is older than this server's last transaction. A quorum
 // began that later epoch, so the votes may be stale, and the server asks again. If the answer
 // stays the same, the others have lost their data or this server has another ensemble's. It
-// stops then, since the leader would erase its data. Where both have a lineage, it does not get here.
+// stops then, since the leader would erase its data. Another lineage does not get this far.
 func (f *learner) behind(epoch int64) {
 	p := f.p
 	if p.backward++; p.backward > 2 {
@@ -145,12 +146,12 @@ func (f *learner) leave() {
 func (f *learner) linkUp(id LinkID) {
 	p := f.p
 	f.link, f.state, f.heard = id, sentInfo, p.now
-	k := packet(proto.PacketFollowerInfo, epochZxid(p.accepted))
+	k := packet(proto.PacketFollowerInfo, epochZxid(max(p.accepted, p.descent.forgottenEpoch(f.leader))))
 	if f.observer {
 		k.Type = proto.PacketObserverInfo
 	}
 	k.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol, ConfigVersion: p.versionFor(f.server)})
-	p.send(id, p.withCard(k))
+	p.send(id, p.descent.withCard(k))
 }
 
 // A connection that ends before the leader's first packet counts as refused: a proxy accepts

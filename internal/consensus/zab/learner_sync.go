@@ -55,15 +55,17 @@ const keepOrGiveUp = "and would replace them (nothing was changed: to go on with
 // first begins the synchronisation.
 func (f *learner) first(k *Packet) error {
 	p := f.p
-	// A quorum that formed without this server lacks the writes that it served standalone. A
-	// leader that gives its lineage has been checked by that.
-	alone := !f.told && p.current == 0 && p.kin.own != nil && p.card().Seed()
+	// A quorum that formed without this server lacks the writes that it served alone.
+	alone := f.hasUncheckedWrites()
 	refuse := func() {
 		p.out.Stop = fmt.Errorf("server %d leads without the znodes that this one has from when it served alone, "+keepOrGiveUp, f.leader)
 	}
 	if alone && k.Type == proto.PacketTrunc {
 		refuse()
 		return nil
+	}
+	if err := f.checkContinuation(k); err != nil {
+		return err
 	}
 	f.state = history
 	p.epoch, p.stage = f.epoch, Synchronization
@@ -96,8 +98,10 @@ func (f *learner) first(k *Packet) error {
 	case proto.PacketSnap:
 		f.via = "SNAP"
 		z := k.Zxid
-		p.restore(Restore{Link: f.link, Zxid: z}, func(ev Restored) {
-			if alone && !ev.Alone { // else that tree may have grown from a copy of this one
+		diverged := p.descent.check != nil && p.descent.check.Diverged(f.server)
+		p.restore(Restore{Link: f.link, Zxid: z, Wrong: diverged}, func(ev Restored) {
+			mayHaveGrownFromACopy := ev.Alone && p.last.Epoch() == 0
+			if alone && !mayHaveGrownFromACopy {
 				refuse()
 				return
 			}
@@ -201,12 +205,11 @@ func (f *learner) newLeader(k *Packet) error {
 	}
 	f.state = saving
 	f.signalAt = p.now + p.opt.init()/4
-	f.unnamed()
 	if k.Config != nil {
 		f.membership = k.Config
 		p.proposed(k.Config)
 	}
-	if err := f.saveHistory(); err != nil {
+	if err := f.saveUnderLineage(); err != nil {
 		return err
 	}
 	p.current = f.epoch
@@ -277,7 +280,11 @@ func (f *learner) upToDate(k *Packet) error {
 	if f.state != ackedHistory {
 		return fmt.Errorf("the leader sent UPTODATE before NEWLEADER was acknowledged")
 	}
+	takesLineage := f.awaitsQuorum()
 	f.state = serving
+	if takesLineage {
+		f.takeLineage()
+	}
 	p.stage, p.contact.Since = Broadcast, p.now
 	p.decide(p.last)
 	if f.membership != nil && p.takesVersion(f.membership) && f.membership.Version > p.committed.Version {

@@ -4,176 +4,294 @@ package zab
 
 import (
 	"fmt"
-	"maps"
 	"slices"
+	"time"
 
+	"paddock/internal/consensus/descent"
 	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
 
-// kin keeps a server away from leaders of another history (docs/internals/consensus.md#lineage). This file
-// has its part in elections, and naming.go its part on the quorum port.
-type kin struct {
-	own   *lineage.Lineage       // as on disk, or queued for it; nil: this server knows no lineages
-	cards map[int64]lineage.Card // of the members that were heard since the last role
-	shown Standing
-	said  string // the conflict that was last logged
+// descentCheck connects a descent.Check to the peer (docs/internals/consensus.md#lineage). This file has
+// its part in elections, and naming.go its part on the quorum port.
+type descentCheck struct {
+	p     *Peer
+	check *descent.Check   // nil if the peer poses as a server without lineages: see State.Lineage
+	note  *lineage.Lineage // check.Lineage, for Standing
+
+	restraint descent.Restraint // of the present first vote
+	logged    string            // the key of the conflict that was last logged
 }
 
-// Standing is a server's lineage, for operators.
-type Standing struct {
-	Lineage *lineage.Lineage
-	Last    proto.Zxid // logged; only while the server looks for a leader
-	Outside string     // why the server stays out of its ensemble, or ""
-	Remedy  string     // what ends that
-	Empty   bool       // it has managed members, and waits for its first data
-	Wishes  bool       // it has managed members, and may still move them to its list
-
-	// With managed members, the servers that stand in the way of a change; 0: none.
-	Fixed    int64 // of a reconfig: see fixedVoter
-	Unfenced int64 // likewise: see Managed
-	LeftOut  int64 // of a recovery: see leftOut
+// LookedUp answers Out.Lookup.
+type LookedUp struct {
+	descent.Lookup
+	Found []lineage.Txn // at the zxids that were asked for, in the log or in the stats of the root's children
 }
 
-// Hides reports whether the server must not show its tree to read-only clients, since it may be
-// another history than theirs. A single server's data has been served, and is not ahead of them.
-func (s Standing) Hides() bool {
-	return s.Empty || s.Outside != "" || s.Lineage != nil && s.Lineage.Seed() && s.Lineage.Origin.Kind != lineage.Single
-}
+func (LookedUp) event() {}
 
-// card returns what this server says of its data. kin.own is not nil.
-func (p *Peer) card() lineage.Card { return p.kin.own.Card(p.last, p.current) }
-
-// keep makes l this server's lineage in an epoch. then runs when it is durable, unless the role ends.
-func (p *Peer) keep(l lineage.Lineage, epoch int64, then func()) {
-	if l.Joined = epoch; l.ID == p.card().ID {
-		l.Joined = p.kin.own.Joined
-	}
-	p.kin.own = &l
-	p.disk(DiskOp{Lineage: &l}, 0, then)
-}
-
-// addCards adds this server's card to a vote. It adds the candidate's too, which may be slower to arrive.
-func (p *Peer) addCards(v *Vote) {
-	if p.kin.own == nil {
+func (d *descentCheck) init(p *Peer, st State) {
+	d.p = p
+	p.election.rejects = d.rejects
+	if st.Lineage == nil {
 		return
 	}
-	own := p.card()
-	v.Extra.Card = &own
-	if c, ok := p.kin.cards[v.Note.Leader]; ok && v.Note.State == proto.Looking {
-		v.Extra.Candidate = &c
+	d.note = st.Lineage
+	server := func(sid int64) *descent.Server { return &p.remote(sid).descent }
+	d.check = descent.New(p.sid, *st.Lineage, st.Eldest, d, server)
+}
+
+// Position implements descent.Log.
+func (d *descentCheck) Position() descent.Position {
+	p := d.p
+	oldest := p.window.first()
+	if oldest == 0 && len(p.pending) > 0 {
+		oldest = p.pending[0].Zxid
 	}
+	return descent.Position{Oldest: oldest, Last: p.last, CurrentEpoch: p.current, Joining: p.stage <= Discovery, Serving: p.stage == Broadcast}
+}
+
+// Recent implements descent.Log.
+func (d *descentCheck) Recent(z proto.Zxid) (lineage.Txn, bool) {
+	p := d.p
+	if n := p.pendingAfter(z); n > 0 && p.pending[n-1].Zxid == z {
+		return lineage.TxnOf(z, p.pending[n-1].Data)
+	}
+	if n := p.window.after(z); n > 0 && p.window.entries[n-1].Zxid == z {
+		return lineage.TxnOf(z, p.window.entries[n-1].Data)
+	}
+	return lineage.Txn{}, false
 }
 
 // rejects reports whether this server must neither vote for another nor follow it.
-func (p *Peer) rejects(sid int64) bool {
-	c, ok := p.kin.cards[sid]
-	return ok && !p.card().Accepts(p.sid, c)
+func (d *descentCheck) rejects(sid int64) bool { return d.check != nil && d.check.Rejects(sid) }
+
+// foreign reports whether another server has a history that cannot join this one's.
+func (d *descentCheck) foreign(sid int64) bool { return d.check != nil && d.check.Foreign(sid) }
+
+// isSeed reports whether this server has data that no ensemble has served.
+func (d *descentCheck) isSeed() bool { return d.check != nil && d.check.Card().Seed() }
+
+// save makes l this server's lineage in an epoch. then runs when it is durable, unless the role ends.
+func (d *descentCheck) save(l lineage.Lineage, epoch int64, then func()) {
+	d.note = new(d.check.Take(l, epoch))
+	d.p.disk(DiskOp{Lineage: d.note}, 0, then)
 }
 
-// foreign reports whether another server has a history that can never join this one's.
-func (p *Peer) foreign(sid int64) bool {
-	return p.rejects(sid) && !p.kin.cards[sid].Accepts(sid, p.card())
+// serves is called when a role begins to serve.
+func (d *descentCheck) serves() {
+	if d.check != nil && d.check.Serves() {
+		d.save(d.check.Lineage(), d.p.epoch, nil)
+	}
 }
 
-// hearCards records the cards of an election message.
-func (p *Peer) hearCards(ev Notified) {
-	if p.kin.own == nil || ev.From == p.sid {
+// replaced is called when a leader's tree is on disk.
+func (d *descentCheck) replaced() {
+	if d.check != nil {
+		d.check.Replaced()
+	}
+}
+
+// forget drops what the other servers have said. It is called when a role ends.
+func (d *descentCheck) forget() {
+	for _, r := range d.p.remotes {
+		r.descent = descent.Server{}
+	}
+}
+
+// addTo adds this server's card to a vote. It adds the candidate's too, which may be slower to arrive.
+func (d *descentCheck) addTo(v *Vote) {
+	if d.check == nil {
 		return
 	}
-	k, candidate := &p.kin, ev.Note.Leader
-	was, known := k.cards[ev.From]
-	delete(k.cards, ev.From)
+	v.Extra.Card = new(d.check.Card())
+	v.Extra.Descent = d.check.AnswerFor(v.To)
+	if v.Note.State == proto.Looking && d.p.election.isVoter(v.Note.Leader) {
+		v.Extra.Candidate = d.check.CardOf(v.Note.Leader)
+	}
+}
+
+// heard records the cards of an election message, before the election counts its vote.
+func (d *descentCheck) heard(ev Notified) {
+	p, e := d.p, d.p.election
+	if d.check == nil || ev.From == p.sid {
+		return
+	}
+	m := descent.Message{Looks: ev.Note.State == proto.Looking}
 	if x := ev.Extra; x != nil && x.Card != nil {
-		if len(k.cards) >= maxAnswered {
-			clear(k.cards)
-		}
-		k.cards[ev.From] = *x.Card
-		if _, ok := k.cards[candidate]; !ok && x.Candidate != nil && candidate != p.sid && p.election.isVoter(candidate) {
-			k.cards[candidate] = *x.Candidate
+		m.Card = x.Card
+		m.Answer = x.Descent
+		if candidate := ev.Note.Leader; candidate != p.sid && candidate != ev.From && e.isVoter(candidate) {
+			d.check.HeardOf(candidate, x.Candidate)
 		}
 	}
-	// A candidate that was emptied or restored has no claim to the votes for its former data.
-	is := k.cards[ev.From]
-	replaced := known && ev.From == p.election.proposal.leader && is.Zxid < was.Zxid && is.Origin != was.Origin
-	if p.election.looking && (replaced || p.rejects(p.election.proposal.leader)) {
+	wasRejected := d.check.Rejects(ev.From)
+	replaced := d.check.Heard(ev.From, m)
+	d.lookUp(ev.From)
+	if !e.looking {
+		return
+	}
+	candidate := e.proposal.leader
+	switch {
+	case (replaced && ev.From == candidate) || (e.isVoter(candidate) && d.check.Rejects(candidate)):
 		p.heir = 0
+		e.begin(p.now, p.ownVote())
+	case wasRejected && ev.Note.State == proto.Leading && !d.check.Rejects(ev.From):
+		e.broadcast(p.now) // the votes of its followers were dropped while its answer was pending
+	}
+}
+
+func (d *descentCheck) lookUp(sid int64) {
+	if l, needed := d.check.NextLookup(sid); needed {
+		d.p.out.Lookup = append(d.p.out.Lookup, l)
+	}
+}
+
+func (d *descentCheck) lookedUp(ev LookedUp) {
+	if d.check.LookedUp(ev.Lookup, ev.Found) {
+		d.lookUp(ev.Sid) // its sample may have changed meanwhile
+		d.answer(ev.Sid)
+	}
+}
+
+// answer sends a vote to a server that waits for the comparison of its sample, unless one is queued.
+func (d *descentCheck) answer(sid int64) {
+	e := d.p.election
+	if d.check == nil || d.p.settling || !d.check.OwesAnswer(sid) {
+		return
+	}
+	switch {
+	case slices.ContainsFunc(e.out, func(v Vote) bool { return v.To == sid }):
+	case e.looking:
+		e.send(sid, e.proposal)
+	default:
+		e.send(sid, e.current)
+	}
+}
+
+// lost handles the loss of a server. Members that reject it would never join a vote for it, and so
+// never end the round in which others are bound to it.
+func (d *descentCheck) lost(sid int64) {
+	p, e := d.p, d.p.election
+	if d.check == nil {
+		return
+	}
+	card := d.check.CardOf(sid)
+	p.remote(sid).descent = descent.Server{}
+	if card == nil || !e.looking || e.proposal.leader != sid {
+		return
+	}
+	mayReject := func(id int64) bool {
+		other := d.check.CardOf(id)
+		return other != nil && (other.NeedsComparison(*card) || !other.Accepts(id, *card, lineage.NotCompared))
+	}
+	if slices.ContainsFunc(e.voters, mayReject) {
+		e.begin(p.now, p.ownVote())
+	}
+}
+
+// waitEnds returns when a seeded voter stops waiting for the voters that do not answer.
+func (d *descentCheck) waitEnds() time.Duration { return d.p.started + d.p.opt.sync() }
+
+func (d *descentCheck) currentRestraint() descent.Restraint {
+	if d.check == nil {
+		return descent.Restraint{}
+	}
+	return d.check.Restraint(d.p.election.voters, d.hasVoted, d.p.now < d.waitEnds())
+}
+
+func (d *descentCheck) hasVoted(sid int64) bool { return d.p.remote(sid).voted }
+
+// forgottenEpoch returns an epoch after which the epoch of an elected leader must lie, or 0. A leader that
+// a quorum has elected without this server's vote has its epoch already.
+func (d *descentCheck) forgottenEpoch(leader int64) int64 {
+	if d.check == nil || d.restraint.Abstains || d.p.observer() {
+		return 0
+	}
+	if card := d.check.CardOf(leader); card != nil && card.Serving {
+		return 0
+	}
+	return d.check.ForgottenEpoch(d.p.election.voters, d.hasVoted)
+}
+
+// restrain changes a voter's first vote as descent.Restraint says.
+func (d *descentCheck) restrain(v vote) vote {
+	r := d.currentRestraint()
+	d.restraint = r
+	v.peerEpoch = max(v.peerEpoch, r.Epoch)
+	switch {
+	case r.Abstains:
+		v.zxid = untrusted
+	case r.Floor != descent.Rank{}:
+		v = vote{leader: noCandidate, zxid: r.Floor.Zxid, peerEpoch: r.Floor.Epoch}
+	}
+	return v
+}
+
+// tick begins the election again if the restraint has changed, and returns when to call it next.
+func (d *descentCheck) tick() time.Duration {
+	p := d.p
+	if !p.election.looking || p.observer() {
+		return never
+	}
+	if d.currentRestraint() != d.restraint {
+		if d.restraint.Abstains && p.now >= d.waitEnds() {
+			p.line(true, "this server has data that was copied to it, and now votes without the voters that have not answered. "+
+				"If one of those has later transactions, it will give them up and keep its files", "waited", p.opt.sync())
+		}
 		p.election.begin(p.now, p.ownVote())
+		p.elected()
 	}
+	if p.now < d.waitEnds() {
+		return d.waitEnds()
+	}
+	return never
 }
 
-// lostCard handles the loss of a server. Members that reject it would never join a vote for it,
-// and so never end the round in which others are bound to it.
-func (p *Peer) lostCard(sid int64) {
-	c, known := p.kin.cards[sid]
-	delete(p.kin.cards, sid)
-	if !known || !p.election.looking || p.election.proposal.leader != sid {
-		return
+// reportConflict logs a new conflict with another history. It returns why this server stays out of its
+// ensemble, if it does, and what ends that.
+func (d *descentCheck) reportConflict() (outside, remedy string) {
+	sid, staysOut, found := d.opponent()
+	if !found {
+		return "", ""
 	}
-	for id, other := range p.kin.cards {
-		if !other.Accepts(id, c) {
-			p.election.begin(p.now, p.ownVote())
-			return
+	c := d.check.Conflict(sid, staysOut)
+	text := fmt.Sprintf("server %d has another history, so this server does not vote for it", sid)
+	if staysOut {
+		text = "this server stays out of its ensemble, which has another history"
+	}
+	if c.Key != d.logged {
+		d.logged = c.Key
+		d.p.line(true, text+": "+c.Text+". Nothing was changed")
+	}
+	if !staysOut {
+		return "", ""
+	}
+	if c.Remedy != d.p.standing.Remedy { // the servers that stay out give the remedy, and only once
+		for _, step := range c.Steps {
+			d.p.line(true, step)
 		}
 	}
+	return c.Text, c.Remedy
 }
 
-// stand reports a change of this server's standing, and logs a new conflict.
-func (p *Peer) stand() {
-	k := &p.kin
-	if k.own == nil {
-		return
-	}
-	s := Standing{Lineage: k.own, Fixed: p.fixedVoter(), Unfenced: p.unfenced(), LeftOut: p.leftOut()}
-	if m := p.managed; m != nil {
-		s.Wishes = m.Wish.Pending || m.Wish.Returned
-	}
-	if p.role == proto.Looking {
-		s.Last, s.Empty = p.last, p.managed != nil && p.last <= 0 && p.current == 0
-	}
-	if sid, out, ok := p.conflict(); ok {
-		own, other, name := p.card(), k.cards[sid], fmt.Sprint("server ", sid)
-		conflict, remedy := lineage.Conflict(own, name, other), lineage.Remedies(own, name, other, out)
-		text := name + " has another history, so this server does not vote for it"
-		if out {
-			text, s.Outside, s.Remedy = "this server stays out of its ensemble, which has another history", conflict, remedy
-		}
-		if key := fmt.Sprint(out, other.ID, other.Origin); key != k.said {
-			k.said = key
-			p.line(true, text+": "+conflict+". Nothing was changed. "+remedy)
-		}
-	}
-	if s != k.shown {
-		k.shown, p.out.Standing = s, &s
-	}
-}
-
-// conflict returns a voter with another history, while this server looks for a leader. out says
-// that such a voter leads, or that there is no quorum without them.
-func (p *Peer) conflict() (sid int64, out, ok bool) {
+// opponent returns a voter with another history, while this server looks for a leader. staysOut says
+// that such a voter leads, or that there is no quorum without such voters.
+func (d *descentCheck) opponent() (sid int64, staysOut, found bool) {
+	p := d.p
 	if p.role != proto.Looking {
 		return 0, false, false
 	}
-	against := func(id int64) bool { // a new empty server votes for this one
-		c := p.kin.cards[id]
-		return p.election.isVoter(id) && p.rejects(id) && (c.ID != "" || !c.Blank())
+	opponents := slices.DeleteFunc(slices.Clone(p.election.voters), func(id int64) bool { return !d.check.Opposes(id) })
+	if len(opponents) == 0 {
+		return 0, false, false
 	}
-	for _, id := range slices.Sorted(maps.Keys(p.kin.cards)) {
-		switch {
-		case !against(id):
-		case p.election.rejectedLeaders[id]:
+	for _, id := range opponents {
+		if p.election.rejectedLeaders[id] {
 			return id, true, true
-		case !ok:
-			sid, ok = id, true
 		}
 	}
-	return sid, ok && !p.committed.Quorum(func(id int64) bool { return !against(id) }), ok
-}
-
-// remoteLineage is a part of remote.
-type remoteLineage struct{}
-
-func (p *Peer) initLineage(st State) {
-	p.kin = kin{own: st.Lineage, cards: map[int64]lineage.Card{}}
-	p.election.rejects = p.rejects
+	quorumWithout := p.committed.Quorum(func(id int64) bool { return !slices.Contains(opponents, id) })
+	return opponents[0], !quorumWithout, true
 }

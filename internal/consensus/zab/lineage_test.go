@@ -108,7 +108,7 @@ func TestSettledLearnerWithoutDataCountsForItsID(t *testing.T) {
 		b := discovering(t, State{Lineage: &lineage.Lineage{ID: "x", Served: true}, Committed: threeVoters()})
 		b.step(LinkUp{Link: 1})
 		b.says(1, learner.take(1)[0], ackEpoch(4, 0), packet(proto.PacketAck, epochZxid(5)))
-		if own := b.p.kin.own; !b.p.lead.serving || own.ID != "x" || own.Settled != settles {
+		if own := b.p.descent.note; !b.p.lead.serving || own.ID != "x" || own.Settled != settles {
 			t.Errorf("beside a learner of %s: serving %v, with %s", id, b.p.lead.serving, own.Encode())
 		}
 	}
@@ -120,8 +120,11 @@ func TestCardFitsIntoAFirstPacket(t *testing.T) {
 	l.Epoch, l.Founders = math.MaxInt32, slices.Repeat([]int64{math.MaxInt64}, 100)
 	l.Origin = lineage.Exact(lineage.Restored, math.MaxInt64, math.MaxUint64)
 	l.Origin.At, l.Origin.Time = math.MaxInt64, "2026-01-31T12:00:00Z"
-	if k := firstPacket(t, l); len(wire(k)) > 1024 || len(k.Data) != 20 {
-		t.Errorf("%d bytes, with %d of data", len(wire(k)), len(k.Data))
+	l.Origin.Continues = l.ID
+	k := firstPacket(t, l)
+	const sample = len(`,"last":"","earlier":["","",""],"disputed":true`) + 4*len("7fffffffffffffff@1700000000000/ffffffff")
+	if size := len(wire(k)) + sample; size > 1024 || len(k.Data) != 20 {
+		t.Errorf("%d bytes, with %d of data", size, len(k.Data))
 	}
 }
 

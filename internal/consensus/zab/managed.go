@@ -105,7 +105,7 @@ func (p *Peer) plea(to int64) *Plea {
 		return nil
 	}
 	plea := &Plea{Roles: m.Wish.List.Roles(), Pending: m.Wish.Pending, Returned: m.Wish.Returned, Unfenced: m.Unfenced, Answers: m.pleas[to].Asks,
-		Epoch: p.current, Zxid: p.last, Seed: p.kin.own != nil && p.card().Seed(), Survivor: m.Survivor, Founded: !m.Found}
+		Epoch: p.current, Zxid: p.last, Seed: p.descent.isSeed(), Survivor: m.Survivor, Founded: !m.Found}
 	if p.last == untrusted {
 		plea.Asks = m.asks
 	}

@@ -4,6 +4,7 @@ package zab
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,69 +13,91 @@ import (
 	"paddock/proto"
 )
 
-// An ensemble agrees on the id of its lineage as on any single value: a leader proposes one, and
-// settles it when a quorum has it on disk. Only a settled id keeps a server out, so a leader that
-// fails in between locks nobody out (docs/internals/consensus.md#lineage).
+// This file has the part of descentCheck on the quorum port: the leader checks each learner, and gives it
+// the id of the lineage (descent.Naming).
 
 const (
 	// cardScheme names the identity in FOLLOWERINFO and OBSERVERINFO that holds the learner's card.
 	// Apache's server and earlier paddocks do not look at the identities of those packets.
 	cardScheme = "paddock-lineage"
+	// afterScheme names the identity in DIFF and TRUNC that holds the transaction after which the leader
+	// continues the learner's log.
+	afterScheme = "paddock-after"
 	// maxFounders keeps a card within the 1,024 bytes that paddocks accept in a first packet.
-	maxFounders = 20
+	maxFounders = 15
 	// packetLineage goes only to a learner that has sent a card. The learner returns a proposed
 	// lineage when it has saved it.
 	packetLineage proto.PacketType = 0x7001
 )
 
-// learnerKin is a learner's lineage as its leader knows it.
-type learnerKin struct {
-	card *lineage.Card // nil: it knows no lineages
-	has  string        // the id that it came with as settled, or has saved in this epoch
+// learnerLineage is a learner's lineage as its leader knows it.
+type learnerLineage struct {
+	card      *lineage.Card // nil: it knows no lineages
+	has       string        // the id that it came with as settled, or has saved in this epoch
+	needsTree bool          // see lineage.Card.NeedsTree
+}
+
+// identity returns what a packet carries under a scheme.
+func identity(k *Packet, scheme string) (text string, ok bool) {
+	i := slices.IndexFunc(k.Auth, func(a proto.ClientInfo) bool { return a.Scheme == scheme })
+	if i < 0 {
+		return "", false
+	}
+	return k.Auth[i].User, true
 }
 
 // withCard adds this server's card to its first packet.
-func (p *Peer) withCard(k Packet) Packet {
-	if p.kin.own != nil {
-		card := p.card()
+func (d *descentCheck) withCard(k Packet) Packet {
+	if d.check != nil {
+		card := d.check.Card()
 		card.Founders = card.Founders[:min(len(card.Founders), maxFounders)]
 		text, _ := json.Marshal(card) // these types cannot fail
-		k.Auth = []proto.ClientInfo{{Scheme: cardScheme, User: string(text)}}
+		k.Auth = append(k.Auth, proto.ClientInfo{Scheme: cardScheme, User: string(text)})
 	}
 	return k
 }
 
 // admit reads the card in a learner's first packet, or returns why the learner is refused.
-// Election messages may be stale, or pass through a server that drops the cards.
 func (r *roster) admit(f *learnerLink, k *Packet) (why string) {
-	p := r.p
-	i := slices.IndexFunc(k.Auth, func(a proto.ClientInfo) bool { return a.Scheme == cardScheme })
-	if i < 0 || p.kin.own == nil {
+	d := &r.p.descent
+	text, ok := identity(k, cardScheme)
+	if !ok || d.check == nil {
 		return ""
 	}
-	c := new(lineage.Card)
-	if err := json.Unmarshal([]byte(k.Auth[i].User), c); err != nil {
+	var card lineage.Card
+	if err := json.Unmarshal([]byte(text), &card); err != nil {
 		return "its lineage cannot be read: " + err.Error()
 	}
-	if !c.Accepts(f.sid, p.card()) {
-		return "it has another history: " + lineage.Conflict(p.card(), fmt.Sprint("server ", f.sid), *c)
+	needsTree, err := d.check.Admit(f.sid, card)
+	if err != nil {
+		return err.Error()
 	}
-	if f.kin.card = c; c.Settled {
-		f.kin.has = c.ID // it will not answer a proposal of this id
+	f.lineage = learnerLineage{card: &card, needsTree: needsTree}
+	if card.Settled {
+		f.lineage.has = card.ID // it will not answer a proposal of this id
 	}
-	if l := p.lead; l != nil && c.Settled && !c.Blank() && !p.card().Settled {
-		p.keep(c.Lineage, p.current, l.tell) // the ensemble has agreed without this leader
+	if r.p.lead == nil {
+		return ""
+	}
+	take, changed := r.naming.Admitted(d.check.Card(), card)
+	if take != nil {
+		d.save(*take, r.p.current, r.tell)
+	} else if changed {
+		r.tell()
 	}
 	return ""
 }
 
 // offered returns the packet that gives a learner this server's lineage, if there is one to give.
 func (r *roster) offered(f *learnerLink) []Packet {
-	p := r.p
-	if f.kin.card == nil || !p.card().Settled && (p.lead == nil || !p.lead.named) {
+	if f.lineage.card == nil {
 		return nil
 	}
-	return []Packet{lineagePacket(p.card().Lineage)}
+	l, ok := r.naming.Offer(r.p.descent.check.Card())
+	if !ok {
+		return nil
+	}
+	return []Packet{lineagePacket(l)}
 }
 
 func lineagePacket(l lineage.Lineage) Packet {
@@ -92,35 +115,43 @@ func (r *roster) tell() {
 	}
 }
 
-// name proposes an id, once the leader knows that no other can have been settled. For data that
-// was never served it knows that at once. Otherwise it needs the cards of a quorum that has
-// accepted its epoch, and takes the latest proposal among them. An oracle is no substitute.
+// continuation returns the identities of a DIFF or TRUNC: see afterScheme. log is the result of a probe, or nil.
+func (r *roster) continuation(f *learnerLink, plan SyncPlan, log *Probed) []proto.ClientInfo {
+	if f.lineage.card == nil || !f.lineage.card.Compares || plan.Type == proto.PacketSnap {
+		return nil
+	}
+	after, ok := r.p.descent.Recent(plan.From)
+	if !ok && log != nil {
+		after = log.PrevTxn
+	}
+	if after.Zxid != plan.From || !after.Logged() {
+		return nil
+	}
+	return []proto.ClientInfo{{Scheme: afterScheme, User: after.String()}}
+}
+
+// name proposes an id, once descent.Naming allows it. An oracle is no substitute for the quorum of cards.
 func (l *leader) name() {
-	p := l.p
-	if p.kin.own == nil || l.naming || p.card().Settled {
+	p, d := l.p, &l.p.descent
+	if d.check == nil {
 		return
 	}
-	best := p.card().Lineage
-	if best.Served {
-		heard := map[int64]bool{p.sid: true}
-		for _, f := range l.learners {
-			if c := f.kin.card; c != nil && f.stage >= hasEpoch {
-				heard[f.sid] = true
-				if c.ID != "" && (best.ID == "" || c.Epoch > best.Epoch) {
-					best = c.Unsettled()
-				}
-			}
-		}
-		if !quorum.Reached(func(sid int64) bool { return heard[sid] }, p.committed, p.seen) {
-			return
+	var cards []lineage.Card
+	heard := []int64{p.sid}
+	for _, f := range l.learners {
+		if f.lineage.card != nil && f.stage >= hasEpoch {
+			cards = append(cards, *f.lineage.card)
+			heard = append(heard, f.sid)
 		}
 	}
-	if best.ID == "" {
-		best.ID = fmt.Sprintf("%016x", p.opt.Rand.Uint64())
+	isQuorum := quorum.Reached(func(sid int64) bool { return slices.Contains(heard, sid) }, p.committed, p.seen)
+	draw := func() string { return fmt.Sprintf("%016x", p.opt.Rand.Uint64()) }
+	proposal, ok := l.naming.Propose(d.check.Card(), cards, isQuorum, l.candidate, draw)
+	if !ok {
+		return
 	}
-	l.naming, best.Epoch = true, l.candidate
-	p.keep(best, l.candidate, func() {
-		l.named = true
+	d.save(proposal, l.candidate, func() {
+		l.naming.Saved()
 		l.tell()
 		if l.serving {
 			l.settleName()
@@ -135,7 +166,8 @@ func (l *leader) savedName(f *learnerLink, k *Packet) {
 		l.drop(f, "its lineage cannot be read: "+err.Error())
 		return
 	}
-	if f.kin.has = saved.ID; l.serving {
+	f.lineage.has = saved.ID
+	if l.serving {
 		l.settleName()
 	}
 }
@@ -143,62 +175,115 @@ func (l *leader) savedName(f *learnerLink, k *Packet) {
 // settleName records that the data is served, and settles the id if a quorum has it. The leader
 // calls it when it begins to serve, and whenever another learner may count.
 func (l *leader) settleName() {
-	p := l.p
-	if p.kin.own == nil || p.kin.own.Settled {
+	p, d := l.p, &l.p.descent
+	if d.check == nil || d.check.Lineage().Settled {
 		return
 	}
-	next := p.card().Lineage
-	has := func(f *learnerLink) bool { return f.stage >= hasAcked && f.kin.has == next.ID }
-	if next.Settled = l.named && l.quorums(has); !next.Settled && next.Served {
-		return
-	}
-	if next.Served = true; next.Settled {
-		next.Founders = append(slices.Clone(next.Founders), p.sid)
-		for _, f := range l.learners {
-			if has(f) {
-				next.Founders = append(next.Founders, f.sid)
-			}
+	own := d.check.Card()
+	has := func(f *learnerLink) bool { return f.stage >= hasAcked && f.lineage.has == own.ID }
+	holders := []int64{p.sid}
+	for _, f := range l.learners {
+		if has(f) {
+			holders = append(holders, f.sid)
 		}
-		slices.Sort(next.Founders)
-		next.Founders = slices.Compact(next.Founders)
+	}
+	next, changed := l.naming.Settle(own, holders, l.quorums(has))
+	if !changed {
+		return
+	}
+	if next.Settled {
 		p.line(false, "the data has a lineage", "id", next.ID, "origin", next.Origin.String())
 	}
-	p.keep(next, l.candidate, nil)
+	d.save(next, l.candidate, nil)
 	l.tell()
 }
 
-// named takes the lineage that the leader or the observer master gives. It comes before their
-// data, so a crash never leaves their transactions under another name.
+// named handles the lineage that the leader or the observer master gives.
 func (f *learner) named(k *Packet) error {
-	p := f.p
 	l, err := lineage.Decode(k.Data)
 	switch {
 	case err != nil:
 		return fmt.Errorf("the leader's lineage cannot be read: %w", err)
-	case p.kin.own == nil || f.state < sentEpoch:
-		return fmt.Errorf("the leader sent its lineage before it was asked")
+	case f.p.descent.check == nil || f.state < sentEpoch:
+		return errors.New("the leader sent its lineage before it was asked")
 	}
-	f.told = true
-	switch own := p.card(); {
-	case own.Settled && own.ID == l.ID:
-	case l.Settled:
-		p.keep(l, f.epoch, nil)
-		if p.master != nil {
-			p.master.tell()
-		}
-	default:
-		p.keep(l, f.epoch, func() { p.send(f.link, lineagePacket(l)) })
+	f.offered = &l
+	if f.state > history && !f.awaitsQuorum() {
+		f.takeLineage()
 	}
 	return nil
 }
 
-// unnamed prepares for the history of a leader that has given no lineage. It may be any.
-func (f *learner) unnamed() {
-	p := f.p
-	if p.kin.own == nil || f.told {
-		return
+// saveUnderLineage queues the leader's history for the disk, together with its lineage.
+//
+// The lineage comes first, so that a crash never leaves the leader's transactions under another name. But
+// where a tree replaces other data the lineage comes last, so that a crash never leaves that data under
+// the leader's name. The tree then shows its descent by its content.
+func (f *learner) saveUnderLineage() error {
+	check := f.p.descent.check
+	if check == nil || f.awaitsQuorum() {
+		return f.saveHistory()
 	}
-	if own := p.card(); own.Settled || !own.Served {
-		p.keep(own.Unsettled(), f.epoch, nil)
+	replaces := f.snap && f.offered != nil && !check.Card().Blank()
+	if !replaces {
+		f.takeLineage()
 	}
+	if err := f.saveHistory(); err != nil {
+		return err
+	}
+	if replaces {
+		f.takeLineage()
+	}
+	return nil
+}
+
+// awaitsQuorum reports whether this server must keep its own lineage until UPTODATE. With the leader's it
+// would be an ordinary member, and a later leader could truncate what it has acknowledged alone.
+func (f *learner) awaitsQuorum() bool {
+	check := f.p.descent.check
+	return check != nil && f.state != serving && f.offered != nil && f.offered.Served && check.Lineage().HasOwnWrites()
+}
+
+// takeLineage saves the lineage that the leader has offered. A leader that has offered none may have any history.
+func (f *learner) takeLineage() {
+	p, d := f.p, &f.p.descent
+	own, l := d.check.Card(), f.offered
+	switch {
+	case l == nil:
+		if own.Settled || !own.Served {
+			d.save(own.Unsettled(), f.epoch, nil)
+		}
+	case own.Settled && own.ID == l.ID:
+	case l.Settled:
+		d.save(*l, f.epoch, nil)
+		if p.master != nil {
+			p.master.tell()
+		}
+	default:
+		d.save(*l, f.epoch, func() { p.send(f.link, lineagePacket(*l)) })
+	}
+}
+
+// checkContinuation returns an error if a DIFF or TRUNC would continue this server's log with another history.
+func (f *learner) checkContinuation(k *Packet) error {
+	check := f.p.descent.check
+	text, ok := identity(k, afterScheme)
+	if !ok || check == nil {
+		return nil
+	}
+	after, err := lineage.ParseTxn(text)
+	if err != nil {
+		return err
+	}
+	if check.Dispute(after) {
+		return fmt.Errorf("the leader has another transaction %s than this server", after.Zxid)
+	}
+	return nil
+}
+
+// hasUncheckedWrites reports whether this server has acknowledged writes alone, and its leader cannot say
+// whether it has them. Only the way in which such a leader synchronises tells something.
+func (f *learner) hasUncheckedWrites() bool {
+	check := f.p.descent.check
+	return check != nil && f.offered == nil && check.CardOf(f.server) == nil && check.Lineage().HasOwnWrites()
 }

@@ -68,6 +68,7 @@ type State struct {
 	Shows         proto.Zxid       // the tree includes parts of the transactions up to here
 	Tail          []Entry          // the last logged transactions, oldest first, up to LastZxid
 	Lineage       *lineage.Lineage // nil: the peer knows no lineages, like Apache's server
+	Eldest        lineage.Txn      // has created the oldest znode below the root; zero without one
 	Verdict       Verdict          // the last Out.Verdict
 	Committed     *quorum.Config
 	Seen          *quorum.Config // proposed and not known to be committed; nil if there is none

@@ -33,7 +33,8 @@ type Peer struct {
 	remotes           map[int64]*remote // by sid
 	warned            map[string]bool   // see warnOnce
 	self              quorum.Member     // this server, as others know it: see learnName
-	kin               kin
+	descent           descentCheck
+	standing          Standing // the last in Out
 
 	last    proto.Zxid // last logged or queued for the log
 	logged  proto.Zxid // the same without volatile transactions
@@ -127,7 +128,7 @@ func New(opt Options, st State) *Peer {
 
 	p.initDigestCheck(st)
 
-	p.initLineage(st)
+	p.descent.init(p, st)
 
 	p.initManaged(st)
 	return p
@@ -150,7 +151,7 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 		p.notified(ev)
 	case Reachable:
 		if !ev.Up {
-			p.lostCard(ev.Sid)
+			p.descent.lost(ev.Sid)
 		}
 		p.election.reachable(ev.Sid, ev.Up)
 	case LinkUp:
@@ -176,6 +177,8 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 		} else if p.master != nil {
 			p.master.probed(ev)
 		}
+	case LookedUp:
+		p.descent.lookedUp(ev)
 	case Located:
 		if p.lead != nil {
 			p.lead.found(ev)
@@ -227,6 +230,7 @@ func (p *Peer) time() {
 	if p.settling {
 		p.settle()
 	}
+	restraintEnds := p.descent.tick()
 	p.election.tick(p.now)
 	p.elected()
 	if p.lead != nil {
@@ -246,10 +250,10 @@ func (p *Peer) time() {
 	p.out.Votes = append(p.out.Votes, p.election.take()...)
 	for i := range p.out.Votes {
 		p.out.Votes[i].Extra = p.extra(p.out.Votes[i].To)
-		p.addCards(&p.out.Votes[i])
+		p.descent.addTo(&p.out.Votes[i])
 	}
 	p.stand()
-	wake = min(wake, p.election.wake(), own)
+	wake = min(wake, p.election.wake(), own, restraintEnds)
 	if p.lead != nil {
 		wake = min(wake, p.lead.wake())
 	}

@@ -2,7 +2,11 @@
 
 package zab
 
-import "maps"
+import (
+	"maps"
+
+	"paddock/internal/consensus/descent"
+)
 
 // remote is all that a peer remembers about one other server, across elections and links.
 type remote struct {
@@ -12,7 +16,7 @@ type remote struct {
 	failedSync failedSync
 
 	liveness remoteLiveness
-	lineage  remoteLineage
+	descent  descent.Server
 	digest   remoteDigest
 	managed  remoteManaged
 }

@@ -13,7 +13,9 @@ type restoring struct {
 // restore asks for another state of log and tree; then runs unless the role
 // ends before.
 func (p *Peer) restore(r Restore, then func(Restored)) {
-	r.Wrong = r.Link != 0 && p.trial.verdict.Differs
+	if r.Link != 0 && p.trial.verdict.Differs {
+		r.Wrong = true
+	}
 	p.out.Restore = &r
 	p.restoring = &restoring{snap: r.Link != 0, reload: r.Reload, replace: r.Replace, then: then}
 }

@@ -52,7 +52,7 @@ func (p *Peer) look(why string, args ...any) {
 		p.restoring.then = nil
 	}
 	p.dropMarks()
-	clear(p.kin.cards)
+	p.descent.forget()
 	p.role, p.stage, p.settling = proto.Looking, Election, true
 	p.election.settle(proto.Looking, vote{}) // stop reporting the previous leader
 	p.became()
@@ -99,10 +99,13 @@ func (p *Peer) appoint(leader int64) {
 	p.look("the membership has given this server or its leader another part", "leader", leader)
 }
 
+// noCandidate stands for the leader in the first vote of a server that does not propose itself.
+const noCandidate = math.MinInt64
+
 // ownVote is what this server proposes at the start of an election
 // (docs/protocol/election.md#first-vote).
 func (p *Peer) ownVote() vote {
-	v := vote{leader: p.sid, zxid: p.last, peerEpoch: p.current}
+	v := p.descent.restrain(vote{leader: p.sid, zxid: p.last, peerEpoch: p.current})
 	switch {
 	case p.observer():
 		v.leader, v.zxid, v.peerEpoch = math.MinInt64, math.MinInt64, math.MinInt64
@@ -136,8 +139,8 @@ func (p *Peer) notified(ev Notified) {
 	sender := p.remote(ev.From)
 	sender.voted = true
 	sender.plain = ev.Extra == nil
-	p.hearCards(ev)
-	if p.foreign(ev.From) {
+	p.descent.heard(ev)
+	if p.descent.foreign(ev.From) {
 		ev.Config = nil // of another ensemble
 	}
 	if p.overtaken(ev.Config) {
@@ -165,6 +168,7 @@ func (p *Peer) notified(ev Notified) {
 		p.learn.rival(ev)
 	}
 	p.election.notified(p.now, ev.From, ev.Note)
+	p.descent.answer(ev.From)
 	p.elected()
 }
 
@@ -194,6 +198,7 @@ func (p *Peer) take(v vote) {
 	p.stage = Discovery
 	p.election.settle(p.role, v)
 	if p.role == proto.Leading {
+		p.promised = max(p.promised, p.descent.forgottenEpoch(p.sid))
 		p.lead = newLeader(p)
 		p.became()
 		p.lead.start()
@@ -220,6 +225,7 @@ func (p *Peer) became() {
 		s.Relayed = p.learn.observer && p.opt.MasterPort != 0
 	}
 	if p.stage == Broadcast {
+		p.descent.serves()
 		p.misses = 0
 		clear(p.election.shunned) // or it would ask them in every election
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/consensus/descent"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -29,7 +30,7 @@ type learnerLink struct {
 	sid      int64
 	observer bool
 	stage    learnerStage
-	kin      learnerKin
+	lineage  learnerLineage
 
 	hasEpochNow bool // it counts for the new epoch
 	last        proto.Zxid
@@ -55,6 +56,7 @@ type roster struct {
 	learners []*learnerLink // in the order they came
 	byLink   map[LinkID]*learnerLink
 	unnamed  int64 // sids handed to learners without one, falling from -1
+	naming   descent.Naming
 }
 
 func newRoster(p *Peer) roster { return roster{p: p, byLink: map[LinkID]*learnerLink{}} }

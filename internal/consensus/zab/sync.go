@@ -54,7 +54,8 @@ func (l *leader) probed(ev Probed) {
 // bringTo synchronises a learner, or first probes the log. log is the result of that probe.
 func (r *roster) bringTo(f *learnerLink, h History, log *Probed) {
 	o := &r.p.opt
-	r.execute(f, h, PlanSync(f.last, h, o.ForceSnap || r.p.remote(f.sid).failedSync.again(f.last), o.DiskSync, log))
+	needsTree := o.ForceSnap || f.lineage.needsTree || r.p.remote(f.sid).failedSync.again(f.last)
+	r.execute(f, h, PlanSync(f.last, h, needsTree, o.DiskSync, log), log)
 }
 
 // failedSync counts how often a learner left during synchronisation from the same zxid.
@@ -78,7 +79,7 @@ func (p *Peer) syncFailed(f *learnerLink) {
 
 // execute sends what the plan says, and from then on all that is proposed and
 // decided. All of it is one step: nothing can be decided in between.
-func (r *roster) execute(f *learnerLink, h History, plan SyncPlan) {
+func (r *roster) execute(f *learnerLink, h History, plan SyncPlan, log *Probed) {
 	p := r.p
 	if plan.Type == 0 {
 		f.probing = true
@@ -90,7 +91,9 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan) {
 		r.drop(f, why)
 		return
 	}
-	packets := append(r.offered(f), packet(plan.Type, plan.Zxid))
+	first := packet(plan.Type, plan.Zxid)
+	first.Auth = r.continuation(f, plan, log)
+	packets := append(r.offered(f), first)
 	from := plan.From
 	switch {
 	case plan.Type == proto.PacketSnap:

@@ -65,22 +65,11 @@ func (n *Notes) StartAlone(d lineage.Dir) (wasMember bool, err error) {
 	if !wasMember && d.Note == nil {
 		return false, nil
 	}
-	l := d.Lineage()
-	if !wasMember { // a note that outlived its data must not be taken for the new data's
-		if l.Served { // a member's data without its epoch files
-			l.AloneFrom = &d.Last
-		}
-		return false, n.adopt(d, l)
+	if err := n.adopt(d, d.LineageAlone()); err != nil { // a note that outlived its data must not be taken for the new data's
+		return wasMember, err
 	}
-	if !l.Seed() {
-		l.Served = true
-	}
-	l.AloneFrom = &d.Last
-	if err := n.adopt(d, l); err != nil {
-		return true, err
-	}
-	if d.Marked {
-		return true, nil
+	if !wasMember || d.Marked {
+		return wasMember, nil
 	}
 	return true, n.store.WriteEpoch(CurrentEpoch, d.Current) // the note counts only with the mark
 }

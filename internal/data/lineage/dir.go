@@ -29,11 +29,13 @@ type Dir struct {
 	Marked  bool     // no server without lineages has written currentEpoch since the note
 	Named   string   // the settled id in acceptedEpoch, if Marked. A copy of version-2/* has it, but not the note.
 
+	Server *int64 // the id of the member that starts on it; nil for a single server or a tool
+
 	Last   proto.Zxid
 	Digest uint64 // of the tree at Last
-	// Eldest names the oldest znode below the root by its zxid and time; "" if clients have made
-	// none. Copies of one server's data share it, even if they were taken at different times.
-	Eldest string
+	// Eldest has created the oldest znode below the root; zero if clients have made none. Copies of one
+	// server's data share it, even if they were taken at different times.
+	Eldest Txn
 }
 
 // Name returns what belongs in Dir.Named.
@@ -51,38 +53,104 @@ func Exact(kind Kind, z proto.Zxid, digest uint64) Origin {
 
 // Lineage returns the lineage of the data, for a member that starts on it.
 func (d Dir) Lineage() Lineage {
+	l := d.judge(d.note())
+	if l.ID != "" && l.Server == nil {
+		l.Server = d.Server // so that a copy of the whole directory is noticed
+	}
+	return l
+}
+
+// note returns the note, or what acceptedEpoch says in its place.
+func (d Dir) note() Lineage {
 	var note Lineage
 	if d.Note != nil {
 		note = *d.Note
 	}
-	if d.Named != "" && d.Named != note.ID {
-		note = Lineage{ID: d.Named, Settled: true, Served: true, Origin: Origin{Kind: Inherited}}
+	if d.Named != "" && d.Named != note.ID { // "cp version-2/*" has left the hidden note behind
+		return Lineage{ID: d.Named, Settled: true, Served: true, Origin: Origin{Kind: Inherited}, Server: new(OtherServer)}
 	}
+	return note
+}
+
+func (d Dir) judge(note Lineage) Lineage {
 	epoch := int64(max(d.Last, 0).Epoch())
-	switch from := note.AloneFrom; {
-	case d.Last <= 0 && (d.Current <= 0 || !d.Marked && note.ID == ""):
-		return Lineage{}
-	case (d.Marked || d.Current < 0) && from != nil && *from != d.Last && (note.Served || note.ID != ""):
-		return Lineage{Origin: Exact(Alone, d.Last, d.Digest)}
-	case note.Seed() && note.Origin.Zxid == d.Last && d.Current <= epoch:
+	var (
+		noEpochFiles = d.Current < 0
+		// Only paddock has joined a leader since the note was written, if anything has.
+		noOtherProgram = d.Marked || noEpochFiles
+
+		empty    = d.Last <= 0 && (d.Current <= 0 || (!d.Marked && note.ID == ""))
+		ranAlone = noOtherProgram && note.AloneFrom != nil && *note.AloneFrom != d.Last &&
+			(note.Served || note.ID != "" || note.FromEnsemble())
 		// A server creates currentEpoch at its start. It has joined no leader if the number is still that.
+		untouchedSeed = note.Seed() && note.Origin.Zxid == d.Last && (d.Current <= epoch || (d.Marked && note.ID == ""))
+		neverMember   = d.Current <= 0 && epoch == 0 && !(d.Marked && note.ID != "")
+		changedSeed   = d.Marked && note.Seed() && note.ID == ""
+		// While an id is settled, acceptedEpoch has it too. Other epoch files came with other data.
+		describesFiles = d.Marked && (d.Note != nil || d.Named != "") && note.Name() == d.Named
+	)
+	switch {
+	case empty:
+		return Lineage{}
+	case ranAlone:
+		return d.wentOnAlone(note)
+	case untouchedSeed:
 		return Lineage{Origin: note.Origin}
-	case d.Current <= 0 && epoch == 0 && !(d.Marked && note.ID != ""):
+	case neverMember:
 		return d.brought(Single)
-	case d.Marked && note.Seed() && note.ID == "", d.Current < 0 && !note.Served:
+	case changedSeed, noEpochFiles:
+		// "rm version-2/*" leaves the note, so without the epoch files it may be that of any data.
 		return d.brought(Copied)
-	case d.Marked && (d.Note != nil || d.Named != ""):
+	case describesFiles:
 		note.AloneFrom = nil
 		return note
 	}
 	return note.Unsettled()
 }
 
+// wentOnAlone returns the lineage of an ensemble's data to which a single server has added.
+func (d Dir) wentOnAlone(note Lineage) Lineage {
+	origin := Exact(Alone, d.Last, d.Digest)
+	origin.At = *note.AloneFrom
+	if note.Seed() && note.Origin.Kind == Alone { // this was not the first run alone
+		origin.At = note.Origin.At
+		origin.Continues = note.Origin.Continues
+	} else if note.Settled {
+		origin.Continues = note.ID
+	}
+	if !d.Marked { // the note may be that of other data
+		origin.Continues = ""
+	}
+	return Lineage{Origin: origin}
+}
+
+// LeftEnsembleAt returns the last transaction that the data has from its ensemble, if a single server has
+// added to it since its last start as a member.
+func (d Dir) LeftEnsembleAt() (z proto.Zxid, ok bool) {
+	wasServed := d.Marked && d.Note != nil && d.Note.Served
+	l := d.Lineage()
+	return l.Origin.At, wasServed && l.Seed() && l.Origin.Kind == Alone
+}
+
+// LineageAlone returns the note for a single server that starts on the directory. If the data comes
+// from an ensemble, the note records where the server's own writes begin.
+func (d Dir) LineageAlone() Lineage {
+	l := d.Lineage()
+	wasMember := d.Current > 0
+	if wasMember && !l.Seed() {
+		l.Served = true
+	}
+	if wasMember || l.FromEnsemble() {
+		l.AloneFrom = new(d.Last)
+	}
+	return l
+}
+
 // brought returns the lineage of data that came from no leader.
 func (d Dir) brought(kind Kind) Lineage {
 	switch {
-	case d.Eldest != "":
-		return Lineage{Origin: Origin{Kind: kind, Key: d.Eldest, Zxid: d.Last}}
+	case d.Eldest.Zxid != 0:
+		return Lineage{Origin: Origin{Kind: kind, Key: d.Eldest.String(), Zxid: d.Last}}
 	case kind == Single:
 		return Lineage{}
 	}

@@ -2,7 +2,10 @@
 
 package lineage
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // String describes the data for an operator.
 func (c Card) String() string {
@@ -42,27 +45,43 @@ func Conflict(own Card, otherName string, other Card) string {
 	return fmt.Sprintf("this server has %s; %s has %s", own, otherName, other)
 }
 
-// Remedies says how to end a conflict in favour of either history, the less harmful way first.
-// outvoted says that the other history is the one in service.
+// Remedies returns RemedySteps as one text.
 func Remedies(own Card, otherName string, other Card, outvoted bool) string {
+	return strings.Join(RemedySteps(own, otherName, other, outvoted), " ")
+}
+
+// RemedySteps says how to end a conflict in favour of either history, the less harmful way first.
+// outvoted says that the other history is the one in service.
+func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps []string) {
 	theirs := fmt.Sprintf("To go on with the data of %s, stop this server, move its version-2 directories away and start it again.", otherName)
 	ours := fmt.Sprintf("To go on with this server's data, stop %s and every server with the same data, "+
 		"move their version-2 directories away, and start them one at a time while this one runs.", otherName)
-	yields, first := own.spare(), ""
+	yields := own.spare()
 	if own.spare() == other.spare() {
 		yields = outvoted
 	}
 	if !own.spare() && !other.spare() {
 		// A foreign member and one that new servers have outnumbered see the same cards.
-		first = "Both histories have served clients, so first save both with paddock backup, and find out which one the clients need. "
+		steps = append(steps, "Both histories have served clients, so first save both with paddock backup, and find out which one the clients need.")
 	}
 	if yields {
-		return first + theirs + " " + ours
+		return append(steps, theirs, ours)
 	}
-	return first + ours + " " + theirs
+	return append(steps, ours, theirs)
 }
 
 // spare reports whether the data has no writes of its own.
 func (c Card) spare() bool {
 	return c.Blank() || c.Seed() && (c.Origin.Kind == Restored || c.Origin.Kind == Copied)
+}
+
+// Evidence says what a comparison has found, as the end of a sentence that names a conflict.
+func (r Relation) Evidence() string {
+	switch r {
+	case Diverged, Foreign:
+		return "; their logs have different transactions with the same zxid"
+	case Unproven:
+		return "; no transaction that they have in common was found"
+	}
+	return ""
 }

@@ -2,16 +2,13 @@
 
 // Package lineage says which history a server's data belongs to, and whose data may replace it
 // (docs/internals/consensus.md#lineage). Zxids cannot tell that: two histories use the same ones.
+// The transactions themselves decide, and the note only where they cannot be compared.
 //
-// The package only judges. Package zab has the members agree on an id, and package storage
-// keeps the note.
+// The package only judges. Package descent has the members compare their histories and agree on an id,
+// and package datadir keeps the note.
 package lineage
 
-import (
-	"slices"
-
-	"paddock/proto"
-)
+import "paddock/proto"
 
 // Lineage is the note in a member's data directory (docs/protocol/storage.md#the-lineage-file).
 // The zero value is that of an empty server. Values are not changed in place.
@@ -24,10 +21,14 @@ type Lineage struct {
 	Epoch    int64   `json:"epoch,omitempty"`    // in which ID was last proposed
 	Founders []int64 `json:"founders,omitempty"` // the servers that had ID when it was settled
 
-	// These two concern one directory, and do not travel.
+	// These three concern one directory, and do not travel.
 	Joined    int64       `json:"joined,omitempty"`     // the epoch in which it got ID
 	AloneFrom *proto.Zxid `json:"alone_from,omitempty"` // where a single server began to run on it
+	Server    *int64      `json:"server,omitempty"`     // the member that has logged the data; OtherServer if that is not known
 }
+
+// OtherServer is the Server of data that was copied from a member whose id is not known.
+const OtherServer int64 = -1
 
 // Origin is the data that a history began with.
 type Origin struct {
@@ -35,9 +36,12 @@ type Origin struct {
 	Key  string     `json:"key,omitempty"` // equal for copies of the same data; "" for Empty and Inherited
 	Zxid proto.Zxid `json:"zxid,omitempty"`
 
-	// Of a restore: the last transaction that it has from the backup.
+	// At is the last transaction that a restore has from its backup, or that a member had from its
+	// ensemble when it began to run alone.
 	At   proto.Zxid `json:"at,omitempty"`
-	Time string     `json:"time,omitempty"`
+	Time string     `json:"time,omitempty"` // of a restore's At
+
+	Continues string `json:"continues,omitempty"` // the settled id of the ensemble that such a member has left
 }
 
 // Kind says how a history began.
@@ -50,50 +54,26 @@ const (
 	Restored  Kind = "restored"
 	Single    Kind = "single" // of a server that never was a member
 	Alone     Kind = "alone"  // of a member that went on as a single server
-	Copied    Kind = "copied" // an ensemble's snapshots without its epoch files, as from snapshot chop
+	Copied    Kind = "copied" // an ensemble's snapshots and logs without its epoch files
 )
-
-// Card is what a member tells the others about its data.
-type Card struct {
-	Lineage
-	Zxid proto.Zxid `json:"zxid"` // the last logged
-}
-
-// Card returns the card of a member with these last zxid and currentEpoch. One that took an id
-// and never got its data is still empty.
-func (l Lineage) Card(last proto.Zxid, current int64) Card {
-	if last <= 0 && current < l.Joined {
-		l = Lineage{}
-	}
-	l.Joined, l.AloneFrom = 0, nil
-	return Card{l, last}
-}
 
 // Seed reports whether the data was brought into the directory, and no ensemble has served it.
 func (l Lineage) Seed() bool { return !l.Served && l.Origin.Key != "" }
 
-// Blank reports whether the member has nothing to lose.
-func (c Card) Blank() bool { return c.Zxid <= 0 || !c.Served && !c.Seed() }
-
-// Accepts reports whether server sid, whose card is c, may vote for a leader and follow it.
-// Served data without a settled id may belong to any history that was served, so there only the
-// zxids decide.
-func (c Card) Accepts(sid int64, leader Card) bool {
-	switch {
-	case c.Blank(), c.ID != "" && c.ID == leader.ID:
-		return true
-	case c.Seed():
-		// The leader's history began with this data. A founder that has it again was restored anew.
-		return c.Origin.Key == leader.Origin.Key && c.Origin.Zxid <= leader.Origin.Zxid && !slices.Contains(leader.Founders, sid)
-	case leader.Seed():
-		return false
-	}
-	return !c.Settled || !leader.Settled && !leader.Blank()
+// Seeded reports whether server sid has data that it did not log itself. The server may then have
+// forgotten what its id once acknowledged.
+func (l Lineage) Seeded(sid int64) bool {
+	return (l.Seed() && l.Origin.Kind == Copied) || (l.Server != nil && *l.Server != sid)
 }
 
-// Apart reports whether neither of two servers accepts the other.
-func Apart(sid int64, c Card, otherSid int64, other Card) bool {
-	return !c.Accepts(sid, other) && !other.Accepts(otherSid, c)
+// FromEnsemble reports whether the data is a seed that has an ensemble's transactions.
+func (l Lineage) FromEnsemble() bool {
+	return l.Seed() && (l.Origin.Kind == Copied || l.Origin.Kind == Alone)
+}
+
+// HasOwnWrites reports whether a single server has acknowledged writes that no ensemble has yet.
+func (l Lineage) HasOwnWrites() bool {
+	return l.Seed() && (l.Origin.Kind == Single || l.Origin.Kind == Alone)
 }
 
 // Unsettled returns the lineage of data that a server without lineages has served or led. The id
@@ -102,7 +82,9 @@ func (l Lineage) Unsettled() Lineage {
 	if l.ID == "" && l.Origin.Kind == Empty {
 		l.Origin.Kind = Inherited
 	}
-	l.Settled, l.Served, l.AloneFrom = false, true, nil
+	l.Settled = false
+	l.Served = true
+	l.AloneFrom = nil
 	return l
 }
 

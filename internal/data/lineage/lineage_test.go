@@ -20,8 +20,9 @@ func settled(id string, o Origin, founders ...int64) Lineage {
 	return Lineage{ID: id, Settled: true, Served: true, Origin: o, Founders: founders}
 }
 
-func TestAccepts(t *testing.T) {
-	card := func(l Lineage) Card { return Card{l, late} }
+// Beside a server that cannot compare transactions, the notes decide.
+func TestAcceptsByNotes(t *testing.T) {
+	card := func(l Lineage) Card { return Card{Lineage: l, Zxid: late} }
 	var (
 		empty    = Card{}
 		x, y     = card(settled("x", Origin{})), card(settled("y", Origin{}))
@@ -36,7 +37,7 @@ func TestAccepts(t *testing.T) {
 		want        bool
 	}{
 		{"empty, anything", empty, backup, true},
-		{"a lineage without transactions, another", Card{y.Lineage, 0}, x, true},
+		{"a lineage without transactions, another", Card{Lineage: y.Lineage}, x, true},
 		{"the same lineage", x, x, true},
 		{"another lineage", x, y, false},
 		{"data, an empty leader", x, empty, false},
@@ -61,10 +62,112 @@ func TestAccepts(t *testing.T) {
 		{"a later copy of a single server", copied(6), card(settled("x", single)), false},
 		{"another single server", copied(4), card(Lineage{Origin: Origin{Kind: Single, Key: "2@78", Zxid: 9}}), false},
 	} {
-		if got := tc.own.Accepts(1, tc.leader); got != tc.want {
+		if got := tc.own.Accepts(1, tc.leader, NotCompared); got != tc.want {
 			t.Errorf("%s: %v", tc.name, got)
 		}
 	}
+}
+
+// Each row names the relations with which the member accepts the leader.
+func TestAcceptsByContent(t *testing.T) {
+	card := func(l Lineage, z proto.Zxid) Card {
+		return Card{Lineage: l, Zxid: z, Sample: Sample{Last: Txn{Zxid: z, Sum: 1}}}
+	}
+	var (
+		x, y      = card(settled("x", Origin{}), late), card(settled("y", Origin{}), late)
+		apache    = card(Lineage{}.Unsettled(), late)
+		staleNote = card(x.Unsettled(), late)
+		copied    = func(z proto.Zxid) Card { return card(Lineage{Origin: Origin{Kind: Copied, Key: "k", Zxid: z}}, z) }
+		alone     = card(Lineage{Origin: Origin{Kind: Alone, Key: "a", Zxid: late + 5, At: late, Continues: "x"}}, late+5)
+		backup    = card(Lineage{Origin: restored}, restored.Zxid)
+		afterIt   = card(settled("z", restored), restored.Zxid+9)
+	)
+	serving, snapshotOnly := staleNote, x
+	serving.Serving = true
+	snapshotOnly.Last = Txn{}
+	for _, tc := range []struct {
+		name        string
+		own, leader Card
+		with        string
+	}{
+		{"the same id", x, x, "prefix related unproven"},
+		{"another id", x, y, "prefix"},
+		{"a candidate whose note may be stale", x, staleNote, "prefix related"},
+		{"the same with a quorum", x, serving, "prefix related unproven"},
+		{"data from Apache's server", apache, x, "prefix related diverged unproven"},
+		{"data from Apache's server, copied files", apache, copied(late + 1), "prefix"},
+		{"copied files", copied(late), x, "prefix related"},
+		{"copied files that are ahead", copied(late + 1), x, "prefix"},
+		{"a candidate with copied files", x, copied(late), "prefix"},
+		{"only a snapshot, and a copy of it", snapshotOnly, copied(late), "prefix related"},
+		{"writes made alone", alone, card(x.Lineage, late+9), "prefix"},
+		{"a member that went on alone from here", x, alone, "pending prefix related unproven"},
+		{"a member that went on alone from earlier", card(x.Lineage, late+1), alone, "prefix"},
+		{"a restored member", backup, x, ""},
+		{"a restored candidate", x, backup, ""},
+		{"forgotten in a restore", x, afterIt, ""},
+		{"forgotten in a restore, from Apache's server", apache, afterIt, ""},
+		{"files copied after a restore", copied(afterIt.Zxid), afterIt, "prefix related"},
+	} {
+		var with []string
+		for _, r := range []Relation{Pending, Prefix, Related, Diverged, Foreign, Unproven} {
+			if tc.own.Accepts(1, tc.leader, r) {
+				with = append(with, string(r))
+			}
+		}
+		if got := strings.Join(with, " "); got != tc.with {
+			t.Errorf("%s: accepts with %q, want %q", tc.name, got, tc.with)
+		}
+	}
+}
+
+func TestCompare(t *testing.T) {
+	var (
+		eldest, first, last = Txn{Zxid: 2, Time: 10}, Txn{5, 20, 1}, Txn{9, 30, 3}
+		sample              = Sample{Last: last, Earlier: []Txn{first, eldest}}
+	)
+	for name, tc := range map[string]struct {
+		found []Txn
+		want  Relation
+	}{
+		"the last":                          {[]Txn{last}, Prefix},
+		"a znode of the last":               {[]Txn{{Zxid: 9, Time: 30}}, Unproven},
+		"an earlier one":                    {[]Txn{first}, Related},
+		"the oldest znode":                  {[]Txn{eldest}, Related},
+		"the oldest znode in the log":       {[]Txn{{2, 10, 7}}, Related},
+		"another oldest znode":              {[]Txn{{2, 11, 7}}, Unproven},
+		"another last, at the same time":    {[]Txn{{9, 30, 5}, eldest}, Diverged},
+		"another last, and another earlier": {[]Txn{{9, 31, 3}, {5, 21, 1}}, Foreign},
+		"nothing":                           {nil, Unproven},
+	} {
+		if got := Compare(sample, tc.found); got != tc.want {
+			t.Errorf("%s: %s, want %s", name, got, tc.want)
+		}
+	}
+}
+
+// Apache's follower drops the digest of a transaction if its digests are off.
+func TestDigestIsNoPartOfATransactionsIdentity(t *testing.T) {
+	txn := proto.Txn{Session: 7, Cxid: 1, Zxid: late, Time: 1234, Type: proto.OpDelete, Body: &proto.DeleteTxn{Path: "/a"}}
+	plain, _ := TxnOf(late, txn.Append(nil))
+	txn.Digest = proto.TxnDigest{Version: 2}
+	withDigest, _ := TxnOf(late, txn.Append(nil))
+	txn.Session++
+	other, _ := TxnOf(late, txn.Append(nil))
+	if plain != withDigest || plain.Time != 1234 || !plain.Contradicts(other) {
+		t.Errorf("%s without a digest, %s with one, and %s of another session", plain, withDigest, other)
+	}
+}
+
+func FuzzParseTxn(f *testing.F) {
+	f.Add("300000009@1700000000000/a1")
+	f.Add("2@77")
+	f.Fuzz(func(t *testing.T, text string) {
+		txn, err := ParseTxn(text)
+		if again, failed := ParseTxn(txn.String()); err == nil && (failed != nil || again != txn) {
+			t.Errorf("%s became %s, %v", txn, again, failed)
+		}
+	})
 }
 
 // A member saves its leader's id before the data. If it crashes in between, it must not lead
@@ -72,7 +175,7 @@ func TestAccepts(t *testing.T) {
 func TestAnIDWithoutItsDataDoesNotCount(t *testing.T) {
 	l := settled("x", Origin{})
 	l.Joined = 4
-	if holder := (Card{l, late}); holder.Accepts(1, l.Card(0, 3)) || !holder.Accepts(1, l.Card(0, 4)) {
+	if holder := (Card{Lineage: l, Zxid: late}); holder.Accepts(1, l.Card(0, 3), NotCompared) || !holder.Accepts(1, l.Card(0, 4), NotCompared) {
 		t.Errorf("before the epoch %+v, and in it %+v", l.Card(0, 3), l.Card(0, 4))
 	}
 }
@@ -83,6 +186,15 @@ func TestLineageOfADirectory(t *testing.T) {
 	left.AloneFrom = &from
 	stale := Lineage{ID: "x", Served: true}
 	inherited := Lineage{Served: true, Origin: Origin{Kind: Inherited}}
+	copiedFromY := settled("y", inherited.Origin)
+	copiedFromY.Server = new(OtherServer)
+	alone := func(z proto.Zxid, continues string) Lineage {
+		o := Exact(Alone, z, 0)
+		o.At, o.Continues = late, continues
+		return Lineage{Origin: o}
+	}
+	aloneAgain := alone(late+1, "x")
+	aloneAgain.AloneFrom = new(late + 1)
 	brought := func(kind Kind, z proto.Zxid) Lineage {
 		return Lineage{Origin: Origin{Kind: kind, Key: single.Key, Zxid: z}}
 	}
@@ -94,12 +206,13 @@ func TestLineageOfADirectory(t *testing.T) {
 		{"new", Dir{Current: -1}, Lineage{}},
 		{"emptied but for the note", Dir{Note: &x, Current: -1}, Lineage{}},
 		{"restore interrupted", Dir{Note: &backup, Current: -1}, Lineage{}},
-		{"member", Dir{Note: &x, Current: 3, Marked: true, Last: late}, x},
-		{"copied without the note", Dir{Named: "y", Current: 3, Marked: true, Last: late}, settled("y", inherited.Origin)},
-		{"copied under another note", Dir{Note: &x, Named: "y", Current: 3, Marked: true, Last: late}, settled("y", inherited.Origin)},
+		{"member", Dir{Note: &x, Named: "x", Current: 3, Marked: true, Last: late}, x},
+		{"copied without the note", Dir{Named: "y", Current: 3, Marked: true, Last: late}, copiedFromY},
+		{"copied under another note", Dir{Note: &x, Named: "y", Current: 3, Marked: true, Last: late}, copiedFromY},
 		{"member of an earlier version", Dir{Current: 3, Last: late}, inherited},
 		{"served by another program since", Dir{Note: &x, Current: 3, Last: late}, stale},
-		{"epoch files removed", Dir{Note: &x, Current: -1, Last: late}, stale},
+		{"epoch files removed", Dir{Note: &x, Current: -1, Last: late}, brought(Copied, late)},
+		{"epoch files of a member without a settled id", Dir{Note: &x, Current: 3, Marked: true, Last: late}, stale},
 		{"restored", Dir{Note: &backup, Current: -1, Last: restored.Zxid}, backup},
 		{"restored, and another program found no leader", Dir{Note: &backup, Current: 0x103, Last: restored.Zxid}, backup},
 		{"restored, and another program joined a leader", Dir{Note: &backup, Current: 0x104, Last: restored.Zxid}, backup.Unsettled()},
@@ -107,19 +220,26 @@ func TestLineageOfADirectory(t *testing.T) {
 		{"chopped", Dir{Current: -1, Last: late}, brought(Copied, late)},
 		{"single server", Dir{Current: -1, Last: 5}, brought(Single, 5)},
 		{"single server under an old note", Dir{Note: &x, Current: -1, Last: 5}, brought(Single, 5)},
-		{"member that ran alone", Dir{Note: &left, Current: 3, Marked: true, Last: late + 1}, Lineage{Origin: Exact(Alone, late+1, 0)}},
+		{"member that ran alone", Dir{Note: &left, Current: 3, Marked: true, Last: late + 1}, alone(late+1, "x")},
+		{"member that ran alone after an election without writes", Dir{Note: &left, Current: 4, Marked: true, Last: late + 1}, alone(late+1, "x")},
+		{"member that ran alone twice", Dir{Note: &aloneAgain, Current: 3, Marked: true, Last: late + 2}, alone(late+2, "x")},
+		{"ran alone, and its epoch files were removed", Dir{Note: &left, Current: -1, Last: late + 1}, alone(late+1, "")},
 		{"member that ran alone without a write", Dir{Note: &left, Current: 3, Marked: true, Last: late}, x},
 		{"ran alone, and another program joined a leader", Dir{Note: &left, Current: 3, Last: late + 1}, stale},
 	} {
-		tc.dir.Eldest = single.Key
+		tc.dir.Eldest = Txn{Zxid: 2, Time: 77}
 		got := tc.dir.Lineage()
 		if !got.Equal(tc.want) {
 			t.Errorf("%s: %s", tc.name, got.Encode())
 		}
 		// The start saves the result and creates currentEpoch. The next start must agree.
 		again := tc.dir
-		if again.Note = &got; again.Current < 0 {
+		again.Note = &got
+		if again.Current < 0 {
 			again.Current, again.Marked = int64(again.Last.Epoch()), true
+		}
+		if again.Marked {
+			again.Named = got.Name()
 		}
 		if next := again.Lineage(); !next.Equal(got) {
 			t.Errorf("%s, at the next start: %s", tc.name, next.Encode())
@@ -128,8 +248,8 @@ func TestLineageOfADirectory(t *testing.T) {
 }
 
 func TestHarmlessRemedyComesFirst(t *testing.T) {
-	live, fresh := Card{settled("x", Origin{}), late}, Card{settled("y", Origin{}), proto.NewZxid(1, 1)}
-	backup := Card{Lineage{Origin: restored}, restored.Zxid}
+	live, fresh := Card{Lineage: settled("x", Origin{}), Zxid: late}, Card{Lineage: settled("y", Origin{}), Zxid: proto.NewZxid(1, 1)}
+	backup := Card{Lineage: Lineage{Origin: restored}, Zxid: restored.Zxid}
 	const look, yield, insist = "Both histories have served clients, so first save both", "To go on with the data of server 2", "To go on with this server's"
 	for _, tc := range []struct {
 		name       string
@@ -141,8 +261,8 @@ func TestHarmlessRemedyComesFirst(t *testing.T) {
 		{"beside restored ones", live, backup, true, []string{insist, yield}},
 		{"outnumbered by new ones, or foreign to a young ensemble", live, fresh, true, []string{look, yield, insist}},
 		{"beside a foreign member", fresh, live, false, []string{look, insist, yield}},
-		{"single server that came late", Card{Lineage{Origin: single}, 5}, fresh, true, []string{look, yield, insist}},
-		{"forgotten", live, Card{settled("y", restored), restored.Zxid}, true, []string{look, yield, insist}},
+		{"single server that came late", Card{Lineage: Lineage{Origin: single}, Zxid: 5}, fresh, true, []string{look, yield, insist}},
+		{"forgotten", live, Card{Lineage: settled("y", restored), Zxid: restored.Zxid}, true, []string{look, yield, insist}},
 	} {
 		text := Remedies(tc.own, "server 2", tc.other, tc.outvoted)
 		if !regexp.MustCompile("^" + strings.Join(tc.want, ".*")).MatchString(text) {

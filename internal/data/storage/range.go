@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
 
@@ -18,6 +19,8 @@ type LogProbe struct {
 	Usable bool
 	Prev   proto.Zxid // the last logged zxid at or before the probed one, or 0
 	Next   proto.Zxid // the first logged zxid after it, or 0
+
+	PrevTxn lineage.Txn // the transaction Prev
 }
 
 // ProbeLog checks whether the log can supply the transactions after z. Their entries may
@@ -38,6 +41,7 @@ func (s *Store) ProbeLog(z proto.Zxid, limit int64) (LogProbe, error) {
 		switch {
 		case e.Zxid <= z:
 			p.Prev = e.Zxid
+			p.PrevTxn, _ = lineage.TxnOf(e.Zxid, e.Payload)
 		case p.Prev == 0:
 			return errUnusable
 		default:

@@ -3,8 +3,6 @@
 package treefile
 
 import (
-	"fmt"
-
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/tree"
 	"paddock/proto"
@@ -21,8 +19,6 @@ func WithTree(d lineage.Dir, t *tree.Tree, last proto.Zxid) lineage.Dir {
 			eldest = st
 		}
 	})
-	if eldest.Czxid != 0 {
-		d.Eldest = fmt.Sprintf("%x@%d", int64(eldest.Czxid), eldest.Ctime)
-	}
+	d.Eldest = lineage.Txn{Zxid: eldest.Czxid, Time: eldest.Ctime}
 	return d
 }

@@ -57,8 +57,9 @@ func endOf(m *manifest.Manifest, open func() (*past.Files, error)) end {
 // does not tell, since a server that was emptied uses it again. The error says that they are known not to.
 func (e end) isIn(s *survey) (bool, error) {
 	if e.zxid == none || s.latest(e.zxid) != e.zxid {
-		// A restore begins a new lineage, so then checkAcrossGap decides.
-		if ours, theirs := e.marks[lineageMark], s.lineage.ID; ours != "" && theirs != "" && ours != theirs && s.lineage.Origin.Kind != lineage.Restored {
+		// A lineage that began with an ensemble's data may continue the backup, so then checkAcrossGap decides.
+		mayContinue := slices.Contains([]lineage.Kind{lineage.Restored, lineage.Copied, lineage.Alone}, s.lineage.Origin.Kind)
+		if ours, theirs := e.marks[lineageMark], s.lineage.ID; ours != "" && theirs != "" && ours != theirs && !mayContinue {
 			return false, otherHistory("the backup is of the ensemble with the lineage %s, and the server has %s", ours, theirs)
 		}
 		return false, nil

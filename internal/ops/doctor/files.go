@@ -22,6 +22,7 @@ type stored struct {
 	snapshotSize  int64 // bytes of the newest
 	acceptedEpoch int64
 	storedCard    *lineage.Card
+	history       *history
 }
 
 // repairAdvice says how to replace damaged or missing files. A server that every quorum needs must not be emptied.

@@ -25,8 +25,9 @@ func (e *exam) readLineage(s *server, src *storage.Source, t *tree.Tree, last pr
 		}
 		return
 	}
-	c := treefile.WithTree(d, t, last).Lineage().Card(last, d.Current)
-	s.storedCard = &c
+	d = treefile.WithTree(d, t, last)
+	s.storedCard = new(d.Lineage().Card(last, d.Current))
+	s.history = &history{files: src, last: last, eldest: d.Eldest}
 }
 
 func (e *exam) noteError(s *server, err error) {
@@ -45,6 +46,39 @@ func (s *server) card() *lineage.Card {
 	return s.storedCard
 }
 
+// history is what the files of a member show of its descent.
+type history struct {
+	files  *storage.Source
+	last   proto.Zxid
+	eldest lineage.Txn
+}
+
+// relationTo compares the transactions as the two members would. A log that cannot be read proves
+// nothing here, and has a finding of its own.
+func (h *history) relationTo(leader *history) lineage.Relation {
+	last, _, _ := h.files.FindTxn(h.last)
+	theirs, _, _ := leader.files.FindTxn(h.last)
+	sample, found := lineage.Sample{Last: last}, []lineage.Txn{theirs}
+	if h.eldest.Zxid != 0 {
+		sample.Earlier = append(sample.Earlier, h.eldest)
+		logged, _, _ := leader.files.FindTxn(h.eldest.Zxid)
+		found = append(found, leader.eldest, logged)
+	}
+	return lineage.Compare(sample, found)
+}
+
+// mayFollow reports whether s could vote for another member and follow it.
+func (s *server) mayFollow(leader *server) bool {
+	id, _ := s.id()
+	own, theirs := *s.card(), *leader.card()
+	if s.history != nil && leader.history != nil && !own.NotesAgree(theirs) {
+		return own.Accepts(id, theirs, s.history.relationTo(leader.history))
+	}
+	// Without the files of both, nothing shows whether such a seed is of the other's history.
+	mayBePrefix := own.FromEnsemble() || theirs.FromEnsemble()
+	return own.Accepts(id, theirs, lineage.NotCompared) || (mayBePrefix && own.Accepts(id, theirs, lineage.Prefix))
+}
+
 // staysOut reports whether a running member says that it stays out.
 func (s *server) staysOut() bool { return s.diag != nil && s.diag.Outside != "" }
 
@@ -59,17 +93,15 @@ func (e *exam) compareLineages(s *server, members []*server) {
 	if own == nil {
 		return
 	}
-	id, _ := s.id()
 	var apart []*server
 	alike := 0
 	for _, other := range members {
-		theirs := other.card()
-		if otherID, _ := other.id(); theirs == nil || theirs.Blank() && theirs.ID == "" {
-			continue
-		} else if lineage.Apart(id, *own, otherID, *theirs) {
-			apart = append(apart, other)
-		} else {
+		switch theirs := other.card(); {
+		case theirs == nil || (theirs.Blank() && theirs.ID == ""):
+		case other == s || s.mayFollow(other) || other.mayFollow(s):
 			alike++
+		default:
+			apart = append(apart, other)
 		}
 	}
 	if len(apart) < max(alike, 1) {

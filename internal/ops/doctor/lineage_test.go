@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/backup"
@@ -36,5 +37,32 @@ func TestRestoredMemberAmongLiveOnes(t *testing.T) {
 		e.Stop(1)
 		must(t, os.WriteFile(filepath.Join(dir, "version-2", storage.LineageFile), []byte("?"), 0o600))
 		offline(t).finds(e.Server(1).ConfigFile(), "error lineage .*not a lineage")
+	})
+}
+
+// The doctor compares the transactions of a member without epoch files, as its leader would.
+func TestSeededMember(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e, other := servertest.NewEnsemble(t, "ppp", options()), servertest.NewEnsemble(t, "pp", options())
+		for _, each := range []*servertest.Ensemble{e, other} {
+			each.Start()
+			create(t, connect(t, each.Addr(each.Leader())), 3, "/n", 1, 0)
+			time.Sleep(time.Second) // the followers catch up
+			for _, s := range each.Servers {
+				s.Kill()
+			}
+		}
+		seed := func(from *servertest.Server) {
+			dir := filepath.Join(e.Server(1).DataDir, "version-2")
+			must(t, os.RemoveAll(dir))
+			must(t, os.CopyFS(dir, os.DirFS(filepath.Join(from.DataDir, "version-2"))))
+			for _, name := range []string{storage.LineageFile, storage.CurrentEpoch, storage.AcceptedEpoch} {
+				must(t, os.Remove(filepath.Join(dir, name)))
+			}
+		}
+		seed(other.Server(1))
+		offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble", "error digests")
+		seed(e.Server(2))
+		offline(t).finds(files(e))
 	})
 }

@@ -211,6 +211,9 @@ func (l *loop) execute(o *zab.Out) error {
 	for _, p := range o.Probe {
 		l.probe(p)
 	}
+	for _, lookup := range o.Lookup {
+		l.lookUp(lookup)
+	}
 	if o.Locate != nil {
 		l.locate(*o.Locate)
 	}

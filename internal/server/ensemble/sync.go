@@ -156,6 +156,6 @@ func (n *node) probe(p zab.Probe) {
 		if err != nil {
 			n.log.Warn("the log cannot be read for a learner: it is sent the tree", "zxid", p.Zxid, "err", err)
 		}
-		n.events.put(zab.Probed{Link: p.Link, Usable: err == nil && got.Usable, Prev: got.Prev, Next: got.Next})
+		n.events.put(zab.Probed{Link: p.Link, Usable: err == nil && got.Usable, Prev: got.Prev, Next: got.Next, PrevTxn: got.PrevTxn})
 	})
 }

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package descent keeps a member away from leaders of another history, and lets it join all others
+// (docs/internals/consensus.md#lineage). Package lineage has the rule. This package gathers the
+// evidence for it, and has the members agree on the id of their lineage.
+//
+// Like package zab, which calls it, it has no clock, file or socket.
+package descent
+
+import (
+	"fmt"
+	"slices"
+
+	"paddock/internal/data/lineage"
+	"paddock/proto"
+)
+
+// Log is what a Check reads of its server's history.
+type Log interface {
+	Position() Position
+	// Recent returns a transaction that is still in memory.
+	Recent(z proto.Zxid) (lineage.Txn, bool)
+}
+
+// Position is where a server's history stands.
+type Position struct {
+	Oldest, Last proto.Zxid // the first transaction in memory, and the last logged
+	CurrentEpoch int64
+	Joining      bool // the server has no leader, or has got nothing from its leader yet
+	Serving      bool
+}
+
+// Server is what a Check knows of another server. The zero value knows nothing. The owner resets it
+// whenever its own server leaves a role.
+type Server struct {
+	card   *lineage.Card
+	looks  bool   // its last message said that it looks for a leader
+	answer Answer // to this server's sample
+	told   Answer // the last answer to its sample that was sent
+
+	question string        // its sample, as last looked up on disk
+	searched bool          // that lookup has ended
+	found    []lineage.Txn // the result
+}
+
+// Answer is the result of looking up another server's sample.
+type Answer struct {
+	To       string           `json:"to"` // see question
+	Relation lineage.Relation `json:"relation"`
+}
+
+// question names a sample, so that an answer which was delayed is not taken for that of a later one.
+func question(c lineage.Card) string { return fmt.Sprint(c.Zxid, c.Txns()) }
+
+// Check decides whom one server may vote for and follow.
+//
+// Invariant: Rejects is false for a server that has sent a card only if lineage.Card.Accepts holds for
+// that card. Where the rule needs the content, that server has compared this server's present sample.
+type Check struct {
+	sid    int64
+	log    Log
+	server func(sid int64) *Server
+
+	own       lineage.Lineage // as on disk, or queued for it
+	eldest    lineage.Txn     // see New
+	disputed  lineage.Txn     // see Dispute
+	seeded    bool            // see Restraint
+	seedEpoch int64           // currentEpoch at the start
+	continued int64           // see continueEpoch
+}
+
+// New returns the check of server sid. eldest has created its oldest znode below the root, if it has one.
+// That transaction shows a common past when the logs are too short. server returns the record of
+// another server.
+func New(sid int64, own lineage.Lineage, eldest lineage.Txn, log Log, server func(int64) *Server) *Check {
+	return &Check{
+		sid:       sid,
+		log:       log,
+		server:    server,
+		own:       own,
+		eldest:    eldest,
+		seeded:    own.Seeded(sid),
+		seedEpoch: log.Position().CurrentEpoch,
+	}
+}
+
+// Lineage returns this server's note.
+func (c *Check) Lineage() lineage.Lineage { return c.own }
+
+// Card returns what this server says of its data.
+func (c *Check) Card() lineage.Card {
+	at := c.log.Position()
+	card := c.own.Card(at.Last, at.CurrentEpoch)
+	card.Compares = true
+	card.CurrentEpoch = at.CurrentEpoch
+	card.Serving = at.Serving
+	if at.Joining {
+		card.Sample = c.sample(at)
+		card.Disputed = c.disputed.Logged()
+	}
+	return card
+}
+
+func (c *Check) sample(at Position) (s lineage.Sample) {
+	s.Last, _ = c.log.Recent(at.Last)
+	oldest, _ := c.log.Recent(at.Oldest)
+	for _, t := range []lineage.Txn{oldest, c.disputed, c.eldest} {
+		if t.Zxid != 0 && t.Zxid <= at.Last && !slices.Contains(s.Txns(), t) {
+			s.Earlier = append(s.Earlier, t)
+		}
+	}
+	return s
+}
+
+// CardOf returns the card of another server, or nil.
+func (c *Check) CardOf(sid int64) *lineage.Card { return c.server(sid).card }
+
+// Message is the part of an election message that concerns descent. Each field may be missing.
+type Message struct {
+	Card   *lineage.Card
+	Answer *Answer
+	Looks  bool // the sender looks for a leader
+}
+
+// Heard records an election message. replaced says that the sender has been emptied or restored since
+// its last message, and so has no claim to the votes for its former data.
+func (c *Check) Heard(from int64, m Message) (replaced bool) {
+	s := c.server(from)
+	was := s.card
+	s.card = m.Card
+	s.looks = m.Looks
+	s.answer = Answer{}
+	if m.Answer != nil {
+		s.answer = *m.Answer
+	}
+	if was == nil {
+		return false
+	}
+	var is lineage.Card
+	if m.Card != nil {
+		is = *m.Card
+	}
+	return is.Zxid < was.Zxid && is.Origin != was.Origin
+}
+
+// HeardOf records a candidate's card that another server has passed on, unless the candidate's own
+// card has come.
+func (c *Check) HeardOf(candidate int64, card *lineage.Card) {
+	if s := c.server(candidate); s.card == nil {
+		s.card = card
+	}
+}
+
+// Rejects reports whether this server must neither vote for another nor follow it.
+func (c *Check) Rejects(sid int64) bool {
+	card := c.server(sid).card
+	return card != nil && !c.Card().Accepts(c.sid, *card, c.ownRelation(sid))
+}
+
+// Foreign reports whether neither this server nor the other may follow the other one.
+func (c *Check) Foreign(sid int64) bool {
+	if !c.Rejects(sid) {
+		return false
+	}
+	card := *c.server(sid).card
+	return !card.Accepts(sid, c.Card(), c.relationOf(sid, card))
+}
+
+// ownRelation returns what a server has found out about this server's history.
+func (c *Check) ownRelation(sid int64) lineage.Relation {
+	s, own := c.server(sid), c.Card()
+	switch {
+	case s.card == nil || !own.NeedsComparison(*s.card):
+		return lineage.NotCompared
+	case s.answer.To != question(own):
+		return lineage.Pending
+	}
+	return s.answer.Relation
+}
+
+// relationOf relates another server's history to this server's.
+func (c *Check) relationOf(sid int64, card lineage.Card) lineage.Relation {
+	if !card.NeedsComparison(c.Card()) {
+		return lineage.NotCompared
+	}
+	var found []lineage.Txn
+	for _, asked := range card.Txns() {
+		if t, ok := c.log.Recent(asked.Zxid); ok {
+			found = append(found, t)
+		}
+	}
+	if inMemory := lineage.Compare(card.Sample, found); inMemory == lineage.Prefix || len(card.Txns()) == 0 {
+		return inMemory
+	}
+	s := c.server(sid)
+	if s.question != question(card) || !s.searched {
+		return lineage.Pending
+	}
+	return lineage.Compare(card.Sample, append(found, s.found...))
+}
+
+// AnswerFor returns the answer to add to a message for another server, or nil.
+func (c *Check) AnswerFor(sid int64) *Answer {
+	answer := c.answer(sid)
+	c.server(sid).told = answer
+	if answer == (Answer{}) {
+		return nil
+	}
+	return &answer
+}
+
+// OwesAnswer reports whether a server waits for an answer that is ready, and has not been sent.
+func (c *Check) OwesAnswer(sid int64) bool {
+	s, answer := c.server(sid), c.answer(sid)
+	return s.looks && answer != Answer{} && answer != s.told
+}
+
+func (c *Check) answer(sid int64) Answer {
+	card := c.server(sid).card
+	if card == nil {
+		return Answer{}
+	}
+	relation := c.relationOf(sid, *card)
+	if relation == lineage.NotCompared || relation == lineage.Pending {
+		return Answer{}
+	}
+	return Answer{To: question(*card), Relation: relation}
+}
+
+// Lookup asks which transactions the log on disk and the tree have at the zxids of a sample.
+type Lookup struct {
+	Sid      int64
+	Question string
+	Txns     []lineage.Txn
+}
+
+// NextLookup returns the lookup that the answer to a server needs. A server causes one at a time.
+func (c *Check) NextLookup(sid int64) (l Lookup, needed bool) {
+	s := c.server(sid)
+	underWay := s.question != "" && !s.searched
+	if s.card == nil || underWay || c.relationOf(sid, *s.card) != lineage.Pending {
+		return Lookup{}, false
+	}
+	s.question = question(*s.card)
+	s.searched = false
+	return Lookup{Sid: sid, Question: s.question, Txns: s.card.Txns()}, true
+}
+
+// LookedUp records the result of a lookup, and reports whether it is still wanted.
+func (c *Check) LookedUp(l Lookup, found []lineage.Txn) bool {
+	s := c.server(l.Sid)
+	if s.question != l.Question {
+		return false
+	}
+	s.searched = true
+	s.found = found
+	return true
+}

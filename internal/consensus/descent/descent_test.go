@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package descent
+
+import (
+	"testing"
+
+	"paddock/internal/data/lineage"
+	"paddock/proto"
+)
+
+// member is a check with a log whose last two transactions are in memory.
+type member struct {
+	*Check
+	log     []lineage.Txn
+	current int64
+	servers map[int64]*Server
+}
+
+// history returns n transactions of epoch 1. Those after fork were made at another time.
+func history(n, fork int) (log []lineage.Txn) {
+	for i := 1; i <= n; i++ {
+		t := lineage.Txn{Zxid: proto.NewZxid(1, uint32(i)), Time: int64(i), Sum: 1}
+		if i > fork {
+			t.Time += 1000
+		}
+		log = append(log, t)
+	}
+	return log
+}
+
+func newMember(sid int64, own lineage.Lineage, log []lineage.Txn) *member {
+	m := &member{log: log, current: 1, servers: map[int64]*Server{1: {}, 2: {}, 3: {}}}
+	m.Check = New(sid, own, lineage.Txn{}, m, func(sid int64) *Server { return m.servers[sid] })
+	return m
+}
+
+func (m *member) Position() Position {
+	n := len(m.log)
+	return Position{Oldest: m.log[n-2].Zxid, Last: m.log[n-1].Zxid, CurrentEpoch: m.current, Joining: true}
+}
+
+func (m *member) Recent(z proto.Zxid) (lineage.Txn, bool) {
+	for _, t := range m.log[len(m.log)-2:] {
+		if t.Zxid == z {
+			return t, true
+		}
+	}
+	return lineage.Txn{}, false
+}
+
+// tell sends an election message, and reports whether the receiver has read its disk for it.
+func (m *member) tell(to *member) (readsDisk bool) {
+	to.Heard(m.sid, Message{Card: new(m.Card()), Answer: m.AnswerFor(to.sid), Looks: true})
+	l, needed := to.NextLookup(m.sid)
+	return needed && to.LookedUp(l, to.log)
+}
+
+func meet(a, b *member) {
+	a.tell(b)
+	b.tell(a)
+	a.tell(b)
+}
+
+var (
+	settled = lineage.Lineage{ID: "x", Settled: true, Served: true}
+	copied  = lineage.Lineage{Origin: lineage.Origin{Kind: lineage.Copied, Key: "k"}}
+	voters  = []int64{1, 2, 3}
+)
+
+func TestMembersOfOneLineageCompareNothing(t *testing.T) {
+	a, b := newMember(1, settled, history(3, 9)), newMember(2, settled, history(9, 9))
+	if a.tell(b) || b.OwesAnswer(1) || b.Rejects(1) {
+		t.Errorf("the record is %+v", b.servers[1])
+	}
+}
+
+func TestSeedWaitsForTheAnswer(t *testing.T) {
+	for name, tc := range map[string]struct {
+		log       []lineage.Txn
+		readsDisk bool
+		joins     bool
+	}{
+		"in memory": {history(9, 9), false, true},
+		"on disk":   {history(3, 9), true, true},
+		"forked":    {history(9, 8), true, false},
+	} {
+		seed, leader := newMember(1, copied, tc.log), newMember(2, settled, history(9, 9))
+		leader.tell(seed)
+		if !seed.Rejects(2) || seed.Opposes(2) {
+			t.Errorf("%s: before the answer the seed rejects: %v, and reports a conflict: %v", name, seed.Rejects(2), seed.Opposes(2))
+		}
+		if got := seed.tell(leader); got != tc.readsDisk || !leader.OwesAnswer(1) {
+			t.Errorf("%s: the leader reads its disk: %v, and owes an answer: %v", name, got, leader.OwesAnswer(1))
+		}
+		leader.tell(seed)
+		_, refusal := leader.Admit(1, seed.Card())
+		if seed.Rejects(2) == tc.joins || (refusal == nil) != tc.joins || leader.OwesAnswer(1) {
+			t.Errorf("%s: the seed rejects: %v, and the leader says %v", name, seed.Rejects(2), refusal)
+		}
+	}
+}
+
+func TestAnswerCountsOnlyForItsSample(t *testing.T) {
+	seed, leader := newMember(1, copied, history(5, 9)), newMember(2, settled, history(9, 9))
+	meet(seed, leader)
+	seed.log = history(5, 3) // as after a restart with other files
+	leader.tell(seed)
+	if !seed.Rejects(2) {
+		t.Error("the answer to the earlier sample has counted")
+	}
+}
+
+func TestDisputeMakesTheContentDecide(t *testing.T) {
+	learner, leader := newMember(1, settled, history(5, 4)), newMember(2, settled, history(9, 9))
+	if learner.Dispute(leader.log[3]) || !learner.Dispute(leader.log[4]) {
+		t.Fatal("the fork is not found after the fourth transaction")
+	}
+	meet(learner, leader)
+	if !learner.Rejects(2) || !learner.Opposes(2) {
+		t.Errorf("the learner has the relation %s", learner.ownRelation(2))
+	}
+}
+
+func TestSeededVoter(t *testing.T) {
+	seed := newMember(1, copied, history(5, 9))
+	lags, ahead := newMember(2, settled, history(5, 9)), newMember(3, settled, history(9, 9))
+	heard := func(sid int64) bool { return seed.CardOf(sid) != nil }
+	check := func(when string, waits bool, want Restraint, wantEpoch int64) {
+		t.Helper()
+		if got, epoch := seed.Restraint(voters, heard, waits), seed.ForgottenEpoch(voters, heard); got != want || epoch != wantEpoch {
+			t.Errorf("%s: %+v, after epoch %d", when, got, epoch)
+		}
+	}
+	meet(seed, lags)
+	check("with a silent voter", true, Restraint{Abstains: true}, 257)
+	check("after the wait", false, Restraint{}, 257)
+	meet(seed, ahead)
+	check("with all voters", true, Restraint{Floor: Rank{1, ahead.log[8].Zxid}}, 0)
+
+	if note := seed.Take(settled, 2); !note.Seeded(1) || !seed.Serves() {
+		t.Error("a restart before it serves would end the wait")
+	}
+	if note := seed.Take(settled, 2); note.Seeded(1) || !note.Seeded(2) {
+		t.Errorf("after it has served, the note is %s", note.Encode())
+	}
+}
+
+func TestSeedClaimsTheEpochOfAHistoryThatItContinues(t *testing.T) {
+	alone := lineage.Lineage{Origin: lineage.Origin{Kind: lineage.Alone, Key: "k"}}
+	for fork, want := range map[int]int64{9: 4, 4: 0} {
+		seed, other := newMember(1, alone, history(9, fork)), newMember(2, settled, history(5, 9))
+		other.current = 4
+		meet(other, seed)
+		if got := seed.Restraint(voters, nil, true).Epoch; got != want {
+			t.Errorf("with the first %d transactions in common it claims the epoch %d", fork, got)
+		}
+	}
+}
+
+func TestNaming(t *testing.T) {
+	card := func(l lineage.Lineage) lineage.Card { return lineage.Card{Lineage: l, Zxid: 9} }
+	draw := func() string { return "new" }
+	proposal := func(id string, epoch int64) lineage.Card {
+		return card(lineage.Lineage{ID: id, Served: true, Epoch: epoch})
+	}
+	for name, tc := range map[string]struct {
+		own      lineage.Card
+		learners []lineage.Card
+		isQuorum bool
+		want     string
+	}{
+		"a seed":                       {card(copied), []lineage.Card{proposal("a", 1)}, false, "new"},
+		"served data without a quorum": {proposal("", 0), nil, false, ""},
+		"served data":                  {proposal("", 0), nil, true, "new"},
+		"the latest proposal":          {proposal("a", 2), []lineage.Card{proposal("b", 3), proposal("c", 1)}, true, "b"},
+		"a settled id":                 {card(settled), nil, true, ""},
+	} {
+		var n Naming
+		if got, _ := n.Propose(tc.own, tc.learners, tc.isQuorum, 5, draw); got.ID != tc.want {
+			t.Errorf("%s: proposes %q", name, got.ID)
+		}
+	}
+
+	var n Naming
+	if take, _ := n.Admitted(card(copied), card(settled)); take != nil {
+		t.Error("a seed takes a lineage before a quorum has the seed")
+	}
+	offer, _ := n.Offer(card(copied))
+	if own, _ := n.Settle(card(copied), nil, false); !offer.Equal(settled) || !own.Equal(settled) {
+		t.Errorf("a seed offers %s, and serves with %s", offer.Encode(), own.Encode())
+	}
+}

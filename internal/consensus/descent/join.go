@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package descent
+
+import (
+	"errors"
+	"fmt"
+
+	"paddock/internal/data/lineage"
+)
+
+// Admit decides whether a learner may join this server, and whether it must get the whole tree. The
+// learner has judged in its election, but by messages that may have been stale, or have passed through a
+// server that drops the cards.
+func (c *Check) Admit(sid int64, learner lineage.Card) (needsTree bool, err error) {
+	relation := c.relationOf(sid, learner)
+	if relation == lineage.Pending { // it comes without an election, as after a reconfig
+		relation = lineage.NotCompared
+	}
+	if !learner.Accepts(sid, c.Card(), relation) {
+		conflict := lineage.Conflict(c.Card(), fmt.Sprint("server ", sid), learner)
+		return false, errors.New("it has another history: " + conflict + relation.Evidence())
+	}
+	return learner.NeedsTree(relation), nil
+}
+
+// Dispute checks the transaction after which a leader's DIFF or TRUNC continues this server's log. It
+// reports whether this log has another one there. The two histories have then forked under one id, and
+// going on would give a tree that never existed. From now on the content decides, not the note.
+func (c *Check) Dispute(leaders lineage.Txn) bool {
+	own, _ := c.log.Recent(leaders.Zxid)
+	if !own.Contradicts(leaders) {
+		return false
+	}
+	c.disputed = own
+	return true
+}
+
+// Diverged reports whether this server's log contradicts that of its leader. The log must then not stay
+// beside the leader's tree.
+func (c *Check) Diverged(leader int64) bool {
+	return c.disputed.Logged() || c.ownRelation(leader) == lineage.Diverged
+}
+
+// Replaced records that a leader's tree has taken the place of this server's data.
+func (c *Check) Replaced() {
+	c.eldest = lineage.Txn{}
+	c.disputed = lineage.Txn{}
+}
+
+// Take makes l this server's lineage in an epoch, and returns the note to save.
+func (c *Check) Take(l lineage.Lineage, epoch int64) lineage.Lineage {
+	l.Joined = epoch
+	if l.ID == c.Card().ID {
+		l.Joined = c.own.Joined
+	}
+	l.Server = new(c.sid)
+	if c.seeded {
+		l.Server = new(lineage.OtherServer)
+	}
+	c.own = l
+	return l
+}
+
+// Serves records that this server has a leader's history, which a quorum has too. It reports whether
+// the note must be saved again, because the server is seeded no more.
+func (c *Check) Serves() (save bool) {
+	c.disputed = lineage.Txn{}
+	save = c.seeded
+	c.seeded = false
+	c.continued = 0
+	return save
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package descent
+
+import (
+	"slices"
+
+	"paddock/internal/data/lineage"
+)
+
+// Naming is a leader's part in the agreement on the id of a lineage. The members agree on the id as on
+// any single value: a leader proposes one, and settles it when a quorum has it on disk.
+//
+// Invariant: one history gets at most one settled id. Only a settled id keeps a server out, so a leader
+// that fails in between locks nobody out.
+type Naming struct {
+	proposed, saved bool
+
+	// inherited is the lineage of a learner whose history the leader's seed continues. The leader takes
+	// it only when a quorum has the seed. Before that, a crash would leave it as an ordinary member, and
+	// the next leader would truncate what it has acknowledged alone.
+	inherited *lineage.Lineage
+}
+
+// Admitted handles the card of a new learner. It returns the lineage that the leader must take at once,
+// if the ensemble has agreed on an id without this leader. changed says that Offer has changed.
+func (n *Naming) Admitted(own, learner lineage.Card) (take *lineage.Lineage, changed bool) {
+	switch {
+	case own.Settled || !learner.Settled || learner.Blank():
+		return nil, false
+	case own.Seed() && own.ID != learner.ID:
+		changed = n.inherited == nil
+		if changed {
+			n.inherited = &learner.Lineage
+		}
+		return nil, changed
+	}
+	return &learner.Lineage, false
+}
+
+// Propose returns the lineage to propose, once the leader knows that no other id can have been settled.
+// For data that was never served it knows that at once. Otherwise it needs the cards of a quorum that has
+// accepted its epoch, and takes the latest proposal among them. draw returns a new id.
+func (n *Naming) Propose(own lineage.Card, learners []lineage.Card, isQuorum bool, epoch int64, draw func() string) (l lineage.Lineage, ok bool) {
+	if n.proposed || n.inherited != nil || own.Settled || (own.Served && !isQuorum) {
+		return l, false
+	}
+	l = own.Lineage
+	for _, c := range learners {
+		later := c.ID != "" && (l.ID == "" || c.Epoch > l.Epoch)
+		if own.Served && later {
+			l = c.Unsettled()
+		}
+	}
+	if l.ID == "" {
+		l.ID = draw()
+	}
+	l.Epoch = epoch
+	n.proposed = true
+	return l, true
+}
+
+// Saved records that the proposal is on the leader's disk.
+func (n *Naming) Saved() { n.saved = true }
+
+// Offer returns the lineage to give to learners, if there is one yet.
+func (n *Naming) Offer(own lineage.Card) (l lineage.Lineage, ok bool) {
+	if n.inherited != nil {
+		return *n.inherited, true
+	}
+	return own.Lineage, own.Settled || n.saved
+}
+
+// Settle returns the lineage of a leader that serves, if it has changed. holders are the servers that have
+// saved its id, and isQuorum says whether they are a quorum.
+func (n *Naming) Settle(own lineage.Card, holders []int64, isQuorum bool) (l lineage.Lineage, changed bool) {
+	l = own.Lineage
+	switch {
+	case own.Settled:
+		return l, false
+	case n.inherited != nil:
+		return *n.inherited, true
+	case n.saved && isQuorum:
+		l.Settled = true
+		l.Founders = slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.Founders, holders))))
+	case own.Served:
+		return l, false
+	}
+	l.Served = true
+	return l, true
+}

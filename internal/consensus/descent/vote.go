@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package descent
+
+import (
+	"fmt"
+	"slices"
+
+	"paddock/internal/data/lineage"
+	"paddock/proto"
+)
+
+// Rank orders histories as an election does.
+type Rank struct {
+	Epoch int64 // currentEpoch
+	Zxid  proto.Zxid
+}
+
+func (r Rank) above(o Rank) bool {
+	return r.Epoch > o.Epoch || (r.Epoch == o.Epoch && r.Zxid > o.Zxid)
+}
+
+// Restraint is how data that came from no leader changes a server's first vote. The zero value changes
+// nothing.
+type Restraint struct {
+	// Abstains says that the server votes for nobody yet.
+	Abstains bool
+	// Floor, if it is set, is the best data of another voter. The server is no candidate, and votes only
+	// for data that is as good.
+	Floor Rank
+	// Epoch, if it is later than the server's currentEpoch, takes its place in the election.
+	Epoch int64
+}
+
+// Restraint returns the restraint of this server's vote. heard says whether an election message has come
+// from a voter. waits is false once the wait for silent voters is over.
+//
+// A seeded voter may have forgotten a write that its id acknowledged. If it voted at once, it could
+// make a quorum with a voter that lacks the write, while a third one that has it is about to answer.
+func (c *Check) Restraint(voters []int64, heard func(sid int64) bool, waits bool) Restraint {
+	own := c.Card()
+	c.continueEpoch(own, voters)
+	r := Restraint{Epoch: c.continued}
+	if !c.seeded || !waits {
+		return r
+	}
+	best := Rank{max(own.CurrentEpoch, r.Epoch), own.Zxid}
+	for _, sid := range voters {
+		if sid == c.sid {
+			continue
+		}
+		card := c.server(sid).card
+		if !heard(sid) || c.ownRelation(sid) == lineage.Pending {
+			return Restraint{Abstains: true}
+		}
+		if card == nil || card.Blank() || c.Rejects(sid) {
+			continue
+		}
+		if rank := (Rank{card.CurrentEpoch, card.Zxid}); rank.above(best) {
+			best = rank
+			r.Floor = rank
+		}
+	}
+	return r
+}
+
+// forgottenEpochs is the number of elections that a seed is taken to have missed at most.
+const forgottenEpochs = 256
+
+// ForgottenEpoch returns the latest epoch that this server's id may have accepted without its knowledge,
+// or 0 if the voters that it has heard would know of it. A new epoch must be later. Otherwise it could use
+// the zxids of writes that a silent voter has, and that voter could never join again.
+func (c *Check) ForgottenEpoch(voters []int64, heard func(sid int64) bool) int64 {
+	silent := slices.ContainsFunc(voters, func(sid int64) bool { return sid != c.sid && !heard(sid) })
+	if !c.seeded || !silent {
+		return 0
+	}
+	return c.seedEpoch + forgottenEpochs
+}
+
+// continueEpoch records the latest currentEpoch of the voters whose history this server's seed continues.
+// They may have held an election after this server had left, and would then outrank the seed with fewer
+// transactions. The seed has all that such an epoch began with, so it may claim the epoch too.
+func (c *Check) continueEpoch(own lineage.Card, voters []int64) {
+	if !own.Seed() {
+		c.continued = 0
+		return
+	}
+	for _, sid := range voters {
+		s := c.server(sid)
+		if s.card == nil || !s.looks || s.card.Blank() || s.card.Zxid >= own.Zxid || s.card.CurrentEpoch <= own.CurrentEpoch {
+			continue
+		}
+		if s.card.Accepts(sid, own, c.relationOf(sid, *s.card)) {
+			c.continued = max(c.continued, s.card.CurrentEpoch)
+		}
+	}
+}
+
+// Opposes reports whether a voter is known to have another history, and will not vote for this server.
+func (c *Check) Opposes(sid int64) bool {
+	if !c.Rejects(sid) || c.ownRelation(sid) == lineage.Pending {
+		return false
+	}
+	s := c.server(sid)
+	if s.card.Blank() {
+		return s.card.ID != "" // a new empty server votes for any candidate
+	}
+	own, relation := c.Card(), c.relationOf(sid, *s.card)
+	outranked := Rank{max(own.CurrentEpoch, c.continued), own.Zxid}.above(Rank{s.card.CurrentEpoch, s.card.Zxid})
+	mayVote := relation == lineage.Pending || (outranked && s.card.Accepts(sid, own, relation))
+	return !s.looks || !mayVote
+}
+
+// Conflict is a difference of histories, in words for the operator.
+type Conflict struct {
+	Key    string // changes when there is something new to say
+	Text   string
+	Steps  []string // see lineage.RemedySteps
+	Remedy string   // the steps in one text
+}
+
+// Conflict describes the difference from a server that Opposes this one. outvoted says that the other
+// history is the one in service.
+func (c *Check) Conflict(sid int64, outvoted bool) Conflict {
+	own, other := c.Card(), *c.server(sid).card
+	name := fmt.Sprint("server ", sid)
+	return Conflict{
+		Key:    fmt.Sprint(outvoted, other.ID, other.Origin),
+		Text:   lineage.Conflict(own, name, other) + c.ownRelation(sid).Evidence(),
+		Steps:  lineage.RemedySteps(own, name, other, outvoted),
+		Remedy: lineage.Remedies(own, name, other, outvoted),
+	}
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package lineage
+
+import (
+	"slices"
+
+	"paddock/proto"
+)
+
+// Card is what a member tells the others about its data.
+type Card struct {
+	Lineage
+	Zxid proto.Zxid `json:"zxid"` // the last logged
+
+	// paddock e7dcb21 sends none of the following.
+	Compares     bool  `json:"compares,omitempty"` // the member looks samples up in its history
+	CurrentEpoch int64 `json:"currentEpoch,omitempty"`
+	Serving      bool  `json:"serving,omitempty"` // it leads a quorum, or follows such a leader
+	Sample             // only while it has no leader
+
+	// Disputed says that a leader of the member's own lineage had another transaction than its log.
+	// The note then proves nothing, and the sample has that transaction.
+	Disputed bool `json:"disputed,omitempty"`
+}
+
+// Card returns the card of a member with these last zxid and currentEpoch. A member that took an id
+// and never got its data is still empty.
+func (l Lineage) Card(last proto.Zxid, current int64) Card {
+	if last <= 0 && current < l.Joined {
+		l = Lineage{}
+	}
+	l.Joined = 0
+	l.AloneFrom = nil
+	l.Server = nil
+	return Card{Lineage: l, Zxid: last}
+}
+
+// Blank reports whether the member has nothing to lose.
+func (c Card) Blank() bool { return c.Zxid <= 0 || (!c.Served && !c.Seed()) }
+
+// NeedsComparison reports whether the content must show that a member may follow a leader. Between
+// members with one settled id the notes are enough, so an ordinary election reads no log.
+func (c Card) NeedsComparison(leader Card) bool {
+	return c.Compares && leader.Compares && !c.Blank() && !c.NotesAgree(leader)
+}
+
+// NotesAgree reports whether two members have one settled id, and nothing speaks against it.
+func (c Card) NotesAgree(leader Card) bool {
+	return c.sameID(leader) && c.Settled && leader.Settled && !c.Disputed
+}
+
+func (c Card) sameID(o Card) bool { return c.ID != "" && c.ID == o.ID }
+
+// Accepts reports whether server sid, whose card is c, may vote for a leader and follow it.
+// content relates the server's history to the leader's.
+//
+// Invariant: a member gives up a transaction only to a leader of its own history, and never one that
+// it has acknowledged alone.
+func (c Card) Accepts(sid int64, leader Card, content Relation) bool {
+	switch {
+	case c.Blank():
+		return true
+	case c.Origin.Kind == Restored && c.Seed():
+		return c.sameID(leader) || c.sameOrigin(sid, leader)
+	case c.partedByRestore(leader) || leader.partedByRestore(c):
+		// A restore has the znodes of the history that it ends, so the content would join the two again.
+		return c.sameID(leader)
+	case content == Prefix:
+		return true
+	case c.continuedBy(leader):
+		return content != Diverged && content != Foreign
+	case content == Pending || content == Foreign:
+		return false
+	case c.Seed():
+		return c.seedAccepts(sid, leader, content)
+	case leader.Seed():
+		return c.acceptsSeed(leader, content)
+	case c.Settled:
+		return c.settledAccepts(leader, content)
+	}
+	// Apache's server has left the data without an id, and would let any leader replace it. If the
+	// histories have diverged, the member copies the leader's tree and keeps its own files.
+	return true
+}
+
+// partedByRestore reports whether c's history began with a restore, and the other data is from before it.
+func (c Card) partedByRestore(other Card) bool {
+	return c.Origin.Kind == Restored && (c.Seed() || (c.Settled && other.Zxid < c.Origin.Zxid))
+}
+
+// continuedBy reports whether the notes say that the other server has left c's ensemble with all that c
+// has, and has gone on alone. Its log may be too short by now to show that.
+func (c Card) continuedBy(other Card) bool {
+	left := other.Origin.At
+	leftThisEnsemble := other.Seed() && c.Served && c.ID != "" && c.ID == other.Origin.Continues
+	return leftThisEnsemble && c.Zxid.Epoch() == left.Epoch() && c.Zxid <= left
+}
+
+// sameOrigin reports whether the leader's history began with this seed, or with a later copy of it.
+// A founder that has the seed again was restored anew.
+func (c Card) sameOrigin(sid int64, leader Card) bool {
+	return c.Origin.Key == leader.Origin.Key && c.Origin.Zxid <= leader.Origin.Zxid && !slices.Contains(leader.Founders, sid)
+}
+
+// seedAccepts decides for a seed whose last transaction the leader cannot show.
+func (c Card) seedAccepts(sid int64, leader Card, content Relation) bool {
+	if content == Diverged {
+		return false
+	}
+	// Copied files have no writes of their own: what the leader lacks never had a quorum.
+	olderCopy := c.Origin.Kind == Copied && content == Related && leader.Served && c.Zxid <= leader.Zxid
+	return c.sameID(leader) || c.sameOrigin(sid, leader) || olderCopy
+}
+
+// acceptsSeed decides for served data whose last transaction a seed cannot show. The seed must have
+// all of it. Otherwise one member with old or foreign files would roll the ensemble back.
+func (c Card) acceptsSeed(leader Card, content Relation) bool {
+	if content == Diverged {
+		return false
+	}
+	sameSnapshot := content == Related && !c.Last.Logged() && c.Zxid == leader.Zxid
+	return c.sameID(leader) || sameSnapshot
+}
+
+// settledAccepts decides for data with a settled id whose last transaction the leader cannot show.
+func (c Card) settledAccepts(leader Card, content Relation) bool {
+	switch {
+	case content == Diverged:
+		return false
+	case leader.Settled || leader.Blank():
+		return c.sameID(leader)
+	}
+	// A server without lineages has served the leader's data. Its note, if it has one, may have
+	// outlived "rm version-2/*". So it needs a transaction in common, or a quorum that follows it.
+	return content != Unproven || leader.Serving
+}
+
+// NeedsTree reports whether a member that accepts a leader must get its whole tree. DIFF and TRUNC go
+// by zxid, so they would join the leader's transactions to another history.
+func (c Card) NeedsTree(content Relation) bool {
+	unprovenCopy := c.Seed() && c.Origin.Kind == Copied && (content == Related || content == Unproven)
+	return content == Diverged || unprovenCopy
+}
