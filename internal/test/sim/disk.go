@@ -26,6 +26,7 @@ type disk struct {
 	committed, seen   *quorum.Config
 	note              *lineage.Lineage
 	unmarked          bool // a program without lineages has written current
+	noEpochFiles      bool // accepted and current are what the next start will create
 	verdict           zab.Verdict
 	wiped             bool // the disk was lost, and has no snapshot from a leader yet
 
@@ -109,6 +110,7 @@ func (d *disk) probe(p zab.Probe, usable bool) zab.Probed {
 		case e.Zxid <= d.floor:
 		case e.Zxid <= p.Zxid:
 			r.Prev = e.Zxid
+			r.PrevTxn, _ = lineage.TxnOf(e.Zxid, e.Data)
 		case r.Next == 0:
 			r.Next = e.Zxid
 		}

@@ -7,6 +7,7 @@ import (
 	"math/rand"
 	"slices"
 
+	"paddock/internal/consensus/descent"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/lineage"
@@ -22,6 +23,10 @@ const (
 	forgetsSome      // the ensemble is restored twice, and some members keep the data of the first time
 	outnumbers       // empty servers form the ensemble before the members that have its data
 	versions         // servers are downgraded to a version without lineages, and upgraded again
+	seedsSome        // members get the files of a peer, or lose their epoch files
+	misseedsOne      // one member gets another ensemble's files, and keeps its note
+	runsAlone        // one member acknowledges writes as a single server
+	slips       = iota - 1
 )
 
 // kinship is the part of a server that concerns its lineage.
@@ -36,7 +41,7 @@ type kinship struct {
 func (r *run) drawSlip() {
 	s := &r.set
 	if own := rand.New(rand.NewSource(int64(r.seed) ^ 0x736c6970)); own.Intn(3) == 0 && !s.options.Reconfig {
-		s.withSlip(slip(1 + own.Intn(4)))
+		s.withSlip(slip(1 + own.Intn(slips)))
 	}
 }
 
@@ -51,6 +56,13 @@ func (s *setup) withSlip(kind slip) {
 		s.readOnlyAfter = 0 // a forgotten member that hears nobody cannot know what it is
 	case versions:
 		s.faults = append(s.faults, fault{"version", (*run).changeVersion})
+	case seedsSome:
+		s.faults = append(s.faults, fault{"seed", (*run).seedOne})
+	case misseedsOne:
+		s.faults = append(s.faults, fault{"misseed", (*run).misseedOne})
+	case runsAlone:
+		s.faults = append(s.faults, fault{"alone", (*run).runOneAlone})
+		s.readOnlyAfter = 0 // what it would show alone is in no history that the judges know
 	}
 }
 
@@ -135,14 +147,15 @@ func (r *run) admitOutsiders() {
 // restoreOne replaces the disk of a member that the others can do without by an old backup.
 func (r *run) restoreOne() {
 	s := r.some()
-	m, err := s.disk.load()
-	in := func(id int64) bool { o := r.server(id); return o != s && o.serving && o.founded() && o.disk.holds(m) }
-	if err != nil || len(s.disk.jobs) > 0 || slices.ContainsFunc(r.servers, func(o *server) bool { return o.outsider }) || !r.members.Quorum(in) {
+	hasOutsider := slices.ContainsFunc(r.servers, func(o *server) bool { return o.outsider })
+	if hasOutsider || len(s.disk.jobs) > 0 || !r.othersServeWithout(s) {
 		return
 	}
+	last := s.disk.last()
 	r.downFor(s, r.outage())
-	r.trace("outsider", s.id, int64(m.zxid), 0)
-	s.disk, s.outsider = restoredDisk(&moment{zxid: proto.NewZxid(m.zxid.Epoch()+0x100, 3)}, s.disk.committed), true
+	r.trace("outsider", s.id, int64(last), 0)
+	s.disk = restoredDisk(&moment{zxid: proto.NewZxid(last.Epoch()+0x100, 3)}, s.disk.committed)
+	s.outsider = true
 	if r.chance(0.5) {
 		r.crashAll()
 	}
@@ -161,9 +174,47 @@ func (s *server) lineage() *lineage.Lineage {
 	if s.standing = (zab.Standing{}); s.old {
 		return nil
 	}
-	l := lineage.Dir{Note: d.note, Current: d.current, Marked: !d.unmarked, Last: d.last()}.Lineage()
+	l := s.dir().Lineage()
 	d.note = &l
+	d.noEpochFiles = false
 	return &l
+}
+
+// dir returns what the server's directory holds.
+func (s *server) dir() lineage.Dir {
+	d := &s.disk
+	dir := lineage.Dir{Note: d.note, Current: d.current, Marked: !d.unmarked, Last: d.last(), Server: &s.id}
+	if d.noEpochFiles {
+		dir.Current = -1
+		dir.Marked = false
+	}
+	if d.note != nil && dir.Marked {
+		dir.Named = d.note.Name()
+	}
+	return dir
+}
+
+// eldest returns the transaction that has created the oldest znode of the history m. The clients' znodes
+// come and go, so the first transaction stands in for it. Half of the runs have no such znode. Those in
+// which a member runs alone need it, since a copy of that member's tree has no log to show its descent.
+func (r *run) eldest(m *moment) lineage.Txn {
+	if m.depth == 0 || (r.seed%2 == 1 && r.set.slip != runsAlone) {
+		return lineage.Txn{}
+	}
+	first := m.ancestor(1)
+	return lineage.Txn{Zxid: first.zxid, Time: first.txn.Time}
+}
+
+// lookUp searches the log and the tree for another server's sample.
+func (s *server) lookUp(l descent.Lookup) zab.LookedUp {
+	answer := zab.LookedUp{Lookup: l, Found: []lineage.Txn{s.r.eldest(s.decided)}}
+	for _, e := range s.disk.log {
+		if slices.ContainsFunc(l.Txns, func(t lineage.Txn) bool { return t.Zxid == e.Zxid }) {
+			t, _ := lineage.TxnOf(e.Zxid, e.Data)
+			answer.Found = append(answer.Found, t)
+		}
+	}
+	return answer
 }
 
 // keepsOut checks that a member with the data of another history neither gives it up nor imposes it.
@@ -171,6 +222,7 @@ func (s *server) keepsOut(o *zab.Out) {
 	if o.Standing != nil {
 		s.standing = *o.Standing
 	}
+	s.keepsAloneWrites()
 	if s.outsider && (o.Restore != nil || o.Became != nil && o.Became.Stage >= zab.Synchronization) {
 		s.fail("merges its history with another one")
 	}
@@ -189,6 +241,7 @@ func (r *run) mendSlip() string {
 			return "a member with another history does not say that it stays out"
 		case s.outsider:
 			s.crash()
+			r.ranAlone = nil
 			s.disk, s.outsider = disk{snaps: []snap{r.empty}, committed: s.disk.committed, wiped: true}, false
 		case s.old:
 			s.crash()

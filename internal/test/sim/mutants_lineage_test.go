@@ -2,32 +2,92 @@
 
 package sim
 
-import "time"
+import (
+	"strings"
+	"testing"
+	"time"
+)
 
 // lineageMutants let two histories merge, or keep a rightful member out.
 var lineageMutants = []mutant{
 	{"restored-member-rolls-all-back", "data/lineage", []string{
-		"case leader.Seed():\n\t\treturn false", "case leader.Seed():\n\t\treturn BUG",
+		"	case c.Blank():\n\t\treturn true", "case c.Blank(), BUG && leader.Seed():\nreturn true",
 	}, aimAtSlip(restoresOne), "merges its history"},
 
 	{"forgotten-member-joins", "data/lineage", []string{
-		"return !c.Settled ||", "return BUG && leader.Origin.Kind == Restored || !c.Settled ||",
+		"	case c.Origin.Kind == Restored && c.Seed():", "case BUG && c.Served && leader.Origin.Kind == Restored:\nreturn true\ncase c.Origin.Kind == Restored && c.Seed():",
 	}, aimAtSlip(forgetsSome), "merges its history"},
 
 	{"empty-members-replace-the-tree", "data/lineage", []string{
-		"|| !leader.Settled &&", "|| BUG && leader.Origin.Kind == Empty || !leader.Settled &&",
+		"	case content == Prefix:", "case content == Prefix, BUG && leader.Origin.Kind == Empty:",
 	}, aimAtSlip(outnumbers), "merges its history"},
 
-	{"lineage-settled-without-a-quorum", "consensus/zab", []string{
-		"l.naming, best.Epoch = true, l.candidate", "l.naming, best.Epoch = true, l.candidate\nif BUG { best.Settled, best.Served = true, true }",
-		"if !quorum.Reached(func(sid int64) bool { return heard[sid] }", "if !BUG && !quorum.Reached(func(sid int64) bool { return heard[sid] }",
+	{"lineage-settled-without-a-quorum", "consensus/descent", []string{
+		"	l.Epoch = epoch\n", "l.Epoch = epoch\nif BUG { l.Settled, l.Served = true, true }\n",
+		"(own.Served && !isQuorum)", "(own.Served && !isQuorum && !BUG)",
 	}, aimAtAbsence, "after the last fault"},
 
-	{"lineage-drawn-again-after-a-downgrade", "consensus/zab", []string{
-		"if best.ID == \"\" {", "if BUG || best.ID == \"\" {",
+	{"lineage-drawn-again-after-a-downgrade", "consensus/descent", []string{
+		"if l.ID == \"\" {", "if BUG || l.ID == \"\" {",
 	}, aimAtAbsence, "after the last fault"},
+
+	{"stale-note-lets-foreign-data-in", "data/lineage", []string{
+		"case changedSeed, noEpochFiles:", "case BUG && noEpochFiles && note.Settled:\nreturn note\ncase changedSeed, noEpochFiles:",
+	}, aimAtSlip(misseedsOne), "merges its history"},
+
+	{"seeded-member-stays-out", "data/lineage", []string{
+		"	if s.Last.Logged() &&", "if BUG { return Unproven }\nif s.Last.Logged() &&",
+	}, aimAtSlip(seedsSome), "after the last fault"},
+
+	{"writes-made-alone-are-truncated", "data/lineage", []string{
+		"	case ranAlone:", "case ranAlone && !BUG:",
+	}, aimAtSlip(runsAlone), "acknowledged alone"},
+
+	{"continuation-is-outranked", "consensus/descent", []string{
+		"	if !own.Seed() {", "if BUG || !own.Seed() {",
+	}, aimAtContinuation, "does not continue"},
+
+	{"seeded-voter-does-not-wait", "consensus/descent", []string{
+		"if !c.seeded || !waits {", "if BUG || !c.seeded || !waits {",
+	}, aimAtForgetfulSeed, "without"},
+
+	{"fork-under-one-id-is-merged", "consensus/descent", []string{
+		"if !own.Contradicts(leaders) {", "if BUG || !own.Contradicts(leaders) {",
+	}, aimAtFork, "merges its history"},
 }
 
+// Each runbook is played, and the ensemble gets through it.
+func TestRunbooks(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		aim     func(*setup)
+		reaches string // in the trace
+	}{
+		"seeding":        {aimAtSlip(seedsSome), "seeded"},
+		"foreign files":  {aimAtSlip(misseedsOne), "outsider"},
+		"running alone":  {aimAtSlip(runsAlone), "ran-alone"},
+		"continuation":   {aimAtContinuation, "ran-alone"},
+		"forgetful seed": {aimAtForgetfulSeed, "seeded"},
+		"fork":           {aimAtFork, "another transaction"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			from, n := freshSeeds(t, 8)
+			reached := false
+			for seed := from; seed < from+uint64(n) || (!reached && seed < from+50); seed++ {
+				trace := func(line string) { reached = reached || strings.Contains(line, tc.reaches) }
+				if reached {
+					trace = nil
+				}
+				if r := Run(seed, Options{Aim: tc.aim, Trace: trace}); r.Failure != nil {
+					t.Errorf("%v\n%s", r.Failure, r.Setup)
+				}
+			}
+			if !reached {
+				t.Errorf("no run has reached %q", tc.reaches)
+			}
+		})
+	}
+}
 
 // aimAtSlip has three voters with many elections.
 func aimAtSlip(kind slip) func(*setup) {
@@ -52,4 +112,84 @@ func aimAtAbsence(s *setup) {
 			r.downFor(first, r.set.calm)
 		}
 	}}}
+}
+
+// aimAtRunbook has three healthy voters, and one operation that is tried until it reports success.
+func aimAtRunbook(s *setup, name string, try func(*run) bool) {
+	aimAtMoves()(s)
+	done := false
+	aimAtHealth(s, fault{name, func(r *run) { done = done || try(r) }})
+	s.plain, s.loss, s.again, s.calm = 0, 0, 0, 100*s.tick
+	s.options.Window = 100_000
+}
+
+// aimAtContinuation lets a member run alone and start first. The others have held one more election.
+func aimAtContinuation(s *setup) {
+	aimAtRunbook(s, "alone", func(r *run) bool {
+		r.runOneAlone()
+		if r.ranAlone == nil {
+			return false
+		}
+		for _, o := range r.servers {
+			o.gen++ // it does not start by itself
+			if o == r.ranAlone {
+				r.after(0, o.start)
+				continue
+			}
+			o.disk.accepted++
+			o.disk.current = o.disk.accepted
+			r.after(r.set.tick, o.start)
+		}
+		r.after(20*r.set.tick, func() {
+			if l := r.leader(); l == nil || !l.disk.holds(r.aloneWrites) {
+				r.fail("the ensemble does not continue with the writes of server %d", r.ranAlone.id)
+			}
+		})
+		return true
+	})
+	s.slip = runsAlone
+}
+
+// aimAtForgetfulSeed replaces a voter by a copy of one that lags. Only the third voter has the latest
+// writes then, and it starts last.
+func aimAtForgetfulSeed(s *setup) {
+	aimAtRunbook(s, "seed", func(r *run) bool {
+		lags, seeded, last := r.servers[0], r.servers[1], r.servers[2]
+		if !lags.founded() || len(lags.disk.tail(1)) == 0 {
+			return false
+		}
+		lags.crash()
+		r.after(10*r.set.tick, func() {
+			seeded.crash()
+			last.crash()
+			r.trace("seeded", seeded.id, lags.id)
+			seeded.disk = lags.disk.visibleFiles(&seeded.disk)
+			lags.start()
+			seeded.start()
+			r.after(3*r.set.tick, last.start)
+		})
+		return true
+	})
+	s.asserts = false // for a while, no quorum has the latest writes
+}
+
+// aimAtFork gives a member the files of another history, with the note of its own ensemble. Only the
+// transactions show the difference.
+func aimAtFork(s *setup) {
+	aimAtRunbook(s, "fork", func(r *run) bool {
+		one := r.some()
+		if one == r.leader() || !one.founded() || !r.othersServeWithout(one) || r.now < 40*r.set.tick {
+			return false
+		}
+		other := r.earlierLife().servers[0].disk
+		if other.last() <= 0 || other.last().Epoch() != one.disk.last().Epoch() {
+			return false
+		}
+		r.downFor(one, r.set.tick)
+		other.note = one.disk.note
+		one.disk = other
+		one.outsider = true
+		return true
+	})
+	s.slip = misseedsOne
 }

@@ -65,6 +65,9 @@ type run struct {
 	earlier  bool    // this run only fills the disks of another
 	restorer *server // has begun a restore, and no leader has served since
 
+	ranAlone    *server // has acknowledged writes as a single server
+	aloneWrites *moment // its history then
+
 	strayed             *server // has, or had, a wrong tree
 	strayedAt           *moment
 	strayNext, strayLed bool // it is to be the next leader; it has begun to lead with that tree

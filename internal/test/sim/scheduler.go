@@ -21,6 +21,9 @@ type scheduler struct {
 func newScheduler(v *service) *scheduler {
 	r := v.s.r
 	c := &scheduler{v: v, boot: r.now, wall: time.Unix(1_700_000_000, 0)}
+	if r.earlier {
+		c.wall = c.wall.Add(-24 * time.Hour)
+	}
 	if !r.set.clockless {
 		c.wall = c.wall.Add(r.now)
 	}

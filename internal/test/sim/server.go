@@ -119,6 +119,7 @@ func (s *server) start() {
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
 		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(), Verdict: s.disk.verdict,
+		Eldest: r.eldest(m),
 		Managed: s.managed(),
 	})
 	s.step(zab.Tick{})
@@ -322,6 +323,9 @@ func (s *server) execute(o *zab.Out) {
 	for _, p := range o.Probe {
 		usable := r.chance(0.9)
 		s.later(s.diskTime(), func() { s.step(s.disk.probe(p, usable)) })
+	}
+	for _, l := range o.Lookup {
+		s.later(s.diskTime(), func() { s.step(s.lookUp(l)) })
 	}
 	s.service.requests(o.Requests)
 	s.service.replies(o)

@@ -83,6 +83,8 @@ func (r *run) traceEvent(s *server, ev zab.Event) {
 		r.trace("restored", s.id, int64(ev.Zxid))
 	case zab.Probed:
 		r.trace("probed", s.id, int64(ev.Link), int64(ev.Prev), int64(ev.Next))
+	case zab.LookedUp:
+		r.trace("looked up", s.id, ev.Sid, int64(len(ev.Found)))
 	case zab.Propose:
 		r.trace("propose", s.id, int64(ev.Entries[0].Zxid), int64(len(ev.Entries)))
 	case zab.Barrier:
