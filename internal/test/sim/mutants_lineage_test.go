@@ -102,6 +102,7 @@ func aimAtSlip(kind slip) func(*setup) {
 func aimAtAbsence(s *setup) {
 	aimAtSlip(versions)(s)
 	s.observers, s.ambush, s.length, s.clients = 0, 0, 0, 2
+	s.snapshot, s.purge, s.options.Window = 0.5, 1, 1 // so that no log shows the descent of the member that was away
 	s.every, s.calm, s.think = 8*s.tick, 150*s.tick, s.tick
 	s.faults = []fault{{"version", func(r *run) {
 		one := r.some()

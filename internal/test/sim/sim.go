@@ -35,6 +35,7 @@
 //	client.go          sessions that move, fall silent, close and expire
 //	requests.go        requests, and the checks of each reply and event
 //	keeper.go          the operations of ClickHouse Keeper among them
+//	runbooks.go        what operators do to the files of members; lineage.go judges it
 //	history.go         the state that a history must give
 //	judge.go           leaders, committed prefixes, durability, agreement
 //	judge_sessions.go  handshakes, expiry, ephemeral znodes
