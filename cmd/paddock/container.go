@@ -5,7 +5,9 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"sync"
 
@@ -14,6 +16,9 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/config/image"
 	"paddock/internal/config/shellenv"
+	"paddock/internal/data/datadir"
+	"paddock/internal/server/recovery"
+	"paddock/internal/sys/vfs"
 )
 
 func containerCommand() *cobra.Command {
@@ -42,24 +47,9 @@ This is the default command of paddock's image.`,
 			if err != nil {
 				return refusal(err)
 			}
-			f.base, f.recovery, f.warnings = setup.Defaults(), recoveryOf(setup.Get), setup.Warnings
+			f.container = setup
+			f.base = setup.Defaults()
 			f.base["members.managed"] = "true" // also beside a mounted zoo.cfg
-			if f.record = setup; setup.Founded() {
-				f.keys["members.found"] = "false"
-			}
-			if cfg := preview(f, file); cfg != nil {
-				if err := setup.Check(cfg); err != nil {
-					return refusal(err)
-				}
-				if setup.Bereft(cfg) { // a longer list does not bring the data back
-					f.keys["members.found"] = "false"
-				}
-				var recorder sync.WaitGroup
-				ctx, stop := context.WithCancel(context.WithoutCancel(cmd.Context())) // a stop still answers writes
-				recorder.Go(func() { setup.RecordServed(ctx, cfg) })
-				defer recorder.Wait()
-				defer stop()
-			}
 			return server.RunE(cmd, []string{file})
 		},
 	}
@@ -70,22 +60,58 @@ This is the default command of paddock's image.`,
 
 // refusal gives an error of package image its exit status.
 func refusal(err error) error {
-	if _, onDisk := errors.AsType[*fs.PathError](err); onDisk || errors.Is(err, image.ErrVolumes) || errors.Is(err, image.ErrLost) {
+	if _, onDisk := errors.AsType[*fs.PathError](err); onDisk || errors.Is(err, datadir.ErrVolumes) || errors.Is(err, datadir.ErrLost) {
 		return &exitError{3, err}
 	}
 	return &exitError{2, err}
 }
 
-// preview returns the configuration that the server will load, or nil if the server will refuse it.
-func preview(f serverFlags, file string) *config.Config {
-	src, err := f.source([]string{file})
-	if err != nil {
-		return nil
+// load returns the server's configuration, and carries out a recovery that the last process has taken.
+// invalid is the error of the configuration, which is reported after its warnings.
+func (f serverFlags) load(src config.Source) (cfg *config.Config, survivor bool, invalid, err error) {
+	src.Bootstrapped = f.container != nil && f.container.Bootstrapped()
+	cfg, invalid = shellenv.LoadConfig(src)
+	if f.container == nil || invalid != nil {
+		return cfg, false, invalid, nil
 	}
-	src.Resolve = func(string) error { return nil } // the server waits for its name
-	cfg, err := shellenv.LoadConfig(src)
-	if err != nil {
-		return nil
+	if err := f.container.Check(cfg); err != nil {
+		return nil, false, nil, refusal(err)
 	}
-	return cfg
+	box := mailboxOf(f.container)
+	if !box.Read().Taken {
+		return cfg, false, nil, nil
+	}
+	if err := recovery.Prepare(box, cfg); err != nil {
+		return nil, false, nil, &exitError{3, fmt.Errorf("the recovery cannot begin: %w", err)}
+	}
+	cfg, invalid = shellenv.LoadConfig(src)
+	return cfg, true, invalid, nil
+}
+
+// settle completes cfg with what only a start may find out. It reports whether the server must
+// record that its ensemble serves.
+func (f serverFlags) settle(ctx context.Context, cfg *config.Config, log *slog.Logger) (unrecorded bool, err error) {
+	var records datadir.Container
+	if f.container != nil {
+		unrecorded = cfg.Ensemble.Found && cfg.Distributed() && !f.container.Bootstrapped()
+		wait, cancel := context.WithTimeout(ctx, lookupTime)
+		defer cancel()
+		records = f.container.AwaitRecords(wait, cfg, log)
+	}
+	warning, err := cfg.Settle(vfs.OS, records)
+	if warning != "" {
+		log.Warn(warning)
+	}
+	return unrecorded, err
+}
+
+// recordServed runs image.Setup.RecordServed until stop is called, which waits for its last look.
+func recordServed(setup *image.Setup, cfg *config.Config) (stop func()) {
+	var recorder sync.WaitGroup
+	ctx, cancel := context.WithCancel(context.Background()) // a server that has got SIGTERM still answers writes
+	recorder.Go(func() { setup.RecordServed(ctx, cfg) })
+	return func() {
+		cancel()
+		recorder.Wait()
+	}
 }

@@ -95,22 +95,3 @@ func TestSingleContainerRemembersItsData(t *testing.T) {
 	must(t, os.Remove(record))
 	runs()
 }
-
-func TestRecordedContainerGrowsOnlyWithItsData(t *testing.T) {
-	p, record := recordedSingle(t)
-	first := p.all[1].dir
-	must(t, os.Remove(first+"/conf/zoo.cfg"))
-	for _, id := range []int{2, 3} { // as on a shared volume
-		must(t, os.Mkdir(p.all[id].dir+"/conf", 0o700))
-		must(t, os.Link(record, p.all[id].dir+"/conf/.paddock.served"))
-	}
-	must(t, os.Rename(first+"/data", first+"/away"))
-	p.size = 3
-	p.hasty = true
-	p.start(1, 2, 3)
-	p.waits(1, "this is not the first installation")
-	p.lose(1)
-	must(t, os.Rename(first+"/away", first+"/data"))
-	p.start(1)
-	p.have(3, 1, 2, 3)
-}

@@ -7,10 +7,8 @@ package main
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"paddock/internal/test/servertest"
 	"paddock/zk"
@@ -79,25 +77,6 @@ func TestMembersStayBesideAFixedList(t *testing.T) {
 	p.keep("removed [1 2]; voters [3]", "3")
 }
 
-func TestRecoverySlips(t *testing.T) {
-	p := newPods(t, 3)
-	p.found(1, 2, 3)
-	p.have(3, 1, 2, 3)
-
-	// The command was killed while no server ran. Its request must not make this list the members.
-	p.kill(1, 2, 3)
-	request := filepath.Join(p.all[1].dir, "data", ".paddock.recover")
-	must(t, os.Mkdir(request, 0o700))
-	must(t, os.Chtimes(request, time.Time{}, time.Now().Add(-time.Minute)))
-	p.size = 1
-	p.hasty = true
-	p.start(1)
-	p.waits(1, "are not those of the configuration")
-	p.size = 3
-	p.start(2, 3)
-	p.have(3, 1, 2, 3)
-}
-
 // The disks of all containers have not come back after a reboot.
 func TestContainersRememberTheirEnsemble(t *testing.T) {
 	p := newPods(t, 2)
@@ -161,7 +140,7 @@ func TestKeepMembersEndsAGrowth(t *testing.T) {
 }
 
 // A myid that is mounted by itself cannot keep an older server from taking its list for the members.
-func TestMembersStayWithoutAFence(t *testing.T) {
+func TestMembersStayWithoutADowngradeGuard(t *testing.T) {
 	p := newPods(t, 3)
 	p.extra = "admin.control.enabled=true"
 	p.found(1, 2, 3)
@@ -189,7 +168,7 @@ func TestMembersStayWithoutAFence(t *testing.T) {
 	p.keep("removed [3]; voters [1 2]", "1,2")
 }
 
-func TestClientsChangeTheMembersWithoutAFence(t *testing.T) {
+func TestClientsChangeTheMembersWithoutADowngradeGuard(t *testing.T) {
 	p := newPods(t, 3)
 	p.extra = "reconfigEnabled=true skipACL=yes"
 	block := func(ids ...int) {

@@ -21,11 +21,12 @@ import (
 
 	"paddock/internal/cli/zkserver"
 	"paddock/internal/config"
+	"paddock/internal/config/image"
 	"paddock/internal/config/seclibs"
-	"paddock/internal/config/shellenv"
 	"paddock/internal/observe/logging"
 	"paddock/internal/security/secret"
 	"paddock/internal/server"
+	"paddock/internal/server/recovery"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/procs"
 	"paddock/internal/web/exporter"
@@ -35,13 +36,11 @@ import (
 const drainTime = 10 * time.Second
 
 type serverFlags struct {
-	base     map[string]string // defaults for the keys of a file
-	recovery recovery          // of a container, or ""
-	record   record            // of a container, or nil
-	warnings []string          // of a container's variables
-	keys     map[string]string // zoo.cfg keys; the last value given wins
-	noValue  bool              // --set without a =
-	verbose  bool
+	base      map[string]string // defaults for the keys of a file
+	container *image.Setup      // nil outside paddock container
+	keys      map[string]string // zoo.cfg keys; the last value given wins
+	noValue   bool              // --set without a =
+	verbose   bool
 }
 
 func serverCommand(f *serverFlags) *cobra.Command {
@@ -155,16 +154,15 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 		defer cancel()
 		return awaitName(ctx, net.DefaultResolver.LookupHost, host, cmd.ErrOrStderr())
 	}
-	cfg, invalid := shellenv.LoadConfig(src)
+	cfg, survivor, invalid, err := f.load(src)
+	if err != nil {
+		return err
+	}
 	if invalid != nil && cmd.Context().Err() != nil { // SIGTERM has ended that wait
 		return nil
 	}
-	survivor := f.recovery != "" && f.recovery.taken()
-	if survivor && invalid == nil {
-		if err := f.recovery.prepare(cfg); err != nil {
-			return &exitError{3, fmt.Errorf("the recovery cannot begin: %w", err)}
-		}
-		cfg, invalid = shellenv.LoadConfig(src)
+	if f.container != nil {
+		cfg.Warnings = slices.Concat(f.container.Warnings, cfg.Warnings)
 	}
 	out, err := openLogs(cfg.Logs, cmd.ErrOrStderr().(*logging.Writer))
 	if err != nil {
@@ -173,7 +171,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	defer func() { err = out.finish(err) }()
 	log := out.log
 	ctx := serverSignals(cmd.Context(), log, out.stderr) // ends with SIGTERM
-	for _, w := range slices.Concat(f.warnings, cfg.Warnings) {
+	for _, w := range cfg.Warnings {
 		log.Warn(w)
 	}
 	if invalid != nil {
@@ -182,11 +180,14 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	for _, file := range cfg.SecretFiles {
 		secret.Warn(log, file)
 	}
-	unrecorded, err := settleMembers(ctx, cfg, f.record, log)
+	unrecorded, err := f.settle(ctx, cfg, log)
 	if ctx.Err() != nil {
 		return nil
 	} else if err != nil {
 		return &exitError{3, err}
+	}
+	if f.container != nil {
+		defer recordServed(f.container, cfg)()
 	}
 	abortOnCrash()
 	tuneCollector()
@@ -208,12 +209,12 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	announce(log, cfg, s, time.Since(began))
 	zkserver.NotifyReady(log)
 	if unrecorded {
-		go recordFounding(ctx, func() bool { return s.Health().Serving }, f.record, log)
+		go f.container.RecordBootstrap(ctx, func() bool { return s.Health().Serving }, log)
 	}
 	recovers := make(chan struct{})
-	if f.recovery != "" {
+	if f.container != nil {
 		go func() {
-			if f.recovery.serve(ctx, s, cfg) {
+			if recovery.Serve(ctx, mailboxOf(f.container), cfg, s.Health) {
 				close(recovers)
 			}
 		}()
@@ -224,7 +225,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 		metrics.Close()
 		stopAdmin()
 		s.Close()
-		return f.recovery.take()
+		return restartProgram()
 	case err = <-s.Fatal():
 		metrics.Close()
 		stopAdmin()

@@ -204,7 +204,7 @@ type Ensemble struct {
 	Members                     *quorum.Config // never nil; Version is the dynamic file's, 0 for a static list
 	Seen                        *quorum.Config // proposed and not committed when the server stopped; nil for none
 	Wish                        *quorum.Wish   // the server lines, if Members is kept with the data; or nil
-	Unfenced                    bool           // see Config.SettleMembers
+	Unfenced                    bool           // see Config.Settle
 	Managed, Found              bool           // the keys members.managed and members.found
 	DynamicConfigFile           string
 	StandaloneEnabled           bool

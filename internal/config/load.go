@@ -25,6 +25,9 @@ type Source struct {
 	Env      func(string) string     // os.Getenv; nil for an empty environment
 	Resolve  func(host string) error // looks up clientPortAddress; nil asks the system
 	Shell    func(*Script)           // set by shellenv.LoadConfig; nil refuses a java.env or zookeeper-env.sh beside File
+
+	// Bootstrapped says that an ensemble of this installation has served. A list of one managed member is then an ensemble too.
+	Bootstrapped bool
 }
 
 // Embedded is the source of a server that was given no file: data in dataDir, client port 2181 of the loopback

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/datadir"
 )
 
 // isMember reports whether a key belongs in a dynamic file.
@@ -46,7 +47,7 @@ func (l *loader) membership() {
 		return // further checks would only repeat the problem
 	}
 	l.checkGroups()
-	l.kept()
+	l.readMembersFile()
 	l.checkRoles()
 	l.checkSelf()
 	l.checkQuorumAuth()
@@ -237,7 +238,7 @@ func (l *loader) readMyID() {
 	if l.cfg.DataDir == "" {
 		return
 	}
-	file := myIDFile(l.cfg.DataDir)
+	file := datadir.MyIDPath(l.cfg.DataDir)
 	if !isFile(file) {
 		return
 	}
@@ -258,7 +259,7 @@ func ReadMyID(file string) (int64, error) {
 	if isUTF16(data) {
 		return 0, errors.New(inUTF16)
 	}
-	line, _, _ := strings.Cut(string((&lineScanner{data: data}).natural()), fenceStart)
+	line := datadir.WithoutDowngradeGuard(string((&lineScanner{data: data}).natural()))
 	id, err := strconv.ParseInt(line, 10, 64)
 	if _, marked := strings.CutPrefix(line, bom); marked {
 		return 0, errors.New("begins with a UTF-8 byte order mark: save it without one")
@@ -356,7 +357,7 @@ func (l *loader) checkDistributed() {
 		l.refuseGiven("syncLimit", "is not set, and an ensemble needs it")
 	}
 	c.Ensemble.ConnectToLearnerMasterLimit = cmp.Or(c.Ensemble.ConnectToLearnerMasterLimit, c.Ensemble.InitLimit)
-	myid := myIDFile(c.DataDir)
+	myid := datadir.MyIDPath(c.DataDir)
 	id := c.Ensemble.ServerID
 	_, listed := c.Ensemble.Members.Member(id)
 	if !listed && c.Ensemble.Seen != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -74,7 +75,7 @@ func (l *loader) resolveDirs() {
 			l.warn("%s: %s=%s is relative to the working directory: %s", l.cfg.Given[key].Origin, key,
 				printable(dir), vfs.Abs(dir))
 		}
-		if ok && filepath.Base(dir) == "version-2" {
+		if ok && filepath.Base(dir) == datadir.Version2 {
 			l.warn("%s: %s=%s is most likely meant to be %s: the server has its files in a version-2 below the directory",
 				l.cfg.Given[key].Origin, key, printable(dir), printable(filepath.Dir(filepath.Clean(dir))))
 		}

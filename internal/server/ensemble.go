@@ -16,6 +16,7 @@ import (
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/treefile"
 	"paddock/internal/server/ensemble"
@@ -32,7 +33,7 @@ const (
 )
 
 // startEnsemble joins the ensemble. The server serves clients once there is a leader.
-func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
+func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Decision) error {
 	cfg := s.cfg
 	if err := s.undoVisit(); err != nil {
 		return err
@@ -75,7 +76,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 		StallAfter: min(stallAfter, cfg.SyncLimit()*3/4),
 		OnFatal:    s.fail,
 	}
-	if err := s.keepMembers(&opt, opts); err != nil {
+	if err := s.keepMembers(&opt, opts, start); err != nil {
 		return err
 	}
 	opt.ClientPort, opt.Oracle = s.moveClientPorts, e.OraclePath
@@ -97,19 +98,18 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 }
 
 // keepMembers says where the driver saves the membership: with the data, or beside zoo.cfg.
-func (s *Server) keepMembers(opt *ensemble.Options, opts Options) error {
+func (s *Server) keepMembers(opt *ensemble.Options, opts Options, start datadir.Decision) error {
 	cfg, e := s.cfg, &s.cfg.Ensemble
 	opt.CheckMembers = cfg.CheckMembers
 	if e.Wish != nil {
-		kept, err := config.NewKept(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
-		opt.Membership, opt.Seen = kept.Committed, kept.Seen
-		opt.State.Managed = &zab.Managed{Wish: *e.Wish, Found: e.Found && !s.Recovered.Untrusted, Survivor: opts.Survivor,
+		file, err := config.NewMembersFile(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
+		opt.Membership, opt.Seen = file.Committed, file.Seen
+		opt.State.Managed = &zab.Managed{Wish: *e.Wish, Found: start.MayBootstrap(), Survivor: opts.Survivor,
 			Unfenced: e.Unfenced}
 		return err
 	}
-	if s.Recovered.Untrusted {
-		opt.Logger.Warn("this server has no data, so it does not vote until it has copied a leader's. If all servers are empty, "+
-			"restore a backup. To begin with an empty tree, create this file on each, and restart them", "file", s.store.InitializePath())
+	if start.Action == datadir.Wait {
+		opt.Logger.Warn(start.Problem+". "+start.Remedy, "file", start.File)
 	}
 	dynamic := config.NewDynamic(cfg, s.store.Watcher().Wrap(cmp.Or(opts.ConfigFS, opts.FS, vfs.OS)))
 	if err := dynamic.Begin(); err != nil {
@@ -117,7 +117,7 @@ func (s *Server) keepMembers(opt *ensemble.Options, opts Options) error {
 		opt.Fixed = true
 	}
 	opt.Membership, opt.Seen = dynamic.Committed, dynamic.Seen
-	return config.ForgetKept(cfg, cmp.Or(opts.FS, vfs.OS))
+	return datadir.ForgetMembers(cmp.Or(opts.FS, vfs.OS), cfg.DataDir)
 }
 
 // peerState returns the peer's initial state.

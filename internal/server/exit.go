@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"paddock/internal/consensus/peernet"
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 )
 
@@ -29,7 +30,7 @@ func ExitStatus(err error) int {
 	case errors.As(err, new(*net.OpError)):
 		return 1 // even for a permission error: 3 is for directories
 	}
-	for _, e := range []error{fs.ErrPermission, fs.ErrNotExist, syscall.ENOTDIR, syscall.EROFS, storage.ErrNoDir, storage.ErrNotMade, storage.ErrMixedDirs, storage.ErrUnwritable} {
+	for _, e := range []error{fs.ErrPermission, fs.ErrNotExist, syscall.ENOTDIR, syscall.EROFS, storage.ErrNoDir, storage.ErrNotMade, datadir.ErrMixedDirs, storage.ErrUnwritable} {
 		if errors.Is(err, e) {
 			return 3
 		}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/dirlock"
 )
 
@@ -41,7 +42,7 @@ func (s *Server) postNote() {
 		}
 		return addr.String()
 	}
-	withdraw := dirlock.Note{DataDir: s.cfg.DataDir, LogDir: s.cfg.DataLogDir, Addr: text(s.ClientAddr()), SecureAddr: text(s.SecureClientAddr())}.Post()
+	withdraw := datadir.ServerNote{DataDir: s.cfg.DataDir, LogDir: s.cfg.DataLogDir, Addr: text(s.ClientAddr()), SecureAddr: text(s.SecureClientAddr())}.Post()
 	unlock := s.unlock
 	s.unlock = func() { withdraw(); unlock() }
 }

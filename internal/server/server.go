@@ -11,13 +11,13 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"paddock/internal/config"
 	"paddock/internal/config/credentials"
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
@@ -164,18 +164,15 @@ func (s *Server) start(opt Options) (err error) {
 		s.tree = tree.New()
 	}
 	s.tree.OnQuota(quotaLog(log))
-	load := treefile.RecoverAlone
-	if cfg.Distributed() {
-		load = treefile.Recover
-	}
-	if s.Recovered, err = load(s.store, s.tree, log); err != nil {
+	start, err := s.load(opt.FS)
+	if err != nil {
 		s.tree.Close()
 		return err
 	}
 	s.pipe = pipeline.New(s.tree, pipeOptions)
 	s.keeper = replica.NewKeeper(s.store, s.tree, keeperOptions(cfg, log))
 	if cfg.Distributed() {
-		err = s.startEnsemble(log, opt)
+		err = s.startEnsemble(log, opt, start)
 	} else if err = s.noteFormerMember(); err == nil {
 		s.single = replica.NewSingle(s.store, s.pipe, replica.Options{Flush: flushOptions(cfg), Keeper: s.keeper, OnFatal: s.fail})
 		s.pipe.Start(s.single)
@@ -192,11 +189,28 @@ func (s *Server) start(opt Options) (err error) {
 	return nil
 }
 
+// load fills the tree from the data directory, and decides whether the server may go on with what was there.
+func (s *Server) load(disk vfs.FS) (start datadir.Decision, err error) {
+	facts := datadir.Inspect(disk, s.cfg.DataDir, s.cfg.DataLogDir)
+	load := treefile.RecoverAlone
+	if s.cfg.Distributed() {
+		load = treefile.Recover
+	}
+	if s.Recovered, err = load(s.store, s.tree, s.log); err != nil {
+		return start, err
+	}
+	// The store has read the files, and has used up the file initialize. The decision must agree with what it has found.
+	facts.Empty = s.Recovered.Empty
+	facts.Initialize = !s.Recovered.Untrusted
+	start = datadir.Decide(facts, s.cfg.Start())
+	return start, start.Err
+}
+
 // noteFormerMember warns if a single server runs on the directory of an ensemble's member. It
 // will use zxids that the other members give to different transactions.
 func (s *Server) noteFormerMember() error {
 	if s.cfg.Ensemble.Wish != nil { // members that are still on the volume are stale
-		if err := config.ForgetKept(s.cfg, vfs.OS); err != nil {
+		if err := datadir.ForgetMembers(vfs.OS, s.cfg.DataDir); err != nil {
 			return err
 		}
 	}
@@ -208,7 +222,7 @@ func (s *Server) noteFormerMember() error {
 	if was && err == nil {
 		s.log.Warn("this server was a member of an ensemble and serves alone now: if the others go on without its writes, "+
 			"it will stay out of the ensemble until one side is emptied. If it stays alone, remove its epoch files",
-			"dir", filepath.Join(s.cfg.DataDir, "version-2"), "files", storage.CurrentEpoch+" "+storage.AcceptedEpoch)
+			"dir", datadir.Files(s.cfg.DataDir), "files", storage.CurrentEpoch+" "+storage.AcceptedEpoch)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/past"
 	"paddock/internal/sys/dirlock"
@@ -25,7 +26,7 @@ var disk = vfs.WithoutDirSync(vfs.OS, func(string, error) {})
 // A directory is dataDir or dataLogDir.
 type directory struct{ kind, path string }
 
-func (d directory) files() string { return filepath.Join(d.path, "version-2") }
+func (d directory) files() string { return datadir.Files(d.path) }
 
 func (d directory) exists() bool {
 	_, err := os.Lstat(d.files())
@@ -84,7 +85,7 @@ func (in *Instance) Initialize(id string, force, dryRun bool) error {
 	if err := in.recreate(); err != nil {
 		return err
 	}
-	myid := filepath.Join(in.dataDir, "myid")
+	myid := datadir.MyIDPath(in.dataDir)
 	if id == "" {
 		in.say("No myid provided, be sure to specify it in %s if using non-standalone", myid)
 		return nil
@@ -101,7 +102,7 @@ func (in *Instance) sayLosses() {
 		} else {
 			in.say("Would create %s", d.files())
 		}
-		if id, err := os.ReadFile(filepath.Join(d.path, "myid")); err == nil {
+		if id, err := os.ReadFile(datadir.MyIDPath(d.path)); err == nil {
 			in.say("Would remove or replace the myid %s in %s", bytes.TrimSpace(id), d.path)
 		}
 	}
@@ -129,7 +130,7 @@ func (in *Instance) moment(m past.Moment) fmt.Stringer {
 // recreate replaces the directories with empty ones, and marks them as a new database.
 func (in *Instance) recreate() error {
 	for _, d := range in.dirs() {
-		if err := errors.Join(os.RemoveAll(d.files()), os.RemoveAll(filepath.Join(d.path, "myid"))); err != nil {
+		if err := errors.Join(os.RemoveAll(d.files()), os.RemoveAll(datadir.MyIDPath(d.path))); err != nil {
 			return err
 		}
 	}

@@ -6,10 +6,10 @@ import (
 	"cmp"
 	"fmt"
 	"net"
-	"path/filepath"
 	"strings"
 
 	"paddock/internal/config"
+	"paddock/internal/data/datadir"
 	"paddock/internal/ops/words"
 )
 
@@ -64,7 +64,7 @@ func (in *Instance) portOfKey(key string) address {
 
 // portsOfOwnLine reads the server's line, "server.N=QUORUM;PLAIN;SECURE".
 func (in *Instance) portsOfOwnLine() (plain, secure address) {
-	id, err := config.ReadMyID(filepath.Join(in.dataDir, "myid"))
+	id, err := config.ReadMyID(datadir.MyIDPath(in.dataDir))
 	if err != nil {
 		in.say("myid could not be determined, will not able to locate clientPort in the server configs.")
 		return plain, secure

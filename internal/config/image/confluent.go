@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"paddock/internal/config"
+	"paddock/internal/data/datadir"
 )
 
 // irregular has the variables of Confluent's image whose names are not their keys in capitals.
@@ -60,37 +61,23 @@ func (s *Setup) confluent() {
 	}
 }
 
-// The places of that image. It declares the last two as volumes.
-const (
-	confluentDir  = "/var/lib/zookeeper"
-	confluentData = confluentDir + "/data"
-	confluentLogs = confluentDir + "/log"
-)
-
-// newVolumeMark is a directory of paddock's image. Docker copies it to a new volume at confluentDir.
-const newVolumeMark = confluentDir + "/.paddock.new"
-
-// checkAnonymous looks for signs that the data is on anonymous volumes of Confluent's image. Compose passes
+// findAnonymous looks for signs that the data is on anonymous volumes of Confluent's image. Compose passes
 // those on only to a container that lists their paths. paddock's image cannot list them, since they would hide
-// the data of a mount at confluentDir. In a pod, such volumes never outlast the container.
-func (s *Setup) checkAnonymous() error {
+// the data of a mount at datadir.ConfluentDir. In a pod, such volumes never outlast the container.
+func (s *Setup) findAnonymous() datadir.Anonymous {
 	data := DataDir(s.Get)
-	if !s.searched || s.vars["KUBERNETES_SERVICE_HOST"] != "" || s.exists(data+"/myid") || s.hasSnapshots(data) {
-		return nil
+	if !s.searched || s.vars["KUBERNETES_SERVICE_HOST"] != "" || s.exists(datadir.MyIDPath(data)) {
+		return datadir.NoSign
 	}
 	empty := func(dir string) bool {
 		files, err := os.ReadDir(s.root + dir)
 		return err == nil && len(files) == 0 && !s.mounted(dir)
 	}
-	const advice = "find them with \"docker volume ls -f dangling=true\", and mount them at " + confluentData + " and " + confluentLogs
 	switch {
-	case data == confluentData && empty(confluentData) && empty(confluentLogs) && !s.exists(newVolumeMark):
-		return fmt.Errorf("%w: the mount at %s has only the empty directories on which Confluent's image puts anonymous volumes; %s; "+
-			"to begin with an empty tree, set ZOO_DATA_DIR=%s", ErrLost, confluentDir, advice, data)
+	case data == datadir.ConfluentData && empty(datadir.ConfluentData) && empty(datadir.ConfluentLogs) && !s.exists(datadir.NewVolumeMark):
+		return datadir.OnlyMountPoints
 	case data == defaultDataDir && s.vars["ZOOKEEPER_CLIENT_PORT"]+s.vars["ZOOKEEPER_SECURE_CLIENT_PORT"] != "":
-		// Such a container is the same as that of a first start, which has to work.
-		s.Warnings = append(s.Warnings, "this server has no data. If it replaces a container of Confluent's image, "+
-			"the data is on that one's anonymous volumes: "+advice)
+		return datadir.OnlyVariables
 	}
-	return nil
+	return datadir.NoSign
 }

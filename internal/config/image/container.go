@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"paddock/internal/config"
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -85,7 +86,7 @@ func writeID(env func(string) string) error {
 		}
 		id += int64(offset)
 	}
-	file := filepath.Join(DataDir(env), "myid")
+	file := datadir.MyIDPath(DataDir(env))
 	if info, err := os.Stat(file); err == nil && info.Size() == 0 && given != "" {
 		_ = os.Remove(file) // what a mount of that file leaves behind; if it stays, the server reports it
 	}
@@ -124,7 +125,7 @@ func configuration(env func(string) string, more ...string) string {
 
 // onlyServer returns the line of a server without a list. It has the default client port, unless lines have a port.
 func onlyServer(env func(string) string, lines []string) string {
-	id, err := config.ReadMyID(filepath.Join(DataDir(env), "myid"))
+	id, err := config.ReadMyID(datadir.MyIDPath(DataDir(env)))
 	if err != nil { // the server reports it
 		id = 1
 	}

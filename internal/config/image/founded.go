@@ -3,7 +3,6 @@
 package image
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -11,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -19,20 +19,11 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/sys/vfs"
+	"paddock/internal/data/datadir"
 )
 
-// Servers that have lost all of their volumes look like new ones. So the fact that an ensemble has
-// served is recorded in places that last as long as the installation: beside zoo.cfg, and in recordDir.
-// That is a volume of its own, or has the ConfigMap that ZOO_FOUNDED_CONFIGMAP names. The kubelet brings
-// that there, with the files of a service account. So a start with data never depends on the API server.
-const recordDir = "/record/"
-
-const foundedText = "An ensemble has served. Servers without data wait for a backup.\n"
-
-func (s *Setup) foundedFile() string {
-	return filepath.Join(filepath.Dir(ConfigFile(s.Get)), ".paddock.founded")
-}
+// confDir returns the directory of zoo.cfg, which is one of the two places of a datadir.Record.
+func (s *Setup) confDir() string { return filepath.Dir(ConfigFile(s.Get)) }
 
 // configMap returns the name of the record's ConfigMap. Outside a cluster there is none.
 func (s *Setup) configMap() string {
@@ -42,52 +33,73 @@ func (s *Setup) configMap() string {
 	return s.vars["ZOO_FOUNDED_CONFIGMAP"]
 }
 
-// hasRecordDir reports whether recordDir outlasts the container. In a pod, the image's volume does not.
-func (s *Setup) hasRecordDir() bool {
-	return s.configMap() != "" || s.vars["KUBERNETES_SERVICE_HOST"] == "" && s.mounted(path.Clean(recordDir))
+// recordDir returns the other place of a record, or "" if that place does not outlast the container. It is a volume
+// of its own, or has the ConfigMap with the files of a service account. In a pod, the image's volume does not last.
+func (s *Setup) recordDir() string {
+	onVolume := s.vars["KUBERNETES_SERVICE_HOST"] == "" && s.mounted(path.Clean(datadir.RecordDir))
+	if onVolume || s.configMap() != "" {
+		return s.root + datadir.RecordDir
+	}
+	return ""
 }
 
-func (s *Setup) inRecordDir() bool { return s.hasRecordDir() && s.exists(recordDir+"founded") }
-
-// Founded reports whether an ensemble of this installation has served.
-func (s *Setup) Founded() bool {
-	_, err := os.Stat(s.foundedFile())
-	return err == nil || s.inRecordDir()
+func (s *Setup) inRecordDir(r datadir.Record) bool {
+	return s.recordDir() != "" && s.exists(r.In(datadir.RecordDir))
 }
 
-// MayFound reports whether the server of those directories may help to begin an ensemble. It returns an error
-// if that could not be recorded, since the ensemble would then begin again after each loss.
-func (s *Setup) MayFound(ctx context.Context, dataDir, logDir string) (bool, error) {
+// Bootstrapped reports whether an ensemble of this installation has served.
+func (s *Setup) Bootstrapped() bool { return len(datadir.Founded.Find(s.confDir(), s.recordDir())) > 0 }
+
+// probeRecord returns an error if the start of an ensemble could not be recorded. The ConfigMap may
+// turn out to have the record, since the kubelet's copy can be old.
+func (s *Setup) probeRecord(ctx context.Context) (bootstrapped bool, err error) {
 	switch {
-	case s.hasWrites(dataDir, logDir) || !s.hasRecordDir():
-		return true, nil
 	case s.configMap() != "":
-		founded, err := s.patchConfigMap(ctx, `{}`) // the kubelet's copy may be old
-		return !founded, err
+		return s.patchConfigMap(ctx, `{}`)
+	case s.recordDir() != "":
+		return false, datadir.ProbeRecordDir(s.recordDir())
 	}
-	probe, err := os.CreateTemp(s.root+recordDir, ".probe")
-	if err != nil {
-		return false, err
-	}
-	closeErr := probe.Close()
-	removeErr := os.Remove(probe.Name())
-	return true, cmp.Or(closeErr, removeErr)
+	return false, nil
 }
 
-// RecordFounded makes Founded true for later starts. It may be repeated.
-func (s *Setup) RecordFounded(ctx context.Context) error {
-	err := create(s.foundedFile(), foundedText, 0o644)
+// RecordBootstrap makes Bootstrapped true for later starts once the ensemble serves. It tries until that has worked or ctx ends.
+func (s *Setup) RecordBootstrap(ctx context.Context, serves func() bool, log *slog.Logger) {
+	const firstPause = time.Second
+	for pause := firstPause; ; pause = min(2*pause, time.Minute) {
+		for !serves() {
+			if !sleep(ctx, pollEvery) {
+				return
+			}
+		}
+		err := s.writeFounded(ctx)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if pause == firstPause {
+			log.Warn("there is no record yet that this ensemble has served: remove the cause, or set members.found=false", "err", err)
+		}
+		if !sleep(ctx, pause) {
+			return
+		}
+	}
+}
+
+// writeFounded returns the error of the place that lasts longest. It may be repeated.
+func (s *Setup) writeFounded(ctx context.Context) error {
+	err := datadir.Founded.WriteBeside(s.confDir())
 	switch {
-	case s.inRecordDir():
+	case s.inRecordDir(datadir.Founded):
 		return nil
 	case s.configMap() != "":
-		_, err = s.patchConfigMap(ctx, `{"data": {"founded": "true"}}`)
-	case s.hasRecordDir(): // the servers may share it, so there is no temporary file
-		if err := os.WriteFile(s.root+recordDir+"founded", []byte(foundedText), 0o644); err != nil {
-			return err
-		}
-		return vfs.OS.SyncDir(s.root + recordDir)
+		return s.writeToConfigMap(ctx, datadir.Founded)
+	case s.recordDir() != "":
+		return datadir.Founded.WriteIn(s.recordDir())
 	}
+	return err
+}
+
+func (s *Setup) writeToConfigMap(ctx context.Context, r datadir.Record) error {
+	_, err := s.patchConfigMap(ctx, fmt.Sprintf(`{"data": {%q: "true"}}`, r.Key))
 	return err
 }
 
@@ -100,9 +112,9 @@ func (s *Setup) patchConfigMap(ctx context.Context, patch string) (founded bool,
 	}()
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	token, err1 := os.ReadFile(s.root + recordDir + "token")
-	ca, err2 := os.ReadFile(s.root + recordDir + "ca.crt")
-	namespace, err3 := os.ReadFile(s.root + recordDir + "namespace")
+	token, err1 := os.ReadFile(s.recordDir() + "token")
+	ca, err2 := os.ReadFile(s.recordDir() + "ca.crt")
+	namespace, err3 := os.ReadFile(s.recordDir() + "namespace")
 	url := fmt.Sprintf("https://%s/api/v1/namespaces/%s/configmaps/%s",
 		net.JoinHostPort(s.vars["KUBERNETES_SERVICE_HOST"], s.vars["KUBERNETES_SERVICE_PORT"]), namespace, s.configMap())
 	req, err4 := http.NewRequestWithContext(ctx, http.MethodPatch, url, strings.NewReader(patch))
@@ -121,7 +133,8 @@ func (s *Setup) patchConfigMap(ctx context.Context, patch string) (founded bool,
 		text, _ := io.ReadAll(io.LimitReader(res.Body, 500))
 		return false, fmt.Errorf("%s: %s", res.Status, text)
 	}
-	var object struct{ Data struct{ Founded *string } }
+	var object struct{ Data map[string]string }
 	err = json.NewDecoder(res.Body).Decode(&object)
-	return object.Data.Founded != nil, err
+	_, founded = object.Data[datadir.Founded.Key]
+	return founded, err
 }

@@ -3,9 +3,11 @@
 package image
 
 import (
+	"context"
 	"encoding/pem"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -16,12 +18,44 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/datadir"
 )
+
+// mayFound returns what becomes of members.found at the start of a member. The first warning ends its wait.
+func mayFound(t *testing.T, s *Setup, dataDir string) (bool, error) {
+	cfg := &config.Config{DataDir: dataDir, DataLogDir: "/datalog", Given: map[string]config.Given{}}
+	cfg.Ensemble.Found = true
+	cfg.Ensemble.Members, _ = quorum.Parse("server.1=a:1:2")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	_, err := cfg.Settle(s.disk(), s.AwaitRecords(ctx, cfg, slog.New(slog.NewTextHandler(onWrite(cancel), nil))))
+	return cfg.Ensemble.Found, err
+}
+
+type onWrite func()
+
+func (f onWrite) Write(b []byte) (int, error) {
+	f()
+	return len(b), nil
+}
+
+// A longer list does not bring the data of a standalone server back.
+func TestRecordedServerGrowsOnlyWithItsData(t *testing.T) {
+	root := withMounts(t, "/record")
+	put(t, root+"/record/served", "")
+	put(t, root+"/old/version-2/snapshot.5", "")
+	s, _ := standalone(t, root, "")
+	for dir, want := range map[string]bool{"/old": true, "/data": false} {
+		if may, err := mayFound(t, s, dir); err != nil || may != want {
+			t.Errorf("%s: %t, %v", dir, may, err)
+		}
+	}
+}
 
 func TestFoundingIsRecordedInTheConfigMap(t *testing.T) {
 	root := t.TempDir()
 	put := func(name, text string) {
-		if err := write(root+recordDir+name, text, 0o600); err != nil {
+		if err := write(root+datadir.RecordDir+name, text, 0o600); err != nil {
 			t.Error(err)
 		}
 	}
@@ -54,32 +88,32 @@ func TestFoundingIsRecordedInTheConfigMap(t *testing.T) {
 	}
 	put("../data/version-2/snapshot.0", "") // the server has waited before
 	put("token", "wrong")
-	if err := newPod().RecordFounded(t.Context()); err == nil || !strings.Contains(err.Error(), "no such account") || newPod().Founded() {
+	if err := newPod().writeFounded(t.Context()); err == nil || !strings.Contains(err.Error(), "no such account") || newPod().Bootstrapped() {
 		t.Errorf("with a wrong token: %v", err)
 	}
-	if _, err := newPod().MayFound(t.Context(), "/data", "/datalog"); err == nil || !strings.Contains(err.Error(), "no such account") {
+	if _, err := mayFound(t, newPod(), "/data"); err == nil || !strings.Contains(err.Error(), "no such account") {
 		t.Errorf("a first start with a wrong token: %v", err)
 	}
 	put("../old/version-2/snapshot.a0", "")
-	if _, err := newPod().MayFound(t.Context(), "/old", "/datalog"); err != nil {
+	if _, err := mayFound(t, newPod(), "/old"); err != nil {
 		t.Errorf("a start with data depends on the API server: %v", err)
 	}
 	put("token", "right")
-	if may, err := newPod().MayFound(t.Context(), "/data", "/datalog"); err != nil || !may {
+	if may, err := mayFound(t, newPod(), "/data"); err != nil || !may {
 		t.Errorf("the first start: %v, %v", may, err)
 	}
-	if err := newPod().RecordFounded(t.Context()); err != nil {
+	if err := newPod().writeFounded(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if may, err := newPod().MayFound(t.Context(), "/data", "/datalog"); err != nil || may {
+	if may, err := mayFound(t, newPod(), "/data"); err != nil || may {
 		t.Errorf("before the kubelet has brought the record: %v, %v", may, err)
 	}
-	if put("founded", "true"); !newPod().Founded() {
+	if put("founded", "true"); !newPod().Bootstrapped() {
 		t.Error("there is no record")
 	}
 	dirs := &config.Config{DataDir: "/old", DataLogDir: "/old", Ensemble: config.Ensemble{Members: &quorum.Config{}}}
 	newPod().RecordServed(t.Context(), dirs)
-	if dirs.DataDir = "/data"; !newPod().Bereft(dirs) {
+	if newPod().servedRecords() == "" {
 		t.Error("there is no record of a standalone server")
 	}
 }
@@ -97,16 +131,16 @@ func TestFoundingIsRecordedOnAVolume(t *testing.T) {
 		}
 		return s
 	}
-	if _, err := newContainer().MayFound(t.Context(), "/data", "/datalog"); err == nil {
+	if _, err := mayFound(t, newContainer(), "/data"); err == nil {
 		t.Error("an ensemble may begin although its record cannot be written")
 	}
-	if err := os.Mkdir(root+recordDir, 0o700); err != nil {
+	if err := os.Mkdir(root+datadir.RecordDir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if may, err := newContainer().MayFound(t.Context(), "/data", "/datalog"); err != nil || !may || newContainer().Founded() {
+	if may, err := mayFound(t, newContainer(), "/data"); err != nil || !may || newContainer().Bootstrapped() {
 		t.Errorf("the first start: %v, %v", may, err)
 	}
-	if err := newContainer().RecordFounded(t.Context()); err != nil || !newContainer().Founded() {
+	if err := newContainer().writeFounded(t.Context()); err != nil || !newContainer().Bootstrapped() {
 		t.Errorf("there is no record: %v", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/datadir"
 )
 
 // withMounts returns the root of a container. A mount is DIR or DIR:TYPE.
@@ -75,7 +76,7 @@ func TestLostLogs(t *testing.T) {
 			put(t, root+strings.Replace(tc.other, ":", "/version-2/", 1), "")
 		}
 		s, cfg := standalone(t, root, tc.env)
-		if err := s.Check(cfg); tc.want == "" && err != nil || tc.want != "" && !(errors.Is(err, ErrLost) && strings.Contains(err.Error(), tc.want)) {
+		if err := s.Check(cfg); tc.want == "" && err != nil || tc.want != "" && !(errors.Is(err, datadir.ErrLost) && strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("%s: got %v, want %q", name, err, tc.want)
 		}
 	}
@@ -98,36 +99,36 @@ func TestStandaloneRecord(t *testing.T) {
 	} {
 		root := withMounts(t, tc.mounts)
 		if put(t, root+tc.file, ""); tc.writable {
-			put(t, root+recordDir+"other", "")
+			put(t, root+datadir.RecordDir+"other", "")
 		}
 		s, cfg := standalone(t, root, "")
 		s.RecordServed(ended, cfg)
-		if _, err := os.Stat(s.servedFile()); (err == nil) == tc.writable {
+		if _, err := os.Stat(datadir.Served.Beside(s.confDir())); (err == nil) == tc.writable {
 			t.Errorf("%s: the record beside zoo.cfg: %v", name, err)
 		}
-		if s, cfg = standalone(t, root, ""); s.Check(cfg) != nil || s.Founded() || s.Bereft(cfg) {
+		if s, cfg = standalone(t, root, ""); s.Check(cfg) != nil || s.Bootstrapped() {
 			t.Errorf("%s: the record changes a start with data", name)
 		}
 		if err := os.Remove(root + tc.file); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Check(cfg); errors.Is(err, ErrLost) != tc.refused || tc.refused && !strings.HasSuffix(err.Error(), "remove "+root+"/record/served, or the container together with that volume") {
+		if err := s.Check(cfg); errors.Is(err, datadir.ErrLost) != tc.refused || tc.refused && !strings.HasSuffix(err.Error(), "remove "+root+"/record/served, or the container together with that volume") {
 			t.Errorf("%s: without data: %v", name, err)
 		}
 	}
 }
 
 func TestAnonymousVolumes(t *testing.T) {
-	const port, points = "ZOOKEEPER_CLIENT_PORT=2181", confluentData + " " + confluentLogs
+	const port, points = "ZOOKEEPER_CLIENT_PORT=2181", datadir.ConfluentData + " " + datadir.ConfluentLogs
 	for name, tc := range map[string]struct{ env, mounts, dirs, want string }{
-		"below a mount":          {port, confluentDir, points, "refusal"},
-		"with other variables":   {"", confluentDir, points, "refusal"},
-		"as advised":             {port + " ZOO_DATA_DIR=" + confluentData, confluentDir, points, ""},
-		"they are passed on":     {port, confluentDir + " " + points, points, ""},
-		"a new directory":        {port, confluentDir, "", ""},
-		"a new volume":           {port, confluentDir, points + " " + newVolumeMark, ""},
-		"a second start":         {port, confluentDir, points + " " + confluentData + "/version-2", ""},
-		"in a pod":               {port + " KUBERNETES_SERVICE_HOST=k", confluentDir, points, ""},
+		"below a mount":          {port, datadir.ConfluentDir, points, "refusal"},
+		"with other variables":   {"", datadir.ConfluentDir, points, "refusal"},
+		"as advised":             {port + " ZOO_DATA_DIR=" + datadir.ConfluentData, datadir.ConfluentDir, points, ""},
+		"they are passed on":     {port, datadir.ConfluentDir + " " + points, points, ""},
+		"a new directory":        {port, datadir.ConfluentDir, "", ""},
+		"a new volume":           {port, datadir.ConfluentDir, points + " " + datadir.NewVolumeMark, ""},
+		"a second start":         {port, datadir.ConfluentDir, points + " " + datadir.ConfluentData + "/version-2", ""},
+		"in a pod":               {port + " KUBERNETES_SERVICE_HOST=k", datadir.ConfluentDir, points, ""},
 		"no mount":               {port, "/data", points, "warning"},
 		"only TLS":               {"ZOOKEEPER_SECURE_CLIENT_PORT=2182", "/data", points, "warning"},
 		"no mount, second start": {port, "/data", points + " /data/myid", ""},
@@ -141,8 +142,8 @@ func TestAnonymousVolumes(t *testing.T) {
 			}
 		}
 		s, _ := standalone(t, root, tc.env)
-		err := s.checkAnonymous()
-		if errors.Is(err, ErrLost) != (tc.want == "refusal") || (len(s.Warnings) > 0) != (tc.want == "warning") {
+		err := s.checkVolumes()
+		if errors.Is(err, datadir.ErrLost) != (tc.want == "refusal") || (len(s.Warnings) > 0) != (tc.want == "warning") {
 			t.Errorf("%s: got %v and the warnings %q, want %q", name, err, s.Warnings, tc.want)
 		}
 	}

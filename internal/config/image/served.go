@@ -4,81 +4,53 @@ package image
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/sys/vfs"
+	"paddock/internal/data/datadir"
 )
 
-// A standalone server has a record of its own, in the places that founded.go describes. That of an
-// ensemble would make it an ensemble of one.
-const servedText = "A standalone server has had data. It does not start without.\n"
-
-func (s *Setup) servedFile() string {
-	return filepath.Join(filepath.Dir(ConfigFile(s.Get)), ".paddock.served")
-}
-
-// servedRecords returns the files that say that a standalone server has had data.
-func (s *Setup) servedRecords() []string {
-	files := []string{s.servedFile()}
-	if s.hasRecordDir() {
-		files = append(files, s.root+recordDir+"served")
+// servedRecords says what an operator must remove to end the record datadir.Served. It returns "" if there is no record.
+func (s *Setup) servedRecords() string {
+	files := strings.Join(datadir.Served.Find(s.confDir(), s.recordDir()), " and ")
+	switch {
+	case files == "":
+		return ""
+	case s.configMap() != "":
+		return "the key " + datadir.Served.Key + " of the ConfigMap " + s.configMap() + ", and the pod"
+	case s.recordDir() != "":
+		return files + ", or the container together with that volume"
 	}
-	return slices.DeleteFunc(files, func(file string) bool { _, err := os.Stat(file); return err != nil })
-}
-
-// Bereft reports whether a standalone server of this installation has had data, and the server of cfg has none.
-func (s *Setup) Bereft(cfg *config.Config) bool {
-	return len(s.servedRecords()) > 0 && !s.hasWrites(cfg.DataDir, cfg.DataLogDir)
-}
-
-// checkServed returns an error if a standalone server has lost its data. An ensemble can wait for some.
-func (s *Setup) checkServed(cfg *config.Config) error {
-	if cfg.Distributed() || !s.Bereft(cfg) {
-		return nil
-	}
-	records := strings.Join(s.servedRecords(), " and ")
-	if s.configMap() != "" {
-		records = "the key served of the ConfigMap " + s.configMap() + ", and the pod"
-	} else if s.hasRecordDir() {
-		records += ", or the container together with that volume"
-	}
-	return fmt.Errorf("%w: %s and %s have no writes; mount the volumes that had them, or fill these with "+
-		"paddock restore --from BACKUP --to %[2]s,%[3]s; to begin anew with an empty tree, remove %[4]s", ErrLost, cfg.DataDir, cfg.DataLogDir, records)
+	return files
 }
 
 // RecordServed writes the record as soon as the standalone server of cfg has something to lose. It looks
 // a last time when ctx ends. The server can do without a record, so failures are ignored.
 func (s *Setup) RecordServed(ctx context.Context, cfg *config.Config) {
 	kind := s.fileSystem(cfg.DataDir)
-	if cfg.Distributed() || kind == "tmpfs" || kind == "ramfs" || kind == "overlay" && s.hasRecordDir() { // such data is meant to be lost
+	meantToBeLost := kind == "tmpfs" || kind == "ramfs" || (kind == "overlay" && s.recordDir() != "")
+	if cfg.Distributed() || meantToBeLost {
 		return
 	}
-	for tick := time.Tick(50 * time.Millisecond); ; {
-		ended := ctx.Err() != nil
-		if s.hasWrites(cfg.DataDir, cfg.DataLogDir) {
-			break
-		} else if ended {
+	for ended := false; !datadir.Inspect(s.disk(), cfg.DataDir, cfg.DataLogDir).HasWrites(); {
+		if ended {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-tick:
+		ended = !sleep(ctx, 50*time.Millisecond)
+	}
+	recorded := s.inRecordDir(datadir.Served)
+	// In Docker, a mount at /conf may be shared by servers that are thrown away. So the volume is the only place.
+	if s.recordDir() != "" && s.configMap() == "" {
+		if !recorded {
+			_ = datadir.Served.WriteIn(s.recordDir())
+		}
+		if s.inRecordDir(datadir.Served) {
+			return
 		}
 	}
-	// In Docker, a mount at /conf may be shared by servers that are thrown away. So the volume is the only place.
-	if s.hasRecordDir() && s.configMap() == "" &&
-		(s.exists(recordDir+"served") || os.WriteFile(s.root+recordDir+"served", []byte(servedText), 0o644) == nil) {
-		_ = vfs.OS.SyncDir(s.root + recordDir)
-		return
-	}
-	_ = create(s.servedFile(), servedText, 0o644)
-	if s.configMap() != "" && !s.exists(recordDir+"served") {
-		_, _ = s.patchConfigMap(context.WithoutCancel(ctx), `{"data": {"served": "true"}}`)
+	_ = datadir.Served.WriteBeside(s.confDir())
+	if s.configMap() != "" && !recorded {
+		_ = s.writeToConfigMap(context.WithoutCancel(ctx), datadir.Served)
 	}
 }

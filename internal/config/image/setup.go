@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"paddock/internal/config"
+	"paddock/internal/data/datadir"
 )
 
 // A Setup is a container's environment. The variables of bitnami's and Confluent's images are
@@ -90,9 +91,6 @@ func (s *Setup) Prepare() (string, error) {
 	if err := s.checkVolumes(); err != nil {
 		return "", err
 	}
-	if err := s.checkAnonymous(); err != nil {
-		return "", err
-	}
 	if _, err := withOperator("", s.Get); err != nil {
 		return "", err
 	}
@@ -119,7 +117,10 @@ func (s *Setup) Prepare() (string, error) {
 // it is meant to be, or has lost data. A zoo.cfg of this start is then removed, since it would win over the
 // corrected variables.
 func (s *Setup) Check(cfg *config.Config) error {
-	err := cmp.Or(s.checkKeys(cfg), s.checkLogs(cfg.DataDir, cfg.DataLogDir), s.checkServed(cfg))
+	err := s.checkKeys(cfg)
+	if err == nil {
+		err = datadir.Decide(s.inspect(cfg), cfg.Start()).LaunchErr()
+	}
 	if err != nil && s.wrote {
 		err = errors.Join(err, os.Remove(ConfigFile(s.Get)))
 	}

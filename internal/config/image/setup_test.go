@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"paddock/internal/config"
+	"paddock/internal/data/datadir"
 )
 
 func put(t *testing.T, file, text string) string {
@@ -201,7 +202,7 @@ func TestVolumes(t *testing.T) {
 			err = s.checkVolumes()
 		}
 		if err != nil {
-			if !errors.Is(err, ErrVolumes) || !strings.Contains(err.Error(), tc.want) {
+			if !errors.Is(err, datadir.ErrVolumes) || !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("%s: got %v, want %s", name, err, tc.want)
 			}
 			continue

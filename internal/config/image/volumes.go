@@ -5,7 +5,7 @@ package image
 import (
 	"cmp"
 	"errors"
-	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,15 +13,8 @@ import (
 	"strings"
 
 	"paddock/internal/config"
-	"paddock/internal/sys/dirlock"
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
-)
-
-var (
-	// ErrVolumes marks the errors about data that the server would pass over.
-	ErrVolumes = errors.New("the server would start without data that is there")
-	// ErrLost marks the errors about data that the server has had, and that is nowhere to be seen.
-	ErrLost = errors.New("the server would start without data that it has had")
 )
 
 // A layout is where an image keeps its data.
@@ -35,7 +28,7 @@ var layouts = []layout{
 	{defaultDataDir, []string{defaultLogDir}, []string{defaultDataDir, defaultLogDir}},
 	{"/bitnami/zookeeper/data", []string{"/bitnami/zookeeper/data", "/bitnami/zookeeper/dataLog"},
 		[]string{"/bitnami", "/bitnami/zookeeper", "/bitnami/zookeeper/data"}},
-	{confluentData, []string{confluentLogs, confluentData}, []string{confluentDir, confluentData, confluentLogs}},
+	{datadir.ConfluentData, []string{datadir.ConfluentLogs, datadir.ConfluentData}, []string{datadir.ConfluentDir, datadir.ConfluentData, datadir.ConfluentLogs}},
 	// The volume of one of those two, mounted where the official image has its own.
 	{"/data/data", []string{"/data/data", "/data/log", "/data/dataLog"}, nil},
 }
@@ -93,8 +86,9 @@ func (s *Setup) findData() (string, error) {
 			found = append(found, l.data)
 		}
 	}
-	if len(found) > 1 {
-		return "", fmt.Errorf("%w: %s each have data; set ZOO_DATA_DIR to the right one", ErrVolumes, strings.Join(found, " and "))
+	facts := datadir.Facts{Container: datadir.Container{Candidates: found}}
+	if err := datadir.Decide(facts, datadir.Config{}).Err; err != nil {
+		return "", err
 	}
 	for _, l := range layouts[1:] {
 		if s.mounted(l.volumes...) {
@@ -117,18 +111,8 @@ func (s *Setup) ownKeys() map[string]string {
 // usualName matches the paths at which the images have their files within a volume.
 var usualName = regexp.MustCompile(`^(/zookeeper)?(/(data|log|data[lL]og))?$`)
 
-// checkVolumes returns an error if a directory of the server is empty, and its files are elsewhere.
-func (s *Setup) checkVolumes() error {
-	own := s.ownKeys()
-	fromEnv := DataDir(s.Get)
-	data := filepath.Clean(cmp.Or(own["dataDir"], fromEnv))
-	logs := filepath.Clean(cmp.Or(own["dataLogDir"], s.vars["ZOO_DATA_LOG_DIR"], defaultLogDir))
-	passedOver := func(what, dir, variable, key string) error {
-		if own[key] != "" {
-			variable = key
-		}
-		return fmt.Errorf("%w: %s has %s; set %s=%[2]s, or take the files away if they are not wanted", ErrVolumes, dir, what, variable)
-	}
+// findOthers looks for snapshots and logs in the places that could be meant instead of data and logs.
+func (s *Setup) findOthers(data, logs string) (otherSnapshots, otherLogs datadir.Elsewhere) {
 	// The command also runs outside containers, where those places belong to other servers.
 	var dataDirs, logDirs, volumes []string
 	_, usual := layoutOf(data)
@@ -143,7 +127,7 @@ func (s *Setup) checkVolumes() error {
 	}
 	// A volume may be mounted a level too high or too low, or in the place of another.
 	near := slices.Clone(volumes)
-	first := !s.exists(filepath.Join(data, "myid"))
+	first := !s.exists(datadir.MyIDPath(data))
 	for _, volume := range append(volumes, data, logs) {
 		for _, dir := range s.below(volume, 2) {
 			if first || usualName.MatchString(filepath.ToSlash(dir[len(volume):])) { // later, a backup may be put there
@@ -152,47 +136,21 @@ func (s *Setup) checkVolumes() error {
 		}
 	}
 	dataDirs = append(dataDirs, near...)
-	if i := slices.IndexFunc(dataDirs, s.hasSnapshots); i >= 0 && !s.hasSnapshots(data) {
-		return passedOver("snapshots", dataDirs[i], "ZOO_DATA_DIR", "dataDir")
-	}
 	logDirs = append(logDirs, data)
 	logDirs = append(logDirs, slices.DeleteFunc(near, s.hasSnapshots)...) // logs beside snapshots are another tree's
-	if i := slices.IndexFunc(logDirs, s.hasLogs); i >= 0 && !s.hasLogs(logs) {
-		return passedOver("transaction logs", logDirs[i], "ZOO_DATA_LOG_DIR", "dataLogDir")
-	}
-	return nil
-}
 
-// checkLogs returns an error if there are snapshots and no logs, and the last server had its logs in a directory
-// that is gone. Storage notices that only if the new directory is unused, which that of the snapshots never is.
-func (s *Setup) checkLogs(data, logs string) error {
-	used := func(dir string) bool { return s.exists(filepath.Join(dir, "version-2")) }
-	if !s.hasSnapshots(data) || s.hasLogs(logs) || !used(logs) {
-		return nil
-	}
-	lost := func(was, step string) error {
-		return fmt.Errorf("%w: %s has snapshots, but the transaction logs were in %s; mount their volume there, and let dataLogDir (ZOO_DATA_LOG_DIR) name it; "+
-			"to start without the writes since the last snapshot, %sset ZOO_DATA_LOG_DIR=%s", ErrLost, data, was, step, logs)
-	}
-	note, _ := dirlock.ReadNote(s.root + data)
-	if note.LogDir == "" {
-		// Apache's server leaves no note. But it leaves more than the one snapshot that somebody would put there.
-		// A first start of ours that has failed leaves none either, but its lock file.
-		apache := len(s.files(data, "snapshot.")) > 1 || !s.hasWrites(data, logs) && !s.exists(filepath.Join(data, dirlock.Name))
-		if apache && s.noLogs != "" {
-			return lost(s.noLogs+" or another directory", "")
+	own := s.ownKeys()
+	firstOf := func(dirs []string, has func(string) bool, variable, key string) datadir.Elsewhere {
+		i := slices.IndexFunc(dirs, has)
+		switch {
+		case i < 0:
+			return datadir.Elsewhere{}
+		case own[key] != "":
+			return datadir.Elsewhere{Dir: dirs[i], Setting: key}
 		}
-		return nil
+		return datadir.Elsewhere{Dir: dirs[i], Setting: variable}
 	}
-	// The volume of both directories may have another mount point now.
-	places := []string{note.LogDir}
-	if step, err := filepath.Rel(note.DataDir, note.LogDir); err == nil {
-		places = append(places, filepath.Join(data, step))
-	}
-	if slices.ContainsFunc(places, func(dir string) bool { return used(dir) && !s.hasLogs(dir) }) {
-		return nil
-	}
-	return lost(note.LogDir, "remove "+dirlock.NoteFile(data)+" and ")
+	return firstOf(dataDirs, s.hasSnapshots, "ZOO_DATA_DIR", "dataDir"), firstOf(logDirs, s.hasLogs, "ZOO_DATA_LOG_DIR", "dataLogDir")
 }
 
 func layoutOf(data string) (layout, bool) {
@@ -209,34 +167,16 @@ func (s *Setup) exists(file string) bool {
 	return err == nil
 }
 
-func (s *Setup) hasSnapshots(dir string) bool { return s.has(dir, "snapshot.") }
-func (s *Setup) hasLogs(dir string) bool      { return s.has(dir, "log.") }
-
-// hasWrites reports whether the directories have more than an empty tree, which is snapshot.0.
-func (s *Setup) hasWrites(data, logs string) bool {
-	return s.hasLogs(logs) || slices.ContainsFunc(s.files(data, "snapshot."), func(name string) bool { return !strings.HasPrefix(name, "snapshot.0") })
+// hasSnapshots reports whether dir has snapshots. An image's directory that this user may not list counts,
+// so that the server fails there and does not begin anew elsewhere.
+func (s *Setup) hasSnapshots(dir string) bool {
+	place := datadir.InspectPlace(s.disk(), dir)
+	_, known := layoutOf(dir)
+	denied := errors.Is(place.Unlisted, fs.ErrPermission) && s.exists(dir)
+	return len(place.Snapshots) > 0 || (known && denied)
 }
 
-// files returns the names of the data files in dir with a prefix.
-func (s *Setup) files(dir, prefix string) (names []string) {
-	files, _ := os.ReadDir(filepath.Join(s.root+dir, "version-2")) // the server reports a directory that it cannot read
-	for _, f := range files {
-		if strings.HasPrefix(f.Name(), prefix) {
-			names = append(names, f.Name())
-		}
-	}
-	return names
-}
-
-// has reports whether dir has data files with a prefix. What this user may not list counts
-// for the snapshots, so that the server fails there and does not begin anew elsewhere.
-func (s *Setup) has(dir, prefix string) bool {
-	files, err := os.ReadDir(filepath.Join(s.root+dir, "version-2"))
-	if _, known := layoutOf(dir); known && prefix == "snapshot." && errors.Is(err, os.ErrPermission) && s.exists(dir) {
-		return true
-	}
-	return slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), prefix) })
-}
+func (s *Setup) hasLogs(dir string) bool { return len(datadir.InspectPlace(s.disk(), dir).Logs) > 0 }
 
 // below returns the directories below dir, without the hidden ones.
 func (s *Setup) below(dir string, depth int) (dirs []string) {

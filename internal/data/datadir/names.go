@@ -16,9 +16,11 @@ import (
 
 // The names of Apache's server.
 const (
-	Version2      = dirlock.InnerDir // below dataDir and dataLogDir; it has the snapshots or the logs
-	AcceptedEpoch = "acceptedEpoch"
-	CurrentEpoch  = "currentEpoch"
+	Version2       = dirlock.InnerDir // below dataDir and dataLogDir; it has the snapshots or the logs
+	AcceptedEpoch  = "acceptedEpoch"
+	CurrentEpoch   = "currentEpoch"
+	SnapshotPrefix = "snapshot" // a dot and a zxid follow
+	LogPrefix      = "log"
 
 	myIDName       = "myid"
 	initializeName = "initialize"

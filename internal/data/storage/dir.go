@@ -26,12 +26,11 @@ import (
 )
 
 const (
-	versionDir     = "version-2"
-	logPrefix      = "log"
-	snapPrefix     = "snapshot"
-	tmpSnapPrefix  = "tmp-snapshot." // not "snapshot.": Apache takes a complete snapshot.X.tmp for a snapshot
-	initializeFile = "initialize"
-	writeProbe     = ".writable"
+	versionDir    = datadir.Version2
+	logPrefix     = datadir.LogPrefix
+	snapPrefix    = datadir.SnapshotPrefix
+	tmpSnapPrefix = "tmp-snapshot." // not "snapshot.": Apache takes a complete snapshot.X.tmp for a snapshot
+	writeProbe    = ".writable"
 )
 
 // DefaultMaxBuffer is the default limit on entries, paths and data. It is twice
@@ -55,8 +54,8 @@ type Store struct {
 	purging  sync.Mutex   // one Purge at a time
 	removals atomic.Int64 // files removed by Purge
 
-	kept    atomic.Pointer[[]Kept] // see Kept
-	uploads atomic.Int64           // see StageUpload
+	kept    atomic.Pointer[[]ReplacedData] // see Kept
+	uploads atomic.Int64                   // see StageUpload
 	reach   atomic.Pointer[Reach]
 	gaps    map[proto.Zxid]bool // snapshots that no log leads to; purging guards it
 	shown   [2]proto.Zxid       // the last snapshot that lastShown has read, and the result; purging guards it
@@ -85,8 +84,9 @@ func Open(o Options) (*Store, error) {
 		logDir:  filepath.Join(o.LogDir, versionDir),
 	}
 	s.Notes = datadir.NewNotes(s.fs, s.snapDir, s)
-	if err := s.checkLogDir(); err != nil {
-		return nil, err
+	start := s.decide()
+	if start.Case == datadir.LogDiskMissing { // creating the directory would hide that from the next start
+		return nil, fmt.Errorf("storage: %w", start.Err)
 	}
 	for _, dir := range []string{s.logDir, s.snapDir} {
 		if err := s.prepareDir(dir); err != nil {
@@ -94,8 +94,8 @@ func Open(o Options) (*Store, error) {
 		}
 	}
 	s.warnMisplaced()
-	if err := s.checkMixed(); err != nil {
-		return nil, err
+	if start.Err != nil {
+		return nil, fmt.Errorf("storage: %w", start.Err)
 	}
 	s.txns = newLog(s)
 	return s, nil
@@ -107,17 +107,13 @@ func (s *Store) Watcher() *vfs.Watcher { return s.watcher }
 // LogDir returns the version-2 directory that holds logs.
 func (s *Store) LogDir() string { return s.logDir }
 
-// checkLogDir returns an error if snapshots exist but the log directory does not. Its disk
-// is probably not mounted, and holds everything written since the last snapshot.
-func (s *Store) checkLogDir() error {
-	_, missing := s.fs.Stat(s.logDir)
-	snapshots, _, _ := s.list(s.snapDir, snapPrefix)
-	logs, _, _ := s.list(s.snapDir, logPrefix) // checkMixed reports these
-	if !errors.Is(missing, fs.ErrNotExist) || len(snapshots) == 0 || len(logs) > 0 {
-		return nil
+// decide judges only how the files are laid out, which concerns the tools as it does a server.
+func (s *Store) decide() datadir.Decision {
+	facts := datadir.Facts{
+		Data: datadir.InspectPlace(s.fs, filepath.Dir(s.snapDir)),
+		Logs: datadir.InspectPlace(s.fs, filepath.Dir(s.logDir)),
 	}
-	return fmt.Errorf("storage: %w, though there are snapshots in %s: is the disk of dataLogDir mounted? "+
-		"(nothing was changed; to start without the writes since the last snapshot, create that directory)", missing, s.snapDir)
+	return datadir.Decide(facts, datadir.Config{})
 }
 
 // warnMisplaced warns about a log or snapshot next to version-2 instead of in it. Such
@@ -188,49 +184,6 @@ func (s *Store) makeDir(dir string) error {
 	return nil
 }
 
-// checkMixed returns an error if logs are in the snapshot directory or the reverse. The
-// server would start without them.
-func (s *Store) checkMixed() error {
-	if s.snapDir == s.logDir {
-		return nil
-	}
-	for _, c := range []struct{ dir, prefix, what, want string }{
-		{s.logDir, snapPrefix + ".", "snapshot", s.snapDir},
-		{s.snapDir, logPrefix + ".", "log", s.logDir},
-	} {
-		list, err := s.fs.ReadDir(c.dir)
-		if err != nil {
-			return fmt.Errorf("storage: %w", err)
-		}
-		for _, f := range list {
-			if strings.HasPrefix(f.Name, c.prefix) {
-				return fmt.Errorf("storage: %w: %s is a %s; move such files to %s",
-					ErrMixedDirs, filepath.Join(c.dir, f.Name), c.what, c.want)
-			}
-		}
-	}
-	return nil
-}
-
-// zxidOf parses the zxid in a name such as snapshot.1f.gz. rest is the extension, with its dot.
-func zxidOf(name, prefix string) (z proto.Zxid, rest string, ok bool) {
-	tail, ok := strings.CutPrefix(name, prefix+".")
-	if !ok {
-		return 0, "", false
-	}
-	hex, ext, dot := strings.Cut(tail, ".")
-	if dot {
-		rest = "." + ext
-	}
-	// The sign is refused: no server writes one, and Apache would sort such a
-	// file before all others.
-	v, err := strconv.ParseUint(hex, 16, 63)
-	if err != nil {
-		return 0, "", false
-	}
-	return proto.Zxid(v), rest, true
-}
-
 func hexName(prefix string, z proto.Zxid) string {
 	return prefix + "." + strconv.FormatUint(uint64(z), 16)
 }
@@ -258,7 +211,7 @@ func (s *Store) list(dir, prefix string) (files []File, foreign []string, err er
 		if i.Dir || !strings.HasPrefix(i.Name, prefix+".") {
 			continue
 		}
-		z, ext, ok := zxidOf(i.Name, prefix)
+		z, ext, ok := datadir.ZxidOf(i.Name, prefix)
 		if !ok {
 			foreign = append(foreign, filepath.Join(dir, i.Name))
 			continue

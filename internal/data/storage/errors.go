@@ -60,8 +60,6 @@ func (e *TooLongError) Error() string {
 var (
 	// ErrNoSnapshot: logs hold transactions, but there is no readable snapshot.
 	ErrNoSnapshot = errors.New("no readable snapshot")
-	// ErrMixedDirs: snapshots lie in the log directory or logs in the snapshot directory.
-	ErrMixedDirs = errors.New("dataDir and dataLogDir are mixed up")
 	// ErrNoDir: a directory is missing and may not be created.
 	ErrNoDir = errors.New("directory is missing and zookeeper.datadir.autocreate is false")
 	// ErrNotMade: a directory is missing and cannot be made.

@@ -105,7 +105,7 @@ func TestFailureOfAnyCallLosesNothing(t *testing.T) {
 		mem := before.CrashClone(nil)
 		disk := &failingOnce{mem, calls}
 		var s *Store
-		var kept Kept
+		var kept ReplacedData
 		least := last
 		steps := []func() error{
 			func() (err error) { s, err = Open(testOptions(disk)); return err },

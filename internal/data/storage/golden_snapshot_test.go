@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -36,7 +37,7 @@ func TestRewriteSnapshotGolden(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			z, ext, _ := zxidOf(filepath.Base(file), snapPrefix)
+			z, ext, _ := datadir.ZxidOf(filepath.Base(file), snapPrefix)
 			m := vfs.NewMem()
 			o := testOptions(m)
 			o.WriteDigest, o.WriteLastZxid = info.Digest != nil, info.HasLastZxid

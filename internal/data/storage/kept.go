@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -21,23 +22,20 @@ import (
 // KeepFor is how long the files of a replaced history stay, unless room is short.
 const KeepFor = 24 * time.Hour
 
-// The values of Kept.Why that the doctor tells apart.
+// The values of ReplacedData.Why that the doctor tells apart.
 const (
 	WhyRestored = "a backup was restored"
 	WhyDiffered = "this server's tree differed from the leader's"
 )
 
 const (
-	// keptDir lies beside version-2, where no server looks and where emptying a server spares it.
-	// If only version-2 is writable, it lies in there.
-	keptDir  = ".paddock.kept"
 	keptTree = "tree"      // see KeepTree
 	keptNote = "note.json" // written last, so a directory without it is incomplete
 )
 
-// Kept is a history that a server has given up (docs/data/storage.md#replaced-data): a snapshot and
+// ReplacedData is a history that a server has given up (docs/data/storage.md#replaced-data): a snapshot and
 // the logs after it.
-type Kept struct {
+type ReplacedData struct {
 	Time time.Time  `json:"time"`
 	Zxid proto.Zxid `json:"zxid"` // its last
 	Why  string     `json:"why"`
@@ -49,7 +47,7 @@ type Kept struct {
 }
 
 // Command returns the command that makes k the data of all servers again.
-func (k Kept) Command() string {
+func (k ReplacedData) Command() string {
 	dirs := slices.Clone(k.Dirs)
 	if k.tree {
 		dirs = []string{filepath.Join(dirs[0], keptTree)}
@@ -67,37 +65,37 @@ func (k Kept) Command() string {
 // Keep preserves the history on disk before the caller replaces it, or truncates it after cut.
 // Without a truncation cut is Latest. The conditions of Truncate apply, and the Log continues in a
 // new file.
-func (s *Store) Keep(why string, committed bool, cut proto.Zxid) (Kept, error) {
+func (s *Store) Keep(why string, committed bool, cut proto.Zxid) (ReplacedData, error) {
 	if err := s.txns.closeFiles(); err != nil {
-		return Kept{}, err
+		return ReplacedData{}, err
 	}
 	last, err := s.end()
 	if err != nil {
-		return Kept{}, err
+		return ReplacedData{}, err
 	}
 	s.purging.Lock()
 	defer s.purging.Unlock()
 	for _, live := range []string{s.snapDir, s.logDir} {
 		// A failure repeats in fill.
-		if info, err := s.fs.Stat(live); err == nil && s.fs.MkdirAll(filepath.Join(filepath.Dir(live), keptDir), info.Perm) != nil {
-			s.fs.MkdirAll(filepath.Join(live, keptDir), info.Perm)
+		if info, err := s.fs.Stat(live); err == nil && s.fs.MkdirAll(filepath.Join(filepath.Dir(live), datadir.ReplacedDir), info.Perm) != nil {
+			s.fs.MkdirAll(filepath.Join(live, datadir.ReplacedDir), info.Perm)
 		}
 	}
 	now := time.Now().UTC()
-	k := Kept{Time: now, Zxid: last, Why: why, Committed: committed, Dirs: s.keptDirs(hexName(now.Format("20060102T150405.000Z"), last))}
+	k := ReplacedData{Time: now, Zxid: last, Why: why, Committed: committed, Dirs: s.keptDirs(hexName(now.Format("20060102T150405.000Z"), last))}
 	if err := s.fill(k, cut); err != nil {
-		return Kept{Zxid: last}, errors.Join(fmt.Errorf("storage: keeping the files up to %s: %w", last, err), s.removeKept(k))
+		return ReplacedData{Zxid: last}, errors.Join(fmt.Errorf("storage: keeping the files up to %s: %w", last, err), s.removeKept(k))
 	}
 	surplus := s.surplus(k)
 	if len(surplus) > 0 {
 		s.log.Info("made room: removed replaced files before their day was over", "dirs", surplus)
 	}
-	return k, s.dropKept(func(old Kept) bool { return slices.Contains(surplus, old.Dirs[0]) })
+	return k, s.dropKept(func(old ReplacedData) bool { return slices.Contains(surplus, old.Dirs[0]) })
 }
 
 // surplus returns the oldest histories without a known loss, as far as all of that kind would take
 // more room than is left. A member that is sent a tree again and again must not fill its disk.
-func (s *Store) surplus(newest Kept) (dirs []string) {
+func (s *Store) surplus(newest ReplacedData) (dirs []string) {
 	list, _ := s.listKept() // a failure repeats in dropKept
 	room, err := s.fs.Free(newest.Dirs[0])
 	for _, k := range slices.Backward(list) {
@@ -119,7 +117,7 @@ func (s *Store) surplus(newest Kept) (dirs []string) {
 
 // KeepTree adds the snapshot of z to k, in a directory of its own. It is for a tree that contradicts
 // its log: the tools refuse to restore the two together.
-func (s *Store) KeepTree(k *Kept, z proto.Zxid) error {
+func (s *Store) KeepTree(k *ReplacedData, z proto.Zxid) error {
 	s.purging.Lock()
 	defer s.purging.Unlock()
 	dir, f := filepath.Join(k.Dirs[0], keptTree), File{Name: hexName(snapPrefix, z) + extension(s.opt.Compression)}
@@ -147,9 +145,9 @@ func (s *Store) KeepTree(k *Kept, z proto.Zxid) error {
 
 func (s *Store) keptDirs(name string) (dirs []string) {
 	for _, live := range []string{s.snapDir, s.logDir} {
-		root := filepath.Join(live, keptDir)
+		root := filepath.Join(live, datadir.ReplacedDir)
 		if _, err := s.fs.Stat(root); err != nil {
-			root = filepath.Join(filepath.Dir(live), keptDir)
+			root = filepath.Join(filepath.Dir(live), datadir.ReplacedDir)
 		}
 		dirs = append(dirs, filepath.Join(root, name))
 	}
@@ -157,7 +155,7 @@ func (s *Store) keptDirs(name string) (dirs []string) {
 }
 
 // fill gives k's directories the files that a recovery would read.
-func (s *Store) fill(k Kept, cut proto.Zxid) error {
+func (s *Store) fill(k ReplacedData, cut proto.Zxid) error {
 	snapshots, _, err1 := s.snapshots()
 	logs, _, err2 := s.logs()
 	live, err3 := s.fs.Stat(s.snapDir)
@@ -224,7 +222,7 @@ func (s *Store) share(f File, dir string, mayLink bool) error {
 
 // Kept returns the kept histories, oldest first. It reads no file, and knows those of earlier
 // processes after ExpireKept.
-func (s *Store) Kept() []Kept {
+func (s *Store) Kept() []ReplacedData {
 	if list := s.kept.Load(); list != nil {
 		return *list
 	}
@@ -232,13 +230,13 @@ func (s *Store) Kept() []Kept {
 }
 
 // Kept returns the histories that the server has given up and still keeps, oldest first.
-func (s *Source) Kept() ([]Kept, error) {
+func (s *Source) Kept() ([]ReplacedData, error) {
 	list, err := s.store.listKept()
-	return slices.DeleteFunc(list, func(k Kept) bool { return k.Time.IsZero() }), err
+	return slices.DeleteFunc(list, func(k ReplacedData) bool { return k.Time.IsZero() }), err
 }
 
 // listKept reads the notes. An incomplete directory has the zero time.
-func (s *Store) listKept() (list []Kept, err error) {
+func (s *Store) listKept() (list []ReplacedData, err error) {
 	infos, err := s.fs.ReadDir(s.keptDirs("")[0])
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -247,7 +245,7 @@ func (s *Store) listKept() (list []Kept, err error) {
 		if !i.Dir {
 			continue
 		}
-		k := Kept{Dirs: s.keptDirs(i.Name)}
+		k := ReplacedData{Dirs: s.keptDirs(i.Name)}
 		note, err := vfs.ReadFile(s.fs, filepath.Join(k.Dirs[0], keptNote))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
@@ -266,14 +264,14 @@ func (s *Store) listKept() (list []Kept, err error) {
 func (s *Store) ExpireKept(now time.Time) error {
 	s.purging.Lock()
 	defer s.purging.Unlock()
-	return s.dropKept(func(k Kept) bool { return now.Sub(k.Time) > KeepFor })
+	return s.dropKept(func(k ReplacedData) bool { return now.Sub(k.Time) > KeepFor })
 }
 
 // Discard undoes a Keep, if the history was not replaced after all.
-func (s *Store) Discard(k Kept) error {
+func (s *Store) Discard(k ReplacedData) error {
 	s.purging.Lock()
 	defer s.purging.Unlock()
-	return s.dropKept(func(old Kept) bool { return old.Dirs[0] == k.Dirs[0] })
+	return s.dropKept(func(old ReplacedData) bool { return old.Dirs[0] == k.Dirs[0] })
 }
 
 // yieldKept removes a history for its room, and reports whether there was one. The oldest goes
@@ -283,7 +281,7 @@ func (s *Store) yieldKept(why error) bool {
 	if len(list) == 0 {
 		return false
 	}
-	k := list[max(0, slices.IndexFunc(list, func(k Kept) bool { return !k.Committed }))]
+	k := list[max(0, slices.IndexFunc(list, func(k ReplacedData) bool { return !k.Committed }))]
 	if err := s.Discard(k); err != nil {
 		s.log.Error("room is short, and replaced data could not be removed", "err", err)
 		return false
@@ -294,9 +292,9 @@ func (s *Store) yieldKept(why error) bool {
 }
 
 // dropKept removes the histories that drop accepts, and records the others. s.purging is held.
-func (s *Store) dropKept(drop func(Kept) bool) error {
+func (s *Store) dropKept(drop func(ReplacedData) bool) error {
 	list, err := s.listKept()
-	list = slices.DeleteFunc(list, func(k Kept) bool {
+	list = slices.DeleteFunc(list, func(k ReplacedData) bool {
 		gone := k.Time.IsZero() || drop(k)
 		if gone {
 			err = errors.Join(err, s.removeKept(k))
@@ -309,7 +307,7 @@ func (s *Store) dropKept(drop func(Kept) bool) error {
 
 // removeKept removes the note first, so that a part never passes for the whole, and the directory
 // by which k is found last.
-func (s *Store) removeKept(k Kept) error {
+func (s *Store) removeKept(k ReplacedData) error {
 	s.fs.Remove(filepath.Join(k.Dirs[0], keptNote)) // a failure repeats below
 	for _, dir := range []string{filepath.Join(k.Dirs[0], keptTree), k.Dirs[len(k.Dirs)-1], k.Dirs[0]} {
 		files, err := s.fs.ReadDir(dir)

@@ -17,7 +17,7 @@ import (
 	"paddock/proto"
 )
 
-func keep(t *testing.T, s *Store, committed bool, cut proto.Zxid) Kept {
+func keep(t *testing.T, s *Store, committed bool, cut proto.Zxid) ReplacedData {
 	t.Helper()
 	k, err := s.Keep("a test", committed, cut)
 	if err != nil {
@@ -27,7 +27,7 @@ func keep(t *testing.T, s *Store, committed bool, cut proto.Zxid) Kept {
 }
 
 // endOf returns the zxid that the tools reach in k's files.
-func endOf(t *testing.T, f vfs.FS, k Kept) proto.Zxid {
+func endOf(t *testing.T, f vfs.FS, k ReplacedData) proto.Zxid {
 	t.Helper()
 	src, err := OpenSource(f, k.Dirs[0], k.Dirs[len(k.Dirs)-1])
 	if err != nil {
@@ -103,7 +103,7 @@ func TestDoubtfulHistoriesStayWhileThereIsRoom(t *testing.T) {
 	defer s.Close()
 	want := func(zxids ...proto.Zxid) {
 		t.Helper()
-		if !slices.EqualFunc(s.Kept(), zxids, func(k Kept, z proto.Zxid) bool { return k.Zxid == z }) {
+		if !slices.EqualFunc(s.Kept(), zxids, func(k ReplacedData, z proto.Zxid) bool { return k.Zxid == z }) {
 			t.Errorf("kept: %v, want %v", s.Kept(), zxids)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -73,7 +74,7 @@ func plansOf(t *testing.T, input string) string {
 			f := File{Name: word[0], Path: word[0], Usable: len(word) == 2}
 			fmt.Sscan(word[1], &f.Size)
 			prefix, _, _ := strings.Cut(f.Name, ".")
-			z, ext, ok := zxidOf(f.Name, prefix)
+			z, ext, ok := datadir.ZxidOf(f.Name, prefix)
 			if !ok {
 				t.Fatalf("bad line %q", line)
 			}
@@ -117,7 +118,7 @@ func TestNames(t *testing.T) {
 		{"log.ffffffffffffffff", "log", 0, "", false},
 		{"tmp-snapshot.5", "snapshot", 0, "", false},
 	} {
-		z, ext, ok := zxidOf(c.name, c.prefix)
+		z, ext, ok := datadir.ZxidOf(c.name, c.prefix)
 		if ok != c.ok || ok && (int64(z) != c.zxid || ext != c.ext) {
 			t.Errorf("%s: %s, %q, %v", c.name, z, ext, ok)
 		}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -105,7 +106,7 @@ func (r *recovery) makePlan() error {
 	}
 	may := s.opt.AutocreateDB
 	if !may {
-		if may, err = vfs.Exists(s.fs, s.InitializePath()); err != nil {
+		if may, err = vfs.Exists(s.fs, s.initializePath()); err != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
 	}
@@ -118,11 +119,10 @@ func (r *recovery) makePlan() error {
 	return err
 }
 
-// InitializePath returns the file that MarkNew writes.
-func (s *Store) InitializePath() string { return filepath.Join(filepath.Dir(s.logDir), initializeFile) }
+func (s *Store) initializePath() string { return datadir.InitializePath(filepath.Dir(s.logDir)) }
 
 // MarkNew lets the next Recover accept an empty directory even if AutocreateDB is off.
-func (s *Store) MarkNew() error { return vfs.WriteFileAtomic(s.fs, s.InitializePath(), nil) }
+func (s *Store) MarkNew() error { return vfs.WriteFileAtomic(s.fs, s.initializePath(), nil) }
 
 // markUsableLogs marks the logs that hold a transaction. A log whose first entry is
 // unreadable counts as holding one.
@@ -139,7 +139,7 @@ func (r *recovery) startEmpty() error {
 	if !r.plan.Trusted {
 		r.out.Untrusted, r.out.LastZxid = true, -1
 	}
-	if err := r.store.fs.Remove(r.store.InitializePath()); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := r.store.fs.Remove(r.store.initializePath()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("storage: %w", err)
 	}
 	return r.tidy()

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -82,7 +83,7 @@ func (s *Source) Snapshots() ([]File, error) {
 
 // SnapshotZxid returns the zxid in the name of a snapshot file, or 0.
 func SnapshotZxid(path string) proto.Zxid {
-	z, _, _ := zxidOf(filepath.Base(path), snapPrefix)
+	z, _, _ := datadir.ZxidOf(filepath.Base(path), snapPrefix)
 	return z
 }
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -16,11 +17,8 @@ import (
 func OpenDirs(fsys vfs.FS, dataDir, logDir string) (*Source, error) {
 	s := readOnlyStore(fsys)
 	s.snapDir, s.logDir = filepath.Join(dataDir, versionDir), filepath.Join(logDir, versionDir)
-	if err := s.checkLogDir(); err != nil {
-		return nil, err
-	}
-	if err := s.checkMixed(); errors.Is(err, ErrMixedDirs) {
-		return nil, err
+	if start := s.decide(); start.Err != nil && start.Case != datadir.Unreadable { // the first read reports that
+		return nil, fmt.Errorf("storage: %w", start.Err)
 	}
 	return &Source{store: s}, nil
 }

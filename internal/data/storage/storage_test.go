@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/testutil"
 )
@@ -50,8 +51,8 @@ func TestOpenRefuses(t *testing.T) {
 		want  error
 	}{
 		{"no directory, none may be made", func(m *vfs.Mem, o *Options) { o.AutocreateDir = false }, ErrNoDir},
-		{"a snapshot in the log directory", func(m *vfs.Mem, o *Options) { o.LogDir = "/l"; putFile(m, "/l/version-2/snapshot.0", nil) }, ErrMixedDirs},
-		{"a log in the snapshot directory", func(m *vfs.Mem, o *Options) { o.LogDir = "/l"; putFile(m, "/d/version-2/log.1", nil) }, ErrMixedDirs},
+		{"a snapshot in the log directory", func(m *vfs.Mem, o *Options) { o.LogDir = "/l"; putFile(m, "/l/version-2/snapshot.0", nil) }, datadir.ErrMixedDirs},
+		{"a log in the snapshot directory", func(m *vfs.Mem, o *Options) { o.LogDir = "/l"; putFile(m, "/d/version-2/log.1", nil) }, datadir.ErrMixedDirs},
 		{"no log directory, but snapshots", func(m *vfs.Mem, o *Options) {
 			o.LogDir = "/l"
 			m.MkdirAll("/d/version-2", 0o755)
@@ -61,7 +62,7 @@ func TestOpenRefuses(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			m := vfs.NewMem()
 			o := testOptions(m)
-			if c.want == ErrMixedDirs {
+			if c.want == datadir.ErrMixedDirs {
 				m.MkdirAll("/d/version-2", 0o755)
 				m.MkdirAll("/l/version-2", 0o755)
 			}

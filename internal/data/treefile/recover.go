@@ -7,7 +7,6 @@ package treefile
 import (
 	"fmt"
 	"log/slog"
-	"path/filepath"
 
 	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
@@ -27,15 +26,11 @@ func Recover(store *storage.Store, t *tree.Tree, log *slog.Logger) (storage.Reco
 	return rec, err
 }
 
-// RecoverAlone is Recover for a standalone server, which cannot get its data from a leader.
+// RecoverAlone is Recover for a standalone server, which cannot get its data from a leader. Such a server
+// must not serve if the result is Untrusted.
 func RecoverAlone(store *storage.Store, t *tree.Tree, log *slog.Logger) (storage.Recovered, error) {
 	rec, err := Recover(store, t, log)
-	switch {
-	case err != nil:
-	case rec.Untrusted:
-		err = fmt.Errorf("%s is empty and db.autocreate=false: create an empty file %s if this is meant to be a new database",
-			store.LogDir(), filepath.Join(filepath.Dir(store.LogDir()), "initialize"))
-	case rec.LastZxid < rec.ContentZxid:
+	if err == nil && !rec.Untrusted && rec.LastZxid < rec.ContentZxid {
 		// The snapshot is ahead of the log, so the log will have a gap. The next start refuses
 		// a gap unless a snapshot covers it.
 		err = Snapshot(store, t)

@@ -24,7 +24,7 @@ import (
 	"paddock/proto"
 )
 
-const versionDir = "version-2"
+const versionDir = datadir.Version2
 
 // A Restore describes a restore of the whole tree.
 type Restore struct {
@@ -107,7 +107,7 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 	if err := install(path, r.Summary, filepath.Join(dataDir, versionDir), filepath.Join(logDir, versionDir)); err != nil {
 		return r, err
 	}
-	_ = os.Remove(dirlock.NoteFile(dataDir)) // it names the logs of the earlier data, which a start would miss
+	datadir.ForgetServerNote(dataDir)
 	return r, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -49,7 +50,7 @@ func (e *exam) checkRoom(s *server) {
 }
 
 // filesOf returns the directory whose disk gets the files of dataDir or dataLogDir. It may be a mount or a link.
-func (e *exam) filesOf(dir string) string { return e.existing(filepath.Join(dir, "version-2")) }
+func (e *exam) filesOf(dir string) string { return e.existing(datadir.Files(dir)) }
 
 // existing returns dir, or the directory in which a new server would create it.
 func (e *exam) existing(dir string) string {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/config/image"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/words"
@@ -61,10 +62,11 @@ type exam struct {
 
 // server holds what is known of one server.
 type server struct {
-	name     string         // its zoo.cfg or its address
-	addr     string         // "" if it cannot be asked
-	cfg      *config.Config // nil without a zoo.cfg
-	listedAs *quorum.Member // the line that led to it, if it was not named
+	name      string         // its zoo.cfg or its address
+	addr      string         // "" if it cannot be asked
+	cfg       *config.Config // nil without a zoo.cfg
+	container *image.Setup   // nil unless the zoo.cfg is a container's
+	listedAs  *quorum.Member // the line that led to it, if it was not named
 	live
 	stored
 }

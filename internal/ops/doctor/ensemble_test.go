@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
@@ -175,7 +176,7 @@ func TestDigestsThatDiffer(t *testing.T) {
 			for _, name := range []string{storage.CurrentEpoch, storage.AcceptedEpoch} { // as of an earlier version
 				must(t, os.WriteFile(filepath.Join(e.Server(1).DataDir, "version-2", name), []byte("1"), 0o600))
 			}
-			must(t, os.Remove(filepath.Join(e.Server(1).DataDir, "version-2", storage.LineageFile)))
+			must(t, os.Remove(filepath.Join(e.Server(1).DataDir, "version-2", datadir.LineageFile)))
 			histories = append(histories, filepath.Join(e.Server(1).DataDir, "version-2"))
 		}
 		e := servertest.NewEnsemble(t, "ppp", options("digest.enforce=false"))

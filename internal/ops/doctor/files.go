@@ -17,6 +17,8 @@ import (
 	"paddock/proto"
 )
 
+const adviceMounts = "Check dataDir, dataLogDir and their mounts before the next start."
+
 // stored is what a server's files say. A field is zero if it is unknown.
 type stored struct {
 	snapshotSize  int64 // bytes of the newest
@@ -42,10 +44,13 @@ func (e *exam) checkFiles(s *server) {
 		return
 	}
 	c := s.cfg
+	refuses := e.checkDecision(s)
 	e.Progress.Start("reading", 0, "bytes")
 	src, err := storage.OpenDirs(vfs.Counted(e.ctx, e.fs, e.Progress.Add), c.DataDir, c.DataLogDir)
 	if err != nil {
-		e.find(failure, "logs", s, "%s", plain(err)).advise("Check dataDir, dataLogDir and their mounts before the next start.")
+		if !refuses {
+			e.find(failure, "logs", s, "%s", plain(err)).advise(adviceMounts)
+		}
 		return
 	}
 	snapshots, err1 := src.Snapshots()

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"paddock/internal/config"
+	"paddock/internal/config/image"
 	"paddock/internal/config/shellenv"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/ops/members"
@@ -50,8 +51,9 @@ var quietWarnings = []string{"accepted without effect", "no effect on a standalo
 	"is for clients", "is relative to the working directory", "no other machine can connect"}
 
 func (e *exam) addFile(file string) {
-	s := &server{name: file}
-	cfg, err := shellenv.LoadConfig(config.Source{File: file, Env: e.Env})
+	s := &server{name: file, container: image.Existing(e.Env, file)}
+	bootstrapped := s.container != nil && s.container.Bootstrapped()
+	cfg, err := shellenv.LoadConfig(config.Source{File: file, Env: e.Env, Bootstrapped: bootstrapped})
 	for _, w := range cfg.Warnings {
 		if !slices.ContainsFunc(quietWarnings, func(part string) bool { return strings.Contains(w, part) }) {
 			e.find(warning, "config", s, "%s", within(file, w)).advise("Correct the setting. It takes effect at the next start.")

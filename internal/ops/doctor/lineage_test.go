@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/data/storage"
+	"paddock/internal/data/datadir"
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/past"
 	"paddock/internal/test/servertest"
@@ -35,7 +35,7 @@ func TestRestoredMemberAmongLiveOnes(t *testing.T) {
 		newClinic(t, "server", "peers").finds(e.Addr(1), "error lineage .*: it stays out of its ensemble: this server has data restored")
 
 		e.Stop(1)
-		must(t, os.WriteFile(filepath.Join(dir, "version-2", storage.LineageFile), []byte("?"), 0o600))
+		must(t, os.WriteFile(filepath.Join(dir, "version-2", datadir.LineageFile), []byte("?"), 0o600))
 		offline(t).finds(e.Server(1).ConfigFile(), "error lineage .*not a lineage")
 	})
 }

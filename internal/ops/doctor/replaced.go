@@ -9,6 +9,7 @@ import (
 
 	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/zab"
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 )
 
@@ -49,7 +50,7 @@ func (e *exam) checkVerdict(s *server, st zab.Verdict) {
 			advise("Start all voters: their majority decides. If that does not end it: " + adviceDigests)
 	case st.Copied:
 		e.find(note, "digests", s, "its tree once differed, and it has copied the leader's").
-			advise("It will stay out the next time. Find the cause, and then remove version-2/.paddock.digest while it is stopped.")
+			advise("It will stay out the next time. Find the cause, and then remove " + datadir.Version2 + "/" + datadir.DigestNote + " while it is stopped.")
 	}
 }
 
@@ -64,7 +65,7 @@ func (e *exam) agreesAgain(s *server) bool {
 	return true
 }
 
-func (e *exam) checkKept(s *server, k storage.Kept) {
+func (e *exam) checkKept(s *server, k storage.ReplacedData) {
 	if !k.Committed {
 		return
 	}
@@ -81,8 +82,8 @@ func (e *exam) checkKept(s *server, k storage.Kept) {
 
 // restoreExplains reports whether a restore has replaced k. Only the server that took the backup in
 // knows of it. Its followers then give up the same history, or the part of it that they have.
-func (e *exam) restoreExplains(k storage.Kept) bool {
-	explains := func(r storage.Kept) bool {
+func (e *exam) restoreExplains(k storage.ReplacedData) bool {
+	explains := func(r storage.ReplacedData) bool {
 		return r.Why == storage.WhyRestored && k.Zxid <= r.Zxid && r.Time.Sub(k.Time) <= maxClockOffset
 	}
 	return k.Why != storage.WhyDiffered && slices.ContainsFunc(e.servers, func(s *server) bool {
@@ -92,7 +93,7 @@ func (e *exam) restoreExplains(k storage.Kept) bool {
 }
 
 // kept returns the histories that s has given up. Its files also say where they are.
-func (e *exam) kept(s *server) ([]storage.Kept, error) {
+func (e *exam) kept(s *server) ([]storage.ReplacedData, error) {
 	if s.cfg == nil {
 		return cmp.Or(s.diag, new(diag.Diagnostics)).Replaced, nil
 	}

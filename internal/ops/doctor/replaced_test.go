@@ -147,9 +147,9 @@ func TestRestoreExplainsWhatFollowersGaveUp(t *testing.T) {
 func TestWhatARestoreExplains(t *testing.T) {
 	now := time.Now()
 	restored := &server{}
-	restored.diag = &diag.Diagnostics{Replaced: []storage.Kept{{Time: now, Zxid: 9, Why: storage.WhyRestored}}}
+	restored.diag = &diag.Diagnostics{Replaced: []storage.ReplacedData{{Time: now, Zxid: 9, Why: storage.WhyRestored}}}
 	e := &exam{servers: []*server{restored}}
-	for name, k := range map[string]storage.Kept{
+	for name, k := range map[string]storage.ReplacedData{
 		"an earlier loss":      {Time: now.Add(-time.Minute), Zxid: 9},
 		"data written since":   {Time: now.Add(time.Minute), Zxid: 10},
 		"a tree that differed": {Time: now, Zxid: 9, Why: storage.WhyDiffered},

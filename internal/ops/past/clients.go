@@ -44,7 +44,7 @@ func (f *Files) readSessions(named []string) (*audit.Sessions, error) {
 }
 
 func clientFiles(dir string) []string {
-	if filepath.Base(dir) == "version-2" {
+	if filepath.Base(dir) == versionDir {
 		dir = filepath.Join(dir, "..")
 	}
 	main, busy := audit.ClientFiles(dir)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/manifest"
 	"paddock/internal/ops/progress"
@@ -66,7 +67,7 @@ func (f *Files) Check(ctx context.Context) (*manifest.Report, error) {
 	return r, nil
 }
 
-const versionDir = "version-2"
+const versionDir = datadir.Version2
 
 // intact returns the files without the parts that Check has found damaged, and without one more snapshot.
 func (f *Files) intact(fsys vfs.FS, hidden string) vfs.FS {

@@ -15,8 +15,8 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
+	"paddock/internal/data/datadir"
 	"paddock/internal/ops/manifest"
-	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 )
 
@@ -78,8 +78,8 @@ func hasSiblings(name string) bool {
 	return manifest.IsFileName(filepath.Base(abs)) && (filepath.Base(filepath.Dir(abs)) == versionDir || slices.ContainsFunc(logs, manifest.IsFileName))
 }
 
-// Note returns what a paddock server has noted in the data directory. See dirlock.ReadNote.
-func (f *Files) Note() (note dirlock.Note, here bool) { return dirlock.ReadNote(f.home()) }
+// Note returns what a paddock server has noted in the data directory. See datadir.ReadServerNote.
+func (f *Files) Note() (note datadir.ServerNote, here bool) { return datadir.ReadServerNote(f.home()) }
 
 // home returns the directory that has version-2.
 func (f *Files) home() string {

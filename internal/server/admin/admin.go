@@ -56,7 +56,7 @@ type Source struct {
 	// InForce returns Config with the changes since the start.
 	InForce func() *config.Config
 	// Replaced returns the histories that the server has given up and still keeps.
-	Replaced func() []storage.Kept
+	Replaced func() []storage.ReplacedData
 	// Reach says how far the server's files go back.
 	Reach func() storage.Reach
 	// Ensemble returns the server's state in its ensemble. It is nil on a single server.

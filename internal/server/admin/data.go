@@ -7,8 +7,8 @@ import (
 	"io/fs"
 	"net/url"
 	"os"
-	"path/filepath"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/request/pipeline"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -30,7 +30,7 @@ func (d dirSizes) appendText(b []byte) []byte {
 func (d dirSizes) fields() Object { return Object{{"datadir_size", d.Data}, {"logdir_size", d.Log}} }
 
 // filesDir returns the absolute path of version-2 in dir.
-func filesDir(dir string) string { return vfs.Abs(filepath.Join(dir, "version-2")) }
+func filesDir(dir string) string { return vfs.Abs(datadir.Files(dir)) }
 
 // sizeOf sums the sizes of the files below dir, skipping those that it cannot stat. dir may be
 // a symbolic link.

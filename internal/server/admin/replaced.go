@@ -10,8 +10,8 @@ import (
 )
 
 // replaced returns the committed histories that the server has given up and still keeps.
-func (a *Admin) replaced() []storage.Kept {
-	return slices.DeleteFunc(slices.Clone(a.src.Replaced()), func(k storage.Kept) bool { return !k.Committed })
+func (a *Admin) replaced() []storage.ReplacedData {
+	return slices.DeleteFunc(slices.Clone(a.src.Replaced()), func(k storage.ReplacedData) bool { return !k.Committed })
 }
 
 func (a *Admin) historyMetrics() []Metric {

@@ -36,7 +36,7 @@ func (k *Keeper) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
 	if applied && !storage.Refused(err) {
 		k.report(kept)
 	} else if kept.Dirs != nil {
-		k.store.Discard(kept.Kept) // or else it expires
+		k.store.Discard(kept.ReplacedData) // or else it expires
 	}
 	if err != nil {
 		return 0, fmt.Errorf("truncating the log after %s: %w", z, err)
@@ -100,7 +100,7 @@ func (k *Keeper) keepLost(cut proto.Zxid) (wrong bool) {
 		// With Dirs, kept.err is only about the removal of older histories, so it must not cost the tree.
 		err := lost.tree.Publish(lost.zxid)
 		if err == nil {
-			err = k.store.KeepTree(&kept.Kept, lost.zxid)
+			err = k.store.KeepTree(&kept.ReplacedData, lost.zxid)
 		}
 		kept.err = cmp.Or(kept.err, err)
 		kept.Zxid = lost.zxid
@@ -125,7 +125,7 @@ func (k *Keeper) committed(z proto.Zxid) bool {
 // keeping is the result of Store.Keep. A failure stops nothing: the ensemble needs this server more
 // than its past.
 type keeping struct {
-	storage.Kept
+	storage.ReplacedData
 	err error
 }
 

@@ -113,3 +113,13 @@ func lockError(f *os.File, err error) error {
 	}
 	return fmt.Errorf("%s: %w", f.Name(), err)
 }
+
+// Hold locks an existing file until release is called or the process ends. It ignores failures.
+func Hold(path string) (release func()) {
+	var l fileLocks
+	l.lock(path, os.O_RDWR, lockExclusive)
+	return l.release
+}
+
+// Held reports whether a running process has locked f with Hold.
+func Held(f *os.File) bool { return errors.Is(tryLock(f, lockShared), errLocked) }

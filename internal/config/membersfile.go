@@ -3,69 +3,54 @@
 package config
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 )
 
-// Kept holds the membership of a server with members.managed, in a file beside its snapshots
+// MembersFile holds the membership of a server with members.managed, in a file beside its snapshots
 // (docs/protocol/membership.md#the-members-file). It is not safe for concurrent use.
-type Kept struct {
+type MembersFile struct {
 	fs              vfs.FS
-	file, myid      string
+	dataDir         string
 	wish            quorum.Wish
 	committed, seen *quorum.Config
 }
 
-// keptNote is the content of the file.
-type keptNote struct {
-	Committed string `json:"committed"`
-	Seen      string `json:"seen,omitempty"`
-	Reached   string `json:"reached,omitempty"` // the roles of a list that is not pending
-	Returned  bool   `json:"returned,omitempty"`
-}
-
-func keptFile(dataDir string) string { return filepath.Join(dataDir, "version-2", ".paddock.members") }
-
-// kept makes the server lines a wish, and reads the actual membership if there is one.
-func (l *loader) kept() {
+// readMembersFile makes the server lines a wish, and reads the actual membership if there is one.
+func (l *loader) readMembersFile() {
 	e := &l.cfg.Ensemble
+	facts := datadir.Facts{Members: datadir.InspectMembers(vfs.OS, l.cfg.DataDir)}
 	if !e.Managed || e.DynamicConfigFile != "" || e.Members.Groups != nil || len(e.Members.Members) == 0 {
-		l.checkFence()
+		if err := datadir.Decide(facts, datadir.Config{FixedRoles: e.Members.Roles()}).Err; err != nil {
+			l.refuse(Origin{datadir.MyIDPath(l.cfg.DataDir), 1}, "", "", err.Error())
+		}
 		return
 	}
 	list := e.Members
 	e.Wish = &quorum.Wish{Self: e.ServerID, List: list, Pending: true}
-	if !e.Found {
+	if !e.Found || l.src.Bootstrapped {
 		e.StandaloneEnabled = false // a standalone server cannot wait for its data
 	}
-	file := keptFile(l.cfg.DataDir)
-	data, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
+	if facts.Members.Path == "" {
 		return
 	}
-	if datadir.InspectMembers(vfs.OS, l.cfg.DataDir).ServedByOthers {
-		l.warn("%s: Apache's server or an earlier paddock has served this data since, so the server lines are the members", file)
+	if d := datadir.Decide(facts, datadir.Config{Managed: true}); d.Case == datadir.ServedByOthers {
+		l.warn("%s", d.Problem)
 		return
 	}
-	var note keptNote
-	if err == nil {
-		err = json.Unmarshal(data, &note)
-	}
+	note := facts.Members.Note
 	committed, err1 := quorum.Parse(note.Committed)
 	seen, err2 := quorum.Parse(note.Seen)
-	if err = errors.Join(err, err1, err2); err == nil && len(committed.Voters()) == 0 {
+	err := errors.Join(facts.Members.Unread, err1, err2)
+	if err == nil && len(committed.Voters()) == 0 {
 		err = errors.New("it names no voter")
 	}
 	if err != nil {
-		l.refuse(Origin{File: file}, "", "", fmt.Sprintf("the members of this server's ensemble cannot be read (%s): "+
+		l.refuse(Origin{File: facts.Members.Path}, "", "", fmt.Sprintf("the members of this server's ensemble cannot be read (%s): "+
 			"copy the file from another member, or empty this server", plainOS(err)))
 		return
 	}
@@ -84,45 +69,25 @@ func (l *loader) kept() {
 	e.Wish.Returned = note.Returned && note.Reached == list.Roles()
 }
 
-// NewKept returns the Kept of a server that was started with c, whose Ensemble.Wish is not nil. It
+// NewMembersFile returns the MembersFile of a server that was started with c, whose Ensemble.Wish is not nil. It
 // records whether the present list has been reached.
-func NewKept(c *Config, files vfs.FS) (*Kept, error) {
+func NewMembersFile(c *Config, files vfs.FS) (*MembersFile, error) {
 	e := &c.Ensemble
-	k := &Kept{fs: files, file: keptFile(c.DataDir), myid: myIDFile(c.DataDir), wish: *e.Wish, committed: e.Members, seen: e.Seen}
+	k := &MembersFile{fs: files, dataDir: c.DataDir, wish: *e.Wish, committed: e.Members, seen: e.Seen}
 	if e.Members.Version == 0 && e.Seen == nil {
-		return k, ForgetKept(c, files)
+		return k, datadir.ForgetMembers(files, c.DataDir)
 	}
 	return k, k.write()
 }
 
-// ForgetKept removes the members from the volume. A server that does not update them calls it, since
-// old members may be a quorum of their own.
-func ForgetKept(c *Config, files vfs.FS) error {
-	file := keptFile(c.DataDir)
-	there, err := vfs.Exists(files, file)
-	if err != nil {
-		return err
-	}
-	if there {
-		if err := files.Remove(file); err != nil {
-			return err
-		}
-		if err := files.SyncDir(filepath.Dir(file)); err != nil {
-			return err
-		}
-	}
-	_ = setFence(files, myIDFile(c.DataDir), "") // a fence that stays does no harm
-	return nil
-}
-
 // Seen is like Dynamic.Seen.
-func (k *Kept) Seen(c *quorum.Config) error {
+func (k *MembersFile) Seen(c *quorum.Config) error {
 	k.seen = c
 	return k.write()
 }
 
 // Committed is like Dynamic.Committed.
-func (k *Kept) Committed(c *quorum.Config) error {
+func (k *MembersFile) Committed(c *quorum.Config) error {
 	k.wish.Changed(k.committed, c)
 	k.committed = c
 	return k.write()
@@ -130,7 +95,7 @@ func (k *Kept) Committed(c *quorum.Config) error {
 
 // Force makes the list the membership without a reconfig, for an ensemble that has lost its quorum
 // for good. The server must not run.
-func (k *Kept) Force() error {
+func (k *MembersFile) Force() error {
 	if k.seen == nil && k.committed.Roles() == k.wish.List.Roles() {
 		return nil
 	}
@@ -146,31 +111,24 @@ func (k *Kept) Force() error {
 	return k.Committed(next.WithVersion((last>>32+1)<<32 | 1))
 }
 
-func (k *Kept) write() error {
+func (k *MembersFile) write() error {
 	if k.seen != nil && k.seen.Version <= k.committed.Version {
 		k.seen = nil
 	}
 	if k.committed.Version == 0 && k.seen == nil {
 		return nil // the list is all that is known
 	}
-	note := keptNote{Committed: k.committed.String()}
+	note := datadir.MembersNote{Committed: k.committed.String()}
 	if k.seen != nil {
 		note.Seen = k.seen.String()
 	}
 	if !k.wish.Pending {
 		note.Reached, note.Returned = k.wish.List.Roles(), k.wish.Returned
 	}
-	data, _ := json.Marshal(note) // strings cannot fail
 	list := k.wish.List.Roles()
 	agree := k.committed.Roles() == list && (k.seen == nil || k.seen.Roles() == list)
-	if !agree {
-		if err := setFence(k.fs, k.myid, fence(k.committed)); err != nil {
-			return err
-		}
+	if agree {
+		return datadir.WriteMembers(k.fs, k.dataDir, note, "")
 	}
-	err := vfs.WriteFileAtomic(k.fs, k.file, append(data, '\n'))
-	if agree && err == nil {
-		_ = setFence(k.fs, k.myid, "") // as in ForgetKept
-	}
-	return err
+	return datadir.WriteMembers(k.fs, k.dataDir, note, k.committed.Roles())
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package datadir
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ import (
 // The server polls while the command removes a dry run that has its answer. It must see no request to obey.
 func TestWithdrawnRecoveryIsNeverOpen(t *testing.T) {
 	dir := t.TempDir()
-	r := recovery(filepath.Join(dir, "request"))
+	r := Mailbox(filepath.Join(dir, "request"))
 	for range 10 {
 		must(t, os.Mkdir(string(r), 0o700))
 		for i := range 20 { // as of a backup; they make the removal slow
@@ -22,10 +22,10 @@ func TestWithdrawnRecoveryIsNeverOpen(t *testing.T) {
 			}
 		}
 		done := make(chan error, 1)
-		go func() { done <- r.withdraw() }()
+		go func() { done <- r.Withdraw() }()
 		obeyed := false
 		for len(done) == 0 && !obeyed {
-			obeyed = r.open() && r.awaited()
+			obeyed = r.Read().Awaited
 		}
 		must(t, <-done)
 		left, err := os.ReadDir(dir)

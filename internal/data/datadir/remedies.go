@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package datadir
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+)
+
+// This file has the words for each case of Decide. Scripts and the manual rely on them.
+
+// refusal returns a refusal whose message is the problem, the joint and the remedy.
+func refusal(c Case, problem error, joint, remedy string) Decision {
+	return Decision{Case: c, Action: Refuse, Problem: problem.Error(), Remedy: remedy, Err: fmt.Errorf("%w%s%s", problem, joint, remedy)}
+}
+
+func (in inputs) twoVolumes() Decision {
+	problem := fmt.Errorf("%w: %s each have data", ErrVolumes, strings.Join(in.Container.Candidates, " and "))
+	return refusal(TwoVolumes, problem, "; ", "set ZOO_DATA_DIR to the right one")
+}
+
+func passedOver(c Case, what string, other Elsewhere) Decision {
+	problem := fmt.Errorf("%w: %s has %s", ErrVolumes, other.Dir, what)
+	return refusal(c, problem, "; ", fmt.Sprintf("set %s=%s, or take the files away if they are not wanted", other.Setting, other.Dir))
+}
+
+const findAnonymous = `find them with "docker volume ls -f dangling=true", and mount them at ` + ConfluentData + " and " + ConfluentLogs
+
+func (in inputs) anonymousVolumes() Decision {
+	problem := fmt.Errorf("%w: the mount at %s has only the empty directories on which Confluent's image puts anonymous volumes", ErrLost, ConfluentDir)
+	return refusal(AnonymousVolumes, problem, "; ", findAnonymous+"; to begin with an empty tree, set ZOO_DATA_DIR="+in.Data.Dir)
+}
+
+func mayReplaceConfluent() Decision {
+	return Decision{Case: MayReplaceConfluent, Action: StartEmpty, Problem: "this server has no data",
+		Remedy: "If it replaces a container of Confluent's image, the data is on that one's anonymous volumes: " + findAnonymous}
+}
+
+func (in inputs) guardedList() Decision {
+	return refusal(GuardedList, errors.New("server "+in.Members.Guard), ". ",
+		"A fixed list must have the same voters and observers, or it may form a second ensemble")
+}
+
+func (in inputs) logVolumeLost() Decision {
+	was := in.Container.LastStart.LogDir
+	giveUp := "set ZOO_DATA_LOG_DIR=" + in.Logs.Dir
+	if was == "" {
+		was = in.Container.LastStart.UsualLogDir + " or another directory"
+	} else {
+		giveUp = "remove " + ServerNotePath(in.Data.Dir) + " and " + giveUp
+	}
+	problem := fmt.Errorf("%w: %s has snapshots, but the transaction logs were in %s", ErrLost, in.Data.Dir, was)
+	return refusal(LogVolumeLost, problem, "; ", "mount their volume there, and let dataLogDir (ZOO_DATA_LOG_DIR) name it; "+
+		"to start without the writes since the last snapshot, "+giveUp)
+}
+
+func (in inputs) dataLost() Decision {
+	problem := fmt.Errorf("%w: %s and %s have no writes", ErrLost, in.Data.Dir, in.Logs.Dir)
+	return refusal(LostData, problem, "; ", fmt.Sprintf("mount the volumes that had them, or fill these with "+
+		"paddock restore --from BACKUP --to %s,%s; to begin anew with an empty tree, remove %s", in.Data.Dir, in.Logs.Dir, in.Container.Served))
+}
+
+func (in inputs) unrecordable() Decision {
+	d := refusal(Unrecordable, errors.New("this server has no data, and could not record the start of a new ensemble"), ": ",
+		"remove the cause, or set members.found=false if the ensemble exists")
+	d.Err = fmt.Errorf("%w: %w", d.Err, in.Container.Unrecordable)
+	return d
+}
+
+func (in inputs) myIDFixed() Decision {
+	return Decision{Case: MyIDFixed, Action: Refuse, Problem: "managed members need a myid that can be replaced",
+		Remedy: "do not mount that file, and set ZOO_MY_ID", Err: in.MyIDFixed}
+}
+
+func (in inputs) logDiskMissing() Decision {
+	problem := fmt.Errorf("%w, though there are snapshots in %s: is the disk of dataLogDir mounted?", in.Logs.Missing, Files(in.Data.Dir))
+	d := refusal(LogDiskMissing, problem, " (nothing was changed; ", "to start without the writes since the last snapshot, create that directory")
+	d.Err = fmt.Errorf("%w)", d.Err)
+	return d
+}
+
+func (in inputs) unreadable() Decision {
+	problem := cmp.Or(in.Logs.Unlisted, in.Data.Unlisted)
+	return Decision{Case: Unreadable, Action: Refuse, Problem: problem.Error(), Remedy: "let the server's user list that directory", Err: problem}
+}
+
+func (in inputs) mixedDirs() Decision {
+	misplaced := func(name, what string, from, to Place) Decision {
+		problem := fmt.Errorf("%w: %s is a %s", ErrMixedDirs, filepath.Join(Files(from.Dir), name), what)
+		return refusal(MixedDirs, problem, "; ", "move such files to "+Files(to.Dir))
+	}
+	if len(in.Logs.Snapshots) > 0 {
+		return misplaced(in.Logs.Snapshots[0], "snapshot", in.Logs, in.Data)
+	}
+	return misplaced(in.Data.Logs[0], "log", in.Data, in.Logs)
+}
+
+func (in inputs) emptyNotAllowed() Decision {
+	return refusal(EmptyNotAllowed, fmt.Errorf("%s is empty and db.autocreate=false", Files(in.Logs.Dir)), ": ",
+		"create an empty file "+InitializePath(in.Logs.Dir)+" if this is meant to be a new database")
+}
+
+func (in inputs) awaitsLeader() Decision {
+	return Decision{Case: AwaitsLeader, Action: Wait, Problem: "this server has no data, so it does not vote until it has copied a leader's",
+		Remedy: "If all servers are empty, restore a backup. To begin with an empty tree, create this file on each, and restart them",
+		File:   InitializePath(in.Logs.Dir)}
+}
+
+// awaitsData has the words for the doctor. The running server tells what it has heard from the other members.
+func awaitsData() Decision {
+	return Decision{Case: AwaitsData, Action: Wait, Problem: "this server has no data, and may not begin a new ensemble",
+		Remedy: "It copies the data of a leader. If all servers are empty, restore a backup"}
+}
+
+func (in inputs) servedByOthers() Decision {
+	return Decision{Case: ServedByOthers, Action: Start,
+		Problem: in.Members.Path + ": Apache's server or an earlier paddock has served this data since, so the server lines are the members"}
+}

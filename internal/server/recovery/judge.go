@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"paddock/internal/config"
+	"paddock/internal/data/datadir"
+	"paddock/internal/server/ensemble"
+)
+
+// A reply is what a server does about its mail.
+type reply struct {
+	step step
+	text string // of an answer or a plan
+}
+
+type step int
+
+const (
+	nothing step = iota
+	answer       // with the reason for a refusal, or with "" when the recovery is done
+	plan         // write the result of a dry run
+	take         // stop, and recover
+)
+
+// judge is the pure part of Serve. leaderless says that the server has not served for syncLimit. A start or
+// an election takes less, and is no loss.
+func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless bool) reply {
+	if mail.Taken && h.Serving {
+		return reply{step: answer}
+	}
+	if mail.Taken || !mail.Awaited {
+		return reply{}
+	}
+	wish := cfg.Ensemble.Wish
+	hasData := h.Standing.Last > 0
+	switch {
+	case wish == nil || !cfg.Distributed():
+		return reply{answer, "this server is no member of an ensemble with members.managed"}
+	case h.Mode != "looking":
+		return reply{answer, `this server has a leader. "paddock restore --admin" replaces the data of an ensemble that serves`}
+	case !wish.List.IsVoter(wish.Self):
+		return reply{answer, "this server is no voter in ZOO_SERVERS. Run the command on one that is"}
+	case mail.Backup && hasData:
+		return reply{answer, "this server has data. Run the command without --from, or empty all servers first"}
+	case !mail.Backup && !hasData:
+		if !h.Standing.Empty && !leaderless { // Last is also 0 as a search begins
+			return reply{}
+		}
+		return reply{answer, "this server has no data. Run the command on one that has, or with --from"}
+	case h.Standing.Outside != "":
+		return reply{answer, "the other servers have another history: " + h.Standing.Outside + ". " + h.Standing.Remedy}
+	case h.Standing.LeftOut != 0:
+		return reply{answer, fmt.Sprintf("server %d has newer data, and is no voter in ZOO_SERVERS. Add it there, or stop it to give up its writes", h.Standing.LeftOut)}
+	}
+	leftOut := slices.DeleteFunc(h.Membership.Voters(), wish.List.IsVoter)
+	mayReturn := func(id int64) bool { return !slices.Contains(mail.Gone, id) }
+	switch {
+	case slices.ContainsFunc(leftOut, mayReturn):
+		ids, _ := json.Marshal(leftOut) // numbers cannot fail
+		return reply{answer, fmt.Sprintf("ZOO_SERVERS leaves out the voters %s. If they are only stopped or cut off, they have writes that would be lost, "+
+			"and may go on as a second ensemble. List them and start them, if need be empty. "+
+			"Or make sure that their volumes are gone, and add --gone=%s", ids, bytes.Trim(ids, "[]"))}
+	case mail.DryRun:
+		data := fmt.Sprintf("the newest data that is left. This server's ends at %s; writes that only lost servers had are given up", h.Standing.Last)
+		if mail.Backup {
+			data = "the backup. Later writes are given up"
+		}
+		return reply{plan, fmt.Sprintf("would go on with the voters %v in place of %v, and with %s", wish.List.Voters(), h.Membership.Voters(), data)}
+	case leaderless:
+		return reply{step: take}
+	}
+	return reply{}
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package recovery starts an ensemble again that has lost the data of a majority for good. The operator's command
+// calls Ask. The server beside it calls Serve, and Prepare at its next start. They talk through a datadir.Mailbox.
+//
+// A recovery gives up writes. So a server obeys only while the command runs, and only after syncLimit without a leader.
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"paddock/internal/config"
+	"paddock/internal/data/datadir"
+	"paddock/internal/server/ensemble"
+	"paddock/internal/sys/vfs"
+)
+
+// pollEvery is how often both sides look at the mailbox.
+const pollEvery = 200 * time.Millisecond
+
+// Ask posts a request, and waits until the server has answered or the timeout has passed. It returns the text for
+// the operator. restore is that of datadir.Mailbox.Post.
+func Ask(ctx context.Context, box datadir.Mailbox, r datadir.Request, restore func(dataDir string) error, timeout time.Duration) (string, error) {
+	if err := box.Post(r, restore); err != nil {
+		return "", err
+	}
+	defer box.Withdraw()
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	answered := poll(ctx, func() bool {
+		box.Touch()
+		return !box.Read().Open
+	})
+	if !answered && box.Read().Taken {
+		return "", errors.New("the ensemble does not serve yet, and this server goes on waiting. The logs of the empty servers say for what")
+	}
+	if !answered {
+		return "", errors.New("no server of paddock container runs on this volume, or it has only just lost its leader: nothing was changed")
+	}
+	refusal, plan, err := box.Result()
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("another run of this command has taken over: %w", err)
+	case refusal != "":
+		return "", fmt.Errorf("nothing was changed: %s", refusal)
+	}
+	return cmp.Or(plan, "recovered: the ensemble serves"), nil
+}
+
+// Serve answers requests while the server of cfg runs. It returns false when ctx ends. It returns true if it has
+// taken a request. The server must then stop and start again.
+func Serve(ctx context.Context, box datadir.Mailbox, cfg *config.Config, health func() ensemble.Health) bool {
+	served := time.Now()
+	return poll(ctx, func() bool {
+		h := health()
+		if h.Serving {
+			served = time.Now()
+		}
+		leaderless := time.Since(served) > cfg.SyncLimit()
+		// After a failure to write, the next poll tries again.
+		switch r := judge(box.Read(), cfg, h, leaderless); r.step {
+		case answer:
+			_ = box.Answer(r.text)
+		case plan:
+			if box.WritePlan(r.text) == nil {
+				_ = box.Answer("")
+			}
+		case take:
+			return box.MarkTaken() == nil // a server that cannot mark the request must not stop
+		}
+		return false
+	})
+}
+
+// Prepare changes the volume for a request that is taken, before the server starts. The configuration must then
+// be loaded again, since it has the members. Prepare may be repeated.
+func Prepare(box datadir.Mailbox, cfg *config.Config) error {
+	mail := box.Read()
+	if mail.Backup {
+		return box.InstallBackup(cfg.DataDir, cfg.DataLogDir)
+	}
+	if cfg.Ensemble.Wish == nil || mail.Forced { // a later start may have another list
+		return nil
+	}
+	members, err := config.NewMembersFile(cfg, vfs.OS)
+	if err != nil {
+		return err
+	}
+	if err := members.Force(); err != nil {
+		return err
+	}
+	return box.MarkForced()
+}
+
+// poll reports whether done held before ctx ended.
+func poll(ctx context.Context, done func() bool) bool {
+	for tick := time.Tick(pollEvery); !done(); {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-tick:
+		}
+	}
+	return true
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paddock/internal/config"
+	"paddock/internal/data/datadir"
+	"paddock/internal/server/ensemble"
+	"paddock/internal/sys/vfs"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// survivor returns server 1, which has data and no leader. Its members are 1 to 3, and its list has only 1 and 2.
+func survivor(t *testing.T) (load func() *config.Config, h ensemble.Health) {
+	const two = "server.1=10.0.0.1:2888:3888\nserver.2=10.0.0.2:2888:3888\n"
+	const members = two + "server.3=10.0.0.3:2888:3888\nversion=100000001"
+	dir := t.TempDir()
+	file := filepath.Join(dir, "zoo.cfg")
+	keys := "dataDir=" + filepath.ToSlash(dir) + "\nclientPort=2181\ntickTime=2000\ninitLimit=10\nsyncLimit=5\nmembers.managed=true\n"
+	must(t, os.WriteFile(file, []byte(keys+two), 0o600))
+	must(t, os.WriteFile(datadir.MyIDPath(dir), []byte("1"), 0o600))
+	must(t, os.Mkdir(datadir.Files(dir), 0o700))
+	must(t, datadir.WriteMembers(vfs.OS, dir, datadir.MembersNote{Committed: members}, ""))
+	load = func() *config.Config {
+		cfg, err := config.Load(config.Source{File: file})
+		must(t, err)
+		return cfg
+	}
+	h = ensemble.Health{Mode: "looking", Membership: load().Ensemble.Members}
+	h.Standing.Last = 7
+	return load, h
+}
+
+func TestJudge(t *testing.T) {
+	type scene struct {
+		mail       datadir.Mail
+		cfg        *config.Config
+		h          ensemble.Health
+		leaderless bool
+	}
+	load, health := survivor(t)
+	for name, row := range map[string]struct {
+		change func(*scene)
+		step   step
+		text   string
+	}{
+		"all is in order":        {func(*scene) {}, take, ""},
+		"no request":             {func(s *scene) { s.mail = datadir.Mail{} }, nothing, ""},
+		"the command was killed": {func(s *scene) { s.mail.Awaited = false }, nothing, ""},
+		"an election":            {func(s *scene) { s.leaderless = false }, nothing, ""},
+		"taken":                  {func(s *scene) { s.mail.Taken = true }, nothing, ""},
+		"done":                   {func(s *scene) { s.mail.Taken, s.h.Serving = true, true }, answer, ""},
+		"a fixed list":           {func(s *scene) { s.cfg.Ensemble.Wish = nil }, answer, "no member of an ensemble with members.managed"},
+		"a leader":               {func(s *scene) { s.h.Mode = "follower" }, answer, "has a leader"},
+		"no voter":               {func(s *scene) { s.cfg.Ensemble.Wish.Self = 3 }, answer, "this server is no voter"},
+		"a backup beside data":   {func(s *scene) { s.mail.Backup = true }, answer, "this server has data"},
+		"a backup":               {func(s *scene) { s.mail.Backup, s.h.Standing.Last = true, 0 }, take, ""},
+		"no data":                {func(s *scene) { s.h.Standing.Last = 0 }, answer, "this server has no data"},
+		"a search begins":        {func(s *scene) { s.h.Standing.Last, s.leaderless = 0, false }, nothing, ""},
+		"another history":        {func(s *scene) { s.h.Standing.Outside = "x" }, answer, "another history: x"},
+		"newer data elsewhere":   {func(s *scene) { s.h.Standing.LeftOut = 3 }, answer, "server 3 has newer data"},
+		"a voter may return":     {func(s *scene) { s.mail.Gone = []int64{2} }, answer, "add --gone=3"},
+		"a dry run":              {func(s *scene) { s.mail.DryRun = true }, plan, "voters [1 2] in place of [1 2 3]"},
+	} {
+		s := scene{datadir.Mail{Open: true, Awaited: true, Request: datadir.Request{Gone: []int64{3}}}, load(), health, true}
+		row.change(&s)
+		got := judge(s.mail, s.cfg, s.h, s.leaderless)
+		if got.step != row.step || !strings.Contains(got.text, row.text) || (got.text == "") != (row.text == "") {
+			t.Errorf("%s: got %+v, want step %d with %q", name, got, row.step, row.text)
+		}
+	}
+}
+
+func TestRecoveryThroughTheMailbox(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		load, h := survivor(t)
+		cfg := load()
+		box := datadir.MailboxOf(cfg.DataDir)
+		health := func() ensemble.Health { return h }
+		request := datadir.Request{Gone: []int64{3}}
+
+		// A command that was killed must not make the list the members.
+		must(t, box.Post(request, nil))
+		box.Touch()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if Serve(ctx, box, cfg, health) {
+			t.Fatal("the server obeys a command that no longer runs")
+		}
+
+		result := make(chan string)
+		go func() {
+			text, err := Ask(t.Context(), box, request, nil, time.Hour)
+			result <- fmt.Sprint(text, err)
+		}()
+		began := time.Now()
+		if !Serve(t.Context(), box, cfg, health) || time.Since(began) <= cfg.SyncLimit() {
+			t.Fatalf("the server has not waited for syncLimit, but for %v", time.Since(began))
+		}
+		must(t, Prepare(box, cfg))
+		cfg = load()
+		if cfg.Voters() != 2 || !box.Read().Forced {
+			t.Errorf("the members are %s, and the mail is %+v", cfg.Ensemble.Members, box.Read())
+		}
+		h.Serving = true
+		go Serve(t.Context(), box, cfg, health)
+		if got := <-result; got != "recovered: the ensemble serves<nil>" {
+			t.Error(got)
+		}
+	})
+}
