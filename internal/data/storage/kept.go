@@ -120,27 +120,39 @@ func (s *Store) surplus(newest ReplacedData) (dirs []string) {
 func (s *Store) KeepTree(k *ReplacedData, z proto.Zxid) error {
 	s.purging.Lock()
 	defer s.purging.Unlock()
-	dir, f := filepath.Join(k.Dirs[0], keptTree), File{Name: hexName(snapPrefix, z) + extension(s.opt.Compression)}
+	f := File{Name: hexName(snapPrefix, z) + extension(s.opt.Compression)}
 	f.Path = filepath.Join(s.snapDir, f.Name)
 	info, err := s.fs.Stat(f.Path)
 	if err != nil {
 		return err
 	}
 	f.Size = info.Size
+	dir := filepath.Join(k.Dirs[0], keptTree)
+	if err := s.shareTree(f, dir); err != nil {
+		return errors.Join(err, s.removeDir(dir))
+	}
+	k.tree = true
+	return nil
+}
+
+// shareTree gives the snapshot its name in dir only when it is whole. Otherwise a crash would leave a part that
+// Command offers for a restore.
+func (s *Store) shareTree(f File, dir string) error {
 	if err := s.fs.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	if err := s.share(f, dir, true); err != nil {
+	part := f
+	part.Name = tmpSnapPrefix + "part"
+	if err := s.share(part, dir, true); err != nil {
+		return err
+	}
+	if err := s.fs.Rename(filepath.Join(dir, part.Name), filepath.Join(dir, f.Name)); err != nil {
 		return err
 	}
 	if err := s.fs.SyncDir(dir); err != nil {
 		return err
 	}
-	if err := s.fs.SyncDir(k.Dirs[0]); err != nil {
-		return err
-	}
-	k.tree = true
-	return nil
+	return s.fs.SyncDir(filepath.Dir(dir))
 }
 
 func (s *Store) keptDirs(name string) (dirs []string) {
@@ -202,7 +214,7 @@ func (s *Store) share(f File, dir string, mayLink bool) error {
 		return nil
 	}
 	if free, err := s.fs.Free(dir); err == nil && free < f.Size+logRoom {
-		return fmt.Errorf("%s has no room for a copy of %s", dir, f.Name)
+		return fmt.Errorf("%s has no room for a copy of %s", dir, filepath.Base(f.Path))
 	}
 	in, err := vfs.Open(s.countedFS(), f.Path)
 	if err != nil {
@@ -254,7 +266,8 @@ func (s *Store) listKept() (list []ReplacedData, err error) {
 			k.Time, _ = time.Parse("20060102T150405", i.Name[:min(len(i.Name), 15)])
 			k.Why, k.Committed = "unknown: its note is damaged", true
 		}
-		k.tree, _ = vfs.Exists(s.fs, filepath.Join(k.Dirs[0], keptTree))
+		trees, _, _ := s.list(filepath.Join(k.Dirs[0], keptTree), snapPrefix) // most histories have no such directory
+		k.tree = len(trees) > 0
 		list = append(list, k)
 	}
 	return list, err
@@ -310,18 +323,26 @@ func (s *Store) dropKept(drop func(ReplacedData) bool) error {
 func (s *Store) removeKept(k ReplacedData) error {
 	s.fs.Remove(filepath.Join(k.Dirs[0], keptNote)) // a failure repeats below
 	for _, dir := range []string{filepath.Join(k.Dirs[0], keptTree), k.Dirs[len(k.Dirs)-1], k.Dirs[0]} {
-		files, err := s.fs.ReadDir(dir)
-		for _, f := range files {
-			if !f.Dir {
-				removeErr := s.fs.Remove(filepath.Join(dir, f.Name)) // also after a failure, since each file frees room
-				err = cmp.Or(err, removeErr)
-			}
+		if err := s.removeDir(dir); err != nil {
+			return err
 		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("storage: removing replaced data: %w", err)
-		}
-		s.fs.Remove(dir)               // an empty directory does no harm
 		s.fs.Remove(filepath.Dir(dir)) // fails unless that was the last
 	}
+	return nil
+}
+
+// removeDir removes a directory of replaced data with its files, if it exists.
+func (s *Store) removeDir(dir string) error {
+	files, err := s.fs.ReadDir(dir)
+	for _, f := range files {
+		if !f.Dir {
+			removeErr := s.fs.Remove(filepath.Join(dir, f.Name)) // also after a failure, since each file frees room
+			err = cmp.Or(err, removeErr)
+		}
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("storage: removing replaced data: %w", err)
+	}
+	s.fs.Remove(dir) // an empty directory does no harm
 	return nil
 }

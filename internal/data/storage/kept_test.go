@@ -4,6 +4,7 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"os"
@@ -189,4 +190,39 @@ func TestProvesCommit(t *testing.T) {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
+}
+
+// The command for a restore must never name a part of a tree, whichever call fails and whenever the power does.
+func TestFailedCopyOfATreeIsNotOffered(t *testing.T) {
+	before := vfs.NewMem()
+	s := started(t, testOptions(before))
+	appendTxns(t, s, 1, 3)
+	k := keep(t, s, true, Latest)
+	writeSnapshot(t, s, 3)
+	s.Close()
+	whole, _ := vfs.ReadFile(before, "/d/version-2/snapshot.3")
+	check := func(when string, disk vfs.FS) {
+		t.Helper()
+		list, err := mustOpen(t, testOptions(disk)).listKept()
+		if err != nil || len(list) != 1 {
+			t.Fatalf("%s: %v, %v", when, list, err)
+		}
+		tree, _ := vfs.ReadFile(disk, filepath.Join(k.Dirs[0], keptTree, "snapshot.3"))
+		if list[0].tree != (string(tree) == string(whole)) {
+			t.Errorf("%s: %d of %d bytes, and the command is %s", when, len(tree), len(whole), list[0].Command())
+		}
+	}
+	for calls := 0; ; calls++ {
+		mem := before.CrashClone(nil)
+		disk := &failingOnce{mem, 1 << 30}
+		s := mustOpen(t, testOptions(disk))
+		disk.left = calls
+		err := s.KeepTree(new(k), 3)
+		check(fmt.Sprint("call ", calls, " fails"), mem)
+		if err == nil && disk.left >= 0 {
+			break
+		}
+	}
+	before.MkdirAll(filepath.Join(k.Dirs[0], keptTree), 0o755)
+	check("a crash before the copy is whole", before)
 }
