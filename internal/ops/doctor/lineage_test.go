@@ -56,7 +56,7 @@ func TestSeededMember(t *testing.T) {
 			dir := filepath.Join(e.Server(1).DataDir, "version-2")
 			must(t, os.RemoveAll(dir))
 			must(t, os.CopyFS(dir, os.DirFS(filepath.Join(from.DataDir, "version-2"))))
-			for _, name := range []string{storage.LineageFile, storage.CurrentEpoch, storage.AcceptedEpoch} {
+			for _, name := range []string{datadir.LineageFile, datadir.CurrentEpoch, datadir.AcceptedEpoch} {
 				must(t, os.Remove(filepath.Join(dir, name)))
 			}
 		}
