@@ -4,6 +4,7 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"os"
@@ -17,7 +18,7 @@ import (
 	"paddock/proto"
 )
 
-func keep(t *testing.T, s *Store, committed bool, cut proto.Zxid) Kept {
+func keep(t *testing.T, s *Store, committed bool, cut proto.Zxid) ReplacedData {
 	t.Helper()
 	k, err := s.Keep("a test", committed, cut)
 	if err != nil {
@@ -27,7 +28,7 @@ func keep(t *testing.T, s *Store, committed bool, cut proto.Zxid) Kept {
 }
 
 // endOf returns the zxid that the tools reach in k's files.
-func endOf(t *testing.T, f vfs.FS, k Kept) proto.Zxid {
+func endOf(t *testing.T, f vfs.FS, k ReplacedData) proto.Zxid {
 	t.Helper()
 	src, err := OpenSource(f, k.Dirs[0], k.Dirs[len(k.Dirs)-1])
 	if err != nil {
@@ -103,7 +104,7 @@ func TestDoubtfulHistoriesStayWhileThereIsRoom(t *testing.T) {
 	defer s.Close()
 	want := func(zxids ...proto.Zxid) {
 		t.Helper()
-		if !slices.EqualFunc(s.Kept(), zxids, func(k Kept, z proto.Zxid) bool { return k.Zxid == z }) {
+		if !slices.EqualFunc(s.Kept(), zxids, func(k ReplacedData, z proto.Zxid) bool { return k.Zxid == z }) {
 			t.Errorf("kept: %v, want %v", s.Kept(), zxids)
 		}
 	}
@@ -189,4 +190,39 @@ func TestProvesCommit(t *testing.T) {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
+}
+
+// The command for a restore must never name a part of a tree, whichever call fails and whenever the power does.
+func TestFailedCopyOfATreeIsNotOffered(t *testing.T) {
+	before := vfs.NewMem()
+	s := started(t, testOptions(before))
+	appendTxns(t, s, 1, 3)
+	k := keep(t, s, true, Latest)
+	writeSnapshot(t, s, 3)
+	s.Close()
+	whole, _ := vfs.ReadFile(before, "/d/version-2/snapshot.3")
+	check := func(when string, disk vfs.FS) {
+		t.Helper()
+		list, err := mustOpen(t, testOptions(disk)).listKept()
+		if err != nil || len(list) != 1 {
+			t.Fatalf("%s: %v, %v", when, list, err)
+		}
+		tree, _ := vfs.ReadFile(disk, filepath.Join(k.Dirs[0], keptTree, "snapshot.3"))
+		if list[0].tree != (string(tree) == string(whole)) {
+			t.Errorf("%s: %d of %d bytes, and the command is %s", when, len(tree), len(whole), list[0].Command())
+		}
+	}
+	for calls := 0; ; calls++ {
+		mem := before.CrashClone(nil)
+		disk := &failingOnce{mem, 1 << 30}
+		s := mustOpen(t, testOptions(disk))
+		disk.left = calls
+		err := s.KeepTree(new(k), 3)
+		check(fmt.Sprint("call ", calls, " fails"), mem)
+		if err == nil && disk.left >= 0 {
+			break
+		}
+	}
+	before.MkdirAll(filepath.Join(k.Dirs[0], keptTree), 0o755)
+	check("a crash before the copy is whole", before)
 }
