@@ -45,7 +45,7 @@ func (e *expiry) run() {
 	// not as of now, since later touches may not have arrived.
 	e.addPause(now, counted, k.Respite)
 	if k.Leads != 0 && k.Heard >= k.NoExpiryBefore {
-		e.expire(role, k.Heard)
+		e.expire(role, k.Heard-k.Unsettled)
 	}
 }
 

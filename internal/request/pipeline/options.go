@@ -118,6 +118,7 @@ type Contact struct {
 	Leads  int64         // the epoch that this server leads, or 0
 	Paused time.Duration // the sum of the pauses that it has counted as a leader
 
+	Unsettled      time.Duration // this last span before Heard may hold a pause that Paused still lacks
 	NoExpiryBefore time.Duration // the leader expires no session before this time
 
 	Since, Received time.Duration // the leader has the Touches of that span

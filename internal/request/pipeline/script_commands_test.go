@@ -195,6 +195,11 @@ func (s *scenario) runServer(c *command) bool {
 			k.Heard, k.Respite = now, 2*tick
 			k.Paused += duration(c.arg[1])
 		})
+	case c.is("_ hears a quorum that may have paused in the last _"):
+		subject().hear(func(k *pipeline.Contact, now time.Duration) {
+			k.Heard = now
+			k.Unsettled = duration(c.arg[1])
+		})
 	case c.is("_ hears that a quorum has no leader"):
 		subject().hear(func(k *pipeline.Contact, now time.Duration) {
 			k.VouchedSince = k.Heard
