@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package liveness
+
+import (
+	"testing"
+	"time"
+)
+
+func TestLearnerDatesItsLeaseByItsAnswer(t *testing.T) {
+	s := newFollower()
+	sent := s.v.Now
+	s.v.Now += 300 * ms
+	s.beat(Beat{})
+	if s.Lease.Heard != 0 || s.Lease.Received != 0 {
+		t.Errorf("the leader has confirmed nothing: %+v", s.Lease)
+	}
+	s.v.Now += 3 * second
+	s.beat(Beat{Answers: 1, Lag: 40 * ms})
+	if s.Lease.Heard != sent-40*ms || s.Lease.Received != sent {
+		t.Errorf("answer sent at %v: %+v", sent, s.Lease)
+	}
+}
+
+func TestVouching(t *testing.T) {
+	for _, tt := range []struct {
+		name         string
+		before       func(*server)
+		silent       time.Duration
+		otherMembers bool
+		vouched      bool
+	}{
+		{name: "a quorum is silent", silent: 700 * ms, vouched: true},
+		{name: "the other voter has heard the leader since", silent: 600 * ms},
+		{name: "the other voter has other members", silent: 700 * ms, otherMembers: true},
+		{name: "a reconfig is proposed", silent: 700 * ms, before: func(s *server) { s.v.Seen = s.v.Committed }},
+		{name: "the leader counts no pauses", silent: 700 * ms, before: func(s *server) { s.JoinLeader(s.v.Now) }},
+	} {
+		s := newFollower()
+		if tt.before != nil {
+			tt.before(s)
+		}
+		s.until(s.asks)
+		answer := Message{Echo: s.Tell(s.v, other).Ask, Silent: tt.silent}
+		s.Record(s.v, Envelope{From: other, SameMembers: !tt.otherMembers}, answer)
+		vouched := s.Lease.Vouched == s.v.Now && s.Lease.VouchedSince == s.v.LeaderHeard
+		if vouched != tt.vouched {
+			t.Errorf("%s: %+v", tt.name, s.Lease)
+		}
+	}
+}
+
+func TestSilenceIsToldOnlyToAServerWithOneRespite(t *testing.T) {
+	s := newFollower()
+	s.v.Now += 800 * ms
+	for _, oneRespite := range []bool{true, false} {
+		s.answer(other, Message{OneRespite: oneRespite})
+		if silent := s.Tell(s.v, other).Silent; (silent > 0) != oneRespite {
+			t.Errorf("a server with OneRespite=%t is told of a silence of %v", oneRespite, silent)
+		}
+	}
+}
+
+func TestSilenceIsReportedOnce(t *testing.T) {
+	s := newFollower()
+	for _, step := range []struct {
+		silence  time.Duration
+		reported bool
+	}{{629 * ms, false}, {630 * ms, true}, {100 * ms, false}} {
+		s.v.Now += step.silence
+		if reported := s.beat(Beat{})&AnswerLapsed != 0; reported != step.reported {
+			t.Errorf("a silence of %v is reported: %t", step.silence, reported)
+		}
+	}
+}
+
+// The process before this one may have been paddock e7dcb21.
+func TestOneRespiteIsPromisedARespiteAfterTheStart(t *testing.T) {
+	s := newFollower()
+	for uptime, want := range map[time.Duration]bool{3900 * ms: false, 4 * second: true} {
+		bits, _ := s.Answer(s.v.Now, s.v.Now-uptime, s.v.Uplink)
+		if promised := bits&AnswerOneRespite != 0; promised != want {
+			t.Errorf("promised after %v: %t", uptime, promised)
+		}
+	}
+}
