@@ -4,49 +4,6 @@ package zab
 
 import "paddock/proto"
 
-// ping begins a round.
-func (l *leader) ping() {
-	l.round++
-	l.p.contact.Quick = l.serving && l.p.allQuick()
-	if l.serving {
-		l.p.decideKeeper()
-	}
-	b := beat{quick: l.p.contact.Quick, deaf: l.deaf()}
-	for _, f := range l.learners {
-		if f.stage < inSync {
-			continue
-		}
-		if f.stage == isServed { // an Apache learner does not answer before UPTODATE
-			f.rounds = append(f.rounds, round{l.round, l.p.now})
-		}
-		l.sendPing(f, l.proposed, b, never)
-	}
-	l.passBarriers()
-}
-
-// pong handles the answer to the oldest unanswered ping.
-func (l *leader) pong(f *learnerLink, k *Packet) {
-	if len(f.rounds) == 0 {
-		l.drop(f, "it answered a ping that was not sent")
-		return
-	}
-	first := f.answered == 0
-	f.answer(l.p.now)
-	f.arrivals = append(f.arrivals, l.p.now)
-	l.p.announced(f.sid, k.Zxid)
-	bits := bitsOf(k.Zxid)
-	if bits&answerStalled != 0 && l.p.stuck() {
-		f.since = l.p.now // no quorum of disks is faster, and an election would need them all the same
-	}
-	if l.p.election.isVoter(f.sid) { // an observer is in no quorum, and vouches for nothing
-		l.advanceHeard(reportOf(bits, first))
-	}
-	if len(k.Data) > 0 {
-		l.p.out.Requests = append(l.p.out.Requests, Forwarded{f.link, f.sid, k.Packet})
-	}
-	l.passBarriers()
-}
-
 // barrier waits for a round of pings that begins after the request. A follower that answers
 // has no other leader yet, so no other leader can have had a quorum.
 func (l *leader) barrier(ev Barrier) {
@@ -59,12 +16,12 @@ func (l *leader) barrier(ev Barrier) {
 
 // confirmed is the last round that a quorum has answered.
 func (l *leader) confirmed() uint64 {
-	if l.round == 0 || l.quorums(func(f *learnerLink) bool { return f.confirmed >= l.round }) {
+	if l.round == 0 || l.quorums(func(f *learnerLink) bool { return f.pings.Confirmed >= l.round }) {
 		return l.round
 	}
 	low := uint64(0)
 	for _, f := range l.learners {
-		if c := f.confirmed; c > low && l.quorums(func(g *learnerLink) bool { return g.confirmed >= c }) {
+		if c := f.pings.Confirmed; c > low && l.quorums(func(g *learnerLink) bool { return g.pings.Confirmed >= c }) {
 			low = c
 		}
 	}

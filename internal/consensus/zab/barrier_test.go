@@ -168,9 +168,9 @@ func TestBarrierNeedsAPingOfItsOwn(t *testing.T) {
 	b.step(Barrier{Token: 5})
 	b.step(Barrier{Link: 1})
 	b.step(LinkDown{Link: 1})
-	for len(b.p.lead.byLink[3].rounds)+len(b.p.lead.byLink[4].rounds) > 0 {
+	for b.p.lead.byLink[3].pings.AwaitsAnswer() || b.p.lead.byLink[4].pings.AwaitsAnswer() {
 		for _, link := range []LinkID{3, 4} {
-			if len(b.p.lead.byLink[link].rounds) > 0 {
+			if b.p.lead.byLink[link].pings.AwaitsAnswer() {
 				pong(link)
 			}
 		}
