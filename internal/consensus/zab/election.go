@@ -81,14 +81,14 @@ type election struct {
 	solo   bool // the last election was decided without the other of two voters
 
 	lost     map[int64]bool           // voters that have been silent since their connection was lost
-	shunned  map[int64]time.Duration  // leaders that fell silent: no candidates until they answer a question of that time
+	shuns    func(sid int64) bool     // whether a server is no candidate, since it has fallen silent as a leader
 	answered map[int64]strangerAnswer // the last answer to each non-voter in this election
 	out      []Vote
 }
 
 func newElection(o electionOptions) *election {
 	return &election{electionOptions: o, cast: ballots{}, settled: ballots{}, lost: map[int64]bool{},
-		shunned: map[int64]time.Duration{}, answered: map[int64]strangerAnswer{},
+		shuns: func(int64) bool { return false }, answered: map[int64]strangerAnswer{},
 		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{}}
 }
 

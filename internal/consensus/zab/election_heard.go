@@ -216,10 +216,3 @@ func (e *election) beats(new, old vote) bool {
 func (e *election) candidate(id int64) bool {
 	return e.committed.Weight(id) != 0 || e.seen != nil && e.seen.Weight(id) != 0
 }
-
-// shuns reports whether this server ignores votes for another. One that can send but not receive
-// would win every election, and then wait for followers in vain.
-func (e *election) shuns(id int64) bool {
-	_, ok := e.shunned[id]
-	return ok
-}
