@@ -79,7 +79,7 @@ func (l *leader) ack(f *learnerLink, z proto.Zxid) {
 		}
 		f.stage = hasAcked
 		if !l.serving { // a later follower counts from its first answer to a ping, which reports its silence
-			f.answered = f.offered
+			f.pings.Answered = f.offered
 		}
 		f.deadline = l.p.now + l.p.opt.sync()
 		if f.tracked != 0 {
@@ -205,9 +205,7 @@ func (l *leader) commit(z proto.Zxid) {
 	}
 	if activated {
 		l.reconfig = 0
-		// A quorum of the old members may have vouched for a pause. From now on the new members can
-		// answer without it, so its report could come too late.
-		l.advanceHeard(silenceEndedMaybeOld)
+		l.membersChange()
 		if p.seen != nil {
 			p.adopt(p.seen)
 		}

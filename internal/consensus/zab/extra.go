@@ -23,7 +23,7 @@ type Extra struct {
 // extra returns what this server adds to its message for another.
 func (p *Peer) extra(to int64) *Extra {
 	return &Extra{
-		Liveness: p.liveness(to),
+		Liveness: p.detector.message(to),
 		Renews:   p.renews(),
 		Verdict:  p.toldVerdict(),
 		Plea:     p.plea(to),

@@ -69,10 +69,10 @@ func (p *Peer) followKeeper(offered bool) {
 
 func (p *Peer) offerKeeper(lacking string) {
 	offered := lacking == ""
-	if !p.opt.Keeper || offered == p.contact.Keeper && lacking == p.keeperLacking {
+	if !p.opt.Keeper || offered == p.detector.Lease.Keeper && lacking == p.keeperLacking {
 		return
 	}
-	p.contact.Keeper = offered
+	p.detector.Lease.Keeper = offered
 	p.keeperLacking = lacking
 	if offered {
 		p.line(false, "Keeper's operations are offered")
@@ -84,7 +84,7 @@ func (p *Peer) offerKeeper(lacking string) {
 // upToDatePacket returns this server's UPTODATE.
 func (p *Peer) upToDatePacket() Packet {
 	k := packet(proto.PacketUpToDate, -1)
-	if p.contact.Keeper {
+	if p.detector.Lease.Keeper {
 		k.Auth = []proto.ClientInfo{{Scheme: keeperScheme}}
 	}
 	return k

@@ -47,8 +47,6 @@ type leader struct {
 	halfTicks uint64
 	nextCheck time.Duration // of the quorum and the epoch's end, each half tick
 	nextPing  time.Duration
-	renewed   time.Duration // when Contact.Heard last advanced
-	countedTo time.Duration // the end of the last pause in Contact.Paused
 
 	round    uint64 // of pings
 	barriers []barrier
@@ -280,9 +278,9 @@ func (l *leader) checkNewLeader() {
 	p.decideKeeper()
 	p.became()
 	p.line(false, "leading", "epoch", p.epoch, "history", p.last)
-	l.nextPing, l.nextCheck, l.renewed = p.now+p.opt.period(), p.now+p.opt.Tick/2, p.now
-	l.countedTo = p.now // the sessions' timeouts start again now
-	l.advanceHeard(noSilence)
+	l.nextPing, l.nextCheck = p.now+p.opt.period(), p.now+p.opt.Tick/2
+	p.detector.BeginEpoch(p.now, p.epoch)
+	l.renewLease()
 	for _, f := range l.learners {
 		if f.stage == hasAcked {
 			l.upToDate(f)
@@ -314,7 +312,7 @@ func (l *leader) tick() {
 	}
 	if p.now >= l.nextPing {
 		l.nextPing = p.now + p.opt.period()
-		l.advanceHeard(noSilence)
+		l.renewLease()
 		l.ping()
 	}
 	if p.now < l.nextCheck {
@@ -333,7 +331,9 @@ func (l *leader) tick() {
 	if l.steer(); l.halfTicks%2 != 0 {
 		return
 	}
-	lost := !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked && (p.now < f.deadline || p.health.Busy) })
+	lost := !l.quorums(func(f *learnerLink) bool {
+		return f.stage >= hasAcked && (p.now < f.deadline || p.detector.Health.Busy)
+	})
 	switch {
 	case lost && l.heir != 0:
 		p.appoint(l.heir)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"paddock/internal/consensus/liveness"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/lineage"
 	"paddock/jute"
@@ -54,17 +55,8 @@ type learner struct {
 
 	signalAt time.Duration // while saving: when to send the next sign of life
 
-	// The pings: see contact.go.
-	beats       bool       // they have a beat
-	beat        beat       // the last
-	ahead       proto.Zxid // the leader's last proposal, as of the last ping
-	unconfirmed []answer
-	answers     int64         // confirmed
-	confirmedAt time.Duration // when the last of those was sent
-	noQuorum    bool          // the last beat says that the leader has heard no quorum for Options.Suspect
-	reportAt    time.Duration // the next answer from then on has the active sessions
-
-	wary, waryUntil time.Duration // the least silence to suspect after a false alarm, and until when
+	pings liveness.Uplink
+	ahead proto.Zxid // the leader's last proposal, as of the last ping
 }
 
 type learnerState uint8
@@ -116,7 +108,7 @@ func (f *learner) behind(epoch int64) {
 		return
 	}
 	p.look("the leader's epoch is before that of the last transaction here", "leader", f.leader, "epoch", epoch, "zxid", p.last)
-	p.lookAt = p.now + futilePause
+	p.lookAt = p.now + liveness.RetryPause
 }
 
 func (f *learner) dial() {
@@ -176,8 +168,8 @@ func (f *learner) linkDown(ev LinkDown) {
 	if up && f.server == f.leader { // the election need not wait for it
 		f.p.election.reachable(f.leader, false)
 	}
-	if !up && !f.observer && f.p.futile > 0 && f.p.witnesses[f.server] != nil { // for the second time
-		f.p.election.shunned[f.server] = f.p.now + f.p.opt.ban()
+	if !up {
+		f.p.detector.DialFailed(f.p.now, f.attempt())
 	}
 	f.p.look("the connection to the leader has ended", "leader", f.leader, "via", f.server, "err", ev.Err)
 }
@@ -205,7 +197,7 @@ func (f *learner) tick() {
 	if f.giveUp() {
 		return
 	}
-	if f.p.now >= f.heard+f.limit() && f.p.restoring == nil && !f.p.health.Busy {
+	if f.p.now >= f.heard+f.limit() && f.p.restoring == nil && !f.p.detector.Health.Busy {
 		f.p.look(fmt.Sprintf("nothing was heard of the leader for %s", f.limit()), "leader", f.leader)
 		return
 	}
@@ -217,7 +209,7 @@ func (f *learner) tick() {
 }
 
 func (f *learner) wake() time.Duration {
-	if f.p.restoring != nil || f.p.health.Busy {
+	if f.p.restoring != nil || f.p.detector.Health.Busy {
 		return never
 	}
 	if f.dialAt != 0 {
@@ -233,7 +225,7 @@ func (f *learner) wake() time.Duration {
 }
 
 func (f *learner) received(ev Received) {
-	f.reassured()
+	f.hearLeader()
 	f.process(ev.Packets)
 }
 

@@ -246,8 +246,7 @@ func (f *learner) ackNewLeader() {
 	f.state = ackedHistory
 	p.refusedTruncation = refusedTruncation{}
 	f.heard = p.now
-	p.hasWord()
-	p.trusts = false // until its first beat
+	p.detector.JoinLeader(p.now)
 	p.send(f.link, packet(proto.PacketAck, epochZxid(f.epoch)))
 }
 
@@ -285,7 +284,7 @@ func (f *learner) upToDate(k *Packet) error {
 	if takesLineage {
 		f.takeLineage()
 	}
-	p.stage, p.contact.Since = Broadcast, p.now
+	p.stage, p.detector.Lease.Since = Broadcast, p.now
 	p.decide(p.last)
 	if f.membership != nil && p.takesVersion(f.membership) && f.membership.Version > p.committed.Version {
 		if f.major(f.membership, f.leader) {

@@ -60,9 +60,9 @@ func (m *master) packet(f *learnerLink, k *Packet) {
 	case k.Type == proto.PacketAck:
 		m.ack(f, k.Zxid)
 	case k.Type == proto.PacketPing:
-		f.arrivals = append(f.arrivals, m.p.now)
+		f.pings.Arrived(m.p.now)
 		if len(k.Data) > 0 {
-			m.p.learn.reportAt = 0
+			m.p.learn.pings.ReportSoon()
 			m.pass(f, k)
 		}
 	case k.Type == proto.PacketRequest || k.Type == proto.PacketRevalidate:
@@ -159,12 +159,12 @@ func (m *master) settle() {
 func (m *master) ping() {
 	m.flush()
 	z := m.p.decided
-	if m.p.learn.beats {
-		z = m.p.last // see outpaced
+	if m.p.learn.pings.Beats {
+		z = m.p.last // see failureDetector.retreat
 	}
 	for _, f := range m.learners {
 		if f.stage >= inSync {
-			m.sendPing(f, z, m.p.learn.beat, m.p.contact.Received)
+			m.sendPing(f, z, m.p.learn.pings.Last, m.p.detector.Lease.Received)
 		}
 	}
 }

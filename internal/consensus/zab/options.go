@@ -22,7 +22,7 @@ type Options struct {
 	Finalize     time.Duration // silence that ends an election: 200 ms
 
 	// Heartbeat is the time between a leader's pings, and Suspect the silence after which a server
-	// asks the voters. With a Heartbeat of 0 the peer has only the timing of Apache's server.
+	// asks the voters. Only tests leave them 0: see posesAsOlderServer.
 	Heartbeat, Suspect time.Duration
 	// Quick lets a quorum replace a leader that it suspects, if all voters have it.
 	Quick bool

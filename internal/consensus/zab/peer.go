@@ -64,7 +64,6 @@ type Peer struct {
 	master   *master // beside learn, of a follower that serves observers
 	masters  masters
 	lookAt   time.Duration // no election begins before
-	futile   int           // consecutive attempts to follow that never reached serving
 	backward int           // how often in a row the elected leader was behind this server: see learner.behind
 	volatile bool          // tree and history are past what the disk has: NoLog
 	heir     int64         // the sid that a leader votes for when it hands over; 0: none
@@ -72,10 +71,8 @@ type Peer struct {
 	epoch    int64         // agreed with the current leader
 	tookRole time.Duration
 
-	contact, told Contact // now, and in the last Out
-	keeperLacking string  // why Keeper's operations are not offered, as last logged
-	doubts
-	stall
+	keeperLacking string // why Keeper's operations are not offered, as last logged
+	detector      failureDetector
 }
 
 // refusedTruncation names the server and epoch that asked for a truncation which this server
@@ -142,11 +139,11 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 		p.started = p.now
 	}
 	p.begin()
-	p.wakes()
+	p.detector.beginStep()
 	switch ev := ev.(type) {
 	case Tick:
 	case Health:
-		p.feels(ev)
+		p.detector.setHealth(ev)
 	case Notified:
 		p.notified(ev)
 	case Reachable:
@@ -226,7 +223,7 @@ func (p *Peer) time() {
 	if p.out.Stop != nil {
 		return
 	}
-	p.retreat()
+	p.detector.retreat()
 	if p.settling {
 		p.settle()
 	}
@@ -246,7 +243,7 @@ func (p *Peer) time() {
 	if p.settling { // a role was left just now
 		p.settle()
 	}
-	wake := p.doubt()
+	wake := p.detector.tick()
 	p.out.Votes = append(p.out.Votes, p.election.take()...)
 	for i := range p.out.Votes {
 		p.out.Votes[i].Extra = p.extra(p.out.Votes[i].To)
@@ -266,10 +263,8 @@ func (p *Peer) time() {
 	if p.settling && p.lookAt > p.now {
 		wake = min(wake, p.lookAt)
 	}
-	p.out.Wake, p.due = wake, wake
-	if p.contact.Away = p.away(); p.contact != p.told {
-		p.told, p.out.Contact = p.contact, &p.told
-	}
+	p.out.Wake = wake
+	p.detector.endStep()
 }
 
 func (p *Peer) linkUp(ev LinkUp) {

@@ -15,7 +15,7 @@ type remote struct {
 	keeper     keeperSupport
 	failedSync failedSync
 
-	liveness remoteLiveness
+	liveness peerLiveness
 	descent  descent.Server
 	digest   remoteDigest
 	managed  remoteManaged

@@ -4,17 +4,9 @@ package zab
 
 import (
 	"math"
-	"time"
 
 	"paddock/internal/consensus/quorum"
 	"paddock/proto"
-)
-
-// This server may be unable to follow an established leader, and each election returns that
-// leader at once. After a few attempts it pauses between them.
-const (
-	futileAtOnce = 10
-	futilePause  = time.Second
 )
 
 // look leaves the current role. The election begins when the log is durable, since the vote
@@ -23,10 +15,7 @@ func (p *Peer) look(why string, args ...any) {
 	if p.role == proto.Looking {
 		return
 	}
-	if p.stage == Broadcast {
-		p.cutOff = p.now-p.contact.Heard > p.opt.sync()*3/4
-	}
-	p.contact.Leads, p.contact.Quick = 0, false
+	p.detector.RoleEnds(p.detector.view())
 	p.line(why != "handing over" && why != whyRestored, "looking for a leader", append([]any{"because", why}, args...)...)
 	if p.lead != nil {
 		p.lead.leave()
@@ -38,14 +27,11 @@ func (p *Peer) look(why string, args ...any) {
 	if p.master != nil {
 		p.master.leave()
 	}
-	if p.futile++; p.learn == nil || p.learn.state == serving {
-		p.futile = 0
-	}
 	switch {
 	case p.role == proto.Observing && p.next == nil:
 		p.lookAt = p.now + p.jitter(p.opt.LookDelay)
-	case p.futile > futileAtOnce:
-		p.lookAt = p.learn.began + futilePause
+	case p.learn != nil:
+		p.lookAt = p.detector.Backoff.NextAttempt(p.learn.began)
 	}
 	p.lead, p.learn, p.master = nil, nil, nil
 	if p.restoring != nil {
@@ -154,7 +140,7 @@ func (p *Peer) notified(ev Notified) {
 	p.heardVerdict(ev)
 	p.heardPlea(ev)
 	p.called(ev)
-	if !p.testify(ev) {
+	if !p.detector.recordLiveness(ev) {
 		return
 	}
 	switch {
@@ -219,15 +205,14 @@ func (p *Peer) became() {
 	s := &Status{Role: p.role, Stage: p.stage, Epoch: p.epoch, Zxid: p.decided, Voting: p.committed.IsVoter(p.sid)}
 	switch {
 	case p.lead != nil:
-		s.Leader, s.Grace = p.sid, p.grace
+		s.Leader, s.Grace = p.sid, p.detector.Grace()
 	case p.learn != nil:
 		s.Leader, s.Link, s.Master, s.SyncVia = p.learn.leader, p.learn.link, p.learn.server, p.learn.via
 		s.Relayed = p.learn.observer && p.opt.MasterPort != 0
 	}
 	if p.stage == Broadcast {
 		p.descent.serves()
-		p.misses = 0
-		clear(p.election.shunned) // or it would ask them in every election
+		p.detector.RoleServes(p.election.voters)
 	}
 	p.out.Became = s
 }

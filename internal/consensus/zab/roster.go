@@ -216,7 +216,7 @@ func (r *roster) upToDate(f *learnerLink) {
 }
 
 func (r *roster) dropOverdue() {
-	if r.p.health.Busy || !slices.ContainsFunc(r.learners, func(f *learnerLink) bool { return r.overdue(f) != "" }) {
+	if r.p.detector.Health.Busy || !slices.ContainsFunc(r.learners, func(f *learnerLink) bool { return r.overdue(f) != "" }) {
 		return
 	}
 	for _, f := range slices.Clone(r.learners) { // drop takes them out
@@ -253,7 +253,7 @@ func (r *roster) overdue(f *learnerLink) string {
 // nextOverdue returns when the first learner will time out.
 func (r *roster) nextOverdue() time.Duration {
 	at := never
-	if r.p.health.Busy {
+	if r.p.detector.Health.Busy {
 		return at
 	}
 	for _, f := range r.learners {

@@ -141,7 +141,7 @@ func (r *role) contact(c zab.Contact) {
 		r.applier.then(0, func() { r.opt.Pipeline.OfferKeeper(c.Keeper) })
 	}
 	r.opt.Pipeline.Contact(pipeline.Contact{
-		Heard: c.Heard, Leads: c.Leads, Paused: c.Paused, NoExpiryBefore: c.NoExpiryBefore, Since: c.Since, Received: c.Received,
+		Heard: c.Heard, Leads: c.Leads, Paused: c.Paused, Unsettled: c.Unsettled, NoExpiryBefore: c.NoExpiryBefore, Since: c.Since, Received: c.Received,
 		VouchedSince: c.VouchedSince, Vouched: c.Vouched, Respite: zab.Respite * r.opt.Zab.Tick, Away: c.Away,
 	})
 	if c.Away {

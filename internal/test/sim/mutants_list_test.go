@@ -92,8 +92,8 @@ var sessionMutants = []mutant{
 
 	{"epoch-from-followers-dd8b6e0", "consensus/zab", []string{
 		"e.epoch = e.settled[v.leader].peerEpoch", "if !BUG { e.epoch = e.settled[v.leader].peerEpoch }",
-		"p.backward > 2 {", "!BUG && p.backward > 2 || BUG && p.futile >= futileAtOnce+2 {",
-		`p.look("the leader's epoch is before`, "if BUG { p.futile = max(p.futile, futileAtOnce) }\n" + `p.look("the leader's epoch is before`,
+		"p.backward > 2 {", "!BUG && p.backward > 2 || BUG && p.detector.Backoff.Failures >= liveness.FailuresAtOnce+2 {",
+		`p.look("the leader's epoch is before`, "if BUG { p.detector.Backoff.Failures = max(p.detector.Backoff.Failures, liveness.FailuresAtOnce) }\n" + `p.look("the leader's epoch is before`,
 	}, aimAtLateFollowers, "without the znodes"},
 
 	{"late-write-behind-an-observer", "request/pipeline", []string{

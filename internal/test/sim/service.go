@@ -229,7 +229,7 @@ func (v *service) contact(c zab.Contact) {
 	}
 	v.expiry.noteContact(c, v.s)
 	k := pipeline.Contact{
-		Heard: v.clock(c.Heard), Leads: c.Leads, Paused: c.Paused, NoExpiryBefore: v.clock(c.NoExpiryBefore), Since: v.clock(c.Since), Received: v.clock(c.Received),
+		Heard: v.clock(c.Heard), Leads: c.Leads, Paused: c.Paused, Unsettled: c.Unsettled, NoExpiryBefore: v.clock(c.NoExpiryBefore), Since: v.clock(c.Since), Received: v.clock(c.Received),
 		VouchedSince: v.clock(c.VouchedSince), Vouched: v.clock(c.Vouched), Respite: zab.Respite * v.s.r.set.tick, Away: c.Away,
 	}
 	if v.s.renewsRespites() && c.Leads == 0 {
