@@ -42,7 +42,7 @@ func (r *run) post(b *ballots, v zab.Vote) {
 	if !b.to.alive || r.votesCut(b.from, b.to) {
 		return
 	}
-	b.arrives = max(b.arrives+1, r.now+r.delay())
+	b.arrives = max(b.arrives+1, r.now+r.delayBetweenServers())
 	if r.set.bareVotes {
 		v.Extra = nil
 	}

@@ -32,7 +32,9 @@ type scene struct {
 
 const second = time.Second
 
-var drills = []drill{
+var drills = slices.Concat(nearbyDrills, distanceDrills)
+
+var nearbyDrills = []drill{
 	{name: "vanished-leader", play: func(d *scene) { d.cutOff(d.boss, true, true); d.replaced() }},
 	{name: "paused-leader", play: func(d *scene) { d.boss.pause(); d.replaced() }},
 	{name: "deaf-leader", play: func(d *scene) { d.cutOff(d.boss, false, true); d.replaced() }},

@@ -88,7 +88,7 @@ func (r *run) dial(s *server, d zab.Dial) {
 			r.after(min(r.between(r.set.tick/20, r.set.tick/5), 40*time.Millisecond), try)
 		}
 	}
-	r.after(r.delay(), try)
+	r.after(r.delayBetweenServers(), try)
 }
 
 func (r *run) connect(s, to *server, master bool) {
@@ -99,7 +99,7 @@ func (r *run) connect(s, to *server, master bool) {
 	to.ends = append(to.ends, theirs)
 	s.ends = append(s.ends, mine)
 	to.step(zab.LinkUp{Link: theirs.id, Master: master})
-	r.after(r.delay(), func() {
+	r.after(r.delayBetweenServers(), func() {
 		if mine.gen == s.gen && mine.open {
 			mine.told = true
 			s.step(zab.LinkUp{Link: mine.id, Dialed: true})
@@ -242,7 +242,7 @@ func (e *end) transmit(p []parcel) {
 		return
 	}
 	r, to := e.s.r, e.peer
-	e.arrives = max(e.arrives+1, r.now+r.delay())
+	e.arrives = max(e.arrives+1, r.now+r.delayBetweenServers())
 	r.at(e.arrives, func() {
 		if r.cut[e.s.index][to.s.index] || len(e.stalled) > 0 {
 			e.stalled = append(e.stalled, p)
@@ -348,7 +348,7 @@ func (e *end) close() {
 // reset breaks the stream to this end. Packets in flight are lost.
 func (e *end) reset() {
 	r := e.s.r
-	r.after(r.delay(), func() {
+	r.after(r.delayBetweenServers(), func() {
 		if r.cut[e.peer.s.index][e.s.index] { // the server notices when the partition ends
 			e.peer.stalled = [][]parcel{{{eof: true}}}
 			return

@@ -199,7 +199,7 @@ func (s *server) arm(at time.Duration) {
 		return
 	}
 	d := max(0, time.Duration(float64(at-s.local())/s.rate)+1)
-	if s.r.chance(0.1) { // timers are late, never early
+	if !s.r.set.punctual && s.r.chance(0.1) { // timers are late, never early
 		d += s.r.between(0, s.r.set.tick/10)
 	}
 	if d > time.Hour {

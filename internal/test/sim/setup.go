@@ -24,6 +24,8 @@ type setup struct {
 
 	// The network.
 	delay       time.Duration // usual longest
+	distance    time.Duration // added to each message between two servers
+	punctual    bool          // no timer is late
 	tears       float64       // chance that the transfer of a tree breaks off
 	loss, again float64       // of election messages: never sent, sent again later
 	turn        time.Duration // longest wait of a goroutine for its turn
