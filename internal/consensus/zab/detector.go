@@ -11,8 +11,8 @@ import (
 	"paddock/proto"
 )
 
-// Contact says for how long a server may tell its clients that their sessions are alive.
-type Contact = liveness.Lease
+// Lease says for how long a server may tell its clients that their sessions are alive.
+type Lease = liveness.Lease
 
 // Liveness is the part of Extra in which servers ask and answer.
 type Liveness = liveness.Message
@@ -89,7 +89,7 @@ func (d *failureDetector) endStep() {
 	d.Lease.Away = !p.opt.posesAsOlderServer() && d.Away(d.view())
 	if d.Lease != d.told {
 		d.told = d.Lease
-		p.out.Contact = &d.told
+		p.out.Lease = &d.told
 	}
 }
 

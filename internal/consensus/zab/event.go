@@ -95,7 +95,7 @@ type Body struct {
 	Log         bool
 	After, UpTo proto.Zxid
 	// Report, if not 0, asks for the table of active sessions as the data of a learner's PING. It
-	// is the time that Contact.Received will name.
+	// is the time that Lease.Received will name.
 	Report time.Duration
 }
 
@@ -252,8 +252,8 @@ type Out struct {
 	// will be.
 	Passed, Failed []uint64
 
-	// Contact is set when it has changed.
-	Contact *Contact
+	// Lease is set when it has changed.
+	Lease *Lease
 
 	// Kept answers a HandOver that found no heir.
 	Kept bool

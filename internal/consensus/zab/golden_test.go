@@ -112,7 +112,7 @@ type bench struct {
 	passed   []uint64 // tokens of barriers
 	failed   []uint64
 	wake     time.Duration
-	contact  Contact
+	contact  Lease
 	restored *proto.Zxid // where a restore ends, if not where it was asked to
 	kept     bool        // a restore that would truncate the log changes nothing
 }
@@ -161,8 +161,8 @@ func (b *bench) step(ev Event) {
 	b.votes = append(b.votes, out.Votes...)
 	b.passed = append(b.passed, out.Passed...)
 	b.failed = append(b.failed, out.Failed...)
-	if b.wake = out.Wake; out.Contact != nil {
-		b.contact = *out.Contact
+	if b.wake = out.Wake; out.Lease != nil {
+		b.contact = *out.Lease
 	}
 	for _, e := range out.Commit {
 		b.commit = append(b.commit, e.Zxid)

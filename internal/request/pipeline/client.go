@@ -49,7 +49,7 @@ type shared struct {
 	offered atomic.Bool // clients get Keeper's operations; set under Pipeline.mu
 
 	leased atomic.Bool  // clients have leases
-	led    atomic.Int64 // Contact.Heard of the epoch that the pipeline leads, or led last
+	led    atomic.Int64 // Lease.Heard of the epoch that the pipeline leads, or led last
 
 	usageMu  sync.Mutex
 	lastLook time.Duration // the last call of Usage

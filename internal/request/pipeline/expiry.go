@@ -14,7 +14,7 @@ type expiry struct {
 	p      *Pipeline
 	period time.Duration
 	ran    time.Duration // when it last ran
-	paused time.Duration // the last Contact.Paused
+	paused time.Duration // the last Lease.Paused
 	dueMs  int64         // no session expires earlier
 }
 
@@ -31,7 +31,7 @@ func (e *expiry) run() {
 	p := e.p
 	// A server that does not lead discards the counted pauses, since becoming the leader starts all
 	// timeouts again. So the contact is read before the role, or a new leader could discard a pause.
-	k := p.lastContact()
+	k := p.lastLease()
 	role, now := p.role(), p.now()
 	stopped, counted := e.ownPause(now), k.Paused-e.paused
 	e.paused = k.Paused

@@ -21,7 +21,7 @@ type server struct {
 	cutOff  bool // it receives no commits until it joins
 
 	relayed bool // it learns through an observer master
-	contact pipeline.Contact
+	contact pipeline.Lease
 
 	fromLeader []func()
 	arrived    []pipeline.Asked // writes that reach the leader as one batch
@@ -168,12 +168,12 @@ func (s *server) join() {
 }
 
 // hear changes the server's contact. From then on its clients have leases.
-func (s *server) hear(change func(k *pipeline.Contact, now time.Duration)) {
+func (s *server) hear(change func(k *pipeline.Lease, now time.Duration)) {
 	if s.contact.Leads = 0; s.e.leader == s {
 		s.contact.Leads = int64(s.e.epoch.Epoch())
 	}
 	change(&s.contact, s.p.Now())
-	s.p.Contact(s.contact)
+	s.p.SetLease(s.contact)
 }
 
 // applyUpTo applies what the server lacks of the first n entries of the log.

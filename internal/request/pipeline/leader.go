@@ -260,7 +260,7 @@ func (l *leader) expire(nowMs int64) {
 	})
 }
 
-func (l *leader) isolated(Contact) { l.p.dropUnreported() }
+func (l *leader) isolated(Lease) { l.p.dropUnreported() }
 
 func (l *leader) end() {
 	l.p.eachClient(func(c *Client, _ int64, s *session.Session) {

@@ -58,7 +58,7 @@ func (e *electing) expire(int64) {
 func (*electing) end() {}
 
 // isolated also refuses handshakes, once the election takes longer than any client waits.
-func (e *electing) isolated(k Contact) {
+func (e *electing) isolated(k Lease) {
 	if e.p.dropUnreported(); k.Away {
 		e.p.dropAll("this server cannot take part in its ensemble")
 	}
@@ -121,7 +121,7 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 
 func (r readOnly) expire(nowMs int64) { r.p.sessions.ExpireLocal(nowMs, r.p.expired) }
 
-func (readOnly) isolated(Contact) {}
+func (readOnly) isolated(Lease) {}
 
 func (r readOnly) end() {
 	r.p.dropAll("the server is no longer read-only")

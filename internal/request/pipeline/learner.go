@@ -151,6 +151,6 @@ func (l *learner) expire(nowMs int64) {
 	}
 }
 
-func (l *learner) isolated(Contact) { l.p.dropUnreported() }
+func (l *learner) isolated(Lease) { l.p.dropUnreported() }
 
 func (l *learner) end() {}

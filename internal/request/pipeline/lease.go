@@ -79,7 +79,7 @@ func (t *leaseTimer) advance(end, now time.Duration) {
 }
 
 // addPause counts the span for which a quorum has vouched.
-func (t *leaseTimer) addPause(k *Contact) {
+func (t *leaseTimer) addPause(k *Lease) {
 	if uncounted := k.Vouched - max(k.VouchedSince, t.countedTo); uncounted > 0 {
 		t.end += term(uncounted)
 		t.countedTo = k.Vouched
@@ -88,17 +88,17 @@ func (t *leaseTimer) addPause(k *Contact) {
 
 // vouchedEnd returns the end of the lease that rests on a quorum's word. least is as from
 // Client.leastTimeout.
-func (t *leaseTimer) vouchedEnd(k *Contact, least time.Duration) time.Duration {
+func (t *leaseTimer) vouchedEnd(k *Lease, least time.Duration) time.Duration {
 	underThisLeader := t.end + term(k.Respite)
 	afterAnElection := k.Vouched + term(min(least, k.Respite)) // the next leader starts the timeout again
 	return min(underThisLeader, afterAnElection)
 }
 
-// Now is the clock of Contact and Touches.
+// Now is the clock of Lease and Touches.
 func (p *Pipeline) Now() time.Duration { return p.now() }
 
-// Contact renews the leases. A pipeline that never gets a Contact has none.
-func (p *Pipeline) Contact(now Contact) {
+// SetLease renews the clients' leases. A pipeline that never gets a Lease has none.
+func (p *Pipeline) SetLease(now Lease) {
 	p.clientsMu.Lock()
 	was := p.contact
 	if p.contact = now; now.Leads != 0 {
@@ -241,8 +241,8 @@ func (p *Pipeline) keepTouches(list ...Touch) {
 	}
 }
 
-// lastContact returns the argument of the last call of Contact.
-func (p *Pipeline) lastContact() Contact {
+// lastLease returns the argument of the last call of SetLease.
+func (p *Pipeline) lastLease() Lease {
 	p.clientsMu.Lock()
 	defer p.clientsMu.Unlock()
 	return p.contact
@@ -251,7 +251,7 @@ func (p *Pipeline) lastContact() Contact {
 // Unheard returns for how much longer the contact with a leader or quorum is normal. After that
 // the driver calls Isolated, several times in a tick.
 func (p *Pipeline) Unheard() (left time.Duration) {
-	k := p.lastContact()
+	k := p.lastLease()
 	if k.Away {
 		return 0
 	}
@@ -262,7 +262,7 @@ func (p *Pipeline) Unheard() (left time.Duration) {
 // vain, and use up the time that its client has to find another server.
 func (p *Pipeline) cutOff() bool {
 	const hiccup = 2 * time.Second
-	k := p.lastContact()
+	k := p.lastLease()
 	return p.leased.Load() && p.now() >= max(k.Heard, k.Since)+max(hiccup, p.opt.Tick, patience(p.terms.Load().minTimeout))
 }
 

@@ -110,9 +110,9 @@ type Reconfigurer interface {
 	Reconfigure(q *proto.Reconfig, z proto.Zxid) (config []byte, code proto.Code)
 }
 
-// Contact is what the driver knows of the leader, or a leader's of its quorum. Times are those of
+// Lease is what the driver knows of the leader, or a leader's of its quorum. Times are those of
 // Pipeline.Now.
-type Contact struct {
+type Lease struct {
 	Heard time.Duration // no later leader had begun by then
 
 	Leads  int64         // the epoch that this server leads, or 0

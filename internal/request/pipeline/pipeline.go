@@ -47,9 +47,9 @@ type Pipeline struct {
 	retired  reply.Stats     // sums over the connections that are closed
 	received int64           // likewise
 	touches  map[int64]int32 // timeouts (ms) of active sessions without a connection here
-	contact  Contact
-	lastLead Contact // the last with Leads
-	leads    int64   // the epoch of the last Lead
+	contact  Lease
+	lastLead Lease // the last with Leads
+	leads    int64 // the epoch of the last Lead
 }
 
 // batchState is what the applier keeps during one call of Commit.
@@ -98,7 +98,7 @@ type role interface {
 	// expire ends the sessions that this role may end. It is called each tick, without mu.
 	expire(nowMs int64)
 	// isolated is the role's part of Isolated.
-	isolated(Contact)
+	isolated(Lease)
 	// end ends the term.
 	end()
 }

@@ -12,7 +12,7 @@ import (
 // The driver of an ensemble changes the role. One of its goroutines calls Pause, Lead,
 // Learn, ReadOnly, Commit, Isolated and the methods that take requests and answers of other
 // servers. It holds no lock that a Leadership or an Uplink takes. Any goroutine may call
-// Contact, Touches, TouchRemote, RelayTouches and Unheard. These wait for no lock that a request
+// SetLease, Touches, TouchRemote, RelayTouches and Unheard. These wait for no lock that a request
 // holds, so heartbeats may depend on them.
 //
 // # A request is executed at most once
@@ -168,6 +168,6 @@ func (p *Pipeline) Isolated() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.Unheard() == 0 {
-		p.role().isolated(p.lastContact())
+		p.role().isolated(p.lastLease())
 	}
 }

@@ -53,7 +53,7 @@ func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
 	d.disk.start()
 	d.beginVerdict()
 	opt.Pipeline.StartEnsemble()
-	opt.Pipeline.Contact(pipeline.Contact{})
+	opt.Pipeline.SetLease(pipeline.Lease{})
 	d.loop.Go(func() { runLoop(&d.node, peer) })
 	if opt.Oracle != "" {
 		go d.askOracle()

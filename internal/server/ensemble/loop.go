@@ -182,8 +182,8 @@ func (l *loop) execute(o *zab.Out) error {
 	if o.Steer != nil {
 		l.steer(o.Steer)
 	}
-	if o.Contact != nil {
-		l.role.contact(*o.Contact)
+	if o.Lease != nil {
+		l.role.contact(*o.Lease)
 	}
 	if o.Guard != nil {
 		l.opt.Pipeline.Guard(*o.Guard)

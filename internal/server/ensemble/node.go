@@ -31,7 +31,7 @@ type node struct {
 	ballots *peernet.Ballots
 
 	restores atomic.Int64 // how often a leader has replaced or truncated the history
-	quick    atomic.Bool  // see zab.Contact
+	quick    atomic.Bool  // see zab.Lease
 	standing atomic.Pointer[zab.Standing]
 	moved    atomic.Int64 // see advanced
 

@@ -25,7 +25,7 @@ type role struct {
 	listener   listener
 	clientPort clientPort
 	restoring  bool // between Out.Restore and Restored
-	offered    bool // see zab.Contact.Keeper
+	offered    bool // see zab.Lease.Keeper
 
 	readOnly   bool          // reads are served without a leader
 	readOnlyAt time.Duration // when that begins
@@ -134,13 +134,13 @@ func (r *role) runTimers(now time.Duration) time.Duration {
 }
 
 // contact passes on what the peer knows of its leader or quorum.
-func (r *role) contact(c zab.Contact) {
+func (r *role) contact(c zab.Lease) {
 	r.quick.Store(c.Quick)
 	if c.Keeper != r.offered {
 		r.offered = c.Keeper
 		r.applier.then(0, func() { r.opt.Pipeline.OfferKeeper(c.Keeper) })
 	}
-	r.opt.Pipeline.Contact(pipeline.Contact{
+	r.opt.Pipeline.SetLease(pipeline.Lease{
 		Heard: c.Heard, Leads: c.Leads, Paused: c.Paused, Unsettled: c.Unsettled, NoExpiryBefore: c.NoExpiryBefore, Since: c.Since, Received: c.Received,
 		VouchedSince: c.VouchedSince, Vouched: c.Vouched, Respite: zab.Respite * r.opt.Zab.Tick, Away: c.Away,
 	})

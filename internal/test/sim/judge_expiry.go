@@ -15,14 +15,14 @@ import (
 // faults. Its clock is contact, which runs only while a quorum answers the leader promptly.
 type expiryJudge struct {
 	contact   time.Duration
-	heard     time.Duration // the last zab.Contact.Heard
+	heard     time.Duration // the last zab.Lease.Heard
 	excusedTo time.Duration // the end of the last pause
 	grace     time.Duration // zab.Status.Grace
 
 	lastSign map[int64]time.Duration // by session, the value of contact when its client may last have been alive
 }
 
-func (j *expiryJudge) noteContact(c zab.Contact, s *server) {
+func (j *expiryJudge) noteLease(c zab.Lease, s *server) {
 	if c.Heard <= j.heard {
 		return
 	}

@@ -119,7 +119,7 @@ func (s *server) start() {
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
 		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(), Verdict: s.disk.verdict,
-		Eldest: r.eldest(m),
+		Eldest:  r.eldest(m),
 		Managed: s.managed(),
 	})
 	s.step(zab.Tick{})
@@ -292,8 +292,8 @@ func (s *server) execute(o *zab.Out) {
 	if next := o.Steer; next != nil {
 		s.service.soon(func() { s.service.pipe.Reconfigure(next.String(), next.Version) })
 	}
-	if o.Contact != nil {
-		s.service.contact(*o.Contact)
+	if o.Lease != nil {
+		s.service.contact(*o.Lease)
 	}
 	if o.Guard != nil {
 		s.service.pipe.Guard(*o.Guard)

@@ -36,7 +36,7 @@ type service struct {
 	readOnly   bool // ReadOnly is queued or in force
 	readOnlyAt time.Duration
 	letting    bool // Isolated is queued
-	offered    bool // the last zab.Contact.Keeper
+	offered    bool // the last zab.Lease.Keeper
 
 	mail     []letter
 	barriers map[uint64]bool // tokens without an answer
@@ -92,7 +92,7 @@ func (s *server) startService(at *moment) {
 		v.pipe.Distrust()
 	}
 	v.pipe.StartEnsemble()
-	v.pipe.Contact(pipeline.Contact{})
+	v.pipe.SetLease(pipeline.Lease{})
 	v.loaded(sn, at)
 	v.became(zab.Status{Role: proto.Looking}, false, false)
 	v.later(set.tick, v.chores)
@@ -222,20 +222,20 @@ func (v *service) became(st zab.Status, ends, begins bool) {
 // clock converts a time of the peer to one of the pipeline, whose clock starts at 0.
 func (v *service) clock(t time.Duration) time.Duration { return max(0, t-v.s.base) }
 
-func (v *service) contact(c zab.Contact) {
+func (v *service) contact(c zab.Lease) {
 	if c.Keeper != v.offered {
 		v.offered = c.Keeper
 		v.then(func() { v.pipe.OfferKeeper(c.Keeper) })
 	}
-	v.expiry.noteContact(c, v.s)
-	k := pipeline.Contact{
+	v.expiry.noteLease(c, v.s)
+	k := pipeline.Lease{
 		Heard: v.clock(c.Heard), Leads: c.Leads, Paused: c.Paused, Unsettled: c.Unsettled, NoExpiryBefore: v.clock(c.NoExpiryBefore), Since: v.clock(c.Since), Received: v.clock(c.Received),
 		VouchedSince: v.clock(c.VouchedSince), Vouched: v.clock(c.Vouched), Respite: zab.Respite * v.s.r.set.tick, Away: c.Away,
 	}
 	if v.s.renewsRespites() && c.Leads == 0 {
 		k.Respite = forever // so only the session's timeout bounds what each pause adds
 	}
-	v.pipe.Contact(k)
+	v.pipe.SetLease(k)
 }
 
 // chores does what a server without a leader does for its clients: it disconnects
