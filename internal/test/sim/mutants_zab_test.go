@@ -31,7 +31,7 @@ var zabMutants = []mutant{
 
 	// currentEpoch is saved before the history.
 	{"ZOOKEEPER-4643", "consensus/zab", []string{
-		"	if err := f.saveHistory();", "if BUG && !f.snap { p.disk(DiskOp{CurrentEpoch: new(f.epoch)}, 0, nil) }\nif err := f.saveHistory();",
+		"	if err := f.saveHistory();", "if BUG && !f.snap { f.p.disk(DiskOp{CurrentEpoch: new(f.epoch)}, 0, nil) }\nif err := f.saveHistory();",
 	}, aimAtCrashes, ""},
 
 	// NEWLEADER is acknowledged before the history is flushed.
