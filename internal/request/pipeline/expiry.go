@@ -14,7 +14,7 @@ type expiry struct {
 	p      *Pipeline
 	period time.Duration
 	ran    time.Duration // when it last ran
-	paused time.Duration // the last Contact.Paused
+	paused time.Duration // the last Lease.Paused
 	dueMs  int64         // no session expires earlier
 }
 
@@ -31,7 +31,7 @@ func (e *expiry) run() {
 	p := e.p
 	// A server that does not lead discards the counted pauses, since becoming the leader starts all
 	// timeouts again. So the contact is read before the role, or a new leader could discard a pause.
-	k := p.lastContact()
+	k := p.lastLease()
 	role, now := p.role(), p.now()
 	stopped, counted := e.ownPause(now), k.Paused-e.paused
 	e.paused = k.Paused
@@ -45,7 +45,7 @@ func (e *expiry) run() {
 	// not as of now, since later touches may not have arrived.
 	e.addPause(now, counted, k.Respite)
 	if k.Leads != 0 && k.Heard >= k.NoExpiryBefore {
-		e.expire(role, k.Heard)
+		e.expire(role, k.Heard-k.Unsettled)
 	}
 }
 

@@ -110,14 +110,15 @@ type Reconfigurer interface {
 	Reconfigure(q *proto.Reconfig, z proto.Zxid) (config []byte, code proto.Code)
 }
 
-// Contact is what the driver knows of the leader, or a leader's of its quorum. Times are those of
+// Lease is what the driver knows of the leader, or a leader's of its quorum. Times are those of
 // Pipeline.Now.
-type Contact struct {
+type Lease struct {
 	Heard time.Duration // no later leader had begun by then
 
 	Leads  int64         // the epoch that this server leads, or 0
 	Paused time.Duration // the sum of the pauses that it has counted as a leader
 
+	Unsettled      time.Duration // this last span before Heard may hold a pause that Paused still lacks
 	NoExpiryBefore time.Duration // the leader expires no session before this time
 
 	Since, Received time.Duration // the leader has the Touches of that span

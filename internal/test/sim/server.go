@@ -119,7 +119,7 @@ func (s *server) start() {
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
 		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(), Verdict: s.disk.verdict,
-		Eldest: r.eldest(m),
+		Eldest:  r.eldest(m),
 		Managed: s.managed(),
 	})
 	s.step(zab.Tick{})
@@ -199,7 +199,7 @@ func (s *server) arm(at time.Duration) {
 		return
 	}
 	d := max(0, time.Duration(float64(at-s.local())/s.rate)+1)
-	if s.r.chance(0.1) { // timers are late, never early
+	if !s.r.set.punctual && s.r.chance(0.1) { // timers are late, never early
 		d += s.r.between(0, s.r.set.tick/10)
 	}
 	if d > time.Hour {
@@ -292,8 +292,8 @@ func (s *server) execute(o *zab.Out) {
 	if next := o.Steer; next != nil {
 		s.service.soon(func() { s.service.pipe.Reconfigure(next.String(), next.Version) })
 	}
-	if o.Contact != nil {
-		s.service.contact(*o.Contact)
+	if o.Lease != nil {
+		s.service.contact(*o.Lease)
 	}
 	if o.Guard != nil {
 		s.service.pipe.Guard(*o.Guard)
