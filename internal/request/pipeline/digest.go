@@ -67,7 +67,14 @@ const whyDiffers = "the server's tree differs from the leader's"
 
 // applied is called after t is applied.
 func (m *match) applied(got uint64, t *proto.Txn) {
-	if m.last = (Digest{t.Zxid, got}); t.Digest.Version != proto.DigestVersion {
+	m.last.Zxid = t.Zxid
+	if t.Type == proto.OpError {
+		// A failed request has no digest, so the followers compare nothing. If the leader's next proof
+		// had a newer digest than they have seen, they would seem to confirm a tree that went wrong since.
+		return
+	}
+	m.last.Tree = got
+	if t.Digest.Version != proto.DigestVersion {
 		return
 	}
 	m.at = t.Zxid

@@ -48,7 +48,9 @@ func (p *Pipeline) Match() (_ Match, ok bool) {
 		p.dropAll(whyDiffers)
 		p.mu.Unlock()
 	}
-	got := Match{int64(p.epoch.Epoch()), m.at, m.wrong.Load()}
+	// A failed request has no digest and changes no znode, so a comparison holds up to the tree's zxid.
+	// With an earlier zxid, this server could never confirm the leader to a learner that was compared there.
+	got := Match{int64(p.epoch.Epoch()), m.last.Zxid, m.wrong.Load()}
 	if !m.vouched && m.at < p.epoch {
 		got.Zxid = -1
 	}
