@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package digestcheck
+
+import "paddock/proto"
+
+// Status is what a server knows of its tree. It travels with the server's votes, and a note keeps
+// it across restarts. The field excused of paddock e7dcb21 is ignored: MayLead derives that fact.
+type Status struct {
+	Epoch   int64      `json:"epoch"`
+	Zxid    proto.Zxid `json:"zxid"` // where the tree differs, or up to where it is the leader's; -1 if that is unknown
+	Differs bool       `json:"differs,omitempty"`
+
+	// Led says that the server has stepped down because a quorum differed from its tree. The flag
+	// stays until a quorum has the server's tree, or the server has copied another.
+	Led bool `json:"led,omitempty"`
+	// Outvoted says that the leader's tree has won, and that this server has not copied it yet.
+	Outvoted bool `json:"outvoted,omitempty"`
+	// Copied says that the server has once copied a tree, for a difference that arose in service.
+	Copied bool `json:"copied,omitempty"`
+	// BroughtAlong says that the tree has differed ever since it came from another program.
+	BroughtAlong bool `json:"brought_along,omitempty"`
+}
+
+// A claim is what speaks for a server's tree. A greater claim is a better one.
+type claim int
+
+const (
+	outvoted claim = iota // the leader's tree has won
+	yields                // the tree has never agreed with a leader's, or a quorum has differed from it
+	objects               // the tree has agreed before and differs now, so the leader may be the wrong one
+	sound                 // nothing is known against the tree
+)
+
+func (s Status) claim() claim {
+	switch {
+	case !s.InDoubt():
+		return sound
+	case s.Outvoted:
+		return outvoted
+	case s.Led, s.BroughtAlong:
+		return yields
+	}
+	return objects
+}
+
+// InDoubt reports whether the tree may be wrong.
+func (s Status) InDoubt() bool { return s.Differs || s.Led }
+
+// Out reports whether the server waits for an operator. A second difference points to its memory or
+// its disk, which another copy would not mend.
+func (s Status) Out() bool { return s.Outvoted && s.Copied }
+
+// NeedsNote reports whether a restart must not forget s.
+func (s Status) NeedsNote() bool { return s.InDoubt() || s.Copied || s.BroughtAlong }
+
+// Problem describes a difference for the operator, or returns "".
+func (s Status) Problem() string {
+	switch {
+	case !s.Differs:
+		return ""
+	case s.Out():
+		return "its tree differs from that of a quorum again after it has copied the leader's, so it stays out"
+	case s.BroughtAlong:
+		return "it has brought along a tree that differs from the leader's, so it copies the leader's"
+	case s.Outvoted:
+		return "its tree differs from that of a quorum, so it copies the leader's"
+	case s.Led:
+		return "the trees of most members differed from its own, so it gave up the lead"
+	}
+	return "its tree differs from the leader's, and no quorum says yet which is right"
+}
