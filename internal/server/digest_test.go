@@ -101,7 +101,7 @@ func (c *cluster) wantCopy(sid int, planted string) {
 	c.wantKept(sid, planted)
 	c.await("the copy", func() bool {
 		h := c.Server(sid).Local().Health()
-		return h.Serving && h.Verdict.Copied && !h.Verdict.Differs
+		return h.Serving && h.DigestStatus.Copied && !h.DigestStatus.Differs
 	})
 	if c.has(sid, "/good"); c.holds(sid, planted) {
 		c.t.Errorf("server %d still has %s", sid, planted)
@@ -210,33 +210,50 @@ func TestDivergedLeaderStepsDown(t *testing.T) {
 	}
 }
 
-// No two trees are alike. Each leader is a suspect once, and then one stays.
-func TestThreeTreesLeaveALeader(t *testing.T) {
-	servertest.Bubble(t, func(t *testing.T) {
-		c := newDigestCluster(t, "ppp", "")
-		for sid := 1; sid <= 3; sid++ {
-			c.spoil(sid, fmt.Sprint("/stray", sid))
-		}
-		c.Start()
-		c.await("a leader that stays", func() bool {
-			leaders, excused := 0, 0
-			for _, s := range c.Servers {
-				switch h := s.Local().Health(); {
-				case h.Serving && h.Mode == "leader" && len(s.Log.Lines("gave up the lead")) > 0:
-					leaders++
-				case h.Shut && h.Verdict.Excused:
-					excused++
+// asApacheLeavesIt removes from the directory of a stopped server what only paddock writes.
+func (c *cluster) asApacheLeavesIt(sid int) {
+	dir := filepath.Join(c.data(sid), "version-2")
+	notes, _ := filepath.Glob(filepath.Join(dir, ".paddock*"))
+	for _, note := range notes {
+		c.must(os.Remove(note))
+	}
+	for _, name := range []string{"acceptedEpoch", "currentEpoch"} {
+		text, err := os.ReadFile(filepath.Join(dir, name))
+		c.must(err)
+		epoch, _, _ := bytes.Cut(text, []byte("\n"))
+		c.must(os.WriteFile(filepath.Join(dir, name), epoch, 0o644))
+	}
+}
+
+// No two trees are alike. One wins, and the other two members keep their files.
+func TestThreeTreesBecomeOne(t *testing.T) {
+	for name, broughtAlong := range map[string]bool{"brought along": true, "arisen in paddock's files": false} {
+		runInBubble(t, name, func(t *testing.T) {
+			c := newDigestCluster(t, "ppp", "")
+			stray := func(sid int) string { return fmt.Sprint("/stray", sid) }
+			for sid := 1; sid <= 3; sid++ {
+				c.spoil(sid, stray(sid))
+				if broughtAlong {
+					c.asApacheLeavesIt(sid)
 				}
 			}
-			return leaders == 1 && excused == 2
-		})
-		c.create(c.connect(), "/one")
-		for sid := 1; sid <= 3; sid++ {
-			if !c.holds(sid, fmt.Sprint("/stray", sid)) {
-				t.Errorf("server %d has copied a tree", sid)
+			c.Start()
+			c.await("two copies", func() bool { return len(c.keptDirs(1))+len(c.keptDirs(2))+len(c.keptDirs(3)) == 2 })
+			leader := c.Leader()
+			for _, s := range c.Servers {
+				c.has(s.ID, "/good", stray(leader))
+				if s.ID == leader {
+					continue
+				}
+				c.wantKept(s.ID, stray(s.ID))
+				copied := s.Local().Health().DigestStatus.Copied
+				steppedDown := len(s.Log.Lines("gave up the lead")) > 0
+				if copied == broughtAlong || steppedDown == broughtAlong {
+					t.Errorf("server %d: the copy counts: %v; it has stepped down: %v", s.ID, copied, steppedDown)
+				}
 			}
-		}
-	})
+		})
+	}
 }
 
 func TestDivergedObserverCopies(t *testing.T) {

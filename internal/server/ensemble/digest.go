@@ -13,13 +13,13 @@ import (
 	"paddock/proto"
 )
 
-// The driver carries comparisons of the digest from the pipeline to the peer, and the peer's verdict
-// to the disk.
+// The driver carries comparisons of the digest from the pipeline to the peer, and the peer's
+// zab.DigestStatus to the disk.
 
-// beginVerdict is called before the pipeline starts.
-func (n *node) beginVerdict() {
-	s := n.opt.State.Verdict
-	n.verdict.Store(&s)
+// beginDigestStatus is called before the pipeline starts.
+func (n *node) beginDigestStatus() {
+	s := n.opt.State.DigestStatus
+	n.digestStatus.Store(&s)
 	if s.Differs {
 		n.opt.Pipeline.Distrust()
 		n.log.Warn("the digests disagreed on this server before its start: "+s.Problem(), "epoch", s.Epoch, "zxid", s.Zxid)
@@ -43,16 +43,17 @@ func (n *node) compare(always bool) {
 
 // record does the digest's part of a step. It follows Out.Became.
 func (n *node) record(o *zab.Out) {
-	if o.Compare || o.Became != nil && o.Became.Stage == zab.Broadcast {
+	beginsToServe := o.Became != nil && o.Became.Stage == zab.Broadcast
+	if o.Compare || beginsToServe {
 		n.applier.then(0, func() { n.compare(true) })
 	}
-	s := o.Verdict
+	s := o.DigestStatus
 	if s == nil {
 		return
 	}
-	n.verdict.Store(s)
+	n.digestStatus.Store(s)
 	var note []byte
-	if s.Differs || s.Copied {
+	if s.NeedsNote() {
 		note, _ = json.Marshal(s) // these types cannot fail
 	}
 	n.disk.then(func() {
@@ -79,19 +80,19 @@ func (n *node) upToDate(p proto.Packet) peernet.Item {
 	}}
 }
 
-// Verdict returns what is known of this server's tree.
-func (n *node) Verdict() zab.Verdict { return *n.verdict.Load() }
+// DigestStatus returns what is known of this server's tree.
+func (n *node) DigestStatus() zab.DigestStatus { return *n.digestStatus.Load() }
 
 // shut returns why the digest keeps clients away, or nil.
 func (n *node) shut() error {
 	if !n.opt.Pipeline.Shut() {
 		return nil
 	}
-	if problem := n.Verdict().Problem(); problem != "" {
+	if problem := n.DigestStatus().Problem(); problem != "" {
 		return errors.New(problem)
 	}
 	if n.opt.Pipeline.Paused() { // a fuzzy tree differs while it catches up
 		return nil
 	}
-	return errors.New(zab.Verdict{Differs: true}.Problem())
+	return errors.New(zab.DigestStatus{Differs: true}.Problem())
 }
