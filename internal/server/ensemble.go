@@ -141,7 +141,7 @@ func (s *Server) peerState() (zab.State, error) {
 	if err := s.store.DropStaleDigestNote(st.LastZxid, st.CurrentEpoch); err != nil {
 		return st, err
 	}
-	if st.Verdict, err = zab.ParseVerdict(s.store.ReadDigestNote()); err != nil {
+	if st.DigestStatus, err = zab.ParseDigestStatus(s.store.ReadDigestNote()); err != nil {
 		return st, err
 	}
 	v := s.tree.View(0)

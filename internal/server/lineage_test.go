@@ -407,7 +407,7 @@ func TestNoteOutlivesItsData(t *testing.T) {
 		c.Leader()
 		c.has(3, before...)
 		for _, s := range c.Servers {
-			if verdict, kept := s.Local().Health().Verdict, c.keptDirs(s.ID); verdict.Copied || len(kept) > 0 {
+			if verdict, kept := s.Local().Health().DigestStatus, c.keptDirs(s.ID); verdict.Copied || len(kept) > 0 {
 				t.Errorf("server %d has the verdict %+v, and keeps %q", s.ID, verdict, kept)
 			}
 		}

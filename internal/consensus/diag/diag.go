@@ -29,8 +29,8 @@ type Diagnostics struct {
 	Outside string        `json:"stays_out,omitempty"` // both histories, if the member stays out
 	Remedy  string        `json:"remedy,omitempty"`
 
-	Verdict  zab.Verdict    `json:"verdict,omitzero"` // if the tree differs, or once did
-	Replaced []storage.Kept `json:"replaced,omitempty"`
+	DigestStatus zab.DigestStatus `json:"verdict,omitzero"` // if the tree differs, or once did
+	Replaced     []storage.Kept   `json:"replaced,omitempty"`
 
 	History storage.Reach `json:"history,omitzero"`
 

@@ -213,9 +213,9 @@ type Out struct {
 
 	// Standing is set when the lineage changes, or whether the server stays out.
 	Standing *Standing
-	// Compare asks for Compared. Verdict, if set, is to be saved for State.
-	Compare bool
-	Verdict *Verdict
+	// Compare asks for Compared. DigestStatus, if set, is to be saved for State.
+	Compare      bool
+	DigestStatus *DigestStatus
 
 	// Disk operations, in order and after all earlier ones. The peer counts them:
 	// see Saved.

@@ -11,21 +11,21 @@ import (
 // (docs/protocol/election.md#paddocks-addition). Apache's server and earlier paddocks ignore
 // it and send none. A field that the sender does not know has its zero value.
 type Extra struct {
-	Liveness  *Liveness       `json:"liveness,omitempty"`
-	Card      *lineage.Card   `json:"card,omitempty"`      // of the sender
-	Candidate *lineage.Card   `json:"candidate,omitempty"` // of another server that it votes for
-	Descent   *descent.Answer `json:"descent,omitempty"`   // to the sample in the receiver's card
-	Renews    int64           `json:"renews,omitempty"`    // see Peer.renews
-	Verdict   *Verdict        `json:"verdict,omitempty"`
-	Plea      *Plea           `json:"plea,omitempty"`
+	Liveness     *Liveness       `json:"liveness,omitempty"`
+	Card         *lineage.Card   `json:"card,omitempty"`      // of the sender
+	Candidate    *lineage.Card   `json:"candidate,omitempty"` // of another server that it votes for
+	Descent      *descent.Answer `json:"descent,omitempty"`   // to the sample in the receiver's card
+	Renews       int64           `json:"renews,omitempty"`    // see Peer.renews
+	DigestStatus *DigestStatus   `json:"verdict,omitempty"`
+	Plea         *Plea           `json:"plea,omitempty"`
 }
 
 // extra returns what this server adds to its message for another.
 func (p *Peer) extra(to int64) *Extra {
 	return &Extra{
-		Liveness: p.liveness(to),
-		Renews:   p.renews(),
-		Verdict:  p.toldVerdict(),
-		Plea:     p.plea(to),
+		Liveness:     p.liveness(to),
+		Renews:       p.renews(),
+		DigestStatus: p.digest.extra(),
+		Plea:         p.plea(to),
 	}
 }

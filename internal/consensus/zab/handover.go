@@ -24,7 +24,7 @@ func (l *leader) handOver(ev HandOver) {
 // mayLead reports whether a follower could be elected as things stand.
 func (l *leader) mayLead(f *learnerLink) bool {
 	c := l.p.committed
-	return f.stage == isServed && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0 && !l.p.unfit(l.p.trial.others[f.sid])
+	return f.stage == isServed && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0 && l.p.digest.mayInherit(f.sid)
 }
 
 func (l *leader) hasHeir() bool {

@@ -52,7 +52,7 @@ func (p *Peer) save(ops uint64) {
 			// The disk has this state now, even if the role has ended.
 			p.last, p.durable, p.decided, p.pending = m.zxid, m.zxid, m.zxid, nil
 			p.logged, p.treeDirty, p.volatile = m.zxid, false, false
-			p.savedTree()
+			p.digest.SavedTree()
 			p.descent.replaced()
 		case m.zxid != 0:
 			p.durable = min(m.zxid, p.last)

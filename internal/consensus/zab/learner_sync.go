@@ -67,6 +67,9 @@ func (f *learner) first(k *Packet) error {
 	if err := f.checkContinuation(k); err != nil {
 		return err
 	}
+	if p.digest.insistsOnTree(f, k.Type) {
+		return nil
+	}
 	f.state = history
 	p.epoch, p.stage = f.epoch, Synchronization
 	switch k.Type {

@@ -41,7 +41,7 @@ type Options struct {
 	// looks for a leader again. 0: it waits for InitLimit.
 	EpochWait time.Duration
 
-	Guard bool // a tree that differs from the leader's has consequences: see Verdict
+	Guard bool // a tree that differs from the leader's has consequences: see DigestStatus
 
 	Reconfig   bool   // the membership may change
 	CounterMax uint32 // the last counter of an epoch; 0 is 0xfffffffe
@@ -69,7 +69,7 @@ type State struct {
 	Tail          []Entry          // the last logged transactions, oldest first, up to LastZxid
 	Lineage       *lineage.Lineage // nil: the peer knows no lineages, like Apache's server
 	Eldest        lineage.Txn      // has created the oldest znode below the root; zero without one
-	Verdict       Verdict          // the last Out.Verdict
+	DigestStatus  DigestStatus     // the last Out.DigestStatus
 	Committed     *quorum.Config
 	Seen          *quorum.Config // proposed and not known to be committed; nil if there is none
 	Managed       *Managed       // nil: the members are fixed, or clients change them

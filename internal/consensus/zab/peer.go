@@ -52,7 +52,7 @@ type Peer struct {
 	marks      []mark // what waits for them, in order
 	restoring  *restoring
 	renewal    renewal
-	trial      trial
+	digest     *digestCheck
 	managed    *managed // nil: see State.Managed
 
 	role     proto.PeerState
@@ -126,7 +126,7 @@ func New(opt Options, st State) *Peer {
 
 	p.initDetector()
 
-	p.initDigestCheck(st)
+	p.digest = newDigestCheck(p, st)
 
 	p.descent.init(p, st)
 
@@ -196,7 +196,7 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 			p.lead.replace(ev)
 		}
 	case Compared:
-		p.compared(ev)
+		p.digest.compared(ev)
 	case Loading:
 		p.renewal.stallAt = p.now + p.opt.sync()
 	case HandOver:
@@ -242,7 +242,7 @@ func (p *Peer) time() {
 	if p.master != nil {
 		p.master.dropOverdue()
 	}
-	own := min(p.tickTrial(), p.tickRenewal(), p.tickManaged())
+	own := min(p.digest.tick(), p.tickRenewal(), p.tickManaged())
 	if p.settling { // a role was left just now
 		p.settle()
 	}

@@ -13,7 +13,7 @@ type restoring struct {
 // restore asks for another state of log and tree; then runs unless the role
 // ends before.
 func (p *Peer) restore(r Restore, then func(Restored)) {
-	if r.Link != 0 && p.trial.verdict.Differs {
+	if r.Link != 0 && p.digest.Status().Differs {
 		r.Wrong = true
 	}
 	p.out.Restore = &r

@@ -109,7 +109,7 @@ func (p *Peer) ownVote() vote {
 	switch {
 	case p.observer():
 		v.leader, v.zxid, v.peerEpoch = math.MinInt64, math.MinInt64, math.MinInt64
-	case !p.committed.IsVoter(p.sid), p.abstains():
+	case !p.committed.IsVoter(p.sid), p.digest.abstains():
 		v.leader = math.MinInt64
 	case p.managed != nil && p.managed.floor != nil: // it votes only for a server with that data
 		v.leader, v.zxid, v.peerEpoch = math.MinInt64, p.managed.floor.zxid, p.managed.floor.peerEpoch
@@ -151,7 +151,7 @@ func (p *Peer) notified(ev Notified) {
 	}
 	p.compare(ev)
 	p.learnName(ev.Config)
-	p.heardVerdict(ev)
+	p.digest.notified(ev)
 	p.heardPlea(ev)
 	p.called(ev)
 	if !p.testify(ev) {

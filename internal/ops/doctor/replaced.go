@@ -16,7 +16,7 @@ import (
 // knows best. Without its answer the files tell.
 func (e *exam) checkGivenUp(s *server) {
 	if d := s.diag; d != nil {
-		e.checkVerdict(s, d.Verdict)
+		e.checkDigestStatus(s, d.DigestStatus)
 	}
 	kept, err := e.kept(s)
 	if err != nil {
@@ -32,14 +32,14 @@ func (e *exam) checkGivenUp(s *server) {
 	if err != nil {
 		return // checkFiles reports it
 	}
-	if verdict, err := zab.ParseVerdict(src.Notes().ReadDigestNote()); err != nil {
+	if status, err := zab.ParseDigestStatus(src.Notes().ReadDigestNote()); err != nil {
 		e.unchecked(s, plain(err), "digests")
 	} else if s.diag == nil && s.cfg.Distributed() && s.cfg.DigestEnforced {
-		e.checkVerdict(s, verdict)
+		e.checkDigestStatus(s, status)
 	}
 }
 
-func (e *exam) checkVerdict(s *server, st zab.Verdict) {
+func (e *exam) checkDigestStatus(s *server, st zab.DigestStatus) {
 	switch {
 	case st.Differs && st.Out():
 		e.find(failure, "digests", s, "%s", st.Problem()).
@@ -56,7 +56,7 @@ func (e *exam) checkVerdict(s *server, st zab.Verdict) {
 // agreesAgain reports whether a later comparison has cleared a server whose tree differed, and notes
 // that. The sound members are in this state after a wrong leader.
 func (e *exam) agreesAgain(s *server) bool {
-	if s.diag == nil || s.diag.Verdict.Differs || s.diag.Verdict.Zxid <= 0 {
+	if s.diag == nil || s.diag.DigestStatus.Differs || s.diag.DigestStatus.Zxid <= 0 {
 		return false
 	}
 	e.find(note, "digests", s, "its tree differed from an earlier leader's, and is that of the present one").

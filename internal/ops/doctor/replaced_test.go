@@ -38,11 +38,11 @@ func TestTreeThatDiffersAndReplacedData(t *testing.T) {
 		}
 		const gaveUp = "warning logs .*: at .* the server gave up its data up to zxid 0x.*: this server's tree differed"
 
-		spoil("/stray", func() bool { h := odd.Local().Health(); return h.Serving && h.Verdict.Copied })
+		spoil("/stray", func() bool { h := odd.Local().Health(); return h.Serving && h.DigestStatus.Copied })
 		e.Leader()
 		newClinic(t).finds(e.Addr(), gaveUp, "note digests .* it has copied the leader's")
 
-		spoil("/again", func() bool { return odd.Local().Health().Verdict.Out() })
+		spoil("/again", func() bool { return odd.Local().Health().DigestStatus.Out() })
 		has(t, newClinic(t, "peers").finds(odd.Addr(), "error digests .* so it stays out", gaveUp), "move its version-2")
 
 		odd.Kill()
@@ -50,9 +50,10 @@ func TestTreeThatDiffersAndReplacedData(t *testing.T) {
 		has(t, text, "run: paddock restore --from .*paddock.kept.* --admin")
 
 		for note, want := range map[string]string{
-			`{"differs":true}`:                "no quorum says",
-			`{"differs":true,"led":true}`:     "gave up the lead",
-			`{"differs":true,"excused":true}`: "as those of most members do",
+			`{"differs":true}`:                      "no quorum says",
+			`{"differs":true,"led":true}`:           "gave up the lead",
+			`{"differs":true,"excused":true}`:       "no quorum says",
+			`{"differs":true,"brought_along":true}`: "has brought along",
 		} {
 			write(t, filepath.Join(odd.DataDir, "version-2", ".paddock.digest"), note)
 			offline(t).finds(odd.ConfigFile(), "error digests .*"+want, gaveUp)
@@ -85,9 +86,9 @@ func TestMembersThatOutvotedTheirLeader(t *testing.T) {
 			}
 		}
 		connect(t, odd.Addr())
-		servertest.Await(t, "the copy", func() bool { h := odd.Local().Health(); return h.Serving && h.Verdict.Copied })
+		servertest.Await(t, "the copy", func() bool { h := odd.Local().Health(); return h.Serving && h.DigestStatus.Copied })
 		for _, s := range e.Servers {
-			servertest.Await(t, "agreement", func() bool { h := s.Local().Health(); return h.Serving && !h.Verdict.Differs })
+			servertest.Await(t, "agreement", func() bool { h := s.Local().Health(); return h.Serving && !h.DigestStatus.Differs })
 		}
 		e.Leader()
 		const sound = "note digests .* (it has copied the leader's|differed from an earlier leader's)"

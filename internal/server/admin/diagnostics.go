@@ -17,7 +17,7 @@ func (a *Admin) diagnostics() answer {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
 		d.Outside, d.Remedy = h.Standing.Outside, h.Standing.Remedy
-		d.Verdict = h.Verdict
+		d.DigestStatus = h.DigestStatus
 		if h.Serving {
 			d.Role, d.Epoch = h.Mode, h.Epoch
 		}

@@ -51,7 +51,7 @@ func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
 	d.disk = disk{store: opt.Store, keeper: opt.Keeper, flush: opt.Flush, budget: d.budget, applied: d.applier.wait, fail: d.fail,
 		saved: func(ops uint64) { d.events.put(zab.Saved{Ops: ops}) }}
 	d.disk.start()
-	d.beginVerdict()
+	d.beginDigestStatus()
 	opt.Pipeline.StartEnsemble()
 	opt.Pipeline.Contact(pipeline.Contact{})
 	d.loop.Go(func() { runLoop(&d.node, peer) })

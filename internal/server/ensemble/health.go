@@ -13,21 +13,21 @@ import (
 
 // Health describes a server's state in its ensemble, for operators.
 type Health struct {
-	Serving   bool   // there is a leader, and this server is up to date
-	Mode      string // leader, follower, observer, or looking
-	PeerState string // with the stage, as mntr has it
-	Sid       int64
-	Leader    int64
-	Master    int64 // of a learner: the leader, or the observer master that it learns from
-	Epoch     int64
-	Voters    int // of the committed membership
-	Observer  bool
-	ReadOnly  bool // there is no leader, and clients that accept it are served reads
-	Quick     bool // a silent leader is replaced without waiting for syncLimit
-	Shut      bool // clients are refused, since the tree differs from the leader's
-	Verdict   zab.Verdict
-	ZxidsLeft int64 // transactions until this epoch ends
-	Standing  zab.Standing
+	Serving      bool   // there is a leader, and this server is up to date
+	Mode         string // leader, follower, observer, or looking
+	PeerState    string // with the stage, as mntr has it
+	Sid          int64
+	Leader       int64
+	Master       int64 // of a learner: the leader, or the observer master that it learns from
+	Epoch        int64
+	Voters       int // of the committed membership
+	Observer     bool
+	ReadOnly     bool // there is no leader, and clients that accept it are served reads
+	Quick        bool // a silent leader is replaced without waiting for syncLimit
+	Shut         bool // clients are refused, since the tree differs from the leader's
+	DigestStatus zab.DigestStatus
+	ZxidsLeft    int64 // transactions until this epoch ends
+	Standing     zab.Standing
 
 	Membership *quorum.Config // the committed one
 	Own        quorum.Member  // this server in it
@@ -44,7 +44,7 @@ type Health struct {
 func (d *Driver) Health() Health {
 	h, s := d.health()
 	h.Standing = d.Standing()
-	if h.Shut, h.Verdict = d.shut() != nil, d.Verdict(); h.Shut {
+	if h.Shut, h.DigestStatus = d.shut() != nil, d.DigestStatus(); h.Shut {
 		h.Serving, h.ReadOnly = false, false
 	}
 	if h.Serving {

@@ -35,8 +35,8 @@ type node struct {
 	standing atomic.Pointer[zab.Standing]
 	moved    atomic.Int64 // see advanced
 
-	verdict atomic.Pointer[zab.Verdict]
-	match   pipeline.Match // the last zab.Compared; the applier owns it
+	digestStatus atomic.Pointer[zab.DigestStatus]
+	match        pipeline.Match // the last zab.Compared; the applier owns it
 
 	stop    context.Context // ends with Close or a failure
 	cancel  context.CancelFunc

@@ -118,8 +118,8 @@ func (s *server) start() {
 	}
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
-		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(), Verdict: s.disk.verdict,
-		Eldest: r.eldest(m),
+		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(), DigestStatus: s.disk.digestStatus,
+		Eldest:  r.eldest(m),
 		Managed: s.managed(),
 	})
 	s.step(zab.Tick{})

@@ -88,7 +88,7 @@ func (s *server) startService(at *moment) {
 		MaxRecord: 1 << 20, Limits: pipeline.Limits{OutstandingMax: 1 << 20}, OutLimit: 1 << 20, ContainerPeriod: time.Minute, ContainerMax: 1,
 	})
 	v.reader = v.pipe.NewReader(nil)
-	if s.disk.verdict.Differs {
+	if s.disk.digestStatus.Differs {
 		v.pipe.Distrust()
 	}
 	v.pipe.StartEnsemble()
