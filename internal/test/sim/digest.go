@@ -19,12 +19,26 @@ func (s *server) record(o *zab.Out) {
 	if o.Compare || o.Became != nil && o.Became.Stage == zab.Broadcast {
 		v.then(func() { v.compare(true) })
 	}
-	if o.Verdict == nil {
+	if o.DigestStatus == nil {
 		return
 	}
-	if s.disk.verdict = *o.Verdict; o.Verdict.Differs && s.r.strayed == nil {
-		s.fail("takes its sound tree for a wrong one at %s", short(o.Verdict.Zxid))
+	status := *o.DigestStatus
+	s.disk.digestStatus = status
+	switch {
+	case s.r.split != nil:
+		s.checkSplit(status)
+	case status.Differs && s.r.strayed == nil:
+		s.fail("takes its sound tree for a wrong one at %s", short(status.Zxid))
 	}
+}
+
+// proof returns the data of an UPTODATE. In internal/server/ensemble a new leader waits for its applier
+// first. Here it does so only if the trees are split, so that other runs keep their lagging appliers.
+func (v *service) proof() []byte {
+	if v.s.r.split != nil && v.pipe.Paused() {
+		v.catchUp()
+	}
+	return v.pipe.Proof()
 }
 
 func (v *service) compare(always bool) {

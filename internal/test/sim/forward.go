@@ -224,7 +224,7 @@ func (v *service) outgoing(x zab.Sending) []zab.Packet {
 	for i := range packets {
 		if packets[i].Type == proto.PacketUpToDate {
 			packets = slices.Clone(packets)
-			packets[i].Data = v.pipe.Proof()
+			packets[i].Data = v.proof()
 		}
 		if k := packets[i]; v.s.renewsRespites() && k.Type == proto.PacketPing && k.Zxid < 0 {
 			packets = slices.Clone(packets)

@@ -205,6 +205,8 @@ func (r *run) unsettled() string {
 			return fmt.Sprintf("server %d does not follow %d in epoch %x", s.id, l.id, l.status.Epoch)
 		case r.strayed != nil && (s.service.hasStray() || s.service.pipe.Shut()):
 			return fmt.Sprintf("server %d has a wrong tree, or takes it for one", s.id)
+		case r.split != nil && !s.servesTreeOf(l):
+			return fmt.Sprintf("server %d does not serve the tree of its leader %d", s.id, l.id)
 		case !r.quiet && !r.idle:
 		case s.decided != l.decided:
 			return fmt.Sprintf("server %d is at %s, its leader %d at %s", s.id, short(s.decided.zxid), l.id, short(l.decided.zxid))

@@ -8,9 +8,55 @@ var digestMutants = []mutant{
 		"return m.wrong.Load() &&", "return !BUG && m.wrong.Load() &&",
 	}, aimAtStrays, "serves a tree that differs"},
 
-	{"copy-on-the-leaders-word", "consensus/zab", []string{
-		"if !p.most(agrees) ||", "if !BUG && !p.most(agrees) ||",
+	{"copy-on-the-leaders-word", "consensus/digestcheck", []string{
+		"return t.isOutnumbered() ||", "return BUG || t.isOutnumbered() ||",
 	}, aimAtStrays, "has copied the wrong tree"},
+
+	{"only-a-quorum-ends-a-difference", "consensus/digestcheck", []string{
+		"(!leads && t.isUnopposed())", "(!BUG && !leads && t.isUnopposed())",
+	}, aimAtSplits(true), "after the trees were split"},
+
+	{"any-majority-deposes-the-leader", "consensus/digestcheck", []string{
+		"return slices.ContainsFunc(t.in.Members.Voters(), followerObjects)", "return BUG || slices.ContainsFunc(t.in.Members.Voters(), followerObjects)",
+	}, aimAtSplits(true), "steps down for differences that were brought along"},
+
+	{"restart-forgets-the-agreement", "consensus/digestcheck", []string{
+		"native && !saved.BroughtAlong", "!BUG && native && !saved.BroughtAlong",
+	}, aimAtSplits(false), "gives up the tree of a quorum"},
+
+	// The leader needs the member for its quorum, so each request for the tree ends the epoch.
+	{"request-for-the-tree-ends-with-the-epoch", "consensus/zab", []string{
+		"if offer == proto.PacketSnap ||", "if BUG || offer == proto.PacketSnap ||",
+	}, aimAtSplitWithoutAVoter, "after the trees were split"},
+
+	// Two pairs of five voters then depose each other's leaders for ever.
+	{"deposed-leader-objects-again", "consensus/digestcheck", []string{
+		"Led: was.Led && enforced", "Led: was.Led && enforced && (!BUG || got.Differs)",
+	}, aimAtSplits(false), "after the trees were split"},
+}
+
+// aimAtSplits has no fault but trees that differ after a restart of all members.
+func aimAtSplits(broughtAlong bool) func(*setup) {
+	return func(s *setup) {
+		aimAtHealth(s, fault{"split", func(r *run) { r.splitTrees(broughtAlong) }})
+		s.options.ForceSnap, s.options.Window, s.purge = false, 500, 0
+		s.options.Reconfig, s.spare, s.weighted = false, 0, false
+	}
+}
+
+// aimAtSplitWithoutAVoter has three voters, of which one never comes back.
+func aimAtSplitWithoutAVoter(s *setup) {
+	aimAtSplits(true)(s)
+	s.voters = 3
+	s.faults = []fault{{"split", func(r *run) {
+		if r.split != nil {
+			return
+		}
+		r.splitTrees(true)
+		if r.split != nil {
+			r.servers[0].lost = true
+		}
+	}}}
 }
 
 // aimAtStrays has one wrong tree. Nobody is sent a tree to catch up, since no digest could tell that

@@ -72,6 +72,8 @@ type run struct {
 	strayedAt           *moment
 	strayNext, strayLed bool // it is to be the next leader; it has begun to lead with that tree
 
+	split *split // see splitTrees
+
 	healed   bool
 	idle     bool          // clients ask for nothing until all agree
 	quiet    bool          // clients ask no more
@@ -111,6 +113,7 @@ func Run(seed uint64, o Options) Result {
 	} else {
 		r.drawSlip()
 		r.drawKeeper()
+		r.drawSplit()
 	}
 	r.play()
 	res := Result{Seed: seed, Steps: r.steps, Writes: len(r.chain) - 1, Hash: r.hash.Sum64(), Setup: r.set.String()}

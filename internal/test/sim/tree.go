@@ -137,7 +137,7 @@ func (v *service) checkTree() {
 	switch {
 	case got != m.state || view.Zxid() != m.zxid || slices.ContainsFunc(m.sessions, lacks):
 		v.s.fail("has another state than its history gives at %s", short(m.zxid))
-	case v.s.r.strayed != nil: // checkStray and unsettled judge the digests
+	case v.s.r.strayed != nil, v.s.r.split != nil: // checkStray and unsettled judge the digests
 	case m.digest.Version != 0 && m.digest.Tree != view.Digest() || v.pipe.Counts().DigestMismatches.Load() > 0:
 		v.s.fail("has another digest than the leader at %s", short(m.zxid))
 	}
