@@ -257,7 +257,9 @@ func (m *Mem) Stat(name string) (Info, error) {
 		return Info{Name: filepath.Base(name), Dir: true}, nil
 	}
 	if d := m.dir(filepath.Dir(name)); d != nil && d.files[filepath.Base(name)] != nil {
-		return d.files[filepath.Base(name)].info(filepath.Base(name)), nil
+		found := d.files[filepath.Base(name)].info(filepath.Base(name))
+		found.Sole = true // Link fails
+		return found, nil
 	}
 	return Info{}, pathErr("stat", name, fs.ErrNotExist)
 }

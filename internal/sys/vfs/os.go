@@ -37,7 +37,9 @@ func (osFS) Stat(name string) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
-	return info(st), nil
+	found := info(st)
+	found.Sole = soleName(name)
+	return found, nil
 }
 
 func info(st fs.FileInfo) Info {

@@ -44,6 +44,12 @@ func openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	return os.OpenFile(name, flag, perm)
 }
 
+// soleName reports whether name is a regular file without another hard link.
+func soleName(name string) bool {
+	st, err := os.Lstat(name)
+	return err == nil && st.Mode().IsRegular() && st.Sys().(*syscall.Stat_t).Nlink == 1
+}
+
 func entryInfo(_ string, e fs.DirEntry) (fs.FileInfo, error) { return e.Info() }
 
 func (osFS) Rename(oldName, newName string) error { return os.Rename(oldName, newName) }

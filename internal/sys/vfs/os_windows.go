@@ -128,3 +128,6 @@ func systemPath(name string) (*uint16, error) {
 	}
 	return windows.UTF16PtrFromString(name)
 }
+
+// soleName does not count the links of a file on Windows, so Overwrite leaves every file alone.
+func soleName(string) bool { return false }

@@ -43,6 +43,7 @@ type Info struct {
 	Size int64       // bytes
 	Perm fs.FileMode // permission bits
 	Dir  bool
+	Sole bool // Stat knows that the name is no symbolic link, and that the file has no other hard link
 }
 
 // File is an open file.
