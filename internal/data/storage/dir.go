@@ -55,6 +55,8 @@ type Store struct {
 	purging  sync.Mutex   // one Purge at a time
 	removals atomic.Int64 // files removed by Purge
 
+	epochsListed atomic.Bool // the names of the epoch files are durable
+
 	kept    atomic.Pointer[[]Kept] // see Kept
 	uploads atomic.Int64           // see StageUpload
 	reach   atomic.Pointer[Reach]

@@ -41,13 +41,27 @@ func (s *Store) ReadEpoch(name string) (int64, error) {
 // WriteEpoch makes epoch the durable content of an epoch file.
 func (s *Store) WriteEpoch(name string, epoch int64) error {
 	text := s.EpochText(name, epoch)
-	err := s.WithRoom(func() error {
-		return vfs.WriteFileAtomic(s.fs, filepath.Join(s.snapDir, name), text)
-	})
+	err := s.WithRoom(func() error { return s.writeEpochFile(filepath.Join(s.snapDir, name), text) })
 	if err != nil {
 		return fmt.Errorf("storage: %s: %w", name, err)
 	}
 	return nil
+}
+
+// writeEpochFile writes in place where that is safe, since an election waits for each flush
+// (docs/internals/decisions/0019-an-election-waits-for-two-flushes.md).
+func (s *Store) writeEpochFile(path string, text []byte) error {
+	// Apache's server may take a NAME.tmp that a crash has left for the epoch. A rename removes that file.
+	leftOver, err := vfs.Exists(s.fs, path+".tmp")
+	if err == nil && !leftOver && s.epochsListed.Load() {
+		done, err := vfs.Overwrite(s.fs, path, text)
+		if done || err != nil {
+			return err
+		}
+	}
+	err = vfs.WriteFileAtomic(s.fs, path, text)
+	s.epochsListed.Store(err == nil) // it has flushed the directory, or may have left a rename unflushed
+	return err
 }
 
 // LoadEpochs reads the epoch files of an ensemble member whose history ends at lastZxid
@@ -104,6 +118,14 @@ func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err er
 		if err := s.WriteEpoch(CurrentEpoch, current); err != nil {
 			return 0, 0, err
 		}
+	}
+	// The last server may have ended between a rename and the flush of the directory. A power failure
+	// would then bring the old file back, and lose whatever was written into the new one.
+	if !s.epochsListed.Load() {
+		if err := s.fs.SyncDir(s.snapDir); err != nil {
+			return 0, 0, fmt.Errorf("storage: %w", err)
+		}
+		s.epochsListed.Store(true)
 	}
 	return accepted, current, nil
 }
