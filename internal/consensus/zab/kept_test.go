@@ -215,10 +215,11 @@ func TestLateDiskTakesNoPart(t *testing.T) {
 	b.step(Notified{From: 1, Note: proto.Notification{State: proto.Looking, Leader: 2, ElectionEpoch: 1, Version: 2}})
 	b.pass(func() bool { return b.status.Role == proto.Leading })
 	b.step(LinkUp{Link: 1})
-	b.says(1, info(1, 0))
+	b.says(1, info(1, 0), ackEpoch(0, 0))
+	b.take(1) // LEADERINFO
 	b.pass(b.looks)
 	b.step(Saved{b.ops})
 	if got := b.take(1); len(got) != 0 {
-		t.Errorf("offers an epoch when it leads no more: %+v", got)
+		t.Errorf("synchronises a learner when it leads no more: %+v", got)
 	}
 }

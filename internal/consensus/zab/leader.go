@@ -4,6 +4,7 @@ package zab
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"paddock/internal/consensus/quorum"
@@ -12,30 +13,35 @@ import (
 
 // leader is a peer's state while it leads or tries to (docs/protocol/quorum.md).
 //
-//	discovery        FOLLOWERINFO of a quorum   the new epoch is theirs + 1, and saved
+//	discovery        FOLLOWERINFO of a quorum   the new epoch is theirs + 1
 //	                 ACKEPOCH of a quorum       nobody in it knows more than this leader
 //	synchronisation  each learner is brought to the leader's history, ending with
 //	                 NEWLEADER; once a quorum has acknowledged that, the whole
 //	                 history is committed
 //	broadcast        UPTODATE; proposals, acks, commits
+//
+// The leader saves each of its two epochs while its learners save theirs. Like any other voter,
+// it counts in a quorum only with what is on its disk
+// (docs/internals/decisions/0019-an-election-waits-for-two-flushes.md).
 type leader struct {
 	roster
 	began    time.Duration
 	phaseEnd time.Duration // deadline of the current step of discovery or synchronisation
 
-	candidate   int64 // the new epoch so far
-	frozen      bool  // a quorum has reported its accepted epochs, so candidate is the new epoch
-	epochSaved  bool  // acceptedEpoch is durable
-	ackFrozen   bool  // a quorum has accepted the new epoch
-	synchronise bool  // currentEpoch is durable: learners may be brought up to date
-	serving     bool
-	alone       bool       // without the other of two voters, as an oracle allows
-	mute        bool       // the new membership ends this leadership: nothing more is committed
-	heir        int64      // the next leader then; 0: an election decides
-	leaving     bool       // handing over: nothing more is proposed
-	rolling     bool       // leaving because the epoch ends, even without an heir
-	ending      bool       // leaving because this server stops
-	lastRound   proto.Zxid // proposed, as of the last round of pings
+	candidate    int64 // the new epoch so far
+	frozen       bool  // a quorum has reported its accepted epochs, so candidate is the new epoch
+	epochSaved   bool  // acceptedEpoch is durable
+	ackFrozen    bool  // a quorum has accepted the new epoch
+	synchronise  bool  // learners may be brought up to date
+	currentSaved bool  // currentEpoch is durable
+	serving      bool
+	alone        bool       // without the other of two voters, as an oracle allows
+	mute         bool       // the new membership ends this leadership: nothing more is committed
+	heir         int64      // the next leader then; 0: an election decides
+	leaving      bool       // handing over: nothing more is proposed
+	rolling      bool       // leaving because the epoch ends, even without an heir
+	ending       bool       // leaving because this server stops
+	lastRound    proto.Zxid // proposed, as of the last round of pings
 
 	history  proto.Zxid // the last transaction before this epoch
 	proposed proto.Zxid // the last of this epoch; epoch:0 before the first
@@ -182,7 +188,7 @@ func (l *leader) info(f *learnerLink, k *Packet) {
 		// one more election is the smaller harm.
 		l.p.promised = accepted
 		l.p.look("a voter has accepted a later epoch", "sid", f.sid)
-	case l.epochSaved:
+	default:
 		l.sendEpoch(f)
 	}
 }
@@ -196,16 +202,20 @@ func (l *leader) checkInfos() {
 	l.candidate = l.aloneEpoch(l.candidate)
 	epoch := l.candidate
 	l.p.accepted = epoch
-	l.p.disk(DiskOp{AcceptedEpoch: &epoch}, 0, func() {
-		l.epochSaved = true
-		l.phaseEnd = l.p.now + l.p.opt.init()
-		for _, f := range l.learners {
-			if f.stage == hasInfo {
-				l.sendEpoch(f)
-			}
+	l.phaseEnd = l.p.now + l.p.opt.init()
+	l.p.disk(DiskOp{AcceptedEpoch: &epoch}, 0, l.savedAcceptedEpoch)
+	// LEADERINFO promises nothing, so it need not wait for the disk.
+	for _, f := range l.learners {
+		if f.stage == hasInfo {
+			l.sendEpoch(f)
 		}
-		l.checkEpochs()
-	})
+	}
+}
+
+func (l *leader) savedAcceptedEpoch() {
+	l.epochSaved = true
+	l.phaseEnd = l.p.now + l.p.opt.init()
+	l.checkEpochs()
 }
 
 func (l *leader) sendEpoch(f *learnerLink) { l.offer(f, l.candidate) }
@@ -217,6 +227,7 @@ func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
 		l.drop(f, why)
 		return
 	}
+	begun := l.synchronise // otherwise beginSynchronisation brings this learner with the others
 	if !l.ackFrozen {
 		own := vote{peerEpoch: max(l.p.current, l.p.descent.restraint.Epoch), zxid: l.p.last}
 		if (vote{peerEpoch: current, zxid: f.last}).after(own) {
@@ -229,43 +240,75 @@ func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
 	if l.ackFrozen {
 		l.name()
 	}
-	if l.synchronise {
+	if begun {
 		l.bring(f)
 	}
 }
 
-// checkEpochs begins synchronisation once a quorum has accepted the epoch.
+// checkEpochs ends discovery once a quorum has accepted the epoch.
 func (l *leader) checkEpochs() {
-	if !l.epochSaved || l.ackFrozen || !l.quorums(func(f *learnerLink) bool { return f.hasEpochNow }) {
+	// A leader that forgot its acceptedEpoch in a crash could accept the same epoch from another
+	// leader. Both would have a quorum, and give their learners two histories under one epoch.
+	if !l.epochSaved {
+		return
+	}
+	if l.ackFrozen || !l.quorums(func(f *learnerLink) bool { return f.hasEpochNow }) {
 		return
 	}
 	l.ackFrozen = true
 	l.name()
+	// Only currentEpoch may be unsaved during synchronisation. A learner must get the lineage before
+	// the data, and the leader gives out no lineage that is not on its disk.
+	l.afterDisk(l.beginSynchronisation)
 	epoch := l.candidate
 	l.p.current = epoch
-	l.p.disk(DiskOp{CurrentEpoch: &epoch}, 0, func() {
-		p := l.p
-		l.synchronise = true
-		l.phaseEnd = p.now + p.opt.init()
-		l.proposed = epochZxid(epoch)
-		p.epoch, p.stage = epoch, Synchronization
-		if p.opt.Reconfig && p.committed.Version == 0 && p.seen == nil {
-			l.located = int64(epochZxid(epoch)) // p.self may have another name, but is the same place
-			p.proposed(p.committed.With(p.self).WithVersion(l.located))
+	l.p.disk(DiskOp{CurrentEpoch: &epoch}, 0, l.savedCurrentEpoch)
+}
+
+// afterDisk calls then when all disk operations so far are done, which may be at once.
+func (l *leader) afterDisk(then func()) {
+	p := l.p
+	if p.saved == p.ops {
+		then()
+		return
+	}
+	p.marks = append(p.marks, mark{op: p.ops, then: then})
+}
+
+// beginSynchronisation sends this leader's history to the learners that have accepted its epoch.
+func (l *leader) beginSynchronisation() {
+	p := l.p
+	l.synchronise = true
+	l.phaseEnd = p.now + p.opt.init()
+	l.proposed = epochZxid(l.candidate)
+	p.epoch = l.candidate
+	p.stage = Synchronization
+	if p.opt.Reconfig && p.committed.Version == 0 && p.seen == nil {
+		l.located = int64(epochZxid(p.epoch)) // p.self may have another name, but is the same place
+		p.proposed(p.committed.With(p.self).WithVersion(l.located))
+	}
+	p.became()
+	for _, f := range slices.Clone(l.learners) { // bring may drop a learner
+		if f.stage == hasEpoch {
+			l.bring(f)
 		}
-		p.became()
-		for _, f := range append([]*learnerLink(nil), l.learners...) {
-			if f.stage == hasEpoch {
-				l.bring(f)
-			}
-		}
-		l.checkNewLeader()
-	})
+	}
+}
+
+func (l *leader) savedCurrentEpoch() {
+	l.currentSaved = true
+	l.phaseEnd = l.p.now + l.p.opt.init()
+	l.checkNewLeader()
 }
 
 // checkNewLeader starts serving once a quorum has this leader's history.
 func (l *leader) checkNewLeader() {
-	if !l.synchronise || l.serving || !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked }) {
+	// A leader that crashed now would vote with its old currentEpoch. A server with a later epoch
+	// and another history could win that vote, and truncate what this leader has committed.
+	if !l.currentSaved {
+		return
+	}
+	if l.serving || !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked }) {
 		return
 	}
 	p := l.p
@@ -288,6 +331,22 @@ func (l *leader) checkNewLeader() {
 			l.upToDate(f)
 		}
 	}
+}
+
+// holdsUpOthers reports, before this leader serves, whether voters that are a quorum without it have
+// saved their epoch and wait for its disk. Only then can another election end sooner: otherwise it would
+// need this disk again, or disks that are as slow.
+func (l *leader) holdsUpOthers() bool {
+	waitsAt := hasEpoch
+	if l.synchronise {
+		waitsAt = hasAcked
+	}
+	waits := func(sid int64) bool {
+		return slices.ContainsFunc(l.learners, func(f *learnerLink) bool {
+			return f.sid == sid && !f.observer && f.stage >= waitsAt
+		})
+	}
+	return quorum.Reached(waits, l.p.committed, l.p.seen)
 }
 
 // adoptSeen makes the membership that was proposed the committed one: it was

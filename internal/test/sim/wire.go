@@ -10,6 +10,7 @@ import (
 // wire is what one end of a connection has sent, as far as the protocol demands
 // something of it (docs/protocol/quorum.md#known-defects).
 type wire struct {
+	epoch    int64 // of LEADERINFO
 	acked    proto.Zxid
 	proposed proto.Zxid
 	pending  []proto.Zxid // proposals that no COMMIT followed
@@ -24,6 +25,24 @@ func (r *run) sends(e *end, p *zab.Packet) {
 	switch p.Type {
 	case proto.PacketTrunc:
 		r.sendsBack(s, e.peer.s, p.Zxid)
+		return
+	case proto.PacketLeaderInfo:
+		e.wire.epoch = int64(p.Zxid.Epoch())
+		return
+	case proto.PacketNewLeader:
+		if s.disk.accepted < e.wire.epoch {
+			s.fail("synchronises a learner in epoch %x with acceptedEpoch %x on disk", e.wire.epoch, s.disk.accepted)
+		}
+		return
+	case proto.PacketUpToDate:
+		if s.disk.current < e.wire.epoch {
+			s.fail("serves a learner in epoch %x with currentEpoch %x on disk", e.wire.epoch, s.disk.current)
+		}
+		return
+	case proto.PacketAckEpoch:
+		if offered := e.peer.wire.epoch; s.disk.accepted < offered {
+			s.fail("accepts epoch %x with acceptedEpoch %x on disk", offered, s.disk.accepted)
+		}
 		return
 	case proto.PacketAck:
 	default:
