@@ -105,7 +105,7 @@ func (p *Peer) retreat() {
 	case p.stage == Broadcast && outpaced && (p.lead == nil || p.lead.dispensable()):
 		p.retreats = true
 		p.look(hangs + ", and a quorum goes on without it")
-	case p.lead != nil && !p.lead.serving && p.now >= p.stalledSince+p.patience()-2*p.opt.Suspect:
+	case p.lead != nil && !p.lead.serving && p.lead.holdsUpOthers() && p.now >= p.stalledSince+p.patience()-2*p.opt.Suspect:
 		p.misses++ // all disks may be that slow
 		p.look(hangs + ", so it cannot begin its epoch")
 	}
