@@ -23,6 +23,11 @@ type BallotOptions struct {
 	Options
 	Sid int64
 
+	// Token is this server's. The sender of a message must put it into the body, and TokenOf, if
+	// not nil, returns the token in a body that was received, or 0.
+	Token   Token
+	TokenOf func(body []byte) Token
+
 	// Own holds this server's addresses. It listens on their election ports, and sends them as
 	// configured in its opening message.
 	Own       []quorum.Addr
@@ -184,6 +189,20 @@ func (b *Ballots) Connected(sid int64) bool {
 	return p != nil && p.conn != nil
 }
 
+// Call returns the open call between this server and sid, or the zero value.
+func (b *Ballots) Call(sid int64) Call {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch p := b.peers[sid]; {
+	case p == nil:
+		return Call{}
+	case p.conn != nil:
+		return p.conn.call(sid)
+	default:
+		return p.request
+	}
+}
+
 // Reset drops all connections and messages, as a change of members requires
 // (docs/protocol/election.md#membership-changes). If own is a new address, the port moves
 // there, and Failed reports an error. The next Send dials again. Reset does not block.
@@ -237,6 +256,7 @@ type peer struct {
 	conn    *ballot  // nil: none
 	dialing bool     // at most one dial at a time
 	redial  []string // addresses that the peer sent during the dial
+	request Call     // the peer's request for a connection, until the dial that answers it has ended
 	lost    bool     // a connection has ended since the dial began
 	arrival uint64   // of the newest connection that was accepted
 	unknown bool     // it counts in Ballots.unknown

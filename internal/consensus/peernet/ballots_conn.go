@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paddock/proto"
@@ -27,10 +28,16 @@ type ballot struct {
 	dead    chan struct{} // closed by close
 	once    sync.Once
 	done    chan struct{} // closed when reader and writer have ended
+	token   atomic.Uint64 // the peer's; 0 until it has sent one
 }
 
 func newBallot(c net.Conn, arrival uint64) *ballot {
 	return &ballot{conn: c, arrival: arrival, wake: make(chan struct{}, 1), dead: make(chan struct{}), done: make(chan struct{})}
+}
+
+// call returns c as a call of sid.
+func (c *ballot) call(sid int64) Call {
+	return Call{Host: hostOf(c.conn.RemoteAddr().String()), From: Identity{sid, Token(c.token.Load())}}
 }
 
 func (c *ballot) nudge() {
@@ -62,6 +69,9 @@ func (b *Ballots) greet(raw net.Conn, arrival uint64) error {
 	var sid int64
 	var back []string
 	c, err := b.handshake(era, raw, accepted, b.opt.HandshakeTimeout, func(o *opening) (err error) {
+		if err := answerIdentity(o, Identity{b.opt.Sid, b.opt.Token}); err != nil {
+			return err
+		}
 		if sid, back, err = readHello(o); err != nil {
 			return err
 		}
@@ -99,8 +109,9 @@ func (b *Ballots) challenge(era context.Context, sid int64, back []string, c *ba
 	if sid > b.opt.Sid {
 		return b.keep(era, sid, known, c)
 	}
-	// The lower sid would not have dialled if it had a connection, so the old one is dead.
+	c.token.Store(uint64(readCallToken(c.conn)))
 	c.conn.Close()
+	// The lower sid would not have dialled if it had a connection, so the old one is dead.
 	old, err := b.closeFor(era, sid, known, c)
 	if err != nil {
 		return err
@@ -112,6 +123,7 @@ func (b *Ballots) challenge(era context.Context, sid int64, back []string, c *ba
 	defer b.mu.Unlock()
 	p, err := b.admit(era, sid, known, c)
 	if err == nil && p.conn == nil {
+		p.request = c.call(sid)
 		b.dial(p, back)
 	}
 	return err
@@ -176,6 +188,7 @@ func (b *Ballots) tryInstall(era context.Context, sid int64, known bool, c *ball
 			old.close()
 		} else {
 			p.conn, p.askedAt = c, time.Time{}
+			p.request = Call{}
 		}
 		if c.arrival == 0 && old == nil {
 			p.dialing, p.lost = false, false
@@ -210,6 +223,9 @@ func (b *Ballots) read(sid int64, c *ballot) error {
 		body, err := readBallot(c.conn)
 		if err != nil {
 			return err
+		}
+		if c.token.Load() == 0 && b.opt.TokenOf != nil {
+			c.token.Store(uint64(b.opt.TokenOf(body)))
 		}
 		b.opt.Received(sid, body)
 	}

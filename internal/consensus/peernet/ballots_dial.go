@@ -8,6 +8,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"paddock/internal/consensus/quorum"
 )
 
 // dial connects to p, at the addresses back that p sent or at those of the memberships. Only
@@ -97,6 +99,7 @@ func (b *Ballots) dialed(p *peer, asked, known bool) (back []string, again bool)
 		return back, true
 	}
 	p.dialing = false
+	p.request = Call{}
 	if !known && !p.unknown && b.peers[p.sid] == p {
 		p.unknown = true
 		b.unknown++
@@ -115,6 +118,7 @@ func (b *Ballots) open(era context.Context, sid int64, hello []byte, groups [][]
 			continue
 		}
 		if sid > b.opt.Sid {
+			writeCallToken(c, b.opt.Token)
 			return nil, hangUp(c) // the peer now has the address to dial
 		}
 		return newBallot(c, 0), nil
@@ -123,21 +127,40 @@ func (b *Ballots) open(era context.Context, sid int64, hello []byte, groups [][]
 }
 
 func (b *Ballots) openOne(era context.Context, sid int64, addrs []string, hello []byte) (net.Conn, error) {
-	raw, host, err := dialAny(era, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
-		return b.opt.dial(ctx, addr, b.opt.ConnectTimeout)
-	})
-	if err != nil {
-		return nil, err
+	members := b.opt.Lookup(sid)
+	r := b.reach(era, b.routeTo(sid, members, addrs))
+	if r.err != nil {
+		return nil, r.err
 	}
-	giveUpAfter(raw, unacknowledged)
-	service := host
-	if members := b.opt.Lookup(sid); len(members) > 0 {
+	service := r.host
+	if len(members) > 0 {
 		service = ServiceHost(members[0]) // host may be what the peer has sent
 	}
-	return b.handshake(era, raw, host, b.opt.HandshakeTimeout, func(o *opening) error {
+	return b.finish(era, r, b.opt.HandshakeTimeout, func(o *opening) error {
 		if _, err := o.Write(hello); err != nil {
 			return err
 		}
 		return b.login(o, service)
 	})
+}
+
+// routeTo returns the ways to sid: addrs, and the address of its call if members has an entry for it.
+func (b *Ballots) routeTo(sid int64, members []quorum.Member, addrs []string) route {
+	to := route{
+		call: func() Call { return b.Call(sid) },
+		tune: func(raw net.Conn) { giveUpAfter(raw, unacknowledged) },
+	}
+	to.configured = func(ctx context.Context) (net.Conn, string, error) {
+		raw, host, err := dialAny(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
+			return b.opt.dial(ctx, addr, b.opt.ConnectTimeout)
+		})
+		if err == nil {
+			to.tune(raw)
+		}
+		return raw, host, err
+	}
+	if len(members) > 0 {
+		to.addrs = hostPorts(members[0].Addrs, electionPort)
+	}
+	return to
 }

@@ -20,29 +20,42 @@ func (p *port) handshake(ctx context.Context, raw net.Conn, host string, timeout
 	if t, ok := raw.(*net.TCPConn); ok {
 		t.SetKeepAlive(p.shared.KeepAlive)
 	}
-	o := &opening{Conn: raw, ctx: ctx, deadline: deadline(timeout)}
+	c, err := converse(ctx, raw, timeout, func(o *opening) error {
+		if err := p.addLayers(o, host); err != nil {
+			return err
+		}
+		return exchange(o)
+	})
+	if host != accepted {
+		return c, err
+	}
+	open := p.removeStranger(raw)
+	if !open && err == nil {
+		raw.Close()
+		return nil, errors.New("too many connections have not identified themselves, or the port has been closed")
+	}
+	return c, err
+}
+
+// converse runs exchange on c, with the limits and the result of handshake.
+func converse(ctx context.Context, c net.Conn, timeout time.Duration, exchange func(*opening) error) (net.Conn, error) {
+	o := &opening{Conn: c, ctx: ctx, deadline: deadline(timeout)}
 	if timeout > 0 {
 		var cancel context.CancelFunc
 		o.ctx, cancel = context.WithDeadline(ctx, o.deadline)
 		defer cancel()
 	}
-	raw.SetDeadline(o.deadline)
-	stop := context.AfterFunc(ctx, func() { raw.Close() })
-	err := p.addLayers(o, host)
-	if err == nil {
-		err = exchange(o)
-	}
+	c.SetDeadline(o.deadline)
+	stop := context.AfterFunc(ctx, func() { c.Close() })
+	err := exchange(o)
 	if !stop() {
 		err = context.Cause(ctx)
-	}
-	if host == accepted && !p.removeStranger(raw) && err == nil {
-		err = errors.New("too many connections have not identified themselves, or the port has been closed")
 	}
 	if err == nil {
 		err = o.SetDeadline(time.Time{})
 	}
 	if err != nil {
-		raw.Close()
+		c.Close()
 		return nil, err
 	}
 	return o.conn(), nil

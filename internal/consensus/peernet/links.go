@@ -42,6 +42,10 @@ type LinkOptions struct {
 	// 0: 100 ms. It sets how long Dial keeps trying.
 	RetryDelay time.Duration
 
+	// Self is how this server names itself. Call, if not nil, is Ballots.Call.
+	Self Identity
+	Call func(sid int64) Call
+
 	// A link's reader makes the callbacks, in the order Up, Received and Loaded, Down. While
 	// one blocks, that link is not read. All but Partial are required.
 
@@ -204,9 +208,13 @@ func (l *Links) greet(raw net.Conn, master bool) (err error) {
 	}
 	var first []zab.Packet
 	k.conn, err = l.handshake(l.ctx, raw, accepted, l.opt.FirstPacket, func(o *opening) (err error) {
-		if err = l.authenticate(o, 0); err == nil {
-			first, err = l.firstPacket(&k.in, o)
+		if err := answerIdentity(o, l.opt.Self); err != nil {
+			return err
 		}
+		if err := l.authenticate(o, 0); err != nil {
+			return err
+		}
+		first, err = l.firstPacket(&k.in, o)
 		return err
 	})
 	if err != nil {

@@ -53,12 +53,7 @@ func (l *Links) dial(to target, delay, timeout time.Duration) zab.LinkID {
 // connect makes the connection and becomes its reader.
 func (l *Links) connect(k *link, to target, delay, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(k.ctx, timeout)
-	c, host, err := dialAny(ctx, hostPorts(to.Addrs, to.port), func(ctx context.Context, addr string) (net.Conn, error) {
-		return l.dialOne(ctx, addr, delay)
-	})
-	if err == nil {
-		c, err = l.handshake(ctx, c, host, timeout, func(o *opening) error { return l.login(o, ServiceHost(to.Member)) })
-	}
+	c, err := l.open(ctx, to, delay, timeout)
 	cancel()
 	if err == nil {
 		if err = k.connected(c); err == nil {
@@ -70,6 +65,29 @@ func (l *Links) connect(k *link, to target, delay, timeout time.Duration) {
 	k.end(err)
 	l.forget(k)
 	l.opt.Down(k.id, fmt.Errorf("%s %d: %w", to.role, to.ID, k.why()))
+}
+
+// open connects to a server, at its configured address or at that of its call, and logs in.
+func (l *Links) open(ctx context.Context, to target, delay, timeout time.Duration) (net.Conn, error) {
+	addrs := hostPorts(to.Addrs, to.port)
+	r := l.reach(ctx, route{
+		configured: func(ctx context.Context) (net.Conn, string, error) {
+			return dialAny(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
+				return l.dialOne(ctx, addr, delay)
+			})
+		},
+		call: func() Call {
+			if l.opt.Call == nil {
+				return Call{}
+			}
+			return l.opt.Call(to.ID)
+		},
+		addrs: addrs,
+	})
+	if r.err != nil {
+		return nil, r.err
+	}
+	return l.finish(ctx, r, timeout, func(o *opening) error { return l.login(o, ServiceHost(to.Member)) })
 }
 
 func (l *Links) dialOne(ctx context.Context, addr string, delay time.Duration) (c net.Conn, err error) {
