@@ -5,7 +5,9 @@ package ensemble
 import (
 	"bytes"
 	"encoding/json"
+	"math/rand/v2"
 
+	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/zab"
 	"paddock/proto"
 )
@@ -14,13 +16,22 @@ import (
 // (docs/protocol/election.md#paddocks-addition).
 const extraMark = "paddock"
 
+// addition is the JSON object after extraMark: what the peer adds, and what the ports add.
+type addition struct {
+	*zab.Extra
+	Token peernet.Token `json:"token,omitempty"`
+}
+
+// newToken draws the token of this run of the server, which is never 0.
+func newToken() peernet.Token { return peernet.Token(rand.Uint64() | 1) }
+
 // encodeVote returns the body of an election message.
-func encodeVote(v zab.Vote) []byte {
+func encodeVote(v zab.Vote, token peernet.Token) []byte {
 	body := proto.AppendNotification(nil, v.Note)
 	if v.Extra == nil {
 		return body
 	}
-	text, err := json.Marshal(v.Extra)
+	text, err := json.Marshal(addition{v.Extra, token})
 	if err != nil {
 		panic(err)
 	}
@@ -29,14 +40,30 @@ func encodeVote(v zab.Vote) []byte {
 
 // extraOf returns the addition to note in the message body, or nil if there is none.
 func extraOf(body []byte, note proto.Notification) (*zab.Extra, error) {
+	added, err := additionOf(body, note)
+	return added.Extra, err
+}
+
+// tokenOf returns the sender's token in an election message, or 0.
+func tokenOf(body []byte) peernet.Token {
+	note, err := proto.DecodeNotification(body)
+	if err != nil {
+		return 0
+	}
+	added, _ := additionOf(body, note) // node.notified reports an error
+	return added.Token
+}
+
+// additionOf returns the zero value if there is no addition, or on an error.
+func additionOf(body []byte, note proto.Notification) (addition, error) {
 	rest := body[min(len(body), len(proto.AppendNotification(nil, note))):]
 	text, ok := bytes.CutPrefix(rest, []byte(extraMark))
 	if !ok {
-		return nil, nil
+		return addition{}, nil
 	}
-	x := new(zab.Extra)
-	if err := json.Unmarshal(text, x); err != nil {
-		return nil, err
+	added := addition{Extra: new(zab.Extra)}
+	if err := json.Unmarshal(text, &added); err != nil {
+		return addition{}, err
 	}
-	return x, nil
+	return added, nil
 }

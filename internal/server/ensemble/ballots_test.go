@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"testing"
 
+	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/zab"
 	"paddock/proto"
 )
@@ -13,7 +14,7 @@ import (
 var someNote = proto.Notification{State: proto.Following, Leader: 3, Version: 2, Config: "version=0"}
 
 func TestExtraFollowsTheNotification(t *testing.T) {
-	plain := string(encodeVote(zab.Vote{Note: someNote}))
+	plain := string(encodeVote(zab.Vote{Note: someNote}, 7))
 	want := &zab.Extra{Liveness: &zab.Liveness{Quick: true, Ask: 1<<62 + 1}}
 	for _, tt := range []struct {
 		name, body string
@@ -22,7 +23,7 @@ func TestExtraFollowsTheNotification(t *testing.T) {
 	}{
 		{"Apache's", plain, nil, false},
 		{"another program's addition", plain + "\x00\x01", nil, false},
-		{"own", string(encodeVote(zab.Vote{Note: someNote, Extra: want})), want, false},
+		{"own", string(encodeVote(zab.Vote{Note: someNote, Extra: want}, 7)), want, false},
 		{"a later version's", plain + `paddock{"liveness":{"quick":true,"ask":4611686018427387905,"new":1},"newer":[]}`, want, false},
 		{"damaged", plain + `paddock{"live`, nil, true},
 	} {
@@ -36,15 +37,33 @@ func TestExtraFollowsTheNotification(t *testing.T) {
 	}
 }
 
+func TestTokenFollowsTheNotification(t *testing.T) {
+	plain := string(encodeVote(zab.Vote{Note: someNote}, 7))
+	for _, tt := range []struct {
+		name, body string
+		want       peernet.Token
+	}{
+		{"own", string(encodeVote(zab.Vote{Note: someNote, Extra: &zab.Extra{}}, 1<<63+1)), 1<<63 + 1},
+		{"Apache's", plain, 0},
+		{"an earlier paddock's", plain + `paddock{"liveness":{}}`, 0},
+		{"damaged", plain + `paddock{"token":7,`, 0},
+		{"no notification", "x", 0},
+	} {
+		if got := tokenOf([]byte(tt.body)); got != tt.want {
+			t.Errorf("%s: %d, want %d", tt.name, got, tt.want)
+		}
+	}
+}
+
 func FuzzExtra(f *testing.F) {
-	f.Add(encodeVote(zab.Vote{Note: someNote, Extra: &zab.Extra{Liveness: &zab.Liveness{Ask: 1}}}))
+	f.Add(encodeVote(zab.Vote{Note: someNote, Extra: &zab.Extra{Liveness: &zab.Liveness{Ask: 1}}}, 7))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		note, err := proto.DecodeNotification(body)
 		if err != nil {
 			return
 		}
 		if extra, err := extraOf(body, note); err == nil && extra != nil {
-			again, err := extraOf(encodeVote(zab.Vote{Note: note, Extra: extra}), note)
+			again, err := extraOf(encodeVote(zab.Vote{Note: note, Extra: extra}, 7), note)
 			if err != nil || !reflect.DeepEqual(again.Liveness, extra.Liveness) {
 				t.Errorf("%+v became %+v, %v", extra, again, err)
 			}

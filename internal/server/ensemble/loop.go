@@ -202,7 +202,7 @@ func (l *loop) execute(o *zab.Out) error {
 		l.disk.put(op)
 	}
 	for _, v := range o.Votes {
-		l.ballots.Send(v.To, encodeVote(v))
+		l.ballots.Send(v.To, encodeVote(v, l.token))
 	}
 	if o.Dial != nil {
 		l.dial(o.Dial)

@@ -21,7 +21,10 @@ func (n *node) openPorts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	n.token = newToken()
 	l := n.opt.Links
+	l.Self = peernet.Identity{Sid: n.opt.Sid, Token: n.token}
+	l.Call = func(sid int64) peernet.Call { return n.ballots.Call(sid) }
 	l.Logger, l.Up, l.Received, l.Loaded, l.Down = n.log, n.linkUp, n.received, n.loaded, n.linkDown
 	l.Hosts, l.Partial = n.hosts, func(link zab.LinkID) { n.events.put(zab.Received{Link: link}) }
 	n.links = peernet.NewLinks(l)
@@ -29,6 +32,8 @@ func (n *node) openPorts(ctx context.Context) error {
 	b := n.opt.Ballots
 	b.Logger, b.Sid, b.Own, b.Lookup = n.log, n.opt.Sid, own.Addrs, n.view.lookup
 	b.Received, b.Down, b.Failed, b.Hosts = n.notified, n.lost, n.fail, n.hosts
+	b.Token = n.token
+	b.TokenOf = tokenOf
 	b.Up = func(sid int64) { n.events.put(zab.Reachable{Sid: sid, Up: true}) }
 	n.ballots, err = peernet.OpenBallots(ctx, b)
 	return err
