@@ -49,6 +49,8 @@ type failoverTrial struct {
 	trial
 	runs    int
 	hold    time.Duration
+	rtt     time.Duration // added between the servers
+	flush   time.Duration // added to each flush of the other servers, from the fault until they serve
 	network *network
 }
 
@@ -57,13 +59,20 @@ func failoverMain(args []string) error {
 	fs := t.flags("failover", faultNames)
 	fs.IntVar(&t.runs, "runs", 5, "runs of each fault")
 	fs.DurationVar(&t.hold, "hold", shortTimeout, "the least time for which a fault lasts")
+	fs.DurationVar(&t.rtt, "rtt", 0, "the round trip between two servers")
+	fs.DurationVar(&t.flush, "flush", 0, "delay each flush of the other servers during a fault")
 	fs.Parse(args)
 	chosen, err := t.chosen(faultNames)
 	if err != nil {
 		return err
 	}
-	if t.runs < 1 || t.hold < 0 {
-		return errors.New("-runs must be positive, and -hold not negative")
+	if t.runs < 1 || min(t.hold, t.rtt, t.flush) < 0 {
+		return errors.New("-runs must be positive, and -hold, -rtt and -flush not negative")
+	}
+	if t.flush > 0 {
+		if err := need("strace"); err != nil {
+			return err
+		}
 	}
 	if err := isolate(); err != nil {
 		return err
@@ -81,6 +90,11 @@ func failoverMain(args []string) error {
 			return err
 		}
 		defer t.network.close()
+		if t.rtt > 0 {
+			if err := t.network.delay(t.rtt / 2); err != nil {
+				return err
+			}
+		}
 		for _, name := range chosen {
 			for _, s := range systems {
 				s.hosts = t.network.hosts
@@ -133,6 +147,11 @@ func (t *failoverTrial) run(f fault, leader *server, w *witnesses) (pause, heali
 	if !leader.leads() {
 		return 0, 0, errMoved
 	}
+	restore, err := t.slowOthers(leader)
+	if err != nil {
+		return 0, 0, err
+	}
+	defer restore()
 	struck := clock()
 	heal, err := f.strike(t.network, leader)
 	if err != nil {
@@ -146,6 +165,7 @@ func (t *failoverTrial) run(f fault, leader *server, w *witnesses) (pause, heali
 		err = w.awaitService()
 	}
 	pause, healed := w.pause(struck), clock()
+	restore()
 	healErr := heal() // also after a failure, or the fault would last
 	if err := cmp.Or(err, healErr); err != nil {
 		return 0, 0, err
@@ -154,4 +174,14 @@ func (t *failoverTrial) run(f fault, leader *server, w *witnesses) (pause, heali
 		err = w.awaitService()
 	}
 	return pause, w.pause(healed), err
+}
+
+// slowOthers delays the flushes of all servers but the leader, as -flush asks. restore may be called twice.
+func (t *failoverTrial) slowOthers(leader *server) (restore func(), err error) {
+	if t.flush == 0 {
+		return func() {}, nil
+	}
+	s := leader.system
+	others := slices.DeleteFunc(slices.Clone(s.servers), func(srv *server) bool { return srv == leader })
+	return delayFlushes(s.ctx, t.flush, others...)
 }

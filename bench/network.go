@@ -25,6 +25,7 @@ type host struct {
 type network struct {
 	hosts   []host
 	holders []*exec.Cmd // each keeps a namespace while its server is down
+	tun     *os.File    // see delay; nil without one
 }
 
 // isolate runs this program again from its start, in a new network namespace. There it returns nil.
@@ -108,6 +109,9 @@ func (w *network) drop(h host, directions ...string) (heal func() error, err err
 }
 
 func (w *network) close() {
+	if w.tun != nil {
+		w.tun.Close()
+	}
 	for _, holder := range w.holders {
 		holder.Process.Kill()
 		holder.Wait()
