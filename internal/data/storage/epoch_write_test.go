@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"paddock/internal/data/lineage"
 	"paddock/internal/sys/vfs"
 )
 
@@ -44,6 +45,8 @@ func (h flushHookFile) Datasync() error { return h.Sync() }
 
 func TestWriteEpochLeavesTheOldTextOrTheNew(t *testing.T) {
 	const id = "0123456789abcdef"
+	note := lineage.Lineage{ID: id, Settled: true, Served: true}
+	settled := lineage.Dir{Note: &note, Current: 18, Marked: true, Named: id}
 	for _, tt := range []struct {
 		name, file, old string
 		epoch           int64
@@ -64,7 +67,7 @@ func TestWriteEpochLeavesTheOldTextOrTheNew(t *testing.T) {
 			hook := &flushHookFS{m, func() {}}
 			s := mustOpen(t, testOptions(hook))
 			path := filepath.Join(s.snapDir, tt.file)
-			putFile(m, filepath.Join(s.snapDir, AcceptedEpoch), []byte("99"))
+			putFile(m, filepath.Join(s.snapDir, AcceptedEpoch), []byte("99\n"+id+"\n"))
 			putFile(m, filepath.Join(s.snapDir, CurrentEpoch), []byte("1"))
 			// The last server has renamed the file, and ended before it flushed the directory.
 			putFile(m, path+".new", []byte(tt.old))
@@ -74,11 +77,12 @@ func TestWriteEpochLeavesTheOldTextOrTheNew(t *testing.T) {
 			if _, _, err := s.LoadEpochs(0); err != nil {
 				t.Fatal(err)
 			}
+			if _, err := s.StartMember(settled); err != nil {
+				t.Fatal(err)
+			}
 			if tt.leftOver {
 				putFile(m, path+".tmp", []byte("3"))
 			}
-			s.marks.Store(true)
-			s.name.Store(new(id))
 
 			afterCrash := func(rng *rand.Rand) string {
 				text, err := vfs.ReadFile(m.CrashClone(rng), path)
