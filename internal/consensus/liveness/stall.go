@@ -99,7 +99,7 @@ func (d *Detector) Stuck(now time.Duration) bool { return now-d.stall.decidedAt 
 
 // Retreat returns why this server must leave a role that it holds up, or "". A server cannot vote until its
 // disk is done, so the others go on without it. leads says that it is the elected leader, and needed that
-// its followers are no quorum without it.
+// its followers are no quorum without it, or still wait for their own disks.
 func (d *Detector) Retreat(v View, leads, needed bool) (why string) {
 	s := &d.stall
 	outpaced := v.Now-s.keptUp > d.Suspect
@@ -113,7 +113,7 @@ func (d *Detector) Retreat(v View, leads, needed bool) (why string) {
 	case v.serves() && outpaced && !needed:
 		s.retreated = true
 		return "this server's disk hangs, and a quorum goes on without it"
-	case leads && !v.serves() && v.Now >= s.stalledSince+d.Backoff.wasted: // all disks may be that slow
+	case leads && !v.serves() && !needed && v.Now >= s.stalledSince+d.Backoff.wasted: // all disks may be that slow
 		return "this server's disk hangs, so it cannot begin its epoch"
 	}
 	return ""

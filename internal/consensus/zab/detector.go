@@ -232,10 +232,18 @@ func (d *failureDetector) retreat() {
 		return
 	}
 	leads := p.lead != nil
-	needed := leads && !p.lead.dispensable()
+	needed := leads && p.lead.needed()
 	if why := d.Retreat(d.view(), leads, needed); why != "" {
 		p.look(why)
 	}
+}
+
+// needed reports whether the other voters would gain nothing if this leader left.
+func (l *leader) needed() bool {
+	if l.serving {
+		return !l.dispensable()
+	}
+	return !l.holdsUpOthers()
 }
 
 func (f *learner) attempt() liveness.Attempt {
