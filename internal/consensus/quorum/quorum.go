@@ -6,6 +6,7 @@
 //	quorum.go   the membership and what is asked of it
 //	decide.go   which sets of members are a quorum (docs/protocol/membership.md#quorums)
 //	compare.go  how the lists of two servers differ
+//	position.go which of two servers has the newer data
 //	member.go   one server line (docs/protocol/membership.md#server-lines)
 //	reach.go    from where a member can be dialled
 //	text.go     the text of a whole membership (docs/protocol/membership.md#text-form)

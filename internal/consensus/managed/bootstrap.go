@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package managed
+
+import (
+	"fmt"
+	"slices"
+
+	"paddock/internal/consensus/quorum"
+)
+
+// census sorts the other servers by what they have said of their data.
+type census struct {
+	silent    []int64 // may have any data
+	served    []int64 // voters with data that an ensemble has served
+	seeds     []int64 // voters with a backup, or with a single server's data
+	observers []int64 // have data and no vote; counted only if no voter has data
+	others    []int64 // voters without data that have other voters than this server
+
+	best   quorum.Position // of the voters
+	forced bool            // the operator has told a voter with served data to go on
+}
+
+func (m *Members) census(committed *quorum.Config, voters []int64) census {
+	var c census
+	for _, id := range voters {
+		if id == m.self {
+			continue
+		}
+		r := m.remote(id)
+		if !r.looks {
+			c.silent = append(c.silent, id)
+			continue
+		}
+		if r.status.Zxid <= 0 {
+			if r.voters != nil && !slices.Equal(r.voters, committed.Voters()) {
+				c.others = append(c.others, id)
+			}
+			continue
+		}
+		if r.status.position().After(c.best) {
+			c.best = r.status.position()
+		}
+		if r.status.Seed {
+			c.seeds = append(c.seeds, id)
+			continue
+		}
+		c.served = append(c.served, id)
+		c.forced = c.forced || r.status.Survivor
+	}
+	if c.best.Zxid > 0 {
+		return c
+	}
+	// Before an empty tree is served, an observer may have the last copy.
+	for _, listed := range m.List().Members {
+		if listed.ID == m.self || slices.Contains(voters, listed.ID) {
+			continue
+		}
+		switch r := m.remote(listed.ID); {
+		case !r.looks:
+			c.silent = append(c.silent, listed.ID)
+		case r.status.Zxid > 0:
+			c.observers = append(c.observers, listed.ID)
+		}
+	}
+	return c
+}
+
+// Bootstrap returns why this server, which has no data, must not vote yet. It returns "" once the
+// server knows that its vote passes over no data. That takes the word of every voter, since a silent
+// voter may have the only copy. voters are those of the committed and the proposed membership.
+func (m *Members) Bootstrap(committed *quorum.Config, voters []int64) (why string) {
+	if !committed.IsVoter(m.self) {
+		return "it is no voter yet"
+	}
+	c := m.census(committed, voters)
+	switch {
+	case len(c.silent) > 0:
+		return fmt.Sprintf("the servers %v may have data. A new ensemble begins when all of its servers run", c.silent)
+	case len(c.served) > 0 && len(c.seeds) > 0: // the backup would win the election
+		return fmt.Sprintf("the servers %v have the ensemble's data, and the servers %v a backup or a single server's. Empty one side", c.served, c.seeds)
+	case len(c.served) > 0 && !c.forced:
+		return fmt.Sprintf("only the servers %v have data. If they are no quorum and the others' data is lost for good, "+
+			"run \"paddock container recover\" on one of them", c.served)
+	case c.best.Zxid > 0:
+		m.floor = c.best
+		return ""
+	case len(c.observers) > 0:
+		return fmt.Sprintf("only the servers %v have data, and they have no vote. If the voters' data is lost for good, make one "+
+			"of them a participant in all lists, and run \"paddock container recover\" there", c.observers)
+	case m.bootstrappedBefore():
+		return "no voter has data, and this is not the first installation. To begin with a backup, run " +
+			"\"paddock container recover --from BACKUP\" here. To begin with an empty tree, install anew: " +
+			"the record of the first start ends with \"helm uninstall\" or \"docker compose down --volumes\""
+	case len(c.others) > 0: // each list could begin an ensemble of its own
+		return fmt.Sprintf("the servers %v have other voters in their lists. A new ensemble begins when all lists agree", c.others)
+	}
+	return ""
+}
+
+// bootstrappedBefore reports whether any listed server knows of an earlier ensemble.
+func (m *Members) bootstrappedBefore() bool {
+	knows := func(other quorum.Member) bool { return other.ID != m.self && m.remote(other.ID).status.Bootstrapped }
+	return !m.opt.Found || slices.ContainsFunc(m.List().Members, knows)
+}
+
+// Floor returns the best data of the other voters, if Bootstrap has let this server vote beside data.
+// The server then votes only for a candidate with that data.
+func (m *Members) Floor() (floor quorum.Position, ok bool) { return m.floor, m.floor.Zxid > 0 }
+
+// Serves records that this server has a leader's data. That ends a recovery.
+func (m *Members) Serves() {
+	m.opt.Survivor = false
+	m.floor = quorum.Position{}
+}
+
+// LeavesOut reports whether a voter has newer served data than own, and no vote in the list. A
+// recovery with that list would lose the voter's writes.
+func (m *Members) LeavesOut(voter int64, own quorum.Position) bool {
+	if voter == m.self || m.List().IsVoter(voter) {
+		return false
+	}
+	s := m.remote(voter).status
+	return s.Zxid > 0 && !s.Seed && s.position().After(own)
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package managed decides for a server whose members change only by reconfig, towards the list in its
+// configuration (docs/internals/consensus.md#managed-members). It is pure: package zab feeds it the
+// election messages, and carries out its decisions.
+//
+//	managed.go    what the servers tell each other
+//	bootstrap.go  when a server without data may vote
+//	propose.go    which membership a leader proposes
+package managed
+
+import (
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// Options are what the configuration and the operator say.
+type Options struct {
+	Wish     quorum.Wish
+	Found    bool // an ensemble may begin without data
+	Survivor bool // the operator says that the ensemble goes on with the data that is left
+
+	// Unfenced says that this server cannot prevent a downgrade. So it stops when the members
+	// differ from its list.
+	Unfenced bool
+}
+
+// BootstrapStatus is what a managed server adds to its election messages.
+type BootstrapStatus struct {
+	Roles    string `json:"roles"` // of the sender's list
+	Pending  bool   `json:"pending,omitempty"`
+	Returned bool   `json:"returned,omitempty"`
+	Unfenced bool   `json:"unfenced,omitempty"`
+
+	// An election connection repeats its last message, which may be of any age. So a server without
+	// data believes only the messages that repeat the number that it drew at its start.
+	Asks    int64 `json:"asks,omitempty"`
+	Answers int64 `json:"answers,omitempty"`
+
+	Epoch        int64      `json:"epoch,omitempty"` // current
+	Zxid         proto.Zxid `json:"zxid,omitempty"`
+	Seed         bool       `json:"seed,omitempty"` // no ensemble has served the sender's data
+	Survivor     bool       `json:"survivor,omitempty"`
+	Bootstrapped bool       `json:"founded,omitempty"` // the sender knows of an earlier ensemble
+}
+
+func (s BootstrapStatus) position() quorum.Position {
+	return quorum.Position{Epoch: s.Epoch, Zxid: int64(s.Zxid)}
+}
+
+// Remote is what this server knows of one other server. The zero value is a server that has said nothing.
+type Remote struct {
+	kind   kind
+	status BootstrapStatus // the last one, if kind is isManaged
+
+	voters       []int64 // of its membership, if it has said them
+	looks        bool    // it looks for a leader, and has said so since this server started
+	hasOurList   bool    // it is not managed, and its fixed list has this server's members
+	joined       bool    // it has become a member since this server started, so its status may be older than that
+	pendingSince int64   // the version of the membership beside which it last called its list pending; or 0
+}
+
+type kind uint8
+
+const (
+	isUnknown kind = iota
+	isManaged
+	isUnmanaged // Apache's server, an earlier paddock, or a paddock with a fixed list
+)
+
+// Members is the state of one managed server.
+//
+// Invariants:
+//   - A server without data votes only after every voter has said what data it has. So empty
+//     servers never outvote the last copy.
+//   - A new ensemble's membership has a version before the ensemble serves, unless a voter is known
+//     not to be managed. From then on only a reconfig changes which servers are a quorum.
+//   - A leader moves the members only towards a list that all following voters have.
+type Members struct {
+	opt    Options
+	self   int64
+	asks   int64
+	remote func(sid int64) *Remote
+
+	floor quorum.Position // the best data of the others, if this server began to vote without it
+}
+
+// New returns the state of server self. random is drawn anew at each start, and remote returns the
+// record of another server.
+func New(opt Options, self, random int64, remote func(sid int64) *Remote) *Members {
+	return &Members{opt: opt, self: self, asks: random | 1, remote: remote}
+}
+
+// List returns the members that the configuration asks for.
+func (m *Members) List() *quorum.Config { return m.opt.Wish.List }
+
+// Moves reports whether this server still supports a change of the members towards its list.
+func (m *Members) Moves() bool { return m.opt.Wish.Pending || m.opt.Wish.Returned }
+
+// Data describes this server's own data.
+type Data struct {
+	Epoch int64      // current
+	Zxid  proto.Zxid // the last logged; negative while the server does not vote
+	Seed  bool       // no ensemble has served the data
+}
+
+// StatusFor returns what this server tells another.
+func (m *Members) StatusFor(sid int64, own Data) *BootstrapStatus {
+	s := &BootstrapStatus{
+		Roles:        m.List().Roles(),
+		Pending:      m.opt.Wish.Pending,
+		Returned:     m.opt.Wish.Returned,
+		Unfenced:     m.opt.Unfenced,
+		Answers:      m.remote(sid).status.Asks,
+		Epoch:        own.Epoch,
+		Zxid:         own.Zxid,
+		Seed:         own.Seed,
+		Survivor:     m.opt.Survivor,
+		Bootstrapped: !m.opt.Found,
+	}
+	if own.Zxid < 0 {
+		s.Asks = m.asks
+	}
+	return s
+}
+
+// Message is an election message of another server.
+type Message struct {
+	Status  *BootstrapStatus // nil if the sender is not managed
+	Looks   bool             // the sender looks for a leader
+	Zxid    proto.Zxid       // of the sender's vote
+	Members *quorum.Config   // the sender's membership, or nil
+}
+
+// Heard records a message, and reports whether it brings a new question that needs an answer.
+func (m *Members) Heard(sid int64, msg Message, committed *quorum.Config) (asked bool) {
+	r := m.remote(sid)
+	askedBefore := r.status.Asks
+	*r = Remote{joined: r.joined}
+	if msg.Status == nil {
+		r.kind = isUnmanaged
+		r.hasOurList = msg.Members != nil && msg.Members.Roles() == committed.Roles()
+		// Such a server votes for data that is at least as new as its own.
+		r.looks = msg.Looks && msg.Zxid <= 0
+		return false
+	}
+	r.kind = isManaged
+	r.status = *msg.Status
+	if msg.Members != nil {
+		r.voters = msg.Members.Voters()
+	}
+	r.looks = msg.Looks && r.status.Answers == m.asks
+	if r.status.Pending && msg.Members != nil {
+		r.pendingSince = msg.Members.Version
+	}
+	return r.status.Asks != askedBefore
+}
+
+// Changed records that a membership has followed another.
+func (m *Members) Changed(before, now *quorum.Config) {
+	m.opt.Wish.Changed(before, now)
+	for _, member := range now.Members {
+		_, wasMember := before.Member(member.ID)
+		if !wasMember && member.ID != m.self {
+			m.remote(member.ID).joined = true
+		}
+	}
+}
+
+// Unmanaged reports whether another server is known not to be managed. As a voter it would go on
+// counting the members that a reconfig removes.
+func (m *Members) Unmanaged(sid int64) bool { return m.remote(sid).kind == isUnmanaged }
+
+// HasOurFixedList reports whether another server is not managed, and has this server's members as its list.
+func (m *Members) HasOurFixedList(sid int64) bool { return m.remote(sid).hasOurList }
+
+// Unfenced reports whether a server, which may be this one, stops when the members differ from its list.
+func (m *Members) Unfenced(sid int64) bool {
+	if sid == m.self {
+		return m.opt.Unfenced
+	}
+	return m.remote(sid).status.Unfenced
+}

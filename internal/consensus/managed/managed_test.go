@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package managed
+
+import (
+	"strings"
+	"testing"
+
+	"paddock/internal/consensus/quorum"
+)
+
+func voters(version int64, ids ...int64) *quorum.Config {
+	c := &quorum.Config{Version: version}
+	for _, id := range ids {
+		c.Members = append(c.Members, quorum.Member{ID: id})
+	}
+	return c
+}
+
+const asks = 7
+
+// newMembers returns the state of server 3.
+func newMembers(opt Options) *Members {
+	remotes := map[int64]*Remote{}
+	opt.Wish.Self = 3
+	return New(opt, 3, asks, func(sid int64) *Remote {
+		if remotes[sid] == nil {
+			remotes[sid] = new(Remote)
+		}
+		return remotes[sid]
+	})
+}
+
+func everyone(int64) bool { return true }
+
+func TestBootstrap(t *testing.T) {
+	three := voters(0, 1, 2, 3)
+	observed := voters(0, 1, 2, 3, 4)
+	observed.Members[3].Observer = true
+	says := func(s BootstrapStatus) Message {
+		s.Answers = asks
+		return Message{Status: &s, Looks: true, Members: three}
+	}
+	empty := says(BootstrapStatus{Zxid: -1})
+	served := says(BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 7})
+	survivor := says(BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 5, Survivor: true})
+	backup := says(BootstrapStatus{Epoch: 9, Zxid: 9 << 32, Seed: true})
+	longerList := empty
+	longerList.Members = voters(0, 1, 2, 3, 4, 5)
+	for _, c := range []struct {
+		name   string
+		list   *quorum.Config
+		others map[int64]Message
+		later  bool   // an ensemble has served before
+		why    string // a part of the reason to wait; "" if the server votes
+		floor  int64
+	}{
+		{name: "all are empty", others: map[int64]Message{1: empty, 2: empty}},
+		{name: "an empty server of Apache's", others: map[int64]Message{1: empty, 2: {Looks: true}}},
+		{name: "one of Apache's with data", others: map[int64]Message{1: empty, 2: {Looks: true, Zxid: 5}}, why: "[2] may have data"},
+		{name: "one is silent", others: map[int64]Message{1: empty}, why: "[2] may have data"},
+		{name: "a message of an earlier day", others: map[int64]Message{1: empty, 2: {Status: &BootstrapStatus{}, Looks: true}}, why: "[2] may have data"},
+		{name: "one has another list", others: map[int64]Message{1: longerList, 2: empty}, why: "[1] have other voters"},
+		{name: "a later installation", others: map[int64]Message{1: empty, 2: empty}, later: true, why: "not the first installation"},
+		{name: "another has the record", others: map[int64]Message{1: empty, 2: says(BootstrapStatus{Bootstrapped: true})}, why: "not the first installation"},
+		{name: "one has data", others: map[int64]Message{1: served, 2: empty}, why: "only the servers [1] have data"},
+		{name: "a backup", others: map[int64]Message{1: backup, 2: empty}, later: true, floor: 9 << 32},
+		{name: "a backup beside data", others: map[int64]Message{1: backup, 2: served}, why: "Empty one side"},
+		{name: "a backup in a recovery", others: map[int64]Message{1: says(BootstrapStatus{Zxid: 9, Seed: true, Survivor: true}), 2: served}, why: "Empty one side"},
+		{name: "a survivor beside a backup", others: map[int64]Message{1: backup, 2: survivor}, why: "Empty one side"},
+		{name: "a survivor", others: map[int64]Message{1: survivor, 2: empty}, floor: 4<<32 | 5},
+		{name: "a survivor beside silence", others: map[int64]Message{1: survivor}, why: "[2] may have data"},
+		{name: "a survivor that is behind", others: map[int64]Message{1: survivor, 2: served}, floor: 4<<32 | 7},
+		{name: "a silent observer", list: observed, others: map[int64]Message{1: empty, 2: empty}, why: "[4] may have data"},
+		{name: "an observer with data", list: observed, others: map[int64]Message{1: empty, 2: empty, 4: served}, why: "they have no vote"},
+		{name: "no voter", list: voters(0, 1, 2), why: "no voter yet"},
+	} {
+		list := c.list
+		if list == nil {
+			list = three
+		}
+		m := newMembers(Options{Wish: quorum.Wish{List: list}, Found: !c.later})
+		for sid, msg := range c.others {
+			m.Heard(sid, msg, list)
+		}
+		why := m.Bootstrap(list, list.Voters())
+		floor, _ := m.Floor()
+		if (why == "") != (c.why == "") || !strings.Contains(why, c.why) || floor.Zxid != c.floor {
+			t.Errorf("%s: waits because %q, with the floor %x; want %q and %x", c.name, why, floor.Zxid, c.why, c.floor)
+		}
+	}
+}
+
+func TestFirstVersion(t *testing.T) {
+	list := voters(0, 1, 2, 3)
+	same := &Message{Status: &BootstrapStatus{Roles: list.Roles()}}
+	for _, c := range []struct {
+		name           string
+		second         *Message // nil: it has said nothing
+		ofNew, ofOlder bool     // whether a new ensemble gets a version, and whether one that has served does
+	}{
+		{"the same list", same, true, true},
+		{"another list", &Message{Status: &BootstrapStatus{Roles: "other"}}, true, true},
+		{"a voter that is down", nil, true, false},
+		{"Apache's server", &Message{}, false, false},
+		{"a voter that would stop", &Message{Status: &BootstrapStatus{Roles: "other", Unfenced: true}}, false, false},
+		{"the same with this list", &Message{Status: &BootstrapStatus{Roles: list.Roles(), Unfenced: true}}, true, true},
+	} {
+		m := newMembers(Options{Wish: quorum.Wish{List: list}})
+		m.Heard(1, *same, list)
+		if c.second != nil {
+			m.Heard(2, *c.second, list)
+		}
+		if got := m.FirstVersion(list, 5, true); (got == 4<<32|0xffffffff) != c.ofNew {
+			t.Errorf("%s: a new ensemble gets the version %x", c.name, got)
+		}
+		if got := m.FirstVersion(list, 5, false); (got != 0) != c.ofOlder {
+			t.Errorf("%s: an older ensemble gets the version %x", c.name, got)
+		}
+		if got := m.Propose(list, everyone); (got == list) != c.ofOlder {
+			t.Errorf("%s: a serving leader proposes %v", c.name, got)
+		}
+	}
+}
+
+func TestPropose(t *testing.T) {
+	const version = 1<<32 | 2
+	committed, list := voters(version, 1, 2, 3), voters(0, 2, 3)
+	says := func(pending, returned bool, version int64) Message {
+		return Message{Status: &BootstrapStatus{Roles: list.Roles(), Pending: pending, Returned: returned}, Members: voters(version, 1, 2, 3)}
+	}
+	pending, returned, reached := says(true, false, version), says(false, true, version), says(false, false, version)
+	earlier := says(true, false, version-1)
+	for _, c := range []struct {
+		name          string
+		own           quorum.Wish
+		first, second Message
+		steps         bool
+	}{
+		{"all are pending", quorum.Wish{Pending: true}, pending, pending, true},
+		{"a follower has another list", quorum.Wish{Pending: true}, Message{Status: &BootstrapStatus{Pending: true}}, pending, false},
+		{"only the leader is pending", quorum.Wish{Pending: true}, reached, reached, false},
+		{"a returned leader supports the others", quorum.Wish{Returned: true}, pending, reached, true},
+		{"all have only returned", quorum.Wish{Returned: true}, returned, returned, false},
+		{"the leader was down, and a quorum is pending", quorum.Wish{}, pending, pending, true},
+		{"only a server that lost its volume is", quorum.Wish{}, pending, reached, false},
+		{"they were pending before the last removal", quorum.Wish{}, earlier, earlier, false},
+		{"one of them was", quorum.Wish{}, pending, earlier, false},
+	} {
+		c.own.List = list
+		m := newMembers(Options{Wish: c.own})
+		m.Heard(1, c.first, committed)
+		m.Heard(2, c.second, committed)
+		if next := m.Propose(committed, everyone); (next != nil) != c.steps {
+			t.Errorf("%s: it proposes %v", c.name, next)
+		}
+	}
+}
