@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package fixedlist keeps servers with different lists of members from forming two quorums
+// (docs/internals/consensus.md#edited-lists). A fixed list counts as soon as a server starts with it,
+// and a quorum of an edited list need not overlap a quorum of the old one.
+//
+// The package is pure: package zab feeds it the election messages, and carries out its decisions.
+package fixedlist
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// Status is what a server with a fixed list adds to its election messages.
+type Status struct {
+	Epoch      int64      `json:"epoch,omitempty"` // current
+	Zxid       proto.Zxid `json:"zxid,omitempty"`  // the last logged
+	LastServed []int64    `json:"lastServed,omitempty"`
+
+	Followers []int64 `json:"followers,omitempty"` // of a serving leader, with that leader
+	Waits     bool    `json:"waits,omitempty"`     // the sender is elected, and waits for the last served voters
+}
+
+// Report is an election message of another server of the same history.
+type Report struct {
+	Sid    int64
+	Voters []int64            // of the sender's list
+	Vote   proto.Notification // without the text of the list
+	Status *Status            // nil from Apache's server and earlier paddocks
+}
+
+func (r Report) leads() bool { return r.Vote.State == proto.Leading && r.Vote.Leader == r.Sid }
+
+// position returns how far the sender's data has come. known is false if the sender does not say
+// that, or has no data and so may have lost some.
+func (r Report) position() (p quorum.Position, known bool) {
+	if r.Status == nil {
+		return p, false
+	}
+	p = quorum.Position{Epoch: r.Status.Epoch, Zxid: int64(r.Status.Zxid)}
+	return p, p.Epoch > 0 || p.Zxid > 0
+}
+
+// Remote is what this server knows of one other server. The zero value is a server that has said nothing.
+type Remote struct {
+	report Report
+	until  time.Duration // the report counts before this time
+}
+
+// Forget makes the server's last report count no more.
+func (r *Remote) Forget() { r.until = 0 }
+
+// Voters returns the voters of the server's list as last heard, or nil.
+func (r *Remote) Voters() []int64 { return r.report.Voters }
+
+// Options are the settings of a Tracker.
+type Options struct {
+	Self int64
+
+	// Period is the time between two messages to a server that needs them. A report counts for three periods.
+	Period time.Duration
+	// Patience is how long a leader with an edited list waits for last served voters that say nothing.
+	Patience time.Duration
+}
+
+// Tracker knows the voters that this server last served with, and the recent reports of the others.
+//
+// Invariants, for servers whose reports reach each other:
+//   - A server elects no leader beside a serving leader that a majority of the last served voters follows.
+//   - A leader with an edited list begins no epoch while the last served voters could have a leader
+//     of their own, or have a write that the leader lacks.
+//   - If all lists and the last served voters are equal, the Tracker decides nothing.
+//   - A server that has fallen silent holds nothing up for more than three periods, or Options.Patience
+//     if a list was edited.
+type Tracker struct {
+	opt        Options
+	remotes    iter.Seq[*Remote]
+	lastServed []int64 // sorted; nil if this server has not served with a fixed list
+}
+
+// New returns a Tracker. remotes yields the records of all other servers, ordered by sid.
+func New(opt Options, lastServed []int64, remotes iter.Seq[*Remote]) *Tracker {
+	return &Tracker{opt: opt, remotes: remotes, lastServed: lastServed}
+}
+
+// Heard puts a report into its sender's record.
+func (t *Tracker) Heard(now time.Duration, sender *Remote, report Report) {
+	*sender = Remote{report: report, until: now + 3*t.opt.Period}
+}
+
+// LastServed returns the voters of the last leader that this server has served with, or nil.
+func (t *Tracker) LastServed() []int64 { return t.lastServed }
+
+// Serves records the voters of this server's serving leader. If they have changed, the caller must
+// keep them on disk.
+func (t *Tracker) Serves(voters []int64) (changed bool) {
+	changed = !slices.Equal(t.lastServed, voters)
+	t.lastServed = voters
+	return changed
+}
+
+// View returns the basis of the decisions at one moment. list and own are this server's.
+func (t *Tracker) View(now time.Duration, list *quorum.Config, own quorum.Position) View {
+	v := View{opt: t.opt, list: list, voters: list.Voters(), own: own, lastServed: t.lastServed}
+	for r := range t.remotes {
+		if now < r.until {
+			v.reports = append(v.reports, r.report)
+		}
+	}
+	// A server with newer data may know of a later membership. A smaller one is not believed: a
+	// server with a mistyped list may have served alone, and must not stop the others.
+	newest := own
+	for _, r := range v.reports {
+		position, known := r.position()
+		if !known || len(r.Status.LastServed) < max(1, len(t.lastServed)) {
+			continue
+		}
+		if v.lastServed == nil || position.After(newest) {
+			v.lastServed = r.Status.LastServed
+			newest = position
+		}
+	}
+	return v
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package fixedlist
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+type ids = []int64
+
+var (
+	three = ids{1, 2, 3}
+	five  = ids{1, 2, 3, 4, 5}
+	own   = quorum.Position{Epoch: 4, Zxid: 4<<32 | 5}
+)
+
+const patience = 10 * time.Second
+
+// viewAt returns what server 3 knows at a time, of reports that came at time 0.
+func viewAt(now time.Duration, list, lastServed ids, reports ...Report) View {
+	remotes := make([]*Remote, len(reports))
+	t := New(Options{Self: 3, Period: time.Second, Patience: patience}, lastServed, slices.Values(remotes))
+	for i, r := range reports {
+		remotes[i] = new(Remote)
+		t.Heard(0, remotes[i], r)
+	}
+	c := &quorum.Config{}
+	for _, id := range list {
+		c.Members = append(c.Members, quorum.Member{ID: id})
+	}
+	return t.View(now, c, own)
+}
+
+// looks is a server that has last served with its list, and has more transactions than server 3.
+func looks(sid int64, list ids, more int) Report {
+	return Report{Sid: sid, Voters: list, Status: &Status{Epoch: 4, Zxid: proto.Zxid(own.Zxid + int64(more)), LastServed: list}}
+}
+
+func leads(sid int64, list ids, followers ...int64) Report {
+	r := looks(sid, list, 1)
+	r.Vote = proto.Notification{State: proto.Leading, Leader: sid, PeerEpoch: 4}
+	r.Status.Followers = followers
+	return r
+}
+
+func with(r Report, change func(*Report)) Report {
+	change(&r)
+	return r
+}
+
+func TestLookingServer(t *testing.T) {
+	apache := func(r *Report) { r.Status = nil }
+	waits := func(r *Report) { r.Status.Waits = true }
+	for _, c := range []struct {
+		name             string
+		list, lastServed ids
+		reports          []Report
+		now              time.Duration
+		stuck            bool
+		follows          int64
+		objection        string
+	}{
+		{name: "equal lists", list: three, lastServed: three, reports: []Report{leads(1, three, 1, 2), looks(2, three, 9)}},
+		{name: "growth", list: five, lastServed: three, reports: []Report{leads(1, three, 1, 2)}, follows: 1, objection: "server 1 leads"},
+		{name: "a new server", list: five, reports: []Report{leads(1, three, 1, 2)}, follows: 1, objection: "server 1 leads"},
+		{name: "the leader has fallen silent", list: five, lastServed: three, reports: []Report{leads(1, three, 1, 2)}, now: 3 * time.Second},
+		{name: "the list lacks the leader", list: three, lastServed: five, reports: []Report{leads(5, five, 5, 4, 1)}, objection: "server 5 leads"},
+		{name: "the others have grown meanwhile", list: three, lastServed: three, reports: []Report{leads(5, ids{1, 2, 3, 4, 5, 6, 7}, 4, 5, 6, 7)}, objection: "server 5 leads"},
+		{name: "a mistyped list has served alone", list: three, lastServed: three, reports: []Report{leads(1, ids{1}, 1)}},
+		{name: "two mistyped lists of five", list: five, lastServed: five, reports: []Report{leads(1, three, 1, 2)}},
+		{name: "a deposed leader", list: five, lastServed: three, reports: []Report{leads(1, three, 1), looks(2, three, 0)}},
+		{name: "Apache's leader", list: five, lastServed: three, reports: []Report{with(leads(1, three), apache)}, follows: 1, objection: "server 1 leads"},
+		{name: "Apache's leader is mistyped", list: three, lastServed: three, reports: []Report{with(leads(1, ids{1}), apache)}},
+		{name: "a leader of an earlier epoch", list: five, lastServed: three,
+			reports: []Report{with(leads(1, three, 1, 2), func(r *Report) { r.Vote.PeerEpoch = 3 })}, objection: "server 1 leads"},
+		{name: "removed voters have the last write", list: three, lastServed: five,
+			reports: []Report{looks(1, three, 0), looks(4, five, 1), looks(5, five, 1)}, objection: "[4 5] have newer data"},
+		{name: "that write was not committed", list: three, lastServed: five, reports: []Report{looks(1, three, 0), looks(4, five, 0), looks(5, five, 1)}},
+		{name: "an emptied voter proves nothing", list: three, lastServed: five,
+			reports: []Report{looks(1, three, 0), {Sid: 4, Voters: five, Status: &Status{}}, looks(5, five, 1)}, objection: "[5] have newer data"},
+		{name: "an elected leader waits", list: five, lastServed: five, reports: []Report{with(leads(1, three), waits)}, stuck: true, follows: 1},
+		{name: "the own election comes first", list: five, lastServed: five, reports: []Report{with(leads(1, three), waits)}},
+		{name: "the elected leader is behind", list: five, lastServed: five, stuck: true,
+			reports: []Report{with(with(leads(1, three), waits), func(r *Report) { r.Status.Zxid -= 2 })}},
+	} {
+		v := viewAt(c.now, c.list, c.lastServed, c.reports...)
+		var follows int64
+		if leader, ok := v.Leader(c.stuck); ok {
+			follows = leader.Sid
+		}
+		objection := v.Objection(own)
+		if follows != c.follows || (objection == "") != (c.objection == "") || !strings.Contains(objection, c.objection) {
+			t.Errorf("%s: follows %d and objects %q; want %d and %q", c.name, follows, objection, c.follows, c.objection)
+		}
+	}
+}
+
+func TestElectedLeader(t *testing.T) {
+	for _, c := range []struct {
+		name                     string
+		list, lastServed, joined ids
+		reports                  []Report
+		waited                   time.Duration
+		delay                    string
+	}{
+		{name: "the list is unchanged", list: three, lastServed: three, joined: ids{3, 1}},
+		{name: "the first start", list: three, joined: ids{3, 1}},
+		{name: "most of the last voters have joined", list: five, lastServed: three, joined: ids{3, 1, 4}},
+		{name: "they say nothing", list: five, lastServed: three, joined: ids{3, 4, 5}, delay: "get up to 10s"},
+		{name: "they stay silent", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: patience},
+		{name: "a minority stays away", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: patience, reports: []Report{looks(1, three, 0)}},
+		{name: "a majority stays away", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: patience,
+			reports: []Report{looks(1, three, 0), looks(2, three, 0)}, delay: "a leader of their own"},
+		{name: "a follower knows of a later membership", list: three, lastServed: three, joined: ids{3, 1}, reports: []Report{looks(2, five, 1)}, delay: "get up to 10s"},
+	} {
+		delay := viewAt(0, c.list, c.lastServed, c.reports...).Delay(c.waited, func(id int64) bool { return slices.Contains(c.joined, id) })
+		if (delay == "") != (c.delay == "") || !strings.Contains(delay, c.delay) {
+			t.Errorf("%s: %q, want %q", c.name, delay, c.delay)
+		}
+	}
+}
+
+func TestWhichOfTwoLeadersStays(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		other  Report
+		yields bool
+	}{
+		{"more voters", leads(5, five, 5, 4, 1), true},
+		{"fewer voters", leads(4, ids{4}, 4), false},
+		{"followers without a vote", leads(4, ids{4}, 4, 5, 6), false},
+		{"as many, and a higher sid", leads(4, ids{1, 2, 4}, 4, 1), true},
+		{"as many, and a lower sid", leads(1, ids{1, 2, 4}, 4, 1), false},
+		{"the same list", leads(1, three, 1, 2, 3), false},
+	} {
+		if _, yields := viewAt(0, three, three, c.other).Rival(ids{3, 2}); yields != c.yields {
+			t.Errorf("%s: it yields: %v", c.name, yields)
+		}
+	}
+}
+
+func TestRecipients(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		lastServed ids
+		reports    []Report
+		want       ids
+	}{
+		{"equal lists", three, []Report{looks(1, three, 0), looks(9, three, 0)}, ids{2}},
+		{"an edited list", five, nil, ids{1, 2}},
+		{"a stranger with another list", three, []Report{looks(4, five, 0)}, ids{1, 2, 4}},
+		{"another has edited its list", three, []Report{with(looks(1, three, 0), func(r *Report) { r.Status.LastServed = five })}, ids{1, 2}},
+	} {
+		got := viewAt(0, three, c.lastServed, c.reports...).Recipients(func(id int64) bool { return id == 2 })
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package fixedlist
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"paddock/internal/consensus/quorum"
+)
+
+// View is what a server knows at one moment. Its methods are the decisions.
+type View struct {
+	opt        Options
+	list       *quorum.Config
+	voters     []int64 // of list
+	own        quorum.Position
+	lastServed []int64  // as far as this server and the reports know; nil if none does
+	reports    []Report // those that still count
+}
+
+// edited reports whether this server's list has other voters than the last served membership.
+func (v View) edited() bool { return v.lastServed != nil && !slices.Equal(v.lastServed, v.voters) }
+
+func (v View) hasOtherList(r Report) bool { return !slices.Equal(r.Voters, v.voters) }
+
+// isMajority reports whether in is true of more than half of the last served voters.
+func (v View) isMajority(in func(sid int64) bool) bool {
+	count := 0
+	for _, id := range v.lastServed {
+		if in(id) {
+			count++
+		}
+	}
+	return count > len(v.lastServed)/2
+}
+
+func (v View) reportOf(sid int64) (Report, bool) {
+	i := slices.IndexFunc(v.reports, func(r Report) bool { return r.Sid == sid })
+	if i < 0 {
+		return Report{}, false
+	}
+	return v.reports[i], true
+}
+
+// counts reports whether r is from a serving leader with another list, and rules out a second leader.
+func (v View) counts(r Report) bool {
+	if !r.leads() || !v.hasOtherList(r) {
+		return false
+	}
+	if r.Status == nil {
+		// Such a leader does not name its followers, but they are a majority of its list.
+		return len(r.Voters) >= len(v.lastServed)
+	}
+	if len(r.Status.Followers) == 0 {
+		return false
+	}
+	return v.lastServed == nil || v.isMajority(func(id int64) bool { return slices.Contains(r.Status.Followers, id) })
+}
+
+// mayFollow reports whether this server can dial a leader, and has no transaction of a later epoch.
+func (v View) mayFollow(leader Report) bool {
+	_, named := v.list.Member(leader.Sid)
+	return named && leader.Vote.PeerEpoch >= v.own.Zxid>>32
+}
+
+// Leader returns a leader with another list that this looking server should follow. The election
+// would not find it, since its followers need not be a quorum of this server's list.
+//
+// A server whose own election is stuck also joins an elected leader that waits for it. If that leader
+// began without it, the servers that are left over could later form a second quorum.
+func (v View) Leader(stuck bool) (Report, bool) {
+	for _, r := range v.reports {
+		if v.counts(r) {
+			return r, v.mayFollow(r)
+		}
+	}
+	for _, r := range v.reports {
+		position, known := r.position()
+		waits := known && r.leads() && r.Status.Waits && v.hasOtherList(r)
+		if stuck && waits && !v.own.After(position) && v.mayFollow(r) {
+			return r, true
+		}
+	}
+	return Report{}, false
+}
+
+// Objection returns why a candidate whose data is at this position must not lead, or "".
+func (v View) Objection(candidate quorum.Position) string {
+	for _, r := range v.reports {
+		if v.counts(r) {
+			return fmt.Sprintf("server %d leads with the voters %v, and the list here has %v. Give all servers the same server lines",
+				r.Sid, r.Voters, v.voters)
+		}
+	}
+	if !v.edited() {
+		return ""
+	}
+	// Each committed write is on a majority of the last served voters. A quorum of the edited list
+	// may lack such a write, and its leader would then truncate it on the others.
+	var ahead []int64
+	covered := v.isMajority(func(id int64) bool {
+		position, known := v.positionOf(id)
+		if known && position.After(candidate) {
+			ahead = append(ahead, id)
+			return false
+		}
+		return known
+	})
+	if covered || len(ahead) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the servers %v have newer data, from the voters %v, and the list here has %v. "+
+		"Start a voter of this list that has that data, or stop those servers to give up their writes", ahead, v.lastServed, v.voters)
+}
+
+func (v View) positionOf(sid int64) (p quorum.Position, known bool) {
+	if sid == v.opt.Self {
+		return v.own, v.own.Epoch > 0 || v.own.Zxid > 0
+	}
+	r, _ := v.reportOf(sid)
+	return r.position()
+}
+
+// Delay returns why this elected leader must not begin its epoch yet, or "". joined says which servers
+// have come to follow it, and includes the leader.
+func (v View) Delay(waited time.Duration, joined func(sid int64) bool) string {
+	if !v.edited() || v.isMajority(joined) {
+		return ""
+	}
+	staysAway := func(id int64) bool {
+		_, answers := v.reportOf(id)
+		return answers && !joined(id)
+	}
+	switch {
+	case v.isMajority(staysAway):
+		return fmt.Sprintf("the list here has the voters %v, but most of the last ones, %v, run and may elect a leader of their own. "+
+			"Give all servers the same server lines", v.voters, v.lastServed)
+	case waited < v.opt.Patience:
+		// A voter that is being restarted may have the only copy of a write, and a leader that this
+		// list leaves out needs time to call.
+		return fmt.Sprintf("the list here has the voters %v, so most of the last ones, %v, get up to %v to join", v.voters, v.lastServed, v.opt.Patience)
+	}
+	return ""
+}
+
+// Rival returns a serving leader with another list to which this serving leader must yield. Two such
+// leaders have begun while they could not reach each other. The leader with more voters behind it
+// stays, or else the one with the higher sid.
+func (v View) Rival(followers []int64) (sid int64, ok bool) {
+	own := countCommon(followers, v.voters)
+	for _, r := range v.reports {
+		if !r.leads() || r.Status == nil || !v.hasOtherList(r) {
+			continue
+		}
+		other := countCommon(r.Status.Followers, r.Voters)
+		if other > own || (other == own && r.Sid > v.opt.Self) {
+			return r.Sid, true
+		}
+	}
+	return 0, false
+}
+
+func countCommon(a, b []int64) (count int) {
+	for _, id := range a {
+		if slices.Contains(b, id) {
+			count++
+		}
+	}
+	return count
+}
+
+// Recipients returns the servers that need this server's report once in each period. While any list
+// differs, those are all that this server knows. Otherwise they are the voters that missing names,
+// since such a voter may have restarted with a list that lacks this server.
+func (v View) Recipients(missing func(sid int64) bool) []int64 {
+	differs := func(r Report) bool {
+		edited := r.Status != nil && r.Status.LastServed != nil && !slices.Equal(r.Status.LastServed, r.Voters)
+		return edited || v.hasOtherList(r)
+	}
+	all := v.edited() || slices.ContainsFunc(v.reports, differs)
+	var out []int64
+	for _, id := range v.voters {
+		if all || missing(id) {
+			out = append(out, id)
+		}
+	}
+	for _, r := range v.reports {
+		if all && !slices.Contains(v.voters, r.Sid) {
+			out = append(out, r.Sid)
+		}
+	}
+	return slices.DeleteFunc(out, func(id int64) bool { return id == v.opt.Self })
+}
