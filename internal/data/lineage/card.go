@@ -33,6 +33,7 @@ func (l Lineage) Card(last proto.Zxid, current int64) Card {
 	l.Joined = 0
 	l.AloneFrom = nil
 	l.Server = nil
+	l.LastServed = nil
 	return Card{Lineage: l, Zxid: last}
 }
 

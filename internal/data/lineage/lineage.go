@@ -21,10 +21,12 @@ type Lineage struct {
 	Epoch    int64   `json:"epoch,omitempty"`    // in which ID was last proposed
 	Founders []int64 `json:"founders,omitempty"` // the servers that had ID when it was settled
 
-	// These three concern one directory, and do not travel.
+	// These concern one directory, and do not travel.
 	Joined    int64       `json:"joined,omitempty"`     // the epoch in which it got ID
 	AloneFrom *proto.Zxid `json:"alone_from,omitempty"` // where a single server began to run on it
 	Server    *int64      `json:"server,omitempty"`     // the member that has logged the data; OtherServer if that is not known
+
+	LastServed []int64 `json:"last_served,omitempty"` // the voters of its last serving leader, if its list is fixed
 }
 
 // OtherServer is the Server of data that was copied from a member whose id is not known.
