@@ -143,7 +143,8 @@ func (k *Kept) Force() error {
 		was, _ := k.committed.Member(m.ID)
 		next = next.With(m.Known(was.Addrs))
 	}
-	return k.Committed(next.WithVersion((last>>32+1)<<32 | 1))
+	epoch := (last + 1) >> 32 // a first version lies just before its epoch
+	return k.Committed(next.WithVersion((epoch+1)<<32 | 1))
 }
 
 func (k *Kept) write() error {
