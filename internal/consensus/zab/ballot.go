@@ -35,6 +35,10 @@ type ballot struct {
 	version int32 // of the notification; 0 where docs/protocol/election.md#rounds says so
 }
 
+func ballotOf(n proto.Notification) ballot {
+	return ballot{vote{n.Leader, n.Zxid, n.ElectionEpoch, n.PeerEpoch}, n.State, n.Version}
+}
+
 // matches reports whether two ballots are for the same outcome
 // (docs/protocol/election.md#rounds). Settled servers may differ in round and zxid, since a
 // late joiner knows other values.

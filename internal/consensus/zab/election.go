@@ -77,6 +77,8 @@ type election struct {
 	rejects         func(sid int64) bool // whether a server has another lineage
 	rejectedLeaders map[int64]bool       // those of them that lead
 
+	vetoes func(vote) bool // whether a quorum of this list is not enough for that candidate: see fixedList
+
 	oracle oracle
 	solo   bool // the last election was decided without the other of two voters
 
@@ -89,7 +91,8 @@ type election struct {
 func newElection(o electionOptions) *election {
 	return &election{electionOptions: o, cast: ballots{}, settled: ballots{}, lost: map[int64]bool{},
 		shunned: map[int64]time.Duration{}, answered: map[int64]strangerAnswer{},
-		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{}}
+		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{},
+		vetoes: func(vote) bool { return false }}
 }
 
 // membership sets the committed configuration and, if a newer one was proposed,
@@ -185,6 +188,23 @@ func (e *election) decided() (vote, bool) {
 func (e *election) settle(state proto.PeerState, v vote) {
 	e.stop()
 	e.found, e.state, e.current = false, state, v
+}
+
+// follow ends the search with the sender of n as the leader, on that server's word alone.
+func (e *election) follow(n proto.Notification) {
+	b := ballotOf(n)
+	e.settled[b.leader] = b
+	e.round = b.round
+	e.decide(b.vote)
+}
+
+// repeat sends this server's present vote again.
+func (e *election) repeat(to int64) {
+	if e.looking {
+		e.send(to, e.proposal)
+	} else {
+		e.send(to, e.current)
+	}
 }
 
 // setPeerEpoch puts the agreed epoch into the settled vote, at the end of synchronisation.

@@ -20,8 +20,9 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 	if e.state == proto.Looking && !e.looking {
 		return // not begun
 	}
-	b := ballot{vote{n.Leader, n.Zxid, n.ElectionEpoch, n.PeerEpoch}, n.State, n.Version}
-	if delete(e.rejectedLeaders, from); b.state == proto.Leading && e.rejects(from) {
+	b := ballotOf(n)
+	delete(e.rejectedLeaders, from)
+	if b.state == proto.Leading && e.rejects(from) {
 		e.rejectedLeaders[from] = true
 	}
 	switch {
@@ -145,6 +146,9 @@ func (e *election) heardSettled(now time.Duration, from int64, b ballot) {
 func (e *election) elected(bs ballots, b ballot) bool {
 	own := e.own
 	own.round = e.round
+	if b.leader == e.sid && e.vetoes(own) {
+		return false
+	}
 	return e.quorum(bs, b) && bs.confirmed(b, e.sid, own)
 }
 
@@ -152,6 +156,8 @@ func (e *election) elected(bs ballots, b ballot) bool {
 func (e *election) count(now time.Duration) {
 	switch {
 	case !quorum.Reached(e.backs, e.committed, e.seen) && !e.alone(now):
+		e.finalizing = false
+	case e.vetoes(e.proposal):
 		e.finalizing = false
 	case e.final():
 		e.decide(e.proposal)

@@ -4,6 +4,8 @@ package zab
 
 import (
 	"paddock/internal/consensus/descent"
+	"paddock/internal/consensus/fixedlist"
+	"paddock/internal/consensus/managed"
 	"paddock/internal/data/lineage"
 )
 
@@ -17,7 +19,9 @@ type Extra struct {
 	Descent   *descent.Answer `json:"descent,omitempty"`   // to the sample in the receiver's card
 	Renews    int64           `json:"renews,omitempty"`    // see Peer.renews
 	Verdict   *Verdict        `json:"verdict,omitempty"`
-	Plea      *Plea           `json:"plea,omitempty"`
+
+	Bootstrap *managed.BootstrapStatus `json:"plea,omitempty"`
+	List      *fixedlist.Status        `json:"list,omitempty"`
 }
 
 // extra returns what this server adds to its message for another.
@@ -26,6 +30,8 @@ func (p *Peer) extra(to int64) *Extra {
 		Liveness: p.liveness(to),
 		Renews:   p.renews(),
 		Verdict:  p.toldVerdict(),
-		Plea:     p.plea(to),
+
+		Bootstrap: p.managed.statusFor(to),
+		List:      p.list.status(),
 	}
 }

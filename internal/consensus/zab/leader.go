@@ -192,6 +192,9 @@ func (l *leader) checkInfos() {
 	if l.frozen || !l.quorums(func(f *learnerLink) bool { return f.stage >= hasInfo }) {
 		return
 	}
+	if l.p.list.delaysEpoch() {
+		return
+	}
 	l.frozen = true
 	l.candidate = l.aloneEpoch(l.candidate)
 	epoch := l.candidate
@@ -249,10 +252,7 @@ func (l *leader) checkEpochs() {
 		l.phaseEnd = p.now + p.opt.init()
 		l.proposed = epochZxid(epoch)
 		p.epoch, p.stage = epoch, Synchronization
-		if p.opt.Reconfig && p.committed.Version == 0 && p.seen == nil {
-			l.located = int64(epochZxid(epoch)) // p.self may have another name, but is the same place
-			p.proposed(p.committed.With(p.self).WithVersion(l.located))
-		}
+		l.proposeFirstVersion()
 		p.became()
 		for _, f := range append([]*learnerLink(nil), l.learners...) {
 			if f.stage == hasEpoch {
@@ -330,7 +330,8 @@ func (l *leader) tick() {
 	if !l.serving {
 		return
 	}
-	if l.steer(); l.halfTicks%2 != 0 {
+	l.proposeMembers()
+	if l.halfTicks%2 != 0 {
 		return
 	}
 	lost := !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked && (p.now < f.deadline || p.health.Busy) })

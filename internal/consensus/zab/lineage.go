@@ -75,6 +75,7 @@ func (d *descentCheck) isSeed() bool { return d.check != nil && d.check.Card().S
 
 // save makes l this server's lineage in an epoch. then runs when it is durable, unless the role ends.
 func (d *descentCheck) save(l lineage.Lineage, epoch int64, then func()) {
+	l.LastServed = d.p.list.lastServedToSave()
 	d.note = new(d.check.Take(l, epoch))
 	d.p.disk(DiskOp{Lineage: d.note}, 0, then)
 }

@@ -17,7 +17,7 @@ func (p *Peer) adopt(c *quorum.Config) {
 	}
 	same := p.committed.SameMembers(c)
 	if p.managed != nil {
-		p.managed.changed(p.committed, c)
+		p.managed.Changed(p.committed, c)
 	}
 	p.committed = c
 	if p.seen != nil && p.seen.Version <= c.Version {
@@ -69,4 +69,49 @@ func (p *Peer) learnName(c *quorum.Config) {
 	if m, ok := c.Member(p.sid); ok {
 		p.self = p.self.Known(m.Addrs)
 	}
+}
+
+// position returns how far this server's data has come.
+func (p *Peer) position() quorum.Position {
+	return quorum.Position{Epoch: p.current, Zxid: int64(p.last)}
+}
+
+// isManagedVersion reports whether a reconfig or a managed leader has given c its version. A leader
+// with a fixed list may give that list a version too, which is the zxid of its epoch.
+func isManagedVersion(c *quorum.Config) bool { return proto.Zxid(c.Version).Counter() != 0 }
+
+// takesVersion reports whether a membership may replace an older one.
+func (p *Peer) takesVersion(c *quorum.Config) bool {
+	return p.opt.Reconfig || (p.managed != nil && isManagedVersion(c))
+}
+
+// versionFor returns the version of the membership that this server tells a leader. A leader with a
+// fixed list would refuse a newer version, so a downgrade would stop the ensemble.
+func (p *Peer) versionFor(leader int64) int64 {
+	if p.managed != nil && p.managed.HasOurFixedList(leader) && p.seen == nil {
+		return 0
+	}
+	return p.committed.Version
+}
+
+// proposeFirstVersion gives a list without a version one, as this leader begins its epoch. NEWLEADER
+// carries the result, so a quorum has it on disk before the first write.
+func (l *leader) proposeFirstVersion() {
+	p := l.p
+	if p.committed.Version != 0 || p.seen != nil {
+		return
+	}
+	var version int64
+	switch {
+	case p.opt.Reconfig:
+		version = int64(epochZxid(p.epoch))
+	case p.managed != nil:
+		newEnsemble := p.last <= 0 || p.descent.isSeed()
+		version = p.managed.FirstVersion(p.committed, p.epoch, newEnsemble)
+	}
+	if version == 0 {
+		return
+	}
+	l.located = version // p.self may have another name, but is the same place
+	p.proposed(p.committed.With(p.self).WithVersion(version))
 }

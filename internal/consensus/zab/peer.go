@@ -53,7 +53,8 @@ type Peer struct {
 	restoring  *restoring
 	renewal    renewal
 	trial      trial
-	managed    *managed // nil: see State.Managed
+	managed    *managedMembers // nil: see State.Managed
+	list       fixedList
 
 	role     proto.PeerState
 	stage    Stage
@@ -131,6 +132,7 @@ func New(opt Options, st State) *Peer {
 	p.descent.init(p, st)
 
 	p.initManaged(st)
+	p.initFixedList(st)
 	return p
 }
 
@@ -152,6 +154,7 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	case Reachable:
 		if !ev.Up {
 			p.descent.lost(ev.Sid)
+			p.list.forget(ev.Sid)
 		}
 		p.election.reachable(ev.Sid, ev.Up)
 	case LinkUp:
@@ -242,7 +245,7 @@ func (p *Peer) time() {
 	if p.master != nil {
 		p.master.dropOverdue()
 	}
-	own := min(p.tickTrial(), p.tickRenewal(), p.tickManaged())
+	own := min(p.tickTrial(), p.tickRenewal(), p.managed.tick(), p.list.tick())
 	if p.settling { // a role was left just now
 		p.settle()
 	}

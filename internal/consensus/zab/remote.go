@@ -6,6 +6,7 @@ import (
 	"maps"
 
 	"paddock/internal/consensus/descent"
+	"paddock/internal/consensus/fixedlist"
 )
 
 // remote is all that a peer remembers about one other server, across elections and links.
@@ -19,6 +20,7 @@ type remote struct {
 	descent  descent.Server
 	digest   remoteDigest
 	managed  remoteManaged
+	list     fixedlist.Remote
 }
 
 // maxRemotes bounds the records. Servers that are no members choose their own ids.

@@ -47,6 +47,7 @@ func (p *Peer) look(why string, args ...any) {
 	case p.futile > futileAtOnce:
 		p.lookAt = p.learn.began + futilePause
 	}
+	p.list.leavesRole()
 	p.lead, p.learn, p.master = nil, nil, nil
 	if p.restoring != nil {
 		p.restoring.then = nil
@@ -106,13 +107,14 @@ const noCandidate = math.MinInt64
 // (docs/protocol/election.md#first-vote).
 func (p *Peer) ownVote() vote {
 	v := p.descent.restrain(vote{leader: p.sid, zxid: p.last, peerEpoch: p.current})
+	floor, hasFloor := p.managed.floor()
 	switch {
 	case p.observer():
 		v.leader, v.zxid, v.peerEpoch = math.MinInt64, math.MinInt64, math.MinInt64
 	case !p.committed.IsVoter(p.sid), p.abstains():
 		v.leader = math.MinInt64
-	case p.managed != nil && p.managed.floor != nil: // it votes only for a server with that data
-		v.leader, v.zxid, v.peerEpoch = math.MinInt64, p.managed.floor.zxid, p.managed.floor.peerEpoch
+	case hasFloor: // it votes only for a server with that data
+		v.leader, v.zxid, v.peerEpoch = math.MinInt64, proto.Zxid(floor.Zxid), floor.Epoch
 	}
 	if p.heir != 0 {
 		v.leader = p.heir
@@ -143,7 +145,7 @@ func (p *Peer) notified(ev Notified) {
 	if p.descent.foreign(ev.From) {
 		ev.Config = nil // of another ensemble
 	}
-	if p.overtaken(ev.Config) {
+	if p.managed.overtaken(ev.Config) {
 		p.look("the ensemble has gone on with other members", "sid", ev.From)
 	}
 	if ev.Config != nil && p.takesVersion(ev.Config) && p.role == proto.Looking && ev.Config.Version > p.committed.Version {
@@ -152,7 +154,8 @@ func (p *Peer) notified(ev Notified) {
 	p.compare(ev)
 	p.learnName(ev.Config)
 	p.heardVerdict(ev)
-	p.heardPlea(ev)
+	p.managed.heard(ev)
+	p.list.heard(ev)
 	p.called(ev)
 	if !p.testify(ev) {
 		return

@@ -15,11 +15,12 @@ type Standing struct {
 	Remedy  string     // what ends that
 	Empty   bool       // it has managed members, and waits for its first data
 	Wishes  bool       // it has managed members, and may still move them to its list
+	Waits   string     // why it has no leader, if edited lists of members are the reason
 
 	// With managed members, the servers that stand in the way of a change; 0: none.
-	Fixed    int64 // of a reconfig: see fixedVoter
+	Fixed    int64 // of a reconfig: a voter with a fixed list
 	Unfenced int64 // likewise: see Managed
-	LeftOut  int64 // of a recovery: see leftOut
+	LeftOut  int64 // of a recovery: a voter with newer data that the list leaves out
 }
 
 // Hides reports whether the server must not show its tree to read-only clients, since it may be
@@ -33,12 +34,10 @@ func (p *Peer) stand() {
 	if p.descent.check == nil {
 		return
 	}
-	s := Standing{Lineage: p.descent.note, Fixed: p.fixedVoter(), Unfenced: p.unfenced(), LeftOut: p.leftOut()}
-	if m := p.managed; m != nil {
-		s.Wishes = m.Wish.Pending || m.Wish.Returned
-	}
+	s := Standing{Lineage: p.descent.note, Waits: p.list.waits}
+	p.managed.describe(&s)
 	if p.role == proto.Looking {
-		s.Last, s.Empty = p.last, p.managed != nil && p.last <= 0 && p.current == 0
+		s.Last = p.last
 	}
 	s.Outside, s.Remedy = p.descent.reportConflict()
 	if s != p.standing {

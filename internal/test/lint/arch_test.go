@@ -133,7 +133,8 @@ func selected(n ast.Node, pkg string) string {
 
 // pure lists the packages that are functions of what they are given: the same
 // events give the same answers, in a simulation as on a machine.
-var pure = []string{"internal/data/lineage", "internal/consensus/descent", "internal/consensus/quorum", "internal/consensus/zab"}
+var pure = []string{"internal/data/lineage", "internal/consensus/descent", "internal/consensus/quorum", "internal/consensus/zab",
+	"internal/consensus/managed", "internal/consensus/fixedlist"}
 
 // noClock lists the other packages that get the time from their callers.
 var noClock = []string{"jute", "proto", "internal/security/acl", "internal/observe/meter", "internal/observe/usage",

@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package zab
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"paddock/internal/consensus/fixedlist"
+	"paddock/internal/consensus/quorum"
+	"paddock/proto"
+)
+
+// fixedList feeds a fixedlist.Tracker, and carries out its decisions
+// (docs/internals/consensus.md#edited-lists).
+type fixedList struct {
+	*fixedlist.Tracker
+	p *Peer
+
+	reportAt  time.Duration // when the next reports are due
+	leftAt    time.Duration // when this server left its last role; 0: it has had none
+	delayedAt time.Duration // when this server, as elected leader, began to wait; 0: it has not
+	recorded  int64         // the epoch whose voters are in LastServed
+	waits     string        // why this server has no leader, if the lists are the reason
+}
+
+func (p *Peer) initFixedList(st State) {
+	var lastServed []int64
+	if st.Lineage != nil {
+		lastServed = st.Lineage.LastServed
+	}
+	remotes := func(yield func(*fixedlist.Remote) bool) {
+		for _, sid := range slices.Sorted(maps.Keys(p.remotes)) {
+			if !yield(&p.remotes[sid].list) {
+				return
+			}
+		}
+	}
+	// The followers of an elected leader wait only for InitLimit.
+	opt := fixedlist.Options{Self: p.sid, Period: p.opt.Tick / 2, Patience: min(p.opt.sync(), p.opt.init()/2)}
+	p.list = fixedList{Tracker: fixedlist.New(opt, lastServed, remotes), p: p}
+	p.election.vetoes = p.list.vetoes
+}
+
+// applies reports whether an edit of this server's list would change its quorums. A peer that poses as
+// Apache's server does without the rules.
+func (f *fixedList) applies() bool {
+	p := f.p
+	if p.opt.Heartbeat == 0 {
+		return false
+	}
+	takesNoVersion := !p.opt.Reconfig && p.managed == nil
+	return takesNoVersion || (p.committed.Version == 0 && p.seen == nil)
+}
+
+func (f *fixedList) view() fixedlist.View { return f.View(f.p.now, f.p.committed, f.p.position()) }
+
+// status returns what this server adds to its election messages, or nil.
+func (f *fixedList) status() *fixedlist.Status {
+	if !f.applies() {
+		return nil
+	}
+	p := f.p
+	return &fixedlist.Status{Epoch: p.current, Zxid: p.last, LastServed: f.LastServed(), Followers: f.followers(), Waits: p.lead != nil && f.waits != ""}
+}
+
+// followers returns this server and its followers, if it is a serving leader.
+func (f *fixedList) followers() []int64 {
+	l := f.p.lead
+	if l == nil || !l.serving {
+		return nil
+	}
+	ids := []int64{f.p.sid}
+	for _, link := range l.learners {
+		if link.stage >= hasAcked && !link.observer {
+			ids = append(ids, link.sid)
+		}
+	}
+	return ids
+}
+
+// heard records an election message.
+func (f *fixedList) heard(ev Notified) {
+	p := f.p
+	if !f.applies() || ev.From == p.sid {
+		return
+	}
+	unacceptableLeader := ev.Note.State == proto.Leading && p.descent.rejects(ev.From)
+	if ev.Config == nil || unacceptableLeader || p.descent.foreign(ev.From) {
+		f.forget(ev.From)
+		return
+	}
+	report := fixedlist.Report{Sid: ev.From, Voters: ev.Config.Voters(), Vote: ev.Note}
+	report.Vote.Config = ""
+	if ev.Extra != nil {
+		report.Status = ev.Extra.List
+	}
+	f.Heard(p.now, &p.remote(ev.From).list, report)
+	if p.learn != nil && ev.From == p.learn.leader && ev.Note.PeerEpoch == f.recorded {
+		f.recorded = 0 // this server may have begun to follow before it had heard the leader's list
+	}
+	followers := f.followers()
+	if followers == nil {
+		return
+	}
+	if rival, yields := f.view().Rival(followers); yields {
+		p.look("a leader with another list of members has more voters behind it", "leader", rival)
+	}
+}
+
+// forget drops the report of a server that may be gone, so that no election waits for the report to expire.
+func (f *fixedList) forget(sid int64) {
+	if r := f.p.remotes[sid]; r != nil {
+		r.list.Forget()
+	}
+}
+
+// leavesRole is called before the server looks for a leader again.
+func (f *fixedList) leavesRole() {
+	f.leftAt = f.p.now
+	f.waits = ""
+	if f.p.learn != nil {
+		f.forget(f.p.learn.leader)
+	}
+}
+
+// vetoes reports whether the election must not end with v, although a quorum backs it.
+func (f *fixedList) vetoes(v vote) bool { return f.objection(v) != "" }
+
+func (f *fixedList) objection(v vote) string {
+	if !f.applies() {
+		return ""
+	}
+	return f.view().Objection(quorum.Position{Epoch: v.peerEpoch, Zxid: int64(v.zxid)})
+}
+
+// delaysEpoch reports whether this elected leader, which has a quorum of its own list, must wait.
+func (f *fixedList) delaysEpoch() bool {
+	if !f.applies() {
+		return false
+	}
+	p := f.p
+	if f.delayedAt == 0 {
+		f.delayedAt = p.now
+	}
+	joined := func(id int64) bool {
+		return id == p.sid || slices.ContainsFunc(p.lead.learners, func(link *learnerLink) bool { return link.sid == id && link.stage >= hasInfo })
+	}
+	view := f.view()
+	why := view.Objection(p.position()) // tick then ends the role
+	if why == "" {
+		why = view.Delay(p.now-f.delayedAt, joined)
+	}
+	if why != f.waits {
+		f.reportAt = p.now
+	}
+	f.waitFor(why)
+	return why != ""
+}
+
+func (f *fixedList) waitFor(why string) {
+	f.waits = why
+	if why != "" {
+		f.p.warnOnce("this server waits, so that edited lists of members form no second quorum: " + why)
+	}
+}
+
+// tick does what is due, and returns when to call it again.
+func (f *fixedList) tick() time.Duration {
+	p := f.p
+	if p.out.Became != nil && p.lead != nil && p.lead.serving {
+		f.reportAt = p.now // a voter that lacks this leader in its list may be about to elect another
+	}
+	if p.stage == Broadcast && f.recorded != p.epoch {
+		f.recorded = p.epoch
+		f.delayedAt = 0
+		f.record()
+	}
+	if !f.applies() {
+		f.waits = ""
+		return never
+	}
+	switch {
+	case p.election.looking:
+		f.whileLooking()
+	case p.lead != nil && !p.lead.frozen:
+		f.whileElected()
+	}
+	if p.now >= f.reportAt {
+		f.reportAt = p.now + p.opt.Tick/2
+		f.report()
+	}
+	return f.reportAt
+}
+
+// record keeps the voters of the serving leader. The write precedes the epoch's first transaction on the disk.
+func (f *fixedList) record() {
+	changed := f.Serves(f.leadersVoters())
+	if d := &f.p.descent; changed && d.check != nil {
+		d.save(d.check.Lineage(), f.p.epoch, nil)
+	}
+}
+
+// leadersVoters returns the voters in the list of this server's leader, or nil if edits of lists do not count.
+func (f *fixedList) leadersVoters() []int64 {
+	p := f.p
+	if !f.applies() {
+		return nil
+	}
+	if p.learn != nil {
+		if voters := p.remote(p.learn.leader).list.Voters(); voters != nil {
+			return voters
+		}
+	}
+	return p.committed.Voters()
+}
+
+// lastServedToSave returns the voters for a lineage that goes to the disk. A new server saves its first
+// lineage before the leader's data. So no crash leaves it with data, and without those voters.
+func (f *fixedList) lastServedToSave() []int64 {
+	if f.LastServed() == nil {
+		f.Serves(f.leadersVoters())
+	}
+	return f.LastServed()
+}
+
+// stuck reports whether this server's election has taken longer than one with a quorum does.
+func (f *fixedList) stuck() bool {
+	p := f.p
+	return p.now-max(f.leftAt, p.started) >= p.opt.Tick/2
+}
+
+func (f *fixedList) whileLooking() {
+	p := f.p
+	leader, ok := f.view().Leader(f.stuck())
+	if ok && !p.election.shuns(leader.Sid) {
+		f.waits = ""
+		p.election.follow(leader.Vote)
+		p.elected()
+		return
+	}
+	f.waitFor(f.objection(p.election.proposal))
+}
+
+func (f *fixedList) whileElected() {
+	p := f.p
+	if why := f.view().Objection(p.position()); why != "" {
+		f.delayedAt = 0
+		p.look(why)
+		return
+	}
+	if f.waits != "" {
+		p.lead.checkInfos()
+	}
+}
+
+// report repeats this server's vote to those that need its Status.
+func (f *fixedList) report() {
+	p := f.p
+	if p.settling {
+		return
+	}
+	missing := func(id int64) bool {
+		if p.lead != nil {
+			return (p.lead.serving || f.waits != "") && !p.lead.linked(id)
+		}
+		return p.election.looking && f.stuck()
+	}
+	for _, id := range f.view().Recipients(missing) {
+		p.election.repeat(id)
+	}
+}
