@@ -99,6 +99,7 @@ func (c *conn) handshake() {
 	v.s.r.trace("handshake", v.s.id, c.id, c.hello.SessionID)
 	c.pc, c.abandoned = v.pipe.NewClient(c, "client", "127.0.0.1"), c.eof
 	v.newest[c.hello.SessionID] = c
+	v.noteSign(c.hello.SessionID) // the connection may end before the next check
 	first := c.in[0]
 	c.in = c.in[1:]
 	if ok, why := v.pipe.Connect(c.pc, first[4:]); !ok {
