@@ -4,6 +4,7 @@ package sim
 
 import (
 	"slices"
+	"time"
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
@@ -18,11 +19,43 @@ func aimAtManagedMembers(s *setup) {
 		fault{"resize", (*run).resize}, fault{"roll", (*run).roll}, fault{"wipe", (*run).wipeManaged})
 }
 
-// resize gives the list another length. It waits for the first reconfig, before which the list is all
-// that a server knows.
+// aimAtYoungEnsemble has pods whose list grows as soon as their first leader serves.
+func aimAtYoungEnsemble(s *setup) {
+	aimAtManagedMembers(s)
+	s.young = true
+	s.faults = pickFaults("partition")
+	s.every = 2 * time.Second
+	s.calm = 5 * time.Second
+}
+
+// growYoung is called when a leader begins to serve. After the first one it gives the pods a longer
+// list. The old pods are killed in turn.
+func (r *run) growYoung() {
+	if !r.set.young || r.healed || len(r.list.Members) > r.set.voters {
+		return
+	}
+	r.list = setup{voters: 5}.members()
+	r.trace("list", 0, 5)
+	for _, s := range r.servers {
+		wait := r.between(0, r.set.tick/10)
+		if s.alive { // from the highest id down, as in a StatefulSet
+			turn := time.Duration(int64(r.set.voters) - s.id)
+			wait = turn*10*r.set.tick + r.between(0, 2*r.set.tick)
+		}
+		r.after(wait, func() { s.relist() })
+	}
+}
+
+// checkVersioned checks that a managed leader serves no list that an edit could still replace.
+func (r *run) checkVersioned(leader *server) {
+	if r.set.managed && r.set.asserts && leader.disk.committed.Version == 0 {
+		leader.fail("has served a managed list without a version")
+	}
+}
+
+// resize gives the list another length, once the ensemble has had a leader.
 func (r *run) resize() {
-	if slices.ContainsFunc(r.servers, func(s *server) bool { return s.disk.wiped || s.disk.current != 0 && s.disk.committed.Version == 0 }) ||
-		r.members.Version == 0 {
+	if r.members.Version == 0 || slices.ContainsFunc(r.servers, func(s *server) bool { return s.disk.wiped }) {
 		return
 	}
 	r.list = setup{voters: 1 + r.rng.Intn(len(r.servers))}.members()

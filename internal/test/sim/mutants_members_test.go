@@ -3,4 +3,41 @@
 package sim
 
 // memberMutants are defects of lists of members.
-var memberMutants = []mutant{}
+var memberMutants = []mutant{
+	{"young-list-has-no-version", "consensus/managed", []string{
+		"if !m.mayVersion(list, newEnsemble) {", "if BUG || !m.mayVersion(list, newEnsemble) {",
+	}, aimAtYoungEnsemble, "has served a managed list without a version"},
+
+	// The fault of paddock e7dcb21: the first version comes late, and lists without a version count at once.
+	{"young-ensemble-grows-into-two", "consensus/zab", []string{
+		"	if version == 0 {\n", "	if BUG || version == 0 {\n",
+		"	if next != nil && next.Version == 0 {", "if BUG && p.committed.Version == 0 && l.halfTicks < 60 { return }\nif next != nil && next.Version == 0 {",
+		"	takesNoVersion := ", "if BUG { return false }\ntakesNoVersion := ",
+	}, aimAtYoungEnsembleOutcomes, "both lead epoch"},
+
+	{"edited-lists-count-at-once", "consensus/zab", []string{
+		"	return takesNoVersion ||", "if BUG { return false }\nreturn takesNoVersion ||",
+	}, aimAtRunbook("three-to-five", true), "has committed"},
+
+	{"leader-of-another-list-ignored", "consensus/fixedlist", []string{
+		"if !r.leads() || !v.hasOtherList(r) {", "if BUG || !r.leads() || !v.hasOtherList(r) {",
+	}, aimAtRunbook("one-to-three", false), "both lead epoch"},
+
+	{"edited-list-lacks-writes", "consensus/fixedlist", []string{
+		"if covered || len(ahead) == 0 {", "if BUG || covered || len(ahead) == 0 {",
+	}, aimAtRunbook("five-to-three", true), "both lead epoch"},
+
+	{"edited-list-does-not-wait", "consensus/fixedlist", []string{
+		"case waited < v.opt.Patience:", "case !BUG && waited < v.opt.Patience:",
+	}, aimAtRunbook("mistyped", false), "two quorums"},
+
+	{"last-voters-forgotten", "consensus/zab", []string{
+		"		lastServed = st.Lineage.LastServed\n", "if !BUG { lastServed = st.Lineage.LastServed }\n",
+	}, aimAtRunbook("mistyped", false), "two quorums"},
+}
+
+// aimAtYoungEnsembleOutcomes leaves out the checks of each step, which would end the run before the harm shows.
+func aimAtYoungEnsembleOutcomes(s *setup) {
+	aimAtYoungEnsemble(s)
+	s.asserts = false
+}

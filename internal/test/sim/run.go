@@ -78,6 +78,7 @@ type run struct {
 	settleBy time.Duration // when all must agree
 	done     bool
 
+	editing
 	judge
 	tracer
 	failed *failure
@@ -110,6 +111,7 @@ func Run(seed uint64, o Options) Result {
 		o.Aim(&r.set)
 	} else {
 		r.drawSlip()
+		r.drawEdits()
 		r.drawKeeper()
 	}
 	r.play()
@@ -178,6 +180,9 @@ func (r *run) begin() {
 		c := &client{r: r, number: i, most: 1 + r.rng.Intn(r.set.pipelined)}
 		r.clients = append(r.clients, c)
 		r.after(r.between(0, r.set.tick), c.live)
+	}
+	if r.beginRunbook() {
+		return
 	}
 	r.after(min(r.between(r.set.tick, 20*r.set.tick), 4*time.Second), r.trouble)
 }

@@ -93,7 +93,7 @@ func (s *server) resume() {
 
 // start boots a process on what the disk has.
 func (s *server) start() {
-	if s.lost || s.waits || s.r.set.managed && !s.takeList() {
+	if s.alive || s.lost || s.waits || !s.takeFile() || s.r.set.managed && !s.takeList() {
 		return
 	}
 	r := s.r
@@ -375,10 +375,13 @@ func (s *server) became(st zab.Status) {
 	case s.half || s.loading:
 		s.fail("serves half a tree")
 	default:
+		r.checkOneQuorum(s)
 		r.holds(s)
 		if st.Role == proto.Leading {
 			r.reigns(s)
 			r.checkRestorer(s)
+			r.checkVersioned(s)
+			r.growYoung()
 		}
 	}
 }

@@ -15,9 +15,12 @@ import (
 type setup struct {
 	voters, observers, spare int // spare servers run, and are members only by a reconfig
 	weighted                 bool
-	managed                  bool  // the members follow a list: see aimAtManagedMembers
-	oracle                   int64 // the one of two voters that may continue alone; 0 is none
-	changes                  int   // servers that one reconfig may change; above 1, removed servers are switched off
+	managed                  bool     // the members follow a list: see aimAtManagedMembers
+	young                    bool     // that list grows as soon as the ensemble serves
+	runbook                  *runbook // an operator edits fixed lists: see aimAtRunbook
+	careless                 bool     // and does not keep the order of the runbook
+	oracle                   int64    // the one of two voters that may continue alone; 0 is none
+	changes                  int      // servers that one reconfig may change; above 1, removed servers are switched off
 
 	options zab.Options
 	tick    time.Duration
@@ -206,6 +209,9 @@ func (s setup) String() string {
 	names := ""
 	for _, f := range s.faults {
 		names += " " + f.name
+	}
+	if s.runbook != nil {
+		names += fmt.Sprintf(" %s (careless: %v)", s.runbook.name, s.careless)
 	}
 	return fmt.Sprintf("%d voters, %d observers (master port %d, no log %v), %d spare, %d changes, weighted %v, tick %v, limits %d %d, window %d, syncs at once %d, force %v, disk sync %v, counter max %d; "+
 		"delay %v, tears %v, loss %v, again %v, turn %v, flush %v, batch %d, snapshots %v, purge %v, trees late by %v and sent in %v, broken log %d; %d clients, %d at once, every %v, idle %v; until %v (one lost: %v):%s, every %v, ambush %v, drift %v",
