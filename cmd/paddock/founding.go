@@ -22,12 +22,12 @@ type record interface {
 // has yet to be written.
 func settleMembers(ctx context.Context, cfg *config.Config, r record, log *slog.Logger) (unrecorded bool, err error) {
 	e := &cfg.Ensemble
-	if unrecorded = r != nil && e.Found && cfg.Distributed(); unrecorded {
+	if unrecorded = r != nil && e.MayBootstrap && cfg.Distributed(); unrecorded {
 		wait, cancel := context.WithTimeout(ctx, lookupTime) // a pod's rights may come after the pod
 		defer cancel()
 		var said string
 		poll(wait, func() bool {
-			if e.Found, err = r.MayFound(ctx, cfg.DataDir, cfg.DataLogDir); err == nil {
+			if e.MayBootstrap, err = r.MayFound(ctx, cfg.DataDir, cfg.DataLogDir); err == nil {
 				return true
 			}
 			err = fmt.Errorf("this server has no data, and could not record the start of a new ensemble: "+

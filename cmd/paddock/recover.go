@@ -208,7 +208,7 @@ func (r recovery) serve(ctx context.Context, s *server.Server, cfg *config.Confi
 		if !r.open() {
 			return false
 		}
-		switch wish, backup := cfg.Ensemble.Wish, r.has("version-2"); {
+		switch wish, backup := cfg.Ensemble.DesiredMembers, r.has("version-2"); {
 		case r.taken():
 			if h.Serving {
 				answer("")
@@ -276,7 +276,7 @@ func (recovery) take() error {
 // prepare changes the volume for a request that is taken, before the server starts. It may be repeated.
 func (r recovery) prepare(cfg *config.Config) error {
 	if !r.has("version-2") {
-		if cfg.Ensemble.Wish == nil || r.has("forced") { // a later start may have another list
+		if cfg.Ensemble.DesiredMembers == nil || r.has("forced") { // a later start may have another list
 			return nil
 		}
 		kept, err := config.NewKept(cfg, vfs.OS)

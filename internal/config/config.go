@@ -200,12 +200,12 @@ func (w Whitelist) Allows(word string) bool {
 
 // Ensemble holds the settings that only a member of an ensemble uses.
 type Ensemble struct {
-	ServerID                    int64          // from the myid file; -1 when there is none
-	Members                     *quorum.Config // never nil; Version is the dynamic file's, 0 for a static list
-	Seen                        *quorum.Config // proposed and not committed when the server stopped; nil for none
-	Wish                        *quorum.Wish   // the server lines, if Members is kept with the data; or nil
-	Unfenced                    bool           // see Config.SettleMembers
-	Managed, Found              bool           // the keys members.managed and members.found
+	ServerID                    int64                  // from the myid file; -1 when there is none
+	Members                     *quorum.Config         // never nil; Version is the dynamic file's, 0 for a static list
+	Seen                        *quorum.Config         // proposed and not committed when the server stopped; nil for none
+	DesiredMembers              *quorum.DesiredMembers // the server lines, if Members is kept with the data; or nil
+	NoDowngradeGuard            bool                   // see Config.SettleMembers
+	Managed, MayBootstrap       bool                   // the keys members.managed and members.found
 	DynamicConfigFile           string
 	StandaloneEnabled           bool
 	ReconfigEnabled             bool

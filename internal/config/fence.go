@@ -39,7 +39,7 @@ func setFence(files vfs.FS, myid, fence string) error {
 // myid could get a fence, which a file that is mounted by itself cannot.
 func (c *Config) SettleMembers(files vfs.FS) (warning string, err error) {
 	e := &c.Ensemble
-	if myid := myIDFile(c.DataDir); e.Wish != nil && c.Distributed() && !isLink(myid) {
+	if myid := myIDFile(c.DataDir); e.DesiredMembers != nil && c.Distributed() && !isLink(myid) {
 		if data, unread := vfs.ReadFile(files, myid); unread == nil {
 			err = replaceMyID(files, myid, data)
 		}
@@ -47,13 +47,13 @@ func (c *Config) SettleMembers(files vfs.FS) (warning string, err error) {
 	switch {
 	case err == nil:
 	case !e.ReconfigEnabled:
-		e.Unfenced, warning = true, err.Error()
+		e.NoDowngradeGuard, warning = true, err.Error()
 	case e.Members.Version == 0 && e.Seen == nil:
-		e.Wish, warning = nil, "members.managed has no effect, so only clients change the members: "+err.Error()
+		e.DesiredMembers, warning = nil, "members.managed has no effect, so only clients change the members: "+err.Error()
 	default: // a client's reconfig would stop this server
 		return "", err
 	}
-	if e.Wish == nil && !e.Found {
+	if e.DesiredMembers == nil && !e.MayBootstrap {
 		c.DBAutocreate = false // how a server with a fixed list waits for its data
 	}
 	return warning, nil

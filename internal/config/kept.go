@@ -20,7 +20,7 @@ import (
 type Kept struct {
 	fs              vfs.FS
 	file, myid      string
-	wish            quorum.Wish
+	wish            quorum.DesiredMembers
 	committed, seen *quorum.Config
 }
 
@@ -42,8 +42,8 @@ func (l *loader) kept() {
 		return
 	}
 	list := e.Members
-	e.Wish = &quorum.Wish{Self: e.ServerID, List: list, Pending: true}
-	if !e.Found {
+	e.DesiredMembers = &quorum.DesiredMembers{Self: e.ServerID, List: list, Pending: true}
+	if !e.MayBootstrap {
 		e.StandaloneEnabled = false // a standalone server cannot wait for its data
 	}
 	file := keptFile(l.cfg.DataDir)
@@ -80,15 +80,15 @@ func (l *loader) kept() {
 	if seen.Version > committed.Version {
 		e.Seen = seen
 	}
-	e.Wish.Pending = note.Reached != list.Roles() && committed.Roles() != list.Roles()
-	e.Wish.Returned = note.Returned && note.Reached == list.Roles()
+	e.DesiredMembers.Pending = note.Reached != list.Roles() && committed.Roles() != list.Roles()
+	e.DesiredMembers.Returned = note.Returned && note.Reached == list.Roles()
 }
 
-// NewKept returns the Kept of a server that was started with c, whose Ensemble.Wish is not nil. It
+// NewKept returns the Kept of a server that was started with c, whose Ensemble.DesiredMembers is not nil. It
 // records whether the present list has been reached.
 func NewKept(c *Config, files vfs.FS) (*Kept, error) {
 	e := &c.Ensemble
-	k := &Kept{fs: files, file: keptFile(c.DataDir), myid: myIDFile(c.DataDir), wish: *e.Wish, committed: e.Members, seen: e.Seen}
+	k := &Kept{fs: files, file: keptFile(c.DataDir), myid: myIDFile(c.DataDir), wish: *e.DesiredMembers, committed: e.Members, seen: e.Seen}
 	if e.Members.Version == 0 && e.Seen == nil {
 		return k, ForgetKept(c, files)
 	}

@@ -224,7 +224,7 @@ func (l *loader) checkRoles() {
 		l.refuse(l.memberOrigin(), "", "", "there are observers but no participant")
 	case voters == 1 && observers > 0 && e.StandaloneEnabled:
 		l.refuse(l.memberOrigin(), "", "", "one participant with observers needs standaloneEnabled=false")
-	case voters == 2 && e.OraclePath == "" && (e.Wish == nil || len(e.Wish.List.Voters()) == 2):
+	case voters == 2 && e.OraclePath == "" && (e.DesiredMembers == nil || len(e.DesiredMembers.List.Voters()) == 2):
 		l.warn("%s: two servers are no safer than one: either failing stops both", l.memberOrigin())
 	}
 	if e.OraclePath != "" && l.cfg.Distributed() && !e.Members.IsPair() {
@@ -282,7 +282,7 @@ func (l *loader) checkSelf() {
 			self.Secure = nil
 		}
 	}
-	if wish := c.Ensemble.Wish; !ok && wish != nil {
+	if wish := c.Ensemble.DesiredMembers; !ok && wish != nil {
 		self, ok = wish.List.Member(wish.Self)
 	}
 	peerType, typed := l.given("peerType")
@@ -362,8 +362,8 @@ func (l *loader) checkDistributed() {
 	if !listed && c.Ensemble.Seen != nil {
 		_, listed = c.Ensemble.Seen.Member(id)
 	}
-	if !listed && c.Ensemble.Wish != nil {
-		_, listed = c.Ensemble.Wish.List.Member(id)
+	if !listed && c.Ensemble.DesiredMembers != nil {
+		_, listed = c.Ensemble.DesiredMembers.List.Member(id)
 	}
 	if id < 0 && !listed {
 		reason := "the file is missing; it holds this server's id, the N of its server.N line"
@@ -383,10 +383,10 @@ func (l *loader) checkDistributed() {
 func (l *loader) checkReach() {
 	e := &l.cfg.Ensemble
 	self, _ := e.Members.Member(e.ServerID)
-	if e.Wish != nil {
-		self, _ = e.Wish.List.Member(e.ServerID)
+	if e.DesiredMembers != nil {
+		self, _ = e.DesiredMembers.List.Member(e.ServerID)
 	}
-	if (e.ReconfigEnabled || e.Wish != nil) && self.Reach() == quorum.Nowhere {
+	if (e.ReconfigEnabled || e.DesiredMembers != nil) && self.Reach() == quorum.Nowhere {
 		e.ListenOnAllIPs = true // even after a reconfig puts a host name in the line
 	}
 	if !slices.ContainsFunc(e.Members.Members, func(m quorum.Member) bool { return m.Reach() == quorum.Network }) {

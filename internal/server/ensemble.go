@@ -79,7 +79,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 		return err
 	}
 	opt.ClientPort, opt.Oracle = s.moveClientPorts, e.OraclePath
-	if opt.MinVoters = 2; !e.StandaloneEnabled || e.Wish != nil {
+	if opt.MinVoters = 2; !e.StandaloneEnabled || e.DesiredMembers != nil {
 		opt.MinVoters = 1
 	}
 	if cfg.ReadOnlyMode {
@@ -100,11 +100,11 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options) error {
 func (s *Server) keepMembers(opt *ensemble.Options, opts Options) error {
 	cfg, e := s.cfg, &s.cfg.Ensemble
 	opt.CheckMembers = cfg.CheckMembers
-	if e.Wish != nil {
+	if e.DesiredMembers != nil {
 		kept, err := config.NewKept(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
 		opt.Membership, opt.Seen = kept.Committed, kept.Seen
-		opt.State.Managed = &zab.Managed{Wish: *e.Wish, Found: e.Found && !s.Recovered.Untrusted, Survivor: opts.Survivor,
-			Unfenced: e.Unfenced}
+		opt.State.Managed = &zab.Managed{DesiredMembers: *e.DesiredMembers, MayBootstrap: e.MayBootstrap && !s.Recovered.Untrusted, ForceNewEnsemble: opts.ForceNewEnsemble,
+			NoDowngradeGuard: e.NoDowngradeGuard}
 		return err
 	}
 	if s.Recovered.Untrusted {

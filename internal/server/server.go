@@ -45,8 +45,8 @@ type Options struct {
 	// Security is security.Libraries. If it is nil, New refuses the settings that need it.
 	Security credentials.Security
 
-	// Survivor lets the managed members that have lost their data vote for those that have some.
-	Survivor bool
+	// ForceNewEnsemble lets the managed members that have lost their data vote for those that have some.
+	ForceNewEnsemble bool
 
 	// CounterMax is the largest zxid counter in an epoch. Tests lower it; 0 means the protocol's
 	// limit.
@@ -195,7 +195,7 @@ func (s *Server) start(opt Options) (err error) {
 // noteFormerMember warns if a single server runs on the directory of an ensemble's member. It
 // will use zxids that the other members give to different transactions.
 func (s *Server) noteFormerMember() error {
-	if s.cfg.Ensemble.Wish != nil { // members that are still on the volume are stale
+	if s.cfg.Ensemble.DesiredMembers != nil { // members that are still on the volume are stale
 		if err := config.ForgetKept(s.cfg, vfs.OS); err != nil {
 			return err
 		}

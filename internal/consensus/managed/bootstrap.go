@@ -46,7 +46,7 @@ func (m *Members) census(committed *quorum.Config, voters []int64) census {
 			continue
 		}
 		c.served = append(c.served, id)
-		c.forced = c.forced || r.status.Survivor
+		c.forced = c.forced || r.status.ForceNewEnsemble
 	}
 	if c.best.Zxid > 0 {
 		return c
@@ -101,7 +101,7 @@ func (m *Members) Bootstrap(committed *quorum.Config, voters []int64) (why strin
 // bootstrappedBefore reports whether any listed server knows of an earlier ensemble.
 func (m *Members) bootstrappedBefore() bool {
 	knows := func(other quorum.Member) bool { return other.ID != m.self && m.remote(other.ID).status.Bootstrapped }
-	return !m.opt.Found || slices.ContainsFunc(m.List().Members, knows)
+	return !m.opt.MayBootstrap || slices.ContainsFunc(m.List().Members, knows)
 }
 
 // Floor returns the best data of the other voters, if Bootstrap has let this server vote beside data.
@@ -110,7 +110,7 @@ func (m *Members) Floor() (floor quorum.Position, ok bool) { return m.floor, m.f
 
 // Serves records that this server has a leader's data. That ends a recovery.
 func (m *Members) Serves() {
-	m.opt.Survivor = false
+	m.opt.ForceNewEnsemble = false
 	m.floor = quorum.Position{}
 }
 

@@ -16,32 +16,32 @@ import (
 
 // Options are what the configuration and the operator say.
 type Options struct {
-	Wish     quorum.Wish
-	Found    bool // an ensemble may begin without data
-	Survivor bool // the operator says that the ensemble goes on with the data that is left
+	DesiredMembers   quorum.DesiredMembers
+	MayBootstrap     bool // an ensemble may begin without data
+	ForceNewEnsemble bool // the operator says that the ensemble goes on with the data that is left
 
-	// Unfenced says that this server cannot prevent a downgrade. So it stops when the members
+	// NoDowngradeGuard says that this server cannot prevent a downgrade. So it stops when the members
 	// differ from its list.
-	Unfenced bool
+	NoDowngradeGuard bool
 }
 
 // BootstrapStatus is what a managed server adds to its election messages.
 type BootstrapStatus struct {
-	Roles    string `json:"roles"` // of the sender's list
-	Pending  bool   `json:"pending,omitempty"`
-	Returned bool   `json:"returned,omitempty"`
-	Unfenced bool   `json:"unfenced,omitempty"`
+	Roles            string `json:"roles"` // of the sender's list
+	Pending          bool   `json:"pending,omitempty"`
+	Returned         bool   `json:"returned,omitempty"`
+	NoDowngradeGuard bool   `json:"unfenced,omitempty"`
 
 	// An election connection repeats its last message, which may be of any age. So a server without
 	// data believes only the messages that repeat the number that it drew at its start.
 	Asks    int64 `json:"asks,omitempty"`
 	Answers int64 `json:"answers,omitempty"`
 
-	Epoch        int64      `json:"epoch,omitempty"` // current
-	Zxid         proto.Zxid `json:"zxid,omitempty"`
-	Seed         bool       `json:"seed,omitempty"` // no ensemble has served the sender's data
-	Survivor     bool       `json:"survivor,omitempty"`
-	Bootstrapped bool       `json:"founded,omitempty"` // the sender knows of an earlier ensemble
+	Epoch            int64      `json:"epoch,omitempty"` // current
+	Zxid             proto.Zxid `json:"zxid,omitempty"`
+	Seed             bool       `json:"seed,omitempty"` // no ensemble has served the sender's data
+	ForceNewEnsemble bool       `json:"survivor,omitempty"`
+	Bootstrapped     bool       `json:"founded,omitempty"` // the sender knows of an earlier ensemble
 }
 
 func (s BootstrapStatus) position() quorum.Position {
@@ -92,10 +92,10 @@ func New(opt Options, self, random int64, remote func(sid int64) *Remote) *Membe
 }
 
 // List returns the members that the configuration asks for.
-func (m *Members) List() *quorum.Config { return m.opt.Wish.List }
+func (m *Members) List() *quorum.Config { return m.opt.DesiredMembers.List }
 
 // Moves reports whether this server still supports a change of the members towards its list.
-func (m *Members) Moves() bool { return m.opt.Wish.Pending || m.opt.Wish.Returned }
+func (m *Members) Moves() bool { return m.opt.DesiredMembers.Pending || m.opt.DesiredMembers.Returned }
 
 // Data describes this server's own data.
 type Data struct {
@@ -107,16 +107,16 @@ type Data struct {
 // StatusFor returns what this server tells another.
 func (m *Members) StatusFor(sid int64, own Data) *BootstrapStatus {
 	s := &BootstrapStatus{
-		Roles:        m.List().Roles(),
-		Pending:      m.opt.Wish.Pending,
-		Returned:     m.opt.Wish.Returned,
-		Unfenced:     m.opt.Unfenced,
-		Answers:      m.remote(sid).status.Asks,
-		Epoch:        own.Epoch,
-		Zxid:         own.Zxid,
-		Seed:         own.Seed,
-		Survivor:     m.opt.Survivor,
-		Bootstrapped: !m.opt.Found,
+		Roles:            m.List().Roles(),
+		Pending:          m.opt.DesiredMembers.Pending,
+		Returned:         m.opt.DesiredMembers.Returned,
+		NoDowngradeGuard: m.opt.NoDowngradeGuard,
+		Answers:          m.remote(sid).status.Asks,
+		Epoch:            own.Epoch,
+		Zxid:             own.Zxid,
+		Seed:             own.Seed,
+		ForceNewEnsemble: m.opt.ForceNewEnsemble,
+		Bootstrapped:     !m.opt.MayBootstrap,
 	}
 	if own.Zxid < 0 {
 		s.Asks = m.asks
@@ -158,7 +158,7 @@ func (m *Members) Heard(sid int64, msg Message, committed *quorum.Config) (asked
 
 // Changed records that a membership has followed another.
 func (m *Members) Changed(before, now *quorum.Config) {
-	m.opt.Wish.Changed(before, now)
+	m.opt.DesiredMembers.Changed(before, now)
 	for _, member := range now.Members {
 		_, wasMember := before.Member(member.ID)
 		if !wasMember && member.ID != m.self {
@@ -174,10 +174,10 @@ func (m *Members) Unmanaged(sid int64) bool { return m.remote(sid).kind == isUnm
 // HasOurFixedList reports whether another server is not managed, and has this server's members as its list.
 func (m *Members) HasOurFixedList(sid int64) bool { return m.remote(sid).hasOurList }
 
-// Unfenced reports whether a server, which may be this one, stops when the members differ from its list.
-func (m *Members) Unfenced(sid int64) bool {
+// NoDowngradeGuard reports whether a server, which may be this one, stops when the members differ from its list.
+func (m *Members) NoDowngradeGuard(sid int64) bool {
 	if sid == m.self {
-		return m.opt.Unfenced
+		return m.opt.NoDowngradeGuard
 	}
-	return m.remote(sid).status.Unfenced
+	return m.remote(sid).status.NoDowngradeGuard
 }

@@ -22,7 +22,7 @@ const asks = 7
 // newMembers returns the state of server 3.
 func newMembers(opt Options) *Members {
 	remotes := map[int64]*Remote{}
-	opt.Wish.Self = 3
+	opt.DesiredMembers.Self = 3
 	return New(opt, 3, asks, func(sid int64) *Remote {
 		if remotes[sid] == nil {
 			remotes[sid] = new(Remote)
@@ -43,7 +43,7 @@ func TestBootstrap(t *testing.T) {
 	}
 	empty := says(BootstrapStatus{Zxid: -1})
 	served := says(BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 7})
-	survivor := says(BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 5, Survivor: true})
+	survivor := says(BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 5, ForceNewEnsemble: true})
 	backup := says(BootstrapStatus{Epoch: 9, Zxid: 9 << 32, Seed: true})
 	longerList := empty
 	longerList.Members = voters(0, 1, 2, 3, 4, 5)
@@ -66,7 +66,7 @@ func TestBootstrap(t *testing.T) {
 		{name: "one has data", others: map[int64]Message{1: served, 2: empty}, why: "only the servers [1] have data"},
 		{name: "a backup", others: map[int64]Message{1: backup, 2: empty}, later: true, floor: 9 << 32},
 		{name: "a backup beside data", others: map[int64]Message{1: backup, 2: served}, why: "Empty one side"},
-		{name: "a backup in a recovery", others: map[int64]Message{1: says(BootstrapStatus{Zxid: 9, Seed: true, Survivor: true}), 2: served}, why: "Empty one side"},
+		{name: "a backup in a recovery", others: map[int64]Message{1: says(BootstrapStatus{Zxid: 9, Seed: true, ForceNewEnsemble: true}), 2: served}, why: "Empty one side"},
 		{name: "a survivor beside a backup", others: map[int64]Message{1: backup, 2: survivor}, why: "Empty one side"},
 		{name: "a survivor", others: map[int64]Message{1: survivor, 2: empty}, floor: 4<<32 | 5},
 		{name: "a survivor beside silence", others: map[int64]Message{1: survivor}, why: "[2] may have data"},
@@ -79,7 +79,7 @@ func TestBootstrap(t *testing.T) {
 		if list == nil {
 			list = three
 		}
-		m := newMembers(Options{Wish: quorum.Wish{List: list}, Found: !c.later})
+		m := newMembers(Options{DesiredMembers: quorum.DesiredMembers{List: list}, MayBootstrap: !c.later})
 		for sid, msg := range c.others {
 			m.Heard(sid, msg, list)
 		}
@@ -103,10 +103,10 @@ func TestFirstVersion(t *testing.T) {
 		{"another list", &Message{Status: &BootstrapStatus{Roles: "other"}}, true, true},
 		{"a voter that is down", nil, true, false},
 		{"Apache's server", &Message{}, false, false},
-		{"a voter that would stop", &Message{Status: &BootstrapStatus{Roles: "other", Unfenced: true}}, false, false},
-		{"the same with this list", &Message{Status: &BootstrapStatus{Roles: list.Roles(), Unfenced: true}}, true, true},
+		{"a voter that would stop", &Message{Status: &BootstrapStatus{Roles: "other", NoDowngradeGuard: true}}, false, false},
+		{"the same with this list", &Message{Status: &BootstrapStatus{Roles: list.Roles(), NoDowngradeGuard: true}}, true, true},
 	} {
-		m := newMembers(Options{Wish: quorum.Wish{List: list}})
+		m := newMembers(Options{DesiredMembers: quorum.DesiredMembers{List: list}})
 		m.Heard(1, *same, list)
 		if c.second != nil {
 			m.Heard(2, *c.second, list)
@@ -133,22 +133,22 @@ func TestPropose(t *testing.T) {
 	earlier := says(true, false, version-1)
 	for _, c := range []struct {
 		name          string
-		own           quorum.Wish
+		own           quorum.DesiredMembers
 		first, second Message
 		steps         bool
 	}{
-		{"all are pending", quorum.Wish{Pending: true}, pending, pending, true},
-		{"a follower has another list", quorum.Wish{Pending: true}, Message{Status: &BootstrapStatus{Pending: true}}, pending, false},
-		{"only the leader is pending", quorum.Wish{Pending: true}, reached, reached, false},
-		{"a returned leader supports the others", quorum.Wish{Returned: true}, pending, reached, true},
-		{"all have only returned", quorum.Wish{Returned: true}, returned, returned, false},
-		{"the leader was down, and a quorum is pending", quorum.Wish{}, pending, pending, true},
-		{"only a server that lost its volume is", quorum.Wish{}, pending, reached, false},
-		{"they were pending before the last removal", quorum.Wish{}, earlier, earlier, false},
-		{"one of them was", quorum.Wish{}, pending, earlier, false},
+		{"all are pending", quorum.DesiredMembers{Pending: true}, pending, pending, true},
+		{"a follower has another list", quorum.DesiredMembers{Pending: true}, Message{Status: &BootstrapStatus{Pending: true}}, pending, false},
+		{"only the leader is pending", quorum.DesiredMembers{Pending: true}, reached, reached, false},
+		{"a returned leader supports the others", quorum.DesiredMembers{Returned: true}, pending, reached, true},
+		{"all have only returned", quorum.DesiredMembers{Returned: true}, returned, returned, false},
+		{"the leader was down, and a quorum is pending", quorum.DesiredMembers{}, pending, pending, true},
+		{"only a server that lost its volume is", quorum.DesiredMembers{}, pending, reached, false},
+		{"they were pending before the last removal", quorum.DesiredMembers{}, earlier, earlier, false},
+		{"one of them was", quorum.DesiredMembers{}, pending, earlier, false},
 	} {
 		c.own.List = list
-		m := newMembers(Options{Wish: c.own})
+		m := newMembers(Options{DesiredMembers: c.own})
 		m.Heard(1, c.first, committed)
 		m.Heard(2, c.second, committed)
 		if next := m.Propose(committed, everyone); (next != nil) != c.steps {

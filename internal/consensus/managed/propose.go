@@ -31,7 +31,7 @@ func (m *Members) mayVersion(list *quorum.Config, newEnsemble bool) bool {
 		}
 		r := m.remote(id)
 		mayBeUnmanaged := r.kind == isUnmanaged || (r.kind == isUnknown && !newEnsemble)
-		wouldStop := r.status.Unfenced && r.status.Roles != list.Roles()
+		wouldStop := r.status.NoDowngradeGuard && r.status.Roles != list.Roles()
 		if mayBeUnmanaged || wouldStop {
 			return false
 		}
@@ -73,7 +73,7 @@ func (m *Members) joinPendingQuorum(committed *quorum.Config, follows func(sid i
 		return id != m.self && follows(id) && m.hasSameList(id) && m.remote(id).pendingSince == committed.Version
 	}
 	if !m.Moves() && committed.Quorum(urges) {
-		m.opt.Wish.Returned = true
+		m.opt.DesiredMembers.Returned = true
 	}
 }
 
@@ -83,7 +83,7 @@ func (m *Members) hasSameList(sid int64) bool {
 
 func (m *Members) isPending(sid int64) bool {
 	if sid == m.self {
-		return m.opt.Wish.Pending
+		return m.opt.DesiredMembers.Pending
 	}
 	return m.remote(sid).status.Pending
 }

@@ -202,8 +202,8 @@ type Out struct {
 	Membership *quorum.Config
 	// Seen is a proposed membership, or the committed one if a proposal was abandoned.
 	Seen *quorum.Config
-	// Steer is a membership that this leader should propose. It has the version that it replaces.
-	Steer *quorum.Config
+	// ProposeMembers is a membership that this leader should propose. It has the version that it replaces.
+	ProposeMembers *quorum.Config
 
 	// Guard, if set, says from here on whether a tree that differs shuts the clients out.
 	Guard *bool

@@ -150,7 +150,7 @@ func (m *managedMembers) describe(s *Standing) {
 		return
 	}
 	p := m.p
-	s.Wishes = m.Moves()
+	s.MembersMayMove = m.Moves()
 	switch p.role {
 	case proto.Looking:
 		s.Empty = m.isEmpty()
@@ -167,12 +167,12 @@ func (m *managedMembers) describe(s *Standing) {
 			if p.committed.IsVoter(f.sid) && m.Unmanaged(f.sid) {
 				s.Fixed = max(s.Fixed, f.sid)
 			}
-			if m.Unfenced(f.sid) {
-				s.Unfenced = max(s.Unfenced, f.sid)
+			if m.NoDowngradeGuard(f.sid) {
+				s.NoDowngradeGuard = max(s.NoDowngradeGuard, f.sid)
 			}
 		}
-		if m.Unfenced(p.sid) {
-			s.Unfenced = p.sid
+		if m.NoDowngradeGuard(p.sid) {
+			s.NoDowngradeGuard = p.sid
 		}
 	}
 }
@@ -190,5 +190,5 @@ func (l *leader) proposeMembers() {
 	if next != nil && next.Version == 0 {
 		next = next.With(p.self) // the list may have a wildcard for this server, which the others cannot dial
 	}
-	p.out.Steer = next
+	p.out.ProposeMembers = next
 }

@@ -13,7 +13,7 @@ import (
 
 func newManaged(t *testing.T, found bool) *bench {
 	list := threeMembers(0)
-	return newBench(t, Options{}, State{Sid: 3, Committed: list, Managed: &Managed{Wish: quorum.Wish{Self: 3, List: list}, Found: found}})
+	return newBench(t, Options{}, State{Sid: 3, Committed: list, Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 3, List: list}, MayBootstrap: found}})
 }
 
 // tells steps the vote of a managed server that looks for a leader, and answers this server's question.
@@ -26,7 +26,7 @@ func (b *bench) tells(from int64, status managed.BootstrapStatus) {
 // Package managed has the cases. The server has the highest sid, and still votes for the data.
 func TestServerWithoutDataVotesForTheBestData(t *testing.T) {
 	b := newManaged(t, true)
-	survivor := managed.BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 5, Survivor: true}
+	survivor := managed.BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 5, ForceNewEnsemble: true}
 	newer := managed.BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 7}
 	b.tells(1, survivor)
 	if v, votes := b.p.election.cast[3]; votes {
@@ -57,10 +57,10 @@ func TestManagedServerTakesOnlyReconfigs(t *testing.T) {
 func TestLeaderProposesOnlyAmongManagedVoters(t *testing.T) {
 	b := reigning(t, threeMembers(1<<32), nil)
 	b.p.committed = threeMembers(0)
-	b.p.initManaged(State{Managed: &Managed{Wish: quorum.Wish{Self: 2, List: threeMembers(0)}}})
+	b.p.initManaged(State{Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 2, List: threeMembers(0)}}})
 	proposes := func() bool {
 		b.now += time.Second
-		return b.p.Step(b.now, Tick{}).Steer != nil
+		return b.p.Step(b.now, Tick{}).ProposeMembers != nil
 	}
 	same := managed.BootstrapStatus{Roles: threeMembers(0).Roles()}
 	if b.tells(1, same); proposes() {
@@ -73,7 +73,7 @@ func TestLeaderProposesOnlyAmongManagedVoters(t *testing.T) {
 
 func TestNewerDataOutsideTheList(t *testing.T) {
 	b := newBench(t, Options{}, State{Sid: 1, Committed: voters(1<<32|1, 1, 2, 3, 4, 5), LastZxid: 4<<32 | 5, CurrentEpoch: 4, AcceptedEpoch: 4,
-		Managed: &Managed{Wish: quorum.Wish{Self: 1, List: voters(0, 1)}}})
+		Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 1, List: voters(0, 1)}}})
 	leftOut := func() int64 {
 		var s Standing
 		b.p.managed.describe(&s)
@@ -106,7 +106,7 @@ func TestManagedServerFollowsAFixedList(t *testing.T) {
 // The servers that a recovery gave up have returned, and elected before they heard the survivor.
 func TestLeaderYieldsToARecovery(t *testing.T) {
 	b := reigning(t, threeMembers(1<<32), nil)
-	b.p.initManaged(State{Managed: &Managed{Wish: quorum.Wish{Self: 2, List: threeMembers(0)}}})
+	b.p.initManaged(State{Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 2, List: threeMembers(0)}}})
 	b.step(Notified{From: 1, Note: proto.Notification{State: proto.Leading, Leader: 1}, Config: voters(2<<32|1, 1)})
 	if b.p.lead != nil || b.p.committed.IsVoter(2) {
 		t.Errorf("it is %v, with the members %s", b.p.role, b.p.committed.Roles())

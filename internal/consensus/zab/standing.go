@@ -9,18 +9,18 @@ import (
 
 // Standing is a server's lineage, for operators.
 type Standing struct {
-	Lineage *lineage.Lineage
-	Last    proto.Zxid // logged; only while the server looks for a leader
-	Outside string     // why the server stays out of its ensemble, or ""
-	Remedy  string     // what ends that
-	Empty   bool       // it has managed members, and waits for its first data
-	Wishes  bool       // it has managed members, and may still move them to its list
-	Waits   string     // why it has no leader, if edited lists of members are the reason
+	Lineage        *lineage.Lineage
+	Last           proto.Zxid // logged; only while the server looks for a leader
+	Outside        string     // why the server stays out of its ensemble, or ""
+	Remedy         string     // what ends that
+	Empty          bool       // it has managed members, and waits for its first data
+	MembersMayMove bool       // it has managed members, and may still move them to its list
+	Waits          string     // why it has no leader, if edited lists of members are the reason
 
 	// With managed members, the servers that stand in the way of a change; 0: none.
-	Fixed    int64 // of a reconfig: a voter with a fixed list
-	Unfenced int64 // likewise: see Managed
-	LeftOut  int64 // of a recovery: a voter with newer data that the list leaves out
+	Fixed            int64 // of a reconfig: a voter with a fixed list
+	NoDowngradeGuard int64 // likewise: see Managed
+	LeftOut          int64 // of a recovery: a voter with newer data that the list leaves out
 }
 
 // Hides reports whether the server must not show its tree to read-only clients, since it may be

@@ -179,8 +179,8 @@ func (l *loop) execute(o *zab.Out) error {
 		l.restore(*o.Restore)
 	}
 	l.role.adopt(before, o.Membership, o.Seen)
-	if o.Steer != nil {
-		l.steer(o.Steer)
+	if o.ProposeMembers != nil {
+		l.proposeMembers(o.ProposeMembers)
 	}
 	if o.Contact != nil {
 		l.role.contact(*o.Contact)

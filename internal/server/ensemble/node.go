@@ -53,7 +53,7 @@ func (n *node) own() (quorum.Member, error) {
 		return m, nil
 	}
 	if managed := n.opt.State.Managed; managed != nil {
-		if m, ok := managed.Wish.List.Member(n.opt.Sid); ok {
+		if m, ok := managed.DesiredMembers.List.Member(n.opt.Sid); ok {
 			return m, nil
 		}
 	}

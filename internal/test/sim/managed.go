@@ -95,7 +95,7 @@ func (r *run) wipeManaged() {
 	r.wipeOne()
 	for _, s := range r.servers {
 		if s.disk.wiped && !s.alive && s.disk.current == 0 {
-			s.disk.committed, s.wish = r.list, quorum.Wish{}
+			s.disk.committed, s.wish = r.list, quorum.DesiredMembers{}
 		}
 	}
 }
@@ -111,7 +111,7 @@ func (s *server) takeList() bool {
 		return false
 	}
 	if was := s.wish; was.List == nil || was.List.Roles() != list.Roles() {
-		s.wish = quorum.Wish{Self: s.id, List: list, Pending: true}
+		s.wish = quorum.DesiredMembers{Self: s.id, List: list, Pending: true}
 	}
 	if d.committed.Version != 0 && d.committed.Roles() == list.Roles() {
 		s.wish.Pending = false
@@ -123,7 +123,7 @@ func (s *server) managed() *zab.Managed {
 	if !s.r.set.managed {
 		return nil
 	}
-	return &zab.Managed{Wish: s.wish, Found: true}
+	return &zab.Managed{DesiredMembers: s.wish, MayBootstrap: true}
 }
 
 // reachList ends the rollout once the servers agree. It returns what is still to happen, or "".

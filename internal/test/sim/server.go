@@ -26,7 +26,7 @@ type server struct {
 	gen     int  // counts processes; the events of an earlier one are dropped
 	peer    *zab.Peer
 	disk    disk
-	wish    quorum.Wish // of a managed server; it is kept with the members
+	wish    quorum.DesiredMembers // of a managed server; it is kept with the members
 	service *service
 	decided *moment // what the peer has committed; the tree may lag behind
 	half    bool    // a leader's tree broke off, and the tree is unusable
@@ -119,7 +119,7 @@ func (s *server) start() {
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
 		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(), Verdict: s.disk.verdict,
-		Eldest: r.eldest(m),
+		Eldest:  r.eldest(m),
 		Managed: s.managed(),
 	})
 	s.step(zab.Tick{})
@@ -289,7 +289,7 @@ func (s *server) execute(o *zab.Out) {
 			s.disk.seen = nil
 		}
 	}
-	if next := o.Steer; next != nil {
+	if next := o.ProposeMembers; next != nil {
 		s.service.soon(func() { s.service.pipe.Reconfigure(next.String(), next.Version) })
 	}
 	if o.Contact != nil {

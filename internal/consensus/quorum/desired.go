@@ -8,19 +8,19 @@ import (
 	"slices"
 )
 
-// Wish is the membership that a server's configuration asks for, where the actual one is kept with
+// DesiredMembers is the membership that a server's configuration asks for, where the actual one is kept with
 // the data (docs/operate/members.md).
 //
-// An ensemble moves to a wish once. If a member is removed after that, it stays removed although
+// An ensemble moves to such a list once. If a member is removed after that, it stays removed although
 // the list still names it. So members can go before their hosts do.
-type Wish struct {
+type DesiredMembers struct {
 	Self    int64
 	List    *Config
 	Pending bool // the ensemble has yet to move to List
 
-	// Returned says that this server has become a member again after its wish had ended. It cannot
+	// Returned says that this server has become a member again after its list was reached. It cannot
 	// tell whether the ensemble grows to the same list once more, or an operator has named it. So it
-	// supports the wish of others, and has none of its own.
+	// supports a change that others ask for, and asks for none itself.
 	Returned bool
 }
 
@@ -29,7 +29,7 @@ type Wish struct {
 func (c *Config) Roles() string { return fmt.Sprint(c.Voters(), c.Observers()) }
 
 // Changed records that a membership has followed another.
-func (w *Wish) Changed(before, now *Config) {
+func (w *DesiredMembers) Changed(before, now *Config) {
 	leaves := func(m Member) bool { return before.has(m.ID) && !now.has(m.ID) }
 	// A reconfig that changes nothing is how an operator says that the members are to stay.
 	stays := now.Version > before.Version && now.has(w.Self) && now.Roles() == before.Roles()

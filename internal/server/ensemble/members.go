@@ -16,8 +16,8 @@ import (
 // ErrMembersStay is wrapped by the refusals of KeepMembers.
 var ErrMembersStay = errors.New("the members cannot change")
 
-// steer proposes a membership in this server's own name. It has the version that it replaces.
-func (n *node) steer(next *quorum.Config) {
+// proposeMembers proposes a membership in this server's own name. It has the version that it replaces.
+func (n *node) proposeMembers(next *quorum.Config) {
 	n.helpers.Go(func() { n.opt.Pipeline.Reconfigure(next.String(), next.Version) })
 }
 
@@ -40,17 +40,17 @@ func (d *Driver) KeepMembers(ctx context.Context, k Keep) (before, after *quorum
 		h := d.Health()
 		committed, last := d.view.memberships()
 		surplus := slices.ContainsFunc(committed.Members, func(m quorum.Member) bool { return !slices.Contains(ids, m.ID) })
-		want := committed.Only(ids, m.Wish.List)
+		want := committed.Only(ids, m.DesiredMembers.List)
 		unknown := slices.ContainsFunc(ids, func(id int64) bool { _, ok := want.Member(id); return !ok })
 		if k.RemoveOnly {
 			want, unknown = committed.Only(ids, committed), false
 		}
 		next := committed.Toward(want, d.view.follows(d.opt.Sid))
 		leads := h.Serving && h.Mode == modes[proto.Leading]
-		grows := leads && h.Standing.Wishes && committed.Version != 0 && h.Standing.Fixed == 0 && !unknown &&
-			slices.ContainsFunc(m.Wish.List.Members, func(m quorum.Member) bool { return !slices.Contains(ids, m.ID) })
+		grows := leads && h.Standing.MembersMayMove && committed.Version != 0 && h.Standing.Fixed == 0 && !unknown &&
+			slices.ContainsFunc(m.DesiredMembers.List.Members, func(m quorum.Member) bool { return !slices.Contains(ids, m.ID) })
 		if grows && next == nil && !surplus {
-			next = committed // see Wish.Changed
+			next = committed // see DesiredMembers.Changed
 		}
 		switch {
 		case committed != before && !surplus && !grows: // it may have removed itself
@@ -68,8 +68,8 @@ func (d *Driver) KeepMembers(ctx context.Context, k Keep) (before, after *quorum
 			return nil, nil, fmt.Errorf("%w before every voter runs this version with members.managed", ErrMembersStay)
 		case h.Standing.Fixed != 0:
 			return nil, nil, fmt.Errorf("%w while server %d has a fixed list: run this version with members.managed there, or stop it", ErrMembersStay, h.Standing.Fixed)
-		case h.Standing.Unfenced != 0 && next != committed:
-			return nil, nil, fmt.Errorf("%w while server %d cannot replace its file myid: see its log, or stop it", ErrMembersStay, h.Standing.Unfenced)
+		case h.Standing.NoDowngradeGuard != 0 && next != committed:
+			return nil, nil, fmt.Errorf("%w while server %d cannot replace its file myid: see its log, or stop it", ErrMembersStay, h.Standing.NoDowngradeGuard)
 		case k.DryRun:
 			return before, next, nil
 		default:

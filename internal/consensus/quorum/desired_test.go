@@ -42,7 +42,7 @@ func TestToward(t *testing.T) {
 }
 
 func TestRemovalEndsAWish(t *testing.T) {
-	w := Wish{Self: 4, List: members(0, 1, 2, 3, 4, 5), Pending: true}
+	w := DesiredMembers{Self: 4, List: members(0, 1, 2, 3, 4, 5), Pending: true}
 	before := w.List
 	for _, step := range []struct {
 		now               *Config
