@@ -52,13 +52,13 @@ func (r *run) drawEdits() {
 	case 0:
 		aimAtManagedMembers(s)
 	case 1:
-		aimAtRunbook(runbooks[own.Intn(len(runbooks))].name, own.Intn(2) == 0)(s)
+		aimAtEditedList(runbooks[own.Intn(len(runbooks))].name, own.Intn(2) == 0)(s)
 	}
 }
 
-// aimAtRunbook has servers with fixed lists that reach each other, and no fault but the operator's
+// aimAtEditedList has servers with fixed lists that reach each other, and no fault but the operator's
 // restarts. Fixed lists promise nothing beside a partition, or a server that stays away for long.
-func aimAtRunbook(name string, careless bool) func(*setup) {
+func aimAtEditedList(name string, careless bool) func(*setup) {
 	return func(s *setup) {
 		s.runbook = &runbooks[slices.IndexFunc(runbooks, func(b runbook) bool { return b.name == name })]
 		s.careless = careless

@@ -15,7 +15,7 @@ func TestEditedLists(t *testing.T) {
 		for _, careless := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/careless=%v", book.name, careless), func(t *testing.T) {
 				for seed := from; seed < from+uint64(n); seed++ {
-					if r := Run(seed, Options{Aim: aimAtRunbook(book.name, careless)}); r.Failure != nil {
+					if r := Run(seed, Options{Aim: aimAtEditedList(book.name, careless)}); r.Failure != nil {
 						t.Error(r.Failure)
 					}
 				}

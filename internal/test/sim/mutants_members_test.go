@@ -17,23 +17,23 @@ var memberMutants = []mutant{
 
 	{"edited-lists-count-at-once", "consensus/zab", []string{
 		"	return takesNoVersion ||", "if BUG { return false }\nreturn takesNoVersion ||",
-	}, aimAtRunbook("three-to-five", true), "has committed"},
+	}, aimAtEditedList("three-to-five", true), "has committed"},
 
 	{"leader-of-another-list-ignored", "consensus/fixedlist", []string{
 		"if !r.leads() || !v.hasOtherList(r) {", "if BUG || !r.leads() || !v.hasOtherList(r) {",
-	}, aimAtRunbook("one-to-three", false), "both lead epoch"},
+	}, aimAtEditedList("one-to-three", false), "both lead epoch"},
 
 	{"edited-list-lacks-writes", "consensus/fixedlist", []string{
 		"if covered || len(ahead) == 0 {", "if BUG || covered || len(ahead) == 0 {",
-	}, aimAtRunbook("five-to-three", true), "both lead epoch"},
+	}, aimAtEditedList("five-to-three", true), "both lead epoch"},
 
 	{"edited-list-does-not-wait", "consensus/fixedlist", []string{
 		"case waited < v.opt.Patience:", "case !BUG && waited < v.opt.Patience:",
-	}, aimAtRunbook("mistyped", false), "two quorums"},
+	}, aimAtEditedList("mistyped", false), "two quorums"},
 
 	{"last-voters-forgotten", "consensus/zab", []string{
 		"		lastServed = st.Lineage.LastServed\n", "if !BUG { lastServed = st.Lineage.LastServed }\n",
-	}, aimAtRunbook("mistyped", false), "two quorums"},
+	}, aimAtEditedList("mistyped", false), "two quorums"},
 }
 
 // aimAtYoungEnsembleOutcomes leaves out the checks of each step, which would end the run before the harm shows.

@@ -17,7 +17,7 @@ type setup struct {
 	weighted                 bool
 	managed                  bool     // the members follow a list: see aimAtManagedMembers
 	young                    bool     // that list grows as soon as the ensemble serves
-	runbook                  *runbook // an operator edits fixed lists: see aimAtRunbook
+	runbook                  *runbook // an operator edits fixed lists: see aimAtEditedList
 	careless                 bool     // and does not keep the order of the runbook
 	oracle                   int64    // the one of two voters that may continue alone; 0 is none
 	changes                  int      // servers that one reconfig may change; above 1, removed servers are switched off
