@@ -241,6 +241,9 @@ type peer struct {
 	arrival uint64   // of the newest connection that was accepted
 	unknown bool     // it counts in Ballots.unknown
 
+	failedAt time.Time // when a failed dial was last logged; zero once there is a connection
+	failure  string    // the error of that dial
+
 	askedAt time.Time // when the peer was first asked to dial back; zero once it has
 	warned  bool      // see warnNoDialBack
 }

@@ -176,6 +176,7 @@ func (b *Ballots) tryInstall(era context.Context, sid int64, known bool, c *ball
 			old.close()
 		} else {
 			p.conn, p.askedAt = c, time.Time{}
+			p.failedAt = time.Time{}
 		}
 		if c.arrival == 0 && old == nil {
 			p.dialing, p.lost = false, false

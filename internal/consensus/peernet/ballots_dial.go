@@ -56,7 +56,7 @@ func (b *Ballots) connect(era context.Context, p *peer, hello []byte, back []str
 			return c, len(members) > 0 // keep ends the dial
 		}
 		if err != nil && era.Err() == nil {
-			b.limited.warn(b.opt.Logger, "no election connection", "sid", p.sid, "why", err)
+			b.warnDialFailed(p, err)
 		}
 		if err == nil {
 			b.warnNoDialBack(p)
@@ -65,6 +65,21 @@ func (b *Ballots) connect(era context.Context, p *peer, hello []byte, back []str
 		if back, again = b.dialed(p, err == nil, len(members) > 0); !again {
 			return nil, false
 		}
+	}
+}
+
+// warnDialFailed logs a failed dial, but the same error only once in a minute. A leader
+// calls a voter that is down twice in every tick.
+func (b *Ballots) warnDialFailed(p *peer, err error) {
+	b.mu.Lock()
+	due := p.failedAt.IsZero() || time.Since(p.failedAt) >= time.Minute || err.Error() != p.failure
+	if due {
+		p.failedAt = time.Now()
+		p.failure = err.Error()
+	}
+	b.mu.Unlock()
+	if due {
+		b.limited.warn(b.opt.Logger, "no election connection", "sid", p.sid, "why", err)
 	}
 }
 
