@@ -61,7 +61,7 @@ func TestManagedMembers(t *testing.T) {
 	}
 	want := map[string]bool{"list": false, "wiped": false, "reconfig": false}
 	left := len(want)
-	for seed := from; seed < from+uint64(n); seed++ {
+	for seed := from; seed < from+uint64(n) || (left > 0 && seed < from+50); seed++ {
 		aim := func(s *setup) {
 			if aimAtManagedMembers(s); seed%3 == 0 { // disks are rarely wiped while the list changes
 				s.faults = append(pickFaults("crash-leader"), fault{"wipe", (*run).wipeManaged})
