@@ -16,7 +16,7 @@ import (
 type MembersFile struct {
 	fs              vfs.FS
 	dataDir         string
-	wish            quorum.Wish
+	wish            quorum.DesiredMembers
 	committed, seen *quorum.Config
 }
 
@@ -31,8 +31,8 @@ func (l *loader) readMembersFile() {
 		return
 	}
 	list := e.Members
-	e.Wish = &quorum.Wish{Self: e.ServerID, List: list, Pending: true}
-	if !e.Found || l.src.Bootstrapped {
+	e.DesiredMembers = &quorum.DesiredMembers{Self: e.ServerID, List: list, Pending: true}
+	if !e.MayBootstrap || l.src.Bootstrapped {
 		e.StandaloneEnabled = false // a standalone server cannot wait for its data
 	}
 	if facts.Members.Path == "" {
@@ -65,15 +65,15 @@ func (l *loader) readMembersFile() {
 	if seen.Version > committed.Version {
 		e.Seen = seen
 	}
-	e.Wish.Pending = note.Reached != list.Roles() && committed.Roles() != list.Roles()
-	e.Wish.Returned = note.Returned && note.Reached == list.Roles()
+	e.DesiredMembers.Pending = note.Reached != list.Roles() && committed.Roles() != list.Roles()
+	e.DesiredMembers.Returned = note.Returned && note.Reached == list.Roles()
 }
 
-// NewMembersFile returns the MembersFile of a server that was started with c, whose Ensemble.Wish is not nil. It
+// NewMembersFile returns the MembersFile of a server that was started with c, whose Ensemble.DesiredMembers is not nil. It
 // records whether the present list has been reached.
 func NewMembersFile(c *Config, files vfs.FS) (*MembersFile, error) {
 	e := &c.Ensemble
-	k := &MembersFile{fs: files, dataDir: c.DataDir, wish: *e.Wish, committed: e.Members, seen: e.Seen}
+	k := &MembersFile{fs: files, dataDir: c.DataDir, wish: *e.DesiredMembers, committed: e.Members, seen: e.Seen}
 	if e.Members.Version == 0 && e.Seen == nil {
 		return k, datadir.ForgetMembers(files, c.DataDir)
 	}
@@ -108,7 +108,8 @@ func (k *MembersFile) Force() error {
 		was, _ := k.committed.Member(m.ID)
 		next = next.With(m.Known(was.Addrs))
 	}
-	return k.Committed(next.WithVersion((last>>32+1)<<32 | 1))
+	epoch := (last + 1) >> 32 // a first version lies just before its epoch
+	return k.Committed(next.WithVersion((epoch+1)<<32 | 1))
 }
 
 func (k *MembersFile) write() error {

@@ -11,8 +11,8 @@ import (
 func (c *Config) Start() datadir.Config {
 	e := &c.Ensemble
 	return datadir.Config{
-		Standalone: !c.Distributed(), AutocreateDB: c.DBAutocreate, Found: e.Found, Reconfig: e.ReconfigEnabled,
-		Managed: e.Wish != nil, Reconfigured: e.Members.Version != 0 || e.Seen != nil,
+		Standalone: !c.Distributed(), AutocreateDB: c.DBAutocreate, Found: e.MayBootstrap, Reconfig: e.ReconfigEnabled,
+		Managed: e.DesiredMembers != nil, Reconfigured: e.Members.Version != 0 || e.Seen != nil,
 	}
 }
 
@@ -22,24 +22,24 @@ func (c *Config) Settle(files vfs.FS, container datadir.Container) (warning stri
 	e := &c.Ensemble
 	facts := datadir.Inspect(files, c.DataDir, c.DataLogDir)
 	facts.Container = container
-	if e.Wish != nil && c.Distributed() {
+	if e.DesiredMembers != nil && c.Distributed() {
 		facts.MyIDFixed = datadir.ProbeMyID(files, c.DataDir)
 	}
 	d := datadir.Decide(facts, c.Start())
 	if err := d.LaunchErr(); err != nil {
 		return "", err
 	}
-	if e.Found && !d.Found {
-		e.Found = false
+	if e.MayBootstrap && !d.Found {
+		e.MayBootstrap = false
 		c.Given["members.found"] = Given{"false", Origin{File: "the record of the installation"}}
 	}
 	c.DBAutocreate = d.AutocreateDB
 	switch {
 	case d.Members == datadir.Unguarded:
-		e.Unfenced = true
+		e.NoDowngradeGuard = true
 		return facts.MyIDFixed.Error(), nil
-	case d.Members == datadir.Fixed && e.Wish != nil:
-		e.Wish = nil
+	case d.Members == datadir.Fixed && e.DesiredMembers != nil:
+		e.DesiredMembers = nil
 		return "members.managed has no effect, so only clients change the members: " + facts.MyIDFixed.Error(), nil
 	}
 	return "", nil

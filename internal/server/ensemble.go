@@ -80,7 +80,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 		return err
 	}
 	opt.ClientPort, opt.Oracle = s.moveClientPorts, e.OraclePath
-	if opt.MinVoters = 2; !e.StandaloneEnabled || e.Wish != nil {
+	if opt.MinVoters = 2; !e.StandaloneEnabled || e.DesiredMembers != nil {
 		opt.MinVoters = 1
 	}
 	if cfg.ReadOnlyMode {
@@ -101,11 +101,13 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 func (s *Server) keepMembers(opt *ensemble.Options, opts Options, start datadir.Decision) error {
 	cfg, e := s.cfg, &s.cfg.Ensemble
 	opt.CheckMembers = cfg.CheckMembers
-	if e.Wish != nil {
+	if e.DesiredMembers != nil {
 		file, err := config.NewMembersFile(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
 		opt.Membership, opt.Seen = file.Committed, file.Seen
-		opt.State.Managed = &zab.Managed{Wish: *e.Wish, Found: start.MayBootstrap(), Survivor: opts.Survivor,
-			Unfenced: e.Unfenced}
+		opt.State.Managed = &zab.Managed{
+			DesiredMembers: *e.DesiredMembers, MayBootstrap: start.MayBootstrap(),
+			ForceNewEnsemble: opts.ForceNewEnsemble, NoDowngradeGuard: e.NoDowngradeGuard,
+		}
 		return err
 	}
 	if start.Action == datadir.Wait {

@@ -189,6 +189,7 @@ func (b *Ballots) tryInstall(era context.Context, sid int64, known bool, c *ball
 		} else {
 			p.conn, p.askedAt = c, time.Time{}
 			p.request = Call{}
+			p.failedAt = time.Time{}
 		}
 		if c.arrival == 0 && old == nil {
 			p.dialing, p.lost = false, false

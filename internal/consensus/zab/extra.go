@@ -4,6 +4,8 @@ package zab
 
 import (
 	"paddock/internal/consensus/descent"
+	"paddock/internal/consensus/fixedlist"
+	"paddock/internal/consensus/managed"
 	"paddock/internal/data/lineage"
 )
 
@@ -17,7 +19,9 @@ type Extra struct {
 	Descent      *descent.Answer `json:"descent,omitempty"`   // to the sample in the receiver's card
 	Renews       int64           `json:"renews,omitempty"`    // see Peer.renews
 	DigestStatus *DigestStatus   `json:"verdict,omitempty"`
-	Plea         *Plea           `json:"plea,omitempty"`
+
+	Bootstrap *managed.BootstrapStatus `json:"plea,omitempty"`
+	List      *fixedlist.Status        `json:"list,omitempty"`
 }
 
 // extra returns what this server adds to its message for another.
@@ -26,6 +30,7 @@ func (p *Peer) extra(to int64) *Extra {
 		Liveness:     p.detector.message(to),
 		Renews:       p.renews(),
 		DigestStatus: p.digest.extra(),
-		Plea:         p.plea(to),
+		Bootstrap:    p.managed.statusFor(to),
+		List:         p.list.status(),
 	}
 }

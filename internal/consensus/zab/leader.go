@@ -196,6 +196,9 @@ func (l *leader) checkInfos() {
 	if l.frozen || !l.quorums(func(f *learnerLink) bool { return f.stage >= hasInfo }) {
 		return
 	}
+	if l.p.list.delaysEpoch() {
+		return
+	}
 	l.frozen = true
 	l.candidate = l.aloneEpoch(l.candidate)
 	epoch := l.candidate
@@ -281,10 +284,7 @@ func (l *leader) beginSynchronisation() {
 	l.proposed = epochZxid(l.candidate)
 	p.epoch = l.candidate
 	p.stage = Synchronization
-	if p.opt.Reconfig && p.committed.Version == 0 && p.seen == nil {
-		l.located = int64(epochZxid(p.epoch)) // p.self may have another name, but is the same place
-		p.proposed(p.committed.With(p.self).WithVersion(l.located))
-	}
+	l.proposeFirstVersion()
 	p.became()
 	for _, f := range slices.Clone(l.learners) { // bring may drop a learner
 		if f.stage == hasEpoch {
@@ -387,7 +387,8 @@ func (l *leader) tick() {
 	if !l.serving {
 		return
 	}
-	if l.steer(); l.halfTicks%2 != 0 {
+	l.proposeMembers()
+	if l.halfTicks%2 != 0 {
 		return
 	}
 	lost := !l.quorums(func(f *learnerLink) bool {

@@ -53,7 +53,8 @@ type Peer struct {
 	restoring  *restoring
 	renewal    renewal
 	digest     *digestCheck
-	managed    *managed // nil: see State.Managed
+	managed    *managedMembers // nil: see State.Managed
+	list       fixedList
 
 	role     proto.PeerState
 	stage    Stage
@@ -128,6 +129,7 @@ func New(opt Options, st State) *Peer {
 	p.descent.init(p, st)
 
 	p.initManaged(st)
+	p.initFixedList(st)
 	return p
 }
 
@@ -149,6 +151,7 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	case Reachable:
 		if !ev.Up {
 			p.descent.lost(ev.Sid)
+			p.list.forget(ev.Sid)
 		}
 		p.election.reachable(ev.Sid, ev.Up)
 	case LinkUp:
@@ -239,7 +242,7 @@ func (p *Peer) time() {
 	if p.master != nil {
 		p.master.dropOverdue()
 	}
-	own := min(p.digest.tick(), p.tickRenewal(), p.tickManaged())
+	own := min(p.digest.tick(), p.tickRenewal(), p.managed.tick(), p.list.tick())
 	if p.settling { // a role was left just now
 		p.settle()
 	}

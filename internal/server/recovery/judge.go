@@ -37,7 +37,7 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 	if mail.Taken || !mail.Awaited {
 		return reply{}
 	}
-	wish := cfg.Ensemble.Wish
+	wish := cfg.Ensemble.DesiredMembers
 	hasData := h.Standing.Last > 0
 	switch {
 	case wish == nil || !cfg.Distributed():

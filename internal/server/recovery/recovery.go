@@ -83,7 +83,7 @@ func Prepare(box datadir.Mailbox, cfg *config.Config) error {
 	if mail.Backup {
 		return box.InstallBackup(cfg.DataDir, cfg.DataLogDir)
 	}
-	if cfg.Ensemble.Wish == nil || mail.Forced { // a later start may have another list
+	if cfg.Ensemble.DesiredMembers == nil || mail.Forced { // a later start may have another list
 		return nil
 	}
 	members, err := config.NewMembersFile(cfg, vfs.OS)

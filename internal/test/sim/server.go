@@ -26,7 +26,7 @@ type server struct {
 	gen     int  // counts processes; the events of an earlier one are dropped
 	peer    *zab.Peer
 	disk    disk
-	wish    quorum.Wish // of a managed server; it is kept with the members
+	wish    quorum.DesiredMembers // of a managed server; it is kept with the members
 	service *service
 	decided *moment // what the peer has committed; the tree may lag behind
 	half    bool    // a leader's tree broke off, and the tree is unusable
@@ -93,7 +93,7 @@ func (s *server) resume() {
 
 // start boots a process on what the disk has.
 func (s *server) start() {
-	if s.lost || s.waits || s.r.set.managed && !s.takeList() {
+	if s.alive || s.lost || s.waits || !s.takeFile() || s.r.set.managed && !s.takeList() {
 		return
 	}
 	r := s.r
@@ -289,7 +289,7 @@ func (s *server) execute(o *zab.Out) {
 			s.disk.seen = nil
 		}
 	}
-	if next := o.Steer; next != nil {
+	if next := o.ProposeMembers; next != nil {
 		s.service.soon(func() { s.service.pipe.Reconfigure(next.String(), next.Version) })
 	}
 	if o.Lease != nil {
@@ -375,10 +375,13 @@ func (s *server) became(st zab.Status) {
 	case s.half || s.loading:
 		s.fail("serves half a tree")
 	default:
+		r.checkOneQuorum(s)
 		r.holds(s)
 		if st.Role == proto.Leading {
 			r.reigns(s)
 			r.checkRestorer(s)
+			r.checkVersioned(s)
+			r.growYoung()
 		}
 	}
 }
