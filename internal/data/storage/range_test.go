@@ -70,29 +70,33 @@ func TestProbeLog(t *testing.T) {
 		z     proto.Zxid
 		want  LogProbe
 	}{
-		{plainPast, 0, at(1, 2), LogProbe{true, at(1, 2), at(1, 3)}},
-		{plainPast, 0, at(1, 5), LogProbe{true, at(1, 5), at(1, 6)}},
-		{plainPast, 0, at(1, 6), LogProbe{true, at(1, 6), at(1, 7)}},
-		{plainPast, 0, at(1, 10), LogProbe{true, at(1, 10), at(2, 1)}},
-		{plainPast, 0, at(1, 99), LogProbe{true, at(1, 10), at(2, 1)}},
-		{plainPast, 0, at(2, 0), LogProbe{true, at(1, 10), at(2, 1)}},
-		{plainPast, 0, at(3, 6), LogProbe{true, at(3, 6), 0}},
-		{plainPast, 0, at(4, 6), LogProbe{true, at(3, 6), 0}},
+		{plainPast, 0, at(1, 2), LogProbe{Usable: true, Prev: at(1, 2), Next: at(1, 3)}},
+		{plainPast, 0, at(1, 5), LogProbe{Usable: true, Prev: at(1, 5), Next: at(1, 6)}},
+		{plainPast, 0, at(1, 6), LogProbe{Usable: true, Prev: at(1, 6), Next: at(1, 7)}},
+		{plainPast, 0, at(1, 10), LogProbe{Usable: true, Prev: at(1, 10), Next: at(2, 1)}},
+		{plainPast, 0, at(1, 99), LogProbe{Usable: true, Prev: at(1, 10), Next: at(2, 1)}},
+		{plainPast, 0, at(2, 0), LogProbe{Usable: true, Prev: at(1, 10), Next: at(2, 1)}},
+		{plainPast, 0, at(3, 6), LogProbe{Usable: true, Prev: at(3, 6)}},
+		{plainPast, 0, at(4, 6), LogProbe{Usable: true, Prev: at(3, 6)}},
 		{plainPast, 0, at(1, 0), LogProbe{}},
 		{plainPast, 0, 0, LogProbe{}},
-		{plainPast, 1 << 20, at(1, 2), LogProbe{true, at(1, 2), at(1, 3)}},
-		{plainPast, 1, at(1, 2), LogProbe{false, at(1, 2), at(1, 3)}},
+		{plainPast, 1 << 20, at(1, 2), LogProbe{Usable: true, Prev: at(1, 2), Next: at(1, 3)}},
+		{plainPast, 1, at(1, 2), LogProbe{Prev: at(1, 2), Next: at(1, 3)}},
 		{purgedPast, 0, at(1, 5), LogProbe{}},
-		{purgedPast, 0, at(1, 6), LogProbe{true, at(1, 6), at(1, 7)}},
-		{jumpPast, 0, at(1, 5), LogProbe{false, at(1, 5), at(1, 21)}},
-		{jumpPast, 0, at(1, 9), LogProbe{false, at(1, 5), at(1, 21)}},
-		{jumpPast, 0, at(1, 3), LogProbe{false, at(1, 3), at(1, 4)}},
-		{jumpPast, 0, at(1, 22), LogProbe{false, at(1, 22), at(1, 23)}},
-		{jumpPast, 0, at(3, 1), LogProbe{true, at(3, 1), at(3, 2)}},
-		{bareJump, 0, at(1, 2), LogProbe{false, at(1, 2), at(1, 3)}},
+		{purgedPast, 0, at(1, 6), LogProbe{Usable: true, Prev: at(1, 6), Next: at(1, 7)}},
+		{jumpPast, 0, at(1, 5), LogProbe{Prev: at(1, 5), Next: at(1, 21)}},
+		{jumpPast, 0, at(1, 9), LogProbe{Prev: at(1, 5), Next: at(1, 21)}},
+		{jumpPast, 0, at(1, 3), LogProbe{Prev: at(1, 3), Next: at(1, 4)}},
+		{jumpPast, 0, at(1, 22), LogProbe{Prev: at(1, 22), Next: at(1, 23)}},
+		{jumpPast, 0, at(3, 1), LogProbe{Usable: true, Prev: at(3, 1), Next: at(3, 2)}},
+		{bareJump, 0, at(1, 2), LogProbe{Prev: at(1, 2), Next: at(1, 3)}},
 	} {
 		s := recovered(t, c.past.build(t))
 		got, err := s.ProbeLog(c.z, c.limit)
+		if got.PrevTxn.Zxid != got.Prev {
+			t.Errorf("%v, %s: the probe has the transaction %s, want %s", c.past.logs, c.z, got.PrevTxn.Zxid, got.Prev)
+		}
+		c.want.PrevTxn = got.PrevTxn
 		if err != nil || got != c.want {
 			t.Errorf("%v, limit %d, %s: %+v, %v; want %+v", c.past.logs, c.limit, c.z, got, err, c.want)
 		}
