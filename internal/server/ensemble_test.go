@@ -579,8 +579,7 @@ func TestEnsembleWithAServerThatForgot(t *testing.T) {
 	})
 }
 
-// A server with another ensemble's data truncates its log to where the histories seem to
-// diverge. It then differs from its leader, and reports that at once.
+// Apache's server would truncate another ensemble's data to where the zxids seem to diverge, and serve the mixture.
 func TestEnsembleWithAStranger(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		other := newClusterWithFiles(t, "p", "standaloneEnabled=false")
@@ -601,10 +600,9 @@ func TestEnsembleWithAStranger(t *testing.T) {
 			c.Leader()
 		}
 		c.must(os.CopyFS(filepath.Join(c.data(3), "version-2"), os.DirFS(filepath.Join(other.data(1), "version-2"))))
-		c.servedByOther(3) // or its lineage would keep it out
+		c.servedByOther(3) // so no note keeps it out
 		c.Start(3)
-		c.said(3, "following - synchronization - trunc")
-		c.said(3, "the tree differs from the leader's")
+		c.staysOut(3, "their logs have different transactions with the same zxid")
 	})
 }
 

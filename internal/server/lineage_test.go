@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/backup"
@@ -69,7 +70,7 @@ func (c *cluster) oneLineage() (id string) {
 	c.t.Helper()
 	c.await("one lineage", func() bool {
 		for i, s := range c.Servers {
-			text, _ := os.ReadFile(c.file(s.ID, storage.LineageFile))
+			text, _ := os.ReadFile(c.file(s.ID, datadir.LineageFile))
 			l, _ := lineage.Decode(text)
 			epoch, _ := os.ReadFile(c.file(s.ID, storage.AcceptedEpoch))
 			if !l.Settled || i > 0 && l.ID != id || !bytes.Contains(epoch, []byte(l.ID)) {
@@ -98,8 +99,8 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 		{"restored", "restored from a backup as of 20", func(c *cluster, early string) { c.restore(early, 1) }},
 		{"restored beside an earlier version's data", "restored", func(c *cluster, early string) {
 			c.restore(early, 1)
-			c.must(os.Remove(c.file(2, storage.LineageFile)))
-			c.must(os.Remove(c.file(3, storage.LineageFile)))
+			c.must(os.Remove(c.file(2, datadir.LineageFile)))
+			c.must(os.Remove(c.file(3, datadir.LineageFile)))
 		}},
 		{"a single server's backup", "restored", func(c *cluster, _ string) {
 			other := newClusterWithFiles(c.t, "p", "")
@@ -238,8 +239,9 @@ func TestMemberThatReturnsToSeededVotersKeepsItsFiles(t *testing.T) {
 		c.Leader()
 		c.has(3, after...)
 		c.said(3, "The old files stay for a day")
-		if kept := c.keptDirs(3); len(kept) == 0 {
-			t.Error("server 3 has not kept its files")
+		c.said(3, "the leader's tree lacks transaction")
+		if logs, _ := filepath.Glob(filepath.Join(c.data(3), datadir.ReplacedDir, "*", "log.2*")); len(logs) == 0 {
+			t.Error("server 3 has not kept the log of the writes that it gave up")
 		}
 	})
 }
@@ -303,7 +305,7 @@ func TestEarlierDataGetsOneLineage(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c, _, _, after := served(t, "pppo", "")
 		for sid := 1; sid <= 4; sid++ {
-			c.must(os.Remove(c.file(sid, storage.LineageFile)))
+			c.must(os.Remove(c.file(sid, datadir.LineageFile)))
 			c.servedByOther(sid)
 		}
 		c.Start()
@@ -313,7 +315,7 @@ func TestEarlierDataGetsOneLineage(t *testing.T) {
 		// Server 1 is away during a downgrade, in which server 3 has lost its note.
 		c.servedByOther(2)
 		c.servedByOther(3)
-		c.must(os.Remove(c.file(3, storage.LineageFile)))
+		c.must(os.Remove(c.file(3, datadir.LineageFile)))
 		c.Start(2, 3)
 		c.Leader()
 		c.Start(1, 4)
@@ -328,7 +330,7 @@ func TestEarlierDataGetsOneLineage(t *testing.T) {
 func TestStaleNoteLocksNobodyOut(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c, _, _, after := served(t, "ppp", "")
-		c.must(os.WriteFile(c.file(1, storage.LineageFile), lineage.Lineage{ID: "other", Settled: true, Served: true}.Encode(), 0o600))
+		c.must(os.WriteFile(c.file(1, datadir.LineageFile), lineage.Lineage{ID: "other", Settled: true, Served: true}.Encode(), 0o600))
 		epoch, err := os.ReadFile(c.file(1, storage.AcceptedEpoch))
 		c.must(err)
 		c.must(os.WriteFile(c.file(1, storage.AcceptedEpoch), append(bytes.Fields(epoch)[0], "\nother\n"...), 0o600))
@@ -342,8 +344,8 @@ func TestStaleNoteLocksNobodyOut(t *testing.T) {
 func TestDamagedNoteIsRefused(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c, _, _, _ := served(t, "pp", "")
-		c.must(os.WriteFile(c.file(1, storage.LineageFile), []byte(`{"id":`), 0o600))
-		if err := c.Server(1).Start(); err == nil || !strings.Contains(err.Error(), storage.LineageFile) {
+		c.must(os.WriteFile(c.file(1, datadir.LineageFile), []byte(`{"id":`), 0o600))
+		if err := c.Server(1).Start(); err == nil || !strings.Contains(err.Error(), datadir.LineageFile) {
 			t.Errorf("the start ends with %v", err)
 		}
 	})
@@ -372,13 +374,13 @@ func TestCopyWithoutTheNoteKeepsItsLineage(t *testing.T) {
 		id := other.oneLineage()
 		other.stopAll()
 
-		c.must(os.Remove(c.file(3, storage.LineageFile)))
+		c.must(os.Remove(c.file(3, datadir.LineageFile)))
 		c.copyVisible(c.file(2, ""), 3)
 		c.Start(2, 3)
 		c.Leader()
 		for _, oldNote := range []bool{true, false} {
 			if c.copyVisible(other.file(1, ""), 1); !oldNote {
-				c.must(os.Remove(c.file(1, storage.LineageFile)))
+				c.must(os.Remove(c.file(1, datadir.LineageFile)))
 			}
 			c.Start(1)
 			c.staysOut(1, id)
@@ -393,7 +395,7 @@ func TestNoteOutlivesItsData(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c, early, before, _ := served(t, "ppp", "")
 		for sid := 1; sid <= 3; sid++ {
-			c.must(os.WriteFile(c.file(sid, storage.DigestNote), []byte(`{"differs":true,"outvoted":true,"copied":true}`), 0o600))
+			c.must(os.WriteFile(c.file(sid, datadir.DigestNote), []byte(`{"differs":true,"outvoted":true,"copied":true}`), 0o600))
 			files, _ := filepath.Glob(c.file(sid, "[^.]*"))
 			for _, f := range files {
 				c.must(os.Remove(f))

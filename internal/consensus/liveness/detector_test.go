@@ -244,6 +244,7 @@ func TestRetreat(t *testing.T) {
 		{name: "all disks hang", role: Following, health: Health{Stalled: true}, retreat: time.Minute},
 		{name: "a leader that is needed", role: Leading, health: Health{Stalled: true}, leads: true, needed: true, othersCommit: true, retreat: time.Minute},
 		{name: "an elected leader", role: Joining, health: Health{Stalled: true}, leads: true},
+		{name: "an elected leader whose voters are as slow", role: Joining, health: Health{Stalled: true}, leads: true, needed: true, retreat: time.Minute},
 		{name: "an elected leader that has failed before", role: Joining, health: Health{Stalled: true}, leads: true, wasted: 3 * second, retreat: 3 * second},
 		{name: "a backlog", role: Following, health: Health{Busy: true}, retreat: 10 * second},
 	} {

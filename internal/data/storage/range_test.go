@@ -183,7 +183,7 @@ func TestReadRangeOfLiveLog(t *testing.T) {
 	}
 	check(1, 3, "0:2-3", true)
 	check(1, 4, "0:2-3", false)
-	if p, err := s.ProbeLog(2, 0); err != nil || p != (LogProbe{true, 2, 3}) {
+	if p, err := s.ProbeLog(2, 0); err != nil || !p.Usable || p.Prev != 2 || p.Next != 3 {
 		t.Errorf("%+v, %v", p, err)
 	}
 	if err := s.Log().Append(&b); err != nil {

@@ -86,7 +86,7 @@ var livenessMutants = []mutant{
 	}, aimAtDrill("follower-disk-hangs"), "the end of its connections"},
 
 	{"hanging-leader-stays", "consensus/zab", []string{
-		"&& p.lead.needed()", "&& (BUG || !p.lead.dispensable())",
+		"&& p.lead.needed()", "&& (BUG || p.lead.needed())",
 	}, aimAtDrill("leader-disk-hangs"), "for another leader"},
 
 	{"hanging-disks-blamed", "consensus/zab", []string{
