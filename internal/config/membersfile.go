@@ -16,11 +16,11 @@ import (
 type MembersFile struct {
 	fs              vfs.FS
 	dataDir         string
-	wish            quorum.DesiredMembers
+	desired         quorum.DesiredMembers
 	committed, seen *quorum.Config
 }
 
-// readMembersFile makes the server lines a wish, and reads the actual membership if there is one.
+// readMembersFile makes the server lines the desired members, and reads the actual membership if there is one.
 func (l *loader) readMembersFile() {
 	e := &l.cfg.Ensemble
 	facts := datadir.Facts{Members: datadir.InspectMembers(vfs.OS, l.cfg.DataDir)}
@@ -65,7 +65,7 @@ func (l *loader) readMembersFile() {
 	if seen.Version > committed.Version {
 		e.Seen = seen
 	}
-	e.DesiredMembers.Pending = note.Reached != list.Roles() && committed.Roles() != list.Roles()
+	e.DesiredMembers.Pending = note.Reached != list.Roles()
 	e.DesiredMembers.Returned = note.Returned && note.Reached == list.Roles()
 }
 
@@ -73,7 +73,7 @@ func (l *loader) readMembersFile() {
 // records whether the present list has been reached.
 func NewMembersFile(c *Config, files vfs.FS) (*MembersFile, error) {
 	e := &c.Ensemble
-	k := &MembersFile{fs: files, dataDir: c.DataDir, wish: *e.DesiredMembers, committed: e.Members, seen: e.Seen}
+	k := &MembersFile{fs: files, dataDir: c.DataDir, desired: *e.DesiredMembers, committed: e.Members, seen: e.Seen}
 	if e.Members.Version == 0 && e.Seen == nil {
 		return k, datadir.ForgetMembers(files, c.DataDir)
 	}
@@ -88,27 +88,33 @@ func (k *MembersFile) Seen(c *quorum.Config) error {
 
 // Committed is like Dynamic.Committed.
 func (k *MembersFile) Committed(c *quorum.Config) error {
-	k.wish.Changed(k.committed, c)
 	k.committed = c
+	return k.write()
+}
+
+// SetDesired records how far the ensemble has got with the list.
+func (k *MembersFile) SetDesired(desired quorum.DesiredMembers) error {
+	k.desired = desired
 	return k.write()
 }
 
 // Force makes the list the membership without a reconfig, for an ensemble that has lost its quorum
 // for good. The server must not run.
 func (k *MembersFile) Force() error {
-	if k.seen == nil && k.committed.Roles() == k.wish.List.Roles() {
+	if k.seen == nil && k.committed.Roles() == k.desired.List.Roles() {
 		return nil
 	}
 	last := k.committed.Version
 	if k.seen != nil {
 		last = k.seen.Version
 	}
-	next := k.wish.List
+	next := k.desired.List
 	for _, m := range next.Members { // the others take this over, and cannot dial a wildcard
 		was, _ := k.committed.Member(m.ID)
 		next = next.With(m.Known(was.Addrs))
 	}
 	epoch := (last + 1) >> 32 // a first version lies just before its epoch
+	k.desired.End()
 	return k.Committed(next.WithVersion((epoch+1)<<32 | 1))
 }
 
@@ -123,10 +129,10 @@ func (k *MembersFile) write() error {
 	if k.seen != nil {
 		note.Seen = k.seen.String()
 	}
-	if !k.wish.Pending {
-		note.Reached, note.Returned = k.wish.List.Roles(), k.wish.Returned
+	if !k.desired.Pending {
+		note.Reached, note.Returned = k.desired.List.Roles(), k.desired.Returned
 	}
-	list := k.wish.List.Roles()
+	list := k.desired.List.Roles()
 	agree := k.committed.Roles() == list && (k.seen == nil || k.seen.Roles() == list)
 	if agree {
 		return datadir.WriteMembers(k.fs, k.dataDir, note, "")

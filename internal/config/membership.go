@@ -283,8 +283,8 @@ func (l *loader) checkSelf() {
 			self.Secure = nil
 		}
 	}
-	if wish := c.Ensemble.DesiredMembers; !ok && wish != nil {
-		self, ok = wish.List.Member(wish.Self)
+	if desired := c.Ensemble.DesiredMembers; !ok && desired != nil {
+		self, ok = desired.List.Member(desired.Self)
 	}
 	peerType, typed := l.given("peerType")
 	c.Ensemble.Observer = strings.EqualFold(peerType, "observer") && len(c.Ensemble.Members.Members) > 0

@@ -104,6 +104,7 @@ func (s *Server) keepMembers(opt *ensemble.Options, opts Options, start datadir.
 	if e.DesiredMembers != nil {
 		file, err := config.NewMembersFile(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
 		opt.Membership, opt.Seen = file.Committed, file.Seen
+		opt.DesiredMembers = file.SetDesired
 		opt.State.Managed = &zab.Managed{
 			DesiredMembers: *e.DesiredMembers, MayBootstrap: start.MayBootstrap(),
 			ForceNewEnsemble: opts.ForceNewEnsemble, NoDowngradeGuard: e.NoDowngradeGuard,

@@ -82,6 +82,8 @@ type Members struct {
 	asks   int64
 	remote func(sid int64) *Remote
 
+	caughtUp bool // since its start, this server has seen the ensemble serve with no reconfig in flight
+
 	floor quorum.Position // the best data of the others, if this server began to vote without it
 }
 
@@ -156,9 +158,21 @@ func (m *Members) Heard(sid int64, msg Message, committed *quorum.Config) (asked
 	return r.status.Asks != askedBefore
 }
 
+// DesiredMembers returns the list, and how far the ensemble has got with it. The server keeps that on disk.
+func (m *Members) DesiredMembers() quorum.DesiredMembers { return m.opt.DesiredMembers }
+
+// CaughtUp records that this server serves with a membership, and knows of no reconfig in flight. Every
+// change from now on is later than the server's list.
+func (m *Members) CaughtUp(committed *quorum.Config) {
+	m.caughtUp = true
+	if committed.Version != 0 && committed.Roles() == m.List().Roles() {
+		m.opt.DesiredMembers.End()
+	}
+}
+
 // Changed records that a membership has followed another.
 func (m *Members) Changed(before, now *quorum.Config) {
-	m.opt.DesiredMembers.Changed(before, now)
+	m.opt.DesiredMembers.Changed(before, now, m.caughtUp)
 	for _, member := range now.Members {
 		_, wasMember := before.Member(member.ID)
 		if !wasMember && member.ID != m.self {

@@ -28,17 +28,26 @@ type DesiredMembers struct {
 // server may have its own for a member.
 func (c *Config) Roles() string { return fmt.Sprint(c.Voters(), c.Observers()) }
 
-// Changed records that a membership has followed another.
-func (w *DesiredMembers) Changed(before, now *Config) {
+// Changed records that a membership has followed another. afterList says that the change is known to be
+// later than the list. An earlier removal must not end the list, or an operator who takes a shrink back
+// while its reconfig is in flight would never get the members back.
+func (w *DesiredMembers) Changed(before, now *Config, afterList bool) {
 	leaves := func(m Member) bool { return before.has(m.ID) && !now.has(m.ID) }
 	// A reconfig that changes nothing is how an operator says that the members are to stay.
 	stays := now.Version > before.Version && now.has(w.Self) && now.Roles() == before.Roles()
+	overrules := before.Version != 0 && (stays || slices.ContainsFunc(w.List.Members, leaves))
 	switch {
-	case now.Roles() == w.List.Roles(), before.Version != 0 && (stays || slices.ContainsFunc(w.List.Members, leaves)):
-		w.Pending, w.Returned = false, false
+	case afterList && (overrules || now.Roles() == w.List.Roles()):
+		w.End()
 	case !before.has(w.Self) && now.has(w.Self):
 		w.Returned = !w.Pending
 	}
+}
+
+// End records that the ensemble need not move to the list any more.
+func (w *DesiredMembers) End() {
+	w.Pending = false
+	w.Returned = false
 }
 
 func (c *Config) has(id int64) bool { return c.find(id) >= 0 }

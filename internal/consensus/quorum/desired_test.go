@@ -59,9 +59,18 @@ func TestRemovalEndsAWish(t *testing.T) {
 		{members(9, 4, 5), false, true},
 		{members(10, 4, 5), false, false},
 	} {
-		if w.Changed(before, step.now); w.Pending != step.pending || w.Returned != step.returned {
+		w.Changed(before, step.now, true)
+		if w.Pending != step.pending || w.Returned != step.returned {
 			t.Errorf("version %d: pending is %v, and returned %v", step.now.Version, w.Pending, w.Returned)
 		}
 		before = step.now
+	}
+}
+
+func TestEarlierRemovalDoesNotEndAList(t *testing.T) {
+	w := DesiredMembers{Self: 1, List: members(0, 1, 2, 3), Pending: true}
+	w.Changed(members(1, 1, 2, 3), members(2, 1, 2), false)
+	if !w.Pending {
+		t.Error("a reconfig that was in flight before the list was read has ended the list")
 	}
 }

@@ -197,6 +197,8 @@ type Out struct {
 	// Restored.
 	Restore *Restore
 
+	// DesiredMembers is the state of a managed server's list, nil if it has not changed. The driver saves it.
+	DesiredMembers *quorum.DesiredMembers
 	// Membership is the committed configuration from here on, nil if it has not
 	// changed. The driver writes its file and opens links to its members.
 	Membership *quorum.Config

@@ -23,7 +23,8 @@ type remoteManaged = managed.Remote
 type managedMembers struct {
 	*managed.Members
 	p      *Peer
-	warnAt time.Duration // when to log why the server still has no leader; 0: it does not wait
+	saved  quorum.DesiredMembers // as in the last Out that had them
+	warnAt time.Duration         // when to log why the server still has no leader; 0: it does not wait
 }
 
 func (p *Peer) initManaged(st State) {
@@ -31,7 +32,7 @@ func (p *Peer) initManaged(st State) {
 		return
 	}
 	remote := func(sid int64) *managed.Remote { return &p.remote(sid).managed }
-	p.managed = &managedMembers{Members: managed.New(*st.Managed, p.sid, p.opt.Rand.Int63(), remote), p: p}
+	p.managed = &managedMembers{Members: managed.New(*st.Managed, p.sid, p.opt.Rand.Int63(), remote), p: p, saved: st.Managed.DesiredMembers}
 	// A server that has never had a leader's history may have lost one. So it does not vote.
 	if p.managed.isEmpty() {
 		p.managed.beginAt(untrusted)
@@ -85,6 +86,9 @@ func (m *managedMembers) tick() time.Duration {
 	if p.stage == Broadcast {
 		m.Serves()
 	}
+	if p.stage == Broadcast && p.seen == nil {
+		m.CaughtUp(p.committed)
+	}
 	switch {
 	case p.election.looking && p.last == untrusted:
 		why := m.Bootstrap(p.committed, p.election.voters)
@@ -99,6 +103,15 @@ func (m *managedMembers) tick() time.Duration {
 	}
 	m.warnAt = 0
 	return never
+}
+
+// endStep passes on the state of the list if it has changed.
+func (m *managedMembers) endStep() {
+	if m == nil || m.DesiredMembers() == m.saved {
+		return
+	}
+	m.saved = m.DesiredMembers()
+	m.p.out.DesiredMembers = new(m.saved)
 }
 
 func (m *managedMembers) beginToVote() {

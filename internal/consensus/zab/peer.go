@@ -268,6 +268,7 @@ func (p *Peer) time() {
 	}
 	p.out.Wake = wake
 	p.detector.endStep()
+	p.managed.endStep()
 }
 
 func (p *Peer) linkUp(ev LinkUp) {

@@ -178,6 +178,9 @@ func (l *loop) execute(o *zab.Out) error {
 		l.role.restoring = true
 		l.restore(*o.Restore)
 	}
+	if o.DesiredMembers != nil {
+		l.role.saveDesiredMembers(*o.DesiredMembers)
+	}
 	l.role.adopt(before, o.Membership, o.Seen)
 	if o.ProposeMembers != nil {
 		l.proposeMembers(o.ProposeMembers)

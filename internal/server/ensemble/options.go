@@ -60,6 +60,8 @@ type Options struct {
 	// Membership saves a committed membership and Seen a proposed one. Seen with the committed
 	// membership withdraws the proposal. The disk's goroutine calls them. Both may be nil.
 	Membership, Seen func(*quorum.Config) error
+	// DesiredMembers saves the state of the list in the same way. It is needed with State.Managed.
+	DesiredMembers func(quorum.DesiredMembers) error
 
 	// ClientPort, if not nil, moves the client ports to the addresses in a new membership. Calls
 	// do not overlap. If it returns false, the next membership calls it again.

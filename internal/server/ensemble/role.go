@@ -179,6 +179,15 @@ func (r *role) save(what string, write func(*quorum.Config) error, c *quorum.Con
 	})
 }
 
+func (r *role) saveDesiredMembers(desired quorum.DesiredMembers) {
+	r.disk.must(func() error {
+		if err := r.opt.DesiredMembers(desired); err != nil {
+			return fmt.Errorf("the state of the list of members cannot be kept: %w", err)
+		}
+		return nil
+	})
+}
+
 // adopt saves new memberships, either of which may be nil, and moves the ports to
 // match. before is the previous committed membership.
 func (r *role) adopt(before, committed, seen *quorum.Config) {

@@ -76,7 +76,7 @@ func (r *run) roll() {
 
 // relist reports whether the server had to start for the present list.
 func (s *server) relist() bool {
-	if s.alive && s.wish.List.Roles() == s.r.list.Roles() {
+	if s.alive && s.desired.List.Roles() == s.r.list.Roles() {
 		return false
 	}
 	s.crash()
@@ -87,7 +87,7 @@ func (s *server) relist() bool {
 // wipeManaged erases a disk with its members, unless they are changing: the next ones may need it.
 func (r *run) wipeManaged() {
 	changes := func(s *server) bool {
-		return s.proposed() != nil || s.alive && s.wish.List.Roles() != r.members.Roles()
+		return s.proposed() != nil || s.alive && s.desired.List.Roles() != r.members.Roles()
 	}
 	if r.list.Roles() != r.members.Roles() || slices.ContainsFunc(r.servers, changes) {
 		return
@@ -95,7 +95,7 @@ func (r *run) wipeManaged() {
 	r.wipeOne()
 	for _, s := range r.servers {
 		if s.disk.wiped && !s.alive && s.disk.current == 0 {
-			s.disk.committed, s.wish = r.list, quorum.DesiredMembers{}
+			s.disk.committed, s.desired = r.list, quorum.DesiredMembers{}
 		}
 	}
 }
@@ -110,11 +110,8 @@ func (s *server) takeList() bool {
 	if !has(list) && !has(d.committed) && !has(d.seen) {
 		return false
 	}
-	if was := s.wish; was.List == nil || was.List.Roles() != list.Roles() {
-		s.wish = quorum.DesiredMembers{Self: s.id, List: list, Pending: true}
-	}
-	if d.committed.Version != 0 && d.committed.Roles() == list.Roles() {
-		s.wish.Pending = false
+	if was := s.desired; was.List == nil || was.List.Roles() != list.Roles() {
+		s.desired = quorum.DesiredMembers{Self: s.id, List: list, Pending: true}
 	}
 	return true
 }
@@ -123,7 +120,7 @@ func (s *server) managed() *zab.Managed {
 	if !s.r.set.managed {
 		return nil
 	}
-	return &zab.Managed{DesiredMembers: s.wish, MayBootstrap: true}
+	return &zab.Managed{DesiredMembers: s.desired, MayBootstrap: true}
 }
 
 // reachList ends the rollout once the servers agree. It returns what is still to happen, or "".

@@ -4,6 +4,10 @@ package sim
 
 // memberMutants are defects of lists of members.
 var memberMutants = []mutant{
+	{"shrink-in-flight-ends-the-next-list", "consensus/quorum", []string{
+		"case afterList &&", "case (afterList || BUG) &&",
+	}, aimAtManagedMembers, "and the list is"},
+
 	{"young-list-has-no-version", "consensus/managed", []string{
 		"if !m.mayVersion(list, newEnsemble) {", "if BUG || !m.mayVersion(list, newEnsemble) {",
 	}, aimAtYoungEnsemble, "has served a managed list without a version"},

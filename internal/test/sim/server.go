@@ -26,7 +26,7 @@ type server struct {
 	gen     int  // counts processes; the events of an earlier one are dropped
 	peer    *zab.Peer
 	disk    disk
-	wish    quorum.DesiredMembers // of a managed server; it is kept with the members
+	desired quorum.DesiredMembers // of a managed server; it is kept with the members
 	service *service
 	decided *moment // what the peer has committed; the tree may lag behind
 	half    bool    // a leader's tree broke off, and the tree is unusable
@@ -273,10 +273,10 @@ func (s *server) execute(o *zab.Out) {
 	if o.Restore != nil {
 		s.restore(*o.Restore)
 	}
+	if o.DesiredMembers != nil {
+		s.desired = *o.DesiredMembers
+	}
 	if o.Membership != nil {
-		if r.set.managed {
-			s.wish.Changed(s.disk.committed, o.Membership)
-		}
 		s.disk.committed = o.Membership
 		r.changes(o.Membership)
 		if s.disk.seen != nil && s.disk.seen.Version <= o.Membership.Version {
