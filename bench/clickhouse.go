@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zkbench/internal/load"
+	"zkbench/internal/meter"
 )
 
 // The workload "clickhouse" has the shape of ClickHouse's replicated tables. Each table has a
@@ -131,6 +132,9 @@ func away(znodes int, while time.Duration) scenario {
 		follower.kill()
 		_, err = runLoad(others, nil, spec)
 		err = errors.Join(err, follower.restart(tablesDir))
-		return []metric{{"its restart", "ms", milliseconds(follower.startup), true}}, err
+		return []metric{
+			{"its restart", "ms", milliseconds(follower.startup), true},
+			{"its memory", "MiB", meter.RSS(follower.pid) / mib, false},
+		}, err
 	}}
 }

@@ -130,6 +130,8 @@ func (r *results) writeEtcd(w io.Writer) {
 	})
 }
 
+var serverTitles = map[int]string{1: "One server", ensembleSize: "Three servers"}
+
 // write writes a Markdown table of the rows for which format returns cells.
 func (r *results) write(w io.Writer, header []string, format func(*row) []string) {
 	if len(r.rows) == 0 {
@@ -140,8 +142,7 @@ func (r *results) write(w io.Writer, header []string, format func(*row) []string
 	for _, row := range r.rows {
 		if row.servers != servers {
 			servers = row.servers
-			title := map[int]string{1: "One server", ensembleSize: "Three servers"}[servers]
-			fmt.Fprintf(w, "| **%s**%s\n", title, strings.Repeat(" |", len(header)))
+			fmt.Fprintf(w, "| **%s**%s\n", serverTitles[servers], strings.Repeat(" |", len(header)))
 		}
 		if cells := format(row); cells != nil {
 			fmt.Fprintf(w, "| %s |\n", strings.Join(cells, " | "))

@@ -16,18 +16,22 @@ type phase struct {
 	scenarios []scenario
 }
 
+// regressZnodes is few enough for regress to fill its trees again in each round.
+const regressZnodes = 250_000
+
 // In a name, N×M is N connections with M requests in flight on each.
 var (
-	read         = onAll("read 50×1", load.Spec{Workload: "read"})
-	readDeep     = onAll("read 50×16", load.Spec{Workload: "read", InFlight: 16})
-	writeAlone   = onAll("write 1×1", load.Spec{Workload: "write", Conns: 1})
-	write        = onAll("write 50×1", load.Spec{Workload: "write"})
-	writeDeep    = onAll("write 50×16", load.Spec{Workload: "write", InFlight: 16})
-	mixed        = onAll("70 % reads 50×4", load.Spec{Workload: "mixed", InFlight: 4})
-	createDelete = onAll("create+delete 50×4", load.Spec{Workload: "createdelete", InFlight: 4})
-	multi        = onAll("multi of 4 writes 50×4", load.Spec{Workload: "multi", InFlight: 4})
-	clickHouse   = onAll("ClickHouse's shape 50×4", clickHouseSpec(1_000_000))
-	million      = recovery(1_000_000)
+	read            = onAll("read 50×1", load.Spec{Workload: "read"})
+	readDeep        = onAll("read 50×16", load.Spec{Workload: "read", InFlight: 16})
+	writeAlone      = onAll("write 1×1", load.Spec{Workload: "write", Conns: 1})
+	write           = onAll("write 50×1", load.Spec{Workload: "write"})
+	writeDeep       = onAll("write 50×16", load.Spec{Workload: "write", InFlight: 16})
+	mixed           = onAll("70 % reads 50×4", load.Spec{Workload: "mixed", InFlight: 4})
+	createDelete    = onAll("create+delete 50×4", load.Spec{Workload: "createdelete", InFlight: 4})
+	multi           = onAll("multi of 4 writes 50×4", load.Spec{Workload: "multi", InFlight: 4})
+	clickHouse      = onAll("ClickHouse's shape 50×4", clickHouseSpec(1_000_000))
+	smallClickHouse = onAll("ClickHouse's shape in a small tree 50×4", clickHouseSpec(regressZnodes))
+	million         = recovery(1_000_000)
 
 	ensembleLoads = []scenario{
 		onAll("read 50×4", load.Spec{Workload: "read", InFlight: 4}),
@@ -108,6 +112,15 @@ var sets = map[string][]phase{
 	"multi": {
 		{1, 3, []scenario{writeDeep, multi, clickHouse}},
 		{3, 3, []scenario{writeDeep, multi, clickHouse}},
+	},
+	"regress": {
+		{1, 1, []scenario{readDeep, write, writeDeep, createDelete, multi, smallClickHouse}},
+		{0, 1, []scenario{recovery(regressZnodes)}},
+		{3, 1, []scenario{mixed, write, writeDeep, multi, away(regressZnodes, time.Second)}},
+	},
+	"large": {
+		{0, 1, []scenario{recovery(10_000_000)}},
+		{3, 1, []scenario{away(10_000_000, 3*time.Second)}},
 	},
 	"away": {{3, 3, []scenario{away(1_000_000, 3*time.Second), away(4_000_000, 3*time.Second)}}},
 }

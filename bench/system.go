@@ -59,6 +59,7 @@ type system struct {
 // known are the systems that the script run builds and puts on the PATH.
 var known = map[string]system{
 	"paddock": {kind: zooKeeper, command: []string{"paddock", "server"}},
+	"release": {kind: zooKeeper, command: []string{"paddock-release", "server"}},
 	"apache":  {kind: zooKeeper, command: []string{"start-apache"}},
 	"echo":    {kind: echo, command: []string{"zkbench", "echo"}},
 	"echo-c":  {kind: echoC, command: []string{"echo-c"}},
