@@ -86,6 +86,10 @@ func NewDoubleBarrier(c *zk.Client, path string, size int, opts ...Option) *Doub
 
 // Enter waits until the whole group has called Enter. A further member enters at
 // once while the group is inside. If Enter fails, the member no longer counts.
+//
+// A member that restarts after its group has left waits for the next group. So does a member
+// that is disconnected from before the barrier opens until a kazoo member begins to leave.
+// Enter fails with [ErrMalformed] if the path has a persistent or unreadable child of another program.
 func (b *DoubleBarrier) Enter(ctx context.Context) error {
 	if b.size < 1 {
 		return fmt.Errorf("recipes: barrier %s: the size %d is less than 1", b.path, b.size)

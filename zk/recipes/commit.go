@@ -18,6 +18,10 @@ var ErrMalformed = errors.New("recipes: malformed data")
 
 // ErrUnknownOutcome means that the reply to a write was lost, and that the recipe cannot
 // find out whether the server applied it. The write was applied at most once.
+//
+// That happens where an ACL or a quota forbids a receipt. It also happens to a write that may exceed
+// jute.maxbuffer, since a server refuses that by closing the connection: a write of about 1 MiB
+// is not repeated, and a write above 1 KiB is given up after ten lost connections.
 var ErrUnknownOutcome = errors.New("recipes: the outcome of the write is unknown")
 
 // A change is a write that must not be applied twice.

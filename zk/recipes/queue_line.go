@@ -18,6 +18,7 @@ import (
 // If all waiters raced for each new item, each loser would cost a write. So they stand in a
 // line, and only the first claims. A place is an ephemeral sequential znode in the lock path.
 // The line only saves writes: claims decide who has an item, and other libraries ignore it.
+// If the first waiter is paused or gone, the second takes over after 250 ms, and the hundredth after 2.5 s.
 type waiter struct {
 	q       *queue
 	place   string // a name in the lock path, or ""

@@ -8,7 +8,8 @@
 // programs in Go, Java and Python can share a recipe.
 //
 // A call continues after a lost connection, unless its documentation says
-// otherwise. It fails when its context is done or the client stops.
+// otherwise. It fails when its context is done or the client stops. A call that fails
+// waits up to 250 ms for the deletion of each of its znodes, which then continues in the background.
 package recipes
 
 import (
