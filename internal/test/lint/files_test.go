@@ -53,10 +53,20 @@ func TestEveryDependencyHasItsReason(t *testing.T) {
 	}
 	for line := range strings.Lines(string(mods)) {
 		f := strings.Fields(strings.TrimPrefix(strings.TrimSpace(line), "require "))
-		if len(f) >= 2 && strings.HasPrefix(f[1], "v") && !strings.Contains(string(reasons), "`"+f[0]+"`") {
+		if len(f) >= 2 && strings.HasPrefix(f[1], "v") && !namesModule(string(reasons), f[0]) {
 			t.Errorf("%s is required in go.mod and has no row in docs/internals/dependencies.md", f[0])
 		}
 	}
+}
+
+// namesModule reports whether the page names the module, or a module of which it is a part.
+func namesModule(page, module string) bool {
+	for name := module; strings.Contains(name, "/"); name = path.Dir(name) {
+		if strings.Contains(page, "`"+name+"`") {
+			return true
+		}
+	}
+	return false
 }
 
 // config.Load alone refuses a zoo.cfg with a java.env beside it, which many installations have.

@@ -2,7 +2,17 @@
 
 // Package manual has only tests. They run the examples of the README and the
 // operators' pages, and compare the messages and metrics on those pages with the
-// program. docs/internals/testing.md says how to write an example.
+// program. docs/internals/testing.md#examples-in-the-manual says how to write an example.
+//
+// A few pages need more than that:
+//
+//   - A command that begins with ask, grep or paddock status is repeated until its output matches.
+//   - The ports 218x, 2199x, 2299x, 2399x, 2888, 3888, 7000, 808x and 9998, and the default ports, are
+//     replaced with free ones. The host zkN.example.com becomes 127.0.0.N.
+//   - "A$ COMMAND" starts a program on the pseudo-terminal A. "A> INPUT" types into it, and "A>" only reads.
+//   - In docs/operate/recover.md, "zk1,zk2$ COMMAND" runs on each of these hosts, where shell functions stand
+//     in for systemd and Compose. TestRecoveries plays each heading as a case, and then compares every
+//     member with a writer's acknowledged writes.
 package manual
 
 import (

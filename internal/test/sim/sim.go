@@ -8,6 +8,32 @@
 // time, and must expire all sessions once the clients have left. All chance comes from
 // the seed, so the same seed gives the same run, event by event.
 //
+// The faults are lost and delayed messages, broken and one-way connections, paused processes whose
+// sockets fill, pauses that recur, crashes that lose unsynced data, slow, hanging and lost disks,
+// drifting clocks, and changes of the membership. Clients move between servers, abandon connections
+// and fall silent. Some seeds turn on local sessions, read-only mode, a lagging applier or Keeper's
+// operations. Some have an operator's slip: a member restored from an old backup, members forgotten
+// in a restore, empty servers that outnumber the others, edited lists, or downgrades and upgrades.
+//
+// The judges check that:
+//
+//   - an epoch has one leader, no two leaders each have a quorum, and committed prefixes agree;
+//   - a committed transaction stays on the disks of a quorum, and no leader asks to truncate it;
+//   - a server that acknowledges a new leader has everything committed before;
+//   - no acknowledged write is lost or doubled, sessions keep their order, and the history is linearizable;
+//   - every tree and every read matches the history, and every request is answered;
+//   - a watch fires once, before the client sees newer data;
+//   - a session has a unique id, expires on time, and has no writes or znodes after its end;
+//   - a dead client's session ends in bounded time, also during the faults;
+//   - no server answers a session's ping after its expiry is committed, unless a voter has only Apache's timing;
+//   - an abandoned or older handshake does not take a session over;
+//   - a member with another history neither leads nor follows, and says so; all others end with one lineage;
+//   - a restore among healthy servers keeps its leader, however long it loads;
+//   - members that bring different trees along all serve one of them in bounded time, and a quorum's
+//     tree wins over a later difference;
+//   - no sound tree is taken for a wrong one, and a wrong one is not served by a learner, does not
+//     spread and is replaced.
+//
 // The run:
 //
 //	setup.go           what a seed picks: servers, timers, limits, load, faults
