@@ -105,6 +105,19 @@ func TestMendedFaults(t *testing.T) {
 }
 
 // The largest request that the console sends must be one that a server takes.
+func TestBodyOfCurlIsNoForm(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		c, _, _ := start(t)
+		curl, raw := c.With("Content-Type", "application/x-www-form-urlencoded"), c.With("Accept", "application/octet-stream")
+		const body = "name=other&version=7&a+b=%20"
+		curl.Do("PUT", "/znodes/v1/app", []byte(body)).Want(200)
+		curl.Do("POST", "/znodes/v1/app?name=new", []byte(body)).Want(201)
+		raw.Get("/znodes/v1/app").Want(200, body)
+		raw.Get("/znodes/v1/app/new").Want(200, body)
+		curl.With("Origin", "http://elsewhere.test").Do("POST", "/znodes/v1/app?name=form", []byte(body)).Want(403)
+	})
+}
+
 func TestLargeData(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		c, _, s := start(t)

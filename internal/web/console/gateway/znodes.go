@@ -213,10 +213,14 @@ func (r request) version() (int32, error) {
 	return int32(n), nil
 }
 
-// data returns the body, or nil with null=true.
+// curlDefault is the type that curl -d gives to any body.
+const curlDefault = "application/x-www-form-urlencoded"
+
+// data returns the body as it is, or nil with null=true.
 func (r request) data() ([]byte, error) {
 	header := r.R.Header.Get("Content-Type")
-	if kind, _, _ := mime.ParseMediaType(header); header != "" && kind != asBytes {
+	kind, _, _ := mime.ParseMediaType(header)
+	if header != "" && kind != asBytes && kind != curlDefault {
 		return nil, api.Errorf(http.StatusUnsupportedMediaType, "BadRequest", "the body must have the Content-Type %s, or none", asBytes)
 	}
 	if null, err := r.Bool("null"); null || err != nil {
