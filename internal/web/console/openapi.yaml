@@ -12,6 +12,9 @@ info:
 
     A caller adds ZooKeeper credentials with the header `X-ZooKeeper-Auth: SCHEME:DATA`, which may be repeated, or keeps
     them with its cookie through /api/v1/credentials.
+
+    openapi-python-client reads all answers once its `content_type_overrides` map application/x-ndjson, application/yaml
+    and application/vnd.sun.wadl+xml to application/octet-stream.
   license: { name: Apache-2.0 }
 servers:
   - url: ../..
@@ -21,13 +24,17 @@ paths:
   # ---- Logins
   /api/v1/openapi.yaml:
     get:
+      operationId: getOpenApi
+      tags: [console]
       summary: This description.
       security: []
       responses:
-        "200": { description: The description., content: { application/yaml: {} } }
+        "200": { description: The description., content: { application/yaml: { schema: { type: string, format: binary } } } }
         default: { $ref: "#/components/responses/Error" }
   /api/v1/console:
     get:
+      operationId: getConsole
+      tags: [console]
       summary: What the console offers to the caller.
       security: []
       responses:
@@ -37,6 +44,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/login:
     post:
+      operationId: logIn
+      tags: [console]
       summary: Log in with the token, or as a user of rest.properties. Any address of the page with `?token=` does the same.
       security: []
       requestBody:
@@ -50,6 +59,8 @@ paths:
         "204": { description: The cookie is set. }
         default: { $ref: "#/components/responses/Error" }
     delete:
+      operationId: logOut
+      tags: [console]
       summary: Log out. The cookie's credentials are forgotten, and its streams end.
       security: []
       responses:
@@ -57,6 +68,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/connection:
     get:
+      operationId: checkConnection
+      tags: [console]
       summary: Whether the caller's session has a server. It sends no request, and waits a few seconds for a connection.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       responses:
@@ -65,6 +78,8 @@ paths:
   /api/v1/credentials:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     post:
+      operationId: addCredential
+      tags: [console]
       summary: Add a ZooKeeper credential to the cookie. Its streams end, and must be opened again.
       description: A server takes any password of the scheme digest. A wrong one just grants nothing.
       requestBody:
@@ -81,6 +96,8 @@ paths:
         "204": { description: A server has taken the credential. }
         default: { $ref: "#/components/responses/Error" }
     delete:
+      operationId: forgetCredentials
+      tags: [console]
       summary: Forget the cookie's credentials for the ensemble. Its streams end.
       responses:
         "204": { description: They are forgotten. }
@@ -96,7 +113,10 @@ paths:
       - $ref: "#/components/parameters/ensemble"
       - $ref: "#/components/parameters/restSession"
       - $ref: "#/components/parameters/callback"
+      - $ref: "#/components/parameters/accept"
     get:
+      operationId: getZnode
+      tags: [gateway]
       summary: A znode's data and Stat, or the names of its children. As octet-stream, always the data.
       parameters:
         - { name: view, in: query, description: "`children`, or else the data.", schema: { type: string, default: data } }
@@ -113,15 +133,20 @@ paths:
         "204": { description: "As octet-stream, the data is null." }
         default: { $ref: "#/components/responses/RestError" }
     head:
+      operationId: znodeExists
+      tags: [gateway]
       summary: Whether a znode exists.
       responses:
         "200": { description: It exists. }
         "204": { description: "It exists, and Accept is absent or octet-stream." }
+        "404": { description: It does not exist. }
         default: { $ref: "#/components/responses/RestError" }
     put:
+      operationId: setData
+      tags: [gateway]
       summary: Set a znode's data.
       parameters: [{ $ref: "#/components/parameters/restVersion" }, { $ref: "#/components/parameters/restNull" }]
-      requestBody: { content: { application/octet-stream: {} } }
+      requestBody: { content: { application/octet-stream: { schema: { type: string, format: binary } } } }
       responses:
         "200":
           description: The new Stat, without data.
@@ -132,6 +157,8 @@ paths:
         "204": { description: As octet-stream. }
         default: { $ref: "#/components/responses/RestError" }
     post:
+      operationId: createZnode
+      tags: [gateway]
       summary: Create a child of the znode, which is open to all.
       parameters:
         - { name: name, in: query, required: true, allowEmptyValue: true, description: "It may have slashes, and may be empty with sequence.", schema: { type: string } }
@@ -139,7 +166,7 @@ paths:
         - { name: sequence, in: query, schema: { type: boolean } }
         - { name: ephemeral, in: query, description: "Without session, the znode lasts as long as the console's common session.", schema: { type: boolean } }
         - $ref: "#/components/parameters/restNull"
-      requestBody: { content: { application/octet-stream: {} } }
+      requestBody: { content: { application/octet-stream: { schema: { type: string, format: binary } } } }
       responses:
         "201":
           description: The new path. In XML the root is `path`.
@@ -155,6 +182,8 @@ paths:
             application/octet-stream: {}
         default: { $ref: "#/components/responses/RestError" }
     delete:
+      operationId: deleteZnode
+      tags: [gateway]
       summary: Delete a znode, or a subtree.
       parameters:
         - $ref: "#/components/parameters/restVersion"
@@ -162,54 +191,79 @@ paths:
       responses:
         "204": { description: All is deleted. }
         default: { $ref: "#/components/responses/RestError" }
-    options: &options
+    options:
+      operationId: describeZnodes
+      tags: [wadl]
       summary: Apache's routes, in WADL.
-      responses:
-        "200": { description: The description., content: { application/vnd.sun.wadl+xml: {} } }
+      responses: &wadl
+        "200": { description: The description., content: { application/vnd.sun.wadl+xml: { schema: { type: string, format: binary } } } }
         default: { $ref: "#/components/responses/RestError" }
   /application.wadl:
-    get: *options
+    get:
+      operationId: getWadl
+      tags: [wadl]
+      summary: Apache's routes, in WADL.
+      responses: *wadl
   /sessions/v1:
-    post: &openSession
+    post:
+      operationId: openSession
+      tags: [gateway]
       summary: Open a ZooKeeper session with the caller's credentials. Each use of it must show the same ones.
-      parameters:
+      parameters: &sessionParameters
         - $ref: "#/components/parameters/ensemble"
         - $ref: "#/components/parameters/callback"
+        - $ref: "#/components/parameters/accept"
         - { name: op, in: query, schema: { type: string, enum: [create] } }
         - { name: expire, in: query, description: Seconds from its creation or last PUT to its end., schema: { type: integer, minimum: 0, default: 5 } }
-      responses:
+      responses: &sessionResponses
         "201":
           description: The session. In XML the root is `session`.
           headers: { Location: { required: true, schema: { type: string } } }
           content:
-            application/json:
-              schema:
-                type: object
-                required: [id, uri]
-                properties: { id: { type: string, format: uuid }, uri: { type: string } }
+            application/json: { schema: { $ref: "#/components/schemas/RestSession" } }
             application/xml: {}
             application/javascript: {}
         default: { $ref: "#/components/responses/RestError" }
   /sessions/v1/:
-    post: *openSession
-    options: *options
+    post:
+      operationId: openSessionWithSlash
+      tags: [gateway]
+      summary: The same as POST /sessions/v1, in the spelling of Apache's gateway.
+      parameters: *sessionParameters
+      responses: *sessionResponses
+    options:
+      operationId: describeSessions
+      tags: [wadl]
+      summary: Apache's routes, in WADL.
+      responses: *wadl
   /sessions/v1/{id}:
     parameters:
       - { name: id, in: path, required: true, schema: { type: string } }
       - $ref: "#/components/parameters/ensemble"
+      - $ref: "#/components/parameters/accept"
     put:
+      operationId: keepSessionAlive
+      tags: [gateway]
       summary: Keep a session alive. The status is 404 if it has ended.
       responses:
         "200": { description: It lives. }
         default: { $ref: "#/components/responses/RestError" }
     delete:
+      operationId: closeSession
+      tags: [gateway]
       summary: Close a session, which deletes its ephemeral znodes.
       responses:
         "204": { description: "It is closed, or was unknown." }
         default: { $ref: "#/components/responses/RestError" }
-    options: *options
+    options:
+      operationId: describeSession
+      tags: [wadl]
+      summary: Apache's routes, in WADL.
+      responses: *wadl
   /children/v1/{path}:
     get:
+      operationId: listChildren
+      tags: [gateway]
       summary: A page of a znode's children with their Stat, in the order of their names' bytes.
       parameters:
         - $ref: "#/components/parameters/pathInURL"
@@ -243,6 +297,8 @@ paths:
       - $ref: "#/components/parameters/ensemble"
       - $ref: "#/components/parameters/restSession"
     get:
+      operationId: getAcl
+      tags: [gateway]
       summary: A znode's ACL and Stat.
       responses:
         "200":
@@ -258,6 +314,8 @@ paths:
                   stat: { $ref: "#/components/schemas/ZnodeStat" }
         default: { $ref: "#/components/responses/Error" }
     put:
+      operationId: setAcl
+      tags: [gateway]
       summary: Replace a znode's ACL.
       parameters:
         - { name: version, in: query, description: The aclVersion that it must have., schema: { type: integer, minimum: -1, default: -1 } }
@@ -273,6 +331,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /multi/v1:
     post:
+      operationId: multi
+      tags: [gateway]
       summary: Apply all operations or none. An error has the index of the one that a server refused in `op`.
       parameters: [{ $ref: "#/components/parameters/ensemble" }, { $ref: "#/components/parameters/restSession" }]
       requestBody:
@@ -294,7 +354,7 @@ paths:
                       path: { type: string }
                       data: { type: string, nullable: true, description: For create and set. Without either form the data is null. }
                       dataBase64: { type: string, format: byte }
-                      version: { type: integer, default: -1, description: Not for create. }
+                      version: { type: integer, description: "Not for create. Without it, any version will do." }
                       acl: { $ref: "#/components/schemas/ZnodeACL" }
                       ephemeral: { type: boolean }
                       sequence: { type: boolean }
@@ -312,6 +372,8 @@ paths:
   # ---- Tree, History and /watch/v1
   /api/v1/children:
     get:
+      operationId: browseChildren
+      tags: [tree]
       summary: A page of a znode's children. A child that the caller may not read is listed too.
       parameters:
         - $ref: "#/components/parameters/ensemble"
@@ -337,6 +399,8 @@ paths:
   /api/v1/znode:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     get:
+      operationId: showZnode
+      tags: [tree]
       summary: A znode, ready to show. The status is 403 if the caller may not read it.
       parameters:
         - $ref: "#/components/parameters/path"
@@ -351,6 +415,8 @@ paths:
           content: { application/json: { schema: { $ref: "#/components/schemas/TreeZnode" } } }
         default: { $ref: "#/components/responses/Error" }
     post:
+      operationId: addZnode
+      tags: [tree]
       summary: Create a znode.
       requestBody:
         required: true
@@ -372,6 +438,8 @@ paths:
           content: { application/json: { schema: { type: object, required: [path], properties: { path: { type: string } } } } }
         default: { $ref: "#/components/responses/Error" }
     put:
+      operationId: saveValue
+      tags: [tree]
       summary: Save an edited value, or show its diff. The status is 412 if the znode has changed since it was read.
       description: The bytes that were not edited stay as they are, and so do line ends. An edit that changes nothing writes nothing.
       requestBody:
@@ -397,6 +465,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/acl:
     put:
+      operationId: saveAcl
+      tags: [tree]
       summary: Replace an ACL, or show its diff. The status is 412 if the ACL has changed since it was read.
       description: An ACL that the caller could not change again is refused with 409 LockOut, unless force is set. A dry run only warns of it.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
@@ -421,6 +491,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/merge/text:
     post:
+      operationId: mergeText
+      tags: [tree]
       summary: Merge two edits of a text, line by line. It writes nothing.
       description: After a save has failed with 412, read the znode again, merge, and save the result with the new version.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
@@ -458,6 +530,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/merge/acl:
     post:
+      operationId: mergeAcl
+      tags: [tree]
       summary: Merge two edits of an ACL, identity by identity. It writes nothing.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
@@ -485,6 +559,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/owner:
     get:
+      operationId: getOwner
+      tags: [tree]
       summary: The client that owns an ephemeral znode. It asks each server, so it can take seconds.
       parameters: [{ $ref: "#/components/parameters/ensemble" }, { $ref: "#/components/parameters/path" }]
       responses:
@@ -503,6 +579,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/search:
     get:
+      operationId: searchSubtree
+      tags: [tree]
       summary: Search a subtree. The answer grows while the search runs. Close the connection to stop it.
       description: Names are also searched as they are shown, and values are unpacked and decoded. A znode matches once.
       parameters:
@@ -516,10 +594,12 @@ paths:
       responses:
         "200":
           description: A line of JSON (SearchLine) for each match, some lines of progress, and one for the end.
-          content: { application/x-ndjson: {} }
+          content: { application/x-ndjson: { schema: { type: string, format: binary } } }
         default: { $ref: "#/components/responses/Error" }
   /api/v1/delete:
     post:
+      operationId: deleteSubtree
+      tags: [tree]
       summary: Delete a subtree, or say what that would take.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
@@ -538,6 +618,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/copy:
     post:
+      operationId: copySubtree
+      tags: [tree]
       summary: Copy a subtree, as the shell's cp does. Ephemeral znodes are left out.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
@@ -560,6 +642,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/move:
     post:
+      operationId: moveSubtree
+      tags: [tree]
       summary: Move a subtree to a path that does not exist, as the shell's mv does.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
@@ -580,6 +664,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/export:
     get:
+      operationId: exportSubtree
+      tags: [tree]
       summary: A subtree as a file, as the shell's export writes it. Ephemeral znodes are left out.
       parameters:
         - $ref: "#/components/parameters/ensemble"
@@ -591,10 +677,12 @@ paths:
           description: The file, as an attachment.
           headers:
             X-Warning: { description: What the file lacks. It may be repeated., schema: { type: string } }
-          content: { application/octet-stream: {} }
+          content: { application/octet-stream: { schema: { type: string, format: binary } } }
         default: { $ref: "#/components/responses/Error" }
   /api/v1/import:
     post:
+      operationId: importSubtree
+      tags: [tree]
       summary: Write a file of export or of zkui, as the shell's import does.
       parameters:
         - $ref: "#/components/parameters/ensemble"
@@ -606,12 +694,14 @@ paths:
         - { name: fingerprint, in: query, schema: { $ref: "#/components/schemas/Fingerprint" } }
       requestBody:
         required: true
-        content: { application/octet-stream: {} }
+        content: { application/octet-stream: { schema: { type: string, format: binary } } }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
         default: { $ref: "#/components/responses/Error" }
   /api/v1/history:
     get:
+      operationId: listChanges
+      tags: [history]
       summary: The last changes of a subtree, the newest first. It needs --from.
       description: |
         This route, the next two and the parameter `at` show a znode only if the caller may read it by its ACL then and
@@ -630,6 +720,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/history/diff:
     get:
+      operationId: diffChange
+      tags: [history]
       summary: What one transaction did to one znode.
       parameters:
         - $ref: "#/components/parameters/ensemble"
@@ -653,6 +745,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/history/undo:
     post:
+      operationId: undoDeletions
+      tags: [history]
       summary: Bring back the znodes that clients deleted in a subtree, as paddock undo does. 404 NothingDeleted if there are none.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
@@ -674,6 +768,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /watch/v1/{path}:
     get:
+      operationId: watchZnode
+      tags: [gateway]
       summary: The state of a znode or a subtree and then its changes, as server-sent events.
       description: |
         The data of each event is a WatchEvent.
@@ -688,10 +784,12 @@ paths:
         - { name: recursive, in: query, schema: { type: boolean } }
         - { name: Last-Event-ID, in: header, description: The last id of an earlier stream of this address., schema: { type: string } }
       responses:
-        "200": { description: The stream., content: { text/event-stream: {} } }
+        "200": { description: The stream., content: { text/event-stream: { schema: { type: string } } } }
         default: { $ref: "#/components/responses/Error" }
   /watch/v1:
     post:
+      operationId: watchPaths
+      tags: [gateway]
       summary: One stream that says which of several znodes have changed, without their values. A page watches its screen with it.
       description: |
         - `ready`: the watches are set, also after a new connection. Read all the znodes again.
@@ -709,13 +807,15 @@ paths:
               required: [paths]
               properties: { paths: { type: array, minItems: 1, maxItems: 500, items: { type: string } } }
       responses:
-        "200": { description: The stream., content: { text/event-stream: {} } }
+        "200": { description: The stream., content: { text/event-stream: { schema: { type: string } } } }
         default: { $ref: "#/components/responses/Error" }
 
   # ---- Locks, Ensemble, and Load and space
   /api/v1/locks:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     get:
+      operationId: findLocks
+      tags: [locks]
       summary: Find the locks, elections, semaphores and queues in a subtree. An idle one has no znodes, and is not found.
       description: One call visits at most 20,000 znodes. While the answer has `next`, call again with it as `after`.
       parameters:
@@ -730,6 +830,8 @@ paths:
   /api/v1/locks/read:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     post:
+      operationId: readLocks
+      tags: [locks]
       summary: Read known locks again, without a search. It changes nothing. Those that are idle or gone are left out.
       requestBody:
         required: true
@@ -746,6 +848,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /api/v1/locks/held:
     get:
+      operationId: getHeldSince
+      tags: [locks]
       summary: Since when a znode has held its lock or led its election, by the files of `--from`.
       description: 404 NotCovered means that the files lack a part of its time, and 409 NoHolder that it holds no lock.
       parameters: [{ $ref: "#/components/parameters/ensemble" }, { name: path, in: query, required: true, description: The holder's znode., schema: { type: string } }]
@@ -759,6 +863,8 @@ paths:
       - { $ref: "#/components/parameters/ensemble" }
       - { name: session, in: path, required: true, description: An id such as 0x100000a3f2c0001., schema: { type: string } }
     delete:
+      operationId: endSession
+      tags: [locks]
       summary: End any client's session. That deletes all its ephemeral znodes, and so frees all its locks.
       description: |
         The console needs `--admin`, and passes the caller's digest credentials to paddock's admin server, which decides.
@@ -782,6 +888,8 @@ paths:
   /api/v1/ensemble:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     get:
+      operationId: getEnsemble
+      tags: [ensemble]
       summary: The members, with one point of each chart. It needs no session, so it works without a quorum.
       description: Call it every 1 to 5 s. Callers share an answer for 0.9 s, so drop a point whose `time` repeats. The first has no rates.
       responses:
@@ -792,6 +900,8 @@ paths:
   /api/v1/doctor:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     get:
+      operationId: runDoctor
+      tags: [ensemble]
       summary: What `paddock doctor --json` finds through the client ports. Callers share an answer for 5 s.
       responses:
         "200":
@@ -801,6 +911,8 @@ paths:
   /api/v1/handover:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     post:
+      operationId: handOverLeadership
+      tags: [ensemble]
       summary: Have the leader hand over to its most advanced follower, as `paddock handover` does.
       description: The error 409 NoHandOver says why not, and what to switch on.
       responses:
@@ -818,6 +930,8 @@ paths:
   /api/v1/load:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     get:
+      operationId: getLoad
+      tags: [ensemble]
       summary: What `paddock top --json` prints for all members. Paths outside the chroot are left out.
       description: Call it every 1 to 5 s. Callers share an answer for 0.9 s. The first has no rates.
       parameters:
@@ -831,6 +945,8 @@ paths:
   /api/v1/space:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     get:
+      operationId: measureSpace
+      tags: [ensemble]
       summary: Which subtrees hold the znodes and the bytes, as the shell's `du` counts them.
       description: The walk visits every znode that the caller may list. Close the connection to stop it.
       parameters:
@@ -838,8 +954,8 @@ paths:
         - { name: depth, in: query, description: The levels of children., schema: { type: integer, minimum: 1, maximum: 3, default: 2 } }
       responses:
         "200":
-          description: A line of JSON twice a second, each with the whole map so far. The last has `done` or `error`.
-          content: { application/x-ndjson: { schema: { $ref: "#/components/schemas/Space" } } }
+          description: A line of JSON (Space) twice a second, each with the whole map so far. The last has `done` or `error`.
+          content: { application/x-ndjson: { schema: { type: string, format: binary } } }
         default: { $ref: "#/components/responses/Error" }
 
 components:
@@ -852,6 +968,11 @@ components:
     restSession: { name: session, in: query, description: The id from /sessions/v1. One that has ended gives 401., schema: { type: string } }
     restVersion: { name: version, in: query, description: The version that the data must have., schema: { type: integer, default: -1 } }
     restNull: { name: "null", in: query, description: "The data is null, not the body.", schema: { type: boolean } }
+    accept:
+      name: Accept
+      in: header
+      description: It is named for the generators that do not send this header by themselves, because their clients would get errors as octet-stream.
+      schema: { type: string, default: application/json }
     callback: { name: callback, in: query, description: "For application/javascript: letters, digits and `_`.", schema: { type: string, default: callback } }
     at:
       name: at
@@ -883,8 +1004,7 @@ components:
     RestError:
       description: The call failed. The statuses are those of Error, and 406 and 415 for media types. In XML the root is `error`.
       content:
-        application/json:
-          schema: { type: object, required: [request, message], properties: { request: { type: string }, message: { type: string } } }
+        application/json: { schema: { $ref: "#/components/schemas/RestError" } }
         application/xml: {}
         application/octet-stream: {}
     Plan:
@@ -949,6 +1069,14 @@ components:
                   properties: { scheme: { type: string }, user: { type: string } }
 
     # ---- Apache's gateway
+    RestError:
+      type: object
+      required: [request, message]
+      properties: { request: { type: string }, message: { type: string } }
+    RestSession:
+      type: object
+      required: [id, uri]
+      properties: { id: { type: string, format: uuid }, uri: { type: string } }
     RestStat:
       type: object
       description: Null data has neither field. JavaScript rounds ephemeralOwner.
@@ -958,17 +1086,17 @@ components:
         uri: { type: string }
         data64: { type: string, format: byte }
         dataUtf8: { type: string }
-        czxid: { type: integer }
-        mzxid: { type: integer }
-        ctime: { type: integer }
-        mtime: { type: integer }
+        czxid: { type: integer, format: int64 }
+        mzxid: { type: integer, format: int64 }
+        ctime: { type: integer, format: int64 }
+        mtime: { type: integer, format: int64 }
         version: { type: integer }
         cversion: { type: integer }
         aversion: { type: integer }
-        ephemeralOwner: { type: integer }
+        ephemeralOwner: { type: integer, format: int64 }
         dataLength: { type: integer }
         numChildren: { type: integer }
-        pzxid: { type: integer }
+        pzxid: { type: integer, format: int64 }
     RestChild:
       type: object
       required: [path, uri, child_uri_template]
@@ -984,13 +1112,13 @@ components:
       properties:
         aclVersion: { type: integer }
         cZxid: { type: string }
-        ctime: { type: integer }
+        ctime: { type: integer, format: int64 }
         cversion: { type: integer }
         dataLength: { type: integer }
         dataVersion: { type: integer }
         ephemeralOwner: { type: string }
         mZxid: { type: string }
-        mtime: { type: integer }
+        mtime: { type: integer, format: int64 }
         numChildren: { type: integer }
         pZxid: { type: string }
     ZnodeACL:
