@@ -36,6 +36,12 @@ func (c *Check) HeardSuccessor(from int64) (save bool) {
 	return true
 }
 
+// KnowsSuccessor reports whether another server has this server's lineage, and stays out for a successor of it.
+func (c *Check) KnowsSuccessor(sid int64) bool {
+	card := c.server(sid).card
+	return card != nil && card.ReplacedBy != nil && card.ID == c.Card().ID
+}
+
 // JoinRecovery takes over the request of another survivor, so that the command is needed on one survivor only.
 // This server has no leader, and voters are those of its list.
 func (c *Check) JoinRecovery(from int64, voters []int64) (save bool) {

@@ -146,6 +146,10 @@ func (c *Check) Replacement() Conflict {
 func (c *Check) Conflict(sid int64, outvoted bool) Conflict {
 	own, other := c.Card(), *c.server(sid).card
 	name := fmt.Sprint("server ", sid)
+	if c.KnowsSuccessor(sid) {
+		text, step := other.ReplacedBy.ExplainHearsay(name, own)
+		return Conflict{Key: "told of " + other.ReplacedBy.ID, Text: text, Steps: []string{step}, Remedy: step}
+	}
 	return Conflict{
 		Key:    fmt.Sprint(outvoted, other.ID, other.Origin),
 		Text:   lineage.Conflict(own, name, other) + c.ownRelation(sid).Evidence(),

@@ -319,8 +319,11 @@ func (d *descentCheck) reportConflict() (outside, remedy string) {
 		return "", ""
 	}
 	text := fmt.Sprintf("server %d has another history, so this server does not vote for it", sid)
-	if staysOut {
+	switch {
+	case staysOut:
 		text = staysOutText
+	case d.check.KnowsSuccessor(sid):
+		text = fmt.Sprintf("this server does not vote for server %d", sid)
 	}
 	return d.report(d.check.Conflict(sid, staysOut), text, staysOut)
 }

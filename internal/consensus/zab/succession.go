@@ -112,6 +112,16 @@ func (s *succession) refuses(c *quorum.Config) bool {
 	return c != nil && s.recovering() && slices.ContainsFunc(c.Voters(), s.p.descent.check.Lineage().Recovery().IsGone)
 }
 
+// isUntold reports whether a recovery has left a server out, and that server runs a program without lineages.
+func (s *succession) isUntold(sid int64) bool {
+	check := s.p.descent.check
+	if check == nil || check.CardOf(sid) != nil {
+		return false
+	}
+	_, isListed := s.p.committed.Member(sid)
+	return !isListed && check.Lineage().Origin.Kind == lineage.Recovered && check.Lineage().Succession.IsGone(sid)
+}
+
 // goneAnswers reports whether a server answers that the operator has called gone.
 func (s *succession) goneAnswers() bool { return s.p.now < s.goneUntil && s.recovering() }
 

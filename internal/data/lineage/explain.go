@@ -83,8 +83,16 @@ func (r Replacement) Explain(own Card) (text string, steps []string) {
 	text = fmt.Sprintf("this server has %s; a recovery has replaced that by lineage %s after zxid %s, as server %d has said", own, r.ID, r.At, r.Server)
 	return text, []string{
 		"This server may have writes that the recovered ensemble lacks, so first save them with paddock backup --uncommitted.",
-		"To join the recovered ensemble, stop this server, move its version-2 directories away, and add it there as a new member.",
+		"To join the recovered ensemble, stop this server, move its version-2 directories away, and add it there as a new member. " +
+			"Wait until it is ready before you start another empty server.",
 	}
+}
+
+// ExplainHearsay is like Explain, for a server that knows of the successor only from another replaced server.
+func (r Replacement) ExplainHearsay(otherName string, own Card) (text, step string) {
+	text = fmt.Sprintf("this server has %s; %s has that history too, and has heard that a recovery goes on as lineage %s after zxid %s",
+		own, otherName, r.ID, r.At)
+	return text, fmt.Sprintf("Stop this server, or let it reach server %d of the recovered ensemble. Keep its files.", r.Server)
 }
 
 // spare reports whether the data has no writes of its own.
