@@ -7,12 +7,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"paddock/internal/consensus/quorum"
 )
 
-// leadership is a leader's answer to lnge. It is zero if the server no longer leads, or does not know the word.
+// leadership is what a leader says of its ensemble. It is zero if the server no longer leads, or does not know the words.
 type leadership struct {
-	who      string   // tells two names of one server from two servers, also from two copies of a machine
-	lineages []string // its own, and those that its history has left
+	who       string   // tells two names of one server from two servers, also from two copies of a machine
+	lineages  []string // its own, and those that its history has left
+	successor bool     // its history has left another
+	members   []quorum.Member
 }
 
 func (c Client) leadership(ctx context.Context, addr string) leadership {
@@ -22,30 +26,69 @@ func (c Client) leadership(ctx context.Context, addr string) leadership {
 		return leadership{}
 	}
 	return leadership{
-		who:      fmt.Sprint(f["Lineage"], " ", f["Server"], " ", f["Started"]),
-		lineages: strings.Fields(f["Lineage"] + " " + f["Predecessors"]),
+		who:       fmt.Sprint(f["Lineage"], " ", f["Server"], " ", f["Started"]),
+		lineages:  strings.Fields(f["Lineage"] + " " + f["Predecessors"]),
+		successor: strings.TrimSpace(f["Predecessors"]) != "",
 	}
 }
 
-func (l leadership) rivals(o leadership) bool {
+// members returns nil unless the server's whitelist has conf.
+func (c Client) members(ctx context.Context, addr string) []quorum.Member {
+	text, _ := c.Ask(ctx, addr, "conf")
+	_, lines, _ := strings.Cut(text, "membership: \n")
+	config, err := quorum.Parse(lines)
+	if err != nil {
+		return nil
+	}
+	return config.Members
+}
+
+func (l leadership) sharesLineage(o leadership) bool {
 	return l.who != o.who && slices.ContainsFunc(l.lineages, func(id string) bool { return slices.Contains(o.lineages, id) })
 }
 
+// sharesSurvivor finds the rivals of a successor that no lineage gives away: the lost servers if they are Apache's,
+// or have been emptied. Other leaders may list equal addresses by chance, as two projects of Compose do.
+func (l leadership) sharesSurvivor(o leadership) bool {
+	isListedThere := func(m quorum.Member) bool {
+		return slices.ContainsFunc(o.members, func(n quorum.Member) bool { return m.ID == n.ID && slices.Equal(m.Addrs, n.Addrs) })
+	}
+	return l.who != o.who && (l.successor || o.successor) && slices.ContainsFunc(l.members, isListedThere)
+}
+
 // markRivals makes the leaders not ready that have a second one in their ensemble, or in its successor.
-// leaders are the indexes in all of the paddocks that lead. Those of unrelated ensembles may be named together.
-func (c Client) markRivals(ctx context.Context, all []Status, leaders []int) {
+// answers has the answer to srvr for each of all. Leaders of unrelated ensembles may be named together.
+func (c Client) markRivals(ctx context.Context, all []Status, answers []Srvr) {
+	var leaders []int
+	for i, srvr := range answers {
+		if srvr.Mode == "leader" {
+			leaders = append(leaders, i)
+		}
+	}
 	if len(leaders) < 2 {
 		return
 	}
 	leaderships := make([]leadership, len(leaders))
-	InParallel(len(leaders), func(i int) { leaderships[i] = c.leadership(ctx, all[leaders[i]].Addr) })
+	InParallel(len(leaders), func(i int) {
+		if answers[leaders[i]].Paddock {
+			leaderships[i] = c.leadership(ctx, all[leaders[i]].Addr)
+		}
+	})
+	if slices.ContainsFunc(leaderships, func(l leadership) bool { return l.successor }) {
+		InParallel(len(leaders), func(i int) { leaderships[i].members = c.members(ctx, all[leaders[i]].Addr) })
+	}
 	for i, own := range leaderships {
-		rival := slices.IndexFunc(leaderships, own.rivals)
+		evidence := "with data of the same ensemble"
+		rival := slices.IndexFunc(leaderships, own.sharesLineage)
+		if rival < 0 {
+			evidence = "and both list a survivor of a recovery as their member"
+			rival = slices.IndexFunc(leaderships, own.sharesSurvivor)
+		}
 		if rival < 0 {
 			continue
 		}
 		s := &all[leaders[i]]
 		s.State = NotReady
-		s.Reason = fmt.Sprintf("%s leads too, with data of the same ensemble. Stop one side, and see paddock doctor", all[leaders[rival]].Addr)
+		s.Reason = fmt.Sprintf("%s leads too, %s. Stop one side, and see paddock doctor", all[leaders[rival]].Addr, evidence)
 	}
 }

@@ -33,13 +33,7 @@ func (c Client) Status(ctx context.Context, addrs []string) []Status {
 			all[i].Reason += c.whyNotServing(ctx, addrs[i])
 		}
 	})
-	var leaders []int
-	for i, srvr := range answers {
-		if srvr.Paddock && srvr.Mode == "leader" {
-			leaders = append(leaders, i)
-		}
-	}
-	c.markRivals(ctx, all, leaders)
+	c.markRivals(ctx, all, answers)
 	return all
 }
 
