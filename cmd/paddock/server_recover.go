@@ -12,6 +12,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
 	"paddock/internal/server/recovery"
+	"paddock/internal/sys/vfs"
 )
 
 func serverRecoverCommand() *cobra.Command {
@@ -22,7 +23,8 @@ func serverRecoverCommand() *cobra.Command {
 		Short: "go on with the survivors of an ensemble that has lost its quorum for good",
 		Long: `Prepare a stopped survivor to go on without the servers of --gone. First leave only
 the survivors in its server lines, and make observers participants. Run the command
-on each survivor, and then start them all.
+on each survivor, and then start them all. The command does not wait for them. They
+serve once all of them run, and until then paddock status names those that are missing.
 
 The survivors elect the newest data among them, begin a new history and end all
 sessions. Writes that only the lost servers had are given up. Those servers stay out
@@ -45,7 +47,7 @@ survivors are a quorum. The exit status is then 1.`,
 			if err != nil {
 				return &exitError{2, err}
 			}
-			report, err := recovery.Stopped(cmd.Context(), cfg, gone, dryRun, recovery.DialTCP)
+			report, err := recovery.Stopped(cmd.Context(), cfg, gone, dryRun, vfs.OS, recovery.DialTCP)
 			if err != nil {
 				return err
 			}

@@ -19,6 +19,7 @@ import (
 	"paddock/internal/ops/words"
 	"paddock/internal/request/pipeline"
 	"paddock/internal/server/recovery"
+	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
@@ -76,7 +77,7 @@ func (c *cluster) tryRecover(sid int, gone string, dryRun bool) string {
 	c.t.Helper()
 	ids, err := recovery.ParseGone(strings.Split(gone, ","))
 	c.must(err)
-	text, err := recovery.Stopped(c.t.Context(), c.load(sid), ids, dryRun, c.dialer)
+	text, err := recovery.Stopped(c.t.Context(), c.load(sid), ids, dryRun, vfs.OS, c.dialer)
 	if err != nil {
 		return "error: " + err.Error()
 	}
@@ -382,7 +383,7 @@ func TestRecoverRefusesSlips(t *testing.T) {
 		c.recoverSays(4, "1,2,3", "server 3 is not gone")
 		c.Kill(3)
 		c.recoverSays(4, "1,2", "the voters [3] are neither in the list nor in --gone")
-		c.recoverSays(4, "1,2,3,7", "know no server 7")
+		c.recoverSays(4, "1,2,3,7,8", "do not know the servers [7 8]")
 		c.recoverSays(4, "1,2,3,5", "still lists server 5")
 		c.list(4, 3, 4, 5)
 		c.recoverSays(4, "1,2", "are a quorum of the voters [1 2 3 4 5]")
@@ -504,7 +505,7 @@ func TestMinorityBeginsAHistoryOfItsOwn(t *testing.T) {
 		c.kill(1, 2, 3, 4, 5)
 		for _, sid := range survivors {
 			c.list(sid, survivors...)
-			c.recoverSays(sid, "1,2,3", "give its address")
+			c.recoverSays(sid, "1,2,3", "give the address of each")
 			c.recoverSays(sid, c.addressed(lostSite), "The recovery is recorded")
 		}
 		c.Start(survivors...)

@@ -29,6 +29,7 @@ const (
 	planFile   = "plan"   // asks for a dry run, and then has its result
 	takenFile  = "taken"  // the server obeys
 	forcedFile = "forced" // the server has made its list the members
+	waitsFile  = "waits"  // Mail.Waits
 	answerFile = "answer"
 )
 
@@ -52,6 +53,7 @@ type Mail struct {
 	Backup  bool // the files of a backup wait in the mailbox
 	Taken   bool
 	Forced  bool
+	Waits   string // why the recovery of a taken request has not begun, if the server knows
 }
 
 func (m Mailbox) path(name string) string { return filepath.Join(string(m), name) }
@@ -70,6 +72,8 @@ func (m Mailbox) Read() Mail {
 	mail.DryRun = m.has(planFile)
 	text, _ := os.ReadFile(m.path(goneFile))
 	_ = json.Unmarshal(text, &mail.Gone) // a file that cannot be read names nobody
+	waits, _ := os.ReadFile(m.path(waitsFile))
+	mail.Waits = string(waits)
 	// The time comes last. If the request was withdrawn meanwhile, it lacks its files, but is not awaited either.
 	info, err := os.Stat(string(m))
 	mail.Awaited = err == nil && time.Since(info.ModTime()).Abs() < staleAfter
@@ -147,6 +151,11 @@ func (m Mailbox) Result() (refusal, plan string, err error) {
 // WritePlan writes the result of a dry run.
 func (m Mailbox) WritePlan(plan string) error {
 	return os.WriteFile(m.path(planFile), []byte(plan), 0o600)
+}
+
+// WriteWaits sets Mail.Waits.
+func (m Mailbox) WriteWaits(why string) error {
+	return vfs.WriteFileAtomic(vfs.OS, m.path(waitsFile), []byte(why))
 }
 
 // Answer ends the request. The refusal is "" if the server has done what was asked.

@@ -16,7 +16,7 @@ import (
 // A reply is what a server does about its mail.
 type reply struct {
 	step step
-	text string // of an answer or a plan
+	text string // of an answer, a plan or an explanation
 }
 
 type step int
@@ -26,6 +26,7 @@ const (
 	answer       // with the reason for a refusal, or with "" when the recovery is done
 	plan         // write the result of a dry run
 	take         // stop, and recover
+	explain      // write why the recovery has not begun
 )
 
 // judge is the pure part of Serve. leaderless says that the server has not served for syncLimit. A start or
@@ -33,6 +34,9 @@ const (
 func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless bool) reply {
 	if mail.Taken && h.Serving {
 		return reply{step: answer}
+	}
+	if mail.Taken && mail.Waits != h.Standing.RecoveryWaits {
+		return reply{explain, h.Standing.RecoveryWaits}
 	}
 	if mail.Taken || !mail.Awaited {
 		return reply{}

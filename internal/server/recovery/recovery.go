@@ -20,6 +20,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/data/datadir"
 	"paddock/internal/server/ensemble"
+	"paddock/internal/sys/vfs"
 )
 
 // pollEvery is how often both sides look at the mailbox.
@@ -49,8 +50,9 @@ func exchange(ctx context.Context, box datadir.Mailbox, r datadir.Request, resto
 		box.Touch()
 		return !box.Read().Open
 	})
-	if !answered && box.Read().Taken {
-		return "", errors.New("the ensemble does not serve yet, and this server goes on waiting. The logs of the servers say for what")
+	if mail := box.Read(); !answered && mail.Taken {
+		why := cmp.Or(mail.Waits, "the logs of the servers say for what")
+		return "", fmt.Errorf("the ensemble does not serve after %v, and this server goes on waiting: %s", timeout, why)
 	}
 	if !answered {
 		return "", errors.New("no server of paddock container runs on this volume, or it has only just lost its leader: nothing was changed")
@@ -90,6 +92,8 @@ func Serve(ctx context.Context, box datadir.Mailbox, cfg *config.Config, health 
 			if box.WritePlan(r.text) == nil {
 				_ = box.Answer("")
 			}
+		case explain:
+			_ = box.WriteWaits(r.text)
 		case take:
 			if !box.Read().Awaited { // the command was ended during the probes
 				return false
@@ -114,7 +118,7 @@ func Prepare(box datadir.Mailbox, cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
-	if err := s.request(cmp.Or(s.former, cfg.Ensemble.Members)); err != nil {
+	if err := s.request(vfs.OS, cmp.Or(s.former, cfg.Ensemble.Members)); err != nil {
 		return err
 	}
 	return box.MarkForced()

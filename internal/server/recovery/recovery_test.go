@@ -190,3 +190,21 @@ func TestRefusalsOfARunningServer(t *testing.T) {
 		})
 	}
 }
+
+func TestCommandSaysWhichSurvivorIsMissing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		load, h := container(t)
+		cfg := load()
+		box := datadir.MailboxOf(cfg.DataDir)
+		go func() {
+			health := func() ensemble.Health { return h }
+			Serve(t.Context(), box, cfg, health, nobody)
+			h.Standing.RecoveryWaits = "the voters [2] may have newer data"
+			Serve(t.Context(), box, cfg, health, nobody)
+		}()
+		_, err := Ask(t.Context(), box, datadir.Request{Gone: []int64{3}}, nil, time.Minute)
+		if want := "after 1m0s, and this server goes on waiting: the voters [2]"; !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	})
+}

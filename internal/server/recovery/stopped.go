@@ -19,6 +19,7 @@ import (
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/vfs"
 )
 
 // Gone has the servers that the operator has given up, by id. A server has addresses only if the operator gave them.
@@ -48,8 +49,8 @@ func ParseGone(items []string) (Gone, error) {
 func (g Gone) ids() []int64 { return slices.Sorted(maps.Keys(g)) }
 
 // Stopped requests a recovery in the files of a server that does not run, and returns the text for the operator.
-// The recovery begins when the survivors start.
-func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, dial Dial) (string, error) {
+// The recovery begins when the survivors start. All writes go through files.
+func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, files vfs.FS, dial Dial) (string, error) {
 	if err := checkList(cfg, gone); err != nil {
 		return "", unchanged(err)
 	}
@@ -77,7 +78,7 @@ func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, di
 	if dryRun {
 		return s.report(former, gone) + "\nThis was a dry run: nothing was changed.", nil
 	}
-	if err := s.request(former); err != nil {
+	if err := s.request(files, former); err != nil {
 		return "", fmt.Errorf("the recovery is recorded only in part, so run the command again: %w", err)
 	}
 	return s.report(former, gone) + "\nThe recovery is recorded. Do the same on the other survivors, and then start them all.", nil
@@ -106,7 +107,8 @@ func claim(ctx context.Context, cfg *config.Config, dryRun bool, dial Dial) (unl
 	if address := answersAt(ctx, dial, self); address != "" { // Apache's server takes no lock
 		return nil, fmt.Errorf("this server runs, and answers at %s. Stop it first", address)
 	}
-	_, err = os.Stat(filepath.Join(cfg.DataDir, dirlock.Name))
+	lockFile := filepath.Join(cfg.DataDir, dirlock.Name)
+	_, err = os.Stat(lockFile)
 	if dryRun && err != nil {
 		return func() {}, nil // nobody holds the lock, and taking it would create the file
 	}
@@ -114,6 +116,7 @@ func claim(ctx context.Context, cfg *config.Config, dryRun bool, dial Dial) (unl
 	if err != nil {
 		return nil, fmt.Errorf("%w. Stop the server first", err)
 	}
+	_ = giveToServer(lockFile, cfg.DataDir) // a server that may not write this file locks another
 	return unlock, nil
 }
 
@@ -174,6 +177,7 @@ func (s *survivor) formerWith(gone Gone) (*quorum.Config, error) {
 			former = withMember(former, m)
 		}
 	}
+	var unknown []int64
 	for _, id := range gone.ids() {
 		given := gone[id]
 		was, known := former.Member(id)
@@ -187,9 +191,12 @@ func (s *survivor) formerWith(gone Gone) (*quorum.Config, error) {
 		case known:
 			former = withMember(former, was)
 		default:
-			return nil, fmt.Errorf("the files here know no server %d. If it was a member, give its address, as in --gone %d=HOST:2888:3888, "+
-				"so that it can be told to stay out", id, id)
+			unknown = append(unknown, id)
 		}
+	}
+	if len(unknown) > 0 {
+		return nil, fmt.Errorf("the files here do not know the servers %v. If they were members, give the address of each, "+
+			"as in --gone %d=HOST:2888:3888, so that they can be told to stay out", unknown, unknown[0])
 	}
 	return former, nil
 }
@@ -209,9 +216,15 @@ func (s *survivor) report(former *quorum.Config, gone Gone) string {
 	list := listOf(s.cfg)
 	lines := []string{
 		s.describe(former),
-		fmt.Sprintf("The voters %v go on with the newest data among them. Later writes are lost, and all sessions end.", list.Voters()),
+		fmt.Sprintf("The voters %v go on with the newest data among them, once all of them run. Later writes are lost, and all sessions end.", list.Voters()),
 		fmt.Sprintf("The servers %v stay out when they return, and keep their files. Apache's server and earlier versions of paddock "+
 			"cannot be told to stay out: keep those down.", gone.ids()),
+	}
+	for _, m := range leftOut(former, list) {
+		if _, named := gone[m.ID]; !named {
+			lines = append(lines, fmt.Sprintf("The observer %d is not in the list, so its data does not count, and it stays out too. "+
+				"If it has survived, list it as a participant, and run this command again.", m.ID))
+		}
 	}
 	if !list.IsVoter(s.cfg.Ensemble.ServerID) {
 		lines = append(lines, "This server is an observer in the list, so its data does not count. If it is the newest, make it a participant.")

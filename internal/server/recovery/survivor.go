@@ -3,11 +3,9 @@
 package recovery
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -19,7 +17,6 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
-	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -116,20 +113,18 @@ func isIn(c *quorum.Config) func(id int64) bool {
 }
 
 // request records that the list goes on in the place of the former members. It may be repeated.
-func (s *survivor) request(former *quorum.Config) error {
+func (s *survivor) request(files vfs.FS, former *quorum.Config) error {
+	files = serversFiles{files, s.cfg.DataDir}
 	// The note comes first, since it keeps the former members for a second attempt.
 	if s.note.Served {
-		err := datadir.WriteLineage(vfs.OS, datadir.Files(s.cfg.DataDir), s.requestNote(former))
+		err := datadir.WriteLineage(files, datadir.Files(s.cfg.DataDir), s.requestNote(former))
 		if err != nil {
 			return err
 		}
 	}
 	// The former membership may have a later version on the servers that are gone, and would come back with their votes.
 	floor := (s.epoch + lineage.EpochsSkipped) << 32
-	if err := config.ForceMembers(s.cfg, vfs.OS, former, floor); err != nil {
-		return err
-	}
-	return s.keepOwner()
+	return config.ForceMembers(s.cfg, files, former, floor)
 }
 
 func (s *survivor) requestNote(former *quorum.Config) lineage.Lineage {
@@ -151,25 +146,6 @@ func (s *survivor) requestNote(former *quorum.Config) lineage.Lineage {
 	note.Members = former.Lines()
 	note.Unanswered = unanswered
 	return note
-}
-
-// keepOwner gives the files that root has written back to the server's user, who must be able to replace them.
-func (s *survivor) keepOwner() error {
-	dataDir := s.cfg.DataDir
-	files := []string{filepath.Join(datadir.Files(dataDir), datadir.LineageFile), filepath.Join(dataDir, dirlock.Name)}
-	switch {
-	case s.cfg.Ensemble.DesiredMembers != nil:
-		files = append(files, datadir.MembersPath(dataDir), datadir.MyIDPath(dataDir))
-	case s.cfg.Ensemble.ReconfigEnabled:
-		files = append(files, s.cfg.ConfigFile)
-	}
-	for _, file := range files {
-		err := vfs.ChownLike(file, datadir.Files(dataDir))
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("run this command as the server's user: %w", err)
-		}
-	}
-	return nil
 }
 
 // describe says where the data ends.

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package server_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/ops/words"
+	"paddock/internal/server/recovery"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/servertest"
+)
+
+// killedAfter lets a number of files be replaced. It then changes nothing more, as if the process were killed.
+type killedAfter struct {
+	vfs.FS
+	renames int
+	killed  bool
+}
+
+var errKilled = errors.New("killed")
+
+func (k *killedAfter) Rename(from, to string) error {
+	if k.renames == 0 {
+		k.killed = true
+		return errKilled
+	}
+	k.renames--
+	return k.FS.Rename(from, to)
+}
+
+func (k *killedAfter) Remove(name string) error {
+	if k.killed {
+		return errKilled
+	}
+	return k.FS.Remove(name)
+}
+
+// interruptRecover reports whether the command had more than that many files to replace.
+func (c *cluster) interruptRecover(sid, renames int) bool {
+	files := &killedAfter{FS: vfs.OS, renames: renames}
+	_, _ = recovery.Stopped(c.t.Context(), c.load(sid), recovery.Gone{1: {ID: 1}, 2: {ID: 2}, 3: {ID: 3}}, false, files, c.dialer)
+	return files.killed
+}
+
+// The command is killed after each of its writes. The operator runs it again, at once or after a start.
+func TestInterruptedRecoverIsRunAgain(t *testing.T) {
+	for _, extra := range []string{"reconfigEnabled=true", "members.managed=true"} {
+		for _, startsFirst := range []bool{false, true} {
+			for renames, interrupted := 1, true; interrupted; renames++ {
+				interrupted = false
+				t.Run(fmt.Sprintf("%s, %d writes, a start first: %v", extra, renames, startsFirst), func(t *testing.T) {
+					servertest.Bubble(t, func(t *testing.T) {
+						c := twoSites(t, "pppoo", extra)
+						c.kill(1, 2, 3, 4, 5)
+						for _, sid := range survivors {
+							c.list(sid, survivors...)
+							interrupted = c.interruptRecover(sid, renames)
+						}
+						if !interrupted && renames == 1 {
+							t.Fatal("the command has only one write")
+						}
+						if startsFirst {
+							c.Start(survivors...)
+							time.Sleep(10 * time.Second)
+							c.kill(survivors...)
+						}
+						for _, sid := range survivors {
+							if got := c.tryRecover(sid, "1,2,3", false); strings.HasPrefix(got, "error") {
+								t.Fatalf("server %d: %s", sid, got)
+							}
+						}
+						c.Start(survivors...)
+						c.create(c.connect(4), "/outage")
+						c.Start(lostSite...)
+						for _, sid := range lostSite {
+							c.staysOut(sid, wasReplaced)
+						}
+						c.has(5, "/before", "/outage")
+					})
+				})
+			}
+		}
+	}
+}
+
+func TestRecoverNamesAnObserverThatIsLeftOut(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "pppoo", "standaloneEnabled=false")
+		c.kill(1, 2, 3, 4)
+		c.list(4, 4)
+		c.recoverSays(4, "1,2,3", "The observer 5 is not in the list")
+	})
+}
+
+// Server 2 reaches no survivor, but a server that has met one.
+func TestReplacedServerIsNotCalledAnotherHistory(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "pppoo", "")
+		c.kill(lostSite...)
+		c.goOn(survivors...)
+		c.create(c.connect(4), "/outage")
+		c.Start(1)
+		c.staysOut(1, wasReplaced)
+		c.kill(survivors...)
+		c.Start(2)
+		c.said(2, "server 1 has that history too, and has heard that a recovery goes on")
+		if log := c.Server(2).Log.String(); strings.Contains(log, "has another history") {
+			t.Error(log)
+		}
+	})
+}
+
+// The lost servers are emptied and started together while the survivors are away, and so begin an empty ensemble.
+func TestStatusSeesAnEmptyEnsembleBesideTheSuccessor(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, other := twoSites(t, "pppoo", ""), newCluster(t, "ppp", "4lw.commands.whitelist=*")
+		other.Start()
+		c.kill(lostSite...)
+		c.goOn(survivors...)
+		c.create(c.connect(4), "/outage")
+		c.kill(survivors...)
+		for _, sid := range lostSite {
+			c.wipe(sid)
+			c.list(sid, 1, 2, 3, 4, 5)
+		}
+		c.Start(lostSite...)
+		empty := c.Addr(c.Leader())
+		c.Start(survivors...)
+		c.has(4, "/outage")
+		successor := c.Addr(int(c.Server(4).Local().Health().Leader))
+
+		all := c.status(empty, successor, other.Addr(other.Leader()))
+		if !strings.Contains(all[0].Reason, successor+" leads too") || all[1].State != words.NotReady || all[2].State != words.Ready {
+			t.Errorf("got %+v", all)
+		}
+	})
+}
