@@ -72,7 +72,7 @@ The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
 		b.after = &z
 		return err
 	})
-	cmd.AddCommand(verifyBackupCommand())
+	cmd.AddCommand(verifyBackupCommand(), historiesCommand())
 	return cmd
 }
 
@@ -173,6 +173,9 @@ func (b *backupFlags) ownsPort(files *past.Files, srvr words.Srvr) bool {
 }
 
 func (b *backupFlags) run(ctx context.Context, to string) error {
+	if err := chains.CheckNoHistory(ctx, to); err != nil {
+		return err
+	}
 	if b.schedule.given() || to != "-" && chains.IsTarget(to) {
 		return b.toChains(ctx, to)
 	}

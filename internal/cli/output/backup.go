@@ -33,9 +33,29 @@ func Chains(w io.Writer, json bool, done chains.Report) error {
 			return err
 		}
 	}
+	return Removed(w, json, done.Removed, false)
+}
+
+// Removed prints the paths of the chains that were removed, or would be.
+func Removed(w io.Writer, json bool, paths []string, dryRun bool) error {
+	r, key := NewRecords(w, json), "removed"
+	if dryRun {
+		key = "would_remove"
+	}
+	for _, path := range paths {
+		if err := r.print(key, path); err != nil {
+			return err
+		}
+	}
+	return r.Flush()
+}
+
+// Histories prints the histories in a target.
+func Histories(w io.Writer, json bool, all []chains.Summary) error {
 	r := NewRecords(w, json)
-	for _, path := range done.Removed {
-		if err := r.print("removed", path); err != nil {
+	for _, h := range all {
+		err := r.print("history", h.Name, "begun", h.Begun, "last_run", h.LastRun, "last", h.Last, "chains", h.Chains, "bytes", h.Bytes)
+		if err != nil {
 			return err
 		}
 	}

@@ -42,6 +42,20 @@ func cutHistory(name string) (target, history string) {
 	return name, ""
 }
 
+// CheckNoHistory refuses TARGET@HISTORY as the name of a whole target. A backup into a new place of that
+// name would hide the history, and a restore would then read the wrong ensemble's data.
+func CheckNoHistory(ctx context.Context, name string) error {
+	if _, history := cutHistory(name); history == "" {
+		return nil
+	}
+	s := &Source{Name: name}
+	t, err := s.survey(ctx)
+	if err != nil || s.history == "" || len(t.all) == 0 {
+		return nil // the command itself reports a store that fails
+	}
+	return fmt.Errorf("%s names a history, which can only be read. Name the whole target, %s", name, t.top)
+}
+
 // connect opens the store, once. A place that has @1 in its own name stays readable.
 func (s *Source) connect(ctx context.Context) error {
 	if s.store != nil {

@@ -6,13 +6,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"paddock/internal/ops/manifest"
-	"paddock/internal/ops/past"
 	"paddock/internal/ops/store"
 	"paddock/proto"
 )
@@ -196,24 +193,4 @@ func newestReadable(ctx context.Context, chains []*chain) (*chain, error) {
 		}
 	}
 	return nil, nil
-}
-
-// describe returns a line of text for each history, from which a person can choose.
-func describe(histories []*history) string {
-	var text strings.Builder
-	for _, h := range histories {
-		chains, bytes := chainsOf(h.lines...), int64(0)
-		for _, c := range chains {
-			for _, o := range c.objects {
-				bytes += o.Size
-			}
-		}
-		lastRun, last := "unknown", "unknown"
-		if head := h.last().head; head != nil {
-			lastRun, last = past.Stamp(head.Time.UnixMilli()), head.Last.String()
-		}
-		fmt.Fprintf(&text, "\n  history=%s begun=%s last_run=%s last=%s chains=%d bytes=%d",
-			h.name(), past.Stamp(chains[0].begun.UnixMilli()), lastRun, last, len(chains), bytes)
-	}
-	return text.String()
 }

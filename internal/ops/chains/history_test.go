@@ -98,6 +98,18 @@ func (r *rig) restoreTo(history, at string) string {
 	return dir
 }
 
+// restoreInto restores a history into a running server, and then stops the server.
+func (r *rig) restoreInto(s *servertest.Server, history string) {
+	r.Helper()
+	snapshots, _ := filepath.Glob(filepath.Join(r.restoreTo(history, "now"), "version-2", "snapshot.*"))
+	snapshot, err := os.Open(snapshots[0])
+	must(r.T, err)
+	defer snapshot.Close()
+	_, err = s.Local().Restore(r.Context(), snapshot, func([]zk.ACL) error { return nil })
+	must(r.T, errors.Join(err, s.Stop()))
+	r.dateFiles(s.DataDir)
+}
+
 // wantZnodes compares the znodes that clients have made.
 func (r *rig) wantZnodes(history, at, want string) {
 	r.Helper()
@@ -167,13 +179,7 @@ func TestRestoreIntoTheReplacementJoinsTheHistories(t *testing.T) {
 				r.backUp(s.DataDir, 0, "1 2", 1)
 				r.wantQuestion(2)
 
-				snapshots, _ := filepath.Glob(filepath.Join(r.restoreTo("1", "now"), "version-2", "snapshot.*"))
-				snapshot, err := os.Open(snapshots[0])
-				must(r.T, err)
-				defer snapshot.Close()
-				_, err = s.Local().Restore(r.Context(), snapshot, func([]zk.ACL) error { return nil })
-				must(r.T, errors.Join(err, s.Stop()))
-				r.dateFiles(s.DataDir)
+				r.restoreInto(s, "1")
 				r.backUp(s.DataDir, 0, "1 2 3", 0)
 				r.wantZnodes("", "now", "/shop /shop/a")
 				r.wantZnodes("", "0x2", "/shop") // the replacement has used that zxid too
@@ -181,6 +187,74 @@ func TestRestoreIntoTheReplacementJoinsTheHistories(t *testing.T) {
 				r.backUp(s.DataDir, 6*day, "1 2 3 4", 0)
 				r.backUp(s.DataDir, day+time.Minute, "3 4 5", 0)
 			})
+		})
+	}
+}
+
+// The files are behind the last backup, and still have the logs from before the restore.
+func TestOlderFilesDoNotContinueWhatARestoreHasReplaced(t *testing.T) {
+	withServers(t, func(r *rig) {
+		r.backUp(r.write(r.TempDir(), "/shop"), 0, "1", 0)
+		s := r.startIn(r.TempDir(), "/new")
+		r.backUp(s.DataDir, 0, "1 2", 1)
+		r.restoreInto(s, "1")
+		behind := r.TempDir()
+		must(r.T, os.CopyFS(behind, os.DirFS(s.DataDir)))
+		r.dateFiles(behind)
+		r.backUp(r.write(s.DataDir, "/later"), 0, "1 2 3", 0)
+
+		r.backUp(behind, time.Second, "1 2 3 4", 1)
+		r.wantZnodes("2", "now", "/new")
+	})
+}
+
+func TestRemoveHistory(t *testing.T) {
+	inBoth(t, func(r *rig) {
+		r.runAfter(0, "1")
+		r.runAfter(day, "1 2")
+		r.serve(other)
+		r.runAfter(0, "1 2 3")
+		all, err := Histories(r.Context(), r.store)
+		if err != nil || len(all) != 2 || all[0].Chains != 2 || all[0].Last != "0x20" {
+			r.Fatalf("the histories are %+v: %v", all, err)
+		}
+		remove := func(name string, dryRun bool) string {
+			removed, err := RemoveHistory(r.Context(), r.store, name, dryRun)
+			return fmt.Sprint(len(removed), " ", err)
+		}
+		wantText(r.T, remove("1", false), "no history with the whole name")
+		wantText(r.T, remove(r.chains()[1].name, false), "no history with the whole name")
+		wantText(r.T, remove(all[0].Name, true), "2 <nil>")
+		r.wantChains("1 2 3")
+		wantText(r.T, remove(all[0].Name, false), "2 <nil>")
+		wantText(r.T, remove(all[0].Name, false), "no history with the whole name")
+		wantText(r.T, remove(all[1].Name, false), "the only history")
+		r.backUp(r.opt.DataDir, 0, "3", 0)
+	})
+}
+
+func TestInterruptedRemovalOfAHistory(t *testing.T) {
+	for calls, failed := 0, true; failed; calls++ {
+		inMemory(t, func(r *rig) {
+			r.runAfter(0, "1")
+			r.runAfter(day, "1 2")
+			r.serve(other)
+			r.runAfter(0, "1 2 3")
+			name, left := r.chains()[0].name, calls
+			r.memory.before = func(call, _ string) error {
+				if call == "delete" {
+					left--
+				}
+				if left < 0 {
+					return errors.New("interrupted")
+				}
+				return nil
+			}
+			_, err := RemoveHistory(r.Context(), r.store, name, false)
+			failed = err != nil
+			r.memory.before = nil
+			_, _ = RemoveHistory(r.Context(), r.store, name, false) // only leftovers may remain, which a run removes
+			r.backUp(r.opt.DataDir, 2*abandoned, "3", 0)
 		})
 	}
 }
@@ -331,6 +405,11 @@ func TestNamesWithAHistory(t *testing.T) {
 			_, err := (&Source{Name: name}).Open(r.Context(), past.Moment{}, past.Moment{})
 			if got := In(name) && err == nil; got != want {
 				r.Errorf("%s: %v", name, err)
+			}
+		}
+		for name, refused := range map[string]bool{dir: false, dir + "@1": true, dir + "@2": true, dir + "@x": false, dir + "-new@1": false} {
+			if err := CheckNoHistory(r.Context(), name); (err != nil) != refused {
+				r.Errorf("a backup to %s: %v", name, err)
 			}
 		}
 	})

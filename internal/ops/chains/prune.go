@@ -27,7 +27,7 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 	if others := t.others(own); own != nil && len(others) > 0 {
 		r.Others = len(others)
 		r.warnf("%s also holds the backups of another ensemble or of an earlier one. They do not expire, and a restore must name its history; "+
-			"this server has %s. Give each ensemble a target of its own, and remove the chains that nobody needs:%s",
+			"this server has %s. Give each ensemble a target of its own, and remove what nobody needs with paddock backup histories:%s",
 			t.top, t.historyOf(own).name(), describe(others))
 	}
 	for _, c := range t.all {
@@ -51,6 +51,39 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 		r.Removed = append(r.Removed, c.String())
 	}
 	return nil
+}
+
+// RemoveHistory removes the chains of the history with this name, and returns their paths, also after an error.
+// A number is not enough here: one wrong digit would remove another ensemble's backups.
+func RemoveHistory(ctx context.Context, s store.Store, name string, dryRun bool) (removed []string, err error) {
+	if _, isDir := s.(store.Dir); isDir && !dryRun && IsTarget(s.Path("")) {
+		unlock, err := lockDir(ctx, s.Path(""))
+		if err != nil {
+			return nil, err
+		}
+		defer unlock()
+	}
+	t, err := survey(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(t.histories, func(h *history) bool { return h.name() == name })
+	switch {
+	case i < 0:
+		return nil, fmt.Errorf("%s has no history with the whole name %q, so nothing was removed%s", t.top, name, describe(t.histories))
+	case len(t.histories) == 1:
+		return nil, fmt.Errorf("%s is the only history in %s, so nothing was removed", name, t.top)
+	}
+	// The oldest chain goes last, so that the rest keeps its name for a second attempt.
+	for _, c := range slices.Backward(chainsOf(t.histories[i].lines...)) {
+		if !dryRun {
+			if err := c.remove(ctx); err != nil {
+				return removed, err
+			}
+		}
+		removed = append(removed, c.String())
+	}
+	return removed, nil
 }
 
 // An Old is a chain that a run would remove.

@@ -176,6 +176,10 @@ func (r *run) continueLine(ctx context.Context, t *target, own *line) error {
 // checkGap returns a restoredError if the gap in the server's logs is a restore from another history in the target.
 // That is how a new cluster gets the data of a lost one.
 func (r *run) checkGap(ctx context.Context, t *target, own *line) error {
+	if slices.Contains(t.historyOf(own).replaced, own) {
+		// A member that is behind still has its logs from before the restore. Its data does not belong into that line.
+		return backup.ErrOtherHistory
+	}
 	if len(t.others(own)) == 0 {
 		return nil
 	}

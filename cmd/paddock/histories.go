@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/cli/output"
+	"paddock/internal/ops/chains"
+	"paddock/internal/ops/store"
+)
+
+func historiesCommand() *cobra.Command {
+	var remove string
+	var dryRun, json bool
+	cmd := &cobra.Command{
+		Use:   "histories DIR|s3://BUCKET/PREFIX [--remove HISTORY]",
+		Short: "list the histories in a target, or remove one",
+		Long: `Print a line for each ensemble's history in a target of chains. A history that nobody continues
+never expires. --remove deletes its chains for good, unless it is the only history.
+
+The exit status is 1 if the command fails or refuses, and 2 if the command line is wrong.`,
+		Example: `  paddock backup histories s3://backups/zk --remove 000002-20260131T120000Z-5c1e --dry-run`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case len(args) != 1 || args[0] == "":
+				return errors.New("usage: " + cmd.UseLine())
+			case dryRun && !cmd.Flags().Changed("remove"):
+				return errors.New("--dry-run needs --remove")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, out := cmd.Context(), cmd.OutOrStdout()
+			if err := chains.CheckNoHistory(ctx, args[0]); err != nil {
+				return err
+			}
+			target, err := store.Open(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			if cmd.Flags().Changed("remove") {
+				removed, err := chains.RemoveHistory(ctx, target, remove, dryRun)
+				printErr := output.Removed(out, json, removed, dryRun)
+				return cmp.Or(err, printErr)
+			}
+			all, err := chains.Histories(ctx, target)
+			if err != nil {
+				return err
+			}
+			return output.Histories(out, json, all)
+		},
+	}
+	cmd.Flags().StringVar(&remove, "remove", "", "delete the chains of this `HISTORY`, given by its whole name")
+	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "with --remove: print the chains, and delete nothing")
+	cmd.Flags().BoolVar(&json, "json", false, "print one JSON object a line")
+	return cmd
+}
