@@ -48,6 +48,7 @@ type Store struct {
 	snapDir string
 	logDir  string
 	txns    *Log
+	index   logIndex
 	tail    []TailEntry       // see Tail
 	skipped []SkippedSnapshot // by the last Recover; for Purge
 
@@ -59,9 +60,8 @@ type Store struct {
 	kept    atomic.Pointer[[]ReplacedData] // see Kept
 	uploads atomic.Int64                   // see StageUpload
 	reach   atomic.Pointer[Reach]
-	gaps    map[proto.Zxid]bool // snapshots that no log leads to; purging guards it
-	shown   [2]proto.Zxid       // the last snapshot that lastShown has read, and the result; purging guards it
-	moved   atomic.Int64        // see Moved
+	shown   [2]proto.Zxid // the last snapshot that lastShown has read, and the result; purging guards it
+	moved   atomic.Int64  // see Moved
 }
 
 // Open checks the directories and creates them where that is allowed. It reads

@@ -172,17 +172,8 @@ func sizeOf(files []File) (bytes int64) {
 // logsLeadTo reports whether a log has the transaction z. If none has, the snapshot of z came from
 // a leader or a restore, and only that snapshot leads to the later moments.
 func (s *Store) logsLeadTo(logs []File, z proto.Zxid) bool {
-	if s.gaps[z] {
-		return false
-	}
-	if t, ok := s.firstFrom(logs, z); ok && t.Zxid == z {
-		return true
-	}
-	if s.gaps == nil {
-		s.gaps = map[proto.Zxid]bool{}
-	}
-	s.gaps[z] = true
-	return false
+	t, ok := s.firstFrom(logs, z)
+	return ok && t.Zxid == z
 }
 
 // timeAfter returns the time of the first transaction after z, or now if there is none.
@@ -198,7 +189,7 @@ var errFound = errors.New("found")
 // firstFrom returns the header of the first readable transaction from z on.
 func (s *Store) firstFrom(logs []File, z proto.Zxid) (first proto.Txn, ok bool) {
 	for _, f := range (Plan{Logs: logs}).From(z) {
-		_, err := s.readLog(f.Path, func(e Entry) (err error) {
+		err := s.readNear(f.Path, z, wholeFile, func(e Entry) (err error) {
 			if e.Zxid < z {
 				return nil
 			}

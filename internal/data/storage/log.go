@@ -148,6 +148,7 @@ func (l *Log) Append(b *Batch) error {
 			}
 		}
 	}
+	l.store.index.note(f.path, position{b.First, f.end})
 	f.end, l.last = end, b.Last
 	l.backlog.add(b.backlog)
 	return nil

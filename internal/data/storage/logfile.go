@@ -38,6 +38,7 @@ func (l *Log) create(first proto.Zxid) error {
 	if err := s.refuseOverwrite(path); err != nil {
 		return err
 	}
+	s.index.forget(path)
 	h, err := vfs.Create(s.fs, path)
 	if err != nil {
 		return fmt.Errorf("storage: %w", withFree(s.fs, s.logDir, err))

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash/adler32"
 	"io"
+	"math"
 
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -60,21 +61,20 @@ func (e LogEnd) Damage() error { return e.damage }
 // the end. Other damage is a *CorruptError. maxEntry bounds a payload's length (0 =
 // DefaultMaxBuffer).
 func ReadLog(fsys vfs.FS, path string, maxEntry int, each func(Entry) error) (LogEnd, error) {
-	return readLog(fsys, path, maxEntry, 1<<63-1, each)
+	return readLog(fsys, path, maxEntry, position{}, wholeFile, each)
 }
 
-// readSynced is like ReadLog for the first limit bytes of a file. They were durable, so no
-// crash explains damage in them.
-func readSynced(fsys vfs.FS, path string, maxEntry int, limit int64, each func(Entry) error) (LogEnd, error) {
-	end, err := readLog(fsys, path, maxEntry, limit, each)
-	if err == nil {
-		err = end.damage
-	}
-	return end, err
+// wholeFile is no limit on the bytes to read.
+const wholeFile = math.MaxInt64
+
+// readSynced is like readLog for bytes that were durable, so that no crash explains damage in them.
+func readSynced(fsys vfs.FS, path string, maxEntry int, from position, limit int64, each func(Entry) error) error {
+	end, err := readLog(fsys, path, maxEntry, from, limit, each)
+	return cmp.Or(err, end.damage)
 }
 
-// readLog is like ReadLog but reads at most limit bytes.
-func readLog(fsys vfs.FS, path string, maxEntry int, limit int64, each func(Entry) error) (LogEnd, error) {
+// readLog is like ReadLog for the first limit bytes of a file. It begins at from if that entry is there.
+func readLog(fsys vfs.FS, path string, maxEntry int, from position, limit int64, each func(Entry) error) (LogEnd, error) {
 	h, err := vfs.Open(fsys, path)
 	if err != nil {
 		return LogEnd{}, err
@@ -86,12 +86,17 @@ func readLog(fsys vfs.FS, path string, maxEntry int, limit int64, each func(Entr
 	}
 	size = min(size, limit)
 	part := io.NewSectionReader(h, 0, size)
-	r := &logReader{path: path, file: part, scan: newScanner(part), max: cmp.Or(maxEntry, DefaultMaxBuffer)}
-	r.end.Size = size
-	ok, err := r.header()
-	if ok {
-		err = r.entries(each)
+	if from.offset > 0 && !from.holds(part) {
+		from = position{}
 	}
+	r := &logReader{path: path, file: part, scan: newFileScanner(part, from.offset, size), max: cmp.Or(maxEntry, DefaultMaxBuffer)}
+	r.end.Offset, r.end.Size = from.offset, size
+	if from.offset == 0 {
+		if ok, err := r.header(); !ok {
+			return r.end, err
+		}
+	}
+	err = r.entries(each)
 	return r.end, err
 }
 

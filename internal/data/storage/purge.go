@@ -85,6 +85,7 @@ func (s *Store) purge(now time.Time, spareHistory bool) (removed []string, err e
 		if e := s.fs.Remove(path); e != nil && !errors.Is(e, fs.ErrNotExist) {
 			return removed, fmt.Errorf("storage: purge: %w", e)
 		}
+		s.index.forget(path)
 		removed = append(removed, path)
 	}
 	return removed, nil

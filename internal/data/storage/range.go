@@ -26,7 +26,7 @@ type LogProbe struct {
 // ProbeLog checks whether the log can supply the transactions after z. Their entries may
 // have at most limit bytes; zero means no limit (docs/protocol/quorum.md#diff-trunc-or-snap).
 //
-// It reads durable entries from the file that holds z on, and may run concurrently with the Log's
+// It reads durable entries from about z on, and may run concurrently with the Log's
 // goroutine and Purge.
 func (s *Store) ProbeLog(z proto.Zxid, limit int64) (LogProbe, error) {
 	var p LogProbe
@@ -109,8 +109,8 @@ func (s *Store) ReadRange(after, upTo proto.Zxid, fn func(zxid proto.Zxid, paylo
 
 const hintRange = "the learner needs the tree"
 
-// readDurable calls each for the durable entries of the log that holds z and of all later
-// logs. It returns false if no log begins at or before z.
+// readDurable calls each for the durable entries from the last one at or before z on, and for some
+// earlier ones. It returns false if no log begins at or before z.
 func (s *Store) readDurable(z proto.Zxid, each func(Entry) error) (found bool, err error) {
 	d := s.txns.durable()
 	logs, _, err := s.logs()
@@ -124,11 +124,11 @@ func (s *Store) readDurable(z proto.Zxid, each func(Entry) error) (found bool, e
 		if f.Zxid > d.last {
 			break // created after d was read
 		}
-		limit := int64(1<<63 - 1)
+		limit := int64(wholeFile)
 		if f.Path == d.path {
 			limit = d.end
 		}
-		if _, err := readSynced(s.fs, f.Path, s.opt.MaxBuffer, limit, each); err != nil {
+		if err := s.readNear(f.Path, min(z, d.last), limit, each); err != nil {
 			return true, err
 		}
 		if f.Path == d.path {

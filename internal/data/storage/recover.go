@@ -189,7 +189,7 @@ func (r *recovery) load() error {
 }
 
 func (s *Store) readLog(path string, each func(Entry) error) (LogEnd, error) {
-	return ReadLog(s.countedFS(), path, s.opt.MaxBuffer, each)
+	return ReadLog(s.countedFS(), path, s.opt.MaxBuffer, s.index.noting(path, each))
 }
 
 // replay reads the logs after the snapshot.

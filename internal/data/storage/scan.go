@@ -29,6 +29,13 @@ const scanBuffer = 256 << 10
 
 func newScanner(r io.Reader) *scanner { return &scanner{r: r, buf: make([]byte, scanBuffer)} }
 
+// newFileScanner returns a scanner of the bytes of a file from offset up to size. A few bytes get a small buffer.
+func newFileScanner(file io.ReaderAt, offset, size int64) *scanner {
+	const least = 512 // the buffer grows by doubling, so it must not be empty
+	rest := size - offset
+	return &scanner{r: io.NewSectionReader(file, offset, rest), buf: make([]byte, min(max(rest, 0)+least, scanBuffer)), base: offset}
+}
+
 // newSummingScanner also keeps the Adler-32 of the bytes consumed.
 func newSummingScanner(r io.Reader) *scanner {
 	s := newScanner(r)

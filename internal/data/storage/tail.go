@@ -102,7 +102,7 @@ func (r *recovery) keepTail() {
 			break
 		}
 		part := &tail{max: t.max - len(t.entries), maxBytes: t.maxBytes - t.bytes, holes: t.holes}
-		_, err := readSynced(s.fs, f.Path, s.opt.MaxBuffer, 1<<63-1, func(e Entry) error { part.add(e); return nil })
+		err := readSynced(s.fs, f.Path, s.opt.MaxBuffer, position{}, wholeFile, func(e Entry) error { part.add(e); return nil })
 		if err != nil {
 			// Recovery does not need this log: the snapshot covers it.
 			s.log.Warn("an old log can't be read: learners that lack it are sent the tree", "file", f.Path, "error", err)
