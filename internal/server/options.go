@@ -41,13 +41,21 @@ func flushOptions(cfg *config.Config) replica.Flush {
 }
 
 func keeperOptions(cfg *config.Config, log *slog.Logger) replica.KeeperOptions {
-	return replica.KeeperOptions{Logger: log, SnapExact: exactSnapshots(cfg),
+	return replica.KeeperOptions{Logger: log, SnapExact: exactSnapshots(cfg), QuickReplay: quickReplay(cfg),
 		PurgeInterval: cfg.PurgeInterval, PurgeAtSnapshots: cfg.History > 0, Proof: storage.Proof{Within: 2*cfg.SyncLimit() + cfg.TickTime, Sessions: !cfg.LocalSessions}}
 }
 
 // exactSnapshots reports whether the operator has set the distance between snapshots.
 func exactSnapshots(cfg *config.Config) bool {
 	return cfg.Given["snapCount"].Value != "" || cfg.Given["snapSizeLimitInKb"].Value != ""
+}
+
+// quickReplay returns what a start replays in about a third of a second. Keys that are set decide alone.
+func quickReplay(cfg *config.Config) storage.Backlog {
+	if exactSnapshots(cfg) {
+		return storage.Backlog{}
+	}
+	return storage.Backlog{Steps: 400_000, Bytes: 96 << 20}
 }
 
 // outLimit bounds the bytes queued for a client that does not read. It leaves room for the

@@ -20,7 +20,10 @@ import (
 type KeeperOptions struct {
 	Logger *slog.Logger
 	// SnapExact also takes a snapshot whenever Apache's server would, however large the tree is.
-	SnapExact     bool
+	SnapExact bool
+	// QuickReplay is the steps and bytes that a start replays in a moment. Unless SnapExact or the
+	// number of log files demands it, no snapshot is written to save less.
+	QuickReplay   storage.Backlog
 	PurgeInterval time.Duration // 0 is never
 	// PurgeAtSnapshots also purges after each snapshot, so that history stays within its room.
 	PurgeAtSnapshots bool
@@ -32,6 +35,9 @@ type Keeper struct {
 	opt   KeeperOptions
 	store *storage.Store
 	tree  *tree.Tree
+
+	stagger float64      // see drawStagger; the log's goroutine owns it
+	logRoom atomic.Int64 // see measureRoom
 
 	due  chan struct{} // capacity 1: a snapshot is due
 	owed atomic.Int32  // snapshots that Logged has asked for and that are not finished
@@ -58,29 +64,13 @@ type Keeper struct {
 
 // NewKeeper begins to keep the snapshots of t in store, until Close.
 func NewKeeper(store *storage.Store, t *tree.Tree, opt KeeperOptions) *Keeper {
-	k := &Keeper{opt: opt, store: store, tree: t, due: make(chan struct{}, 1), stop: make(chan struct{})}
+	k := &Keeper{opt: opt, store: store, tree: t, stagger: drawStagger(), due: make(chan struct{}, 1), stop: make(chan struct{})}
 	store.Log().OnFull(k.awaitOwed)
 	k.expire()
 	k.wg.Add(2)
 	go k.snapshots()
 	go k.purges()
 	return k
-}
-
-// Logged rolls the log and starts a snapshot, if one is due. The log's goroutine calls it after
-// each batch.
-func (k *Keeper) Logged() {
-	log := k.store.Log()
-	if due := log.Scattered() || k.opt.SnapExact && log.WantsSnapshot() || log.Long() && k.worthIt(); !due {
-		return
-	}
-	log.Roll()
-	k.owed.Add(1)
-	select {
-	case k.due <- struct{}{}:
-	default: // one is being written
-		k.owed.Add(-1)
-	}
 }
 
 // awaitOwed waits for a snapshot that is due or in progress, and reports whether there was
@@ -100,19 +90,6 @@ func (k *Keeper) awaitOwed() bool {
 		}
 	}
 	return true
-}
-
-// worthIt reports whether a snapshot costs no more than a replay of the log since the last one:
-// that has half as many steps as the tree has znodes, or as many bytes as the tree. It returns
-// false while the tree is locked, since the log must not wait and will ask again.
-func (k *Keeper) worthIt() bool {
-	v, ok := k.tree.TryView(0)
-	if !ok {
-		return false
-	}
-	defer v.Close()
-	log := k.store.Log().SinceSnapshot()
-	return log.Steps >= int64(v.Nodes()/2) || log.Bytes >= treefile.Size(v)
 }
 
 // Snapshot writes a snapshot of the current tree and logs that.
@@ -209,6 +186,7 @@ func (k *Keeper) snapshots() {
 		if k.opt.PurgeAtSnapshots && k.opt.PurgeInterval > 0 {
 			k.purge()
 		}
+		k.measureRoom()
 	}
 }
 
@@ -254,6 +232,7 @@ func (k *Keeper) purges() {
 }
 
 func (k *Keeper) expire() {
+	defer k.measureRoom()
 	if err := k.store.ExpireKept(time.Now()); err != nil {
 		k.opt.Logger.Error("replaced data could not be removed", "err", err)
 	}

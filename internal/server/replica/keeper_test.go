@@ -202,7 +202,7 @@ func TestSnapshotOfALargeTree(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer store.Close()
-			k := &Keeper{store: store, tree: tr, due: make(chan struct{}, 1)}
+			k := &Keeper{store: store, tree: tr, stagger: 1, due: make(chan struct{}, 1)}
 			n := 0
 			for ; len(k.due) == 0 && n < 2*znodes; n++ {
 				var b storage.Batch
@@ -314,7 +314,7 @@ func TestTheLogDoesNotWaitForTheTree(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer store.Close()
-	k := &Keeper{store: store, tree: tr, due: make(chan struct{}, 1)}
+	k := &Keeper{store: store, tree: tr, stagger: 1, due: make(chan struct{}, 1)}
 	logged := func(zxid proto.Zxid) {
 		var b storage.Batch
 		b.Add(&proto.Txn{Zxid: zxid, Type: proto.OpError, Body: &proto.ErrorTxn{}})
