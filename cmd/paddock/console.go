@@ -191,6 +191,7 @@ func (o *consoleFlags) serve(ctx context.Context, stdout io.Writer) error {
 	}
 	defer port.Close()
 	fmt.Fprintln(stdout, c.Link(port.Addr()))
+	go c.Record(ctx) // the exit does not wait for a silent server
 	c.Connect(ctx)
 	<-ctx.Done()
 	return nil

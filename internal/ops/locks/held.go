@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,6 +43,20 @@ func (r reader) markUnwaited(l *Lock, dir string) error {
 // ErrNoHolder means that a znode waits, or is no part of a lock or an election.
 var ErrNoHolder = errors.New("the znode holds no lock")
 
+// blockers returns a test for the siblings that the znode with this name must wait for, if it contends for anything.
+func blockers(name string) (waitsFor func(sibling string) bool, contends bool) {
+	switch {
+	case name == hadoopLock:
+		return func(string) bool { return false }, true
+	case solrCandidate.MatchString(name):
+		return func(sibling string) bool {
+			return solrLine([]string{min(name, sibling), max(name, sibling)})[0] != name
+		}, true
+	}
+	self, contends := contender.Parse(name)
+	return func(sibling string) bool { return self.Blocker([]string{sibling}) != "" }, contends
+}
+
 // HeldSince returns when the znode at holder got its lock or its lead: when the last one that it had to
 // wait for was deleted, or else at its creation. The error is past.ErrNotCovered if the files cannot tell.
 func HeldSince(ctx context.Context, c *zk.Client, history *recall.Reader, holder string) (time.Time, error) {
@@ -54,8 +69,8 @@ func HeldSince(ctx context.Context, c *zk.Client, history *recall.Reader, holder
 	if err != nil {
 		return time.Time{}, err
 	}
-	self, ok := contender.Parse(path.Base(holder))
-	if !ok || self.Blocker(names) != "" {
+	waitsFor, ok := blockers(path.Base(holder))
+	if !ok || slices.ContainsFunc(names, waitsFor) {
 		return time.Time{}, fmt.Errorf("%s: %w", holder, ErrNoHolder)
 	}
 	unknown := fmt.Errorf("%w: the files lack some changes of %s since the holder arrived", past.ErrNotCovered, dir)
@@ -71,7 +86,7 @@ func HeldSince(ctx context.Context, c *zk.Client, history *recall.Reader, holder
 			if current = current || e.Zxid >= parent.Pzxid; !current {
 				return time.Time{}, unknown
 			}
-			freed := e.Op == change.Delete && path.Dir(e.Path) == dir && self.Blocker([]string{path.Base(e.Path)}) != ""
+			freed := e.Op == change.Delete && path.Dir(e.Path) == dir && waitsFor(path.Base(e.Path))
 			if freed || e.Zxid == own.Czxid {
 				return e.Time.UTC(), nil
 			}

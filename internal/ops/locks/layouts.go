@@ -3,6 +3,7 @@
 package locks
 
 import (
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -15,6 +16,8 @@ import (
 const (
 	curator = "curator"
 	kazoo   = "kazoo"
+	solr    = "solr"
+	hadoop  = "hadoop"
 
 	guardSuffix  = "-__lock__" // of the lock beside kazoo's semaphore
 	claimsSuffix = "-locks"    // of the claims beside a queue of zk/recipes
@@ -44,6 +47,10 @@ func (r reader) recognize(dir string, names []string) (*Lock, error) {
 			return nil, err
 		}
 		return r.queue(&Lock{Path: dir, Layout: kazoo}, subtree.Join(dir, "entries"), itemsAmong(items), subtree.Join(dir, "taken"))
+	case slices.Contains(names, hadoopLock):
+		return r.hadoopElection(dir)
+	case path.Base(dir) == "election" && slices.ContainsFunc(names, solrCandidate.MatchString):
+		return r.solrElection(dir, names)
 	case contender.KazooLease.MatchString(names[0]):
 		return r.kazooSemaphore(dir, names)
 	}
@@ -56,6 +63,7 @@ func (r reader) recognize(dir string, names []string) (*Lock, error) {
 // owns reports whether a child of l.Path is a part of l. Others may have locks of their own.
 func (l *Lock) owns(name string) bool {
 	_, contends := contender.Parse(name)
+	contends = contends || name == hadoopLock || l.Layout == solr && solrCandidate.MatchString(name)
 	return contends || l.Kind == "semaphore" || l.Kind == "queue" && (name == "entries" || name == "taken" || queueItem.MatchString(name))
 }
 
@@ -91,7 +99,7 @@ func (r reader) lock(dir string, line []contender.Contender) (*Lock, error) {
 			waiters = append(waiters, c.Name)
 		}
 	}
-	if err := r.fill(l, group{dir, holders, true}, group{dir, waiters, true}); err != nil {
+	if err := r.fill(l, group{dir, holders, idInData}, group{dir, waiters, idInData}); err != nil {
 		return nil, err
 	}
 	return l, r.markUnwaited(l, dir)
@@ -100,7 +108,7 @@ func (r reader) lock(dir string, line []contender.Contender) (*Lock, error) {
 // waiters returns the callers at a semaphore's guard. Only the first may add a lease.
 func (r reader) waiters(guard string) (group, error) {
 	names, err := r.list(guard)
-	g := group{dir: guard, named: true}
+	g := group{dir: guard, id: idInData}
 	for _, c := range contender.Line(names) {
 		g.names = append(g.names, c.Name)
 	}
@@ -118,7 +126,7 @@ func (r reader) curatorSemaphore(dir string) (*Lock, error) {
 		return nil, err
 	}
 	l := &Lock{Path: dir, Kind: "semaphore", Layout: curator}
-	err = r.fill(l, group{leases, byArrival(names), true}, waiters)
+	err = r.fill(l, group{leases, byArrival(names), idInData}, waiters)
 	// The first waiter adds its lease before there is room for it.
 	if last := len(l.Holders) - 1; last > 0 && len(l.Waiters) > 0 && len(l.Holders) == l.Holding &&
 		l.Holders[last].Session == l.Waiters[0].Session && l.Holders[last].created > l.Waiters[0].created {
@@ -142,7 +150,7 @@ func (r reader) kazooSemaphore(dir string, names []string) (*Lock, error) {
 	if limit, _, err := r.c.Get(r.ctx, dir); err == nil {
 		l.Limit, _ = strconv.Atoi(string(limit))
 	}
-	err = r.fill(l, group{dir, names, true}, waiters)
+	err = r.fill(l, group{dir, names, idInData}, waiters)
 	l.heldFromCreation()
 	return l, err
 }
@@ -196,6 +204,6 @@ func itemsAmong(names []string) (items []string) {
 // byArrival sorts names by the sequence numbers at their ends.
 func byArrival(names []string) []string {
 	number := func(name string) string { return name[max(len(name)-10, 0):] }
-	slices.SortFunc(names, func(a, b string) int { return strings.Compare(number(a), number(b)) })
+	slices.SortStableFunc(names, func(a, b string) int { return strings.Compare(number(a), number(b)) })
 	return names
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package locks finds the locks, elections, semaphores and queues of Curator, kazoo and package
-// zk/recipes in a tree, and says who holds them and who waits. It only reads, and sees what its
-// session may. It knows a recipe by the names of its znodes, so it does not see one that is idle.
+// zk/recipes in a tree, and the elections of Solr and Hadoop. It says who holds them and who waits. It only
+// reads, and sees what its session may. It knows a recipe by the names of its znodes, so it does not see one that is idle.
 package locks
 
 import (
@@ -21,7 +21,7 @@ import (
 type Lock struct {
 	Path   string `json:"path"`
 	Kind   string `json:"kind"`   // lock, read-write-lock, election, semaphore or queue
-	Layout string `json:"layout"` // curator or kazoo
+	Layout string `json:"layout"` // curator, kazoo, solr or hadoop
 	Limit  int    `json:"limit,omitempty"`
 	Note   string `json:"note,omitempty"`
 

@@ -128,13 +128,17 @@ func TestRecipes(t *testing.T) {
 func TestOddTrees(t *testing.T) {
 	const hex = "0123456789abcdef0123456789abcdef"
 	for name, tt := range map[string]struct{ znodes, want string }{
-		"go-zookeeper":       {"/l/_c_f00d-lock-0000000012! /l/_c_beef-lock-0000000013!", "/l curator lock [12] [13] 1 1 0 false"},
-		"both libraries":     {"/l/x-lock-0000000001! /l/y__lock__0000000002!", "/l curator lock [01] [02] 1 1 0 true"},
-		"nested locks":       {"/l/x-lock-0000000001! /l/sub/x-lock-0000000002!", "/l curator lock [01] [] 1 0 0 false\n/l/sub curator lock [02] [] 1 0 0 false"},
-		"lock at the root":   {"/x-lock-0000000001! /l/x-lock-0000000002!", "/ curator lock [01] [] 1 0 0 false\n/l curator lock [02] [] 1 0 0 false"},
-		"kazoo's queue":      {"/q/entry-100-0000000002 /q/entry-200-0000000001", "/q kazoo queue [] [01 02] 0 2 0 false"},
-		"a simple queue":     {"/q/qn-0000000007", "/q curator queue [] [07] 0 1 0 false"},
-		"claims elsewhere":   {"/c/queue-0000000001!", "/c curator queue [01] [] 1 0 0 true"},
+		"go-zookeeper":     {"/l/_c_f00d-lock-0000000012! /l/_c_beef-lock-0000000013!", "/l curator lock [12] [13] 1 1 0 false"},
+		"both libraries":   {"/l/x-lock-0000000001! /l/y__lock__0000000002!", "/l curator lock [01] [02] 1 1 0 true"},
+		"nested locks":     {"/l/x-lock-0000000001! /l/sub/x-lock-0000000002!", "/l curator lock [01] [] 1 0 0 false\n/l/sub curator lock [02] [] 1 0 0 false"},
+		"lock at the root": {"/x-lock-0000000001! /l/x-lock-0000000002!", "/ curator lock [01] [] 1 0 0 false\n/l curator lock [02] [] 1 0 0 false"},
+		"kazoo's queue":    {"/q/entry-100-0000000002 /q/entry-200-0000000001", "/q kazoo queue [] [01 02] 0 2 0 false"},
+		"a simple queue":   {"/q/qn-0000000007", "/q curator queue [] [07] 0 1 0 false"},
+		"claims elsewhere": {"/c/queue-0000000001!", "/c curator queue [01] [] 1 0 0 true"},
+		"Solr's overseer": {"/o/leader! /o/election/72-b:8983_solr-n_0000000003! /o/election/-71-a-1:8983_solr-n_0000000004!",
+			"/o/election solr election [b:8983_solr] [a-1:8983_solr] 1 1 0 false"},
+		"not Solr's":         {"/jobs/1-a-n_0000000001 /election/n_0000000001", ""},
+		"Hadoop's elector":   {"/ha/ActiveBreadCrumb /ha/ActiveStandbyElectorLock! /idle/ActiveBreadCrumb", "/ha hadoop election [ck] [] 1 0 0 false"},
 		"names that mislead": {"/a/leases/x /a/locks/x-lock-0000000003! /b/" + hex + " /c/entries/x /c/taken /d/block-1", "/a/locks curator lock [03] [] 1 0 0 false"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -171,4 +175,17 @@ func TestLargeDirectories(t *testing.T) {
 			t.Errorf("a lock among leaves is missed: %s", describe(r.Locks))
 		}
 	})
+}
+
+func TestHadoopID(t *testing.T) {
+	for data, want := range map[string]string{
+		"\x0a\x04prod\x12\x03nn1\x1a\x05host1\x20\xd4\x3e\x28\xd3\x3e": "nn1 on host1",
+		"\x0a\x04yarn\x12\x03rm2":                                      "rm2",
+		"host1:8080":                                                   "host1:8080",
+		"\x12\x03rm2\x1a\x09\xff":                                      "",
+	} {
+		if got := hadoopID(hadoopLock, []byte(data)); got != want {
+			t.Errorf("%q: got %q, want %q", data, got, want)
+		}
+	}
 }

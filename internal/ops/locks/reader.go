@@ -29,8 +29,10 @@ type reader struct {
 type group struct {
 	dir   string
 	names []string
-	named bool // the data of each is its caller's id
+	id    func(name string, data []byte) string // returns what a caller calls itself; nil if the znodes do not say
 }
+
+func idInData(_ string, data []byte) string { return string(data) }
 
 func isDenied(err error) bool { return errors.Is(err, zk.ErrNoAuth) }
 
@@ -68,11 +70,13 @@ func (r reader) parties(g group) (list []Party, all int, err error) {
 func (r reader) party(g group, name string) (p Party, err error) {
 	c, _ := contender.Parse(name)
 	p = Party{Path: subtree.Join(g.dir, name), Shared: c.Marker.Shared}
-	var id []byte
+	var id string
 	var stat zk.Stat
 	exists := true
-	if g.named {
-		id, stat, err = r.c.Get(r.ctx, p.Path)
+	if g.id != nil {
+		var data []byte
+		data, stat, err = r.c.Get(r.ctx, p.Path)
+		id = g.id(name, data)
 	} else {
 		stat, exists, err = r.c.Exists(r.ctx, p.Path)
 	}
@@ -83,7 +87,7 @@ func (r reader) party(g group, name string) (p Party, err error) {
 	case errors.Is(err, zk.ErrNoNode), err == nil && !exists:
 		return Party{}, nil
 	}
-	p.ID = strings.ToValidUTF8(string(id[:min(len(id), maxID)]), "\uFFFD")
+	p.ID = strings.ToValidUTF8(id[:min(len(id), maxID)], "\uFFFD")
 	if p.Since, p.created = time.UnixMilli(stat.Ctime).UTC(), stat.Czxid; stat.EphemeralOwner != 0 {
 		p.Session = proto.SessionID(stat.EphemeralOwner).String()
 	}

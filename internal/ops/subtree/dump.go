@@ -23,6 +23,7 @@ import (
 type Dump struct {
 	Root       string
 	Ephemerals Some     // that Load left out
+	Unreadable Some     // that LoadReadable left out, each with its subtree
 	Warnings   []string // about a file
 	Largest    int      // the bytes of path, data and ACL in the znode that has most
 
@@ -154,6 +155,15 @@ var ErrHiddenACL = errors.New("the server shows the whole ACL only to a session 
 // Load reads the subtree at root. It leaves out ephemeral znodes, and /zookeeper unless root lies
 // in it. It fails if it cannot read everything else.
 func Load(ctx context.Context, c *zk.Client, root string, withACL bool, line progress.Reporter) (*Dump, error) {
+	return load(ctx, c, root, withACL, false, line)
+}
+
+// LoadReadable is like Load, but also leaves out the znodes below root that the session may not read.
+func LoadReadable(ctx context.Context, c *zk.Client, root string, withACL bool, line progress.Reporter) (*Dump, error) {
+	return load(ctx, c, root, withACL, true, line)
+}
+
+func load(ctx context.Context, c *zk.Client, root string, withACL, skipDenied bool, line progress.Reporter) (*Dump, error) {
 	if c.State() != zk.ConnectedReadOnly { // a follower may lag
 		if err := c.Sync(ctx, root); err != nil {
 			return nil, err
@@ -167,6 +177,9 @@ func Load(ctx context.Context, c *zk.Client, root string, withACL bool, line pro
 			switch {
 			case reserved(c, n.Path) && !reserved(c, root):
 				n.Children = nil
+			case n.Denied != nil && skipDenied:
+				n.Children = nil
+				d.Unreadable.Add(n.Path)
 			case n.Denied != nil:
 				return n.Denied
 			case n.Stat.EphemeralOwner != 0:

@@ -164,7 +164,21 @@ func (s *source) report(ctx context.Context, row *Server) (r usage.Report, err e
 		return r, fmt.Errorf("the answer to tops: %w", err)
 	}
 	if slices.ContainsFunc(slices.Concat(r.Paths, r.Clients), func(p usage.Row) bool { return strings.HasSuffix(p.Name, usage.Hidden) }) {
-		row.Note = "to see hidden names, name tops in 4lw.commands.whitelist"
+		row.Note = "to see hidden names, name tops in 4lw.commands.whitelist: * alone is not enough"
+	}
+	if r.Seconds == 0 { // the server has only begun to record
+		forgetRates(&r.Total)
+		for _, table := range [][]usage.Row{r.Operations, r.Paths, r.Clients} {
+			for i := range table {
+				forgetRates(&table[i])
+			}
+		}
 	}
 	return r, nil
+}
+
+func forgetRates(row *usage.Row) {
+	known := *row
+	*row = unknownRow(known.Name)
+	row.Session, row.Watches, row.Ephemerals = known.Session, known.Watches, known.Ephemerals
 }

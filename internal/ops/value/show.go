@@ -18,14 +18,15 @@ const maxHighlighted = 256 << 10
 
 // Shown is a value that is ready for a screen.
 type Shown struct {
-	View         View    `json:"view"`
-	Null         bool    `json:"null"`
-	Size         int     `json:"size"`
-	UnpackedSize int     `json:"unpackedSize"`
-	Text         string  `json:"text"`               // to edit
-	Indented     string  `json:"indented,omitempty"` // to edit in place of Text; see ShowIndented
-	Tokens       []Token `json:"tokens"`             // to read
-	Note         string  `json:"note,omitempty"`
+	View         View     `json:"view"`
+	Null         bool     `json:"null"`
+	Size         int      `json:"size"`
+	UnpackedSize int      `json:"unpackedSize"`
+	Text         string   `json:"text"`               // to edit
+	Indented     string   `json:"indented,omitempty"` // to edit in place of Text; see ShowIndented
+	Tokens       []Token  `json:"tokens"`             // to read
+	Decoded      *Decoded `json:"decoded,omitempty"`  // beside the tokens of Hex
+	Note         string   `json:"note,omitempty"`
 }
 
 // A Token is a piece of text with one color.
@@ -45,6 +46,7 @@ func (v *Value) Show() Shown {
 		s.Tokens, note = []Token{{"plain", s.Text}}, fmt.Sprintf("A value above %d KiB is not laid out.", maxHighlighted>>10)
 	case v.Format == Hex:
 		s.Tokens = highlight(nil, hex.Dump(v.plain), hexSyntax)
+		s.Decoded = decodeBinary(v.plain)
 	case v.Format == JSON:
 		s.Tokens, err = showJSON(text)
 	case v.Format == XML:

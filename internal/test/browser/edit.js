@@ -3,6 +3,7 @@
 // The Tree page, for a writer. The shell checks what was written.
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { chineseInGBK, config, put } from './fixture.js';
 import { eventually } from './servers.js';
@@ -100,6 +101,40 @@ export const tests = {
     await tab.press('Review');
     await tab.confirm('Save');
     assert.equal(String(await stored(site, '/hosts')), 'db1\ndb2\ndb3\n');
+  },
+
+  async 'a znode that changes during the merge takes a click for each further try'(tab, site) {
+    tab.expectFailure(412);
+    await put(site.address, { '/busy': 'a=1\nb=1\nc=1\n' });
+    await tab.visit('tree/busy');
+    await replace(tab, 'a=1', 'a=2');
+    await site.cli('set', '/busy', 'a=1\nb=2\nc=1\n');
+    await tab.page.route('**/merge/text', async (route) => {
+      await site.cli('set', '/busy', 'a=1\nb=2\nc=2\n');
+      await route.continue();
+    }, { times: 1 });
+    await tab.press('Review and save');
+    await tab.shows(tab.dialog, 'once more. Nothing is saved');
+    await tab.glance('merge-again');
+    await tab.press('Merge again');
+    await tab.shows(tab.dialog, 'Their change is kept', /\+\s+a=2/);
+    await tab.confirm('Save');
+    assert.equal(String(await stored(site, '/busy')), 'a=2\nb=2\nc=2\n');
+  },
+
+  async 'an export offers to leave out what may not be read'(tab) {
+    tab.expectFailure(403);
+    await tab.visit('tree/vault');
+    await tab.press('Export');
+    await tab.press('Export');
+    await tab.shows(tab.dialog, '/vault/account', 'export the rest');
+    await tab.glance('export-rest');
+    const download = tab.page.waitForEvent('download');
+    await tab.press('Export the rest');
+    await tab.shows(tab.dialog, 'The file is saved', /left out.*\/vault\/account/);
+    const file = readFileSync(await (await download).path(), 'utf8');
+    assert.match(file, /\/vault\/after/);
+    assert.doesNotMatch(file, /account/);
   },
 
   async 'YAML and properties have colours and numbers, and Latin-1 stays Latin-1'(tab, site) {

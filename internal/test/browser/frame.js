@@ -4,12 +4,51 @@
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
+import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { contend, put } from './fixture.js';
 import { freePort, out, startConsole } from './servers.js';
 
+/**
+ * Starts a proxy that passes on all below /ops/. Like nginx, it replaces the header Host unless it is told otherwise.
+ * @param {string} link That of the console.
+ * @param {{host?: string, cutsPrefix?: boolean}} options
+ */
+async function startProxy(link, { host = new URL(link).host, cutsPrefix = false }) {
+  const port = await freePort();
+  const proxy = createServer((from, to) => {
+    if (!from.url?.startsWith('/ops/')) return to.writeHead(404).end();
+    const path = cutsPrefix ? from.url.slice('/ops'.length) : from.url;
+    const onward = request(link, { method: from.method, path, headers: { ...from.headers, host } }, (answer) => answer.pipe(to.writeHead(answer.statusCode ?? 502, answer.headers)));
+    return from.pipe(onward.on('error', () => to.destroy()));
+  });
+  proxy.listen(port, '127.0.0.1').unref();
+  return `http://localhost:${port}/ops/`;
+}
+
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
+  async 'behind a proxy the page says what is missing'(tab, { address }) {
+    tab.expectFailure(403);
+    tab.expectFailure(404);
+    const start = async (/** @type {string[]} */ ...flags) => (await startConsole(await freePort(), '--server', address, ...flags)).link;
+    /** @type {(link: string, options: Parameters<typeof startProxy>[1], text: string) => Promise<void>} */
+    const shows = async (link, options, text) => {
+      await tab.page.goto('about:blank');
+      tab.link = new URL(await startProxy(link, options));
+      await tab.visit('tree/app/config');
+      await tab.shows(tab.page.locator('body'), text);
+    };
+    const link = await start('--path-prefix', '/ops');
+    await shows(link, {}, '--allow-host localhost');
+    await tab.inspect('proxy');
+    await shows(link, { host: 'zk.example.com' }, '--allow-host zk.example.com');
+    await shows(link, { cutsPrefix: true }, 'must pass the whole path on');
+    await shows(await start(), { cutsPrefix: true }, 'the console needs --path-prefix');
+    await shows(await start('--path-prefix', '/ops', '--allow-host', 'localhost'), {}, 'checkout');
+    assert.doesNotMatch(await tab.page.locator('body').innerText(), /has not started/);
+  },
+
   async 'the token logs in, and the address outlasts the login'(tab) {
     tab.expectFailure(401);
     await tab.page.context().clearCookies();
@@ -58,6 +97,7 @@ export const tests = {
     await tab.open(other.link);
     for (const [page, text] of Object.entries({ 'tree/app/config': 'world:anyone', 'locks/readonly': 'holder', ensemble: 'ready', 'history/readonly': 'created' })) {
       await tab.visit(page);
+      if (page.startsWith('locks')) await tab.press('Search');
       await tab.shows(tab.page.locator('body'), 'Read-only', text);
       assert.deepEqual(await tab.page.getByRole('button', { name: /^(New child|Copy$|Move|Import|Delete|Edit|End|Hand over|Undo)/ }).allInnerTexts(), []);
     }

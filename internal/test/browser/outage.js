@@ -2,11 +2,28 @@
 
 // A server with default settings as a second ensemble, which then goes away, as the console does.
 
-import { put } from './fixture.js';
-import { freePort, standalone, startConsole } from './servers.js';
+import assert from 'node:assert/strict';
+import { appendFileSync } from 'node:fs';
+import { contend, put } from './fixture.js';
+import { ensemble, eventually, freePort, standalone, startConsole } from './servers.js';
 
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
+  async 'a refused hand-over says that * is not enough'(tab, { kind }) {
+    if (kind === 'apache') return;
+    tab.expectFailure(409);
+    const servers = await ensemble('4lw.commands.whitelist=*');
+    const other = await startConsole(await freePort(), '--server', servers.map(({ address }) => address).join());
+    await tab.open(other.link);
+    await tab.follow('Ensemble');
+    await tab.press('Hand over the lead');
+    await tab.press('Hand over');
+    await tab.shows(tab.dialog, '* alone is not enough', '4lw.commands.whitelist=*,hand,tops');
+    await tab.glance('no-hand-over');
+    await tab.page.goto('about:blank');
+    await Promise.all([other, ...servers].map((program) => program.stop()));
+  },
+
   async 'a second ensemble says what to switch on, and the page outlasts outages'(tab, { kind, address }) {
     const bare = await standalone(kind);
     await put(bare.address, { '/only-here': 'before' });
@@ -17,16 +34,39 @@ export const tests = {
     await tab.row('app').waitFor();
     await tab.field('Ensemble').selectOption('bare');
     await tab.row('only-here').waitFor();
-    for (const [page, text] of Object.entries({ History: '--from', 'Load and space': '4lw.commands.whitelist', Ensemble: 'add mntr' })) {
-      await tab.follow(page);
-      await tab.shows(tab.main, text);
-    }
-    await tab.shows(tab.card('Doctor'), 'not checked');
+    const line = `4lw.commands.whitelist=${kind === 'paddock' ? 'conf,cons,diag,hash,mntr,tops' : 'conf,cons,dump,hash,mntr,wchc,wchs'}`;
+    const asksOnce = async (/** @type {string[]} */ ...texts) => {
+      await tab.shows(tab.main, line, ...texts);
+      assert.equal((await tab.main.innerText()).match(/4lw/g)?.length, 1);
+    };
+    const holder = await contend(bare.address, '/x-lock-', 'holder');
+    await tab.page.getByRole('tree').getByTitle(/^x-lock-/).click();
+    await asksOnce();
+    await tab.glance('owner-unknown');
+    await tab.follow('Locks');
+    await tab.press('Search');
+    await asksOnce('holder', kind === 'paddock' ? '--admin' : 'JMX');
+    assert.equal(await tab.page.getByRole('button', { name: 'End session' }).count(), 0);
+    await holder.close();
+    await tab.follow('History');
+    await tab.shows(tab.main, '--from');
+    await tab.follow('Load and space');
+    await asksOnce('only with the line above');
+    await tab.follow('Ensemble');
+    await asksOnce('not checked');
+    await tab.press('Copy the line');
+    assert.equal(await tab.page.evaluate(() => navigator.clipboard.readText()), line);
     await tab.inspect('switch-on');
 
     tab.expectFailure(503);
     tab.expectFailure(504);
     tab.expectFailure('net');
+    await bare.stop();
+    appendFileSync(bare.config, `${line}\n`);
+    bare.start();
+    await bare.ready();
+    await eventually(async () => assert.doesNotMatch(await tab.main.innerText(), /4lw|Examining/));
+
     const body = tab.page.locator('body');
     await tab.visit('tree/only-here?ensemble=bare');
     await tab.shows(tab.card('Value'), 'before');

@@ -12,6 +12,7 @@ export const tests = {
     await tab.visit('tree/app/config');
     await tab.shows(tab.card('Value'), '"greeting": "欢迎光临"');
     await tab.shows(tab.card('Stat'), /\d{4}-\d\d-\d\d \d\d:\d\d/);
+    assert.doesNotMatch(await tab.card('Stat').innerText(), /Kind|ACL/);
     await tab.shows(tab.card('ACL'), 'world:anyone', 'admin');
     assert.equal(await tab.row('config').getAttribute('aria-selected'), 'true');
     await tab.row('features').locator('.twist').click();
@@ -28,6 +29,16 @@ export const tests = {
     await tab.shows(tab.card('Stat'), 'dataVersion');
     await tab.page.goBack();
     await tab.shows(tab.card('Children'), '数据库');
+  },
+
+  async 'HBase’s messages and Java’s strings are decoded above their bytes'(tab, { address }) {
+    const master = '\xff\0\0\0\x0cmaster:16000PBUF\x0a\x1b\x0a\x0fhb1.example.com\x10\x80\x7d\x18\x80\xd0\xea\xb6\xb7\x33\x10\x00\x18\x8a\x7d';
+    await put(address, { '/hbase/master': Buffer.from(master, 'latin1'), '/hbase/java': Buffer.from('\xac\xed\0\x05t\0\x05hello', 'latin1') });
+    await tab.visit('tree/hbase/master');
+    await tab.shows(tab.card('Value'), 'Protocol Buffers', '1: "hb1.example.com"', '2: 16000', 'ff 00 00 00');
+    await tab.glance('protobuf');
+    await tab.row('java').click();
+    await tab.shows(tab.card('Value'), /Java string\s+hello/);
   },
 
   async 'values are decoded'(tab) {

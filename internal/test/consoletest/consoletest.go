@@ -44,10 +44,11 @@ func Ensemble(t testing.TB, name, servers string, flags ...string) *api.Ensemble
 
 // A Client calls a console, and keeps its cookie.
 type Client struct {
-	URL    string // of the console's root, without a slash at the end
-	HTTP   *http.Client
-	Header http.Header // of each request
-	t      testing.TB
+	URL     string // of the console's root, without a slash at the end
+	HTTP    *http.Client
+	Header  http.Header // of each request
+	Console *console.Console
+	t       testing.TB
 }
 
 // For starts a console for one connect string, and with the files at from unless that is "".
@@ -76,14 +77,14 @@ func Start(t testing.TB, opt console.Options) *Client {
 	}
 	t.Cleanup(port.Close)
 	transport := &http.Transport{DialContext: testnet.NetDial(t)}
-	client := &Client{URL: "http://" + port.Addr().String() + opt.Prefix, HTTP: &http.Client{Transport: transport}, Header: http.Header{}, t: t}
+	client := &Client{URL: "http://" + port.Addr().String() + opt.Prefix, HTTP: &http.Client{Transport: transport}, Header: http.Header{}, Console: c, t: t}
 	return client.With()
 }
 
 // With returns another client, without a cookie and with more headers: name, value, name, value.
 func (c *Client) With(header ...string) *Client {
 	jar, _ := cookiejar.New(nil)
-	other := &Client{c.URL, &http.Client{Transport: c.HTTP.Transport, Jar: jar}, c.Header.Clone(), c.t}
+	other := &Client{c.URL, &http.Client{Transport: c.HTTP.Transport, Jar: jar}, c.Header.Clone(), c.Console, c.t}
 	for i := 0; i < len(header); i += 2 {
 		other.Header.Add(header[i], header[i+1])
 	}

@@ -19,9 +19,11 @@ import (
 	"strconv"
 	"time"
 
+	"paddock/internal/observe/logging"
 	"paddock/internal/ops/words"
 	"paddock/internal/security/secret"
 	"paddock/internal/web/console/api"
+	"paddock/internal/web/console/operate"
 	"paddock/internal/web/console/page"
 	"paddock/internal/web/httpport"
 )
@@ -62,6 +64,8 @@ type Console struct {
 	mux      http.ServeMux
 	page     http.Handler
 	pool     *api.Pool
+	operator operate.Operator
+	refusals logging.Limiter
 	register register
 	failures secret.Failures
 	started  time.Time                      // failures counts its times from here
@@ -131,6 +135,11 @@ func (c *Console) Connect(ctx context.Context) {
 			c.opt.Log.Warn("an ensemble cannot be used now", "ensemble", call.Ensemble.Name, "err", err)
 		}
 	})
+}
+
+// Record keeps the last hour of each ensemble's charts, until ctx ends.
+func (c *Console) Record(ctx context.Context) {
+	words.InParallel(len(c.opt.Ensembles), func(i int) { c.operator.Record(ctx, c.opt.Ensembles[i]) })
 }
 
 // Close closes the sessions, which deletes their ephemeral znodes.

@@ -33,6 +33,7 @@ type aboutJSON struct {
 	LoggedIn  bool           `json:"loggedIn"`
 	User      string         `json:"user,omitempty"`
 	Ensembles []ensembleJSON `json:"ensembles"`
+	Refusal   *api.Error     `json:"refusal,omitempty"`
 }
 
 type ensembleJSON struct {
@@ -57,6 +58,7 @@ func (c *Console) about(call *api.Call) error {
 	if c.hasUsers() {
 		a.Logins = append(a.Logins, "password")
 	}
+	a.Refusal = c.checkPage(call.R)
 	a.LoggedIn, a.User = who.token || who.user != "", userOf(who.user)
 	for _, e := range c.opt.Ensembles {
 		if !c.mayUse(who, e) {

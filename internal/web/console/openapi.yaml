@@ -672,6 +672,7 @@ paths:
         - $ref: "#/components/parameters/path"
         - { name: format, in: query, description: zkui needs noAcl unless all ACLs are open., schema: { type: string, enum: [json, zkui], default: json } }
         - { name: noAcl, in: query, schema: { type: boolean } }
+        - { name: skipUnreadable, in: query, description: Leave out the subtrees that the caller may not read., schema: { type: boolean } }
       responses:
         "200":
           description: The file, as an attachment.
@@ -897,6 +898,34 @@ paths:
           description: The ensemble.
           content: { application/json: { schema: { $ref: "#/components/schemas/Ensemble" } } }
         default: { $ref: "#/components/responses/Error" }
+  /api/v1/ensemble/points:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    get:
+      operationId: listChartPoints
+      tags: [ensemble]
+      summary: The points of the charts in the last hour. The console takes one every 10 s, and each new answer of `/api/v1/ensemble` is one.
+      parameters: [{ name: after, in: query, description: The `time` of the last point that the caller has., schema: { type: string, format: date-time } }]
+      responses:
+        "200":
+          description: The points, the oldest first.
+          content:
+            application/json:
+              schema: { type: object, required: [points], properties: { points: { type: array, items: { $ref: "#/components/schemas/ChartPoint" } } } }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/whitelist:
+    parameters: [{ $ref: "#/components/parameters/ensemble" }]
+    get:
+      operationId: getWhitelistLine
+      tags: [ensemble]
+      summary: The line for zoo.cfg that allows all four-letter words of the console.
+      description: It keeps `*`, or those of dirs, envi, gtmk, isro, ruok, stat and wchs that a member allows. The console cannot try other words.
+      responses:
+        "200":
+          description: The line, and the words in it.
+          content:
+            application/json:
+              schema: { type: object, required: [line, words], properties: { line: { type: string }, words: { type: array, items: { type: string } } } }
+        default: { $ref: "#/components/responses/Error" }
   /api/v1/doctor:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
     get:
@@ -1049,6 +1078,7 @@ components:
           items: { type: string, enum: [token, password] }
         loggedIn: { type: boolean, description: The caller has shown the token or a password. }
         user: { type: string }
+        refusal: { $ref: "#/components/schemas/Error" } # for the page in the header Referer, if --allow-host lacks its name
         ensembles:
           type: array
           description: Those that the caller may use. If there is none, the caller must log in.
@@ -1239,16 +1269,21 @@ components:
         unpackedSize: { type: integer }
         text: { type: string, description: "What an editor gets: not indented, with line feeds as line ends. For hex, pairs of digits." }
         indented: { type: string, description: "To edit in place of text, for JSON or XML in one line of up to 256 KiB. Only white space differs." }
-        tokens:
-          type: array
-          description: What a reader gets, indented and with its line ends.
-          items:
-            type: object
-            required: [kind, text]
-            properties:
-              kind: { type: string, enum: [plain, key, string, number, keyword, tag, comment] }
-              text: { type: string }
+        tokens: { type: array, description: "What a reader gets, indented and with its line ends.", items: { $ref: "#/components/schemas/ValueToken" } }
+        decoded:
+          type: object
+          description: With the format hex, what the bytes say if they are Protocol Buffers or a serialized Java string.
+          required: [encoding, tokens]
+          properties:
+            encoding: { type: string, description: In words. }
+            tokens: { type: array, items: { $ref: "#/components/schemas/ValueToken" } }
         note: { type: string, description: Why the value is not shown as asked. }
+    ValueToken:
+      type: object
+      required: [kind, text]
+      properties:
+        kind: { type: string, enum: [plain, key, string, number, keyword, tag, comment] }
+        text: { type: string }
     ValueDiff:
       type: object
       required: [same, lines]
@@ -1362,7 +1397,7 @@ components:
         unreadable: { type: integer, description: Those that the caller may not list. They may hide locks. }
         next: { type: string, description: Where the search has paused. Absent at its end. }
         notes: { $ref: "#/components/schemas/Notes" }
-        endHint: { type: string, description: "Present if this console cannot end sessions. It says what to switch on." }
+        endHint: { type: string, description: "Present if this console cannot end sessions. It says why." }
     Lock:
       type: object
       description: In a queue, the consumers' claims hold and the unclaimed items wait.
@@ -1373,7 +1408,7 @@ components:
           type: string
           enum: [lock, read-write-lock, election, semaphore, queue]
           description: Curator's LeaderSelector and kazoo's Election have the znodes of a lock, and show as one.
-        layout: { type: string, enum: [curator, kazoo], description: The package zk/recipes writes either. }
+        layout: { type: string, enum: [curator, kazoo, solr, hadoop], description: The package zk/recipes writes the first two. Hadoop has no znodes for waiters. }
         limit: { type: integer, description: "The leases of a semaphore, if its znode says." }
         note: { type: string }
         holders: { type: array, description: The first 50 by arrival., items: { $ref: "#/components/schemas/Party" } }
@@ -1420,11 +1455,29 @@ components:
         requests_per_second: { $ref: "#/components/schemas/Figure" }
         latency_ms: { $ref: "#/components/schemas/Figure" }
         flush_ms: { $ref: "#/components/schemas/Figure" }
+    ChartPoint:
+      type: object
+      required: [time, members]
+      properties:
+        time: { type: string, format: date-time }
+        members:
+          type: array
+          description: Those that served clients, with the figures of Member.
+          items:
+            type: object
+            required: [address, connections, requests_per_second, latency_ms, flush_ms]
+            properties:
+              address: { type: string }
+              connections: { $ref: "#/components/schemas/Figure" }
+              requests_per_second: { $ref: "#/components/schemas/Figure" }
+              latency_ms: { $ref: "#/components/schemas/Figure" }
+              flush_ms: { $ref: "#/components/schemas/Figure" }
     Doctor:
       type: object
       required: [time, servers, findings, unchecked]
       properties:
         time: { type: string, format: date-time }
+        config: { type: string, description: "The zoo.cfg that --from names. The console examines no files, but `paddock doctor` can." }
         servers:
           type: array
           items:
@@ -1469,6 +1522,7 @@ components:
           description: A name that has `*` stands for many znodes. One that ends in `(hidden)` stands for names that need credentials.
           items: { $ref: "#/components/schemas/LoadRow" }
         clients: { type: array, description: The names are addresses., items: { $ref: "#/components/schemas/LoadRow" } }
+        rules: { type: array, description: "The keys limit.NAME of each member, the most held first.", items: { $ref: "#/components/schemas/LoadRule" } }
         memory:
           type: array
           description: The member whose data is nearest to its limit, and the top znodes and the clients that hold most memory.
@@ -1481,6 +1535,20 @@ components:
               session: { type: string, description: Of a client. }
               bytes: { type: integer, format: int64 }
               percent_of_limit: { $ref: "#/components/schemas/Figure" }
+    LoadRule:
+      type: object
+      description: The limit of an application on one member, whatever the chroot is.
+      required: [name, server, figures, requests_per_second, writes_per_second, bytes_per_second, held_connections, connections, refused_per_second]
+      properties:
+        name: { type: string }
+        server: { type: string }
+        figures: { type: string, description: Such as writes=500 bytes=5M. Empty if the rule only measures. }
+        requests_per_second: { $ref: "#/components/schemas/Figure" }
+        writes_per_second: { $ref: "#/components/schemas/Figure" }
+        bytes_per_second: { $ref: "#/components/schemas/Figure" }
+        held_connections: { type: number, nullable: true, description: The mean number of connections that waited for the rule. }
+        connections: { $ref: "#/components/schemas/Figure" }
+        refused_per_second: { $ref: "#/components/schemas/Figure" }
     LoadRow:
       type: object
       required: [name, requests_per_second, requests_error, mean_latency_ms, max_latency_ms, bytes_in_per_second, bytes_out_per_second,

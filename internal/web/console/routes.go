@@ -10,7 +10,6 @@ import (
 	"paddock/internal/web/console/api"
 	"paddock/internal/web/console/browse"
 	"paddock/internal/web/console/gateway"
-	"paddock/internal/web/console/operate"
 	"paddock/internal/web/console/stream"
 )
 
@@ -32,7 +31,7 @@ func (c *Console) allRoutes() []api.Route {
 		stream.Routes(),
 
 		// Locks, Ensemble, and Load and space
-		operate.Routes(),
+		c.operator.Routes(),
 	)
 }
 

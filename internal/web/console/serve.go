@@ -4,7 +4,6 @@ package console
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -13,7 +12,6 @@ import (
 
 	"paddock/internal/web/console/api"
 	"paddock/internal/web/console/gateway"
-	"paddock/internal/web/httpport"
 )
 
 // policy lets the page load only the console's own files, and lets no text become markup.
@@ -55,18 +53,26 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		inner = c.atEndpoint(inner)
 		root = rootOf(inner.URL.Path)
 	}
-	if err := c.dispatch(x, r, inner, slices.Contains(routeRoots, root)); err != nil {
-		if call, e := (&api.Call{W: x, R: r}), api.ErrorOf(err); slices.Contains(apacheRoots, root) {
-			gateway.Fail(call, e)
-		} else {
-			call.Reply(e.Status, e)
-		}
+	err := c.dispatch(x, r, inner, root)
+	if err == nil {
+		return
+	}
+	call, e := &api.Call{W: x, R: r}, api.ErrorOf(err)
+	switch {
+	case slices.Contains(apacheRoots, root):
+		gateway.Fail(call, e)
+	case isNavigation(r) && !slices.Contains(routeRoots, root):
+		showRefusal(x, e)
+	default:
+		call.Reply(e.Status, e)
 	}
 }
 
-// dispatch gets r also without its prefixes, as inner. That is nil if r lacks the console's.
-func (c *Console) dispatch(w *exchange, r, inner *http.Request, isRoute bool) error {
-	if err := c.checkSite(r, isRoute); err != nil {
+// dispatch gets r also without its prefixes, as inner, and root is its first name. inner is nil if r lacks the console's prefix.
+func (c *Console) dispatch(w *exchange, r, inner *http.Request, root string) error {
+	isRoute := slices.Contains(routeRoots, root)
+	isPageFile := root == "static" && !r.URL.Query().Has("token")
+	if err := c.checkSite(r, isRoute, isPageFile); err != nil {
 		return err
 	}
 	switch {
@@ -74,6 +80,8 @@ func (c *Console) dispatch(w *exchange, r, inner *http.Request, isRoute bool) er
 		return c.findRoute(w, inner)
 	case r.URL.Path == c.opt.Prefix && r.URL.Path != "" && r.Method == http.MethodGet:
 		http.Redirect(w, r, (&url.URL{Path: c.opt.Prefix + "/", RawQuery: r.URL.RawQuery}).String(), http.StatusFound)
+	case inner == nil && isNavigation(r):
+		return c.outsidePrefix(r)
 	case inner == nil || r.Method != http.MethodGet && r.Method != http.MethodHead, misaddressed(r):
 		return c.noRoute(r)
 	case r.URL.Query().Has("token"):
@@ -87,9 +95,9 @@ func (c *Console) dispatch(w *exchange, r, inner *http.Request, isRoute bool) er
 var gatewayPath = regexp.MustCompile(`/(` + strings.Join(gatewayRoots, "|") + `)/v1(/|$)`)
 
 // misaddressed reports whether a program calls the gateway below a wrong prefix. It would take the
-// page for a znode that exists. A browser may mean a znode with such a name; only it asks for XHTML.
+// page for a znode that exists. A browser may mean a znode with such a name.
 func misaddressed(r *http.Request) bool {
-	return gatewayPath.MatchString(r.URL.Path) && !strings.Contains(r.Header.Get("Accept"), "application/xhtml+xml")
+	return gatewayPath.MatchString(r.URL.Path) && !isNavigation(r)
 }
 
 // below returns r with a path that lacks the prefix, or nil if it has another.
@@ -111,25 +119,6 @@ func (c *Console) atEndpoint(r *http.Request) *http.Request {
 		}
 	}
 	return r
-}
-
-// checkSite refuses what a foreign web page makes a browser send. A link from elsewhere may open
-// the page, whose files hold no data.
-func (c *Console) checkSite(r *http.Request, isRoute bool) error {
-	err := c.guard.Check(r.Host, r.Header)
-	if err == nil && r.Header.Get("Sec-Fetch-Site") == "same-site" { // another port of this host gets the cookie too
-		err = httpport.ErrCrossSite
-	}
-	const hint = "If the name is yours, start the console with --allow-host and that name."
-	switch {
-	case errors.Is(err, httpport.ErrHost):
-		return api.Errorf(http.StatusForbidden, "ForeignSite", "the header Host does not name this machine").WithHint(hint)
-	case errors.Is(err, httpport.ErrOrigin):
-		return api.Errorf(http.StatusForbidden, "ForeignSite", "the header Origin names another site").WithHint(hint)
-	case err != nil && isRoute:
-		return api.Errorf(http.StatusForbidden, "ForeignSite", "%v", err)
-	}
-	return nil
 }
 
 // findRoute keeps the mux from answering by itself. It would redirect "/a/../b" to another znode.

@@ -33,7 +33,7 @@ type copying struct {
 var policies = map[string]subtree.Policy{"": subtree.Refuse, "refuse": subtree.Refuse, "keep": subtree.Keep, "overwrite": subtree.Overwrite}
 
 func copySubtree(r request, b *copying) error {
-	d, err := r.load(b.Path, b.NoACL)
+	d, err := r.load(b.Path, b.NoACL, false)
 	if err != nil {
 		return err
 	}
@@ -56,11 +56,15 @@ func exportSubtree(r request, root string) error {
 	if err != nil {
 		return err
 	}
+	skipUnreadable, err := r.Bool("skipUnreadable")
+	if err != nil {
+		return err
+	}
 	format := cmp.Or(r.Query("format"), "json")
 	if format != "json" && format != "zkui" {
 		return api.BadRequest("format must be json or zkui")
 	}
-	d, err := r.load(root, noACL)
+	d, err := r.load(root, noACL, skipUnreadable)
 	if err != nil {
 		return err
 	}
@@ -98,8 +102,12 @@ func importFile(r request) error {
 	return r.store(d, b)
 }
 
-func (r request) load(root string, noACL bool) (*subtree.Dump, error) {
-	d, err := subtree.Load(r.Context(), r.client, root, !noACL, progress.None)
+func (r request) load(root string, noACL, skipUnreadable bool) (*subtree.Dump, error) {
+	load := subtree.Load
+	if skipUnreadable {
+		load = subtree.LoadReadable
+	}
+	d, err := load(r.Context(), r.client, root, !noACL, progress.None)
 	switch {
 	case err != nil:
 		return nil, refusal(err)
@@ -108,6 +116,9 @@ func (r request) load(root string, noACL bool) (*subtree.Dump, error) {
 		return nil, refusal(fmt.Errorf("%s is ephemeral and cannot be copied", root))
 	case d.Ephemerals.Count > 0:
 		d.Warnings = append(d.Warnings, fmt.Sprint("ephemeral znodes are left out: ", d.Ephemerals))
+	}
+	if d.Unreadable.Count > 0 {
+		d.Warnings = append(d.Warnings, fmt.Sprint("znodes that you may not read are left out, with their subtrees: ", d.Unreadable))
 	}
 	return d, nil
 }

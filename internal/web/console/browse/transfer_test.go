@@ -66,6 +66,11 @@ func TestExportAndImport(t *testing.T) {
 		s.Must(s.ZK.Create(t.Context(), "/配置/e", nil, zk.OpenACL, zk.Ephemeral))
 		const route = "/api/v1/export?path=%2F%E9%85%8D%E7%BD%AE"
 		s.Get(route).Want(http.StatusForbidden)
+		part := s.Get(route+"&skipUnreadable=true").Want(http.StatusOK, `"/配置"`)
+		if warnings := strings.Join(part.Header.Values("X-Warning"), "; "); strings.Contains(part.Body, "/b") || !strings.Contains(warnings, "may not read") {
+			t.Errorf("the readable part has the warnings %q: %s", warnings, part.Body)
+		}
+		s.Get(route + "/b&skipUnreadable=true").Want(http.StatusForbidden)
 		s.ann.Get(route+"&format=zkui").Want(http.StatusConflict, "Refused")
 		file := s.ann.Get(route).Want(http.StatusOK)
 		if h := file.Header; !strings.Contains(h.Get("X-Warning"), "left out") || !strings.Contains(h.Get("Content-Disposition"), "%E9%85%8D%E7%BD%AE.json") {

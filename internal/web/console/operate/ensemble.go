@@ -5,6 +5,7 @@ package operate
 import (
 	"context"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -28,8 +29,8 @@ type member struct {
 	Paddock bool `json:"paddock"`
 }
 
-func (o *operator) ensemble(c *api.Call) error {
-	s := o.of(c)
+func (o *Operator) ensemble(c *api.Call) error {
+	s := o.of(c.Ensemble)
 	v, err := s.overview.get(c.Context(), freshFigures, s.takeOverview)
 	if err != nil {
 		return err
@@ -60,24 +61,37 @@ func (s *state) takeOverview(ctx context.Context) (overview, error) {
 	if refusing != nil {
 		v.Notes = append(v.Notes, "To see latency and flush time, add mntr to 4lw.commands.whitelist of "+strings.Join(refusing, ", ")+".")
 	}
+	s.points.add(v)
 	return v, nil
+}
+
+// kinds reports whether any member has said that it is paddock, and whether any has said that it is Apache's server.
+func (s *state) kinds(ctx context.Context) (paddock, apache bool) {
+	v, _ := s.overview.get(ctx, freshMembers, s.takeOverview) // after a failure it has no members
+	for _, m := range v.Members {
+		paddock = paddock || m.Paddock
+		apache = apache || !m.Paddock && m.Version != ""
+	}
+	return paddock, apache
 }
 
 type report struct {
 	Time time.Time `json:"time"`
 	*doctor.Report
+	Config string `json:"config,omitempty"` // the zoo.cfg of --from, for the command that examines the files
 }
 
-// doctor gives the doctor no files, even with --from: their findings are not for every client.
-func (o *operator) doctor(c *api.Call) error {
-	s := o.of(c)
+// doctor gives the doctor no files, even with --from: their findings are not for every client,
+// and their checks load the server's disk.
+func (o *Operator) doctor(c *api.Call) error {
+	s := o.of(c.Ensemble)
 	v, err := s.report.get(c.Context(), freshDoctor, func(ctx context.Context) (report, error) {
 		r, err := s.members(ctx)
 		if err != nil {
 			return report{}, err
 		}
 		found, err := doctor.Examine(ctx, doctor.Options{Addrs: r.Addrs(), Client: s.Words()})
-		return report{time.Now().UTC(), found}, err
+		return report{time.Now().UTC(), found, s.configFile()}, err
 	})
 	if err != nil {
 		return err
@@ -85,11 +99,20 @@ func (o *operator) doctor(c *api.Call) error {
 	return c.JSON(v)
 }
 
+// configFile returns the absolute path of the zoo.cfg that --from names, or "".
+func (s *state) configFile() string {
+	if filepath.Ext(s.From) != ".cfg" {
+		return ""
+	}
+	file, _ := filepath.Abs(s.From)
+	return file
+}
+
 // handOverTime is longer than a leader tries.
 const handOverTime = 15 * time.Second
 
-func (o *operator) handOver(c *api.Call) error {
-	s := o.of(c)
+func (o *Operator) handOver(c *api.Call) error {
+	s := o.of(c.Ensemble)
 	s.overview.forget()
 	v, err := s.overview.get(c.Context(), freshFigures, s.takeOverview)
 	if err != nil {

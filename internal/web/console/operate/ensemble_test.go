@@ -116,6 +116,29 @@ func TestLoadAndSpaceInAChroot(t *testing.T) {
 	})
 }
 
+func TestLoadHasLimitsAndHolders(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options(keys{"limit.billing": "path:/billing writes=500"}))
+		writer := servertest.Connect(t, s.Addr())
+		must(t, writer.AddAuth(t.Context(), "digest", []byte("ann:secret")))
+		create(t, writer, "/billing", strings.Repeat("x", 100_000), zk.CreatorAllACL)
+		c := consoletest.For(t, s.Addr(), s.ConfigFile())
+		var frame top.Frame
+		c.Get("/api/v1/load").Into(&frame)
+		if server := frame.Servers[0]; server.Requests.Known() || !server.Watches.Known() {
+			t.Errorf("the first answer must have counts and no rates: %+v", server)
+		}
+
+		create(t, writer, "/billing/a", "", zk.OpenACL)
+		time.Sleep(time.Second)
+		c.Get("/api/v1/load").Want(http.StatusOK, `"figures":"writes=500"`, `"kind":"znodes","name":"/billing"`, "* alone is not enough").Into(&frame)
+		if frame.Rules[0].Writes != 1 || frame.Servers[0].Requests != 1 {
+			t.Errorf("%+v", frame)
+		}
+		c.Get("/api/v1/doctor").Want(http.StatusOK, `"config":"`)
+	})
+}
+
 // slowConn takes a second for each read.
 type slowConn struct{ net.Conn }
 

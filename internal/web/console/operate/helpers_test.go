@@ -3,14 +3,18 @@
 package operate_test
 
 import (
+	"context"
 	"log/slog"
 	"maps"
+	"net"
+	"strings"
 	"testing"
 
 	"paddock/internal/config"
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
+	"paddock/internal/test/wordstest"
 	"paddock/internal/web/adminhttp"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"
@@ -59,4 +63,17 @@ func withAdmin(t *testing.T, s *servertest.Server, opt console.Options) *console
 	e := consoletest.Ensemble(t, "default", s.Addr())
 	e.Admin, opt.Ensembles = []string{admin.URL()}, []*api.Ensemble{e}
 	return consoletest.Start(t, opt)
+}
+
+// apacheWith returns an ensemble of one server, which answers the words of a whitelist as Apache's.
+func apacheWith(t *testing.T, whitelist string) *api.Ensemble {
+	dial := wordstest.Dial(func(_, word string) string {
+		if whitelist != "*" && !strings.Contains(whitelist, word) {
+			return word + " is not executed because it is not in the whitelist.\n"
+		}
+		return "Zookeeper version: 3.9.5-293c895a, built on 2026-02-11\nZxid: 0x1\nMode: standalone\n"
+	})
+	e := consoletest.Ensemble(t, "default", "127.0.0.1:2181")
+	e.Login.Dialer = func(ctx context.Context, addr string) (net.Conn, error) { return dial(ctx, "tcp", addr) }
+	return e
 }

@@ -17,7 +17,7 @@ import (
 	"paddock/internal/web/console/api"
 )
 
-func (o *operator) load(c *api.Call) error {
+func (o *Operator) load(c *api.Call) error {
 	sort := cmp.Or(c.Query("sort"), usage.Orders[0].Name)
 	order := slices.IndexFunc(usage.Orders, func(o usage.Order) bool { return o.Name == sort })
 	if order < 0 {
@@ -27,7 +27,7 @@ func (o *operator) load(c *api.Call) error {
 	if err != nil {
 		return err
 	}
-	s := o.of(c)
+	s := o.of(c.Ensemble)
 	frame, err := s.frame.get(c.Context(), freshFigures, func(ctx context.Context) (top.Frame, error) {
 		r, err := s.members(ctx)
 		if err != nil {
@@ -35,7 +35,6 @@ func (o *operator) load(c *api.Call) error {
 		}
 		f := s.usage.at(s.Ensemble, r.Addrs()).Poll(ctx)
 		f.Paths = below(s.Chroot(), f.Paths)
-		f.Rules = nil // they are the whole server's, and the page has no table for them
 		return f, nil
 	})
 	if err != nil {

@@ -25,14 +25,29 @@ const (
 	maxLocks  = 200
 )
 
-const hintAdmin = "To end sessions, start the console with --admin and the addresses of paddock's admin servers."
+const (
+	hintAdmin  = "To end sessions, start the console with --admin and the addresses of paddock's admin servers."
+	hintApache = "Apache's server ends a session only through JMX. To free the lock, stop its holder or delete its znode."
+)
+
+// endHint says why the console cannot end sessions, or is "".
+func (s *state) endHint(ctx context.Context) string {
+	paddock, apache := s.kinds(ctx)
+	switch {
+	case apache && !paddock:
+		return hintApache
+	case len(s.Admin) == 0:
+		return hintAdmin
+	}
+	return ""
+}
 
 type seats struct {
 	bySession map[string]members.Seat
 	notes     []string
 }
 
-func (o *operator) findLocks(c *api.Call) error {
+func (o *Operator) findLocks(c *api.Call) error {
 	search := locks.Search{After: c.Query("after"), Znodes: maxZnodes}
 	var err error
 	if search.Root, err = c.Path(); err != nil {
@@ -50,7 +65,7 @@ func (o *operator) findLocks(c *api.Call) error {
 	})
 }
 
-func (o *operator) readLocks(c *api.Call) error {
+func (o *Operator) readLocks(c *api.Call) error {
 	var body struct{ Paths []string }
 	if err := c.Decode(&body); err != nil {
 		return err
@@ -92,7 +107,7 @@ func heldSince(c *api.Call) error {
 }
 
 // answerLocks adds the clients' addresses to what read finds.
-func (o *operator) answerLocks(c *api.Call, read func(*zk.Client) (locks.Result, error)) error {
+func (o *Operator) answerLocks(c *api.Call, read func(*zk.Client) (locks.Result, error)) error {
 	client, err := c.Session()
 	if err != nil {
 		return err
@@ -105,13 +120,11 @@ func (o *operator) answerLocks(c *api.Call, read func(*zk.Client) (locks.Result,
 	if answer.Result, err = read(client); err != nil {
 		return err
 	}
-	if len(c.Ensemble.Admin) == 0 {
-		answer.EndHint = hintAdmin
-	}
+	s := o.of(c.Ensemble)
+	answer.EndHint = s.endHint(c.Context())
 	if len(answer.Locks) == 0 {
 		return c.JSON(answer)
 	}
-	s := o.of(c)
 	known, err := s.seats.get(c.Context(), freshFigures, func(ctx context.Context) (known seats, err error) {
 		r, err := s.members(ctx)
 		known.bySession, known.notes = r.Sessions(ctx, s.Words())
@@ -135,7 +148,7 @@ func (o *operator) answerLocks(c *api.Call, read func(*zk.Client) (locks.Result,
 // endSession offers the admin server the caller's digests, one at a time. It never claims the
 // console's address or certificate, which may be an operator's. Without digests it claims one that no
 // ACL has, which any client could send too. An open ensemble takes it.
-func endSession(c *api.Call) error {
+func (o *Operator) endSession(c *api.Call) error {
 	dryRun, err := c.Bool("dryRun")
 	if err != nil {
 		return err
@@ -145,7 +158,8 @@ func endSession(c *api.Call) error {
 		return api.BadRequest("%v", err)
 	}
 	if len(c.Ensemble.Admin) == 0 {
-		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "the console knows no admin server of the ensemble %s", c.Ensemble.Name).WithHint(hintAdmin)
+		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "the console knows no admin server of the ensemble %s", c.Ensemble.Name).
+			WithHint(o.of(c.Ensemble).endHint(c.Context()))
 	}
 	digests := c.Digests()
 	if slices.Reverse(digests); len(digests) == 0 {
@@ -177,8 +191,7 @@ func adminError(err error) error {
 		return api.Errorf(http.StatusForbidden, "NoAuth", "%v", err).
 			WithHint("Add the digest credentials of someone in admin.operators, or of someone who has all permissions on every znode.")
 	case errors.Is(err, control.ErrNotPaddock):
-		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%v", err).
-			WithHint("Apache's server ends a session only through JMX. To free the lock, stop its holder or delete its znode.")
+		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%v", err).WithHint(hintApache)
 	case refused && refusal.Status == http.StatusNotFound:
 		return api.Errorf(http.StatusNotFound, "NoSession", "%v", err)
 	case refused && refusal.Status == http.StatusServiceUnavailable:

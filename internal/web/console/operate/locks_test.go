@@ -198,3 +198,28 @@ func TestLocksInPages(t *testing.T) {
 		s.Get("/api/v1/locks?path=/&limit=201").Want(http.StatusBadRequest)
 	})
 }
+
+func TestSinceWhenSolrAndHadoopLead(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := consoletest.NewSite(t, true)
+		const first, second, third = "/election/9-a-n_0000000000", "/election/8-b-n_0000000001", "/election/7-c-n_0000000002"
+		s.Create("/election", "", first, "", second, "", third, "", "/ActiveStandbyElectorLock", "")
+		created := time.Now().UTC().Format(time.TimeOnly)
+		s.Get("/api/v1/locks/held?path="+second).Want(http.StatusConflict, "NoHolder")
+		time.Sleep(2 * time.Second)
+		s.Remove(first)
+		freed := time.Now().UTC().Format(time.TimeOnly)
+		time.Sleep(2 * time.Second)
+		s.Remove(third)
+		s.Get("/api/v1/locks/held?path="+second).Want(http.StatusOK, freed)
+		s.Get("/api/v1/locks/held?path=/ActiveStandbyElectorLock").Want(http.StatusOK, created)
+		s.Get("/api/v1/locks?path=/").Want(http.StatusOK, `"layout":"solr"`, `"layout":"hadoop"`)
+	})
+}
+
+func TestApacheIsNotAdvisedAnAdminServer(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		c := consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{apacheWith(t, "srvr")}})
+		c.Do("DELETE", "/api/v1/sessions/0x1f", nil).Want(http.StatusNotImplemented, "JMX")
+	})
+}

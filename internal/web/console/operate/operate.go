@@ -24,27 +24,29 @@ const (
 	freshFigures = 900 * time.Millisecond // a page that asks once a second gets new ones
 	freshMembers = 10 * time.Second
 	freshDoctor  = 5 * time.Second
+	freshWords   = time.Minute
 )
 
+// An Operator holds what callers share. The zero value is ready for concurrent use.
+type Operator struct {
+	states sync.Map // *state by *api.Ensemble
+}
+
 // Routes returns the routes.
-func Routes() []api.Route {
-	o := new(operator)
+func (o *Operator) Routes() []api.Route {
 	return []api.Route{
 		{Pattern: "GET /api/v1/locks", Kind: api.Long, Serve: o.findLocks},
 		{Pattern: "POST /api/v1/locks/read", Serve: o.readLocks},
 		{Pattern: "GET /api/v1/locks/held", Kind: api.Long, Serve: heldSince},
-		{Pattern: "DELETE /api/v1/sessions/{session}", Writes: true, Serve: endSession, Params: []string{"dryRun"}},
+		{Pattern: "DELETE /api/v1/sessions/{session}", Writes: true, Serve: o.endSession, Params: []string{"dryRun"}},
 		{Pattern: "GET /api/v1/ensemble", Serve: o.ensemble},
+		{Pattern: "GET /api/v1/ensemble/points", Serve: o.listPoints},
+		{Pattern: "GET /api/v1/whitelist", Serve: o.whitelistLine},
 		{Pattern: "GET /api/v1/doctor", Kind: api.Long, Serve: o.doctor},
 		{Pattern: "POST /api/v1/handover", Writes: true, Serve: o.handOver},
 		{Pattern: "GET /api/v1/load", Serve: o.load},
 		{Pattern: "GET /api/v1/space", Kind: api.Long, Serve: measureSpace},
 	}
-}
-
-// operator holds what callers share.
-type operator struct {
-	states sync.Map // *state by *api.Ensemble
 }
 
 // state holds the last answers of one ensemble.
@@ -55,12 +57,14 @@ type state struct {
 	overview recent[overview]
 	frame    recent[top.Frame]
 	report   recent[report]
+	allowed  recent[[]string] // those of usualWords that a member answers
+	points   timeline
 
 	vitals, usage follower // guarded by the mutexes of overview and frame
 }
 
-func (o *operator) of(c *api.Call) *state {
-	s, _ := o.states.LoadOrStore(c.Ensemble, &state{Ensemble: c.Ensemble})
+func (o *Operator) of(e *api.Ensemble) *state {
+	s, _ := o.states.LoadOrStore(e, &state{Ensemble: e})
 	return s.(*state)
 }
 

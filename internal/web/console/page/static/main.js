@@ -27,6 +27,7 @@ async function restart() {
   const signal = nextStart();
   try {
     const about = await call('get', '/api/v1/console', { signal });
+    if (about.refusal) throw new Failure(about.refusal);
     for (const dialog of document.querySelectorAll('dialog')) dialog.close();
     fill(header).hidden = true;
     banner.hidden = true;
@@ -100,5 +101,6 @@ function missing(text, href) {
 }
 
 applyTheme();
+document.getElementById('unstarted')?.remove();
 document.body.prepend(skip, header, banner, main);
 restart();

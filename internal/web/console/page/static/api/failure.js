@@ -12,6 +12,7 @@ export class Failure extends Error {
     super(answer.message);
     this.code = answer.code;
     this.hint = answer.hint;
+    this.path = answer.path;
   }
 }
 
@@ -35,6 +36,7 @@ export function isOutage(error) {
 const titles = {
   AuthFailed: 'The server refuses the credentials',
   Busy: 'The console is busy',
+  ForeignSite: 'The console refuses this address',
   NoAuth: 'You lack the permission',
   NoHistory: 'There is no history',
   NoNode: 'There is no such znode',

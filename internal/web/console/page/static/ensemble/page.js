@@ -3,14 +3,15 @@
 // The Ensemble page: the members, their charts, and the hand-over.
 
 import { call } from '../api/client.js';
+import { describe } from '../api/failure.js';
 import { h } from '../lib/dom.js';
 import { count, sentence } from '../lib/format.js';
 import { Chart } from '../ui/chart.js';
-import { badge, button, card, table } from '../ui/controls.js';
+import { badge, button, card, segments, table } from '../ui/controls.js';
 import { openDialog } from '../ui/dialog.js';
 import { live } from '../ui/live.js';
-import { notice } from '../ui/states.js';
 import { toast } from '../ui/toast.js';
+import { asksForWord, notices, whitelistNotice } from '../ui/whitelist.js';
 import { doctorCard } from './doctor.js';
 
 /** @import { Schemas } from '../api/client.js' */
@@ -24,34 +25,57 @@ const measures = /** @type {const} */ ([
   ['flush_ms', 'Flush time', 'mean, in ms'],
 ]);
 
+const hour = 3_600_000;
+
+/** The spans of the charts, by their length in ms. */
+const spans = { 300_000: '5 minutes', [hour]: '1 hour' };
+
 /**
  * @param {Context} context
  * @returns {View}
  */
 export function open({ signal, writable }) {
   const charts = measures.map(([key, title, unit]) => ({ key, chart: new Chart(title, unit) }));
+  let span = hour;
+  const chooser = segments('Span of the charts', spans, String(span), (chosen) => {
+    span = Number(chosen);
+    again();
+  });
   const board = h('div', { class: 'charts', hidden: true }, charts.map(({ chart }) => chart.element));
   const verdict = h('span');
   const handOver = button('Hand over the lead', () => confirmHandOver(again), { icon: 'leader' });
   const body = h('div', { class: 'stack' });
-  let last = '';
+  /** @type {Schemas['ChartPoint'][]} */
+  let points = [];
+  /** @type {string[]} */
+  let doctorAsks = [];
+  let lackedWords = false;
   handOver.hidden = true;
 
   const again = live(body, signal, 1000, async (visible) => {
     const { time, members, notes } = await call('get', '/api/v1/ensemble', { signal: visible });
-    const names = members.map(nameOf);
-    for (const { key, chart } of time === last ? [] : charts) {
-      chart.add(names, { time: Date.parse(time), values: members.map((member) => member[key] ?? undefined) });
+    const news = await call('get', '/api/v1/ensemble/points', { query: { after: points.at(-1)?.time }, signal: visible });
+    const within = (/** @type {number} */ ms) => (/** @type {{time: string}} */ point) => Date.parse(time) - Date.parse(point.time) <= ms;
+    points = [...points, ...news.points].filter(within(hour));
+    const shown = points.filter(within(span));
+    for (const { key, chart } of charts) {
+      chart.show(members.map(nameOf), shown.map((point) => ({
+        time: Date.parse(point.time),
+        values: members.map(({ address }) => point.members.find((member) => member.address === address)?.[key]),
+      })));
     }
-    last = time;
     board.hidden = false;
     handOver.hidden = !writable || members.length < 2;
     const ready = members.filter(({ state }) => state === 'ready').length;
+    const lacksWords = notes.some(asksForWord) || (lackedWords && ready < members.length); // a member that restarts asks for nothing
+    if (lackedWords && !lacksWords) doctor.examine(); // or its old answer would keep the notice on the page
+    lackedWords = lacksWords;
     verdict.replaceChildren(badge(`${ready} of ${members.length} ready`, ready === members.length ? 'good' : ready > 0 ? 'warning' : 'bad'));
-    return [notes.map((note) => notice('info', note)), card('Members', null, memberTable(members))];
+    return [h('div', { class: 'stack' }, await notices([...notes, ...doctorAsks], visible)), card('Members', null, memberTable(members))];
   });
+  const doctor = doctorCard(signal, (asks) => (doctorAsks = asks));
 
-  return { element: h('div', { class: 'page' }, h('header', {}, h('h1', {}, 'Ensemble'), verdict, h('div', { class: 'tools' }, handOver)), body, board, doctorCard(signal)) };
+  return { element: h('div', { class: 'page' }, h('header', {}, h('h1', {}, 'Ensemble'), verdict, h('div', { class: 'tools' }, chooser, handOver)), body, board, doctor.element) };
 }
 
 /** @param {Member} member */
@@ -79,10 +103,16 @@ function memberTable(members) {
 
 /** @param {() => void} changed */
 function confirmHandOver(changed) {
-  async function run() {
-    const { leader } = await call('post', '/api/v1/handover');
-    toast(`Member ${leader} leads now.`);
-    changed();
+  /** @param {AbortSignal} signal */
+  async function run(signal) {
+    try {
+      const { leader } = await call('post', '/api/v1/handover');
+      toast(`Member ${leader} leads now.`);
+      return changed();
+    } catch (error) {
+      if (!asksForWord(describe(error).text)) throw error;
+      return { content: await whitelistNotice(signal), replaces: true };
+    }
   }
 
   openDialog('Hand over the lead', {

@@ -6,16 +6,21 @@ import { call } from '../api/client.js';
 import { znodeLink } from '../frame/address.js';
 import { h } from '../lib/dom.js';
 import { bytes, count, figure, sentence } from '../lib/format.js';
-import { badge, card, segments, table } from '../ui/controls.js';
+import { badge, card, reading, segments, table } from '../ui/controls.js';
 import { live } from '../ui/live.js';
-import { notice } from '../ui/states.js';
+import { asksForWord, notices } from '../ui/whitelist.js';
+import { limitsCard, memoryCard } from './applications.js';
 
 /** @import { Schemas } from '../api/client.js' */
+/** @import { Context } from '../frame/pages.js' */
 /** @import { Child } from '../lib/dom.js' */
 /** @typedef {Schemas['LoadRow']} Row */
 
 const orders = { requests: 'Requests', latency: 'Latency', bytes: 'Bytes', watches: 'Watches', ephemerals: 'Ephemerals' };
 const groups = { paths: 'Paths', clients: 'Clients', operations: 'Operations' };
+
+/** The rows of the busiest. The page asks for more, because each member has a row for each limit. */
+const mostRows = 15;
 
 const measures = /** @type {const} */ ([
   ['requests_per_second', 'Requests/s', figure],
@@ -35,8 +40,8 @@ const names = {
   operations: { title: 'Operation', name: ({ name }) => h('span', { class: 'mono' }, name) },
 };
 
-/** @param {AbortSignal} page */
-export function topTables(page) {
+/** @param {Context} context */
+export function topTables({ signal: page, ensemble }) {
   /** @type {{sort: keyof orders, group: keyof groups}} */
   const choice = { sort: 'requests', group: 'paths' };
   const choose = (/** @type {Partial<typeof choice>} */ change) => {
@@ -46,20 +51,29 @@ export function topTables(page) {
   const element = h('div', { class: 'stack load' });
 
   const again = live(element, page, 2000, async (signal) => {
-    const report = await call('get', '/api/v1/load', { query: { sort: choice.sort }, signal });
+    const report = await call('get', '/api/v1/load', { query: { sort: choice.sort, rows: 50 }, signal });
     const { title, name } = names[choice.group];
-    const rows = report[choice.group];
-    const remarks = new Set(report.servers.flatMap(({ note }) => (note ? sentence(note) : [])));
+    const rows = report[choice.group].slice(0, mostRows);
+    const remarks = report.servers.flatMap(({ note }) => note?.split('; ') ?? []);
     return [
-      [...remarks].map((remark) => notice('info', remark)),
+      h('div', { class: 'stack' }, await notices(remarks, signal)),
       card('Servers', null, rates('Server', report.servers, (row) =>
         [h('span', { class: 'mono' }, row.name), ' ', row.mode && badge(row.mode), row.error && h('div', { class: 'muted' }, sentence(row.error))])),
       card('The busiest',
         [segments('Rows', groups, choice.group, (group) => choose({ group })), h('span', { class: 'muted' }, 'by'), segments('Order', orders, choice.sort, (sort) => choose({ sort }))],
-        rows.length > 0 ? rates(title, rows, name) : h('p', { class: 'padded muted' }, 'None so far. Rates need a few seconds.')),
+        rows.length > 0 ? rates(title, rows, name) : h('p', { class: 'padded muted' }, whyEmpty(report.servers))),
+      report.rules && limitsCard(report.rules),
+      report.memory && memoryCard(report.memory, ensemble.chroot),
     ];
   });
   return element;
+}
+
+/** @param {Row[]} servers */
+function whyEmpty(servers) {
+  if (servers.every(({ error }) => error)) return 'No server reports its load.';
+  if (servers.some(({ note }) => note && asksForWord(note))) return 'The servers report this only with the line above.';
+  return servers.some(({ seconds }) => seconds) ? 'None in the last seconds.' : 'Rates need a few seconds.';
 }
 
 /**
@@ -76,7 +90,7 @@ function rates(title, rows, name) {
       cell(/** @type {Row} */ row) {
         const value = row[key];
         const rough = key === 'requests_per_second' && (row.requests_error ?? 0) > (value ?? 0) / 2;
-        return value ? `${rough ? '~' : ''}${format(value)}` : h('span', { class: 'muted' }, value === null ? '–' : '0');
+        return [Boolean(value) && rough && '~', reading(value, format)];
       },
     })),
   ], rows);

@@ -25,17 +25,19 @@ const kinds = /** @type {const} */ ({
   queue: { picture: 'queue', holds: 'claimed' },
 });
 
+const layouts = { curator: 'Curator', kazoo: 'kazoo', solr: 'Solr', hadoop: 'Hadoop' };
+
 /** The most waiters in a card. The Tree page has them all. */
 const mostWaiters = 8;
 
 /**
  * @param {Context} context
  * @param {Schemas['Lock']} lock
- * @param {string | undefined} endHint Why no session can be ended.
+ * @param {boolean} mayEnd The console can end sessions.
  * @param {() => void} changed
  * @param {Map<string, string>} known Since when each holder holds, by its key. A later answer may no longer prove it.
  */
-export function lockCard({ writable, ensemble }, lock, endHint, changed, known) {
+export function lockCard({ ensemble }, lock, mayEnd, changed, known) {
   const { picture, holds } = kinds[lock.kind];
   const rows = [
     ...lock.holders.map((party) => ({ party, holder: true, role: badge(party.shared ? 'reads' : holds, 'good') })),
@@ -61,7 +63,9 @@ export function lockCard({ writable, ensemble }, lock, endHint, changed, known) 
   return h('section', { class: 'card lock', 'aria-label': lock.path },
     h('header', {}, icon(picture), h('h2', {}, znodeLink(lock.path)), badge(lock.kind.replace('-lock', ' lock'), 'info'),
       h('span', { class: 'tools muted' },
-        `${lock.limit ? `${count(lock.holding)} of ${count(lock.limit)} taken · ` : ''}${count(lock.waiting)} waiting · layout of ${lock.layout === 'curator' ? 'Curator' : 'kazoo'}`)),
+        lock.limit ? `${count(lock.holding)} of ${count(lock.limit)} taken · ` : '',
+        lock.layout === 'hadoop' ? 'standbys have no znodes' : `${count(lock.waiting)} waiting`,
+        ` · layout of ${layouts[lock.layout]}`)),
     lock.note && h('div', { class: 'flush' }, notice('warning', sentence(lock.note))),
     table(`Parties of ${lock.path}`, [
       { title: 'State', cell: ({ role }) => role },
@@ -69,8 +73,8 @@ export function lockCard({ writable, ensemble }, lock, endHint, changed, known) 
       { title: 'Host', class: 'mono', cell: ({ party }) => (party.client ? h('span', { title: `Connected to ${party.server}` }, party.client) : none()) },
       { title: 'For', cell: howLong },
       { title: 'Session', class: 'mono', cell: ({ party }) => party.session ?? none() },
-      { title: 'Action', class: 'actions', cell: ({ party, holder }) => writable && holder && party.session &&
-        button('End session', () => endSession(lock, party, endHint, changed), { kind: 'danger', key: `end ${party.path}` }) },
+      { title: 'Action', class: 'actions', cell: ({ party, holder }) => mayEnd && holder && party.session &&
+        button('End session', () => endSession(lock, party, changed), { kind: 'danger', key: `end ${party.path}` }) },
     ], rows),
     unlisted > 0 && h('footer', {}, `and ${count(unlisted)} more`));
 }
@@ -91,17 +95,16 @@ function lookUp({ path, id, since }, found) {
 /**
  * @param {Schemas['Lock']} lock
  * @param {Schemas['Party']} party
- * @param {string | undefined} endHint
  * @param {() => void} changed
  */
-function endSession(lock, { session = '', id, client, since }, endHint, changed) {
+function endSession(lock, { session = '', id, client, since }, changed) {
   async function run() {
     const { ephemerals } = await call('delete', '/api/v1/sessions/{session}', { params: { session } });
     toast(`Ended the session ${session}, with ${plural(ephemerals, 'ephemeral znode')}.`);
     changed();
   }
 
-  openDialog('End the holder’s session', endHint ? { content: notice('info', endHint) } : async (signal) => {
+  openDialog('End the holder’s session', async (signal) => {
     const { ephemerals, paths = [] } = await call('delete', '/api/v1/sessions/{session}', { params: { session }, query: { dryRun: true }, signal });
     return {
       content: [

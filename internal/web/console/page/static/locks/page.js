@@ -9,7 +9,8 @@ import { count, plural } from '../lib/format.js';
 import { latest } from '../lib/tasks.js';
 import { button, textInput } from '../ui/controls.js';
 import { live } from '../ui/live.js';
-import { empty, notice } from '../ui/states.js';
+import { empty } from '../ui/states.js';
+import { notices } from '../ui/whitelist.js';
 import { lockCard } from './lock.js';
 
 /** @import { Schemas } from '../api/client.js' */
@@ -20,6 +21,9 @@ const perScreen = 20;
 /** A search of no more znodes than this is repeated, so that new locks appear by themselves. */
 const cheap = 1000;
 
+/** The pause before it is repeated, in ms for each znode. So an open page sends about 50 requests a second at most. */
+const restPerZnode = 20;
+
 /**
  * @param {Context} context
  * @returns {View}
@@ -28,17 +32,22 @@ export function open(context) {
   const next = latest(context.signal);
   const path = textInput({ required: true, pattern: '/.*', title: 'A path begins with a slash.', 'aria-label': 'Subtree' });
   const body = h('div', { class: 'stack' });
+  let asked = false; // a search loads the servers, so no address starts one by itself
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
+    asked = true;
     go(addressOf('locks', path.value));
   };
   return {
     element: h('div', { class: 'page' },
-      h('header', {}, h('h1', {}, 'Locks'), h('form', { class: 'tools', onsubmit }, h('span', { class: 'muted', 'aria-hidden': true }, 'In'), path, h('button', { class: 'button' }, 'Search'))),
+      h('header', {}, h('h1', {}, 'Locks'), h('form', { class: 'tools', onsubmit }, h('span', { class: 'muted', 'aria-hidden': true }, 'In'), path, h('button', { class: 'button primary' }, 'Search'))),
       body),
     show(address) {
       path.value = address.path;
-      follow({ ...context, signal: next() }, address.path, fill(body));
+      const signal = next();
+      if (asked) follow({ ...context, signal }, address.path, fill(body));
+      else fill(body, empty('lock', 'Search for locks, elections and queues', 'A search reads every znode in the subtree, which loads the servers. Name the smallest subtree that you can.'));
+      asked = false;
     },
   };
 }
@@ -52,7 +61,7 @@ function follow(context, path, body) {
   /** @type {Schemas['Locks']} All that the search has found so far. */
   let found = { locks: [], visited: 0, unreadable: 0, notes: [] };
   let first = 0;
-  let repeated = true; // only a search that one answer ends: another would lose the later pages
+  let due = 0; // when the search begins again
   /** @type {Map<string, string>} */
   const known = new Map();
 
@@ -60,9 +69,10 @@ function follow(context, path, body) {
     // The search goes only as far as the screen needs.
     const searching = () => found.next !== undefined && found.locks.length <= first + perScreen;
     let answer;
-    if (repeated) {
+    if (performance.now() >= due) {
       answer = found = await call('get', '/api/v1/locks', { query: { path }, signal });
-      repeated = found.next === undefined && found.visited <= cheap;
+      const repeated = found.next === undefined && found.visited <= cheap; // a search in several answers would lose its later pages
+      due = repeated ? performance.now() + found.visited * restPerZnode : Infinity;
     } else if (searching()) {
       const part = await call('get', '/api/v1/locks', { query: { path, after: found.next }, signal });
       found = { ...part, locks: [...found.locks, ...part.locks], visited: found.visited + part.visited, unreadable: found.unreadable + part.unreadable };
@@ -82,10 +92,11 @@ function follow(context, path, body) {
         searching() && h('span', { class: 'spinner' }),
         `${count(found.locks.length)} found in ${plural(found.visited, 'znode')}${found.next ? ' so far' : ''}.`,
         found.unreadable > 0 && ` You may not read ${count(found.unreadable)} of those znodes.`,
-        !repeated && !searching() && ' Search again to find new ones.'),
-      notes.map((note) => notice('info', note)),
-      shown.map((lock) => lockCard(context, lock, endHint, again, known)),
-      shown.length === 0 && !searching() && empty('lock', 'Nothing is locked', `No lock, election or queue of Curator, kazoo or zk/recipes is in use in ${path}. An idle one has no znodes.`),
+        due === Infinity && !searching() && ' Search again to find new ones.'),
+      h('div', { class: 'stack' }, await notices(notes, signal)),
+      shown.map((lock) => lockCard(context, lock, context.writable && !endHint, again, known)),
+      shown.length > 0 && context.writable && endHint && h('p', { class: 'hint' }, endHint),
+      shown.length === 0 && !searching() && empty('lock', 'Nothing is locked', `No lock, election or queue of Curator, kazoo, zk/recipes, Solr or Hadoop is in use in ${path}. An idle one has no znodes.`),
       h('div', { class: 'row' }, first > 0 && turn('Previous', -perScreen), first + perScreen < found.locks.length && turn('Next', perScreen)),
     ];
   });

@@ -3,6 +3,7 @@
 // The dialogs that work on a whole subtree.
 
 import { call, send, transfer } from '../api/client.js';
+import { Failure } from '../api/failure.js';
 import { addressOf, go } from '../frame/address.js';
 import { h } from '../lib/dom.js';
 import { plural, sentence } from '../lib/format.js';
@@ -14,6 +15,7 @@ import { notice } from '../ui/states.js';
 import { toast } from '../ui/toast.js';
 
 /** @import { Schemas } from '../api/client.js' */
+/** @import { Step } from '../ui/dialog.js' */
 
 /** @param {string} path */
 function show(path) {
@@ -110,10 +112,29 @@ export function exportFile(path) {
   const form = select({ json: 'JSON, which keeps all bytes', zkui: 'The lines of zkui' }, 'json');
   const withACL = checkbox('With the ACLs', { checked: true });
 
-  /** @param {AbortSignal} signal */
+  /**
+   * @param {AbortSignal} signal
+   * @returns {Promise<Step | void>}
+   */
   async function run(signal) {
+    try {
+      return await save(signal, false);
+    } catch (error) {
+      if (!(error instanceof Failure && error.code === 'NoAuth')) throw error;
+      return {
+        content: [notice('warning', ['You may not read ', h('span', { class: 'path' }, error.path), '.']), h('p', {}, 'You can export the rest. The file then lacks each znode that you may not read, and its subtree.')],
+        action: { label: 'Export the rest', run: (open) => save(open, true) },
+      };
+    }
+  }
+
+  /**
+   * @param {AbortSignal} signal
+   * @param {boolean} skipUnreadable
+   */
+  async function save(signal, skipUnreadable) {
     const format = form.value === 'zkui' ? 'zkui' : 'json';
-    const response = await send('get', '/api/v1/export', { query: { path, format, noAcl: !withACL.input.checked }, signal });
+    const response = await send('get', '/api/v1/export', { query: { path, format, noAcl: !withACL.input.checked, skipUnreadable }, signal });
     const href = URL.createObjectURL(await transfer(signal, response.blob()));
     h('a', { href, download: `${nameOf(path) || 'root'}.${format === 'json' ? 'json' : 'txt'}` }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);

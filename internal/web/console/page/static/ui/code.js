@@ -4,7 +4,9 @@
 
 import { h } from '../lib/dom.js';
 import { sentence } from '../lib/format.js';
+import { iconButton } from './controls.js';
 import { notice } from './states.js';
+import { copyText } from './toast.js';
 
 /** @import { Schemas } from '../api/client.js' */
 
@@ -14,10 +16,19 @@ const mostTokens = 30_000;
 /** Likewise, more lines than this go without numbers. */
 const mostNumbered = 10_000;
 
-/** @param {Schemas['Value']} value */
-export function code({ tokens, view }) {
+/**
+ * Returns a line for a file or a terminal, with a button that copies it.
+ * @param {string} text
+ * @param {string} what
+ */
+export function copyable(text, what) {
+  return h('div', { class: 'copyable' }, h('code', {}, text), iconButton('copy', `Copy the ${what}`, () => copyText(text, what)));
+}
+
+/** @param {{tokens: Schemas['ValueToken'][], view?: Schemas['ValueView']}} value One without a view is not the stored text, so its lines get no numbers. */
+export function code({ tokens, view }, name = 'Content') {
   const whole = tokens.map(({ text }) => text).join('');
-  const numbered = view.format !== 'hex' && whole.split('\n', mostNumbered + 1).length <= mostNumbered;
+  const numbered = view !== undefined && view.format !== 'hex' && whole.split('\n', mostNumbered + 1).length <= mostNumbered;
   const number = () => numbered && h('span', { class: 'line-number' });
   let left = whole.length;
   /** Begins a number after each line end but the last character. */
@@ -25,8 +36,8 @@ export function code({ tokens, view }) {
     left -= line.length;
     return [line, line.endsWith('\n') && left > 0 && number()];
   });
-  return h('div', { class: 'code', tabindex: 0, role: 'group', 'aria-label': 'Content', 'data-key': 'content' },
-    h('pre', { class: numbered ? 'numbered' : view.format === 'hex' && 'hex' }, number(), tokens.length > mostTokens
+  return h('div', { class: 'code', tabindex: 0, role: 'group', 'aria-label': name, 'data-key': name },
+    h('pre', { class: numbered ? 'numbered' : view?.format === 'hex' && 'hex' }, number(), tokens.length > mostTokens
       ? withNumbers(whole)
       : tokens.flatMap(({ kind, text }) => (kind === 'plain' ? withNumbers(text) : [h('span', { class: `token-${kind}` }, withNumbers(text))]))));
 }

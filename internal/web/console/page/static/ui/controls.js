@@ -97,6 +97,26 @@ export function badge(text, tone = 'plain') {
 }
 
 /**
+ * Returns a measurement for a table. Zero and an unknown value are muted, so that the others stand out.
+ * @param {number | null} value
+ * @param {(value: number) => string} format
+ */
+export function reading(value, format) {
+  return value ? format(value) : h('span', { class: 'muted' }, value === null ? '–' : '0');
+}
+
+/**
+ * Returns a percentage beside its bar.
+ * @param {number} percent
+ * @param {'good' | 'bad'} [tone]
+ */
+export function share(percent, tone = 'good') {
+  const bar = h('span');
+  bar.style.setProperty('--percent', `${percent.toFixed(1)}%`);
+  return h('span', { class: `share ${tone}` }, bar, h('span', {}, percent > 0 && percent < 1 ? '< 1 %' : `${Math.round(percent)} %`));
+}
+
+/**
  * Returns a box with a heading, and with tools beside the heading.
  * @param {string} title
  * @param {Child} tools

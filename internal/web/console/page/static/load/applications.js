@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What paddock's servers say about applications: their limits, and the memory that they hold.
+
+import { znodeLink } from '../frame/address.js';
+import { h } from '../lib/dom.js';
+import { bytes, count, figure } from '../lib/format.js';
+import { badge, card, reading, share, table } from '../ui/controls.js';
+
+/** @import { Schemas } from '../api/client.js' */
+/** @typedef {Schemas['LoadRule']} Rule */
+/** @typedef {NonNullable<Schemas['Load']['memory']>[number]} Holder */
+
+const measures = /** @type {const} */ ([
+  ['requests_per_second', 'Requests/s', figure],
+  ['writes_per_second', 'Writes/s', figure],
+  ['bytes_per_second', 'Bytes/s', bytes],
+  ['held_connections', 'Held', figure],
+  ['connections', 'Connections', count],
+  ['refused_per_second', 'Refused/s', figure],
+]);
+
+/** @param {Rule[]} rules */
+export function limitsCard(rules) {
+  const inOrder = [...rules].sort((a, b) => a.name.localeCompare(b.name) || a.server.localeCompare(b.server)); // so that rows keep their places
+  return card('Limits of applications', h('span', { class: 'hint' }, 'Each server applies a limit by itself. Held counts the connections that wait.'),
+    table('Rules', [
+      { title: 'Rule', class: 'wide', cell: (rule) => [
+        h('strong', {}, rule.name), ' ', h('span', { class: 'mono muted' }, rule.figures || 'only measures'), ' ',
+        Boolean(rule.held_connections || rule.refused_per_second) && badge('at its limit', 'warning'),
+      ] },
+      { title: 'Server', class: 'mono', cell: ({ server }) => server },
+      ...measures.map(([key, title, format]) => ({ title, class: 'number', cell: (/** @type {Rule} */ rule) => reading(rule[key], format) })),
+    ], inOrder));
+}
+
+const mostHolders = 8;
+
+/** From this percentage of the data limit on, the server warns too. */
+const nearLimit = 80;
+
+/**
+ * @param {Holder[]} holders The fullest server first.
+ * @param {string} chroot
+ */
+export function memoryCard([server, ...holders], chroot) {
+  if (!server) return null;
+  const percent = server.percent_of_limit;
+  // The names are the whole server's, so below a chroot they lead nowhere.
+  const isPath = (/** @type {Holder} */ { kind, name }) => kind === 'znodes' && !chroot && !name.endsWith('(hidden)');
+  return card('Memory',
+    [
+      h('span', { class: 'muted' }, `${bytes(server.bytes)} on `, h('span', { class: 'mono' }, server.name), percent === null && ', which has no data limit'),
+      percent !== null && h('span', { class: 'row gauge' }, share(percent, percent < nearLimit ? 'good' : 'bad'), h('span', { class: 'muted' }, 'of its data limit')),
+    ],
+    table('Holders of memory', [
+      { title: 'Holder', class: 'wide', cell: (holder) =>
+        (isPath(holder) ? znodeLink(holder.name) : h('span', { class: 'mono' }, holder.name, ' ', h('span', { class: 'muted' }, holder.session))) },
+      { title: 'Holds', cell: ({ kind }) => kind },
+      { title: 'Size', class: 'number', cell: (holder) => bytes(holder.bytes) },
+      { title: 'Share', class: 'number', cell: (holder) => share((100 * holder.bytes) / server.bytes) },
+    ], holders.slice(0, mostHolders)));
+}
