@@ -40,7 +40,8 @@ func newStage(t *testing.T, digests bool) *stage {
 }
 
 // log writes a transaction as a log of its own: "+/path" creates, "~/path" creates an
-// ephemeral znode, "-/path" deletes, "1/path" sets version 1, "!" fails, "(" opens the session and ")" ends it.
+// ephemeral znode, "-/path" deletes, "1/path" sets version 1, "#/path" leaves a znode to ann, "*/path" opens it,
+// "!" fails, "(" opens the session and ")" ends it.
 func (s *stage) log(z proto.Zxid, second int64, op string) {
 	t := &proto.Txn{Session: 7, Zxid: z, Time: second * 1000, Type: proto.OpCloseSession}
 	switch op[0] {
@@ -51,6 +52,10 @@ func (s *stage) log(z proto.Zxid, second int64, op string) {
 		t.Type, t.Body = proto.OpDelete, &proto.DeleteTxn{Path: op[1:]}
 	case '1', '2':
 		t.Type, t.Body = proto.OpSetData, &proto.SetDataTxn{Path: op[1:], Version: int32(op[0] - '0')}
+	case '#':
+		t.Type, t.Body = proto.OpSetACL, &proto.SetACLTxn{Path: op[1:], ACL: []proto.ACL{{Perms: proto.PermAll, Scheme: "sasl", ID: "ann"}}, Version: 1}
+	case '*':
+		t.Type, t.Body = proto.OpSetACL, &proto.SetACLTxn{Path: op[1:], ACL: []proto.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}}, Version: 2}
 	case '!':
 		t.Type, t.Body = proto.OpError, &proto.ErrorTxn{Err: proto.ErrNoNode}
 	case '(':

@@ -19,15 +19,16 @@ var ErrBehind = errors.New("the files lack the server's last transaction")
 
 // A Tail reads the committed changes from logs that grow. It reads each part of a log once.
 type Tail struct {
-	since  proto.Zxid // the changes up to it have been passed on
-	walker walker
-	reader changeReader
+	since    proto.Zxid // the changes up to it have been passed on
+	previous proto.Zxid
+	walker   walker
+	reader   changeReader
 }
 
 // Tail returns a reader of the changes after a transaction. It ends with ctx.
 func (f *Files) Tail(ctx context.Context, since proto.Zxid) *Tail {
 	l := &listing{Files: f, ctx: ctx}
-	return &Tail{since, walker{listing: l}, changeReader{listing: l}}
+	return &Tail{since: since, walker: walker{listing: l}, reader: changeReader{listing: l}}
 }
 
 // Advance calls each with the changes of every transaction up to z, which a server has reported as
@@ -69,6 +70,9 @@ func (t *Tail) Advance(z proto.Zxid, each func([]Change) error) error {
 
 // Zxid returns the last transaction that Advance has read.
 func (t *Tail) Zxid() proto.Zxid { return t.walker.at.Zxid }
+
+// Previous returns the transaction before the last one whose changes Advance has passed on.
+func (t *Tail) Previous() proto.Zxid { return t.previous }
 
 // checkEpoch makes sure that the log has no proposals before z that the ensemble has dropped.
 // A member drops them before it saves the epoch of a new leader.
@@ -116,7 +120,7 @@ func (t *Tail) step(s step, each func([]Change) error) error {
 	case s.gap, s.from.Zxid < t.since && t.since.Counter() != 0: // the second: no such transaction was committed
 		return t.missing(s.to.Zxid)
 	default:
-		t.since = s.to.Zxid
+		t.previous, t.since = s.from.Zxid, s.to.Zxid
 		if err := each(changes); err != nil {
 			return err
 		}

@@ -7,6 +7,9 @@
 // its last ACL stands for the one now. A list also needs this of every znode from its root down,
 // because a name belongs to its parent. If an old ACL is unknown or in doubt, the znode is not shown.
 //
+// A Reader answers questions about the past. For streams, a Follower and a Replayer read the logs once
+// for all sessions, without a tree, and a Scope applies the rule for each session.
+//
 // Paths are those of the session, which may have a chroot.
 package recall
 
@@ -19,7 +22,6 @@ import (
 
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/words"
 	"paddock/zk"
 )
 
@@ -60,8 +62,6 @@ func (a *Archive) alone(ctx context.Context, load func() error) error {
 type Reader struct {
 	Warnings []string // the limits of the answers so far
 	Clients  []string // more files that name authors, as for past.Files.History
-
-	Words words.Client // reaches the session's server
 
 	archive *Archive
 	files   *past.Files

@@ -783,6 +783,16 @@ paths:
         - $ref: "#/components/parameters/ensemble"
         - $ref: "#/components/parameters/pathInURL"
         - { name: recursive, in: query, schema: { type: boolean } }
+        - name: wait
+          in: query
+          description: The seconds to wait for files of --from that lag, as they do while their member restarts. Then the stream sends `reset`.
+          schema: { type: integer, minimum: 2, maximum: 3600, default: 60 }
+        - name: strict
+          in: query
+          description: >-
+            Every change or an error, and never `reset`. After 503 Unavailable, return later with the same id. After 410 NotCovered,
+            begin again without it. A stream that has begun sends these codes in `error`. It needs --from.
+          schema: { type: boolean }
         - { name: Last-Event-ID, in: header, description: The last id of an earlier stream of this address., schema: { type: string } }
       responses:
         "200": { description: The stream., content: { text/event-stream: { schema: { type: string } } } }
@@ -1384,6 +1394,7 @@ components:
         zxid: { type: string }
         resumable: { type: boolean, description: "Of synced: the stream has every change, and Last-Event-ID continues it." }
         message: { type: string, description: "Of reset and error: the reason." }
+        code: { type: string, description: "Of error: as in Error." }
 
     # ---- Locks, Ensemble, and Load and space
     Figure: { type: number, nullable: true, description: Null is unknown. }

@@ -19,8 +19,8 @@ import (
 	"paddock/zk"
 )
 
-// openFiles returns the files of --from, for one caller. They ignore ACLs and the chroot.
-func (e *Ensemble) openFiles(ctx context.Context) (*past.Files, error) {
+// OpenFiles returns the files of --from, for one caller. They ignore ACLs and the chroot.
+func (e *Ensemble) OpenFiles(ctx context.Context) (*past.Files, error) {
 	if e.From == "" {
 		return nil, noHistory("the console has no files of the ensemble %s", e.Name).
 			WithHint("Start the console with --from and a server's zoo.cfg or data directory.")
@@ -44,7 +44,7 @@ func noHistory(format string, args ...any) *Error {
 // It refuses the files of another ensemble: a person at the page has not named them, and would take them for
 // this one's. If the files are only in doubt, the reader begins with a warning.
 func (e *Ensemble) History(ctx context.Context, c *zk.Client, digests []string) (*recall.Reader, error) {
-	files, err := e.openFiles(ctx)
+	files, err := e.OpenFiles(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -61,11 +61,25 @@ func (e *Ensemble) History(ctx context.Context, c *zk.Client, digests []string) 
 		return nil, noHistory("%v", doubt).WithHint("Start the console with the files of this ensemble in --from.")
 	}
 	r := e.archive.Reader(files, c, rights)
-	r.Clients, r.Words = e.Clients, e.Words()
+	r.Clients = e.Clients
 	if doubt != nil {
 		r.Warnings = append(r.Warnings, doubt.Error())
 	}
 	return r, nil
+}
+
+// ProvenFiles is like OpenFiles, but refuses the files unless they are sure to be those of the server of c.
+// A stream cannot warn of each change, so a doubt is enough to do without them.
+func (e *Ensemble) ProvenFiles(ctx context.Context, c *zk.Client) (*past.Files, error) {
+	files, err := e.OpenFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	found, err := e.findings.compare(ctx, files, provenance.OfSession(c, e.Words(), "/"))
+	if err != nil {
+		return nil, err
+	}
+	return files, found.Err(e.From, e.Login.Servers)
 }
 
 // keepFinding is how long a comparison holds. A comparison may read several files, and a page makes many requests.

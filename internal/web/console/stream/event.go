@@ -68,6 +68,7 @@ type (
 	}
 	message struct {
 		Message string `json:"message"`
+		Code    string `json:"code,omitempty"` // of an error
 	}
 )
 
@@ -150,7 +151,7 @@ func (w *writer) end(err error) error {
 		return err
 	}
 	if w.Context().Err() == nil {
-		w.write(encode("error", "", message{err.Error()}))
+		w.write(encode("error", "", message{err.Error(), api.ErrorOf(err).Code}))
 	}
 	return nil
 }

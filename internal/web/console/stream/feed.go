@@ -14,19 +14,21 @@ import (
 )
 
 // maxBacklog bounds the bytes that wait for one stream. The streams of a feed share them.
-const maxBacklog = 4 << 20
+const maxBacklog = recall.MaxBatch
 
 // A topic is what the streams of a feed have in common.
 type topic struct {
 	client    *zk.Client
 	path      string
 	recursive bool
+	tail      *tail // has the changes; if nil, the feed reads them from the server
 }
 
-// A hub holds a feed for each topic that has streams.
+// A hub holds a feed for each topic that has streams, and a reader of the logs for each ensemble.
 type hub struct {
 	mu    sync.Mutex
 	feeds map[topic]*feed
+	logs  map[*api.Ensemble]*logReader
 }
 
 // A feed finds the changes of a topic, on a goroutine of its own.
@@ -39,22 +41,21 @@ type feed struct {
 
 	begin sync.Once
 	ready chan struct{} // closed at the first restart
+	scope *recall.Scope // of a feed with a tail; set before ready is closed
 
 	reading   sync.Mutex // lets one stream at a time read the state of a single znode; guards the next two
 	state     *frame     // the last one that was read
 	stateStat zk.Stat
 
-	mu      sync.Mutex
-	boxes   map[*box]bool
-	at      proto.Zxid // if the feed is exact, it has passed on the changes up to this one
-	inexact string     // why it does not read the logs, or ""
-	err     error      // that has ended it
+	mu    sync.Mutex
+	boxes map[*box]bool
+	at    proto.Zxid // if the feed has a tail, it has passed on the changes up to this one
+	err   error      // that has ended it
 }
 
 // A box holds the frames for one stream. The feed's mutex guards its last three fields.
 type box struct {
-	inexact string // that of the feed when the box was made
-	wake    chan struct{}
+	wake chan struct{}
 
 	frames []*frame
 	size   int
@@ -74,7 +75,7 @@ func (h *hub) join(t topic, call *api.Call) *feed {
 			h.mu.Lock()
 			h.forget(f)
 			h.mu.Unlock()
-			f.restart(0, "", err.Error(), err)
+			f.restart(err.Error(), err)
 		}()
 	}
 	f.users++
@@ -97,10 +98,6 @@ func (h *hub) forget(f *feed) {
 	}
 }
 
-func (f *feed) history(ctx context.Context) (*recall.Reader, error) {
-	return f.ensemble.History(ctx, f.client, f.digests)
-}
-
 func (f *feed) subscribe(ctx context.Context) (*box, error) {
 	select {
 	case <-f.ready:
@@ -109,7 +106,7 @@ func (f *feed) subscribe(ctx context.Context) (*box, error) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	b := &box{inexact: f.inexact, wake: make(chan struct{}, 1)}
+	b := &box{wake: make(chan struct{}, 1)}
 	if f.err == nil {
 		f.boxes[b] = true
 	}
@@ -122,12 +119,12 @@ func (f *feed) unsubscribe(b *box) {
 	delete(f.boxes, b)
 }
 
-// take empties b. If the feed is exact, its stream then has all changes up to upTo.
-func (f *feed) take(b *box) (frames []*frame, upTo proto.Zxid, missed string) {
+// take empties b. If the feed has a tail, the stream then has all changes up to upTo. The error has ended the feed.
+func (f *feed) take(b *box) (frames []*frame, upTo proto.Zxid, missed string, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	frames, b.frames, b.size = b.frames, nil, 0
-	return frames, f.at, b.missed
+	return frames, f.at, b.missed, f.err
 }
 
 // publish passes on the frames up to a transaction.
@@ -151,11 +148,11 @@ func (f *feed) publish(frames []*frame, upTo proto.Zxid) {
 	}
 }
 
-// restart makes the feed go on from another place, or end with err. Its streams must subscribe again.
-func (f *feed) restart(at proto.Zxid, inexact, why string, err error) {
+// restart makes the feed go on after a gap, or end with err. Its streams must subscribe again.
+func (f *feed) restart(why string, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.at, f.inexact, f.err = at, inexact, err
+	f.err = err
 	for b := range f.boxes {
 		f.drop(b, why)
 	}

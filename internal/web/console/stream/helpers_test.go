@@ -41,12 +41,19 @@ func bothWays(t *testing.T, within func(*testing.T, func(*testing.T)), test func
 	}
 }
 
+// metric returns a figure of mntr, or -1.
+func (s *site) metric(name string) float64 {
+	text, err := words.Client{Timeout: testutil.Patience, Dial: testnet.NetDial(s.t)}.Ask(s.t.Context(), s.Servers, "mntr")
+	if err != nil {
+		return -1
+	}
+	return words.Metrics(text)[name]
+}
+
 func (s *site) awaitWatches(n float64) {
 	s.t.Helper()
-	testutil.Await(s.t, "the number of watches", func() bool {
-		text, err := words.Client{Timeout: testutil.Patience, Dial: testnet.NetDial(s.t)}.Ask(s.t.Context(), s.Servers, "mntr")
-		return err == nil && words.Metrics(text)["watch_count"] == 2*n // a persistent watch counts for data and for children
-	})
+	// A persistent watch counts for data and for children.
+	testutil.Await(s.t, "the number of watches", func() bool { return s.metric("watch_count") == 2*n })
 }
 
 // A reader reads server-sent events.
@@ -58,10 +65,10 @@ type reader struct {
 }
 
 type event struct {
-	name, id                        string
-	Path, DataBase64, Zxid, Message string
-	Data                            any
-	Resumable, Children             bool
+	name, id                              string
+	Path, DataBase64, Zxid, Message, Code string
+	Data                                  any
+	Resumable, Children                   bool
 }
 
 func (s *site) read(r *http.Response) *reader {

@@ -19,96 +19,106 @@ import (
 
 const (
 	noHistory = "the console runs without --from, so it does not know the changes in between"
+	tooFast   = "the znodes changed faster than the console could read them"
 
-	lookEvery  = time.Second      // at the logs, for the changes that fire no watch
-	retryEvery = 30 * time.Second // to read the logs again after they have failed
-	maxPending = 10_000           // events whose znodes are not read yet
-	readBatch  = 16               // znodes that are read at once; each may have 1 MiB
+	positionEvery = heartbeat / 3 // a quiet feed learns how far the logs are read, for the ids of heartbeats
+	maxPending    = 10_000        // events whose znodes are not read yet
+	readBatch     = 16            // znodes that are read at once; each may have 1 MiB
 )
 
-// addWatch is like [zk.Client.AddWatch], but says what an old server lacks.
-func addWatch(ctx context.Context, e *api.Ensemble, c *zk.Client, path string, mode zk.Mode) (*zk.Watcher, error) {
+// checkVersion says what an old server lacks.
+func checkVersion(e *api.Ensemble, c *zk.Client) error {
 	if e.Before(c, 6) {
-		return nil, api.Errorf(http.StatusNotImplemented, "Unimplemented", "the server has no persistent watches").WithHint("Use ZooKeeper 3.6 or later.")
+		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "the server has no persistent watches").WithHint("Use ZooKeeper 3.6 or later.")
+	}
+	return nil
+}
+
+// addWatch is like [zk.Client.AddWatch], but does not send the request to an old server.
+func addWatch(ctx context.Context, e *api.Ensemble, c *zk.Client, path string, mode zk.Mode) (*zk.Watcher, error) {
+	if err := checkVersion(e, c); err != nil {
+		return nil, err
 	}
 	return c.AddWatch(ctx, path, mode)
 }
 
-// run feeds from the logs while it can, and otherwise from the server. It ends with an error.
+// run ends with an error.
 func (f *feed) run(ctx context.Context) error {
 	mode := zk.Persistent
 	if f.recursive {
 		mode = zk.Recursive
 	}
 	w, err := addWatch(ctx, f.ensemble, f.client, f.path, mode)
+	for errors.Is(err, zk.ErrConnectionLoss) { // a rolling restart must not end a stream that changes its feed
+		w, err = addWatch(ctx, f.ensemble, f.client, f.path, mode)
+	}
 	if err != nil {
 		return err
 	}
 	defer w.Close()
-	if f.ensemble.From == "" {
-		f.restart(0, noHistory, "", nil)
-		return f.readServer(ctx, w, nil)
+	if f.tail == nil {
+		return f.readServer(ctx, w)
 	}
-	for first := true; ; first = false {
-		follower, start, err := f.openLogs(ctx)
-		exact := err == nil
-		if exact {
-			f.restart(start, "", "the files have the changes again", nil)
-			err = f.readLogs(ctx, w, follower)
-		}
-		if exact || first {
-			why := "history does not reach the present: " + err.Error()
-			f.restart(0, why, why, nil)
-		}
-		if err := f.readServer(ctx, w, time.After(retryEvery)); err != nil {
-			return err
-		}
+	rights, err := f.ensemble.Rights(ctx, f.client, f.digests)
+	for errors.Is(err, zk.ErrConnectionLoss) {
+		rights, err = f.ensemble.Rights(ctx, f.client, f.digests)
 	}
+	if err != nil {
+		return err
+	}
+	f.scope = recall.NewScope(f.client, rights, f.path, f.recursive)
+	return f.readLogs(ctx, w)
 }
 
-func (f *feed) openLogs(ctx context.Context) (*recall.Follower, proto.Zxid, error) {
-	start, err := f.now(ctx)
-	if err != nil {
-		return nil, 0, err
-	}
-	history, err := f.history(ctx)
-	if err != nil {
-		return nil, 0, err
-	}
-	follower := history.Follow(ctx, f.path, f.recursive, start)
-	return follower, start, follower.Prepare()
-}
-
-// readLogs takes an event only as a sign that the logs have grown. It ends with an error.
-func (f *feed) readLogs(ctx context.Context, w *zk.Watcher, follower *recall.Follower) error {
-	tick := time.NewTicker(lookEvery)
+// readLogs passes on what the reader of the logs has found. An event is only a sign that the logs have grown.
+func (f *feed) readLogs(ctx context.Context, w *zk.Watcher) error {
+	changes := f.tail.Subscribe(f.scope)
+	defer changes.Close()
+	f.restart("", nil)
+	tick := time.NewTicker(positionEvery)
 	defer tick.Stop()
 	for {
 		select {
-		case _, ok := <-w.Events():
+		case e, ok := <-w.Events():
 			if !ok {
 				return zk.ErrSessionExpired
 			}
-			for ok {
-				_, ok = poll(w)
+			if err := f.announce(ctx, w, e); err != nil {
+				return err
 			}
+		case <-changes.Changed():
 		case <-tick.C:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		z, err := f.now(ctx)
-		if err != nil {
-			return err
-		}
-		err = follower.Advance(z, func(steps []recall.Step) error {
+		batch := changes.Take()
+		err := f.scope.Steps(ctx, batch, func(steps []recall.Step) error {
 			f.publish(framesOf(steps), steps[len(steps)-1].Zxid)
 			return nil
 		})
 		if err != nil {
 			return err
 		}
-		f.publish(nil, z)
+		f.publish(nil, batch.UpTo)
+		if batch.Cut {
+			f.restart(tooFast, nil)
+		}
 	}
+}
+
+// announce has the logs read as far as e and the events that wait behind it.
+func (f *feed) announce(ctx context.Context, w *zk.Watcher, e zk.Event) (err error) {
+	for next, ok := poll(w); ok; next, ok = poll(w) {
+		e = next
+	}
+	z := e.Zxid
+	if z <= 0 { // it is about the session, or from a server before 3.9
+		z, err = recall.Now(ctx, f.client)
+	}
+	if err == nil {
+		f.tail.announce(z)
+	}
+	return err
 }
 
 // poll returns an event if one is waiting.
@@ -120,8 +130,9 @@ func poll(w *zk.Watcher) (e zk.Event, ok bool) {
 	return e, ok
 }
 
-// readServer reads the znode of each event, so it misses a value that is soon replaced. It returns nil at until.
-func (f *feed) readServer(ctx context.Context, w *zk.Watcher, until <-chan time.Time) error {
+// readServer reads the znode of each event, so it misses a value that is soon replaced.
+func (f *feed) readServer(ctx context.Context, w *zk.Watcher) error {
+	f.restart("", nil)
 	var pending []zk.Event
 	ahead := map[string]proto.Zxid{} // znodes that were read after a change whose event is still to come
 	for {
@@ -140,8 +151,6 @@ func (f *feed) readServer(ctx context.Context, w *zk.Watcher, until <-chan time.
 		default:
 			select {
 			case e, ok = <-w.Events():
-			case <-until:
-				return nil
 			case <-ctx.Done():
 				return ctx.Err()
 			}
@@ -154,7 +163,7 @@ func (f *feed) readServer(ctx context.Context, w *zk.Watcher, until <-chan time.
 			lost = "the console had lost its connection to the server"
 		case e.Type == zk.EventSession || e.Type == zk.EventChildrenChanged:
 		case len(pending) == maxPending:
-			lost = "the znodes changed faster than the console could read them"
+			lost = tooFast
 		case len(pending) > 0 && e.Type == zk.EventDataChanged && pending[len(pending)-1].Type == e.Type && pending[len(pending)-1].Path == e.Path:
 			pending[len(pending)-1] = e
 		default:
@@ -162,7 +171,7 @@ func (f *feed) readServer(ctx context.Context, w *zk.Watcher, until <-chan time.
 		}
 		if lost != "" {
 			pending, ahead = nil, map[string]proto.Zxid{}
-			f.restart(0, f.inexact, lost, nil) // only this goroutine writes f.inexact
+			f.restart(lost, nil)
 		}
 	}
 }

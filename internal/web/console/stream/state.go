@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 
+	"paddock/internal/ops/recall"
 	"paddock/internal/ops/subtree"
 	"paddock/internal/ops/znode"
 	"paddock/proto"
@@ -14,15 +15,15 @@ import (
 
 // sendState reads the znodes one after the other, while the feed collects the changes. Only its
 // last event can have an exact id, so a caller that leaves earlier gets the state again.
-func (s *stream) sendState(lost string, exact bool) error {
-	ctx, f := s.Context(), s.feed
-	start, err := f.now(ctx)
+func (s *stream) sendState(f *feed, lost string) error {
+	ctx, exact := s.Context(), f.tail != nil
+	start, err := recall.Now(ctx, f.client)
 	if err != nil {
 		return err
 	}
 	id := inexactID(start)
 	if lost != "" {
-		s.write(encode("reset", id, message{lost}))
+		s.write(encode("reset", id, message{Message: lost}))
 	}
 	s.at, s.exact, s.ahead = position{zxid: start}, exact, map[string]proto.Zxid{}
 	err = f.readState(ctx, func(state *frame) error {

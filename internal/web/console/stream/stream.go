@@ -2,31 +2,35 @@
 
 // Package stream serves /watch/v1: server-sent events with the state of znodes and their changes.
 //
-// The streams of one session and address share a feed. It has one watch, and reads and encodes each
-// change once. Sessions share nothing, so the server decides what each of them sees. A feed never
-// waits for a stream: one that falls behind catches up by itself.
+// With --from, one logReader reads the logs for all streams of an ensemble. The streams of one session
+// and address share a feed. It has one watch, and judges and encodes each change once. Sessions share
+// no feed, so the server decides what each of them sees. The logReader waits for no feed, and a feed
+// for no stream: one that falls behind gets the missing changes from a recall.Replayer.
 package stream
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"time"
 
-	"paddock/internal/ops/recall"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 	"paddock/zk"
 )
 
-// heartbeat keeps proxies from closing a silent stream.
-const heartbeat = 15 * time.Second
+const (
+	// heartbeat keeps proxies from closing a silent stream.
+	heartbeat = 15 * time.Second
+
+	// The seconds of the parameter wait. The default outlasts the restart of a member.
+	defaultWait, minWait, maxWait = 60, int(usualLag / time.Second), 3600
+)
 
 // Routes returns the routes of /watch/v1.
 func Routes() []api.Route {
-	h := &hub{feeds: map[topic]*feed{}}
+	h := &hub{feeds: map[topic]*feed{}, logs: map[*api.Ensemble]*logReader{}}
 	return []api.Route{
 		{Pattern: "GET /watch/v1/{path...}", Serve: h.serve, Kind: api.Stream},
 		{Pattern: "POST /watch/v1", Serve: new(screens).serve, Kind: api.Stream},
@@ -36,7 +40,12 @@ func Routes() []api.Route {
 // A stream is one answer of GET /watch/v1.
 type stream struct {
 	writer
-	feed *feed
+	topic  // without a tail
+	hub    *hub
+	logs   *logReader    // nil without --from
+	wait   time.Duration // for files that lag
+	strict bool          // it ends with an error where another stream would lose changes
+
 	// The caller has the state at this position. If exact, it moves with each change.
 	at    position
 	exact bool
@@ -45,27 +54,21 @@ type stream struct {
 }
 
 func (h *hub) serve(call *api.Call) error {
-	path, err1 := call.Path()
-	recursive, err2 := call.Bool("recursive")
-	if err := cmp.Or(err1, err2); err != nil {
-		return err
-	}
-	c, err := call.Session()
+	s, err := h.newStream(call)
 	if err != nil {
 		return err
 	}
-	if _, _, err := c.GetACL(call.Context(), path); err != nil && !errors.Is(err, zk.ErrNoNode) {
-		return err
-	}
 	if call.R.Method == http.MethodHead { // it would never end
-		return (&writer{Call: call}).flush()
+		return s.flush()
 	}
-	f := h.join(topic{c, path, recursive}, call)
-	defer h.leave(f)
-	s := &stream{writer: writer{Call: call}, feed: f}
+	if call.Ensemble.From != "" {
+		s.logs = h.joinLogs(call.Ensemble, s.client)
+		defer s.logs.leave(s.client)
+	}
 	lost := ""
 	if id := call.R.Header.Get("Last-Event-ID"); id != "" {
-		if s.at, s.exact = parseID(id); call.Ensemble.From == "" {
+		s.at, s.exact = parseID(id)
+		if s.logs == nil {
 			lost = noHistory
 		} else if !s.exact {
 			lost = "the stream cannot go on from that id"
@@ -77,40 +80,82 @@ func (h *hub) serve(call *api.Call) error {
 	return s.end(err)
 }
 
-// run brings the caller up to date, and passes changes on until it has missed some. Its argument and
-// its result say why the caller needs the state again, if that is known.
+// newStream checks a request.
+func (h *hub) newStream(call *api.Call) (*stream, error) {
+	path, err1 := call.Path()
+	recursive, err2 := call.Bool("recursive")
+	strict, err3 := call.Bool("strict")
+	wait, err4 := call.Int("wait", defaultWait, minWait, maxWait)
+	if err := cmp.Or(err1, err2, err3, err4); err != nil {
+		return nil, err
+	}
+	if strict && call.Ensemble.From == "" {
+		return nil, api.Errorf(http.StatusNotImplemented, "NoHistory", "a strict stream needs the files of the ensemble %s", call.Ensemble.Name).
+			WithHint("Start the console with --from and a server's zoo.cfg or data directory.")
+	}
+	c, err := call.Session()
+	if err != nil {
+		return nil, err
+	}
+	if _, _, err := c.GetACL(call.Context(), path); err != nil && !errors.Is(err, zk.ErrNoNode) {
+		return nil, err
+	}
+	if err := checkVersion(call.Ensemble, c); err != nil {
+		return nil, err
+	}
+	return &stream{
+		writer: writer{Call: call}, topic: topic{client: c, path: path, recursive: recursive},
+		hub: h, wait: time.Duration(wait) * time.Second, strict: strict,
+	}, nil
+}
+
+// run chooses a feed, brings the caller up to date, and passes changes on until it has missed some or needs
+// another feed. Its argument and its result say why the caller would need the state again.
 func (s *stream) run(lost string) (string, error) {
-	box, err := s.feed.subscribe(s.Context())
+	t, lag, err := s.chooseTopic()
 	if err != nil {
 		return "", err
 	}
-	defer s.feed.unsubscribe(box)
-	if s.exact && box.inexact != "" {
-		s.exact, lost = false, cmp.Or(lost, box.inexact)
+	if s.exact && t.tail == nil {
+		s.exact, lost = false, cmp.Or(lag, lost)
 	}
+	if s.strict && t.tail == nil {
+		return "", comeBackLater(lag)
+	}
+	if s.strict && !s.exact && lost != "" {
+		return "", api.Errorf(http.StatusGone, "NotCovered", "%s", lost).WithHint("Begin again without Last-Event-ID.")
+	}
+	f := s.hub.join(t, s.Call)
+	defer s.hub.leave(f)
+	box, err := f.subscribe(s.Context())
+	if err != nil {
+		return "", err
+	}
+	defer f.unsubscribe(box)
 	if s.exact {
-		if err := s.replay(); err != nil {
-			s.exact, lost = false, err.Error()
-		}
+		lost, err = s.replay(f)
+	} else {
+		lost, err = "", s.sendState(f, lost)
 	}
-	if !s.exact {
-		if err := s.sendState(lost, box.inexact == ""); err != nil {
-			return "", err
-		}
+	if lost != "" || err != nil {
+		return lost, err
 	}
+	return s.forward(f, box)
+}
+
+// forward passes on the frames of box. Its results are those of run.
+func (s *stream) forward(f *feed, box *box) (lost string, err error) {
 	tick := time.NewTicker(heartbeat)
 	defer tick.Stop()
 	for quiet := false; ; {
-		frames, upTo, missed := s.feed.take(box)
+		frames, upTo, missed, err := f.take(box)
 		if missed != "" {
-			return missed, nil
+			return missed, err
 		}
 		if err := s.sendChanges(frames); err != nil {
 			return "", err
 		}
-		if s.exact && s.at.before(position{zxid: upTo}) {
-			s.at = position{zxid: upTo}
-		}
+		s.advance(upTo)
 		if quiet && s.exact { // so the id of a quiet stream stays within the reach of history
 			s.write(fmt.Appendf(nil, "id: %s\n\n", s.at))
 		} else if quiet {
@@ -119,9 +164,19 @@ func (s *stream) run(lost string) (string, error) {
 		if err := s.flush(); err != nil {
 			return "", err
 		}
+		status := s.logs.status()
+		if why := status.whyLeave(f.tail, s.wait); why != "" {
+			return why, nil
+		}
+		var timeout <-chan time.Time
+		if f.tail != nil {
+			timeout = status.timeout(s.wait)
+		}
+		quiet = false
 		select {
 		case <-box.wake:
-			quiet = false
+		case <-status.changed:
+		case <-timeout:
 		case <-tick.C:
 			quiet = true
 		case <-s.Context().Done():
@@ -130,34 +185,11 @@ func (s *stream) run(lost string) (string, error) {
 	}
 }
 
-// replay sends the changes after s.at, up to the present. A feed that lags has judged some of them
-// by ACLs that are gone, so those must not come from the feed.
-func (s *stream) replay() error {
-	ctx, f := s.Context(), s.feed
-	now, err := f.now(ctx)
-	end := position{zxid: now}
-	switch {
-	case err != nil:
-		return err
-	case now < s.at.zxid:
-		return fmt.Errorf("the ensemble is at %s, before that id", now)
-	case !s.at.before(end):
-		return nil
-	}
-	history, err := f.history(ctx)
-	if err != nil {
-		return err
-	}
-	err = history.Replay(ctx, f.path, f.recursive, s.at.lastWhole(), now, func(steps []recall.Step) error {
-		if err := s.sendChanges(framesOf(steps)); err != nil {
-			return err
-		}
-		return s.flush()
-	})
-	if err == nil {
+// advance notes that an exact stream has sent all changes up to z.
+func (s *stream) advance(z proto.Zxid) {
+	if end := (position{zxid: z}); s.exact && s.at.before(end) {
 		s.at = end
 	}
-	return err
 }
 
 func (s *stream) sendChanges(frames []*frame) error {
@@ -175,13 +207,4 @@ func (s *stream) sendChanges(frames []*frame) error {
 		s.write(f.text)
 	}
 	return s.err
-}
-
-// now returns a zxid that the session has seen, after all that was committed before the call.
-func (t topic) now(ctx context.Context) (proto.Zxid, error) {
-	for {
-		if err := t.client.Sync(ctx, t.path); !errors.Is(err, zk.ErrConnectionLoss) {
-			return t.client.LastZxid(), err
-		}
-	}
 }
