@@ -30,7 +30,12 @@ func consoleMain(args []string) error {
 	if size.znodes < 1000 || size.streams < 1 || size.duration <= 0 {
 		return errors.New("-znodes must be at least 1000, and -streams and -d positive")
 	}
-	return withSystems(fs.Args(), func(_ context.Context, systems []*system) error {
+	return onEachServer(fs.Args(), func(s *system, all *results) error { return measureConsole(s, size, all) })
+}
+
+// onEachServer measures the named systems in turn, and prints the comparison.
+func onEachServer(names []string, measure func(*system, *results) error) error {
+	return withSystems(names, func(_ context.Context, systems []*system) error {
 		if err := canTry(systems, zooKeeper); err != nil {
 			return err
 		}
@@ -38,7 +43,7 @@ func consoleMain(args []string) error {
 		defer all.writeComparison(os.Stdout)
 		for _, s := range systems {
 			all.systems = append(all.systems, s.name)
-			if err := measureConsole(s, size, &all); err != nil {
+			if err := measure(s, &all); err != nil {
 				return fmt.Errorf("%s: %w", s.name, err)
 			}
 		}
@@ -57,39 +62,59 @@ type consoleSize struct {
 type console struct {
 	consoleSize
 	*system
-	url    string
-	pid    int
-	writer *client
+	url, token string
+	pid        int
+	kill       func()
+	writer     *client
 }
 
 const wideParent = "/zkb/wide"
 
-func measureConsole(s *system, size consoleSize, all *results) error {
-	defer s.stop()
+// startWithTree starts one server with so many znodes. A tenth of them are children of wideParent.
+func startWithTree(s *system, znodes int) error {
 	if err := s.start(1); err != nil {
 		return err
 	}
-	addr, siblings := s.addrs()[0], size.znodes/10
-	spec := load.Spec{Workload: "write", Keys: size.znodes - siblings, Dir: wideParent}.WithDefaults()
+	addr, siblings := s.addrs()[0], znodes/10
+	spec := load.Spec{Workload: "write", Keys: znodes - siblings, Dir: wideParent}.WithDefaults()
 	fmt.Fprintln(os.Stderr, s.name+": creating the znodes")
-	if err := errors.Join(prepare(addr, spec), fill(addr, fillSiblings, spec, siblings)); err != nil {
-		return err
-	}
-	cmd := child(s.ctx, "paddock", "console", "--server", addr, "--listen", "127.0.0.1:0")
+	return errors.Join(prepare(addr, spec), fill(addr, fillSiblings, spec, siblings))
+}
+
+// startConsole starts a console for the first server of s. The caller must call kill.
+func startConsole(s *system, size consoleSize, flags ...string) (*console, error) {
+	cmd := child(s.ctx, append([]string{"paddock", "console", "--server", s.addrs()[0], "--listen", "127.0.0.1:0"}, flags...)...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := cmd.Start(); err != nil {
-		return err
+		return nil, err
 	}
-	defer cmd.Wait()
-	defer cmd.Process.Kill()
+	kill := func() {
+		cmd.Process.Kill()
+		cmd.Wait()
+	}
 	link, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
-		return fmt.Errorf("the console has printed no link: %w", err)
+		kill()
+		return nil, fmt.Errorf("the console has printed no link: %w", err)
 	}
-	c := &console{consoleSize: size, system: s, url: strings.TrimRight(link, "/\n"), pid: cmd.Process.Pid}
+	url, token, _ := strings.Cut(strings.TrimSpace(link), "?token=")
+	return &console{consoleSize: size, system: s, url: strings.TrimSuffix(url, "/"), token: token, pid: cmd.Process.Pid, kill: kill}, nil
+}
+
+func measureConsole(s *system, size consoleSize, all *results) error {
+	defer s.stop()
+	if err := startWithTree(s, size.znodes); err != nil {
+		return err
+	}
+	c, err := startConsole(s, size)
+	if err != nil {
+		return err
+	}
+	defer c.kill()
+	addr := s.addrs()[0]
 	for _, step := range consoleSteps {
 		fmt.Fprintln(os.Stderr, s.name+":", step.name)
 		if c.writer, err = dial(addr, session{}, patience); err != nil { // it sends no pings
@@ -104,8 +129,8 @@ func measureConsole(s *system, size consoleSize, all *results) error {
 	return nil
 }
 
-// open sends a GET, or a POST if there is a body.
-func (c *console) open(target, body string) (io.ReadCloser, error) {
+// open sends a GET, or a POST if there is a body. A header is a name and a value.
+func (c *console) open(target, body string, headers ...[2]string) (io.ReadCloser, error) {
 	method := http.MethodGet
 	if body != "" {
 		method = http.MethodPost
@@ -115,6 +140,12 @@ func (c *console) open(target, body string) (io.ReadCloser, error) {
 		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/json")
+	if c.token != "" {
+		r.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	for _, h := range headers {
+		r.Header.Set(h[0], h[1])
+	}
 	answer, err := (&http.Client{Timeout: 10 * patience}).Do(r)
 	if err != nil {
 		return nil, err
@@ -154,8 +185,8 @@ type eventStream struct {
 }
 
 // watch opens a stream, and reads it up to an event.
-func (c *console) watch(target, body, event string) (*eventStream, error) {
-	r, err := c.open(target, body)
+func (c *console) watch(target, body, event string, headers ...[2]string) (*eventStream, error) {
+	r, err := c.open(target, body, headers...)
 	if err != nil {
 		return nil, err
 	}

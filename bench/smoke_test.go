@@ -256,6 +256,10 @@ func TestConsole(t *testing.T) {
 	must(t, consoleMain([]string{"-znodes", "2000", "-streams", "10", "-d", "200ms", "paddock"}))
 }
 
+func TestStreams(t *testing.T) {
+	must(t, streamsMain([]string{"-znodes", "2000", "-streams", "10", "-d", "200ms", "paddock"}))
+}
+
 func TestFlood(t *testing.T) {
 	s, err := newSystem(t.Context(), "paddock", t.TempDir())
 	must(t, err)

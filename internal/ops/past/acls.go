@@ -19,7 +19,7 @@ import (
 // sharedLists is how many different ACLs are remembered, so that the next znode with one of them needs no copy.
 const sharedLists = 64
 
-// ACLs holds the ACLs of the znodes that not everybody may read. Such a znode takes about 35 bytes, and
+// ACLs holds the ACLs of the znodes that not everybody may read. Such a znode takes up to 40 bytes, and
 // any other znode takes none.
 type ACLs struct {
 	seed       maphash.Seed
