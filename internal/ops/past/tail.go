@@ -50,6 +50,9 @@ func (t *Tail) Advance(z proto.Zxid, each func([]Change) error) error {
 	if err == nil && w.at.Zxid < z {
 		err = t.readNewLogs()
 	}
+	if err == nil && w.at.Zxid < z && z.Counter() != 0 {
+		err = t.checkSnapshots(z)
+	}
 	switch {
 	case err != nil && err != errStop:
 		return cmp.Or(w.ctx.Err(), err)
@@ -110,6 +113,20 @@ func (t *Tail) readNewLogs() error {
 		}
 	}
 	return nil
+}
+
+// checkSnapshots notices a member that has got z in a snapshot from its leader. Its logs will never
+// have z, so the caller must not wait for them.
+func (t *Tail) checkSnapshots(z proto.Zxid) error {
+	w := &t.walker
+	i := slices.IndexFunc(w.ahead, func(f storage.File) bool { return f.Zxid >= z })
+	switch {
+	case i < 0:
+		return nil
+	case w.ahead[i].Zxid == t.since: // no change is wanted yet
+		return w.snapshotsBefore(Point{Zxid: z + 1})
+	}
+	return t.missing(z)
 }
 
 func (t *Tail) step(s step, each func([]Change) error) error {

@@ -66,3 +66,18 @@ func TestTailPassesNoDroppedProposal(t *testing.T) {
 	wantAdvance(t, s.Tail(t.Context(), 0x200000000), 0x200000001, "/b", nil)
 	wantAdvance(t, s.Tail(t.Context(), 0x100000002), 0x200000001, "", ErrNotCovered)
 }
+
+func TestTailDoesNotWaitForWhatASnapshotHasBrought(t *testing.T) {
+	s := newStage(t, true)
+	s.log(1, 1, "+/a")
+	s.log(2, 2, "+/b")
+	s.log(3, 3, "+/c")
+	s.snapshot(3, 3)
+	s.remove("log.2", "log.3")
+	wantAdvance(t, s.Tail(t.Context(), 0), 2, "/a", ErrNotCovered)
+	wantAdvance(t, s.Tail(t.Context(), 0), 3, "/a", ErrNotCovered)
+	tail := s.Tail(t.Context(), 3)
+	wantAdvance(t, tail, 3, "", nil)
+	s.log(4, 4, "+/d")
+	wantAdvance(t, tail, 4, "/d", nil)
+}

@@ -139,6 +139,29 @@ func TestStreamsBeginAndReturnWhileTheMemberIsAway(t *testing.T) {
 	})
 }
 
+// A member that has missed too much gets the tree, so its logs never have those changes.
+func TestMemberReturnsWithASnapshot(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s, member := besideAFollower(t)
+		r, strict := s.watch("/a"), s.watch("/a?strict=true")
+		r.want("state /a 0", "synced")
+		strict.want("state /a 0", "synced")
+		member.Stop()
+		member.Wipe()
+		s.Set("/a", "1")
+		member.Restart()
+		began := time.Now()
+		if !r.want("reset", "state /a 1", "synced").Resumable || time.Since(began) > 10*time.Second {
+			t.Errorf("after %v the stream has %+v", time.Since(began), r.last)
+		}
+		if e := strict.want("error"); e.Code != "NotCovered" {
+			t.Errorf("the error is %+v", e)
+		}
+		s.Set("/a", "2")
+		r.want("set /a 2")
+	})
+}
+
 func TestEachCallerChoosesItsWait(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s, member := besideAFollower(t)
