@@ -487,6 +487,27 @@ func TestSoleVoterContinuesTheHistory(t *testing.T) {
 	}
 }
 
+// Server 1 logs nothing in the larger ensemble, and returns when no log has its last transaction.
+func TestFormerSoleVoterReturnsAfterAPurge(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, paths := servedOnce(t, "old", 1)
+		paths = append(paths, c.runAsSoleVoter()...)
+		c.Start(1, 2, 3)
+		c.Leader()
+		c.agree()
+		c.Stop(1)
+		paths = append(paths, c.fill(c.connect(c.Leader()), "new", 100)...)
+		c.stopAll()
+		c.removeFiles(2, "log.[12]00000001")
+		c.removeFiles(3, "log.[12]00000001")
+
+		c.Start(2, 3)
+		c.Leader()
+		c.Start(1)
+		c.has(1, paths...)
+	})
+}
+
 // copyFiles copies the data files of another server that match a pattern to server sid.
 func (c *cluster) copyFiles(pattern string, sid int) {
 	files, _ := filepath.Glob(pattern)

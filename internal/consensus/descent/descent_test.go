@@ -138,7 +138,7 @@ func TestSeededVoter(t *testing.T) {
 	meet(seed, ahead)
 	check("with all voters", true, Restraint{Floor: Rank{1, ahead.log[8].Zxid}}, 0)
 
-	if note := seed.Take(settled, 2); !note.Seeded(1) || !seed.Serves() {
+	if note := seed.Take(settled, 2); !note.Seeded(1) || !seed.Serves(false) {
 		t.Error("a restart before it serves would end the wait")
 	}
 	if note := seed.Take(settled, 2); note.Seeded(1) || !note.Seeded(2) {

@@ -78,11 +78,16 @@ func (c *Check) Proposes(epoch int64, soleVoter bool) (save bool) {
 }
 
 // Serves records that this server has a leader's history, which a quorum has too. It reports whether
-// the note must be saved again, because the server is seeded no more, or because its ensemble has found a
-// quorum without the recovery that was asked for.
-func (c *Check) Serves() (save bool) {
+// the note must be saved again: the server is seeded no more, other voters now have what it has logged as the
+// only one, or its ensemble has found a quorum without the recovery that was asked for.
+func (c *Check) Serves(soleVoter bool) (save bool) {
 	c.disputed = lineage.Txn{}
 	save = c.seeded || c.own.Requested != nil
+	if !soleVoter && c.own.SoleEpoch != 0 {
+		// Otherwise the server would stay out as soon as the others have purged its last transaction.
+		c.own.SoleEpoch = 0
+		save = true
+	}
 	c.own.Requested = nil
 	c.seeded = false
 	c.doubted = false

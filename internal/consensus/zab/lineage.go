@@ -112,7 +112,7 @@ func (d *descentCheck) serves() {
 	if d.check.Lineage().Requested != nil {
 		d.p.line(true, "the recovery is given up, since this server has found a leader that serves without it")
 	}
-	if d.check.Serves() {
+	if d.check.Serves(d.isSoleVoter()) {
 		d.save(d.check.Lineage(), d.p.epoch, nil)
 	}
 }
@@ -123,14 +123,21 @@ func (d *descentCheck) proposes(entries []Entry) {
 	if d.check == nil {
 		return
 	}
-	p := d.p
-	isOtherVoter := func(m quorum.Member) bool { return !m.Observer && m.ID != p.sid }
-	hasOtherVoter := func(c *quorum.Config) bool { return c != nil && slices.ContainsFunc(c.Members, isOtherVoter) }
-	addsVoter := func(e Entry) bool { return hasOtherVoter(e.Config) }
-	soleVoter := !hasOtherVoter(p.committed) && !hasOtherVoter(p.seen) && !slices.ContainsFunc(entries, addsVoter)
-	if d.check.Proposes(p.epoch, soleVoter) {
-		d.save(d.check.Lineage(), p.epoch, nil)
+	addsVoter := func(e Entry) bool { return d.hasOtherVoter(e.Config) }
+	soleVoter := d.isSoleVoter() && !slices.ContainsFunc(entries, addsVoter)
+	if d.check.Proposes(d.p.epoch, soleVoter) {
+		d.save(d.check.Lineage(), d.p.epoch, nil)
 	}
+}
+
+func (d *descentCheck) isSoleVoter() bool {
+	return !d.hasOtherVoter(d.p.committed) && !d.hasOtherVoter(d.p.seen)
+}
+
+// hasOtherVoter reports whether c, which may be nil, has another voter than this server.
+func (d *descentCheck) hasOtherVoter(c *quorum.Config) bool {
+	isOtherVoter := func(m quorum.Member) bool { return !m.Observer && m.ID != d.p.sid }
+	return c != nil && slices.ContainsFunc(c.Members, isOtherVoter)
 }
 
 // replaced is called when a leader's tree is on disk.
