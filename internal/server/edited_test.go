@@ -3,6 +3,7 @@
 package server_test
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -262,4 +263,24 @@ func TestSidesOfEqualSize(t *testing.T) {
 			c.create(c.connect(stays[0]), "/after")
 		})
 	}
+}
+
+// The new weights make server 1 a quorum by itself, and the old ones let the others go on without it.
+func TestEditedWeightsFormNoSecondQuorum(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := threeWithData(t, "")
+		c.Extra += "\ngroup.1=1:2:3\nweight.1=3"
+		var paths []string
+		for sid := 1; sid <= 3; sid++ {
+			c.Stop(sid)
+			c.must(os.Remove(c.Server(sid).ConfigFile()))
+			c.Start(sid)
+			time.Sleep(15 * time.Second) // a leader with an edited list has stopped waiting by now
+			paths = append(paths, c.fill(c.connect(3), fmt.Sprint("through-3-after-", sid), 1)...)
+			c.has(1, paths...)
+		}
+		c.Kill(2)
+		c.Kill(3)
+		c.has(1, paths...)
+	})
 }

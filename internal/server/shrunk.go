@@ -42,7 +42,7 @@ func (s *Server) checkShrunkList(security credentials.Security) error {
 	if err != nil { // as with a copy of the directory, on another machine or beside its member
 		s.log.Info("this server was a member of an ensemble, and cannot hear whether that ensemble still serves", "err", err)
 	}
-	record := fixedlist.Record{LastServed: note.LastServed, BehindAt: note.BehindAt}
+	record := fixedlist.Record{LastServed: note.LastServed, LastWeights: note.LastWeights, BehindAt: note.BehindAt}
 	own := quorum.Position{Epoch: dir.Current, Zxid: int64(dir.Last)}
 	reports := reportsOfOwnHistory(self.ID, note.Card(dir.Last, dir.Current), calls)
 	view := fixedlist.ViewOf(self.ID, record, e.Members, own, reports)

@@ -18,9 +18,10 @@ import (
 
 // Status is what a server with a fixed list adds to its election messages.
 type Status struct {
-	Epoch      int64      `json:"epoch,omitempty"` // current
-	Zxid       proto.Zxid `json:"zxid,omitempty"`  // the last logged
-	LastServed []int64    `json:"lastServed,omitempty"`
+	Epoch       int64            `json:"epoch,omitempty"` // current
+	Zxid        proto.Zxid       `json:"zxid,omitempty"`  // the last logged
+	LastServed  []int64          `json:"lastServed,omitempty"`
+	LastWeights quorum.Weighting `json:"lastWeights,omitempty"`
 
 	Followers []int64 `json:"followers,omitempty"` // of a serving leader, with that leader
 	Waits     bool    `json:"waits,omitempty"`     // the sender is elected, and waits for the last served voters
@@ -28,10 +29,11 @@ type Status struct {
 
 // Report is an election message of another server of the same history.
 type Report struct {
-	Sid    int64
-	Voters []int64            // of the sender's list
-	Vote   proto.Notification // without the text of the list
-	Status *Status            // nil from Apache's server and earlier paddocks
+	Sid     int64
+	Voters  []int64            // of the sender's list
+	Weights quorum.Weighting   // likewise
+	Vote    proto.Notification // without the text of the list
+	Status  *Status            // nil from Apache's server and earlier paddocks
 }
 
 func (r Report) leads() bool { return r.Vote.State == proto.Leading && r.Vote.Leader == r.Sid }
@@ -55,8 +57,8 @@ type Remote struct {
 // Forget makes the server's last report count no more.
 func (r *Remote) Forget() { r.until = 0 }
 
-// Voters returns the voters of the server's list as last heard, or nil.
-func (r *Remote) Voters() []int64 { return r.report.Voters }
+// Voters returns the voters of the server's list as last heard, or nil, and their weights.
+func (r *Remote) Voters() ([]int64, quorum.Weighting) { return r.report.Voters, r.report.Weights }
 
 // Options are the settings of a Tracker.
 type Options struct {
@@ -73,8 +75,9 @@ func (o Options) ReportLife() time.Duration { return 3 * o.Period }
 
 // Record is what a Tracker needs again after a restart.
 type Record struct {
-	LastServed []int64    // sorted; nil if this server has not served with a fixed list
-	BehindAt   proto.Zxid // this server's last transaction when View.Behind became true, or 0
+	LastServed  []int64          // sorted; nil if this server has not served with a fixed list
+	LastWeights quorum.Weighting // of those voters
+	BehindAt    proto.Zxid       // this server's last transaction when View.Behind became true, or 0
 }
 
 // Tracker knows the voters that this server last served with, and the recent reports of the others.
@@ -111,14 +114,11 @@ func (t *Tracker) Heard(now time.Duration, sender *Remote, report Report) {
 	*sender = Remote{report: report, until: now + t.opt.ReportLife()}
 }
 
-// LastServed returns the voters of the last leader that this server has served with, or nil.
-func (t *Tracker) LastServed() []int64 { return t.record.LastServed }
-
-// BehindAt returns Record.BehindAt.
-func (t *Tracker) BehindAt() proto.Zxid { return t.record.BehindAt }
+// Record returns what the caller must keep on disk.
+func (t *Tracker) Record() Record { return t.record }
 
 // Waits records what a server without a serving leader knows of writes that it lacks. If it has just
-// fallen behind, the caller must keep BehindAt on disk.
+// fallen behind, the caller must keep the Record on disk.
 func (t *Tracker) Waits(v View) (fellBehind bool) {
 	if !v.Behind() {
 		t.record.BehindAt = 0
@@ -131,43 +131,57 @@ func (t *Tracker) Waits(v View) (fellBehind bool) {
 
 // Serves records the voters of this server's serving leader. If they have changed, the caller must
 // keep them on disk.
-func (t *Tracker) Serves(voters []int64) (changed bool) {
-	changed = !slices.Equal(t.record.LastServed, voters)
-	t.record = Record{LastServed: voters}
+func (t *Tracker) Serves(voters []int64, weights quorum.Weighting) (changed bool) {
+	changed = !slices.Equal(t.record.LastServed, voters) || !t.record.LastWeights.Equal(weights)
+	t.record = Record{LastServed: voters, LastWeights: weights}
 	return changed
 }
 
 // View returns the basis of the decisions at one moment. list and own are this server's.
 func (t *Tracker) View(now time.Duration, list *quorum.Config, own quorum.Position) View {
-	v := View{opt: t.opt, list: list, voters: list.Voters(), own: own, lastServed: t.record.LastServed}
+	v := View{opt: t.opt, list: list, voters: list.Voters(), weights: list.Weighting(), own: own}
+	v.lastServed = t.record.LastServed
+	v.lastWeights = t.record.LastWeights
 	v.wasBehind = t.record.BehindAt != 0 && int64(t.record.BehindAt) == own.Zxid
 	for r := range t.remotes {
 		if now < r.until {
 			v.reports = append(v.reports, r.report)
 		}
 	}
-	// A server with newer data may know of a later membership. A smaller one is not believed: a
-	// server with a mistyped list may have served alone, and must not stop the others.
-	newest := own
+	newest := own // a server with newer data may know of a later membership
 	for _, r := range v.reports {
 		position, known := r.position()
 		if !known {
 			continue
 		}
-		served := r.Status.LastServed
+		served, weights := r.Status.LastServed, r.Status.LastWeights
 		if served == nil && v.aloneWithoutRecord() {
-			served = r.Voters // neither server has a record, and a list of one is the likelier edit
+			served, weights = r.Voters, r.Weights // neither server has a record, and a list of one is the likelier edit
 		}
-		if len(served) < max(1, len(t.record.LastServed)) {
-			continue
-		}
-		if t.record.LastServed == nil && !v.mayHaveServed(served) {
+		if !t.believes(v, served, weights) {
 			continue
 		}
 		if v.lastServed == nil || position.After(newest) {
 			v.lastServed = served
+			v.lastWeights = weights
 			newest = position
 		}
 	}
 	return v
+}
+
+// believes reports whether another server's last served voters may take the place of this server's. Fewer voters
+// may not, nor the same ones with unknown weights. A server with a mistyped list may have served alone, and must
+// not stop the others.
+func (t *Tracker) believes(v View, served []int64, weights quorum.Weighting) bool {
+	own := t.record
+	switch {
+	case len(served) < max(1, len(own.LastServed)):
+		return false
+	case own.LastServed == nil:
+		return v.mayHaveServed(served)
+	case slices.Equal(served, own.LastServed):
+		return weights.Equal(own.LastWeights) || weights.Equal(v.weights)
+	}
+	return true
 }

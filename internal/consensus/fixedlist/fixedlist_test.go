@@ -171,6 +171,52 @@ func TestBehind(t *testing.T) {
 	}
 }
 
+// All lists have the voters 1, 2 and 3. The heavy server is a quorum by itself.
+func TestEditedWeights(t *testing.T) {
+	heavy := func(sid int64) quorum.Weighting {
+		w := quorum.Weighting{1: {1: 1, 2: 1, 3: 1}}
+		w[1][sid] = 3
+		return w
+	}
+	servedWith := func(w quorum.Weighting, r Report) Report {
+		r.Weights = w
+		r.Status.LastWeights = w
+		return r
+	}
+	for _, c := range []struct {
+		name             string
+		list, lastServed quorum.Weighting
+		reports          []Report
+		objection, delay string
+	}{
+		{name: "equal weights", list: heavy(3), lastServed: heavy(3), reports: []Report{servedWith(heavy(3), looks(1, three, 0))}},
+		{name: "the old voters say nothing", list: heavy(3), delay: "[1 2 3] weighted [1:[1:1 2:1 3:3]], so most of the last ones, [1 2 3], get up to"},
+		{name: "the old voters have a leader", list: heavy(3), reports: []Report{leads(1, three, 1, 2)}, objection: "server 1 leads"},
+		{name: "the heavy server leads alone", list: heavy(3), lastServed: heavy(1), reports: []Report{servedWith(heavy(1), leads(1, three, 1))}, objection: "server 1 leads"},
+		{name: "the heavy server has the last write", lastServed: heavy(1),
+			reports: []Report{servedWith(heavy(1), looks(1, three, 1)), looks(2, three, 0)}, objection: "[1] have newer data"},
+		{name: "a mistyped weight has served alone", reports: []Report{servedWith(heavy(1), leads(1, three, 1)), looks(2, three, 0)}},
+	} {
+		v := ViewOf(3, Record{LastServed: three, LastWeights: c.lastServed}, c.list.Membership(three), own, c.reports)
+		v.opt.Patience = patience
+		got, want := v.Objection(own), c.objection
+		if got == "" && want == "" {
+			got, want = v.Delay(0, func(id int64) bool { return id == 3 }), c.delay
+		}
+		if (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: %q, want %q", c.name, got, want)
+		}
+	}
+
+	yields := func(list, rivals quorum.Weighting) bool {
+		_, ok := ViewOf(3, Record{}, list.Membership(three), own, []Report{servedWith(rivals, leads(1, three, 1))}).Rival(ids{3})
+		return ok
+	}
+	if yields(heavy(3), heavy(1)) == yields(heavy(1), heavy(3)) {
+		t.Error("of two heavy leaders, both or neither would step down")
+	}
+}
+
 func TestWhichOfTwoLeadersStays(t *testing.T) {
 	for _, c := range []struct {
 		name   string

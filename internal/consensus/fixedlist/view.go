@@ -5,6 +5,7 @@ package fixedlist
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"paddock/internal/consensus/quorum"
@@ -13,17 +14,37 @@ import (
 
 // View is what a server knows at one moment. Its methods are the decisions.
 type View struct {
-	opt        Options
-	list       *quorum.Config
-	voters     []int64 // of list
-	own        quorum.Position
-	lastServed []int64  // as far as this server and the reports know; nil if none does
-	reports    []Report // those that still count
-	wasBehind  bool     // Behind was true at an earlier moment, and this server has logged nothing since
+	opt         Options
+	list        *quorum.Config
+	voters      []int64          // of list
+	weights     quorum.Weighting // of list
+	own         quorum.Position
+	lastServed  []int64          // as far as this server and the reports know; nil if none does
+	lastWeights quorum.Weighting // of those voters
+	reports     []Report         // those that still count
+	wasBehind   bool             // Behind was true at an earlier moment, and this server has logged nothing since
 }
 
-// edited reports whether this server's list has other voters than the last served membership.
-func (v View) edited() bool { return v.lastServed != nil && !slices.Equal(v.lastServed, v.voters) }
+// edited reports whether this server's list has other quorums than the last served membership.
+func (v View) edited() bool { return v.lastServed != nil && !v.lists(v.lastServed, v.lastWeights) }
+
+// lists reports whether this server's list has just these voters and weights. Other weights can make
+// a quorum of the same voters that overlaps no old one.
+func (v View) lists(voters []int64, weights quorum.Weighting) bool {
+	return slices.Equal(voters, v.voters) && weights.Equal(v.weights)
+}
+
+// describe returns the voters of a list for a message, as in "[1 2]" or "[1 2] weighted [1:[1:3 2:1]]".
+func describe(voters []int64, weights quorum.Weighting) string {
+	if weights == nil {
+		return fmt.Sprint(voters)
+	}
+	return fmt.Sprint(voters, " weighted ", strings.ReplaceAll(fmt.Sprint(weights), "map", ""))
+}
+
+func (v View) ownText() string { return describe(v.voters, v.weights) }
+
+func (v View) lastText() string { return describe(v.lastServed, v.lastWeights) }
 
 // aloneWithoutRecord reports whether this server is a quorum by itself, and cannot tell whether its list
 // was edited. Data from Apache's server or an earlier paddock does not name the last served voters.
@@ -43,17 +64,11 @@ func (v View) mayHaveServed(voters []int64) bool {
 	return !v.hasData() || mostOfOwnList || slices.Contains(voters, v.opt.Self)
 }
 
-func (v View) hasOtherList(r Report) bool { return !slices.Equal(r.Voters, v.voters) }
+func (v View) hasOtherList(r Report) bool { return !v.lists(r.Voters, r.Weights) }
 
-// isMajority reports whether in is true of more than half of the last served voters.
+// isMajority reports whether in is true of a majority of the last served voters, counted with their weights.
 func (v View) isMajority(in func(sid int64) bool) bool {
-	count := 0
-	for _, id := range v.lastServed {
-		if in(id) {
-			count++
-		}
-	}
-	return count > len(v.lastServed)/2
+	return v.lastWeights.Membership(v.lastServed).Quorum(in)
 }
 
 func (v View) reportOf(sid int64) (Report, bool) {
@@ -98,7 +113,10 @@ func (v View) outnumbers(leader Report) bool {
 			sameList = append(sameList, r.Sid)
 		}
 	}
-	ownSide := max(countCommon(sameList, v.voters), len(v.voters)/2+1)
+	ownSide := countCommon(sameList, v.voters)
+	if !v.list.Quorum(func(id int64) bool { return slices.Contains(sameList, id) }) {
+		ownSide = max(ownSide, len(v.voters)/2+1)
+	}
 	return v.outranks(leader, ownSide)
 }
 
@@ -112,8 +130,10 @@ func (v View) outranks(leader Report, ownSide int) bool {
 		return otherSide > ownSide
 	case len(leader.Voters) != len(v.voters):
 		return len(leader.Voters) > len(v.voters)
+	case !slices.Equal(leader.Voters, v.voters):
+		return slices.Compare(leader.Voters, v.voters) < 0
 	}
-	return slices.Compare(leader.Voters, v.voters) < 0
+	return describe(leader.Voters, leader.Weights) < v.ownText() // any order will do that both sides share
 }
 
 // mayFollow reports whether this server can dial a leader, and has no transaction of a later epoch.
@@ -148,18 +168,18 @@ func (v View) Objection(candidate quorum.Position) string {
 	for _, r := range v.reports {
 		if v.counts(r) {
 			return fmt.Sprintf("server %d leads with the voters %v, and the list here has %v. Give all servers the same server lines",
-				r.Sid, r.Voters, v.voters)
+				r.Sid, describe(r.Voters, r.Weights), v.ownText())
 		}
 	}
 	if ahead := v.ahead(candidate); ahead != nil {
 		return fmt.Sprintf("the servers %v have newer data, from the voters %v, and the list here has %v. "+
 			"Start a voter of this list that has that data, or start this server with the old list until it has caught up",
-			ahead, v.lastServed, v.voters)
+			ahead, v.lastText(), v.ownText())
 	}
 	if v.Behind() && candidate.Zxid <= v.own.Zxid {
 		return fmt.Sprintf("the old voters have gone on without this server, and the list here has %v. "+
 			"Start a voter of this list that has their data, or start this server and the old voters with the old list until it has caught up. "+
-			"To give up their writes, use paddock server recover", v.voters)
+			"To give up their writes, use paddock server recover", v.ownText())
 	}
 	return ""
 }
@@ -182,6 +202,7 @@ func (v View) ahead(candidate quorum.Position) (ahead []int64) {
 	if covered || len(ahead) == 0 {
 		return nil
 	}
+	slices.Sort(ahead)
 	return ahead
 }
 
@@ -246,11 +267,11 @@ func (v View) Delay(waited time.Duration, joined func(sid int64) bool) string {
 	switch {
 	case v.isMajority(staysAway):
 		return fmt.Sprintf("the list here has the voters %v, but most of the last ones, %v, run and may elect a leader of their own. "+
-			"Give all servers the same server lines", v.voters, v.lastServed)
+			"Give all servers the same server lines", v.ownText(), v.lastText())
 	case waited < v.opt.Patience:
 		// A voter that is being restarted may have the only copy of a write, and a leader that this
 		// list leaves out needs time to call.
-		return fmt.Sprintf("the list here has the voters %v, so most of the last ones, %v, get up to %v to join", v.voters, v.lastServed, v.opt.Patience)
+		return fmt.Sprintf("the list here has the voters %v, so most of the last ones, %v, get up to %v to join", v.ownText(), v.lastText(), v.opt.Patience)
 	}
 	return ""
 }
@@ -284,8 +305,8 @@ func countCommon(a, b []int64) (count int) {
 // since such a voter may have restarted with a list that lacks this server.
 func (v View) Recipients(missing func(sid int64) bool) []int64 {
 	differs := func(r Report) bool {
-		edited := r.Status != nil && r.Status.LastServed != nil && !slices.Equal(r.Status.LastServed, r.Voters)
-		return edited || v.hasOtherList(r)
+		servedWithOthers := r.Status != nil && r.Status.LastServed != nil && !v.lists(r.Status.LastServed, r.Status.LastWeights)
+		return servedWithOthers || v.hasOtherList(r)
 	}
 	all := v.edited() || slices.ContainsFunc(v.reports, differs)
 	var out []int64

@@ -3,14 +3,15 @@
 // Package quorum describes the members of an ensemble and which sets of them are a quorum. It
 // is pure: values in, values out.
 //
-//	quorum.go   the membership and what is asked of it
-//	decide.go   which sets of members are a quorum (docs/protocol/membership.md#quorums)
-//	compare.go  how the lists of two servers differ
-//	position.go which of two servers has the newer data
-//	member.go   one server line (docs/protocol/membership.md#server-lines)
-//	reach.go    from where a member can be dialled
-//	text.go     the text of a whole membership (docs/protocol/membership.md#text-form)
-//	reconfig.go the membership that a reconfig asks for (docs/protocol/membership.md#reconfig)
+//	quorum.go    the membership and what is asked of it
+//	decide.go    which sets of members are a quorum (docs/protocol/membership.md#quorums)
+//	weighting.go the groups and weights, apart from the members
+//	compare.go   how the lists of two servers differ
+//	position.go  which of two servers has the newer data
+//	member.go    one server line (docs/protocol/membership.md#server-lines)
+//	reach.go     from where a member can be dialled
+//	text.go      the text of a whole membership (docs/protocol/membership.md#text-form)
+//	reconfig.go  the membership that a reconfig asks for (docs/protocol/membership.md#reconfig)
 package quorum
 
 import (

@@ -29,7 +29,7 @@ type fixedList struct {
 func (p *Peer) initFixedList(st State) {
 	var record fixedlist.Record
 	if st.Lineage != nil {
-		record = fixedlist.Record{LastServed: st.Lineage.LastServed, BehindAt: st.Lineage.BehindAt}
+		record = fixedlist.Record{LastServed: st.Lineage.LastServed, LastWeights: st.Lineage.LastWeights, BehindAt: st.Lineage.BehindAt}
 	}
 	remotes := func(yield func(*fixedlist.Remote) bool) {
 		for _, sid := range slices.Sorted(maps.Keys(p.remotes)) {
@@ -62,8 +62,11 @@ func (f *fixedList) status() *fixedlist.Status {
 	if !f.applies() {
 		return nil
 	}
-	p := f.p
-	return &fixedlist.Status{Epoch: p.current, Zxid: p.last, LastServed: f.LastServed(), Followers: f.followers(), Waits: p.lead != nil && f.waits != ""}
+	p, record := f.p, f.Record()
+	return &fixedlist.Status{
+		Epoch: p.current, Zxid: p.last, LastServed: record.LastServed, LastWeights: record.LastWeights,
+		Followers: f.followers(), Waits: p.lead != nil && f.waits != "",
+	}
 }
 
 // followers returns this server and its followers, if it is a serving leader.
@@ -107,7 +110,7 @@ func (f *fixedList) heard(ev Notified, list *quorum.Config) {
 
 // Report returns the message as package fixedlist takes it. Config must not be nil.
 func (ev Notified) Report() fixedlist.Report {
-	report := fixedlist.Report{Sid: ev.From, Voters: ev.Config.Voters(), Vote: ev.Note}
+	report := fixedlist.Report{Sid: ev.From, Voters: ev.Config.Voters(), Weights: ev.Config.Weighting(), Vote: ev.Note}
 	report.Vote.Config = ""
 	if ev.Extra != nil {
 		report.Status = ev.Extra.List
@@ -251,27 +254,27 @@ func (f *fixedList) recordWait() {
 }
 
 // leadersVoters returns the voters in the list of this server's leader, or nil if edits of lists do not count.
-func (f *fixedList) leadersVoters() []int64 {
+func (f *fixedList) leadersVoters() ([]int64, quorum.Weighting) {
 	p := f.p
 	if !f.applies() {
-		return nil
+		return nil, nil
 	}
 	if p.learn != nil {
-		if voters := p.remote(p.learn.leader).list.Voters(); voters != nil {
-			return voters
+		if voters, weights := p.remote(p.learn.leader).list.Voters(); voters != nil {
+			return voters, weights
 		}
 	}
-	return p.committed.Voters()
+	return p.committed.Voters(), p.committed.Weighting()
 }
 
-// lastServedToSave returns the voters for a lineage that goes to the disk. A new server saves its first
+// recordToSave returns the record for a lineage that goes to the disk. A new server saves its first
 // lineage before the leader's data. So no crash leaves it with data, and without those voters.
-func (f *fixedList) lastServedToSave() []int64 {
+func (f *fixedList) recordToSave() fixedlist.Record {
 	hasLeader := f.p.role != proto.Looking
-	if f.LastServed() == nil && hasLeader {
+	if f.Record().LastServed == nil && hasLeader {
 		f.Serves(f.leadersVoters())
 	}
-	return f.LastServed()
+	return f.Record()
 }
 
 // stuck reports whether this server's election has taken longer than one with a quorum does.

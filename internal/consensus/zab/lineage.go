@@ -87,13 +87,15 @@ func (d *descentCheck) save(l lineage.Lineage, epoch int64, then func()) {
 	p := d.p
 	begins := l.Succession != nil && l.ID != d.check.Lineage().ID
 	if begins {
-		p.list.Serves(p.committed.Voters()) // after a crash, the voters of the history before would make these a minority
+		p.list.Serves(p.committed.Voters(), p.committed.Weighting()) // after a crash, the voters of the history before would make these a minority
 	}
 	if d.check.Card().Blank() {
 		d.check.ServesWith(p.committed.Lines()) // this spares a new server one more flush
 	}
-	l.LastServed = p.list.lastServedToSave()
-	l.BehindAt = p.list.BehindAt()
+	record := p.list.recordToSave()
+	l.LastServed = record.LastServed
+	l.LastWeights = record.LastWeights
+	l.BehindAt = record.BehindAt
 	d.note = new(d.check.Take(l, epoch))
 	p.disk(DiskOp{Lineage: d.note}, 0, then)
 }

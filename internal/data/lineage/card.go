@@ -43,6 +43,7 @@ func (l Lineage) Card(last proto.Zxid, current int64) Card {
 	l.AloneFrom = nil
 	l.Server = nil
 	l.LastServed = nil
+	l.LastWeights = nil
 	l.BehindAt = 0
 	l.Members = nil
 	l.Unanswered = nil

@@ -34,6 +34,8 @@ type Lineage struct {
 	Content Content `json:"content,omitzero"` // only package datadir sets it
 
 	LastServed []int64 `json:"last_served,omitempty"` // the voters of its last serving leader, if its list is fixed
+	// LastWeights has, by group, the weights of those voters. It is nil if they had no groups.
+	LastWeights map[int64]map[int64]int64 `json:"last_weights,omitempty"`
 	// BehindAt is its last transaction when it had an edited list, and heard that those voters had gone on without it.
 	BehindAt proto.Zxid `json:"behind_at,omitempty"`
 
