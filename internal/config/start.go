@@ -11,7 +11,7 @@ import (
 func (c *Config) Start() datadir.Config {
 	e := &c.Ensemble
 	return datadir.Config{
-		Standalone: !c.Distributed(), AutocreateDB: c.DBAutocreate, Found: e.MayBootstrap, Reconfig: e.ReconfigEnabled,
+		Standalone: !c.Distributed(), AutocreateDB: c.DBAutocreate, BootstrapAllowed: e.MayBootstrap, Reconfig: e.ReconfigEnabled,
 		Managed: e.DesiredMembers != nil, Reconfigured: e.Members.Version != 0 || e.Seen != nil,
 	}
 }
@@ -29,7 +29,7 @@ func (c *Config) Settle(files vfs.FS, container datadir.Container) (warning stri
 	if err := d.LaunchErr(); err != nil {
 		return "", err
 	}
-	if e.MayBootstrap && !d.Found {
+	if e.MayBootstrap && !d.BootstrapAllowed {
 		e.MayBootstrap = false
 		c.Given["members.found"] = Given{"false", Origin{File: "the record of the installation"}}
 	}

@@ -236,7 +236,7 @@ func TestServingMajorityStopsForItsSuccessor(t *testing.T) {
 			})
 		}
 		c.has(5, "/outage")
-		c.await("the end of the calls", func() bool { return len(c.Server(4).Local().Health().Standing.Lineage.Unanswered) == 0 })
+		c.await("the end of the calls", func() bool { return len(c.Server(4).Local().Health().LineageStatus.Lineage.Unanswered) == 0 })
 
 		// The way back: the lost servers are emptied, and the lists grow again.
 		for _, sid := range lostSite {
@@ -402,12 +402,12 @@ func TestRecoverRefusesSlips(t *testing.T) {
 
 		c.goOn(4, 4, 5)
 		c.create(c.connect(4), "/outage")
-		id := c.Server(4).Local().Health().Standing.Lineage.ID
+		id := c.Server(4).Local().Health().LineageStatus.Lineage.ID
 		c.Kill(4)
 		c.recoverSays(4, "1,2,3", "already")
 		c.Start(4)
 		c.has(4, "/outage")
-		if now := c.Server(4).Local().Health().Standing.Lineage.ID; now != id {
+		if now := c.Server(4).Local().Health().LineageStatus.Lineage.ID; now != id {
 			t.Errorf("the lineage %s has followed %s", now, id)
 		}
 	})

@@ -43,7 +43,7 @@ func (s *Setup) checkVolumes() error {
 	facts := datadir.Inspect(s.disk(), data, logs)
 	facts.Container.OtherSnapshots, facts.Container.OtherLogs = s.findOthers(data, logs)
 	facts.Container.Anonymous = s.findAnonymous()
-	d := datadir.Decide(facts, datadir.Config{AutocreateDB: true, Found: true}) // there may be no configuration yet
+	d := datadir.Decide(facts, datadir.Config{AutocreateDB: true, BootstrapAllowed: true}) // there may be no configuration yet
 	if d.Case == datadir.MayReplaceConfluent {
 		s.Warnings = append(s.Warnings, d.Problem+". "+d.Remedy)
 	}
@@ -119,7 +119,7 @@ func (s *Setup) Examine(cfg *config.Config) datadir.Container {
 func (s *Setup) AwaitRecords(ctx context.Context, cfg *config.Config, log *slog.Logger) datadir.Container {
 	facts := datadir.Inspect(s.disk(), cfg.DataDir, cfg.DataLogDir)
 	facts.Container = s.records()
-	mayBootstrap := cfg.Distributed() && datadir.Decide(facts, cfg.Start()).Found
+	mayBootstrap := cfg.Distributed() && datadir.Decide(facts, cfg.Start()).BootstrapAllowed
 	if !mayBootstrap || facts.HasWrites() { // a start with data never depends on the API server
 		return facts.Container
 	}

@@ -213,8 +213,8 @@ type Out struct {
 	// Became is set when the role or its stage changes.
 	Became *Status
 
-	// Standing is set when the lineage changes, or whether the server stays out.
-	Standing *Standing
+	// LineageStatus is set when the lineage changes, or whether the server stays out.
+	LineageStatus *LineageStatus
 	// Compare asks for Compared. DigestStatus, if set, is to be saved for State.
 	Compare      bool
 	DigestStatus *DigestStatus

@@ -18,7 +18,7 @@ import (
 type descentCheck struct {
 	p     *Peer
 	check *descent.Check   // nil if the peer poses as a server without lineages: see State.Lineage
-	note  *lineage.Lineage // check.Lineage, for Standing
+	note  *lineage.Lineage // check.Lineage, for LineageStatus
 
 	restraint descent.Restraint // of the present first vote
 	logged    string            // the key of the conflict that was last logged
@@ -347,7 +347,7 @@ func (d *descentCheck) report(c descent.Conflict, text string, staysOut bool) (o
 	if !staysOut {
 		return "", ""
 	}
-	if c.Remedy != d.p.standing.Remedy { // the servers that stay out give the remedy, and only once
+	if c.Remedy != d.p.lineageStatus.Remedy { // the servers that stay out give the remedy, and only once
 		for _, step := range c.Steps {
 			d.p.line(true, step)
 		}

@@ -158,7 +158,7 @@ func (m *managedMembers) overtaken(c *quorum.Config) bool {
 }
 
 // describe adds the state of the members to s.
-func (m *managedMembers) describe(s *Standing) {
+func (m *managedMembers) describe(s *LineageStatus) {
 	if m == nil {
 		return
 	}

@@ -75,7 +75,7 @@ func TestNewerDataOutsideTheList(t *testing.T) {
 	b := newBench(t, Options{}, State{Sid: 1, Committed: voters(1<<32|1, 1, 2, 3, 4, 5), LastZxid: 4<<32 | 5, CurrentEpoch: 4, AcceptedEpoch: 4,
 		Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 1, List: voters(0, 1)}}})
 	leftOut := func() int64 {
-		var s Standing
+		var s LineageStatus
 		b.p.managed.describe(&s)
 		return s.LeftOut
 	}

@@ -35,7 +35,7 @@ type Peer struct {
 	self              quorum.Member     // this server, as others know it: see learnName
 	descent           descentCheck
 	succession        succession
-	standing          Standing // the last in Out
+	lineageStatus     LineageStatus // the last in Out
 
 	last    proto.Zxid // last logged or queued for the log
 	logged  proto.Zxid // the same without volatile transactions
@@ -254,7 +254,7 @@ func (p *Peer) time() {
 		p.out.Votes[i].Extra = p.extra(p.out.Votes[i].To)
 		p.descent.addTo(&p.out.Votes[i])
 	}
-	p.stand()
+	p.reportLineageStatus()
 	wake = min(wake, p.election.wake(), own, restraintEnds)
 	if p.lead != nil {
 		wake = min(wake, p.lead.wake())

@@ -12,7 +12,7 @@ import "strings"
 func Decide(f Facts, c Config) Decision {
 	in := inputs{f, c}
 	d := in.judge()
-	d.Found = in.found()
+	d.BootstrapAllowed = in.bootstrapAllowed()
 	d.AutocreateDB = in.autocreateDB()
 	d.Members = in.members()
 	return d
@@ -39,7 +39,7 @@ func (in inputs) judge() Decision {
 		return in.guardedList()
 	case in.lostLogVolume():
 		return in.logVolumeLost()
-	case in.cfg.Standalone && in.lostData(): // a member can wait for data, see found
+	case in.cfg.Standalone && in.lostData(): // a member can wait for data, see bootstrapAllowed
 		return in.dataLost()
 	case in.Container.Unrecordable != nil: // the ensemble would begin again after each loss
 		return in.unrecordable()
@@ -64,7 +64,7 @@ func (in inputs) judgeEmpty() Decision {
 	switch {
 	case in.cfg.Standalone && !mayBegin:
 		return in.emptyNotAllowed()
-	case in.managedMember() && !(mayBegin && in.found()):
+	case in.managedMember() && !(mayBegin && in.bootstrapAllowed()):
 		return awaitsData()
 	case !mayBegin:
 		return in.awaitsLeader()
@@ -78,20 +78,20 @@ func (in inputs) managedMember() bool { return !in.cfg.Standalone && in.members(
 
 // stillAwaitsData reports whether a managed member has only the empty tree that it wrote when it began to wait.
 func (in inputs) stillAwaitsData() bool {
-	return in.managedMember() && !in.found() && !in.HasWrites() && !in.Joined
+	return in.managedMember() && !in.bootstrapAllowed() && !in.HasWrites() && !in.Joined
 }
 
-// found is members.found, unless a record overrules the key. Servers that have lost all volumes look like new
+// bootstrapAllowed is members.found, unless a record overrules the key. Servers that have lost all volumes look like new
 // ones, and would serve an empty tree. A longer list does not bring a standalone server's data back either.
-func (in inputs) found() bool {
-	return in.cfg.Found && !in.Container.Bootstrapped && !in.lostData()
+func (in inputs) bootstrapAllowed() bool {
+	return in.cfg.BootstrapAllowed && !in.Container.Bootstrapped && !in.lostData()
 }
 
 func (in inputs) lostData() bool { return in.Container.Served != "" && !in.HasWrites() }
 
 // autocreateDB is db.autocreate. A server with a fixed list has no other way to wait for its data.
 func (in inputs) autocreateDB() bool {
-	return in.cfg.AutocreateDB && (in.found() || in.members() != Fixed)
+	return in.cfg.AutocreateDB && (in.bootstrapAllowed() || in.members() != Fixed)
 }
 
 func (in inputs) members() Members {

@@ -106,13 +106,13 @@ func situation(t *testing.T, files, when string) (Facts, Config) {
 		}
 	}
 	f := Inspect(mem, "/d", "/l")
-	c := Config{Standalone: true, AutocreateDB: true, Found: true}
+	c := Config{Standalone: true, AutocreateDB: true, BootstrapAllowed: true}
 	changes := map[string]func(){
 		"member":          func() { c.Standalone = false },
 		"managed":         func() { c.Managed = true },
 		"list=1":          func() { c.FixedRoles = "[1] []" },
 		"list=3":          func() { c.FixedRoles = "[1 2 3] []" },
-		"not-found":       func() { c.Found = false },
+		"not-found":       func() { c.BootstrapAllowed = false },
 		"no-autocreate":   func() { c.AutocreateDB = false },
 		"reconfig":        func() { c.Reconfig = true },
 		"reconfigured":    func() { c.Reconfigured = true },

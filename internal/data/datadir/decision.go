@@ -6,10 +6,10 @@ import "errors"
 
 // Config is the part of a server's configuration that Decide needs.
 type Config struct {
-	Standalone   bool
-	AutocreateDB bool // db.autocreate
-	Found        bool // members.found
-	Reconfig     bool // reconfigEnabled
+	Standalone       bool
+	AutocreateDB     bool // db.autocreate
+	BootstrapAllowed bool // members.found
+	Reconfig         bool // reconfigEnabled
 
 	Managed      bool   // the server keeps its members in the members file
 	Reconfigured bool   // a reconfig has been committed or proposed
@@ -27,12 +27,12 @@ type Decision struct {
 	Err             error  // of a refusal; it has the Problem and the Remedy
 
 	// These take the place of the settings in Config.
-	Found, AutocreateDB bool
-	Members             Members
+	BootstrapAllowed, AutocreateDB bool
+	Members                        Members
 }
 
 // MayBootstrap reports whether a managed member may help to begin a new ensemble.
-func (d Decision) MayBootstrap() bool { return d.Found && d.Action != Wait }
+func (d Decision) MayBootstrap() bool { return d.BootstrapAllowed && d.Action != Wait }
 
 // LaunchErr returns the refusal that must come before the server is created, or nil. The server reports the
 // others itself. A recovery may still mend them, and most of their remedies need the directories that it creates.

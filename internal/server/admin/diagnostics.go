@@ -19,8 +19,8 @@ func (a *Admin) diagnostics() answer {
 	if h := a.health(); h.Membership != nil {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
-		d.Outside, d.Remedy = h.Standing.Outside, h.Standing.Remedy
-		d.RecoveryWaits = h.Standing.RecoveryWaits
+		d.Outside, d.Remedy = h.LineageStatus.Outside, h.LineageStatus.Remedy
+		d.RecoveryWaits = h.LineageStatus.RecoveryWaits
 		d.DigestStatus = h.DigestStatus
 		if h.Serving {
 			d.Role, d.Epoch = h.Mode, h.Epoch
@@ -35,7 +35,7 @@ func (a *Admin) diagnostics() answer {
 		v.Close()
 		d.Clients = a.clientFacts()
 	}
-	if s := a.health().Standing; s.Lineage != nil && (a.hasTree() || s.Last != 0) {
+	if s := a.health().LineageStatus; s.Lineage != nil && (a.hasTree() || s.Last != 0) {
 		card := s.Lineage.Card(max(d.Zxid, s.Last), d.AcceptedEpoch)
 		d.Lineage = &card
 	}
@@ -57,7 +57,7 @@ func (a *Admin) lineage() answer {
 	h := a.health()
 	var id string
 	var predecessors []string
-	if l := h.Standing.Lineage; l != nil {
+	if l := h.LineageStatus.Lineage; l != nil {
 		id = l.ID
 		predecessors = l.Predecessors()
 	}

@@ -50,7 +50,7 @@ func (a *Admin) mode() string {
 }
 
 // staysOut reports whether the server has another history than its ensemble.
-func (a *Admin) staysOut() bool { return a.health().Standing.Outside != "" }
+func (a *Admin) staysOut() bool { return a.health().LineageStatus.Outside != "" }
 
 // isLearner reports whether another server leads.
 func (a *Admin) isLearner() bool {

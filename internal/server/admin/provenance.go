@@ -14,7 +14,7 @@ func (a *Admin) provenance(url.Values) (Object, error) {
 		return nil, ErrNotServing
 	}
 	var own lineage.Lineage
-	if l := a.health().Standing.Lineage; l != nil {
+	if l := a.health().LineageStatus.Lineage; l != nil {
 		own = *l
 	}
 	v := a.src.Pipeline.Tree().View(0)

@@ -13,21 +13,21 @@ import (
 
 // Health describes a server's state in its ensemble, for operators.
 type Health struct {
-	Serving      bool   // there is a leader, and this server is up to date
-	Mode         string // leader, follower, observer, or looking
-	PeerState    string // with the stage, as mntr has it
-	Sid          int64
-	Leader       int64
-	Master       int64 // of a learner: the leader, or the observer master that it learns from
-	Epoch        int64
-	Voters       int // of the committed membership
-	Observer     bool
-	ReadOnly     bool // there is no leader, and clients that accept it are served reads
-	Quick        bool // a silent leader is replaced without waiting for syncLimit
-	Shut         bool // clients are refused, since the tree differs from the leader's
-	DigestStatus zab.DigestStatus
-	ZxidsLeft    int64 // transactions until this epoch ends
-	Standing     zab.Standing
+	Serving       bool   // there is a leader, and this server is up to date
+	Mode          string // leader, follower, observer, or looking
+	PeerState     string // with the stage, as mntr has it
+	Sid           int64
+	Leader        int64
+	Master        int64 // of a learner: the leader, or the observer master that it learns from
+	Epoch         int64
+	Voters        int // of the committed membership
+	Observer      bool
+	ReadOnly      bool // there is no leader, and clients that accept it are served reads
+	Quick         bool // a silent leader is replaced without waiting for syncLimit
+	Shut          bool // clients are refused, since the tree differs from the leader's
+	DigestStatus  zab.DigestStatus
+	ZxidsLeft     int64 // transactions until this epoch ends
+	LineageStatus zab.LineageStatus
 
 	Membership *quorum.Config // the committed one
 	Own        quorum.Member  // this server in it
@@ -43,7 +43,7 @@ type Health struct {
 // Health returns the current state.
 func (d *Driver) Health() Health {
 	h, s := d.health()
-	h.Standing = d.Standing()
+	h.LineageStatus = d.LineageStatus()
 	if h.Shut, h.DigestStatus = d.shut() != nil, d.DigestStatus(); h.Shut {
 		h.Serving, h.ReadOnly = false, false
 	}
@@ -102,13 +102,13 @@ func (d *Driver) Behind(limit time.Duration) error {
 		}
 	}
 	leads, byOracle := s.Role == proto.Leading, d.opt.Oracle != "" && v.committed.IsPair()
-	switch out := d.Standing().Outside; {
+	switch out := d.LineageStatus().Outside; {
 	case out != "":
 		return fmt.Errorf("it stays out of its ensemble, which has another history: %s", out)
-	case s.Stage != zab.Broadcast && d.Standing().RecoveryWaits != "":
-		return fmt.Errorf("its recovery waits: %s", d.Standing().RecoveryWaits)
-	case s.Stage != zab.Broadcast && d.Standing().Waits != "":
-		return fmt.Errorf("it waits, so that edited lists of members form no second quorum: %s", d.Standing().Waits)
+	case s.Stage != zab.Broadcast && d.LineageStatus().RecoveryWaits != "":
+		return fmt.Errorf("its recovery waits: %s", d.LineageStatus().RecoveryWaits)
+	case s.Stage != zab.Broadcast && d.LineageStatus().Waits != "":
+		return fmt.Errorf("it waits, so that edited lists of members form no second quorum: %s", d.LineageStatus().Waits)
 	case s.Stage != zab.Broadcast:
 		return fmt.Errorf("it is not in sync with a leader (%s)", stateText(s))
 	case d.applier.busy() > limit:

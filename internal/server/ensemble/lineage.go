@@ -16,18 +16,18 @@ import (
 	"paddock/proto"
 )
 
-// Standing returns this server's lineage, and why it stays out of its ensemble if it does.
-func (n *node) Standing() zab.Standing {
-	if s := n.standing.Load(); s != nil {
+// LineageStatus returns this server's lineage, and why it stays out of its ensemble if it does.
+func (n *node) LineageStatus() zab.LineageStatus {
+	if s := n.lineageStatus.Load(); s != nil {
 		return *s
 	}
-	return zab.Standing{}
+	return zab.LineageStatus{}
 }
 
 // gone returns the members that a recovery has left out, and that have not answered yet.
 func (n *node) gone() *quorum.Config {
 	c := &quorum.Config{}
-	note := n.Standing().Lineage
+	note := n.LineageStatus().Lineage
 	if note == nil {
 		return c
 	}

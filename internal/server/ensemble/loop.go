@@ -205,8 +205,8 @@ func (l *loop) execute(o *zab.Out) error {
 			l.batch = batcher{}
 		}
 	}
-	if o.Standing != nil {
-		l.role.stand(o.Standing)
+	if o.LineageStatus != nil {
+		l.role.setLineageStatus(o.LineageStatus)
 	}
 	l.record(o)
 	for _, op := range o.Disk {

@@ -47,7 +47,7 @@ func (d *Driver) KeepMembers(ctx context.Context, k Keep) (before, after *quorum
 		}
 		next := committed.Toward(want, d.view.follows(d.opt.Sid))
 		leads := h.Serving && h.Mode == modes[proto.Leading]
-		grows := leads && h.Standing.MembersMayMove && committed.Version != 0 && h.Standing.Fixed == 0 && !unknown &&
+		grows := leads && h.LineageStatus.MembersMayMove && committed.Version != 0 && h.LineageStatus.Fixed == 0 && !unknown &&
 			slices.ContainsFunc(m.DesiredMembers.List.Members, func(m quorum.Member) bool { return !slices.Contains(ids, m.ID) })
 		if grows && next == nil && !surplus {
 			next = committed // see DesiredMembers.Changed
@@ -66,10 +66,10 @@ func (d *Driver) KeepMembers(ctx context.Context, k Keep) (before, after *quorum
 			return nil, nil, fmt.Errorf("%w: %v names a server that the leader does not know", ErrMembersStay, ids)
 		case committed.Version == 0:
 			return nil, nil, fmt.Errorf("%w before every voter runs this version with members.managed", ErrMembersStay)
-		case h.Standing.Fixed != 0:
-			return nil, nil, fmt.Errorf("%w while server %d has a fixed list: run this version with members.managed there, or stop it", ErrMembersStay, h.Standing.Fixed)
-		case h.Standing.NoDowngradeGuard != 0 && next != committed:
-			return nil, nil, fmt.Errorf("%w while server %d cannot replace its file myid: see its log, or stop it", ErrMembersStay, h.Standing.NoDowngradeGuard)
+		case h.LineageStatus.Fixed != 0:
+			return nil, nil, fmt.Errorf("%w while server %d has a fixed list: run this version with members.managed there, or stop it", ErrMembersStay, h.LineageStatus.Fixed)
+		case h.LineageStatus.NoDowngradeGuard != 0 && next != committed:
+			return nil, nil, fmt.Errorf("%w while server %d cannot replace its file myid: see its log, or stop it", ErrMembersStay, h.LineageStatus.NoDowngradeGuard)
 		case k.DryRun:
 			return before, next, nil
 		default:

@@ -31,10 +31,10 @@ type node struct {
 	ballots *peernet.Ballots
 	token   peernet.Token // with which this server names itself on both ports
 
-	restores atomic.Int64 // how often a leader has replaced or truncated the history
-	quick    atomic.Bool  // see zab.Lease
-	standing atomic.Pointer[zab.Standing]
-	moved    atomic.Int64 // see advanced
+	restores      atomic.Int64 // how often a leader has replaced or truncated the history
+	quick         atomic.Bool  // see zab.Lease
+	lineageStatus atomic.Pointer[zab.LineageStatus]
+	moved         atomic.Int64 // see advanced
 
 	digestStatus atomic.Pointer[zab.DigestStatus]
 	match        pipeline.Match // the last zab.Compared; the applier owns it

@@ -88,10 +88,10 @@ func (n *node) showMembership(c *quorum.Config) {
 	w.ApplyOp(&proto.Txn{Zxid: proto.Zxid(c.Version), Time: time.Now().UnixMilli()}, proto.SubTxn{Type: proto.OpSetData, Body: &set})
 }
 
-// stand takes on a new standing. That may end or allow the service of read-only clients.
-func (r *role) stand(s *zab.Standing) {
-	n, was := r.node, r.Standing()
-	n.standing.Store(s)
+// setLineageStatus takes on a new status. That may end or allow the service of read-only clients.
+func (r *role) setLineageStatus(s *zab.LineageStatus) {
+	n, was := r.node, r.LineageStatus()
+	n.lineageStatus.Store(s)
 	if s.Replaced() && !was.Replaced() { // an answer to a ping would tell a client that it still holds its locks
 		n.applier.then(0, func() { n.opt.Pipeline.Disconnect("a recovery has replaced this server's ensemble") })
 	}
@@ -110,7 +110,7 @@ func (r *role) stand(s *zab.Standing) {
 
 func (r *role) scheduleReadOnly() {
 	r.readOnlyAt = never
-	if r.status.Role == proto.Looking && !r.readOnly && r.opt.ReadOnlyAfter > 0 && !r.Standing().Hides() {
+	if r.status.Role == proto.Looking && !r.readOnly && r.opt.ReadOnlyAfter > 0 && !r.LineageStatus().Hides() {
 		r.readOnlyAt = r.now() + r.opt.ReadOnlyAfter
 	}
 }

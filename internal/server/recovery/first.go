@@ -41,7 +41,7 @@ func (f *FirstRestore) BeforeStart(ctx context.Context) error {
 // returns true: the caller must stop the server, call Install and start again. It returns false when the
 // member has a leader's data, or ctx ends.
 func (f *FirstRestore) BesideMember(ctx context.Context, health func() ensemble.Health) bool {
-	due := func() bool { return health().Standing.RestoreDue }
+	due := func() bool { return health().LineageStatus.RestoreDue }
 	for {
 		poll(ctx, func() bool { return due() || health().Serving })
 		if ctx.Err() != nil || health().Serving {

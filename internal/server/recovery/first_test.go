@@ -57,7 +57,7 @@ func TestFirstRestoreYieldsToOtherData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &FirstRestore{DataDir: t.TempDir(), LogDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 		var health ensemble.Health
-		health.Standing.RestoreDue = true
+		health.LineageStatus.RestoreDue = true
 		f.Restore = func(_ context.Context, dir string) error {
 			putSnapshot(t, dir, "snapshot.3")
 			putSnapshot(t, f.DataDir, "snapshot.7")

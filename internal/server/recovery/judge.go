@@ -35,14 +35,14 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 	if mail.Taken && h.Serving {
 		return reply{step: answer}
 	}
-	if mail.Taken && mail.Waits != h.Standing.RecoveryWaits {
-		return reply{explain, h.Standing.RecoveryWaits}
+	if mail.Taken && mail.Waits != h.LineageStatus.RecoveryWaits {
+		return reply{explain, h.LineageStatus.RecoveryWaits}
 	}
 	if mail.Taken || !mail.Awaited {
 		return reply{}
 	}
 	desired := cfg.Ensemble.DesiredMembers
-	hasData := h.Standing.Last > 0
+	hasData := h.LineageStatus.Last > 0
 	switch {
 	case desired == nil || !cfg.Distributed():
 		return reply{answer, "this server is no member of an ensemble with members.managed"}
@@ -53,14 +53,14 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 	case mail.Backup && hasData:
 		return reply{answer, "this server has data. Run the command without --from, or empty all servers first"}
 	case !mail.Backup && !hasData:
-		if !h.Standing.Empty && !leaderless { // Last is also 0 as a search begins
+		if !h.LineageStatus.Empty && !leaderless { // Last is also 0 as a search begins
 			return reply{}
 		}
 		return reply{answer, "this server has no data. Run the command on one that has, or with --from"}
-	case h.Standing.Outside != "":
-		return reply{answer, "the other servers have another history: " + h.Standing.Outside + ". " + h.Standing.Remedy}
-	case h.Standing.LeftOut != 0:
-		return reply{answer, fmt.Sprintf("server %d has newer data, and is no voter in ZOO_SERVERS. Add it there, or stop it to give up its writes", h.Standing.LeftOut)}
+	case h.LineageStatus.Outside != "":
+		return reply{answer, "the other servers have another history: " + h.LineageStatus.Outside + ". " + h.LineageStatus.Remedy}
+	case h.LineageStatus.LeftOut != 0:
+		return reply{answer, fmt.Sprintf("server %d has newer data, and is no voter in ZOO_SERVERS. Add it there, or stop it to give up its writes", h.LineageStatus.LeftOut)}
 	}
 	leftOut := slices.DeleteFunc(h.Membership.Voters(), desired.List.IsVoter)
 	mayReturn := func(id int64) bool { return !slices.Contains(mail.Gone, id) }
@@ -71,7 +71,7 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 			"and may go on as a second ensemble. List them and start them, if need be empty. "+
 			"Or make sure that their volumes are gone, and add --gone=%s", ids, bytes.Trim(ids, "[]"))}
 	case mail.DryRun:
-		data := fmt.Sprintf("the newest data that is left. This server's ends at %s; writes that only lost servers had are given up", h.Standing.Last)
+		data := fmt.Sprintf("the newest data that is left. This server's ends at %s; writes that only lost servers had are given up", h.LineageStatus.Last)
 		if mail.Backup {
 			data = "the backup. Later writes are given up"
 		}

@@ -50,7 +50,7 @@ func container(t *testing.T) (load func() *config.Config, h ensemble.Health) {
 		return cfg
 	}
 	h = ensemble.Health{Mode: "looking", Membership: load().Ensemble.Members}
-	h.Standing.Last = 7
+	h.LineageStatus.Last = 7
 	return load, h
 }
 
@@ -94,11 +94,11 @@ func TestJudge(t *testing.T) {
 		"a leader":               {func(s *scene) { s.h.Mode = "follower" }, answer, "has a leader"},
 		"no voter":               {func(s *scene) { s.cfg.Ensemble.DesiredMembers.Self = 3 }, answer, "this server is no voter"},
 		"a backup beside data":   {func(s *scene) { s.mail.Backup = true }, answer, "this server has data"},
-		"a backup":               {func(s *scene) { s.mail.Backup, s.h.Standing.Last = true, 0 }, take, ""},
-		"no data":                {func(s *scene) { s.h.Standing.Last = 0 }, answer, "this server has no data"},
-		"a search begins":        {func(s *scene) { s.h.Standing.Last, s.leaderless = 0, false }, nothing, ""},
-		"another history":        {func(s *scene) { s.h.Standing.Outside = "x" }, answer, "another history: x"},
-		"newer data elsewhere":   {func(s *scene) { s.h.Standing.LeftOut = 3 }, answer, "server 3 has newer data"},
+		"a backup":               {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last = true, 0 }, take, ""},
+		"no data":                {func(s *scene) { s.h.LineageStatus.Last = 0 }, answer, "this server has no data"},
+		"a search begins":        {func(s *scene) { s.h.LineageStatus.Last, s.leaderless = 0, false }, nothing, ""},
+		"another history":        {func(s *scene) { s.h.LineageStatus.Outside = "x" }, answer, "another history: x"},
+		"newer data elsewhere":   {func(s *scene) { s.h.LineageStatus.LeftOut = 3 }, answer, "server 3 has newer data"},
 		"a voter may return":     {func(s *scene) { s.mail.Gone = []int64{2} }, answer, "add --gone=3"},
 		"a dry run":              {func(s *scene) { s.mail.DryRun = true }, plan, "voters [1 2] in place of [1 2 3]"},
 	} {
@@ -199,7 +199,7 @@ func TestCommandSaysWhichSurvivorIsMissing(t *testing.T) {
 		go func() {
 			health := func() ensemble.Health { return h }
 			Serve(t.Context(), box, cfg, health, nobody)
-			h.Standing.RecoveryWaits = "the voters [2] may have newer data"
+			h.LineageStatus.RecoveryWaits = "the voters [2] may have newer data"
 			Serve(t.Context(), box, cfg, health, nobody)
 		}()
 		_, err := Ask(t.Context(), box, datadir.Request{Gone: []int64{3}}, nil, time.Minute)

@@ -151,7 +151,7 @@ func (r *run) restartWith(s *server, list *quorum.Config) {
 			r.after(r.between(0, 2*r.set.tick), r.nextStep)
 			return
 		}
-		r.await(func() bool { return s.serving || s.standing.Waits != "" }, func() { r.after(r.between(0, 2*r.set.tick), r.nextStep) })
+		r.await(func() bool { return s.serving || s.lineageStatus.Waits != "" }, func() { r.after(r.between(0, 2*r.set.tick), r.nextStep) })
 	})
 }
 

@@ -31,10 +31,10 @@ const (
 
 // kinship is the part of a server that concerns its lineage.
 type kinship struct {
-	old      bool // its program knows no lineages
-	outsider bool // its disk has another history than the run's
-	waits    bool // it starts when the others have a lineage
-	standing zab.Standing
+	old           bool // its program knows no lineages
+	outsider      bool // its disk has another history than the run's
+	waits         bool // it starts when the others have a lineage
+	lineageStatus zab.LineageStatus
 }
 
 // drawSlip gives about a quarter of the seeds a slip.
@@ -171,7 +171,7 @@ func (r *run) changeVersion() {
 // lineage returns what a server starts with, and corrects its note.
 func (s *server) lineage() *lineage.Lineage {
 	d := &s.disk
-	if s.standing = (zab.Standing{}); s.old {
+	if s.lineageStatus = (zab.LineageStatus{}); s.old {
 		return nil
 	}
 	l := s.dir().Lineage()
@@ -219,11 +219,11 @@ func (s *server) lookUp(l descent.Lookup) zab.LookedUp {
 
 // keepsOut checks that a member with the data of another history neither gives it up nor imposes it.
 func (s *server) keepsOut(o *zab.Out) {
-	if o.Standing != nil {
-		if v := s.service; o.Standing.Replaced() && !s.standing.Replaced() {
+	if o.LineageStatus != nil {
+		if v := s.service; o.LineageStatus.Replaced() && !s.lineageStatus.Replaced() {
 			v.then(func() { v.pipe.Disconnect("replaced") })
 		}
-		s.standing = *o.Standing
+		s.lineageStatus = *o.LineageStatus
 	}
 	s.keepsAloneWrites()
 	if s.outsider && (o.Restore != nil || o.Became != nil && o.Became.Stage >= zab.Synchronization) {
@@ -240,7 +240,7 @@ func (r *run) mendSlip() string {
 			continue
 		}
 		switch note := s.disk.note; {
-		case s.outsider && s.standing.Outside == "":
+		case s.outsider && s.lineageStatus.Outside == "":
 			return "a member with another history does not say that it stays out"
 		case s.outsider:
 			s.crash()

@@ -136,5 +136,5 @@ func (s *server) keepsAloneWrites() {
 	l := r.leader()
 	isTheWrite := func(e zab.Entry) bool { return bytes.Equal(e.Data, r.aloneWrites.data) }
 	leaderCannotShowIt := l != nil && l.serving && !slices.ContainsFunc(l.disk.log, isTheWrite)
-	s.outsider = r.healed && s.standing.Outside != "" && leaderCannotShowIt
+	s.outsider = r.healed && s.lineageStatus.Outside != "" && leaderCannotShowIt
 }

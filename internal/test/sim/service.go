@@ -247,7 +247,7 @@ func (v *service) chores() {
 		v.later(s.r.set.tick/4, v.chores)
 		return
 	}
-	if v.readOnlyAt != 0 && s.local() >= v.readOnlyAt && !s.standing.Hides() {
+	if v.readOnlyAt != 0 && s.local() >= v.readOnlyAt && !s.lineageStatus.Hides() {
 		v.readOnlyAt, v.readOnly = 0, true
 		v.enter(readOnly, v.pipe.ReadOnly)
 	}

@@ -261,7 +261,7 @@ func (r *run) checkOldSessions(m *moment) {
 
 // awaitExiles returns which lost server does not stay out yet, or "".
 func (r *run) awaitExiles() string {
-	if slices.ContainsFunc(r.servers, func(s *server) bool { return s.gone && !s.standing.Replaced() }) {
+	if slices.ContainsFunc(r.servers, func(s *server) bool { return s.gone && !s.lineageStatus.Replaced() }) {
 		return "a lost server has not heard of its successor"
 	}
 	return ""

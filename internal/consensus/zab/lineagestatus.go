@@ -7,8 +7,8 @@ import (
 	"paddock/proto"
 )
 
-// Standing is a server's lineage, for operators.
-type Standing struct {
+// LineageStatus is a server's lineage, and why the server does not serve, for operators.
+type LineageStatus struct {
 	Lineage        *lineage.Lineage
 	Last           proto.Zxid // logged; only while the server looks for a leader
 	Outside        string     // why the server stays out of its ensemble, or ""
@@ -27,26 +27,26 @@ type Standing struct {
 
 // Hides reports whether the server must not show its tree to read-only clients, since it may be
 // another history than theirs. A single server's data has been served, and is not ahead of them.
-func (s Standing) Hides() bool {
+func (s LineageStatus) Hides() bool {
 	return s.Empty || s.Outside != "" || s.Lineage != nil && s.Lineage.Seed() && s.Lineage.Origin.Kind != lineage.Single
 }
 
 // Replaced reports whether a recovery has put another history in the place of the server's.
-func (s Standing) Replaced() bool { return s.Lineage != nil && s.Lineage.ReplacedBy != nil }
+func (s LineageStatus) Replaced() bool { return s.Lineage != nil && s.Lineage.ReplacedBy != nil }
 
-// stand reports a change of this server's standing, and logs a new conflict.
-func (p *Peer) stand() {
+// reportLineageStatus reports a change of the status, and logs a new conflict.
+func (p *Peer) reportLineageStatus() {
 	if p.descent.check == nil {
 		return
 	}
-	s := Standing{Lineage: p.descent.note, Waits: p.list.waits, RecoveryWaits: p.succession.waits}
+	s := LineageStatus{Lineage: p.descent.note, Waits: p.list.waits, RecoveryWaits: p.succession.waits}
 	p.managed.describe(&s)
 	if p.role == proto.Looking {
 		s.Last = p.last
 	}
 	s.Outside, s.Remedy = p.descent.reportConflict()
-	if s != p.standing {
-		p.standing = s
-		p.out.Standing = &s
+	if s != p.lineageStatus {
+		p.lineageStatus = s
+		p.out.LineageStatus = &s
 	}
 }
