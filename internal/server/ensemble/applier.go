@@ -24,8 +24,9 @@ type applier struct {
 	failed func() bool // reports whether the server has failed; all work is skipped then
 	budget *budget
 
-	tasks *queue[applierTask]
-	ended sync.WaitGroup
+	tasks  *queue[applierTask]
+	ended  sync.WaitGroup
+	worked chan struct{} // capacity 1: the tree or the role may have changed
 
 	started   time.Time
 	busySince atomic.Int64 // ns from started to when it took its present tasks; 0 if it has none
@@ -44,7 +45,16 @@ const maxApply = 1000
 
 func (a *applier) start() {
 	a.tasks, a.started = newQueue[applierTask](), time.Now()
+	a.worked = make(chan struct{}, 1)
 	a.ended.Go(a.work)
+}
+
+// signalWork wakes the reader of worked. It never blocks.
+func (a *applier) signalWork() {
+	select {
+	case a.worked <- struct{}{}:
+	default:
+	}
 }
 
 // commit queues decided transactions and charges bytes to the budget.
@@ -92,6 +102,7 @@ func (a *applier) work() {
 		a.busySince.Store(0)
 		clear(tasks)
 		a.budget.add(-bytes)
+		a.signalWork()
 	}
 }
 

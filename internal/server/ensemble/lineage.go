@@ -105,20 +105,23 @@ func (n *node) eldest() lineage.Txn {
 	return new(treefile.Eldest).In(v)
 }
 
-// describeEvery is how long the lineage file lags behind a tree whose oldest znode changes seldom.
+// describeEvery is the least time between two looks at the oldest znode, so that a busy tree causes few.
 const describeEvery = 100 * time.Millisecond
 
 // keepDescribing keeps the lineage file up with the oldest znode, until the driver stops (lineage.Dir.Doubted).
 func (n *node) keepDescribing() {
 	d := describer{node: n}
-	timer := time.NewTimer(describeEvery)
-	defer timer.Stop()
 	for {
 		select {
 		case <-n.stop.Done():
 			return
-		case <-timer.C:
-			timer.Reset(d.describe())
+		case <-n.applier.worked:
+		}
+		pause := d.describe()
+		select {
+		case <-n.stop.Done():
+			return
+		case <-time.After(pause):
 		}
 	}
 }
@@ -131,14 +134,15 @@ type describer struct {
 	described lineage.Txn
 }
 
-// describe has the note written if the oldest znode has changed. It returns when to look again.
-func (d *describer) describe() (wait time.Duration) {
+// describe has the note written if the oldest znode has changed. It returns the least time until the next look.
+func (d *describer) describe() (pause time.Duration) {
 	epoch, serves := d.view.servingEpoch()
 	if !serves { // only a tree that this server serves is known to be of its lineage
 		return describeEvery
 	}
 	v, ok := d.opt.Tree.TryView(0)
 	if !ok {
+		d.applier.signalWork() // the writer need not be the applier
 		return describeEvery
 	}
 	defer v.Close()
