@@ -42,6 +42,7 @@ func (s *Setup) checkVolumes() error {
 	logs := filepath.Clean(cmp.Or(own["dataLogDir"], s.vars["ZOO_DATA_LOG_DIR"], defaultLogDir))
 	facts := datadir.Inspect(s.disk(), data, logs)
 	facts.Container.OtherSnapshots, facts.Container.OtherLogs = s.findOthers(data, logs)
+	facts.FormerLogs = datadir.Place{} // checkLosses looks at those, since ZOO_ACCEPT_LOSS may give them up
 	facts.Container.Anonymous = s.findAnonymous()
 	d := datadir.Decide(facts, datadir.Config{AutocreateDB: true, BootstrapAllowed: true}) // there may be no configuration yet
 	if d.Case == datadir.MayReplaceConfluent {
@@ -58,7 +59,8 @@ func (s *Setup) checkVolumes() error {
 func (s *Setup) checkLosses(cfg *config.Config) error {
 	facts := s.inspect(cfg)
 	d := datadir.Decide(facts, cfg.Start())
-	if d.Case != datadir.LogVolumeLost && d.Case != datadir.LogDiskMissing {
+	lacksLogs := d.Case == datadir.LogVolumeLost || d.Case == datadir.LogsLeftBehind || d.Case == datadir.LogDiskMissing
+	if !lacksLogs {
 		return d.LaunchErr()
 	}
 	if s.vars["ZOO_ACCEPT_LOSS"] != facts.Container.LastStart.Code {

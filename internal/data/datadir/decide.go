@@ -39,6 +39,8 @@ func (in inputs) judge() Decision {
 		return in.guardedList()
 	case in.lostLogVolume():
 		return in.logVolumeLost()
+	case in.leavesLogsBehind():
+		return in.logsLeftBehind()
 	case in.cfg.Standalone && in.lostData(): // a member can wait for data, see bootstrapAllowed
 		return in.dataLost()
 	case in.Container.Unrecordable != nil: // the ensemble would begin again after each loss
@@ -149,6 +151,12 @@ func (in inputs) lostLogVolume() bool {
 	// A first start of paddock that has failed leaves no note either, but its lock file.
 	ranApache := len(in.Data.Snapshots) > 1 || (!in.HasWrites() && !last.Paddock)
 	return ranApache && last.UsualLogDir != ""
+}
+
+// leavesLogsBehind reports whether dataLogDir was changed or dropped, and the latest logs were not moved. An operator
+// whose log disk has died changes that key too, so only logs that are still there count.
+func (in inputs) leavesLogsBehind() bool {
+	return in.Data.HasSnapshot && in.FormerLogs.NewestLog > in.Logs.NewestLog
 }
 
 // mixedUp reports whether logs are in the snapshot directory, or the reverse. The server would start without them.

@@ -66,6 +66,7 @@ const (
 	AnonymousVolumes    Case = "anonymous volumes left behind"
 	GuardedList         Case = "fixed list against a downgrade guard"
 	LogVolumeLost       Case = "log volume lost"
+	LogsLeftBehind      Case = "logs left behind"
 	LostData            Case = "data lost"
 	Unrecordable        Case = "founding cannot be recorded"
 	MyIDFixed           Case = "myid cannot be replaced"

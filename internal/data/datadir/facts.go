@@ -20,6 +20,8 @@ import (
 // looked at, and causes no refusal. So a caller that knows only some facts can already ask.
 type Facts struct {
 	Data, Logs Place // dataDir and dataLogDir
+	// FormerLogs is the dataLogDir of the last server that ran on this dataDir, if its ServerNote names another one.
+	FormerLogs Place
 
 	// Empty says that there is neither a snapshot nor a log. Inspect goes by the names of the files. The server
 	// knows better once it has read them, since a crash can leave files without content.
@@ -36,12 +38,35 @@ type Facts struct {
 // Inspect looks at a server's directories. It changes nothing, and reads no snapshot and no log.
 func Inspect(fsys vfs.FS, dataDir, logDir string) Facts {
 	f := Facts{Data: InspectPlace(fsys, dataDir), Logs: InspectPlace(fsys, logDir), Members: InspectMembers(fsys, dataDir)}
+	f.FormerLogs = inspectFormerLogs(fsys, dataDir, logDir)
 	f.Empty = !f.Data.HasSnapshot && !f.Logs.HasLog
 	f.Initialize, _ = vfs.Exists(fsys, InitializePath(logDir))                                    // the loading reports a failure
 	if text, err := vfs.ReadFile(fsys, filepath.Join(Files(dataDir), CurrentEpoch)); err == nil { // as above
 		f.Joined = strings.TrimSpace(string(text)) != "0"
 	}
 	return f
+}
+
+// inspectFormerLogs returns the zero Place if dataLogDir is unchanged, or if dataDir is a copy. The note in a copy
+// names the original's logs.
+func inspectFormerLogs(fsys vfs.FS, dataDir, logDir string) Place {
+	note, ok := inspectServerNote(fsys, dataDir)
+	if !ok || !samePath(note.DataDir, dataDir) || samePath(note.LogDir, logDir) {
+		return Place{}
+	}
+	return InspectPlace(fsys, note.LogDir)
+}
+
+func samePath(a, b string) bool {
+	a, _ = filepath.Abs(a) // as ServerNote.Post does
+	b, _ = filepath.Abs(b)
+	return a == b
+}
+
+func inspectServerNote(fsys vfs.FS, dataDir string) (note ServerNote, ok bool) {
+	text, _ := vfs.ReadFile(fsys, ServerNotePath(dataDir)) // a note that cannot be read says nothing
+	err := json.Unmarshal(text, &note)
+	return note, err == nil && note.LogDir != ""
 }
 
 // HasWrites reports whether the directories have more than an empty tree, which is snapshot.0.
@@ -59,8 +84,9 @@ type Place struct {
 	Missing  error // is not nil if there is no Version2
 	Unlisted error // is not nil if Version2 cannot be listed for another reason
 
-	Snapshots, Logs     []string // the names that begin like those of such files
-	HasSnapshot, HasLog bool     // a server would read one of those files
+	Snapshots, Logs     []string   // the names that begin like those of such files
+	HasSnapshot, HasLog bool       // a server would read one of those files
+	NewestLog           proto.Zxid // with which the name of the newest log ends
 }
 
 // InspectPlace lists the Version2 of dir.
@@ -74,7 +100,7 @@ func InspectPlace(fsys vfs.FS, dir string) Place {
 	files, p.Unlisted = fsys.ReadDir(Files(dir))
 	for _, f := range files {
 		kind, _, dotted := strings.Cut(f.Name, ".")
-		_, _, numbered := ZxidOf(f.Name, kind)
+		zxid, _, numbered := ZxidOf(f.Name, kind)
 		read := numbered && !f.Dir
 		switch {
 		case dotted && kind == SnapshotPrefix:
@@ -82,7 +108,10 @@ func InspectPlace(fsys vfs.FS, dir string) Place {
 			p.HasSnapshot = p.HasSnapshot || read
 		case dotted && kind == LogPrefix:
 			p.Logs = append(p.Logs, f.Name)
-			p.HasLog = p.HasLog || read
+			if read {
+				p.HasLog = true
+				p.NewestLog = max(p.NewestLog, zxid)
+			}
 		}
 	}
 	return p
@@ -152,9 +181,8 @@ type LastStart struct {
 func InspectLastStart(fsys vfs.FS, dataDir string) *LastStart {
 	var last LastStart
 	last.Paddock, _ = vfs.Exists(fsys, filepath.Join(dataDir, dirlock.Name))
-	var note ServerNote
-	text, _ := vfs.ReadFile(fsys, ServerNotePath(dataDir)) // a note that cannot be read says nothing
-	if json.Unmarshal(text, &note) != nil || note.LogDir == "" {
+	note, ok := inspectServerNote(fsys, dataDir)
+	if !ok {
 		return &last
 	}
 	last.LogDir = note.LogDir

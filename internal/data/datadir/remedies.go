@@ -57,6 +57,15 @@ func (in inputs) logVolumeLost() Decision {
 		"to start without the writes since the last snapshot, "+giveUp)
 }
 
+func (in inputs) logsLeftBehind() Decision {
+	problem := fmt.Errorf("%w: the last start had dataLogDir=%s, which has later logs than %s", ErrVolumes, in.FormerLogs.Dir, in.Logs.Dir)
+	giveUp := "remove " + ServerNotePath(in.Data.Dir)
+	if in.Container.LastStart != nil {
+		giveUp = "set " + in.acceptLoss()
+	}
+	return refusal(LogsLeftBehind, problem, "; ", fmt.Sprintf("set that dataLogDir again, or move its logs to %s; to start without their writes, %s", Files(in.Logs.Dir), giveUp))
+}
+
 // acceptLoss returns the setting that gives up lost logs. A container may have no shell, and exits before one could start.
 func (in inputs) acceptLoss() string { return "ZOO_ACCEPT_LOSS=" + in.Container.LastStart.Code }
 
