@@ -101,6 +101,20 @@ func TestCompare(t *testing.T) {
 			dir := s.backUp(s.start("", "/a", "-/a"))
 			s.want(lineage.Related, dir, s.start(s.restore(dir, past.AtZxid(2)), "/b"))
 		},
+		"its earlier files, whose logs are from before a restore from another ensemble": func(s site) {
+			snapshots, _ := filepath.Glob(filepath.Join(s.restore(s.backUp(s.start("", "/a", "=/a")), past.Moment{}), "version-2", "snapshot.*"))
+			snapshot, err := os.Open(snapshots[0])
+			s.must(err)
+			defer snapshot.Close()
+			server := s.start("", "/x", "/y")
+			before := s.backUp(server)
+			_, err = server.Local().Restore(s.Context(), snapshot, func([]zk.ACL) error { return nil })
+			s.must(err)
+			dir := s.TempDir()
+			s.must(os.CopyFS(dir, os.DirFS(server.DataDir)))
+			s.want(lineage.Related, dir, server)
+			s.want(lineage.Foreign, before, server)
+		},
 		"another server with the same znodes at the same zxids": func(s site) {
 			s.want(lineage.Foreign, s.start("", "/a").DataDir, s.start("", "/a"))
 		},

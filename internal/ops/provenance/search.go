@@ -34,7 +34,7 @@ type search struct {
 
 	sessionLogged bool
 	common        bool
-	contradicted  proto.Zxid // the logs have another transaction than the server at this zxid
+	contradicted  []lineage.Txn // of the sample; a log has another transaction at their zxids
 }
 
 func newSearch(ctx context.Context, files *past.Files, session proto.SessionID) (*search, error) {
@@ -64,7 +64,7 @@ func (s *search) readEnd() {
 	}
 }
 
-// lookFor reads the logs that have the zxids of the sample, and then snapshots until no znode is missing.
+// lookFor reads the logs that have the zxids of the sample, and then snapshots until no znode is missing or contradicted.
 func (s *search) lookFor(sample lineage.Znodes) {
 	s.wanted, s.times = map[lineage.Txn]bool{}, map[proto.Zxid]int64{}
 	for _, t := range slices.Concat(sample.Created, sample.Changed) {
@@ -80,12 +80,25 @@ func (s *search) lookFor(sample lineage.Znodes) {
 		next = f.Zxid
 	}
 	for _, f := range slices.Backward(s.snapshots) {
-		if _, lacks := s.missing(sample); s.sessionLogged || !lacks {
+		_, lacks := s.missing(sample)
+		_, contradicts := s.contradiction()
+		if s.sessionLogged || (!lacks && !contradicts) {
 			return
 		}
-		_, err := storage.ReadSnapshot(s.fs, f.Path, storage.AnyLength, births(func(t lineage.Txn, _ bool) { s.note(t) }))
+		_, err := storage.ReadSnapshot(s.fs, f.Path, storage.AnyLength, s)
 		s.unreadable = s.unreadable || err != nil
 	}
+}
+
+// These methods make a search a storage.TreeSink, which notes the creation and the last change of each znode.
+
+func (*search) LoadSession(int64, int32)   {}
+func (*search) LoadACL(int64, []proto.ACL) {}
+
+func (s *search) LoadNode(_, _ []byte, _ int64, st *proto.StatPersisted) error {
+	s.note(lineage.Txn{Zxid: st.Czxid, Time: st.Ctime})
+	s.note(lineage.Txn{Zxid: st.Mzxid, Time: st.Mtime})
+	return nil
 }
 
 func (s *search) wantsBetween(first, next proto.Zxid) bool {
@@ -123,7 +136,7 @@ func (s *search) compareEntry(e storage.Entry) {
 	logged, _ := lineage.TxnOf(e.Zxid, e.Payload)
 	s.note(lineage.Txn{Zxid: e.Zxid, Time: logged.Time})
 	if logged.Time != when {
-		s.contradicted = e.Zxid
+		s.contradicted = append(s.contradicted, lineage.Txn{Zxid: e.Zxid, Time: when})
 	}
 }
 
@@ -144,14 +157,26 @@ func (s *search) missing(sample lineage.Znodes) (lineage.Txn, bool) {
 	return lineage.Txn{}, false
 }
 
+// contradiction returns a transaction of the server in whose place the files have only another. After a restore from
+// another ensemble they have both: the old logs stay, and the restored znodes bring the same zxids along.
+func (s *search) contradiction() (lineage.Txn, bool) {
+	for _, t := range s.contradicted {
+		if !s.wanted[t] {
+			return t, true
+		}
+	}
+	return lineage.Txn{}, false
+}
+
 // difference says why the files are no earlier state of the server, or returns "".
 func (s *search) difference(sample lineage.Znodes) string {
 	created, lacks := s.missing(sample)
+	contradicted, contradicts := s.contradiction()
 	switch {
 	case lacks && !s.unreadable && len(s.snapshots) > 0:
 		return fmt.Sprintf("the server has a znode from %s (%s), which the files do not know", created.Zxid, past.Stamp(created.Time))
-	case s.contradicted != 0:
-		return fmt.Sprintf("the files have another transaction at %s", s.contradicted)
+	case contradicts:
+		return fmt.Sprintf("the files have another transaction at %s", contradicted.Zxid)
 	case s.end > sample.Zxid:
 		return fmt.Sprintf("the files reach %s, and the server only %s", s.end, sample.Zxid)
 	}
