@@ -5,10 +5,12 @@ package server_test
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/ops/words"
 	"paddock/internal/server/recovery"
 	"paddock/internal/sys/vfs"
@@ -116,12 +118,19 @@ func TestReplacedServerIsNotCalledAnotherHistory(t *testing.T) {
 }
 
 // The lost servers are emptied and started together while the survivors are away, and so begin an empty ensemble.
+// The survivors' files are as Apache's server leaves them, so the successor replaces no id.
 func TestStatusSeesAnEmptyEnsembleBesideTheSuccessor(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c, other := twoSites(t, "pppoo", ""), newCluster(t, "ppp", "4lw.commands.whitelist=*")
 		other.Start()
-		c.kill(lostSite...)
-		c.goOn(survivors...)
+		c.kill(1, 2, 3, 4, 5)
+		for _, sid := range survivors {
+			c.must(os.Remove(c.file(sid, datadir.LineageFile)))
+			c.servedByOther(sid)
+			c.list(sid, survivors...)
+			c.recoverSays(sid, c.addressed(lostSite), "The recovery is recorded")
+		}
+		c.Start(survivors...)
 		c.create(c.connect(4), "/outage")
 		c.kill(survivors...)
 		for _, sid := range lostSite {

@@ -28,7 +28,7 @@ func (c Client) leadership(ctx context.Context, addr string) leadership {
 	return leadership{
 		who:       fmt.Sprint(f["Lineage"], " ", f["Server"], " ", f["Started"]),
 		lineages:  strings.Fields(f["Lineage"] + " " + f["Predecessors"]),
-		successor: strings.TrimSpace(f["Predecessors"]) != "",
+		successor: f["Successor"] == "true",
 	}
 }
 

@@ -61,9 +61,10 @@ func (a *Admin) lineage() answer {
 		id = l.ID
 		predecessors = l.Predecessors()
 	}
+	isSuccessor := len(predecessors) > 0 // the id of Apache's data is "", which the list does not show
 	started := a.src.Started.UTC().Format(time.RFC3339Nano)
-	return word(fmt.Sprintf("Server: %d\nMode: %s\nLineage: %s\nPredecessors: %s\nStarted: %s\n",
-		h.Sid, a.mode(), id, strings.Join(predecessors, " "), started))
+	return word(fmt.Sprintf("Server: %d\nMode: %s\nLineage: %s\nPredecessors: %s\nStarted: %s\nSuccessor: %t\n",
+		h.Sid, a.mode(), id, strings.Join(predecessors, " "), started, isSuccessor))
 }
 
 func jsonLine(v any) word {
