@@ -55,8 +55,11 @@ func (w Writer) Apply(t *proto.Txn) {
 	w.Done(t.Zxid)
 }
 
-// Done records that all of transaction z is applied.
-func (w Writer) Done(z proto.Zxid) { w.t.zxid = max(w.t.zxid, z) }
+// Done records that all of transaction z is applied. It may move znodes, so earlier Refs become invalid.
+func (w Writer) Done(z proto.Zxid) {
+	w.t.zxid = max(w.t.zxid, z)
+	w.t.offsetGrowth()
+}
 
 // ApplyOp applies one operation of a multi, or the only operation of another transaction.
 // The caller then calls Done. ApplyOp returns the znode that it created or changed, or 0.

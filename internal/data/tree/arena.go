@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"runtime"
+	"unsafe"
 
 	"paddock/internal/sys/memlimit"
 )
@@ -24,15 +25,19 @@ type arena struct {
 	regions    [][]byte
 	spans      []span             // eight per region; span 0 is unused, so that 0 means none
 	partial    [classCount]uint32 // head of each class's list of spans with a free block
-	empty      uint32             // head of the list of resident spans that have no class
-	numEmpty   int                // its length
-	untouched  uint32             // head of the list of the other spans that have no class
-	large      [][]byte           // blocks above maxBlock, by slot
-	slots      []uint32           // free slots of large
-	used       int64              // bytes in live blocks, rounded to their class
-	heap       int64              // the part of used that is in large
-	small      int64              // the part of used in blocks up to maxBlock, on the heap or not
-	garbage    int64              // bytes released from large since the last forced collection
+	classes    [classCount]classUse
+	sparse     bool     // a class may be sparse
+	resident   int      // spans that are not untouched
+	draining   int      // spans that wait for their last blocks to be released
+	empty      uint32   // head of the list of resident spans that have no class
+	numEmpty   int      // its length
+	untouched  uint32   // head of the list of the other spans that have no class
+	large      [][]byte // blocks above maxBlock, by slot
+	slots      []uint32 // free slots of large
+	used       int64    // bytes in live blocks, rounded to their class
+	heap       int64    // the part of used that is in large
+	small      int64    // the part of used in blocks up to maxBlock, on the heap or not
+	garbage    int64    // bytes released from large since the last forced collection
 }
 
 // span is the state of 128 KiB. All sizes are in units.
@@ -42,9 +47,14 @@ type span struct {
 	live       uint32 // blocks in use
 	free       ref    // head of the free list, linked through each block's first 4 bytes
 	prev, next uint32 // links in one of the arena's lists
+	draining   bool   // it is in no list, and gives out no more blocks
+	owners     []Ref  // the znode that was last given each block
 }
 
-func (s *span) full() bool { return s.free == 0 && s.fresh+s.size > 1<<spanShift }
+func (s *span) full() bool { return int(s.live) == len(s.owners) }
+
+// classUse counts the blocks in the spans of one class, except for those that drain.
+type classUse struct{ live, free int }
 
 // A ref identifies a block: the region in the high bits, and the offset in units in the
 // low 16. Zero means none.
@@ -90,6 +100,26 @@ func classBytes(c int) int {
 	return 1<<p + ((c-16)%8+1)<<(p-3)
 }
 
+// A span of blocks up to maxOwnersInSpan bytes ends with their owners. Larger blocks might lose half of the span
+// to that table, so their few owners are on the heap.
+const (
+	maxOwnersInSpan = 1 << 10
+	ownerBytes      = int(unsafe.Sizeof(Ref(0)))
+)
+
+// spanBlocks has the number of blocks in a span of each class, and blockShares each block's part of the span.
+var spanBlocks, blockShares = func() (blocks, shares [classCount]int) {
+	for c := range classCount {
+		size := classBytes(c)
+		if size <= maxOwnersInSpan {
+			size += ownerBytes
+		}
+		blocks[c] = spanBytes / size
+		shares[c] = spanBytes / blocks[c]
+	}
+	return blocks, shares
+}()
+
 // blockBytes returns the size of the block that holds n bytes.
 func blockBytes(n int) int {
 	if n == 0 || n > maxBlock {
@@ -98,8 +128,8 @@ func blockBytes(n int) int {
 	return classBytes(class(n))
 }
 
-// alloc returns a block of at least n bytes.
-func (a *arena) alloc(n int) ref {
+// alloc returns a block of at least n bytes for a znode.
+func (a *arena) alloc(n int, owner Ref) ref {
 	if n == 0 {
 		return 0
 	}
@@ -123,11 +153,22 @@ func (a *arena) alloc(n int) ref {
 		s.fresh += s.size
 	}
 	s.live++
+	a.classes[c].live++
+	a.classes[c].free--
+	a.setOwner(r, owner)
 	if s.full() {
 		a.unlink(&a.partial[c], i)
 	}
 	a.used += int64(s.size) * unit
 	return r
+}
+
+// setOwner records the znode of a block, so that compaction can move the block.
+func (a *arena) setOwner(r ref, owner Ref) {
+	if r != 0 && r&largeBit == 0 {
+		s := &a.spans[r>>spanShift]
+		s.owners[uint32(r&(1<<spanShift-1))/s.size] = owner
+	}
 }
 
 // newSpan gives class c a span, or returns 0 when all are in use.
@@ -136,7 +177,16 @@ func (a *arena) newSpan(c int) uint32 {
 	if i == 0 {
 		return 0
 	}
-	a.spans[i] = span{size: uint32(classBytes(c) / unit)}
+	size, blocks := classBytes(c), spanBlocks[c]
+	s := &a.spans[i]
+	*s = span{size: uint32(size / unit)}
+	if size <= maxOwnersInSpan {
+		table := a.at(ref(i << spanShift))[blocks*size:]
+		s.owners = unsafe.Slice((*Ref)(unsafe.Pointer(&table[0])), blocks)
+	} else {
+		s.owners = make([]Ref, blocks)
+	}
+	a.classes[c].free += blocks
 	a.link(&a.partial[c], i)
 	return i
 }
@@ -161,6 +211,7 @@ func (a *arena) takeEmpty() uint32 {
 	}
 	i := a.untouched
 	a.unlink(&a.untouched, i)
+	a.resident++
 	memlimit.Took(spanBytes)
 	return i
 }
@@ -221,21 +272,31 @@ func (a *arena) release(r ref, n int) {
 		}
 		return
 	}
-	i := uint32(r >> spanShift)
-	s, partial := &a.spans[i], &a.partial[class(n)]
+	a.used -= int64(n)
+	i, c := uint32(r>>spanShift), class(n)
+	s, partial := &a.spans[i], &a.partial[c]
+	if s.draining {
+		s.live--
+		a.finishDraining(i)
+		return
+	}
 	if s.full() {
 		a.link(partial, i)
 	}
 	binary.LittleEndian.PutUint32(a.at(r), uint32(s.free))
 	s.free = r
 	s.live--
-	a.used -= int64(s.size) * unit
+	use := &a.classes[c]
+	use.live--
+	use.free++
 	// A class keeps its last span, since it may need it again soon.
 	if s.live == 0 && (*partial != i || s.next != 0) {
 		a.unlink(partial, i)
+		use.free -= len(s.owners)
 		a.link(&a.empty, i)
 		a.numEmpty++
 	}
+	a.sparse = a.sparse || a.isSparse(c)
 }
 
 // at returns the memory from r to the end of its region.

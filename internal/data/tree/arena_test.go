@@ -99,7 +99,7 @@ func TestArena(t *testing.T) {
 			live = live[:len(live)-1]
 		} else {
 			b := block{n: size(), fill: byte(i)}
-			b.r = a.alloc(b.n)
+			b.r = a.alloc(b.n, rootRef)
 			for j := range a.bytes(b.r, b.n) {
 				a.bytes(b.r, b.n)[j] = b.fill
 			}
@@ -139,16 +139,16 @@ func TestArenaReuse(t *testing.T) {
 			var mem memory
 			defer mem.close()
 			a := newArena(&mem, 1<<30)
-			first, second := a.alloc(n), a.alloc(n)
+			first, second := a.alloc(n, rootRef), a.alloc(n, rootRef)
 			if first == second || first == 0 || second == 0 {
 				t.Fatalf("blocks %x and %x", first, second)
 			}
 			a.release(first, n)
 			a.release(second, n)
-			if r := a.alloc(n); r != second {
+			if r := a.alloc(n, rootRef); r != second {
 				t.Errorf("then block %x, want %x again", r, second)
 			}
-			if r := a.alloc(n); r != first {
+			if r := a.alloc(n, rootRef); r != first {
 				t.Errorf("then block %x, want %x again", r, first)
 			}
 		})
@@ -186,7 +186,7 @@ func TestArenaFollowsSizes(t *testing.T) {
 	refs := make([]ref, blocks)
 	rewrite := func(old, size int) {
 		for i, r := range refs {
-			refs[i] = a.alloc(size)
+			refs[i] = a.alloc(size, rootRef)
 			a.release(r, old)
 		}
 	}
@@ -213,7 +213,7 @@ func TestLargeValuesAreCollected(t *testing.T) {
 	refs := make([]ref, values)
 	for range 5 {
 		for i, r := range refs {
-			refs[i] = a.alloc(size)
+			refs[i] = a.alloc(size, rootRef)
 			a.release(r, size)
 		}
 	}

@@ -6,9 +6,9 @@ package tree
 // need not repeat the work. The zero value caches nothing.
 type Found struct {
 	// The znode itself. For a create it is the parent, and the znode is known not to exist.
-	ref  Ref
-	hash uint32 // of its path
-	age  uint32 // of the tree
+	ref    Ref
+	hash   uint32 // of its path
+	layout uint32 // of the tree
 
 	summed bool
 	crc    uint32 // Digester.Path of the path and the new data
@@ -16,7 +16,7 @@ type Found struct {
 
 // Found returns the lookup of r for a later Writer. It is valid until r is removed.
 func (v View) Found(r Ref) Found {
-	return Found{ref: r, hash: v.t.nodes.node(r).hash, age: v.t.age}
+	return Found{ref: r, hash: v.t.nodes.node(r).hash, layout: v.t.layout()}
 }
 
 // Summed returns f with the CRC of the znode's path and new data.
@@ -25,9 +25,12 @@ func (f Found) Summed(crc uint32) Found {
 	return f
 }
 
-// valid reports whether f still refers to its znode. Reloading the tree invalidates it.
+// layout changes whenever the Refs of existing znodes may stand for others.
+func (t *Tree) layout() uint32 { return t.age + t.moves }
+
+// valid reports whether f still refers to its znode. A reload or a compaction of the tree invalidates it.
 func (t *Tree) valid(f Found) bool {
-	if f.ref == 0 || f.age != t.age {
+	if f.ref == 0 || f.layout != t.layout() {
 		return false
 	}
 	n := t.nodes.node(f.ref)

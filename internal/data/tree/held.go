@@ -13,19 +13,23 @@ import (
 )
 
 // This file counts the memory that znodes and ACLs hold, in sum and for each top znode. The counts
-// depend on the tree's contents, and not on what the process keeps resident.
+// depend on the tree's contents. Compaction keeps the resident memory close to them (see trim.go).
 
 const (
 	nodeBytes = 128 + 8 // a znode's slot and its place in the index
 	heapPage  = 8 << 10 // Go rounds a large block up to this
 )
 
-// Holds returns the memory of a znode with n bytes of name and data.
+// Holds returns the memory of a znode with n bytes of name and data. A block counts for its part of a full
+// span, which is up to 45 % more than its size.
 func Holds(n int) int64 {
 	if n > maxBlock {
 		return nodeBytes + int64((n+heapPage-1)&^(heapPage-1))
 	}
-	return nodeBytes + int64(blockBytes(n))
+	if n == 0 {
+		return nodeBytes
+	}
+	return nodeBytes + int64(blockShares[class(n)])
 }
 
 // aclHolds returns the memory of a list of so many entries, whose encoding has keyLen bytes. The
@@ -42,7 +46,7 @@ func (t *Tree) Held() (znodes, acls int64) { return t.heldZnodes.Load(), t.heldA
 func (t *Tree) publishMemory() {
 	t.heldZnodes.Store(t.znodeBytes)
 	t.heldACLs.Store(t.acls.bytes)
-	t.emptyBytes.Store(t.countEmpty())
+	t.mayShrink.Store(t.countEmpty() > keptEmpty || t.arena.sparse || t.nodes.sparse())
 }
 
 // Held returns the bytes of all znodes and ACLs.

@@ -7,4 +7,6 @@ import "syscall"
 // huge asks the kernel to back b with huge pages.
 func huge(b []byte) { _ = syscall.Madvise(b, syscall.MADV_HUGEPAGE) }
 
+func notHuge(b []byte) { _ = syscall.Madvise(b, syscall.MADV_NOHUGEPAGE) }
+
 func discard(b []byte) { _ = syscall.Madvise(b, syscall.MADV_DONTNEED) }

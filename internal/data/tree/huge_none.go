@@ -6,4 +6,6 @@ package tree
 
 func huge([]byte) {}
 
+func notHuge([]byte) {}
+
 func discard([]byte) {}

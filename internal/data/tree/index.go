@@ -88,12 +88,15 @@ func (x *index) grow(s *slabs) {
 }
 
 func (x *index) remove(s *slabs, r Ref) {
-	n := s.node(r)
-	for p := x.bucket(n.hash); *p != 0; p = &s.node(*p).hnext {
+	*x.linkTo(s, r) = s.node(r).hnext
+	x.count--
+}
+
+// linkTo returns the place in r's chain that refers to r.
+func (x *index) linkTo(s *slabs, r Ref) *Ref {
+	for p := x.bucket(s.node(r).hash); *p != 0; p = &s.node(*p).hnext {
 		if *p == r {
-			*p = n.hnext
-			x.count--
-			return
+			return p
 		}
 	}
 	panic("tree: a znode is missing from the index")

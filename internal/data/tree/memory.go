@@ -59,7 +59,7 @@ func (m *memory) prepare() {
 		return
 	}
 	if b := m.reserve(extentBytes + largePage); b != nil {
-		skip := -int(uintptr(unsafe.Pointer(unsafe.SliceData(b)))) & (largePage - 1)
+		skip := -int(address(b)) & (largePage - 1)
 		m.next = b[skip : skip+extentBytes]
 		huge(m.next)
 	}
@@ -77,11 +77,19 @@ func (m *memory) reserve(n int) []byte {
 }
 
 // discard lets the system take the pages of b back. They read as zeros afterwards, or as before.
+//
+// The extent of b gets no more huge pages. Otherwise the kernel would soon fill the gap again, to make one.
 func (m *memory) discard(b []byte) {
-	if !m.onHeap {
-		discard(b)
+	for _, extent := range m.extents {
+		if offset := address(b) - address(extent); offset < uintptr(len(extent)) {
+			notHuge(extent)
+			discard(b)
+			return
+		}
 	}
 }
+
+func address(b []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(b))) }
 
 // short reports whether the system has refused the next extent.
 func (m *memory) short() bool { return m.taken > smallTree && m.next == nil }

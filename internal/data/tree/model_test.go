@@ -498,6 +498,7 @@ func TestModel(t *testing.T) {
 				for i := range 2000 {
 					x := tc.next(h)
 					applyAll(tr, x)
+					shuffle(tr, uint64(i))
 					if v := tr.View(0); v.Digest() != h.m.digest() {
 						t.Fatalf("after %d transactions, %s: digest %x, want %x", i+1, x.Type, v.Digest(), h.m.digest())
 					} else {

@@ -78,6 +78,7 @@ func TestMomentStays(t *testing.T) {
 		defer close(done)
 		for txn := range next {
 			applyAll(tr, txn)
+			shuffle(tr, uint64(txn.Zxid))
 		}
 	}()
 	var open []*Moment

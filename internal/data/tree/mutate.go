@@ -30,7 +30,7 @@ func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, 
 		n.dataLen = -1
 	}
 	if size := n.bytes(); size > 0 {
-		n.block = t.arena.alloc(size)
+		n.block = t.arena.alloc(size, r)
 		b := t.arena.bytes(n.block, size)
 		copy(b, name)
 		copy(b[len(name):], data)
@@ -128,7 +128,7 @@ func (t *Tree) setSummed(r Ref, data []byte, crc uint32) {
 		t.hold(n, Holds(size)-Holds(old))
 	}
 	if !sameBlock(old, size) || len(t.past.open) > 0 { // a moment may need the old data
-		block := t.arena.alloc(size)
+		block := t.arena.alloc(size, r)
 		copy(t.arena.bytes(block, size), t.name(n))
 		t.release(n.block, old)
 		n.block = block

@@ -8,9 +8,7 @@ package tree
 // Used is the total size of the znodes' blocks. It depends only on the tree's contents, so
 // all servers of an ensemble agree on it, and any leader rejects the same requests.
 //
-// The memory that a server needs also depends on fragmentation. Spans are dense after a
-// start, but deletions can leave them almost empty. No safety margin covers that, so the
-// limit has none. A server that runs out of regions below the limit puts further blocks on
+// Spans also hold free blocks, for which the limit has no margin. A server that runs out of regions below the limit puts further blocks on
 // the heap, which costs only collector time. Three things are never rejected and overflow
 // in the same way: another server's data that already exceeds the limit, the server's own
 // additions such as quota usage, and membership changes.

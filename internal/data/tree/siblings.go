@@ -37,6 +37,20 @@ func (t *Tree) unlink(p *node, r Ref) {
 	t.nodes.node(n.prevSib).nextSib = n.nextSib
 }
 
+// relink puts the znode to, which is a copy of from, in the place of from among the children of its parent.
+func (t *Tree) relink(from, to Ref) {
+	n := t.nodes.node(to)
+	p := t.nodes.node(n.parent)
+	if p.firstChild == from {
+		t.keep(n.parent)
+		p.firstChild = to
+	} else {
+		t.keep(n.prevSib)
+		t.nodes.node(n.prevSib).nextSib = to
+	}
+	t.nodes.node(cmp.Or(n.nextSib, p.firstChild)).prevSib = to
+}
+
 // orderChildren restores that order after a load, since a snapshot may have any.
 func (t *Tree) orderChildren() {
 	byAge := func(a, b Ref) int {

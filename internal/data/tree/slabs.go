@@ -14,7 +14,7 @@ const (
 	slabBytes = 128 * slabNodes
 )
 
-// slabs hold the nodes. A node never moves. Each slab has its own free list, so that an empty slab can go
+// slabs hold the nodes. Each slab has its own free list, so that an empty slab can go
 // back to the system.
 type slabs struct {
 	chunks [][]node
@@ -22,6 +22,7 @@ type slabs struct {
 	mem    *memory
 	next   Ref // first node never used
 	live   int
+	turn   int // where compaction looks for the next slab to empty
 
 	// Each slab that is not full is in one of these lists.
 	partial   []int
@@ -110,7 +111,7 @@ func (s *slabs) removePartial(i int) {
 	}
 }
 
-func pop(list *[]int) int {
+func pop[T any](list *[]T) T {
 	last := (*list)[len(*list)-1]
 	*list = (*list)[:len(*list)-1]
 	return last

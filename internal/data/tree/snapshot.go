@@ -19,7 +19,9 @@ type Snapshot struct {
 	t        *Tree
 	sessions map[int64]int32
 	lists    []SnapshotACL
+	at       Ref // the next to visit
 	limit    Ref
+	moved    []Ref         // znodes that have moved before they were written
 	done     []uint64      // bitmap of the Refs already written
 	oldACL   map[Ref]aclID // ACLs as of Zxid, for znodes whose ACL has changed since
 
@@ -45,7 +47,7 @@ func (t *Tree) Snapshot() *Snapshot {
 }
 
 func (t *Tree) snapshot() *Snapshot {
-	s := &Snapshot{Zxid: t.zxid, Znodes: t.nodes.live, t: t, sessions: View{t: t}.Sessions(), limit: t.nodes.next, oldACL: map[Ref]aclID{}}
+	s := &Snapshot{Zxid: t.zxid, Znodes: t.nodes.live, t: t, sessions: View{t: t}.Sessions(), at: rootRef, limit: t.nodes.next, oldACL: map[Ref]aclID{}}
 	s.done = make([]uint64, s.limit/64+1)
 	for id, e := range t.acls.lists {
 		if e.refs > 0 {
@@ -92,6 +94,38 @@ func (s *Snapshot) keepACL(r Ref, n *node) {
 	}
 }
 
+// follow notes that a znode is about to move. The snapshot would otherwise lose a znode that moves to a
+// place that it has passed, and repeat one that moves ahead.
+func (s *Snapshot) follow(from, to Ref) {
+	wanted := s.wanted(from)
+	s.limit = max(s.limit, to+1)
+	for len(s.done) <= int(to/64) {
+		s.done = append(s.done, 0)
+	}
+	s.done[to/64] |= 1 << (to % 64)
+	if !wanted {
+		return
+	}
+	s.done[to/64] &^= 1 << (to % 64)
+	s.moved = append(s.moved, to)
+	delete(s.oldACL, to) // of a deleted znode
+	if old, ok := s.oldACL[from]; ok {
+		s.oldACL[to] = old
+	}
+}
+
+// next returns the next place to visit, or 0 at the end.
+func (s *Snapshot) next() Ref {
+	if len(s.moved) > 0 {
+		return pop(&s.moved)
+	}
+	if s.at == s.limit {
+		return 0
+	}
+	s.at++
+	return s.at - 1
+}
+
 type snapNode struct {
 	path, data int // lengths in the batch's bytes
 	null       bool
@@ -117,12 +151,13 @@ func (s *Snapshot) Nodes(yield func(path, data []byte, aclKey int64, st *proto.S
 		chain []Ref
 	)
 	t := s.t
-	for at := rootRef; at < s.limit; {
+	for at := rootRef; at != 0; {
 		batch, bytes = batch[:0], bytes[:0]
 		t.lock.rlock(uint32(at))
 		slot := uint32(at)
 		var last, up placed // the previous znode and its parent
-		for ; at < s.limit && len(batch) < snapshotBatch && len(bytes) < 1<<20; at++ {
+		for at != 0 && len(batch) < snapshotBatch && len(bytes) < 1<<20 {
+			at = s.next()
 			chain = chain[:0]
 			for r := at; r != 0 && s.wanted(r); r = t.nodes.node(r).parent {
 				chain = append(chain, r)

@@ -123,6 +123,7 @@ func TestSnapshotWhileApplying(t *testing.T) {
 			step := func() {
 				x := h.settled(1500)
 				applyAll(tr, x)
+				shuffle(tr, uint64(x.Zxid))
 				log = append(log, x)
 			}
 			for range 1000 + h.IntN(4000) {

@@ -6,7 +6,7 @@ import "paddock/proto"
 
 // EachEphemeral calls yield for the paths of a session's ephemeral znodes. It holds the lock
 // for a few at a time, and not during yield. So it may miss or repeat a znode that changes
-// meanwhile.
+// or moves meanwhile.
 func (t *Tree) EachEphemeral(session int64, yield func(paths []string)) {
 	var paths []string
 	v, size := t.View(0), 0
@@ -29,7 +29,7 @@ func (t *Tree) EachEphemeral(session int64, yield func(paths []string)) {
 
 // Expendable calls yield for each container and TTL znode that has no children. It scans
 // all znodes and releases the lock periodically, so some results may be stale when it
-// returns.
+// returns, and it may miss a znode that moves meanwhile.
 func (t *Tree) Expendable(yield func(path string, st proto.StatPersisted)) {
 	for at, more := rootRef, true; more; at += pieceNodes {
 		v := t.View(0)

@@ -14,8 +14,8 @@
 //	slabs: Ref → node, 128 bytes      (outside the collector's heap)
 //	arena: node.block → name ++ data  (likewise)
 //
-// A znode costs 128 bytes, its name and data rounded up to their block, and 8
-// bytes of index; the garbage collector sees none of it.
+// A znode costs 128 bytes, its name and data rounded up to their block, and 12
+// bytes that lead to it from the index and from the block; the garbage collector sees none of it.
 package tree
 
 import (
@@ -53,6 +53,8 @@ type Tree struct {
 	past       past
 	sums       Digester
 	age        uint32 // incremented when the tree is cleared or closed
+	moves      uint32 // incremented when znodes get other Refs
+	settled    int64  // the resident bytes after the last transaction
 
 	seed    maphash.Seed
 	onQuota func(path, problem string)
@@ -61,7 +63,7 @@ type Tree struct {
 	shows atomic.Int64 // see Shows
 
 	heldZnodes, heldACLs atomic.Int64 // see Held
-	emptyBytes           atomic.Int64 // see Trim
+	mayShrink            atomic.Bool  // see Trim
 }
 
 // New returns a tree with the four znodes that every server starts with.
@@ -102,7 +104,8 @@ func (t *Tree) clear(count int) {
 	t.nodes, t.arena = slabs{mem: &t.mem}, newArena(&t.mem, t.limit)
 	t.zxid, t.digest, t.dataBytes, t.ephCount, t.containers = 0, 0, 0, 0, 0
 	t.znodeBytes, t.holders = 0, holders{byName: map[string]*Holder{}}
-	t.emptyBytes.Store(0)
+	t.settled = 0
+	t.mayShrink.Store(false)
 	t.age++
 	t.past.forget()
 	t.index, t.acls = newIndex(&t.mem, count), newACLs()

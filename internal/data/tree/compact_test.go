@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tree
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"paddock/proto"
+)
+
+// shuffle moves a few znodes and the blocks of one span, as compaction does in a larger tree.
+func shuffle(t *Tree, seed uint64) {
+	w := t.Write(nil)
+	defer w.Close()
+	rng := rand.New(rand.NewPCG(seed, 0))
+	t.moves++
+	for range 4 {
+		if r := Ref(rng.IntN(int(t.nodes.next))); r > rootRef && t.nodes.node(r).flags&flagLive != 0 {
+			t.move(r, t.nodes.alloc())
+		}
+	}
+	if c := rng.IntN(classCount); t.arena.partial[c] != 0 && t.arena.draining < 8 {
+		t.drain(c, t.arena.partial[c])
+	}
+}
+
+// A filling is znodes of one size below /a. The first half are the parents of the others, if nested is set.
+type filling struct {
+	count, name, data int
+	nested            bool
+}
+
+func (f filling) path(i int) string {
+	if f.nested && i >= f.count/2 {
+		return f.path(i-f.count/2) + "/c"
+	}
+	return fmt.Sprintf("/a/%d-%d-%0*d", f.name, f.data, f.name, i)
+}
+
+func (f filling) value(i int) []byte { return bytes.Repeat([]byte{byte(i)}, f.data) }
+
+// TestSparseMemoryComesBack: whatever is deleted and whatever takes its place, the tree stays near the memory
+// that the data limit has allowed. Neither a snapshot nor overlapping moments prevent that.
+func TestSparseMemoryComesBack(t *testing.T) {
+	const (
+		keepEach = 16
+		slack    = keptEmpty + 2<<20
+	)
+	values, tiny := filling{count: 10_000, data: 1500}, filling{count: 24 * slabNodes}
+	large := filling{count: 150, data: 100_000}
+	for _, tc := range []struct {
+		name          string
+		first, second filling
+		moments       bool
+	}{
+		{name: "larger values", first: values, second: filling{count: 4000, data: 4000}},
+		{name: "long names, then values on the heap", first: filling{count: 30_000, name: 400}, second: large},
+		{name: "children, then values", first: filling{count: tiny.count, nested: true}, second: large},
+		{name: "values, then children", first: values, second: tiny},
+		{name: "values that leave a third of their span", first: filling{count: 400, data: 45_000}, second: values},
+		{name: "beside moments", first: values, second: large, moments: true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			tr := New()
+			defer tr.Close()
+			v := View{t: tr}
+			applyBody(tr, proto.OpCreate, &proto.CreateTxn{Path: "/a", ACL: openList, ParentCversion: -1})
+			moment, allowed := v.Moment(), int64(0)
+			moment.Close()
+			fill := func(f filling) {
+				for i := range f.count {
+					if tc.moments {
+						previous := moment
+						moment = v.Moment()
+						previous.Close()
+					}
+					applyBody(tr, proto.OpCreate, &proto.CreateTxn{Path: f.path(i), Data: f.value(i), ACL: openList, ParentCversion: -1})
+					allowed = max(allowed, v.Held())
+					if tr.resident() > allowed+slack {
+						t.Fatalf("%d bytes are resident, though the tree has never held more than %d", tr.resident(), allowed)
+					}
+				}
+			}
+			thin := func(f filling) {
+				for i := f.count - 1; i >= 0; i-- {
+					if i%keepEach != 0 {
+						applyBody(tr, proto.OpDelete, &proto.DeleteTxn{Path: f.path(i)})
+					}
+				}
+			}
+			fill(tc.first)
+			thin(tc.first)
+			defer tr.Snapshot().Close()
+			fill(tc.second)
+			moment.Close()
+			thin(tc.second)
+			tr.Trim()
+			if tr.resident() > v.Held()+slack || tr.mayShrink.Load() {
+				t.Errorf("after Trim, %d bytes are resident for %d", tr.resident(), v.Held())
+			}
+			for _, f := range []filling{tc.first, tc.second} {
+				for i := 0; i < f.count; i += keepEach {
+					if r := v.Find(f.path(i)); r == 0 || !bytes.Equal(v.Data(r), f.value(i)) {
+						t.Fatalf("%s is lost or has changed", f.path(i))
+					}
+				}
+			}
+		})
+	}
+}
+
+// TestLargeParentsStay: compaction neither moves a znode with very many children, nor stops at its slab.
+func TestLargeParentsStay(t *testing.T) {
+	tr := New()
+	defer tr.Close()
+	create := func(path string) {
+		applyBody(tr, proto.OpCreate, &proto.CreateTxn{Path: path, ACL: openList, ParentCversion: -1})
+	}
+	const others = 4 * slabNodes
+	for i := range others {
+		create(fmt.Sprint("/n", i))
+	}
+	parent := fmt.Sprint("/n", 2*slabNodes)
+	for i := range mostChildren + 1 {
+		create(fmt.Sprint(parent, "/", i))
+	}
+	for i := range others {
+		if i%slabNodes != 0 {
+			applyBody(tr, proto.OpDelete, &proto.DeleteTxn{Path: fmt.Sprint("/n", i)})
+		}
+	}
+	before, last := tr.find(parent), (View{t: tr}).Found(tr.find(fmt.Sprint("/n", 3*slabNodes)))
+	tr.Trim()
+	if tr.find(parent) != before {
+		t.Error("the parent has moved")
+	}
+	if tr.valid(last) {
+		t.Error("a lookup from before the compaction is still used")
+	}
+	if free := len(tr.nodes.empty) + len(tr.nodes.untouched); free < 2 {
+		t.Errorf("%d slabs are free", free)
+	}
+}
