@@ -126,11 +126,8 @@ func (t *leakTrial) leakAndRecover(s *system, leader *server, name string, most 
 		if i == 1 {
 			os.RemoveAll(srv.file("data/version-2"))
 		}
-		if err := srv.restart("/leak"); err != nil {
+		if err := first.keepSessionDuring(func() error { return srv.restart("/leak") }); err != nil {
 			return first, err
-		}
-		if err := first.get("/leak"); err != nil { // the read keeps the leak's session
-			return first, fmt.Errorf("the leak's session of %v, after a follower took %v to return: %w", sessionTimeout, srv.startup, err)
 		}
 	}
 	if err := first.remove(); err != nil {
@@ -181,6 +178,23 @@ func (l *leaker) run(srv *server, d time.Duration) (err error) {
 		}
 	}
 	return nil
+}
+
+// keepSessionDuring reads once a second while work runs. The client sends no pings, and on a busy machine a
+// full member may take longer to start than the session's timeout.
+func (l *leaker) keepSessionDuring(work func() error) error {
+	done := make(chan error, 1)
+	go func() { done <- work() }()
+	for {
+		if err := l.get("/leak"); err != nil {
+			return errors.Join(fmt.Errorf("the leak's session: %w", err), <-done)
+		}
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(time.Second):
+		}
+	}
 }
 
 // send sends n requests at once, and returns how many are refused for lack of memory.
