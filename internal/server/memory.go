@@ -122,7 +122,7 @@ func (m *memoryMonitor) report() {
 		m.log.Warn("memory for data runs short: delete what has leaked, or raise memory.dataLimit and the server's memory",
 			"percent", use.Total()*100/max(policy.Limit, 1), "limit", policy.Limit, "refused", refused,
 			"treeBytes", use.Tree, "watchBytes", use.Watches, "sessionBytes", use.Sessions,
-			"largestZnodes", m.largestZnodes(), "mostWatches", m.mostWatches())
+			"largestZnodes", m.largestZnodes(), "mostWatches", m.mostWatches(), "mostSessions", m.mostSessions())
 	case !m.warnedAt.IsZero():
 		m.warnedAt, m.warnedStage = time.Time{}, 0
 		m.log.Info("there is enough memory for data again", "bytes", use.Total(), "limit", policy.Limit)
@@ -133,6 +133,14 @@ func (m *memoryMonitor) largestZnodes() string {
 	var list []string
 	for _, h := range m.account.Largest(namedHolders) {
 		list = append(list, fmt.Sprintf("/%.200s (%d bytes)", h.Name, h.Bytes))
+	}
+	return strings.Join(list, ", ")
+}
+
+func (m *memoryMonitor) mostSessions() string {
+	var list []string
+	for _, h := range m.account.Hosts(namedHolders) {
+		list = append(list, fmt.Sprintf("%s (%d sessions)", h.Addr, h.Sessions))
 	}
 	return strings.Join(list, ", ")
 }

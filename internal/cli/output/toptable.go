@@ -103,6 +103,9 @@ func memoryTable(holders []usage.Holder) (lines []string) {
 	}
 	for _, h := range holders {
 		prefix := map[string]string{usage.AllData: "all data of ", usage.Watches: "watches of "}[h.Kind]
+		if h.Kind == usage.Sessions {
+			prefix = fmt.Sprintf("%d sessions of ", h.Sessions)
+		}
 		percent := usage.Value(math.Floor(float64(h.Percent)))
 		name := quoteUnprintable(strings.TrimSpace(h.Name + " " + h.Session))
 		lines = append(lines, fmt.Sprintf(columns, figure(usage.Value(h.Bytes)), figure(percent), prefix+name))

@@ -40,6 +40,14 @@ type Diagnostics struct {
 	Zxid    proto.Zxid    `json:"zxid"`
 	Digest  uint64        `json:"digest"` // of the tree at Zxid; 0 is unknown
 	Clients []ClientFacts `json:"clients"`
+
+	MostSessions HostFacts `json:"most_sessions,omitzero"` // zero unless a host has many
+}
+
+// HostFacts is a host of clients, and the number of its sessions, with or without a connection.
+type HostFacts struct {
+	Addr     string `json:"addr"`
+	Sessions int    `json:"sessions"`
 }
 
 // RuleFacts describes a key limit.NAME that is in force.

@@ -28,10 +28,12 @@ const (
 	ManyWatches          // a watch of a client that has many
 	AnyWatch             // a watch at the limit
 	Session              // a new session
+	GrowingZnode         // a write below a top znode that has grown much since memory became short
+	ManySessions         // a new session of a host that has many
 	Refusals             // the number of values
 )
 
-var refusalNames = [Refusals]string{"none", "largest_znode", "any_znode", "many_watches", "any_watch", "session"}
+var refusalNames = [Refusals]string{"none", "largest_znode", "any_znode", "many_watches", "any_watch", "session", "growing_znode", "many_sessions"}
 
 // String returns the reason's label in the metrics.
 func (r Refusal) String() string { return refusalNames[r] }
@@ -45,12 +47,21 @@ const (
 	largeUpTo = 95
 )
 
+// The stages of the sessions, in percent of their share.
+const (
+	UnusedSessionsAt = 50 // a session ends at once if a rule refuses its first connection
+	ManySessionsAt   = 80 // hosts that have many are refused
+)
+
 // The shares that other kinds cannot take away, as fractions of the limit.
 const (
 	watchShare   = 8
 	sessionShare = 16
 
-	leastSessions = 4096 // fit into any limit
+	leastSessions = 5120 // fit into any limit, and 4,096 of them for one host
+
+	// While sessions are short, a host may have this fraction of those that are still free.
+	hostShare = 4
 )
 
 // The sizes of a client's watches. Long paths count by their bytes.
@@ -79,19 +90,30 @@ func (p Policy) Tight(u Use, more int64) bool {
 	return more > 0 && p.Reached(u.Tree+u.Sessions+more, LargeAt)
 }
 
-// Write judges a write that adds more bytes in sum. toLargest says that it adds to the largest top znode.
+// A Target is the top znode to which a write adds.
+type Target struct {
+	Largest bool
+	Grown   int64 // bytes, since Tight has last been false
+}
+
+// Write judges a write that adds more bytes in sum.
+//
+// A top znode may grow by no more than it leaves free. So a leak that is spread over several of them, or that
+// is not the largest, stops short of the limit too.
 //
 // Watches do not count. They differ between members, and those of the leader must not stop the
 // writes of the whole ensemble.
-func (p Policy) Write(u Use, more int64, toLargest bool) Refusal {
+func (p Policy) Write(u Use, more int64, to Target) Refusal {
 	used := u.Tree + u.Sessions
 	switch {
 	case !p.Tight(u, more):
 		return None
-	case toLargest && (p.Reached(used, LargeAt) || p.Reached(used+more, largeUpTo)):
+	case to.Largest && (p.Reached(used, LargeAt) || p.Reached(used+more, largeUpTo)):
 		return LargestZnode
 	case used+more > p.Limit:
 		return AnyZnode
+	case used+more+to.Grown > p.Limit:
+		return GrowingZnode
 	}
 	return None
 }
@@ -135,10 +157,26 @@ func (p Policy) watchUpTo(bound int64, u Use, more int64) Refusal {
 	return AnyWatch
 }
 
-// NewSession judges a new session. A full tree does not matter, since only a client with a session can delete.
-func (p Policy) NewSession(u Use) Refusal {
-	if p.Limit > 0 && u.Sessions >= max(p.Limit/sessionShare, leastSessions*SessionBytes) {
+// MostSessions returns how many sessions fit into their share.
+func (p Policy) MostSessions() int64 { return max(p.Limit/sessionShare/SessionBytes, leastSessions) }
+
+// SessionsReached reports whether the sessions take at least that percentage of their share.
+func (p Policy) SessionsReached(u Use, percent int64) bool {
+	return p.Limit > 0 && u.Sessions/SessionBytes*100 >= p.MostSessions()*percent
+}
+
+// NewSession judges a new session of a host that has some already. A full tree does not matter, since only a
+// client with a session can delete.
+//
+// The fewer sessions are free, the smaller the hosts that are refused. So a leak on many hosts leaves room too.
+func (p Policy) NewSession(u Use, ofHost int) Refusal {
+	switch free := p.MostSessions() - u.Sessions/SessionBytes; {
+	case !p.SessionsReached(u, ManySessionsAt):
+		return None
+	case free <= 0:
 		return Session
+	case int64(ofHost)*hostShare >= free:
+		return ManySessions
 	}
 	return None
 }

@@ -29,7 +29,7 @@ func TestWrite(t *testing.T) {
 		{"nothing more, above the limit", use(200, 0, 0), 0, None, None},
 		{"less, above the limit", use(200, 0, 0), -1, None, None},
 	} {
-		if l, o := hundred.Write(tc.use, tc.more, true), hundred.Write(tc.use, tc.more, false); l != tc.largest || o != tc.others {
+		if l, o := hundred.Write(tc.use, tc.more, Target{Largest: true}), hundred.Write(tc.use, tc.more, Target{}); l != tc.largest || o != tc.others {
 			t.Errorf("%s: %v for the largest and %v for others, want %v and %v", tc.name, l, o, tc.largest, tc.others)
 		}
 	}
@@ -77,13 +77,18 @@ func TestNewSession(t *testing.T) {
 		name   string
 		policy Policy
 		use    Use
+		ofHost int
 		want   Refusal
 	}{
-		{"all else is full", hundred, use(200, 6, 50), None},
-		{"the share is full", hundred, use(0, 7, 0), Session},
-		{"a tiny limit", Policy{Limit: mib}, use(1, 1, 0), None},
+		{"all else is full", hundred, use(200, 6, 50), 0, None},
+		{"the share is full", hundred, use(0, 7, 0), 0, Session},
+		{"one host below 80 %", hundred, use(0, 4, 0), 8192, None},
+		{"one host at 80 %", hundred, use(0, 5, 0), 10_240, ManySessions},
+		{"another host at 80 %", hundred, use(0, 5, 0), 200, None},
+		{"that host at 96 %", hundred, use(0, 6, 0), 200, ManySessions},
+		{"a tiny limit", Policy{Limit: mib}, Use{Tree: mib, Sessions: 4095 * SessionBytes}, 4095, None},
 	} {
-		if got := tc.policy.NewSession(tc.use); got != tc.want {
+		if got := tc.policy.NewSession(tc.use, tc.ofHost); got != tc.want {
 			t.Errorf("%s: %v, want %v", tc.name, got, tc.want)
 		}
 	}
@@ -111,7 +116,7 @@ func TestExcess(t *testing.T) {
 func TestOff(t *testing.T) {
 	u := use(1000, 1000, 1000)
 	for name, p := range map[string]Policy{"0": Policy{}.Next(0, 256*mib, u), "unknown memory": Policy{}.Next(Automatic, 0, u)} {
-		refusals := [...]Refusal{p.Write(u, 1, true), p.Watch(u, 1, Watcher{Watches: 1e6, Bytes: 1e9}), p.Restore(u, 1), p.NewSession(u)}
+		refusals := [...]Refusal{p.Write(u, 1, Target{Largest: true, Grown: 1e9}), p.Watch(u, 1, Watcher{Watches: 1e6, Bytes: 1e9}), p.Restore(u, 1), p.NewSession(u, 1e6)}
 		if refusals != [4]Refusal{} || p.Excess(u) != 0 || p.Reached(u.Total(), WarnAt) {
 			t.Errorf("%s: refusals %v, excess %d", name, refusals, p.Excess(u))
 		}

@@ -25,6 +25,7 @@ type Tracker struct {
 	mu       sync.RWMutex
 	byID     map[int64]*Session
 	buckets  map[int64]*Session // from a deadline to the first of a ring of sessions
+	byHost   map[string]int     // see hosts.go
 	pausedAt int64              // ms, of the last call of Pause
 }
 
@@ -50,6 +51,7 @@ type Session struct {
 	// Refused says why a limit of this server last closed a connection of the session.
 	Refused atomic.Value
 
+	host       string   // see SetHost; guarded by tracker.mu
 	prev, next *Session // in the bucket's ring; guarded by tracker.mu
 }
 
@@ -59,7 +61,7 @@ const nowhere = math.MinInt64
 // NewTracker returns a Tracker without sessions. tickMs is the server's
 // tickTime in milliseconds.
 func NewTracker(tickMs int64) *Tracker {
-	return &Tracker{tick: max(tickMs, 1), byID: map[int64]*Session{}, buckets: map[int64]*Session{}}
+	return &Tracker{tick: max(tickMs, 1), byID: map[int64]*Session{}, buckets: map[int64]*Session{}, byHost: map[string]int{}}
 }
 
 // end is the end of the tick in which ms lies.
@@ -104,10 +106,15 @@ func (t *Tracker) Remove(id int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if s := t.byID[id]; s != nil {
-		delete(t.byID, id)
-		t.count.Add(-1)
+		t.forget(s)
 		t.unlink(s)
 	}
+}
+
+func (t *Tracker) forget(s *Session) {
+	delete(t.byID, s.id)
+	t.count.Add(-1)
+	t.setHost(s, "")
 }
 
 // Reset makes known (timeouts in ms) the set of global sessions, and returns those that
@@ -124,8 +131,7 @@ func (t *Tracker) Reset(known map[int64]int32, now int64) (gone []*Session) {
 		t.unlink(s)
 		switch s.scope.Load() {
 		case global:
-			delete(t.byID, id)
-			t.count.Add(-1)
+			t.forget(s)
 			gone = append(gone, s)
 		case local, rising:
 			s.Wrote = 0

@@ -94,6 +94,14 @@ func HolderOf(path string) string {
 // NumHolders returns how many holders Largest visits.
 func (v View) NumHolders() int { return len(v.t.holders.byName) }
 
+// HeldBy returns the bytes of the holder with that name.
+func (v View) HeldBy(name string) int64 {
+	if h := v.t.holders.byName[name]; h != nil {
+		return h.Bytes
+	}
+	return 0
+}
+
 // Largest returns the n largest holders, the largest first.
 func (v View) Largest(n int) (largest []Holder) {
 	order := func(a, b Holder) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name)) }

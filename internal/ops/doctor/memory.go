@@ -3,16 +3,18 @@
 package doctor
 
 import (
+	"fmt"
 	"strings"
 
 	"paddock/internal/data/datalimit"
 )
 
 // dataMemory is what a paddock's metrics say about memory.dataLimit, in bytes. It is zero for other servers.
-type dataMemory struct{ used, limit, memory int64 }
+type dataMemory struct{ used, watches, sessions, limit, memory int64 }
 
 func (s *server) dataMemory() dataMemory {
 	m := dataMemory{limit: int64(s.metrics["paddock_data_limit_bytes"]), memory: int64(s.metrics["paddock_memory_bytes"])}
+	m.watches, m.sessions = int64(s.metrics["watches_paddock_data_bytes"]), int64(s.metrics["sessions_paddock_data_bytes"])
 	for name, bytes := range s.metrics {
 		if strings.HasSuffix(name, "_paddock_data_bytes") {
 			m.used += int64(bytes)
@@ -32,17 +34,48 @@ func (m dataMemory) capacity() int64 {
 
 func mebibytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
+// effect says what a server in that role does near its limit. Only the leader refuses writes, and not because of watches.
+func (m dataMemory) effect(role string) (level, effect string) {
+	policy := datalimit.Policy{Limit: m.limit}
+	refusesWrites := policy.Reached(m.used-m.watches, datalimit.LargeAt)
+	switch learner := role == "follower" || role == "observer"; {
+	case refusesWrites && learner:
+		return warning, "only the leader refuses writes, but this server would if it led"
+	case refusesWrites:
+		return failure, "growth is refused"
+	case !policy.WatchesFit(datalimit.Use{Tree: m.used - m.watches, Watches: m.watches}, 0):
+		return failure, "clients with many watches get no more"
+	}
+	return warning, "growth is refused from 90% on"
+}
+
+// checkSessions reports sessions that fill their share of the limit, which the sum of all data does not show.
+func (e *exam) checkSessions(s *server) {
+	m := s.dataMemory()
+	policy := datalimit.Policy{Limit: m.limit}
+	if !policy.SessionsReached(datalimit.Use{Sessions: m.sessions}, datalimit.ManySessionsAt) {
+		return
+	}
+	sessions, effect := m.sessions/datalimit.SessionBytes, "hosts that have many get no more"
+	if sessions >= policy.MostSessions() {
+		effect = "new ones are refused"
+	}
+	if s.diag != nil && s.diag.MostSessions.Sessions > 0 {
+		effect += fmt.Sprintf("; %s has %d", s.diag.MostSessions.Addr, s.diag.MostSessions.Sessions)
+	}
+	e.find(failure, "memory", s, "there are %d sessions, and memory.dataLimit has room for %d: %s", sessions, policy.MostSessions(), effect).
+		advise("paddock top names the hosts. Look there for a program that opens sessions and does not close them. They expire once it stops.")
+}
+
 // checkMemory reports data near its limit, and a limit that protects nothing.
 func (e *exam) checkMemory(s *server) {
 	m := s.dataMemory()
 	if policy := (datalimit.Policy{Limit: m.limit}); policy.Reached(m.used, datalimit.WarnAt) {
-		level, effect := warning, "growth is refused from 90% on"
-		if policy.Reached(m.used, datalimit.LargeAt) {
-			level, effect = failure, "growth is refused"
-		}
+		level, effect := m.effect(s.role())
 		e.find(level, "memory", s, "the data takes %.1f MiB, %d%% of memory.dataLimit: %s", mebibytes(m.used), 100*m.used/m.limit, effect).
 			advise("paddock top and the server's log name who holds the memory. Delete what has leaked, or raise memory.dataLimit and the memory.")
 	}
+	e.checkSessions(s)
 	const advice = "Remove memory.dataLimit, so that it follows the memory, or give the server more memory."
 	switch {
 	case m.memory == 0:

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"paddock/internal/config"
+	"paddock/internal/ops/words"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
 )
@@ -30,7 +31,7 @@ func TestMemory(t *testing.T) {
 			{"165M", nil},
 			{"100M", []string{smaller}},
 			{"1250K", []string{`warning memory .* 1.0 MiB, 8\d% of memory.dataLimit`, smaller}},
-			{"1100K", []string{`error memory .* 9\d% of memory.dataLimit: growth is refused`, smaller}},
+			{"1100K", []string{`warning memory .* 9\d% of memory.dataLimit: only the leader refuses writes`, smaller}},
 			{"250M", []string{`warning memory .* does not fit into the server's 256.0 MiB`}},
 			{"0", []string{`note memory .* is off`}},
 		} {
@@ -39,6 +40,43 @@ func TestMemory(t *testing.T) {
 			newClinic(t).finds(files(e), tt.want...)
 		}
 	})
+}
+
+func TestSessionsNameTheirHost(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options("4lw.commands.whitelist=*", "memory.dataLimit=8M"))
+		e.Start()
+		s := e.Server(e.Leader())
+		sessions := s.Local().Pipe().Sessions()
+		for id := range int64(4100) {
+			sessions.SetHost(sessions.AddLocal(id+1, 3_600_000, 0), "10.0.0.7")
+		}
+		newClinic(t).finds(files(e), `error memory .* 4100 sessions, .* room for 5120: hosts that have many get no more; 10.0.0.7 has 4100`)
+		report, err := words.Client{Timeout: servertest.Patience, Dial: testnet.NetDial(t)}.Ask(t.Context(), s.Addr(), "tops")
+		must(t, err)
+		has(t, report, `"kind":"sessions","name":"10.0.0.7","sessions":4100`)
+	})
+}
+
+func TestEffectOfMemory(t *testing.T) {
+	const limit = 100 << 20
+	for _, tt := range []struct {
+		role          string
+		tree, watches int64 // percent
+		want          string
+	}{
+		{"leader", 85, 0, "warning: growth is refused from 90% on"},
+		{"leader", 95, 0, "error: growth is refused"},
+		{"standalone", 95, 0, "error: growth is refused"},
+		{"observer", 95, 0, "warning: only the leader refuses writes, but this server would if it led"},
+		{"leader", 10, 85, "error: clients with many watches get no more"},
+		{"follower", 10, 85, "error: clients with many watches get no more"},
+	} {
+		m := dataMemory{used: (tt.tree + tt.watches) << 20, watches: tt.watches << 20, limit: limit}
+		if level, effect := m.effect(tt.role); level+": "+effect != tt.want {
+			t.Errorf("%+v: %s: %s", tt, level, effect)
+		}
+	}
 }
 
 func TestCapacity(t *testing.T) {

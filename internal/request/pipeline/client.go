@@ -131,6 +131,7 @@ type Client struct {
 	// See rules.go.
 	limited       limiter.Conn
 	heldSincePing time.Duration // the reader's
+	admitted      atomic.Bool   // a request has passed the rules
 
 	// See keeper.go.
 	relies     atomic.Bool  // it was told of Keeper's operations, or has sent one

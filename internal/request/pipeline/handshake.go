@@ -69,6 +69,7 @@ func (p *Pipeline) Detach(c *Client) {
 	p.limiter.Leave(&c.limited)
 	c.releaseFrame()
 	if c.Session() != nil {
+		p.endUnusedSession(c)
 		p.mu.Lock()
 		p.role().detached(c)
 		p.mu.Unlock()
@@ -84,8 +85,10 @@ func (p *Pipeline) canServe(c *Client) (ok bool, why string) {
 	if p.match.shut() {
 		return false, whyDiffers
 	}
-	if c.hello.SessionID == 0 && !p.memory.mayOpenSession() {
-		return false, whyNoSession
+	if c.hello.SessionID == 0 {
+		if why := p.memory.screenSession(c.PeerIP); why != "" {
+			return false, why
+		}
 	}
 	v := p.tree.View(c.number)
 	defer v.Close()
@@ -157,6 +160,7 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 	}
 	c.session, c.hello.Passwd = s, nil
 	s.Adrift.Store(false)
+	p.sessions.SetHost(s, c.PeerIP)
 	p.limiter.Join(&c.limited, s.ID(), c.IDs(), c.evict)
 	passwd := session.Password(s.ID())
 	c.sendHello(&proto.ConnectResponse{TimeOut: c.timeoutMs, SessionID: s.ID(), Passwd: passwd[:]}, created)

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"paddock/internal/data/datalimit"
+	"paddock/internal/data/session"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/watch"
 )
@@ -82,11 +83,24 @@ func (m *Memory) MayRestore(w watch.Watcher, path string) bool {
 }
 
 const (
-	whyNoSession = "memory.dataLimit leaves no room for another session"
-	whyNoWatches = "memory.dataLimit leaves no room for its watches"
+	whyNoSession    = "memory.dataLimit leaves no room for another session"
+	whyManySessions = "memory.dataLimit leaves no room for another session of this host, which has many"
+	whyNoWatches    = "memory.dataLimit leaves no room for its watches"
 )
 
-func (m *Memory) mayOpenSession() bool { return m.allowed(m.Policy().NewSession(m.Use())) }
+// screenSession returns why a host gets no new session, or "".
+func (m *Memory) screenSession(host string) (why string) {
+	switch refusal := m.Policy().NewSession(m.Use(), m.srv.sessions.OfHost(host)); {
+	case m.allowed(refusal):
+		return ""
+	case refusal == datalimit.ManySessions:
+		return whyManySessions
+	}
+	return whyNoSession
+}
+
+// Hosts returns the n hosts with most sessions.
+func (m *Memory) Hosts(n int) []session.Host { return m.srv.sessions.Hosts(n) }
 
 // Shed disconnects the clients with most watches, if the tree has grown into their memory. A client
 // notices that, and sets its watches again wherever there is room.

@@ -289,7 +289,7 @@ func TestSessionsHaveAShare(t *testing.T) {
 	r := newRig(t, nil)
 	r.limitData(smallLimit, 0)
 	w := r.connect()
-	for id := range int64(4095) {
+	for id := range r.p.memory.Policy().MostSessions() - 1 {
 		r.p.sessions.Add(id+1, 1000, 0)
 	}
 	if ok, why := r.p.canServe(r.p.NewClient(w, "", "")); ok || why != whyNoSession {
@@ -299,5 +299,80 @@ func TestSessionsHaveAShare(t *testing.T) {
 		t.Errorf("a session that exists: %s", why)
 	}
 	r.p.sessions.Remove(1)
-	r.connect()
+	if ok, why := r.p.canServe(r.p.NewClient(w, "", "10.0.0.1")); !ok {
+		t.Errorf("after the end of a session: %s", why)
+	}
+}
+
+// TestSessionLeaksStopAtTheirHosts: sessions that are left behind, by one host or by many, leave room for another host.
+func TestSessionLeaksStopAtTheirHosts(t *testing.T) {
+	for _, hosts := range []int{1, 200} {
+		r := newRig(t, nil)
+		r.limitData(smallLimit, 0)
+		open := func(host string) (ok bool, why string) {
+			c := r.p.NewClient(&peer{rig: r}, host+":1", host)
+			c.link.(*peer).c = c
+			ok, why = r.p.Connect(c, jute.Marshal(&proto.ConnectRequest{TimeOut: 30000}))
+			r.commitAll()
+			r.p.Detach(c)
+			return ok, why
+		}
+		for n := range 6000 {
+			if ok, why := open(fmt.Sprint("10.0.0.", n%hosts)); !ok && why != whyManySessions {
+				t.Fatalf("%d hosts, session %d: %s", hosts, n, why)
+			}
+		}
+		for range 10 {
+			if ok, why := open("10.1.0.1"); !ok {
+				t.Fatalf("beside %d hosts, another is refused: %s", hosts, why)
+			}
+		}
+		most := r.p.memory.Hosts(1)[0]
+		if most.Sessions < 4096/hosts || r.p.memory.Refusals()["many_sessions"] == 0 {
+			t.Errorf("%d hosts: %+v, with the refusals %v", hosts, most, r.p.memory.Refusals())
+		}
+		r.p.sessions.Reset(nil, 0)
+		if left := r.p.memory.Hosts(1); len(left) > 0 {
+			t.Errorf("without sessions, the hosts are %v", left)
+		}
+	}
+}
+
+// TestSpreadLeaksStopShortOfTheLimit: a leak that the rule for the largest top znode does not hold still leaves room.
+func TestSpreadLeaksStopShortOfTheLimit(t *testing.T) {
+	const tops = 20
+	for name, create := range map[string]func(path string, bytes int) step{
+		"creates": piece,
+		"multis":  func(path string, bytes int) step { return all(piece(path, bytes)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t, nil)
+			r.limitData(smallLimit, 0)
+			w := r.connect()
+			w.does(all(mk("/other", 0), piece("/other/data", 20_000)))
+			for top := range tops {
+				w.does(mk(fmt.Sprint("/job", top), 0))
+			}
+			for _, bytes := range []int{2000, 0} {
+				for n := range 1000 {
+					w.does(create(fmt.Sprintf("/job%d/%d-%d", n%tops, bytes, n), bytes))
+				}
+			}
+			if r.p.memory.Refusals()["growing_znode"] == 0 {
+				t.Errorf("the refusals are %v", r.p.memory.Refusals())
+			}
+			for n := range 100 {
+				if code := w.does(create("/other/lock", 100)); code != proto.OK {
+					t.Fatalf("lock %d of the other application: %v", n, code)
+				}
+				w.does(rm("/other/lock", -1))
+			}
+			r.limitData(2*smallLimit, 0) // ends the shortage
+			w.does(create("/other/largest", 50_000))
+			r.limitData(r.p.memory.Use().Total()+1000, 0)
+			if code := w.does(create("/job0/later", 0)); code != proto.OK {
+				t.Errorf("in the next shortage, the growth during the first still counts: %v", code)
+			}
+		})
+	}
 }

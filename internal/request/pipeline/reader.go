@@ -198,6 +198,9 @@ func (r *Reader) admit(c *Client, q *call) bool {
 	if m := c.limited.Match(); m != nil && !r.applyRules(c, q, m) {
 		return false
 	}
+	if !c.admitted.Load() { // a store costs more than a load
+		c.admitted.Store(true)
+	}
 	if c.revoked.Load() || q.row.kind == kindPing && c.session.Closing() {
 		r.disconnect(c, "")
 		return false

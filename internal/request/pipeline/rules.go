@@ -5,6 +5,7 @@ package pipeline
 import (
 	"time"
 
+	"paddock/internal/data/datalimit"
 	"paddock/internal/observe/usage"
 	"paddock/internal/request/limiter"
 	"paddock/internal/request/reply"
@@ -45,6 +46,25 @@ func (c *Client) evict(r limiter.Refusal) {
 	c.srv.limiter.CountRefusal(r)
 	c.revoked.Store(true)
 	c.link.Hangup(whyNoPlace(r))
+}
+
+// endUnusedSession ends the session that a closed connection has opened, if a rule has refused the client before its
+// first request. A client gets its session before it says who it is, so its attempts could otherwise use up all
+// sessions. While there are enough, the session stays, so that its client can try again.
+func (p *Pipeline) endUnusedSession(c *Client) {
+	m := c.limited.Match()
+	refused := m != nil && m.Refusal.Refuses()
+	unused := c.hello.SessionID == 0 && !c.admitted.Load() && c.session.Owner() == c
+	crowded := p.memory.Policy().SessionsReached(p.memory.Use(), datalimit.UnusedSessionsAt)
+	if !refused || !unused || !crowded || p.loading.Load() {
+		return
+	}
+	v := p.tree.View(c.number)
+	holdsLocks := v.NumEphemerals(c.session.ID()) > 0 // through a member that lacks the rule
+	v.Close()
+	if !holdsLocks {
+		p.End(c.session.ID())
+	}
 }
 
 // applyRules waits until the rules let a request pass. It reports false if it has disconnected the client.

@@ -4,6 +4,7 @@ package prepare
 
 import (
 	"slices"
+	"strings"
 
 	"paddock/internal/data/datalimit"
 	"paddock/internal/data/tree"
@@ -40,10 +41,34 @@ func (p *Preparer) memoryAllows(path string, more int64) bool {
 		return true
 	}
 	policy, use := p.opt.Memory.Policy(), p.use()
-	if !policy.Tight(use, more) {
+	if !p.tight(policy, use, more) {
 		return true
 	}
-	return p.allowed(policy.Write(use, more, p.inLargest(path)))
+	return p.allowed(policy.Write(use, more, datalimit.Target{Largest: p.inLargest(path), Grown: p.grown(path)}))
+}
+
+// tight is Policy.Tight. It forgets the growth of the holders once the shortage has ended.
+func (p *Preparer) tight(policy datalimit.Policy, use datalimit.Use, more int64) bool {
+	tight := policy.Tight(use, more)
+	if !tight && more > 0 {
+		p.before = nil
+	}
+	return tight
+}
+
+// grown returns by how many bytes the holder of path has grown during this shortage of memory.
+func (p *Preparer) grown(path string) int64 {
+	v, holder := p.view, tree.HolderOf(path)
+	if p.before == nil || len(p.before) > v.NumHolders()+manyTops { // most of them are deleted
+		p.before = map[string]int64{}
+	}
+	now := v.HeldBy(holder)
+	least, known := p.before[holder]
+	if known && least <= now {
+		return now - least
+	}
+	p.before[strings.Clone(holder)] = now // the path may be part of a large request
+	return 0
 }
 
 // refusedStep judges a multi whose steps have all succeeded, and add more bytes in sum. It returns the
@@ -51,10 +76,11 @@ func (p *Preparer) memoryAllows(path string, more int64) bool {
 func (p *Preparer) refusedStep(steps []Step, more int64) int {
 	policy, use := p.opt.Memory.Policy(), p.use()
 	use.Tree -= more // the steps are in flight already
-	if !policy.Tight(use, more) {
+	if !p.tight(policy, use, more) {
 		return -1
 	}
-	toLargest, last, lastInLargest := int64(0), -1, -1
+	var toLargest, mostGrown int64
+	last, lastInLargest := -1, -1
 	for i := range steps {
 		s := &steps[i]
 		inLargest := s.adds != 0 && p.inLargest(s.Path)
@@ -63,12 +89,13 @@ func (p *Preparer) refusedStep(steps []Step, more int64) int {
 		}
 		if s.adds > 0 {
 			last = i
+			mostGrown = max(mostGrown, p.grown(s.Path))
 		}
 		if s.adds > 0 && inLargest {
 			lastInLargest = i
 		}
 	}
-	switch refusal := policy.Write(use, more, toLargest > 0); {
+	switch refusal := policy.Write(use, more, datalimit.Target{Largest: toLargest > 0, Grown: mostGrown}); {
 	case p.allowed(refusal):
 		return -1
 	case refusal == datalimit.LargestZnode:

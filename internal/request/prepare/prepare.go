@@ -52,6 +52,7 @@ type Preparer struct {
 	full     bool  // the last message about the tree's room said that it is full
 	warnedAt int64 // time of the last message about too many ephemeral znodes
 	largest  largest
+	before   map[string]int64 // see grown
 
 	view     tree.View
 	now      int64 // ms since 1970

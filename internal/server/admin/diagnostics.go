@@ -39,6 +39,9 @@ func (a *Admin) diagnostics() answer {
 		card := s.Lineage.Card(max(d.Zxid, s.Last), d.AcceptedEpoch)
 		d.Lineage = &card
 	}
+	for _, h := range a.sessionHosts(1, a.allows("diag", true)) {
+		d.MostSessions = diag.HostFacts(h)
+	}
 	d.Limits = a.ruleFacts()
 	d.Time = time.Now()
 	return jsonLine(d)

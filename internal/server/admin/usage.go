@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"paddock/internal/data/datalimit"
+	"paddock/internal/data/session"
 	"paddock/internal/observe/usage"
 	"paddock/internal/request/pipeline"
 	"paddock/proto"
@@ -65,6 +67,27 @@ func (a *Admin) memoryHolders(named bool) (list []usage.Holder) {
 			add(usage.Watches, w.Client.Peer, proto.SessionID(w.Client.Session().ID()).String(), w.Bytes)
 		} else {
 			add(usage.Watches, usage.Hidden, "", w.Bytes)
+		}
+	}
+	for _, h := range a.sessionHosts(usage.Listed, named) {
+		add(usage.Sessions, h.Addr, "", int64(h.Sessions)*datalimit.SessionBytes)
+		list[len(list)-1].Sessions = h.Sessions
+	}
+	return list
+}
+
+// manySessions is the number of sessions from which the reports list a host.
+const manySessions = 10
+
+// sessionHosts returns at most n hosts with many sessions. Unless named is set, it hides their addresses if they
+// may be clients of the secure port.
+func (a *Admin) sessionHosts(n int, named bool) (list []session.Host) {
+	for _, h := range a.src.Pipeline.Memory().Hosts(n) {
+		if !named && a.src.Config.Secure.Addr != "" {
+			h.Addr = usage.Hidden
+		}
+		if h.Sessions >= manySessions {
+			list = append(list, h)
 		}
 	}
 	return list
