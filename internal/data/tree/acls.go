@@ -35,6 +35,7 @@ type acls struct {
 	held  int     // number of open snapshots; ids are not reused while it is positive
 	later []aclID // ids to free when held drops to 0
 	bytes int64   // that the lists in use hold
+	waste aclWaste
 }
 
 type aclEntry struct {
@@ -102,6 +103,7 @@ func (a *acls) drop(id aclID) {
 	}
 	delete(a.byKey, e.key)
 	a.bytes -= e.holds()
+	a.waste.add(id, e.holds())
 	if a.held > 0 {
 		a.later = append(a.later, id)
 		return

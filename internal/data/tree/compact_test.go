@@ -6,7 +6,9 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
+	"unsafe"
 
 	"paddock/proto"
 )
@@ -49,15 +51,15 @@ func TestSparseMemoryComesBack(t *testing.T) {
 		keepEach = 16
 		slack    = keptEmpty + 2<<20
 	)
-	values, tiny := filling{count: 10_000, data: 1500}, filling{count: 24 * slabNodes}
-	large := filling{count: 150, data: 100_000}
+	values, tiny := filling{count: 10_000, data: 1500}, filling{count: 16 * slabNodes}
+	large := filling{count: 110, data: 100_000}
 	for _, tc := range []struct {
 		name          string
 		first, second filling
 		moments       bool
 	}{
 		{name: "larger values", first: values, second: filling{count: 4000, data: 4000}},
-		{name: "long names, then values on the heap", first: filling{count: 30_000, name: 400}, second: large},
+		{name: "long names, then values on the heap", first: filling{count: 8000, name: 1500}, second: large},
 		{name: "children, then values", first: filling{count: tiny.count, nested: true}, second: large},
 		{name: "values, then children", first: values, second: tiny},
 		{name: "values that leave a third of their span", first: filling{count: 400, data: 45_000}, second: values},
@@ -142,5 +144,42 @@ func TestLargeParentsStay(t *testing.T) {
 	}
 	if free := len(tr.nodes.empty) + len(tr.nodes.untouched); free < 2 {
 		t.Errorf("%d slabs are free", free)
+	}
+}
+
+// TestSparseACLsArePacked: the lists that stay leave the pages of the deleted ones, and remain the same.
+func TestSparseACLsArePacked(t *testing.T) {
+	const lists, keepEach = 4000, 16
+	tr := New()
+	defer tr.Close()
+	v := View{t: tr}
+	list := func(i int) []proto.ACL {
+		return append([]proto.ACL{{Perms: proto.PermAll, Scheme: "digest", ID: fmt.Sprintf("%02000d", i)}}, openList...)
+	}
+	for i := range lists {
+		applyBody(tr, proto.OpCreate, &proto.CreateTxn{Path: fmt.Sprint("/", i), ACL: list(i), ParentCversion: -1})
+	}
+	old := map[int][]proto.ACL{}
+	for i := range lists {
+		if path := fmt.Sprint("/", i); i%keepEach == 0 {
+			old[i] = v.ACL(v.Find(path))
+		} else {
+			applyBody(tr, proto.OpDelete, &proto.DeleteTxn{Path: path})
+		}
+	}
+	held := v.Held()
+	tr.Trim()
+	moved := 0
+	for i, was := range old {
+		now := v.ACL(v.Find(fmt.Sprint("/", i)))
+		if !slices.Equal(now, list(i)) || !slices.Equal(was, list(i)) || v.ACLAdds(list(i)) != 0 {
+			t.Fatalf("list %d has changed, or is unknown", i)
+		}
+		if &now[0] != &was[0] && unsafe.StringData(now[0].ID) != unsafe.StringData(was[0].ID) {
+			moved++
+		}
+	}
+	if moved < len(old)*2/3 || v.Held() != held {
+		t.Errorf("%d of %d lists have moved, and the tree holds %d bytes, not %d", moved, len(old), v.Held(), held)
 	}
 }

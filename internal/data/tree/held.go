@@ -46,7 +46,7 @@ func (t *Tree) Held() (znodes, acls int64) { return t.heldZnodes.Load(), t.heldA
 func (t *Tree) publishMemory() {
 	t.heldZnodes.Store(t.znodeBytes)
 	t.heldACLs.Store(t.acls.bytes)
-	t.mayShrink.Store(t.countEmpty() > keptEmpty || t.arena.sparse || t.nodes.sparse())
+	t.mayShrink.Store(t.countEmpty() > keptEmpty || t.arena.sparse || t.nodes.sparse() || t.acls.sparse())
 }
 
 // Held returns the bytes of all znodes and ACLs.

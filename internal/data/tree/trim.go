@@ -32,15 +32,15 @@ func (t *Tree) offsetGrowth() {
 // resident returns the bytes of the spans, slabs, large blocks and ACLs.
 func (t *Tree) resident() int64 {
 	slabs := len(t.nodes.chunks) - len(t.nodes.untouched)
-	return int64(t.arena.resident)*spanBytes + int64(slabs)*slabBytes + t.arena.heap + t.acls.bytes
+	return int64(t.arena.resident)*spanBytes + int64(slabs)*slabBytes + t.arena.heap + t.acls.bytes + t.acls.waste.total
 }
 
-// shrink returns or empties one span or slab, and reports whether it has found any.
+// shrink returns or empties one span, slab or group of ACLs, and reports whether it has found any.
 func (t *Tree) shrink() bool {
 	if t.countEmpty() > keptEmpty {
 		return t.arena.trim() || t.nodes.trim()
 	}
-	return t.compact()
+	return t.compact() || t.acls.compact()
 }
 
 // countEmpty returns the resident bytes of empty spans and slabs.
