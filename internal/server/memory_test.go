@@ -53,7 +53,7 @@ func TestDataLimitWarnsAndChanges(t *testing.T) {
 				t.Fatalf("want %d warnings, got %q", want, got)
 			}
 		}
-		fillJobs(t, c, 78)
+		fillJobs(t, c, 73)
 		time.Sleep(time.Minute)
 		warnings(0)
 		if n := fillJobs(t, c, 5); n != 5 {
