@@ -14,8 +14,8 @@ import (
 	"paddock/proto"
 )
 
-// maxPass bounds the bytes of all batches of a pass.
-const maxPass = 16 * MaxBatch
+// maxPass bounds the bytes of all batches of a pass. Only tests change it.
+var maxPass = 16 * MaxBatch
 
 // A Replayer reads old changes for callers that have missed them. It makes one pass over the logs at
 // a time, for all callers that are waiting. So a thousand that return together cost about as much as one.
@@ -173,8 +173,10 @@ func (p *pass) loadACLs(changes []past.Change, before proto.Zxid) {
 // logs. They need another pass, or one caller's old id would fail all the others.
 func (p *pass) answer(requests []*request, err error) (again []*request) {
 	gap := p.tail != nil && errors.Is(err, past.ErrNotCovered)
-	for _, q := range requests {
-		if gap && q.since > requests[0].since && p.mayStartAfterGap(q) {
+	firstLater := len(requests) - len(p.later)
+	for i, q := range requests {
+		unread := i >= firstLater && q.since > requests[0].since
+		if gap && unread && p.mayStartAfterGap(q) {
 			again = append(again, q)
 			continue
 		}

@@ -105,6 +105,29 @@ func TestCallersShareAPassButNoFailure(t *testing.T) {
 	})
 }
 
+func TestFullPassIsContinued(t *testing.T) {
+	recall.LimitPasses(t, 1500)
+	testnet.Bubble(t, func(t *testing.T) {
+		server := zktest.Start(t, zktest.WithTempDir())
+		c := server.Connect()
+		since := create(t, c, "/a", "")
+		for i := range 5 {
+			create(t, c, fmt.Sprint("/a/", i), strings.Repeat("x", 1000))
+		}
+		r := recall.NewReplayer(t.Context(), func(context.Context) (*past.Files, error) { return past.Locate(server.DataDir()) })
+		scope := recall.NewScope(c, subtree.Rights{}, "/a", true)
+		for _, want := range []string{"[/a/0 /a/1] true", "[/a/2 /a/3] true", "[/a/4] false"} {
+			batch, err := r.Read(t.Context(), scope, since, c.LastZxid())
+			must(t, err)
+			paths, err := pathsOf(t.Context(), scope, batch)
+			if got := fmt.Sprint(paths, batch.Cut); got != want || err != nil {
+				t.Fatalf("got %s, %v; want %s", got, err, want)
+			}
+			since = batch.UpTo
+		}
+	})
+}
+
 func TestSubscriptionThatNobodyReadsIsCut(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		server := zktest.Start(t, zktest.WithTempDir())

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recall
+
+import "testing"
+
+// LimitPasses lowers the bytes of a pass for one test.
+func LimitPasses(t *testing.T, bytes int) {
+	usual := maxPass
+	maxPass = bytes
+	t.Cleanup(func() { maxPass = usual })
+}
