@@ -6,6 +6,7 @@ import (
 	"context"
 	"time"
 
+	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -35,6 +36,9 @@ type CallInfo struct {
 	// Err is an [*Error] if there was no reply, or if its header has an error code.
 	// So it is ErrNoNode for an Exists that finds nothing, and nil for a refused Multi.
 	Err error
+	// Zxid is that of the reply, or 0 if the call or its Multi has failed. For a write it
+	// names the transaction.
+	Zxid proto.Zxid
 }
 
 // WithHooks sets the client's hooks.
@@ -52,9 +56,23 @@ func (c *Client) observe(r *request) {
 		if r.err == nil {
 			info.Received = 4 + replyHeader + len(r.body)
 		}
+		if info.Err == nil && !r.isRefusedMulti() {
+			info.Zxid = r.zxid
+		}
 		end(info)
 		close(r.done)
 	}
+}
+
+// isRefusedMulti reports whether r is a multi whose reply has errors for its results.
+func (r *request) isRefusedMulti() bool {
+	if r.op != proto.OpMulti {
+		return false
+	}
+	var first proto.MultiHeader
+	d := jute.RawDecoder(r.body)
+	first.Fields(&d)
+	return first.Type == proto.OpError
 }
 
 // queueHook makes c.unlock call hook with v. The caller must hold c.mu.

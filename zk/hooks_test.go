@@ -47,19 +47,19 @@ func TestHooks(t *testing.T) {
 		time.Sleep(time.Second)
 		fc.reply(fc.request(proto.OpDelete, nil), 1, 0, nil)
 		fc.event(EventDeleted, "/app/a", 1)
-		want("span delete /a {1s 26 20 <nil>} SyncConnected", "event /a")
+		want("span delete /a {1s 26 20 <nil> 0x1} SyncConnected", "event /a")
 
 		short, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		err := c.Delete(short, "/b", -1)
 		fc.reply(fc.request(proto.OpDelete, nil), 2, 0, nil)
-		want("span delete /b {1s 26 0 " + err.Error() + "} SyncConnected")
+		want("span delete /b {1s 26 0 " + err.Error() + " 0x0} SyncConnected")
 
 		lost := c.Async(ctx, DeleteOp("/c", -1))
 		fc.request(proto.OpDelete, nil)
 		c.Detach()
-		want("Disconnected", "span delete /c {0s 26 0 "+waitErr(lost).Error()+"} Disconnected", "Closed")
-		want("span delete /d {0s 0 0 " + c.Delete(ctx, "/d", -1).Error() + "} Closed")
+		want("Disconnected", "span delete /c {0s 26 0 "+waitErr(lost).Error()+" 0x0} Disconnected", "Closed")
+		want("span delete /d {0s 0 0 " + c.Delete(ctx, "/d", -1).Error() + " 0x0} Closed")
 	})
 }
 

@@ -195,7 +195,7 @@ func (c *Client) reply(h *proto.ReplyHeader, body []byte) error {
 	c.touched(r.sentAt)
 	var err error
 	if !r.finished {
-		r.code, r.body = h.Err, body
+		r.code, r.zxid, r.body = h.Err, h.Zxid, body
 		if r.arm != nil {
 			err = r.arm(h.Err)
 		}

@@ -37,6 +37,7 @@ type request struct {
 
 	done chan struct{}
 	code proto.Code
+	zxid proto.Zxid
 	body []byte
 	err  error // set if the request finished without a reply
 
