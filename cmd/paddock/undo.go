@@ -20,22 +20,28 @@ import (
 func undoCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "undo PATH --since MOMENT",
-		Short: "bring back deleted znodes",
+		Short: "bring back deleted znodes and old values",
 		Long: `Bring back the znodes that clients deleted at or below PATH, each with the data, ACL and
 version that it had last. The command reads a server's files or a backup, and writes to a
-running server, in one transaction if that fits. It overwrites and deletes nothing.
+running server, in one transaction if that fits. It deletes nothing.
+
+With --values it also takes back changes of values: each znode gets the value that it had
+before them. A value that was changed again, after --until or by another session, stays.
+Without --values the command overwrites nothing.
 
 ` + momentHelp + `
-The exit status is 1 if nothing was deleted or the command fails, and 2 if the command line is wrong.`,
-		Example: `  paddock undo /config --since 10m --from /etc/zookeeper/zoo.cfg --server zk1:2181`,
+The exit status is 1 if there is nothing to undo or the command fails, and 2 if the command line is wrong.`,
+		Example: `  paddock undo /config --since 10m --from /etc/zookeeper/zoo.cfg --server zk1:2181
+  paddock undo /config/db --values --since 0x1f --from /etc/zookeeper/zoo.cfg --server zk1:2181`,
 	}
 	var w writeFlags
 	var s past.Query
 	from, f := fromFlag(cmd), cmd.Flags()
 	w.define(cmd)
-	f.Var(&s.Since, "since", "undo deletions from this moment on")
-	f.Var(&s.Until, "until", "undo no deletions after this moment")
-	f.Func("session", "undo only the deletions by the session with this `ID`, such as 0x1000a2b", s.SetSession)
+	f.Var(&s.Since, "since", "undo changes from this moment on")
+	f.Var(&s.Until, "until", "undo no changes after this moment")
+	f.Func("session", "undo only the changes by the session with this `ID`, such as 0x1000a2b", s.SetSession)
+	values := f.Bool("values", false, "also take back changes of values")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || s.Since.IsLatest() {
 			return errors.New("usage: " + cmd.UseLine())
@@ -50,7 +56,11 @@ The exit status is 1 if nothing was deleted or the command fails, and 2 if the c
 		if s.Path = args[0]; s.HasSession(0) { // here 0 means any session
 			s.Session = nil
 		}
-		return w.write(cmd.Context(), files, s.Path, func() (*undo.Target, error) { return undo.Deleted(cmd.Context(), files, s) })
+		find := undo.Deleted
+		if *values {
+			find = undo.Changed
+		}
+		return w.write(cmd.Context(), files, s.Path, func() (*undo.Target, error) { return find(cmd.Context(), files, s) })
 	}
 	return cmd
 }

@@ -54,12 +54,13 @@ type job struct {
 
 // The warnings of a plan.
 const (
-	warnDiffers   = "znodes that exist again with other data or another ACL stay as they are (paddock restore --path overwrites them)"
-	warnDenied    = "znodes that exist and that this session may not read stay as they are"
-	warnEphemeral = "ephemeral znodes are in the way and stay as they are"
-	warnHiddenACL = "ACLs may differ in a password, which only a session with the admin permission can see"
-	warnUnknown   = "the files lack later changes, so sequence numbers given out since may repeat (the server's own files have them)"
-	warnSlowCount = "sequence counters take several transactions to rise, and clients can get old numbers until then"
+	warnDiffers      = "znodes that exist again with other data or another ACL stay as they are (paddock restore --path overwrites them)"
+	warnChangedAgain = "values that were changed again stay as they are"
+	warnDenied       = "znodes that exist and that this session may not read stay as they are"
+	warnEphemeral    = "ephemeral znodes are in the way and stay as they are"
+	warnHiddenACL    = "ACLs may differ in a password, which only a session with the admin permission can see"
+	warnUnknown      = "the files lack later changes, so sequence numbers given out since may repeat (the server's own files have them)"
+	warnSlowCount    = "sequence counters take several transactions to rise, and clients can get old numbers until then"
 )
 
 // NewPlan compares t with the server. It only reads.
@@ -77,12 +78,15 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 			return nil, p.withRemedy(err)
 		}
 	}
+	if err := p.checkEdits(); err != nil {
+		return nil, err
+	}
 	return p, nil
 }
 
 func (p *Plan) warn(text, path string) { p.warnings[text] = append(p.warnings[text], path) }
 
-// Moments returns the first and the last deletion that the plan undoes, or twice the moment that it restores.
+// Moments returns the first and the last change that the plan undoes, or twice the moment that it restores.
 func (p *Plan) Moments() (from, to past.Point) { return p.target.from, p.target.to }
 
 // Warnings says where the result falls short of the target.
@@ -158,6 +162,12 @@ func (p *Plan) compare(context.Context) error {
 		case j.have.Stat.EphemeralOwner != 0:
 			p.warn(warnEphemeral, j.path)
 			continue
+		case j.valueOnly && j.Create:
+			return fmt.Errorf("%s has been deleted since the files end, so its value cannot be taken back (the server's own files have the deletion)", j.path)
+		case j.valueOnly && j.have.Denied == nil:
+			p.compareValue(j)
+			parents[j.path] = j
+			continue
 		case j.Create:
 			p.raise(j, true, true)
 		case j.have.Denied == nil:
@@ -191,7 +201,8 @@ func (p *Plan) compareExisting(j *job) {
 		}
 	} else {
 		newACL = recreated && p.unfinished(j.acl, j.have.ACL) // an earlier run stopped halfway
-		if !j.parentOnly && !(sameData && (sameACL || hidden || newACL)) {
+		newData = j.takesBack()
+		if !j.parentOnly && !((sameData || newData) && (sameACL || hidden || newACL)) {
 			p.warn(warnDiffers, j.path)
 		}
 	}

@@ -85,14 +85,16 @@ func (r *replay) load(v tree.View, ref tree.Ref, at string, parent *znode) {
 	v.Children(ref, func(child tree.Ref) { r.load(v, child, v.Path(child), z) })
 }
 
-// run applies the rest of the logs, and calls deleted with the last state of each deleted znode.
-// After a gap, the counters are only lower bounds.
-func (r *replay) run(ctx context.Context, deleted func(past.Change, *znode)) error {
+// run applies the rest of the logs. Before each change it calls visit with the znode, which is nil
+// if it does not exist or is not followed. After a gap, the counters are only lower bounds.
+func (r *replay) run(ctx context.Context, visit func(past.Change, *znode)) error {
 	return r.files.Changes(ctx, past.Query{Since: past.AtZxid(r.known + 1)}, func(c past.Change) error {
 		if r.gap == nil {
 			r.known = c.Zxid
 		}
-		switch z := r.znodes[c.Path]; {
+		z := r.znodes[c.Path]
+		visit(c, z)
+		switch {
 		case c.Op == change.Create:
 			r.create(c)
 		case z == nil:
@@ -103,7 +105,6 @@ func (r *replay) run(ctx context.Context, deleted func(past.Change, *znode)) err
 		case c.Op == change.Delete:
 			delete(r.znodes, c.Path)
 			r.deleted[c.Path] = max(r.deleted[c.Path], z.counter)
-			deleted(c, z)
 		}
 		return r.files.Memory.Check()
 	}, func(g past.Gap) error {

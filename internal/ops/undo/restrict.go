@@ -18,7 +18,8 @@ import (
 func (t *Target) Restrict(allow func(path string, acl []zk.ACL) bool) (dropped bool, err error) {
 	paths := slices.Sorted(maps.Keys(t.znodes)) // parents come first
 	for _, at := range paths {
-		if tree.Contains(t.root, at) && (t.znodes[path.Dir(at)] == nil || !allow(at, t.znodes[at].acl)) {
+		refuses := func(list []zk.ACL) bool { return !allow(at, list) }
+		if tree.Contains(t.root, at) && (t.znodes[path.Dir(at)] == nil || slices.ContainsFunc(t.znodes[at].acls(), refuses)) {
 			delete(t.znodes, at)
 			dropped = true
 		}
@@ -35,6 +36,15 @@ func (t *Target) Restrict(allow func(path string, acl []zk.ACL) bool) (dropped b
 		return dropped, ErrNothingDeleted
 	}
 	return dropped, nil
+}
+
+// acls returns the ACLs that have guarded the data of w. An old value may be a secret, though its znode is open now.
+func (w *wanted) acls() [][]zk.ACL {
+	lists := [][]zk.ACL{w.acl}
+	if w.edit != nil {
+		lists = append(lists, w.edit.acls...)
+	}
+	return lists
 }
 
 // Below makes t fit a session with a chroot, which must contain its root.

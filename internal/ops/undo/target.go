@@ -2,7 +2,7 @@
 
 // Package undo brings earlier znodes back into a running server, by ordinary writes (docs/data/history.md#undo).
 //
-// [Deleted] and [At] read a [Target] from snapshots and logs. [NewPlan] compares it with a server,
+// [Deleted], [Changed] and [At] read a [Target] from snapshots and logs. [NewPlan] compares it with a server,
 // and [Plan.Apply] writes the difference. Each write names the version that the plan saw, so it
 // stops at a change by another client. After any stop, a new plan does what is left.
 package undo
@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/past"
 	"paddock/internal/sys/memlimit"
@@ -37,54 +38,85 @@ type Target struct {
 // wanted is a znode of a Target. Its counter is the highest that its path has had.
 type wanted struct {
 	znode
-	parentOnly bool // it is wanted only for the sake of a descendant
-	gone       bool // at the end of the files
+	parentOnly bool  // it is wanted only for the sake of a descendant
+	gone       bool  // at the end of the files
+	edit       *edit // if not nil, its data is that before this edit
+	valueOnly  bool  // it is wanted only for its edit, so it is not created
 }
 
 // ErrNothingDeleted means that a query matches nothing.
 var ErrNothingDeleted = errors.New("no client deleted a persistent znode")
 
+// ErrNothingChanged is ErrNothingDeleted in the words of Changed.
+var ErrNothingChanged = fmt.Errorf("%w or changed its value", ErrNothingDeleted)
+
 // Deleted returns the znodes that clients deleted, each as it was before its last selected deletion.
 // It passes over the parts of the range that the files lack. The plan warns of them.
 func Deleted(ctx context.Context, files *past.Files, q past.Query) (*Target, error) {
-	s := &search{replay: newReplay(files, q.Path), Query: q, found: map[string]*znode{}}
-	err := s.from(ctx, q.Since.Before())
+	return newSearch(files, q).target(ctx)
+}
+
+// Changed is like Deleted, and also returns the values that clients replaced. See edit.
+func Changed(ctx context.Context, files *past.Files, q past.Query) (*Target, error) {
+	s := newSearch(files, q)
+	s.edits, s.nothing = edits{}, ErrNothingChanged
+	return s.target(ctx)
+}
+
+// A search is one call of Deleted or Changed.
+type search struct {
+	*replay
+	past.Query
+	found       map[string]*znode // the deleted ones
+	edits       edits             // nil for Deleted
+	first, last past.Point        // of the changes
+	warnings    []string
+	nothing     error
+}
+
+func newSearch(files *past.Files, q past.Query) *search {
+	return &search{replay: newReplay(files, q.Path), Query: q, found: map[string]*znode{}, nothing: ErrNothingDeleted}
+}
+
+func (s *search) target(ctx context.Context) (*Target, error) {
+	err := s.from(ctx, s.Since.Before())
 	if errors.Is(err, past.ErrNotCovered) || err == nil && s.gapInRange() {
 		err = s.inRanges(ctx, err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	t, err := s.newTarget(s.found)
+	t, err := s.withEdits()
 	if err != nil {
 		return nil, err
 	}
 	if len(t.znodes) == 0 {
 		return nil, fmt.Errorf("%w at or below %s from %s to %s (paddock history lists the changes)%s",
-			ErrNothingDeleted, q.Path, q.Since, cmp.Or(q.Until.String(), "the end of the files"), strings.Join(append([]string{""}, s.warnings...), "; "))
+			s.nothing, s.Path, s.Since, cmp.Or(s.Until.String(), "the end of the files"), strings.Join(append([]string{""}, s.warnings...), "; "))
 	}
 	t.from, t.to, t.warnings = s.first, s.last, s.warnings
 	t.takeCounters(s.replay)
 	return t, nil
 }
 
-// A search is one call of Deleted.
-type search struct {
-	*replay
-	past.Query
-	found       map[string]*znode
-	first, last past.Point // of the deletions
-	warnings    []string
-}
-
-// from finds the deletions after m, up to the next gap.
+// from finds the changes after m, up to the next gap.
 func (s *search) from(ctx context.Context, m past.Moment) error {
 	if err := s.begin(ctx, m); err != nil {
 		return err
 	}
+	s.edits.interrupt() // a gap may hide the changes of others
 	return s.run(ctx, func(c past.Change, z *znode) {
-		if s.gap == nil && c.Txn != proto.OpDeleteContainer && s.HasPoint(c.Point) && s.HasSession(c.Session) {
-			s.found[z.path], s.first, s.last = z, cmp.Or(s.first, c.Point), c.Point
+		if s.gap != nil {
+			return
+		}
+		selected := c.Txn != proto.OpDeleteContainer && s.HasPoint(c.Point) && s.HasSession(c.Session)
+		deleted := selected && z != nil && c.Op == change.Delete
+		if deleted {
+			s.found[z.path] = z
+		}
+		edited := s.edits != nil && tree.Contains(s.Path, c.Path) && s.edits.note(c, z, selected)
+		if deleted || edited {
+			s.first, s.last = cmp.Or(s.first, c.Point), c.Point
 		}
 	})
 }
@@ -117,7 +149,7 @@ func (s *search) inRanges(ctx context.Context, early error) error {
 }
 
 func (s *search) warnf(format string, args ...any) {
-	s.warnings = append(s.warnings, fmt.Sprintf(format, args...)+", so some deletions may be missed (another member or a backup may have them)")
+	s.warnings = append(s.warnings, fmt.Sprintf(format, args...)+", so the undo may be incomplete (another member or a backup may have more)")
 }
 
 // At returns the subtree at root as it was at m.

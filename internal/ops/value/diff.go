@@ -34,6 +34,9 @@ type Line struct {
 	Parts []Token `json:"parts,omitempty"`
 }
 
+// Same reports whether two values are equal. Null is not the same as empty.
+func Same(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
+
 // Compare returns the diff of two values' texts. If only one is shown as hex, both are.
 func Compare(a, b *Value) Diff { return compare(a, b, false) }
 
@@ -41,7 +44,7 @@ func Compare(a, b *Value) Diff { return compare(a, b, false) }
 func CompareIndented(a, b *Value) Diff { return compare(a, b, true) }
 
 func compare(a, b *Value, indent bool) Diff {
-	d := Diff{Same: bytes.Equal(a.Data, b.Data) && (a.Data == nil) == (b.Data == nil), Lines: []Line{}}
+	d := Diff{Same: Same(a.Data, b.Data), Lines: []Line{}}
 	if d.Same {
 		return d
 	}
