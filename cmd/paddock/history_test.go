@@ -53,7 +53,7 @@ func deleteConfig(t *testing.T, s *servertest.Server) {
 	}
 }
 
-func TestHistoryMasksAPasswordInAnACL(t *testing.T) {
+func TestToolsMaskAPasswordInAnACL(t *testing.T) {
 	t.Parallel()
 	s := servertest.Start(t, servertest.Options{Command: paddock("server").Args})
 	c, err := zk.Connect(t.Context(), s.Addr())
@@ -62,6 +62,12 @@ func TestHistoryMasksAPasswordInAnACL(t *testing.T) {
 	_, err = c.Create(t.Context(), "/app", nil, []zk.ACL{{Perms: proto.PermRead, Scheme: "digest", ID: "bob:secret"}}, 0)
 	must(t, err)
 	wantPast(t, s.ConfigFile(), "history /app --since 1h", 0, "* op=create path=/app *acl=[digest:bob:x:r] *")
+	for _, args := range [][]string{{"get", "/app", "--stat", "--from"}, {"get", "/app", "--json", "--from"}, {"log", "print"}, {"snapshot", "print"}} {
+		out, err := paddock(append(args, s.DataDir)...).CombinedOutput()
+		if err != nil || !strings.Contains(string(out), "digest:bob:x:r") || strings.Contains(string(out), "secret") {
+			t.Errorf("%s: %v\n%s", args, err, out)
+		}
+	}
 }
 
 func TestHistoryOfARunningServer(t *testing.T) {

@@ -87,10 +87,11 @@ func withOwner(fields []any, owner int64, ephemeral ...any) []any {
 	return fields
 }
 
-// aclEntries returns the entries in the form that the shell's setAcl takes.
+// aclEntries returns the entries in the form that the shell's setAcl takes. It hides a password
+// that somebody has put into an ACL in the place of its hash.
 func aclEntries(entries []proto.ACL) []string {
 	list := make([]string, len(entries))
-	for i, e := range entries {
+	for i, e := range acl.MaskPasswords(entries) {
 		list[i] = acl.EntryText(e)
 	}
 	return list
