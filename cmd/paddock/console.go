@@ -16,9 +16,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/observe/audit"
+	"paddock/internal/observe/logging"
 	"paddock/internal/security/certs"
 	"paddock/internal/security/secret"
 	"paddock/internal/security/tlsconf"
@@ -32,7 +35,8 @@ const consoleHelp = `Serve a page on which to see and change znodes, locks and s
 gateway. The console is a client, of paddock's servers or of Apache's. It prints its address.
 
 It demands a login if it has credentials or files, or listens beyond loopback. The printed
-address then has a token, which programs send as "Authorization: Bearer TOKEN".
+address then has a token, which programs send as "Authorization: Bearer TOKEN". It logs
+each write with the caller's login and address.
 
 For several ensembles, repeat --server with NAME= before each connect string. NAME= also
 gives one ensemble its --from, --clients, --admin or --client-configuration. Other flags
@@ -48,6 +52,7 @@ type consoleFlags struct {
 	properties string
 	keyStore   tlsconf.Store
 	tokenFile  string
+	writeLog   string
 	noLogin    bool
 }
 
@@ -66,6 +71,11 @@ func consoleCommand() *cobra.Command {
 			if err := o.complete(cmd.Flags().Changed("listen")); err != nil {
 				return &exitError{2, err}
 			}
+			flush, err := o.openLogs(cmd.ErrOrStderr())
+			if err != nil {
+				return &exitError{2, fmt.Errorf("--write-log: %w", err)}
+			}
+			defer flush()
 			return o.serve(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
@@ -75,6 +85,7 @@ func consoleCommand() *cobra.Command {
 	f.BoolVar(&o.ReadOnly, "read-only", false, "refuse every change")
 	f.StringVar(&o.properties, "rest-properties", "", "take ensembles, users, the port and HTTPS from this `FILE` of Apache's gateway")
 	f.StringVar(&o.tokenFile, "token-file", "", "demand a login with the token in this `FILE`, not with a new one")
+	f.StringVar(&o.writeLog, "write-log", "", "also log each write to this `FILE`, so that History keeps the logins after a restart")
 	f.BoolVar(&o.noLogin, "no-login", false, "demand no token: whoever reaches the port has the console's rights")
 	f.StringVar(&o.Prefix, "path-prefix", "", "serve everything below this `PATH`, such as /zk")
 	f.StringSliceVar(&o.AllowedHosts, "allow-host", nil, "accept this `NAME` in the headers Host and Origin; may be repeated")
@@ -180,6 +191,32 @@ func (o *consoleFlags) chooseLogin() error {
 		o.Log.Warn("logins cross the network as plain text: give --https-keystore, or put a proxy with TLS in front")
 	}
 	return nil
+}
+
+// openLogs puts a queue before standard error and before the write log. Each write has a line
+// in both, and a reader that has stopped must not hold up a session.
+func (o *consoleFlags) openLogs(stderr io.Writer) (flush func(), err error) {
+	const flushTime = 2 * time.Second
+	messages := logging.NewWriter(stderr)
+	o.Log = slog.New(slog.NewTextHandler(messages, nil))
+	if o.writeLog == "" {
+		return func() { messages.Flush(flushTime) }, nil
+	}
+	if info, err := os.Stat(o.writeLog); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("the console reads %s at its start, so it must be a file", o.writeLog)
+	}
+	file, err := logging.NewFile(audit.WriteLogFiles(o.writeLog), func(err error) { o.Log.Warn("cannot write the write log", "err", err) })
+	if err != nil {
+		return nil, err
+	}
+	writes := logging.NewWriter(file)
+	writes.SetFormat(logging.JSON)
+	writes.SetLimit(int(file.MaxSize))
+	o.Writes, err = audit.ContinueWriteLog(o.writeLog, writes)
+	return func() {
+		writes.Flush(flushTime)
+		messages.Flush(flushTime)
+	}, err
 }
 
 func (o *consoleFlags) serve(ctx context.Context, stdout io.Writer) error {

@@ -186,6 +186,8 @@ func TestConsoleRefusesToStart(t *testing.T) {
 		"--listen=":                              "--listen must be HOST:PORT",
 		"--path-prefix zk":                       "must be like /zk",
 		"--allow-host http://a":                  "without a scheme",
+		"--write-log .":                          "must be a file",
+		"--write-log " + secretFile(t, "a=b"):    "is not a write log",
 		"--max-sessions 0":                       "must be positive",
 		"--https-cert a.pem":                     "--https-keystore is missing",
 		"--https-keystore none.pem":              "none.pem",

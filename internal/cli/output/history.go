@@ -8,14 +8,13 @@ import (
 
 	"paddock/internal/data/change"
 	"paddock/internal/ops/past"
-	"paddock/internal/security/acl"
-	"paddock/proto"
 )
 
 // Change prints a line of paddock history.
 func (r *Records) Change(c past.Change, by past.Author) error {
 	fields := []any{"time", past.Stamp(c.Time.UnixMilli()), "zxid", c.Zxid.String(), "op", c.Op, "path", c.Path}
-	for _, f := range [][2]string{{"cause", c.Cause()}, {"user", by.User}, {"address", by.Address}} {
+	for _, f := range [][2]string{{"cause", c.Cause()}, {"user", by.User}, {"address", by.Address},
+		{"login", by.Caller.Login}, {"loginAddress", by.Caller.Address}} {
 		if f[1] != "" {
 			fields = append(fields, f[0], f[1])
 		}
@@ -28,17 +27,14 @@ func (r *Records) Change(c past.Change, by past.Author) error {
 	}
 	switch fields = withOwner(fields, c.Owner, "ephemeral", true); c.Op {
 	case change.Create:
-		fields = r.withData(append(fields, "acl", maskedEntries(c.ACL)), "data", c.Data)
+		fields = r.withData(append(fields, "acl", aclEntries(c.ACL)), "data", c.Data)
 	case change.SetData:
 		fields = r.withData(append(fields, "version", c.Version), "data", c.Data)
 	case change.SetACL:
-		fields = append(fields, "aversion", c.Version, "acl", maskedEntries(c.ACL))
+		fields = append(fields, "aversion", c.Version, "acl", aclEntries(c.ACL))
 	}
 	return r.print(fields...)
 }
-
-// maskedEntries hides a password that somebody has put into an ACL in the place of its hash.
-func maskedEntries(list []proto.ACL) []string { return aclEntries(acl.MaskPasswords(list)) }
 
 // Gap prints the line that stands for missing changes.
 func (r *Records) Gap(g past.Gap) error {
@@ -55,7 +51,7 @@ func (r *Records) Difference(d past.Difference) error {
 		fields = r.withData(append(fields, "version", d.New.Stat.Version), "data", d.New.Data)
 	}
 	if d.Old != nil && d.New != nil && !slices.Equal(d.Old.ACL, d.New.ACL) {
-		fields = append(fields, "oldAcl", maskedEntries(d.Old.ACL), "acl", maskedEntries(d.New.ACL))
+		fields = append(fields, "oldAcl", aclEntries(d.Old.ACL), "acl", aclEntries(d.New.ACL))
 	}
 	return r.print(fields...)
 }

@@ -6,8 +6,12 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
+	"io/fs"
 	"net"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -21,7 +25,10 @@ import (
 type Client struct{ Address, User string }
 
 // Sessions holds what logs say about the clients of sessions. The zero value is empty.
-type Sessions struct{ seen map[int64][]sighting }
+type Sessions struct {
+	seen    map[int64][]sighting
+	callers map[transaction]Caller
+}
 
 type sighting struct {
 	Client
@@ -54,8 +61,8 @@ var textPatterns = sync.OnceValue(func() []textPattern {
 	}
 })
 
-// Read adds the lines of a client log, an audit log, a log of Apache's server or an answer to
-// cons. It skips other lines, and returns how many it has understood.
+// Read adds the lines of a client log, a write log, an audit log, a log of Apache's server or an
+// answer to cons. It skips other lines, and returns how many it has understood.
 func (s *Sessions) Read(r io.Reader) (n int, err error) {
 	for in := bufio.NewReader(r); err == nil; {
 		var line string
@@ -70,13 +77,36 @@ func (s *Sessions) Read(r io.Reader) (n int, err error) {
 	return n, err
 }
 
+// ReadRotated reads each path, path.1, path.2 and so on, and counts the lines that name a client.
+// During a rotation, any one of the names may be missing.
+func (s *Sessions) ReadRotated(paths ...string) (total int, err error) {
+	for _, path := range paths {
+		for i, name, missing := 1, path, 0; missing < 2; i, name = i+1, fmt.Sprintf("%s.%d", path, i) {
+			f, err := os.Open(name)
+			if errors.Is(err, fs.ErrNotExist) {
+				missing++
+				continue
+			} else if err != nil {
+				return total, err
+			}
+			n, err := s.Read(f)
+			f.Close()
+			if total += n; err != nil {
+				return total, err
+			}
+		}
+	}
+	return total, nil
+}
+
 // entry has the keys of a line in JSON.
-type entry struct{ Msg, Session, Zxid, Address, IP, User string }
+type entry struct{ Msg, Session, Zxid, Address, IP, User, Login string }
 
 func parseLine(line string) (e entry) {
 	if strings.HasPrefix(line, "{") {
-		// An audit event without an ip is the server's own.
-		if json.Unmarshal([]byte(line), &e) != nil || e.Msg != "client" && (e.Msg != "audit" || e.IP == "") {
+		err := json.Unmarshal([]byte(line), &e)
+		namesClient := e.Msg == "client" || e.Msg == "write" || e.Msg == "audit" && e.IP != "" // an event without an ip is the server's own
+		if err != nil || !namesClient {
 			return entry{}
 		}
 		return e
@@ -100,7 +130,11 @@ func (s *Sessions) add(e entry) bool {
 		return false
 	}
 	if s.seen == nil {
-		s.seen = map[int64][]sighting{}
+		s.seen, s.callers = map[int64][]sighting{}, map[transaction]Caller{}
+	}
+	if e.Msg == "write" {
+		s.callers[transaction{int64(id), proto.Zxid(from)}] = Caller{e.Login, e.Address}
+		return true
 	}
 	one, known := sighting{Client{cmp.Or(e.Address, e.IP), e.User}, proto.Zxid(from)}, s.seen[int64(id)]
 	if from != 0 || !slices.Contains(known, one) { // an audit log repeats itself with each write
@@ -130,6 +164,11 @@ func (s *Sessions) Client(session int64, z proto.Zxid) Client {
 		}
 	}
 	return Client{strings.Join(addresses, ","), strings.Join(users, ",")}
+}
+
+// Caller returns for whom a console has made transaction z, or the zero Caller.
+func (s *Sessions) Caller(session int64, z proto.Zxid) Caller {
+	return s.callers[transaction{session, z}]
 }
 
 // appendNew appends a list of names, unless another list has them. It removes those that it has itself.

@@ -35,6 +35,7 @@ type Login struct {
 	Auth      []Credential
 	ReadOnly  bool // accept a read-only server
 	CheckSize bool // send no request above MaxRequest
+	Hooks     zk.Hooks
 }
 
 // A Credential is what a session adds with addauth.
@@ -105,7 +106,7 @@ func (l *Login) Close() {
 func (l *Login) Dial(ctx context.Context, more ...Credential) (*zk.Client, error) {
 	opts := []zk.Option{
 		zk.WithSessionTimeout(l.Timeout), zk.WithConnectRounds(connectRounds), zk.WithMaxReply(l.maxReply()),
-		zk.WithTLSFunc(l.TLS()), zk.WithSASL(l.mechanism),
+		zk.WithTLSFunc(l.TLS()), zk.WithSASL(l.mechanism), zk.WithHooks(l.Hooks),
 	}
 	if l.Dialer != nil {
 		opts = append(opts, zk.WithDialer(l.Dialer))

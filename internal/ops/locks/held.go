@@ -76,7 +76,7 @@ func HeldSince(ctx context.Context, c *zk.Client, history *recall.Reader, holder
 	unknown := fmt.Errorf("%w: the files lack some changes of %s since the holder arrived", past.ErrNotCovered, dir)
 	q, current := past.Query{Path: dir, Since: past.AtZxid(own.Czxid)}, false
 	for {
-		page, err := history.List(ctx, q, 1000)
+		page, err := history.List(ctx, q, recall.Filter{}, recall.Limits{Changes: 1000, Transactions: 1000})
 		if err != nil {
 			return time.Time{}, err
 		} else if len(page.Gaps) > 0 {

@@ -3,9 +3,6 @@
 package past
 
 import (
-	"errors"
-	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -23,7 +20,7 @@ func (f *Files) readSessions(named []string) (*audit.Sessions, error) {
 		if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 			continue // a read of /dev/stdout or of a pipe would block, or take lines from their reader
 		}
-		if _, err := readRotated(sessions, path); err != nil {
+		if _, err := sessions.ReadRotated(path); err != nil {
 			f.Warnf("%v", err)
 		}
 	}
@@ -34,7 +31,7 @@ func (f *Files) readSessions(named []string) (*audit.Sessions, error) {
 		} else if info.IsDir() {
 			paths = clientFiles(name)
 		}
-		if n, err := readRotated(sessions, paths...); err != nil {
+		if n, err := sessions.ReadRotated(paths...); err != nil {
 			return nil, err
 		} else if n == 0 {
 			f.Warnf("%s has no line that names the client of a session", name)
@@ -49,26 +46,4 @@ func clientFiles(dir string) []string {
 	}
 	main, busy := audit.ClientFiles(dir)
 	return []string{main.Path, busy.Path}
-}
-
-// readRotated reads each path, path.1, path.2 and so on, and counts the lines that name a client.
-// During a rotation, any one of the names may be missing.
-func readRotated(sessions *audit.Sessions, paths ...string) (total int, err error) {
-	for _, path := range paths {
-		for i, name, missing := 1, path, 0; missing < 2; i, name = i+1, fmt.Sprintf("%s.%d", path, i) {
-			f, err := os.Open(name)
-			if errors.Is(err, fs.ErrNotExist) {
-				missing++
-				continue
-			} else if err != nil {
-				return total, err
-			}
-			n, err := sessions.Read(f)
-			f.Close()
-			if total += n; err != nil {
-				return total, err
-			}
-		}
-	}
-	return total, nil
 }

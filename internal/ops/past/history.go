@@ -18,9 +18,16 @@ var ErrIncomplete = errors.New("the logs lack a part of this history: try anothe
 
 // An Author is who has made a Change.
 type Author struct {
-	audit.Client        // zero if no log names it
-	Server       uint64 // the id of the server that opened the session
+	audit.Client              // zero if no log names it
+	Server       uint64       // the id of the server that opened the session
+	Caller       audit.Caller // for whom a console has made the change, if its write log is read
 }
+
+// IsKnown reports whether any log names the author.
+func (a Author) IsKnown() bool { return a.Client != audit.Client{} || a.Caller != audit.Caller{} }
+
+// UnknownAuthors begins the warning of History that no log names some authors.
+const UnknownAuthors = "the clients of some sessions are unknown"
 
 // History is like Changes, and names the authors. It reads the server's own logs of clients,
 // and the files or data directories in clientLogs.
@@ -32,8 +39,8 @@ func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each 
 	unnamed, incomplete := map[uint64]bool{}, false
 	q.typed = true
 	err = f.Changes(ctx, q, func(c Change) error {
-		a := Author{sessions.Client(c.Session, c.Zxid), uint64(c.Session) >> 56}
-		if c.Session != 0 && a.Client == (audit.Client{}) {
+		a := Author{sessions.Client(c.Session, c.Zxid), uint64(c.Session) >> 56, sessions.Caller(c.Session, c.Zxid)}
+		if c.Session != 0 && !a.IsKnown() {
 			unnamed[a.Server] = true
 		}
 		return each(c, a)
@@ -47,7 +54,7 @@ func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each 
 		for _, id := range slices.Sorted(maps.Keys(unnamed)) {
 			names = append(names, fmt.Sprint("server ", id))
 		}
-		f.Warnf("the clients of some sessions are unknown: give --clients the dataDir/.paddock.clients*, audit log or log of %s, "+
+		f.Warnf(UnknownAuthors+": give --clients the dataDir/.paddock.clients*, audit log or log of %s, "+
 			"where they began", strings.Join(names, " and "))
 	}
 	if err == nil && incomplete {

@@ -5,6 +5,7 @@ package recall
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"slices"
 
 	"paddock/internal/data/change"
@@ -17,11 +18,8 @@ import (
 // if the znode did not exist.
 func (r *Reader) Change(ctx context.Context, path string, z proto.Zxid) (before, after *past.Znode, err error) {
 	at, last := r.abs(path), lastACLs{}
-	if err = r.archive.take(ctx); err != nil { // some files make it load a tree
-		return nil, nil, err
-	}
-	before, _, err = r.files.Znode(ctx, past.AtZxid(z).Before(), at)
-	if <-r.archive.turn; err != nil {
+	before, _, err = r.stored(ctx, at, past.AtZxid(z).Before())
+	if err != nil {
 		return nil, nil, err
 	}
 	var lists [][]zk.ACL
@@ -46,6 +44,38 @@ func (r *Reader) Change(ctx context.Context, path string, z proto.Zxid) (before,
 		return nil, nil, err
 	}
 	return r.shown(before), r.shown(after), nil
+}
+
+// Value returns the data that a znode had at m. Unlike Znode it keeps no tree, and mostly loads none.
+func (r *Reader) Value(ctx context.Context, path string, m past.Moment) ([]byte, error) {
+	at, last := r.abs(path), lastACLs{}
+	z, p, err := r.stored(ctx, at, m)
+	if err != nil {
+		return nil, err
+	}
+	if z == nil {
+		return nil, fmt.Errorf("at %s: %w", p, &zk.Error{Op: "getData", Path: path, Code: zk.ErrNoNode})
+	}
+	err = r.files.Changes(ctx, past.Query{Path: at, Since: past.AtZxid(p.Zxid + 1)}, func(c past.Change) error {
+		last.note(c)
+		return nil
+	}, func(past.Gap) error { return nil })
+	if err != nil {
+		return nil, err
+	}
+	if err := r.check(ctx, last, p.Zxid, at, z.ACL); err != nil {
+		return nil, err
+	}
+	return z.Data, nil
+}
+
+// stored returns a znode of the files, whatever its ACL.
+func (r *Reader) stored(ctx context.Context, at string, m past.Moment) (*past.Znode, past.Point, error) {
+	if err := r.archive.take(ctx); err != nil { // some files make it load a tree
+		return nil, past.Point{}, err
+	}
+	defer func() { <-r.archive.turn }()
+	return r.files.Znode(ctx, m, at)
 }
 
 func apply(z *past.Znode, c past.Change) *past.Znode {

@@ -28,8 +28,11 @@ type Page struct {
 	Gaps    []past.Gap
 }
 
-// List returns about limit of the last changes that q selects. It does not split a transaction.
-func (r *Reader) List(ctx context.Context, q past.Query, limit int) (*Page, error) {
+// Limits end a Page, at the end of a transaction, once it has reached either of them.
+type Limits struct{ Changes, Transactions int }
+
+// List returns the last changes that q and the filter select.
+func (r *Reader) List(ctx context.Context, q past.Query, filter Filter, limits Limits) (*Page, error) {
 	t, last, page := &tracker{Reader: r, root: r.abs(q.Path)}, lastACLs{}, &Page{}
 	var found []Entry
 	// The ACLs need the changes of all sessions, up to the end.
@@ -47,11 +50,20 @@ func (r *Reader) List(ctx context.Context, q past.Query, limit int) (*Page, erro
 		if !readable || !q.HasPoint(c.Point) || !q.HasSession(c.Session) || t.hides(c.Path) {
 			return nil
 		}
+		if !filter.hasChange(c.Op, r.rel(c.Path)) {
+			return nil
+		}
+		if filter.Complete != nil {
+			by = filter.Complete(c, by)
+		}
+		e := Entry{c, by, len(c.Data)}
+		if !filter.hasAuthor(e) {
+			return nil
+		}
 		if n := len(found); n >= 2*maxCandidates && found[n-1].Zxid != c.Zxid {
 			page.Older = found[n-maxCandidates].Zxid
 			found = slices.DeleteFunc(found, func(e Entry) bool { return e.Zxid < page.Older })
 		}
-		e := Entry{c, by, len(c.Data)}
 		e.Data, e.ACL = nil, nil
 		found = append(found, e)
 		return nil
@@ -65,13 +77,13 @@ func (r *Reader) List(ctx context.Context, q past.Query, limit int) (*Page, erro
 		return nil, err
 	}
 	slices.Reverse(found)
-	return page, r.fill(ctx, page, t.root, found, last, limit)
+	return page, r.fill(ctx, page, t.root, found, last, limits)
 }
 
 // fill gives page the first entries that the session may read now.
-func (r *Reader) fill(ctx context.Context, page *Page, root string, found []Entry, last lastACLs, limit int) error {
-	refused := map[string]bool{}
-	for part := range slices.Chunk(found, limit) {
+func (r *Reader) fill(ctx context.Context, page *Page, root string, found []Entry, last lastACLs, limits Limits) error {
+	refused, transactions := map[string]bool{}, 0
+	for part := range slices.Chunk(found, min(limits.Changes, limits.Transactions)) {
 		var paths []string
 		for _, e := range part {
 			paths = append(paths, line(root, e.Path)...)
@@ -83,9 +95,12 @@ func (r *Reader) fill(ctx context.Context, page *Page, root string, found []Entr
 			if r.refusedNow(refused, last, root, e.Change) {
 				continue
 			}
-			if n := len(page.Entries); n >= limit && page.Entries[n-1].Zxid != e.Zxid {
-				page.Older = page.Entries[n-1].Zxid
-				return nil
+			if n := len(page.Entries); n == 0 || page.Entries[n-1].Zxid != e.Zxid {
+				if n >= limits.Changes || transactions >= limits.Transactions {
+					page.Older = page.Entries[n-1].Zxid
+					return nil
+				}
+				transactions++
 			}
 			e.Path = r.rel(e.Path)
 			page.Entries = append(page.Entries, e)

@@ -13,19 +13,24 @@ import (
 )
 
 // Undo plans to bring back the deleted znodes that q selects and that the session could read at their deletion.
-func (r *Reader) Undo(ctx context.Context, q past.Query) (*undo.Plan, error) {
+// With values it also plans to take back the changes of values that the session could read.
+func (r *Reader) Undo(ctx context.Context, q past.Query, values bool) (*undo.Plan, error) {
+	find, nothing := undo.Deleted, undo.ErrNothingDeleted
+	if values {
+		find, nothing = undo.Changed, undo.ErrNothingChanged
+	}
 	root := q.Path
 	q.Path = r.abs(root)
 	var target *undo.Target
 	err := r.archive.alone(ctx, func() (err error) {
-		target, err = undo.Deleted(ctx, r.files, q)
+		target, err = find(ctx, r.files, q)
 		return err
 	})
 	if err == nil {
 		err = r.restrict(ctx, target)
 	}
 	if errors.Is(err, undo.ErrNothingDeleted) {
-		return nil, fmt.Errorf("%w that you may read at or below %s in that time", undo.ErrNothingDeleted, root)
+		return nil, fmt.Errorf("%w at or below %s in that time, among the znodes that you may read", nothing, root)
 	} else if err != nil {
 		return nil, err
 	}
@@ -58,7 +63,7 @@ func (r *Reader) restrict(ctx context.Context, target *undo.Target) error {
 	}
 	droppedNow, err := target.Restrict(func(at string, _ []zk.ACL) bool { return !refused[at] })
 	if droppedThen || droppedNow {
-		r.files.Warnf("deleted znodes that you may not read are left out")
+		r.files.Warnf("znodes that you may not read are left out")
 	}
 	return err
 }

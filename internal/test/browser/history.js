@@ -3,8 +3,15 @@
 // The History page, and the tree of the past.
 
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { config, put } from './fixture.js';
-import { eventually } from './servers.js';
+import { eventually, freePort, out, shell, startConsole } from './servers.js';
+
+/** @param {import('./browser.js').Tab} tab */
+function rowsOf(tab) {
+  return tab.card('Changes').locator('.changes > li');
+}
 
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
@@ -12,8 +19,7 @@ export const tests = {
     await put(address, { '/shop/config': config, '/shop/rates/欧元': '7.8', '/shop/rates/usd': '7.1' });
     await cli('set', '/shop/config', config.replace('1500', '2000'));
     await cli('-auth', 'digest:bob:password', 'deleteall', '/shop/rates');
-    const changes = tab.card('Changes');
-    const change = (/** @type {RegExp} */ text) => changes.getByRole('listitem').filter({ hasText: text });
+    const change = (/** @type {RegExp} */ text) => rowsOf(tab).filter({ hasText: text });
 
     await tab.visit('tree/shop');
     await tab.follow('Changes');
@@ -33,8 +39,7 @@ export const tests = {
     assert.equal(await tab.page.getByRole('button', { name: /Edit|Delete|New child/ }).count(), 0);
 
     await tab.visit('history/shop');
-    await change(/deleted\/shop\/rates(?!\/)/).locator('summary').click();
-    await tab.press('Undo');
+    await change(/deleted\/shop\/rates and 2 below/).getByRole('button', { name: 'Undo' }).click();
     await tab.shows(tab.dialog, '/shop/rates/欧元', '/shop/rates/usd');
     await tab.glance('undo');
     await assert.rejects(cli('stat', '/shop/rates'));
@@ -43,10 +48,104 @@ export const tests = {
     assert.equal(String(await cli('get', '/shop/rates/usd')).trim(), '7.1');
   },
 
+  async 'history names the login, filters, and takes a bad value back'(tab, { address, servers, cli }) {
+    tab.expectFailure(409);
+    const [properties, writes] = [join(out, 'history.properties'), join(servers[0]?.dir ?? '', 'writes')];
+    writeFileSync(properties, `rest.endpoint.1=/;${address}\nrest.http.auth=carol:one\n`, { mode: 0o600 });
+    const port = await freePort();
+    const start = () => startConsole(port, '--rest-properties', properties, '--from', servers[0]?.config ?? '', '--write-log', writes);
+    const valueOf = async (/** @type {string} */ path) => String(await cli('get', path)).trim();
+    const row = (/** @type {RegExp} */ text) => rowsOf(tab).filter({ hasText: text }).first();
+    const rows = (/** @type {number} */ n) => eventually(async () => assert.equal(await rowsOf(tab).count(), n));
+
+    await put(address, { '/pay/config': config, '/pay/busy': '0', ...Object.fromEntries(Array.from({ length: 25 }, (_, i) => [`/pay/cards/${i}`, 'on'])) });
+    let { link, stop } = await start();
+    const multi = async (/** @type {object[]} */ ...ops) => {
+      const headers = { Authorization: `Basic ${btoa('carol:one')}`, 'Content-Type': 'application/json' };
+      assert.ok((await fetch(`${link}multi/v1`, { method: 'POST', headers, body: JSON.stringify({ ops }) })).ok);
+    };
+    await multi({ op: 'set', path: '/pay/config', data: config.replace('1500', '15') });
+    await multi({ op: 'set', path: '/pay/cards/1', data: 'off' }, { op: 'delete', path: '/pay/cards/2' }, { op: 'create', path: '/pay/cards/new' });
+    await shell(address, [], 'set /pay/busy 1\nset /pay/busy 2\n');
+    await stop(); // the logins outlast a restart
+    ({ link, stop } = await start());
+    tab.link = new URL(link);
+    await tab.page.request.post(`${link}api/v1/login`, { data: { user: 'carol', password: 'one' } });
+
+    await tab.visit('history/pay');
+    await rows(5);
+    assert.equal(await tab.main.locator('.notice', { hasText: '--clients' }).count(), 0);
+    await tab.shows(row(/multi/), '/pay/cards', '1 changed, 1 deleted, 1 created', 'carol at 127');
+    await row(/created\/pay and 28 below/).locator('summary').click();
+    await tab.press('Show all 29');
+    await tab.shows(row(/and 28 below/), '/pay/cards/24');
+    await row(/busy/).locator('summary').click();
+    await tab.follow('Hide this path');
+    await rows(3);
+    await row(/multi/).locator('summary').click();
+    await row(/multi/).getByText('/pay/cards/1').click();
+    await tab.shows(row(/multi/), /−\s*on/, /\+\s*off/);
+    await tab.inspect('history-transaction');
+    await tab.follow('Only carol');
+    await rows(2);
+    await tab.field('Kind').selectOption('Deleted');
+    await tab.press('Show');
+    await rows(1);
+    await tab.press('Undo deletions');
+    await tab.shows(tab.dialog, 'do not apply here');
+    await tab.glance('undo-range');
+    await tab.confirm('Cancel');
+    await tab.field('Kind').selectOption('All');
+    await tab.field('Author').fill('');
+    await tab.field('Hide path').fill('/pay/cards/');
+    await tab.press('Show');
+    await rows(2);
+    await tab.press('Remove the filter for /pay/cards');
+    await rows(3);
+
+    await row(/multi/).getByRole('button', { name: 'Undo' }).click();
+    await tab.shows(tab.dialog, '1 znode to create, 1 value to overwrite', 'has created stay');
+    await tab.glance('undo-transaction');
+    await tab.confirm('Take back');
+    assert.deepEqual([await valueOf('/pay/cards/1'), await valueOf('/pay/cards/2')], ['on', 'on']);
+
+    await cli('set', '/pay/config', config.replace('1500', '16'));
+    await tab.visit('history/pay/config?author=carol');
+    await tab.press('Undo');
+    await tab.shows(tab.dialog, 'a later change', 'Restore this value');
+    await tab.confirm('Close');
+    await row(/changed/).locator('summary').click();
+    await tab.page.getByRole('group', { name: 'Before' }).getByRole('button', { name: 'Restore this value' }).click();
+    await tab.shows(tab.dialog, /−.*\s.*: 16,/, /\+.*\s.*: 1500,/);
+    await tab.glance('restore');
+    await tab.confirm('Restore');
+    assert.equal(await valueOf('/pay/config'), config);
+
+    await tab.press('Show');
+    await rows(2);
+    await rowsOf(tab).last().locator('summary').click();
+    await tab.follow('View after');
+    await tab.shows(tab.card('Value'), ': 15,');
+    await tab.glance('past');
+    await tab.press('Restore this value');
+    await tab.confirm('Restore');
+    await tab.page.getByRole('button', { name: 'New child' }).waitFor();
+    assert.match(await valueOf('/pay/config'), /: 15,/);
+
+    await tab.visit('history/pay/busy');
+    await tab.press('Undo deletions');
+    await tab.field('Also take back changes of values').check();
+    await tab.press('Preview');
+    await tab.confirm('Take back');
+    assert.equal(await valueOf('/pay/busy'), '0');
+    await tab.page.goto('about:blank');
+    await stop();
+  },
+
   async 'history takes moments, and pages through many changes'(tab, { address, cli }) {
     tab.expectFailure(400);
     await put(address, { '/diary/lost': 'found' });
-    await put(address, Object.fromEntries(Array.from({ length: 120 }, (_, i) => [`/diary/page-${i}`, ''])));
+    await shell(address, [], Array.from({ length: 120 }, (_, i) => `create /diary/page-${i}\n`).join(''));
     await cli('delete', '/diary/lost');
     await tab.visit('history');
     await tab.field('Subtree').fill('/diary');
@@ -56,7 +155,7 @@ export const tests = {
     await tab.field('Since').fill('');
     await tab.press('Show');
     await tab.press('Show older changes');
-    await tab.shows(tab.card('Changes'), /created\s+\/diary\/lost/);
+    await tab.shows(tab.card('Changes'), /created\s+\/diary\s+and 1 below/);
 
     await tab.press('Undo deletions');
     await tab.press('Preview');

@@ -19,6 +19,7 @@ import (
 	"strconv"
 	"time"
 
+	"paddock/internal/observe/audit"
 	"paddock/internal/observe/logging"
 	"paddock/internal/ops/words"
 	"paddock/internal/security/secret"
@@ -53,7 +54,8 @@ type Options struct {
 	MaxConnections int           // 0 is 4096
 
 	Version string
-	Log     *slog.Logger
+	Log     *slog.Logger    // gets a line for each write, so it must not block
+	Writes  *audit.WriteLog // nil is one without a file
 }
 
 // A Console is a handler of HTTP. Use New.
@@ -75,6 +77,7 @@ type Console struct {
 // New returns a console, which connects when a call needs it. The caller must call Close.
 func New(opt Options) *Console {
 	opt.Patience, opt.MaxConnections = cmp.Or(opt.Patience, patience), cmp.Or(opt.MaxConnections, maxConnections)
+	opt.Writes = cmp.Or(opt.Writes, new(audit.WriteLog))
 	c := &Console{opt: opt, started: time.Now(), guard: httpport.NewGuard(opt.Listen, true, opt.AllowedHosts), page: page.Handler(opt.Prefix + "/")}
 	c.pool = api.NewPool(cmp.Or(opt.MaxSessions, api.DefaultMaxSessions))
 	c.register.visits = map[string]*visit{}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/observe/audit"
 	"paddock/internal/ops/dial"
 	"paddock/internal/security/secret"
 	"paddock/internal/web/console/api"
@@ -44,10 +45,7 @@ func (c *Console) admit(call *api.Call) (context.Context, error) {
 	if err != nil || !c.mayUse(who, e) {
 		return nil, c.demandLogin(call)
 	}
-	call.Ensemble, call.Credentials, call.Who = e, slices.Clone(who.credentials[e]), call.R.RemoteAddr
-	if name, _, ok := strings.Cut(who.user, ":"); ok {
-		call.Who = name + " at " + call.Who
-	}
+	call.Ensemble, call.Credentials = e, slices.Clone(who.credentials[e])
 	for _, text := range call.R.Header.Values(credentialHeader) {
 		scheme, data, ok := strings.Cut(text, ":")
 		if !ok || scheme == "" {
@@ -55,7 +53,28 @@ func (c *Console) admit(call *api.Call) (context.Context, error) {
 		}
 		call.Credentials = append(call.Credentials, dial.Credential{Scheme: scheme, Data: data})
 	}
+	call.Caller = audit.Caller{Login: loginOf(who, call.Credentials), Address: call.R.RemoteAddr}
+	call.Who = strings.TrimPrefix(call.Caller.Login+" at "+call.Caller.Address, " at ")
 	return valid, checkCredentials(call.Credentials)
+}
+
+// maxLoginName bounds, in bytes, what the log of writes keeps of a name that a caller has chosen.
+const maxLoginName = 64
+
+// loginOf names a caller: by the user of rest.properties, or else by the users of the caller's own credentials.
+// Those have their scheme, because anybody can take any name for digest.
+func loginOf(who caller, own []dial.Credential) string {
+	if who.user != "" {
+		return userOf(who.user)
+	}
+	var names []string
+	for _, c := range own {
+		if c.Scheme == "digest" || c.Scheme == "sasl" { // the data of another scheme may be all secret
+			name := strings.ReplaceAll(userOf(c.Data), ",", "%2C") // one name must not read as several
+			names = append(names, c.Scheme+":"+name[:min(len(name), maxLoginName)])
+		}
+	}
+	return strings.Join(names, ",")
 }
 
 func checkCredentials(list []dial.Credential) error {

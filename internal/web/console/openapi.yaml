@@ -705,7 +705,7 @@ paths:
       tags: [history]
       summary: The last changes of a subtree, the newest first. It needs --from.
       description: |
-        This route, the next two and the parameter `at` show a znode only if the caller may read it by its ACL then and
+        This route, the next three and the parameter `at` show a znode only if the caller may read it by its ACL then and
         its ACL now. They answer 404 NotCovered if the files lack a moment.
       parameters:
         - $ref: "#/components/parameters/ensemble"
@@ -713,6 +713,10 @@ paths:
         - { name: since, in: query, schema: { $ref: "#/components/schemas/Moment" } }
         - { name: until, in: query, schema: { $ref: "#/components/schemas/Moment" } }
         - { name: session, in: query, description: Only the changes of this session., schema: { type: string } }
+        - { name: op, in: query, description: Only changes of these kinds., schema: { type: array, items: { type: string, enum: [create, setData, setACL, delete] } } }
+        - { name: author, in: query, description: "A part of a login, a user, an address or a session id, in any case.", schema: { type: string } }
+        - { name: hide, in: query, description: Subtrees to leave out., schema: { type: array, items: { type: string } } }
+        - { name: transactions, in: query, description: The page also ends after so many transactions., schema: { type: integer, minimum: 1, maximum: 1000 } }
         - { name: limit, in: query, description: A transaction is not split., schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
       responses:
         "200":
@@ -762,6 +766,28 @@ paths:
                 since: { $ref: "#/components/schemas/Moment" }
                 until: { $ref: "#/components/schemas/Moment" }
                 session: { type: string }
+                values: { type: boolean, description: "Also take back changes of values, as --values does. 409 Differs if all were changed again." }
+                dryRun: { type: boolean }
+                fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+      responses:
+        "200": { $ref: "#/components/responses/Plan" }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/history/restore:
+    post:
+      operationId: restoreValue
+      tags: [history]
+      summary: Give an existing znode the value that it had at a moment. Its ACL and its children stay.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path, at]
+              properties:
+                path: { type: string }
+                at: { $ref: "#/components/schemas/Moment" }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
       responses:
@@ -1361,6 +1387,7 @@ components:
             properties:
               action: { type: string, enum: [create, set, setAcl, delete, raise] }
               path: { type: string }
+              diff: { $ref: "#/components/schemas/ValueDiff" } # of the first 20 values that undo or restore replaces
         warnings: { type: array, items: { type: string } }
         fingerprint: { type: string }
     HistoryPage:
@@ -1383,6 +1410,9 @@ components:
               session: { type: string }
               user: { type: string }
               address: { type: string }
+              login: { type: string, description: "The caller for whom a console has made the change, if that caller has a name." }
+              loginAddress: { type: string, description: "The address of that caller. The fields user and address then describe the console's session." }
+        unknownAuthors: { type: string, description: The one of the warnings that says which logs would name more authors. }
         older: { type: string, description: The value of until for the next page. }
         warnings: { type: array, description: "Gaps in the files, and what else the list lacks.", items: { type: string } }
     WatchEvent:

@@ -12,7 +12,7 @@ import (
 )
 
 func (c *Console) serveRoute(route api.Route, x *exchange, r *http.Request) {
-	call := &api.Call{W: x, R: r, Prefix: c.opt.Prefix, ReadOnly: c.opt.ReadOnly, Log: c.opt.Log, Pool: c.pool}
+	call := &api.Call{W: x, R: r, Prefix: c.opt.Prefix, ReadOnly: c.opt.ReadOnly, Log: c.opt.Log, Pool: c.pool, Writes: c.opt.Writes, Route: route.Pattern}
 	err := c.run(route, call)
 	if err == nil {
 		return
@@ -76,7 +76,7 @@ func (c *Console) run(route api.Route, call *api.Call) error {
 	if route.Kind != api.Quick {
 		defer httpport.Keep(call.R)()
 	}
-	call.R = call.R.WithContext(ctx)
+	call.R = call.R.WithContext(call.LogWrites(ctx))
 	if call.R.ContentLength != 0 {
 		call.R.Body = http.MaxBytesReader(nil, &body{ReadCloser: call.R.Body, ctx: ctx, control: http.NewResponseController(call.W), patience: c.opt.Patience}, maxBody)
 	}

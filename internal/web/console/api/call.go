@@ -15,6 +15,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"paddock/internal/observe/audit"
 	"paddock/internal/ops/dial"
 	"paddock/zk"
 )
@@ -26,11 +27,17 @@ type Call struct {
 
 	Ensemble    *Ensemble         // by the parameter "ensemble"; the first one without it
 	Credentials []dial.Credential // the caller's own, for that ensemble
-	Who         string            // the caller's login and address, for logs
+	Caller      audit.Caller      // the caller's login and address
+	Who         string            // the same as one text
 	Prefix      string            // what the URL has before the route's pattern, or ""
 	ReadOnly    bool              // --read-only
 	Log         *slog.Logger
 	Pool        *Pool
+
+	// These are for the log of writes. A handler that sends a multi, which has no path, sets Subject first.
+	Writes  *audit.WriteLog
+	Route   string // its pattern
+	Subject string // the znodes that the caller has named
 
 	session *Session
 }

@@ -40,7 +40,8 @@ func Routes() []api.Route {
 		{Pattern: "POST /api/v1/move", Serve: withBody(moveSubtree), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/import", Serve: withSession(importFile), Writes: true, Kind: api.Long, MaxBody: maxImport,
 			Params: []string{"target", "existing", "noAcl", "noCounters", "dryRun", "fingerprint"}},
-		{Pattern: "POST /api/v1/history/undo", Serve: withBody(undoDeletions), Writes: true, Kind: api.Long},
+		{Pattern: "POST /api/v1/history/undo", Serve: withBody(undoChanges), Writes: true, Kind: api.Long},
+		{Pattern: "POST /api/v1/history/restore", Serve: withBody(restoreValue), Writes: true, Kind: api.Long},
 	}
 }
 
@@ -88,6 +89,8 @@ func explain(err error) error {
 		return as(http.StatusNotFound, "NotCovered", "")
 	case errors.Is(err, undo.ErrNothingDeleted):
 		return as(http.StatusNotFound, "NothingDeleted", "")
+	case errors.Is(err, undo.ErrChangedAgain):
+		return as(http.StatusConflict, "Differs", "To overwrite the later change, open this change and choose Restore this value.")
 	case errors.Is(err, memlimit.ErrLow):
 		return as(http.StatusServiceUnavailable, "Unavailable", "Run the console where it has as much memory as a server.")
 	case errors.Is(err, subtree.ErrDiffers):

@@ -49,6 +49,7 @@ func deleteSubtree(r request, b *deletion) error {
 	if err != nil {
 		return err
 	}
+	r.Subject = strings.Join(roots, ",")
 	p, size, ephemerals := newReport(), 0, 0
 	plan, err := subtree.NewDeletion(r.Context(), r.client, roots, func(n *subtree.Node) {
 		p.add(subtree.Change{Action: subtree.Delete, Path: n.Path, Seen: subtree.Versions{Czxid: n.Stat.Czxid, ACL: n.Stat.Aversion}})

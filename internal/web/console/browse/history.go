@@ -6,10 +6,14 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
+	"strings"
+	"sync"
 
+	changes "paddock/internal/data/change"
+	"paddock/internal/ops/members"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/recall"
-	"paddock/internal/ops/undo"
 	"paddock/internal/ops/value"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
@@ -52,9 +56,10 @@ func (s selection) parse() (past.Query, error) {
 }
 
 type historyPage struct {
-	Changes  []historyEntry `json:"changes"`
-	Older    string         `json:"older,omitempty"`
-	Warnings []string       `json:"warnings"`
+	Changes        []historyEntry `json:"changes"`
+	Older          string         `json:"older,omitempty"`
+	Warnings       []string       `json:"warnings"`
+	UnknownAuthors string         `json:"unknownAuthors,omitempty"`
 }
 
 type historyEntry struct {
@@ -67,26 +72,75 @@ type historyEntry struct {
 	Session string `json:"session,omitempty"`
 	User    string `json:"user,omitempty"`
 	Address string `json:"address,omitempty"`
+
+	Login        string `json:"login,omitempty"`
+	LoginAddress string `json:"loginAddress,omitempty"`
+}
+
+// filter reads the parameters that narrow a list by kind, author and path.
+func (r request) filter() (recall.Filter, error) {
+	query := r.R.URL.Query()
+	f := recall.Filter{Author: query.Get("author"), Hidden: query["hide"], Complete: r.authors()}
+	for _, op := range query["op"] {
+		if !slices.Contains([]changes.Op{changes.Create, changes.SetData, changes.SetACL, changes.Delete}, changes.Op(op)) {
+			return f, api.BadRequest("op must be create, setData, setACL or delete")
+		}
+		f.Ops = append(f.Ops, changes.Op(op))
+	}
+	for _, hidden := range f.Hidden {
+		if err := zk.CheckPath(hidden); err != nil {
+			return f, api.BadRequest("hide: %v", err)
+		}
+	}
+	return f, nil
+}
+
+// authors returns a function that adds to an author the login of a write through this console. If no log
+// names a session, as at another member than that of --from, it takes the address of its present connection.
+func (r request) authors() func(past.Change, past.Author) past.Author {
+	connected := sync.OnceValue(func() map[string]members.Seat {
+		seats, _, _ := r.seats() // without an answer the authors stay session ids
+		return seats
+	})
+	return func(c past.Change, a past.Author) past.Author {
+		if caller, ok := r.Writes.Caller(c.Session, c.Zxid); ok {
+			a.Caller = caller
+		}
+		if c.Session != 0 && !a.IsKnown() {
+			a.Address = connected()[proto.SessionID(c.Session).String()].Client
+		}
+		return a
+	}
 }
 
 func listHistory(r request, root string) error {
 	q, err1 := selection{root, r.Query("since"), r.Query("until"), r.Query("session")}.parse()
 	limit, err2 := r.Int("limit", 100, 1, 1000)
-	history, err3 := r.history()
-	if err := cmp.Or(err1, err2, err3); err != nil {
+	transactions, err3 := r.Int("transactions", limit, 1, 1000)
+	filter, err4 := r.filter()
+	history, err5 := r.history()
+	if err := cmp.Or(err1, err2, err3, err4, err5); err != nil {
 		return err
 	}
-	found, err := history.List(r.Context(), q, limit)
+	found, err := history.List(r.Context(), q, filter, recall.Limits{Changes: limit, Transactions: transactions})
 	if err != nil {
 		return err
 	}
 	page := historyPage{Changes: []historyEntry{}, Warnings: history.Warnings}
 	for _, e := range found.Entries {
-		entry := historyEntry{pointOf(e.Point), string(e.Op), e.Path, value.Label(path.Base(e.Path)), e.Size, e.Cause(), "", e.Author.User, e.Author.Address}
+		entry := historyEntry{
+			point: pointOf(e.Point), Op: string(e.Op), Path: e.Path, Label: value.Label(path.Base(e.Path)), Size: e.Size, Cause: e.Cause(),
+			User: e.Author.User, Address: e.Author.Address, Login: e.Author.Caller.Login, LoginAddress: e.Author.Caller.Address,
+		}
 		if e.Session != 0 {
 			entry.Session = proto.SessionID(e.Session).String()
 		}
 		page.Changes = append(page.Changes, entry)
+	}
+	for _, text := range page.Warnings {
+		if strings.HasPrefix(text, past.UnknownAuthors) {
+			page.UnknownAuthors = text
+		}
 	}
 	for _, g := range found.Gaps {
 		page.Warnings = append(page.Warnings, fmt.Sprintf("the files lack the changes between %s and %s", g.After, g.Before))
@@ -128,34 +182,4 @@ func showChange(r request, at string) error {
 		diff.Note = "" // it would call the missing value null
 	}
 	return r.JSON(map[string]value.Diff{"value": diff, "acl": compareACLs(a.ACL, b.ACL)})
-}
-
-type undoing struct {
-	selection
-	consent
-}
-
-func undoDeletions(r request, b *undoing) error {
-	q, err1 := b.parse()
-	history, err2 := r.history()
-	if err := cmp.Or(badRequest(undo.CheckPath(b.Path)), err1, err2); err != nil {
-		return err
-	}
-	if q.Since.IsLatest() {
-		return api.BadRequest("since must name a moment in the past")
-	}
-	plan, err := history.Undo(r.Context(), q)
-	if err != nil {
-		return refusal(err)
-	}
-	p := newReport(history.Warnings...)
-	for _, c := range plan.Changes() {
-		p.add(c)
-	}
-	return r.carryOut(p, b.consent, func() error {
-		if err := plan.Apply(r.steadily()); err != nil {
-			return stopped("%v", err)
-		}
-		return nil
-	})
 }

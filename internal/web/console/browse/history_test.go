@@ -12,6 +12,7 @@ import (
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/testnet"
 	"paddock/zk"
+	"paddock/zktest"
 )
 
 // wantHistory follows the pages, and expects "op path" for each change, the newest first.
@@ -64,6 +65,97 @@ func TestHistory(t *testing.T) {
 
 		s.wantHistory(consoletest.For(t, s.Servers+"/a", s.Dir), "path=/&since="+acl, "delete /b, setACL /b")
 		consoletest.For(t, s.Servers, "").Get("/api/v1/history?path=/").Want(http.StatusNotImplemented, "--from")
+	})
+}
+
+func TestHistoryFilters(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/f", "", "/f/busy", "", "/f/busy-too", "")
+		s.As("digest:Bob:b").Do("POST", "/api/v1/znode", object{"path": "/f/bob"}).Want(http.StatusCreated)
+		s.Set("/f/busy", "1")
+		s.Must(s.ZK.Multi(t.Context(), zk.DeleteOp("/f/busy", -1), zk.DeleteOp("/f/busy-too", -1)))
+
+		s.wantHistory(s.Client, "path=/f&op=setData&op=delete", "delete /f/busy-too, delete /f/busy, setData /f/busy")
+		s.wantHistory(s.Client, "path=/f&hide=/f/busy&hide=/f/bob", "delete /f/busy-too, create /f/busy-too, create /f")
+		s.wantHistory(s.Client, "path=/f&author=bob", "create /f/bob")
+		s.wantHistory(s.Client, "path=/f&op=setData&author="+s.ZK.SessionID().String(), "setData /f/busy")
+		s.wantHistory(consoletest.For(t, s.Servers+"/f", s.Dir), "path=/&op=delete&hide=/busy", "delete /busy-too")
+		s.Get("/api/v1/history?path=/f&op=remove").Want(http.StatusBadRequest, "op must be")
+		s.Get("/api/v1/history?path=/f&hide=busy").Want(http.StatusBadRequest, "hide")
+		if body := s.Get("/api/v1/history?path=/f&transactions=2").Want(http.StatusOK, `"older"`).Body; strings.Count(body, `"op"`) != 3 {
+			t.Errorf("want the three changes of two transactions: %s", body)
+		}
+	})
+}
+
+func TestAuthorWithoutALogHasItsAddress(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := consoletest.NewSite(t, true, zktest.WithSettings(map[string]string{"clientlog.enable": "false", "4lw.commands.whitelist": "*"}))
+		s.Create("/a", "")
+		s.Get("/api/v1/history?path=/a").Want(http.StatusOK, `"address":"`, `"unknownAuthors":"the clients of some sessions`)
+	})
+}
+
+func TestRestoreValue(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		const route = "/api/v1/history/restore"
+		before := s.Create("/other", "")
+		wasNull := s.Must(s.ZK.Create(t.Context(), "/v", nil, zk.OpenACL, 0))
+		s.Set("/v", "good")
+		bad := s.Set("/v", "bad")
+		body := preview(s.Client, route, object{"path": "/v", "at": bad + "^"}, "1 value to overwrite", `"removed","old":1,"text":"bad"`, `"added","new":1,"text":"good"`)
+		s.Set("/v", "a colleague's")
+		s.Do("POST", route, body).Want(http.StatusConflict, "Changed")
+		s.want("/v", "a colleague's")
+		s.Do("POST", route, preview(s.Client, route, object{"path": "/v", "at": bad + "^"})).Want(http.StatusOK, "1 value overwritten")
+		s.want("/v", "good")
+		s.Do("POST", route, object{"path": "/v", "at": bad + "^"}).Want(http.StatusOK, "nothing to change")
+		s.Do("POST", route, object{"path": "/v", "at": wasNull}).Want(http.StatusOK)
+		s.want("/v", null)
+
+		s.Do("POST", route, object{"path": "/v"}).Want(http.StatusBadRequest)
+		s.Do("POST", route, object{"path": "/v", "at": before}).Want(http.StatusNotFound, "NoNode")
+		s.Remove("/v")
+		s.Do("POST", route, object{"path": "/v", "at": bad}).Want(http.StatusNotFound, "Undo its deletion")
+	})
+}
+
+func TestUndoOfValues(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		const route = "/api/v1/history/undo"
+		s.Create("/u", "", "/u/v", "good")
+		bad := s.Set("/u/v", "bad")
+		s.Do("POST", route, object{"path": "/u", "since": bad}).Want(http.StatusNotFound, "NothingDeleted")
+		c := consoletest.For(t, s.Servers+"/u", s.Dir)
+		body := object{"path": "/", "since": bad, "until": bad, "values": true}
+		c.Do("POST", route, preview(c, route, body, `"added","new":1,"text":"good"`)).Want(http.StatusOK, "1 value overwritten")
+		s.want("/u/v", "good")
+		s.Set("/u/v", "later")
+		c.Do("POST", route, body).Want(http.StatusConflict, "Differs", "Restore this value")
+		s.want("/u/v", "later")
+	})
+}
+
+// A preview shows the old value, so it needs the right to read that value.
+func TestOldSecretsAreNotRestored(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/opened", "secret", "/closed", "secret")
+		s.Lock("/opened")
+		since := s.Set("/opened", "public")
+		s.SetACL("/opened", zk.OpenACL)
+		s.Set("/closed", "new")
+		s.Lock("/closed")
+		for _, path := range []string{"/opened", "/closed"} {
+			restore, undo := object{"path": path, "at": since + "^", "dryRun": true}, object{"path": path, "since": since, "values": true, "dryRun": true}
+			s.Do("POST", "/api/v1/history/restore", restore).Want(http.StatusForbidden)
+			s.Do("POST", "/api/v1/history/undo", undo).Want(http.StatusNotFound, "NothingDeleted")
+			s.ann.Do("POST", "/api/v1/history/restore", restore).Want(http.StatusOK, "secret")
+			s.ann.Do("POST", "/api/v1/history/undo", undo).Want(http.StatusOK, "secret")
+		}
 	})
 }
 

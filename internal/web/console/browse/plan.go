@@ -10,11 +10,15 @@ import (
 	"strings"
 
 	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/value"
 	"paddock/internal/web/console/api"
 )
 
-// maxListed bounds the changes that a report names.
-const maxListed = 200
+// A report names at most maxListed changes. At most maxDiffs of them have a diff.
+const (
+	maxListed = 200
+	maxDiffs  = 20
+)
 
 // consent is the part of a request that ties a write to its preview.
 type consent struct {
@@ -37,6 +41,7 @@ type report struct {
 type change struct {
 	Action subtree.Action `json:"action"`
 	Path   string         `json:"path"`
+	Diff   *value.Diff    `json:"diff,omitempty"`
 }
 
 func newReport(warnings ...string) *report {
@@ -45,10 +50,20 @@ func newReport(warnings ...string) *report {
 
 func (p *report) add(c subtree.Change) {
 	if p.Total++; p.Total <= maxListed {
-		p.Changes = append(p.Changes, change{c.Action, c.Path})
+		p.Changes = append(p.Changes, change{Action: c.Action, Path: c.Path})
 	}
 	p.counts[c.Action]++
 	fmt.Fprintln(p.sum, c) // with its versions: a znode that was created again is another one
+}
+
+// addValue adds a change that replaces a value.
+func (p *report) addValue(c subtree.Change, present, planned []byte) {
+	p.add(c)
+	fmt.Fprintf(p.sum, "%x\n", sha256.Sum256(planned)) // an age names another moment a little later
+	if p.Total <= maxListed && p.counts[c.Action] <= maxDiffs {
+		diff := value.CompareIndented(value.Open(present, value.View{}), value.Open(planned, value.View{}))
+		p.Changes[p.Total-1].Diff = &diff
+	}
 }
 
 var actionWords = []struct {

@@ -41,6 +41,7 @@ func copySubtree(r request, b *copying) error {
 }
 
 func moveSubtree(r request, b *move) error {
+	r.Subject = b.Path + "," + b.Target
 	opt := subtree.CopyOptions{NoCounters: b.NoCounters, Old: r.Ensemble.Before(r.client, 7)}
 	plan, err := subtree.NewMove(r.Context(), r.client, b.Path, b.Target, opt, progress.None)
 	if errors.Is(err, subtree.ErrHiddenACL) { // a move cannot leave the ACLs out
@@ -126,6 +127,7 @@ func (r request) load(root string, noACL, skipUnreadable bool) (*subtree.Dump, e
 // store copies d, and closes it.
 func (r request) store(d *subtree.Dump, b *copying) error {
 	defer d.Close()
+	r.Subject = b.Target
 	policy, ok := policies[b.Existing]
 	if !ok {
 		return api.BadRequest("existing must be refuse, keep or overwrite")

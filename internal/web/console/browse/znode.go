@@ -131,12 +131,10 @@ func showOwner(r request, at string) error {
 	if stat.EphemeralOwner == 0 {
 		return api.BadRequest("%s is not ephemeral", at)
 	}
-	addrs, err := r.Ensemble.Addrs(r.Context())
+	seats, notes, err := r.seats()
 	if err != nil {
 		return err
 	}
-	all, _ := members.Find(r.Context(), r.Ensemble.Words(), addrs)
-	seats, notes := all.Sessions(r.Context(), r.Ensemble.Words())
 	o := owner{Session: proto.SessionID(stat.EphemeralOwner).String()}
 	if seat, ok := seats[o.Session]; ok {
 		o.Address, o.Server = seat.Client, seat.Server
@@ -144,4 +142,15 @@ func showOwner(r request, at string) error {
 		o.Hint = cmp.Or(strings.Join(notes, " "), "The session has no connection to these servers.")
 	}
 	return r.JSON(o)
+}
+
+// seats asks all members for their connected sessions. The notes say which have not answered.
+func (r request) seats() (seats map[string]members.Seat, notes []string, err error) {
+	addrs, err := r.Ensemble.Addrs(r.Context())
+	if err != nil {
+		return nil, nil, err
+	}
+	all, _ := members.Find(r.Context(), r.Ensemble.Words(), addrs)
+	seats, notes = all.Sessions(r.Context(), r.Ensemble.Words())
+	return seats, notes, nil
 }

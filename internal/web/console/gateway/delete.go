@@ -65,6 +65,7 @@ func removeSubtree(r request) error {
 		return api.TooLarge("%s has %d znodes, and one request deletes at most %d", r.path, below+1, maxDeleted).
 			WithHint("Use deleteall in paddock cli.")
 	}
+	r.Subject = r.path
 	ctx, stop := context.WithCancelCause(context.WithoutCancel(r.Context())) // at the first refusal, but not if the caller leaves
 	defer stop(nil)
 	deleted, err := subtree.DeleteAll(ctx, r.client, r.path, deleteBatch, progress.None, stop)

@@ -5,6 +5,7 @@ package gateway
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"paddock/internal/ops/znode"
 	"paddock/internal/web/console/api"
@@ -44,6 +45,11 @@ func (g *Gateway) multi(c *api.Call) error {
 	if err != nil {
 		return err
 	}
+	var paths []string
+	for _, o := range in.Ops {
+		paths = append(paths, o.Path)
+	}
+	c.Subject = strings.Join(slices.Compact(paths), ",")
 	results, err := client.Multi(c.Context(), ops...)
 	if i := slices.IndexFunc(results, func(r zk.OpResult) bool { return r.Err != nil }); i >= 0 {
 		return errorAt(i, "", err)

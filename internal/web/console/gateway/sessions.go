@@ -129,7 +129,7 @@ func (g *Gateway) closeSession(c *api.Call) error {
 		return err
 	}
 	if s != nil {
-		g.end(id, s)
+		c.LogClose(s.Session, func() { g.end(id, s) })
 	}
 	return c.Reply(http.StatusNoContent, nil)
 }

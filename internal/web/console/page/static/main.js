@@ -56,7 +56,7 @@ function route(about, signal) {
     if (address.query.get('ensemble') !== chosen) return restart();
     if (!ensemble) return fill(main, missing(`The console has no ensemble named “${chosen}” for you.`, addressOf('tree', '/', { ensemble: null })));
     if (current?.name !== address.page) {
-      const context = { ensemble, writable: !about.readOnly, signal: nextPage(), restart };
+      const context = { ensemble, readOnly: about.readOnly, writable: !about.readOnly, signal: nextPage(), restart };
       current = { name: address.page, context, view: open(address.page, context) };
     }
     const { context, view } = current;

@@ -43,7 +43,7 @@ function urlOf(route, params, query) {
   const url = new URL(`.${route.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(params?.[name] ?? ''))}`, document.baseURI);
   const ensemble = new URLSearchParams(location.search).get('ensemble');
   for (const [name, value] of Object.entries({ ensemble, ...query })) {
-    if (value != null) url.searchParams.set(name, String(value));
+    for (const one of [value ?? []].flat()) url.searchParams.append(name, String(one));
   }
   return url;
 }

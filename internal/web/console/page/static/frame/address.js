@@ -28,12 +28,14 @@ function decode(name) {
 /**
  * Returns the address of a page. It keeps the ensemble unless the query names one.
  * @param {string} page
- * @param {Record<string, string | null | undefined>} [query] Empty values are left out.
+ * @param {Record<string, string | string[] | null | undefined>} [query] Empty values are left out.
  */
 export function addressOf(page, path = '/', query = {}) {
   const url = new URL(page + (path === '/' ? '' : encodePath(path)), root);
   for (const [name, value] of Object.entries({ ensemble: here().query.get('ensemble'), ...query })) {
-    if (value) url.searchParams.set(name, value);
+    for (const one of [value].flat()) {
+      if (one) url.searchParams.append(name, one);
+    }
   }
   return url.pathname + url.search;
 }

@@ -9,7 +9,8 @@
 /**
  * @typedef {object} Context What a page gets.
  * @property {Schemas['Console']['ensembles'][number]} ensemble
- * @property {boolean} writable False with --read-only: the page offers nothing that writes.
+ * @property {boolean} readOnly True with --read-only: the page offers nothing that writes.
+ * @property {boolean} writable False with --read-only, and in a tree of the past.
  * @property {AbortSignal} signal Ends when the user leaves the page.
  * @property {() => unknown} restart Builds the frame and the page again, after a change of login or credentials.
  */

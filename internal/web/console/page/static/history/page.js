@@ -11,12 +11,16 @@ import { latest } from '../lib/tasks.js';
 import { button, card, field, textInput } from '../ui/controls.js';
 import { openDialog } from '../ui/dialog.js';
 import { empty, load, notice } from '../ui/states.js';
-import { changeItem } from './change.js';
+import { filterForm, filterOf } from './filters.js';
 import { momentHint, momentOf } from './moment.js';
+import { transactionRow } from './transaction.js';
 import { undoDeletions } from './undo.js';
 
 /** @import { Context, View } from '../frame/pages.js' */
-/** @typedef {{path: string, since?: string, until?: string, session?: string}} Filter */
+/** @import { Filter } from './filters.js' */
+/** @typedef {{signal: AbortSignal, writable: boolean, filter: Filter, reload: () => void}} Listing What the rows of a list share. */
+
+const pageSize = { transactions: 100, limit: 1000 };
 
 /**
  * @param {Context} context
@@ -25,57 +29,59 @@ import { undoDeletions } from './undo.js';
 export function open(context) {
   const title = h('h1', {}, 'History');
   if (!context.ensemble.history) {
-    const how = ['Start the console with ', h('code', {}, '--from'), ' and a server’s zoo.cfg or data directory. This page then shows who changed a znode, what it was at any moment, and brings back what was deleted.'];
+    const how = ['Start the console with ', h('code', {}, '--from'), ' and a server’s zoo.cfg or data directory. This page then shows who changed a znode, what it was at any moment, and brings back deleted znodes and old values.'];
     return { element: h('div', { class: 'page' }, h('header', {}, title), empty('history', 'The console has no files to read', how)) };
   }
 
   const next = latest(context.signal);
-  const path = textInput({ required: true, pattern: '/.*', title: 'A path begins with a slash.' });
-  const since = textInput({ placeholder: 'the beginning', title: momentHint });
-  const until = textInput({ placeholder: 'now', title: momentHint });
-  const session = textInput({ placeholder: 'any' });
-  const onsubmit = (/** @type {Event} */ event) => {
-    event.preventDefault();
-    go(addressOf('history', path.value, { since: momentOf(since.value), until: momentOf(until.value), session: session.value.trim() }));
-  };
+  const filters = filterForm();
   const tools = h('div', { class: 'tools' });
   const body = h('div', { class: 'stack' });
 
+  /** @param {Filter} filter */
+  function list(filter) {
+    const signal = next();
+    load(body, signal, () => changes({ signal, writable: context.writable, filter, reload: () => list(filter) }), 'Reading the logs…');
+  }
+
   return {
-    element: h('div', { class: 'page' },
-      h('header', {}, title, tools),
-      h('form', { class: 'filters', onsubmit }, field('Subtree', path), field('Since', since), field('Until', until), field('Session', session), h('button', { class: 'button primary' }, 'Show')),
-      body),
+    element: h('div', { class: 'page' }, h('header', {}, title, tools), filters.element, body),
     show(address) {
-      const [from, to, by] = ['since', 'until', 'session'].map((name) => address.query.get(name) || undefined);
-      [path.value, since.value, until.value, session.value] = [address.path, from ?? '', to ?? '', by ?? ''];
-      const filter = { path: address.path, since: from, until: to, session: by };
-      const signal = next();
+      const filter = filterOf(address);
+      filters.show(filter);
       fill(tools,
         button('View at a moment', () => chooseMoment(filter.path), { icon: 'history' }),
         context.writable && button('Undo deletions', () => undoDeletions(filter), { icon: 'undo' }));
-      load(body, signal, () => changes({ ...context, signal }, filter), 'Reading the logs…');
+      list(filter);
     },
   };
 }
 
 /**
- * Returns the newest changes, and a button for older ones.
- * @param {Context} context
- * @param {Filter} filter
+ * Returns the newest transactions, and a button for older ones.
+ * @param {Listing} listing
  */
-async function changes(context, filter) {
-  const { signal } = context;
+async function changes(listing) {
+  const { signal, filter } = listing;
   const list = h('ul', { class: 'changes' });
   const warnings = h('div', { class: 'stack' });
   const footer = h('footer', { class: 'row' });
   const warned = new Set();
+  let authorsHint = '';
 
   /** @param {string | undefined} until */
   async function more(until) {
-    const page = await call('get', '/api/v1/history', { query: { ...filter, until }, signal });
-    list.append(...page.changes.map((change) => changeItem(context, change, filter.path)));
-    fill(warnings, [...page.warnings.reduce((all, warning) => all.add(warning), warned)].map((warning) => notice('warning', sentence(warning))));
+    const page = await call('get', '/api/v1/history', { query: { ...filter, until, ...pageSize }, signal });
+    for (const steps of Map.groupBy(page.changes, ({ zxid }) => zxid).values()) {
+      if (steps[0]) list.append(transactionRow(listing, steps[0], steps));
+    }
+    for (const warning of page.warnings) {
+      if (warning !== page.unknownAuthors) warned.add(warning);
+    }
+    fill(warnings, [...warned].map((warning) => notice('warning', sentence(warning))));
+    // A filter by author cannot find the changes of unknown ones.
+    const matters = filter.author || page.changes.some(({ session, user, address, loginAddress }) => session && !user && !address && !loginAddress);
+    if (page.unknownAuthors && matters) authorsHint = sentence(page.unknownAuthors);
     const older = button('Show older changes', () => {
       older.disabled = true;
       more(page.older).catch((error) => {
@@ -83,11 +89,11 @@ async function changes(context, filter) {
         fill(footer, older, describe(error).text);
       });
     });
-    fill(footer, page.older && older).hidden = !page.older;
+    fill(footer, page.older && older, authorsHint && h('p', { class: 'hint' }, authorsHint)).hidden = !page.older && !authorsHint;
   }
 
   await more(filter.until);
-  const none = list.children.length === 0 && empty('history', 'No changes', 'The logs have no change in this range that you may read.');
+  const none = list.children.length === 0 && empty('history', 'No changes', 'The logs have no change that matches the filters and that you may read.');
   return [warnings, card('Changes', h('span', { class: 'muted' }, 'The newest first'), none || list, footer)];
 }
 

@@ -1,37 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Brings deleted znodes back, after a preview.
+// Brings deleted znodes and old values back, after a preview.
 
 import { call } from '../api/client.js';
 import { addressOf, go } from '../frame/address.js';
-import { field, textInput } from '../ui/controls.js';
+import { checkbox, field, textInput } from '../ui/controls.js';
 import { openDialog } from '../ui/dialog.js';
 import { planStep } from '../ui/plan.js';
+import { notice } from '../ui/states.js';
 import { momentHint, momentOf } from './moment.js';
 
-/** @import { Filter } from './page.js' */
+/** @import { Filter } from './filters.js' */
 
 /**
- * @param {Filter & {since: string}} filter
+ * @param {{path: string, since: string, until?: string, session?: string, values?: boolean}} selection
  * @param {AbortSignal} open
+ * @param {() => unknown} [done]
  */
-function preview(filter, open) {
+function preview(selection, open, done = () => go(addressOf('tree', selection.path))) {
   return planStep({
-    label: 'Bring back',
-    send: (mode, signal) => call('post', '/api/v1/history/undo', { body: { ...filter, ...mode }, signal }),
-    done: () => go(addressOf('tree', filter.path)),
+    label: selection.values ? 'Take back' : 'Bring back',
+    send: (mode, signal) => call('post', '/api/v1/history/undo', { body: { ...selection, ...mode }, signal }),
+    done,
   }, open);
 }
 
 /**
- * Undoes the deletions that the page's filter selects.
+ * Undoes the changes in the subtree, the range and the session of the page's filter.
  * @param {Filter} filter
  */
-export function undoDeletions(filter) {
+export function undoDeletions({ path, until, session, ...filter }) {
   const since = textInput({ required: true, value: filter.since ?? '1h' });
-  openDialog(`Undo deletions in ${filter.path}`, {
-    content: field('Deleted since', since, momentHint),
-    action: { label: 'Preview', run: (open) => preview({ ...filter, since: momentOf(since.value) }, open) },
+  const values = checkbox('Also take back changes of values');
+  const narrowed = filter.author || filter.op.length > 0 || filter.hide.length > 0;
+  openDialog(`Undo deletions in ${path}`, {
+    content: [
+      narrowed && notice('warning', 'The filters by kind, author and hidden path do not apply here, so check the preview.'),
+      field('Deleted since', since, momentHint),
+      values.element,
+    ],
+    action: { label: 'Preview', run: (open) => preview({ path, since: momentOf(since.value), until, session, values: values.input.checked }, open) },
   });
 }
 
@@ -42,4 +50,32 @@ export function undoDeletions(filter) {
 export function undoDeletion({ path, zxid, time, session }) {
   const since = new Date(Date.parse(time) - 60_000).toISOString();
   openDialog(`Undo the deletion of ${path}`, (open) => preview({ path, since, until: zxid, session }, open));
+}
+
+/**
+ * Takes back the deletions and the new values of one transaction.
+ * @param {string} path The subtree that has them.
+ * @param {string} zxid
+ * @param {boolean} creates The transaction has also created znodes.
+ * @param {() => unknown} done
+ */
+export function undoTransaction(path, zxid, creates, done) {
+  openDialog(`Undo the change of ${path}`, async (open) => {
+    const step = await preview({ path, since: zxid, until: zxid, values: true }, open, done);
+    return { ...step, content: [step.content, creates && notice('info', 'The znodes that this transaction has created stay.')].flat() };
+  }, { large: true });
+}
+
+/**
+ * Gives a znode the value that it had at a moment.
+ * @param {string} path
+ * @param {string} at
+ * @param {() => unknown} done
+ */
+export function restoreValue(path, at, done) {
+  openDialog(`Restore the value of ${path}`, (open) => planStep({
+    label: 'Restore',
+    send: (mode, signal) => call('post', '/api/v1/history/restore', { body: { path, at, ...mode }, signal }),
+    done,
+  }, open), { large: true });
 }

@@ -4,8 +4,9 @@
 
 import { call } from '../api/client.js';
 import { hasCode, isOutage } from '../api/failure.js';
-import { addressOf } from '../frame/address.js';
+import { addressOf, go } from '../frame/address.js';
 import { editCredentials } from '../frame/login.js';
+import { restoreValue } from '../history/undo.js';
 import { fill, h, refill } from '../lib/dom.js';
 import { dateTime } from '../lib/format.js';
 import { nameOf } from '../lib/paths.js';
@@ -87,7 +88,7 @@ export function detail(context, path, at, aclChanged) {
  * @param {string | undefined} at
  * @param {Schemas['TreeZnode']} [znode] Absent if it cannot be read.
  */
-function heading({ writable, ensemble }, path, at, znode) {
+function heading({ writable, readOnly, ensemble }, path, at, znode) {
   const label = znode?.label || nameOf(path) || '/';
   const action = (/** @type {string} */ text, /** @type {IconName} */ name, /** @type {(path: string) => void} */ run) =>
     button(text, () => run(path), { icon: name, key: text, kind: name === 'trash' ? 'danger' : undefined });
@@ -102,6 +103,7 @@ function heading({ writable, ensemble }, path, at, znode) {
         !durable && badge('ephemeral', 'warning'),
         iconButton('copy', 'Copy the path', () => copyText(path, 'path')))),
     znode && h('div', { class: 'row' },
+      at && !readOnly && button('Restore this value', () => restoreValue(path, at, () => go(addressOf('tree', path))), { icon: 'undo', key: 'restore' }),
       writable && durable && action('New child', 'plus', create),
       writable && durable && path !== '/' && [action('Copy', 'copy', copy), action('Move', 'move', move)],
       !at && durable && action('Export', 'download', exportFile),

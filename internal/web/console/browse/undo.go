@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package browse
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+
+	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/undo"
+	"paddock/internal/ops/value"
+	"paddock/internal/web/console/api"
+	"paddock/zk"
+)
+
+type undoing struct {
+	selection
+	consent
+	Values bool `json:"values"`
+}
+
+func undoChanges(r request, b *undoing) error {
+	q, err1 := b.parse()
+	history, err2 := r.history()
+	if err := cmp.Or(badRequest(undo.CheckPath(b.Path)), err1, err2); err != nil {
+		return err
+	}
+	if q.Since.IsLatest() {
+		return api.BadRequest("since must name a moment in the past")
+	}
+	plan, err := history.Undo(r.Context(), q, b.Values)
+	if err != nil {
+		return refusal(err)
+	}
+	p := newReport(history.Warnings...)
+	for _, c := range plan.Changes() {
+		if c.Action == subtree.Set {
+			present, planned := plan.Replaced(c.Path)
+			p.addValue(c, present, planned)
+		} else {
+			p.add(c)
+		}
+	}
+	r.Subject = b.Path
+	return r.carryOut(p, b.consent, func() error {
+		if err := plan.Apply(r.steadily()); err != nil {
+			return stopped("%v", err)
+		}
+		return nil
+	})
+}
+
+type restoring struct {
+	consent
+	Path string `json:"path"`
+	At   string `json:"at"`
+}
+
+// restoreValue gives one znode the bytes that it had at a moment, whatever has happened to it since.
+func restoreValue(r request, b *restoring) error {
+	m, err1 := moment("at", b.At)
+	history, err2 := r.history()
+	if err := cmp.Or(badRequest(undo.CheckPath(b.Path)), err1, err2); err != nil {
+		return err
+	}
+	if m.IsLatest() {
+		return api.BadRequest("at must name a moment in the past")
+	}
+	old, err := history.Value(r.Context(), b.Path, m)
+	if err != nil {
+		return err
+	}
+	if err := r.client.Sync(r.Context(), b.Path); err != nil { // a follower may lag
+		return err
+	}
+	present, stat, err := r.client.Get(r.Context(), b.Path)
+	if errors.Is(err, zk.ErrNoNode) {
+		return api.Errorf(http.StatusNotFound, "NoNode", "%s does not exist now", b.Path).WithHint("Undo its deletion first.")
+	} else if err != nil {
+		return err
+	}
+	p := newReport(history.Warnings...)
+	if !value.Same(present, old) {
+		seen := subtree.Versions{Czxid: stat.Czxid, Data: stat.Version}
+		p.addValue(subtree.Change{Action: subtree.Set, Path: b.Path, Seen: seen}, present, old)
+	}
+	return r.carryOut(p, b.consent, func() error {
+		if p.Total == 0 {
+			return nil
+		}
+		_, err := r.client.Set(r.steadily(), b.Path, old, stat.Version)
+		if subtree.Overtaken(err) {
+			return changed(err)
+		}
+		return err
+	})
+}
