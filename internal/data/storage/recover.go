@@ -261,6 +261,9 @@ func (r *recovery) entry(path string, e Entry) error {
 	if c.inBase(e) {
 		return nil
 	}
+	if retainer, ok := r.sink.(Retainer); ok {
+		e.Payload = retainer.Retain(e.Payload)
+	}
 	var err error
 	if r.txn, err = c.accept(path, e); err != nil {
 		return err

@@ -89,6 +89,10 @@ type TreeSink interface {
 // receives an estimate of the bytes of znodes in it and in the later logs.
 type Expecter interface{ Expect(bytes int64) }
 
+// Retainer is an optional interface of a Sink that goes on using a transaction after Replay has
+// returned. Retain receives its payload first, and returns the bytes that the transaction will point into.
+type Retainer interface{ Retain(payload []byte) []byte }
+
 // SnapDigest is the digest section of a snapshot: the tree's digest after Zxid.
 type SnapDigest struct {
 	Zxid    proto.Zxid

@@ -10,3 +10,9 @@ func huge(b []byte) { _ = syscall.Madvise(b, syscall.MADV_HUGEPAGE) }
 func notHuge(b []byte) { _ = syscall.Madvise(b, syscall.MADV_NOHUGEPAGE) }
 
 func discard(b []byte) { _ = syscall.Madvise(b, syscall.MADV_DONTNEED) }
+
+// populate makes the pages of b resident and leaves their content. Kernels before 5.14 refuse that.
+func populate(b []byte) {
+	const madvisePopulateWrite = 23
+	_ = syscall.Madvise(b, madvisePopulateWrite)
+}

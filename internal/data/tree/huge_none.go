@@ -9,3 +9,5 @@ func huge([]byte) {}
 func notHuge([]byte) {}
 
 func discard([]byte) {}
+
+func populate([]byte) {}

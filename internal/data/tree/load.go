@@ -4,6 +4,7 @@ package tree
 
 import (
 	"fmt"
+	"unsafe"
 
 	"paddock/proto"
 )
@@ -16,15 +17,15 @@ type Loader struct {
 	lost    aclID           // stands in for lists that the snapshot lacks; 0 until needed
 	fresh   bool            // nothing is loaded yet, and the tree has not been cleared
 	parent  Ref             // of the znode loaded last
-	prefix  string          // its path, with the slash
+	prefix  []byte          // its path, with the slash
 	expect  int             // znodes that the next snapshot may hold
 	Dangled int             // znodes whose list the snapshot lacks
 	shows   proto.Zxid      // the highest zxid in the loaded stats
 }
 
-// Load opens the tree for loading.
+// Load opens the tree for loading. Without Expect, the new tree is taken to be as large as the old one.
 func (t *Tree) Load() *Loader {
-	return &Loader{Writer: t.Write(nil), fresh: true, keys: map[int64]aclID{-1: openACL}}
+	return &Loader{Writer: t.Write(nil), fresh: true, expect: t.nodes.live, keys: map[int64]aclID{-1: openACL}}
 }
 
 // Reset empties the tree. It removes the root too, since the next snapshot contains one.
@@ -38,6 +39,14 @@ func (l *Loader) Reset() {
 func (l *Loader) Expect(bytes int64) {
 	const bytesPerZnode = 160 // few are much smaller in a file
 	l.expect = int(min(bytes/bytesPerZnode, 16<<20))
+}
+
+// Prefaulter returns a function that has the system supply the memory that the next znodes will take.
+// Clearing those pages is a fifth of a load. The function may run while another goroutine adds
+// znodes, but not during Reset.
+func (l *Loader) Prefaulter() func() {
+	rest := l.t.mem.rest
+	return func() { populate(rest[:min(len(rest), largePage)]) }
 }
 
 func (l *Loader) begin() {
@@ -88,16 +97,16 @@ func (l *Loader) LoadNode(path, data []byte, aclKey int64, st *proto.StatPersist
 	if path[0] != '/' || path[len(path)-1] == '/' {
 		return fmt.Errorf("path %q does not begin with a slash, or ends with one", path)
 	}
-	p := string(path)
+	p := unsafe.String(&path[0], len(path)) // the tree keeps no path
 	up, name := Split(p)
-	if l.parent == 0 || len(up)+1 != len(l.prefix) || up != l.prefix[:len(up)] {
+	if l.parent == 0 || len(up)+1 != len(l.prefix) || up != string(l.prefix[:len(up)]) {
 		if l.parent = 0; t.nodes.live > 0 {
 			l.parent = t.find(up)
 		}
 		if l.parent == 0 {
 			return fmt.Errorf("znode %q comes before its parent", path)
 		}
-		l.prefix = p[:len(up)+1]
+		l.prefix = append(l.prefix[:0], path[:len(up)+1]...)
 	}
 	if r := t.find(p); r != 0 {
 		// The znode was deleted and recreated while a fuzzy snapshot was written. The later copy wins.

@@ -5,12 +5,14 @@
 package treefile
 
 import (
+	"bufio"
 	"fmt"
 	"log/slog"
 
 	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
+	"paddock/internal/sys/procs"
 	"paddock/proto"
 )
 
@@ -40,8 +42,10 @@ func RecoverAlone(store *storage.Store, t *tree.Tree, log *slog.Logger) (storage
 
 // Load fills a tree from the data directory.
 func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Recovered, error) {
-	s := &sink{Loader: load}
-	rec, err := store.Recover(s)
+	defer procs.Busy()()
+	b := newBuilder(load)
+	rec, err := store.Recover(b)
+	s := b.finish()
 	if err != nil {
 		return rec, err
 	}
@@ -53,6 +57,18 @@ func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Re
 		log.Warn("znodes had no access control list in the snapshot", "znodes", load.Dangled, "snapshot", rec.Snapshot)
 	}
 	return rec, nil
+}
+
+// Receive fills a tree from the stream in which a leader sends its tree of z. maxBuffer bounds the
+// length of a path and of data. After an error the tree must not be served.
+func Receive(in *bufio.Reader, maxBuffer int, z proto.Zxid, load *tree.Loader) error {
+	defer procs.Busy()()
+	b := newBuilder(load)
+	defer b.finish()
+	if _, err := storage.ReadStream(in, maxBuffer, b); err != nil {
+		return err
+	}
+	return b.LoadDone(z, nil)
 }
 
 // sink fills a tree during recovery and checks digests. It begins at the zxid where the
@@ -81,6 +97,11 @@ func (s *sink) LoadDone(zxid proto.Zxid, digest *storage.SnapDigest) error {
 }
 
 func (s *sink) Replay(t *proto.Txn) error {
+	s.apply(t)
+	return nil
+}
+
+func (s *sink) apply(t *proto.Txn) {
 	if t.Type == proto.OpMulti {
 		w := s.View().Warmer()
 		for c := range change.All(t) {
@@ -92,7 +113,6 @@ func (s *sink) Replay(t *proto.Txn) error {
 	if t.Digest.Version == proto.DigestVersion && t.Zxid >= s.from {
 		s.compare(t.Zxid, t.Digest.Tree)
 	}
-	return nil
 }
 
 // compare notes whether the digest is what it should be.

@@ -126,16 +126,7 @@ func (n *node) grewAlone() (yes bool) {
 // loadSnap replaces the tree by the one that comes over a link.
 func (n *node) loadSnap(in *bufio.Reader, z proto.Zxid, wrong bool) error {
 	n.applier.wait()
-	load := func(l *tree.Loader) error {
-		if _, err := storage.ReadStream(in, n.opt.Links.MaxBuffer, l); err != nil {
-			return err
-		}
-		if err := l.LoadDone(z); err != nil {
-			return err
-		}
-		l.Done(z)
-		return nil
-	}
+	load := func(l *tree.Loader) error { return treefile.Receive(in, n.opt.Links.MaxBuffer, z, l) }
 	return n.opt.Keeper.Install(z, wrong, func() error { return n.opt.Pipeline.Restore(load, true) })
 }
 
