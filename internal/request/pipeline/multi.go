@@ -3,7 +3,6 @@
 package pipeline
 
 import (
-	"slices"
 	"sync"
 
 	"paddock/internal/request/prepare"
@@ -53,26 +52,10 @@ func eachStep(d *jute.Coder, reads bool, rows func(proto.OpCode) *operation, yie
 func decodeMulti(multi *prepare.Step, d *jute.Coder) { decodeSteps(multi, d, lookup) }
 
 func decodeSteps(multi *prepare.Step, d *jute.Coder, rows func(proto.OpCode) *operation) {
-	multi.Refusal = eachStep(d, false, rows, func(_ *operation, s *prepare.Step) {
-		multi.Extend()
-		multi.Steps, multi.Keeper = append(withRoom(multi.Steps, d), *s), multi.Keeper || s.Keeper
-	})
+	multi.Refusal = eachStep(d, false, rows, func(_ *operation, s *prepare.Step) { multi.Add(s) })
 	if multi.Refusal != proto.OK {
 		multi.Steps = nil
 	}
-}
-
-// withRoom returns list with room for one more of what d decodes. append alone grows a long list by a
-// quarter, and so allocates five times its size in the end. Other clients would wait for those
-// copies. So it expects the rest of the request to be like its beginning.
-func withRoom[T any](list []T, d *jute.Coder) []T {
-	const few, mostGrowth = 16, 64
-	n := len(list)
-	if n < few || n < cap(list) {
-		return list
-	}
-	expected := int64(n+1) * int64(len(d.Rest())) / int64(d.Pos())
-	return slices.Grow(list, int(min(expected, int64(n)*mostGrowth))+n/4)
 }
 
 func queryMulti(r *query.Read, out []byte) ([]byte, proto.Code) {

@@ -54,13 +54,21 @@ const shortMulti = 32
 // collections frequent, and other clients' writes would wait for those.
 var longSteps sync.Pool
 
-// Extend gives a multi whose memory is full that of an earlier long one, if there is any.
-func (s *Step) Extend() {
-	if n := len(s.Steps); n >= shortMulti/2 && n == cap(s.Steps) {
-		if long, ok := longSteps.Get().(*[]Step); ok && cap(*long) > n {
-			s.Steps = append((*long)[:0], s.Steps...)
-		}
+// Add appends a copy of step to the multi s.
+func (s *Step) Add(step *Step) {
+	if n := len(s.Steps); n >= shortMulti && n == cap(s.Steps) {
+		s.Steps = append(longList(2*n), s.Steps...)
 	}
+	s.Steps = append(s.Steps, *step)
+	s.Keeper = s.Keeper || step.Keeper
+}
+
+// longList returns an empty list with room for n steps, which is that of an earlier long multi if there is any.
+func longList(n int) []Step {
+	if long, ok := longSteps.Get().(*[]Step); ok && cap(*long) >= n {
+		return (*long)[:0]
+	}
+	return make([]Step, 0, n)
 }
 
 // Reset empties the request for reuse.
