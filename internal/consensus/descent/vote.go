@@ -105,7 +105,7 @@ func (c *Check) continueEpoch(own lineage.Card, voters []int64) {
 		}
 		relation := c.relationOf(sid, *s.card)
 		// A voter accepts a server with its own id even if that server lacks some of its transactions.
-		hasAll := own.Seed() || relation == lineage.Prefix
+		hasAll := own.Seed() || relation == lineage.Prefix || s.card.ContinuedBy(own)
 		if hasAll && s.card.Accepts(sid, own, relation) {
 			c.continued = max(c.continued, s.card.CurrentEpoch)
 		}

@@ -91,7 +91,7 @@ func (c Card) Accepts(sid int64, leader Card, content Relation) bool {
 		return c.sameID(leader)
 	case content == Prefix:
 		return true
-	case c.continuedBy(leader) || c.missedSplit(sid, leader):
+	case c.ContinuedBy(leader) || c.missedSplit(sid, leader):
 		return content != Diverged && content != Foreign
 	case content == Pending || content == Foreign:
 		return false
@@ -119,13 +119,15 @@ func (c Card) partedByRestore(other Card) bool {
 	return c.Origin.Kind == Restored && (c.Seed() || (c.Settled && other.Zxid < c.Origin.Zxid))
 }
 
-// continuedBy reports whether the notes say that the other server has left c's ensemble with all that c
-// has, and has gone on alone. Its log may be too short by now to show that.
-func (c Card) continuedBy(other Card) bool {
+// ContinuedBy reports whether the notes say that the other server's history has left c's ensemble with all
+// that c has committed, as a single server or as a minority. Its log may be too short by now to show that.
+func (c Card) ContinuedBy(other Card) bool {
 	left := other.Origin.At
-	wentOnAlone := other.Seed() || (other.SoleVoter && !other.Doubted)
-	leftThisEnsemble := wentOnAlone && c.Served && c.ID != "" && c.ID == other.Origin.Continues
-	return leftThisEnsemble && c.Zxid.Epoch() == left.Epoch() && c.Zxid <= left
+	noteHolds := other.Seed() || !other.Doubted
+	leftThisEnsemble := noteHolds && c.Served && c.ID != "" && c.ID == other.Origin.Continues
+	// A later epoch began with all that was committed before, except what a sole voter had to itself.
+	mayHaveOwnWrites := c.SoleVoter && c.Zxid.Epoch() != left.Epoch()
+	return leftThisEnsemble && c.Zxid <= left && !mayHaveOwnWrites
 }
 
 // sameOrigin reports whether the leader's history began with this seed, or with a later copy of it.

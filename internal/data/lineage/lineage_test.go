@@ -347,3 +347,32 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+// An ensemble has shrunk without its quorum and grows back. No log has the returning member's last transaction.
+func TestFormerMemberJoinsItsContinuation(t *testing.T) {
+	left := proto.NewZxid(3, 7)
+	origin := Origin{Kind: Minority, At: left, Continues: "old"}
+	successor := Card{Lineage: Lineage{ID: "new", Settled: true, Served: true, Origin: origin}, Zxid: proto.NewZxid(5, 900)}
+	doubted := successor
+	doubted.Doubted = true
+	for _, tc := range []struct {
+		name      string
+		last      proto.Zxid
+		soleVoter bool
+		leader    Card
+		content   Relation
+		want      bool
+	}{
+		{"it has stopped last", left, false, successor, Related, true},
+		{"it has stopped an epoch earlier", proto.NewZxid(2, 50), false, successor, Unproven, true},
+		{"it has a later write", left + 1, false, successor, Related, false},
+		{"it has written alone before", proto.NewZxid(2, 50), true, successor, Related, false},
+		{"its log contradicts the leader's", left, false, successor, Diverged, false},
+		{"the leader's note may be of other files", left, false, doubted, Unproven, false},
+	} {
+		member := Card{Lineage: Lineage{ID: "old", Settled: true, Served: true}, Zxid: tc.last, SoleVoter: tc.soleVoter}
+		if got := member.Accepts(3, tc.leader, tc.content); got != tc.want {
+			t.Errorf("%s: it accepts: %v", tc.name, got)
+		}
+	}
+}
