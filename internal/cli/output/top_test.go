@@ -138,6 +138,7 @@ func TestTopSumsServers(t *testing.T) {
 		{Paths: []usage.Row{{Name: "/a", Requests: usage.Unknown, MeanMs: usage.Unknown, MaxMs: usage.Unknown, Out: usage.Unknown,
 			Watches: usage.Unknown, Ephemerals: usage.Unknown}}},
 	} {
+		r.Seconds = 10
 		tops, err := json.Marshal(r)
 		if err != nil {
 			t.Fatal(err)
