@@ -120,6 +120,8 @@ export const tests = {
     await tab.shows(tab.dialog, 'Their change is kept', /\+\s+a=2/);
     await tab.confirm('Save');
     assert.equal(String(await stored(site, '/busy')), 'a=2\nb=2\nc=2\n');
+    await tab.page.goto('about:blank');
+    await site.cli('delete', '/busy');
   },
 
   async 'an export offers to leave out what may not be read'(tab) {

@@ -22,7 +22,8 @@ const mostNumbered = 10_000;
  * @param {string} what
  */
 export function copyable(text, what) {
-  return h('div', { class: 'copyable' }, h('code', {}, text), iconButton('copy', `Copy the ${what}`, () => copyText(text, what)));
+  const parts = text.split(/(?<=,)/).flatMap((part) => [part, h('wbr')]); // a list breaks between its words
+  return h('div', { class: 'copyable' }, h('code', {}, parts), iconButton('copy', `Copy the ${what}`, () => copyText(text, what)));
 }
 
 /** @param {{tokens: Schemas['ValueToken'][], view?: Schemas['ValueView']}} value One without a view is not the stored text, so its lines get no numbers. */
