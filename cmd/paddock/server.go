@@ -202,8 +202,11 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags) (err error) {
 	abortOnCrash()
 	tuneCollector()
 	go memlimit.Follow(ctx)
-	s, err := startUnlessStopped(ctx, cfg, server.Options{Logger: log, Audit: out.audit, ClientLog: out.clientLog(cfg),
-		Security: seclibs.Libraries{}, Memory: memlimit.Physical, ForceNewEnsemble: survivor, BeginsWithBackup: first != nil})
+	s, err := startUnlessStopped(ctx, cfg, server.Options{
+		Logger: log, Audit: out.audit, ClientLog: out.clientLog(cfg), Security: seclibs.Libraries{}, Memory: memlimit.Physical,
+		ForceNewEnsemble: survivor, BeginsWithBackup: first != nil,
+		DataIsTemporary: f.container != nil && f.container.IsTemporary(cfg.DataDir),
+	})
 	out.audit.Started(err)
 	if errors.Is(err, errStopped) {
 		log.Info(err.Error())

@@ -118,6 +118,7 @@ func (s *Server) keepMembers(opt *ensemble.Options, opts Options, start datadir.
 		opt.State.Managed = &zab.Managed{
 			DesiredMembers: *e.DesiredMembers, MayBootstrap: start.MayBootstrap(), BeginsWithBackup: opts.BeginsWithBackup,
 			ForceNewEnsemble: opts.ForceNewEnsemble || opt.State.Lineage.Recovering(), NoDowngradeGuard: e.NoDowngradeGuard,
+			DataIsTemporary: opts.DataIsTemporary,
 		}
 		return err
 	}

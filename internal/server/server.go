@@ -52,6 +52,9 @@ type Options struct {
 	// ForceNewEnsemble lets the managed members that have lost their data vote for those that have some.
 	ForceNewEnsemble bool
 
+	// DataIsTemporary says that the data ends with the container. It acts as a lasting ForceNewEnsemble.
+	DataIsTemporary bool
+
 	// BeginsWithBackup keeps managed members from beginning with an empty tree. Health tells when to restore the backup.
 	BeginsWithBackup bool
 

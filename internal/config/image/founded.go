@@ -46,7 +46,7 @@ func (s *Setup) Bootstrapped() bool { return len(datadir.Founded.Find(s.confDir(
 
 // OwesRecord reports whether the server of cfg must call RecordBootstrap.
 func (s *Setup) OwesRecord(cfg *config.Config) bool {
-	return cfg.Ensemble.MayBootstrap && cfg.Distributed() && !s.Bootstrapped() && !s.meantToBeLost(cfg.DataDir)
+	return cfg.Ensemble.MayBootstrap && cfg.Distributed() && !s.Bootstrapped() && !s.IsTemporary(cfg.DataDir)
 }
 
 // probeRecord returns an error if the start of an ensemble could not be recorded. The ConfigMap may

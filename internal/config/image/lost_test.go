@@ -144,7 +144,12 @@ func TestFirstStartWarnsOfVolumesWithoutAName(t *testing.T) {
 }
 
 func TestEnsembleInMemoryOwesNoRecord(t *testing.T) {
-	for mounts, want := range map[string]bool{"/record /data": true, "/record /data:tmpfs": false} {
+	for mounts, want := range map[string]bool{
+		"/record /data":       true,
+		"/record /data:tmpfs": false,
+		"/data:ext4:/var/lib/kubelet/pods/1/volumes/kubernetes.io~empty-dir/data": false,
+		"/data:ext4:/var/lib/kubelet/pods/1/volumes/kubernetes.io~csi/data":       true,
+	} {
 		s, cfg := standalone(t, withMounts(t, mounts), "")
 		cfg.Ensemble = config.Ensemble{MayBootstrap: true, Members: &quorum.Config{Members: []quorum.Member{{ID: 1}, {ID: 2}, {ID: 3}}}}
 		if got := s.OwesRecord(cfg); got != want {

@@ -55,11 +55,15 @@ func (s *Setup) mountOf(dir string) mount {
 	}
 }
 
-// meantToBeLost reports whether the files in dir are known to end with the container. A record that such
-// data has served would only keep the next container from serving.
-func (s *Setup) meantToBeLost(dir string) bool {
-	kind := s.mountOf(dir).fileSystem
-	return kind == "tmpfs" || kind == "ramfs" || (kind == "overlay" && s.recordDir() != "")
+// IsTemporary reports whether the files in dir are meant to end with the container or its pod. A record
+// that such data has served would only keep the next container from serving.
+func (s *Setup) IsTemporary(dir string) bool {
+	m := s.mountOf(dir)
+	inMemory := m.fileSystem == "tmpfs" || m.fileSystem == "ramfs"
+	onNoVolume := m.fileSystem == "overlay" && s.recordDir() != ""
+	// A pod that names a ConfigMap for the record wants its data to last, whatever its volume is.
+	onEmptyDir := strings.Contains(m.source, "/kubernetes.io~empty-dir/") && s.configMap() == ""
+	return inMemory || onNoVolume || onEmptyDir
 }
 
 // anonymousVolume matches the directory in which Docker or Podman keeps a volume without a name.

@@ -28,7 +28,7 @@ func (s *Setup) servedRecords() string {
 // RecordServed writes the record as soon as the standalone server of cfg has something to lose. It looks
 // a last time when ctx ends. The server can do without a record, so failures are ignored.
 func (s *Setup) RecordServed(ctx context.Context, cfg *config.Config) {
-	if cfg.Distributed() || s.meantToBeLost(cfg.DataDir) {
+	if cfg.Distributed() || s.IsTemporary(cfg.DataDir) {
 		return
 	}
 	for ended := false; !datadir.Inspect(s.disk(), cfg.DataDir, cfg.DataLogDir).HasWrites(); {

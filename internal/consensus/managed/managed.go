@@ -22,6 +22,10 @@ type Options struct {
 	ForceNewEnsemble bool // the operator says that the ensemble goes on with the data that is left
 	BeginsWithBackup bool // where an ensemble would begin without data, it waits for this server's backup
 
+	// DataIsTemporary says that the data ends with its container, and that an ensemble which loses
+	// all of it begins empty. Going on with the data that is left loses less, so it needs no operator.
+	DataIsTemporary bool
+
 	// NoDowngradeGuard says that this server cannot prevent a downgrade. So it stops when the members
 	// differ from its list.
 	NoDowngradeGuard bool
@@ -122,7 +126,7 @@ func (m *Members) StatusFor(sid int64, own Data) *BootstrapStatus {
 		Epoch:            own.Epoch,
 		Zxid:             own.Zxid,
 		Seed:             own.Seed,
-		ForceNewEnsemble: m.opt.ForceNewEnsemble,
+		ForceNewEnsemble: m.opt.ForceNewEnsemble || m.opt.DataIsTemporary,
 		Bootstrapped:     !m.opt.MayBootstrap,
 	}
 	if own.Zxid < 0 {

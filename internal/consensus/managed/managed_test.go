@@ -192,3 +192,24 @@ func TestOneVoterRestoresTheBackup(t *testing.T) {
 		}
 	}
 }
+
+// A recovery ends when the ensemble serves. Temporary data allows the empty servers to vote at any time.
+func TestTemporaryDataNeedsNoOperator(t *testing.T) {
+	list := voters(0, 1, 2, 3)
+	for _, temporary := range []bool{false, true} {
+		survivor := newMembers(Options{DesiredMembers: quorum.DesiredMembers{List: list}, ForceNewEnsemble: true, DataIsTemporary: temporary})
+		survivor.Serves()
+		status := survivor.StatusFor(2, Data{Epoch: 4, Zxid: 4<<32 | 7})
+		status.Answers = asks
+
+		empty := newMembers(Options{DesiredMembers: quorum.DesiredMembers{List: list}, MayBootstrap: true})
+		empty.Heard(1, Message{Status: status, Looks: true, Members: list}, list)
+		if why := empty.Bootstrap(list, list.Voters()); !strings.Contains(why, "[2] may have data") {
+			t.Errorf("temporary=%v: with a silent voter, the server waits because %q", temporary, why)
+		}
+		empty.Heard(2, Message{Status: &BootstrapStatus{Zxid: -1, Answers: asks}, Looks: true, Members: list}, list)
+		if why := empty.Bootstrap(list, list.Voters()); (why == "") != temporary {
+			t.Errorf("temporary=%v: the server waits because %q", temporary, why)
+		}
+	}
+}

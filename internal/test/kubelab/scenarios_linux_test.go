@@ -112,6 +112,21 @@ func TestNodeNewClusterFromBackup(t *testing.T) {
 	})
 }
 
+// Without persistence, the servers go on with the data of the last pod that has any.
+func TestNodeWithoutPersistence(t *testing.T) {
+	r := newNodeRelease(t)
+	stop := r.startWriters()
+	defer stop()
+	r.do(upgrade(chart, "persistence.enabled=false")...)
+	r.settles("install", 3, 0)
+	stop()
+	await(t, "every write on the pod that stays", func() error { return r.hasAll(r.servers()[2], 3, 0) })
+
+	r.do("kubectl", "delete", "pod", r.name+"-0", r.name+"-1")
+	defer r.startWriters()()
+	r.settles("two replaced pods", 3, 0)
+}
+
 // Without the cache, the other tests would pass with servers that depend on fresh answers.
 func TestNodeCachesNames(t *testing.T) {
 	r := newNodeRelease(t)
