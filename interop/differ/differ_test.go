@@ -99,8 +99,7 @@ func newPair(t *testing.T, set setup) *pair {
 	p := &pair{}
 	for i, name := range []string{"REFERENCE", "SUT"} {
 		p.servers[i] = newServer(t, name, number("INTEROP_PORT", 0)+i, set.props)
-		apache := strings.HasSuffix(os.Getenv(name), "apache/server")
-		p.players[i] = &player{addr: p.servers[i].addr, apache: apache, clients: set.clients, sessions: map[int64]int{}}
+		p.players[i] = &player{addr: p.servers[i].addr, clients: set.clients, sessions: map[int64]int{}}
 	}
 	p.ready()
 	return p

@@ -78,10 +78,7 @@ func (g *generator) step() step {
 		s.reqs = []request{g.last()}
 	case n < 20:
 		for range 2 + g.IntN(6) {
-			r := g.request()
-			if s.reqs = append(s.reqs, r); r.op == proto.OpSetWatches || r.op == proto.OpSetWatches2 {
-				break // player.leaks needs the ACLs as they are now
-			}
+			s.reqs = append(s.reqs, g.request())
 		}
 	default:
 		s.reqs = []request{g.request()}

@@ -50,7 +50,6 @@ type request struct {
 // A player is one server as the clients of a sequence see it.
 type player struct {
 	addr     string
-	apache   bool
 	clients  map[int]*tls.Config
 	conns    [slots]*conn
 	last     [slots]session // of each slot
@@ -229,7 +228,7 @@ func (p *player) exchange(slot int, c *conn, reqs []request, say sayer) {
 		if !isEvent(f) {
 			say(slot, "%s", p.reply(reqs[0], f))
 			reqs = reqs[1:]
-		} else if !p.leaks(c, f) {
+		} else {
 			say(slot, "%s", p.event(f))
 		}
 	}
@@ -262,21 +261,6 @@ func (c *conn) replies(n int) (frames [][]byte, err error) {
 		}
 	}
 	return frames, nil
-}
-
-// leaks reports whether 3.9.5 has sent the event of a restored watch to a client that may not read
-// the znode (CVE-2026-59739). paddock must not send it.
-func (p *player) leaks(c *conn, event []byte) bool {
-	var h proto.ReplyHeader
-	var e proto.WatcherEvent
-	d := jute.RawDecoder(event)
-	h.Fields(&d)
-	if e.Fields(&d); !p.apache || h.Zxid != -1 {
-		return false
-	}
-	send(c, request{1, proto.OpGetData, jute.Marshal(&proto.PathWatch{Path: e.Path})}.payload())
-	f, err := c.frame()
-	return err == nil && jute.Unmarshal(f, &h) == nil && h.Err == proto.ErrNoAuth
 }
 
 var ping = request{xid: -2, op: proto.OpPing}

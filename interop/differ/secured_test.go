@@ -62,6 +62,7 @@ func secure(t *testing.T, variant string) setup {
 	ca := certtest.NewCA(t)
 	keys := append(strings.Fields(variant), "serverCnxnFactory="+pkg+"NettyServerCnxnFactory",
 		"client.portUnification=true", "ssl.clientAuth=want", "ensembleAuthName=red,blue")
+	keys = append(keys, "fips-mode=false") // or Apache's server refuses DIGEST-MD5
 	for key, value := range ca.Keys("ssl.", ca.Issue("server")) {
 		keys = append(keys, key+"="+value)
 	}

@@ -60,6 +60,7 @@ func (c *cluster) secureClients() *certtest.CA {
 			"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
 			"authProvider.2=org.apache.zookeeper.server.auth.X509AuthenticationProvider",
 			"superUser=admin", "X509AuthenticationProvider.superUser=CN=admin")
+		s.configure("fips-mode=false") // or Apache's server refuses DIGEST-MD5
 		s.writeFile("jaas.conf", `Server { org.apache.zookeeper.server.auth.DigestLoginModule required
 			user_alice="alice-secret" user_bob="bob-secret" user_admin="admin-secret"; };`)
 	}

@@ -57,6 +57,9 @@ func command(which string) []string { return strings.Fields(os.Getenv(which)) }
 // start starts the server sut or reference.
 func start(t *testing.T, which string, settings properties, flags ...string) *servertest.Server {
 	t.Helper()
+	if which == reference {
+		flags = append(flags, "-Dzookeeper.fips-mode=false") // or it refuses DIGEST-MD5
+	}
 	return servertest.Start(t, servertest.Options{
 		Command:  command(which),
 		Settings: settings.with(properties{"admin.enableServer": "false"}),
