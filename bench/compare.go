@@ -55,6 +55,7 @@ func tableMain(args []string) error {
 		return errors.New("table takes no servers; compare does")
 	}
 	err := c.run("table", []string{"paddock", "apache", "echo", "etcd"})
+	c.results.writeSummary(os.Stdout)
 	c.results.writeTable(os.Stdout)
 	c.results.writeEtcd(os.Stdout)
 	if *chart != "" && len(c.results.rows) > 0 {

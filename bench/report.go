@@ -91,7 +91,7 @@ func (r *results) writeComparison(w io.Writer) {
 	r.writeOthers(w)
 }
 
-// writeTable writes the table of docs/reference/performance.md.
+// writeTable writes the first table of FIGURES.md.
 func (r *results) writeTable(w io.Writer) {
 	header := []string{"scenario"}
 	for _, figure := range []string{"paddock", "CPU, µs/op", "p99, ms"} {

@@ -22,7 +22,7 @@ type scenario struct {
 type metric struct {
 	name, unit string
 	value      float64
-	headline   bool // it has a row in the table of docs/reference/performance.md
+	headline   bool // it has a row in the tables of FIGURES.md
 }
 
 // Names of metrics that the reports treat specially.

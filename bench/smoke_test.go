@@ -195,6 +195,20 @@ func TestTable(t *testing.T) {
 	}
 }
 
+func TestSummary(t *testing.T) {
+	var r results
+	r.add(1, read.name, "paddock", []metric{{throughput, "ops/s", 80_000, true}})
+	r.add(1, read.name, "apache", []metric{{throughput, "ops/s", 40_000, true}})
+	r.add(ensembleSize, writeDeep.name, "etcd", []metric{{serverCPU, "µs/op", 140, false}})
+	var out strings.Builder
+	r.writeSummary(&out)
+	const want = "| Reads a second, 50 clients | 80,000 | 40,000 | – |\n" +
+		"| CPU time for one of those writes, on all three together | – | – | 140 µs |\n\n"
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+}
+
 func TestEtcdTableAndChart(t *testing.T) {
 	var r results
 	for system, v := range map[string]float64{"paddock": 800_000, "apache": 200_000, "echo": 900_000, "etcd": 20_000} {

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+)
+
+// summary has the rows with which docs/reference/performance.md begins. Their titles are for operators.
+var summary = []panel{
+	{"Reads a second, 50 clients", 1, read.name, throughput},
+	{"Writes a second, 50 clients", 1, write.name, throughput},
+	{"Writes a second, 50 clients that do not wait for each answer", 1, writeDeep.name, throughput},
+	{"The same on three servers", ensembleSize, writeDeep.name, throughput},
+	{"CPU time for one of those writes, on all three together", ensembleSize, writeDeep.name, serverCPU},
+	{"99th percentile of a write's latency, at 500 writes a second on three servers", ensembleSize, atRate("write", 500).name, p99},
+	{"Start with an empty directory", 1, startup.name, "start to first read"},
+	{"Memory for a million znodes of 100 bytes", 1, million.name, "memory"},
+	{"Restart with those znodes after `kill -9`", 1, million.name, "restart after kill -9"},
+	{"Pause in writes when the leader of three is killed", ensembleSize, failover(10_000).name, "first write"},
+}
+
+// writeSummary writes those rows of summary that were measured.
+func (r *results) writeSummary(w io.Writer) {
+	fmt.Fprint(w, "| | paddock | Apache | etcd |\n|---|--:|--:|--:|\n")
+	for _, line := range summary {
+		row := r.find(line.servers, line.scenario, line.metric)
+		if row == nil {
+			continue
+		}
+		fmt.Fprintf(w, "| %s |", line.title)
+		for _, c := range charted {
+			fmt.Fprintf(w, " %s |", row.withUnit(c.system))
+		}
+		fmt.Fprintln(w)
+	}
+	fmt.Fprintln(w)
+}
+
+// withUnit formats a system's figure. The title of a throughput names its unit already.
+func (r *row) withUnit(system string) string {
+	figure := number(r.of(system))
+	if r.name == throughput || r.rounds[system] == nil {
+		return figure
+	}
+	return figure + " " + strings.TrimSuffix(r.unit, "/op")
+}
