@@ -58,8 +58,7 @@ func (t *Tree) drain(c int, i uint32) {
 		if n.block != old {
 			continue // it is free, or only a moment has it
 		}
-		t.keep(r)
-		n.block = a.alloc(n.bytes(), r)
+		n.block = a.alloc(n.bytes(), r) // a moment reads the same bytes there
 		copy(a.bytes(n.block, n.bytes()), a.bytes(old, n.bytes()))
 		t.release(old, n.bytes())
 	}

@@ -24,7 +24,8 @@ func shuffle(t *Tree, seed uint64) {
 			t.move(r, t.nodes.alloc())
 		}
 	}
-	if c := rng.IntN(classCount); t.arena.partial[c] != 0 && t.arena.draining < 8 {
+	const smallClasses = 16
+	if c := rng.IntN(smallClasses); t.arena.partial[c] != 0 && t.arena.draining < 64 {
 		t.drain(c, t.arena.partial[c])
 	}
 }
