@@ -3,6 +3,7 @@
 package treefile
 
 import (
+	"runtime/debug"
 	"slices"
 	"sync"
 	"unsafe"
@@ -13,20 +14,22 @@ import (
 	"paddock/proto"
 )
 
-// A batch is full at this many bytes or records. It then takes about 2 ms to build, which is long
-// beside the start of a goroutine.
+// A batch is full at this many bytes or records. It then takes about a millisecond to build, which is long
+// beside the start of a goroutine. Larger batches would let the garbage grow, to five times their size.
 const (
-	batchBytes   = 1 << 20
-	batchRecords = 4096
+	batchBytes   = 512 << 10
+	batchRecords = 2048
 )
 
 // A builder is a storage.Sink that loads a tree on two processors. Its caller reads, checks and decodes
 // one batch of records, while a goroutine builds the previous batch into the tree. So a load needs
-// memory for two batches, however large the files are. The caller must call finish, also after an error.
+// memory for two batches, however large the files are. The caller must call close, also after an error.
 //
 // A znode that does not fit into the tree is reported by LoadDone, and not by LoadNode.
 type builder struct {
-	filling batch // the caller owns it
+	// The caller owns these fields.
+	filling batch
+	large   bool // a batch has been full
 
 	building sync.WaitGroup // while it counts, the goroutine owns the fields below, and the tree
 	full     batch
@@ -55,6 +58,16 @@ func (b *builder) finish() *sink {
 	b.building.Wait()
 	b.build(&b.filling)
 	return b.sink
+}
+
+// close is like finish. It also returns the garbage of a large load to the system, which an idle server would keep for minutes.
+func (b *builder) close() *sink {
+	s := b.finish()
+	b.filling, b.full = batch{}, batch{}
+	if b.large {
+		go debug.FreeOSMemory()
+	}
+	return s
 }
 
 func (b *builder) Expect(bytes int64)                    { b.finish().Expect(bytes) }
@@ -109,6 +122,7 @@ func (b *builder) added() {
 	case f.borrowed:
 		b.finish()
 	case len(f.bytes) >= batchBytes || len(f.nodes)+len(f.txns) >= batchRecords:
+		b.large = true
 		b.building.Wait()
 		b.full, b.filling = b.filling, b.full
 		prefault := b.sink.Prefaulter()

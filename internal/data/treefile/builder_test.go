@@ -156,10 +156,10 @@ func TestBatchesAreBounded(t *testing.T) {
 	load := newTree(t).Load()
 	defer load.Close()
 	b := newBuilder(load)
-	defer b.finish()
+	defer b.close()
 	var st proto.StatPersisted
 	must(t, b.LoadNode(nil, nil, -1, &st))
-	for i, size := range []int{300_000, 300_000, 300_000, 300_000, 300_000, 4 * batchBytes, 1} {
+	for i, size := range []int{150_000, 150_000, 150_000, 150_000, 150_000, 4 * batchBytes, 1} {
 		must(t, b.LoadNode(fmt.Append(nil, "/", i), make([]byte, size), -1, &st))
 		if f := b.filling; len(f.bytes) >= batchBytes || cap(f.bytes) > 2*batchBytes {
 			t.Errorf("after znode %d the batch has %d bytes, and room for %d", i, len(f.bytes), cap(f.bytes))

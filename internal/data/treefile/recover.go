@@ -45,7 +45,7 @@ func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Re
 	defer procs.Busy()()
 	b := newBuilder(load)
 	rec, err := store.Recover(b)
-	s := b.finish()
+	s := b.close()
 	if err != nil {
 		return rec, err
 	}
@@ -64,7 +64,7 @@ func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Re
 func Receive(in *bufio.Reader, maxBuffer int, z proto.Zxid, load *tree.Loader) error {
 	defer procs.Busy()()
 	b := newBuilder(load)
-	defer b.finish()
+	defer b.close()
 	if _, err := storage.ReadStream(in, maxBuffer, b); err != nil {
 		return err
 	}
