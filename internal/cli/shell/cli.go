@@ -20,6 +20,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/dial"
 	"paddock/zk"
 )
@@ -60,6 +61,7 @@ func runWith(ctx context.Context, dialer zk.Dialer, args []string, stdin io.Read
 	case len(words) == 0:
 		return s.runLines(ctx)
 	}
+	s.typed = terminal.StartedAtPrompt(stdin)
 	return s.do(ctx, words)
 }
 
@@ -113,6 +115,7 @@ type shell struct {
 	login    dial.Login
 	wait     bool // connect before reading commands from stdin
 	strict   bool // stop at the first command that fails
+	typed    bool // a person has typed the single command, and can answer a question
 	in       io.Reader
 	out, err *output
 	json     bool // print JSON, for all commands or for the one that runs

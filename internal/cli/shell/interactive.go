@@ -95,7 +95,7 @@ func (s *shell) showPrompt(ctx context.Context) {
 	switch c := s.c; {
 	case s.editor != nil:
 		s.editor.SetPrompt(s.prompt(), func(text string) (string, []string) { return complete(ctx, c, text) })
-	case s.interactive:
+	case s.interactive, s.typed:
 		fmt.Fprint(s.err, s.prompt())
 	}
 }

@@ -61,8 +61,9 @@ func (s *shell) checkACL(ctx context.Context, path string, list []zk.ACL, needs 
 }
 
 func (s *shell) newACLCheck(needs int32) *aclCheck {
-	// A single command asks nothing even on a terminal. It may be a line of a script that was started there.
-	if !s.interactive || !s.err.terminal {
+	// A script must not stop at a question, even if it was started on a terminal.
+	attended := (s.interactive || s.typed) && s.err.terminal
+	if !attended {
 		needs = 0
 	}
 	return &aclCheck{s: s, needs: needs, rights: subtree.KnownRights(s.login.As(s.added...).Digests())}
@@ -116,7 +117,7 @@ func (c *aclCheck) confirm(ctx context.Context) error {
 	}
 	c.s.warn("warning: this ACL locks you out of %s: with your present logins you cannot change the ACL again.", c.closed)
 	if !c.s.ask(ctx, "Write the ACL anyway? [y/N] ") {
-		return badf("Nothing was written. To keep access, log in with `addauth` and add the entry auth::cdrwa.")
+		return badf("Nothing was written. To keep access, log in with `addauth` or -auth, and add the entry auth::cdrwa.")
 	}
 	return nil
 }

@@ -32,6 +32,37 @@ func TestLockOutAsksFirst(t *testing.T) {
 	p.types("get /a\r").sees("Insufficient permission", "Log in with")
 }
 
+// A single command asks if a person has typed it, and not if it is a line of a script on the same terminal.
+func TestSingleCommandAsksOnlyAPerson(t *testing.T) {
+	t.Parallel()
+	const jobControl = "-mc" // as in an interactive shell
+	for name, row := range map[string]struct {
+		parent []string
+		answer string
+		status int
+	}{
+		"typed, and declined":     {[]string{"sh", jobControl, `"$0"; exit $?`}, "n", exitFailed},
+		"typed, and confirmed":    {[]string{"sh", jobControl, `"$0"; exit $?`}, "y", exitOK},
+		"typed, with other input": {[]string{"sh", jobControl, `"$0" </dev/null; exit $?`}, "", exitOK},
+		"a line of a script":      {[]string{"sh", "-c", `"$0"; exit $?`}, "", exitOK},
+		"the command of ssh -t":   {nil, "", exitOK},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			addr := serverWith(t, "create /a open")
+			p := sitDownAt(t, row.parent, "-server "+addr+" setAcl /a "+joe+":cdrwa")
+			if row.answer != "" {
+				p.sees("locks you out of /a", question).types(row.answer + "\r")
+			}
+			p.exits(row.status)
+			_, _, status := paddock(t, "-server", addr, "get", "/a")
+			if closed := status != exitOK; closed != (row.status == exitOK) {
+				t.Errorf("the znode is closed: %t", closed)
+			}
+		})
+	}
+}
+
 func TestOrdinaryACLsAskNothing(t *testing.T) {
 	t.Parallel()
 	p := sitDown(t, "-server "+serverWith(t, "create /a")).sees(" 0] ")

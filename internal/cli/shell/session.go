@@ -23,7 +23,7 @@ type session struct {
 	watches   []<-chan zk.Event // their events are printed
 	muted     bool              // by printwatches off
 	history   []string          // the lines that had a command
-	lines     *bufio.Reader     // stdin
+	lines     *bufio.Reader     // stdin; nil before the first read
 	pending   chan line         // gets the result of the read that is under way, if there is one
 
 	interactive bool                   // stdin is a terminal; only then are the next fields set
@@ -51,7 +51,6 @@ func (s *shell) runLines(ctx context.Context) (status int) {
 	if (s.wait || s.interactive) && !s.connectFirst(ctx) && s.wait {
 		return exitFailed
 	}
-	s.lines = bufio.NewReader(s.in)
 	for first := true; ; first = false {
 		l := s.readLine(ctx)
 		if first {
@@ -135,6 +134,9 @@ func (s *shell) readLine(ctx context.Context) line {
 }
 
 func (s *shell) startRead() chan line {
+	if s.lines == nil {
+		s.lines = bufio.NewReader(s.in)
+	}
 	read := func() (string, error) { return s.lines.ReadString('\n') }
 	switch {
 	case s.editor != nil && s.question != "":

@@ -13,6 +13,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// StartedAtPrompt reports whether a person has typed this process's command line at the terminal stdin.
+// An interactive shell makes each command the leader of the foreground process group, while the lines of
+// a script stay in the script's group. The leader of a session, as under "ssh -t", may have nobody at the keyboard.
+func StartedAtPrompt(stdin any) bool {
+	f, ok := stdin.(*os.File)
+	if !ok {
+		return false
+	}
+	foreground, err := unix.IoctlGetInt(int(f.Fd()), unix.TIOCGPGRP)
+	if err != nil || foreground != os.Getpid() {
+		return false
+	}
+	session, err := unix.Getsid(0)
+	return err == nil && session != os.Getpid()
+}
+
 // ready uses select, because macOS cannot poll a terminal.
 func (t tty) ready(d time.Duration) bool {
 	for fd := int(t.Fd()); ; {
