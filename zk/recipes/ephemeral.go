@@ -48,6 +48,9 @@ var errOccupied = fmt.Errorf("recipes: another session owns the znode: %w", zk.E
 // KeepEphemeral creates the znode at path, and keeps it until Close. If another
 // session owns the znode, as after the crash of an earlier process, it waits for
 // the znode to be deleted. After it returns, ctx has no effect.
+//
+// The znode is not a lock. If two processes keep one path, the process that returns from
+// an outage can, in a rare race, take the znode from the other process, which then waits.
 func KeepEphemeral(ctx context.Context, conn *Connector, path string, data []byte, opts ...Option) (*EphemeralNode, error) {
 	return keepEphemeral(ctx, conn, newBase(nil, path, opts), data)
 }
@@ -196,6 +199,9 @@ func (n *EphemeralNode) write(ctx context.Context, data []byte) error {
 var errChanged = errors.New("recipes: the znode has changed")
 
 // move replaces the znode of an earlier session in one transaction.
+//
+// A transaction can check a znode's version, but not its owner. If the earlier session expires and a rival
+// creates the znode between the read and the transaction, the rival's znode is replaced; see [KeepEphemeral].
 func (n *EphemeralNode) move(ctx context.Context, data []byte) error {
 	// A server that lags may show a znode whose name another process has taken since.
 	if err := n.b.c.Sync(ctx, n.b.path); err != nil {
