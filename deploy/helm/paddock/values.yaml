@@ -307,7 +307,7 @@ startupProbe: {enabled: true, periodSeconds: 2, failureThreshold: 300}
 # It passes without a quorum, which a restart would not bring back.
 livenessProbe: {enabled: true, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
 readinessProbe: {enabled: true, periodSeconds: 2, timeoutSeconds: 2}
-# These replace the probes above. The image has no bash.
+# These replace the probes above. A probe that runs sh or bash needs the image whose tag ends in -shell.
 customStartupProbe: {}
 customLivenessProbe: {}
 customReadinessProbe: {}

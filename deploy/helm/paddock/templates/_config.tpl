@@ -67,7 +67,7 @@ trustStore.location: {{ $dir }}ca.crt
   {{- /* The reverse name of a new pod's address comes late, or is that of another Service. */ -}}
   {{- $keys = merge $keys (dict "sslQuorum" true "sslQuorumReloadCertFiles" true "ssl.quorum.clientHostnameVerification" "false") -}}
 {{- end -}}
-{{- range splitList "\n" (tpl $v.configuration $) -}}
+{{- range splitList "\n" (tpl ($v.configuration | default "") $) -}}
   {{- if regexMatch `^\s*[^\s#!]` . -}}
     {{- $pair := splitn "=" 2 . -}}
     {{- $key := trim $pair._0 -}}

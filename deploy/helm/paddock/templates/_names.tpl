@@ -29,8 +29,8 @@ app.kubernetes.io/component: {{ . }}
 metadata:
   name: {{ .name | default (print (include "paddock.fullname" $) (.suffix | default "")) }}
   namespace: {{ .namespace | default $.Release.Namespace }}
-  labels: {{ merge $own (.labels | default dict) $.Values.commonLabels $about | toJson }}
-  {{- with merge dict (.annotations | default dict) $.Values.commonAnnotations }}
+  labels: {{ merge $own (.labels | default dict) ($.Values.commonLabels | default dict) $about | toJson }}
+  {{- with merge dict (.annotations | default dict) ($.Values.commonAnnotations | default dict) }}
   annotations: {{ tpl (toYaml .) $ | fromYaml | toJson }}
   {{- end }}
 {{- end }}
@@ -61,7 +61,7 @@ metadata:
 
 {{/* The name of a Secret that the user may bring: (list $ EXISTING SUFFIX). */}}
 {{- define "paddock.secret" -}}
-{{ tpl (index . 1) (first .) | default (print (include "paddock.fullname" (first .)) (last .)) }}
+{{ tpl (index . 1 | default "") (first .) | default (print (include "paddock.fullname" (first .)) (last .)) }}
 {{- end }}
 
 {{/* A variable from such a Secret: (list $ EXISTING SUFFIX KEY VARIABLE). */}}

@@ -24,7 +24,7 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- define "paddock.podMetadata" -}}
 {{- $ := first . -}}
 {{- $selector := include "paddock.selector" (initial .) | fromYaml -}}
-labels: {{ merge $selector (include "paddock.render" (list $ $.Values.podLabels) | fromYaml) $.Values.commonLabels | toJson }}
+labels: {{ merge $selector (include "paddock.render" (list $ $.Values.podLabels) | fromYaml) ($.Values.commonLabels | default dict) | toJson }}
 {{- with merge (last .) (include "paddock.render" (list $ $.Values.podAnnotations) | fromYaml) }}
 annotations: {{ toJson . }}
 {{- end }}

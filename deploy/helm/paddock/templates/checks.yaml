@@ -7,6 +7,13 @@
 {{- if and (contains "-debian-" (toString $v.image.tag)) (regexMatch "/zookeeper[:@]" (include "paddock.image" . | print "/")) -}}
   {{- fail (printf "image.repository: %s:%s is Apache's server, and this chart needs paddock's image" $v.image.repository $v.image.tag) -}}
 {{- end -}}
+{{- /* Only the default tag is known to have no shell. */ -}}
+{{- range $name, $probe := pick $v "customStartupProbe" "customLivenessProbe" "customReadinessProbe" -}}
+  {{- $runsShell := dig "exec" "command" list $probe | toJson | regexMatch `["/](ba)?sh"` -}}
+  {{- if and $runsShell (include "paddock.image" $ | hasSuffix (print ":" $.Chart.AppVersion)) -}}
+    {{- fail (printf "%s: the image has no shell. Remove this probe, or set image.repository=paddock and image.tag=%s-shell" $name $.Chart.AppVersion) -}}
+  {{- end -}}
+{{- end -}}
 {{- if and $v.namespaceOverride (ne $v.namespaceOverride .Release.Namespace) }}{{ fail "namespaceOverride: the objects are in the release's namespace. Use --namespace" }}{{ end -}}
 {{- /* A pod gets a label with its StatefulSet's name and 11 more characters. */ -}}
 {{- if gt (len $name) ($plan.observers | empty | ternary 52 43) -}}
@@ -30,7 +37,7 @@
 {{- end -}}
 {{- range $side, $own := dict "client" "clientUser" "quorum" "learnerUser" -}}
   {{- $a := get $v.auth $side -}}
-  {{- $users := regexFindAll `[^\s,;]+` $a.serverUsers -1 -}}
+  {{- $users := regexFindAll `[^\s,;]+` ($a.serverUsers | default "") -1 -}}
   {{- if not $a.enabled -}}
     {{- if $a.required }}{{ fail "auth.client.required needs auth.client.enabled" }}{{ end -}}
   {{- else if not $users -}}

@@ -21,7 +21,7 @@ spec:
     matchLabels: {{ toJson $selector }}
   template:
     metadata:
-      labels: {{ merge dict $selector $v.commonLabels | toJson }}
+      labels: {{ merge dict $selector ($v.commonLabels | default dict) | toJson }}
     spec:
       {{- include "paddock.pod" . | nindent 6 }}
       containers:
@@ -33,7 +33,7 @@ spec:
             - --token-file=/secrets/token
             - --server={{ include "paddock.addresses" (list $voters ($tls | ternary $v.containerPorts.tls $v.containerPorts.client)) }}
             {{- $long := printf "%s.%s" $name .Release.Namespace }}
-            {{- range concat (list $name $long (print $long ".svc") (print $long ".svc." $v.clusterDomain)) $v.console.allowedHosts }}
+            {{- range concat (list $name $long (print $long ".svc") (print $long ".svc." $v.clusterDomain)) ($v.console.allowedHosts | default list) }}
             - --allow-host={{ . }}
             {{- end }}
             {{- if $v.auth.client.enabled }}

@@ -3,7 +3,7 @@
 {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString $v.containerPorts.metrics) "prometheus.io/path" "/metrics" }}
 apiVersion: v1
 kind: Service
-{{ include "paddock.metadata" (dict "root" . "suffix" "-metrics" "component" "metrics" "annotations" (merge dict $v.metrics.service.annotations $scrape)) }}
+{{ include "paddock.metadata" (dict "root" . "suffix" "-metrics" "component" "metrics" "annotations" (merge dict ($v.metrics.service.annotations | default dict) $scrape)) }}
 spec:
   type: {{ $v.metrics.service.type }}
   publishNotReadyAddresses: true # a server without a quorum is the one to watch
@@ -18,7 +18,7 @@ spec:
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-{{ include "paddock.metadata" (dict "root" $ "component" "metrics" "namespace" .namespace "labels" (merge dict .additionalLabels .selector)) }}
+{{ include "paddock.metadata" (dict "root" $ "component" "metrics" "namespace" .namespace "labels" (merge dict (.additionalLabels | default dict) (.selector | default dict))) }}
 spec:
   {{- include "paddock.fields" (list $ . "jobLabel") | indent 2 }}
   namespaceSelector:

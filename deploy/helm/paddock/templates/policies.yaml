@@ -11,10 +11,10 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 {{ include "paddock.metadata" (dict "root" .) }}
 spec:
-  {{- if toString $v.pdb.minAvailable }}
+  {{- if toString (get $v.pdb "minAvailable") }}
   minAvailable: {{ $v.pdb.minAvailable }}
   {{- else }}
-  maxUnavailable: {{ toString $v.pdb.maxUnavailable | default 1 }}
+  maxUnavailable: {{ toString (get $v.pdb "maxUnavailable") | default 1 }}
   {{- end }}
   selector:
     matchLabels:

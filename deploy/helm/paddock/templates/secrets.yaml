@@ -27,7 +27,7 @@ Secret, so it only says what is wanted, and leaves the rest to a Job.
   {{- $a := get $v.auth $side -}}
   {{- $suffix := printf "-%s-auth" $side -}}
   {{- $prefix := eq $side "quorum" | ternary "quorum-" "" -}}
-  {{- $users := regexFindAll `[^\s,;]+` $a.serverUsers -1 -}}
+  {{- $users := regexFindAll `[^\s,;]+` ($a.serverUsers | default "") -1 -}}
   {{- $password := get $a (print $own "Password") -}}
   {{- $allGiven := or $a.serverPasswords (and $password (eq (join "," $users) (get $a (print $own "User")))) -}}
   {{- if or (not $a.enabled) $a.existingSecret -}}
@@ -54,7 +54,7 @@ Secret, so it only says what is wanted, and leaves the rest to a Job.
   {{- if not $t.enabled -}}
   {{- else if $t.existingSecret -}}
     {{- if and $t.keystorePassword (not $t.passwordsSecretName) -}}
-      {{- $_ := set $secrets (printf "-%s-tls-pass" $side) (dict $t.passwordsSecretKeystoreKey $t.keystorePassword $t.passwordsSecretTruststoreKey $t.truststorePassword) -}}
+      {{- $_ := set $secrets (printf "-%s-tls-pass" $side) (dict $t.passwordsSecretKeystoreKey $t.keystorePassword $t.passwordsSecretTruststoreKey ($t.truststorePassword | default "")) -}}
     {{- end -}}
   {{- else if get $had $suffix -}}
     {{- $_ := set $secrets $suffix (get $had $suffix) -}}

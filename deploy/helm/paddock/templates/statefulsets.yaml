@@ -33,7 +33,7 @@ spec:
   template:
     metadata:
       {{- /* A new password restarts the pods. The annotation also marks them as this chart's. */}}
-      {{- $passwords := list $v.auth.client.serverPasswords $v.auth.quorum.serverPasswords $v.auth.quorum.learnerPassword | toJson | sha256sum | trunc 4 }}
+      {{- $passwords := list (get $v.auth.client "serverPasswords") (get $v.auth.quorum "serverPasswords") (get $v.auth.quorum "learnerPassword") | toJson | sha256sum | trunc 4 }}
       {{- include "paddock.podMetadata" (list $ $component (dict "paddock/secrets" $passwords)) | nindent 6 }}
     spec:
       serviceAccountName: {{ include "paddock.serviceAccount" $ }}
