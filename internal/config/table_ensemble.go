@@ -52,7 +52,7 @@ func ensembleTable() []section {
 			{key: "leaderServes", kind: yesNo, def: "yes", off: "yes", bind: func(c *Config) any { return &c.LeaderServes }, doc: "The leader serves clients."},
 			{key: "enableEagerACLCheck", kind: boolean, def: "false", bind: func(c *Config) any { return &c.EagerACLCheck }, doc: "A server refuses writes that its own copy of the tree forbids, before it forwards them. That copy can lag behind a change of permissions. Writes in a multi are exempt."},
 			{key: "commitLogCount", kind: number, def: "500", lo: 500, raise: true, bind: func(c *Config) any { return &c.CommitLogCount }, doc: "Committed transactions kept in memory for learners."},
-			{key: "snapshotSizeFactor", kind: text, def: "0.33", check: checkFloat, doc: "The most log that a learner is sent, relative to the size of the tree. Beyond that it gets the tree."},
+			{key: "snapshotSizeFactor", kind: text, def: "0.33", check: checkFloat, doc: "The most log that a learner is sent, relative to the size of the tree. Beyond that it gets the tree. Unless this is set, up to 64 MiB of log are sent even for a small tree."},
 			{key: "forceSnapshotSync", kind: boolean, def: "false", doc: "Always send learners a snapshot."},
 			{key: "leader.maxConcurrentSnapSyncs", guide: "maxConcurrentSnapSyncs", kind: number, def: "10", doc: "Learners that may receive a snapshot at once; 0 is unlimited. An observer above the limit is disconnected and retries. Voters are always served."},
 			{key: "leader.maxConcurrentDiffSyncs", guide: "maxConcurrentDiffSyncs", kind: number, def: "100", doc: "The same for learners that receive only the transactions they lack."},

@@ -77,6 +77,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 		},
 		BacklogBytes: int(s.memory.buffer()),
 		SizeFactor:   sizeFactor(cfg),
+		MinLogBytes:  minLogBytes(cfg, s.memory.buffer()),
 		StallAfter:   min(stallAfter, cfg.SyncLimit()*3/4),
 		OnFatal:      s.fail,
 	}
@@ -196,6 +197,16 @@ func sizeFactor(cfg *config.Config) float64 {
 		return usual
 	}
 	return f
+}
+
+// minLogBytes returns how much log a learner gets even if the tree is smaller. A learner that gets the tree
+// never logs the transactions that it missed, so a mere restart would leave a gap in the history, streams
+// and backups that are read from its files. A snapshotSizeFactor that is set keeps Apache's meaning.
+func minLogBytes(cfg *config.Config, buffer int64) int64 {
+	if given(cfg, "snapshotSizeFactor", "") != "" {
+		return 0
+	}
+	return buffer
 }
 
 // handshakeTimeout returns the time limit for the handshake of an election connection.

@@ -71,6 +71,37 @@ func TestEnsembleOutlivesItsLeader(t *testing.T) {
 	c.said(lead, "following - synchronization - diff")
 }
 
+// A member that has missed many writes to a small tree gets the log, unless snapshotSizeFactor asks for the tree.
+func TestEnsembleSendsTheLogOfASmallTree(t *testing.T) {
+	for way, extra := range map[string]string{"diff": "", "snap": "snapshotSizeFactor=0.33"} {
+		t.Run(way, func(t *testing.T) {
+			servertest.Bubble(t, func(t *testing.T) {
+				c := newClusterWithFiles(t, "ppp", extra)
+				c.Start()
+				lead := c.Leader()
+				cl := c.connect(lead)
+				paths := c.fill(cl, "value", 1)
+				away := others(lead)[0]
+				c.has(away, paths...)
+				c.Stop(away)
+				for range 600 { // more than the leader keeps in memory
+					_, err := cl.Set(t.Context(), paths[0], make([]byte, 100), -1)
+					if err != nil {
+						t.Fatal(err)
+					}
+				}
+				earlier := len(c.Server(away).Log.String())
+				c.Start(away)
+				c.Leader()
+				c.agree()
+				if log := c.Server(away).Log.String()[earlier:]; !strings.Contains(log, "following - synchronization - "+way) {
+					t.Errorf("server %d has not caught up by %s", away, way)
+				}
+			})
+		})
+	}
+}
+
 // A server that lost its disk is sent the tree.
 func TestEnsembleServesAWipedServer(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {

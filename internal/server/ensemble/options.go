@@ -41,6 +41,9 @@ type Options struct {
 	// tree, which it would get otherwise. 0 is no bound.
 	SizeFactor float64
 
+	// MinLogBytes of log are sent however small the tree is.
+	MinLogBytes int64
+
 	// StallAfter is the time after which a call to the disk counts as hanging; 0 is never.
 	StallAfter time.Duration
 

@@ -141,9 +141,9 @@ func (n *node) reload() error {
 func (n *node) probe(p zab.Probe) {
 	n.helpers.Go(func() {
 		v := n.opt.Tree.View(0)
-		limit := math.Ceil(n.opt.SizeFactor * float64(treefile.Size(v)))
+		limit := int64(math.Ceil(n.opt.SizeFactor * float64(treefile.Size(v))))
 		v.Close()
-		got, err := n.opt.Store.ProbeLog(p.Zxid, int64(limit))
+		got, err := n.opt.Store.ProbeLog(p.Zxid, max(limit, n.opt.MinLogBytes))
 		if err != nil {
 			n.log.Warn("the log cannot be read for a learner: it is sent the tree", "zxid", p.Zxid, "err", err)
 		}
