@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/test/servertest"
 )
@@ -70,7 +71,7 @@ func TestOracleLetsOneOfTwoGoOn(t *testing.T) {
 // leader continues without an election when it is left alone.
 func TestOracleThatSaidYesBefore(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
-		c, _ := newPair(t, "1", "1")
+		c, oracle := newPair(t, "1", "1")
 		c.Start(1)
 		c.Leader()
 		c.Start(2)
@@ -80,8 +81,12 @@ func TestOracleThatSaidYesBefore(t *testing.T) {
 		cl := c.connect(1)
 		paths := c.fill(cl, "both", 5)
 		elections := strings.Count(c.Server(1).Log.String(), "looking for a leader")
+		// A server in this process outlives its links for a moment, in which it must not elect itself.
+		oracle(2, "0")
+		time.Sleep(5 * time.Second)
 		c.Kill(2)
 		paths = append(paths, c.fill(cl, "alone", 5)...)
+		oracle(2, "1")
 		c.Start(2)
 		c.Leader()
 		c.has(2, append(paths, c.fill(cl, "again", 5)...)...)
