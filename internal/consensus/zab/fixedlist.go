@@ -95,7 +95,9 @@ func (f *fixedList) heard(ev Notified, list *quorum.Config) {
 		f.forget(ev.From)
 		return
 	}
-	f.Heard(p.now, &p.remote(ev.From).list, ev.Report())
+	sender := p.remote(ev.From)
+	f.Heard(p.now, &sender.list, ev.Report())
+	sender.asksForVotes = sender.plain && ev.Config.IsVoter(p.sid)
 	if p.learn != nil && ev.From == p.learn.leader && ev.Note.PeerEpoch == f.recorded {
 		f.recorded = 0 // this server may have begun to follow before it had heard the leader's list
 	}
@@ -148,6 +150,7 @@ func (f *fixedList) mayHaveLeftOut(ev Notified) bool {
 func (f *fixedList) forget(sid int64) {
 	if r := f.p.remotes[sid]; r != nil {
 		r.list.Forget()
+		r.asksForVotes = false
 	}
 }
 
@@ -325,6 +328,11 @@ func (f *fixedList) report() {
 		return p.election.looking && f.stuck()
 	}
 	for _, id := range f.view().Recipients(missing) {
+		// Apache's server dials a voter again only after a time without any election message. Reports would
+		// keep it from that for ever, and so from the quorum of votes that it needs to join.
+		if p.remote(id).asksForVotes && !p.election.looking {
+			continue
+		}
 		p.election.repeat(id)
 	}
 }

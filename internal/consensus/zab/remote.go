@@ -21,6 +21,10 @@ type remote struct {
 	digest   remoteDigest
 	managed  remoteManaged
 	list     fixedlist.Remote
+
+	// asksForVotes says that it is plain, is still connected, and has this server as a voter.
+	// It sends its own vote until it has a leader, and gets this server's vote as the answer.
+	asksForVotes bool
 }
 
 // maxRemotes bounds the records. Servers that are no members choose their own ids.
