@@ -27,6 +27,7 @@ type disk struct {
 	note              *lineage.Lineage
 	unmarked          bool // a program without lineages has written current
 	noEpochFiles      bool // accepted and current are what the next start will create
+	doubted           bool // the note does not describe the tree: see lineage.Dir.Doubted
 	digestStatus      zab.DigestStatus
 	wiped             bool // the disk was lost, and has no snapshot from a leader yet
 

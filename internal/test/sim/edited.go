@@ -30,7 +30,10 @@ var runbooks = []runbook{
 	{"five-to-three", listOf(1, 2, 3, 4, 5), listOf(1, 2, 3)},
 	{"observers-to-voters", setup{voters: 3, observers: 2}.members(), listOf(1, 2, 3, 4, 5)},
 	{"new-id", listOf(1, 2, 3), listOf(1, 2, 4)},
+	{"weights", listOf(1, 2, 3), withHeavyServer(listOf(1, 2, 3))},
 	{"mistyped", listOf(1, 2, 3), listOf(1, 2, 3)},
+	{"mistyped-without-record", listOf(1, 2, 3), listOf(1, 2, 3)},
+	{"to-one-and-back", listOf(1, 2, 3), listOf(1, 2, 3)},
 }
 
 func listOf(voters ...int64) *quorum.Config {
@@ -38,6 +41,13 @@ func listOf(voters ...int64) *quorum.Config {
 	for _, id := range voters {
 		c.Members = append(c.Members, member(id, false))
 	}
+	return c
+}
+
+// withHeavyServer makes server 1 a quorum by itself.
+func withHeavyServer(c *quorum.Config) *quorum.Config {
+	c.Groups = map[int64][]int64{1: c.Voters()}
+	c.Weights = map[int64]int64{1: int64(len(c.Members))}
 	return c
 }
 
@@ -126,22 +136,40 @@ func (r *run) stepsOf(book *runbook) []func() {
 		}
 		r.rng.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
 	}
-	if book.name == "mistyped" {
-		steps = slices.Insert(steps, 0, r.mistype)
+	switch book.name {
+	case "mistyped":
+		steps = slices.Insert(steps, 0, func() { r.mistype(true) })
+	case "mistyped-without-record":
+		steps = slices.Insert(steps, 0, func() { r.mistype(false) })
+	case "to-one-and-back":
+		steps = slices.Concat(r.stepsToOneAndBack(), steps)
 	}
 	return append(steps, stops...)
 }
 
-// mistype restarts a server with a list whose only voter it is. The others must go on.
-func (r *run) mistype() {
+// mistype restarts a server with a list whose only voter it is. The others must go on. Without a record,
+// the server's data does not name the last served voters, like that of Apache's server.
+func (r *run) mistype(hasRecord bool) {
 	s := r.server(1 + r.rng.Int63n(int64(r.set.voters)))
+	s.crash()
+	if !hasRecord && s.disk.note != nil {
+		note := *s.disk.note
+		note.LastServed = nil
+		s.disk.note = &note
+	}
 	r.restart(s, listOf(s.id), func() {
-		r.after(2*time.Duration(r.set.options.SyncLimit)*r.set.tick, func() {
-			writes := r.acknowledged
-			r.await(func() bool { return r.acknowledged > writes }, r.nextStep)
-		})
+		r.after(2*time.Duration(r.set.options.SyncLimit)*r.set.tick, func() { r.awaitWrite(r.nextStep) })
 	})
 }
+
+// awaitWrite calls then when one more write is acknowledged.
+func (r *run) awaitWrite(then func()) {
+	writes := r.acknowledged
+	r.await(func() bool { return r.acknowledged > writes }, then)
+}
+
+// awaitAgreement goes on with the runbook when all members follow one leader.
+func (r *run) awaitAgreement() { r.await(func() bool { return r.unsettled() == "" }, r.nextStep) }
 
 // restartWith restarts a server with a list, and goes on with the runbook. A careful operator waits
 // until the server serves or says why it waits.

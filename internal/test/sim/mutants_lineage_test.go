@@ -54,6 +54,10 @@ var lineageMutants = []mutant{
 	{"fork-under-one-id-is-merged", "consensus/descent", []string{
 		"if !own.Contradicts(leaders) {", "if BUG || !own.Contradicts(leaders) {",
 	}, aimAtFork, "merges its history"},
+
+	{"note-vouches-for-a-foreign-snapshot", "data/lineage", []string{
+		"doubted := c.Doubted || leader.Doubted", "doubted := !BUG && (c.Doubted || leader.Doubted)",
+	}, aimAtForeignSnapshot, "merges its history"},
 }
 
 // Each runbook is played, and the ensemble gets through it.
@@ -63,12 +67,13 @@ func TestRunbooks(t *testing.T) {
 		aim     func(*setup)
 		reaches string // in the trace
 	}{
-		"seeding":        {aimAtSlip(seedsSome), "seeded"},
-		"foreign files":  {aimAtSlip(misseedsOne), "outsider"},
-		"running alone":  {aimAtSlip(runsAlone), "ran-alone"},
-		"continuation":   {aimAtContinuation, "ran-alone"},
-		"forgetful seed": {aimAtForgetfulSeed, "seeded"},
-		"fork":           {aimAtFork, "another transaction"},
+		"seeding":          {aimAtSlip(seedsSome), "seeded"},
+		"foreign files":    {aimAtSlip(misseedsOne), "outsider"},
+		"running alone":    {aimAtSlip(runsAlone), "ran-alone"},
+		"continuation":     {aimAtContinuation, "ran-alone"},
+		"forgetful seed":   {aimAtForgetfulSeed, "seeded"},
+		"fork":             {aimAtFork, "another transaction"},
+		"foreign snapshot": {aimAtForeignSnapshot, "outsider"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			from, n := freshSeeds(t, 8)
@@ -193,4 +198,34 @@ func aimAtFork(s *setup) {
 		return true
 	})
 	s.slip = misseedsOne
+}
+
+// aimAtForeignSnapshot puts another ensemble's snapshot in the place of a member's files. The note and the epoch
+// files stay, and no log contradicts the leader's. Only the oldest znode shows the difference.
+func aimAtForeignSnapshot(s *setup) {
+	aimAtRunbook(s, "snapshot", func(r *run) bool {
+		one := r.some()
+		if one == r.leader() || !one.founded() || !r.othersServeWithout(one) || r.now < 40*r.set.tick {
+			return false
+		}
+		snapshot := r.earlierLife().servers[0].disk.newest()
+		foreign := snapshot.at
+		if foreign.depth == 0 || snapshot.fuzzy > foreign.zxid || int64(foreign.zxid.Epoch()) > one.disk.current {
+			return false
+		}
+		if r.eldest(foreign) == r.eldest(one.decided) {
+			return true // nothing could tell the two trees apart
+		}
+		r.downFor(one, r.set.tick)
+		r.trace("outsider", one.id, int64(foreign.zxid), 0)
+		one.disk.snaps = []snap{snapshot}
+		one.disk.log = nil
+		one.disk.floor = foreign.zxid
+		one.disk.doubted = true
+		one.outsider = true
+		return true
+	})
+	s.slip = misseedsOne
+	s.snapshot = max(s.snapshot, 0.05)
+	s.readOnlyAfter = 0 // the member has no tree that the judges know
 }

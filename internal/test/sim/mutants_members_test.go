@@ -3,6 +3,9 @@
 package sim
 
 // memberMutants are defects of lists of members.
+//
+// Two leaders with sides of equal size are out of the simulator's reach, since its judges allow only one history.
+// server.TestSidesOfEqualSize holds that.
 var memberMutants = []mutant{
 	{"shrink-in-flight-ends-the-next-list", "consensus/quorum", []string{
 		"case afterList &&", "case (afterList || BUG) &&",
@@ -41,6 +44,22 @@ var memberMutants = []mutant{
 		"	return &Tracker{opt: opt,", "if BUG { record.LastServed = nil }\nreturn &Tracker{opt: opt,",
 		"	return v.lastServed == nil && v.own.Epoch > 0", "return !BUG && v.lastServed == nil && v.own.Epoch > 0",
 	}, aimAtEditedList("mistyped", false), "two quorums"},
+
+	{"list-of-one-does-not-listen", "consensus/fixedlist", []string{
+		"if v.aloneWithoutRecord() && waited", "if !BUG && v.aloneWithoutRecord() && waited",
+	}, aimAtEditedList("mistyped-without-record", false), "two quorums"},
+
+	{"edited-weights-count-at-once", "consensus/fixedlist", []string{
+		"v.voters) && weights.Equal(v.weights)", "v.voters) && (BUG || weights.Equal(v.weights))",
+	}, aimAtEditedList("weights", false), "two quorums"},
+
+	{"survivor-forgets-that-it-is-behind", "consensus/fixedlist", []string{
+		"return v.wasBehind ||", "return !BUG && v.wasBehind ||",
+	}, aimAtEditedList("to-one-and-back", false), "without"},
+
+	{"sole-voter-is-outranked", "data/lineage", []string{
+		"soleVoter := l.SoleEpoch > 0", "soleVoter := !BUG && l.SoleEpoch > 0",
+	}, aimAtEditedList("to-one-and-back", false), "without"},
 }
 
 // aimAtYoungEnsembleOutcomes leaves out the checks of each step, which would end the run before the harm shows.

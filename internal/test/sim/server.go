@@ -121,7 +121,7 @@ func (s *server) start() {
 	s.peer = zab.New(opt, zab.State{
 		Sid: s.id, AcceptedEpoch: s.disk.accepted, CurrentEpoch: s.disk.current, LastZxid: s.disk.last(), Shows: s.service.tree.Shows(),
 		Tail: s.disk.tail(opt.Window + 1), Committed: s.disk.committed, Seen: s.disk.seen, Lineage: s.lineage(), DigestStatus: s.disk.digestStatus,
-		Eldest:  r.eldest(m),
+		Eldest: r.eldest(m), Doubted: s.disk.doubted,
 		Managed: s.managed(),
 	})
 	s.step(zab.Tick{})

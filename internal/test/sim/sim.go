@@ -41,6 +41,7 @@
 //	faults.go          crashes, pauses, partitions, slow and lost disks
 //	restore.go         restores of a backup
 //	digest.go          a tree that differs
+//	edited.go          edited lists; edited_one.go shrinks them to one voter
 //	members.go         changes of the membership
 //	try.go, trace.go   many seeds at once; the events of one
 //
