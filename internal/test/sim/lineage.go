@@ -195,10 +195,12 @@ func (s *server) dir() lineage.Dir {
 }
 
 // eldest returns the transaction that has created the oldest znode of the history m. The clients' znodes
-// come and go, so the first transaction stands in for it. Half of the runs have no such znode. Those in
-// which a member runs alone need it, since a copy of that member's tree has no log to show its descent.
+// come and go, so the first transaction stands in for it. Half of the runs have no such znode.
+// The znode is there whenever a log may be unable to show a copy's descent, since the copy would rightly stay out:
+// a member has run alone and others have got its tree, or a member is seeded and the others purge their logs.
 func (r *run) eldest(m *moment) lineage.Txn {
-	if m.depth == 0 || (r.seed%2 == 1 && r.set.slip != runsAlone) {
+	logMayLackProof := r.set.slip == runsAlone || (r.set.slip == seedsSome && r.set.purge > 0)
+	if m.depth == 0 || (r.seed%2 == 1 && !logMayLackProof) {
 		return lineage.Txn{}
 	}
 	first := m.ancestor(1)
