@@ -232,7 +232,8 @@ func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
 	begun := l.synchronise // otherwise beginSynchronisation brings this learner with the others
 	if !l.ackFrozen {
 		own := vote{peerEpoch: max(l.p.current, l.p.descent.restraint.Epoch), zxid: l.p.last}
-		if (vote{peerEpoch: current, zxid: f.last}).after(own) {
+		ahead := vote{peerEpoch: current, zxid: f.last}.after(own)
+		if ahead && !l.p.soleVoterHasAll() {
 			l.drop(f, fmt.Sprintf("it is ahead of this leader: epoch %d, zxid %s", current, f.last))
 			return
 		}

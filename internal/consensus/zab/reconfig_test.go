@@ -312,3 +312,27 @@ func TestNewMembersDoNotHurryAnElection(t *testing.T) {
 		t.Errorf("then votes %+v", b.votes)
 	}
 }
+
+// Server 1 was the only voter, and has crashed with the reconfig that adds server 2 as its last
+// transaction. Server 2 has logged one more. Both are needed for a quorum, and only server 1 can lead.
+func TestGrowthFromOneVoterSurvivesACrash(t *testing.T) {
+	reconfig, later := proto.NewZxid(4, 2), proto.NewZxid(4, 3)
+	state := func(sid int64, last proto.Zxid) State {
+		return State{Sid: sid, AcceptedEpoch: 4, CurrentEpoch: 4, LastZxid: last, Committed: voters(1, 1), Seen: voters(reconfig, 1, 2)}
+	}
+	forOne := proto.Notification{State: proto.Looking, Leader: 1, Zxid: reconfig, ElectionEpoch: 1, PeerEpoch: 4, Version: 2}
+
+	proposed := newBench(t, Options{Reconfig: true}, state(2, later))
+	proposed.step(Notified{From: 1, Note: forOne})
+	if got := proposed.p.election.proposal.leader; got != 1 {
+		t.Errorf("the proposed voter votes for %d", got)
+	}
+
+	sole := newBench(t, Options{Reconfig: true}, state(1, reconfig))
+	sole.step(Notified{From: 2, Note: forOne})
+	sole.step(LinkUp{Link: 2})
+	sole.says(2, info(2, 4), ackEpoch(4, later))
+	if sole.status.Stage != Synchronization || len(sole.closed) > 0 {
+		t.Errorf("the status is %+v, and the links %v are closed", sole.status, sole.closed)
+	}
+}

@@ -95,7 +95,7 @@ func (p *Peer) ownVote() vote {
 	v := p.descent.restrain(vote{leader: p.sid, zxid: p.last, peerEpoch: p.current})
 	floor, hasFloor := p.managed.floor()
 	switch {
-	case p.observer():
+	case p.observer(), p.soleVoterHasAll() && !p.committed.IsVoter(p.sid):
 		v.leader, v.zxid, v.peerEpoch = math.MinInt64, math.MinInt64, math.MinInt64
 	case !p.committed.IsVoter(p.sid), p.digest.abstains():
 		v.leader = math.MinInt64
@@ -106,6 +106,17 @@ func (p *Peer) ownVote() vote {
 		v.leader = p.heir
 	}
 	return v
+}
+
+// soleVoterHasAll reports whether the only voter is also in every quorum of the proposed membership. Then it has
+// every committed write, and is the only candidate. A proposed voter may still be ahead of it, since the two
+// flush at the same time. If that counted against the candidate, a crash during the growth would leave no leader for ever.
+func (p *Peer) soleVoterHasAll() bool {
+	voters := p.committed.Voters()
+	if len(voters) != 1 || p.seen == nil {
+		return false
+	}
+	return !p.seen.Quorum(func(id int64) bool { return id != voters[0] })
 }
 
 // observer reports whether this server's own line makes it an observer. A server in no
