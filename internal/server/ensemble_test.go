@@ -134,7 +134,7 @@ func TestEnsembleServesAWipedServer(t *testing.T) {
 // whichever the size of the present tree favours. The leader's only snapshot is of an empty tree.
 func TestEnsembleChoosesByThePresentTree(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
-		c := newCluster(t, "ppp", "")
+		c := newCluster(t, "ppp", "snapshotSizeFactor=0.33")
 		c.Start()
 		lead := c.Leader()
 		cl, away := c.connect(lead), others(lead)[0]
