@@ -26,6 +26,8 @@ type hintError struct {
 func (e hintError) Unwrap() error { return e.error }
 
 const (
+	noQuotaHint = "`ls -R /zookeeper/quota` shows which znodes have a quota, and `setquota` sets a new quota."
+
 	quoteHint = "Put a value with spaces between single quotes, as in 'hello world'."
 	aclHint   = "An ACL looks like world:anyone:r,ip:10.0.0.0/8:cdrwa. For a password, run `addauth digest USER:PASSWORD` and use the ACL auth::cdrwa."
 	loginHint = "Log in with `addauth digest USER:PASSWORD`, or with -auth digest:USER:PASSWORD before the command."

@@ -86,7 +86,7 @@ func runRedo(ctx context.Context, s *shell, a *arguments) error {
 		return errUsage
 	}
 	if i < 0 || i >= current {
-		return badf("Command index out of range")
+		return hintError{badf("Command index out of range"), "`history` shows the numbers of the earlier commands."}
 	}
 	words := s.expand(splitLine(s.history[i]))
 	if words[0] == "redo" {

@@ -52,7 +52,7 @@ func runListQuota(ctx context.Context, s *shell, a *arguments) error {
 	}
 	q, err := subtree.ReadQuota(ctx, s.c, path)
 	if err == subtree.ErrNoQuota {
-		return badf("quota for %s does not exist.", a.word(0))
+		return hintError{badf("quota for %s does not exist.", a.word(0)), noQuotaHint}
 	} else if err != nil {
 		return err
 	}
@@ -84,12 +84,12 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 		return err
 	}
 	if path == "" {
-		return badf("Path must not end with / character") // zkCli's words: the root cannot have a quota
+		return hintError{badf("Path must not end with / character"), "The root cannot have a quota. Name a znode below it."} // zkCli's words
 	}
 	if _, ok, err := s.c.Exists(ctx, path); err != nil {
 		return err
 	} else if !ok {
-		return badf("%s does not exist.", a.word(0))
+		return hintError{badf("%s does not exist.", a.word(0)), fmt.Sprintf("Create the znode first, with `create -p %s`.", asWord(a.word(0)))}
 	}
 	if err := subtree.SetQuota(ctx, s.c, path, quotaLimits[option], value); err != nil {
 		return err
@@ -132,7 +132,7 @@ func runDelQuota(ctx context.Context, s *shell, a *arguments) error {
 		err = subtree.ChangeLimit(ctx, s.c, path, quotaLimits[option], -1)
 	}
 	if err == subtree.ErrNoQuota {
-		return badf("Quota does not exist for %s", a.word(0))
+		return hintError{badf("Quota does not exist for %s", a.word(0)), noQuotaHint}
 	}
 	return s.done(a, err)
 }
