@@ -38,7 +38,10 @@ metadata:
 {{/* The repository and the tag in a copy of bitnami's values count as not given. */}}
 {{- define "paddock.image" -}}
 {{- $i := deepCopy .Values.image -}}
-{{- if regexMatch "(^|/)bitnami[a-z]*/zookeeper$" $i.repository }}{{ $i = dict "registry" $i.registry "repository" "paddock" }}{{ end -}}
+{{- if regexMatch "(^|/)bitnami[a-z]*/zookeeper$" $i.repository }}
+{{- $isOurTag := hasPrefix .Chart.AppVersion (toString $i.tag) }}
+{{- $i = dict "registry" $i.registry "repository" "paddock" "tag" ($isOurTag | ternary $i.tag "") }}
+{{- end -}}
 {{- if contains "-debian-" (toString $i.tag) }}{{ $_ := unset $i "tag" }}{{ end -}}
 {{- include "paddock.imageName" (list . (merge $i (dict "tag" .Chart.AppVersion))) -}}
 {{- end }}
