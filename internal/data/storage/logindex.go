@@ -52,14 +52,16 @@ func (x *logIndex) note(path string, p position) {
 	x.files[path] = append(x.files[path], p)
 }
 
-// noting returns a function that calls each, and notes positions on the way.
+// noting returns a function that calls each, and notes positions on the way. It notes no entry that
+// repeats an earlier one: a search from there would miss the transactions between the two copies.
 func (x *logIndex) noting(path string, each func(Entry) error) func(Entry) error {
-	next := int64(indexStride)
+	next, highest := int64(indexStride), proto.Zxid(0)
 	return func(e Entry) error {
-		if e.Offset >= next {
+		if e.Offset >= next && e.Zxid > highest {
 			x.note(path, position{e.Zxid, e.Offset})
 			next = e.Offset + indexStride
 		}
+		highest = max(highest, e.Zxid)
 		return each(e)
 	}
 }

@@ -107,3 +107,22 @@ func TestSearchesIgnorePositionsBeyondTheEnd(t *testing.T) {
 		}
 	}
 }
+
+// A follower of Apache's 3.8 may log some transactions again. A search that began at such a copy would
+// miss the transactions between the copies, and the new epoch would hide the gap.
+func TestSearchesDoNotBeginAtARepeatedEntry(t *testing.T) {
+	const nextEpoch = 1<<32 | 1
+	disk := vfs.NewMem()
+	s := started(t, testOptions(disk))
+	var b Batch
+	for _, z := range []proto.Zxid{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 1, 2, 3, nextEpoch} {
+		b.Add(&proto.Txn{Zxid: z, Type: proto.OpSetData, Body: &proto.SetDataTxn{Path: "/", Data: make([]byte, indexStride/10-1000)}})
+	}
+	if err := s.Log().AppendSync(&b); err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
+	if got, err := readRange(t, recovered(t, disk), 5, nextEpoch); got != "0:6-10 1:1-1" || err != nil {
+		t.Errorf("after 5 come %s, %v", got, err)
+	}
+}
