@@ -227,7 +227,7 @@ func (t *Tree) quotaChanged(path string, count, bytes int64) {
 
 func (t *Tree) quotaProblem(path, problem string) {
 	if t.onQuota != nil {
-		t.onQuota(path, problem)
+		t.onQuota(strings.Clone(path), problem) // path may point into a buffer that is reused
 	}
 }
 

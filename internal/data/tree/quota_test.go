@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"paddock/jute"
 	"paddock/proto"
@@ -280,5 +281,20 @@ func TestContains(t *testing.T) {
 		if Contains(tc.root, tc.path) != tc.want {
 			t.Errorf("Contains(%q, %q) is not %v", tc.root, tc.path, tc.want)
 		}
+	}
+}
+
+// The path of a transaction may point into a buffer that the next request reuses.
+func TestQuotaProblemOwnsItsPath(t *testing.T) {
+	q := newQuotaTree(t)
+	q.create("/a", "")
+	q.limit("/a", "count=1")
+	var kept string
+	q.OnQuota(func(path, _ string) { kept = path })
+	buffer := []byte("/a/b")
+	q.create(unsafe.String(&buffer[0], len(buffer)), "")
+	clear(buffer)
+	if kept != "/a" {
+		t.Errorf("the path has become %q", kept)
 	}
 }
