@@ -61,9 +61,10 @@ func (s *Setup) IsTemporary(dir string) bool {
 	m := s.mountOf(dir)
 	inMemory := m.fileSystem == "tmpfs" || m.fileSystem == "ramfs"
 	onNoVolume := m.fileSystem == "overlay" && s.recordDir() != ""
-	// A pod that names a ConfigMap for the record wants its data to last, whatever its volume is.
-	onEmptyDir := strings.Contains(m.source, "/kubernetes.io~empty-dir/") && s.configMap() == ""
-	return inMemory || onNoVolume || onEmptyDir
+	onEmptyDir := strings.Contains(m.source, "/kubernetes.io~empty-dir/")
+	// A pod that names a ConfigMap for the record wants its data to last. Its claim may lie on a tmpfs of the node.
+	wantsItToLast := s.configMap() != ""
+	return onNoVolume || ((inMemory || onEmptyDir) && !wantsItToLast)
 }
 
 // anonymousVolume matches the directory in which Docker or Podman keeps a volume without a name.
