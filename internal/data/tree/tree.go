@@ -120,5 +120,6 @@ func (t *Tree) Close() {
 	defer t.lock.unlock()
 	t.age++
 	t.past.forget()
+	t.mayShrink.Store(false) // or Trim would touch the memory that is gone
 	t.mem.close()
 }

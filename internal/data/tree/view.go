@@ -138,7 +138,7 @@ func (v View) EphemeralNodes(session int64) ([]Ref, []string) {
 		return nil, nil
 	}
 	refs := v.EphemeralRefs(session)
-	slices.Sort(refs) // the same history gives the same closeSession
+	slices.Sort(refs) // a map has a random order, and a run of the simulator must repeat
 	paths, all := make([]string, len(refs)), make([]byte, 0, v.t.ephBytes[session])
 	for i, r := range refs {
 		start := len(all)
