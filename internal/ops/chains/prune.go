@@ -24,7 +24,11 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 		return err
 	}
 	own := lineOf(t.lines, r.own)
-	if others := t.others(own); own != nil && len(others) > 0 {
+	others, err := r.ofOtherEnsembles(ctx, t, own)
+	if err != nil {
+		return err
+	}
+	if len(others) > 0 {
 		r.Others = len(others)
 		r.warnf("%s also holds the backups of another ensemble or of an earlier one. They do not expire, and a restore must name its history; "+
 			"this server has %s. Give each ensemble a target of its own, and remove what nobody needs with paddock backup histories:%s",
@@ -51,6 +55,24 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 		r.Removed = append(r.Removed, c.String())
 	}
 	return nil
+}
+
+// ofOtherEnsembles returns the histories that the server has not written. It leaves out those that its logs pass
+// through: two members that make their first runs at once begin two histories, which the next run joins.
+func (r *run) ofOtherEnsembles(ctx context.Context, t *target, own *line) (others []*history, err error) {
+	if own == nil {
+		return nil, nil
+	}
+	for _, h := range t.others(own) {
+		passes, err := h.last().passedBy(ctx, r.Options.Options)
+		if err != nil {
+			return nil, err
+		}
+		if !passes || h.last().blank() {
+			others = append(others, h)
+		}
+	}
+	return others, nil
 }
 
 // RemoveHistory removes the chains of the history with this name, and returns their paths, also after an error.
