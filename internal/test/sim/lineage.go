@@ -171,7 +171,8 @@ func (r *run) changeVersion() {
 // lineage returns what a server starts with, and corrects its note.
 func (s *server) lineage() *lineage.Lineage {
 	d := &s.disk
-	if s.lineageStatus = (zab.LineageStatus{}); s.old {
+	s.lineageStatus = zab.LineageStatus{}
+	if s.old {
 		return nil
 	}
 	l := s.dir().Lineage()
