@@ -1,5 +1,5 @@
 # The manual's page is docs/operate/kubernetes.md. A value that bitnami's chart has too has the same name here.
-# Any other value of that chart is accepted while it is off, empty or at its default.
+# Any other value of that chart is accepted while it is off, empty or at its default. Numbers and "true" may be in quotes.
 # A null switch is off, unless its comment says otherwise. The chart refuses null where that would pass over other values, or open running servers.
 
 # The voters, at most 9. null is the present number, or 3 for a new release. 0 stops all pods, and keeps the members.
@@ -232,6 +232,7 @@ dataLogDir: ""
 podManagementPolicy: Parallel
 
 # An init container gives the volumes to the servers' user, for storage that ignores fsGroup. Its image needs chown.
+# runAsUser: auto, here or in the servers' context, leaves the user to the platform, and there is no such container.
 volumePermissions:
   enabled: false
   image: {registry: "", repository: busybox, tag: stable, digest: "", pullPolicy: IfNotPresent, pullSecrets: []}

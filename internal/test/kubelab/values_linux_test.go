@@ -25,7 +25,7 @@ func TestWrongValues(t *testing.T) {
 		"updateStrategy.rollingUpdate.maxUnavailable=2":      "maxUnavailable",
 		"customLivenessProbe.exec.command={/bin/bash}":       "customLivenessProbe",
 		"customReadinessProbe.exec.command={sh,-c,true}":     "image.tag=0.1.0-shell",
-		"auth.enabled=true":                                  "auth/enabled",
+		"auth.enabled=true":                                  "serverPasswords",
 		"image.repository=a/zookeeper,image.tag=3-debian-12": "image.repository",
 		"persistence.size=8GB":                               "persistence/size",
 		"tls.client.enable=true":                             "enable",

@@ -39,6 +39,7 @@ annotations: {{ toJson . }}
 {{- if or (eq $adapt "force") (and $detected (not (include "paddock.plan" $ | fromJson).hasIDs)) -}}
   {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" -}}
 {{- end -}}
+{{- if eq (toString $context.runAsUser) "auto" }}{{ $context = omit $context "runAsUser" }}{{ end -}}
 {{- if not $context.seLinuxOptions }}{{ $context = omit $context "seLinuxOptions" }}{{ end -}}
 {{- if (last .).enabled }}
 securityContext: {{ toJson $context }}

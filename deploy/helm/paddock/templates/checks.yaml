@@ -1,4 +1,5 @@
 {{- /* Refusals that the schema cannot express, and that no server or API server would make. This file makes no object. */ -}}
+{{- include "paddock.normalize" . -}}
 {{- $v := .Values -}}
 {{- $name := include "paddock.fullname" . -}}
 {{- $plan := include "paddock.plan" . | fromJson -}}

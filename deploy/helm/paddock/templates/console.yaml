@@ -1,3 +1,4 @@
+{{- include "paddock.normalize" . -}}
 {{- $v := .Values -}}
 {{- if $v.console.enabled }}
 {{- $name := printf "%s-console" (include "paddock.fullname" .) }}

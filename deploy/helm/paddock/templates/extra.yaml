@@ -1,3 +1,4 @@
+{{- include "paddock.normalize" . -}}
 {{- range .Values.extraDeploy }}
 ---
 {{ include "paddock.render" (list $ .) }}

@@ -8,6 +8,7 @@ command has left.
 A rollback runs the hooks that were stored with its target, so every revision without a Role has them.
 An upgrade without a leader may be the repair, so it waits for one only if members may be missing.
 */ -}}
+{{- include "paddock.normalize" . -}}
 {{- $v := .Values -}}
 {{- $name := include "paddock.fullname" . -}}
 {{- $namespace := .Release.Namespace -}}

@@ -1,3 +1,4 @@
+{{- include "paddock.normalize" . -}}
 {{- $v := .Values -}}
 {{- $name := include "paddock.fullname" . -}}
 {{- $plan := include "paddock.plan" . | fromJson -}}

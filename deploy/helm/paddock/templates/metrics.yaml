@@ -1,3 +1,4 @@
+{{- include "paddock.normalize" . -}}
 {{- $v := .Values -}}
 {{- if $v.metrics.enabled }}
 {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString $v.containerPorts.metrics) "prometheus.io/path" "/metrics" }}

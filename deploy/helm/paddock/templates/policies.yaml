@@ -1,3 +1,4 @@
+{{- include "paddock.normalize" . -}}
 {{- $v := .Values -}}
 {{- if $v.serviceAccount.create }}
 apiVersion: v1

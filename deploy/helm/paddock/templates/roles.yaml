@@ -1,3 +1,4 @@
+{{- include "paddock.normalize" . -}}
 {{- $plan := include "paddock.plan" . | fromJson -}}
 {{- $set := include "paddock.fullname" . -}}
 {{- $name := print $set "-founded" -}}

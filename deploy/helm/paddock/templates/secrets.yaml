@@ -2,6 +2,7 @@
 What the chart makes up, it makes up once: an upgrade takes it from the Secret that exists. A render cannot see that
 Secret, so it only says what is wanted, and leaves the rest to a Job.
 */ -}}
+{{- include "paddock.normalize" . -}}
 {{- $v := .Values -}}
 {{- $name := include "paddock.fullname" . -}}
 {{- $secrets := dict -}}

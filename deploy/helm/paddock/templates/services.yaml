@@ -1,3 +1,4 @@
+{{- include "paddock.normalize" . -}}
 {{- $v := .Values -}}
 {{- $external := ne $v.service.type "ClusterIP" -}}
 {{- $balanced := eq $v.service.type "LoadBalancer" -}}

@@ -1,9 +1,13 @@
+{{- include "paddock.normalize" . -}}
 {{- $v := .Values -}}
 {{- $name := include "paddock.fullname" . -}}
 {{- $plan := include "paddock.plan" . | fromJson -}}
 {{- $tls := pick $v.tls "client" "quorum" -}}
 {{- $volumes := dict "data" $v.persistence -}}
 {{- if $v.dataLogDir }}{{ $_ := set $volumes "data-log" $v.persistence.dataLogDir }}{{ end -}}
+{{- /* With "auto" the platform chooses the user. That user is not root, so chown could not change an owner. */ -}}
+{{- $users := list $v.containerSecurityContext.runAsUser ($v.volumePermissions.containerSecurityContext).runAsUser -}}
+{{- $chowns := and $v.volumePermissions.enabled (not (has "auto" $users)) -}}
 
 {{- range $component, $servers := dict "zookeeper" $plan.voters "observer" $plan.observers }}
 {{- if $servers }}
@@ -40,9 +44,9 @@ spec:
       terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds }}
       {{- include "paddock.pod" $ | nindent 6 }}
       {{- include "paddock.placement" (list $ $plan $selector) | indent 6 }}
-      {{- if or $v.volumePermissions.enabled $v.initContainers }}
+      {{- if or $chowns $v.initContainers }}
       initContainers:
-        {{- with $v.volumePermissions }}{{ if .enabled }}
+        {{- with $v.volumePermissions }}{{ if $chowns }}
         - name: volume-permissions
           image: {{ include "paddock.imageName" (list $ .image) | quote }}
           imagePullPolicy: {{ .image.pullPolicy }}
