@@ -118,7 +118,7 @@ func (l *leader) advance() {
 	if !l.serving {
 		return
 	}
-	for !l.mute && p.decided < p.last {
+	for !l.mute && !l.savingMembership && p.decided < p.last {
 		z := l.quorumZxid()
 		if z <= max(p.decided, epochZxid(p.epoch)) {
 			break // z is epoch:0 if the epoch's first transaction is a pending reconfig
@@ -208,7 +208,7 @@ func (l *leader) commit(z proto.Zxid) {
 		l.reconfig = 0
 		l.membersChange()
 		if p.seen != nil {
-			p.adopt(p.seen)
+			l.adopt(p.seen)
 		}
 	}
 }

@@ -200,7 +200,7 @@ type Out struct {
 	// DesiredMembers is the state of a managed server's list, nil if it has not changed. The driver saves it.
 	DesiredMembers *quorum.DesiredMembers
 	// Membership is the committed configuration from here on, nil if it has not
-	// changed. The driver writes its file and opens links to its members.
+	// changed. The driver writes its file before any later operation in Disk, and opens links to its members.
 	Membership *quorum.Config
 	// Seen is a proposed membership, or the committed one if a proposal was abandoned.
 	Seen *quorum.Config
@@ -294,7 +294,8 @@ type Restore struct {
 }
 
 // DiskOp is one operation on the log, the epoch files or the snapshots. One
-// field is set, or Snapshot and Truncate.
+// field is set, or Snapshot and Truncate. An operation without a field does nothing, but Saved then
+// tells that Out.Membership is durable.
 type DiskOp struct {
 	Append        []Entry // to the log
 	AcceptedEpoch *int64

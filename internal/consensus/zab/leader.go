@@ -50,6 +50,8 @@ type leader struct {
 	locating bool       // Out.Locate for the reconfig is unanswered
 	located  int64      // version of a membership that is known not to move this server
 
+	savingMembership bool // the committed membership is not durable yet
+
 	halfTicks uint64
 	nextCheck time.Duration // of the quorum and the epoch's end, each half tick
 	nextPing  time.Duration
@@ -232,8 +234,8 @@ func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
 	begun := l.synchronise // otherwise beginSynchronisation brings this learner with the others
 	if !l.ackFrozen {
 		own := vote{peerEpoch: max(l.p.current, l.p.descent.restraint.Epoch), zxid: l.p.last}
-		ahead := vote{peerEpoch: current, zxid: f.last}.after(own)
-		if ahead && !l.p.soleVoterHasAll() {
+		f.ahead = vote{peerEpoch: current, zxid: f.last}.after(own)
+		if f.ahead && l.p.committed.IsVoter(f.sid) {
 			l.drop(f, fmt.Sprintf("it is ahead of this leader: epoch %d, zxid %s", current, f.last))
 			return
 		}
@@ -255,7 +257,7 @@ func (l *leader) checkEpochs() {
 	if !l.epochSaved {
 		return
 	}
-	if l.ackFrozen || !l.quorums(func(f *learnerLink) bool { return f.hasEpochNow }) {
+	if l.ackFrozen || !l.quorums(l.countsForEpoch) {
 		return
 	}
 	l.ackFrozen = true
@@ -266,6 +268,30 @@ func (l *leader) checkEpochs() {
 	epoch := l.newEpoch
 	l.p.current = epoch
 	l.p.disk(DiskOp{CurrentEpoch: &epoch}, 0, l.savedCurrentEpoch)
+}
+
+// countsForEpoch reports whether a learner counts in the quorums that end discovery.
+//
+// A learner that is ahead is a proposed voter. What it has beyond this leader may have been committed
+// by the new membership alone, and synchronisation would truncate that write. But the old voter
+// that led then would have the new membership on its disk (see adopt), and introduce would have
+// refused that voter. So the learner counts once every old voter has accepted the epoch.
+func (l *leader) countsForEpoch(f *learnerLink) bool {
+	return f.hasEpochNow && (!f.ahead || l.everyVoterAccepted())
+}
+
+// everyVoterAccepted reports whether all voters of the committed membership have accepted the
+// new epoch. A voter without data does not count, since it may have lost a newer membership with its disk.
+func (l *leader) everyVoterAccepted() bool {
+	for _, sid := range l.p.committed.Voters() {
+		accepted := slices.ContainsFunc(l.learners, func(f *learnerLink) bool {
+			return f.sid == sid && f.hasEpochNow && f.last > 0
+		})
+		if !accepted && sid != l.p.sid {
+			return false
+		}
+	}
+	return true
 }
 
 // afterDisk calls then when all disk operations so far are done, which may be at once.
@@ -353,7 +379,16 @@ func (l *leader) holdsUpOthers() bool {
 // part of the history, or is the first.
 func (l *leader) adoptSeen() {
 	l.mute = !l.keeps(l.p.seen)
-	l.p.adopt(l.p.seen)
+	l.adopt(l.p.seen)
+}
+
+// adopt makes c the committed membership, and commits nothing more until c is on this leader's disk.
+// From here on a write needs none of the old voters. If they all came back from a crash with the old
+// membership, they would take such a write for uncommitted, and truncate it.
+func (l *leader) adopt(c *quorum.Config) {
+	l.p.adopt(c)
+	l.savingMembership = true
+	l.p.disk(DiskOp{}, 0, func() { l.savingMembership = false })
 }
 
 // tick does what is due: phases, pings, learners that fell silent.

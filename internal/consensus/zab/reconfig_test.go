@@ -4,6 +4,7 @@ package zab
 
 import (
 	"encoding/binary"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -313,26 +314,74 @@ func TestNewMembersDoNotHurryAnElection(t *testing.T) {
 	}
 }
 
-// Server 1 was the only voter, and has crashed with the reconfig that adds server 2 as its last
-// transaction. Server 2 has logged one more. Both are needed for a quorum, and only server 1 can lead.
-func TestGrowthFromOneVoterSurvivesACrash(t *testing.T) {
+// All servers have crashed while a reconfig added voters. It is the last transaction of the old voters,
+// and the proposed voters have logged one more. A quorum needs them, and only an old voter can lead.
+func TestGrowthSurvivesACrash(t *testing.T) {
 	reconfig, later := proto.NewZxid(4, 2), proto.NewZxid(4, 3)
-	state := func(sid int64, last proto.Zxid) State {
-		return State{Sid: sid, AcceptedEpoch: 4, CurrentEpoch: 4, LastZxid: last, Committed: voters(1, 1), Seen: voters(reconfig, 1, 2)}
-	}
 	forOne := proto.Notification{State: proto.Looking, Leader: 1, Zxid: reconfig, ElectionEpoch: 1, PeerEpoch: 4, Version: 2}
+	type logs map[int64]proto.Zxid // the last transaction of each learner that comes
+	seven := []int64{1, 2, 3, 4, 5, 6, 7}
+	for _, tt := range []struct {
+		name     string
+		from, to []int64
+		learners logs
+		want     Stage
+	}{
+		{"one to two", []int64{1}, []int64{1, 2}, logs{2: later}, Synchronization},
+		{"one to four", []int64{1}, []int64{1, 2, 3, 4}, logs{2: later, 3: later}, Synchronization},
+		{"three to seven", []int64{1, 2, 3}, seven, logs{2: reconfig, 3: reconfig, 7: later}, Synchronization},
+		{"an old voter is away and may have committed more", []int64{1, 2, 3}, seven, logs{2: reconfig, 6: later, 7: later}, Discovery},
+		{"an old voter has lost its disk", []int64{1, 2, 3}, seven, logs{2: reconfig, 3: 0, 7: later}, Discovery},
+		{"an old voter is away and nobody is ahead", []int64{1, 2, 3}, seven, logs{2: reconfig, 6: reconfig, 7: reconfig}, Synchronization},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			start := func(sid int64, last proto.Zxid) *bench {
+				return newBench(t, Options{Reconfig: true}, State{Sid: sid, AcceptedEpoch: 4, CurrentEpoch: 4, LastZxid: last,
+					Committed: voters(1, tt.from...), Seen: voters(reconfig, tt.to...)})
+			}
+			proposed := start(tt.to[len(tt.to)-1], later)
+			proposed.step(Notified{From: 1, Note: forOne})
+			if got := proposed.p.election.proposal.leader; got != 1 {
+				t.Errorf("a proposed voter votes for %d", got)
+			}
 
-	proposed := newBench(t, Options{Reconfig: true}, state(2, later))
-	proposed.step(Notified{From: 1, Note: forOne})
-	if got := proposed.p.election.proposal.leader; got != 1 {
-		t.Errorf("the proposed voter votes for %d", got)
+			leader := start(1, reconfig)
+			for _, sid := range tt.to[1:] {
+				leader.step(Notified{From: sid, Note: forOne})
+			}
+			learners := slices.Sorted(maps.Keys(tt.learners))
+			for _, sid := range learners {
+				leader.step(LinkUp{Link: LinkID(sid)})
+				leader.says(LinkID(sid), info(sid, 4))
+			}
+			for _, sid := range learners {
+				last := tt.learners[sid]
+				leader.says(LinkID(sid), ackEpoch(int32(last.Epoch()), last))
+			}
+			if leader.status.Stage != tt.want || len(leader.closed) > 0 {
+				t.Errorf("the status is %+v, and the links %v are closed", leader.status, leader.closed)
+			}
+		})
 	}
+}
 
-	sole := newBench(t, Options{Reconfig: true}, state(1, reconfig))
-	sole.step(Notified{From: 2, Note: forOne})
-	sole.step(LinkUp{Link: 2})
-	sole.says(2, info(2, 4), ackEpoch(4, later))
-	if sole.status.Stage != Synchronization || len(sole.closed) > 0 {
-		t.Errorf("the status is %+v, and the links %v are closed", sole.status, sole.closed)
+// The new voters alone commit a write only when the leader would know of them after a crash.
+func TestLeaderSavesAMembershipBeforeItCountsOnIt(t *testing.T) {
+	b := reigning(t, voters(1<<32, 1, 2, 3), nil)
+	b.joins(4, false)
+	b.joins(5, false)
+	z := proto.NewZxid(1, 1)
+	b.step(Propose{[]Entry{{Zxid: z, Config: voters(z, 2, 4, 5)}}})
+	b.manual = true
+	b.step(Propose{[]Entry{{Zxid: z + 1}}})
+	b.acked(4, 2)
+	b.acked(5, 2)
+	b.acked(1, 1)
+	if b.p.decided != z {
+		t.Errorf("%s is committed before the membership is saved", short(b.p.decided))
+	}
+	b.step(Saved{b.ops})
+	if b.p.decided != z+1 {
+		t.Errorf("only %s is committed after the membership is saved", short(b.p.decided))
 	}
 }

@@ -92,31 +92,25 @@ const noCandidate = math.MinInt64
 // ownVote is what this server proposes at the start of an election
 // (docs/protocol/election.md#first-vote).
 func (p *Peer) ownVote() vote {
-	v := p.descent.restrain(vote{leader: p.sid, zxid: p.last, peerEpoch: p.current})
+	own := vote{leader: p.sid, zxid: p.last, peerEpoch: p.current}
+	v := p.descent.restrain(own)
 	floor, hasFloor := p.managed.floor()
+	isVoter := p.committed.IsVoter(p.sid)
+	// A proposed voter may be ahead of every candidate. If it refused them all its vote, a crash
+	// during a reconfig would leave no leader for ever. The leader judges it instead: see countsForEpoch.
+	votesForAny := !isVoter && v == own
 	switch {
-	case p.observer(), p.soleVoterHasAll() && !p.committed.IsVoter(p.sid):
-		v.leader, v.zxid, v.peerEpoch = math.MinInt64, math.MinInt64, math.MinInt64
-	case !p.committed.IsVoter(p.sid), p.digest.abstains():
-		v.leader = math.MinInt64
+	case p.observer(), votesForAny:
+		v = vote{leader: noCandidate, zxid: math.MinInt64, peerEpoch: math.MinInt64}
+	case !isVoter, p.digest.abstains():
+		v.leader = noCandidate
 	case hasFloor: // it votes only for a server with that data
-		v.leader, v.zxid, v.peerEpoch = math.MinInt64, proto.Zxid(floor.Zxid), floor.Epoch
+		v = vote{leader: noCandidate, zxid: proto.Zxid(floor.Zxid), peerEpoch: floor.Epoch}
 	}
 	if p.heir != 0 {
 		v.leader = p.heir
 	}
 	return v
-}
-
-// soleVoterHasAll reports whether the only voter is also in every quorum of the proposed membership. Then it has
-// every committed write, and is the only candidate. A proposed voter may still be ahead of it, since the two
-// flush at the same time. If that counted against the candidate, a crash during the growth would leave no leader for ever.
-func (p *Peer) soleVoterHasAll() bool {
-	voters := p.committed.Voters()
-	if len(voters) != 1 || p.seen == nil {
-		return false
-	}
-	return !p.seen.Quorum(func(id int64) bool { return id != voters[0] })
 }
 
 // observer reports whether this server's own line makes it an observer. A server in no

@@ -32,7 +32,8 @@ type learnerLink struct {
 	stage    learnerStage
 	lineage  learnerLineage
 
-	hasEpochNow bool // it counts for the new epoch
+	hasEpochNow bool // it has accepted the new epoch from this leader
+	ahead       bool // it had a later history than this leader then
 	last        proto.Zxid
 	probing     bool
 	byTree      bool       // it is, or was, brought up to date by SNAP
