@@ -38,13 +38,21 @@ type disk struct {
 	still bool // nothing becomes durable now
 }
 
-// job is one zab.DiskOp, or a restore.
+// job is one zab.DiskOp, a restore, or the saving of a membership.
 type job struct {
 	zab.DiskOp
-	old     bool // of a program without lineages
-	snap    *snap
-	restore *zab.Restore // of the log
+	old      bool // of a program without lineages
+	snap     *snap
+	restore  *zab.Restore // of the log
+	replaces *memberships
 }
+
+// isOperation reports whether the peer counts the job, and is told when it is done.
+func (j job) isOperation() bool { return j.restore == nil && j.replaces == nil }
+
+// memberships is what the files of a disk say until a job replaces them. The disk's own fields
+// change at once, since the process acts on a membership before it is durable.
+type memberships struct{ committed, seen *quorum.Config }
 
 // last returns the newest zxid in the log or in a snapshot.
 func (d *disk) last() proto.Zxid {
@@ -257,8 +265,19 @@ func (d *disk) crash(chance func(n int) int) error {
 			break
 		}
 	}
+	d.loseUnsavedMemberships()
 	d.jobs, d.busy, d.ops = nil, 0, 0
 	return err
+}
+
+// loseUnsavedMemberships goes back to the memberships before the first job that was to replace them.
+func (d *disk) loseUnsavedMemberships() {
+	for _, j := range d.jobs {
+		if j.replaces != nil {
+			d.committed, d.seen = j.replaces.committed, j.replaces.seen
+			return
+		}
+	}
 }
 
 // purge keeps the newest snapshots and the log after the oldest of them.

@@ -75,6 +75,9 @@ func (r *run) changes(c *quorum.Config) {
 		r.kept()
 		r.members = c
 		r.kept()
+		if r.set.cutAtChange && !r.healed {
+			r.after(r.between(0, r.set.flush), r.crashAll)
+		}
 		if r.set.changes > 1 {
 			r.after(r.between(0, 4*r.set.delay), r.retire)
 		}

@@ -87,7 +87,8 @@ func (r *run) changeMember(c *quorum.Config) {
 func (r *run) retire() {
 	knows := func(s *server) bool {
 		_, in := r.members.Member(s.id)
-		return in && s.disk.committed.Version == r.members.Version
+		saving := slices.ContainsFunc(s.disk.jobs, func(j job) bool { return j.replaces != nil })
+		return in && !saving && s.disk.committed.Version == r.members.Version
 	}
 	if r.healed || !slices.ContainsFunc(r.servers, knows) {
 		return

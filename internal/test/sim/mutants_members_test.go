@@ -2,6 +2,8 @@
 
 package sim
 
+import "time"
+
 // memberMutants are defects of lists of members.
 //
 // Two leaders with sides of equal size are out of the simulator's reach, since its judges allow only one history.
@@ -10,6 +12,10 @@ var memberMutants = []mutant{
 	{"shrink-in-flight-ends-the-next-list", "consensus/quorum", []string{
 		"case afterList &&", "case (afterList || BUG) &&",
 	}, aimAtManagedMembers, "and the list is"},
+
+	{"proposed-voter-ahead-never-counts", "consensus/zab", []string{
+		"(!f.ahead || l.everyVoterAccepted())", "(!f.ahead || !BUG && l.everyVoterAccepted())",
+	}, aimAtCrashDuringGrowth, "nobody leads"},
 
 	{"young-list-has-no-version", "consensus/managed", []string{
 		"if !m.mayVersion(list, newEnsemble) {", "if BUG || !m.mayVersion(list, newEnsemble) {",
@@ -66,4 +72,14 @@ var memberMutants = []mutant{
 func aimAtYoungEnsembleOutcomes(s *setup) {
 	aimAtYoungEnsemble(s)
 	s.asserts = false
+}
+
+// aimAtCrashDuringGrowth has one voter that grows to five under load, with disks that lag behind the network.
+func aimAtCrashDuringGrowth(s *setup) {
+	aimAtYoungEnsemble(s)
+	s.voters, s.cutAtChange = 1, true
+	s.faults = pickFaults("power")
+	s.every = time.Second
+	s.delay, s.flush, s.batch = time.Millisecond, 20*time.Millisecond, 1
+	s.clients, s.pipelined, s.think = 5, 4, 20*time.Millisecond
 }

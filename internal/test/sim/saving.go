@@ -19,6 +19,13 @@ func (s *server) enqueue(op zab.DiskOp) {
 	s.flush()
 }
 
+// saveMemberships queues the writing of the memberships, which are about to change.
+func (s *server) saveMemberships() {
+	d := &s.disk
+	d.jobs = append(d.jobs, job{replaces: &memberships{d.committed, d.seen}})
+	s.flush()
+}
+
 func (s *server) restore(x zab.Restore) {
 	s.loading = true
 	if x.Replace {
@@ -80,6 +87,9 @@ func (s *server) flushed() {
 			s.restoreNow(j)
 			continue
 		}
+		if j.replaces != nil {
+			continue // the peer does not count it
+		}
 		if err := d.do(j); err != nil {
 			s.fail("%v", err)
 			return
@@ -87,8 +97,8 @@ func (s *server) flushed() {
 		d.ops++
 	}
 	s.r.kept()
-	quiet := len(d.jobs) > 0 && d.jobs[0].restore == nil && s.r.chance(0.3)
-	if done[0].restore == nil && !quiet {
+	quiet := len(d.jobs) > 0 && d.jobs[0].isOperation() && s.r.chance(0.3)
+	if done[0].isOperation() && !quiet {
 		s.step(zab.Saved{Ops: d.ops})
 	}
 	if s.alive {

@@ -279,6 +279,9 @@ func (s *server) execute(o *zab.Out) {
 	if o.DesiredMembers != nil {
 		s.desired = *o.DesiredMembers
 	}
+	if o.Membership != nil || o.Seen != nil {
+		s.saveMemberships()
+	}
 	if o.Membership != nil {
 		s.disk.committed = o.Membership
 		r.changes(o.Membership)

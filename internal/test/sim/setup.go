@@ -63,13 +63,15 @@ type setup struct {
 	clockless       bool          // the wall clock shows the same time at every start
 
 	// Faults, until calm.
-	calm    time.Duration
-	loses   bool    // one server never comes back
-	faults  []fault // those that happen
-	slip    slip
-	every   time.Duration
-	ambush  float64 // crash of a server in the middle of something
-	healthy bool    // no fault may cost a leader its role
+	calm   time.Duration
+	loses  bool    // one server never comes back
+	faults []fault // those that happen
+	slip   slip
+	every  time.Duration
+	ambush float64 // crash of a server in the middle of something
+
+	cutAtChange bool // the power fails within one flush of every change of the members
+	healthy     bool // no fault may cost a leader its role
 
 	renewing     []int64       // these servers renew the respite of a lease in every pause, as paddock e7dcb21 does
 	bareVotes    bool          // votes lack zab.Extra, as those of earlier paddocks do
