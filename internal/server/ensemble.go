@@ -166,9 +166,7 @@ func (s *Server) peerState() (zab.State, error) {
 		s.log.Warn("the configuration file names earlier members than the data: servers that start with it may form an ensemble of their own, beside the present one",
 			"file", s.cfg.ConfigFile, "members", strings.Join(c.Lines(), " "), "version", fmt.Sprintf("%x", c.Version))
 	}
-	for _, e := range s.store.Tail() {
-		st.Tail = append(st.Tail, zab.Entry{Zxid: e.Zxid, Data: e.Payload})
-	}
+	st.Tail = ensemble.Tail(s.store)
 	return st, nil
 }
 

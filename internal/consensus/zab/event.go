@@ -119,6 +119,8 @@ type Restored struct {
 	Kept bool
 	// Alone means that the leader's tree also has znodes of a standalone server.
 	Alone bool
+	// Tail is like State.Tail. It comes after a Reload.
+	Tail []Entry
 }
 
 // Probed answers Out.Probe: what the log on disk has around the zxid asked for.

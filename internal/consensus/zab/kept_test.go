@@ -223,3 +223,18 @@ func TestLateDiskTakesNoPart(t *testing.T) {
 		t.Errorf("synchronises a learner when it leads no more: %+v", got)
 	}
 }
+
+// A seeded server has only its last transactions to prove its descent. It needs them again if a SNAP breaks off.
+func TestWindowReturnsAfterABrokenSnap(t *testing.T) {
+	last := proto.NewZxid(1, 3)
+	b := newBench(t, Options{}, State{Sid: 1, AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: last, Tail: entries(1, 3), Committed: threeMembers(0)})
+	b.elect(2, 1)
+	b.step(LinkUp{Link: 7, Dialed: true})
+	b.hear(withZxid(proto.PacketLeaderInfo, 2, 0, 0, 1, 0, 0))
+	b.p.Step(b.now, Received{Link: 7, Packets: []Packet{withZxid(proto.PacketSnap, 1, 9)}})
+	b.p.Step(b.now, Restored{Err: errors.New("broken off")})
+	b.step(Restored{Zxid: last, Tail: entries(1, 3)})
+	if first, end := b.p.window.first(), b.p.window.last(); first != proto.NewZxid(1, 1) || end != last {
+		t.Errorf("the window goes from %s to %s", short(first), short(end))
+	}
+}

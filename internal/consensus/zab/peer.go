@@ -112,13 +112,7 @@ func New(opt Options, st State) *Peer {
 	if st.Seen != nil && st.Seen.Version > st.Committed.Version {
 		p.seen = st.Seen
 	}
-	for _, e := range st.Tail {
-		p.window.add(e)
-	}
-	if p.window.last() != p.last {
-		p.window.clear()
-	}
-	p.window.trim(p.durable)
+	p.window.load(st.Tail, p.last)
 	p.self, _ = p.committed.Member(p.sid)
 	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify, finalize: opt.Finalize})
 	p.election.membership(p.committed, p.seen)

@@ -51,6 +51,10 @@ func (p *Peer) wasRestored(ev Restored) {
 			p.treeDirty, p.volatile = false, false
 			p.durable, p.decided, p.pending = p.last, p.last, nil
 		}
+		if r.reload && p.window.empty() {
+			// A SNAP has emptied the window. Without transactions a seeded server could not prove its descent again.
+			p.window.load(ev.Tail, p.last)
+		}
 	}
 	if r.then != nil {
 		r.then(ev)

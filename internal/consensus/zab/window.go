@@ -54,6 +54,17 @@ func (w *window) add(e Entry) {
 	w.bytes += int64(len(e.Data))
 }
 
+// load fills an empty window with the tail of the log on disk, whose history ends at last.
+func (w *window) load(tail []Entry, last proto.Zxid) {
+	for _, e := range tail {
+		w.add(e)
+	}
+	if w.last() != last {
+		w.clear()
+	}
+	w.trim(last)
+}
+
 // trim drops the oldest entries past the limits, but none after keep.
 func (w *window) trim(keep proto.Zxid) {
 	drop := 0

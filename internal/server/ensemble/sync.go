@@ -99,11 +99,22 @@ func (n *node) restore(r zab.Restore) {
 			last, err = n.opt.Keeper.Truncate(r.Zxid)
 		}
 		kept := storage.Refused(err)
+		var tail []zab.Entry
 		if err == nil && r.Reload {
 			err = n.reload()
+			tail = Tail(n.opt.Store)
 		}
-		n.events.put(zab.Restored{Zxid: last, Shows: n.opt.Tree.Shows(), Err: err, Kept: kept})
+		n.events.put(zab.Restored{Zxid: last, Shows: n.opt.Tree.Shows(), Err: err, Kept: kept, Tail: tail})
 	})
+}
+
+// Tail takes the last transactions that the store has found in its last recovery.
+func Tail(store *storage.Store) []zab.Entry {
+	var tail []zab.Entry
+	for _, e := range store.Tail() {
+		tail = append(tail, zab.Entry{Zxid: e.Zxid, Data: e.Payload})
+	}
+	return tail
 }
 
 // loaded reports the result of loading a SNAP's body.

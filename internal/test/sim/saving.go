@@ -130,6 +130,7 @@ func (s *server) restoreNow(j job) {
 			m, err = d.load()
 			s.service.replaceTree(d.newest(), m, false)
 			s.foreign = false
+			answer.Tail = d.tail(s.r.set.options.Window + 1)
 		}
 		if err != nil {
 			s.fail("%v", err)
