@@ -25,6 +25,7 @@ type managedMembers struct {
 	p      *Peer
 	saved  quorum.DesiredMembers // as in the last Out that had them
 	warnAt time.Duration         // when to log why the server still has no leader; 0: it does not wait
+	toldIn int64                 // the last epoch whose leader has got this follower's status
 }
 
 func (p *Peer) initManaged(st State) {
@@ -85,6 +86,7 @@ func (m *managedMembers) tick() time.Duration {
 	p := m.p
 	if p.stage == Broadcast {
 		m.Serves()
+		m.tellLeader()
 	}
 	if p.stage == Broadcast && p.seen == nil {
 		m.CaughtUp(p.committed)
@@ -103,6 +105,17 @@ func (m *managedMembers) tick() time.Duration {
 	}
 	m.warnAt = 0
 	return never
+}
+
+// tellLeader sends this follower's status to its leader, once in each epoch. A leader that a reconfig has
+// named may never have had a vote from this follower, and would wait for the follower's list for ever.
+func (m *managedMembers) tellLeader() {
+	p := m.p
+	if p.role != proto.Following || m.toldIn == p.epoch {
+		return
+	}
+	m.toldIn = p.epoch
+	p.election.repeat(p.learn.leader)
 }
 
 // endStep passes on the state of the list if it has changed.

@@ -112,3 +112,16 @@ func TestLeaderYieldsToARecovery(t *testing.T) {
 		t.Errorf("it is %v, with the members %s", b.p.role, b.p.committed.Roles())
 	}
 }
+
+// A reconfig may name a leader that has never had this follower's vote, and so does not know its list.
+func TestFollowerTellsItsLeaderItsList(t *testing.T) {
+	b := following(t)
+	b.hear(packet(proto.PacketDiff, 0), withZxid(proto.PacketNewLeader, 1, 0))
+	b.p.initManaged(State{Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 1, List: voters(0, 1, 2, 3, 4)}}})
+	b.votes = nil
+	b.hear(packet(proto.PacketUpToDate, -1))
+	b.idle(time.Second)
+	if len(b.votes) != 1 || b.votes[0].To != 2 || b.votes[0].Extra.Bootstrap.Roles != "[1 2 3 4] []" {
+		t.Errorf("the follower sends %+v", b.votes)
+	}
+}
