@@ -79,6 +79,7 @@ type Progress struct {
 	Decided proto.Zxid // committed by a quorum
 	Durable proto.Zxid // on this server's disk
 	Waiting bool       // a proposal is not committed yet
+	HoldsUp bool       // a quorum has logged that proposal, and only this server's disk delays its commit
 }
 
 // RecordProgress is called after each event.
@@ -88,7 +89,8 @@ func (d *Detector) RecordProgress(now time.Duration, p Progress) {
 		s.decided = p.Decided
 		s.decidedAt = now
 	}
-	if p.Decided <= p.Durable || d.Stuck(now) {
+	othersAreNoFaster := p.Decided <= p.Durable || d.Stuck(now)
+	if othersAreNoFaster && !p.HoldsUp {
 		s.keptUp = now
 	}
 }

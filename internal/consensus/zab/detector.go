@@ -227,7 +227,12 @@ func (d *failureDetector) retreat() {
 	p := d.p
 	// An observer gets no proposals. It learns of them from the zxid in the leader's ping.
 	leaderWaits := p.learn != nil && p.learn.ahead.Counter() != 0 && p.learn.ahead > p.decided
-	d.RecordProgress(p.now, liveness.Progress{Decided: p.decided, Durable: p.durable, Waiting: p.decided < p.last || leaderWaits})
+	d.RecordProgress(p.now, liveness.Progress{
+		Decided: p.decided,
+		Durable: p.durable,
+		Waiting: p.decided < p.last || leaderWaits,
+		HoldsUp: p.lead != nil && p.lead.holdsUpCommits(),
+	})
 	if d.Health == (liveness.Health{}) {
 		return
 	}

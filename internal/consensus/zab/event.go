@@ -296,8 +296,8 @@ type Restore struct {
 }
 
 // DiskOp is one operation on the log, the epoch files or the snapshots. One
-// field is set, or Snapshot and Truncate. An operation without a field does nothing, but Saved then
-// tells that Out.Membership is durable.
+// field is set, or Snapshot and Truncate. An empty operation writes nothing. Its Saved
+// shows that Out.Membership is durable.
 type DiskOp struct {
 	Append        []Entry // to the log
 	AcceptedEpoch *int64

@@ -240,6 +240,7 @@ func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
 			return
 		}
 		f.hasEpochNow = current != -1 && f.last != -1
+		f.hasHistory = current > 0 || f.last > 0
 		l.checkEpochs()
 	}
 	if l.ackFrozen {
@@ -272,26 +273,37 @@ func (l *leader) checkEpochs() {
 
 // countsForEpoch reports whether a learner counts in the quorums that end discovery.
 //
-// A learner that is ahead is a proposed voter. What it has beyond this leader may have been committed
-// by the new membership alone, and synchronisation would truncate that write. But the old voter
-// that led then would have the new membership on its disk (see adopt), and introduce would have
-// refused that voter. So the learner counts once every old voter has accepted the epoch.
+// A learner that is ahead is no old voter, since ackEpoch drops those. The new membership alone may have
+// committed its extra transactions, and synchronisation would truncate them. But then some old voter has
+// the new membership on its disk (see adopt), and introduce refuses a learner with a newer membership.
+// So if every old voter has accepted the epoch, the extra transactions were never committed.
 func (l *leader) countsForEpoch(f *learnerLink) bool {
-	return f.hasEpochNow && (!f.ahead || l.everyVoterAccepted())
+	return f.hasEpochNow && (!f.ahead || len(l.absentVoters()) == 0)
 }
 
-// everyVoterAccepted reports whether all voters of the committed membership have accepted the
-// new epoch. A voter without data does not count, since it may have lost a newer membership with its disk.
-func (l *leader) everyVoterAccepted() bool {
+// absentVoters returns the voters of the committed membership that have not accepted the new epoch. A voter
+// without a history is absent too, since it may have lost a newer membership with its disk.
+func (l *leader) absentVoters() []int64 {
+	var absent []int64
 	for _, sid := range l.p.committed.Voters() {
 		accepted := slices.ContainsFunc(l.learners, func(f *learnerLink) bool {
-			return f.sid == sid && f.hasEpochNow && f.last > 0
+			return f.sid == sid && f.hasEpochNow && f.hasHistory
 		})
 		if !accepted && sid != l.p.sid {
-			return false
+			absent = append(absent, sid)
 		}
 	}
-	return true
+	return absent
+}
+
+// whyNoQuorum says for whom this leader has waited in vain.
+func (l *leader) whyNoQuorum() string {
+	why := fmt.Sprintf("no quorum of servers came within %s", l.p.opt.init())
+	someAhead := slices.ContainsFunc(l.learners, func(f *learnerLink) bool { return f.ahead })
+	if someAhead && !l.ackFrozen {
+		why += fmt.Sprintf("; a reconfig was interrupted, so the servers %v are needed with their data", l.absentVoters())
+	}
+	return why
 }
 
 // afterDisk calls then when all disk operations so far are done, which may be at once.
@@ -383,19 +395,24 @@ func (l *leader) adoptSeen() {
 }
 
 // adopt makes c the committed membership, and commits nothing more until c is on this leader's disk.
-// From here on a write needs none of the old voters. If they all came back from a crash with the old
-// membership, they would take such a write for uncommitted, and truncate it.
+// The new voters alone may now be a quorum. If no old voter had c on disk after a crash, the next
+// leader would truncate the writes of that quorum.
 func (l *leader) adopt(c *quorum.Config) {
 	l.p.adopt(c)
 	l.savingMembership = true
 	l.p.disk(DiskOp{}, 0, func() { l.savingMembership = false })
 }
 
+// holdsUpCommits reports whether a quorum has logged a transaction that waits only for this leader's disk.
+func (l *leader) holdsUpCommits() bool {
+	return l.savingMembership && l.quorumZxid() > l.p.decided
+}
+
 // tick does what is due: phases, pings, learners that fell silent.
 func (l *leader) tick() {
 	p := l.p
 	if !l.serving && p.now >= l.phaseEnd {
-		p.look(fmt.Sprintf("no quorum of servers came within %s", p.opt.init()))
+		p.look(l.whyNoQuorum())
 		return
 	}
 	l.dropOverdue()

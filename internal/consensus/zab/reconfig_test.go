@@ -320,6 +320,7 @@ func TestGrowthSurvivesACrash(t *testing.T) {
 	reconfig, later := proto.NewZxid(4, 2), proto.NewZxid(4, 3)
 	forOne := proto.Notification{State: proto.Looking, Leader: 1, Zxid: reconfig, ElectionEpoch: 1, PeerEpoch: 4, Version: 2}
 	type logs map[int64]proto.Zxid // the last transaction of each learner that comes
+	const onlyEpoch = -2           // the learner has a currentEpoch, and an empty log
 	seven := []int64{1, 2, 3, 4, 5, 6, 7}
 	for _, tt := range []struct {
 		name     string
@@ -332,6 +333,7 @@ func TestGrowthSurvivesACrash(t *testing.T) {
 		{"three to seven", []int64{1, 2, 3}, seven, logs{2: reconfig, 3: reconfig, 7: later}, Synchronization},
 		{"an old voter is away and may have committed more", []int64{1, 2, 3}, seven, logs{2: reconfig, 6: later, 7: later}, Discovery},
 		{"an old voter has lost its disk", []int64{1, 2, 3}, seven, logs{2: reconfig, 3: 0, 7: later}, Discovery},
+		{"an old voter has logged nothing yet", []int64{1, 2, 3}, seven, logs{2: reconfig, 3: onlyEpoch, 7: later}, Synchronization},
 		{"an old voter is away and nobody is ahead", []int64{1, 2, 3}, seven, logs{2: reconfig, 6: reconfig, 7: reconfig}, Synchronization},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -356,10 +358,18 @@ func TestGrowthSurvivesACrash(t *testing.T) {
 			}
 			for _, sid := range learners {
 				last := tt.learners[sid]
-				leader.says(LinkID(sid), ackEpoch(int32(last.Epoch()), last))
+				ack := ackEpoch(int32(last.Epoch()), last)
+				if last == onlyEpoch {
+					ack = ackEpoch(4, 0)
+				}
+				leader.says(LinkID(sid), ack)
 			}
 			if leader.status.Stage != tt.want || len(leader.closed) > 0 {
 				t.Errorf("the status is %+v, and the links %v are closed", leader.status, leader.closed)
+			}
+			namesAbsent := strings.Contains(leader.p.lead.whyNoQuorum(), "the servers [3] are needed")
+			if namesAbsent != (tt.want == Discovery) {
+				t.Errorf("the leader would give up because %s", leader.p.lead.whyNoQuorum())
 			}
 		})
 	}
@@ -383,5 +393,29 @@ func TestLeaderSavesAMembershipBeforeItCountsOnIt(t *testing.T) {
 	b.step(Saved{b.ops})
 	if b.p.decided != z+1 {
 		t.Errorf("only %s is committed after the membership is saved", short(b.p.decided))
+	}
+}
+
+// A leader that cannot save a membership commits nothing. It must leave, unless its followers' disks hang too.
+func TestLeaderThatCannotSaveAMembership(t *testing.T) {
+	for _, othersGoOn := range []bool{true, false} {
+		b := beating(reigning(t, voters(1<<32, 1, 2, 3), nil))
+		b.joins(4, false)
+		z := proto.NewZxid(1, 1)
+		b.step(Propose{[]Entry{{Zxid: z, Config: voters(z, 1, 2, 3, 4)}}})
+		b.manual = true
+		b.step(Propose{[]Entry{{Zxid: z + 1}}})
+		followers := []LinkID{1, 3, 4}
+		for _, link := range followers {
+			b.acked(link, 1)
+			if othersGoOn {
+				b.acked(link, 2)
+			}
+		}
+		b.step(Health{Stalled: true})
+		stays := b.pass(b.looks, followers...)
+		if left := stays <= time.Second; left != othersGoOn {
+			t.Errorf("the followers' disks work: %v; the leader stays for %v", othersGoOn, stays)
+		}
 	}
 }

@@ -33,7 +33,8 @@ type learnerLink struct {
 	lineage  learnerLineage
 
 	hasEpochNow bool // it has accepted the new epoch from this leader
-	ahead       bool // it had a later history than this leader then
+	ahead       bool // its ACKEPOCH showed a later history than this leader's
+	hasHistory  bool // its ACKEPOCH showed an epoch or a transaction
 	last        proto.Zxid
 	probing     bool
 	byTree      bool       // it is, or was, brought up to date by SNAP

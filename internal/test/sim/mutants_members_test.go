@@ -14,7 +14,7 @@ var memberMutants = []mutant{
 	}, aimAtManagedMembers, "and the list is"},
 
 	{"proposed-voter-ahead-never-counts", "consensus/zab", []string{
-		"(!f.ahead || l.everyVoterAccepted())", "(!f.ahead || !BUG && l.everyVoterAccepted())",
+		"(!f.ahead || len(l.absentVoters()) == 0)", "(!f.ahead || !BUG && len(l.absentVoters()) == 0)",
 	}, aimAtCrashDuringGrowth, "nobody leads"},
 
 	{"young-list-has-no-version", "consensus/managed", []string{
