@@ -86,6 +86,8 @@ type election struct {
 	shuns    func(sid int64) bool     // whether a server is no candidate, since it has fallen silent as a leader
 	answered map[int64]strangerAnswer // the last answer to each non-voter in this election
 	out      []Vote
+
+	splitRound int64 // the last round in which a voter has backed a shunned server; 0: none
 }
 
 func newElection(o electionOptions) *election {
@@ -136,9 +138,24 @@ func (e *election) tick(now time.Duration) {
 	case e.finalizing && now >= e.finalizeAt:
 		e.decide(e.proposal)
 	case !e.finalizing && now >= e.resendAt:
-		e.interval = min(2*e.interval, e.longest())
+		e.retry(now)
+	}
+}
+
+// retry acts on a round that has found no quorum in time. It usually sends the vote again.
+//
+// A voter that backs a shunned server cannot take its vote back within the round. If that server
+// is dead and the quorum needs the voter, the round would never end. So a new round begins.
+func (e *election) retry(now time.Duration) {
+	interval := min(2*e.interval, e.longest())
+	if e.splitRound >= e.round {
+		e.round = e.splitRound
+		e.begin(now, e.own)
+	} else {
 		e.broadcast(now)
 	}
+	e.interval = interval // also for a new round, or no round might last long enough on a slow network
+	e.resendAt = now + interval
 }
 
 // longest is the longest wait before the vote is sent again.

@@ -90,7 +90,13 @@ func (e *election) heardLooking(now time.Duration, from int64, b ballot) {
 			return
 		}
 	}
-	if !e.isVoter(b.leader) || e.own.zxid == untrusted || b.zxid == untrusted || e.shuns(b.leader) {
+	if !e.isVoter(b.leader) || e.own.zxid == untrusted || b.zxid == untrusted {
+		return
+	}
+	if e.shuns(b.leader) {
+		if from != b.leader {
+			e.splitRound = b.round
+		}
 		return
 	}
 	old, known := e.cast[from]

@@ -31,6 +31,7 @@ var rewriteElection = flag.Bool("rewrite-election", false, "write what elections
 //	2 looking for=2 zxid=1:2 round=1 epoch=1
 //	wait 200ms                   with ticks when they are asked for
 //	lost 3; up 3                 the election connection
+//	shun 3                       it has fallen silent as a leader
 //	oracle yes                   of two voters it may go on alone; for a second
 //	settle leading for=1 zxid=1:2 round=3 epoch=1
 //	epoch 2                      synchronised
@@ -132,6 +133,9 @@ func (s *electionScript) do(f []string) []string {
 		return s.wait(list[0])
 	case "lost", "up":
 		s.e.reachable(scriptInt(s.t, list[0]), f[0] == "up")
+	case "shun":
+		shunned := scriptInt(s.t, list[0])
+		s.e.shuns = func(sid int64) bool { return sid == shunned }
 	case "oracle":
 		s.e.oracle.answer(s.now, time.Second, list[0] == "yes")
 		s.e.tick(s.now)

@@ -207,7 +207,9 @@ func (r *run) unsettled() string {
 		return "nobody leads"
 	}
 	for _, s := range r.servers {
-		if _, ok := l.disk.committed.Member(s.id); !ok || s.lost || s.outsider {
+		_, isMember := l.disk.committed.Member(s.id)
+		scaledAway := r.set.managed && !s.alive && !r.list.IsVoter(s.id) // its pod is gone before its membership
+		if !isMember || s.lost || s.outsider || scaledAway {
 			continue
 		}
 		switch {
