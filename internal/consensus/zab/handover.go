@@ -4,6 +4,7 @@ package zab
 
 import (
 	"slices"
+	"time"
 
 	"paddock/internal/consensus/quorum"
 )
@@ -59,6 +60,7 @@ func (l *leader) tryLeave() {
 	switch {
 	case heir != nil:
 		l.p.heir = heir.sid
+		l.p.heirEnds = l.p.now + l.p.opt.sync()
 		l.p.line(false, "handing over", "to", heir.sid)
 		l.p.look("handing over")
 	case l.rolling:
@@ -70,4 +72,18 @@ func (l *leader) tryLeave() {
 		l.p.look("no server is left to hand over to")
 	}
 	// Otherwise the next tick tries again.
+}
+
+// tickHeir withdraws the vote for an heir that is not elected in time, and returns when to call it next.
+// If the heir had died, this server could otherwise never lead again, even with an oracle's consent.
+func (p *Peer) tickHeir() time.Duration {
+	if p.heir == 0 || !p.election.looking {
+		return never
+	}
+	if p.now < p.heirEnds {
+		return p.heirEnds
+	}
+	p.heir = 0
+	p.election.begin(p.now, p.ownVote())
+	return never
 }

@@ -46,6 +46,15 @@ func TestHandOverWaitsForAnHeir(t *testing.T) {
 	}
 }
 
+func TestVoteForASilentHeirEnds(t *testing.T) {
+	b := served(t)
+	b.step(HandOver{})
+	standsAgain := func() bool { return b.p.election.proposal.leader == b.p.sid }
+	if got := b.pass(standsAgain); got != b.p.opt.sync() {
+		t.Errorf("the old leader votes for its heir for %v", got)
+	}
+}
+
 // soloist is a leader, sid 2, that is a quorum alone; server 1 has a vote that weighs
 // less, and server 3 one that weighs nothing.
 func soloist(t *testing.T) *bench {

@@ -69,6 +69,7 @@ type Peer struct {
 	backward int           // how often in a row the elected leader was behind this server: see learner.behind
 	volatile bool          // tree and history are past what the disk has: NoLog
 	heir     int64         // the sid that a leader votes for when it hands over; 0: none
+	heirEnds time.Duration // when that vote is withdrawn
 	next     *vote         // the leader that a reconfig has named: there is no election
 	epoch    int64         // agreed with the current leader
 	tookRole time.Duration
@@ -227,6 +228,7 @@ func (p *Peer) time() {
 		p.settle()
 	}
 	restraintEnds := p.descent.tick()
+	heirEnds := p.tickHeir()
 	p.election.tick(p.now)
 	p.elected()
 	if p.lead != nil {
@@ -249,7 +251,7 @@ func (p *Peer) time() {
 		p.descent.addTo(&p.out.Votes[i])
 	}
 	p.reportLineageStatus()
-	wake = min(wake, p.election.wake(), own, restraintEnds)
+	wake = min(wake, p.election.wake(), own, restraintEnds, heirEnds)
 	if p.lead != nil {
 		wake = min(wake, p.lead.wake())
 	}
