@@ -164,6 +164,9 @@ func (v *service) serveLearners(list []zab.Forwarded) {
 			propose()
 			v.post(letter{event: zab.Barrier{Link: f.Link}})
 		} else {
+			if q.Op == proto.OpCreateSession {
+				v.noteSign(q.Session) // an upgrade: nobody has reported the session while it was local
+			}
 			q.From = f.Sid
 			writes = append(writes, q)
 		}
