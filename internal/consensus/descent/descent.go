@@ -105,14 +105,27 @@ func (c *Check) Card() lineage.Card {
 }
 
 func (c *Check) sample(at Position) (s lineage.Sample) {
-	s.Last, _ = c.log.Recent(at.Last)
-	oldest, _ := c.log.Recent(at.Oldest)
+	s.Last, _ = c.Find(at.Last)
+	oldest, _ := c.Find(at.Oldest)
 	for _, t := range []lineage.Txn{oldest, c.disputed, c.eldest} {
 		if t.Zxid != 0 && t.Zxid <= at.Last && !slices.Contains(s.Txns(), t) {
 			s.Earlier = append(s.Earlier, t)
 		}
 	}
 	return s
+}
+
+// Find returns a transaction of this server's history, if that needs no read of the disk.
+func (c *Check) Find(z proto.Zxid) (lineage.Txn, bool) {
+	if t, ok := c.log.Recent(z); ok {
+		return t, true
+	}
+	end := c.own.SnapshotEnd
+	isSaved := end.Logged() && end.Zxid <= c.log.Position().Last // the note is written before the snapshot
+	if isSaved && end.Zxid == z {
+		return end, true
+	}
+	return lineage.Txn{}, false
 }
 
 // CardOf returns the card of another server, or nil.
@@ -204,7 +217,7 @@ func (c *Check) relationOf(sid int64, card lineage.Card) lineage.Relation {
 	}
 	var found []lineage.Txn
 	for _, asked := range card.Txns() {
-		if t, ok := c.log.Recent(asked.Zxid); ok {
+		if t, ok := c.Find(asked.Zxid); ok {
 			found = append(found, t)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"paddock/internal/data/lineage"
+	"paddock/proto"
 )
 
 // Admit decides whether a learner may join this server, and whether it must get the whole tree. The
@@ -28,7 +29,7 @@ func (c *Check) Admit(sid int64, learner lineage.Card) (needsTree bool, err erro
 // reports whether this log has another one there. The two histories have then forked under one id, and
 // going on would give a tree that never existed. From now on the content decides, not the note.
 func (c *Check) Dispute(leaders lineage.Txn) bool {
-	own, _ := c.log.Recent(leaders.Zxid)
+	own, _ := c.Find(leaders.Zxid)
 	if !own.Contradicts(leaders) {
 		return false
 	}
@@ -40,6 +41,30 @@ func (c *Check) Dispute(leaders lineage.Txn) bool {
 // beside the leader's tree.
 func (c *Check) Diverged(leader int64) bool {
 	return c.disputed.Logged() || c.ownRelation(leader) == lineage.Diverged
+}
+
+// MayNote reports whether the note may name the last transaction of a leader's tree before that tree is on
+// disk. After a crash in between, the note must not vouch for another transaction with that zxid.
+func (c *Check) MayNote(end lineage.Txn) bool {
+	own, _ := c.Find(end.Zxid)
+	return end.Zxid > c.log.Position().Last || own == end
+}
+
+// SavesTree records the last transaction of a leader's tree, which is zero if it is not known. It reports
+// whether the note must be saved before the tree.
+func (c *Check) SavesTree(end lineage.Txn) (save bool) {
+	save = c.own.SnapshotEnd != end
+	c.own.SnapshotEnd = end
+	return save
+}
+
+// Truncated records that the history now ends with z. It reports whether the note must be saved, since it
+// names a transaction that is gone.
+func (c *Check) Truncated(z proto.Zxid) (save bool) {
+	if c.own.SnapshotEnd.Zxid <= z {
+		return false
+	}
+	return c.SavesTree(lineage.Txn{})
 }
 
 // Replaced records that a leader's tree has taken the place of this server's data.
@@ -58,6 +83,7 @@ func (c *Check) Take(l lineage.Lineage, epoch int64) lineage.Lineage {
 	l.Members = c.own.Members
 	l.Unanswered = c.own.Unanswered
 	l.SoleEpoch = c.own.SoleEpoch
+	l.SnapshotEnd = c.own.SnapshotEnd
 	l.Server = new(c.sid)
 	if c.seeded {
 		l.Server = new(lineage.OtherServer)

@@ -104,4 +104,5 @@ func (p *Peer) truncate(z proto.Zxid) {
 	p.window.truncate(z)
 	p.last = min(p.last, z)
 	p.durable, p.decided = min(p.durable, z), min(p.decided, z)
+	p.descent.truncated()
 }

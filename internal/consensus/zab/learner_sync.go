@@ -100,6 +100,9 @@ func (f *learner) first(k *Packet) error {
 		p.restoring.truncate = true
 	case proto.PacketSnap:
 		f.via = "SNAP"
+		if err := f.readSnapshotEnd(k); err != nil {
+			return err
+		}
 		z := k.Zxid
 		diverged := p.descent.check != nil && p.descent.check.Diverged(f.server)
 		p.restore(Restore{Link: f.link, Zxid: z, Wrong: diverged}, func(ev Restored) {

@@ -149,6 +149,13 @@ func (d *descentCheck) replaced() {
 	}
 }
 
+// truncated is called when the history has lost its end.
+func (d *descentCheck) truncated() {
+	if d.check != nil && d.check.Truncated(d.p.last) {
+		d.saveNote()
+	}
+}
+
 // forget drops what the other servers have said. It is called when a role ends.
 func (d *descentCheck) forget() {
 	for _, r := range d.p.remotes {

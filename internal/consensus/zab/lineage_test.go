@@ -114,6 +114,53 @@ func TestSettledLearnerWithoutDataCountsForItsID(t *testing.T) {
 	}
 }
 
+// snapEndingWith returns a SNAP of a leader that does not serve yet.
+func snapEndingWith(end lineage.Txn) Packet {
+	k := packet(proto.PacketSnap, end.Zxid)
+	k.Auth = []proto.ClientInfo{{Scheme: endScheme, User: end.String()}}
+	return k
+}
+
+// synchronised returns server 1, which had 4:2 in a snapshot, after a leader has sent first and NEWLEADER.
+func synchronised(t *testing.T, noted lineage.Txn, first Packet) *bench {
+	note := ofLineage("x")
+	note.SnapshotEnd = noted
+	b := newBench(t, Options{}, State{Sid: 1, AcceptedEpoch: 4, CurrentEpoch: 4, LastZxid: proto.NewZxid(4, 2), Lineage: note, Committed: threeVoters()})
+	b.elect(2, 4)
+	b.step(LinkUp{Link: 1, Dialed: true})
+	b.says(1, packet(proto.PacketLeaderInfo, epochZxid(5)), lineagePacket(*ofLineage("x")), first, packet(proto.PacketNewLeader, epochZxid(5)))
+	if b.looks() {
+		t.Fatal("the learner has left its leader")
+	}
+	return b
+}
+
+func TestNoteNamesTheLastTransactionOfASnapshot(t *testing.T) {
+	own := lineage.Txn{Zxid: proto.NewZxid(4, 2), Time: 70, Sum: 1}
+	other := lineage.Txn{Zxid: own.Zxid, Time: 71, Sum: 1}
+	later := lineage.Txn{Zxid: proto.NewZxid(4, 5), Time: 77, Sum: 1}
+	for name, tc := range map[string]struct {
+		first Packet
+		want  lineage.Txn
+	}{
+		"a later tree":                 {snapEndingWith(later), later},
+		"the same tree again":          {snapEndingWith(own), own},
+		"another tree with that zxid":  {snapEndingWith(other), lineage.Txn{}}, // a crash could leave the old tree under the new note
+		"the tree of a serving leader": {packet(proto.PacketSnap, later.Zxid), lineage.Txn{}},
+		"a DIFF":                       {packet(proto.PacketDiff, own.Zxid), own},
+		"a TRUNC":                      {packet(proto.PacketTrunc, own.Zxid-1), lineage.Txn{}},
+	} {
+		b := synchronised(t, own, tc.first)
+		if saved := b.p.descent.note.SnapshotEnd; saved != tc.want {
+			t.Errorf("%s: the note has %v", name, saved)
+		}
+		b.step(LinkDown{Link: 1})
+		if shown := b.p.descent.check.Card().Last; shown != tc.want {
+			t.Errorf("%s: the next sample has %v", name, shown)
+		}
+	}
+}
+
 // Earlier paddocks accept 1,024 bytes of identities in a first packet.
 func TestCardFitsIntoAFirstPacket(t *testing.T) {
 	l := ofLineage(strings.Repeat("f", 16))

@@ -23,6 +23,10 @@ const (
 	// afterScheme names the identity in DIFF and TRUNC that holds the transaction after which the leader
 	// continues the learner's log.
 	afterScheme = "paddock-after"
+	// endScheme names the identity in SNAP that holds the last transaction of the tree. Only a leader that does
+	// not serve yet sends it. If that leader fails, the next election may have to compare the transaction: a
+	// server that has acknowledged it alone follows only a leader that can show it.
+	endScheme = "paddock-end"
 	// maxFounders keeps a card within the 1,024 bytes that paddocks accept in a first packet.
 	maxFounders = 15
 	// packetLineage goes only to a learner that has sent a card. The learner returns a proposed
@@ -125,12 +129,21 @@ func (r *roster) tell() {
 	}
 }
 
-// continuation returns the identities of a DIFF or TRUNC: see afterScheme. log is the result of a probe, or nil.
+// continuation returns the identities of a DIFF, TRUNC or SNAP: see afterScheme and endScheme. log is the
+// result of a probe, or nil.
 func (r *roster) continuation(f *learnerLink, plan SyncPlan, log *Probed) []proto.ClientInfo {
-	if f.lineage.card == nil || !f.lineage.card.Compares || plan.Type == proto.PacketSnap {
+	if f.lineage.card == nil || !f.lineage.card.Compares {
 		return nil
 	}
-	after, ok := r.p.descent.Recent(plan.From)
+	check := r.p.descent.check
+	if plan.Type == proto.PacketSnap {
+		end, ok := check.Find(r.p.last)
+		if !ok || r.p.stage == Broadcast {
+			return nil
+		}
+		return []proto.ClientInfo{{Scheme: endScheme, User: end.String()}}
+	}
+	after, ok := check.Find(plan.From)
 	if !ok && log != nil {
 		after = log.PrevTxn
 	}
@@ -231,7 +244,13 @@ func (f *learner) named(k *Packet) error {
 // the leader's name. The tree then shows its descent by its content.
 func (f *learner) saveUnderLineage() error {
 	check := f.p.descent.check
-	if check == nil || f.awaitsQuorum() {
+	if check == nil {
+		return f.saveHistory()
+	}
+	if f.snap && check.SavesTree(f.snapshotEnd) {
+		f.p.descent.saveNote()
+	}
+	if f.awaitsQuorum() {
 		return f.saveHistory()
 	}
 	replaces := f.snap && f.offered != nil && !check.Card().Blank()
@@ -287,6 +306,23 @@ func (f *learner) checkContinuation(k *Packet) error {
 	}
 	if check.Dispute(after) {
 		return fmt.Errorf("the leader has another transaction %s than this server", after.Zxid)
+	}
+	return nil
+}
+
+// readSnapshotEnd takes from a SNAP the transaction that the note is to name (lineage.Lineage.SnapshotEnd).
+func (f *learner) readSnapshotEnd(k *Packet) error {
+	check := f.p.descent.check
+	text, ok := identity(k, endScheme)
+	if !ok || check == nil {
+		return nil
+	}
+	end, err := lineage.ParseTxn(text)
+	if err != nil {
+		return err
+	}
+	if end.Zxid <= k.Zxid && check.MayNote(end) {
+		f.snapshotEnd = end
 	}
 	return nil
 }

@@ -58,10 +58,20 @@ func (d Dir) Lineage() Lineage {
 	if d.Last > 0 {
 		l.SoleEpoch = note.SoleEpoch // also without the epoch files, these writes were acknowledged
 	}
+	l.SnapshotEnd = d.snapshotEnd(note)
 	if l.ID != "" && l.Server == nil {
 		l.Server = d.Server // so that a copy of the whole directory is noticed
 	}
 	return l
+}
+
+// snapshotEnd returns the note's SnapshotEnd if the data ends with that transaction. Otherwise a crash has
+// come before the snapshot, or the data has changed, and may have another transaction with that zxid.
+func (d Dir) snapshotEnd(note Lineage) Txn {
+	if note.SnapshotEnd.Zxid != d.Last || !d.Marked || d.Doubted() {
+		return Txn{}
+	}
+	return note.SnapshotEnd
 }
 
 // Content returns what the note knows of its tree.

@@ -31,6 +31,10 @@ type Lineage struct {
 	Server    *int64      `json:"server,omitempty"`     // the member that has logged the data; OtherServer if that is not known
 	SoleEpoch int64       `json:"sole_epoch,omitempty"` // the last epoch in which the member has logged as the only voter
 
+	// SnapshotEnd is the last transaction of a leader's tree that the member has saved. The member's log
+	// lacks that transaction, and a snapshot does not show whose write it was.
+	SnapshotEnd Txn `json:"snapshot_end,omitzero"`
+
 	Content Content `json:"content,omitzero"` // only package datadir sets it
 
 	LastServed []int64 `json:"last_served,omitempty"` // the voters of its last serving leader, if its list is fixed

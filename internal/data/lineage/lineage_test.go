@@ -307,6 +307,32 @@ func TestDoubted(t *testing.T) {
 	}
 }
 
+func TestSnapshotEndCountsOnlyForDataThatEndsWithIt(t *testing.T) {
+	end, eldest := Txn{Zxid: late, Time: 77, Sum: 1}, Txn{Zxid: 2, Time: 70}
+	note := &Lineage{ID: "x", Settled: true, Served: true, SnapshotEnd: end, Content: Content{Eldest: eldest}}
+	for name, tc := range map[string]struct {
+		change func(*Dir)
+		want   Txn
+	}{
+		"the snapshot is there":          {func(*Dir) {}, end},
+		"a crash before the snapshot":    {func(d *Dir) { d.Last-- }, Txn{}},
+		"the history has gone on":        {func(d *Dir) { d.Last++ }, Txn{}},
+		"another program has served":     {func(d *Dir) { d.Marked = false }, Txn{}},
+		"another ensemble's snapshot":    {func(d *Dir) { d.Eldest.Time++ }, Txn{}},
+		"another ensemble's epoch files": {func(d *Dir) { d.Named = "y" }, Txn{}},
+	} {
+		d := Dir{Note: note, Current: 4, Marked: true, Named: "x", Last: late, Eldest: eldest}
+		tc.change(&d)
+		l := d.Lineage()
+		if l.SnapshotEnd != tc.want {
+			t.Errorf("%s: %v", name, l.SnapshotEnd)
+		}
+		if sent := l.Card(d.Last, d.Current).SnapshotEnd; sent != (Txn{}) {
+			t.Errorf("%s: the card has %v, which a learner would save", name, sent)
+		}
+	}
+}
+
 func TestSoleVoterEndsWithALaterEpochsTransaction(t *testing.T) {
 	l := Lineage{SoleEpoch: 3}
 	if before, after := l.Card(late, 4), l.Card(proto.NewZxid(4, 1), 4); !before.SoleVoter || after.SoleVoter {

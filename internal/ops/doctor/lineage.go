@@ -32,7 +32,7 @@ func (e *exam) readLineage(s *server, src *storage.Source, t *tree.Tree, last pr
 	if d.Eldest.Zxid != 0 {
 		s.storedCard.Earlier = []lineage.Txn{d.Eldest}
 	}
-	s.history = &history{files: src, last: last, eldest: d.Eldest, doubted: d.Doubted()}
+	s.history = &history{files: src, last: last, eldest: d.Eldest, snapshotEnd: d.Lineage().SnapshotEnd, doubted: d.Doubted()}
 }
 
 func (e *exam) noteError(s *server, err error) {
@@ -57,6 +57,17 @@ type history struct {
 	last    proto.Zxid
 	eldest  lineage.Txn
 	doubted bool // see lineage.Dir.Doubted
+
+	snapshotEnd lineage.Txn // see lineage.Lineage.SnapshotEnd
+}
+
+// find returns the transaction z, or zero if neither the log nor the note has it.
+func (h *history) find(z proto.Zxid) lineage.Txn {
+	t, logged, _ := h.files.FindTxn(z)
+	if !logged && h.snapshotEnd.Zxid == z {
+		return h.snapshotEnd
+	}
+	return t
 }
 
 // relationTo compares the transactions as the two members would. A log that cannot be read proves
@@ -65,13 +76,11 @@ func (h *history) relationTo(leader *history) lineage.Relation {
 	if leader.doubted && leader.eldest != h.eldest {
 		return lineage.Unproven // the leader's logs need not be those of its tree
 	}
-	last, _, _ := h.files.FindTxn(h.last)
-	theirs, _, _ := leader.files.FindTxn(h.last)
-	sample, found := lineage.Sample{Last: last}, []lineage.Txn{theirs}
+	sample := lineage.Sample{Last: h.find(h.last)}
+	found := []lineage.Txn{leader.find(h.last)}
 	if h.eldest.Zxid != 0 {
 		sample.Earlier = append(sample.Earlier, h.eldest)
-		logged, _, _ := leader.files.FindTxn(h.eldest.Zxid)
-		found = append(found, leader.eldest, logged)
+		found = append(found, leader.eldest, leader.find(h.eldest.Zxid))
 	}
 	return lineage.Compare(sample, found)
 }

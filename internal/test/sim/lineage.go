@@ -229,6 +229,7 @@ func (s *server) keepsOut(o *zab.Out) {
 		s.lineageStatus = *o.LineageStatus
 	}
 	s.keepsAloneWrites()
+	s.noteUnprovenCopy()
 	if s.outsider && (o.Restore != nil || o.Became != nil && o.Became.Stage >= zab.Synchronization) {
 		s.fail("merges its history with another one")
 	}

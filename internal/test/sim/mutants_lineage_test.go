@@ -3,6 +3,7 @@
 package sim
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +48,10 @@ var lineageMutants = []mutant{
 		"	if !own.Seed() && !own.SoleVoter {", "if BUG || !own.Seed() && !own.SoleVoter {",
 	}, aimAtContinuation, "does not continue"},
 
+	{"snapshot-hides-a-write-made-alone", "consensus/descent", []string{
+		"if isSaved && end.Zxid == z {", "if !BUG && isSaved && end.Zxid == z {",
+	}, aimAtFailedContinuation, "has not joined"},
+
 	{"seeded-voter-does-not-wait", "consensus/descent", []string{
 		"(c.seeded && waits)", "(c.seeded && waits && !BUG)",
 	}, aimAtForgetfulSeed, "without"},
@@ -67,13 +72,14 @@ func TestRunbooks(t *testing.T) {
 		aim     func(*setup)
 		reaches string // in the trace
 	}{
-		"seeding":          {aimAtSlip(seedsSome), "seeded"},
-		"foreign files":    {aimAtSlip(misseedsOne), "outsider"},
-		"running alone":    {aimAtSlip(runsAlone), "ran-alone"},
-		"continuation":     {aimAtContinuation, "ran-alone"},
-		"forgetful seed":   {aimAtForgetfulSeed, "seeded"},
-		"fork":             {aimAtFork, "another transaction"},
-		"foreign snapshot": {aimAtForeignSnapshot, "outsider"},
+		"seeding":            {aimAtSlip(seedsSome), "seeded"},
+		"foreign files":      {aimAtSlip(misseedsOne), "outsider"},
+		"running alone":      {aimAtSlip(runsAlone), "ran-alone"},
+		"continuation":       {aimAtContinuation, "ran-alone"},
+		"failed first epoch": {aimAtFailedContinuation, "lone-leader-fails"},
+		"forgetful seed":     {aimAtForgetfulSeed, "seeded"},
+		"fork":               {aimAtFork, "another transaction"},
+		"foreign snapshot":   {aimAtForeignSnapshot, "outsider"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			from, n := freshSeeds(t, 8)
@@ -154,6 +160,61 @@ func aimAtContinuation(s *setup) {
 		return true
 	})
 	s.slip = runsAlone
+}
+
+// aimAtFailedContinuation lets a member run alone and lead. It fails when another voter has saved its tree, and
+// before it serves. That voter has the writes that were made alone only in a snapshot.
+func aimAtFailedContinuation(s *setup) {
+	aimAtRunbook(s, "alone", func(r *run) bool {
+		r.runOneAlone()
+		if r.ranAlone == nil {
+			return false
+		}
+		for _, o := range r.servers {
+			o.gen++ // it does not start by itself
+		}
+		r.ranAlone.start()
+		for _, o := range r.servers {
+			r.after(r.set.tick, o.start)
+		}
+		r.failLoneLeader()
+		return true
+	})
+	s.slip = runsAlone
+	s.options.ForceSnap = true
+}
+
+// failLoneLeader waits for the moment of aimAtFailedContinuation.
+func (r *run) failLoneLeader() {
+	alone := r.ranAlone
+	hasTree := func(o *server) bool { return o != alone && r.members.IsVoter(o.id) && o.disk.holds(r.aloneWrites) }
+	if alone == nil || alone.serving || r.healed {
+		return
+	}
+	if !slices.ContainsFunc(r.servers, hasTree) {
+		r.after(100*time.Microsecond, r.failLoneLeader)
+		return
+	}
+	r.trace("lone-leader-fails", alone.id)
+	if r.chance(0.5) {
+		r.crashAll()
+	} else {
+		r.downFor(alone, r.outage())
+	}
+	r.after(20*r.set.tick, r.checkLoneServerJoins)
+}
+
+// checkLoneServerJoins fails if the server that ran alone stays out, although the leader has its writes.
+func (r *run) checkLoneServerJoins() {
+	alone, l := r.ranAlone, r.leader()
+	if alone == nil || r.healed {
+		return
+	}
+	if l != nil && l.serving && l.disk.holds(r.aloneWrites) && alone.alive && alone.lineageStatus.Outside != "" {
+		r.fail("server %d has not joined a leader that has its writes", alone.id)
+		return
+	}
+	r.after(r.set.tick, r.checkLoneServerJoins)
 }
 
 // aimAtForgetfulSeed replaces a voter by a copy of one that lags. Only the third voter has the latest
