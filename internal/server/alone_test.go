@@ -91,6 +91,30 @@ func TestMemberServesAlone(t *testing.T) {
 	})
 }
 
+// Server 1 gives the others its tree, and fails before it has saved anything of its epoch. No log of the
+// others has its writes.
+func TestServerThatRanAloneJoinsThoseWithItsSnapshot(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _, _, _ := served(t, "ppp", "forceSnapshotSync=true")
+		alone := c.runAlone()
+		beforeLeading := filepath.Join(t.TempDir(), "version-2")
+		c.must(os.CopyFS(beforeLeading, os.DirFS(c.file(1, ""))))
+		c.Start(1, 2)
+		c.Leader()
+		c.stopAll()
+		c.wipe(1)
+		c.must(os.CopyFS(c.file(1, ""), os.DirFS(beforeLeading)))
+
+		c.Start(2, 3)
+		c.Leader()
+		c.Start(1)
+		c.Leader()
+		for sid := 1; sid <= 3; sid++ {
+			c.has(sid, alone...)
+		}
+	})
+}
+
 // servedAlone returns what server 1 has from before it was one of three.
 func (c *cluster) servedAlone() []string {
 	lines := c.Members
