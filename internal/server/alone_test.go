@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/test/servertest"
 )
@@ -91,19 +92,34 @@ func TestMemberServesAlone(t *testing.T) {
 	})
 }
 
-// Server 1 gives the others its tree, and fails before it has saved anything of its epoch. No log of the
-// others has its writes.
+// copyOfData returns a copy of a stopped server's version-2 directory.
+func (c *cluster) copyOfData(sid int) (dir string) {
+	dir = filepath.Join(c.t.TempDir(), "version-2")
+	c.must(os.CopyFS(dir, os.DirFS(c.file(sid, ""))))
+	return dir
+}
+
+// putBack replaces the data of a stopped server by a result of copyOfData.
+func (c *cluster) putBack(dir string, sid int) {
+	c.wipe(sid)
+	c.must(os.CopyFS(c.file(sid, ""), os.DirFS(dir)))
+}
+
+// failsAfterSnap has server 1 send its tree to a follower, and fail before it has saved anything of its epoch.
+func (c *cluster) failsAfterSnap(follower int) {
+	beforeLeading := c.copyOfData(1)
+	c.Start(1, follower)
+	c.Leader()
+	c.stopAll()
+	c.putBack(beforeLeading, 1)
+}
+
+// No log of the others has the writes of server 1.
 func TestServerThatRanAloneJoinsThoseWithItsSnapshot(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c, _, _, _ := served(t, "ppp", "forceSnapshotSync=true")
 		alone := c.runAlone()
-		beforeLeading := filepath.Join(t.TempDir(), "version-2")
-		c.must(os.CopyFS(beforeLeading, os.DirFS(c.file(1, ""))))
-		c.Start(1, 2)
-		c.Leader()
-		c.stopAll()
-		c.wipe(1)
-		c.must(os.CopyFS(c.file(1, ""), os.DirFS(beforeLeading)))
+		c.failsAfterSnap(2)
 
 		c.Start(2, 3)
 		c.Leader()
@@ -112,6 +128,27 @@ func TestServerThatRanAloneJoinsThoseWithItsSnapshot(t *testing.T) {
 		for sid := 1; sid <= 3; sid++ {
 			c.has(sid, alone...)
 		}
+	})
+}
+
+// Two runs alone end with one zxid. Server 2 has the note of the second run, and gets the files of the first.
+func TestNoteDoesNotVouchForTheSnapshotOfAFork(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, _, _, _ := served(t, "ppp", "forceSnapshotSync=true")
+		beforeFork := c.copyOfData(1)
+		c.runAlone()
+		c.failsAfterSnap(3)
+		c.putBack(beforeFork, 1)
+		time.Sleep(time.Second) // so that the znodes of the second run differ
+		c.runAlone()
+		c.failsAfterSnap(2)
+		c.copyVisible(c.file(3, ""), 2)
+		c.wipe(3)
+
+		c.Start(2, 3)
+		c.Leader()
+		c.Start(1)
+		c.staysOut(1, "former member")
 	})
 }
 

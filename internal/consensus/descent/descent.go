@@ -120,9 +120,8 @@ func (c *Check) Find(z proto.Zxid) (lineage.Txn, bool) {
 	if t, ok := c.log.Recent(z); ok {
 		return t, true
 	}
-	end := c.own.SnapshotEnd
-	isSaved := end.Logged() && end.Zxid <= c.log.Position().Last // the note is written before the snapshot
-	if isSaved && end.Zxid == z {
+	end := c.own.SnapshotEnd.Txn
+	if end.Logged() && end.Zxid == z {
 		return end, true
 	}
 	return lineage.Txn{}, false

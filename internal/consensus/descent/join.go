@@ -43,16 +43,9 @@ func (c *Check) Diverged(leader int64) bool {
 	return c.disputed.Logged() || c.ownRelation(leader) == lineage.Diverged
 }
 
-// MayNote reports whether the note may name the last transaction of a leader's tree before that tree is on
-// disk. After a crash in between, the note must not vouch for another transaction with that zxid.
-func (c *Check) MayNote(end lineage.Txn) bool {
-	own, _ := c.Find(end.Zxid)
-	return end.Zxid > c.log.Position().Last || own == end
-}
-
-// SavesTree records the last transaction of a leader's tree, which is zero if it is not known. It reports
-// whether the note must be saved before the tree.
-func (c *Check) SavesTree(end lineage.Txn) (save bool) {
+// SetSnapshotEnd records the end of a leader's tree that is about to be saved, which is zero if it is not known.
+// It reports whether the note must be saved. The note comes first, so that no crash leaves the tree without it.
+func (c *Check) SetSnapshotEnd(end lineage.SnapshotEnd) (save bool) {
 	save = c.own.SnapshotEnd != end
 	c.own.SnapshotEnd = end
 	return save
@@ -61,10 +54,10 @@ func (c *Check) SavesTree(end lineage.Txn) (save bool) {
 // Truncated records that the history now ends with z. It reports whether the note must be saved, since it
 // names a transaction that is gone.
 func (c *Check) Truncated(z proto.Zxid) (save bool) {
-	if c.own.SnapshotEnd.Zxid <= z {
+	if c.own.SnapshotEnd.Txn.Zxid <= z {
 		return false
 	}
-	return c.SavesTree(lineage.Txn{})
+	return c.SetSnapshotEnd(lineage.SnapshotEnd{})
 }
 
 // Replaced records that a leader's tree has taken the place of this server's data.

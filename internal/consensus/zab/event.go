@@ -119,6 +119,8 @@ type Restored struct {
 	Kept bool
 	// Alone means that the leader's tree also has znodes of a standalone server.
 	Alone bool
+	// Digest is that of the leader's tree.
+	Digest uint64
 	// Tail is like State.Tail. It comes after a Reload.
 	Tail []Entry
 }

@@ -39,7 +39,7 @@ type learner struct {
 	upTo     proto.Zxid // where a DIFF says that the history ends
 	previous proto.Zxid // of the proposals during synchronisation, for their order
 
-	snapshotEnd lineage.Txn // for the note, while snap: see readSnapshotEnd
+	snapshotEnd lineage.SnapshotEnd // for the note, while snap
 
 	// Received during synchronisation and not logged; the first few are decided.
 	buffered []Entry

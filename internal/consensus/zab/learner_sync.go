@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
 
@@ -100,7 +101,8 @@ func (f *learner) first(k *Packet) error {
 		p.restoring.truncate = true
 	case proto.PacketSnap:
 		f.via = "SNAP"
-		if err := f.readSnapshotEnd(k); err != nil {
+		last, err := lastOfTree(k)
+		if err != nil {
 			return err
 		}
 		z := k.Zxid
@@ -112,6 +114,9 @@ func (f *learner) first(k *Packet) error {
 				return
 			}
 			f.snap, f.tree = true, z
+			if last.Logged() {
+				f.snapshotEnd = lineage.SnapshotEnd{Txn: last, Digest: ev.Digest}
+			}
 			f.resume()
 		})
 	default:

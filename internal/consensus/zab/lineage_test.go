@@ -124,7 +124,7 @@ func snapEndingWith(end lineage.Txn) Packet {
 // synchronised returns server 1, which had 4:2 in a snapshot, after a leader has sent first and NEWLEADER.
 func synchronised(t *testing.T, noted lineage.Txn, first Packet) *bench {
 	note := ofLineage("x")
-	note.SnapshotEnd = noted
+	note.SnapshotEnd.Txn = noted
 	b := newBench(t, Options{}, State{Sid: 1, AcceptedEpoch: 4, CurrentEpoch: 4, LastZxid: proto.NewZxid(4, 2), Lineage: note, Committed: threeVoters()})
 	b.elect(2, 4)
 	b.step(LinkUp{Link: 1, Dialed: true})
@@ -139,19 +139,22 @@ func TestNoteNamesTheLastTransactionOfASnapshot(t *testing.T) {
 	own := lineage.Txn{Zxid: proto.NewZxid(4, 2), Time: 70, Sum: 1}
 	other := lineage.Txn{Zxid: own.Zxid, Time: 71, Sum: 1}
 	later := lineage.Txn{Zxid: proto.NewZxid(4, 5), Time: 77, Sum: 1}
+	goneOn := snapEndingWith(later)
+	goneOn.Zxid++
 	for name, tc := range map[string]struct {
 		first Packet
 		want  lineage.Txn
 	}{
 		"a later tree":                 {snapEndingWith(later), later},
 		"the same tree again":          {snapEndingWith(own), own},
-		"another tree with that zxid":  {snapEndingWith(other), lineage.Txn{}}, // a crash could leave the old tree under the new note
+		"another tree with that zxid":  {snapEndingWith(other), other},
+		"a tree that has gone on":      {goneOn, lineage.Txn{}},
 		"the tree of a serving leader": {packet(proto.PacketSnap, later.Zxid), lineage.Txn{}},
 		"a DIFF":                       {packet(proto.PacketDiff, own.Zxid), own},
 		"a TRUNC":                      {packet(proto.PacketTrunc, own.Zxid-1), lineage.Txn{}},
 	} {
 		b := synchronised(t, own, tc.first)
-		if saved := b.p.descent.note.SnapshotEnd; saved != tc.want {
+		if saved := b.p.descent.note.SnapshotEnd.Txn; saved != tc.want {
 			t.Errorf("%s: the note has %v", name, saved)
 		}
 		b.step(LinkDown{Link: 1})

@@ -129,9 +129,9 @@ func (r *roster) tell() {
 	}
 }
 
-// continuation returns the identities of a DIFF, TRUNC or SNAP: see afterScheme and endScheme. log is the
+// syncIdentities returns the identities of a DIFF, TRUNC or SNAP: see afterScheme and endScheme. log is the
 // result of a probe, or nil.
-func (r *roster) continuation(f *learnerLink, plan SyncPlan, log *Probed) []proto.ClientInfo {
+func (r *roster) syncIdentities(f *learnerLink, plan SyncPlan, log *Probed) []proto.ClientInfo {
 	if f.lineage.card == nil || !f.lineage.card.Compares {
 		return nil
 	}
@@ -247,7 +247,7 @@ func (f *learner) saveUnderLineage() error {
 	if check == nil {
 		return f.saveHistory()
 	}
-	if f.snap && check.SavesTree(f.snapshotEnd) {
+	if f.snap && check.SetSnapshotEnd(f.snapshotEnd) {
 		f.p.descent.saveNote()
 	}
 	if f.awaitsQuorum() {
@@ -310,21 +310,18 @@ func (f *learner) checkContinuation(k *Packet) error {
 	return nil
 }
 
-// readSnapshotEnd takes from a SNAP the transaction that the note is to name (lineage.Lineage.SnapshotEnd).
-func (f *learner) readSnapshotEnd(k *Packet) error {
-	check := f.p.descent.check
+// lastOfTree returns the last transaction of a SNAP's tree, or zero if the leader has not named it. A leader
+// that has begun to serve before it has read its tree names an earlier transaction.
+func lastOfTree(k *Packet) (lineage.Txn, error) {
 	text, ok := identity(k, endScheme)
-	if !ok || check == nil {
-		return nil
+	if !ok {
+		return lineage.Txn{}, nil
 	}
-	end, err := lineage.ParseTxn(text)
-	if err != nil {
-		return err
+	last, err := lineage.ParseTxn(text)
+	if err != nil || last.Zxid != k.Zxid {
+		return lineage.Txn{}, err
 	}
-	if end.Zxid <= k.Zxid && check.MayNote(end) {
-		f.snapshotEnd = end
-	}
-	return nil
+	return last, nil
 }
 
 // hasUncheckedWrites reports whether this server has acknowledged writes alone, and its leader cannot say

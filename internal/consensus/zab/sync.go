@@ -92,7 +92,7 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan, log *Probed) 
 		return
 	}
 	first := packet(plan.Type, plan.Zxid)
-	first.Auth = r.continuation(f, plan, log)
+	first.Auth = r.syncIdentities(f, plan, log)
 	packets := append(r.offered(f), first)
 	from := plan.From
 	switch {

@@ -40,7 +40,7 @@ func (l Lineage) Card(last proto.Zxid, current int64) Card {
 	soleVoter := l.SoleEpoch > 0 && int64(last.Epoch()) <= l.SoleEpoch
 	l.SoleEpoch = 0
 	l.Joined = 0
-	l.SnapshotEnd = Txn{}
+	l.SnapshotEnd = SnapshotEnd{}
 	l.AloneFrom = nil
 	l.Server = nil
 	l.LastServed = nil

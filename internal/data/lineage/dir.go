@@ -65,13 +65,15 @@ func (d Dir) Lineage() Lineage {
 	return l
 }
 
-// snapshotEnd returns the note's SnapshotEnd if the data ends with that transaction. Otherwise a crash has
-// come before the snapshot, or the data has changed, and may have another transaction with that zxid.
-func (d Dir) snapshotEnd(note Lineage) Txn {
-	if note.SnapshotEnd.Zxid != d.Last || !d.Marked || d.Doubted() {
-		return Txn{}
+// snapshotEnd returns the note's SnapshotEnd if the directory has that very tree. A crash may have come before
+// the snapshot, or an operator may have copied a fork's files here. The note would then vouch for writes that
+// the tree lacks, and the server that has acknowledged them alone would give them up.
+func (d Dir) snapshotEnd(note Lineage) SnapshotEnd {
+	end := note.SnapshotEnd
+	if end.Txn.Zxid != d.Last || end.Digest != d.Digest {
+		return SnapshotEnd{}
 	}
-	return note.SnapshotEnd
+	return end
 }
 
 // Content returns what the note knows of its tree.

@@ -31,9 +31,7 @@ type Lineage struct {
 	Server    *int64      `json:"server,omitempty"`     // the member that has logged the data; OtherServer if that is not known
 	SoleEpoch int64       `json:"sole_epoch,omitempty"` // the last epoch in which the member has logged as the only voter
 
-	// SnapshotEnd is the last transaction of a leader's tree that the member has saved. The member's log
-	// lacks that transaction, and a snapshot does not show whose write it was.
-	SnapshotEnd Txn `json:"snapshot_end,omitzero"`
+	SnapshotEnd SnapshotEnd `json:"snapshot_end,omitzero"`
 
 	Content Content `json:"content,omitzero"` // only package datadir sets it
 
@@ -53,6 +51,13 @@ type Content struct {
 	// Restore is the zxid that this member has given to the last backup that it has restored as leader. It
 	// names that tree while the member loads it, and does not know its oldest znode yet.
 	Restore proto.Zxid `json:"restore,omitempty"`
+}
+
+// SnapshotEnd names the last transaction of a tree that a member has got by SNAP. The member's log lacks that
+// transaction. The snapshot has its zxid, but not the header that tells two histories apart.
+type SnapshotEnd struct {
+	Txn    Txn    `json:"txn"`
+	Digest uint64 `json:"digest"` // of that tree
 }
 
 // OtherServer is the Server of data that was copied from a member whose id is not known.

@@ -307,27 +307,24 @@ func TestDoubted(t *testing.T) {
 	}
 }
 
-func TestSnapshotEndCountsOnlyForDataThatEndsWithIt(t *testing.T) {
-	end, eldest := Txn{Zxid: late, Time: 77, Sum: 1}, Txn{Zxid: 2, Time: 70}
-	note := &Lineage{ID: "x", Settled: true, Served: true, SnapshotEnd: end, Content: Content{Eldest: eldest}}
+func TestSnapshotEndCountsOnlyForItsTree(t *testing.T) {
+	end := SnapshotEnd{Txn: Txn{Zxid: late, Time: 77, Sum: 1}, Digest: 7}
+	note := &Lineage{ID: "x", Settled: true, Served: true, SnapshotEnd: end}
 	for name, tc := range map[string]struct {
-		change func(*Dir)
-		want   Txn
+		last   proto.Zxid
+		digest uint64
+		want   SnapshotEnd
 	}{
-		"the snapshot is there":          {func(*Dir) {}, end},
-		"a crash before the snapshot":    {func(d *Dir) { d.Last-- }, Txn{}},
-		"the history has gone on":        {func(d *Dir) { d.Last++ }, Txn{}},
-		"another program has served":     {func(d *Dir) { d.Marked = false }, Txn{}},
-		"another ensemble's snapshot":    {func(d *Dir) { d.Eldest.Time++ }, Txn{}},
-		"another ensemble's epoch files": {func(d *Dir) { d.Named = "y" }, Txn{}},
+		"the snapshot is there":       {late, 7, end},
+		"a crash before the snapshot": {late - 1, 7, SnapshotEnd{}},
+		"the history has gone on":     {late + 1, 7, SnapshotEnd{}},
+		"the files of a fork":         {late, 8, SnapshotEnd{}},
 	} {
-		d := Dir{Note: note, Current: 4, Marked: true, Named: "x", Last: late, Eldest: eldest}
-		tc.change(&d)
-		l := d.Lineage()
+		l := Dir{Note: note, Current: 4, Marked: true, Named: "x", Last: tc.last, Digest: tc.digest}.Lineage()
 		if l.SnapshotEnd != tc.want {
 			t.Errorf("%s: %v", name, l.SnapshotEnd)
 		}
-		if sent := l.Card(d.Last, d.Current).SnapshotEnd; sent != (Txn{}) {
+		if sent := l.Card(tc.last, 4).SnapshotEnd; sent != (SnapshotEnd{}) {
 			t.Errorf("%s: the card has %v, which a learner would save", name, sent)
 		}
 	}

@@ -32,7 +32,7 @@ func (e *exam) readLineage(s *server, src *storage.Source, t *tree.Tree, last pr
 	if d.Eldest.Zxid != 0 {
 		s.storedCard.Earlier = []lineage.Txn{d.Eldest}
 	}
-	s.history = &history{files: src, last: last, eldest: d.Eldest, snapshotEnd: d.Lineage().SnapshotEnd, doubted: d.Doubted()}
+	s.history = &history{files: src, last: last, eldest: d.Eldest, snapshotEnd: d.Lineage().SnapshotEnd.Txn, doubted: d.Doubted()}
 }
 
 func (e *exam) noteError(s *server, err error) {
@@ -58,7 +58,7 @@ type history struct {
 	eldest  lineage.Txn
 	doubted bool // see lineage.Dir.Doubted
 
-	snapshotEnd lineage.Txn // see lineage.Lineage.SnapshotEnd
+	snapshotEnd lineage.Txn // see lineage.SnapshotEnd
 }
 
 // find returns the transaction z, or zero if neither the log nor the note has it.

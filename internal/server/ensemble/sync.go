@@ -119,14 +119,19 @@ func Tail(store *storage.Store) []zab.Entry {
 
 // loaded reports the result of loading a SNAP's body.
 func (n *node) loaded(link zab.LinkID, err error) {
-	n.events.put(zab.Restored{Shows: n.opt.Tree.Shows(), Err: err, Alone: err == nil && n.grewAlone()})
+	answer := zab.Restored{Shows: n.opt.Tree.Shows(), Err: err}
+	if err == nil {
+		v := n.opt.Tree.View(0)
+		answer.Alone = grewAlone(v)
+		answer.Digest = v.Digest()
+		v.Close()
+	}
+	n.events.put(answer)
 }
 
 // grewAlone reports whether the tree has znodes from before the first epoch, which only a
 // standalone server can have created.
-func (n *node) grewAlone() (yes bool) {
-	v := n.opt.Tree.View(0)
-	defer v.Close()
+func grewAlone(v tree.View) (yes bool) {
 	v.Children(v.Find("/"), func(r tree.Ref) {
 		z := v.Stat(r).Czxid // 0: /zookeeper
 		yes = yes || z != 0 && z.Epoch() == 0

@@ -185,6 +185,9 @@ func (s *server) lineage() *lineage.Lineage {
 func (s *server) dir() lineage.Dir {
 	d := &s.disk
 	dir := lineage.Dir{Note: d.note, Current: d.current, Marked: !d.unmarked, Last: d.last(), Server: &s.id}
+	if m, err := d.load(); err == nil { // the caller reports an error
+		dir.Digest = m.digest.Tree
+	}
 	if d.noEpochFiles {
 		dir.Current = -1
 		dir.Marked = false

@@ -49,7 +49,7 @@ var lineageMutants = []mutant{
 	}, aimAtContinuation, "does not continue"},
 
 	{"snapshot-hides-a-write-made-alone", "consensus/descent", []string{
-		"if isSaved && end.Zxid == z {", "if !BUG && isSaved && end.Zxid == z {",
+		"if end.Logged() && end.Zxid == z {", "if !BUG && end.Logged() && end.Zxid == z {",
 	}, aimAtFailedContinuation, "has not joined"},
 
 	{"seeded-voter-does-not-wait", "consensus/descent", []string{

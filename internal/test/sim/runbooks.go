@@ -161,6 +161,6 @@ func (s *server) staysOutWithoutProof(m *moment) bool {
 	}
 	txn, _ := lineage.TxnOf(m.zxid, m.data)
 	isLogged := slices.ContainsFunc(l.disk.log, func(e zab.Entry) bool { return bytes.Equal(e.Data, m.data) })
-	isNoted := l.disk.note != nil && l.disk.note.SnapshotEnd == txn
+	isNoted := l.disk.note != nil && l.disk.note.SnapshotEnd.Txn == txn
 	return !isLogged && !isNoted
 }

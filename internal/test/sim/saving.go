@@ -153,8 +153,9 @@ func (s *server) load(x zab.Restore) {
 	if e != nil && e.body.whole && !s.breaksOff() {
 		s.service.replaceTree(*e.body, e.body.at, true)
 		s.foreign = true
+		answer := zab.Restored{Digest: e.body.at.digest.Tree}
 		e.loaded()
-		s.restored(x, zab.Restored{})
+		s.restored(x, answer)
 		return
 	}
 	s.r.trace("breaks-off", s.id, int64(x.Zxid), int64(x.Link))
