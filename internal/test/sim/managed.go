@@ -60,6 +60,13 @@ func (r *run) resize() {
 	}
 	r.list = setup{voters: 1 + r.rng.Intn(len(r.servers))}.members()
 	r.trace("list", 0, int64(len(r.list.Members)))
+
+	// Listed servers that have all never had data cannot tell this from a first start. Only the chart's bootstrap
+	// marker makes them wait for the ensemble. Other runs lack the marker, so that no other rule can lean on it.
+	hasData := func(m quorum.Member) bool { return r.server(m.ID).disk.current > 0 }
+	if !slices.ContainsFunc(r.list.Members, hasData) {
+		r.hasBootstrapMarker = true
+	}
 	r.roll()
 }
 
@@ -120,7 +127,7 @@ func (s *server) managed() *zab.Managed {
 	if !s.r.set.managed {
 		return nil
 	}
-	return &zab.Managed{DesiredMembers: s.desired, MayBootstrap: true}
+	return &zab.Managed{DesiredMembers: s.desired, MayBootstrap: !s.r.hasBootstrapMarker}
 }
 
 // reachList ends the rollout once the servers agree. It returns what is still to happen, or "".

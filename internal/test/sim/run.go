@@ -49,6 +49,8 @@ type run struct {
 	list      *quorum.Config // that managed servers start with
 	parsed    map[string]*quorum.Config
 
+	hasBootstrapMarker bool // managed servers know that the ensemble has served: see resize
+
 	clients      []*client
 	conns        int64
 	requests     []*request // by xid, from 1
