@@ -60,9 +60,10 @@ func (c *Check) Truncated(z proto.Zxid) (save bool) {
 	return c.SetSnapshotEnd(lineage.SnapshotEnd{})
 }
 
-// Replaced records that a leader's tree has taken the place of this server's data.
-func (c *Check) Replaced() {
-	c.eldest = lineage.Txn{}
+// Replaced records that a leader's tree has taken the place of this server's data. eldest is as for New. Without
+// it, a server that has logged nothing since would have an empty sample, and could prove its descent to nobody.
+func (c *Check) Replaced(eldest lineage.Txn) {
+	c.eldest = eldest
 	c.doubted = false
 	c.disputed = lineage.Txn{}
 }

@@ -119,8 +119,9 @@ type Restored struct {
 	Kept bool
 	// Alone means that the leader's tree also has znodes of a standalone server.
 	Alone bool
-	// Digest is that of the leader's tree.
+	// Digest is that of the leader's tree, and Eldest has created that tree's oldest znode below the root.
 	Digest uint64
+	Eldest lineage.Txn
 	// Tail is like State.Tail. It comes after a Reload.
 	Tail []Entry
 }

@@ -20,6 +20,8 @@ type descentCheck struct {
 	check *descent.Check   // nil if the peer poses as a server without lineages: see State.Lineage
 	note  *lineage.Lineage // check.Lineage, for LineageStatus
 
+	loadedEldest lineage.Txn // Restored.Eldest of the last leader's tree, which may not be on disk yet
+
 	restraint descent.Restraint // of the present first vote
 	logged    string            // the key of the conflict that was last logged
 }
@@ -145,7 +147,7 @@ func (d *descentCheck) hasOtherVoter(c *quorum.Config) bool {
 // replaced is called when a leader's tree is on disk.
 func (d *descentCheck) replaced() {
 	if d.check != nil {
-		d.check.Replaced()
+		d.check.Replaced(d.loadedEldest)
 	}
 }
 

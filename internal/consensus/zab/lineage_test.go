@@ -164,6 +164,21 @@ func TestNoteNamesTheLastTransactionOfASnapshot(t *testing.T) {
 	}
 }
 
+func TestSampleAfterASnapHasTheOldestZnode(t *testing.T) {
+	eldest := lineage.Txn{Zxid: proto.NewZxid(1, 2), Time: 70}
+	b := newBench(t, Options{}, State{Sid: 1, Lineage: &lineage.Lineage{}, Committed: threeVoters()})
+	b.elect(2, 4)
+	b.step(LinkUp{Link: 1, Dialed: true})
+	b.says(1, packet(proto.PacketLeaderInfo, epochZxid(5)))
+	b.p.Step(b.now, Received{Link: 1, Packets: []Packet{packet(proto.PacketSnap, proto.NewZxid(4, 2))}})
+	b.step(Restored{Eldest: eldest})
+	b.says(1, packet(proto.PacketNewLeader, epochZxid(5)))
+	b.step(LinkDown{Link: 1})
+	if sample := b.p.descent.check.Card().Txns(); !slices.Equal(sample, []lineage.Txn{eldest}) {
+		t.Errorf("the sample is %v", sample)
+	}
+}
+
 // Earlier paddocks accept 1,024 bytes of identities in a first packet.
 func TestCardFitsIntoAFirstPacket(t *testing.T) {
 	l := ofLineage(strings.Repeat("f", 16))

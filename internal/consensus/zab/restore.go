@@ -33,6 +33,7 @@ func (p *Peer) wasRestored(ev Restored) {
 	case r.snap:
 		p.treeDirty = true // also after an error, which leaves half a tree (ZOOKEEPER-3642)
 		p.window.clear()
+		p.descent.loadedEldest = ev.Eldest
 		if ev.Err != nil {
 			p.look("the leader's tree could not be loaded", "err", ev.Err)
 			return

@@ -124,6 +124,7 @@ func (n *node) loaded(link zab.LinkID, err error) {
 		v := n.opt.Tree.View(0)
 		answer.Alone = grewAlone(v)
 		answer.Digest = v.Digest()
+		answer.Eldest = new(treefile.Eldest).In(v)
 		v.Close()
 	}
 	n.events.put(answer)

@@ -153,7 +153,7 @@ func (s *server) load(x zab.Restore) {
 	if e != nil && e.body.whole && !s.breaksOff() {
 		s.service.replaceTree(*e.body, e.body.at, true)
 		s.foreign = true
-		answer := zab.Restored{Digest: e.body.at.digest.Tree}
+		answer := zab.Restored{Digest: e.body.at.digest.Tree, Eldest: s.r.eldest(e.body.at)}
 		e.loaded()
 		s.restored(x, answer)
 		return
