@@ -23,7 +23,7 @@ const (
 	// afterScheme names the identity in DIFF and TRUNC that holds the transaction after which the leader
 	// continues the learner's log.
 	afterScheme = "paddock-after"
-	// endScheme names the identity in SNAP that holds the last transaction of the tree. Only a leader that does
+	// endScheme names the identity in SNAP that holds the leader's last transaction. Only a leader that does
 	// not serve yet sends it. If that leader fails, the next election may have to compare the transaction: a
 	// server that has acknowledged it alone follows only a leader that can show it.
 	endScheme = "paddock-end"
@@ -310,8 +310,8 @@ func (f *learner) checkContinuation(k *Packet) error {
 	return nil
 }
 
-// lastOfTree returns the last transaction of a SNAP's tree, or zero if the leader has not named it. A leader
-// that has begun to serve before it has read its tree names an earlier transaction.
+// lastOfTree returns the last transaction of a SNAP's tree, or zero if the leader has not named it. The leader
+// reads its tree after it has named a transaction, so the tree may end with another one.
 func lastOfTree(k *Packet) (lineage.Txn, error) {
 	text, ok := identity(k, endScheme)
 	if !ok {
