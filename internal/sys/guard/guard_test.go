@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -60,7 +59,7 @@ func TestMain(m *testing.M) {
 	}
 	conn, err := net.Dial("tcp", os.Getenv(addressVariable))
 	if err == nil {
-		_, err = fmt.Fprintln(conn, os.Getppid())
+		_, err = fmt.Fprintln(conn, os.Getpid(), os.Getppid())
 	}
 	if err == nil && role == "parent" {
 		child := exec.Command(os.Args[0])
@@ -89,8 +88,14 @@ type scene struct {
 	listener      *net.TCPListener
 	env           []string
 	left          atomic.Int64
-	parent, child net.Conn
+	parent, child testProcess
 	guard         *os.Process
+}
+
+// A testProcess is the parent or its child, with its connection to the test.
+type testProcess struct {
+	net.Conn
+	handle *os.Process
 }
 
 func newScene(t *testing.T, traits string) *scene {
@@ -131,16 +136,19 @@ func (s *scene) run(c Command) (ends func(status int, err error)) {
 func (s *scene) meet() {
 	deadline := time.Now().Add(time.Minute)
 	s.listener.SetDeadline(deadline)
-	accept := func() (conn net.Conn, parent int) {
+	accept := func() (_ testProcess, parent int) {
 		conn, err := s.listener.Accept()
 		s.must(err)
 		s.t.Cleanup(func() { conn.Close() })
 		conn.SetDeadline(deadline)
 		line, err := bufio.NewReader(conn).ReadString('\n')
 		s.must(err)
-		parent, err = strconv.Atoi(strings.TrimSpace(line))
+		var pid int
+		_, err = fmt.Sscan(line, &pid, &parent)
 		s.must(err)
-		return conn, parent
+		found, err := os.FindProcess(pid)
+		s.must(err)
+		return testProcess{conn, found}, parent
 	}
 	var guard int
 	var err error
@@ -163,8 +171,8 @@ func (s *scene) endParent() { s.parent.Write([]byte{0}) }
 // awaitEnd waits until both processes are gone.
 func (s *scene) awaitEnd() {
 	s.t.Helper()
-	for i, conn := range []net.Conn{s.parent, s.child} {
-		if _, err := io.ReadAll(conn); os.IsTimeout(err) {
+	for i, p := range []testProcess{s.parent, s.child} {
+		if !p.ends() {
 			s.t.Fatalf("process %d runs on", i)
 		}
 	}
