@@ -237,6 +237,7 @@ func aimAtForgetfulSeed(s *setup) {
 		})
 		return true
 	})
+	s.slip = seedsSome
 	s.asserts = false // for a while, no quorum has the latest writes
 }
 

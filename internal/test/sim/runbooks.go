@@ -134,33 +134,15 @@ func (s *server) keepsAloneWrites() {
 	if !s.disk.holds(r.aloneWrites) {
 		s.fail("has given up %s, which it had acknowledged alone", short(r.aloneWrites.zxid))
 	}
-	s.outsider = s.staysOutWithoutProof(r.aloneWrites)
+	l := r.leader()
+	leaderCannotShowIt := l != nil && l.serving && !l.disk.shows(r.aloneWrites)
+	s.outsider = r.healed && s.lineageStatus.Outside != "" && leaderCannotShowIt
 }
 
-// noteUnprovenCopy notes whether a member with copied files stays out, because its tree has no znode and the
-// leader has its last transaction only in a snapshot. Nothing then tells those files from another ensemble's.
-func (s *server) noteUnprovenCopy() {
-	if s.r.set.slip != seedsSome {
-		return
-	}
-	s.outsider = false
-	if s.lineageStatus.Outside == "" || !s.disk.note.FromEnsemble() {
-		return
-	}
-	m, err := s.disk.load()
-	hasNoZnode := err == nil && s.r.eldest(m) == lineage.Txn{}
-	s.outsider = hasNoZnode && s.staysOutWithoutProof(m)
-}
-
-// staysOutWithoutProof reports whether the server stays out after the last fault, and a serving leader has the
-// last transaction of m neither in its log nor in its note.
-func (s *server) staysOutWithoutProof(m *moment) bool {
-	l := s.r.leader()
-	if !s.r.healed || s.lineageStatus.Outside == "" || l == nil || !l.serving {
-		return false
-	}
+// shows reports whether the log or the note has the last transaction of m.
+func (d *disk) shows(m *moment) bool {
 	txn, _ := lineage.TxnOf(m.zxid, m.data)
-	isLogged := slices.ContainsFunc(l.disk.log, func(e zab.Entry) bool { return bytes.Equal(e.Data, m.data) })
-	isNoted := l.disk.note != nil && l.disk.note.SnapshotEnd.Txn == txn
-	return !isLogged && !isNoted
+	isLogged := slices.ContainsFunc(d.log, func(e zab.Entry) bool { return bytes.Equal(e.Data, m.data) })
+	isNoted := d.note != nil && d.note.SnapshotEnd.Txn == txn
+	return isLogged || isNoted
 }
