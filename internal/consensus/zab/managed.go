@@ -99,12 +99,28 @@ func (m *managedMembers) tick() time.Duration {
 			return p.now
 		}
 		return m.warnLater("this server has no data, so it does not vote and waits for a leader: " + why)
-	case p.election.looking && p.committed.Roles() != m.List().Roles():
-		return m.warnLater(fmt.Sprintf("there is no leader, and the members on the volume are not those of the configuration. A leader needs "+
-			"a quorum of the servers %v. Start them, or if they are lost for good, run \"paddock container recover\"", p.committed.Voters()))
+	case p.election.looking && m.differsFromList():
+		return m.warnLater("there is no leader, and the members on the volume are not those of the configuration. A leader needs " +
+			m.quorumsNeeded() + ". Start them, or if they are lost for good, run \"paddock container recover\"")
 	}
 	m.warnAt = 0
 	return never
+}
+
+// differsFromList reports whether the committed or a proposed membership is another than the list.
+func (m *managedMembers) differsFromList() bool {
+	list, proposed := m.List().Roles(), m.p.election.seen
+	return m.p.committed.Roles() != list || (proposed != nil && proposed.Roles() != list)
+}
+
+// quorumsNeeded names the voters of each membership that an election needs. A proposed membership counts
+// too, since it may have been committed.
+func (m *managedMembers) quorumsNeeded() string {
+	text := fmt.Sprintf("a quorum of the servers %v", m.p.committed.Voters())
+	if proposed := m.p.election.seen; proposed != nil {
+		text += fmt.Sprintf(" and, since a change of the members was interrupted, a quorum of the servers %v", proposed.Voters())
+	}
+	return text
 }
 
 // tellLeader sends this follower's status to its leader, once in each epoch. A leader that a reconfig has

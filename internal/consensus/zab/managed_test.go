@@ -3,6 +3,8 @@
 package zab
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,6 +42,19 @@ func TestServerWithoutDataVotesForTheBestData(t *testing.T) {
 	b.tells(2, newer)
 	if got := b.p.election.proposal.leader; got != 2 {
 		t.Errorf("it votes for %d, want 2", got)
+	}
+}
+
+// The list has lost server 5 while a reconfig was adding that server.
+func TestWaitingServerNamesTheProposedVoters(t *testing.T) {
+	list := voters(0, 1)
+	b := newBench(t, Options{}, State{Sid: 1, AcceptedEpoch: 4, CurrentEpoch: 4, LastZxid: 4<<32 | 2,
+		Committed: voters(4<<32|1, 1), Seen: voters(4<<32|2, 1, 5),
+		Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 1, List: list}}})
+	b.step(Tick{})
+	out := b.p.Step(b.now+b.p.opt.sync(), Tick{})
+	if log := fmt.Sprint(out.Log); !strings.Contains(log, "a quorum of the servers [1 5]") {
+		t.Errorf("the log has %s", log)
 	}
 }
 

@@ -130,6 +130,25 @@ func (s *server) managed() *zab.Managed {
 	return &zab.Managed{DesiredMembers: s.desired, MayBootstrap: !s.r.hasBootstrapMarker}
 }
 
+// shrinkLeftNoLeader reports whether a shorter list has stopped a server that a reconfig was adding. The reconfig
+// may have been committed, so the others rightly wait for a quorum of its voters.
+func (r *run) shrinkLeftNoLeader() bool {
+	runs := func(id int64) bool { return r.server(id).alive }
+	waits := func(s *server) bool { return s.alive && s.disk.seen != nil && !s.disk.seen.Quorum(runs) }
+	isShort := r.set.managed && len(r.list.Members) < len(r.servers)
+	return isShort && r.leader() == nil && slices.ContainsFunc(r.servers, waits)
+}
+
+// undoShrink starts the pods again, as docs/operate/kubernetes.md#grow-and-shrink says.
+func (r *run) undoShrink() {
+	r.list = setup{voters: len(r.servers)}.members()
+	r.trace("list", 0, int64(len(r.list.Members)))
+	for _, s := range r.servers {
+		s.relist()
+	}
+	r.settleBy = r.now + r.set.bound()
+}
+
 // reachList ends the rollout once the servers agree. It returns what is still to happen, or "".
 func (r *run) reachList() string {
 	if !r.set.managed {

@@ -245,6 +245,9 @@ func (r *run) settle() {
 	if why == "" {
 		why = r.awaitExiles()
 	}
+	if why != "" && r.now >= r.settleBy && r.shrinkLeftNoLeader() {
+		r.undoShrink()
+	}
 	switch {
 	case why != "" && r.now >= r.settleBy:
 		r.fail("%v after the last fault: %s", r.set.bound(), why)
