@@ -105,7 +105,8 @@ func (c *cluster) putBack(dir string, sid int) {
 	c.must(os.CopyFS(c.file(sid, ""), os.DirFS(dir)))
 }
 
-// failsAfterSnap has server 1 send its tree to a follower, and fail before it has saved anything of its epoch.
+// failsAfterSnap has server 1 send its tree to a follower. It then puts server 1's earlier files back, as a
+// crash would leave them before that server has saved anything of its epoch.
 func (c *cluster) failsAfterSnap(follower int) {
 	beforeLeading := c.copyOfData(1)
 	c.Start(1, follower)
@@ -139,7 +140,7 @@ func TestNoteDoesNotVouchForTheSnapshotOfAFork(t *testing.T) {
 		c.runAlone()
 		c.failsAfterSnap(3)
 		c.putBack(beforeFork, 1)
-		time.Sleep(time.Second) // so that the znodes of the second run differ
+		time.Sleep(time.Second) // virtual time: the znodes of the second run get another ctime
 		c.runAlone()
 		c.failsAfterSnap(2)
 		c.copyVisible(c.file(3, ""), 2)

@@ -200,10 +200,10 @@ func (s *server) dir() lineage.Dir {
 
 // eldest returns the transaction that has created the oldest znode of the history m. The clients' znodes
 // come and go, so the first transaction stands in for it. Half of the runs have no such znode.
-// The znode is always there if a member runs alone or is seeded. A SNAP or a purge can then leave no log
-// that shows the member's descent, and without a znode the member would rightly stay out.
+// The znode is there where a log is likely to be unable to show a copy's descent, since the copy would stay out:
+// a member has run alone and others have got its tree, or a member is seeded and the others purge their logs.
 func (r *run) eldest(m *moment) lineage.Txn {
-	logMayLackProof := r.set.slip == runsAlone || r.set.slip == seedsSome
+	logMayLackProof := r.set.slip == runsAlone || (r.set.slip == seedsSome && r.set.purge > 0)
 	if m.depth == 0 || (r.seed%2 == 1 && !logMayLackProof) {
 		return lineage.Txn{}
 	}

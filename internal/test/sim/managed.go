@@ -60,13 +60,6 @@ func (r *run) resize() {
 	}
 	r.list = setup{voters: 1 + r.rng.Intn(len(r.servers))}.members()
 	r.trace("list", 0, int64(len(r.list.Members)))
-
-	// Listed servers that have all never had data cannot tell this from a first start. Only the chart's bootstrap
-	// marker makes them wait for the ensemble. Other runs lack the marker, so that no other rule can lean on it.
-	hasData := func(m quorum.Member) bool { return r.server(m.ID).disk.current > 0 }
-	if !slices.ContainsFunc(r.list.Members, hasData) {
-		r.hasBootstrapMarker = true
-	}
 	r.roll()
 }
 
@@ -127,26 +120,7 @@ func (s *server) managed() *zab.Managed {
 	if !s.r.set.managed {
 		return nil
 	}
-	return &zab.Managed{DesiredMembers: s.desired, MayBootstrap: !s.r.hasBootstrapMarker}
-}
-
-// shrinkLeftNoLeader reports whether a shorter list has stopped a server that a reconfig was adding. The reconfig
-// may have been committed, so the others rightly wait for a quorum of its voters.
-func (r *run) shrinkLeftNoLeader() bool {
-	runs := func(id int64) bool { return r.server(id).alive }
-	waits := func(s *server) bool { return s.alive && s.disk.seen != nil && !s.disk.seen.Quorum(runs) }
-	isShort := r.set.managed && len(r.list.Members) < len(r.servers)
-	return isShort && r.leader() == nil && slices.ContainsFunc(r.servers, waits)
-}
-
-// undoShrink starts the pods again, as docs/operate/kubernetes.md#grow-and-shrink says.
-func (r *run) undoShrink() {
-	r.list = setup{voters: len(r.servers)}.members()
-	r.trace("list", 0, int64(len(r.list.Members)))
-	for _, s := range r.servers {
-		s.relist()
-	}
-	r.settleBy = r.now + r.set.bound()
+	return &zab.Managed{DesiredMembers: s.desired, MayBootstrap: true}
 }
 
 // reachList ends the rollout once the servers agree. It returns what is still to happen, or "".

@@ -135,15 +135,25 @@ func aimAtRunbook(s *setup, name string, try func(*run) bool) {
 	s.options.Window = 100_000
 }
 
+// runOneAloneAndHoldAll reports whether a member has run alone. No server then starts by itself.
+func (r *run) runOneAloneAndHoldAll() bool {
+	r.runOneAlone()
+	if r.ranAlone == nil {
+		return false
+	}
+	for _, o := range r.servers {
+		o.gen++
+	}
+	return true
+}
+
 // aimAtContinuation lets a member run alone and start first. The others have held one more election.
 func aimAtContinuation(s *setup) {
 	aimAtRunbook(s, "alone", func(r *run) bool {
-		r.runOneAlone()
-		if r.ranAlone == nil {
+		if !r.runOneAloneAndHoldAll() {
 			return false
 		}
 		for _, o := range r.servers {
-			o.gen++ // it does not start by itself
 			if o == r.ranAlone {
 				r.after(0, o.start)
 				continue
@@ -166,12 +176,8 @@ func aimAtContinuation(s *setup) {
 // before it serves. That voter has the writes that were made alone only in a snapshot.
 func aimAtFailedContinuation(s *setup) {
 	aimAtRunbook(s, "alone", func(r *run) bool {
-		r.runOneAlone()
-		if r.ranAlone == nil {
+		if !r.runOneAloneAndHoldAll() {
 			return false
-		}
-		for _, o := range r.servers {
-			o.gen++ // it does not start by itself
 		}
 		r.ranAlone.start()
 		for _, o := range r.servers {

@@ -49,8 +49,6 @@ type run struct {
 	list      *quorum.Config // that managed servers start with
 	parsed    map[string]*quorum.Config
 
-	hasBootstrapMarker bool // managed servers know that the ensemble has served: see resize
-
 	clients      []*client
 	conns        int64
 	requests     []*request // by xid, from 1
@@ -244,9 +242,6 @@ func (r *run) settle() {
 	}
 	if why == "" {
 		why = r.awaitExiles()
-	}
-	if why != "" && r.now >= r.settleBy && r.shrinkLeftNoLeader() {
-		r.undoShrink()
 	}
 	switch {
 	case why != "" && r.now >= r.settleBy:
