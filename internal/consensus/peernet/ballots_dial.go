@@ -155,7 +155,7 @@ func (b *Ballots) openOne(era context.Context, sid int64, addrs []string, hello 
 		service = ServiceHost(members[0]) // host may be what the peer has sent
 	}
 	return b.finish(era, r, b.opt.HandshakeTimeout, func(o *opening) error {
-		if _, err := o.Write(hello); err != nil {
+		if err := writeFirst(o, hello); err != nil {
 			return err
 		}
 		return b.login(o, service)

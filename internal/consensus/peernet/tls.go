@@ -66,16 +66,35 @@ type encrypted struct{ *tls.Conn }
 // the ensemble's loop. Messages carry their lengths, so the peer still detects a cut one.
 func (c encrypted) Close() error { return c.NetConn().Close() }
 
-// hangUp closes a dialled connection whose peer sends nothing more. In TLS 1.3 a peer rejects
-// a certificate only after this side's handshake has ended, so hangUp waits briefly for that
-// alert and returns it.
+// hangUp closes a dialled connection whose peer sends nothing more. It returns the peer's alert, if there is one.
 func hangUp(c net.Conn) error {
 	defer c.Close()
+	if t, ok := c.(encrypted); ok {
+		t.CloseWrite()
+	}
+	return awaitAlert(c)
+}
+
+// writeFirst writes the first message of a dialled connection. A peer that has rejected this side's certificate
+// may have closed the connection by now. Its alert then tells the operator more than "broken pipe".
+func writeFirst(o *opening, message []byte) error {
+	_, err := o.Write(message)
+	if err == nil {
+		return nil
+	}
+	if alert := awaitAlert(o.conn()); alert != nil {
+		return alert
+	}
+	return err
+}
+
+// awaitAlert waits briefly for a TLS alert, and returns it. In TLS 1.3 a peer rejects a certificate only
+// after this side's handshake has ended.
+func awaitAlert(c net.Conn) error {
 	t, ok := c.(encrypted)
 	if !ok {
 		return nil
 	}
-	t.CloseWrite()
 	t.SetReadDeadline(deadline(250 * time.Millisecond))
 	_, err := t.Read(make([]byte, 1))
 	if alert := (*net.OpError)(nil); errors.As(err, &alert) && alert.Op == "remote error" {
