@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/datadir"
+	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
@@ -207,4 +210,28 @@ func TestMountedConfigurationIsManaged(t *testing.T) {
 	}
 	p.found(1, 2)
 	p.have(2, 1, 2)
+}
+
+// A growth is taken back while its reconfig is on the leader's disk alone. The election then needs the new server.
+func TestProposedVoterStartsAfterItsListHasLostIt(t *testing.T) {
+	p := newPods(t, 2)
+	p.extra = "admin.control.enabled=true"
+	p.found(1, 2)
+	p.have(2, 1, 2)
+	p.keep("removed [2]; voters [1]", "1")
+	p.have(1, 1, 2)
+	p.kill(1, 2)
+
+	dataDir := p.all[1].dir + "/data"
+	note := datadir.InspectMembers(vfs.OS, dataDir).Note
+	committed, err := quorum.Parse(note.Committed)
+	must(t, err)
+	note.Seen = fmt.Sprintf("%s\n%s\nversion=%x", p.all[1].line, p.all[2].line, committed.Version+1)
+	note.Reached = ""
+	must(t, datadir.WriteMembers(vfs.OS, dataDir, note, committed.Roles()))
+
+	p.size = 1
+	p.start(1, 2)
+	p.serve(1, 2)
+	p.have(1, 1)
 }

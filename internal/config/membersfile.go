@@ -45,7 +45,8 @@ func (l *loader) readMembersFile() {
 	note := facts.Members.Note
 	committed, err1 := quorum.Parse(note.Committed)
 	seen, err2 := quorum.Parse(note.Seen)
-	err := errors.Join(facts.Members.Unread, err1, err2)
+	joining, err3 := quorum.Parse(note.Joining)
+	err := errors.Join(facts.Members.Unread, err1, err2, err3)
 	if err == nil && len(committed.Voters()) == 0 {
 		err = errors.New("it names no voter")
 	}
@@ -67,6 +68,9 @@ func (l *loader) readMembersFile() {
 	}
 	e.DesiredMembers.Pending = note.Reached != list.Roles()
 	e.DesiredMembers.Returned = note.Returned && note.Reached == list.Roles()
+	if line, ok := joining.Member(e.ServerID); ok {
+		e.DesiredMembers.FormerLine = &line
+	}
 }
 
 // NewMembersFile returns the MembersFile of a server that was started with c, whose Ensemble.DesiredMembers is not nil. It
@@ -108,6 +112,9 @@ func (k *MembersFile) write() error {
 	note := datadir.MembersNote{Committed: k.committed.String()}
 	if k.seen != nil {
 		note.Seen = k.seen.String()
+	}
+	if line := k.desired.Joining(k.committed); line != nil {
+		note.Joining = fmt.Sprintf("server.%d=%s", line.ID, line)
 	}
 	if !k.desired.Pending {
 		note.Reached, note.Returned = k.desired.List.Roles(), k.desired.Returned

@@ -287,7 +287,7 @@ func (l *loader) checkSelf() {
 		}
 	}
 	if desired := c.Ensemble.DesiredMembers; !ok && desired != nil {
-		self, ok = desired.List.Member(desired.Self)
+		self, ok = desired.OwnLine()
 	}
 	peerType, typed := l.given("peerType")
 	c.Ensemble.Observer = strings.EqualFold(peerType, "observer") && len(c.Ensemble.Members.Members) > 0
@@ -367,7 +367,7 @@ func (l *loader) checkDistributed() {
 		_, listed = c.Ensemble.Seen.Member(id)
 	}
 	if !listed && c.Ensemble.DesiredMembers != nil {
-		_, listed = c.Ensemble.DesiredMembers.List.Member(id)
+		_, listed = c.Ensemble.DesiredMembers.OwnLine()
 	}
 	if id < 0 && !listed {
 		reason := "the file is missing; it holds this server's id, the N of its server.N line"
@@ -388,7 +388,7 @@ func (l *loader) checkReach() {
 	e := &l.cfg.Ensemble
 	self, _ := e.Members.Member(e.ServerID)
 	if e.DesiredMembers != nil {
-		self, _ = e.DesiredMembers.List.Member(e.ServerID)
+		self, _ = e.DesiredMembers.OwnLine()
 	}
 	if (e.ReconfigEnabled || e.DesiredMembers != nil) && self.Reach() == quorum.Nowhere {
 		e.ListenOnAllIPs = true // even after a reconfig puts a host name in the line

@@ -166,6 +166,20 @@ func (c *Check) HeardOf(candidate int64, card *lineage.Card) {
 	}
 }
 
+// NoteCopy records whose files this server has, if another server's answer shows that. It reports whether the
+// note must be saved. The first proof stands, so that two histories with a common past cannot take turns.
+func (c *Check) NoteCopy(sid int64) (save bool) {
+	member := c.server(sid).card
+	if c.own.CopyOf != "" || !c.own.IsCopy() || member == nil {
+		return false
+	}
+	if !c.Card().ShownAsCopyBy(*member, c.ownRelation(sid)) {
+		return false
+	}
+	c.own.CopyOf = member.ID
+	return true
+}
+
 // Rejects reports whether this server must neither vote for another nor follow it.
 func (c *Check) Rejects(sid int64) bool {
 	card := c.server(sid).card

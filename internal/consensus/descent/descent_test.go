@@ -101,6 +101,32 @@ func TestSeedWaitsForTheAnswer(t *testing.T) {
 	}
 }
 
+// The leader has only a snapshot of the seed's transactions.
+func TestAnyMemberProvesACopy(t *testing.T) {
+	otherEnsemble := lineage.Lineage{ID: "y", Settled: true, Served: true}
+	for name, tc := range map[string]struct {
+		peer  *member
+		joins bool
+	}{
+		"a member has them":         {newMember(3, settled, history(9, 9)), true},
+		"a member has others":       {newMember(3, settled, history(9, 0)), false},
+		"another ensemble has them": {newMember(3, otherEnsemble, history(9, 9)), false},
+		"its id is only a proposal": {newMember(3, settled.Unsettled(), history(9, 9)), false},
+	} {
+		seed, leader := newMember(1, copied, history(3, 9)), newMember(2, settled, history(9, 9)[5:])
+		meet(seed, leader)
+		meet(seed, tc.peer)
+		tc.peer.tell(seed)
+		leader.tell(seed)
+		seed.NoteCopy(2)
+		seed.NoteCopy(3)
+		needsTree, refusal := leader.Admit(1, seed.Card())
+		if seed.Rejects(2) == tc.joins || (refusal == nil) != tc.joins || needsTree != tc.joins {
+			t.Errorf("%s: the seed rejects: %v, and needs the tree: %v; the leader says %v", name, seed.Rejects(2), needsTree, refusal)
+		}
+	}
+}
+
 func TestAnswerCountsOnlyForItsSample(t *testing.T) {
 	seed, leader := newMember(1, copied, history(5, 9)), newMember(2, settled, history(9, 9))
 	meet(seed, leader)

@@ -70,6 +70,7 @@ func (c *Check) Replaced(eldest lineage.Txn) {
 
 // Take makes l this server's lineage in an epoch, and returns the note to save.
 func (c *Check) Take(l lineage.Lineage, epoch int64) lineage.Lineage {
+	l.CopyOf = ""
 	l.Joined = epoch
 	if l.ID == c.Card().ID {
 		l.Joined = c.own.Joined

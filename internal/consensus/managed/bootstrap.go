@@ -105,6 +105,28 @@ func (m *Members) bootstrappedBefore() bool {
 	return !m.opt.MayBootstrap || slices.ContainsFunc(m.List().Members, knows)
 }
 
+// AwaitedVoters returns the voters for which the leader of a new ensemble still waits. Each voter without data
+// must save the first epoch and the first membership. Otherwise that voter would take a shorter list for a
+// first start, and begin a second ensemble.
+//
+// hasSaved says which voters have done so. hasData says that the leader has a backup or a single server's data.
+// A silent voter may then have been restored too, and a quorum of restored servers needs no other server.
+func (m *Members) AwaitedVoters(list *quorum.Config, hasData bool, hasSaved func(sid int64) bool) []int64 {
+	var awaited []int64
+	for _, id := range list.Voters() {
+		if id == m.self || hasSaved(id) {
+			continue
+		}
+		r := m.remote(id)
+		saysEmpty := r.kind == isManaged && r.status.Zxid <= 0
+		presumedEmpty := r.kind == isUnknown && !hasData
+		if saysEmpty || presumedEmpty {
+			awaited = append(awaited, id)
+		}
+	}
+	return awaited
+}
+
 // Floor returns the best data of the other voters, if Bootstrap has let this server vote beside data.
 // The server then votes only for a candidate with that data.
 func (m *Members) Floor() (floor quorum.Position, ok bool) { return m.floor, m.floor.Zxid > 0 }

@@ -80,9 +80,9 @@ const (
 // Invariants:
 //   - A server without data votes only after every voter has said what data it has. So empty
 //     servers never outvote the last copy.
-//   - A new ensemble's membership has a version before the ensemble serves, unless a voter is known
-//     not to be managed. From then on only a reconfig changes which servers are a quorum.
-//   - A leader moves the members only towards a list that all following voters have.
+//   - Before a new ensemble serves, its membership has a version and is on the disk of each voter that was empty,
+//     unless a voter is known not to be managed. From then on only a reconfig changes which servers are a quorum.
+//   - A leader moves the members only towards a list that all following voters have, and adds only servers with that list.
 type Members struct {
 	opt    Options
 	self   int64
@@ -175,6 +175,7 @@ func (m *Members) DesiredMembers() quorum.DesiredMembers { return m.opt.DesiredM
 // change from now on is later than the server's list.
 func (m *Members) CaughtUp(committed *quorum.Config) {
 	m.caughtUp = true
+	m.opt.DesiredMembers.FormerLine = nil // no leader adds a server that has another list
 	if committed.Version != 0 && committed.Roles() == m.List().Roles() {
 		m.opt.DesiredMembers.End()
 	}

@@ -3,6 +3,7 @@
 package managed
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -153,6 +154,42 @@ func TestPropose(t *testing.T) {
 		m.Heard(2, c.second, committed)
 		if next := m.Propose(committed, everyone); (next != nil) != c.steps {
 			t.Errorf("%s: it proposes %v", c.name, next)
+		}
+	}
+}
+
+func TestOnlyAServerWithTheSameListJoins(t *testing.T) {
+	committed, list := voters(1<<32|2, 3), voters(0, 3, 4)
+	for roles, joins := range map[string]bool{list.Roles(): true, committed.Roles(): false} {
+		m := newMembers(Options{DesiredMembers: quorum.DesiredMembers{List: list, Pending: true}})
+		m.Heard(4, Message{Status: &BootstrapStatus{Roles: roles}}, committed)
+		if next := m.Propose(committed, everyone); (next != nil) != joins {
+			t.Errorf("beside the list %s it proposes %v", roles, next)
+		}
+	}
+}
+
+func TestAwaitedVoters(t *testing.T) {
+	list := voters(0, 1, 2, 3)
+	for _, c := range []struct {
+		name            string
+		second          *Message // nil: it has said nothing
+		ifEmpty, ifSeed bool     // whether an empty leader waits for it, and whether a leader with a backup does
+	}{
+		{"an empty voter", &Message{Status: &BootstrapStatus{Zxid: -1}}, true, true},
+		{"a silent voter", nil, true, false},
+		{"a restored voter", &Message{Status: &BootstrapStatus{Zxid: 9, Seed: true}}, false, false},
+		{"Apache's server", &Message{}, false, false},
+	} {
+		m := newMembers(Options{DesiredMembers: quorum.DesiredMembers{List: list}})
+		if c.second != nil {
+			m.Heard(2, *c.second, list)
+		}
+		for hasData, waits := range map[bool]bool{false: c.ifEmpty, true: c.ifSeed} {
+			awaited := m.AwaitedVoters(list, hasData, func(sid int64) bool { return sid == 1 })
+			if slices.Equal(awaited, []int64{2}) != waits || (!waits && awaited != nil) {
+				t.Errorf("%s, the leader has data: %v: it waits for %v", c.name, hasData, awaited)
+			}
 		}
 	}
 }

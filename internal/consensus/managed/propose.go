@@ -62,7 +62,9 @@ func (m *Members) Propose(committed *quorum.Config, follows func(sid int64) bool
 	if slices.ContainsFunc(voters, objects) || !slices.ContainsFunc(voters, asks) || !committed.Quorum(m.supports) {
 		return nil
 	}
-	return committed.Toward(m.List(), follows)
+	// A server whose list has lost it would not start again before it has logged the proposal.
+	mayJoin := func(id int64) bool { return follows(id) && !m.hasOtherList(id) }
+	return committed.Toward(m.List(), mayJoin)
 }
 
 // joinPendingQuorum makes this leader support its list again if a quorum calls that list pending,
@@ -79,6 +81,11 @@ func (m *Members) joinPendingQuorum(committed *quorum.Config, follows func(sid i
 
 func (m *Members) hasSameList(sid int64) bool {
 	return sid == m.self || m.remote(sid).status.Roles == m.List().Roles()
+}
+
+// hasOtherList reports whether a server has said that its list is another one.
+func (m *Members) hasOtherList(sid int64) bool {
+	return !m.hasSameList(sid) && m.remote(sid).kind == isManaged
 }
 
 func (m *Members) isPending(sid int64) bool {

@@ -22,6 +22,29 @@ type DesiredMembers struct {
 	// tell whether the ensemble grows to the same list once more, or an operator has named it. So it
 	// supports a change that others ask for, and asks for none itself.
 	Returned bool
+
+	// FormerLine is this server's line in an earlier list, or nil: see Joining.
+	FormerLine *Member
+}
+
+// OwnLine returns this server's line in its list, or else its former line.
+func (w *DesiredMembers) OwnLine() (line Member, ok bool) {
+	line, ok = w.List.Member(w.Self)
+	if !ok && w.FormerLine != nil {
+		return *w.FormerLine, true
+	}
+	return line, ok
+}
+
+// Joining returns this server's line if a leader may be adding the server to a membership, and otherwise nil. The
+// line is the FormerLine of the next start. An election may need the vote of a server that was proposed and has
+// not heard of it. So that server must be able to start, also if its list has lost it meanwhile.
+func (w *DesiredMembers) Joining(committed *Config) *Member {
+	line, ok := w.OwnLine()
+	if !ok || committed.has(w.Self) {
+		return nil
+	}
+	return &line
 }
 
 // Roles returns the ids of the voters and the observers as text. Addresses are left out, since each

@@ -261,6 +261,9 @@ func (l *leader) checkEpochs() {
 	if l.ackFrozen || !l.quorums(l.countsForEpoch) {
 		return
 	}
+	if len(l.awaitedVoters(hasEpoch)) > 0 {
+		return
+	}
 	l.ackFrozen = true
 	l.name()
 	// Only currentEpoch may be unsaved during synchronisation. A learner must get the lineage before
@@ -298,6 +301,10 @@ func (l *leader) absentVoters() []int64 {
 
 // whyNoQuorum says for whom this leader has waited in vain.
 func (l *leader) whyNoQuorum() string {
+	if awaited := l.awaitedVoters(hasEpoch); len(awaited) > 0 {
+		return fmt.Sprintf("the servers %v did not join within %s. A new ensemble begins when all of its voters reach the leader's quorum port",
+			awaited, l.p.opt.init())
+	}
 	why := fmt.Sprintf("no quorum of servers came within %s", l.p.opt.init())
 	someAhead := slices.ContainsFunc(l.learners, func(f *learnerLink) bool { return f.ahead })
 	if someAhead && !l.ackFrozen {
@@ -347,6 +354,9 @@ func (l *leader) checkNewLeader() {
 		return
 	}
 	if l.serving || !l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked }) {
+		return
+	}
+	if len(l.awaitedVoters(hasAcked)) > 0 {
 		return
 	}
 	p := l.p

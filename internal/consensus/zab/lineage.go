@@ -84,6 +84,9 @@ func (d *descentCheck) split(sid int64) bool { return d.check != nil && d.check.
 // isSeed reports whether this server has data that no ensemble has served.
 func (d *descentCheck) isSeed() bool { return d.check != nil && d.check.Card().Seed() }
 
+// wasServed reports whether an ensemble may have served this server's data.
+func (d *descentCheck) wasServed() bool { return d.check == nil || d.check.Card().Served }
+
 // save makes l this server's lineage in an epoch. then runs when it is durable, unless the role ends.
 func (d *descentCheck) save(l lineage.Lineage, epoch int64, then func()) {
 	p := d.p
@@ -196,6 +199,10 @@ func (d *descentCheck) heard(ev Notified) {
 	d.lookUp(ev.From)
 	if !e.looking {
 		return
+	}
+	if d.check.NoteCopy(ev.From) {
+		d.saveNote()
+		e.broadcast(p.now) // the votes for a leader that could not show the files' descent were dropped
 	}
 	candidate := e.proposal.leader
 	rejectsCandidate := candidate != p.sid && e.isVoter(candidate) && d.check.Rejects(candidate)

@@ -220,6 +220,20 @@ func (m *managedMembers) describe(s *LineageStatus) {
 	}
 }
 
+// awaitedVoters returns the voters that must still reach a stage, beyond a quorum, before this leader goes
+// on: see managed.Members.AwaitedVoters.
+func (l *leader) awaitedVoters(stage learnerStage) []int64 {
+	p := l.p
+	beginsEnsemble := p.managed != nil && p.committed.Version == 0 && !p.descent.wasServed()
+	if !beginsEnsemble {
+		return nil
+	}
+	hasReached := func(id int64) bool {
+		return slices.ContainsFunc(l.learners, func(f *learnerLink) bool { return f.sid == id && f.stage >= stage })
+	}
+	return p.managed.AwaitedVoters(p.committed, p.last > 0, hasReached)
+}
+
 // proposeMembers asks the driver for the next reconfig towards the list, if one is due.
 func (l *leader) proposeMembers() {
 	p := l.p

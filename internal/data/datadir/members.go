@@ -23,6 +23,7 @@ type MembersNote struct {
 	Seen      string `json:"seen,omitempty"`
 	Reached   string `json:"reached,omitempty"` // the roles of a list that is not pending
 	Returned  bool   `json:"returned,omitempty"`
+	Joining   string `json:"joining,omitempty"` // the server's own line, while a leader may be adding the server
 }
 
 // MembersFacts are what a data directory says about the members of its ensemble.

@@ -145,8 +145,15 @@ func (c Card) seedAccepts(sid int64, leader Card, content Relation) bool {
 		return false
 	}
 	// Copied files have no writes of their own: what the leader lacks never had a quorum.
-	olderCopy := c.Origin.Kind == Copied && content == Related && leader.Served && c.Zxid <= leader.Zxid
+	related := content == Related || (c.CopyOf != "" && c.CopyOf == leader.ID)
+	olderCopy := c.IsCopy() && related && leader.Served && c.Zxid <= leader.Zxid
 	return c.sameID(leader) || c.sameOrigin(sid, leader) || olderCopy
+}
+
+// ShownAsCopyBy reports whether a comparison with a member proves that c's files come from that member's ensemble.
+func (c Card) ShownAsCopyBy(member Card, content Relation) bool {
+	vouches := member.Settled && !member.Doubted && !member.Disputed
+	return c.IsCopy() && vouches && (content == Prefix || content == Related)
 }
 
 // acceptsSeed decides for served data whose last transaction a seed cannot show. The seed must have
@@ -178,6 +185,6 @@ func (c Card) settledAccepts(leader Card, content Relation) bool {
 // NeedsTree reports whether a member that accepts a leader must get its whole tree. DIFF and TRUNC go
 // by zxid, so they would join the leader's transactions to another history.
 func (c Card) NeedsTree(content Relation) bool {
-	unprovenCopy := c.Seed() && c.Origin.Kind == Copied && (content == Related || content == Unproven)
+	unprovenCopy := c.IsCopy() && (content == Related || content == Unproven)
 	return content == Diverged || unprovenCopy
 }

@@ -59,6 +59,12 @@ func (d Dir) Lineage() Lineage {
 		l.SoleEpoch = note.SoleEpoch // also without the epoch files, these writes were acknowledged
 	}
 	l.SnapshotEnd = d.snapshotEnd(note)
+	l.CopyOf = ""
+	describesTree := d.Marked && d.Content().Eldest == d.Eldest
+	if l.IsCopy() && describesTree {
+		// A leader's tree may have replaced the files just before a crash. That tree has no log to show its descent.
+		l.CopyOf = note.CopyOf
+	}
 	if l.ID != "" && l.Server == nil {
 		l.Server = d.Server // so that a copy of the whole directory is noticed
 	}

@@ -25,6 +25,10 @@ type Lineage struct {
 	Requested  *Succession  `json:"requested,omitempty"`   // by an operator, until a leader begins the successor
 	ReplacedBy *Replacement `json:"replaced_by,omitempty"` // this server has heard of a successor, and stays out
 
+	// CopyOf is the settled id of a member whose history has transactions of these copied files. The leader's
+	// own log may lack them, since a SNAP or a purge leaves a gap.
+	CopyOf string `json:"copy_of,omitempty"`
+
 	// These concern one directory, and do not travel.
 	Joined    int64       `json:"joined,omitempty"`     // the epoch in which it got ID
 	AloneFrom *proto.Zxid `json:"alone_from,omitempty"` // where a single server began to run on it
@@ -106,10 +110,13 @@ const (
 // Seed reports whether the data was brought into the directory, and no ensemble has served it.
 func (l Lineage) Seed() bool { return !l.Served && l.Origin.Key != "" }
 
+// IsCopy reports whether the data is a seed of copied files.
+func (l Lineage) IsCopy() bool { return l.Seed() && l.Origin.Kind == Copied }
+
 // Seeded reports whether server sid has data that it did not log itself. The server may then have
 // forgotten what its id once acknowledged.
 func (l Lineage) Seeded(sid int64) bool {
-	return (l.Seed() && l.Origin.Kind == Copied) || (l.Server != nil && *l.Server != sid)
+	return l.IsCopy() || (l.Server != nil && *l.Server != sid)
 }
 
 // FromEnsemble reports whether the data is a seed that has an ensemble's transactions.

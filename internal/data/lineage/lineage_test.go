@@ -330,6 +330,25 @@ func TestSnapshotEndCountsOnlyForItsTree(t *testing.T) {
 	}
 }
 
+func TestCopyOfCountsOnlyBesideItsFiles(t *testing.T) {
+	note := &Lineage{Origin: Exact(Copied, late, 7), CopyOf: "x"}
+	for name, tc := range map[string]struct {
+		dir  Dir
+		want string
+	}{
+		"the copied files":           {Dir{Current: 3, Marked: true, Last: late}, "x"},
+		"a leader's tree":            {Dir{Current: 3, Marked: true, Last: late + 9}, "x"},
+		"files without epoch files":  {Dir{Current: -1, Last: late}, ""},
+		"another program has served": {Dir{Current: 9, Last: late + 9}, ""},
+		"a tree with other znodes":   {Dir{Current: 3, Marked: true, Last: late + 9, Eldest: Txn{Zxid: 5, Time: 5}}, ""},
+	} {
+		tc.dir.Note = note
+		if got := tc.dir.Lineage().CopyOf; got != tc.want {
+			t.Errorf("%s: a copy of %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
 func TestSoleVoterEndsWithALaterEpochsTransaction(t *testing.T) {
 	l := Lineage{SoleEpoch: 3}
 	if before, after := l.Card(late, 4), l.Card(proto.NewZxid(4, 1), 4); !before.SoleVoter || after.SoleVoter {

@@ -36,6 +36,9 @@ func (e *exam) checkEnsemble() {
 	e.checkCoverage(members)
 	e.compareLists(members)
 	e.compareEpochs(members)
+	for _, s := range members {
+		s.noteCopy(members)
+	}
 	for i, s := range members {
 		e.compareLineages(s, members)
 		e.compareDigests(s, members)

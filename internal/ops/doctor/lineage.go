@@ -97,6 +97,20 @@ func (s *server) mayFollow(leader *server) bool {
 	return own.Accepts(id, theirs, lineage.NotCompared) || (mayBePrefix && own.Accepts(id, theirs, lineage.Prefix))
 }
 
+// noteCopy records whose copied files s has, if the files of any member show that. The server would do so in its election.
+func (s *server) noteCopy(members []*server) {
+	own := s.card()
+	if own == nil || own.CopyOf != "" || !own.IsCopy() || s.history == nil {
+		return
+	}
+	for _, other := range members {
+		if other.history != nil && own.ShownAsCopyBy(*other.card(), s.history.relationTo(other.history)) {
+			own.CopyOf = other.card().ID
+			return
+		}
+	}
+}
+
 // staysOut reports whether a running member says that it stays out.
 func (s *server) staysOut() bool { return s.diag != nil && s.diag.Outside != "" }
 

@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
+	"paddock/internal/data/storage"
 	"paddock/internal/ops/backup"
 	"paddock/internal/ops/past"
 	"paddock/internal/ops/progress"
@@ -76,6 +77,48 @@ func TestSeededMember(t *testing.T) {
 		seed(other.Server(1))
 		offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble", "error digests")
 		seed(e.Server(2))
+		offline(t).finds(files(e))
+	})
+}
+
+// A snapshot has no header of its last transaction, so only the note can show that transaction.
+func TestHistoryFindsTheEndOfItsSnapshot(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.Mkdir(datadir.Files(dir), 0o700))
+	files, err := storage.OpenSource(vfs.OS, dir, dir)
+	must(t, err)
+	end := lineage.Txn{Zxid: 1<<32 | 7, Time: 77, Sum: 1}
+	member := &history{files: files, last: end.Zxid, snapshotEnd: end}
+	for want, noted := range map[lineage.Relation]lineage.Txn{
+		lineage.Prefix:   end,
+		lineage.Foreign:  {Zxid: end.Zxid, Time: 78, Sum: 1},
+		lineage.Unproven: {},
+	} {
+		leader := &history{files: files, last: end.Zxid, snapshotEnd: noted}
+		if got := member.relationTo(leader); got != want {
+			t.Errorf("beside the note %v the relation is %s, want %s", noted, got, want)
+		}
+	}
+}
+
+// No znode and no log of the members 3 to 5 shows where the files of member 1 come from. The log of member 2 does.
+func TestAnyMemberProvesACopy(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppppp", options("forceSnapshotSync=true"))
+		e.Start(1, 2, 3)
+		connect(t, e.Addr(e.Leader())).Close()
+		time.Sleep(time.Second) // the followers catch up
+		e.Start(4, 5)
+		e.Kill(3)
+		must(t, os.RemoveAll(datadir.Files(e.Server(3).DataDir)))
+		e.Start(3)
+		e.Leader()
+		for _, s := range e.Servers {
+			s.Kill()
+		}
+		for _, name := range []string{datadir.LineageFile, datadir.CurrentEpoch, datadir.AcceptedEpoch} {
+			must(t, os.Remove(filepath.Join(datadir.Files(e.Server(1).DataDir), name)))
+		}
 		offline(t).finds(files(e))
 	})
 }

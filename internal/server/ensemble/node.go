@@ -54,7 +54,7 @@ func (n *node) own() (quorum.Member, error) {
 		return m, nil
 	}
 	if managed := n.opt.State.Managed; managed != nil {
-		if m, ok := managed.DesiredMembers.List.Member(n.opt.Sid); ok {
+		if m, ok := managed.DesiredMembers.OwnLine(); ok {
 			return m, nil
 		}
 	}

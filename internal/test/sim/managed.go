@@ -100,19 +100,25 @@ func (r *run) wipeManaged() {
 	}
 }
 
-// takeList prepares a start as package config does. It returns false if the server is in no membership.
+// takeList prepares a start as package config does. It returns false if the server has no line of its own.
 func (s *server) takeList() bool {
 	list, d := s.r.list, &s.disk
-	if d.committed.Version == 0 && d.seen == nil {
+	hasMembersFile := d.committed.Version != 0 || d.seen != nil
+	if !hasMembersFile {
 		d.committed = list
 	}
 	has := func(c *quorum.Config) bool { return c != nil && c.IsVoter(s.id) }
-	if !has(list) && !has(d.committed) && !has(d.seen) {
+	var formerLine *quorum.Member
+	if hasMembersFile && s.desired.List != nil {
+		formerLine = s.desired.Joining(d.committed)
+	}
+	if !has(list) && !has(d.committed) && !has(d.seen) && formerLine == nil {
 		return false
 	}
 	if was := s.desired; was.List == nil || was.List.Roles() != list.Roles() {
 		s.desired = quorum.DesiredMembers{Self: s.id, List: list, Pending: true}
 	}
+	s.desired.FormerLine = formerLine
 	return true
 }
 

@@ -56,6 +56,10 @@ var lineageMutants = []mutant{
 		"(c.seeded && waits)", "(c.seeded && waits && !BUG)",
 	}, aimAtForgetfulSeed, "without"},
 
+	{"only-the-leader-proves-a-copy", "data/lineage", []string{
+		"	vouches := member.Settled", "vouches := !BUG && member.Settled",
+	}, aimAtCopyBehindAPurge, "after the last fault"},
+
 	{"fork-under-one-id-is-merged", "consensus/descent", []string{
 		"if !own.Contradicts(leaders) {", "if BUG || !own.Contradicts(leaders) {",
 	}, aimAtFork, "merges its history"},
@@ -72,14 +76,17 @@ func TestRunbooks(t *testing.T) {
 		aim     func(*setup)
 		reaches string // in the trace
 	}{
-		"seeding":            {aimAtSlip(seedsSome), "seeded"},
-		"foreign files":      {aimAtSlip(misseedsOne), "outsider"},
-		"running alone":      {aimAtSlip(runsAlone), "ran-alone"},
-		"continuation":       {aimAtContinuation, "ran-alone"},
-		"failed first epoch": {aimAtFailedContinuation, "lone-leader-fails"},
-		"forgetful seed":     {aimAtForgetfulSeed, "seeded"},
-		"fork":               {aimAtFork, "another transaction"},
-		"foreign snapshot":   {aimAtForeignSnapshot, "outsider"},
+		"seeding":                  {aimAtSlip(seedsSome), "seeded"},
+		"foreign files":            {aimAtSlip(misseedsOne), "outsider"},
+		"running alone":            {aimAtSlip(runsAlone), "ran-alone"},
+		"continuation":             {aimAtContinuation, "ran-alone"},
+		"failed first epoch":       {aimAtFailedContinuation, "lone-leader-fails"},
+		"forgetful seed":           {aimAtForgetfulSeed, "seeded"},
+		"copy behind a purge":      {aimAtCopyBehindAPurge, "seeded"},
+		"shrink to an empty voter": {aimAtShrinkToAnEmptyVoter, "list [0 1]"},
+		"growth taken back":        {aimAtGrowthTakenBack, "list [0 1]"},
+		"fork":                     {aimAtFork, "another transaction"},
+		"foreign snapshot":         {aimAtForeignSnapshot, "outsider"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			from, n := freshSeeds(t, 8)
@@ -243,8 +250,13 @@ func aimAtForgetfulSeed(s *setup) {
 		})
 		return true
 	})
-	s.slip = seedsSome
 	s.asserts = false // for a while, no quorum has the latest writes
+}
+
+// aimAtCopyBehindAPurge seeds a member with transactions that the next leader has in no log.
+func aimAtCopyBehindAPurge(s *setup) {
+	aimAtForgetfulSeed(s)
+	s.snapshot, s.purge, s.options.Window = 0.5, 1, 2
 }
 
 // aimAtFork gives a member the files of another history, with the note of its own ensemble. Only the

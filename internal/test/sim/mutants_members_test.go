@@ -2,7 +2,12 @@
 
 package sim
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"paddock/internal/consensus/zab"
+)
 
 // memberMutants are defects of lists of members.
 //
@@ -20,6 +25,14 @@ var memberMutants = []mutant{
 	{"young-list-has-no-version", "consensus/managed", []string{
 		"if !m.mayVersion(list, newEnsemble) {", "if BUG || !m.mayVersion(list, newEnsemble) {",
 	}, aimAtYoungEnsemble, "has served a managed list without a version"},
+
+	{"empty-voter-begins-a-second-ensemble", "consensus/zab", []string{
+		"	if !beginsEnsemble {", "if BUG || !beginsEnsemble {",
+	}, aimAtShrinkToAnEmptyVoter, "no quorum"},
+
+	{"proposed-voter-cannot-start", "consensus/quorum", []string{
+		"	if !ok || committed.has(w.Self) {", "if BUG || !ok || committed.has(w.Self) {",
+	}, aimAtGrowthTakenBack, "after the last fault"},
 
 	// The fault of paddock e7dcb21: the first version comes late, and lists without a version count at once.
 	{"young-ensemble-grows-into-two", "consensus/zab", []string{
@@ -72,6 +85,63 @@ var memberMutants = []mutant{
 func aimAtYoungEnsembleOutcomes(s *setup) {
 	aimAtYoungEnsemble(s)
 	s.asserts = false
+}
+
+// aimAtShrinkToAnEmptyVoter stops a voter of a new ensemble before it has saved the first membership. The list
+// then shrinks to that voter, which starts before the others.
+func aimAtShrinkToAnEmptyVoter(s *setup) {
+	aimAtFirstMoment(s, "shrink", func(r *run) bool {
+		first := r.server(1)
+		isElected := func(s *server) bool { return s.status.Stage >= zab.Discovery }
+		hasMembership := first.disk.seen != nil || first.disk.committed.Version != 0
+		if hasMembership || !slices.ContainsFunc(r.servers, isElected) {
+			return false
+		}
+		first.crash()
+		r.after(20*r.set.tick, func() {
+			r.resizeAtOnce(1)
+			r.downFor(r.server(2), 10*r.set.tick)
+			r.downFor(r.server(3), 10*r.set.tick)
+		})
+		return true
+	})
+	s.delay, s.flush = s.tick/4, s.tick // so that the first election lasts until faults begin
+}
+
+// aimAtGrowthTakenBack shrinks the list to its one voter while a reconfig adds a server that has not logged it.
+func aimAtGrowthTakenBack(s *setup) {
+	aimAtFirstMoment(s, "shrink", func(r *run) bool {
+		d := &r.server(1).disk
+		switch {
+		case d.committed.Version == 0:
+		case len(r.list.Members) == 1:
+			r.resizeAtOnce(2)
+		case d.seen != nil:
+			r.resizeAtOnce(1)
+			return true
+		}
+		return false
+	})
+	s.voters = 1
+	s.delay = s.tick / 4 // so that the proposal is under way for a while
+}
+
+// aimAtFirstMoment has managed servers, and one operation that is tried very often until it reports success.
+func aimAtFirstMoment(s *setup, name string, try func(*run) bool) {
+	aimAtManagedMembers(s)
+	done := false
+	s.faults = []fault{{name, func(r *run) { done = done || try(r) }}}
+	s.every, s.calm, s.ambush = s.tick/10, 60*s.tick, 0
+	s.clients, s.think = 1, s.tick
+}
+
+// resizeAtOnce restarts all servers at once, with a list of that many voters.
+func (r *run) resizeAtOnce(voters int) {
+	r.list = setup{voters: voters}.members()
+	r.trace("list", 0, int64(voters))
+	for _, s := range r.servers {
+		s.relist()
+	}
 }
 
 // aimAtCrashDuringGrowth has one voter that grows to five under load, with disks that lag behind the network.
