@@ -69,8 +69,19 @@ func (l *loader) readMembersFile() {
 	e.DesiredMembers.Pending = note.Reached != list.Roles()
 	e.DesiredMembers.Returned = note.Returned && note.Reached == list.Roles()
 	if line, ok := joining.Member(e.ServerID); ok {
-		e.DesiredMembers.FormerLine = &line
+		l.keepFormerLine(line)
 	}
+}
+
+// keepFormerLine lets a server start whose list may have lost it: see quorum.DesiredMembers.Joining.
+func (l *loader) keepFormerLine(line quorum.Member) {
+	desired := l.cfg.Ensemble.DesiredMembers
+	if _, listed := desired.List.Member(line.ID); listed {
+		return
+	}
+	desired.FormerLine = &line
+	l.warn("%s has no server.%d line. This server uses its former line, since an interrupted change of the members may need its vote. "+
+		"Stop the server when the ensemble serves and does not list it", l.memberOrigin(), line.ID)
 }
 
 // NewMembersFile returns the MembersFile of a server that was started with c, whose Ensemble.DesiredMembers is not nil. It

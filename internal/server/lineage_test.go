@@ -540,6 +540,24 @@ func servedOnce(t *testing.T, name string, n int) (c *cluster, paths []string) {
 	return c, paths
 }
 
+// Server 2 proves that server 3 has a copy of the ensemble's files. Server 1 has the ensemble's id too, but
+// beside another ensemble's snapshot.
+func TestCopyElectsNoForeignTreeUnderAnIntactNote(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, paths := servedOnce(t, "own", 2)
+		other, _ := servedOnce(t, "other", 100)
+		c.removeFiles(1, "log.*")
+		c.copyFiles(other.file(1, "snapshot.*"), 1)
+		c.copyVisible(c.file(2, ""), 3)
+		c.removeEpochFiles(3)
+
+		c.Start()
+		c.staysOut(1, "does not describe")
+		c.has(2, paths...)
+		c.has(3, paths...)
+	})
+}
+
 // The other ensemble has the same epoch and a higher zxid, so its tree would win the election.
 func TestForeignTreeUnderAnIntactNoteStaysOut(t *testing.T) {
 	for name, slip := range map[string]func(c, other *cluster){

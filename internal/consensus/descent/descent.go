@@ -167,7 +167,7 @@ func (c *Check) HeardOf(candidate int64, card *lineage.Card) {
 }
 
 // NoteCopy records whose files this server has, if another server's answer shows that. It reports whether the
-// note must be saved. The first proof stands, so that two histories with a common past cannot take turns.
+// note must be saved. CopyOf is never overwritten, so the copy cannot switch between two related ensembles.
 func (c *Check) NoteCopy(sid int64) (save bool) {
 	member := c.server(sid).card
 	if c.own.CopyOf != "" || !c.own.IsCopy() || member == nil {

@@ -105,26 +105,22 @@ func (m *Members) bootstrappedBefore() bool {
 	return !m.opt.MayBootstrap || slices.ContainsFunc(m.List().Members, knows)
 }
 
-// AwaitedVoters returns the voters for which the leader of a new ensemble still waits. Each voter without data
-// must save the first epoch and the first membership. Otherwise that voter would take a shorter list for a
-// first start, and begin a second ensemble.
+// AwaitedVoters returns the voters for which the leader of a new ensemble still waits. Each empty voter must
+// save the first epoch and the first membership. Otherwise it would begin a second ensemble if it restarted
+// with a shorter list. A quorum of restored servers needs no empty voter, and waits for none.
 //
-// hasSaved says which voters have done so. hasData says that the leader has a backup or a single server's data.
-// A silent voter may then have been restored too, and a quorum of restored servers needs no other server.
+// hasData says that the leader has a backup or a single server's data. hasSaved says which voters are done.
 func (m *Members) AwaitedVoters(list *quorum.Config, hasData bool, hasSaved func(sid int64) bool) []int64 {
-	var awaited []int64
-	for _, id := range list.Voters() {
-		if id == m.self || hasSaved(id) {
-			continue
+	mayHaveData := func(id int64) bool {
+		if id == m.self {
+			return hasData
 		}
-		r := m.remote(id)
-		saysEmpty := r.kind == isManaged && r.status.Zxid <= 0
-		presumedEmpty := r.kind == isUnknown && !hasData
-		if saysEmpty || presumedEmpty {
-			awaited = append(awaited, id)
-		}
+		return m.remote(id).status.Zxid > 0 || m.Unmanaged(id)
 	}
-	return awaited
+	if list.Quorum(mayHaveData) {
+		return nil
+	}
+	return slices.DeleteFunc(list.Voters(), func(id int64) bool { return id == m.self || mayHaveData(id) || hasSaved(id) })
 }
 
 // Floor returns the best data of the other voters, if Bootstrap has let this server vote beside data.

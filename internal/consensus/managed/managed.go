@@ -37,6 +37,7 @@ type BootstrapStatus struct {
 	Pending          bool   `json:"pending,omitempty"`
 	Returned         bool   `json:"returned,omitempty"`
 	NoDowngradeGuard bool   `json:"unfenced,omitempty"`
+	Unlisted         bool   `json:"unlisted,omitempty"` // the sender's list lacks the sender
 
 	// An election connection repeats its last message, which may be of any age. So a server without
 	// data believes only the messages that repeat the number that it drew at its start.
@@ -80,9 +81,10 @@ const (
 // Invariants:
 //   - A server without data votes only after every voter has said what data it has. So empty
 //     servers never outvote the last copy.
-//   - Before a new ensemble serves, its membership has a version and is on the disk of each voter that was empty,
-//     unless a voter is known not to be managed. From then on only a reconfig changes which servers are a quorum.
-//   - A leader moves the members only towards a list that all following voters have, and adds only servers with that list.
+//   - A new ensemble's membership has a version before the ensemble serves, unless a voter is known
+//     not to be managed. From then on only a reconfig changes which servers are a quorum.
+//   - A new ensemble that needs the vote of an empty server serves only when every empty voter has joined.
+//   - A leader moves the members only towards a list that all following voters have.
 type Members struct {
 	opt    Options
 	self   int64
@@ -117,7 +119,9 @@ type Data struct {
 
 // StatusFor returns what this server tells another.
 func (m *Members) StatusFor(sid int64, own Data) *BootstrapStatus {
+	_, listed := m.List().Member(m.self)
 	s := &BootstrapStatus{
+		Unlisted:         !listed,
 		Roles:            m.List().Roles(),
 		Pending:          m.opt.DesiredMembers.Pending,
 		Returned:         m.opt.DesiredMembers.Returned,
@@ -175,7 +179,7 @@ func (m *Members) DesiredMembers() quorum.DesiredMembers { return m.opt.DesiredM
 // change from now on is later than the server's list.
 func (m *Members) CaughtUp(committed *quorum.Config) {
 	m.caughtUp = true
-	m.opt.DesiredMembers.FormerLine = nil // no leader adds a server that has another list
+	m.opt.DesiredMembers.FormerLine = nil // no leader adds a server that its own list lacks
 	if committed.Version != 0 && committed.Roles() == m.List().Roles() {
 		m.opt.DesiredMembers.End()
 	}

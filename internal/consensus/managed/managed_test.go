@@ -158,36 +158,42 @@ func TestPropose(t *testing.T) {
 	}
 }
 
-func TestOnlyAServerWithTheSameListJoins(t *testing.T) {
-	committed, list := voters(1<<32|2, 3), voters(0, 3, 4)
-	for roles, joins := range map[string]bool{list.Roles(): true, committed.Roles(): false} {
-		m := newMembers(Options{DesiredMembers: quorum.DesiredMembers{List: list, Pending: true}})
-		m.Heard(4, Message{Status: &BootstrapStatus{Roles: roles}}, committed)
-		if next := m.Propose(committed, everyone); (next != nil) != joins {
-			t.Errorf("beside the list %s it proposes %v", roles, next)
+// A new server often lists only the members and itself.
+func TestServerJoinsUnlessItsOwnListLacksIt(t *testing.T) {
+	committed, list := voters(1<<32|2, 3), voters(0, 3, 4, 5)
+	for own, joins := range map[*quorum.Config]bool{list: true, voters(0, 3, 4): true, voters(0, 3): false} {
+		leader := newMembers(Options{DesiredMembers: quorum.DesiredMembers{List: list, Pending: true}})
+		joiner := New(Options{DesiredMembers: quorum.DesiredMembers{Self: 4, List: own}}, 4, asks, func(int64) *Remote { return new(Remote) })
+		leader.Heard(4, Message{Status: joiner.StatusFor(3, Data{})}, committed)
+		next := leader.Propose(committed, func(sid int64) bool { return sid != 5 })
+		if (next != nil) != joins {
+			t.Errorf("beside the list %s the leader proposes %v", own.Roles(), next)
 		}
 	}
 }
 
 func TestAwaitedVoters(t *testing.T) {
 	list := voters(0, 1, 2, 3)
+	empty, restored := &Message{Status: &BootstrapStatus{Zxid: -1}}, &Message{Status: &BootstrapStatus{Zxid: 9, Seed: true}}
 	for _, c := range []struct {
 		name            string
-		second          *Message // nil: it has said nothing
-		ifEmpty, ifSeed bool     // whether an empty leader waits for it, and whether a leader with a backup does
+		first, second   *Message // nil: it has said nothing. The first has joined.
+		ifEmpty, ifSeed bool     // whether an empty leader waits for the second, and whether a leader with a backup does
 	}{
-		{"an empty voter", &Message{Status: &BootstrapStatus{Zxid: -1}}, true, true},
-		{"a silent voter", nil, true, false},
-		{"a restored voter", &Message{Status: &BootstrapStatus{Zxid: 9, Seed: true}}, false, false},
-		{"Apache's server", &Message{}, false, false},
+		{"an empty voter", empty, empty, true, true},
+		{"a silent voter", empty, nil, true, true},
+		{"a restored voter", empty, restored, false, false},
+		{"Apache's server", empty, &Message{}, false, false},
+		{"an empty voter beside a restored one", restored, empty, true, false},
 	} {
 		m := newMembers(Options{DesiredMembers: quorum.DesiredMembers{List: list}})
+		m.Heard(1, *c.first, list)
 		if c.second != nil {
 			m.Heard(2, *c.second, list)
 		}
 		for hasData, waits := range map[bool]bool{false: c.ifEmpty, true: c.ifSeed} {
 			awaited := m.AwaitedVoters(list, hasData, func(sid int64) bool { return sid == 1 })
-			if slices.Equal(awaited, []int64{2}) != waits || (!waits && awaited != nil) {
+			if slices.Equal(awaited, []int64{2}) != waits || (!waits && len(awaited) > 0) {
 				t.Errorf("%s, the leader has data: %v: it waits for %v", c.name, hasData, awaited)
 			}
 		}

@@ -62,8 +62,8 @@ func (m *Members) Propose(committed *quorum.Config, follows func(sid int64) bool
 	if slices.ContainsFunc(voters, objects) || !slices.ContainsFunc(voters, asks) || !committed.Quorum(m.supports) {
 		return nil
 	}
-	// A server whose list has lost it would not start again before it has logged the proposal.
-	mayJoin := func(id int64) bool { return follows(id) && !m.hasOtherList(id) }
+	// A server that its own list lacks could not restart to vote, if the reconfig were interrupted.
+	mayJoin := func(id int64) bool { return follows(id) && !m.isUnlisted(id) }
 	return committed.Toward(m.List(), mayJoin)
 }
 
@@ -83,10 +83,7 @@ func (m *Members) hasSameList(sid int64) bool {
 	return sid == m.self || m.remote(sid).status.Roles == m.List().Roles()
 }
 
-// hasOtherList reports whether a server has said that its list is another one.
-func (m *Members) hasOtherList(sid int64) bool {
-	return !m.hasSameList(sid) && m.remote(sid).kind == isManaged
-}
+func (m *Members) isUnlisted(sid int64) bool { return sid != m.self && m.remote(sid).status.Unlisted }
 
 func (m *Members) isPending(sid int64) bool {
 	if sid == m.self {

@@ -202,7 +202,7 @@ func (d *descentCheck) heard(ev Notified) {
 	}
 	if d.check.NoteCopy(ev.From) {
 		d.saveNote()
-		e.broadcast(p.now) // the votes for a leader that could not show the files' descent were dropped
+		e.broadcast(p.now) // this server has dropped the votes for a leader that it may now follow
 	}
 	candidate := e.proposal.leader
 	rejectsCandidate := candidate != p.sid && e.isVoter(candidate) && d.check.Rejects(candidate)

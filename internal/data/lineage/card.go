@@ -145,16 +145,19 @@ func (c Card) seedAccepts(sid int64, leader Card, content Relation) bool {
 		return false
 	}
 	// Copied files have no writes of their own: what the leader lacks never had a quorum.
-	related := content == Related || (c.CopyOf != "" && c.CopyOf == leader.ID)
-	olderCopy := c.IsCopy() && related && leader.Served && c.Zxid <= leader.Zxid
+	provenByMember := content == Unproven && leader.vouches() && c.CopyOf == leader.ID
+	olderCopy := c.IsCopy() && (content == Related || provenByMember) && leader.Served && c.Zxid <= leader.Zxid
 	return c.sameID(leader) || c.sameOrigin(sid, leader) || olderCopy
 }
 
 // ShownAsCopyBy reports whether a comparison with a member proves that c's files come from that member's ensemble.
 func (c Card) ShownAsCopyBy(member Card, content Relation) bool {
-	vouches := member.Settled && !member.Doubted && !member.Disputed
-	return c.IsCopy() && vouches && (content == Prefix || content == Related)
+	return c.IsCopy() && member.vouches() && (content == Prefix || content == Related)
 }
+
+// vouches reports whether the member's id is known to be that of its data. Otherwise the member may have another
+// ensemble's snapshot under its note, and a copy that elected it would have that tree replace the ensemble's.
+func (c Card) vouches() bool { return c.ID != "" && c.Settled && !c.Doubted && !c.Disputed }
 
 // acceptsSeed decides for served data whose last transaction a seed cannot show. The seed must have
 // all of it. Otherwise one member with old or foreign files would roll the ensemble back.

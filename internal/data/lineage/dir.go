@@ -62,7 +62,7 @@ func (d Dir) Lineage() Lineage {
 	l.CopyOf = ""
 	describesTree := d.Marked && d.Content().Eldest == d.Eldest
 	if l.IsCopy() && describesTree {
-		// A leader's tree may have replaced the files just before a crash. That tree has no log to show its descent.
+		// After a crash during a SNAP the server has a tree without a log, and CopyOf is its only proof of descent.
 		l.CopyOf = note.CopyOf
 	}
 	if l.ID != "" && l.Server == nil {

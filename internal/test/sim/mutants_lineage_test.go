@@ -57,7 +57,7 @@ var lineageMutants = []mutant{
 	}, aimAtForgetfulSeed, "without"},
 
 	{"only-the-leader-proves-a-copy", "data/lineage", []string{
-		"	vouches := member.Settled", "vouches := !BUG && member.Settled",
+		"	provenByMember := ", "provenByMember := !BUG && ",
 	}, aimAtCopyBehindAPurge, "after the last fault"},
 
 	{"fork-under-one-id-is-merged", "consensus/descent", []string{
