@@ -311,13 +311,14 @@ func (d *scene) sendsAway(servers ...*server) {
 // keeps fails if one of the servers disconnects a client within limit.
 func (d *scene) keeps(servers []*server, limit time.Duration) {
 	for _, s := range servers {
-		for _, c := range d.served(s) {
-			d.check(limit, func() {
+		served := d.served(s)
+		d.check(limit, func() { // also for a server without clients, since only a check ends the run
+			for _, c := range served {
 				if c.hungUp && c.client != d.clients[0] { // see expiresLate
 					s.fail("has disconnected the client of a healthy member")
 				}
-			})
-		}
+			}
+		})
 	}
 }
 
