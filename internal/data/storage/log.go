@@ -188,7 +188,7 @@ func (l *Log) Sync() error {
 // crash during the retry leaves nothing of the first attempt.
 func (l *Log) prepareRetry(cause error) error {
 	if !l.makeRoom(cause) {
-		return l.explain("write", cause)
+		return l.retry.explain(l.explain("write", cause))
 	}
 	f := l.file
 	f.pad.stop()

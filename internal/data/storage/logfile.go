@@ -25,7 +25,7 @@ func (l *Log) nextFile(first proto.Zxid) error {
 	l.rollFile()
 	for l.err == nil && l.file == nil {
 		if err := l.create(first); err != nil && !l.makeRoom(err) {
-			l.fail(err)
+			l.fail(l.retry.explain(err))
 		}
 	}
 	return l.err

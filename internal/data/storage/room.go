@@ -18,21 +18,32 @@ import (
 type spaceRetry struct {
 	store *Store
 	seen  int64 // Store.removals at the last call of freed
+
+	purgeErr error // of the last call of freed
 }
 
-func (s *Store) newSpaceRetry() spaceRetry { return spaceRetry{s, s.removals.Load()} }
+func (s *Store) newSpaceRetry() spaceRetry { return spaceRetry{store: s, seen: s.removals.Load()} }
 
 // freed purges old files if err means a full disk. It then reports whether any goroutine
 // has removed files since the last attempt.
 func (r *spaceRetry) freed(err error) bool {
+	r.purgeErr = nil
 	if !vfs.NoRoom(err) {
 		return false
 	}
-	r.store.makeRoom(err)
+	r.purgeErr = r.store.makeRoom(err)
 	now := r.store.removals.Load()
 	freed := now != r.seen
 	r.seen = now
 	return freed
+}
+
+// explain adds to the error of a write why no room could be made. A disk that has failed is not merely full.
+func (r *spaceRetry) explain(err error) error {
+	if r.purgeErr == nil {
+		return err
+	}
+	return fmt.Errorf("%w; old files could not be removed: %w", err, r.purgeErr)
 }
 
 // WithRoom calls write again while it fails for lack of space and old files can be
@@ -40,13 +51,18 @@ func (r *spaceRetry) freed(err error) bool {
 func (s *Store) WithRoom(write func() error) error {
 	r := s.newSpaceRetry()
 	for {
-		if err := write(); err == nil || !r.freed(err) {
-			return err
+		err := write()
+		if err == nil {
+			return nil
+		}
+		if !r.freed(err) {
+			return r.explain(err)
 		}
 	}
 }
 
-func (s *Store) makeRoom(why error) {
+// makeRoom removes what no recovery needs, and returns the error of the purge.
+func (s *Store) makeRoom(why error) error {
 	removed, err := s.Purge()
 	if len(removed) > 0 {
 		s.log.Warn("made room: removed old snapshots and logs that no recovery needs", "removed", names(removed), "files", len(removed), "why", why)
@@ -60,6 +76,7 @@ func (s *Store) makeRoom(why error) {
 			break
 		}
 	}
+	return err
 }
 
 // names joins the base names of paths. It elides the middle of a long list.

@@ -191,3 +191,37 @@ func TestStartOnAFullDisk(t *testing.T) {
 		})
 	}
 }
+
+// cannotRemove is a disk that has failed for removals.
+type cannotRemove struct{ vfs.FS }
+
+func (cannotRemove) Remove(string) error { return syscall.EIO }
+
+// The advice to make room is not enough for an operator whose disk has failed.
+func TestFullDiskSaysWhyNoRoomWasMade(t *testing.T) {
+	disk := vfs.NewFaulty(vfs.NewMem())
+	s := started(t, testOptions(disk))
+	write := func(z proto.Zxid) error {
+		var b Batch
+		b.Add(testTxn(z))
+		return s.Log().AppendSync(&b)
+	}
+	for z := proto.Zxid(1); z <= 5; z++ {
+		err := write(z)
+		if err == nil {
+			s.Log().Roll()
+			err = tryWriteSnapshot(s, z)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	disk.FS = cannotRemove{disk.FS}
+	disk.SetDisk(0)
+	snapshotErr := s.WithRoom(func() error { return tryWriteSnapshot(s, 5) })
+	for _, err := range []error{snapshotErr, write(6)} {
+		if !errors.Is(err, syscall.ENOSPC) || !errors.Is(err, syscall.EIO) {
+			t.Errorf("the error is %v", err)
+		}
+	}
+}

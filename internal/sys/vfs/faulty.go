@@ -35,7 +35,7 @@ func (f *Faulty) SetRoom(n int64) {
 	f.limited, f.room, f.reused = n >= 0, n, false
 }
 
-// SetDisk is like SetRoom, but removing or truncating a file frees its space.
+// SetDisk is like SetRoom, but removing, truncating or replacing a file frees its space.
 func (f *Faulty) SetDisk(n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -47,16 +47,30 @@ func (f *Faulty) freeing(name string, do func() error) error {
 	before, _ := f.FS.Stat(name)
 	err := do()
 	after, _ := f.FS.Stat(name)
+	f.credit(max(before.Size-after.Size, 0))
+	return err
+}
+
+func (f *Faulty) credit(freed int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.reused {
-		f.room += max(before.Size-after.Size, 0)
+		f.room += freed
 	}
-	return err
 }
 
 func (f *Faulty) Remove(name string) error {
 	return f.freeing(name, func() error { return f.FS.Remove(name) })
+}
+
+// Rename credits the space of the file that it replaces.
+func (f *Faulty) Rename(from, to string) error {
+	replaced, _ := f.FS.Stat(to)
+	if err := f.FS.Rename(from, to); err != nil {
+		return err
+	}
+	f.credit(replaced.Size)
+	return nil
 }
 
 // FailSyncs makes every Sync, Datasync and SyncDir of names that contain match

@@ -224,3 +224,23 @@ func TestFaulty(t *testing.T) {
 		t.Errorf("Write: %v", err)
 	}
 }
+
+func TestFaultyDiskFreesAReplacedFile(t *testing.T) {
+	m := NewMem()
+	m.MkdirAll("/d", 0o755)
+	f := NewFaulty(m)
+	f.SetDisk(100)
+	for range 5 {
+		h, err := Create(f, "/d/new")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = h.Write(make([]byte, 40))
+		if err = errors.Join(err, h.Close(), f.Rename("/d/new", "/d/file")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if free, _ := f.Free("/d"); free != 60 {
+		t.Errorf("%d bytes are free, want 60", free)
+	}
+}
