@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paddock/internal/data/datadir"
@@ -85,6 +86,7 @@ func threeWithData(t *testing.T, extra string) *cluster {
 	c.Start()
 	c.create(c.connect(c.Leader()), "/before")
 	c.agree()
+	synctest.Wait() // a follower may apply a transaction before its own log has it
 	return c
 }
 
