@@ -164,11 +164,17 @@ func TestHistoryBeginsAnewWithATree(t *testing.T) {
 	b.hear(withZxid(proto.PacketLeaderInfo, 2, 0, 0, 1, 0, 0))
 	b.p.Step(b.now, Received{Link: 7, Packets: []Packet{withZxid(proto.PacketSnap, 2, 5), withZxid(proto.PacketNewLeader, 2, 0)}})
 	b.step(Restored{Zxid: proto.NewZxid(2, 5), Shows: proto.NewZxid(2, 6)})
-	b.hear(packet(proto.PacketUpToDate, -1))
-	if b.status.Stage == Broadcast {
-		t.Error("serves a tree that shows some of 2:6 at 2:5")
+	if b.status.Stage == Broadcast || b.p.current == 2 {
+		t.Error("saves or serves a tree that shows some of 2:6 at 2:5")
 	}
 	b.hear(withZxid(proto.PacketProposal, 2, 6, 't'), withZxid(proto.PacketCommit, 2, 6))
+	if b.p.last != proto.NewZxid(2, 6) || b.p.current != 2 {
+		t.Errorf("its snapshot is of %s, in epoch %d", short(b.p.last), b.p.current)
+	}
+	b.hear(packet(proto.PacketUpToDate, -1))
+	if sent := b.take(7); sent[len(sent)-1].Type != proto.PacketAck || sent[len(sent)-1].Zxid != proto.NewZxid(2, 6) {
+		t.Errorf("it does not acknowledge 2:6, which is in its snapshot: %v", sent)
+	}
 	if first := b.p.window.first(); first != proto.NewZxid(2, 6) || b.status.Stage != Broadcast {
 		t.Errorf("hands on what comes from %s on, %+v", short(first), b.status)
 	}

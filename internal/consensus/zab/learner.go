@@ -40,6 +40,10 @@ type learner struct {
 	previous proto.Zxid // of the proposals during synchronisation, for their order
 
 	snapshotEnd lineage.SnapshotEnd // for the note, while snap
+	treeShows   proto.Zxid          // Restored.Shows of the leader's tree
+
+	hasNewLeader bool
+	owesAck      bool // proposals after NEWLEADER have gone into the snapshot, and not into the log
 
 	// Received during synchronisation and not logged; the first few are decided.
 	buffered []Entry
@@ -68,7 +72,7 @@ const (
 	sentInfo               // FOLLOWERINFO
 	sentEpoch              // ACKEPOCH is sent, or waits for the epoch to be saved
 	history                // DIFF, TRUNC or SNAP has come
-	saving                 // NEWLEADER has come, and is acknowledged when all is saved
+	saving                 // the history is complete, and NEWLEADER is acknowledged when all is saved
 	ackedHistory
 	serving
 )
@@ -271,7 +275,10 @@ func (f *learner) packet(k *Packet) error {
 	case f.state == sentEpoch:
 		return f.first(k)
 	case f.state == history || f.state == saving || f.state == ackedHistory:
-		return f.synchronise(k)
+		if err := f.synchronise(k); err != nil {
+			return err
+		}
+		return f.saveIfComplete()
 	case f.state == serving:
 		return f.broadcast(k)
 	}

@@ -114,6 +114,7 @@ func (f *learner) first(k *Packet) error {
 				return
 			}
 			f.snap, f.tree = true, z
+			f.treeShows = ev.Shows
 			if last.Logged() {
 				f.snapshotEnd = lineage.SnapshotEnd{Txn: last, Digest: ev.Digest}
 			}
@@ -203,23 +204,41 @@ func (f *learner) decide(z proto.Zxid) error {
 	return nil
 }
 
-// newLeader saves the history, then currentEpoch, and then acknowledges both. With currentEpoch
-// first, a crash would leave a server that wins elections without the history (ZOOKEEPER-4643). With
-// the ACK first, the leader would commit a history that a crash loses (ZOOKEEPER-3911, -4646).
 func (f *learner) newLeader(k *Packet) error {
-	p := f.p
-	if f.state != history {
+	if f.hasNewLeader {
 		return fmt.Errorf("the leader sent NEWLEADER twice")
 	}
 	if k.Zxid != epochZxid(f.epoch) {
 		return fmt.Errorf("the leader sent NEWLEADER %s in epoch %d", k.Zxid, f.epoch)
 	}
-	f.state = saving
-	f.signalAt = p.now + p.opt.init()/4
+	f.hasNewLeader = true
+	f.owesAck = f.hasFuzzyTree() && !f.observer
 	if k.Config != nil {
 		f.membership = k.Config
-		p.proposed(k.Config)
+		f.p.proposed(k.Config)
 	}
+	return nil
+}
+
+// hasFuzzyTree reports whether the leader's tree has parts of transactions that are still to come. Those of
+// earlier epochs come before NEWLEADER, or never.
+func (f *learner) hasFuzzyTree() bool {
+	return f.snap && f.tree < f.treeShows && int64(f.treeShows.Epoch()) == f.epoch
+}
+
+// saveIfComplete saves the history, then currentEpoch, and then acknowledges both. With currentEpoch
+// first, a crash would leave a server that wins elections without the history (ZOOKEEPER-4643). With
+// the ACK first, the leader would commit a history that a crash loses (ZOOKEEPER-3911, -4646).
+//
+// A fuzzy tree waits for the transactions that it partly has, which the leader has committed and sends after
+// NEWLEADER. Otherwise a crash would leave only that snapshot, and a recovery would go on with half a multi.
+func (f *learner) saveIfComplete() error {
+	p := f.p
+	if f.state != history || !f.hasNewLeader || f.hasFuzzyTree() {
+		return nil
+	}
+	f.state = saving
+	f.signalAt = p.now + p.opt.init()/4
 	if err := f.saveUnderLineage(); err != nil {
 		return err
 	}
@@ -306,6 +325,9 @@ func (f *learner) upToDate(k *Packet) error {
 	p.forgetSeen(p.committed.Version, f.epoch)
 	p.followKeeper(offersKeeper(k))
 	p.send(f.link, packet(proto.PacketAck, epochZxid(f.epoch)))
+	if f.owesAck { // or the leader would drop this follower for proposals that it has not acknowledged
+		p.send(f.link, packet(proto.PacketAck, f.tree))
+	}
 	p.election.setPeerEpoch(f.epoch)
 	buffered, decided := f.buffered, f.decided
 	f.buffered, f.decided = nil, 0
