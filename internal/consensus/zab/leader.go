@@ -301,7 +301,11 @@ func (l *leader) absentVoters() []int64 {
 
 // whyNoQuorum says for whom this leader has waited in vain.
 func (l *leader) whyNoQuorum() string {
-	if awaited := l.awaitedVoters(hasEpoch); len(awaited) > 0 {
+	stage := hasEpoch
+	if l.synchronise {
+		stage = hasAcked
+	}
+	if awaited := l.awaitedVoters(stage); len(awaited) > 0 {
 		return fmt.Sprintf("the servers %v did not join within %s. A new ensemble begins when all of its voters reach the leader's quorum port",
 			awaited, l.p.opt.init())
 	}

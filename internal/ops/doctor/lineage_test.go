@@ -107,7 +107,7 @@ func TestAnyMemberProvesACopy(t *testing.T) {
 		e := servertest.NewEnsemble(t, "ppppp", options("forceSnapshotSync=true"))
 		e.Start(1, 2, 3)
 		connect(t, e.Addr(e.Leader())).Close()
-		time.Sleep(time.Second) // the followers catch up
+		time.Sleep(time.Second) // virtual time: it ends only after the followers have logged the session
 		e.Start(4, 5)
 		e.Kill(3)
 		must(t, os.RemoveAll(datadir.Files(e.Server(3).DataDir)))
