@@ -166,7 +166,8 @@ func (r *release) rollsOut(step string, voters, observers int) {
 	})
 }
 
-// loseVolumes deletes pods with their claims, and waits for their successors.
+// loseVolumes deletes pods with their claims, and waits for their successors. kubectl itself must not wait: it hangs
+// if a StatefulSet has already replaced one of several pods (kubernetes/kubernetes#135562).
 func (r *release) loseVolumes(ordinals ...int) {
 	r.t.Helper()
 	var before []*pod

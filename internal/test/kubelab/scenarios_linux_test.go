@@ -122,7 +122,7 @@ func TestNodeWithoutPersistence(t *testing.T) {
 	stop()
 	await(t, "every write on the pod that stays", func() error { return r.hasAll(r.servers()[2], 3, 0) })
 
-	r.do("kubectl", "delete", "pod", r.name+"-0", r.name+"-1")
+	r.loseVolumes(0, 1)
 	defer r.startWriters()()
 	r.settles("two replaced pods", 3, 0)
 }
