@@ -44,6 +44,8 @@ type Keeper struct {
 	stop chan struct{}
 	wg   sync.WaitGroup
 
+	snapshotEnded atomic.Bool // since the last call of awaitOwed
+
 	// busy is held while a snapshot is written or old files are removed, and by
 	// Hold.
 	busy sync.Mutex
@@ -73,13 +75,11 @@ func NewKeeper(store *storage.Store, t *tree.Tree, opt KeeperOptions) *Keeper {
 	return k
 }
 
-// awaitOwed waits for a snapshot that is due or in progress, and reports whether there was
-// one. The log's goroutine calls it when the disk is full. Either way that frees space: a
-// finished snapshot makes older files obsolete, and a failed one is removed.
+// awaitOwed waits for a snapshot that is due or in progress. The log's goroutine calls it when the disk is
+// full. Every end of a snapshot frees space: a finished snapshot makes older files obsolete, and a failed
+// snapshot is removed. So awaitOwed reports whether any snapshot has ended since its last call. Otherwise
+// the log would give up if the snapshot ended between the failed write and this call.
 func (k *Keeper) awaitOwed() bool {
-	if k.owed.Load() == 0 {
-		return false
-	}
 	k.hurry.Add(1)
 	defer k.hurry.Add(-1)
 	for k.owed.Load() > 0 {
@@ -89,7 +89,7 @@ func (k *Keeper) awaitOwed() bool {
 		case <-time.After(time.Millisecond):
 		}
 	}
-	return true
+	return k.snapshotEnded.Swap(false)
 }
 
 // Snapshot writes a snapshot of the current tree and logs that.
@@ -182,6 +182,7 @@ func (k *Keeper) snapshots() {
 			// Nothing is lost, and the next snapshot may succeed.
 			k.opt.Logger.Error("snapshot failed, the log is kept", "err", err)
 		}
+		k.snapshotEnded.Store(true)
 		k.owed.Add(-1)
 		if k.opt.PurgeAtSnapshots && k.opt.PurgeInterval > 0 {
 			k.purge()

@@ -244,6 +244,11 @@ func (f onDisks) Free(name string) (int64, error) { return f.on(name).Free(name)
 // TestLogWaitsForRoom: the log's disk is full, and nothing may be removed from it before
 // the snapshot is there that is being written on another disk.
 func TestLogWaitsForRoom(t *testing.T) {
+	t.Run("the snapshot is in progress", func(t *testing.T) { testLogWaitsForRoom(t, false) })
+	t.Run("the snapshot ends just before the log asks", func(t *testing.T) { testLogWaitsForRoom(t, true) })
+}
+
+func testLogWaitsForRoom(t *testing.T, endsFirst bool) {
 	m, log := vfs.NewMem(), slog.New(slog.DiscardHandler)
 	logs := vfs.NewFaulty(m)
 	var k *Keeper
@@ -293,6 +298,16 @@ func TestLogWaitsForRoom(t *testing.T) {
 
 	k = NewKeeper(store, tr, KeeperOptions{Logger: log})
 	defer k.Close()
+	if endsFirst {
+		store.Log().OnFull(func() bool {
+			k.hurry.Add(1)
+			defer k.hurry.Add(-1)
+			for k.owed.Load() > 0 {
+				runtime.Gosched()
+			}
+			return k.awaitOwed()
+		})
+	}
 	logs.SetDisk(0)
 	k.owed.Add(1)
 	k.due <- struct{}{}
