@@ -180,6 +180,32 @@ func TestHistoryBeginsAnewWithATree(t *testing.T) {
 	}
 }
 
+// The transactions that a fuzzy tree waits for may be queued behind a backlog that takes longer than initLimit.
+func TestLearnerWithAFuzzyTreeSignalsItsProgress(t *testing.T) {
+	b := joined(t)
+	b.step(LinkDown{Link: 7})
+	b.elect(2, 1)
+	b.step(LinkUp{Link: 7, Dialed: true})
+	b.hear(withZxid(proto.PacketLeaderInfo, 2, 0, 0, 1, 0, 0))
+	b.p.Step(b.now, Received{Link: 7, Packets: []Packet{withZxid(proto.PacketSnap, 2, 5), withZxid(proto.PacketNewLeader, 2, 0)}})
+	b.step(Restored{Zxid: proto.NewZxid(2, 5), Shows: proto.NewZxid(2, 100)})
+	votesAfter := func(packets ...Packet) int {
+		b.votes = nil
+		b.now += b.p.opt.init() / 2
+		b.step(Tick{})
+		b.hear(packets...)
+		return len(b.votes)
+	}
+	for counter := uint32(6); counter < 10; counter++ {
+		if n := votesAfter(withZxid(proto.PacketProposal, 2, counter, 't'), withZxid(proto.PacketCommit, 2, counter)); n != 1 {
+			t.Fatalf("the learner sends %d signs of life for 2:%d", n, counter)
+		}
+	}
+	if n := votesAfter(withZxid(proto.PacketPing, 2, 9)); n != 0 {
+		t.Errorf("the learner sends %d signs of life without progress", n)
+	}
+}
+
 // A server whose own log or tree cannot be restored does not go on.
 func TestFailedRestoreStops(t *testing.T) {
 	b := joined(t)

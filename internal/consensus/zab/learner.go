@@ -34,8 +34,8 @@ type learner struct {
 	offered  *lineage.Lineage // by the leader; nil if it has given none
 	epoch    int64            // offered, and accepted
 	state    learnerState
-	snap     bool       // the tree is ahead of the log until NEWLEADER
-	tree     proto.Zxid // where the tree is, while snap
+	snap     bool       // the tree is the leader's, and is not queued for the disk yet
+	tree     proto.Zxid // the last transaction that has gone into the tree of a SNAP
 	upTo     proto.Zxid // where a DIFF says that the history ends
 	previous proto.Zxid // of the proposals during synchronisation, for their order
 
@@ -43,7 +43,8 @@ type learner struct {
 	treeShows   proto.Zxid          // Restored.Shows of the leader's tree
 
 	hasNewLeader bool
-	owesAck      bool // proposals after NEWLEADER have gone into the snapshot, and not into the log
+	// owesTreeAck says that proposals after NEWLEADER go into the snapshot. The log acknowledges none of those.
+	owesTreeAck bool
 
 	// Received during synchronisation and not logged; the first few are decided.
 	buffered []Entry
@@ -59,7 +60,7 @@ type learner struct {
 	confirmed bool
 	askAt     time.Duration
 
-	signalAt time.Duration // while saving: when to send the next sign of life
+	signalAt time.Duration // see signalLife
 
 	pings liveness.Uplink
 	ahead proto.Zxid // the leader's last proposal, as of the last ping
@@ -208,7 +209,15 @@ func (f *learner) tick() {
 		return
 	}
 	f.ask()
-	if f.state == saving && f.p.now >= f.signalAt {
+	if f.state == saving {
+		f.signalLife()
+	}
+}
+
+// signalLife sends the leader a vote now and then, while the ACK of NEWLEADER is outstanding. Otherwise the
+// leader would drop this learner after initLimit, and begin the same long synchronisation again.
+func (f *learner) signalLife() {
+	if f.p.now >= f.signalAt {
 		f.signalAt = f.p.now + f.p.opt.init()/4
 		f.p.election.send(f.server, f.p.election.current)
 	}

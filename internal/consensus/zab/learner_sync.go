@@ -212,7 +212,11 @@ func (f *learner) newLeader(k *Packet) error {
 		return fmt.Errorf("the leader sent NEWLEADER %s in epoch %d", k.Zxid, f.epoch)
 	}
 	f.hasNewLeader = true
-	f.owesAck = f.hasFuzzyTree() && !f.observer
+	f.signalAt = f.p.now + f.p.opt.init()/4
+	if f.awaitsShownTxns() {
+		f.owesTreeAck = !f.observer
+		f.p.line(false, "the leader's tree has parts of later transactions: it is saved when they have come", "zxid", f.tree, "awaited", f.treeShows)
+	}
 	if k.Config != nil {
 		f.membership = k.Config
 		f.p.proposed(k.Config)
@@ -220,9 +224,10 @@ func (f *learner) newLeader(k *Packet) error {
 	return nil
 }
 
-// hasFuzzyTree reports whether the leader's tree has parts of transactions that are still to come. Those of
-// earlier epochs come before NEWLEADER, or never.
-func (f *learner) hasFuzzyTree() bool {
+// awaitsShownTxns reports whether the leader's tree has parts of transactions that are still to come. Only Apache's
+// server and earlier paddocks send such a fuzzy tree. A zxid of another epoch is not awaited, since the leader
+// sends only transactions of its own epoch after NEWLEADER.
+func (f *learner) awaitsShownTxns() bool {
 	return f.snap && f.tree < f.treeShows && int64(f.treeShows.Epoch()) == f.epoch
 }
 
@@ -234,11 +239,14 @@ func (f *learner) hasFuzzyTree() bool {
 // NEWLEADER. Otherwise a crash would leave only that snapshot, and a recovery would go on with half a multi.
 func (f *learner) saveIfComplete() error {
 	p := f.p
-	if f.state != history || !f.hasNewLeader || f.hasFuzzyTree() {
+	if f.state != history || !f.hasNewLeader {
+		return nil
+	}
+	if f.awaitsShownTxns() {
+		f.signalLife() // only when a packet has come, so that initLimit still ends a wait without progress
 		return nil
 	}
 	f.state = saving
-	f.signalAt = p.now + p.opt.init()/4
 	if err := f.saveUnderLineage(); err != nil {
 		return err
 	}
@@ -325,7 +333,7 @@ func (f *learner) upToDate(k *Packet) error {
 	p.forgetSeen(p.committed.Version, f.epoch)
 	p.followKeeper(offersKeeper(k))
 	p.send(f.link, packet(proto.PacketAck, epochZxid(f.epoch)))
-	if f.owesAck { // or the leader would drop this follower for proposals that it has not acknowledged
+	if f.owesTreeAck { // or the leader would drop this follower for proposals that it has not acknowledged
 		p.send(f.link, packet(proto.PacketAck, f.tree))
 	}
 	p.election.setPeerEpoch(f.epoch)

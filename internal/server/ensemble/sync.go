@@ -55,14 +55,15 @@ func (n *node) logRange(link zab.LinkID, b zab.Body) peernet.Item {
 }
 
 // snap writes SNAP and the tree. The tree has at least every transaction that was decided when
-// snap was called.
+// snap was called. It has no part of a later transaction than its zxid: a recovery may go on from the
+// learner's snapshot alone, and a fuzzy tree does not show that it has half a multi.
 func (n *node) snap(link zab.LinkID, p proto.Packet) peernet.Item {
 	return peernet.Item{Body: func(to io.Writer) error {
 		w := &progressWriter{Writer: to, node: n, link: link}
 		n.applier.wait()
 		release := n.opt.Keeper.Read()
 		defer release()
-		snap := n.opt.Tree.Snapshot()
+		snap := n.opt.Tree.ExactSnapshot()
 		defer snap.Close()
 		p.Zxid = snap.Zxid
 		began := time.Now()
