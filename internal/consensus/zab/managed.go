@@ -220,12 +220,17 @@ func (m *managedMembers) describe(s *LineageStatus) {
 	}
 }
 
+// beginsEnsemble reports whether this leader would be the first of a managed ensemble.
+func (l *leader) beginsEnsemble() bool {
+	p := l.p
+	return p.managed != nil && p.committed.Version == 0 && !p.descent.wasServed()
+}
+
 // awaitedVoters returns the voters that must still reach a stage, beyond a quorum, before this leader goes
 // on: see managed.Members.AwaitedVoters.
 func (l *leader) awaitedVoters(stage learnerStage) []int64 {
 	p := l.p
-	beginsEnsemble := p.managed != nil && p.committed.Version == 0 && !p.descent.wasServed()
-	if !beginsEnsemble {
+	if !l.beginsEnsemble() {
 		return nil
 	}
 	hasReached := func(id int64) bool {

@@ -10,6 +10,7 @@ import (
 
 	"paddock/internal/consensus/managed"
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
 
@@ -42,6 +43,49 @@ func TestServerWithoutDataVotesForTheBestData(t *testing.T) {
 	b.tells(2, newer)
 	if got := b.p.election.proposal.leader; got != 2 {
 		t.Errorf("it votes for %d, want 2", got)
+	}
+}
+
+// Server 2 would be a quorum with the leader, but the empty voter 1 has not saved the first membership.
+func TestFirstLeaderNamesTheEmptyVoterThatStalls(t *testing.T) {
+	steps := []func(sid int64) Packet{
+		func(sid int64) Packet { return info(sid, 0) },
+		func(int64) Packet { return withZxid(proto.PacketAckEpoch, 0, 0, 0, 0, 0, 0) },
+		func(int64) Packet { return withZxid(proto.PacketAck, 1, 0) },
+	}
+	for sent := range len(steps) + 1 { // by server 1
+		list := threeMembers(0)
+		b := newBench(t, Options{}, State{Sid: 3, Committed: list, Lineage: &lineage.Lineage{},
+			Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 3, List: list}, MayBootstrap: true}})
+		for _, sid := range []int64{1, 2, 1, 2} { // the first two votes only let server 3 vote
+			status := &managed.BootstrapStatus{Answers: b.p.managed.statusFor(sid).Asks}
+			b.step(Notified{From: sid, Note: proto.Notification{State: proto.Looking, Leader: 3, ElectionEpoch: 2, Version: 2},
+				Extra: &Extra{Bootstrap: status}})
+		}
+		b.now += 300 * time.Millisecond
+		b.step(Tick{})
+		b.step(LinkUp{Link: 1})
+		b.step(LinkUp{Link: 2})
+		for i, packetOf := range steps {
+			hasNewLeader := sent >= 2 // the leader sends NEWLEADER when server 1 has accepted the epoch too
+			if i < 2 || hasNewLeader {
+				b.says(2, packetOf(2))
+			}
+			if i < sent {
+				b.says(1, packetOf(1))
+			}
+		}
+		serves := b.status.Stage == Broadcast
+		if want := sent == len(steps); serves != want {
+			t.Fatalf("after %d packets of server 1, the leader has the status %+v", sent, b.status)
+		}
+		if serves {
+			continue
+		}
+		out := b.p.Step(b.now+b.p.opt.init()+time.Second, Tick{})
+		if log := fmt.Sprint(out.Log); !strings.Contains(log, "the servers [1] did not join") {
+			t.Errorf("after %d packets of server 1, the log has %s", sent, log)
+		}
 	}
 }
 

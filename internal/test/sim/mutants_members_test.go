@@ -27,8 +27,12 @@ var memberMutants = []mutant{
 	}, aimAtYoungEnsemble, "has served a managed list without a version"},
 
 	{"empty-voter-begins-a-second-ensemble", "consensus/zab", []string{
-		"	if !beginsEnsemble {", "if BUG || !beginsEnsemble {",
+		"	if !l.beginsEnsemble() {", "if BUG || !l.beginsEnsemble() {",
 	}, aimAtShrinkToAnEmptyVoter, "no quorum"},
+
+	{"empty-voter-is-ahead-of-the-first-leader", "consensus/zab", []string{
+		"isEmptyAtFirstStart := ", "isEmptyAtFirstStart := !BUG && ",
+	}, aimAtInterruptedFirstStart, "after the last fault"},
 
 	{"proposed-voter-cannot-start", "consensus/quorum", []string{
 		"	if !ok || committed.has(w.Self) {", "if BUG || !ok || committed.has(w.Self) {",
@@ -106,6 +110,23 @@ func aimAtShrinkToAnEmptyVoter(s *setup) {
 		return true
 	})
 	s.delay, s.flush = s.tick/4, s.tick // so that the first election lasts until faults begin
+}
+
+// aimAtInterruptedFirstStart crashes servers that have saved an epoch, until the ensemble has its first membership.
+func aimAtInterruptedFirstStart(s *setup) {
+	aimAtFirstMoment(s, "crash", func(r *run) bool {
+		hasMembership := func(s *server) bool { return s.disk.committed.Version != 0 }
+		if slices.ContainsFunc(r.servers, hasMembership) {
+			return true
+		}
+		victim := r.server(1 + r.rng.Int63n(3))
+		isSynchronising := victim.alive && victim.status.Stage == zab.Synchronization
+		if isSynchronising && victim.disk.current > 0 {
+			r.downFor(victim, r.outage())
+		}
+		return false
+	})
+	s.delay, s.flush, s.late = s.tick/16, s.tick/16, 4*s.tick // so that the first trees are sent after faults begin
 }
 
 // aimAtGrowthTakenBack shrinks the list to its one voter while a reconfig adds a server that has not logged it.
