@@ -48,6 +48,11 @@ func (r Report) position() (p quorum.Position, known bool) {
 	return p, p.Epoch > 0 || p.Zxid > 0
 }
 
+func (r Report) hasData() bool {
+	_, known := r.position()
+	return known
+}
+
 // Remote is what this server knows of one other server. The zero value is a server that has said nothing.
 type Remote struct {
 	report Report
@@ -148,6 +153,9 @@ func (t *Tracker) View(now time.Duration, list *quorum.Config, own quorum.Positi
 			v.reports = append(v.reports, r.report)
 		}
 	}
+	if !v.hasData() && !slices.ContainsFunc(v.reports, Report.hasData) {
+		v.reports = append(v.reports, t.silentWithData()...)
+	}
 	newest := own // a server with newer data may know of a later membership
 	for _, r := range v.reports {
 		position, known := r.position()
@@ -168,6 +176,20 @@ func (t *Tracker) View(now time.Duration, list *quorum.Config, own quorum.Positi
 		}
 	}
 	return v
+}
+
+// silentWithData returns the last reports of the servers that had data, as if those servers looked for a leader.
+// An empty server has no record of its own. Without these reports, the empty servers of a longer list would begin
+// a new ensemble while the old voters restart.
+func (t *Tracker) silentWithData() (reports []Report) {
+	for r := range t.remotes {
+		if r.report.hasData() {
+			report := r.report
+			report.Vote = proto.Notification{State: proto.Looking}
+			reports = append(reports, report)
+		}
+	}
+	return reports
 }
 
 // believes reports whether another server's last served voters may take the place of this server's. Fewer voters

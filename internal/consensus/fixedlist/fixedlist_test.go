@@ -171,6 +171,35 @@ func TestBehind(t *testing.T) {
 	}
 }
 
+// Server 1 has led, and is being restarted. Server 3 is empty.
+func TestEmptyServerRemembersTheOldVoters(t *testing.T) {
+	empty := Report{Sid: 2, Voters: three, Status: &Status{}}
+	for _, c := range []struct {
+		name      string
+		oldList   ids
+		second    Report
+		objection string
+	}{
+		{"the others are empty", ids{1}, empty, "the servers [1] have newer data"},
+		{"the list was not edited", three, empty, ""},
+		{"another server has data", ids{1}, looks(2, three, 0), ""},
+	} {
+		remotes := []*Remote{{}, {}}
+		tracker := New(Options{Self: 3, Period: time.Second, Patience: patience}, Record{}, slices.Values(remotes))
+		tracker.Heard(0, remotes[0], leads(1, c.oldList, c.oldList...))
+		remotes[0].Forget()
+		tracker.Heard(time.Hour, remotes[1], c.second)
+		v := tracker.View(time.Hour, listOf(three), quorum.Position{})
+		candidate, _ := c.second.position()
+		if got := v.Objection(candidate); !strings.Contains(got, c.objection) || (got == "") != (c.objection == "") {
+			t.Errorf("%s: the objection is %q", c.name, got)
+		}
+		if leader, ok := v.Leader(true); ok {
+			t.Errorf("%s: the server follows the silent server %d", c.name, leader.Sid)
+		}
+	}
+}
+
 // All lists have the voters 1, 2 and 3. The heavy server is a quorum by itself.
 func TestEditedWeights(t *testing.T) {
 	heavy := func(sid int64) quorum.Weighting {
