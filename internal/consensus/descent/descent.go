@@ -68,6 +68,7 @@ type Check struct {
 	seeded    bool            // see Restraint
 	seedEpoch int64           // currentEpoch at the start
 	continued int64           // see continueEpoch
+	takenOver []lineage.Txn   // see rememberTakeover
 }
 
 // New returns the check of server sid. eldest has created its oldest znode below the root, if it has one.
@@ -123,6 +124,11 @@ func (c *Check) Find(z proto.Zxid) (lineage.Txn, bool) {
 	end := c.own.SnapshotEnd.Txn
 	if end.Logged() && end.Zxid == z {
 		return end, true
+	}
+	for _, t := range c.takenOver {
+		if t.Zxid == z {
+			return t, true
+		}
 	}
 	return lineage.Txn{}, false
 }

@@ -217,3 +217,58 @@ func TestNaming(t *testing.T) {
 		t.Errorf("a seed offers %s, and serves with %s", offer.Encode(), own.Encode())
 	}
 }
+
+// The seed has saved the leader's tree, and has crashed before it has saved the leader's lineage.
+func TestSeedKnowsWhoseTreeItHasSaved(t *testing.T) {
+	restored := lineage.Lineage{Origin: lineage.Exact(lineage.Restored, proto.NewZxid(1, 2), 7)}
+	seed := newMember(1, restored, history(2, 99))
+	if !seed.NoteTreeOf(settled) {
+		t.Fatal("the note is not saved")
+	}
+	dir := lineage.Dir{Note: new(seed.Lineage()), Current: 1, Marked: true, Last: proto.NewZxid(1, 2)}
+	if l := dir.Lineage(); !l.Equal(restored) {
+		t.Errorf("without the tree, the lineage is %s", l.Encode())
+	}
+
+	dir.Last = proto.NewZxid(1, 5)
+	otherEnsemble := lineage.Lineage{ID: "y", Settled: true, Served: true}
+	for _, of := range []lineage.Lineage{settled, otherEnsemble} {
+		seed, leader := newMember(1, dir.Lineage(), history(5, 99)), newMember(2, of, history(20, 99)[10:])
+		meet(seed, leader)
+		if joins := !seed.Rejects(2); joins != (of.ID == settled.ID) {
+			t.Errorf("the seed joins the lineage %s: %v", of.ID, joins)
+		}
+	}
+}
+
+// The sole voter stops before it serves, and returns when the leader has purged its log.
+func TestLeaderRemembersTheLastWriteOfASoleVoter(t *testing.T) {
+	wasSole := settled
+	wasSole.SoleEpoch = 1
+	for name, tc := range map[string]struct {
+		returnsWith []lineage.Txn
+		meanwhile   func(leader *member)
+		joins       bool
+	}{
+		"its own log":            {history(5, 99), func(*member) {}, true},
+		"the leader's log":       {history(6, 99), func(*member) {}, true},
+		"another last write":     {history(5, 4), func(*member) {}, false},
+		"the leader truncates":   {history(5, 99), func(l *member) { l.Truncated(proto.NewZxid(1, 4)) }, false},
+		"the leader gets a tree": {history(5, 99), func(l *member) { l.Replaced(lineage.Txn{}) }, false},
+	} {
+		sole, leader := newMember(1, wasSole, history(5, 99)), newMember(2, settled, history(6, 99))
+		meet(sole, leader)
+		if _, err := leader.Admit(1, sole.Card()); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		tc.meanwhile(leader)
+		leader.log = history(20, 99)[10:]
+		*leader.servers[1] = Server{}
+
+		sole = newMember(1, wasSole, tc.returnsWith)
+		meet(sole, leader)
+		if joins := !sole.Rejects(2); joins != tc.joins {
+			t.Errorf("%s: the sole voter joins: %v", name, joins)
+		}
+	}
+}

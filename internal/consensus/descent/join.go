@@ -5,6 +5,7 @@ package descent
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"paddock/internal/data/lineage"
 	"paddock/proto"
@@ -22,7 +23,21 @@ func (c *Check) Admit(sid int64, learner lineage.Card) (needsTree bool, err erro
 		conflict := lineage.Conflict(c.Card(), fmt.Sprint("server ", sid), learner)
 		return false, errors.New("it has another history: " + conflict + relation.Evidence())
 	}
+	if learner.SoleVoter && relation == lineage.Prefix {
+		c.rememberTakeover(learner.Last)
+	}
 	return learner.NeedsTree(relation), nil
+}
+
+// rememberTakeover keeps the last transaction of a former sole voter in memory, and the transaction with which that
+// voter's log ends after its synchronisation. If the voter stops before it serves, it returns as a sole voter and
+// asks for one of the two. It would stay out if this server had purged its log meanwhile.
+func (c *Check) rememberTakeover(soleVotersLast lineage.Txn) {
+	ownLast, found := c.Find(c.log.Position().Last)
+	c.takenOver = []lineage.Txn{soleVotersLast}
+	if found {
+		c.takenOver = append(c.takenOver, ownLast)
+	}
 }
 
 // Dispute checks the transaction after which a leader's DIFF or TRUNC continues this server's log. It
@@ -51,9 +66,21 @@ func (c *Check) SetSnapshotEnd(end lineage.SnapshotEnd) (save bool) {
 	return save
 }
 
+// NoteTreeOf records whose tree is about to replace this server's seed, and reports whether the note must be saved.
+// After a crash between that tree and the leader's lineage, the server has copied files without a log. It would stay
+// out if no member could show their last transaction any more.
+func (c *Check) NoteTreeOf(leader lineage.Lineage) (save bool) {
+	if !c.own.Seed() || c.own.CopyOf != "" || leader.ID == "" {
+		return false
+	}
+	c.own.CopyOf = leader.ID
+	return true
+}
+
 // Truncated records that the history now ends with z. It reports whether the note must be saved, since it
 // names a transaction that is gone.
 func (c *Check) Truncated(z proto.Zxid) (save bool) {
+	c.takenOver = slices.DeleteFunc(c.takenOver, func(t lineage.Txn) bool { return t.Zxid > z })
 	if c.own.SnapshotEnd.Txn.Zxid <= z {
 		return false
 	}
@@ -64,6 +91,7 @@ func (c *Check) Truncated(z proto.Zxid) (save bool) {
 // it, a server that has logged nothing since would have an empty sample, and could prove its descent to nobody.
 func (c *Check) Replaced(eldest lineage.Txn) {
 	c.eldest = eldest
+	c.takenOver = nil
 	c.doubted = false
 	c.disputed = lineage.Txn{}
 }

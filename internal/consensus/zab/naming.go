@@ -256,6 +256,8 @@ func (f *learner) saveUnderLineage() error {
 	replaces := f.snap && f.offered != nil && !check.Card().Blank()
 	if !replaces {
 		f.takeLineage()
+	} else if check.NoteTreeOf(*f.offered) {
+		f.p.descent.saveNote()
 	}
 	if err := f.saveHistory(); err != nil {
 		return err

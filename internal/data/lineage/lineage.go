@@ -25,8 +25,8 @@ type Lineage struct {
 	Requested  *Succession  `json:"requested,omitempty"`   // by an operator, until a leader begins the successor
 	ReplacedBy *Replacement `json:"replaced_by,omitempty"` // this server has heard of a successor, and stays out
 
-	// CopyOf is the settled id of a member whose history has transactions of these copied files. The leader's
-	// own log may lack them, since a SNAP or a purge leaves a gap.
+	// CopyOf is the id of a member whose history has transactions of these copied files, or whose tree is about
+	// to replace them. The leader's own log may lack those transactions, since a SNAP or a purge leaves a gap.
 	CopyOf string `json:"copy_of,omitempty"`
 
 	// These concern one directory, and do not travel.
