@@ -61,14 +61,14 @@ type Check struct {
 	log    Log
 	server func(sid int64) *Server
 
-	own       lineage.Lineage // as on disk, or queued for it
-	eldest    lineage.Txn     // see New
-	doubted   bool            // see New
-	disputed  lineage.Txn     // see Dispute
-	seeded    bool            // see Restraint
-	seedEpoch int64           // currentEpoch at the start
-	continued int64           // see continueEpoch
-	takenOver []lineage.Txn   // see rememberTakeover
+	own           lineage.Lineage // as on disk, or queued for it
+	eldest        lineage.Txn     // see New
+	doubted       bool            // see New
+	disputed      lineage.Txn     // see Dispute
+	seeded        bool            // see Restraint
+	seedEpoch     int64           // currentEpoch at the start
+	continued     int64           // see continueEpoch
+	soleVoterEnds []lineage.Txn   // see rememberSoleVoter
 }
 
 // New returns the check of server sid. eldest has created its oldest znode below the root, if it has one.
@@ -125,7 +125,7 @@ func (c *Check) Find(z proto.Zxid) (lineage.Txn, bool) {
 	if end.Logged() && end.Zxid == z {
 		return end, true
 	}
-	for _, t := range c.takenOver {
+	for _, t := range c.soleVoterEnds {
 		if t.Zxid == z {
 			return t, true
 		}

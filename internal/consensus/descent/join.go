@@ -24,19 +24,19 @@ func (c *Check) Admit(sid int64, learner lineage.Card) (needsTree bool, err erro
 		return false, errors.New("it has another history: " + conflict + relation.Evidence())
 	}
 	if learner.SoleVoter && relation == lineage.Prefix {
-		c.rememberTakeover(learner.Last)
+		c.rememberSoleVoter(learner.Last)
 	}
 	return learner.NeedsTree(relation), nil
 }
 
-// rememberTakeover keeps the last transaction of a former sole voter in memory, and the transaction with which that
-// voter's log ends after its synchronisation. If the voter stops before it serves, it returns as a sole voter and
-// asks for one of the two. It would stay out if this server had purged its log meanwhile.
-func (c *Check) rememberTakeover(soleVotersLast lineage.Txn) {
+// rememberSoleVoter keeps in memory the transactions with which the log of a former sole voter ends, before and after
+// its synchronisation. If that voter stops before it serves, it joins again only if this server can show the voter's
+// last transaction. A purge may have removed that transaction from the log by then.
+func (c *Check) rememberSoleVoter(soleVotersLast lineage.Txn) {
 	ownLast, found := c.Find(c.log.Position().Last)
-	c.takenOver = []lineage.Txn{soleVotersLast}
+	c.soleVoterEnds = []lineage.Txn{soleVotersLast}
 	if found {
-		c.takenOver = append(c.takenOver, ownLast)
+		c.soleVoterEnds = append(c.soleVoterEnds, ownLast)
 	}
 }
 
@@ -80,7 +80,7 @@ func (c *Check) NoteTreeOf(leader lineage.Lineage) (save bool) {
 // Truncated records that the history now ends with z. It reports whether the note must be saved, since it
 // names a transaction that is gone.
 func (c *Check) Truncated(z proto.Zxid) (save bool) {
-	c.takenOver = slices.DeleteFunc(c.takenOver, func(t lineage.Txn) bool { return t.Zxid > z })
+	c.soleVoterEnds = slices.DeleteFunc(c.soleVoterEnds, func(t lineage.Txn) bool { return t.Zxid > z })
 	if c.own.SnapshotEnd.Txn.Zxid <= z {
 		return false
 	}
@@ -91,7 +91,7 @@ func (c *Check) Truncated(z proto.Zxid) (save bool) {
 // it, a server that has logged nothing since would have an empty sample, and could prove its descent to nobody.
 func (c *Check) Replaced(eldest lineage.Txn) {
 	c.eldest = eldest
-	c.takenOver = nil
+	c.soleVoterEnds = nil
 	c.doubted = false
 	c.disputed = lineage.Txn{}
 }

@@ -56,10 +56,10 @@ func (r Report) hasData() bool {
 // Remote is what this server knows of one other server. The zero value is a server that has said nothing.
 type Remote struct {
 	report Report
-	until  time.Duration // the report counts before this time
+	until  time.Duration // the report counts before this time, and later only as in silentWithData
 }
 
-// Forget makes the server's last report count no more.
+// Forget makes the server count as silent at once.
 func (r *Remote) Forget() { r.until = 0 }
 
 // Voters returns the voters of the server's list as last heard, or nil, and their weights.

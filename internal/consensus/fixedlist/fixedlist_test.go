@@ -180,7 +180,7 @@ func TestEmptyServerRemembersTheOldVoters(t *testing.T) {
 		second    Report
 		objection string
 	}{
-		{"the others are empty", ids{1}, empty, "the servers [1] have newer data"},
+		{"the others are empty", ids{1}, empty, "restart the empty servers"},
 		{"the list was not edited", three, empty, ""},
 		{"another server has data", ids{1}, looks(2, three, 0), ""},
 	} {

@@ -172,9 +172,13 @@ func (v View) Objection(candidate quorum.Position) string {
 		}
 	}
 	if ahead := v.ahead(candidate); ahead != nil {
-		return fmt.Sprintf("the servers %v have newer data, from the voters %v, and the list here has %v. "+
+		why := fmt.Sprintf("the servers %v have newer data, from the voters %v, and the list here has %v. "+
 			"Start a voter of this list that has that data, or start this server with the old list until it has caught up",
 			ahead, v.lastText(), v.ownText())
+		if !v.hasData() {
+			why += ". If that data is lost for good, restart the empty servers"
+		}
+		return why
 	}
 	if v.Behind() && candidate.Zxid <= v.own.Zxid {
 		return fmt.Sprintf("the old voters have gone on without this server, and the list here has %v. "+

@@ -234,8 +234,8 @@ func (l *leader) ackEpoch(f *learnerLink, k *Packet) {
 	begun := l.synchronise // otherwise beginSynchronisation brings this learner with the others
 	if !l.ackFrozen {
 		own := vote{peerEpoch: max(l.p.current, l.p.descent.restraint.Epoch), zxid: l.p.last}
-		// An empty voter has a currentEpoch if an earlier first start was interrupted. It has nothing to lose, and
-		// does not vote in time to win. The first leader would drop it and wait for it, in one election after another.
+		// An empty voter has a currentEpoch if an earlier first start was interrupted, but has nothing to lose. If it
+		// counted as ahead, the first leader would drop it and wait for it, and the others would elect that leader again.
 		isEmptyAtFirstStart := f.last == 0 && l.beginsEnsemble()
 		f.ahead = !isEmptyAtFirstStart && vote{peerEpoch: current, zxid: f.last}.after(own)
 		if f.ahead && l.p.committed.IsVoter(f.sid) {
