@@ -49,8 +49,10 @@ var memberMutants = []mutant{
 		"	return takesNoVersion ||", "if BUG { return false }\nreturn takesNoVersion ||",
 	}, aimAtEditedList("three-to-five", true), "has committed"},
 
+	// Empty servers also remember a silent voter with data, which would hide the bug.
 	{"leader-of-another-list-ignored", "consensus/fixedlist", []string{
 		"if !r.leads() || !v.hasOtherList(r) {", "if BUG || !r.leads() || !v.hasOtherList(r) {",
+		"if r.report.hasData() {", "if !BUG && r.report.hasData() {",
 	}, aimAtEditedList("one-to-three", false), "both lead epoch"},
 
 	{"edited-list-lacks-writes", "consensus/fixedlist", []string{
