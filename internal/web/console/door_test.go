@@ -34,6 +34,33 @@ func TestVisitsEnd(t *testing.T) {
 	})
 }
 
+func TestWhichReadsEndWithTheirVisit(t *testing.T) {
+	for name, tc := range map[string]struct {
+		kind      api.Kind
+		next      *caller
+		newCookie bool
+		ends      bool
+	}{
+		"a read, at new credentials":   {api.Quick, &caller{}, false, false},
+		"a search, at new credentials": {api.Long, &caller{}, false, false},
+		"a stream, at new credentials": {api.Stream, &caller{}, false, true},
+		"a search, at another login":   {api.Long, &caller{}, true, true},
+		"a search, at a logout":        {api.Long, nil, true, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := register{visits: map[string]*visit{}}
+			id := r.replace("", &caller{}, true)
+			ended := false
+			defer cancelReadAfter(r.find(id).ctx, tc.kind, func() { ended = true })()
+			r.replace(id, tc.next, tc.newCookie)
+			synctest.Wait()
+			if ended != tc.ends {
+				t.Errorf("%s: the read ends: %v", name, ended)
+			}
+		})
+	}
+}
+
 func TestGuessesAreSlowedDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{Ensembles: []*api.Ensemble{{Users: []string{"u:right"}}}, Log: slog.New(slog.DiscardHandler)})

@@ -56,7 +56,7 @@ func (c *Console) run(route api.Route, call *api.Call) error {
 			}
 		}
 		if !route.Writes { // a login in another tab must not leave an import half done
-			defer context.AfterFunc(visit, cancel)()
+			defer cancelReadAfter(visit, route.Kind, cancel)()
 		}
 		select {
 		case c.running[route.Kind] <- struct{}{}:
@@ -81,4 +81,14 @@ func (c *Console) run(route api.Route, call *api.Call) error {
 		call.R.Body = http.MaxBytesReader(nil, &body{ReadCloser: call.R.Body, ctx: ctx, control: http.NewResponseController(call.W), patience: c.opt.Patience}, maxBody)
 	}
 	return route.Serve(call)
+}
+
+// cancelReadAfter cancels a read when its visit ends. A change of credentials ends only the streams: the page
+// polls while its user adds credentials, and would take a cancelled read for an outage of the ensemble.
+func cancelReadAfter(visit context.Context, kind api.Kind, cancel func()) (stop func() bool) {
+	return context.AfterFunc(visit, func() {
+		if kind == api.Stream || context.Cause(visit) != errCredentialsChanged {
+			cancel()
+		}
+	})
 }

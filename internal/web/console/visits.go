@@ -5,6 +5,7 @@ package console
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"maps"
 	"net"
 	"net/http"
@@ -23,9 +24,12 @@ const (
 type visit struct {
 	caller
 	ctx  context.Context // ends with the visit
-	end  context.CancelFunc
+	end  context.CancelCauseFunc
 	last time.Time // of a request; the register's mutex guards it
 }
+
+// errCredentialsChanged ends a visit whose cookie goes on with other credentials.
+var errCredentialsChanged = errors.New("the credentials have changed")
 
 // A register holds the visits.
 type register struct {
@@ -77,6 +81,9 @@ func (d *register) replace(old string, who *caller, newID bool) (id string) {
 	if id = old; newID || d.visits[old] == nil {
 		id = rand.Text()
 	}
+	if id == old {
+		d.visits[old].end(errCredentialsChanged)
+	}
 	if d.drop(old); who == nil {
 		return ""
 	}
@@ -84,14 +91,14 @@ func (d *register) replace(old string, who *caller, newID bool) (id string) {
 		d.drop(slices.MinFunc(slices.Collect(maps.Keys(d.visits)), func(a, b string) int { return d.visits[a].last.Compare(d.visits[b].last) }))
 	}
 	v := &visit{caller: *who, last: time.Now()}
-	v.ctx, v.end = context.WithCancel(context.Background())
+	v.ctx, v.end = context.WithCancelCause(context.Background())
 	d.visits[id] = v
 	return id
 }
 
 func (d *register) drop(id string) {
 	if v := d.visits[id]; v != nil {
-		v.end()
+		v.end(nil)
 		delete(d.visits, id)
 	}
 }
