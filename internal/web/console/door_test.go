@@ -42,10 +42,10 @@ func TestWhichReadsEndWithTheirVisit(t *testing.T) {
 		ends      bool
 	}{
 		"a read, at new credentials":   {api.Quick, &caller{}, false, false},
-		"a search, at new credentials": {api.Long, &caller{}, false, false},
+		"a search, at new credentials": {api.Long, &caller{}, false, true},
 		"a stream, at new credentials": {api.Stream, &caller{}, false, true},
-		"a search, at another login":   {api.Long, &caller{}, true, true},
-		"a search, at a logout":        {api.Long, nil, true, true},
+		"a read, at another login":     {api.Quick, &caller{}, true, true},
+		"a read, at a logout":          {api.Quick, nil, true, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := register{visits: map[string]*visit{}}

@@ -83,11 +83,12 @@ func (c *Console) run(route api.Route, call *api.Call) error {
 	return route.Serve(call)
 }
 
-// cancelReadAfter cancels a read when its visit ends. A change of credentials ends only the streams: the page
-// polls while its user adds credentials, and would take a cancelled read for an outage of the ensemble.
+// cancelReadAfter cancels a read when its visit ends. A quick read outlives a change of credentials: the page
+// polls while its user adds credentials, and would take a cancelled read for an outage of the ensemble. A longer
+// read ends, since it would go on for minutes with credentials that its user may have removed.
 func cancelReadAfter(visit context.Context, kind api.Kind, cancel func()) (stop func() bool) {
 	return context.AfterFunc(visit, func() {
-		if kind == api.Stream || context.Cause(visit) != errCredentialsChanged {
+		if kind != api.Quick || context.Cause(visit) != errCredentialsChanged {
 			cancel()
 		}
 	})
