@@ -153,17 +153,22 @@ func TestTreeThatIsNotKeptIsReplaced(t *testing.T) {
 	}
 }
 
-// With a tree comes a hole in the history that is handed on; and what it shows already
-// is waited for.
-func TestHistoryBeginsAnewWithATree(t *testing.T) {
-	b := joined(t)
-	b.hear(decidedPackets(1, 3)...)
+// loadsFuzzyTree makes the follower join again, with a tree of 2:5 that has parts of the transactions up to shows.
+func (b *bench) loadsFuzzyTree(shows proto.Zxid) {
 	b.step(LinkDown{Link: 7})
 	b.elect(2, 1)
 	b.step(LinkUp{Link: 7, Dialed: true})
 	b.hear(withZxid(proto.PacketLeaderInfo, 2, 0, 0, 1, 0, 0))
 	b.p.Step(b.now, Received{Link: 7, Packets: []Packet{withZxid(proto.PacketSnap, 2, 5), withZxid(proto.PacketNewLeader, 2, 0)}})
-	b.step(Restored{Zxid: proto.NewZxid(2, 5), Shows: proto.NewZxid(2, 6)})
+	b.step(Restored{Zxid: proto.NewZxid(2, 5), Shows: shows})
+}
+
+// With a tree comes a hole in the history that is handed on; and what it shows already
+// is waited for.
+func TestHistoryBeginsAnewWithATree(t *testing.T) {
+	b := joined(t)
+	b.hear(decidedPackets(1, 3)...)
+	b.loadsFuzzyTree(proto.NewZxid(2, 6))
 	if b.status.Stage == Broadcast || b.p.current == 2 {
 		t.Error("saves or serves a tree that shows some of 2:6 at 2:5")
 	}
@@ -183,12 +188,7 @@ func TestHistoryBeginsAnewWithATree(t *testing.T) {
 // The transactions that a fuzzy tree waits for may be queued behind a backlog that takes longer than initLimit.
 func TestLearnerWithAFuzzyTreeSignalsItsProgress(t *testing.T) {
 	b := joined(t)
-	b.step(LinkDown{Link: 7})
-	b.elect(2, 1)
-	b.step(LinkUp{Link: 7, Dialed: true})
-	b.hear(withZxid(proto.PacketLeaderInfo, 2, 0, 0, 1, 0, 0))
-	b.p.Step(b.now, Received{Link: 7, Packets: []Packet{withZxid(proto.PacketSnap, 2, 5), withZxid(proto.PacketNewLeader, 2, 0)}})
-	b.step(Restored{Zxid: proto.NewZxid(2, 5), Shows: proto.NewZxid(2, 100)})
+	b.loadsFuzzyTree(proto.NewZxid(2, 100))
 	votesAfter := func(packets ...Packet) int {
 		b.votes = nil
 		b.now += b.p.opt.init() / 2

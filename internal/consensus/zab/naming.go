@@ -254,10 +254,10 @@ func (f *learner) saveUnderLineage() error {
 		return f.saveHistory()
 	}
 	replaces := f.snap && f.offered != nil && !check.Card().Blank()
-	if !replaces {
+	if replaces {
+		f.noteWhoseTree()
+	} else {
 		f.takeLineage()
-	} else if check.NoteTreeOf(*f.offered) {
-		f.p.descent.saveNote()
 	}
 	if err := f.saveHistory(); err != nil {
 		return err
@@ -266,6 +266,14 @@ func (f *learner) saveUnderLineage() error {
 		f.takeLineage()
 	}
 	return nil
+}
+
+// noteWhoseTree saves the leader's id before the leader's tree: see descent.Check.NoteTreeOf.
+func (f *learner) noteWhoseTree() {
+	changed := f.p.descent.check.NoteTreeOf(*f.offered)
+	if changed {
+		f.p.descent.saveNote()
+	}
 }
 
 // awaitsQuorum reports whether this server must keep its own lineage until UPTODATE. With the leader's it
