@@ -18,8 +18,8 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/config/limit"
 	"paddock/internal/data/session"
-	"paddock/internal/ops/control"
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/probe/control"
+	"paddock/internal/ops/znodes/dial"
 )
 
 const rightsHelp = `

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/ops/control"
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/probe/control"
+	"paddock/internal/ops/znodes/dial"
 )
 
 const keepMembersHelp = `Remove all members but the named ones from an ensemble with members.managed, so that

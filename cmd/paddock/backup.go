@@ -15,12 +15,12 @@ import (
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/data/lineage"
-	"paddock/internal/ops/backup"
-	"paddock/internal/ops/chains"
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/past"
-	"paddock/internal/ops/provenance"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/history/backup"
+	"paddock/internal/ops/history/chains"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/provenance"
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/proto"
 )
 

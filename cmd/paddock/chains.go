@@ -16,9 +16,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
-	"paddock/internal/ops/backup"
-	"paddock/internal/ops/chains"
-	"paddock/internal/ops/store"
+	"paddock/internal/ops/history/backup"
+	"paddock/internal/ops/history/chains"
+	"paddock/internal/ops/history/store"
 	"paddock/internal/sys/duration"
 	"paddock/internal/web/exporter"
 )

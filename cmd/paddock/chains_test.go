@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/ops/store"
+	"paddock/internal/ops/history/store"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
 	"paddock/internal/test/storetest"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/ops/control"
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/probe/control"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/web/console/api"
 	"paddock/internal/web/console/gateway"
 )

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/config"
-	"paddock/internal/config/image"
 	"paddock/internal/config/shellenv"
+	"paddock/internal/container/image"
 	"paddock/internal/data/datadir"
 	"paddock/internal/server/recovery"
 	"paddock/internal/sys/vfs"

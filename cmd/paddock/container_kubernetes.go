@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/config/image"
-	"paddock/internal/ops/secrets"
+	"paddock/internal/container/image"
+	"paddock/internal/container/secrets"
+	"paddock/internal/container/statefulset"
 	"paddock/internal/server"
-	"paddock/internal/server/statefulset"
 )
 
 // followStatefulSet starts a controller if the container belongs to a StatefulSet. The server calls beforeStop when

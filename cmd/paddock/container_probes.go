@@ -16,9 +16,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
-	"paddock/internal/config/image"
 	"paddock/internal/config/shellenv"
-	"paddock/internal/ops/words"
+	"paddock/internal/container/image"
+	"paddock/internal/ops/probe/words"
 )
 
 // healthTime bounds the wait for an answer. Only tests change it.

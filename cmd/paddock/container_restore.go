@@ -9,8 +9,8 @@ import (
 	"log/slog"
 
 	"paddock/internal/config"
-	"paddock/internal/config/image"
-	"paddock/internal/ops/past"
+	"paddock/internal/container/image"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/server/recovery"
 )
 

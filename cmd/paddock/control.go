@@ -13,8 +13,8 @@ import (
 
 	"paddock/internal/cli/zkserver"
 	"paddock/internal/observe/logging"
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/server"
 	"paddock/internal/server/admin"
 )

@@ -14,7 +14,7 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
-	"paddock/internal/ops/doctor"
+	"paddock/internal/ops/probe/doctor"
 )
 
 const doctorHelp = `Examine a server, or the members of one ensemble, and print what is wrong, what

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
-	"paddock/internal/ops/chains"
-	"paddock/internal/ops/store"
+	"paddock/internal/ops/history/chains"
+	"paddock/internal/ops/history/store"
 )
 
 func historiesCommand() *cobra.Command {

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 

@@ -15,9 +15,9 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/zktoolkit"
-	"paddock/internal/ops/chains"
-	"paddock/internal/ops/inspect"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/chains"
+	"paddock/internal/ops/history/inspect"
+	"paddock/internal/ops/history/past"
 )
 
 const sourceHelp = `A SOURCE is a file, a zoo.cfg, a data directory, DATADIR,DATALOGDIR or a backup. A server may be using it.

@@ -15,8 +15,8 @@ import (
 
 	"paddock/internal/cli/terminal"
 	"paddock/internal/config"
-	"paddock/internal/ops/chains"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/chains"
+	"paddock/internal/ops/history/past"
 )
 
 const momentHelp = `A MOMENT is a zxid (0x1f), a time (2026-01-31T12:00:00Z; local without a zone), an age (90m), or now.

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"paddock/internal/data/lineage"
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/past"
-	"paddock/internal/ops/provenance"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/provenance"
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 

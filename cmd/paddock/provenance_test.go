@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 )

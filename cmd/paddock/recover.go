@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/config/image"
+	"paddock/internal/container/image"
 	"paddock/internal/data/datadir"
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/server/recovery"
 )
 

@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"paddock/internal/cli/output"
-	"paddock/internal/ops/backup"
-	"paddock/internal/ops/control"
-	"paddock/internal/ops/past"
-	"paddock/internal/ops/store"
-	"paddock/internal/ops/undo"
+	"paddock/internal/ops/history/backup"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/store"
+	"paddock/internal/ops/history/undo"
+	"paddock/internal/ops/probe/control"
 )
 
 // restoreFlags are those of paddock restore.

@@ -21,8 +21,8 @@ import (
 
 	"paddock/internal/cli/zkserver"
 	"paddock/internal/config"
-	"paddock/internal/config/image"
 	"paddock/internal/config/seclibs"
+	"paddock/internal/container/image"
 	"paddock/internal/observe/logging"
 	"paddock/internal/security/secret"
 	"paddock/internal/server"

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 )
 
 func readinessCommand() *cobra.Command {

@@ -14,7 +14,7 @@ import (
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/observe/usage"
-	"paddock/internal/ops/top"
+	"paddock/internal/ops/probe/top"
 	"paddock/internal/sys/duration"
 )
 

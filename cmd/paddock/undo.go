@@ -11,10 +11,10 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/past"
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/undo"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/undo"
+	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/ops/znodes/subtree"
 )
 
 func undoCommand() *cobra.Command {

@@ -10,9 +10,8 @@
 // and reason; a key that is unknown, has no effect on a single server or has no meaning outside a JVM is named in
 // Config.Warnings and never stops the server.
 //
-// Load opens no socket and creates no file. internal/server hands each part of the server its own options; besides it
-// only internal/server/admin reads a Config. Dynamic maintains the files that list the ensemble's members, if the operator
-// has allowed that.
+// Load opens no socket and creates no file. The parts of a server below internal/server read no Config: that package
+// hands each its own options. Dynamic and MembersFile maintain the files that list the ensemble's members.
 package config
 
 import (

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"paddock/internal/config/limit"
+	"paddock/internal/data/znodepath"
 	"paddock/internal/security/acl"
-	"paddock/zk"
 )
 
 // LimitPrefix begins the key of a rule.
@@ -139,7 +139,10 @@ func (c *Config) checkWho(who acl.ID) error {
 	case who.ID == "":
 		return errors.New("nothing follows the colon")
 	case who.Scheme == limit.Path:
-		return zk.CheckPath(who.ID)
+		if problem := znodepath.Problem(who.ID); problem != "" {
+			return errors.New(problem)
+		}
+		return nil
 	case who.Scheme == acl.Digest && strings.Contains(who.ID, ":"):
 		return errors.New("must be digest:USER, without a password or a hash")
 	case who.Scheme == acl.Digest || who.Scheme == acl.SASL:

@@ -49,7 +49,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 	}
 	opt := ensemble.Options{
 		Logger: log, Sid: e.ServerID, State: st,
-		Store: s.store, Tree: s.tree, Pipeline: s.pipe, Keeper: s.keeper, Flush: flushOptions(cfg),
+		Store: s.store, Tree: s.tree, Pipeline: s.pipe, Snapshotter: s.snapshotter, Flush: flushOptions(cfg),
 		Zab: zab.Options{
 			Tick: cfg.TickTime, InitLimit: e.InitLimit, SyncLimit: e.SyncLimit, ConnectLimit: e.ConnectToLearnerMasterLimit,
 			MinNotify: ms("fastleader.minNotificationInterval", 200), MaxNotify: ms("fastleader.maxNotificationInterval", 2000),

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"paddock/internal/data/storage"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/test/servertest"
 	"paddock/proto"
 	"paddock/zk"

@@ -14,9 +14,9 @@ import (
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
-	"paddock/internal/ops/backup"
-	"paddock/internal/ops/inspect"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/backup"
+	"paddock/internal/ops/history/inspect"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/test/servertest"
 )
 

@@ -43,7 +43,9 @@ func (s *Server) AsClient(ctx context.Context, chain []*x509.Certificate, peer n
 }
 
 // Backup writes a snapshot that shows exactly one zxid, and opens it. It also returns the ACLs in it.
-func (s *Server) Backup() (vfs.File, proto.Zxid, []tree.SnapshotACL, error) { return s.keeper.Backup() }
+func (s *Server) Backup() (vfs.File, proto.Zxid, []tree.SnapshotACL, error) {
+	return s.snapshotter.Backup()
+}
 
 // MayRestore returns an error that wraps ensemble.ErrNotLeader if a restore must go elsewhere.
 func (s *Server) MayRestore() error {
@@ -64,7 +66,7 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func(configAC
 	if err := s.MayRestore(); err != nil {
 		return 0, err
 	}
-	b, err := s.keeper.ReadBackup(r, memlimit.Available())
+	b, err := s.snapshotter.ReadBackup(r, memlimit.Available())
 	if err != nil {
 		return 0, err
 	}

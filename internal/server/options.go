@@ -40,8 +40,8 @@ func flushOptions(cfg *config.Config) replica.Flush {
 	return replica.Flush{Delay: cfg.FlushDelay, Poll: cfg.MaxWriteQueuePollTime, MaxBatch: cfg.MaxBatchSize}
 }
 
-func keeperOptions(cfg *config.Config, log *slog.Logger) replica.KeeperOptions {
-	return replica.KeeperOptions{Logger: log, SnapExact: exactSnapshots(cfg), QuickReplay: quickReplay(cfg),
+func snapshotterOptions(cfg *config.Config, log *slog.Logger) replica.SnapshotterOptions {
+	return replica.SnapshotterOptions{Logger: log, SnapExact: exactSnapshots(cfg), QuickReplay: quickReplay(cfg),
 		PurgeInterval: cfg.PurgeInterval, PurgeAtSnapshots: cfg.History > 0, Proof: storage.Proof{Within: 2*cfg.SyncLimit() + cfg.TickTime, Sessions: !cfg.LocalSessions}}
 }
 

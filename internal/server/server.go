@@ -84,25 +84,25 @@ type Server struct {
 
 	credentials *credentials.Set
 
-	cfg    *config.Config
-	log    *slog.Logger
-	net    Network // may be nil
-	store  *storage.Store
-	tree   *tree.Tree
-	pipe   *pipeline.Pipeline
-	keeper *replica.Keeper
-	single *replica.Single  // nil in an ensemble
-	driver *ensemble.Driver // nil on a single server
-	ports  clientPorts
-	wired  chan struct{} // closed when all of the above are set
-	fatal  chan error
-	failed atomic.Pointer[error] // the first error sent to fatal
-	admin  *admin.Admin
-	memory *memoryMonitor
-	meters meter.Set
-	unlock func()
-	closed sync.Once
-	err    error
+	cfg         *config.Config
+	log         *slog.Logger
+	net         Network // may be nil
+	store       *storage.Store
+	tree        *tree.Tree
+	pipe        *pipeline.Pipeline
+	snapshotter *replica.Snapshotter
+	single      *replica.Single  // nil in an ensemble
+	driver      *ensemble.Driver // nil on a single server
+	ports       clientPorts
+	wired       chan struct{} // closed when all of the above are set
+	fatal       chan error
+	failed      atomic.Pointer[error] // the first error sent to fatal
+	admin       *admin.Admin
+	memory      *memoryMonitor
+	meters      meter.Set
+	unlock      func()
+	closed      sync.Once
+	err         error
 
 	inForce  inForce
 	stopping atomic.Bool // Shutdown has begun
@@ -188,7 +188,7 @@ func (s *Server) start(opt Options) (err error) {
 	}
 	s.pipe = pipeline.New(s.tree, pipeOptions)
 	s.memory.start(s)
-	s.keeper = replica.NewKeeper(s.store, s.tree, keeperOptions(cfg, log))
+	s.snapshotter = replica.NewSnapshotter(s.store, s.tree, snapshotterOptions(cfg, log))
 	if cfg.Distributed() {
 		err = s.startEnsemble(log, opt, start)
 	} else {
@@ -196,7 +196,7 @@ func (s *Server) start(opt Options) (err error) {
 	}
 	if err != nil {
 		s.memory.close()
-		s.keeper.Close()
+		s.snapshotter.Close()
 		s.tree.Close()
 		return err
 	}
@@ -232,7 +232,7 @@ func (s *Server) startSingle(opt Options) error {
 	if err := s.noteFormerMember(); err != nil {
 		return err
 	}
-	s.single = replica.NewSingle(s.store, s.pipe, replica.Options{Flush: flushOptions(s.cfg), Keeper: s.keeper, OnFatal: s.fail})
+	s.single = replica.NewSingle(s.store, s.pipe, replica.Options{Flush: flushOptions(s.cfg), Snapshotter: s.snapshotter, OnFatal: s.fail})
 	s.pipe.Start(s.single)
 	return nil
 }
@@ -341,7 +341,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.drain(ctx)
 		s.err = s.endReplication()
 		s.credentials.Close()
-		s.keeper.Close()
+		s.snapshotter.Close()
 		for _, p := range s.ports.all() {
 			p.Close(ctx)
 		}

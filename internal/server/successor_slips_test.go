@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/data/datadir"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/server/recovery"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"

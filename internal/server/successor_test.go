@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"paddock/internal/data/datadir"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/request/pipeline"
 	"paddock/internal/server/recovery"
 	"paddock/internal/sys/vfs"

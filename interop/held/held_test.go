@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/ops/control"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/control"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/test/servertest/process"
 	"paddock/zk"
 )

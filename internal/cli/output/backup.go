@@ -6,9 +6,9 @@ import (
 	"io"
 	"time"
 
-	"paddock/internal/ops/backup"
-	"paddock/internal/ops/chains"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/backup"
+	"paddock/internal/ops/history/chains"
+	"paddock/internal/ops/history/past"
 )
 
 // Backup prints the report of paddock backup.

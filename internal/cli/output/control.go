@@ -13,7 +13,7 @@ import (
 	"unicode"
 
 	"paddock/internal/config"
-	"paddock/internal/ops/control"
+	"paddock/internal/ops/probe/control"
 )
 
 // Control writes the results of package control.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"unicode"
 
-	"paddock/internal/ops/doctor"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/probe/doctor"
 )
 
 // Doctor prints the report of paddock doctor.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"paddock/internal/data/change"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/past"
 )
 
 // Change prints a line of paddock history.

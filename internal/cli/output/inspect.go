@@ -10,8 +10,8 @@ import (
 
 	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
-	"paddock/internal/ops/inspect"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/inspect"
+	"paddock/internal/ops/history/past"
 	"paddock/proto"
 )
 

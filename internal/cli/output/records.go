@@ -10,7 +10,7 @@ import (
 	"log/slog"
 	"time"
 
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/progress"
 	"paddock/internal/security/acl"
 	"paddock/proto"

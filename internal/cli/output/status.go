@@ -10,7 +10,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 )
 
 // Status writes a line for each server.

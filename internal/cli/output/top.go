@@ -13,7 +13,7 @@ import (
 
 	"paddock/internal/cli/terminal"
 	"paddock/internal/observe/usage"
-	"paddock/internal/ops/top"
+	"paddock/internal/ops/probe/top"
 )
 
 // Top says how to show the frames of paddock top.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"paddock/internal/observe/usage"
-	"paddock/internal/ops/top"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/top"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/test/wordstest"
 )
 

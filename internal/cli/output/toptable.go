@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"paddock/internal/observe/usage"
-	"paddock/internal/ops/top"
+	"paddock/internal/ops/probe/top"
 )
 
 // The name comes last, so that a long one moves no column.

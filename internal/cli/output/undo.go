@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"paddock/internal/ops/undo"
+	"paddock/internal/ops/history/undo"
 )
 
 // UndoPlan prints the summary of undo or restore --path, and for a dry run each change before it.

@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"paddock/internal/cli/terminal"
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 

@@ -7,7 +7,7 @@ import (
 	"context"
 	"fmt"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 )
 
 var dryRunOption = map[string]string{"--dry-run": "-n"}

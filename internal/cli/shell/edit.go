@@ -13,8 +13,8 @@ import (
 	"runtime"
 	"strings"
 
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/zk"
 )
 

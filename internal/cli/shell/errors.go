@@ -8,7 +8,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/proto"
 	"paddock/zk"
 )

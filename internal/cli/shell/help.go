@@ -10,7 +10,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 )
 
 func usage(w io.Writer) {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/proto"
 	"paddock/zk"
 )

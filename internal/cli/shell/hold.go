@@ -12,7 +12,7 @@ import (
 	"os/exec"
 	"time"
 
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/sys/duration"
 	"paddock/internal/sys/guard"
 	"paddock/zk"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/proto"
 	"paddock/zk"
 )

@@ -6,7 +6,7 @@ import (
 	"context"
 	"slices"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/security/acl"
 	"paddock/zk"
 )

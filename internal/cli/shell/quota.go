@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"paddock/internal/data/tree"
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/proto"
 	"paddock/zk"
 )

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/zk"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/consensus/quorum"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/zk"
 )
 

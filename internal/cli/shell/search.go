@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 )
 
 // filters make the conditions from the values of their options.

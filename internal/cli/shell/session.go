@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"paddock/internal/cli/terminal"
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 

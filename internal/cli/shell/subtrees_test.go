@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 	"paddock/zktest"

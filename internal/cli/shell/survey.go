@@ -9,9 +9,9 @@ import (
 	"path"
 	"strings"
 
-	"paddock/internal/ops/space"
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/space"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/znode"
 )
 
 // root returns the i-th word, or "/" if there is none. An empty word stays an invalid path.

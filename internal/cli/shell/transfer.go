@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"io"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 )
 
 var copyOptions = map[string]string{"--dry-run": "-n", "--force": "-f", "--keep": "-k", "--no-acl": "-A", "--no-counters": "-C", "--max-raise": "-M"}

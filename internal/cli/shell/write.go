@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/proto"
 	"paddock/zk"
 )

@@ -15,7 +15,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 )

@@ -10,7 +10,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/data/datadir"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 )
 
 // secureNote is what Apache's script prints if the TLS port does not answer.

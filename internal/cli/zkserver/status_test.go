@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 )
 
 // lookUp runs Status for a server 1 that does not serve.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/sys/duration"
 )
 
 // BallotOptions configure Ballots.
@@ -142,7 +143,7 @@ func (b *Ballots) bind(ctx context.Context, own []quorum.Addr) error {
 		} else {
 			b.opt.Logger.Warn("the election port could not be opened", "err", err, "attempt", try, "again_in", b.opt.BindDelay)
 		}
-		if !sleep(ctx, b.opt.BindDelay) {
+		if !duration.Sleep(ctx, b.opt.BindDelay) {
 			return fmt.Errorf("%w; the last attempt: %w", ctx.Err(), err)
 		}
 	}

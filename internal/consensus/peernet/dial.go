@@ -33,16 +33,6 @@ func hostPorts(addrs []quorum.Addr, port func(quorum.Addr) int) (out []string) {
 func electionPort(a quorum.Addr) int { return a.ElectionPort }
 func quorumPort(a quorum.Addr) int   { return a.QuorumPort }
 
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // unknownName adds to a "no such host" error where the name was looked up. A static binary
 // does not use the system's other name services.
 func unknownName(err error) error {

@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
+	"paddock/internal/sys/duration"
 )
 
 // A leader opens its quorum port when its own election ends, up to 200 ms after this server's.
@@ -97,7 +98,7 @@ func (l *Links) dialOne(ctx context.Context, addr string, delay time.Duration) (
 		if c, err = l.opt.dial(ctx, addr, 0); err == nil || ctx.Err() != nil || left <= 0 {
 			return c, err
 		}
-		if !sleep(ctx, wait) {
+		if !duration.Sleep(ctx, wait) {
 			return nil, err
 		}
 		left -= wait

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/observe/logging"
 	"paddock/internal/security/secret"
 	"paddock/internal/sys/sock"
 )
@@ -211,30 +212,12 @@ func (p *port) Addrs() (out []net.Addr) {
 }
 
 // logLimiter keeps a flood of connections from flooding the log.
-type logLimiter struct {
-	mu      sync.Mutex
-	window  time.Time
-	count   int
-	skipped int
-}
+type logLimiter struct{ logging.Limiter }
 
 const linesPerSecond = 20
 
 func (q *logLimiter) warn(l *slog.Logger, msg string, args ...any) {
-	q.mu.Lock()
-	if now := time.Now(); now.Sub(q.window) > time.Second {
-		if q.skipped > 0 {
-			args = append(args, "similar_lines_left_out", q.skipped)
-		}
-		q.window, q.count, q.skipped = now, 0, 0
-	}
-	q.count++
-	over := q.count > linesPerSecond
-	if over {
-		q.skipped++
-	}
-	q.mu.Unlock()
-	if !over {
-		l.Warn(msg, args...)
+	if note, ok := q.Allow(time.Now(), linesPerSecond); ok {
+		l.Warn(msg, append(args, note...)...)
 	}
 }

@@ -3,7 +3,7 @@
 package tree
 
 // Compaction empties a span or a slab by moving its contents into the free places of others. So it copies at most
-// one byte for each byte that it frees. It changes nothing that a view, a moment or a snapshot shows, except for Refs.
+// one byte for each byte that it frees. It changes nothing that a view, a long view or a snapshot shows, except for Refs.
 
 const (
 	// A size class, or the slabs, are sparse if their free places exceed one span or slab by this fraction of those in use.
@@ -14,7 +14,7 @@ const (
 	mostChildren = 8 * slabNodes
 	slabTries    = 8 // how many slabs one step may look at
 
-	// While a moment is open, a move takes memory and frees none. Compaction pauses at this many bytes.
+	// While a long view is open, a move takes memory and frees none. Compaction pauses at this many bytes.
 	mostRetained = 4 << 20
 )
 
@@ -43,7 +43,7 @@ func (t *Tree) compactSpan() bool {
 	return false
 }
 
-// drain moves the blocks out of span i of class c. The span becomes empty once no moment needs the old blocks.
+// drain moves the blocks out of span i of class c. The span becomes empty once no long view needs the old blocks.
 func (t *Tree) drain(c int, i uint32) {
 	a := &t.arena
 	s := &a.spans[i]
@@ -56,9 +56,9 @@ func (t *Tree) drain(c int, i uint32) {
 	for k, r := range s.owners[:s.fresh/s.size] {
 		n, old := t.nodes.node(r), ref(i<<spanShift|uint32(k)*s.size)
 		if n.block != old {
-			continue // it is free, or only a moment has it
+			continue // it is free, or only a long view has it
 		}
-		n.block = a.alloc(n.bytes(), r) // a moment reads the same bytes there
+		n.block = a.alloc(n.bytes(), r) // a long view reads the same bytes there
 		copy(a.bytes(n.block, n.bytes()), a.bytes(old, n.bytes()))
 		t.release(old, n.bytes())
 	}
@@ -113,7 +113,7 @@ func (t *Tree) emptySlab(i int) {
 	}
 }
 
-// move gives a znode another Ref. To a moment, that is like a delete and a create.
+// move gives a znode another Ref. To a long view, that is like a delete and a create.
 func (t *Tree) move(from, to Ref) {
 	for _, s := range t.snaps {
 		s.follow(from, to)

@@ -46,7 +46,7 @@ func (f filling) path(i int) string {
 func (f filling) value(i int) []byte { return bytes.Repeat([]byte{byte(i)}, f.data) }
 
 // TestSparseMemoryComesBack: whatever is deleted and whatever takes its place, the tree stays near the memory
-// that the data limit has allowed. Neither a snapshot nor overlapping moments prevent that.
+// that the data limit has allowed. Neither a snapshot nor overlapping long views prevent that.
 func TestSparseMemoryComesBack(t *testing.T) {
 	const (
 		keepEach = 16
@@ -57,27 +57,27 @@ func TestSparseMemoryComesBack(t *testing.T) {
 	for _, tc := range []struct {
 		name          string
 		first, second filling
-		moments       bool
+		longViews     bool
 	}{
 		{name: "larger values", first: values, second: filling{count: 4000, data: 4000}},
 		{name: "long names, then values on the heap", first: filling{count: 8000, name: 1500}, second: large},
 		{name: "children, then values", first: filling{count: tiny.count, nested: true}, second: large},
 		{name: "values, then children", first: values, second: tiny},
 		{name: "values that leave a third of their span", first: filling{count: 400, data: 45_000}, second: values},
-		{name: "beside moments", first: values, second: large, moments: true},
+		{name: "beside long views", first: values, second: large, longViews: true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			tr := New()
 			defer tr.Close()
 			v := View{t: tr}
 			applyBody(tr, proto.OpCreate, &proto.CreateTxn{Path: "/a", ACL: openList, ParentCversion: -1})
-			moment, allowed := v.Moment(), int64(0)
-			moment.Close()
+			longView, allowed := v.LongView(), int64(0)
+			longView.Close()
 			fill := func(f filling) {
 				for i := range f.count {
-					if tc.moments {
-						previous := moment
-						moment = v.Moment()
+					if tc.longViews {
+						previous := longView
+						longView = v.LongView()
 						previous.Close()
 					}
 					applyBody(tr, proto.OpCreate, &proto.CreateTxn{Path: f.path(i), Data: f.value(i), ACL: openList, ParentCversion: -1})
@@ -98,7 +98,7 @@ func TestSparseMemoryComesBack(t *testing.T) {
 			thin(tc.first)
 			defer tr.Snapshot().Close()
 			fill(tc.second)
-			moment.Close()
+			longView.Close()
 			thin(tc.second)
 			tr.Trim()
 			if tr.resident() > v.Held()+slack || tr.mayShrink.Load() {

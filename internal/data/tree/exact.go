@@ -14,7 +14,7 @@ func (t *Tree) ExactSnapshot() *Snapshot {
 	t.lock.lock()
 	defer t.lock.unlock()
 	s := t.snapshot()
-	s.moment, s.digest = View{t: t}.Moment(), t.digest
+	s.longView, s.digest = View{t: t}.LongView(), t.digest
 	return s
 }
 
@@ -28,15 +28,15 @@ func (s *Snapshot) exactNodes(yield func(path, data []byte, aclKey int64, st *pr
 	for stack := []place{{ref: rootRef}}; len(stack) > 0; {
 		at := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]
-		if !s.moment.lock() {
+		if !s.longView.lock() {
 			return errors.New("the tree was replaced")
 		}
-		n := *s.moment.node(at.ref)
+		n := *s.longView.node(at.ref)
 		if at.ref != rootRef {
 			path = append(append(path[:at.parent], '/'), s.t.name(&n)...)
 		}
 		buf = append(buf[:0], s.t.data(&n)...)
-		s.moment.unlock()
+		s.longView.unlock()
 
 		data := buf
 		if n.dataLen < 0 {

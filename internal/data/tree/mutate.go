@@ -19,7 +19,7 @@ func (t *Tree) put(path string, data []byte, acl aclID, st *proto.StatPersisted)
 // putChild is like put but takes the parent and the result of Digester.Path.
 func (t *Tree) putChild(parent Ref, path, name string, data []byte, crc uint32, acl aclID, st *proto.StatPersisted) Ref {
 	r := t.nodes.alloc()
-	t.keep(r) // so that no open moment finds the new znode
+	t.keep(r) // so that no open long view finds the new znode
 	n := t.nodes.node(r)
 	n.setPersisted(st)
 	n.flags = flagLive
@@ -127,7 +127,7 @@ func (t *Tree) setSummed(r Ref, data []byte, crc uint32) {
 	if old != size {
 		t.hold(n, Holds(size)-Holds(old))
 	}
-	if !sameBlock(old, size) || len(t.past.open) > 0 { // a moment may need the old data
+	if !sameBlock(old, size) || len(t.past.open) > 0 { // a long view may need the old data
 		block := t.arena.alloc(size, r)
 		copy(t.arena.bytes(block, size), t.name(n))
 		t.release(n.block, old)
@@ -142,7 +142,7 @@ func (t *Tree) setSummed(r Ref, data []byte, crc uint32) {
 }
 
 // addTotals adds to the totals of r and its ancestors. With them, neither a quota nor a
-// count of descendants walks a subtree under the lock. Moments do not show them.
+// count of descendants walks a subtree under the lock. Long views do not show them.
 func (t *Tree) addTotals(r Ref, descendants int32, data int64) {
 	for r != 0 {
 		n := t.nodes.node(r)

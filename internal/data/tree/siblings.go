@@ -10,7 +10,7 @@ import (
 
 // The children of a znode are a list, oldest first. The protocol promises no order, but Apache's hash
 // order ascends for a few small names, and programs count on that. The first child's prevSib is the
-// last child. Moments do not read prevSib.
+// last child. Long views do not read prevSib.
 
 // link makes r the last child of p, which is kept.
 func (t *Tree) link(p *node, r Ref) {

@@ -25,8 +25,8 @@ type Snapshot struct {
 	done     []uint64      // bitmap of the Refs already written
 	oldACL   map[Ref]aclID // ACLs as of Zxid, for znodes whose ACL has changed since
 
-	moment *Moment // set by ExactSnapshot
-	digest uint64  // likewise
+	longView *LongView // set by ExactSnapshot
+	digest   uint64    // likewise
 }
 
 // SnapshotACL is an ACL and the key by which znodes refer to it.
@@ -61,8 +61,8 @@ func (t *Tree) snapshot() *Snapshot {
 
 // Close ends the snapshot.
 func (s *Snapshot) Close() {
-	if s.moment != nil {
-		s.moment.Close()
+	if s.longView != nil {
+		s.longView.Close()
 	}
 	s.t.lock.lock()
 	defer s.t.lock.unlock()
@@ -79,7 +79,7 @@ func (s *Snapshot) ACLs() []SnapshotACL { return s.lists }
 // End returns the zxid of the last transaction applied and the digest of the
 // tree after it.
 func (s *Snapshot) End() (proto.Zxid, uint64) {
-	if s.moment != nil {
+	if s.longView != nil {
 		return s.Zxid, s.digest
 	}
 	v := s.t.View(0)
@@ -142,7 +142,7 @@ type placed struct {
 // Nodes calls yield for each znode, parents first; the root's path is "". The
 // bytes are valid during the call. No lock is held while yield runs.
 func (s *Snapshot) Nodes(yield func(path, data []byte, aclKey int64, st *proto.StatPersisted) error) error {
-	if s.moment != nil {
+	if s.longView != nil {
 		return s.exactNodes(yield)
 	}
 	var (

@@ -171,16 +171,16 @@ func (c *Client) answer(v *viewer, q *call, rest *leftover) {
 
 const whyReplaced = "the server's data was replaced during a long read"
 
-// answerLater takes a moment of the tree and a place in the queue for a long read. The
+// answerLater takes a long view of the tree and a place in the queue for a long read. The
 // reply shows the tree as it is now, while writes go on.
 func (c *Client) answerLater(v *viewer, q call, h reply.Header) func() {
-	slot, moment, build, size, latencies := c.out.Hold(), v.View.Moment(), v.Build, v.Size, v.latencies(c.srv)
+	slot, longView, build, size, latencies := c.out.Hold(), v.View.LongView(), v.Build, v.Size, v.latencies(c.srv)
 	began := v.opened
 	q.body = bytes.Clone(q.body) // for top and the log; the caller reuses its own
 	return func() {
-		defer moment.Close()
+		defer longView.Close()
 		q, h := q, h // so that they take no allocations of their own
-		frame, code, ok := build(moment, make([]byte, reply.HeaderLen, reply.HeaderLen+size))
+		frame, code, ok := build(longView, make([]byte, reply.HeaderLen, reply.HeaderLen+size))
 		if !ok {
 			c.out.Discard()
 			c.link.Hangup(whyReplaced)

@@ -109,7 +109,7 @@ func (q *call) decodeMembers(limit int) (code proto.Code) {
 	return code
 }
 
-// begin takes a moment of the tree and a place in the reply queue.
+// begin takes a long view of the tree and a place in the reply queue.
 func (b *batch) begin(c *Client, v *viewer, h reply.Header) {
 	if c.srv.stopped.Load() { // the reader may have left, and its frame with it
 		c.abort("")

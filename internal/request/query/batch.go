@@ -19,7 +19,7 @@ import (
 // A Batch is a multiRead in Keeper's form, or one of Keeper's lists alone.
 //
 // ClickHouse puts into one batch what it would otherwise send as any number of requests, so the
-// limits of a single request must not apply. A batch therefore reads from a moment, in pieces, and
+// limits of a single request must not apply. A batch therefore reads from a long view, in pieces, and
 // twice: Measure finds the size that the frame begins with, and Append hands the record over part
 // by part. Neither the decoded members nor the whole record are ever in memory.
 type Batch struct {
@@ -32,7 +32,7 @@ type Batch struct {
 
 	// Set by Begin.
 	*Server
-	m       *tree.Moment
+	m       *tree.LongView
 	watcher watch.Watcher
 	ids     []acl.ID
 
@@ -40,7 +40,7 @@ type Batch struct {
 	out    []byte // the part of the record that the stream does not have yet
 	looked int64  // bytes of the names that Measure has looked at
 	steps  int    // since the last pause
-	ended  bool   // the moment has ended, or the stream
+	ended  bool   // the long view has ended, or the stream
 }
 
 // A Stream takes the answer to a Batch.
@@ -116,9 +116,9 @@ func (b *Batch) AppendPaths(paths []string) []string {
 	return paths
 }
 
-// Begin opens the moment that the answer shows. Measure, Append and Close follow outside the view.
+// Begin opens the long view that the answer shows. Measure, Append and Close follow outside the view.
 func (b *Batch) Begin(r *Read) {
-	b.Server, b.watcher, b.ids, b.m = r.Server, r.Watcher, r.IDs, r.View.Moment()
+	b.Server, b.watcher, b.ids, b.m = r.Server, r.Watcher, r.IDs, r.View.LongView()
 	b.m.Between = b.pause
 	for i := range b.early {
 		b.watchEarly(r.View, &b.early[i])
@@ -128,7 +128,7 @@ func (b *Batch) Begin(r *Read) {
 // Retained returns the bytes of old state that the tree keeps for the batch.
 func (b *Batch) Retained() int64 { return b.m.Retained() }
 
-// Close ends the moment.
+// Close ends the long view.
 func (b *Batch) Close() { b.m.Close() }
 
 // Measure finds the result of each member, and returns the size of the record. A reply with an error

@@ -73,14 +73,14 @@ func (b *Batch) appendData(_ *ask, r *result) {
 	b.endUnless(ok)
 }
 
-// watchEarly sets the watch of a member in the view that the moment was opened in.
+// watchEarly sets the watch of a member in the view that the long view was opened in.
 func (b *Batch) watchEarly(v tree.View, a *ask) {
 	if n := v.Find(a.Path); n == 0 && a.member.missing || n != 0 && b.readable(v.ACL(n)) {
 		b.addWatch(a)
 	}
 }
 
-// watchLate sets the watch of a member after the view of the moment has closed. If the znode has
+// watchLate sets the watch of a member after the view of the long view has closed. If the znode has
 // changed since, the watch would wait for a change that is past, so the client gets the event now.
 func (b *Batch) watchLate(a *ask, existed bool) {
 	v, ok := b.m.View()

@@ -12,14 +12,14 @@ import (
 // A Part says how an operation is answered within a multiRead.
 type Part struct {
 	size   func(v tree.View, n tree.Ref) (built int64, counted int) // bytes, besides a Stat
-	append func(out []byte, m *tree.Moment, n tree.Ref) ([]byte, bool)
+	append func(out []byte, m *tree.LongView, n tree.Ref) ([]byte, bool)
 }
 
 // The parts of getData and getChildren.
 var (
 	DataPart     = &Part{func(v tree.View, n tree.Ref) (int64, int) { return int64(v.DataLen(n)), v.DataLen(n) }, appendNode}
 	ChildrenPart = &Part{func(v tree.View, n tree.Ref) (int64, int) { return v.ChildrenBytes(n), nameBytes(v, n) },
-		func(out []byte, m *tree.Moment, n tree.Ref) ([]byte, bool) { return m.AppendChildren(out, n) }}
+		func(out []byte, m *tree.LongView, n tree.Ref) ([]byte, bool) { return m.AppendChildren(out, n) }}
 )
 
 // Step is one step of a multiRead.
@@ -56,7 +56,7 @@ func Multi(r *Read, steps []Step, out []byte) ([]byte, proto.Code) {
 		}
 	}
 	auth, ids := r.ACL, r.IDs
-	r.Build = func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
+	r.Build = func(m *tree.LongView, out []byte) ([]byte, proto.Code, bool) {
 		code, ok := proto.OK, true
 		for i := 0; i < len(steps) && ok && code == proto.OK; i++ {
 			switch s := &steps[i]; {

@@ -5,7 +5,7 @@
 // A view keeps writers out, so no read stays in it for long. A read ends in one of three
 // ways. Usually it appends its record at once. If the record is larger than the caller
 // allows, it returns [ErrMemory] and has changed nothing. If it would take long, it
-// returns [ErrLong], and the caller builds the record from a [tree.Moment] of the view.
+// returns [ErrLong], and the caller builds the record from a [tree.LongView] of the view.
 package query
 
 import (
@@ -69,8 +69,8 @@ type Read struct {
 // Func answers one operation by appending its record to out.
 type Func func(r *Read, out []byte) ([]byte, proto.Code)
 
-// Builder appends the record of a long read. It reports false if the moment has ended.
-type Builder func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool)
+// Builder appends the record of a long read. It reports false if the long view has ended.
+type Builder func(m *tree.LongView, out []byte) ([]byte, proto.Code, bool)
 
 // Decoder returns a decoder of the request's record.
 func (r *Read) Decoder() *jute.Coder {

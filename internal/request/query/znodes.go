@@ -54,7 +54,7 @@ func Data(r *Read, out []byte) ([]byte, proto.Code) {
 	if r.Size <= longData {
 		return reply.AppendStat(reply.AppendBuffer(out, r.View.Data(n)), r.View.Stat(n)), proto.OK
 	}
-	r.Build = func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
+	r.Build = func(m *tree.LongView, out []byte) ([]byte, proto.Code, bool) {
 		out, ok := appendNode(out, m, n)
 		return out, proto.OK, ok
 	}
@@ -62,7 +62,7 @@ func Data(r *Read, out []byte) ([]byte, proto.Code) {
 }
 
 // appendNode appends the data and the Stat of a znode.
-func appendNode(out []byte, m *tree.Moment, n tree.Ref) ([]byte, bool) {
+func appendNode(out []byte, m *tree.LongView, n tree.Ref) ([]byte, bool) {
 	out, ok := m.AppendData(out, n)
 	st, still := m.Stat(n)
 	return reply.AppendStat(out, st), ok && still
@@ -95,7 +95,7 @@ func (r *Read) children(out []byte, withStat bool) ([]byte, proto.Code) {
 		return out, proto.OK
 	}
 	st := r.View.Stat(n)
-	r.Build = func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
+	r.Build = func(m *tree.LongView, out []byte) ([]byte, proto.Code, bool) {
 		out, ok := m.AppendChildren(out, n)
 		if withStat {
 			out = reply.AppendStat(out, st)
@@ -119,7 +119,7 @@ func ACL(r *Read, out []byte) ([]byte, proto.Code) {
 	if !r.fits(int64(jute.Size(answer))) {
 		return out, ErrMemory
 	}
-	build := func(_ *tree.Moment, out []byte) ([]byte, proto.Code, bool) { // the tree never changes a list
+	build := func(_ *tree.LongView, out []byte) ([]byte, proto.Code, bool) { // the tree never changes a list
 		if !auth.Allowed(answer.ACL, proto.PermRead|proto.PermAdmin, ids) {
 			return out, proto.ErrNoAuth, true
 		}
@@ -165,7 +165,7 @@ func Ephemerals(r *Read, out []byte) ([]byte, proto.Code) {
 		return out, ErrMemory
 	}
 	refs := r.View.EphemeralRefs(r.Session)
-	r.Build = func(m *tree.Moment, out []byte) ([]byte, proto.Code, bool) {
+	r.Build = func(m *tree.LongView, out []byte) ([]byte, proto.Code, bool) {
 		paths, ok := m.Paths(refs)
 		paths = slices.DeleteFunc(paths, func(p string) bool { return !strings.HasPrefix(p, prefix) })
 		return jute.Append(out, &proto.Names{Names: paths}), proto.OK, ok

@@ -17,14 +17,14 @@ import (
 // disk is the goroutine that runs the peer's disk operations, in order. The next operations
 // queue up during a flush, and adjacent appends share the next one.
 type disk struct {
-	store   *storage.Store
-	keeper  *replica.Keeper
-	flush   replica.Flush
-	budget  *budget
-	saved   func(ops uint64)   // reports that the first ops operations are durable
-	applied func()             // waits until the tree has every decided transaction
-	eldest  func() lineage.Txn // of the tree
-	fail    func(error)        // called at most once; the disk does nothing afterwards
+	store       *storage.Store
+	snapshotter *replica.Snapshotter
+	flush       replica.Flush
+	budget      *budget
+	saved       func(ops uint64)   // reports that the first ops operations are durable
+	applied     func()             // waits until the tree has every decided transaction
+	eldest      func() lineage.Txn // of the tree
+	fail        func(error)        // called at most once; the disk does nothing afterwards
 
 	tasks *queue[diskTask]
 	ended sync.WaitGroup
@@ -128,7 +128,7 @@ func (d *disk) do(tasks []diskTask) (n int, err error) {
 
 // saveTree writes a leader's tree as a snapshot. The lineage file must describe it before a restart.
 func (d *disk) saveTree(truncate *proto.Zxid) error {
-	if err := d.keeper.Save(truncate); err != nil {
+	if err := d.snapshotter.Save(truncate); err != nil {
 		return err
 	}
 	return d.store.DescribeTree(d.eldest())
@@ -158,7 +158,7 @@ func (d *disk) append(tasks []diskTask) (n int, err error) {
 	d.batch.Reset()
 	d.budget.add(-bytes)
 	d.store.Meters().Logged(total, tasks[0].queued, began, time.Now())
-	d.keeper.Logged()
+	d.snapshotter.Logged()
 	return n, nil
 }
 

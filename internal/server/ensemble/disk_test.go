@@ -51,8 +51,8 @@ func newDiskRig(t *testing.T, fs vfs.FS) *diskRig {
 	if _, err := treefile.Recover(store, r.tree, log); err != nil {
 		t.Fatal(err)
 	}
-	keeper := replica.NewKeeper(store, r.tree, replica.KeeperOptions{Logger: log})
-	r.disk = &disk{store: store, keeper: keeper, budget: newBudget(1 << 20), fail: func(err error) { r.fails <- err },
+	snapshotter := replica.NewSnapshotter(store, r.tree, replica.SnapshotterOptions{Logger: log})
+	r.disk = &disk{store: store, snapshotter: snapshotter, budget: newBudget(1 << 20), fail: func(err error) { r.fails <- err },
 		saved: func(ops uint64) {
 			r.ops.Store(ops)
 			select {
@@ -62,7 +62,7 @@ func newDiskRig(t *testing.T, fs vfs.FS) *diskRig {
 		}}
 	r.disk.start()
 	t.Cleanup(func() {
-		keeper.Close()
+		snapshotter.Close()
 		r.tree.Close()
 	})
 	return r

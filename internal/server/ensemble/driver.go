@@ -49,7 +49,7 @@ func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
 	}
 	d.applier = applier{apply: d.applyAndCompare, budget: d.budget, failed: func() bool { return d.failure.Load() != nil }}
 	d.applier.start()
-	d.disk = disk{store: opt.Store, keeper: opt.Keeper, flush: opt.Flush, budget: d.budget, applied: d.applier.wait, fail: d.fail,
+	d.disk = disk{store: opt.Store, snapshotter: opt.Snapshotter, flush: opt.Flush, budget: d.budget, applied: d.applier.wait, fail: d.fail,
 		eldest: d.eldest, saved: func(ops uint64) { d.events.put(zab.Saved{Ops: ops}) }}
 	d.disk.start()
 	d.beginDigestStatus()
@@ -64,7 +64,7 @@ func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
 }
 
 // Close leaves the ensemble: connections end, what was to be written is written.
-// It returns when nothing of the driver runs any more. Log, keeper and pipeline
+// It returns when nothing of the driver runs any more. Log, snapshotter and pipeline
 // are the owner's to close, after it. Closing twice does nothing.
 func (d *Driver) Close() error {
 	d.closing.Do(func() {

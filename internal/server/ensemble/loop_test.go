@@ -121,12 +121,12 @@ func newDriverRigOn(t *testing.T, files storage.Options, log *slog.Logger) *driv
 	}
 	pipe := pipeline.New(tr, pipeline.Options{Logger: log, ACL: authority, Tick: time.Second, ServerID: 1, MaxRecord: 1 << 20,
 		MinSessionTimeout: time.Second, MaxSessionTimeout: time.Minute, ContainerPeriod: time.Minute})
-	keeper := replica.NewKeeper(store, tr, replica.KeeperOptions{Logger: log})
+	snapshotter := replica.NewSnapshotter(store, tr, replica.SnapshotterOptions{Logger: log})
 	members := &quorum.Config{Members: []quorum.Member{
 		{ID: 1, Addrs: []quorum.Addr{{Host: "127.0.0.1"}}},
 		{ID: 2, Addrs: []quorum.Addr{{Host: "127.0.0.1", QuorumPort: ln.Addr().(*net.TCPAddr).Port}}}}}
 	r.Driver, err = start(context.Background(), Options{Logger: log, Sid: 1, State: zab.State{Sid: 1, Committed: members},
-		Zab: zab.Options{Tick: time.Second}, Store: store, Tree: tr, Pipeline: pipe, Keeper: keeper,
+		Zab: zab.Options{Tick: time.Second}, Store: store, Tree: tr, Pipeline: pipe, Snapshotter: snapshotter,
 		Ballots: peernet.BallotOptions{Options: ports, BindRetry: 1}, Links: peernet.LinkOptions{Options: ports, FirstPacket: patience},
 		OnFatal: func(err error) { r.fatal <- err }}, r.peer)
 	if err != nil {
@@ -135,7 +135,7 @@ func newDriverRigOn(t *testing.T, files storage.Options, log *slog.Logger) *driv
 	t.Cleanup(func() {
 		pipe.Stop()
 		r.Close()
-		keeper.Close()
+		snapshotter.Close()
 		store.Log().Close()
 		ln.Close()
 		tr.Close()

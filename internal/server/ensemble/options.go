@@ -24,11 +24,11 @@ type Options struct {
 	Zab   zab.Options
 	State zab.State
 
-	Store    *storage.Store
-	Tree     *tree.Tree
-	Pipeline *pipeline.Pipeline
-	Keeper   *replica.Keeper
-	Flush    replica.Flush
+	Store       *storage.Store
+	Tree        *tree.Tree
+	Pipeline    *pipeline.Pipeline
+	Snapshotter *replica.Snapshotter
+	Flush       replica.Flush
 
 	// The driver fills in the loggers and callbacks, and Sid, Own, Lookup and Hosts.
 	Ballots peernet.BallotOptions

@@ -38,7 +38,7 @@ func (d *Driver) Restore(ctx context.Context, b replica.Backup) error {
 			return ErrNotLeader
 		}
 	}
-	publish := func(z proto.Zxid) error { return d.opt.Keeper.Publish(b.Staged, z) }
+	publish := func(z proto.Zxid) error { return d.opt.Snapshotter.Publish(b.Staged, z) }
 	given = true
 	return d.replace(ctx, replacement{epoch: epoch, publish: publish, discard: b.Close})
 }
@@ -48,7 +48,7 @@ func (d *Driver) publishOwn(z proto.Zxid) error {
 	if err := d.reload(); err != nil {
 		return err
 	}
-	staged, err := d.opt.Keeper.Stage(d.opt.Tree)
+	staged, err := d.opt.Snapshotter.Stage(d.opt.Tree)
 	if err != nil {
 		return err
 	}

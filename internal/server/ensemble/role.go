@@ -46,7 +46,7 @@ func (r *role) become(s zab.Status) {
 	r.status = s
 	served, serves := was.Stage == zab.Broadcast, s.Stage == zab.Broadcast
 	if served {
-		n.opt.Keeper.Served(s.Zxid)
+		n.opt.Snapshotter.Served(s.Zxid)
 	}
 	continues := served && serves && was.Role == s.Role && was.Epoch == s.Epoch && was.Link == s.Link
 	if served && !continues || r.readOnly && s.Role != proto.Looking {

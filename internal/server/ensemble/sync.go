@@ -61,7 +61,7 @@ func (n *node) snap(link zab.LinkID, p proto.Packet) peernet.Item {
 	return peernet.Item{Body: func(to io.Writer) error {
 		w := &progressWriter{Writer: to, node: n, link: link}
 		n.applier.wait()
-		release := n.opt.Keeper.Read()
+		release := n.opt.Snapshotter.Read()
 		defer release()
 		snap := n.opt.Tree.ExactSnapshot()
 		defer snap.Close()
@@ -97,7 +97,7 @@ func (n *node) restore(r zab.Restore) {
 		last, err := r.Zxid, error(nil)
 		if last >= 0 { // a negative zxid means an empty disk
 			n.applier.wait()
-			last, err = n.opt.Keeper.Truncate(r.Zxid)
+			last, err = n.opt.Snapshotter.Truncate(r.Zxid)
 		}
 		kept := storage.Refused(err)
 		var tail []zab.Entry
@@ -145,13 +145,13 @@ func grewAlone(v tree.View) (yes bool) {
 func (n *node) loadSnap(in *bufio.Reader, z proto.Zxid, wrong bool) error {
 	n.applier.wait()
 	load := func(l *tree.Loader) error { return treefile.Receive(in, n.opt.Links.MaxBuffer, z, l) }
-	return n.opt.Keeper.Install(z, wrong, func() error { return n.opt.Pipeline.Restore(load, true) })
+	return n.opt.Snapshotter.Install(z, wrong, func() error { return n.opt.Pipeline.Restore(load, true) })
 }
 
 // reload replaces the tree by what is on disk.
 func (n *node) reload() error {
 	n.applier.wait()
-	return n.opt.Keeper.Reload(n.opt.Pipeline)
+	return n.opt.Snapshotter.Reload(n.opt.Pipeline)
 }
 
 // probe searches the log on disk for a learner that is far behind. That is too slow for the

@@ -90,7 +90,7 @@ func TestTreesGoToSeveralLearnersAtATime(t *testing.T) {
 			}
 		}
 	}
-	if err := r.opt.Keeper.Snapshot(); err != nil {
+	if err := r.opt.Snapshotter.Snapshot(); err != nil {
 		t.Error(err)
 	}
 }

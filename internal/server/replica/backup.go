@@ -13,24 +13,24 @@ import (
 )
 
 // Backup writes an exact snapshot, which needs no log, and opens its file. It also returns the ACLs in it.
-func (k *Keeper) Backup() (_ vfs.File, _ proto.Zxid, acls []tree.SnapshotACL, _ error) {
-	defer k.Hold()()
-	path, zxid, err := k.take(func() *tree.Snapshot {
-		snap := k.tree.ExactSnapshot()
+func (s *Snapshotter) Backup() (_ vfs.File, _ proto.Zxid, acls []tree.SnapshotACL, _ error) {
+	defer s.Hold()()
+	path, zxid, err := s.take(func() *tree.Snapshot {
+		snap := s.tree.ExactSnapshot()
 		acls = snap.ACLs()
 		return snap
-	}, k.coveredSoon)
+	}, s.coveredSoon)
 	if err != nil {
 		return nil, 0, nil, err
 	}
-	f, err := k.store.OpenSnapshot(path)
+	f, err := s.store.OpenSnapshot(path)
 	return f, zxid, acls, err
 }
 
 // coveredSoon is like covered, but its wait ends: an observer may keep no log.
-func (k *Keeper) coveredSoon(z proto.Zxid) error {
+func (s *Snapshotter) coveredSoon(z proto.Zxid) error {
 	const patience = 5 * time.Second
-	for began := time.Now(); z != k.written && k.store.Log().Durable() < z; time.Sleep(time.Millisecond) {
+	for began := time.Now(); z != s.written && s.store.Log().Durable() < z; time.Sleep(time.Millisecond) {
 		if time.Since(began) > patience {
 			return errAhead
 		}
@@ -39,8 +39,8 @@ func (k *Keeper) coveredSoon(z proto.Zxid) error {
 }
 
 // Stage writes t to a temporary file. The caller must call Close.
-func (k *Keeper) Stage(t *tree.Tree) (*Staged, error) {
-	file, err := k.store.StageSnapshot()
+func (s *Snapshotter) Stage(t *tree.Tree) (*Staged, error) {
+	file, err := s.store.StageSnapshot()
 	if err != nil {
 		return nil, err
 	}
@@ -57,21 +57,21 @@ func (k *Keeper) Stage(t *tree.Tree) (*Staged, error) {
 	return &Staged{file, &digest}, nil
 }
 
-func (k *Keeper) forgetLost() {
-	if k.lost != nil && k.lost.tree != nil {
-		k.lost.tree.Close()
+func (s *Snapshotter) forgetLost() {
+	if s.lost != nil && s.lost.tree != nil {
+		s.lost.tree.Close()
 	}
-	k.lost = nil
+	s.lost = nil
 }
 
 // Reload replaces the tree by what is on disk. The log's goroutine calls it while pipe is paused.
-func (k *Keeper) Reload(pipe *pipeline.Pipeline) error {
-	defer k.LockForReplace()()
-	k.forgetLost()
+func (s *Snapshotter) Reload(pipe *pipeline.Pipeline) error {
+	defer s.LockForReplace()()
+	s.forgetLost()
 	err := pipe.Restore(func(l *tree.Loader) error {
-		_, err := treefile.Load(k.store, l, k.opt.Logger)
+		_, err := treefile.Load(s.store, l, s.opt.Logger)
 		return err
 	}, false)
-	k.foreign = err != nil
+	s.foreign = err != nil
 	return err
 }

@@ -12,45 +12,45 @@ import (
 
 // Logged rolls the log and starts a snapshot, if one is due. The log's goroutine calls it after
 // each batch.
-func (k *Keeper) Logged() {
-	log := k.store.Log()
-	if !k.isDue(log) {
+func (s *Snapshotter) Logged() {
+	log := s.store.Log()
+	if !s.isDue(log) {
 		return
 	}
 	log.Roll()
-	k.stagger = drawStagger()
-	k.owed.Add(1)
+	s.stagger = drawStagger()
+	s.owed.Add(1)
 	select {
-	case k.due <- struct{}{}:
+	case s.due <- struct{}{}:
 	default: // one is being written
-		k.owed.Add(-1)
+		s.owed.Add(-1)
 	}
 }
 
 // isDue decides when to write a snapshot (docs/internals/decisions/0008-snapshots-of-large-trees.md).
-func (k *Keeper) isDue(log *storage.Log) bool {
+func (s *Snapshotter) isDue(log *storage.Log) bool {
 	switch {
-	case log.Scattered(), k.opt.SnapExact && log.WantsSnapshot():
+	case log.Scattered(), s.opt.SnapExact && log.WantsSnapshot():
 		return true
 	case !log.Long():
 		return false
 	}
-	replay, quick := log.SinceSnapshot(), k.opt.QuickReplay
-	if !k.reaches(replay, quick.Steps, min(quick.Bytes, k.logRoom.Load())) {
+	replay, quick := log.SinceSnapshot(), s.opt.QuickReplay
+	if !s.reaches(replay, quick.Steps, min(quick.Bytes, s.logRoom.Load())) {
 		return false
 	}
-	v, ok := k.tree.TryView(0)
+	v, ok := s.tree.TryView(0)
 	if !ok {
 		return false // the log must not wait for the tree, and will ask again
 	}
 	defer v.Close()
 	// Writing a znode costs about half as much as replaying a step.
-	return k.reaches(replay, int64(v.Nodes()/2), treefile.Size(v))
+	return s.reaches(replay, int64(v.Nodes()/2), treefile.Size(v))
 }
 
 // reaches reports whether a replay has about so many steps, or about so many bytes.
-func (k *Keeper) reaches(replay storage.Backlog, steps, bytes int64) bool {
-	return float64(replay.Steps) >= k.stagger*float64(steps) || float64(replay.Bytes) >= k.stagger*float64(bytes)
+func (s *Snapshotter) reaches(replay storage.Backlog, steps, bytes int64) bool {
+	return float64(replay.Steps) >= s.stagger*float64(steps) || float64(replay.Bytes) >= s.stagger*float64(bytes)
 }
 
 // drawStagger returns a factor from 2/3 to 4/3 for the distance to the next snapshot. The members of an
@@ -59,10 +59,10 @@ func drawStagger() float64 { return (2 + 2*rand.Float64()) / 3 }
 
 // measureRoom notes how many bytes of log the disk allows between two snapshots. The logs of four
 // such distances must fit, since no purge removes them. The log's goroutine must not wait for the answer.
-func (k *Keeper) measureRoom() {
-	free, err := k.store.Free(k.store.LogDir())
+func (s *Snapshotter) measureRoom() {
+	free, err := s.store.Free(s.store.LogDir())
 	if err != nil {
 		free = math.MaxInt64 // this system does not tell
 	}
-	k.logRoom.Store(free / 16)
+	s.logRoom.Store(free / 16)
 }

@@ -30,14 +30,14 @@ func TestSnapshotsAreDueByWork(t *testing.T) {
 	multi := proto.SubTxn{Type: proto.OpMulti, Body: &proto.MultiTxn{Ops: slices.Repeat([]proto.SubTxn{set}, 10)}}
 	end := proto.SubTxn{Type: proto.OpCloseSession, Body: &proto.CloseSessionTxn{Paths: slices.Repeat([]string{"/gone"}, 10)}}
 	const setBytes, ample = 59, 1 << 40
-	plain, exact := KeeperOptions{}, KeeperOptions{SnapExact: true}
-	quick := func(steps, bytes int64) KeeperOptions {
-		return KeeperOptions{QuickReplay: storage.Backlog{Steps: steps, Bytes: bytes}}
+	plain, exact := SnapshotterOptions{}, SnapshotterOptions{SnapExact: true}
+	quick := func(steps, bytes int64) SnapshotterOptions {
+		return SnapshotterOptions{QuickReplay: storage.Backlog{Steps: steps, Bytes: bytes}}
 	}
 	for _, tc := range []struct {
 		name   string
 		znodes int
-		opt    KeeperOptions
+		opt    SnapshotterOptions
 		free   int64
 		txn    proto.SubTxn
 		lo, hi int
@@ -77,7 +77,7 @@ func TestSnapshotsAreDueByWork(t *testing.T) {
 					w.Apply(&proto.Txn{Type: proto.OpCreate, Body: &proto.CreateTxn{Path: fmt.Sprint("/", i)}})
 				}
 				w.Close()
-				k := NewKeeper(store, tr, tc.opt)
+				k := NewSnapshotter(store, tr, tc.opt)
 				defer k.Close()
 				for n < until {
 					n++

@@ -20,50 +20,50 @@ import (
 // Only the log's goroutine may call Truncate, Save and Publish.
 
 // Served records that the history up to z is committed.
-func (k *Keeper) Served(z proto.Zxid) { k.served.Store(int64(z)) }
+func (s *Snapshotter) Served(z proto.Zxid) { s.served.Store(int64(z)) }
 
 // Truncate is Store.Truncate. It keeps the old files if the tree has transactions after z.
-func (k *Keeper) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
-	defer k.Hold()()
-	v := k.tree.View(0)
-	applied := !k.foreign && min(v.Zxid(), max(k.written, k.store.Log().LastZxid())) > z
+func (s *Snapshotter) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
+	defer s.Hold()()
+	v := s.tree.View(0)
+	applied := !s.foreign && min(v.Zxid(), max(s.written, s.store.Log().LastZxid())) > z
 	v.Close()
 	var kept keeping
 	if applied {
-		kept = k.keep("the leader lacks the transactions after "+z.String(), k.committed(z+1), z)
+		kept = s.keep("the leader lacks the transactions after "+z.String(), s.committed(z+1), z)
 	}
-	last, err = k.store.Truncate(z)
+	last, err = s.store.Truncate(z)
 	if applied && !storage.Refused(err) {
-		k.report(kept)
+		s.report(kept)
 	} else if kept.Dirs != nil {
-		k.store.Discard(kept.ReplacedData) // or else it expires
+		s.store.Discard(kept.ReplacedData) // or else it expires
 	}
 	if err != nil {
 		return 0, fmt.Errorf("truncating the log after %s: %w", z, err)
 	}
-	k.Served(min(z, proto.Zxid(k.served.Load())))
+	s.Served(min(z, proto.Zxid(s.served.Load())))
 	return last, nil
 }
 
 // Install calls load, which replaces the tree by a leader's tree of z. The files stay as they are
 // until Save, and automatic snapshots stop. wrong says that the old tree differs from the leader's.
-func (k *Keeper) Install(z proto.Zxid, wrong bool, load func() error) error {
-	defer k.LockForReplace()()
-	old := sampleChanges(k.tree)
-	k.forgetLost()
-	if k.foreign = true; wrong {
-		staged, _ := k.Stage(k.tree) // without room, the old files have to do
-		k.lost = &loss{why: storage.WhyDiffered, tree: staged, zxid: old.last}
+func (s *Snapshotter) Install(z proto.Zxid, wrong bool, load func() error) error {
+	defer s.LockForReplace()()
+	old := sampleChanges(s.tree)
+	s.forgetLost()
+	if s.foreign = true; wrong {
+		staged, _ := s.Stage(s.tree) // without room, the old files have to do
+		s.lost = &loss{why: storage.WhyDiffered, tree: staged, zxid: old.last}
 	}
 	if err := load(); err != nil {
 		return err
 	}
-	switch from := min(old.firstMissing(k.tree), z+1); {
+	switch from := min(old.firstMissing(s.tree), z+1); {
 	case wrong:
 	case from <= old.last:
-		k.lost = &loss{why: "the leader's tree lacks transaction " + from.String(), from: from}
+		s.lost = &loss{why: "the leader's tree lacks transaction " + from.String(), from: from}
 	case old.last > 0:
-		k.lost = &loss{why: "the leader has sent its tree", from: storage.Latest}
+		s.lost = &loss{why: "the leader has sent its tree", from: storage.Latest}
 	}
 	return nil
 }
@@ -71,55 +71,55 @@ func (k *Keeper) Install(z proto.Zxid, wrong bool, load func() error) error {
 // Save writes a snapshot of the tree, which may be a leader's. If cut is not nil, it is the tree's
 // zxid, and everything later leaves the disk. If the log can be truncated there, the rest is a valid
 // history, so that comes first. Otherwise only the snapshot is valid, so the snapshot comes first.
-func (k *Keeper) Save(cut *proto.Zxid) error {
-	supersede := k.keepLost(*cmp.Or(cut, new(storage.Latest)))
+func (s *Snapshotter) Save(cut *proto.Zxid) error {
+	supersede := s.keepLost(*cmp.Or(cut, new(storage.Latest)))
 	if cut != nil {
-		_, err := k.Truncate(*cut)
+		_, err := s.Truncate(*cut)
 		if err != nil && !storage.Refused(err) {
 			return err
 		}
 		supersede = supersede || err != nil
 	}
-	if err := k.Snapshot(); err != nil || !supersede {
+	if err := s.Snapshot(); err != nil || !supersede {
 		return err
 	}
-	defer k.Hold()()
-	return k.store.Supersede(*cmp.Or(cut, &k.written))
+	defer s.Hold()()
+	return s.store.Supersede(*cmp.Or(cut, &s.written))
 }
 
 // keepLost keeps the files that Install has replaced. It reports whether the old log must go.
-func (k *Keeper) keepLost(cut proto.Zxid) (wrong bool) {
-	defer k.Hold()()
-	defer k.forgetLost()
-	lost := k.lost
+func (s *Snapshotter) keepLost(cut proto.Zxid) (wrong bool) {
+	defer s.Hold()()
+	defer s.forgetLost()
+	lost := s.lost
 	if lost == nil {
 		return false
 	}
-	kept := k.keep(lost.why, lost.from != storage.Latest && k.committed(lost.from), cut)
+	kept := s.keep(lost.why, lost.from != storage.Latest && s.committed(lost.from), cut)
 	if lost.tree != nil && kept.Dirs != nil { // the old history is still the one on disk, so its snapshot may join it
 		// With Dirs, kept.err is only about the removal of older histories, so it must not cost the tree.
 		err := lost.tree.Publish(lost.zxid)
 		if err == nil {
-			err = k.store.KeepTree(&kept.ReplacedData, lost.zxid)
+			err = s.store.KeepTree(&kept.ReplacedData, lost.zxid)
 		}
 		kept.err = cmp.Or(kept.err, err)
 		kept.Zxid = lost.zxid
 	}
-	k.report(kept)
-	k.Served(0)
+	s.report(kept)
+	s.Served(0)
 	return lost.from == 0
 }
 
-// Publish is s.Publish for a restore, which keeps the old files.
-func (k *Keeper) Publish(s *Staged, z proto.Zxid) error {
-	defer k.Hold()()
-	k.report(k.keep(storage.WhyRestored, true, storage.Latest))
-	return s.Publish(z)
+// Publish is staged.Publish for a restore, which keeps the old files.
+func (s *Snapshotter) Publish(staged *Staged, z proto.Zxid) error {
+	defer s.Hold()()
+	s.report(s.keep(storage.WhyRestored, true, storage.Latest))
+	return staged.Publish(z)
 }
 
 // committed reports whether a transaction from z on is known to be committed.
-func (k *Keeper) committed(z proto.Zxid) bool {
-	return int64(z) <= k.served.Load() || k.store.ProvesCommit(z, k.opt.Proof)
+func (s *Snapshotter) committed(z proto.Zxid) bool {
+	return int64(z) <= s.served.Load() || s.store.ProvesCommit(z, s.opt.Proof)
 }
 
 // keeping is the result of Store.Keep. A failure stops nothing: the ensemble needs this server more
@@ -129,14 +129,14 @@ type keeping struct {
 	err error
 }
 
-func (k *Keeper) keep(why string, committed bool, cut proto.Zxid) keeping {
-	kept, err := k.store.Keep(why, committed, cut)
+func (s *Snapshotter) keep(why string, committed bool, cut proto.Zxid) keeping {
+	kept, err := s.store.Keep(why, committed, cut)
 	kept.Why, kept.Committed = why, committed
 	return keeping{kept, err}
 }
 
 // report tells the operator that a history is given up.
-func (k *Keeper) report(kept keeping) {
+func (s *Snapshotter) report(kept keeping) {
 	level, text := slog.LevelInfo, "this server replaces its files, and knows of no committed transaction that is lost"
 	if kept.Committed {
 		level, text = slog.LevelWarn, "this server gives up committed data"
@@ -150,5 +150,5 @@ func (k *Keeper) report(kept keeping) {
 	if kept.err != nil {
 		args = append(args, "err", kept.err)
 	}
-	k.opt.Logger.Log(context.Background(), level, text, args...)
+	s.opt.Logger.Log(context.Background(), level, text, args...)
 }

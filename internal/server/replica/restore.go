@@ -17,21 +17,21 @@ func (s *Single) Restore(b Backup) error {
 		return errors.New("the log has failed")
 	}
 	// All proposals are applied, and this goroutine owns the log.
-	v := s.opt.Keeper.tree.View(0)
+	v := s.opt.Snapshotter.tree.View(0)
 	last := v.Zxid()
 	v.Close()
 	z := max(last, b.Zxid) + 1
-	err := s.opt.Keeper.Publish(b.Staged, z)
+	err := s.opt.Snapshotter.Publish(b.Staged, z)
 	if err == nil {
-		err = s.opt.Keeper.Reload(s.pipe)
+		err = s.opt.Snapshotter.Reload(s.pipe)
 	}
 	if err != nil { // the disk may have either state
 		s.failure = fmt.Errorf("restoring a backup: %w", err)
 		s.opt.OnFatal(s.failure)
 		return s.failure
 	}
-	if err := s.opt.Keeper.store.NoteRestore(last, z); err != nil {
-		s.opt.Keeper.opt.Logger.Warn("paddock doctor will take this restore for a missing log", "err", err)
+	if err := s.opt.Snapshotter.store.NoteRestore(last, z); err != nil {
+		s.opt.Snapshotter.opt.Logger.Warn("paddock doctor will take this restore for a missing log", "err", err)
 	}
 	s.start()
 	s.pipe.LeadAlone(s)

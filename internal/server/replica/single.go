@@ -24,8 +24,8 @@ import (
 
 // Options of a Single.
 type Options struct {
-	Flush  Flush
-	Keeper *Keeper // of the same store; the caller closes it, after Close
+	Flush       Flush
+	Snapshotter *Snapshotter // of the same store; the caller closes it, after Close
 	// OnFatal is called once if the log fails. Nothing is acknowledged afterwards.
 	OnFatal func(error)
 }
@@ -118,7 +118,7 @@ func (s *Single) write() {
 			s.opt.OnFatal(s.failure)
 			return
 		}
-		s.opt.Keeper.Logged()
+		s.opt.Snapshotter.Logged()
 
 		b.proposals = b.proposals[:0]
 		if b.entries.Reset(); cap(b.entries.Buf) > maxKeptBytes {

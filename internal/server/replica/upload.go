@@ -37,14 +37,14 @@ var ErrNoMemory = errors.New("too little memory is free for the backup's tree")
 // ReadBackup checks a snapshot and copies it to a temporary file. It builds no second tree, which
 // could get the server killed. free is the memory that the server may still take. /zookeeper/config
 // keeps the server's own members, since the snapshot may come from another ensemble.
-func (k *Keeper) ReadBackup(r io.Reader, free int64) (Backup, error) {
-	file, err := k.store.StageUpload()
+func (s *Snapshotter) ReadBackup(r io.Reader, free int64) (Backup, error) {
+	file, err := s.store.StageUpload()
 	if err != nil {
 		return Backup{}, err
 	}
 	u := &upload{file: file, sessions: map[int64]int32{}, acls: map[int64][]proto.ACL{}, seen: map[uint64]uint32{}, seed: maphash.MakeSeed()}
 	u.Staged = &Staged{file: file}
-	v := k.tree.View(0)
+	v := s.tree.View(0)
 	if config := v.Find(proto.ConfigPath); config != 0 {
 		u.config, u.configStat = bytes.Clone(v.Data(config)), v.Persisted(config)
 	}
@@ -52,7 +52,7 @@ func (k *Keeper) ReadBackup(r io.Reader, free int64) (Backup, error) {
 		u.spare = new(max(0, free-memoryReserve))
 	}
 	v.Close()
-	if err := u.read(k.store, r); err != nil {
+	if err := u.read(s.store, r); err != nil {
 		file.Abort()
 		return Backup{}, err
 	}

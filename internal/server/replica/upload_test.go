@@ -21,7 +21,7 @@ import (
 
 var closed = []proto.ACL{{Perms: proto.PermAll, Scheme: "digest", ID: "a:b"}}
 
-// uploadOf passes a snapshot with these paths, in this order, to a keeper that has free memory.
+// uploadOf passes a snapshot with these paths, in this order, to a snapshotter that has free memory.
 // Every znode has size bytes and the ACL closed. It also returns what a tree makes of the snapshot.
 func uploadOf(t *testing.T, paths string, size int, free int64) (b Backup, err, loadErr error) {
 	m, log := vfs.NewMem(), slog.New(slog.DiscardHandler)
@@ -53,7 +53,7 @@ func uploadOf(t *testing.T, paths string, size int, free int64) (b Backup, err, 
 	l := other.Load()
 	_, loadErr = store.ReadBackup(bytes.NewReader(file), l)
 	l.Writer.Close()
-	k := NewKeeper(store, own, KeeperOptions{Logger: log})
+	k := NewSnapshotter(store, own, SnapshotterOptions{Logger: log})
 	defer k.Close()
 	b, err = k.ReadBackup(bytes.NewReader(file), free)
 	if files, _ := m.ReadDir("/d/version-2"); err != nil && len(files) != 2 {

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/test/testnet"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"

@@ -13,7 +13,7 @@ import (
 
 // groups lists the folders of internal from the bottom up. A group imports only itself and the
 // groups below it.
-var groups = []string{"sys", "security", "observe", "data", "consensus", "config", "request", "server", "ops", "web", "cli", "test"}
+var groups = []string{"sys", "security", "observe", "data", "consensus", "config", "request", "server", "container", "ops", "web", "cli", "test"}
 
 // group returns the group of a package, or "" for a package outside internal.
 func group(pkg string) string {
@@ -25,6 +25,12 @@ func group(pkg string) string {
 	return name
 }
 
+// subject returns the place of a package of ops among its subjects, from the bottom up.
+func subject(pkg string) int {
+	name, _, _ := strings.Cut(strings.TrimPrefix(pkg, "internal/ops/"), "/")
+	return slices.Index([]string{"progress", "znodes", "probe", "history"}, name)
+}
+
 // mayImport reports whether the package from may import the package to.
 func mayImport(from, to string) bool {
 	f, t := group(from), group(to)
@@ -33,8 +39,11 @@ func mayImport(from, to string) bool {
 		return f == "test" || strings.HasPrefix(from, "zktest")
 	case f == "" || t == "":
 		return true // TestWhatLibrariesLink bounds the public packages
+	case f == "ops" && t == "ops":
+		return subject(to) <= subject(from)
 	case f == "ops" || f == "cli": // tools work on files or as clients, so they cannot hurt a server
-		if t == "request" || t == "server" || t == "web" {
+		runsWithServer := t == "container" && to != "internal/container/image"
+		if t == "request" || t == "server" || t == "web" || runsWithServer {
 			return false
 		}
 	}
@@ -43,13 +52,16 @@ func mayImport(from, to string) bool {
 
 func TestMayImport(t *testing.T) {
 	for pair, want := range map[string]bool{
-		"internal/data/tree internal/sys/vfs":    true,
-		"internal/data/tree internal/data/watch": true,
-		"internal/data/tree internal/config":     false,
-		"internal/ops/backup internal/server":    false,
-		"internal/web/exporter internal/server":  true,
-		"cmd/paddock internal/test/servertest":   false,
-		"zktest internal/test/servertest":        true,
+		"internal/data/tree internal/sys/vfs":                 true,
+		"internal/data/tree internal/data/watch":              true,
+		"internal/data/tree internal/config":                  false,
+		"internal/ops/history/backup internal/server":         false,
+		"internal/web/exporter internal/server":               true,
+		"internal/ops/probe/top internal/container":           false,
+		"internal/ops/probe/top internal/ops/history/past":    false,
+		"internal/ops/history/undo internal/ops/znodes/value": true,
+		"cmd/paddock internal/test/servertest":                false,
+		"zktest internal/test/servertest":                     true,
 	} {
 		if from, to, _ := strings.Cut(pair, " "); mayImport(from, to) != want {
 			t.Errorf("mayImport(%s, %s) = %t", from, to, !want)
@@ -93,6 +105,16 @@ func TestWhatLibrariesLink(t *testing.T) {
 					linked = append(linked, name)
 				}
 			}
+		}
+	}
+}
+
+func TestServerLinksNoClient(t *testing.T) {
+	for _, s := range shipped(sources(t)) {
+		place := slices.Index(groups, group(s.pkg))
+		partOfServer := place >= 0 && place <= slices.Index(groups, "server")
+		if partOfServer && slices.Contains(s.imports(), module+"/zk") {
+			t.Errorf("%s/%s imports the client", s.pkg, s.name)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/ops/control"
+	"paddock/internal/ops/probe/control"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"

@@ -21,7 +21,7 @@ import (
 
 	"paddock/internal/observe/audit"
 	"paddock/internal/observe/logging"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/security/secret"
 	"paddock/internal/web/console/api"
 	"paddock/internal/web/console/operate"

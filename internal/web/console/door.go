@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/observe/audit"
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/security/secret"
 	"paddock/internal/web/console/api"
 )

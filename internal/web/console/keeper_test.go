@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/web/console/api"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"paddock/internal/ops/chains"
+	"paddock/internal/ops/history/chains"
 	"paddock/internal/web/httpport"
 )
 

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/ops/chains"
+	"paddock/internal/ops/history/chains"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
 	"paddock/internal/test/testnet"

@@ -16,7 +16,7 @@ import (
 	"unicode/utf8"
 
 	"paddock/internal/observe/audit"
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 

@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"paddock/internal/ops/chains"
-	"paddock/internal/ops/dial"
-	"paddock/internal/ops/recall"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/history/chains"
+	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 

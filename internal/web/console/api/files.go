@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"paddock/internal/data/lineage"
-	"paddock/internal/ops/chains"
-	"paddock/internal/ops/past"
-	"paddock/internal/ops/provenance"
-	"paddock/internal/ops/recall"
+	"paddock/internal/ops/history/chains"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/provenance"
+	"paddock/internal/ops/history/recall"
 	"paddock/proto"
 	"paddock/zk"
 )

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/ops/dial"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/test/testnet"
 	"paddock/zktest"
 )

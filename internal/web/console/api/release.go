@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/zk"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/ops/value"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/value"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/internal/security/acl"
 	"paddock/internal/web/console/api"
 	"paddock/zk"

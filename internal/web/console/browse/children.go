@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/ops/past"
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/value"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/value"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )

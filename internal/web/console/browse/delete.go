@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/web/console/api"
 )
 

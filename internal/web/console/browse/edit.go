@@ -6,8 +6,8 @@ import (
 	"cmp"
 	"net/http"
 
-	"paddock/internal/ops/value"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/value"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )

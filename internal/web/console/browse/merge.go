@@ -5,8 +5,8 @@ package browse
 import (
 	"slices"
 
-	"paddock/internal/ops/value"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/value"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/internal/web/console/api"
 )
 

@@ -9,8 +9,8 @@ import (
 	"net/http"
 	"strings"
 
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/value"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/value"
 	"paddock/internal/web/console/api"
 )
 

@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"time"
 
-	"paddock/internal/ops/search"
+	"paddock/internal/ops/znodes/search"
 	"paddock/internal/web/console/api"
 )
 

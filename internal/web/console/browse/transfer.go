@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"paddock/internal/ops/progress"
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/web/console/api"
 )
 

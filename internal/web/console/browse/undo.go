@@ -7,9 +7,9 @@ import (
 	"errors"
 	"net/http"
 
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/undo"
-	"paddock/internal/ops/value"
+	"paddock/internal/ops/history/undo"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/value"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )

@@ -5,7 +5,7 @@ package gateway
 import (
 	"math"
 
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )

@@ -6,8 +6,8 @@ import (
 	"path"
 	"slices"
 
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/internal/web/console/api"
 )
 

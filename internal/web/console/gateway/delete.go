@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"paddock/internal/ops/progress"
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )

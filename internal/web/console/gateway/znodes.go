@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )

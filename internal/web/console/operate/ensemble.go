@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/ops/doctor"
-	"paddock/internal/ops/top"
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/doctor"
+	"paddock/internal/ops/probe/top"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/web/console/api"
 )
 

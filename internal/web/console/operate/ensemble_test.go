@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"paddock/internal/observe/usage"
-	"paddock/internal/ops/space"
-	"paddock/internal/ops/top"
+	"paddock/internal/ops/probe/top"
+	"paddock/internal/ops/znodes/space"
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"paddock/internal/observe/usage"
-	"paddock/internal/ops/space"
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/top"
+	"paddock/internal/ops/probe/top"
+	"paddock/internal/ops/znodes/space"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/web/console/api"
 )
 

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"paddock/internal/data/session"
-	"paddock/internal/ops/control"
-	"paddock/internal/ops/locks"
-	"paddock/internal/ops/members"
-	"paddock/internal/ops/past"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/probe/control"
+	"paddock/internal/ops/probe/members"
 	"paddock/internal/web/console/api"
+	"paddock/internal/web/console/locks"
 	"paddock/zk"
 )
 

@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/ops/locks"
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 	"paddock/internal/web/console"
 	"paddock/internal/web/console/api"
+	"paddock/internal/web/console/locks"
 	"paddock/zk"
 	"paddock/zk/recipes"
 )

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"paddock/internal/observe/usage"
-	"paddock/internal/ops/members"
-	"paddock/internal/ops/top"
+	"paddock/internal/ops/probe/members"
+	"paddock/internal/ops/probe/top"
 	"paddock/internal/web/console/api"
 )
 

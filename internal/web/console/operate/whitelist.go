@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/web/console/api"
 )
 

@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"paddock/internal/data/change"
-	"paddock/internal/ops/past"
-	"paddock/internal/ops/recall"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 )

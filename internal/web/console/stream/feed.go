@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"sync"
 
-	"paddock/internal/ops/recall"
+	"paddock/internal/ops/history/recall"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 	"paddock/zk"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/ops/words"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paddock/internal/ops/past"
-	"paddock/internal/ops/recall"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/recall"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 	"paddock/zk"

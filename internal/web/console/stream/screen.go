@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )

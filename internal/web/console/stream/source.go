@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"paddock/internal/data/change"
-	"paddock/internal/ops/recall"
-	"paddock/internal/ops/subtree"
+	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 	"paddock/zk"

@@ -6,9 +6,9 @@ import (
 	"context"
 	"errors"
 
-	"paddock/internal/ops/recall"
-	"paddock/internal/ops/subtree"
-	"paddock/internal/ops/znode"
+	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/znode"
 	"paddock/proto"
 	"paddock/zk"
 )

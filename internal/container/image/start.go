@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package image
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"paddock/internal/config"
+	"paddock/internal/data/datadir"
+	"paddock/internal/sys/duration"
+	"paddock/internal/sys/vfs"
+)
+
+// This file gathers the facts of a container for datadir.Decide.
+
+// rooted lets tests put the places of a container below a directory. It is only for reading.
+type rooted struct {
+	vfs.FS
+	root string
+}
+
+func (r rooted) Stat(name string) (vfs.Info, error)      { return r.FS.Stat(r.root + name) }
+func (r rooted) ReadDir(name string) ([]vfs.Info, error) { return r.FS.ReadDir(r.root + name) }
+
+func (r rooted) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	return r.FS.OpenFile(r.root+name, flag, perm)
+}
+
+func (s *Setup) disk() vfs.FS { return rooted{vfs.OS, s.root} }
+
+// checkVolumes returns an error if the server would pass over data. It runs before zoo.cfg and myid are written,
+// since those files would make the wrong directory look like the right one. It adds to Warnings.
+func (s *Setup) checkVolumes() error {
+	own := s.ownKeys()
+	fromEnv := DataDir(s.Get)
+	data := filepath.Clean(cmp.Or(own["dataDir"], fromEnv))
+	logs := filepath.Clean(cmp.Or(own["dataLogDir"], s.vars["ZOO_DATA_LOG_DIR"], defaultLogDir))
+	facts := datadir.Inspect(s.disk(), data, logs)
+	facts.Container.OtherSnapshots, facts.Container.OtherLogs = s.findOthers(data, logs)
+	facts.FormerLogs = datadir.Place{} // checkLosses looks at those, since ZOO_ACCEPT_LOSS may give them up
+	facts.Container.Anonymous = s.findAnonymous()
+	d := datadir.Decide(facts, datadir.Config{AutocreateDB: true, BootstrapAllowed: true}) // there may be no configuration yet
+	if d.Case == datadir.MayReplaceConfluent {
+		s.Warnings = append(s.Warnings, d.Problem+". "+d.Remedy)
+	}
+	if len(facts.Data.Snapshots) == 0 {
+		s.warnOfAnonymousVolumes(data, logs)
+	}
+	return d.LaunchErr()
+}
+
+// checkLosses returns an error if the server of cfg would start without data that it has had. It gives up lost
+// logs if ZOO_ACCEPT_LOSS has the code that the refusal has named, and then adds to Warnings.
+func (s *Setup) checkLosses(cfg *config.Config) error {
+	facts := s.inspect(cfg)
+	d := datadir.Decide(facts, cfg.Start())
+	lacksLogs := d.Case == datadir.LogVolumeLost || d.Case == datadir.LogsLeftBehind || d.Case == datadir.LogDiskMissing
+	if !lacksLogs {
+		return d.LaunchErr()
+	}
+	if s.vars["ZOO_ACCEPT_LOSS"] != facts.Container.LastStart.Code {
+		return d.Err
+	}
+	if err := datadir.GiveUpLogs(s.root+cfg.DataDir, s.root+cfg.DataLogDir); err != nil {
+		return err
+	}
+	s.Warnings = append(s.Warnings, "ZOO_ACCEPT_LOSS: the writes since the last snapshot are given up. Remove the variable, which accepts no further loss")
+	return datadir.Decide(s.inspect(cfg), cfg.Start()).LaunchErr()
+}
+
+// inspect returns the facts about the directories of cfg, and about the data that they have had.
+func (s *Setup) inspect(cfg *config.Config) datadir.Facts {
+	facts := datadir.Inspect(s.disk(), cfg.DataDir, cfg.DataLogDir)
+	facts.Container = s.records()
+	facts.Container.LastStart = datadir.InspectLastStart(s.disk(), cfg.DataDir)
+	facts.Container.LastStart.UsualLogDir = s.noLogs
+	facts.Container.LastStart.Code = s.lastStartCode(cfg.DataDir)
+	return facts
+}
+
+// lastStartCode returns datadir.LastStart.Code. It is the time of the note that each successful start writes.
+func (s *Setup) lastStartCode(dataDir string) string {
+	note, err := os.Stat(s.root + datadir.ServerNotePath(dataDir))
+	if err != nil {
+		return "logs"
+	}
+	return "logs-" + note.ModTime().UTC().Format("20060102T150405")
+}
+
+func (s *Setup) records() datadir.Container {
+	return datadir.Container{Bootstrapped: s.Bootstrapped(), Served: s.servedRecords()}
+}
+
+// Existing returns what is needed to examine the container that has the environment env and the configuration
+// file. It returns nil if that file is not a container's.
+func Existing(env func(string) string, file string) *Setup {
+	if env == nil || !config.SameFile(ConfigFile(env), file) {
+		return nil
+	}
+	s := &Setup{vars: map[string]string{}}
+	for _, name := range []string{"ZOO_CONF_DIR", "ZOO_FOUNDED_CONFIGMAP", "KUBERNETES_SERVICE_HOST"} {
+		s.vars[name] = env(name)
+	}
+	return s
+}
+
+// Examine returns the facts that the container's next start would find. It changes nothing, and does not ask Kubernetes.
+func (s *Setup) Examine(cfg *config.Config) datadir.Container {
+	container := s.inspect(cfg).Container
+	container.OtherSnapshots, container.OtherLogs = s.findOthers(filepath.Clean(cfg.DataDir), filepath.Clean(cfg.DataLogDir))
+	return container
+}
+
+// AwaitRecords returns the records for config.Config.Settle. If the server of cfg could help to begin an ensemble,
+// AwaitRecords first makes sure that this could be recorded. A pod's rights may come after the pod, so it tries until ctx ends.
+func (s *Setup) AwaitRecords(ctx context.Context, cfg *config.Config, log *slog.Logger) datadir.Container {
+	facts := datadir.Inspect(s.disk(), cfg.DataDir, cfg.DataLogDir)
+	facts.Container = s.records()
+	mayBootstrap := cfg.Distributed() && datadir.Decide(facts, cfg.Start()).BootstrapAllowed
+	if !mayBootstrap || facts.HasWrites() { // a start with data never depends on the API server
+		return facts.Container
+	}
+	for said := ""; ; {
+		facts.Container.Bootstrapped, facts.Container.Unrecordable = s.probeRecord(ctx)
+		if facts.Container.Unrecordable == nil {
+			return facts.Container
+		}
+		if warning := datadir.Decide(facts, cfg.Start()).Err.Error(); warning != said {
+			said = warning
+			log.Warn(warning)
+		}
+		if !duration.Sleep(ctx, pollEvery) {
+			return facts.Container
+		}
+	}
+}
+
+const pollEvery = 200 * time.Millisecond

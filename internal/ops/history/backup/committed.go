@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/ops/history/provenance"
+	"paddock/internal/sys/vfs"
+	"paddock/proto"
+)
+
+var errNotLogged = errors.New("the files lack the server's last transaction")
+
+// ErrLags means that a member is behind a backup of its own ensemble.
+var ErrLags = errors.New("this member lags behind the one that the last run has copied")
+
+// ErrNoAddress is the error of an Options.Srvr that does not know the server.
+var ErrNoAddress = errors.New("name its client port with --server")
+
+// A reach is how far the data of a server goes.
+type reach struct {
+	least proto.Zxid // the files must have this transaction; none if no server has said so
+	limit proto.Zxid // later ones may not be committed; storage.Latest if all count
+}
+
+// ask asks the server of the snapshots in dir. A member must answer, since its log may end in
+// proposals, and no file says where they begin.
+func (r *run) ask(dir string) (reach, error) {
+	text, err := vfs.ReadFile(r.FS, filepath.Join(dir, storage.CurrentEpoch))
+	member := err == nil && !r.Uncommitted
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return reach{}, err
+	}
+	srvr, err := r.Srvr()
+	if errors.Is(err, provenance.ErrOther) && !member { // a single server's files are copied to their end
+		r.warn("%v", err)
+		err = nil
+	}
+	if srvr.Mode == "read-only" { // its tree may hold proposals
+		err = errors.New("the server is read-only")
+	}
+	switch {
+	case err != nil && member:
+		return reach{}, fmt.Errorf("only a member that serves knows which of its transactions are committed: %w "+
+			"(if the ensemble is down, --uncommitted copies the whole log)", err)
+	case err != nil:
+		if !errors.Is(err, ErrNoAddress) && !r.Uncommitted {
+			r.warn("the server has not said how far its data goes, so the backup ends where the files do: %v", err)
+		}
+		return reach{none, storage.Latest}, nil
+	}
+	// The zxid is the last that it has applied. After an election it may be the new epoch with the counter 0.
+	to := reach{srvr.Zxid, storage.Latest}
+	if srvr.Zxid.Counter() == 0 {
+		to.least = none
+	}
+	if member {
+		// A member saves an epoch after it has dropped the proposals that the new leader lacks.
+		if epoch, _ := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); epoch < int64(srvr.Zxid.Epoch()) {
+			return to, notLogged(srvr.Zxid)
+		}
+		to.limit = srvr.Zxid
+	}
+	return to, nil
+}
+
+func notLogged(z proto.Zxid) error {
+	return fmt.Errorf("%w, %s: are they those of another server, or of an observer with syncEnabled=false? "+
+		"If the logs are elsewhere, write DATADIR,DATALOGDIR. If a log was removed, the admin server's snapshot saves the data", errNotLogged, z)
+}
+
+// syncLog makes what was read of a single server's log durable, which commits it. The server may not have got that far.
+func syncLog(fsys vfs.FS, path string) error {
+	f, err := vfs.Open(fsys, path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	// Read-only media have nothing to sync, and Windows does not let a reader do it.
+	if err = f.Datasync(); errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EINVAL) || errors.Is(err, fs.ErrPermission) {
+		return nil
+	}
+	return err
+}

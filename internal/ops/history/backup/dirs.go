@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"paddock/internal/data/datadir"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/vfs"
+)
+
+// disk puts up with a file system that cannot sync a directory.
+var disk = vfs.WithoutDirSync(vfs.OS, func(string, error) {})
+
+// Claim creates the directory of a backup, and keeps servers, backups and restores off it until
+// unlock is called. It refuses a server's directory.
+func Claim(dir string) (unlock func(), err error) {
+	abs, _ := filepath.Abs(dir)
+	if isData, _ := vfs.Exists(vfs.OS, filepath.Join(dir, versionDir)); isData || filepath.Base(abs) == versionDir {
+		return nil, fmt.Errorf("%s is a server's directory: the argument names the backup, and --from the server", dir)
+	}
+	return claim(dir)
+}
+
+func claim(dir string) (unlock func(), err error) {
+	if err := makeDir(dir); err != nil {
+		return nil, err
+	}
+	if unlock, err = dirlock.LockIfPossible(dir); err != nil {
+		err = fmt.Errorf("%w; a backup or a restore takes the same lock", err)
+	}
+	return unlock, err
+}
+
+// makeDir durably creates dir and its missing parents, for their owner alone.
+func makeDir(dir string) error {
+	dir = filepath.Clean(dir)
+	parent := filepath.Dir(dir)
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
+		return err
+	}
+	if err := makeDir(parent); err != nil {
+		return err
+	}
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return err
+	}
+	return disk.SyncDir(parent)
+}
+
+// keepOwners gives what a restore has written into a server's directories to their owners.
+// After a restore by root, the server's user could not read the files otherwise.
+func keepOwners(from *past.Files, dirs []string) {
+	for _, dir := range dirs {
+		for _, name := range []string{versionDir, datadir.ReplacedDir} {
+			written := filepath.Join(dir, name)
+			err := vfs.ChownLike(written, dir)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				from.Warnf("give %s to the server's user: %v", written, err)
+			}
+		}
+	}
+}
+
+var errNotEmpty = errors.New("is not empty, and a restore deletes nothing")
+
+// checkTarget returns an error unless a server's directory holds no data.
+func checkTarget(dir string) error {
+	// A server would not find version-2/version-2, and a version-2 in a backup would hide its files.
+	if loose, _ := fs.Glob(os.DirFS(dir), "snapshot.*"); len(loose) > 0 || filepath.Base(dir) == versionDir {
+		return fmt.Errorf("%s is a backup or a version-2: name the server's dataDir", dir)
+	}
+	dir = filepath.Join(dir, versionDir)
+	entries, err := os.ReadDir(dir)
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return datadir.BeginHistoryReplaces(e.Name()) })
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case len(entries) > 0:
+		return fmt.Errorf("%s %w: stop the server and move that directory away, or use --admin while it runs", dir, errNotEmpty)
+	}
+	return err
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"hash"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/ops/history/manifest"
+	"paddock/internal/sys/vfs"
+)
+
+// A file is one that a run adds: a snapshot, or a part of a log.
+type file struct {
+	manifest.File // run.open sets Size, SHA256 and Time
+	source        string
+	from, to      int64 // offsets in source; from is 0 only for a snapshot
+	handle        vfs.File
+}
+
+// open opens all files, and then reads them for their checksums: an archive begins with its manifest.
+func (r *run) open(p *plan) (err error) {
+	defer func() {
+		if err != nil {
+			p.close()
+		}
+	}()
+	for _, f := range p.files {
+		if f.handle, err = vfs.Open(r.pace, f.source); err != nil {
+			return err
+		}
+		p.toRead += f.to - f.from
+		f.Time = r.Written(f.source).UTC()
+	}
+	r.Progress.Start("computing checksums", p.toRead, "bytes")
+	for _, f := range p.files {
+		content, size := f.content()
+		if f.SHA256, f.Size, err = manifest.Sum(content); err != nil {
+			return err
+		} else if f.Size != size {
+			return f.changed()
+		}
+		p.Bytes += f.Size
+	}
+	return nil
+}
+
+func (p *plan) close() {
+	for _, f := range p.files {
+		if f.handle != nil {
+			f.handle.Close()
+		}
+	}
+}
+
+// manifest returns that of a backup with the files of old, which may be nil, and those of p.
+func (p *plan) manifest(old *manifest.Manifest) *manifest.Manifest {
+	m := &manifest.Manifest{Time: time.Now().UTC(), Last: manifest.Zxid(p.Last), Marks: p.marks, KeepSeconds: int64(p.keepFor / time.Second)}
+	if old != nil {
+		if m.Files = slices.Clone(old.Files); old.Last == m.Last {
+			maps.Copy(m.Marks, old.Marks)
+		}
+	}
+	for _, f := range p.files {
+		m.Files = append(m.Files, f.File)
+	}
+	return m
+}
+
+func (f *file) content() (r io.Reader, size int64) {
+	if f.from == 0 {
+		return io.NewSectionReader(f.handle, 0, f.to), f.to
+	}
+	return storage.LogPart(f.handle, f.from, f.to)
+}
+
+func (f *file) changed() error {
+	return fmt.Errorf("%s has changed during the backup: run it again", f.source)
+}
+
+func (f *file) copyTo(w io.Writer) error {
+	steps := bufio.NewWriterSize(w, int(min(f.Size, step)))
+	if _, err := io.Copy(struct{ io.Writer }{steps}, f.checked()); err != nil {
+		return err
+	}
+	return steps.Flush()
+}
+
+// checked returns the content. The read of its last bytes fails unless it has the checksum.
+func (f *file) checked() io.Reader {
+	r, size := f.content()
+	return &checkedReader{f, r, sha256.New(), size}
+}
+
+type checkedReader struct {
+	*file
+	r    io.Reader
+	sum  hash.Hash
+	left int64
+}
+
+func (c *checkedReader) Read(b []byte) (int, error) {
+	n, err := c.r.Read(b)
+	c.sum.Write(b[:n])
+	if c.left -= int64(n); (c.left == 0 || err == io.EOF) && hex.EncodeToString(c.sum.Sum(nil)) != c.SHA256 {
+		return 0, c.changed()
+	}
+	return n, err
+}

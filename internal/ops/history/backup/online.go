@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"time"
+
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/provenance"
+	"paddock/internal/ops/probe/control"
+	"paddock/internal/ops/progress"
+	"paddock/internal/sys/vfs"
+)
+
+// RestoreOnline replaces the data of running servers by the tree at a moment. It sends it to the one that leads.
+// A dry run builds the tree and asks the servers how far they are, but sends nothing.
+func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to control.Admin, dryRun bool) (r Restore, err error) {
+	all, err := to.URLs()
+	if err != nil {
+		return r, err
+	}
+	leader, now, err := findLeader(ctx, to, all)
+	if err != nil {
+		return r, err
+	}
+	r = Restore{Target: leader.Host, Replaced: true, From: now.Server.Zxid, HadZnodes: now.Znodes - 1} // a server counts the root twice
+	if err := warnOfOtherEnsemble(ctx, from, to, leader); err != nil {
+		return r, err
+	}
+	state, z, err := r.load(ctx, from, at, r.From)
+	if err != nil {
+		return r, err
+	}
+	if dryRun {
+		state.Close()
+		return r, nil
+	}
+	var path string
+	dir, err := os.MkdirTemp("", "paddock-restore-")
+	if err == nil {
+		defer os.RemoveAll(dir)
+		path, err = WriteSnapshot(ctx, state.Tree, z, dir, progress.Or(from.Progress))
+	}
+	if state.Close(); err != nil { // the server needs the memory
+		return r, err
+	}
+	defer progress.Or(from.Progress).Clear()
+	for attempt := 1; ; attempt++ {
+		moved, err := post(ctx, to, from, leader, path)
+		if err == nil {
+			return r, nil
+		}
+		if !moved || attempt == len(all) {
+			return r, fmt.Errorf("%s: %w", leader.Host, err)
+		}
+		if leader, _, err = findLeader(ctx, to, all); err != nil {
+			return r, err
+		}
+	}
+}
+
+// warnOfOtherEnsemble says if the restore would replace znodes by those of another ensemble. That may be meant.
+func warnOfOtherEnsemble(ctx context.Context, from *past.Files, to control.Admin, leader *url.URL) error {
+	server := provenance.OfAdmin(to, leader)
+	sample, err := server.Sample(ctx)
+	if err == nil && len(sample.Created) == 0 { // a new cluster has nothing to lose
+		return nil
+	}
+	var found provenance.Finding
+	if err == nil {
+		found, err = provenance.Compare(ctx, from, server)
+	}
+	if err != nil {
+		from.Warnf("%s has not said whether these files are its ensemble's: %v", leader.Host, err)
+	} else if doubt := found.Err(from.String(), leader.Host); doubt != nil {
+		from.Warnf("%v", doubt)
+	}
+	return ctx.Err()
+}
+
+// electionTime bounds the wait for a leader.
+const electionTime = 10 * time.Second
+
+// findLeader returns the server that leads, or is alone. It waits for an election, such as that after a restore. It
+// fails if one server is Apache's: that would replace only its own tree, even as a follower, and report success.
+func findLeader(ctx context.Context, a control.Admin, all []*url.URL) (leader *url.URL, found control.Stats, err error) {
+	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+		electing := false
+		var failures control.Failures
+		for _, u := range all {
+			stats, err := a.Stats(ctx, u)
+			switch mode := stats.Server.Mode; {
+			case err == control.ErrNotPaddock:
+				return nil, found, fmt.Errorf("%s is not paddock, so nothing was changed: stop the servers and use --to", u.Host)
+			case err == nil && mode != "leader" && mode != "standalone":
+				err = fmt.Errorf("its mode is %s, and only the leader restores", mode)
+				failures.AskForLeader(ctx, a, u)
+			case err == nil && leader == nil:
+				leader, found = u, stats
+			case err == nil && stats.Server.Zxid != found.Server.Zxid:
+				return nil, found, fmt.Errorf("%s and %s both lead, so nothing was changed: name the members of one ensemble, each once", leader.Host, u.Host)
+			}
+			if err != nil {
+				electing = electing || errors.As(err, new(*control.Refusal))
+				failures.Add(u, err)
+			}
+		}
+		if leader != nil {
+			return leader, found, nil
+		}
+		if !electing || time.Since(began) > electionTime || ctx.Err() != nil {
+			return nil, found, cmp.Or(ctx.Err(), failures.Err())
+		}
+	}
+}
+
+// post sends a snapshot. tryNext reports that this server has restored nothing, and another may lead.
+func post(ctx context.Context, a control.Admin, from *past.Files, u *url.URL, path string) (tryNext bool, err error) {
+	f, err := vfs.Open(from.FS(ctx), path)
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.JoinPath("restore").String(), f)
+	if err != nil {
+		return false, err
+	}
+	if req.ContentLength, err = f.Size(); err != nil {
+		return false, err
+	}
+	// With Expect, a server refuses before the snapshot is sent.
+	req.Header = http.Header{"Authorization": {a.Authorization}, "Content-Type": {"application/octet-stream"}, "Expect": {"100-continue"}}
+	progress.Or(from.Progress).Start("sending", req.ContentLength, "bytes")
+	err = a.Do(req, "restore", nil)
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+		return true, err
+	}
+	switch r, refused := errors.AsType[*control.Refusal](err); {
+	case err == nil:
+		return false, nil
+	case !refused:
+		return false, fmt.Errorf("%v (the servers have either the old data or the restored data: repeat the command)", err)
+	case r.Status == http.StatusOK, r.Status == http.StatusConflict: // it has no leader, or follows
+		return true, r
+	default:
+		why := cmp.Or(advice[r.Status], r.Text)
+		if r.RetryAfter != "" {
+			why = "admin.rateLimiterIntervalInMS allows the next restore in " + r.RetryAfter + " s"
+		}
+		return false, fmt.Errorf("%d %s: %s", r.Status, http.StatusText(r.Status), why)
+	}
+}
+
+var advice = map[int]string{
+	http.StatusUnauthorized:       control.AdviceOnRights,
+	http.StatusForbidden:          control.AdviceOnRights,
+	http.StatusTooManyRequests:    "another restore is running, or Apache's server has had one within admin.rateLimiterIntervalInMS",
+	http.StatusServiceUnavailable: "admin.restore.enabled is false",
+}

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package chains keeps backups in a store, on a schedule (docs/data/schedule.md).
+//
+// A chain is a folder with a full backup and its increments. A run changes what a reader sees only
+// by its last write, that of the manifest. So a run may end at any point, and two may overlap.
+//
+// Several ensembles may write to one target. Notes in the chains group them into histories. A run continues and expires only
+// its own, and a reader must name one (docs/internals/decisions/0024-files-prove-their-ensemble.md).
+package chains
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/history/store"
+)
+
+// The name of a chain has a number, so that their order does not depend on clocks; the time at which
+// it was begun; and a random part, since two runs may begin one at once.
+var chainName = regexp.MustCompile(`^(\d{6})-(\d{8}T\d{6}Z)-[0-9a-f]{4}$`)
+
+const timeLayout = "20060102T150405Z"
+
+// marker is an object in a chain that is being begun or removed. Any other chain without a manifest has lost it.
+const marker = "unfinished"
+
+// A note is an object in a chain whose name says all: one of these words, and the name of another chain.
+const (
+	follows     = "follows-"   // the server's logs join that chain to this one
+	historyNote = "history-"   // the first chain of the line
+	continues   = "continues-" // see claim
+	replaces    = "replaces-"
+)
+
+// A chain is a folder as it was listed.
+type chain struct {
+	store   store.Store
+	name    string // "" if the store is a single backup
+	number  int
+	begun   time.Time
+	objects map[string]store.Object
+	folders []string
+	planned []string // the notes of a new chain
+
+	// load sets these.
+	*manifest.Manifest
+	tag string
+}
+
+// list returns the chains in s, oldest first, and the top of s as if it were one.
+func list(ctx context.Context, s store.Store) (all []*chain, top *chain, err error) {
+	top = &chain{store: s}
+	if err := top.list(ctx); err != nil {
+		return nil, nil, err
+	}
+	someEmpty := false
+	for _, name := range slices.Sorted(slices.Values(top.folders)) {
+		m := chainName.FindStringSubmatch(name)
+		if m == nil {
+			continue
+		}
+		c := &chain{store: s, name: name}
+		c.number, _ = strconv.Atoi(m[1])
+		if c.begun, err = time.Parse(timeLayout, m[2]); err != nil {
+			continue
+		}
+		if err := c.list(ctx); err != nil {
+			return nil, nil, err
+		}
+		if len(c.objects) > 0 { // some stores show a folder after its last object is gone
+			all = append(all, c)
+		} else {
+			someEmpty = true
+		}
+	}
+	if someEmpty {
+		err = top.checkFolders(ctx)
+	}
+	return all, top, err
+}
+
+// checkFolders returns errVanished if the folders have changed since c was listed. A run that has removed chains
+// has begun others, and a run that saw neither would begin a second history.
+func (c *chain) checkFolders(ctx context.Context) error {
+	_, folders, err := c.store.List(ctx, c.name)
+	if err == nil && !slices.Equal(folders, c.folders) {
+		return fmt.Errorf("a chain in %s %w", c, errVanished)
+	}
+	return err
+}
+
+func (c *chain) list(ctx context.Context) error {
+	objects, folders, err := c.store.List(ctx, c.name)
+	c.objects, c.folders = map[string]store.Object{}, folders
+	for _, o := range objects {
+		c.objects[o.Name] = o
+	}
+	return err
+}
+
+func (c *chain) String() string { return c.store.Path(c.name) }
+
+func (c *chain) key(object string) string { return path.Join(c.name, object) }
+
+func (c *chain) has(object string) bool {
+	_, ok := c.objects[object]
+	return ok
+}
+
+// notes returns the rest of the name of each note that begins with a word.
+func (c *chain) notes(word string) (found []string) {
+	for name := range c.objects {
+		if rest, ok := strings.CutPrefix(name, word); ok && rest != "" {
+			found = append(found, rest)
+		}
+	}
+	slices.Sort(found)
+	return found
+}
+
+func (c *chain) addNotes(ctx context.Context, notes []string) error {
+	for _, name := range notes {
+		if _, err := c.store.Put(ctx, c.key(name), []byte("The name of this object relates this chain to another.\n"), store.Any); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *chain) unfinished() bool { return c.has(marker) && !c.has(manifest.Name) }
+
+// gone reports whether a run has removed c since it was listed, or is at it.
+func (c *chain) gone(ctx context.Context) bool {
+	now := &chain{store: c.store, name: c.name}
+	return c.name != "" && now.list(ctx) == nil && (len(now.objects) == 0 || now.unfinished())
+}
+
+func finished(all []*chain) []*chain {
+	return slices.DeleteFunc(slices.Clone(all), (*chain).unfinished)
+}
+
+// A damage is a fault of a chain, as opposed to one of the way to the store.
+type damage struct{ error }
+
+func isDamage(err error) bool { return errors.As(err, new(damage)) }
+
+// load reads the manifest, once.
+func (c *chain) load(ctx context.Context) error {
+	name := c.key(manifest.Name)
+	if c.Manifest != nil {
+		return nil
+	} else if !c.has(manifest.Name) {
+		return c.missing(manifest.Name)
+	}
+	r, tag, err := c.store.Get(ctx, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return c.missing(manifest.Name)
+	} else if err != nil {
+		return err
+	}
+	defer r.Close()
+	text, err := io.ReadAll(io.LimitReader(r, 64<<20))
+	if err != nil {
+		return err
+	}
+	m, err := manifest.Decode(text)
+	if err == nil && len(m.Files) == 0 {
+		err = errors.New("the manifest lists no file")
+	}
+	if err != nil {
+		return damage{fmt.Errorf("%s: %w", c.store.Path(name), err)}
+	}
+	c.Manifest, c.tag = m, tag
+	return nil
+}
+
+// readable loads the manifest, and reports whether it is intact.
+func (c *chain) readable(ctx context.Context) (bool, error) {
+	switch err := c.load(ctx); {
+	case !isDamage(err):
+		return err == nil, err
+	case c.gone(ctx):
+		return false, fmt.Errorf("%s %w", c, errVanished)
+	}
+	return false, nil
+}
+
+// mark makes a chain without a manifest unfinished.
+func (c *chain) mark(ctx context.Context) error {
+	_, err := c.store.Put(ctx, c.key(marker), []byte("paddock is beginning or removing this chain.\n"), store.Any)
+	return err
+}
+
+// begin makes the folder of a new chain.
+func (c *chain) begin(ctx context.Context) error {
+	if err := c.mark(ctx); err != nil {
+		return err
+	}
+	return c.addNotes(ctx, c.planned)
+}
+
+// remove deletes the manifest first and the marker last, so that no reader takes a half for a backup.
+func (c *chain) remove(ctx context.Context) error {
+	if !c.has(marker) {
+		if err := c.mark(ctx); err != nil {
+			return err
+		}
+	}
+	if err := c.store.Delete(ctx, c.key(manifest.Name)); err != nil {
+		return err
+	}
+	if err := c.list(ctx); err != nil { // a run may have added to it
+		return err
+	}
+	var names []string
+	for name := range c.objects {
+		if name != manifest.Name && name != marker {
+			names = append(names, name)
+		}
+	}
+	for _, name := range append(names, marker) {
+		if err := c.store.Delete(ctx, c.key(name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

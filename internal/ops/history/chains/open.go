@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package chains
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/store"
+	"paddock/internal/ops/progress"
+	"paddock/proto"
+)
+
+// A Source opens a name for which In is true. It is safe for concurrent use.
+type Source struct {
+	Name     string
+	Warn     func(string)      // may be nil
+	Progress progress.Reporter // may be nil
+
+	mu       sync.Mutex
+	store    store.Store
+	history  string      // the HISTORY in Name, or ""
+	fetched  *past.Files // the last download
+	manifest string      // of fetched
+}
+
+// A Backup is a chain, or a single backup.
+type Backup struct {
+	Path string
+	Lost error // says that the chain has lost its manifest: by its path alone, it passes for an old backup
+}
+
+// Backups returns the chains of the history in Name, or else of all histories, oldest first.
+func (s *Source) Backups(ctx context.Context) (backups []Backup, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t, err := s.survey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := finished(t.all)
+	switch {
+	case s.history != "":
+		h, err := t.choose(s.history)
+		if err != nil {
+			return nil, err
+		}
+		all = chainsOf(h.lines...)
+	case len(all) == 0:
+		return []Backup{{Path: t.top.String()}}, nil
+	case len(t.histories) > 1:
+		s.warnf("%v", t.several())
+	}
+	for _, c := range all {
+		b := Backup{Path: c.String()}
+		if !c.has(manifest.Name) {
+			b.Lost = c.missing(manifest.Name)
+		}
+		backups = append(backups, b)
+	}
+	return backups, nil
+}
+
+// Gone reports whether a schedule has removed a chain that Backups has returned.
+func (s *Source) Gone(ctx context.Context, path string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t, err := s.survey(ctx)
+	return err == nil && !slices.ContainsFunc(finished(t.all), func(c *chain) bool { return c.String() == path })
+}
+
+func (s *Source) survey(ctx context.Context) (*target, error) {
+	if err := s.connect(ctx); err != nil {
+		return nil, err
+	}
+	return survey(ctx, s.store)
+}
+
+// chains returns those of one history, and at least one. The top of a store may be a chain, or the name of an archive.
+func (s *Source) chains(ctx context.Context) ([]*chain, error) {
+	t, err := s.survey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(t.histories) == 0 && s.history == "" {
+		return []*chain{t.top}, nil
+	}
+	h, err := t.choose(s.history)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range h.replaced {
+		if l.head == nil {
+			s.warnf("%s is left out: it has lost its manifest, and may have another history", l.newest())
+		}
+	}
+	return chainsOf(h.lines...), nil
+}
+
+// Open returns the files of the newest chain of the history that reaches from since to until. If there is
+// none, it returns the one that reaches until and begins first. A zero since asks only for until.
+func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.Files, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all, err := s.chains(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if top := all[0]; top.name == "" && !top.has(manifest.Name) {
+		return s.openArchive(ctx, top)
+	}
+	if since.IsLatest() {
+		since = until
+	}
+	i, err := s.choose(ctx, all, since, until)
+	if err != nil {
+		return nil, err
+	}
+	files, err := s.open(ctx, all[i])
+	if err != nil || i == 0 {
+		return files, err
+	}
+	if report, err := files.Check(ctx); err != nil || report.Err() == nil {
+		return files, err
+	}
+	if !until.IsLatest() && !files.Covers(ctx, until) {
+		if earlier, err := s.inPredecessors(ctx, all[:i+1], until); earlier != nil || err != nil {
+			return earlier, err
+		}
+	}
+	s.warnf("%s has lost a part; %s", all[i], all[i].nameEarlier(all[i-1]))
+	return files, nil
+}
+
+// nameEarlier points to the chain before c, for a person who must choose another.
+func (c *chain) nameEarlier(before *chain) string {
+	if c.has(follows + before.name) {
+		return "the chain before it is " + before.String()
+	}
+	return "the chain before it is " + before.String() + ", though no log joins the two"
+}
+
+// inPredecessors returns the files of a chain that has m, and the same history as the last of all, or nil.
+// No other chain is taken unasked: it may be another history with the same zxids.
+func (s *Source) inPredecessors(ctx context.Context, all []*chain, m past.Moment) (*past.Files, error) {
+	damaged := all[len(all)-1]
+	next := damaged
+	for _, c := range slices.Backward(all) {
+		if !next.has(follows + c.name) {
+			continue
+		}
+		next = c
+		if err := c.load(ctx); isDamage(err) {
+			continue
+		} else if err != nil || c.endsBefore(m) {
+			return nil, err
+		}
+		files, err := s.open(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		if files.Covers(ctx, m) {
+			s.warnf("%s has lost that moment, so an earlier chain is read: %s", damaged, c)
+			return files, nil
+		}
+	}
+	return nil, nil
+}
+
+func (s *Source) open(ctx context.Context, c *chain) (*past.Files, error) {
+	if _, local := c.store.(store.Dir); local && len(c.Files[0].Pieces) == 0 {
+		return past.Open(c.String())
+	}
+	if text := string(c.Encode()); text != s.manifest {
+		files, err := s.fetch(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		s.fetched, s.manifest = files, text
+	}
+	return &past.Files{DataDir: s.fetched.DataDir, Disk: s.fetched.Disk}, nil
+}
+
+// choose returns the index of a loaded chain.
+func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Moment) (int, error) {
+	found := len(all) - 1
+	for i, c := range slices.Backward(all) {
+		if until.IsLatest() {
+			break
+		}
+		if err := c.load(ctx); isDamage(err) {
+			s.warnf("a chain is left out: %v", err)
+			continue
+		} else if err != nil {
+			return 0, err
+		}
+		if c.endsBefore(until) {
+			continue
+		}
+		if found = i; c.beginsBy(since) {
+			break
+		}
+	}
+	c := all[found]
+	switch err := c.load(ctx); {
+	case isDamage(err) && found > 0:
+		return 0, fmt.Errorf("%w (%s)", err, c.nameEarlier(all[found-1]))
+	case err != nil:
+		return 0, err
+	case found > 0 && since != until && !c.beginsBy(since):
+		s.warnf("no chain reaches from %s to %s: earlier moments are in %s", since, cmp.Or(until.String(), "now"), all[found-1])
+	case found < len(all)-1:
+		s.warnf("the newest chain does not have that moment, so an earlier one is read: %s", c)
+	}
+	return found, nil
+}
+
+func (c *chain) endsBefore(m past.Moment) bool {
+	return m.Includes(past.Point{Zxid: proto.Zxid(c.Last) + 1, Time: c.Time.Add(time.Millisecond)})
+}
+
+func (c *chain) beginsBy(m past.Moment) bool {
+	return m.Includes(past.Point{Zxid: proto.Zxid(c.Files[0].Last), Time: c.Files[0].Time})
+}
+
+func (s *Source) warnf(format string, args ...any) {
+	if s.Warn != nil {
+		s.Warn(fmt.Sprintf(format, args...))
+	}
+}

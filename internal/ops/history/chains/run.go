@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package chains
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"syscall"
+	"time"
+
+	"paddock/internal/ops/history/backup"
+	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/history/store"
+	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/duration"
+)
+
+// Options describe one run.
+type Options struct {
+	backup.Options
+	// Unattended begins a new history if the server continues none in the target. Otherwise that is an error.
+	Unattended bool
+}
+
+// A Report says what a run has done. It is valid after an error too.
+type Report struct {
+	Added    []Added
+	Removed  []string // the paths of chains
+	Warnings []string
+	Others   int // the histories of other ensembles in the target; valid if something was added
+}
+
+// Added is what a run has added to a chain.
+type Added struct {
+	Chain string // its path
+	backup.Result
+}
+
+// A run is one call of Run.
+type run struct {
+	Options
+	Report
+	store store.Store
+	dir   bool   // the store is a directory, and this run holds its lock
+	own   string // the name of a chain of the server; "" while none is known
+}
+
+// Run continues the server's last chain in s, begins a new one if that is due or needed, and removes its old ones.
+func Run(ctx context.Context, s store.Store, opt Options) (Report, error) {
+	r := &run{Options: opt, store: s}
+	if _, r.dir = s.(store.Dir); r.dir {
+		unlock, err := lockDir(ctx, s.Path(""))
+		if err != nil {
+			return Report{}, err
+		}
+		defer unlock()
+	}
+	err := r.addPatiently(ctx)
+	if len(r.Added) > 0 || r.dir && ctx.Err() == nil {
+		// Old chains outlast a time of failures, unless they are its cause.
+		expire := r.KeepFor > 0 && (len(r.Added) > 0 || errors.Is(err, syscall.ENOSPC))
+		if pruneErr := r.tidy(ctx, expire); pruneErr != nil {
+			err = errors.Join(err, fmt.Errorf("old chains remain: %w", pruneErr))
+		}
+	}
+	return r.Report, err
+}
+
+// lockDir waits for other runs, such as that of another ensemble which cron starts in the same minute.
+func lockDir(ctx context.Context, dir string) (unlock func(), err error) {
+	const patience, pause = 10 * time.Minute, 250 * time.Millisecond
+	for began := time.Now(); ; {
+		unlock, err = backup.Claim(dir)
+		if !errors.Is(err, dirlock.ErrInUse) || time.Since(began) > patience {
+			return unlock, err
+		}
+		if !duration.Sleep(ctx, pause) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// lag is how long a run waits for a member that may only be behind the one that the last run has copied.
+const lag = time.Second
+
+// addPatiently tries again if another run may be the cause of a failure.
+func (r *run) addPatiently(ctx context.Context) error {
+	const attempts = 5
+	for i, waited := 1, false; ; i++ {
+		err := r.add(ctx, waited)
+		switch {
+		case !waited && (errors.Is(err, backup.ErrOtherHistory) || errors.Is(err, backup.ErrLags)):
+			if waited = true; !duration.Sleep(ctx, lag) {
+				return ctx.Err()
+			}
+		case !errors.Is(err, store.ErrChanged) && !errors.Is(err, errVanished) || i >= attempts:
+			return err
+		}
+	}
+}
+
+// add begins no new line before the run has waited for a member that lags.
+func (r *run) add(ctx context.Context, waited bool) error {
+	t, err := survey(ctx, r.store)
+	if err != nil {
+		return err
+	}
+	for name := range t.top.objects {
+		if manifest.IsName(name) || manifest.IsFileName(name) {
+			return fmt.Errorf("%s is a single backup, and chains need a place of their own: name another", t.top)
+		}
+	}
+	if len(t.lines) == 0 {
+		return r.beginChain(ctx, t, "", nil)
+	}
+	own, err := t.ownLine(ctx, r.Options.Options)
+	if err != nil {
+		return err
+	}
+	if own != nil {
+		r.own = own.newest().name
+		err = r.continueLine(ctx, t, own)
+		if !errors.Is(err, backup.ErrOtherHistory) {
+			return err
+		}
+	}
+	if !waited {
+		return backup.ErrOtherHistory
+	}
+	return r.beginLine(ctx, t)
+}
+
+// A restoredError ends a line whose server has got the data of another history. It has the claims of the next line.
+type restoredError struct{ claims []claim }
+
+func (restoredError) Error() string { return "the server was restored from another history" }
+
+// continueLine adds to the last chain of own, and begins the next one if that is due or needed.
+func (r *run) continueLine(ctx context.Context, t *target, own *line) error {
+	notes, err := t.notesOnOthers(ctx, r.Options.Options, own)
+	if err != nil {
+		return err
+	}
+	last := own.newest()
+	err = last.load(ctx)
+	if err == nil && !r.dir { // ToDir checks a directory, and pauses for the server
+		err = last.check(ctx)
+	}
+	if err == nil {
+		// This comes before a new chain too, so that no moment falls between the two.
+		err = r.extend(ctx, last, func() error { return r.checkGap(ctx, t, own) })
+	}
+	if flaw, ok := errors.AsType[*manifest.Flaw](err); ok {
+		err = damage{flaw}
+	}
+	restored, isRestored := errors.AsType[restoredError](err)
+	switch {
+	case isRestored:
+		r.warnf("a new chain is needed: %v than that of %s", restored, last)
+		return r.beginChain(ctx, t, "", notesOf(restored.claims))
+	case isDamage(err) && last.gone(ctx):
+		return fmt.Errorf("%s %w", last, errVanished)
+	case isDamage(err):
+		r.warnf("a new chain is needed: %v", err)
+	case err != nil:
+		return err
+	case time.Since(last.begun).Abs() < r.span():
+		return last.addNotes(ctx, notes)
+	}
+	return r.beginChain(ctx, t, own.name, append(notes, follows+last.name))
+}
+
+// checkGap returns a restoredError if the gap in the server's logs is a restore from another history in the target.
+// That is how a new cluster gets the data of a lost one.
+func (r *run) checkGap(ctx context.Context, t *target, own *line) error {
+	if slices.Contains(t.historyOf(own).replaced, own) {
+		// A member that is behind still has its logs from before the restore. Its data does not belong into that line.
+		return backup.ErrOtherHistory
+	}
+	if len(t.others(own)) == 0 {
+		return nil
+	}
+	start, err := backup.StartOf(ctx, r.Options.Options)
+	if err != nil {
+		return err
+	}
+	claims, err := descent{start, r.Options.Options, own}.claims(ctx, t)
+	leavesOwn := slices.ContainsFunc(claims, func(c claim) bool { return c.kind == replaces && c.chain == own.newest().name })
+	if _, hasParent := parentIn(claims); leavesOwn && hasParent {
+		return restoredError{claims}
+	}
+	return err
+}
+
+// beginLine begins a chain for a server whose logs continue none in the target.
+func (r *run) beginLine(ctx context.Context, t *target) error {
+	start, err := backup.StartOf(ctx, r.Options.Options)
+	if err != nil {
+		return err
+	}
+	d := descent{Start: start, server: r.Options.Options}
+	if err := d.lags(t); err != nil {
+		return err
+	}
+	claims, err := d.claims(ctx, t)
+	if err != nil {
+		return err
+	}
+	newest := t.all[len(t.all)-1]
+	parent, hasParent := parentIn(claims)
+	switch {
+	case hasParent:
+		r.warnf("a new chain is needed: no log continues %s, as after a restore, so the target may lack the moments in between", r.store.Path(parent))
+	case len(claims) < len(t.histories) && !r.Unattended:
+		return fmt.Errorf("%w: it continues no chain in %s (if the server was restored or emptied, back up into a new place, or give --keep-for)",
+			backup.ErrOtherHistory, t.top)
+	case isDamage(newest.load(ctx)) && !newest.unfinished():
+		r.warnf("a new chain is needed: %v", newest.load(ctx))
+	default:
+		r.warnf("a new chain is needed: the server's history continues none in %s; the server was restored or emptied, or is another one", t.top)
+	}
+	return r.beginChain(ctx, t, "", notesOf(claims))
+}
+
+// beginChain begins a chain with these notes in a line. The line "" is a new one.
+func (r *run) beginChain(ctx context.Context, t *target, line string, notes []string) error {
+	next := &chain{store: r.store, number: 1}
+	if n := len(t.all); n > 0 {
+		next.number += t.all[n-1].number
+	}
+	next.name = fmt.Sprintf("%06d-%s-%04x", next.number, time.Now().UTC().Format(timeLayout), rand.N(1<<16))
+	next.planned = append(notes, historyNote+cmp.Or(line, next.name))
+	return r.extend(ctx, next, nil)
+}
+
+func (r *run) warnf(format string, args ...any) {
+	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
+}
+
+// span returns the age at which a chain gets a successor. Chains are removed whole, so it is also how
+// much longer than KeepFor a moment may be kept.
+func (r *run) span() time.Duration {
+	const day, chains = 24 * time.Hour, 7
+	if r.KeepFor == 0 {
+		return day
+	}
+	return min(day, r.KeepFor/chains)
+}
+
+func (r *run) extend(ctx context.Context, c *chain, acrossGap func() error) (err error) {
+	added, opt := Added{Chain: c.String()}, r.Options.Options
+	opt.AcrossGap = acrossGap
+	if !r.dir {
+		added.Result, err = c.upload(ctx, opt)
+	} else if c.Manifest != nil {
+		added.Result, err = backup.ToDir(ctx, opt, c.String())
+	} else if err = c.begin(ctx); err == nil {
+		added.Result, err = backup.ToDir(ctx, opt, c.String())
+	}
+	if err != nil {
+		return err
+	}
+	if c.Manifest == nil || c.has(marker) {
+		r.store.Delete(ctx, c.key(marker)) // beside a manifest it means nothing, and the next run tries again
+	}
+	r.own = c.name
+	r.Added, r.Warnings = append(r.Added, added), append(r.Warnings, added.Warnings...)
+	return nil
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package past
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"paddock/internal/config"
+	"paddock/internal/config/shellenv"
+	"paddock/internal/data/datadir"
+	"paddock/internal/ops/history/manifest"
+	"paddock/internal/sys/vfs"
+)
+
+// Locate parses the name of a data directory, "DATADIR,DATALOGDIR", a backup or a zoo.cfg.
+// The directories need not exist.
+func Locate(name string) (*Files, error) {
+	f := &Files{DataDir: name}
+	info, err := os.Stat(name)
+	switch base := filepath.Base(name); {
+	case err == nil && info.IsDir():
+		return f, nil
+	case filepath.Ext(name) == ".cfg":
+	case err != nil:
+		f.DataDir, f.LogDir, _ = strings.Cut(name, ",")
+		return f, nil
+	case strings.HasPrefix(base, "snapshot.") || strings.HasPrefix(base, "log."):
+		return nil, fmt.Errorf("%s is a single file: name its directory", name)
+	}
+	if f.Config, err = shellenv.LoadConfig(config.Source{File: name, Env: os.Getenv}); err != nil {
+		return nil, configError(name, err)
+	}
+	f.DataDir, f.LogDir = f.Config.DataDir, f.Config.DataLogDir
+	return f, nil
+}
+
+// configError tells a wrong file from one that this user may not read, or whose myid this user may not read.
+func configError(name string, err error) error {
+	if strings.Contains(err.Error(), fs.ErrPermission.Error()) { // a config.Problem keeps only the text
+		return fmt.Errorf("%w; run the command as the server's user", err)
+	}
+	return fmt.Errorf("%s is neither a directory nor a valid zoo.cfg: %w", name, err)
+}
+
+// LocateFile is like Open, but takes a single log or snapshot as it is, whatever its name is.
+func LocateFile(name string) (*Files, error) {
+	if info, err := os.Stat(name); err == nil && !info.IsDir() && !isTar(sniff(name)) && !(info.Mode().IsRegular() && isConfig(name)) {
+		return &Files{DataDir: name}, nil
+	}
+	return locateSource(name)
+}
+
+// locateSource is like Locate, but also takes archives and a snapshot of the admin server. It finds a server's log directory.
+func locateSource(name string) (*Files, error) {
+	names := []string{name}
+	if _, err := os.Stat(name); err != nil {
+		names = strings.Split(name, ",")
+	}
+	if head := sniff(names[0]); isTar(head) || isSnapshot(head) && len(names) == 1 && !hasSiblings(name) {
+		return openArchives(names...)
+	}
+	f, err := Locate(name)
+	if err != nil || f.LogDir != "" {
+		return f, err
+	}
+	// The note is stale if another program has put logs beside the snapshots.
+	logs, _ := fs.Glob(os.DirFS(f.home()), versionDir+"/log.*")
+	if note, here := f.Note(); here && len(logs) == 0 && note.LogDir != note.DataDir {
+		f.LogDir = note.LogDir
+	}
+	return f, nil
+}
+
+// hasSiblings reports whether a snapshot is a part of a server's files or of a backup. Alone it would be old or fuzzy.
+func hasSiblings(name string) bool {
+	abs, _ := filepath.Abs(name)
+	logs, _ := fs.Glob(os.DirFS(filepath.Dir(abs)), "log.*")
+	return manifest.IsFileName(filepath.Base(abs)) && (filepath.Base(filepath.Dir(abs)) == versionDir || slices.ContainsFunc(logs, manifest.IsFileName))
+}
+
+// Note returns what a paddock server has noted in the data directory. See datadir.ReadServerNote.
+func (f *Files) Note() (note datadir.ServerNote, here bool) { return datadir.ReadServerNote(f.home()) }
+
+// home returns the directory that has version-2.
+func (f *Files) home() string {
+	if filepath.Base(f.DataDir) == versionDir {
+		return filepath.Join(f.DataDir, "..")
+	}
+	return f.DataDir
+}
+
+// isConfig tells a zoo.cfg from a log or a snapshot, which may be damaged. Their headers have zeros.
+func isConfig(name string) bool {
+	var head []byte
+	if f, err := os.Open(name); err == nil { // the reader of the file reports errors
+		defer f.Close()
+		head, _ = io.ReadAll(io.LimitReader(f, 64<<10))
+	}
+	return !bytes.Contains(head, []byte{0}) && (filepath.Ext(name) == ".cfg" || bytes.Contains(head, []byte("dataDir")))
+}
+
+// Open takes what Locate takes, archives of a backup with commas between them, and a snapshot of the admin
+// server. The directories must hold snapshots or logs.
+func Open(name string) (*Files, error) {
+	f, err := locateSource(name)
+	if err != nil {
+		return nil, err
+	}
+	if has, _ := vfs.Exists(f.disk(), filepath.Join(f.DataDir, manifest.Name)); !has && f.Disk == nil {
+		_, err = (&Files{DataDir: f.DataDir, LogDir: f.LogDir, Trusted: true}).list(context.Background())
+	}
+	return f, err
+}
+
+// String names the file or the directories, as LocateFile takes them.
+func (f *Files) String() string {
+	if f.LogDir == "" || f.Config != nil && f.LogDir == f.DataDir {
+		return f.DataDir
+	}
+	return f.DataDir + "," + f.LogDir
+}

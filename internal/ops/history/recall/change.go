@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recall
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"paddock/internal/data/change"
+	"paddock/internal/ops/history/past"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+// Change returns the data and the ACL of a znode before and after a transaction. A result is nil
+// if the znode did not exist.
+func (r *Reader) Change(ctx context.Context, path string, z proto.Zxid) (before, after *past.Znode, err error) {
+	at, last := r.abs(path), lastACLs{}
+	before, _, err = r.stored(ctx, at, past.AtZxid(z).Before())
+	if err != nil {
+		return nil, nil, err
+	}
+	var lists [][]zk.ACL
+	if before != nil {
+		after, lists = new(*before), append(lists, before.ACL)
+	}
+	err = r.files.Changes(ctx, past.Query{Path: at, Since: past.AtZxid(z)}, func(c past.Change) error {
+		if c.Path == at {
+			if last.note(c); c.Zxid == z {
+				after = apply(after, c)
+			}
+		}
+		return nil
+	}, func(past.Gap) error { return nil }) // Znode has found the transaction
+	if err != nil {
+		return nil, nil, err
+	}
+	if after != nil {
+		lists = append(lists, after.ACL)
+	}
+	if err := r.check(ctx, last, z-1, at, lists...); err != nil {
+		return nil, nil, err
+	}
+	return r.shown(before), r.shown(after), nil
+}
+
+// Value returns the data that a znode had at m. Unlike Znode it keeps no tree, and mostly loads none.
+func (r *Reader) Value(ctx context.Context, path string, m past.Moment) ([]byte, error) {
+	at, last := r.abs(path), lastACLs{}
+	z, p, err := r.stored(ctx, at, m)
+	if err != nil {
+		return nil, err
+	}
+	if z == nil {
+		return nil, fmt.Errorf("at %s: %w", p, &zk.Error{Op: "getData", Path: path, Code: zk.ErrNoNode})
+	}
+	err = r.files.Changes(ctx, past.Query{Path: at, Since: past.AtZxid(p.Zxid + 1)}, func(c past.Change) error {
+		last.note(c)
+		return nil
+	}, func(past.Gap) error { return nil })
+	if err != nil {
+		return nil, err
+	}
+	if err := r.check(ctx, last, p.Zxid, at, z.ACL); err != nil {
+		return nil, err
+	}
+	return z.Data, nil
+}
+
+// stored returns a znode of the files, whatever its ACL.
+func (r *Reader) stored(ctx context.Context, at string, m past.Moment) (*past.Znode, past.Point, error) {
+	if err := r.archive.take(ctx); err != nil { // some files make it load a tree
+		return nil, past.Point{}, err
+	}
+	defer func() { <-r.archive.turn }()
+	return r.files.Znode(ctx, m, at)
+}
+
+func apply(z *past.Znode, c past.Change) *past.Znode {
+	switch {
+	case c.Op == change.Create:
+		return &past.Znode{Path: c.Path, Data: bytes.Clone(c.Data), ACL: slices.Clone(c.ACL)}
+	case c.Op == change.Delete || z == nil:
+		return nil
+	case c.Op == change.SetData:
+		z.Data = bytes.Clone(c.Data)
+	default:
+		z.ACL = slices.Clone(c.ACL)
+	}
+	return z
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recall
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"paddock/internal/ops/history/past"
+	"paddock/proto"
+)
+
+// maxCandidates bounds the changes that List keeps, and so those about which it asks the server.
+const maxCandidates = 10_000
+
+// An Entry is a change, without its data and ACL, and its author.
+type Entry struct {
+	past.Change
+	Author past.Author
+	Size   int // of the data
+}
+
+// A Page is the last changes in a range.
+type Page struct {
+	Entries []Entry    // the newest first
+	Older   proto.Zxid // if not 0, there may be more changes before this transaction
+	Gaps    []past.Gap
+}
+
+// Limits end a Page, at the end of a transaction, once it has reached either of them.
+type Limits struct{ Changes, Transactions int }
+
+// List returns the last changes that q and the filter select.
+func (r *Reader) List(ctx context.Context, q past.Query, filter Filter, limits Limits) (*Page, error) {
+	t, last, page := &tracker{Reader: r, root: r.abs(q.Path)}, lastACLs{}, &Page{}
+	var found []Entry
+	// The ACLs need the changes of all sessions, up to the end.
+	err := r.files.History(ctx, past.Query{Path: t.root, Since: q.Since}, r.Clients, func(c past.Change, by past.Author) error {
+		last.note(c)
+		if !q.HasPoint(c.Point) && t.closed == nil {
+			return nil
+		}
+		readable, err := t.note(ctx, c)
+		if errors.Is(err, past.ErrNotCovered) {
+			r.files.Warnf("some old changes are not shown, because no snapshot has the ACLs of their time")
+		} else if err != nil {
+			return err
+		}
+		if !readable || !q.HasPoint(c.Point) || !q.HasSession(c.Session) || t.hides(c.Path) {
+			return nil
+		}
+		if !filter.hasChange(c.Op, r.rel(c.Path)) {
+			return nil
+		}
+		if filter.Complete != nil {
+			by = filter.Complete(c, by)
+		}
+		e := Entry{c, by, len(c.Data)}
+		if !filter.hasAuthor(e) {
+			return nil
+		}
+		if n := len(found); n >= 2*maxCandidates && found[n-1].Zxid != c.Zxid {
+			page.Older = found[n-maxCandidates].Zxid
+			found = slices.DeleteFunc(found, func(e Entry) bool { return e.Zxid < page.Older })
+		}
+		e.Data, e.ACL = nil, nil
+		found = append(found, e)
+		return nil
+	}, func(g past.Gap) error {
+		if t.closed = nil; g.After.Zxid != 0 || !q.Since.IsLatest() { // all logs begin somewhere
+			page.Gaps = append(page.Gaps, g)
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, past.ErrIncomplete) {
+		return nil, err
+	}
+	slices.Reverse(found)
+	return page, r.fill(ctx, page, t.root, found, last, limits)
+}
+
+// fill gives page the first entries that the session may read now.
+func (r *Reader) fill(ctx context.Context, page *Page, root string, found []Entry, last lastACLs, limits Limits) error {
+	refused, transactions := map[string]bool{}, 0
+	for part := range slices.Chunk(found, min(limits.Changes, limits.Transactions)) {
+		var paths []string
+		for _, e := range part {
+			paths = append(paths, line(root, e.Path)...)
+		}
+		if err := r.askServer(ctx, refused, paths...); err != nil {
+			return err
+		}
+		for _, e := range part {
+			if r.refusedNow(refused, last, root, e.Change) {
+				continue
+			}
+			if n := len(page.Entries); n == 0 || page.Entries[n-1].Zxid != e.Zxid {
+				if n >= limits.Changes || transactions >= limits.Transactions {
+					page.Older = page.Entries[n-1].Zxid
+					return nil
+				}
+				transactions++
+			}
+			e.Path = r.rel(e.Path)
+			page.Entries = append(page.Entries, e)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package undo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/zk"
+)
+
+// Apply writes the plan. It stops at the first failure, or between two transactions if ctx ends.
+func (p *Plan) Apply(ctx context.Context) error {
+	done, err := 0, p.addKey(ctx)
+	if err == nil {
+		done, err = p.Plan.Apply(ctx, p.opt.Progress)
+	}
+	if err == nil {
+		return nil
+	} else if errors.Is(err, ctx.Err()) {
+		err = context.Cause(ctx)
+	}
+	advice := p.advise("run the command again to finish", "undo again to finish")
+	widened := func(w *subtree.Write) bool { return w.Create && !slices.Equal(w.Interim, w.ACL) }
+	if (done > 0 || subtree.InDoubt(err)) && slices.ContainsFunc(p.Writes, widened) {
+		advice += " with the same login: the ACLs of new znodes still have your credentials, and may refuse creates"
+	}
+	return fmt.Errorf("stopped after %d of %d transactions: %w; %s", done, p.Transactions(), p.withRemedy(err), advice)
+}
+
+// advise chooses between the advice for a command line and that for other callers.
+func (p *Plan) advise(withFlags, without string) string {
+	if p.opt.NoFlags {
+		return without
+	}
+	return withFlags
+}
+
+func (p *Plan) withRemedy(err error) error {
+	if e, ok := errors.AsType[*subtree.AnonymousError](err); ok {
+		return fmt.Errorf("the ACL of %s does not let this session rebuild it: %s", e.Path,
+			p.advise("log in, for example with --auth digest:USER:PASSWORD", "add credentials"))
+	}
+	e, ok := errors.AsType[*zk.Error](err)
+	if !ok {
+		return err
+	}
+	switch e.Code {
+	case zk.ErrNodeExists, zk.ErrNoNode, zk.ErrBadVersion, zk.ErrNotEmpty:
+		return fmt.Errorf("%w (another client changed it meanwhile)", err)
+	case zk.ErrNoAuth:
+		return fmt.Errorf("%w (%s)", err, p.advise("log in as a user whom the ACL allows, for example with --auth", "add the credentials of a user whom the ACL allows"))
+	case zk.ErrUnimplemented:
+		return fmt.Errorf("%w (TTL znodes need extendedTypesEnabled on the server)", err)
+	case zk.ErrConnectionLoss:
+		return fmt.Errorf("%w (the last request may have succeeded%s)", err, p.advise("; --max-request must be below the server's jute.maxbuffer", ""))
+	}
+	return err
+}

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
+)
+
+const recorded = "../../../data/storage/testdata/"
+
+// apachesData returns a copy of a data directory that Apache's server wrote, and a clinic whose clock is later.
+func apachesData(t *testing.T, name string) (string, *clinic) {
+	dir, c := t.TempDir(), offline(t)
+	must(t, os.CopyFS(dir, os.DirFS(recorded+name+"/data")))
+	c.now = func() time.Time { return time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC) }
+	return dir, c
+}
+
+func contents(t *testing.T, dir string) map[string]string {
+	all := map[string]string{}
+	must(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if all[path] = ""; err == nil && !d.IsDir() {
+			all[path] = read(t, path)
+		}
+		return err
+	}))
+	return all
+}
+
+func TestHealthyFilesOfApache(t *testing.T) {
+	t.Parallel()
+	for name := range strings.FieldsSeq(`alltypes-standalone alltypes-ensemble fuzzy-end-state fuzzy-mixed legacy-nodigest
+		rolled-standalone snapshot-gz snapshot-snappy trunc-before trunc-after ensemble-5/server1 ensemble-5/server5`) {
+		t.Run(name, func(t *testing.T) {
+			dir, c := apachesData(t, name)
+			lines := ""
+			if _, err := os.Stat(filepath.Join(dir, "version-2", storage.CurrentEpoch)); err == nil {
+				write(t, filepath.Join(dir, "myid"), "1")
+				lines = three
+			}
+			c.finds(writeConfig(t, dir, lines))
+		})
+	}
+}
+
+func TestDamagedFiles(t *testing.T) {
+	t.Parallel()
+	const from, gone = recorded + "rolled-standalone/data/version-2/", ""
+	end, err := storage.ReadLog(vfs.OS, from+"log.5e", 0, func(storage.Entry) error { return nil })
+	must(t, err)
+	flipped := func(name string) string {
+		b := []byte(read(t, from+name))
+		b[40] ^= 1
+		return string(b)
+	}
+	type changes = map[string]string
+	for _, tt := range []struct {
+		name    string
+		changes changes
+		want    string
+	}{
+		{"torn", changes{"log.5e": read(t, from+"log.5e")[:end.Offset-5]}, "warning logs .*log.5e is torn at offset"},
+		{"damaged", changes{"log.53": flipped("log.53")}, "error logs .*log.53: damaged at offset 16"},
+		{"old log damaged", changes{"log.f": flipped("log.f")}, "warning logs .*log.f: damaged at offset 16"},
+		{"missing", changes{"log.53": gone, "snapshot.5c": gone}, "error logs .* those between are missing"},
+		{"old log missing", changes{"log.21": gone}, "warning logs .* a log is missing before .*log.31"},
+		{"snapshot damaged", changes{"snapshot.5c": flipped("snapshot.5c")}, "warning logs .*snapshot.5c cannot be read"},
+		{"copy", changes{"log.5e.bak": read(t, from+"log.5e")}, "warning logs .*log.5e.bak is foreign"},
+		{"renamed", changes{"log.f": gone, "log.11": read(t, from+"log.f")}, "warning logs .*log.11 is foreign or was renamed"},
+		{"not a log", changes{"log.ff": "This is the log of another program.\n"}, "error logs .*log.ff: .*magic number"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			dir, c := apachesData(t, "rolled-standalone")
+			for name, text := range tt.changes {
+				if name = filepath.Join(dir, "version-2", name); text == gone {
+					must(t, os.Remove(name))
+				} else {
+					write(t, name, text)
+				}
+			}
+			file := writeConfig(t, dir, "")
+			before := contents(t, dir)
+			c.finds(file, tt.want)
+			if !maps.Equal(before, contents(t, dir)) {
+				t.Error("the doctor has changed the directory")
+			}
+		})
+	}
+}
+
+func TestLogOfAnotherServer(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		var servers []*servertest.Server
+		for _, name := range []string{"/ours", "/theirs"} {
+			s := servertest.New(t, options())
+			for _, run := range []string{"a", "b"} { // log.1 and log.4
+				must(t, s.Start())
+				create(t, connect(t, s.Addr()), 2, name+run, 1, 0)
+				must(t, s.Stop())
+			}
+			servers = append(servers, s)
+		}
+		write(t, servers[0].DataDir+"/version-2/log.4", read(t, servers[1].DataDir+"/version-2/log.4"))
+		offline(t).finds(servers[0].ConfigFile(), "error digests .* at zxid 0x4: a log or snapshot is foreign")
+	})
+}
+
+func TestLostLogs(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		logs := t.TempDir()
+		s := servertest.Start(t, options("dataLogDir="+logs))
+		create(t, connect(t, s.Addr()), 2, "/n", 1, 0)
+		c := newClinic(t)
+		s.Settings["dataLogDir"] = t.TempDir() // like a disk that is mounted over the logs
+		c.finds(s.ConfigFile(), "error logs .* is the disk of dataLogDir mounted")
+		must(t, os.Mkdir(s.Settings["dataLogDir"]+"/version-2", 0o755))
+		c.finds(s.ConfigFile(), "error logs .* the server is at zxid 0x3, but its files end at 0x0")
+		s.DataDir, s.Settings["dataLogDir"] = logs, s.DataDir
+		c.finds(s.ConfigFile(), "error logs .* mixed up")
+		s.Settings["dataLogDir"] = ""
+		c.finds(s.ConfigFile(), "error logs .* no readable snapshot")
+		s.DataDir = t.TempDir()
+		c.finds(s.ConfigFile(), "error logs .* has no snapshot and no log")
+		has(t, offline(t).finds(s.ConfigFile()), `not checked \[logs\] .* has no data: unless the server is new`)
+		s.DataDir = "elsewhere"
+		has(t, newClinic(t, "disk").finds(s.ConfigFile()), `not checked \[logs\] .* dataDir is relative`)
+	})
+}
+
+func TestEpochFiles(t *testing.T) {
+	for _, tt := range []struct{ name, file, text, want string }{
+		{"accepted is behind", storage.AcceptedEpoch, "0", "error epochs .* acceptedEpoch is 0"},
+		{"current is ahead", storage.CurrentEpoch, "9", "error epochs .* currentEpoch is 9"},
+		{"current is behind", storage.CurrentEpoch, "0", "warning epochs .* the data ends in epoch 2"},
+		{"empty", storage.CurrentEpoch, "", "error epochs .* not a number"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			dir, c := apachesData(t, "ensemble-5/server1")
+			write(t, filepath.Join(dir, "version-2", tt.file), tt.text)
+			c.finds(writeConfig(t, dir, three), tt.want)
+		})
+	}
+}
+
+func TestDisk(t *testing.T) {
+	for _, tt := range []struct {
+		name  string
+		free  int64
+		flush time.Duration
+		err   error
+		want  []string
+	}{
+		{"good enough", 2 << 30, 90 * time.Millisecond, nil, nil},
+		{"nearly full", 500 << 20, 0, nil, []string{"warning disk .* nearly full: 500 MiB are free"}},
+		{"too full for a scratch file", 40 << 10, 0, syscall.ENOSPC, []string{"error disk .* 0 MiB are free"}},
+		{"broken", 2 << 30, 0, syscall.EIO, []string{"error disk .* a write in .* failed"}},
+		{"slow", 2 << 30, 250 * time.Millisecond, nil, []string{"warning disk .* is slow: a flush takes 250ms"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c, now := offline(t), time.Now()
+			c.now = func() time.Time { return now }
+			c.fs = disk{vfs.OS, tt.free, func() error { now = now.Add(tt.flush); return tt.err }}
+			c.finds(writeConfig(t, t.TempDir(), ""), tt.want...)
+		})
+	}
+}
+
+// mounted has a small disk at each version-2.
+type mounted struct{ disk }
+
+func (m mounted) Free(dir string) (int64, error) {
+	if filepath.Base(dir) == "version-2" {
+		return 500 << 20, nil
+	}
+	return m.free, nil
+}
+
+func TestDiskMountedAtVersion2(t *testing.T) {
+	dir, c := apachesData(t, "rolled-standalone")
+	c.fs = mounted{goodDisk()}
+	c.finds(writeConfig(t, dir, ""), "warning disk .* nearly full")
+}
+
+func TestTreeLeavesMemoryForTheServer(t *testing.T) {
+	dir, c := apachesData(t, "rolled-standalone")
+	c.memory = func() int64 { return 30 << 20 }
+	examine := func(want ...string) {
+		has(t, c.finds(writeConfig(t, dir, ""), want...), `not checked \[logs, digests, maxbuffer\] .* too little memory`)
+	}
+	examine()
+	write(t, filepath.Join(dir, "version-2", "log.ff"), "The logs are still checked.\n")
+	examine("error logs .*log.ff")
+}
+
+func TestOnlyAMinorityIsAdvisedToDropItsData(t *testing.T) {
+	for lines, want := range map[string]string{
+		three: "are a majority without this one",
+		"server.1=zk1:2888:3888 standaloneEnabled=false":                  "restore a backup",
+		"server.1=zk1:2888:3888 server.2=zk2:2888:3888":                   "restore a backup",
+		"server.1=zk1:2888:3888:observer peerType=observer" + twoAndThree: "are a majority without this one",
+	} {
+		dir, c := apachesData(t, "ensemble-5/server1")
+		c.Skip = append(c.Skip, "config")
+		write(t, filepath.Join(dir, "version-2", storage.CurrentEpoch), "")
+		has(t, c.finds(writeConfig(t, dir, lines), "error epochs"), want)
+	}
+}
+
+func TestDiskOfRemoteServer(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		opt := options()
+		opt.Hooks.FS = disk{vfs.OS, 500 << 20, func() error { time.Sleep(slowFlush + 5*time.Millisecond); return nil }}
+		s := servertest.Start(t, opt)
+		create(t, connect(t, s.Addr()), flushes, "/n", 1, 0)
+		newClinic(t).finds(s.Addr(), "warning disk .* dataDir is nearly full", "warning disk .* dataLogDir is nearly", "warning disk .* slow")
+	})
+}
+
+func TestInterruptLeavesNothing(t *testing.T) {
+	dir, c := apachesData(t, "rolled-standalone")
+	file := writeConfig(t, dir, "")
+	before := contents(t, dir)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	c.fs = disk{vfs.OS, 1 << 40, func() error { cancel(); return nil }}
+	if r, err := c.run(ctx, file); r != nil || !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, %v", r, err)
+	}
+	if !maps.Equal(before, contents(t, dir)) {
+		t.Error("the doctor has changed the directory")
+	}
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"paddock/internal/data/datadir"
+	"paddock/internal/data/lineage"
+	"paddock/internal/data/storage"
+	"paddock/internal/ops/history/backup"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/progress"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
+)
+
+func TestRestoredMemberAmongLiveOnes(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		e.Start(2, 3)
+		create(t, connect(t, e.Addr(e.Leader())), 3, "/n", 1, 0)
+		e.Kill(2)
+		e.Kill(3)
+		dir := e.Server(1).DataDir
+		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: e.Server(3).DataDir}, past.Moment{}, dir, dir, false)
+		must(t, err)
+		e.Start(1) // writes its zoo.cfg
+		e.Stop(1)
+		text := offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble with .*zoo2.cfg: this server has data restored")
+		has(t, text, `\n\s+To go on with the data of .*zoo2.cfg`)
+
+		e.Start()
+		e.Server(1).Log.Await(t, "stays out")
+		newClinic(t, "server", "peers").finds(e.Addr(1), "error lineage .*: it stays out of its ensemble: this server has data restored")
+
+		e.Stop(1)
+		must(t, os.WriteFile(filepath.Join(dir, "version-2", datadir.LineageFile), []byte("?"), 0o600))
+		offline(t).finds(e.Server(1).ConfigFile(), "error lineage .*not a lineage")
+	})
+}
+
+// The doctor compares the transactions of a member without epoch files, as its leader would.
+func TestSeededMember(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e, other := servertest.NewEnsemble(t, "ppp", options()), servertest.NewEnsemble(t, "pp", options())
+		for _, each := range []*servertest.Ensemble{e, other} {
+			each.Start()
+			create(t, connect(t, each.Addr(each.Leader())), 3, "/n", 1, 0)
+			time.Sleep(time.Second) // the followers catch up
+			for _, s := range each.Servers {
+				s.Kill()
+			}
+		}
+		seed := func(from *servertest.Server) {
+			dir := filepath.Join(e.Server(1).DataDir, "version-2")
+			must(t, os.RemoveAll(dir))
+			must(t, os.CopyFS(dir, os.DirFS(filepath.Join(from.DataDir, "version-2"))))
+			for _, name := range []string{datadir.LineageFile, datadir.CurrentEpoch, datadir.AcceptedEpoch} {
+				must(t, os.Remove(filepath.Join(dir, name)))
+			}
+		}
+		// The member's own logs, epoch files and note stay beside a later snapshot of the other ensemble.
+		theirs := &past.Files{DataDir: other.Server(1).DataDir}
+		state, err := theirs.Tree(t.Context(), past.Moment{})
+		must(t, err)
+		defer state.Close()
+		_, err = backup.WriteSnapshot(t.Context(), state.Tree, state.Zxid+100, e.Server(1).DataDir, progress.Or(nil))
+		must(t, err)
+		offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble .* does not describe")
+
+		seed(other.Server(1))
+		offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble", "error digests")
+		seed(e.Server(2))
+		offline(t).finds(files(e))
+	})
+}
+
+// A snapshot has no header of its last transaction, so only the note can show that transaction.
+func TestHistoryFindsTheEndOfItsSnapshot(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.Mkdir(datadir.Files(dir), 0o700))
+	files, err := storage.OpenSource(vfs.OS, dir, dir)
+	must(t, err)
+	end := lineage.Txn{Zxid: 1<<32 | 7, Time: 77, Sum: 1}
+	member := &history{files: files, last: end.Zxid, snapshotEnd: end}
+	for want, noted := range map[lineage.Relation]lineage.Txn{
+		lineage.Prefix:   end,
+		lineage.Foreign:  {Zxid: end.Zxid, Time: 78, Sum: 1},
+		lineage.Unproven: {},
+	} {
+		leader := &history{files: files, last: end.Zxid, snapshotEnd: noted}
+		if got := member.relationTo(leader); got != want {
+			t.Errorf("beside the note %v the relation is %s, want %s", noted, got, want)
+		}
+	}
+}
+
+// No znode and no log of the members 3 to 5 shows where the files of member 1 come from. The log of member 2 does.
+func TestAnyMemberProvesACopy(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppppp", options("forceSnapshotSync=true"))
+		e.Start(1, 2, 3)
+		connect(t, e.Addr(e.Leader())).Close()
+		time.Sleep(time.Second) // virtual time: it ends only after the followers have logged the session
+		e.Start(4, 5)
+		e.Kill(3)
+		must(t, os.RemoveAll(datadir.Files(e.Server(3).DataDir)))
+		e.Start(3)
+		e.Leader()
+		for _, s := range e.Servers {
+			s.Kill()
+		}
+		for _, name := range []string{datadir.LineageFile, datadir.CurrentEpoch, datadir.AcceptedEpoch} {
+			must(t, os.Remove(filepath.Join(datadir.Files(e.Server(1).DataDir), name)))
+		}
+		offline(t).finds(files(e))
+	})
+}
+
+// The usual advice, to start a majority, would not end this wait.
+func TestRecoveryThatWaits(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		e.Start()
+		create(t, connect(t, e.Addr(e.Leader())), 3, "/n", 1, 0)
+		time.Sleep(time.Second) // the followers catch up
+		for _, s := range e.Servers {
+			s.Kill()
+		}
+		files := datadir.Files(e.Server(1).DataDir)
+		text, err := os.ReadFile(filepath.Join(files, datadir.LineageFile))
+		must(t, err)
+		var note lineage.Lineage
+		must(t, json.Unmarshal(text, &note))
+		must(t, datadir.WriteLineage(vfs.OS, files, note.Request([]int64{1, 2, 3}, nil)))
+		e.Start(1)
+		e.Server(1).Log.Await(t, "the recovery waits")
+		found := newClinic(t, "peers").finds(e.Addr(1), `error server .*: its recovery waits: the voters \[2 3\] may have newer data`)
+		has(t, found, `\n\s+Start them with this version`)
+	})
+}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"paddock/internal/ops/probe/words"
+	"paddock/proto"
+)
+
+func (s *server) state() string {
+	switch {
+	case s.addr == "":
+		return "not-asked"
+	case !s.up:
+		return "down"
+	}
+	return cmp.Or(s.role(), "not-serving")
+}
+
+// checkState reports a server that does not serve, and the checks that lack an answer from it.
+func (e *exam) checkState(s *server) {
+	reason := "the server serves no clients"
+	switch {
+	case s.addr == "":
+		reason = "the server has no plain client port: use the flags for TLS"
+		e.unchecked(s, reason, "server")
+	case !s.up:
+		e.find(failure, "server", s, "the server does not answer: %v", s.failed["srvr"]).
+			advise("Start it, and read its log if it stops. If it runs, check the address, the firewall, maxClientCnxns and TLS.")
+	case s.role() == "" && s.diag != nil && s.diag.DigestStatus.Differs: // checkGivenUp names the cause
+	case s.role() == "" && s.diag != nil && s.diag.RecoveryWaits != "":
+		cause, remedy, _ := strings.Cut(s.diag.RecoveryWaits, ". ")
+		e.find(failure, "server", s, "its recovery waits: %s", cause).advise(remedy + ".")
+	case s.role() == "" && e.mayLeadUnseen():
+		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
+	case s.role() == "" || s.Mode == "read-only":
+		e.find(failure, "server", s, "the server runs, but is not in sync with a leader").
+			advise("Start a majority of the voters, and correct the other findings. During an election, try again.")
+	case s.notReady != "":
+		e.find(failure, "server", s, "the server is not ready: %s", s.notReady).advise("If this lasts, check its disk and its network.")
+	}
+	if s.Mode == "" {
+		e.unchecked(s, reason, "memory", "watches", "connections", "library")
+	}
+	e.reportFailedWords(s)
+}
+
+// mayLeadUnseen reports whether there is a leader that serves no clients and has not said that it leads.
+func (e *exam) mayLeadUnseen() bool {
+	return len(e.withRole("leader")) == 0 && len(e.withRole("follower")) > 0 &&
+		slices.ContainsFunc(e.servers, func(s *server) bool { return s.cfg != nil && !s.cfg.LeaderServes })
+}
+
+func (e *exam) withRole(role string) []*server {
+	return slices.DeleteFunc(slices.Clone(e.servers), func(s *server) bool { return s.role() != role })
+}
+
+// checksOfWord lists the checks that use each word.
+var checksOfWord = map[string]string{
+	"conf": "myid addresses members connections",
+	"cons": "clock connections library",
+	"diag": "lineage epochs watches limits library",
+	"hash": "digests",
+	"mntr": "peers disk digests maxbuffer memory",
+	"redy": "server",
+	"wchc": "watches library",
+	"wchs": "watches",
+}
+
+// ensembleChecks need no word from a single server.
+var ensembleChecks = []string{"myid", "addresses", "members", "peers", "lineage", "digests", "epochs", "limits"}
+
+func (e *exam) reportFailedWords(s *server) {
+	var unlisted, checks []string
+	for _, word := range slices.Sorted(maps.Keys(s.failed)) {
+		if s.failed[word] == words.ErrNotAllowed {
+			unlisted, checks = append(unlisted, word), append(checks, strings.Fields(checksOfWord[word])...)
+		} else if s.Mode != "" {
+			e.unchecked(s, word+": "+s.failed[word].Error(), strings.Fields(checksOfWord[word])...)
+		}
+	}
+	if s.Mode == "standalone" {
+		checks = slices.DeleteFunc(checks, func(c string) bool { return slices.Contains(ensembleChecks, c) })
+	}
+	slices.SortFunc(checks, byCheck)
+	e.unchecked(s, "add "+strings.Join(unlisted, ",")+" to 4lw.commands.whitelist", slices.Compact(checks)...)
+}
+
+// checkMetrics judges what the server has measured since its start.
+func (e *exam) checkMetrics(s *server) {
+	m := s.metrics
+	if n := m["digest_mismatches_count"]; n > 0 && m["paddock_tree_copied"] == 0 && !e.agreesAgain(s) {
+		e.find(failure, "digests", s, "after %s the tree differed from the leader's digest", count(int(n), "transaction")).
+			advise(adviceDigests)
+	}
+	if synced, ok := m["synced_followers"]; ok && s.Mode == "leader" && synced < m["quorum_size"]-1 {
+		e.find(failure, "peers", s, "only %.0f of the %.0f voters are in sync with this leader", synced+1, m["quorum_size"]).
+			advise("Run paddock doctor with the zoo.cfg of each missing member.")
+	}
+	open, limit := int64(m["open_file_descriptor_count"]), int64(m["max_file_descriptor_count"])
+	if limit > 0 && near(open, limit) {
+		e.find(warning, "connections", s, "the server has %d open files, and its limit is %d", open, limit).
+			advise("Raise the limit (ulimit -n, LimitNOFILE), or close connections.")
+	}
+	e.checkMeanFlush(s)
+	e.checkLargest(s)
+}
+
+// checkLargest judges the largest packets since the server's start.
+func (e *exam) checkLargest(s *server) {
+	const advice = adviceSize + " The word srst resets this figure."
+	limit, known := s.maxBuffer()
+	// Members accept twice the limit from each other.
+	if !known && slices.ContainsFunc(e.servers, func(o *server) bool { return o.MaxProposal > 2*limit }) {
+		e.unchecked(s, "jute.maxbuffer seems to be raised, and is unknown without the server's zoo.cfg", "maxbuffer")
+		return
+	}
+	e.checkSize(s, "the largest reply so far", int64(s.metrics["max_client_response_size"]), advice)
+	e.checkSize(s, "the largest transaction so far", s.MaxProposal, advice)
+}
+
+// near reports whether n has reached 80 % of a limit.
+func near(n, limit int64) bool { return n >= limit-limit/5 }
+
+// maxBuffer returns the server's jute.maxbuffer, or the default.
+func (s *server) maxBuffer() (limit int64, known bool) {
+	switch {
+	case s.diag != nil && s.diag.MaxBuffer > 0:
+		return s.diag.MaxBuffer, true
+	case s.cfg != nil:
+		return s.cfg.JuteMaxBuffer, true
+	}
+	return proto.DefaultMaxBuffer, false
+}
+
+const adviceSize = "Make it smaller, or raise jute.maxbuffer on all servers and clients. A larger packet ends the connection."
+
+// checkSize reports something that must fit in one packet and nearly fills it.
+func (e *exam) checkSize(s *server, what string, size int64, advice string) {
+	limit, known := s.maxBuffer()
+	name := "jute.maxbuffer"
+	if !known {
+		name = "the default " + name
+	}
+	if near(size, limit) {
+		e.find(warning, "maxbuffer", s, "%s has %d bytes, %d%% of %s", what, size, 100*size/limit, name).
+			advise(advice)
+	}
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package members
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/test/wordstest"
+)
+
+func client(answer func(addr, word string) string) words.Client {
+	return words.Client{Timeout: time.Minute, Dial: wordstest.Dial(answer)}
+}
+
+func TestFind(t *testing.T) {
+	for name, tt := range map[string]struct{ named, lines, want string }{
+		"stated addresses":   {"a:1", "a:7:8;1 b:7:8;0.0.0.0:2 c:7:8;d:3", "[{1 a a:1} {2 b b:2} {3 c d:3}]"},
+		"the same port":      {"a:1", "a:7:8 b:7:8", "[{1 a a:1} {2 b b:1}]"},
+		"a shared host":      {"a:1", "a:7:8 b:7:8 b:9:10", "[{1 a a:1} {2 b } {3 b }]"},
+		"one is down":        {"b:5 a:1 a:1", "a:7:8 b:7:8;5", "[{2 b b:5} {1 a a:1}]"},
+		"two names":          {"a:1 alias:1", "a:7:8 b:7:8", "[{1 a a:1} {2 b b:1}]"},
+		"another's loopback": {"a:1", "127.0.0.1:7:8;1 127.0.0.1:9:10;2", "[{1 127.0.0.1 a:1} {2 127.0.0.1 }]"},
+		"a single server":    {"a:1", "", "[{  a:1}]"},
+	} {
+		conf := "serverId=1\n"
+		if tt.lines != "" {
+			conf += "membership: \n"
+		}
+		for i, line := range strings.Fields(tt.lines) {
+			conf += fmt.Sprintf("server.%d=%s\n", i+1, line)
+		}
+		c := client(func(addr, _ string) string {
+			if addr[0] == 'a' {
+				return conf
+			}
+			return "This ZooKeeper instance is not currently serving requests\n"
+		})
+		if list, note := Find(t.Context(), c, strings.Fields(tt.named)); fmt.Sprint(list) != tt.want || note != "" {
+			t.Errorf("%s: %v, %q, want %s", name, list, note, tt.want)
+		}
+	}
+}
+
+func TestSessions(t *testing.T) {
+	c := client(func(addr, word string) string {
+		if addr == "a:1" {
+			return " /10.0.0.7:4242[1](queued=0,sid=0x1f,est=1)\n /10.0.0.8:1[0](queued=0)\n"
+		}
+		return word + " is not executed because it is not in the whitelist.\n"
+	})
+	seats, notes := List{{Addr: "a:1"}, {Addr: "b:1"}, {ID: "3"}}.Sessions(t.Context(), c)
+	if len(seats) != 1 || seats["0x1f"] != (Seat{"10.0.0.7:4242", "a:1"}) || len(notes) != 2 ||
+		!strings.Contains(notes[0], "cons to 4lw.commands.whitelist of b:1") || !strings.Contains(notes[1], "server.3") {
+		t.Error(seats, notes)
+	}
+}

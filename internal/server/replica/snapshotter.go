@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package replica
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
+	"paddock/proto"
+)
+
+// SnapshotterOptions of a Snapshotter.
+type SnapshotterOptions struct {
+	Logger *slog.Logger
+	// SnapExact also takes a snapshot whenever Apache's server would, however large the tree is.
+	SnapExact bool
+	// QuickReplay is the steps and bytes that a start replays in a moment. Unless SnapExact or the
+	// number of log files demands it, no snapshot is written to save less.
+	QuickReplay   storage.Backlog
+	PurgeInterval time.Duration // 0 is never
+	// PurgeAtSnapshots also purges after each snapshot, so that history stays within its room.
+	PurgeAtSnapshots bool
+	Proof            storage.Proof // of commits, in an ensemble
+}
+
+// Snapshotter writes snapshots beside the log and removes old files. Use NewSnapshotter.
+type Snapshotter struct {
+	opt   SnapshotterOptions
+	store *storage.Store
+	tree  *tree.Tree
+
+	stagger float64      // see drawStagger; the log's goroutine owns it
+	logRoom atomic.Int64 // see measureRoom
+
+	due  chan struct{} // capacity 1: a snapshot is due
+	owed atomic.Int32  // snapshots that Logged has asked for and that are not finished
+	stop chan struct{}
+	wg   sync.WaitGroup
+
+	snapshotEnded atomic.Bool // since the last call of awaitOwed
+
+	// busy is held while a snapshot is written or old files are removed, and by
+	// Hold.
+	busy sync.Mutex
+	// foreign is set while the tree, or a part of it, came from another server and does not match
+	// the log. Automatic snapshots then stop until Snapshot is called. busy guards it, and lost.
+	foreign bool
+	lost    *loss
+	served  atomic.Int64 // see Served
+	// written is the zxid of the last snapshot, which the log lacks if a leader sent it. busy guards it.
+	written proto.Zxid
+	// hurry counts the goroutines that wait for the current snapshot, which then stops
+	// yielding to the log.
+	hurry atomic.Int32
+	// reading is shared while the tree is sent to learners, and exclusive while it is
+	// replaced.
+	reading sync.RWMutex
+}
+
+// NewSnapshotter begins to keep the snapshots of t in store, until Close.
+func NewSnapshotter(store *storage.Store, t *tree.Tree, opt SnapshotterOptions) *Snapshotter {
+	s := &Snapshotter{opt: opt, store: store, tree: t, stagger: drawStagger(), due: make(chan struct{}, 1), stop: make(chan struct{})}
+	store.Log().OnFull(s.awaitOwed)
+	s.expire()
+	s.wg.Add(2)
+	go s.snapshots()
+	go s.purges()
+	return s
+}
+
+// awaitOwed waits for a snapshot that is due or in progress. The log's goroutine calls it when the disk is
+// full. Every end of a snapshot frees space: a finished snapshot makes older files obsolete, and a failed
+// snapshot is removed. So awaitOwed reports whether any snapshot has ended since its last call. Otherwise
+// the log would give up if the snapshot ended between the failed write and this call.
+func (s *Snapshotter) awaitOwed() bool {
+	s.hurry.Add(1)
+	defer s.hurry.Add(-1)
+	for s.owed.Load() > 0 {
+		select {
+		case <-s.stop:
+			return false
+		case <-time.After(time.Millisecond):
+		}
+	}
+	return s.snapshotEnded.Swap(false)
+}
+
+// Snapshot writes a snapshot of the current tree and logs that.
+func (s *Snapshotter) Snapshot() error { return s.snapshot(nil) }
+
+func (s *Snapshotter) snapshot(covered func(proto.Zxid) error) error {
+	defer s.Hold()()
+	_, _, err := s.take(s.tree.Snapshot, covered)
+	return err
+}
+
+// take writes the snapshot that open begins, and logs that. The caller has called Hold.
+func (s *Snapshotter) take(open func() *tree.Snapshot, covered func(proto.Zxid) error) (string, proto.Zxid, error) {
+	if s.foreign && covered != nil {
+		return "", 0, errForeign
+	}
+	start := time.Now()
+	_, last, _ := s.store.LastSnapshot()
+	old, _ := os.Stat(last)
+	path, zxid, err := treefile.Write(s.store, open, s.giveWay, covered)
+	if err != nil {
+		return "", 0, err
+	}
+	// The tree is the same as before. If no log has its zxid, as after a restore, only the file's time dates it.
+	if path == last && old != nil && !s.foreign {
+		os.Chtimes(path, old.ModTime(), old.ModTime())
+	}
+	s.foreign, s.written = false, zxid
+	s.store.Meters().Snapshot.Took(time.Since(start))
+	s.opt.Logger.Info("snapshot written", "file", path, "zxid", zxid, "took", time.Since(start).Round(time.Millisecond))
+	return path, zxid, nil
+}
+
+// Hold stops snapshots and purging until release is called.
+func (s *Snapshotter) Hold() (release func()) {
+	s.hurry.Add(1)
+	s.busy.Lock()
+	s.hurry.Add(-1)
+	return s.busy.Unlock
+}
+
+// LockForReplace is like Hold, and also keeps the tree from being sent to learners.
+func (s *Snapshotter) LockForReplace() (release func()) {
+	free := s.Hold()
+	s.reading.Lock()
+	return func() {
+		s.reading.Unlock()
+		free()
+	}
+}
+
+// Read keeps the tree from being replaced until release is called.
+func (s *Snapshotter) Read() (release func()) {
+	s.reading.RLock()
+	return s.reading.RUnlock
+}
+
+// giveWay pauses a snapshot for up to d, to leave the disk to the log.
+func (s *Snapshotter) giveWay(d time.Duration) { time.Sleep(s.patience(d)) }
+
+// patience bounds a pause, so that a snapshot ends on a slow disk too. There is no pause while
+// a goroutine waits for the snapshot.
+func (s *Snapshotter) patience(d time.Duration) time.Duration {
+	if s.hurry.Load() > 0 {
+		return 0
+	}
+	return min(d, 20*time.Millisecond)
+}
+
+// Close stops the snapshotter after the snapshot in progress.
+func (s *Snapshotter) Close() {
+	s.hurry.Add(1)
+	close(s.stop)
+	s.wg.Wait()
+}
+
+func (s *Snapshotter) snapshots() {
+	defer s.wg.Done()
+	for {
+		select {
+		case <-s.stop:
+			return
+		case <-s.due:
+		}
+		err := s.snapshot(s.covered)
+		switch {
+		case errors.Is(err, errAhead), errors.Is(err, errForeign):
+			s.opt.Logger.Info("snapshot given up, the log is kept", "why", err)
+		case err != nil:
+			// Nothing is lost, and the next snapshot may succeed.
+			s.opt.Logger.Error("snapshot failed, the log is kept", "err", err)
+		}
+		s.snapshotEnded.Store(true)
+		s.owed.Add(-1)
+		if s.opt.PurgeAtSnapshots && s.opt.PurgeInterval > 0 {
+			s.purge()
+		}
+		s.measureRoom()
+	}
+}
+
+var (
+	errAhead   = errors.New("the disk does not have all of it in the log yet")
+	errForeign = errors.New("the tree is the leader's, and the log is not")
+)
+
+// covered waits until the log is durable up to z, unless a goroutine waits for the snapshotter. In
+// an ensemble the tree may be ahead of this server's log. A snapshot must not be, or the log
+// could not continue it.
+func (s *Snapshotter) covered(z proto.Zxid) error {
+	for s.store.Log().Durable() < z {
+		if s.hurry.Load() > 0 {
+			return errAhead
+		}
+		time.Sleep(time.Millisecond)
+	}
+	return nil
+}
+
+func (s *Snapshotter) purges() {
+	defer s.wg.Done()
+	var due <-chan time.Time
+	if s.opt.PurgeInterval > 0 {
+		tick := time.NewTicker(s.opt.PurgeInterval)
+		defer tick.Stop()
+		due = tick.C
+		s.purge()
+	}
+	expiry := time.NewTicker(storage.KeepFor / 100)
+	defer expiry.Stop()
+	for {
+		select {
+		case <-s.stop:
+			return
+		case <-due:
+			s.purge()
+		case <-expiry.C:
+			s.expire()
+		}
+	}
+}
+
+func (s *Snapshotter) expire() {
+	defer s.measureRoom()
+	if err := s.store.ExpireKept(time.Now()); err != nil {
+		s.opt.Logger.Error("replaced data could not be removed", "err", err)
+	}
+	if s.busy.TryLock() { // otherwise, and on a failure, the last result stays
+		defer s.busy.Unlock()
+		s.store.NoteReach(time.Now())
+	}
+}
+
+func (s *Snapshotter) purge() {
+	defer s.Hold()()
+	removed, err := s.store.Trim(time.Now())
+	if err != nil {
+		s.opt.Logger.Error("old snapshots and logs could not be removed", "err", err)
+	} else if len(removed) > 0 {
+		s.opt.Logger.Info("old snapshots and logs removed", "files", len(removed))
+	}
+}
