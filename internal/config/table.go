@@ -218,8 +218,8 @@ func standaloneTable() []section {
 		{title: "Znodes", rows: []row{
 			{key: "extendedTypesEnabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.ExtendedTypes },
 				doc: "Allow TTL znodes."},
-			{key: "enforceQuota", kind: boolean, def: "false", bind: func(c *Config) any { return &c.EnforceQuota },
-				doc: "Hard quotas refuse writes; otherwise every quota only warns."},
+			{key: "enforceQuota", live: true, kind: boolean, def: "false", bind: func(c *Config) any { return &c.EnforceQuota },
+				doc: "Hard quotas refuse writes; otherwise every quota only warns. In an ensemble the leader's value decides."},
 			{key: "memory.dataLimit", live: true, kind: size, suffix: true, def: "-1", lo: -1, hi: 1 << 50, check: checkDataLimit, bind: func(c *Config) any { return &c.DataLimit },
 				doc: "paddock only. The [memory for znodes, ACLs, sessions and watches](../operate/sizing.md#the-data-limit), in bytes or with K, M or G. -1 follows the memory of the container or the machine; 0 is off."},
 			{key: "maxEphemeralsPerSession", kind: number, def: "200000", bind: func(c *Config) any { return &c.MaxEphemerals },

@@ -94,6 +94,10 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 	if err := subtree.SetQuota(ctx, s.c, path, quotaLimits[option], value); err != nil {
 		return err
 	}
+	if option == 'N' || option == 'B' { // the protocol does not tell a client whether the key is set
+		s.warn("note: a hard quota refuses writes only with enforceQuota=true. " +
+			"To set that without a restart, run on each member: paddock admin set enforceQuota=true")
+	}
 	return s.done(a, s.warnOfUsage(ctx, path, what, value))
 }
 

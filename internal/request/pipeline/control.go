@@ -16,12 +16,13 @@ type terms struct {
 	minTimeout, maxTimeout time.Duration // of the sessions that connect from now on
 	bucket                 *TokenBucket
 	slowRequest            time.Duration
+	enforceQuota           bool
 }
 
-// SetLimits takes from opt the Limits, the Rules, the bounds of session timeouts, the ConnectionBucket and SlowRequest.
-// A connected client keeps its timeout. Calls must not overlap.
+// SetLimits takes from opt the Limits, the Rules, the bounds of session timeouts, the ConnectionBucket, SlowRequest and
+// EnforceQuota. A connected client keeps its timeout. Calls must not overlap.
 func (p *Pipeline) SetLimits(opt Options) {
-	p.terms.Store(&terms{opt.Limits, opt.MinSessionTimeout, opt.MaxSessionTimeout, opt.ConnectionBucket, opt.SlowRequest})
+	p.terms.Store(&terms{opt.Limits, opt.MinSessionTimeout, opt.MaxSessionTimeout, opt.ConnectionBucket, opt.SlowRequest, opt.EnforceQuota})
 	p.limiter.Set(opt.Rules)
 }
 

@@ -40,10 +40,11 @@ type leader struct {
 // newLeader returns a leader whose first transaction follows after.
 func newLeader(p *Pipeline, log Replicator, after proto.Zxid) *leader {
 	o := &p.opt
-	opt := prepare.Options{Logger: o.Logger, ACL: o.ACL, ExtendedTypes: o.ExtendedTypes, EnforceQuota: o.EnforceQuota,
+	opt := prepare.Options{Logger: o.Logger, ACL: o.ACL, ExtendedTypes: o.ExtendedTypes,
 		MaxEphemerals: o.MaxEphemerals, MaxRequest: o.MaxRequest,
 		Digest: o.Digest, MaxRecord: o.MaxRecord, ContainerUnused: o.ContainerUnused, Reconfig: o.Reconfig}
 	opt.OverQuota, opt.Memory = p.overQuota, &p.memory
+	opt.EnforceQuota = func() bool { return p.terms.Load().enforceQuota }
 	if r, ok := log.(Reconfigurer); ok {
 		opt.Reconfigure = r.Reconfigure
 	}

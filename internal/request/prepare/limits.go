@@ -12,7 +12,7 @@ import (
 
 // quota refuses a change that would pass a hard limit, measured by committed usage.
 func (p *Preparer) quota(path string, count, bytes int64) proto.Code {
-	if !p.opt.EnforceQuota {
+	if p.opt.EnforceQuota == nil || !p.opt.EnforceQuota() {
 		return proto.OK
 	}
 	q, ok, err := p.view.Quota(path)

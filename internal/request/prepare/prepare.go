@@ -23,14 +23,14 @@ import (
 
 // Options configure a Preparer.
 type Options struct {
-	OverQuota func(path string) // is called when a quota refuses a write; may be nil
+	EnforceQuota func() bool       // reports whether hard quotas refuse writes now; nil is never
+	OverQuota    func(path string) // is called when a quota refuses a write; may be nil
 
 	Logger *slog.Logger
 	ACL    *acl.Authority
 	Memory Memory
 
-	ExtendedTypes   bool // TTL znodes may be created
-	EnforceQuota    bool
+	ExtendedTypes   bool          // TTL znodes may be created
 	Digest          bool          // transactions carry the tree's digest
 	MaxRecord       int           // bytes of the largest transaction
 	MaxRequest      int           // bytes of the largest request

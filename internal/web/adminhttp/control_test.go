@@ -204,6 +204,31 @@ func TestChangesTakeEffect(t *testing.T) {
 	})
 }
 
+func TestEnforceQuotaChangesUnderALeader(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e, sites := startEnsemble(t, "ppp", nil)
+		c := connect(t, e.Server(e.Leader()%3+1))
+		_, err := c.Create(t.Context(), "/leak", nil, open, 0)
+		must(t, err)
+		_, err = c.Create(t.Context(), "/zookeeper/quota/leak", nil, open, 0)
+		must(t, err)
+		for _, znode := range [][2]string{{"limits", "count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=1"}, {"stats", "count=0,bytes=0"}} {
+			_, err = c.Create(t.Context(), "/zookeeper/quota/leak/zookeeper_"+znode[0], []byte(znode[1]), open, 0)
+			must(t, err)
+		}
+		for _, step := range []struct {
+			value *string
+			want  error
+		}{{new("false"), nil}, {new("true"), zk.ErrQuotaExceeded}, {nil, nil}} {
+			_, err := adminOf(sites...).Change(t.Context(), map[string]*string{"enforceQuota": step.value})
+			must(t, err)
+			if _, err := c.Create(t.Context(), "/leak/n", nil, open, zk.Sequential); !errors.Is(err, step.want) {
+				t.Errorf("a create gets %v, want %v", err, step.want)
+			}
+		}
+	})
+}
+
 func TestWrongCommandsChangeNothing(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s := start(t, keys{"admin.rateLimiterIntervalInMS": "300000", "admin.restore.enabled": "false", "admin.control.enabled": "true"})
