@@ -14,7 +14,7 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
-	"paddock/internal/data/lineage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/backup"
 	"paddock/internal/ops/history/chains"
 	"paddock/internal/ops/history/past"
@@ -147,17 +147,17 @@ func (b *backupFlags) openServer(ctx context.Context) error {
 			return err
 		}
 	}
-	var found provenance.Finding // one comparison serves all attempts of a run
+	var found *evidence.Finding // one comparison serves all attempts of a run
 	b.Srvr = func() (words.Srvr, error) {
 		srvr, addr, err := b.askSrvr(ctx, files)
 		if err != nil || b.ownsPort(files, srvr) {
 			return srvr, err
 		}
-		if found.Relation == lineage.NotCompared {
-			found = compareAt(ctx, files, addr, &b.settings)
+		if found == nil {
+			found = new(provenance.RelateAt(ctx, files, addr, provenanceWords(&b.settings)))
 		}
-		if other := found.Err(files.String(), addr); errors.Is(other, provenance.ErrOther) {
-			return srvr, other
+		if found.For(evidence.AskForEnd) == evidence.Refuse {
+			return srvr, found.Err(files.String(), addr)
 		}
 		return srvr, nil
 	}

@@ -33,7 +33,7 @@ type Options struct {
 	DataDir, LogDir string // LogDir "" is DataDir
 
 	// Srvr returns the server's answer to srvr, or ErrNoAddress. Beside the answer of a server that has
-	// other files, it returns provenance.ErrOther. It may be nil.
+	// other files, it returns evidence.ErrOther. It may be nil.
 	Srvr        func() (words.Srvr, error)
 	Uncommitted bool                        // copy a member's whole log, even if it does not answer
 	Written     func(path string) time.Time // dates the server's files; nil goes by the operating system

@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"paddock/internal/data/storage"
-	"paddock/internal/ops/history/provenance"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -40,7 +40,7 @@ func (r *run) ask(dir string) (reach, error) {
 		return reach{}, err
 	}
 	srvr, err := r.Srvr()
-	if errors.Is(err, provenance.ErrOther) && !member { // a single server's files are copied to their end
+	if errors.Is(err, evidence.ErrOther) && !member { // a single server's files are copied to their end
 		r.warn("%v", err)
 		err = nil
 	}

@@ -10,8 +10,8 @@ import (
 	"io/fs"
 	"time"
 
-	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/provenance"
@@ -33,24 +33,24 @@ func Passes(ctx context.Context, opt Options, m *manifest.Manifest) (bool, error
 	if err == nil {
 		err = s.scan(logs, have.zxid, have.zxid)
 	}
-	var passes bool
+	var facts evidence.Evidence
 	if err == nil {
-		passes, err = have.isIn(s)
+		facts, err = have.collect(s, have.zxid)
 	}
 	// A run that goes on to copy these files says what is wrong with them.
 	provesNothing := past.IsDamage(err) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, storage.ErrNoSnapshot)
-	if provesNothing || errors.Is(err, ErrOtherHistory) {
+	if provesNothing {
 		return false, ctx.Err()
 	}
-	return passes, err
+	return evidence.Compare(facts).For(evidence.ExtendChain) == evidence.Accept, err
 }
 
 // A Start describes the data with which a new backup of the server would begin.
 type Start struct {
-	Written time.Time       // when the server got its first snapshot, such as by a restore
-	Eldest  lineage.Txn     // has created the oldest znode; zero if clients have made none
-	Lineage lineage.Lineage // of a member, if it is settled
-	Last    proto.Zxid      // where the backup would end
+	Written time.Time      // when the server got its first snapshot, such as by a restore
+	Eldest  provenance.Txn // has created the oldest znode; zero if clients have made none
+	Lineage evidence.Lineage
+	Last    proto.Zxid // where the backup would end
 }
 
 // StartOf reads the server's files as a full backup would, and copies nothing.
@@ -84,19 +84,16 @@ const maxLag = time.Minute
 // A copy of the members' disks has their lineage too. But it has another epoch, or stays behind.
 func (s Start) Lags(m *manifest.Manifest) error {
 	have := endOf(m, nil)
-	behind := s.Lineage.ID != "" && s.Lineage.ID == have.marks[manifest.LineageMark] && s.Last < have.zxid
-	if behind && s.Last.Epoch() == have.zxid.Epoch() && time.Since(have.marks.loggedAt()) < maxLag {
-		return lags(have.zxid, s.Last)
+	found := evidence.Compare(have.beside(s.Lineage, s.Last))
+	mayCatchUp := s.Last.Epoch() == have.zxid.Epoch() && time.Since(have.marks.loggedAt()) < maxLag
+	if found.For(evidence.ExtendChain) == evidence.Wait && mayCatchUp {
+		return refusal(found, evidence.ExtendChain)
 	}
 	return nil
 }
 
-func lags(backup, member proto.Zxid) error {
-	return fmt.Errorf("%w: the backup ends at %s, and the member at %s", ErrLags, backup, member)
-}
-
 // checkAcrossGap makes sure that the server's snapshot at path has the backup's history, though no log joins them.
-func (r *run) checkAcrossGap(path string, have end) error {
+func (r *run) checkAcrossGap(path string, have end, facts evidence.Evidence) error {
 	eldest, err := provenance.Eldest(r.pace, path)
 	if err != nil {
 		return err
@@ -106,9 +103,11 @@ func (r *run) checkAcrossGap(path string, have end) error {
 		return err
 	}
 	r.Progress.Start("comparing with the backup", 0, "bytes")
-	relation, err := provenance.Descent(vfs.Counted(r.ctx, cmp.Or(files.Disk, vfs.OS), r.pacer()), files.DataDir, eldest)
-	if err == nil && relation == lineage.Foreign {
-		err = otherHistory("no log leads on from %s, and the server has none of the backup's znodes", have.zxid)
+	paced := vfs.Counted(r.ctx, cmp.Or(files.Disk, vfs.OS), r.pacer())
+	if err := provenance.FindEldest(&facts, paced, files.DataDir, eldest); err != nil {
+		return err
 	}
-	return err
+	found := evidence.Compare(facts)
+	found.Reason = fmt.Sprintf("no log leads on from %s, and %s", have.zxid, found.Reason)
+	return refusal(found, evidence.ExtendBackup)
 }

@@ -9,10 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/provenance"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -25,11 +26,23 @@ func otherHistory(format string, args ...any) error {
 		ErrOtherHistory, fmt.Sprintf(format, args...))
 }
 
+// refusal returns why a run must not add to a backup of which it has found this, or nil.
+func refusal(found evidence.Finding, use evidence.Use) error {
+	switch found.For(use) {
+	case evidence.Wait:
+		return fmt.Errorf("%w: %s", ErrLags, found.Reason)
+	case evidence.Refuse:
+		return otherHistory("%s", found.Reason)
+	}
+	return nil
+}
+
 // An end describes how far a backup reaches.
 type end struct {
 	zxid     proto.Zxid // none if the backup is empty
 	marks    marks      // nil if they are unknown
-	logBytes int64      // after its newest snapshot
+	lineage  evidence.Lineage
+	logBytes int64 // after its newest snapshot
 
 	open func() (*past.Files, error) // returns its files; nil if they are out of reach
 }
@@ -39,7 +52,8 @@ func endOf(m *manifest.Manifest, open func() (*past.Files, error)) end {
 	if m == nil {
 		return end{zxid: none}
 	}
-	e, base := end{zxid: proto.Zxid(m.Last), marks: marks{}, open: open}, manifest.Zxid(none)
+	e := end{zxid: proto.Zxid(m.Last), marks: marks{}, lineage: provenance.LineageOfBackup(m), open: open}
+	base := manifest.Zxid(none)
 	maps.Copy(e.marks, m.Marks)
 	for _, f := range m.Files {
 		if !f.IsLog() {
@@ -54,39 +68,41 @@ func endOf(m *manifest.Manifest, open func() (*past.Files, error)) end {
 	return e
 }
 
-// isIn reports whether the server's files s are known to pass through the end of the backup. The zxid alone
-// does not tell, since a server that was emptied uses it again. The error says that they are known not to.
-func (e end) isIn(s *survey) (bool, error) {
-	if e.zxid == none || s.latest(e.zxid) != e.zxid {
-		// A lineage that began with data may continue the backup, so then checkAcrossGap decides.
-		mayContinue := s.lineage.Origin.Kind != lineage.Empty
-		if ours, theirs := e.marks[manifest.LineageMark], s.lineage.ID; ours != "" && theirs != "" && ours != theirs && !mayContinue {
-			return false, otherHistory("the backup is of the ensemble with the lineage %s, and the server has %s", ours, theirs)
-		}
-		return false, nil
+// beside returns the evidence that takes no reading, for a server with this lineage whose data ends at last.
+func (e end) beside(server evidence.Lineage, last proto.Zxid) evidence.Evidence {
+	facts := evidence.Evidence{Files: e.lineage, Server: server}
+	if last < e.zxid {
+		facts.Behind = fmt.Sprintf("the backup ends at %s, and the server at %s", e.zxid, last)
 	}
-	if e.marks == nil {
-		return true, nil
+	return facts
+}
+
+// collect is like beside, and adds whether the server's files s pass through the end of the backup.
+// The zxid alone does not tell, since a server that was emptied uses it again.
+func (e end) collect(s *survey, last proto.Zxid) (evidence.Evidence, error) {
+	facts := e.beside(s.lineage, last)
+	if e.zxid == none || last < e.zxid || s.latest(e.zxid) != e.zxid {
+		return facts, nil
+	}
+	if e.marks == nil { // the user has named the zxid
+		facts.Continued = true
+		return facts, nil
 	}
 	theirs, err := s.marksAt(e.zxid)
 	if err != nil {
-		return false, err
+		return facts, err
 	}
 	for _, kind := range []string{"transactions", "digests", "znodes"} {
-		switch a, b := e.marks[kind], theirs[kind]; {
-		case a == "" || b == "":
-		case a == b:
-			return true, nil
-		default:
-			return false, otherHistory("their %s differ at %s", kind, e.zxid)
+		if e.marks[kind] == "" || theirs[kind] == "" {
+			continue
 		}
+		facts.Continued = e.marks[kind] == theirs[kind]
+		if !facts.Continued {
+			facts.Conflict = fmt.Sprintf("their %s differ at %s", kind, e.zxid)
+		}
+		break
 	}
-	return false, nil
-}
-
-// sharesLineage reports whether the server's files s are known to be of the backup's ensemble.
-func (e end) sharesLineage(s *survey) bool {
-	return s.lineage.ID != "" && s.lineage.ID == e.marks[manifest.LineageMark]
+	return facts, nil
 }
 
 // marks tell histories apart at one zxid. Which kinds there are depends on the files. Manifests store them.

@@ -13,6 +13,7 @@ import (
 	"os"
 	"time"
 
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/provenance"
 	"paddock/internal/ops/probe/control"
@@ -74,14 +75,14 @@ func warnOfOtherEnsemble(ctx context.Context, from *past.Files, to control.Admin
 	if err == nil && len(sample.Created) == 0 { // a new cluster has nothing to lose
 		return nil
 	}
-	var found provenance.Finding
+	var found evidence.Finding
 	if err == nil {
-		found, err = provenance.Compare(ctx, from, server)
+		found, err = provenance.Relate(ctx, from, server)
 	}
 	if err != nil {
 		from.Warnf("%s has not said whether these files are its ensemble's: %v", leader.Host, err)
-	} else if doubt := found.Err(from.String(), leader.Host); doubt != nil {
-		from.Warnf("%v", doubt)
+	} else if found.For(evidence.WriteBack) == evidence.Warn {
+		from.Warnf("%v", found.Err(from.String(), leader.Host))
 	}
 	return ctx.Err()
 }

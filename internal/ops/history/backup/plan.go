@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/history/provenance"
 	"paddock/proto"
 )
 
@@ -30,19 +32,18 @@ func (r *run) plan(have end) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if last < have.zxid {
-		if have.sharesLineage(s) {
-			return nil, lags(have.zxid, last)
-		}
-		return nil, otherHistory("the backup ends at %s, and the server at %s", have.zxid, last)
-	}
-	known, err := have.isIn(s)
+	facts, err := have.collect(s, last)
 	if err != nil {
+		return nil, err
+	}
+	found := evidence.Compare(facts)
+	if err := refusal(found, evidence.ExtendBackup); err != nil {
 		return nil, err
 	}
 	parts, after := s.leadingTo(last)
 	snapshots := s.bases(have.zxid, after, last)
-	p := &plan{Result: Result{Full: !known || after > have.zxid, First: have.zxid, Last: last}, keepFor: r.KeepFor}
+	logsJoin := found.Relation == evidence.Same && after <= have.zxid
+	p := &plan{Result: Result{Full: !logsJoin, First: have.zxid, Last: last}, keepFor: r.KeepFor}
 	if !s.hasLogs && r.LogDir == "" {
 		p.Warnings = append(p.Warnings, "the source has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)")
 	}
@@ -52,8 +53,8 @@ func (r *run) plan(have end) (*plan, error) {
 		case err != nil || have.zxid == none:
 		case r.AcrossGap != nil:
 			err = r.AcrossGap()
-		case !known && have.open != nil && !have.sharesLineage(s):
-			err = r.checkAcrossGap(p.files[0].source, have)
+		case found.Relation == evidence.Unproven && have.open != nil:
+			err = r.checkAcrossGap(p.files[0].source, have, facts)
 		}
 		if err != nil {
 			return nil, cmp.Or(r.ctx.Err(), err)
@@ -83,10 +84,7 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	s = &survey{fs: r.pace}
-	if d, _ := src.Notes().ReadLineage(); d.Note != nil && d.Note.Settled { // a backup does not need the note
-		s.lineage = *d.Note
-	}
+	s = &survey{fs: r.pace, lineage: provenance.LineageOfFiles(src)}
 	if s.snapshots, err = src.Snapshots(); len(s.snapshots) == 0 || src.IsFile() {
 		logs, _ := src.Logs()
 		advice := storage.AdviceWithoutSnapshot(logs)

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -21,7 +21,7 @@ type survey struct {
 	snapshots []storage.File // all of them, ascending
 	parts     []part         // ascending
 	hasLogs   bool
-	lineage   lineage.Lineage // of a member, if it is settled
+	lineage   evidence.Lineage
 }
 
 // A part is consecutive transactions in one log. A part ends at each snapshot's zxid, and at the survey's first.

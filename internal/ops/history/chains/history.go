@@ -9,7 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/history/provenance"
 	"paddock/internal/ops/history/store"
 	"paddock/proto"
 )
@@ -176,12 +178,15 @@ func sameByManifests(ctx context.Context, a, b *chain) (bool, error) {
 			return false, err
 		}
 	}
-	if id := a.Marks[manifest.LineageMark]; id != "" && id == b.Marks[manifest.LineageMark] {
-		return true, nil
-	}
-	return slices.ContainsFunc(a.Files, func(f manifest.File) bool {
+	isInBoth := func(f manifest.File) bool {
 		return f.IsLog() && slices.ContainsFunc(b.Files, func(g manifest.File) bool { return f.SHA256 == g.SHA256 })
-	}), nil
+	}
+	found := evidence.Compare(evidence.Evidence{
+		Common: slices.ContainsFunc(a.Files, isInBoth),
+		Files:  provenance.LineageOfBackup(a.Manifest),
+		Server: provenance.LineageOfBackup(b.Manifest),
+	})
+	return found.For(evidence.JoinHistory) == evidence.Accept, nil
 }
 
 func newestReadable(ctx context.Context, chains []*chain) (*chain, error) {

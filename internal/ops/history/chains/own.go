@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"paddock/internal/data/lineage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/backup"
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/provenance"
@@ -82,17 +82,16 @@ type descent struct {
 func (d descent) claims(ctx context.Context, t *target) (claims []claim, err error) {
 	var parents, former []*history
 	for _, h := range t.histories {
-		relation, err := d.relationTo(ctx, h.last())
+		found, err := d.relateTo(ctx, h.last())
 		if err != nil {
 			return nil, err
 		}
 		switch {
-		case relation == lineage.Related:
+		case found.For(evidence.JoinHistory) == evidence.Accept:
 			parents = append(parents, h)
 		case d.wrote(h.last()):
 			former = append(former, h)
-		case h.last().blank(), relation == lineage.Unproven && d.Eldest.Zxid != 0:
-			// An empty server replaces nothing that may have data: it is the usual sign of a loss.
+		case found.For(evidence.ReplaceHistory) == evidence.Accept:
 			claims = append(claims, claim{replaces, h.last().newest().name, time.Now()})
 		}
 	}
@@ -110,33 +109,38 @@ func (d descent) claims(ctx context.Context, t *target) (claims []claim, err err
 	return claims, nil
 }
 
-// relationTo returns a result of provenance.Descent. It is Unproven for a line without a manifest.
-func (d descent) relationTo(ctx context.Context, l *line) (lineage.Relation, error) {
+// relateTo relates the last chain of l to the server, and downloads it if its znodes can decide.
+func (d descent) relateTo(ctx context.Context, l *line) (evidence.Finding, error) {
+	e := evidence.Evidence{Files: l.lineage(), Server: d.Lineage}
 	switch {
-	case l.head == nil || l.blank():
-		return lineage.Unproven, nil
-	case d.recovered(l):
-		return lineage.Related, nil
+	case l.blank():
+		e.Blank = true
 	case d.Eldest.Zxid == 0:
-		return lineage.Foreign, nil
+		// An empty server replaces nothing that may have data: it is the usual sign of a loss.
+		e.Disjoint = provenance.NoZnodeInCommon
+	case l.head != nil && !d.recovered(l):
+		files, err := (&Source{Progress: d.server.Progress}).open(ctx, l.head)
+		if err != nil {
+			return evidence.Finding{}, err
+		}
+		disk := vfs.Counted(ctx, cmp.Or(files.Disk, vfs.OS), func(int64) {})
+		// Damage hides at most a znode in common. Readers then ask which history is meant.
+		_ = provenance.FindEldest(&e, disk, files.DataDir, d.Eldest)
 	}
-	files, err := (&Source{Progress: d.server.Progress}).open(ctx, l.head)
-	if err != nil {
-		return "", err
-	}
-	// Damage hides at most a znode in common. Readers then ask which history is meant.
-	relation, _ := provenance.Descent(vfs.Counted(ctx, cmp.Or(files.Disk, vfs.OS), func(int64) {}), files.DataDir, d.Eldest)
-	return relation, ctx.Err()
+	return evidence.Compare(e), ctx.Err()
 }
 
 // wrote reports whether the server's ensemble has written l, as far as the logs or the lineages show.
-func (d descent) wrote(l *line) bool { return l == d.own || l.hasLineage(d.Lineage.ID) }
+func (d descent) wrote(l *line) bool { return l == d.own || d.Lineage.Is(l.lineage()) }
 
 // recovered reports whether an operator has made the server go on in place of the ensemble of l.
-func (d descent) recovered(l *line) bool { return l.hasLineage(d.Lineage.Origin.Continues) }
+func (d descent) recovered(l *line) bool { return d.Lineage.Succeeds(l.lineage()) }
 
-func (l *line) hasLineage(id string) bool {
-	return id != "" && l.head != nil && l.head.Marks[manifest.LineageMark] == id
+func (l *line) lineage() evidence.Lineage {
+	if l.head == nil {
+		return evidence.Lineage{}
+	}
+	return provenance.LineageOfBackup(l.head.Manifest)
 }
 
 // since returns the time after which a run of h shows that its ensemble lives on beside the server.

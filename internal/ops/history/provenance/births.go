@@ -7,22 +7,22 @@ import (
 	"slices"
 
 	"paddock/internal/data/change"
-	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
 // births is a storage.TreeSink that is called with the creation of each znode that a client has made.
 // A lasting znode is neither ephemeral nor a container, and has no TTL.
-type births func(created lineage.Txn, lasting bool)
+type births func(created Txn, lasting bool)
 
 func (births) LoadSession(int64, int32)   {}
 func (births) LoadACL(int64, []proto.ACL) {}
 
 func (see births) LoadNode(_, _ []byte, _ int64, st *proto.StatPersisted) error {
 	if st.Czxid > 0 {
-		see(lineage.Txn{Zxid: st.Czxid, Time: st.Ctime}, st.EphemeralOwner == 0)
+		see(Txn{Zxid: st.Czxid, Time: st.Ctime}, st.EphemeralOwner == 0)
 	}
 	return nil
 }
@@ -34,7 +34,7 @@ func (see births) inEntry(e storage.Entry) error {
 	}
 	for c := range change.All(&t) {
 		if c.Op == change.Create {
-			see(lineage.Txn{Zxid: e.Zxid, Time: t.Time}, c.Owner == 0)
+			see(Txn{Zxid: e.Zxid, Time: t.Time}, c.Owner == 0)
 		}
 	}
 	return nil
@@ -42,8 +42,8 @@ func (see births) inEntry(e storage.Entry) error {
 
 // Eldest returns the creation of the oldest znode in a snapshot, or else the first one in the logs after it.
 // It is zero if clients have made no znode. Earlier files that do not know this znode share none with these.
-func Eldest(fsys vfs.FS, snapshot string, logs ...string) (eldest lineage.Txn, err error) {
-	see := births(func(t lineage.Txn, _ bool) {
+func Eldest(fsys vfs.FS, snapshot string, logs ...string) (eldest Txn, err error) {
+	see := births(func(t Txn, _ bool) {
 		if eldest.Zxid == 0 || t.Zxid < eldest.Zxid {
 			eldest = t
 		}
@@ -57,19 +57,36 @@ func Eldest(fsys vfs.FS, snapshot string, logs ...string) (eldest lineage.Txn, e
 	return eldest, err
 }
 
-// Descent relates the backup in dir to later data with this eldest znode, though no log joins the two. The result is
-// Related if the backup knows the znode, Unproven if the backup has no lasting znode to lose, and otherwise Foreign.
-func Descent(fsys vfs.FS, dir string, eldest lineage.Txn) (lineage.Relation, error) {
+// FindEldest adds to e whether the backup in dir knows the eldest znode of a server, for data that no log joins.
+// A backup that cannot be read to its end counts as one with other znodes.
+func FindEldest(e *evidence.Evidence, fsys vfs.FS, dir string, eldest Txn) error {
+	known, hasData, err := findBirth(fsys, dir, eldest)
+	switch {
+	case known:
+		e.Common = true
+	case hasData || err != nil:
+		e.Disjoint = NoZnodeInCommon
+	default:
+		e.Blank = true
+	}
+	return err
+}
+
+// NoZnodeInCommon is the text of evidence.Evidence.Disjoint.
+const NoZnodeInCommon = "the server has none of the backup's znodes"
+
+// findBirth reports whether the files in dir know a creation. If not, it reports whether they have a lasting znode.
+func findBirth(fsys vfs.FS, dir string, created Txn) (known, hasData bool, err error) {
 	src, err := storage.OpenSource(fsys, dir, "")
 	if err != nil {
-		return "", err
+		return false, false, err
 	}
 	snapshots, err1 := src.Snapshots()
 	logs, err2 := src.Logs()
 	failure := cmp.Or(err1, err2)
-	var known, hasData bool
-	see := births(func(t lineage.Txn, lasting bool) {
-		known, hasData = known || t == eldest, hasData || lasting
+	see := births(func(t Txn, lasting bool) {
+		known = known || t == created
+		hasData = hasData || lasting
 	})
 	for i, f := range slices.Concat(snapshots, logs) {
 		if i < len(snapshots) {
@@ -78,12 +95,9 @@ func Descent(fsys vfs.FS, dir string, eldest lineage.Txn) (lineage.Relation, err
 			_, err = storage.ScanLog(fsys, f.Path, see.inEntry, nil)
 		}
 		if known {
-			return lineage.Related, nil
+			return true, hasData, nil
 		}
 		failure = cmp.Or(failure, err) // a later file may still know the znode
 	}
-	if hasData || failure != nil {
-		return lineage.Foreign, failure
-	}
-	return lineage.Unproven, nil
+	return false, hasData, failure
 }

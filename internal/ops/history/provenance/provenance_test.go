@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/data/lineage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/backup"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/provenance"
@@ -68,38 +68,38 @@ func (s site) restore(from string, at past.Moment) string {
 	return dir
 }
 
-func (s site) want(want lineage.Relation, dir string, server *servertest.Server) {
+func (s site) want(want evidence.Relation, dir string, server *servertest.Server) {
 	s.Helper()
 	w := words.Client{Timeout: servertest.Patience, Dial: testnet.NetDial(s.T)}
 	c := servertest.Connect(s.T, server.Addr())
 	defer c.Close()
-	got, err := provenance.Compare(s.Context(), &past.Files{DataDir: dir}, provenance.OfSession(c, w, "/"))
+	got, err := provenance.Relate(s.Context(), &past.Files{DataDir: dir}, provenance.OfSession(c, w, "/"))
 	if err != nil || got.Relation != want {
 		s.Errorf("got %+v, %v; want %s", got, err, want)
 	}
 }
 
-func TestCompare(t *testing.T) {
+func TestRelate(t *testing.T) {
 	for name, test := range map[string]func(site){
 		"its own files, though all is deleted": func(s site) {
 			server := s.start("", "/a", "-/a")
-			s.want(lineage.Prefix, server.DataDir, server)
+			s.want(evidence.Same, server.DataDir, server)
 		},
 		"its backup": func(s site) {
 			server := s.start("", "/a")
 			dir := s.backUp(server)
 			s.change(server, "=/a", "/b")
-			s.want(lineage.Related, dir, server)
+			s.want(evidence.Related, dir, server)
 		},
 		"its backup without a znode in common": func(s site) {
 			server := s.start("", "/a")
 			dir := s.backUp(server)
 			s.change(server, "-/a", "/a")
-			s.want(lineage.Unproven, dir, server)
+			s.want(evidence.Unproven, dir, server)
 		},
 		"the backup that it was restored from, to a znode that was deleted later": func(s site) {
 			dir := s.backUp(s.start("", "/a", "-/a"))
-			s.want(lineage.Related, dir, s.start(s.restore(dir, past.AtZxid(2)), "/b"))
+			s.want(evidence.Related, dir, s.start(s.restore(dir, past.AtZxid(2)), "/b"))
 		},
 		"its earlier files, whose logs are from before a restore from another ensemble": func(s site) {
 			snapshots, _ := filepath.Glob(filepath.Join(s.restore(s.backUp(s.start("", "/a", "=/a")), past.Moment{}), "version-2", "snapshot.*"))
@@ -112,30 +112,30 @@ func TestCompare(t *testing.T) {
 			s.must(err)
 			dir := s.TempDir()
 			s.must(os.CopyFS(dir, os.DirFS(server.DataDir)))
-			s.want(lineage.Related, dir, server)
-			s.want(lineage.Foreign, before, server)
+			s.want(evidence.Related, dir, server)
+			s.want(evidence.Foreign, before, server)
 		},
 		"another server with the same znodes at the same zxids": func(s site) {
-			s.want(lineage.Foreign, s.start("", "/a").DataDir, s.start("", "/a"))
+			s.want(evidence.Foreign, s.start("", "/a").DataDir, s.start("", "/a"))
 		},
 		"a server that is further than an empty one": func(s site) {
-			s.want(lineage.Foreign, s.start("", "/a", "/b").DataDir, s.start(""))
+			s.want(evidence.Foreign, s.start("", "/a", "/b").DataDir, s.start(""))
 		},
 		"a restored copy that is further": func(s site) {
 			server := s.start("", "/a")
-			s.want(lineage.Diverged, s.start(s.restore(s.backUp(server), past.Moment{}), "/b").DataDir, server)
+			s.want(evidence.Diverged, s.start(s.restore(s.backUp(server), past.Moment{}), "/b").DataDir, server)
 		},
 		"a restored copy that the original has overtaken": func(s site) {
 			server := s.start("", "/a", "/b")
 			staging := s.start(s.restore(s.backUp(server), past.Moment{}), "=/a")
 			s.change(server, "=/a", "=/b", "/c", "/d")
-			s.want(lineage.Diverged, staging.DataDir, server)
+			s.want(evidence.Diverged, staging.DataDir, server)
 		},
 		"a damaged backup": func(s site) {
 			server := s.start("", "/a")
 			dir := s.backUp(server)
 			s.must(os.WriteFile(filepath.Join(dir, "log.1"), []byte("this is not a log, but long enough"), 0o600))
-			s.want(lineage.Unproven, dir, server)
+			s.want(evidence.Unproven, dir, server)
 		},
 		"lineages decide where no znode is left": func(s site) {
 			var members []*servertest.Server
@@ -147,8 +147,8 @@ func TestCompare(t *testing.T) {
 				s.change(leader, "/a", "-/a")
 				members, backups = append(members, leader), append(backups, s.backUp(leader))
 			}
-			s.want(lineage.Related, backups[0], members[0])
-			s.want(lineage.Foreign, backups[1], members[0])
+			s.want(evidence.Related, backups[0], members[0])
+			s.want(evidence.Foreign, backups[1], members[0])
 		},
 	} {
 		t.Run(name, func(t *testing.T) { testnet.Bubble(t, func(t *testing.T) { test(site{t}) }) })
@@ -159,11 +159,11 @@ func TestFilesOfApachesServer(t *testing.T) {
 	const dir = "../../../data/storage/testdata/rolled-standalone/data"
 	eldest, err := provenance.Eldest(vfs.OS, dir+"/version-2/snapshot.42")
 	site{t}.must(err)
-	for created, want := range map[lineage.Txn]lineage.Relation{eldest: lineage.Related, {Zxid: eldest.Zxid, Time: eldest.Time + 1}: lineage.Foreign} {
-		server := provenance.Server{Sample: func(context.Context) (lineage.Znodes, error) {
-			return lineage.Znodes{Zxid: proto.Zxid(1) << 32, Created: []lineage.Txn{created}}, nil
+	for created, want := range map[provenance.Txn]evidence.Relation{eldest: evidence.Related, {Zxid: eldest.Zxid, Time: eldest.Time + 1}: evidence.Foreign} {
+		server := provenance.Server{Sample: func(context.Context) (provenance.Sample, error) {
+			return provenance.Sample{Zxid: proto.Zxid(1) << 32, Created: []provenance.Txn{created}}, nil
 		}}
-		if got, err := provenance.Compare(t.Context(), &past.Files{DataDir: dir}, server); err != nil || got.Relation != want {
+		if got, err := provenance.Relate(t.Context(), &past.Files{DataDir: dir}, server); err != nil || got.Relation != want {
 			t.Errorf("got %+v, %v; want %s", got, err, want)
 		}
 	}

@@ -10,9 +10,8 @@ import (
 	"fmt"
 	"slices"
 
-	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
-	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -28,13 +27,13 @@ type search struct {
 	session         int64
 
 	end        proto.Zxid           // the last transaction of the files
-	wanted     map[lineage.Txn]bool // the sample; true once the files have shown that transaction
+	wanted     map[Txn]bool         // the sample; true once the files have shown that transaction
 	times      map[proto.Zxid]int64 // of the sample's transactions
 	unreadable bool                 // so a znode that was not found may still be there
 
 	sessionLogged bool
 	common        bool
-	contradicted  []lineage.Txn // of the sample; a log has another transaction at their zxids
+	contradicted  []Txn // of the sample; a log has another transaction at their zxids
 }
 
 func newSearch(ctx context.Context, files *past.Files, session proto.SessionID) (*search, error) {
@@ -54,6 +53,25 @@ func newSearch(ctx context.Context, files *past.Files, session proto.SessionID) 
 	return s, err
 }
 
+// collect looks for the caller's session, and then for a sample of the server's znodes.
+func (s *search) collect(server Server) (evidence.Evidence, error) {
+	// This comes before the sample, so that the server cannot be behind its own files.
+	s.readEnd()
+	if s.sessionLogged {
+		return evidence.Evidence{Continued: true}, nil
+	}
+	sample, err := server.sampleAfter(s.ctx, s.end)
+	if err != nil {
+		return evidence.Evidence{}, err
+	}
+	s.lookFor(sample)
+	e := evidence.Evidence{Continued: s.sessionLogged, Common: s.common, Conflict: s.conflict(sample)}
+	if s.end > sample.Zxid {
+		e.Behind = fmt.Sprintf("the files reach %s, and the server only %s", s.end, sample.Zxid)
+	}
+	return e, s.ctx.Err()
+}
+
 // readEnd finds the last transaction. A session that is new is in the same log.
 func (s *search) readEnd() {
 	if n := len(s.snapshots); n > 0 {
@@ -65,8 +83,8 @@ func (s *search) readEnd() {
 }
 
 // lookFor reads the logs that have the zxids of the sample, and then snapshots until no znode is missing or contradicted.
-func (s *search) lookFor(sample lineage.Znodes) {
-	s.wanted, s.times = map[lineage.Txn]bool{}, map[proto.Zxid]int64{}
+func (s *search) lookFor(sample Sample) {
+	s.wanted, s.times = map[Txn]bool{}, map[proto.Zxid]int64{}
 	for _, t := range slices.Concat(sample.Created, sample.Changed) {
 		s.wanted[t], s.times[t.Zxid] = false, t.Time
 	}
@@ -96,8 +114,8 @@ func (*search) LoadSession(int64, int32)   {}
 func (*search) LoadACL(int64, []proto.ACL) {}
 
 func (s *search) LoadNode(_, _ []byte, _ int64, st *proto.StatPersisted) error {
-	s.note(lineage.Txn{Zxid: st.Czxid, Time: st.Ctime})
-	s.note(lineage.Txn{Zxid: st.Mzxid, Time: st.Mtime})
+	s.note(Txn{Zxid: st.Czxid, Time: st.Ctime})
+	s.note(Txn{Zxid: st.Mzxid, Time: st.Mtime})
 	return nil
 }
 
@@ -115,7 +133,7 @@ var errEnough = errors.New("enough")
 // readLog calls each for the entries of a log, up to the first of the session.
 func (s *search) readLog(f storage.File, each func(storage.Entry)) {
 	_, err := storage.ScanLog(s.fs, f.Path, func(e storage.Entry) error {
-		if len(e.Payload) < lineage.HeaderBytes {
+		if _, ok := timeOf(e); !ok {
 			return nil
 		}
 		if s.session != 0 && s.session == int64(binary.BigEndian.Uint64(e.Payload)) {
@@ -133,14 +151,14 @@ func (s *search) compareEntry(e storage.Entry) {
 	if !wanted {
 		return
 	}
-	logged, _ := lineage.TxnOf(e.Zxid, e.Payload)
-	s.note(lineage.Txn{Zxid: e.Zxid, Time: logged.Time})
-	if logged.Time != when {
-		s.contradicted = append(s.contradicted, lineage.Txn{Zxid: e.Zxid, Time: when})
+	logged, _ := timeOf(e)
+	s.note(Txn{Zxid: e.Zxid, Time: logged})
+	if logged != when {
+		s.contradicted = append(s.contradicted, Txn{Zxid: e.Zxid, Time: when})
 	}
 }
 
-func (s *search) note(t lineage.Txn) {
+func (s *search) note(t Txn) {
 	if _, wanted := s.wanted[t]; wanted {
 		s.wanted[t], s.common = true, true
 	}
@@ -148,28 +166,28 @@ func (s *search) note(t lineage.Txn) {
 
 // missing returns the creation of a znode that the files have not shown, though they reach beyond it.
 // The server still has that znode, so the files of its ensemble have it too.
-func (s *search) missing(sample lineage.Znodes) (lineage.Txn, bool) {
+func (s *search) missing(sample Sample) (Txn, bool) {
 	for _, t := range sample.Created {
 		if t.Zxid <= s.end && !s.wanted[t] {
 			return t, true
 		}
 	}
-	return lineage.Txn{}, false
+	return Txn{}, false
 }
 
 // contradiction returns a transaction of the server in whose place the files have only another. After a restore from
 // another ensemble they have both: the old logs stay, and the restored znodes bring the same zxids along.
-func (s *search) contradiction() (lineage.Txn, bool) {
+func (s *search) contradiction() (Txn, bool) {
 	for _, t := range s.contradicted {
 		if !s.wanted[t] {
 			return t, true
 		}
 	}
-	return lineage.Txn{}, false
+	return Txn{}, false
 }
 
-// difference says why the files are no earlier state of the server, or returns "".
-func (s *search) difference(sample lineage.Znodes) string {
+// conflict says why the files are no earlier state of the server, or returns "".
+func (s *search) conflict(sample Sample) string {
 	created, lacks := s.missing(sample)
 	contradicted, contradicts := s.contradiction()
 	switch {
@@ -177,19 +195,18 @@ func (s *search) difference(sample lineage.Znodes) string {
 		return fmt.Sprintf("the server has a znode from %s (%s), which the files do not know", created.Zxid, past.Stamp(created.Time))
 	case contradicts:
 		return fmt.Sprintf("the files have another transaction at %s", contradicted.Zxid)
-	case s.end > sample.Zxid:
-		return fmt.Sprintf("the files reach %s, and the server only %s", s.end, sample.Zxid)
 	}
 	return ""
 }
 
-// lineageID returns the settled id in the note of a member or in the manifest of a backup, or "".
-func (s *search) lineageID() string {
-	if d, _ := s.source.Notes().ReadLineage(); d.Note != nil && d.Note.Settled {
-		return d.Note.ID
+// lineage returns that of a member's files or of a backup.
+func (s *search) lineage() evidence.Lineage {
+	if l := LineageOfFiles(s.source); l.ID != "" {
+		return l
 	}
-	if report, err := s.files.Check(s.ctx); err == nil && report.Manifest != nil {
-		return report.Manifest.Marks[manifest.LineageMark]
+	report, err := s.files.Check(s.ctx)
+	if err != nil {
+		return evidence.Lineage{}
 	}
-	return ""
+	return LineageOfBackup(report.Manifest)
 }

@@ -4,16 +4,14 @@ package provenance
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net"
 	"net/url"
 	"path"
 	"slices"
 
-	"paddock/internal/consensus/diag"
-	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/probe/words"
@@ -26,13 +24,30 @@ const maxListed = 10_000
 // OfSession asks the server of a session. The sample has children of the session's root, and the znodes on the way to at.
 func OfSession(c *zk.Client, w words.Client, at string) Server {
 	return Server{
+		Addr:    c.Server(),
 		Session: c.SessionID(),
-		Sample:  func(ctx context.Context) (lineage.Znodes, error) { return sampleOf(ctx, c, at) },
-		Lineage: func(ctx context.Context) lineage.Lineage { return lineageAt(ctx, w, c.Server()) },
+		Sample:  func(ctx context.Context) (Sample, error) { return sampleOf(ctx, c, at) },
+		Lineage: func(ctx context.Context) evidence.Lineage { return lineageAt(ctx, w, c.Server()) },
 	}
 }
 
-func sampleOf(ctx context.Context, c *zk.Client, at string) (s lineage.Znodes, err error) {
+// RelateAt is like Relate, for a command that has no session at addr. A server that gives none proves nothing.
+func RelateAt(ctx context.Context, files *past.Files, addr string, w words.Client) evidence.Finding {
+	if runsAt(ctx, files, addr) { // a session would add transactions to an idle server
+		return evidence.Compare(evidence.Evidence{Continued: true})
+	}
+	wait, cancel := context.WithTimeout(ctx, w.Timeout)
+	defer cancel()
+	c, err := zk.Connect(wait, addr, zk.WithTLSFunc(w.TLS), zk.WithConnectRounds(1))
+	if err != nil {
+		return evidence.Finding{}
+	}
+	defer c.Close()
+	found, _ := Relate(ctx, files, OfSession(c, w, "/")) // after an error it is Unproven
+	return found
+}
+
+func sampleOf(ctx context.Context, c *zk.Client, at string) (s Sample, err error) {
 	synced := c.Sync(ctx, "/") == nil
 	paths, err := childrenOfRoot(ctx, c)
 	if err != nil {
@@ -67,41 +82,28 @@ func childrenOfRoot(ctx context.Context, c *zk.Client) (paths []string, err erro
 		return nil, nil
 	}
 	slices.Sort(paths)
-	paths = paths[:min(len(paths), lineage.MaxZnodes)]
+	paths = paths[:min(len(paths), maxSampled)]
 	for i, name := range paths {
 		paths[i] = "/" + name
 	}
 	return paths, err
 }
 
-// lineageAt returns the lineage of a member that allows the word diag.
-func lineageAt(ctx context.Context, w words.Client, addr string) lineage.Lineage {
-	if srvr, _ := w.Srvr(ctx, addr); !srvr.Paddock || srvr.Mode == "standalone" {
-		return lineage.Lineage{}
-	}
-	text, _ := w.Ask(ctx, addr, "diag")
-	var d diag.Diagnostics
-	if json.Unmarshal([]byte(text), &d) != nil || d.Lineage == nil {
-		return lineage.Lineage{}
-	}
-	return d.Lineage.Lineage
-}
-
-// OfAdmin asks an admin server. Compare then returns control.ErrNotPaddock for a version that lacks the command.
+// OfAdmin asks an admin server. Relate then returns control.ErrNotPaddock for a version that lacks the command.
 func OfAdmin(a control.Admin, u *url.URL) Server {
 	var last control.Provenance
 	return Server{
-		Sample: func(ctx context.Context) (s lineage.Znodes, err error) {
+		Sample: func(ctx context.Context) (s Sample, err error) {
 			last, err = a.Provenance(ctx, u)
 			return last.Znodes, err
 		},
-		Lineage: func(context.Context) lineage.Lineage { return last.Lineage },
+		Lineage: func(context.Context) evidence.Lineage { return lineageOf(&last.Lineage) },
 	}
 }
 
-// RunsAt reports whether a paddock server runs on the files and listens at addr. It needs no session,
+// runsAt reports whether a paddock server runs on the files and listens at addr. It needs no session,
 // since the server keeps its note locked. false proves nothing: the port may be forwarded.
-func RunsAt(ctx context.Context, files *past.Files, addr string) bool {
+func runsAt(ctx context.Context, files *past.Files, addr string) bool {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		return false

@@ -9,13 +9,14 @@ import (
 	"strings"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/ops/evidence"
 )
 
 // leadership is what a leader says of its ensemble. It is zero if the server no longer leads, or does not know the words.
 type leadership struct {
-	who       string   // tells two names of one server from two servers, also from two copies of a machine
-	lineages  []string // its own, and those that its history has left
-	successor bool     // its history has left another
+	who       string // tells two names of one server from two servers, also from two copies of a machine
+	lineage   evidence.Lineage
+	successor bool // its history has left another
 	members   []quorum.Member
 }
 
@@ -27,7 +28,7 @@ func (c Client) leadership(ctx context.Context, addr string) leadership {
 	}
 	return leadership{
 		who:       fmt.Sprint(f["Lineage"], " ", f["Server"], " ", f["Started"]),
-		lineages:  strings.Fields(f["Lineage"] + " " + f["Predecessors"]),
+		lineage:   evidence.Lineage{ID: f["Lineage"], Predecessors: strings.Fields(f["Predecessors"])},
 		successor: f["Successor"] == "true",
 	}
 }
@@ -43,8 +44,12 @@ func (c Client) members(ctx context.Context, addr string) []quorum.Member {
 	return config.Members
 }
 
-func (l leadership) sharesLineage(o leadership) bool {
-	return l.who != o.who && slices.ContainsFunc(l.lineages, func(id string) bool { return slices.Contains(o.lineages, id) })
+func (l leadership) relateTo(o leadership) evidence.Finding {
+	return evidence.Compare(evidence.Evidence{Files: l.lineage, Server: o.lineage, Survivor: l.sharesSurvivor(o)})
+}
+
+func (l leadership) isRivalOf(o leadership) bool {
+	return l.who != o.who && l.relateTo(o).For(evidence.LeadBeside) == evidence.Refuse
 }
 
 // sharesSurvivor finds the rivals of a successor that no lineage gives away: the lost servers if they are Apache's,
@@ -53,7 +58,7 @@ func (l leadership) sharesSurvivor(o leadership) bool {
 	isListedThere := func(m quorum.Member) bool {
 		return slices.ContainsFunc(o.members, func(n quorum.Member) bool { return m.ID == n.ID && slices.Equal(m.Addrs, n.Addrs) })
 	}
-	return l.who != o.who && (l.successor || o.successor) && slices.ContainsFunc(l.members, isListedThere)
+	return (l.successor || o.successor) && slices.ContainsFunc(l.members, isListedThere)
 }
 
 // markRivals makes the leaders not ready that have a second one in their ensemble, or in its successor.
@@ -78,17 +83,16 @@ func (c Client) markRivals(ctx context.Context, all []Status, answers []Srvr) {
 		InParallel(len(leaders), func(i int) { leaderships[i].members = c.members(ctx, all[leaders[i]].Addr) })
 	}
 	for i, own := range leaderships {
-		evidence := "with data of the same ensemble"
-		rival := slices.IndexFunc(leaderships, own.sharesLineage)
-		if rival < 0 {
-			evidence = "and both list a survivor of a recovery as their member"
-			rival = slices.IndexFunc(leaderships, own.sharesSurvivor)
-		}
+		rival := slices.IndexFunc(leaderships, own.isRivalOf)
 		if rival < 0 {
 			continue
 		}
+		why := "with data of the same ensemble"
+		if own.relateTo(leaderships[rival]).Reason == evidence.SurvivorInCommon {
+			why = "and " + evidence.SurvivorInCommon
+		}
 		s := &all[leaders[i]]
 		s.State = NotReady
-		s.Reason = fmt.Sprintf("%s leads too, %s. Stop one side, and see paddock doctor", all[leaders[rival]].Addr, evidence)
+		s.Reason = fmt.Sprintf("%s leads too, %s. Stop one side, and see paddock doctor", all[leaders[rival]].Addr, why)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"paddock/internal/data/lineage"
+	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/chains"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/provenance"
@@ -57,12 +57,12 @@ func (e *Ensemble) History(ctx context.Context, c *zk.Client, digests []string) 
 		return nil, err
 	}
 	doubt := found.Err(e.From, e.Login.Servers)
-	if found.Relation == lineage.Foreign {
+	if found.For(evidence.ShowHistory) == evidence.Refuse {
 		return nil, noHistory("%v", doubt).WithHint("Start the console with the files of this ensemble in --from.")
 	}
 	r := e.archive.Reader(files, c, rights)
 	r.Clients = e.Clients
-	if doubt != nil {
+	if found.For(evidence.ShowHistory) == evidence.Warn {
 		r.Warnings = append(r.Warnings, doubt.Error())
 	}
 	return r, nil
@@ -79,7 +79,10 @@ func (e *Ensemble) ProvenFiles(ctx context.Context, c *zk.Client) (*past.Files, 
 	if err != nil {
 		return nil, err
 	}
-	return files, found.Err(e.From, e.Login.Servers)
+	if found.For(evidence.Stream) == evidence.Refuse {
+		return nil, found.Err(e.From, e.Login.Servers)
+	}
+	return files, nil
 }
 
 // keepFinding is how long a comparison holds. A comparison may read several files, and a page makes many requests.
@@ -98,11 +101,11 @@ type comparison struct {
 }
 
 type finding struct {
-	provenance.Finding
+	evidence.Finding
 	made time.Time
 }
 
-func (f *findings) compare(ctx context.Context, files *past.Files, server provenance.Server) (provenance.Finding, error) {
+func (f *findings) compare(ctx context.Context, files *past.Files, server provenance.Server) (evidence.Finding, error) {
 	key := comparison{server.Session, files.DataDir}
 	f.mu.Lock()
 	maps.DeleteFunc(f.recent, func(_ comparison, old finding) bool { return time.Since(old.made) > keepFinding })
@@ -111,8 +114,8 @@ func (f *findings) compare(ctx context.Context, files *past.Files, server proven
 	if ok {
 		return known.Finding, nil
 	}
-	found, err := provenance.Compare(ctx, files, server)
-	if err != nil || found.Relation == lineage.Unproven { // the files of a member that lags may soon prove more
+	found, err := provenance.Relate(ctx, files, server)
+	if err != nil || found.Relation == evidence.Unproven { // the files of a member that lags may soon prove more
 		return found, err
 	}
 	f.mu.Lock()
