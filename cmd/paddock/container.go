@@ -4,21 +4,12 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"log/slog"
 	"os"
-	"sync"
 
 	"github.com/spf13/cobra"
 
-	"paddock/internal/config"
-	"paddock/internal/config/shellenv"
-	"paddock/internal/container/image"
-	"paddock/internal/data/datadir"
-	"paddock/internal/server/recovery"
-	"paddock/internal/sys/vfs"
+	"paddock/internal/container"
+	"paddock/internal/ops/history/past"
 )
 
 func containerCommand() *cobra.Command {
@@ -42,18 +33,11 @@ backup in place of an empty tree.
 This is the default command of paddock's image.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var file string
-			setup, err := image.Read(os.Environ())
-			if err == nil {
-				file, err = setup.Prepare()
-			}
+			c, err := container.Prepare(os.Environ(), openBackup)
 			if err != nil {
 				return refusal(err)
 			}
-			f.container = setup
-			f.base = setup.Defaults()
-			f.base["members.managed"] = "true" // also beside a mounted zoo.cfg
-			return server.RunE(cmd, []string{file})
+			return runServer(cmd, []string{c.ConfigFile}, f, c)
 		},
 	}
 	cmd.Flags().AddFlagSet(server.LocalFlags())
@@ -61,60 +45,31 @@ This is the default command of paddock's image.`,
 	return cmd
 }
 
-// refusal gives an error of package image its exit status.
-func refusal(err error) error {
-	if _, onDisk := errors.AsType[*fs.PathError](err); onDisk || errors.Is(err, datadir.ErrVolumes) || errors.Is(err, datadir.ErrLost) {
-		return &exitError{3, err}
+// openBackup implements container.OpenBackup.
+func openBackup(from, at string) (func(context.Context, string) error, error) {
+	var moment past.Moment
+	if err := moment.Set(at); err != nil {
+		return nil, err
 	}
-	return &exitError{2, err}
+	return func(ctx context.Context, dataDir string) error {
+		restore := restoreFlags{from: &from, at: moment, to: dataDir}
+		return restore.run(ctx)
+	}, nil
 }
 
-// load returns the server's configuration, and carries out a recovery that the last process has taken.
-// invalid is the error of the configuration, which is reported after its warnings.
-func (f serverFlags) load(src config.Source) (cfg *config.Config, survivor bool, invalid, err error) {
-	src.Bootstrapped = f.container != nil && f.container.Bootstrapped()
-	cfg, invalid = shellenv.LoadConfig(src)
-	if f.container == nil || invalid != nil {
-		return cfg, false, invalid, nil
-	}
-	if err := f.container.Check(cfg); err != nil {
-		return nil, false, nil, refusal(err)
-	}
-	box := mailboxOf(f.container)
-	if !box.Read().Taken {
-		return cfg, false, nil, nil
-	}
-	if err := recovery.Prepare(box, cfg); err != nil {
-		return nil, false, nil, &exitError{3, fmt.Errorf("the recovery cannot begin: %w", err)}
-	}
-	cfg, invalid = shellenv.LoadConfig(src)
-	return cfg, true, invalid, nil
-}
-
-// settle completes cfg with what only a start may find out. It reports whether the server must
-// record that its ensemble serves.
-func (f serverFlags) settle(ctx context.Context, cfg *config.Config, log *slog.Logger) (unrecorded bool, err error) {
-	var records datadir.Container
-	if f.container != nil {
-		unrecorded = f.container.OwesRecord(cfg)
-		wait, cancel := context.WithTimeout(ctx, lookupTime)
-		defer cancel()
-		records = f.container.AwaitRecords(wait, cfg, log)
-	}
-	warning, err := cfg.Settle(vfs.OS, records)
-	if warning != "" {
-		log.Warn(warning)
-	}
-	return unrecorded, err
-}
-
-// recordServed runs image.Setup.RecordServed until stop is called, which waits for its last look.
-func recordServed(setup *image.Setup, cfg *config.Config) (stop func()) {
-	var recorder sync.WaitGroup
-	ctx, cancel := context.WithCancel(context.Background()) // a server that has got SIGTERM still answers writes
-	recorder.Go(func() { setup.RecordServed(ctx, cfg) })
-	return func() {
-		cancel()
-		recorder.Wait()
+func secretsCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "secrets",
+		Short: "make up the passwords and certificates of the Helm chart",
+		Long: `Create the Secrets that the variable PADDOCK_SECRETS describes, unless they exist.
+The Helm chart runs this in a Job if it is rendered without a cluster.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			job, err := container.ReadSecretsJob(os.Environ())
+			if err != nil {
+				return refusal(err)
+			}
+			return job.Run(cmd.Context(), cmd.OutOrStdout())
+		},
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"paddock/internal/cli/shell"
+	"paddock/internal/container"
 	"paddock/internal/observe/logging"
 	"paddock/internal/server"
 	"paddock/internal/server/admin"
@@ -47,7 +48,7 @@ func main() {
 	defer stop()
 	stderr := logging.NewWriter(os.Stderr)
 	defer stderr.Flush(flushTime)
-	args, err := scriptArgs(os.Args)
+	args, err := container.ScriptArgs(os.Args)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "paddock:", err)
 		os.Exit(2)

@@ -7,21 +7,17 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/container"
 	"paddock/internal/container/image"
 	"paddock/internal/data/datadir"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/server/recovery"
 )
-
-func mailboxOf(setup *image.Setup) datadir.Mailbox {
-	return datadir.MailboxOf(image.DataDir(setup.Get))
-}
 
 func recoverCommand() *cobra.Command {
 	timeout := 10 * time.Minute
@@ -61,7 +57,7 @@ has one, or is no voter. The exit status is then 1.`,
 			if err != nil {
 				return err
 			}
-			result, err := recovery.Ask(cmd.Context(), mailboxOf(setup), request, restore, timeout)
+			result, err := recovery.Ask(cmd.Context(), container.Mailbox(setup), request, restore, timeout)
 			if err != nil {
 				return err
 			}
@@ -75,13 +71,4 @@ has one, or is no voter. The exit status is then 1.`,
 	cmd.Flags().Var((*dial.Timeout)(&timeout), "timeout", "how long to wait for the ensemble: a `TIME` such as 10s, or milliseconds")
 	cmd.Flags().BoolVarP(&request.DryRun, "dry-run", "n", false, "print the data and the members to go on with, and change nothing")
 	return cmd
-}
-
-// restartProgram runs this program again, in the same process. The server has stopped.
-func restartProgram() error {
-	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	return syscall.Exec(self, os.Args, os.Environ())
 }

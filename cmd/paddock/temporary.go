@@ -41,7 +41,7 @@ When its standard input closes, it stops and deletes the directory.`
 		if *temporary {
 			return runTemporary(cmd, args, f)
 		}
-		return runServer(cmd, args, f)
+		return runServer(cmd, args, f, host{})
 	}
 	return cmd
 }
@@ -85,7 +85,7 @@ func runTemporary(cmd *cobra.Command, args []string, f serverFlags) (err error) 
 		}()
 		return nil
 	}
-	return runServer(cmd, nil, f)
+	return runServer(cmd, nil, f, host{})
 }
 
 // inputIsNullDevice reports whether standard input is /dev/null, as after & in a script.

@@ -23,9 +23,9 @@ type MembersFile struct {
 // readMembersFile makes the server lines the desired members, and reads the actual membership if there is one.
 func (l *loader) readMembersFile() {
 	e := &l.cfg.Ensemble
-	facts := datadir.Facts{Members: datadir.InspectMembers(vfs.OS, l.cfg.DataDir)}
+	file := datadir.InspectMembers(vfs.OS, l.cfg.DataDir)
 	if !e.Managed || e.DynamicConfigFile != "" || e.Members.Groups != nil || len(e.Members.Members) == 0 {
-		if err := datadir.Decide(facts, datadir.Config{FixedRoles: e.Members.Roles()}).Err; err != nil {
+		if err := datadir.CheckFixedList(file, e.Members.Roles()).Err; err != nil {
 			l.refuse(Origin{datadir.MyIDPath(l.cfg.DataDir), 1}, "", "", err.Error())
 		}
 		return
@@ -35,23 +35,23 @@ func (l *loader) readMembersFile() {
 	if !e.MayBootstrap || l.src.Bootstrapped {
 		e.StandaloneEnabled = false // a standalone server cannot wait for its data
 	}
-	if facts.Members.Path == "" {
+	if file.Path == "" {
 		return
 	}
-	if d := datadir.Decide(facts, datadir.Config{Managed: true}); d.Case == datadir.ServedByOthers {
-		l.warn("%s", d.Problem)
+	if file.ServedByOthers {
+		l.warn("%s", file.Outdated())
 		return
 	}
-	note := facts.Members.Note
+	note := file.Note
 	committed, err1 := quorum.Parse(note.Committed)
 	seen, err2 := quorum.Parse(note.Seen)
 	joining, err3 := quorum.Parse(note.Joining)
-	err := errors.Join(facts.Members.Unread, err1, err2, err3)
+	err := errors.Join(file.Unread, err1, err2, err3)
 	if err == nil && len(committed.Voters()) == 0 {
 		err = errors.New("it names no voter")
 	}
 	if err != nil {
-		l.refuse(Origin{File: facts.Members.Path}, "", "", fmt.Sprintf("the members of this server's ensemble cannot be read (%s): "+
+		l.refuse(Origin{File: file.Path}, "", "", fmt.Sprintf("the members of this server's ensemble cannot be read (%s): "+
 			"copy the file from another member, or empty this server", plainOS(err)))
 		return
 	}

@@ -2,10 +2,7 @@
 
 package config
 
-import (
-	"paddock/internal/data/datadir"
-	"paddock/internal/sys/vfs"
-)
+import "paddock/internal/data/datadir"
 
 // Start returns what datadir.Decide needs to know of the configuration.
 func (c *Config) Start() datadir.Config {
@@ -16,31 +13,16 @@ func (c *Config) Start() datadir.Config {
 	}
 }
 
-// Settle puts the settings of datadir.Decide in the place of the configured ones, for a server that is about to
-// start. Outside a container, container is the zero value. Settle writes myid, to see whether that is possible.
-func (c *Config) Settle(files vfs.FS, container datadir.Container) (warning string, err error) {
+// Obey puts the settings of a decision in the place of the configured ones, before the server starts.
+func (c *Config) Obey(d datadir.Decision) {
 	e := &c.Ensemble
-	facts := datadir.Inspect(files, c.DataDir, c.DataLogDir)
-	facts.Container = container
-	if e.DesiredMembers != nil && c.Distributed() {
-		facts.MyIDFixed = datadir.ProbeMyID(files, c.DataDir)
-	}
-	d := datadir.Decide(facts, c.Start())
-	if err := d.LaunchErr(); err != nil {
-		return "", err
-	}
 	if e.MayBootstrap && !d.BootstrapAllowed {
 		e.MayBootstrap = false
 		c.Given["members.found"] = Given{"false", Origin{File: "the record of the installation"}}
 	}
 	c.DBAutocreate = d.AutocreateDB
-	switch {
-	case d.Members == datadir.Unguarded:
-		e.NoDowngradeGuard = true
-		return facts.MyIDFixed.Error(), nil
-	case d.Members == datadir.Fixed && e.DesiredMembers != nil:
+	e.NoDowngradeGuard = d.Members == datadir.Unguarded
+	if d.Members == datadir.Fixed {
 		e.DesiredMembers = nil
-		return "members.managed has no effect, so only clients change the members: " + facts.MyIDFixed.Error(), nil
 	}
-	return "", nil
 }

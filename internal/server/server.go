@@ -20,7 +20,6 @@ import (
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
-	"paddock/internal/data/treefile"
 	"paddock/internal/observe/audit"
 	"paddock/internal/observe/meter"
 	"paddock/internal/request/pipeline"
@@ -205,23 +204,6 @@ func (s *Server) start(opt Options) (err error) {
 		s.postNote()
 	}
 	return nil
-}
-
-// load fills the tree from the data directory, and decides whether the server may go on with what was there.
-func (s *Server) load(disk vfs.FS) (start datadir.Decision, err error) {
-	facts := datadir.Inspect(disk, s.cfg.DataDir, s.cfg.DataLogDir)
-	load := treefile.RecoverAlone
-	if s.cfg.Distributed() {
-		load = treefile.Recover
-	}
-	if s.Recovered, err = load(s.store, s.tree, s.log); err != nil {
-		return start, err
-	}
-	// The store has read the files, and has used up the file initialize. The decision must agree with what it has found.
-	facts.Empty = s.Recovered.Empty
-	facts.Initialize = !s.Recovered.Untrusted
-	start = datadir.Decide(facts, s.cfg.Start())
-	return start, start.Err
 }
 
 // startSingle begins to serve without an ensemble.

@@ -23,13 +23,15 @@ import (
 
 // mayFound returns what becomes of members.found at the start of a member. The first warning ends its wait.
 func mayFound(t *testing.T, s *Setup, dataDir string) (bool, error) {
+	put(t, s.root+"/datalog/version-2/.x", "") // otherwise the disk of the logs would be missing
 	cfg := &config.Config{DataDir: dataDir, DataLogDir: "/datalog", Given: map[string]config.Given{}}
 	cfg.Ensemble.MayBootstrap = true
 	cfg.Ensemble.Members, _ = quorum.Parse("server.1=a:1:2")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	_, err := cfg.Settle(s.disk(), s.AwaitRecords(ctx, cfg, slog.New(slog.NewTextHandler(onWrite(cancel), nil))))
-	return cfg.Ensemble.MayBootstrap, err
+	d := datadir.Decide(s.AwaitFacts(ctx, cfg, slog.New(slog.NewTextHandler(onWrite(cancel), nil))), cfg.Start())
+	cfg.Obey(d)
+	return cfg.Ensemble.MayBootstrap, d.LaunchErr()
 }
 
 type onWrite func()

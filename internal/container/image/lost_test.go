@@ -43,6 +43,14 @@ func standalone(t *testing.T, root, env string) (*Setup, *config.Config) {
 	return s, &config.Config{DataDir: keys["dataDir"], DataLogDir: keys["dataLogDir"], Ensemble: config.Ensemble{Members: &quorum.Config{}}}
 }
 
+// launch returns the refusal that comes before a server is created.
+func launch(s *Setup, cfg *config.Config) error {
+	if err := s.Check(cfg); err != nil {
+		return err
+	}
+	return datadir.Decide(s.inspect(cfg), cfg.Start()).LaunchErr()
+}
+
 func TestLostLogs(t *testing.T) {
 	const data, logs = "/var/lib/zookeeper/data", "/var/lib/zookeeper/log"
 	// The note has the two directories of the last start. In other, a path has its files after a colon.
@@ -79,7 +87,7 @@ func TestLostLogs(t *testing.T) {
 			put(t, root+strings.Replace(tc.other, ":", "/version-2/", 1), "")
 		}
 		s, cfg := standalone(t, root, tc.env)
-		if err := s.Check(cfg); tc.want == "" && err != nil || tc.want != "" && !(errors.Is(err, datadir.ErrLost) && strings.Contains(err.Error(), tc.want)) {
+		if err := launch(s, cfg); tc.want == "" && err != nil || tc.want != "" && !(errors.Is(err, datadir.ErrLost) && strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("%s: got %v, want %q", name, err, tc.want)
 		}
 	}
@@ -90,7 +98,7 @@ func TestAcceptedLossCountsOnce(t *testing.T) {
 		root := withMounts(t, "/data")
 		check := func(env string) (*Setup, error) {
 			s, cfg := standalone(t, root, env)
-			return s, s.Check(cfg)
+			return s, launch(s, cfg)
 		}
 		serveAndLoseLogs := func(at time.Time) {
 			put(t, root+"/data/version-2/snapshot.5", "")
@@ -183,13 +191,13 @@ func TestStandaloneRecord(t *testing.T) {
 		if _, err := os.Stat(datadir.Served.Beside(s.confDir())); (err == nil) == tc.writable {
 			t.Errorf("%s: the record beside zoo.cfg: %v", name, err)
 		}
-		if s, cfg = standalone(t, root, ""); s.Check(cfg) != nil || s.Bootstrapped() {
+		if s, cfg = standalone(t, root, ""); launch(s, cfg) != nil || s.Bootstrapped() {
 			t.Errorf("%s: the record changes a start with data", name)
 		}
 		if err := os.Remove(root + tc.file); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Check(cfg); errors.Is(err, datadir.ErrLost) != tc.refused || tc.refused && !strings.HasSuffix(err.Error(), "remove "+root+"/record/served, or the container together with that volume") {
+		if err := launch(s, cfg); errors.Is(err, datadir.ErrLost) != tc.refused || tc.refused && !strings.HasSuffix(err.Error(), "remove "+root+"/record/served, or the container together with that volume") {
 			t.Errorf("%s: without data: %v", name, err)
 		}
 	}

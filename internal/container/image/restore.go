@@ -2,11 +2,6 @@
 
 package image
 
-import (
-	"paddock/internal/config"
-	"paddock/internal/data/datadir"
-)
-
 // The variables that make a new installation begin with a backup. They are --from and --at of paddock restore.
 const (
 	RestoreFrom = "ZOO_RESTORE_FROM"
@@ -21,12 +16,4 @@ func (s *Setup) checkRestore() {
 	case from == "-":
 		s.refuse("%s cannot be standard input, since a failed restore is repeated", RestoreFrom)
 	}
-}
-
-// MayBeFirstStart reports whether the server of cfg has no sign of earlier data, and could begin with an
-// empty tree. A member that has lost its disk may have no sign either: only the other members can tell.
-func (s *Setup) MayBeFirstStart(cfg *config.Config) bool {
-	facts := s.inspect(cfg)
-	decision := datadir.Decide(facts, cfg.Start())
-	return decision.MayBootstrap() && decision.Action != datadir.Refuse && facts.Unused()
 }

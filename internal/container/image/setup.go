@@ -115,17 +115,25 @@ func (s *Setup) Prepare() (string, error) {
 }
 
 // Check returns an error if the server of cfg, which is loaded from Prepare's file, would be more open than
-// it is meant to be, or has lost data. A zoo.cfg of this start is then removed, since it would win over the
-// corrected variables.
+// it is meant to be. Otherwise it obeys ZOO_ACCEPT_LOSS.
 func (s *Setup) Check(cfg *config.Config) error {
 	err := s.checkKeys(cfg)
 	if err == nil {
-		err = s.checkLosses(cfg)
+		err = s.acceptLoss(cfg)
 	}
-	if err != nil && s.wrote {
-		err = errors.Join(err, os.Remove(ConfigFile(s.Get)))
+	if err != nil {
+		return s.Refuse(err)
 	}
-	return err
+	return nil
+}
+
+// Refuse ends a start for the given reason, which it returns. It removes a zoo.cfg of this start, since that file
+// would win over the corrected variables.
+func (s *Setup) Refuse(reason error) error {
+	if !s.wrote {
+		return reason
+	}
+	return errors.Join(reason, os.Remove(ConfigFile(s.Get)))
 }
 
 // Defaults returns the keys that apply unless zoo.cfg sets them. Those of security are among

@@ -43,41 +43,37 @@ func (s *Setup) checkVolumes() error {
 	logs := filepath.Clean(cmp.Or(own["dataLogDir"], s.vars["ZOO_DATA_LOG_DIR"], defaultLogDir))
 	facts := datadir.Inspect(s.disk(), data, logs)
 	facts.Container.OtherSnapshots, facts.Container.OtherLogs = s.findOthers(data, logs)
-	facts.FormerLogs = datadir.Place{} // checkLosses looks at those, since ZOO_ACCEPT_LOSS may give them up
 	facts.Container.Anonymous = s.findAnonymous()
-	d := datadir.Decide(facts, datadir.Config{AutocreateDB: true, BootstrapAllowed: true}) // there may be no configuration yet
+	d := datadir.CheckVolumes(facts)
 	if d.Case == datadir.MayReplaceConfluent {
 		s.Warnings = append(s.Warnings, d.Problem+". "+d.Remedy)
 	}
 	if len(facts.Data.Snapshots) == 0 {
 		s.warnOfAnonymousVolumes(data, logs)
 	}
-	return d.LaunchErr()
+	return d.Err
 }
 
-// checkLosses returns an error if the server of cfg would start without data that it has had. It gives up lost
-// logs if ZOO_ACCEPT_LOSS has the code that the refusal has named, and then adds to Warnings.
-func (s *Setup) checkLosses(cfg *config.Config) error {
+// acceptLoss gives up lost logs if ZOO_ACCEPT_LOSS has the code that a refusal has named. It then adds to Warnings.
+func (s *Setup) acceptLoss(cfg *config.Config) error {
 	facts := s.inspect(cfg)
-	d := datadir.Decide(facts, cfg.Start())
-	lacksLogs := d.Case == datadir.LogVolumeLost || d.Case == datadir.LogsLeftBehind || d.Case == datadir.LogDiskMissing
-	if !lacksLogs {
-		return d.LaunchErr()
-	}
-	if s.vars["ZOO_ACCEPT_LOSS"] != facts.Container.LastStart.Code {
-		return d.Err
+	if !facts.LacksLogs() || s.vars["ZOO_ACCEPT_LOSS"] != facts.Container.LastStart.Code {
+		return nil
 	}
 	if err := datadir.GiveUpLogs(s.root+cfg.DataDir, s.root+cfg.DataLogDir); err != nil {
 		return err
 	}
 	s.Warnings = append(s.Warnings, "ZOO_ACCEPT_LOSS: the writes since the last snapshot are given up. Remove the variable, which accepts no further loss")
-	return datadir.Decide(s.inspect(cfg), cfg.Start()).LaunchErr()
+	return nil
 }
+
+// LacksLogs reports whether the start will refuse the server of cfg because its latest logs are missing.
+func (s *Setup) LacksLogs(cfg *config.Config) bool { return s.inspect(cfg).LacksLogs() }
 
 // inspect returns the facts about the directories of cfg, and about the data that they have had.
 func (s *Setup) inspect(cfg *config.Config) datadir.Facts {
 	facts := datadir.Inspect(s.disk(), cfg.DataDir, cfg.DataLogDir)
-	facts.Container = s.records()
+	facts.Container = datadir.Container{Bootstrapped: s.Bootstrapped(), Served: s.servedRecords()}
 	facts.Container.LastStart = datadir.InspectLastStart(s.disk(), cfg.DataDir)
 	facts.Container.LastStart.UsualLogDir = s.noLogs
 	facts.Container.LastStart.Code = s.lastStartCode(cfg.DataDir)
@@ -91,10 +87,6 @@ func (s *Setup) lastStartCode(dataDir string) string {
 		return "logs"
 	}
 	return "logs-" + note.ModTime().UTC().Format("20060102T150405")
-}
-
-func (s *Setup) records() datadir.Container {
-	return datadir.Container{Bootstrapped: s.Bootstrapped(), Served: s.servedRecords()}
 }
 
 // Existing returns what is needed to examine the container that has the environment env and the configuration
@@ -117,26 +109,26 @@ func (s *Setup) Examine(cfg *config.Config) datadir.Container {
 	return container
 }
 
-// AwaitRecords returns the records for config.Config.Settle. If the server of cfg could help to begin an ensemble,
-// AwaitRecords first makes sure that this could be recorded. A pod's rights may come after the pod, so it tries until ctx ends.
-func (s *Setup) AwaitRecords(ctx context.Context, cfg *config.Config, log *slog.Logger) datadir.Container {
-	facts := datadir.Inspect(s.disk(), cfg.DataDir, cfg.DataLogDir)
-	facts.Container = s.records()
-	mayBootstrap := cfg.Distributed() && datadir.Decide(facts, cfg.Start()).BootstrapAllowed
-	if !mayBootstrap || facts.HasWrites() { // a start with data never depends on the API server
-		return facts.Container
+// AwaitFacts returns the facts for the decision of a start. If the server of cfg could help to begin an ensemble,
+// AwaitFacts first makes sure that this could be recorded. A pod's rights may come after the pod, so it tries until ctx ends.
+func (s *Setup) AwaitFacts(ctx context.Context, cfg *config.Config, log *slog.Logger) datadir.Facts {
+	facts := s.inspect(cfg)
+	hasRecord := facts.Container.Bootstrapped || facts.Container.Served != ""
+	mayBootstrap := cfg.Distributed() && cfg.Ensemble.MayBootstrap && !hasRecord
+	if !mayBootstrap || facts.HasWrites() || facts.LacksLogs() { // a start with data never depends on the API server
+		return facts
 	}
 	for said := ""; ; {
 		facts.Container.Bootstrapped, facts.Container.Unrecordable = s.probeRecord(ctx)
 		if facts.Container.Unrecordable == nil {
-			return facts.Container
+			return facts
 		}
-		if warning := datadir.Decide(facts, cfg.Start()).Err.Error(); warning != said {
+		if warning := datadir.RefuseUnrecordable(facts.Container.Unrecordable).Err.Error(); warning != said {
 			said = warning
 			log.Warn(warning)
 		}
 		if !duration.Sleep(ctx, pollEvery) {
-			return facts.Container
+			return facts
 		}
 	}
 }

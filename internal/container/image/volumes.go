@@ -86,7 +86,7 @@ func (s *Setup) findData() (string, error) {
 		}
 	}
 	facts := datadir.Facts{Container: datadir.Container{Candidates: found}}
-	if err := datadir.Decide(facts, datadir.Config{}).Err; err != nil {
+	if err := datadir.CheckVolumes(facts).Err; err != nil {
 		return "", err
 	}
 	for _, l := range layouts[1:] {

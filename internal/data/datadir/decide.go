@@ -2,10 +2,8 @@
 
 package datadir
 
-import "strings"
-
 // Decide says whether a server with the configuration c may start on directories with the facts f. It is
-// a pure function.
+// a pure function. A start calls it once before the data is loaded, and once afterwards.
 //
 // Invariant: a server does not serve or vote without data that the facts show to exist or to have existed, unless
 // the operator has followed the remedy. Whether a member's data fits its ensemble is a question for package lineage.
@@ -15,6 +13,7 @@ func Decide(f Facts, c Config) Decision {
 	d.BootstrapAllowed = in.bootstrapAllowed()
 	d.AutocreateDB = in.autocreateDB()
 	d.Members = in.members()
+	d.MayBeFirstStart = d.MayBootstrap() && d.Action != Refuse && f.Unused()
 	return d
 }
 
@@ -24,19 +23,10 @@ type inputs struct {
 }
 
 func (in inputs) judge() Decision {
+	if d := CheckVolumes(in.Facts); d.Action == Refuse {
+		return d
+	}
 	switch {
-	case len(in.Container.Candidates) > 1:
-		return in.twoVolumes()
-	case in.Data.Unlisted != nil || in.Logs.Unlisted != nil: // the cases below would take its files for lost
-		return in.unreadable()
-	case in.passesOverSnapshots():
-		return passedOver(SnapshotsElsewhere, "snapshots", in.Container.OtherSnapshots)
-	case in.passesOverLogs():
-		return passedOver(LogsElsewhere, "transaction logs", in.Container.OtherLogs)
-	case in.Container.Anonymous == OnlyMountPoints && len(in.Data.Snapshots) == 0:
-		return in.anonymousVolumes()
-	case in.listDiffersFromGuard():
-		return in.guardedList()
 	case in.lostLogVolume():
 		return in.logVolumeLost()
 	case in.leavesLogsBehind():
@@ -44,7 +34,7 @@ func (in inputs) judge() Decision {
 	case in.cfg.Standalone && in.lostData(): // a member can wait for data, see bootstrapAllowed
 		return in.dataLost()
 	case in.Container.Unrecordable != nil: // the ensemble would begin again after each loss
-		return in.unrecordable()
+		return RefuseUnrecordable(in.Container.Unrecordable)
 	case in.needsGuard():
 		return in.myIDFixed()
 	case in.lacksLogDisk():
@@ -70,7 +60,7 @@ func (in inputs) judgeEmpty() Decision {
 		return awaitsData()
 	case !mayBegin:
 		return in.awaitsLeader()
-	case in.Container.Anonymous == OnlyVariables: // a first start looks the same, and has to work
+	case in.mayReplaceConfluent():
 		return mayReplaceConfluent()
 	}
 	return Decision{Case: New, Action: StartEmpty}
@@ -112,55 +102,4 @@ func (in inputs) members() Members {
 // Once they have changed, the server cannot fall back to its list.
 func (in inputs) needsGuard() bool {
 	return in.cfg.Managed && in.members() == Fixed && in.cfg.Reconfigured
-}
-
-// listDiffersFromGuard reports whether a fixed list could form a second quorum beside the members on the volume.
-func (in inputs) listDiffersFromGuard() bool {
-	if in.cfg.FixedRoles == "" || in.Members.Guard == "" {
-		return false
-	}
-	return !strings.HasSuffix(in.Members.Guard, downgradeGuard(in.cfg.FixedRoles))
-}
-
-func (in inputs) passesOverSnapshots() bool {
-	return in.Container.OtherSnapshots.Dir != "" && len(in.Data.Snapshots) == 0
-}
-
-func (in inputs) passesOverLogs() bool {
-	return in.Container.OtherLogs.Dir != "" && len(in.Logs.Logs) == 0
-}
-
-// lacksLogDisk reports whether there are snapshots, but no directory for logs. Its disk is probably
-// not mounted, and holds everything written since the last snapshot.
-func (in inputs) lacksLogDisk() bool {
-	return in.Logs.Missing != nil && in.Data.HasSnapshot && !in.Data.HasLog
-}
-
-// lostLogVolume reports whether the last server had its logs in a directory that is gone. lacksLogDisk misses
-// that if the new directory is in use, as that of the snapshots always is.
-func (in inputs) lostLogVolume() bool {
-	last := in.Container.LastStart
-	onlySnapshots := len(in.Data.Snapshots) > 0 && len(in.Logs.Logs) == 0
-	if last == nil || !onlySnapshots || in.Logs.Missing != nil {
-		return false
-	}
-	if last.LogDir != "" {
-		return !last.NeverLogged
-	}
-	// Apache's server leaves no note. But it leaves more than the one snapshot that somebody would put there.
-	// A first start of paddock that has failed leaves no note either, but its lock file.
-	ranApache := len(in.Data.Snapshots) > 1 || (!in.HasWrites() && !last.Paddock)
-	return ranApache && last.UsualLogDir != ""
-}
-
-// leavesLogsBehind reports whether dataLogDir was changed or dropped, and the latest logs were not moved. An operator
-// whose log disk has died changes that key too, so only logs that are still there count.
-func (in inputs) leavesLogsBehind() bool {
-	return in.Data.HasSnapshot && in.FormerLogs.NewestLog > in.Logs.NewestLog
-}
-
-// mixedUp reports whether logs are in the snapshot directory, or the reverse. The server would start without them.
-func (in inputs) mixedUp() bool {
-	separate := Files(in.Data.Dir) != Files(in.Logs.Dir)
-	return separate && (len(in.Logs.Snapshots) > 0 || len(in.Data.Logs) > 0)
 }

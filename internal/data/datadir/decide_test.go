@@ -29,7 +29,7 @@ const (
 )
 
 // slips has a row for each state that operators, crashes and mounts leave. The words in when change the defaults
-// of a standalone server outside a container; see situation.
+// of a standalone server outside a container; see decide.
 var slips = []struct{ name, files, when string }{
 	{"a first start", "", ""},
 	{"a restart", single, ""},
@@ -99,7 +99,7 @@ var slips = []struct{ name, files, when string }{
 	{"myid is mounted, clients may reconfigure, and the volume is lost", "/d/myid=1", "member managed myid-fixed reconfig not-found"},
 }
 
-func situation(t *testing.T, files, when string) (Facts, Config) {
+func decide(t *testing.T, files, when string) Decision {
 	mem := vfs.NewMem()
 	for file := range strings.SplitSeq(files, " ") {
 		name, text, _ := strings.Cut(file, "=")
@@ -113,11 +113,12 @@ func situation(t *testing.T, files, when string) (Facts, Config) {
 	}
 	f := Inspect(mem, "/d", "/l")
 	c := Config{Standalone: true, AutocreateDB: true, BootstrapAllowed: true}
+	var fixedList string
 	changes := map[string]func(){
 		"member":          func() { c.Standalone = false },
 		"managed":         func() { c.Managed = true },
-		"list=1":          func() { c.FixedRoles = "[1] []" },
-		"list=3":          func() { c.FixedRoles = "[1 2 3] []" },
+		"list=1":          func() { fixedList = "[1] []" },
+		"list=3":          func() { fixedList = "[1 2 3] []" },
 		"not-found":       func() { c.BootstrapAllowed = false },
 		"no-autocreate":   func() { c.AutocreateDB = false },
 		"reconfig":        func() { c.Reconfig = true },
@@ -140,13 +141,18 @@ func situation(t *testing.T, files, when string) (Facts, Config) {
 	for _, word := range strings.Fields(when) {
 		changes[word]()
 	}
-	return f, c
+	d := Decide(f, c)
+	if list := CheckFixedList(f.Members, fixedList); list.Err != nil { // the loading of the configuration comes first
+		list.Members, list.BootstrapAllowed, list.AutocreateDB = d.Members, d.BootstrapAllowed, d.AutocreateDB
+		return list
+	}
+	return d
 }
 
 func TestSlips(t *testing.T) {
 	var got strings.Builder
 	for _, slip := range slips {
-		d := Decide(situation(t, slip.files, slip.when))
+		d := decide(t, slip.files, slip.when)
 		fmt.Fprintf(&got, "%s\n\t%s (%s); members %s, may bootstrap %t, autocreate %t\n", slip.name, d.Action, d.Case, d.Members, d.MayBootstrap(), d.AutocreateDB)
 		switch {
 		case d.LaunchErr() != nil:

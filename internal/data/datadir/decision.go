@@ -11,9 +11,8 @@ type Config struct {
 	BootstrapAllowed bool // members.found
 	Reconfig         bool // reconfigEnabled
 
-	Managed      bool   // the server keeps its members in the members file
-	Reconfigured bool   // a reconfig has been committed or proposed
-	FixedRoles   string // the voters and observers of a list that is not managed; "" if they are not to be checked
+	Managed      bool // the server keeps its members in the members file
+	Reconfigured bool // a reconfig has been committed or proposed
 }
 
 // A Decision says whether a server may start, and with which settings.
@@ -29,6 +28,12 @@ type Decision struct {
 	// These take the place of the settings in Config.
 	BootstrapAllowed, AutocreateDB bool
 	Members                        Members
+
+	// MayBeFirstStart says that the server has no sign of earlier data, and could begin with an empty tree. A
+	// member that has lost its disk may have no sign either: only the other members can tell.
+	MayBeFirstStart bool
+
+	serverReports bool // see LaunchErr
 }
 
 // MayBootstrap reports whether a managed member may help to begin a new ensemble.
@@ -37,8 +42,7 @@ func (d Decision) MayBootstrap() bool { return d.BootstrapAllowed && d.Action !=
 // LaunchErr returns the refusal that must come before the server is created, or nil. The server reports the
 // others itself. A recovery may still mend them, and most of their remedies need the directories that it creates.
 func (d Decision) LaunchErr() error {
-	switch d.Case {
-	case LogDiskMissing, MixedDirs, EmptyNotAllowed:
+	if d.serverReports {
 		return nil
 	}
 	return d.Err

@@ -17,8 +17,8 @@ func refusal(c Case, problem error, joint, remedy string) Decision {
 	return Decision{Case: c, Action: Refuse, Problem: problem.Error(), Remedy: remedy, Err: fmt.Errorf("%w%s%s", problem, joint, remedy)}
 }
 
-func (in inputs) twoVolumes() Decision {
-	problem := fmt.Errorf("%w: %s each have data", ErrVolumes, strings.Join(in.Container.Candidates, " and "))
+func (f Facts) twoVolumes() Decision {
+	problem := fmt.Errorf("%w: %s each have data", ErrVolumes, strings.Join(f.Container.Candidates, " and "))
 	return refusal(TwoVolumes, problem, "; ", "set ZOO_DATA_DIR to the right one")
 }
 
@@ -29,9 +29,9 @@ func passedOver(c Case, what string, other Elsewhere) Decision {
 
 const findAnonymous = `find them with "docker volume ls -f dangling=true", and mount them at ` + ConfluentData + " and " + ConfluentLogs
 
-func (in inputs) anonymousVolumes() Decision {
+func (f Facts) anonymousVolumes() Decision {
 	problem := fmt.Errorf("%w: the mount at %s has only the empty directories on which Confluent's image puts anonymous volumes", ErrLost, ConfluentDir)
-	return refusal(AnonymousVolumes, problem, "; ", findAnonymous+"; to begin with an empty tree, set ZOO_DATA_DIR="+in.Data.Dir)
+	return refusal(AnonymousVolumes, problem, "; ", findAnonymous+"; to begin with an empty tree, set ZOO_DATA_DIR="+f.Data.Dir)
 }
 
 func mayReplaceConfluent() Decision {
@@ -39,90 +39,97 @@ func mayReplaceConfluent() Decision {
 		Remedy: "If it replaces a container of Confluent's image, the data is on that one's anonymous volumes: " + findAnonymous}
 }
 
-func (in inputs) guardedList() Decision {
-	return refusal(GuardedList, errors.New("server "+in.Members.Guard), ". ",
+func guardedList(m MembersFacts) Decision {
+	return refusal(GuardedList, errors.New("server "+m.Guard), ". ",
 		"A fixed list must have the same voters and observers, or it may form a second ensemble")
 }
 
-func (in inputs) logVolumeLost() Decision {
-	was := in.Container.LastStart.LogDir
-	giveUp := "set ZOO_DATA_LOG_DIR=" + in.Logs.Dir
+func (f Facts) logVolumeLost() Decision {
+	was := f.Container.LastStart.LogDir
+	giveUp := "set ZOO_DATA_LOG_DIR=" + f.Logs.Dir
 	if was == "" {
-		was = in.Container.LastStart.UsualLogDir + " or another directory"
+		was = f.Container.LastStart.UsualLogDir + " or another directory"
 	} else {
-		giveUp += " and " + in.acceptLoss()
+		giveUp += " and " + f.acceptLoss()
 	}
-	problem := fmt.Errorf("%w: %s has snapshots, but the transaction logs were in %s", ErrLost, in.Data.Dir, was)
+	problem := fmt.Errorf("%w: %s has snapshots, but the transaction logs were in %s", ErrLost, f.Data.Dir, was)
 	return refusal(LogVolumeLost, problem, "; ", "mount their volume there, and let dataLogDir (ZOO_DATA_LOG_DIR) name it; "+
 		"to start without the writes since the last snapshot, "+giveUp)
 }
 
-func (in inputs) logsLeftBehind() Decision {
-	problem := fmt.Errorf("%w: the last start had dataLogDir=%s, which has later logs than %s", ErrVolumes, in.FormerLogs.Dir, in.Logs.Dir)
-	giveUp := "remove " + ServerNotePath(in.Data.Dir)
-	if in.Container.LastStart != nil {
-		giveUp = "set " + in.acceptLoss()
+func (f Facts) logsLeftBehind() Decision {
+	problem := fmt.Errorf("%w: the last start had dataLogDir=%s, which has later logs than %s", ErrVolumes, f.FormerLogs.Dir, f.Logs.Dir)
+	giveUp := "remove " + ServerNotePath(f.Data.Dir)
+	if f.Container.LastStart != nil {
+		giveUp = "set " + f.acceptLoss()
 	}
-	return refusal(LogsLeftBehind, problem, "; ", fmt.Sprintf("set that dataLogDir again, or move its logs to %s; to start without their writes, %s", Files(in.Logs.Dir), giveUp))
+	return refusal(LogsLeftBehind, problem, "; ", fmt.Sprintf("set that dataLogDir again, or move its logs to %s; to start without their writes, %s", Files(f.Logs.Dir), giveUp))
 }
 
 // acceptLoss returns the setting that gives up lost logs. A container may have no shell, and exits before one could start.
-func (in inputs) acceptLoss() string { return "ZOO_ACCEPT_LOSS=" + in.Container.LastStart.Code }
+func (f Facts) acceptLoss() string { return "ZOO_ACCEPT_LOSS=" + f.Container.LastStart.Code }
 
-func (in inputs) dataLost() Decision {
-	problem := fmt.Errorf("%w: %s and %s have no writes", ErrLost, in.Data.Dir, in.Logs.Dir)
+func (f Facts) dataLost() Decision {
+	problem := fmt.Errorf("%w: %s and %s have no writes", ErrLost, f.Data.Dir, f.Logs.Dir)
 	return refusal(LostData, problem, "; ", fmt.Sprintf("mount the volumes that had them, or fill these with "+
-		"paddock restore --from BACKUP --to %s,%s; to begin anew with an empty tree, remove %s", in.Data.Dir, in.Logs.Dir, in.Container.Served))
+		"paddock restore --from BACKUP --to %s,%s; to begin anew with an empty tree, remove %s", f.Data.Dir, f.Logs.Dir, f.Container.Served))
 }
 
-func (in inputs) unrecordable() Decision {
+// RefuseUnrecordable is the decision for a new server that cannot write the record Founded, for the given cause.
+func RefuseUnrecordable(cause error) Decision {
 	d := refusal(Unrecordable, errors.New("this server has no data, and could not record the start of a new ensemble"), ": ",
 		"remove the cause, or set members.found=false if the ensemble exists")
-	d.Err = fmt.Errorf("%w: %w", d.Err, in.Container.Unrecordable)
+	d.Err = fmt.Errorf("%w: %w", d.Err, cause)
 	return d
 }
 
-func (in inputs) myIDFixed() Decision {
+func (f Facts) myIDFixed() Decision {
 	return Decision{Case: MyIDFixed, Action: Refuse, Problem: "managed members need a myid that can be replaced",
-		Remedy: "do not mount that file, and set ZOO_MY_ID", Err: in.MyIDFixed}
+		Remedy: "do not mount that file, and set ZOO_MY_ID", Err: f.MyIDFixed}
 }
 
-func (in inputs) logDiskMissing() Decision {
-	problem := fmt.Errorf("%w, though there are snapshots in %s: is the disk of dataLogDir mounted?", in.Logs.Missing, Files(in.Data.Dir))
+func (f Facts) logDiskMissing() Decision {
+	problem := fmt.Errorf("%w, though there are snapshots in %s: is the disk of dataLogDir mounted?", f.Logs.Missing, Files(f.Data.Dir))
 	giveUp := "create that directory"
-	if in.Container.LastStart != nil {
-		giveUp = "set " + in.acceptLoss()
+	if f.Container.LastStart != nil {
+		giveUp = "set " + f.acceptLoss()
 	}
 	d := refusal(LogDiskMissing, problem, " (nothing was changed; ", "to start without the writes since the last snapshot, "+giveUp)
 	d.Err = fmt.Errorf("%w)", d.Err)
+	d.serverReports = f.Container.LastStart == nil // only a container's remedy needs no directory
 	return d
 }
 
-func (in inputs) unreadable() Decision {
-	problem := cmp.Or(in.Logs.Unlisted, in.Data.Unlisted)
+func (f Facts) unreadable() Decision {
+	problem := cmp.Or(f.Logs.Unlisted, f.Data.Unlisted)
 	return refusal(Unreadable, problem, "; ", "let the server's user list that directory")
 }
 
-func (in inputs) mixedDirs() Decision {
+func (f Facts) mixedDirs() Decision {
 	misplaced := func(name, what string, from, to Place) Decision {
 		problem := fmt.Errorf("%w: %s is a %s", ErrMixedDirs, filepath.Join(Files(from.Dir), name), what)
-		return refusal(MixedDirs, problem, "; ", "move such files to "+Files(to.Dir)+", or let dataDir and dataLogDir name the directories that have them")
+		remedy := "move such files to " + Files(to.Dir) + ", or let dataDir and dataLogDir name the directories that have them"
+		d := refusal(MixedDirs, problem, "; ", remedy)
+		d.serverReports = true
+		return d
 	}
-	if len(in.Logs.Snapshots) > 0 {
-		return misplaced(in.Logs.Snapshots[0], "snapshot", in.Logs, in.Data)
+	if len(f.Logs.Snapshots) > 0 {
+		return misplaced(f.Logs.Snapshots[0], "snapshot", f.Logs, f.Data)
 	}
-	return misplaced(in.Data.Logs[0], "log", in.Data, in.Logs)
+	return misplaced(f.Data.Logs[0], "log", f.Data, f.Logs)
 }
 
-func (in inputs) emptyNotAllowed() Decision {
-	return refusal(EmptyNotAllowed, fmt.Errorf("%s is empty and db.autocreate=false", Files(in.Logs.Dir)), ": ",
-		"create an empty file "+InitializePath(in.Logs.Dir)+" if this is meant to be a new database, or start once with db.autocreate=true")
+func (f Facts) emptyNotAllowed() Decision {
+	d := refusal(EmptyNotAllowed, fmt.Errorf("%s is empty and db.autocreate=false", Files(f.Logs.Dir)), ": ",
+		"create an empty file "+InitializePath(f.Logs.Dir)+" if this is meant to be a new database, or start once with db.autocreate=true")
+	d.serverReports = true
+	return d
 }
 
-func (in inputs) awaitsLeader() Decision {
+func (f Facts) awaitsLeader() Decision {
 	return Decision{Case: AwaitsLeader, Action: Wait, Problem: "this server has no data, so it does not vote until it has copied a leader's",
 		Remedy: "If all servers are empty, restore a backup. To begin with an empty tree, start them once with db.autocreate=true, or create this file on each and restart them",
-		File:   InitializePath(in.Logs.Dir)}
+		File:   InitializePath(f.Logs.Dir)}
 }
 
 // awaitsData has the words for the doctor. The running server tells what it has heard from the other members.
@@ -131,7 +138,11 @@ func awaitsData() Decision {
 		Remedy: "It copies the data of a leader. If all servers are empty, restore a backup"}
 }
 
-func (in inputs) servedByOthers() Decision {
-	return Decision{Case: ServedByOthers, Action: Start,
-		Problem: in.Members.Path + ": Apache's server or an earlier paddock has served this data since, so the server lines are the members"}
+func (f Facts) servedByOthers() Decision {
+	return Decision{Case: ServedByOthers, Action: Start, Problem: f.Members.Outdated()}
+}
+
+// Outdated explains why the members file does not count if ServedByOthers is set.
+func (m MembersFacts) Outdated() string {
+	return m.Path + ": Apache's server or an earlier paddock has served this data since, so the server lines are the members"
 }

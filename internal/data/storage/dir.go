@@ -86,9 +86,9 @@ func Open(o Options) (*Store, error) {
 		logDir:  filepath.Join(o.LogDir, versionDir),
 	}
 	s.Notes = datadir.NewNotes(s.fs, s.snapDir, s)
-	start := s.decide()
-	if start.Case == datadir.LogDiskMissing { // creating the directory would hide that from the next start
-		return nil, fmt.Errorf("storage: %w", start.Err)
+	layout := s.checkLayout()
+	if layout.Case == datadir.LogDiskMissing { // creating the directory would hide that from the next start
+		return nil, fmt.Errorf("storage: %w", layout.Err)
 	}
 	for _, dir := range []string{s.logDir, s.snapDir} {
 		if err := s.prepareDir(dir); err != nil {
@@ -96,8 +96,8 @@ func Open(o Options) (*Store, error) {
 		}
 	}
 	s.warnMisplaced()
-	if start.Err != nil {
-		return nil, fmt.Errorf("storage: %w", start.Err)
+	if layout.Err != nil {
+		return nil, fmt.Errorf("storage: %w", layout.Err)
 	}
 	s.txns = newLog(s)
 	return s, nil
@@ -109,13 +109,11 @@ func (s *Store) Watcher() *vfs.Watcher { return s.watcher }
 // LogDir returns the version-2 directory that holds logs.
 func (s *Store) LogDir() string { return s.logDir }
 
-// decide judges only how the files are laid out, which concerns the tools as it does a server.
-func (s *Store) decide() datadir.Decision {
-	facts := datadir.Facts{
-		Data: datadir.InspectPlace(s.fs, filepath.Dir(s.snapDir)),
-		Logs: datadir.InspectPlace(s.fs, filepath.Dir(s.logDir)),
-	}
-	return datadir.Decide(facts, datadir.Config{})
+// checkLayout judges only where the files lie, which concerns the tools as it does a server.
+func (s *Store) checkLayout() datadir.Decision {
+	snapshots := datadir.InspectPlace(s.fs, filepath.Dir(s.snapDir))
+	logs := datadir.InspectPlace(s.fs, filepath.Dir(s.logDir))
+	return datadir.CheckLayout(snapshots, logs)
 }
 
 // warnMisplaced warns about a log or snapshot next to version-2 instead of in it. Such

@@ -17,7 +17,7 @@ import (
 func OpenDirs(fsys vfs.FS, dataDir, logDir string) (*Source, error) {
 	s := readOnlyStore(fsys)
 	s.snapDir, s.logDir = filepath.Join(dataDir, versionDir), filepath.Join(logDir, versionDir)
-	if start := s.decide(); start.Err != nil && start.Case != datadir.Unreadable { // the first read reports that
+	if start := s.checkLayout(); start.Err != nil && start.Case != datadir.Unreadable { // the first read reports that
 		return nil, fmt.Errorf("storage: %w", start.Err)
 	}
 	return &Source{store: s}, nil

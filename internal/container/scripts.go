@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package container
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"paddock/internal/container/image"
+)
+
+// ScriptArgs returns the command line that stands for zkServer.sh or zkCli.sh, or else args. The
+// image has no shell. The two are links to the program there, or the container's command.
+func ScriptArgs(args []string) ([]string, error) {
+	isScript := func(arg string) bool { return slices.Contains([]string{"zkServer.sh", "zkCli.sh"}, filepath.Base(arg)) }
+	at := slices.IndexFunc(args[:min(2, len(args))], isScript)
+	if at < 0 {
+		return args, nil
+	}
+	script, rest := filepath.Base(args[at]), args[at+1:]
+	if len(rest) > 1 && rest[0] == "--config" {
+		os.Setenv("ZOO_CONF_DIR", rest[1])
+		rest = rest[2:]
+	}
+	setup, err := image.Read(os.Environ())
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Stat(setup.JAASFile()); err == nil && setup.Get("ZOO_CLIENT_USER") != "" {
+		os.Setenv("CLIENT_JVMFLAGS", "-Djava.security.auth.login.config="+setup.JAASFile()+" "+os.Getenv("CLIENT_JVMFLAGS"))
+	}
+	if script == "zkCli.sh" {
+		return append([]string{"paddock", "cli"}, rest...), nil
+	}
+	action, given := append(rest, "")[0], append(rest, "", "")[1]
+	own := image.ConfigFile(setup.Get)
+	if given != "" && !strings.Contains(given, "/") {
+		given = filepath.Join(filepath.Dir(own), given)
+	}
+	file := cmp.Or(given, own)
+	switch {
+	case action == "status" || action == "version":
+		fmt.Fprintf(os.Stderr, "ZooKeeper JMX enabled by default\nUsing config: %s\n", file) // as bin/zkServer.sh
+		return []string{"paddock", "server", action, file}, nil
+	case action != "start-foreground":
+		return nil, errors.New("usage: zkServer.sh [--config DIR] {start-foreground|status|version} [FILE]; the container's runtime starts and stops the server")
+	case filepath.Base(file) != "zoo.cfg":
+		return nil, fmt.Errorf("%s: the file must be named zoo.cfg; paddock server runs any file, without the variables", file)
+	}
+	os.Setenv("ZOO_CONF_DIR", filepath.Dir(file))
+	return []string{"paddock", "container"}, nil
+}
