@@ -2,10 +2,7 @@
 
 package config
 
-import (
-	"strconv"
-	"strings"
-)
+import "strings"
 
 // The checks of single values that need more than a kind and bounds. Each returns a reason to refuse, or "".
 
@@ -30,13 +27,6 @@ func parsedBy[T any](parse func(string) (T, error)) func(string) string {
 func checkPeerType(s string) string {
 	if !strings.EqualFold(s, "participant") && !strings.EqualFold(s, "observer") {
 		return "must be participant or observer"
-	}
-	return ""
-}
-
-func checkFloat(s string) string {
-	if _, err := strconv.ParseFloat(s, 64); err != nil {
-		return "is not a number"
 	}
 	return ""
 }

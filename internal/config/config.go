@@ -207,7 +207,7 @@ type Ensemble struct {
 	Members                     *quorum.Config         // never nil; Version is the dynamic file's, 0 for a static list
 	Seen                        *quorum.Config         // proposed and not committed when the server stopped; nil for none
 	DesiredMembers              *quorum.DesiredMembers // the server lines, if Members is kept with the data; or nil
-	NoDowngradeGuard            bool                   // see Config.Settle
+	NoDowngradeGuard            bool                   // see Config.Obey
 	Managed, MayBootstrap       bool                   // the keys members.managed and members.found
 	DynamicConfigFile           string
 	StandaloneEnabled           bool
@@ -223,6 +223,24 @@ type Ensemble struct {
 	OraclePath                  string
 	MultiAddress                bool
 	Security                    QuorumSecurity
+
+	// The tuning of elections and learners.
+	QuickFailover          bool
+	ForceSnapshotSync      bool
+	TCPKeepAlive           bool
+	SnapshotSizeFactor     float64       // below 0: learners get no log from the disk
+	MaxSnapSyncs           int           // 0 is unlimited
+	MaxDiffSyncs           int           // 0 is unlimited
+	BindRetry              int           // 0 is for ever
+	ObserverQueueBytes     int           // observerMaster.sizeLimit
+	EpochWait              time.Duration // below 0: initLimit
+	ConnectTimeout         time.Duration // cnxTimeout
+	HandshakeTimeout       time.Duration // quorumCnxnTimeoutMs; unless it is above 0, syncLimit applies
+	MinNotify              time.Duration
+	MaxNotify              time.Duration
+	ObserverReconnectDelay time.Duration
+	ObserverElectionDelay  time.Duration
+	LeaderRetryDelay       time.Duration
 }
 
 // Distributed reports whether the settings ask for the ensemble code: more than one voter, or one voter with
@@ -240,13 +258,3 @@ func (c *Config) InitLimit() time.Duration { return time.Duration(c.Ensemble.Ini
 
 // SyncLimit returns syncLimit as a duration.
 func (c *Config) SyncLimit() time.Duration { return time.Duration(c.Ensemble.SyncLimit) * c.TickTime }
-
-// Number returns the validated value of a key that has no field, or otherwise if the key is not set.
-func (c *Config) Number(key string, otherwise int) int {
-	if g, ok := c.Given[key]; ok {
-		if n, reason, _ := find(key).integer(g.Value); reason == "" {
-			return int(n)
-		}
-	}
-	return otherwise
-}

@@ -240,7 +240,7 @@ func TestEveryKeyIsHandled(t *testing.T) {
 	}
 }
 
-var samples = map[kind]string{text: "x", path: "./x", number: "1000", port: "2000", size: "2000", span: "2000",
+var samples = map[kind]string{text: "x", path: "./x", number: "1000", port: "2000", size: "2000", span: "2000", decimal: "0.5",
 	ratio: "0.5", boolean: "true", yesNo: "no", list: "a,b", words: "stat", hours: "2"}
 
 var sampleOf = map[string]string{
@@ -283,11 +283,13 @@ var sampleOf = map[string]string{
 	"ssl.quorum.trustStore.type":               "PEM",
 }
 
-// TestNumber: what has no field is read as it was checked.
-func TestNumber(t *testing.T) {
-	c, _, err := load(t, "cnxTimeout=0x10\n", nil)
-	if err != nil || c.Number("cnxTimeout", 5000) != 16 || c.Number("electionPortBindRetry", 3) != 3 {
-		t.Errorf("%v, %+v", err, c)
+func TestTuningOfEnsembles(t *testing.T) {
+	c, _, err := load(t, "cnxTimeout=0x10\nsnapshotSizeFactor=-1\n", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if e := c.Ensemble; e.ConnectTimeout != 16*time.Millisecond || e.SnapshotSizeFactor != -1 || e.BindRetry != 3 {
+		t.Errorf("got %+v", e)
 	}
 }
 

@@ -165,6 +165,8 @@ func valueNote(r row) string {
 			least += " (smaller is raised)"
 		}
 		return least
+	case decimal:
+		return "number"
 	case ratio:
 		return "0 to 1"
 	case boolean:

@@ -37,6 +37,7 @@ const (
 	size                // into *int64, times the row's unit
 	span                // into *time.Duration, times the row's unit
 	ratio               // into *float64, 0 to 1
+	decimal             // into *float64, without bounds
 	boolean             // into *bool: true or false in any case
 	yesNo               // into *bool: yes or no
 	list                // into *[]string: comma separated, blanks around the names dropped
@@ -132,6 +133,12 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 		f, err := strconv.ParseFloat(s, 64)
 		if err != nil || !(f >= 0 && f <= 1) {
 			return "must be a number from 0 to 1", ""
+		}
+		assign(field, f)
+	case decimal:
+		f, err := strconv.ParseFloat(s, 64)
+		if err != nil {
+			return "is not a number", ""
 		}
 		assign(field, f)
 	case boolean:

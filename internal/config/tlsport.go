@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"paddock/internal/consensus/quorum"
 )
@@ -21,6 +22,9 @@ type SecurePort struct {
 	Unified       bool   // the plain port accepts TLS too
 	MaxHandshakes int    // at once; 0 is unlimited
 	EarlyDrop     bool   // no handshake on the secure port without a leader
+
+	// HandshakeTimeout is ssl.handshakeDetectionTimeoutMillis if that key is set, and otherwise 0.
+	HandshakeTimeout time.Duration
 }
 
 // Enabled reports whether a client port speaks TLS.
@@ -81,6 +85,9 @@ func checkRegexp(s string) string {
 }
 
 func (l *loader) resolveSecurePort() {
+	if _, ok := l.given("ssl.handshakeDetectionTimeoutMillis"); ok {
+		l.cfg.Secure.HandshakeTimeout = l.cfg.TLS.DetectionTimeout
+	}
 	s := &l.cfg.Secure
 	if s.Port == 0 && l.chosen["secureClientPort"].rank != rankFlag { // as a flag, 0 is any free port
 		if s.Host != "" && !l.failed("secureClientPort") {

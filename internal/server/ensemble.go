@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand"
-	"strconv"
 	"strings"
 	"time"
 
@@ -44,36 +43,33 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 		return err
 	}
 	e := &cfg.Ensemble
-	ms := func(key string, otherwise int) time.Duration {
-		return time.Duration(cfg.Number(key, otherwise)) * time.Millisecond
-	}
 	opt := ensemble.Options{
 		Logger: log, Sid: e.ServerID, State: st,
 		Store: s.store, Tree: s.tree, Pipeline: s.pipe, Snapshotter: s.snapshotter, Flush: flushOptions(cfg),
 		Zab: zab.Options{
 			Tick: cfg.TickTime, InitLimit: e.InitLimit, SyncLimit: e.SyncLimit, ConnectLimit: e.ConnectToLearnerMasterLimit,
-			MinNotify: ms("fastleader.minNotificationInterval", 200), MaxNotify: ms("fastleader.maxNotificationInterval", 2000),
+			MinNotify: e.MinNotify, MaxNotify: e.MaxNotify,
 			Heartbeat: min(heartbeat, cfg.TickTime/4), Suspect: suspectAfter,
-			Quick: given(cfg, "quickFailover", "true") == "true" && e.OraclePath == "", Keeper: cfg.KeeperFeatures,
-			Window: cfg.CommitLogCount, ForceSnap: given(cfg, "forceSnapshotSync", "false") == "true", DiskSync: sizeFactor(cfg) >= 0,
+			Quick: e.QuickFailover && e.OraclePath == "", Keeper: cfg.KeeperFeatures,
+			Window: cfg.CommitLogCount, ForceSnap: e.ForceSnapshotSync, DiskSync: sizeFactor(cfg) >= 0,
 			WindowBytes: s.memory.buffer(),
 			Reconfig:    e.ReconfigEnabled, Rand: rand.New(rand.NewSource(rand.Int63())),
 			MasterPort: e.ObserverMasterPort, NoLog: !e.SyncEnabled, CounterMax: opts.CounterMax,
-			SnapSyncs: cfg.Number("leader.maxConcurrentSnapSyncs", 10), DiffSyncs: cfg.Number("leader.maxConcurrentDiffSyncs", 100),
+			SnapSyncs: e.MaxSnapSyncs, DiffSyncs: e.MaxDiffSyncs,
 			EpochWait: epochWait(cfg), Guard: cfg.DigestEnabled && cfg.DigestEnforced,
-			LookDelay: ms("observer.election.DelayMs", 200), DialDelay: ms("observer.reconnectDelayMs", 0),
+			LookDelay: e.ObserverElectionDelay, DialDelay: e.ObserverReconnectDelay,
 		},
 		Ballots: peernet.BallotOptions{
-			BindRetry:      cfg.Number("electionPortBindRetry", 3),
-			ConnectTimeout: ms("cnxTimeout", 5000), HandshakeTimeout: handshakeTimeout(cfg),
+			BindRetry:      e.BindRetry,
+			ConnectTimeout: e.ConnectTimeout, HandshakeTimeout: handshakeTimeout(cfg),
 			MultiAddress: e.MultiAddress,
 		},
 		Links: peernet.LinkOptions{
 			MaxBuffer:   int(cfg.JuteMaxBuffer + cfg.JuteMaxBufferExtra),
 			FirstPacket: cfg.InitLimit(), ReadTimeout: cfg.InitLimit(),
-			RetryDelay:       max(time.Nanosecond, ms("leaderConnectDelayDuringRetryMs", 100)),
+			RetryDelay:       max(time.Nanosecond, e.LeaderRetryDelay),
 			QueueBytes:       queueBytes(cfg, s.memory.buffer()),
-			MasterQueueBytes: max(64<<10, cfg.Number("observerMaster.sizeLimit", 32<<20)),
+			MasterQueueBytes: max(64<<10, e.ObserverQueueBytes),
 		},
 		BacklogBytes: int(s.memory.buffer()),
 		SizeFactor:   sizeFactor(cfg),
@@ -85,7 +81,8 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 		return err
 	}
 	opt.ClientPort, opt.Oracle = s.moveClientPorts, e.OraclePath
-	if opt.MinVoters = 2; !e.StandaloneEnabled || e.DesiredMembers != nil {
+	opt.MinVoters = 2
+	if !e.StandaloneEnabled || e.DesiredMembers != nil {
 		opt.MinVoters = 1
 	}
 	if cfg.ReadOnlyMode {
@@ -99,7 +96,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 
 // peerPorts returns the settings of the election and quorum ports.
 func (s *Server) peerPorts(security *credentials.Members) peernet.Options {
-	ports := peernet.Options{ListenOnAllIPs: s.cfg.Ensemble.ListenOnAllIPs, KeepAlive: given(s.cfg, "tcpKeepAlive", "true") == "true"}
+	ports := peernet.Options{ListenOnAllIPs: s.cfg.Ensemble.ListenOnAllIPs, KeepAlive: s.cfg.Ensemble.TCPKeepAlive}
 	if s.net != nil {
 		ports.Listen, ports.Dial = s.net.Listen, s.net.Dial
 	}
@@ -179,29 +176,20 @@ func (s *Server) readLineage() (lineage.Dir, error) {
 	return treefile.WithTree(dir, s.tree, s.Recovered.LastZxid), nil
 }
 
-// given returns a validated setting in lower case, or otherwise if it is not set.
-func given(cfg *config.Config, key, otherwise string) string {
-	if g, ok := cfg.Given[key]; ok {
-		return strings.ToLower(strings.TrimSpace(g.Value))
-	}
-	return otherwise
-}
-
 // sizeFactor returns snapshotSizeFactor. Above 1, Apache's server uses its default.
 func sizeFactor(cfg *config.Config) float64 {
 	const usual = 0.33
-	f, err := strconv.ParseFloat(given(cfg, "snapshotSizeFactor", ""), 64)
-	if err != nil || f > 1 {
+	if cfg.Ensemble.SnapshotSizeFactor > 1 {
 		return usual
 	}
-	return f
+	return cfg.Ensemble.SnapshotSizeFactor
 }
 
 // minLogBytes returns how much log a learner gets even if the tree is smaller. A learner that gets the tree
 // never logs the transactions that it missed, so a mere restart would leave a gap in the history, streams
 // and backups that are read from its files. A snapshotSizeFactor that is set keeps Apache's meaning.
 func minLogBytes(cfg *config.Config, buffer int64) int64 {
-	if given(cfg, "snapshotSizeFactor", "") != "" {
+	if _, given := cfg.Given["snapshotSizeFactor"]; given {
 		return 0
 	}
 	return buffer
@@ -209,17 +197,16 @@ func minLogBytes(cfg *config.Config, buffer int64) int64 {
 
 // handshakeTimeout returns the time limit for the handshake of an election connection.
 func handshakeTimeout(cfg *config.Config) time.Duration {
-	if n := cfg.Number("quorumCnxnTimeoutMs", -1); n > 0 {
-		return time.Duration(n) * time.Millisecond
+	if cfg.Ensemble.HandshakeTimeout > 0 {
+		return cfg.Ensemble.HandshakeTimeout
 	}
 	return cfg.SyncLimit()
 }
 
 // epochWait returns leader.maxTimeToWaitForEpoch, or 0 (off) if that is negative.
 func epochWait(cfg *config.Config) time.Duration {
-	n := cfg.Number("leader.maxTimeToWaitForEpoch", -1)
-	if n < 0 {
+	if cfg.Ensemble.EpochWait < 0 {
 		return 0
 	}
-	return max(time.Nanosecond, time.Duration(n)*time.Millisecond)
+	return max(time.Nanosecond, cfg.Ensemble.EpochWait)
 }

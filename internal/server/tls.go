@@ -3,8 +3,6 @@
 package server
 
 import (
-	"time"
-
 	"paddock/internal/request/conn"
 	"paddock/internal/server/admin"
 )
@@ -16,7 +14,7 @@ func (s *Server) portTLS(secure bool) *conn.TLS {
 		return nil
 	}
 	opt := &conn.TLS{Config: s.credentials.Clients.Server(), Optional: !secure, MaxHandshakes: cfg.Secure.MaxHandshakes,
-		Timeout: time.Duration(cfg.Number("ssl.handshakeDetectionTimeoutMillis", 0)) * time.Millisecond}
+		Timeout: cfg.Secure.HandshakeTimeout}
 	if secure && cfg.Secure.EarlyDrop {
 		opt.Serving = func() bool { return s.Health().Serving }
 	}
