@@ -151,8 +151,10 @@ func (c *Client) answer(v *viewer, q *call, rest *leftover) {
 	}
 	start := c.out.Begin()
 	out, code := q.row.query(&v.Read, start)
-	if h.Code = code; code == query.ErrMemory || code == query.ErrLong {
-		switch c.out.Cancel(); {
+	h.Code = code
+	if code == query.ErrMemory || code == query.ErrLong {
+		c.out.Cancel()
+		switch {
 		case c.out.Closed(): // the reply would be dropped
 		case code == query.ErrMemory:
 			rest.needs = v.Size
@@ -223,7 +225,8 @@ func (c *Client) setWatches(v *viewer, q *call) proto.Code {
 	d := jute.Decoder(q.body)
 	d.Limit(v.MaxRecord)
 	list.Fields(&d)
-	if v.enter(c); d.Err() != nil {
+	v.enter(c)
+	if d.Err() != nil {
 		return proto.ErrMarshalling
 	}
 	var event []byte
@@ -287,7 +290,7 @@ func (c *Client) keepWaiting() bool {
 func (s *shared) disconnectStalled() {
 	var worst *Client
 	most := int64(0)
-	for _, c := range s.allClients() {
+	for _, c := range s.clients.all() {
 		if n := c.out.Stalled(stalledAfter); n > most {
 			worst, most = c, n
 		}

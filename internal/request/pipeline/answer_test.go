@@ -192,8 +192,8 @@ func TestWritesOnTheirWayAreBounded(t *testing.T) {
 		}
 		w.end()
 	}()
-	testutil.Await(t, "its reader to wait", func() bool { return w.c.writeBytes.Load() > most })
-	if n := w.c.writeBytes.Load(); n > most*3/2 {
+	testutil.Await(t, "its reader to wait", func() bool { return w.c.queue.writeBytes.Load() > most })
+	if n := w.c.queue.writeBytes.Load(); n > most*3/2 {
 		t.Errorf("%d bytes are in flight", n)
 	}
 	r.commitUntil(done)

@@ -66,7 +66,7 @@ func (p *Pipeline) Commit(batch []Entry) (err error) {
 	p.notifier.flush()
 	p.memory.alarmIfShort(p.memory.Policy(), p.memory.Use())
 	p.measureCommit(now, locked, applied)
-	p.uncount(a.answered...)
+	p.admission.uncount(a.answered...)
 	for _, r := range a.answered {
 		r.free()
 	}
@@ -109,11 +109,7 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 	a.record, code = execute(w, t, r, prepared, a.record[:0])
 	p.measureChange(t)
 	a.age.Took(time.Duration(a.nowMs-t.Time) * time.Millisecond)
-	p.digests.compare(&p.shared, w.View().Digest(), t)
-	p.match.applied(w.View().Digest(), t)
-	if t.Zxid%digestEvery == 0 && p.opt.Digest && p.digests.excused == 0 {
-		p.digestLog.add(Digest{t.Zxid, w.View().Digest()})
-	}
+	p.comparison.applied(w.View().Digest(), t)
 	var created *session.Session
 	switch t.Type {
 	case proto.OpCreateSession:
@@ -174,9 +170,9 @@ func (p *Pipeline) findForwarded(t *proto.Txn) *request {
 	if !ok {
 		return nil
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if r := c.firstWrite(); r != nil && r.sent && r.xid == t.Cxid && becomes(r, t) {
+	c.queue.mu.Lock()
+	defer c.queue.mu.Unlock()
+	if r := c.queue.firstWrite(); r != nil && r.sent && r.xid == t.Cxid && becomes(r, t) {
 		return r
 	}
 	if admitted(t) {

@@ -15,7 +15,7 @@ import (
 
 // logWriter adds c to the client log, if t is a change and a line is due.
 func (c *Client) logWriter(ids []acl.ID, t *proto.Txn, now time.Duration) {
-	if succeeded(t) && c.logged.Due(ids, now) {
+	if succeeded(t) && c.applier.logged.Due(ids, now) {
 		c.srv.opt.ClientLog.Record(t, c.Peer, c.srv.opt.ACL.PublicNames(ids), now)
 	}
 }

@@ -94,7 +94,7 @@ func (c *Client) sasl(q *call) (ok bool, why string) {
 // saslStep advances the connection's only exchange. Without SASL it returns neither a
 // token nor an error, as Apache's server does.
 func (c *Client) saslStep(token []byte) ([]byte, error) {
-	l, opt := &c.login, &c.srv.opt
+	l, opt := &c.reader.login, &c.srv.opt
 	switch {
 	case opt.SASL.NewServer == nil:
 		return nil, nil
@@ -108,7 +108,9 @@ func (c *Client) saslStep(token []byte) ([]byte, error) {
 	if err == nil && !exchange.Done() {
 		return challenge, nil
 	}
-	if l.exchange, l.ended = nil, true; err != nil {
+	l.exchange = nil
+	l.ended = true
+	if err != nil {
 		return nil, err
 	}
 	name, err := opt.SASL.Identity(exchange.Identity())
@@ -122,10 +124,10 @@ func (c *Client) saslStep(token []byte) ([]byte, error) {
 // authFailed counts the connection's first failure. It returns why, or "" if the log
 // already has that line: many clients reconnect and fail again without end.
 func (c *Client) authFailed(why string) string {
-	if c.login.failed {
+	if c.reader.login.failed {
 		return ""
 	}
-	c.login.failed = true
+	c.reader.login.failed = true
 	c.srv.counts.AuthFailed.Add(1)
 	if c.srv.failures.Add(c.PeerIP, why, c.srv.now()) {
 		return ""
@@ -137,12 +139,12 @@ func (c *Client) authFailed(why string) string {
 // Right ones wait too, or a guesser would take silence for a refusal and move on. A
 // connection waits once, and never so long that its session is at risk.
 func (c *Client) authDelay() time.Duration {
-	if c.login.delayed {
+	if c.reader.login.delayed {
 		return 0
 	}
 	timeout := time.Duration(c.timeoutMs) * time.Millisecond
 	d := min(c.srv.failures.Delay(c.PeerIP, c.srv.now()), c.srv.opt.AuthDelayMax, timeout/4)
-	c.login.delayed = d > 0
+	c.reader.login.delayed = d > 0
 	return d
 }
 
@@ -150,10 +152,10 @@ func (c *Client) authDelay() time.Duration {
 func (c *Client) sleep(d time.Duration) {
 	asleep := true
 	stop := c.srv.opt.Scheduler.AfterFunc(d, func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
+		c.queue.mu.Lock()
+		defer c.queue.mu.Unlock()
 		asleep = false
-		c.shrunk.Broadcast()
+		c.queue.shrunk.Broadcast()
 	})
 	defer stop()
 	c.waitWhile(func() bool { return asleep })

@@ -42,38 +42,18 @@ const (
 	oversizeKept           = 4 << 10 // bytes of a refused write, for its path in the logs
 )
 
-// ReserveFrame is called for a frame of n bytes that is longer than Options.MaxRequest, before it
-// is read. It waits for the memory, and reports whether the client may send the frame. The next
-// call of Serve must begin with that frame.
-func (r *Reader) ReserveFrame(c *Client, n int) bool {
-	p := r.p
-	if !c.keeperForm || n > p.opt.MaxBatch {
-		return false
-	}
-	ok := p.largeFrames.TryReserve(int64(n))
-	if !ok {
-		r.wait(c, func() { ok = p.largeFrames.Reserve(int64(n), c.keepWaiting) })
-	}
-	if !ok {
-		r.disconnect(c, "")
-		return false
-	}
-	c.frameBytes.Store(int64(n))
-	return true
-}
-
 // releaseFrame ends the reservation of ReserveFrame, if there is one.
 func (c *Client) releaseFrame() {
-	if c.frameBytes.Load() > 0 {
-		c.srv.largeFrames.Release(c.frameBytes.Swap(0))
+	if c.admission.frameBytes.Load() > 0 {
+		c.srv.admission.largeFrames.Release(c.admission.frameBytes.Swap(0))
 	}
 }
 
-// refuseOversize refuses a request that only a batch may be as long as. A write must never pass: no
+// checkSize refuses a request that only a batch may be as long as. A write must never pass: no
 // other server could read it from the log. ClickHouse knows one limit for all requests, and would
 // lose its session with the connection, so a write gets an error. It reports false if it has
 // disconnected the client.
-func (r *Reader) refuseOversize(c *Client, q *call) bool {
+func (r *Reader) checkSize(c *Client, q *call) bool {
 	p, size := r.p, headerLen+len(q.body)
 	switch {
 	case size <= p.opt.MaxRequest || q.row == keeperMultiRead:
@@ -82,11 +62,14 @@ func (r *Reader) refuseOversize(c *Client, q *call) bool {
 		r.disconnect(c, fmt.Sprintf("%v of %d bytes is longer than %d (jute.maxbuffer)", q.op, size, p.opt.MaxRequest))
 		return false
 	}
-	if note, ok := p.oversizeLines.Allow(p.opt.Scheduler.Now(), oversizeLinesPerSecond); ok {
-		p.opt.Logger.Warn("a write is longer than jute.maxbuffer, and is refused", append([]any{"op", q.op.String(), "bytes", size,
-			"jute.maxbuffer", p.opt.MaxRequest, "session", proto.SessionID(c.session.ID()), "peer", c.Peer}, note...)...)
+	note, ok := p.oversizeLines.Allow(p.opt.Scheduler.Now(), oversizeLinesPerSecond)
+	if ok {
+		args := []any{"op", q.op.String(), "bytes", size, "jute.maxbuffer", p.opt.MaxRequest,
+			"session", proto.SessionID(c.session.ID()), "peer", c.Peer}
+		p.opt.Logger.Warn("a write is longer than jute.maxbuffer, and is refused", append(args, note...)...)
 	}
-	q.refusal, q.body = proto.ErrBadArguments, q.body[:min(len(q.body), oversizeKept)]
+	q.refusal = proto.ErrBadArguments
+	q.body = q.body[:min(len(q.body), oversizeKept)]
 	return true
 }
 
@@ -131,7 +114,7 @@ func (b *batch) stream(q *call) {
 		last, ok = b.Append(last)
 	}
 	if !ok {
-		c.gone = true
+		c.reader.gone = true
 		c.out.Discard()
 		c.link.Hangup(b.whyEnded())
 		return

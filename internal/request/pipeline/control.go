@@ -2,29 +2,13 @@
 
 package pipeline
 
-import (
-	"time"
-
-	"paddock/proto"
-)
+import "paddock/proto"
 
 // This file has what an operator may do to a running pipeline.
 
-// terms are the options that SetLimits replaces. Read them here, not in Options.
-type terms struct {
-	Limits
-	minTimeout, maxTimeout time.Duration // of the sessions that connect from now on
-	bucket                 *TokenBucket
-	slowRequest            time.Duration
-	enforceQuota           bool
-}
-
 // SetLimits takes from opt the Limits, the Rules, the bounds of session timeouts, the ConnectionBucket, SlowRequest and
 // EnforceQuota. A connected client keeps its timeout. Calls must not overlap.
-func (p *Pipeline) SetLimits(opt Options) {
-	p.terms.Store(&terms{opt.Limits, opt.MinSessionTimeout, opt.MaxSessionTimeout, opt.ConnectionBucket, opt.SlowRequest, opt.EnforceQuota})
-	p.limiter.Set(opt.Rules)
-}
+func (p *Pipeline) SetLimits(opt Options) { p.admission.set(&opt) }
 
 // End asks for the end of a session, as its client could. The request may be lost with a leader,
 // so the caller repeats it until the session is gone.

@@ -111,7 +111,7 @@ func TestTouchesDoNotBlock(t *testing.T) {
 	follower.p.EachClient(func(c *pipeline.Client) {
 		follower.p.WithRequestLocks(c, func() {
 			result := make(chan []pipeline.Touch, 1)
-			go func() { result <- follower.p.Touches(follower.p.Now()) }()
+			go func() { result <- follower.p.Leases().Touches(follower.p.Now()) }()
 			select {
 			case got = <-result:
 			case <-time.After(testutil.Patience):

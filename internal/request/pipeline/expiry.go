@@ -31,12 +31,12 @@ func (e *expiry) run() {
 	p := e.p
 	// A server that does not lead discards the counted pauses, since becoming the leader starts all
 	// timeouts again. So the contact is read before the role, or a new leader could discard a pause.
-	k := p.lastLease()
+	k := p.leases.last()
 	role, now := p.role(), p.now()
 	stopped, counted := e.ownPause(now), k.Paused-e.paused
 	e.paused = k.Paused
 
-	if _, leads := role.(*leader); !leads || !p.leased.Load() {
+	if _, leads := role.(*leader); !leads || !p.leases.enabled.Load() {
 		e.addPause(now, stopped, 2*p.opt.Tick)
 		e.expire(role, now)
 		return

@@ -49,9 +49,9 @@ func (p *Pipeline) Unanswered() int {
 		n += len(r.handshakes)
 	}
 	p.EachClient(func(c *Client) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		n += int(c.reads.Load())
+		c.queue.mu.Lock()
+		defer c.queue.mu.Unlock()
+		n += int(c.queue.reads.Load())
 	})
 	return n
 }
@@ -78,7 +78,7 @@ func (p *Pipeline) CommitOwn(list []Proposal) {
 
 // EachClient calls yield for each client past its handshake.
 func (p *Pipeline) EachClient(yield func(*Client)) {
-	for _, c := range p.allClients() {
+	for _, c := range p.clients.all() {
 		yield(c)
 	}
 }

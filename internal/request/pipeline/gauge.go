@@ -20,7 +20,8 @@ type gauge struct {
 // the reverse, so one of the two sees the other.
 func (g *gauge) sub(n int64) {
 	g.n.Add(-n)
-	if g.done.Add(n); g.waiters.Load() > 0 {
+	g.done.Add(n)
+	if g.waiters.Load() > 0 {
 		g.wake()
 	}
 }

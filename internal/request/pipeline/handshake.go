@@ -5,7 +5,6 @@ package pipeline
 import (
 	"encoding/binary"
 	"math/rand/v2"
-	"time"
 
 	"paddock/internal/data/session"
 	"paddock/internal/request/reply"
@@ -18,7 +17,7 @@ import (
 func (p *Pipeline) NewClient(link Link, peer, peerIP string) *Client {
 	c := &Client{srv: &p.shared, link: link, number: p.lastClient.Add(1), Peer: peer, PeerIP: peerIP,
 		Since: p.opt.Scheduler.Now(), ready: make(chan struct{})}
-	c.shrunk.L = &c.mu
+	c.queue.shrunk.L = &c.queue.mu
 	c.ids.Store(&[]acl.ID{{Scheme: "ip", ID: peerIP}})
 	c.out.Init(p.budget, p.opt.OutLimit, func() {
 		p.counts.SlowReaders.Add(1)
@@ -31,7 +30,7 @@ func (p *Pipeline) NewClient(link Link, peer, peerIP string) *Client {
 // waits for Ready before it serves more frames. Otherwise it writes what is queued and
 // closes the connection; why is for the log.
 func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
-	c.received.Add(1)
+	c.stats.received.Add(1)
 	if why := unsupportedHandshake(frame); why != "" {
 		c.sendExpired() // its protocol version lets ClickHouse name the setting too
 		return false, why
@@ -43,13 +42,12 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 	if why := p.screen(c); why != "" { // before the throttle, whose tokens other clients need
 		return false, why
 	}
-	terms := p.terms.Load()
+	terms := p.admission.terms.Load()
 	if b := terms.bucket; b != nil && !b.take(c.hello.SessionID != 0, p.opt.Scheduler.Now(), rand.Float64()) {
 		p.counts.Throttled.Add(1)
 		return false, "connection throttled"
 	}
-	timeout := min(max(time.Duration(c.hello.TimeOut)*time.Millisecond, terms.minTimeout), terms.maxTimeout)
-	c.timeoutMs = int32(timeout.Milliseconds())
+	c.timeoutMs = terms.negotiate(c.hello.TimeOut)
 	p.mu.Lock()
 	role := p.role()
 	ok, why = role.connect(c)
@@ -62,11 +60,13 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 // session stays.
 func (p *Pipeline) Detach(c *Client) {
 	c.detached.Store(true)
-	if began := p.now(); p.reads.Watches.RemoveAll(c) {
+	began := p.now()
+	hadWatches := p.reads.Watches.RemoveAll(c)
+	if hadWatches {
 		p.opt.Meters.Watches.Cleanup.Took(p.now() - began)
 	}
 	c.out.Discard()
-	p.limiter.Leave(&c.limited)
+	p.admission.rules.Leave(&c.admission.rules)
 	c.releaseFrame()
 	if c.Session() != nil {
 		p.endUnusedSession(c)
@@ -74,7 +74,7 @@ func (p *Pipeline) Detach(c *Client) {
 		p.role().detached(c)
 		p.mu.Unlock()
 	}
-	p.retire(c)
+	p.clients.retire(c)
 }
 
 // canServe makes the checks of a handshake that all serving roles share.
@@ -82,7 +82,7 @@ func (p *Pipeline) canServe(c *Client) (ok bool, why string) {
 	if !c.link.Alive() {
 		return false, "" // its session may have another connection by now
 	}
-	if p.match.shut() {
+	if p.comparison.Shut() {
 		return false, whyDiffers
 	}
 	if c.hello.SessionID == 0 {
@@ -119,8 +119,8 @@ func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why
 		return false, ""
 	default: // the applier answers
 		r := newSession(p.newSessionID(), c.timeoutMs, p.now())
-		r.client, r.counted = c, true
-		p.outstanding.n.Add(1)
+		r.client = c
+		p.admission.count(r)
 		p.flight.addOpening(r)
 		p.role().send([]*request{r})
 	}
@@ -145,7 +145,7 @@ func (p *Pipeline) openLocal(c *Client) {
 // accept attaches a client to its session and answers its handshake. created describes
 // the transaction that created the session for this client, if one did.
 func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) {
-	if p.match.shut() { // since canServe
+	if p.comparison.Shut() { // since canServe
 		c.refuse(whyDiffers)
 		return
 	}
@@ -153,7 +153,7 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 	s.SetOwner(c)
 	s.Touch(p.now().Milliseconds(), c.timeoutMs)
 	if c.timeoutMs > s.Timeout() { // the first lease has the old timeout, and may end before the first ping
-		c.touched.Store(true)
+		c.lease.touched.Store(true)
 	}
 	if old != nil {
 		old.revoke()
@@ -161,16 +161,14 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 	c.session, c.hello.Passwd = s, nil
 	s.Adrift.Store(false)
 	p.sessions.SetHost(s, c.PeerIP)
-	p.limiter.Join(&c.limited, s.ID(), c.IDs(), c.evict)
+	p.admission.rules.Join(&c.admission.rules, s.ID(), c.IDs(), c.evict)
 	passwd := session.Password(s.ID())
 	c.sendHello(&proto.ConnectResponse{TimeOut: c.timeoutMs, SessionID: s.ID(), Passwd: passwd[:]}, created)
-	p.clientsMu.Lock()
-	p.clients[c] = struct{}{}
-	p.clientsMu.Unlock()
+	p.clients.add(c)
 	close(c.ready)
 	if c.detached.Load() { // Detach may have found no session
 		s.Release(c)
-		p.retire(c)
+		p.clients.retire(c)
 	}
 	if s.Ended() || p.sessions.Get(s.ID()) != s { // endSession may have found no client
 		c.revoke()
@@ -192,7 +190,7 @@ func (c *Client) sendHello(r *proto.ConnectResponse, h *reply.Header) {
 
 // refuse ends a handshake for which Connect has returned true.
 func (c *Client) refuse(why string) {
-	c.gone = true // the reader looks at it after ready is closed
+	c.reader.gone = true // the reader looks at it after ready is closed
 	c.detached.Store(true)
 	c.link.Hangup(why)
 	close(c.ready)
@@ -202,7 +200,7 @@ func (c *Client) refuse(why string) {
 func (p *Pipeline) refuseOpening(why string, match func(*request) bool) {
 	for _, r := range p.flight.openings(true, func(r *request) bool { return r.client != nil && match(r) }) {
 		r.client.refuse(why)
-		p.uncount(r)
+		p.admission.uncount(r)
 	}
 }
 

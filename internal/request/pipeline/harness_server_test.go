@@ -173,7 +173,7 @@ func (s *server) hear(change func(k *pipeline.Lease, now time.Duration)) {
 		s.contact.Leads = int64(s.e.epoch.Epoch())
 	}
 	change(&s.contact, s.p.Now())
-	s.p.SetLease(s.contact)
+	s.p.Leases().Set(s.contact)
 }
 
 // applyUpTo applies what the server lacks of the first n entries of the log.

@@ -42,11 +42,12 @@ func init() {
 func (p *Pipeline) OfferKeeper(on bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.offered.Store(on && p.opt.Keeper); on {
+	p.offered.Store(on && p.opt.Keeper)
+	if on {
 		return
 	}
 	closed := 0
-	for _, c := range p.allClients() {
+	for _, c := range p.clients.all() {
 		if c.relies.Load() {
 			c.drop("")
 			closed++
@@ -71,20 +72,21 @@ func (c *Client) rely() bool {
 
 // extend gives a call Keeper's row, if that is the one for it.
 func (c *Client) extend(q *call) {
-	first := !c.spoke
-	c.spoke = c.spoke || q.row.kind != kindPing
+	first := !c.reader.spoke
+	c.reader.spoke = c.reader.spoke || q.row.kind != kindPing
 	switch q.op {
 	case proto.OpGetData:
 		switch path := firstPath(q.body); string(path) {
 		case proto.FeaturesPath, proto.APIVersionPath, proto.MaxRequestSizePath:
-			if q.row = discovery; !c.rely() {
+			q.row = discovery
+			if !c.rely() {
 				q.refusal = proto.ErrNoNode // whatever a client has stored there
 			} else if first && string(path) != proto.MaxRequestSizePath {
-				c.keeperForm = true
+				c.reader.keeperForm = true
 			}
 		}
 	case proto.OpMultiRead:
-		if c.keeperForm {
+		if c.reader.keeperForm {
 			q.row = keeperMultiRead
 		}
 	case proto.OpMulti:
@@ -103,7 +105,8 @@ func (c *Client) extend(q *call) {
 func discover(r *query.Read, out []byte) ([]byte, proto.Code) {
 	var q proto.PathWatch
 	d := r.Decoder()
-	if q.Fields(d); d.Err() != nil {
+	q.Fields(d)
+	if d.Err() != nil {
 		return out, proto.ErrMarshalling
 	}
 	data := offeredFeatures.Bytes()

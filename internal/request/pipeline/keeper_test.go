@@ -259,11 +259,11 @@ func TestRemoveRecursiveWeighs(t *testing.T) {
 	r := keeperRig(t)
 	w := r.connect()
 	for _, s := range []step{rmr("/a", math.MaxUint32), all(rmr("/a", 5000), rmr("/a", 5000))} {
-		if w.send(s.op, s.rec); w.reader.Gathered() || w.c.writeBytes.Load() < 1<<20 {
-			t.Errorf("%v counts as %d bytes", s.op, w.c.writeBytes.Load())
+		if w.send(s.op, s.rec); w.reader.Gathered() || w.c.queue.writeBytes.Load() < 1<<20 {
+			t.Errorf("%v counts as %d bytes", s.op, w.c.queue.writeBytes.Load())
 		}
-		if r.commitAll(); w.c.writeBytes.Load() != 0 {
-			t.Errorf("%d bytes are left", w.c.writeBytes.Load())
+		if r.commitAll(); w.c.queue.writeBytes.Load() != 0 {
+			t.Errorf("%d bytes are left", w.c.queue.writeBytes.Load())
 		}
 	}
 }

@@ -44,7 +44,7 @@ func newLeader(p *Pipeline, log Replicator, after proto.Zxid) *leader {
 		MaxEphemerals: o.MaxEphemerals, MaxRequest: o.MaxRequest,
 		Digest: o.Digest, MaxRecord: o.MaxRecord, ContainerUnused: o.ContainerUnused, Reconfig: o.Reconfig}
 	opt.OverQuota, opt.Memory = p.overQuota, &p.memory
-	opt.EnforceQuota = func() bool { return p.terms.Load().enforceQuota }
+	opt.EnforceQuota = func() bool { return p.admission.terms.Load().enforceQuota }
 	if r, ok := log.(Reconfigurer); ok {
 		opt.Reconfigure = r.Reconfigure
 	}
@@ -80,8 +80,9 @@ func (l *leader) sendFor(batch []*request, from []member) {
 		case from != nil:
 			l.checkForwarded(r, from[i])
 		case r.op == proto.OpCreateSession:
-			if r.sent = true; r.client != nil {
-				r.client.lease.Store(ownLease)
+			r.sent = true
+			if r.client != nil {
+				r.client.lease.end.Store(ownLease)
 			}
 		case r.client != nil:
 			l.checkSession(r.write, r.client.session, r.client)
@@ -168,10 +169,7 @@ func (l *leader) submit(batch []*request, from []member) {
 	if p.role() != role(l) || p.closed.Load() {
 		return
 	}
-	for _, r := range batch {
-		r.counted = true
-	}
-	p.outstanding.n.Add(int64(len(batch)))
+	p.admission.count(batch...)
 	l.sendFor(batch, from)
 }
 
@@ -219,11 +217,10 @@ func (l *leader) endAllSessions() {
 	var batch []*request
 	for _, id := range ids {
 		r := newWrite(&call{op: proto.OpCloseSession, row: lookup(proto.OpCloseSession)}, id)
-		r.counted = true
 		batch = append(batch, r)
 	}
 	p.opt.Logger.Info("the sessions from before the recovery end", "sessions", len(ids))
-	p.outstanding.n.Add(int64(len(batch)))
+	p.admission.count(batch...)
 	l.sendFor(batch, nil)
 }
 
@@ -233,7 +230,7 @@ func (l *leader) connect(c *Client) (ok bool, why string) {
 	if l.p.opt.LeaderAlone {
 		return false, whyLeaderAlone
 	}
-	c.lease.Store(ownLease)
+	c.lease.end.Store(ownLease)
 	return l.p.handshake(c, l.resume)
 }
 
@@ -274,9 +271,10 @@ func (l *leader) applied(z proto.Zxid) {
 func (l *leader) detached(c *Client) { l.p.keepSession(c) }
 
 func (l *leader) expire(nowMs int64) {
-	l.p.keepUnread()
+	l.p.leases.keepUnread()
 	l.p.sessions.Expire(nowMs, func(s *session.Session) {
-		if l.p.expired(s); !s.Ended() {
+		l.p.expired(s)
+		if !s.Ended() {
 			l.submitOwn(proto.OpCloseSession, s.ID(), "")
 		}
 	})
@@ -285,15 +283,7 @@ func (l *leader) expire(nowMs int64) {
 func (l *leader) isolated(Lease) { l.p.dropUnreported() }
 
 func (l *leader) end() {
-	l.p.eachClient(func(c *Client, _ int64, s *session.Session) {
-		if s != nil && s.Closing() { // the next leader may commit its end
-			c.lease.Store(0)
-		} else {
-			end := c.leaseEnd(s)
-			c.lease.Store(int64(end))
-			c.timer = leaseTimer{end: end, countedTo: l.p.now()}
-		}
-	})
+	l.p.leases.endLead()
 	for _, r := range l.syncs {
 		if r.client.detached.Load() { // the next role will not find its queue
 			r.client.clearQueue()

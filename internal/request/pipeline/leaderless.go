@@ -59,10 +59,11 @@ func (*electing) end() {}
 
 // isolated also refuses handshakes, once the election takes longer than any client waits.
 func (e *electing) isolated(k Lease) {
-	if e.p.dropUnreported(); k.Away {
+	e.p.dropUnreported()
+	if k.Away {
 		e.p.dropAll("this server cannot take part in its ensemble")
 	}
-	if k.Away || e.p.now() >= k.Heard+patience(e.p.terms.Load().minTimeout) {
+	if k.Away || e.p.now() >= k.Heard+patience(e.p.admission.terms.Load().minTimeout) {
 		e.overdue = true
 		e.refuseHandshakes(whyNoLeader)
 	}
@@ -79,7 +80,7 @@ func (e *electing) refuseHandshakes(why string) {
 
 // dropAll disconnects all clients that have a session. p.mu is held.
 func (p *Pipeline) dropAll(why string) {
-	for _, c := range p.allClients() {
+	for _, c := range p.clients.all() {
 		c.drop(why)
 	}
 }

@@ -28,7 +28,8 @@ func (l *learner) send(batch []*request) {
 	for _, r := range batch {
 		switch c := r.client; {
 		case r.op == proto.OpCreateSession:
-			if r.sent = true; c != nil {
+			r.sent = true
+			if c != nil {
 				l.p.beginLease(c)
 			}
 			l.up.Forward(r.write.Session, r.xid, r.op, r.body, nil)
@@ -36,24 +37,32 @@ func (l *learner) send(batch []*request) {
 			l.syncs = append(l.syncs, func() { c.synced(r) })
 			fallthrough
 		default:
-			c.mu.Lock()
+			c.queue.mu.Lock()
 			q := r.call // the applier may recycle r as soon as it counts as sent
 			r.sent = true
-			c.mu.Unlock()
-			l.up.Forward(c.session.ID(), q.xid, q.op, q.body, c.onWire(q.ids))
+			c.queue.mu.Unlock()
+			l.up.Forward(c.session.ID(), q.xid, q.op, q.body, c.wire.encode(q.ids))
 		}
 	}
 }
 
-// onWire returns ids as a REQUEST has them. They rarely change, so it keeps the last result.
-func (c *Client) onWire(ids []acl.ID) []proto.ClientInfo {
-	if c.wireIDsOf != &ids[0] || len(c.wireIDs) != len(ids) {
-		c.wireIDsOf, c.wireIDs = &ids[0], make([]proto.ClientInfo, len(ids))
-		for i, id := range ids {
-			c.wireIDs[i] = proto.ClientInfo{Scheme: id.Scheme, User: id.ID}
-		}
+// wireIDs are a client's identities as a REQUEST has them. Pipeline.mu guards them.
+type wireIDs struct {
+	list []proto.ClientInfo
+	of   *acl.ID // the first of the identities that list was made from
+}
+
+// encode converts ids. They rarely change, so it keeps the last result.
+func (w *wireIDs) encode(ids []acl.ID) []proto.ClientInfo {
+	if w.of == &ids[0] && len(w.list) == len(ids) {
+		return w.list
 	}
-	return c.wireIDs
+	w.of = &ids[0]
+	w.list = make([]proto.ClientInfo, len(ids))
+	for i, id := range ids {
+		w.list[i] = proto.ClientInfo{Scheme: id.Scheme, User: id.ID}
+	}
+	return w.list
 }
 
 func (l *learner) flush() { l.up.Flush() }
@@ -78,7 +87,7 @@ func (p *Pipeline) asLearner(f func(*learner)) {
 }
 
 func (l *learner) connect(c *Client) (ok bool, why string) {
-	if l.p.cutOff() {
+	if l.p.leases.cutOff(l.p.admission.terms.Load().minTimeout) {
 		for _, u := range l.p.resumes { // this handshake may take the place of one
 			u.superseded = true
 		}
@@ -128,8 +137,8 @@ func (p *Pipeline) Revalidated(session int64, valid bool) {
 func (l *learner) detached(c *Client) {
 	l.p.keepSession(c)
 	c.clearQueue()
-	if c.touched.Load() && !c.readOnly && !c.session.Local() {
-		l.p.keepTouches(Touch{c.session.ID(), c.timeoutMs})
+	if c.lease.touched.Load() && !c.readOnly && !c.session.Local() {
+		l.p.leases.Relay(Touch{c.session.ID(), c.timeoutMs})
 	}
 }
 
@@ -137,10 +146,11 @@ func (l *learner) detached(c *Client) {
 // its session goes on, and nothing else would close its connection here.
 func (l *learner) expire(nowMs int64) {
 	p := l.p
-	if p.keepUnread(); p.opt.LocalSessions {
+	p.leases.keepUnread()
+	if p.opt.LocalSessions {
 		p.sessions.ExpireLocal(nowMs, p.expired)
 	}
-	for _, c := range p.allClients() {
+	for _, c := range p.clients.all() {
 		if c.session.Deadline() < nowMs && !c.revoked.Load() {
 			p.asLearner(func(current *learner) {
 				if current == l && c.session.Deadline() < nowMs {

@@ -3,8 +3,7 @@
 package pipeline
 
 import (
-	"cmp"
-	"slices"
+	"sync/atomic"
 	"time"
 
 	"paddock/internal/data/session"
@@ -14,6 +13,23 @@ import (
 // In an ensemble another server may expire the session. So each client has a lease: the time
 // until which no leader does (docs/internals/consensus.md#leases). A client whose lease has ended gets no
 // more answers, and a lease that has ended is not renewed.
+
+// clientLease is the lease of one client.
+type clientLease struct {
+	end     atomic.Int64 // a time, or ownLease; changed under Leases.mu or Pipeline.mu
+	touched atomic.Bool  // the client was active since the last Touches
+
+	// Guarded by Leases.mu.
+	reported  time.Duration // the last Touches with its session that the leader has
+	touchSent time.Duration // the first that the leader may not have yet, or 0
+	timer     leaseTimer
+}
+
+// restart sets the end, and forgets the pauses before now. Leases.mu is held.
+func (l *clientLease) restart(end, now time.Duration) {
+	l.end.Store(int64(end))
+	l.timer = leaseTimer{end: end, countedTo: now}
+}
 
 // ownLease is the lease of a leader's client. The leader itself decides its expiry.
 const ownLease = -1
@@ -38,29 +54,21 @@ func (c *Client) leastTimeout(s *session.Session) time.Duration {
 
 // leaseEnd returns the end of the lease of a client with the session s.
 func (c *Client) leaseEnd(s *session.Session) time.Duration {
-	if end := c.lease.Load(); end != ownLease {
+	if end := c.lease.end.Load(); end != ownLease {
 		return time.Duration(end)
 	}
-	return time.Duration(c.srv.led.Load()) + term(c.leastTimeout(s))
+	return time.Duration(c.srv.leases.led.Load()) + term(c.leastTimeout(s))
 }
 
 // lapsed reports whether a leader may have expired the client's session s by now.
 func (c *Client) lapsed(s *session.Session, now time.Duration) bool {
-	return c.srv.leased.Load() && now >= c.leaseEnd(s) && !s.Local()
+	return c.srv.leases.enabled.Load() && now >= c.leaseEnd(s) && !s.Local()
 }
 
 const whyLapsed = "this server has no word of its session from a leader, so it may expire elsewhere"
 
-// beginLease is called when a handshake is sent to the leader. The leader starts the session's
-// timeout later.
-func (p *Pipeline) beginLease(c *Client) {
-	now := p.now()
-	end := now + term(c.leastTimeout(p.sessions.Get(c.hello.SessionID)))
-	p.clientsMu.Lock()
-	defer p.clientsMu.Unlock()
-	c.lease.Store(int64(end))
-	c.timer = leaseTimer{end: end, countedTo: now}
-}
+// beginLease is called when a handshake is sent to the leader.
+func (p *Pipeline) beginLease(c *Client) { p.leases.begin(c, p.sessions.Get(c.hello.SessionID)) }
 
 // leaseTimer follows the timeout of a session as its leader counts it, so that a learner can keep a
 // client through a pause. The leader adds every pause to the timeout, but the respite only once
@@ -94,176 +102,34 @@ func (t *leaseTimer) vouchedEnd(k *Lease, least time.Duration) time.Duration {
 	return min(underThisLeader, afterAnElection)
 }
 
-// Now is the clock of Lease and Touches.
+// Now is the clock of Lease and Leases.Touches.
 func (p *Pipeline) Now() time.Duration { return p.now() }
 
-// SetLease renews the clients' leases. A pipeline that never gets a Lease has none.
-func (p *Pipeline) SetLease(now Lease) {
-	p.clientsMu.Lock()
-	was := p.contact
-	if p.contact = now; now.Leads != 0 {
-		p.lastLead = now
-	}
-	p.adoptLead()
-	p.clientsMu.Unlock()
-	p.leased.Store(true)
-	if now.Received != was.Received || now.Vouched != was.Vouched {
-		p.renewLeases()
-	}
-}
-
-// adoptLead passes the contact of a leader on, unless the pipeline is still in the term of an
-// earlier epoch. clientsMu is held.
-func (p *Pipeline) adoptLead() {
-	if p.lastLead.Leads == p.leads {
-		p.led.Store(int64(p.lastLead.Heard))
-	}
-}
-
-func (p *Pipeline) renewLeases() {
-	p.eachClient(func(c *Client, id int64, s *session.Session) {
-		k, now := &p.contact, p.now()
-		end, least := time.Duration(c.lease.Load()), c.leastTimeout(s)
-		if c.touchSent != 0 && c.touchSent <= k.Received {
-			c.reported, c.touchSent = c.touchSent, 0
-		}
-		next := k.Heard + term(least)
-		switch {
-		case end == ownLease:
-			return
-		case s != nil && s.Local(): // it goes only if the server is of no use
-		case now >= end:
-			return
-		case c.reported >= k.Since:
-			next = min(next, c.reported+term(c.timeout()))
-		default: // it went to an earlier leader, or was lost with its link
-			next = 0
-		}
-		c.timer.advance(next, now)
-		if k.Vouched != 0 {
-			c.timer.addPause(k)
-			next = max(next, c.timer.vouchedEnd(k, least))
-		}
-		if next > end {
-			c.lease.CompareAndSwap(int64(end), int64(next))
-		}
-	})
-}
-
-// eachClient calls yield under clientsMu for the clients with a session and for those that wait
-// in their handshake. s is nil if the session is not known yet.
-func (p *Pipeline) eachClient(yield func(c *Client, id int64, s *session.Session)) {
-	type waiting struct {
-		c  *Client
-		id int64
-		s  *session.Session
-	}
-	var list []waiting
+// eachHolder calls visit for the clients with a session, and for those that wait in their handshake.
+func (p *Pipeline) eachHolder(visit func(holder)) {
+	var waiting []holder
 	p.flight.openings(false, func(r *request) bool {
 		if r.client != nil {
-			list = append(list, waiting{c: r.client, id: r.write.Session})
+			waiting = append(waiting, holder{client: r.client, id: r.write.Session})
 		}
 		return false
 	})
-	p.clientsMu.Lock()
+	p.resumesMu.Lock()
 	for _, u := range p.resumes {
-		list = append(list, waiting{c: u.c, id: u.c.hello.SessionID})
+		waiting = append(waiting, holder{client: u.c, id: u.c.hello.SessionID})
 	}
-	p.clientsMu.Unlock()
-	for i := range list {
-		list[i].s = p.sessions.Get(list[i].id)
+	p.resumesMu.Unlock()
+	for _, h := range waiting {
+		h.session = p.sessions.Get(h.id)
+		visit(h)
 	}
-
-	p.clientsMu.Lock()
-	defer p.clientsMu.Unlock()
-	for _, w := range list {
-		yield(w.c, w.id, w.s)
-	}
-	for c := range p.clients {
-		yield(c, c.session.ID(), c.session)
-	}
+	p.clients.each(func(c *Client) { visit(holder{c, c.session.ID(), c.session}) })
 }
 
 // unread reports whether the server itself keeps a client's pings from being read. Such a client
 // counts as active, since a disk may stall for longer than its timeout.
-func (c *Client) unread() bool { return (c.blocked.Load() || c.Session() == nil) && c.link.Alive() }
-
-// keepUnread keeps the sessions of unread clients alive at this server.
-func (p *Pipeline) keepUnread() {
-	p.eachClient(func(c *Client, _ int64, s *session.Session) {
-		if s != nil && c.unread() {
-			s.Prolong(p.now().Milliseconds(), c.timeoutMs)
-		}
-	})
-}
-
-// Touch says that a session was active.
-type Touch struct {
-	Session   int64
-	TimeoutMs int32
-}
-
-// Touches returns the sessions that were active since the last call. It is a learner's
-// answer to a PING (docs/protocol/quorum.md#packet-types), which is sent after at.
-func (p *Pipeline) Touches(at time.Duration) (list []Touch) {
-	p.eachClient(func(c *Client, id int64, s *session.Session) {
-		if s != nil && s.Local() || !c.touched.Swap(false) && !c.unread() {
-			return
-		}
-		if c.touchSent == 0 || c.touchSent < p.contact.Since { // or a slow link would never confirm one
-			c.touchSent = at
-		}
-		list = append(list, Touch{id, c.timeoutMs})
-		delete(p.touches, id)
-	})
-	p.clientsMu.Lock()
-	for id, ms := range p.touches {
-		list = append(list, Touch{id, ms})
-	}
-	clear(p.touches)
-	confirmed := at <= p.contact.Received
-	p.clientsMu.Unlock()
-	if confirmed {
-		p.renewLeases()
-	}
-	slices.SortFunc(list, func(a, b Touch) int {
-		return cmp.Or(cmp.Compare(a.Session, b.Session), cmp.Compare(a.TimeoutMs, b.TimeoutMs))
-	})
-	return list
-}
-
-// keepTouches keeps touches for the next call of Touches.
-func (p *Pipeline) keepTouches(list ...Touch) {
-	p.clientsMu.Lock()
-	defer p.clientsMu.Unlock()
-	for _, t := range list {
-		p.touches[t.Session] = max(0, t.TimeoutMs)
-	}
-}
-
-// lastLease returns the argument of the last call of SetLease.
-func (p *Pipeline) lastLease() Lease {
-	p.clientsMu.Lock()
-	defer p.clientsMu.Unlock()
-	return p.contact
-}
-
-// Unheard returns for how much longer the contact with a leader or quorum is normal. After that
-// the driver calls Isolated, several times in a tick.
-func (p *Pipeline) Unheard() (left time.Duration) {
-	k := p.lastLease()
-	if k.Away {
-		return 0
-	}
-	return max(0, k.Heard+p.opt.Tick-p.now())
-}
-
-// cutOff reports whether a learner has had no contact for so long that a handshake would wait in
-// vain, and use up the time that its client has to find another server.
-func (p *Pipeline) cutOff() bool {
-	const hiccup = 2 * time.Second
-	k := p.lastLease()
-	return p.leased.Load() && p.now() >= max(k.Heard, k.Since)+max(hiccup, p.opt.Tick, patience(p.terms.Load().minTimeout))
+func (c *Client) unread() bool {
+	return (c.admission.blocked.Load() || c.Session() == nil) && c.link.Alive()
 }
 
 // leaveAt returns when a server without contact disconnects the client, so that it has a third of
@@ -277,7 +143,7 @@ func (c *Client) leaveAt(s *session.Session) time.Duration {
 // pings are answered. Clients of local sessions go too, since they may want a server that works.
 // p.mu is held.
 func (p *Pipeline) dropUnreported() {
-	for _, c := range p.allClients() {
+	for _, c := range p.clients.all() {
 		if p.now() >= c.leaveAt(c.session) {
 			c.drop(whyLapsed)
 		}

@@ -25,20 +25,23 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 	}
 	opt.MaxRequest = cmp.Or(opt.MaxRequest, opt.MaxRecord)
 	opt.MaxBatch = max(opt.MaxBatch, opt.MaxRequest)
-	p := &Pipeline{
-		shared: shared{opt: opt, tree: t, started: opt.Scheduler.Now(), clients: map[*Client]struct{}{},
-			sessions: session.NewTracker(opt.Tick.Milliseconds()), budget: reply.NewBudget(int64(opt.OutSum)),
-			reads: query.Server{ACL: opt.ACL, Watches: watch.New(), MaxRecord: opt.MaxRecord, MaxBatch: opt.MaxBatch, MaxMulti: int64(opt.OutLimit)}},
-		flight:  flight{opening: map[int64]*request{}},
-		touches: map[int64]int32{},
-	}
-	p.SetLimits(opt)
-	p.largeFrames = reply.NewBudget(batchShares * int64(opt.MaxBatch))
+	p := new(Pipeline)
+	p.opt = opt
+	p.tree = t
+	p.started = opt.Scheduler.Now()
+	p.sessions = session.NewTracker(opt.Tick.Milliseconds())
+	p.budget = reply.NewBudget(int64(opt.OutSum))
+	p.reads = query.Server{ACL: opt.ACL, Watches: watch.New(), MaxRecord: opt.MaxRecord, MaxBatch: opt.MaxBatch,
+		MaxMulti: int64(opt.OutLimit)}
+	p.clients.set = map[*Client]struct{}{}
+	p.flight.opening = map[int64]*request{}
+	p.admission.init(&opt)
+	p.leases.init(opt.Tick, p.now, p.eachHolder)
+	p.comparison.init(&opt, &p.counts.DigestMismatches)
 	p.memory.srv, p.reads.Room = &p.shared, &p.memory
 	p.memory.SetPolicy(datalimit.Policy{})
 	p.applying.age.To = &opt.Meters.Writes.Propagation
 	p.reads.Bytes = &opt.Meters.Reads.Bytes
-	p.outstanding.fallen.L = &p.outstanding.mu
 	p.notifier.srv, p.notifier.visit = &p.shared, p.notifier.notify
 	p.nextSession.Store(session.FirstID(opt.ServerID, p.started.UnixMilli()))
 	p.paused.Store(true)
@@ -86,8 +89,8 @@ func (p *Pipeline) Drain(ctx context.Context) {
 		e.refuseHandshakes("")
 	}
 	p.mu.Unlock()
-	defer context.AfterFunc(ctx, p.outstanding.wake)()
-	p.outstanding.waitBelow(1, func() bool { return ctx.Err() != nil || p.stopped.Load() })
+	defer context.AfterFunc(ctx, p.admission.outstanding.wake)()
+	p.admission.outstanding.waitBelow(1, func() bool { return ctx.Err() != nil || p.stopped.Load() })
 	p.stopWaiting()
 }
 
@@ -98,7 +101,7 @@ func (p *Pipeline) Abandon() {
 	p.closed.Store(true)
 	p.mu.Unlock()
 	p.stopWaiting()
-	for _, c := range p.allClients() {
+	for _, c := range p.clients.all() {
 		c.link.Hangup("")
 	}
 }

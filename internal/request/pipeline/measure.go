@@ -26,13 +26,13 @@ func (p *Pipeline) Proposals() (made, ended int64) {
 
 // DropProbability returns the share of new connections that the throttle drops at random.
 func (p *Pipeline) DropProbability() float64 {
-	_, drop := p.terms.Load().bucket.state()
+	_, drop := p.admission.terms.Load().bucket.state()
 	return drop
 }
 
 func (p *Pipeline) measureHandshake(c *Client, frame []byte) {
 	m := &p.opt.Meters.Clients
-	deficit, _ := p.terms.Load().bucket.state()
+	deficit, _ := p.admission.terms.Load().bucket.state()
 	m.TokenDeficit.Add(deficit)
 	m.BytesReceived.Add(int64(4 + len(frame)))
 	if c.hello.SessionID != 0 {
@@ -43,8 +43,8 @@ func (p *Pipeline) measureHandshake(c *Client, frame []byte) {
 // measureQueue records the queue that a read is about to join.
 func (p *Pipeline) measureQueue(c *Client) {
 	m := &p.opt.Meters.Reads
-	m.SessionQueue.Add(int(c.queued.Load()) + 1)
-	m.SessionReads.Add(int(c.reads.Load()) + 1)
+	m.SessionQueue.Add(int(c.queue.length.Load()) + 1)
+	m.SessionReads.Add(int(c.queue.reads.Load()) + 1)
 }
 
 func (p *Pipeline) measureSubmitted(list []*request) {
@@ -63,7 +63,8 @@ func (p *Pipeline) measureSubmitted(list []*request) {
 func (p *Pipeline) measurePrepared(list []*request, began time.Duration) time.Duration {
 	m, now, closes := &p.opt.Meters.Writes, p.now(), 0
 	for _, r := range list {
-		if r.handed = now; r.op == proto.OpCloseSession {
+		r.handed = now
+		if r.op == proto.OpCloseSession {
 			closes++
 		}
 	}
@@ -100,7 +101,7 @@ func (p *Pipeline) measureCommit(began, locked, applied time.Duration) {
 	m.Locked.Took(applied - locked)
 	m.Commit.Took(now - began)
 	m.ApplyBatch.Add(len(a.items))
-	m.InFlight.Add(int(p.outstanding.n.Load()))
+	m.InFlight.Add(int(p.admission.outstanding.n.Load()))
 	a.age.Flush()
 	a.written.Flush()
 	a.viewer.report(&p.shared)

@@ -127,7 +127,7 @@ type Watcher struct {
 
 // Watchers returns the clients that have watches, the largest first.
 func (m *Memory) Watchers() (list []Watcher) {
-	for _, c := range m.srv.allClients() {
+	for _, c := range m.srv.clients.all() {
 		if bytes, _ := c.watches.Bytes(); bytes > 0 {
 			list = append(list, Watcher{c, bytes})
 		}

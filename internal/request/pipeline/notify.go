@@ -84,15 +84,17 @@ func (n *notifier) report(own *meter.Distribution) {
 }
 
 func (n *notifier) flushLater(c *Client) {
-	if !c.dirty {
-		c.dirty, n.dirty = true, append(n.dirty, c)
+	if !c.applier.dirty {
+		c.applier.dirty = true
+		n.dirty = append(n.dirty, c)
 	}
 }
 
 // flush writes to all clients that got an event or a reply. The tree is unlocked.
 func (n *notifier) flush() {
 	for i, c := range n.dirty {
-		c.dirty, n.dirty[i] = false, nil
+		c.applier.dirty = false
+		n.dirty[i] = nil
 		c.link.Flush()
 	}
 	n.dirty = n.dirty[:0]

@@ -9,7 +9,6 @@ import (
 
 	"paddock/internal/data/session"
 	"paddock/internal/observe/meter"
-	"paddock/internal/request/reply"
 	"paddock/proto"
 )
 
@@ -24,12 +23,10 @@ type Pipeline struct {
 	applied atomic.Int64 // zxid of the last batch that was applied
 	flight  flight
 
-	digestLog digestLog
-	match     match
+	comparison Comparison
 
 	// Only the applier uses these.
 	notifier notifier
-	digests  digestCheck
 	applying batchState
 
 	// mu orders the writes: they join their queues, and get their zxids or are forwarded,
@@ -41,15 +38,9 @@ type Pipeline struct {
 	relayed bool                 // it followed through an observer master
 	token   uint64               // of the last Barrier
 	ended   recentSet            // global sessions, while local ones are enabled
-	resumes []*resume            // changed under both mu and clientsMu
 
-	// Guarded by clientsMu.
-	retired  reply.Stats     // sums over the connections that are closed
-	received int64           // likewise
-	touches  map[int64]int32 // timeouts (ms) of active sessions without a connection here
-	contact  Lease
-	lastLead Lease // the last with Leads
-	leads    int64 // the epoch of the last Lead
+	resumesMu sync.Mutex // taken last
+	resumes   []*resume  // changed under both mu and resumesMu
 }
 
 // batchState is what the applier keeps during one call of Commit.

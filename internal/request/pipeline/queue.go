@@ -4,6 +4,8 @@ package pipeline
 
 import (
 	"math"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"paddock/internal/observe/audit"
@@ -18,7 +20,7 @@ import (
 //   - drain, which runs while there are reads at the head.
 //
 // Both hold the tree's lock from taking a read to answering it. Locks are taken in the
-// order tree, Client.mu, reply queue.
+// order tree, request queue, reply queue.
 
 const (
 	// readsQueued is how many reads a client may queue before its reader waits. It bounds
@@ -29,73 +31,71 @@ const (
 	readsWithWrite = 4
 )
 
-// enqueue appends a request and returns the number of reads in the queue.
-func (c *Client) enqueue(r *request) (reads int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.tail == nil {
-		c.head = r
+// requestQueue is a client's queue. The counts change under mu, and may be read without it.
+type requestQueue struct {
+	mu         sync.Mutex
+	head, tail *request
+	length     atomic.Int32
+	reads      atomic.Int32 // requests that are not pending
+	writeBytes atomic.Int64 // of the writes and syncs, including refused ones
+	draining   bool         // a goroutine answers the reads at the head
+	shrunk     sync.Cond
+}
+
+// push appends a request. q.mu is held.
+func (q *requestQueue) push(r *request) {
+	if q.tail == nil {
+		q.head = r
 	} else {
-		c.tail.next = r
+		q.tail.next = r
 	}
-	c.tail = r
-	c.queued.Add(1)
+	q.tail = r
+	q.length.Add(1)
 	if r.client != nil {
-		c.writeBytes.Add(int64(r.size()))
+		q.writeBytes.Add(int64(r.size()))
 	}
 	if !r.pending {
-		c.reads.Add(1)
-		c.startDrain()
+		q.reads.Add(1)
 	}
-	return int(c.reads.Load())
 }
 
 // pop removes the head. Its reply must be queued already, because a reader that finds the
-// queue empty answers at once. c.mu is held.
-func (c *Client) pop() {
-	if c.head.client != nil {
-		c.writeBytes.Add(-int64(c.head.size()))
+// queue empty answers at once. q.mu is held.
+func (q *requestQueue) pop() {
+	if q.head.client != nil {
+		q.writeBytes.Add(-int64(q.head.size()))
 	}
-	if !c.head.pending {
-		c.reads.Add(-1)
+	if !q.head.pending {
+		q.reads.Add(-1)
 	}
-	if c.head = c.head.next; c.head == nil {
-		c.tail = nil
+	q.head = q.head.next
+	if q.head == nil {
+		q.tail = nil
 	}
-	c.queued.Add(-1)
-	c.shrunk.Signal()
+	q.length.Add(-1)
+	q.shrunk.Signal()
 }
 
-// waitWhile blocks the client's reader while full, which runs under c.mu, reports true.
-func (c *Client) waitWhile(full func() bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	defer c.blocked.Store(false)
-	for full() {
-		c.blocked.Store(c.firstWrite() != nil)
-		if c.srv.stopped.Load() {
-			c.gone = true
-			return
-		}
-		c.shrunk.Wait()
-	}
+// clear removes all requests. q.mu is held.
+func (q *requestQueue) clear() {
+	q.head = nil
+	q.tail = nil
+	q.reads.Store(0)
+	q.length.Store(0)
+	q.writeBytes.Store(0)
+	q.shrunk.Signal()
 }
 
-// stopWaiting ends all waits for requests in flight, now and later. The pipeline is closed.
-func (s *shared) stopWaiting() {
-	s.stopped.Store(true)
-	s.outstanding.wake()
-	s.limiter.WakeAll()
-	for _, c := range s.allClients() {
-		c.mu.Lock()
-		c.shrunk.Signal()
-		c.mu.Unlock()
-	}
+// full reports whether a write or a sync must wait. The next write of any other client is behind the
+// queue's bytes in the log. The reads count too, because a write that the role refuses becomes one.
+func (q *requestQueue) full(mostBytes int64) bool {
+	tooManyBytes := mostBytes > 0 && q.writeBytes.Load() > mostBytes
+	return tooManyBytes || q.reads.Load() > readsQueued
 }
 
-// firstWrite returns the oldest write that waits for its transaction, or nil. c.mu is held.
-func (c *Client) firstWrite() *request {
-	r := c.head
+// firstWrite returns the oldest write that waits for its transaction, or nil. q.mu is held.
+func (q *requestQueue) firstWrite() *request {
+	r := q.head
 	for r != nil && !r.isWrite() {
 		r = r.next
 	}
@@ -104,25 +104,62 @@ func (c *Client) firstWrite() *request {
 
 // unansweredWrite reports whether the client has a write that waits for its transaction,
 // and whether the oldest one was forwarded.
-func (c *Client) unansweredWrite() (has, forwarded bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	r := c.firstWrite()
+func (q *requestQueue) unansweredWrite() (has, forwarded bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	r := q.firstWrite()
 	return r != nil, r != nil && r.sent
 }
 
 // stuck reports whether the oldest request has waited for the leader or the disk since before.
-func (c *Client) stuck(before time.Duration) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.head != nil && c.head.pending && c.head.received < before
+func (q *requestQueue) stuck(before time.Duration) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.head != nil && q.head.pending && q.head.received < before
+}
+
+// enqueue appends a request and returns the number of reads in the queue.
+func (c *Client) enqueue(r *request) (reads int) {
+	c.queue.mu.Lock()
+	defer c.queue.mu.Unlock()
+	c.queue.push(r)
+	if !r.pending {
+		c.startDrain()
+	}
+	return int(c.queue.reads.Load())
+}
+
+// waitWhile blocks the client's reader while full, which runs under c.queue.mu, reports true.
+func (c *Client) waitWhile(full func() bool) {
+	c.queue.mu.Lock()
+	defer c.queue.mu.Unlock()
+	defer c.admission.blocked.Store(false)
+	for full() {
+		c.admission.blocked.Store(c.queue.firstWrite() != nil)
+		if c.srv.stopped.Load() {
+			c.reader.gone = true
+			return
+		}
+		c.queue.shrunk.Wait()
+	}
+}
+
+// stopWaiting ends all waits for requests in flight, now and later. The pipeline is closed.
+func (s *shared) stopWaiting() {
+	s.stopped.Store(true)
+	s.admission.wakeAll()
+	for _, c := range s.clients.all() {
+		c.queue.mu.Lock()
+		c.queue.shrunk.Signal()
+		c.queue.mu.Unlock()
+	}
 }
 
 // clearQueue drops all requests without an answer.
 func (c *Client) clearQueue() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for r := c.head; r != nil; r = r.next {
+	c.queue.mu.Lock()
+	defer c.queue.mu.Unlock()
+	for r := c.queue.head; r != nil; r = r.next {
 		if r.isWrite() { // it may still be committed
 			c.auditUnapplied(&r.call, audit.Invoked)
 			if r.sent {
@@ -131,13 +168,9 @@ func (c *Client) clearQueue() {
 		}
 		c.logSlowDropped(r)
 		r.dropped = true
-		c.srv.uncount(r)
+		c.srv.admission.uncount(r)
 	}
-	c.head, c.tail = nil, nil
-	c.reads.Store(0)
-	c.queued.Store(0)
-	c.writeBytes.Store(0)
-	c.shrunk.Signal()
+	c.queue.clear()
 }
 
 // drop disconnects the client and drops its requests. Pipeline.mu is held, so no later
@@ -149,42 +182,44 @@ func (c *Client) drop(why string) {
 
 // synced records that the leader has answered the sync r.
 func (c *Client) synced(r *request) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	c.queue.mu.Lock()
+	defer c.queue.mu.Unlock()
 	if r.pending && !r.dropped {
 		c.syncToRead(r)
 		c.startDrain()
 	}
 }
 
-// syncToRead makes a pending sync an ordinary read. c.mu is held.
+// syncToRead makes a pending sync an ordinary read. c.queue.mu is held.
 func (c *Client) syncToRead(r *request) {
 	r.pending = false
-	c.reads.Add(1)
-	c.srv.uncount(r)
+	c.queue.reads.Add(1)
+	c.srv.admission.uncount(r)
 }
 
-// readable reports whether the head can be answered now. c.mu is held.
-func (c *Client) readable() bool { return c.head != nil && !c.head.pending && !c.srv.paused.Load() }
+// readable reports whether the head can be answered now. c.queue.mu is held.
+func (c *Client) readable() bool {
+	return c.queue.head != nil && !c.queue.head.pending && !c.srv.paused.Load()
+}
 
 // answerHead calls answer for the read at the head, and removes the read unless it needs
-// memory. c.mu is held and v is pinned.
+// memory. c.queue.mu is held and v is pinned.
 func (c *Client) answerHead(v *viewer, rest *leftover) {
-	r := c.head
+	r := c.queue.head
 	if !c.detached.Load() {
 		c.answer(v, &r.call, rest)
 	}
 	if rest.needs == 0 {
 		v.dequeued++
-		c.pop()
+		c.queue.pop()
 		r.free()
 	}
 }
 
-// startDrain starts drain if it has work. c.mu is held.
+// startDrain starts drain if it has work. c.queue.mu is held.
 func (c *Client) startDrain() {
-	if !c.draining && c.readable() {
-		c.draining = true
+	if !c.queue.draining && c.readable() {
+		c.queue.draining = true
 		c.srv.opt.Scheduler.Go(c.drain)
 	}
 }
@@ -196,15 +231,16 @@ func (c *Client) drain() {
 		v = viewer{open: true, pinned: true}
 		v.View = c.srv.tree.View(c.number)
 		v.opened = c.srv.now()
-		c.mu.Lock()
+		c.queue.mu.Lock()
 		for v.cost < readsPerView && c.readable() && !c.out.Crowded() {
-			if c.answerHead(&v, &rest); rest.needs > 0 || rest.build != nil || rest.reserved > 0 {
+			c.answerHead(&v, &rest)
+			if rest.needs > 0 || rest.build != nil || rest.reserved > 0 {
 				break
 			}
 		}
 		more := c.readable() || rest.build != nil
-		c.draining = more
-		c.mu.Unlock()
+		c.queue.draining = more
+		c.queue.mu.Unlock()
 		v.View.Close()
 		v.report(c.srv)
 		c.srv.opt.Meters.Reads.ByDrain.Add(v.dequeued)
@@ -238,13 +274,13 @@ func (c *Client) answerForApplier(v *viewer, memory int64) bool {
 
 // answerBefore answers the reads before the write r, which the applier applies next.
 func (c *Client) answerBefore(r *request, v *viewer) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for !r.dropped && !c.head.isWrite() {
-		if c.head.pending {
+	c.queue.mu.Lock()
+	defer c.queue.mu.Unlock()
+	for !r.dropped && !c.queue.head.isWrite() {
+		if c.queue.head.pending {
 			// A write behind this sync is committed, and so is all that its leader
 			// proposed before.
-			c.syncToRead(c.head)
+			c.syncToRead(c.queue.head)
 		}
 		c.answerForApplier(v, math.MaxInt64) // the applier cannot wait for memory
 	}
@@ -253,29 +289,30 @@ func (c *Client) answerBefore(r *request, v *viewer) {
 // complete answers the write r, which the applier has just applied. It reports false if
 // r was dropped.
 func (c *Client) complete(r *request, v *viewer, z proto.Zxid, code proto.Code, record []byte, now time.Duration) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	c.queue.mu.Lock()
+	defer c.queue.mu.Unlock()
 	switch {
 	case r.dropped:
 		return false
-	case c.head != r:
+	case c.queue.head != r:
 		panic("pipeline: a write is applied out of its session's order")
 	case c.detached.Load():
 		c.srv.opt.Meters.Clients.StaleReplies.Add(1)
 	case code == proto.ErrSessionMoved:
 		c.abort(whyMoved)
 	default:
-		if c.send(&r.call, z, code, record, now); r.op == proto.OpCloseSession {
+		c.send(&r.call, z, code, record, now)
+		if r.op == proto.OpCloseSession {
 			c.link.Last("")
 		}
 	}
-	if c.wrote != 0 && z != c.wrote+1 && !c.overtaken.Load() {
-		c.overtaken.Store(true)
+	if c.applier.wrote != 0 && z != c.applier.wrote+1 && !c.admission.overtaken.Load() {
+		c.admission.overtaken.Store(true)
 	}
-	c.wrote = z
-	c.pop()
+	c.applier.wrote = z
+	c.queue.pop()
 	for range readsWithWrite {
-		if !c.readable() || c.head.row.cost != light || c.out.Crowded() || !c.answerForApplier(v, 0) {
+		if !c.readable() || c.queue.head.row.cost != light || c.out.Crowded() || !c.answerForApplier(v, 0) {
 			break
 		}
 	}

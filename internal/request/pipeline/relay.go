@@ -42,16 +42,13 @@ func (p *Pipeline) RelayRevalidate(from, session int64, pass func()) {
 	})
 }
 
-// RelayTouches keeps an observer's touches for the next call of Touches.
-func (p *Pipeline) RelayTouches(touches []Touch) { p.keepTouches(touches...) }
-
 // changeRelay is called when an observer joins the same epoch again. Its earlier master may still
 // forward a write, and the present one may know another owner of a session. So global sessions
 // must resume, which names their owner. A local session has none, and ends if a write of it is
 // adrift. p.mu is held.
 func (p *Pipeline) changeRelay() {
-	for _, c := range p.allClients() {
-		if _, forwarded := c.unansweredWrite(); forwarded || !c.session.Local() {
+	for _, c := range p.clients.all() {
+		if _, forwarded := c.queue.unansweredWrite(); forwarded || !c.session.Local() {
 			c.drop("this observer has connected to a follower anew")
 		}
 	}

@@ -59,7 +59,8 @@ func (p *Pipeline) decodeRemote(q *Asked) *request {
 		row = unknown
 	}
 	r := newWrite(&call{xid: q.Cxid, op: q.Op, row: row, body: q.Body, ids: ids}, q.Session)
-	if r.refusal = proto.ErrUnimplemented; r.row.kind == kindWrite {
+	r.refusal = proto.ErrUnimplemented
+	if r.row.kind == kindWrite {
 		r.refusal = r.decode(&p.opt)
 	}
 	if r.refusal != proto.OK {

@@ -8,9 +8,44 @@ import (
 	"sync"
 	"time"
 
+	"paddock/internal/request/limiter"
 	"paddock/internal/request/prepare"
+	"paddock/internal/security/acl"
 	"paddock/proto"
 )
+
+// call is a request as it was received.
+type call struct {
+	xid      int32
+	op       proto.OpCode
+	row      *operation
+	body     []byte   // what follows the header
+	ids      []acl.ID // of its client when it was received
+	received time.Duration
+	refusal  proto.Code      // if not OK, this is the answer
+	batch    *batch          // of one of Keeper's reads
+	ticket   *limiter.Ticket // nil unless a rule applies
+
+	submitted time.Duration // when it joined its client's queue; 0 if it has not
+}
+
+// request is a call that has to wait: a write, a sync, or a read behind one of these.
+// While it is in a queue, the queue's mu guards the fields that change.
+type request struct {
+	call
+	client *Client          // nil for a read, a learner's request and the server's own
+	write  *prepare.Request // nil for a read or a sync
+	next   *request
+	handed time.Duration // when a write was proposed, or given to another role
+	ending ending        // of a write that is applied
+
+	pending bool // it waits for its transaction, or for the leader's answer to a sync
+	dropped bool // it was taken out of its queue without an answer
+	sent    bool // a write was forwarded, or a createSession was forwarded or proposed
+	counted bool // it is part of admission.outstanding
+	weight  int  // what it counts for beyond its body, in batches and in requestQueue.writeBytes
+	large   int  // its part of admission.largeBytes
+}
 
 var (
 	writePool = sync.Pool{New: func() any { return &request{write: new(prepare.Request)} }}
@@ -76,23 +111,6 @@ func (r *request) free() {
 	case r.row.kind != kindSync && cap(r.body) <= 512: // a role may still refer to a sync
 		*r = request{call: call{body: r.body}}
 		readPool.Put(r)
-	}
-}
-
-// uncount takes requests out of the limits. A second call for a request does nothing.
-func (s *shared) uncount(list ...*request) {
-	n := int64(0)
-	for _, r := range list {
-		if r.large > 0 {
-			s.largeBytes.Add(-int64(r.large))
-		}
-		if r.counted {
-			n++
-		}
-		r.large, r.counted = 0, false
-	}
-	if n > 0 {
-		s.outstanding.sub(n)
 	}
 }
 

@@ -38,8 +38,8 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	const why = "the server's data was replaced"
-	for _, c := range p.allClients() {
-		switch writes, _ := c.unansweredWrite(); {
+	for _, c := range p.clients.all() {
+		switch writes, _ := c.queue.unansweredWrite(); {
 		case writes:
 			c.drop("it has a write that may have happened, or be late: " + why)
 		case last > before && !c.session.Local():
@@ -68,9 +68,6 @@ func (p *Pipeline) adoptTree(fuzzy bool) proto.Zxid {
 	v := p.tree.View(0)
 	defer v.Close()
 	p.applied.Store(int64(v.Zxid()))
-	p.digestLog.clear()
-	p.match.last, p.match.at = Digest{v.Zxid(), v.Digest()}, 0
-	p.match.publish(p.tree.Shows())
-	p.digests.reset(fuzzy || p.tree.Shows() > v.Zxid())
+	p.comparison.reset(Digest{v.Zxid(), v.Digest()}, p.tree.Shows(), fuzzy)
 	return v.Zxid()
 }

@@ -13,8 +13,8 @@ func (p *Pipeline) beginResume(u *resume) {
 	if s := p.sessions.Get(u.c.hello.SessionID); s != nil {
 		s.SetOwner(u)
 	}
-	p.clientsMu.Lock()
-	defer p.clientsMu.Unlock()
+	p.resumesMu.Lock()
+	defer p.resumesMu.Unlock()
 	p.resumes = append(p.resumes, u)
 }
 
@@ -24,8 +24,8 @@ func (p *Pipeline) endResume(u *resume) {
 	if s := p.sessions.Get(u.c.hello.SessionID); s != nil {
 		s.Release(u)
 	}
-	p.clientsMu.Lock()
-	defer p.clientsMu.Unlock()
+	p.resumesMu.Lock()
+	defer p.resumesMu.Unlock()
 	i := slices.Index(p.resumes, u)
 	p.resumes = slices.Delete(p.resumes, i, i+1)
 }
@@ -53,11 +53,13 @@ func (p *Pipeline) tryResume(u *resume) {
 	superseded := u.superseded || slices.ContainsFunc(p.resumes[slices.Index(p.resumes, u)+1:], func(later *resume) bool {
 		return later.c.hello.SessionID == s.ID()
 	})
-	if p.endResume(u); superseded || s.Owner() != nil {
+	p.endResume(u)
+	if superseded || s.Owner() != nil {
 		u.c.refuse("another connection has resumed its session meanwhile")
 		return
 	}
-	if now := p.now(); u.c.lapsed(s, now) || p.leased.Load() && p.Unheard() == 0 && now >= u.c.leaveAt(s) {
+	now := p.now()
+	if u.c.lapsed(s, now) || (p.leases.isolated() && now >= u.c.leaveAt(s)) {
 		s.Claim(member(p.opt.ServerID)) // as in keepSession
 		u.c.refuse(whyLapsed)
 		return

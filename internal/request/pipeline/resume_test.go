@@ -83,7 +83,7 @@ func TestLateOnASingleServer(t *testing.T) {
 	if got := next.read()[next.xid].data(t); got != "second" {
 		t.Errorf("the session's last write is the %s", got)
 	}
-	if n, large := r.p.Outstanding(), r.p.largeBytes.Load(); n != 0 || large != 0 {
+	if n, large := r.p.Outstanding(), r.p.admission.largeBytes.Load(); n != 0 || large != 0 {
 		t.Errorf("%d requests are in flight, large ones of %d bytes", n, large)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // The driver of an ensemble changes the role. One of its goroutines calls Pause, Lead,
 // Learn, ReadOnly, Commit, Isolated and the methods that take requests and answers of other
 // servers. It holds no lock that a Leadership or an Uplink takes. Any goroutine may call
-// SetLease, Touches, TouchRemote, RelayTouches and Unheard. These wait for no lock that a request
+// TouchRemote and the exported methods of Leases. These wait for no lock that a request
 // holds, so heartbeats may depend on them.
 //
 // # A request is executed at most once
@@ -68,13 +68,7 @@ func (p *Pipeline) Lead(ship Leadership, epoch proto.Zxid, grace time.Duration, 
 			p.dropAll(whyLeaderAlone)
 			p.refuseOpening(whyLeaderAlone, anyRequest)
 		}
-		p.clientsMu.Lock()
-		p.leads = int64(epoch.Epoch())
-		p.adoptLead()
-		for c := range p.clients {
-			c.lease.Store(ownLease)
-		}
-		p.clientsMu.Unlock()
+		p.leases.beginLead(int64(epoch.Epoch()), p.clients.all())
 		p.epoch = epoch
 	})
 	l.closeOrphans()
@@ -87,10 +81,11 @@ func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid, relayed bool) {
 		if p.epoch == epoch && (relayed || p.relayed) {
 			p.changeRelay()
 		}
-		if p.relayed = relayed; p.epoch == epoch {
+		p.relayed = relayed
+		if p.epoch == epoch {
 			const why = "the connection to the leader broke while it had a request in flight"
-			for _, c := range p.allClients() {
-				if _, forwarded := c.unansweredWrite(); forwarded {
+			for _, c := range p.clients.all() {
+				if _, forwarded := c.queue.unansweredWrite(); forwarded {
 					c.drop(why)
 				}
 			}
@@ -126,7 +121,10 @@ func (p *Pipeline) become(next role, grace time.Duration, between func()) {
 	defer p.mu.Unlock()
 	handshakes := p.pause().handshakes
 	between()
-	p.matchFor(next)
+	p.comparison.beginRole(next, p.tree.Shows())
+	if p.comparison.Shut() {
+		p.dropAll(whyDiffers)
+	}
 	p.forgetProposals()
 	p.resetSessions(grace)
 	p.current.Store(&next)
@@ -136,18 +134,18 @@ func (p *Pipeline) become(next role, grace time.Duration, between func()) {
 	}
 
 	again := p.flight.openings(false, anyRequest) // an upgrade goes before the write that needs it
-	for _, c := range p.allClients() {
+	for _, c := range p.clients.all() {
 		if c.detached.Load() || c.revoked.Load() {
 			c.drop("")
 		}
-		c.mu.Lock()
-		for r := c.head; r != nil; r = r.next {
+		c.queue.mu.Lock()
+		for r := c.queue.head; r != nil; r = r.next {
 			if r.pending {
 				r.sent, again = false, append(again, r)
 			}
 		}
 		c.startDrain()
-		c.mu.Unlock()
+		c.queue.mu.Unlock()
 	}
 	if !p.closed.Load() {
 		next.send(again)
@@ -167,7 +165,7 @@ func (p *Pipeline) become(next role, grace time.Duration, between func()) {
 func (p *Pipeline) forgetProposals() {
 	for _, r := range p.flight.takeAll() {
 		if r.client == nil {
-			p.uncount(r)
+			p.admission.uncount(r)
 		} else if r.client.detached.Load() {
 			r.client.clearQueue()
 		}
@@ -175,12 +173,27 @@ func (p *Pipeline) forgetProposals() {
 	p.refuseOpening("", func(r *request) bool { return r.client.detached.Load() })
 }
 
+// Match returns the result of the last comparison, and disconnects the clients if it is bad. ok is
+// false during an election. The applier calls it after Commit, Learn, Lead and Comparison.Guard.
+func (p *Pipeline) Match() (_ Match, ok bool) {
+	p.comparison.publish(p.tree.Shows())
+	if p.paused.Load() {
+		return Match{}, false
+	}
+	if p.comparison.Shut() {
+		p.mu.Lock()
+		p.dropAll(whyDiffers)
+		p.mu.Unlock()
+	}
+	return p.comparison.match(p.epoch), true
+}
+
 // Isolated disconnects the clients that should look for another server, while their
 // sessions have time left.
 func (p *Pipeline) Isolated() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.Unheard() == 0 {
-		p.role().isolated(p.lastLease())
+	if p.leases.Unheard() == 0 {
+		p.role().isolated(p.leases.last())
 	}
 }

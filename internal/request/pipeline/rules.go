@@ -16,7 +16,7 @@ import (
 // for loading a nil pointer.
 
 // RuleUsage returns the counts of the rules in force.
-func (s *shared) RuleUsage() []usage.RuleCounts { return s.limiter.Usage() }
+func (s *shared) RuleUsage() []usage.RuleCounts { return s.admission.rules.Usage() }
 
 // screen returns why a rule refuses a handshake, or "".
 func (p *Pipeline) screen(c *Client) (why string) {
@@ -28,11 +28,11 @@ func (p *Pipeline) screen(c *Client) (why string) {
 	if s := p.sessions.Get(c.hello.SessionID); s != nil {
 		earlier, _ = s.Refused.Load().(limiter.Refusal)
 	}
-	refusal := p.limiter.Screen(c.hello.SessionID, ids, earlier)
+	refusal := p.admission.rules.Screen(c.hello.SessionID, ids, earlier)
 	if !refusal.Refuses() {
 		return ""
 	}
-	p.limiter.CountRefusal(refusal)
+	p.admission.rules.CountRefusal(refusal)
 	return whyNoPlace(refusal)
 }
 
@@ -43,7 +43,7 @@ func whyNoPlace(r limiter.Refusal) string { return "limit." + r.Rule + " allows 
 // keep its locks for as long as it reconnects.
 func (c *Client) evict(r limiter.Refusal) {
 	c.session.Refused.Store(r)
-	c.srv.limiter.CountRefusal(r)
+	c.srv.admission.rules.CountRefusal(r)
 	c.revoked.Store(true)
 	c.link.Hangup(whyNoPlace(r))
 }
@@ -52,9 +52,9 @@ func (c *Client) evict(r limiter.Refusal) {
 // first request. A client gets its session before it says who it is, so its attempts could otherwise use up all
 // sessions. While there are enough, the session stays, so that its client can try again.
 func (p *Pipeline) endUnusedSession(c *Client) {
-	m := c.limited.Match()
+	m := c.admission.rules.Match()
 	refused := m != nil && m.Refusal.Refuses()
-	unused := c.hello.SessionID == 0 && !c.admitted.Load() && c.session.Owner() == c
+	unused := c.hello.SessionID == 0 && !c.admission.admitted.Load() && c.session.Owner() == c
 	crowded := p.memory.Policy().SessionsReached(p.memory.Use(), datalimit.UnusedSessionsAt)
 	if !refused || !unused || !crowded || p.loading.Load() {
 		return
@@ -67,54 +67,20 @@ func (p *Pipeline) endUnusedSession(c *Client) {
 	}
 }
 
-// applyRules waits until the rules let a request pass. It reports false if it has disconnected the client.
-func (r *Reader) applyRules(c *Client, q *call, m *limiter.Match) bool {
-	switch kind := q.row.kind; {
-	case q.op == proto.OpCloseSession || c.revoked.Load():
-		return true
-	case m.Refusal.Refuses(): // only now, since an authentication may have shown the super user
-		r.Propose()
-		c.evict(m.Refusal)
-		r.disconnect(c, "")
-		return false
-	case kind == kindPing || kind == kindSetWatches || kind == kindUnknown:
-		return true
+// ticket returns the ticket with which a request passes the rates of the rules, or nil if none applies.
+func (r *Reader) ticket(q *call, m *limiter.Match) *limiter.Ticket {
+	kind := q.row.kind
+	if kind == kindPing || kind == kindSetWatches || kind == kindUnknown {
+		return nil
 	}
 	if q.row.slow(q.body) {
-		r.viewer.close()
-		r.worker.Yield()
+		r.yield()
 	}
 	if q.row == keeperMultiRead {
 		q.decodeMembers(r.p.opt.MaxRecord) // for its paths; dispatch reports an error
 	}
 	paths := q.appendPaths(make([]string, 0, 8), r.p.opt.MaxRecord)
-	q.ticket = m.Ticket(limiter.Request{Paths: paths, Write: q.row.kind == kindWrite, Bytes: 4 + headerLen + len(q.body)})
-	return q.ticket == nil || r.hold(c, q)
-}
-
-// hold waits until a request's ticket passes. It reports false if it has disconnected the client.
-func (r *Reader) hold(c *Client, q *call) bool {
-	p, t := r.p, q.ticket
-	for {
-		began := p.now()
-		wait := t.Pass(began)
-		if wait == 0 {
-			return true
-		}
-		if !r.keepHeld(c, began) {
-			t.Cancel()
-			return false
-		}
-		r.wait(c, func() {
-			stop := p.opt.Scheduler.AfterFunc(min(wait, c.heldPingPeriod()-c.heldSincePing), t.Wake)
-			defer stop()
-			<-t.Woken()
-		})
-		// The request counts as received only now. The wait is not the server's latency, and a
-		// check of the lease at the earlier time could answer for a session that has expired.
-		q.received = p.now()
-		c.heldSincePing += q.received - began
-	}
+	return m.Ticket(limiter.Request{Paths: paths, Write: kind == kindWrite, Bytes: 4 + headerLen + len(q.body)})
 }
 
 // heldPingPeriod is how long a client is held between two unasked replies to a ping. kazoo gives up
@@ -127,7 +93,7 @@ var unaskedPing = reply.AppendHeader(nil, &reply.Header{Xid: proto.XidPing, Zxid
 // keepHeld does for a held client what its pings would do, which wait unread behind its requests. It
 // reports false if it has disconnected the client.
 func (r *Reader) keepHeld(c *Client, now time.Duration) bool {
-	pingDue := c.heldSincePing >= c.heldPingPeriod()
+	pingDue := c.reader.heldSincePing >= c.heldPingPeriod()
 	closed := pingDue && (c.out.Closed() || !c.link.Alive())
 	if closed || r.p.stopped.Load() || c.revoked.Load() || c.session.Closing() {
 		r.disconnect(c, "")
@@ -139,7 +105,7 @@ func (r *Reader) keepHeld(c *Client, now time.Duration) bool {
 		return false
 	}
 	if pingDue {
-		c.heldSincePing = 0
+		c.reader.heldSincePing = 0
 		c.out.AddFrames(unaskedPing, nil)
 	}
 	return true

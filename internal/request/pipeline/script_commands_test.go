@@ -150,7 +150,7 @@ func (s *scenario) runNetwork(c *command) bool {
 		}
 	case c.is("ping _"):
 		from := s.server(c.arg[0])
-		touches := slices.Compact(from.p.Touches(from.p.Now())) // a repetition means nothing
+		touches := slices.Compact(from.p.Leases().Touches(from.p.Now())) // a repetition means nothing
 		s.printList("active", len(touches), func(i int) string {
 			return fmt.Sprint(s.sessionName(touches[i].Session), " timeout=", time.Duration(touches[i].TimeoutMs)*time.Millisecond)
 		})

@@ -56,8 +56,8 @@ func (p *Pipeline) resetSessions(start time.Duration) {
 			s.Release(m)
 		}
 	})
-	for _, c := range p.allClients() {
+	for _, c := range p.clients.all() {
 		c.session.Touch(now.Milliseconds(), c.timeoutMs) // may be shorter than the timeout in the tree
-		c.touched.Store(true)
+		c.lease.touched.Store(true)
 	}
 }

@@ -38,7 +38,7 @@ func (q *call) took(end time.Duration) time.Duration {
 
 // tooLong reports whether a request that took so long is slow.
 func (s *shared) tooLong(took time.Duration) bool {
-	threshold := s.terms.Load().slowRequest
+	threshold := s.admission.terms.Load().slowRequest
 	return threshold > 0 && took >= threshold
 }
 

@@ -3,8 +3,7 @@
 package pipeline
 
 import (
-	"maps"
-	"slices"
+	"sync/atomic"
 	"time"
 
 	"paddock/internal/data/session"
@@ -19,10 +18,18 @@ type ConnStats struct {
 	reply.Stats       // LastXid and LastZxid are -1 after a reset; LastSent counts from Started
 }
 
+// clientStats are the counts of a Client that its reply queue does not have.
+type clientStats struct {
+	received       atomic.Int64 // frames, including the handshake
+	receivedBefore atomic.Int64 // received at the last ResetStats
+	word           atomic.Bool  // it sent a four-letter word
+	retired        bool         // it is part of clientTable.retired; guarded by clientTable.mu
+}
+
 // Stats returns the statistics of the connection.
 func (c *Client) Stats() ConnStats {
-	before := c.receivedBefore.Load()
-	s := ConnStats{c.received.Load() - before, c.out.Stats()}
+	before := c.stats.receivedBefore.Load()
+	s := ConnStats{c.stats.received.Load() - before, c.out.Stats()}
 	if s.LastXid < 0 && s.Replies == 0 {
 		s.LastZxid = -1
 	}
@@ -31,60 +38,30 @@ func (c *Client) Stats() ConnStats {
 
 // ResetStats resets what Stats returns. The server's totals stay.
 func (c *Client) ResetStats() {
-	c.receivedBefore.Store(c.received.Load())
+	c.stats.receivedBefore.Store(c.stats.received.Load())
 	c.out.ResetStats(reply.Connection)
 }
 
 // Word records that the connection has sent a four-letter word instead of a handshake.
 func (c *Client) Word() {
-	c.word.Store(true)
-	c.received.Add(1)
+	c.stats.word.Store(true)
+	c.stats.received.Add(1)
 }
 
 // SentWord reports whether Word was called.
-func (c *Client) SentWord() bool { return c.word.Load() }
-
-// retire takes a client off the list and keeps its sums. Package admin counts the words.
-func (p *Pipeline) retire(c *Client) {
-	last := c.out.StatsOf(reply.Server)
-	p.clientsMu.Lock()
-	defer p.clientsMu.Unlock()
-	delete(p.clients, c)
-	if !c.retired && !c.SentWord() {
-		c.retired = true
-		p.retired.Add(&last)
-		p.received += c.received.Load()
-	}
-}
+func (c *Client) SentWord() bool { return c.stats.word.Load() }
 
 // Totals returns the sums over all connections since the start or ResetTotals.
-func (p *Pipeline) Totals() ConnStats {
-	p.clientsMu.Lock()
-	received, sum, clients := p.received, p.retired, slices.Collect(maps.Keys(p.clients))
-	p.clientsMu.Unlock()
-	for _, c := range clients {
-		s := c.out.StatsOf(reply.Server)
-		sum.Add(&s)
-		received += c.received.Load()
-	}
-	return ConnStats{received, sum}
-}
+func (p *Pipeline) Totals() ConnStats { return p.clients.totals() }
 
 // ResetTotals resets what Totals returns. The statistics of each connection stay.
-func (p *Pipeline) ResetTotals() {
-	for _, c := range p.allClients() {
-		c.out.ResetStats(reply.Server)
-	}
-	p.clientsMu.Lock()
-	defer p.clientsMu.Unlock()
-	p.retired, p.received = reply.Stats{}, 0
-	for c := range p.clients {
-		p.received -= c.received.Load()
-	}
-}
+func (p *Pipeline) ResetTotals() { p.clients.resetTotals() }
 
-// Digests returns the latest recorded digests of the tree, oldest first.
-func (p *Pipeline) Digests() []Digest { return p.digestLog.all() }
+// Leases returns the leases of the clients.
+func (p *Pipeline) Leases() *Leases { return &p.leases }
+
+// Comparison returns the comparison of the tree with the leader's.
+func (p *Pipeline) Comparison() *Comparison { return &p.comparison }
 
 // Started returns the time from which the deadlines of sessions count.
 func (p *Pipeline) Started() time.Time { return p.started }
@@ -96,7 +73,7 @@ func (p *Pipeline) Tree() *tree.Tree { return p.tree }
 func (p *Pipeline) Watches() *watch.Table { return p.reads.Watches }
 
 // Clients returns the clients past their handshake, oldest first.
-func (p *Pipeline) Clients() []*Client { return p.allClients() }
+func (p *Pipeline) Clients() []*Client { return p.clients.all() }
 
 // Sessions returns the table of sessions.
 func (p *Pipeline) Sessions() *session.Tracker { return p.sessions }
@@ -105,4 +82,4 @@ func (p *Pipeline) Sessions() *session.Tracker { return p.sessions }
 func (p *Pipeline) Counts() *Counts { return &p.counts }
 
 // Outstanding returns the number of writes and syncs in flight.
-func (p *Pipeline) Outstanding() int { return int(p.outstanding.n.Load()) }
+func (p *Pipeline) Outstanding() int { return int(p.admission.outstanding.n.Load()) }

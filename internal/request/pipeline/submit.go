@@ -20,24 +20,26 @@ func (p *Pipeline) submit(list []*request) bool {
 	for _, r := range list {
 		c := r.client
 		if c.revoked.Load() { // an earlier request of it may have been dropped
-			p.uncount(r)
+			p.admission.uncount(r)
 			continue
 		}
 		if r.write != nil {
 			r.refusal = role.screen(r)
 		}
 		if r.refusal != proto.OK {
-			p.uncount(r)
+			p.admission.uncount(r)
 			r.pending = false
 		} else {
 			if p.opt.LocalUpgrades && r.write != nil && r.write.Ephemeral() && c.session.Raise() {
 				batch = append(batch, p.upgrade(c.session))
 			}
-			r.counted, counted, batch = true, counted+1, append(batch, r)
+			r.counted = true
+			counted++
+			batch = append(batch, r)
 		}
 		c.enqueue(r)
 	}
-	p.outstanding.n.Add(int64(counted))
+	p.admission.outstanding.n.Add(int64(counted))
 	role.send(batch)
 	clear(batch)
 	p.batch = batch[:0]
@@ -61,7 +63,7 @@ func (p *Pipeline) upgrade(s *session.Session) *request {
 // forbidden returns the error of a write that this server's tree forbids, if EagerACL is
 // set. It does not judge a write behind an unanswered request, which may change the ACLs.
 func (p *Pipeline) forbidden(r *request) proto.Code {
-	if !p.opt.EagerACL || r.client.queued.Load() > 0 {
+	if !p.opt.EagerACL || r.client.queue.length.Load() > 0 {
 		return proto.OK
 	}
 	v := p.tree.View(r.client.number)

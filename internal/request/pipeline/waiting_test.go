@@ -73,7 +73,9 @@ func TestSmallWritesPassBetweenLargeOnes(t *testing.T) {
 	}
 	r.commit(2)
 	done := much.sendInBackground(large)
-	testutil.Await(t, "the reader to wait", func() bool { return done() || r.p.outstanding.waiters.Load() > 0 && much.c.blocked.Load() })
+	testutil.Await(t, "the reader to wait", func() bool {
+		return done() || r.p.admission.outstanding.waiters.Load() > 0 && much.c.admission.blocked.Load()
+	})
 	if done() {
 		t.Fatal("the second large write is prepared before the small one is applied")
 	}
@@ -173,7 +175,7 @@ func TestRefusedWritesAreBounded(t *testing.T) {
 			}
 			r.p.become(newLeader(r.p, r, r.p.adoptTree(false)), 0, func() {})
 			testutil.Await(t, "all replies", func() bool { r.commitAll(); return done() && len(w.read()) == sent && w.c.Waiting() == 0 })
-			if n := w.c.writeBytes.Load(); n != 0 {
+			if n := w.c.queue.writeBytes.Load(); n != 0 {
 				t.Errorf("%d bytes are still counted", n)
 			}
 		})

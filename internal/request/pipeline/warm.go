@@ -23,7 +23,8 @@ func (c *Client) warm(v *viewer, frames []byte) {
 	paths := make([][]byte, 0, tree.WarmMost)
 	for n := 0; n < tree.WarmMost && len(frames) > 0; n++ {
 		var frame []byte
-		if frame, frames = cutFrame(frames); len(frame) < headerLen {
+		frame, frames = cutFrame(frames)
+		if len(frame) < headerLen {
 			break
 		}
 		if path, row := firstPath(frame[headerLen:]), lookup(opOf(frame)); path != nil && row.paths == lookedUp && row.kind == kindRead {

@@ -21,7 +21,7 @@ func (n *node) beginDigestStatus() {
 	s := n.opt.State.DigestStatus
 	n.digestStatus.Store(&s)
 	if s.Differs {
-		n.opt.Pipeline.Distrust()
+		n.opt.Pipeline.Comparison().Distrust()
 		n.log.Warn("the digests disagreed on this server before its start: "+s.Problem(), "epoch", s.Epoch, "zxid", s.Zxid)
 	}
 }
@@ -67,7 +67,7 @@ func (n *node) record(o *zab.Out) {
 // learner does.
 func (n *node) upToDate(p proto.Packet) peernet.Item {
 	frame := func() peernet.Frame {
-		p.Data = n.opt.Pipeline.Proof()
+		p.Data = n.opt.Pipeline.Comparison().Proof()
 		return peernet.Encode(&p)
 	}
 	if !n.opt.Pipeline.Paused() {
@@ -85,7 +85,7 @@ func (n *node) DigestStatus() zab.DigestStatus { return *n.digestStatus.Load() }
 
 // shut returns why the digest keeps clients away, or nil.
 func (n *node) shut() error {
-	if !n.opt.Pipeline.Shut() {
+	if !n.opt.Pipeline.Comparison().Shut() {
 		return nil
 	}
 	if problem := n.DigestStatus().Problem(); problem != "" {

@@ -48,7 +48,7 @@ func (r *role) touches(f *zab.Forwarded) {
 	case r.status.Role == proto.Leading:
 		r.opt.Pipeline.TouchRemote(f.Sid, list)
 	default:
-		r.opt.Pipeline.RelayTouches(list)
+		r.opt.Pipeline.Leases().Relay(list...)
 	}
 }
 

@@ -65,7 +65,7 @@ func (s *sender) item(link zab.LinkID, p zab.Packet) peernet.Item {
 	case p.Type == proto.PacketSnap:
 		return s.snap(link, p.Packet)
 	case p.Body.Report != 0:
-		p.Data = appendTouches(s.opt.Pipeline.Touches(p.Body.Report))
+		p.Data = appendTouches(s.opt.Pipeline.Leases().Touches(p.Body.Report))
 	case p.Type == proto.PacketUpToDate:
 		s.view.upToDate(link)
 		s.links.Served(link)

@@ -38,7 +38,7 @@ func (v *service) proof() []byte {
 	if v.s.r.split != nil && v.pipe.Paused() {
 		v.catchUp()
 	}
-	return v.pipe.Proof()
+	return v.pipe.Comparison().Proof()
 }
 
 func (v *service) compare(always bool) {
@@ -87,7 +87,7 @@ func (v *service) checkStray() {
 	case r.strayed == nil || !v.hasStray():
 	case r.strayed != v.s:
 		v.s.fail("has copied the wrong tree of server %d", r.strayed.id)
-	case v.mode == learning && !v.pipe.Paused() && v.applied.digest != r.strayedAt.digest && !v.pipe.Shut() && !r.strayLed:
+	case v.mode == learning && !v.pipe.Paused() && v.applied.digest != r.strayedAt.digest && !v.pipe.Comparison().Shut() && !r.strayLed:
 		v.s.fail("serves a tree that differs at %s", short(v.applied.zxid))
 	}
 }

@@ -237,7 +237,7 @@ func (v *service) outgoing(x zab.Sending) []zab.Packet {
 			packets = slices.Clone(packets)
 			packets[i].Data = be.AppendUint32(nil, uint32(len(r.reports)))
 			v.hearWaiting()
-			next := report{touches: v.pipe.Touches(v.clock(at))}
+			next := report{touches: v.pipe.Leases().Touches(v.clock(at))}
 			if v.mode == learning { // a pipeline that still leads owes no report
 				next.heard, v.heard = v.heard, witness{}
 			}
@@ -256,7 +256,7 @@ func (v *service) takeReport(f zab.Forwarded) {
 			v.noteSign(t.Session)
 		}
 	} else {
-		v.pipe.RelayTouches(got.touches)
+		v.pipe.Leases().Relay(got.touches...)
 	}
 	if v.mode == as {
 		for id, at := range got.heard {

@@ -48,7 +48,7 @@ var sessionMutants = []mutant{
 	}, aimAtMoves("crash-leader", "hand-over"), "that its client had closed"},
 
 	{"expired-in-handshake-ed0e198", "request/pipeline", []string{
-		"c.blocked.Load() || c.Session() == nil", "c.blocked.Load() || !BUG && c.Session() == nil",
+		"c.admission.blocked.Load() || c.Session() == nil", "c.admission.blocked.Load() || !BUG && c.Session() == nil",
 	}, aimAtSlowResumes, "before its timeout"},
 
 	{"handshakes-reordered-7207a20", "request/pipeline", []string{
@@ -74,7 +74,7 @@ var sessionMutants = []mutant{
 		"l.prepared = append(l.prepared, r)", "l.prepared = append(l.prepared, r)\nr.proposed = true",
 		"case last > before &&", "case !BUG && last > before &&",
 		"case writes:", `case writes && (!BUG || func() (sent bool) {
-			for r := c.head; r != nil; r = r.next { sent = sent || r.write != nil && (r.sent || r.proposed) }
+			for r := c.queue.head; r != nil; r = r.next { sent = sent || r.write != nil && (r.sent || r.proposed) }
 			return sent }()):`,
 	}, aimAtRestores, "was committed after"},
 

@@ -90,10 +90,10 @@ func (s *server) startService(at *moment) {
 	})
 	v.reader = v.pipe.NewReader(nil)
 	if s.disk.digestStatus.Differs {
-		v.pipe.Distrust()
+		v.pipe.Comparison().Distrust()
 	}
 	v.pipe.StartEnsemble()
-	v.pipe.SetLease(pipeline.Lease{})
+	v.pipe.Leases().Set(pipeline.Lease{})
 	v.loaded(sn, at)
 	v.became(zab.Status{Role: proto.Looking}, false, false)
 	v.later(set.tick, v.chores)
@@ -236,7 +236,7 @@ func (v *service) contact(c zab.Lease) {
 	if v.s.renewsRespites() && c.Leads == 0 {
 		k.Respite = forever // so only the session's timeout bounds what each pause adds
 	}
-	v.pipe.SetLease(k)
+	v.pipe.Leases().Set(k)
 }
 
 // chores does what a server without a leader does for its clients: it disconnects
@@ -252,7 +252,7 @@ func (v *service) chores() {
 		v.enter(readOnly, v.pipe.ReadOnly)
 	}
 	v.checkExpiryIsBounded()
-	if v.pipe.Unheard() == 0 && !v.letting {
+	if v.pipe.Leases().Unheard() == 0 && !v.letting {
 		v.letting = true
 		v.then(func() {
 			v.pipe.Isolated()

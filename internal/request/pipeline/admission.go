@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"sync/atomic"
+	"time"
+
+	"paddock/internal/request/limiter"
+	"paddock/internal/request/reply"
+	"paddock/proto"
+)
+
+// Limits decide when a request is admitted (docs/protocol/client.md#limits). 0 means none.
+type Limits struct {
+	OutstandingMax int // requests in flight above which clients that have one are not read
+	WritingMax     int // bytes of writes in flight above which their client is not read
+	ThrottleMax    int // requests in flight above which no client is read
+
+	ThrottleStale   bool          // a throttled request is dropped if its connection has closed
+	ThrottleLate    bool          // or if it has waited longer than its session's timeout
+	ThrottledOpWait time.Duration // a request that waited longer gets ErrThrottled
+	LargeThreshold  int           // bytes above which a request is large; <= 0 is off
+	LargeMax        int64         // bytes of large requests in flight; 0 admits none
+}
+
+// admission has the limits in force, and counts what the admitted requests hold of them. It decides,
+// and gates.go does the waiting. Any goroutine may use it.
+type admission struct {
+	terms atomic.Pointer[terms]
+	rules limiter.Limiter
+
+	outstanding gauge         // writes and syncs in flight
+	largeBytes  atomic.Int64  // of the large writes among them
+	largeFrames *reply.Budget // see Reader.ReserveFrame
+}
+
+// terms are the options that SetLimits replaces. Read them here, not in Options.
+type terms struct {
+	Limits
+	minTimeout, maxTimeout time.Duration // of the sessions that connect from now on
+	bucket                 *TokenBucket
+	slowRequest            time.Duration
+	enforceQuota           bool
+}
+
+// clientAdmission is what admission knows of one client. Any goroutine may use it.
+type clientAdmission struct {
+	rules      limiter.Conn
+	frameBytes atomic.Int64 // its part of admission.largeFrames
+	admitted   atomic.Bool  // a request has passed the rules
+	blocked    atomic.Bool  // its reader waits for writes to be committed
+	overtaken  atomic.Bool  // a transaction of another came between two of its own; letOthersPass clears it
+}
+
+func (a *admission) init(opt *Options) {
+	a.outstanding.fallen.L = &a.outstanding.mu
+	a.largeFrames = reply.NewBudget(batchShares * int64(opt.MaxBatch))
+	a.set(opt)
+}
+
+func (a *admission) set(opt *Options) {
+	a.terms.Store(&terms{
+		Limits:       opt.Limits,
+		minTimeout:   opt.MinSessionTimeout,
+		maxTimeout:   opt.MaxSessionTimeout,
+		bucket:       opt.ConnectionBucket,
+		slowRequest:  opt.SlowRequest,
+		enforceQuota: opt.EnforceQuota,
+	})
+	a.rules.Set(opt.Rules)
+}
+
+// negotiate returns the timeout that a session gets if its client asks for askedMs.
+func (t *terms) negotiate(askedMs int32) int32 {
+	asked := time.Duration(askedMs) * time.Millisecond
+	return int32(min(max(asked, t.minTimeout), t.maxTimeout).Milliseconds())
+}
+
+// largeFits reports whether the large requests in flight leave room for q.
+func (a *admission) largeFits(l *Limits, q *call) bool {
+	n := l.largeSize(q)
+	return n == 0 || a.largeBytes.Load()+int64(n) <= l.LargeMax
+}
+
+// countLarge counts a write among the large requests in flight, if it is one.
+func (a *admission) countLarge(r *request) {
+	r.large = a.terms.Load().largeSize(&r.call)
+	if r.large > 0 {
+		a.largeBytes.Add(int64(r.large))
+	}
+}
+
+// count counts writes and syncs as in flight.
+func (a *admission) count(list ...*request) {
+	for _, r := range list {
+		r.counted = true
+	}
+	a.outstanding.n.Add(int64(len(list)))
+}
+
+// uncount takes requests out of the limits. A second call for a request does nothing.
+func (a *admission) uncount(list ...*request) {
+	n := int64(0)
+	for _, r := range list {
+		if r.large > 0 {
+			a.largeBytes.Add(-int64(r.large))
+		}
+		if r.counted {
+			n++
+		}
+		r.large = 0
+		r.counted = false
+	}
+	if n > 0 {
+		a.outstanding.sub(n)
+	}
+}
+
+// wakeAll makes all readers that wait for a limit look at it again.
+func (a *admission) wakeAll() {
+	a.outstanding.wake()
+	a.rules.WakeAll()
+}
+
+// largeSize returns the size of a request if it counts as large, and 0 otherwise.
+func (l *Limits) largeSize(q *call) int {
+	if q.row == keeperMultiRead { // it stands for many small requests, and waits for memory of its own
+		return 0
+	}
+	if n := headerLen + len(q.body); l.LargeThreshold > 0 && n > l.LargeThreshold {
+		return n
+	}
+	return 0
+}
+
+// mayThrottle reports whether q gets ErrThrottled if it has waited for longer than ThrottledOpWait.
+func (l *Limits) mayThrottle(q *call) bool {
+	return l.ThrottledOpWait > 0 && q.row.kind != kindPing && q.op != proto.OpCloseSession
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"paddock/proto"
+)
+
+func TestReaderWaitsOnlyAtGates(t *testing.T) {
+	files, _ := filepath.Glob("*.go")
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		waits := strings.Contains(string(text), ".wait(")
+		if !strings.HasSuffix(file, "_test.go") && waits != (file == "gates.go") {
+			t.Errorf("%s calls Reader.wait: %t; gates.go has all waits, and lists them", file, waits)
+		}
+	}
+}
+
+func TestAdmissionCountsARequestOnce(t *testing.T) {
+	opt := Options{Limits: Limits{LargeThreshold: 100, LargeMax: 1000}}
+	var a admission
+	a.init(&opt)
+	write := func(size int) *request {
+		return &request{call: call{row: lookup(proto.OpSetData), body: make([]byte, size-headerLen)}}
+	}
+	first := write(600)
+	a.countLarge(first)
+	a.count(first)
+	for size, want := range map[int]bool{100: true, 400: true, 401: false} {
+		if got := a.largeFits(&opt.Limits, &write(size).call); got != want {
+			t.Errorf("%d bytes fit beside 600 of 1000: %t", size, got)
+		}
+	}
+	if !a.outstanding.reached(1) {
+		t.Error("the write is not in flight")
+	}
+	a.uncount(first)
+	a.uncount(first)
+	if n, bytes := a.outstanding.n.Load(), a.largeBytes.Load(); n != 0 || bytes != 0 {
+		t.Errorf("%d requests and %d bytes are left", n, bytes)
+	}
+}
