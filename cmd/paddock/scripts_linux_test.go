@@ -132,7 +132,7 @@ func TestScriptEnvironmentFiles(t *testing.T) {
 		t.Errorf("ruok: %q", got)
 	}
 	in.expect("test -s run/pid && ./link --config other restart && ./link --config other stop", 0)
-	in.expect("cat out/zookeeper-me-server-here.out", 0, "ignored JVM flags", "-Xmx7m", "jmxremote.port", "msg=stopped")
+	in.expect("cat out/zookeeper-me-server-here.out", 0, "ignored JVM flags", "plannedMemory=7340032", "jmxremote.port", "msg=stopped")
 	in.expect("./link --config other start", 0)
 }
 

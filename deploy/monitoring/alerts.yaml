@@ -65,10 +65,10 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The backups of {{ $labels.job }} lie beside those of another ensemble, or of data that it has lost."}
       - alert: PaddockDataNearsLimit
-        expr: sum without (kind) (paddock_data_bytes) / paddock_data_limit_bytes > 0.8 and on (job, instance) paddock_data_limit_bytes > 0
+        expr: sum without (kind) (paddock_data_bytes) >= (paddock_data_warning_bytes > 0)
         for: 1m
         labels: {severity: warning}
-        annotations: {summary: "The data of {{ $labels.instance }} takes {{ $value | humanizePercentage }} of memory.dataLimit. paddock top names who holds it."}
+        annotations: {summary: "The data of {{ $labels.instance }} takes {{ $value | humanize1024 }}B, and nears memory.dataLimit, or else -Xmx or the pod's request. paddock top names what has grown."}
       - alert: PaddockRefusesGrowth
         expr: increase(paddock_refused_total[5m]) > 0
         labels: {severity: critical}

@@ -87,6 +87,8 @@ type Config struct {
 	ClientLog bool
 	logKeys   logKeys
 
+	PlannedMemory PlannedMemory
+
 	// The tree.
 	ExtendedTypes          bool  // TTL znodes
 	EnforceQuota           bool  // hard quotas refuse

@@ -484,7 +484,7 @@ func TestJVMFlags(t *testing.T) {
 		"JVMFLAGS: -DsnapCount has no effect; write -Dzookeeper.snapCount",
 		"JVMFLAGS: -Dzookeeper.snapcount is not a known key and has no effect; did you mean snapCount?",
 		"JVMFLAGS: -Dzookeeper.client.secure is for clients",
-		"ignored JVM flags: -Xmx1000m -XX:+UseG1GC -cp -Djava.net.preferIPv4Stack",
+		"ignored JVM flags: -XX:+UseG1GC -cp -Djava.net.preferIPv4Stack",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in\n%s", want, got)

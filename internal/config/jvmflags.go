@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -15,6 +16,7 @@ type jvmFlags struct {
 	props    []jvmProperty // in order; of a name given twice, the last counts, as in a JVM
 	ignored  []string      // names of flags that mean nothing outside a JVM, without repetition
 	jmxAgent bool          // a flag loads jmx_exporter
+	xmx      string        // the size in the last -Xmx
 	unread   []jvmProperty // without values: only a shell could tell those
 	findings
 }
@@ -97,6 +99,7 @@ func (f *jvmFlags) javaOptions(from shellVar) {
 	var other jvmFlags
 	other.add(from)
 	f.jmxAgent = f.jmxAgent || other.jmxAgent
+	f.xmx = cmp.Or(other.xmx, f.xmx)
 	if strings.Contains(from.value, Unread) {
 		f.warnings = append(f.warnings, other.warnings...)
 	}
@@ -143,6 +146,9 @@ func (f *jvmFlags) add(from shellVar) {
 				f.warn("%s: %s: the quotes around its value do not count; Apache's scripts leave them in, and its server reads another value", from.origin, last)
 			}
 			f.props = append(f.props, jvmProperty{name, value, from.origin})
+		case maxHeap.MatchString(w):
+			last = nameOnly(w)
+			f.xmx = maxHeap.FindStringSubmatch(w)[1]
 		case strings.HasPrefix(w, "-") && (strings.HasPrefix(w, "-X") || !IsSecret(strings.TrimPrefix(last, "-D"))):
 			if slices.Contains(withArgument, w) {
 				i++

@@ -167,6 +167,7 @@ func (l *loader) collectProperties() (unread []jvmProperty) {
 	}
 	flags := readJVMFlags(l.src.Env, l.src.Shell, dir)
 	l.ignored, l.jmxAgent, l.findings = flags.ignored, flags.jmxAgent, flags.findings
+	l.planMemory(flags.xmx)
 	last := map[string]int{}
 	for i, p := range flags.props {
 		last[p.name] = i

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/config"
 	"paddock/internal/data/datalimit"
 	"paddock/internal/data/tree"
 	"paddock/internal/request/pipeline"
@@ -36,6 +37,7 @@ type memoryMonitor struct {
 	tree    *tree.Tree
 	account *pipeline.Memory
 	setting func() int64
+	planned config.PlannedMemory
 
 	mu sync.Mutex // orders the changes of the policy
 
@@ -58,7 +60,12 @@ func (m *memoryMonitor) buffer() int64 { return datalimit.Buffer(m.bytes.Load())
 func (m *memoryMonitor) start(s *Server) {
 	m.log, m.tree, m.account = s.log, s.tree, s.pipe.Memory()
 	m.setting = func() int64 { return s.InForce().DataLimit }
+	m.planned = s.InForce().PlannedMemory
 	m.updatePolicy()
+	if policy := m.account.Policy(); warnsEarly(policy) {
+		m.log.Info(m.planned.Source+" moves the warning of a shortage and limits nothing: memory.dataLimit sets a limit",
+			"plannedMemory", m.planned.Bytes, "warnFrom", policy.WarnFrom, "limit", policy.Limit)
+	}
 	m.running.Go(m.run)
 }
 
@@ -97,15 +104,24 @@ func (m *memoryMonitor) run() {
 func (m *memoryMonitor) updatePolicy() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.account.SetPolicy(m.account.Policy().Next(m.setting(), m.bytes.Load(), m.account.Use()))
+	setting := m.setting()
+	policy := m.account.Policy().Next(setting, m.bytes.Load(), m.account.Use())
+	if setting == datalimit.Automatic {
+		policy = policy.Planned(m.planned.Bytes)
+	}
+	m.account.SetPolicy(policy)
 }
+
+// warnsEarly reports whether the planned memory has moved the warning.
+func warnsEarly(p datalimit.Policy) bool { return p.WarnFrom != datalimit.Warning(p.Limit) }
 
 // report warns once a minute while memory is short or requests are refused, and at once at a higher stage.
 func (m *memoryMonitor) report() {
 	policy, use := m.account.Policy(), m.account.Use()
 	stage := 0
-	for _, percent := range []int64{datalimit.WarnAt, datalimit.LargeAt, 100} {
-		if policy.Reached(use.Total(), percent) {
+	total := use.Total()
+	for _, reached := range []bool{policy.Short(use), policy.Reached(total, datalimit.LargeAt), policy.Reached(total, 100)} {
+		if reached {
 			stage++
 		}
 	}
@@ -119,7 +135,7 @@ func (m *memoryMonitor) report() {
 	switch {
 	case stage > 0 || refused > 0:
 		m.warnedAt, m.warnedStage, m.refused = time.Now(), stage, m.refused+refused
-		m.log.Warn("memory for data runs short: delete what has leaked, or raise memory.dataLimit and the server's memory",
+		m.log.Warn("memory for data runs short: "+m.advice(policy, total),
 			"percent", use.Total()*100/max(policy.Limit, 1), "limit", policy.Limit, "refused", refused,
 			"treeBytes", use.Tree, "watchBytes", use.Watches, "sessionBytes", use.Sessions,
 			"largestZnodes", m.largestZnodes(), "mostWatches", m.mostWatches(), "mostSessions", m.mostSessions())
@@ -127,6 +143,14 @@ func (m *memoryMonitor) report() {
 		m.warnedAt, m.warnedStage = time.Time{}, 0
 		m.log.Info("there is enough memory for data again", "bytes", use.Total(), "limit", policy.Limit)
 	}
+}
+
+func (m *memoryMonitor) advice(policy datalimit.Policy, used int64) string {
+	if warnsEarly(policy) && used < datalimit.Warning(policy.Limit) {
+		return fmt.Sprintf("the server nears the %d MiB of %s, which limit nothing: "+
+			"delete what has leaked, or set memory.dataLimit to what the data may take", m.planned.Bytes>>20, m.planned.Source)
+	}
+	return "delete what has leaked, or raise memory.dataLimit and the server's memory"
 }
 
 func (m *memoryMonitor) largestZnodes() string {

@@ -82,6 +82,22 @@ func TestDataLimitWarnsAndChanges(t *testing.T) {
 	})
 }
 
+func TestPlannedMemoryOnlyWarns(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, servertest.Options{JVMFlags: "-Xmx8m"}) // for 1 MiB of data
+		if n := fillJobs(t, servertest.Connect(t, s.Addr()), 300); n != 300 {
+			t.Errorf("only %d znodes are allowed", n)
+		}
+		s.Log.Await(t, shortOfMemory+": the server nears the 8 MiB of -Xmx")
+		_, _, err := s.Local().Change(map[string]*string{"memory.dataLimit": new("8M")}, config.Origin{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		s.Log.Await(t, "there is enough memory for data again")
+	})
+}
+
 // TestTreeAboveTheDataLimit: a member takes a tree above its limit from the log, from a snapshot and from the
 // leader. With the automatic limit, only the largest top znode cannot grow then.
 func TestTreeAboveTheDataLimit(t *testing.T) {

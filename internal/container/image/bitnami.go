@@ -51,7 +51,7 @@ func (s *Setup) on(variable string) bool {
 func (s *Setup) bitnami() {
 	meant := s.value("ALLOW_ANONYMOUS_LOGIN")+s.value("ZOO_SERVER_ID")+s.value("ZOO_ENABLE_AUTH") != ""
 	s.id("ZOO_SERVER_ID")
-	s.value("ZOO_HEAP_SIZE") // the server follows the container's limit
+	s.value("ZOO_HEAP_SIZE") // package config reads it
 	for _, k := range bitnamiKeys {
 		value := s.value(k.variable)
 		if k.isSwitch && value != "" {

@@ -40,7 +40,7 @@ func (r Refusal) String() string { return refusalNames[r] }
 
 // The stages, in percent of the limit.
 const (
-	WarnAt  = 80
+	warnAt  = 80
 	LargeAt = 90 // the large are refused
 
 	// No write to the largest top znode may take the use this far. The rest is reserved for the other subtrees.
@@ -73,7 +73,8 @@ const (
 
 // A Policy is the limit in force. The zero value refuses nothing.
 type Policy struct {
-	Limit int64 // 0 is off
+	Limit    int64 // 0 is off
+	WarnFrom int64 // the use from which memory is short; 0 is never
 
 	restoreUpTo int64 // the use up to which clients get back the watches that they had
 	shedAbove   int64 // the use above which the process is in danger; 0 is unknown
@@ -84,6 +85,9 @@ type Policy struct {
 func (p Policy) Reached(bytes int64, percent int64) bool {
 	return p.Limit > 0 && bytes*100 >= p.Limit*percent
 }
+
+// Short reports whether the use deserves a warning.
+func (p Policy) Short(u Use) bool { return p.WarnFrom > 0 && u.Total() >= p.WarnFrom }
 
 // Tight reports whether Write may refuse more bytes. If not, the caller need not find the largest top znode.
 func (p Policy) Tight(u Use, more int64) bool {

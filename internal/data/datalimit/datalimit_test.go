@@ -117,7 +117,7 @@ func TestOff(t *testing.T) {
 	u := use(1000, 1000, 1000)
 	for name, p := range map[string]Policy{"0": Policy{}.Next(0, 256*mib, u), "unknown memory": Policy{}.Next(Automatic, 0, u)} {
 		refusals := [...]Refusal{p.Write(u, 1, Target{Largest: true, Grown: 1e9}), p.Watch(u, 1, Watcher{Watches: 1e6, Bytes: 1e9}), p.Restore(u, 1), p.NewSession(u, 1e6)}
-		if refusals != [4]Refusal{} || p.Excess(u) != 0 || p.Reached(u.Total(), WarnAt) {
+		if refusals != [4]Refusal{} || p.Excess(u) != 0 || p.Short(u) {
 			t.Errorf("%s: refusals %v, excess %d", name, refusals, p.Excess(u))
 		}
 	}

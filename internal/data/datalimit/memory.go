@@ -40,9 +40,22 @@ func (p Policy) Next(setting, memory int64, u Use) Policy {
 		next.Limit = automatic(next.inherited)
 		next.restoreUpTo = Ceiling(memory)
 	}
+	next.WarnFrom = Warning(next.Limit)
 	if next.Limit > 0 && memory > 0 {
 		most := max(next.Limit, Ceiling(memory))
 		next.shedAbove = most + most/32 // so that no single create disconnects a client that was just admitted
 	}
 	return next
+}
+
+// Warning returns the use from which memory is short under a limit.
+func Warning(limit int64) int64 { return limit * warnAt / 100 }
+
+// Planned returns p with the warning of a server that has only the planned memory, if that comes earlier.
+func (p Policy) Planned(memory int64) Policy {
+	warnFrom := Warning(Default(memory))
+	if warnFrom > 0 && (p.WarnFrom == 0 || warnFrom < p.WarnFrom) {
+		p.WarnFrom = warnFrom
+	}
+	return p
 }

@@ -56,7 +56,7 @@ func (m *Memory) allowed(why datalimit.Refusal) bool {
 
 // alarmIfShort calls Options.MemoryShort if the use deserves a warning.
 func (m *Memory) alarmIfShort(policy datalimit.Policy, use datalimit.Use) {
-	if alarm := m.srv.opt.MemoryShort; alarm != nil && policy.Reached(use.Total(), datalimit.WarnAt) {
+	if alarm := m.srv.opt.MemoryShort; alarm != nil && policy.Short(use) {
 		alarm()
 	}
 }

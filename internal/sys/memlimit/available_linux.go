@@ -27,9 +27,9 @@ func availableBelow(file string) int64 {
 	}
 	dir, name := path.Split(file)
 	used, prefix := "memory.current", ""
-	if name == "memory.limit_in_bytes" { // cgroup v1
+	if name == "memory.limit_in_bytes" || name == statFile { // cgroup v1
 		used, prefix = "memory.usage_in_bytes", "total_"
 	}
-	stat := readTable(dir + "memory.stat")
+	stat := readTable(dir + statFile)
 	return max(0, limit-readLimit(dir+used)+stat[prefix+"active_file"]+stat[prefix+"inactive_file"])
 }

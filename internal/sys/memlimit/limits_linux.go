@@ -59,6 +59,10 @@ var limitFiles = sync.OnceValue(func() []string {
 	return findLimits(string(groups), string(mounts))
 })
 
+// statFile has, with cgroup v1, the lowest limit of a group and all its ancestors. Amazon's ECS puts the limit of a
+// task on a parent that the container cannot see.
+const statFile = "memory.stat"
+
 // findLimits returns the limit files of the groups in /proc/self/cgroup and of their
 // visible ancestors, given the mounts of /proc/self/mountinfo (cgroups(7),
 // proc_pid_mountinfo(5)).
@@ -85,6 +89,7 @@ func findLimits(groups, mounts string) (files []string) {
 			files = append(files, upwards(v2, root, at, "memory.max", "memory.high")...)
 		case k[0] == "cgroup" && has(k[2], "memory") && v1 != "":
 			files = append(files, upwards(v1, root, at, "memory.limit_in_bytes")...)
+			files = append(files, upwards(v1, root, at, statFile)[0])
 		}
 	}
 	return files
@@ -112,11 +117,13 @@ func has(list, word string) bool { return strings.Contains(","+list+",", ","+wor
 // readLimit returns the limit in file, or math.MaxInt64 if there is none. The root group has
 // no such file.
 func readLimit(file string) int64 {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return math.MaxInt64
+	text, _ := os.ReadFile(file)
+	value := string(text)
+	if path.Base(file) == statFile {
+		_, value, _ = strings.Cut(value, "hierarchical_memory_limit ")
 	}
-	n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+	value, _, _ = strings.Cut(value, "\n")
+	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil || n > 1<<60 { // "max"; with cgroup v1 the largest number of whole pages
 		return math.MaxInt64
 	}

@@ -3,7 +3,6 @@
 package memlimit
 
 import (
-	"context"
 	"math"
 	"os"
 	"path/filepath"
@@ -28,10 +27,10 @@ func TestFindLimits(t *testing.T) {
 		{"a service", "0::/system.slice/zk.service\n", v2, "/sys/fs/cgroup/system.slice/zk.service/memory.max /sys/fs/cgroup/system.slice/zk.service/memory.high " +
 			"/sys/fs/cgroup/system.slice/memory.max /sys/fs/cgroup/system.slice/memory.high /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.high"},
 		{"v1", "5:cpu:/a\n4:hugetlb,memory:/a/b\n", v1cpu + v1, "/sys/fs/cgroup/memory/a/b/memory.limit_in_bytes " +
-			"/sys/fs/cgroup/memory/a/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.limit_in_bytes"},
+			"/sys/fs/cgroup/memory/a/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/a/b/memory.stat"},
 		{"v1 in a container that sees the names outside", "4:memory:/docker/1f\n", strings.Replace(v1, " / ", " /docker/1f ", 1),
-			"/sys/fs/cgroup/memory/memory.limit_in_bytes"},
-		{"v1 beside v2", "4:memory:/\n0::/\n", v1 + hybrid, "/sys/fs/cgroup/memory/memory.limit_in_bytes " +
+			"/sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat"},
+		{"v1 beside v2", "4:memory:/\n0::/\n", v1 + hybrid, "/sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat " +
 			"/sys/fs/cgroup/unified/memory.max /sys/fs/cgroup/unified/memory.high"},
 		{"a group outside of what is mounted", "0::/../other\n", v2, "/sys/fs/cgroup/other/memory.max /sys/fs/cgroup/other/memory.high " +
 			"/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.high"},
@@ -87,8 +86,7 @@ func TestOutside(t *testing.T) {
 
 // Follow derives the collector's limit from an address space limit.
 func TestFollow(t *testing.T) {
-	t.Setenv("GOMEMLIMIT", "")
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	setGOMEMLIMIT(t, math.MaxInt64)
 	var was syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_AS, &was); err != nil {
 		t.Fatal(err)
@@ -99,10 +97,7 @@ func TestFollow(t *testing.T) {
 		t.Skip(err)
 	}
 	defer syscall.Setrlimit(syscall.RLIMIT_AS, &was)
-	once, cancel := context.WithCancel(t.Context())
-	cancel()
-	Follow(once)
-	if got := debug.SetMemoryLimit(-1); got > space-space/10 || got < space/8 {
+	if got := followOnce(t); got > space-space/10 || got < space/8 {
 		t.Errorf("the collector's limit is %d MiB of an address space of %d MiB", got>>20, space>>20)
 	}
 	if got := Bytes(); got != space {
@@ -115,13 +110,14 @@ func TestAvailable(t *testing.T) {
 	for name, text := range map[string]string{
 		"memory.max": "1000", "memory.high": "max", "memory.current": "900",
 		"memory.limit_in_bytes": "2000", "memory.usage_in_bytes": "1500",
-		"memory.stat": "anon 800\nshmem 70\nactive_file 10\ninactive_file 20\ntotal_active_file 100\ntotal_inactive_file 200",
+		"memory.stat": "anon 800\nshmem 70\nactive_file 10\ninactive_file 20\ntotal_active_file 100\ntotal_inactive_file 200\n" +
+			"hierarchical_memory_limit 1600\nhierarchical_memsw_limit 3200",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for name, want := range map[string]int64{"memory.max": 130, "memory.high": math.MaxInt64, "memory.limit_in_bytes": 800} {
+	for name, want := range map[string]int64{"memory.max": 130, "memory.high": math.MaxInt64, "memory.limit_in_bytes": 800, statFile: 400} {
 		if got := availableBelow(filepath.Join(dir, name)); got != want {
 			t.Errorf("%s leaves %d bytes, want %d", name, got, want)
 		}

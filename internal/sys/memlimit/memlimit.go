@@ -5,7 +5,7 @@
 //
 // Go's collector knows only its own heap, and the znodes are outside it (internal/data/tree). So
 // the package keeps the heap's limit at the process's limit minus the memory used outside the
-// heap. GOMEMLIMIT in the environment wins.
+// heap. GOMEMLIMIT can only lower that limit.
 package memlimit
 
 import (
@@ -31,12 +31,13 @@ type limit struct {
 	outside int64
 }
 
+// initialHeapLimit is GOMEMLIMIT as Go has read it, or math.MaxInt64. Many charts set that variable to nine tenths
+// of the container. If it replaced the limit of Follow, garbage would take the memory of the znodes.
+var initialHeapLimit = debug.SetMemoryLimit(-1)
+
 // Bytes returns how much memory the process may use, or math.MaxInt64 without a limit.
 func Bytes() int64 {
-	if setByEnv() {
-		return debug.SetMemoryLimit(-1)
-	}
-	least := int64(math.MaxInt64)
+	least := initialHeapLimit
 	for _, l := range limits() {
 		least = min(least, l.bytes)
 	}
@@ -87,13 +88,10 @@ func Took(n int64) {
 
 // Follow adjusts the collector's memory limit periodically, until ctx is done.
 func Follow(ctx context.Context) {
-	if setByEnv() {
-		return
-	}
 	tick := time.NewTicker(window)
 	defer tick.Stop()
 	for {
-		debug.SetMemoryLimit(heap(limits()))
+		debug.SetMemoryLimit(min(heap(limits()), initialHeapLimit))
 		select {
 		case <-ctx.Done():
 			return
@@ -102,9 +100,6 @@ func Follow(ctx context.Context) {
 		}
 	}
 }
-
-// setByEnv reports whether the collector's limit was set by the process's environment.
-func setByEnv() bool { return os.Getenv("GOMEMLIMIT") != "" }
 
 // heap returns the limit for Go's heap. A tenth of each limit stays free, for growth until
 // the next reading and for kernel memory such as socket buffers. The heap always gets an

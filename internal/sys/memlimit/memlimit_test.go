@@ -39,12 +39,35 @@ func TestHeap(t *testing.T) {
 	}
 }
 
-// GOMEMLIMIT wins, whatever the limits around the process say.
-func TestOwnLimit(t *testing.T) {
-	t.Setenv("GOMEMLIMIT", "3GiB") // which Go read before
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(3 << 30))
-	Follow(context.Background()) // has nothing to do
-	if b, set := Bytes(), debug.SetMemoryLimit(-1); b != 3<<30 || set != 3<<30 {
-		t.Errorf("%d bytes and %d for the collector, want 3 GiB", b, set)
+// setGOMEMLIMIT acts as if the process had started with that limit.
+func setGOMEMLIMIT(t *testing.T, bytes int64) {
+	initial, current := initialHeapLimit, debug.SetMemoryLimit(bytes)
+	initialHeapLimit = bytes
+	t.Cleanup(func() {
+		initialHeapLimit = initial
+		debug.SetMemoryLimit(current)
+	})
+}
+
+// followOnce returns the collector's limit after one step of Follow.
+func followOnce(t *testing.T) int64 {
+	once, cancel := context.WithCancel(t.Context())
+	cancel()
+	Follow(once)
+	return debug.SetMemoryLimit(-1)
+}
+
+func TestGOMEMLIMITOnlyLowers(t *testing.T) {
+	memory := Physical()
+	if memory == 0 {
+		t.Skip("the machine's memory is unknown")
+	}
+	setGOMEMLIMIT(t, memory/16)
+	if got := followOnce(t); got != memory/16 || Bytes() != got {
+		t.Errorf("the collector has %d bytes and the process %d, want %d", got, Bytes(), memory/16)
+	}
+	setGOMEMLIMIT(t, 2*memory)
+	if got := followOnce(t); got >= memory || Bytes() > memory {
+		t.Errorf("the collector has %d bytes and the process %d, of a memory of %d", got, Bytes(), memory)
 	}
 }

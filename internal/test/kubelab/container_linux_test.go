@@ -82,6 +82,8 @@ func (c *container) readVariables() error {
 		switch from := e.ValueFrom; {
 		case from.FieldRef != nil:
 			value = meta.Labels[strings.TrimSuffix(strings.TrimPrefix(from.FieldRef.FieldPath, "metadata.labels['"), "']")]
+		case from.ResourceFieldRef != nil: // a kubelet would also turn a size such as 1Gi into bytes
+			value = cmp.Or(c.Resources.Requests[strings.TrimPrefix(from.ResourceFieldRef.Resource, "requests.")], "0")
 		case from.SecretKeyRef != nil:
 			var data map[string][]byte
 			data, err = secret(meta.Namespace, from.SecretKeyRef.Name)

@@ -32,16 +32,18 @@ type containerSpec struct {
 	Env         []struct {
 		Name, Value string
 		ValueFrom   struct {
-			FieldRef        *struct{ FieldPath string }
-			SecretKeyRef    *struct{ Name, Key string }
-			ConfigMapKeyRef *struct {
+			FieldRef         *struct{ FieldPath string }
+			ResourceFieldRef *struct{ Resource string }
+			SecretKeyRef     *struct{ Name, Key string }
+			ConfigMapKeyRef  *struct {
 				Name, Key string
 				Optional  bool
 			}
 		}
 	}
-	EnvFrom []struct{ SecretRef, ConfigMapRef *struct{ Name string } }
-	Ports   []struct {
+	Resources struct{ Requests map[string]string }
+	EnvFrom   []struct{ SecretRef, ConfigMapRef *struct{ Name string } }
+	Ports     []struct {
 		Name          string
 		ContainerPort int
 	}

@@ -113,6 +113,9 @@ auth: "{{ $n }}"
     server.{{ .id }}={{ .host }}:{{ $ports }}:observer;{{ $client }}
     {{- end }}
 - {name: ZOO_STANDALONE_ENABLED, value: "false"} # or no pod could join a single one
+- name: PADDOCK_MEMORY_REQUEST # the server warns before its data outgrows the request
+  valueFrom:
+    resourceFieldRef: {resource: requests.memory, divisor: "1"}
 - {name: ZOO_DATA_DIR, value: /bitnami/zookeeper/data}
 - {name: ZOO_DATA_LOG_DIR, value: {{ $v.dataLogDir | default "/bitnami/zookeeper/data" | quote }}}
 - {name: ZOO_TICK_TIME, value: "{{ int $v.tickTime }}"}

@@ -10,11 +10,12 @@ import (
 )
 
 // dataMemory is what a paddock's metrics say about memory.dataLimit, in bytes. It is zero for other servers.
-type dataMemory struct{ used, watches, sessions, limit, memory int64 }
+type dataMemory struct{ used, watches, sessions, limit, warnFrom, memory int64 }
 
 func (s *server) dataMemory() dataMemory {
 	m := dataMemory{limit: int64(s.metrics["paddock_data_limit_bytes"]), memory: int64(s.metrics["paddock_memory_bytes"])}
 	m.watches, m.sessions = int64(s.metrics["watches_paddock_data_bytes"]), int64(s.metrics["sessions_paddock_data_bytes"])
+	m.warnFrom = int64(s.metrics["paddock_data_warning_bytes"])
 	for name, bytes := range s.metrics {
 		if strings.HasSuffix(name, "_paddock_data_bytes") {
 			m.used += int64(bytes)
@@ -70,10 +71,15 @@ func (e *exam) checkSessions(s *server) {
 // checkMemory reports data near its limit, and a limit that protects nothing.
 func (e *exam) checkMemory(s *server) {
 	m := s.dataMemory()
-	if policy := (datalimit.Policy{Limit: m.limit}); policy.Reached(m.used, datalimit.WarnAt) {
+	switch {
+	case m.limit > 0 && m.used >= datalimit.Warning(m.limit):
 		level, effect := m.effect(s.role())
 		e.find(level, "memory", s, "the data takes %.1f MiB, %d%% of memory.dataLimit: %s", mebibytes(m.used), 100*m.used/m.limit, effect).
 			advise("paddock top and the server's log name who holds the memory. Delete what has leaked, or raise memory.dataLimit and the memory.")
+	case m.warnFrom > 0 && m.used >= m.warnFrom:
+		e.find(warning, "memory", s, "the data takes %.1f MiB, too much for -Xmx, ZOO_HEAP_SIZE or the pod's request, "+
+			"which limit nothing", mebibytes(m.used)).
+			advise("Delete what has leaked, or set memory.dataLimit to what the data may take.")
 	}
 	e.checkSessions(s)
 	const advice = "Remove memory.dataLimit, so that it follows the memory, or give the server more memory."
