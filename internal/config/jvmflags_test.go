@@ -72,7 +72,7 @@ func TestNoSecretIsShown(t *testing.T) {
 	dir := t.TempDir()
 	dynamic := write(t, filepath.Join(dir, "d.dynamic"), "ssl.quorum.keyStore.password="+secret+"\n")
 	for name, tc := range map[string]struct{ flags, file, set string }{
-		"quoted flags":      {flags: `"-Xmx512m -Dzookeeper.ssl.keyStore.password=` + secret + `"`},
+		"quoted flags":      {flags: `"-Xms512m -Dzookeeper.ssl.keyStore.password=` + secret + `"`},
 		"blank after -D":    {flags: "-D zookeeper.ssl.keyStore.password=" + secret},
 		"blank in it":       {flags: "-Dzookeeper.ssl.keyStore.password=x " + secret + " -" + secret},
 		"colon":             {flags: "-Dzookeeper.ssl.keyStore.password:" + secret},
