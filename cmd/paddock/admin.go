@@ -23,8 +23,8 @@ import (
 )
 
 const rightsHelp = `
-It needs the rights of "paddock restore --admin": --auth must give an identity of
-admin.operators, or one that the client port allows everything.`
+Run it as root or as the server's user, on the server's host or in its container. Others
+need --auth, with an identity of admin.operators or one that may change every znode.`
 
 func adminCommand() *cobra.Command {
 	return commandGroup("admin", "end sessions, list followers, show and change settings",
@@ -43,10 +43,10 @@ Name all members, or the leader.`, cobra.NoArgs, listFollowers),
 			`Print the value in force of each key, and its origin. Secrets are masked.`, cobra.ArbitraryArgs, listSettings),
 		controlCommand("set KEY=VALUE...", "change limits and timeouts for clients until the next start", `Change limits and timeouts for clients at each named server. A server takes all of
 the changes or none. They last until its next start, so put them into zoo.cfg too.
-If the admin servers listen only on loopback, run the command on each host.
+Run the command on each host. It names the members that still lack the change.
 
 A key limit.NAME slows down a subtree or an identity, or shuts an identity out.
-Name all members, because each applies only its own rules:
+Each member applies only its own rules:
 
   paddock admin set 'limit.billing=path:/billing writes=500 bytes=5M'
   paddock admin set 'limit.reports=sasl:reports connections=0'
@@ -91,9 +91,13 @@ func controlCommand(use, short, long string, args cobra.PositionalArgs,
 			if _, err := c.URLs(); err != nil {
 				return &exitError{2, fmt.Errorf("--admin: %w", err)}
 			}
+			c.AsOwner = true
+			if !cmd.Flags().Changed("admin") {
+				c.Admin = c.OrLocate(cmd.Context(), "127.0.0.1:2181")
+			}
 			err := run(cmd.Context(), &c, args)
-			if control.Unauthorized(err) {
-				return fmt.Errorf("%w\n%s", err, control.AdviceOnRights)
+			if advice := control.Advice(err); advice != "" {
+				return fmt.Errorf("%w\n%s", err, advice)
 			}
 			return err
 		},
@@ -188,7 +192,8 @@ func (c *controlFlags) change(ctx context.Context, values map[string]*string) er
 		err = fmt.Errorf("%w\nonly %d of %d servers have confirmed the change: the command is safe to repeat", err, len(done), len(c.Servers))
 	}
 	err = errors.Join(c.out.Settings(done), err)
-	for _, key := range slices.Sorted(maps.Keys(values)) {
+	keys := slices.Sorted(maps.Keys(values))
+	for _, key := range keys {
 		name, isRule := strings.CutPrefix(key, config.LimitPrefix)
 		switch {
 		case !isRule || len(done) == 0:
@@ -198,7 +203,18 @@ func (c *controlFlags) change(ctx context.Context, values map[string]*string) er
 			err = fmt.Errorf("no named server has the rule %s", key)
 		}
 	}
+	warnOfOthers(c.Others(ctx, done, keys))
 	return err
+}
+
+func warnOfOthers(others control.Others) {
+	if others.Lacking != nil {
+		printWarning("these members still lack the change, so run the command there too: " + strings.Join(others.Lacking, ", "))
+	}
+	if others.Unknown != nil {
+		printWarning("these members have not said whether they have the change, so run the command there too: " +
+			strings.Join(others.Unknown, ", "))
+	}
 }
 
 func hasSetting(servers []control.Settings, key string) bool {

@@ -55,7 +55,7 @@ func TestAdminCommands(t *testing.T) {
 	want("followers --json", 0, `^{"server":.*"followers":\[{"sid":\d,"role":"follower".*"lag":0,`)
 	want("settings maxClientCnxns server.1", 0, `^(\S+ +maxClientCnxns=70 .*zoo\d.cfg:\d+\n\S+ +server.1=127.* .*\n){2}$`)
 	want("settings maxClientCnxn", 1, `no setting "maxClientCnxn"`)
-	want("set maxClientCnxns=5", 1, "closed to this caller.*\n.*\n--auth must")
+	want("set maxClientCnxns=5", 0, `^(\S+ +maxClientCnxns=5 .*\n){2}$`) // as the owner of the files
 	want("set maxClientCnxns 5 ANN", 2, "KEY=VALUE")
 	want("set maxClientCnxns=5 --json ANN", 0, `^({"server":.*"key":"maxClientCnxns","value":"5","origin":"change_settings at .*\n){2}$`)
 	want("set limit.app=path:/app writes=5 ANN", 1, "nothing is changed: writes: unknown key; a rule must be one value")
@@ -67,7 +67,7 @@ func TestAdminCommands(t *testing.T) {
 	want("close-connection /127.0.0.1:1 ANN", 1, "no such connection\n.*no such connection")
 	want("close-connection SESSION ANN", 0, `^closed the connection from 127.0.0.1:\d+; session 0x\w+ stays\n$`)
 	want("end-session 1f ANN", 2, "no session id")
-	want("end-session SESSION", 1, "--auth must")
+	want("end-session SESSION --dry-run", 0, "^would end")
 	want("end-session SESSION ANN --dry-run", 0, `^would end session 0x\w+ at 127.*; ephemeral znodes to delete: 102\n  /lock-0000000001\n(  /lock-\d+\n){98}  /lock-0000000100\n  and 2 more\n$`)
 	want("end-session SESSION ANN", 0, `^ended session 0x\w+; ephemeral znodes deleted: 102\n$`)
 	want("end-session 0x1f ANN", 1, "no such session")

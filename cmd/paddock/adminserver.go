@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"log/slog"
 
 	"paddock/internal/config"
@@ -17,10 +18,15 @@ func startAdminServer(s *server.Server, cfg *config.Config, log *slog.Logger, le
 		return "", func() {}
 	}
 	web, err := adminhttp.Start(s, cfg, log, level)
-	if err != nil {
-		log.Warn("the admin server is not started", "err", err)
+	if err == nil {
+		log.Info("admin server started", "url", web.URL())
+		return web.URL(), web.Close
+	}
+	web, second := adminhttp.StartForOwner(s, cfg, log, level)
+	if second != nil {
+		log.Warn("the admin server is not started", "err", errors.Join(err, second))
 		return "", func() {}
 	}
-	log.Info("admin server started", "url", web.URL())
-	return web.URL(), web.Close
+	log.Warn("the admin server is not started", "err", err, "url_for_root_and_the_servers_user", web.URL())
+	return "", web.Close
 }

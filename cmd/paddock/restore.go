@@ -41,8 +41,9 @@ of the admin server. --dry-run prints the moment, the target and what would be g
 
 --to writes it into the directories of a stopped server, which are empty or as an earlier
 restore left them. In an ensemble, start that server first, and then the others, empty.
---admin replaces all data of a running server or ensemble. Run it on the leader's host.
-Stop the applications before either. With --admin, --auth is digest:USER:PASSWORD, x509: or ip: (the default).
+--admin replaces all data of a running server or ensemble. Run it on the leader's host,
+as root or as the server's user. Others need --auth: digest:USER:PASSWORD, x509: or ip: (the default).
+Stop the applications before either.
 
 --path makes one subtree of a running server as it was, by ordinary writes: it creates,
 overwrites and deletes znodes. Versions and sequence counters only rise.
@@ -133,5 +134,6 @@ func (r *restoreFlags) online(ctx context.Context, files *past.Files) (backup.Re
 	for _, a := range r.login.Auth { // the admin server takes one, so the last wins
 		header = strings.TrimSpace(a.Scheme + " " + a.Data)
 	}
-	return backup.RestoreOnline(ctx, files, r.at, control.Admin{Servers: r.admin, Authorization: header, TLS: r.login.TLS()}, r.dryRun)
+	to := control.Admin{Servers: r.admin, Authorization: header, TLS: r.login.TLS(), AsOwner: true}
+	return backup.RestoreOnline(ctx, files, r.at, to, r.dryRun)
 }

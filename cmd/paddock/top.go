@@ -26,7 +26,8 @@ Name all members of an ensemble, because each knows only its own clients.
 On a terminal the view is live: r, l, b, w and e change the order, and q quits.
 Otherwise, and with --count or --json, the command prints reports.
 
-4lw.commands.whitelist must allow tops. Apache's server gives fewer figures, from
+Root and the server's user see all figures of a server on their own host. For
+other servers, 4lw.commands.whitelist must allow tops. Apache's server gives fewer, from
 mntr, cons, wchc and dump. "-" is unknown, and "~" marks a rate that may be off by
 more than 5 %.
 
@@ -50,6 +51,7 @@ func topCommand() *cobra.Command {
 				return &exitError{2, err}
 			}
 			poller := top.New(ask.Client, addrs)
+			poller.AsOwner()
 			if o.JSON = ask.json; !o.JSON && !cmd.Flags().Changed("count") {
 				if screen := terminal.OpenScreen(os.Stdin, os.Stdout); screen != nil {
 					defer screen.Close()

@@ -62,7 +62,7 @@ spec:
               value: srvr,ruok,mntr
             # DNS may still have the address of the previous pod. Not every cluster enforces the network policy.
             - name: ZOO_CFG_EXTRA
-              value: quorumListenOnAllIPs=true admin.snapshot.enabled=false admin.restore.enabled=false
+              value: quorumListenOnAllIPs=true admin.snapshot.enabled=false
           ports:
             - {name: client, containerPort: 2181}
             - {name: quorum, containerPort: 2888}
@@ -97,7 +97,10 @@ spec:
             - {name: data, mountPath: /data}
             - {name: conf, mountPath: /conf}
             - {name: record, mountPath: /record, readOnly: true}
+            - {name: tmp, mountPath: /tmp} # for paddock restore --admin
       volumes:
+        - name: tmp
+          emptyDir: {}
         - name: conf
           emptyDir: {}
         - name: record

@@ -186,3 +186,15 @@ func (c *Config) Changed(values map[string]*string, origin Origin) (*Config, err
 func (c *Config) ChangedSinceStart(key string) bool {
 	return c.loaded != nil && c.loaded[key].Value != c.Given[key].Value
 }
+
+// ChangeableValues returns the values of the keys that may change while the server runs, except for rules.
+// They are numbers and switches, so they name no path and no identity.
+func (c *Config) ChangeableValues() map[string]string {
+	values := map[string]string{}
+	for _, r := range allRows() {
+		if r.live && !r.pattern() {
+			values[r.key] = c.setting(r.key).Value
+		}
+	}
+	return values
+}

@@ -29,9 +29,7 @@ func (l *loader) resolve() {
 			l.cfg.History = 0
 		}
 	}
-	if _, ok := l.given("admin.control.enabled"); !ok { // a port that was closed to restores must not open with an upgrade
-		l.cfg.Admin.Control = l.cfg.Admin.Restore
-	}
+	l.resolveAdminSwitches()
 	if l.cfg.ReadOnlyMode {
 		l.cfg.FourLetterWords.Words["isro"] = true
 	}

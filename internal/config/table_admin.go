@@ -28,6 +28,8 @@ type AdminServer struct {
 	Control                  bool
 	ForwardedFor             bool
 
+	OwnerRestore, OwnerControl bool // like Restore and Control, for the owner of the server's files
+
 	Operators    []acl.ID // nil if the key is not set
 	AllowedHosts []string // also for the exporter
 }
@@ -62,6 +64,17 @@ func (l *loader) warnOfAdminWithoutHTTPS() {
 	const key = "admin.needClientAuth"
 	if a := l.cfg.Admin; a.Enabled && a.NeedClientAuth && !a.ForceHTTPS && !a.PortUnification {
 		l.warn("%s: %s has no effect, because the admin server speaks plain HTTP: set admin.forceHttps", l.cfg.Given[key].Origin, key)
+	}
+}
+
+// resolveAdminSwitches decides which commands are on. The image switches restore off by a default, because
+// its port is open to the network. Only a key that somebody has set also holds for the owner of the files.
+func (l *loader) resolveAdminSwitches() {
+	a := &l.cfg.Admin
+	a.OwnerRestore = a.Restore || l.chosen["admin.restore.enabled"].rank == rankBase
+	a.OwnerControl = a.Control
+	if _, ok := l.given("admin.control.enabled"); !ok { // a port that was closed to restores must not open with an upgrade
+		a.Control, a.OwnerControl = a.Restore, a.OwnerRestore
 	}
 }
 
@@ -123,7 +136,7 @@ func adminTable() []section {
 		{key: "admin.needClientAuth", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.NeedClientAuth },
 			doc: "HTTPS needs a client certificate."},
 		{key: operatorsKey, secret: true,
-			doc: "Who may [do everything](admin-server.md#operators) besides the super user, such as `digest:backup:HASH,x509:CN=backup,ip:10.0.0.5`. " +
+			doc: "Who may [do everything](admin-server.md#operators) besides the super user and the owner of the files, such as `digest:backup:HASH,x509:CN=backup,ip:10.0.0.5`. " +
 				"Empty is nobody. If it is not set, the root's ACL names them. Only paddock has this key."},
 		{key: "admin.allowedHosts", kind: list, check: checkHosts, bind: func(c *Config) any { return &c.Admin.AllowedHosts },
 			doc: "Further names that [`Host` and `Origin`](admin-server.md#browsers) may have, also at the exporter. Only paddock has this key."},

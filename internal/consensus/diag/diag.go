@@ -37,6 +37,8 @@ type Diagnostics struct {
 	History storage.Reach `json:"history,omitzero"`
 	Limits  []RuleFacts   `json:"limits,omitempty"`
 
+	Changeable map[string]string `json:"changeable,omitempty"` // the other keys that paddock admin set can change
+
 	Zxid    proto.Zxid    `json:"zxid"`
 	Digest  uint64        `json:"digest"` // of the tree at Zxid; 0 is unknown
 	Clients []ClientFacts `json:"clients"`

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"paddock/internal/sys/sock"
 )
 
 // handshake handles the first frame or a four-letter word. It reports whether the
@@ -62,7 +64,11 @@ func (c *conn) answerWord(word string, opt *Options) {
 	if !c.readFirst(size, opt) {
 		return
 	}
-	text := opt.FourLetter(string(c.in.partial[:size]))
+	answer := opt.FourLetter
+	if opt.LocalFourLetter != nil && sock.IsLocal(c.tcp) {
+		answer = opt.LocalFourLetter
+	}
+	text := answer(string(c.in.partial[:size]))
 	c.beginClose("") // first, so that a peer with the answer finds its place free
 	// The timeout is for each piece, because a list of watches may have hundreds of megabytes.
 	for piece := range slices.Chunk(text, 1<<20) {

@@ -23,6 +23,7 @@ type Options struct {
 	KeepAlive        bool
 	Rounds           bool                     // read connections in rounds, if the system can
 	FourLetter       func(word string) []byte // answers a four-letter word; if nil, words are not recognized
+	LocalFourLetter  func(word string) []byte // replaces FourLetter for a peer on this host; may be nil
 	WordArgument     func(word string) int    // bytes after a word that FourLetter gets with it; may be nil
 	TLS              *TLS                     // nil on a plain port
 	Counts           *Counts                  // ports may share them; may be nil

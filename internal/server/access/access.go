@@ -27,10 +27,13 @@ const (
 	Root                  // all five permissions on the root
 	ReadAll               // Admission, Root, and to read every znode and every hash in an ACL
 	ChangeAll             // Admission, and all five permissions on every znode but /zookeeper/config; see CheckRestore
+	Owner                 // to own the server's files; no other operator will do
 )
 
 // A Caller is the sender of a request.
 type Caller struct {
+	Owner bool // it has proved that it owns the server's files, so it is an operator
+
 	// Claimed are the identities that the request asks for and has proved. Only they make an
 	// operator or count on the root: a browser adds its address and its certificate unasked.
 	Claimed []acl.ID
@@ -51,6 +54,7 @@ var (
 	ErrRefused     = errors.New("Not authorized") //lint:ignore ST1005 scripts compare it
 	errNotAdmitted = fmt.Errorf("%w: the client port would not serve this caller, and it is not in admin.operators", ErrRefused)
 	errClosed      = fmt.Errorf("%w: some znodes are closed to this caller, and it is not in admin.operators", ErrRefused)
+	errNotOwner    = fmt.Errorf("%w: only root and the server's user may do this, on the server's host", ErrRefused)
 	errConfig      = fmt.Errorf("%w: the snapshot would change the ACL of %s, and the caller is not in admin.operators", ErrRefused, proto.ConfigPath)
 )
 
@@ -90,7 +94,12 @@ func (r Rule) CheckRestore(c Caller, next []proto.ACL) (byRoot bool, err error) 
 }
 
 func (r Rule) check(c Caller, need Need, inUse func() [][]proto.ACL) (byRoot bool, err error) {
-	if need == Nothing || need == Names || r.Authority.Among(r.Operators, c.Claimed) {
+	switch {
+	case c.Owner, need == Nothing, need == Names:
+		return false, nil
+	case need == Owner:
+		return false, errNotOwner
+	case r.Authority.Among(r.Operators, c.Claimed):
 		return false, nil
 	}
 	root, ok := aclOf(r.Tree, "/")

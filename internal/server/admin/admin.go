@@ -80,6 +80,7 @@ type Source struct {
 type Admin struct {
 	src     Source
 	version string // the line that srvr, stat, mntr and envi show
+	local   bool   // the asker is on this host
 	*state
 }
 
@@ -88,6 +89,7 @@ type state struct {
 	words, answers atomic.Int64 // four-letter words and their answers: each counts as one packet
 	traceMask      atomic.Int64
 	census         census
+	adminURL       atomic.Pointer[string] // nil without an admin server
 
 	countersAtReset atomic.Pointer[map[string]float64] // by key of mntr; nil before the first srst
 }
@@ -107,3 +109,17 @@ func (a *Admin) OnPort(connections func(visit func(*pipeline.Client))) *Admin {
 	b.src.Connections = connections
 	return &b
 }
+
+// ForThisHost returns an Admin for askers on the server's own host. Only they learn the address of the
+// admin server, at which the owner of the files can prove its rights.
+func (a *Admin) ForThisHost() *Admin {
+	b := *a
+	b.local = true
+	return &b
+}
+
+// SetAdminURL records where a program on this host finds the admin server.
+func (a *Admin) SetAdminURL(url string) { a.adminURL.Store(&url) }
+
+// Started returns the time of the start, as text. It tells this server from another one.
+func (a *Admin) Started() string { return a.src.Started.UTC().Format(time.RFC3339Nano) }

@@ -43,6 +43,7 @@ func (a *Admin) diagnostics() answer {
 		d.MostSessions = diag.HostFacts(h)
 	}
 	d.Limits = a.ruleFacts()
+	d.Changeable = a.src.InForce().ChangeableValues()
 	d.Time = time.Now()
 	return jsonLine(d)
 }
@@ -65,9 +66,12 @@ func (a *Admin) lineage() answer {
 		predecessors = l.Predecessors()
 	}
 	isSuccessor := len(predecessors) > 0 // the id of Apache's data is "", which the list does not show
-	started := a.src.Started.UTC().Format(time.RFC3339Nano)
-	return word(fmt.Sprintf("Server: %d\nMode: %s\nLineage: %s\nPredecessors: %s\nStarted: %s\nSuccessor: %t\n",
-		h.Sid, a.mode(), id, strings.Join(predecessors, " "), started, isSuccessor))
+	text := fmt.Sprintf("Server: %d\nMode: %s\nLineage: %s\nPredecessors: %s\nStarted: %s\nSuccessor: %t\n",
+		h.Sid, a.mode(), id, strings.Join(predecessors, " "), a.Started(), isSuccessor)
+	if url := a.adminURL.Load(); url != nil && a.local {
+		text += "Admin: " + *url + "\n"
+	}
+	return word(text)
 }
 
 func jsonLine(v any) word {

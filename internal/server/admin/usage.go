@@ -16,11 +16,16 @@ import (
 )
 
 // usageReport answers tops, which paddock top reads.
-func (a *Admin) usageReport() answer {
+// A whitelist with only * must not show more than clients and other words can see.
+func (a *Admin) usageReport() answer { return jsonLine(a.usage(a.allows("tops", true))) }
+
+// Usage returns the report of tops with all names.
+func (a *Admin) Usage() usage.Report { return a.usage(true) }
+
+func (a *Admin) usage(named bool) usage.Report {
 	p := a.src.Pipeline
 	r := p.Usage()
 	r.Rules = p.RuleUsage()
-	named := a.allows("tops", true) // * alone must not show more than clients and other words can see
 	if r.Clients = a.withConnected(r.Clients, &r.Total); !named && a.src.Config.Secure.Addr != "" {
 		r.Clients = a.ofThisPort(r.Clients)
 	}
@@ -39,7 +44,7 @@ func (a *Admin) usageReport() answer {
 		r.Paths = public.Rows
 	}
 	r.Memory = a.memoryHolders(named)
-	return jsonLine(r)
+	return r
 }
 
 // memoryHolders returns the server's memory for data, and who holds most of it. Unless named is set, it hides

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paddock/internal/security/acl"
+	"paddock/internal/security/owner"
 	"paddock/internal/server/access"
 	"paddock/internal/web/httpport"
 )
@@ -20,6 +21,12 @@ import (
 func (s *Server) authorize(r *http.Request, need access.Need) (access.Caller, error) {
 	if need == access.Nothing {
 		return access.Caller{}, nil
+	}
+	// The owner does not wait, or any user of the host could slow it down with wrong passwords.
+	if s.owners.Verify(r.Header.Get(owner.Header), httpport.Conn(r)) {
+		c := s.identify(r)
+		c.Owner = true
+		return c, nil
 	}
 	if err := s.delay(r); err != nil {
 		return access.Caller{}, err

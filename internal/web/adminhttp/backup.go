@@ -108,7 +108,7 @@ func (s *Server) sendSnapshot(x exchange) error {
 }
 
 func (s *Server) restore(x exchange) error {
-	if err := s.checkEnabled(s.cfg.Admin.Restore); err != nil {
+	if err := s.checkEnabled(s.cfg.Admin.Restore || x.caller.Owner && s.cfg.Admin.OwnerRestore); err != nil {
 		return err
 	}
 	if x.req.ContentLength == 0 {

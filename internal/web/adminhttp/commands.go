@@ -34,7 +34,9 @@ var ownCommands = map[string]struct {
 	"close_connection": {post: true},
 	"end_session":      {post: true},
 	"keep_members":     {post: true},
+	"owner":            {leaderless: true},
 	"settings":         {leaderless: true},
+	"usage":            {},
 }
 
 // primaryName returns the primary name of the command with this name or alias, or "".
@@ -94,9 +96,12 @@ func pathsAsIn(word string) route {
 func (s *Server) listCommands(x exchange) error {
 	names := slices.AppendSeq(admin.Commands(), maps.Keys(ownCommands))
 	slices.Sort(names)
+	var page []byte
 	for _, name := range names {
-		fmt.Fprintf(x, "<a href=\"%s/%s\">%[2]s</a>\n<br/>\n", html.EscapeString(s.prefix), name)
+		page = fmt.Appendf(page, "<a href=\"%s/%s\">%[2]s</a>\n<br/>\n", html.EscapeString(s.prefix), name)
 	}
+	x.Header().Set("Content-Length", strconv.Itoa(len(page))) // as Apache's server does
+	x.Write(page)
 	return nil
 }
 

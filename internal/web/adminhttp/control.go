@@ -39,7 +39,8 @@ type arguments map[string]*string
 // changing returns the route of a command that changes the running server.
 func changing(run func(*Server, exchange, arguments) (admin.Object, error)) route {
 	return route{access.ChangeAll, func(s *Server, x exchange) error {
-		if !s.cfg.Admin.Control {
+		enabled := s.cfg.Admin.Control || x.caller.Owner && s.cfg.Admin.OwnerControl
+		if !enabled {
 			return refusal{http.StatusServiceUnavailable, "the command is switched off: set admin.control.enabled=true"}
 		}
 		args, err := readArguments(x)
@@ -98,6 +99,9 @@ func (a arguments) only(name string) (string, error) {
 // logChange logs a change with its author, at a level that the usual settings do not hide.
 func (s *Server) logChange(x exchange, message string, details ...any) {
 	var names []string
+	if x.caller.Owner {
+		names = append(names, "owner")
+	}
 	for _, id := range s.zk.Authority().PublicNames(x.caller.Claimed) {
 		names = append(names, id.Scheme+":"+id.User)
 	}
@@ -201,7 +205,7 @@ func (s *Server) changeSettings(x exchange, args arguments) (admin.Object, error
 	for _, set := range changed {
 		s.logChange(x, "an operator has changed a setting", "key", set.Key, "from", old[set.Key], "to", set.Value)
 	}
-	return settingFields(changed), nil
+	return s.settingFields(changed), nil
 }
 
 // settings shows the configuration, and what has replaced a part of it since the start.
@@ -222,15 +226,31 @@ func (s *Server) settings(x exchange) error {
 	port("clientPort", s.cfg.ClientPort, s.zk.ClientAddr())
 	port("secureClientPort", s.cfg.Secure.Port, s.zk.SecureClientAddr())
 	port("admin.serverPort", s.cfg.Admin.Port, httpport.Conn(x.req).LocalAddr())
-	x.reply(http.StatusOK, admin.Result(x.command, settingFields(all), nil))
+	x.reply(http.StatusOK, admin.Result(x.command, s.settingFields(all), nil))
 	return nil
 }
 
-func settingFields(all []config.Setting) admin.Object {
+// settingFields also says how to reach the other members, so that a client can compare their settings.
+func (s *Server) settingFields(all []config.Setting) admin.Object {
 	var list []admin.Object
 	for _, s := range all {
 		list = append(list, admin.Object{{Key: "key", Value: s.Key}, {Key: "value", Value: s.Value}, {Key: "origin", Value: s.Origin},
 			{Key: "changeable", Value: s.Changeable}, {Key: "unused", Value: s.Unused}})
 	}
-	return admin.Object{{Key: "settings", Value: list}}
+	fields := admin.Object{{Key: "settings", Value: list}}
+	if h := s.zk.Health(); h.Membership != nil {
+		fields = append(fields, admin.Field{Key: "ensemble", Value: admin.Object{
+			{Key: "server_id", Value: h.Sid}, {Key: "members", Value: h.Membership.String()},
+			{Key: "client_port", Value: portOf(s.zk.ClientAddr())}, {Key: "secure_port", Value: portOf(s.zk.SecureClientAddr())},
+		}})
+	}
+	return fields
+}
+
+// portOf returns 0 for a port that is not open.
+func portOf(addr net.Addr) int {
+	if a, ok := addr.(*net.TCPAddr); ok {
+		return a.Port
+	}
+	return 0
 }

@@ -19,6 +19,7 @@ type route struct {
 
 const (
 	livez, readyz  = "/livez", "/readyz"
+	ownerCommand   = "owner"
 	unknownCommand = "an unknown command"
 	snapshotToDisk = "snapshot?streaming=false"
 )
@@ -42,6 +43,8 @@ var routes = map[string]route{
 	"close_connection": changing((*Server).closeConnection),
 	"change_settings":  changing((*Server).changeSettings),
 	"settings":         {access.Nothing, (*Server).settings},
+	ownerCommand:       {access.Nothing, (*Server).proofPlace},
+	"usage":            {access.Owner, (*Server).usage},
 
 	"dump":            pathsAsIn("dump"),
 	"watches":         pathsAsIn("wchc"),
@@ -95,6 +98,9 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 
 // run is the only caller of a route's function. Its checks are in the order of Apache's server.
 func (s *Server) run(x exchange, route route) (err error) {
+	if s.ownerOnly && x.route != ownerCommand {
+		route.need = access.Owner
+	}
 	own, isOwn := ownCommands[x.command]
 	if isOwn && !own.leaderless && !s.zk.Admin().Serving() {
 		return refusal{http.StatusOK, admin.ErrNotServing.Error()}

@@ -30,6 +30,7 @@ var guarded = map[string]struct {
 	"end_session":      {request{path: "/commands/end_session", body: `{"session":"0x1"}`}, "billing"},         // 404
 	"close_connection": {request{path: "/commands/close_connection", body: `{"connection":"0x1"}`}, "billing"}, // 404
 	"change_settings":  {request{path: "/commands/change_settings", body: `{"maxCnxns":0}`}, "billing"},
+	"usage":            {request{path: "/commands/usage"}, ""},                                    // not even for them
 	"keep_members":     {request{path: "/commands/keep_members", body: `{"ids":[1]}`}, "billing"}, // 409
 }
 
@@ -37,7 +38,7 @@ var guarded = map[string]struct {
 var forAnyone = strings.Fields(`/livez /readyz /loglevel /commands ruok monitor server_stats stats connections watch_summary
 	configuration initial_configuration environment dirs hash is_read_only last_snapshot leader observers voting_view zabstate
 	get_trace_mask stat_reset connection_stat_reset observer_connection_stat_reset set_trace_mask system_properties
-	dump watches watches_by_path followers provenance settings`)
+	dump watches watches_by_path followers provenance settings owner`)
 
 // requestFor returns a request for a route, and fails if this file does not know the route.
 func requestFor(t *testing.T, name string) request {
@@ -85,7 +86,7 @@ func TestEveryRoute(t *testing.T) {
 					isOperator := caller == "operator" || caller == "super"
 					want := 200
 					switch g, ok := guarded[name]; {
-					case !ok || isOperator || admitted && strings.Contains(g.may, caller):
+					case !ok || isOperator && name != "usage" || admitted && strings.Contains(g.may, caller):
 						want = cmp.Or(map[string]int{"restore": 500, "end_session": 404, "close_connection": 404, "keep_members": 409}[name], 200)
 					case header == "":
 						want = 401

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/security/owner"
 	"paddock/internal/security/secret"
 	"paddock/internal/server"
 	"paddock/internal/web/httpport"
@@ -31,7 +32,9 @@ type Server struct {
 	prefix  string // of the commands, without a final slash
 	started time.Time
 
-	port *httpport.Port
+	port      *httpport.Port
+	owners    owner.Verifier
+	ownerOnly bool // see StartForOwner
 
 	failures            secret.Failures
 	snapshots, restores limiter
@@ -45,34 +48,55 @@ func Start(zk *server.Server, cfg *config.Config, log *slog.Logger, level *slog.
 
 // StartOn is like Start, but opens the port with listen unless that is nil.
 func StartOn(listen httpport.ListenFunc, zk *server.Server, cfg *config.Config, log *slog.Logger, level *slog.LevelVar) (*Server, error) {
-	set, meters := cfg.Admin, &zk.Meters().Admin
-	s := &Server{zk: zk, cfg: cfg, log: log, level: level, started: time.Now(),
-		prefix:    strings.TrimSuffix("/"+strings.Trim(set.CommandURL, "/"), "/"),
+	return newServer(zk, cfg, log, level).open(listen)
+}
+
+func newServer(zk *server.Server, cfg *config.Config, log *slog.Logger, level *slog.LevelVar) *Server {
+	meters := &zk.Meters().Admin
+	return &Server{zk: zk, cfg: cfg, log: log, level: level, started: time.Now(), owners: owner.NewVerifier(cfg.DataDir),
+		prefix:    strings.TrimSuffix("/"+strings.Trim(cfg.Admin.CommandURL, "/"), "/"),
 		snapshots: limiter{interval: cfg.AdminSnapshotInterval(), limited: &meters.SnapshotsLimited, failed: &meters.SnapshotErrors},
 		restores:  limiter{interval: cfg.AdminRestoreInterval(), limited: &meters.RestoresLimited, failed: &meters.RestoreErrors}}
+}
+
+// open returns s once its port is open.
+func (s *Server) open(listen httpport.ListenFunc) (*Server, error) {
+	set := s.cfg.Admin
 	host := cmp.Or(strings.Trim(set.Host, "[]"), "127.0.0.1")
 	secure, err := s.secure()
 	if err != nil {
 		return nil, fmt.Errorf("HTTPS: %w", err)
 	}
 	s.port, err = httpport.Open(httpport.Options{
-		Addr: net.JoinHostPort(host, strconv.Itoa(set.Port)), Handler: http.HandlerFunc(s.serveHTTP), Logger: log,
+		Addr: net.JoinHostPort(host, strconv.Itoa(set.Port)), Handler: http.HandlerFunc(s.serveHTTP), Logger: s.log,
 		Listen: listen, Secure: secure, Timeout: set.IdleTimeout, MaxHeaderBytes: 16 << 10,
 		AllowedHosts: set.AllowedHosts, Probes: []string{livez, readyz},
 	})
 	if err != nil {
 		return nil, err
 	}
+	s.zk.Admin().SetAdminURL(s.localURL())
 	return s, nil
 }
 
 // URL returns the address of the list of commands.
-func (s *Server) URL() string {
+func (s *Server) URL() string { return s.urlAt(s.port.Addr()) }
+
+// localURL is like URL, for a program on this host.
+func (s *Server) localURL() string {
+	addr := *s.port.Addr().(*net.TCPAddr)
+	if addr.IP.IsUnspecified() {
+		addr.IP = net.IPv4(127, 0, 0, 1)
+	}
+	return s.urlAt(&addr)
+}
+
+func (s *Server) urlAt(addr net.Addr) string {
 	scheme := "http://"
 	if s.cfg.Admin.ForceHTTPS {
 		scheme = "https://"
 	}
-	return scheme + s.port.Addr().String() + s.prefix
+	return scheme + addr.String() + s.prefix
 }
 
 // Close closes all connections, and waits until no request uses the server.

@@ -81,7 +81,7 @@ func compareResponse(t *testing.T, got, want string) {
 		}
 		return
 	}
-	for _, added := range strings.Fields("shed_connections change_settings close_connection end_session followers keep_members provenance settings") {
+	for _, added := range strings.Fields("shed_connections change_settings close_connection end_session followers keep_members owner usage provenance settings") {
 		body = strings.Replace(body, fmt.Sprintf("<a href=\"/commands/%s\">%[1]s</a>\n<br/>\n", added), "", 1)
 	}
 	if body != wantBody {
@@ -93,7 +93,8 @@ func TestDefaults(t *testing.T) {
 	cfg, err := config.Load(config.Embedded(t.TempDir()))
 	must(t, err)
 	want := config.AdminServer{Enabled: true, Host: "127.0.0.1", Port: 8080, CommandURL: "/commands",
-		IdleTimeout: 30 * time.Second, Interval: 5 * time.Minute, Snapshot: true, Restore: true, Control: true}
+		IdleTimeout: 30 * time.Second, Interval: 5 * time.Minute, Snapshot: true, Restore: true, Control: true,
+		OwnerRestore: true, OwnerControl: true}
 	if !reflect.DeepEqual(cfg.Admin, want) || cfg.AdminSnapshotInterval() != 300*time.Millisecond {
 		t.Errorf("%+v, snapshots every %v", cfg.Admin, cfg.AdminSnapshotInterval())
 	}

@@ -153,6 +153,11 @@ func post(ctx context.Context, a control.Admin, from *past.Files, u *url.URL, pa
 		return true, r
 	default:
 		why := cmp.Or(advice[r.Status], r.Text)
+		if rights := control.Advice(r); control.Unauthorized(r) {
+			why = rights
+		} else if rights != "" {
+			why += "; " + rights
+		}
 		if r.RetryAfter != "" {
 			why = "admin.rateLimiterIntervalInMS allows the next restore in " + r.RetryAfter + " s"
 		}
@@ -161,8 +166,6 @@ func post(ctx context.Context, a control.Admin, from *past.Files, u *url.URL, pa
 }
 
 var advice = map[int]string{
-	http.StatusUnauthorized:       control.AdviceOnRights,
-	http.StatusForbidden:          control.AdviceOnRights,
 	http.StatusTooManyRequests:    "another restore is running, or Apache's server has had one within admin.rateLimiterIntervalInMS",
 	http.StatusServiceUnavailable: "admin.restore.enabled is false",
 }

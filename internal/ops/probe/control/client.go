@@ -27,7 +27,7 @@ import (
 
 const (
 	patience  = 10 * time.Second // for a connection, and for the version
-	maxAnswer = 1 << 20          // bytes
+	maxAnswer = 16 << 20         // bytes
 )
 
 // Admin names the admin servers of one ensemble, or that of a single server.
@@ -35,6 +35,10 @@ type Admin struct {
 	Servers       []string                      // HOST:PORT, or URLs, which may have the path of admin.commandURL
 	Authorization string                        // the header
 	TLS           func(host string) *tls.Config // may be nil
+
+	// AsOwner claims the rights of this process's user, if that user owns the files of a server on this
+	// host. A program that acts for other people, such as the console, must not set it.
+	AsOwner bool
 
 	// Dial, if not nil, replaces net.Dial.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
@@ -71,6 +75,7 @@ type Refusal struct {
 	Status     int // of HTTP; 200 if the server has no leader
 	Text       string
 	RetryAfter string // seconds, or ""
+	Unproved   error  // why a request with AsOwner had no proof, or nil
 }
 
 func (r *Refusal) Error() string {
@@ -119,7 +124,10 @@ func (a Admin) get(ctx context.Context, u *url.URL, command string, answer any) 
 	if err != nil {
 		return err
 	}
-	err = a.Do(req, command, answer)
+	err = a.do(req, command, answer)
+	if a.AsOwner && Unauthorized(err) { // most questions need no proof, and should not wait for the server's disk
+		err = a.doAsOwner(req.Clone(ctx), command, answer)
+	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "read" || errors.Is(err, io.EOF) {
 		return fmt.Errorf("%w: this may be the client port, or a port that requires TLS", err)
 	}
@@ -152,13 +160,21 @@ func (a Admin) post(ctx context.Context, u *url.URL, command string, body, answe
 // Do sends the request for a command, and decodes a success into answer, which may be nil.
 // If the server has answered with an error, that is a *Refusal.
 func (a Admin) Do(req *http.Request, command string, answer any) error {
-	t := &http.Transport{
-		DialContext: (&net.Dialer{Timeout: patience}).DialContext, DisableKeepAlives: true,
-		TLSHandshakeTimeout: patience, ExpectContinueTimeout: patience,
+	if a.AsOwner {
+		return a.doAsOwner(req, command, answer)
 	}
+	return a.do(req, command, answer)
+}
+
+func (a Admin) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	if a.Dial != nil {
-		t.DialContext = a.Dial
+		return a.Dial(ctx, network, addr)
 	}
+	return (&net.Dialer{Timeout: patience}).DialContext(ctx, network, addr)
+}
+
+func (a Admin) do(req *http.Request, command string, answer any) error {
+	t := &http.Transport{DialContext: a.dial, DisableKeepAlives: true, TLSHandshakeTimeout: patience, ExpectContinueTimeout: patience}
 	if a.TLS != nil {
 		t.TLSClientConfig = a.TLS(req.URL.Hostname())
 	}
@@ -179,15 +195,12 @@ func (a Admin) Do(req *http.Request, command string, answer any) error {
 	case strings.HasPrefix(head.Error, "Unknown command"):
 		return ErrNotPaddock
 	case res.StatusCode != http.StatusOK || head.Error != "":
-		return &Refusal{res.StatusCode, head.Error, res.Header.Get("Retry-After")}
+		return &Refusal{Status: res.StatusCode, Text: head.Error, RetryAfter: res.Header.Get("Retry-After")}
 	case answer != nil:
 		return json.Unmarshal(body, answer)
 	}
 	return nil
 }
-
-// AdviceOnRights is for the user of a command that was Unauthorized.
-const AdviceOnRights = "--auth must give an identity of admin.operators, or one that the client port allows everything"
 
 // Unauthorized reports whether err says that the credentials do not suffice.
 func Unauthorized(err error) bool {

@@ -124,6 +124,9 @@ func (a Admin) Followers(ctx context.Context) (l Leader, err error) {
 type Settings struct {
 	Server   string           `json:"server"`
 	Settings []config.Setting `json:"settings"`
+	Ensemble *Ensemble        `json:"ensemble,omitempty"` // nil for a single server
+
+	url *url.URL
 }
 
 // Settings returns all settings of the servers that answer, and the errors of the others.
@@ -150,7 +153,8 @@ func (a Admin) each(ctx context.Context, ask func(context.Context, *url.URL, *Se
 	all, errs := make([]Settings, len(urls)), make([]error, len(urls))
 	words.InParallel(len(urls), func(i int) { errs[i] = ask(ctx, urls[i], &all[i]) })
 	for i, u := range urls {
-		if all[i].Server = u.Host; errs[i] == nil {
+		all[i].Server, all[i].url = u.Host, u
+		if errs[i] == nil {
 			done = append(done, all[i])
 		} else {
 			failures.Add(u, errs[i])

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paddock/internal/observe/usage"
+	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/probe/words"
 )
 
@@ -49,6 +50,14 @@ func New(c words.Client, addrs []string) (p Poller) {
 		}
 	}
 	return p
+}
+
+// AsOwner makes p claim the rights of this process's user where the whitelist does not show everything.
+// A program that acts for other people must not call it.
+func (p Poller) AsOwner() {
+	for _, s := range p {
+		s.owner = &control.Admin{AsOwner: true, TLS: s.client.TLS, Dial: s.client.Dial}
+	}
 }
 
 // Poll asks the servers at the same time. The first frame has no rates.
@@ -137,8 +146,9 @@ func (f Frame) Top(o usage.Order, n int) Frame {
 type source struct {
 	client words.Client
 	addr   string
-	before counters   // of the last poll, if it used the standard words
-	rules  ruleCounts // of the last poll
+	owner  *control.Admin // nil without AsOwner
+	before counters       // of the last poll, if it used the standard words
+	rules  ruleCounts     // of the last poll
 }
 
 // report asks for the server's figures, and sets the mode and the note of row.
@@ -151,19 +161,19 @@ func (s *source) report(ctx context.Context, row *Server) (r usage.Report, err e
 		r, row.Note, err = s.standardReport(ctx, srvr)
 		return r, err
 	}
-	text, err := s.client.Ask(ctx, s.addr, "tops")
+	r, err = s.ownReport(ctx)
 	if words.Refused(err) {
 		row.Note = "for all figures, add tops to 4lw.commands.whitelist"
+		if s.owner != nil {
+			row.Note += ", or run top as root on that host"
+		}
 		r, _, err = s.standardReport(ctx, srvr)
 		return r, err
 	}
 	if err != nil {
 		return r, err
 	}
-	if err := json.Unmarshal([]byte(text), &r); err != nil {
-		return r, fmt.Errorf("the answer to tops: %w", err)
-	}
-	if slices.ContainsFunc(slices.Concat(r.Paths, r.Clients), func(p usage.Row) bool { return strings.HasSuffix(p.Name, usage.Hidden) }) {
+	if hidesNames(r) {
 		row.Note = "to see hidden names, name tops in 4lw.commands.whitelist: * alone is not enough"
 	}
 	if r.Seconds == 0 { // the server has only begun to record
@@ -175,6 +185,27 @@ func (s *source) report(ctx context.Context, row *Server) (r usage.Report, err e
 		}
 	}
 	return r, nil
+}
+
+// ownReport returns the report that only paddock has. It asks as the owner if the word gives less than all of it.
+func (s *source) ownReport(ctx context.Context) (r usage.Report, err error) {
+	text, err := s.client.Ask(ctx, s.addr, "tops")
+	if err == nil {
+		if err := json.Unmarshal([]byte(text), &r); err != nil {
+			return r, fmt.Errorf("the answer to tops: %w", err)
+		}
+	}
+	if s.owner != nil && (words.Refused(err) || hidesNames(r)) {
+		if whole, err := s.owner.Usage(ctx, s.client, s.addr); err == nil {
+			return whole, nil
+		}
+	}
+	return r, err
+}
+
+func hidesNames(r usage.Report) bool {
+	return slices.ContainsFunc(slices.Concat(r.Paths, r.Clients), func(row usage.Row) bool { return strings.HasSuffix(row.Name, usage.Hidden) }) ||
+		slices.ContainsFunc(r.Memory, func(h usage.Holder) bool { return strings.HasSuffix(h.Name, usage.Hidden) })
 }
 
 func forgetRates(row *usage.Row) {

@@ -66,7 +66,9 @@ func TestAStuckHolderIsFoundAndEnded(t *testing.T) {
 
 func TestACallerGetsOnlyWhatItsCredentialsGive(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
-		s := servertest.Start(t, options(keys{"admin.operators": "ip:127.0.0.1"})) // the console's address
+		opt := options(keys{"admin.operators": "ip:127.0.0.1", "preAllocSize": "0"}) // the console's address
+		opt.OnDisk = true                                                            // the console's user owns the files
+		s := servertest.Start(t, opt)
 		holder := servertest.Connect(t, s.Addr())
 		must(t, holder.AddAuth(t.Context(), "digest", []byte("ann:secret")))
 		create(t, holder, "/closed", "", zk.CreatorAllACL)

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+
+	"paddock/internal/observe/usage"
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/security/owner"
+	"paddock/internal/sys/sock"
+)
+
+// proofPlace is the answer to owner. It is empty for a caller on another host.
+type proofPlace struct {
+	DataDir string `json:"data_dir"`
+	Started string `json:"started"`
+}
+
+func (a Admin) proofPlace(ctx context.Context, u *url.URL) (place proofPlace, err error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	a.AsOwner = false
+	err = a.get(ctx, u, "owner", &place)
+	return place, err
+}
+
+// prove returns the token for a request to the URL command on c.
+func (a Admin) prove(ctx context.Context, command url.URL, c net.Conn) (token string, withdraw func(), err error) {
+	if !sock.IsLocal(c) {
+		return "", nil, owner.ErrOtherHost
+	}
+	command.Path = path.Dir(command.Path)
+	place, err := a.proofPlace(ctx, &command)
+	if err != nil {
+		return "", nil, err
+	}
+	if place.DataDir == "" { // a published port of a container looks like this
+		return "", nil, owner.ErrOtherHost
+	}
+	return owner.Prove(place.DataDir, c)
+}
+
+// doAsOwner is do with a proof. Without one the request is sent too, because its credentials may suffice.
+func (a Admin) doAsOwner(req *http.Request, command string, answer any) error {
+	ctx := req.Context()
+	c, err := a.dial(ctx, "tcp", hostPort(req.URL))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	token, withdraw, unproved := a.prove(ctx, *req.URL, c)
+	if unproved == nil {
+		defer withdraw()
+		req.Header.Set(owner.Header, token)
+	}
+	a.Dial = func(context.Context, string, string) (net.Conn, error) { return c, nil }
+	err = a.do(req, command, answer)
+	if r, refused := errors.AsType[*Refusal](err); refused {
+		r.Unproved = unproved
+	}
+	return err
+}
+
+func hostPort(u *url.URL) string {
+	if u.Port() != "" {
+		return u.Host
+	}
+	return net.JoinHostPort(u.Hostname(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
+}
+
+// Advice tells the user of a refused command how to get the right to it, or is "".
+func Advice(err error) string {
+	const asOwner = "run the command as root or as the server's user, on the server's host or in its container"
+	r, refused := errors.AsType[*Refusal](err)
+	switch {
+	case !refused:
+		return ""
+	case Unauthorized(err) && r.Unproved != nil:
+		return fmt.Sprintf("%s; or %s (%v)", adviceOnAuth, asOwner, r.Unproved)
+	case Unauthorized(err):
+		return adviceOnAuth + "; or " + asOwner
+	case r.Status == http.StatusServiceUnavailable && r.Unproved != nil:
+		return fmt.Sprintf("if only the image's default has switched it off, %s (%v)", asOwner, r.Unproved)
+	}
+	return ""
+}
+
+const adviceOnAuth = "--auth must give an identity of admin.operators, or one that the client port allows everything"
+
+// Locate returns the admin server of the server with that client address, which must be on this host.
+func (a Admin) Locate(ctx context.Context, c words.Client, addr string) (*url.URL, error) {
+	text, err := c.Ask(ctx, addr, "lnge")
+	if err != nil {
+		return nil, err
+	}
+	said := words.Pairs(text, "\n", ": ")
+	u, err := url.Parse(said["Admin"])
+	if err != nil || !isOwnAddress(u.Hostname()) {
+		return nil, fmt.Errorf("%s has no admin server on this host", addr)
+	}
+	place, err := a.proofPlace(ctx, u)
+	if err != nil {
+		return nil, err
+	}
+	if place.Started != said["Started"] { // addr leads through a tunnel, and another server runs here
+		return nil, fmt.Errorf("%s is not the admin server of %s", u.Host, addr)
+	}
+	return u, nil
+}
+
+func isOwnAddress(host string) bool {
+	ip := net.ParseIP(host)
+	if ip.IsLoopback() {
+		return true
+	}
+	own, _ := net.InterfaceAddrs() // if they are unknown, only loopback counts
+	return slices.ContainsFunc(own, func(addr net.Addr) bool {
+		network, ok := addr.(*net.IPNet)
+		return ok && network.IP.Equal(ip)
+	})
+}
+
+// OrLocate returns a, unless its first server is no admin server of paddock and the server with that client
+// address has one. So the owner needs no flag if the admin server is not at its usual address.
+func (a Admin) OrLocate(ctx context.Context, addr string) Admin {
+	c := words.Client{TLS: a.TLS, Timeout: askTime, Dial: a.Dial}
+	urls, err := a.URLs()
+	if err != nil {
+		return a
+	}
+	_, err = a.proofPlace(ctx, urls[0])
+	if err == nil || errors.Is(err, ErrNotPaddock) {
+		return a
+	}
+	if u, err := a.Locate(ctx, c, addr); err == nil {
+		a.Servers = []string{u.String()}
+	}
+	return a
+}
+
+// Usage returns the report for paddock top of the server with that client address. It needs AsOwner.
+func (a Admin) Usage(ctx context.Context, c words.Client, addr string) (r usage.Report, err error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	u, err := a.Locate(ctx, c, addr)
+	if err != nil {
+		return r, err
+	}
+	err = a.get(ctx, u, "usage", &r)
+	return r, err
+}
