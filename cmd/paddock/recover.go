@@ -30,7 +30,8 @@ func recoverCommand() *cobra.Command {
 		Long: `Start an ensemble again that has lost the data of a majority for good. Run the
 command in a container that still has data. The ensemble goes on with the newest data
 that is left, and with the servers of ZOO_SERVERS. Writes that only the lost servers had
-are gone. If no data is left, run it in an empty container with --from.
+are gone. If no data is left, run it in an empty container with --from. The backup
+is used only when every other voter has said that it has no data.
 
 Voters that are only stopped or cut off could go on as a second ensemble. So the command
 refuses to leave a voter out of ZOO_SERVERS, unless --gone says that it will not return

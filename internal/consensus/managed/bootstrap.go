@@ -99,6 +99,12 @@ func (m *Members) Bootstrap(committed *quorum.Config, voters []int64) (why strin
 	return m.awaitBackup(voters)
 }
 
+// OtherData returns the other voters that have an ensemble's data, and those that have not said what they have.
+func (m *Members) OtherData(committed *quorum.Config, voters []int64) (served, silent []int64) {
+	c := m.census(committed, voters)
+	return c.served, slices.DeleteFunc(c.silent, func(id int64) bool { return !slices.Contains(voters, id) })
+}
+
 // bootstrappedBefore reports whether any listed server knows of an earlier ensemble.
 func (m *Members) bootstrappedBefore() bool {
 	knows := func(other quorum.Member) bool { return other.ID != m.self && m.remote(other.ID).status.Bootstrapped }

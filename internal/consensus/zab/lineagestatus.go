@@ -23,6 +23,8 @@ type LineageStatus struct {
 	Fixed            int64 // of a reconfig: a voter with a fixed list
 	NoDowngradeGuard int64 // likewise: see Managed
 	LeftOut          int64 // of a recovery: a voter with newer data that the list leaves out
+	HasData          int64 // of a backup for this empty server: a voter with the ensemble's data
+	MayHaveData      int64 // likewise: a voter that has not said what it has
 }
 
 // Hides reports whether the server must not show its tree to read-only clients, since it may be

@@ -186,6 +186,17 @@ func (m *managedMembers) overtaken(c *quorum.Config) bool {
 	return c.Version > p.committed.Version && (p.seen == nil || c.Version > p.seen.Version)
 }
 
+// describeOtherData adds to s what an empty server knows of the other voters' data.
+func (m *managedMembers) describeOtherData(s *LineageStatus) {
+	served, silent := m.OtherData(m.p.committed, m.p.election.voters)
+	if len(served) > 0 {
+		s.HasData = served[0]
+	}
+	if len(silent) > 0 {
+		s.MayHaveData = silent[0]
+	}
+}
+
 // describe adds the state of the members to s.
 func (m *managedMembers) describe(s *LineageStatus) {
 	if m == nil {
@@ -197,6 +208,9 @@ func (m *managedMembers) describe(s *LineageStatus) {
 	case proto.Looking:
 		s.Empty = m.isEmpty()
 		s.RestoreDue = m.RestoreDue()
+		if s.Empty {
+			m.describeOtherData(s)
+		}
 		own := p.position()
 		i := slices.IndexFunc(p.election.voters, func(id int64) bool { return m.LeavesOut(id, own) && !p.election.lost[id] })
 		if i >= 0 {

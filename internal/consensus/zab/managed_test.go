@@ -151,6 +151,25 @@ func TestNewerDataOutsideTheList(t *testing.T) {
 	}
 }
 
+func TestEmptyServerSaysWhoMayHaveData(t *testing.T) {
+	b := newManaged(t, true)
+	want := func(hasData, mayHaveData int64) {
+		t.Helper()
+		var s LineageStatus
+		b.p.managed.describe(&s)
+		if s.HasData != hasData || s.MayHaveData != mayHaveData {
+			t.Errorf("got %+v, want %d and %d", s, hasData, mayHaveData)
+		}
+	}
+	want(0, 1)
+	b.tells(1, managed.BootstrapStatus{Bootstrapped: true})
+	want(0, 2)
+	b.tells(2, managed.BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 5})
+	want(2, 0)
+	b.tells(2, managed.BootstrapStatus{}) // its volume was deleted
+	want(0, 0)
+}
+
 func TestManagedServerFollowsAFixedList(t *testing.T) {
 	b := newManaged(t, true)
 	b.p.committed = threeMembers(5<<32 | 1)

@@ -53,7 +53,7 @@ type Mail struct {
 	Backup  bool // the files of a backup wait in the mailbox
 	Taken   bool
 	Forced  bool
-	Waits   string // why the recovery of a taken request has not begun, if the server knows
+	Waits   string // why the recovery has not begun, if the server knows
 }
 
 func (m Mailbox) path(name string) string { return filepath.Join(string(m), name) }

@@ -52,6 +52,11 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 		return reply{answer, "this server is no voter in ZOO_SERVERS. Run the command on one that is"}
 	case mail.Backup && hasData:
 		return reply{answer, "this server has data. Run the command without --from, or empty all servers first"}
+	case !hasData && h.LineageStatus.HasData != 0:
+		// Beside a backup that voter would never be elected, so the last copy would not serve.
+		return reply{answer, fmt.Sprintf("this server has no data, but server %d has. "+
+			"Run the command there, without --from. To give up that data for a backup, empty all servers first",
+			h.LineageStatus.HasData)}
 	case !mail.Backup && !hasData:
 		if !h.LineageStatus.Empty && !leaderless { // Last is also 0 as a search begins
 			return reply{}
@@ -76,6 +81,12 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 			data = "the backup. Later writes are given up"
 		}
 		return reply{plan, fmt.Sprintf("would go on with the voters %v in place of %v, and with %s", desired.List.Voters(), h.Membership.Voters(), data)}
+	case mail.Backup && h.LineageStatus.MayHaveData != 0:
+		why := fmt.Sprintf("server %d has not answered, and may have newer data than the backup. "+
+			"Start it, or take it out of ZOO_SERVERS", h.LineageStatus.MayHaveData)
+		if mail.Waits != why {
+			return reply{explain, why}
+		}
 	case leaderless:
 		return reply{step: take}
 	}

@@ -50,9 +50,13 @@ func exchange(ctx context.Context, box datadir.Mailbox, r datadir.Request, resto
 		box.Touch()
 		return !box.Read().Open
 	})
-	if mail := box.Read(); !answered && mail.Taken {
+	mail := box.Read()
+	if !answered && mail.Taken {
 		why := cmp.Or(mail.Waits, "the logs of the servers say for what")
 		return "", fmt.Errorf("the ensemble does not serve after %v, and this server goes on waiting: %s", timeout, why)
+	}
+	if !answered && mail.Waits != "" {
+		return "", fmt.Errorf("nothing was changed: %s", mail.Waits)
 	}
 	if !answered {
 		return "", errors.New("no server of paddock container runs on this volume, or it has only just lost its leader: nothing was changed")

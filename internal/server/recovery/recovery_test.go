@@ -95,6 +95,8 @@ func TestJudge(t *testing.T) {
 		"no voter":               {func(s *scene) { s.cfg.Ensemble.DesiredMembers.Self = 3 }, answer, "this server is no voter"},
 		"a backup beside data":   {func(s *scene) { s.mail.Backup = true }, answer, "this server has data"},
 		"a backup":               {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last = true, 0 }, take, ""},
+		"another has data":       {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last, s.h.LineageStatus.HasData = true, 0, 2 }, answer, "server 2 has. Run the command there"},
+		"another is silent":      {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last, s.h.LineageStatus.MayHaveData = true, 0, 2 }, explain, "server 2 has not answered"},
 		"no data":                {func(s *scene) { s.h.LineageStatus.Last = 0 }, answer, "this server has no data"},
 		"a search begins":        {func(s *scene) { s.h.LineageStatus.Last, s.leaderless = 0, false }, nothing, ""},
 		"another history":        {func(s *scene) { s.h.LineageStatus.Outside = "x" }, answer, "another history: x"},
