@@ -48,7 +48,7 @@ func snapshotCommand() *cobra.Command {
 		inspectCommand("chop SOURCE --at MOMENT --output DIR", "write a data directory with the tree as of a transaction",
 			cobra.ExactArgs(1), rebuildTree, atFlag, outputFlag),
 		inspectCommand("repair SOURCE --output DIR", "write a data directory from the newest readable snapshot and the logs",
-			cobra.ExactArgs(1), rebuildTree, outputFlag))
+			cobra.ExactArgs(1), rebuildTree, acceptLossFlag, outputFlag))
 }
 
 func toolkitCommand() *cobra.Command {
@@ -87,6 +87,7 @@ type inspection struct {
 	inspect.Risks
 	at                  past.Moment
 	json, data, overlap bool
+	acceptLoss          bool
 	output              string
 	from                []string
 
@@ -131,6 +132,7 @@ func repairLog(ctx context.Context, in *inspection) error {
 }
 
 func rebuildTree(ctx context.Context, in *inspection) error {
+	in.sources[0].AcceptLoss = in.acceptLoss
 	s, err := inspect.Rebuild(ctx, in.sources[0], in.at, in.output)
 	if err != nil {
 		return err
@@ -233,4 +235,10 @@ func overlapFlag(cmd *cobra.Command, in *inspection) {
 func repairFlags(cmd *cobra.Command, in *inspection) {
 	cmd.Flags().BoolVar(&in.Checksums, "checksums", false, "accept entries with a wrong checksum, though their content may be wrong")
 	cmd.Flags().BoolVar(&in.Truncate, "truncate", false, "drop everything from the first damage on, though it was acknowledged")
+}
+
+func acceptLossFlag(cmd *cobra.Command, in *inspection) {
+	cmd.Flags().BoolVar(&in.acceptLoss, "accept-loss", false,
+		"go on without missing transactions, though they were acknowledged, "+
+			"and accept a tree that differs from its digests")
 }

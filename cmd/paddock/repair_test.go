@@ -5,8 +5,11 @@ package main
 import (
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
+	"paddock/internal/ops/history/backup"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
@@ -46,6 +49,33 @@ func TestWrongContentIsFoundAfterRepair(t *testing.T) {
 	runTool(t, "snapshot repair", "", dir).want("zxid", "", "digest")
 	runTool(t, "log compare", "", dir, allTypes).want("zxid", "0x16 0x16", "differ")
 	runTool(t, "snapshot compare", "", dir, allTypes).want("path", "/p1 /p1", "differ")
+}
+
+// Apache's server has logged the transaction after each of these snapshots in the log before.
+func TestBackupOfOnlyTheNewestSnapshotAndLog(t *testing.T) {
+	for _, c := range []struct{ name, snapshot, log, last, lost string }{
+		{"the zxids show the gap", "snapshot.51", "log.53", "0x5d", "/r/n059"},
+		{"only the digests show it", "snapshot.42", "log.44", "0x52", "/r/n047"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			whole, dir := copyOf(t, rolled), t.TempDir()+"/"
+			must(t, os.Rename(whole+c.snapshot, dir+c.snapshot))
+			must(t, os.Rename(whole+c.log, dir+c.log))
+			restore := func(from, to string) error {
+				_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to, "", false)
+				return err
+			}
+			to := t.TempDir()
+			if err := restore(dir, to); !strings.Contains(fmt.Sprint(err), "snapshot repair SOURCE --accept-loss") {
+				t.Fatalf("the refusal names no way on: %v", err)
+			}
+			runTool(t, "snapshot repair", "", dir).want("zxid", "", dir[:len(dir)-1])
+			repaired := runTool(t, "snapshot repair", "accept-loss", dir).want("zxid", c.last, "").output
+			must(t, restore(repaired, to))
+			intact := runTool(t, "snapshot chop", "at="+c.last, rolled).want("zxid", c.last, "").output
+			runTool(t, "snapshot compare", "", to, intact).want("path", c.lost, "differ")
+		})
+	}
 }
 
 func TestRefusalsOfChopAndRepair(t *testing.T) {

@@ -52,6 +52,8 @@ type Store struct {
 	tail    []TailEntry       // see Tail
 	skipped []SkippedSnapshot // by the last Recover; for Purge
 
+	acceptLoss func(first, last proto.Zxid) // see Source.AcceptLoss; nil in a server
+
 	purging  sync.Mutex   // one Purge at a time
 	removals atomic.Int64 // files removed by Purge
 

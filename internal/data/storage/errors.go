@@ -72,7 +72,17 @@ const (
 	hintDamage = "nothing was changed; restore this file from a backup, or empty the directory and let the server copy the data from its ensemble"
 	hintLength = "nothing was changed; if jute.maxbuffer was larger when this was written, set it back, else restore this file from a backup"
 	hintGap    = "nothing was changed; put the missing log or snapshot files back, or restore the directory from a backup"
+
+	// A copy of only the newest snapshot and log is a common backup, and the log before it often has a
+	// transaction that the snapshot lacks. So the operator may have no other backup to restore.
+	hintMissing = "nothing was changed; put the missing log back, " +
+		"or empty this server if other members have the data. Otherwise " + AdviceAcceptLoss
 )
+
+// AdviceAcceptLoss says how to go on with files that lack transactions.
+const AdviceAcceptLoss = "give up the missing transactions, and the later writes that need them: " +
+	"run paddock snapshot repair SOURCE --accept-loss --output DIR, with the zoo.cfg or the backup as SOURCE, " +
+	"and then paddock restore --from DIR"
 
 func missingHeader(path string) error {
 	return &CorruptError{File: path, What: "the header of the log is missing, and there are later logs", Hint: hintDamage}

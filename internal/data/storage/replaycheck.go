@@ -87,12 +87,15 @@ func (c *replayCheck) order(path string, e Entry) error {
 		return nil
 	case e.Zxid.Epoch() > last.Epoch() && (len(c.skipped) == 0 || e.Zxid.Counter() <= 1):
 		return nil
+	case e.Zxid <= last:
+		what := fmt.Sprintf("transaction %s follows %s: zxids must rise", e.Zxid, last)
+		return &GapError{File: path, Offset: e.Offset, What: what, Hint: hintGap}
+	case c.store.acceptLoss != nil:
+		c.store.acceptLoss(last+1, e.Zxid-1)
+		return nil
 	}
 	what := fmt.Sprintf("transaction %s follows %s: those between are missing", e.Zxid, last)
-	if e.Zxid <= last {
-		what = fmt.Sprintf("transaction %s follows %s: zxids must rise", e.Zxid, last)
-	}
-	return &GapError{File: path, Offset: e.Offset, What: what, Hint: hintGap}
+	return &GapError{File: path, Offset: e.Offset, What: what, Hint: hintMissing}
 }
 
 // duplicate reports whether e repeats an earlier entry. A follower of Apache's 3.8 that

@@ -60,6 +60,9 @@ func filesDir(fsys vfs.FS, dir string) string {
 	return inner
 }
 
+// AcceptLoss makes Load go on where the logs lack transactions, and call lost with the first and the last of them.
+func (s *Source) AcceptLoss(lost func(first, last proto.Zxid)) { s.store.acceptLoss = lost }
+
 // IsFile reports whether s is a single file.
 func (s *Source) IsFile() bool { return s.file != "" }
 

@@ -138,6 +138,10 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 	if !s.hasLogs {
 		err = errors.New("a snapshot is rebuilt from a directory with snapshots and logs")
 	}
+	if files.AcceptLoss && s.Differs != nil {
+		files.Warnf("the tree differs from the digests in the logs, so acknowledged writes are lost")
+		s.flaw = nil
+	}
 	if err = cmp.Or(s.flaw, err); err == nil { // a new digest would hide the flaw
 		err = os.Mkdir(dir, 0o700)
 	}

@@ -18,6 +18,7 @@ import (
 	"paddock/internal/ops/progress"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
+	"paddock/proto"
 )
 
 // Files are the snapshots and logs of one server or backup. Each call lists them anew.
@@ -26,6 +27,7 @@ type Files struct {
 	Config          *config.Config // nil unless they were named by a zoo.cfg
 	Disk            vfs.FS         // nil is the operating system's
 	Trusted         bool           // they are not compared with a manifest
+	AcceptLoss      bool           // Source loads a tree though transactions are missing, and warns of them
 
 	Progress progress.Reporter // may be nil
 	Warn     func(string)      // receives the limits of an answer, each once; may be nil
@@ -58,7 +60,13 @@ func (f *Files) Source(ctx context.Context) (*storage.Source, error) {
 	if err := f.warnOfFlaws(ctx); err != nil {
 		return nil, err
 	}
-	return storage.OpenSource(f.FS(ctx), f.DataDir, f.LogDir)
+	src, err := storage.OpenSource(f.FS(ctx), f.DataDir, f.LogDir)
+	if err == nil && f.AcceptLoss {
+		src.AcceptLoss(func(first, last proto.Zxid) {
+			f.Warnf("the transactions from %s to %s are given up, unless the snapshot shows them", first, last)
+		})
+	}
+	return src, err
 }
 
 // FS returns the file system of Source.

@@ -152,8 +152,9 @@ func (l *listing) load(p Point, hidden string) (*State, error) {
 	s.Point = p
 	s.digest = digest // the tree's, which p may lack
 	if err == nil && (s.Differs != nil || p.hasDigest && p.digest != s.digest) {
-		err = fmt.Errorf("%w at %s, from %s: a log is missing or foreign (paddock snapshot print --at shows the tree anyway)",
-			ErrDigest, p.Zxid, filepath.Base(s.From.Snapshot))
+		err = fmt.Errorf("%w at %s, from %s: a log is missing or foreign "+
+			"(paddock snapshot print --at shows the tree anyway; if no other copy is left, %s)",
+			ErrDigest, p.Zxid, filepath.Base(s.From.Snapshot), storage.AdviceAcceptLoss)
 	}
 	if err != nil {
 		s.Close()
