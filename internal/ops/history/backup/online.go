@@ -37,6 +37,9 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to con
 		return r, err
 	}
 	state, z, err := r.load(ctx, from, at, r.From)
+	if errors.Is(err, past.ErrNotCovered) && now.Server.Mode == "leader" && !isBackup(ctx, from) {
+		return r, fmt.Errorf("%w\n%s", err, adviceOtherMember)
+	}
 	if err != nil {
 		return r, err
 	}
@@ -66,6 +69,16 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to con
 			return r, err
 		}
 	}
+}
+
+// The other members send the operator to the leader's host, whose files may begin later than theirs.
+const adviceOtherMember = "a member that has lately copied its data lacks the earlier history: " +
+	"give a backup as --from, or run paddock handover until a member with older files leads, " +
+	"and repeat the command on its host"
+
+func isBackup(ctx context.Context, files *past.Files) bool {
+	report, err := files.Check(ctx)
+	return err == nil && report.Manifest != nil
 }
 
 // warnOfOtherEnsemble says if the restore would replace znodes by those of another ensemble. That may be meant.

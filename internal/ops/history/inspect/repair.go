@@ -130,6 +130,9 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 	if err := checkOutput(dir); err != nil {
 		return past.Summary{}, err
 	}
+	if err := files.CheckBegun(ctx, at); err != nil {
+		return past.Summary{}, err
+	}
 	s, err := load(ctx, files, at, false)
 	if err != nil {
 		return past.Summary{}, err

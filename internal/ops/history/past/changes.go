@@ -38,7 +38,10 @@ func (c Change) Cause() string { return causes[c.Txn] }
 
 // A Gap lies between two Points whose changes the logs do not have. After is zero at the
 // beginning of the files.
-type Gap struct{ After, Before Point }
+type Gap struct {
+	After, Before Point
+	Restore       bool // a restore has replaced the tree, and no client's change is missing
+}
 
 // A Query selects changes.
 type Query struct {
@@ -130,8 +133,9 @@ func (s *search) step(st step) error {
 		}
 	case s.missing != nil:
 		s.missing.Before = st.to
+		s.missing.Restore = s.missing.Restore && (st.restore || !st.gap)
 	case st.gap:
-		s.missing = &Gap{st.from, st.to}
+		s.missing = &Gap{st.from, st.to, st.restore}
 	}
 	changes := s.reader.changes(st, !early && !late)
 	if st.txn == nil {

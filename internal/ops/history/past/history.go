@@ -3,6 +3,7 @@
 package past
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,14 @@ import (
 
 // ErrIncomplete means that History has done its work, and has met a gap in the range.
 var ErrIncomplete = errors.New("the logs lack a part of this history: try another member or a backup")
+
+// restoreError is ErrIncomplete where each gap is a restore, of which no other member knows more.
+type restoreError struct{}
+
+func (restoreError) Error() string {
+	return "a restore has replaced the tree in this history, and no log has its changes"
+}
+func (restoreError) Unwrap() error { return ErrIncomplete }
 
 // An Author is who has made a Change.
 type Author struct {
@@ -36,7 +45,8 @@ func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each 
 	if err != nil {
 		return err
 	}
-	unnamed, incomplete := map[uint64]bool{}, false
+	unnamed := map[uint64]bool{}
+	var incomplete error
 	q.typed = true
 	err = f.Changes(ctx, q, func(c Change) error {
 		a := Author{sessions.Client(c.Session, c.Zxid), uint64(c.Session) >> 56, sessions.Caller(c.Session, c.Zxid)}
@@ -45,8 +55,14 @@ func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each 
 		}
 		return each(c, a)
 	}, func(g Gap) error {
-		// All logs begin somewhere. That is a finding only if the user has asked for more.
-		incomplete = incomplete || g.After.Zxid != 0 || !q.Since.IsLatest()
+		switch {
+		case g.After.Zxid == 0 && q.Since.IsLatest():
+			// All logs begin somewhere. That is a finding only if the user has asked for more.
+		case !g.Restore:
+			incomplete = ErrIncomplete
+		case incomplete == nil:
+			incomplete = restoreError{}
+		}
 		return gap(g)
 	})
 	if err == nil && len(unnamed) > 0 {
@@ -57,8 +73,5 @@ func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each 
 		f.Warnf(UnknownAuthors+": give --clients the dataDir/.paddock.clients*, audit log or log of %s, "+
 			"where they began", strings.Join(names, " and "))
 	}
-	if err == nil && incomplete {
-		return ErrIncomplete
-	}
-	return err
+	return cmp.Or(err, incomplete)
 }

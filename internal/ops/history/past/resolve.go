@@ -22,6 +22,36 @@ func (f *Files) Resolve(ctx context.Context, m Moment) (Point, error) {
 	return p, err
 }
 
+// CheckBegun refuses a time before the first transaction, for a command that writes. The empty snapshot of a new
+// server covers all earlier time, so a wrong year would replace the data by an empty tree. 0x0 still names that tree.
+func (f *Files) CheckBegun(ctx context.Context, m Moment) error {
+	if m.kind != byTime {
+		return nil
+	}
+	l, err := f.list(ctx)
+	if err != nil {
+		return err
+	}
+	var first step
+	err = l.walk(AtZxid(0), func(s step) error {
+		if s.to.Time.IsZero() { // a leader's snapshot of the empty tree
+			return nil
+		}
+		first = s
+		return errStop
+	})
+	switch {
+	case err != nil, first.gap && !first.restore: // Resolve says what the files lack
+		return ctx.Err()
+	case first.to.Time.IsZero():
+		return fmt.Errorf("the files have no transaction, so the tree at %s would be empty", m)
+	case !m.Includes(first.to):
+		return fmt.Errorf("%s is before the first transaction, so the tree would be empty: the files begin at %s",
+			m, first.to)
+	}
+	return nil
+}
+
 // resolve also reports whether the files end at the result.
 func (l *listing) resolve(m Moment) (at Point, last bool, err error) {
 	if err := l.checkLookalike(m); err != nil {
@@ -73,6 +103,9 @@ func (l *listing) check(m Moment, at Point, next *step) error {
 		covered = at.Zxid == m.zxid
 	case m.kind == byTime && !covered && !m.before && m.order(at) == 0: // as a message names the last state before a gap
 		covered = true
+	case m.kind == byTime && !covered && next.restore:
+		covered = true
+		l.Warnf("%s is between %s and a restore, whose time is known only from its file", m, at)
 	case m.kind == byTime && next == nil:
 		l.Warnf("the files end before %s, at %s", m, at)
 	}

@@ -122,6 +122,67 @@ func (s *stage) wantWarning(want string) {
 
 func second(n int64) Moment { return AtTime(time.Unix(n, 0)) }
 
+func TestWritersRefuseATimeBeforeTheFirstTransaction(t *testing.T) {
+	s := newStage(t, true)
+	want := func(m Moment, text string) {
+		t.Helper()
+		err := s.CheckBegun(t.Context(), m)
+		if (err == nil) != (text == "") || !strings.Contains(fmt.Sprint(err), text) {
+			t.Errorf("at %s: got %v, want %q", m, err, text)
+		}
+	}
+	want(second(10), "no transaction")
+	s.snapshot(1<<32, 5)
+	s.log(1<<32|1, 10, "+/a")
+	want(second(9), "the files begin at 0x100000001")
+	want(second(10).Before(), "the files begin at 0x100000001")
+	want(second(10), "")
+	want(AtZxid(0), "")
+
+	s = newStage(t, true) // a new server has got a backup
+	must(t, s.store.NoteRestore(0, 7))
+	s.snapshot(7, 10)
+	want(second(9), "the files begin at 0x7")
+}
+
+func TestRestoreIsNoLostLog(t *testing.T) {
+	const last, later = 1<<32 | 2, 0x101<<32 | 1
+	emptied := func(s *stage, z proto.Zxid) {
+		s.tree = tree.NewOnHeap()
+		s.snapshot(z, 40)
+	}
+	for name, row := range map[string]struct {
+		then    func(*stage)
+		restore bool
+	}{
+		"at the leader's next zxid": {func(s *stage) { emptied(s, last+1) }, true},
+		"in a later epoch":          {func(s *stage) { s.snapshot(last+1, 39); emptied(s, later) }, true},
+		"while the member was down": {func(s *stage) { emptied(s, later) }, false},
+		"a lost log of one write": {func(s *stage) {
+			s.log(last+1, 25, "+/c")
+			s.snapshot(last+1, 40)
+			s.remove("log.100000003")
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStage(t, true)
+			s.log(last-1, 10, "+/a")
+			s.log(last, 20, "+/b")
+			row.then(s)
+			var gaps []Gap
+			err := s.History(t.Context(), Query{}, nil, func(Change, Author) error { return nil }, func(g Gap) error {
+				gaps = append(gaps, g)
+				return nil
+			})
+			advisesOtherFiles := strings.Contains(fmt.Sprint(err), "another member")
+			if len(gaps) != 1 || gaps[0].Restore != row.restore || !errors.Is(err, ErrIncomplete) || advisesOtherFiles == row.restore {
+				t.Errorf("got %+v, %v", gaps, err)
+			}
+			s.wantTree(second(30), map[bool]string{true: "[/a /b]", false: "do not cover"}[row.restore])
+		})
+	}
+}
+
 func TestTimes(t *testing.T) {
 	s := newStage(t, true)
 	s.log(1, 10, "+/a")

@@ -21,6 +21,7 @@ type step struct {
 	from, to Point
 	txn      *proto.Txn // nil if only a snapshot has the new state; valid during the call
 	gap      bool       // the logs lack changes between the two
+	restore  bool       // the gap is only a restore, so no server has logged a transaction in it
 }
 
 // errStop ends a walk early, without an error.
@@ -36,6 +37,7 @@ type walker struct {
 	damaged error          // of a log since the last step
 	newLog  bool           // the next transaction is the first of its log
 	unsure  bool           // a log has begun an epoch, and no digest has shown since that nothing is missing
+	resaved bool           // the last step led to a snapshot of the same tree: see restoredBy
 
 	// For a Tail, which walks in several goes.
 	limit  proto.Zxid // the last transaction to read; 0 is none
@@ -124,7 +126,8 @@ func (w *walker) readLog(path string) error {
 			return &storage.CorruptError{File: path, Offset: e.Offset, What: "transaction " + e.Zxid.String(), Err: err}
 		}
 		if stopped = w.snapshotsBefore(pointOf(&t)); stopped == nil {
-			stopped = w.move(pointOf(&t), &t, !w.continuesWith(&t) || w.digestShowsGap(&t))
+			w.resaved = false
+			stopped = w.move(step{to: pointOf(&t), txn: &t, gap: !w.continuesWith(&t) || w.digestShowsGap(&t)})
 		}
 		return stopped
 	}, nil)
@@ -201,7 +204,9 @@ func (w *walker) snapshotsBefore(next Point) error {
 				to.Time = next.Time
 			}
 		}
-		if err := w.move(to, nil, gap); err != nil {
+		var restore bool
+		restore, w.resaved = w.restoredBy(f)
+		if err := w.move(step{to: to, gap: gap, restore: gap && restore}); err != nil {
 			return err
 		}
 	}
@@ -209,10 +214,10 @@ func (w *walker) snapshotsBefore(next Point) error {
 }
 
 // onlyBeginsEpoch reports whether the snapshot z has the tree of w.at under a new leader's zxid.
-func (w *walker) onlyBeginsEpoch(z proto.Zxid) bool {
-	if z.Counter() != 0 {
-		return false
-	}
+func (w *walker) onlyBeginsEpoch(z proto.Zxid) bool { return z.Counter() == 0 && w.hasSameTree(z) }
+
+// hasSameTree reports whether the snapshot z has the tree of w.at.
+func (w *walker) hasSameTree(z proto.Zxid) bool {
 	var digests [2]uint64
 	for i, p := range []Point{w.at, {Zxid: z}} {
 		if digests[i] = p.digest; !p.hasDigest {
@@ -225,15 +230,46 @@ func (w *walker) onlyBeginsEpoch(z proto.Zxid) bool {
 	return digests[0] == digests[1]
 }
 
-func (w *walker) move(to Point, t *proto.Txn, gap bool) error {
-	if gap = gap || w.lacks(w.at.Zxid, to.Zxid); w.damaged != nil && gap {
+// restoredBy reports whether a restore has written the snapshot f, with no transaction since w.at.
+//
+// A single server notes its restores. A leader gives the snapshot its next zxid, which no znode in it has. If the
+// backup needs a later epoch, the leader first saves its own tree in that way, which the second result reports.
+// The backup then gets the first zxid of the later epoch.
+func (w *walker) restoredBy(f storage.File) (restore, resaved bool) {
+	if w.damaged != nil || w.lacks(w.at.Zxid, f.Zxid) {
+		return false, false
+	}
+	src, err := w.source("")
+	if err == nil && src.Notes().RestoredBetween(w.at.Zxid, f.Zxid+1) {
+		return true, false
+	}
+	isNext, beginsEpoch := f.Zxid == w.at.Zxid+1, f.Zxid.Counter() == 1
+	if f.Zxid.Epoch() == 0 || (!isNext && !beginsEpoch) {
+		return false, false
+	}
+	facts, err := storage.CheckSnapshot(w.FS(w.ctx), f)
+	if err != nil || facts.Changed >= f.Zxid {
+		return false, false
+	}
+	resaved = w.hasSameTree(f.Zxid)
+	return resaved || w.resaved || isNext, resaved
+}
+
+// move takes the step s from w.at.
+func (w *walker) move(s step) error {
+	s.from = w.at
+	s.gap = s.gap || w.lacks(w.at.Zxid, s.to.Zxid)
+	if w.damaged != nil && s.gap {
 		w.Warnf("%v", w.damaged)
 	}
-	from := w.at
-	w.newLog, w.unsure = false, w.unsure && !gap && to.failed && !to.hasDigest
-	if to.failed && !to.hasDigest && !gap {
-		to.hasDigest, to.digest = from.hasDigest, from.digest
+	keepsDigest := s.to.failed && !s.to.hasDigest && !s.gap
+	if keepsDigest {
+		s.to.hasDigest = s.from.hasDigest
+		s.to.digest = s.from.digest
 	}
-	w.at, w.damaged = to, nil
-	return w.each(step{from, to, t, gap})
+	w.newLog = false
+	w.unsure = w.unsure && keepsDigest
+	w.at = s.to
+	w.damaged = nil
+	return w.each(s)
 }

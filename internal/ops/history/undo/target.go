@@ -133,6 +133,7 @@ func (s *search) inRanges(ctx context.Context, early error) error {
 		switch {
 		case early == nil && r.First.Zxid <= s.known, !s.Until.IsAfter(r.First):
 			continue
+		case early == nil && s.gap.Restore:
 		case early == nil:
 			s.warnf("the files lack the changes between %s and %s", s.gap.After, r.First)
 		case s.HasPoint(r.First):
@@ -142,7 +143,7 @@ func (s *search) inRanges(ctx context.Context, early error) error {
 			return early
 		}
 	}
-	if early == nil && s.gapInRange() {
+	if early == nil && s.gapInRange() && !s.gap.Restore {
 		s.warnf("the files lack the changes after %s", s.gap.After)
 	}
 	return early
@@ -154,6 +155,9 @@ func (s *search) warnf(format string, args ...any) {
 
 // At returns the subtree at root as it was at m.
 func At(ctx context.Context, files *past.Files, root string, m past.Moment) (*Target, error) {
+	if err := files.CheckBegun(ctx, m); err != nil {
+		return nil, err
+	}
 	r := newReplay(files, root)
 	if err := r.begin(ctx, m); err != nil {
 		return nil, err
